@@ -33,9 +33,11 @@ type Bearer struct {
 	Engine func(token string) (caller identity.Caller, is bool, err error)
 	// Peers, if not nil, lists the URLs of the nodes whose users may fail over to this one.
 	Peers func() []string
+	// DistrustReexchanged gives no role but user for a token that may have been exchanged more than once.
+	DistrustReexchanged bool
 }
 
-// Authenticate returns who sent the request. The error is ErrNoToken or ErrNoRole,
+// Authenticate returns who sent the request. The error is ErrNoToken, ErrNoRole or a Withheld,
 // or wraps ErrBadToken or ErrUnavailable.
 func (b Bearer) Authenticate(r *http.Request) (identity.Caller, error) {
 	headers := r.Header["Authorization"]
@@ -73,6 +75,11 @@ func (b Bearer) Authenticate(r *http.Request) (identity.Caller, error) {
 		return identity.Caller{}, err
 	}
 	caller.Token = identity.NewSecret(token)
+	if b.DistrustReexchanged && len(privileges(caller)) > 0 {
+		if t, _ := read(token); t.claims.reexchanged(b.Verifier.issuers[subject.Issuer].Trusted) { // it was read before
+			return b.Mapping.userOnly(caller, "your token may have been exchanged more than once (auth.reexchangedRoles)")
+		}
+	}
 	return caller, nil
 }
 

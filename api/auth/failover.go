@@ -16,7 +16,7 @@ func (b Bearer) isForPeer(text string) (token, bool) {
 		return token{}, false
 	}
 	t, err := read(text)
-	if err != nil || t.claims.exchanged(b.Verifier.issuers[t.claims.Issuer].ExchangeClient) {
+	if err != nil || t.claims.exchanged(b.Verifier.issuers[t.claims.Issuer].Trusted) {
 		return t, false
 	}
 	return t, slices.ContainsFunc(b.Peers(), func(url string) bool { return slices.Contains(t.claims.Audience, url) })

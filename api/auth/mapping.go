@@ -26,6 +26,7 @@ type Mapping struct {
 	roles     []config.RoleRule
 	proposals []config.ProposalRule
 	only      bool // whose proposal is the only one pays from it
+	site      string
 	own       string
 	namespace string
 	dev       bool
@@ -35,6 +36,8 @@ type Mapping struct {
 type MappingOptions struct {
 	// Rules must have been checked (config.Load).
 	Rules config.Auth
+	// Site is the node's name, for messages.
+	Site string
 	// Own is the name of the node's own development issuer, if its word counts;
 	// roles and proposal that its tokens claim are granted. Empty: it doesn't.
 	Own string
@@ -50,7 +53,7 @@ type MappingOptions struct {
 func NewMapping(o MappingOptions) *Mapping {
 	m := &Mapping{
 		issuers: make(map[string]config.Issuer), proposals: o.Rules.Proposals,
-		only: o.Rules.Payer == "only", own: o.Own, namespace: o.Namespace, dev: o.Dev, executors: o.Executors,
+		only: o.Rules.Payer == "only", site: o.Site, own: o.Own, namespace: o.Namespace, dev: o.Dev, executors: o.Executors,
 	}
 	for _, issuer := range o.Rules.Issuers {
 		m.issuers[issuer.URL] = issuer
@@ -158,19 +161,28 @@ func (m *Mapping) Delegated(s identity.Subject) (identity.Caller, error) {
 	if err != nil || s.Verified || m.dev { // in development anybody has any role
 		return c, err
 	}
-	return userOnly(c)
+	return m.userOnly(c, s.Unproven)
 }
 
-// userOnly takes from a caller the roles that a peer's word can't give.
-func userOnly(c identity.Caller) (identity.Caller, error) {
-	if lost := privileges(c); len(lost) > 0 && c.Subject.Unproven != "" {
-		c.Withheld = fmt.Sprintf("your role %s doesn't count at that site, since %s. Ask its own node, or see auth.rolesFrom", lost[0], c.Subject.Unproven)
+// Withheld is the error of a caller whose only roles don't count through another node.
+type Withheld string
+
+// Error implements error.
+func (w Withheld) Error() string { return string(w) }
+
+// userOnly takes from a caller the roles that a peer's word can't give. She is told the reason, if there is one.
+func (m *Mapping) userOnly(c identity.Caller, reason string) (identity.Caller, error) {
+	if lost := privileges(c); len(lost) > 0 && reason != "" {
+		c.Withheld = fmt.Sprintf("your role %s doesn't count at %s, since %s. Ask its own node", lost[0], cmp.Or(m.site, "that site"), reason)
 	}
-	if !c.Has(identity.RoleUser) {
-		return identity.Caller{}, errors.New(cmp.Or(c.Withheld, "another node's word gives no role but user, which you don't have here"))
+	switch {
+	case c.Has(identity.RoleUser):
+		c.Roles = []identity.Role{identity.RoleUser}
+		return c, nil
+	case c.Withheld != "":
+		return identity.Caller{}, Withheld(c.Withheld)
 	}
-	c.Roles = []identity.Role{identity.RoleUser}
-	return c, nil
+	return identity.Caller{}, errors.New("another node's word gives no role but user, which you don't have here")
 }
 
 // Privileges are the roles other than user that the rules give a subject.

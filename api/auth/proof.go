@@ -69,16 +69,8 @@ func (v *Verifier) VerifyProof(ctx context.Context, proof string, hop Hop, sende
 		}
 		return of.validator
 	})
-	if err == nil && t.claims.exchanged(v.issuers[subject.Issuer].ExchangeClient) {
+	if err == nil && t.claims.exchanged(v.issuers[subject.Issuer].Trusted) {
 		return identity.Subject{}, errors.New("the token comes from a token exchange, so you didn't log in at that node")
 	}
 	return subject, err
-}
-
-// exchanged reports whether a token names an actor (RFC 8693), or was issued to the client that exchanges tokens.
-func (c claims) exchanged(client string) bool {
-	return c.Others["act"] != nil || client != "" && slices.ContainsFunc([]string{"client_id", "azp"}, func(claim string) bool {
-		var issuedTo string
-		return c.read(claim, &issuedTo) == nil && issuedTo == client
-	})
 }

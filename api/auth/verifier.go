@@ -57,6 +57,8 @@ type Trusted struct {
 	UserInfo func(ctx context.Context, user, scope, token string) ([]byte, error)
 	// ExchangeClient is the client as which this node exchanges tokens; "": it doesn't.
 	ExchangeClient string
+	// LoginClient is the client of users' logins.
+	LoginClient string
 	// Development issuers' tokens may claim roles and a proposal.
 	Development bool
 }

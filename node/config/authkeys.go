@@ -42,6 +42,11 @@ type Auth struct {
 	// Without them, a role other than user counts through another node only by
 	// token exchange, or by rolesFrom.
 	Proofs bool `key:"proofs"`
+	// Whether a token that was exchanged more than once gives roles other than user.
+	// Unless the issuer forbids it, every site that gets a token can exchange it for
+	// this one. Keycloak's tokens don't show how often, so with false none of its
+	// exchanged tokens gives such roles.
+	ReexchangedRoles bool `key:"reexchangedRoles"`
 	// Whether users continue at other nodes when theirs is unreachable. This node
 	// then names the others to its users' clients, and accepts tokens that are for
 	// another member's url, with the role user only. `starling init` turns it on.
@@ -85,7 +90,7 @@ type Issuer struct {
 type Login struct {
 	// The client's id, registered for the device flow.
 	ClientID string `key:"clientID"`
-	// The scopes to ask for; openid and offline_access where absent.
+	// The scopes to ask for; openid, profile and offline_access where absent.
 	Scopes []string `key:"scopes" optional:"yes"`
 }
 

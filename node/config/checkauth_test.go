@@ -33,7 +33,7 @@ auth:
 `, nil)
 	require.NoError(t, err)
 	assert.Equal(t, Auth{
-		Audience: []string{"https://broker.example.org"}, Leeway: 10 * time.Second, Payer: "only", Delegation: "auto", Proofs: true,
+		Audience: []string{"https://broker.example.org"}, Leeway: 10 * time.Second, Payer: "only", Delegation: "auto", Proofs: true, ReexchangedRoles: true,
 		Issuers: []Issuer{
 			{URL: "https://iam.example.org/", Login: Login{ClientID: "starling"}, Namespaces: []string{"urn:geant:example.org"},
 				Exchange: Exchange{ClientID: "uksrc", SecretFile: "/etc/starling/exchange"}},

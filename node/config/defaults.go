@@ -72,7 +72,7 @@ func Default(dev bool) Config {
 		// is a clock that nobody looks after.
 		Federation: Federation{Network: "wan", Voters: 7, ReplaceAfter: 10 * time.Minute, ClockSkew: 10 * time.Minute},
 		// Half a minute is what clocks that are looked after may differ.
-		Auth: Auth{Leeway: 30 * time.Second, Payer: "personal", Delegation: "auto", Proofs: true},
+		Auth: Auth{Leeway: 30 * time.Second, Payer: "personal", Delegation: "auto", Proofs: true, ReexchangedRoles: true},
 	}
 	if dev {
 		c.Limits.Sockets, c.Limits.SocketsPerAddress = 0, 0

@@ -24,11 +24,11 @@ const (
 	unsaid = time.Minute
 )
 
-// accessToken is the type of token that is asked for. INDIGO IAM, whose access tokens are JWTs,
-// says that instead.
+// The types of tokens in an exchange. INDIGO IAM calls its access tokens JWTs.
 const (
-	accessToken = "urn:ietf:params:oauth:token-type:access_token"
-	jwtToken    = "urn:ietf:params:oauth:token-type:jwt"
+	accessToken  = "urn:ietf:params:oauth:token-type:access_token"
+	jwtToken     = "urn:ietf:params:oauth:token-type:jwt"
+	refreshToken = "urn:ietf:params:oauth:token-type:refresh_token"
 )
 
 // answer is a token endpoint's, good (RFC 6749 section 5.1, RFC 8693 section
@@ -60,13 +60,13 @@ func decode(header http.Header, body []byte) (answer, error) {
 }
 
 // token takes the token out of a good answer, if it is what was asked for and no
-// more. Exchanged says that it answers an exchange and not a refresh.
-func (a answer) token(w Want, exchanged bool, now time.Time) (Token, error) {
+// more. Kind is the type that an exchange has requested; "" for other grants.
+func (a answer) token(w Want, kind string, now time.Time) (Token, error) {
 	switch {
 	case !strings.EqualFold(a.TokenType, "Bearer"):
 		return Token{}, fmt.Errorf("token_type is %q; want Bearer", clean(a.TokenType))
-	case exchanged && a.IssuedTokenType != accessToken && a.IssuedTokenType != jwtToken:
-		return Token{}, fmt.Errorf("issued_token_type is %q; want %s", clean(a.IssuedTokenType), accessToken)
+	case kind != "" && a.IssuedTokenType != kind && a.IssuedTokenType != accessToken && a.IssuedTokenType != jwtToken:
+		return Token{}, fmt.Errorf("issued_token_type is %q; want %s", clean(a.IssuedTokenType), kind)
 	case !bearer(a.AccessToken):
 		return Token{}, errors.New("access_token is missing, or none that a header can carry")
 	case a.RefreshToken != "" && !printable(a.RefreshToken):
@@ -95,11 +95,14 @@ func (a answer) token(w Want, exchanged bool, now time.Time) (Token, error) {
 	return t, nil
 }
 
+// identityScopes only tell who the user is. Keycloak adds them unasked.
+var identityScopes = []string{"openid", "profile", "email"}
+
 // holds refuses a token that is good for more than was wanted.
 func (w Want) holds(scope []string, said claims) error {
-	asked := w.words()
+	allowed := slices.Concat(w.words(), identityScopes)
 	for _, word := range slices.Concat(scope, said.scope) {
-		if len(asked) > 0 && !slices.Contains(asked, word) {
+		if len(w.Scope) > 0 && !slices.Contains(allowed, word) {
 			return fmt.Errorf("its scope has %q, which was not asked for", clean(word))
 		}
 	}

@@ -18,8 +18,9 @@ import (
 // Grant is the grant of token exchange (RFC 8693, section 2.1).
 const Grant = "urn:ietf:params:oauth:grant-type:token-exchange"
 
-// leastScope is what every issuer has, and what says no more than who somebody is.
-const leastScope = "openid"
+// leastScopes are asked for where no scope is wanted: INDIGO IAM exchanges nothing without one, and tells groups only
+// for profile. The last words are dropped while the issuer refuses them.
+var leastScopes = []string{"openid", "profile"}
 
 // patience is how long an issuer may take for one answer.
 const patience = 10 * time.Second
@@ -67,29 +68,56 @@ func New(o Options) *Client {
 // wanted one that was got before may do. The error is a *Refusal, or wraps
 // ErrNotOffered, ErrUnavailable or ErrUnusable; none has a token in it.
 func (c *Client) Exchange(ctx context.Context, subject identity.Secret, w Want) (Token, error) {
-	fetch := func(ctx context.Context) (Token, error) {
-		t, err := c.ask(ctx, w, true, url.Values{
+	if w.Offline { // whoever wants a refresh token wants one of its own
+		return c.renewable(ctx, subject, w)
+	}
+	return c.cache.get(ctx, digestOf(subject.Reveal(), w), c.Now, func(ctx context.Context) (Token, error) {
+		return c.exchange(ctx, subject, w, accessToken)
+	})
+}
+
+// renewable asks for a refresh token by scope, as INDIGO IAM wants it, and then by type, as Keycloak does. If neither
+// gives one, the first answer counts.
+func (c *Client) renewable(ctx context.Context, subject identity.Secret, w Want) (Token, error) {
+	t, err := c.exchange(ctx, subject, w, accessToken)
+	if !t.Refresh.IsZero() || err != nil && !refusesScope(err) {
+		return t, err
+	}
+	w.Offline = false // Keycloak refuses offline_access beside that type
+	if byType, _ := c.exchange(ctx, subject, w, refreshToken); !byType.Refresh.IsZero() {
+		return byType, nil
+	}
+	return t, err
+}
+
+// exchange asks for a token of one type.
+func (c *Client) exchange(ctx context.Context, subject identity.Secret, w Want, kind string) (Token, error) {
+	var least []string
+	if len(w.Scope) == 0 {
+		least = leastScopes
+	}
+	for {
+		t, err := c.ask(ctx, w, slices.Concat(least, w.words()), url.Values{
 			"grant_type":           {Grant},
 			"subject_token":        {subject.Reveal()},
 			"subject_token_type":   {accessToken},
-			"requested_token_type": {accessToken},
+			"requested_token_type": {kind},
 		})
-		if err == nil && t.Access == subject {
+		switch {
+		case err == nil && t.Access == subject:
 			return Token{}, fmt.Errorf("issuer %s: %w: it is the user's own", c.Issuer, ErrUnusable)
+		case len(least) == 0 || !refusesScope(err):
+			return t, err
 		}
-		return t, err
+		least = least[:len(least)-1]
 	}
-	if w.Offline { // whoever wants a refresh token wants one of its own
-		return fetch(ctx)
-	}
-	return c.cache.get(ctx, digestOf(subject.Reveal(), w), c.Now, fetch)
 }
 
 // Own gets a token of the node itself, on no user's behalf (RFC 6749, section 4.4). One that was
 // got before may do.
 func (c *Client) Own(ctx context.Context, w Want) (Token, error) {
 	return c.cache.get(ctx, digestOf("", w), c.Now, func(ctx context.Context) (Token, error) {
-		return c.ask(ctx, w, false, url.Values{"grant_type": {"client_credentials"}})
+		return c.ask(ctx, w, w.words(), url.Values{"grant_type": {"client_credentials"}})
 	})
 }
 
@@ -97,22 +125,24 @@ func (c *Client) Own(ctx context.Context, w Want) (Token, error) {
 // The Token has a new refresh token where the issuer replaced the old one, which
 // is then good for nothing any more: keep it before anything else is done.
 func (c *Client) Refresh(ctx context.Context, refresh identity.Secret, w Want) (Token, error) {
-	return c.ask(ctx, w, false, url.Values{"grant_type": {"refresh_token"}, "refresh_token": {refresh.Reveal()}})
+	var scope []string // none keeps all that was granted
+	if len(w.Scope) > 0 {
+		scope = w.words()
+	}
+	return c.ask(ctx, w, scope, url.Values{"grant_type": {"refresh_token"}, "refresh_token": {refresh.Reveal()}})
 }
 
 // ask puts a form to the token endpoint.
-func (c *Client) ask(ctx context.Context, w Want, exchange bool, form url.Values) (Token, error) {
+func (c *Client) ask(ctx context.Context, w Want, scope []string, form url.Values) (Token, error) {
 	at, err := c.endpoint(ctx)
 	if err != nil {
 		return Token{}, err
 	}
-	if exchange && !at.offers() {
+	if form.Get("grant_type") == Grant && !at.offers() {
 		return Token{}, fmt.Errorf("issuer %s: %w: its discovery document lists no %s", c.Issuer, ErrNotOffered, Grant)
 	}
-	if scope := strings.Join(w.words(), " "); scope != "" {
-		form.Set("scope", scope)
-	} else if exchange { // INDIGO IAM exchanges nothing without one
-		form.Set("scope", leastScope)
+	if len(scope) > 0 {
+		form.Set("scope", strings.Join(scope, " "))
 	}
 	if w.Audience != "" {
 		form.Set("audience", w.Audience)
@@ -124,16 +154,10 @@ func (c *Client) ask(ctx context.Context, w Want, exchange bool, form url.Values
 	if err != nil {
 		return Token{}, err
 	}
-	if got.Error == "invalid_scope" && form.Get("scope") == leastScope && len(w.words()) == 0 { // the node's client has none there
-		form.Del("scope")
-		if status, got, err = c.post(ctx, at.URL, form); err != nil {
-			return Token{}, err
-		}
-	}
 	if status != http.StatusOK {
 		return Token{}, &Refusal{Issuer: c.Issuer, Client: c.ClientID, Want: w, Status: status, Code: clean(got.Error), Detail: clean(got.ErrorDescription)}
 	}
-	t, err := got.token(w, exchange, c.Now())
+	t, err := got.token(w, form.Get("requested_token_type"), c.Now())
 	if err != nil {
 		return Token{}, fmt.Errorf("issuer %s: %w: %w", c.Issuer, ErrUnusable, err)
 	}

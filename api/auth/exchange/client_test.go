@@ -167,7 +167,7 @@ func TestWhatMayBeLess(t *testing.T) {
 func TestINDIGOIAMExchangesTokens(t *testing.T) {
 	i := newIssuer(t)
 	i.give(func(form url.Values, a members) {
-		assert.Equal(t, "openid", form.Get("scope"))
+		assert.Equal(t, "openid profile", form.Get("scope"))
 		a["issued_token_type"], a["scope"] = "urn:ietf:params:oauth:token-type:jwt", "openid profile"
 	})
 	_, err := i.exchange(Want{Audience: "https://jodrell.example.org"})
@@ -188,7 +188,7 @@ func TestAnIssuerThatKnowsNoOpenidIsAskedWithoutAScope(t *testing.T) {
 	}
 	_, err := i.exchange(Want{Audience: "https://jodrell.example.org"})
 	require.NoError(t, err)
-	assert.EqualValues(t, 2, i.asked.Load())
+	assert.EqualValues(t, 3, i.asked.Load())
 }
 
 func TestARefusalSaysWhoWhyAndWhatToDo(t *testing.T) {
@@ -314,7 +314,7 @@ func FuzzAnswer(f *testing.F) {
 			return
 		}
 		assert.NotContains(t, clean(a.ErrorDescription), "\x00")
-		token, err := a.token(w, true, noon)
+		token, err := a.token(w, accessToken, noon)
 		if err != nil {
 			assert.Equal(t, Token{}, token)
 			return

@@ -47,8 +47,14 @@ func (r *Refusal) Error() string {
 }
 
 func (r *Refusal) advice() string {
+	if r.OfUser() {
+		return "it takes your token no more, or not for this: log in again"
+	}
 	switch r.Code {
 	case "invalid_client":
+		if r.Status == http.StatusBadRequest && strings.Contains(strings.ToLower(r.Detail), "audience") { // Keycloak
+			return fmt.Sprintf("the site's operator should have the issuer register a client whose id is %q", r.Want.Audience)
+		}
 		return "the site's operator should look at clientID and secretFile of this issuer's exchange"
 	case "unauthorized_client", "unsupported_grant_type":
 		return fmt.Sprintf("the site's operator should have the issuer let client %q exchange tokens", r.Client)
@@ -56,8 +62,6 @@ func (r *Refusal) advice() string {
 		return fmt.Sprintf("it doesn't know, or doesn't serve, the audience %q", r.Want.Audience+r.Want.Resource)
 	case "invalid_scope":
 		return fmt.Sprintf("you may not have the scope %q there", strings.Join(r.Want.words(), " "))
-	case "invalid_grant":
-		return "it takes your token no more, or not for this: log in again"
 	case "invalid_request", "access_denied":
 		return fmt.Sprintf("log in again; if that doesn't help, the site's operator should ask the issuer whether client %q may exchange tokens for %q", r.Client, r.Want.Audience+r.Want.Resource)
 	}
@@ -77,8 +81,16 @@ func Explained(err error) bool {
 
 // OfUser reports whether the refusal is about the user or her token, rather than
 // about how the node and the issuer know each other: INDIGO IAM says invalid_request or
-// access_denied where its rules let a client exchange nothing.
-func (r *Refusal) OfUser() bool { return r.Code == "invalid_grant" }
+// access_denied where its rules let a client exchange nothing. For a dead token it says invalid_token, and
+// Keycloak says invalid_request, which only its words tell from a mistake of the client.
+func (r *Refusal) OfUser() bool {
+	return r.Code == "invalid_grant" || r.Code == "invalid_token" || r.Code == "invalid_request" && r.Detail == "Invalid token"
+}
+
+func refusesScope(err error) bool {
+	refusal, is := errors.AsType[*Refusal](err)
+	return is && refusal.Code == "invalid_scope"
+}
 
 // Bounds of what is repeated of an issuer's words.
 const (

@@ -2,7 +2,9 @@ package oidc
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"time"
 
 	"starling/federation/answers"
@@ -16,7 +18,7 @@ const maxUser = 64 << 10
 func userAnswers(now func() time.Time) answers.Options[[]byte] {
 	return answers.Options[[]byte]{
 		Patience: patience, Longest: attempt, Fresh: refresh, Pause: pause, MostUnder: 64,
-		MostKept: 16 << 20, Weight: func(body []byte) int { return len(body) + 256 }, Now: now,
+		MostKept: 1 << 16, MaxWeight: 16 << 20, Weight: func(body []byte) int { return len(body) + 256 }, Now: now,
 	}
 }
 
@@ -30,6 +32,9 @@ func (p *Provider) UserInfo(ctx context.Context, user, scope, token string) ([]b
 	}
 	if at.UserInfo == "" {
 		return nil, errors.New("the issuer has no UserInfo")
+	}
+	if scope == "" { // INDIGO IAM's tokens don't say, so each has its own answer
+		scope = fmt.Sprintf("\x00%x", sha256.Sum256([]byte(token)))
 	}
 	said := p.users.Ask(user+"\x00"+scope, func(ctx context.Context) ([]byte, error) { return p.getAs(ctx, at.UserInfo, token, maxUser) })(ctx)
 	if said.At.IsZero() {

@@ -98,7 +98,7 @@ func (t *trust) follow(c config.Config) error {
 			clients[issuer.URL] = client
 		}
 	}
-	mapping := auth.MappingOptions{Rules: c.Auth, Dev: c.Dev, Executors: map[string]string{}}
+	mapping := auth.MappingOptions{Rules: c.Auth, Site: c.Name, Dev: c.Dev, Executors: map[string]string{}}
 	var trusted []auth.Trusted
 	for name, text := range c.Auth.Executors {
 		key, err := auth.ParseExecutorPublicKey(text)
@@ -137,7 +137,10 @@ func (t *trust) follow(c config.Config) error {
 		}
 		next.ownKey.OtherPrefixes = append(next.ownKey.OtherPrefixes, issuer.Prefix)
 		provider := next.sources[len(next.sources)-1].Provider
-		trusted = append(trusted, auth.Trusted{Name: issuer.URL, Audiences: c.Auth.Audience, Keys: provider, Groups: issuer.Groups, UserInfo: provider.UserInfo, ExchangeClient: issuer.Exchange.ClientID})
+		trusted = append(trusted, auth.Trusted{
+			Name: issuer.URL, Audiences: c.Auth.Audience, Keys: provider, Groups: issuer.Groups, UserInfo: provider.UserInfo,
+			ExchangeClient: issuer.Exchange.ClientID, LoginClient: issuer.Login.ClientID,
+		})
 		next.issuers = append(next.issuers, api.Issuer{
 			URL: issuer.URL, ClientID: issuer.Login.ClientID, Scopes: issuer.Login.Scopes,
 			Endpoints: func(ctx context.Context) (authorization, token string) {
@@ -148,7 +151,7 @@ func (t *trust) follow(c config.Config) error {
 	}
 	next.bearer = auth.Bearer{
 		Verifier: auth.NewVerifier(t.options.Now, c.Auth.Leeway, trusted...), Mapping: auth.NewMapping(mapping), Dev: c.Dev,
-		Unaddressed: api.ShowsMetrics,
+		Unaddressed: api.ShowsMetrics, DistrustReexchanged: !c.Auth.ReexchangedRoles,
 	}
 	t.now.Store(next)
 	return nil

@@ -2,6 +2,9 @@ package login
 
 import (
 	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/http"
@@ -33,7 +36,8 @@ type Device struct {
 	Expires   time.Time
 	interval  time.Duration
 	client    string
-	resource  string // that the token is to be for
+	verifier  identity.Secret // of PKCE
+	resource  string          // that the token is to be for
 }
 
 // Token is what an issuer has given.
@@ -77,7 +81,12 @@ func (i *Issuer) Begin(ctx context.Context, want Want) (*Device, error) {
 }
 
 func (i *Issuer) begin(ctx context.Context, want Want) (*Device, error) {
-	form := url.Values{"client_id": {want.Client}}
+	// Keycloak wants PKCE (RFC 7636) in this flow, too, if the client requires it. Other issuers ignore it.
+	verifier := rand.Text() + rand.Text() // at least 43 characters
+	challenge := sha256.Sum256([]byte(verifier))
+	form := url.Values{
+		"client_id": {want.Client}, "code_challenge": {base64.RawURLEncoding.EncodeToString(challenge[:])}, "code_challenge_method": {"S256"},
+	}
 	if len(want.Scopes) > 0 {
 		form.Set("scope", strings.Join(want.Scopes, " "))
 	}
@@ -97,7 +106,7 @@ func (i *Issuer) begin(ctx context.Context, want Want) (*Device, error) {
 		return nil, fmt.Errorf("the issuer %s answers no codes", i.URL)
 	}
 	d := &Device{
-		Code: identity.NewSecret(said.Device), UserCode: said.User, Page: said.Page, client: want.Client, resource: want.Resource,
+		Code: identity.NewSecret(said.Device), UserCode: said.User, Page: said.Page, client: want.Client, resource: want.Resource, verifier: identity.NewSecret(verifier),
 		Expires: i.caller.Now().Add(bounded(said.ExpiresIn, maxWait, maxWait)), interval: bounded(said.Interval, usualInterval, maxInterval),
 	}
 	if err := Secure(said.Page); err != nil || display.Clean(said.Page) != said.Page {
@@ -140,7 +149,7 @@ func (i *Issuer) Wait(ctx context.Context, d *Device) (Token, error) {
 		}
 		form := url.Values{
 			"grant_type":  {"urn:ietf:params:oauth:grant-type:device_code"},
-			"device_code": {d.Code.Reveal()}, "client_id": {d.client},
+			"device_code": {d.Code.Reveal()}, "client_id": {d.client}, "code_verifier": {d.verifier.Reveal()},
 		}
 		forResource(form, d.resource) // INDIGO IAM before 1.12 reads it here only
 		token, err := i.grant(ctx, form)

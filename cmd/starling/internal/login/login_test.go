@@ -359,3 +359,12 @@ func TestATokenIsAskedForWithItsAudienceBothTimes(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, slices.Repeat([]string{"https://jodrell.example"}, 4), said)
 }
+
+func TestADeviceLoginHasThePKCEThatKeycloakRequires(t *testing.T) {
+	w := newWorldOf(t, "keycloak")
+	found, device := w.begin()
+	w.answer(device.UserCode, "alice", "yes")
+	token, err := found.Wait(t.Context(), device)
+	require.NoError(t, err)
+	assert.False(t, token.Access.IsZero())
+}

@@ -38,7 +38,9 @@ type world struct {
 	calls []string
 }
 
-func newWorld(t *testing.T) *world {
+func newWorld(t *testing.T) *world { return newWorldOf(t, "") }
+
+func newWorldOf(t *testing.T, product issuer.Product) *world {
 	w := &world{t: t, now: time.Now().Truncate(time.Second), store: Store{Dir: t.TempDir() + "/logins"}}
 	w.issuer = httptest.NewTLSServer(http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
 		w.mu.Lock()
@@ -51,7 +53,7 @@ func newWorld(t *testing.T) *world {
 	}))
 	t.Cleanup(w.issuer.Close)
 	var err error
-	w.serves, err = issuer.New(issuer.Options{Dir: t.TempDir(), Identity: issuer.Identity{URL: w.issuer.URL}, Algorithm: issuer.EdDSA, Now: w.Now})
+	w.serves, err = issuer.New(issuer.Options{Dir: t.TempDir(), Identity: issuer.Identity{URL: w.issuer.URL}, Algorithm: issuer.EdDSA, Imitate: product, Now: w.Now})
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, w.serves.Close()) })
 	w.node = httptest.NewTLSServer(http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
