@@ -16,8 +16,12 @@ const keep = (name, value) =>
   (value === undefined ? sessionStorage.removeItem(name) : sessionStorage.setItem(name, JSON.stringify(value)));
 const kept = (name) => JSON.parse(sessionStorage.getItem(name) ?? "null");
 
+// The scopes where the site names none, as in `starling login`. INDIGO IAM tells groups only for profile, and gives
+// a refresh token only for offline_access. The last ones are dropped while the issuer refuses them.
+const usualScopes = ["openid", "profile", "offline_access"];
+
 // begin leads to the issuer's own page; silently, if it is only to say that it still knows its user.
-async function begin(offer, resource, silently) {
+async function begin(offer, resource, silently, scopes = offer.scopes ?? usualScopes) {
   if (!offer.authorization_endpoint)
     throw new Error(
       `${host(offer.issuer)} is unreachable at the moment, or has no login page.`);
@@ -26,13 +30,13 @@ async function begin(offer, resource, silently) {
     state = random(),
     nonce = random(),
     to = new URL(offer.authorization_endpoint);
-  keep("login", { verifier, state, offer, resource, hash: location.hash });
+  keep("login", { verifier, state, offer, resource, silently, scopes, hash: location.hash });
   const challenge = encoded(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier)));
   for (const [key, value] of Object.entries({
       response_type: "code",
       client_id: offer.client_id,
       redirect_uri: back(),
-      scope: (offer.scopes ?? ["openid"]).join(" "),
+      scope: scopes.join(" "),
       state,
       nonce, // some issuers require it. The page uses no ID token in which to check it: PKCE binds the code
       code_challenge: challenge,
@@ -120,6 +124,8 @@ export async function returned() {
       redirect_uri: back(),
       code_verifier: login.verifier
     });
+  if (said.get("error") === "invalid_scope" && !login.offer.scopes && login.scopes?.length > 1)
+    return begin(login.offer, login.resource, login.silently, login.scopes.slice(0, -1));
   keep("issuer");
   if (["login_required", "interaction_required", "consent_required", "account_selection_required"].includes(
       said.get("error")))

@@ -15,6 +15,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -28,6 +29,7 @@ import (
 type dialect struct {
 	issuer, authorize, token, keys string // paths
 	rotates                        bool   // a refresh token works once
+	offline                        string // the scope offline_access is "needed" for a refresh token, or "refused"
 	more                           func(issuer string) url.Values
 	origin                         func(*http.Request) string // that may read tokens
 }
@@ -36,14 +38,15 @@ var dialects = map[string]dialect{
 	// INDIGO IAM lets every page ask for tokens, and versions before 1.13 let none read where its
 	// endpoints are.
 	"INDIGO IAM": {
-		issuer: "/", authorize: "/authorize", token: "/token", keys: "/jwk",
+		issuer: "/", authorize: "/authorize", token: "/token", keys: "/jwk", offline: "needed",
 		more:   func(string) url.Values { return nil },
 		origin: func(*http.Request) string { return "*" },
 	},
-	// Keycloak answers the pages that its client is registered with, and names itself (RFC 9207).
+	// Keycloak answers the pages that its client is registered with, and names itself (RFC 9207). This
+	// client may have no offline sessions.
 	"Keycloak": {
 		issuer: "/realms/ska", authorize: "/realms/ska/protocol/openid-connect/auth", token: "/realms/ska/protocol/openid-connect/token",
-		keys: "/realms/ska/protocol/openid-connect/certs", rotates: true,
+		keys: "/realms/ska/protocol/openid-connect/certs", rotates: true, offline: "refused",
 		more: func(issuer string) url.Values {
 			return url.Values{"session_state": {"a5b1c2"}, "iss": {issuer}}
 		},
@@ -132,6 +135,8 @@ func (i *issuer) login(w http.ResponseWriter, r *http.Request) {
 	back.Set("state", asked.Get("state"))
 	silent, answer := asked.Get("prompt") == "none", asked.Get("answer")
 	switch {
+	case i.offline == "refused" && strings.Contains(asked.Get("scope"), "offline_access"):
+		back.Set("error", "invalid_scope")
 	case answer == "" && !silent && !i.loggedIn:
 		assert.NoError(i.t, loginPage.Execute(w, r.URL.String()))
 		return
@@ -164,7 +169,9 @@ func (i *issuer) give(w http.ResponseWriter, r *http.Request) {
 			i.answer(w, 400, map[string]string{"error": "invalid_grant", "error_description": "Code not valid"})
 			return
 		}
-		i.refresh = rand.Text()
+		if i.refresh = ""; i.offline != "needed" || strings.Contains(asked.Get("scope"), "offline_access") {
+			i.refresh = rand.Text()
+		}
 	case "refresh_token":
 		if form("refresh_token") != i.refresh {
 			i.answer(w, 400, map[string]string{"error": "invalid_grant", "error_description": "Token is not active"})
@@ -205,7 +212,7 @@ func configuration(issuer, authority string) string {
 	return fmt.Sprintf(`
 auth:
   issuers:
-    - {url: %q, ca: %q, allowPrivate: true, login: {clientID: starling, scopes: [openid, offline_access]}}
+    - {url: %q, ca: %q, allowPrivate: true, login: {clientID: starling}}
   roles:
     - {role: user, user: "*"}
 `, issuer, authority)
