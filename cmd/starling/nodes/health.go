@@ -24,6 +24,7 @@ import (
 // NewHealth returns the command that Docker, systemd and Kubernetes ask.
 func NewHealth(a *cli.App) *cobra.Command {
 	var file string
+	var exchange bool
 	cmd := &cobra.Command{
 		Use:   "health",
 		Short: "Check whether a node takes work",
@@ -32,11 +33,18 @@ doesn't; the reasons are then printed. No token is needed.
 
 Without --node, the command checks the node of this machine that uses the
 configuration in --config. It doesn't verify that node's certificate, because
-it sends nothing secret.`,
+it sends nothing secret.
+
+With --exchange, it then exchanges your token as that node would, and fails if
+you lose groups by that. This needs a login at the node, and the right to read
+the secret of its client.`,
 		Example: `  starling health --config /etc/starling/site.yaml
   starling health --node https://broker.example.org`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if exchange && healthByURL(a, file) {
+				return cli.Usage("--exchange needs the node's configuration: give --config, and not --node")
+			}
 			ask, err := readHealthFlags(a, cmd, file)
 			if err != nil {
 				return err
@@ -44,10 +52,18 @@ it sends nothing secret.`,
 			defer ask.client.CloseIdleConnections()
 			ctx, cancel := context.WithTimeout(cmd.Context(), min(a.Timeout, healthTimeout))
 			defer cancel()
-			return tellHealth(a, ctx, ask)
+			if err := tellHealth(a, ctx, ask); err != nil || !exchange {
+				return err
+			}
+			c, err := loadConfig(a, cmd.Flags(), settings{file: file})
+			if err != nil {
+				return err
+			}
+			return tryExchange(a, cmd.Context(), c)
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", "configuration file of a node of this machine (STARLING_CONFIG)")
+	cmd.Flags().BoolVar(&exchange, "exchange", false, "also try a token exchange, and compare your groups before and after")
 	_ = cmd.MarkFlagFilename("config", "yaml", "yml")
 	return cmd
 }
