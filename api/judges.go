@@ -110,7 +110,9 @@ func (s *recordHandlers) passOn(v *web.Context, err error) error {
 			return fault
 		}
 		fault.Detail = fmt.Sprintf("%s, and %s refuses you: %s", elsewhere, site, fault.Detail)
-		err = fault
+		if earlier, is := errors.AsType[*web.Fault](err); !is || earlier.AskAt == "" { // a site that would take her matters most
+			err = fault
+		}
 	}
 	return err
 }

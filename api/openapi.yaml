@@ -2283,6 +2283,12 @@ components:
         requestId: {type: string}
         trace: {$ref: "#/components/schemas/Trace"}
         known: {$ref: "#/components/schemas/Known"}
+        askAt:
+          type: string
+          description: |
+            The URL of the node of a site that has withheld a role of the caller, because another node has asked for her.
+            Repeat the request there, with a token for that node, never with this one's. A list of sessions has the same
+            in the values of a message.
     Trace:
       description: What names all that is done on behalf of one request, at whatever node.
       type: string

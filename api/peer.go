@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/api/auth"
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/federation/delegation"
@@ -126,7 +127,11 @@ func (s *Server) disbelieved(ctx context.Context, peer identity.NodeName, err er
 		s.Log.WarnContext(ctx, "a node is not believed on whose behalf it asks", "node", peer, "error", err)
 		return &web.Fault{Status: http.StatusUnauthorized, Code: "unauthorized", Detail: err.Error(), Field: delegation.Header}
 	}
-	return &web.Fault{Status: http.StatusForbidden, Code: "forbidden", Detail: "node " + string(s.Node) + " does not take you: " + err.Error()}
+	refusal := &web.Fault{Status: http.StatusForbidden, Code: "forbidden", Detail: "node " + string(s.Node) + " does not take you: " + err.Error()}
+	if errors.As(err, new(auth.Withheld)) {
+		refusal.AskAt = s.BaseURL
+	}
+	return refusal
 }
 
 // baseSaid reads by what URL the client of a node reaches it, so that it gets URLs

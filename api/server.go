@@ -46,7 +46,7 @@ func New(o Options) (*Server, error) {
 		Options: o,
 		origins: http.NewCrossOriginProtection(),
 		Service: &web.Service{
-			NodeName: string(o.Node), Log: o.Logger, Bodies: o.Limits.Body, Proxies: o.TrustedProxies,
+			NodeName: string(o.Node), URL: o.BaseURL, Log: o.Logger, Bodies: o.Limits.Body, Proxies: o.TrustedProxies,
 			Streams: web.NewStreams(o.Limits.Streams, o.Limits.StreamsPerUser),
 		},
 		ids:  web.NewRequestIDs(),

@@ -116,7 +116,7 @@ func (s *Server) sessions(v *web.Context) error {
 		return err
 	}
 	if v.Caller.Withheld != "" && filter.Owner == "" {
-		page.Messages = append(page.Messages, ivoa.NewMessage(v.Began, ivoa.LevelWarn, fanout.MessageWithheld, "{reason}", "reason", v.Caller.Withheld))
+		page.Messages = append(page.Messages, ivoa.NewMessage(v.Began, ivoa.LevelWarn, fanout.MessageWithheld, "{reason}", "reason", v.Caller.Withheld, "askAt", s.BaseURL))
 	}
 	list := &ivoa.SessionList{Sessions: page.Sessions, Next: v.Next(q, page.Cursor), Messages: page.Messages}
 	if web.WantsRows(v) {

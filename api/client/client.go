@@ -45,6 +45,9 @@ type Client struct {
 	// Token is asked for the bearer token to send, each time: it may be another one
 	// by then. Nil, and "", send none.
 	Token func(context.Context) (string, error)
+	// LoginAt returns the tokens of the user's login for exactly the origin of another node; nil if she has none. A call
+	// is repeated with them at a site that has withheld her role. If LoginAt is nil, none is.
+	LoginAt func(node string) func(context.Context) (string, error)
 	// Proposal pays; empty leaves it to the token.
 	Proposal string
 	// Consistency is how the record is read: "strong" or "local"; empty leaves it to
@@ -131,7 +134,11 @@ func (c *Client) do(ctx context.Context, what call) (*reply, error) {
 		return nil, err
 	}
 	if resp.StatusCode >= 400 {
-		return nil, c.problemOf(resp, body)
+		p := c.problemOf(resp, body)
+		if there := c.decider(what, p); there != nil {
+			return there.do(ctx, what)
+		}
+		return nil, p
 	}
 	c.noteCopy(resp.Header)
 	return &reply{resp.StatusCode, resp.Header, body}, nil
@@ -216,7 +223,11 @@ func (c *Client) open(ctx context.Context, what call) (*http.Response, error) {
 	if err != nil {
 		return nil, c.unreachable(err)
 	}
-	return nil, c.problemOf(resp, body)
+	p := c.problemOf(resp, body)
+	if there := c.decider(what, p); there != nil {
+		return there.open(ctx, what)
+	}
+	return nil, p
 }
 
 func (c *Client) send(ctx context.Context, node string, what call) (*http.Response, error) {

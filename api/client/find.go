@@ -210,6 +210,7 @@ func (c *Client) someSessions(ctx context.Context, filter SessionFilter) (*ivoa.
 		missing := list.Messages
 		list = new(ivoa.SessionList)
 		err = c.get(ctx, path, query, list)
+		c.complete(ctx, list, query)
 		list.Messages = addMissing(missing, list.Messages)
 	}
 	return list, err

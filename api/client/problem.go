@@ -25,9 +25,12 @@ type Problem struct {
 	RequestID string `json:"requestId"`
 	Trace     string `json:"trace"`
 	Known     *Known `json:"known"`
+	// AskAt is the URL of the node of a site that has withheld a role.
+	AskAt string `json:"askAt"`
 
 	body     []byte
 	known    string // Known, as Client.DescribeKnown words it
+	advice   string // how to ask at AskAt
 	offerSet string // that of a NO to a direct request
 	// stale says that a token was sent, which is no good (RFC 6750 section 3.1).
 	stale bool
@@ -40,6 +43,8 @@ func (p *Problem) Error() string {
 	var b strings.Builder
 	b.WriteString(p.said())
 	switch {
+	case p.advice != "":
+		b.WriteString(p.advice)
 	case p.Status == http.StatusUnauthorized && strings.Contains(p.Detail, "audience"): // a new login would get the same
 		b.WriteString(" — use a token for this node. If `starling login` got this one, tell the site's operator: " +
 			"the issuer must put the node's URL into aud, or the node must accept this audience (auth.audience)")

@@ -202,6 +202,7 @@ func (c *Client) Sessions(ctx context.Context, filter SessionFilter, all bool) (
 		if err != nil {
 			return nil, err
 		}
+		c.complete(ctx, page, query)
 		list.Sessions, list.Next, list.Messages = append(list.Sessions, page.Sessions...), page.Next, withMessages(list.Messages, page.Messages)
 		if page.Next == "" || !all {
 			return list, nil

@@ -49,7 +49,7 @@ func TestInitMakesANodeAndAnInvitationAnother(t *testing.T) {
 
 	got = starling(t, "", "invite", "jpsrc", "--config", filepath.Join(first, "site.yaml"), "--out", file)
 	require.Equal(t, 0, got.status, got.err)
-	got = starling(t, "", "init", "--dir", second, "--join", file, "--url", "broker.jpsrc.example.org", "--proxied")
+	got = starling(t, "", "init", "--dir", second, "--join", file, "--url", "broker.jpsrc.example.org", "--proxied", "--proofs", "off")
 	require.Equal(t, 0, got.status, got.err)
 	joins := made(t, second)
 	assert.Equal(t, "jpsrc", joins.Name)
@@ -59,6 +59,8 @@ func TestInitMakesANodeAndAnInvitationAnother(t *testing.T) {
 	assert.Equal(t, []config.RoleRule{{Role: "user", Group: "ska"}}, joins.Auth.Roles)
 	assert.Equal(t, []config.ProposalRule{{Group: "ska/proposals/{proposal}"}}, joins.Auth.Proposals)
 	assert.True(t, joins.Auth.Failover)
+	assert.True(t, c.Auth.Proofs)
+	assert.False(t, joins.Auth.Proofs)
 	assert.True(t, joins.TLS.Proxied)
 	assert.NotEqual(t, c.Auth.Executors, joins.Auth.Executors)
 }

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
 	"starling/api/ivoa"
 	"starling/federation/identity"
 )
@@ -45,6 +47,8 @@ type Listing struct {
 	Rest identity.UUID
 	// Withheld is the reason in a MessageWithheld.
 	Withheld string
+	// AskAt is the URL at which the node would list more, if it has withheld a role. It may go with Err.
+	AskAt string
 	// Err is why the node is left out: a *Fault.
 	Err error
 }
@@ -94,7 +98,11 @@ func (p *Peers) list(ctx context.Context, caller identity.Caller, list List, nod
 		case err != nil:
 			return Listing{Err: ended(ctx, err, list.Deadline)}
 		case status != http.StatusOK:
-			return Listing{Err: refusal(status, body)}
+			var problem struct {
+				AskAt string `json:"askAt"`
+			}
+			_ = json.Unmarshal(body, &problem) // what isn't a problem names no URL
+			return Listing{Err: refusal(status, body), AskAt: short(problem.AskAt, mostText)}
 		}
 		c := checker{node: node, base: p.Base, now: p.Now(), moved: p.Moved}
 		if l, err = c.listing(list, body); err != nil {
@@ -119,7 +127,7 @@ func (c *checker) listing(list List, body []byte) (Listing, error) {
 	l := Listing{Sessions: page.Sessions}
 	for _, m := range page.Messages {
 		if m.Kind == MessageWithheld {
-			l.Withheld = plain(m.Values["reason"])
+			l.Withheld, l.AskAt = plain(m.Values["reason"]), short(m.Values["askAt"], mostText)
 		}
 	}
 	last := list.Before

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -35,6 +36,8 @@ type ProblemDocument struct {
 	Trace identity.Trace `json:"trace,omitempty"`
 	// Known is what this node knows of something whose owner can't be reached.
 	Known any `json:"known,omitempty"`
+	// AskAt is the URL of the node of a site that has withheld a role, since another node has asked for the caller.
+	AskAt string `json:"askAt,omitempty"`
 	// Also are the members by which clients of another standard know an error.
 	Also map[string]any `json:",embed"`
 }
@@ -56,6 +59,7 @@ type Fault struct {
 	Field  string
 	Retry  time.Duration // when to try again; 0: not said
 	Known  any           // of what the request is about, nevertheless
+	AskAt  string        // as in ProblemDocument
 }
 
 // Error implements error.
@@ -149,6 +153,7 @@ func (v *Context) document(f *Fault) ProblemDocument {
 		RequestID: v.ID,
 		Trace:     v.Trace,
 		Known:     f.Known,
+		AskAt:     f.AskAt,
 	}
 }
 
@@ -167,6 +172,7 @@ func (v *Context) Fail(err error) {
 	}
 	if v.Caller.Withheld != "" && (f.Status == http.StatusForbidden || f.Status == http.StatusNotFound) {
 		document.Detail += "; " + v.Caller.Withheld
+		document.AskAt = cmp.Or(f.AskAt, v.Service.URL)
 	}
 	contentType := ProblemType
 	if v.Also != nil {

@@ -18,7 +18,7 @@ type answers struct {
 	name, url           string
 	issuer, client      string
 	users, operators    string
-	proposals           string
+	proposals, proofs   string
 	certificate, key    string
 	advertise, capacity string
 	proxied, start      bool
@@ -67,12 +67,22 @@ func checkProposals(text string) error {
 	return nil
 }
 
+func checkProofs(text string) error {
+	if text != "" && text != "on" && text != "off" {
+		return fmt.Errorf("%q is neither on nor off", text)
+	}
+	return nil
+}
+
 // check finds what is wrong with the answers, by the flag that gives each.
 func (a answers) check() error {
 	for _, one := range []struct {
 		flag, text string
 		check      func(string) error
-	}{{"--name", a.name, checkName}, {"--url", a.url, checkURL}, {"--issuer", a.issuer, checkIssuer}, {"--proposals", a.proposals, checkProposals}} {
+	}{
+		{"--name", a.name, checkName}, {"--url", a.url, checkURL}, {"--issuer", a.issuer, checkIssuer}, {"--proposals", a.proposals, checkProposals},
+		{"--proofs", a.proofs, checkProofs},
+	} {
 		if err := one.check(one.text); err != nil {
 			return cli.Usage("%s: %v", one.flag, err)
 		}

@@ -48,6 +48,7 @@ with --ca. Certificates that are made here last five years, and a new CA ten.`,
 	f.StringVar(&s.users, "users", "", "group whose members may use the site (default: all users of the issuer)")
 	f.StringVar(&s.operators, "operators", "", "group of the site's operators, or user:NAME for one")
 	f.StringVar(&s.proposals, "proposals", "", "groups whose members may charge a proposal, as ska/proposals/{proposal} (default: as in the invitation)")
+	f.StringVar(&s.proofs, "proofs", "", "on or off: whether roles count through other nodes by Starling's own proofs; off is recommended (default on)")
 	f.StringVar(&s.certificate, "tls-cert", "", "TLS certificate for the URL, PEM (default: one is made)")
 	f.StringVar(&s.key, "tls-key", "", "key of the TLS certificate, PEM")
 	f.BoolVar(&s.proxied, "proxied", false, "a proxy on this machine ends TLS, and passes requests on to 127.0.0.1:7733")
@@ -136,7 +137,10 @@ func questions(s *answers, invited invitation) []question {
 		list = append(list, question{flag: "tls-cert", text: "File with the TLS certificate for the URL (empty: make one)", answer: &s.certificate, optional: true, check: exists},
 			question{flag: "tls-key", text: "File with its key", answer: &s.key, check: exists, unless: func() bool { return s.certificate == "" }})
 	}
-	return list
+	return append(list, question{
+		flag: "proofs", text: "Accept roles through other nodes by Starling's own, unaudited proofs, on or off (off: operators log in at each site)",
+		answer: &s.proofs, proposed: "off", optional: true, check: checkProofs,
+	})
 }
 
 func exists(path string) error {

@@ -42,6 +42,7 @@ func plan(a *cli.App, ctx context.Context, s answers, at place, invited invitati
 		return p, err
 	}
 	node.Proposals, node.Payer, node.Failover = invited.Proposals, invited.Payer, invited.Failover || invited.Name == ""
+	node.NoProofs = s.proofs == "off"
 	if s.proposals != "" {
 		node.Proposals = []invitedProposals{{Group: s.proposals}}
 	}

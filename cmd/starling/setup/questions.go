@@ -2,6 +2,7 @@ package setup
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -18,6 +19,7 @@ type question struct {
 	flag, text string
 	answer     *string
 	usual      string // taken for an empty answer
+	proposed   string // replaces usual at a terminal
 	optional   bool
 	check      func(string) error
 	unless     func() bool // true: there is nothing to ask
@@ -51,6 +53,7 @@ func ask(a *cli.App, questions []question) error {
 
 // put asks until the answer will do.
 func (q question) put(to io.Writer, lines *bufio.Reader) error {
+	q.usual = cmp.Or(q.proposed, q.usual)
 	usual := ""
 	if q.usual != "" {
 		usual = " [" + q.usual + "]"

@@ -2,11 +2,14 @@ package setup
 
 import (
 	"bufio"
+	"io"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"starling/cmd/starling/internal/cli"
 )
 
 // Somebody at a terminal is asked again until the answer will do.
@@ -23,4 +26,15 @@ func TestAQuestionIsAskedUntilTheAnswerWillDo(t *testing.T) {
 	require.NoError(t, q.put(&shown, bufio.NewReader(strings.NewReader("\n"))))
 	assert.Equal(t, "uksrc", answer)
 	assert.ErrorContains(t, q.put(&shown, bufio.NewReader(strings.NewReader(""))), "the answers ended")
+}
+
+// Scripts get the default; a person gets the recommendation.
+func TestProofsOffIsProposedOnlyAtATerminal(t *testing.T) {
+	var s answers
+	all := questions(&s, invitation{})
+	proofs := all[len(all)-1]
+	require.NoError(t, ask(&cli.App{In: strings.NewReader("")}, []question{proofs}))
+	assert.Empty(t, s.proofs)
+	require.NoError(t, proofs.put(io.Discard, bufio.NewReader(strings.NewReader("no\n\n"))))
+	assert.Equal(t, "off", s.proofs)
 }

@@ -22,7 +22,7 @@ type site struct {
 	Roles                          []string        // in YAML
 	Proposals                      []invitedProposals
 	Payer                          string
-	Failover                       bool
+	Failover, NoProofs             bool
 	ExecutorKey                    string
 	GossipAdvertise, RaftAdvertise string
 	Join                           []string

@@ -94,8 +94,9 @@ func (s Stretch) page(messages []ivoa.Message) SessionPage {
 // othersSessions lists what other nodes have, and says of which ones that is missing.
 func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, scope listScope, filter SessionFilter, before identity.UUID, limit int) (lists []Stretch, messages []ivoa.Message) {
 	now := svc.Now().Time()
-	missing := func(node identity.NodeName, level ivoa.Level, reason string) {
-		messages = append(messages, ivoa.NewMessage(now, level, MessageMissing, "the jobs of {site} are missing: {reason}", "site", string(node), "reason", reason))
+	missing := func(node identity.NodeName, level ivoa.Level, reason string, more ...string) {
+		values := append([]string{"site", string(node), "reason", reason}, more...)
+		messages = append(messages, ivoa.NewMessage(now, level, MessageMissing, "the jobs of {site} are missing: {reason}", values...))
 	}
 	var nodes []identity.NodeName
 	known := svc.Network.Known()
@@ -115,6 +116,10 @@ func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, 
 		}
 	}
 	for _, answer := range askAll(ctx, svc.Network, caller, filter, fanout.List{Before: before, Limit: limit, Deadline: svc.Placement.Deadline}, nodes) {
+		if answer.Err != nil && answer.AskAt != "" {
+			missing(answer.Node, ivoa.LevelWarn, answer.Err.Error(), "askAt", answer.AskAt)
+			continue
+		}
 		if answer.Err != nil {
 			level := ivoa.LevelWarn
 			if fanout.IsFault(answer.Err, fanout.Refused) { // by its rules, and not by accident
@@ -128,7 +133,7 @@ func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, 
 		}
 		if answer.Withheld != "" {
 			template := "other users' jobs at {site} are missing: {reason}"
-			messages = append(messages, ivoa.NewMessage(now, ivoa.LevelWarn, MessageMissing, template, "site", string(answer.Node), "reason", answer.Withheld))
+			messages = append(messages, ivoa.NewMessage(now, ivoa.LevelWarn, MessageMissing, template, "site", string(answer.Node), "reason", answer.Withheld, "askAt", answer.AskAt))
 		}
 		one := Stretch{Rest: answer.Rest}
 		for i, s := range answer.Sessions {

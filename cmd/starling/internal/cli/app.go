@@ -170,6 +170,9 @@ func (a *App) Connect() (*client.Client, error) {
 	if c.Token, err = a.FindToken(c.Base); err != nil {
 		return nil, err
 	}
+	if cmp.Or(a.Token, a.tokenFile, a.Getenv("STARLING_TOKEN")) == "" { // a given token may be somebody else's than the logins
+		c.LoginAt = a.otherLogins()
+	}
 	if err := a.addFailover(c); err != nil {
 		return nil, err
 	}

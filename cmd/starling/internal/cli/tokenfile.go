@@ -62,6 +62,33 @@ func (a *App) FindToken(node string) (func(context.Context) (string, error), err
 	return token, err
 }
 
+// otherLogins returns a client's LoginAt. It says once which login is used.
+func (a *App) otherLogins() func(node string) func(context.Context) (string, error) {
+	var told sync.Map
+	return func(node string) func(context.Context) (string, error) {
+		origin, err := login.Origin(node)
+		logins, noHome := a.Logins()
+		issuers, noCA := a.Issuers()
+		if errors.Join(err, noHome, noCA) != nil {
+			return nil
+		}
+		if _, err := logins.Find(origin); err != nil {
+			return nil
+		}
+		if _, again := told.LoadOrStore(origin, true); !again {
+			Say(a.Err, "starling: your role counts only at %s; asking there with your login", node)
+		}
+		tokens := &login.Tokens{Store: logins, Origin: origin, Caller: issuers}
+		return func(ctx context.Context) (string, error) {
+			token, err := tokens.Token(ctx)
+			if errors.Is(err, login.ErrOver) { // which ends with the command to type
+				err = fmt.Errorf("%w --node %s", err, node)
+			}
+			return token, err
+		}
+	}
+}
+
 // fromFile reads a token's file again for every request, since an agent may renew it while a
 // command runs. The last token serves while the file is empty or missing, as it is for a moment
 // when it is rewritten, and where it is a pipe, which can be read only once.
