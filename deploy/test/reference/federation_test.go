@@ -109,7 +109,7 @@ func (f *federation) startIssuer(t *testing.T) {
 		require.NoError(t, os.WriteFile(s.etc+".secret", []byte("the-secret-of-the-client-"+s.name), 0o600))
 		arguments = append(arguments, "--client", s.name+":"+s.etc+".secret")
 	}
-	f.run(t, &launch.Process{Program: f.program, Arguments: arguments, Log: filepath.Join(f.dir, "issuer.log")})
+	f.run(t, &launch.Process{Program: f.program + "-node", Arguments: arguments, Log: filepath.Join(f.dir, "issuer.log")})
 	eventually(t, "the issuer", func() bool { return f.answers(f.issuer + "/.well-known/openid-configuration") })
 }
 
@@ -168,7 +168,7 @@ func (f *federation) setUpBackend(t *testing.T, s *site, data string) {
 func (f *federation) unit(t *testing.T, dir string, user uint32, arguments ...string) *launch.Process {
 	require.NoError(t, os.Mkdir(dir, 0o700))
 	chown(t, dir, user)
-	p := &launch.Process{Program: f.program, Arguments: arguments, Env: f.environment(dir), Dir: dir, Log: dir + ".log"}
+	p := &launch.Process{Program: f.program + "-node", Arguments: arguments, Env: f.environment(dir), Dir: dir, Log: dir + ".log"}
 	if os.Getuid() == 0 {
 		p.User = &syscall.Credential{Uid: user, Gid: user}
 	}
