@@ -23,7 +23,11 @@ func (s *site) fillBatch(full bool) {
 // awaitBatchSystem reports whether the program may start.
 func (p *program) awaitBatchSystem(ctx context.Context, action string) bool {
 	if p.site.batchFull.Load() && p.attempt.Despatch.Gang == nil {
-		p.attempt.Report.Waiting(action, "others have all machines", time.Now().Add(5*time.Hour))
+		var start time.Time // that of a small job isn't estimated
+		if p.attempt.Despatch.Resources.Memory > 1 {
+			start = time.Now().Add(5 * time.Hour)
+		}
+		p.attempt.Report.Waiting(action, "others have all machines", start)
 		return waitWhile(ctx, &p.site.batchFull) == nil
 	}
 	return true
@@ -76,6 +80,17 @@ func TestPromise10AJobLeavesAFullBatchSystemForAnIdleSite(t *testing.T) {
 		require.Equal(t, "a", f.starts("fit")[1].site)
 		f.settle()
 		require.Empty(t, f.a.attempts()[2].Charges, "the attempt that was taken back")
+	})
+}
+
+func TestAJobLeavesABatchSystemAtOnceOnlyIfItsStartIsFar(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.do(operator, "drain")
+		unknown, far := f.a.submitToFullBatch("--site a,b"), f.a.submitToFullBatch("--site a,b --memory 2")
+		f.b.do(operator, "resume")
+		time.Sleep(20 * time.Second)
+		require.Equal(t, []string{"WAITING", "COMPLETED"}, []string{f.a.phase(alice, unknown), f.a.phase(alice, far)})
+		f.a.await(alice, unknown, "COMPLETED")
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -55,6 +56,8 @@ type federation struct {
 	image        string // of busybox
 	slurm        *slurmtest.Cluster
 	sites        []*site
+	running      context.Context // until a server has ended, after which users would wait in vain
+	stopUsers    context.CancelFunc
 	logins       chan struct{} // has a token for each that is under way
 }
 
@@ -82,6 +85,7 @@ func start(t *testing.T, delegation string) *federation {
 		logins: make(chan struct{}, maxLogins),
 		sites:  []*site{{name: "uksrc", backend: "slurm"}, {name: "spsrc", backend: "process"}, {name: "jpsrc", backend: "docker"}},
 	}
+	f.running, f.stopUsers = context.WithCancel(t.Context())
 	require.NoError(t, launch.Install(t.Context(), f.program))
 	f.importImage(t)
 	f.slurm = slurmtest.Start(t, "PartitionName=astro Nodes=ALL Default=YES MaxTime=12:00:00")
@@ -193,7 +197,10 @@ func (f *federation) asRoot(t *testing.T, arguments ...string) string {
 // run keeps a server until the test ends.
 func (f *federation) run(t *testing.T, p *launch.Process) {
 	require.NoError(t, p.Start())
+	var watcher sync.WaitGroup
+	watcher.Go(func() { <-p.Ended(); f.stopUsers() })
 	t.Cleanup(func() {
+		defer watcher.Wait()
 		assert.NoError(t, p.Stop(time.Minute))
 		said := p.Said()
 		assert.NotContains(t, said, "eyJ", "a token is in no log")

@@ -107,7 +107,7 @@ END`},
 	// A site that is full, or drained.
 	{name: "a job that waits in Slurm", only: "slurm", alone: true, script: `
 		pending() { says "^$1 \$" sh -c 'squeue -h -t PENDING -u nobody | wc -l'; }
-		other=$(sbatch --parsable --chdir=/ --output=/dev/null --exclusive --time=5:00:00 --wrap 'sleep 900'); trap "scancel $other; as spsrc resume; as uksrc resume" EXIT
+		other=$(sbatch --parsable --chdir=/ --output=/dev/null --exclusive --time=5:00:00 --wrap 'sleep 900'); trap "scancel $other; as spsrc resume || true; as uksrc resume || true" EXIT
 		await says RUNNING squeue -h -j $other -o %T
 		job=$(submit -- sh -c 'echo $STARLING_CORES'); await pending 1
 		starling hold $job; await pending 0; starling release $job; await pending 1
@@ -119,7 +119,7 @@ END`},
 	{name: "a drain that stops jobs", alone: true, script: `
 		job=$(submit -- sh -c 'cat $STARLING_CHECKPOINT/state && exit
 			trap "echo saved >$STARLING_CHECKPOINT/state; exit" TERM; echo ready; sleep 900 & wait'); prints $job ready
-		trap "as $SITE resume" EXIT; as $SITE drain --stop; await says 'stopped for a drain' starling explain $job
+		trap "as $SITE resume || true" EXIT; as $SITE drain --stop; await says 'stopped for a drain' starling explain $job
 		says drained starling queue --site $SITE
 		as $SITE resume; starling wait $job; prints $job '^saved $'`},
 }

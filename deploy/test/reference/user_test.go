@@ -50,13 +50,14 @@ as() { env -u STARLING_NODE HOME=$HOME/../$1 starling "${@:2}"; }
 type user struct {
 	home, dir string
 	env       []string
+	running   context.Context
 }
 
 // logIn runs `starling login`, and confirms on the issuer's page.
 func (f *federation) logIn(t *testing.T, name string, at *site, groups ...string) *user {
 	f.logins <- struct{}{}
 	defer func() { <-f.logins }()
-	u := &user{home: filepath.Join(f.dir, "homes", name)}
+	u := &user{home: filepath.Join(f.dir, "homes", name), running: f.running}
 	u.dir, u.env = filepath.Join(u.home, "work"), f.environment(u.home)
 	require.NoError(t, os.MkdirAll(u.dir, 0o700))
 	login := &launch.Process{Program: f.program, Arguments: []string{"login", "--node", at.url}, Env: u.env, Log: u.home + ".log"}
@@ -93,7 +94,7 @@ func (f *federation) astronomer(t *testing.T, at *site) *user {
 
 // try has her shell run a script.
 func (u *user) try(t *testing.T, script string) (printed string, status int) {
-	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	ctx, cancel := context.WithTimeout(u.running, timeout)
 	defer cancel()
 	shell := exec.CommandContext(ctx, "bash", "-c", prelude+script)
 	shell.Dir, shell.Env, shell.WaitDelay = u.dir, u.env, time.Second

@@ -158,7 +158,9 @@ func (svc *Service) next(key groupKey, drained bool) (c candidate, found bool) {
 				return true
 			}
 			s := tx.Session(one)
-			c = candidate{id: one, here: svc.startHere(tx, s, forecast), inBatchSystem: store.Withdrawable(s)}
+			if c = (candidate{id: one, here: s.Attempt.Begins, inBatchSystem: store.Withdrawable(s)}); !c.inBatchSystem {
+				c.here = svc.startHere(tx, s, forecast)
+			}
 			if troubled || key.failed {
 				svc.weighFailures(tx, s, &c)
 			}
