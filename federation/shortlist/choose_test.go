@@ -148,8 +148,8 @@ func TestWhoIsLeftOutIsToldWhy(t *testing.T) {
 			k.Slow.Machines = []despatch.Capacity{{Cores: 3, Memory: 64}, {Cores: 64, Memory: 8}}
 		},
 			"16 GiB of memory are needed, and no machine there that meets the other needs has more than 8"},
-		{WrongKind, func(k *digest.Known) { k.Slow.Kinds = []string{"rucio", "docker", despatch.KindPorts} }, "it doesn't run " + process},
-		{Simulates, func(k *digest.Known) { k.Slow.Simulated = []string{process} }, "it only simulates " + process + ", and other sites run it"},
+		{WrongKind, func(k *digest.Known) { k.Slow.Kinds = []string{"rucio", "docker", despatch.KindPorts} }, "it doesn't run programs without an image"},
+		{Simulates, func(k *digest.Known) { k.Slow.Simulated = []string{process} }, "it only simulates programs without an image, which other sites run"},
 		{WrongData, func(k *digest.Known) { k.Slow.Kinds = []string{process} }, "it can't fetch data of kind rucio"},
 		{WrongData, func(k *digest.Known) { k.Slow.Kinds = []string{process, "rucio"} }, "it doesn't forward connections to the ports of processes"},
 		{WrongScheme, func(k *digest.Known) { k.Slow.Schemes = []string{"https"} }, "it can't fetch data from root URLs"},

@@ -141,7 +141,10 @@ func (l Left) Reason() scheduling.Reason {
 		if strings.Contains(lacks, "executable") { // of a task's steps, or of their setting
 			return because("it doesn't run {program}", "program", inWords(lacks), "kind", lacks)
 		}
-		return because("it doesn't support {data}", "data", inWords(lacks), "kind", lacks)
+		if words := inWords(lacks); words != ivoa.ShortKind(lacks) {
+			return because("it doesn't support {data}", "data", words, "kind", lacks)
+		}
+		return because("it can't fetch data of kind {data}", "data", ivoa.ShortKind(lacks), "kind", lacks)
 	case WrongScheme:
 		return because("it can't fetch data from {scheme} URLs", "scheme", missing(l.request.Schemes, l.known.Slow.Schemes))
 	case WrongMachine:
@@ -178,7 +181,7 @@ func inWords(kind string) string {
 		despatch.KindChecksums:   "checksums other than SHA-256",
 		despatch.KindListing:     "datasets of that many files",
 		despatch.KindAlias:       "scripts that name their directory by its absolute path",
-	}[kind], "the kind "+ivoa.ShortKind(kind))
+	}[kind], ivoa.ShortKind(kind))
 }
 
 func because(template string, pairs ...string) scheduling.Reason {

@@ -50,6 +50,9 @@ var rows = []row{
 	{name: "no more time than Slurm gives", only: "slurm", script: `
 		job=$(submit --for 5m -- sh -c 'echo begun; sleep 600'); prints $job begun
 		refused "stays 5m: the batch system refuses" starling extend $job 1h; says '"duration": ?"PT5M"' starling jobs -o json $job; starling cancel $job`},
+	{name: "more time while the data arrive", only: "slurm", script: `
+		job=$(submit --for 5m --data $SLOW/table -- sh -c 'echo begun; sleep 600'); await phase $job PREPARING; starling extend $job 1h
+		prints $job begun; says "$job[^ ]* 1:07:00" squeue -h -o '%j %l'; starling cancel $job`},
 	{name: "the limit of the partition", only: "slurm", script: `
 		says '12h' starling nodes $SITE; refused '12h' starling run --for 13h -- true`},
 	{name: "an image without an engine", only: "slurm", script: `
@@ -109,10 +112,11 @@ END`},
 		pending() { says "^$1 \$" sh -c 'squeue -h -t PENDING -u nobody | wc -l'; }
 		other=$(sbatch --parsable --chdir=/ --output=/dev/null --exclusive --time=5:00:00 --wrap 'sleep 900'); trap "scancel $other; as spsrc resume || true; as uksrc resume || true" EXIT
 		await says RUNNING squeue -h -j $other -o %T
-		job=$(submit -- sh -c 'echo $STARLING_CORES'); await pending 1
-		starling hold $job; await pending 0; starling release $job; await pending 1
+		queued() { await says 'waits in the queue of a batch system' starling jobs $1; }
+		job=$(submit -- sh -c 'echo $STARLING_CORES'); queued $job
+		starling hold $job; pending 0; starling release $job; queued $job; pending 1
 		starling change $job --cores 3; await says '^3 $' squeue -h -t PENDING -u nobody -o %C
-		as spsrc drain; free=$(SITE=uksrc,spsrc submit -- true); await pending 2
+		as spsrc drain; free=$(SITE=uksrc,spsrc submit -- true); queued $free; pending 2
 		as spsrc resume; await phase $free COMPLETED; says 'moved from uksrc to spsrc' starling explain $free
 		as uksrc drain; await pending 0; says 'drained' starling queue --site uksrc
 		scancel $other; as uksrc resume; starling wait $job; prints $job '^3 $'`},

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 )
 
 // row is a feature, as a script of an astronomer. It can use the functions of the prelude.
@@ -30,6 +31,13 @@ func TestPromise12And21TheManualIsTrueAtEverySite(t *testing.T) {
 			f := start(t, delegation)
 			f.logInStaff(t)
 			closed := serve(t, "127.0.0.3", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "1 2 3\n") })
+			slow := serve(t, "127.0.0.1", func(w http.ResponseWriter, _ *http.Request) {
+				for range 30 {
+					_, _ = io.WriteString(w, "1 2 3\n")
+					w.(http.Flusher).Flush()
+					time.Sleep(time.Second)
+				}
+			})
 			together, alone := table{}, table{}
 			for _, r := range rows {
 				for _, s := range f.sites {
@@ -37,7 +45,7 @@ func TestPromise12And21TheManualIsTrueAtEverySite(t *testing.T) {
 						continue
 					}
 					map[bool]table{false: together, true: alone}[r.alone][r.name+"/"+s.backend] = func(t *testing.T) {
-						f.astronomer(t, s).do(t, fmt.Sprintf("CLOSED=%s EXECUTOR_CONFIG=%s/executor.yaml\n%s", closed, s.etc, r.script))
+						f.astronomer(t, s).do(t, fmt.Sprintf("CLOSED=%s SLOW=%s EXECUTOR_CONFIG=%s/executor.yaml\n%s", closed, slow, s.etc, r.script))
 					}
 				}
 			}
