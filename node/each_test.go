@@ -1,7 +1,6 @@
 package node
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -92,19 +91,18 @@ func TestAJobGetsTheResultsOfAnotherSiteAfterItsOwnersLoginHasEnded(t *testing.T
 	})
 }
 
-func TestNoRunBeginsAtAnotherSiteAfterItsOwnersLoginHasEnded(t *testing.T) {
+func TestARunBeginsAtAnotherSiteAfterItsOwnersLoginHasEnded(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		f := withHomes(t, "a", "b")
 		a, b := f.worlds["a"], f.worlds["b"]
 		first := b.submittedWith(alice, request(1, array("1")), onlyAt("b"))
 		leaving := alice
 		leaving.Subject.Expires = time.Now().Add(2 * time.Second)
-		s := a.submittedWith(leaving, request(1, array("1", first)), onlyAt("b"))
+		a.submittedWith(leaving, request(1, array("1", first)), onlyAt("b"))
 		time.Sleep(3 * time.Second)
 		assert.Len(t, b.work(all(despatch.Completed)), 1)
 		time.Sleep(time.Minute)
-		assert.Empty(t, b.work(all(despatch.Completed)))
-		assert.Contains(t, strings.Join(allSaid(a.session(s)), "\n"), "no run can start")
+		assert.Len(t, b.work(all(despatch.Completed)), 1)
 	})
 }
 

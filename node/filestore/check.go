@@ -22,8 +22,6 @@ const (
 	parallelChecks = 32
 	// measureTimeout ends before the asking node gives up: a huge directory then lacks its size, and not its grant.
 	measureTimeout = 4 * time.Second
-	// vouchFor is how long a node speaks for a user whose login has ended, to get the grant for a job that she submitted.
-	vouchFor = 5 * time.Minute
 	// renewTimeout bounds the request for a new grant.
 	renewTimeout = 30 * time.Second
 )
@@ -57,9 +55,6 @@ func (svc *Service) CheckAt(ctx context.Context, caller identity.Caller, node id
 	r.Owner, r.Proposal = caller.User, caller.Proposal
 	if node == svc.node.Name {
 		return svc.Check(ctx, caller, r)
-	}
-	if until := svc.node.Now().Time().Add(vouchFor); !caller.Subject.Expires.IsZero() && caller.Subject.Expires.Before(until) {
-		caller.Subject.Expires = until
 	}
 	return svc.node.Network.CheckStores(ctx, caller, node, r)
 }

@@ -76,32 +76,28 @@ type Run struct {
 func (r Run) Waits(now scheduling.Instant) bool { return r.Queued || r.Start > now }
 
 // Subject is somebody on whose behalf something is done later: what her issuer said of her,
-// and what this node made of it, without any token.
+// and what this node made of it, without any token. It doesn't end with her token, but with the work for which it is kept
+// (promise 21).
 type Subject struct {
 	User     string   `json:"user"`
 	Groups   []string `json:"groups,omitempty"`
 	Proposal string   `json:"proposal,omitzero"`
 	Outsider bool     `json:"outsider,omitzero"`
 
-	Issuer       string             `json:"issuer,omitzero"`
-	Name         string             `json:"name,omitzero"`
-	Entitlements []string           `json:"entitlements,omitempty"`
-	Capabilities []string           `json:"capabilities,omitempty"`
-	Expires      scheduling.Instant `json:"expires,omitzero"`
-	Roles        []identity.Role    `json:"roles,omitempty"` // that she claims
-	Claims       string             `json:"claims,omitzero"` // to be of this proposal
+	Issuer       string          `json:"issuer,omitzero"`
+	Name         string          `json:"name,omitzero"`
+	Entitlements []string        `json:"entitlements,omitempty"`
+	Capabilities []string        `json:"capabilities,omitempty"`
+	Roles        []identity.Role `json:"roles,omitempty"` // that she claims
+	Claims       string          `json:"claims,omitzero"` // to be of this proposal
 }
 
 // SubjectOf is what is kept of a caller.
 func SubjectOf(c identity.Caller) Subject {
-	s := Subject{
+	return Subject{
 		User: c.User, Groups: c.Groups, Proposal: c.Proposal, Outsider: c.Outsider, Issuer: c.Subject.Issuer, Name: c.Subject.Name,
 		Entitlements: c.Subject.Groups, Capabilities: c.Subject.Capabilities, Roles: c.Subject.Claims.Roles, Claims: c.Subject.Claims.Proposal,
 	}
-	if !c.Subject.Expires.IsZero() {
-		s.Expires = scheduling.InstantOf(c.Subject.Expires)
-	}
-	return s
 }
 
 // Caller is the subject as a user who asks.
@@ -110,9 +106,6 @@ func (s Subject) Caller() identity.Caller {
 	c.Subject = identity.Subject{
 		Issuer: s.Issuer, Name: s.Name, Groups: s.Entitlements, Capabilities: s.Capabilities,
 		Claims: identity.Claims{Roles: s.Roles, Proposal: s.Claims},
-	}
-	if s.Expires != 0 {
-		c.Subject.Expires = s.Expires.Time()
 	}
 	return c
 }

@@ -295,13 +295,7 @@ func (svc *Service) reject(tx *engine.Tx, did audit.Event, s *store.Session) *st
 
 // cancelSession ends a session at once for its owner.
 func (svc *Service) cancelSession(tx *engine.Tx, did audit.Event, s *store.Session) *store.Session {
-	s = svc.stop(tx, s, func(s *store.Session) {
-		store.Fire(s, store.EventCancel, tx.Now())
-		if s.Array != nil && did.Caller.User == s.Array.For.User { // her word is newer than what was kept of it
-			a := *s.Array
-			a.For, s.Array = store.SubjectOf(did.Caller), &a
-		}
-	}, "cancelled by {user}", "user", did.Caller.User)
+	s = svc.stop(tx, s, func(s *store.Session) { store.Fire(s, store.EventCancel, tx.Now()) }, "cancelled by {user}", "user", did.Caller.User)
 	tx.Record(svc.audit.Allowed(did))
 	return s
 }

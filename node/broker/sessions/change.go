@@ -92,7 +92,7 @@ func (r revision) apply(s *store.Session, now scheduling.Instant) {
 		s.Deferred.ByOperator = isOperator(r.owner)
 	}
 	store.Revise(s, r.Change, text.Line("it was changed: "+r.String(), maxNews), now)
-	store.DeferredOf(s).For = store.SubjectOf(r.owner) // she may have logged in again
+	store.DeferredOf(s).For = store.SubjectOf(r.owner) // her groups may have changed
 	if s.Costs = r.costs; r.origin != nil {
 		s.Custody.Fixed = ""
 	}
@@ -141,7 +141,7 @@ func (svc *Service) checkChange(ctx context.Context, owner identity.Caller, s *s
 	changed := *s
 	changed.Trail = slices.Clone(s.Trail)
 	r.apply(&changed, svc.Now())
-	if r.costs, err = svc.Submitter.Quote(ctx, owner, &changed); s.Array != nil {
+	if r.costs, err = svc.Submitter.Quote(ctx, &changed); s.Array != nil {
 		for i := range r.costs {
 			r.costs[i].Value *= float64(s.Array.Total)
 		}

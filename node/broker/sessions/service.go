@@ -51,7 +51,7 @@ type Submitter interface {
 	// ForgetRuns must precede a change that resets Array.RunRows. It does nothing for other sessions.
 	ForgetRuns(tx *engine.Tx, s *store.Session)
 	// Quote returns what a deferred job, or one run of an array, would cost today. The error is a conflict if no site would take it.
-	Quote(ctx context.Context, caller identity.Caller, s *store.Session) ([]store.Amount, error)
+	Quote(ctx context.Context, s *store.Session) ([]store.Amount, error)
 }
 
 type state struct {

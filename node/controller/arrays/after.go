@@ -212,7 +212,7 @@ func (svc *Service) listedRequest(ctx context.Context, s *store.Session) (l *lis
 	if err != nil {
 		return nil, stored, err
 	}
-	l = &listing{svc: svc, caller: svc.reader(caller), request: request}
+	l = &listing{svc: svc, caller: caller, request: request}
 	if err := l.findRuns(ctx, s.Array.AfterEach); err != nil {
 		return nil, stored, err
 	}

@@ -72,11 +72,11 @@ func (svc *Service) Runnable(ctx context.Context, owner identity.Caller, s *stor
 		}
 	}
 	request.Schedule.Timing, request.Membership = nil, ivoa.Membership{}
-	return svc.Resolve(ctx, svc.reader(owner), request, judged...)
+	return svc.Resolve(ctx, owner, request, judged...)
 }
 
 // Quote implements sessions.Submitter.
-func (svc *Service) Quote(ctx context.Context, caller identity.Caller, s *store.Session) (costs []store.Amount, err error) {
+func (svc *Service) Quote(ctx context.Context, s *store.Session) (costs []store.Amount, err error) {
 	request, err := svc.submitted(s)
 	if err != nil {
 		return nil, err
@@ -84,9 +84,6 @@ func (svc *Service) Quote(ctx context.Context, caller identity.Caller, s *store.
 	owner, err := svc.ownerOf(ctx, s)
 	if err != nil {
 		return nil, err
-	}
-	if caller.User == owner.User { // she may have logged in again
-		owner.Subject.Expires = caller.Subject.Expires
 	}
 	if request, err = svc.sample(ctx, owner, s, request); err != nil {
 		return nil, err

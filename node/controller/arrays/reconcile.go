@@ -181,13 +181,13 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 	if err != nil {
 		return run, err
 	}
-	if err := svc.findOwnResult(ctx, svc.reader(caller), request, name); err != nil {
+	if err := svc.findOwnResult(ctx, caller, request, name); err != nil {
 		return run, unusableIfFinal(err)
 	}
 	if err := runOf(request, s.ID, name); err != nil {
 		return run, err
 	}
-	if err := svc.Resolve(ctx, svc.reader(caller), request, s.Array.AfterAny...); err != nil {
+	if err := svc.Resolve(ctx, caller, request, s.Array.AfterAny...); err != nil {
 		return run, unusableIfFinal(err)
 	}
 	how := offers.Asking{Options: s.Options, Grants: s.StoreAccess.Grants, InheritedSites: true, MayBeUrgent: s.Array.ByOperator}
@@ -411,7 +411,7 @@ func (svc *Service) ask(ctx context.Context, s *store.Session, id identity.UUID)
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	there, err := svc.Network.Session(ctx, svc.reader(store.DeferredOf(s).For.Caller()), node, id)
+	there, err := svc.Network.Session(ctx, store.DeferredOf(s).For.Caller(), node, id)
 	if err != nil {
 		return nil
 	}

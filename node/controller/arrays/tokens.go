@@ -206,15 +206,3 @@ func (svc *Service) ownerOf(ctx context.Context, s *store.Session) (identity.Cal
 	caller.Loan = credentials.Loan{Tokens: tokens, Array: s.ID}
 	return caller, err
 }
-
-// readFor is how long a look-up may take for which other nodes are told that a user is who she was.
-const readFor = 5 * time.Minute
-
-// reader is the owner of an array for look-ups at other nodes: how its runs and the jobs that it waits for have ended, and
-// where its inputs are. Her login may have ended by then. Pass it only to calls that read: it could start work as well.
-func (svc *Service) reader(owner identity.Caller) identity.Caller {
-	if until := svc.Now().Time().Add(readFor); !owner.Subject.Expires.IsZero() && owner.Subject.Expires.Before(until) {
-		owner.Subject.Expires = until
-	}
-	return owner
-}

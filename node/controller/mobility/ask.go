@@ -33,9 +33,6 @@ type moveRequest struct {
 	unknown error
 }
 
-// vouchFor is how long a node speaks for a user whose login has ended: she has accepted the session, and this is for it alone.
-const vouchFor = time.Hour
-
 // requestOf rebuilds the request of a session that can move.
 func (svc *Service) requestOf(k *site.Kept) (r moveRequest, err error) {
 	s := k.Described
@@ -50,9 +47,6 @@ func (svc *Service) requestOf(k *site.Kept) (r moveRequest, err error) {
 	}
 	r.caller = k.Origin.Subject.Caller()
 	r.caller.Subject.Email = k.Origin.Email
-	if !r.caller.Subject.Expires.IsZero() {
-		r.caller.Subject.Expires = svc.Now().Time().Add(vouchFor)
-	}
 	if own, err := svc.ownCaller(r.caller); err != nil {
 		r.unknown = err
 	} else {

@@ -79,13 +79,10 @@ func (svc *Service) ForDelivery(ctx context.Context, s *store.Session) (l crate.
 	return l, !q.interrupted, err
 }
 
-// ownerOf is the owner of a job, to read its sources. Her login may have ended by now.
+// ownerOf is the owner of a job, to read its sources.
 func (svc *Service) ownerOf(s *store.Session) identity.Caller {
 	owner := cmp.Or(s.For, s.StoreAccess.For, new(store.Subject)).Caller()
 	owner.User = string(s.Owners.User.ID)
-	if !owner.Subject.Expires.IsZero() {
-		owner.Subject.Expires = svc.Now().Time().Add(keepTimeout)
-	}
 	return owner
 }
 

@@ -68,15 +68,9 @@ func (svc *Service) Caller(token string) (caller identity.Caller, err error) {
 		err, caller = nil, s.For.Caller()
 		caller.Run = identity.Run{Session: session, Attempt: attempt}
 		caller.Subject.Run = caller.Run
-		if !caller.Subject.Expires.IsZero() { // her login may end long before the run that she has accepted
-			caller.Subject.Expires = max(scheduling.InstantOf(caller.Subject.Expires), s.Plan.End.Add(scheduling.SpanOf(longestEnd))).Time()
-		}
 	})
 	return caller, err
 }
-
-// longestEnd is how long an engine may take to end, beyond its time.
-const longestEnd = 10 * time.Minute
 
 // Direct makes a step of the run whose engine asks. Where the step could only begin after the time
 // of the run, and nobody has said how long that may take, the run gets more time. If it can't, the
