@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"starling/api/auth"
+	"starling/api/auth/exchange"
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/federation/delegation"
@@ -60,7 +61,7 @@ func (s *Server) admitPeer(v *web.Context) error {
 	case len(assertions) == 1 && len(tokens) == 0:
 		v.Caller, err = s.delegated(r)
 	case len(assertions) == 0 && len(tokens) == 1: // exchanged for one for this node
-		v.Caller, err = s.Authenticator.Authenticate(r)
+		v.Caller, err = s.exchanged(r)
 		v.Caller.Via = []identity.NodeName{v.Peer}
 	default:
 		err = fmt.Errorf("%w: want one assertion (%s), or one token, and not both", delegation.ErrRefused, delegation.Header)
@@ -115,6 +116,23 @@ func (s *Server) delegated(r *http.Request) (identity.Caller, error) {
 	caller, err := s.Mapping.Delegated(subject)
 	caller.Via = via
 	return caller, err
+}
+
+// exchanged is the caller for whom a peer has got a token.
+func (s *Server) exchanged(r *http.Request) (identity.Caller, error) {
+	run, err := exchange.RunOf(r.Header)
+	if err != nil {
+		return identity.Caller{}, fmt.Errorf("%w: %w", delegation.ErrRefused, err)
+	}
+	caller, err := s.Authenticator.Authenticate(r)
+	if err != nil || run.IsZero() {
+		return caller, err
+	}
+	if caller.Token.IsZero() || !caller.Has(identity.RoleUser) {
+		return identity.Caller{}, fmt.Errorf("%w: only a user's token can be for the engine of a workflow", delegation.ErrRefused)
+	}
+	caller.Confine(run)
+	return caller, nil
 }
 
 // disbelieved tells a node why not: 401 if it isn't believed, 403 if whom it speaks

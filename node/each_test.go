@@ -100,9 +100,7 @@ func TestARunBeginsAtAnotherSiteAfterItsOwnersLoginHasEnded(t *testing.T) {
 		leaving.Subject.Expires = time.Now().Add(2 * time.Second)
 		a.submittedWith(leaving, request(1, array("1", first)), onlyAt("b"))
 		time.Sleep(3 * time.Second)
-		assert.Len(t, b.work(all(despatch.Completed)), 1)
-		time.Sleep(time.Minute)
-		assert.Len(t, b.work(all(despatch.Completed)), 1)
+		assert.Len(t, b.work(all(despatch.Completed)), 2, "the first array's run, and then hers")
 	})
 }
 

@@ -155,9 +155,7 @@ func (m *Mapping) Delegated(s identity.Subject) (identity.Caller, error) {
 		return identity.Caller{}, fmt.Errorf("%w: users of this node's own issuer ask here themselves", ErrBadToken)
 	}
 	c, err := m.Caller(s)
-	if c.Run = s.Run; !c.Run.IsZero() && c.Has(identity.RoleUser) {
-		c.Roles = []identity.Role{identity.RoleUser} // an engine has nothing of its user's other roles
-	}
+	c.Confine(s.Run)
 	if err != nil || s.Verified || m.dev { // in development anybody has any role
 		return c, err
 	}

@@ -40,5 +40,10 @@ const (
 	Witnesses       Feature = 6 // one site's word no longer makes another silent
 )
 
+// Version 7.
+const (
+	StepTokens Feature = 7 // a peer confines an engine that asks with its user's exchanged token
+)
+
 // In reports whether a log of a version has the feature.
 func (f Feature) In(version int) bool { return version >= int(f) }

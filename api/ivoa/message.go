@@ -44,6 +44,8 @@ const (
 	MessageQueue     = "urn:starling:message:queue"    // which executor has one, and why it waits
 	MessageExchange  = "urn:starling:message:exchange" // what an offer costs in the currency of its payer's limit
 	MessageResults   = "urn:starling:message:results"  // how it ended that they were sent once more
+	// MessageDelegation says what a node can't do for a job in its user's absence.
+	MessageDelegation = "urn:starling:message:delegation"
 )
 
 // Message says something about a component, to people (Text) and to programs

@@ -38,6 +38,7 @@ type federation struct {
 	laptop  *memnet.Host  // of all users; no cut affects it
 	sites   []*site
 	a, b, c *site // the first three
+	tokens
 	*history
 	*witness
 }
@@ -63,6 +64,9 @@ func simulateWithLog(t *testing.T, version, size int, test func(*testing.T, *fed
 		}
 		if f.a = f.sites[0]; size > 1 {
 			f.b, f.c = f.sites[1], f.sites[2]
+		}
+		if f.exchanges() {
+			f.startIssuer()
 		}
 		var clock sync.WaitGroup
 		clock.Go(func() {

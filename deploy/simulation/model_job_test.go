@@ -59,6 +59,7 @@ type job struct {
 	original, rerun *job
 	failedOnly      bool
 	beforeFinalise  bool
+	stays           bool // at the site that has accepted it, since tokens are exchanged
 	cancels         []order
 	runCancels      []order
 	resized         order // to 2 GiB
@@ -96,8 +97,9 @@ func partName(index string) string { return fmt.Sprintf("part%02s", index) }
 
 func (j *job) isArray() bool { return j.indices[0] != "" }
 
-// isArrayOfOne reports whether nodes keep a job that waits for others as an array, as they do before finalise.
-func (j *job) isArrayOfOne() bool { return j.beforeFinalise && len(j.after) > 0 }
+// isArrayOfOne reports whether nodes keep a job that waits for others as an array, as they do before finalise, and if
+// it can't move.
+func (j *job) isArrayOfOne() bool { return (j.beforeFinalise || j.stays) && len(j.after) > 0 }
 
 // largeArray is the least size of an array that has many more runs than are under way at a time.
 const largeArray = 50

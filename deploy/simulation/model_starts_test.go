@@ -217,7 +217,7 @@ func (sc *scenario) checkWait(j *job, s start) {
 	for to := s.began; sc.wasReady(j, s, to) && !sc.isPoor(j.owner); to = to.Add(-maxIdle / 2) {
 		from, idle := to.Add(-maxIdle), ""
 		if sc.wasReady(j, s, from) {
-			idle = sc.idleSite(j, from, to)
+			idle = sc.idleSite(j, s, from, to)
 		}
 		why := cmp.Or(sc.fault(outage, from, to, needed...), sc.noMajority(from, to), sc.lateNews(j, from), sc.slowOffers(j, from, to))
 		if to.Add(maxSkew).After(made) { // its array had submitted it
@@ -247,14 +247,14 @@ func (sc *scenario) lateNews(j *job, at time.Time) excuse {
 }
 
 // idleSite returns a site that could have run the job between two times, and had nothing to do.
-func (sc *scenario) idleSite(j *job, from, to time.Time) string {
+func (sc *scenario) idleSite(j *job, s start, from, to time.Time) string {
 	meanwhile := sc.startsWhere(func(o start) bool { return o.began.Before(to) && o.ended.After(from) })
 	if j.atOnce > 0 && (slices.ContainsFunc(meanwhile, j.owns) || slices.ContainsFunc(j.holds, func(h hold) bool { return h.released.After(from) })) {
 		return "" // held runs can count against %N
 	}
 	for _, site := range sc.up() {
 		avoided := j.isArray() && slices.ContainsFunc(sc.unmountedStarts(j), func(o start) bool { return o.site == site.name })
-		if j.mayRunAt(site.name) && !avoided && sc.fault(outage|sick|drained, from, to, site.name) == "" &&
+		if j.mayRunAt(site.name) && (!j.stays || site.name == s.site) && !avoided && sc.fault(outage|sick|drained, from, to, site.name) == "" &&
 			!slices.ContainsFunc(meanwhile, func(o start) bool { return o.site == site.name }) && !sc.worked(site.name, from, to) {
 			return site.name
 		}

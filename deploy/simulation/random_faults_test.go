@@ -180,8 +180,9 @@ func (sc *scenario) loseMount(s *site, meanwhile func()) {
 }
 
 // maySpare reports whether the federation can do without a site's copy of the log, and waits until that is safe.
+// Where tokens are exchanged, no site takes over another's jobs.
 func (sc *scenario) maySpare() bool {
-	if sc.active(outage) || len(sc.up()) < 3 {
+	if sc.exchanges() || sc.active(outage) || len(sc.up()) < 3 {
 		return false
 	}
 	sc.settle()

@@ -244,6 +244,7 @@ func (u *astronomer) create(j *job, line string) {
 	u.jobs, j.asked = append(u.jobs, j), time.Now()
 	o := u.anySite().try(u.user, "%s", line)
 	j.answered, j.askedAt, j.beforeFinalise = time.Now(), o.site, u.sc.awaitsFinalise(o.site, j.asked)
+	j.stays = u.sc.exchanges()
 	if o.status == 0 || !u.mustBeRefused(j, o) {
 		u.sc.judge(j, "refused", o.status != 0, u.refusalExcuse(j, o), "%s", o.err)
 	}

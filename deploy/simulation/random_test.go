@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -37,8 +38,16 @@ func TestRandomFederations(t *testing.T) {
 			d := newDice(seed)
 			latency := pick(d, 2*time.Millisecond, 2*time.Millisecond, 25*time.Millisecond, 175*time.Millisecond)
 			version := pick(d, olderLog, accounting.Version, accounting.Version, accounting.Version)
-			simulateWithLog(t, version, pick(d, 3, 3, 3, 4, 5), func(_ *testing.T, f *federation) { newScenario(f, d, latency).play() }, withEngine, func(c *config.Config) {
+			logins := newDice(^seed) // of their own, so that a seed keeps its other choices
+			lifetime, exchange := pick(logins, 0, shortLifetime, shortLifetime), logins.chance(0.25)
+			simulateWithLog(t, version, pick(d, 3, 3, 3, 4, 5), func(_ *testing.T, f *federation) {
+				f.lifetime = lifetime
+				newScenario(f, d, latency).play()
+			}, withEngine, func(c *config.Config) {
 				c.Name += "src" // a message that names the site a can't be told from others
+				if exchange {
+					withExchange(c)
+				}
 				if latency > 25*time.Millisecond {
 					c.Federation.Network = "wan"
 				}
@@ -72,7 +81,7 @@ func newScenario(f *federation, d dice, latency time.Duration) *scenario {
 	}
 	f.latency = latency
 	f.mendLinks()
-	f.note("a round trip takes %s", f.trips(1))
+	f.note("a round trip takes %s, a token lasts %s, auth.delegation is %s", f.trips(1), cmp.Or(f.lifetime, longLifetime), f.a.config.Auth.Delegation)
 	f.alias(f.path("")+"/", "")
 	options, actions := some(d, 0.7, jobOptions()), append(some(d, 0.7, userActions()), slices.Repeat([]userAction{(*astronomer).submit}, 6)...)
 	pace := pick(d, 10*time.Second, 20*time.Second, 30*time.Second)

@@ -96,6 +96,7 @@ func (s *site) startNode() {
 	var backend *machine
 	node, err := daemon.Open(context.Background(), daemon.Options{
 		Config: s.config, Version: "test", Log: s.f.logger(p), Now: s.now, Disk: s.disk(),
+		IssuerClient: &http.Client{Transport: &http.Transport{DialContext: p.host.DialContext}, Timeout: 10 * time.Second},
 		Network: cluster.Network{Host: p.host, Forward: func(next consensus.Forwarder) consensus.Forwarder {
 			s.forwarder = next
 			return lateOutbox{s, next}
@@ -190,12 +191,4 @@ func (s *site) awaitStopped() {
 		require.NoError(s.f.t, os.RemoveAll(s.config.Data))
 		require.NoError(s.f.t, os.Rename(s.remains(), s.config.Data))
 	}
-}
-
-func (s *site) token(u user) string {
-	token, err := s.issuer.Load().Issue(u, time.Now().Add(-time.Hour), 24*time.Hour)
-	if err != nil {
-		s.f.t.Error(err)
-	}
-	return token
 }

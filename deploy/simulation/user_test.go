@@ -53,11 +53,16 @@ func (s *site) quietly(u user, line string) outcome {
 	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
 	var stdout, stderr lockedBuffer
-	began := time.Now()
+	began, words := time.Now(), strings.Fields(line)
+	if s.f.lifetime > 0 {
+		file, stop := s.renewToken(u)
+		defer stop()
+		words = append([]string{"--token-file", file}, words...)
+	}
 	status := commands.Process{
 		Env:    map[string]string{"STARLING_NODE": s.config.URL, "STARLING_TOKEN": s.token(u), "HOME": s.f.path(u.User)},
 		Stdout: &stdout, Stderr: &stderr, Dial: s.f.laptop.DialContext,
-	}.Run(ctx, strings.Fields(line)...)
+	}.Run(ctx, words...)
 	return outcome{status, strings.TrimSpace(stdout.text.String()), strings.TrimSpace(stderr.text.String()), time.Since(began), began, s.name}
 }
 

@@ -24,6 +24,7 @@ type start struct {
 	inputs         map[string]string // the files below /input, and their content
 	workdir        map[string]string // the files of its uploaded directory
 	checkpoint     string            // the result() of the start that saved the checkpoint which this one found
+	token          despatch.Token    // of a workflow's engine
 	refusal        string            // of one of its steps, if it is a workflow's engine
 	unmounted      bool              // its machine had lost a mount, so it failed at once
 	toldToStop     bool              // for a drain or an urgent job, before its end was reported

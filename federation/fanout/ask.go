@@ -217,7 +217,11 @@ func (p *Peers) call(ctx context.Context, caller identity.Caller, node identity.
 		r.Header.Set("Content-Type", "application/json")
 	}
 	if err := p.Authorizer.Authorize(ctx, r, caller, node); err != nil {
-		return 0, nil, fault(Refused, "it can't be asked on your behalf: %v", err)
+		kind := Refused
+		if issuers := (interface{ Passing() bool })(nil); errors.As(err, &issuers) && issuers.Passing() { // the issuer is away
+			kind = Unreachable
+		}
+		return 0, nil, fault(kind, "it can't be asked on your behalf: %v", err)
 	}
 	answer, err := p.Transport.RoundTrip(r)
 	if err != nil {

@@ -1,6 +1,9 @@
 package identity
 
-import "slices"
+import (
+	"context"
+	"slices"
+)
 
 // Role is what a caller may do beyond reading and changing its own things.
 type Role string
@@ -44,6 +47,9 @@ type Caller struct {
 	Token Secret
 	// Loan stands in for Token where the node asks for a run of the user's array; nil otherwise.
 	Loan Loan
+	// PeerToken stands in for Token where the node asks a peer for work that the user has left with it, and signs no
+	// assertions; nil otherwise. It returns an access token for that peer alone.
+	PeerToken func(context.Context, NodeName) (Secret, error) `json:"-"`
 	// Withheld tells her of a role that she lacks only because a peer asks for her without proof; "": none.
 	Withheld string
 	// Via are the nodes that the request has come through, the first one first.
@@ -80,6 +86,13 @@ func (c Caller) MayChange(owner string) bool {
 // SeesAll reports whether lists show the caller everybody's things.
 func (c Caller) SeesAll() bool {
 	return c.Has(RoleOperator) || c.Has(RoleAuditor) || c.Has(RoleAccountant)
+}
+
+// Confine makes the caller the engine of a run, which has nothing of its user's other roles.
+func (c *Caller) Confine(run Run) {
+	if c.Run, c.Subject.Run = run, run; !run.IsZero() && c.Has(RoleUser) {
+		c.Roles = []Role{RoleUser}
+	}
 }
 
 // Charge has a proposal pay for the caller. Whether she may charge it has been checked.

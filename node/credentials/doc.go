@@ -13,4 +13,6 @@
 // directory that lies beside the session store and not in it: whoever comes by a
 // copy of the one has nothing without the other. It is erased with the end of the
 // session.
+//
+// A [PeerKeeper] does the same for the tokens with which other nodes are asked.
 package credentials

@@ -120,6 +120,7 @@ type entry struct {
 	Access   string    `json:"access,omitempty"`
 	Expires  time.Time `json:"expires,omitzero"` // of Access
 	Optional bool      `json:"optional,omitzero"`
+	User     string    `json:"user,omitempty"` // of a token for a peer
 }
 
 func (e entry) want() exchange.Want {

@@ -1,6 +1,7 @@
 package filestore
 
 import (
+	"cmp"
 	"os"
 	"slices"
 
@@ -60,12 +61,12 @@ func (svc *Service) OpenFor(s *store.Session, at ivoa.Stored, want Access) (Stor
 	if s.StoreAccess.For == nil {
 		return svc.openForOlderJob(s.Owners, at, want)
 	}
-	return svc.Open(ownerOf(s), at, want)
+	return svc.Open(svc.ownerOf(s), at, want)
 }
 
 // ownerOf takes the names from the session's owners, which package localnames may have changed since the ask.
-func ownerOf(s *store.Session) identity.Caller {
-	owner := s.StoreAccess.For.Caller()
+func (svc *Service) ownerOf(s *store.Session) identity.Caller {
+	owner := svc.node.Absent(*s.StoreAccess.For, cmp.Or(s.Part.Of, s.ID))
 	owner.User, owner.Proposal = string(s.Owners.User.ID), string(s.Owners.Proposal.ID)
 	return owner
 }

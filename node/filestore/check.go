@@ -147,7 +147,7 @@ func finalWithoutGrant(err error, node identity.NodeName) error {
 func (svc *Service) renew(ctx context.Context, s *store.Session, node identity.NodeName, places []fanout.Place) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, renewTimeout)
 	defer cancel()
-	a, err := svc.CheckAt(ctx, ownerOf(s), node, fanout.GrantRequest{Job: s.ID, Places: places})
+	a, err := svc.CheckAt(ctx, svc.ownerOf(s), node, fanout.GrantRequest{Job: s.ID, Places: places})
 	if err != nil && !fanout.NeedsToken(err) {
 		return "", fanout.NoAnswer{Cause: err}
 	}

@@ -20,9 +20,10 @@ import (
 )
 
 // KeepsSessions reports whether new sessions go into the record's custody. That needs a shared log whose members all
-// know the commands, and a node that takes other nodes' word for users.
+// know the commands. Those of a node that takes no other's word for users can't move, but only the record tells others
+// how they have ended.
 func (n *Node) KeepsSessions() bool {
-	return n.Network != nil && n.Delegated != nil && feature.Custody.In(n.Record.SharedVersion())
+	return n.Network != nil && (n.Delegated != nil || n.PeerKeeper != nil) && feature.Custody.In(n.Record.SharedVersion())
 }
 
 // Keep records that this node has a session. origin is for the first time, or for when the session becomes free to move.
@@ -66,9 +67,12 @@ func encode(record any) []byte {
 func OnlyAt(here identity.NodeName) string { return "it may run only at " + string(here) }
 
 // EncodeOrigin writes what the record keeps of a request, or says why the session can't move.
-func EncodeOrigin(o store.Origin, here identity.NodeName) (origin []byte, fixed string) {
-	if slices.Equal(o.Sites, []identity.NodeName{here}) {
-		return nil, OnlyAt(here)
+func (n *Node) EncodeOrigin(o store.Origin) (origin []byte, fixed string) {
+	if n.Delegated == nil {
+		return nil, string(n.Name) + " passes no job on without its user's token (auth.delegation: exchange)"
+	}
+	if slices.Equal(o.Sites, []identity.NodeName{n.Name}) {
+		return nil, OnlyAt(n.Name)
 	}
 	if origin = encode(o); len(origin) > accounting.MaxOriginBytes {
 		return nil, fmt.Sprintf("its request has more than %d KiB", accounting.MaxOriginBytes>>10)

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	lru "github.com/hashicorp/golang-lru/v2"
+
 	"starling/node/engine"
 	"starling/node/policy"
 	"starling/node/store"
@@ -27,6 +29,7 @@ type Node struct {
 
 	terms       atomic.Pointer[Terms]
 	lists       Claims
+	tokens      accessTokens
 	inSyncUntil atomic.Int64 // a scheduling.Instant
 }
 
@@ -47,6 +50,7 @@ func New(options Options, highWater scheduling.Instant) *Node {
 		Log: options.Logger, Mint: store.NewMint(options.Name, highWater),
 		Counts: newCounts(options.Metrics, options.Policy.Rules()), Hub: engine.NewHub(),
 	}
+	node.tokens.last, _ = lru.New[tokenKey, accessToken](maxAccessTokens) // whose only error is a size below 1
 	node.SetTerms(Terms{options.Policy, options.Costs, options.Capacity, options.Scheduling})
 	return node
 }

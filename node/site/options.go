@@ -96,6 +96,8 @@ type Options struct {
 	// Credentials gets the tokens that sessions need for their data; nil: no data
 	// want any.
 	Credentials *credentials.Keeper
+	// PeerKeeper gets the tokens with which peers are asked in a user's absence; nil: this node signs assertions, or is alone.
+	PeerKeeper *credentials.PeerKeeper
 	// Catalogues finds out where the data of requests are; nil: there are none to ask.
 	Catalogues *catalogue.Finder
 	// Cache keeps data that sessions here have read; nil: there is none.

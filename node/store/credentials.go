@@ -17,3 +17,14 @@ func (tx sessionRows) Credentials(session identity.UUID) []byte {
 func (tx sessionRows) eraseCredentials(session identity.UUID) error {
 	return tx.Bucket(bucketCredentials).Delete(session[:])
 }
+
+// PutPeerToken keeps a session's sealed token for a peer while the session is live. An array that has ended still
+// needs it to cancel its runs.
+func (tx sessionRows) PutPeerToken(session identity.UUID, peer identity.NodeName, sealed []byte) error {
+	return tx.Bucket(bucketCredentials).Put(append(session[:], peer...), sealed)
+}
+
+// PeerToken reads it; nil: there is none. It is the caller's.
+func (tx sessionRows) PeerToken(session identity.UUID, peer identity.NodeName) []byte {
+	return append([]byte(nil), tx.Bucket(bucketCredentials).Get(append(session[:], peer...))...)
+}

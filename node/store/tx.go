@@ -190,6 +190,9 @@ func (tx sessionRows) PutSession(s *Session) error {
 	if s.Live() {
 		return tx.Bucket(bucketLive).Put(s.ID[:], nil)
 	}
+	if err := tx.Bucket(bucketCredentials).DeleteAll(s.ID[:]); err != nil { // its tokens for peers
+		return err
+	}
 	return tx.Bucket(bucketLive).Delete(s.ID[:])
 }
 

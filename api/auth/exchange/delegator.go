@@ -33,6 +33,7 @@ func (d *Delegator) Authorize(ctx context.Context, r *http.Request, caller ident
 	token, err := d.exchange(ctx, caller, to)
 	if err == nil {
 		r.Header.Set("Authorization", "Bearer "+token.Access.Reveal())
+		setRun(r.Header, caller.Run)
 		return nil
 	}
 	refused := new(Refusal)
@@ -42,18 +43,30 @@ func (d *Delegator) Authorize(ctx context.Context, r *http.Request, caller ident
 	return d.Otherwise.Authorize(ctx, r, caller, to)
 }
 
-// exchange gets the caller's token for a node, with no more scope than hers has.
+// exchange gets the caller's token for a node.
 func (d *Delegator) exchange(ctx context.Context, caller identity.Caller, to identity.NodeName) (Token, error) {
 	client := d.Issuers[caller.Subject.Issuer]
 	switch {
 	case client == nil:
 		return Token{}, fmt.Errorf("issuer %q: %w here (auth.issuers, exchange), and this node asks others in no other way (auth.delegation)", caller.Subject.Issuer, ErrNotOffered)
+	case caller.PeerToken != nil:
+		access, err := caller.PeerToken(ctx, to)
+		return Token{Access: access}, err
 	case caller.Token.IsZero():
 		return Token{}, fmt.Errorf("%w: another node asks on behalf of %s and has passed none on", ErrNotOffered, caller.User)
 	}
+	want, err := d.Want(caller, to)
+	if err != nil {
+		return Token{}, err
+	}
+	return client.Exchange(ctx, caller.Token, want)
+}
+
+// Want describes the caller's token for a node, with no more scope than hers has.
+func (d *Delegator) Want(caller identity.Caller, to identity.NodeName) (Want, error) {
 	audience, known := d.Audience(to)
 	if !known || audience == "" {
-		return Token{}, fmt.Errorf("%w: node %s has not said by which URL it goes", ErrUnavailable, to)
+		return Want{}, fmt.Errorf("%w: node %s has not said by which URL it goes", ErrUnavailable, to)
 	}
 	want := Want{Audience: audience}
 	for _, word := range caller.Subject.Capabilities {
@@ -61,5 +74,5 @@ func (d *Delegator) exchange(ctx context.Context, caller identity.Caller, to ide
 			want.Scope = append(want.Scope, word)
 		}
 	}
-	return client.Exchange(ctx, caller.Token, want)
+	return want, nil
 }

@@ -13,6 +13,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/cluster"
 	"starling/node/config"
+	"starling/node/credentials"
 )
 
 // otherNodes are the nodes of a federation, and how this one says to them on whose
@@ -25,15 +26,27 @@ func otherNodes(c config.Config, all *cluster.Cluster, known *trust) (api.Peers,
 	if c.Auth.Delegation == "assertion" || len(known.exchanges) == 0 {
 		return peers, peers
 	}
-	d := &exchange.Delegator{
-		Issuers: known.exchanges, Otherwise: peers,
-		Audience: func(node identity.NodeName) (string, bool) { return audienceOf(c, all.Members(), node) },
-	}
+	d := newDelegator(c, all, known)
 	if c.Auth.Delegation == "auto" {
+		d.Otherwise = peers
 		return peers, d
 	}
-	d.Otherwise = nil
 	return tokensOnly{all}, d
+}
+
+func newDelegator(c config.Config, all *cluster.Cluster, known *trust) *exchange.Delegator {
+	return &exchange.Delegator{
+		Issuers:  known.exchanges,
+		Audience: func(node identity.NodeName) (string, bool) { return audienceOf(c, all.Members(), node) },
+	}
+}
+
+// openPeerKeeper is nil for a node that is alone, or signs assertions for users who have left.
+func openPeerKeeper(o Options, all *cluster.Cluster, known *trust) (*credentials.PeerKeeper, error) {
+	if all == nil || o.Config.Auth.Delegation != "exchange" {
+		return nil, nil
+	}
+	return credentials.OpenPeers(keeperOptions(o, known), newDelegator(o.Config, all, known).Want)
 }
 
 // audienceOf is the audience of the tokens that a node may be sent.

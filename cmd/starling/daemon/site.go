@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/http"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -78,6 +79,8 @@ type Options struct {
 	// Network, if there is one, stands between this node and the others. Tests break it.
 	Network cluster.Network
 	Disk    Disk
+	// IssuerClient, if there is one, reaches all issuers. Tests have theirs on a network in memory.
+	IssuerClient *http.Client
 	// NewBackend makes the back ends of the built-in executors; nil: the function of that name.
 	NewBackend func(name string, c config.Config, client *despatch.Client, log *slog.Logger) (*Backend, error)
 	// Drain is for clients' requests in the place of the constant, for tests on busy machines.
@@ -329,6 +332,10 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 	if err != nil {
 		return nil, err
 	}
+	peerKeeper, err := openPeerKeeper(o, shared.cluster, known)
+	if err != nil {
+		return nil, err
+	}
 	home := ""
 	if own != nil {
 		home = filepath.Join(data, homeDir)
@@ -338,7 +345,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 		Capacity: terms.Capacity,
 		BuiltIn:  append([]string{}, c.Executors...),
 		Offers:   c.Offers, Sessions: c.Sessions, Site: c.Site, StorageElements: c.StorageElements, Transfers: c.TransferSite(), Costs: terms.Costs, Policy: terms.Policy, Areas: areas, Connect: c.Connect,
-		Network: networkOf(o, shared, known), Brokers: brokers, Delegated: delegatedBy(c, known), OwnKey: known.now.Load().ownKey, Placement: c.Placement, Scheduling: c.Scheduling,
+		Network: networkOf(o, shared, known), Brokers: brokers, Delegated: delegatedBy(c, known), PeerKeeper: peerKeeper, OwnKey: known.now.Load().ownKey, Placement: c.Placement, Scheduling: c.Scheduling,
 		Uploads: sent, UploadRetention: c.Uploads.Retention, Credentials: tokens, Cache: kept, Catalogues: catalogues, Workflows: engines, Notebooks: notebooks, UserFiles: own, UserFileLimits: c.UserFiles,
 		Results: c.Results, Rucio: rucioTargets(o), Outbound: outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Now: o.Now},
 		Home: home, Stores: c.Stores, GrantKey: grantKey, Software: openSoftware(o, tokens, stops), RunRetention: c.Executor.Process.OutputRetention,

@@ -201,6 +201,9 @@ func (t *trust) troubles() []string {
 
 // issuerClient is the way to one issuer.
 func issuerClient(o Options, issuer config.Issuer) (*http.Client, error) {
+	if o.IssuerClient != nil {
+		return o.IssuerClient, nil
+	}
 	c := o.Config
 	options := outbound.Options{
 		Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev || issuer.AllowPrivate, PrivateKey: "allowPrivate of the issuer, in auth.issuers", HTTPS: !c.Dev,
@@ -253,7 +256,7 @@ func openCredentials(o Options, known *trust) (*credentials.Keeper, error) {
 	if len(c.DataTokens) == 0 {
 		return nil, nil
 	}
-	options := credentials.Options{Dir: c.Data, Now: o.Now, Issuers: map[string]credentials.Issuer{}}
+	options := keeperOptions(o, known)
 	for _, d := range c.DataTokens {
 		source := credentials.Source{URL: d.URL, Issuer: d.Issuer, Audience: d.Audience, Scope: d.Scope, Programs: d.Programs}
 		options.Sources = append(options.Sources, source)
@@ -262,8 +265,13 @@ func openCredentials(o Options, known *trust) (*credentials.Keeper, error) {
 			options.Targets = append(options.Targets, source)
 		}
 	}
+	return credentials.Open(options)
+}
+
+func keeperOptions(o Options, known *trust) credentials.Options {
+	options := credentials.Options{Dir: o.Config.Data, Now: o.Now, Issuers: map[string]credentials.Issuer{}}
 	for url, issuer := range known.exchanges {
 		options.Issuers[url] = issuer
 	}
-	return credentials.Open(options)
+	return options
 }

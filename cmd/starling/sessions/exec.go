@@ -77,7 +77,7 @@ a second later, ends the wait.`,
 			if factsOf(session).simulated {
 				printMessages(a, warnings(messagesOf(&session.Component)))
 			} else {
-				printMessages(a, notificationWarnings(session))
+				printMessages(a, askWarnings(session))
 			}
 			if interactive {
 				return interact(cmd.Context(), a, session)

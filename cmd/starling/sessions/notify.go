@@ -18,10 +18,10 @@ func notifyText(targets []ivoa.NotifyStatus) string {
 	return display.Clean(strings.Join(parts, "; "))
 }
 
-// notificationWarnings say which notifications aren't sent as they were asked for.
-func notificationWarnings(s *ivoa.Session) (found []ivoa.Message) {
+// askWarnings say what won't be done as it was asked for: notifications, and work at other sites in the user's absence.
+func askWarnings(s *ivoa.Session) (found []ivoa.Message) {
 	for _, m := range messagesOf(&s.Component) {
-		if m.Kind == ivoa.MessageNotification {
+		if m.Kind == ivoa.MessageNotification || m.Kind == ivoa.MessageDelegation && m.Level == ivoa.LevelWarn {
 			found = append(found, m)
 		}
 	}

@@ -157,7 +157,7 @@ func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) err
 		if session.Array != nil { // also those about its files
 			printMessages(a, warnings(messagesOf(&session.Component)))
 		} else {
-			printMessages(a, notificationWarnings(session))
+			printMessages(a, askWarnings(session))
 		}
 		if a.ForPrograms() {
 			return a.WriteIVOA(session)

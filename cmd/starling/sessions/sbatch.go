@@ -78,7 +78,7 @@ func submitBatch(a *cli.App, cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if printMessages(a, notificationWarnings(session)); parsable {
+	if printMessages(a, askWarnings(session)); parsable {
 		cli.Say(a.Out, "%s", session.UUID())
 	} else {
 		cli.Say(a.Out, "Submitted batch job %s", session.UUID())

@@ -75,7 +75,7 @@ func notes(offer *ivoa.Session) (marked []string) {
 		switch {
 		case m.Level == ivoa.LevelWarn || m.Level == ivoa.LevelError:
 			marked = append(marked, "! "+m.Text)
-		case m.Kind == seriesKind, m.Kind == transferKind, m.Kind == inPlaceKind, m.Kind == ivoa.MessageExchange:
+		case m.Kind == seriesKind, m.Kind == transferKind, m.Kind == inPlaceKind, m.Kind == ivoa.MessageExchange, m.Kind == ivoa.MessageDelegation:
 			marked = append(marked, m.Text)
 		case m.Kind == placeKind && m.Values["options"] != "1":
 			marked = append(marked, strings.TrimPrefix(m.Text, m.Values["site"]+": "))

@@ -58,7 +58,7 @@ func findStarted(a *cli.App, ctx context.Context, c *client.Client, typed string
 func asOneJob(job, run *ivoa.Session) *ivoa.Session {
 	shown, meta := *run, *run.NeedMeta()
 	meta.UUID, shown.Meta, shown.Notify = job.UUID(), &meta, job.Notify
-	meta.Messages = slices.Concat(meta.Messages, notificationWarnings(job)) // the job notifies, not its run
+	meta.Messages = slices.Concat(meta.Messages, askWarnings(job)) // the job notifies, not its run
 	return &shown
 }
 

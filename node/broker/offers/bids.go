@@ -10,7 +10,6 @@ import (
 	"starling/federation/identity"
 	"starling/node/broker/request"
 	"starling/node/engine"
-	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
 	"starling/scheduling/placement"
@@ -105,10 +104,10 @@ func (q *Inquiry) prepareCustody(caller identity.Caller, encoded []byte, how Ask
 	if q.custody.Kept = true; how.Moving { // the record has the request already
 		return
 	}
-	q.origin, q.custody.Fixed = site.EncodeOrigin(store.Origin{
+	q.origin, q.custody.Fixed = q.svc.EncodeOrigin(store.Origin{
 		Request: encoded, Subject: store.SubjectOf(caller), Options: how.Options, Grants: q.storeAccess.Grants,
 		Email: request.EmailFor(q.Request.Notify, caller.Subject.Email),
-	}, q.svc.Name)
+	})
 }
 
 // custodyOf returns the custody of an offer.

@@ -3,6 +3,7 @@ package sessions
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"starling/accounting"
@@ -226,6 +227,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	accepted := tx.Change(s, func(s *store.Session) {
 		paid.apply(s, did.Caller, now)
 		brought.apply(s, now)
+		s.Messages = slices.Concat(s.Messages, brought.peerTokens.Warning(now.Time(), svc.Name, s.Sites))
 		s.Accepted, s.Span = did.Caller.Trace, did.Caller.Span
 		if why, waits := p.PendingReason(tx, s, now); waits {
 			s.Waits(why)
@@ -239,6 +241,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	svc.billing.KeepAllowances(tx, paid.spent...)
 	svc.offers.Notify(tx, offers.Traced(did.Caller, svc.offers.Siblings(set, s.ID))...)
 	tx.Record(svc.billing.PlaceHold(accepted, paid.verdict.Estimate, paid.draws, f, now), svc.audit.Allowed(did))
+	brought.peerTokens.Save(tx)
 	if brought.sealed != nil {
 		tx.Store(func(disk *store.Tx) error { return disk.PutCredentials(accepted.ID, brought.sealed) })
 	}

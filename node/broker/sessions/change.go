@@ -172,7 +172,7 @@ func (svc *Service) originFor(owner identity.Caller, s *store.Session, sites []i
 			return nil, err
 		}
 		o.Sites = sites
-		origin, fixed = site.EncodeOrigin(o, svc.Name)
+		origin, fixed = svc.EncodeOrigin(o)
 	}
 	if fixed != "" && s.Array == nil && !slices.Contains(sites, svc.Name) {
 		return nil, problem.New(problem.CodeConflict, "the job can't leave %s: %s; cancel it, and use `starling rerun --site`", svc.Name, fixed)

@@ -122,7 +122,9 @@ func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, 
 		}
 		if answer.Err != nil {
 			level := ivoa.LevelWarn
-			if fanout.IsFault(answer.Err, fanout.Refused) { // by its rules, and not by accident
+			// A node for which a job has no token would answer its user.
+			lacksToken := caller.PeerToken != nil && fanout.NeedsToken(answer.Err)
+			if fanout.IsFault(answer.Err, fanout.Refused) && !lacksToken { // by its rules, and not by accident
 				level = ivoa.LevelInfo
 			} else {
 				absent = append(absent, answer.Node)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/tracing"
@@ -12,6 +13,7 @@ import (
 	"starling/node/broker/request"
 	"starling/node/credentials"
 	"starling/node/problem"
+	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -27,12 +29,14 @@ type Acceptance struct {
 	servicesUntil time.Time
 	// holder is the array whose tokens the session uses instead; zero: none.
 	holder identity.UUID
+	// peerTokens are for the steps of a workflow.
+	peerTokens site.PeerTokens
 }
 
 // needsTokens reports whether a session can't be accepted without tokens: for its data, for the services
-// that bring them, or for its results.
+// that bring them, for its results, or for its steps.
 func (svc *Service) needsTokens(s *store.Session) bool {
-	return store.WantsToken(s) || s.Lent || len(offers.ServicesOf(svc.offers, s.Staging)) > 0
+	return store.WantsToken(s) || s.Lent || len(offers.ServicesOf(svc.offers, s.Staging)) > 0 || s.Kind == ivoa.KindWorkflow && svc.PeerKeeper != nil
 }
 
 // acquire gets what the acceptance of an offer takes, before it is decided: an
@@ -40,11 +44,17 @@ func (svc *Service) needsTokens(s *store.Session) bool {
 // refusal to that.
 func (svc *Service) acquire(ctx context.Context, caller identity.Caller, id identity.UUID, phase ivoa.SessionPhase, key string) (Acceptance, error) {
 	a := Acceptance{key: key}
-	if phase != ivoa.SessionAccepted || svc.Credentials == nil {
+	if phase != ivoa.SessionAccepted || svc.Credentials == nil && svc.PeerKeeper == nil {
 		return a, nil
 	}
 	s, err := svc.latest(caller, toAccept, id)
 	if err != nil || !s.In(store.StageOffered) || svc.Now() >= s.Expires || !svc.needsTokens(s) {
+		return a, nil
+	}
+	if s.Kind == ivoa.KindWorkflow {
+		a.peerTokens = svc.AcquirePeerTokens(ctx, caller, s.ID, svc.Require(feature.StepTokens, "sending steps to other sites with auth.delegation: exchange"))
+	}
+	if svc.Credentials == nil {
 		return a, nil
 	}
 	if caller.Loan != nil { // the ask has found that it covers them

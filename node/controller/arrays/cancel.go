@@ -121,7 +121,7 @@ func (svc *Service) cancel(ctx context.Context, s *store.Session, run store.Run)
 	case at.Node == "":
 		return false, errNoNode
 	case at.Node == svc.Name || at.Lost: // it has ended here, or is cancelled in the record
-		_, err := svc.sessions.Update(ctx, s.Array.For.Caller(), run.ID, ivoa.SetPhase(ivoa.SessionCancelled), "")
+		_, err := svc.sessions.Update(ctx, svc.absent(s), run.ID, ivoa.SetPhase(ivoa.SessionCancelled), "")
 		if problem.Is(err, problem.CodeConflict) {
 			return false, nil
 		}
@@ -130,6 +130,6 @@ func (svc *Service) cancel(ctx context.Context, s *store.Session, run store.Run)
 	node := at.Node
 	ctx, stop := context.WithTimeout(ctx, patience)
 	defer stop()
-	there, _, err := svc.Network.Cancel(ctx, s.Array.For.Caller(), node, run.ID)
+	there, _, err := svc.Network.Cancel(ctx, svc.absent(s), node, run.ID)
 	return err == nil && there != nil && there.Stopping, err
 }

@@ -40,7 +40,7 @@ func (svc *Service) countUnconfirmed(ctx context.Context, array *store.Session, 
 	if err != nil || offer.IsZero() {
 		return err
 	}
-	there, err := svc.sessions.Anywhere(ctx, array.Array.For.Caller(), offer)
+	there, err := svc.sessions.Anywhere(ctx, svc.absent(array), offer)
 	if problem.Is(err, problem.CodeNotFound) {
 		return nil
 	}

@@ -68,7 +68,7 @@ func (svc *Service) askSite(ctx context.Context, s *store.Session, run identity.
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	there, err := svc.Network.Session(ctx, store.DeferredOf(s).For.Caller(), peer.Node, run)
+	there, err := svc.Network.Session(ctx, svc.absent(s), peer.Node, run)
 	if fanout.HasNone(err) || err == nil && isOffer(there.Phase) {
 		return &loss{string(peer.Node) + " has lost its store, or was restored from a backup", true}
 	}

@@ -55,7 +55,7 @@ func (svc *Service) observePredecessors(ctx context.Context, id identity.UUID) (
 func (svc *Service) nameOfPredecessor(ctx context.Context, s *store.Session, id identity.JobID) string {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	before, err := svc.sessions.Job(ctx, store.DeferredOf(s).For.Caller(), id)
+	before, err := svc.sessions.Job(ctx, svc.absent(s), id)
 	if err != nil {
 		return ""
 	}
@@ -95,7 +95,7 @@ func (svc *Service) endOfRun(ctx context.Context, s *store.Session, id identity.
 	if session, phase := svc.RecordedRun(ctx, id); phase != "" || !lookUp || !session.IsZero() && svc.InSync() {
 		return phase
 	}
-	switch run, err := svc.sessions.Job(ctx, store.DeferredOf(s).For.Caller(), id); {
+	switch run, err := svc.sessions.Job(ctx, svc.absent(s), id); {
 	case problem.Is(err, problem.CodeNotFound):
 		return endOfArray
 	case err == nil && store.Terminal(run.Phase):

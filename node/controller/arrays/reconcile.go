@@ -149,7 +149,7 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 		svc.passOnRevision(ctx, s, made.ID)
 	}
 	if held {
-		if err := svc.sessions.ChangeRunsElsewhere(ctx, s.Array.For.Caller(), []store.Run{made}, ivoa.QueueHold); err != nil {
+		if err := svc.sessions.ChangeRunsElsewhere(ctx, svc.absent(s), []store.Run{made}, ivoa.QueueHold); err != nil {
 			svc.Log.WarnContext(site.ThreadOf(s), "a run of a held array is not held", "session", made.ID.String(), "error", err)
 		}
 	}
@@ -411,7 +411,7 @@ func (svc *Service) ask(ctx context.Context, s *store.Session, id identity.UUID)
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	there, err := svc.Network.Session(ctx, store.DeferredOf(s).For.Caller(), node, id)
+	there, err := svc.Network.Session(ctx, svc.absent(s), node, id)
 	if err != nil {
 		return nil
 	}

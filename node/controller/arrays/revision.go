@@ -66,7 +66,7 @@ func (svc *Service) passOnRevision(ctx context.Context, was *store.Session, run 
 	}
 	c := is.Revision.Change
 	c.Sites = is.Sites
-	if err := svc.sessions.ChangeRun(ctx, is.Array.For.Caller(), run, c); err != nil {
+	if err := svc.sessions.ChangeRun(ctx, svc.absent(is), run, c); err != nil {
 		svc.Log.WarnContext(site.ThreadOf(is), "a run is not changed as its array is", "session", run.String(), "error", err)
 	}
 }

@@ -19,7 +19,7 @@ func hasStopped(s *ivoa.Session) bool { return store.Terminal(s.Phase) && !s.Sto
 func (svc *Service) predecessorHasStopped(ctx context.Context, s *store.Session, id identity.JobID) bool {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	before, err := svc.sessions.Job(ctx, store.DeferredOf(s).For.Caller(), id)
+	before, err := svc.sessions.Job(ctx, svc.absent(s), id)
 	if err != nil {
 		return ctx.Err() == nil && !problem.Is(err, problem.CodeUnavailable) || !svc.isAtLivingSite(ctx, id.Session)
 	}

@@ -100,10 +100,10 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 	}
 	var origin []byte
 	if s.Custody.Kept = svc.KeepsSessions(); s.Custody.Kept {
-		origin, s.Custody.Fixed = site.EncodeOrigin(store.Origin{
+		origin, s.Custody.Fixed = svc.EncodeOrigin(store.Origin{
 			Request: stored.request, Subject: s.Array.For, Options: how.Options, Email: asked.EmailFor(request.Notify, caller.Subject.Email),
 			Grants: s.StoreAccess.Grants,
-		}, svc.Name)
+		})
 		if stored.uncopied != nil {
 			s.Custody.Fixed = stored.uncopied.Error()
 		}
@@ -115,7 +115,13 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 	if err != nil {
 		return nil, err
 	}
-	return svc.submit(ctx, caller, q, s, stored, key, origin, tokens)
+	peerTokens := svc.AcquirePeerTokens(ctx, caller, s.ID, nil)
+	if err := svc.checkLookUps(ctx, caller, request, s.Array, peerTokens); err != nil {
+		return nil, err
+	}
+	svc.askOthers(ctx, caller, q, peerTokens)
+	s.Messages = slices.Concat(s.Messages, peerTokens.Warning(svc.Now().Time(), svc.Name, s.Sites), svc.NoTakeover(svc.Now().Time()))
+	return svc.submit(ctx, caller, q, s, stored, key, origin, tokens, peerTokens)
 }
 
 // trial returns the request of an array's first run, without the data that don't exist yet.
@@ -142,9 +148,8 @@ func (svc *Service) trial(ctx context.Context, caller identity.Caller, request *
 	return first, svc.Resolve(ctx, caller, first, a.AfterAny...)
 }
 
-// submit asks for offers for the first run, and stores the array in the decision that makes them.
-func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offers.Inquiry, s *store.Session, stored packed, key string, origin, tokens []byte) (*ivoa.Session, error) {
-	svc.offers.AskOthers(ctx, caller, q)
+// submit makes offers for the first run, and stores the array in the decision that makes them.
+func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offers.Inquiry, s *store.Session, stored packed, key string, origin, tokens []byte, peerTokens site.PeerTokens) (*ivoa.Session, error) {
 	var refusal error
 	tried, _, err := svc.offers.Answer(ctx, caller, q, func(tx *engine.Tx, tried *store.OfferSet, sessions []*store.Session) {
 		if !tried.Yes() {
@@ -163,6 +168,7 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 		s.OfferSet, s.AcceptKey = svc.Mint.New(s.Created), key
 		stored.save(tx, s)
 		tx.Add(s)
+		peerTokens.Save(tx)
 		if tokens != nil {
 			tx.Store(func(disk *store.Tx) error { return disk.PutCredentials(s.ID, tokens) })
 		}

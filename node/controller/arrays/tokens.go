@@ -197,7 +197,7 @@ func (svc *Service) warnOfEnd(s *store.Session, until time.Time) {
 
 // ownerOf is the caller on whose behalf a deferred job or the runs of an array are asked for.
 func (svc *Service) ownerOf(ctx context.Context, s *store.Session) (identity.Caller, error) {
-	caller := store.DeferredOf(s).For.Caller()
+	caller := svc.absent(s)
 	caller.Trace, caller.Span = s.Accepted, s.Span
 	if s.TokensOf.IsZero() {
 		return caller, nil

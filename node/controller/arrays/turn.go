@@ -95,7 +95,7 @@ func (t *turns) take(a *store.Array, limit int) []int {
 func (svc *Service) observeFollowed(ctx context.Context, s *store.Session, indices ivoa.Indices) (due store.Ranges, ends map[identity.UUID]ivoa.SessionPhase) {
 	due, ends = s.Array.Pending(), map[identity.UUID]ivoa.SessionPhase{}
 	for _, id := range s.Array.AfterEach {
-		array, err := svc.sessions.Anywhere(ctx, s.Array.For.Caller(), id)
+		array, err := svc.sessions.Anywhere(ctx, svc.absent(s), id)
 		if err != nil || array.Array == nil {
 			if ends[id] = svc.endOfMissing(ctx, s, id, err); ends[id] == "" {
 				return nil, ends

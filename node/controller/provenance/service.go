@@ -81,7 +81,7 @@ func (svc *Service) ForDelivery(ctx context.Context, s *store.Session) (l crate.
 
 // ownerOf is the owner of a job, to read its sources.
 func (svc *Service) ownerOf(s *store.Session) identity.Caller {
-	owner := cmp.Or(s.For, s.StoreAccess.For, new(store.Subject)).Caller()
+	owner := svc.Absent(*cmp.Or(s.For, s.StoreAccess.For, new(store.Subject)), cmp.Or(s.Part.Of, s.ID))
 	owner.User = string(s.Owners.User.ID)
 	return owner
 }

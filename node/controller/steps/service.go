@@ -65,9 +65,8 @@ func (svc *Service) Caller(token string) (caller identity.Caller, err error) {
 		if err = errEnded; s == nil || s.For == nil || s.Attempt.Ref != attempt || !store.InProgress(s) {
 			return
 		}
-		err, caller = nil, s.For.Caller()
-		caller.Run = identity.Run{Session: session, Attempt: attempt}
-		caller.Subject.Run = caller.Run
+		err, caller = nil, svc.Absent(*s.For, s.ID)
+		caller.Confine(identity.Run{Session: session, Attempt: attempt})
 	})
 	return caller, err
 }

@@ -1,0 +1,89 @@
+package credentials
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"starling/api/auth/exchange"
+	"starling/federation/identity"
+)
+
+// A PeerKeeper gets the refresh tokens with which a node asks its peers for a job whose user has left. There is one for
+// each peer, since a well configured issuer exchanges no token twice. Like a Keeper, it remembers nothing.
+type PeerKeeper struct {
+	keeper *Keeper
+	want   PeerWant
+}
+
+// PeerWant returns the audience and the scope of a caller's token for a peer.
+type PeerWant func(identity.Caller, identity.NodeName) (exchange.Want, error)
+
+// OpenPeers reads the key, or makes it.
+func OpenPeers(o Options, want PeerWant) (*PeerKeeper, error) {
+	keeper, err := Open(o)
+	if err != nil {
+		return nil, err
+	}
+	return &PeerKeeper{keeper, want}, nil
+}
+
+// ErrNoRefreshToken is why a job has no token for a peer.
+var ErrNoRefreshToken = errors.New("your issuer gave no refresh token; log in with the scope offline_access, and submit the job again")
+
+// Acquire exchanges a caller's token for a refresh token for a peer, and seals it for a job. The error is for the user.
+func (k *PeerKeeper) Acquire(ctx context.Context, job identity.UUID, caller identity.Caller, peer identity.NodeName) ([]byte, error) {
+	issuer := k.keeper.Issuers[caller.Subject.Issuer]
+	if issuer == nil || caller.Token.IsZero() {
+		return nil, errors.New("your token isn't from an issuer at which this site can exchange it (auth.issuers)")
+	}
+	want, err := k.want(caller, peer)
+	if err != nil {
+		return nil, err
+	}
+	want.Offline = true
+	token, err := issuer.Exchange(ctx, caller.Token, want)
+	if refusal, is := errors.AsType[*exchange.Refusal](err); is && refusal.Code == "invalid_scope" || err == nil && token.Refresh.IsZero() {
+		return nil, ErrNoRefreshToken
+	}
+	if err != nil {
+		return nil, err
+	}
+	// A peer could exchange an access token with offline_access for a refresh token of its own.
+	scope := slices.DeleteFunc(slices.Clone(token.Scope), func(word string) bool { return word == exchange.OfflineAccess })
+	return k.keeper.seal(job, []entry{{
+		Source: Source{Issuer: caller.Subject.Issuer, Audience: want.Audience}, Words: scope, Refresh: token.Refresh.Reveal(), User: caller.User,
+	}})
+}
+
+// Fresh gets an access token of a user for what Acquire has sealed. If the issuer has replaced the refresh token,
+// replaced is to be kept instead of sealed. The error is an *Error.
+func (k *PeerKeeper) Fresh(ctx context.Context, job identity.UUID, user string, sealed []byte) (token Token, replaced []byte, err error) {
+	defer func() {
+		if err != nil {
+			err = &Error{Cause: err}
+		}
+	}()
+	kept, err := k.keeper.open(job, sealed)
+	if err != nil {
+		return token, nil, err
+	}
+	if len(kept) != 1 || kept[0].User != user { // any request can claim to be a run of another user's array
+		return token, nil, ErrNoRefreshToken
+	}
+	e := &kept[0]
+	issuer := k.keeper.Issuers[e.Source.Issuer]
+	if issuer == nil {
+		return token, nil, fmt.Errorf("this site has no client at issuer %s any more", e.Source.Issuer)
+	}
+	got, err := issuer.Refresh(ctx, identity.NewSecret(e.Refresh), exchange.Want{Audience: e.Source.Audience, Scope: e.Words})
+	if err != nil {
+		return token, nil, err
+	}
+	if next := got.Refresh.Reveal(); next != "" && next != e.Refresh {
+		e.Refresh = next
+		replaced, err = k.keeper.seal(job, kept)
+	}
+	return Token{Secret: got.Access, Expires: got.Expires}, replaced, err
+}
