@@ -333,7 +333,7 @@ func TestPolicyAndLimitsHoldForWhatABrokerOffers(t *testing.T) {
 		assert.Equal(t, map[string]int{"REJECTED": 4}, w.broker.Phases())
 
 		w = withPolicy(policy.Config{Rules: []policy.RuleConfig{rule("closed", "true")}})
-		assert.Contains(t, textOf(w.askAbroad().Meta), "abroad: not asked: test refuses the request")
+		assert.Contains(t, textOf(w.askAbroad().Meta), "abroad: test refuses the request")
 		assert.Empty(t, w.broker.Phases())
 
 		w = withPolicy(policy.Config{Rules: []policy.RuleConfig{rule("small", "cores.min > 2")}})

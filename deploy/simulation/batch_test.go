@@ -10,27 +10,61 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"starling/federation/backoff"
 	"starling/node/config"
 	"starling/node/executor"
 )
 
-// fillBatch has programs wait at the site's executors, as in a full batch system.
+// batchSystem stands before a site's executors once it has been full. It hands out their cores.
+type batchSystem struct {
+	mu         sync.Mutex
+	used, full bool
+	admitted   time.Time // the last program, which the witness has seen a moment later
+}
+
+// fillBatch has programs wait at the site's executors.
 func (s *site) fillBatch(full bool) {
 	s.f.note("FAULT the batch system of %s is full: %t", s.name, full)
-	s.batchFull.Store(full)
+	s.batch.mu.Lock()
+	defer s.batch.mu.Unlock()
+	s.batch.used, s.batch.full = true, full
+}
+
+// admit reports whether a program may start. Until the system has been full, it leaves the count of cores to the node.
+func (b *batchSystem) admit(p *program) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	d := p.attempt.Despatch
+	if !b.used || p.attempt.State.Run {
+		return true
+	}
+	taken := int(d.Resources.Cores)
+	for _, s := range p.site.f.startsWhere(func(s start) bool { return s.site == p.site.name && s.executor == p.name && s.end == "" }) {
+		taken += s.cores
+	}
+	if b.full && d.Gang == nil || taken > machineCores || time.Since(b.admitted) < time.Millisecond {
+		return false
+	}
+	b.admitted = time.Now()
+	return true
 }
 
 // awaitBatchSystem reports whether the program may start.
 func (p *program) awaitBatchSystem(ctx context.Context, action string) bool {
-	if p.site.batchFull.Load() && p.attempt.Despatch.Gang == nil {
-		var start time.Time // that of a small job isn't estimated
-		if p.attempt.Despatch.Resources.Memory > 1 {
-			start = time.Now().Add(5 * time.Hour)
-		}
-		p.attempt.Report.Waiting(action, "others have all machines", start)
-		return waitWhile(ctx, &p.site.batchFull) == nil
+	if p.site.batch.admit(p) {
+		return true
 	}
-	return true
+	var start time.Time // that of a small job isn't estimated
+	if p.attempt.Despatch.Resources.Memory > 1 {
+		start = time.Now().Add(5 * time.Hour)
+	}
+	p.attempt.Report.Waiting(action, "others have all machines", start)
+	for backoff.Sleep(ctx, time.Second) {
+		if p.site.batch.admit(p) {
+			return true
+		}
+	}
+	return false
 }
 
 func (m *machine) replyToProposals(ctx context.Context, report executor.Reporter) (stop func()) {

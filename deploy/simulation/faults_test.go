@@ -26,9 +26,9 @@ type faults struct {
 	skew                         atomic.Int64 // nanoseconds
 	broken                       sync.Map     // the names of executors that fail every attempt
 	unmounted                    sync.Map     // the names of executors at which every program fails at once
-	batchFull                    atomic.Bool  // its executors' jobs wait in a batch system
-	refusesTime                  atomic.Bool  // that system gives no job more time
-	foreign                      atomic.Bool  // its executors have no probe, and a failure code of their own
+	batch                        batchSystem
+	refusesTime                  atomic.Bool // its batch system gives no job more time
+	foreign                      atomic.Bool // its executors have no probe, and a failure code of their own
 }
 
 // kill is kill -9 of the node. Its programs and the other executor go on.

@@ -138,7 +138,7 @@ func (p *program) run(ctx context.Context, action string) (*despatch.Completion,
 	if p.process.killed.Load() {
 		return nil, executor.ErrDetached
 	}
-	if !a.State.Started(action) && !p.awaitBatchSystem(ctx, action) {
+	if !p.awaitBatchSystem(ctx, action) {
 		return work.Stopped(ctx)
 	}
 	a.Report.Started(action)

@@ -123,6 +123,9 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 	host := fmt.Sprintf("127.%d.%d.1", unique>>8, unique&255)
 	s.url = "https://" + host + ":8443"
 	init := []string{"init", "--dir", s.etc, "--data", s.etc + "-node", "--url", s.url, "--operators", "operators/" + s.name}
+	if delegation == "exchange" {
+		init = append(init, "--proofs", "off")
+	}
 	if first := f.sites[0]; s == first {
 		f.asRoot(t, append(init, "--name", s.name, "--issuer", f.issuer, "--proposals", "proposals/{proposal}")...)
 	} else {
@@ -133,7 +136,7 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 
 	config, edits := filepath.Join(s.etc, "site.yaml"), []string{"0.0.0.0", host}
 	if delegation == "exchange" {
-		edits = append(edits, "\nauth:\n", "\nauth:\n  delegation: exchange\n  proofs: false\n",
+		edits = append(edits, "\nauth:\n", "\nauth:\n  delegation: exchange\n",
 			"      login:", fmt.Sprintf("      exchange: {clientID: %s, secretFile: %s.secret}\n      login:", s.name, s.etc))
 	}
 	write(t, config, strings.NewReplacer(edits...).Replace(read(t, config))+siteSettings)

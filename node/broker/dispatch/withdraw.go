@@ -6,7 +6,6 @@ import (
 
 	"starling/api/despatch"
 	"starling/federation/backoff"
-	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
@@ -24,13 +23,13 @@ const (
 )
 
 // Withdraw takes a session back if it is [store.Withdrawable], and waits until its attempt has ended. Any other is left alone.
-func (svc *Service) Withdraw(ctx context.Context, id identity.UUID) error {
+func (svc *Service) Withdraw(ctx context.Context, job *store.Session) error {
 	ctx, cancel := context.WithTimeout(ctx, withdrawTimeout)
 	defer cancel()
 	for {
 		var leaving bool
 		svc.Engine.Decide(func(tx *engine.Tx) {
-			s := svc.withdraw(tx, tx.Session(id))
+			s := svc.withdraw(tx, tx.Session(job.ID))
 			leaving = s.In(store.StageStopping) && s.Attempt.Withdrawn
 		})
 		if !leaving {

@@ -92,6 +92,9 @@ func (q *Inquiry) putWantedFirst(set *store.OfferSet) {
 			others = append(others, m)
 		case m.Kind == messageNotAsked:
 			wanted = append(wanted, ivoa.NewMessage(set.Created.Time(), ivoa.LevelError, m.Kind, strings.Replace(m.Template, "not asked: ", "", 1), pairsOf(m.Values)...))
+		case m.Kind == messageAsked && strings.HasPrefix(m.Template, "{site} is left out"):
+			m.Level = ivoa.LevelError
+			wanted = append(wanted, m)
 		default:
 			wanted = append(wanted, m)
 		}

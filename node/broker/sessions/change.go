@@ -62,7 +62,7 @@ func (svc *Service) changeRequest(ctx context.Context, caller identity.Caller, i
 	caller.Via = nil // what follows are this node's own requests
 	r, err := svc.checkChange(ctx, caller, s, c)
 	if err == nil {
-		err = svc.dispatch.Withdraw(ctx, id)
+		err = svc.dispatch.Withdraw(ctx, s)
 	}
 	if err == nil {
 		s, err = svc.commitChange(ctx, did, s, r)

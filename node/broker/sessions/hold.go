@@ -52,10 +52,11 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 		return nil, err
 	}
 	if change.QueueChange == ivoa.QueueHold {
-		if _, err := svc.latest(caller, p, id); err != nil {
-			return nil, err
+		s, err := svc.latest(caller, p, id)
+		if err == nil {
+			err = svc.dispatch.Withdraw(ctx, s)
 		}
-		if err := svc.dispatch.Withdraw(ctx, id); err != nil {
+		if err != nil {
 			return nil, err
 		}
 	}

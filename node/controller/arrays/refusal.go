@@ -104,19 +104,14 @@ func reasonOf(err error) string {
 	if objections := objectionsOf(err); len(objections) > 0 {
 		return objections[0].Text
 	}
-	if leftOut := messagesOf(err, ivoa.LevelWarn); len(leftOut) > 0 { // the only sites that it is for couldn't be asked
-		return leftOut[len(leftOut)-1].Text
-	}
 	return cmp.Or(problem.Reason(err), err.Error())
 }
 
 // objectionsOf returns the reasons of a NO; none for any other error.
-func objectionsOf(err error) []ivoa.Message { return messagesOf(err, ivoa.LevelError) }
-
-func messagesOf(err error, level ivoa.Level) []ivoa.Message {
+func objectionsOf(err error) []ivoa.Message {
 	refused, is := errors.AsType[*problem.Problem](err)
 	if !is || refused.Offers == nil || refused.Offers.Meta == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(refused.Offers.Meta.Messages), func(m ivoa.Message) bool { return m.Level != level })
+	return slices.DeleteFunc(slices.Clone(refused.Offers.Meta.Messages), func(m ivoa.Message) bool { return m.Level != ivoa.LevelError })
 }

@@ -225,7 +225,7 @@ func (svc *Service) handOver(ctx context.Context, c candidate, drained bool) (go
 		return false, err
 	}
 	if c.inBatchSystem { // only now, since it loses its place there. If it isn't given back, letGo declines the bid
-		_ = svc.dispatch.Withdraw(ctx, c.id)
+		_ = svc.dispatch.Withdraw(ctx, k.Described)
 	}
 	return svc.letGo(ctx, k, bid, cmp.Or(c.failing, reasonToMove(svc.Name, c.here, bid.Move.There, drained)), mayMoveNow)
 }
