@@ -142,19 +142,24 @@ lookup() {
 	false
 }
 
-# size works out the step's numbers of tasks and nodes.
+# size works out the step's numbers of tasks and nodes. As in Slurm, the job's number of tasks holds unless the step
+# has its own, or has its own number of nodes and there is a number of tasks per node.
 size() {
-	_listed=0
+	_listed=
 	IFS=,
 	for _host in $_wanted; do
-		case ,$_hosts, in *",$_host,"*) _listed=$((_listed + 1)) ;; *) refuse "$_host is none of the job's nodes: $_hosts" ;; esac
+		case ,$_hosts, in *",$_host,"*) ;; *) refuse "$_host is none of the job's nodes: $_hosts" ;; esac
+		case $_listed, in *",$_host,"*) ;; *) _listed=$_listed,$_host ;; esac
 	done
-	IFS=$_ifs
-	[ -z "$_wanted" ] || _machines=$_listed
-	: "${_nodes:=$_machines}" "${_tasks:=${_each:+$((_each * _nodes))}}" "${_tasks:=${SLURM_NTASKS:-$_nodes}}"
+	set -- ${_listed#,}
+	IFS=$_ifs _listed=$#
+	_count=${_each:-$SLURM_NTASKS_PER_NODE}
+	[ -n "$_nodes" ] && [ -n "$_count" ] || : "${_tasks:=$SLURM_NTASKS}"
+	: "${_nodes:=$_machines}" "${_tasks:=$((${_count:-1} * _nodes))}"
 	[ "$_nodes" -le "$_machines" ] || refuse "the step needs $_nodes nodes, and can have $_machines"
 	[ "$_nodes" -le "$_tasks" ] || _nodes=$_tasks
-	[ "$_tasks" -le $((${_each:-$_tasks} * _nodes)) ] || refuse "$_tasks tasks don't fit on $_nodes nodes with $_each on each"
+	[ "$_tasks" -le $((${_each:-$_tasks} * _nodes)) ] ||
+		echo "srun: --ntasks-per-node is ignored, since the step has $_tasks tasks on $_nodes nodes; set --ntasks too" >&2
 }
 
 # room succeeds if machine $_node has free cores for $_count tasks, and lists them in $_free. A step's memory counts
@@ -172,12 +177,14 @@ room() {
 }
 
 # place succeeds if enough machines have room. It sets $_placed to their MACHINE:TASKS. Consecutive tasks share one.
+# The step has the nodes of --nodelist, and as many others as it needs.
 place() {
-	_placed= _claims= _names= _node=-1 _taken=0 _rest=$_hosts,
+	_placed= _claims= _names= _node=-1 _taken=0 _rest=$_hosts, _others=$((_nodes - _listed))
 	while [ -n "$_rest" ] && [ $_taken -lt "$_nodes" ]; do
 		_host=${_rest%%,*} _rest=${_rest#*,} _node=$((_node + 1)) _count=$(((_tasks + _nodes - 1 - _taken) / _nodes))
-		case ,${_wanted:-$_host}, in *",$_host,"*) ;; *) continue ;; esac
+		case ,$_wanted, in *",$_host,"*) _other=0 ;; *) _other=1; [ $_others -gt 0 ] || continue ;; esac
 		[ -n "$_overlap" ] || room || continue
+		_others=$((_others - _other))
 		_placed=${_placed:+$_placed,}$_node:$_count _names=${_names:+$_names,}$_host _claims="$_claims $_free" _taken=$((_taken + 1))
 	done
 	[ $_taken = "$_nodes" ]
@@ -280,7 +287,7 @@ if [ "$1" = --as ]; then
 	exit
 fi
 
-_memory=0 _cpu_memory=0 _overlap=$SLURM_STEP_ID
+_memory=0 _cpu_memory=0 _overlap=$SLURM_STEP_ID${SLURM_OVERLAP+yes}
 while [ $# -gt 0 ]; do
 	_word=$1
 	case $_word in
@@ -303,7 +310,7 @@ done
 size
 identify $$
 _me=$_id
-if [ -n "$_overlap" ]; then place; else claim; fi || refuse "--nodelist names a node twice"
+if [ -n "$_overlap" ]; then place; else claim; fi
 
 echo "$_me" >>"$_dir/steps"
 _step=$(grep -nxF "$_me" "$_dir/steps")
