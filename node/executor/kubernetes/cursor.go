@@ -18,10 +18,14 @@ type cursor struct {
 	Last    time.Time `json:"last"`             // the anchor's timestamp
 	Same    int       `json:"same"`             // how many lines in a row have it, up to the anchor
 	Partial int64     `json:"partial,omitzero"` // bytes copied of an anchor whose end hasn't come
+	Long    bool      `json:"long,omitzero"`    // the anchor came in parts, so it may go on in the next file
+	Final   bool      `json:"final,omitzero"`   // the anchor is known to end its file
 
-	First   time.Time `json:"first,omitzero"`  // the first line's timestamp
-	Newest  time.Time `json:"newest,omitzero"` // the highest one
-	Rotated bool      `json:"gaps,omitempty"`  // the anchor was missing once
+	First  time.Time `json:"first,omitzero"`  // the first line's timestamp
+	Newest time.Time `json:"newest,omitzero"` // the highest one
+	Gap    bool      `json:"gaps,omitempty"`  // the anchor was missing once, with what may have come after it
+
+	reached bool // the present request has got as far as the anchor
 }
 
 const (
@@ -29,6 +33,8 @@ const (
 	entryBytes = 16 << 10
 	// stampShape is a timestamp in a log, with 0 for any digit.
 	stampShape = "0000-00-00T00:00:00.000000000Z "
+	// secondShape is how it begins in any time zone.
+	secondShape = "0000-00-00T00:00:00"
 )
 
 // rotatedBefore reports whether a log lacks all that was copied, given its first timestamp, or zero if it is empty.
@@ -39,11 +45,12 @@ func (at *cursor) rotatedBefore(head time.Time) bool {
 // copy writes what comes after the anchor.
 func (at *cursor) copy(to io.Writer, from io.Reader) error {
 	log := bufio.NewReaderSize(from, entryBytes)
-	when, err := readStamp(log)
+	at.reached = false
+	when, err := nextStamp(log)
 	switch {
 	case err != nil && err != io.EOF, at.Last.IsZero():
 	case at.rotatedBefore(when):
-		at.Rotated = true
+		at.Gap = at.Gap || !at.Final
 	default:
 		if err = at.seek(to, log, when); err == nil {
 			when, err = readStamp(log)
@@ -71,7 +78,7 @@ func (at *cursor) seek(to io.Writer, log *bufio.Reader, when time.Time) error {
 		}
 		err := readLine(log, func([]byte) error { return nil })
 		if err == nil {
-			when, err = readStamp(log)
+			when, err = nextStamp(log)
 		}
 		if err == io.EOF {
 			return errors.New("the pod's log ends before the last line that was read of it")
@@ -81,6 +88,7 @@ func (at *cursor) seek(to io.Writer, log *bufio.Reader, when time.Time) error {
 		}
 	}
 	skip := at.Partial
+	at.reached = true
 	return readLine(log, func(part []byte) error {
 		old := min(skip, int64(len(part)))
 		if skip -= old; at.Partial == 0 || old == int64(len(part)) {
@@ -112,11 +120,34 @@ func (at *cursor) newLine(to io.Writer, when time.Time) func([]byte) error {
 
 func (at *cursor) write(to io.Writer, part []byte) error {
 	at.Size += int64(len(part))
+	at.Long, at.Final, at.reached = at.Partial > 0 || part[len(part)-1] != '\n', false, true
 	if at.Partial += int64(len(part)); part[len(part)-1] == '\n' {
 		at.Partial = 0
 	}
 	_, err := to.Write(part)
 	return err
+}
+
+// nextStamp reads the timestamp of the next line that has one. If sinceTime falls within a long line, a kubelet sends
+// the rest of that line without any. Such a line precedes the anchor, so it has been copied.
+func nextStamp(log *bufio.Reader) (time.Time, error) {
+	var skipped string
+	for {
+		stamped, err := begins(log, secondShape)
+		switch {
+		case stamped:
+			return readStamp(log)
+		case err == io.EOF && skipped != "": // a kubelet writes its errors into the log
+			return time.Time{}, fmt.Errorf("the kubelet says %.200q", skipped)
+		case err == io.EOF:
+			return readStamp(log)
+		case err != nil:
+			return time.Time{}, err
+		}
+		if err := readLine(log, func(part []byte) error { skipped = string(part); return nil }); err != nil && err != io.EOF {
+			return time.Time{}, err
+		}
+	}
 }
 
 // readStamp reads the timestamp with which a line begins; io.EOF if there is no more line.
@@ -157,15 +188,23 @@ func readLine(log *bufio.Reader, use func(part []byte) error) error {
 
 // skipStamp drops the timestamp that kubelets before 1.26 put before every entry of a long line.
 func skipStamp(log *bufio.Reader) error {
-	for i, want := range []byte(stampShape) {
+	stamped, err := begins(log, stampShape)
+	if stamped {
+		_, err = log.Discard(len(stampShape))
+	}
+	if err == io.EOF {
+		return nil
+	}
+	return err
+}
+
+// begins reports whether the next bytes have a shape. It waits for no more of them than it needs.
+func begins(log *bufio.Reader, shape string) (bool, error) {
+	for i, want := range []byte(shape) {
 		text, err := log.Peek(i + 1)
-		if err != nil && err != io.EOF {
-			return err
-		}
 		if err != nil || text[i] != want && (want != '0' || text[i] < '0' || text[i] > '9') {
-			return nil
+			return false, err
 		}
 	}
-	_, err := log.Discard(len(stampShape))
-	return err
+	return true, nil
 }

@@ -40,7 +40,7 @@ func TestALogIsCopiedWholeHoweverOften(t *testing.T) {
 		}
 		require.NoError(t, c.copy(&out, strings.NewReader(log)))
 		assert.Equal(t, want, out.String())
-		assert.False(t, c.Rotated)
+		assert.False(t, c.Gap)
 	})
 }
 

@@ -86,7 +86,13 @@ func (l *podLog) stuck(ctx context.Context) bool {
 		return false
 	}
 	head, err := l.head(ctx)
-	return err == nil && l.at.rotatedBefore(head)
+	if err != nil || !l.at.rotatedBefore(head) {
+		return false
+	}
+	if l.at.reached && (head.IsZero() || !l.at.Long) { // a follower that is silent has sent all of its file
+		l.at.Final = true
+	}
+	return true
 }
 
 // head returns the first timestamp of the log's present file; zero if that is empty.

@@ -56,7 +56,9 @@ func (s *System) finishOutput(ctx context.Context, order *batch.Job, pod *kube.P
 	switch {
 	case err != nil:
 		err = fmt.Errorf("the end of the output may be missing: the pod's log can't be read: %w", err)
-	case rotated: // even a follower can miss lines then, or a whole file, and nothing shows whether it has
+	case rotated && !l.at.Gap: // a kubelet drops what reaches the old file after it has opened the new, and nothing shows it
+		return warn(order, "Kubernetes rotated the log. It was read throughout, but lines printed at that moment can be missing. "+advice)
+	case rotated:
 		err = errors.New("the output may be incomplete: the program printed more than Kubernetes keeps in a log. " + advice)
 	default:
 		return nil
@@ -69,7 +71,7 @@ func (l *podLog) finish(ctx context.Context, timeout time.Duration) (rotated boo
 	deadline := time.Now().Add(timeout)
 	for retry := (backoff.Backoff{Min: 100 * time.Millisecond, Max: quietTimeout}); ; {
 		err = l.read(ctx, false, func() bool { return false })
-		if rotated = l.at.Rotated; err == nil && !l.at.First.IsZero() {
+		if rotated = l.at.Gap; err == nil && !l.at.First.IsZero() {
 			var head time.Time
 			head, err = l.head(ctx)
 			rotated = !head.Equal(l.at.First)

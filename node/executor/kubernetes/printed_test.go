@@ -61,37 +61,60 @@ func echoing(t *testing.T, s *System) (*batch.Job, *os.File) {
 	return order, pipe
 }
 
+// A progress bar is one line. The kubelet answers from the middle of it, without a timestamp.
+func TestALogIsResumedAfterALineThatTookAMinute(t *testing.T) {
+	t.Parallel()
+	c := kubernetestest.New(t, os.TempDir())
+	s := newSystem(t, c)
+	order, pipe := echoing(t, s)
+	bar := strings.Repeat("\r 42% ##", entryBytes/8)
+	pipe.WriteString(bar)
+	awaitLog(t, s, order, bar)
+	c.AdvanceClock(time.Minute)
+	pipe.WriteString(bar + "\ndone\n")
+	awaitLog(t, s, order, bar+bar+"\ndone\n")
+	pipe.Close()
+	assert.Nil(t, ended(t, s, order).Failure)
+	assert.Equal(t, bar+bar+"\ndone\n", printed(order, work.StdoutFile))
+}
+
 func TestALogIsFollowedAcrossARotation(t *testing.T) {
 	t.Parallel()
-	for _, old := range []bool{false, true} {
-		c := kubernetestest.New(t, os.TempDir())
-		if old {
-			c.OldKubelet()
-		}
-		s := newSystem(t, c)
-		order, pipe := echoing(t, s)
-		before, want := c.Requests(), ""
-		running, stop := context.WithCancel(t.Context())
-		var observing sync.WaitGroup
-		observing.Go(func() { s.Observe(running, order) })
-		say := func(line string) {
-			pipe.WriteString(line + "\n")
-			want += line + "\n"
-			awaitOutput(t, order, want)
-		}
-		for range 10 {
-			say("a line")
-		}
-		assert.Equal(t, 2, c.Requests()-before, "to find the pod, and to follow")
-		say(strings.Repeat("x", minRotatedBytes))
-		c.Rotate()
-		say("in the next file")
-		pipe.Close()
-		stop()
-		observing.Wait()
-		assert.NotNil(t, ended(t, s, order).Failure, "a kubelet may have dropped lines unseen")
-		assert.Len(t, printed(order, work.StdoutFile), len(want))
-		assert.Contains(t, printed(order, work.StderrFile), "the output may be incomplete")
+	for name, test := range map[string]struct{ old, silent bool }{"current": {}, "old": {old: true}, "nothing follows": {silent: true}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := kubernetestest.New(t, os.TempDir())
+			if test.old {
+				c.OldKubelet()
+			}
+			s := newSystem(t, c)
+			order, pipe := echoing(t, s)
+			before, want := c.Requests(), ""
+			running, stop := context.WithCancel(t.Context())
+			var observing sync.WaitGroup
+			observing.Go(func() { s.Observe(running, order) })
+			say := func(line string) {
+				pipe.WriteString(line + "\n")
+				want += line + "\n"
+				awaitOutput(t, order, want)
+			}
+			say(strings.Repeat("x", minRotatedBytes))
+			for range 10 {
+				say("a line")
+			}
+			assert.Equal(t, 2, c.Requests()-before, "to find the pod, and to follow")
+			if c.Rotate(); test.silent {
+				require.Eventually(t, func() bool { return c.Requests()-before >= 4 }, testPatience, 5*time.Millisecond, "to see the new file, and to follow it")
+			} else {
+				say("in the next file")
+			}
+			pipe.Close()
+			stop()
+			observing.Wait()
+			assert.Nil(t, ended(t, s, order).Failure)
+			assert.Len(t, printed(order, work.StdoutFile), len(want))
+			assert.Contains(t, printed(order, work.StderrFile), "Kubernetes rotated the log")
+		})
 	}
 }
 

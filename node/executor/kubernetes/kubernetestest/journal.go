@@ -16,6 +16,7 @@ type journal struct {
 	mu     sync.Mutex
 	file   *logFile // the newest
 	closed bool
+	ahead  time.Duration // of the real clock
 	news   chan struct{} // closed at the next change
 }
 
@@ -44,6 +45,14 @@ func (c *Cluster) Rotate() {
 	}
 }
 
+// AdvanceClock dates what pods print from now on later.
+func (c *Cluster) AdvanceClock(by time.Duration) {
+	for _, found := range c.logs.Range {
+		j := found.(*journal)
+		j.change(func() { j.ahead += by })
+	}
+}
+
 // entry is a line, or a part of one that is long.
 type entry struct {
 	at   time.Time
@@ -65,7 +74,7 @@ func (j *journal) add(text []byte) {
 		if j.file.size > longestLog {
 			j.file = &logFile{}
 		}
-		j.file.entries, j.file.size = append(j.file.entries, entry{at, bytes.Clone(text)}), j.file.size+len(text)
+		j.file.entries, j.file.size = append(j.file.entries, entry{at.Add(j.ahead), bytes.Clone(text)}), j.file.size+len(text)
 	})
 }
 
@@ -120,14 +129,15 @@ func (c *Cluster) log(w http.ResponseWriter, r *http.Request, name string) {
 			entries = entries[max(0, len(entries)-tail):]
 		}
 		for _, e := range entries {
+			stamped := begins || old
+			begins = bytes.HasSuffix(e.text, []byte("\n")) // a kubelet notes this also for an entry that it skips
 			if e.at.Before(since) {
 				continue
 			}
-			if (begins || old) && query.Get("timestamps") == "true" {
+			if stamped && query.Get("timestamps") == "true" {
 				_, _ = w.Write([]byte(e.at.UTC().Format("2006-01-02T15:04:05.000000000Z07:00 ")))
 			}
 			_, _ = w.Write(e.text)
-			begins = bytes.HasSuffix(e.text, []byte("\n"))
 		}
 		_ = http.NewResponseController(w).Flush()
 	})
