@@ -5,7 +5,7 @@
 set -eu
 root=$1 prefix=$2 program=$3 runnable=${4:-$3}
 share=$root$prefix/share
-mkdir -p "$root$prefix/bin" "$share/man/man1" "$share/doc/starling" "$root$prefix/lib/systemd/system" "$root$prefix/lib/sysusers.d" \
+mkdir -p "$root$prefix/bin" "$share/man/man1" "$share/doc/starling" "$share/starling/apparmor" "$root$prefix/lib/systemd/system" "$root$prefix/lib/sysusers.d" \
 	"$share/bash-completion/completions" "$share/zsh/site-functions" "$share/zsh/vendor-completions" "$share/fish/vendor_completions.d"
 install -m 755 "$program" "$root$prefix/bin/starling"
 [ ! -f "$program-node" ] || install -m 755 "$program-node" "$root$prefix/bin/starling-node"
@@ -22,3 +22,7 @@ for unit in starling starling-executor; do
 	sed "s|/usr/local/bin/starling|$prefix/bin/starling|" "deploy/systemd/$unit.service" >"$root$prefix/lib/systemd/system/$unit.service"
 done
 cp deploy/systemd/starling.sysusers "$root$prefix/lib/sysusers.d/starling.conf"
+# Not in /etc/apparmor.d: older parsers refuse them, and the machine may have its own for bwrap.
+for profile in bwrap starling; do
+	sed "s|/usr/local/bin/starling|$prefix/bin/starling|" "deploy/apparmor/$profile" >"$share/starling/apparmor/$profile"
+done

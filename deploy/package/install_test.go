@@ -29,7 +29,10 @@ func TestWhatIsInstalledNeedsNothingOfTheRepository(t *testing.T) {
 	unit, err := os.ReadFile(filepath.Join(at, "lib/systemd/system/starling.service"))
 	require.NoError(t, err)
 	assert.Contains(t, string(unit), "ExecStart=/opt/starling/bin/starling serve")
-	for _, file := range []string{"share/man/man1/starling-run.1", "share/bash-completion/completions/starling", "share/doc/starling/docs/install.md", "share/doc/starling/configuration.yaml", "lib/sysusers.d/starling.conf"} {
+	profile, err := os.ReadFile(filepath.Join(at, "share/starling/apparmor/starling"))
+	require.NoError(t, err)
+	assert.Contains(t, string(profile), "profile starling /opt/starling/bin/starling{,-node} ")
+	for _, file := range []string{"share/starling/apparmor/bwrap", "share/man/man1/starling-run.1", "share/bash-completion/completions/starling", "share/doc/starling/docs/install.md", "share/doc/starling/configuration.yaml", "lib/sysusers.d/starling.conf"} {
 		info, err := os.Stat(filepath.Join(at, file))
 		require.NoError(t, err)
 		assert.NotZero(t, info.Size(), file)

@@ -70,7 +70,7 @@ func destination(packet []byte, machines int) (rank int, known bool) {
 	return rank, rank >= 0 && rank < machines && privateAddress(rank) == netip.AddrFrom4([4]byte(packet[16:20]))
 }
 
-// CheckPrivate says why this machine can't have private networks; nil: as far as can be seen, it can.
+// CheckPrivate says why this user can't have the device of private networks.
 func CheckPrivate() error {
 	tun, err := os.OpenFile("/dev/net/tun", os.O_RDWR, 0)
 	if err != nil {
@@ -79,28 +79,39 @@ func CheckPrivate() error {
 	return tun.Close()
 }
 
+// TryPrivate makes a private network, as a job would, with the command that starts `starling shim`.
+func TryPrivate(shimCommand []string) error {
+	runtime.LockOSThread() // the child dies with the thread that started it
+	defer runtime.UnlockOSThread()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	enter := slices.Concat(shimCommand, []string{Command, roleEnter, "/dev/stdin", "/bin/sh", "-c", ":"})
+	child := exec.CommandContext(ctx, enter[0], enter[1:]...)
+	var said strings.Builder
+	child.Stdin, child.Stderr = strings.NewReader("{}"), &said
+	tun, err := startInNetwork(child)
+	if err != nil {
+		return err
+	}
+	defer tun.Close()
+	if err := child.Wait(); err != nil {
+		return fmt.Errorf("%w: %s", err, strings.TrimSpace(said.String()))
+	}
+	return nil
+}
+
 // runNetwork starts argv in a new network namespace, and carries its packets until it has ended.
 func runNetwork(s *Spec, file string, argv []string) (int, error) {
 	runtime.LockOSThread()                                  // the child dies with the thread that started it
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGTERM) // the programs need their network while they end
-	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC, 0)
+	enter := commandOf("/proc/self/exe", roleEnter, file, argv...)
+	child := exec.Command(enter[0], enter[1:]...)
+	child.Stdin, child.Stdout, child.Stderr = os.Stdin, os.Stdout, os.Stderr
+	tun, err := startInNetwork(child)
 	if err != nil {
 		return 1, err
 	}
-	theirs := os.NewFile(uintptr(pair[1]), "handover")
-	enter := commandOf("/proc/self/exe", roleEnter, file, argv...)
-	child := exec.Command(enter[0], enter[1:]...)
-	child.Stdin, child.Stdout, child.Stderr, child.ExtraFiles = os.Stdin, os.Stdout, os.Stderr, []*os.File{theirs}
-	child.SysProcAttr = shim.Namespaces(&syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL})
-	child.SysProcAttr.Cloneflags = child.SysProcAttr.Cloneflags&syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET
-	if len(child.SysProcAttr.AmbientCaps) > 0 {
-		child.SysProcAttr.AmbientCaps = []uintptr{unix.CAP_NET_ADMIN}
-	}
-	if err := child.Start(); err != nil {
-		return 1, fmt.Errorf("make the job's private network: %w", err)
-	}
-	theirs.Close()
-	if tun := receiveDevice(pair[0]); tun != nil { // else the child says why
+	if tun != nil { // else the child says why
 		if _, err := s.serve(networkService, func(c net.Conn) { deliver(c, tun) }); err != nil {
 			return 1, err
 		}
@@ -109,6 +120,26 @@ func runNetwork(s *Spec, file string, argv []string) (int, error) {
 	_ = child.Wait() // its status says it all
 	time.Sleep(linger)
 	return statusOf(child.ProcessState), nil
+}
+
+// startInNetwork starts a process of roleEnter in a new network namespace, and returns its device; nil if it makes none.
+func startInNetwork(child *exec.Cmd) (*os.File, error) {
+	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer unix.Close(pair[0])
+	theirs := os.NewFile(uintptr(pair[1]), "handover")
+	child.ExtraFiles, child.SysProcAttr = []*os.File{theirs}, shim.Namespaces(&syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL})
+	child.SysProcAttr.Cloneflags = child.SysProcAttr.Cloneflags&syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET
+	if len(child.SysProcAttr.AmbientCaps) > 0 {
+		child.SysProcAttr.AmbientCaps = []uintptr{unix.CAP_NET_ADMIN}
+	}
+	err = child.Start()
+	if theirs.Close(); err != nil {
+		return nil, fmt.Errorf("make the job's private network: %w", err)
+	}
+	return receiveDevice(pair[0]), nil
 }
 
 func receiveDevice(socket int) *os.File {

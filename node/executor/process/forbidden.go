@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// forbidden says what keeps bubblewrap from working on this machine, as far as its error and
+// forbidden says what keeps bubblewrap or a private network from working on this machine, as far as the error and
 // the kernel's settings tell, and how to allow it.
 func forbidden(said error, settings string) string {
 	is := func(name, value string) bool {
@@ -16,7 +16,7 @@ func forbidden(said error, settings string) string {
 	case strings.Contains(said.Error(), "Function not implemented"):
 		return "it needs the system call openat2, which Linux has since 5.6, and which systemd forbids with RestrictSUIDSGID: set RestrictSUIDSGID=no in the unit"
 	case is("kernel/apparmor_restrict_unprivileged_userns", "1"):
-		return "AppArmor forbids it user namespaces, as Ubuntu does: give /usr/bin/bwrap a profile that allows them (docs/configure/executors.md has one), or `sysctl kernel.apparmor_restrict_unprivileged_userns=0` for all programs"
+		return "AppArmor forbids it user namespaces, as Ubuntu does: install the profiles in /usr/share/starling/apparmor (see docs/configure/executors.md), or `sysctl kernel.apparmor_restrict_unprivileged_userns=0` for all programs"
 	case is("kernel/unprivileged_userns_clone", "0"):
 		return "the kernel forbids user namespaces: `sysctl kernel.unprivileged_userns_clone=1`"
 	case is("user/max_user_namespaces", "0"):

@@ -36,10 +36,18 @@ func (b *Backend) Fabric() (*despatch.Fabric, error) {
 		return nil, fmt.Errorf("this machine has no address in %s", strings.Join(o.Networks, ", "))
 	}
 	name := strings.Join(slices.Sorted(slices.Values(o.Networks)), " ")
-	if !o.Open {
-		name, err = name+" private", gang.CheckPrivate()
+	if o.Open {
+		return &despatch.Fabric{Network: name, Address: address.String()}, nil
 	}
-	return &despatch.Fabric{Network: name, Address: address.String()}, err
+	if err := gang.CheckPrivate(); err != nil {
+		return nil, err
+	}
+	if err := gang.TryPrivate(b.Options.Shim); err != nil {
+		b.Options.Logger.Warn("jobs on several machines aren't offered: a private network can't be made. Allow it and restart, or set executor.machines.private: false",
+			"error", err, "why", forbidden(err, "/proc/sys"))
+		return nil, nil
+	}
+	return &despatch.Fabric{Network: name + " private", Address: address.String()}, nil
 }
 
 // joinGang turns the order for a program into that for one machine of several. The program's own command is the last

@@ -93,3 +93,20 @@ func TestVariablesOfGosRuntimeReachOnlyTheProgram(t *testing.T) {
 	b := newBackend(t, t.TempDir(), sandboxed(t), func(o *Options) { o.Environment = map[string]string{"GOMEMLIMIT": "plenty"} })
 	assert.Equal(t, "plenty\n", content(t, run(t, b, shellLine(`echo $GOMEMLIMIT`)), "stdout"))
 }
+
+// Ubuntu's AppArmor lets a program without a profile make namespaces, and denies it all capabilities in them.
+func TestSeveralMachinesAreOfferedOnlyIfAPrivateNetworkCanBeMade(t *testing.T) {
+	var log bytes.Buffer
+	b := newBackend(t, t.TempDir(), rootSandbox(t), func(o *Options) {
+		o.Gang.Networks, o.Logger = []string{"127.0.0.0/8"}, slog.New(slog.NewTextHandler(&log, nil))
+	})
+	fabric, err := b.Fabric()
+	require.NoError(t, err)
+	assert.NotNil(t, fabric, log.String())
+
+	b.Options.Shim = append([]string{"setpriv", "--inh-caps=-all", "--ambient-caps=-all", "--bounding-set=-all"}, b.Options.Shim...)
+	fabric, err = b.Fabric()
+	require.NoError(t, err, "jobs on one machine still run")
+	assert.Nil(t, fabric)
+	assert.Contains(t, log.String(), "can't make the job's private network: operation not permitted")
+}
