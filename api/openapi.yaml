@@ -3747,6 +3747,7 @@ components:
           properties:
             inputs: {type: object, additionalProperties: {type: string}, description: "The SHA-256 of what each action has fetched, by its id."}
             images: {type: object, additionalProperties: {type: string}, description: "The digest of the image that each action has run, as sha256:HEX."}
+            repoDigests: {type: object, additionalProperties: {type: array, maxItems: 16, items: {type: string}}, description: "All digests by which registries know each of these images."}
         warnings: {type: array, items: {type: string}, description: "For the job's user, who gets the first five if the attempt has completed."}
         checkpointError: {type: string, description: "Why the checkpoint of a preempted attempt was not saved. Its user is told."}
         resources: {type: array, items: {$ref: "#/components/schemas/UsedResource"}}

@@ -1,6 +1,8 @@
 package crate
 
 import (
+	"bytes"
+	"fmt"
 	"net/url"
 	"strings"
 	"testing"
@@ -176,4 +178,35 @@ func FuzzDecode(f *testing.F) {
 			assert.NotContains(t, s.Results, "")
 		}
 	})
+}
+
+func TestAnImageIsOneThoughEnginesReportDifferentDigests(t *testing.T) {
+	const index, amd64, arm64 = "sha256:33", "sha256:22", "sha256:11"
+	docker, podman := Program{Digest: index}, Program{Digest: amd64, RepoDigests: []string{amd64, index}}
+	for name, test := range map[string]struct {
+		runs   []Program
+		pinned string
+		images int
+	}{
+		"Podman and Docker": {[]Program{podman, podman, docker}, index, 1},
+		"two architectures": {[]Program{podman, {Digest: arm64, RepoDigests: []string{arm64, index}}}, index, 1},
+		"Podman alone":      {[]Program{podman}, amd64, 1},
+		"two images":        {[]Program{podman, {Digest: "sha256:44"}}, "", 2},
+	} {
+		array := &Job{ID: "array", Array: true, Request: sample("out").Jobs[0].Request}
+		l := Lineage{Jobs: []*Job{array}}
+		for i, p := range test.runs {
+			p.Image = "ghcr.io/heron/tools:1"
+			run := &Job{ID: fmt.Sprint("run", i), Programs: []Program{p}}
+			array.Parts, l.Jobs = append(array.Parts, run.ID), append(l.Jobs, run)
+		}
+		metadata, err := l.Encode(Downloaded)
+		require.NoError(t, err)
+		assert.Equal(t, test.images, bytes.Count(metadata, []byte(`"ContainerImage"`)), name)
+		s, err := Decode(metadata)
+		require.NoError(t, err)
+		request, err := DecodeRequest(s.Request)
+		require.NoError(t, err)
+		assert.Equal(t, test.pinned, request.Executable.(*ivoa.DockerContainer).Image.Digest, name)
+	}
 }

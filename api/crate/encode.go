@@ -39,6 +39,7 @@ type encoder struct {
 	listedBy map[string]ref // the input that has the members of each archive
 	archives map[string]*Archive
 	results  map[string]refs // by job, in the order of its Results
+	digests  digestCounts
 }
 
 // Encode writes the metadata of the first job's crate. The same lineage always gives the same bytes, so that a
@@ -48,6 +49,7 @@ func (l Lineage) Encode(layout Layout) ([]byte, error) {
 	for _, j := range l.Jobs {
 		e.jobs[j.ID] = j
 	}
+	e.digests = countDigests(l.Jobs)
 	e.addRoot(first)
 	e.addComments(gapPrefix, "Missing from this crate", l.AllGaps())
 	for _, j := range e.runsOf(first) {
@@ -225,6 +227,7 @@ func (e *encoder) addImage(p Program) ref {
 	if p.SIF {
 		kind = "#SIFImage"
 	}
+	p.Digest = e.digests.commonest(p)
 	return e.add(&entity{
 		ID: localID("image", p.Image, p.Digest), Type: "ContainerImage", AdditionalType: refs{{terms + kind}},
 		Registry: p.Registry, Name: cmp.Or(p.Repository, p.Image), Tag: p.Tag, SHA256: strings.TrimPrefix(p.Digest, "sha256:"),

@@ -69,6 +69,7 @@ type Program struct {
 	Environment map[string]string `json:"environment,omitempty"`
 	Image       string            `json:"image,omitempty"`
 	Digest      string            `json:"digest,omitempty"`
+	RepoDigests []string          `json:"repoDigests,omitempty"` // all that the image has, if the site has reported them
 	// The parts of Image are parsed by the node, since the parser would slow the start of the client.
 	Registry   string `json:"registry,omitempty"`
 	Repository string `json:"repository,omitempty"`

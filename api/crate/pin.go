@@ -1,6 +1,7 @@
 package crate
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,7 +22,7 @@ func (e *encoder) addRequest(j *Job) error {
 		return fmt.Errorf("read the request of job %s: %w", j.ID, err)
 	}
 	runs := e.runsOf(j)
-	unpinned := append(pinImages(request, runs), pinInputs(request, runs, j.Array)...)
+	unpinned := append(e.pinImages(request, runs), pinInputs(request, runs, j.Array)...)
 	if len(runs) < j.Completed {
 		unpinned = append(unpinned, fmt.Sprintf("the inputs of %d runs, which the crate lacks", j.Completed-len(runs)))
 	}
@@ -51,14 +52,51 @@ func Programs(executable ivoa.Executable) []ivoa.Executable {
 	return []ivoa.Executable{executable}
 }
 
-func pinImages(request *ivoa.ExecutionRequest, runs []*Job) (unpinned []string) {
+// digestCounts say how many programs have reported each digest of an image.
+type digestCounts map[imageDigest]struct{ all, first int }
+
+type imageDigest struct{ image, digest string }
+
+func countDigests(jobs []*Job) digestCounts {
+	counts := digestCounts{}
+	for _, j := range jobs {
+		for _, p := range j.Programs {
+			for _, digest := range p.digests() {
+				n := counts[imageDigest{p.Image, digest}]
+				if n.all++; digest == p.Digest {
+					n.first++
+				}
+				counts[imageDigest{p.Image, digest}] = n
+			}
+		}
+	}
+	return counts
+}
+
+// commonest picks one of a program's digests, so that all programs with the same image get the same.
+func (c digestCounts) commonest(p Program) string {
+	return slices.MaxFunc(p.digests(), func(a, b string) int {
+		x, y := c[imageDigest{p.Image, a}], c[imageDigest{p.Image, b}]
+		return cmp.Or(x.all-y.all, x.first-y.first, strings.Compare(a, b))
+	})
+}
+
+func (p Program) digests() []string {
+	if slices.Contains(p.RepoDigests, p.Digest) {
+		return p.RepoDigests
+	}
+	return append([]string{p.Digest}, p.RepoDigests...)
+}
+
+func (e *encoder) pinImages(request *ivoa.ExecutionRequest, runs []*Job) (unpinned []string) {
 	for i, program := range Programs(request.Executable) {
 		var digests []string
 		for _, run := range runs {
-			if i < len(run.Programs) && run.Programs[i].Digest != "" && !slices.Contains(digests, run.Programs[i].Digest) {
-				digests = append(digests, run.Programs[i].Digest)
+			if i < len(run.Programs) && run.Programs[i].Digest != "" {
+				digests = append(digests, e.digests.commonest(run.Programs[i]))
 			}
 		}
+		digests = slices.Compact(digests)
 		container, _ := program.(*ivoa.DockerContainer)
 		switch _, isProcess := program.(*ivoa.Process); {
 		case isProcess:

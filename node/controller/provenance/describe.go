@@ -149,7 +149,8 @@ func programsOf(s *store.Session, executable ivoa.Executable, measured despatch.
 			p.Digest = named
 		}
 		if p.Image != "" && p.Digest == "" {
-			p.Digest = measured.Images[request.RunAction(executable, i)]
+			action := request.RunAction(executable, i)
+			p.Digest, p.RepoDigests = measured.Images[action], measured.RepoDigests[action]
 		}
 		if len(p.Command) > 0 {
 			p.Name = path.Base(p.Command[0])

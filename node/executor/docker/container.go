@@ -89,7 +89,7 @@ func (j *job) environment(e *container.Executable, image *picture) []string {
 		}
 	}
 	if j.lendsHome(image) {
-		own["HOME"] = homePath
+		own["HOME"] = work.HomePath
 	}
 	maps.Copy(own, e.Environment)
 	own[gpu.RuntimeVariable] = work.Text(cmp.Or(strings.Join(gpu.IDs(j.gpus), ","), gpu.NoDevices))
@@ -142,15 +142,12 @@ func (j *job) scratch(image *picture) []mount.Mount {
 	return all
 }
 
-// homePath is the HOME of a container that runs as the executor's user.
-const homePath = "/starling-home"
-
 // lendsHome reports whether the container gets a HOME in the attempt's directory. The executor's user has none in the
-// image. One that the image names stays, since programs may be installed there; but only root can read root's.
+// image.
 func (j *job) lendsHome(image *picture) bool {
 	return j.owner != "" && j.owner != "0:0" && (image.Config == nil || !slices.ContainsFunc(image.Config.Env, func(variable string) bool {
 		home, is := strings.CutPrefix(variable, "HOME=")
-		return is && home != "/root" && home != "/"
+		return is && !work.IsRootsHome(home)
 	}))
 }
 
@@ -159,7 +156,7 @@ func (j *job) home() []mount.Mount {
 	if j.owner == "" {
 		return nil
 	}
-	return []mount.Mount{j.bound(homePath, filepath.Join(j.Dir.Tmp(), "home"), true)}
+	return []mount.Mount{j.bound(work.HomePath, filepath.Join(j.Dir.Tmp(), "home"), true)}
 }
 
 // bound is a volume that the engine makes of a directory, and forgets with the container. empty

@@ -127,7 +127,7 @@ func (j *job) launch(ctx context.Context, id string, e *container.Executable) (s
 		return started, failure, nil
 	}
 	j.Report.Started(id)
-	j.Dir.NoteImage(image.digest())
+	j.Dir.NoteImage(append([]string{image.digest()}, image.RepoDigests...)...)
 	j.Access = j.access(image)
 	if err := j.Begin(id, endedFile, fedFile); err != nil {
 		return started, work.Failure(executor.CodeInternal, true, err), nil

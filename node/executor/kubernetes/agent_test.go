@@ -60,3 +60,23 @@ func TestAShellRunsInTheJobsContainer(t *testing.T) {
 	assert.Contains(t, run(shell.Request{Terminal: &shell.Terminal{Size: shell.Size{Rows: 31, Columns: 97}}}, "stty size; exit\n")[1], "31 97")
 	assert.Equal(t, 127, run(shell.Request{Args: []string{"nothing"}}, "")[0])
 }
+
+func TestAUserWhomTheImageDoesNotKnowHasAWritableHome(t *testing.T) {
+	t.Parallel()
+	needEngine(t)
+	s := newSystem(t, kubernetestest.New(t, os.TempDir()), withAgent)
+	s.user = new(int64(4711))
+	for name, test := range map[string]struct{ home, shell, want string }{
+		"lent":  {"", "sh", "/starling-home\n"},
+		"named": {"/starling-home", "/bin//sh", "/starling-home\n"}, // which starts without the agent
+		"own":   {"/", "sh", ""},
+	} {
+		more := map[string]any{}
+		if test.home != "" {
+			more["environment"] = map[string]string{"HOME": test.home}
+		}
+		order := submitted(t, s, name, containing(more, test.shell, "-c", "mkdir ~/.casa && echo $HOME"))
+		ended(t, s, order)
+		assert.Equal(t, test.want, printed(order, work.StdoutFile), "%s: %s", name, printed(order, work.StderrFile))
+	}
+}

@@ -156,7 +156,7 @@ func literals(all []string) []string {
 
 // mount gives the container the volumes of the session, each a part of the claim.
 func (s *System) mount(spec *kube.PodSpec, c *kube.Container, order *batch.Job, e *container.Executable) error {
-	const claim, memory = "claim", "memory"
+	const claim, memory, home = "claim", "memory", "home"
 	spec.Volumes = []kube.Volume{{Name: claim, Claim: &kube.Claim{Name: s.Claim}}}
 	for _, m := range order.Mounts {
 		if m.Live != nil {
@@ -194,6 +194,11 @@ func (s *System) mount(spec *kube.PodSpec, c *kube.Container, order *batch.Job, 
 			return err
 		}
 		c.Mounts = append(c.Mounts, kube.Mount{Volume: claim, Path: agentPath, Part: part, ReadOnly: true})
+	}
+	// Only the agent sees whether the image names a HOME. It leaves one alone that the request names.
+	if named, has := e.Environment["HOME"]; named == work.HomePath || !has && s.user != nil && s.hasAgent(e) {
+		spec.Volumes = append(spec.Volumes, kube.Volume{Name: home, Empty: &kube.EmptyDir{}})
+		c.Mounts = append(c.Mounts, kube.Mount{Volume: home, Path: work.HomePath})
 	}
 	const shared = "/dev/shm" // its pages count as the container's memory
 	if !slices.ContainsFunc(c.Mounts, func(m kube.Mount) bool { return m.Path == shared }) {

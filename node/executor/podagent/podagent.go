@@ -6,6 +6,7 @@
 package podagent
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -16,6 +17,7 @@ import (
 
 	"starling/api/shell"
 	"starling/node/executor/shim/join"
+	"starling/node/executor/work"
 )
 
 // Command selects the agent: starling shim pod ROLE.
@@ -30,6 +32,7 @@ const (
 
 // Main plays a role, and returns the exit status.
 func Main(args []string) (status int) {
+	lendHome()
 	var err error
 	switch {
 	case len(args) > 4 && args[0] == Run:
@@ -46,6 +49,13 @@ func Main(args []string) (status int) {
 		return max(status, 1)
 	}
 	return status
+}
+
+// lendHome gives programs the pod's own HOME, if it has one and the image names none for its user.
+func lendHome() {
+	if _, err := os.Stat(work.HomePath); err == nil && work.IsRootsHome(cmp.Or(os.Getenv("HOME"), "/")) {
+		_ = os.Setenv("HOME", work.HomePath) // the name is valid
+	}
 }
 
 func serveShell() {

@@ -62,17 +62,17 @@ func tiny(t *testing.T) string {
 	busybox, err := os.ReadFile("/bin/busybox")
 	require.NoError(t, err)
 	archive := tar.NewWriter(file)
-	for _, dir := range []string{"bin", "ch", "dev", "etc", "proc", "sys", "tmp"} {
+	for _, dir := range []string{"bin", "ch", "dev", "etc", "proc", "root", "sys", "tmp"} {
 		require.NoError(t, archive.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: dir, Mode: 0o755}))
 	}
 	require.NoError(t, archive.WriteHeader(&tar.Header{Name: "bin/busybox", Mode: 0o755, Size: int64(len(busybox))}))
 	_, err = archive.Write(busybox)
 	require.NoError(t, err)
-	for _, name := range []string{"cat", "echo", "env", "pwd", "sh", "sleep"} {
+	for _, name := range []string{"cat", "echo", "env", "mkdir", "pwd", "sh", "sleep"} {
 		require.NoError(t, archive.WriteHeader(&tar.Header{Typeflag: tar.TypeSymlink, Name: "bin/" + name, Linkname: "busybox"}))
 	}
 	for name, text := range map[string]string{
-		"etc/passwd": "", "etc/group": "", // which ch-image adds to what it pulls
+		"etc/passwd": "root:x:0:0::/root:/bin/sh\n", "etc/group": "", // ch-run needs both
 		// Where Charliecloud has what an image says of itself.
 		"ch/config.pulled.json": `{"config": {"Env": ["LANG=images"], "Cmd": ["echo", "by the image"]}}`,
 	} {
@@ -137,6 +137,7 @@ func testRuntime(t *testing.T, c *slurmtest.Cluster, runtime rootless.Runtime, h
 			members: here + `, "command": ["sh", "-c", "echo $STARLING_CHECKPOINT >$STARLING_CHECKPOINT/a; cat $STARLING_CHECKPOINT/a"]`,
 			printed: "/starling-checkpoint\n",
 		},
+		"Home":          {members: here + `, "command": ["sh", "-c", "mkdir ~/.casa && echo made /tmp/*"]`, printed: "made /tmp/*\n"},
 		"NoSuchProgram": {members: here + `, "command": ["nothing"]`, exit: 127, message: "the program can't be started: "},
 		"NoImage":       {members: `"image": {"locations": ["` + nowhere + `"]}`, exit: 125, message: "the image can't be pulled: " + nowhere + ": "},
 	} {
@@ -147,6 +148,12 @@ func testRuntime(t *testing.T, c *slurmtest.Cluster, runtime rootless.Runtime, h
 			require.NotNil(t, done.ExitCode, "%+v %s", done.Failure, s.file("slurm.log"))
 			assert.Equal(t, test.exit, *done.ExitCode, "%+v", done.Failure)
 			assert.Equal(t, test.printed, s.file("stdout"))
+			if runtime == rootless.Podman && test.exit == 0 {
+				require.Len(t, done.Provenance.Images, 1)
+				for action, digest := range done.Provenance.Images {
+					assert.Contains(t, done.Provenance.RepoDigests[action], digest)
+				}
+			}
 			if test.message != "" {
 				assert.Contains(t, done.Failure.Message, test.message)
 			}
@@ -208,7 +215,7 @@ func testApptainer(t *testing.T, c *slurmtest.Cluster) {
 		assert.Subset(t, said, test.command)
 		assert.Subset(t, said, []string{
 			"--containall", "--cleanenv", "--no-eval", "--no-privs", "--nv",
-			"--bind=" + dir + "/tmp:/tmp:rw", "--bind=" + dir + "/work/results:/results:rw", "from " + test.fetched,
+			"--bind=" + dir + "/tmp/tmp:/tmp:rw", "--bind=" + dir + "/work/results:/results:rw", "from " + test.fetched,
 		})
 		stored, _ := filepath.Glob(s.system.Root + "/images/*.sif")
 		require.Len(t, stored, 1)

@@ -11,6 +11,13 @@ import (
 // container knows none.
 const user = "starling"
 
+// HomePath is the HOME of a container whose user has none in its image.
+const HomePath = "/starling-home"
+
+// IsRootsHome reports whether a HOME is root's, or the one that runtimes give a user whom the image doesn't know. Other
+// users can't use either. Any other that an image names stays, since programs may be installed there.
+func IsRootsHome(home string) bool { return home == "/root" || home == "/" }
+
 // Environment is what a program finds in its environment: defaults, the backend's and
 // those that are the same everywhere, which users may change; what users add; and what
 // says where it runs, which they may not. The program sees its volumes below a directory.

@@ -2,25 +2,35 @@ package work
 
 import (
 	"os"
+	"slices"
 	"strings"
 
 	"starling/api/despatch"
 )
 
-// ImageFile, in an attempt's directory, has the image of the present run: a digest, or NAME@DIGEST. It is a file
-// because a batch system pulls the image on another machine.
+// ImageFile, in an attempt's directory, has the image of the present run: lines of a digest, or NAME@DIGEST. It is a
+// file because a batch system pulls the image on another machine.
 const ImageFile = "image.digest"
 
-// NoteImage writes the ImageFile. The job runs without it, and its provenance then says that the digest is unknown.
-func (d Dir) NoteImage(image string) { _ = os.WriteFile(d.Join(ImageFile), []byte(image), 0o600) }
+// NoteImage writes the ImageFile: the image's digest, and then its RepoDigests. The job runs without the file, and its
+// provenance then says that the digest is unknown.
+func (d Dir) NoteImage(digests ...string) {
+	_ = os.WriteFile(d.Join(ImageFile), []byte(strings.Join(digests, "\n")), 0o600)
+}
 
-// imageDigest reads the ImageFile; "" if there is no digest.
-func (d Dir) imageDigest() string {
+// imageDigests reads the ImageFile; "" if there is no digest.
+func (d Dir) imageDigests() (first string, repo []string) {
 	text, _ := os.ReadFile(d.Join(ImageFile))
-	if digest := string(text[strings.LastIndex(string(text), "@")+1:]); despatch.IsDigest(digest) {
-		return digest
+	for i, name := range strings.Fields(string(text)) {
+		switch digest := name[strings.LastIndex(name, "@")+1:]; {
+		case !despatch.IsDigest(digest):
+		case i == 0:
+			first = digest
+		case len(repo) < despatch.MaxRepoDigests && !slices.Contains(repo, digest):
+			repo = append(repo, digest)
+		}
 	}
-	return ""
+	return first, repo
 }
 
 // noteInput records the checksum of what an action has fetched.
@@ -38,9 +48,11 @@ func (a *Attempt) provenance() despatch.Provenance {
 			continue
 		}
 		if p.Images == nil {
-			p.Images = map[string]string{}
+			p.Images, p.RepoDigests = map[string]string{}, map[string][]string{}
 		}
-		p.Images[step.Action] = step.Image
+		if p.Images[step.Action] = step.Image; len(step.RepoDigests) > 0 {
+			p.RepoDigests[step.Action] = step.RepoDigests
+		}
 	}
 	return p
 }

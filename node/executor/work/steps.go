@@ -27,6 +27,8 @@ type Step struct {
 	QueuedSeconds float64 `json:"queuedSeconds,omitempty"`
 	// Image is the digest of its image; "" if that is unknown.
 	Image string `json:"image,omitempty"`
+	// RepoDigests are those of despatch.Provenance.
+	RepoDigests []string `json:"repoDigests,omitempty"`
 	// Failure is that of a program whose task goes on all the same.
 	Failure *despatch.Failure `json:"failure,omitempty"`
 }
@@ -204,7 +206,8 @@ func (a *Attempt) ended(id string) Step {
 	step := Step{MaxRSS: a.Ended.MaxRSS, Usage: a.Ended.Usage, QueuedSeconds: a.Queued.Seconds(), Step: despatch.Step{
 		Action: id, Start: a.Ended.Start, End: a.Ended.End, ExitCode: a.Ended.ExitCode, Stdout: part(StdoutFile), Stderr: part(StderrFile),
 	}}
-	a.Queued, step.Image = 0, a.Dir.imageDigest()
+	a.Queued = 0
+	step.Image, step.RepoDigests = a.Dir.imageDigests()
 	if a.Ended.CPU != nil {
 		used := a.Ended.CPU.Seconds()
 		step.CPUSeconds = &used

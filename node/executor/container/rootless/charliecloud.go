@@ -82,6 +82,7 @@ func (charliecloud) command(c *Container, image string) (argv, environment []str
 	if len(program) == 0 {
 		return nil, nil, errors.New("the image names no program: give a command")
 	}
+	c.lendHome() // all of the image is readable here, so even root's stays
 	variables, err := listed(append(append([]string{"PATH=" + imagePath}, its.Config.Env...), c.variables(its.Config.Env)...))
 	if err != nil {
 		return nil, nil, err

@@ -13,6 +13,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"golang.org/x/sys/unix"
+
+	"starling/node/executor/work"
 )
 
 // Container is one to run.
@@ -123,6 +125,13 @@ func (c *Container) variables(image []string) []string {
 		}
 	}
 	return all
+}
+
+// lendHome gives the container a HOME, unless the request or the image names one.
+func (c *Container) lendHome() {
+	if !slices.ContainsFunc(c.Environment, func(v string) bool { return strings.HasPrefix(v, "HOME=") }) {
+		c.Defaults = append(c.Defaults, "HOME="+work.HomePath)
+	}
 }
 
 // obtain finds the image at the first location that has it.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json"
@@ -34,13 +35,18 @@ func (podman) obtain(c *Container, location string) (string, error) {
 }
 
 func (podman) command(c *Container, image string) (argv, environment []string, err error) {
-	own, err := say("podman", "image", "inspect", "--format={{println .Digest}}{{range .Config.Env}}{{println .}}{{end}}", image)
+	own, err := say("podman", "image", "inspect", "--format={{.Digest}}{{range .RepoDigests}} {{.}}{{end}}{{println}}{{range .Config.Env}}{{println .}}{{end}}", image)
 	if err != nil {
 		return nil, nil, err
 	}
-	digest, own, _ := strings.Cut(own, "\n")
-	work.Dir(c.dir).NoteImage(digest)
-	variables, err := listed(c.variables(strings.Split(own, "\n")))
+	lines := strings.Split(own, "\n")
+	work.Dir(c.dir).NoteImage(strings.Fields(lines[0])...)
+	named := lines[1:]
+	if os.Getuid() != 0 { // the container has this user, whom its image doesn't know
+		c.lendHome()
+		named = slices.DeleteFunc(named, func(v string) bool { return strings.HasPrefix(v, "HOME=") && work.IsRootsHome(v[len("HOME="):]) })
+	}
+	variables, err := listed(c.variables(named))
 	if err != nil {
 		return nil, nil, err
 	}

@@ -3,6 +3,7 @@ package kubernetestest
 import (
 	"context"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -94,6 +95,9 @@ func (c *Cluster) make(ctx context.Context, pod *core.Pod) (id string, err error
 	its := pod.Spec.Containers[0]
 	variables := map[string]string{}
 	config := &container.Config{Image: its.Image, WorkingDir: its.WorkingDir}
+	if s := pod.Spec.SecurityContext; s != nil && s.RunAsUser != nil {
+		config.User = strconv.FormatInt(*s.RunAsUser, 10)
+	}
 	for _, v := range its.Env {
 		variables[v.Name] = expand(v.Value, variables)
 		config.Env = append(config.Env, v.Name+"="+variables[v.Name])
@@ -119,15 +123,17 @@ func (c *Cluster) make(ctx context.Context, pod *core.Pod) (id string, err error
 	for _, m := range its.VolumeMounts {
 		if source := c.source(pod, m); source != "" {
 			host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeBind, Source: source, Target: m.MountPath, ReadOnly: m.ReadOnly})
-		} else {
+		} else if m.MountPath == "/dev/shm" {
 			host.ShmSize = its.Resources.Limits.Memory().Value()
+		} else {
+			host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeTmpfs, Target: m.MountPath})
 		}
 	}
 	made, err := c.engine.ContainerCreate(ctx, client.ContainerCreateOptions{Name: containerPrefix + pod.Name, Config: config, HostConfig: host})
 	return made.ID, err
 }
 
-// source is what a mount has; "": memory.
+// source is what a mount has; "": an empty directory.
 func (c *Cluster) source(pod *core.Pod, m core.VolumeMount) string {
 	for _, v := range pod.Spec.Volumes {
 		if v.Name == m.Name && v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == Claim {
