@@ -13,7 +13,7 @@ func (c claims) exchanged(of Trusted) bool {
 	client, party := c.text("client_id"), c.text("azp")
 	return c.Others["act"] != nil ||
 		of.ExchangeClient != "" && slices.Contains([]string{client, party}, of.ExchangeClient) ||
-		strings.HasPrefix(party, "https://") && party != of.LoginClient
+		strings.HasPrefix(of.ExchangeClient, "https://") && strings.HasPrefix(party, "https://") && party != of.LoginClient
 }
 
 // reexchanged reports whether a token comes from an exchange, and doesn't show that this was the only one.

@@ -36,6 +36,8 @@ func TestAProofCountsLikeItsTokenForOneHop(t *testing.T) {
 			}
 		}
 	}
+	_, err := v.VerifyProof(t.Context(), prove(oidc.ES256, "azp", "https://portal.example.org"), hop, sender)
+	assert.NoError(t, err, "a client whose id is a URL is a node only where nodes' clients have such ids")
 	for told, claims := range map[string][]any{
 		"has expired":      {"aud", sender, "exp", noon.Add(-time.Hour).Unix()},
 		"another audience": {"aud", "https://storage.example.org"},

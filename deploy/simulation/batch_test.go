@@ -192,3 +192,43 @@ func TestATaskWithoutADurationIsToldThatItsBatchSystemGivesNoMore(t *testing.T) 
 		require.Contains(t, f.a.try(alice, "explain %s", task.ID).text(), "can't be given more time: the job's time limit stays 5m")
 	}, func(c *config.Config) { c.Offers.DefaultDuration = 5 * time.Minute })
 }
+
+func TestAJobWhoseExecutorIsLostWhileItWaitsInABatchSystemGoesOn(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(operator, "drain --executor %s", builtIn)
+		f.b.do(operator, "drain")
+		id := f.a.submitToFullBatch("--site a,b")
+		f.a.stopWorker()
+		f.eventually("its attempt to be lost", func() bool { return f.a.attempts()[0].Phase == "STALLED" })
+		f.b.do(operator, "resume")
+		f.a.await(alice, id, "COMPLETED")
+		time.Sleep(time.Minute) // in which node a must have forgotten it
+	})
+}
+
+func TestAJobDoesNotGoBackAndForthBetweenFullBatchSystems(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.fillBatch(true)
+		id := f.a.submitToFullBatch("--site a,b --memory 2")
+		time.Sleep(30 * time.Minute)
+		require.LessOrEqual(t, len(f.a.attempts()), 6, "it stays twice as long each time")
+		f.a.fillBatch(false)
+		f.b.fillBatch(false)
+		f.a.await(alice, id, "COMPLETED")
+	})
+}
+
+func TestABatchSystemIsNotAskedForTimeThatTheSiteRefuses(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.stopWorker()
+		f.a.walltime = 20 * time.Hour
+		f.a.startWorker()
+		f.a.do(operator, "drain --executor %s", builtIn)
+		f.a.do(operator, "allocate user:carol 1 core-hours --reason test")
+		id := f.a.submit(carol, "--for 5m -- sim fit 4m")
+		f.a.await(carol, id, "RUNNING")
+		f.a.refusesTime.Store(true) // which would be the answer if it were asked
+		f.a.refusesWith(carol, "can't pay", "extend %s 2h", id)
+		f.a.refusesWith(carol, "nothing for longer than 20h", "extend %s 21h", id)
+	})
+}

@@ -27,8 +27,9 @@ type faults struct {
 	broken                       sync.Map     // the names of executors that fail every attempt
 	unmounted                    sync.Map     // the names of executors at which every program fails at once
 	batch                        batchSystem
-	refusesTime                  atomic.Bool // its batch system gives no job more time
-	foreign                      atomic.Bool // its executors have no probe, and a failure code of their own
+	walltime                     time.Duration // the most that its executors give; 0: no limit
+	refusesTime                  atomic.Bool   // its batch system gives no job more time
+	foreign                      atomic.Bool   // its executors have no probe, and a failure code of their own
 }
 
 // kill is kill -9 of the node. Its programs and the other executor go on.

@@ -17,6 +17,7 @@ import (
 	"starling/consensus/entries"
 	"starling/consensus/statedb"
 	"starling/federation/identity"
+	"starling/node/config"
 )
 
 // roles returns the leader of three sites, and the two followers.
@@ -164,5 +165,22 @@ func TestPromise17NoNodeSendsFromAnothersOutbox(t *testing.T) {
 		require.True(t, victim.forge(leader, "outbox", 1, accounting.CountLines{}))
 		require.False(t, faulty.forge(leader, "outbox", 2, accounting.CountLines{}))
 		require.True(t, victim.forge(leader, "outbox", 2, accounting.CountLines{}))
+	})
+}
+
+func TestPromise17ASiteThatTakesNoAssertionsTakesNoArrayFromTheRecord(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		array := f.c.submit(alice, "--array 1-3%%1 -- sim fit 1m")
+		f.awaitStart("fit")
+		f.settle()
+		leader, _, _ := f.roles()
+		move := accounting.MoveSession{Session: accounting.SessionID(array), To: "b", Reason: "forged", Time: accounting.At(time.Now())}
+		require.True(t, f.c.forge(leader, "forged", 1, move))
+		time.Sleep(5 * time.Minute)
+		assert.NotContains(t, f.sitesOf("fit"), "b")
+	}, withExchange, func(c *config.Config) {
+		if c.Name == "c" {
+			c.Auth.Delegation = "auto"
+		}
 	})
 }

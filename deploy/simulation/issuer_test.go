@@ -37,6 +37,7 @@ type tokens struct {
 	noRefresh  atomic.Bool
 	revoked    atomic.Bool // the issuer takes no refresh token any more
 	issuerDown atomic.Bool
+	unanswered atomic.Int32 // requests while it was down
 }
 
 // withExchange has a site take no peer's word for a user, but only tokens of an issuer on the federation's network.
@@ -66,6 +67,7 @@ func (f *federation) startIssuer() {
 	require.NoError(f.t, err)
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if f.issuerDown.Load() {
+			f.unanswered.Add(1)
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}

@@ -54,8 +54,8 @@ func (m *machine) registration(addr netip.Addr) despatch.Registration {
 	return despatch.Registration{
 		Name: m.name, Capacity: despatch.Capacity(m.site.config.Capacity), Checkpoints: true, Images: []string{"sim"}, ConfirmsWalltime: m.name == worker,
 		Kinds:   []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindChecksums, despatch.KindListing, despatch.KindChanges, despatch.KindGangProcess},
-		Schemes: []string{despatch.SchemeSent},
-		Fabric:  &despatch.Fabric{Network: m.site.name, Address: addr.String()},
+		Schemes: []string{despatch.SchemeSent}, MaxWalltimeSeconds: int64(m.site.walltime.Seconds()),
+		Fabric: &despatch.Fabric{Network: m.site.name, Address: addr.String()},
 	}
 }
 

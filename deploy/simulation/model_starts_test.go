@@ -221,7 +221,7 @@ func (sc *scenario) checkWait(j *job, s start) {
 		}
 		why := cmp.Or(sc.fault(outage, from, to, needed...), sc.noMajority(from, to), sc.lateNews(j, from), sc.slowOffers(j, from, to))
 		if to.Add(maxSkew).After(made) { // its array had submitted it
-			why = cmp.Or(why, sc.fault(outage, from, to, sc.route(j, s)...), sc.failedAttempt(s.id, from.Add(-time.Minute), to))
+			why = cmp.Or(why, sc.fault(outage|batchFull, from, to, sc.route(j, s)...), sc.failedAttempt(s.id, from.Add(-time.Minute), to))
 		}
 		if j.isArray() && from.Before(made) { // it may replace a run that was lost with its site
 			why = cmp.Or(why, first(sc.find(dataLoss, time.Time{}, to), func(loss incident) bool {

@@ -24,7 +24,8 @@ const (
 	powerCut
 	paused
 	sick
-	drained // a site takes no new work
+	drained   // a site takes no new work
+	batchFull // jobs wait in its batch system, which they leave ever more slowly
 	wrongClock
 	closed      // a period
 	unfinalised // an upgrade
@@ -36,7 +37,7 @@ const (
 func (e effect) String() string {
 	return []string{
 		"was down", "was cut off", "had no space", "lost its disk", "was removed", "lost its power", "was paused", "was sick",
-		"was drained", "had a wrong clock", "closed a period", "waited for finalise",
+		"was drained", "had a full batch system", "had a wrong clock", "closed a period", "waited for finalise",
 	}[bits.TrailingZeros(uint(e))]
 }
 

@@ -166,7 +166,7 @@ func (sc *scenario) sicken(s *site, meanwhile func()) {
 }
 
 func (sc *scenario) fillBatchSystem(s *site, meanwhile func()) {
-	defer sc.open(drained, s)()
+	defer sc.open(drained|batchFull, s)()
 	s.fillBatch(true)
 	meanwhile()
 	s.fillBatch(false)

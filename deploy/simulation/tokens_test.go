@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -9,6 +10,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/api/feature"
+	"starling/api/ivoa"
 	"starling/node/config"
 )
 
@@ -131,6 +134,27 @@ func TestPromise21AWorkflowSendsStepsToAnotherSiteAfterItsTokenHasEnded(t *testi
 	}, edit, withEngine)
 }
 
+// Before that, a peer may not confine the engine to its steps.
+func TestPromise21AWorkflowThatHasWaitedSendsStepsToAnotherSiteOnceAnUpgradeIsFinalised(t *testing.T) {
+	_, edit := withArchive(t)
+	for version, works := range map[int]bool{int(feature.StepTokens) - 1: false, int(feature.StepTokens): true} {
+		t.Run(fmt.Sprint("log ", version), func(t *testing.T) {
+			simulateWithLog(t, version, 3, func(t *testing.T, f *federation) {
+				f.a.do(operator, "drain")
+				f.c.do(operator, "drain")
+				timing := fmt.Sprintf(`"timing": {"kind": %q, "after": [%q]}, "requested"`, ivoa.KindArrayTiming, f.b.submit(alice, "--site b -- sim first 1s"))
+				request := strings.Replace(workflowRequest("flow", []string{"sim", "flow", "8m"}), `"requested"`, timing, 1)
+				f.b.do(alice, "run --detach -f %s", f.file("request.json", request))
+				engine := f.awaitStart("flow")
+				f.c.do(operator, "resume")
+				time.Sleep(2 * shortLifetime)
+				_, err := f.sendStep(engine, f.c)
+				assert.Equal(t, works, err == nil, "%v", err)
+			}, edit, withEngine, withExchange)
+		})
+	}
+}
+
 func TestPromise21WhatCannotWorkWithoutARefreshTokenIsSaidAtTheAsk(t *testing.T) {
 	simulateExchange(t, func(t *testing.T, f *federation) {
 		plain, array := f.b.submit(alice, "--site b -- sim first 2m"), f.b.submit(alice, "--site b --array 1-2 -- sim first 2m")
@@ -194,6 +218,7 @@ func TestPromise21ARefreshTokenOutlastsFaults(t *testing.T) {
 				fault(f, true)
 				time.Sleep(3 * shortLifetime)
 				fault(f, false)
+				assert.Less(t, f.unanswered.Load(), int32(10), "requests to an issuer that is down")
 				f.a.await(alice, second, "COMPLETED")
 			})
 		})

@@ -60,14 +60,7 @@ func void(holds []accounting.HoldID, now scheduling.Instant) (commands []account
 // limit is overdrawn. The error is a *Lacking, or says which limit forbids it.
 func (svc *Service) HoldMore(tx *engine.Tx, f Funds, s, longer *store.Session) (hold identity.UUID, overdrawn *Shortage, err error) {
 	now := tx.Now()
-	var more []accounting.Quantity
-	held := svc.payable(tx, s, s.Billing)
-	for _, q := range svc.payable(tx, longer, s.Billing) {
-		if q.Amount -= amountOf(held, accounting.BudgetID{Resource: q.Name, Unit: q.Unit}); q.Amount > 0 {
-			more = append(more, q)
-		}
-	}
-	v := svc.weighPeriod(tx, f, svc.Period(s), more, accounting.Instant(s.Plan.RunStart()))
+	v := svc.WeighMore(tx, f, s, longer)
 	if v.Short != nil {
 		return hold, nil, v.Short.Refusal(now)
 	}
@@ -76,11 +69,23 @@ func (svc *Service) HoldMore(tx *engine.Tx, f Funds, s, longer *store.Session) (
 		return hold, nil, err
 	}
 	hold = svc.Mint.New(now)
-	placed := svc.PlaceHold(s, more, draws, f, now)
+	placed := svc.PlaceHold(s, v.Estimate, draws, f, now)
 	placed.Hold = accounting.HoldID(hold.String())
 	svc.KeepAllowances(tx, spent...)
 	tx.Record(placed)
 	return hold, v.Overdrawn, nil
+}
+
+// WeighMore judges what a longer plan adds to a session's costs, and holds nothing.
+func (svc *Service) WeighMore(tx *engine.Tx, f Funds, s, longer *store.Session) Verdict {
+	var more []accounting.Quantity
+	held := svc.payable(tx, s, s.Billing)
+	for _, q := range svc.payable(tx, longer, s.Billing) {
+		if q.Amount -= amountOf(held, accounting.BudgetID{Resource: q.Name, Unit: q.Unit}); q.Amount > 0 {
+			more = append(more, q)
+		}
+	}
+	return svc.weighPeriod(tx, f, svc.Period(s), more, accounting.Instant(s.Plan.RunStart()))
 }
 
 // ShortOfRepeat returns the hard limit that has no room for a session's estimate beside its hold; nil if there is none.

@@ -12,6 +12,7 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/sync/errgroup"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/credentials"
@@ -144,6 +145,11 @@ func (n *Node) AsIfAbsent(caller identity.Caller, t PeerTokens) identity.Caller 
 	return caller
 }
 
+// RequireStepTokens says why a workflow's engine can't ask peers with its user's tokens yet; nil: it can.
+func (n *Node) RequireStepTokens() error {
+	return n.Require(feature.StepTokens, "sending steps to other sites with auth.delegation: exchange")
+}
+
 // NoTakeover tells the user of a job that it depends on its site, if this node takes no peer's word for users.
 func (n *Node) NoTakeover(now time.Time) []ivoa.Message {
 	if n.PeerKeeper == nil {
@@ -180,6 +186,8 @@ const (
 	maxAccessTokens = 4096
 	// refusalPause spares an issuer that has refused a refresh token: a job may ask its peers every second.
 	refusalPause = time.Minute
+	// outagePause spares the callers of one that doesn't answer: each would wait for its timeout in turn.
+	outagePause = 30 * time.Second
 )
 
 // peerToken returns a job's access token for a peer. One caller at a time renews it, since an issuer may replace the
@@ -198,7 +206,11 @@ func (n *Node) peerToken(ctx context.Context, key tokenKey) (identity.Secret, er
 	case isIssuers && !failure.Passing():
 		n.tokens.last.Add(key, accessToken{err: err, renew: now.Add(refusalPause)})
 	case now.Before(last.Expires): // the issuer is away; or the array has just ended, and cancels a run that it was submitting
+		last.renew = slices.MinFunc([]time.Time{now.Add(outagePause), last.Expires}, time.Time.Compare)
+		n.tokens.last.Add(key, last)
 		return last.Secret, nil
+	case isIssuers:
+		n.tokens.last.Add(key, accessToken{err: err, renew: n.Now().Time().Add(outagePause)})
 	}
 	return token.Secret, err
 }

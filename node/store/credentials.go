@@ -1,6 +1,12 @@
 package store
 
-import "starling/federation/identity"
+import (
+	"bytes"
+
+	"go.etcd.io/bbolt"
+
+	"starling/federation/identity"
+)
 
 // PutCredentials keeps what was sealed for a session, until its end: PutSession
 // erases it then, so that no way to an end can forget to.
@@ -27,4 +33,23 @@ func (tx sessionRows) PutPeerToken(session identity.UUID, peer identity.NodeName
 // PeerToken reads it; nil: there is none. It is the caller's.
 func (tx sessionRows) PeerToken(session identity.UUID, peer identity.NodeName) []byte {
 	return append([]byte(nil), tx.Bucket(bucketCredentials).Get(append(session[:], peer...))...)
+}
+
+// eraseStrayPeerTokens erases those of sessions that have ended under a release that knows no such tokens.
+func eraseStrayPeerTokens(tx *bbolt.Tx) error {
+	const idBytes = len(identity.UUID{})
+	tokens, live := tx.Bucket(bucketCredentials), tx.Bucket(bucketLive).Cursor()
+	var stray [][]byte
+	_ = tokens.ForEach(func(key, _ []byte) error { // which fails only if this does
+		if found, _ := live.Seek(key[:idBytes]); len(key) > idBytes && !bytes.Equal(found, key[:idBytes]) {
+			stray = append(stray, bytes.Clone(key))
+		}
+		return nil
+	})
+	for _, key := range stray {
+		if err := tokens.Delete(key); err != nil {
+			return err
+		}
+	}
+	return nil
 }

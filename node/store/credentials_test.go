@@ -1,6 +1,7 @@
 package store
 
 import (
+	"errors"
 	"path/filepath"
 	"testing"
 
@@ -32,4 +33,25 @@ func TestTokensForPeersAreErasedWhenNothingOfTheirSessionIsLive(t *testing.T) {
 		assert.NotNil(t, tx.PeerToken(other, "b"))
 		return nil
 	}, nil).Wait())
+}
+
+// A release that knows no such tokens leaves them behind.
+func TestTokensForPeersOfSessionsThatHaveEndedAreErasedAtTheStart(t *testing.T) {
+	options := Options{Path: filepath.Join(t.TempDir(), "sessions.db")}
+	s, err := Open(options)
+	require.NoError(t, err)
+	mint := identity.NewMint("a", 0)
+	live, ended := &Session{ID: mint.New(1), Phase: ivoa.SessionWaiting}, mint.New(2)
+	require.NoError(t, s.Submit(func(tx *Tx) error {
+		return errors.Join(tx.PutSession(live), tx.PutPeerToken(live.ID, "b", []byte("sealed")), tx.PutPeerToken(ended, "b", []byte("sealed")))
+	}, nil).Wait())
+	require.NoError(t, s.Close())
+	s, err = Open(options)
+	require.NoError(t, err)
+	defer s.Close()
+	require.NoError(t, s.View(func(tx *Tx) error {
+		assert.NotNil(t, tx.PeerToken(live.ID, "b"))
+		assert.Nil(t, tx.PeerToken(ended, "b"))
+		return nil
+	}))
 }

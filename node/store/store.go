@@ -143,6 +143,9 @@ func openAsItIs(options Options) (*Store, error) {
 	if err = written.Serve(db, int64(mapped)); err == nil {
 		err = db.Update(createBuckets)
 	}
+	if err == nil {
+		err = db.Update(eraseStrayPeerTokens)
+	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("prepare the session store %s: %w", options.Path, err), written.Close(), db.Close())
 	}

@@ -138,14 +138,21 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, as
 	if err := svc.booking.OverQuota(tx, s, longer.Plan); err != nil {
 		return nil, err
 	}
-	if attempt.NeedsConsent(tx, s, length) {
-		return nil, needsConsent{attempt, length}
-	}
 	p, now := svc.booking.Pools(tx)[s.Plan.Pool], tx.Now()
+	if p.MaxDuration > 0 && longer.Plan.Duration > p.MaxDuration {
+		return nil, problem.New(problem.CodeConflict, "its executor runs nothing for longer than %s", text.Duration(p.MaxDuration.Duration()))
+	}
+	if short := svc.billing.WeighMore(tx, f, s, &longer).Short; short != nil {
+		return nil, short.Refusal(now)
+	}
 	if most, fits := booking.Lengthen(tx, p, s, by); !fits {
 		end := s.Plan.RunEnd().Add(most).Add(booking.Late(tx, s))
 		return nil, problem.New(problem.CodeConflict, "that much time isn't free: the job can run until %s, for %s in all",
 			ivoa.FormatInstant(end.Time()), text.Duration((s.Plan.Duration + most).Duration()))
+	}
+	if attempt.NeedsConsent(tx, s, length) { // last, since a batch system doesn't take back what it has given
+		p.Extend(tx, s, now, s.Plan.End)
+		return nil, needsConsent{attempt, length}
 	}
 	hold, overdrawn, err := svc.billing.HoldMore(tx, f, s, &longer)
 	if err != nil {

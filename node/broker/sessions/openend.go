@@ -100,8 +100,10 @@ func (svc *Service) double(ctx context.Context, id identity.UUID, find func(*eng
 			}
 			had := s.Plan.Duration.Duration()
 			length := 2 * had
-			if most := svc.Offers.MaxDuration; had < most {
-				length = min(length, most)
+			for _, most := range []time.Duration{svc.Offers.MaxDuration, svc.booking.Pools(tx)[s.Plan.Pool].MaxDuration.Duration()} {
+				if had < most {
+					length = min(length, most)
+				}
 			}
 			_, err := lengthen(tx, svc, did, s, asked, length, f)
 			return err

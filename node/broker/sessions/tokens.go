@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/tracing"
@@ -52,7 +51,7 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, id iden
 		return a, nil
 	}
 	if s.Kind == ivoa.KindWorkflow {
-		a.peerTokens = svc.AcquirePeerTokens(ctx, caller, s.ID, svc.Require(feature.StepTokens, "sending steps to other sites with auth.delegation: exchange"))
+		a.peerTokens = svc.AcquirePeerTokens(ctx, caller, s.ID, svc.RequireStepTokens())
 	}
 	if svc.Credentials == nil {
 		return a, nil

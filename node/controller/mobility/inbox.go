@@ -224,6 +224,9 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 	if k.Origin == nil || len(k.Moves) == 0 {
 		return problem.New(problem.CodeRefused, "the record doesn't have its request")
 	}
+	if in.Delegated == nil { // the record has only a peer's word for its user
+		return problem.New(problem.CodeRefused, "this site takes no job without its user's token")
+	}
 	move := k.Moves[len(k.Moves)-1]
 	news := "moved from " + string(move.From) + " to " + string(in.Name) + ": " + move.Reason
 	if move.From == move.To {

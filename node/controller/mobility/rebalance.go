@@ -55,18 +55,27 @@ func keyOf(s *store.Session) groupKey {
 }
 
 func (w waiting) update(was, is *store.Session) {
-	key := keyOf(is)
-	if mayMove(was) { // a change of its size takes it out of the group that it was in
-		key = keyOf(was)
+	if mayMove(was) && mayMove(is) && keyOf(was) == keyOf(is) {
+		return
 	}
-	switch {
-	case mayMove(is) && !mayMove(was):
-		if w[key] == nil {
-			w[key] = &group{sessions: btree.NewG(16, func(a, b identity.UUID) bool { return bytes.Compare(a[:], b[:]) < 0 })}
-		}
-		w[key].sessions.ReplaceOrInsert(is.ID)
-	case !mayMove(is) && w[key] != nil:
-		if w[key].sessions.Delete(is.ID); w[key].sessions.Len() == 0 {
+	if mayMove(was) {
+		w.remove(keyOf(was), is.ID)
+	}
+	if mayMove(is) {
+		w.add(keyOf(is), is.ID)
+	}
+}
+
+func (w waiting) add(key groupKey, id identity.UUID) {
+	if w[key] == nil {
+		w[key] = &group{sessions: btree.NewG(16, func(a, b identity.UUID) bool { return bytes.Compare(a[:], b[:]) < 0 })}
+	}
+	w[key].sessions.ReplaceOrInsert(id)
+}
+
+func (w waiting) remove(key groupKey, id identity.UUID) {
+	if g := w[key]; g != nil {
+		if g.sessions.Delete(id); g.sessions.Len() == 0 {
 			delete(w, key)
 		}
 	}
@@ -140,8 +149,9 @@ type candidate struct {
 	id   identity.UUID
 	here scheduling.Instant // its start at this site
 	// failing says how this site fails it; "": it doesn't.
-	failing       string
-	inBatchSystem bool
+	failing string
+	// queued is since when it waits in a batch system; 0: it doesn't.
+	queued scheduling.Instant
 }
 
 // next returns the next candidate of a group.
@@ -158,7 +168,7 @@ func (svc *Service) next(key groupKey, drained bool) (c candidate, found bool) {
 				return true
 			}
 			s := tx.Session(one)
-			if c = (candidate{id: one, here: s.Attempt.Begins, inBatchSystem: store.Withdrawable(s)}); !c.inBatchSystem {
+			if c = (candidate{id: one, here: s.Attempt.Begins, queued: s.Attempt.Queued}); c.queued == 0 {
 				c.here = svc.startHere(tx, s, forecast)
 			}
 			if troubled || key.failed {
@@ -196,6 +206,9 @@ func (svc *Service) handOver(ctx context.Context, c candidate, drained bool) (go
 		return false, err
 	}
 	except, mustLeave := []identity.NodeName{svc.Name}, drained || c.failing != ""
+	if c.queued != 0 && !mustLeave && svc.Now().Sub(c.queued) < leastStay(len(k.Moves)) {
+		return false, nil
+	}
 	for _, move := range k.Moves {
 		if !mustLeave && svc.Now().Sub(scheduling.Instant(move.Time)) < returnAfter {
 			except = append(except, identity.NodeName(move.From))
@@ -224,10 +237,16 @@ func (svc *Service) handOver(ctx context.Context, c candidate, drained bool) (go
 	if bid == nil {
 		return false, err
 	}
-	if c.inBatchSystem { // only now, since it loses its place there. If it isn't given back, letGo declines the bid
+	if c.queued != 0 { // only now, since it loses its place there. If it isn't given back, letGo declines the bid
 		_ = svc.dispatch.Withdraw(ctx, k.Described)
 	}
 	return svc.letGo(ctx, k, bid, cmp.Or(c.failing, reasonToMove(svc.Name, c.here, bid.Move.There, drained)), mayMoveNow)
+}
+
+// leastStay is how long a job stays in a batch system. Other sites may only seem idle, and each move loses it its place,
+// so the time doubles with each.
+func leastStay(moves int) scheduling.Span {
+	return backoff.Delay(returnAfter, 24*scheduling.Hour, moves) - returnAfter
 }
 
 // letGo moves a session to the site of a bid, if it is still movable. The session ends here in the transaction that

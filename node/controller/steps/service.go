@@ -66,6 +66,9 @@ func (svc *Service) Caller(token string) (caller identity.Caller, err error) {
 			return
 		}
 		err, caller = nil, svc.Absent(*s.For, s.ID)
+		if tooEarly := svc.RequireStepTokens(); tooEarly != nil && caller.PeerToken != nil {
+			caller.PeerToken = func(context.Context, identity.NodeName) (identity.Secret, error) { return identity.Secret{}, tooEarly }
+		}
 		caller.Confine(identity.Run{Session: session, Attempt: attempt})
 	})
 	return caller, err

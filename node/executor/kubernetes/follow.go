@@ -74,8 +74,12 @@ func (l *podLog) follow(running context.Context) {
 			retry.Reset()
 		}
 		if !errors.Is(err, errQuiet) { // End reports a failure that lasts
+			l.at.Final = l.at.Final && err == nil
 			retry.Wait(running)
 		}
+	}
+	if l.at.Final && ctx.Err() == nil { // End comes at once
+		_ = l.dir.Write(cursorFile, l.at) // or it reports a gap
 	}
 }
 
@@ -167,12 +171,14 @@ func (l *podLog) await(ticks <-chan time.Time, giveUp func() bool, interrupt fun
 }
 
 func (l *podLog) save() error {
-	if l.at == l.saved {
+	at := l.at
+	at.Final = false // while nobody follows the next file, that too may be rotated away
+	if at == l.saved {
 		return nil
 	}
-	err := l.dir.Write(cursorFile, l.at)
+	err := l.dir.Write(cursorFile, at)
 	if err == nil {
-		l.saved = l.at
+		l.saved = at
 	}
 	return err
 }

@@ -56,15 +56,13 @@ func (e *errand) contain(a *work.Attempt, o Options, d *doors) (*shim.Exit, erro
 		return nil, errors.New("shared directories can't be mounted in containers here")
 	}
 	c := e.Container
-	for _, at := range []string{"/tmp", work.HomePath} {
-		if a.InVolume(at) {
-			continue
+	if err := os.Chmod(a.Dir.Tmp(), 0o777|os.ModeSticky); err != nil { // the image may have a user of its own
+		return nil, err
+	}
+	for _, at := range []string{"/tmp", work.HomePath} { // one directory: a job could replace any below it by a link
+		if !a.InVolume(at) {
+			c.Binds = append(c.Binds, rootless.Bind{From: a.Dir.Tmp(), To: at})
 		}
-		dir := filepath.Join(a.Dir.Tmp(), at)
-		if err := errors.Join(os.MkdirAll(dir, 0o700), os.Chmod(dir, 0o777|os.ModeSticky)); err != nil { // the image may have a user of its own
-			return nil, err
-		}
-		c.Binds = append(c.Binds, rootless.Bind{From: dir, To: at})
 	}
 	for _, dir := range o.Visible {
 		if _, err := os.Stat(dir); err == nil && !a.InVolume(dir) {

@@ -215,7 +215,7 @@ func testApptainer(t *testing.T, c *slurmtest.Cluster) {
 		assert.Subset(t, said, test.command)
 		assert.Subset(t, said, []string{
 			"--containall", "--cleanenv", "--no-eval", "--no-privs", "--nv",
-			"--bind=" + dir + "/tmp/tmp:/tmp:rw", "--bind=" + dir + "/work/results:/results:rw", "from " + test.fetched,
+			"--bind=" + dir + "/tmp:/tmp:rw", "--bind=" + dir + "/work/results:/results:rw", "from " + test.fetched,
 		})
 		stored, _ := filepath.Glob(s.system.Root + "/images/*.sif")
 		require.Len(t, stored, 1)
