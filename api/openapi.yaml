@@ -3305,6 +3305,9 @@ components:
         shells: {type: boolean, description: "It runs commands inside running jobs for their owners."}
         checkpoints: {type: boolean, description: "It saves and restores checkpoints. A session that has one goes to no other executor."}
         inPlace: {type: array, items: {type: string}, description: "The directories of the site's file system from which it mounts data read-only. It needs urn:starling:data:listing-1.0 among its kinds."}
+        shared: {type: object, properties: {directory: {type: string}, marker: {type: string}}, description: "The site's shared directory, if it works there: its path, and the text of the file marker in it. Both must be the node's. The marker is never shown."}
+        live: {type: array, items: {type: string}, description: "The directories whose homes and stores it mounts live: the shared one, and those of stores."}
+        mountsByName: {type: boolean, description: "Its container runtime takes paths, so containers get no directory that a job can replace by a link."}
         maxFileBytes: {type: integer, description: "The largest file that it fetches. A larger one is refused at the ask. Absent: no limit."}
         maxFileSeconds: {type: integer, description: "How long fetching one file may take. Absent: no limit."}
         otherPaths: {type: boolean, description: "Programs don't find their volumes at the paths where they are mounted, only by STARLING_INPUT and STARLING_OUTPUT; offers say so."}
@@ -3513,6 +3516,7 @@ components:
               existing: {type: boolean, description: "An earlier session has left it: it is mounted with what it holds."}
         walltimeSeconds: {type: number, description: "How long the run action may take; then comes the order to stop."}
         graceSeconds: {type: number, description: "How long the site lets a program go on after SIGTERM."}
+        shared: {type: boolean, description: "The node reads the attempt's files where they lie, in the shared directory: send none, and report their locations."}
         sequence: {type: array, items: {$ref: "#/components/schemas/Action"}}
     Action:
       type: object
@@ -3542,7 +3546,7 @@ components:
             listing: {type: string, description: "The URL of a page, {files, next}, that begins with this file or the dataset's first. Each of its files is a stage with fresh tokens."}
             workLinks: {type: string, description: "A pattern, relative to path, of the links .work in an archive of results. Remove them unless the job names .work."}
             replicas: {type: array, items: {type: object, properties: {location: {type: string}, authorization: {type: object}}}, description: Other copies to try in order.}
-            inPlace: {type: object, properties: {root: {type: string}, path: {type: string}}, description: "Where it lies on the site's file system. Mount it read-only if the server at location gives its first byte."}
+            inPlace: {type: object, properties: {root: {type: string}, path: {type: string}, parts: {type: array, items: {type: object, properties: {at: {type: string}, path: {type: string}, link: {type: string}}}}}, description: "Where it lies on the site's file system. Mount it read-only if the server at location gives its first byte. In the shared directory it has parts instead of a path, and no server is asked: mount each path at its place below the stage's path, following no link, or make a link there."}
             path: {type: string}
             mode: {type: string}
             file: {type: string, description: "What the file is called there, where that isn't the last part of the location. Only executors with urn:starling:executable:task-1.0 among their kinds get it."}

@@ -39,6 +39,9 @@ type Despatch struct {
 	Tracked string `json:"tracked,omitempty"`
 	// Joins says that the job reads the results of several jobs of its layers. Paths that conflict are then left out, and named.
 	Joins bool `json:"joins,omitzero"`
+	// Shared says that the node reads the attempt's files where they lie, in the shared directory: send none, and
+	// report their locations.
+	Shared bool `json:"shared,omitzero"`
 	// Gang is set for a session on several machines.
 	Gang *Gang `json:"gang,omitempty"`
 	// Checkpoint is set for executors that have registered Checkpoints.

@@ -29,6 +29,8 @@ type Replica struct {
 type InPlace struct {
 	Root string `json:"root"` // one of Registration.InPlace
 	Path string `json:"path"` // relative to it
+	// Parts take the place of Path where Root is the shared directory. No server is asked: the node has judged the input.
+	Parts []InputPart `json:"parts,omitempty"`
 }
 
 // MaxInPlace is how many files and directories of one session are read in place. Each is a mount, and

@@ -20,6 +20,13 @@ type Registration struct {
 	// InPlace are the directories of the site's file system from which it mounts data read-only: see
 	// InPlace. It needs KindListing, too.
 	InPlace []string `json:"inPlace,omitempty"`
+	// Shared says that it works in the site's shared directory: see Despatch.Shared.
+	Shared *Shared `json:"shared,omitempty"`
+	// Live are the directories whose homes and stores it mounts live: the shared one, and those of stores. KindLive
+	// stands for all.
+	Live []string `json:"live,omitempty"`
+	// MountsByName says that its container runtime takes paths, and would follow a link that a job has put there.
+	MountsByName bool `json:"mountsByName,omitzero"`
 	// MaxFileBytes is the largest file that it fetches, and MaxFileSeconds how long one may take; 0: no
 	// limit. What is past them is refused at the ask.
 	MaxFileBytes   int64 `json:"maxFileBytes,omitzero"`

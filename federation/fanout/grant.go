@@ -66,6 +66,8 @@ type Finding struct {
 	Absent  bool   `json:"absent,omitzero"`
 	Reason  string `json:"reason,omitzero"`
 	Bytes   int64  `json:"bytes,omitzero"`
+	// Mounts is how many it takes to read it in place, at its own node; 0: it is copied.
+	Mounts int `json:"-"`
 }
 
 // CheckStores asks a node about places in its stores, on behalf of the caller. The error is a *Fault.

@@ -73,6 +73,7 @@ func (c *Config) check(k checker) {
 	k.auth(c)
 	k.storage(c)
 	k.stores(c)
+	k.shared(c)
 	k.catalogues(c)
 	k.tariff(c.Tariff)
 	k.policy(c)

@@ -64,6 +64,9 @@ type Config struct {
 	// How long ended sessions and audit records are kept. Default: for ever.
 	Retention Retention `key:"retention"`
 
+	// The directory that the site's machines share.
+	Shared Shared `key:"shared"`
+
 	// The files that executors of other machines send to this node.
 	Uploads Uploads `key:"uploads"`
 

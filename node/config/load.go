@@ -59,6 +59,9 @@ func Load(from Sources) (Config, error) {
 	}
 	c.derive(from.Host)
 	k := checker{provenance(where, layers), &bad}
+	if c.Dev && !from.Executor && k.sources["shared.directory"] == "" {
+		c.Shared.Directory = c.devShared()
+	}
 	c.check(k)
 	if from.Serve {
 		k.secure(&c)
@@ -70,6 +73,7 @@ func Load(from Sources) (Config, error) {
 		return Config{}, err
 	}
 	if from.Executor {
+		c.Shared.separate = true
 		c.Outbound.setIn = " in " + cmp.Or(from.File, "the executor's own configuration")
 		if k.sources["sessions.grace"] == "" {
 			c.Sessions.Grace = 0

@@ -40,7 +40,7 @@ type courier struct {
 
 // Run implements Backend.
 func (c *courier) Run(ctx context.Context, d *despatch.Despatch, report Reporter) (despatch.Completion, error) {
-	if d.IsMember() {
+	if d.IsMember() || d.Shared {
 		return c.Backend.Run(ctx, d, report)
 	}
 	e := &errand{courier: c, despatch: d, report: report, followed: map[string]bool{}}

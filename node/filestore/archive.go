@@ -31,6 +31,7 @@ type listing struct {
 	inodes  hash.Hash // of the files, for the version
 	// keepLinks lists a link to a file outside of dir as a link, and not as that file.
 	keepLinks bool
+	followed  bool // it has such a file
 }
 
 // pack opens a directory as an archive.
@@ -52,7 +53,7 @@ func pack(ctx context.Context, s Store, dir string, prepare func(tree.Entry) tre
 		return nil, errors.Join(problem.New(problem.CodeInvalid, "in %s, %v; remove it, or name another directory", quoted(dir), err), release())
 	}
 	l.inodes.Write([]byte(a.Version()))
-	return &Content{&archive{a, release}, info, a.Size(), hex.EncodeToString(l.inodes.Sum(nil))}, nil
+	return &Content{&archive{a, release}, info, a.Size(), hex.EncodeToString(l.inodes.Sum(nil)), l.followed}, nil
 }
 
 // fill lists the directory, and returns how its files are opened until release is called.
@@ -147,7 +148,7 @@ func (t *Tree) walk(ctx context.Context, l *listing, linked tree.Opener) (open t
 					if found, err := root.Stat(full); err == nil && found.Mode().IsRegular() {
 						info, _ := infoOf(full, found)
 						e = tree.Entry{Path: e.Path, Kind: tree.File, Mode: found.Mode().Perm(), Modified: info.Modified, Size: info.Bytes}
-						followed[e.Path], inode = true, info.inode
+						followed[e.Path], inode, l.followed = true, info.inode, true
 					}
 				}
 				if e.Kind == tree.File && time.Since(time.Unix(n.Stat.Atim.Unix())) > time.Hour {

@@ -79,7 +79,7 @@ func (svc *Service) Check(ctx context.Context, caller identity.Caller, r fanout.
 		}
 		if g.add(p); r.Measure && p.Use == fanout.Read {
 			measuring.Go(func() error {
-				a.Findings[i] = measure(ctx, s, p.At().Path)
+				a.Findings[i] = svc.measure(ctx, s, p.At())
 				return nil
 			})
 		}
@@ -97,11 +97,17 @@ func (svc *Service) openPlace(caller identity.Caller, p fanout.Place) (Store, er
 	return svc.Open(caller, p.At(), want)
 }
 
-func measure(ctx context.Context, s Store, path string) fanout.Finding {
-	size, err := Size(ctx, s, path)
+func (svc *Service) measure(ctx context.Context, s Store, at ivoa.Stored) fanout.Finding {
+	content, err := Read(ctx, s, at.Path)
 	switch {
-	case err == nil, ctx.Err() != nil && !isPermanent(err):
-		return fanout.Finding{Bytes: size}
+	case err == nil:
+		f := fanout.Finding{Bytes: content.Bytes}
+		if content.Close(); content.Bytes >= request.MinShared && !content.followed {
+			f.Mounts = len(svc.locate(s, at))
+		}
+		return f
+	case ctx.Err() != nil && !isPermanent(err):
+		return fanout.Finding{Mounts: len(svc.locate(s, at))}
 	case problem.Is(err, problem.CodeForbidden):
 		return fanout.Finding{Refused: true, Reason: reasonOf(err)}
 	}

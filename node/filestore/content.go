@@ -20,6 +20,8 @@ type Content struct {
 	Bytes int64
 	// Version is 64 hexadecimal digits: others, once the content has changed.
 	Version string
+	// followed says that it has files in the place of links, which would lead nowhere in a mount.
+	followed bool
 }
 
 // Read opens what is at a path of a store.
@@ -49,7 +51,7 @@ func read(ctx context.Context, s Store, path string, prepare func(tree.Entry) tr
 	if err != nil {
 		return nil, err
 	}
-	return &Content{file, info, info.Bytes, versionOf(info)}, nil
+	return &Content{file, info, info.Bytes, versionOf(info), false}, nil
 }
 
 // versionOf tells versions of a file apart, by its size, its time and its inode.

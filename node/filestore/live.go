@@ -25,20 +25,22 @@ func (svc *Service) Mount(ctx context.Context, session *store.Session, at ivoa.S
 		return despatch.Live{}, err
 	}
 	live := despatch.Live{Location: at.Location(), Root: t.Dir, Path: at.Path}
-	if t.Take != nil { // a home
-		live.Limit = t.Quota
-		if err := t.open(at.Path); err != nil {
-			return despatch.Live{}, err
-		}
+	if t.Take == nil { // no home
+		return live, nil
 	}
-	return live, nil
+	if err := t.Take(0, 0); err != nil {
+		return despatch.Live{}, err
+	}
+	if svc.node.Shared.Directory == "" { // else it may hold terabytes, and the file system limits it
+		live.Limit = t.Quota
+	} else if os.Geteuid() != 0 || session.Kind == ivoa.KindProcess { // only root's containers run as other users
+		return live, nil
+	}
+	return live, t.open(at.Path)
 }
 
 // open lets programs write in a directory, whatever user of this machine they are. Nobody else
 // comes there, since the homes are closed.
 func (t *Tree) open(at string) error {
-	if err := t.Take(0, 0); err != nil {
-		return err
-	}
 	return t.in(at, func(root *os.Root, name string) error { return root.Chmod(name, 0o777) })
 }

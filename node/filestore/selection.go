@@ -107,8 +107,8 @@ func listRun(l *listing, results Results, run run, part string, sources map[stri
 		return err
 	}
 	typed, found := part, part == ""
-	if part = truePath(results, start, typed); found && (start == "" || has(results, start)) && !has(results, ivoa.WorkLink) {
-		link := tree.Entry{Path: tree.Join(run.Index, ivoa.WorkLink), Kind: tree.Link, Mode: 0o777, Target: cmp.Or(start, "."), Modified: time.UnixMilli(run.ID.Milliseconds())}
+	part = truePath(results, start, typed)
+	if link, is := workLink(results, run, start); is && found {
 		if err := l.add(link, 0); err != nil {
 			return err
 		}
@@ -126,6 +126,7 @@ func listRun(l *listing, results Results, run run, part string, sources map[stri
 		listed := e
 		if e.Kind == tree.Link && part != "" { // its target may not be selected
 			if target, there, err := follow(results, e.Path); err == nil && there && target.Kind == tree.File && !tree.Within(target.Path, part) {
+				l.followed = true
 				e, listed = target, tree.Entry{Path: e.Path, Kind: tree.File, Mode: target.Mode, Modified: target.Modified, Size: target.Size}
 			}
 		}
@@ -140,6 +141,12 @@ func listRun(l *listing, results Results, run run, part string, sources map[stri
 		return problem.New(problem.CodeNotFound, "%s has no result %s; `starling files` lists its results", called, quoted(part))
 	}
 	return nil
+}
+
+// workLink is the link to where a run started, if all its results have one.
+func workLink(results Results, run run, start string) (link tree.Entry, is bool) {
+	link = tree.Entry{Path: tree.Join(run.Index, ivoa.WorkLink), Kind: tree.Link, Mode: 0o777, Target: cmp.Or(start, "."), Modified: time.UnixMilli(run.ID.Milliseconds())}
+	return link, (start == "" || has(results, start)) && !has(results, ivoa.WorkLink)
 }
 
 // truePath returns where a part of the results lies, whether its user has written work/ before it or not.

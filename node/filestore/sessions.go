@@ -23,6 +23,8 @@ type Results interface {
 	StartDir() (string, error)
 	// Changes opens the list of what the program has changed there.
 	Changes() (Changes, error)
+	// SharedPath returns where an entry lies in the site's shared directory, if it does.
+	SharedPath(entry string) (path string, is bool)
 	io.Closer
 }
 
@@ -171,6 +173,7 @@ func listResults(l *listing, results Results, top tree.Entry) (map[string]tree.E
 		}
 		if leaves(listed) && !l.keepLinks {
 			if target, found, err := follow(results, e.Path); err == nil && found && target.Kind == tree.File {
+				l.followed = true
 				e, listed = target, tree.Entry{Path: listed.Path, Kind: tree.File, Mode: target.Mode, Modified: target.Modified, Size: target.Size}
 			}
 		}

@@ -63,15 +63,18 @@ func checkPath(at string) error {
 
 // resolve returns the path without links of an existing directory, "" for the top: package tree
 // follows none. If a program swaps a directory for a link afterwards, that fails there.
-func (t *Tree) resolve(root *os.Root, dir string) (string, error) {
-	if _, err := root.Stat(dir + "/"); err != nil { // which refuses links that lead out
+func (t *Tree) resolve(root *os.Root, dir string) (string, error) { return t.resolveAny(root, dir+"/") }
+
+// resolveAny is resolve for a file, too.
+func (t *Tree) resolveAny(root *os.Root, name string) (string, error) {
+	if _, err := root.Stat(name); err != nil { // which refuses links that lead out
 		return "", err
 	}
 	top, err := filepath.EvalSymlinks(t.Dir)
 	if err != nil {
 		return "", err
 	}
-	real, err := filepath.EvalSymlinks(filepath.Join(top, dir))
+	real, err := filepath.EvalSymlinks(filepath.Join(top, name))
 	if err != nil || real == top {
 		return "", err
 	}

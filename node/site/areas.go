@@ -8,8 +8,10 @@ import (
 	"path/filepath"
 	"strings"
 
+	"starling/node/data/shared"
 	"starling/node/data/tree"
 	"starling/node/problem"
+	"starling/node/store"
 )
 
 // Areas are the directories in which built-in executors keep the files of all sessions. No link
@@ -18,6 +20,25 @@ import (
 // Elsewhere is the error of a file that this node doesn't have.
 func Elsewhere() error {
 	return problem.New(problem.CodeNotFound, "this node doesn't have the file; the executor keeps it elsewhere")
+}
+
+// Believed returns a location that an attempt's executor has reported, or "" if its files can't lie there. A separate
+// executor may name only what it can read itself.
+func (n *Node) Believed(by store.AttemptRef, location string) string {
+	if _, is := n.SharedPath(location); !by.BuiltIn && !is {
+		return ""
+	}
+	return location
+}
+
+// SharedPath returns the path of a location in the shared directory, if it is among the attempts there.
+func (n *Node) SharedPath(location string) (path string, is bool) {
+	u, err := url.Parse(location)
+	if err != nil || u.Scheme != "file" {
+		return "", false
+	}
+	path, is = shared.Below(n.Shared.Directory, u.Path)
+	return path, is && tree.Within(path, shared.Jobs)
 }
 
 // OpenArea opens the area of a file: URL, and returns the path within it.

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"starling/accounting"
+	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/consensus"
 	"starling/consensus/outbox"
@@ -93,6 +94,8 @@ type Options struct {
 	// Areas are the directories from which files at file:// locations are
 	// served. What an executor reports elsewhere is not.
 	Areas []string
+	// Shared is the directory that the site's machines share; zero: it has none.
+	Shared despatch.Shared
 	// Credentials gets the tokens that sessions need for their data; nil: no data
 	// want any.
 	Credentials *credentials.Keeper

@@ -380,6 +380,8 @@ type Attempt struct {
 	Withdrawn bool `json:"withdrawn,omitzero"`
 	// Checkpoints says that its executor saves and restores checkpoints.
 	Checkpoints bool `json:"checkpoints,omitzero"`
+	// Shared says that its executor works in the site's shared directory.
+	Shared bool `json:"shared,omitzero"`
 	// RemovesUploads says that a workflow's results lack its uploads if it succeeds. Earlier releases kept them.
 	RemovesUploads bool `json:"removesUploads,omitzero"`
 	// Steps are those of a task that have begun. The last has no end while it runs.
@@ -397,7 +399,9 @@ type AttemptRef struct {
 	// Owner and BuiltIn are the executor's: it may be forgotten by then.
 	Owner   string `json:"owner,omitzero"`
 	BuiltIn bool   `json:"builtIn,omitzero"`
-	Fence   uint64 `json:"fence"`
+	// Shared says that the executor works in the site's shared directory.
+	Shared bool   `json:"shared,omitzero"`
+	Fence  uint64 `json:"fence"`
 	// Completion is the digest of the completion that was taken, if any.
 	Completion string `json:"completion,omitzero"`
 	// Results is nil where the completion had no manifest.
@@ -409,6 +413,9 @@ type AttemptRef struct {
 	KWh        float64             `json:"kWh,omitzero"`
 	Provenance despatch.Provenance `json:"provenance,omitzero"`
 }
+
+// InArea reports whether the attempt's files lie where its executor wrote them, and weren't sent to the node.
+func (a AttemptRef) InArea() bool { return a.BuiltIn || a.Shared }
 
 // Allowance is the node's own count of what it may spend of a budget with a
 // hard limit.
@@ -430,6 +437,9 @@ type Executor struct {
 	Seen         scheduling.Instant    `json:"seen"`
 	Left         scheduling.Instant    `json:"left,omitzero"` // when it signed off; 0: it didn't
 }
+
+// InArea reports whether the node reads the files of the executor's attempts where they lie.
+func (e *Executor) InArea() bool { return e.BuiltIn || e.Registration.Shared != nil }
 
 // OnItsOwn reports whether the executor's capacity is not that of the node's machine, which
 // the built-in ones share.

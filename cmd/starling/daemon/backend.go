@@ -37,19 +37,26 @@ func Backends() []string {
 // The client is its way to the node, from which it fetches what users have sent.
 func NewBackend(name string, c config.Config, client *despatch.Client, log *slog.Logger) (_ *Backend, err error) {
 	b := &Backend{}
+	area, err := sharedArea(name, c)
+	if err != nil {
+		return nil, err
+	}
 	switch name {
 	case "simulator":
 		b.Works, b.Registration = simulator.New(), despatch.Registration{Kinds: simulated(), Simulated: true, Capacity: despatch.Capacity(c.Capacity)}
 	case "process":
-		b.Works, b.Registration, err = newProcess(c, client, log, &b.stops)
+		b.Works, b.Registration, err = newProcess(c, area, client, log, &b.stops)
 	case "docker":
-		b.Works, b.Registration, err = newDocker(c, client, log, &b.stops)
+		b.Works, b.Registration, err = newDocker(c, area, client, log, &b.stops)
 	default:
 		if system, is := batchSystems()[name]; is {
-			b.Works, b.Registration, err = newBatch(name, system, c, client, log, &b.stops)
+			b.Works, b.Registration, err = newBatch(name, system, c, area, client, log, &b.stops)
 			break
 		}
 		err = fmt.Errorf("%q is not a backend; choose %s", name, strings.Join(Backends(), ", "))
+	}
+	if err == nil {
+		err = registerShared(&b.Registration, name, c, log)
 	}
 	if err != nil {
 		return nil, errors.Join(err, b.Close())
@@ -62,14 +69,14 @@ func NewBackend(name string, c config.Config, client *despatch.Client, log *slog
 func (b *Backend) Close() error { return b.stops.unwind() }
 
 // newProcess makes the backend that runs programs of this machine.
-func newProcess(c config.Config, client *despatch.Client, log *slog.Logger, stops *stack) (executor.Backend, despatch.Registration, error) {
+func newProcess(c config.Config, area string, client *despatch.Client, log *slog.Logger, stops *stack) (executor.Backend, despatch.Registration, error) {
 	root, err := filepath.Abs(filepath.Join(c.Data, workDir))
 	if err != nil {
 		return nil, despatch.Registration{}, err
 	}
 	o := processOptions(c, log)
 	o.Root, o.Shim, o.Stager = root, []string{"/proc/self/exe", "shim"}, newStager(c, client, stops)
-	o.GPUs, o.LowerPriority = gpus(c, log), true
+	o.GPUs, o.LowerPriority, o.Attempts = gpus(c, log), true, area
 	backend, err := process.New(o)
 	if err != nil {
 		return nil, despatch.Registration{}, err
@@ -88,6 +95,7 @@ func newProcess(c config.Config, client *despatch.Client, log *slog.Logger, stop
 		Checkpoints: true,
 		Shells:      true,
 		Attributes:  backend.GPUs.Attributes(),
+		Shared:      sharing(backend.Attempts),
 	}
 	fabric, err := backend.Fabric()
 	if err != nil {
@@ -106,7 +114,7 @@ func processOptions(c config.Config, log *slog.Logger) process.Options {
 	}
 	return process.Options{
 		Sandbox: sandbox, Images: p.Images, Grace: c.Sessions.Grace, UnshareNetwork: !p.Network, Retention: p.OutputRetention, Logger: log,
-		Visible: p.Visible, Environment: p.Environment,
+		Hidden: []string{c.Shared.Directory}, Visible: p.Visible, Environment: p.Environment,
 		Gang: process.GangOptions{Networks: c.Executor.Machines.Networks, Open: !c.Executor.Machines.Private},
 	}
 }

@@ -22,12 +22,15 @@ func batchSystems() map[string]batchSystem {
 type batchSystem struct {
 	// open makes it by the configuration, and says what is its own: in the options the System,
 	// in the registration what it can run. Nothing is asked of the system yet.
-	open func(c config.Config, log *slog.Logger) (batch.Options, despatch.Registration, error)
+	open func(c config.Config, area string, log *slog.Logger) (batch.Options, despatch.Registration, error)
 	// directory is where the configuration has its jobs' files; "", or nil: in the data directory.
 	directory func(c config.Config) string
 	// shares says that jobs work in that directory itself, so that a session's storage can be
 	// kept there.
 	shares bool
+	// useShared adapts the configuration to a work area in the site's shared directory, and reports whether it is used.
+	// nil: it never is.
+	useShared func(c *config.Config, area string) bool
 }
 
 // Elsewhere reports whether a backend has its work done on other machines than the node's and
@@ -51,15 +54,18 @@ func (s batchSystem) jobsDir(name string, c config.Config) (string, error) {
 const firstAnswer = 3 * time.Second
 
 // newBatch makes the backend of a batch system.
-func newBatch(name string, system batchSystem, c config.Config, client *despatch.Client, log *slog.Logger, stops *stack) (executor.Backend, despatch.Registration, error) {
-	o, registration, err := system.open(c, log)
+func newBatch(name string, system batchSystem, c config.Config, area string, client *despatch.Client, log *slog.Logger, stops *stack) (executor.Backend, despatch.Registration, error) {
+	if system.useShared == nil || !system.useShared(&c, area) {
+		area = ""
+	}
+	o, registration, err := system.open(c, area, log)
 	if err != nil {
 		return nil, registration, err
 	}
 	if o.Root, err = system.jobsDir(name, c); err != nil {
 		return nil, registration, err
 	}
-	registration.Elsewhere = true
+	o.Attempts, registration.Shared, registration.Elsewhere = area, sharing(area), true
 	_, registration.Shells = o.System.(batch.ShellRunner)
 	if _, registration.ConfirmsWalltime = o.System.(batch.Extender); !registration.ConfirmsWalltime {
 		registration.Protocol = despatch.ProtocolLonger - 1 // users are told to ask for more time before

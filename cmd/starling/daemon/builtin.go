@@ -48,7 +48,7 @@ func startExecutors(ctx context.Context, o Options, engines *workflow.Site, serv
 		stops.push(backend.Close)
 		registration := backend.Registration
 		registration.Name = name
-		if !Elsewhere(name) || system.shares { // what it keeps the node can serve, since it lies where it can read it
+		if registration.Shared == nil && (!Elsewhere(name) || system.shares) { // what it keeps the node can serve, since it lies where it can read it
 			registration.Kinds = append(registration.Kinds, despatch.KindKeptStorage)
 		}
 		if name != "simulator" && !Elsewhere(name) && !registration.OtherPaths {

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -75,11 +76,11 @@ func checkExecutors(o Options) error {
 		switch {
 		case !slices.Contains(c.Executors, name):
 		case name == "slurm": // opening it puts this program there
-			if _, err := os.Stat(filepath.Dir(c.Executor.Slurm.Directory)); err != nil {
+			if _, err := os.Stat(filepath.Dir(cmp.Or(c.Executor.Slurm.Directory, c.Shared.Directory))); err != nil {
 				errs = append(errs, fmt.Errorf("executor.slurm.directory: %w; is the file system mounted that the cluster's machines share?", err))
 			}
 		default:
-			if _, _, err := system.open(c, o.Log); err != nil {
+			if _, _, err := system.open(c, "", o.Log); err != nil {
 				errs = append(errs, fmt.Errorf("make executor %s: %w", name, err))
 			}
 		}

@@ -14,14 +14,14 @@ import (
 
 // newDocker makes the backend that runs containers of this machine's Docker
 // engine.
-func newDocker(c config.Config, client *despatch.Client, log *slog.Logger, stops *stack) (executor.Backend, despatch.Registration, error) {
+func newDocker(c config.Config, area string, client *despatch.Client, log *slog.Logger, stops *stack) (executor.Backend, despatch.Registration, error) {
 	root, err := filepath.Abs(filepath.Join(c.Data, containersDir))
 	if err != nil {
 		return nil, despatch.Registration{}, err
 	}
 	d := c.Executor.Docker
 	backend, err := docker.New(context.Background(), docker.Options{
-		Root: root, Stager: newStager(c, client, stops), Host: d.Host, Grace: c.Sessions.Grace, NoPull: !d.Pull, Registries: d.Registries, Credentials: d.Credentials, GPUs: gpus(c, log),
+		Root: root, Attempts: area, Stager: newStager(c, client, stops), Host: d.Host, Grace: c.Sessions.Grace, NoPull: !d.Pull, Registries: d.Registries, Credentials: d.Credentials, GPUs: gpus(c, log),
 		Network: docker.Network(d.Network), NoConnectors: !d.Connectors, Processes: int64(d.Processes), Retention: d.OutputRetention, ImageRetention: d.ImageRetention, Logger: log,
 	})
 	if err != nil {
@@ -37,5 +37,6 @@ func newDocker(c config.Config, client *despatch.Client, log *slog.Logger, stops
 		Capacity: capacity, Attributes: backend.GPUs.Attributes(),
 		Checkpoints: true,
 		Shells:      true,
+		Shared:      sharing(area),
 	}, nil
 }

@@ -27,7 +27,7 @@ var onKubernetes = batchSystem{
 	shares:    true,
 }
 
-func openKubernetes(c config.Config, log *slog.Logger) (batch.Options, despatch.Registration, error) {
+func openKubernetes(c config.Config, _ string, log *slog.Logger) (batch.Options, despatch.Registration, error) {
 	k := c.Executor.Kubernetes
 	var none despatch.Registration
 	if k.Claim == "" || k.Directory == "" {

@@ -36,6 +36,7 @@ import (
 	"starling/node/config"
 	"starling/node/credentials"
 	"starling/node/data/blob"
+	layout "starling/node/data/shared"
 	"starling/node/site"
 	"starling/node/store"
 	"starling/node/workflow"
@@ -300,6 +301,14 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 		}
 		areas = append(areas, dir)
 	}
+	common, err := openShared(c)
+	if err != nil {
+		return nil, err
+	}
+	home := filepath.Join(data, homeDir)
+	if common.Directory != "" {
+		home, areas = filepath.Join(common.Directory, layout.Homes), append([]string{filepath.Join(common.Directory, layout.Jobs)}, areas...)
+	}
 	sent, err := blob.Open(blob.Options{
 		Dir: filepath.Join(c.Data, filesDir), Space: int64(c.Uploads.Space), Reserve: config.DiskReserve(c.Data),
 		Free: o.Disk.freeIn(c.Data),
@@ -336,15 +345,14 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 	if err != nil {
 		return nil, err
 	}
-	home := ""
-	if own != nil {
-		home = filepath.Join(data, homeDir)
+	if own == nil {
+		home = ""
 	}
 	broker, err := node.New(context.Background(), site.Options{
 		Name: identity.NodeName(c.Name), URL: c.URL,
 		Capacity: terms.Capacity,
 		BuiltIn:  append([]string{}, c.Executors...),
-		Offers:   c.Offers, Sessions: c.Sessions, Site: c.Site, StorageElements: c.StorageElements, Transfers: c.TransferSite(), Costs: terms.Costs, Policy: terms.Policy, Areas: areas, Connect: c.Connect,
+		Offers:   c.Offers, Sessions: c.Sessions, Site: c.Site, StorageElements: c.StorageElements, Transfers: c.TransferSite(), Costs: terms.Costs, Policy: terms.Policy, Areas: areas, Shared: common, Connect: c.Connect,
 		Network: networkOf(o, shared, known), Brokers: brokers, Delegated: delegatedBy(c, known), PeerKeeper: peerKeeper, OwnKey: known.now.Load().ownKey, Placement: c.Placement, Scheduling: c.Scheduling,
 		Uploads: sent, UploadRetention: c.Uploads.Retention, Credentials: tokens, Cache: kept, Catalogues: catalogues, Workflows: engines, Notebooks: notebooks, UserFiles: own, UserFileLimits: c.UserFiles,
 		Results: c.Results, Rucio: rucioTargets(o), Outbound: outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Now: o.Now},

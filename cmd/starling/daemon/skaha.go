@@ -24,7 +24,7 @@ var onSkaha = batchSystem{
 }
 
 // openSkaha makes what runs jobs there.
-func openSkaha(c config.Config, _ *slog.Logger) (batch.Options, despatch.Registration, error) {
+func openSkaha(c config.Config, _ string, _ *slog.Logger) (batch.Options, despatch.Registration, error) {
 	s := c.Executor.Skaha
 	if s.URL == "" || s.TokenFile == "" || s.Directory == "" {
 		return batch.Options{}, despatch.Registration{}, errors.New("the executor skaha needs executor.skaha.url, tokenFile and directory")

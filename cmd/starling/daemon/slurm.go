@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -21,6 +22,14 @@ var onSlurm = batchSystem{
 	open:      openSlurm,
 	directory: func(c config.Config) string { return c.Executor.Slurm.Directory },
 	shares:    true,
+	useShared: func(c *config.Config, area string) bool {
+		if area == "" || c.Executor.Process.Bubblewrap == "never" {
+			return false
+		}
+		c.Executor.Process.Bubblewrap = "always" // a machine without it would show a program all users' files
+		c.Executor.Slurm.Directory = cmp.Or(c.Executor.Slurm.Directory, area)
+		return true
+	},
 }
 
 // queuesOf are those that the rules of the site's policy name.
@@ -34,10 +43,15 @@ func queuesOf(c config.Config) (all []despatch.Queue) {
 }
 
 // openSlurm makes what runs jobs there.
-func openSlurm(c config.Config, log *slog.Logger) (batch.Options, despatch.Registration, error) {
+func openSlurm(c config.Config, area string, log *slog.Logger) (batch.Options, despatch.Registration, error) {
 	s := c.Executor.Slurm
 	if s.Directory == "" {
-		return batch.Options{}, despatch.Registration{}, errors.New("the executor slurm needs executor.slurm.directory: a directory that the cluster's machines have at the same path")
+		return batch.Options{}, despatch.Registration{}, errors.New("the executor slurm needs shared.directory and a sandbox, or executor.slurm.directory: a directory that the cluster's machines have at the same path")
+	}
+	if area != "" {
+		if err := os.MkdirAll(area, 0o700); err != nil {
+			return batch.Options{}, despatch.Registration{}, err
+		}
 	}
 	// Its parent may be a file system that isn't mounted.
 	if err := os.Mkdir(s.Directory, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -49,7 +63,7 @@ func openSlurm(c config.Config, log *slog.Logger) (batch.Options, despatch.Regis
 			return batch.Options{}, despatch.Registration{}, err
 		}
 	}
-	free, err := config.FreeSpace(s.Directory)
+	free, err := config.FreeSpace(cmp.Or(area, s.Directory))
 	if err != nil {
 		return batch.Options{}, despatch.Registration{}, err
 	}
@@ -68,7 +82,7 @@ func openSlurm(c config.Config, log *slog.Logger) (batch.Options, despatch.Regis
 		}
 	}
 	system, err := slurm.New(slurm.Options{
-		Program: program, Root: s.Directory, Storage: max(1, int64(free/10*9/uint64(config.GiB))), Config: s.Config,
+		Program: program, Root: cmp.Or(area, s.Directory), Storage: max(1, int64(free/10*9/uint64(config.GiB))), Config: s.Config,
 		Partition: s.Partition, Account: s.Account, QOS: s.QOS, Reservation: s.Reservation, GPUs: s.GPUs, Arguments: s.Arguments, Dedicated: s.Dedicated,
 		Queues: queuesOf(c), Threads: s.Threads, CallsPerMinute: s.CallsPerMinute, Process: programs, Logger: log,
 	})
@@ -76,10 +90,11 @@ func openSlurm(c config.Config, log *slog.Logger) (batch.Options, despatch.Regis
 		return batch.Options{}, despatch.Registration{}, fmt.Errorf("executor.slurm: %w", err)
 	}
 	registration := despatch.Registration{
-		Kinds:       kinds,
-		Schemes:     []string{"http", "https", despatch.SchemeSent},
-		Origins:     origins,
-		Checkpoints: true,
+		Kinds:        kinds,
+		Schemes:      []string{"http", "https", despatch.SchemeSent},
+		Origins:      origins,
+		Checkpoints:  true,
+		MountsByName: s.Containers != "",
 
 		ImageDirectories: s.ImageDirectories,
 	}

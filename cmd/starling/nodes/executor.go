@@ -56,9 +56,9 @@ stop or a crash, start the executor again: it continues where it was. Programs
 and containers keep running in the meantime. With --finish, the executor waits
 for them before it stops. Another Ctrl-C, a second later, stops it at once.
 
-The keys executor.*, outbound.*, capacity.*, log.* and tracing.* of a node's
-configuration also apply here. starling config prints them. sessions.grace is
-the node's, unless it is set here.`,
+The keys executor.*, shared.*, outbound.*, capacity.*, log.* and tracing.* of a
+node's configuration also apply here. starling config prints them.
+sessions.grace is the node's, unless it is set here.`,
 		Example: `  starling token --user lab-7 --roles executor --data ./starling-data > token
   chmod 600 token
   starling executor --node https://broker.example.org --token-file token \

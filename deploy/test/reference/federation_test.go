@@ -64,10 +64,11 @@ type federation struct {
 type site struct {
 	name, backend, url string
 	etc                string
+	shared             string // the directory of its machines; "": it has none
 	node, executor     *launch.Process
 }
 
-// start installs a federation whose nodes have that auth.delegation.
+// start installs a federation whose nodes have that auth.delegation. With auto, its sites have shared directories.
 func start(t *testing.T, delegation string) *federation {
 	// What is read here `go test` looks at before it repeats an old result.
 	for _, source := range []string{"api", "accounting", "cmd", "consensus", "federation", "node", "scheduling"} {
@@ -139,14 +140,21 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 		edits = append(edits, "\nauth:\n", "\nauth:\n  delegation: exchange\n",
 			"      login:", fmt.Sprintf("      exchange: {clientID: %s, secretFile: %s.secret}\n      login:", s.name, s.etc))
 	}
-	write(t, config, strings.NewReplacer(edits...).Replace(read(t, config))+siteSettings)
-	s.node = f.unit(t, s.etc+"-node", nodeUser, "serve", "--config", config)
+	account, shared := uint32(nodeUser), ""
+	if delegation == "auto" {
+		s.shared, account = s.etc+"-shared", executorUser
+		require.NoError(t, os.Mkdir(s.shared, 0o700))
+		chown(t, s.shared, executorUser)
+		shared = "shared: {directory: " + s.shared + "}\n"
+	}
+	write(t, config, strings.NewReplacer(edits...).Replace(read(t, config))+siteSettings+shared)
+	s.node = f.unit(t, s.etc+"-node", account, "serve", "--config", config)
 	for _, secret := range []string{"/tls.key", "/node.key", "/gossip.keys", ".secret"} {
-		chown(t, s.etc+secret, nodeUser)
+		chown(t, s.etc+secret, account)
 	}
 
 	config = filepath.Join(s.etc, "executor.yaml")
-	write(t, config, read(t, config)+executorSettings)
+	write(t, config, read(t, config)+executorSettings+shared)
 	key, data := filepath.Join(s.etc, "executor.key"), s.etc+"-executor"
 	s.executor = f.unit(t, data, executorUser, "executor", "--backend", s.backend, "--config", config, "--token-file", key, "--data", data)
 	s.executor.Env = append(s.executor.Env, strings.Fields(read(t, s.etc, "executor.env"))...)
@@ -160,10 +168,13 @@ func (f *federation) setUpBackend(t *testing.T, s *site, data string) {
 		"process": {capacity},
 		"docker":  {capacity, "--connectors", "--set=executor.docker.pull=false"},
 		"slurm": {
-			"--set=executor.slurm.directory=" + data + "/shared", "--set=executor.slurm.config=" + f.slurm.Config, "--set=executor.slurm.callsPerMinute=1200",
+			"--set=executor.slurm.config=" + f.slurm.Config, "--set=executor.slurm.callsPerMinute=1200",
 			"--set=executor.slurm.networks=127.0.0.0/8", "--set=executor.process.images=python:3.*",
 		},
 	}[s.backend]...)
+	if s.backend == "slurm" && s.shared == "" {
+		s.executor.Arguments = append(s.executor.Arguments, "--set=executor.slurm.directory="+data+"/shared")
+	}
 	if user := s.executor.User; user != nil && s.backend == "docker" {
 		socket, err := os.Stat("/var/run/docker.sock")
 		require.NoError(t, err)

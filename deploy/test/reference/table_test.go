@@ -39,13 +39,13 @@ func TestPromise12And21TheManualIsTrueAtEverySite(t *testing.T) {
 				}
 			})
 			together, alone := table{}, table{}
-			for _, r := range rows {
+			for _, r := range slices.Concat(rows, sharedRows) {
 				for _, s := range f.sites {
 					if r.only != "" && !strings.Contains(r.only, s.backend) || delegation != "auto" && !r.federated {
 						continue
 					}
 					map[bool]table{false: together, true: alone}[r.alone][r.name+"/"+s.backend] = func(t *testing.T) {
-						f.astronomer(t, s).do(t, fmt.Sprintf("CLOSED=%s SLOW=%s EXECUTOR_CONFIG=%s/executor.yaml\n%s", closed, slow, s.etc, r.script))
+						f.astronomer(t, s).do(t, fmt.Sprintf("CLOSED=%s SLOW=%s EXECUTOR_CONFIG=%s/executor.yaml SHARED=%s\n%s", closed, slow, s.etc, s.shared, r.script))
 					}
 				}
 			}

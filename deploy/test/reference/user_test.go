@@ -34,7 +34,7 @@ const prelude = `starling() {
 submit() { starling run --detach "$@"; }
 fail() { echo "FAULT: $*" >&2; exit 1; }
 # says PATTERN COMMAND... wants a command to print something, whatever its status and however its lines are broken.
-says() { pattern=$1; shift; said=$("$@" 2>&1 | tr -s ' \n' '  '); echo "$said" | grep -Eq -- "$pattern" || fail "no '$pattern' from $*: $said"; }
+says() { pattern=$1; shift; said=$("$@" 2>&1 | tr -s ' \n' '  ') || { echo "$said" >&2; false; }; echo "$said" | grep -Eq -- "$pattern" || fail "no '$pattern' from $*: $said"; }
 refused() { pattern=$1; shift; if said=$("$@" 2>&1); then fail "$* has succeeded: $said"; fi; says "$pattern" echo "$said"; }
 await() { deadline=$(($(date +%s) + 180)); until ("$@") >/dev/null 2>&1; do [ $(date +%s) -lt $deadline ] || { "$@"; return; }; sleep 1; done; }
 phase() { says "\"phase\": ?\"$2\"" starling jobs -o json $1; }

@@ -117,6 +117,12 @@ func (e *Executor) Stages(needs string) bool {
 	if dir, is := request.NeededDirectory(needs); is {
 		return slices.Contains(r.InPlace, dir)
 	}
+	if needs == request.ByDescriptor {
+		return !r.MountsByName
+	}
+	if kind == despatch.KindLive && slices.Contains(r.Live, other) {
+		return true
+	}
 	if files, is := request.NeededImageFiles(needs); is {
 		return slices.ContainsFunc(files, func(file string) bool { return imagename.Within(file, r.ImageDirectories...) })
 	}

@@ -78,8 +78,8 @@ func (svc *Service) NewAttempt(s *store.Session, now scheduling.Instant, span sc
 }
 
 // Kept is what is kept of an attempt when it has ended.
-func (a *Attempt) Kept(e *booking.Executor) store.AttemptRef {
-	return store.AttemptRef{Session: a.Session, Executor: a.Executor, Owner: e.Owner, BuiltIn: e.BuiltIn, Fence: a.Fence}
+func (a *Attempt) Kept(e *booking.Executor, s *store.Session) store.AttemptRef {
+	return store.AttemptRef{Session: a.Session, Executor: a.Executor, Owner: e.Owner, BuiltIn: e.BuiltIn, Shared: s.Attempt.Shared, Fence: a.Fence}
 }
 
 // Keep counts files in that are new, and returns those that are to be stored;

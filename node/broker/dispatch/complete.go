@@ -273,7 +273,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	})
 	a.Finish(tx, s)
 	entry := a.svc.entryOf(tx, s, a, command)
-	ref, kept := a.Ref, a.Kept(a.svc.booking.Executors(tx)[a.Executor])
+	ref, kept := a.Ref, a.Kept(a.svc.booking.Executors(tx)[a.Executor], s)
 	kept.Completion, kept.Results, kept.Samples = digest, a.results, a.samples()
 	kept.Ended, kept.KWh, kept.Provenance = scheduling.Instant(command.Time), accounting.KWhOf(command.Charges), c.Provenance
 	tx.Store(func(disk *store.Tx) error {

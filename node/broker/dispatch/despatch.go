@@ -139,7 +139,8 @@ func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *
 		s.Tries++
 		s.Avoid = identity.UUID{}
 		s.Attempt = store.Attempt{Ref: svc.Mint.New(now), Number: s.Attempt.Number + 1, Fence: s.Fence, Executor: e.ID, Started: now,
-			Protocol: e.Registration.Protocol, Checkpoints: e.Registration.Checkpoints, RemovesUploads: s.Kind == ivoa.KindWorkflow}
+			Protocol: e.Registration.Protocol, Checkpoints: e.Registration.Checkpoints, RemovesUploads: s.Kind == ivoa.KindWorkflow,
+			Shared: e.Registration.Shared != nil}
 		if s.Attempt.Members = members; s.Plan.Machines > 0 {
 			s.Attempt.Checkpoints = false
 		}
@@ -151,7 +152,7 @@ func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *
 	svc.Begin(tx, p, e, s, a)
 	a.invite(tx)
 	a.beginTrial(tx, s)
-	ref, kept := s.Attempt.Ref, a.Kept(e)
+	ref, kept := s.Attempt.Ref, a.Kept(e, s)
 	tx.Store(func(disk *store.Tx) error {
 		if err := disk.DeleteFiles(kept.Session); err != nil { // of the attempt before
 			return err
@@ -267,6 +268,7 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 		Delivered:       append(delivered(asked), request.KeptInputs(asked)...),
 		Tracked:         request.Tracked(s, asked),
 		Joins:           request.Joins(asked),
+		Shared:          s.Attempt.Shared,
 		Checkpoint:      svc.checkpointOf(s),
 		Gang:            request.GangOf(asked),
 	}

@@ -59,6 +59,9 @@ func (svc *Service) Register(ctx context.Context, caller identity.Caller, r desp
 	if err := svc.checkOrigins(builtIn, r.Origins); err != nil {
 		return answer, false, err
 	}
+	if err := svc.checkShared(&r); err != nil {
+		return answer, false, err
+	}
 	if err := svc.checkRunTokens(builtIn, r.Kinds); err != nil {
 		return answer, false, err
 	}
@@ -136,6 +139,9 @@ func checkRegistration(r despatch.Registration) error {
 	}
 	if len(r.InPlace) > maxKinds || slices.ContainsFunc(r.InPlace, func(dir string) bool { return !path.IsAbs(dir) || len(dir) > despatch.MaxName }) {
 		return invalid("/inPlace", "list at most %d directories, by their absolute paths", maxKinds)
+	}
+	if len(r.Live) > maxKinds || slices.ContainsFunc(r.Live, func(dir string) bool { return len(dir) > despatch.MaxName }) {
+		return invalid("/live", "list at most %d directories, by their absolute paths", maxKinds)
 	}
 	if len(r.InPlace) > 0 && !slices.Contains(r.Kinds, despatch.KindListing) {
 		return invalid("/inPlace", "an executor that reads data in place needs the kind %s", despatch.KindListing)

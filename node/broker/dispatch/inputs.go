@@ -54,6 +54,11 @@ func (r Route) Stage(in request.Input) (stage despatch.Stage, err error) {
 	if stage = in.Stage; r.svc.Sessions.WorkLinks {
 		stage.WorkLinks = ""
 	}
+	if in.Shared.Node != "" {
+		if parts := r.svc.stores.Locate(r.session, in.Shared); parts != nil {
+			stage.InPlace = &despatch.InPlace{Root: r.svc.Shared.Directory, Parts: parts}
+		}
+	}
 	if r.relays && in.Source != "" && r.far(in.Source) && r.svc.Cache.Takes(cache.WantOf(stage)) {
 		request.ByNode(&stage, ref, in.ID)
 	}

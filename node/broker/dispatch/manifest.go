@@ -30,22 +30,22 @@ func (svc *Service) readManifest(caller identity.Caller, ref identity.UUID, m *d
 		return nil, err
 	}
 	results := &store.Results{Manifest: *m}
-	if m.File.Location != "" && !attempt.BuiltIn { // its files are kept elsewhere
+	if m.File.Location != "" && !attempt.InArea() { // its files are kept elsewhere
 		return results, nil
 	}
-	if results.Totals, err = svc.checkManifest(ref, attempt.BuiltIn, m); err != nil {
+	if results.Totals, err = svc.checkManifest(ref, attempt, m); err != nil {
 		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/manifest", Detail: fmt.Sprintf("the manifest can't be used: %v", err)}
 	}
 	return results, nil
 }
 
-func (svc *Service) checkManifest(ref identity.UUID, builtIn bool, m *despatch.Manifest) (totals tree.Totals, err error) {
+func (svc *Service) checkManifest(ref identity.UUID, attempt store.AttemptRef, m *despatch.Manifest) (totals tree.Totals, err error) {
 	if len(m.Places) > maxPlaces {
 		return totals, fmt.Errorf("it has more than %d places", maxPlaces)
 	}
 	var file *os.File
-	if builtIn {
-		file, err = svc.OpenLocation(m.File.Location)
+	if attempt.InArea() {
+		file, err = svc.OpenLocation(svc.Believed(attempt, m.File.Location))
 	} else {
 		file, err = svc.openReceived(ref, despatch.RoleManifest, &m.File)
 	}
@@ -53,7 +53,7 @@ func (svc *Service) checkManifest(ref identity.UUID, builtIn bool, m *despatch.M
 		return totals, err
 	}
 	defer file.Close()
-	if totals, err = (tree.Manifest{File: file, Size: m.File.Bytes}).Check(); err != nil || builtIn {
+	if totals, err = (tree.Manifest{File: file, Size: m.File.Bytes}).Check(); err != nil || attempt.InArea() {
 		return totals, err
 	}
 	pack, err := svc.openReceived(ref, despatch.RolePack, m.Pack)

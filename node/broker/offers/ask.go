@@ -160,7 +160,9 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 			return nil, err
 		}
 	}
-	parsed, err := request.Parse(req, notices, svc.Now().Time(), svc.Offers, svc.Known(ctx, caller, req))
+	known := svc.Known(ctx, caller, req)
+	known.Directories.Mounts = stores.mounts()
+	parsed, err := request.Parse(req, notices, svc.Now().Time(), svc.Offers, known)
 	if err != nil {
 		return nil, err
 	}
@@ -435,6 +437,10 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 	locations, isImage := request.IsImage(need)
 	files, isFile := request.NeededImageFiles(need)
 	switch {
+	case strings.HasPrefix(need, despatch.KindLive):
+		return no("has no executor that runs {program} and mounts its homes or this store: that takes shared.directory. Use --data and --output for copies")
+	case need == request.ByDescriptor:
+		return no("can give its containers only a whole home or store, and no directory in one. Name the home itself, or run a process")
 	case need == despatch.KindSIF:
 		return no("runs no SIF images: that takes Apptainer or Singularity. Name an image in a Docker registry instead")
 	case isFile:

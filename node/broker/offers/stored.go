@@ -39,6 +39,17 @@ type finding struct {
 	objects bool
 }
 
+// mounts returns how many each input takes that can be read in place.
+func (c storeCheck) mounts() map[ivoa.Stored]int {
+	mounts := map[ivoa.Stored]int{}
+	for p, f := range c.findings {
+		if f.Mounts > 0 {
+			mounts[p.At()] = f.Mounts
+		}
+	}
+	return mounts
+}
+
 // lookUp has each place that a request names in a store judged and measured by its node.
 func (svc *Service) lookUp(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, held fanout.Grants) storeCheck {
 	byStores(svc, req)

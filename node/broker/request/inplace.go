@@ -23,11 +23,14 @@ type Directories struct {
 	Node     identity.Tag
 	Elements []config.StorageElement
 	Stores   []config.Store
+	Shared   string
+	// Mounts says how many it takes to read an input of a request in the shared directory.
+	Mounts map[ivoa.Stored]int
 }
 
 // DirectoriesOf returns those of a node.
 func DirectoriesOf(n *site.Node) Directories {
-	return Directories{n.Name.Tag(), n.StorageElements, n.Stores}
+	return Directories{Node: n.Name.Tag(), Elements: n.StorageElements, Stores: n.Stores, Shared: n.Shared.Directory}
 }
 
 // Find returns where the file or directory of a location lies; nil if not on the site's file system.
@@ -132,6 +135,9 @@ func largestFirst(all []local, mounts int) (fitting []local, left int) {
 }
 
 func (d Directories) nameOf(root string) string {
+	if root == d.Shared {
+		return "the shared directory"
+	}
 	if i := slices.IndexFunc(d.Elements, func(e config.StorageElement) bool { return e.Directory == root }); i >= 0 {
 		return d.Elements[i].Name
 	}
@@ -141,6 +147,9 @@ func (d Directories) nameOf(root string) string {
 // localParts lists the parts of a piece of data that an executor of the request could mount. bringTo is
 // the storage element to which they are brought first, if any.
 func (r *reader) localParts(i int, d ivoa.DataResource, bringTo string) (all []local) {
+	if mounts := r.sharedMounts(d); mounts > 0 {
+		return []local{{i, 0, copiesOf(d, nil)[0], r.directories.Shared, mounts, max(dataBytes(d), 0)}}
+	}
 	add := func(part, files int, bytes int64, copies []copied) {
 		for _, c := range copies {
 			root := ""

@@ -28,6 +28,8 @@ type Input struct {
 	despatch.Stage
 	// Source is the storage element or the host that it comes from; "" if that is the site itself.
 	Source string
+	// Shared is its place if it is to be mounted or cloned from the shared directory; zero otherwise.
+	Shared ivoa.Stored
 }
 
 // Inputs are the files of a session's data.
@@ -130,6 +132,9 @@ func (in *Inputs) single(action string, d ivoa.DataResource, s store.Staging) In
 	}
 	if in.copies[input.Data] {
 		input.InPlace = in.directories.Find(cmp.Or(heldLocation(d), input.Location))
+	}
+	if input.InPlace == nil && in.session.Attempt.Shared && (len(s.InPlace) > 0 || in.copies[input.Data] && dataBytes(d) >= MinShared) {
+		input.Shared, _, _ = ivoa.ParseStored(heldLocation(d))
 	}
 	if _, simple := d.(*ivoa.SimpleDataResource); !simple {
 		input.Replicas = replicas(copiesOf(d, in.directories.Elements), input.Location)

@@ -1,7 +1,6 @@
 package request
 
 import (
-	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/broker/documents"
@@ -42,7 +41,10 @@ func Live(req *ivoa.ExecutionRequest) (live map[string]ivoa.Stored, of []bool) {
 
 // mountLive says what is to be done for data that are mounted live, in the place of staging.
 func (r *reader) mountLive(at string) store.Staging {
-	r.DataKinds = AddOnce(r.DataKinds, despatch.KindLive)
+	stored, _, _ := ivoa.ParseStored(at)
+	if r.needLive(stored.Store); stored.Path != "" {
+		r.needDescriptors()
+	}
 	if node := ivoa.HolderOf(at); r.ours != (identity.Tag{}) && identity.NodeName(node).Tag() != r.ours {
 		r.objectHere(ivoa.MessageNotSupported, "{location} is mounted READWRITE, and so only at {node}: mount it READONLY for a copy", "location", at, "node", node)
 	}

@@ -94,7 +94,7 @@ func (r *reader) heldBy(w *wanted, inPlace map[int][]local) holding {
 		if isLayer(d) {
 			h.inherited += bytes
 		}
-		if files == 0 {
+		if files <= 0 { // results may take several mounts
 			h.mounted++
 		}
 		h.copied += max(bytes, 0) + int64(max(files-1, 0))*blockBytes

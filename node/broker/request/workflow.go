@@ -76,7 +76,7 @@ func (r *reader) workflow(w *ivoa.Workflow) {
 		r.beside = append(r.beside, f.data)
 	}
 	if engine.SendsSteps() {
-		r.DataKinds = AddOnce(r.DataKinds, despatch.KindLive)
+		r.needLive(ivoa.StoreHome)
 		r.stepImages(w.Images)
 		if engine.RunsContainers() && len(w.Images) == 0 { // a requirement may override the hints
 			r.stepImages(w.Needs.HintedImages)

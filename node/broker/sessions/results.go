@@ -197,7 +197,7 @@ func (r *Results) Open(e tree.Entry) (io.ReadSeekCloser, error) {
 	switch {
 	case r.gone(place):
 		return nil, goneWithStorage(e.Name())
-	case r.builtIn:
+	case r.by.InArea():
 		return r.openInArea(place, path)
 	case !e.Packed():
 		content, _, err := r.open(despatch.File{Name: e.Name(), SHA256: e.SHA256})
@@ -216,7 +216,7 @@ func (r *Results) openInArea(place despatch.File, path string) (io.ReadSeekClose
 	a, open := r.areas[place.Location]
 	if !open {
 		var err error
-		if a.Root, a.path, err = r.svc.OpenArea(place.Location); err != nil {
+		if a.Root, a.path, err = r.svc.OpenArea(r.svc.Believed(r.by, place.Location)); err != nil {
 			return nil, err
 		}
 		r.areas[place.Location] = a
@@ -226,6 +226,21 @@ func (r *Results) openInArea(place despatch.File, path string) (io.ReadSeekClose
 		return nil, site.Unreadable(err)
 	}
 	return file, nil
+}
+
+// SharedPath implements filestore.Results. Kept storage isn't among them, since later jobs change it.
+func (r *Results) SharedPath(result string) (path string, is bool) {
+	if r.manifestFile == nil || !r.by.Shared || !tree.Within(result, r.only) {
+		return "", false
+	}
+	for _, p := range r.results.Manifest.Places {
+		if p.Storage != "" && (tree.Within(result, p.Name) || tree.Within(p.Name, result)) {
+			return "", false
+		}
+	}
+	place, below := r.results.Manifest.PlaceOf(result)
+	path, is = r.svc.SharedPath(place.Location)
+	return tree.Join(path, below), is
 }
 
 // find looks a file of the manifest up by its path, or by its alias.
@@ -248,7 +263,7 @@ func (r *Results) find(name string) (tree.Entry, bool, error) {
 
 // openPack opens the content of all small files in one piece.
 func (r *Results) openPack() (io.ReadSeekCloser, error) {
-	if r.builtIn || slices.ContainsFunc(r.results.Manifest.Places, r.gone) {
+	if r.by.InArea() || slices.ContainsFunc(r.results.Manifest.Places, r.gone) {
 		return r.manifest.Pack(r.results.Totals.Packed, r.Open), nil
 	}
 	pack, _, err := r.open(*r.results.Manifest.Pack)

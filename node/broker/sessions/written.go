@@ -25,7 +25,7 @@ type written struct {
 	ref     identity.UUID
 	last    bool // it is the session's last attempt, or the one in progress
 	ended   bool
-	builtIn bool // its executor shares the node's disk
+	by      store.AttemptRef
 	storage map[string]bool
 	results *store.Results // nil: it has no manifest
 }
@@ -47,7 +47,7 @@ func (svc *Service) writtenBy(s *store.Session, named []identity.UUID) (written,
 		if len(named) > 0 && (!found || by.Session != s.ID) {
 			return problem.New(problem.CodeNotFound, "job %s has no attempt %s", s.ID, w.ref)
 		}
-		w.builtIn, w.results = by.BuiltIn, by.Results
+		w.by, w.results = by, by.Results
 		return nil
 	})
 }
@@ -118,13 +118,13 @@ type content interface {
 	io.ReaderAt
 }
 
-// open opens a file where it is kept. Locations are believed of
-// built-in executors alone: another's might be those of somebody else's files.
+// open opens a file where it is kept. Locations are believed only of executors whose
+// areas the node reads: another's might be those of somebody else's files.
 func (w written) open(f despatch.File) (content, time.Time, error) {
 	file, err := (*os.File)(nil), fs.ErrNotExist
 	switch {
-	case w.builtIn:
-		file, err = w.svc.OpenLocation(f.Location)
+	case w.by.InArea():
+		file, err = w.svc.OpenLocation(w.svc.Believed(w.by, f.Location))
 	case w.svc.Uploads != nil:
 		file, err = w.svc.Uploads.Open(blob.File{Attempt: w.ref, Role: cmp.Or(f.Role, despatch.RoleOutput), Name: f.Name}, f.SHA256)
 	}

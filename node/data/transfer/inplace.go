@@ -16,9 +16,11 @@ type Directories struct {
 	Elements []string
 	// Stores are those in which users' files lie. No link leads out of one.
 	Stores []string
+	// Shared is the site's shared directory; "": this executor doesn't have it.
+	Shared string
 }
 
-// All lists both.
+// All lists those of elements and stores.
 func (d Directories) All() []string { return slices.Concat(d.Elements, d.Stores) }
 
 // Local is a file or a directory of this machine.

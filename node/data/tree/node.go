@@ -146,3 +146,26 @@ func chmodat(dir int, name string, mode fs.FileMode) error {
 	}
 	return unix.Fchmod(fd, bits)
 }
+
+// HardLink gives the file another name. It fails if something else has taken its place since it was found.
+func (n *Node) HardLink(name string) error {
+	if err := unix.Linkat(n.dir, n.Name, unix.AT_FDCWD, name, 0); err != nil {
+		return n.fail("link", err)
+	}
+	var made unix.Stat_t
+	if err := unix.Lstat(name, &made); err != nil || made.Mode&unix.S_IFMT != unix.S_IFREG {
+		return n.fail("link", ErrChanged)
+	}
+	return nil
+}
+
+// Relink gives a symbolic link another target.
+func (n *Node) Relink(target string) error {
+	if err := n.Remove(); err != nil {
+		return err
+	}
+	if err := unix.Symlinkat(target, n.dir, n.Name); err != nil {
+		return n.fail("symlink", err)
+	}
+	return nil
+}

@@ -39,7 +39,7 @@ func New(o Options) (*Backend, error) {
 		return nil, fmt.Errorf("tell this executor's jobs apart from others: %w", err)
 	}
 	area, err := work.Open(work.Options{
-		Root: o.Root, Stager: o.Stager, Home: o.Home, Unbooked: o.Unbooked, Retention: o.Retention, Look: o.Timing.Look, Logger: o.Logger,
+		Root: o.Root, Shared: o.Attempts, Stager: o.Stager, Home: o.Home, Unbooked: o.Unbooked, Retention: o.Retention, Look: o.Timing.Look, Logger: o.Logger,
 		Elsewhere: true, Secret: secretOf(o, instance),
 	})
 	if err != nil {

@@ -110,6 +110,12 @@ func (j *job) volumes() []mount.Mount {
 		})
 	}
 	for _, p := range j.State.Placed {
+		if p.Replaceable {
+			opened := j.bound("/"+p.At, j.live[p.At].Name(), true)
+			opened.VolumeOptions.DriverConfig.Options["o"] += ",ro" // the engine refuses ReadOnly for a volume without a name
+			all = append(all, opened)
+			continue
+		}
 		all = append(all, mount.Mount{
 			Type: mount.TypeBind, Source: p.Name(), Target: "/" + p.At, ReadOnly: true,
 			BindOptions: &mount.BindOptions{Propagation: mount.PropagationRPrivate, NonRecursive: true},

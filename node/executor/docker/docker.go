@@ -47,7 +47,7 @@ func New(ctx context.Context, o Options) (*Backend, error) {
 	ready := make(chan struct{})
 	defer close(ready) // the first tidying waits until there is an area
 	b.Area, err = work.Open(work.Options{
-		Root: o.Root, Stager: o.Stager, Unbooked: o.Unbooked, Retention: o.Retention, Logger: o.Logger,
+		Root: o.Root, Shared: o.Attempts, Stager: o.Stager, Unbooked: o.Unbooked, Retention: o.Retention, Logger: o.Logger,
 		Tidy: func(ctx context.Context) {
 			select {
 			case <-ready:

@@ -15,20 +15,34 @@ const procDir = "/proc/"
 func (j *job) openLive() error {
 	j.live = map[string]*os.File{}
 	for _, m := range j.Mounts.Live() {
-		root, err := unix.Open(m.Live.Root, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
-		if err != nil {
+		if err := j.openBelow(m.Live.Root, m.Live.Path, m.Path); err != nil {
 			return fmt.Errorf("volume /%s can't be mounted: %w", m.Path, err)
 		}
-		dir, err := unix.Openat2(root, "./"+m.Live.Path, &unix.OpenHow{
-			Flags: unix.O_RDONLY | unix.O_DIRECTORY | unix.O_CLOEXEC, Resolve: unix.RESOLVE_BENEATH | unix.RESOLVE_NO_SYMLINKS,
-		})
-		unix.Close(root)
-		if err != nil {
-			return fmt.Errorf("volume /%s can't be mounted: %w", m.Path, err)
+	}
+	for _, p := range j.State.Placed {
+		if !p.Replaceable {
+			continue
 		}
-		j.live[m.Path] = os.NewFile(uintptr(dir), fmt.Sprintf(procDir+"%d/fd/%d", os.Getpid(), dir))
+		if err := j.openBelow(p.Root, p.Path, p.At); err != nil {
+			return fmt.Errorf("/%s can't be read in place: %w", p.At, err)
+		}
 	}
 	return nil
+}
+
+func (j *job) openBelow(top, path, at string) error {
+	root, err := unix.Open(top, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return err
+	}
+	defer unix.Close(root)
+	dir, err := unix.Openat2(root, "./"+path, &unix.OpenHow{
+		Flags: unix.O_RDONLY | unix.O_DIRECTORY | unix.O_CLOEXEC, Resolve: unix.RESOLVE_BENEATH | unix.RESOLVE_NO_SYMLINKS,
+	})
+	if err == nil {
+		j.live[at] = os.NewFile(uintptr(dir), fmt.Sprintf(procDir+"%d/fd/%d", os.Getpid(), dir))
+	}
+	return err
 }
 
 // closeLive lets go of them, once the engine has them.

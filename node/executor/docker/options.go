@@ -29,6 +29,8 @@ type Options struct {
 	// Root is the directory of everything. One backend has it at a time, and the
 	// engine must see it under the same path.
 	Root string
+	// Attempts is the work area's directory in the site's shared one; "": it has none.
+	Attempts string
 	// Stager fetches data.
 	Stager *transfer.Stager
 	// Host is where the engine listens: DOCKER_HOST, or its usual socket.

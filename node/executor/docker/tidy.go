@@ -2,14 +2,11 @@ package docker
 
 import (
 	"context"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/moby/moby/client"
-
-	"starling/node/executor/work"
 )
 
 // tidy removes the containers, volumes and networks of attempts that are settled or lost.
@@ -50,7 +47,7 @@ func (b *Backend) needed(dir string) bool {
 	if dir == "" || strings.ContainsAny(dir, `/\`) {
 		return false
 	}
-	return work.Dir(filepath.Join(b.Root, dir)).Open()
+	return b.Named(dir).Open()
 }
 
 // youngVolume is how old a volume without a container must be to be left over:

@@ -3,7 +3,6 @@
 package process
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -52,8 +51,8 @@ func read(value jsontext.Value, o Options) (*Executable, *rootless.Container, er
 
 // contain runs the errand's container on this machine.
 func (e *errand) contain(a *work.Attempt, o Options, d *doors) (*shim.Exit, error) {
-	if len(a.Mounts.Live()) > 0 {
-		return nil, errors.New("shared directories can't be mounted in containers here")
+	if err := a.CheckByName(); err != nil {
+		return nil, err
 	}
 	c := e.Container
 	if err := os.Chmod(a.Dir.Tmp(), 0o777|os.ModeSticky); err != nil { // the image may have a user of its own
@@ -70,7 +69,11 @@ func (e *errand) contain(a *work.Attempt, o Options, d *doors) (*shim.Exit, erro
 		}
 	}
 	for _, m := range a.Mounts {
-		c.Binds = append(c.Binds, rootless.Bind{From: filepath.Join(a.Dir.Work(), m.Path), To: "/" + m.Path, ReadOnly: !m.Writable})
+		from := filepath.Join(a.Dir.Work(), m.Path)
+		if m.Live != nil {
+			from = m.Live.Root
+		}
+		c.Binds = append(c.Binds, rootless.Bind{From: from, To: "/" + m.Path, ReadOnly: !m.Writable})
 	}
 	for _, p := range a.State.Placed {
 		c.Binds = append(c.Binds, rootless.Bind{From: p.Name(), To: "/" + p.At, ReadOnly: true})

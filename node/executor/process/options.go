@@ -33,6 +33,8 @@ type Options struct {
 	// Root is the directory of everything, DATA/work. One backend has it at a
 	// time.
 	Root string
+	// Attempts is the work area's directory in the site's shared one; "": it has none.
+	Attempts string
 	// Shim starts shim.Main: the arguments of a command, the first a path.
 	// {"/proc/self/exe", "shim"} is this same program. The program's first argument must be "shim".
 	Shim []string

@@ -47,8 +47,11 @@ func New(o Options) (*Backend, error) {
 		o.Logger.Warn("this machine stands for no images, since that takes a sandbox", "images", o.Images)
 		o.Images = nil
 	}
+	if !machine.Sandboxed() { // programs would see all users' files
+		o.Attempts = ""
+	}
 	area, err := work.Open(work.Options{
-		Root: o.Root, Stager: o.Stager, Home: true, Unbooked: o.Unbooked, Retention: o.Retention, Logger: o.Logger,
+		Root: o.Root, Shared: o.Attempts, Stager: o.Stager, Home: true, Unbooked: o.Unbooked, Retention: o.Retention, Logger: o.Logger,
 	})
 	if err != nil {
 		return nil, err

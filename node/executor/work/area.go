@@ -22,6 +22,9 @@ import (
 type Options struct {
 	// Root is the directory of everything. One area has it at a time.
 	Root string
+	// Shared is where new attempts are made instead, in the site's shared directory; "": in Root. Those that Root
+	// has from before stay there.
+	Shared string
 	// Stager fetches data.
 	Stager *transfer.Stager
 	// Home says that programs run in their work directory: where a session has
@@ -44,6 +47,14 @@ type Options struct {
 	// what else the backend has that belongs to none.
 	Tidy   func(context.Context)
 	Logger *slog.Logger // nil: slog.Default()
+}
+
+// Roots are the directories that have attempts.
+func (o Options) Roots() []string {
+	if o.Shared == "" || o.Shared == o.Root {
+		return []string{o.Root}
+	}
+	return []string{o.Root, o.Shared}
 }
 
 // Area holds the attempts of one executor. It implements the parts of an
@@ -70,8 +81,10 @@ func Open(o Options) (*Area, error) {
 		return nil, err
 	}
 	o.Root = root
-	if err := os.MkdirAll(o.Root, 0o700); err != nil {
-		return nil, fmt.Errorf("make the directory for work: %w", err)
+	for _, root := range o.Roots() {
+		if err := os.MkdirAll(root, 0o700); err != nil {
+			return nil, fmt.Errorf("make the directory for work: %w", err)
+		}
 	}
 	ctx, end := context.WithCancel(context.Background())
 	a := &Area{Options: o, end: end, soon: make(chan struct{}, 1)}
@@ -89,9 +102,13 @@ func (a *Area) Close() {
 // settled. A state that can't be read was being written when everything died,
 // before anything was started.
 func (a *Area) Adopt(context.Context) ([]*despatch.Despatch, error) {
-	paths, err := filepath.Glob(filepath.Join(escape(a.Root), "*", stateFile))
-	if err != nil {
-		return nil, err
+	var paths []string
+	for _, root := range a.Roots() {
+		more, err := filepath.Glob(filepath.Join(escape(root), "*", stateFile))
+		if err != nil {
+			return nil, err
+		}
+		paths = append(paths, more...)
 	}
 	var found []*despatch.Despatch
 	for _, path := range paths {

@@ -213,6 +213,9 @@ func (a *Attempt) release(ctx context.Context, id string) (*despatch.Completion,
 
 func (a *Attempt) removeAllButResults() {
 	empty(a.Dir.Tmp())
+	if len(a.State.Placed) > 0 {
+		empty(a.Dir.Join(linkedDir))
+	}
 	if dir := a.CheckpointDir(); dir != "" {
 		empty(dir)
 	}

@@ -89,6 +89,26 @@ var errNoClone = errors.New("the input can't be cloned")
 
 // clone copies an input from the site's file system, by reflink if it can.
 func (in *inputs) clone(ctx context.Context, s *despatch.Stage, r transfer.Request) error {
+	to, err := tree.NewWriter(r.Dir)
+	if err != nil {
+		return err
+	}
+	c := &cloner{to: to, room: r.Limit}
+	if s.InPlace.Parts != nil {
+		err = in.cloneShared(ctx, s.InPlace, c)
+	} else {
+		err = in.cloneLocal(ctx, s, r, c)
+	}
+	if err := cmp.Or(err, to.Close()); err != nil {
+		return err
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.cloned += r.Limit - c.room
+	return nil
+}
+
+func (in *inputs) cloneLocal(ctx context.Context, s *despatch.Stage, r transfer.Request, c *cloner) error {
 	local, err := in.findLocal(ctx, s, r)
 	if err != nil {
 		return err
@@ -98,23 +118,10 @@ func (in *inputs) clone(ctx context.Context, s *despatch.Stage, r transfer.Reque
 		return err
 	}
 	defer from.Close()
-	to, err := tree.NewWriter(r.Dir)
-	if err != nil {
-		return err
-	}
-	c := &cloner{to: to, room: r.Limit}
 	if s.Unpack {
-		err = c.directory(ctx, from, local.Path)
-	} else {
-		err = c.file(ctx, from, local.Path, r.Name)
+		return c.directory(ctx, from, local.Path)
 	}
-	if err := cmp.Or(err, to.Close()); err != nil {
-		return err
-	}
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	in.cloned += r.Limit - c.room
-	return nil
+	return c.file(ctx, from, local.Path, r.Name)
 }
 
 type cloner struct {

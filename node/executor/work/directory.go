@@ -117,7 +117,11 @@ const maxSession = 100
 
 // directory is an attempt's directory.
 func (a *Area) directory(d *despatch.Despatch) (Dir, error) {
-	return a.DirOf(d.Session.UUID, d.Attempt)
+	dir, err := a.DirOf(d.Session.UUID, d.Attempt)
+	if err == nil && slices.ContainsFunc(d.Storage, func(s despatch.Storage) bool { return s.Existing && a.inRoot(filepath.Join(storageDir, s.ID)) }) {
+		dir = Dir(filepath.Join(a.Root, filepath.Base(string(dir)))) // storage is moved into it, which needs one file system
+	}
+	return dir, err
 }
 
 // DirOf is the directory of a session's attempt, whether there is one or not.
@@ -131,7 +135,23 @@ func (a *Area) DirOf(session string, attempt int) (Dir, error) {
 		sum.Write([]byte(name))
 		name += "." + hex.EncodeToString(sum.Sum(nil)[:16])
 	}
-	return Dir(filepath.Join(a.Root, name)), nil
+	return a.Named(name), nil
+}
+
+// Named is the attempt's directory of a name.
+func (a *Area) Named(name string) Dir {
+	if a.inRoot(name) {
+		return Dir(filepath.Join(a.Root, name))
+	}
+	return Dir(filepath.Join(a.Shared, name))
+}
+
+func (a *Area) inRoot(name string) bool {
+	if len(a.Roots()) == 1 {
+		return true
+	}
+	_, err := os.Lstat(filepath.Join(a.Root, name))
+	return err == nil
 }
 
 func notInUUID(r rune) bool {

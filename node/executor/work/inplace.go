@@ -19,6 +19,8 @@ import (
 type Placed struct {
 	transfer.Local
 	At string `json:"at"` // relative to the work directory
+	// Replaceable says that a job can put a link in its place at any moment.
+	Replaceable bool `json:"replaceable,omitzero"`
 }
 
 // findLocal finds an input on the site's file system, if its server would let the session's user read it.
@@ -39,6 +41,9 @@ func (in *inputs) findLocal(ctx context.Context, s *despatch.Stage, r transfer.R
 
 // place prepares the mount of an input.
 func (in *inputs) place(ctx context.Context, s *despatch.Stage, r transfer.Request, where string) error {
+	if s.InPlace.Parts != nil {
+		return in.placeShared(s.InPlace, r, where)
+	}
 	local, err := in.findLocal(ctx, s, r)
 	if err != nil {
 		return err
@@ -59,7 +64,7 @@ func (in *inputs) place(ctx context.Context, s *despatch.Stage, r transfer.Reque
 	if len(in.State.Placed) == despatch.MaxInPlace {
 		return fmt.Errorf("a job reads at most %d files in place", despatch.MaxInPlace)
 	}
-	in.State.Placed = append(in.State.Placed, Placed{local, where})
+	in.State.Placed = append(in.State.Placed, Placed{Local: local, At: where})
 	return nil
 }
 

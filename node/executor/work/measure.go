@@ -2,6 +2,7 @@ package work
 
 import (
 	"context"
+	"io/fs"
 	"path/filepath"
 	"strings"
 
@@ -26,6 +27,9 @@ func measure(ctx context.Context, dir, scratch string, storages map[string]strin
 	_ = tree.Walk(dir, tree.Visitor{
 		Failed: func(*tree.Node, error) error { return nil },
 		Enter: func(n *tree.Node) error {
+			if n.Depth == 0 && n.Name == linkedDir && scratch != allScratch {
+				return fs.SkipDir
+			}
 			all.entries++
 			owner := owners[n.Depth]
 			if n.Depth == 0 {

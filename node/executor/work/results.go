@@ -98,7 +98,12 @@ func (f *finder) add(n *tree.Node, unchanged bool) error {
 	case tree.File:
 		letOwner(n, 0o400)
 	case tree.Link:
-		e.Target = f.portable(e)
+		if target := f.portable(e); target != e.Target {
+			e.Target = target
+			if err := n.Relink(target); err != nil && f.Despatch.Shared { // where later jobs mount it
+				return f.failed(n, err)
+			}
+		}
 	}
 	f.found = append(f.found, e)
 	return nil

@@ -35,10 +35,12 @@ type kept struct {
 }
 
 // storagePath is where storage of an id is kept.
-func (a *Area) storagePath(id string) string { return filepath.Join(a.Root, storageDir, id) }
+func (a *Attempt) storagePath(id string) string {
+	return filepath.Join(filepath.Dir(string(a.Dir)), storageDir, id)
+}
 
-func (a *Area) loadKept(id string) (k kept, err error) {
-	text, err := os.ReadFile(filepath.Join(a.storagePath(id), storageFile))
+func loadKept(dir string) (k kept, err error) {
+	text, err := os.ReadFile(filepath.Join(dir, storageFile))
 	if err != nil {
 		return k, err
 	}
@@ -161,20 +163,26 @@ func nameOf(s despatch.Storage) string {
 // sweepStorage removes storage whose time is up, and returns when the next one's
 // will be; zero if there is none.
 func (a *Area) sweepStorage(ctx context.Context, now time.Time) (next time.Time) {
-	entries, err := os.ReadDir(filepath.Join(a.Root, storageDir))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		a.Logger.Error("storage that has been kept long enough can't be found", "error", err)
+	var dirs []string
+	for _, root := range a.Roots() {
+		entries, err := os.ReadDir(filepath.Join(root, storageDir))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			a.Logger.Error("storage that has been kept long enough can't be found", "error", err)
+		}
+		for _, entry := range entries {
+			dirs = append(dirs, filepath.Join(root, storageDir, entry.Name()))
+		}
 	}
-	for _, entry := range entries {
+	for _, dir := range dirs {
 		if ctx.Err() != nil {
 			return next
 		}
-		k, err := a.loadKept(entry.Name())
+		k, err := loadKept(dir)
 		if err != nil {
-			a.Logger.Error("it can't be read until when storage is kept; it stays", "storage", entry.Name(), "error", err)
+			a.Logger.Error("it can't be read until when storage is kept; it stays", "storage", dir, "error", err)
 			continue
 		}
-		data := filepath.Join(a.storagePath(entry.Name()), storageData)
+		data := filepath.Join(dir, storageData)
 		if _, err := os.Lstat(data); err != nil { // a session has it
 			continue
 		}
@@ -184,8 +192,8 @@ func (a *Area) sweepStorage(ctx context.Context, now time.Time) (next time.Time)
 			}
 			continue
 		}
-		if err := tree.RemoveAll(a.storagePath(entry.Name())); err != nil {
-			a.Logger.Error("storage that has been kept long enough can't be removed", "storage", entry.Name(), "error", err)
+		if err := tree.RemoveAll(dir); err != nil {
+			a.Logger.Error("storage that has been kept long enough can't be removed", "storage", dir, "error", err)
 		}
 	}
 	return next

@@ -16,7 +16,9 @@ const sweepEvery = time.Hour
 // time is up.
 func (a *Area) sweep(ctx context.Context) {
 	for {
-		a.sweepOnce(ctx, time.Now().Add(-a.Retention))
+		for _, root := range a.Roots() {
+			a.sweepOnce(ctx, root, time.Now().Add(-a.Retention))
+		}
 		pause := sweepEvery
 		if next := a.sweepStorage(ctx, time.Now()); !next.IsZero() {
 			pause = min(pause, max(0, time.Until(next)))
@@ -51,8 +53,8 @@ func (a *Area) sweepSoon() {
 
 // sweepOnce removes every attempt that was settled before a time, or died
 // before it had a state.
-func (a *Area) sweepOnce(ctx context.Context, before time.Time) {
-	attempts, err := os.ReadDir(a.Root)
+func (a *Area) sweepOnce(ctx context.Context, root string, before time.Time) {
+	attempts, err := os.ReadDir(root)
 	if err != nil {
 		a.Logger.Error("outputs that have been kept long enough can't be found", "error", err)
 		return
@@ -64,7 +66,7 @@ func (a *Area) sweepOnce(ctx context.Context, before time.Time) {
 		if !attempt.IsDir() || attempt.Name() == storageDir || attempt.Name() == ImagesDir || !a.due(attempt, before) {
 			continue
 		}
-		if err := tree.RemoveAll(filepath.Join(a.Root, attempt.Name())); err != nil {
+		if err := tree.RemoveAll(filepath.Join(root, attempt.Name())); err != nil {
 			a.Logger.Error("outputs that have been kept long enough can't be removed", "error", err)
 		}
 	}
@@ -74,5 +76,5 @@ func (a *Area) sweepOnce(ctx context.Context, before time.Time) {
 // so is the last thing that changes the directory.
 func (a *Area) due(attempt os.DirEntry, before time.Time) bool {
 	info, err := attempt.Info()
-	return err == nil && info.ModTime().Before(before) && !Dir(filepath.Join(a.Root, attempt.Name())).Open()
+	return err == nil && info.ModTime().Before(before) && !a.Named(attempt.Name()).Open()
 }

@@ -1,0 +1,38 @@
+package reference
+
+// sharedRows are those of promise 22. A file that is read in place has the same inode in each job.
+var sharedRows = []row{
+	{name: "results lie still", script: `
+		job=$(submit --name make --output /output -- sh -c 'mkdir /output/set; head -c 20000000 /dev/urandom >/output/set/vis; ln -s /output/set/vis /output/set/link
+			stat -c %i /output/set/vis'); starling wait $job; inode=$(logs $job)
+		says "^$inode $inode \$" starling exec --data session:make -- sh -c 'stat -Lc %i /input/make/output/set/link /input/make/.work/output/set/vis' </dev/null
+		refused 'Read-only' starling exec --data session:make/output/set -- sh -c 'echo >/input/make/output/set/vis' </dev/null
+		says "^$inode \$" starling exec --data session:make/output/set/vis -- stat -c %i /input/make/output/set/vis </dev/null
+		starling run --name flag --data session:make/output/set:rw -- sh -c 'echo flagged >/input/make/output/set/flags'
+		starling files flag --all -d got; starling files make --all -d got; cmp got/input/make/output/set/link got/output/set/vis; test ! -e got/output/set/flags`},
+	{name: "a home is read in place", script: `
+		mkdir set; head -c 20000000 /dev/urandom >set/vis; starling cp -r set home@$SITE:; inode=$(stat -c %i $SHARED/home/*a-home-is-read-in-place-$BACKEND*/set/vis)
+		says "^$inode $inode \$" starling exec --data home@$SITE:set/ --data home@$SITE:set/vis -- stat -c %i /input/set/vis /input/vis </dev/null
+		refused 'Read-only' starling exec --data home@$SITE:set/ -- sh -c 'echo >/input/set/vis' </dev/null
+		says '^20000000 $' starling exec --data home@$SITE:set/:rw -- sh -c 'wc -c </input/set/vis; echo >/input/set/vis' </dev/null
+		starling cp home@$SITE:set/vis - | cmp - set/vis`},
+	{name: "links lead to nobody else", script: `
+		echo secret >secret; as colleague cp secret home@$SITE:; theirs=$(echo $SHARED/home/*colleague*); name=${theirs##*/}; test -s $theirs/secret
+		starling run --name links --output /output -- sh -c "head -c 20000000 /dev/zero >/output/large; ln -s $theirs /output/absolute; ln -s ../../../../../home/$name /output/relative"
+		refused 'No such' starling exec --data session:links -- sh -c "cat /input/links/output/*/secret $theirs/secret $SHARED/marker" </dev/null
+		for link in absolute relative; do
+			refused 'no such file' starling cp session:links/output/$link/secret -
+			refused 'no result' starling run --data session:links/output/$link/secret -- true
+		done
+		refused 'no (job|session)' as colleague run --site $SITE --data session:$(starling jobs links -o json | python3 -c 'import json,sys; print(json.load(sys.stdin)["meta"]["uuid"])') -- true`},
+	{name: "kept storage", script: `
+		request() {
+			program="kind: process"; [ -z "$IMAGE" ] || program="kind: docker-container, image: {locations: ['$IMAGE']}"
+			echo "{executable: {$program, command: [sh, -c, '$1']}, storage: [$2], schedule: {requested: {duration: PT5M}},
+				compute: {kind: simple-compute, volumes: [{kind: simple-volume-mount, resource: $3, path: /kept, mode: READWRITE}]}}" >request.yaml
+			command starling run --site $SITE -f request.yaml "${@:4}"
+		}
+		job=$(request 'echo first >/kept/log' '{kind: simple-storage, meta: {name: kept}, schedule: {available: {duration: PT1H}}}' kept --detach); starling wait $job
+		id=$(starling jobs $job -o json | python3 -c 'import json,sys; print(json.load(sys.stdin)["storage"][0]["meta"]["uuid"])')
+		says 'first' request 'cat /kept/log' "{kind: simple-storage, meta: {name: kept, uuid: $id}}" kept`},
+}

@@ -1,0 +1,30 @@
+package dispatch
+
+import (
+	"crypto/subtle"
+	"fmt"
+
+	"starling/api/despatch"
+	"starling/node/problem"
+)
+
+// checkShared refuses an executor whose shared directory isn't this node's. It takes the marker out of the registration,
+// which others can read.
+func (svc *Service) checkShared(r *despatch.Registration) error {
+	theirs, ours := r.Shared, svc.Shared
+	var wrong string
+	switch {
+	case theirs == nil:
+		return nil
+	case ours.Directory == "":
+		wrong = "this node has no shared.directory: set it in the node's configuration too, or remove it from the executor's"
+	case theirs.Directory != ours.Directory:
+		wrong = fmt.Sprintf("shared.directory is %s at this node, and must be the same path at the executor", ours.Directory)
+	case subtle.ConstantTimeCompare([]byte(theirs.Marker), []byte(ours.Marker)) != 1:
+		wrong = fmt.Sprintf("the executor's %s is another directory than the node's: their files \"marker\" differ. Is its file system mounted there?", ours.Directory)
+	default:
+		r.Shared = &despatch.Shared{Directory: ours.Directory}
+		return nil
+	}
+	return &problem.Problem{Code: problem.CodeInvalid, Field: "/shared", Detail: wrong}
+}

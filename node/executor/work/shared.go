@@ -1,0 +1,141 @@
+package work
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"strconv"
+	"strings"
+	"time"
+
+	"starling/api/despatch"
+	"starling/node/data/shared"
+	"starling/node/data/transfer"
+	"starling/node/data/tree"
+)
+
+// Inputs in the site's shared directory are homes and earlier results. The node has judged who may read them.
+
+// linkedDir, in an attempt's directory, has a hard link to each file of a home that it reads in place. A job can replace
+// the file in the home by a symbolic link, but not this one.
+const linkedDir = "linked"
+
+func (in *inputs) openShared(at *despatch.InPlace) (*tree.Root, error) {
+	if at.Root != in.Stager.Directories.Shared {
+		return nil, errors.New("this executor doesn't have the site's shared directory")
+	}
+	return tree.OpenRoot(at.Root)
+}
+
+// placeShared prepares the mounts of an input's parts. where is its directory, relative to the work directory.
+func (in *inputs) placeShared(at *despatch.InPlace, r transfer.Request, where string) error {
+	from, err := in.openShared(at)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	placed := in.State.Placed
+	var entries []tree.Entry // made only when all is found, since the input may be fetched instead
+	for _, p := range at.Parts {
+		e := tree.Entry{Path: p.At, Kind: tree.Link, Target: p.Link, Mode: 0o755, Modified: time.Now()}
+		if p.Link == "" {
+			n, err := from.Lookup(p.Path)
+			if err != nil {
+				return tree.Cause(err)
+			}
+			if e.Kind = n.Kind(); e.Kind != tree.File && e.Kind != tree.Directory {
+				return errors.New("it is neither a file nor a directory")
+			}
+			placed = append(placed, in.pin(n, Placed{Local: transfer.Local{Root: at.Root, Path: p.Path}, At: path.Join(where, p.At)}, len(placed)))
+		}
+		if p.At != "" {
+			entries = append(entries, e)
+		}
+	}
+	if len(placed) > despatch.MaxInPlace {
+		return fmt.Errorf("a job reads at most %d files in place", despatch.MaxInPlace)
+	}
+	to, err := tree.NewWriter(r.Dir)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		err = errors.Join(err, to.Put(e, strings.NewReader("")))
+	}
+	if err = errors.Join(err, to.Close()); err == nil {
+		in.State.Placed = placed
+	}
+	return err
+}
+
+// pin gives an input a path that no job can replace, if it needs one and is a file.
+func (in *inputs) pin(n *tree.Node, p Placed, number int) Placed {
+	if p.Replaceable = shared.Replaceable(p.Path); !p.Replaceable || n.Kind() != tree.File {
+		return p
+	}
+	link := in.Dir.Join(linkedDir, strconv.Itoa(number))
+	_ = os.Remove(link) // of an earlier life
+	relative, inside := shared.Below(p.Root, link)
+	if inside && os.MkdirAll(in.Dir.Join(linkedDir), 0o700) == nil && n.HardLink(link) == nil { // not across quotas of the file system
+		p.Path, p.Replaceable = relative, false
+	}
+	return p
+}
+
+// cloneShared copies an input's parts.
+func (in *inputs) cloneShared(ctx context.Context, at *despatch.InPlace, c *cloner) error {
+	from, err := in.openShared(at)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	for _, p := range at.Parts {
+		if p.Link != "" {
+			err = c.to.Put(tree.Entry{Path: p.At, Kind: tree.Link, Target: p.Link, Modified: time.Now()}, nil)
+		} else {
+			err = c.part(ctx, from, p)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *cloner) part(ctx context.Context, from *tree.Root, p despatch.InputPart) error {
+	n, err := from.Lookup(p.Path)
+	if err != nil {
+		return err
+	}
+	if tree.Within(p.Path, shared.Homes) && !shared.Replaceable(p.Path) { // a whole home also has unfinished uploads
+		return errNoClone
+	}
+	isDirectory := n.Kind() == tree.Directory
+	if p.At != "" {
+		err = c.put(ctx, n, p.At)
+	}
+	if err != nil || !isDirectory {
+		return err
+	}
+	return from.Walk(p.Path, tree.Visitor{Enter: func(n *tree.Node) error { return c.put(ctx, n, tree.Join(p.At, n.Path()[len(p.Path)+1:])) }})
+}
+
+// CheckByName returns an error if a runtime that takes paths would mount a directory that a job can replace by a link.
+func (a *Attempt) CheckByName() error {
+	const why = "/%s can't be mounted in this site's containers, which get only a whole home or store: name that, or run a process"
+	for _, m := range a.Mounts.Live() {
+		if m.Live.Path != "" {
+			return fmt.Errorf(why, m.Path)
+		}
+	}
+	for _, p := range a.State.Placed {
+		if p.Replaceable {
+			return fmt.Errorf(why, p.At)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,132 @@
+package filestore
+
+import (
+	"os"
+	"path"
+	"strings"
+
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/node/data/shared"
+	"starling/node/data/tree"
+	"starling/node/store"
+)
+
+// Locate returns the parts of a session's input in the shared directory; nil if it lies elsewhere, or can't be read.
+func (svc *Service) Locate(session *store.Session, at ivoa.Stored) []despatch.InputPart {
+	s, err := svc.OpenFor(session, at, ToRead)
+	if err != nil {
+		return nil
+	}
+	return svc.locate(s, at)
+}
+
+func (svc *Service) locate(s Store, at ivoa.Stored) []despatch.InputPart {
+	name := at.Name()
+	if at.Directory() {
+		name = ""
+	}
+	switch s := s.(type) {
+	case *Tree:
+		if home, is := shared.Below(svc.node.Shared.Directory, s.Dir); is && s.Take != nil {
+			return s.locate(home, at.Path, name)
+		}
+	case *sessionStore:
+		if l := (locator{}); svc.node.Shared.Directory != "" && s.locate(&l, at.Path, name) {
+			return l.parts
+		}
+	}
+	return nil
+}
+
+func (t *Tree) locate(home, at, name string) (parts []despatch.InputPart) {
+	_ = t.in(at, func(root *os.Root, clean string) error { // reading it says what is wrong
+		real, err := t.resolveAny(root, clean)
+		if err == nil {
+			parts = []despatch.InputPart{{At: name, Path: path.Join(home, real)}}
+		}
+		return err
+	})
+	return parts
+}
+
+// locator gathers the parts of results, laid out as in their archive. Its methods report whether all are there.
+type locator struct{ parts []despatch.InputPart }
+
+func (l *locator) add(p despatch.InputPart) bool {
+	l.parts = append(l.parts, p)
+	return len(l.parts) <= despatch.MaxInPlace
+}
+
+func (l *locator) addResult(results Results, at, result string) bool {
+	path, is := results.SharedPath(result)
+	return is && l.add(despatch.InputPart{At: at, Path: path})
+}
+
+// addAll adds each entry at the top, so that links can lie beside them.
+func (l *locator) addAll(results Results, at string) bool {
+	last := ""
+	for e, err := range results.Entries("") {
+		top, _, _ := strings.Cut(e.Path, "/")
+		ok := err == nil
+		switch {
+		case !ok || top == last:
+		case e.Path == top && e.Kind == tree.Link:
+			ok = l.add(despatch.InputPart{At: tree.Join(at, top), Link: e.Target})
+		default:
+			ok = l.addResult(results, tree.Join(at, top), top)
+		}
+		if last = top; !ok {
+			return false
+		}
+	}
+	return true
+}
+
+// addRun is listRun for parts.
+func (l *locator) addRun(results Results, run run, typed string) bool {
+	start, err := results.StartDir()
+	if err != nil {
+		return false
+	}
+	if typed != "" {
+		part := truePath(results, start, typed)
+		e, found, err := follow(results, part)
+		return err == nil && found && e.Path == part && l.addResult(results, tree.Join(run.Index, typed), part)
+	}
+	before := len(l.parts)
+	if link, is := workLink(results, run, start); is {
+		l.add(despatch.InputPart{At: link.Path, Link: link.Target})
+	}
+	return l.addAll(results, run.Index) && len(l.parts) > before // a run without results is an empty directory
+}
+
+func (s *sessionStore) locate(l *locator, at, name string) bool {
+	sel, is := ivoa.ParseSelection(at)
+	if !is {
+		results, e, err := s.find(at)
+		if err != nil {
+			return false
+		}
+		defer results.Close()
+		if e.Path == "" {
+			return l.addAll(results, "")
+		}
+		return l.addResult(results, name, e.Path)
+	}
+	runs, err := s.selected(sel)
+	if err != nil || sel.Layer {
+		return false
+	}
+	for _, run := range runs {
+		results, err := s.open(s.reader, run.ID)
+		if err != nil {
+			return false
+		}
+		whole := l.addRun(results, run, sel.Path)
+		if results.Close(); !whole {
+			return false
+		}
+	}
+	return true
+}
