@@ -31,6 +31,8 @@ type InPlace struct {
 	Path string `json:"path"` // relative to it
 	// Parts take the place of Path where Root is the shared directory. No server is asked: the node has judged the input.
 	Parts []InputPart `json:"parts,omitempty"`
+	// Bytes is about how large it is; 0: not known.
+	Bytes int64 `json:"bytes,omitzero"`
 }
 
 // MaxInPlace is how many files and directories of one session are read in place. Each is a mount, and

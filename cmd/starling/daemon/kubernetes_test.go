@@ -24,7 +24,7 @@ func TestAClusterIsReachedByItsConfiguration(t *testing.T) {
 	}
 	c := config.Default(false)
 	open := func() (*kubernetes.System, error) {
-		o, _, err := openKubernetes(c, slog.New(slog.DiscardHandler))
+		o, _, err := openKubernetes(c, "", slog.New(slog.DiscardHandler))
 		if err != nil {
 			return nil, err
 		}

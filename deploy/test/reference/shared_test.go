@@ -16,6 +16,10 @@ var sharedRows = []row{
 		refused 'Read-only' starling exec --data home@$SITE:set/ -- sh -c 'echo >/input/set/vis' </dev/null
 		says '^20000000 $' starling exec --data home@$SITE:set/:rw -- sh -c 'wc -c </input/set/vis; echo >/input/set/vis' </dev/null
 		starling cp home@$SITE:set/vis - | cmp - set/vis`},
+	{name: "a large copy is a job of its own", only: "slurm", script: `
+		starling run --name sparse --output /output -- sh -c 'echo raw >/output/vis; truncate -s 300M /output/vis'
+		says '^raw $' starling exec --data session:sparse/output/vis:rw -- head -n1 /input/sparse/output/vis </dev/null
+		says 'starling-copy COMPLETED' squeue -h -t all -o '%j %T'`},
 	{name: "links lead to nobody else", script: `
 		echo secret >secret; as colleague cp secret home@$SITE:; theirs=$(echo $SHARED/home/*colleague*); name=${theirs##*/}; test -s $theirs/secret
 		starling run --name links --output /output -- sh -c "head -c 20000000 /dev/zero >/output/large; ln -s $theirs /output/absolute; ln -s ../../../../../home/$name /output/relative"

@@ -59,6 +59,9 @@ func (r Route) Stage(in request.Input) (stage despatch.Stage, err error) {
 			stage.InPlace = &despatch.InPlace{Root: r.svc.Shared.Directory, Parts: parts}
 		}
 	}
+	if stage.InPlace != nil {
+		stage.InPlace.Bytes = in.Size
+	}
 	if r.relays && in.Source != "" && r.far(in.Source) && r.svc.Cache.Takes(cache.WantOf(stage)) {
 		request.ByNode(&stage, ref, in.ID)
 	}

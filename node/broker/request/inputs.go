@@ -30,6 +30,8 @@ type Input struct {
 	Source string
 	// Shared is its place if it is to be mounted or cloned from the shared directory; zero otherwise.
 	Shared ivoa.Stored
+	// Size is its bytes, also if they are only estimated.
+	Size int64
 }
 
 // Inputs are the files of a session's data.
@@ -133,7 +135,7 @@ func (in *Inputs) single(action string, d ivoa.DataResource, s store.Staging) In
 	if in.copies[input.Data] {
 		input.InPlace = in.directories.Find(cmp.Or(heldLocation(d), input.Location))
 	}
-	if input.InPlace == nil && in.session.Attempt.Shared && (len(s.InPlace) > 0 || in.copies[input.Data] && dataBytes(d) >= MinShared) {
+	if input.Size = dataBytes(d); input.InPlace == nil && in.session.Attempt.Shared && (len(s.InPlace) > 0 || in.copies[input.Data] && input.Size >= MinShared) {
 		input.Shared, _, _ = ivoa.ParseStored(heldLocation(d))
 	}
 	if _, simple := d.(*ivoa.SimpleDataResource); !simple {

@@ -38,10 +38,14 @@ func New(o Options) (*Backend, error) {
 	if err != nil {
 		return nil, fmt.Errorf("tell this executor's jobs apart from others: %w", err)
 	}
-	area, err := work.Open(work.Options{
+	options := work.Options{
 		Root: o.Root, Shared: o.Attempts, Stager: o.Stager, Home: o.Home, Unbooked: o.Unbooked, Retention: o.Retention, Look: o.Timing.Look, Logger: o.Logger,
 		Elsewhere: true, Secret: secretOf(o, instance),
-	})
+	}
+	if system, is := o.System.(Copier); is {
+		options.Copy = system.Copy
+	}
+	area, err := work.Open(options)
 	if err != nil {
 		return nil, err
 	}

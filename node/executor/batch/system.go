@@ -72,6 +72,13 @@ type Extender interface {
 	Extend(ctx context.Context, job *Job) error
 }
 
+// Copier is a System whose machines can make large copies, which would otherwise all pass through the executor's.
+type Copier interface {
+	System
+	// Copy is work.Options.Copy.
+	Copy(ctx context.Context, a *work.Attempt, bytes int64) error
+}
+
 // Limited is a System that limits how many jobs it takes, or how fast. The jobs of a queue are
 // submitted one at a time, and after ErrBusy all of them wait until the first is taken.
 type Limited interface {

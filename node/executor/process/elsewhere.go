@@ -3,6 +3,7 @@
 package process
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -108,6 +109,9 @@ func clear(dir work.Dir, action string) error {
 // runCommand has the shim run the program that Prepare has left in a directory: run DIR.
 const runCommand = "run"
 
+// CopyCommand has the shim copy an input of the attempt in a directory: copy DIR.
+const CopyCommand = "copy"
+
 // Main is the process that is started as the shim, here or by a batch system; it returns its
 // exit status.
 func Main(args []string) int {
@@ -122,6 +126,13 @@ func Main(args []string) int {
 	}
 	if len(args) == 2 && args[0] == containCommand {
 		return rootless.Enter(args[1])
+	}
+	if len(args) == 2 && args[0] == CopyCommand {
+		if err := work.CopyHere(context.Background(), work.Dir(args[1])); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			return 1
+		}
+		return 0
 	}
 	if len(args) == 2 && args[0] == AttachCommand {
 		return attach(args[1])

@@ -43,6 +43,8 @@ type Options struct {
 	Look time.Duration
 	// Retention is how long outputs are kept after the end: 7 days.
 	Retention time.Duration
+	// Copy, if not nil, has another machine call CopyHere for an attempt, and waits for that.
+	Copy func(ctx context.Context, a *Attempt, bytes int64) error
 	// Tidy, if not nil, is called whenever old attempts are removed, to remove
 	// what else the backend has that belongs to none.
 	Tidy   func(context.Context)

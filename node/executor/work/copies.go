@@ -1,15 +1,11 @@
 package work
 
 import (
-	"cmp"
-	"context"
-	"errors"
 	"io/fs"
 	"slices"
 	"strings"
 
 	"starling/api/despatch"
-	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
 
@@ -83,82 +79,4 @@ func (a *Attempt) findChangedCopies() {
 	if len(dropped) > 0 && a.State.Run {
 		a.warn(despatch.UnchangedInputs + tree.Some(dropped) + "; with :rw,keep the next step gets such inputs too")
 	}
-}
-
-var errNoClone = errors.New("the input can't be cloned")
-
-// clone copies an input from the site's file system, by reflink if it can.
-func (in *inputs) clone(ctx context.Context, s *despatch.Stage, r transfer.Request) error {
-	to, err := tree.NewWriter(r.Dir)
-	if err != nil {
-		return err
-	}
-	c := &cloner{to: to, room: r.Limit}
-	if s.InPlace.Parts != nil {
-		err = in.cloneShared(ctx, s.InPlace, c)
-	} else {
-		err = in.cloneLocal(ctx, s, r, c)
-	}
-	if err := cmp.Or(err, to.Close()); err != nil {
-		return err
-	}
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	in.cloned += r.Limit - c.room
-	return nil
-}
-
-func (in *inputs) cloneLocal(ctx context.Context, s *despatch.Stage, r transfer.Request, c *cloner) error {
-	local, err := in.findLocal(ctx, s, r)
-	if err != nil {
-		return err
-	}
-	from, err := tree.OpenRoot(local.Root)
-	if err != nil {
-		return err
-	}
-	defer from.Close()
-	if s.Unpack {
-		return c.directory(ctx, from, local.Path)
-	}
-	return c.file(ctx, from, local.Path, r.Name)
-}
-
-type cloner struct {
-	to   *tree.Writer
-	room int64 // bytes
-}
-
-func (c *cloner) directory(ctx context.Context, from *tree.Root, dir string) error {
-	if dir == "." { // the top of a store also has others' unfinished uploads
-		return errNoClone
-	}
-	return from.Walk(dir, tree.Visitor{Enter: func(n *tree.Node) error { return c.put(ctx, n, n.Path()[len(dir)+1:]) }})
-}
-
-func (c *cloner) file(ctx context.Context, from *tree.Root, path, name string) error {
-	n, err := from.Lookup(path)
-	if err != nil {
-		return err
-	}
-	return c.put(ctx, n, name)
-}
-
-func (c *cloner) put(ctx context.Context, n *tree.Node, path string) error {
-	e, err := n.Entry()
-	e.Path = path
-	switch c.room -= e.Size; {
-	case err != nil || ctx.Err() != nil:
-		return cmp.Or(err, ctx.Err())
-	case c.room < 0, e.Kind == tree.Link && !tree.StaysInside(e): // only the node knows whether the user may follow it
-		return errNoClone
-	case e.Kind != tree.File:
-		return c.to.Put(e, nil)
-	}
-	file, err := n.Open()
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	return c.to.Clone(ctx, e, file)
 }

@@ -1,7 +1,6 @@
 package work
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -22,16 +21,19 @@ import (
 // the file in the home by a symbolic link, but not this one.
 const linkedDir = "linked"
 
-func (in *inputs) openShared(at *despatch.InPlace) (*tree.Root, error) {
+func (in *inputs) checkShared(at *despatch.InPlace) error {
 	if at.Root != in.Stager.Directories.Shared {
-		return nil, errors.New("this executor doesn't have the site's shared directory")
+		return errors.New("this executor doesn't have the site's shared directory")
 	}
-	return tree.OpenRoot(at.Root)
+	return nil
 }
 
 // placeShared prepares the mounts of an input's parts. where is its directory, relative to the work directory.
 func (in *inputs) placeShared(at *despatch.InPlace, r transfer.Request, where string) error {
-	from, err := in.openShared(at)
+	if err := in.checkShared(at); err != nil {
+		return err
+	}
+	from, err := tree.OpenRoot(at.Root)
 	if err != nil {
 		return err
 	}
@@ -84,44 +86,6 @@ func (in *inputs) pin(n *tree.Node, p Placed, number int) Placed {
 		p.Path, p.Replaceable = relative, false
 	}
 	return p
-}
-
-// cloneShared copies an input's parts.
-func (in *inputs) cloneShared(ctx context.Context, at *despatch.InPlace, c *cloner) error {
-	from, err := in.openShared(at)
-	if err != nil {
-		return err
-	}
-	defer from.Close()
-	for _, p := range at.Parts {
-		if p.Link != "" {
-			err = c.to.Put(tree.Entry{Path: p.At, Kind: tree.Link, Target: p.Link, Modified: time.Now()}, nil)
-		} else {
-			err = c.part(ctx, from, p)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (c *cloner) part(ctx context.Context, from *tree.Root, p despatch.InputPart) error {
-	n, err := from.Lookup(p.Path)
-	if err != nil {
-		return err
-	}
-	if tree.Within(p.Path, shared.Homes) && !shared.Replaceable(p.Path) { // a whole home also has unfinished uploads
-		return errNoClone
-	}
-	isDirectory := n.Kind() == tree.Directory
-	if p.At != "" {
-		err = c.put(ctx, n, p.At)
-	}
-	if err != nil || !isDirectory {
-		return err
-	}
-	return from.Walk(p.Path, tree.Visitor{Enter: func(n *tree.Node) error { return c.put(ctx, n, tree.Join(p.At, n.Path()[len(p.Path)+1:])) }})
 }
 
 // CheckByName returns an error if a runtime that takes paths would mount a directory that a job can replace by a link.

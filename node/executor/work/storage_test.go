@@ -52,23 +52,23 @@ func TestStorageIsKeptForItsTimeAndThenRemoved(t *testing.T) {
 	assert.Equal(t, location(file), done.Files[0].Location, "where it is kept")
 	assert.Equal(t, "019a-storage", done.Files[0].Storage)
 	assert.FileExists(t, file)
-	k, err := a.loadKept("019a-storage")
+	k, err := loadKept(filepath.Join(a.Root, "storage/019a-storage"))
 	require.NoError(t, err)
 	assert.WithinRange(t, k.Expires, began.Add(time.Hour), time.Now().Add(time.Hour))
 
-	a.sweepOnce(t.Context(), time.Now().Add(time.Hour))
+	a.sweepOnce(t.Context(), a.Root, time.Now().Add(time.Hour))
 	assert.FileExists(t, file, "the storage has a time of its own")
 	assert.Equal(t, k.Expires, a.sweepStorage(t.Context(), k.Expires.Add(-time.Second)))
 	assert.FileExists(t, file)
 	assert.Zero(t, a.sweepStorage(t.Context(), k.Expires))
-	assert.NoDirExists(t, a.storagePath("019a-storage"))
+	assert.NoDirExists(t, filepath.Join(a.Root, storageDir, "019a-storage"))
 }
 
 func TestTheSweeperRemovesStorageByItself(t *testing.T) {
 	a := newArea(t)
 	perform(t, a, keeping("first", despatch.Storage{KeepSeconds: 1}), write(t, "x"))
 	require.Eventually(t, func() bool {
-		_, err := os.Stat(a.storagePath("019a-storage"))
+		_, err := os.Stat(filepath.Join(a.Root, storageDir, "019a-storage"))
 		return os.IsNotExist(err)
 	}, time.Minute, 10*time.Millisecond)
 }
@@ -76,7 +76,7 @@ func TestTheSweeperRemovesStorageByItself(t *testing.T) {
 func TestALaterSessionFindsWhatAnEarlierHasLeft(t *testing.T) {
 	a := newArea(t)
 	perform(t, a, keeping("first", despatch.Storage{KeepSeconds: 3600}), write(t, "x"))
-	k, err := a.loadKept("019a-storage")
+	k, err := loadKept(filepath.Join(a.Root, "storage/019a-storage"))
 	require.NoError(t, err)
 	done := perform(t, a, keeping("second", despatch.Storage{Existing: true, KeepSeconds: 1, KeepUntil: k.Expires}), func(attempt *Attempt) {
 		info, err := os.Stat(filepath.Join(attempt.Dir.Work(), "keep/it/a"))
@@ -86,12 +86,12 @@ func TestALaterSessionFindsWhatAnEarlierHasLeft(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(attempt.Dir.Work(), "keep/it/b"), []byte("y"), 0o600))
 	})
 	assert.Equal(t, []string{"keep/it/a", "keep/it/b"}, names(done))
-	after, err := a.loadKept("019a-storage")
+	after, err := loadKept(filepath.Join(a.Root, "storage/019a-storage"))
 	require.NoError(t, err)
 	assert.Equal(t, k.Expires, after.Expires, "it is kept no shorter than it was to be")
 	assert.Equal(t, "session-of-second", after.Session)
 
-	require.NoError(t, tree.RemoveAll(a.storagePath("019a-storage")))
+	require.NoError(t, tree.RemoveAll(filepath.Join(a.Root, storageDir, "019a-storage")))
 	attempt, err := a.Attempt(keeping("third", despatch.Storage{Existing: true}), func(despatch.Update) {})
 	require.NoError(t, err)
 	done, err = attempt.Perform(t.Context(), func(context.Context, string, *despatch.Run) (*despatch.Completion, error) {
@@ -113,7 +113,7 @@ func TestAReleasedAttemptThatIsTakenUpAgainKeepsItsStorage(t *testing.T) {
 	again, err := attempt.Perform(t.Context(), func(context.Context, string, *despatch.Run) (*despatch.Completion, error) { return nil, nil })
 	require.NoError(t, err)
 	assert.Equal(t, first.Files, again.Files)
-	assert.FileExists(t, filepath.Join(a.storagePath("019a-storage"), "data/a"))
+	assert.FileExists(t, filepath.Join(filepath.Join(a.Root, storageDir, "019a-storage"), "data/a"))
 
 	// Another attempt at the session begins anew.
 	d = keeping("first", despatch.Storage{KeepSeconds: 3600})
@@ -131,13 +131,13 @@ func TestStorageOfAnAttemptThatIsGivenUpIsKept(t *testing.T) {
 	attempt, err := a.Attempt(d, func(despatch.Update) {})
 	require.NoError(t, err)
 	require.Nil(t, attempt.prepare())
-	assert.NoFileExists(t, filepath.Join(a.storagePath("019a-storage"), "data/a"))
+	assert.NoFileExists(t, filepath.Join(filepath.Join(a.Root, storageDir, "019a-storage"), "data/a"))
 	d = keeping("second", despatch.Storage{Existing: true, KeepSeconds: 3600})
 	d.Fence = 2 // the same directory, another holder
 	perform(t, a, d, func(attempt *Attempt) {
 		assert.FileExists(t, filepath.Join(attempt.Dir.Work(), "keep/it/a"))
 	})
-	assert.FileExists(t, filepath.Join(a.storagePath("019a-storage"), "data/a"))
+	assert.FileExists(t, filepath.Join(filepath.Join(a.Root, storageDir, "019a-storage"), "data/a"))
 }
 
 // A power cut may empty what wasn't flushed, and an attempt whose state can't be read is
@@ -215,7 +215,7 @@ func TestPromise8AVolumeBehindALinkIsLeftAlone(t *testing.T) {
 			})
 			assert.Equal(t, c.want, outcome(done))
 			assert.FileExists(t, secret)
-			assert.NoFileExists(t, filepath.Join(a.storagePath("019a"), "data/a"))
+			assert.NoFileExists(t, filepath.Join(filepath.Join(a.Root, storageDir, "019a"), "data/a"))
 		})
 	}
 }

@@ -162,7 +162,7 @@ func TestOutputsAreSweptWhenTheirTimeIsUp(t *testing.T) {
 	for _, name := range []string{"session-of-old.1", "session-of-open.1"} {
 		require.NoError(t, os.Chtimes(filepath.Join(a.Root, name), ago, ago))
 	}
-	a.sweepOnce(t.Context(), time.Now().Add(-a.Retention))
+	a.sweepOnce(t.Context(), a.Root, time.Now().Add(-a.Retention))
 	assert.DirExists(t, filepath.Join(a.Root, "session-of-kept.1"))
 	assert.NoDirExists(t, filepath.Join(a.Root, "session-of-old.1"))
 	assert.DirExists(t, filepath.Join(a.Root, "session-of-open.1"), "not settled: the node hasn't heard of it")

@@ -1,0 +1,45 @@
+package config
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func loadWith(settings ...string) (Config, error) {
+	from := Sources{Host: "lab"}
+	for i := 0; i < len(settings); i += 2 {
+		from.Flags = append(from.Flags, Flag{Name: "--set", Key: settings[i], Value: settings[i+1]})
+	}
+	return Load(from)
+}
+
+func TestOnlyANewNodeWithDevGetsASharedDirectory(t *testing.T) {
+	data := t.TempDir()
+	directory := func(more ...string) string {
+		c, err := loadWith(append([]string{"dev", "true", "data", data}, more...)...)
+		require.NoError(t, err)
+		return c.Shared.Directory
+	}
+	assert.Equal(t, filepath.Join(data, "shared"), directory())
+	assert.Empty(t, directory("shared.directory", ""))
+	assert.Empty(t, directory("executors", "slurm", "executor.slurm.directory", "/lustre/x"), "its machines don't have the data directory")
+	require.NoError(t, os.WriteFile(filepath.Join(data, "sessions.db"), nil, 0o600))
+	assert.Empty(t, directory())
+	require.NoError(t, os.Mkdir(filepath.Join(data, "shared"), 0o700))
+	assert.NotEmpty(t, directory())
+}
+
+func TestPromise8TheSharedDirectoryIsNotWhereUsersSeeIt(t *testing.T) {
+	for told, settings := range map[string][]string{
+		"keys must stay outside": {"data", "/lustre/starling/node"},
+		"lies in /lustre":        {"executor.process.visible", "/lustre"},
+		"absolute path":          {"shared.directory", "starling"},
+	} {
+		_, err := loadWith(append([]string{"shared.directory", "/lustre/starling"}, settings...)...)
+		assert.ErrorContains(t, err, told)
+	}
+}
