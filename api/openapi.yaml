@@ -162,6 +162,12 @@ paths:
                         readOnly: {type: boolean}
                         usedBytes: {type: integer}
                         quotaBytes: {type: integer}
+                  results:
+                    type: object
+                    description: What the results of your jobs take there. The quota changes with the results of others.
+                    properties:
+                      usedBytes: {type: integer}
+                      quotaBytes: {type: integer}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /stores/{store}/files/{name}:
     parameters:
@@ -534,6 +540,29 @@ paths:
         409 where nothing is left to send.
       responses:
         "200": {$ref: "#/components/responses/SessionAnswer"}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+    delete:
+      tags: [sessions]
+      operationId: deleteResults
+      summary: Delete the results of a session that has ended
+      description: >-
+        Deletes the files of all its attempts. Its output, history and provenance stay, and requests for its files are
+        answered with 410. The answer is 409 while a job at any site needs them, while they are being sent, and for an
+        array: name one of its runs at each site, with `siblings`.
+      parameters:
+        - {name: siblings, in: query, description: "Also those that its site has of the other ended runs or steps of its array or workflow.", schema: {type: boolean}}
+      responses:
+        "200":
+          description: What was deleted.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [jobs, bytes]
+                properties:
+                  jobs: {type: integer}
+                  bytes: {type: integer}
+                  messages: {type: array, items: {type: string}, description: "Files that stay, since they lie in kept storage."}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/rerun:
     parameters: [{$ref: "#/components/parameters/PathJob"}]
@@ -2653,7 +2682,7 @@ components:
       properties:
         start: {type: string, enum: [reserved, estimated], description: "reserved: it has a slot, and starts then or earlier. estimated: it may start earlier or later."}
         ahead: {type: integer, minimum: 0, description: "How many queued jobs go before it. Absent unless it is in the queue."}
-        reason: {type: string, description: "Why a queued or held session hasn't started: resources, jobs ahead, earliest start, kept cores, no executor, dependency or held."}
+        reason: {type: string, description: "Why a queued or held session hasn't started: resources, jobs ahead, earliest start, kept cores, no executor, room for results, dependency or held."}
     Repeats:
       description: How far a session that is executed again and again has come. Absent from others.
       type: object

@@ -56,6 +56,28 @@ func (s *Server) files(v *web.Context) error {
 	return v.AnswerJSON(http.StatusOK, list)
 }
 
+// deleteResults answers DELETE /sessions/{uuid}/results.
+func (s *Server) deleteResults(v *web.Context) error {
+	if err := v.OnlyJSON(); err != nil {
+		return err
+	}
+	id, err := v.Uuid("uuid")
+	if err != nil {
+		return err
+	}
+	q := v.Query("siblings")
+	siblings := q.Flag("siblings")
+	if q.Err != nil {
+		return q.Err
+	}
+	v.LiftWriteDeadline()
+	done, err := s.Broker.DeleteResults(v.Request().Context(), v.Caller, id, siblings)
+	if err != nil {
+		return err
+	}
+	return v.AnswerJSON(http.StatusOK, done)
+}
+
 // How many results are listed without pages, and on one page. Nodes pass on lists of 8 MiB.
 const (
 	maxFileList = 20_000

@@ -44,6 +44,7 @@ func (s *Server) routes() []route {
 		{get, proxy.UsagePath, forReaders, s.usage},
 		{get, "/sessions/:uuid/provenance", forReaders, s.provenance},
 		{post, "/sessions/:uuid/results", forOwnerAndOperators, theSession(s.Broker.SendResults)},
+		{http.MethodDelete, "/sessions/:uuid/results", forOwnerAndOperators, s.deleteResults},
 		{get, proxy.SubmissionPath, forOwner, s.submission},
 		{post, "/sessions/:uuid/rerun", forOwner, s.rerun},
 		{get, "/sessions/:uuid/events", forReaders, s.events},

@@ -36,12 +36,14 @@ type Stores interface {
 	OpenDirectly(caller identity.Caller, at ivoa.Stored, want filestore.Access) (filestore.Store, error)
 	Check(ctx context.Context, caller identity.Caller, r fanout.GrantRequest) (fanout.GrantAnswer, error)
 	Overview(caller identity.Caller) ([]filestore.Summary, error)
+	ResultsOverview(caller identity.Caller) filestore.ResultsSummary
 }
 
 // storeList is what GET /stores answers.
 type storeList struct {
-	Node   string              `json:"node"`
-	Stores []filestore.Summary `json:"stores"`
+	Node    string                   `json:"node"`
+	Stores  []filestore.Summary      `json:"stores"`
+	Results filestore.ResultsSummary `json:"results"`
 }
 
 // listStores answers GET /stores.
@@ -53,7 +55,7 @@ func (s *Server) listStores(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	return v.AnswerJSON(http.StatusOK, storeList{string(s.Node), stores})
+	return v.AnswerJSON(http.StatusOK, storeList{string(s.Node), stores, s.Stores.ResultsOverview(v.Caller)})
 }
 
 // statAnswer describes one file or directory, and its store.

@@ -112,6 +112,7 @@ func New(ctx context.Context, options site.Options) (*Broker, error) {
 	if err := b.Names.Start(ctx, highWater == 0); err != nil {
 		return nil, fmt.Errorf("migrate the users of auth.ownKey: %w", err)
 	}
+	b.booking.Space.Measure()
 	b.site.Engine.Decide(b.excuseSilence)
 	b.start(ctx, uncompared)
 	return b, nil
@@ -137,7 +138,7 @@ func assemble(node *site.Node) (*Broker, error) {
 	b.Stores.Results = func(reader identity.Caller, id identity.UUID) (filestore.Results, error) {
 		return b.Sessions.FinalResults(reader, id)
 	}
-	b.Stores.Runs = b.Sessions.CompletedRuns
+	b.Stores.Runs, b.Stores.ResultsOf = b.Sessions.CompletedRuns, b.booking.ResultsOf
 	b.arrays = arrays.New(node, b.Audit, b.booking, b.Dispatch, b.Offers, b.Sessions)
 	b.Provenance = provenance.New(node, b.Sessions)
 	b.StageOut = stageout.New(node, b.Billing, b.booking, b.Dispatch, b.Record, b.Sessions, b.Stores, b.Provenance)
@@ -165,6 +166,8 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	b.aside(b.runSweeper)
 	b.aside(b.booking.RunPayer)
 	b.aside(b.booking.RunUsage)
+	b.aside(b.booking.Space.RunMeter)
+	b.aside(b.booking.Space.RunCounter)
 	b.aside(b.Audit.Run)
 	b.aside(b.Retention.Run)
 	b.aside(b.Sessions.Run)

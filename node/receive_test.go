@@ -165,11 +165,11 @@ func TestSentFilesAreSweptWhenTheyAreOld(t *testing.T) {
 		w, _, d := remote(t, ago)
 		_, err := w.send(robot, d, d.Fence, "output", "a", "text", true)
 		require.NoError(t, err)
-		w.sweepUploads()
+		w.sweepUploads(t.Context())
 		assert.EqualValues(t, 4, w.Broker.site.Uploads.Used(), "it is in progress")
 		_, err = w.Dispatch.Complete(context.Background(), robot, ref(t, d), completion(d, despatch.Completed))
 		require.NoError(t, err)
-		w.sweepUploads()
+		w.sweepUploads(t.Context())
 		assert.Zero(t, w.Broker.site.Uploads.Used())
 	})
 }

@@ -34,7 +34,7 @@ func (b *Broker) runSweeper(ctx context.Context) {
 		case <-tick.C:
 			swept = b.sweep(ctx, swept)
 			b.sweepKeys(ctx)
-			b.sweepUploads()
+			b.sweepUploads(ctx)
 			b.Staging.Sweep(ctx)
 			if time.Since(homes) > sweepHomesEvery {
 				homes = time.Now()
@@ -120,8 +120,9 @@ func (b *Broker) sweepKeys(ctx context.Context) {
 }
 
 // sweepUploads removes sent files that have been kept long enough.
-func (b *Broker) sweepUploads() {
-	if b.site.Uploads == nil {
+func (b *Broker) sweepUploads(ctx context.Context) {
+	// After a long outage, results that jobs need are overdue too.
+	if b.site.Uploads == nil || b.booking.Space.AwaitCount(ctx) != nil {
 		return
 	}
 	inProgress := func(ref identity.UUID) (found bool) {

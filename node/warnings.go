@@ -61,6 +61,12 @@ func idleness(tx *engine.Tx, pools *booking.Service) (list []string) {
 	if there == 0 {
 		list = append(list, "no executor is connected, so nothing can run (starling executors lists the lost ones)")
 	}
+	if n := pools.AwaitingRoom(tx); n > 0 {
+		list = append(list, number(n, "job waits for room for its results", "jobs wait for room for their results")+": free disk space, or raise uploads.space (starling queue)")
+	}
+	if n := pools.Space.Stalled(tx); n > 0 {
+		list = append(list, number(n, "job has more results to send", "jobs have more results to send")+" than there is room for: free disk space, or raise uploads.space")
+	}
 	if n := pools.WithoutExecutor(tx) + strandedInQueue(tx, pools); n > 0 {
 		list = append(list, number(n, "job waits for an executor that can run it", "jobs wait for an executor that can run them")+"; none takes work (starling jobs --all-users)")
 	}

@@ -17,6 +17,7 @@ const (
 	CoresKept    PendingReason = "kept cores"     // the free cores are kept for short jobs
 	NoExecutor   PendingReason = "no executor"
 	OnHold       PendingReason = "held"
+	NoRoom       PendingReason = "room for results"
 )
 
 // Estimate is the outlook of a job without a slot, if every job runs as long as it has booked and nothing new comes.
@@ -44,7 +45,7 @@ func (s *Site) JobsAhead(j *Job, now Instant) int { return s.newOrder(now).ahead
 // Of returns the estimate of a queued or held job.
 func (f *Forecast) Of(id EntryID) (e Estimate, found bool) {
 	if j := f.site.held[id]; j != nil {
-		return Estimate{Job: j, Reason: OnHold}, true
+		return heldEstimate(j), true
 	}
 	j := f.site.queued[id]
 	if j == nil {
@@ -61,6 +62,13 @@ func (f *Forecast) Of(id EntryID) (e Estimate, found bool) {
 		e.Reason = TooEarly
 	}
 	return e, true
+}
+
+func heldEstimate(j *Job) Estimate {
+	if j.AwaitsRoom {
+		return Estimate{Job: j, Reason: NoRoom}
+	}
+	return Estimate{Job: j, Reason: OnHold}
 }
 
 func (f *Forecast) plan() map[EntryID]Estimate {
@@ -146,7 +154,7 @@ func (f *Forecast) withHeld(list []Estimate, limit int, match func(*Account) boo
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(f.site.held), compareIDs) {
 		if j := f.site.held[id]; len(list) < limit && match(f.site.accountOf(j)) {
-			list = append(list, Estimate{Job: j, Reason: OnHold})
+			list = append(list, heldEstimate(j))
 		}
 	}
 	return list

@@ -55,6 +55,7 @@ type Job struct {
 
 	Unpaid     bool // it is never due until it is paid for
 	AwaitsData bool // its input is still being recalled
+	AwaitsRoom bool // it is Held until there is room for its results
 
 	Started   Instant // when it began to use its resources; 0: it hasn't
 	Stopping  bool    // it was told to stop

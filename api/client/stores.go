@@ -24,6 +24,11 @@ type StoreList struct {
 		UsedBytes  int64  `json:"usedBytes,omitempty"`
 		QuotaBytes int64  `json:"quotaBytes,omitempty"`
 	} `json:"stores"`
+	// Results is what the results of her jobs take there. An older node doesn't say.
+	Results *struct {
+		UsedBytes  int64 `json:"usedBytes"`
+		QuotaBytes int64 `json:"quotaBytes,omitempty"`
+	} `json:"results,omitempty"`
 }
 
 // Stores lists those of a node; "" is the one that is asked.

@@ -42,6 +42,7 @@ const (
 
 // Version 7.
 const (
+	Readers    Feature = 7 // the record says which results each job reads
 	StepTokens Feature = 7 // a peer confines an engine that asks with its user's exchanged token
 )
 

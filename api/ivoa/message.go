@@ -1,6 +1,7 @@
 package ivoa
 
 import (
+	"cmp"
 	"strings"
 	"time"
 )
@@ -38,6 +39,8 @@ const (
 	MessageAbsent = "urn:starling:message:absent"
 	// MessageResultsLost says that a session has ended, and that its site can't serve its output and files.
 	MessageResultsLost = "urn:starling:message:results-lost"
+	// MessageResultsDeleted says that its files were deleted. Its output stays.
+	MessageResultsDeleted = "urn:starling:message:results-deleted"
 
 	MessageSimulated = "urn:starling:message:simulated"
 	MessageUser      = "urn:starling:message:user"     // whose a session is
@@ -90,12 +93,19 @@ func (s *Session) Unreachable() string {
 }
 
 // ResultsLost returns the text of the session's MessageResultsLost, or "".
-func (s *Session) ResultsLost() string {
+func (s *Session) ResultsLost() string { return s.textOf(MessageResultsLost) }
+
+// ResultsGone is ResultsLost, and also says that the results were deleted.
+func (s *Session) ResultsGone() string {
+	return cmp.Or(s.ResultsLost(), s.textOf(MessageResultsDeleted))
+}
+
+func (s *Session) textOf(kind string) string {
 	if s.Meta == nil {
 		return ""
 	}
 	for _, m := range s.Meta.Messages {
-		if m.Kind == MessageResultsLost {
+		if m.Kind == kind {
 			return m.Text
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"path"
 	"slices"
@@ -49,6 +50,9 @@ func (h *Handlers) outputs(v *web.Context, session *ivoa.Session, w *ivoa.Workfl
 	files, err := h.Broker.Listed(v.Request().Context(), v.Caller, id)
 	if fault := new(web.Fault); errors.As(err, &fault) && fault.Field == "limit" {
 		return jsontext.Value("{}"), "the run has left too many files to be listed here: `starling files` lists them", nil
+	}
+	if fault := new(web.Fault); errors.As(err, &fault) && fault.Status == http.StatusGone {
+		return jsontext.Value("{}"), fault.Detail, nil
 	}
 	if err != nil {
 		return nil, "", err

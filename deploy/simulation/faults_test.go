@@ -17,12 +17,14 @@ import (
 
 	"starling/cmd/starling/daemon"
 	"starling/consensus"
+	"starling/node/config"
 )
 
 // faults is what is wrong with a site.
 type faults struct {
 	paused, outboxHeld, diskFull atomic.Bool
 	diskLow                      atomic.Bool  // the node finds no free space, but its commits succeed
+	diskSize                     atomic.Int64 // bytes that results may take of it; 0: plenty
 	skew                         atomic.Int64 // nanoseconds
 	broken                       sync.Map     // the names of executors that fail every attempt
 	unmounted                    sync.Map     // the names of executors at which every program fails at once
@@ -166,6 +168,9 @@ func (s *site) disk() daemon.Disk {
 		Free: func(string) (uint64, error) {
 			if s.diskFull.Load() || s.diskLow.Load() {
 				return 0, nil
+			}
+			if size := s.diskSize.Load(); size > 0 {
+				return config.DiskReserve(s.config.Data) + uint64(max(size-s.resultBytes(), 0)), nil
 			}
 			return 1 << 40, nil
 		},

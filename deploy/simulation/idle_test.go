@@ -35,8 +35,10 @@ func TestTheReadersOfTheRecordSleepUntilItChanges(t *testing.T) {
 		}
 
 		time.Sleep(2 * time.Minute)
-		after["retention"] += 2 // for what expires
-		after["silence"] += 2   // for availability
+		after["retention"] += 2     // for what expires
+		after["silence"] += 2       // for availability
+		after["results-count"] += 2 // the disks change without the record
+		after["free-space"] += 2
 		assert.Equal(t, after, f.b.workerCalls(t))
 	})
 }

@@ -23,7 +23,7 @@ import (
 
 // machine is an executor's back end. It stages and saves files with the code of the real ones, and knows one program:
 //
-//	sim TAG DURATION [fail | fail=INDEX] [needs=GIB] [linger] [slow-release] [dead-url | bad-setup | veto=INDEX]
+//	sim TAG DURATION [fail | fail=INDEX] [needs=GIB] [writes=KIB] [linger] [slow-release] [dead-url | bad-setup | veto=INDEX]
 //
 // With dead-url or bad-setup, every attempt fails before the start, and asks for a retry; with veto, in an hour.
 // With linger, it takes lingerTime to stop, and with slow-release its job is RELEASING for as long.
@@ -194,6 +194,15 @@ func (p *program) launch(ctx context.Context, action string) error {
 	}
 	if name := p.Environment["DELETE"]; name != "" {
 		if err := os.RemoveAll(filepath.Join(a.Dir.Work(), d.Tracked, name)); err != nil {
+			return err
+		}
+	}
+	for _, word := range p.Command {
+		var kib int
+		if _, err := fmt.Sscanf(word, "writes=%d", &kib); err != nil {
+			continue
+		}
+		if err := writeFile(filepath.Join(a.Dir.Work(), "output", "image"), strings.Repeat("x", kib<<10-1)); err != nil {
 			return err
 		}
 	}

@@ -41,7 +41,7 @@ func (u *astronomer) meddle() {
 		return
 	}
 	s := others[len(others)-1-u.IntN(min(len(others), 5))]
-	line := fmt.Sprintf(pick(u.dice, "cancel %s", "hold %s", "logs %s", "files %s", "explain %s", "rerun --detach %s", "share %s",
+	line := fmt.Sprintf(pick(u.dice, "cancel %s", "hold %s", "logs %s", "files %s", "explain %s", "rerun --detach %s", "share %s", "rm -r session:%s",
 		"run --detach --data session:%s -- sim mistake 1s", "run --detach --after-any %s -- sim mistake 1s"), s.id)
 	o := u.anySite().try(u.user, "%s", line)
 	u.sc.judge(&job{spec: spec{tag: s.tag}}, "access", o.status == 0 || strings.Contains(o.text(), s.result()), "", "%s typed %s", u.User, line)

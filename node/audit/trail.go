@@ -35,6 +35,7 @@ const (
 	ActionShare    Action = "share"
 	ActionUnshare  Action = "unshare"
 	ActionSend     Action = "send"    // results, once more
+	ActionDelete   Action = "delete"  // results
 	ActionRead     Action = "read"    // another's session, offers or history
 	ActionOpen     Action = "open"    // another's files or output
 	ActionConnect  Action = "connect" // to what runs in another's session

@@ -248,8 +248,8 @@ type Sessions struct {
 
 // Uploads is how much is kept of what executors of other machines send.
 type Uploads struct {
-	// The room for all of them. When it is full, further files are refused until some
-	// are deleted.
+	// The room for all of them. A job starts only if the storage that it has booked
+	// fits beside them, and waits in the queue otherwise.
 	Space Size `key:"space" min:"0" max:"1PiB"`
 	// How long the files of a session are kept after the last has come.
 	Retention time.Duration `key:"retention" min:"1m" max:"87600h"`

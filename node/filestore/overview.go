@@ -43,3 +43,18 @@ func (svc *Service) Overview(caller identity.Caller) ([]Summary, error) {
 	}
 	return list, nil
 }
+
+// ResultsSummary is what a user's results take at a node.
+type ResultsSummary struct {
+	UsedBytes int64 `json:"usedBytes"`
+	// QuotaBytes changes with the results of others.
+	QuotaBytes int64 `json:"quotaBytes,omitzero"`
+}
+
+// ResultsOverview returns the caller's.
+func (svc *Service) ResultsOverview(caller identity.Caller) (r ResultsSummary) {
+	if svc.ResultsOf != nil {
+		r.UsedBytes, r.QuotaBytes = svc.ResultsOf(caller.User)
+	}
+	return r
+}

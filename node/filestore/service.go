@@ -22,6 +22,8 @@ type Service struct {
 	Results func(reader identity.Caller, id identity.UUID) (Results, error)
 	// Runs lists the completed runs of an array at this node, with their indices.
 	Runs func(reader identity.Caller, array identity.UUID) (map[identity.UUID]string, error)
+	// ResultsOf says how many bytes a user's results take at this node, and how many they may.
+	ResultsOf func(user string) (kept, share int64)
 
 	node  *site.Node
 	audit *audit.Service

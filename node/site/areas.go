@@ -6,8 +6,14 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
+	"time"
 
+	"golang.org/x/sys/unix"
+
+	"starling/federation/identity"
 	"starling/node/data/shared"
 	"starling/node/data/tree"
 	"starling/node/problem"
@@ -97,4 +103,125 @@ func insideOf(area, path string) (inside string, is bool) {
 		}
 		path = string(filepath.Separator) + inside
 	}
+}
+
+// resultsDir has the results in an attempt's directory. Its logs and its manifest lie beside it.
+const resultsDir = "work"
+
+// AttemptDir is the directory of a session's attempt, given the location of its manifest or of a log. It is "" if that
+// lies in none of the session's: an executor's word must not get another job's results deleted.
+func AttemptDir(session identity.UUID, location string) string {
+	u, err := url.Parse(location)
+	if err != nil || u.Scheme != "file" || !strings.HasPrefix(filepath.Base(filepath.Dir(u.Path)), session.String()+".") {
+		return ""
+	}
+	return filepath.Dir(u.Path)
+}
+
+// AreaAttempt is the directory of an attempt in an area.
+type AreaAttempt struct {
+	Session identity.UUID
+	Number  int
+	Disk    Disk
+	Path    string
+}
+
+// AttemptDirs lists the attempts in all areas, by the names of their directories: SESSION.NUMBER, and perhaps more.
+func (n *Node) AttemptDirs() (all []AreaAttempt, err error) {
+	areas := slices.Clone(n.Areas)
+	if jobs := filepath.Join(n.Shared.Directory, shared.Jobs); n.Shared.Directory != "" { // each executor has a directory there
+		executors, unlisted := os.ReadDir(jobs)
+		err = unlessMissing(unlisted)
+		for _, e := range executors {
+			if e.IsDir() {
+				areas = append(areas, filepath.Join(jobs, e.Name()))
+			}
+		}
+	}
+	for _, area := range areas {
+		dirs, unlisted := os.ReadDir(area)
+		err = errors.Join(err, unlessMissing(unlisted))
+		for _, dir := range dirs {
+			session, rest, _ := strings.Cut(dir.Name(), ".")
+			digits, _, _ := strings.Cut(rest, ".")
+			number, _ := strconv.Atoi(digits)
+			if id, err := identity.ParseUUID(session); err == nil && number > 0 {
+				all = append(all, AreaAttempt{id, number, n.diskOfArea(area), filepath.Join(area, dir.Name())})
+			}
+		}
+	}
+	return all, err
+}
+
+// inAttempt calls use with the area of an attempt's directory, its path there, and its time. That it is gone is no error.
+func (n *Node) inAttempt(dir string, use func(root *tree.Root, path string, modified time.Time, setTime func(time.Time) error) error) error {
+	for _, area := range n.Areas {
+		path, inside := insideOf(area, filepath.Clean(dir))
+		if !inside {
+			continue
+		}
+		root, err := tree.OpenRoot(area)
+		if err != nil {
+			return unlessMissing(err)
+		}
+		defer root.Close()
+		found, err := root.Lookup(path)
+		if err != nil {
+			return unlessMissing(err)
+		}
+		return unlessMissing(use(root, path, time.Unix(found.Stat.Mtim.Unix()), func(at time.Time) error {
+			t := unix.NsecToTimespec(at.UnixNano())
+			return unix.UtimesNanoAt(unix.AT_FDCWD, filepath.Join(area, path), []unix.Timespec{t, t}, unix.AT_SYMLINK_NOFOLLOW)
+		}))
+	}
+	return nil
+}
+
+// HasResults reports whether the results in an attempt's directory are still there.
+func (n *Node) HasResults(dir string) (has bool) {
+	_ = n.inAttempt(dir, func(root *tree.Root, path string, _ time.Time, _ func(time.Time) error) error {
+		_, err := root.Lookup(tree.Join(path, resultsDir))
+		has = err == nil
+		return nil
+	})
+	return has
+}
+
+// RemoveResults removes them. What stays expires no later for it.
+func (n *Node) RemoveResults(dir string) error {
+	return n.inAttempt(dir, func(root *tree.Root, path string, modified time.Time, setTime func(time.Time) error) error {
+		if err := root.RemoveAll(tree.Join(path, resultsDir)); err != nil {
+			return err
+		}
+		return setTime(modified)
+	})
+}
+
+// RenewResults keeps them from expiring: their executor counts their age from the time of the directory.
+func (n *Node) RenewResults(dir string, at time.Time) error {
+	return n.inAttempt(dir, func(_ *tree.Root, _ string, modified time.Time, setTime func(time.Time) error) error {
+		if modified.After(at) {
+			return nil
+		}
+		return setTime(at)
+	})
+}
+
+// freeIn is how many more bytes the areas of a disk can take.
+func (n *Node) freeIn(disk Disk) int64 {
+	if n.FreeSpace == nil {
+		return Unlimited
+	}
+	free, err := n.FreeSpace(string(disk))
+	if err != nil {
+		return Unlimited
+	}
+	return int64(min(free, Unlimited))
+}
+
+func unlessMissing(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
 }

@@ -96,6 +96,11 @@ type Options struct {
 	Areas []string
 	// Shared is the directory that the site's machines share; zero: it has none.
 	Shared despatch.Shared
+	// Data is the node's directory, and BatchAreas are the areas of built-in executors that may lie elsewhere, by their names.
+	Data       string
+	BatchAreas map[string]string
+	// FreeSpace says how many bytes jobs may still write below a directory; nil: any number.
+	FreeSpace func(dir string) (uint64, error)
 	// Credentials gets the tokens that sessions need for their data; nil: no data
 	// want any.
 	Credentials *credentials.Keeper

@@ -82,6 +82,8 @@ func Portable(s *Session) *Session {
 			p.Staging = append(p.Staging, Staging{Location: staging.Location})
 		}
 	}
+	p.Reads = ReadsOf(s)
+	p.Reads = p.Reads[:min(len(p.Reads), maxPortableReads)]
 	if p.Predecessors = s.Predecessors; s.Deferred != nil {
 		p.Deferred = new(*s.Deferred)
 		p.Deferred.Refused = 0

@@ -10,3 +10,9 @@ type Results struct {
 	Manifest despatch.Manifest `json:"manifest"`
 	Totals   tree.Totals       `json:"totals"`
 }
+
+// Room is what a request says about the size of its results, beside the storage that it books.
+type Room struct {
+	Inputs int64 `json:"inputs,omitzero"` // GiB of the storage that hold nothing but inputs
+	Copies int64 `json:"copies,omitzero"` // bytes of writable inputs
+}

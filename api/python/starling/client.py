@@ -159,7 +159,7 @@ class Client:
         self._files("cp", places.operands(source) + places.operands([target]), recursive=recursive)
 
     def rm(self, place: str | Iterable[str], *, recursive: bool = False) -> None:
-        """Remove files from a home or a store, as `starling rm` does."""
+        """Remove files from a home or a store, or with "session:JOB" a job's results, as `starling rm` does."""
         self._files("rm", places.operands(place), recursive=recursive)
 
     def _files(self, command: str, operands: list[str], **flags: bool) -> Document:

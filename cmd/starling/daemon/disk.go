@@ -21,3 +21,9 @@ func (d Disk) freeIn(dir string) func() (uint64, error) {
 	}
 	return func() (uint64, error) { return d.Free(dir) }
 }
+
+// freeForJobs measures what jobs may take of a directory's file system.
+func (d Disk) freeForJobs(dir string) (uint64, error) {
+	free, err := d.freeIn(dir)()
+	return free - min(free, config.DiskReserve(dir)), err
+}

@@ -294,12 +294,13 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 		return nil, err
 	}
 	areas := []string{filepath.Join(data, workDir), filepath.Join(data, containersDir)}
+	batchAreas := map[string]string{}
 	for name, system := range batchSystems() {
 		dir, err := system.jobsDir(name, c)
 		if err != nil {
 			return nil, err
 		}
-		areas = append(areas, dir)
+		areas, batchAreas[name] = append(areas, dir), dir
 	}
 	common, err := openShared(c)
 	if err != nil {
@@ -357,6 +358,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 		Uploads: sent, UploadRetention: c.Uploads.Retention, Credentials: tokens, Cache: kept, Catalogues: catalogues, Workflows: engines, Notebooks: notebooks, UserFiles: own, UserFileLimits: c.UserFiles,
 		Results: c.Results, Rucio: rucioTargets(o), Outbound: outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Now: o.Now},
 		Home: home, Stores: c.Stores, GrantKey: grantKey, Software: openSoftware(o, tokens, stops), RunRetention: c.Executor.Process.OutputRetention,
+		Data: data, BatchAreas: batchAreas, FreeSpace: o.Disk.freeForJobs,
 		Archive: archiveOf(c, data, shared), Relay: relay, Mail: c.Mail,
 		Store: sessions, Outbox: shared.outbox, Record: shared.log, Logger: o.Log, Tracer: tracer, Metrics: metrics, Now: site.SteadyClock(o.Now),
 	})

@@ -121,7 +121,7 @@ func resolveJob(ctx context.Context, a *cli.App, c *client.Client, p place.Place
 	if err != nil {
 		return p, err
 	}
-	if lost := session.ResultsLost(); lost != "" {
+	if lost := session.ResultsGone(); lost != "" {
 		return p, errors.New(lost)
 	}
 	if session.Array != nil {

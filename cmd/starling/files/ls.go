@@ -43,7 +43,7 @@ directories end with a slash. For the files of a job, see "starling files".` + p
 	f.BoolVarP(&l.long, "long", "l", false, "show permissions, sizes and times")
 	f.BoolVarP(&l.hidden, "all", "a", false, "also list names that begin with a dot")
 	f.BoolVarP(&l.plain, "directory", "d", false, "list directories themselves, not what is in them")
-	f.BoolVar(&stores, "stores", false, "list your homes and stores at a node, and the space that they use")
+	f.BoolVar(&stores, "stores", false, "list your homes and stores at a node, and the space that they and your results use")
 	f.Bool("help", false, "help for ls") // without -h, which people type in ls -lh
 	f.BoolP("human-readable", "h", true, "")
 	_ = f.MarkHidden("human-readable")
@@ -187,6 +187,13 @@ func listStores(ctx context.Context, a *cli.App, args []string) error {
 			used, quota = display.Size(s.UsedBytes), display.Size(s.QuotaBytes)
 		}
 		t.Add(s.Name+"@"+list.Node+":", s.Proposal, access, used, quota)
+	}
+	if r := list.Results; r != nil && r.UsedBytes > 0 {
+		quota := ""
+		if r.QuotaBytes > 0 {
+			quota = display.Size(r.QuotaBytes)
+		}
+		t.Add(ivoa.ResultsPrefix, "", "read, delete", display.Size(r.UsedBytes), quota)
 	}
 	return a.WriteTable(t, "node "+list.Node+" has no homes, and no store for you")
 }

@@ -16,11 +16,15 @@ func NewRm(a *cli.App) *cobra.Command {
 	var recursive, force bool
 	cmd := &cobra.Command{
 		Use:   "rm [-r] [-f] PLACE…",
-		Short: "Remove files from a home or a store",
+		Short: "Remove files from a home or a store, or a job's results",
 		Long: `Remove files from a home or a store. This can't be undone. A link is removed,
-and not what it leads to.` + placesHelp,
+and not what it leads to.
+
+With -r, session:JOB deletes all results of a job that has ended, unless another
+job needs them. Its logs, history and provenance stay.` + placesHelp,
 		Example: `  starling rm home:table.csv
-  starling rm -r proposal:old-results 'home:*.log'`,
+  starling rm -r proposal:old-results 'home:*.log'
+  starling rm -r session:counts`,
 		Args:              cli.Some("a place, as home:table.csv"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -54,6 +58,9 @@ func recursiveFlag(cmd *cobra.Command, recursive *bool, usage string) {
 }
 
 func remove(ctx context.Context, a *cli.App, c *client.Client, p place.Place, recursive bool) error {
+	if isJob(p) {
+		return removeResults(ctx, a, c, p, recursive)
+	}
 	if p.Path == "" || p.Contents {
 		return fmt.Errorf("%s: a home or a store itself, or ., can't be removed; '%s*' names the files in it", p, p)
 	}

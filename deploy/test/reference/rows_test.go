@@ -11,6 +11,12 @@ var rows = []row{
 		mkdir set; echo raw >set/vis; ln -s vis set/link; echo 3 >table
 		echo typed | starling run --stdin --data set --data table --output /output --download got -- sh -c 'cat /input/set/link /input/table - >/output/all'
 		says '^raw 3 typed $' cat got/output/all`},
+	{name: "deleted results", federated: true, script: `
+		job=$(submit --output /output -- sh -c 'echo made; head -c 3000000 /dev/urandom >/output/image'); starling wait $job
+		says 'session: +read, delete' starling ls --stores $SITE
+		reader=$(submit --start now+1h --data session:$job -- true); refused "$reader needs" starling rm -r session:$job
+		starling cancel $reader; await starling rm -r session:$job
+		refused 'were deleted' starling files $job; says '^made $' starling logs $job`},
 	{name: "homes at two sites", federated: true, script: `
 		echo 2 >here; echo 1 >there; starling cp here home:; starling cp there home@$SITE:
 		starling run --data home:here --data home@$SITE:there --output /output=home:sorted/ -- sort -o /output/both /input/here /input/there

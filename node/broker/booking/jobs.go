@@ -8,6 +8,7 @@ import (
 	"starling/api/despatch"
 	"starling/federation/identity"
 	"starling/node/engine"
+	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -28,10 +29,11 @@ type spec struct {
 	pinned        identity.UUID
 	kind          string
 	data, schemes []string
+	disk          site.Disk // on which it was promised room; "": any
 }
 
 func specOf(s *store.Session) *spec {
-	return &spec{s.Plan.Simulated, s.Checkpoint != "", s.NoRestart, s.Pinned, s.Kind, s.Data, s.Schemes}
+	return &spec{s.Plan.Simulated, s.Checkpoint != "", s.NoRestart, s.Pinned, s.Kind, s.Data, s.Schemes, ""}
 }
 
 // jobOf describes a session that waits or runs to the scheduler.
@@ -81,7 +83,7 @@ func (svc *Service) updateJob(tx *engine.Tx, was, is *store.Session) {
 		svc.updateRunning(tx, was, is)
 		return
 	}
-	site.Put(svc.jobOf(tx, is), now)
+	site.Put(svc.withRoom(tx, is, svc.jobOf(tx, is)), now)
 	if is.NotBefore <= now || is.Plan.Queued {
 		return
 	}
@@ -158,7 +160,7 @@ func (e *Executor) unable(s *spec, need scheduling.Resources) string {
 	switch {
 	case e.Registration.Simulated != s.simulated || !e.is(s.pinned) || !e.takes(s.kind, s.data, s.schemes):
 		return despatch.ReasonWrongKind
-	case s.checkpoint && !e.Registration.Checkpoints:
+	case s.checkpoint && !e.Registration.Checkpoints, s.disk != "" && s.disk != e.disk():
 		return despatch.ReasonWrongKind
 	case !need.Fits(scheduling.Resources(e.Registration.Capacity)) || !e.Pool.Timeline.Machines.Hold(need):
 		return despatch.ReasonTooLarge

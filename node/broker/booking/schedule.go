@@ -105,7 +105,7 @@ func (svc *Service) Place(tx *engine.Tx, s *store.Session, from scheduling.Insta
 }
 
 // Assign finds work for polls, given by their executors, and calls start for each poll that gets a session. It reports
-// whether the scheduler ran out of budget, so that there may be more.
+// whether the scheduler ran out of budget or a session lacked room, so that there may be more.
 func (svc *Service) Assign(tx *engine.Tx, polls []*Executor, start func(poll int, s *store.Session)) (unfinished bool) {
 	if !svc.AnyDue(tx) {
 		return false
@@ -118,11 +118,16 @@ func (svc *Service) Assign(tx *engine.Tx, polls []*Executor, start func(poll int
 		e.Pool.turnAwayRuns(tx)
 		state.Polls[i] = scheduling.Poll{Pool: e.Pool.Pool, Executor: e}
 	}
-	return svc.schedule(tx, state, func(d scheduling.Decision, _, s *store.Session) {
-		if d.Action == scheduling.Start {
+	plan := svc.schedule(tx, state, func(d scheduling.Decision, _, s *store.Session) {
+		switch {
+		case d.Action != scheduling.Start:
+		case svc.mayStart(tx, s, polls[indices[d.Poll]]):
 			start(indices[d.Poll], s)
+		default:
+			unfinished = true
 		}
-	}).Unfinished
+	})
+	return unfinished || plan.Unfinished
 }
 
 // ExecutorsChanged books the unschedulable sessions that have an executor now.

@@ -7,6 +7,7 @@ import (
 	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/node/billing"
+	"starling/node/broker/space"
 	"starling/node/engine"
 	"starling/node/policy"
 	"starling/node/site"
@@ -18,6 +19,7 @@ import (
 // Service keeps the timelines.
 type Service struct {
 	*site.Node
+	Space   *space.Service
 	billing *billing.Service
 	memory  engine.State[state]
 	payer   *worker.Worker[identity.UUID]
@@ -43,6 +45,7 @@ type state struct {
 	kept      map[identity.UUID]*store.Kept        // storage that outlives its session
 	accepted  []identity.UUID                      // since WAITING was last written
 	closures  []store.Closure
+	room      roomQueue
 	reclose   scheduling.Instant // when a timer applies the closures next
 	tally     *policy.Tally      // what quotas count
 	began     scheduling.Instant // when this state was built
@@ -52,7 +55,8 @@ type state struct {
 
 // New returns a service without pools.
 func New(node *site.Node, billing *billing.Service) *Service {
-	svc := &Service{Node: node, billing: billing}
+	svc := &Service{Node: node, billing: billing, Space: space.New(node)}
+	svc.Space.OnMeasured = svc.measured
 	svc.payer = worker.New(svc.pay, worker.Options[identity.UUID]{
 		Name: "series", Metrics: node.Metrics, MaxCalls: 1, Retry: backoff.Backoff{Min: payAgainAfter, Max: payAgainAfter},
 	})
@@ -95,8 +99,9 @@ func (svc *Service) Reset(tx *engine.Tx) {
 		dueTimers: map[identity.UUID]scheduling.Instant{},
 		sets:      map[identity.UUID]*store.OfferSet{}, made: map[identity.UUID]identity.UUID{}, open: map[string][]*store.OfferSet{},
 		kept: map[identity.UUID]*store.Kept{}, tally: policy.NewTally(svc.Policy()), stopping: svc.state(tx).stopping,
-		began: tx.Now(),
+		began: tx.Now(), room: newRoomQueue(),
 	}
+	svc.Space.Reset(tx)
 	svc.ApplyPolicy(tx)
 }
 
@@ -148,5 +153,6 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 		svc.state(tx).tally.Put(is.ID, bookingOf(is))
 	}
 	svc.count(tx, is)
+	svc.trackRoom(tx, was, is)
 	svc.updateJob(tx, was, is)
 }

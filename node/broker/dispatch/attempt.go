@@ -58,6 +58,8 @@ type Attempt struct {
 
 	overflowed bool            // it has listed more than MaxFiles
 	results    *store.Results  // of its completion
+	listed     []despatch.File // likewise
+	stalled    bool            // its user was told that its files lack room
 	limits     *limits         // set with a completion after which the session may be requeued
 	usage      *despatch.Usage // as last reported; never changed in place
 

@@ -90,7 +90,7 @@ func (svc *Service) Complete(ctx context.Context, caller identity.Caller, ref id
 		if err := audit.CheckIDs(c.IDs, tx.Session(a.Session)); err != nil {
 			return err
 		}
-		a.results, a.limits = results, limits
+		a.results, a.listed, a.limits = results, c.Files, limits
 		answer = a.Conclude(tx, c, command, files)
 		return nil
 	})
@@ -399,11 +399,12 @@ func (a *Attempt) dismiss(tx *engine.Tx, s *store.Session) {
 	for _, m := range a.members {
 		m.dismiss(tx)
 	}
-	if a.svc.Uploads != nil {
-		a.svc.Uploads.Ended(a.Ref)
-	}
 	if e := a.svc.booking.Executors(tx)[a.Executor]; e != nil {
 		e.Running--
+		a.svc.booking.Space.Ended(tx, s, e.Executor, a.results, a.listed)
+	}
+	if a.svc.Uploads != nil {
+		a.svc.Uploads.Ended(a.Ref)
 	}
 	a.occupy(tx, s, false)
 }

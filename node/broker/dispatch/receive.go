@@ -12,9 +12,11 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/federation/text"
 	"starling/node/data/blob"
 	"starling/node/engine"
 	"starling/node/problem"
+	"starling/node/store"
 )
 
 // maxFileName bounds the name of a file, in bytes.
@@ -29,7 +31,7 @@ func (svc *Service) Receive(ctx context.Context, caller identity.Caller, ref ide
 	if err := checkPiece(piece); err != nil {
 		return none, err
 	}
-	if svc.Uploads == nil {
+	if svc.Uploads == nil || svc.Uploads.Space == 0 {
 		return none, problem.New(problem.CodeTooLarge, "this node keeps no files of other machines")
 	}
 	var a *Attempt
@@ -52,20 +54,58 @@ func (svc *Service) Receive(ctx context.Context, caller identity.Caller, ref ide
 		return none, svc.overdue(ctx, caller, ref, err)
 	}
 	defer a.heard()
+	admit := a.admission()
 
 	if piece.Archive {
 		received, err := unpack(body, func(f despatch.File, content string) error {
 			_, err := svc.Uploads.Put(blob.File{Attempt: a.Ref, Role: despatch.RoleOutput, Name: f.Name}, blob.Piece{
-				Body: strings.NewReader(content), Bytes: f.Bytes, SHA256: f.SHA256, Limit: limit,
+				Body: strings.NewReader(content), Bytes: f.Bytes, SHA256: f.SHA256, Limit: limit, Admit: admit,
 			})
 			return err
 		})
-		return received, receiveProblem(err)
+		return received, a.refusal(err)
 	}
 	have, err := svc.Uploads.Put(blob.File{Attempt: a.Ref, Role: piece.Role, Name: piece.Name}, blob.Piece{
-		Offset: piece.Offset, Body: body, Bytes: piece.Bytes, SHA256: piece.SHA256, Limit: limit,
+		Offset: piece.Offset, Body: body, Bytes: piece.Bytes, SHA256: piece.SHA256, Limit: limit, Admit: admit,
 	})
-	return despatch.Received{Bytes: have}, receiveProblem(err)
+	return despatch.Received{Bytes: have}, a.refusal(err)
+}
+
+// admission lets the files of an attempt grow within the room that it was promised, and beyond as far as there is more.
+func (a *Attempt) admission() func(bytes int64) error {
+	room, promised := a.svc.booking.Space, int64(0)
+	return func(bytes int64) error {
+		if bytes > room.MaxSent() {
+			return problem.New(problem.CodeTooLarge, "%s keeps at most %s of a job's results (uploads.space); write less, or use another site",
+				a.svc.Name, text.Bytes(float64(room.MaxSent())))
+		}
+		if bytes > promised {
+			a.svc.Engine.Decide(func(tx *engine.Tx) { promised = room.Extend(tx, a.Session, bytes) })
+		}
+		if bytes > promised {
+			return blob.ErrFull
+		}
+		return nil
+	}
+}
+
+// refusal is receiveProblem. It also tells the user, once, that her job waits for room.
+func (a *Attempt) refusal(err error) error {
+	if !errors.Is(err, blob.ErrFull) {
+		return receiveProblem(err)
+	}
+	a.svc.booking.Space.MeasureSoon()
+	a.svc.Engine.Decide(func(tx *engine.Tx) {
+		if a.stalled || a.svc.state(tx).attempts[a.Ref] != a || a.svc.Engine.Writable() != nil {
+			return
+		}
+		a.stalled = true
+		tx.Change(tx.Session(a.Session), func(s *store.Session) {
+			store.Retell(s, tx.Now(), ivoa.LevelWarn, "{site} has no room for more of its results, which wait at the executor; "+
+				"`starling rm -r session:JOB` deletes those of another job", "site", string(a.svc.Name))
+		})
+	})
+	return receiveProblem(err)
 }
 
 func checkPiece(p despatch.Piece) error {

@@ -15,7 +15,7 @@ func ViewWaiting(s *store.Session, reason string) ivoa.WaitingJob {
 		UUID: s.ID.String(), Name: s.Name, Summary: s.Summary, User: string(s.Owners.User.ID), UserName: s.Owners.User.Name, Priority: string(s.Priority),
 		Cores: s.Plan.Cores, Memory: s.Plan.Memory, GPUs: s.Plan.GPUs, Reason: reason,
 	}
-	if s.Held {
+	if s.Held || s.Outlook != nil && s.Outlook.Reason == scheduling.NoRoom {
 		return job
 	}
 	job.Start, job.Reserved = store.Instant(s.Plan.RunStart()), waiting(s).Start == ivoa.StartReserved

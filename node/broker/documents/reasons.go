@@ -62,6 +62,7 @@ var wordings = []wording{
 	{scheduling.TooEarly, Usual, "", "it waits for its earliest allowed start" + estimate},
 	{scheduling.CoresKept, Usual, "", "the free cores are kept for short jobs" + estimate},
 	{scheduling.NoExecutor, Usual, "", "no executor that can run it takes work at present, so its start is unknown"},
+	{scheduling.NoRoom, Usual, "", "it waits for room for its results, so its start is unknown; `starling ls --stores` shows what yours take"},
 	{scheduling.OnHold, Usual, "", "it is held; `starling release {session}` lets it start"}, // also ivoa.ReasonHeld
 
 	{ivoa.ReasonDependency, Usual, "", "it starts when job {session} has completed"},

@@ -324,7 +324,7 @@ func (svc *Service) candidates(tx *engine.Tx, caller identity.Caller, q *Inquiry
 	candidates = make([]scheduling.Candidate, 0, len(all))
 	for _, p := range all {
 		e := p.Able(&q.Parsed, now)
-		if e == nil || e.Registration.Simulated && taken {
+		if e == nil || e.Registration.Simulated && taken || q.neverKept(tx, e) {
 			continue
 		}
 		candidates = append(candidates, scheduling.Candidate{
@@ -350,6 +350,9 @@ func (svc *Service) taken(tx *engine.Tx, q *Inquiry) bool {
 // unable says why no pool of this node could run a question's executable.
 func (q *Inquiry) unable(tx *engine.Tx) ivoa.Message {
 	now := tx.Now()
+	if why := q.whyNeverKept(tx); why != nil {
+		return *why
+	}
 	if q.Executor != (identity.UUID{}) {
 		return ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,
 			"{site}: the executor with the storage that you want to reuse can't run this job, or is offline", "site", string(q.svc.Name))
@@ -516,7 +519,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 		}
 	}
 	s.Pinned, s.Results, s.Lent, s.OpenEnd = q.Executor, q.Results, q.Lent, q.openEnd
-	s.StoreAccess, s.RetryFor = q.storeAccess, q.retryFor
+	s.StoreAccess, s.RetryFor, s.Room = q.storeAccess, q.retryFor, q.resultRoom()
 	s.SendsAlways = request.SendsAlways(q.Request.Executable)
 	s.Storage = request.StoragesOf(&q.Parsed, s)
 	pairs := pairsOf(p.Reason.Values, "site", string(q.svc.Name), "label", string(p.Label))

@@ -12,7 +12,7 @@ import (
 // The kinds of the warning on an offer of a sick executor. The ranking reads them there and not in the site's digest,
 // which is older and doesn't know the job.
 const (
-	messageSick  = "urn:starling:message:sick"       // the offer is a last resort, also if an array avoids it
+	messageSick  = "urn:starling:message:sick"       // the offer is a last resort, also if an array avoids it or its results lack room
 	messageTrial = "urn:starling:message:sick-trial" // the executor is ready for a trial job
 )
 

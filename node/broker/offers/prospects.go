@@ -191,7 +191,7 @@ func (at search) remarks(s *store.Session, e *booking.Executor, pool *booking.Po
 	if start, sooner := svc.booking.Sooner(at.tx, s); sooner {
 		say(ivoa.LevelInfo, store.MessageOffer, "{site}: if accepted now, it starts at {sooner}", "sooner", ivoa.FormatInstant(start.Add(s.Plan.Preparing).Time()))
 	}
-	list = slices.Concat(list, at.inPlaceMessages(now), at.transferMessages(now), at.bringMessages(now))
+	list = slices.Concat(list, at.roomRemarks(s, e), at.inPlaceMessages(now), at.transferMessages(now), at.bringMessages(now))
 	list = append(list, svc.billing.PriceMessages(at.tx, s)...)
 	return append(list, tokenMessages(at.Inquiry, s, now)...)
 }

@@ -83,6 +83,7 @@ func (r *reader) heldBy(w *wanted, inPlace map[int][]local) holding {
 			h.written = true
 		} else if v != nil && v.Mode.Copied() {
 			h.changeable = true
+			r.CopiedBytes += max(min(dataBytes(d), MaxAmount*1024), 0)
 		}
 		if _, sent, _ := ivoa.ParseSent(heldLocation(d)); !sent {
 			h.uploadsOnly = false

@@ -48,6 +48,7 @@ var (
 	toUnshare     = permission{word: "unshare", action: audit.ActionUnshare, changes: true}
 	// ToExplain is for the owner and those who see all, as the history is that an explanation rests on.
 	ToExplain = permission{word: "explain", action: audit.ActionRead}
+	toDelete  = permission{word: "delete the results of", action: audit.ActionDelete, changes: true}
 	toSend    = permission{word: "send the results of", action: audit.ActionSend, changes: true}
 )
 

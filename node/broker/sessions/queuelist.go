@@ -107,6 +107,8 @@ func (svc *Service) ownQueue(tx *engine.Tx, user string, limit int) ivoa.SiteQue
 	queue := ivoa.SiteQueue{
 		Site: string(svc.Name), Running: len(svc.dispatch.Attempts(tx)), Queued: scheduler.QueueLength(), Held: scheduler.HeldJobs(), Jobs: []ivoa.WaitingJob{},
 	}
+	aside := svc.booking.AwaitingRoom(tx) // the scheduler has them as held
+	queue.Queued, queue.Held = queue.Queued+aside, queue.Held-aside
 	for _, s := range tx.Resident() {
 		if s.Array != nil && s.In(store.StageParent) {
 			queue.PendingRuns += s.Array.Pending().Count()
@@ -137,7 +139,7 @@ func (svc *Service) ownQueue(tx *engine.Tx, user string, limit int) ivoa.SiteQue
 	}
 
 	var first []scheduling.Estimate
-	forecast, room, total := scheduler.Forecast(tx.Now()), limit-len(queue.Jobs), scheduler.QueueLength()+queue.Held
+	forecast, room, total := scheduler.Forecast(tx.Now()), limit-len(queue.Jobs), scheduler.QueueLength()+scheduler.HeldJobs()
 	if user == "" {
 		first = forecast.First(room)
 	} else {

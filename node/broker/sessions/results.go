@@ -68,16 +68,17 @@ func (svc *Service) FinalResults(reader identity.Caller, id identity.UUID) (*Res
 	if s.In(store.StageAborting) {
 		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: fmt.Sprintf("job %s is still saving its files", id)}
 	}
+	_ = svc.booking.Space.Touch(id) // a job is about to need them, and may not be in the record yet
 	return svc.resultsFor(reader, s)
 }
 
-// EverWritten returns a session with the list of its results, including those whose storage has been released.
+// EverWritten returns a session with the list of its results, including those that were deleted, or whose storage has been released.
 func (svc *Service) EverWritten(caller identity.Caller, id identity.UUID) (*store.Session, *Results, error) {
 	s, err := svc.Stored(caller, ToRead, id)
 	if err != nil {
 		return nil, nil, err
 	}
-	r, err := svc.resultsFor(caller, s)
+	r, err := svc.listedFor(caller, s)
 	if err == nil {
 		r.storage = nil
 	}

@@ -72,7 +72,7 @@ func (svc *Service) SendResults(ctx context.Context, caller identity.Caller, id 
 func unsendable(s *store.Session) error {
 	switch {
 	case s.Delivery != nil || s.Unsent != nil:
-		return nil
+		return resultsDeleted(s)
 	case s.Results == 0:
 		return problem.New(problem.CodeConflict, "the request doesn't say where to send results; `starling files %s` lists them", s.ID)
 	case !store.Terminal(s.Phase):

@@ -219,9 +219,17 @@ func (svc *Service) sharedEvents(ctx context.Context, caller identity.Caller, s 
 // workflowOutputs is where a workflow's declared outputs are among its results.
 const workflowOutputs = "workflow/outputs"
 
-// resultsFor opens the results that a caller may read. A workflow that hasn't succeeded leaves its engine's whole directory,
-// to be resumed, with the uploads and parameters in it. Colleagues get only its outputs.
+// resultsFor is listedFor, unless the results were deleted.
 func (svc *Service) resultsFor(caller identity.Caller, s *store.Session, attempt ...identity.UUID) (*Results, error) {
+	if err := resultsDeleted(s); err != nil {
+		return nil, err
+	}
+	return svc.listedFor(caller, s, attempt...)
+}
+
+// listedFor opens the results that a caller may read. A workflow that hasn't succeeded leaves its engine's whole directory,
+// to be resumed, with the uploads and parameters in it. Colleagues get only its outputs.
+func (svc *Service) listedFor(caller identity.Caller, s *store.Session, attempt ...identity.UUID) (*Results, error) {
 	r, err := ResultsOf(svc, s, attempt...)
 	if err != nil || s.Kind != ivoa.KindWorkflow || !isColleague(caller, s) {
 		return r, err

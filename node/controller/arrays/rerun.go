@@ -109,7 +109,7 @@ func (svc *Service) successorOf(ctx context.Context, caller identity.Caller, tex
 	if newer := svc.newestRerun(ctx, caller, s); newer != "" {
 		return newer
 	}
-	if job.Run != "" && (s.Phase != ivoa.SessionCompleted || s.ResultsLost() != "") {
+	if job.Run != "" && (s.Phase != ivoa.SessionCompleted || s.ResultsGone() != "") {
 		return svc.successorOf(ctx, caller, job.Session.String()) + "_" + job.Run
 	}
 	return text
@@ -204,7 +204,7 @@ func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, t
 	completed := map[string]bool{}
 	a.Replaced = earlier.Array.Replaced
 	for _, run := range runs {
-		if at := ivoa.RunsAt(run.PartOf, run.Row().Site); run.ResultsLost() != "" && !slices.Contains(a.Replaced, at) {
+		if at := ivoa.RunsAt(run.PartOf, run.Row().Site); run.ResultsGone() != "" && !slices.Contains(a.Replaced, at) {
 			a.Replaced = append(a.Replaced, at)
 		}
 	}

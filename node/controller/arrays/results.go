@@ -203,7 +203,7 @@ func (svc *Service) holderOf(ctx context.Context, s *ivoa.Session) (string, erro
 	if at.Node == "" {
 		return "", problem.New(problem.CodeUnavailable, "the site of %s isn't known at present", called(s))
 	}
-	if s.ResultsLost() != "" {
+	if s.ResultsGone() != "" {
 		return "", svc.errResultsLost(s, at.Node)
 	}
 	return string(at.Node), nil

@@ -29,6 +29,8 @@ type Piece struct {
 	Whole bool
 	// Limit is how many bytes the attempt's files together may have.
 	Limit int64
+	// Admit, if not nil, is asked before they grow to so many bytes.
+	Admit func(bytes int64) error
 }
 
 // Why a piece isn't taken.
@@ -158,6 +160,11 @@ func (s *Store) write(f File, out *os.File, have int64, p Piece) (int64, error) 
 	buffer, sparse := make([]byte, 64<<10), tree.SparseWriter{File: out, Offset: have}
 	for {
 		n, read := p.Body.Read(buffer)
+		if p.Admit != nil && n > 0 {
+			if err := p.Admit(min(s.Sent(f.Attempt)+int64(n), p.Limit)); err != nil {
+				return have, err
+			}
+		}
 		if err := s.take(f, int64(n), p.Limit); err != nil {
 			return have, err
 		}

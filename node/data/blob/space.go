@@ -17,6 +17,19 @@ func (s *Store) Spare() error {
 	return nil
 }
 
+// Left is how many more bytes the space and the disk can take.
+func (s *Store) Left() int64 {
+	left := max(s.Space-s.Used(), 0)
+	if s.Free == nil {
+		return left
+	}
+	free, err := s.Free()
+	if err != nil {
+		return left
+	}
+	return int64(min(uint64(left), free-min(free, s.Reserve)))
+}
+
 // take counts bytes that are about to be written, if they may be.
 func (s *Store) take(f File, n, limit int64) error {
 	s.mu.Lock()

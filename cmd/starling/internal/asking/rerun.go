@@ -41,7 +41,7 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 	var sources []*sending.Source
 	var err error
 	with := wire.Rerun{Change: change}
-	mayLackResults := before.Phase != ivoa.SessionCompleted || before.Array != nil || before.ResultsLost() != ""
+	mayLackResults := before.Phase != ivoa.SessionCompleted || before.Array != nil || before.ResultsGone() != ""
 	if client.Terminal(before.Phase) && (!failed || mayLackResults) { // else the node says why not
 		if sources, err = loadSources(a, before); err != nil {
 			return nil, err
@@ -205,7 +205,7 @@ func completedRuns(ctx context.Context, c *client.Client, array *ivoa.Session, w
 	}
 	completed := map[int]bool{}
 	for _, run := range list.Sessions {
-		if index, err := strconv.Atoi(run.Part); err == nil && run.ResultsLost() == "" {
+		if index, err := strconv.Atoi(run.Part); err == nil && run.ResultsGone() == "" {
 			completed[index] = true
 		}
 	}

@@ -1,0 +1,95 @@
+package files
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"starling/api/client"
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/place"
+)
+
+// removeResults deletes all results of the job that session:JOB names, with those of its runs or steps.
+func removeResults(ctx context.Context, a *cli.App, c *client.Client, p place.Place, recursive bool) error {
+	name := p.Bare()
+	switch {
+	case name == "":
+		return fmt.Errorf("%s names no job; `starling jobs` lists yours", p)
+	case strings.Contains(name, "/"):
+		job, _, _ := strings.Cut(name, "/")
+		return fmt.Errorf("%s: results are read-only; `starling rm -r session:%s` deletes all of them", p, job)
+	case !recursive:
+		return fmt.Errorf("%s is a directory; -r deletes all results of the job", p)
+	}
+	job, err := c.Find(ctx, name)
+	if err != nil || job.ID == "" {
+		return failedAt(p, cmp.Or(err, errors.New("there is no such job; `starling jobs` lists yours")))
+	}
+	a.SayWhich(job)
+	session, err := c.Session(ctx, job.ID)
+	if err != nil {
+		return failedAt(p, err)
+	}
+	r := resultRemover{app: a, client: c, at: p}
+	if session.Array == nil {
+		r.remove(ctx, session, false)
+	}
+	if _, isWorkflow := session.Executable.(*ivoa.Workflow); session.Array != nil || isWorkflow && len(r.failed) == 0 {
+		r.removeParts(ctx, session)
+	}
+	if r.freed > 0 {
+		cli.Say(a.Err, "deleted %s", display.Size(r.freed))
+	}
+	return errors.Join(r.failed...)
+}
+
+type resultRemover struct {
+	app    *cli.App
+	client *client.Client
+	at     place.Place
+	freed  int64 // bytes
+	failed []error
+}
+
+func (r *resultRemover) fail(err error) { r.failed = append(r.failed, failedAt(r.at, err)) }
+
+func (r *resultRemover) remove(ctx context.Context, s *ivoa.Session, siblings bool) {
+	done, err := r.client.DeleteResults(ctx, s.UUID(), siblings)
+	if err != nil {
+		r.fail(err)
+	}
+	for _, stays := range done.Messages {
+		r.fail(errors.New(stays))
+	}
+	r.freed += done.Bytes
+}
+
+// removeParts makes one request for each site, and for each of the arrays whose runs a rerun has kept.
+func (r *resultRemover) removeParts(ctx context.Context, whole *ivoa.Session) {
+	list, err := r.client.Parts(ctx, whole.UUID(), time.Time{})
+	if err != nil {
+		r.fail(err)
+		return
+	}
+	asked := map[[2]string]bool{}
+	for _, part := range list.Sessions {
+		if group := [2]string{part.PartOf, part.Row().Site}; client.Terminal(part.Phase) && !asked[group] {
+			asked[group] = true
+			r.remove(ctx, part, true)
+		}
+	}
+	for _, m := range list.Messages {
+		if m.Level == ivoa.LevelWarn {
+			r.fail(fmt.Errorf("some results may be left: %s", m.Text))
+		}
+	}
+	if !client.Terminal(whole.Phase) {
+		r.fail(errors.New("the array has not ended, so only the results of its ended runs can be deleted"))
+	}
+}

@@ -1,0 +1,59 @@
+package offers
+
+import (
+	"slices"
+
+	"starling/api/ivoa"
+	"starling/federation/text"
+	"starling/node/broker/booking"
+	"starling/node/broker/space"
+	"starling/node/engine"
+	"starling/node/store"
+)
+
+// messageRoom is the kind of what an offer says about the room for its results.
+const messageRoom = "urn:starling:message:room"
+
+// resultRoom is what a request says about the size of its results.
+func (q *Inquiry) resultRoom() store.Room {
+	return store.Room{Inputs: q.InputStorage, Copies: q.CopiedBytes}
+}
+
+// neverKept reports whether the results of a request can't be kept if an executor runs it, whatever is deleted.
+func (q *Inquiry) neverKept(tx *engine.Tx, e *booking.Executor) bool {
+	return q.CopiedBytes > 0 && q.svc.booking.RoomAt(tx, e, space.Need{Copies: q.CopiedBytes}).Never
+}
+
+// whyNeverKept is the NO for that; nil if it isn't the reason.
+func (q *Inquiry) whyNeverKept(tx *engine.Tx) *ivoa.Message {
+	for _, p := range q.svc.booking.PoolsInOrder(tx) {
+		if e := p.Able(&q.Parsed, tx.Now()); e != nil && q.neverKept(tx, e) {
+			return new(ivoa.NewMessage(tx.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
+				"{site} can't keep the results: the writable inputs become results and have {size}, which is too much for its {space} (uploads.space). "+
+					"Leave out :rw if the job doesn't change them, or use another site",
+				"site", string(q.svc.Name), "size", text.Bytes(float64(q.CopiedBytes)), "space", text.Bytes(float64(q.svc.Uploads.Space))))
+		}
+	}
+	return nil
+}
+
+// roomRemarks warn of an offer whose results lack room. One that must wait for results to go is a last resort.
+func (at search) roomRemarks(s *store.Session, e *booking.Executor) (list []ivoa.Message) {
+	say := func(level ivoa.Level, kind, template string, pairs ...string) {
+		list = append(list, ivoa.NewMessage(at.set.Created.Time(), level, kind, template, append(pairs, "site", string(at.svc.Name))...))
+	}
+	need := space.NeedOf(s)
+	o := at.svc.booking.RoomAt(at.tx, e, need)
+	if o.Partial {
+		say(ivoa.LevelWarn, messageRoom, "{site} has less room for results than the job books: it promises {promise}, and you have {left} left there",
+			"promise", text.Bytes(float64(o.Promise)), "left", text.Bytes(float64(max(o.Share-o.Kept, 0))))
+	}
+	if o.Fits() {
+		return list
+	}
+	if !slices.ContainsFunc(at.able, func(e *booking.Executor) bool { return !at.svc.booking.RoomAt(at.tx, e, need).Full }) {
+		say(ivoa.LevelWarn, messageSick, "the job will wait for room for its results at {site}: {reason}", "reason", booking.WhyNoRoom(o))
+	}
+	say(ivoa.LevelInfo, store.MessageExpected, "the start at {site} is an estimate, since room for results is short")
+	return list
+}

@@ -1,0 +1,126 @@
+// Package space counts the room that results take at a site: by disk and by user, what is kept and what is promised to
+// attempts in progress. It also knows which jobs still read which results, and keeps those from expiring.
+//
+// Nothing of this is stored. What is kept is found on the disks, so the counts are right after a restart, a restore or
+// a rollback, and whoever removes the files.
+package space
+
+import (
+	"context"
+	"time"
+
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/site"
+	"starling/node/worker"
+)
+
+// Service counts.
+type Service struct {
+	*site.Node
+	memory  engine.State[state]
+	meter   *worker.Worker[struct{}]
+	counter *worker.Worker[struct{}]
+	counted chan struct{} // closed when the disks have been listed once, and what jobs need has been renewed
+	// OnMeasured is called when there may be more room, and reports whether jobs still wait for some. It is set before
+	// the first transaction.
+	OnMeasured func(*engine.Tx) (waiting bool)
+}
+
+type state struct {
+	disks  map[site.Disk]*disk
+	claims map[identity.UUID]*claim // by session
+	kept   map[key]*Kept
+	byJob  map[identity.UUID][]*Kept // by session, and by the array or workflow that it is part of
+	pass   int                       // counts the listings of the disks
+
+	reads   map[identity.UUID][]identity.UUID // by the active jobs of this node
+	readers map[identity.UUID]map[identity.UUID]bool
+	remote  remoteReaders
+}
+
+const (
+	// countEvery is how often the disks are listed, and measured.
+	countEvery = time.Minute
+	// measureEvery is how often they are measured while jobs wait for room.
+	measureEvery = 5 * time.Second
+)
+
+// New returns a service that has counted nothing yet.
+func New(node *site.Node) *Service {
+	svc := &Service{Node: node, counted: make(chan struct{})}
+	svc.meter = worker.New(svc.measureLater, worker.Options[struct{}]{Name: "free-space", Metrics: node.Metrics, Pause: time.Second})
+	svc.counter = worker.New(svc.count, worker.Options[struct{}]{Name: "results-count", Metrics: node.Metrics})
+	return svc
+}
+
+func (svc *Service) state(tx *engine.Tx) *state { return svc.memory.In(tx) }
+
+// Reset forgets what follows from the live sessions, before they are read anew.
+func (svc *Service) Reset(tx *engine.Tx) {
+	st := svc.state(tx)
+	if st.kept == nil {
+		st.disks, st.kept, st.byJob = map[site.Disk]*disk{}, map[key]*Kept{}, map[identity.UUID][]*Kept{}
+	}
+	for id := range st.claims {
+		svc.Release(tx, id)
+	}
+	st.claims, st.reads, st.readers = map[identity.UUID]*claim{}, map[identity.UUID][]identity.UUID{}, map[identity.UUID]map[identity.UUID]bool{}
+}
+
+// RunMeter measures the free space until the context ends.
+func (svc *Service) RunMeter(ctx context.Context) { svc.meter.Run(ctx) }
+
+// RunCounter follows what is on the disks until the context ends.
+func (svc *Service) RunCounter(ctx context.Context) {
+	svc.counter.Add(struct{}{})
+	svc.counter.Run(ctx)
+}
+
+// MeasureSoon has the free space measured in the background.
+func (svc *Service) MeasureSoon() { svc.meter.Add(struct{}{}) }
+
+func (svc *Service) measureLater(context.Context, struct{}) error {
+	if waiting := svc.Measure(); waiting {
+		svc.meter.AddAfter(struct{}{}, measureEvery)
+	}
+	return nil
+}
+
+// Measure reads the free space of all disks, and reports whether jobs wait for room.
+func (svc *Service) Measure() (waiting bool) {
+	free := svc.FreeForResults()
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		for name, bytes := range free {
+			if d := svc.disk(tx, name); name == site.Sent {
+				d.left = bytes + svc.beingSent(tx)
+			} else {
+				d.measured(bytes)
+			}
+		}
+		waiting = svc.OnMeasured(tx)
+	})
+	return waiting
+}
+
+func (svc *Service) count(ctx context.Context, _ struct{}) error {
+	defer svc.counter.AddAfter(struct{}{}, min(countEvery, svc.shortestRetention()/4))
+	if err := svc.recount(ctx); err != nil && ctx.Err() == nil {
+		svc.Log.Error("the results on the disks can't be counted", "error", err)
+	}
+	svc.MeasureSoon()
+	if err := svc.keepNeeded(ctx); err != nil && ctx.Err() == nil {
+		svc.Log.Error("results that jobs need may expire", "error", err)
+	}
+	select {
+	case <-svc.counted:
+	default:
+		close(svc.counted)
+	}
+	return nil
+}
+
+// shortestRetention is how soon results may expire, as far as this node knows. No configuration has less than a minute.
+func (svc *Service) shortestRetention() time.Duration {
+	return max(min(svc.UploadRetention, svc.RunRetention), time.Minute)
+}
