@@ -41,6 +41,8 @@ const (
 	MessageResultsLost = "urn:starling:message:results-lost"
 	// MessageResultsDeleted says that its files were deleted. Its output stays.
 	MessageResultsDeleted = "urn:starling:message:results-deleted"
+	// MessageRoom warns that a site is short of room for the results of an offer.
+	MessageRoom = "urn:starling:message:room"
 
 	MessageSimulated = "urn:starling:message:simulated"
 	MessageUser      = "urn:starling:message:user"     // whose a session is

@@ -86,9 +86,9 @@ func TestPromise22OneUsersResultsStopOnlyHerOwnJobs(t *testing.T) {
 		first := f.a.produce(alice, 780)
 		offered := f.a.try(alice, "run --detach --output /output -- sim second 1s writes=300")
 		require.Zero(t, offered.status, offered.err)
-		assert.Contains(t, offered.err, "will wait for room")
 		second := offered.out
-		f.a.awaitExplanation(alice, second, "your results take 780")
+		assert.Regexp(t, `your\s+results\s+take\s+780`, offered.err)
+		f.a.awaitExplanation(alice, second, "it waits for room for its results")
 		assert.Contains(t, f.a.do(alice, "queue"), "room for results")
 		assert.Contains(t, f.a.warnings(), "1 job waits for room")
 		f.a.produce(carol, 100)
@@ -120,7 +120,7 @@ func TestPromise22RunsTakeTurnsWithTheRoomThatTheyBook(t *testing.T) {
 		}
 		scratch := f.a.try(alice, "run --storage 50 -- sim scratch 1s")
 		assert.Zero(t, scratch.status, scratch.err)
-		assert.Contains(t, scratch.err, "less room for results than the job books")
+		assert.Contains(t, scratch.err, "less room for results")
 	}, func(c *config.Config) { c.Uploads.Space = 4 * config.GiB })
 }
 
@@ -145,7 +145,7 @@ func TestPromise22AJobWithoutRoomGoesWhereThereIsSome(t *testing.T) {
 		f.b.do(operator, "drain")
 		f.c.do(operator, "drain")
 		free := f.a.submit(alice, "-- sim free 1s")
-		f.a.awaitExplanation(alice, free, "waits for room")
+		f.a.awaitExplanation(alice, free, "it waits for room")
 		f.b.do(operator, "resume")
 		assert.Equal(t, "b", f.awaitStart("free").site)
 

@@ -21,7 +21,7 @@ func notifyText(targets []ivoa.NotifyStatus) string {
 // askWarnings say what won't be done as it was asked for: notifications, and work at other sites in the user's absence.
 func askWarnings(s *ivoa.Session) (found []ivoa.Message) {
 	for _, m := range messagesOf(&s.Component) {
-		if m.Kind == ivoa.MessageNotification || m.Kind == ivoa.MessageDelegation && m.Level == ivoa.LevelWarn {
+		if m.Kind == ivoa.MessageNotification || m.Kind == ivoa.MessageRoom || m.Kind == ivoa.MessageDelegation && m.Level == ivoa.LevelWarn {
 			found = append(found, m)
 		}
 	}

@@ -147,7 +147,7 @@ func (svc *Service) wakeSoon(tx *engine.Tx) {
 func (svc *Service) measured(tx *engine.Tx) bool {
 	q := &svc.state(tx).room
 	for id := range q.cleared {
-		if svc.state(tx).site.Unschedulable(store.EntryID(id)) { // the executors that use its room have gone
+		if len(svc.disksFor(tx, id, "")) == 0 { // the executors that use its room have gone
 			s, disk := tx.Session(id), svc.Space.Claimed(tx, id)
 			svc.Space.Release(tx, id)
 			svc.awaitRoom(tx, s, disk, svc.roomOn(tx, disk, space.NeedOf(s)))
@@ -178,7 +178,7 @@ func (svc *Service) wake(tx *engine.Tx) {
 // findRoom returns a job to the queue if one of its executors has room. So it does if it has no executor, and must wait
 // for that instead.
 func (svc *Service) findRoom(tx *engine.Tx, id identity.UUID, group roomGroup) bool {
-	q, disks := &svc.state(tx).room, svc.disksFor(tx, id, group)
+	q, disks := &svc.state(tx).room, svc.disksFor(tx, id, group.only)
 	for _, disk := range disks {
 		o := svc.roomOn(tx, disk, group.need)
 		if o.Fits() {
@@ -202,13 +202,13 @@ func (svc *Service) findRoom(tx *engine.Tx, id identity.UUID, group roomGroup) b
 }
 
 // disksFor lists the disks of the executors that could run a job now.
-func (svc *Service) disksFor(tx *engine.Tx, id identity.UUID, group roomGroup) (disks []site.Disk) {
-	if group.only != "" {
-		return []site.Disk{group.only}
+func (svc *Service) disksFor(tx *engine.Tx, id identity.UUID, only site.Disk) (disks []site.Disk) {
+	if only != "" {
+		return []site.Disk{only}
 	}
 	j := svc.state(tx).site.Job(store.EntryID(id))
 	for _, e := range svc.state(tx).executors {
-		if !slices.Contains(disks, e.disk()) && e.Available(tx.Now()) && e.CanRun(j) {
+		if !slices.Contains(disks, e.disk()) && e.Available(tx.Now()) && e.Pool.Working(tx.Now()) && e.CanRun(j) {
 			disks = append(disks, e.disk())
 		}
 	}

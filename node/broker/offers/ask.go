@@ -351,7 +351,7 @@ func (svc *Service) taken(tx *engine.Tx, q *Inquiry) bool {
 func (q *Inquiry) unable(tx *engine.Tx) ivoa.Message {
 	now := tx.Now()
 	if why := q.whyNeverKept(tx); why != nil {
-		return *why
+		return why[0]
 	}
 	if q.Executor != (identity.UUID{}) {
 		return ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,

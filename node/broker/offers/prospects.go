@@ -77,6 +77,9 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 		}
 		own.reasons = append(own.reasons, svc.refusal(r, now))
 	}
+	if len(found.sessions) == 0 {
+		own.reasons = append(own.reasons, q.whyNeverKept(tx)...)
+	}
 	own.reasons = append(own.reasons, svc.booking.ClosureMessages(tx, demand.Total(), ivoa.LevelError)...)
 	own.reasons = append(append(own.reasons, found.unpaid...), found.forbidden...)
 	own.sessions, own.pools, own.short = found.sessions, pools, len(found.unpaid) > 0

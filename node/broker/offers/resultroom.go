@@ -11,9 +11,6 @@ import (
 	"starling/node/store"
 )
 
-// messageRoom is the kind of what an offer says about the room for its results.
-const messageRoom = "urn:starling:message:room"
-
 // resultRoom is what a request says about the size of its results.
 func (q *Inquiry) resultRoom() store.Room {
 	return store.Room{Inputs: q.InputStorage, Copies: q.CopiedBytes}
@@ -24,14 +21,17 @@ func (q *Inquiry) neverKept(tx *engine.Tx, e *booking.Executor) bool {
 	return q.CopiedBytes > 0 && q.svc.booking.RoomAt(tx, e, space.Need{Copies: q.CopiedBytes}).Never
 }
 
-// whyNeverKept is the NO for that; nil if it isn't the reason.
-func (q *Inquiry) whyNeverKept(tx *engine.Tx) *ivoa.Message {
+// whyNeverKept says so, if it is true of any executor.
+func (q *Inquiry) whyNeverKept(tx *engine.Tx) []ivoa.Message {
+	if q.CopiedBytes == 0 {
+		return nil
+	}
 	for _, p := range q.svc.booking.PoolsInOrder(tx) {
 		if e := p.Able(&q.Parsed, tx.Now()); e != nil && q.neverKept(tx, e) {
-			return new(ivoa.NewMessage(tx.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
+			return []ivoa.Message{ivoa.NewMessage(tx.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
 				"{site} can't keep the results: the writable inputs become results and have {size}, which is too much for its {space} (uploads.space). "+
 					"Leave out :rw if the job doesn't change them, or use another site",
-				"site", string(q.svc.Name), "size", text.Bytes(float64(q.CopiedBytes)), "space", text.Bytes(float64(q.svc.Uploads.Space))))
+				"site", string(q.svc.Name), "size", text.Bytes(float64(q.CopiedBytes)), "space", text.Bytes(float64(q.svc.Uploads.Space)))}
 		}
 	}
 	return nil
@@ -45,14 +45,18 @@ func (at search) roomRemarks(s *store.Session, e *booking.Executor) (list []ivoa
 	need := space.NeedOf(s)
 	o := at.svc.booking.RoomAt(at.tx, e, need)
 	if o.Partial {
-		say(ivoa.LevelWarn, messageRoom, "{site} has less room for results than the job books: it promises {promise}, and you have {left} left there",
+		say(ivoa.LevelWarn, ivoa.MessageRoom, "{site} has less room for results than the job books: it promises {promise}, and you have {left} left there",
 			"promise", text.Bytes(float64(o.Promise)), "left", text.Bytes(float64(max(o.Share-o.Kept, 0))))
 	}
 	if o.Fits() {
 		return list
 	}
-	if !slices.ContainsFunc(at.able, func(e *booking.Executor) bool { return !at.svc.booking.RoomAt(at.tx, e, need).Full }) {
-		say(ivoa.LevelWarn, messageSick, "the job will wait for room for its results at {site}: {reason}", "reason", booking.WhyNoRoom(o))
+	hasRoom := func(e *booking.Executor) bool {
+		return e.Pool.Working(at.tx.Now()) && !at.svc.booking.RoomAt(at.tx, e, need).Full
+	}
+	if o.Full && !slices.ContainsFunc(at.able, hasRoom) {
+		say(ivoa.LevelWarn, ivoa.MessageRoom, "the job will wait for room for its results at {site}: {reason}", "reason", booking.WhyNoRoom(o))
+		say(ivoa.LevelInfo, messageSick, "{site} is chosen only if no other site can run the job")
 	}
 	say(ivoa.LevelInfo, store.MessageExpected, "the start at {site} is an estimate, since room for results is short")
 	return list
