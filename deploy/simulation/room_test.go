@@ -277,3 +277,28 @@ func TestPromise22ResultsDoNotExpireUnderAReader(t *testing.T) {
 		f.eventually("only the results that nobody reads have expired", func() bool { return f.a.resultsKiB(alice)/100 == 3 })
 	})
 }
+
+func TestPromise22ResultsThatAreBeingSentAreNotDeleted(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.a.do(alice, "run --detach --site a --output /output=home@b:fit/ -- sim fit 10s")
+		f.b.kill()
+		f.a.await(alice, id, "RELEASING")
+		f.eventually("rm says why it refuses", func() bool {
+			return strings.Contains(f.a.try(alice, "rm -r session:%s", id).err, "still being saved or sent")
+		})
+		f.b.start()
+		f.a.await(alice, id, "COMPLETED")
+		f.a.do(alice, "rm -r session:%s", id)
+		assert.Equal(t, f.awaitStart("fit").result(), f.a.do(alice, "cp home@b:fit/result -"))
+	})
+}
+
+func TestPromise22ARestoredNodeCountsWhatItsDisksHave(t *testing.T) {
+	forBothExecutors(t, 3, func(t *testing.T, f *federation, _ string) {
+		f.a.produce(alice, 200)
+		deleted := f.a.produce(alice, 100)
+		f.a.afterBackup(func() { f.a.do(alice, "rm -r session:%s", deleted) })
+		f.a.produce(alice, 400)
+		assert.InDelta(t, f.a.resultBytes()>>10, f.a.resultsKiB(alice), 50)
+	})
+}
