@@ -349,6 +349,7 @@ var sampled = []struct {
 	{op: "GET /sessions/{uuid}/events", path: on("/events"), prepare: func(f *fake) { f.phase = ivoa.SessionCompleted }},
 	{op: "GET /sessions/{uuid}/stdout", path: on("/stdout")},
 	{op: "POST /sessions/{uuid}/results", path: on("/results")},
+	{op: "DELETE /sessions/{uuid}/results", path: on("/results")},
 	{op: "GET /sessions/{uuid}/stderr", path: on("/stderr")},
 	{op: "GET /sessions/{uuid}/shell", path: on("/shell")},
 	{op: "GET /history/{ref}/shells/{shell}", path: "/history/" + attemptID.String() + "/shells/x?fence=7"},

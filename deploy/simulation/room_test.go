@@ -127,6 +127,7 @@ func TestPromise22RunsTakeTurnsWithTheRoomThatTheyBook(t *testing.T) {
 func TestPromise22SmallJobsDoNotKeepALargeOneFromItsRoom(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		f.a.useOnly(worker)
+		f.a.submit(alice, "--storage 3 -- sim first 5s") // so that no two end together
 		f.a.submit(alice, "--array 1-40 --storage 3 -- sim scan 10s")
 		f.awaitStart("scan")
 		f.a.await(carol, f.a.submit(carol, "--storage 7 -- sim large 1s"), "COMPLETED")
