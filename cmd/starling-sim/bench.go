@@ -30,6 +30,9 @@ Files are whole commands that send or fetch 9,000 files of 4 kB, or one of 1 GB,
 each, in turn with tar | tar, or with curl | tee | openssl sha256. On the way up the time is that
 of a session that runs true.
 
+Copies counts how often the first program's node and executor write a set of 1 GiB that lies in
+their shared directory, and times a step in an empty directory and in a sparse one of 2 TB.
+
 Queue compares two nodes of the first program, one with 1,000 queued sessions and one with
 --queued, from 8 users. They take turns at asks, submissions, cancels and completions; a
 completion lasts until the executor has its next job. Then the node with the long queue is

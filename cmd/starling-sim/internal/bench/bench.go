@@ -79,6 +79,12 @@ func Run(ctx context.Context, o Options) (r Report, err error) {
 			return r, err
 		}
 	}
+	if len(o.Only) == 0 || slices.Contains(o.Only, copiesKind) {
+		fmt.Fprintf(o.Progress, "measuring %s\n", copiesKind)
+		if r.copies, err = o.measureCopies(ctx); err != nil {
+			return r, fmt.Errorf("measure %s: %w", copiesKind, err)
+		}
+	}
 	if len(o.Only) == 0 || slices.Contains(o.Only, queueKind) {
 		fmt.Fprintf(o.Progress, "measuring %s\n", queueKind)
 		if r.queue, err = o.measureQueue(ctx); err != nil {

@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"syscall"
 	"text/tabwriter"
 	"time"
@@ -98,8 +97,7 @@ func (n *node) timeMoves(ctx context.Context) (all []timedMove, err error) {
 			}
 			took[turn%2] = append(took[turn%2], d)
 		}
-		median := func(list []time.Duration) time.Duration { return slices.Sorted(slices.Values(list))[turns/2] }
-		all = append(all, timedMove{m.name, n.Program, median(took[0]), median(took[1])})
+		all = append(all, timedMove{m.name, n.Program, middle(took[0]), middle(took[1])})
 	}
 	return all, nil
 }

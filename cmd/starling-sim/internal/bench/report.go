@@ -15,6 +15,7 @@ type Report struct {
 	kinds   []string
 	samples [][]sample // by kind and program
 	moves   []timedMove
+	copies  []copies
 	queue   *queueReport
 	scale   []scaleRow
 }
@@ -30,6 +31,12 @@ func (r Report) Write(out io.Writer) error {
 	if len(r.moves) > 0 {
 		fmt.Fprintln(out)
 		if err := writeMoves(out, r.moves); err != nil {
+			return err
+		}
+	}
+	if len(r.copies) > 0 {
+		fmt.Fprintln(out)
+		if err := writeCopies(out, r.copies); err != nil {
 			return err
 		}
 	}
