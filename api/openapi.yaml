@@ -2450,7 +2450,7 @@ components:
               events: {type: array, description: "Default: all.", items: {type: string, enum: [start, end, fail]}}
               optional: {type: boolean, description: "Run the session even if the site can't notify."}
         rerunOf: {allOf: [{$ref: "#/components/schemas/UUID"}], description: "The session that this one repeats; after several reruns, the first. A rerun sets it."}
-        synced: {type: array, items: {$ref: "#/components/schemas/UUID"}, description: "The earlier jobs whose changes came with the uploaded working directory. The provenance includes them."}
+        synced: {type: array, items: {$ref: "#/components/schemas/UUID"}, description: "The earlier jobs whose changes came with the uploaded working directory, or lie in the mounted one. The provenance includes them."}
         pins:
           description: The content that inputs must have. The request in a crate has these.
           type: array

@@ -34,7 +34,12 @@ func (c *Client) Layers(ctx context.Context, id string) (jobs []string, err erro
 
 // Changes opens the list of what a session has changed in its working directory.
 func (c *Client) Changes(ctx context.Context, s *ivoa.Session) io.ReadCloser {
-	what := storeCall(http.MethodGet, ivoa.Stored{Node: s.Row().Site, Store: ivoa.StoreSessions, Path: s.UUID() + ivoa.ChangesSuffix})
+	return c.OpenStored(ctx, ivoa.Stored{Node: s.Row().Site, Store: ivoa.StoreSessions, Path: s.UUID() + ivoa.ChangesSuffix})
+}
+
+// OpenStored opens a file of a store.
+func (c *Client) OpenStored(ctx context.Context, at ivoa.Stored) io.ReadCloser {
+	what := storeCall(http.MethodGet, at)
 	return transfer.NewReader(ctx, c.retry(), c.idle(), 0, func(ctx context.Context, offset int64) (io.ReadCloser, error) {
 		return c.openFrom(ctx, what, offset)
 	})

@@ -254,6 +254,9 @@ func (e *encoder) addInput(in Input) ref {
 		return ref{id}
 	}
 	input := e.fileEntity(id, in.File)
+	if in.Mounted {
+		input.Description = "The job worked in this directory at the site. Its contents were not verified, and other jobs may have changed them."
+	}
 	if in.Job != "" {
 		input.IsBasedOn = refs{{jobPrefix + in.Job}}
 	}

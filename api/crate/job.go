@@ -50,7 +50,7 @@ type Job struct {
 	Links       []Member `json:"links,omitempty"`
 	LinksListed bool     `json:"linksListed,omitzero"`
 	Printed     string   `json:"printed,omitempty"`
-	// Synced are the ids of jobs whose changes came with its uploaded directory.
+	// Synced are the ids of jobs whose changes came with its uploaded directory, or lie in its mounted one.
 	Synced []string `json:"synced,omitempty"`
 	// Parts are the ids of its runs or steps, once Listed. An array has Completed runs at least.
 	Parts     []string `json:"parts,omitempty"`
@@ -101,6 +101,8 @@ type File struct {
 type Input struct {
 	File
 	Directory bool `json:"directory,omitzero"`
+	// Mounted says that the job had the directory itself, and could change it. Nobody has read its contents.
+	Mounted bool `json:"mounted,omitzero"`
 	// Listing is ivoa.Found.Fingerprint, and Files are those of a dataset.
 	Listing string `json:"listing,omitempty"`
 	Files   []File `json:"files,omitempty"`

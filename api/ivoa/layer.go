@@ -27,3 +27,9 @@ func LayerOf(d DataResource) (job string, is bool) {
 	}
 	return strings.CutPrefix(simple.Location, LayerPrefix)
 }
+
+// WorkAtSite is the advice for users whom copies and layers serve badly, as they do above LargeWorkdir bytes.
+const (
+	WorkAtSite   = "with --workdir home@SITE:PATH, jobs share a directory at a site"
+	LargeWorkdir = 4 << 30
+)

@@ -12,7 +12,8 @@ type ExecutionRequest struct {
 	Notify []NotifyTarget `json:"notify,omitempty"`
 	// RerunOf is our own: the UUID of the session that this one repeats; after several reruns, of the first.
 	RerunOf string `json:"rerunOf,omitempty"`
-	// Synced is our own, for provenance: the earlier jobs whose changes came with the uploaded working directory.
+	// Synced is our own, for provenance: the earlier jobs whose changes came with the uploaded working directory,
+	// or lie in the mounted one.
 	Synced []string `json:"synced,omitempty"`
 	// Pins are our own: the content that inputs must have.
 	Pins []Pin `json:"pins,omitempty" xml:"pins>pin"`

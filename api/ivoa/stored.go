@@ -89,6 +89,14 @@ func ParseStored(location string) (s Stored, stored bool, err error) {
 	return Stored{Node: parts[0], Store: parts[1], Path: path}, true, nil
 }
 
+// PathIn returns the path of one location below another, which is a directory of a store, and whether it lies there.
+func PathIn(directory, location string) (path string, inside bool) {
+	dir, _, _ := ParseStored(directory)
+	at, _, _ := ParseStored(location)
+	path, inside = strings.CutPrefix(at.Path, dir.Path)
+	return path, inside && dir.Directory() && dir.Node != "" && dir.Node == at.Node && dir.Store == at.Store
+}
+
 // CheckStoredPath says why no file of a store can have a path.
 func CheckStoredPath(path string) error {
 	if len(path) > maxStoredPath {

@@ -27,7 +27,7 @@ import (
 //
 // With dead-url or bad-setup, every attempt fails before the start, and asks for a retry; with veto, in an hour.
 // With linger, it takes lingerTime to stop, and with slow-release its job is RELEASING for as long.
-// With APPEND=NAME in its environment, it adds its tag to the file NAME, or NAME and its index, of its uploaded directory.
+// With APPEND=NAME in its environment, it adds its tag to the file NAME, or NAME and its index, of its working directory.
 // With DELETE=NAME, it deletes that file.
 // As under the shim, a program outlives the executor's process.
 type machine struct {
@@ -53,7 +53,7 @@ func (m *machine) close() {
 func (m *machine) registration(addr netip.Addr) despatch.Registration {
 	return despatch.Registration{
 		Name: m.name, Capacity: despatch.Capacity(m.site.config.Capacity), Checkpoints: true, Images: []string{"sim"}, ConfirmsWalltime: m.name == worker,
-		Kinds:   []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindChecksums, despatch.KindListing, despatch.KindChanges, despatch.KindGangProcess},
+		Kinds:   []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindChecksums, despatch.KindListing, despatch.KindChanges, despatch.KindGangProcess, despatch.KindLive},
 		Schemes: []string{despatch.SchemeSent}, MaxWalltimeSeconds: int64(m.site.walltime.Seconds()),
 		Fabric: &despatch.Fabric{Network: m.site.name, Address: addr.String()},
 	}
@@ -175,8 +175,14 @@ func (p *program) launch(ctx context.Context, action string) error {
 		cores: int(d.Resources.Cores), booked: d.Resources, machines: d.Machines(), env: p.Environment, despatched: p.despatched, token: p.secrets["TOKEN"],
 		inputs: readTree(filepath.Join(a.Dir.Work(), "input")), checkpoint: readTree(a.CheckpointDir())["state"],
 	}
-	if d.Tracked != "" {
-		s.workdir = readTree(filepath.Join(a.Dir.Work(), d.Tracked))
+	workdir := filepath.Join(a.Dir.Work(), d.Tracked)
+	for _, m := range a.Mounts.Live() {
+		if m.Path == "work" {
+			workdir, s.live = filepath.Join(m.Live.Root, m.Live.Path), true
+		}
+	}
+	if d.Tracked != "" || s.live {
+		s.workdir = readTree(workdir)
 	}
 	_, s.unmounted = p.site.unmounted.Load(p.name)
 	if d.Gang != nil {
@@ -188,12 +194,12 @@ func (p *program) launch(ctx context.Context, action string) error {
 		defer p.sendSteps(ctx, s)
 	}
 	if name := p.Environment["APPEND"]; name != "" {
-		if err := writeFile(filepath.Join(a.Dir.Work(), d.Tracked, name+s.index), s.workdir[name+s.index]+" "+s.tag); err != nil {
+		if err := writeFile(filepath.Join(workdir, name+s.index), s.workdir[name+s.index]+" "+s.tag); err != nil {
 			return err
 		}
 	}
 	if name := p.Environment["DELETE"]; name != "" {
-		if err := os.RemoveAll(filepath.Join(a.Dir.Work(), d.Tracked, name)); err != nil {
+		if err := os.RemoveAll(filepath.Join(workdir, name)); err != nil {
 			return err
 		}
 	}

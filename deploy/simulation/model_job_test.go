@@ -24,6 +24,7 @@ type spec struct {
 	uploads         map[string]string // for all runs
 	each            bool              // each run gets a file that contains its tag and index
 	workdir         bool              // it has its owner's directory, and writes a file there that is named by its tag and index
+	atSite          bool              // it has its owner's directory at its one site instead, and writes such a file there
 	storedAt        []string          // the sites in whose homes those files lie
 	named           bool              // $NAME is the name of such a file, its own or inherited
 	fromCrate       bool              // its directory is a copy, which no job inherits

@@ -16,7 +16,7 @@ const maxIdle = 40 * time.Second
 // checkStarts checks how often, when, where and with what the job's programs have started.
 func (sc *scenario) checkStarts(j *job) {
 	for _, s := range sc.startsWhere(j.owns) {
-		asAsked := slices.Contains(j.indices, s.index) && s.cores == j.cores && s.machines == j.machines && s.env["TAG"] == j.tag && j.permits(s)
+		asAsked := slices.Contains(j.indices, s.index) && s.cores == j.cores && s.machines == j.machines && s.env["TAG"] == j.tag && s.live == j.atSite && j.permits(s)
 		sc.judge(j, "wrong options", !asAsked, "", "%#v", s)
 		sc.checkInputs(j, s)
 		sc.checkOrders(j, s)
@@ -66,6 +66,12 @@ func (sc *scenario) checkPredecessors(j *job, s start) {
 	for _, d := range j.after {
 		if d = d.of(s); j.inherits(d) {
 			sc.judge(j, "directory not inherited", !d.leftIn(s), "", "%s has %v after %s", s, s.workdir, d.job)
+		}
+		if j.atSite && d.atSite && !d.anyEnd && d.sites[0] == s.site {
+			unseen := slices.ContainsFunc(d.indices, func(index string) bool {
+				return (d.index == "" || d.index == index) && !strings.HasPrefix(s.workdir[d.tag+"."+index], d.tag)
+			})
+			sc.judge(j, "directory not shared", unseen, sc.fault(dataLoss, d.first().asked, s.began, s.site), "%s has %v after %s", s, s.workdir, d.job)
 		}
 		why := anyExcuse(j.meant(d), func(p *job) excuse {
 			if d.anyEnd { // a program that was given up or cancelled may run on at a site that can't be told

@@ -103,7 +103,7 @@ func (sc *scenario) checkChain(j *job) {
 func (u *astronomer) rerunCrate() {
 	// Only the node that they were sent to can add the uploads of a job that came from a crate.
 	standsAlone := func(j *job) bool {
-		return j.rerun == nil && !j.workflow && !j.failedOnly && !j.fromCrate && len(j.after) == 0
+		return j.rerun == nil && !j.workflow && !j.failedOnly && !j.fromCrate && !j.atSite && len(j.after) == 0
 	}
 	old := u.preferring(func(j *job) bool { return standsAlone(j) && (j.uploads != nil || j.workdir || j.each) })
 	if old == nil || !standsAlone(old) || u.look(old) != "COMPLETED" || u.sc.since(outage, time.Now()) {

@@ -83,6 +83,7 @@ func jobOptions() []jobOption {
 				s.flag("--share")
 			}
 		}},
+		{0.7, false, (*astronomer).inSiteDirectory},
 	}
 }
 
@@ -163,6 +164,22 @@ func (u *astronomer) withUpload(s *submission) {
 func (u *astronomer) inWorkdir(s *submission) {
 	s.workdir = true
 	s.flag("--workdir %s --env APPEND=%s.", u.project(), s.tag)
+}
+
+// inSiteDirectory mostly takes the directory of the job before.
+func (u *astronomer) inSiteDirectory(s *submission) {
+	if s.workdir {
+		return
+	}
+	site := u.anySite().name
+	if len(s.sites) > 0 {
+		site = s.sites[0]
+	} else if len(s.after) > 0 && s.after[0].atSite {
+		site = s.after[0].sites[0]
+	}
+	s.atSite, s.sites, s.storedAt = true, []string{site}, append(s.storedAt, site)
+	s.noRestart = !s.grows && !slices.Contains(s.arguments, "yields")
+	s.flag("--workdir home@%s:project --env APPEND=%s.", site, s.tag)
 }
 
 func (u *astronomer) afterAnother(s *submission) {

@@ -22,7 +22,8 @@ type start struct {
 	rank, machines int
 	env            map[string]string
 	inputs         map[string]string // the files below /input, and their content
-	workdir        map[string]string // the files of its uploaded directory
+	workdir        map[string]string // the files of its working directory
+	live           bool              // that is a directory of the site
 	checkpoint     string            // the result() of the start that saved the checkpoint which this one found
 	token          despatch.Token    // of a workflow's engine
 	refusal        string            // of one of its steps, if it is a workflow's engine

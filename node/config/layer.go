@@ -59,7 +59,7 @@ func (l Layer) setText(k *Key, text, source string, bad *Problems) {
 // that talk to one, that which says where the file is, and those that a session
 // is given, in which somebody may start a node.
 var foreignVariables = map[string]bool{
-	"NODE": true, "TOKEN": true, "PROPOSAL": true, "CA": true, "FAILOVER": true, "CONFIG": true,
+	"NODE": true, "TOKEN": true, "PROPOSAL": true, "CA": true, "FAILOVER": true, "CONFIG": true, "WORKDIR": true,
 	"SESSION": true, "ATTEMPT": true, "CORES": true, "MEMORY_GIB": true, "STORAGE_GIB": true, "GPUS": true, "JOB": true,
 }
 

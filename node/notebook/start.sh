@@ -6,7 +6,7 @@ if [ ! -w "${HOME:-/nowhere}" ]; then
   export HOME="$own"
 fi
 printf %s "$1" >"$own/configure.py"
-if [ -d "${STARLING_INPUT:-/input}" ] && [ ! -e input ]; then
+if [ -d "${STARLING_INPUT:-/input}" ] && [ ! -e input ] && [ "$NOTEBOOK_INPUT_LINK" != no ]; then
   ln -s "${STARLING_INPUT:-/input}" input
 fi
 for program in jupyter-lab jupyter-notebook; do

@@ -64,6 +64,8 @@ class Client:
         line = request.command_words(command)
         if then.get("detach") and (then.get("sync") or "download" in then):
             raise ValueError("detach: download and sync wait for the job; leave it out")
+        if places.is_site_directory(given.get("workdir")) and (then.get("sync") or "download" in then and not given.get("output")):
+            raise ValueError(f"workdir: the job's files stay in {given['workdir']}, so use Client.cp instead of sync or download")
         if then.get("sync") and ("workdir" not in given or "array" in given or program.needed_for(line, given)):
             raise ValueError("sync: it needs workdir, and a plain command without array; use download for others")
         job, sent = self._start(line, given, then.get("pick"))
@@ -187,7 +189,8 @@ class Client:
             return Job(self._node, program.call(self._node, self._ca, ["run", "--detach"], line, picked)), []
         if "workdir" in options and not options.get("fresh_workdir") and (options.get("after") or options.get("after_any")):
             warn("the job gets workdir as it is here, without the changes of the jobs before it: "
-                 'read those with data=f"session:{job}", or submit all steps with `starling run`')
+                 'read those with data=f"session:{job}", submit all steps with `starling run`, '
+                 'or share a directory at a site with workdir="home@SITE:PATH"')
         if pick is None:
             document, sent = self._submit("/direct", line, options)
             if ignored := request.ignored_by_node(document, options):

@@ -25,6 +25,11 @@ def expand_input(node: Node, text: str) -> str:
     return _location(node, text[:mount]) + text[mount:]
 
 
+def is_site_directory(workdir: Any) -> bool:
+    """Report whether a value of `workdir` names a directory at a site. A local one of that name comes first."""
+    return isinstance(workdir, str) and bool(_SHORT.fullmatch(workdir) or workdir.startswith("starling://")) and not os.path.isdir(workdir)
+
+
 def expand_output(node: Node, text: str) -> str:
     """Likewise for a value of `output`."""
     if _SHORT.fullmatch(text):

@@ -16,6 +16,7 @@ from .errors import Error, Refused, warn
 from .mentions import is_installed
 from .node import Document, Node, problems
 from .options import FOR_THE_PROGRAM, word, words
+from .places import is_site_directory
 from .request import DIRECTIVE, script_text
 from .upload import is_local
 from .volumes import is_arguments
@@ -28,6 +29,8 @@ def needed_for(command: list[str], options: dict[str, Any]) -> str:
     for name in FOR_THE_PROGRAM:
         if options.get(name):
             return name
+    if is_site_directory(options.get("workdir")):
+        return f"the directory {options['workdir']}"
     for place in words(options.get("data")) + words(options.get("output")):
         if "array" in options and "{index" in place and not is_arguments(place):
             return f"the placeholder in {place}"

@@ -79,6 +79,8 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 		switch y.dir = cmp.Or(y.dir, dir); {
 		case err != nil:
 			return err
+		case dir == "" && asking.SiteDirectoryOf(s) != "":
+			return fmt.Errorf("job %s has worked in %s itself: `starling cp -r %[2]s DIR` downloads that", s.UUID(), asking.SiteDirectoryOf(s))
 		case dir == "":
 			return fmt.Errorf("the directory of job %s is unknown: it was submitted from Python, from another machine, or without --workdir.\n"+
 				"`starling files %[1]s --download DIR` fetches what it has written, and so does job.download(DIR) in Python", s.UUID())
@@ -209,11 +211,11 @@ func calledInMerge(s *ivoa.Session) string {
 // tellUnsynced is for a driver that has waited for a job, and on a cluster would now find its changes.
 func tellUnsynced(a *cli.App, ctx context.Context, c *client.Client, id string) {
 	s, err := c.Session(ctx, id)
-	if err != nil || s.Phase != ivoa.SessionCompleted {
+	if err != nil || s.Phase != ivoa.SessionCompleted || asking.SiteDirectoryOf(s) != "" {
 		return
 	}
 	if y := newSyncer(a, c); s.Array == nil && y.addSession(ctx, s) == nil && !y.merge.HasChanges(calledInMerge(s)) {
 		return
 	}
-	cli.Say(a.Err, "the job's changes are not in this directory, so the next job won't see them:\nfirst run `starling sync %s`,\nor submit that with --dependency=afterok:%[1]s", id)
+	cli.Say(a.Err, "the job's changes are not in this directory, so the next job won't see them:\nfirst run `starling sync %s`,\nor submit that with --dependency=afterok:%[1]s;\nwith STARLING_WORKDIR=home@SITE:PATH, jobs share a directory at a site", id)
 }

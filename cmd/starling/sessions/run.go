@@ -35,6 +35,7 @@ uploaded with the files that it names, and its outputs are printed as JSON.`,
   starling run -f request.yaml --download results
   starling run -f workflow.cwl --params in.yaml
   starling run --workdir . --sync calibrate.sh
+  starling run --workdir home:obs1 calibrate.sh
   starling run --notebook --cores 4 --memory 16 --workdir .
   starling run --cores 2 --memory 4 --for 10m --output /output \
       --data https://example.org/table.vot \
@@ -53,7 +54,7 @@ uploaded with the files that it names, and its outputs are printed as JSON.`,
 					return cli.Usage("%v", err)
 				}
 			}
-			if r.sync {
+			if r.Downloads = r.dir != ""; r.sync {
 				r.Wish.Sync = new(sending.Tree)
 			}
 			session, err := r.begin(cmd.Context(), a, cmd, args)

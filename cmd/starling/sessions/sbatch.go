@@ -28,6 +28,10 @@ The options are those of #SBATCH lines, and --parsable, --version and --wait,
 which exits with the job's status. Starling's own flags go into #STARLING lines
 of the script, or into variables such as STARLING_NODE and STARLING_PROPOSAL.
 
+With STARLING_WORKDIR=home@SITE:PATH the job works in that directory at the site,
+and only the script is sent. Write DIR=home@SITE:PATH if sbatch is also called in
+subdirectories of DIR.
+
 Ids are UUIDs. Only the variables that --export names are sent.
 
 A link to starling that is called sbatch is this command.`,

@@ -27,6 +27,24 @@ var rows = []row{
 	{name: "a chain", federated: true, script: `
 		echo raw >vis; submit --name flag --workdir . -- sh -c 'echo flagged >>vis'
 		starling run --workdir . --after flag --sync -- mv vis image; says '^raw flagged $' cat image`},
+	{name: "a directory at the site", federated: true, script: `
+		echo 0 >count; starling cp count home@$SITE:obs/; rm count
+		printf '#!/bin/sh\necho $(($(cat count) + 1)) >count\n' >up.sh
+		submit --name up --workdir home@$SITE:obs --array 1-3%1 up.sh
+		starling run --workdir home@$SITE:obs --after up -- mv count counted
+		says '^3 $' starling cp home@$SITE:obs/counted -; says '^counted $' starling ls home@$SITE:obs`},
+	{name: "each file of a directory at the site", federated: true, script: `
+		mkdir a.ms b.ms; echo raw | tee a.ms/vis >b.ms/vis; starling cp -r a.ms b.ms home@$SITE:sets/
+		starling run --workdir home@$SITE:sets --each "home@$SITE:sets/*.ms" -- sh -c 'echo flagged >>{file}/vis'
+		says '^raw flagged $' starling cp home@$SITE:sets/b.ms/vis -`},
+	{name: "a shell in a directory at the site", script: `
+		job=$(submit --workdir home@$SITE:live -- sh -c 'echo begun >log; exec sleep 900')
+		await says '^begun $' starling shell $job -- cat log </dev/null
+		says '^begun $' starling exec --workdir home@$SITE:live -- cat log </dev/null; starling cancel $job`},
+	{name: "sbatch in a directory at the site", script: `
+		mkdir band; printf '#!/bin/sh\n#SBATCH -o log\n#STARLING --site %s\npwd\n' "$SITE ${IMAGE:+--image $IMAGE}" >band/job.sh
+		starling cp -r band home@$SITE:driven/; export STARLING_WORKDIR=$PWD=home@$SITE:driven
+		(cd band; starling sbatch --wait job.sh); says '^/work/band $' starling cp home@$SITE:driven/band/log -`},
 	{name: "a shell", script: `
 		job=$(submit -- sh -c 'cat /proc/self/cgroup >~/own; exec sleep 900'); inside() { starling shell $job -- sh -c "$1" </dev/null; }
 		await inside 'test -s ~/own'; says "^$job \$" inside 'cmp /proc/self/cgroup ~/own && echo $STARLING_SESSION'

@@ -84,7 +84,7 @@ func (a *Attempt) judge(tx *engine.Tx, s *store.Session, f *despatch.Failure, ra
 		svc.noteSuccess(tx, e, s)
 	case f.Probe == despatch.ProbeFailed || unstarted:
 		svc.noteFailure(tx, e, s, f)
-		excused = unstarted && e.Health.Sick(now) && !s.NoRestart && !store.Repeats(s) && s.Failures.Excused < maxExcused
+		excused = unstarted && e.Health.Sick(now) && (!s.NoRestart || leftUntouched(s, f)) && !store.Repeats(s) && s.Failures.Excused < maxExcused
 	}
 	return tx.Change(s, func(s *store.Session) {
 		if excused {

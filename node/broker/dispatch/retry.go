@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"slices"
 	"strconv"
 
 	"starling/api/despatch"
@@ -28,7 +29,17 @@ func (a *Attempt) mayTryAgain(s *store.Session, c despatch.Completion) bool {
 		return !achieved(c) && !s.NoRestart
 	}
 	return c.Failure != nil && (c.Failure.Retry || a.wasCutOff(s)) && (c.Outcome == despatch.Failed || c.Outcome == despatch.Abandoned) &&
-		(a.Stop == nil || a.Stop.Reason == despatch.StopMachineFailed) && a.svc.triesLeft(s)
+		(a.Stop == nil || a.Stop.Reason == despatch.StopMachineFailed) &&
+		(a.svc.triesLeft(s) || c.ExitCode == nil && leftUntouched(s, c.Failure) && s.Tries < a.svc.Sessions.Attempts)
+}
+
+// leftUntouched reports whether an attempt has certainly failed before its program could change the directory that it
+// mounts live. Such a job may be tried again despite NoRestart, which it has by default. Nobody can be certain of an
+// attempt that is lost, that a batch system has had, or that has other machines.
+func leftUntouched(s *store.Session, f *despatch.Failure) bool {
+	mountsLive := slices.ContainsFunc(s.Staging, func(data store.Staging) bool { return data.Live && data.Location != "" })
+	return mountsLive && !store.Terminal(s.Phase) &&
+		s.Attempt.Running == 0 && s.Attempt.Queued == 0 && s.Plan.Machines <= 1 && f.Code != despatch.CodeLost
 }
 
 // NoteUnreachableInput notes that a session's attempt has asked for a file at a node that is down. A request that an

@@ -469,6 +469,8 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 		return no("can't run a {program} on several machines: {why}", "why", whyNoGang(e.Registration))
 	case need == despatch.KindAlias:
 		return no("can't give a {program} its directory under the absolute path that the script names: write relative paths")
+	case need == despatch.KindLive:
+		return no("has no executor that runs {program} in a directory of its homes or stores: upload a local --workdir, or use another site")
 	case need == despatch.KindChanges:
 		return no("has no executor that can pass on a directory or copy a writable input: --fresh-workdir starts from your own files, and an input without :rw needs no copy")
 	case need == despatch.KindTask:

@@ -2,6 +2,7 @@ package request
 
 import (
 	"cmp"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -47,6 +48,21 @@ func MountPath(req *ivoa.ExecutionRequest, d ivoa.DataResource) string {
 		return ""
 	}
 	return mounts[0].Path
+}
+
+// InLiveVolume returns the path at which a session finds data that lie in a directory which it mounts live, if they are
+// mounted at the same path as that. They need no volume of their own then.
+func InLiveVolume(req *ivoa.ExecutionRequest, d ivoa.DataResource) (at string, is bool) {
+	live, _ := Live(req)
+	for _, dir := range req.Data {
+		for _, v := range mountsOf(req, dir) {
+			if place, is := live[v.Resource]; is && dir != d && v.Path == MountPath(req, d) {
+				below, inside := ivoa.PathIn(place.Location(), heldLocation(d))
+				return path.Join(v.Path, below), inside
+			}
+		}
+	}
+	return "", false
 }
 
 func takenNames(req *ivoa.ExecutionRequest) map[string]bool {

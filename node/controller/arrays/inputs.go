@@ -218,6 +218,10 @@ func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index 
 			values.File = path.Join(asked.MountPath(request, d), nameOfResult(d))
 		default:
 			values.File = path.Join(asked.MountPath(request, d), takeItem(request, d, in.Items[n]))
+			if file, is := asked.InLiveVolume(request, d); is {
+				values.File = file
+				asked.DropData(request, d)
+			}
 		}
 		shared = slices.DeleteFunc(shared, func(other ivoa.DataResource) bool { return other == d })
 	}

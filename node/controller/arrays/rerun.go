@@ -82,9 +82,13 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 // one's results: the job after a failed one fails too, and both are run again.
 func (svc *Service) followReruns(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest) {
 	timing := Wanted(request)
+	live, _ := asked.Live(request)
 	for _, list := range [][]string{timing.After, timing.AfterAny, timing.AfterEach} {
 		for i, id := range list {
-			list[i] = svc.successorOf(ctx, caller, id)
+			if list[i] = svc.successorOf(ctx, caller, id); len(live) > 0 && len(request.Synced) > 0 { // both have changed the directory
+				whole, _, _ := strings.Cut(list[i], "_")
+				request.Synced = asked.AddOnce(request.Synced, whole)
+			}
 		}
 	}
 	for _, d := range layersIn(request) {

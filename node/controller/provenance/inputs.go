@@ -18,12 +18,14 @@ import (
 
 // addInputs describes the data that a job has read, in the order in which pins count them.
 func addInputs(j *crate.Job, req *ivoa.ExecutionRequest, measured despatch.Provenance) {
+	_, live := request.Live(req)
 	for i, written := range request.Written(req) {
 		if written {
 			continue
 		}
 		d := req.Data[i]
 		in := inputOf(d)
+		in.Mounted = live[i]
 		in.Name, in.SHA256 = cmp.Or(in.Name, in.Identifier, d.Base().Name()), measured.Inputs[request.StagePrefix+strconv.Itoa(i+1)]
 		if found := d.Place().Found; found != nil {
 			addFound(&in, found)

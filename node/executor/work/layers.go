@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"starling/api/despatch"
+	"starling/api/ivoa"
 	"starling/node/data/atomicfile"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
@@ -91,17 +92,18 @@ func (a *Attempt) applyLayers(ctx context.Context) (written map[string]tree.Entr
 	case err != nil:
 		return nil, err
 	case update.Conflicts() != nil:
-		return nil, transfer.Permanent(fmt.Errorf("the job can't inherit its directory: %w. Use different names, or start from your own files with --fresh-workdir", update.Conflicts()))
+		return nil, transfer.Permanent(fmt.Errorf("the job can't inherit its directory: %w. Use different names, or start from your own files with --fresh-workdir; %s", update.Conflicts(), ivoa.WorkAtSite))
 	case update.Growth() > a.room():
 		return nil, transfer.Permanent(fmt.Errorf("the inherited directory doesn't fit into the job's storage: %s", bookAtLeast(a.Storage()-a.room()+update.Growth()+margin)))
 	}
-	a.warn(a.inherited.merge.Warnings()...)
+	var bytes int64
 	written, wanted := map[string]tree.Entry{}, update.Files()
 	for _, files := range wanted {
 		for _, e := range files {
-			written[e.Path] = e
+			written[e.Path], bytes = e, bytes+e.Size
 		}
 	}
+	a.warn(layerWarnings(a.inherited.merge.Warnings(), bytes)...)
 	return written, update.Apply(dir, func() error {
 		for _, l := range a.inherited.layers {
 			if err := a.takeFiles(ctx, l, wanted, dir); err != nil {
@@ -110,6 +112,17 @@ func (a *Attempt) applyLayers(ctx context.Context) (written map[string]tree.Entr
 		}
 		return nil
 	})
+}
+
+// layerWarnings adds advice to the warnings of a merge, and for a job that inherits many bytes.
+func layerWarnings(warnings []string, bytes int64) []string {
+	if bytes > ivoa.LargeWorkdir {
+		warnings = append(warnings, fmt.Sprintf("the job has inherited a copy of %d GiB", bytes>>30))
+	}
+	if last := len(warnings) - 1; last >= 0 {
+		warnings[last] += "; " + ivoa.WorkAtSite
+	}
+	return warnings
 }
 
 // leftOutFile has the first lines of the job's own list of changes; see tree.Merge.LeaveOut.

@@ -65,6 +65,11 @@ type Request struct {
 	spooled, spooledFrom string
 	// freshWorkdir says that the job inherits no directory.
 	freshWorkdir bool
+	// Downloads says that its results are wanted here.
+	Downloads bool
+	// site is set if it works in a directory at a site. counterpart is the local one that stands for that; "": the current.
+	site        *siteDirectory
+	counterpart string
 	// sources are the local files and directories that were uploaded for it.
 	sources []*sending.Source
 }
@@ -100,7 +105,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.For, "for", "", "time limit: 10m, 2h, 1d, 1:30:00")
 	f.StringVar(&q.Wish.Start, "start", "", "when to start, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval: 2026-12-01/P1D")
 	f.StringArrayVar(&q.Wish.Data, "data", nil, "input data, in /input: a local file or directory, home:PATH, proposal:PATH, STORE@NODE:PATH, URL[#sha256=…&size=BYTES], ivo://…, vos://…, s3+https://HOST/BUCKET/KEY, SCOPE:NAME of a catalogue, or session:JOB for the results of a job; add :/path for another place, and :rw for a copy that the job may change; :rw,keep also keeps it if unchanged")
-	f.StringVar(&q.Wish.Workdir, "workdir", "", "a local directory to upload, in which the command or the workflow starts: .")
+	f.StringVar(&q.Wish.Workdir, "workdir", "", "where the command starts: a local directory to upload, such as . (also for workflows), or a directory at a site, which is not copied: home@SITE:PATH")
 	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory for results, which are kept: /output, or results; PATH=URL also sends it, or a file, to a URL or to a place such as home:results/")
 	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "an environment variable, NAME=VALUE")
 	f.BoolVar(&q.stdin, "stdin", false, "send the standard input to the program, also if it is a pipe")
@@ -127,6 +132,9 @@ func (q *Request) ArrayFlags(cmd *cobra.Command) {
 // Build reads or builds the request, and adds the options that are sent as headers.
 func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (client.Request, error) {
 	if err := q.checkOptions(cmd); err != nil {
+		return client.Request{}, err
+	}
+	if err := q.findSiteDirectory(cmd.Context(), a); err != nil {
 		return client.Request{}, err
 	}
 	q.Wish.CutWritable()
@@ -184,7 +192,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		if err := forgotten(command, cmd.ArgsLenAtDash() == 0); err != nil {
 			return client.Request{}, err
 		}
-		if q.options.Requeue {
+		if q.options.Requeue && q.site == nil {
 			cli.Say(a.Err, "a requeued job keeps only $STARLING_CHECKPOINT: its other files start afresh")
 		}
 		if q.options.Requeue && q.Wish.MaxCost == 0 {
@@ -199,7 +207,12 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		if err := q.findAfter(a, cmd.Context()); err != nil {
 			return client.Request{}, err
 		}
-		if err := q.inherit(cmd.Context(), a); err != nil {
+		q.warnOfUnchanged(cmd.Context(), a)
+		prepareDirectory := q.inherit
+		if q.site != nil {
+			prepareDirectory = q.workAtSite
+		}
+		if err := prepareDirectory(cmd.Context(), a); err != nil {
 			return client.Request{}, err
 		}
 		sender := newSender(a)
@@ -372,6 +385,9 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 		}
 		remember(a, offer, q.sources)
 	}
+	if len(set.Offers) > 0 {
+		q.tellOfSiteDirectory(a)
+	}
 	return set, q.checkNotified(a, req, set.Offers...)
 }
 
@@ -429,6 +445,8 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 		return nil, errors.New("this node's release is too old for --max-failures, --after-each, and for --each with **, a list, thousands of files or several places: ask another node")
 	case refusesKind(err, ivoa.KindRunsTiming) && !a.ForPrograms():
 		return nil, errors.New("this node's release is too old for --each, --after-any and {index} in --data or --output: ask another node")
+	case q.site != nil && len(q.Wish.Each) > 0 && refusesSecondVolume(err) && !a.ForPrograms():
+		return nil, errors.New("this node's release is too old for --each over the files of --workdir: ask another node")
 	case err != nil:
 		return nil, err
 	case ctx.Err() != nil:
@@ -442,6 +460,7 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 		return nil, errors.Join(err, failed)
 	}
 	remember(a, session, q.sources)
+	q.tellOfSiteDirectory(a)
 	return session, nil
 }
 
@@ -450,6 +469,14 @@ func refusesKind(err error, kind string) bool {
 	no, is := errors.AsType[*client.Refused](err)
 	return is && no.Offers.Meta != nil && slices.ContainsFunc(no.Offers.Meta.Messages, func(m ivoa.Message) bool {
 		return m.Kind == ivoa.MessageUnknownType && m.Values["kind"] == kind
+	})
+}
+
+// refusesSecondVolume reports whether an error is a NO to a second volume at the working directory.
+func refusesSecondVolume(err error) bool {
+	no, is := errors.AsType[*client.Refused](err)
+	return is && no.Offers.Meta != nil && slices.ContainsFunc(no.Offers.Meta.Messages, func(m ivoa.Message) bool {
+		return m.Kind == ivoa.MessageDuplicateResource && m.Values["value"] == request.Workdir
 	})
 }
 

@@ -64,6 +64,9 @@ func (q *Request) checkInvoked(a *cli.App, command []string) error {
 		name = command[1+i]
 	}
 	path := filepath.Join(q.Wish.Workdir, name)
+	if q.site != nil {
+		path = name
+	}
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || !filepath.IsLocal(name) || !byShell && !strings.Contains(name, "/") {
 		return nil
 	}

@@ -52,6 +52,7 @@ func (q *Request) dropScriptsRequeue() bool {
 		return false
 	}
 	q.options.Requeue, q.scriptRequeues = false, false
+	q.restartOnlyIfAsked()
 	return true
 }
 

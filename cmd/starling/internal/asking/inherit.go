@@ -19,7 +19,6 @@ const needsUpgrade = "that needs a newer release at all sites, and a finalised u
 func (q *Request) inherit(ctx context.Context, a *cli.App) error {
 	w := &q.Wish
 	q.warnOfTurns(a)
-	q.warnOfUnchanged(ctx, a)
 	predecessors := slices.Concat(w.After, w.AfterAny, ownRuns(w.AfterEach))
 	if w.Workdir == "" || q.freshWorkdir || len(predecessors) == 0 {
 		return nil
@@ -33,10 +32,10 @@ func (q *Request) inherit(ctx context.Context, a *cli.App) error {
 		return fmt.Errorf("find out whose directory the job inherits: %w; --fresh-workdir starts without it", err)
 	}
 	if len(found.strangers) > 0 {
-		q.warn(a, "the job doesn't inherit the directory of %s: that was not submitted with this --workdir on this machine", display.Some(found.strangers, 3))
+		q.warn(a, "the job doesn't inherit the directory of %s: that was not submitted with this --workdir on this machine;\n%s", display.Some(found.strangers, 3), ivoa.WorkAtSite)
 	}
 	if len(found.writers) > 0 {
-		q.warn(a, "the job doesn't inherit the :rw inputs of %s: --data session:%s has the changed copies", display.Some(found.writers, 3), found.writers[0])
+		q.warn(a, "the job doesn't inherit the :rw inputs of %s: --data session:%s has the changed copies;\n%s", display.Some(found.writers, 3), found.writers[0], ivoa.WorkAtSite)
 	}
 	uploaded, warning := chain.InUpload(ctx, w.Workdir, chain.Jobs)
 	if warning != "" {
@@ -58,7 +57,7 @@ func (q *Request) inherit(ctx context.Context, a *cli.App) error {
 	case !room.Layers && q.sbatch != nil:
 		return fmt.Errorf("the job can't inherit the directory of %s: %s", display.Some(found.parents, 3), needsUpgrade)
 	case !room.Layers: // such a command ran in earlier releases
-		q.warn(a, "the job won't see what %s changes in the directory: %s", display.Some(found.parents, 3), needsUpgrade)
+		q.warn(a, "the job won't see what %s changes in the directory: %s;\n%s", display.Some(found.parents, 3), needsUpgrade, ivoa.WorkAtSite)
 	default:
 		w.Layers = layers
 		cli.Say(a.Err, "inherits the directory of %s", display.Some(found.parents, 3))

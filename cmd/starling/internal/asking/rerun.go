@@ -66,6 +66,9 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 		return nil, err
 	}
 	remember(a, session, sources)
+	if dir := SiteDirectoryOf(before); dir != "" {
+		cli.Say(a.Err, "works in %s as that is now, with all that the earlier run has changed", dir)
+	}
 	if err := warnOfOlderRuns(ctx, a, c, before, session); err != nil { // the job is accepted, and its user needs its id
 		cli.Say(a.Err, "can't check whether the jobs before this one have newer runs: %v", err)
 	}

@@ -2,7 +2,9 @@ package asking
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 
@@ -26,6 +28,12 @@ func (q *Request) AsSbatch(ctx context.Context, a *cli.App, command []string, op
 			q.wrapped = d.Value
 		}
 	}
+	if err := q.readWorkdirVariable(a); err != nil {
+		return nil, err
+	}
+	if err := q.findSiteDirectory(ctx, a); err != nil {
+		return nil, err
+	}
 	if q.wrapped != "" {
 		return []string{"/bin/sh", "-c", q.wrapped}, q.findWorkdir(ctx, a, q.sbatch)
 	}
@@ -39,6 +47,11 @@ func (q *Request) AsSbatch(ctx context.Context, a *cli.App, command []string, op
 		command = slices.Concat([]string{q.spooled}, command[1:])
 	}
 	text, err := readScript(command[0])
+	if errors.Is(err, fs.ErrNotExist) {
+		if atSite, failed := q.readSiteScript(ctx, command[0]); atSite != "" || failed != nil {
+			text, err = atSite, failed
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -52,6 +65,9 @@ func (q *Request) AsSbatch(ctx context.Context, a *cli.App, command []string, op
 // findWorkdir replaces the current directory by one above it that a predecessor has: drivers submit some steps from
 // subdirectories.
 func (q *Request) findWorkdir(ctx context.Context, a *cli.App, directives []sbatch.Directive) error {
+	if q.site != nil {
+		return nil
+	}
 	chain, err := NewChain(a)
 	if err != nil {
 		return err

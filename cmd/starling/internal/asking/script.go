@@ -33,6 +33,9 @@ func (q *Request) script(a *cli.App, cmd *cobra.Command, command []string) ([]st
 	if q.wrapped != "" { // the empty command ends the head: --wrap has no directives
 		return command, q.readHead(a, cmd, "--wrap", ":;"+q.wrapped)
 	}
+	if err := q.findSiteDirectory(cmd.Context(), a); err != nil {
+		return nil, err
+	}
 	path := q.file
 	if path == "" && len(command) > 0 && cmd.ArgsLenAtDash() != 0 {
 		path = command[0]
@@ -47,10 +50,12 @@ func (q *Request) script(a *cli.App, cmd *cobra.Command, command []string) ([]st
 		return nil, nil
 	}
 	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() {
-		return command, q.checkInvoked(a, command)
+	var text string
+	if err == nil && info.Mode().IsRegular() {
+		text, err = readScript(path)
+	} else if text, err = q.readSiteScript(cmd.Context(), path); text == "" {
+		return command, cmp.Or(err, q.checkInvoked(a, command))
 	}
-	text, err := readScript(path)
 	if err != nil {
 		return nil, err
 	}
@@ -110,6 +115,12 @@ func (q *Request) readHead(a *cli.App, cmd *cobra.Command, path, text string) er
 			cli.Say(a.Err, "%s:%d: this %s line is not read: only #SBATCH and #STARLING lines that start in column 1, above the first command, are read", path, i+1, found[1])
 			break
 		}
+	}
+	if q.site != nil && q.lines["--workdir"] != "" { // the script's own wins over the variable
+		q.site, q.counterpart, q.Wish.Site, q.Wish.Chdir = nil, "", nil, ""
+	}
+	if err := q.findSiteDirectory(cmd.Context(), a); err != nil {
+		return err
 	}
 	if !sbatch.IsJob(text) && q.sbatch == nil {
 		return nil
@@ -172,12 +183,9 @@ func (q *Request) located(wrong error) string {
 	return wrong.Error()
 }
 
-// scripts are programs that run scripts, by the ends of these's names.
-var scripts = map[string]string{".sh": "bash", ".bash": "bash", ".py": "python3", ".pl": "perl", ".R": "Rscript"}
-
 // runnable says so where a command is a script here without a #! line, which nothing can run.
 func (q *Request) runnable(path string, info os.FileInfo, text string) error {
-	program := scripts[filepath.Ext(path)]
+	program := request.Interpreters[filepath.Ext(path)]
 	if q.file == "" && directiveLine().MatchString(text) {
 		return cli.Usage("%s has options in comments, but its first line is no #! line: begin it with #!/bin/bash", path)
 	}

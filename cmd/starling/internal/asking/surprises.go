@@ -18,7 +18,7 @@ import (
 // warnOfTurns is for an array of one run at a time, which on a cluster lets each go on where the last has stopped.
 func (q *Request) warnOfTurns(a *cli.App) {
 	if indices, err := ivoa.ParseIndices(q.Wish.Array); err == nil && indices.AtOnce == 1 && indices.Count > 1 && q.Wish.Workdir != "" {
-		q.warn(a, "the runs of an array don't see each other's changes, even one at a time;\nfor that, submit a job for each, with --after or --dependency")
+		q.warn(a, "the runs of an array don't see each other's changes, even one at a time;\nfor that, submit a job for each, with --after or --dependency;\n%s", ivoa.WorkAtSite)
 	}
 }
 

@@ -31,6 +31,8 @@ type Wish struct {
 	Launcher, Reads []string
 	// Wrapper goes before both.
 	Wrapper []string
+	// Site is the directory in which it works instead of a copy of Workdir; nil: none.
+	Site *SiteDirectory
 	// Chdir is the directory below Workdir to which the launcher changes; "": none.
 	Chdir string
 	// Workflow is to be run instead of a command.
@@ -100,7 +102,10 @@ func (w Wish) Build(ctx context.Context) (client.Request, error) {
 	b := &builder{names: map[string]bool{w.Name: true}, directories: map[string]string{}, tell: w.Tell, warn: w.Warn, script: placeScript(w)}
 	var targets []target
 	w.Outputs, targets = splitOutputs(w.Outputs)
+	b.checkMounts(w)
 	b.alias(&w)
+	b.foreign(w)
+	b.chooseLocal(&w)
 	b.run(w)
 	b.compute(w)
 	b.start(w)
@@ -152,7 +157,8 @@ type builder struct {
 	tell        func(string)
 	warn        func(string)
 	script      scriptPlace
-	aliased     bool // the job has Workdir under its local path, too
+	localFiles  map[string]string // that go beside a site's directory, by their paths below localFiles
+	aliased     bool              // the job has Workdir under its local path, too
 	// readings are data by where they are to be found, deliveries those that are here.
 	readings   []reading
 	deliveries []delivery

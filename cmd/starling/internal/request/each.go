@@ -29,7 +29,8 @@ func (b *builder) each(w Wish) {
 	if b.wrong("--each", err); b.err != nil {
 		return
 	}
-	if w.Workdir != "" && slices.ContainsFunc(all.local, func(file string) bool { _, inside := Within(w.Workdir, file); return inside }) {
+	b.eachInPlace(w, &all)
+	if w.Workdir != "" && w.Site == nil && slices.ContainsFunc(all.local, func(file string) bool { _, inside := Within(w.Workdir, file); return inside }) {
 		b.hint("--workdir sends all of %s to every run, unless %s names them", strings.Join(w.Each, ", "), sending.IgnoreFile)
 	}
 	if len(all.remote) == 0 {

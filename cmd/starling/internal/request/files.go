@@ -76,9 +76,12 @@ func (b *builder) bring(p sending.Parcel, storage string) *ivoa.SimpleDataResour
 // start has the program start among files of the user's, if there are any that it needs
 // there: a whole directory, or those that its command names.
 func (b *builder) start(w Wish) {
+	if w.Site != nil {
+		b.startAtSite(w)
+		return
+	}
 	tree, label, flag := (*sending.Tree)(nil), w.Workdir, "--workdir"
 	var err error
-	b.foreign(w)
 	if w.Sync != nil && w.Workdir == "" {
 		b.wrong("--sync", errors.New("it writes back into the directory of --workdir: name one"))
 	}
@@ -120,7 +123,9 @@ func (b *builder) start(w Wish) {
 		for _, p := range tree.Parcels("", label) {
 			b.bring(p, storage.Name())
 		}
-		bytes = tree.Bytes()
+		if bytes = tree.Bytes(); bytes > ivoa.LargeWorkdir && w.Workdir != "" {
+			b.told("--workdir")("each job gets its own copy of this large directory;\n" + ivoa.WorkAtSite)
+		}
 	}
 	b.bringScript(w, storage.Name())
 	b.request.Synced = w.Synced

@@ -15,6 +15,7 @@ import (
 // A mention is a text in a command that may be the name of a file.
 type mention struct {
 	name string
+	word int // its index in the command
 	// written says that an option marks it as a result, which may be here from the last run.
 	written bool
 	// loose says that it is only part of a longer text, such as a line for a shell.
@@ -30,7 +31,7 @@ func mentions(command []string) (all []mention) {
 		}
 		written := i > 0 && strings.HasPrefix(command[i-1], "-") && isWritten(command[i-1])
 		if exists(word) && !strings.HasPrefix(word, "-") {
-			all = append(all, mention{name: word, written: written})
+			all = append(all, mention{name: word, word: i, written: written})
 			continue
 		}
 		loose := strings.ContainsFunc(word, unicode.IsSpace)
@@ -41,11 +42,11 @@ func mentions(command []string) (all []mention) {
 			continue
 		}
 		if exists(word) {
-			all = append(all, mention{name: word, written: written})
+			all = append(all, mention{name: word, word: i, written: written})
 			continue
 		}
 		for _, name := range wordsOf(word) {
-			all = append(all, mention{name: name, written: written, loose: loose})
+			all = append(all, mention{name: name, word: i, written: written, loose: loose})
 		}
 	}
 	return all
@@ -59,7 +60,11 @@ var (
 // wordsOf cuts a text at the characters that separate file names in lists and programs. It
 // leaves out the files that a shell would write.
 func wordsOf(line string) []string {
-	return strings.FieldsFunc(redirection().ReplaceAllString(line, " "), func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune("=,;@()[]<>|&\"'`", r) })
+	return strings.FieldsFunc(redirection().ReplaceAllString(line, " "), isSeparator)
+}
+
+func isSeparator(r rune) bool {
+	return unicode.IsSpace(r) || strings.ContainsRune("=,;@()[]<>|&\"'`", r)
 }
 
 // isWritten reports whether an option usually names a file to write.

@@ -15,6 +15,9 @@ import (
 
 // notebook opens Jupyter, and in it the notebook that is named: a URL, or a file here.
 func (b *builder) notebook(w Wish, named ivoa.Component, env map[string]string) {
+	if w.Site != nil && len(w.Data) > 0 { // the link would stay in the directory
+		env, _ = environment(append([]string{"NOTEBOOK_INPUT_LINK=no"}, w.Env...))
+	}
 	n := &ivoa.JupyterNotebook{Component: withKind(named, ivoa.KindJupyterNotebook), Environment: env}
 	b.request.Executable = n
 	if w.Image != "" {
@@ -41,6 +44,9 @@ func (b *builder) notebook(w Wish, named ivoa.Component, env map[string]string) 
 
 // inWorkdir is where a file is found that is sent, in the directory where the program starts.
 func inWorkdir(w Wish, file string) (string, error) {
+	if w.Site != nil {
+		return notebookAtSite(w, file)
+	}
 	info, err := os.Stat(file)
 	if err != nil {
 		return "", fmt.Errorf("there is no notebook %s here", file)

@@ -66,7 +66,7 @@ func (b *builder) command(w Wish) []string {
 	command := slices.Clone(w.Command)
 	if i := slices.Index(command, w.Script); i >= 0 && w.Script != "" {
 		command[i] = b.script.name
-		if w.Chdir != "" {
+		if w.Chdir != "" && w.Site == nil {
 			command[i], _ = filepath.Rel(w.Chdir, b.script.name) // both lie in the working directory
 		}
 	}
@@ -84,7 +84,7 @@ func (b *builder) bringScript(w Wish, storage string) {
 	if !b.script.apart {
 		return
 	}
-	tree, err := sending.Renamed(w.Script, b.script.name)
+	tree, err := sending.Renamed(map[string]string{b.script.name: w.Script})
 	if err != nil {
 		b.wrong("send the script", err)
 		return

@@ -5,15 +5,12 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"starling/federation/identity"
 	"starling/node/data/atomicfile"
-	"starling/node/data/tree"
 )
 
 // Source says where on this machine some uploads came from, so that `starling rerun` can upload what has been
@@ -92,13 +89,7 @@ func (s *Source) tree() (*Tree, error) {
 	if s.Dir != "" {
 		return Directory(s.Dir)
 	}
-	t := newTree("")
-	for _, path := range slices.SortedFunc(maps.Keys(s.Files), tree.Compare) {
-		if err := t.add(s.Files[path], path); err != nil {
-			return nil, err
-		}
-	}
-	return t, nil
+	return Renamed(s.Files)
 }
 
 const byteOrderMark = "\ufeff"

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -140,10 +141,15 @@ func Files(names []string) (*Tree, error) {
 	return t, nil
 }
 
-// Renamed is a tree of one file, under another path.
-func Renamed(file, path string) (*Tree, error) {
+// Renamed is a tree of some files, by the paths that they get in it.
+func Renamed(files map[string]string) (*Tree, error) {
 	t := newTree("")
-	return t, t.add(file, path)
+	for _, path := range slices.SortedFunc(maps.Keys(files), tree.Compare) {
+		if err := t.add(files[path], path); err != nil {
+			return nil, err
+		}
+	}
+	return t, nil
 }
 
 func (t *Tree) add(file, path string) error {

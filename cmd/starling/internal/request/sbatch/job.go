@@ -333,10 +333,19 @@ func (j *job) container() {
 
 // directory honours --chdir for a directory that is sent.
 func (j *job) directory() {
-	j.launcher.workdir = j.wish.Workdir != ""
+	j.launcher.workdir, j.launcher.lasting = j.wish.Workdir != "", j.wish.Site != nil
 	d, has := j.directives["chdir"]
 	j.launcher.submitted, j.launcher.directory = j.wish.Chdir, j.wish.Chdir
 	if !has {
+		return
+	}
+	if j.wish.Site != nil { // only the job can tell whether the site has it
+		name, inside := j.sentFile(d.Value)
+		if !inside {
+			j.refuse(d, "it lies outside %s; name a directory in there by a relative path", j.wish.Site.Name)
+		}
+		j.wish.Chdir = filepath.Join(j.wish.Chdir, name)
+		j.launcher.directory = j.wish.Chdir
 		return
 	}
 	top, dir := cmp.Or(j.wish.Workdir, "."), d.Value

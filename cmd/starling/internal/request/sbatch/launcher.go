@@ -27,6 +27,7 @@ type launcher struct {
 	array    bool
 	gpus     bool
 	workdir  bool // a directory is sent
+	lasting  bool // the next attempt finds the directory as this one leaves it
 	machines bool // the session may have several
 	// shareCores and bookedMemory say that flags replace the script's directives, so that
 	// the variables follow what was booked.
@@ -118,7 +119,7 @@ func (l launcher) supervisor() string {
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	line(`_out=%s _err=%s _append=%t _contained=%t _requeue_status=%d _kept= _notice=`,
 		l.fileName(l.output), l.fileName(l.errors), l.append, l.contained, despatch.ExitRequeue)
-	if l.append {
+	if l.append && !l.lasting {
 		line(`_kept=${STARLING_CHECKPOINT:+$STARLING_CHECKPOINT/%s}`, despatch.CheckpointLogs)
 	}
 	if l.signal.name != "" {

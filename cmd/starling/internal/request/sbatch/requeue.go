@@ -69,7 +69,10 @@ func (j *job) requeue(directives []Directive) {
 	case !j.Requeue:
 	case j.wish.Steps:
 		j.warn("can't go on after its time limit: jobs with --machines or several nodes have no checkpoint")
-	case !strings.Contains(j.script, "STARLING_CHECKPOINT"):
+	case strings.Contains(j.script, "STARLING_CHECKPOINT"):
+	case j.wish.Site != nil:
+		j.warn("goes on after its time limit only if it writes something new to $STARLING_CHECKPOINT")
+	default:
 		j.warn("goes on after its time limit only if it saves its state in $STARLING_CHECKPOINT: the working directory starts afresh")
 	}
 }
