@@ -16,6 +16,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/node/data/shared"
 	"starling/node/data/transfer"
 	"starling/node/executor"
 	"starling/node/executor/work"
@@ -35,14 +36,23 @@ type machine struct {
 	site    *site
 	process *process
 	name    string
+	shared  *despatch.Shared
 }
 
 const lingerTime = 10 * time.Second
 
 func newMachine(s *site, p *process, name, dir string, client *despatch.Client) *machine {
-	area, err := work.Open(work.Options{Root: dir, Home: true, Stager: transfer.New(transfer.Options{Node: client.Fetch}), Logger: s.f.logger(p)})
+	m, common := &machine{site: s, process: p, name: name}, s.config.Shared.Directory
+	o := work.Options{Root: dir, Home: true, Stager: transfer.New(transfer.Options{Node: client.Fetch, Directories: transfer.Directories{Shared: common}}), Logger: s.f.logger(p)}
+	var err error
+	if common != "" {
+		o.Shared, m.shared = filepath.Join(common, shared.Jobs, name), &despatch.Shared{Directory: common}
+		m.shared.Marker, err = shared.Open(common)
+		require.NoError(s.f.t, err)
+	}
+	m.Area, err = work.Open(o)
 	require.NoError(s.f.t, err)
-	return &machine{Area: area, site: s, process: p, name: name}
+	return m
 }
 
 func (m *machine) close() {
@@ -51,7 +61,12 @@ func (m *machine) close() {
 }
 
 func (m *machine) registration(addr netip.Addr) despatch.Registration {
+	var inPlace []string
+	if m.shared != nil {
+		inPlace = []string{m.shared.Directory}
+	}
 	return despatch.Registration{
+		Shared: m.shared, InPlace: inPlace,
 		Name: m.name, Capacity: despatch.Capacity(m.site.config.Capacity), Checkpoints: true, Images: []string{"sim"}, ConfirmsWalltime: m.name == worker,
 		Kinds:   []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindChecksums, despatch.KindListing, despatch.KindChanges, despatch.KindGangProcess, despatch.KindLive},
 		Schemes: []string{despatch.SchemeSent}, MaxWalltimeSeconds: int64(m.site.walltime.Seconds()),
@@ -175,6 +190,9 @@ func (p *program) launch(ctx context.Context, action string) error {
 		cores: int(d.Resources.Cores), booked: d.Resources, machines: d.Machines(), env: p.Environment, despatched: p.despatched, token: p.secrets["TOKEN"],
 		inputs: readTree(filepath.Join(a.Dir.Work(), "input")), checkpoint: readTree(a.CheckpointDir())["state"],
 	}
+	for _, placed := range a.State.Placed {
+		s.inPlace = append(s.inPlace, placed.At)
+	}
 	workdir := filepath.Join(a.Dir.Work(), d.Tracked)
 	for _, m := range a.Mounts.Live() {
 		if m.Path == "work" {
@@ -189,7 +207,7 @@ func (p *program) launch(ctx context.Context, action string) error {
 		s.rank = d.Gang.Rank
 	}
 	s = p.site.f.begin(s)
-	p.site.f.note("%s starts: %s, attempt %d, staged for %s, inputs %v", s, s.id, d.Attempt, s.began.Sub(s.despatched), s.inputs)
+	p.site.f.note("%s starts: %s, attempt %d, staged for %s, inputs %.200v", s, s.id, d.Attempt, s.began.Sub(s.despatched), s.inputs)
 	if !s.unmounted {
 		defer p.sendSteps(ctx, s)
 	}

@@ -45,6 +45,9 @@ func TestRandomFederations(t *testing.T) {
 				newScenario(f, d, latency).play()
 			}, withEngine, func(c *config.Config) {
 				c.Name += "src" // a message that names the site a can't be told from others
+				if logins.chance(0.5) {
+					withShared(c)
+				}
 				if exchange {
 					withExchange(c)
 				}

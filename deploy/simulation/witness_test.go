@@ -23,6 +23,7 @@ type start struct {
 	env            map[string]string
 	inputs         map[string]string // the files below /input, and their content
 	workdir        map[string]string // the files of its working directory
+	inPlace        []string          // where it has inputs that weren't copied
 	live           bool              // that is a directory of the site
 	checkpoint     string            // the result() of the start that saved the checkpoint which this one found
 	token          despatch.Token    // of a workflow's engine

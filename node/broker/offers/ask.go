@@ -441,7 +441,7 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 	files, isFile := request.NeededImageFiles(need)
 	switch {
 	case strings.HasPrefix(need, despatch.KindLive):
-		return no("has no executor that runs {program} and mounts its homes or this store: that takes shared.directory. Use --data and --output for copies")
+		return no("has no executor that runs {program} in a directory of its homes or stores (shared.directory): upload a local --workdir, or use another site")
 	case need == request.ByDescriptor:
 		return no("can give its containers only a whole home or store, and no directory in one. Name the home itself, or run a process")
 	case need == despatch.KindSIF:
@@ -469,8 +469,6 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 		return no("can't run a {program} on several machines: {why}", "why", whyNoGang(e.Registration))
 	case need == despatch.KindAlias:
 		return no("can't give a {program} its directory under the absolute path that the script names: write relative paths")
-	case need == despatch.KindLive:
-		return no("has no executor that runs {program} in a directory of its homes or stores: upload a local --workdir, or use another site")
 	case need == despatch.KindChanges:
 		return no("has no executor that can pass on a directory or copy a writable input: --fresh-workdir starts from your own files, and an input without :rw needs no copy")
 	case need == despatch.KindTask:

@@ -14,9 +14,10 @@ import (
 // live are the claims about directories of the node's machine that volumes are.
 func live() map[string]func(*testing.T, *world) {
 	return map[string]func(*testing.T, *world){
-		"DirectoryIsSharedLive":            testLive,
-		"SharedDirectoryHasALimit":         testLiveLimit,
-		"NoLinkLeadsOutOfASharedDirectory": testLiveLink,
+		"DirectoryIsSharedLive":               testLive,
+		"SharedDirectoryHasALimit":            testLiveLimit,
+		"NoLinkLeadsOutOfASharedDirectory":    testLiveLink,
+		"NoVolumeIsTakenFromASharedDirectory": testLiveInnerVolume,
 	}
 }
 
@@ -53,6 +54,20 @@ func testLiveLink(t *testing.T, w *world) {
 	done := w.share(t, root, "runs/7/", "write:/shared/out:ours")
 	assert.Equal(t, despatch.Failed, done.Outcome)
 	assert.NoFileExists(t, filepath.Join(others, "7/out"))
+}
+
+// Any job could put a link there while it is being mounted.
+func testLiveInnerVolume(t *testing.T, w *world) {
+	root := t.TempDir()
+	require.NoError(t, os.Mkdir(filepath.Join(root, "inner"), 0o777))
+	require.NoError(t, os.WriteFile(filepath.Join(root, "inner/theirs"), nil, 0o644))
+	d := Despatch("a", w.Does(nil, "read:/shared/inner/theirs"))
+	d.Sequence[0].Run.Volumes = []despatch.Volume{
+		{Path: "/shared", Mode: despatch.ReadWrite, Live: &despatch.Live{Root: root}}, {Path: "/shared/inner", Mode: despatch.ReadWrite},
+	}
+	w.start(t)
+	w.Enqueue(d)
+	assert.Equal(t, despatch.Failed, w.completed(t, "a").Outcome)
 }
 
 // share performs a program that has a directory of the machine at /shared.

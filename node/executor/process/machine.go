@@ -5,6 +5,7 @@ package process
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -154,6 +155,11 @@ func (m machine) place(a *work.Attempt, order *shim.Job, live work.Mounts) error
 	}
 	var places []shim.Place
 	for _, v := range live {
+		for _, inner := range a.Mounts {
+			if strings.HasPrefix(inner.Path, v.Path+"/") { // it would be looked for where any job can put a link
+				return fmt.Errorf("volume /%s lies in the shared directory /%s: mount it elsewhere", inner.Path, v.Path)
+			}
+		}
 		places = append(places, shim.Place{Root: v.Live.Root, Path: v.Live.Path, At: filepath.Join(a.Dir.Work(), v.Path)})
 	}
 	for _, p := range a.State.Placed {
