@@ -113,6 +113,17 @@ func TestAJobThatRunsOutIsTriedAgainWithMore(t *testing.T) {
 	})
 }
 
+func TestARetryWithMoreWaitsWhileTheDiskOfItsSiteIsNearlyFull(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.a.submit(alice, "--site b --retry-with-more 1 -- sim fit 20s needs=2")
+		f.awaitStart("fit")
+		f.b.diskLow.Store(true)
+		time.Sleep(2 * time.Minute)
+		f.b.diskLow.Store(false)
+		f.a.await(alice, id, "COMPLETED")
+	})
+}
+
 func TestARetryWithMoreWaitsForTheSiteOfItsInput(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		first := f.b.submit(alice, "--site c -- sim first 5s")

@@ -194,11 +194,11 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	}
 	if err := svc.Record.Err(); err != nil { // what ran here couldn't be recorded
 		q.Objections = append(q.Objections, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
-			"{site} takes no new work: it can't write the record of history and accounts. Its operators have been alerted", "site", string(svc.Name)))
+			"{site} takes no new work: it can't write the record of history and accounts. Its operators have been alerted", "site", string(svc.Name), temporaryValue, "true"))
 	}
 	if svc.DiskNearlyFull() != nil {
 		q.Objections = append(q.Objections, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
-			"{site} takes no new jobs: its disk is nearly full. Use another site, or try again later", "site", string(svc.Name)))
+			"{site} takes no new jobs: its disk is nearly full. Use another site, or try again later", "site", string(svc.Name), temporaryValue, "true"))
 	}
 	if why := PriorityObjection(svc.Name, svc.Scheduling().Urgent, caller, q.Priority, svc.Now().Time()); why != nil && !how.MayBeUrgent {
 		q.Objections = append(q.Objections, *why)

@@ -1,11 +1,13 @@
 package offers
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
 	"starling/api/ivoa"
 	"starling/node/billing"
+	"starling/node/problem"
 	"starling/scheduling"
 )
 
@@ -36,4 +38,14 @@ func (svc *Service) refusal(r scheduling.Refusal, now scheduling.Instant) ivoa.M
 		pairs = append(pairs, name, value)
 	}
 	return ivoa.NewMessage(now.Time(), ivoa.LevelError, refusalKinds[r.Code], "{site}: "+r.Reason.Template, pairs...)
+}
+
+// temporaryValue marks an objection to all jobs that ends when the site is well again.
+const temporaryValue = "temporary"
+
+// IsTemporary reports whether an error is a NO with such an objection.
+func IsTemporary(err error) bool {
+	no, is := errors.AsType[*problem.Problem](err)
+	return is && no.Offers != nil && no.Offers.Meta != nil &&
+		slices.ContainsFunc(no.Offers.Meta.Messages, func(m ivoa.Message) bool { return m.Values[temporaryValue] == "true" })
 }

@@ -163,7 +163,7 @@ func (svc *Service) notPlaced(tx *engine.Tx, s *store.Session, why error) {
 		switch never := whyNever(s, why); {
 		case never != "":
 			failUnstarted(s, now, "the job can't start: {reason}", "reason", never)
-		case d.RanOutOf != "" && !isOutage(why):
+		case d.RanOutOf != "" && !isOutage(why) && !offers.IsTemporary(why):
 			failUnstarted(s, now, "the job ran out of {resource}, and no site takes it with more: {reason}", "resource", d.RanOutOf, "reason", reasonOf(why))
 		case d.Refused == 0:
 			d.Refused = now
