@@ -99,7 +99,7 @@ func (q *Inquiry) brokerRequest() (*foreign.Request, error) {
 	case q.Lent || slices.Contains(q.DataKinds, despatch.KindDataToken):
 		return nil, errors.New("the request needs a token of yours, which is never passed to a third-party broker")
 	case !q.Executor.IsZero() || q.keeper != identity.Tag{}:
-		return nil, errors.New("it doesn't have the storage that you want to reuse")
+		return nil, errors.New("it doesn't have the job's directory or kept storage")
 	}
 	document, err := site.DecodeRequest(&store.OfferSet{ID: q.set, Request: q.forBrokers})
 	if err != nil {

@@ -183,7 +183,7 @@ func (q *Inquiry) onlyKeeper(known []digest.Known) (nodes []identity.NodeName, o
 		case k.Node.Tag() == q.keeper:
 			nodes = append(nodes, k.Node)
 		default:
-			others = append(others, left{k.Node, scheduling.Reason{Template: "not asked: it doesn't have the storage that you want to reuse"}})
+			others = append(others, left{k.Node, scheduling.Reason{Template: "not asked: it doesn't have the job's directory or kept storage"}})
 		}
 	}
 	return nodes, others
