@@ -3337,6 +3337,25 @@ components:
         shared: {type: object, properties: {directory: {type: string}, marker: {type: string}}, description: "The site's shared directory, if it works there: its path, and the text of the file marker in it. Both must be the node's. The marker is never shown."}
         live: {type: array, items: {type: string}, description: "The directories whose homes and stores it mounts live: the shared one, and those of stores."}
         mountsByName: {type: boolean, description: "Its container runtime takes paths, so containers get no directory that a job can replace by a link."}
+        engines:
+          type: array
+          maxItems: 200
+          description: "The workflow engines of its machines, the preferred first. The node starts them as processes. Those that send steps need the shared directory."
+          items:
+            type: object
+            required: [name]
+            description: "As in the configuration's key engines. The node fills in what it knows of an engine of that name."
+            properties:
+              name: {type: string}
+              release: {type: string, description: "The engine's own version."}
+              unusable: {type: string, description: "Why it runs nothing, for users."}
+              type: {type: string}
+              versions: {type: array, items: {type: string}}
+              command: {type: array, items: {type: string}}
+              environment: {type: object, additionalProperties: {type: string}}
+              outputs: {type: string}
+              exits: {type: object, additionalProperties: {type: string}}
+        jupyter: {type: object, properties: {path: {type: string}}, description: "The Jupyter of its machines, with the directories in which it lies. The notebook's token is then among the run's secrets."}
         maxFileBytes: {type: integer, description: "The largest file that it fetches. A larger one is refused at the ask. Absent: no limit."}
         maxFileSeconds: {type: integer, description: "How long fetching one file may take. Absent: no limit."}
         otherPaths: {type: boolean, description: "Programs don't find their volumes at the paths where they are mounted, only by STARLING_INPUT and STARLING_OUTPUT; offers say so."}

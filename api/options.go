@@ -21,7 +21,6 @@ import (
 	"starling/federation/identity"
 	"starling/federation/tracing"
 	"starling/node/config"
-	"starling/node/workflow"
 )
 
 // Authenticator tells who sent a request. Its errors are shown to the sender.
@@ -162,9 +161,6 @@ func (o *Options) complete() error {
 	if o.Registerer == nil || o.Gatherer == nil {
 		own := prometheus.NewRegistry()
 		o.Registerer, o.Gatherer = own, own
-	}
-	if o.Engines == nil {
-		o.Engines = (*workflow.Site)(nil)
 	}
 	orDefault(&o.ownerPatience, proxy.OwnerPatience)
 	o.Limits.complete()

@@ -26,7 +26,6 @@ import (
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
 	"starling/node/controller/staging"
-	"starling/node/workflow"
 )
 
 // runs is a broker all of whose sessions are runs of a workflow, or with task, steps of one.
@@ -84,13 +83,11 @@ func (r *runs) Sent(caller identity.Caller, sha256 string) (*os.File, error) {
 	return kept.Sent(caller, sha256)
 }
 
-// engines are cwltool and Snakemake.
-type engines struct{}
-
-func (engines) Engines(context.Context) []workflow.Engine { return workflow.Known() }
-
-func (engines) Version(_ context.Context, e workflow.Engine) string {
-	return map[string]string{"cwltool": "3.1", "snakemake": "7.21"}[e.Name]
+func engines() []despatch.Engine {
+	return []despatch.Engine{
+		{Name: "cwltool", Release: "3.1"}, {Name: "cwltool-tes"}, {Name: "toil-cwl-runner"}, {Name: "snakemake", Release: "7.21"},
+		{Name: "cwltool", Release: "3.1"}, {Name: "cwltool", Release: "1.0", Unusable: "it is too old"}, // of other executors
+	}
 }
 
 func newRuns(t *testing.T) (*world, *runs) {
@@ -98,7 +95,7 @@ func newRuns(t *testing.T) (*world, *runs) {
 	w := newWorld(t, func(o *Options) {
 		r.fake = o.Broker.(*fake)
 		o.Broker = r
-		o.Engines = engines{}
+		o.Engines = engines
 	})
 	return w, r
 }

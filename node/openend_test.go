@@ -165,10 +165,7 @@ func TestOpenEndIsOverWithItsAttempt(t *testing.T) {
 // programs.
 func TestOpenEndIsForTasksAndWorkflowsOfWhichNobodySaidMore(t *testing.T) {
 	w := newWorld(t, withResults, withEngine)
-	kinds := testKinds
-	t.Cleanup(func() { testKinds = kinds })
-	testKinds = append([]string{ivoa.KindWorkflow, despatch.KindLive}, kinds...)
-	w.runTasks()
+	w.runsWorkflows()
 	cheap := func(r *ivoa.ExecutionRequest) {
 		most := 1000.0
 		cost := ivoa.NewFloatCost(ivoa.CostMonetary, 0)

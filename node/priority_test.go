@@ -140,7 +140,7 @@ func TestTheRunsOfAnArrayInheritPriorityAndSites(t *testing.T) {
 // runsWorkflows lets a world's executor take workflows.
 func (w *world) runsWorkflows() {
 	_, _, err := w.Dispatch.Register(w.t.Context(), builtIn, despatch.Registration{
-		Name: "process", Kinds: append([]string{ivoa.KindWorkflow, despatch.KindLive}, testKinds...), Schemes: []string{"https"},
+		Name: "process", Kinds: append([]string{despatch.KindLive, ivoa.KindTask, despatch.KindTask}, testKinds...), Schemes: []string{"https"}, Engines: []despatch.Engine{shEngine()},
 		Capacity: despatch.Capacity(w.options.Capacity), Protocol: despatch.Protocol,
 	})
 	require.NoError(w.t, err)

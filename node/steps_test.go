@@ -25,12 +25,15 @@ import (
 	"starling/scheduling"
 )
 
-// withEngine gives a site an engine that sends its steps to it.
+// withEngine prepares a site for an engine that sends its steps to it.
 func withEngine(o *site.Options) {
 	o.Home = filepath.Join(o.Areas[0], "home")
-	o.Workflows = workflow.NewSite(o.Name, []workflow.Engine{{
-		Name: "sh", Type: "SH", Command: []string{"sh", "{workflow}", "{tes}"}, Environment: map[string]string{"TOKEN": "{token}"},
-	}}, "http://node", workflow.Key{7})
+	o.Workflows = workflow.Site{Node: o.Name, TES: "http://node", Key: workflow.Key{7}}
+}
+
+// shEngine sends its steps.
+func shEngine() despatch.Engine {
+	return despatch.Engine{Name: "sh", Type: "SH", Command: []string{"sh", "{workflow}", "{tes}"}, Environment: map[string]string{"TOKEN": "{token}"}}
 }
 
 // running starts the run of a workflow, and returns what its engine was given.
@@ -42,9 +45,9 @@ func (w *world) engine(caller identity.Caller) (*ivoa.Session, *despatch.Despatc
 func (w *world) engineLasting(caller identity.Caller, duration string) (*ivoa.Session, *despatch.Despatch, identity.Caller) {
 	w.t.Helper()
 	_, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
-		Name: "process", Kinds: append([]string{ivoa.KindWorkflow, despatch.KindLive, ivoa.KindTask, despatch.KindTask}, testKinds...), Schemes: []string{"http", "https"},
+		Name: "process", Kinds: append([]string{despatch.KindLive, ivoa.KindTask, despatch.KindTask}, testKinds...), Schemes: []string{"http", "https"},
 		Capacity: despatch.Capacity{Cores: w.options.Capacity.Cores, Memory: w.options.Capacity.Memory, Storage: w.options.Capacity.Storage},
-		Protocol: despatch.Protocol,
+		Protocol: despatch.Protocol, Engines: []despatch.Engine{shEngine()},
 	})
 	require.NoError(w.t, err)
 	run := w.submitted(caller, request(1, runs(&ivoa.Workflow{Type: "SH", URL: "https://example.org/flow.sh"}), lasting(duration)))

@@ -168,8 +168,8 @@ type Run struct {
 	// there is none that does. Executors with KindRunToken get it.
 	Authorization *Authorization `json:"authorization,omitempty"`
 	// Secrets are further variables of the program's environment, which nobody else may
-	// read. They are kept in memory only, as an Authorization is. Only work for executors
-	// of the kind of workflows has any.
+	// read. They are kept in memory only, as an Authorization is. Only executors that register
+	// Engines or Jupyter get any.
 	Secrets map[string]Token `json:"secrets,omitempty"`
 }
 

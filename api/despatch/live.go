@@ -1,7 +1,7 @@
 package despatch
 
 // KindLive is what an executor registers among its kinds that mounts directories of the node's
-// machine. Those that are built into the node do.
+// machine. Those that are built into the node do; others name the directories in Registration.Live.
 const KindLive = "urn:starling:storage:live-1.0"
 
 // Live is a directory of the node's machine that a volume is, with all that others do there

@@ -27,6 +27,11 @@ type Registration struct {
 	Live []string `json:"live,omitempty"`
 	// MountsByName says that its container runtime takes paths, and would follow a link that a job has put there.
 	MountsByName bool `json:"mountsByName,omitzero"`
+	// Engines are the workflow engines of its machines, the preferred first. A node that can use one adds the kind of
+	// workflows to Kinds: an earlier release would take that kind to mean its own engines.
+	Engines []Engine `json:"engines,omitempty"`
+	// Jupyter goes with KindPorts and the kind of notebooks. The notebook's token is then among Run.Secrets.
+	Jupyter *Jupyter `json:"jupyter,omitzero"`
 	// MaxFileBytes is the largest file that it fetches, and MaxFileSeconds how long one may take; 0: no
 	// limit. What is past them is refused at the ask.
 	MaxFileBytes   int64 `json:"maxFileBytes,omitzero"`

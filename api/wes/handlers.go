@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 
 	"starling/accounting"
@@ -16,7 +17,6 @@ import (
 	"starling/node/broker/sessions"
 	"starling/node/controller/staging"
 	"starling/node/record"
-	"starling/node/workflow"
 )
 
 // Base is the path below which clients look for the service.
@@ -51,10 +51,15 @@ type Broker interface {
 	Inputs(caller identity.Caller) *staging.Inputs
 }
 
-// Engines are those that run workflows at this node.
-type Engines interface {
-	Engines(ctx context.Context) []workflow.Engine
-	Version(ctx context.Context, e workflow.Engine) string
+// Engines lists the workflow engines that the node's executors have registered.
+type Engines func() []despatch.Engine
+
+// usable are those that work.
+func (list Engines) usable() []despatch.Engine {
+	if list == nil {
+		return nil
+	}
+	return slices.DeleteFunc(list(), func(e despatch.Engine) bool { return e.Unusable != "" })
 }
 
 // Route is one operation of the service.

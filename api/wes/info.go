@@ -9,6 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/broker/sessions"
+	"starling/node/workflow"
 )
 
 // serviceInfo is what the service says of itself.
@@ -68,12 +69,15 @@ func (h *Handlers) info(v *web.Context) error {
 		Login: v.Absolute(LoginPath), Tags: map[string]string{},
 	}
 	ctx := v.Request().Context()
-	for _, e := range h.Engines.Engines(ctx) {
+	for _, registered := range h.Engines.usable() {
+		e := workflow.Of(registered)
 		kind := info.Types[e.Type]
 		kind.Versions = append(kind.Versions, e.Versions...)
 		slices.Sort(kind.Versions)
 		info.Types[e.Type] = typeVersions{slices.Compact(kind.Versions)}
-		info.Engines[e.Name] = engineVersions{slices.DeleteFunc([]string{h.Engines.Version(ctx, e)}, func(v string) bool { return v == "" })}
+		releases := append([]string{registered.Release}, info.Engines[e.Name].Versions...)
+		slices.Sort(releases)
+		info.Engines[e.Name] = engineVersions{slices.DeleteFunc(slices.Compact(releases), func(v string) bool { return v == "" })}
 	}
 	if v.Caller.User != "" {
 		if err := h.count(ctx, v.Caller, info.States); err != nil {

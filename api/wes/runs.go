@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -31,7 +32,7 @@ func (h *Handlers) start(v *web.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := h.checkEngine(v, r); err != nil {
+	if err := h.checkEngine(r); err != nil {
 		return err
 	}
 	w := r.workflow(attachments)
@@ -47,20 +48,21 @@ func (h *Handlers) start(v *web.Context) (err error) {
 }
 
 // checkEngine refuses a version of an engine that isn't here.
-func (h *Handlers) checkEngine(v *web.Context, r RunRequest) error {
+func (h *Handlers) checkEngine(r RunRequest) error {
 	if r.EngineVersion == "" {
 		return nil
 	}
 	if r.Engine == "" {
 		return web.Invalid(memberEngine, "it is missing, and there is a "+memberEngineVersion)
 	}
-	ctx, here := v.Request().Context(), []string{}
-	for _, e := range h.Engines.Engines(ctx) {
-		version := h.Engines.Version(ctx, e)
-		if strings.EqualFold(e.Name, r.Engine) && version == r.EngineVersion {
+	var here []string
+	for _, e := range h.Engines.usable() {
+		if strings.EqualFold(e.Name, r.Engine) && e.Release == r.EngineVersion {
 			return nil
 		}
-		here = append(here, e.Name+" "+version)
+		if name := e.Name + " " + e.Release; !slices.Contains(here, name) {
+			here = append(here, name)
+		}
 	}
 	return web.Invalid(memberEngineVersion, "this node has no such engine; it has "+cmp.Or(strings.Join(here, ", "), "none"))
 }

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/config"
-	"starling/node/workflow"
 )
 
 // A simulated workflow is a simulated program that first sends two steps over TES. The longer one outlasts it.
@@ -23,12 +23,17 @@ const sendTime = 2 * time.Second
 
 func (s start) isEngine() bool { return s.env["WORKFLOW_PARAMETERS"] != "" }
 
-// withEngine gives a site the simulated engine, and none of those that this machine may have.
+// withEngine gives a site the simulated engine.
 func withEngine(c *config.Config) {
 	c.Engines = []config.Engine{{Name: "sim", Type: "SIM", Command: []string{"true", "{tes}", "{workflow}"}, Environment: map[string]string{"TOKEN": "{token}"}}}
-	for _, known := range workflow.Known() {
-		c.Engines = append(c.Engines, config.Engine{Name: known.Name, Command: []string{"/nonexistent"}})
+}
+
+// engines are those that a site's executors register. The node starts them at the worker only if that shares its directory.
+func (s *site) engines() (all []despatch.Engine) {
+	for _, e := range s.config.Engines {
+		all = append(all, despatch.Engine{Name: e.Name, Type: e.Type, Command: e.Command, Environment: e.Environment})
 	}
+	return all
 }
 
 // workflowRequest names a workflow that nobody fetches: the engine reads only its parameters.

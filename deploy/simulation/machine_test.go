@@ -70,7 +70,7 @@ func (m *machine) registration(addr netip.Addr) despatch.Registration {
 		Name: m.name, Capacity: despatch.Capacity(m.site.config.Capacity), Checkpoints: true, Images: []string{"sim"}, ConfirmsWalltime: m.name == worker,
 		Kinds:   []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindChecksums, despatch.KindListing, despatch.KindChanges, despatch.KindGangProcess, despatch.KindLive},
 		Schemes: []string{despatch.SchemeSent}, MaxWalltimeSeconds: int64(m.site.walltime.Seconds()),
-		Fabric: &despatch.Fabric{Network: m.site.name, Address: addr.String()},
+		Fabric: &despatch.Fabric{Network: m.site.name, Address: addr.String()}, Engines: m.site.engines(),
 	}
 }
 

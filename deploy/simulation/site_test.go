@@ -104,7 +104,9 @@ func (s *site) startNode() {
 		NewBackend: func(_ string, c config.Config, client *despatch.Client, _ *slog.Logger) (*daemon.Backend, error) {
 			client.HTTP.Transport = pausable{s, p, client.HTTP.Transport}
 			backend = newMachine(s, p, builtIn, filepath.Join(c.Data, "work"), client)
-			return &daemon.Backend{Works: backend, Registration: backend.registration(s.addr)}, nil
+			registration := backend.registration(s.addr)
+			registration.Kinds = append(registration.Kinds, despatch.KindKeptStorage)
+			return &daemon.Backend{Works: backend, Registration: registration}, nil
 		},
 	})
 	require.NoError(s.f.t, err, "start %s", s.name)

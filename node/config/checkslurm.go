@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"net/netip"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,7 +14,7 @@ import (
 func (k checker) slurm(c *Config) {
 	s := c.Executor.Slurm
 	if slices.Contains(c.Executors, "slurm") {
-		k.want(s.Directory != "", "executor.slurm.directory", "is needed by the executor slurm: a directory that the cluster's machines have at the same path")
+		k.want(s.Directory != "" || c.Shared.Directory != "", "executor.slurm.directory", "is needed by the executor slurm: a directory that the cluster's machines have at the same path")
 	}
 	k.want(s.Directory == "" || filepath.IsAbs(s.Directory), "executor.slurm.directory", "must be an absolute path, the same on all machines")
 	k.want(s.Program == "" || filepath.IsAbs(s.Program), "executor.slurm.program", "must be an absolute path, the same on all machines")
@@ -23,6 +24,8 @@ func (k checker) slurm(c *Config) {
 	k.want(len(s.ImageDirectories) == 0 || s.Containers == "apptainer" || s.Containers == "singularity", "executor.slurm.imageDirectories", "needs executor.slurm.containers: apptainer or singularity")
 	k.shown(c, "executor.slurm.imageDirectories", s.ImageDirectories)
 	k.shown(c, "executor.process.visible", c.Executor.Process.Visible)
+	address, err := netip.ParseAddr(c.Executor.Process.Address)
+	k.want(c.Executor.Process.Address == "" || err == nil && !address.IsUnspecified() && address.Zone() == "", "executor.process.address", "must be an IP address of this machine, as 127.0.0.1 is")
 	k.want(!s.Jupyter || len(s.Networks) > 0, "executor.slurm.jupyter", "needs executor.slurm.networks: without, nobody reaches notebooks")
 	k.want(strings.Contains(s.GPUs, "{gpus}"), "executor.slurm.gpus", "must have {gpus} where sbatch wants their number")
 }

@@ -84,7 +84,7 @@ type Config struct {
 	// The built-in executors.
 	Executor Executor `key:"executor"`
 
-	// Engines that run workflows on the node's machine; they need the process executor.
+	// Engines that run workflows, in the configuration of an executor process or slurm.
 	// cwltool, toil-cwl-runner and snakemake are known, and taken where they are
 	// installed: of these, an entry has only what differs.
 	Engines []Engine `key:"engines"`
@@ -344,6 +344,10 @@ type Process struct {
 	OutputRetention time.Duration `key:"outputRetention" min:"1m" max:"87600h"`
 	// Whether programs may use the network; only bubblewrap can forbid it.
 	Network bool `key:"network"`
+	// The IP address of this machine at which the node reaches the ports of programs, such as
+	// notebooks. The node of a separate executor must allow it (connect.networks). Default:
+	// 127.0.0.1 for a built-in executor; a separate one has no ports.
+	Address string `key:"address" example:"10.20.0.7"`
 }
 
 // Docker is how the Docker executor works.

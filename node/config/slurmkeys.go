@@ -41,6 +41,9 @@ type Slurm struct {
 	// Whether the machines of the cluster have Jupyter, where notebooks.path says. With networks,
 	// users can then open notebooks that name no image.
 	Jupyter bool `key:"jupyter"`
+	// Whether the machines of the cluster have the workflow engines of this machine, at the same
+	// paths, and bubblewrap. Engines that send steps must also reach the node from there.
+	Workflows bool `key:"workflows"`
 	// Where starling is on the machines of the cluster. Default: this program copies itself
 	// into the directory.
 	Program string `key:"program" example:"/shared/bin/starling"`

@@ -21,6 +21,8 @@ const (
 	Directory = "/work"
 	// Port is the one at which it is reached, and so the name of its connector.
 	Port = 8888
+	// TokenVariable, in its environment, has the token that it wants to see.
+	TokenVariable = "JUPYTER_TOKEN"
 )
 
 // Path is where a session's notebook is seen, at every node.
@@ -82,7 +84,7 @@ func (s Site) Program(n *ivoa.JupyterNotebook, session, attempt identity.UUID) i
 		idle, _ = ivoa.ParseDuration(n.Idle) // the request was read before
 	}
 	maps.Copy(environment, map[string]string{
-		"JUPYTER_TOKEN":     s.Key.token(session, attempt),
+		TokenVariable:       s.Key.token(session, attempt),
 		"NOTEBOOK_BASE":     Path(session),
 		"NOTEBOOK_LOCATION": n.Location,
 		"NOTEBOOK_IDLE":     strconv.Itoa(int(idle.Seconds())),

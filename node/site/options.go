@@ -110,8 +110,8 @@ type Options struct {
 	Catalogues *catalogue.Finder
 	// Cache keeps data that sessions here have read; nil: there is none.
 	Cache *cache.Cache
-	// Workflows has the engines that run workflows here; nil: there are none.
-	Workflows *workflow.Site
+	// Workflows is what the engines of workflows need of the node.
+	Workflows workflow.Site
 	// Software finds the images of programs that requests name; nil: there are no such names.
 	Software *software.Finder
 	// Notebooks says how notebooks are started here.

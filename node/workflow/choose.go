@@ -3,6 +3,7 @@ package workflow
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"starling/api/ivoa"
@@ -15,7 +16,9 @@ func Choose(engines []Engine, w *ivoa.Workflow) (Engine, error) {
 	var names []string
 	var unfit error
 	for _, e := range engines {
-		names = append(names, e.Name+" ("+e.Type+")")
+		if name := e.Name + " (" + e.Type + ")"; !slices.Contains(names, name) { // several executors may have it
+			names = append(names, name)
+		}
 		switch {
 		case w.Engine != "" && !strings.EqualFold(w.Engine, e.Name):
 		case w.Type != "" && !e.Takes(w.Type):

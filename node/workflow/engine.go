@@ -55,6 +55,9 @@ func (e Engine) SendsSteps() bool {
 	return e.mentions(wordTES)
 }
 
+// NeedsHome reports whether it works in its user's home, or gets the token that opens it.
+func (e Engine) NeedsHome() bool { return e.SendsSteps() || e.mentions(wordToken) }
+
 // RunsContainers reports whether it runs steps in the containers that they name. All CWL engines
 // have the same option against that.
 func (e Engine) RunsContainers() bool { return !e.mentions("--no-container") }

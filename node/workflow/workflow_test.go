@@ -155,16 +155,19 @@ func TestATokenIsForOneAttempt(t *testing.T) {
 }
 
 func TestEnginesAreLookedForWhereTheyAreFound(t *testing.T) {
-	site := NewSite("test", []Engine{
+	configured := []Engine{
 		{Name: "there", Type: "A", Command: []string{"sh", "{workflow}"}, Version: []string{"echo", "this is", "1.2.3"}},
-		{Name: "lacking", Type: "B", Command: []string{"sh", "{workflow}"}, Needs: []string{"false"}},
+		{Name: "lacking", Type: "B", Command: []string{"sh", "{workflow}"}, Needs: []string{"sh", "-c", "echo no Java; false"}},
 		{Name: "away", Type: "C", Command: []string{"no-such-engine", "{workflow}"}},
-	}, "http://node", Key{})
-	engines := site.Engines(t.Context())
-	require.Len(t, engines, 1)
-	assert.Equal(t, "there", engines[0].Name)
-	assert.Equal(t, "1.2.3", site.Version(t.Context(), engines[0]))
-	assert.True(t, site.Any())
-	assert.False(t, (*Site)(nil).Any())
-	assert.Empty(t, (*Site)(nil).Engines(t.Context()))
+	}
+	for _, known := range Known() {
+		configured = append(configured, Engine{Name: known.Name, Command: []string{"/nonexistent"}})
+	}
+	found := Find(t.Context(), configured)
+	require.Len(t, found, 2)
+	assert.Equal(t, "1.2.3", found[0].Release)
+	require.Len(t, Usable(found), 1)
+	assert.Equal(t, "there", Usable(found)[0].Name)
+	assert.Equal(t, "its lacking can't be used: no Java", Unusable(found, "B"))
+	assert.Empty(t, Unusable(found, "A"))
 }

@@ -16,6 +16,7 @@ import (
 	"starling/node/executor"
 	"starling/node/executor/process"
 	"starling/node/executor/simulator"
+	"starling/node/notebook"
 )
 
 // A Backend runs the work of an executor, built into a node or in a process of its
@@ -62,7 +63,21 @@ func NewBackend(name string, c config.Config, client *despatch.Client, log *slog
 		return nil, errors.Join(err, b.Close())
 	}
 	registerStaging(&b.Registration, name, c, log)
+	registerNodesDisk(&b.Registration, name, c)
 	return b, nil
+}
+
+// registerNodesDisk adds what a built-in executor can do without a shared directory, since its files are the node's.
+func registerNodesDisk(r *despatch.Registration, backend string, c config.Config) {
+	if c.Shared.Separate() {
+		return
+	}
+	if r.Shared == nil && (!Elsewhere(backend) || batchSystems()[backend].shares) {
+		r.Kinds = append(r.Kinds, despatch.KindKeptStorage)
+	}
+	if !r.Simulated && !Elsewhere(backend) && !r.OtherPaths {
+		r.Kinds = append(r.Kinds, despatch.KindLive)
+	}
 }
 
 // Close ends what the backend began, but for the work that can go on without it.
@@ -77,6 +92,7 @@ func newProcess(c config.Config, area string, client *despatch.Client, log *slog
 	o := processOptions(c, log)
 	o.Root, o.Shim, o.Stager = root, []string{"/proc/self/exe", "shim"}, newStager(c, client, stops)
 	o.GPUs, o.LowerPriority, o.Attempts = gpus(c, log), true, area
+	o.Host = portsHost(c)
 	backend, err := process.New(o)
 	if err != nil {
 		return nil, despatch.Registration{}, err
@@ -96,6 +112,10 @@ func newProcess(c config.Config, area string, client *despatch.Client, log *slog
 		Shells:      true,
 		Attributes:  backend.GPUs.Attributes(),
 		Shared:      sharing(backend.Attempts),
+		Engines:     findEngines(c, backend.SamePaths()),
+	}
+	if o.Host != "" {
+		registerPorts(&registration, []string{o.Host}, notebook.Site{Path: c.Notebooks.Path}.Installed(), c)
 	}
 	fabric, err := backend.Fabric()
 	if err != nil {

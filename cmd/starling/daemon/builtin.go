@@ -11,14 +11,10 @@ import (
 
 	"starling/api"
 	"starling/api/despatch"
-	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/tracing"
 	"starling/node/config"
 	"starling/node/executor"
-	"starling/node/executor/process"
-	"starling/node/notebook"
-	"starling/node/workflow"
 )
 
 // headStart is how long the node's first listening waits for its executors. It
@@ -28,16 +24,15 @@ const headStart = 5 * time.Second
 // startExecutors starts the built-in executors, and waits until they have
 // registered. They speak the despatch protocol as any other executor does,
 // straight to the handlers.
-func startExecutors(ctx context.Context, o Options, engines *workflow.Site, server *api.Server, tracer *tracing.Tracer, stops *stack) error {
+func startExecutors(ctx context.Context, o Options, server *api.Server, tracer *tracing.Tracer, stops *stack) error {
 	c, log := o.Config, o.Log
 	client := &despatch.Client{
 		Base: "http://" + c.HTTP,
 		HTTP: &http.Client{Transport: server.Local(identity.Caller{User: c.Name, Roles: []identity.Role{identity.RoleBuiltIn}})},
 	}
-	ctx, cancel := context.WithTimeout(ctx, headStart)
-	defer cancel()
+	left := headStart
 	for _, name := range c.Executors {
-		its, system := c, batchSystems()[name]
+		its := c
 		if Elsewhere(name) {
 			its.Capacity = config.Capacity{} // that of this machine is no limit
 		}
@@ -48,21 +43,6 @@ func startExecutors(ctx context.Context, o Options, engines *workflow.Site, serv
 		stops.push(backend.Close)
 		registration := backend.Registration
 		registration.Name = name
-		if registration.Shared == nil && (!Elsewhere(name) || system.shares) { // what it keeps the node can serve, since it lies where it can read it
-			registration.Kinds = append(registration.Kinds, despatch.KindKeptStorage)
-		}
-		if name != "simulator" && !Elsewhere(name) && !registration.OtherPaths {
-			registration.Kinds = append(registration.Kinds, despatch.KindLive)
-		}
-		if name == "process" && engines.Any() {
-			registration.Kinds = append(registration.Kinds, ivoa.KindWorkflow)
-		}
-		if name == "process" && c.Executor.Process.Network { // else nobody reaches their ports
-			registration.Kinds, registration.Origins = append(registration.Kinds, despatch.KindPorts), []string{process.Host}
-			if (notebook.Site{Path: c.Notebooks.Path}).Installed() {
-				registration.Kinds = append(registration.Kinds, ivoa.KindJupyterNotebook)
-			}
-		}
 		e, err := executor.New(executor.Options{
 			Client: client, Registration: registration, Backend: backend.Works,
 			Spool: filepath.Join(c.Data, SpoolDir, name), Logger: log, Tracer: tracer,
@@ -71,11 +51,15 @@ func startExecutors(ctx context.Context, o Options, engines *workflow.Site, serv
 			return err
 		}
 		run(e, name, log, stops)
+		began := time.Now()
+		waiting, cancel := context.WithTimeout(ctx, left)
 		select {
 		case <-e.Registered():
-		case <-ctx.Done():
+		case <-waiting.Done():
 			log.Warn("the node begins before a built-in executor has registered", "executor", name)
 		}
+		cancel()
+		left -= time.Since(began)
 	}
 	return nil
 }

@@ -1,29 +1,36 @@
 package daemon
 
 import (
-	"slices"
+	"cmp"
+	"context"
 
+	"starling/api/despatch"
 	"starling/federation/identity"
 	"starling/node/config"
 	"starling/node/credentials"
 	"starling/node/workflow"
 )
 
-// openEngines finds the engines that run workflows on this machine; nil where no programs run.
-func openEngines(c config.Config) (*workflow.Site, error) {
-	if !slices.Contains(c.Executors, "process") {
-		return nil, nil
-	}
+// openWorkflows says what engines need of this node.
+func openWorkflows(c config.Config) (workflow.Site, error) {
 	key, err := credentials.Derive(c.Data, "workflow engines")
-	if err != nil {
-		return nil, err
-	}
-	var engines []workflow.Engine
+	return workflow.Site{Node: identity.NodeName(c.Name), TES: c.URL, Key: key}, err
+}
+
+// findEngines finds this machine's workflow engines, for an executor that runs processes.
+func findEngines(c config.Config, sandboxed bool) []despatch.Engine {
+	var configured []workflow.Engine
 	for _, e := range c.Engines {
-		engines = append(engines, workflow.Engine(e))
+		configured = append(configured, workflow.Engine(e))
 	}
-	engines = slices.DeleteFunc(workflow.Complete(engines), func(e workflow.Engine) bool {
-		return e.SendsSteps() && !c.Executor.Process.Network // it couldn't reach the node
-	})
-	return workflow.NewSite(identity.NodeName(c.Name), engines, c.URL, key), nil
+	found := workflow.Find(context.Background(), configured)
+	for i, e := range found {
+		switch {
+		case !sandboxed:
+			found[i].Unusable = cmp.Or(e.Unusable, "its executor doesn't use bubblewrap")
+		case workflow.Of(e).SendsSteps() && !c.Executor.Process.Network:
+			found[i].Unusable = cmp.Or(e.Unusable, "it sends steps, and programs have no network (executor.process.network)")
+		}
+	}
+	return found
 }

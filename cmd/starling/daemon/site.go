@@ -39,7 +39,6 @@ import (
 	layout "starling/node/data/shared"
 	"starling/node/site"
 	"starling/node/store"
-	"starling/node/workflow"
 )
 
 // What a node keeps in its data directory, beside consensus.StateFile and the
@@ -177,15 +176,11 @@ func Open(ctx context.Context, o Options) (_ *Node, err error) {
 	if err != nil {
 		return nil, err
 	}
-	engines, err := openEngines(c)
-	if err != nil {
-		return nil, err
-	}
 	catalogues, err := openCatalogues(o, stops)
 	if err != nil {
 		return nil, err
 	}
-	broker, err := startBroker(o, sessions, n.shared, known, tokens, catalogues, engines, spans.Tracer(), metrics, stops)
+	broker, err := startBroker(o, sessions, n.shared, known, tokens, catalogues, spans.Tracer(), metrics, stops)
 	if err != nil {
 		return nil, err
 	}
@@ -199,7 +194,7 @@ func Open(ctx context.Context, o Options) (_ *Node, err error) {
 	warnings := func() []string {
 		return slices.Concat(keys.reloader.Troubles(), known.troubles(), reload.troubles(), broker.Names.Warnings())
 	}
-	server, err := newServer(o, broker, engines, n.shared, warnings, known, spans.Tracer(), metrics)
+	server, err := newServer(o, broker, n.shared, warnings, known, spans.Tracer(), metrics)
 	if err != nil {
 		return nil, err
 	}
@@ -207,7 +202,7 @@ func Open(ctx context.Context, o Options) (_ *Node, err error) {
 	// The executors come first, so that nobody is told that there are none. They
 	// need no port; but they go early too, while it still answers.
 	var executors stack
-	err = startExecutors(ctx, o, engines, server, spans.Tracer(), &executors)
+	err = startExecutors(ctx, o, server, spans.Tracer(), &executors)
 	if err != nil {
 		return nil, errors.Join(err, executors.unwind())
 	}
@@ -283,7 +278,7 @@ func openStore(o Options, metrics prometheus.Registerer, stops *stack) (*store.S
 }
 
 // startBroker starts the broker.
-func startBroker(o Options, sessions *store.Store, shared *record, known *trust, tokens *credentials.Keeper, catalogues *catalogue.Finder, engines *workflow.Site, tracer *tracing.Tracer, metrics prometheus.Registerer, stops *stack) (*node.Broker, error) {
+func startBroker(o Options, sessions *store.Store, shared *record, known *trust, tokens *credentials.Keeper, catalogues *catalogue.Finder, tracer *tracing.Tracer, metrics prometheus.Registerer, stops *stack) (*node.Broker, error) {
 	c := o.Config
 	terms, err := termsOf(c)
 	if err != nil {
@@ -326,6 +321,10 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 	if err != nil {
 		return nil, err
 	}
+	workflows, err := openWorkflows(c)
+	if err != nil {
+		return nil, err
+	}
 	notebooks, err := openNotebooks(c)
 	if err != nil {
 		return nil, err
@@ -355,7 +354,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 		BuiltIn:  append([]string{}, c.Executors...),
 		Offers:   c.Offers, Sessions: c.Sessions, Site: c.Site, StorageElements: c.StorageElements, Transfers: c.TransferSite(), Costs: terms.Costs, Policy: terms.Policy, Areas: areas, Shared: common, Connect: c.Connect,
 		Network: networkOf(o, shared, known), Brokers: brokers, Delegated: delegatedBy(c, known), PeerKeeper: peerKeeper, OwnKey: known.now.Load().ownKey, Placement: c.Placement, Scheduling: c.Scheduling,
-		Uploads: sent, UploadRetention: c.Uploads.Retention, Credentials: tokens, Cache: kept, Catalogues: catalogues, Workflows: engines, Notebooks: notebooks, UserFiles: own, UserFileLimits: c.UserFiles,
+		Uploads: sent, UploadRetention: c.Uploads.Retention, Credentials: tokens, Cache: kept, Catalogues: catalogues, Workflows: workflows, Notebooks: notebooks, UserFiles: own, UserFileLimits: c.UserFiles,
 		Results: c.Results, Rucio: rucioTargets(o), Outbound: outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Now: o.Now},
 		Home: home, Stores: c.Stores, GrantKey: grantKey, Software: openSoftware(o, tokens, stops), RunRetention: c.Executor.Process.OutputRetention,
 		Data: data, BatchAreas: batchAreas, FreeSpace: o.Disk.freeForJobs,
@@ -370,7 +369,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 }
 
 // newServer makes the HTTP server of a broker.
-func newServer(o Options, broker *node.Broker, engines *workflow.Site, shared *record, warnings func() []string, known *trust, tracer *tracing.Tracer, metrics *prometheus.Registry) (*api.Server, error) {
+func newServer(o Options, broker *node.Broker, shared *record, warnings func() []string, known *trust, tracer *tracing.Tracer, metrics *prometheus.Registry) (*api.Server, error) {
 	c := o.Config
 	proxies, err := networks(c.Proxies)
 	if err != nil {
@@ -379,7 +378,7 @@ func newServer(o Options, broker *node.Broker, engines *workflow.Site, shared *r
 	limits := ivoa.DefaultLimits()
 	limits.Bytes, limits.Entries, limits.Depth = int(c.Limits.Body), c.Limits.List, c.Limits.Depth
 	options := api.Options{
-		Broker: api.BrokerOf(broker), Authenticator: known, Issuers: known.now.Load().issuers, Engines: engines, Stores: broker.Stores,
+		Broker: api.BrokerOf(broker), Authenticator: known, Issuers: known.now.Load().issuers, Engines: broker.Dispatch.Engines, Stores: broker.Stores,
 		BaseURL: c.URL, Node: identity.NodeName(c.Name), Version: o.Version, Dev: c.Dev, TrustedProxies: proxies,
 		PagesURL: c.Connect.URL, TrustPages: c.Connect.TrustPages,
 		Limits: api.Limits{

@@ -73,13 +73,8 @@ func openSlurm(c config.Config, area string, log *slog.Logger) (batch.Options, d
 		programs.Containers, programs.ImageDirectories = rootless.Runtime(s.Containers), s.ImageDirectories
 		kinds = append(kinds, programs.Containers.Kinds()...)
 	}
-	var origins []string
-	if len(s.Networks) > 0 && c.Executor.Process.Network {
-		origins, programs.Networks = s.Networks, s.Networks
-		kinds = append(kinds, despatch.KindPorts)
-		if s.Jupyter {
-			kinds = append(kinds, ivoa.KindJupyterNotebook)
-		}
+	if c.Executor.Process.Network {
+		programs.Networks = s.Networks
 	}
 	system, err := slurm.New(slurm.Options{
 		Program: program, Root: cmp.Or(area, s.Directory), Storage: max(1, int64(free/10*9/uint64(config.GiB))), Config: s.Config,
@@ -92,11 +87,16 @@ func openSlurm(c config.Config, area string, log *slog.Logger) (batch.Options, d
 	registration := despatch.Registration{
 		Kinds:        kinds,
 		Schemes:      []string{"http", "https", despatch.SchemeSent},
-		Origins:      origins,
 		Checkpoints:  true,
 		MountsByName: s.Containers != "",
 
 		ImageDirectories: s.ImageDirectories,
+	}
+	if len(programs.Networks) > 0 {
+		registerPorts(&registration, programs.Networks, s.Jupyter, c)
+	}
+	if s.Workflows {
+		registration.Engines = findEngines(c, c.Executor.Process.Bubblewrap != "never")
 	}
 	if len(programs.Gang.Networks) > 0 { // the survey counts the machines
 		registerGangs(&registration, &despatch.Fabric{}, len(programs.Images) > 0 && s.Containers == "")

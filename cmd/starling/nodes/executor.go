@@ -56,9 +56,9 @@ stop or a crash, start the executor again: it continues where it was. Programs
 and containers keep running in the meantime. With --finish, the executor waits
 for them before it stops. Another Ctrl-C, a second later, stops it at once.
 
-The keys executor.*, shared.*, outbound.*, capacity.*, log.* and tracing.* of a
-node's configuration also apply here. starling config prints them.
-sessions.grace is the node's, unless it is set here.`,
+The keys executor.*, shared.*, outbound.*, capacity.*, engines, notebooks.path,
+log.* and tracing.* of a node's configuration also apply here. starling config
+prints them. sessions.grace is the node's, unless it is set here.`,
 		Example: `  starling token --user lab-7 --roles executor --data ./starling-data > token
   chmod 600 token
   starling executor --node https://broker.example.org --token-file token \
@@ -148,7 +148,7 @@ func work(a *cli.App, ctx context.Context, r remote, c config.Config, log *slog.
 	}
 	defer func() { err = errors.Join(err, backend.Close()) }()
 	registration := backend.Registration
-	if registration.Kinds, err = chosen(registration.Kinds, r.kinds); err != nil {
+	if err := narrow(&registration, r.kinds); err != nil {
 		return err
 	}
 	registration.Name, registration.Windows = r.name, r.windows
@@ -190,6 +190,20 @@ func stopping(e *executor.Executor, finish bool, log *slog.Logger, leave func())
 	}
 	log.Info("the executor stops; running programs continue, and the next start finds them", "running", e.Running())
 	leave()
+}
+
+// narrow applies --kinds. Engines stand for the kind of workflows, which the node adds itself.
+func narrow(r *despatch.Registration, asked []string) error {
+	all := r.Kinds
+	if len(r.Engines) > 0 {
+		all = append(slices.Clone(all), ivoa.KindWorkflow)
+	}
+	kinds, err := chosen(all, asked)
+	if !slices.Contains(kinds, ivoa.KindWorkflow) {
+		r.Engines = nil
+	}
+	r.Kinds = slices.DeleteFunc(kinds, func(kind string) bool { return kind == ivoa.KindWorkflow && len(kinds) > 1 })
+	return err
 }
 
 // chosen picks those kinds that were asked for, by their whole or short names.

@@ -84,7 +84,7 @@ dask() {
 	prints 2 exec --machines 2 --dask -- python3 -c 'from distributed import Client; print(len(Client().nthreads()))'
 }
 
-# From here on the node runs jobs itself, as workflows and notebooks need.
+# From here on the node runs jobs itself.
 own_executor() {
 	systemctl stop starling-executor starling-second
 	install -D -m 644 -t /etc/systemd/system/starling.service.d "$units/starling-process.conf"

@@ -164,12 +164,13 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 
 func (f *federation) setUpBackend(t *testing.T, s *site, data string) {
 	const capacity = "--capacity=cores=128,memory=256,storage=1000"
+	f.trustInEngines(t, s)
 	s.executor.Arguments = append(s.executor.Arguments, map[string][]string{
-		"process": {capacity},
+		"process": {capacity, "--set=executor.process.address=127.0.0.1", "--set=executor.process.images=python:3.*"},
 		"docker":  {capacity, "--connectors", "--set=executor.docker.pull=false"},
 		"slurm": {
 			"--set=executor.slurm.config=" + f.slurm.Config, "--set=executor.slurm.callsPerMinute=1200",
-			"--set=executor.slurm.networks=127.0.0.0/8", "--set=executor.process.images=python:3.*",
+			"--set=executor.slurm.networks=127.0.0.0/8", "--set=executor.process.images=python:3.*", "--set=executor.slurm.workflows=true",
 		},
 	}[s.backend]...)
 	if s.backend == "slurm" && s.shared == "" {
@@ -180,6 +181,17 @@ func (f *federation) setUpBackend(t *testing.T, s *site, data string) {
 		require.NoError(t, err)
 		user.Groups = []uint32{socket.Sys().(*syscall.Stat_t).Gid}
 	}
+}
+
+// trustInEngines follows docs/configure/workflows.md for a node whose certificate is of no public CA.
+func (f *federation) trustInEngines(t *testing.T, s *site) {
+	dir, err := os.MkdirTemp("/var/tmp", "reference") // jobs have a /tmp of their own
+	require.NoError(t, errors.Join(err, os.Chmod(dir, 0o755)))
+	t.Cleanup(func() { assert.NoError(t, os.RemoveAll(dir)) })
+	config := filepath.Join(s.etc, "executor.yaml")
+	write(t, dir+"/ca.pem", read(t, s.etc, "tls.pem"))
+	write(t, config, read(t, config)+"engines: [{name: cwltool-tes, environment: {REQUESTS_CA_BUNDLE: "+dir+"/ca.pem}}]\n")
+	s.executor.Arguments = append(s.executor.Arguments, "--set=executor.process.visible="+dir)
 }
 
 // unit stands for one of systemd: a user, and its directory. Who isn't root runs it herself.

@@ -39,7 +39,7 @@ func TestPromise12And21TheManualIsTrueAtEverySite(t *testing.T) {
 				}
 			})
 			together, alone := table{}, table{}
-			for _, r := range slices.Concat(rows, sharedRows) {
+			for _, r := range slices.Concat(rows, sharedRows, engineRows) {
 				for _, s := range f.sites {
 					if r.only != "" && !strings.Contains(r.only, s.backend) || delegation != "auto" && !r.federated {
 						continue

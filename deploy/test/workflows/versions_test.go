@@ -19,9 +19,8 @@ func TestOnlyVersionsOfSnakemakeThatWorkAreOffered(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		put(t, dir, map[string]string{"snakemake-" + version + ".dist-info/METADATA": "Name: snakemake\nVersion: " + version + "\n"})
-		engines := workflow.Complete([]workflow.Engine{{Name: "snakemake", Environment: map[string]string{"PYTHONPATH": dir + ":" + modules, "PATH": "/usr/bin"}}})
-		site := workflow.NewSite("a", engines[:1], "", workflow.Key{})
-		assert.Equal(t, why, site.Unusable(t.Context(), "SMK"), version)
-		assert.Equal(t, why == "", len(site.Engines(t.Context())) == 1, version)
+		found := workflow.Find(t.Context(), []workflow.Engine{{Name: "snakemake", Environment: map[string]string{"PYTHONPATH": dir + ":" + modules, "PATH": "/usr/bin"}}})[:1]
+		assert.Equal(t, why, workflow.Unusable(found, "SMK"), version)
+		assert.Equal(t, why == "", len(workflow.Usable(found)) == 1, version)
 	}
 }

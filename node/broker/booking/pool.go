@@ -120,6 +120,9 @@ func (e *Executor) Stages(needs string) bool {
 	if needs == request.ByDescriptor {
 		return !r.MountsByName
 	}
+	if kind == ivoa.KindWorkflow && located {
+		return slices.ContainsFunc(r.Engines, func(has despatch.Engine) bool { return has.Name == other && has.Unusable == "" })
+	}
 	if kind == despatch.KindLive && slices.Contains(r.Live, other) {
 		return true
 	}

@@ -222,19 +222,19 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 	}
 	var start *workflow.Start
 	if w, is := asked.Executable.(*ivoa.Workflow); is {
-		if start, err = svc.Workflows.Start(ctx, w, s.ID, s.Attempt.Ref, s.Plan.Cores, s.Plan.Memory); err != nil {
+		if start, err = svc.startEngine(s, w); err != nil {
 			svc.giveUp(s.Attempt.Ref, "couldn't start: "+err.Error())
 			return nil, err
 		}
 	}
-	isNotebook := svc.startNotebook(s, asked)
+	secrets, isNotebook := svc.startNotebook(s, asked)
 	sequence, err := request.SequenceOf(s, asked, start)
 	if err != nil {
 		svc.giveUp(s.Attempt.Ref, "couldn't start: its request can't be turned into actions for the executor")
 		return nil, err
 	}
 	if isNotebook {
-		request.KeepWork(sequence)
+		request.CompleteNotebook(sequence, secrets)
 	}
 	if sequence, err = svc.routeInputs(s, asked, sequence); err != nil {
 		svc.giveUp(s.Attempt.Ref, "couldn't start: "+err.Error())

@@ -62,6 +62,7 @@ func (svc *Service) Register(ctx context.Context, caller identity.Caller, r desp
 	if err := svc.checkShared(&r); err != nil {
 		return answer, false, err
 	}
+	admitEngines(builtIn, &r)
 	if err := svc.checkRunTokens(builtIn, r.Kinds); err != nil {
 		return answer, false, err
 	}
@@ -119,6 +120,8 @@ func checkRegistration(r despatch.Registration) error {
 		return invalid("/listedImages", "%d images; at most %d", len(r.ListedImages), despatch.MaxListedImages)
 	case len(r.ImageDirectories) > maxKinds:
 		return invalid("/imageDirectories", "%d directories; at most %d", len(r.ImageDirectories), maxKinds)
+	case len(r.Engines) > maxKinds:
+		return invalid("/engines", "%d engines; at most %d", len(r.Engines), maxKinds)
 	case len(r.Trouble) > maxTrouble:
 		return invalid("/trouble", "%d bytes; at most %d", len(r.Trouble), maxTrouble)
 	case len(r.Expected) > maxExpected:

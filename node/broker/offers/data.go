@@ -15,6 +15,7 @@ import (
 	"starling/node/broker/request"
 	"starling/node/config"
 	"starling/node/engine"
+	"starling/node/workflow"
 	"starling/scheduling"
 )
 
@@ -32,7 +33,8 @@ func (svc *Service) Known(ctx context.Context, caller identity.Caller, req *ivoa
 		}
 	}
 	if w, is := req.Executable.(*ivoa.Workflow); is {
-		known.Engines, known.Unusable = svc.Workflows.Engines(ctx), svc.Workflows.Unusable(ctx, w.Type)
+		engines := svc.dispatch.Engines()
+		known.Engines, known.Unusable = workflow.Usable(engines), workflow.Unusable(engines, w.Type)
 		known.MayRunImage = svc.mayRunImage
 	}
 	return known

@@ -40,10 +40,15 @@ func (j *judge) notebook(n *ivoa.JupyterNotebook) {
 	}
 }
 
-// KeepWork gives a notebook a volume for what its user makes, where the request has none.
-func KeepWork(sequence []despatch.Action) {
+// CompleteNotebook gives a notebook its secrets, and a volume for what its user makes, where the request has none.
+func CompleteNotebook(sequence []despatch.Action, secrets map[string]despatch.Token) {
 	for _, action := range sequence {
-		if run := action.Run; run != nil && !slices.ContainsFunc(run.Volumes, func(v despatch.Volume) bool { return v.Path == notebook.Directory }) {
+		run := action.Run
+		if run == nil {
+			continue
+		}
+		run.Secrets = secrets
+		if !slices.ContainsFunc(run.Volumes, func(v despatch.Volume) bool { return v.Path == notebook.Directory }) {
 			run.Volumes = append(run.Volumes, despatch.Volume{Path: notebook.Directory, Mode: despatch.ReadWrite})
 		}
 	}

@@ -33,7 +33,7 @@ func (r *reader) sharedMounts(d ivoa.DataResource) int {
 func (r *reader) mountsByName(e despatch.Registration) bool {
 	return e.MountsByName && slices.ContainsFunc(programs(r.Request.Executable), func(p programAt) bool {
 		switch e := p.Executable.(type) {
-		case *ivoa.Process:
+		case *ivoa.Process, *ivoa.Workflow:
 			return false
 		case *ivoa.JupyterNotebook:
 			return e.Image != nil

@@ -72,6 +72,7 @@ func (r *reader) workflow(w *ivoa.Workflow) {
 	if w.Containers == ivoa.ContainersHinted && !engine.RunsContainers() {
 		r.remark(ivoa.MessageNotSupported, "{engine} ignores the containers among the workflow's hints, and runs the site's own programs: the engine cwltool-tes uses them", "engine", engine.Name)
 	}
+	r.DataKinds = AddOnce(r.DataKinds, EngineNeed(engine.Name))
 	for _, f := range beside(w, engine) {
 		r.beside = append(r.beside, f.data)
 	}
@@ -83,6 +84,9 @@ func (r *reader) workflow(w *ivoa.Workflow) {
 		}
 	}
 }
+
+// EngineNeed is the need for an executor that has an engine. Earlier releases take it for that of workflows.
+func EngineNeed(name string) string { return ivoa.KindWorkflow + LocatedAt + name }
 
 // stepImages refuses a workflow that would fail when it comes to a step's container.
 func (r *reader) stepImages(images []string) {

@@ -53,9 +53,6 @@ var errEnded = problem.New(problem.CodeForbidden, "this token is for a run that 
 
 // Caller is on whose behalf an engine asks that shows a token: its user, for the run alone.
 func (svc *Service) Caller(token string) (caller identity.Caller, err error) {
-	if svc.Workflows == nil {
-		return caller, errEnded
-	}
 	session, attempt, known := svc.Workflows.Key.Read(token)
 	if !known {
 		return caller, errEnded

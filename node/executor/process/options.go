@@ -63,6 +63,8 @@ type Options struct {
 	// Networks are where the machines on which Prepare's programs run have addresses at which
 	// users reach them, as outbound.ParseRange reads them. Without any, nobody reaches them.
 	Networks []string
+	// Host is the address of this machine at which programs listen for users: 127.0.0.1.
+	Host string
 	// Gang says how sessions on several machines are connected.
 	Gang GangOptions
 	// UnshareNetwork takes the network from sandboxed programs.
@@ -90,6 +92,7 @@ type GangOptions struct {
 
 func (o Options) withDefaults() Options {
 	o.Sandbox = cmp.Or(o.Sandbox, SandboxAuto)
+	o.Host = cmp.Or(o.Host, Host)
 	o.Processes = cmp.Or(o.Processes, 4096)
 	o.Logger = cmp.Or(o.Logger, slog.Default())
 	return o

@@ -32,7 +32,7 @@ func (e *Executable) reached() []Port {
 	return slices.DeleteFunc(slices.Clone(e.Network.Ports), func(p Port) bool { return p.Access != nil && !*p.Access })
 }
 
-// Host is where programs listen: who uses them comes by way of the node, on the same machine.
+// Host is where programs listen by default: who uses them comes by way of the node, on the same machine.
 const Host = "127.0.0.1"
 
 // The ports that are given to programs. They lie below those that the kernel chooses for
@@ -83,14 +83,14 @@ func (p *ports) free(port int) {
 // lead gives a program its ports, and returns the connectors to them.
 func (j *job) lead(e *Executable) (connectors []despatch.Connector, err error) {
 	for _, port := range e.reached() {
-		given, err := j.ports.take(Host)
+		given, err := j.ports.take(j.Backend.Host)
 		if err != nil {
 			return nil, err
 		}
 		j.given = append(j.given, given)
-		e.listenAt(Host, port.name(), given)
+		e.listenAt(j.Backend.Host, port.name(), given)
 		c := port.connector()
-		c.Origin = strings.ToLower(c.Protocol) + "://" + net.JoinHostPort(Host, strconv.Itoa(given))
+		c.Origin = strings.ToLower(c.Protocol) + "://" + net.JoinHostPort(j.Backend.Host, strconv.Itoa(given))
 		connectors = append(connectors, c)
 	}
 	return connectors, nil
