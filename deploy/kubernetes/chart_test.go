@@ -172,3 +172,21 @@ func TestTheExampleForArgoCDNamesTheChart(t *testing.T) {
 	require.NoError(t, err)
 	assert.Contains(t, string(helm(t, string(values))), "registry.example.org/starling:v0.2.0")
 }
+
+func TestTheChartMakesAClaimForASharedDirectory(t *testing.T) {
+	made := map[string][]byte{}
+	for _, m := range rendered(t, "site: {shared: {directory: /srv/shared}}") {
+		made[m.Kind+" "+m.Metadata.Name] = m.text
+	}
+	assert.Contains(t, string(made["PersistentVolumeClaim starling-shared"]), "ReadWriteMany")
+	for _, line := range []string{"{name: shared, mountPath: /srv/shared}", "{claimName: starling-shared}"} {
+		assert.Contains(t, string(made["StatefulSet starling"]), line)
+	}
+	var values struct{ Data map[string]string }
+	require.NoError(t, yaml.Unmarshal(made["ConfigMap starling-site"], &values))
+	path := filepath.Join(t.TempDir(), "site.yaml")
+	require.NoError(t, os.WriteFile(path, []byte(values.Data["site.yaml"]), 0o600))
+	c, err := config.Load(config.Sources{File: path, Host: "elsewhere", Serve: true})
+	require.NoError(t, err)
+	assert.Equal(t, []config.DataClaim{{Claim: "starling-shared", Directory: c.Shared.Directory}}, c.Executor.Kubernetes.DataClaims)
+}

@@ -9,8 +9,8 @@ type Kubernetes struct {
 	Claim string `key:"claim" example:"starling-sessions"`
 	// Where this program has the claim. Nothing else may use it.
 	Directory string `key:"directory" example:"/srv/sessions"`
-	// The claims that hold storage elements and stores, for reading in place. This program
-	// mounts each at the directory of its element or store.
+	// The claims that hold shared.directory, storage elements and stores, which pods then use
+	// in place. This program mounts each at that directory.
 	DataClaims []DataClaim `key:"dataClaims"`
 	// The namespace of the jobs. Default: that of the service account, or of the context.
 	Namespace string `key:"namespace" example:"starling-jobs"`
@@ -51,6 +51,6 @@ type Kubernetes struct {
 type DataClaim struct {
 	// Its name.
 	Claim string `key:"claim"`
-	// The directory of the storage element or store that it holds.
+	// The shared directory, or that of the storage element or store that it holds.
 	Directory string `key:"directory"`
 }

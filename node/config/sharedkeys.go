@@ -45,6 +45,11 @@ func (k checker) shared(c *Config) {
 	k.want(filepath.IsAbs(dir) && filepath.Clean(dir) == dir && dir != "/", key, "must be an absolute path without a slash at its end, as /lustre/starling is")
 	data, _ := filepath.Abs(c.Data)
 	k.want(!holds(dir, data), key, "holds the data directory %s, whose keys must stay outside", data)
+	for _, own := range []struct{ key, dir string }{{"slurm", c.Executor.Slurm.Directory}, {"kubernetes", c.Executor.Kubernetes.Directory}} {
+		k.want(own.dir == "" || !holds(own.dir, dir), key, "must lie outside executor.%s.directory, where the executor deletes what is old", own.key)
+	}
+	kube := c.Executor.Kubernetes
+	k.want(!slices.Contains(kube.DataClaims, DataClaim{Claim: kube.Claim, Directory: dir}), key, "needs another claim than executor.kubernetes.claim, where the executor deletes what is old")
 	open := slices.Clone(c.Executor.Process.Visible)
 	for _, s := range c.Stores {
 		open = append(open, s.Directory)

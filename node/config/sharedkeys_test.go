@@ -35,11 +35,21 @@ func TestOnlyANewNodeWithDevGetsASharedDirectory(t *testing.T) {
 
 func TestPromise8TheSharedDirectoryIsNotWhereUsersSeeIt(t *testing.T) {
 	for told, settings := range map[string][]string{
-		"keys must stay outside": {"data", "/lustre/starling/node"},
-		"lies in /lustre":        {"executor.process.visible", "/lustre"},
-		"absolute path":          {"shared.directory", "starling"},
+		"keys must stay outside":                {"data", "/lustre/starling/node"},
+		"lies in /lustre":                       {"executor.process.visible", "/lustre"},
+		"deletes what is old":                   {"executor.slurm.directory", "/lustre/starling"},
+		"outside executor.kubernetes.directory": {"executor.kubernetes.directory", "/lustre"},
+		"absolute path":                         {"shared.directory", "starling"},
 	} {
 		_, err := loadWith(append([]string{"shared.directory", "/lustre/starling"}, settings...)...)
 		assert.ErrorContains(t, err, told)
 	}
+}
+
+func TestTheSharedDirectoryHasAClaimOfItsOwn(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "site.yaml")
+	require.NoError(t, os.WriteFile(file, []byte(`{shared: {directory: /srv/shared},
+executor: {kubernetes: {claim: one, directory: /srv/sessions, dataClaims: [{claim: one, directory: /srv/shared}]}}}`), 0o600))
+	_, err := Load(Sources{Host: "lab", File: file})
+	assert.ErrorContains(t, err, "needs another claim")
 }

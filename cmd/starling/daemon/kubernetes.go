@@ -25,13 +25,25 @@ var onKubernetes = batchSystem{
 	open:      openKubernetes,
 	directory: func(c config.Config) string { return c.Executor.Kubernetes.Directory },
 	shares:    true,
+	useShared: func(c *config.Config, _ string) bool { return podsShare(*c, os.Getuid()) },
 }
 
-func openKubernetes(c config.Config, _ string, log *slog.Logger) (batch.Options, despatch.Registration, error) {
+// podsShare reports whether pods can work in the shared directory. They run as the executor's user, unless that is root:
+// then they run as their images' users, whose files the directory's account couldn't be sure to read.
+func podsShare(c config.Config, uid int) bool {
+	return uid != 0 && c.Shared.Directory != "" && dataClaims(c)[c.Shared.Directory] != ""
+}
+
+func openKubernetes(c config.Config, area string, log *slog.Logger) (batch.Options, despatch.Registration, error) {
 	k := c.Executor.Kubernetes
 	var none despatch.Registration
 	if k.Claim == "" || k.Directory == "" {
 		return batch.Options{}, none, errors.New("set executor.kubernetes.claim and executor.kubernetes.directory: jobs work on a claim that this program mounts, too")
+	}
+	if area != "" {
+		if err := os.MkdirAll(area, 0o700); err != nil { // its free space is measured
+			return batch.Options{}, none, err
+		}
 	}
 	access, err := kubernetesAccess(k)
 	if err != nil {
@@ -53,7 +65,7 @@ func openKubernetes(c config.Config, _ string, log *slog.Logger) (batch.Options,
 		program = ""
 	}
 	system, err := kubernetes.New(kubernetes.Options{
-		Program: program, Machines: k.Machines,
+		Program: program, Machines: k.Machines, Attempts: area,
 		Access: access, Claim: k.Claim, DataClaims: dataClaims(c), Mounted: k.Directory, Queue: k.Queue, Capacity: despatch.Capacity(k.Capacity), Dedicated: k.Dedicated, Reachable: len(k.Networks) > 0,
 		GPU: k.GPU, GPULabel: k.GPULabel, Pod: pod, Labels: k.Labels, Annotations: k.Annotations, Pulling: k.Pulling, Logger: log,
 	})
@@ -70,6 +82,8 @@ func openKubernetes(c config.Config, _ string, log *slog.Logger) (batch.Options,
 		Schemes:     []string{"http", "https", despatch.SchemeSent},
 		Origins:     k.Networks,
 		Checkpoints: true,
+
+		MountsByName: area != "",
 	}
 	if k.Machines { // the survey counts them
 		registration.Fabric, registration.Kinds = &despatch.Fabric{}, append(registration.Kinds, despatch.KindGangContainer)

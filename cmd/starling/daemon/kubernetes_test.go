@@ -51,3 +51,28 @@ clusters: [{name: x, cluster: {server: "`+cluster.Access().Config.Host+`"}}], us
 	require.NoError(t, err)
 	assert.Empty(t, jobs)
 }
+
+func TestPodsShareOnlyWhatIsOnAClaimAndOnlyAsTheExecutorsUser(t *testing.T) {
+	c := config.Default(false)
+	c.Shared.Directory = t.TempDir()
+	assert.False(t, podsShare(c, 65532))
+	claimed, other := t.TempDir(), t.TempDir()
+	c.Stores = []config.Store{{Directory: claimed, Mount: true}, {Directory: other, Mount: true}}
+	k := &c.Executor.Kubernetes
+	k.DataClaims = []config.DataClaim{{Claim: "shared", Directory: c.Shared.Directory}, {Claim: "store", Directory: claimed}}
+	assert.False(t, podsShare(c, 0))
+	require.True(t, podsShare(c, 65532))
+
+	k.Claim, k.Directory, k.Kubeconfig = kubernetestest.Claim, t.TempDir(), filepath.Join(t.TempDir(), "kubeconfig")
+	require.NoError(t, os.WriteFile(k.Kubeconfig, []byte(`{current-context: x, contexts: [{name: x, context: {cluster: x, user: x}}],
+clusters: [{name: x, cluster: {server: "`+kubernetestest.New(t, k.Directory).Access().Config.Host+`"}}], users: [{name: x, user: {token: t}}]}`), 0o600))
+	area, log := filepath.Join(c.Shared.Directory, "jobs/x"), slog.New(slog.DiscardHandler)
+	o, r, err := openKubernetes(c, area, log)
+	require.NoError(t, err)
+	t.Cleanup(o.System.(*kubernetes.System).Close)
+	r.Shared = sharing(area)
+	require.NoError(t, registerShared(&r, "kubernetes", c, log))
+	assert.True(t, r.MountsByName)
+	assert.Equal(t, []string{c.Shared.Directory, claimed}, r.Live)
+	assert.Equal(t, []string{c.Shared.Directory}, r.InPlace)
+}

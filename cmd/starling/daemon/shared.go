@@ -71,7 +71,11 @@ func sharing(area string) *despatch.Shared {
 func registerShared(r *despatch.Registration, backend string, c config.Config, log *slog.Logger) (err error) {
 	if r.Shared == nil {
 		if c.Shared.Directory != "" && !r.Simulated {
-			log.Warn("this executor doesn't use shared.directory, which takes a sandbox or containers on machines that have it; its data are copied", "executor", backend)
+			needs := "a sandbox or containers on machines that have it"
+			if backend == "kubernetes" {
+				needs = "a claim for it in executor.kubernetes.dataClaims, and another user than root"
+			}
+			log.Warn("this executor doesn't use shared.directory; its data are copied", "executor", backend, "needs", needs)
 		}
 		return nil
 	}
@@ -81,7 +85,7 @@ func registerShared(r *despatch.Registration, backend string, c config.Config, l
 	}
 	r.Kinds, r.Live = append(r.Kinds, despatch.KindKeptStorage), []string{c.Shared.Directory}
 	for _, s := range c.Stores {
-		if _, missing := os.Stat(s.Directory); s.Mount && missing == nil {
+		if _, missing := os.Stat(s.Directory); s.Mount && missing == nil && (backend != "kubernetes" || dataClaims(c)[s.Directory] != "") {
 			r.Live = append(r.Live, s.Directory)
 		}
 	}

@@ -52,6 +52,10 @@ sessions:                       # files of sessions, which the node shares with 
   size: 1Ti
   storageClass: ""              # one with ReadWriteMany, such as CephFS or NFS
 
+shared:                         # a claim for site.shared.directory, if you set that: homes and results
+  size: 10Ti
+  storageClass: ""              # one with ReadWriteMany
+
 resources:
   requests: {cpu: 500m, memory: 512Mi}
   limits: {memory: 2Gi}         # none of CPU: a throttled leader is no leader

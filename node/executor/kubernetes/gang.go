@@ -67,11 +67,8 @@ func (s *System) withGangAgent(order *batch.Job, e *container.Executable) error 
 // index makes a job one of several pods.
 func (s *System) index(job *kube.Job, order *batch.Job) error {
 	job.Spec.Mode, job.Spec.Completions, job.Spec.Parallelism = "Indexed", order.Despatch.Machines(), order.Despatch.Machines()
-	shared, err := s.part(order.Dir.Join(gangDir))
-	pod := &job.Spec.Template.Spec
-	pod.Containers[0].Mounts = append(pod.Containers[0].Mounts,
-		kube.Mount{Volume: pod.Volumes[0].Name, Path: path.Join(streamsDir, gangDir), Part: shared})
-	return err
+	pod := &job.Spec.Template.Spec.PodSpec
+	return s.bind(pod, &pod.Containers[0], order.Dir.Join(gangDir), path.Join(streamsDir, gangDir), true)
 }
 
 func (s *System) policies() string {

@@ -154,46 +154,39 @@ func literals(all []string) []string {
 	return all
 }
 
-// mount gives the container the volumes of the session, each a part of the claim.
+// mount gives the container the volumes of the session, each a part of a claim.
 func (s *System) mount(spec *kube.PodSpec, c *kube.Container, order *batch.Job, e *container.Executable) error {
 	const claim, memory, home = "claim", "memory", "home"
-	spec.Volumes = []kube.Volume{{Name: claim, Claim: &kube.Claim{Name: s.Claim}}}
-	for _, m := range order.Mounts {
-		if m.Live != nil {
-			return fmt.Errorf("volume /%s: containers of this site can't have a directory that others use, too", m.Path)
-		}
-		part, err := s.part(filepath.Join(order.Dir.Work(), m.Path))
-		if err != nil {
-			return err
-		}
-		c.Mounts = append(c.Mounts, kube.Mount{Volume: claim, Path: "/" + m.Path, Part: part, ReadOnly: !m.Writable})
-	}
-	if err := s.mountInPlace(spec, c, order.State.Placed); err != nil {
+	if err := order.CheckByName(); err != nil {
 		return err
+	}
+	spec.Volumes = []kube.Volume{{Name: claim, Claim: &kube.Claim{Name: s.Claim}}}
+	var unbound error
+	bind := func(from, to string, writable bool) { unbound = cmp.Or(unbound, s.bind(spec, c, from, to, writable)) }
+	for _, m := range order.Mounts {
+		from := filepath.Join(order.Dir.Work(), m.Path)
+		if m.Live != nil {
+			from = m.Live.Root
+		}
+		bind(from, "/"+m.Path, m.Writable)
+	}
+	for _, p := range order.State.Placed {
+		bind(p.Name(), "/"+p.At, false)
 	}
 	c.Mounts = work.WithAlias(order.Attempt, c.Mounts, func(m *kube.Mount) *string { return &m.Path })
 	if checkpoint := order.CheckpointDir(); checkpoint != "" {
-		part, err := s.part(checkpoint)
-		if err != nil {
-			return err
-		}
-		c.Mounts = append(c.Mounts, kube.Mount{Volume: claim, Path: work.CheckpointPath, Part: part})
+		bind(checkpoint, work.CheckpointPath, true)
 	}
 	if s.apart(order, e) {
 		for _, name := range []string{work.StdoutFile, work.StderrFile} {
-			part, err := s.part(order.Dir.Join(name))
-			if err != nil {
-				return err
-			}
-			c.Mounts = append(c.Mounts, kube.Mount{Volume: claim, Path: path.Join(streamsDir, name), Part: part})
+			bind(order.Dir.Join(name), path.Join(streamsDir, name), true)
 		}
 	}
 	if s.hasAgent(e) {
-		part, err := s.part(s.Program)
-		if err != nil {
-			return err
-		}
-		c.Mounts = append(c.Mounts, kube.Mount{Volume: claim, Path: agentPath, Part: part, ReadOnly: true})
+		bind(s.Program, agentPath, false)
+	}
+	if unbound != nil {
+		return unbound
 	}
 	// Only the agent sees whether the image names a HOME. It leaves one alone that the request names.
 	if named, has := e.Environment["HOME"]; named == work.HomePath || !has && s.user != nil && s.hasAgent(e) {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -24,8 +23,10 @@ type Options struct {
 	// Claim is the PersistentVolumeClaim that pods mount, and Mounted where this executor has
 	// it. The directories of sessions lie there.
 	Claim, Mounted string
-	// DataClaims are the claims with data that are read in place, by where this executor has them.
+	// DataClaims are the other claims that pods mount, by where this executor has them.
 	DataClaims map[string]string
+	// Attempts is the directory, in one of these, in which sessions work instead of Mounted; "": none.
+	Attempts string
 	// Program is a static starling below Mounted, the agent in containers; "": they have none.
 	Program string
 	// Machines says that sessions can have several machines. It needs Program.
@@ -60,7 +61,7 @@ func (o Options) withDefaults() Options {
 	o.Keep = cmp.Or(o.Keep, 7*24*time.Hour)
 	o.Logger = cmp.Or(o.Logger, slog.Default())
 	if o.Capacity.Storage == 0 {
-		o.Capacity.Storage = free(o.Mounted)
+		o.Capacity.Storage = free(cmp.Or(o.Attempts, o.Mounted))
 	}
 	return o
 }
@@ -98,13 +99,4 @@ func merged(first, second map[string]string) map[string]string {
 	maps.Copy(all, first)
 	maps.Copy(all, second)
 	return all
-}
-
-// part is where a directory lies within the claim.
-func (o Options) part(dir string) (string, error) {
-	name, err := filepath.Rel(o.Mounted, dir)
-	if err != nil || name == ".." || strings.HasPrefix(name, "../") {
-		return "", fmt.Errorf("%s doesn't lie in %s, where claim %s is mounted", dir, o.Mounted, o.Claim)
-	}
-	return name, nil
 }

@@ -199,13 +199,13 @@ func TestUsersReachAProgramAsLongAsItRuns(t *testing.T) {
 
 func TestPartsOfTheClaimAreMounted(t *testing.T) {
 	s := &System{Options: Options{Claim: "c", Mounted: "/srv/sessions"}}
-	for dir, want := range map[string]string{"/srv/sessions/a.1/work/in": "a.1/work/in", "/srv/sessions": "."} {
-		part, err := s.part(dir)
+	for dir, want := range map[string]string{"/srv/sessions/a.1/work/in": "a.1/work/in", "/srv/sessions": ""} {
+		_, part, err := s.locate(dir)
 		require.NoError(t, err)
 		assert.Equal(t, want, part)
 	}
 	for _, dir := range []string{"/srv", "/srv/other", filepath.Join("/srv/sessions", "..")} {
-		_, err := s.part(dir)
+		_, _, err := s.locate(dir)
 		assert.Error(t, err, dir)
 	}
 }

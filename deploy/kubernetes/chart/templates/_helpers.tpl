@@ -19,6 +19,15 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- $site := deepCopy .Values.site }}
 {{- if .Values.sessions.enabled }}
 {{- $_ := set $site.executor.kubernetes "claim" (printf "%s-sessions" .Release.Name) }}
+{{- with include "starling.shared" . }}
+{{- $claim := dict "claim" (printf "%s-shared" $.Release.Name) "directory" . }}
+{{- $_ := set $site.executor.kubernetes "dataClaims" (append ($site.executor.kubernetes.dataClaims | default list) $claim) }}
+{{- end }}
 {{- end }}
 {{- toYaml $site }}
+{{- end }}
+
+{{- /* The shared directory, if this release makes a claim for it. */ -}}
+{{- define "starling.shared" -}}
+{{- if .Values.sessions.enabled }}{{ (.Values.site.shared | default dict).directory | default "" }}{{ end }}
 {{- end }}

@@ -64,6 +64,22 @@ spec:
   storageClassName: {{ . }}
   {{- end }}
   resources: {requests: {storage: {{ .Values.sessions.size }}}}
+{{- if include "starling.shared" . }}
+---
+# The site's shared directory. It has the users' homes, so it outlives the release.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: {{ .Release.Name }}-shared
+  labels: {{- include "starling.labels" . | nindent 4 }}
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  accessModes: [ReadWriteMany]
+  {{- with .Values.shared.storageClass }}
+  storageClassName: {{ . }}
+  {{- end }}
+  resources: {requests: {storage: {{ .Values.shared.size }}}}
+{{- end }}
 ---
 # Users' programs reach the internet, and nothing of the site but the names of hosts. Only the node
 # reaches them.

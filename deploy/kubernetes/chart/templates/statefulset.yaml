@@ -71,6 +71,9 @@ spec:
             {{- if .Values.sessions.enabled }}
             - {name: sessions, mountPath: {{ .Values.site.executor.kubernetes.directory }}}
             {{- end }}
+            {{- with include "starling.shared" . }}
+            - {name: shared, mountPath: {{ . }}}
+            {{- end }}
             - {name: site, mountPath: /etc/starling/site, readOnly: true}
             {{- if .Values.secrets.tls }}
             - {name: tls, mountPath: /etc/starling/tls, readOnly: true}
@@ -85,6 +88,10 @@ spec:
         {{- if .Values.sessions.enabled }}
         - name: sessions                  # jobs mount it, too
           persistentVolumeClaim: {claimName: {{ .Release.Name }}-sessions}
+        {{- end }}
+        {{- if include "starling.shared" . }}
+        - name: shared
+          persistentVolumeClaim: {claimName: {{ .Release.Name }}-shared}
         {{- end }}
         - name: site
           configMap: {name: {{ .Release.Name }}-site}

@@ -15,7 +15,7 @@ import (
 	"starling/node/executor/kubernetes/kube"
 )
 
-// Namespace is the only one that there is, Claim the name of the only claim, and Address that of
+// Namespace is the only one that there is, Claim the name of the first claim, and Address that of
 // every pod: nothing listens there.
 const (
 	Namespace = "starling"
@@ -28,7 +28,7 @@ type Cluster struct {
 	Traps
 	store  *store
 	engine *client.Client
-	claim  string // the directory that the claim is
+	claims sync.Map // the directories that they are, by their names
 	server *httptest.Server
 	ctx    context.Context
 	tasks  sync.WaitGroup
@@ -44,7 +44,8 @@ func New(t testing.TB, claim string) *Cluster {
 	engine, err := client.New(client.FromEnv)
 	require.NoError(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
-	c := &Cluster{store: newStore(), engine: engine, claim: filepath.Clean(claim), ctx: ctx}
+	c := &Cluster{store: newStore(), engine: engine, ctx: ctx}
+	c.AddClaim(Claim, claim)
 	c.server = httptest.NewServer(c)
 	c.tasks.Go(c.control)
 	c.tasks.Go(c.schedule)
@@ -57,6 +58,9 @@ func New(t testing.TB, claim string) *Cluster {
 	})
 	return c
 }
+
+// AddClaim adds a claim that holds a directory.
+func (c *Cluster) AddClaim(name, dir string) { c.claims.Store(name, filepath.Clean(dir)) }
 
 // Access is how clients reach the cluster.
 func (c *Cluster) Access() kube.Access {

@@ -121,8 +121,8 @@ func (c *Cluster) make(ctx context.Context, pod *core.Pod) (id string, err error
 		},
 	}
 	for _, m := range its.VolumeMounts {
-		if source := c.source(pod, m); source != "" {
-			host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeBind, Source: source, Target: m.MountPath, ReadOnly: m.ReadOnly})
+		if source, readOnly := c.source(pod, m); source != "" {
+			host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeBind, Source: source, Target: m.MountPath, ReadOnly: m.ReadOnly || readOnly})
 		} else if m.MountPath == "/dev/shm" {
 			host.ShmSize = its.Resources.Limits.Memory().Value()
 		} else {
@@ -133,14 +133,16 @@ func (c *Cluster) make(ctx context.Context, pod *core.Pod) (id string, err error
 	return made.ID, err
 }
 
-// source is what a mount has; "": an empty directory.
-func (c *Cluster) source(pod *core.Pod, m core.VolumeMount) string {
+// source is what a mount has, and whether its claim is read-only; "": an empty directory.
+func (c *Cluster) source(pod *core.Pod, m core.VolumeMount) (path string, readOnly bool) {
 	for _, v := range pod.Spec.Volumes {
-		if v.Name == m.Name && v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == Claim {
-			return filepath.Join(c.claim, m.SubPath)
+		if claim := v.PersistentVolumeClaim; v.Name == m.Name && claim != nil {
+			if dir, is := c.claims.Load(claim.ClaimName); is {
+				return filepath.Join(dir.(string), m.SubPath), claim.ReadOnly
+			}
 		}
 	}
-	return ""
+	return "", false
 }
 
 // expand replaces $(NAME) by a variable that there is, and $$ by $.
