@@ -66,7 +66,7 @@ func (m *machine) registration(addr netip.Addr) despatch.Registration {
 		inPlace = []string{m.shared.Directory}
 	}
 	return despatch.Registration{
-		Shared: m.shared, InPlace: inPlace,
+		Shared: m.shared, InPlace: inPlace, MountsByName: m.site.config.Executor.Slurm.Containers != "",
 		Name: m.name, Capacity: despatch.Capacity(m.site.config.Capacity), Checkpoints: true, Images: []string{"sim"}, ConfirmsWalltime: m.name == worker,
 		Kinds:   []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindChecksums, despatch.KindListing, despatch.KindChanges, despatch.KindGangProcess, despatch.KindLive},
 		Schemes: []string{despatch.SchemeSent}, MaxWalltimeSeconds: int64(m.site.walltime.Seconds()),

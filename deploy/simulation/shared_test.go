@@ -60,3 +60,38 @@ func TestPromise22AHomeIsReadInPlaceUnlessALinkWouldLeadNowhere(t *testing.T) {
 		assert.Equal(t, "1 2 3", f.starts("linked")[0].inputs["set/model"])
 	}, withShared)
 }
+
+func TestPromise8ARuntimeThatTakesPathsGetsACopyOrANoForADirectoryInAHome(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.do(alice, "cp %s home:set/", f.file("vis", strings.Repeat("x", request.MinShared)))
+		for tag, test := range map[string]struct {
+			options string
+			inPlace []string
+		}{
+			"directory": {"--image sim --data home@b:set/", nil},
+			"file":      {"--image sim --data home@b:set/vis", []string{"input/vis"}},
+			"process":   {"--data home@b:set/", []string{"input/set"}},
+		} {
+			f.a.do(alice, "run --site b %s -- sim %s 1s", test.options, tag)
+			assert.Equal(t, test.inPlace, f.starts(tag)[0].inPlace, tag)
+		}
+		assert.Len(t, f.starts("directory")[0].inputs["set/vis"], request.MinShared)
+
+		refused := f.a.try(alice, "run --image sim --workdir home@b:set -- sim refused 1s")
+		assert.Contains(t, strings.Join(strings.Fields(refused.out+refused.err), " "), "only a whole home or store")
+		assert.Empty(t, f.starts("refused"))
+		for tag, options := range map[string]string{"whole": "--image sim --workdir home@b:", "bare": "--workdir home@b:set"} {
+			f.a.do(alice, "run %s -- sim %s 1s", options, tag)
+			assert.True(t, f.starts(tag)[0].live, tag)
+		}
+	}, withShared, func(c *config.Config) { c.Executor.Slurm.Containers = "podman" })
+}
+
+func TestAWorkflowRunsAtASeparateExecutor(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.do(operator, "drain --executor %s", builtIn)
+		id := strings.TrimSpace(f.a.do(alice, "run --detach --site b -f %s", f.file("request.json", workflowRequest("flow", []string{"sim", "flow", "20s"}))))
+		f.awaitStart("flow/step")
+		f.a.await(alice, id, "COMPLETED")
+	}, withShared, withEngine)
+}

@@ -5,6 +5,7 @@ package slurm
 import (
 	"archive/tar"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -19,6 +20,8 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/node/data/transfer"
+	"starling/node/executor/batch"
 	"starling/node/executor/container"
 	"starling/node/executor/container/rootless"
 	"starling/node/executor/executortest"
@@ -113,6 +116,7 @@ esac`)
 			t.Run(string(runtime), func(t *testing.T) { testRuntime(t, c, runtime, host) })
 		}
 		t.Run("podman reads in place", func(t *testing.T) { t.Parallel(); testInPlace(t, c, host) })
+		t.Run("podman shares", func(t *testing.T) { t.Parallel(); testShared(t, c, host) })
 		t.Run("apptainer", func(t *testing.T) { t.Parallel(); testApptainer(t, c) })
 	})
 	out, err := exec.Command("podman", "ps", "--all", "--quiet").Output()
@@ -179,6 +183,28 @@ func testInPlace(t *testing.T, c *slurmtest.Cluster, host string) {
 	})
 	<-s.done
 	assert.Equal(t, "on disk, a table/input/cube /input/obs.ms\nread-only\n", s.file("stdout"), s.file("stderr"))
+}
+
+func testShared(t *testing.T, c *slurmtest.Cluster, host string) {
+	executortest.ByName(t, func(t *testing.T, dir, script string, change func(*despatch.Despatch)) (despatch.Completion, string) {
+		area := filepath.Join(dir, "jobs", filepath.Base(t.TempDir()))
+		require.NoError(t, os.Mkdir(area, 0o700))
+		t.Cleanup(func() { removeSoon(t, area) })
+		d := executortest.Despatch("a", nil)
+		d.WalltimeSeconds = 60
+		system := open(t, c, area, func(o *Options) {
+			contained(rootless.Podman, fmt.Sprintf(`"image": {"locations": ["%s/tiny:1"]}, "command": ["sh", "-c", %q]`, host, script))(o, d)
+		})
+		change(d)
+		stager := transfer.New(transfer.Options{Tries: 1, Directories: transfer.Directories{Shared: dir}})
+		defer stager.Close()
+		b, err := batch.New(batch.Options{System: system, Root: area, Attempts: area, Home: true, Stager: stager, Timing: quick, Logger: slog.New(slog.DiscardHandler)})
+		require.NoError(t, err)
+		defer b.Close()
+		done, err := b.Run(t.Context(), d, func(despatch.Update) {})
+		require.NoError(t, err)
+		return done, (&session{system: system}).file("stdout")
+	})
 }
 
 func testApptainer(t *testing.T, c *slurmtest.Cluster) {

@@ -59,15 +59,18 @@ func run(t *testing.T, c *slurmtest.Cluster, script string, change func(*Options
 	return s
 }
 
-// shared is a directory for sessions. Podman tidies up in it for a moment after a job's end.
+// shared is a directory for sessions.
 func shared(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "sessions")
 	require.NoError(t, err)
-	t.Cleanup(func() {
-		assert.Eventually(t, func() bool { return os.RemoveAll(dir) == nil }, time.Minute, 10*time.Millisecond)
-	})
+	t.Cleanup(func() { removeSoon(t, dir) })
 	return dir
+}
+
+// removeSoon removes a directory in which Podman tidies up for a moment after a job's end.
+func removeSoon(t *testing.T, dir string) {
+	assert.Eventually(t, func() bool { return os.RemoveAll(dir) == nil }, time.Minute, 10*time.Millisecond)
 }
 
 // file is a file of the session's directory; "" while there is none.
