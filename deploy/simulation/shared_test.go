@@ -51,6 +51,9 @@ func TestPromise22AHomeIsReadInPlaceUnlessALinkWouldLeadNowhere(t *testing.T) {
 		f.a.do(alice, "run --data home@b:set/ -- sim plain 1s")
 		assert.Equal(t, []string{"input/set"}, f.starts("plain")[0].inPlace)
 
+		f.a.do(alice, "run --data starling://b/home/set/vis#name=other -- sim renamed 1s")
+		assert.Equal(t, []string{"input/other"}, f.starts("renamed")[0].inPlace)
+
 		f.b.do(alice, "cp %s home:", f.file("model", "1 2 3"))
 		homes, err := filepath.Glob(filepath.Join(f.b.config.Shared.Directory, "home/*/set"))
 		require.NoError(t, err)

@@ -56,6 +56,9 @@ func (r Route) Stage(in request.Input) (stage despatch.Stage, err error) {
 	}
 	if in.Shared.Node != "" {
 		if parts := r.svc.stores.Locate(r.session, in.Shared); parts != nil {
+			if stage.File != "" && len(parts) == 1 && parts[0].At == in.Shared.Name() { // the request renames it
+				parts[0].At = stage.File
+			}
 			stage.InPlace = &despatch.InPlace{Root: r.svc.Shared.Directory, Parts: parts}
 		}
 	}
