@@ -99,6 +99,9 @@ func (h *Handlers) accept(v *web.Context, task *Task, key string) (_ string, err
 	if err != nil {
 		return "", err
 	}
+	if wishes.readOnly {
+		found.readOnly = task.readOnlyDirectories(found)
+	}
 	request, err := task.request(found)
 	if err != nil {
 		return "", err

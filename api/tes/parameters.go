@@ -16,7 +16,7 @@ import (
 
 // Parameters are the keys of backend_parameters that this service takes, for what the
 // standard has no words for.
-var Parameters = []string{"duration", "latest_start", "leave_above", "mount", "policy", "priority", "proposal", "restart", "site"}
+var Parameters = []string{"duration", "latest_start", "leave_above", "mount", "policy", "priority", "proposal", "restart", "site", "writable_inputs"}
 
 // wishes are what a task asks for beyond the standard.
 type wishes struct {
@@ -26,6 +26,7 @@ type wishes struct {
 	latest     time.Time      // when it must have begun; zero: any time
 	leaveAbove int64          // bytes; see ivoa.Task
 	noMount    bool           // directories of stores are inputs like any other
+	readOnly   bool           // inputs that lie at the sites aren't changed
 	unknown    []string       // keys that nothing is made of
 }
 
@@ -55,6 +56,8 @@ func (t *Task) wishes(now time.Time) (w wishes, err error) {
 			w.options.NoRestart, wrong = parseNo(value)
 		case "mount":
 			w.noMount, wrong = parseNo(value)
+		case "writableinputs":
+			w.readOnly, wrong = parseNo(value)
 		case "leaveabove":
 			if w.leaveAbove, err = strconv.ParseInt(value, 10, 64); err != nil || w.leaveAbove <= 0 {
 				wrong = "want a number of bytes, as 16777216"

@@ -87,6 +87,31 @@ func (t *Task) directories() []string {
 	return slices.Compact(all)
 }
 
+// readOnlyDirectories are those that hold an input which lies at a site, and in which the task has nothing but inputs.
+func (t *Task) readOnlyDirectories(found places) (all []string) {
+	written := (&Task{Outputs: t.Outputs, Executors: t.Executors, Volumes: t.Volumes}).directories()
+	for _, e := range t.Executors {
+		if e.Workdir != "" {
+			written = append(written, path.Clean(e.Workdir))
+		}
+	}
+	for i, in := range t.Inputs {
+		if in.Type == Directory && found.live[i] != nil {
+			written = append(written, found.live[i].path)
+		}
+	}
+	for _, in := range t.Inputs {
+		dir := above(in.Path)
+		overlaps := func(other string) bool { return within(other, dir) || within(dir, other) }
+		nested := func(other Input) bool { return above(other.Path) != dir && overlaps(above(other.Path)) }
+		if _, stored, _ := ivoa.ParseStored(in.URL); stored && !hides(dir) && !slices.Contains(all, dir) &&
+			!slices.ContainsFunc(written, overlaps) && !slices.ContainsFunc(t.Inputs, nested) {
+			all = append(all, dir)
+		}
+	}
+	return all
+}
+
 // imageDirectories are those in which images keep their programs and data.
 var imageDirectories = []string{"/app", "/etc", "/home", "/lib", "/opt", "/root", "/srv", "/usr", "/var"}
 

@@ -44,6 +44,10 @@ func (t *Task) request(found places) (r *ivoa.ExecutionRequest, err error) {
 		r.Data = append(r.Data, data)
 		where := volume(data.Name(), in.directory())
 		switch {
+		case slices.Contains(found.readOnly, above(in.Path)):
+			data.Location = named(data.Location, in.Path)
+			where.Path, where.Mode = above(in.Path), ivoa.ReadOnly
+			filled = append(filled, in.directory())
 		case in.Type != Directory:
 			data.Location = named(data.Location, in.Path)
 		case found.live[i] != nil:
@@ -88,6 +92,7 @@ func named(location, file string) string {
 type places struct {
 	inputs, outputs []string
 	live            []*shared
+	readOnly        []string // the directories whose inputs can be read in place
 }
 
 // need is what a task needs; nothing where it doesn't say.

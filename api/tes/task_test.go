@@ -193,3 +193,23 @@ func TestADeclaredDirectoryIsNotMadeBeforehand(t *testing.T) {
 		assert.Equal(t, []string{want}, task.directories(), dir)
 	}
 }
+
+func TestInputsAtTheSitesAreReadOnlyWhereATaskWritesNothing(t *testing.T) {
+	task := parsed(t, `{"inputs": [
+		{"path": "/in/a/reads.bam", "url": "starling://n/home/reads.bam"}, {"path": "/in/a/reads.bai", "url": "https://h/reads.bai"},
+		{"path": "/in/b/obs.ms", "url": "starling://n/home/obs.ms/", "type": "DIRECTORY"},
+		{"path": "/in/c/table", "url": "https://h/table"}, {"path": "/out/model", "url": "starling://n/home/model"}],
+		"outputs": [{"path": "/out/image", "url": "https://h/image"}], "executors": [{"image": "x", "command": ["x"]}]}`)
+	found := places{outputs: []string{"https://h/image"}, live: make([]*shared, len(task.Inputs))}
+	for _, in := range task.Inputs {
+		found.inputs = append(found.inputs, in.URL)
+	}
+	found.readOnly = task.readOnlyDirectories(found)
+	request, err := task.request(found)
+	require.NoError(t, err)
+	var volumes []string
+	for _, v := range request.Compute.Mounted().Volumes {
+		volumes = append(volumes, v.(*ivoa.SimpleVolumeMount).Path+" "+string(v.(*ivoa.SimpleVolumeMount).Mode))
+	}
+	assert.Equal(t, []string{"/in/a READONLY", "/in/a READONLY", "/in/b READONLY", "/in/c READWRITE", "/out READWRITE"}, volumes)
+}

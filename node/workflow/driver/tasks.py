@@ -95,7 +95,8 @@ class TaskStep(Step):
             "outputs": [{"path": workdir, "url": "file://" + self.outdir, "type": "DIRECTORY"}],
             "volumes": [e.target for _, e in self.pathmapper.items() if e.staged and is_literal_directory(e)],
             "resources": {"cpu_cores": math.ceil(wanted["cores"]), "ram_gb": wanted["ram"] / 1024,
-                          "disk_gb": (wanted["outdirSize"] + wanted["tmpdirSize"]) / 1024, "backend_parameters": dict(PARAMETERS)},
+                          "disk_gb": (wanted["outdirSize"] + wanted["tmpdirSize"]) / 1024,
+                          "backend_parameters": {**PARAMETERS, "writable_inputs": "no"}},
         }
         if self.timelimit:
             task["resources"]["backend_parameters"]["duration"] = f"PT{self.timelimit}S"
