@@ -110,7 +110,8 @@ func TestPromise2AProgramThatEndsOnAFullDiskRunsOnceAndCompletes(t *testing.T) {
 		if !killed {
 			eventually(t, "a try at listing the results", func() bool {
 				found, _ := filepath.Glob(filepath.Join(n.Data, "work", id+".*", "manifest"))
-				return len(found) > 0
+				sandboxed, _ := filepath.Glob(filepath.Join(n.Data, "shared/jobs/*", id+".*", "manifest"))
+				return len(found)+len(sandboxed) > 0
 			})
 			n.findsTheDiskFull()
 		}
