@@ -312,8 +312,8 @@ func TestStorageIsUsedAgainWhereItIs(t *testing.T) {
 		assert.Equal(t, ivoa.No, set.Result, "b doesn't know it")
 		assert.Equal(t, []string{"a POST b /peer/api/requests"}, f.said("/requests"))
 		said := strings.Join(textsOfSet(set), "\n")
-		assert.Contains(t, said, "a doesn't have the storage")
-		assert.Contains(t, said, "c: not asked: it doesn't have the storage")
+		assert.Contains(t, said, "a doesn't have the job's directory or kept storage")
+		assert.Contains(t, said, "c: not asked: it doesn't have the job's directory or kept storage")
 		assert.Contains(t, said, "b offers nothing")
 	})
 }

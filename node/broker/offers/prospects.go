@@ -32,7 +32,7 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 	}
 	if q.keeper != (identity.Tag{}) && q.keeper != svc.Name.Tag() && svc.AsksOthers(caller) {
 		own.reasons = []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-			"{site} doesn't have the storage that you want to reuse", "site", string(svc.Name))}
+			"{site} doesn't have the job's directory or kept storage", "site", string(svc.Name))}
 		return own
 	}
 	if !q.mayOffer(svc.Name) {
