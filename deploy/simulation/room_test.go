@@ -303,3 +303,16 @@ func TestPromise22ARestoredNodeCountsWhatItsDisksHave(t *testing.T) {
 		assert.InDelta(t, f.a.resultBytes()>>10, f.a.resultsKiB(alice), 50)
 	})
 }
+
+func TestPromise22ARestartPromisesARunningJobNoMoreThanThereIs(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		f.a.submit(alice, "--storage 8 -- sim scratch 30m")
+		f.awaitStart("scratch")
+		f.a.kill()
+		f.a.start()
+		f.a.submit(carol, "-- sim small 1s")
+		f.awaitStart("small")
+		assert.Empty(t, f.starts("scratch")[0].end)
+	}, func(c *config.Config) { c.Uploads.Space = 4 * config.GiB })
+}
