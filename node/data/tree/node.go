@@ -159,13 +159,11 @@ func (n *Node) HardLink(name string) error {
 	return nil
 }
 
-// Relink gives a symbolic link another target.
+// Relink gives a symbolic link another target, also in a read-only directory. If that fails, the link stays.
 func (n *Node) Relink(target string) error {
-	if err := n.Remove(); err != nil {
-		return err
+	var dir unix.Stat_t
+	if unix.Fstat(n.dir, &dir) == nil && dir.Mode&0o200 == 0 && chmodat(n.dir, ".", fs.FileMode(dir.Mode|0o200)) == nil {
+		defer func() { _ = chmodat(n.dir, ".", fs.FileMode(dir.Mode)) }()
 	}
-	if err := unix.Symlinkat(target, n.dir, n.Name); err != nil {
-		return n.fail("symlink", err)
-	}
-	return nil
+	return create(n, Entry{}, func(name string) error { return unix.Symlinkat(target, n.dir, name) })
 }

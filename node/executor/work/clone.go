@@ -144,21 +144,22 @@ func (c *clone) part(ctx context.Context, from *tree.Root, p despatch.InputPart)
 	}
 	isDirectory := n.Kind() == tree.Directory
 	if p.At != "" {
-		err = c.put(ctx, n, p.At)
+		err = c.put(ctx, n, p.At, "")
 	}
 	if err != nil || !isDirectory {
 		return err
 	}
-	return from.Walk(p.Path, tree.Visitor{Enter: func(n *tree.Node) error { return c.put(ctx, n, tree.Join(p.At, n.Path()[len(p.Path)+1:])) }})
+	return from.Walk(p.Path, tree.Visitor{Enter: func(n *tree.Node) error { return c.put(ctx, n, p.At, n.Path()[len(p.Path)+1:]) }})
 }
 
-func (c *clone) put(ctx context.Context, n *tree.Node, path string) error {
+// put copies what lies at a path below a part, which goes to at.
+func (c *clone) put(ctx context.Context, n *tree.Node, at, path string) error {
 	e, err := n.Entry()
-	e.Path = path
+	e.Path = tree.Join(at, path)
 	switch c.Room -= e.Size; {
 	case err != nil || ctx.Err() != nil:
 		return cmp.Or(err, ctx.Err())
-	case c.Room < 0, e.Kind == tree.Link && !tree.StaysInside(e): // only the node knows whether the user may follow it
+	case c.Room < 0, e.Kind == tree.Link && !tree.StaysInside(tree.Entry{Path: path, Target: e.Target}): // only the node knows whether the user may follow it
 		return errNoClone
 	case e.Kind != tree.File:
 		return c.to.Put(e, nil)

@@ -105,3 +105,44 @@ func TestPromise13AnExecutorThatGetsASharedDirectoryKeepsWhatItHad(t *testing.T)
 	a.sweepStorage(t.Context(), time.Now().Add(2*time.Hour))
 	assert.NoDirExists(t, filepath.Join(a.Root, "storage/019a-storage"))
 }
+
+func TestALinkThatLeavesItsPartIsNotCloned(t *testing.T) {
+	a, dir := newSharedArea(t)
+	require.NoError(t, os.Symlink("../model", filepath.Join(dir, "home/ada/set/model")))
+	done := perform(t, a, readingShared(dir, true, despatch.InputPart{At: "output/set", Path: "home/ada/set"}), func(*Attempt) {
+		t.Error("the job has a link to nowhere, where the node would send the file")
+	})
+	assert.Equal(t, despatch.Failed, done.Outcome, "it is fetched instead")
+}
+
+func TestPromise22ResultsInTheSharedDirectoryHaveNothingOfAnUnchangedInput(t *testing.T) {
+	a, dir := newSharedArea(t)
+	require.NoError(t, os.Symlink("vis", filepath.Join(dir, "home/ada/set/link")))
+	require.NoError(t, os.Mkdir(filepath.Join(dir, "home/ada/set/table"), 0o700))
+	d := readingShared(dir, true, despatch.InputPart{At: "set", Path: "home/ada/set"})
+	d.Shared = true
+	var input string
+	done := perform(t, a, d, func(a *Attempt) {
+		input = filepath.Join(a.Dir.Work(), "input")
+		require.NoError(t, os.Mkdir(filepath.Join(input, "made"), 0o700))
+	})
+	require.Equal(t, "COMPLETED", outcome(done))
+	left, err := filepath.Glob(filepath.Join(input, "*"))
+	require.NoError(t, err)
+	assert.Equal(t, []string{filepath.Join(input, "made")}, left)
+}
+
+func TestPromise22ALinkInAReadOnlyDirectoryOfResultsIsMadeRelative(t *testing.T) {
+	a, _ := newSharedArea(t)
+	d := executortest.Despatch("linker", nil)
+	d.Shared, d.Sequence[0].Run.Volumes = true, []despatch.Volume{{Path: "/output", Mode: despatch.ReadWrite}}
+	var locked string
+	done := perform(t, a, d, func(a *Attempt) {
+		locked = filepath.Join(a.Dir.Work(), "output/locked")
+		require.NoError(t, errors.Join(os.Mkdir(locked, 0o700), os.Symlink("/output/image", filepath.Join(locked, "link")), os.Chmod(locked, 0o500)))
+	})
+	defer os.Chmod(locked, 0o700)
+	assert.Equal(t, "COMPLETED", outcome(done))
+	target, _ := os.Readlink(filepath.Join(locked, "link"))
+	assert.Equal(t, "../image", target)
+}

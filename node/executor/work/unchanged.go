@@ -142,19 +142,26 @@ func (f *finder) findLinked() {
 }
 
 // removeUnchanged removes the files that were sent and are no results. What stays is removed with
-// the attempt.
+// the attempt. In the shared directory, where later jobs see it, links and directories go too.
 func (a *Attempt) removeUnchanged() {
 	if a.State.Sealed.IsZero() {
 		return
 	}
 	_ = os.Remove(a.Dir.Join(baselineFile)) // or after a restart they would count as deleted by the program
+	remove := func(n *tree.Node) error {
+		if (n.Kind() == tree.File || a.Despatch.Shared) && n.PathLength() <= tree.MaxPath && a.unchanged(n.Path(), n) {
+			_ = n.Remove() // a directory with results stays
+		}
+		return nil
+	}
 	_ = tree.Walk(a.Dir.Work(), tree.Visitor{
 		Enter: func(n *tree.Node) error {
-			if n.Kind() == tree.File && n.PathLength() <= tree.MaxPath && a.unchanged(n.Path(), n) {
-				_ = n.Remove()
+			if n.Kind() == tree.Directory {
+				return nil
 			}
-			return nil
+			return remove(n)
 		},
+		Leave:  remove,
 		Failed: func(*tree.Node, error) error { return nil },
 	})
 }
