@@ -75,11 +75,13 @@ func (a *Attempt) isPlaced(name string) bool {
 
 // checkPlaces fails if a mount would hide another input, or a link has taken its place.
 func (a *Attempt) checkPlaces() error {
+	mounted := map[string]transfer.Local{}
 	for _, p := range a.State.Placed {
 		hidden, _ := os.ReadDir(filepath.Join(a.Dir.Work(), p.At))
-		if len(hidden) > 0 || a.Dir.link(p.At) != "" {
+		if other, taken := mounted[p.At]; taken && other != p.Local || len(hidden) > 0 || a.Dir.link(p.At) != "" {
 			return fmt.Errorf("two inputs would both be at /%s: mount one of them at another path", p.At)
 		}
+		mounted[p.At] = p.Local
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -145,4 +146,19 @@ func TestPromise22ALinkInAReadOnlyDirectoryOfResultsIsMadeRelative(t *testing.T)
 	assert.Equal(t, "COMPLETED", outcome(done))
 	target, _ := os.Readlink(filepath.Join(locked, "link"))
 	assert.Equal(t, "../image", target)
+}
+
+func TestADirectoryThatIsReadInPlaceHidesNoOther(t *testing.T) {
+	a, dir := newSharedArea(t)
+	d := readingShared(dir, false, despatch.InputPart{Path: "home/ada/set"})
+	other := readingShared(dir, false, despatch.InputPart{Path: "home/bob"}).Sequence[0]
+	other.ID = "stage-2"
+	d.Sequence = slices.Insert(d.Sequence, 1, other)
+	attempt, err := a.Attempt(d, func(despatch.Update) {})
+	require.NoError(t, err)
+	_, err = attempt.Perform(t.Context(), func(context.Context, string, *despatch.Run) (*despatch.Completion, error) {
+		assert.ErrorContains(t, attempt.Begin("run"), "two inputs would both be at /input")
+		return nil, nil
+	})
+	require.NoError(t, err)
 }
