@@ -316,3 +316,22 @@ func TestPromise22ARestartPromisesARunningJobNoMoreThanThereIs(t *testing.T) {
 		assert.Empty(t, f.starts("scratch")[0].end)
 	}, func(c *config.Config) { c.Uploads.Space = 4 * config.GiB })
 }
+
+// Its user can't delete them, and they don't expire while it waits.
+func TestPromise22AJobDoesNotWaitForTheRoomOfItsOwnInputs(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		first := f.a.produce(alice, 450)
+		f.a.refusesWith(alice, "uploads.space", "run --detach --data session:%s:rw -- sim copy 1s", first)
+	}, smallUploads)
+}
+
+func TestPromise22AJobThatBooksMoreThanItsInputsLeaveIsPromisedAPart(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		first := f.a.produce(alice, 40<<10)
+		o := f.a.try(alice, "run --detach --storage 1 --data session:%s/output/result -- sim second 1s", first)
+		assert.Contains(t, oneLine(o.err), "has less room for results than the job books")
+		f.a.await(alice, o.out, "COMPLETED")
+	}, func(c *config.Config) { c.Uploads.Space = (1024 + 16 + 20) << 20 / 80 * 100 })
+}

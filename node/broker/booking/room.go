@@ -71,7 +71,7 @@ func (svc *Service) mayStart(tx *engine.Tx, s *store.Session, e *Executor) bool 
 		return true
 	}
 	svc.Space.Release(tx, s.ID)
-	o := svc.RoomAt(tx, e, space.NeedOf(s))
+	o := svc.RoomAt(tx, e, svc.Space.NeedOf(tx, s))
 	if !o.Fits() {
 		svc.awaitRoom(tx, s, e.disk(), o)
 	}
@@ -82,7 +82,7 @@ func (svc *Service) mayStart(tx *engine.Tx, s *store.Session, e *Executor) bool 
 const noRoom = "it waits for room for its results at {site}: {reason}"
 
 func (svc *Service) awaitRoom(tx *engine.Tx, s *store.Session, disk site.Disk, o space.Outlook) {
-	q, group := &svc.state(tx).room, roomGroup{need: space.NeedOf(s), class: ClassOf(s)}
+	q, group := &svc.state(tx).room, roomGroup{need: svc.Space.NeedOf(tx, s), class: ClassOf(s)}
 	if s.Plan.Machines > 1 {
 		group.only = disk
 	}
@@ -127,7 +127,7 @@ func (svc *Service) trackRoom(tx *engine.Tx, was, is *store.Session) {
 			svc.wakeSoon(tx)
 		}
 	case e != nil && (was == nil || !store.InProgress(was)) && svc.Space.Claimed(tx, is.ID) != e.disk():
-		need := space.NeedOf(is)
+		need := svc.Space.NeedOf(tx, is)
 		svc.Space.Claim(tx, is.ID, need.User, e.disk(), svc.RoomAt(tx, e, need).Promise)
 	}
 }
@@ -150,7 +150,7 @@ func (svc *Service) measured(tx *engine.Tx) bool {
 		if len(svc.disksFor(tx, id, "")) == 0 { // the executors that use its room have gone
 			s, disk := tx.Session(id), svc.Space.Claimed(tx, id)
 			svc.Space.Release(tx, id)
-			svc.awaitRoom(tx, s, disk, svc.roomOn(tx, disk, space.NeedOf(s)))
+			svc.awaitRoom(tx, s, disk, svc.roomOn(tx, disk, svc.Space.NeedOf(tx, s)))
 		}
 	}
 	svc.wake(tx)

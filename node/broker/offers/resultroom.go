@@ -18,7 +18,11 @@ func (q *Inquiry) resultRoom() store.Room {
 
 // neverKept reports whether the results of a request can't be kept if an executor runs it, whatever is deleted.
 func (q *Inquiry) neverKept(tx *engine.Tx, e *booking.Executor) bool {
-	return q.CopiedBytes > 0 && q.svc.booking.RoomAt(tx, e, space.Need{Copies: q.CopiedBytes}).Never
+	if q.CopiedBytes == 0 {
+		return false
+	}
+	user, reads := string(q.Owners.User.ID), store.ReadsOf(&store.Session{Staging: q.Staging})
+	return q.svc.booking.RoomAt(tx, e, space.Need{User: user, Copies: q.CopiedBytes, Pinned: q.svc.booking.Space.KeptBy(tx, user, reads)}).Never
 }
 
 // whyNeverKept says so, if it is true of any executor.
@@ -29,7 +33,7 @@ func (q *Inquiry) whyNeverKept(tx *engine.Tx) []ivoa.Message {
 	for _, p := range q.svc.booking.PoolsInOrder(tx) {
 		if e := p.Able(&q.Parsed, tx.Now()); e != nil && q.neverKept(tx, e) {
 			return []ivoa.Message{ivoa.NewMessage(tx.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
-				"{site} can't keep the results: the writable inputs become results and have {size}, which is too much for its {space} (uploads.space). "+
+				"{site} can't keep the results: the writable inputs become results and have {size}, which with the originals is too much for its {space} (uploads.space). "+
 					"Leave out :rw if the job doesn't change them, or use another site",
 				"site", string(q.svc.Name), "size", text.Bytes(float64(q.CopiedBytes)), "space", text.Bytes(float64(q.svc.Uploads.Space)))}
 		}
@@ -42,7 +46,7 @@ func (at search) roomRemarks(s *store.Session, e *booking.Executor) (list []ivoa
 	say := func(level ivoa.Level, kind, template string, pairs ...string) {
 		list = append(list, ivoa.NewMessage(at.set.Created.Time(), level, kind, template, append(pairs, "site", string(at.svc.Name))...))
 	}
-	need := space.NeedOf(s)
+	need := at.svc.booking.Space.NeedOf(at.tx, s)
 	o := at.svc.booking.RoomAt(at.tx, e, need)
 	if o.Partial {
 		say(ivoa.LevelWarn, ivoa.MessageRoom, "{site} has less room for results than the job books: it promises {promise}, and you have {left} left there",

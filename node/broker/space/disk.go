@@ -81,11 +81,31 @@ type Need struct {
 	Booked, Inputs int64
 	// Copies are the bytes of its writable inputs, which become results as a whole.
 	Copies int64
+	// Pinned are the bytes of its user's room that can't become free before it ends, so that it must not wait for them.
+	Pinned int64
 }
 
 // NeedOf returns that of a session.
-func NeedOf(s *store.Session) Need {
-	return Need{User: string(s.Owners.User.ID), Booked: s.Plan.Storage, Inputs: s.Room.Inputs, Copies: s.Room.Copies}
+func (svc *Service) NeedOf(tx *engine.Tx, s *store.Session) Need {
+	n := Need{User: string(s.Owners.User.ID), Booked: s.Plan.Storage, Inputs: s.Room.Inputs, Copies: s.Room.Copies}
+	reads := store.ReadsOf(s)
+	if engine := svc.state(tx).claims[s.Part.Of]; engine != nil && !s.Part.During.IsZero() { // its workflow waits for it
+		n.Pinned, reads = engine.bytes, append(reads, s.Part.Of)
+	}
+	n.Pinned += svc.KeptBy(tx, n.User, reads)
+	return n
+}
+
+// KeptBy is how many bytes a user's results of some jobs take here.
+func (svc *Service) KeptBy(tx *engine.Tx, user string, jobs []identity.UUID) (bytes int64) {
+	for _, job := range jobs {
+		for _, k := range svc.state(tx).byJob[job] {
+			if k.user == user {
+				bytes += k.bytes
+			}
+		}
+	}
+	return bytes
 }
 
 // Outlook is how a job stands with a disk. Amounts are bytes.
@@ -122,11 +142,12 @@ func (svc *Service) Outlook(tx *engine.Tx, name site.Disk, n Need) Outlook {
 	if name == site.Sent {
 		gib, bound = max(n.Booked-n.Inputs, 0), o.Share
 	}
-	if o.Promise = min(gib, site.Unlimited>>30)<<30 + despatch.StorageMargin; o.Promise > bound || gib == 0 && o.Promise > o.Share {
-		o.Promise, o.Partial = max(percent(o.Share, oversizedShare), 1), gib > 0
+	pinned := min(n.Pinned, u.kept+u.promised) // the rest lies on other disks
+	if o.Promise = min(gib, site.Unlimited>>30)<<30 + despatch.StorageMargin; o.Promise > bound-pinned || gib == 0 && o.Promise > o.Share-pinned {
+		o.Promise, o.Partial = max(percent(o.Share-pinned, oversizedShare), 1), gib > 0
 	}
 	if name == site.Sent { // an area may have reflinks
-		o.Promise, o.Never = max(o.Promise, n.Copies), n.Copies > percent(svc.sentSpace(), startShare)
+		o.Promise, o.Never = max(o.Promise, n.Copies), n.Copies > 0 && n.Copies+pinned > percent(svc.sentSpace(), startShare)
 	}
 	o.Full = u.kept+o.Promise > o.Share
 	o.Busy = u.kept+u.promised+o.Promise > o.Share

@@ -5,11 +5,15 @@ import (
 	"fmt"
 	"os"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
 	"starling/api/despatch"
+	"starling/api/ivoa"
 	"starling/node/data/shared"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
@@ -52,7 +56,11 @@ func (in *inputs) placeShared(at *despatch.InPlace, r transfer.Request, where st
 			if e.Kind = n.Kind(); e.Kind != tree.File && e.Kind != tree.Directory {
 				return errors.New("it is neither a file nor a directory")
 			}
-			placed = append(placed, in.pin(n, Placed{Local: transfer.Local{Root: at.Root, Path: p.Path}, At: path.Join(where, p.At)}, len(placed)))
+			one := in.pin(n, Placed{Local: transfer.Local{Root: at.Root, Path: p.Path}, At: path.Join(where, p.At)}, len(placed))
+			if one.Replaceable && e.Kind == tree.File && in.runsContainers() {
+				return errors.New("containers get a home's file by a hard link into jobs/ of the shared directory, which this file system refuses")
+			}
+			placed = append(placed, one)
 		}
 		if p.At != "" {
 			entries = append(entries, e)
@@ -86,6 +94,15 @@ func (in *inputs) pin(n *tree.Node, p Placed, number int) Placed {
 		p.Path, p.Replaceable = relative, false
 	}
 	return p
+}
+
+func (a *Attempt) runsContainers() bool {
+	return slices.ContainsFunc(a.Despatch.Sequence, func(action despatch.Action) bool {
+		var program struct {
+			Kind string `json:"kind"`
+		}
+		return action.Run != nil && (json.Unmarshal(action.Run.Executable, &program) != nil || program.Kind != ivoa.KindProcess)
+	})
 }
 
 // CheckByName returns an error if a runtime that takes paths would mount a directory that a job can replace by a link.

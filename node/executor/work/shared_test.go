@@ -162,3 +162,14 @@ func TestADirectoryThatIsReadInPlaceHidesNoOther(t *testing.T) {
 	})
 	require.NoError(t, err)
 }
+
+func TestAContainerIsToldOfAFileThatCannotBeLinked(t *testing.T) {
+	a, dir := newSharedArea(t)
+	d := readingShared(dir, false, despatch.InputPart{At: "x", Path: "home/ada/set/vis"})
+	attempt, err := a.Attempt(d, func(despatch.Update) {})
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(attempt.Dir.Join(linkedDir), nil, 0o600)) // in the place of the directory
+	done, err := attempt.Perform(t.Context(), func(context.Context, string, *despatch.Run) (*despatch.Completion, error) { return nil, nil })
+	require.NoError(t, err)
+	assert.Contains(t, outcome(done), "by a hard link")
+}
