@@ -333,5 +333,5 @@ func TestPromise22AJobThatBooksMoreThanItsInputsLeaveIsPromisedAPart(t *testing.
 		o := f.a.try(alice, "run --detach --storage 1 --data session:%s/output/result -- sim second 1s", first)
 		assert.Contains(t, oneLine(o.err), "has less room for results than the job books")
 		f.a.await(alice, o.out, "COMPLETED")
-	}, func(c *config.Config) { c.Uploads.Space = (1024 + 16 + 20) << 20 / 80 * 100 })
+	}, func(c *config.Config) { c.Uploads.Space = (2048 + 16 + 20) << 20 / 80 * 100 })
 }
