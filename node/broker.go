@@ -168,6 +168,7 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	b.aside(b.booking.RunUsage)
 	b.aside(b.booking.Space.RunMeter)
 	b.aside(b.booking.Space.RunCounter)
+	b.aside(b.Stores.Run)
 	b.aside(b.Audit.Run)
 	b.aside(b.Retention.Run)
 	b.aside(b.Sessions.Run)

@@ -11,6 +11,7 @@ import (
 	"starling/federation/text"
 	"starling/node/broker/booking"
 	"starling/node/engine"
+	"starling/node/problem"
 	"starling/node/site"
 )
 
@@ -33,6 +34,10 @@ func (b *Broker) Warnings() []string {
 	if err := b.site.DiskNearlyFull(); err != nil {
 		list = append(list, fmt.Sprintf("the node makes no offers, and files of users and executors are refused: %v", err))
 	}
+	if err := b.site.SharedUnreachable(); err != nil {
+		list = append(list, problem.Reason(err))
+	}
+	list = append(list, b.Stores.Warnings()...)
 	b.site.Engine.Decide(func(tx *engine.Tx) { list = append(list, idleness(tx, b.booking)...) })
 	return list
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,12 +14,46 @@ type Shared struct {
 	// executor name it, by the same absolute path. It belongs to the account that runs jobs, and is made if
 	// its parent is there. Default: none; for a new node with --dev, shared in its data directory.
 	Directory string `key:"directory" example:"/lustre/starling"`
+	// For a node that runs as another account: the Unix socket at which the executor on its machine serves it the
+	// directory. Only these two name it. Default: none; the node uses the directory itself.
+	Socket string `key:"socket" example:"/run/starling-executor/shared.sock"`
+	// For that executor: the node's account, by name or number. No other is served.
+	NodeUser string `key:"nodeUser"`
+	// The room in each home there. 0: userFiles.perUser and userFiles.perProposal apply.
+	Quota Size `key:"quota" min:"0" max:"1000PiB"`
+	// Homes that have another: [{owner: "proposal:P-7", quota: 200TiB}].
+	Quotas []HomeQuota `key:"quotas"`
 
 	separate bool
 }
 
+// HomeQuota is the room in one home.
+type HomeQuota struct {
+	// user:NAME or proposal:ID.
+	Owner string `key:"owner"`
+	// Above it, the home takes no new files and no new jobs that write to it.
+	Quota Size `key:"quota" min:"0" max:"1000PiB"`
+}
+
+// QuotaOf returns the quota of a home, and the key that sets it; "" if none does.
+func (s Shared) QuotaOf(owner string) (quota Size, key string) {
+	if i := slices.IndexFunc(s.Quotas, func(q HomeQuota) bool { return q.Owner == owner }); i >= 0 {
+		return s.Quotas[i].Quota, "shared.quotas"
+	}
+	if s.Quota > 0 {
+		return s.Quota, "shared.quota"
+	}
+	return 0, ""
+}
+
+// BySocket reports whether this is a node that reaches the directory only through the socket.
+func (s Shared) BySocket() bool { return s.Socket != "" && !s.separate }
+
 // Separate reports whether the configuration is that of an executor outside a node.
 func (s Shared) Separate() bool { return s.separate }
+
+// DevShared is the name of the shared directory in the data directory of a node with --dev.
+const DevShared = "shared"
 
 // devShared is the shared directory of a node with --dev. One that has run without it stays so, and can be rolled back.
 func (c *Config) devShared() string {
@@ -27,7 +62,7 @@ func (c *Config) devShared() string {
 	if err != nil || !onThisMachine {
 		return ""
 	}
-	dir := filepath.Join(data, "shared")
+	dir := filepath.Join(data, DevShared)
 	entries, _ := os.ReadDir(data)
 	_, absent := os.Stat(dir)
 	if absent != nil && slices.ContainsFunc(entries, func(e os.DirEntry) bool { return strings.HasSuffix(e.Name(), ".db") }) {
@@ -40,7 +75,21 @@ func (k checker) shared(c *Config) {
 	const key = "shared.directory"
 	dir := c.Shared.Directory
 	if dir == "" {
+		k.want(c.Shared.Socket == "" && c.Shared.Quota == 0 && len(c.Shared.Quotas) == 0, key, "is missing, and the other keys of shared need it")
 		return
+	}
+	const maxSocket = 107 // bytes, as in sockaddr_un
+	if socket := c.Shared.Socket; socket != "" {
+		k.want(filepath.IsAbs(socket) && len(socket) <= maxSocket, "shared.socket", "must be an absolute path of at most %d bytes", maxSocket)
+		k.want(!holds(dir, socket), "shared.socket", "lies in shared.directory, which the node can't enter")
+	}
+	seen := map[string]bool{}
+	for i, q := range c.Shared.Quotas {
+		key := fmt.Sprintf("shared.quotas[%d].owner", i)
+		kind, name, _ := strings.Cut(q.Owner, ":")
+		k.want((kind == "user" || kind == "proposal") && name != "", key, "%q has no home: write user:NAME or proposal:ID", q.Owner)
+		k.want(!seen[q.Owner], key, "%s has two quotas; keep one", q.Owner)
+		seen[q.Owner] = true
 	}
 	k.want(filepath.IsAbs(dir) && filepath.Clean(dir) == dir && dir != "/", key, "must be an absolute path without a slash at its end, as /lustre/starling is")
 	data, _ := filepath.Abs(c.Data)

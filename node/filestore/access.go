@@ -2,7 +2,7 @@ package filestore
 
 import (
 	"cmp"
-	"os"
+	"context"
 	"slices"
 
 	"starling/api/ivoa"
@@ -52,8 +52,8 @@ func (svc *Service) hasHome(caller identity.Caller) bool {
 	if svc.homes == nil || svc.configured(ivoa.StoreHome) != nil {
 		return false
 	}
-	_, err := os.Stat(svc.homes.userDir(caller.User))
-	return err == nil
+	exists, err := onHomes(context.Background(), svc.homes, "home exists", svc.homes.exists, nameOf(caller.User))
+	return exists || err != nil // using it then says what is wrong
 }
 
 // OpenFor is Open for a session of this node.

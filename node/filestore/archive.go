@@ -60,8 +60,8 @@ func pack(ctx context.Context, s Store, dir string, prepare func(tree.Entry) tre
 func (l *listing) fill(ctx context.Context, s Store) (open tree.Opener, release func() error, err error) {
 	open = func(e tree.Entry) (io.ReadSeekCloser, error) { return openListed(ctx, s, l.dir, e) }
 	switch s := s.(type) {
-	case *Tree:
-		return s.walk(ctx, l, open)
+	case directory:
+		return l.walk(ctx, s, open)
 	case *sessionStore:
 		return s.walk(l)
 	}
@@ -121,15 +121,59 @@ func openListed(ctx context.Context, s Store, dir string, e tree.Entry) (io.Read
 
 func changed(e tree.Entry) error { return fmt.Errorf("%q %w", e.Path, tree.ErrChanged) }
 
-// walk lists a directory of the tree, and returns how its files are opened until release is
+// walk lists a directory of a file system, and returns how its files are opened until release is
 // called. Linked opens those that stand for a link.
-func (t *Tree) walk(ctx context.Context, l *listing, linked tree.Opener) (open tree.Opener, release func() error, err error) {
+func (l *listing) walk(ctx context.Context, d directory, linked tree.Opener) (_ tree.Opener, release func() error, err error) {
+	found, err := d.scan(ctx, l.dir, l.keepLinks)
+	if err != nil {
+		return nil, nil, err
+	}
+	l.entries, l.followed = found.Entries, len(found.Followed) > 0
+	l.inodes.Write(found.Inodes)
+	open, release, err := d.opener(ctx)
+	return func(e tree.Entry) (io.ReadSeekCloser, error) {
+		if found.Followed[e.Path] {
+			return linked(e)
+		}
+		file, err := open(tree.Join(found.Real, e.Path))
+		if err != nil {
+			return nil, err
+		}
+		if now, err := file.Stat(); err != nil || now.Size() != e.Size || !now.ModTime().Equal(e.Modified) {
+			return nil, errors.Join(changed(e), file.Close())
+		}
+		return file, nil
+	}, release, err
+}
+
+// opener opens files by paths without links, until release is called.
+func (t *Tree) opener(context.Context) (open func(string) (*os.File, error), release func() error, err error) {
 	files, err := tree.OpenRoot(t.Dir)
 	if err != nil {
 		return nil, nil, failure("", err)
 	}
+	return func(name string) (*os.File, error) {
+		file, err := files.Open(name)
+		return file, failure(name, err)
+	}, files.Close, nil
+}
+
+// scanned is all that is below a directory.
+type scanned struct {
+	Real     string // its path without links
+	Entries  []tree.Entry
+	Followed map[string]bool // the files that stand for links
+	Inodes   []byte          // their checksum
+}
+
+func (t *Tree) scan(ctx context.Context, dir string, keepLinks bool) (scanned, error) {
+	files, err := tree.OpenRoot(t.Dir)
+	if err != nil {
+		return scanned{}, failure("", err)
+	}
+	defer files.Close()
 	var real string
-	followed := map[string]bool{}
+	l, followed := &listing{dir: dir, inodes: sha256.New(), keepLinks: keepLinks}, map[string]bool{}
 	err = t.in(l.dir, func(root *os.Root, name string) (err error) {
 		if real, err = t.resolve(root, name); err != nil {
 			return err
@@ -148,7 +192,7 @@ func (t *Tree) walk(ctx context.Context, l *listing, linked tree.Opener) (open t
 					if found, err := root.Stat(full); err == nil && found.Mode().IsRegular() {
 						info, _ := infoOf(full, found)
 						e = tree.Entry{Path: e.Path, Kind: tree.File, Mode: found.Mode().Perm(), Modified: info.Modified, Size: info.Bytes}
-						followed[e.Path], inode, l.followed = true, info.inode, true
+						followed[e.Path], inode = true, info.Inode
 					}
 				}
 				if e.Kind == tree.File && time.Since(time.Unix(n.Stat.Atim.Unix())) > time.Hour {
@@ -162,30 +206,10 @@ func (t *Tree) walk(ctx context.Context, l *listing, linked tree.Opener) (open t
 			Failed: func(n *tree.Node, err error) error { return failure(n.Path(), err) },
 		})
 	})
-	if err != nil {
-		_ = files.Close()
-		return nil, nil, err
-	}
-	return func(e tree.Entry) (io.ReadSeekCloser, error) {
-		if followed[e.Path] {
-			return linked(e)
-		}
-		return openUnchanged(files, tree.Join(real, e.Path), e)
-	}, files.Close, nil
+	return scanned{real, l.entries, followed, l.inodes.Sum(nil)}, err
 }
 
 // leaves reports whether an entry is a link that leads out of its archive.
 func leaves(e tree.Entry) bool {
 	return e.Kind == tree.Link && !filepath.IsLocal(path.Join(path.Dir(e.Path), e.Target))
-}
-
-func openUnchanged(files *tree.Root, name string, e tree.Entry) (io.ReadSeekCloser, error) {
-	file, err := files.Open(name)
-	if err != nil {
-		return nil, failure(name, err)
-	}
-	if found, err := file.Stat(); err != nil || found.Size() != e.Size || !found.ModTime().Equal(e.Modified) {
-		return nil, errors.Join(changed(e), file.Close())
-	}
-	return file, nil
 }

@@ -73,6 +73,11 @@ func (svc *Service) Check(ctx context.Context, caller identity.Caller, r fanout.
 	measuring.SetLimit(parallelChecks)
 	for i, p := range r.Places {
 		s, err := svc.openPlace(caller, p)
+		if d, is := s.(directory); is && err == nil && r.Measure && p.Use != fanout.Read { // at the ask; what was accepted goes on
+			if full := d.admit(ctx); isPermanent(full) {
+				err = full
+			}
+		}
 		if err != nil {
 			a.Findings[i] = fanout.Finding{Refused: isPermanent(err), Reason: reasonOf(err)}
 			continue

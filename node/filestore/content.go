@@ -56,6 +56,6 @@ func read(ctx context.Context, s Store, path string, prepare func(tree.Entry) tr
 
 // versionOf tells versions of a file apart, by its size, its time and its inode.
 func versionOf(info Info) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %d %s %d", info.Name, info.Bytes, info.Modified.UTC().Format(time.RFC3339Nano), info.inode))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %d %s %d", info.Name, info.Bytes, info.Modified.UTC().Format(time.RFC3339Nano), info.Inode))
 	return hex.EncodeToString(sum[:])
 }

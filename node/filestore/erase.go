@@ -1,6 +1,8 @@
 package filestore
 
 import (
+	"context"
+	"errors"
 	"path/filepath"
 
 	"starling/node/data/tree"
@@ -12,10 +14,18 @@ func (svc *Service) RemoveHome(user string) error {
 	if h == nil {
 		return nil
 	}
-	dir := filepath.Join(h.dir, nameOf(user))
-	err := tree.RemoveAll(dir)
+	_, err := onHomes(context.Background(), h, "remove home", h.remove, nameOf(user))
+	if svc.node.FormerHome != "" {
+		err = errors.Join(err, tree.RemoveAll(filepath.Join(svc.leftDir(), nameOf(user))))
+	}
+	return err
+}
+
+func (h *homes) remove(_ context.Context, name string) (none, error) {
+	dir := filepath.Join(h.dir, name)
+	err := errors.Join(tree.RemoveAll(dir), tree.RemoveAll(useMark(dir)))
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	delete(h.used, dir)
-	return err
+	delete(h.used, name)
+	return none{}, err
 }

@@ -17,26 +17,35 @@ func (svc *Service) Mount(ctx context.Context, session *store.Session, at ivoa.S
 	if err != nil {
 		return despatch.Live{}, err
 	}
-	t, ok := s.(*Tree)
+	d, ok := s.(directory)
 	if !ok {
 		return despatch.Live{}, problem.New(problem.CodeForbidden, "store %s of node %s is no directory, and can't be mounted", at.Store, at.Node)
 	}
-	if err := t.MakeDirectory(ctx, at.Path); err != nil {
+	live, err := d.mount(ctx, at.Path, session.Kind == ivoa.KindProcess)
+	live.Location = at.Location()
+	return live, err
+}
+
+func (t *Tree) mount(ctx context.Context, at string, forProcess bool) (despatch.Live, error) {
+	if err := t.MakeDirectory(ctx, at); err != nil {
 		return despatch.Live{}, err
 	}
-	live := despatch.Live{Location: at.Location(), Root: t.Dir, Path: at.Path}
-	if t.Take == nil { // no home
+	live := despatch.Live{Root: t.Dir, Path: at}
+	switch {
+	case t.Take == nil: // no home
 		return live, nil
-	}
-	if err := t.Take(0, 0); err != nil {
-		return despatch.Live{}, err
-	}
-	if svc.node.Shared.Directory == "" { // else it may hold terabytes, and the file system limits it
+	case t.large: // its quota was checked at the ask, and the file system limits it
+		t.markUsed(at)
+		if os.Geteuid() != 0 || forProcess { // only root's containers run as other users
+			return live, nil
+		}
+	default:
+		if err := t.Take(0, 0); err != nil {
+			return despatch.Live{}, err
+		}
 		live.Limit = t.Quota
-	} else if os.Geteuid() != 0 || session.Kind == ivoa.KindProcess { // only root's containers run as other users
-		return live, nil
 	}
-	return live, t.open(at.Path)
+	return live, t.open(at)
 }
 
 // open lets programs write in a directory, whatever user of this machine they are. Nobody else

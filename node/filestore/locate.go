@@ -1,6 +1,7 @@
 package filestore
 
 import (
+	"context"
 	"os"
 	"path"
 	"strings"
@@ -13,12 +14,15 @@ import (
 )
 
 // Locate returns the parts of a session's input in the shared directory; nil if it lies elsewhere, or can't be read.
-func (svc *Service) Locate(session *store.Session, at ivoa.Stored) []despatch.InputPart {
+// The error is that the directory can't be reached at present.
+func (svc *Service) Locate(session *store.Session, at ivoa.Stored) ([]despatch.InputPart, error) {
 	s, err := svc.OpenFor(session, at, ToRead)
-	if err != nil {
-		return nil
+	if err == nil {
+		if parts := svc.locate(s, at); parts != nil {
+			return parts, nil
+		}
 	}
-	return svc.locate(s, at)
+	return nil, svc.node.SharedUnreachable()
 }
 
 func (svc *Service) locate(s Store, at ivoa.Stored) []despatch.InputPart {
@@ -27,9 +31,9 @@ func (svc *Service) locate(s Store, at ivoa.Stored) []despatch.InputPart {
 		name = ""
 	}
 	switch s := s.(type) {
-	case *Tree:
-		if home, is := shared.Below(svc.node.Shared.Directory, s.Dir); is && s.Take != nil {
-			return s.locate(home, at.Path, name)
+	case directory:
+		if path, _ := s.locate(context.Background(), at.Path); path != "" { // reading it says what is wrong
+			return []despatch.InputPart{{At: name, Path: path}}
 		}
 	case *sessionStore:
 		if l := (locator{}); svc.node.Shared.Directory != "" && s.locate(&l, at.Path, name) {
@@ -39,15 +43,20 @@ func (svc *Service) locate(s Store, at ivoa.Stored) []despatch.InputPart {
 	return nil
 }
 
-func (t *Tree) locate(home, at, name string) (parts []despatch.InputPart) {
-	_ = t.in(at, func(root *os.Root, clean string) error { // reading it says what is wrong
+// locate returns where a path lies in the shared directory; "" if it doesn't.
+func (t *Tree) locate(_ context.Context, at string) (located string, err error) {
+	if !t.large {
+		return "", nil
+	}
+	err = t.in(at, func(root *os.Root, clean string) error {
 		real, err := t.resolveAny(root, clean)
 		if err == nil {
-			parts = []despatch.InputPart{{At: name, Path: path.Join(home, real)}}
+			t.markUsed(at)
+			located = path.Join(shared.Homes, path.Base(t.Dir), real)
 		}
 		return err
 	})
-	return parts
+	return located, err
 }
 
 // locator gathers the parts of results, laid out as in their archive. Its methods report whether all are there.

@@ -1,6 +1,7 @@
 package filestore
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -13,13 +14,22 @@ import (
 // formerHome is the directory in a merged home that has the files whose paths were taken.
 const formerHome = "former-home"
 
-// HasHome reports whether a user's home has anything in it.
+// HasHome reports whether a user's home has anything in it, or may have.
 func (svc *Service) HasHome(user string) bool {
-	if svc.homes == nil {
+	h := svc.homes
+	if h == nil {
 		return false
 	}
-	entries, err := os.ReadDir(svc.homes.userDir(user))
-	return len(entries) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist)
+	has, err := onHomes(context.Background(), h, "home has files", h.hasFiles, nameOf(user))
+	return has || err != nil
+}
+
+func (h *homes) hasFiles(_ context.Context, name string) (bool, error) {
+	entries, err := os.ReadDir(filepath.Join(h.dir, name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return len(entries) > 0, err
 }
 
 // MoveHome merges one user's home into another's, and overwrites nothing. It returns the directory in that home
@@ -28,14 +38,23 @@ func (svc *Service) MoveHome(from, to string) (left string, err error) {
 	if !svc.HasHome(from) {
 		return "", nil
 	}
-	h := svc.homes
-	old, home := h.userDir(from), h.userDir(to)
-	defer func() {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		delete(h.used, old)
-		delete(h.used, home)
-	}()
+	return onHomes(context.Background(), svc.homes, "merge homes", svc.homes.mergeHomes, merging{nameOf(from), nameOf(to)})
+}
+
+type merging struct{ From, To string }
+
+func (h *homes) mergeHomes(_ context.Context, m merging) (left string, err error) {
+	defer h.changed(m.From)
+	return h.merge(filepath.Join(h.dir, m.From), m.To)
+}
+
+// merge moves all that a directory has into a home.
+func (h *homes) merge(old, name string) (left string, err error) {
+	defer h.changed(name)
+	if err := os.MkdirAll(h.dir, 0o700); err != nil {
+		return "", err
+	}
+	home := filepath.Join(h.dir, name)
 	if err := os.Remove(home); err == nil || errors.Is(err, fs.ErrNotExist) { // running programs keep their mounts
 		return "", errors.Join(os.Rename(old, home), atomicfile.SyncDirectory(h.dir))
 	}

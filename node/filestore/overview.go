@@ -1,6 +1,7 @@
 package filestore
 
 import (
+	"context"
 	"slices"
 
 	"starling/api/ivoa"
@@ -21,19 +22,21 @@ type Summary struct {
 func (svc *Service) Overview(caller identity.Caller) ([]Summary, error) {
 	list := []Summary{}
 	if h, served := svc.homes, svc.serves(caller, ivoa.StoreHome); h != nil && (served || svc.hasHome(caller)) {
-		used, err := h.usedIfAny(h.userDir(caller.User))
+		home := h.ofUser(caller.User)
+		used, err := onHomes(context.Background(), h, "home used", h.usedIfAny, home.Name)
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, Summary{Name: ivoa.StoreHome, ReadOnly: !served, UsedBytes: used, QuotaBytes: int64(h.limits.PerUser)})
+		list = append(list, Summary{Name: ivoa.StoreHome, ReadOnly: !served, UsedBytes: used, QuotaBytes: int64(home.Quota)})
 		for _, proposal := range slices.Sorted(slices.Values(caller.Proposals)) {
 			if !served || svc.configured(ivoa.StoreProposal) != nil {
 				break
 			}
-			if used, err = h.usedIfAny(h.proposalDir(proposal)); err != nil {
+			home = h.ofProposal(proposal)
+			if used, err = onHomes(context.Background(), h, "home used", h.usedIfAny, home.Name); err != nil {
 				return nil, err
 			}
-			list = append(list, Summary{Name: ivoa.StoreProposal, Proposal: proposal, UsedBytes: used, QuotaBytes: int64(h.proposalQuota())})
+			list = append(list, Summary{Name: ivoa.StoreProposal, Proposal: proposal, UsedBytes: used, QuotaBytes: int64(home.Quota)})
 		}
 	}
 	for _, n := range svc.named {

@@ -191,7 +191,7 @@ func (p *PeerStore) Ability(r Resume) fanout.Ability { return AbilityOf(p.store,
 
 // AbilityOf says what a store takes, and how much it has of a large file.
 func AbilityOf(s Store, r Resume) fanout.Ability {
-	if t, ok := s.(*Tree); ok {
+	if t, ok := s.(directory); ok {
 		return fanout.Ability{Batches: true, Links: true, Received: t.Received(r)}
 	}
 	return fanout.Ability{Batches: true}

@@ -21,7 +21,7 @@ func (svc *Service) proposalHome(caller identity.Caller) (Store, error) {
 	if caller.Outsider {
 		return nil, NoMember(caller.Proposal)
 	}
-	return svc.homes.ofProposal(caller.Proposal)
+	return svc.homes.open(svc.homes.ofProposal(caller.Proposal))
 }
 
 // NoMember is the refusal of a proposal's home to an operator, who may charge any proposal.

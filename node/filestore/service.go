@@ -43,7 +43,11 @@ type named struct {
 func New(node *site.Node, trail *audit.Service) (*Service, error) {
 	svc := &Service{node: node, audit: trail}
 	if node.Home != "" {
-		svc.homes = newHomes(node.Home, node.UserFileLimits)
+		svc.homes = newHomes(node.Home, node.Shared.Directory != "")
+		svc.homes.limits, svc.homes.quotas, svc.homes.owner = node.UserFileLimits, node.HomeQuotas, node.Owner
+		if err := svc.beginMove(); err != nil {
+			return nil, err
+		}
 	}
 	for i, c := range node.Stores {
 		place, err := storeOf(c)
@@ -60,7 +64,7 @@ func storeOf(c config.Store) (Store, error) {
 	if c.S3.Bucket != "" {
 		return openBucket(c) // the node starts also while the service is away
 	}
-	t := &Tree{Dir: c.Directory, ReadOnly: c.ReadOnly}
+	t := &Tree{Dir: c.Directory, ReadOnly: c.ReadOnly, mountable: c.Mount}
 	if _, err := t.List(context.Background(), "", "", 1); err != nil {
 		return nil, fmt.Errorf("the directory %s can't be read: %w", c.Directory, err)
 	}
@@ -79,7 +83,7 @@ func (svc *Service) home(caller identity.Caller) (Store, error) {
 	if caller.User == "" {
 		return nil, problem.New(problem.CodeForbidden, "only users have a home, and you don't have the role user")
 	}
-	return svc.homes.of(caller.User)
+	return svc.homes.open(svc.homes.ofUser(caller.User))
 }
 
 func (svc *Service) noHomes() error {

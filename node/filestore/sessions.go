@@ -87,11 +87,7 @@ func follow(results Results, name string) (e tree.Entry, found bool, err error) 
 }
 
 func resultInfo(at string, e tree.Entry) Info {
-	info := Info{Name: path.Base(at), Directory: e.Kind == tree.Directory, Bytes: e.Size, Modified: e.Modified, Link: e.Target}
-	if e.Mode != 0 {
-		info.mode = &e.Mode
-	}
-	return info
+	return Info{Name: path.Base(at), Directory: e.Kind == tree.Directory, Bytes: e.Size, Modified: e.Modified, Link: e.Target, Mode: e.Mode, HasMode: e.Mode != 0}
 }
 
 // Stat implements Store.

@@ -17,11 +17,14 @@ import (
 )
 
 // Describe is Stat that also finds a link which leads nowhere, and names its target.
-func Describe(ctx context.Context, s Store, at string) (info Info, err error) {
-	t, ok := s.(*Tree)
-	if !ok || (ivoa.Stored{Path: at}).Directory() {
-		return s.Stat(ctx, at)
+func Describe(ctx context.Context, s Store, at string) (Info, error) {
+	if d, ok := s.(directory); ok && !(ivoa.Stored{Path: at}).Directory() {
+		return d.describe(ctx, at)
 	}
+	return s.Stat(ctx, at)
+}
+
+func (t *Tree) describe(_ context.Context, at string) (info Info, err error) {
 	err = t.in(at, func(root *os.Root, name string) error {
 		info, err = entryOf(root, root, "", name)
 		info.Name = path.Base(name)
@@ -66,7 +69,9 @@ func (s *Snapshot) WriteManifest(ctx context.Context, to io.Writer) error {
 	for _, e := range s.entries {
 		if e.Kind == tree.File && e.SHA256 == "" {
 			var err error
-			if e.SHA256, err = s.checksum(ctx, e); err != nil {
+			if e.SHA256, err = s.checksum(ctx, e); problem.Is(err, problem.CodeUnavailable) {
+				return err
+			} else if err != nil {
 				e = tree.Entry{Path: e.Path, Kind: tree.Omitted, Reason: cmp.Or(problem.Reason(err), "it changed, or can't be read")}
 			}
 		}

@@ -4,8 +4,10 @@ import (
 	"context"
 	"io"
 	"io/fs"
+	"os"
 	"time"
 
+	"starling/api/despatch"
 	"starling/node/data/tree"
 )
 
@@ -36,6 +38,25 @@ type Store interface {
 	Remove(ctx context.Context, path string) error
 }
 
+// receiver is a store that takes entries from anywhere, and not only from an archive.
+type receiver interface {
+	receive(ctx context.Context, b Batch, entries feed) error
+}
+
+// directory is a store in a file system: a Tree, or one in another process.
+type directory interface {
+	Store
+	receiver
+	Received(Resume) int64
+	describe(ctx context.Context, path string) (Info, error)
+	prepare(ctx context.Context, u Upload) (received int64, err error)
+	scan(ctx context.Context, dir string, keepLinks bool) (scanned, error)
+	opener(ctx context.Context) (open func(path string) (*os.File, error), release func() error, err error)
+	locate(ctx context.Context, path string) (string, error)
+	admit(ctx context.Context) error
+	mount(ctx context.Context, path string, forProcess bool) (despatch.Live, error)
+}
+
 // Info is what is known of a file or a directory.
 type Info struct {
 	Name      string // within its directory
@@ -45,16 +66,17 @@ type Info struct {
 	// Link is the target of a symbolic link. The other fields describe what it leads to, if that
 	// is in the store.
 	Link string
-	// inode tells a file from one that has replaced it with the same size and time.
-	inode uint64
-	mode  *fs.FileMode // nil: the store keeps none
+	// Inode tells a file from one that has replaced it with the same size and time.
+	Inode   uint64
+	Mode    fs.FileMode
+	HasMode bool // else the store keeps none
 }
 
 // Permissions are the permission bits, or the usual ones where the store keeps none.
 func (i Info) Permissions() fs.FileMode {
 	switch {
-	case i.mode != nil:
-		return *i.mode
+	case i.HasMode:
+		return i.Mode
 	case i.Directory:
 		return 0o755
 	}

@@ -35,6 +35,10 @@ type Tree struct {
 	takeEntries func(n int64) error
 	// Quota is the room in a home, in bytes; 0 for other trees.
 	Quota int64
+	// changed has a home counted again; nil for other trees.
+	changed func()
+	// large says that it is a home in the shared directory, and mountable that it is a site's store which jobs may mount.
+	large, mountable bool
 }
 
 // in opens the tree for what is done with one path, as names without a slash at the end.
@@ -99,7 +103,7 @@ func (t *Tree) Stat(_ context.Context, at string) (info Info, err error) {
 // infoOf describes what is at a path. The error is that it is neither a file nor a directory,
 // or not the one of them that the path says.
 func infoOf(at string, found fs.FileInfo) (Info, error) {
-	info := Info{Name: ivoa.Stored{Path: at}.Name(), Directory: found.IsDir(), Modified: found.ModTime(), mode: new(found.Mode().Perm())}
+	info := Info{Name: ivoa.Stored{Path: at}.Name(), Directory: found.IsDir(), Modified: found.ModTime(), Mode: found.Mode().Perm(), HasMode: true}
 	switch {
 	case info.Directory:
 		return info, nil
@@ -110,7 +114,7 @@ func infoOf(at string, found fs.FileInfo) (Info, error) {
 	}
 	info.Bytes = found.Size()
 	if stat, ok := found.Sys().(*syscall.Stat_t); ok {
-		info.inode = stat.Ino
+		info.Inode = stat.Ino
 	}
 	return info, nil
 }
@@ -122,14 +126,7 @@ func (t *Tree) Open(_ context.Context, at string) (file io.ReadSeekCloser, info 
 		if err != nil {
 			return err
 		}
-		found, err := opened.Stat()
-		if err == nil {
-			info, err = infoOf(at, found)
-		}
-		if err == nil && info.Directory {
-			err = unix.EISDIR
-		}
-		if err != nil {
+		if info, err = infoOfFile(at, opened); err != nil {
 			return errors.Join(err, opened.Close())
 		}
 		t.markRead(root, name)
@@ -137,6 +134,17 @@ func (t *Tree) Open(_ context.Context, at string) (file io.ReadSeekCloser, info 
 		return nil
 	})
 	return file, info, err
+}
+
+func infoOfFile(at string, file *os.File) (Info, error) {
+	found, err := file.Stat()
+	if err != nil {
+		return Info{}, err
+	}
+	if found.IsDir() {
+		return Info{}, unix.EISDIR
+	}
+	return infoOf(at, found)
 }
 
 // markRead keeps a file of a home from being swept, also on a disk that notes no reading.
@@ -243,37 +251,13 @@ func (t *Tree) removeAll(name string) error {
 	if t.Take == nil {
 		return root.RemoveAll(name)
 	}
-	_ = t.takeEntries(0)           // a recount that is due must come first, or this would be subtracted twice
-	before, _ := weigh(root, name) // what can't be read now wasn't counted in, either
+	_ = t.takeEntries(0)                             // a recount that is due must come first, or this would be subtracted twice
+	before, _ := t.weigh(context.Background(), name) // what can't be read now wasn't counted in, either
 	err = root.RemoveAll(name)
-	after, _ := weigh(root, name)
+	after, _ := t.weigh(context.Background(), name)
 	t.count(after.bytes - before.bytes)
 	_ = t.takeEntries(after.entries - before.entries)
 	return err
-}
-
-// weigh measures what is at a path or below it, without the scratch directory.
-func weigh(root *tree.Root, name string) (used usage, err error) {
-	add := func(n *tree.Node) error {
-		if name == "" && isScratch(n) {
-			return fs.SkipDir
-		}
-		if used.entries++; n.Kind() == tree.File {
-			used.bytes += min(n.Stat.Size, n.Stat.Blocks*512) // holes take no room
-		}
-		return nil
-	}
-	if name != "" {
-		top, err := root.Lookup(name)
-		if err != nil {
-			return used, err
-		}
-		if err := add(top); top.Kind() != tree.Directory {
-			return used, err
-		}
-	}
-	err = root.Walk(name, tree.Visitor{Enter: add})
-	return used, err
 }
 
 // MakeDirectory implements Store.

@@ -18,9 +18,19 @@ import (
 	"starling/node/problem"
 )
 
+// A feed calls put with entries, and with the content of those that are files.
+type (
+	feed    func(put putFunc) error
+	putFunc = func(tree.Entry, io.Reader) error
+)
+
+func archived(ctx context.Context, archive io.Reader) feed {
+	return func(put putFunc) error { return tree.ReadArchive(ctx, &source{body: archive}, put) }
+}
+
 // readBatch calls put with each entry of a batch, once its path has been checked.
-func readBatch(ctx context.Context, b Batch, archive io.Reader, put func(tree.Entry, io.Reader) error) error {
-	err := tree.ReadArchive(ctx, &source{body: archive}, func(e tree.Entry, content io.Reader) error {
+func readBatch(b Batch, entries feed, put putFunc) error {
+	err := entries(func(e tree.Entry, content io.Reader) error {
 		if !tree.Within(e.Path, b.Dir) || e.Path == b.Dir && e.Kind != tree.Directory {
 			return problem.New(problem.CodeInvalid, "%s isn't in %s", quoted(e.Path), quoted(b.Dir))
 		}
@@ -44,6 +54,10 @@ func readBatch(ctx context.Context, b Batch, archive io.Reader, put func(tree.En
 
 // Unpack implements Store. Links, modes and times are kept.
 func (t *Tree) Unpack(ctx context.Context, b Batch, archive io.Reader) error {
+	return t.receive(ctx, b, archived(ctx, archive))
+}
+
+func (t *Tree) receive(ctx context.Context, b Batch, entries feed) error {
 	if t.ReadOnly {
 		return errReadOnly
 	}
@@ -60,11 +74,11 @@ func (t *Tree) Unpack(ctx context.Context, b Batch, archive io.Reader) error {
 			return err
 		}
 		u := &unpacking{Tree: t, root: root, writer: w, resumed: b.Resume, unsynced: map[string]bool{}}
-		err = readBatch(ctx, b, archive, func(e tree.Entry, content io.Reader) error {
+		err = readBatch(b, entries, func(e tree.Entry, content io.Reader) error {
 			if e.Path = tree.Join(real, strings.TrimPrefix(e.Path[len(b.Dir):], "/")); e.Path == "" {
 				return nil // the store itself keeps its mode
 			}
-			return t.creating(root, e.Path, func() error { return u.put(e, content) })
+			return t.creating(root, e.Path, func() error { return u.put(ctx, e, content) })
 		})
 		if err := cmp.Or(err, w.Close()); err != nil {
 			return err
@@ -82,7 +96,7 @@ type unpacking struct {
 	unsynced map[string]bool // files and directories
 }
 
-func (u *unpacking) put(e tree.Entry, content io.Reader) error {
+func (u *unpacking) put(ctx context.Context, e tree.Entry, content io.Reader) error {
 	if err := checkPath(e.Path); err != nil {
 		return err
 	}
@@ -93,7 +107,7 @@ func (u *unpacking) put(e tree.Entry, content io.Reader) error {
 		u.unsynced[dir] = true
 	}
 	if e.Kind == tree.File && (e.Size > tree.MaxPacked || u.resumed.Transfer != "") {
-		return u.putLarge(e, content)
+		return u.putLarge(ctx, e, content)
 	}
 	if e.Kind != tree.Link {
 		u.unsynced[e.Path] = true
@@ -116,11 +130,18 @@ func (u *unpacking) put(e tree.Entry, content io.Reader) error {
 }
 
 // putLarge writes a file that takes so long that nobody should see it before it is whole.
-func (u *unpacking) putLarge(e tree.Entry, content io.Reader) error {
+func (u *unpacking) putLarge(ctx context.Context, e tree.Entry, content io.Reader) error {
 	if _, err := u.writer.Lookup(e.Path); errors.Is(err, tree.ErrNoDirectory) {
 		return err
 	}
+	whole, isWhole := content.(wholeFile)
+	if isWhole && u.has(ctx, e, whole) {
+		return u.writer.Restore(e)
+	}
 	err := u.replace(u.root, e.Path, func(part string) error {
+		if isWhole {
+			return u.clone(ctx, u.root, part, e, whole)
+		}
 		if u.resumed.Transfer != "" {
 			return u.resume(u.root, part, u.resumed, content, e.Size)
 		}
@@ -165,10 +186,16 @@ const parallelObjects = 8
 // Unpack implements Store. A bucket has no links, modes or times. Each directory becomes an object
 // of its own, so senders name only the empty ones.
 func (b *Bucket) Unpack(ctx context.Context, batch Batch, archive io.Reader) error {
+	return b.receive(ctx, batch, archived(ctx, archive))
+}
+
+func (b *Bucket) receive(ctx context.Context, batch Batch, entries feed) error {
 	writing, ctx := errgroup.WithContext(ctx)
 	writing.SetLimit(parallelObjects)
-	err := readBatch(ctx, batch, archive, func(e tree.Entry, content io.Reader) error {
+	err := readBatch(batch, entries, func(e tree.Entry, content io.Reader) error {
 		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
 		case e.Kind == tree.Directory:
 			return b.MakeDirectory(ctx, e.Path)
 		case e.Kind == tree.Link || batch.Resume.Offset > 0:

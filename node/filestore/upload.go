@@ -33,10 +33,13 @@ func (u Upload) resume(offset int64) Resume {
 // Received is how many bytes needn't be sent: all, if the file is there already. The error says why the
 // store wouldn't take it.
 func (u Upload) Received(ctx context.Context, s Store) (int64, error) {
-	t, ok := s.(*Tree)
-	if !ok {
-		return 0, nil
+	if d, ok := s.(directory); ok {
+		return d.prepare(ctx, u)
 	}
+	return 0, nil
+}
+
+func (t *Tree) prepare(ctx context.Context, u Upload) (int64, error) {
 	there, err := Describe(ctx, t, u.Path)
 	if err != nil || there.Link != "" {
 		there = Info{}

@@ -47,7 +47,7 @@ func (t *Tree) Write(_ context.Context, at string, body io.Reader, size int64) (
 func (t *Tree) replace(root *os.Root, name string, fill func(part string) error) error {
 	before := int64(0) // of bytes that are replaced
 	if there, err := root.Lstat(name); err == nil && there.Mode().IsRegular() {
-		before = there.Size()
+		before = allocated(there)
 	}
 	if there, err := root.Stat(name); err == nil && there.IsDir() {
 		return unix.EISDIR
@@ -66,7 +66,7 @@ func (t *Tree) replace(root *os.Root, name string, fill func(part string) error)
 			return nil
 		}
 		if made, gone := root.Lstat(part); gone == nil {
-			t.count(-made.Size())
+			t.count(-allocated(made))
 		}
 	}
 	_ = root.Remove(part)

@@ -1,6 +1,7 @@
 package site
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"net/url"
@@ -16,6 +17,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/data/shared"
 	"starling/node/data/tree"
+	"starling/node/owner"
 	"starling/node/problem"
 	"starling/node/store"
 )
@@ -47,30 +49,68 @@ func (n *Node) SharedPath(location string) (path string, is bool) {
 	return path, is && tree.Within(path, shared.Jobs)
 }
 
-// OpenArea opens the area of a file: URL, and returns the path within it.
-func (n *Node) OpenArea(location string) (root *tree.Root, path string, err error) {
+// Area is an open directory of an area. It is not safe for concurrent use.
+type Area struct {
+	root *tree.Root // nil: it is behind the socket
+	path string     // in the root; else the location
+	node *Node
+}
+
+// OpenArea opens the directory of a file: URL.
+func (n *Node) OpenArea(location string) (*Area, error) {
 	u, err := url.Parse(location)
 	if err != nil || u.Scheme != "file" || u.Host != "" {
-		return nil, "", Elsewhere()
+		return nil, Elsewhere()
+	}
+	if n.ownerOf(u.Path) != nil {
+		return &Area{path: location, node: n}, nil
 	}
 	for _, area := range n.Areas {
 		if path, inside := insideOf(area, filepath.Clean(u.Path)); inside {
 			root, err := tree.OpenRoot(area)
-			return root, path, Unreadable(err)
+			if err != nil {
+				return nil, Unreadable(err)
+			}
+			return &Area{root: root, path: path}, nil
 		}
 	}
-	return nil, "", Elsewhere()
+	return nil, Elsewhere()
+}
+
+// Open opens a file below the directory; for "", what the location itself names.
+func (a *Area) Open(below string) (file *os.File, err error) {
+	switch {
+	case a.root == nil:
+		return owner.Call[*os.File](context.Background(), a.node.Owner, "open result", areaFile{a.path, below}, nil)
+	case below == "":
+		file, err = a.root.Open(a.path)
+	default:
+		file, err = a.root.OpenBelow(a.path, below)
+	}
+	return file, Unreadable(err)
+}
+
+// Close releases the directory.
+func (a *Area) Close() {
+	if a.root != nil {
+		a.root.Close()
+	}
 }
 
 // OpenLocation opens a file of an area.
 func (n *Node) OpenLocation(location string) (*os.File, error) {
-	root, path, err := n.OpenArea(location)
+	return n.openFile(context.Background(), areaFile{Location: location})
+}
+
+type areaFile struct{ Location, Below string }
+
+func (n *Node) openFile(_ context.Context, f areaFile) (*os.File, error) {
+	area, err := n.OpenArea(f.Location)
 	if err != nil {
 		return nil, err
 	}
-	defer root.Close()
-	file, err := root.Open(path)
-	return file, Unreadable(err)
+	defer area.Close()
+	return area.Open(f.Below)
 }
 
 // Unreadable tells users why a file of an area can't be opened, without a path of this machine.
@@ -129,7 +169,12 @@ type AreaAttempt struct {
 // AttemptDirs lists the attempts in all areas, by the names of their directories: SESSION.NUMBER, and perhaps more.
 func (n *Node) AttemptDirs() (all []AreaAttempt, err error) {
 	areas := slices.Clone(n.Areas)
-	if jobs := filepath.Join(n.Shared.Directory, shared.Jobs); n.Shared.Directory != "" { // each executor has a directory there
+	if n.Owner != nil {
+		all, err = owner.Call[[]AreaAttempt](context.Background(), n.Owner, "list attempts", none{}, nil)
+		for i := range all {
+			all[i].Disk = n.diskOfArea(n.Shared.Directory)
+		}
+	} else if jobs := filepath.Join(n.Shared.Directory, shared.Jobs); n.Shared.Directory != "" { // each executor has a directory there
 		executors, unlisted := os.ReadDir(jobs)
 		err = unlessMissing(unlisted)
 		for _, e := range executors {
@@ -178,18 +223,27 @@ func (n *Node) inAttempt(dir string, use func(root *tree.Root, path string, modi
 }
 
 // HasResults reports whether the results in an attempt's directory are still there.
-func (n *Node) HasResults(dir string) (has bool) {
+func (n *Node) HasResults(dir string) (bool, error) {
+	return owner.Run(context.Background(), n.ownerOf(dir), "has results", n.hasResults, dir)
+}
+
+func (n *Node) hasResults(_ context.Context, dir string) (has bool, _ error) {
 	_ = n.inAttempt(dir, func(root *tree.Root, path string, _ time.Time, _ func(time.Time) error) error {
 		_, err := root.Lookup(tree.Join(path, resultsDir))
 		has = err == nil
 		return nil
 	})
-	return has
+	return has, nil
 }
 
 // RemoveResults removes them. What stays expires no later for it.
 func (n *Node) RemoveResults(dir string) error {
-	return n.inAttempt(dir, func(root *tree.Root, path string, modified time.Time, setTime func(time.Time) error) error {
+	_, err := owner.Run(context.Background(), n.ownerOf(dir), "remove results", n.removeResults, dir)
+	return err
+}
+
+func (n *Node) removeResults(_ context.Context, dir string) (none, error) {
+	return none{}, n.inAttempt(dir, func(root *tree.Root, path string, modified time.Time, setTime func(time.Time) error) error {
 		if err := root.RemoveAll(tree.Join(path, resultsDir)); err != nil {
 			return err
 		}
@@ -197,26 +251,48 @@ func (n *Node) RemoveResults(dir string) error {
 	})
 }
 
-// RenewResults keeps them from expiring: their executor counts their age from the time of the directory.
+// RemoveAttempt removes all of an attempt's directory.
+func (n *Node) RemoveAttempt(dir string) error {
+	_, err := owner.Run(context.Background(), n.ownerOf(dir), "remove attempt", n.removeAttempt, dir)
+	return err
+}
+
+func (n *Node) removeAttempt(_ context.Context, dir string) (none, error) {
+	return none{}, n.inAttempt(dir, func(root *tree.Root, path string, _ time.Time, _ func(time.Time) error) error {
+		return root.RemoveAll(path)
+	})
+}
+
+// RenewResults keeps results from expiring: their executor counts their age from the time of the directory.
 func (n *Node) RenewResults(dir string, at time.Time) error {
-	return n.inAttempt(dir, func(_ *tree.Root, _ string, modified time.Time, setTime func(time.Time) error) error {
-		if modified.After(at) {
+	_, err := owner.Run(context.Background(), n.ownerOf(dir), "renew results", n.renewResults, renewal{dir, at})
+	return err
+}
+
+type renewal struct {
+	Dir string
+	At  time.Time
+}
+
+func (n *Node) renewResults(_ context.Context, r renewal) (none, error) {
+	return none{}, n.inAttempt(r.Dir, func(_ *tree.Root, _ string, modified time.Time, setTime func(time.Time) error) error {
+		if modified.After(r.At) {
 			return nil
 		}
-		return setTime(at)
+		return setTime(r.At)
 	})
 }
 
 // freeIn is how many more bytes the areas of a disk can take.
-func (n *Node) freeIn(disk Disk) int64 {
+func (n *Node) freeIn(_ context.Context, disk Disk) (int64, error) {
 	if n.FreeSpace == nil {
-		return Unlimited
+		return Unlimited, nil
 	}
 	free, err := n.FreeSpace(string(disk))
 	if err != nil {
-		return Unlimited
+		return Unlimited, nil
 	}
-	return int64(min(free, Unlimited))
+	return int64(min(free, Unlimited)), nil
 }
 
 func unlessMissing(err error) error {

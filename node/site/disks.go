@@ -1,9 +1,11 @@
 package site
 
 import (
+	"context"
 	"path/filepath"
 	"strings"
 
+	"starling/node/owner"
 	"starling/node/store"
 )
 
@@ -45,7 +47,12 @@ func (n *Node) FreeForResults() map[Disk]int64 {
 	for _, area := range n.Areas {
 		disk := n.diskOfArea(area)
 		if _, measured := free[disk]; !measured {
-			free[disk] = n.freeIn(disk)
+			free[disk], _ = n.freeIn(context.Background(), disk)
+		}
+	}
+	if disk := n.diskOfArea(n.Shared.Directory); n.Owner != nil {
+		if bytes, err := owner.Call[int64](context.Background(), n.Owner, "free space", Disk(n.Shared.Directory), nil); err == nil { // else the last measure stands
+			free[disk] = bytes
 		}
 	}
 	if n.Uploads != nil && n.Uploads.Space > 0 { // without any, jobs that send nothing still run

@@ -28,6 +28,7 @@ import (
 	"starling/node/engine"
 	"starling/node/foreign"
 	"starling/node/notebook"
+	"starling/node/owner"
 	"starling/node/policy"
 	"starling/node/store"
 	"starling/node/workflow"
@@ -96,6 +97,8 @@ type Options struct {
 	Areas []string
 	// Shared is the directory that the site's machines share; zero: it has none.
 	Shared despatch.Shared
+	// Owner reaches it if it belongs to another account; nil: the node does so itself. Shared has no marker then, and Areas nothing of it.
+	Owner *owner.Client
 	// Data is the node's directory, and BatchAreas are the areas of built-in executors that may lie elsewhere, by their names.
 	Data       string
 	BatchAreas map[string]string
@@ -138,6 +141,9 @@ type Options struct {
 	// the site has beside.
 	Home   string
 	Stores []config.Store
+	// FormerHome is where they were before the site had a shared directory, and HomeQuotas has their quotas in that.
+	FormerHome string
+	HomeQuotas config.Shared
 	// GrantKey signs the grants with which other nodes reach them.
 	GrantKey [32]byte
 	// RunRetention is how long the files of a workflow's run are kept there that nobody uses.

@@ -22,6 +22,8 @@ type Backup struct {
 	Bytes     int64  `json:"bytes"`
 	// Federation says that a federation was restored, with this node as its only member.
 	Federation bool `json:"federation,omitempty"`
+	// LeftOut is the site's shared directory, if the copy doesn't have it.
+	LeftOut string `json:"leftOut,omitempty"`
 	// Unreadable names the files and directories that are missing from the copy, with the reason.
 	Unreadable []string `json:"unreadable,omitempty"`
 }

@@ -5,12 +5,15 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"golang.org/x/sys/unix"
 
 	"starling/consensus"
 	"starling/consensus/statedb"
+	"starling/node/config"
+	"starling/node/data/shared"
 	"starling/node/data/tree"
 )
 
@@ -28,24 +31,45 @@ func (c copying) files() error {
 	if err := unix.Fstat(top, &m.top); err != nil {
 		return err
 	}
+	if c.done.LeftOut, err = sharedOutside(c.from); err != nil {
+		return err
+	}
+	if c.done.LeftOut != "" {
+		_ = unix.Stat(c.done.LeftOut, &m.shared) // it may lie inside the data directory all the same
+	}
 	if err := tree.Walk(c.from, tree.Visitor{Enter: m.enter, Leave: m.leave, Failed: m.unreadable}); err != nil {
 		return err
 	}
 	return unix.Syncfs(m.dir) // once: a million files can't be synced one by one
 }
 
+// sharedOutside returns a node's shared directory, unless that is part of its data, as with --dev. Any other may have terabytes.
+func sharedOutside(data string) (string, error) {
+	noted, err := notedShared(data)
+	if err != nil || noted.Marker == "" {
+		return "", err
+	}
+	var top, own unix.Stat_t
+	dir := filepath.Join(data, config.DevShared)
+	if unix.Stat(data, &top) == nil && unix.Lstat(dir, &own) == nil && own.Mode&unix.S_IFMT == unix.S_IFDIR && own.Dev == top.Dev && shared.Marker(dir) == noted.Marker {
+		return "", nil
+	}
+	return noted.Directory, nil
+}
+
 // mirror makes a copy of what a walk visits. It uses no paths, which can't have any length.
 type mirror struct {
 	copying
-	top unix.Stat_t // of the copy, which may lie inside the data directory
-	dir int         // descriptor of the copy of the directory that is being visited
+	top    unix.Stat_t // of the copy, which may lie inside the data directory
+	shared unix.Stat_t // of the shared directory, if it is left out
+	dir    int         // descriptor of the copy of the directory that is being visited
 }
 
 func (m *mirror) enter(n *tree.Node) (err error) {
 	if err := m.ctx.Err(); err != nil {
 		return err
 	}
-	if excluded(n) || n.Stat.Dev == m.top.Dev && n.Stat.Ino == m.top.Ino {
+	if excluded(n) || n.Stat.Dev == m.top.Dev && n.Stat.Ino == m.top.Ino || n.Stat.Dev == m.shared.Dev && n.Stat.Ino == m.shared.Ino {
 		return fs.SkipDir
 	}
 	switch n.Kind() {

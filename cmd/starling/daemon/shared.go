@@ -1,12 +1,17 @@
 package daemon
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
+	"os/user"
 	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
 
 	"starling/api/despatch"
 	"starling/node/config"
@@ -14,39 +19,99 @@ import (
 	"starling/node/data/shared"
 	"starling/node/executor"
 	"starling/node/executor/container/rootless"
+	"starling/node/filestore"
+	"starling/node/owner"
+	"starling/node/site"
 )
 
-// markerFile, in the data directory, has the marker that the shared directory had when the node first saw it.
+// markerFile, in the data directory, has the marker that the shared directory had when the node first saw it, and
+// in a second line its path.
 const markerFile = "shared.marker"
 
-// openShared returns the site's shared directory; zero if it has none. It refuses another than at the last start, such as
-// the bare mount point: homes and results would seem to be gone.
-func openShared(c config.Config) (despatch.Shared, error) {
-	dir, noted := c.Shared.Directory, filepath.Join(c.Data, markerFile)
-	known, err := os.ReadFile(noted)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return despatch.Shared{}, err
+// notedShared returns the shared directory that a node's data belong to; zero if there is none.
+func notedShared(data string) (despatch.Shared, error) {
+	text, err := os.ReadFile(filepath.Join(data, markerFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
 	}
-	marker := ""
-	if dir != "" {
-		if marker, err = shared.Open(dir); err != nil {
-			return despatch.Shared{}, err
+	marker, dir, _ := strings.Cut(strings.TrimSuffix(string(text), "\n"), "\n")
+	return despatch.Shared{Directory: dir, Marker: marker}, err
+}
+
+// acceptShared refuses another directory than at the last start, such as the bare mount point: homes and results would seem to be gone.
+func acceptShared(data string, found despatch.Shared) error {
+	known, err := notedShared(data)
+	switch noted := filepath.Join(data, markerFile); {
+	case err != nil || found == known:
+		return err
+	case known.Marker == "" || known.Marker == found.Marker:
+		return atomicfile.Write(noted, []byte(found.Marker+"\n"+found.Directory+"\n"), 0o600)
+	}
+	return fmt.Errorf("shared.directory is not the directory that has this node's homes and results; is its file system mounted? To go on without those files, remove %s from the node's data directory", markerFile)
+}
+
+// openShared returns the site's shared directory; zero if it has none. One that is behind a socket is checked at each use.
+func openShared(c config.Config) (_ despatch.Shared, _ *owner.Client, err error) {
+	found := despatch.Shared{Directory: c.Shared.Directory}
+	if c.Shared.BySocket() {
+		return found, &owner.Client{Socket: c.Shared.Socket, Directory: found.Directory, Accept: func(marker string) error {
+			return acceptShared(c.Data, despatch.Shared{Directory: found.Directory, Marker: marker})
+		}}, nil
+	}
+	if found.Directory != "" {
+		if found.Marker, err = shared.Open(found.Directory); err != nil {
+			return found, nil, err
 		}
 	}
-	switch {
-	case marker == string(known):
-		err = nil
-	case len(known) == 0:
-		err = atomicfile.Write(noted, []byte(marker), 0o600)
-	default:
-		err = fmt.Errorf("shared.directory is %q, and not the directory that has this node's homes and results; is its file system mounted? To go on without those files, remove %s", dir, noted)
+	return found, nil, acceptShared(c.Data, found)
+}
+
+// ServeShared lets the node on an executor's machine use the shared directory, if the configuration says so.
+func ServeShared(c config.Config, log *slog.Logger) (stop func(), err error) {
+	if c.Shared.Socket == "" {
+		return func() {}, nil
 	}
-	return despatch.Shared{Directory: dir, Marker: marker}, err
+	s := &owner.Server{Directory: c.Shared.Directory}
+	if s.Node, err = userID(c.Shared.NodeUser); err != nil {
+		return nil, fmt.Errorf("shared.nodeUser: %w", err)
+	}
+	if s.Node == os.Geteuid() {
+		return nil, errors.New("shared.nodeUser is this executor's own account, which its jobs have too. A node of that account needs no shared.socket: remove it from both configurations")
+	}
+	if s.Marker, err = shared.Open(s.Directory); err != nil {
+		return nil, err
+	}
+	socket, err := owner.Listen(c.Shared.Socket)
+	if err != nil {
+		return nil, fmt.Errorf("shared.socket: %w; only one executor has this key, on the node's machine", err)
+	}
+	site.ServeAreas(s, Disk{}.freeForJobs)
+	count := filestore.ServeHomes(s)
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { s.Serve(ctx, socket) })
+	running.Go(func() { count(ctx) })
+	log.Info("the node is served the shared directory", "socket", c.Shared.Socket, "user", c.Shared.NodeUser)
+	return func() {
+		cancel()
+		running.Wait()
+	}, nil
+}
+
+func userID(name string) (int, error) {
+	if id, err := strconv.Atoi(name); err == nil {
+		return id, nil
+	}
+	found, err := user.Lookup(name)
+	if err != nil {
+		return 0, fmt.Errorf("%w; give the name or the number of the node's account", err)
+	}
+	return strconv.Atoi(found.Uid)
 }
 
 // sharedArea returns where an executor makes its attempts in the shared directory; "" if there is none.
 func sharedArea(backend string, c config.Config) (string, error) {
-	if c.Shared.Directory == "" {
+	if c.Shared.Directory == "" || c.Shared.BySocket() { // a built-in executor has the node's account
 		return "", nil
 	}
 	if _, err := shared.Open(c.Shared.Directory); err != nil {
@@ -72,7 +137,9 @@ func registerShared(r *despatch.Registration, backend string, c config.Config, l
 	if r.Shared == nil {
 		if c.Shared.Directory != "" && !r.Simulated {
 			needs := "a sandbox or containers on machines that have it"
-			if backend == "kubernetes" {
+			if c.Shared.BySocket() {
+				needs = "the account that owns it, which a node with shared.socket doesn't have"
+			} else if backend == "kubernetes" {
 				needs = "a claim for it in executor.kubernetes.dataClaims, and another user than root"
 			}
 			log.Warn("this executor doesn't use shared.directory; its data are copied", "executor", backend, "needs", needs)

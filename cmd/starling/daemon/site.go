@@ -297,13 +297,16 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 		}
 		areas, batchAreas[name] = append(areas, dir), dir
 	}
-	common, err := openShared(c)
+	common, bySocket, err := openShared(c)
 	if err != nil {
 		return nil, err
 	}
-	home := filepath.Join(data, homeDir)
+	home, formerHome := filepath.Join(data, homeDir), ""
 	if common.Directory != "" {
-		home, areas = filepath.Join(common.Directory, layout.Homes), append([]string{filepath.Join(common.Directory, layout.Jobs)}, areas...)
+		home, formerHome = filepath.Join(common.Directory, layout.Homes), home
+	}
+	if common.Directory != "" && bySocket == nil {
+		areas = append([]string{filepath.Join(common.Directory, layout.Jobs)}, areas...)
 	}
 	sent, err := blob.Open(blob.Options{
 		Dir: filepath.Join(c.Data, filesDir), Space: int64(c.Uploads.Space), Reserve: config.DiskReserve(c.Data),
@@ -352,11 +355,11 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 		Name: identity.NodeName(c.Name), URL: c.URL,
 		Capacity: terms.Capacity,
 		BuiltIn:  append([]string{}, c.Executors...),
-		Offers:   c.Offers, Sessions: c.Sessions, Site: c.Site, StorageElements: c.StorageElements, Transfers: c.TransferSite(), Costs: terms.Costs, Policy: terms.Policy, Areas: areas, Shared: common, Connect: c.Connect,
+		Offers:   c.Offers, Sessions: c.Sessions, Site: c.Site, StorageElements: c.StorageElements, Transfers: c.TransferSite(), Costs: terms.Costs, Policy: terms.Policy, Areas: areas, Shared: common, Owner: bySocket, Connect: c.Connect,
 		Network: networkOf(o, shared, known), Brokers: brokers, Delegated: delegatedBy(c, known), PeerKeeper: peerKeeper, OwnKey: known.now.Load().ownKey, Placement: c.Placement, Scheduling: c.Scheduling,
 		Uploads: sent, UploadRetention: c.Uploads.Retention, Credentials: tokens, Cache: kept, Catalogues: catalogues, Workflows: workflows, Notebooks: notebooks, UserFiles: own, UserFileLimits: c.UserFiles,
 		Results: c.Results, Rucio: rucioTargets(o), Outbound: outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Now: o.Now},
-		Home: home, Stores: c.Stores, GrantKey: grantKey, Software: openSoftware(o, tokens, stops), RunRetention: c.Executor.Process.OutputRetention,
+		Home: home, FormerHome: formerHome, HomeQuotas: c.Shared, Stores: c.Stores, GrantKey: grantKey, Software: openSoftware(o, tokens, stops), RunRetention: c.Executor.Process.OutputRetention,
 		Data: data, BatchAreas: batchAreas, FreeSpace: o.Disk.freeForJobs,
 		Archive: archiveOf(c, data, shared), Relay: relay, Mail: c.Mail,
 		Store: sessions, Outbox: shared.outbox, Record: shared.log, Logger: o.Log, Tracer: tracer, Metrics: metrics, Now: site.SteadyClock(o.Now),

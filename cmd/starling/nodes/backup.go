@@ -26,7 +26,8 @@ To restore the node, stop it and run starling restore.
 Never run two nodes from the same backup. The copy has the tokens and files
 of users, and the key credentials.key that opens the tokens: keep it as safe as the
 node. Data that the node can fetch again (cache) are left out. So is the record of a
-federation, which the other nodes have, unless you add --record.`,
+federation, which the other nodes have, unless you add --record. So is the
+site's shared directory, with homes and results, unless it is that of --dev.`,
 		Example: `  starling backup --data /var/lib/starling /backup/starling-$(date +%F)`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -87,6 +88,9 @@ func reportCopy(a *cli.App, made daemon.Backup) error {
 		cli.Say(a.Out, "%s has %s, %s", made.Directory, display.Many(made.Files, "file"), display.Size(made.Bytes))
 	} else if err := a.WriteDocument(made); err != nil {
 		return err
+	}
+	if made.LeftOut != "" {
+		cli.Say(a.Err, "homes and results are not in the copy, but in the shared directory %s: the node needs that, with its file marker. Back it up with its file system", made.LeftOut)
 	}
 	if made.Federation {
 		cli.Say(a.Err, "this node is now the only member of its federation: start it first")

@@ -142,6 +142,11 @@ func work(a *cli.App, ctx context.Context, r remote, c config.Config, log *slog.
 		return err
 	}
 	defer unlock()
+	stopServing, err := daemon.ServeShared(c, log)
+	if err != nil {
+		return err
+	}
+	defer stopServing()
 	backend, err := daemon.NewBackend(r.backend, c, client, log)
 	if err != nil {
 		return fmt.Errorf("make executor %s: %w", r.name, err)

@@ -236,7 +236,10 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 	if isNotebook {
 		request.CompleteNotebook(sequence, secrets)
 	}
-	if sequence, err = svc.routeInputs(s, asked, sequence); err != nil {
+	if sequence, err = svc.routeInputs(s, asked, sequence); problem.Is(err, problem.CodeUnavailable) {
+		svc.withhold(s.Attempt.Ref, "couldn't start: "+problem.Reason(err), true)
+		return nil, errWithheld
+	} else if err != nil {
 		svc.giveUp(s.Attempt.Ref, "couldn't start: "+err.Error())
 		return nil, err
 	}

@@ -55,7 +55,11 @@ func (r Route) Stage(in request.Input) (stage despatch.Stage, err error) {
 		stage.WorkLinks = ""
 	}
 	if in.Shared.Node != "" {
-		if parts := r.svc.stores.Locate(r.session, in.Shared); parts != nil {
+		parts, err := r.svc.stores.Locate(r.session, in.Shared)
+		if err != nil {
+			return stage, err
+		}
+		if parts != nil {
 			if stage.File != "" && len(parts) == 1 && parts[0].At == in.Shared.Name() { // the request renames it
 				parts[0].At = stage.File
 			}

@@ -26,7 +26,7 @@ func (svc *Service) mount(ctx context.Context, s *store.Session, sequence []desp
 				*v.Live, err = svc.stores.Mount(ctx, s, at)
 			}
 			if err != nil {
-				svc.withhold(s.Attempt.Ref, "couldn't start: "+cmp.Or(problem.Reason(err), "its directories can't be mounted"), false)
+				svc.withhold(s.Attempt.Ref, "couldn't start: "+cmp.Or(problem.Reason(err), "its directories can't be mounted"), problem.Is(err, problem.CodeUnavailable))
 				return errWithheld
 			}
 		}

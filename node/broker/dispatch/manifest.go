@@ -33,7 +33,9 @@ func (svc *Service) readManifest(caller identity.Caller, ref identity.UUID, m *d
 	if m.File.Location != "" && !attempt.InArea() { // its files are kept elsewhere
 		return results, nil
 	}
-	if results.Totals, err = svc.checkManifest(ref, attempt, m); err != nil {
+	if results.Totals, err = svc.checkManifest(ref, attempt, m); problem.Is(err, problem.CodeUnavailable) {
+		return nil, err
+	} else if err != nil {
 		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/manifest", Detail: fmt.Sprintf("the manifest can't be used: %v", err)}
 	}
 	return results, nil

@@ -12,10 +12,15 @@ import (
 // which others can read.
 func (svc *Service) checkShared(r *despatch.Registration) error {
 	theirs, ours := r.Shared, svc.Shared
+	if theirs == nil {
+		return nil
+	}
+	var err error
+	if ours.Marker, err = svc.SharedMarker(); err != nil {
+		return err
+	}
 	var wrong string
 	switch {
-	case theirs == nil:
-		return nil
 	case ours.Directory == "":
 		wrong = "this node has no shared.directory: set it in the node's configuration too, or remove it from the executor's"
 	case theirs.Directory != ours.Directory:

@@ -32,6 +32,9 @@ func (svc *Service) DeleteResults(ctx context.Context, caller identity.Caller, i
 	if err := svc.booking.Space.AwaitCount(ctx); err != nil {
 		return done, err
 	}
+	if err := svc.booking.Space.Uncounted(); err != nil {
+		return done, err
+	}
 	d := deletion{session: s, of: s.ID}
 	if siblings && !s.Part.Of.IsZero() {
 		d.of = s.Part.Of

@@ -30,13 +30,7 @@ type Results struct {
 	only         string            // the directory that the reader may see; "": all
 
 	mu    sync.Mutex
-	areas map[string]area // by the location of a place
-}
-
-// area is a place of the manifest on the node's own disk.
-type area struct {
-	*tree.Root
-	path string
+	areas map[string]*site.Area // by the location of a place
 }
 
 // Results opens what a session has written: in its last attempt, or in the one that is named. The
@@ -91,12 +85,12 @@ func ResultsOf(svc *Service, s *store.Session, attempt ...identity.UUID) (*Resul
 	if err != nil {
 		return nil, err
 	}
-	r := &Results{written: from, areas: map[string]area{}}
+	r := &Results{written: from, areas: map[string]*site.Area{}}
 	if from.results == nil {
 		return r, nil
 	}
 	file, _, err := from.open(from.results.Manifest.File)
-	if errors.As(err, new(*problem.Problem)) { // it has expired, or is kept elsewhere
+	if errors.As(err, new(*problem.Problem)) && !problem.Is(err, problem.CodeUnavailable) { // it has expired, or is kept elsewhere
 		return r, nil
 	}
 	if err != nil {
@@ -217,14 +211,14 @@ func (r *Results) openInArea(place despatch.File, path string) (io.ReadSeekClose
 	a, open := r.areas[place.Location]
 	if !open {
 		var err error
-		if a.Root, a.path, err = r.svc.OpenArea(r.svc.Believed(r.by, place.Location)); err != nil {
+		if a, err = r.svc.OpenArea(r.svc.Believed(r.by, place.Location)); err != nil {
 			return nil, err
 		}
 		r.areas[place.Location] = a
 	}
-	file, err := a.OpenBelow(a.path, path)
+	file, err := a.Open(path)
 	if err != nil {
-		return nil, site.Unreadable(err)
+		return nil, err
 	}
 	return file, nil
 }

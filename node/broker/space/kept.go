@@ -12,6 +12,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/data/blob"
 	"starling/node/engine"
+	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
 )
@@ -209,8 +210,12 @@ func (svc *Service) lookUp(ctx context.Context, f found) (*Kept, error) {
 		}
 	}
 	results, logs, err := svc.listed(ref)
-	if results != nil && !svc.HasResults(f.dir) {
-		results = nil
+	if results != nil {
+		if has, err := svc.HasResults(f.dir); err != nil {
+			return nil, err
+		} else if !has {
+			results = nil
+		}
 	}
 	k.describe(results, logs)
 	k.dir = f.dir
@@ -256,6 +261,17 @@ func (svc *Service) AwaitCount(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+}
+
+// Uncounted says why some results aren't known, or can't be removed: the shared directory is out of reach, or was so at the last count.
+func (svc *Service) Uncounted() error {
+	if err := svc.SharedUnreachable(); err != nil {
+		return err
+	}
+	if svc.incomplete.Load() {
+		return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: recountAfter, Detail: "this site is counting its results; try again"}
+	}
+	return nil
 }
 
 // KeptOf lists what a user's job, and her runs or steps of it, have left here.

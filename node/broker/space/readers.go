@@ -14,6 +14,7 @@ import (
 	"starling/accounting/ledger"
 	"starling/federation/identity"
 	"starling/node/engine"
+	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
@@ -175,6 +176,15 @@ func (svc *Service) Touch(jobs ...identity.UUID) (err error) {
 		} else if k.dir != "" {
 			err = errors.Join(err, svc.RenewResults(k.dir, now))
 		}
+	}
+	if problem.Is(err, problem.CodeUnavailable) { // they are due as soon as they can be reached
+		svc.Engine.Decide(func(tx *engine.Tx) {
+			for _, k := range due {
+				if k := svc.state(tx).kept[k.key]; k != nil {
+					k.touched = time.Time{}
+				}
+			}
+		})
 	}
 	return err
 }

@@ -7,10 +7,12 @@ package space
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"starling/federation/identity"
 	"starling/node/engine"
+	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/worker"
 )
@@ -22,6 +24,8 @@ type Service struct {
 	meter   *worker.Worker[struct{}]
 	counter *worker.Worker[struct{}]
 	counted chan struct{} // closed when the disks have been listed once, and what jobs need has been renewed
+	// incomplete says that the last count didn't reach the shared directory.
+	incomplete atomic.Bool
 	// OnMeasured is called when there may be more room, and reports whether jobs still wait for some. It is set before
 	// the first transaction.
 	OnMeasured func(*engine.Tx) (waiting bool)
@@ -42,6 +46,8 @@ type state struct {
 const (
 	// countEvery is how often the disks are listed, and measured.
 	countEvery = time.Minute
+	// recountAfter is the pause while the shared directory is out of reach.
+	recountAfter = 5 * time.Second
 	// measureEvery is how often they are measured while jobs wait for room.
 	measureEvery = 5 * time.Second
 )
@@ -105,11 +111,17 @@ func (svc *Service) Measure() (waiting bool) {
 
 func (svc *Service) count(ctx context.Context, _ struct{}) error {
 	defer svc.counter.AddAfter(struct{}{}, min(countEvery, svc.shortestRetention()/4))
-	if err := svc.recount(ctx); err != nil && ctx.Err() == nil {
+	err := svc.recount(ctx)
+	unreachable := problem.Is(err, problem.CodeUnavailable)
+	if unreachable {
+		svc.counter.AddAfter(struct{}{}, recountAfter)
+	}
+	logged := svc.incomplete.Swap(unreachable) && unreachable
+	if err != nil && ctx.Err() == nil && !logged {
 		svc.Log.Error("the results on the disks can't be counted", "error", err)
 	}
 	svc.MeasureSoon()
-	if err := svc.keepNeeded(ctx); err != nil && ctx.Err() == nil {
+	if err := svc.keepNeeded(ctx); err != nil && ctx.Err() == nil && !logged {
 		svc.Log.Error("results that jobs need may expire", "error", err)
 	}
 	select {

@@ -4,18 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
 	"starling/federation/identity"
 	"starling/node/data/blob"
-	"starling/node/data/tree"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -103,16 +98,11 @@ func (svc *Service) eraseFiles(user string, b store.Belongings) error {
 	if svc.Uploads != nil {
 		errs = append(errs, svc.Uploads.Sweep(now, func(ref identity.UUID) bool { return !hers[ref] }))
 	}
-	for _, area := range svc.Areas { // where built-in executors have a directory SESSION.ATTEMPT
-		dirs, err := os.ReadDir(area)
-		if !errors.Is(err, fs.ErrNotExist) {
-			errs = append(errs, err)
-		}
-		for _, dir := range dirs {
-			session, _, _ := strings.Cut(dir.Name(), ".")
-			if id, err := identity.ParseUUID(session); err == nil && hers[id] {
-				errs = append(errs, tree.RemoveAll(filepath.Join(area, dir.Name())))
-			}
+	attempts, err := svc.AttemptDirs()
+	errs = append(errs, err)
+	for _, a := range attempts {
+		if hers[a.Session] {
+			errs = append(errs, svc.RemoveAttempt(a.Path))
 		}
 	}
 	return errors.Join(errs...)

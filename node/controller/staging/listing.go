@@ -44,6 +44,9 @@ func (svc *Service) Listing(ctx context.Context, caller identity.Caller, ref ide
 	page.Files = make([]despatch.Stage, len(inputs))
 	for i, in := range inputs {
 		stage, err := route.Stage(in)
+		if problem.Is(err, problem.CodeUnavailable) {
+			return page, err
+		}
 		if err != nil {
 			return page, problem.New(problem.CodeGone, "%v", err)
 		}

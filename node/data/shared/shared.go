@@ -46,6 +46,12 @@ func Open(dir string) (marker string, err error) {
 	return marker, nil
 }
 
+// Marker returns the marker of a directory; "" if it has none.
+func Marker(dir string) string {
+	text, _ := os.ReadFile(filepath.Join(dir, markerFile))
+	return strings.TrimSpace(string(text))
+}
+
 // mark writes a marker, unless another machine is faster.
 func mark(path string) error {
 	file, err := os.CreateTemp(filepath.Dir(path), markerFile)

@@ -118,3 +118,30 @@ func (r *Root) OpenBelow(dir, path string) (*os.File, error) {
 	}
 	return (&Node{Name: name, dir: fd, path: []byte(path)}).Open()
 }
+
+// Rename moves what is at a path of one directory to a path of another, and makes the directories above that. It follows no link below them.
+func Rename(fromDir, from, toDir, to string) error {
+	source, err := OpenRoot(fromDir)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	target, err := OpenRoot(toDir)
+	if err != nil {
+		return err
+	}
+	defer target.Close()
+	old, err := source.node(from, false)
+	if err != nil {
+		return err
+	}
+	n, err := target.node(to, true)
+	if err != nil {
+		return err
+	}
+	if err := unix.Renameat(old.dir, old.Name, n.dir, n.Name); err != nil {
+		return old.fail("rename", err)
+	}
+	_, _ = unix.Fsync(n.dir), unix.Fsync(old.dir) // not every file system can
+	return nil
+}

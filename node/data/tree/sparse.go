@@ -2,6 +2,7 @@ package tree
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"os"
@@ -56,12 +57,23 @@ func nextRun(p []byte, offset int64) (length int, hole bool) {
 // allZero compares a block with itself, shifted by one: that is as fast as memory is.
 func allZero(block []byte) bool { return block[0] == 0 && bytes.Equal(block[1:], block[:len(block)-1]) }
 
+// CloneFile gives an empty file the content of another: by a reflink where the file system can, and else by CopySparse.
+func CloneFile(ctx context.Context, to, from *os.File) error {
+	if reflink(int(to.Fd()), from) {
+		return nil
+	}
+	return copySparse(ctx, to, from)
+}
+
 // CopySparse copies a file into an empty one without reading its holes.
-func CopySparse(to, from *os.File) error {
+func CopySparse(to, from *os.File) error { return copySparse(context.Background(), to, from) }
+
+func copySparse(ctx context.Context, to, from *os.File) error {
 	info, err := from.Stat()
 	if err != nil {
 		return err
 	}
+	var buffer []byte
 	for at := int64(0); at < info.Size(); {
 		begin, err := from.Seek(at, unix.SEEK_DATA)
 		if errors.Is(err, unix.ENXIO) { // the rest is a hole
@@ -73,7 +85,10 @@ func CopySparse(to, from *os.File) error {
 		} else if end, err = from.Seek(begin, unix.SEEK_HOLE); err != nil {
 			return err
 		}
-		if _, err := io.Copy(&SparseWriter{to, begin}, io.NewSectionReader(from, begin, end-begin)); err != nil {
+		if size := min(end-begin, 256<<10); int64(len(buffer)) < size {
+			buffer = make([]byte, size)
+		}
+		if _, err := io.CopyBuffer(&SparseWriter{to, begin}, cancellable{ctx, io.NewSectionReader(from, begin, end-begin)}, buffer); err != nil {
 			return err
 		}
 		at = end

@@ -63,7 +63,7 @@ func (w *Writer) Clone(ctx context.Context, e Entry, from *os.File) error {
 
 // wholeFile is content that may be reflinked instead of read.
 type wholeFile struct {
-	io.Reader
+	cancellable
 	file *os.File
 }
 
@@ -110,8 +110,12 @@ func (w *Writer) putFile(dir int, name string, e Entry, content io.Reader) error
 	}
 	file := os.NewFile(uintptr(fd), name)
 	out := SparseWriter{File: file}
-	if from, is := content.(wholeFile); is && reflink(fd, from.file) {
-		out.Offset = e.Size
+	if from, is := content.(wholeFile); is {
+		if err = CloneFile(from.ctx, file, from.file); err == nil {
+			if out.Offset, err = file.Seek(0, io.SeekEnd); err == nil && !hasSize(from.file, out.Offset, e.Size) {
+				err = ErrChanged
+			}
+		}
 	}
 	for err == nil && out.Offset < e.Size {
 		chunk := w.buffer[:min(int64(len(w.buffer)), e.Size-out.Offset)]
@@ -126,6 +130,12 @@ func (w *Writer) putFile(dir int, name string, e Entry, content io.Reader) error
 		_ = unix.Unlinkat(dir, name, 0)
 	}
 	return err
+}
+
+// hasSize reports whether a file and its copy both have the size that was listed.
+func hasSize(file *os.File, copied, listed int64) bool {
+	info, err := file.Stat()
+	return err == nil && info.Size() == listed && copied == listed
 }
 
 // OpenPartial opens the file in which the content of an entry is gathered over several tries, or

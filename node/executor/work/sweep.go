@@ -12,14 +12,23 @@ import (
 // sweepEvery is how often what has been kept long enough is removed.
 const sweepEvery = time.Hour
 
+// renewalTime is how long results in the shared directory stay after a start. The node renews those that jobs need,
+// which it may not have been able to do while this executor was down.
+const renewalTime = 2 * time.Minute
+
 // sweep removes old attempts, at once and then every hour, and storage when its
 // time is up.
 func (a *Area) sweep(ctx context.Context) {
+	renewed := time.Now().Add(renewalTime)
 	for {
+		pause := sweepEvery
 		for _, root := range a.Roots() {
+			if wait := time.Until(renewed); root == a.Shared && wait > 0 {
+				pause = wait
+				continue
+			}
 			a.sweepOnce(ctx, root, time.Now().Add(-a.Retention))
 		}
-		pause := sweepEvery
 		if next := a.sweepStorage(ctx, time.Now()); !next.IsZero() {
 			pause = min(pause, max(0, time.Until(next)))
 		}

@@ -1,0 +1,18 @@
+package wire
+
+// Copied is the answer to a copy between two places of one site.
+type Copied struct {
+	Files int64 `json:"files"`
+	Bytes int64 `json:"bytes"`
+	// Omitted names the first of OmittedCount entries that were not copied.
+	Omitted      []OmittedFile `json:"omitted,omitempty"`
+	OmittedCount int           `json:"omittedCount,omitzero"`
+	// Error says why the copy has stopped, if the answer had begun by then.
+	Error string `json:"error,omitempty"`
+}
+
+// OmittedFile is an entry that was not copied.
+type OmittedFile struct {
+	Name   string `json:"name"`
+	Reason string `json:"reason"`
+}

@@ -1,0 +1,187 @@
+package filestore
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+
+	"starling/api/ivoa"
+	"starling/api/wire"
+	"starling/node/data/tree"
+	"starling/node/problem"
+)
+
+// Place is a path in a store.
+type Place struct {
+	Store Store
+	Path  string
+}
+
+func (p Place) bare() string { return strings.TrimSuffix(p.Path, "/") }
+
+// maxOmitted is how many files that weren't copied are named.
+const maxOmitted = 100
+
+// Copy copies a file, or a directory with all that is in it, to a name in a store of the same node. With contents, the target
+// directory keeps its own mode and time. It goes on after a file that can't be read, and stops at one that can't be written.
+func Copy(ctx context.Context, from, to Place, contents bool) (done wire.Copied, err error) {
+	target, writable := to.Store.(receiver)
+	if !writable {
+		return done, errReadOnly
+	}
+	top, err := from.Store.Stat(ctx, from.Path)
+	if err != nil {
+		return done, err
+	}
+	if top.Directory && from.Path != "" {
+		from.Path = from.bare() + "/"
+	} else if !top.Directory && (ivoa.Stored{Path: to.Path}).Directory() {
+		return done, problem.New(problem.CodeInvalid, "%s is a file, so its target must be a file's name", quoted(from.Path))
+	}
+	snapshot, err := OpenSnapshot(ctx, from.Store, from.Path)
+	if err != nil {
+		return done, err
+	}
+	defer snapshot.Close()
+	c, b := copying{Snapshot: snapshot, to: to.bare(), single: !top.Directory, done: &done}, Batch{Dir: to.bare()}
+	_, c.filesOnly = to.Store.(*Bucket)
+	if c.single {
+		b.Dir, _ = tree.Split(b.Dir)
+	} else if !contents && c.to != "" {
+		c.entries = slices.Insert(c.entries, 0, tree.Entry{Kind: tree.Directory, Mode: top.Permissions(), Modified: top.Modified})
+	}
+	err = target.receive(ctx, b, func(put putFunc) error {
+		for _, e := range c.entries {
+			if err := cmp.Or(ctx.Err(), c.copy(e, put)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return done, err
+}
+
+type copying struct {
+	*Snapshot
+	to                string
+	single, filesOnly bool
+	done              *wire.Copied
+}
+
+func (c *copying) copy(e tree.Entry, put putFunc) error {
+	there := tree.Entry{Path: c.to, Kind: e.Kind, Mode: e.Mode, Modified: e.Modified, Size: e.Size, Target: e.Target}
+	if !c.single && e.Path != "" {
+		there.Path = tree.Join(c.to, e.Path)
+	}
+	if e.Kind == tree.Directory && e.Mode == 0 && e.Modified.IsZero() { // it is known only by what is in it
+		there.Mode = 0o755
+	}
+	switch invalid := ivoa.CheckStoredPath(there.Path); {
+	case e.Kind == tree.Omitted:
+		return c.omit(e, e.Reason)
+	case e.Kind == tree.Link && c.filesOnly:
+		return c.omit(e, "it is a link, which this store can't hold")
+	case invalid != nil:
+		return c.omit(e, invalid.Error())
+	case e.Kind != tree.File:
+		return put(there, nil)
+	}
+	content, err := c.open(e)
+	if problem.Is(err, problem.CodeUnavailable) {
+		return err
+	}
+	if err != nil {
+		return c.omit(e, cmp.Or(problem.Reason(err), "it changed, or can't be read"))
+	}
+	defer content.Close()
+	if err := put(there, asWholeFile(content)); err != nil {
+		return err
+	}
+	c.done.Files, c.done.Bytes = c.done.Files+1, c.done.Bytes+e.Size
+	return nil
+}
+
+func (c *copying) omit(e tree.Entry, reason string) error {
+	if c.done.OmittedCount++; len(c.done.Omitted) < maxOmitted {
+		c.done.Omitted = append(c.done.Omitted, wire.OmittedFile{Name: tree.Printable(e.Path), Reason: reason})
+	}
+	return nil
+}
+
+// wholeFile is content that is all of a file on this machine, and so may be reflinked.
+type wholeFile struct{ *os.File }
+
+func asWholeFile(content io.Reader) io.Reader {
+	if result, is := content.(resultFile); is {
+		content = result.ReadSeekCloser
+	}
+	if file, is := content.(*os.File); is {
+		return wholeFile{file}
+	}
+	return content
+}
+
+// clone is fill for a whole file. Its holes take no room.
+func (t *Tree) clone(ctx context.Context, root *os.Root, name string, e tree.Entry, from wholeFile) (err error) {
+	before, err := from.Stat()
+	if err != nil {
+		return err
+	}
+	bytes := allocated(before)
+	if t.Take != nil {
+		if err := t.Take(bytes, e.Size); err != nil {
+			return err
+		}
+	}
+	defer func() {
+		if err != nil {
+			t.count(-bytes)
+		}
+	}()
+	file, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if err := tree.CloneFile(ctx, file, from.File); err != nil {
+		return err
+	}
+	if after, err := from.Stat(); err != nil || after.Size() != e.Size || !after.ModTime().Equal(before.ModTime()) {
+		return problem.New(problem.CodeConflict, "the source of %s changed while it was copied; copy it again when no job writes to it", quoted(e.Path))
+	}
+	return file.Sync()
+}
+
+func allocated(file os.FileInfo) int64 {
+	if stat, ok := file.Sys().(*syscall.Stat_t); ok {
+		return min(file.Size(), stat.Blocks*512)
+	}
+	return file.Size()
+}
+
+// has reports whether an interrupted copy has brought a file already.
+func (u *unpacking) has(ctx context.Context, e tree.Entry, from wholeFile) bool {
+	file, err := u.writer.Open(e.Path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	// A sparse file is copied faster than it is read.
+	if there, err := file.Stat(); err != nil || there.Size() != e.Size || !there.ModTime().Equal(e.Modified) || allocated(there) < e.Size/2 {
+		return false
+	}
+	ours, theirs := make([]byte, 1<<20), make([]byte, 1<<20)
+	for at := int64(0); at < e.Size; at += int64(len(ours)) {
+		n := min(int64(len(ours)), e.Size-at)
+		_, unread := file.ReadAt(ours[:n], at)
+		if _, err := from.ReadAt(theirs[:n], at); cmp.Or(err, unread, ctx.Err()) != nil || !bytes.Equal(ours[:n], theirs[:n]) {
+			return false
+		}
+	}
+	return true
+}

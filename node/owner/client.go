@@ -1,0 +1,125 @@
+package owner
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"sync"
+	"syscall"
+	"time"
+
+	"starling/node/problem"
+)
+
+// greetingTimeout is after how long a process counts as down that has the socket, and doesn't answer.
+const greetingTimeout = 3 * time.Second
+
+// Client is a node's end of the socket.
+type Client struct {
+	Socket, Directory string
+	// Accept says why the node can't use a directory with a marker.
+	Accept func(marker string) error
+
+	mu       sync.Mutex
+	accepted string
+}
+
+// unreachable is the error of a call that has got no answer.
+func unreachable(cause error) error {
+	if errno, is := errors.AsType[syscall.Errno](cause); is { // without this machine's paths
+		cause = errno
+	} else if op, is := errors.AsType[*net.OpError](cause); is {
+		cause = op.Err
+	}
+	return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: fmt.Sprintf(
+		"this site's homes and results can't be reached at present, so try again; its operator should check the executor beside the node (shared.socket: %v)", cause)}
+}
+
+// Marker returns the directory's marker, if it can be reached.
+func (c *Client) Marker(ctx context.Context) (string, error) {
+	conn, marker, err := c.dial(ctx)
+	if err != nil {
+		return "", err
+	}
+	return marker, conn.socket.Close()
+}
+
+func (c *Client) dial(ctx context.Context) (_ *Conn, marker string, err error) {
+	socket, err := new(net.Dialer).DialContext(ctx, "unix", c.Socket)
+	if err != nil {
+		return nil, "", cmp.Or(ctx.Err(), unreachable(err))
+	}
+	conn, g := newConn(socket.(*net.UnixConn)), greeting{}
+	_ = socket.SetDeadline(time.Now().Add(greetingTimeout))
+	if _, err = conn.Receive(&g); err == nil {
+		err = cmp.Or(c.check(g), socket.SetDeadline(time.Time{}))
+	}
+	if err != nil {
+		socket.Close()
+		return nil, "", unreachable(err)
+	}
+	return conn, g.Marker, nil
+}
+
+// check is done for each call: the executor may have been started again, on a bare mount point.
+func (c *Client) check(g greeting) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case g.Refusal != "":
+		return errors.New(g.Refusal)
+	case g.Directory != c.Directory || g.Marker == "":
+		return errors.New("it has another shared.directory than the node")
+	case g.Marker == c.accepted:
+		return nil
+	}
+	if err := c.Accept(g.Marker); err != nil {
+		return err
+	}
+	c.accepted = g.Marker
+	return nil
+}
+
+// Run calls a function: in this process if the client is nil, and else behind the socket, where Handle has it by that name.
+func Run[In, Out any](ctx context.Context, c *Client, name string, local func(context.Context, In) (Out, error), in In) (Out, error) {
+	if c == nil {
+		return local(ctx, in)
+	}
+	return Call[Out](ctx, c, name, in, nil)
+}
+
+// Call runs an operation behind the socket. Out may be an *os.File. More sends further messages, unless it is nil.
+func Call[Out any](ctx context.Context, c *Client, name string, in any, more func(*Conn) error) (out Out, err error) {
+	conn, _, err := c.dial(ctx)
+	if err != nil {
+		return out, err
+	}
+	defer conn.socket.Close()
+	defer context.AfterFunc(ctx, func() { conn.socket.Close() })()
+	unsent := cmp.Or(conn.Send(name, nil), conn.Send(in, nil))
+	if unsent == nil && more != nil {
+		unsent = more(conn)
+	}
+	_ = conn.socket.CloseWrite()
+	var v verdict
+	file, err := conn.Receive(&v) // also after an error here, so that the other side has cleaned up
+	if result, isFile := any(&out).(**os.File); isFile {
+		*result = file
+	} else if err == nil && !v.Failed {
+		_, err = conn.Receive(&out)
+	}
+	switch {
+	case unsent != nil && !conn.broken:
+		return out, unsent
+	case err != nil:
+		return out, cmp.Or(ctx.Err(), unreachable(err))
+	case v.Code != "":
+		return out, &problem.Problem{Code: v.Code, Detail: v.Detail, Field: v.Field, RetryAfter: v.RetryAfter}
+	case v.Failed:
+		return out, errors.New(v.Detail)
+	}
+	return out, nil
+}
