@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
+	"path/filepath"
 	"strings"
 
 	"starling/cmd/starling/internal/cli"
@@ -21,6 +22,7 @@ type answers struct {
 	proposals, proofs   string
 	certificate, key    string
 	advertise, capacity string
+	shared              string
 	proxied, start      bool
 }
 
@@ -67,6 +69,13 @@ func checkProposals(text string) error {
 	return nil
 }
 
+func checkShared(text string) error {
+	if text != "" && (!filepath.IsAbs(text) || filepath.Clean(text) != text || strings.ContainsAny(text, " \t\n\"'\\%")) { // units name it too
+		return fmt.Errorf("%q must be an absolute path without spaces, quotes, %% or a slash at its end, as /lustre/starling is", text)
+	}
+	return nil
+}
+
 func checkProofs(text string) error {
 	if text != "" && text != "on" && text != "off" {
 		return fmt.Errorf("%q is neither on nor off", text)
@@ -81,7 +90,7 @@ func (a answers) check() error {
 		check      func(string) error
 	}{
 		{"--name", a.name, checkName}, {"--url", a.url, checkURL}, {"--issuer", a.issuer, checkIssuer}, {"--proposals", a.proposals, checkProposals},
-		{"--proofs", a.proofs, checkProofs},
+		{"--proofs", a.proofs, checkProofs}, {"--shared", a.shared, checkShared},
 	} {
 		if err := one.check(one.text); err != nil {
 			return cli.Usage("%s: %v", one.flag, err)

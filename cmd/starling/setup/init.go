@@ -54,6 +54,7 @@ with --ca. Certificates that are made here last five years, and a new CA ten.`,
 	f.BoolVar(&s.proxied, "proxied", false, "a proxy on this machine ends TLS, and passes requests on to 127.0.0.1:7733")
 	f.StringVar(&s.advertise, "advertise", "", "host by which other nodes reach this one (default: of the URL)")
 	f.StringVar(&s.capacity, "capacity", "", "resources for jobs: cores=8,memory=16,storage=100,gpus=0 (GiB; default: the whole machine)")
+	f.StringVar(&s.shared, "shared", "", "directory for homes and results, on a file system that the site's machines share (default: none)")
 	f.StringVar(&join, "join", "", "file with the invitation to a federation, which starling invite has made there")
 	f.StringVar(&dir, "dir", usualDir, "directory for the configuration and the keys")
 	f.StringVar(&data, "data", usualData, "data directory of the node")
@@ -107,6 +108,9 @@ func initialize(a *cli.App, ctx context.Context, s answers, at place, join strin
 	if err != nil {
 		return err
 	}
+	if err := makeShared(s.shared, at); err != nil {
+		return err
+	}
 	if err := write(at.dir, made.files); err != nil {
 		return err
 	}
@@ -138,6 +142,9 @@ func questions(s *answers, invited invitation) []question {
 			question{flag: "tls-key", text: "File with its key", answer: &s.key, check: exists, unless: func() bool { return s.certificate == "" }})
 	}
 	return append(list, question{
+		flag: "shared", text: "Directory for homes and results that the site's machines share, as /lustre/starling (empty: none)",
+		answer: &s.shared, optional: true, check: checkShared,
+	}, question{
 		flag: "proofs", text: "Accept roles through other nodes by Starling's own, unaudited proofs, on or off (off: operators log in at each site)",
 		answer: &s.proofs, proposed: "off", optional: true, check: checkProofs,
 	})

@@ -190,6 +190,7 @@ func (p *planned) executor(s answers, at place, node *site) error {
 		settings += fmt.Sprintf("capacity: {cores: %d, memory: %d, storage: %d, gpus: %d} # 0 cores, memory or storage: what the machine has\n",
 			given.Cores, given.Memory, given.Storage, given.GPUs)
 	}
+	settings += p.shared(s.shared, at, node)
 	environment := "STARLING_NODE=" + node.URL + "\nTOKEN_FILE=" + at.path("executor.key") + "\n"
 	if p.trusted != "" {
 		environment += "STARLING_CA=" + p.trusted + "\n"

@@ -27,6 +27,7 @@ type site struct {
 	GossipAdvertise, RaftAdvertise string
 	Join                           []string
 	Network                        string
+	Shared, Socket                 string
 }
 
 //go:embed site.yaml.tmpl

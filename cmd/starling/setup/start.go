@@ -46,6 +46,9 @@ func tell(a *cli.App, ctx context.Context, s answers, at place, made planned, no
 		}
 		cli.Say(a.Err, "the node takes work")
 	} else if _, err := exec.LookPath("systemctl"); err == nil && at.dir == usualDir {
+		if s.shared != "" {
+			cli.Say(a.Err, "%s lets the executor write there: run systemctl daemon-reload", sharedDropIn)
+		}
 		cli.Say(a.Err, "to start it: systemctl enable --now starling starling-executor")
 	} else {
 		cli.Say(a.Err, "to start it: starling serve --config %s", at.path(siteFile))
@@ -72,6 +75,11 @@ const patience = time.Minute
 
 // start has systemd start the node, and its executor once there is somebody to ask for work.
 func start(a *cli.App, ctx context.Context, at place) error {
+	if _, err := os.Stat(sharedDropIn); err == nil {
+		if err := systemctl(ctx, "daemon-reload"); err != nil {
+			return err
+		}
+	}
 	if err := systemctl(ctx, "enable", "--now", "starling"); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net"
 	"net/http"
@@ -98,6 +99,9 @@ func start(t *testing.T, delegation string) *federation {
 		f.run(t, s.node)
 		_ = syscall.Setpriority(syscall.PRIO_PGRP, s.node.Pid(), nodeNiceness) // only root may
 		eventually(t, s.name+" to be ready", func() bool { return f.answers(s.url + "/readyz") })
+		if strings.Contains(read(t, s.etc, "site.yaml"), "socket:") {
+			require.Contains(t, f.readiness(t, s), "homes and results can't be reached")
+		}
 		f.run(t, s.executor)
 	}
 	return f
@@ -142,13 +146,24 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 	}
 	account, shared := uint32(nodeUser), ""
 	if delegation == "auto" {
-		s.shared, account = s.etc+"-shared", executorUser
+		s.shared = s.etc + "-shared"
 		require.NoError(t, os.Mkdir(s.shared, 0o700))
 		chown(t, s.shared, executorUser)
-		shared = "shared: {directory: " + s.shared + "}\n"
+		shared = "shared:\n  directory: " + s.shared + "\n"
+		if s.backend == "slurm" || os.Getuid() != 0 { // as on a login node
+			account = executorUser
+		} else {
+			run := s.etc + "-run" // the unit's RuntimeDirectory
+			require.NoError(t, os.Mkdir(run, 0o750))
+			chown(t, run, executorUser)
+			shared += fmt.Sprintf("  socket: %s/shared.sock\n  nodeUser: '%d'\n", run, nodeUser)
+		}
 	}
 	write(t, config, strings.NewReplacer(edits...).Replace(read(t, config))+siteSettings+shared)
 	s.node = f.unit(t, s.etc+"-node", account, "serve", "--config", config)
+	if s.node.User != nil {
+		s.node.User.Groups = []uint32{executorUser} // as in starling.sysusers
+	}
 	for _, secret := range []string{"/tls.key", "/node.key", "/gossip.keys", ".secret"} {
 		chown(t, s.etc+secret, account)
 	}
@@ -250,6 +265,15 @@ func (f *federation) trust(t *testing.T, pem string) {
 func (f *federation) answers(url string) bool {
 	answer, err := f.https.Get(url)
 	return err == nil && answer.Body.Close() == nil && answer.StatusCode == http.StatusOK
+}
+
+func (f *federation) readiness(t *testing.T, s *site) string {
+	answer, err := f.https.Get(s.url + "/readyz")
+	require.NoError(t, err)
+	defer answer.Body.Close()
+	text, err := io.ReadAll(answer.Body)
+	require.NoError(t, err)
+	return string(text)
 }
 
 func (f *federation) importImage(t *testing.T) {
