@@ -276,6 +276,46 @@ paths:
                   writable: {type: boolean}
                   reason: {type: string}
         default: {$ref: "#/components/responses/ProblemAnswer"}
+  /store-copies:
+    post:
+      tags: [sessions]
+      operationId: copyStored
+      summary: Copy a file or a directory between two places of one node
+      description: A long copy sends spaces before its answer, and reports a failure in the member error. It stops when the client goes.
+      parameters:
+        - {name: from, in: query, required: true, description: "The source, as starling://NODE/STORE/PATH.", schema: {type: string}}
+        - {name: to, in: query, required: true, description: "The name that it gets, at the same node. Missing directories are made.", schema: {type: string}}
+        - {name: node, in: query, description: "The node that has both; the one that is asked, unless it is said.", schema: {type: string}}
+        - {$ref: "#/components/parameters/Proposal"}
+        - {name: contents, in: query, description: "The target directory keeps its own mode and time.", schema: {type: boolean, default: false}}
+      responses:
+        "200":
+          description: What was copied. The copy is whole only without error and omitted.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [files, bytes]
+                properties:
+                  files: {type: integer}
+                  bytes: {type: integer}
+                  omitted: {type: array, items: {type: object, required: [name, reason], properties: {name: {type: string}, reason: {type: string}}}}
+                  omittedCount: {type: integer}
+                  error: {type: string}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /store-renames:
+    post:
+      tags: [sessions]
+      operationId: renameStored
+      summary: Rename a file or a directory, within a store or between two on one file system
+      parameters:
+        - {name: from, in: query, required: true, description: "The source, as starling://NODE/STORE/PATH.", schema: {type: string}}
+        - {name: to, in: query, required: true, description: "The name that it gets, at the same node. Missing directories are made.", schema: {type: string}}
+        - {name: node, in: query, description: "The node that has both; the one that is asked, unless it is said.", schema: {type: string}}
+        - {$ref: "#/components/parameters/Proposal"}
+      responses:
+        "204": {description: It has the new name.}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /store-grants:
     post:
       tags: [broker]

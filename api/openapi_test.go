@@ -263,6 +263,8 @@ var sampled = []struct {
 	{op: "PUT /history/{ref}/files/{name}", path: "/history/" + attemptID.String() + "/files/b.fits?offset=-1", body: "text"},
 	{op: "PUT /history/{ref}/files", path: "/history/" + attemptID.String() + "/files?fence=7", body: "text"},
 	{op: "GET /history/{ref}/data/{name}", path: "/history/" + attemptID.String() + "/data/stage-1/fit.py"},
+	{op: "POST /store-copies", path: "/store-copies?from=starling://kth/home/b.txt&to=starling://kth/home/c.txt"},
+	{op: "POST /store-renames", path: "/store-renames?from=starling://kth/home/c.txt&to=starling://kth/home/d.txt"},
 	{op: "POST /store-grants", path: "/store-grants", body: `{"owner": "alice", "places": [{"location": "starling://kth/home/b.txt", "use": "read"}]}`},
 	{op: "GET /stores/{store}/access", path: "/stores/home/access"},
 	{op: "GET /stores/{store}/size", path: "/stores/home/size"},

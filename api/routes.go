@@ -73,6 +73,8 @@ func (s *Server) routes() []route {
 		{put, proxy.StoreFilesPath, forUsersStores, s.writeHome},
 		{post, proxy.StoreFilesPath, forUsersStores, s.uploadStored},
 		{http.MethodDelete, proxy.StoreFilesPath, forUsersStores, s.removeFromHome},
+		{post, proxy.CopiesPath, forUsersStores, s.copyStored},
+		{post, proxy.RenamesPath, forUsersStores, s.renameStored},
 		{post, fanout.GrantRoute, forUsers, s.grantStores},
 		{get, fanout.AccessRoute, forUsers, s.storeAccess},
 		{get, fanout.SizeRoute, forUsers, s.storedSize},

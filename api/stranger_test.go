@@ -450,6 +450,7 @@ var mayDo = map[string][]string{
 		"POST /stores/{store}/files/{name} 400", "POST /stores/{store}/files/{name} 403", "POST /stores/{store}/files/{name} 404",
 		"DELETE /stores/{store}/files/{name} 204", "DELETE /stores/{store}/files/{name} 403", "DELETE /stores/{store}/files/{name} 404",
 		"POST /store-grants 200", "POST /store-grants 404", // for her own files
+		"POST /store-copies 400", "POST /store-copies 404", "POST /store-renames 400", "POST /store-renames 404",
 		"POST /requests 303", "POST /direct 303", "POST /executors 403", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /archives 403", "DELETE /archives/{period} 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",
@@ -458,7 +459,7 @@ var mayDo = map[string][]string{
 	"drone": {
 		"POST /policy/check 403", "PUT /uploads/{sha256} 403", "DELETE /uploads 403", "DELETE /uploads/{sha256} 403", "POST /software 403", "PUT /home/{name} 403", "DELETE /home/{name} 403",
 		"PUT /stores/{store}/files/{name} 403", "POST /stores/{store}/files/{name} 403", "DELETE /stores/{store}/files/{name} 403",
-		"POST /store-grants 403",
+		"POST /store-grants 403", "POST /store-copies 403", "POST /store-renames 403",
 		"POST /requests 403", "POST /direct 403", "POST /executors 201", "POST /executors 200", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /archives 403", "DELETE /archives/{period} 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",
@@ -466,7 +467,7 @@ var mayDo = map[string][]string{
 	},
 	"eve": {
 		"POST /policy/check 200", "DELETE /uploads 200", "POST /software 403",
-		"POST /store-grants 403",
+		"POST /store-grants 403", "POST /store-copies 403", "POST /store-renames 403",
 		"POST /requests 403", "POST /direct 403", "POST /executors 403", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /archives 403", "DELETE /archives/{period} 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",

@@ -121,7 +121,13 @@ func (u *astronomer) asArray(s *submission) {
 func (u *astronomer) storeParts(s *submission) bool {
 	began, sites := time.Now(), []string(nil)
 	for _, index := range s.indices {
-		o := u.anySite().try(u.user, "cp %s home:%s-%s/", u.sc.path(s.tag+"/"+partName(index)), s.tag, index)
+		at, dir := u.anySite(), s.tag+"-"+index
+		o := at.try(u.user, "cp %s home:%s/", u.sc.path(s.tag+"/"+partName(index)), dir)
+		if there := "home@" + o.site + ":"; o.status == 0 && index == s.indices[0] { // the run must find the same file after these
+			for _, line := range []string{"cp -r " + there + dir + " " + there + "copy-" + dir, "mv " + there + "copy-" + dir + "/* " + there + dir} {
+				o.status = max(o.status, at.try(u.user, "%s", line).status)
+			}
+		}
 		if sites = append(sites, o.site); o.status != 0 || u.sc.since(outage|dataLoss, began) {
 			return false
 		}

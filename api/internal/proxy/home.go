@@ -21,11 +21,14 @@ const (
 const (
 	StoresPath     = "/stores"
 	StoreFilesPath = "/stores/:store/files/*"
+	// CopiesPath and RenamesPath bring files from one place of a node to another.
+	CopiesPath  = "/store-copies"
+	RenamesPath = "/store-renames"
 )
 
 // forFiles reports whether a route is about the files that NodeParameter says where to find.
 func forFiles(route string) bool {
-	return route == HomePath || route == StoreFilesPath || route == StoresPath
+	return route == HomePath || route == StoreFilesPath || route == StoresPath || route == CopiesPath || route == RenamesPath
 }
 
 // What may be said of them in a query.

@@ -204,6 +204,8 @@ func formOf(v *web.Context) form {
 	switch v.Path() {
 	case HomePath, StoreFilesPath:
 		return formOfHome(v)
+	case CopiesPath:
+		return asStream
 	case ConnectInside:
 		return asProgram
 	case ShellPath, JoinShellPath:

@@ -160,6 +160,10 @@ class Client:
         """Copy files to, from and between homes and stores, as `starling cp` does."""
         self._files("cp", places.operands(source) + places.operands([target]), recursive=recursive)
 
+    def mv(self, source: str | Iterable[str], target: str) -> None:
+        """Rename files in homes and stores, as `starling mv` does."""
+        self._files("mv", places.operands(source) + places.operands([target]))
+
     def rm(self, place: str | Iterable[str], *, recursive: bool = False) -> None:
         """Remove files from a home or a store, or with "session:JOB" a job's results, as `starling rm` does."""
         self._files("rm", places.operands(place), recursive=recursive)

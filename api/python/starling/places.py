@@ -45,7 +45,7 @@ def short(location: str) -> str:
 
 
 def operands(names: Any) -> list[str]:
-    """Return arguments for `starling cp`, `ls` and `rm`. A path object is a local file, whatever its name."""
+    """Return arguments for `starling cp`, `mv`, `ls` and `rm`. A path object is a local file, whatever its name."""
     found = []
     for name in names if is_collection(names) else [names]:
         text = word(name)

@@ -116,6 +116,7 @@ var light = []command{
 
 	{"ls", groupFiles, files.NewLs},
 	{"cp", groupFiles, files.NewCp},
+	{"mv", groupFiles, files.NewMv},
 	{"rm", groupFiles, files.NewRm},
 
 	{"history", groupRecord, record.NewHistory},

@@ -27,8 +27,9 @@ func NewCp(a *cli.App) *cobra.Command {
 ends with a slash, the sources go into it; DIR/. is what a directory has.
 Missing directories are made. The TARGET - is the standard output.
 
-Permissions, times, links and empty directories are kept, and every file is
-verified by its checksum. After an interruption, the same command resumes.
+Permissions, times, links and empty directories are kept. A copy between two
+places of one site happens there; in any other, every file is verified by its
+checksum. After an interruption, the same command resumes.
 
 Write ./ before a local name that has a colon.` + placesHelp,
 		Example: `  starling cp table.csv home:
@@ -191,6 +192,11 @@ func (k *copier) copy(ctx context.Context, from *source, to target) error {
 	if there := from.remote; to.remote && there.Node == at.Node && there.Store == at.Store && tree.Within(at.Path, there.Bare()) {
 		return errors.New("it can't be copied onto or into itself")
 	}
+	if to.remote && from.local == "" && from.remote.Node == at.Node {
+		if err := k.copyAtSite(ctx, from, at); !errors.Is(err, client.ErrOlderNode) {
+			return err
+		}
+	}
 	k.line.Show("listing " + from.label)
 	if err := from.list(ctx, k.client); err != nil {
 		return err
@@ -209,6 +215,20 @@ func (k *copier) copy(ctx context.Context, from *source, to target) error {
 		return k.download(ctx, from, to.typed)
 	}
 	return k.download(ctx, from, to.typed+string(filepath.Separator)+name)
+}
+
+// copyAtSite has the site copy, so that nothing passes through this machine.
+func (k *copier) copyAtSite(ctx context.Context, from *source, to place.Place) error {
+	k.line.Show("copying " + from.label + " at " + to.Node)
+	done, err := k.client.CopyAtSite(ctx, from.remote.Stored, to.Stored, from.name == "")
+	for _, o := range done.Omitted {
+		k.failEntry(from, tree.Entry{Path: o.Name}, errors.New(o.Reason))
+	}
+	k.failures += max(done.OmittedCount-len(done.Omitted), 0)
+	if err != nil && from.top.Kind == tree.Directory && !isOutage(err) && !errors.Is(err, client.ErrOlderNode) {
+		return fmt.Errorf("%w\nthe rest of this directory was not copied", err)
+	}
+	return err
 }
 
 // maxSaid is how many failures get a line each.

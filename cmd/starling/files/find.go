@@ -15,7 +15,7 @@ import (
 	"starling/node/data/tree"
 )
 
-// placesHelp ends the help of all three commands.
+// placesHelp ends the help of these commands.
 const placesHelp = `
 
 A place is written as:

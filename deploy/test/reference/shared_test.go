@@ -16,6 +16,14 @@ var sharedRows = []row{
 		refused 'Read-only' starling exec --data home@$SITE:set/ -- sh -c 'echo >/input/set/vis' </dev/null
 		says '^20000000 $' starling exec --data home@$SITE:set/:rw -- sh -c 'wc -c </input/set/vis; echo >/input/set/vis' </dev/null
 		starling cp home@$SITE:set/vis - | cmp - set/vis`},
+	{name: "copies and renames at the site", script: `
+		mine=$SHARED/home/*copies-and-renames-at-the-site-$BACKEND*
+		starling run --name make --workdir home@$SITE:obs --output /output -- sh -c 'echo raw >vis; truncate -s 2000G vis; ln -s vis link; head -c 3000000 /dev/urandom >/output/image'
+		starling cp -r home@$SITE:obs proposal@$SITE:copies/; inode=$(stat -c %i $SHARED/home/proposal.*/copies/obs/vis)
+		starling mv proposal@$SITE:copies/obs home@$SITE:obs2; says "^$inode 2147483648000 \$" stat -Lc '%i %s' $mine/obs2/link
+		starling cp session:make/output/image home@$SITE:; starling cp session:make/output/image - | cmp - $mine/image
+		python3 -c "import starling; starling.Client().mv('home@$SITE:image', 'home@$SITE:images/')"; test -s $mine/images/image
+		refused 'starling cp -r' starling mv home@$SITE:obs2 home:`},
 	{name: "a large copy is a job of its own", only: "slurm", script: `
 		starling run --name sparse --output /output -- sh -c 'echo raw >/output/vis; truncate -s 300M /output/vis'
 		says '^raw $' starling exec --data session:sparse/output/vis:rw -- head -n1 /input/sparse/output/vis </dev/null

@@ -1,0 +1,115 @@
+package api
+
+import (
+	"cmp"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"starling/api/internal/proxy"
+	"starling/api/internal/web"
+	"starling/api/ivoa"
+	"starling/api/wire"
+	"starling/node/data/tree"
+	"starling/node/filestore"
+	"starling/node/problem"
+)
+
+// openPlaces opens the source and the target that a query names, which must both be at this node.
+func (s *Server) openPlaces(v *web.Context, q *web.Query, source filestore.Access) (from, to filestore.Place, err error) {
+	place := func(name string) ivoa.Stored {
+		at, stored, err := ivoa.ParseStored(v.QueryParam(name))
+		if !stored || err != nil || at.Node != string(s.Node) {
+			q.Wrong(name, "want a place at this node: starling://"+string(s.Node)+"/STORE/PATH")
+		}
+		return at
+	}
+	a, b := place("from"), place("to")
+	if err := cmp.Or(v.OnlyJSON(), s.mayUseStores(v), q.Err); err != nil {
+		return from, to, err
+	}
+	if a.Store == b.Store && tree.Within(strings.TrimSuffix(b.Path, "/"), strings.TrimSuffix(a.Path, "/")) {
+		return from, to, web.Invalid("to", "it is the source, or lies in it")
+	}
+	if from.Store, err = s.Stores.OpenDirectly(v.Caller, a, source); err != nil {
+		return from, to, err
+	}
+	to.Store, err = s.Stores.OpenDirectly(v.Caller, b, filestore.ToWrite)
+	from.Path, to.Path = a.Path, b.Path
+	return from, to, err
+}
+
+// renameStored answers POST /store-renames.
+func (s *Server) renameStored(v *web.Context) error {
+	from, to, err := s.openPlaces(v, v.Query(proxy.NodeParameter, "from", "to"), filestore.ToRemove)
+	if err != nil {
+		return err
+	}
+	if err := filestore.Rename(v.Request().Context(), from, to); err != nil {
+		return err
+	}
+	return v.NoContent(http.StatusNoContent)
+}
+
+// copyHeartbeat is how often a long copy sends a space before its answer, so that no proxy takes it for dead.
+const copyHeartbeat = 5 * time.Second
+
+// copyStored answers POST /store-copies.
+func (s *Server) copyStored(v *web.Context) error {
+	q := v.Query(proxy.NodeParameter, "from", "to", "contents")
+	contents := q.Flag("contents")
+	from, to, err := s.openPlaces(v, q, filestore.ToRead)
+	if err != nil {
+		return err
+	}
+	v.LiftWriteDeadline()
+	var done wire.Copied
+	begun := withHeartbeat(v, func() { done, err = filestore.Copy(v.Request().Context(), from, to, contents) })
+	v.LimitWrite()
+	switch {
+	case !begun && err != nil:
+		return err
+	case !begun:
+		return v.AnswerJSON(http.StatusOK, done)
+	case err != nil:
+		if done.Error = problem.Reason(err); done.Error == "" && v.Request().Context().Err() == nil {
+			s.Logger.ErrorContext(v.Request().Context(), "a copy between stores has failed", "error", err)
+		}
+		done.Error = cmp.Or(done.Error, "the copy has failed; the site's log says why")
+	}
+	return json.MarshalWrite(&web.PatientWriter{Context: v}, done)
+}
+
+// withHeartbeat calls work, and reports whether that took so long that a JSON answer has begun.
+func withHeartbeat(v *web.Context, work func()) (begun bool) {
+	ended, result := make(chan struct{}), make(chan bool)
+	go func() {
+		out, tick, sent := &web.PatientWriter{Context: v}, time.NewTicker(copyHeartbeat), false
+		defer tick.Stop()
+		for {
+			select {
+			case <-ended:
+				result <- sent
+				return
+			case <-tick.C:
+			}
+			if !sent {
+				v.Header().Set("Content-Type", "application/json")
+				v.Header().Set("X-Accel-Buffering", "no")
+				out.WriteHeader(http.StatusOK)
+			}
+			sent = true
+			_, _ = io.WriteString(out, " ") // a client that has gone ends the request's context
+			_ = out.FlushError()
+		}
+	}()
+	defer func() {
+		close(ended)
+		begun = <-result
+	}()
+	work()
+	return
+}

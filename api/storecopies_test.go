@@ -1,0 +1,45 @@
+package api
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/filestore"
+)
+
+// slowSources take a minute to say what is at a path.
+type slowSources struct{ *filestore.Service }
+
+type slowStore struct{ filestore.Store }
+
+func (s slowSources) OpenDirectly(caller identity.Caller, at ivoa.Stored, want filestore.Access) (filestore.Store, error) {
+	store, err := s.Service.OpenDirectly(caller, at, want)
+	if want == filestore.ToRead {
+		store = slowStore{store}
+	}
+	return store, err
+}
+
+func (s slowStore) Stat(ctx context.Context, path string) (filestore.Info, error) {
+	time.Sleep(time.Minute)
+	return s.Store.Stat(ctx, path)
+}
+
+func TestALongCopyIsNeverSilentAndStillSaysHowItEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		kth := newWorld(t, func(o *Options) { o.Stores = slowSources{homesAt(t, "kth")} })
+		kth.put("/home/a", "text")
+		for source, want := range map[string]string{"a": `{"files":1,"bytes":4}`, "none": `{"files":0,"bytes":0,"error":"there is no \"none\""}`} {
+			answer := plainText(t, kth.post("/store-copies?to=starling://kth/home/b&from=starling://kth/home/"+source, ""))
+			assert.True(t, strings.HasPrefix(answer, strings.Repeat(" ", 11)), "%q", answer)
+			assert.JSONEq(t, want, answer)
+		}
+	})
+}

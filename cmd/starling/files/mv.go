@@ -1,0 +1,100 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"starling/api/client"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/place"
+	"starling/node/data/tree"
+)
+
+const copyInstead = "copy it with `starling cp -r`, and then remove it with `starling rm -r`"
+
+func NewMv(a *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "mv SOURCE… TARGET",
+		Short: "Rename files in homes and stores",
+		Long: `Rename files and directories within a home or a store, or between two places of a
+site that are on one file system. Nothing is copied. If TARGET is a directory or
+ends with a slash, the sources go into it. Missing directories are made, and a
+file of the same name is replaced.` + placesHelp,
+		Example: `  starling mv home:obs1 home:calibrated
+  starling mv 'home@uksrc:*.ms' proposal@uksrc:survey/`,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) < 2 {
+				return cli.Usage("name a source and a target, as in `starling mv home:old home:new`")
+			}
+			places, err := remotePlaces(args)
+			if err != nil {
+				return err
+			}
+			for _, p := range places {
+				if isJob(p) {
+					return cli.Usage("%s: the results of a job are read-only; `starling cp -r` copies them", p)
+				}
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			return moveAll(cmd.Context(), a, c, places[:len(places)-1], places[len(places)-1])
+		},
+	}
+}
+
+func moveAll(ctx context.Context, a *cli.App, c *client.Client, places []place.Place, last place.Place) error {
+	to, err := (&copier{client: c}).findTarget(ctx, operand{remote: true, at: last})
+	if err != nil {
+		return err
+	}
+	var sources []found
+	var failed []error
+	for _, p := range places {
+		if p.Path == "" || p.Contents {
+			failed = append(failed, fmt.Errorf("%s: a home or a store itself, or ., can't be moved; '%s*' names the files in it", p, p))
+			continue
+		}
+		all, err := find(ctx, a, c, p)
+		sources, failed = append(sources, all...), append(failed, err)
+	}
+	if max(len(sources), len(places)) > 1 && !to.directory {
+		return fmt.Errorf("%s is not a directory; with a slash at its end, it is made", last)
+	}
+	moved := map[string]bool{}
+	for _, from := range sources {
+		at := to.at
+		if to.directory {
+			at = at.With(strings.TrimPrefix(at.Bare()+"/"+from.name(), "/"))
+		}
+		if moved[at.Path] {
+			failed = append(failed, fmt.Errorf("%s: it would overwrite the %s that was just moved", from.at, tree.Printable(from.name())))
+			continue
+		}
+		err := move(ctx, c, from, at)
+		if moved[at.Path] = err == nil; ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err != nil {
+			failed = append(failed, failedAt(from.at, err))
+		}
+	}
+	return errors.Join(failed...)
+}
+
+func move(ctx context.Context, c *client.Client, from found, to place.Place) error {
+	if from.Place().Node != to.Node {
+		return fmt.Errorf("it is at %s, and the target at %s: %s", from.Place().Node, to.Node, copyInstead)
+	}
+	err := c.Rename(ctx, from.Place(), to.Stored)
+	if errors.Is(err, client.ErrOlderNode) {
+		return fmt.Errorf("%w: %s", err, copyInstead)
+	}
+	return err
+}
