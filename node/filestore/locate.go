@@ -2,6 +2,7 @@ package filestore
 
 import (
 	"context"
+	"iter"
 	"os"
 	"path"
 	"strings"
@@ -74,22 +75,35 @@ func (l *locator) addResult(results Results, at, result string) bool {
 
 // addAll adds each entry at the top, so that links can lie beside them.
 func (l *locator) addAll(results Results, at string) bool {
-	last := ""
-	for e, err := range results.Entries("") {
+	for e, err := range topEntries(results) {
 		top, _, _ := strings.Cut(e.Path, "/")
 		ok := err == nil
 		switch {
-		case !ok || top == last:
+		case !ok:
 		case e.Path == top && e.Kind == tree.Link:
 			ok = l.add(despatch.InputPart{At: tree.Join(at, top), Link: e.Target})
 		default:
 			ok = l.addResult(results, tree.Join(at, top), top)
 		}
-		if last = top; !ok {
+		if !ok {
 			return false
 		}
 	}
 	return true
+}
+
+// topEntries yields the first entry of each name at the top, and skips what lies below: that may be millions of files.
+func topEntries(results Results) iter.Seq2[tree.Entry, error] {
+	return func(yield func(tree.Entry, error) bool) {
+		for from, more := "", true; more; {
+			more = false
+			for e, err := range results.Entries(from) {
+				top, _, _ := strings.Cut(e.Path, "/")
+				from, more = top+"\x01", yield(e, err) && err == nil // the least path after all within top
+				break
+			}
+		}
+	}
 }
 
 // addRun is listRun for parts.
