@@ -302,6 +302,7 @@ paths:
                   omitted: {type: array, items: {type: object, required: [name, reason], properties: {name: {type: string}, reason: {type: string}}}}
                   omittedCount: {type: integer}
                   error: {type: string}
+                  unavailable: {type: boolean, description: "The error is an outage, and the same request resumes."}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /store-renames:
     post:

@@ -34,7 +34,10 @@ func (s *Server) openPlaces(v *web.Context, q *web.Query, source filestore.Acces
 	if a.Store == b.Store && tree.Within(strings.TrimSuffix(b.Path, "/"), strings.TrimSuffix(a.Path, "/")) {
 		return from, to, web.Invalid("to", "it is the source, or lies in it")
 	}
-	if from.Store, err = s.Stores.OpenDirectly(v.Caller, a, source); err != nil {
+	if from.Store, err = s.Stores.OpenDirectly(v.Caller, a, source); err == nil && source == filestore.ToRemove && a.Store != b.Store {
+		err = s.Stores.MayLeave(v.Caller, a)
+	}
+	if err != nil {
 		return from, to, err
 	}
 	to.Store, err = s.Stores.OpenDirectly(v.Caller, b, filestore.ToWrite)
@@ -78,6 +81,7 @@ func (s *Server) copyStored(v *web.Context) error {
 		if done.Error = problem.Reason(err); done.Error == "" && v.Request().Context().Err() == nil {
 			s.Logger.ErrorContext(v.Request().Context(), "a copy between stores has failed", "error", err)
 		}
+		done.Unavailable = problem.Is(err, problem.CodeUnavailable)
 		done.Error = cmp.Or(done.Error, "the copy has failed; the site's log says why")
 	}
 	return json.MarshalWrite(&web.PatientWriter{Context: v}, done)

@@ -34,6 +34,7 @@ type Stores interface {
 	tes.Stores
 	// OpenDirectly is Open for a user who reads or writes a store herself, without a job.
 	OpenDirectly(caller identity.Caller, at ivoa.Stored, want filestore.Access) (filestore.Store, error)
+	MayLeave(caller identity.Caller, from ivoa.Stored) error
 	Check(ctx context.Context, caller identity.Caller, r fanout.GrantRequest) (fanout.GrantAnswer, error)
 	Overview(caller identity.Caller) ([]filestore.Summary, error)
 	ResultsOverview(caller identity.Caller) filestore.ResultsSummary

@@ -42,6 +42,9 @@ func (c *Client) CopyAtSite(ctx context.Context, from, to ivoa.Stored, contents 
 	if err := json.NewDecoder(io.LimitReader(resp.Body, 16<<20)).Decode(&done); err != nil {
 		return done, c.unreachable(err)
 	}
+	if done.Unavailable {
+		return done, &Problem{Status: http.StatusServiceUnavailable, Detail: done.Error}
+	}
 	if done.Error != "" {
 		return done, errors.New(done.Error)
 	}

@@ -9,6 +9,8 @@ type Copied struct {
 	OmittedCount int           `json:"omittedCount,omitzero"`
 	// Error says why the copy has stopped, if the answer had begun by then.
 	Error string `json:"error,omitempty"`
+	// Unavailable says that the error is an outage, after which the same copy resumes.
+	Unavailable bool `json:"unavailable,omitzero"`
 }
 
 // OmittedFile is an entry that was not copied.

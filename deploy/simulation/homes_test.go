@@ -93,3 +93,33 @@ func TestPromise22FilesAreCopiedAndRenamedAtTheirSite(t *testing.T) {
 		f.a.refusesWith(bob, "no such file", "mv home@b:raw home@b:mine")
 	}, withShared)
 }
+
+func TestPromise8NoJobFollowsItsDirectoryIntoAnothersHome(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(alice, "cp %s proposal@b:survey/obs/", f.file("vis", "raw"))
+		f.a.do(alice, "cp %s proposal@b:other/", f.file("vis", "raw"))
+		his := f.a.submit(bob, "--workdir proposal@b:survey/obs -- sim flag 1m")
+		f.a.await(bob, his, "RUNNING")
+		f.a.refusesWith(alice, "a job of another user has it mounted", "mv proposal@b:survey home@b:")
+		f.a.do(alice, "mv proposal@b:other proposal@b:survey/obs/vis home@b:")
+		f.a.await(bob, his, "COMPLETED")
+		f.a.do(alice, "mv proposal@b:survey home@b:")
+	}, withShared)
+}
+
+func TestPromise13HomesDoNotMoveUnderARunningJob(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(alice, "cp %s home:obs/", f.file("vis", "raw"))
+		id := f.a.submit(alice, "--workdir home:obs -- sim flag 1h")
+		f.a.await(alice, id, "RUNNING")
+		f.a.powerOff()
+		f.a.awaitStopped()
+		added := f.a.config
+		added.Shared.Directory = f.path("lustre")
+		_, err := f.a.openNode(added, &process{name: "a", host: f.network.Host(f.a.addr)}, new(*machine))
+		require.ErrorContains(t, err, "job "+id+" has a home mounted")
+		require.NoError(t, os.Remove(filepath.Join(added.Data, "shared.marker")))
+		f.a.start()
+		assert.Equal(t, "raw", f.a.do(alice, "cp home:obs/vis -"))
+	})
+}

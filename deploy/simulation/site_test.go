@@ -89,13 +89,9 @@ func (s *site) start() {
 	}
 }
 
-func (s *site) startNode() {
-	s.f.t.Helper()
-	s.f.note("%s starts", s.name)
-	p := &process{name: s.name, host: s.f.network.Host(s.addr)}
-	var backend *machine
-	node, err := daemon.Open(context.Background(), daemon.Options{
-		Config: s.config, Version: "test", Log: s.f.logger(p), Now: s.now, Disk: s.disk(),
+func (s *site) openNode(settings config.Config, p *process, backend **machine) (*daemon.Node, error) {
+	return daemon.Open(context.Background(), daemon.Options{
+		Config: settings, Version: "test", Log: s.f.logger(p), Now: s.now, Disk: s.disk(),
 		IssuerClient: &http.Client{Transport: &http.Transport{DialContext: p.host.DialContext}, Timeout: 10 * time.Second},
 		Network: cluster.Network{Host: p.host, Forward: func(next consensus.Forwarder) consensus.Forwarder {
 			s.forwarder = next
@@ -103,12 +99,20 @@ func (s *site) startNode() {
 		}},
 		NewBackend: func(_ string, c config.Config, client *despatch.Client, _ *slog.Logger) (*daemon.Backend, error) {
 			client.HTTP.Transport = pausable{s, p, client.HTTP.Transport}
-			backend = newMachine(s, p, builtIn, filepath.Join(c.Data, "work"), client)
-			registration := backend.registration(s.addr)
+			*backend = newMachine(s, p, builtIn, filepath.Join(c.Data, "work"), client)
+			registration := (*backend).registration(s.addr)
 			registration.Kinds = append(registration.Kinds, despatch.KindKeptStorage)
-			return &daemon.Backend{Works: backend, Registration: registration}, nil
+			return &daemon.Backend{Works: *backend, Registration: registration}, nil
 		},
 	})
+}
+
+func (s *site) startNode() {
+	s.f.t.Helper()
+	s.f.note("%s starts", s.name)
+	p := &process{name: s.name, host: s.f.network.Host(s.addr)}
+	var backend *machine
+	node, err := s.openNode(s.config, p, &backend)
 	require.NoError(s.f.t, err, "start %s", s.name)
 	p.stop = func() {
 		_ = node.Close() // it has been killed, and may complain of that

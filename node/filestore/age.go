@@ -114,7 +114,9 @@ func (h *homes) sweep(ctx context.Context, s sweeping) (none, error) {
 		if mark, err := os.Stat(useMark(home.Dir)); !spared[""] && (err != nil || mark.ModTime().Before(s.Before)) {
 			errs = append(errs, remove(ctx, home.Dir, "", s.Before, func(name string) bool { return spared[name] }))
 		}
-		errs = append(errs, remove(ctx, home.Dir, runsDirectory, s.RunsBefore, func(name string) bool { return !s.Ended[name] }))
+		if !spared[""] && !spared[runsDirectory+"/"] {
+			errs = append(errs, remove(ctx, home.Dir, runsDirectory, s.RunsBefore, func(name string) bool { return !s.Ended[name] || spared[runsDirectory+"/"+name] }))
+		}
 	}
 	return none{}, errors.Join(errs...)
 }
@@ -125,7 +127,7 @@ func useMark(home string) string {
 }
 
 // markUsed notes that a job uses a path of a large home, since the file system may note no reading. It returns the
-// entries at the top of the home by which the path is reached; "" is all of them.
+// entries by which the path is reached, at the top of the home or of its runs. An empty name is all of them.
 func (t *Tree) markUsed(at string) (tops []string) {
 	_ = t.in(at, func(root *os.Root, name string) error {
 		paths := []string{at}
@@ -133,7 +135,10 @@ func (t *Tree) markUsed(at string) (tops []string) {
 			paths = append(paths, real)
 		}
 		for _, p := range paths {
-			top, _, _ := strings.Cut(p, "/")
+			top, below, _ := strings.Cut(p, "/")
+			if run, _, _ := strings.Cut(below, "/"); top == runsDirectory {
+				top += "/" + run
+			}
 			switch tops = append(tops, top); {
 			case !t.large:
 			case top == "":

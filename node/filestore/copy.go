@@ -56,8 +56,11 @@ func Copy(ctx context.Context, from, to Place, contents bool) (done wire.Copied,
 		c.entries = slices.Insert(c.entries, 0, tree.Entry{Kind: tree.Directory, Mode: top.Permissions(), Modified: top.Modified})
 	}
 	err = target.receive(ctx, b, func(put putFunc) error {
-		for _, e := range c.entries {
-			if err := cmp.Or(ctx.Err(), c.copy(e, put)); err != nil {
+		for i, e := range c.entries {
+			if c.filesOnly && e.Kind == tree.Directory && i+1 < len(c.entries) && tree.Within(c.entries[i+1].Path, e.Path) {
+				continue // a bucket needs an object only for an empty one
+			}
+			if err := cmp.Or(ctx.Err(), c.copy(ctx, e, put)); err != nil {
 				return err
 			}
 		}
@@ -73,7 +76,7 @@ type copying struct {
 	done              *wire.Copied
 }
 
-func (c *copying) copy(e tree.Entry, put putFunc) error {
+func (c *copying) copy(ctx context.Context, e tree.Entry, put putFunc) error {
 	there := tree.Entry{Path: c.to, Kind: e.Kind, Mode: e.Mode, Modified: e.Modified, Size: e.Size, Target: e.Target}
 	if !c.single && e.Path != "" {
 		there.Path = tree.Join(c.to, e.Path)
@@ -99,11 +102,30 @@ func (c *copying) copy(e tree.Entry, put putFunc) error {
 		return c.omit(e, cmp.Or(problem.Reason(err), "it changed, or can't be read"))
 	}
 	defer content.Close()
-	if err := put(there, asWholeFile(content)); err != nil {
+	if e.SHA256 != "" {
+		sum, err := checksumOf(ctx, content, e.Size)
+		if _, unsought := content.Seek(0, io.SeekStart); err != nil || unsought != nil || sum != e.SHA256 {
+			return cmp.Or(ctx.Err(), c.omit(e, "it is damaged: it no longer has the checksum that it was made with"))
+		}
+	}
+	if err := putUnchanged(there, asWholeFile(content), put); err != nil {
 		return err
 	}
 	c.done.Files, c.done.Bytes = c.done.Files+1, c.done.Bytes+e.Size
 	return nil
+}
+
+// putUnchanged fails if a job wrote to the source meanwhile.
+func putUnchanged(e tree.Entry, content io.Reader, put putFunc) error {
+	file, is := content.(wholeFile)
+	if !is {
+		return put(e, content)
+	}
+	before, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	return cmp.Or(put(e, file), file.unchanged(e, before))
 }
 
 func (c *copying) omit(e tree.Entry, reason string) error {
@@ -115,6 +137,13 @@ func (c *copying) omit(e tree.Entry, reason string) error {
 
 // wholeFile is content that is all of a file on this machine, and so may be reflinked.
 type wholeFile struct{ *os.File }
+
+func (f wholeFile) unchanged(e tree.Entry, before os.FileInfo) error {
+	if after, err := f.Stat(); err != nil || after.Size() != e.Size || !after.ModTime().Equal(before.ModTime()) {
+		return problem.New(problem.CodeConflict, "the source of %s changed while it was copied; copy it again when no job writes to it", quoted(e.Path))
+	}
+	return nil
+}
 
 func asWholeFile(content io.Reader) io.Reader {
 	if result, is := content.(resultFile); is {
@@ -151,10 +180,7 @@ func (t *Tree) clone(ctx context.Context, root *os.Root, name string, e tree.Ent
 	if err := tree.CloneFile(ctx, file, from.File); err != nil {
 		return err
 	}
-	if after, err := from.Stat(); err != nil || after.Size() != e.Size || !after.ModTime().Equal(before.ModTime()) {
-		return problem.New(problem.CodeConflict, "the source of %s changed while it was copied; copy it again when no job writes to it", quoted(e.Path))
-	}
-	return file.Sync()
+	return cmp.Or(from.unchanged(e, before), file.Sync())
 }
 
 func allocated(file os.FileInfo) int64 {

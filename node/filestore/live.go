@@ -6,6 +6,8 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/federation/fanout"
+	"starling/federation/identity"
 	"starling/node/problem"
 	"starling/node/store"
 )
@@ -52,4 +54,31 @@ func (t *Tree) mount(ctx context.Context, at string, forProcess bool) (despatch.
 // comes there, since the homes are closed.
 func (t *Tree) open(at string) error {
 	return t.in(at, func(root *os.Root, name string) error { return root.Chmod(name, 0o777) })
+}
+
+// mounting returns a running job that has a directory of this node mounted for which a condition holds; nil if there is none.
+func (svc *Service) mounting(is func(*store.Session, ivoa.Stored) bool) (*store.Session, error) {
+	var running []*store.Session
+	if err := svc.node.Store.View(func(tx *store.Tx) error {
+		return tx.LiveSessions(func(s *store.Session) error {
+			if s.In(store.Executing|store.StageAborting) && s.StoreAccess.For != nil {
+				running = append(running, s)
+			}
+			return nil
+		})
+	}); err != nil {
+		return nil, err
+	}
+	for _, job := range running {
+		asked, err := svc.node.RequestOf(job)
+		if err != nil {
+			return nil, err
+		}
+		for _, p := range InputsOf(asked) {
+			if at := p.At(); p.Use == fanout.Mount && identity.NodeName(at.Node) == svc.node.Name && is(job, at) {
+				return job, nil
+			}
+		}
+	}
+	return nil, nil
 }

@@ -15,10 +15,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"starling/api/ivoa"
 	"starling/node/data/atomicfile"
 	"starling/node/data/tree"
 	"starling/node/owner"
 	"starling/node/problem"
+	"starling/node/store"
 	"starling/node/worker"
 )
 
@@ -65,6 +67,13 @@ func (svc *Service) beginMove() error {
 	}
 	all, err := svc.formerHomes()
 	if _, finished := os.Stat(svc.copiedDir()); err != nil || len(all) == 0 && finished != nil {
+		return err
+	}
+	job, err := svc.mounting(func(_ *store.Session, at ivoa.Stored) bool { return svc.configured(at.Store) == nil })
+	if job != nil { // what it wrote after the copy would be lost
+		err = fmt.Errorf("the homes can't move to shared.directory while job %s has a home mounted: remove that key, and shared.marker from the data directory, until the job has ended", job.ID)
+	}
+	if err != nil {
 		return err
 	}
 	h.moving.Store(true)

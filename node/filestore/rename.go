@@ -5,15 +5,35 @@ import (
 	"errors"
 	"os"
 	"path"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
+	"starling/api/ivoa"
+	"starling/federation/identity"
 	"starling/node/data/tree"
 	"starling/node/problem"
+	"starling/node/store"
 )
 
 func cannotRename(why string) error {
 	return problem.New(problem.CodeConflict, "it can't be renamed, since %s: copy it with `starling cp -r`, and then remove it with `starling rm -r`", why)
+}
+
+// MayLeave says why a directory can't be renamed out of its store. A mount follows its directory, so another user's job
+// would work in the new place.
+func (svc *Service) MayLeave(caller identity.Caller, from ivoa.Stored) error {
+	if from.Store == ivoa.StoreHome && svc.configured(from.Store) == nil {
+		return nil
+	}
+	job, err := svc.mounting(func(job *store.Session, at ivoa.Stored) bool {
+		sameStore := at.Store == from.Store && (at.Store != ivoa.StoreProposal || caller.Proposal == "" || string(job.Owners.Proposal.ID) == caller.Proposal)
+		return sameStore && string(job.Owners.User.ID) != caller.User && tree.Within(strings.TrimSuffix(at.Path, "/"), strings.TrimSuffix(from.Path, "/"))
+	})
+	if job != nil {
+		return problem.New(problem.CodeConflict, "%s can't leave its store while a job of another user has it mounted: wait, or copy it with `starling cp -r`", quoted(from.Path))
+	}
+	return err
 }
 
 // Rename gives a file, a link or a directory another name: in its store, or in another on the same file system. It replaces

@@ -18,6 +18,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/config"
@@ -228,6 +229,50 @@ func TestPromise22WhatJobsUseDoesNotExpireAndNothingInPart(t *testing.T) {
 	require.NoError(t, os.Chtimes(mark, time.Time{}, time.Now().Add(60*day)))
 	assert.Equal(t, []string{"whole/data"}, left(51, nil))
 	assert.Empty(t, left(61, nil))
+}
+
+func TestPromise22ARunThatAJobUsesDoesNotExpire(t *testing.T) {
+	for named, kept := range map[string][]string{".runs/a/work/x": {"a"}, ".runs/": {"a", "b"}, "": {"a", "b"}, "obs/": nil} {
+		h, later := newHomes(t.TempDir(), true), time.Now().Add(time.Hour)
+		plant(t, filepath.Join(h.dir, "hers/.runs/a/work/x"), "x")
+		plant(t, filepath.Join(h.dir, "hers/.runs/b/work/x"), "x")
+		_, err := h.sweep(ctx, sweeping{Now: time.Now(), Before: later, RunsBefore: later,
+			Ended: map[string]bool{"a": true, "b": true}, InUse: map[string][]string{"hers": {named}}})
+		require.NoError(t, err)
+		left, err := h.runs(ctx, none{})
+		require.NoError(t, err)
+		assert.Equal(t, kept, left, "a job names %q", named)
+	}
+}
+
+func TestPromise14ACopyAtASiteIsNeitherTornNorDamaged(t *testing.T) {
+	source := filepath.Join(t.TempDir(), "flags")
+	copyOf := func(e tree.Entry, meanwhile func()) (done wire.Copied, err error) {
+		plant(t, source, "old")
+		require.NoError(t, os.Chtimes(source, time.Time{}, time.Unix(1e9, 0)))
+		c := copying{Snapshot: &Snapshot{open: func(tree.Entry) (io.ReadSeekCloser, error) { return os.Open(source) }}, to: "copy", done: &done}
+		e.Path, e.Kind, e.Size = "flags", tree.File, 3
+		err = c.copy(ctx, e, func(tree.Entry, io.Reader) error { meanwhile(); return nil })
+		return done, err
+	}
+	_, err := copyOf(tree.Entry{}, func() { plant(t, source, "new") })
+	assert.ErrorContains(t, err, "changed while it was copied")
+	done, err := copyOf(tree.Entry{SHA256: strings.Repeat("0", 64)}, func() { t.Error("it was copied") })
+	require.NoError(t, err)
+	assert.Equal(t, 1, done.OmittedCount)
+}
+
+func TestACopyIntoABucketMakesOnlyEmptyDirectories(t *testing.T) {
+	dir := t.TempDir()
+	plant(t, dir+"/obs/a/vis", "raw")
+	require.NoError(t, os.Mkdir(dir+"/obs/empty", 0o700))
+	bucket, _ := newBucket(t)
+	_, err := Copy(ctx, Place{&Tree{Dir: dir}, "obs/"}, Place{bucket, "obs"}, false)
+	require.NoError(t, err)
+	require.NoError(t, bucket.Remove(ctx, "obs/a/vis"))
+	list, err := bucket.List(ctx, "obs/", "", 10)
+	require.NoError(t, err)
+	assert.Equal(t, []string{"empty"}, namesOf(list))
 }
 
 func TestPromise22ACopyAtASiteKeepsHolesAndNamesWhatItLeavesOut(t *testing.T) {

@@ -142,11 +142,11 @@ func questions(s *answers, invited invitation) []question {
 			question{flag: "tls-key", text: "File with its key", answer: &s.key, check: exists, unless: func() bool { return s.certificate == "" }})
 	}
 	return append(list, question{
-		flag: "shared", text: "Directory for homes and results that the site's machines share, as /lustre/starling (empty: none)",
-		answer: &s.shared, optional: true, check: checkShared,
-	}, question{
 		flag: "proofs", text: "Accept roles through other nodes by Starling's own, unaudited proofs, on or off (off: operators log in at each site)",
 		answer: &s.proofs, proposed: "off", optional: true, check: checkProofs,
+	}, question{
+		flag: "shared", text: "Directory for homes and results that the site's machines share, as /lustre/starling (empty: none)",
+		answer: &s.shared, optional: true, check: checkShared,
 	})
 }
 

@@ -32,7 +32,7 @@ func TestAQuestionIsAskedUntilTheAnswerWillDo(t *testing.T) {
 func TestProofsOffIsProposedOnlyAtATerminal(t *testing.T) {
 	var s answers
 	all := questions(&s, invitation{})
-	proofs := all[len(all)-1]
+	proofs := all[len(all)-2]
 	require.NoError(t, ask(&cli.App{In: strings.NewReader("")}, []question{proofs}))
 	assert.Empty(t, s.proofs)
 	require.NoError(t, proofs.put(io.Discard, bufio.NewReader(strings.NewReader("no\n\n"))))

@@ -57,6 +57,7 @@ func makeShared(dir string, at place) error {
 	if err != nil {
 		return cli.Usage("--shared: %v. Name a new directory on a file system that is mounted, or one that belongs to %s with mode 0700", err, executorUser)
 	}
+	_ = os.Remove(sharedDropIn) // of a site that was here before
 	return os.MkdirAll(filepath.Dir(sharedDropIn), 0o755)
 }
 
