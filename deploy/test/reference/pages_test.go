@@ -84,7 +84,7 @@ func (f *federation) tryExamples(t *testing.T, s *site, examples [][]string) {
 	u := f.astronomer(t, s)
 	write(t, filepath.Join(u.dir, "request.yaml"), regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(read(t, root, "docs/use/requests.md"))[1])
 	last := jobID.FindString(u.do(t, readersFiles+"\nstarling run --name counts -- sh -c 'echo 5 > counts.txt'"))
-	here := strings.NewReplacer("https://example.org", exampleOrg(t), "http://127.0.0.1:7733", s.url, "jodrell", s.name,
+	here := strings.NewReplacer("https://example.org", exampleOrg(t), "http://127.0.0.1:7733", s.url, "jodrell", s.name, "home:obs1", "home@"+s.name+":obs1",
 		"--image debian:stable-slim", "--image "+f.image).Replace
 	for _, e := range examples {
 		typed, want := someID.ReplaceAllString(here(e[1]), last), 0

@@ -27,13 +27,13 @@ var rows = []row{
 	{name: "a chain", federated: true, script: `
 		echo raw >vis; submit --name flag --workdir . -- sh -c 'echo flagged >>vis'
 		starling run --workdir . --after flag --sync -- mv vis image; says '^raw flagged $' cat image`},
-	{name: "a directory at the site", federated: true, script: `
+	{name: "a directory at the site", script: `
 		echo 0 >count; starling cp count home@$SITE:obs/; rm count
 		printf '#!/bin/sh\necho $(($(cat count) + 1)) >count\n' >up.sh
 		submit --name up --workdir home@$SITE:obs --array 1-3%1 up.sh
 		starling run --workdir home@$SITE:obs --after up -- mv count counted
 		says '^3 $' starling cp home@$SITE:obs/counted -; says '^counted $' starling ls home@$SITE:obs`},
-	{name: "each file of a directory at the site", federated: true, script: `
+	{name: "each file of a directory at the site", script: `
 		mkdir a.ms b.ms; echo raw | tee a.ms/vis >b.ms/vis; starling cp -r a.ms b.ms home@$SITE:sets/
 		starling run --workdir home@$SITE:sets --each "home@$SITE:sets/*.ms" -- sh -c 'echo flagged >>{file}/vis'
 		says '^raw flagged $' starling cp home@$SITE:sets/b.ms/vis -`},
