@@ -21,15 +21,24 @@ import (
 	"starling/node/data/tree"
 	"starling/node/engine"
 	"starling/node/problem"
+	"starling/node/site"
 	"starling/node/store"
 )
+
+// worldWithArea returns a broker whose only area is a directory of that name in its own.
+func worldWithArea(t *testing.T, name string) (w *world, area string) {
+	w = newWorld(t, func(o *site.Options) {
+		area = filepath.Join(o.Areas[0], name)
+		o.Areas = []string{area}
+	})
+	return w, area
+}
 
 // Promise 8: files are served from the node's areas alone, whatever a location says,
 // and none by way of a link: within an area it may lead to another's.
 func TestPromise8OnlyFilesOfAnAreaAreServed(t *testing.T) {
-	w := newWorld(t)
-	area, outside := filepath.Join(w.dir, "area"), consensustest.Dir(t)
-	w.Broker.site.Areas = []string{area}
+	w, area := worldWithArea(t, "area")
+	outside := consensustest.Dir(t)
 	require.NoError(t, os.MkdirAll(filepath.Join(area, "in ner"), 0o700))
 	write := func(path string) {
 		require.NoError(t, os.WriteFile(path, []byte("text"), 0o600))
@@ -215,9 +224,7 @@ func TestWhoseASessionIsIsToldToWhoSeesAll(t *testing.T) {
 }
 
 func TestFilesAreFoundWhereTheDataDirectoryWasMovedTo(t *testing.T) {
-	w := newWorld(t)
-	area := filepath.Join(w.dir, "work")
-	w.Broker.site.Areas = []string{area}
+	w, area := worldWithArea(t, "work")
 	require.NoError(t, os.MkdirAll(filepath.Join(area, "attempt", "output"), 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(area, "attempt", "output", "table"), []byte("text"), 0o600))
 	for _, old := range []string{"/old/starling", "/old/work/of/starling", "/work"} {
