@@ -42,8 +42,9 @@ const (
 
 // Version 7.
 const (
-	Readers    Feature = 7 // the record says which results each job reads
-	StepTokens Feature = 7 // a peer confines an engine that asks with its user's exchanged token
+	AutomaticOffers Feature = 7 // offers for runs, steps and moves don't count as their user's open offers
+	Readers         Feature = 7 // the record says which results each job reads
+	StepTokens      Feature = 7 // a peer confines an engine that asks with its user's exchanged token
 )
 
 // In reports whether a log of a version has the feature.

@@ -6,9 +6,13 @@ import (
 	"starling/federation/identity"
 )
 
+// CallsAtOnce is how many calls one array, or one command for its runs, makes to a node at a time. Between continents
+// that is 400 calls a second, and it leaves connections for others.
+const CallsAtOnce = 128
+
 // mostAtOnce is how many questions one node may have to answer at a time: twice what
 // the line takes, so that those who wait for a place on it still have time.
-const mostAtOnce = 256
+const mostAtOnce = 384
 
 // crowd counts the questions that wait for an answer, by node, so that one that hangs
 // doesn't gather all who ask: of one that hasn't answered the last question, one at a

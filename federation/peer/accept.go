@@ -12,7 +12,7 @@ import (
 
 // mostFromNode bounds the connections that one node may have made to this one. A
 // client makes mostBrief and MostLasting at most.
-const mostFromNode = 256
+const mostFromNode = mostBrief + MostLasting + 32
 
 var errCrowd = errors.New("too many connections of this address wait to be greeted")
 

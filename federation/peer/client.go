@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os"
 	"sync"
 	"time"
 )
@@ -19,7 +20,7 @@ import (
 // elsewhere would speak with this node's name.
 func (p *Port) Client(find func(node string) (address string, ok bool)) *http.Client {
 	return &http.Client{
-		Transport:     &caller{port: p, find: find},
+		Transport:     &caller{port: p, find: find, dialing: map[string]chan struct{}{}},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }
@@ -27,7 +28,7 @@ func (p *Port) Client(find func(node string) (address string, ok bool)) *http.Cl
 // Of the connections that a client makes to one node, so many are for requests that
 // soon end, and so many for those that may last. So one kind leaves the other its own.
 const (
-	mostBrief   = 96
+	mostBrief   = 192
 	MostLasting = 128
 )
 
@@ -52,6 +53,7 @@ type caller struct {
 	mu      sync.Mutex
 	edition int // of the credentials
 	kept    *pools
+	dialing map[string]chan struct{} // by node, with a place for each call that is not greeted yet
 }
 
 // pools are the connections of one edition of the credentials.
@@ -96,7 +98,28 @@ func (c *caller) dial(ctx context.Context, node string) (net.Conn, error) {
 	if !ok {
 		return nil, fmt.Errorf("call %s: %w", node, ErrUnknownNode)
 	}
+	places := c.dialsTo(node)
+	select {
+	case places <- struct{}{}:
+		defer func() { <-places }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-time.After(c.port.patience):
+		return nil, fmt.Errorf("call %s: %d earlier calls are not answered yet: %w", node, maxDials, os.ErrDeadlineExceeded)
+	}
 	return c.port.dial(ctx, protocolHTTP, node, address)
+}
+
+// maxDials keeps a burst of requests within what the other node's gate admits, and leaves room for gossip and Raft.
+const maxDials = mostWaitingFromOne * 3 / 4
+
+func (c *caller) dialsTo(node string) chan struct{} {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.dialing[node] == nil {
+		c.dialing[node] = make(chan struct{}, maxDials)
+	}
+	return c.dialing[node]
 }
 
 // transport makes so many connections to a node. One that was upgraded is not
@@ -115,7 +138,7 @@ func (c *caller) transport(most int) *http.Transport {
 		},
 		DisableCompression:     true,
 		MaxConnsPerHost:        most,
-		MaxIdleConnsPerHost:    16,
+		MaxIdleConnsPerHost:    most, // a new one costs three round trips
 		IdleConnTimeout:        keepIdle,
 		MaxResponseHeaderBytes: mostAnswerHeaders,
 	}

@@ -201,7 +201,8 @@ type Offers struct {
 	HoldTime time.Duration `key:"holdTime" min:"1s" max:"24h"`
 	// The most offers in one answer.
 	PerRequest int `key:"perRequest" min:"1" max:"64"`
-	// The most answers with open offers that one user may have.
+	// The most answers with open offers that one user may have. Those for the
+	// runs of her arrays, for steps and for moves don't count.
 	HoldGroupsPerUser int `key:"holdGroupsPerUser" min:"1" max:"100000"`
 	// The share of the capacity that open offers may hold at any instant. A
 	// first offer is made even where it is more.

@@ -26,6 +26,8 @@ type OfferSet struct {
 	Origin []byte `json:"origin,omitempty"`
 	// For is whose question this answers, where another node has put it.
 	For For `json:"for,omitzero"`
+	// Automatic says that the offers are for a run, a step or a move, so a node accepts or rejects them at once.
+	Automatic bool `json:"automatic,omitempty"`
 	// Elsewhere are the offers that other nodes have made, best first.
 	Elsewhere []Foreign `json:"elsewhere,omitempty"`
 }

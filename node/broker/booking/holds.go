@@ -180,22 +180,25 @@ func (p *Pool) ownGroups(tx *engine.Tx, user string) (groups []ownGroup) {
 	return groups
 }
 
-// OwnGroups names what is held for a user, in all pools.
+// OwnGroups names the offers among which a user may still choose, in all pools. A group with an automatic offer is
+// about to be booked: if it counted, all runs that are submitted together would be offered the same cores.
 func (svc *Service) OwnGroups(tx *engine.Tx, user string) (groups []scheduling.EntryID) {
-	named := map[scheduling.EntryID]bool{}
+	automatic := map[scheduling.EntryID]bool{}
 	for _, set := range svc.state(tx).open[user] {
 		for _, id := range set.Offers {
 			s := tx.Session(id)
 			if s == nil {
 				continue
 			}
-			if group, _, held := svc.state(tx).pools[s.Plan.Pool].Timeline.Group(store.EntryID(id)); held && !named[group] {
-				named[group] = true
-				groups = append(groups, group)
+			if group, _, held := svc.state(tx).pools[s.Plan.Pool].Timeline.Group(store.EntryID(id)); held {
+				was, named := automatic[group]
+				if automatic[group] = was || set.Automatic; !named {
+					groups = append(groups, group)
+				}
 			}
 		}
 	}
-	return groups
+	return slices.DeleteFunc(groups, func(group scheduling.EntryID) bool { return automatic[group] })
 }
 
 // SharesRoom reports whether an offer is held together with some of another set.

@@ -279,7 +279,7 @@ func (svc *Service) Answer(ctx context.Context, caller identity.Caller, q *Inqui
 func (svc *Service) propose(tx *engine.Tx, caller identity.Caller, q *Inquiry) (set *store.OfferSet, sessions []*store.Session, short bool) {
 	now := tx.Now()
 	set = &store.OfferSet{
-		ID: q.set, User: caller.User, Created: now, Request: q.encoded, For: q.Asked,
+		ID: q.set, User: caller.User, Created: now, Request: q.encoded, For: q.Asked, Automatic: q.automatic(),
 		Expires: now.Add(scheduling.SpanOf(svc.Offers.HoldTime)), Messages: slices.Clone(q.Remarks),
 	}
 	own := svc.prospects(tx, caller, q, set)
@@ -307,9 +307,12 @@ func (svc *Service) propose(tx *engine.Tx, caller identity.Caller, q *Inquiry) (
 	return set, sessions, own.short
 }
 
+// automatic reports whether the request is one of many that a node makes and accepts for a user.
+func (q *Inquiry) automatic() bool { return q.moving || q.custody.Auto && !q.Part.Of.IsZero() }
+
 // holdShare is how much of a pool all offers together may hold.
 func (q *Inquiry) holdShare() float64 {
-	if q.atOnce || q.moving {
+	if q.atOnce || q.automatic() {
 		return 0
 	}
 	return q.svc.Offers.HoldShare

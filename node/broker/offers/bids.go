@@ -41,7 +41,7 @@ func (svc *Service) BestBid(ctx context.Context, caller identity.Caller, req *iv
 	svc.AskOthers(ctx, caller, q)
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		now := tx.Now()
-		set := &store.OfferSet{ID: q.set, User: caller.User, Created: now, Expires: now.Add(scheduling.SpanOf(svc.Offers.HoldTime))}
+		set := &store.OfferSet{ID: q.set, User: caller.User, Automatic: true, Created: now, Expires: now.Add(scheduling.SpanOf(svc.Offers.HoldTime))}
 		var bids []Bid
 		var options []placement.Option
 		var reasons []string

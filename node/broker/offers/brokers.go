@@ -112,7 +112,7 @@ func (q *Inquiry) brokerRequest() (*foreign.Request, error) {
 func (q *Inquiry) brokerProspects(tx *engine.Tx, caller identity.Caller, set *store.OfferSet, own *prospects) {
 	for _, a := range q.brokers {
 		if len(a.Offers) > 0 {
-			q.svc.withdrawOldest(tx, caller.User)
+			q.svc.withdrawOldest(tx, set)
 		}
 		before, why := len(own.sessions), a.No
 		for _, o := range a.Offers {

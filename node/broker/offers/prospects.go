@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"starling/api/ivoa"
+	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/billing"
 	"starling/node/broker/booking"
@@ -40,7 +41,7 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 			"{site} was not asked: the request is for {sites}", "site", string(svc.Name), "sites", q.wantedSites())}
 		return own
 	}
-	svc.withdrawOldest(tx, caller.User)
+	svc.withdrawOldest(tx, set)
 	if own.reasons = append(q.fullOfKept(tx), q.inUse(tx)...); len(own.reasons) > 0 {
 		return own
 	}
@@ -86,10 +87,22 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 	return own
 }
 
-// withdrawOldest makes room for another of a user's open offer sets.
-func (svc *Service) withdrawOldest(tx *engine.Tx, user string) {
-	for open := svc.booking.OpenSetsOf(tx, user); len(open) >= svc.Offers.HoldGroupsPerUser; open = svc.booking.OpenSetsOf(tx, user) {
-		svc.booking.WithdrawSet(tx, open[0])
+// maxAutomaticSets bounds the offer sets that a faulty peer can keep open in a user's name.
+const maxAutomaticSets = 4 * fanout.CallsAtOnce
+
+// withdrawOldest makes room for another of a user's open offer sets. Automatic ones push out only their own kind.
+func (svc *Service) withdrawOldest(tx *engine.Tx, next *store.OfferSet) {
+	limit := svc.Offers.HoldGroupsPerUser
+	if next.Automatic {
+		limit = maxAutomaticSets
+	}
+	open := svc.booking.OpenSetsOf(tx, next.User)
+	if len(open) < limit {
+		return
+	}
+	open = slices.DeleteFunc(slices.Clone(open), func(set *store.OfferSet) bool { return set.Automatic != next.Automatic })
+	for _, set := range open[:max(0, len(open)-limit+1)] {
+		svc.booking.WithdrawSet(tx, set)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/api/wire"
+	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/audit"
@@ -205,7 +206,7 @@ func (svc *Service) commitChange(ctx context.Context, did audit.Event, checked *
 
 func (svc *Service) changeRuns(ctx context.Context, caller identity.Caller, runs []store.Run, c wire.Change) error {
 	var changing errgroup.Group
-	changing.SetLimit(maxChanging)
+	changing.SetLimit(fanout.CallsAtOnce)
 	for _, run := range runs {
 		changing.Go(func() error { return svc.ChangeRun(ctx, caller, run.ID, c) })
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"starling/api/ivoa"
+	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/broker/documents"
@@ -190,9 +191,6 @@ func (svc *Service) HoldRun(tx *engine.Tx, array *store.Session, run store.Run) 
 	svc.changeRun(tx, run, c)
 }
 
-// maxChanging bounds the runs at other sites that are changed at a time.
-const maxChanging = 16
-
 // runsPerTimeout runs can be changed within updateTimeout, also between continents.
 const runsPerTimeout = 256
 
@@ -202,7 +200,7 @@ func (svc *Service) ChangeRunsElsewhere(ctx context.Context, caller identity.Cal
 	ctx, cancel := context.WithTimeout(ctx, updateTimeout*time.Duration(1+len(runs)/runsPerTimeout))
 	defer cancel()
 	caller.Via = nil // the request is this node's own, and may go to the node through which the caller came
-	failures, places := make([]error, len(runs)), make(chan struct{}, maxChanging)
+	failures, places := make([]error, len(runs)), make(chan struct{}, fanout.CallsAtOnce)
 	var changing sync.WaitGroup
 	for i, run := range runs {
 		if svc.isChangedHere(run, change) {

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"starling/api/ivoa"
+	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/broker/documents"
@@ -124,7 +125,7 @@ func (svc *Service) shareParts(ctx context.Context, caller identity.Caller, whol
 			return err
 		}
 		var changing errgroup.Group
-		changing.SetLimit(maxChanging)
+		changing.SetLimit(fanout.CallsAtOnce)
 		for _, part := range page.Sessions {
 			if (part.SharedWith != "") == shared || part.Phase == ivoa.SessionRejected || part.Phase == ivoa.SessionExpired {
 				continue

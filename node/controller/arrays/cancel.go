@@ -21,12 +21,8 @@ import (
 // An array that is cancelled, or has too many failures, cancels its runs. Those that wait go first, or they would start
 // on the cores that the others leave.
 
-const (
-	// maxCancelledAtOnce keeps the transaction that ends an array short.
-	maxCancelledAtOnce = 256
-	// maxCancelling bounds the concurrent requests to one node.
-	maxCancelling = 16
-)
+// maxCancelledAtOnce keeps the transaction that ends an array short.
+const maxCancelledAtOnce = 256
 
 // stopIfFailing ends an array that has reached its limit of failures. One that was taken over must know all its runs first.
 func (svc *Service) stopIfFailing(tx *engine.Tx, s *store.Session) {
@@ -57,16 +53,23 @@ func (svc *Service) cancelOwn(tx *engine.Tx, run store.Run) {
 // cancelRest cancels the runs of an array at all nodes. One that can't be reached is asked again later, until it has
 // answered or the record says that its runs have ended.
 func (svc *Service) cancelRest(ctx context.Context, s *store.Session) {
-	runs, _ := svc.sessions.ActiveRuns(s.ID)
-	byNode := map[identity.NodeName][]store.Run{}
-	for _, run := range runs {
+	runs, waiting := svc.sessions.ActiveRuns(s.ID)
+	byNode, waitingAt := map[identity.NodeName][]store.Run{}, map[identity.NodeName]int{}
+	for i, run := range runs {
 		node, _ := svc.nodeOf(run.ID)
-		byNode[node] = append(byNode[node], run)
+		if byNode[node] = append(byNode[node], run); i < waiting {
+			waitingAt[node]++
+		}
 	}
 	var nodes sync.WaitGroup
 	for node, runs := range byNode {
 		nodes.Go(func() {
-			if left := len(runs) - svc.cancelAtNode(ctx, s, runs); left > 0 && ctx.Err() == nil {
+			done, answers := svc.cancelAtNode(ctx, s, runs[:waitingAt[node]])
+			if answers {
+				started, _ := svc.cancelAtNode(ctx, s, runs[waitingAt[node]:])
+				done += started
+			}
+			if left := len(runs) - done; left > 0 && ctx.Err() == nil {
 				svc.Log.WarnContext(site.ThreadOf(s), "runs of a cancelled array are not cancelled yet: their nodes are asked again", "session", s.ID.String(), "runs", left, "node", node)
 			}
 		})
@@ -75,10 +78,10 @@ func (svc *Service) cancelRest(ctx context.Context, s *store.Session) {
 }
 
 // cancelAtNode cancels runs of one node until that fails to answer, and returns how many it has cancelled.
-func (svc *Service) cancelAtNode(ctx context.Context, s *store.Session, runs []store.Run) int {
+func (svc *Service) cancelAtNode(ctx context.Context, s *store.Session, runs []store.Run) (cancelled int, answers bool) {
 	var done atomic.Int64
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(min(1+len(runs)/maxCancelling, maxCancelling))
+	group.SetLimit(fanout.CallsAtOnce)
 	for _, run := range runs {
 		group.Go(func() error {
 			if ctx.Err() != nil {
@@ -100,8 +103,8 @@ func (svc *Service) cancelAtNode(ctx context.Context, s *store.Session, runs []s
 			return nil
 		})
 	}
-	_ = group.Wait() // the count says it
-	return int(done.Load())
+	answers = group.Wait() == nil
+	return int(done.Load()), answers
 }
 
 var errNoNode = errors.New("no node of the federation has it")

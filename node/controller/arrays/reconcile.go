@@ -77,15 +77,11 @@ func (svc *Service) advance(ctx context.Context, id identity.UUID) (more bool) {
 			ready = svc.stateOf(tx, s).oversized.next(ready)
 		}
 	})
-	positions := ready.First(room)
-	if len(positions) > 0 && len(s.Array.AfterEach) > 0 && !s.Array.Unlisted {
-		positions, step = svc.dueRuns(ctx, s, room), svc.submitFollower
+	next := ready.First
+	if room > 0 && len(ready) > 0 && len(s.Array.AfterEach) > 0 && !s.Array.Unlisted {
+		next, step = func(limit int) []int { return svc.dueRuns(ctx, s, limit) }, svc.submitFollower
 	}
-	more = concurrently(positions, func(position int) bool { return svc.countRecorded(ctx, id, position) || step(ctx, s, position) })
-	if more && len(positions) > 1 { // any that were refused may only have been in each other's way
-		svc.Engine.Decide(func(tx *engine.Tx) { svc.stateOf(tx, s).pausedUntil = 0 })
-	}
-	return more
+	return svc.submitRound(s, room, next, func(position int) bool { return svc.countRecorded(ctx, id, position) || step(ctx, s, position) })
 }
 
 // submitRun submits a run if it is time to, and reports whether another step can follow at once.

@@ -6,6 +6,7 @@ package arrays
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -39,6 +40,8 @@ type Service struct {
 	watcher    *worker.Worker[struct{}]
 	gate       site.Gate
 	submitting site.Claims
+	// submissions counts the runs that all arrays are submitting.
+	submissions atomic.Int64
 }
 
 // state is what is remembered of a live array or deferred job beside what is stored.
@@ -50,6 +53,7 @@ type state struct {
 	awaits      []awaited          // its predecessors, for the watcher
 	recounted   bool               // it has read all its runs from the record
 	lossCheck   scheduling.Instant // when it next looks for lost runs
+	slow        bool               // its last submissions were all accepted, but took long
 	turns       turns
 	oversized   oversized
 	runs        *activeRuns        // nil until Service.active has read them

@@ -5,9 +5,11 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"starling/api/feature"
 	"starling/api/ivoa"
+	"starling/federation/fanout"
 	"starling/node/engine"
 	"starling/node/store"
 )
@@ -16,9 +18,14 @@ import (
 // share which start. So it grows to its share even where all jobs end at once, before it can submit more.
 const (
 	minWaiting = 8
-	// Between continents a submission takes half a second, so a wide array makes several at a time. They may be offered
-	// the same idle cores, so they stay a small part of its width.
+	// While submissions are quick, an array makes one at a time for so many of its running runs. So a narrow array's
+	// runs start in order.
 	runsPerSubmission = 16
+	// slowRound is how long submissions must take for an array to make all at once that the queues have room for.
+	// Between continents they take over half a second.
+	slowRound = 50 * time.Millisecond
+	// maxSubmitting bounds the submissions of all arrays together. Each takes at most half of what the others leave.
+	maxSubmitting = 2 * fanout.CallsAtOnce
 )
 
 // The limits of earlier releases. They hold until an upgrade is finalised, since such a node may get the array.
@@ -39,27 +46,47 @@ func (svc *Service) room(tx *engine.Tx, s *store.Session) int {
 	}
 	active := svc.active(tx, s)
 	started, waiting := a.Active()-len(active.waiting), max(0, len(active.waiting)-len(active.held))
-	maxSubmissions := max(1, svc.Offers.HoldGroupsPerUser/4) // more might push out its user's other open offers
-	room := min(cmp.Or(t.indices.AtOnce, a.Total)-a.Active(), max(minWaiting, started+started/2)-waiting, 1+started/runsPerSubmission, maxSubmissions)
+	room := min(cmp.Or(t.indices.AtOnce, a.Total)-a.Active(), max(minWaiting, started+started/2)-waiting)
+	if !t.slow {
+		room = min(room, 1+started/runsPerSubmission)
+	}
+	if !svc.Enabled(feature.AutomaticOffers) { // more might push out its user's other open offers at an older site
+		room = min(room, max(1, svc.Offers.HoldGroupsPerUser/4))
+	}
 	if !svc.Enabled(feature.PendingRuns) { // earlier releases can't read gaps, so runs are submitted in order
 		room = min(room, 1, formerMaxActive-a.Active(), minWaiting-waiting)
 	}
 	return max(room, 0)
 }
 
-// concurrently calls step for each position, and reports whether any call returned true.
-func concurrently(positions []int, step func(position int) bool) bool {
-	var steps sync.WaitGroup
-	var progress atomic.Bool
+// submitRound calls submit for the next runs of an array, all at once, and reports whether any has made progress.
+// next returns up to so many of their positions.
+func (svc *Service) submitRound(s *store.Session, room int, next func(limit int) []int, submit func(position int) bool) (more bool) {
+	positions := next(min(room, max(1, (maxSubmitting-int(svc.submissions.Load()))/2)))
+	if len(positions) == 0 {
+		return false
+	}
+	svc.submissions.Add(int64(len(positions)))
+	began := time.Now()
+	var round sync.WaitGroup
+	var made atomic.Int64
 	for _, position := range positions {
-		steps.Go(func() {
-			if step(position) {
-				progress.Store(true)
+		round.Go(func() {
+			defer svc.submissions.Add(-1)
+			if submit(position) {
+				made.Add(1)
 			}
 		})
 	}
-	steps.Wait()
-	return progress.Load()
+	round.Wait()
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		t := svc.stateOf(tx, s)
+		t.slow = int(made.Load()) == len(positions) && time.Since(began) >= slowRound
+		if made.Load() > 0 && len(positions) > 1 { // any that were refused may only have been in each other's way
+			t.pausedUntil = 0
+		}
+	})
+	return made.Load() > 0
 }
 
 // checkSize refuses an array that is too large before an upgrade is finalised, and warns one that is too wide.

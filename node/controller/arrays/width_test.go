@@ -1,6 +1,7 @@
 package arrays
 
 import (
+	"cmp"
 	"log/slog"
 	"testing"
 
@@ -29,7 +30,8 @@ func TestHowManyRunsAnArraySubmits(t *testing.T) {
 		running, waiting int
 		held, released   int // of the waiting and of the running ones
 		atOnce           int
-		unfinalised      bool
+		slow             bool
+		version          feature.Feature // of the log; 0: the newest
 		want             int
 	}{
 		"the first":                        {want: 1},
@@ -39,13 +41,13 @@ func TestHowManyRunsAnArraySubmits(t *testing.T) {
 		"wide":                             {running: 32, waiting: 40, want: 3},
 		"wide, and three wait for two":     {running: 32, waiting: 48},
 		"near its own limit":               {running: 32, atOnce: 33, want: 1},
-		"unfinalised: one at a time":       {running: 32, unfinalised: true, want: 1},
-		"unfinalised: at the former limit": {running: formerMaxActive, unfinalised: true},
+		"far":                              {running: 1, slow: true, want: minWaiting},
+		"far and wide":                     {running: 32, waiting: 8, slow: true, want: 40},
+		"far, beside older sites":          {running: 32, slow: true, version: feature.AutomaticOffers - 1, want: 16},
+		"unfinalised: one at a time":       {running: 32, slow: true, version: feature.PendingRuns - 1, want: 1},
+		"unfinalised: at the former limit": {running: formerMaxActive, version: feature.PendingRuns - 1},
 	} {
-		record := logOfVersion{version: feature.PendingRuns}
-		if c.unfinalised {
-			record.version--
-		}
+		record := logOfVersion{version: cmp.Or(c.version, feature.AutomaticOffers)}
 		svc := &Service{Node: site.New(site.Options{Record: record, Offers: config.Default(true).Offers, Logger: slog.New(slog.DiscardHandler)}, 0)}
 		s := &store.Session{Phase: ivoa.SessionRunning, Array: &store.Array{Total: 1000}}
 		for i := range c.running + c.waiting {
@@ -54,6 +56,7 @@ func TestHowManyRunsAnArraySubmits(t *testing.T) {
 		svc.Engine.Decide(func(tx *engine.Tx) {
 			svc.Reset(tx)
 			svc.stateOf(tx, s).indices.AtOnce = c.atOnce
+			svc.stateOf(tx, s).slow = c.slow
 			active := svc.active(tx, s)
 			for _, run := range s.Array.Running[c.running-c.released : c.running+c.held] {
 				active.held.keepIf(true, run)

@@ -5,11 +5,14 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"starling/accounting"
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/backoff"
+	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/broker/booking"
@@ -177,26 +180,50 @@ func (r retries) due(id identity.UUID, epoch int, now scheduling.Instant) bool {
 	return true
 }
 
-// place finds a site for a session that no living node has. If there is none, it records why.
-func (svc *Service) place(ctx context.Context, k *site.Kept, except identity.NodeName, reason string, tried retries) (err error) {
-	var bid *offers.Bid
-	var why string
+// maxMoving returns for how many sessions one task asks other sites at a time.
+func (svc *Service) maxMoving() int {
+	if !svc.Enabled(feature.AutomaticOffers) { // more might push out their users' open offers at an older site
+		return 1
+	}
+	return fanout.CallsAtOnce / 2
+}
+
+// orphan is a session that no living node has.
+type orphan struct {
+	*site.Kept
+	from   identity.NodeName
+	reason string
+}
+
+// place finds sites for orphans, all at once, and records their moves in order. Where there is no site, it records why.
+func (svc *Service) place(ctx context.Context, tried retries, orphans ...orphan) error {
+	bids, whyNot, failures := make([]*offers.Bid, len(orphans)), make([]string, len(orphans)), make([]error, len(orphans))
+	var asking sync.WaitGroup
+	for i, o := range orphans {
+		asking.Go(func() { bids[i], whyNot[i], failures[i] = svc.bidFor(ctx, o) })
+	}
+	asking.Wait()
+	for i, o := range orphans {
+		switch bid := bids[i]; {
+		case failures[i] != nil:
+		case bid == nil:
+			failures[i] = svc.note(ctx, o.Kept, whyNot[i], tried)
+		default:
+			svc.Log.Info("a session is taken over", "session", string(o.Session), "from", o.from, "to", bid.Node)
+			failures[i] = svc.record(ctx, svc.move(o.Kept, bid.Node, bid.Set, o.reason))
+		}
+	}
+	return cmp.Or(failures...)
+}
+
+func (svc *Service) bidFor(ctx context.Context, o orphan) (bid *offers.Bid, whyNot string, err error) {
 	switch {
-	case k.Origin == nil:
-		why = k.Described.Custody.Fixed
-	case store.DeferredOf(k.Described) != nil && svc.Delegated != nil && except != svc.Name: // it needs no machine
-		bid = &offers.Bid{Node: svc.Name}
-	default:
-		bid, why, err = svc.bestBid(ctx, k, []identity.NodeName{except}, func(offers.Bid) string { return "" })
+	case o.Origin == nil:
+		return nil, o.Described.Custody.Fixed, nil
+	case store.DeferredOf(o.Described) != nil && svc.Delegated != nil && o.from != svc.Name: // it needs no machine
+		return &offers.Bid{Node: svc.Name}, "", nil
 	}
-	if err != nil {
-		return err
-	}
-	if bid == nil {
-		return svc.note(ctx, k, why, tried)
-	}
-	svc.Log.Info("a session is taken over", "session", string(k.Session), "from", except, "to", bid.Node)
-	return svc.record(ctx, svc.move(k, bid.Node, bid.Set, reason))
+	return svc.bestBid(ctx, o.Kept, []identity.NodeName{o.from}, func(offers.Bid) string { return "" })
 }
 
 func (svc *Service) note(ctx context.Context, k *site.Kept, why string, tried retries) error {

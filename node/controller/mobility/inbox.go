@@ -217,7 +217,7 @@ func (in *inbox) take(ctx context.Context, k *site.Kept) (taken bool, err error)
 		return false, nil
 	}
 	in.Log.Info("a session that was given to this node can't run here", "session", string(k.Session), "reason", err)
-	return false, in.place(ctx, k, in.Name, string(in.Name)+" can't run it after all", in.tried)
+	return false, in.place(ctx, in.tried, orphan{k, in.Name, string(in.Name) + " can't run it after all"})
 }
 
 func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {

@@ -6,9 +6,11 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/btree"
+	"golang.org/x/sync/errgroup"
 
 	"starling/accounting"
 	"starling/federation/backoff"
@@ -90,11 +92,13 @@ const (
 	maxPause = 8 * scheduling.Second
 	// returnAfter is how long a session stays away from a site that it has left, so that it doesn't go back and forth.
 	returnAfter = scheduling.Minute
+	// growth is how many more sessions of a group are offered at once for each that has moved, until one doesn't.
+	growth = 2
 	// maxRound bounds a round, after which the digests are read anew.
 	maxRound = 2 * time.Second
 )
 
-// rebalance offers waiting sessions to the sites that have room, one session of each group in turn. A drained site
+// rebalance offers waiting sessions to the sites that have room, some of each group in turn. A drained site
 // offers all of them, and any site those that it fails (sick.go).
 func (svc *Service) rebalance(ctx context.Context) (again bool, err error) {
 	var keys []groupKey
@@ -112,20 +116,20 @@ func (svc *Service) rebalance(ctx context.Context) (again bool, err error) {
 			return key.need.Per(key.machines).Fits(k.Fast.Largest) && (drained || troubled || key.failed || key.auto && key.need.Fits(k.Fast.Free))
 		})
 	})
-	misses, moved, began := map[groupKey]int{}, map[groupKey]bool{}, svc.Now()
+	misses, streak, moved, began := map[groupKey]int{}, map[groupKey]int{}, map[groupKey]bool{}, svc.Now()
 	for until := time.Now().Add(maxRound); len(keys) > 0 && time.Now().Before(until); {
 		key := keys[0]
 		keys = keys[1:]
-		c, found := svc.next(key, drained)
-		if !found {
-			continue
-		}
-		gone, err := svc.handOver(ctx, c, drained)
+		gone, left, err := svc.offerSome(ctx, key, min(1+growth*streak[key], svc.maxMoving()), drained)
 		if err != nil {
 			return false, err
 		}
-		if moved[key] = moved[key] || gone; !gone {
-			misses[key]++
+		if gone+left == 0 {
+			continue
+		}
+		moved[key], misses[key] = moved[key] || gone > 0, misses[key]+left
+		if streak[key] += gone; left > 0 {
+			streak[key] = 0
 		}
 		if misses[key] < maxMisses {
 			keys = append(keys, key)
@@ -142,6 +146,31 @@ func (svc *Service) rebalance(ctx context.Context) (again bool, err error) {
 		}
 	})
 	return true, nil
+}
+
+// offerSome offers up to so many sessions of a group at once, and counts those that are gone and those that are left.
+func (svc *Service) offerSome(ctx context.Context, key groupKey, limit int, drained bool) (gone, left int, err error) {
+	var candidates []candidate
+	for len(candidates) < limit {
+		c, found := svc.next(key, drained)
+		if !found {
+			break
+		}
+		candidates = append(candidates, c)
+	}
+	var offering errgroup.Group
+	var moved atomic.Int64
+	for _, c := range candidates {
+		offering.Go(func() error {
+			gone, err := svc.handOver(ctx, c, drained)
+			if gone {
+				moved.Add(1)
+			}
+			return err
+		})
+	}
+	err = offering.Wait()
+	return int(moved.Load()), len(candidates) - int(moved.Load()), err
 }
 
 // candidate is a session that would gain from a move.

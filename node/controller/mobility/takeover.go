@@ -123,26 +123,41 @@ func (t *takeover) takeFrom(ctx context.Context, custodian accounting.NodeName) 
 		}
 		after.After = ids[len(ids)-1]
 		living, confirmed := t.Living(), map[identity.NodeName]bool{}
-		for _, id := range ids {
-			if !t.removedHere(identity.NodeName(custodian)) && site.Rendezvous(id[:], living) != t.Name || t.Now() < t.tried[id].at {
-				continue
-			}
-			if err := t.takeOver(ctx, id, confirmed); err != nil {
+		ids = slices.DeleteFunc(ids, func(id [16]byte) bool {
+			return !t.removedHere(identity.NodeName(custodian)) && site.Rendezvous(id[:], living) != t.Name || t.Now() < t.tried[id].at
+		})
+		for some := range slices.Chunk(ids, t.maxMoving()) {
+			if err := t.takeOver(ctx, some, confirmed); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// takeOver places one session, if its node is lost. confirmed remembers which nodes really are.
-func (t *takeover) takeOver(ctx context.Context, id identity.UUID, confirmed map[identity.NodeName]bool) error {
+// takeOver places those of some sessions whose node is lost. confirmed remembers which nodes really are.
+func (t *takeover) takeOver(ctx context.Context, ids [][16]byte, confirmed map[identity.NodeName]bool) error {
+	var orphans []orphan
+	for _, id := range ids {
+		o, err := t.orphanOf(ctx, id, confirmed)
+		if err != nil {
+			return err
+		}
+		if o != nil {
+			orphans = append(orphans, *o)
+		}
+	}
+	return t.place(ctx, t.tried, orphans...)
+}
+
+// orphanOf returns a session that is to be placed now, or nil. Of one that can never move, it records why.
+func (t *takeover) orphanOf(ctx context.Context, id identity.UUID, confirmed map[identity.NodeName]bool) (*orphan, error) {
 	k, err := t.Kept(ctx, id)
 	if k == nil || k.Closed != "" {
-		return err
+		return nil, err
 	}
 	node := identity.NodeName(k.Custodian())
 	if !t.lost(node) || t.awaitsArray(ctx, k) || !t.witnessed(ctx, k) || !t.tried.due(id, k.Epoch, t.Now()) {
-		return nil
+		return nil, nil
 	}
 	if _, known := confirmed[node]; !known {
 		confirmed[node] = t.confirm(ctx, node)
@@ -153,13 +168,13 @@ func (t *takeover) takeOver(ctx context.Context, id identity.UUID, confirmed map
 	}
 	switch why, err := t.stays(ctx, k); {
 	case err != nil || !confirmed[node]:
-		return err
+		return nil, err
 	case why != "" && t.isRemoved(node):
-		return t.record(ctx, accounting.CloseSession{Session: k.Session, Phase: string(ivoa.SessionFailed), Reason: line(reason + ", and " + why), Time: accounting.Instant(t.Now())})
+		return nil, t.record(ctx, accounting.CloseSession{Session: k.Session, Phase: string(ivoa.SessionFailed), Reason: line(reason + ", and " + why), Time: accounting.Instant(t.Now())})
 	case why != "":
-		return t.note(ctx, k, why, t.tried)
+		return nil, t.note(ctx, k, why, t.tried)
 	}
-	return t.place(ctx, k, node, reason, t.tried)
+	return &orphan{k, node, reason}, nil
 }
 
 // awaitsArray reports whether a run's array has yet to be taken from the same node. If that node returned in between, the

@@ -22,8 +22,8 @@ import (
 )
 
 const (
-	// maxTransfers come here at a time.
-	maxTransfers = 8
+	// maxTransfers come here at a time. Each takes two round trips, so between continents that is 50 small files a second.
+	maxTransfers = 32
 	// patience is how long an executor's request waits for a file to come. It asks
 	// again.
 	patience = 25 * time.Second
