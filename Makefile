@@ -76,11 +76,11 @@ test-interop:
 	$(GO_TEST) -race $(BROWSER)
 	$(GO_TEST) -race $(filter-out $(BROWSER) ./deploy/test/reference,$(INTEROP))
 
-# The manual on three sites as they are installed.
+# The manual on three sites as they are installed. ROUND_TRIP=300ms puts their nodes far apart, which needs root.
 test-reference: export GOFLAGS += -trimpath
 test-reference: export CGO_ENABLED = 0
 test-reference:
-	$(GO_TEST) ./deploy/test/reference
+	$(GO_TEST) ./deploy/test/reference $(if $(ROUND_TRIP),-round-trip $(ROUND_TRIP))
 
 # The last release's own tests of the command line and of Python, against today's program. It is compiled as for `make test`.
 test-released: export GOFLAGS += -trimpath
@@ -110,7 +110,7 @@ cluster-down:
 
 # The tests of the whole, through sites in containers. Without an engine they fail.
 test-docker:
-	$(GO) test -tags docker -count=1 -timeout 15m -p 1 $(TESTFLAGS) ./deploy/test/containers ./deploy/test/installation
+	$(GO) test -tags docker -count=1 -timeout 15m -p 1 $(TESTFLAGS) ./deploy/far ./deploy/test/containers ./deploy/test/installation
 
 # Jobs under the systemd units with cgroups v2, in a virtual machine.
 test-vm: bin/static/starling
@@ -172,9 +172,10 @@ lint:
 
 # Five sites in containers that are hurt under load, and what became of the promises.
 # FAULTS="kill-leader fill-disk" are those alone; the same SEED draws the same.
+# ROUND_TRIP=300ms LOSS=0.0001 puts them on different continents.
 SEED ?= 0
 faults:
-	$(GO) run ./deploy/faults -seed $(SEED) $(FAULTS)
+	$(GO) run ./deploy/faults -seed $(SEED) -round-trip $(or $(ROUND_TRIP),0) -loss $(or $(LOSS),0) $(FAULTS)
 
 clean:
 	rm -rf bin dist

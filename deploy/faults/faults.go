@@ -58,7 +58,7 @@ func (f *federation) restartLeader(ctx context.Context, how string, down func(*l
 	if err := down(leader.Node, ctx); err != nil {
 		return "", err
 	}
-	return how + " " + leader.Name, errors.Join(f.withoutLeader(ctx, leader, others), leader.Start(ctx))
+	return how + " " + leader.Name, errors.Join(f.withoutLeader(ctx, leader, others), leader.Start(ctx), f.keepDistance(ctx))
 }
 
 func killAll(ctx context.Context, f *federation) (string, error) {
@@ -74,7 +74,7 @@ func killAll(ctx context.Context, f *federation) (string, error) {
 			return "", err
 		}
 	}
-	return "killed all five", nil
+	return "killed all five", f.keepDistance(ctx)
 }
 
 // freezeLeader stops all threads of a leader. When it wakes it believes that it still leads,

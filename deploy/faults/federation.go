@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"syscall"
 	"time"
 
+	"starling/deploy/far"
 	"starling/deploy/faults/check"
 	"starling/deploy/faults/load"
 	"starling/deploy/launch"
@@ -28,11 +30,12 @@ type federation struct {
 	small  *launch.Site // whose data are on a disk of their own
 	lost   *launch.Site // that was killed for good
 	images launch.Images
+	wan    *far.Switch  // nil: the nodes are near each other
 	weigh  func() error // gives the machine's processors back
 }
 
 // begin builds the program and its images, and starts the sites.
-func begin(ctx context.Context, random *rand.Rand) (_ *federation, err error) {
+func begin(ctx context.Context, random *rand.Rand, distance far.Distance) (_ *federation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*patience)
 	defer cancel()
 	dir, err := os.MkdirTemp("", "starling-faults-")
@@ -74,7 +77,31 @@ func begin(ctx context.Context, random *rand.Rand) (_ *federation, err error) {
 		return nil, err
 	}
 	f.small = small
-	return f, f.Up(ctx)
+	if distance != (far.Distance{}) {
+		f.wan = far.NewSwitch(distance)
+	}
+	if err := f.Up(ctx); err != nil {
+		return nil, err
+	}
+	return f, f.keepDistance(ctx)
+}
+
+// keepDistance puts the nodes far apart, if they are to be. One that starts is near the others until this is called.
+func (f *federation) keepDistance(ctx context.Context) error {
+	if f.wan == nil {
+		return nil
+	}
+	nodes := map[netip.Addr]int{}
+	for _, s := range f.living() {
+		address, err := s.Node.Address(ctx, launch.WAN)
+		if err != nil {
+			return err
+		}
+		if nodes[address], err = s.Node.PID(ctx); err != nil {
+			return err
+		}
+	}
+	return f.wan.Connect(nodes)
 }
 
 // mountSmallDisk has a directory be a file system that is soon full.
@@ -95,6 +122,9 @@ func (f *federation) end(ctx context.Context, keep bool) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	var errs []error
+	if f.wan != nil {
+		errs = append(errs, f.wan.Close())
+	}
 	if f.Cluster != nil {
 		for _, s := range f.Sites {
 			_ = s.Node.Unpause(ctx) // or it couldn't be ended

@@ -4,6 +4,7 @@
 //
 //	go run ./deploy/faults                       all faults, in an order of chance
 //	go run ./deploy/faults -seed 7 kill-leader   these, with the draws of that seed
+//	go run ./deploy/faults -round-trip 300ms -loss 0.0001   as between continents
 //
 // After each fault (faults.go) the run goes on when the sites are one federation again. It
 // never waits for a time, but for what must come true. If a promise was broken, logs, data and
@@ -31,6 +32,7 @@ import (
 	"syscall"
 	"time"
 
+	"starling/deploy/far"
 	"starling/deploy/faults/check"
 	"starling/deploy/faults/load"
 )
@@ -39,21 +41,24 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	seed := flag.Uint64("seed", 0, "of all that is drawn; 0: another one each time")
+	var distance far.Distance
+	flag.DurationVar(&distance.RoundTrip, "round-trip", 0, "between the nodes")
+	flag.Float64Var(&distance.Loss, "loss", 0, "the share of the packets between the nodes that are lost")
 	flag.Usage = func() {
-		fmt.Fprintf(os.Stderr, "usage: faults [-seed N] [fault...]\n\nThe faults are %s.\n", strings.Join(slices.Sorted(maps.Keys(faults)), ", "))
+		fmt.Fprintf(os.Stderr, "usage: faults [-seed N] [-round-trip TIME] [-loss SHARE] [fault...]\n\nThe faults are %s.\n", strings.Join(slices.Sorted(maps.Keys(faults)), ", "))
 	}
 	flag.Parse()
 	if *seed == 0 {
 		*seed = rand.Uint64N(1_000_000)
 	}
-	if err := run(ctx, *seed, flag.Args()); err != nil {
+	if err := run(ctx, *seed, distance, flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "faults:", err)
 		os.Exit(1)
 	}
 }
 
 // run has a federation bear some faults, all if none is named.
-func run(ctx context.Context, seed uint64, names []string) (err error) {
+func run(ctx context.Context, seed uint64, distance far.Distance, names []string) (err error) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	for _, name := range names {
 		if faults[name] == nil {
@@ -72,7 +77,7 @@ func run(ctx context.Context, seed uint64, names []string) (err error) {
 		fmt.Printf("%5.1fs  %s\n", time.Since(began).Seconds(), fmt.Sprintf(format, values...))
 	}
 	say("seed %d: %s", seed, strings.Join(names, ", "))
-	f, err := begin(ctx, random)
+	f, err := begin(ctx, random, distance)
 	if err != nil {
 		return err
 	}

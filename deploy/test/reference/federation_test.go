@@ -21,6 +21,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/deploy/far"
 	"starling/deploy/launch"
 	"starling/federation/certificate"
 	"starling/federation/certificate/certificatetest"
@@ -59,6 +60,7 @@ type federation struct {
 	sites        []*site
 	running      context.Context // until a server has ended, after which users would wait in vain
 	stopUsers    context.CancelFunc
+	mirror       *far.Mirror   // nil: the nodes are near each other
 	logins       chan struct{} // has a token for each that is under way
 }
 
@@ -144,6 +146,7 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 		edits = append(edits, "\nauth:\n", "\nauth:\n  delegation: exchange\n",
 			"      login:", fmt.Sprintf("      exchange: {clientID: %s, secretFile: %s.secret}\n      login:", s.name, s.etc))
 	}
+	edits = append(edits, f.putFarAway(t, s, host)...)
 	account, shared := uint32(nodeUser), ""
 	if delegation == "auto" {
 		s.shared = s.etc + "-shared"
