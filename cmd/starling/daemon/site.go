@@ -20,6 +20,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
@@ -99,6 +100,7 @@ type Node struct {
 
 // Run runs a node until ctx ends, or until it can't go on.
 func Run(ctx context.Context, o Options) error {
+	limitMemory(memlimit.FromCgroup, o.Log) // before the stores are read
 	n, err := Open(ctx, o)
 	if err != nil {
 		return err
