@@ -109,6 +109,7 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 	if live := a.Mounts.Live(); len(live) > 0 || len(a.State.Placed) > 0 {
 		err = m.place(a, order, live)
 	}
+	order.UnrootAt = m.sandbox.unrootAt(order.Argv)
 	if len(gpus) > 0 { // whatever the user says: the machine's others are others'
 		order.Env = slices.DeleteFunc(order.Env, func(v string) bool { return strings.HasPrefix(v, gpu.VisibleVariable+"=") })
 		order.Env = append(order.Env, gpu.VisibleVariable+"="+gpu.Visible(gpus))

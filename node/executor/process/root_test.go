@@ -110,3 +110,15 @@ func TestSeveralMachinesAreOfferedOnlyIfAPrivateNetworkCanBeMade(t *testing.T) {
 	assert.Nil(t, fabric)
 	assert.Contains(t, log.String(), "can't make the job's private network: operation not permitted")
 }
+
+func TestPromise8ProgramsOfRootHaveAUserNamespaceAndNoDescriptorOfIt(t *testing.T) {
+	b := newBackend(t, t.TempDir(), rootSandbox(t), func(o *Options) {
+		o.Shim = append([]string{"/bin/sh", "-c", `case "$*" in *unroot*--chdir*) exit 1; esac; exec "$@"`, "sh"}, o.Shim...) // the shim does it itself
+	})
+	said := strings.Fields(content(t, run(t, b, shellLine(`id -u; ls /proc/$$/fd; readlink /proc/$$/ns/user`)), "stdout"))
+	own, err := os.Readlink("/proc/self/ns/user")
+	require.NoError(t, err)
+	require.Len(t, said, 5)
+	assert.Equal(t, []string{"65534", "0", "1", "2"}, said[:4])
+	assert.NotEqual(t, own, said[4])
+}

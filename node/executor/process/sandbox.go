@@ -92,6 +92,14 @@ func (s *sandbox) probeAsRoot(o Options, bwrap string) error {
 	return nil
 }
 
+// unrootAt is shim.Job.UnrootAt for a command: 0 unless that begins with this sandbox's view.Unroot.
+func (s *sandbox) unrootAt(argv []string) int {
+	if s == nil || len(s.bwrap) == 1 || !slices.Equal(s.bwrap, argv[:min(len(argv), len(s.bwrap))]) {
+		return 0
+	}
+	return len(s.bwrap) - 2 // the id and bubblewrap
+}
+
 // try runs a program that does nothing.
 func (s *sandbox) try() error {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)

@@ -77,14 +77,18 @@ func (s *server) forkOne(j *job) error {
 	if j.whyStopped() != "" {
 		return errStopped
 	}
+	c := command{path, j.Argv, []uintptr{in.Fd(), out.Fd(), errs.Fd()}}
+	if j.UnrootAt > 0 {
+		defer c.unroot(j)()
+	}
 	attributes := &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 	if j.View {
 		attributes = Namespaces(attributes)
 	}
-	pid, err := syscall.ForkExec(path, j.Argv, &syscall.ProcAttr{
+	pid, err := syscall.ForkExec(c.path, c.argv, &syscall.ProcAttr{
 		Dir:   j.Cwd,
 		Env:   append(j.Env, TokenVariable+"="+j.Dir),
-		Files: []uintptr{in.Fd(), out.Fd(), errs.Fd()},
+		Files: c.files,
 		Sys:   attributes,
 	})
 	if err != nil {

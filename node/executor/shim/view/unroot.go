@@ -26,23 +26,48 @@ func Unroot(shim []string, id int, bwrap string) []string {
 
 // unroot execs bubblewrap, and returns only if that fails. The goroutine must be locked to its thread.
 func unroot(args []string) error {
-	if len(args) < 2 {
-		return errors.New("want an id and bubblewrap's command")
-	}
-	id, err := strconv.Atoi(args[0])
+	argv, users, err := PrepareUnroot(args)
 	if err != nil {
 		return err
 	}
-	bwrap, argv := args[1], args[1:]
-	if id != 0 {
-		fd, err := openUserNamespace(id, bwrap)
-		if err != nil {
-			return wrap("make a user namespace for", bwrap, err)
+	if users >= 0 {
+		if users, err = syscall.Dup(users); err != nil { // which survives the exec
+			return err
 		}
-		// With --unshare-user, bubblewrap would lose root's access to other users' directories
-		// before it has mounted them. --sync-fd keeps the program from inheriting the descriptor.
-		argv = slices.Insert(argv, 1, "--userns2", strconv.Itoa(fd), "--sync-fd", strconv.Itoa(fd))
+		argv = WithUserNamespace(argv, users)
 	}
+	if err := reopenNullInput(); err != nil {
+		return err
+	}
+	return wrap("run", argv[0], syscall.Exec(argv[0], argv, os.Environ()))
+}
+
+// WithUserNamespace has bubblewrap enter the user namespace of a descriptor. With --unshare-user
+// it would lose root's access to other users' directories before it has mounted them. --sync-fd keeps the program from
+// inheriting the descriptor.
+func WithUserNamespace(bwrap []string, fd int) []string {
+	return slices.Concat(bwrap[:1], []string{"--userns2", strconv.Itoa(fd), "--sync-fd", strconv.Itoa(fd)}, bwrap[1:])
+}
+
+// PrepareUnroot moves this thread into the mount namespace from which root starts bubblewrap. It takes the arguments
+// after "unroot", and returns bubblewrap's command, and the descriptor of its user namespace or -1.
+func PrepareUnroot(args []string) (bwrap []string, users int, err error) {
+	if len(args) < 2 {
+		return nil, -1, errors.New("want an id and bubblewrap's command")
+	}
+	id, err := strconv.Atoi(args[0])
+	if err == nil {
+		err = protect(args[1])
+	}
+	if err != nil || id == 0 {
+		return args[1:], -1, err
+	}
+	users, err = openUserNamespace(id, args[1])
+	return args[1:], users, wrap("make a user namespace for", args[1], err)
+}
+
+// protect gives this thread a mount namespace in which bubblewrap and the devices are read-only.
+func protect(bwrap string) error {
 	if err := syscall.Unshare(syscall.CLONE_NEWNS); err != nil {
 		return wrap("make a mount namespace for", bwrap, err)
 	}
@@ -54,14 +79,11 @@ func unroot(args []string) error {
 			return wrap("protect", path, err)
 		}
 	}
-	if err := reopenNullInput(); err != nil {
-		return err
-	}
-	return wrap("run", bwrap, syscall.Exec(bwrap, argv, os.Environ()))
+	return nil
 }
 
-// openUserNamespace makes a user namespace in which this process's user and group are id. The
-// descriptor survives an exec. A namespace is made with a process; any will do, and it keeps it until it is reaped.
+// openUserNamespace makes a user namespace in which this process's user and group are id.
+// A namespace is made with a process; any will do, and it keeps it until it is reaped.
 func openUserNamespace(id int, bwrap string) (int, error) {
 	const closed = ^uintptr(0)
 	pid, err := syscall.ForkExec(bwrap, []string{bwrap, "--version"}, &syscall.ProcAttr{
@@ -77,7 +99,7 @@ func openUserNamespace(id int, bwrap string) (int, error) {
 	}
 	_ = syscall.Kill(pid, syscall.SIGKILL) // saves the time that it takes to load its libraries
 	defer syscall.Wait4(pid, nil, 0, nil)
-	return syscall.Open("/proc/"+strconv.Itoa(pid)+"/ns/user", syscall.O_RDONLY, 0)
+	return syscall.Open("/proc/"+strconv.Itoa(pid)+"/ns/user", syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
 }
 
 // bindReadOnly makes a path read-only, but not the mounts below it. Devices can still be written to.
