@@ -11,8 +11,8 @@ import (
 )
 
 // mostFromNode bounds the connections that one node may have made to this one. A
-// client makes mostBrief and MostLasting at most.
-const mostFromNode = mostBrief + MostLasting + 32
+// client makes mostBrief and MostLasting at most. The rest are for the parts of large files, and for the log.
+const mostFromNode = mostBrief + MostLasting + 64
 
 var errCrowd = errors.New("too many connections of this address wait to be greeted")
 

@@ -73,20 +73,27 @@ func Run(ctx context.Context, o Options) (r Report, err error) {
 			return r, err
 		}
 	}
-	if len(o.Only) == 0 || slices.Contains(o.Only, filesKind) {
-		fmt.Fprintf(o.Progress, "measuring %s\n", filesKind)
+	if o.begins(shortKind) {
+		if r.short, err = o.measureShortJobs(ctx); err != nil {
+			return r, fmt.Errorf("measure %s: %w", shortKind, err)
+		}
+	}
+	if o.begins(filesKind) {
 		if r.moves, err = o.measureFiles(ctx); err != nil {
 			return r, err
 		}
 	}
-	if len(o.Only) == 0 || slices.Contains(o.Only, copiesKind) {
-		fmt.Fprintf(o.Progress, "measuring %s\n", copiesKind)
+	if o.begins(copiesKind) {
 		if r.copies, err = o.measureCopies(ctx); err != nil {
 			return r, fmt.Errorf("measure %s: %w", copiesKind, err)
 		}
 	}
-	if len(o.Only) == 0 || slices.Contains(o.Only, queueKind) {
-		fmt.Fprintf(o.Progress, "measuring %s\n", queueKind)
+	if o.begins(distanceKind) {
+		if r.distance, err = o.measureDistance(ctx); err != nil {
+			return r, fmt.Errorf("measure %s: %w", distanceKind, err)
+		}
+	}
+	if o.begins(queueKind) {
 		if r.queue, err = o.measureQueue(ctx); err != nil {
 			return r, fmt.Errorf("measure %s: %w", queueKind, err)
 		}
@@ -97,6 +104,15 @@ func Run(ctx context.Context, o Options) (r Report, err error) {
 		}
 	}
 	return r, err
+}
+
+// begins reports whether a table is wanted, and announces it.
+func (o Options) begins(kind string) bool {
+	wanted := len(o.Only) == 0 || slices.Contains(o.Only, kind)
+	if wanted {
+		fmt.Fprintf(o.Progress, "measuring %s\n", kind)
+	}
+	return wanted
 }
 
 var errNoTasks = errors.New("not all programs take tasks")

@@ -11,13 +11,15 @@ import (
 // Report is what was measured.
 type Report struct {
 	Options
-	Machine string
-	kinds   []string
-	samples [][]sample // by kind and program
-	moves   []timedMove
-	copies  []copies
-	queue   *queueReport
-	scale   []scaleRow
+	Machine  string
+	kinds    []string
+	samples  [][]sample // by kind and program
+	short    []shortRow
+	moves    []timedMove
+	distance []timedFar
+	copies   []copies
+	queue    *queueReport
+	scale    []scaleRow
 }
 
 // Write writes the report as tables.
@@ -25,6 +27,12 @@ func (r Report) Write(out io.Writer) error {
 	fmt.Fprintln(out, r.Machine)
 	if len(r.kinds) > 0 {
 		if err := r.writeRequests(out); err != nil {
+			return err
+		}
+	}
+	if len(r.short) > 0 {
+		fmt.Fprintln(out)
+		if err := writeShortJobs(out, r.short); err != nil {
 			return err
 		}
 	}
@@ -37,6 +45,12 @@ func (r Report) Write(out io.Writer) error {
 	if len(r.copies) > 0 {
 		fmt.Fprintln(out)
 		if err := writeCopies(out, r.copies); err != nil {
+			return err
+		}
+	}
+	if len(r.distance) > 0 {
+		fmt.Fprintln(out)
+		if err := writeDistance(out, r.distance); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"starling/federation/backoff"
 	"starling/node/executor/slurm/slurmtest"
 )
 
@@ -57,6 +58,19 @@ func (s *slurm) list(context.Context) error { return s.run("squeue", "--array", 
 // submit submits one that is to run.
 func (s *slurm) submit(context.Context) error {
 	return s.run("sbatch", "--mem=100M", "--output=/dev/null", "--wrap=true")
+}
+
+// array runs so many, and waits for their end. sbatch --wait would look only every few seconds.
+func (s *slurm) array(ctx context.Context, jobs int) error {
+	if err := s.run("sbatch", fmt.Sprint("--array=1-", jobs), "--mem=100M", "--output=/dev/null", "--wrap=true"); err != nil {
+		return err
+	}
+	for ; ctx.Err() == nil; backoff.Sleep(ctx, 5*lookAgain) {
+		if left, err := s.Try("squeue", "--noheader"); err != nil || left == "" {
+			return err
+		}
+	}
+	return ctx.Err()
 }
 
 // program runs one, and waits for its end.
