@@ -89,10 +89,14 @@ export function pathBelow(base, url) {
 // rowsType asks for the short form of a list.
 export const rowsType = "application/vnd.starling.rows+json";
 
-// inParallel does something with each item, four at a time: a browser has six connections to a node.
-export async function inParallel(items, does) {
+// Small requests go so many at a time, since each waits a round trip. Without HTTP/2, a browser has only six
+// connections to a node.
+const smallAtOnce = location.protocol === "https:" ? 24 : 4;
+
+// inParallel does something with each item, some at a time.
+export async function inParallel(items, does, atOnce = smallAtOnce) {
   const left = items.values();
-  await Promise.all([1, 2, 3, 4].map(async () => {
+  await Promise.all(Array.from({ length: atOnce }, async () => {
     for (const item of left) await does(item);
   }));
 }

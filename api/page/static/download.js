@@ -133,14 +133,17 @@ async function write(session, archive, to, progress) {
   if (total > to.max)
     throw new Error(`The files have ${size(total)}, and this browser can download ${size(to.max)} at most. ` +
       `Use Chrome or Edge, or “starling files ${session.meta.uuid} --download DIR”.`);
-  await inParallel(archive.files, async (file) => {
+  const add = async (file) => {
     const blob = await archive.fetch(file);
     if (!blob) return;
     await to.writer.write(blob);
     written.files++;
     written.bytes += file.bytes;
     progress(written.bytes / total, `${size(written.bytes)} of ${size(total)}`);
-  });
+  };
+  const small = 2 ** 20; // each file is in memory until it is written
+  await inParallel(archive.files.filter((file) => file.bytes <= small), add);
+  await inParallel(archive.files.filter((file) => file.bytes > small), add, 4);
   // Links come last, so that no file is unpacked through one.
   for (const other of archive.others) await to.writer.write(archive.entry(other));
   archive.missing.sort(new Intl.Collator("en", { numeric: true }).compare).unshift(...causes);

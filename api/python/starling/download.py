@@ -54,12 +54,16 @@ def _parse(line: bytes) -> Result:
 class Results:
     """What one attempt of a job has written."""
 
-    def __init__(self, node: Node, job_id: str, attempt: str) -> None:
+    def __init__(self, node: Node, job_id: str, attempt: str, early: dict[str, bytes]) -> None:
+        """`early` has the manifest and the pack, if they have been read already."""
+        def stream(name: str) -> Iterator[bytes]:
+            return iter([early[name]]) if name in early else node.stream(f"{self._base}/{name}{self._query}")
+
         self._node, self._base, self._query = node, f"/sessions/{job_id}", f"?attempt={attempt}"
-        self._pack: Iterator[bytes] = node.stream(f"{self._base}/pack{self._query}")
+        self._pack = stream("pack")
         self._buffer, self._offset = memoryview(b""), 0
         try:
-            self.entries = [_parse(line) for line in b"".join(node.stream(f"{self._base}/manifest{self._query}")).splitlines()]
+            self.entries = [_parse(line) for line in b"".join(stream("manifest")).splitlines()]
         except NodeError as error:
             if error.status != 404:
                 raise

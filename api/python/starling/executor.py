@@ -13,7 +13,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, TypeVar
 
-from . import pickling, worker
+from . import many, pickling, worker
 from .client import Client
 from .errors import Error, JobFailed, NodeError, warn
 from .job import ENDED, MAX_OUTAGE, Job
@@ -168,13 +168,11 @@ class _Batch:
         array, ended = job.document.get("array"), job.document["phase"] in ENDED
         missing = []
         if not array and ended:
-            self._collect_run(job.id)
+            self._collect_runs([job.id])
         elif array and array["completed"] + array["failed"] > len(self._collected):
             for page in job._node.pages("/sessions", partOf=job.id, phase=",".join(ENDED), brief="true", limit=1000):
                 missing += problems(page)
-                for run in page["sessions"]:
-                    if run["meta"]["uuid"] not in self._collected:
-                        self._collect_run(run["meta"]["uuid"])
+                self._collect_runs([run["meta"]["uuid"] for run in page["sessions"] if run["meta"]["uuid"] not in self._collected])
         if ended and not all(future.done() for future in self.futures):
             if missing or array and array["completed"] > len(self._collected):
                 raise NodeError("some runs can't be reached: " + "; ".join(missing), 503)
@@ -183,10 +181,17 @@ class _Batch:
             self._finish(None)
         self._progress = time.monotonic()
 
-    def _collect_run(self, run_id: str) -> None:
+    def _collect_runs(self, run_ids: list[str]) -> None:
+        def read(run_id: str) -> bytes:
+            return b"".join(self._job._node.stream(f"/sessions/{run_id}/files{worker.RESULT}"))
+
+        for run_id, result in zip(run_ids, many.in_order(run_ids, read, min(len(run_ids), many.RUNS_AT_ONCE))):
+            self._collect_run(run_id, result)
+
+    def _collect_run(self, run_id: str, result: Future[bytes]) -> None:
         node = self._job._node
         try:
-            index, outcomes, common, differing = pickle.loads(b"".join(node.stream(f"/sessions/{run_id}/files{worker.RESULT}")))
+            index, outcomes, common, differing = pickle.loads(result.result())
         except (NodeError, EOFError, pickle.UnpicklingError) as error:
             if is_temporary(error):
                 raise

@@ -12,7 +12,7 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Iterator
 from urllib.parse import quote
 
-from . import kinds, request, values
+from . import kinds, many, request, values
 from .download import Results, download
 from .errors import Error, Incomplete, JobFailed, NodeError, warn
 from .node import Document, Node, is_temporary, pauses, problems, site_of
@@ -118,6 +118,8 @@ class Offer(_Session):
 class Job(_Session):
     """An accepted session. It goes on when Python ends; Client.job finds it again."""
 
+    _early = many.Early(None, {})  # of a run, while its array is read
+
     def refresh(self) -> Job:
         self.document = self._node.get(f"/sessions/{self.id}")
         return self
@@ -207,11 +209,17 @@ class Job(_Session):
         found = [Job(self._node, s) for s in self._node.sessions(partOf=self.id, phase=",".join(ACCEPTED), limit=1000)]
         return Table(sorted(reversed(found), key=lambda run: run.index or 0))
 
-    def _each_run(self) -> Iterator[Job]:
+    def _each_run(self, part: str = "") -> Iterator[Job]:
+        """Yield the runs. A part, as many.read_early names them, is read of many at a time."""
         completed = self._current()["array"]["completed"]
         listed = self.runs()
         runs = [run for run in listed if all(m.get("kind") != _RESULTS_LOST for m in run.document["meta"].get("messages", ()))]
-        yield from runs
+        early = many.read_early(self._node, [run.document for run in runs], part)
+        for run in runs:
+            if part:
+                run._early = next(early)
+            yield run
+            run._early = Job._early  # so that the memory is freed
         if len(runs) < len(listed):
             raise Incomplete(f"only {len(runs)} of {len(listed)} runs can be reached: the others' results are at a site that is lost")
         if (reached := sum(run.document["phase"] == "COMPLETED" for run in runs)) < completed:
@@ -219,18 +227,22 @@ class Job(_Session):
 
     def logs(self, stderr: bool = False) -> str:
         """Return the standard output so far, or the standard error. Of an array, each line follows the index of its run."""
+        output = "stderr" if stderr else "stdout"
+        if output in self._early.content:
+            return self._early.content[output].decode(errors="replace")
         if "array" not in self.document:
-            return b"".join(self._node.stream(f"/sessions/{self.id}/{'stderr' if stderr else 'stdout'}")).decode(errors="replace")
+            return b"".join(self._node.stream(f"/sessions/{self.id}/{output}")).decode(errors="replace")
         return "".join(
             run.logs(stderr) if run.index is None else "".join(f"{run.index}: {line}\n" for line in run.logs(stderr).splitlines())
-            for run in self._each_run()
+            for run in self._each_run(output)
         )
 
     def files(self) -> list[str]:
         """Return the names of the files that the job has written. Those of an array begin with the index of their run."""
         if "array" in self.document:
-            return [name if run.index is None else f"{run.index}/{name}" for run in self._each_run() for name in run.files()]
-        return [file["name"] for page in self._node.pages(f"/sessions/{self.id}/files", limit=1000) for file in page["files"]]
+            return [name if run.index is None else f"{run.index}/{name}" for run in self._each_run("list") for name in run.files()]
+        pages = [self._early.listed] if self._early.listed else self._node.pages(f"/sessions/{self.id}/files", limit=1000)
+        return [file["name"] for page in pages for file in page["files"]]
 
     def read(self, name: str) -> bytes:
         """Return the content of one of `files()`. As with `starling files --get`, work/ can be left out of its name."""
@@ -285,7 +297,7 @@ class Job(_Session):
             return
         failures = []
         try:
-            for run in self._each_run():
+            for run in self._each_run("files"):
                 try:
                     if results := run._results():
                         download(results, os.path.join(directory, run.document.get("part", "")))
@@ -299,9 +311,9 @@ class Job(_Session):
     def _results(self) -> Results | None:
         delays = pauses()
         # A cancelled job has ended before its program has saved its work.
-        while (page := self._node.get(f"/sessions/{self.id}/files", limit=1)).get("open"):
+        while (page := self._early.listed or self._node.get(f"/sessions/{self.id}/files", limit=1)).get("open"):
             time.sleep(next(delays))
-        return Results(self._node, self.id, page["attempt"]) if page.get("attempt") else None
+        return Results(self._node, self.id, page["attempt"], self._early.content) if page.get("attempt") else None
 
     def _cells(self) -> dict[str, str]:
         array = self.document.get("array")

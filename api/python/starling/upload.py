@@ -7,10 +7,10 @@ import os
 import stat
 import tarfile
 import tempfile
-from typing import IO, Iterator, NamedTuple
+from typing import IO, Callable, Iterator, NamedTuple, Sequence
 from urllib.parse import quote
 
-from . import ignore
+from . import ignore, many
 from .errors import Error, NodeError, warn
 from .node import Node
 
@@ -20,6 +20,11 @@ _MAX_APART = 15
 # Well below what nodes take of one file.
 _MAX_ARCHIVE = 1 << 30
 _CHUNK = 8 << 20
+# Uploads of up to so many bytes are sent so many at a time.
+_SMALL, _AT_ONCE = 1 << 20, 64
+
+# An upload that is yet to be made: what sends it and returns its location, and its size.
+Pending = tuple[Callable[[Node], str], int]
 
 
 class Entry(NamedTuple):
@@ -100,6 +105,14 @@ def archives(entries: list[Entry]) -> list[list[Entry]]:
             size = entry.size
         batches[-1].append(entry)
     return [[e] for e in apart] + (batches if batches[0] or not apart else [])
+
+
+def send_all(node: Node, uploads: Sequence[Pending]) -> list[str]:
+    """Return the locations of uploads. The small ones are sent many at a time, and then the others one by one."""
+    small = [i for i, (_, size) in enumerate(uploads) if size <= _SMALL]
+    outcomes = many.in_order(small, lambda i: uploads[i][0](node), min(len(small), _AT_ONCE))
+    sent = {i: outcome.result() for i, outcome in zip(small, outcomes)}
+    return [sent[i] if i in sent else send(node) for i, (send, _) in enumerate(uploads)]
 
 
 def send_archive(node: Node, entries: list[Entry], name: str, label: str) -> str:

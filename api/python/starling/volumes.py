@@ -75,16 +75,18 @@ class Volumes:
         self._writable: dict[str, Document] = {}  # storage, by its path
         self._inputs: dict[str, list[tuple[Document, int]]] = {}  # data with their sizes, by their path
         self._directories: dict[str, str] = {}  # local ones, by their path in the job
-        self._uploads: list[tuple[Document, Callable[[Node], str]]] = []
+        self._uploads: list[tuple[Document, upload.Pending]] = []
         self._workdir_bytes = 0
 
     def send(self, node: Node) -> None:
         """Upload the local files. Call it last, when nothing else is wrong with the request."""
-        for data, send in self._uploads:
-            data["location"] = send(node)
+        for (data, _), location in zip(self._uploads, upload.send_all(node, [pending for _, pending in self._uploads])):
+            data["location"] = location
         for data in self.per_run:
             inodes = [os.stat(path).st_ino for path in data["items"]]  # runs may share a file
-            sent = {inode: upload.send_file(node, path, data["data"]) for inode, path in dict(zip(inodes, data["items"])).items()}
+            paths = dict(zip(inodes, data["items"]))
+            files = [(partial(upload.send_file, path=path, name=data["data"]), os.path.getsize(path)) for path in paths.values()]
+            sent = dict(zip(paths, upload.send_all(node, files)))
             data["items"] = [sent[inode] for inode in inodes]
 
     def add_workdir(self, entries: list[upload.Entry] | None, label: str) -> None:
@@ -93,7 +95,8 @@ class Volumes:
         storage = self._writable[WORKDIR] = self._add_storage("workdir", size={"min": size, "max": size})
         for archive in upload.archives(entries) if entries is not None else []:
             data = self._add_data("", {"kind": kinds.DATA, "storage": _name(storage)})
-            self._uploads.append((data, partial(upload.send_archive, entries=archive, name="", label=label)))
+            send = partial(upload.send_archive, entries=archive, name="", label=label)
+            self._uploads.append((data, (send, sum(e.size for e in archive))))
         self._mount(storage, WORKDIR, "READWRITE")
 
     def add_input(self, text: str, find: Callable[[str], str]) -> None:
@@ -124,7 +127,7 @@ class Volumes:
 
     def add_local(self, path: str, at: str) -> None:
         name = os.path.basename(os.path.abspath(path))
-        sends: list[tuple[Callable[[Node], str], int]]
+        sends: list[upload.Pending]
         if os.path.isfile(path):
             sends = [(partial(upload.send_file, path=path, name=name), os.path.getsize(path))]
         elif os.path.isdir(path) and name:
@@ -140,7 +143,7 @@ class Volumes:
             raise FileNotFoundError(f"data: {path!r} is no file or directory to send; data elsewhere have a URL, or are SCOPE:NAME")
         for send, size in sends:
             data = self._add_data(name, {"kind": kinds.DATA})
-            self._uploads.append((data, send))
+            self._uploads.append((data, (send, size)))
             self._inputs.setdefault(at, []).append((data, max(size, 1)))
 
     def mount_inputs(self) -> None:
