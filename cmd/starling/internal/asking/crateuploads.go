@@ -114,32 +114,45 @@ func restoreUploads(ctx context.Context, a *cli.App, c *client.Client, request [
 	r := &restorer{dir: dir, sources: crateSources(ctx, a, c, s.Job)}
 	r.finder = sending.NewFinder(dir, a.Getenv("HOME"), r.sources)
 	moved, parcels, holders := map[string]string{}, map[string]sending.Parcel{}, map[string]bool{}
-	for _, u := range uploads {
-		if there, err := c.HasUpload(ctx, u.SHA256); err != nil {
-			return nil, err
-		} else if there {
+	type presence struct {
+		there bool
+		err   error
+	}
+	if err := client.InOrder(ctx, uploads, client.CallsAtOnce, func(ctx context.Context, u crateUpload) (p presence) {
+		p.there, p.err = c.HasUpload(ctx, u.SHA256)
+		return p
+	}, func(u crateUpload, at presence) error {
+		if at.err != nil {
+			return at.err
+		} else if at.there {
 			moved[u.location] = room.Location + u.location[strings.Index(u.location, u.SHA256):]
 		} else if p, found := r.rebuild(ctx, u); found {
 			parcels[u.location] = p
 		} else {
 			holders[u.Node] = true
 		}
+		return nil
+	}); err != nil {
+		return nil, err
 	}
 	if err := r.tell(a, len(holders) > 0 && arePeers(ctx, c, holders, room)); err != nil {
 		return nil, cmp.Or(ctx.Err(), err)
 	}
-	sender := newSender(a)
+	var former []string
+	var all []sending.Parcel
 	for location, p := range parcels {
-		sent, err := sender.Send(ctx, p)
-		if err != nil {
-			return nil, err
-		}
-		if moved[location] = sent; !strings.Contains(location, "#") { // another fragment may follow
-			moved[location], _, _ = strings.Cut(sent, "#")
+		former, all = append(former, location), append(all, p)
+	}
+	sent, err := newSender(a).Send(ctx, all)
+	if err != nil {
+		return nil, err
+	}
+	for i, location := range former {
+		if moved[location] = sent[i]; !strings.Contains(location, "#") { // another fragment may follow
+			moved[location], _, _ = strings.Cut(sent[i], "#")
 		}
 	}
-	restored := uploadLocation().ReplaceAllStringFunc(string(request), func(location string) string { return cmp.Or(moved[location], location) })
-	return []byte(sender.Relocate().Replace(restored)), nil
+	return []byte(uploadLocation().ReplaceAllStringFunc(string(request), func(location string) string { return cmp.Or(moved[location], location) })), nil
 }
 
 // arePeers reports whether all names may be those of other nodes of this federation.

@@ -109,23 +109,27 @@ func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa
 	}
 	sender := newSender(a)
 	var changed, gone []string
-	sent := make([][]string, len(sources))
+	var parcels []sending.Parcel
+	counts := make([]int, len(sources))
 	for i, source := range sources {
 		if source.Run != nil && completed[*source.Run] {
 			continue
 		}
-		if sent[i], err = send(ctx, sender, source); errors.Is(err, fs.ErrNotExist) {
+		own, err := source.Parcels()
+		if errors.Is(err, fs.ErrNotExist) {
 			gone = append(gone, source.Label)
 		} else if err != nil {
 			return nil, err
 		}
+		parcels, counts[i] = append(parcels, own...), len(own)
 	}
-	moved := sender.Relocate()
-	for i, locations := range sent {
-		for j, location := range locations {
-			locations[j] = moved.Replace(location)
-		}
-		if source := sources[i]; locations != nil && !slices.Equal(locations, source.Locations) {
+	all, err := sender.Send(ctx, parcels)
+	if err != nil {
+		return nil, err
+	}
+	for i, source := range sources {
+		locations := slices.Clone(all[:counts[i]])
+		if all = all[counts[i]:]; len(locations) > 0 && !slices.Equal(locations, source.Locations) {
 			if !slices.EqualFunc(locations, source.Locations, sameContent) {
 				changed = append(changed, source.Label)
 			}
@@ -161,21 +165,6 @@ func loadSources(a *cli.App, s *ivoa.Session) ([]*sending.Source, error) {
 		}
 	}
 	return own, err
-}
-
-func send(ctx context.Context, sender *sending.Sender, source *sending.Source) (locations []string, err error) {
-	parcels, err := source.Parcels()
-	if err != nil {
-		return nil, err
-	}
-	for _, p := range parcels {
-		location, err := sender.Send(ctx, p)
-		if err != nil {
-			return nil, err
-		}
-		locations = append(locations, location)
-	}
-	return locations, nil
 }
 
 // sameContent reports whether two uploads are the same, at whichever nodes.

@@ -58,7 +58,12 @@ func (q *Request) workflow(a *cli.App, cmd *cobra.Command) (client.Request, erro
 		Send: sender.Send, Warn: func(what string) { q.warn(a, "%s", what) },
 	}
 	if q.Print {
-		source.Send = func(_ context.Context, p sending.Parcel) (string, error) { return "file:" + p.Label, nil }
+		source.Send = func(_ context.Context, parcels []sending.Parcel) (locations []string, _ error) {
+			for _, p := range parcels {
+				locations = append(locations, "file:"+p.Label)
+			}
+			return locations, nil
+		}
 	}
 	w, err := source.Read(cmd.Context())
 	if err != nil {

@@ -86,7 +86,7 @@ type Wish struct {
 	// Sync, if not nil, receives what is sent of Workdir, so that results can be written back there.
 	Sync *sending.Tree
 	// Send sends what is here to the node, and returns its location.
-	Send func(context.Context, sending.Parcel) (location string, err error)
+	Send func(context.Context, []sending.Parcel) (locations []string, err error)
 	// ReadList reads a list of files.
 	ReadList func(name string) ([]Line, error)
 	// FindJob returns the UUID of the job that a user means.

@@ -147,7 +147,10 @@ func (b *builder) uploadItemList(ctx context.Context, w Wish) error {
 	if !w.Hold {
 		b.timing.Kind = ivoa.KindPipelineTiming
 	}
-	b.timing.ItemList, err = w.Send(ctx, sending.InMemory("the list of files", ivoa.ItemListName, list))
+	locations, err := w.Send(ctx, []sending.Parcel{sending.InMemory("the list of files", ivoa.ItemListName, list)})
+	if err == nil {
+		b.timing.ItemList = locations[0]
+	}
 	return err
 }
 

@@ -42,24 +42,28 @@ func (u Unsent) Unwrap() error { return u.error }
 
 // deliver sends what is here, once all else is right.
 func (b *builder) deliver(ctx context.Context, w Wish) {
-	for _, d := range b.deliveries {
-		if b.err != nil {
-			return
-		}
-		if w.Send == nil {
-			b.err = fmt.Errorf("%s can't be sent from here", d.Label)
-			return
-		}
-		location, err := w.Send(ctx, d.Parcel)
-		if err != nil {
-			b.err = Unsent{err}
-			return
-		}
+	if b.err != nil || len(b.deliveries) == 0 {
+		return
+	}
+	if w.Send == nil {
+		b.err = fmt.Errorf("%s can't be sent from here", b.deliveries[0].Label)
+		return
+	}
+	parcels := make([]sending.Parcel, len(b.deliveries))
+	for i, d := range b.deliveries {
+		parcels[i] = d.Parcel
+	}
+	locations, err := w.Send(ctx, parcels)
+	if err != nil {
+		b.err = Unsent{err}
+		return
+	}
+	for i, d := range b.deliveries {
 		if d.item != nil {
-			*d.item = strings.TrimSpace(*d.item + " " + location)
+			*d.item = strings.TrimSpace(*d.item + " " + locations[i])
 			continue
 		}
-		d.to.Location = location
+		d.to.Location = locations[i]
 	}
 }
 

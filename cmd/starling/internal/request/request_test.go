@@ -1,7 +1,6 @@
 package request
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/sending"
 )
 
 func TestAWishBecomesARequest(t *testing.T) {
@@ -63,7 +61,7 @@ func TestAWishWithAnImageAsksForAContainer(t *testing.T) {
 func TestAnImageMayBeAFileHereOrAtTheSite(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("my image.sif", []byte("image"), 0o600))
-	send := func(context.Context, sending.Parcel) (string, error) { return "https://example.org/sent", nil }
+	send := pretendToSend
 	for image, want := range map[string][]string{
 		"./my image.sif":         {"file:///starling-image/my%20image.sif", "path: /starling-image"},
 		"/apps/images/a.sif":     {"file:///apps/images/a.sif"},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -16,7 +17,7 @@ import (
 // bookedStorage describes each storage of a wish's request: its size and its volumes, in order.
 func bookedStorage(t *testing.T, w Wish) ([]string, error) {
 	t.Helper()
-	w.Send = func(context.Context, sending.Parcel) (string, error) { return "https://example.org/sent", nil }
+	w.Send = pretendToSend
 	built, err := w.Build(t.Context())
 	if err != nil {
 		return nil, err
@@ -76,4 +77,8 @@ func TestStorageFlagMustHoldTheUploadedFiles(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, []string{"3 /work"}, got)
 	}
+}
+
+func pretendToSend(_ context.Context, parcels []sending.Parcel) ([]string, error) {
+	return slices.Repeat([]string{"https://example.org/sent"}, len(parcels)), nil
 }

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/singleflight"
+
 	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/display"
@@ -69,43 +71,51 @@ type upload struct {
 // worthTelling is from how many bytes on it is said that something is sent.
 const worthTelling = 20 << 20
 
-// Send sends a parcel, unless the node has it already, and returns its location.
-func (s *Sender) Send(ctx context.Context, p Parcel) (location string, err error) {
+// Send sends the parcels that the node lacks, small ones many at a time, and returns the locations of all. The error is
+// that of the first that fails.
+func (s *Sender) Send(ctx context.Context, parcels []Parcel) (locations []string, err error) {
+	if len(parcels) == 0 {
+		return nil, nil
+	}
 	c, err := s.Connect()
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	s.uploads = append(s.uploads, upload{Parcel: p})
-	last := &s.uploads[len(s.uploads)-1]
-	if err := s.sendMissing(ctx, c); err != nil {
-		s.uploads = s.uploads[:len(s.uploads)-1]
-		return "", err
+	first := len(s.uploads)
+	for _, p := range parcels {
+		s.uploads = append(s.uploads, upload{Parcel: p})
 	}
-	last.returned = last.location
-	if p.Source != nil {
-		if p.Source.Locations = append(p.Source.Locations, last.location); len(p.Source.Locations) == 1 {
-			s.Sent = append(s.Sent, p.Source)
+	if err := s.sendMissing(ctx, c, first); err != nil {
+		s.uploads = s.uploads[:first]
+		return nil, err
+	}
+	for i := range s.uploads[first:] {
+		u := &s.uploads[first+i]
+		u.returned, locations = u.location, append(locations, u.location)
+		if u.Source != nil {
+			if u.Source.Locations = append(u.Source.Locations, u.location); len(u.Source.Locations) == 1 {
+				s.Sent = append(s.Sent, u.Source)
+			}
 		}
 	}
-	return last.location, nil
+	return locations, nil
 }
 
-// sendMissing sends the newest upload. After a failover it sends the others again, too: no job could read them.
-func (s *Sender) sendMissing(ctx context.Context, c *client.Client) (err error) {
-	for i := len(s.uploads) - 1; i < len(s.uploads) || s.node != c.Current(); i++ {
+// sendMissing sends the uploads from one on. After a failover it sends all again: no job could read the others.
+func (s *Sender) sendMissing(ctx context.Context, c *client.Client, from int) (err error) {
+	for {
 		if s.node != c.Current() {
 			if s.room, err = c.Uploads(ctx); client.NotFound(err) {
 				return fmt.Errorf("%s can't be sent: the node is of an earlier release, and takes no files", s.uploads[0].Label)
 			} else if err != nil {
 				return err
 			}
-			s.node, i = c.Current(), 0
+			s.node, from = c.Current(), 0
 		}
-		if s.uploads[i].location, err = s.send(ctx, c, s.uploads[i].Parcel); err != nil {
+		if err := s.sendMany(ctx, c, s.uploads[from:]); err != nil || s.node == c.Current() {
 			return err
 		}
 	}
-	return nil
 }
 
 // Relocate returns what corrects the locations that Send returned before a failover. It corrects those of Sent itself.
@@ -132,7 +142,8 @@ func withoutName(location string) string {
 	return prefix + sent.SHA256
 }
 
-func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel) (location string, err error) {
+// send sends one parcel, and shows its progress on a line.
+func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel, line *display.Progress, contents *singleflight.Group) (location string, err error) {
 	content, err := p.Open()
 	if err != nil {
 		return "", fmt.Errorf("read %s: %w", p.Label, err)
@@ -142,23 +153,24 @@ func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel) (location
 	if err == nil && size > s.room.LargestBytes {
 		return "", TooLarge(p.Label, size, s.room.LargestBytes)
 	}
-	if s.Line == nil {
-		s.Line = display.NewProgress(io.Discard, false, 0)
-	}
-	defer s.Line.Clear()
-	sum, err := checksum(ctx, content, size, s.progress("reading "+p.Label, size))
+	defer line.Clear()
+	sum, err := checksum(ctx, content, size, progress(line, "reading "+p.Label, size))
 	if err != nil {
 		return "", fmt.Errorf("read %s: %w", p.Label, err)
 	}
-	if there, err := c.HasUpload(ctx, sum); err != nil {
-		return "", err
-	} else if !there {
+	if _, err, _ = contents.Do(sum, func() (any, error) { // many files may have the same content
+		if there, err := c.HasUpload(ctx, sum); err != nil || there {
+			return nil, err
+		}
 		if size > worthTelling && s.Tell != nil && !s.Line.Terminal() {
 			s.Tell("sending " + p.Label + ", " + display.Size(size))
 		}
-		if err := c.Upload(ctx, sum, content, size, s.progress("sending "+p.Label, size)); err != nil {
-			return "", fmt.Errorf("send %s: %w", p.Label, err)
+		if err := c.Upload(ctx, sum, content, size, progress(line, "sending "+p.Label, size)); err != nil {
+			return nil, fmt.Errorf("send %s: %w", p.Label, err)
 		}
+		return nil, nil
+	}); err != nil {
+		return "", err
 	}
 	location = s.room.Location + sum + "/" + ivoa.SentFile{Name: p.Name}.PathName()
 	return fmt.Sprintf("%s#size=%d", location, size), nil
@@ -171,12 +183,12 @@ func TooLarge(label string, size, most int64) error {
 }
 
 // progress returns a function that shows how far something is, once that takes a while.
-func (s *Sender) progress(what string, size int64) func(done int64) {
+func progress(line *display.Progress, what string, size int64) func(done int64) {
 	shown := time.Now()
 	return func(done int64) {
 		if time.Since(shown) >= display.ProgressInterval {
 			shown = time.Now()
-			s.Line.Show(display.Transfer(what, done, size))
+			line.Show(display.Transfer(what, done, size))
 		}
 	}
 }

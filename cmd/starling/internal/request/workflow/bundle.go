@@ -56,12 +56,9 @@ func (s Source) bundle(ctx context.Context, w *ivoa.Workflow, places map[string]
 	for _, what := range all.LeftOut {
 		s.Warn("not sent: " + what)
 	}
-	for _, parcel := range all.Parcels("", "the workflow's files") {
-		location, err := s.Send(ctx, parcel)
-		if err != nil {
-			return err
-		}
+	locations, err := s.Send(ctx, all.Parcels("", "the workflow's files"))
+	for _, location := range locations {
 		w.Attachments = append(w.Attachments, ivoa.Attachment{Name: "./", Location: location})
 	}
-	return nil
+	return err
 }

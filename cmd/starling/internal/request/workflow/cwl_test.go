@@ -2,7 +2,6 @@ package workflow
 
 import (
 	"archive/tar"
-	"context"
 	"fmt"
 	"io"
 	"os"
@@ -62,7 +61,7 @@ func bundled(t *testing.T, s Source) (*ivoa.Workflow, map[string]string) {
 	t.Helper()
 	found := map[string]string{}
 	s.Warn = func(string) {}
-	s.Send = func(_ context.Context, p sending.Parcel) (string, error) {
+	s.Send = oneByOne(func(p sending.Parcel) (string, error) {
 		content, err := p.Open()
 		require.NoError(t, err)
 		defer content.Close()
@@ -76,7 +75,7 @@ func bundled(t *testing.T, s Source) (*ivoa.Workflow, map[string]string) {
 			require.NoError(t, err)
 			found[strings.TrimSuffix(h.Name, "/")] = string(body) + h.Linkname
 		}
-	}
+	})
 	w, err := s.Read(t.Context())
 	require.NoError(t, err)
 	require.Equal(t, []ivoa.Attachment{{Name: "./", Location: "starling://a/"}}, w.Attachments)

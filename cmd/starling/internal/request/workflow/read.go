@@ -24,7 +24,7 @@ type Source struct {
 	// Earlier is the run that is resumed; nil: none. Without a File, it is repeated as it was.
 	Earlier *Earlier
 	// Send sends what is here to the node, and returns its location.
-	Send func(context.Context, sending.Parcel) (location string, err error)
+	Send func(context.Context, []sending.Parcel) (locations []string, err error)
 	// Warn is told what is left out of a directory, or ignored.
 	Warn func(string)
 }
@@ -117,14 +117,20 @@ func (s Source) send(ctx context.Context, w *ivoa.Workflow, sent files, name fun
 	if s.Workdir != "" || s.Earlier != nil || places["."] != "" || hasLargeParameters(w) || sent.needsBundle() {
 		return s.bundle(ctx, w, places)
 	}
+	var parcels []sending.Parcel
+	var names []string
 	for _, path := range sent.sorted() {
-		attachment, err := s.attach(ctx, path, name(path), sent[path])
+		parcel, called, err := s.parcelOf(path, name(path), sent[path])
 		if err != nil {
 			return err
 		}
-		w.Attachments = append(w.Attachments, attachment)
+		parcels, names = append(parcels, parcel), append(names, called)
 	}
-	return nil
+	locations, err := s.Send(ctx, parcels)
+	for i, location := range locations {
+		w.Attachments = append(w.Attachments, ivoa.Attachment{Name: names[i], Location: location})
+	}
+	return err
 }
 
 // addWorkdir adds a whole directory, and returns its absolute path.
@@ -137,22 +143,20 @@ func (f files) addWorkdir(dir string) (string, error) {
 	return dir, err
 }
 
-// attach sends a file or a whole directory.
-func (s Source) attach(ctx context.Context, path, name string, size int64) (a ivoa.Attachment, err error) {
+// parcelOf returns the upload of a file or a whole directory, and the name of its attachment.
+func (s Source) parcelOf(path, name string, size int64) (sending.Parcel, string, error) {
 	parcel := sending.File(path, filepath.Base(path), size)
-	if size == wholeDirectory {
-		dir, err := sending.Directory(path)
-		if err != nil {
-			return a, err
-		}
-		for _, what := range dir.LeftOut {
-			s.Warn("not sent: " + what)
-		}
-		parcel, name = dir.Archive(parcel.Name+"/", path), name+"/"
+	if size != wholeDirectory {
+		return parcel, name, nil
 	}
-	a.Name = name
-	a.Location, err = s.Send(ctx, parcel)
-	return a, err
+	dir, err := sending.Directory(path)
+	if err != nil {
+		return parcel, "", err
+	}
+	for _, what := range dir.LeftOut {
+		s.Warn("not sent: " + what)
+	}
+	return dir.Archive(parcel.Name+"/", path), name + "/", nil
 }
 
 // workflow adds the file of a workflow, with what it names.

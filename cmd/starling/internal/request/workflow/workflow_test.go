@@ -23,9 +23,22 @@ func place(t *testing.T, contents map[string]string) {
 	}
 }
 
+func oneByOne(send func(sending.Parcel) (string, error)) func(context.Context, []sending.Parcel) ([]string, error) {
+	return func(_ context.Context, parcels []sending.Parcel) (locations []string, err error) {
+		for _, p := range parcels {
+			location, err := send(p)
+			if err != nil {
+				return nil, err
+			}
+			locations = append(locations, location)
+		}
+		return locations, nil
+	}
+}
+
 func readHere(t *testing.T, file, parameters string) (*ivoa.Workflow, []string, error) {
 	t.Helper()
-	send := func(_ context.Context, p sending.Parcel) (string, error) { return "starling://a/" + p.Name, nil }
+	send := oneByOne(func(p sending.Parcel) (string, error) { return "starling://a/" + p.Name, nil })
 	w, err := Source{File: file, Parameters: parameters, Send: send, Warn: func(string) {}}.Read(context.Background())
 	if err != nil {
 		return nil, nil, err
