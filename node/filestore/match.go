@@ -24,9 +24,19 @@ func Match(ctx context.Context, s Store, dir, pattern string) ([]string, error) 
 	if err != nil {
 		return nil, problem.New(problem.CodeInvalid, "%v", err)
 	}
+	listDir := func(below string, limit int) ([]Info, error) {
+		return s.List(ctx, tree.Join(strings.TrimSuffix(dir, "/"), below), "", limit)
+	}
+	if results, is := s.(*sessionStore); is {
+		if sel, is := ivoa.ParseSelection(dir); is && sel.Runs > 0 && sel.Path == "" && !sel.Layer {
+			if listDir, err = results.runLister(ctx, sel); err != nil {
+				return nil, err
+			}
+		}
+	}
 	left := maxSearched
 	found, err := parsed.Find(func(below string) (entries []ivoa.DirEntry, err error) {
-		list, err := s.List(ctx, tree.Join(strings.TrimSuffix(dir, "/"), strings.TrimSuffix(below, "/")), "", left+1)
+		list, err := listDir(strings.TrimSuffix(below, "/"), left+1)
 		if left -= len(list); left < 0 {
 			return nil, problem.New(problem.CodeTooLarge, "%s has more than %d entries to search: name a smaller directory", quoted(dir), maxSearched)
 		}
@@ -37,4 +47,24 @@ func Match(ctx context.Context, s Store, dir, pattern string) ([]string, error) 
 	})
 	slices.Sort(found)
 	return found, err
+}
+
+// runLister returns what lists the directories of a selection of runs. Each run is a directory, called by its index.
+func (s *sessionStore) runLister(ctx context.Context, sel ivoa.Selection) (func(dir string, limit int) ([]Info, error), error) {
+	runs, err := s.selected(sel)
+	top, ids := make([]Info, len(runs)), map[string]string{}
+	for i, run := range runs {
+		top[i], ids[run.Index] = Info{Name: run.Index, Directory: true}, run.ID.String()
+	}
+	return func(dir string, limit int) ([]Info, error) {
+		if dir == "" {
+			return top, nil
+		}
+		index, below, _ := strings.Cut(dir, "/")
+		list, err := s.List(ctx, tree.Join(ids[index], below), "", limit)
+		if below == "" && problem.Is(err, problem.CodeNotFound) { // the run has written no file
+			return nil, ctx.Err()
+		}
+		return list, cmp.Or(err, ctx.Err())
+	}, err
 }

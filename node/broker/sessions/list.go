@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"starling/api/ivoa"
 	"starling/federation/fanout"
@@ -115,7 +116,7 @@ func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, 
 			missing(k.Node, ivoa.LevelWarn, "it can't be reached at the moment")
 		}
 	}
-	for _, answer := range askAll(ctx, svc.Network, caller, filter, fanout.List{Before: before, Limit: limit, Deadline: svc.Placement.Deadline}, nodes) {
+	for _, answer := range askAll(ctx, svc.Network, caller, filter, fanout.List{Before: before, Limit: limit, Deadline: svc.listDeadline(filter, limit)}, nodes) {
 		if answer.Err != nil && answer.AskAt != "" {
 			missing(answer.Node, ivoa.LevelWarn, answer.Err.Error(), "askAt", answer.AskAt)
 			continue
@@ -153,6 +154,18 @@ func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, 
 	}
 	slices.SortFunc(messages, func(x, y ivoa.Message) int { return strings.Compare(x.Values["site"], y.Values["site"]) })
 	return lists, messages
+}
+
+// timePerRun is the time that a peer gets for each entry on a page of runs. A thousand of them are some megabytes, which
+// take a busy site seconds to write and a far link many round trips to carry.
+const timePerRun = 15 * time.Millisecond
+
+// listDeadline is how long peers may take for a page. A command on an array fails without all its runs, so it waits longer.
+func (svc *Service) listDeadline(filter SessionFilter, limit int) time.Duration {
+	if filter.PartOf.IsZero() || filter.Part != "" {
+		return svc.Placement.Deadline
+	}
+	return svc.Placement.Deadline + time.Duration(limit)*timePerRun
 }
 
 // askAll asks nodes for their lists. Older ones refuse to be asked for parts and labels, and have

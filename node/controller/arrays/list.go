@@ -22,7 +22,7 @@ import (
 // The files over which an array runs are listed once, and written into its request.
 
 // maxListings is how many directories are listed at a time.
-const maxListings = 16
+const maxListings = 64
 
 // unlisted reports whether the node has yet to find the files of an array.
 func unlisted(timing *ivoa.ArrayTiming) bool {
@@ -297,10 +297,13 @@ func (l *listing) inRuns(ctx context.Context, array *ivoa.Session, pattern strin
 		return nil, err
 	}
 	slices.SortFunc(runs, func(a, b *ivoa.Session) int { return cmp.Or(len(a.Part)-len(b.Part), cmp.Compare(a.Part, b.Part)) })
-	found := make([][]string, len(runs))
+	found, known := l.inRunsBySite(ctx, runs, pattern)
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(maxListings)
 	for i, run := range runs {
+		if known[i] {
+			continue
+		}
 		group.Go(func() (err error) {
 			found[i], err = l.inRun(ctx, run, pattern)
 			return err

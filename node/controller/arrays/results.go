@@ -214,8 +214,8 @@ func wasPlaced(s *ivoa.Session) bool {
 	return s.Meta == nil || !slices.ContainsFunc(s.Meta.Messages, func(m ivoa.Message) bool { return m.Kind == store.MessageDeferred })
 }
 
-// runsPage is how many runs are listed at a time: few enough for a busy site to answer in time.
-const runsPage = 200
+// runsPage is how many runs are listed at a time: all that a page can have, since each costs a round trip.
+const runsPage = 1000
 
 // runsOf lists the runs of the caller's array, or of one shared with her, in some phases. It fails unless all that have completed are among them.
 func (svc *Service) runsOf(ctx context.Context, caller identity.Caller, array *ivoa.Session, phases ...ivoa.SessionPhase) (runs []*ivoa.Session, err error) {
