@@ -78,6 +78,7 @@ paths:
           headers:
             Location: {$ref: "#/components/headers/Location"}
             Starling-Offer-Set: {$ref: "#/components/headers/ChosenFrom"}
+            Starling-Offer-Warnings: {description: "`none` if that offer set is known to have no warnings.", schema: {type: string}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Session"}}
             application/yaml: {schema: {$ref: "#/components/schemas/Session"}}
@@ -778,6 +779,44 @@ paths:
         "206": {$ref: "#/components/responses/Bytes"}
         "304": {description: It is still what you have.}
         "416": {description: There is no such range.}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /sessions/{uuid}/bundle:
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
+    get:
+      tags: [sessions]
+      operationId: getBundle
+      summary: The small results and outputs of many sessions of one node
+      description: |
+        A shortcut that saves a round trip for each run of an array. The sessions share 2 MiB equally. A part is there whole or
+        not at all: what is too large or can't be read is left out, and so are the results of an attempt that has not ended, and all
+        sessions from the first on that the caller may not read. Ask for those at their own paths.
+      parameters:
+        - {name: with, in: query, description: "The UUIDs of up to 127 more sessions of the same node, separated by commas.", schema: {type: string}}
+        - name: parts
+          in: query
+          description: >-
+            What is wanted of each, separated by commas: `list` (of its results), `files` (that list, the manifest and the pack),
+            `stdout`, `stderr`, `changes` (to its working directory).
+          schema: {type: string}
+      responses:
+        "200":
+          description: The sessions, by their UUIDs.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [jobs]
+                properties:
+                  jobs:
+                    type: object
+                    additionalProperties:
+                      type: object
+                      properties:
+                        list: {$ref: "#/components/schemas/FileList"}
+                        content:
+                          type: object
+                          description: "`manifest`, `pack`, `stdout`, `stderr` and `changes`, in base64."
+                          additionalProperties: {type: string}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/files/{name}:
     parameters:

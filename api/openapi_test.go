@@ -247,6 +247,7 @@ var sampled = []struct {
 	{op: "GET /sessions/{uuid}/files", path: on("/files")},
 	{op: "GET /sessions/{uuid}/manifest", path: on("/manifest")},
 	{op: "GET /sessions/{uuid}/pack", path: on("/pack")},
+	{op: "GET /sessions/{uuid}/bundle", path: on("/bundle?parts=files,stdout")},
 	{op: "GET /sessions/{uuid}/usage", path: on("/usage")},
 	{op: "GET /sessions/{uuid}/explanation", path: on("/explanation")},
 	{op: "GET /queue", path: "/queue?site=kth"},

@@ -6,6 +6,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/fanout"
 	"starling/node/problem"
 )
@@ -98,6 +99,9 @@ func answerDirect(v *web.Context, media ivoa.Media, session *ivoa.Session, err e
 func nameOfferSet(v *web.Context, session *ivoa.Session) {
 	if session.OfferSet != "" {
 		v.Header().Set(fanout.SetHeader, session.OfferSet)
+	}
+	if session.NoOfferWarnings {
+		v.Header().Set(submit.OfferWarningsHeader, "none")
 	}
 }
 

@@ -54,6 +54,7 @@ func (s *Server) routes() []route {
 		{get, resultPath, forReaders.andEngines(), s.file},
 		{get, proxy.ManifestPath, forReaders, s.treeFile(despatch.RoleManifest)},
 		{get, proxy.PackPath, forReaders, s.treeFile(despatch.RolePack)},
+		{get, proxy.BundlePath, forReaders, s.bundle},
 
 		// What users send for their sessions.
 		{get, "/uploads", forCallers, s.uploadRoom},

@@ -8,6 +8,7 @@ import (
 	"net/url"
 
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/node/data/transfer"
 )
 
@@ -34,6 +35,9 @@ func (c *Client) Layers(ctx context.Context, id string) (jobs []string, err erro
 
 // Changes opens the list of what a session has changed in its working directory.
 func (c *Client) Changes(ctx context.Context, s *ivoa.Session) io.ReadCloser {
+	if content, bundled := c.bundled[s.UUID()].Content[wire.PartChanges]; bundled {
+		return openBundled(content, 0)
+	}
 	return c.OpenStored(ctx, ivoa.Stored{Node: s.Row().Site, Store: ivoa.StoreSessions, Path: s.UUID() + ivoa.ChangesSuffix})
 }
 

@@ -38,6 +38,9 @@ const maxAnswer = 64 << 20
 // busyPatience is how long a user waits without a word for a node that has too many requests.
 const busyPatience = 20 * time.Second
 
+// CallsAtOnce is how many calls a command makes at a time, at most.
+const CallsAtOnce = 64
+
 // Client speaks to one node, and with FailOver to others when that one is down.
 type Client struct {
 	// Base is the node's URL, without a trailing slash.
@@ -65,8 +68,10 @@ type Client struct {
 
 	http      *http.Client
 	transport *http.Transport // of http
-	copy      Copy
+	copy      *notedCopy
 	failover  *failover // nil: there is only Base
+
+	bundled map[string]bundledJob // by their ids; see EachJob
 }
 
 // New returns a client of a node. The URL is checked here, so that a mistyped
@@ -78,11 +83,13 @@ func New(base string, timeout time.Duration) (*Client, error) {
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.DialContext = WithLocalhost(transport.DialContext)
+	transport.MaxIdleConnsPerHost = CallsAtOnce
 	c := &Client{
 		Base:      strings.TrimRight(base, "/"),
 		Timeout:   timeout,
 		Trace:     tracing.Of(tracing.Begin(context.Background())),
 		transport: transport,
+		copy:      new(notedCopy),
 		http: &http.Client{
 			Transport: outbound.Patient{Next: transport, Longest: busyPatience},
 			// An answer of 303 carries the document itself; there is no need to

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -22,10 +23,22 @@ type Copy struct {
 }
 
 // Read is what the answers from the record were read from so far, at the worst.
-func (c *Client) Read() Copy { return c.copy }
+func (c *Client) Read() Copy {
+	c.copy.mu.Lock()
+	defer c.copy.mu.Unlock()
+	return c.copy.Copy
+}
+
+// notedCopy is a Copy that concurrent calls update.
+type notedCopy struct {
+	mu sync.Mutex
+	Copy
+}
 
 // noteCopy takes up what an answer says of it.
 func (c *Client) noteCopy(h http.Header) {
+	c.copy.mu.Lock()
+	defer c.copy.mu.Unlock()
 	if seconds, err := strconv.Atoi(h.Get("Starling-Age")); err == nil {
 		c.copy.Age = max(c.copy.Age, time.Duration(seconds)*time.Second)
 	}

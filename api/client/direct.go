@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/backoff"
 )
 
@@ -53,7 +54,7 @@ func (c *Client) accept(ctx context.Context, what call) (*ivoa.Session, error) {
 		return nil, err
 	}
 	err = decode(got.body, session)
-	session.OfferSet = got.header.Get(offerSetHeader)
+	session.OfferSet, session.NoOfferWarnings = got.header.Get(offerSetHeader), got.header.Get(submit.OfferWarningsHeader) == "none"
 	return session, err
 }
 

@@ -15,6 +15,8 @@ import (
 // Found is the session that a user means.
 type Found struct {
 	ID string // "": there is none
+	// Plain says that its site has just shown it as a job that is no array, so that nobody need ask again.
+	Plain bool
 	// Attempt is set where it was found by one of its attempts.
 	Attempt *accounting.HistoryEntry
 	// Name is set where it was found by its name, and Newest where there are older ones of
@@ -84,8 +86,8 @@ func (c *Client) find(ctx context.Context, text string, phases []ivoa.SessionPha
 // findWhole finds a session by a whole UUID. One that nothing is known of is returned as it
 // is: the node says why when it is asked for it.
 func (c *Client) findWhole(ctx context.Context, id string, phases []ivoa.SessionPhase) (Found, error) {
-	if _, err := c.Session(ctx, id); !NotFound(err) {
-		return Found{ID: id}, nil
+	if s, err := c.Session(ctx, id); !NotFound(err) {
+		return Found{ID: id, Plain: err == nil && s.Array == nil}, nil
 	}
 	if entry, err := c.HistoryEntry(ctx, id); err == nil {
 		return Found{ID: string(entry.Session), Attempt: entry}, nil
@@ -175,7 +177,8 @@ func (c *Client) findName(ctx context.Context, name string, phases []ivoa.Sessio
 		case list.Sessions[0].Phase == ivoa.SessionRejected, list.Sessions[0].Phase == ivoa.SessionExpired:
 			return Found{Declined: list.Sessions[0], Missing: missing}, nil
 		default:
-			return Found{ID: list.Sessions[0].UUID(), Name: name, Newest: len(list.Sessions) > 1, Missing: missing}, nil
+			newest := list.Sessions[0]
+			return Found{ID: newest.UUID(), Plain: newest.Array == nil && len(missing) == 0, Name: name, Newest: len(list.Sessions) > 1, Missing: missing}, nil
 		}
 	}
 	return Found{Missing: missing}, nil

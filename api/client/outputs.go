@@ -23,6 +23,20 @@ const (
 // follow all until the session ends. A connection that breaks is taken up where
 // it broke, and a node that is starting or stopping is asked again.
 func (c *Client) CopyOutput(ctx context.Context, id, output string, follow bool, w io.Writer) error {
+	if content, bundled := c.bundled[id].Content[output]; bundled && !follow {
+		_, err := w.Write(content)
+		return err
+	}
+	return c.copyOutput(ctx, id, output, follow, w, func() bool { return false })
+}
+
+// FollowOutput is CopyOutput for a caller who follows the session's events too. It saves asking whether the session has
+// ended, if ended says so.
+func (c *Client) FollowOutput(ctx context.Context, id, output string, w io.Writer, ended func() bool) error {
+	return c.copyOutput(ctx, id, output, true, w, ended)
+}
+
+func (c *Client) copyOutput(ctx context.Context, id, output string, follow bool, w io.Writer, ended func() bool) error {
 	var at position
 	retry := backoff.Backoff{Min: firstPause, Max: lastPause}
 	for {
@@ -34,7 +48,7 @@ func (c *Client) CopyOutput(ctx context.Context, id, output string, follow bool,
 		switch {
 		case !follow, isAtLostSite(err), err != nil && !passing(err):
 			return err
-		case err == nil && c.over(ctx, id):
+		case err == nil && (ended() || c.over(ctx, id)):
 			return nil
 		}
 		if !retry.Wait(ctx) {

@@ -52,7 +52,8 @@ type Results struct {
 
 	*Client
 	session  string
-	unpacked bool // Entries has found no manifest
+	unpacked bool              // Entries has found no manifest
+	content  map[string][]byte // that has come in a bundle
 }
 
 // filePage is how many results are listed at a time.
@@ -60,6 +61,9 @@ const filePage = 1000
 
 // Results finds what a session has written in an attempt; "": in its last.
 func (c *Client) Results(ctx context.Context, id, attempt string) (*Results, error) {
+	if r := c.bundledResults(id); r != nil && attempt == "" {
+		return r, nil
+	}
 	r := &Results{Client: c, session: id, Attempt: attempt}
 	query := r.query()
 	query.Set("limit", strconv.Itoa(filePage))
@@ -197,6 +201,9 @@ func (r *Results) fileOpener(path string) transfer.Opener {
 // opener opens something below the session's path.
 func (r *Results) opener(path string) transfer.Opener {
 	return func(ctx context.Context, offset int64) (io.ReadCloser, error) {
+		if content, bundled := r.content[path[1:]]; bundled {
+			return openBundled(content, offset), nil
+		}
 		return r.openFrom(ctx, call{method: http.MethodGet, path: sessionPath(r.session) + path, query: r.query()}, offset)
 	}
 }

@@ -72,6 +72,8 @@ type Session struct {
 	// OfferSet is the UUID of the offer set that the session was offered in. It is no part
 	// of the document: the answer to a direct request has it in its header.
 	OfferSet string `wire:"hidden"`
+	// NoOfferWarnings says that this set is known to have no warnings. It is in that header too.
+	NoOfferWarnings bool `wire:"hidden"`
 }
 
 // SessionList is a page of sessions. It is ours: the schema has no such list.

@@ -73,3 +73,7 @@ func WithDefaults(o, defaults Options) Options {
 	}
 	return o
 }
+
+// OfferWarningsHeader is "none" in the answer to a direct request whose offer set has no warnings. A client that shows
+// only those then needn't read the set.
+const OfferWarningsHeader = "Starling-Offer-Warnings"

@@ -110,6 +110,11 @@ func (p *proxiedRequest) checkJSON(body []byte) ([]byte, error) {
 		return p.rewriteLink(body)
 	case "/sessions/:uuid/files":
 		return p.rewriteFiles(body)
+	case BundlePath:
+		if !UrlsBeginWith(body, p.Base) {
+			return nil, badAnswer{"its files are elsewhere"}
+		}
+		return body, nil
 	case HomePath, StoreFilesPath:
 		return p.checkHome(body)
 	case "/executors/:uuid/despatch":

@@ -154,6 +154,11 @@ func (s *Proxy) Serve(v *web.Context) error {
 			return err
 		}
 	}
+	if v.Path() == BundlePath {
+		if err := s.checkBundled(v); err != nil {
+			return err
+		}
+	}
 	leave, err := s.reserve(p)
 	if err != nil {
 		return err
@@ -386,7 +391,7 @@ func OwnedParameter(method, path string) string {
 		"/sessions/:uuid/files", "/sessions/:uuid/files/*", ManifestPath, PackPath, LinkPath, EnterPath, ConnectBare, ConnectInside, "/executors/:uuid", "/executors/:uuid/despatch",
 		"/executors/:uuid/estimates", ShellPath:
 		return "uuid"
-	case UsagePath, SubmissionPath:
+	case UsagePath, SubmissionPath, BundlePath:
 		return "uuid"
 	case "/history/:ref/completion", "/history/:ref/files/*", "/history/:ref/files", StagedPath, JoinShellPath:
 		return "ref"

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -129,12 +127,21 @@ func (r *runs) attempts(ctx context.Context) (list []accounting.HistoryEntry) {
 			filters[0].Until = time.Time{}
 		}
 	}
-	for _, filter := range filters {
+	err := client.InOrder(ctx, filters, fewRuns, func(ctx context.Context, filter client.HistoryFilter) *client.HistoryList {
 		page, err := r.client.History(ctx, filter, true)
 		if err != nil {
 			return nil
 		}
+		return page
+	}, func(_ client.HistoryFilter, page *client.HistoryList) error {
+		if page == nil {
+			return errors.New("the history can't be read")
+		}
 		list = append(list, page.History...)
+		return nil
+	})
+	if err != nil {
+		return nil
 	}
 	return slices.DeleteFunc(list, func(h accounting.HistoryEntry) bool { return !ours[string(h.Session)] })
 }
@@ -207,88 +214,6 @@ func countIn(list []*ivoa.Session, phase ivoa.SessionPhase) (n int) {
 		}
 	}
 	return n
-}
-
-// files lists what the runs have written, each file below its run's index, or fetches all.
-func (r *runs) files(ctx context.Context, get []string, all bool, dir string) error {
-	switch {
-	case r == nil:
-		return nil
-	case all:
-		return r.download(ctx, dir)
-	case len(get) > 0 && r.single:
-		return errors.New("the job has not started, so it has no files")
-	case len(get) > 0:
-		return cli.Usage("--get takes one run at a time: `starling files %s_INDEX --get %s`; or --all", r.of, get[0])
-	}
-	found := &client.FileList{Files: []client.File{}}
-	for _, run := range r.list {
-		results, err := r.client.Results(ctx, run.UUID(), "")
-		var list *client.FileList
-		if err == nil {
-			list, err = results.List(ctx)
-		}
-		if err != nil {
-			return fmt.Errorf("run %s: %w", run.Part, err)
-		}
-		for _, f := range list.Files {
-			f.Name = path.Join(run.Part, f.Name)
-			found.Files = append(found.Files, f)
-		}
-		for _, o := range list.Others {
-			o.Name = path.Join(run.Part, o.Name)
-			found.Others = append(found.Others, o)
-		}
-	}
-	return errors.Join(printFiles(r.app, found), r.missing)
-}
-
-// download fetches what the runs have written, into a directory for each. It fails unless that is
-// all that the array writes.
-func (r *runs) download(ctx context.Context, dir string) error {
-	var failed []string
-	for _, run := range r.list {
-		results, err := finalResults(r.app, ctx, r.client, run.UUID(), "")
-		if err == nil && !results.Empty() {
-			err = (&downloader{app: r.app, dir: filepath.Join(dir, run.Part)}).run(ctx, results)
-		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if err != nil {
-			cli.Say(r.app.Err, "run %s: %v", run.Part, err)
-			failed = append(failed, run.Part)
-		}
-	}
-	var incomplete error
-	if len(failed) > 0 {
-		incomplete = fmt.Errorf("the files of %s are incomplete: %s", display.Many(len(failed), "run"), display.Some(failed, 10))
-	}
-	return errors.Join(incomplete, r.missing, r.unfinished)
-}
-
-// print prints what all runs have written to an output, with its run's index before each line.
-func (r *runs) print(ctx context.Context, output string, follow bool) error {
-	if r == nil {
-		return nil
-	}
-	if r.lone() {
-		return r.client.CopyOutput(ctx, r.list[0].UUID(), output, follow, r.app.Out)
-	}
-	if follow && !r.single {
-		return cli.Usage("the runs of an array are followed one at a time: `starling logs --follow %s_INDEX`", r.of)
-	}
-	for _, run := range r.list {
-		lines := &labelled{to: r.app.Out, label: run.Part + ": "}
-		err := r.client.CopyOutput(ctx, run.UUID(), output, false, lines)
-		if err == nil {
-			err = lines.end()
-		}
-		if err != nil && !client.NotFound(err) {
-			return fmt.Errorf("run %s: %w", run.Part, err)
-		}
-	}
-	return r.missing
 }
 
 // labelled writes a label before each line.

@@ -1,10 +1,12 @@
 package sessions
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"strings"
@@ -13,6 +15,7 @@ import (
 
 	"starling/api/client"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
@@ -170,17 +173,52 @@ func (y *syncer) addJob(ctx context.Context, id string) error {
 	if err != nil || array == nil {
 		return cmp.Or(err, fmt.Errorf("the runs of %s can't be listed", id))
 	}
+	var wanted []*ivoa.Session
 	for _, run := range array.list {
-		y.inChain[calledInMerge(run)] = id
-		if err := y.addSession(ctx, run); err != nil {
-			return err
+		if y.inChain[calledInMerge(run)] = id; y.wants(run) {
+			wanted = append(wanted, run)
 		}
 	}
-	return array.missing
+	err = client.EachJob(ctx, y.client, wanted, []string{wire.PartFiles, wire.PartChanges}, readChangesEarly,
+		func(_ *client.Client, run *ivoa.Session, early earlyChanges) error {
+			if early.results == nil {
+				return y.addSession(ctx, run)
+			}
+			y.results[calledInMerge(run)] = early.results
+			return y.addChanges(run, bytes.NewReader(early.list))
+		})
+	return cmp.Or(err, array.missing)
+}
+
+// earlyChanges are the results of a run, and its list of changes.
+type earlyChanges struct {
+	results *client.Results
+	list    []byte
+}
+
+// readChangesEarly returns nothing for a run that must be waited for, has a long list, or fails. That is read in its turn.
+func readChangesEarly(ctx context.Context, c *client.Client, run *ivoa.Session) earlyChanges {
+	results, err := c.Results(ctx, run.UUID(), "")
+	if err != nil || results.Open || results.Attempt == "" {
+		return earlyChanges{}
+	}
+	list := c.Changes(ctx, run)
+	defer list.Close()
+	var kept earlyOutput
+	if _, err := io.Copy(&kept, list); err != nil {
+		return earlyChanges{}
+	}
+	return earlyChanges{results, kept.content}
+}
+
+// wants reports whether a job has started, and is no run that was synced by itself.
+func (y *syncer) wants(s *ivoa.Session) bool {
+	_, unstarted := identity.ParseUUID(s.UUID())
+	return unstarted == nil && (s.Part == "" || !y.synced(s.PartOf+"_"+s.Part))
 }
 
 func (y *syncer) addSession(ctx context.Context, s *ivoa.Session) (err error) {
-	if _, unstarted := identity.ParseUUID(s.UUID()); unstarted != nil || s.Part != "" && y.synced(s.PartOf+"_"+s.Part) {
+	if !y.wants(s) {
 		return nil
 	}
 	job := calledInMerge(s)
@@ -189,7 +227,12 @@ func (y *syncer) addSession(ctx context.Context, s *ivoa.Session) (err error) {
 	}
 	list := y.client.Changes(ctx, s)
 	defer list.Close()
-	err = y.merge.Add(job, list)
+	return y.addChanges(s, list)
+}
+
+func (y *syncer) addChanges(s *ivoa.Session, list io.Reader) error {
+	job := calledInMerge(s)
+	err := y.merge.Add(job, list)
 	if mayBeHalfWritten(s) && y.merge.HasChanges(job) {
 		y.unfinished = s
 	}

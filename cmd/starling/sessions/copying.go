@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"starling/api/client"
@@ -17,6 +18,8 @@ type streams struct {
 	out, err io.WriteCloser
 	// restarts, if not nil, is told why a program that has run waits again.
 	restarts func(why string)
+	// completes, if not nil, is called when the job has completed. Its output may still be on its way.
+	completes func()
 }
 
 // besideLine are our own standard output and standard error, on which line is shown too.
@@ -41,6 +44,7 @@ type copying struct {
 
 	cancel context.CancelFunc
 	copies []*outputCopy
+	ended  atomic.Bool // the job has
 }
 
 // outputCopy is the copy of one output.
@@ -52,6 +56,10 @@ type outputCopy struct {
 
 // consider begins to copy as soon as there can be something to copy.
 func (c *copying) consider(ctx context.Context, phase ivoa.SessionPhase) {
+	c.ended.Store(client.Terminal(phase))
+	if phase == ivoa.SessionCompleted && c.to != nil && c.to.completes != nil {
+		c.to.completes()
+	}
 	runs := phase == ivoa.SessionRunning || phase == ivoa.SessionReleasing ||
 		phase == ivoa.SessionCompleted || phase == ivoa.SessionFailed
 	if c.to == nil || !runs || c.copies != nil {
@@ -68,7 +76,7 @@ func (c *copying) begin(ctx context.Context, output string, to io.WriteCloser) {
 	go func() {
 		defer close(o.done)
 		defer to.Close()
-		o.err = c.client.CopyOutput(ctx, c.id, output, true, o)
+		o.err = c.client.FollowOutput(ctx, c.id, output, o, c.ended.Load)
 	}()
 }
 

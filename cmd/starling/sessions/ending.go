@@ -65,14 +65,6 @@ func lastAttempt(ctx context.Context, c *client.Client, id string) *accounting.H
 // recordPatience is how long the record of what has ended at another site may take to come.
 const recordPatience = 3 * time.Second
 
-// awaitRecord waits for it, and reports whether it has come.
-func awaitRecord(a *cli.App, ctx context.Context, c *client.Client, id string) bool {
-	return await(a, ctx, func() bool {
-		last := lastAttempt(ctx, c, id)
-		return last != nil && !(last.Ended.IsZero() && last.Stalled.IsZero())
-	})
-}
-
 // await reports whether something comes on record within recordPatience.
 func await(a *cli.App, ctx context.Context, recorded func() bool) bool {
 	const looks = 30

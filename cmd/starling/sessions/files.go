@@ -49,8 +49,10 @@ func NewFiles(a *cli.App) *cobra.Command {
 				all, dir = true, into
 			}
 			ctx := cmd.Context()
-			if found.ID, err = runOrSelf(ctx, c, found.ID); err != nil {
-				return err
+			if !found.Plain {
+				if found.ID, err = runOrSelf(ctx, c, found.ID); err != nil {
+					return err
+				}
 			}
 			if asCrate && found.AttemptID() != "" {
 				return cli.Usage("--crate describes a job, and %s is an attempt: name job %s", args[0], found.ID)
@@ -61,8 +63,10 @@ func NewFiles(a *cli.App) *cobra.Command {
 				}
 				return writeCrate(ctx, a, c, found.ID, dir, withUploads)
 			}
-			if array, err := runsOf(a, ctx, c, found.ID); err != nil || array != nil {
-				return finish(errors.Join(err, array.files(ctx, get, all, dir)))
+			if !found.Plain {
+				if array, err := runsOf(a, ctx, c, found.ID); err != nil || array != nil {
+					return finish(errors.Join(err, array.files(ctx, get, all, dir)))
+				}
 			}
 			if all {
 				return finish(download(a, ctx, c, found.ID, found.AttemptID(), dir))

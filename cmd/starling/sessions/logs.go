@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -41,12 +42,14 @@ The output is that of the last attempt. --all-attempts prints the earlier ones f
 			if found.Attempt != nil && (!follow || !found.Attempt.Ended.IsZero()) {
 				return c.CopyAttemptOutput(cmd.Context(), found.ID, found.AttemptID(), output, a.Out)
 			}
-			if found.ID, err = runToRead(a, cmd.Context(), c, found.ID, follow); err != nil {
-				return err
-			}
-			array, err := runsOf(a, cmd.Context(), c, found.ID)
-			if err != nil {
-				return errors.Join(err, array.print(cmd.Context(), output, follow))
+			var array *runs
+			if !found.Plain {
+				if found.ID, err = runToRead(a, cmd.Context(), c, found.ID, follow); err != nil {
+					return err
+				}
+				if array, err = runsOf(a, cmd.Context(), c, found.ID); err != nil {
+					return err
+				}
 			}
 			earlier := earlierAttempts(cmd.Context(), c, found.ID, array)
 			if all {
@@ -103,18 +106,26 @@ func earlierAttempts(ctx context.Context, c *client.Client, id string, array *ru
 
 // print prints an output of each attempt, and headings on the standard error. It goes on after one that is lost.
 func (l attemptList) print(ctx context.Context, a *cli.App, c *client.Client, output string) error {
-	for _, h := range l.list {
+	read := func(ctx context.Context, h accounting.HistoryEntry) func(io.Writer) error {
+		return func(w io.Writer) error {
+			return c.CopyAttemptOutput(ctx, string(h.Session), string(h.HistoryRef), output, w)
+		}
+	}
+	_ = client.InOrder(ctx, l.list, client.JobsAtOnce, func(ctx context.Context, h accounting.HistoryEntry) *earlyOutput {
+		return readEarly(read(ctx, h))
+	}, func(h accounting.HistoryEntry, early *earlyOutput) error {
 		lines := &labelled{to: a.Out, label: l.labels[string(h.Session)]}
 		name := fmt.Sprintf("%sattempt %d at %s", lines.label, h.Attempt, h.Node)
 		cli.Say(a.Err, "%s:", name)
-		err := c.CopyAttemptOutput(ctx, string(h.Session), string(h.HistoryRef), output, lines)
+		err := early.copyTo(lines, read(ctx, h))
 		if client.NotFound(err) {
 			err = errors.New("its output has expired, or the job has left that site")
 		}
 		if err = errors.Join(err, lines.end()); err != nil {
 			l.err = errors.Join(l.err, fmt.Errorf("%s: %w", name, err))
 		}
-	}
+		return nil
+	})
 	if len(l.list) > 0 {
 		cli.Say(a.Err, "the last attempt:")
 	}

@@ -127,7 +127,7 @@ func (r *run) accept(ctx context.Context, a *cli.App, cmd *cobra.Command, comman
 		return acceptPicked(a, ctx, set, r.pick)
 	}
 	session, err := r.Take(ctx, a, cmd, command)
-	if err != nil || session == nil || !r.shows(a) {
+	if err != nil || session == nil || !r.shows(a) || session.NoOfferWarnings && !a.Verbose {
 		return session, err
 	}
 	c, err := a.Connect()

@@ -24,12 +24,16 @@ func verboseFlag(a *cli.App, cmd *cobra.Command, help string) {
 }
 
 // summarise tells how a job ended. outputShown says that the user has seen its standard error.
-func summarise(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, told *story, outputShown bool, results destination) {
-	id, cost := session.UUID(), ""
+func summarise(a *cli.App, ctx context.Context, end *endReader, told *story, outputShown bool, results destination) {
+	c, session, id, cost := end.client, end.session, end.id, ""
 	if !told.running.IsZero() && !isColleagues(session) {
-		recorded := awaitRecord(a, ctx, c, id)
-		if page, err := c.History(ctx, client.HistoryFilter{Session: id}, true); err == nil {
-			cost = costText(total(page.History), recorded)
+		attempts, err := end.attempts, error(nil)
+		recorded := lastHasEnded(attempts) || await(a, ctx, func() bool {
+			attempts, err = attemptsOf(ctx, c, id)
+			return lastHasEnded(attempts)
+		})
+		if err == nil {
+			cost = costText(total(attempts), recorded)
 		}
 	}
 	tellEnd(a, session, told, cost)
@@ -40,7 +44,11 @@ func summarise(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.
 		point(a, "hint", "to change a copy of an input, add :rw, as in --data obs.ms:rw")
 	}
 	tellUsage(a, session.Phase, session)
-	tellResults(a, ctx, c, id, results)
+	if a.Verbose || end.results == nil {
+		tellResults(a, ctx, c, id, results)
+		return
+	}
+	tellListed(a, id, end.results, results)
 }
 
 func saysReadOnly(m ivoa.Message) bool { return strings.Contains(m.Text, "Read-only file system") }
@@ -80,10 +88,12 @@ func tellResults(a *cli.App, ctx context.Context, c *client.Client, id string, t
 
 // tellWritten is the short form of that.
 func tellWritten(a *cli.App, ctx context.Context, c *client.Client, id string, to destination) {
-	results, err := c.Results(ctx, id, "")
-	if err != nil {
-		return
+	if results, err := c.Results(ctx, id, ""); err == nil {
+		tellListed(a, id, results, to)
 	}
+}
+
+func tellListed(a *cli.App, id string, results *client.Results, to destination) {
 	var omitted []string
 	for _, o := range results.Others {
 		if o.Kind != tree.Link.String() && o.Kind != tree.Directory.String() {

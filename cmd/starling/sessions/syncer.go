@@ -121,8 +121,8 @@ func (y *syncer) lock(ctx context.Context, dir *tree.Writer) error {
 // fetch downloads the files of an update into the staging directory.
 func (y *syncer) fetch(ctx context.Context, update *tree.Update) error {
 	files := update.Files()
-	for _, job := range slices.Sorted(maps.Keys(files)) {
-		d := &downloader{app: y.app, dir: filepath.Join(y.dir, tree.StagingDir), staged: true, place: func(_ *tree.Writer, e *tree.Entry) string {
+	stage := func(ctx context.Context, a *cli.App, job string) error {
+		d := &downloader{app: a, dir: filepath.Join(y.dir, tree.StagingDir), staged: true, place: func(_ *tree.Writer, e *tree.Entry) string {
 			path, inside := strings.CutPrefix("/"+e.Path, request.Workdir+"/")
 			if wanted, is := files[job][path]; inside && is && e.Kind == tree.File && e.SHA256 == wanted.SHA256 {
 				e.Mode = 0o600
@@ -136,8 +136,16 @@ func (y *syncer) fetch(ctx context.Context, update *tree.Update) error {
 		if d.done.Files != int64(len(files[job])) {
 			return fmt.Errorf("some files of %s are no longer kept", job)
 		}
+		return nil
 	}
-	return nil
+	return client.InOrder(ctx, slices.Sorted(maps.Keys(files)), client.JobsAtOnce, func(ctx context.Context, job string) *earlyWork {
+		if len(files) == 1 || y.results[job].TotalBytes > maxEarlyResults {
+			return &earlyWork{err: errNotEarly}
+		}
+		return tryEarly(y.app, func(a *cli.App) error { return stage(ctx, a, job) })
+	}, func(job string, early *earlyWork) error {
+		return early.finish(y.app, func() error { return stage(ctx, y.app, job) })
+	})
 }
 
 // report says what was done, and fails if there was a conflict.

@@ -89,9 +89,14 @@ func watchSession(a *cli.App, ctx context.Context, c *client.Client, session *iv
 		tail = false
 		defer showNotebook(ctx, c, id, line.Say)()
 	}
+	end := &endReader{client: c, id: id, summary: !a.ForPrograms()}
+	reading, stop := context.WithCancel(ctx)
+	defer end.reading.Wait()
+	defer stop()
 	var to *streams
 	if tail {
 		to = besideLine(a, line)
+		to.completes = func() { end.begin(reading) }
 	}
 	told, err := followSession(a, ctx, c, session, line, to)
 	if errors.Is(err, context.Canceled) {
@@ -101,13 +106,13 @@ func watchSession(a *cli.App, ctx context.Context, c *client.Client, session *iv
 	if err != nil {
 		return err
 	}
-	if session, err = c.Session(ctx, id); err != nil {
+	if session, err = end.wait(reading); err != nil {
 		return err
 	}
 	if a.ForPrograms() {
 		err = a.WriteIVOA(session)
 	} else {
-		summarise(a, ctx, c, session, told, tail, results)
+		summarise(a, ctx, end, told, tail, results)
 	}
 	lost := tellLost(a, id, told.lost)
 	if err == nil {

@@ -3,6 +3,7 @@ package sessions
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -48,7 +49,7 @@ func (svc *Service) Once(ctx context.Context, caller identity.Caller, key string
 	return make()
 }
 
-func directly(ctx context.Context, svc *Service, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (_ *ivoa.Session, err error) {
+func directly(ctx context.Context, svc *Service, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (made *ivoa.Session, err error) {
 	how.AtOnce = true
 	q, err := svc.offers.Inquire(ctx, caller, req, notices, how)
 	if err != nil {
@@ -80,7 +81,9 @@ func directly(ctx context.Context, svc *Service, caller identity.Caller, req *iv
 		if err != nil { // nobody chooses among these offers, and they would hold their cores until they expire
 			svc.Engine.Decide(func(tx *engine.Tx) { svc.offers.RejectAll(tx, caller, set) })
 			_ = svc.Engine.Settle(ctx) // a retry with the same key reads them from the store
+			return
 		}
+		made.NoOfferWarnings = !slices.ContainsFunc(set.Messages, func(m ivoa.Message) bool { return m.Level == ivoa.LevelWarn || m.Level == ivoa.LevelError })
 	}()
 	var missing *billing.Lacking
 	switch {
