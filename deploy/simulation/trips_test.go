@@ -158,9 +158,29 @@ func TestPromise23SmallUploadsGoManyAtATime(t *testing.T) {
 				f.a.doWithin(8, "cp -r %s home:", f.path("in"))
 				f.a.doWithin(5, "cp -r home:in %s", f.path("back"))
 				assert.Equal(t, readTree(f.path("in")), readTree(f.path("back")))
+
+				names, _ := filepath.Glob(f.path("in/*"))
+				f.a.doWithin(trips, "cp %s home:named/", strings.Join(names, " "))
+				f.a.doWithin(2*trips+5, "cp home:named/* %s/", f.path("named"))
+				assert.Equal(t, readTree(f.path("in")), readTree(f.path("named")))
 			})
 		})
 	}
+}
+
+func TestPromise23TheFarDirectoriesOfAListAreSearchedManyAtATime(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		var list []string
+		for i := range 200 {
+			f.file(fmt.Sprintf("obs/%d/vis", i), "raw")
+			list = append(list, fmt.Sprintf("home@b:obs/%d/vis", i))
+		}
+		f.b.do(alice, "cp -r %s home:", f.path("obs"))
+		f.moveSitesApart()
+		f.a.doWithin(20, "run --detach --array 1-2 --each @%s -- sim each 0s", f.file("list", strings.Join(list, "\n")))
+		list[100], list[150] = "home@b:obs/100/typo", "home@b:obs/typo/vis"
+		assert.Contains(t, f.a.try(alice, "run --detach --each @%s -- sim each 0s", f.file("list", strings.Join(list, "\n"))).err, "obs/100/typo is in the list")
+	})
 }
 
 func TestPromise23OneFarJobCostsFewRoundTrips(t *testing.T) {

@@ -124,8 +124,7 @@ func (k *copier) run(ctx context.Context, args []string) error {
 	if max(len(sources), len(all)-1) > 1 && !to.directory && !to.stream {
 		return fmt.Errorf("%s is not a directory; with a slash at its end, it is made", to.typed)
 	}
-	for _, from := range sources {
-		err := k.copy(ctx, from, to)
+	if err := k.copyAll(ctx, sources, to, func(from *source, err error) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -135,6 +134,9 @@ func (k *copier) run(ctx context.Context, args []string) error {
 		if err != nil {
 			k.fail(fmt.Errorf("%s: %w", from.label, err))
 		}
+		return nil
+	}); err != nil {
+		return err
 	}
 	if k.failures > maxSaid {
 		return fmt.Errorf("%d more files were not copied", k.failures-maxSaid)

@@ -22,6 +22,7 @@ type source struct {
 	label string     // for messages
 	name  string     // in a directory at the target; "": its content goes there
 	top   tree.Entry // without a path
+	bytes int64      // of a file, when it was found
 
 	local  string      // "": it is in a store
 	remote place.Place // with its node
@@ -42,7 +43,7 @@ func (k *copier) findSources(ctx context.Context, o operand) (sources []*source,
 	}
 	all, err := find(ctx, k.app, k.client, o.at)
 	for _, f := range all {
-		s := &source{label: f.at.String(), name: f.name(), remote: f.at, top: tree.Entry{Kind: tree.File, Mode: f.Permissions(), Modified: f.Modified}}
+		s := &source{label: f.at.String(), name: f.name(), remote: f.at, bytes: f.Bytes, top: tree.Entry{Kind: tree.File, Mode: f.Permissions(), Modified: f.Modified}}
 		if s.remote.Node = f.Place().Node; f.IsDirectory() {
 			s.top.Kind = tree.Directory
 		}
@@ -59,7 +60,7 @@ func localSource(typed string) (*source, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &source{label: tree.Printable(typed), name: filepath.Base(typed), local: typed}
+	s := &source{label: tree.Printable(typed), name: filepath.Base(typed), local: typed, bytes: info.Size()}
 	s.top = tree.Entry{Kind: tree.File, Mode: info.Mode().Perm(), Modified: info.ModTime(), Size: info.Size()}
 	switch {
 	case info.IsDir():

@@ -170,7 +170,15 @@ func (l *listing) lookUp(ctx context.Context, items []string) ([]string, error) 
 		return nil, wrong("sources", fmt.Errorf("a list has at most %d files", ivoa.MaxItems))
 	}
 	items = slices.Clone(items)
-	listed, exists := map[string]bool{}, map[string]bool{}
+	var searches []search
+	listed, exists := map[search]bool{}, map[string]bool{}
+	for _, item := range items { // one search for all files of a directory
+		if at, stored, err := ivoa.ParseStored(item); stored && err == nil && !strings.Contains(item, "#") && !listed[searchFor(at)] {
+			searches, listed[searchFor(at)] = append(searches, searchFor(at)), true
+		}
+	}
+	outcomes := l.matchAll(ctx, searches, func(err error) bool { return err != nil })
+	clear(listed)
 	for i, item := range items {
 		at, stored, err := ivoa.ParseStored(item)
 		if err != nil {
@@ -179,13 +187,9 @@ func (l *listing) lookUp(ctx context.Context, items []string) ([]string, error) 
 		if !stored || strings.Contains(item, "#") {
 			continue
 		}
-		dir, pattern := at, "*"
-		if dir.Path, _ = path.Split(strings.TrimSuffix(at.Path, "/")); strings.HasPrefix(at.Name(), ".") {
-			pattern = ".*"
-		}
-		if key := dir.Location() + pattern; !listed[key] { // one call for all files of a directory
-			entries, err := l.match(ctx, dir, pattern)
-			if listed[key] = true; err != nil {
+		if s := searchFor(at); !listed[s] {
+			entries, err := outcomes[s].found, outcomes[s].err
+			if listed[s] = true; err != nil {
 				return nil, err
 			}
 			for _, location := range entries {
@@ -206,12 +210,18 @@ func (l *listing) lookUp(ctx context.Context, items []string) ([]string, error) 
 // answer, or refuses the user.
 func (l *listing) atAllSites(ctx context.Context, location, pattern string) (items []string, err error) {
 	byPath := map[string][]string{}
-	for _, site := range l.svc.offers.SitesWithStores() {
+	sites := l.svc.offers.SitesWithStores()
+	searches := make([]search, len(sites))
+	for i, site := range sites {
 		dir, _, err := ivoa.ParseStored(strings.Replace(location, "*", string(site), 1))
 		if err != nil {
 			return nil, wrong("each", err)
 		}
-		found, err := l.match(ctx, dir, pattern)
+		searches[i] = search{dir, pattern}
+	}
+	outcomes := l.matchAll(ctx, searches, func(error) bool { return false })
+	for i, site := range sites {
+		found, err := outcomes[searches[i]].found, outcomes[searches[i]].err
 		switch refused, is := errors.AsType[*problem.Problem](err); {
 		case err == nil, problem.Is(err, problem.CodeNotFound):
 		case is && (refused.Code == problem.CodeUnavailable || refused.Code == problem.CodeForbidden):

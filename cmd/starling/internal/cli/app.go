@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -155,7 +156,12 @@ func (a *App) Connect() (*client.Client, error) {
 	if err != nil {
 		return nil, Usage("--node: %v", err)
 	}
-	c.OnWait = func(reason string) { Say(a.Err, "starling: %s; waiting", reason) }
+	var waitsFor atomic.Value // many uploads may wait for the same reason
+	c.OnWait = func(reason string) {
+		if waitsFor.Swap(reason) != reason {
+			Say(a.Err, "starling: %s; waiting", reason)
+		}
+	}
 	c.DescribeKnown = func(k *client.Known) string { return describeKnown(k, time.Now()) }
 	authorities, err := a.Authorities()
 	if err != nil {

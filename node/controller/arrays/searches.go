@@ -3,12 +3,62 @@ package arrays
 import (
 	"cmp"
 	"context"
+	"path"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
 
 	"starling/api/ivoa"
 )
+
+// Searches of stores may each cost a round trip, so they are made many at a time, or as one.
+
+// search is a pattern for the paths below a directory.
+type search struct {
+	dir     ivoa.Stored
+	pattern string
+}
+
+// searchFor returns the search that finds a file, and those beside it.
+func searchFor(at ivoa.Stored) search {
+	s := search{at, "*"}
+	if s.dir.Path, _ = path.Split(strings.TrimSuffix(at.Path, "/")); strings.HasPrefix(at.Name(), ".") {
+		s.pattern = ".*"
+	}
+	return s
+}
+
+type searchOutcome struct {
+	found []string
+	err   error
+}
+
+// matchAll begins searches in their order, and no more after an error that is fatal.
+func (l *listing) matchAll(ctx context.Context, searches []search, fatal func(error) bool) map[search]searchOutcome {
+	var mu sync.Mutex
+	var failed atomic.Bool
+	var group errgroup.Group
+	group.SetLimit(maxListings)
+	outcomes := map[search]searchOutcome{}
+	for _, s := range searches {
+		if failed.Load() {
+			break
+		}
+		group.Go(func() error {
+			found, err := l.match(ctx, s.dir, s.pattern)
+			failed.CompareAndSwap(false, fatal(err))
+			mu.Lock()
+			defer mu.Unlock()
+			outcomes[s] = searchOutcome{found, err}
+			return nil
+		})
+	}
+	_ = group.Wait() // the outcomes have the errors
+	return outcomes
+}
 
 // inRunsBySite is inRun for many runs, with one search of each site for all that it has. It leaves the runs of a site
 // unknown if that fails, as it does at an older node. Their own searches then meet any error that matters.
@@ -38,8 +88,8 @@ func (l *listing) inRunsBySite(ctx context.Context, runs []*ivoa.Session, patter
 				if known[i] = true; len(own) == 0 {
 					own = respelled[runs[i].Part]
 				}
-				for _, path := range own {
-					found[i] = append(found[i], ivoa.Stored{Node: g.node, Store: ivoa.StoreSessions, Path: runs[i].UUID() + "/" + path}.Location())
+				for _, name := range own {
+					found[i] = append(found[i], ivoa.Stored{Node: g.node, Store: ivoa.StoreSessions, Path: runs[i].UUID() + "/" + name}.Location())
 				}
 			}
 		})
@@ -52,8 +102,8 @@ func (l *listing) inRunsBySite(ctx context.Context, runs []*ivoa.Session, patter
 func (l *listing) matchByRun(ctx context.Context, selection ivoa.Stored, pattern string) (map[string][]string, error) {
 	paths, _, err := l.svc.offers.Matching(ctx, l.caller, &ivoa.SimpleDataResource{Location: selection.Location()}, "*/"+cmp.Or(pattern, "*"))
 	byRun := map[string][]string{}
-	for _, path := range paths {
-		if index, below, _ := strings.Cut(path, "/"); below != "" {
+	for _, name := range paths {
+		if index, below, _ := strings.Cut(name, "/"); below != "" {
 			byRun[index] = append(byRun[index], below)
 		}
 	}
