@@ -52,7 +52,7 @@ func TestPromise23TheResultsOfFarRunsCostNoRoundTripEach(t *testing.T) {
 	for _, runs := range []int{10, 1000} {
 		t.Run(fmt.Sprint(runs), func(t *testing.T) {
 			simulate(t, 3, func(t *testing.T, f *federation) {
-				id := f.b.submit(alice, "%s --site b --array 1-%d -- sim wide 0s", f.inProject(), runs)
+				id := f.b.submit(alice, "%s --site b --array 1-%d -- sim wide 1s", f.inProject(), runs)
 				f.b.await(alice, id, "COMPLETED")
 				f.moveSitesApart()
 				const trips = 15
