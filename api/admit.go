@@ -11,12 +11,16 @@ import (
 	"starling/api/internal/web"
 	"starling/api/wes"
 	"starling/federation/identity"
+	"starling/node/data/transfer"
 )
 
 // admit is the one place in which a request's origin and caller are
 // established, and counted.
 func (s *Server) admit(v *web.Context) error {
 	refusal := s.establish(v)
+	if v.Peer == "" {
+		transfer.CountAs(v.Request().Context(), v.Caller.User)
+	}
 	if err := s.throttle.check(v, refusal); err != nil {
 		return err
 	}

@@ -9,6 +9,8 @@ import (
 	"net"
 	"net/http"
 	"time"
+
+	"starling/node/data/transfer"
 )
 
 // What a connection may cost. Long polls, streams and large files move their
@@ -38,7 +40,7 @@ func Serve(socket net.Listener, s *Server, private *tls.Config) *Listener {
 		api:    s,
 		served: make(chan error, 1),
 		http: &http.Server{
-			Handler:           s,
+			Handler:           transfer.NewServer(s, func(r *http.Request) string { return r.Header.Get("Authorization") }),
 			ReadHeaderTimeout: readHeaderTimeout,
 			ReadTimeout:       readTimeout,
 			WriteTimeout:      writeTimeout,

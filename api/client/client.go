@@ -26,6 +26,7 @@ import (
 	"starling/federation/identity"
 	"starling/federation/outbound"
 	"starling/federation/tracing"
+	"starling/node/data/transfer"
 )
 
 // ProposalHeader names the proposal that pays for what is asked.
@@ -91,7 +92,7 @@ func New(base string, timeout time.Duration) (*Client, error) {
 		transport: transport,
 		copy:      new(notedCopy),
 		http: &http.Client{
-			Transport: outbound.Patient{Next: transport, Longest: busyPatience},
+			Transport: outbound.Patient{Next: transfer.Over(transport), Longest: busyPatience},
 			// An answer of 303 carries the document itself; there is no need to
 			// ask again, and a token must not follow to another host.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

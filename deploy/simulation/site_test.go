@@ -24,6 +24,7 @@ import (
 	"starling/federation/sockets/memnet"
 	"starling/node/cluster"
 	"starling/node/config"
+	"starling/node/data/transfer"
 	"starling/node/executor"
 )
 
@@ -148,10 +149,10 @@ func (s *site) startWorker() {
 	p := &process{name: s.name + "/" + worker, host: s.f.network.Host(s.addr.Next())}
 	client := &despatch.Client{
 		Base: s.config.URL, Token: s.token(user{User: worker, Roles: []identity.Role{identity.RoleExecutor}}),
-		HTTP: &http.Client{Transport: &http.Transport{
+		HTTP: &http.Client{Transport: transfer.Over(&http.Transport{
 			DialContext: p.host.DialContext, MaxIdleConnsPerHost: 16,
 			ResponseHeaderTimeout: 2 * time.Minute, // as a proxy in front of the node may have
-		}},
+		})},
 	}
 	backend := newMachine(s, p, worker, filepath.Join(s.workerDir(), "work"), client)
 	e, err := executor.New(executor.Options{

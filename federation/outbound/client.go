@@ -42,7 +42,7 @@ func (o Options) transport() *http.Transport {
 			return conn, named(err, host)
 		},
 		TLSClientConfig:        &tls.Config{RootCAs: o.RootCAs, Time: o.Now, MinVersion: tls.VersionTLS12},
-		ForceAttemptHTTP2:      true,
+		ForceAttemptHTTP2:      !o.HTTP1,
 		DisableCompression:     true,
 		TLSHandshakeTimeout:    o.Connect,
 		ExpectContinueTimeout:  time.Second, // as curl waits

@@ -23,6 +23,8 @@ type Options struct {
 	PrivateKey string
 	// HTTPS refuses everything else, http included.
 	HTTPS bool
+	// HTTP1 gives each request a connection of its own, which HTTP/2 doesn't.
+	HTTP1 bool
 	// RootCAs are the authorities of servers' certificates; nil: the system's.
 	RootCAs *x509.CertPool
 	// Redirects is how many a server may make of one request; 0: none.

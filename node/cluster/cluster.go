@@ -25,6 +25,7 @@ import (
 	"starling/federation/peer"
 	"starling/federation/sockets"
 	"starling/node/config"
+	"starling/node/data/transfer"
 )
 
 // PeersFile is where a node remembers the others, in its data directory.
@@ -141,6 +142,7 @@ func Open(ctx context.Context, o Options) (_ *Cluster, err error) {
 		return nil, err
 	}
 	c.peers = c.port.Client(c.find)
+	c.peers.Transport = transfer.NewTransport(c.peers.Transport, c.port.Client(c.find).Transport) // parts take no connection from others
 	var forward consensus.Forwarder = forwarder{c.port.Client(c.find)}
 	if o.Network.Forward != nil {
 		forward = o.Network.Forward(forward)

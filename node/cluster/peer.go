@@ -12,6 +12,7 @@ import (
 	"starling/federation/fanout"
 	"starling/federation/membership"
 	"starling/federation/peer"
+	"starling/node/data/transfer"
 )
 
 // logPath is where nodes bring what they ask of each other's part of the log.
@@ -34,15 +35,16 @@ const (
 
 // peerRoutes has every path of the port between nodes. All others are denied.
 func (c *Cluster) peerRoutes() map[string]peerRoute {
+	guests := transfer.NewServer(&c.guests, func(r *http.Request) string { return peer.PeerOf(r.Context()) })
 	return map[string]peerRoute{
 		logPath:           {forNewcomers, only(http.MethodPost, c.answerLog)},
 		slowPath:          {forMembers, only(http.MethodGet, c.describing.ServeHTTP)},
-		APIPath + "/*":    {forMembers, &c.guests},
-		fanout.TellPath:   {forMembers, &c.guests},
-		fanout.SentPath:   {forMembers, &c.guests},
-		fanout.ResultPath: {forMembers, &c.guests},
-		fanout.BatchPath:  {forMembers, &c.guests},
-		fanout.LendPath:   {forMembers, &c.guests},
+		APIPath + "/*":    {forMembers, guests},
+		fanout.TellPath:   {forMembers, guests},
+		fanout.SentPath:   {forMembers, guests},
+		fanout.ResultPath: {forMembers, guests},
+		fanout.BatchPath:  {forMembers, guests},
+		fanout.LendPath:   {forMembers, guests},
 	}
 }
 

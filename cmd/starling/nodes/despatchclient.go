@@ -15,6 +15,7 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/login"
 	"starling/federation/outbound"
+	"starling/node/data/transfer"
 )
 
 // despatchClient is an executor's way to the chosen node.
@@ -43,7 +44,7 @@ func despatchClient(a *cli.App, log *slog.Logger) (*despatch.Client, error) {
 	return &despatch.Client{
 		Base: c.Base,
 		HTTP: &http.Client{
-			Transport: &bearer{next: outbound.Patient{Next: transport, Longest: time.Minute}, token: renewing(a, c.Token, c.Base), find: find},
+			Transport: &bearer{next: outbound.Patient{Next: transfer.Over(transport), Longest: time.Minute}, token: renewing(a, c.Token, c.Base), find: find},
 			// A token must not follow to another host.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},

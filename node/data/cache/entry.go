@@ -71,15 +71,23 @@ var errAbandoned = errors.New("nobody waits for it any more")
 // Write implements transfer.Part.
 func (e *entry) Write(piece []byte) (int, error) {
 	n, err := e.data.WriteAt(piece, e.have) // nobody else changes have
+	return n, cmp.Or(err, e.Skip(int64(n)))
+}
+
+// Skip implements transfer.FilePart.
+func (e *entry) Skip(bytes int64) error {
 	e.cache.mu.Lock()
 	defer e.cache.mu.Unlock()
-	e.have += int64(n)
+	e.have += bytes
 	e.news.Broadcast()
-	if err == nil && e.readers == 0 && e.cache.Now().Sub(e.left) > abandoned {
-		err = errAbandoned
+	if e.readers == 0 && e.cache.Now().Sub(e.left) > abandoned {
+		return errAbandoned
 	}
-	return n, err
+	return nil
 }
+
+// Expand implements transfer.FilePart.
+func (e *entry) Expand(size int64) (*os.File, error) { return e.data, e.data.Truncate(size) }
 
 // Restart implements transfer.Part. Whoever has read a beginning has read another file, perhaps.
 func (e *entry) Restart(version string) error {

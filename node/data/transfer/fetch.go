@@ -24,6 +24,7 @@ type fetch struct {
 	expected map[string]string // checksums, by algorithm
 	version  string            // strong ETag, or Last-Modified, for If-Range
 	told     time.Time
+	ranges   ranges
 	// askDigest says that a server which names no version is asked for its checksum when the transfer has
 	// broken. It may have to read the whole file for that, so it isn't asked before, nor twice in a row.
 	askDigest bool
@@ -42,6 +43,7 @@ func newFetch(s *Stager, r Request, part Part) (*fetch, error) {
 
 // run makes requests until the file is whole.
 func (t *fetch) run(ctx context.Context) error {
+	defer t.ranges.stop()
 	furthest := int64(0) // a transfer that starts anew makes no progress until it gets further
 	server, tries, retry := serverOf(t.URL), 0, t.retry()
 	retry.Temporary = func(err error) bool {
@@ -114,13 +116,14 @@ func (t *fetch) resumed(h http.Header) error {
 }
 
 func (t *fetch) startAnew() {
+	t.ranges.stop()
 	t.version, t.have = "", 0
 	t.sums.reset()
 }
 
 // once makes one request and takes what it gives.
-func (t *fetch) once(ctx context.Context) error {
-	ctx, cancel := context.WithCancelCause(ctx)
+func (t *fetch) once(whole context.Context) error {
+	ctx, cancel := context.WithCancelCause(whole)
 	defer cancel(nil)
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, t.URL, nil)
 	if err != nil {
@@ -146,7 +149,11 @@ func (t *fetch) once(ctx context.Context) error {
 	}
 	idle := time.AfterFunc(t.Idle, func() { cancel(errIdle) })
 	defer idle.Stop()
-	err = t.take(resp.Body, idle)
+	body := &probe{ReadCloser: resp.Body}
+	if t.divisible(resp) {
+		body.slow = func() error { return t.divide(whole, req) }
+	}
+	err = t.take(body, idle)
 	if cause := context.Cause(ctx); err != nil && cause == errIdle {
 		return fmt.Errorf("nothing came for %v: %w", t.Idle, errIdle)
 	}
@@ -166,6 +173,7 @@ var (
 func (t *fetch) begin(resp *http.Response) error {
 	switch resp.StatusCode {
 	case http.StatusOK:
+		t.ranges.stop()
 		t.have, t.total = 0, t.Bytes
 		t.sums.reset()
 	case http.StatusPartialContent:
@@ -205,10 +213,19 @@ func (t *fetch) begin(resp *http.Response) error {
 }
 
 // take streams a body into the file.
-func (t *fetch) take(body io.Reader, idle *time.Timer) error {
+func (t *fetch) take(body *probe, idle *time.Timer) error {
 	buffer := make([]byte, 64<<10)
 	for {
-		n, err := body.Read(buffer)
+		if err := body.judge(); err != nil {
+			return err
+		}
+		room := t.beforeRange(buffer)
+		if len(room) == 0 {
+			idle.Stop()
+			body.Close()
+			return t.takeRanges(buffer)
+		}
+		n, err := body.Read(room)
 		idle.Reset(t.Idle)
 		if t.Limit > 0 && t.have+int64(n) > t.Limit {
 			return t.tooLarge()
@@ -231,7 +248,7 @@ func (t *fetch) take(body io.Reader, idle *time.Timer) error {
 func (t *fetch) tell() {
 	if t.Progress != nil && time.Since(t.told) >= time.Second {
 		t.told = time.Now()
-		t.Progress(t.have, t.total)
+		t.Progress(t.have+t.ranges.bytes(t.have), t.total)
 	}
 }
 

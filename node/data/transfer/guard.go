@@ -9,10 +9,10 @@ import (
 
 // client makes the HTTP client: what users' URLs may lead to, and what may come
 // back, is outbound's to know.
-func client(o Options) *http.Client {
+func client(o Options, http1 bool) *http.Client {
 	return outbound.New(outbound.Options{
 		Allow: o.Allow, AllowKey: o.AllowKey, AllowPrivate: o.AllowPrivate,
-		Redirects: 5,
-		Connect:   30 * time.Second, Headers: o.Headers,
+		Redirects: 5, HTTP1: http1,
+		Connect: 30 * time.Second, Headers: o.Headers,
 	})
 }

@@ -25,7 +25,7 @@ type file struct{ tree.SparseWriter }
 
 // Restart implements Part.
 func (f *file) Restart(string) error {
-	f.Offset = 0
+	f.Offset, f.Expanded = 0, false
 	return f.File.Truncate(0)
 }
 

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"starling/federation/outbound"
 	"starling/node/data/tree"
 )
@@ -44,6 +46,9 @@ type Stager struct {
 	Options
 	http    *http.Client
 	outages outages
+	// rangeClient gives each range a connection of its own, and rangeSlots bounds them.
+	rangeClient *http.Client
+	rangeSlots  *semaphore.Weighted
 }
 
 // New makes a Stager; Close ends its idle connections.
@@ -54,11 +59,17 @@ func New(o Options) *Stager {
 	o.Tries = cmp.Or(o.Tries, 6)
 	o.MinBackoff = cmp.Or(o.MinBackoff, 500*time.Millisecond)
 	o.MaxBackoff = cmp.Or(o.MaxBackoff, 30*time.Second)
-	return &Stager{Options: o, http: client(o), outages: outages{until: map[string]time.Time{}}}
+	return &Stager{
+		Options: o, http: client(o, false), outages: outages{until: map[string]time.Time{}},
+		rangeClient: client(o, true), rangeSlots: semaphore.NewWeighted(maxStreamsEach),
+	}
 }
 
 // Close ends idle connections.
-func (s *Stager) Close() { s.http.CloseIdleConnections() }
+func (s *Stager) Close() {
+	s.http.CloseIdleConnections()
+	s.rangeClient.CloseIdleConnections()
+}
 
 // Request is a file to fetch.
 type Request struct {

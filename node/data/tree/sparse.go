@@ -18,6 +18,8 @@ const holeSize = 4096
 type SparseWriter struct {
 	File   *os.File
 	Offset int64 // the end of the file
+	// Expanded says that the file has its final size already, and is a hole from Offset on.
+	Expanded bool
 }
 
 // Write implements io.Writer.
@@ -27,7 +29,7 @@ func (w *SparseWriter) Write(p []byte) (written int, err error) {
 		switch {
 		case !hole:
 			length, err = w.File.WriteAt(p[written:written+length], w.Offset)
-		case written+length == len(p):
+		case written+length == len(p) && !w.Expanded:
 			if err = w.File.Truncate(w.Offset + int64(length)); err != nil {
 				length = 0
 			}
@@ -88,7 +90,7 @@ func copySparse(ctx context.Context, to, from *os.File) error {
 		if size := min(end-begin, 256<<10); int64(len(buffer)) < size {
 			buffer = make([]byte, size)
 		}
-		if _, err := io.CopyBuffer(&SparseWriter{to, begin}, cancellable{ctx, io.NewSectionReader(from, begin, end-begin)}, buffer); err != nil {
+		if _, err := io.CopyBuffer(&SparseWriter{File: to, Offset: begin}, cancellable{ctx, io.NewSectionReader(from, begin, end-begin)}, buffer); err != nil {
 			return err
 		}
 		at = end
