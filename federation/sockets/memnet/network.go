@@ -1,5 +1,5 @@
 // Package memnet is a TCP and UDP network in memory, which tests cut, delay and pause. It waits only on channels and
-// timers, so it runs in the virtual time of testing/synctest. Writes never block.
+// timers, so it runs in the virtual time of testing/synctest. Writes block only with a Window.
 package memnet
 
 import (
@@ -20,6 +20,7 @@ type Network struct {
 	cuts      map[link]time.Time // since when
 	delays    map[link]time.Duration
 	paused    map[netip.Addr]bool
+	window    int // bytes
 }
 
 type link struct{ from, to netip.Addr }

@@ -46,6 +46,10 @@ type conn struct {
 	peer     *conn
 	dialed   link
 	timedOut bool
+
+	unread        int // bytes of the inbox
+	writeDeadline time.Time
+	room          chan struct{} // nil while no write waits
 }
 
 func (c *conn) LocalAddr() net.Addr  { return net.TCPAddrFromAddrPort(c.local) }
@@ -79,6 +83,8 @@ func (c *conn) take(p []byte) (int, error) {
 		return 0, io.EOF
 	}
 	n := copy(p, first.data)
+	c.unread -= n
+	c.peer.wakeWriter()
 	if first.data = first.data[n:]; len(first.data) == 0 {
 		c.inbox = c.inbox[1:]
 	}
@@ -87,6 +93,9 @@ func (c *conn) take(p []byte) (int, error) {
 
 func (c *conn) Write(p []byte) (int, error) {
 	defer c.lock()()
+	if err := c.awaitRoom(); err != nil {
+		return 0, c.failure("write", err)
+	}
 	c.expire()
 	switch {
 	case c.closed:
@@ -95,6 +104,7 @@ func (c *conn) Write(p []byte) (int, error) {
 		return 0, c.failure("write", syscall.EPIPE)
 	case len(p) > 0 && !c.peer.closed:
 		c.send(&c.peer.socket, p)
+		c.peer.unread += len(p)
 	}
 	return len(p), nil
 }
@@ -117,6 +127,8 @@ func (c *conn) close() {
 	}
 	c.closed, c.inbox = true, nil
 	c.wake()
+	c.wakeWriter()
+	c.peer.wakeWriter()
 	if c.host.killed && c.host.network.paused[c.host.addr] {
 		c.peer.inbox = nil // a stopped process would not have written it
 	}

@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -106,6 +107,8 @@ func (t *fetch) resumed(h http.Header) error {
 		err = errors.New("the server sent a different part of the file than requested")
 	case t.total > 0 && size != "*" && size != strconv.FormatInt(t.total, 10):
 		err = errors.New("the file has changed its size on the server")
+	case t.version != "" && cmp.Or(version(h), t.version) != t.version: // it ignores If-Range
+		err = errors.New("the file has changed on the server")
 	case t.version == "" && len(t.expected) == 0:
 		err = errNoChecksum
 	}
