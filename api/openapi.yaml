@@ -281,12 +281,25 @@ paths:
     post:
       tags: [sessions]
       operationId: copyStored
-      summary: Copy a file or a directory between two places of one node
+      summary: Copy a file or a directory between two places of one node, or a file from another node
       description: A long copy sends spaces before its answer, and reports a failure in the member error. It stops when the client goes.
+      requestBody:
+        description: Only for a file of another node, which this one fetches and verifies. The same request resumes it.
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [grant, bytes, sha256, modified]
+              properties:
+                grant: {type: string, description: "From POST /store-grants at the source's node, with this node as the copier."}
+                bytes: {type: integer, format: int64}
+                sha256: {type: string}
+                mode: {type: integer, description: The permission bits that the file gets.}
+                modified: {type: string, format: date-time}
       parameters:
         - {name: from, in: query, required: true, description: "The source, as starling://NODE/STORE/PATH.", schema: {type: string}}
-        - {name: to, in: query, required: true, description: "The name that it gets, at the same node. Missing directories are made.", schema: {type: string}}
-        - {name: node, in: query, description: "The node that has both; the one that is asked, unless it is said.", schema: {type: string}}
+        - {name: to, in: query, required: true, description: "The name that it gets. Missing directories are made.", schema: {type: string}}
+        - {name: node, in: query, description: "The node that has the target; the one that is asked, unless it is said.", schema: {type: string}}
         - {$ref: "#/components/parameters/Proposal"}
         - {name: contents, in: query, description: "The target directory keeps its own mode and time.", schema: {type: boolean, default: false}}
       responses:
@@ -324,6 +337,7 @@ paths:
       operationId: grantStores
       summary: Judge the places that a job names in this node's stores, and sign a grant for them
       description: Other nodes ask this before they make offers. Only the node that has the job can use the grant.
+      parameters: [{name: node, in: query, description: "The node that has the stores; the one that is asked, unless it is said.", schema: {type: string}}]
       requestBody:
         required: true
         content:
@@ -336,6 +350,7 @@ paths:
                 proposal: {type: string, description: The proposal that pays.}
                 job: {type: string, format: uuid, description: "Absent: the first job that uses the grant."}
                 runs: {type: boolean, description: The grant is for the runs of that job too.}
+                copier: {type: string, description: "Asks for a grant without a job: this node may read the places for an hour, for POST /store-copies."}
                 measure: {type: boolean, description: Look up the places that are read.}
                 places:
                   type: array

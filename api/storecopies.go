@@ -62,15 +62,23 @@ const copyHeartbeat = 5 * time.Second
 
 // copyStored answers POST /store-copies.
 func (s *Server) copyStored(v *web.Context) error {
+	if from, stored, err := ivoa.ParseStored(v.QueryParam("from")); stored && err == nil && from.Node != string(s.Node) && v.Request().ContentLength != 0 {
+		return s.pullStored(v, from)
+	}
 	q := v.Query(proxy.NodeParameter, "from", "to", "contents")
 	contents := q.Flag("contents")
 	from, to, err := s.openPlaces(v, q, filestore.ToRead)
 	if err != nil {
 		return err
 	}
+	return s.answerCopy(v, func() (wire.Copied, error) { return filestore.Copy(v.Request().Context(), from, to, contents) })
+}
+
+// answerCopy answers with the outcome of a copy, however long that takes.
+func (s *Server) answerCopy(v *web.Context, run func() (wire.Copied, error)) (err error) {
 	v.LiftWriteDeadline()
 	var done wire.Copied
-	begun := withHeartbeat(v, func() { done, err = filestore.Copy(v.Request().Context(), from, to, contents) })
+	begun := withHeartbeat(v, func() { done, err = run() })
 	v.LimitWrite()
 	switch {
 	case !begun && err != nil:

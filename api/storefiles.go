@@ -36,6 +36,7 @@ type Stores interface {
 	OpenDirectly(caller identity.Caller, at ivoa.Stored, want filestore.Access) (filestore.Store, error)
 	MayLeave(caller identity.Caller, from ivoa.Stored) error
 	Check(ctx context.Context, caller identity.Caller, r fanout.GrantRequest) (fanout.GrantAnswer, error)
+	Pull(ctx context.Context, from ivoa.Stored, grant string, to filestore.Store, u filestore.Upload) error
 	Overview(caller identity.Caller) ([]filestore.Summary, error)
 	ResultsOverview(caller identity.Caller) filestore.ResultsSummary
 }

@@ -38,6 +38,11 @@ func (c *Client) CopyAtSite(ctx context.Context, from, to ivoa.Stored, contents 
 	if err != nil {
 		return done, err
 	}
+	return c.readCopied(resp)
+}
+
+// readCopied waits for the end of a copy.
+func (c *Client) readCopied(resp *http.Response) (done wire.Copied, err error) {
 	defer resp.Body.Close()
 	if err := json.NewDecoder(io.LimitReader(resp.Body, 16<<20)).Decode(&done); err != nil {
 		return done, c.unreachable(err)

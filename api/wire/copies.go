@@ -1,5 +1,7 @@
 package wire
 
+import "time"
+
 // Copied is the answer to a copy between two places of one site.
 type Copied struct {
 	Files int64 `json:"files"`
@@ -11,6 +13,15 @@ type Copied struct {
 	Error string `json:"error,omitempty"`
 	// Unavailable says that the error is an outage, after which the same copy resumes.
 	Unavailable bool `json:"unavailable,omitzero"`
+}
+
+// PulledFile is a file that a node is to fetch from a store of another, with that one's grant.
+type PulledFile struct {
+	Grant    string    `json:"grant"`
+	Bytes    int64     `json:"bytes"`
+	SHA256   string    `json:"sha256"`
+	Mode     uint32    `json:"mode"` // permission bits
+	Modified time.Time `json:"modified"`
 }
 
 // OmittedFile is an entry that was not copied.

@@ -49,6 +49,8 @@ type GrantRequest struct {
 	// Job is zero while offers are made: each site mints its own id. Runs extends the grant to the job's runs.
 	Job  identity.UUID `json:"job,omitzero"`
 	Runs bool          `json:"runs,omitzero"`
+	// Copier asks for a grant without a job, with which that node reads the places for a user's copy.
+	Copier identity.NodeName `json:"copier,omitzero"`
 	// Measure asks whether the places to be read exist, and how large they are.
 	Measure bool    `json:"measure,omitzero"`
 	Places  []Place `json:"places"`

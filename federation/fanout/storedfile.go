@@ -23,7 +23,7 @@ const LendPath = "/peer/stored"
 // StoredFile is what lies in a store of another node, and for which session it is wanted. A
 // directory comes as a tar archive.
 type StoredFile struct {
-	Hold  string // of the session, in the record
+	Hold  string // of the session, in the record; "": for a copy, which the grant is for
 	Grant string
 	At    ivoa.Stored
 	// Version is that of which the rest is wanted, from the byte From on.

@@ -61,6 +61,9 @@ func (svc *Service) CheckAt(ctx context.Context, caller identity.Caller, node id
 
 // Check judges places in this node's stores, and signs a grant for those that the caller may use.
 func (svc *Service) Check(ctx context.Context, caller identity.Caller, r fanout.GrantRequest) (a fanout.GrantAnswer, err error) {
+	if r.Copier != "" {
+		return svc.grantCopy(caller, r)
+	}
 	ctx, cancel := context.WithTimeout(ctx, measureTimeout)
 	defer cancel()
 	caller.Charge(r.Proposal) // unless this site knows her as a member, she is an outsider

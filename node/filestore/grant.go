@@ -28,6 +28,8 @@ type grant struct {
 	Proposal string        `json:"proposal,omitzero"`
 	Job      identity.UUID `json:"job,omitzero"`
 	Runs     bool          `json:"runs,omitzero"`
+	// Copier is the only node that may use the grant, which is then no job's.
+	Copier identity.NodeName `json:"copier,omitzero"`
 
 	// These say who the signer took the user for. She is judged again at each use.
 	User       string   `json:"user"`
@@ -107,9 +109,11 @@ func Covers(signed string, places []fanout.Place) bool {
 	})
 }
 
-func (svc *Service) sign(g *grant) (string, error) {
+func (svc *Service) sign(g *grant) (string, error) { return svc.signFor(g, grantLifetime) }
+
+func (svc *Service) signFor(g *grant, lifetime time.Duration) (string, error) {
 	now := svc.node.Now()
-	g.Serial, g.Issuer, g.ExpiresAt = svc.node.Mint.New(now), string(svc.node.Name), jwt.NewNumericDate(now.Time().Add(grantLifetime))
+	g.Serial, g.Issuer, g.ExpiresAt = svc.node.Mint.New(now), string(svc.node.Name), jwt.NewNumericDate(now.Time().Add(lifetime))
 	return jwt.NewWithClaims(jwt.SigningMethodHS256, g).SignedString(svc.node.GrantKey[:])
 }
 

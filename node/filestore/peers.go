@@ -73,7 +73,7 @@ func (svc *Service) grantOf(ctx context.Context, pass Pass) (*grant, error) {
 		}
 	}
 	g, err := svc.verify(pass.Grant)
-	if owners := pass.Hold.Owners; err != nil || g.Owner != string(owners.User.ID) || g.Proposal != string(owners.Proposal.ID) {
+	if owners := pass.Hold.Owners; err != nil || g.Copier != "" || g.Owner != string(owners.User.ID) || g.Proposal != string(owners.Proposal.ID) {
 		return nil, fanout.ErrNoGrant
 	}
 	matches := g.Job == job

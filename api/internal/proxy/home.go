@@ -8,6 +8,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"starling/api/internal/web"
+	"starling/federation/fanout"
 	"starling/federation/identity"
 )
 
@@ -28,7 +29,7 @@ const (
 
 // forFiles reports whether a route is about the files that NodeParameter says where to find.
 func forFiles(route string) bool {
-	return route == HomePath || route == StoreFilesPath || route == StoresPath || route == CopiesPath || route == RenamesPath
+	return route == HomePath || route == StoreFilesPath || route == StoresPath || route == CopiesPath || route == RenamesPath || route == fanout.GrantRoute
 }
 
 // What may be said of them in a query.

@@ -22,6 +22,7 @@ type uploader struct {
 	from      *source
 	to        place.Place // what the source is called there
 	filesOnly bool
+	direct    direct
 
 	batch     []tree.Entry      // with their paths in the store
 	contents  map[string][]byte // of its files
@@ -155,6 +156,9 @@ func (u *uploader) sendLarge(ctx context.Context, files []tree.Entry) error {
 }
 
 func (u *uploader) sendFile(ctx context.Context, e tree.Entry) error {
+	if u.sendDirectly(ctx, e) {
+		return nil
+	}
 	file, err := u.from.open(ctx, e)
 	if err != nil {
 		return err

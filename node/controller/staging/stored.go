@@ -123,14 +123,20 @@ func (svc *Service) borrow(ctx context.Context, kept blob.File, of fanout.Stored
 	return err
 }
 
-// LendStored opens what is in a store for another node that has a session which names it. The error is for users.
+// LendStored opens what is in a store for another node that has a session which names it, or copies it for its user. The error is for users.
 func (svc *Service) LendStored(ctx context.Context, peer identity.NodeName, f fanout.StoredFile) (io.ReadSeekCloser, string, error) {
-	hold, err := svc.record.PendingHold(ctx, peer, f.Hold)
-	if err != nil {
-		return nil, "", errors.New(problem.Reason(err))
-	}
 	var file *filestore.Content
-	place, err := svc.stores.OpenForPeer(ctx, filestore.Pass{Hold: hold, Grant: f.Grant}, f.At.Store, filestore.ToRead)
+	var place *filestore.PeerStore
+	var err error
+	if f.Hold == "" {
+		place, err = svc.stores.OpenForCopier(peer, f.Grant, f.At.Store)
+	} else {
+		hold, unheld := svc.record.PendingHold(ctx, peer, f.Hold)
+		if unheld != nil {
+			return nil, "", errors.New(problem.Reason(unheld))
+		}
+		place, err = svc.stores.OpenForPeer(ctx, filestore.Pass{Hold: hold, Grant: f.Grant}, f.At.Store, filestore.ToRead)
+	}
 	if err == nil {
 		file, err = place.Read(ctx, f.At.Path)
 	}

@@ -1,0 +1,39 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+
+	"starling/api/ivoa"
+	"starling/api/wire"
+	"starling/node/data/tree"
+)
+
+// GrantCopy asks the node of a place for a grant, with which another node can read there for an hour.
+func (c *Client) GrantCopy(ctx context.Context, from ivoa.Stored, copier string) (string, error) {
+	body, err := json.Marshal(map[string]any{"owner": "", "copier": copier, "places": []map[string]string{{"location": from.Location(), "use": "read"}}})
+	if err != nil {
+		return "", err
+	}
+	var answer struct{ Grant string }
+	err = c.read(ctx, call{method: http.MethodPost, path: "/store-grants", query: nodeQuery(from.Node), media: "application/json", body: body}, &answer)
+	return answer.Grant, err
+}
+
+// Pull is SendLarge for a file that the target's node fetches from another node itself. It has no timeout.
+func (c *Client) Pull(ctx context.Context, from, to ivoa.Stored, e tree.Entry, grant string) error {
+	body, err := json.Marshal(wire.PulledFile{Grant: grant, Bytes: e.Size, SHA256: e.SHA256, Mode: uint32(e.Mode.Perm()), Modified: e.Modified})
+	if err != nil {
+		return err
+	}
+	what := call{method: http.MethodPost, path: "/store-copies", query: nodeQuery(to.Node), media: "application/json", body: body}
+	what.query.Set("from", from.Location())
+	what.query.Set("to", to.Location())
+	resp, err := c.open(ctx, what)
+	if err != nil {
+		return err
+	}
+	_, err = c.readCopied(resp)
+	return err
+}
