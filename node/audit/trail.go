@@ -60,7 +60,7 @@ const (
 	ActionDrain    Action = "drain"    // and resume
 	ActionReadAll  Action = "read-all" // what only those may read who see everything
 
-	ActionStageIn  Action = "stage-in"  // another node reads a store for a job
+	ActionStageIn  Action = "stage-in"  // another node reads a store for a job, or for a copy
 	ActionStageOut Action = "stage-out" // or writes to it
 
 	ActionDispute   Action = "dispute" // or answer one

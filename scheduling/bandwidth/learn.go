@@ -60,13 +60,18 @@ type Change struct {
 }
 
 // Learn returns the model that knows of a staging, and what that changes. One that
-// says nothing (too small, of no time, of no known source) changes nothing.
+// says nothing (too small or short, of no time, of no known source) changes nothing.
 func (m *Model) Learn(s Staging) (*Model, Change, bool) {
 	if s.Bytes < tiny || s.Bytes > maxBytes || s.Took <= 0 || s.Took > maxSpan || !goodName(s.Source) {
 		return m, Change{}, false
 	}
 	expected := m.Rate(s.Source)
 	seen := Rate(float64(s.Bytes) / float64(s.Took) * float64(scheduling.Second))
+	// A short staging is mostly round trips and TCP's slow start, for which an estimate has its start. If that has
+	// covered it, the link may well be as fast as expected.
+	if seen < expected && s.Took < 2*m.start && s.Took <= m.start+spanOf(s.Bytes, expected) {
+		return m, Change{}, false
+	}
 	seen = min(max(seen, expected/surprise, MinRate), expected*surprise, MaxRate)
 
 	l, before := m.learned[s.Source]

@@ -181,3 +181,18 @@ func TestWhatIsConfiguredOtherwiseIsLearnedAnew(t *testing.T) {
 	assert.Equal(t, []string{"JPSRC_STORM"}, forgotten)
 	assert.EqualValues(t, gb, m.Rate("JPSRC_STORM"))
 }
+
+// At 300 ms a transfer takes three seconds to reach its link's rate.
+func TestSmallFilesDoNotMakeALinkSeemSlow(t *testing.T) {
+	for _, rate := range []Rate{2e6, 10e6, 50e6, 400e6} {
+		took := func(bytes int64) scheduling.Span { return 3*scheduling.Second + spanOf(bytes, rate) }
+		m := New(Default())
+		for _, bytes := range []int64{2e9, 5e6, 8e6, 20e6, 5e6, 50e6, 5e6, 10e6} {
+			m, _, _ = m.Learn(Staging{Source: "far", Bytes: bytes, Took: took(bytes)})
+		}
+		for _, bytes := range []int64{5e6, 200e6, 20e9} {
+			estimate := m.Estimate([]Item{{Bytes: bytes, Sources: []string{"far"}}}).Span
+			assert.InDelta(t, 0, math.Log2(float64(estimate)/float64(took(bytes))), 1, "%d bytes at %v a second", bytes, rate)
+		}
+	}
+}

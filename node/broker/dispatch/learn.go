@@ -1,7 +1,10 @@
 package dispatch
 
 import (
+	"time"
+
 	"starling/api/despatch"
+	"starling/api/ivoa"
 	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/store"
@@ -33,6 +36,9 @@ func (a *Attempt) learn(tx *engine.Tx, s *store.Session, u despatch.Update, at s
 		return nil
 	}
 	staging := s.Staging[n-1]
+	if holder := ivoa.HolderOf(staging.Location); holder != "" && holder != string(a.svc.Name) {
+		return nil // the file may have been here before: see LearnTransfer
+	}
 	bytes := staged(staging.Bytes, u.Bytes)
 	if len(staging.Files) > 0 { // the bytes may be those of one file
 		bytes = max(u.Bytes, 0)
@@ -49,6 +55,18 @@ func (a *Attempt) learn(tx *engine.Tx, s *store.Session, u despatch.Update, at s
 	}
 	a.svc.state(tx).transfers = next
 	return []bandwidth.Change{change}
+}
+
+// LearnTransfer learns from the time that this node took to fetch so many bytes from another.
+func (svc *Service) LearnTransfer(from string, bytes int64, took time.Duration) {
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		next, change, learned := svc.state(tx).transfers.Learn(bandwidth.Staging{Source: from, Bytes: bytes, Took: scheduling.SpanOf(took), At: tx.Now()})
+		if !learned || svc.Engine.Writable() != nil {
+			return
+		}
+		svc.state(tx).transfers = next
+		tx.Store(func(disk *store.Tx) error { return putLearned(disk, []bandwidth.Change{change}) })
+	})
 }
 
 // staged is how much has come: what the executor reports, or where it says nothing

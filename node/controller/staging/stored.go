@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"time"
 
 	"starling/api/ivoa"
 	"starling/federation/fanout"
@@ -111,6 +112,7 @@ func (svc *Service) openStored(ctx context.Context, s *store.Session, at ivoa.St
 // borrow gets a version of a file, from where an earlier transfer ended.
 func (svc *Service) borrow(ctx context.Context, kept blob.File, of fanout.StoredFile, bytes int64) error {
 	of.From = svc.begun(kept)
+	began := time.Now()
 	body, err := svc.node.Network.StoredFile(ctx, of)
 	if err != nil {
 		return err
@@ -119,6 +121,9 @@ func (svc *Service) borrow(ctx context.Context, kept blob.File, of fanout.Stored
 	have, err := svc.node.UserFiles.Put(kept, blob.Piece{Offset: of.From, Body: body, Bytes: bytes, Whole: true, Limit: math.MaxInt64})
 	if err == nil && have < bytes {
 		err = fmt.Errorf("%d of %d bytes came", have, bytes)
+	}
+	if err == nil {
+		svc.dispatch.LearnTransfer(of.At.Node, bytes-of.From, time.Since(began))
 	}
 	return err
 }

@@ -176,7 +176,7 @@ func (svc *Service) begun(file blob.File) int64 {
 
 // fetch gets an upload from another node, from where an earlier transfer ended.
 func (svc *Service) fetch(ctx context.Context, file blob.File, node identity.NodeName, f ivoa.SentFile, hold string) error {
-	from := svc.begun(file)
+	from, began := svc.begun(file), time.Now()
 	body, total, err := svc.node.Network.SentFile(ctx, node, fanout.SentFile{Hold: hold, SHA256: f.SHA256, From: from})
 	if err != nil {
 		return err
@@ -185,6 +185,9 @@ func (svc *Service) fetch(ctx context.Context, file blob.File, node identity.Nod
 	have, err := svc.node.UserFiles.Put(file, blob.Piece{Offset: from, Body: body, Bytes: total, SHA256: f.SHA256, Limit: math.MaxInt64})
 	if err == nil && have < total {
 		err = fmt.Errorf("%d of %d bytes came", have, total)
+	}
+	if err == nil {
+		svc.dispatch.LearnTransfer(string(node), total-from, time.Since(began))
 	}
 	return err
 }

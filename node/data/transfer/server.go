@@ -114,6 +114,8 @@ func (s *Server) find(r *http.Request, key bodyKey) *sharedBody {
 		case <-news:
 		case <-late.C:
 			return nil
+		case <-r.Context().Done():
+			return nil
 		}
 	}
 }
