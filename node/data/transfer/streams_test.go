@@ -172,6 +172,7 @@ func TestStreamsHaveConnectionsOfTheirOwnBesideHTTP2(t *testing.T) {
 			time.Sleep(2 * nearby) // the distance
 		} else if r.Method == http.MethodGet {
 			joined.Done()
+			joined.Wait() // or a stream that has ended would hand its connection to the next
 		}
 		inner.ServeHTTP(w, r)
 	}))
