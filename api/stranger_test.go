@@ -88,6 +88,7 @@ var sent = map[string]string{
 	"PUT /history/{ref}/files":                            "hacked",
 	"PUT /uploads/{sha256}":                               "hacked",
 	"POST /store-grants":                                  `{"owner": "alice", "places": []}`,
+	"POST /store-copies":                                  `{"grant": "hacked", "bytes": 1, "sha256": "", "modified": "2026-11-22T12:00:00Z"}`,
 	"PUT /stores/{store}/files/{name}":                    "hacked",
 	"POST /stores/{store}/files/{name}":                   "hacked",
 	"PUT /home/{name}":                                    "hacked",
