@@ -1,8 +1,10 @@
 package blob
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
 	"os"
 	"time"
@@ -58,13 +60,18 @@ func (s *Store) Put(f File, p Piece) (have int64, err error) {
 		return 0, err
 	}
 	defer out.Close()
+	var sum hash.Hash // of a file that comes in one piece, and so needn't be read again
+	if have == 0 && p.Offset == 0 {
+		sum = sha256.New()
+		p.Body = io.TeeReader(p.Body, sum)
+	}
 	if have, err = s.write(f, out, have, p); err != nil {
 		return have, err
 	}
 	if p.SHA256 == "" && !p.Whole || have < p.Bytes {
 		return have, nil
 	}
-	return have, s.seal(f, out, have, p)
+	return have, s.seal(f, out, have, p, sum)
 }
 
 // begin makes sure that one piece of a file is written at a time.

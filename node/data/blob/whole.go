@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
 	"os"
 	"path/filepath"
@@ -37,13 +38,15 @@ func (s *Store) wholePath(f File, sum string) string {
 func Checksum(text string) bool { return tree.IsChecksum(text) }
 
 // seal compares a file with what its sender said of it. One that differs is
-// removed: no part of it can be trusted.
-func (s *Store) seal(f File, out *os.File, have int64, p Piece) error {
-	hash := sha256.New()
-	if _, err := io.Copy(hash, io.NewSectionReader(out, 0, have)); err != nil {
-		return err
+// removed: no part of it can be trusted. Content is its SHA-256, or nil if that must be read.
+func (s *Store) seal(f File, out *os.File, have int64, p Piece, content hash.Hash) error {
+	if content == nil {
+		content = sha256.New()
+		if _, err := io.Copy(content, io.NewSectionReader(out, 0, have)); err != nil {
+			return err
+		}
 	}
-	sum := hex.EncodeToString(hash.Sum(nil))
+	sum := hex.EncodeToString(content.Sum(nil))
 	if p.Whole {
 		p.SHA256 = sum
 	}
