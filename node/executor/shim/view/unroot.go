@@ -95,7 +95,7 @@ func openUserNamespace(id int, bwrap string) (int, error) {
 		},
 	})
 	if err != nil {
-		return 0, err
+		return -1, err
 	}
 	_ = syscall.Kill(pid, syscall.SIGKILL) // saves the time that it takes to load its libraries
 	defer syscall.Wait4(pid, nil, 0, nil)
