@@ -1,7 +1,6 @@
 package files
 
 import (
-	"bytes"
 	"context"
 	"io"
 
@@ -11,33 +10,23 @@ import (
 )
 
 // copyAll copies the sources, and gives report the outcome of each in their order, until that fails. Small files go
-// many at a time, since each waits a round trip or two. The others wait for their turn.
+// many at a time, since each waits a round trip or two. The others wait for their turn, and so do those that
+// fail: on a busy link, a user gets few transfers at a time.
 func (k *copier) copyAll(ctx context.Context, sources []*source, to target, report func(*source, error) error) error {
-	type outcome struct {
-		notes    bytes.Buffer
-		failures int
-		err      error
-	}
 	independent := to.directory && areDistinctFiles(sources)
-	return client.InOrder(ctx, sources, client.JobsAtOnce, func(ctx context.Context, from *source) *outcome {
+	return client.InOrder(ctx, sources, client.JobsAtOnce, func(ctx context.Context, from *source) (copied bool) {
 		if !independent || from.bytes > tree.MaxPacked {
-			return nil
+			return false
 		}
-		o := new(outcome)
-		own := &copier{app: k.app.WithNotes(&o.notes, 0), client: k.client, written: map[string]bool{}, line: display.NewProgress(io.Discard, false, 0)}
-		o.err = own.copy(ctx, from, to)
-		o.failures = own.failures
-		return o
-	}, func(from *source, o *outcome) error {
-		if o == nil {
+		own := &copier{app: k.app.WithNotes(io.Discard, 0), client: k.client, written: map[string]bool{}, line: display.NewProgress(io.Discard, false, 0)}
+		early := *from // copy keeps its state there
+		return own.copy(ctx, &early, to) == nil && own.failures == 0
+	}, func(from *source, copied bool) error {
+		if !copied {
 			return report(from, k.copy(ctx, from, to))
 		}
-		if k.failures += o.failures; o.failures > 0 && k.failures <= maxSaid {
-			k.line.Clear()
-			_, _ = o.notes.WriteTo(k.app.Err) // nobody is left to tell
-		}
 		k.line.Show("copied " + from.label)
-		return report(from, o.err)
+		return report(from, nil)
 	})
 }
 

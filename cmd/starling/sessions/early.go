@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 
+	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
 )
 
@@ -18,6 +19,10 @@ const (
 )
 
 var errNotEarly = errors.New("it waits for its turn")
+
+// needsItsTurn reports whether early work must be done again. It may have failed only beside the others: on a busy link,
+// a user gets few transfers at a time.
+func needsItsTurn(err error) bool { return err != nil && !client.NotFound(err) }
 
 // earlyWork is the outcome of something that was tried before its turn.
 type earlyWork struct {
@@ -34,7 +39,7 @@ func tryEarly(a *cli.App, work func(*cli.App) error) *earlyWork {
 
 // finish reports on the work, or does it now.
 func (e *earlyWork) finish(a *cli.App, now func() error) error {
-	if errors.Is(e.err, errNotEarly) {
+	if needsItsTurn(e.err) {
 		return now()
 	}
 	_, _ = e.notes.WriteTo(a.Err) // nobody is left to tell
@@ -62,9 +67,9 @@ func (o *earlyOutput) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// copyTo writes the content, and returns the error that it ended with. If it was too long, it is read again.
+// copyTo writes the content, and returns the error that it ended with. If it was too long or has failed, it is read again.
 func (o *earlyOutput) copyTo(w io.Writer, read func(io.Writer) error) error {
-	if errors.Is(o.err, errNotEarly) {
+	if needsItsTurn(o.err) {
 		return read(w)
 	}
 	if _, err := w.Write(o.content); err != nil {
