@@ -91,7 +91,7 @@ export const rowsType = "application/vnd.starling.rows+json";
 
 // Small requests go so many at a time, since each waits a round trip. Without HTTP/2, a browser has only six
 // connections to a node.
-const smallAtOnce = location.protocol === "https:" ? 24 : 4;
+export const smallAtOnce = location.protocol === "https:" ? 24 : 4;
 
 // inParallel does something with each item, some at a time.
 export async function inParallel(items, does, atOnce = smallAtOnce) {

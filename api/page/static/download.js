@@ -1,7 +1,7 @@
 // "Download all": the files of a job, or of all runs of an array, as one tar archive. The node passes
 // each request on to the site that has the file. What can't be fetched is named, also in the archive.
 
-import { ask, get, inParallel, Lost, pathBelow } from "./api.js";
+import { ask, get, inParallel, smallAtOnce, Lost, pathBelow } from "./api.js";
 import { act, bar, el, fill, saveAs } from "./dom.js";
 import { Runs } from "./runs.js";
 import { end, entry } from "./tar.js";
@@ -142,7 +142,8 @@ async function write(session, archive, to, progress) {
     progress(written.bytes / total, `${size(written.bytes)} of ${size(total)}`);
   };
   const small = 2 ** 20; // each file is in memory until it is written
-  await inParallel(archive.files.filter((file) => file.bytes <= small), add);
+  const atOnce = Math.min(smallAtOnce, 8); // the transfers that a user still gets when a link between nodes is busy
+  await inParallel(archive.files.filter((file) => file.bytes <= small), add, atOnce);
   await inParallel(archive.files.filter((file) => file.bytes > small), add, 4);
   // Links come last, so that no file is unpacked through one.
   for (const other of archive.others) await to.writer.write(archive.entry(other));

@@ -23,7 +23,7 @@ const (
 	runsPerSubmission = 16
 	// slowRound is how long submissions must take for an array to make all at once that the queues have room for.
 	// Between continents they take over half a second.
-	slowRound = 50 * time.Millisecond
+	slowRound = 100 * time.Millisecond
 	// maxSubmitting bounds the submissions of all arrays together. Each takes at most half of what the others leave.
 	maxSubmitting = 2 * fanout.CallsAtOnce
 )
@@ -81,7 +81,7 @@ func (svc *Service) submitRound(s *store.Session, room int, next func(limit int)
 	round.Wait()
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		t := svc.stateOf(tx, s)
-		t.slow = int(made.Load()) == len(positions) && time.Since(began) >= slowRound
+		t.slow = svc.Network != nil && int(made.Load()) == len(positions) && time.Since(began) >= slowRound
 		if made.Load() > 0 && len(positions) > 1 { // any that were refused may only have been in each other's way
 			t.pausedUntil = 0
 		}
