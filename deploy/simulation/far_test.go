@@ -3,12 +3,16 @@ package simulation
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/api/client"
+	"starling/api/submit"
 	"starling/node/config"
 )
 
@@ -114,4 +118,25 @@ func TestPromise23JobsLeaveASiteManyAtATime(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestPromise9ARequestWhoseSiteIsLostForGoodGetsAFinalAnswer(t *testing.T) {
+	simulateFar(t, 4, func(t *testing.T, f *federation) {
+		direct := func() client.Response {
+			const request = `{"executable": {"kind": "urn:starling:executable:process-1.0", "command": ["sim", "unsure", "1m"]}}`
+			header := http.Header{"Idempotency-Key": {"once"}, submit.SiteHeader: {"b"}}
+			answer, _ := f.a.api(f.a.token(alice)).Do(t.Context(), http.MethodPost, "/direct", header, []byte(request)) // the status says it
+			return answer
+		}
+		f.a.submit(alice, "--site b -- sim warm 1s")
+		var failing sync.WaitGroup
+		failing.Go(func() { time.Sleep(farTrip + farTrip/4); f.b.powerOff() }) // while the acceptance is on its way
+		assert.Equal(t, http.StatusServiceUnavailable, direct().Status)
+		failing.Wait()
+		f.eventually("b to be removed", func() bool { return f.a.try(operator, "nodes remove b").status == 0 })
+		f.settle()
+		answer := direct()
+		assert.Equal(t, http.StatusConflict, answer.Status)
+		assert.Contains(t, string(answer.Body), "was taken out of the federation")
+	})
 }

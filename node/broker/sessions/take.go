@@ -3,8 +3,10 @@ package sessions
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
+	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
@@ -122,6 +124,11 @@ func (svc *Service) takeAgain(ctx context.Context, caller identity.Caller, id id
 		return nil, gone
 	}
 	node := svc.Locate(ctx, id).Node
+	made := func(site accounting.NodeName) bool { return identity.NodeName(site).Tag() == id.Owner() }
+	if node == "" && svc.InSync() && !slices.ContainsFunc(svc.Record.Sites(), made) { // it will never answer, and may have run the job
+		return nil, problem.New(problem.CodeConflict, "this Idempotency-Key was used for job %s, whose site was taken out of the federation "+
+			"before it said whether it had accepted the job; submit it again with another key", id)
+	}
 	if node == "" {
 		return nil, gone
 	}
