@@ -129,7 +129,7 @@ func TestANodeHasOnlySoManyQuestionsAtOnce(t *testing.T) {
 		began := time.Now()
 		answers := p.Ask(t.Context(), alice, question(), []identity.NodeName{"a"})
 		assert.Zero(t, time.Since(began))
-		assert.ErrorContains(t, answers[0].Err, "256 pending requests")
+		assert.ErrorContains(t, answers[0].Err, "384 pending requests")
 		all.Wait()
 
 		// From now on one at a time finds out whether it answers again.

@@ -150,7 +150,7 @@ func TestOneNodeHasABoundedNumberOfConnections(t *testing.T) {
 		last = conn
 	}
 	_, err := a.Stream().Dial("b", b.Addr(), soon)
-	w.refused(err, ReasonBusy, "a has 256 connections to b already")
+	w.refused(err, ReasonBusy, "a has 384 connections to b already")
 	c := w.port("c", "f")
 	_, err = c.Stream().Dial("b", b.Addr(), soon)
 	assert.NoError(t, err, "another node's are its own")
