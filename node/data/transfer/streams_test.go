@@ -356,3 +356,22 @@ func TestAJoinerKeepsFewPartsWhileOneIsLate(t *testing.T) {
 		assert.Len(t, got, 10*partsAhead+1)
 	})
 }
+
+// To a proxy, the request of an upload in parts is complete at once, and its answer is late.
+func TestAnUploadThatOutlastsAProxysPatienceUsesOneConnectionNext(t *testing.T) {
+	file := noise(minSplit)
+	overLink(t, far, func() http.Handler {
+		inner := partsServer(file)()
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Header.Get(bodyHeader) != "" {
+				http.Error(w, "the upstream is silent", http.StatusGatewayTimeout)
+				return
+			}
+			inner.ServeHTTP(w, r)
+		})
+	}, func(t *testing.T, l *link) {
+		_, err := l.call(http.MethodPut, "/", bytes.NewReader(file))
+		require.ErrorIs(t, err, errPartsLost)
+		l.bothWays(file) // a sender asks how much has arrived before it resumes
+	})
+}

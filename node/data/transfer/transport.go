@@ -225,7 +225,8 @@ func (t *Transport) upload(r *http.Request, n int) (*http.Response, error) {
 	body := resp.Body
 	resp.Body = joinedBody{body, func() { body.Close(); endRequest(nil) }}
 	failure := resp.Header.Get(failureHeader)
-	if failure == failedToConnect {
+	// A proxy's timeout for the answer runs from the start of such an upload, and would end the next one as well.
+	if failure == failedToConnect || resp.StatusCode >= http.StatusBadRequest && resp.Header.Get(acceptHeader) == "" {
 		t.with(r, func(h *host) { h.unsplitUntil = time.Now().Add(unsplitFor) })
 	}
 	// A node that was replaced by an older release since its last answer has seen an empty body.
