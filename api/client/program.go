@@ -7,6 +7,8 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"strings"
+
+	"starling/federation/outbound"
 )
 
 // aloneHeader tells a node that pages are shown at an origin of their own.
@@ -35,7 +37,8 @@ func (c *Client) Program(session, connector string) (http.Handler, error) {
 		return nil, err
 	}
 	return &httputil.ReverseProxy{
-		Transport:     c.http.Transport,
+		// Without parts: an older node would pass their headers on to the job's node, and then drop the further streams.
+		Transport:     outbound.Patient{Next: c.transport, Longest: busyPatience},
 		FlushInterval: -1,
 		Rewrite: func(r *httputil.ProxyRequest) {
 			at := *r.In.URL
