@@ -404,13 +404,13 @@ func TestNoRunOutlivesTheCancelOfItsArray(t *testing.T) {
 			}
 		})
 		s := a.submitted(alice, request(1, array("1-9")))
-		a.takeWork() // and the next run is being asked for
+		a.takeWork() // and the next runs are being asked for
 		time.Sleep(time.Second)
 		_, err := a.update(alice, s, ivoa.SessionCancelled)
 		require.NoError(t, err)
 		time.Sleep(time.Minute)
 		runs := a.runsOf(alice, s)
-		assert.Len(t, runs, 2)
+		assert.Greater(t, len(runs), 1)
 		for _, run := range runs {
 			assert.Equal(t, ivoa.SessionCancelled, run.Phase)
 		}

@@ -225,9 +225,9 @@ func TestPromise8HostsOfUsersURLsAreNotTold(t *testing.T) {
 			c.Bandwidths = []config.Link{{From: "archive.example", Bandwidth: 1e6}}
 		}))
 		for _, replica := range []ivoa.SkaoReplica{at("JPSRC_STORM", "https://alices-other.example/x"), at("", "https://alices-secret.example/x"), at("", "https://archive.example/x"), at("FAR", "https://far.example/x")} {
-			w.accepted(alice, request(1, lake(10e6, replica)))
+			w.accepted(alice, request(1, lake(100e6, replica)))
 			d := w.takeWork()
-			w.stages(d, "stage-1", 2*time.Second, 10e6)
+			w.stages(d, "stage-1", 20*time.Second, 100e6)
 			w.finish(d)
 		}
 		w.crash()

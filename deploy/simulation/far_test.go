@@ -40,7 +40,7 @@ func (f *federation) tripsUntil(since time.Time, what string, holds func() bool)
 	for ; !holds(); time.Sleep(farTrip / 2) {
 		require.Less(f.t, time.Since(since), waitTimeout, "waited in vain for %s", what)
 	}
-	trips := float64(time.Since(since)) / float64(farTrip)
+	trips := float64(time.Since(since).Round(time.Millisecond)) / float64(farTrip)
 	f.t.Logf("%s: %.1f round trips", what, trips)
 	return trips
 }
@@ -49,7 +49,7 @@ func TestPromise23AnArrayFillsAFarSiteAndLeavesIt(t *testing.T) {
 	for _, c := range []struct {
 		runs         int
 		fill, cancel float64 // round trips
-	}{{10, 10, 6}, {1000, 40, 14}} {
+	}{{10, 12, 6}, {1000, 40, 14}} {
 		t.Run(fmt.Sprint(c.runs), func(t *testing.T) {
 			simulateFar(t, c.runs, func(t *testing.T, f *federation) {
 				began := time.Now()

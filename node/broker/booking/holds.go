@@ -114,7 +114,7 @@ func (p *Pool) hold(tx *engine.Tx, set *store.OfferSet, share float64, alternati
 		lifted = append(lifted, own)
 		if err = p.Timeline.Hold(group, share, alternatives...); err == nil {
 			_ = p.Timeline.DropGroup(group)
-			return p.holdTogether(tx, group, alternatives, lifted)
+			return p.holdTogether(tx, set, alternatives, lifted)
 		}
 	}
 	for _, own := range lifted {
@@ -124,20 +124,26 @@ func (p *Pool) hold(tx *engine.Tx, set *store.OfferSet, share float64, alternati
 }
 
 // holdTogether holds alternatives as one group with others of their user: the newest, where
-// there are more than a group has.
-func (p *Pool) holdTogether(tx *engine.Tx, group scheduling.EntryID, all []scheduling.Alternative, others []ownGroup) error {
+// there are more than a group has. Automatic offers push out only their own kind.
+func (p *Pool) holdTogether(tx *engine.Tx, set *store.OfferSet, all []scheduling.Alternative, others []ownGroup) error {
 	for _, own := range slices.Backward(others) {
 		if len(all)+len(own.alternatives) <= scheduling.MaxAlternatives {
 			all = append(all, own.alternatives...)
 			continue
 		}
 		for _, a := range own.alternatives {
-			if s := tx.Session(identity.UUID(a.ID)); s != nil { // else it went with another of its set
-				p.svc.Withdraw(tx, p.svc.state(tx).sets[s.OfferSet], p, tooMany)
+			s := tx.Session(identity.UUID(a.ID))
+			if s == nil { // it went with another of its set
+				continue
+			}
+			if older := p.svc.state(tx).sets[s.OfferSet]; set.Automatic && !older.Automatic && len(all) < scheduling.MaxAlternatives {
+				all = append(all, a)
+			} else {
+				p.svc.Withdraw(tx, older, p, tooMany)
 			}
 		}
 	}
-	return p.Timeline.Hold(group, 0, all...)
+	return p.Timeline.Hold(store.EntryID(set.ID), 0, all...)
 }
 
 // overlaps reports whether a group takes anything at a time at which alternatives do.
@@ -180,25 +186,22 @@ func (p *Pool) ownGroups(tx *engine.Tx, user string) (groups []ownGroup) {
 	return groups
 }
 
-// OwnGroups names the offers among which a user may still choose, in all pools. A group with an automatic offer is
-// about to be booked: if it counted, all runs that are submitted together would be offered the same cores.
+// OwnGroups names what is held for a user, in all pools.
 func (svc *Service) OwnGroups(tx *engine.Tx, user string) (groups []scheduling.EntryID) {
-	automatic := map[scheduling.EntryID]bool{}
+	named := map[scheduling.EntryID]bool{}
 	for _, set := range svc.state(tx).open[user] {
 		for _, id := range set.Offers {
 			s := tx.Session(id)
 			if s == nil {
 				continue
 			}
-			if group, _, held := svc.state(tx).pools[s.Plan.Pool].Timeline.Group(store.EntryID(id)); held {
-				was, named := automatic[group]
-				if automatic[group] = was || set.Automatic; !named {
-					groups = append(groups, group)
-				}
+			if group, _, held := svc.state(tx).pools[s.Plan.Pool].Timeline.Group(store.EntryID(id)); held && !named[group] {
+				named[group] = true
+				groups = append(groups, group)
 			}
 		}
 	}
-	return slices.DeleteFunc(groups, func(group scheduling.EntryID) bool { return automatic[group] })
+	return groups
 }
 
 // SharesRoom reports whether an offer is held together with some of another set.
@@ -231,7 +234,9 @@ func (p *Pool) HoldRest(tx *engine.Tx, user string, accepted *store.OfferSet) {
 			continue
 		}
 		for _, s := range lost {
-			if !p.holdLater(tx, s, "you have accepted another offer first: this one now starts at {start}") {
+			// A run that was to start at once may still do so at another site.
+			elsewhere := set.Automatic && s.Plan.Start <= tx.Now().Add(scheduling.Soon)
+			if elsewhere || !p.holdLater(tx, s, "you have accepted another offer first: this one now starts at {start}") {
 				p.svc.withdraw(tx, s, "you have accepted another offer, and there is no room for both; ask again")
 			}
 		}
