@@ -104,6 +104,15 @@ func (f *federation) keepDistance(ctx context.Context) error {
 	return f.wan.Connect(nodes)
 }
 
+// dropDistance brings the nodes near each other.
+func (f *federation) dropDistance() error {
+	wan := f.wan
+	if f.wan = nil; wan == nil {
+		return nil
+	}
+	return wan.Close()
+}
+
 // mountSmallDisk has a directory be a file system that is soon full.
 func mountSmallDisk(dir string) error {
 	var owner syscall.Stat_t
@@ -121,10 +130,7 @@ func mountSmallDisk(dir string) error {
 func (f *federation) end(ctx context.Context, keep bool) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	var errs []error
-	if f.wan != nil {
-		errs = append(errs, f.wan.Close())
-	}
+	errs := []error{f.dropDistance()}
 	if f.Cluster != nil {
 		for _, s := range f.Sites {
 			_ = s.Node.Unpause(ctx) // or it couldn't be ended

@@ -129,6 +129,9 @@ func (f *federation) verify(ctx context.Context, say func(string, ...any)) error
 	if err != nil {
 		return err
 	}
+	if err := f.dropDistance(); err != nil { // the check makes thousands of requests, one after the other
+		return err
+	}
 	found, err := check.Promises(ctx, f.asUsersSeeThem(), record, f.cuts...)
 	if err != nil {
 		return err
