@@ -28,6 +28,7 @@ const (
 type farRow struct {
 	name, line string
 	large      bool   // it moves farBytes
+	quick      bool   // the median of several turns counts
 	after      string // is not timed
 }
 
@@ -36,13 +37,13 @@ func farRows() []farRow {
 	return []farRow{
 		{name: "1,000 short runs, asked at their site", line: `at $B run` + array},
 		{name: "the same, asked at a far one", line: `at $A run --name far` + array},
-		{name: "files --all of those", line: `at $A files far --all --download out`},
+		{name: "files --all of those", line: `at $A files far --download out`},
 		{name: "--each of 300 files, from a far laptop", line: `at $FAR run --detach --name each --site a --array %1 --each 'small/*' -- sleep 600`, after: `at $A cancel each`},
-		{name: "run -- echo, at a far site", line: `at $A run --name echo --site b -- echo hello`},
-		{name: "run -- echo, from a far laptop", line: `at $FAR run --site a -- echo hello`},
-		{name: "logs NAME of a far job", line: `at $A logs echo`},
+		{name: "run -- echo, at a far site", quick: true, line: `at $A run --name echo --site b -- echo hello`},
+		{name: "run -- echo, from a far laptop", quick: true, line: `at $FAR run --site a -- echo hello`},
+		{name: "logs NAME of a far job", quick: true, line: `at $A logs echo`},
 		{name: "2 GB by eight curl", large: true, line: fmt.Sprintf(`seq 0 7 | xargs -P8 -I@ sh -c \
-			'curl -sSf --http1.1 -o out/@ -r $((@*%[1]d))-$((@*%[1]d+%[1]d-1)) $FAR/home/large'`, farBytes/8), after: `rm out[0-9]*/[0-7]`},
+			'curl -sSf --http1.1 -o out/part@ -r $((@*%[1]d))-$((@*%[1]d+%[1]d-1)) $FAR/home/large'`, farBytes/8), after: `rm out*/part?`},
 		{name: "2 GB by rclone", large: true, line: `rclone copy --config /dev/null --ca-cert tls.pem --disable-http2 --multi-thread-streams 8 \
 			--http-url $FAR/home/ :http:large out`},
 		{name: "cp down", large: true, line: `at $FAR cp home:large out/large`},
@@ -86,13 +87,11 @@ func (o Options) measureDistance(ctx context.Context) (all []timedFar, err error
 		return nil, err
 	}
 	for _, row := range farRows() {
-		took, err := f.do(ctx, row.line)
-		if err == nil {
-			_, err = f.do(ctx, row.after)
-		}
+		took, err := f.time(ctx, row)
 		if err != nil {
 			return nil, err
 		}
+		fmt.Fprintf(o.Progress, "%s: %.1f s\n", row.name, took.Seconds())
 		all = append(all, timedFar{row, took})
 	}
 	return all, nil
@@ -115,6 +114,19 @@ func (f *farSites) do(ctx context.Context, line string) (time.Duration, error) {
 	env := append(os.Environ(), "STARLING="+f.program, "HOME="+f.dir, "STARLING_TOKEN=", "SSL_CERT_FILE="+pem, "CURL_CA_BUNDLE="+pem,
 		"A="+url(addressOf(0)), "B="+url(addressOf(1)), "FAR="+url(addressOf(0).Next()))
 	return timeLine(ctx, f.dir, env, `at() { node=$1; shift; STARLING_NODE=$node "$STARLING" "$@"; }; `+line)
+}
+
+func (f *farSites) time(ctx context.Context, row farRow) (time.Duration, error) {
+	var took []time.Duration
+	for len(took) == 0 || row.quick && len(took) < turns {
+		d, err := f.do(ctx, row.line)
+		if err != nil {
+			return 0, err
+		}
+		took = append(took, d)
+	}
+	_, err := f.do(ctx, row.after)
+	return middle(took), err
 }
 
 func (f *farSites) start(ctx context.Context, o Options) error {
