@@ -59,7 +59,9 @@ func (w *world) runsOf(caller identity.Caller, s *ivoa.Session) []*ivoa.Session 
 	w.t.Helper()
 	page, err := w.Sessions.Sessions(context.Background(), caller, sessions.SessionFilter{PartOf: id(w.t, s)}, "", 1000)
 	require.NoError(w.t, err)
-	runs := slices.DeleteFunc(page.Sessions, func(s *ivoa.Session) bool { return s.Phase == ivoa.SessionRejected })
+	runs := slices.DeleteFunc(page.Sessions, func(s *ivoa.Session) bool { // offers that were not taken
+		return s.Phase == ivoa.SessionRejected || s.Phase == ivoa.SessionExpired
+	})
 	slices.Reverse(runs)
 	return runs
 }
