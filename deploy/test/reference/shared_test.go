@@ -37,6 +37,7 @@ var sharedRows = []row{
 			refused 'no result' starling run --data session:links/output/$link/secret -- true
 		done
 		refused 'no (job|session)' as colleague run --site $SITE --data session:$(starling jobs links -o json | python3 -c 'import json,sys; print(json.load(sys.stdin)["meta"]["uuid"])') -- true`},
+	// The storage outlasts any wait that Slurm may foresee behind the jobs of the other rows.
 	{name: "kept storage", script: `
 		request() {
 			program="kind: process"; [ -z "$IMAGE" ] || program="kind: docker-container, image: {locations: ['$IMAGE']}"
@@ -44,7 +45,7 @@ var sharedRows = []row{
 				compute: {kind: simple-compute, volumes: [{kind: simple-volume-mount, resource: $3, path: /kept, mode: READWRITE}]}}" >request.yaml
 			command starling run --site $SITE -f request.yaml "${@:4}"
 		}
-		job=$(request 'echo first >/kept/log' '{kind: simple-storage, meta: {name: kept}, schedule: {available: {duration: PT1H}}}' kept --detach); starling wait $job
+		job=$(request 'echo first >/kept/log' '{kind: simple-storage, meta: {name: kept}, schedule: {available: {duration: P1D}}}' kept --detach); starling wait $job
 		id=$(starling jobs $job -o json | python3 -c 'import json,sys; print(json.load(sys.stdin)["storage"][0]["meta"]["uuid"])')
 		says 'first' request 'cat /kept/log' "{kind: simple-storage, meta: {name: kept, uuid: $id}}" kept`},
 }
