@@ -37,16 +37,16 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 	if tooLong(err) { // as Submit would
 		start, err = s.firstStart(ctx, c, append(args, "--time="+minutes(roundUp(walltime))), shape.NotBefore)
 	}
-	switch now := time.Now(); {
+	switch from := later(time.Now(), shape.NotBefore); {
 	case unavailable(err) && slices.ContainsFunc(c.away, func(m machine) bool { return holds(m.total(), shape.Resources) }):
 		return despatch.Estimate{} // the job would wait for that machine
 	case errors.Is(err, batch.ErrRefused):
 		return despatch.Estimate{Refusal: strings.TrimPrefix(err.Error(), batch.ErrRefused.Error()+": ")}
 	case err != nil || s.promises(c):
 		return despatch.Estimate{}
-	case shape.NotBefore.IsZero() && shape.Machines <= 1 && c.onlyBlockedAhead(shape.Resources, now, limit):
-		return despatch.Estimate{Start: now}
-	case start.After(later(now, shape.NotBefore).Add(time.Minute)):
+	case shape.Machines <= 1 && s.mayBeMisled(c, shape) && c.hasRoom(shape.Resources, admitting, from.Add(limit)):
+		return despatch.Estimate{Start: from}
+	case start.After(from.Add(time.Minute)):
 		return despatch.Estimate{Start: start.Add(c.arrayDelay())}
 	}
 	return despatch.Estimate{Start: start}
@@ -134,16 +134,24 @@ func (c *cluster) arrayDelay() time.Duration {
 	return time.Duration(min((all-first)/float64(max(1, cores)), farthest.Seconds())) * time.Second
 }
 
-// onlyBlockedAhead reports whether a job can start now although others wait. Slurm's estimate
-// counts also those that wait for something else than machines, and would put it hours later.
-func (c *cluster) onlyBlockedAhead(size despatch.Capacity, now time.Time, limit time.Duration) bool {
-	if !slices.ContainsFunc(c.uses, c.ahead) || slices.ContainsFunc(c.uses, func(u use) bool { return u.pending && !u.blocked && (c.own[u.job] || c.ahead(u)) }) {
+// hasRoom reports whether a machine of some partitions has room for a job until its end, and no
+// other job waits for one.
+func (c *cluster) hasRoom(size despatch.Capacity, partitions []string, end time.Time) bool {
+	if slices.ContainsFunc(c.uses, func(u use) bool { return u.pending && !u.blocked && !u.unexamined && (c.own[u.job] || c.ahead(u)) }) {
 		return false
 	}
-	if c.reservation.name != "" || slices.ContainsFunc(c.others, func(r reservation) bool { return r.start.Before(now.Add(limit)) }) {
+	if c.reservation.name != "" || slices.ContainsFunc(c.others, func(r reservation) bool { return r.start.Before(end) }) {
 		return false
 	}
 	return slices.ContainsFunc(c.machines, func(m machine) bool {
-		return holds(within(add(m.size, minus(m.taken)), m.total()), size) && (!c.exclusive || m.taken.Cores == 0)
+		return slices.ContainsFunc(m.partitions, func(p string) bool { return slices.Contains(partitions, p) }) &&
+			holds(within(add(m.size, minus(m.taken)), m.total()), size) && (!c.exclusive || m.taken.Cores == 0)
 	})
+}
+
+// mayBeMisled reports whether pending jobs may be why Slurm expects a late start. It counts each as
+// a whole machine, even one that waits for another job or is about to start. The survey misses the
+// latest of them; but it also misses constraints and private jobs, which Slurm knows better.
+func (s *System) mayBeMisled(c *cluster, shape despatch.Shape) bool {
+	return slices.ContainsFunc(c.uses, c.ahead) || !c.private && len(s.Arguments)+len(shape.Attributes) == 0
 }

@@ -49,6 +49,31 @@ func (s *session) isTold(part string) {
 	})
 }
 
+// Slurm's estimate takes each pending job for one that fills a machine, even in the moment before it starts.
+func TestJobsThatWereJustSubmittedDelayNobodyOnAnIdleCluster(t *testing.T) {
+	c := slurmtest.Start(t, "SchedulerParameters=defer,batch_sched_delay=600,sched_interval=600,sched_min_interval=600000000,bf_interval=-1")
+	s := open(t, c, t.TempDir(), nil)
+	survey := func() {
+		_, err := s.Room(t.Context())
+		require.NoError(t, err)
+	}
+	startsWhenWanted := func() {
+		now, wanted := despatch.Shape{Resources: cores(1), WalltimeSeconds: 3600}, time.Now().Add(time.Hour).Truncate(time.Minute)
+		assert.WithinDuration(t, time.Now(), s.Estimate(t.Context(), now).Start, time.Minute)
+		now.NotBefore = wanted
+		assert.WithinDuration(t, wanted, s.Estimate(t.Context(), now).Start, time.Minute)
+	}
+	survey()
+	c.Await("a job is pending", func() bool { // the scheduler's first pass may take one
+		c.Run("sbatch", "--mem=1G", "--time=300", "--output=/dev/null", "--wrap", "sleep 600")
+		return c.Run("squeue", "-h", "-t", "PENDING") != ""
+	})
+	startsWhenWanted()
+	survey()
+	startsWhenWanted()
+	require.NotEmpty(t, c.Run("squeue", "-h", "-t", "PENDING"))
+}
+
 func TestAClusterAsSitesConfigureIt(t *testing.T) {
 	slurmtest.Need(t, "sbatch")
 	// Before any goroutine forks, which would keep a script open for writing.

@@ -30,6 +30,8 @@ type use struct {
 	tasks int64
 	// blocked says that it waits for something else than machines, such as another job.
 	blocked bool
+	// unexamined says that the scheduler hasn't looked at it yet.
+	unexamined bool
 }
 
 // parseUses reads what squeue tells of jobs.
@@ -48,6 +50,7 @@ func parseUses(text string) (all []use, err error) {
 			what: despatch.Capacity{Cores: number(f[4]), Memory: parseTRES(f[6]).Memory, GPUs: countGPUs(f[7])*max(1, number(f[5])) + countGPUs(f[8])},
 		}
 		u.blocked = u.pending && !slices.ContainsFunc(inLine, func(reason string) bool { return strings.HasPrefix(f[14], reason) })
+		u.unexamined = u.pending && f[14] == "None"
 		if u.pending && !u.blocked && !strings.Contains(f[13], "%") {
 			u.tasks = int64(len(numbers(f[13])))
 		}
