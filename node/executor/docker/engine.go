@@ -13,11 +13,16 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/system"
 	"github.com/moby/moby/client"
+	"golang.org/x/sync/semaphore"
 )
 
 // engineTimeout bounds a request to the engine that isn't there to wait. A
 // loaded engine may take its time, but not for ever.
 const engineTimeout = 2 * time.Minute
+
+// maxLaunches is how many containers the engine is asked to start at once. It does much of that one
+// by one, so with a whole array at once all would wait for the last, until their requests time out.
+const maxLaunches = 8
 
 // engine is the Docker engine, and what it can do.
 type engine struct {
@@ -25,6 +30,8 @@ type engine struct {
 	info  system.Info
 	quota quota
 	bare  atomic.Bool // it has no init to run first in containers
+
+	launches *semaphore.Weighted
 }
 
 // connect finds the engine and agrees with it on a version of its API.
@@ -39,7 +46,7 @@ func connect(ctx context.Context, host string) (*engine, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reach the Docker engine: %w", err)
 	}
-	e := &engine{Client: c}
+	e := &engine{Client: c, launches: semaphore.NewWeighted(maxLaunches)}
 	if err := e.ask(ctx); err != nil {
 		c.Close()
 		return nil, fmt.Errorf("reach the Docker engine at %s: %w", c.DaemonHost(), err)

@@ -126,6 +126,14 @@ func (j *job) launch(ctx context.Context, id string, e *container.Executable) (s
 	if failure != nil {
 		return started, failure, nil
 	}
+	if !j.engine.launches.TryAcquire(1) {
+		j.Report.Log(id, "the Docker engine starts other containers first")
+		if j.engine.launches.Acquire(ctx, 1) != nil {
+			failure, err = work.Stopped(ctx)
+			return started, failure, err
+		}
+	}
+	defer j.engine.launches.Release(1)
 	j.Report.Started(id)
 	j.Dir.NoteImage(append([]string{image.digest()}, image.RepoDigests...)...)
 	j.Access = j.access(image)

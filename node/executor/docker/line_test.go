@@ -2,6 +2,7 @@ package docker
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"log"
 	"net"
@@ -10,6 +11,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -18,6 +20,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/executor"
+	"starling/node/executor/executortest"
 )
 
 // lineTo is a way to the engine that goes by a test's own handler first, which reports
@@ -69,6 +72,40 @@ func TestPromise7CancelledContainerIsNotGivenUpWhileTheEngineIsAway(t *testing.T
 	require.NoError(t, r.err)
 	assert.Equal(t, despatch.Abandoned, r.done.Outcome)
 	assert.Empty(t, containersOf(t, b))
+}
+
+func TestContainersWaitTheirTurnAtASlowEngineAndCanBeCancelledMeanwhile(t *testing.T) {
+	t.Parallel()
+	var asked atomic.Int32
+	slow := make(chan struct{})
+	_, by := lineTo(t, func(_ http.ResponseWriter, r *http.Request) bool {
+		if strings.HasSuffix(r.URL.Path, "/containers/create") {
+			asked.Add(1)
+			<-slow
+		}
+		return true
+	})
+	b := newBackend(t, t.TempDir(), by)
+	answer := sync.OnceFunc(func() { close(slow) })
+	defer answer()
+	begin := func(n int) *task {
+		return background(t, b, executortest.Despatch(fmt.Sprint("run", n), executable(theImage(), nil)))
+	}
+	var first []*task
+	for n := range maxLaunches {
+		first = append(first, begin(n))
+	}
+	require.Eventually(t, func() bool { return asked.Load() == maxLaunches }, patience, poll)
+	cancelled := begin(maxLaunches)
+	cancelled.hears(t, func(u despatch.Update) bool { return strings.Contains(u.Message, "other containers") })
+	cancelled.stop(t)
+	assert.EqualValues(t, maxLaunches, asked.Load())
+	last := begin(maxLaunches + 1)
+	answer()
+	for _, r := range append(first, last) {
+		r.wait.Wait()
+		assert.Equal(t, despatch.Completed, r.done.Outcome, "%+v", r.done.Failure)
+	}
 }
 
 func TestWhatIsPrintedIsFollowedAgainWhenThatBrokeOff(t *testing.T) {
