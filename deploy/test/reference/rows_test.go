@@ -116,7 +116,7 @@ r["executable"]["network"] = {"ports": [{"internal": {"port": 8000}, "protocol":
 		first=$(submit --output /output -- sh -c "sleep $LONG; echo 5 >/output/n")
 		second=$(submit --data session:$first:/input/first -- sh -c 'cat /input/first/*/output/n'); starling wait $second; prints $second '^5 $'`},
 	{name: "an operator stops an array", federated: true, script: `
-		array=$(submit --array 1-2 -- sh -c "sleep $LONG; echo late; sleep 900"); prints ${array}_2 late
+		array=$(submit --array 1-2 -- sh -c "sleep $LONG; echo late; sleep 900"); SLEEPS=$LONG prints ${array}_2 late
 		as $ASKED cancel $array; await phase ${array}_1 CANCELLED; await phase ${array}_2 CANCELLED`},
 	{name: "a failure stops an array", federated: true, script: `
 		array=$(submit --array 1-2 --max-failures 1 -- sh -c "[ \$STARLING_ARRAY_INDEX = 1 ] || sleep 900; sleep $LONG; false")

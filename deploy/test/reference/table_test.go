@@ -23,8 +23,13 @@ type row struct {
 	alone bool
 }
 
+// maxComputing is how many rows run at once beside those that wait for $LONG. These keep two cores busy: with more, the
+// table ends no sooner, and a job of a second takes minutes.
+const maxComputing = 10
+
 func TestPromise12And21TheManualIsTrueAtEverySite(t *testing.T) {
 	t.Parallel()
+	slots := make(chan struct{}, maxComputing)
 	for _, delegation := range []string{"auto", "exchange"} {
 		t.Run(delegation, func(t *testing.T) {
 			t.Parallel()
@@ -38,22 +43,31 @@ func TestPromise12And21TheManualIsTrueAtEverySite(t *testing.T) {
 					time.Sleep(time.Second)
 				}
 			})
-			together, alone := table{}, table{}
+			waiting, computing, alone := table{}, table{}, table{}
 			for _, r := range slices.Concat(rows, sharedRows, engineRows) {
 				for _, s := range f.sites {
 					if r.only != "" && !strings.Contains(r.only, s.backend) || delegation != "auto" && !r.federated {
 						continue
 					}
-					map[bool]table{false: together, true: alone}[r.alone][r.name+"/"+s.backend] = func(t *testing.T) {
+					group := computing
+					if r.alone {
+						group = alone
+					} else if strings.Contains(r.script, "$LONG") {
+						group = waiting
+					}
+					group[r.name+"/"+s.backend] = func(t *testing.T) {
 						f.astronomer(t, s).do(t, fmt.Sprintf("CLOSED=%s SLOW=%s EXECUTOR_CONFIG=%s/executor.yaml SHARED=%s\n%s", closed, slow, s.etc, s.shared, r.script))
 					}
 				}
 			}
-			together["imaging.md"] = f.tryImaging
+			waiting["imaging.md"] = f.tryImaging
 			if delegation == "auto" {
-				f.addPages(t, together)
+				f.addPages(t, computing)
 			}
-			together.runAtOnce(t)
+			var running sync.WaitGroup
+			running.Go(func() { waiting.run(t, make(chan struct{}, len(waiting))) })
+			computing.run(t, slots)
+			running.Wait()
 			for _, name := range slices.Sorted(maps.Keys(alone)) {
 				t.Run(name, alone[name])
 			}
@@ -64,11 +78,12 @@ func TestPromise12And21TheManualIsTrueAtEverySite(t *testing.T) {
 // table has tests by their names.
 type table map[string]func(*testing.T)
 
-// runAtOnce doesn't use t.Parallel, whose limit is for tests that compute. These mostly wait.
-func (tests table) runAtOnce(t *testing.T) {
+// run runs as many tests at once as there are slots. t.Parallel has one limit for all tests, also those that only wait.
+func (tests table) run(t *testing.T, slots chan struct{}) {
 	var running sync.WaitGroup
 	for name, test := range tests {
-		running.Go(func() { t.Run(name, test) })
+		slots <- struct{}{}
+		running.Go(func() { t.Run(name, test); <-slots })
 	}
 	running.Wait()
 }

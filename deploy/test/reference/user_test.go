@@ -36,7 +36,8 @@ fail() { echo "FAULT: $*" >&2; exit 1; }
 # says PATTERN COMMAND... wants a command to print something, whatever its status and however its lines are broken.
 says() { pattern=$1; shift; said=$("$@" 2>&1 | tr -s ' \n' '  ') || { echo "$said" >&2; false; }; echo "$said" | grep -Eq -- "$pattern" || fail "no '$pattern' from $*: $said"; }
 refused() { pattern=$1; shift; if said=$("$@" 2>&1); then fail "$* has succeeded: $said"; fi; says "$pattern" echo "$said"; }
-await() { deadline=$(($(date +%s) + 180)); until ("$@") >/dev/null 2>&1; do [ $(date +%s) -lt $deadline ] || { "$@"; return; }; sleep 1; done; }
+# await repeats a command for three minutes, beyond the $SLEEPS seconds of the job.
+await() { deadline=$(($(date +%s) + ${SLEEPS:-0} + 180)); until ("$@") >/dev/null 2>&1; do [ $(date +%s) -lt $deadline ] || { "$@"; return; }; sleep 1; done; }
 phase() { says "\"phase\": ?\"$2\"" starling jobs -o json $1; }
 logs() { starling logs $1 2>/dev/null; }
 prints() { await says "$2" logs $1; }
