@@ -12,8 +12,8 @@ type Placement struct {
 	// The most other nodes that are asked for offers, those that promise most first;
 	// 0 asks none.
 	Ask int `key:"ask" min:"0" max:"64"`
-	// How long other nodes may take to answer. Slower nodes are left out. A list of an
-	// array's runs gets 15 ms more for each entry of its page.
+	// How long other nodes may take to answer. Slower nodes are left out. The only site that
+	// can run a job gets at least 10 s. A list of an array's runs gets 15 ms more for each entry of its page.
 	Deadline time.Duration `key:"deadline" min:"10ms" max:"1m"`
 	// The most offers in one answer, of this node and others. offers.perRequest is the
 	// most that are this node's.

@@ -62,7 +62,7 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 	options := q.Options
 	options.Placement = q.policy.Name() // a peer's default may differ
 	q.Others.answers = svc.Network.Ask(traced, caller, fanout.Question{
-		Request: q.plain, Set: q.set, Deadline: svc.Placement.Deadline, Wanted: q.wanted(), Heard: q.hear,
+		Request: q.plain, Set: q.set, Deadline: q.deadline(nodes), Wanted: q.wanted(), Heard: q.hear,
 		Grants: q.storeAccess.Grants, Options: options, Auto: q.custody.Auto, Moving: q.moving, ArrayWorks: q.arrayWorks,
 	}, nodes)
 	for i := range q.Others.answers {
@@ -74,6 +74,20 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 			svc.Log.InfoContext(traced, "a node is left out of an answer", "node", a.Node, "offerset", q.set.String(), "took", a.Took.Round(time.Millisecond), "reason", a.Err, "cause", errors.Unwrap(a.Err))
 		}
 	}
+}
+
+// onlySitePatience is how long the only site for a job is waited for, at least.
+const onlySitePatience = 10 * time.Second
+
+// deadline is how long answers may take. It is short so that a slow site delays no other's offers; where there can be
+// no others, a NO would help nobody. Arrays and moves ask again by themselves.
+func (q *Inquiry) deadline(nodes []identity.NodeName) time.Duration {
+	svc := q.svc
+	elsewhere := !q.mayOffer(svc.Name) || q.keeper != identity.Tag{} && q.keeper != svc.Name.Tag()
+	if elsewhere && len(nodes) == 1 && svc.Peer(nodes[0]).Alive && !q.moving && q.Request.PartOf == "" {
+		return max(svc.Placement.Deadline, onlySitePatience)
+	}
+	return svc.Placement.Deadline
 }
 
 // hear tells who asks what a node says, where that is wanted.

@@ -100,7 +100,7 @@ func (svc *Service) checkNode(ctx context.Context, caller identity.Caller, node 
 		return held, nil
 	}
 	timeout := svc.Placement.Deadline
-	if r.Measure && slices.ContainsFunc(r.Places, func(p fanout.Place) bool { return p.Use == fanout.Read }) {
+	if r.Measure {
 		timeout = max(timeout, lookUpPatience)
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
