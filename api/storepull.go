@@ -8,6 +8,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/api/wire"
+	"starling/federation/identity"
 	"starling/node/data/tree"
 	"starling/node/filestore"
 )
@@ -30,6 +31,11 @@ func (s *Server) pullStored(v *web.Context, from ivoa.Stored) error {
 	if err != nil {
 		return err
 	}
+	leave, err := s.proxy.ReserveTransfer(v, identity.NodeName(from.Node))
+	if err != nil {
+		return err
+	}
+	defer leave()
 	u := filestore.Upload{User: v.Caller.User, Entry: tree.Entry{
 		Path: to.Path, Kind: tree.File, Mode: fs.FileMode(file.Mode).Perm(), Modified: file.Modified, Size: file.Bytes, SHA256: file.SHA256,
 	}}

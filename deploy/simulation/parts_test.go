@@ -11,7 +11,9 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -170,6 +172,28 @@ func TestPromise23ACopyPassesThroughTheLaptopIfTheSitesCannotDoIt(t *testing.T) 
 		f.a.do(alice, "cp home@b:cube home@c:")
 		f.a.do(alice, "cp home@c:cube %s", f.path("back"))
 		requireSameFile(t, cube, f.path("back"))
+	})
+}
+
+func TestCopiesBetweenSitesCountAsTheirUsersTransfers(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(alice, "cp %s home:", f.file("table", "1 2 3"))
+		var signed struct{ Grant string }
+		request := `{"owner": "", "copier": "b", "places": [{"location": "starling://a/home/table", "use": "read"}]}`
+		require.NoError(t, f.a.call(t.Context(), f.a.token(alice), http.MethodPost, "/store-grants", request, &signed))
+		file := fmt.Sprintf(`{"grant": %q, "bytes": 6, "sha256": "%x", "mode": 420, "modified": "2026-01-01T00:00:00Z"}`, signed.Grant, sha256.Sum256([]byte("1 2 3\n")))
+		f.moveSitesApart()
+		var pulls sync.WaitGroup
+		errs, token := make([]error, 70), f.b.token(alice)
+		for i := range errs {
+			pulls.Go(func() {
+				errs[i] = f.b.call(t.Context(), token, http.MethodPost, fmt.Sprint("/store-copies?from=starling://a/home/table&to=starling://b/home/", i), file, new(struct{}))
+			})
+		}
+		pulls.Wait()
+		refused := slices.DeleteFunc(errs, func(err error) bool { return err == nil })
+		require.Len(t, refused, 6)
+		assert.ErrorContains(t, refused[0], "429")
 	})
 }
 

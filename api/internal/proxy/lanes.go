@@ -97,7 +97,15 @@ func errLink(format string, args ...any) error {
 
 // reserve takes a place for a request, or says why there is none.
 func (s *Proxy) reserve(p *proxiedRequest) (leave func(), err error) {
-	use := linkUse{p.Owner, p.lane(), CountedAs(p.Context)}
+	return s.reserveFor(linkUse{p.Owner, p.lane(), CountedAs(p.Context)})
+}
+
+// ReserveTransfer is reserve for a file that this node fetches from another at a user's request.
+func (s *Proxy) ReserveTransfer(v *web.Context, from identity.NodeName) (leave func(), err error) {
+	return s.reserveFor(linkUse{from, transferLane, CountedAs(v)})
+}
+
+func (s *Proxy) reserveFor(use linkUse) (leave func(), err error) {
 	counted, key := s.Requests, string(use.lane)+"/"+use.user
 	if use.lane == streamLane {
 		counted = s.Lasting
