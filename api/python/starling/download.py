@@ -10,17 +10,21 @@ import signal
 import stat
 import tempfile
 import threading
+from collections import deque
+from concurrent.futures import Future
 from contextlib import contextmanager, suppress
 from typing import Callable, Iterable, Iterator, NamedTuple
 from urllib.parse import quote, unquote_to_bytes
 
-from . import ignore
+from . import ignore, many
 from .errors import Error, Incomplete, NodeError, warn
 from .node import Node, site_of
 from .upload import Entry, is_local
 
 # Files up to this size are in the pack, which is one transfer for all of them.
 _MAX_PACKED = 1 << 20
+# The others come in ranges of this size, each by a connection of its own.
+_RANGE = 32 << 20
 
 
 class Result(NamedTuple):
@@ -62,6 +66,8 @@ class Results:
         self._node, self._base, self._query = node, f"/sessions/{job_id}", f"?attempt={attempt}"
         self._pack = stream("pack")
         self._buffer, self._offset = memoryview(b""), 0
+        self._expected: deque[tuple[Result, int]] = deque()  # the starts of the ranges that will be read
+        self._coming: Iterator[Future[list[bytes]]] | None = None
         try:
             self.entries = [_parse(line) for line in b"".join(stream("manifest")).splitlines()]
         except NodeError as error:
@@ -81,10 +87,34 @@ class Results:
             return {}
         return {entry.path: entry.was for entry in map(_parse, lines.splitlines()) if len(entry.was) == 64 and entry.was.isalnum()}
 
+    def expect(self, entries: Iterable[Result]) -> None:
+        """Note which files will be read, so that large ones can be read ahead. One without a checksum may still grow."""
+        large = (e for e in entries if e.kind == "f" and e.offset is None and e.sha256)
+        self._expected, self._coming = deque((e, start) for e in large for start in range(0, e.size, _RANGE)), None
+
+    def _stream(self, entry: Result, start: int = 0, end: int | None = None) -> Iterator[bytes]:
+        return self._node.stream(f"{self._base}/files/{quote(os.fsencode(entry.path))}{self._query}", start, end)
+
+    def _read_range(self, wanted: tuple[Result, int]) -> list[bytes]:
+        entry, start = wanted
+        return list(self._stream(entry, start, min(start + _RANGE, entry.size)))
+
+    def _read_large(self, entry: Result) -> Iterator[bytes]:
+        if (entry, 0) not in self._expected:
+            yield from self._stream(entry)
+            return
+        while self._expected[0] != (entry, 0):  # of a file that has failed
+            self._expected.popleft()
+            self._coming = None
+        self._coming = coming = self._coming or many.in_order(list(self._expected), self._read_range, many.FILES_AT_ONCE)
+        for _ in range(0, entry.size, _RANGE):
+            wanted, outcome = self._expected.popleft(), next(coming)
+            yield from self._read_range(wanted) if outcome.exception() else outcome.result()  # a busy link gives few transfers
+
     def content(self, entry: Result) -> Iterator[bytes]:
         """Yield a file's content. Small files must be read in the order of the entries."""
         if entry.offset is None:
-            yield from self._node.stream(f"{self._base}/files/{quote(os.fsencode(entry.path))}{self._query}")
+            yield from self._read_large(entry)
             return
         while self._offset < entry.offset + entry.size:
             self._buffer = self._buffer or memoryview(next(self._pack, b""))
@@ -97,6 +127,7 @@ class Results:
 
 
 def download(results: Results, directory: str) -> None:
+    results.expect(results.entries)
     failures = _save(results.entries, directory, lambda path, entry: _write(path, entry, results.content(entry)))
     _fail(f"are not saved in {directory}", failures)
     if partial := [entry.path for entry in results.entries if entry.partial]:
@@ -109,6 +140,7 @@ def write_back(results: Results, directory: str, sent: list[Entry]) -> None:
     A file that has changed here stays, and so does the whole top-level directory around it: half a table is worse than none.
     """
     entries = [entry._replace(path=entry.path.removeprefix("work/")) for entry in results.entries if entry.path.startswith("work/")]
+    results.expect(entry._replace(path="work/" + entry.path) for entry in entries)
     before, originals = {entry.path: entry.info for entry in sent}, results.originals()
     with tempfile.TemporaryDirectory(prefix=".starling-", dir=directory) as staging:
         staged = os.path.join(staging, "files")

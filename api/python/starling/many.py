@@ -18,6 +18,8 @@ Value = TypeVar("Value")
 
 # How many runs are read at a time, and how many bundles. A node passes 64 requests of one user on to others at a time.
 RUNS_AT_ONCE, _BUNDLES_AT_ONCE = 32, 8
+# How many large files, or ranges of one, move at a time. With a pack they are the eight transfers that a busy link gives a user.
+FILES_AT_ONCE = 7
 # How many jobs a bundle may have.
 _MAX_BUNDLED = 128
 # How many bytes of an output, a manifest or a pack are read before their turn.

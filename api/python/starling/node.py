@@ -181,18 +181,20 @@ class Node:
                 warn(problem)
             yield from page["sessions"]
 
-    def stream(self, path: str) -> Iterator[bytes]:
-        """Yield the content of a file. A transfer that breaks off goes on where it stopped."""
-        offset, tries, delays = 0, TRIES, pauses()
+    def stream(self, path: str, offset: int = 0, end: int | None = None) -> Iterator[bytes]:
+        """Yield the content of a file, or a range of it. A transfer that breaks off goes on where it stopped."""
+        tries, delays, last = TRIES, pauses(), "" if end is None else end - 1
         while True:
             try:
-                with self.open("GET", path, headers={"Range": f"bytes={offset}-"} if offset else {}) as response:
+                with self.open("GET", path, headers={"Range": f"bytes={offset}-{last}"} if offset or end else {}) as response:
                     skip = 0 if response.status == 206 else offset
                     while chunk := self._read(response, 1 << 20):
                         chunk, skip = chunk[skip:], max(0, skip - len(chunk))
-                        if chunk:
+                        if chunk := chunk[:None if end is None else end - offset]:
                             offset, tries = offset + len(chunk), TRIES
                             yield chunk
+                        if offset == end:
+                            return
                     if response.length:  # http.client doesn't report this of partial reads
                         raise _unreachable(self._node_of(response), ConnectionResetError("the answer was cut short"))
                     return

@@ -22,6 +22,7 @@ _MAX_ARCHIVE = 1 << 30
 _CHUNK = 8 << 20
 # Uploads of up to so many bytes are sent so many at a time.
 _SMALL, _AT_ONCE = 1 << 20, 64
+_MEDIUM = 32 << 20
 
 # An upload that is yet to be made: what sends it and returns its location, and its size.
 Pending = tuple[Callable[[Node], str], int]
@@ -108,10 +109,12 @@ def archives(entries: list[Entry]) -> list[list[Entry]]:
 
 
 def send_all(node: Node, uploads: Sequence[Pending]) -> list[str]:
-    """Return the locations of uploads. The small ones are sent many at a time, and then the others one by one."""
-    small = [i for i, (_, size) in enumerate(uploads) if size <= _SMALL]
-    outcomes = many.in_order(small, lambda i: uploads[i][0](node), min(len(small), _AT_ONCE))
-    sent = {i: outcome.result() for i, outcome in zip(small, outcomes)}
+    """Return the locations of uploads. The small ones are sent many at a time, and last the largest one by one."""
+    sent: dict[int, str] = {}
+    for largest, at_once in (_SMALL, _AT_ONCE), (_MEDIUM, many.FILES_AT_ONCE):
+        group = [i for i, (_, size) in enumerate(uploads) if size <= largest and i not in sent]
+        outcomes = many.in_order(group, lambda i: uploads[i][0](node), min(len(group), at_once))
+        sent |= {i: outcome.result() for i, outcome in zip(group, outcomes)}
     return [sent[i] if i in sent else send(node) for i, (send, _) in enumerate(uploads)]
 
 

@@ -9,9 +9,11 @@ import threading
 import unittest
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from unittest import mock
 from urllib.parse import parse_qs, urlsplit
 
 import starling
+from starling import download
 
 ARRAY = "019a0000-0000-8000-8000-ffffffffffff"
 
@@ -95,6 +97,31 @@ class Many(unittest.TestCase):
 
     def test_an_older_node_is_asked_for_many_runs_at_a_time(self):
         self.check_results(self.serve(32, bundles=False, together=32), 32)
+
+    def test_large_results_come_in_several_ranges_at_a_time(self):
+        self.enterContext(mock.patch.object(download, "_RANGE", 1 << 20))
+        contents = {name: os.urandom(size) for name, size in (("a", 5 << 19), ("b", 4 << 20), ("c", 7 << 20))}
+        manifest = "".join(f"f 644 - {len(c)} {hashlib.sha256(c).hexdigest()} 0 {name}\n" for name, c in contents.items())
+        first_seven = threading.Barrier(7, timeout=30)
+
+        def stream(path, start, end):
+            name = urlsplit(path).path[-1]
+            if name != "c":
+                first_seven.wait()
+            yield contents[name][start:end]
+
+        with tempfile.TemporaryDirectory() as directory:
+            results = download.Results(mock.Mock(stream=stream), ARRAY, "1", {"manifest": manifest.encode(), "pack": b""})
+            download.download(results, directory)
+            self.assertTrue(contents == {name: Path(directory, name).read_bytes() for name in contents})
+
+    def test_files_of_some_megabytes_are_uploaded_several_at_a_time(self):
+        self.serve(0, together=7)
+        files = [os.path.join(self.directory, str(i)) for i in range(7)]
+        for file in files:
+            Path(file).write_bytes(os.urandom(2 << 20))
+        self.client.run(["true"], data=files, detach=True)
+        self.assertEqual(7, len({path for path in self.requests if path.startswith("/uploads/")}))
 
     def test_small_files_are_uploaded_many_at_a_time(self):
         self.serve(0, together=20)
