@@ -62,6 +62,8 @@ type Client struct {
 	// Trace is that of all calls of this client, by which nodes' logs and records tell
 	// what they have done for it.
 	Trace identity.Trace
+	// Window bounds the large files that it moves at a time.
+	Window transfer.Window
 	// OnWait, if not nil, is told why an upload waits.
 	OnWait func(reason string)
 	// DescribeKnown, if not nil, returns a suffix for the message of a Problem that has Known.
@@ -89,6 +91,7 @@ func New(base string, timeout time.Duration) (*Client, error) {
 		Base:      strings.TrimRight(base, "/"),
 		Timeout:   timeout,
 		Trace:     tracing.Of(tracing.Begin(context.Background())),
+		Window:    transfer.NewWindow(),
 		transport: transport,
 		copy:      new(notedCopy),
 		http: &http.Client{

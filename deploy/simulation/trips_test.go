@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -113,6 +114,73 @@ func TestPromise23FarRunsThatNoBundleHasAreFetchedManyAtATime(t *testing.T) {
 	}, manyCores)
 }
 
+func TestPromise23FilesThatAreTooLargeForAPackMoveSeveralAtATime(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		const files = 42
+		for i := range files {
+			f.file(fmt.Sprintf("in/%02d", i), strings.Repeat(fmt.Sprintf("%08d", i), 150_000))
+		}
+		id := f.b.submit(alice, "--site b --array 1-14 -- sim wide 0s writes=8300")
+		f.b.await(alice, id, "COMPLETED")
+		f.moveSitesApart()
+		f.moveLaptopFrom(f.a)
+		f.a.doWithin(files/2, "cp -r %s home:", f.path("in"))
+		f.a.doWithin(files, "cp -r home:in home@b:") // each call crosses two links
+		f.a.doWithin(files/2, "cp -r home@b:in %s", f.path("back"))
+		f.a.doWithin(files/3, "cp home:in/* %s/", f.path("named"))
+		assert.True(t, maps.Equal(readTree(f.path("in")), readTree(f.path("back"))))
+		assert.True(t, maps.Equal(readTree(f.path("in")), readTree(f.path("named"))))
+
+		f.a.doWithin(21, "files %s --all -d %s", id, f.path("results"))
+		images, _ := filepath.Glob(f.path("results/*/output/image"))
+		assert.Len(t, images, 14)
+	}, manyCores)
+}
+
+func TestPromise23ManyFilesAreListedRenamedAndRemovedTogether(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		var names []string
+		for i := range 100 {
+			f.file(fmt.Sprintf("in/%02d", i), "raw")
+			names = append(names, fmt.Sprintf("home:in/%02d", i))
+		}
+		f.a.do(alice, "cp -r %s home:", f.path("in"))
+		f.moveLaptopFrom(f.a)
+		all := strings.Join(names, " ")
+		assert.Equal(t, strings.Join(names, "\n"), f.a.doWithin(6, "ls %s", all).out)
+		f.a.doWithin(12.5, "cp %s %s/", all, f.path("back"))
+		f.a.doWithin(12, "mv %s home:moved/", all)
+		assert.Len(t, strings.Fields(f.a.do(alice, "ls home:moved")), len(names))
+		f.a.doWithin(6, "rm home:moved/[0-4]*")
+		f.a.doWithin(10, "rm -f %s", strings.ReplaceAll(all, ":in/", ":moved/"))
+		assert.Empty(t, f.a.do(alice, "ls home:moved home:in")[len("home:moved/\n\nhome:in/"):])
+	})
+}
+
+func TestPromise23TheOnlySiteForAJobIsWaitedForLonger(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		for _, only := range []string{"--site b", "--workdir home@b:obs"} {
+			o := f.whileSlow(f.b, func() outcome { return f.a.try(alice, "run %s -- sim fit 0s", only) })
+			assert.Zero(t, o.status, o.err)
+		}
+		o := f.whileSlow(f.b, func() outcome { return f.a.try(alice, "offers -- sim fit 0s") })
+		assert.LessOrEqual(t, o.took, f.a.config.Placement.Deadline+longTrip, "offers that are there don't wait")
+	})
+}
+
+// whileSlow has a site answer a second after the deadline.
+func (f *federation) whileSlow(s *site, do func() outcome) outcome {
+	var busy sync.WaitGroup
+	defer f.settle()
+	defer busy.Wait()
+	f.network.Pause(s.addr)
+	busy.Go(func() {
+		time.Sleep(s.config.Placement.Deadline + time.Second)
+		f.network.Resume(s.addr)
+	})
+	return do()
+}
+
 func TestABundleHasOnlyJobsOfOneNodeThatTheCallerMayRead(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		job := func(u user, at *site) string {
@@ -203,17 +271,9 @@ func TestPromise23ASlowListOfRunsIsNoLostSite(t *testing.T) {
 		id := f.a.submit(alice, "--site b --array 1-3 -- sim wide 0s")
 		f.a.await(alice, id, "COMPLETED")
 		for _, line := range []string{"logs %s", "run --data session:%s -- sim all 0s"} {
-			var busy sync.WaitGroup
-			f.network.Pause(f.b.addr)
-			busy.Go(func() {
-				time.Sleep(f.a.config.Placement.Deadline + time.Second)
-				f.network.Resume(f.b.addr)
-			})
-			o := f.a.try(alice, line, id)
-			busy.Wait()
+			o := f.whileSlow(f.b, func() outcome { return f.a.try(alice, line, id) })
 			assert.Zero(t, o.status, o.err)
 			assert.NotContains(t, o.err, "missing")
-			f.settle()
 		}
 	})
 }

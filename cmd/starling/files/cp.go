@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -96,6 +97,7 @@ type copier struct {
 	failures int
 
 	line        *display.Progress
+	counting    sync.Mutex
 	done, total int64 // bytes of the source that is being copied
 	shown       time.Time
 }
@@ -114,9 +116,16 @@ func (k *copier) run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	var sources []*source
+	var remote []place.Place
 	for _, o := range all[:len(all)-1] {
-		found, err := k.findSources(ctx, o)
+		if o.remote {
+			remote = append(remote, o.at)
+		}
+	}
+	var sources []*source
+	find := findAll(ctx, k.app, k.client, remote)
+	for _, o := range all[:len(all)-1] {
+		found, err := findSources(o, find)
 		if sources = append(sources, found...); err != nil {
 			k.fail(err)
 		}
@@ -249,6 +258,8 @@ func (k *copier) failEntry(from *source, e tree.Entry, err error) {
 }
 
 func (k *copier) progress(bytes int64) {
+	k.counting.Lock()
+	defer k.counting.Unlock()
 	if k.done += bytes; k.line.Terminal() && time.Since(k.shown) >= display.ProgressInterval {
 		k.shown = time.Now()
 		k.line.Show(display.Transfer("copying", k.done, k.total))

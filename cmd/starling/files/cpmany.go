@@ -6,16 +6,17 @@ import (
 
 	"starling/api/client"
 	"starling/cmd/starling/internal/display"
+	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
 
-// copyAll copies the sources, and gives report the outcome of each in their order, until that fails. Small files go
-// many at a time, since each waits a round trip or two. The others wait for their turn, and so do those that
+// copyAll copies the sources, and gives report the outcome of each in their order, until that fails. Files go
+// many at a time, since each waits a round trip or two. Those that fill the link wait for their turn, and so do those that
 // fail: on a busy link, a user gets few transfers at a time.
 func (k *copier) copyAll(ctx context.Context, sources []*source, to target, report func(*source, error) error) error {
 	independent := to.directory && areDistinctFiles(sources)
 	return client.InOrder(ctx, sources, client.JobsAtOnce, func(ctx context.Context, from *source) (copied bool) {
-		if !independent || from.bytes > tree.MaxPacked {
+		if !independent || from.bytes >= transfer.WindowBytes {
 			return false
 		}
 		own := &copier{app: k.app.WithNotes(io.Discard, 0), client: k.client, written: map[string]bool{}, line: display.NewProgress(io.Discard, false, 0)}

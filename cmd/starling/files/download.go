@@ -18,6 +18,17 @@ func isOutage(err error) bool {
 	return errors.As(err, new(*client.Unreachable)) || errors.Is(err, transfer.ErrStalled) || errors.As(err, &refused) && refused.Status >= 500
 }
 
+// note reports an entry that has failed, or returns why the others aren't worth trying.
+func (k *copier) note(ctx context.Context, from *source, e tree.Entry, failure error) error {
+	if ctx.Err() != nil || isOutage(failure) {
+		return cmp.Or(ctx.Err(), failure)
+	}
+	if failure != nil {
+		k.failEntry(from, e, failure)
+	}
+	return nil
+}
+
 // download makes a local file or directory of a source in a store.
 func (k *copier) download(ctx context.Context, from *source, to string) error {
 	if real, err := filepath.EvalSymlinks(to); err == nil { // cp writes through a link
@@ -33,16 +44,14 @@ func (k *copier) download(ctx context.Context, from *source, to string) error {
 		return err
 	}
 	from.fetcher.Into, from.fetcher.Progress = into, k.progress
-	for _, e := range from.entries {
-		failure := from.fetcher.Fetch(ctx, e, cmp.Or(name, e.Path))
-		if ctx.Err() != nil || isOutage(failure) {
-			return cmp.Or(ctx.Err(), failure, into.Close())
+	err = from.fetcher.FetchAll(ctx, func(yield func(tree.Entry, string) bool) {
+		for _, e := range from.entries {
+			if !yield(e, cmp.Or(name, e.Path)) {
+				return
+			}
 		}
-		if failure != nil {
-			k.failEntry(from, e, failure)
-		}
-	}
-	if err := into.Close(); err != nil || name != "" || from.name == "" && missing == nil { // one that only got content keeps its mode
+	}, func(e tree.Entry, _ string, failure error) error { return k.note(ctx, from, e, failure) })
+	if err := cmp.Or(err, into.Close()); err != nil || name != "" || from.name == "" && missing == nil { // one that only got content keeps its mode
 		return err
 	}
 	return errors.Join(os.Chmod(to, from.top.Mode), os.Chtimes(to, from.top.Modified, from.top.Modified))

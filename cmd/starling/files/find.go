@@ -51,7 +51,7 @@ func failedAt(p place.Place, err error) error {
 	switch {
 	case is && refused.Field == client.ProposalHeader:
 		return fmt.Errorf("%s: you are not a member of this proposal; `starling whoami` lists yours", name)
-	case is && refused.Status < http.StatusInternalServerError:
+	case is && refused.Status < http.StatusInternalServerError && !isBusy(err):
 		return fmt.Errorf("%s: %v", name, err)
 	}
 	return fmt.Errorf("%s: %w", name, err)

@@ -14,6 +14,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
+	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
 
@@ -73,21 +74,34 @@ func (l *lister) run(ctx context.Context, args []string) error {
 	}
 	sections := []section{{}}
 	var failed []error
+	var directories []found
+	find := findAll(ctx, l.app, c, places)
 	for _, p := range places {
-		all, err := find(ctx, l.app, c, p)
+		all, err := find(p)
 		failed = append(failed, err)
 		for _, f := range all {
 			if !f.IsDirectory() || l.plain || l.long && f.Link != "" && !p.Directory() {
 				sections[0].files = append(sections[0].files, f)
-				continue
-			}
-			if files, err := l.list(ctx, c, f); err != nil {
-				failed = append(failed, failedAt(f.at, err))
 			} else {
-				sections = append(sections, section{f.at.String(), files})
+				directories = append(directories, f)
 			}
 		}
 	}
+	type listing struct {
+		files []found
+		err   error
+	}
+	_ = client.InOrder(ctx, directories, transfer.FilesAtOnce, func(ctx context.Context, dir found) (in listing) {
+		in.files, in.err = l.list(ctx, c, dir)
+		return in
+	}, func(dir found, in listing) error {
+		if in.err != nil {
+			failed = append(failed, failedAt(dir.at, in.err))
+		} else {
+			sections = append(sections, section{dir.at.String(), in.files})
+		}
+		return nil
+	})
 	if len(sections[0].files) == 0 {
 		sections = sections[1:]
 	}

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
 	"starling/api/client"
+	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/place"
 	"starling/node/data/tree"
@@ -56,36 +58,40 @@ func moveAll(ctx context.Context, a *cli.App, c *client.Client, places []place.P
 	}
 	var sources []found
 	var failed []error
+	find := findAll(ctx, a, c, places)
 	for _, p := range places {
 		if p.Path == "" || p.Contents {
 			failed = append(failed, fmt.Errorf("%s: a home or a store itself, or ., can't be moved; '%s*' names the files in it", p, p))
 			continue
 		}
-		all, err := find(ctx, a, c, p)
+		all, err := find(p)
 		sources, failed = append(sources, all...), append(failed, err)
 	}
 	if max(len(sources), len(places)) > 1 && !to.directory {
 		return fmt.Errorf("%s is not a directory; with a slash at its end, it is made", last)
 	}
-	moved := map[string]bool{}
-	for _, from := range sources {
-		at := to.at
+	targetOf := func(from found) place.Place {
 		if to.directory {
-			at = at.With(strings.TrimPrefix(at.Bare()+"/"+from.name(), "/"))
+			return to.at.With(strings.TrimPrefix(to.at.Bare()+"/"+from.name(), "/"))
 		}
-		if moved[at.Path] {
-			failed = append(failed, fmt.Errorf("%s: it would overwrite the %s that was just moved", from.at, tree.Printable(from.name())))
-			continue
-		}
-		err := move(ctx, c, from, at)
-		if moved[at.Path] = err == nil; ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if err != nil {
-			failed = append(failed, failedAt(from.at, err))
-		}
+		return to.at
 	}
-	return errors.Join(failed...)
+	var touched []ivoa.Stored
+	for _, from := range sources {
+		touched = append(touched, from.Place(), targetOf(from).Stored)
+	}
+	var moved sync.Map
+	return errors.Join(append(failed, callEach(ctx, sources, touched, func(ctx context.Context, from found) error {
+		at := targetOf(from)
+		if _, taken := moved.Load(at.Path); taken {
+			return fmt.Errorf("%s: it would overwrite the %s that was just moved", from.at, tree.Printable(from.name()))
+		}
+		if err := move(ctx, c, from, at); err != nil {
+			return failedAt(from.at, err)
+		}
+		moved.Store(at.Path, true)
+		return nil
+	})...)...)
 }
 
 func move(ctx context.Context, c *client.Client, from found, to place.Place) error {

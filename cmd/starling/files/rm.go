@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/api/client"
+	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/place"
 )
@@ -36,13 +37,7 @@ job needs them. Its logs, history and provenance stay.` + placesHelp,
 			if err != nil {
 				return err
 			}
-			var failed []error
-			for _, p := range places {
-				if err := remove(cmd.Context(), a, c, p, recursive); !force || !errors.Is(err, errNoSuchFile) {
-					failed = append(failed, err)
-				}
-			}
-			return errors.Join(failed...)
+			return removeAll(cmd.Context(), a, c, places, recursive, force)
 		},
 	}
 	recursiveFlag(cmd, &recursive, "remove directories with all that is in them")
@@ -57,28 +52,40 @@ func recursiveFlag(cmd *cobra.Command, recursive *bool, usage string) {
 	_ = cmd.Flags().MarkHidden("recurse")
 }
 
-func remove(ctx context.Context, a *cli.App, c *client.Client, p place.Place, recursive bool) error {
-	if isJob(p) {
-		return removeResults(ctx, a, c, p, recursive)
-	}
-	if p.Path == "" || p.Contents {
-		return fmt.Errorf("%s: a home or a store itself, or ., can't be removed; '%s*' names the files in it", p, p)
-	}
-	all, err := find(ctx, a, c, p)
-	failed := []error{err}
-	for _, f := range all {
-		at := f.at
-		if f.Link != "" {
-			at = at.With(at.Bare())
+func removeAll(ctx context.Context, a *cli.App, c *client.Client, places []place.Place, recursive, force bool) error {
+	var failed []error
+	var files []place.Place
+	var touched []ivoa.Stored
+	find := findAll(ctx, a, c, places)
+	for _, p := range places {
+		switch {
+		case isJob(p):
+			failed = append(failed, removeResults(ctx, a, c, p, recursive))
+			continue
+		case p.Path == "" || p.Contents:
+			failed = append(failed, fmt.Errorf("%s: a home or a store itself, or ., can't be removed; '%s*' names the files in it", p, p))
+			continue
 		}
-		if at.Directory() && !recursive {
-			failed = append(failed, fmt.Errorf("%s is a directory; -r removes it with all that is in it", at))
-		} else if err := c.Remove(ctx, at.Stored); err != nil {
-			failed = append(failed, failedAt(at, err))
+		all, err := find(p)
+		if !force || !errors.Is(err, errNoSuchFile) {
+			failed = append(failed, err)
 		}
-		if ctx.Err() != nil {
-			return ctx.Err()
+		for _, f := range all {
+			at := f.at
+			if f.Link != "" {
+				at = at.With(at.Bare())
+			}
+			if at.Directory() && !recursive {
+				failed = append(failed, fmt.Errorf("%s is a directory; -r removes it with all that is in it", at))
+			} else {
+				files, touched = append(files, at), append(touched, f.Place())
+			}
 		}
 	}
-	return errors.Join(failed...)
+	return errors.Join(append(failed, callEach(ctx, files, touched, func(ctx context.Context, at place.Place) error {
+		if err := c.Remove(ctx, at.Stored); err != nil && !(force && client.NoSuchFile(err)) {
+			return failedAt(at, err)
+		}
+		return nil
+	})...)...)
 }

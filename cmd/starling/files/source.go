@@ -33,7 +33,7 @@ type source struct {
 	fetcher *transfer.Download
 }
 
-func (k *copier) findSources(ctx context.Context, o operand) (sources []*source, err error) {
+func findSources(o operand, find finder) (sources []*source, err error) {
 	if !o.remote {
 		s, err := localSource(o.typed)
 		if err != nil {
@@ -41,7 +41,7 @@ func (k *copier) findSources(ctx context.Context, o operand) (sources []*source,
 		}
 		return []*source{s}, nil
 	}
-	all, err := find(ctx, k.app, k.client, o.at)
+	all, err := find(o.at)
 	for _, f := range all {
 		s := &source{label: f.at.String(), name: f.name(), remote: f.at, bytes: f.Bytes, top: tree.Entry{Kind: tree.File, Mode: f.Permissions(), Modified: f.Modified}}
 		if s.remote.Node = f.Place().Node; f.IsDirectory() {

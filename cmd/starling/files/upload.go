@@ -7,15 +7,17 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 
 	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/place"
+	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
 
 // uploader writes one source into a store: first its directories, links and small files in batches,
-// then each large file by itself, and last the modes and times of the directories, which stay writable
+// then the large files, several at a time, and last the modes and times of the directories, which stay writable
 // until then.
 type uploader struct {
 	*copier
@@ -23,6 +25,7 @@ type uploader struct {
 	to        place.Place // what the source is called there
 	filesOnly bool
 	direct    direct
+	opening   sync.Mutex // a tree.Root is for one goroutine at a time
 
 	batch     []tree.Entry      // with their paths in the store
 	contents  map[string][]byte // of its files
@@ -143,23 +146,21 @@ type inMemory struct{ *bytes.Reader }
 func (inMemory) Close() error { return nil }
 
 func (u *uploader) sendLarge(ctx context.Context, files []tree.Entry) error {
-	for _, e := range files {
-		err := u.sendFile(ctx, e)
-		if ctx.Err() != nil || isOutage(err) {
-			return errors.Join(ctx.Err(), err)
-		}
-		if err != nil {
-			u.failEntry(u.from, e, err)
-		}
-	}
-	return nil
+	return client.InOrder(ctx, files, transfer.FilesAtOnce, u.sendFile, func(e tree.Entry, err error) error { return u.note(ctx, u.from, e, err) })
 }
 
 func (u *uploader) sendFile(ctx context.Context, e tree.Entry) error {
+	ctx, leave, err := u.client.Window.Enter(ctx, e.Size)
+	if err != nil {
+		return err
+	}
+	defer leave()
 	if u.sendDirectly(ctx, e) {
 		return nil
 	}
+	u.opening.Lock()
 	file, err := u.from.open(ctx, e)
+	u.opening.Unlock()
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -117,29 +118,32 @@ func (d *downloader) run(ctx context.Context, results *client.Results) error {
 	return d.report()
 }
 
-func (d *downloader) fetchAll(ctx context.Context, results *client.Results, fetcher *transfer.Download) error {
+func (d *downloader) fetchAll(ctx context.Context, results *client.Results, fetcher *transfer.Download) (unlisted error) {
+	wanted := func(yield func(tree.Entry, string) bool) {
+		for e, err := range results.Entries(ctx) {
+			if err != nil {
+				unlisted = fmt.Errorf("the download is incomplete: %w", err)
+				return
+			}
+			path := filepath.Clean(e.Path)
+			if d.place != nil {
+				path = d.place(fetcher.Into, &e)
+			}
+			if path != "" && !yield(e, path) {
+				return
+			}
+		}
+	}
 	unanswered := 0
-	for e, err := range results.Entries(ctx) {
-		if err != nil {
-			return fmt.Errorf("the download is incomplete: %w", err)
-		}
-		path := filepath.Clean(e.Path)
-		if d.place != nil {
-			path = d.place(fetcher.Into, &e)
-		}
-		if path == "" {
-			continue
-		}
-		err := fetcher.Fetch(ctx, e, path)
-		if ctx.Err() != nil {
+	err := fetcher.FetchAll(ctx, wanted, func(e tree.Entry, path string, err error) error {
+		switch {
+		case ctx.Err() != nil:
 			return ctx.Err()
-		}
-		if err == nil {
+		case err == nil:
 			d.fetched(e, path)
 			unanswered = 0
-			continue
-		}
-		if d.staged {
+			return nil
+		case d.staged:
 			return fmt.Errorf("download %s: %w", tree.Printable(e.Name()), tree.Cause(err))
 		}
 		d.fail(e, err)
@@ -149,8 +153,9 @@ func (d *downloader) fetchAll(ctx context.Context, results *client.Results, fetc
 		if unanswered == maxUnanswered {
 			return errors.New("the download is incomplete; `starling files` with the same directory resumes it")
 		}
-	}
-	return nil
+		return nil
+	})
+	return cmp.Or(err, unlisted)
 }
 
 func (d *downloader) progress(bytes int64) {

@@ -7,6 +7,7 @@ import (
 
 	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
+	"starling/node/data/transfer"
 )
 
 // What is small is fetched for many jobs at a time, before their turn, and reported when that comes. What is large
@@ -14,7 +15,7 @@ import (
 
 // The sizes up to which results and outputs are fetched early, in bytes.
 const (
-	maxEarlyResults = 8 << 20
+	maxEarlyResults = transfer.WindowBytes
 	maxEarlyOutput  = 1 << 20
 )
 

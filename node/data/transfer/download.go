@@ -10,7 +10,9 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"iter"
 	"os"
+	"sync"
 	"time"
 
 	"starling/node/data/tree"
@@ -23,22 +25,100 @@ type Download struct {
 	Retry
 	Idle time.Duration // how long a request may stand still
 	Into *tree.Writer
+	// Window admits the files that aren't in the pack.
+	Window Window
 	// File returns the opener of one file, and Pack that of the pack; nil where there is none.
 	File func(tree.Entry) Opener
 	Pack func() Opener
-	// Progress is told of every byte that arrives or is found to be here already.
+	// Progress is told of every byte that arrives or is found to be here already. It is called by one goroutine at a time.
 	Progress func(bytes int64)
 
+	telling     sync.Mutex // held while Progress or a report runs
 	packRequest *Reader
 	pack        *bufio.Reader
 	packOffset  int64
 	buffer      []byte
 }
 
-// Fetch makes an entry at a path of the directory. A file that is there already isn't fetched.
-func (d *Download) Fetch(ctx context.Context, e tree.Entry, path string) error {
-	local := e
-	local.Path = path
+// maxUnreported is how many entries are made beyond one that is still arriving.
+const maxUnreported = 4096
+
+// FetchAll makes entries at paths of the directory, and gives report the outcome of each in their order, until that
+// fails. A file that is there already isn't fetched.
+func (d *Download) FetchAll(ctx context.Context, entries iter.Seq2[tree.Entry, string], report func(tree.Entry, string, error) error) (err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var queue []*arrival
+	open := 0 // partial files
+	settle := func() {
+		a := queue[0]
+		if queue = queue[1:]; a.partial != nil {
+			d.commit(a)
+			open--
+		}
+		if err == nil {
+			d.telling.Lock()
+			defer d.telling.Unlock()
+			err = report(a.entry, a.path, a.err)
+		}
+		if err != nil {
+			cancel()
+		}
+	}
+	for e, path := range entries {
+		a := &arrival{entry: e, path: path}
+		if queue = append(queue, a); d.begin(ctx, a) {
+			open++
+		}
+		for len(queue) > 0 && (queue[0].ended() || open >= FilesAtOnce || len(queue) >= maxUnreported) {
+			settle()
+		}
+		if err != nil {
+			break
+		}
+	}
+	for len(queue) > 0 {
+		settle()
+	}
+	return err
+}
+
+// arrival is an entry that is being made.
+type arrival struct {
+	entry   tree.Entry
+	path    string
+	err     error
+	partial *os.File      // nil: it needs no request of its own
+	filled  chan struct{} // closed when that has ended
+}
+
+func (a *arrival) local() tree.Entry {
+	e := a.entry
+	e.Path = a.path
+	return e
+}
+
+func (a *arrival) ended() bool {
+	select {
+	case <-a.filled:
+		return true
+	default:
+		return a.partial == nil
+	}
+}
+
+func (d *Download) progress(bytes int64) {
+	d.telling.Lock()
+	defer d.telling.Unlock()
+	d.Progress(bytes)
+}
+
+// errAlone says that a file needs a request of its own.
+var errAlone = errors.New("it is in no pack")
+
+// put makes an entry that needs no request of its own.
+func (d *Download) put(ctx context.Context, e, local tree.Entry) error {
+	path := local.Path
 	if err := tree.CheckPath(path); err != nil {
 		return err
 	}
@@ -48,7 +128,7 @@ func (d *Download) Fetch(ctx context.Context, e tree.Entry, path string) error {
 	case e.Kind == tree.Directory:
 		return d.Into.Put(local, nil)
 	case d.has(e, path):
-		if d.Progress(e.Size); e.Kind == tree.Link {
+		if d.progress(e.Size); e.Kind == tree.Link {
 			return nil
 		}
 		return d.Into.Restore(local)
@@ -57,10 +137,10 @@ func (d *Download) Fetch(ctx context.Context, e tree.Entry, path string) error {
 		return d.Into.Put(local, nil)
 	}
 	if content, found := d.FromPack(ctx, e); found {
-		d.Progress(e.Size)
+		d.progress(e.Size)
 		return d.Into.Put(local, bytes.NewReader(content))
 	}
-	return d.fetchAlone(ctx, e, local)
+	return errAlone
 }
 
 // has reports whether what is at a path has an entry's content, or its target.
@@ -119,49 +199,67 @@ func (d *Download) FromPack(ctx context.Context, e tree.Entry) (content []byte, 
 	return content, hex.EncodeToString(sum[:]) == e.SHA256
 }
 
-// fetchAlone fetches a file by a request of its own. What has arrived stays beside the file's
-// place, so that a later download goes on from there.
-func (d *Download) fetchAlone(ctx context.Context, e, local tree.Entry) error {
-	dir, name := tree.Split(local.Path)
+// begin makes an entry, or reports that it has begun to fetch it in the background. What has arrived stays beside the
+// file's place, so that a later download goes on from there.
+func (d *Download) begin(ctx context.Context, a *arrival) (inBackground bool) {
+	e := a.entry
+	if a.err = d.put(ctx, e, a.local()); a.err != errAlone {
+		return false
+	}
+	ctx, leave, err := d.Window.Enter(ctx, e.Size)
+	if a.err = err; err != nil {
+		return false
+	}
+	dir, name := tree.Split(a.path)
 	key := sha256.Sum256([]byte(name + "\x00" + e.SHA256))
-	path := tree.Join(dir, fmt.Sprintf(".starling-%x.part", key[:8]))
-	partial, err := d.Into.OpenPartial(path)
-	if err != nil {
-		return err
+	if a.partial, a.err = d.Into.OpenPartial(tree.Join(dir, fmt.Sprintf(".starling-%x.part", key[:8]))); a.err != nil {
+		leave()
+		return false
 	}
-	defer partial.Close()
-	resumed, err := d.fill(ctx, e, partial, e.SHA256 != "") // without a checksum, a wrong beginning would go unnoticed
-	if resumed && errors.Is(err, errChecksum) {
-		_, err = d.fill(ctx, e, partial, false)
-	}
-	whole := err == nil
+	a.filled = make(chan struct{})
+	go func() {
+		defer close(a.filled)
+		defer leave()
+		resumed, err := d.fill(ctx, e, a.partial, e.SHA256 != "") // without a checksum, a wrong beginning would go unnoticed
+		if resumed && errors.Is(err, errChecksum) {
+			_, err = d.fill(ctx, e, a.partial, false)
+		}
+		a.err = err
+	}()
+	return true
+}
+
+// commit waits for a file, and gives it its name if it is whole.
+func (d *Download) commit(a *arrival) {
+	defer a.partial.Close()
+	<-a.filled
+	whole := a.err == nil
 	if whole {
-		err = d.Into.Commit(partial, local)
+		a.err = d.Into.Commit(a.partial, a.local())
 	}
-	if info, unknown := partial.Stat(); err != nil && (whole || unknown != nil || info.Size() == 0 || e.SHA256 == "" || errors.Is(err, errChecksum)) {
-		_ = d.Into.RemoveAll(path) // nothing of it is of use
+	if info, unknown := a.partial.Stat(); a.err != nil && (whole || unknown != nil || info.Size() == 0 || a.entry.SHA256 == "" || errors.Is(a.err, errChecksum)) {
+		_ = d.Into.RemoveAll(a.partial.Name()) // nothing of it is of use
 	}
-	return err
 }
 
 // fill completes a partial file, and reports whether that had a beginning.
 func (d *Download) fill(ctx context.Context, e tree.Entry, partial *os.File, resume bool) (resumed bool, err error) {
-	sum, out := sha256.New(), &tree.SparseWriter{File: partial}
+	sum, out, buffer := sha256.New(), &tree.SparseWriter{File: partial}, make([]byte, min(e.Size+1, 1<<20))
 	if resume {
-		if out.Offset, err = io.CopyBuffer(sum, io.NewSectionReader(partial, 0, e.Size), d.scratch()); err != nil {
+		if out.Offset, err = io.CopyBuffer(sum, io.NewSectionReader(partial, 0, e.Size), buffer); err != nil {
 			return false, err
 		}
 	}
 	if err := partial.Truncate(out.Offset); err != nil {
 		return false, err
 	}
-	d.Progress(out.Offset)
+	d.progress(out.Offset)
 	if resumed = out.Offset > 0; !resumed || out.Offset < e.Size {
 		in := NewReader(ctx, d.Retry, d.Idle, out.Offset, d.File(e))
 		defer in.Close()
 		told := int64(0)
-		source := &counted{Reader: in, moved: func(total int64) { d.Progress(total - told); told = total }}
-		if _, err := io.CopyBuffer(io.MultiWriter(out, sum), source, d.scratch()); err != nil {
+		source := &counted{Reader: in, moved: func(total int64) { d.progress(total - told); told = total }}
+		if _, err := io.CopyBuffer(io.MultiWriter(out, sum), source, buffer); err != nil {
 			return resumed, err
 		}
 	}

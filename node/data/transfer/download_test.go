@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"testing"
@@ -45,12 +46,12 @@ func (f *remoteFile) fetch(t *testing.T, dir string, e tree.Entry) error {
 	require.NoError(t, err)
 	defer into.Close()
 	d := transfer.Download{
-		Retry: transfer.Retry{Tries: 2, Temporary: func(error) bool { return true }}, Idle: time.Minute, Into: into,
+		Retry: transfer.Retry{Tries: 2, Temporary: func(error) bool { return true }}, Idle: time.Minute, Into: into, Window: transfer.NewWindow(),
 		File: func(tree.Entry) transfer.Opener { return f.open }, Pack: func() transfer.Opener { return nil }, Progress: func(int64) {},
 	}
 	defer d.Close()
 	f.asked = nil
-	return d.Fetch(t.Context(), e, e.Path)
+	return d.FetchAll(t.Context(), maps.All(map[tree.Entry]string{e: e.Path}), func(_ tree.Entry, _ string, err error) error { return err })
 }
 
 func cube() (*remoteFile, tree.Entry) {

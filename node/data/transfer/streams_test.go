@@ -319,6 +319,29 @@ func framed(number uint64, content string) string {
 	return string(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, number), uint32(len(content)))) + content
 }
 
+func TestFilesInAWindowHaveConnectionsOfTheirOwn(t *testing.T) {
+	var used []string
+	way := func(name string) http.RoundTripper {
+		return roundTripper(func(*http.Request) (*http.Response, error) {
+			used = append(used, name)
+			return nil, io.EOF
+		})
+	}
+	transport := NewTransport(way("shared"), way("own"))
+	for _, size := range []int64{1 << 20, 2 << 20} {
+		ctx, leave, err := NewWindow().Enter(t.Context(), size)
+		require.NoError(t, err)
+		_, err = transport.RoundTrip(httptest.NewRequestWithContext(ctx, http.MethodGet, "https://far/file", nil))
+		require.ErrorIs(t, err, io.EOF)
+		leave()
+	}
+	assert.Equal(t, []string{"shared", "own"}, used)
+}
+
+type roundTripper func(*http.Request) (*http.Response, error)
+
+func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
+
 func TestMalformedPartsFailTheBody(t *testing.T) {
 	for name, stream := range map[string]string{
 		"a part twice":   framed(0, "ab") + framed(0, "cd"),

@@ -56,7 +56,7 @@ func Over(next *http.Transport) *Transport {
 		if streams.TLSClientConfig != nil {
 			streams.TLSClientConfig.NextProtos = nil
 		}
-		streams.MaxIdleConnsPerHost = maxStreams
+		streams.MaxIdleConnsPerHost = maxStreamsEach + FilesAtOnce
 		return streams
 	})
 	return t
@@ -127,8 +127,11 @@ func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // ask sends a request, and learns from its answer.
 func (t *Transport) ask(r *http.Request) (*http.Response, error) {
-	began := time.Now()
-	resp, err := t.next.RoundTrip(r)
+	began, next := time.Now(), t.next
+	if r.Context().Value(ownConnectionKey{}) != nil {
+		next = t.streams()
+	}
+	resp, err := next.RoundTrip(r)
 	if err == nil {
 		t.with(r, func(h *host) {
 			h.near, h.joins = h.near || time.Since(began) < nearby, resp.Header.Get(acceptHeader) != ""

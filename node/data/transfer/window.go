@@ -1,0 +1,37 @@
+package transfer
+
+import (
+	"context"
+
+	"golang.org/x/sync/semaphore"
+
+	"starling/node/data/tree"
+)
+
+const (
+	// FilesAtOnce is how many large files move at a time. With a pack they are the eight transfers that a busy link gives a user.
+	FilesAtOnce = 7
+	// WindowBytes is how large they may be together. A file of that size fills a link alone, and disks prefer it so.
+	WindowBytes = FilesAtOnce * 32 << 20
+)
+
+// Window lets several files move at a time, so that their round trips overlap.
+type Window struct{ bytes *semaphore.Weighted }
+
+// NewWindow returns an empty one.
+func NewWindow() Window { return Window{semaphore.NewWeighted(WindowBytes)} }
+
+// Enter waits until a file may move. Its requests are to be made with the context that it returns.
+func (w Window) Enter(ctx context.Context, size int64) (_ context.Context, leave func(), err error) {
+	if size <= tree.MaxPacked { // it is no more than a call
+		return ctx, func() {}, nil
+	}
+	weight := min(max(size, WindowBytes/FilesAtOnce), WindowBytes)
+	if err := w.bytes.Acquire(ctx, weight); err != nil {
+		return nil, nil, err
+	}
+	return context.WithValue(ctx, ownConnectionKey{}, true), func() { w.bytes.Release(weight) }, nil
+}
+
+// ownConnectionKey marks requests that a Transport keeps off the one connection of HTTP/2.
+type ownConnectionKey struct{}
