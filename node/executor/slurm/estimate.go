@@ -153,5 +153,5 @@ func (c *cluster) hasRoom(size despatch.Capacity, partitions []string, end time.
 // a whole machine, even one that waits for another job or is about to start. The survey misses the
 // latest of them; but it also misses constraints and private jobs, which Slurm knows better.
 func (s *System) mayBeMisled(c *cluster, shape despatch.Shape) bool {
-	return slices.ContainsFunc(c.uses, c.ahead) || !c.private && len(s.Arguments)+len(shape.Attributes) == 0
+	return slices.ContainsFunc(c.uses, c.ahead) || !c.private && s.Constraint == "" && len(s.Arguments)+len(shape.Attributes) == 0
 }

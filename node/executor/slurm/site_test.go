@@ -69,6 +69,9 @@ func TestJobsThatWereJustSubmittedDelayNobodyOnAnIdleCluster(t *testing.T) {
 		return c.Run("squeue", "-h", "-t", "PENDING") != ""
 	})
 	startsWhenWanted()
+	s.Constraint = "[a|b]"
+	assert.False(t, s.mayBeMisled(s.last.Load(), despatch.Shape{}), "only Slurm knows which machines have a feature")
+	s.Constraint = ""
 	survey()
 	startsWhenWanted()
 	require.NotEmpty(t, c.Run("squeue", "-h", "-t", "PENDING"))
