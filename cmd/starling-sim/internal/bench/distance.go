@@ -48,9 +48,12 @@ func farRows() []farRow {
 			--http-url $FAR/home/ :http:large out`},
 		{name: "cp down", large: true, line: `at $FAR cp home:large out/large`},
 		{name: "cp up", large: true, line: `at $FAR cp large home:up`, after: `at $A rm home:up`},
+		{name: "cp -r up, in 400 files", large: true, line: `at $FAR cp -r pieces home:`},
+		{name: "cp -r down, in 400 files", large: true, line: `at $FAR cp -r home:pieces out`, after: `at $A rm -r home:pieces; rm -r out*/pieces`},
 		{name: "cp between sites", large: true, line: `at $FAR cp home@a:large home@b:copy`, after: `at $B rm home:copy`},
 		{name: "an input from another site", large: true, line: `at $B run --site b --storage 5 --data starling://a/home/large -- true`},
 		{name: "a result to another site", large: true, line: `at $A run --site a --storage 5 --data home:large --output out=starling://b/home/result -- cp large out`},
+		{name: "the same job, keeping its result", line: `at $A run --site a --storage 5 --data home:large --output /output -- cp large /output`},
 	}
 }
 
@@ -143,7 +146,7 @@ func (f *farSites) start(ctx context.Context, o Options) error {
 	}
 	_, err := f.do(ctx, fmt.Sprintf(`mkdir small; for i in $(seq 300); do echo $i >small/$i; done; head -c %d /dev/urandom >large
 		for try in $(seq 60); do at $A run --site b -- true && at $B run --site c -- true && break; sleep 1; done
-		at $A cp large home:large`, farBytes))
+		at $A cp large home:large; mkdir pieces; split -n 400 large pieces/`, farBytes))
 	return err
 }
 
