@@ -30,10 +30,13 @@ func (c *Client) Pull(ctx context.Context, from, to ivoa.Stored, e tree.Entry, g
 	what := call{method: http.MethodPost, path: "/store-copies", query: nodeQuery(to.Node), media: "application/json", body: body}
 	what.query.Set("from", from.Location())
 	what.query.Set("to", to.Location())
-	resp, err := c.open(ctx, what)
-	if err != nil {
-		return err
-	}
-	_, err = c.readCopied(resp)
-	return err
+	retry := c.downloadRetry()
+	retry.Temporary = func(err error) bool { return hasStatus(err, http.StatusTooManyRequests) }
+	return retry.Do(ctx, func() (bool, error) {
+		resp, err := c.open(ctx, what)
+		if err == nil {
+			_, err = c.readCopied(resp)
+		}
+		return false, err
+	})
 }

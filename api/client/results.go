@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -11,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"starling/node/data/transfer"
@@ -156,7 +158,7 @@ func (r *Results) listed(ctx context.Context, yield func(tree.Entry, error) bool
 // Download prepares to fetch entries into a directory.
 func (r *Results) Download(into *tree.Writer, progress func(bytes int64)) *transfer.Download {
 	return &transfer.Download{
-		Retry: r.retry(), Idle: r.idle(), Window: r.Window, Into: into, Progress: progress,
+		Retry: r.downloadRetry(), Idle: r.idle(), Window: r.Window, Into: into, Progress: progress,
 		File: func(e tree.Entry) transfer.Opener { return r.fileOpener(e.Path) },
 		Pack: func() transfer.Opener {
 			if r.unpacked {
@@ -235,6 +237,24 @@ const transferTries = 7
 
 func (c *Client) retry() transfer.Retry {
 	return transfer.Retry{Temporary: passing, Tries: transferTries, MinBackoff: firstPause, MaxBackoff: lastPause}
+}
+
+// downloadRetry also waits for a busy link: the user's other transfers may have her share of it.
+func (c *Client) downloadRetry() transfer.Retry {
+	retry := c.retry()
+	retry.Temporary = func(err error) bool { return passing(err) || hasStatus(err, http.StatusTooManyRequests) }
+	var since atomic.Int64 // in Unix seconds
+	retry.Postponed = func(err error) time.Duration {
+		p, is := errors.AsType[*Problem](err)
+		if !is || p.Status != http.StatusTooManyRequests {
+			return 0
+		}
+		if since.CompareAndSwap(0, time.Now().Unix()); time.Since(time.Unix(since.Load(), 0)) > maxUploadWait {
+			return 0
+		}
+		return p.retryAfter
+	}
+	return retry
 }
 
 // idle is how long a transfer may stand still.

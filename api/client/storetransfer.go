@@ -49,7 +49,7 @@ func (c *Client) StoreDownload(at ivoa.Stored) *transfer.Download {
 		return func(ctx context.Context, offset int64) (io.ReadCloser, error) { return c.openFrom(ctx, what, offset) }
 	}
 	return &transfer.Download{
-		Retry: c.retry(), Idle: c.idle(), Window: c.Window,
+		Retry: c.downloadRetry(), Idle: c.idle(), Window: c.Window,
 		File: func(e tree.Entry) transfer.Opener {
 			file := at
 			if at.Directory() {

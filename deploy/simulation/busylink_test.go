@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -20,7 +22,10 @@ func TestManySmallFilesArriveOverABusyLink(t *testing.T) {
 		for i := range runs {
 			f.file(fmt.Sprint("in/", i), fmt.Sprint("file ", i))
 		}
-		f.b.do(alice, "cp -r %s home:", f.path("in"))
+		for i := range 7 {
+			f.file(fmt.Sprint("large/", i), strings.Repeat("x", 1<<20))
+		}
+		f.b.do(alice, "cp -r %s %s home:", f.path("in"), f.path("large"))
 		f.moveSitesApart()
 		for _, u := range []user{alice, carol} {
 			id := f.b.submit(u, "--site b -- sim long 50m")
@@ -42,6 +47,14 @@ func TestManySmallFilesArriveOverABusyLink(t *testing.T) {
 			o := f.a.try(alice, "%s", line)
 			assert.Zero(t, o.status, "%s: %.600s", line, o.err)
 		}
+		var commands sync.WaitGroup
+		for i := range 6 { // they ask for 42 transfers
+			commands.Go(func() {
+				o := f.a.try(alice, "cp -r home@b:large %s", f.path(fmt.Sprint("large", i)))
+				assert.Zero(t, o.status, "%.600s", o.err)
+			})
+		}
+		commands.Wait()
 		for run := 1; run <= runs; run++ {
 			_, err := os.Stat(filepath.Join(f.path("far"), fmt.Sprint(run), "output", "image"))
 			require.NoError(t, err)

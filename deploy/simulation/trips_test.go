@@ -157,6 +157,37 @@ func TestPromise23ManyFilesAreListedRenamedAndRemovedTogether(t *testing.T) {
 	})
 }
 
+func TestACopyOfManyFilesReportsAnOutageAsSoonAsThatOfOne(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		for i := range 28 {
+			f.file(fmt.Sprint("in/", i), strings.Repeat("x", 1<<20))
+		}
+		f.moveLaptopAway(f.a)
+		var outage sync.WaitGroup
+		defer outage.Wait()
+		outage.Go(func() {
+			time.Sleep(2 * time.Second)
+			f.a.kill()
+		})
+		names, _ := filepath.Glob(f.path("in/*"))
+		o := f.a.try(alice, "cp %s home:", strings.Join(names, " "))
+		assert.Contains(t, o.err, "the same command resumes it")
+		t.Log(o.took)
+		assert.Less(t, o.took, 35*time.Second)
+	})
+}
+
+func TestFilesThatSeveralArgumentsNameAreRemovedOnce(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.file("d/a.log", "raw")
+		for _, line := range []string{"rm -rf home:d home:d/a.log", "rm home:d/*.log home:d/a*"} {
+			f.a.do(alice, "cp -r %s home:", f.path("d"))
+			f.a.do(alice, "%s", line)
+			assert.NotZero(t, f.a.try(alice, "ls home:d/a.log").status)
+		}
+	})
+}
+
 func TestPromise23TheOnlySiteForAJobIsWaitedForLonger(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		for _, only := range []string{"--site b", "--workdir home@b:obs"} {

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"golang.org/x/sync/singleflight"
+
 	"starling/node/config"
 	"starling/node/owner"
 	"starling/node/worker"
@@ -30,11 +32,12 @@ type homes struct {
 	// moving is set until the homes from before the shared directory are in it.
 	moving atomic.Bool
 
-	mu      sync.Mutex
-	used    map[string]counted     // by name
-	counter *worker.Worker[string] // of large homes
-	free    func(dir string) (uint64, error)
-	reserve uint64 // bytes of the disk that homes leave
+	mu       sync.Mutex
+	used     map[string]counted     // by name
+	counter  *worker.Worker[string] // of large homes
+	counting singleflight.Group     // of small ones
+	free     func(dir string) (uint64, error)
+	reserve  uint64 // bytes of the disk that homes leave
 }
 
 func newHomes(dir string, large bool) *homes {

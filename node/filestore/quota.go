@@ -110,6 +110,12 @@ func (h *homes) usedBy(name string) (int64, error) {
 	if h.large {
 		h.changed(name)
 	}
+	// A count that ends late would undo what others have written or removed since theirs.
+	bytes, err, _ := h.counting.Do(name, func() (any, error) { return h.countIfDue(name) })
+	return bytes.(int64), err
+}
+
+func (h *homes) countIfDue(name string) (int64, error) {
 	h.mu.Lock()
 	c, known := h.used[name]
 	h.mu.Unlock()

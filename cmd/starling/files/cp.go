@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -97,6 +98,7 @@ type copier struct {
 	failures int
 
 	line        *display.Progress
+	partOf      *copier // that shows its progress; nil: itself
 	counting    sync.Mutex
 	done, total int64 // bytes of the source that is being copied
 	shown       time.Time
@@ -258,6 +260,7 @@ func (k *copier) failEntry(from *source, e tree.Entry, err error) {
 }
 
 func (k *copier) progress(bytes int64) {
+	k = cmp.Or(k.partOf, k)
 	k.counting.Lock()
 	defer k.counting.Unlock()
 	if k.done += bytes; k.line.Terminal() && time.Since(k.shown) >= display.ProgressInterval {

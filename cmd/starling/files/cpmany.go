@@ -11,23 +11,39 @@ import (
 )
 
 // copyAll copies the sources, and gives report the outcome of each in their order, until that fails. Files go
-// many at a time, since each waits a round trip or two. Those that fill the link wait for their turn, and so do those that
+// many at a time, since each waits a round trip or two. The largest wait for their turn, and so do those that
 // fail: on a busy link, a user gets few transfers at a time.
 func (k *copier) copyAll(ctx context.Context, sources []*source, to target, report func(*source, error) error) error {
 	independent := to.directory && areDistinctFiles(sources)
-	return client.InOrder(ctx, sources, client.JobsAtOnce, func(ctx context.Context, from *source) (copied bool) {
-		if !independent || from.bytes >= transfer.WindowBytes {
+	goesEarly := func(from *source) bool { return independent && from.bytes <= transfer.WindowShare }
+	together := &copier{line: k.line}
+	for _, from := range sources {
+		if goesEarly(from) {
+			together.total += from.bytes
+		}
+	}
+	copying, stop := context.WithCancel(ctx) // in an outage, each would use up its tries
+	defer stop()
+	return client.InOrder(ctx, sources, client.JobsAtOnce, func(_ context.Context, from *source) (copied bool) {
+		if !goesEarly(from) || copying.Err() != nil {
 			return false
 		}
-		own := &copier{app: k.app.WithNotes(io.Discard, 0), client: k.client, written: map[string]bool{}, line: display.NewProgress(io.Discard, false, 0)}
+		own := &copier{app: k.app.WithNotes(io.Discard, 0), client: k.client, written: map[string]bool{}, line: display.NewProgress(io.Discard, false, 0), partOf: together}
 		early := *from // copy keeps its state there
-		return own.copy(ctx, &early, to) == nil && own.failures == 0
-	}, func(from *source, copied bool) error {
-		if !copied {
-			return report(from, k.copy(ctx, from, to))
+		err := own.copy(copying, &early, to)
+		if isOutage(err) {
+			stop()
 		}
-		k.line.Show("copied " + from.label)
-		return report(from, nil)
+		return err == nil && own.failures == 0
+	}, func(from *source, copied bool) error {
+		var err error
+		if !copied {
+			err = k.copy(ctx, from, to)
+		}
+		if err = report(from, err); err != nil {
+			stop()
+		}
+		return err
 	})
 }
 

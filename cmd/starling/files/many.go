@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"path"
+	"slices"
 
 	"starling/api/client"
 	"starling/api/ivoa"
@@ -66,21 +67,28 @@ func callEach[T any](ctx context.Context, items []T, touched []ivoa.Stored, call
 }
 
 func overlap(places []ivoa.Stored) bool {
-	count := map[ivoa.Stored]int{}
+	all := placeSet{}
 	for _, at := range places {
-		at.Path = path.Clean(at.Path)
-		count[at]++
+		all.add(at)
 	}
-	for _, at := range places {
-		at.Path = path.Clean(at.Path)
-		holders := count[at]
-		for at.Path != path.Dir(at.Path) {
-			at.Path = path.Dir(at.Path)
-			holders += count[at]
-		}
-		if holders > 1 {
-			return true
-		}
+	return slices.ContainsFunc(places, func(at ivoa.Stored) bool { return all.holders(at) > 1 })
+}
+
+// placeSet counts places, with or without a slash at their end.
+type placeSet map[ivoa.Stored]int
+
+func (s placeSet) add(at ivoa.Stored) {
+	at.Path = path.Clean(at.Path)
+	s[at]++
+}
+
+// holders counts those that are a place, or a directory above it.
+func (s placeSet) holders(at ivoa.Stored) int {
+	at.Path = path.Clean(at.Path)
+	n := s[at]
+	for at.Path != path.Dir(at.Path) {
+		at.Path = path.Dir(at.Path)
+		n += s[at]
 	}
-	return false
+	return n
 }

@@ -56,7 +56,7 @@ func removeAll(ctx context.Context, a *cli.App, c *client.Client, places []place
 	var failed []error
 	var files []place.Place
 	var touched []ivoa.Stored
-	find := findAll(ctx, a, c, places)
+	find, earlier := findAll(ctx, a, c, places), placeSet{}
 	for _, p := range places {
 		switch {
 		case isJob(p):
@@ -75,15 +75,18 @@ func removeAll(ctx context.Context, a *cli.App, c *client.Client, places []place
 			if f.Link != "" {
 				at = at.With(at.Bare())
 			}
-			if at.Directory() && !recursive {
+			switch matched := at.Bare() != p.Bare(); {
+			case matched && earlier.holders(f.Place()) > 0: // it will be gone
+			case at.Directory() && !recursive:
 				failed = append(failed, fmt.Errorf("%s is a directory; -r removes it with all that is in it", at))
-			} else {
+			default:
+				earlier.add(f.Place())
 				files, touched = append(files, at), append(touched, f.Place())
 			}
 		}
 	}
 	return errors.Join(append(failed, callEach(ctx, files, touched, func(ctx context.Context, at place.Place) error {
-		if err := c.Remove(ctx, at.Stored); err != nil && !(force && client.NoSuchFile(err)) {
+		if err := c.Remove(ctx, at.Stored); err != nil && !(force && client.NotFound(err)) {
 			return failedAt(at, err)
 		}
 		return nil

@@ -2,6 +2,7 @@ package files
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -146,7 +147,17 @@ type inMemory struct{ *bytes.Reader }
 func (inMemory) Close() error { return nil }
 
 func (u *uploader) sendLarge(ctx context.Context, files []tree.Entry) error {
-	return client.InOrder(ctx, files, transfer.FilesAtOnce, u.sendFile, func(e tree.Entry, err error) error { return u.note(ctx, u.from, e, err) })
+	sending, stop := context.WithCancelCause(ctx) // in an outage, each would use up its tries
+	defer stop(nil)
+	return client.InOrder(sending, files, transfer.FilesAtOnce, func(ctx context.Context, e tree.Entry) error {
+		err := u.sendFile(ctx, e)
+		if isOutage(err) {
+			stop(err)
+		}
+		return err
+	}, func(e tree.Entry, err error) error {
+		return u.note(ctx, u.from, e, cmp.Or(context.Cause(sending), err))
+	})
 }
 
 func (u *uploader) sendFile(ctx context.Context, e tree.Entry) error {

@@ -15,7 +15,7 @@ import (
 
 // The sizes up to which results and outputs are fetched early, in bytes.
 const (
-	maxEarlyResults = transfer.WindowBytes
+	maxEarlyResults = transfer.WindowShare
 	maxEarlyOutput  = 1 << 20
 )
 

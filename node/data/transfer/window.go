@@ -11,22 +11,23 @@ import (
 const (
 	// FilesAtOnce is how many large files move at a time. With a pack they are the eight transfers that a busy link gives a user.
 	FilesAtOnce = 7
-	// WindowBytes is how large they may be together. A file of that size fills a link alone, and disks prefer it so.
-	WindowBytes = FilesAtOnce * 32 << 20
+	// WindowShare is how large each may then be, in bytes. Of larger ones fewer fill a link, and disks prefer it so.
+	WindowShare = 32 << 20
+	windowBytes = FilesAtOnce * WindowShare
 )
 
 // Window lets several files move at a time, so that their round trips overlap.
 type Window struct{ bytes *semaphore.Weighted }
 
 // NewWindow returns an empty one.
-func NewWindow() Window { return Window{semaphore.NewWeighted(WindowBytes)} }
+func NewWindow() Window { return Window{semaphore.NewWeighted(windowBytes)} }
 
 // Enter waits until a file may move. Its requests are to be made with the context that it returns.
 func (w Window) Enter(ctx context.Context, size int64) (_ context.Context, leave func(), err error) {
 	if size <= tree.MaxPacked { // it is no more than a call
 		return ctx, func() {}, nil
 	}
-	weight := min(max(size, WindowBytes/FilesAtOnce), WindowBytes)
+	weight := min(max(size, WindowShare), windowBytes)
 	if err := w.bytes.Acquire(ctx, weight); err != nil {
 		return nil, nil, err
 	}
