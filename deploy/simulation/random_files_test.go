@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -51,6 +53,27 @@ func (u *astronomer) sync() {
 
 func (sc *scenario) syncExcuse(j *job, o outcome) excuse {
 	return cmp.Or(sc.jobCommandExcuse(j, o), sc.resultsLost(j), sc.directoryLost(j))
+}
+
+// copyLarge sends a file that moves in parts to one site, from there to another, and back.
+func (u *astronomer) copyLarge() {
+	began, content := time.Now(), make([]byte, 8<<20+u.IntN(1<<20))
+	_, _ = rand.NewChaCha8([32]byte{byte(u.IntN(256))}).Read(content)
+	dir, first, second := u.sc.path(u.User+"-large"), u.anySite().name, u.anySite().name
+	defer os.RemoveAll(dir)
+	j, sent := &job{spec: spec{tag: u.User + "-large"}}, u.sc.file(u.User+"-large/sent", string(content))
+	for _, line := range []string{
+		"cp " + sent + " home@" + first + ":large", "cp home@" + first + ":large home@" + second + ":copy", "cp home@" + second + ":copy " + dir + "/back",
+		"rm home@" + first + ":large home@" + second + ":copy",
+	} {
+		o := u.anySite().try(u.user, "%s", line)
+		why := cmp.Or(u.sc.commandExcuse(o), u.sc.fault(outage|dataLoss, began, time.Now(), o.site, first, second))
+		if u.sc.judge(j, "large copy fails", o.status != 0, why, "%s: %s", line, o.err); o.status != 0 {
+			return
+		}
+	}
+	back, _ := os.ReadFile(dir + "/back")
+	u.sc.judge(j, "large copy differs", string(back) != string(content)+"\n", "", "from %s by %s", first, second)
 }
 
 // A step is a job of a chain in which each changes one file, adds one and deletes one.

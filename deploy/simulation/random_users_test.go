@@ -27,7 +27,7 @@ func userActions() []userAction {
 		onRecent((*astronomer).share), onRecent((*astronomer).readLogs), onRecent((*astronomer).explain), (*astronomer).cancelAtTheEnd,
 		onRun((*astronomer).cancelRun), onRun((*astronomer).holdOneRun), (*astronomer).extendWaiting, onRecent((*astronomer).resize),
 		(*astronomer).submitHeld, (*astronomer).sync, (*astronomer).sync, (*astronomer).rerunCrate,
-		(*astronomer).submitChain, (*astronomer).makeMistake, (*astronomer).meddle, (*astronomer).holdMany,
+		(*astronomer).submitChain, (*astronomer).makeMistake, (*astronomer).meddle, (*astronomer).holdMany, (*astronomer).copyLarge,
 	}
 }
 

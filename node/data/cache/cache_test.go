@@ -129,6 +129,43 @@ func read(t *testing.T, c *Cache, w Want, as Reader) (string, error) {
 	return string(text), err
 }
 
+func TestASlowFileComesInRangesWithItsReadersToken(t *testing.T) {
+	content := strings.Repeat("0123456789abcde", 1<<20)
+	var ranges atomic.Int32
+	divided := make(chan struct{})
+	o := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("ETag", `"1"`)
+		if asked := r.Header.Get("Range"); r.Header.Get("Authorization") != "Bearer secret" {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		} else if asked == "" {
+			w = trickle{w, divided}
+		} else if asked != "bytes=0-0" && ranges.Add(1) == 1 {
+			close(divided)
+		}
+		http.ServeContent(w, r, "", time.Time{}, strings.NewReader(content))
+	}))
+	defer o.Close()
+	got, err := read(t, openCache(t, t.TempDir(), 1<<30), Want{URL: o.URL + "/cube", Bytes: int64(len(content))}, user("ada", "secret"))
+	require.NoError(t, err)
+	assert.True(t, got == content)
+	assert.Greater(t, ranges.Load(), int32(3))
+}
+
+// trickle is slow until a channel is closed.
+type trickle struct {
+	http.ResponseWriter
+	until <-chan struct{}
+}
+
+func (w trickle) Write(p []byte) (int, error) {
+	select {
+	case <-w.until:
+	case <-time.After(50 * time.Millisecond):
+	}
+	return w.ResponseWriter.Write(p)
+}
+
 func TestManyWhoAskAtOnceShareOneTransferWhileItStillComes(t *testing.T) {
 	o := newOrigin(t, strings.Repeat("0123456789", 20_000))
 	o.gate = make(chan struct{})
