@@ -85,6 +85,9 @@ func (s *site) restore(backup string) {
 	s.f.note("%s is restored", s.name)
 	_, err := daemon.Restore(context.Background(), backup, s.config.Data, false)
 	require.NoError(s.f.t, err)
+	if _, lost := os.Stat(s.config.Shared.Directory); s.config.Shared.Directory != "" && lost != nil { // as the node tells its operator
+		require.NoError(s.f.t, os.RemoveAll(filepath.Join(s.config.Data, "shared.marker")))
+	}
 	s.start()
 }
 
