@@ -194,7 +194,18 @@ func TestPromise23TheOnlySiteForAJobIsWaitedForLonger(t *testing.T) {
 			o := f.whileSlow(f.b, func() outcome { return f.a.try(alice, "run %s -- sim fit 0s", only) })
 			assert.Zero(t, o.status, o.err)
 		}
-		o := f.whileSlow(f.b, func() outcome { return f.a.try(alice, "offers -- sim fit 0s") })
+		o := f.whileSlow(f.b, func() outcome {
+			anywhere := f.a.try(alice, "offers -- sim fit 0s")
+			var users sync.WaitGroup
+			defer users.Wait()
+			for _, u := range []user{alice, carol} { // one question at a time tries a site that has timed out
+				users.Go(func() {
+					o := f.a.try(u, "run --site b -- sim fit 0s")
+					assert.Zero(t, o.status, o.err)
+				})
+			}
+			return anywhere
+		})
 		assert.LessOrEqual(t, o.took, f.a.config.Placement.Deadline+longTrip, "offers that are there don't wait")
 	})
 }

@@ -65,7 +65,7 @@ func (p *Peers) Shares(ctx context.Context, caller identity.Caller, node identit
 
 // report reads the one entry of the list with which a node answers a peer.
 func report[T any](ctx context.Context, p *Peers, caller identity.Caller, node identity.NodeName, path string, q QueueQuery) (none T, err error) {
-	if why := p.listing.enter(node); why != nil {
+	if why := p.listing.enter(node, false); why != nil {
 		return none, why
 	}
 	defer func() { p.listing.leave(node, !IsFault(err, Slow) && !IsFault(err, Unreachable)) }()

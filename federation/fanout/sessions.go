@@ -79,7 +79,7 @@ func (p *Peers) list(ctx context.Context, caller identity.Caller, list List, nod
 	if ctx.Err() != nil {
 		return Listing{Err: fault(Slow, "the timeout passed before it was asked")}
 	}
-	if why := p.listing.enter(node); why != nil {
+	if why := p.listing.enter(node, false); why != nil {
 		return Listing{Err: why}
 	}
 	defer func() { p.listing.leave(node, !IsFault(l.Err, Slow) && !IsFault(l.Err, Unreachable)) }()

@@ -61,8 +61,12 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 	span.Count(tracing.Asked, len(nodes))
 	options := q.Options
 	options.Placement = q.policy.Name() // a peer's default may differ
+	deadline, patient := svc.Placement.Deadline, q.isOnlySite(nodes)
+	if patient {
+		deadline = max(deadline, onlySitePatience)
+	}
 	q.Others.answers = svc.Network.Ask(traced, caller, fanout.Question{
-		Request: q.plain, Set: q.set, Deadline: q.deadline(nodes), Wanted: q.wanted(), Heard: q.hear,
+		Request: q.plain, Set: q.set, Deadline: deadline, Patient: patient, Wanted: q.wanted(), Heard: q.hear,
 		Grants: q.storeAccess.Grants, Options: options, Auto: q.custody.Auto, Moving: q.moving, ArrayWorks: q.arrayWorks,
 	}, nodes)
 	for i := range q.Others.answers {
@@ -79,15 +83,12 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 // onlySitePatience is how long the only site for a job is waited for, at least.
 const onlySitePatience = 10 * time.Second
 
-// deadline is how long answers may take. It is short so that a slow site delays no other's offers; where there can be
-// no others, a NO would help nobody. Arrays and moves ask again by themselves.
-func (q *Inquiry) deadline(nodes []identity.NodeName) time.Duration {
+// isOnlySite reports whether a user depends on one living node. The deadline is short so that a slow site delays no other's
+// offers; where there can be no others, a NO would help nobody. Arrays and moves ask again by themselves.
+func (q *Inquiry) isOnlySite(nodes []identity.NodeName) bool {
 	svc := q.svc
 	elsewhere := !q.mayOffer(svc.Name) || q.keeper != identity.Tag{} && q.keeper != svc.Name.Tag()
-	if elsewhere && len(nodes) == 1 && svc.Peer(nodes[0]).Alive && !q.moving && q.Request.PartOf == "" {
-		return max(svc.Placement.Deadline, onlySitePatience)
-	}
-	return svc.Placement.Deadline
+	return elsewhere && len(nodes) == 1 && svc.Peer(nodes[0]).Alive && !q.moving && q.Request.PartOf == ""
 }
 
 // hear tells who asks what a node says, where that is wanted.
