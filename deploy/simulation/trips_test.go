@@ -190,7 +190,7 @@ func TestFilesThatSeveralArgumentsNameAreRemovedOnce(t *testing.T) {
 
 func TestPromise23TheOnlySiteForAJobIsWaitedForLonger(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
-		for _, only := range []string{"--site b", "--workdir home@b:obs"} {
+		for _, only := range []string{"--site b", "--workdir home@b:obs", "--site b --array 1-2"} {
 			o := f.whileSlow(f.b, func() outcome { return f.a.try(alice, "run %s -- sim fit 0s", only) })
 			assert.Zero(t, o.status, o.err)
 		}

@@ -84,11 +84,11 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 const onlySitePatience = 10 * time.Second
 
 // isOnlySite reports whether a user depends on one living node. The deadline is short so that a slow site delays no other's
-// offers; where there can be no others, a NO would help nobody. Arrays and moves ask again by themselves.
+// offers; where there can be no others, a NO would help nobody. A job that moves has a site already.
 func (q *Inquiry) isOnlySite(nodes []identity.NodeName) bool {
 	svc := q.svc
 	elsewhere := !q.mayOffer(svc.Name) || q.keeper != identity.Tag{} && q.keeper != svc.Name.Tag()
-	return elsewhere && len(nodes) == 1 && svc.Peer(nodes[0]).Alive && !q.moving && q.Request.PartOf == ""
+	return elsewhere && len(nodes) == 1 && svc.Peer(nodes[0]).Alive && !q.moving
 }
 
 // hear tells who asks what a node says, where that is wanted.
