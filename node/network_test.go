@@ -228,7 +228,7 @@ func (f *field) answer(w http.ResponseWriter, status int, document any, err erro
 	var p *problem.Problem
 	switch {
 	case errors.As(err, &p):
-		w.WriteHeader(map[problem.Code]int{problem.CodeNotFound: 404, problem.CodeForbidden: 403, problem.CodeInvalid: 400, problem.CodeConflict: 409}[p.Code])
+		w.WriteHeader(map[problem.Code]int{problem.CodeNotFound: 404, problem.CodeForbidden: 403, problem.CodeInvalid: 400, problem.CodeConflict: 409, problem.CodeUnavailable: 503}[p.Code])
 		_, _ = w.Write([]byte(`{"detail":"` + p.Detail + `"}`))
 		return
 	case err != nil:

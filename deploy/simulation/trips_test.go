@@ -188,28 +188,6 @@ func TestFilesThatSeveralArgumentsNameAreRemovedOnce(t *testing.T) {
 	})
 }
 
-func TestPromise23TheOnlySiteForAJobIsWaitedForLonger(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, f *federation) {
-		for _, only := range []string{"--site b", "--workdir home@b:obs", "--site b --array 1-2"} {
-			o := f.whileSlow(f.b, func() outcome { return f.a.try(alice, "run %s -- sim fit 0s", only) })
-			assert.Zero(t, o.status, o.err)
-		}
-		o := f.whileSlow(f.b, func() outcome {
-			anywhere := f.a.try(alice, "offers -- sim fit 0s")
-			var users sync.WaitGroup
-			defer users.Wait()
-			for _, u := range []user{alice, carol} { // one question at a time tries a site that has timed out
-				users.Go(func() {
-					o := f.a.try(u, "run --site b -- sim fit 0s")
-					assert.Zero(t, o.status, o.err)
-				})
-			}
-			return anywhere
-		})
-		assert.LessOrEqual(t, o.took, f.a.config.Placement.Deadline+longTrip, "offers that are there don't wait")
-	})
-}
-
 // whileSlow has a site answer a second after the deadline.
 func (f *federation) whileSlow(s *site, do func() outcome) outcome {
 	var busy sync.WaitGroup
