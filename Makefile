@@ -4,9 +4,16 @@ GO ?= go
 # The commit stands in the programs where git tells which it is.
 STAMP := $(shell git status >/dev/null 2>&1 && echo -buildvcs=true || echo -buildvcs=false)
 
-.PHONY: all build install dist module test test-slow test-interop test-reference test-released demo cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz format lint clean
+.PHONY: all build install dist module test test-simulation test-slow test-interop test-reference test-released demo cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz docs format lint clean
 
 all: build
+
+# These targets compile alike, so that each finds the packages of the others in the cache. GOGC trades memory for time, in
+# the compiler and linker too.
+ALIKE = build demo lint test test-simulation test-reference test-released
+$(ALIKE): export GOFLAGS += -trimpath
+$(ALIKE): export CGO_ENABLED = 0
+build demo test test-simulation: export GOGC ?= 400
 
 # The programs. bin/starling is all of Starling, in one file.
 build:
@@ -35,33 +42,35 @@ module:
 	GO="$(GO)" sh deploy/package/module.sh "$(MODULE)"
 
 # Many tests wait, for clocks and for other programs: twice as many packages at once as there are
-# cores keep those busy, and as many tests in each. Those that take the longest begin first, so that
-# none is left alone at the end. `make lint` vets everything, and more than `go test` would.
+# cores keep those busy, and as many tests in each. `make lint` vets everything, and more than `go test` would.
 AT_ONCE = $$((2 * $$(getconf _NPROCESSORS_ONLN)))
 GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 30m $(TESTFLAGS)
-PROCESSES = ./deploy/test/... ./deploy/faults ./node/executor/process
-LONGEST = $(PROCESSES) ./deploy/simulation ./deploy/flock ./node ./node/executor/... ./consensus
-all_but = $$($(GO) list $(LONGEST) ./... | grep -vxF "$$($(GO) list $(1))")
+PROCESSES = ./deploy/test/program ./deploy/test/typed ./deploy/test/upkeep ./deploy/test/faults ./node/executor/process
+SIMULATION = ./deploy/test/simulation
+# $(call all_but,PACKAGES,FIRST) lists all other packages, beginning with FIRST.
+all_but = $$($(GO) list $(2) ./... | grep -vxF "$$($(GO) list $(1))")
 # Property tests draw the same cases each time. `make explore` looks for new ones.
-test test-slow test-interop: export RAPID_SEED ?= 1
+test test-simulation test-slow test-interop: export RAPID_SEED ?= 1
 
-# The tests to run after every change. They are compiled like the programs that some of them build,
-# so that no package is compiled twice. GOGC trades memory for time, in the compiler and linker too.
-test: export GOFLAGS += -trimpath
-test: export CGO_ENABLED = 0
-test: export GOGC ?= 400
+# The tests to run after every change. Go reports packages in the order of the list, so a long one must not come first.
 test:
-	$(GO_TEST) $(call all_but,$(PROCESSES) $(INTEROP))
+	@$(GO_TEST) $(call all_but,$(PROCESSES) $(INTEROP) $(SIMULATION))
 
-# The tests of the program in real processes, and those of `make test` again with the race detector.
+# Whole federations in virtual time.
+test-simulation:
+	$(GO_TEST) $(SIMULATION)
+
+# That, the tests of the program in real processes, and those of `make test` again with the race detector.
 # That makes them ten times as slow, so they try fewer seeds, and the pure core, which has no
 # goroutines, is left out. A program with the detector would also wait a second at its end.
+# The longest begin first, so that none is left alone at the end.
+LONGEST = $(PROCESSES) ./deploy/test/flock ./node ./node/executor/... ./consensus
 PURE = ./accounting/... ./scheduling/... ./federation/digest ./federation/shortlist ./api/ivoa/...
 test-slow test-interop: export GORACE := atexit_sleep_ms=0 $(GORACE)
 test-slow: export STORM_COUNT ?= 1
-test-slow:
-	$(GO_TEST) -race -short $(call all_but,$(PURE) $(INTEROP) ./deploy/simulation)
-	$(GO_TEST) -race -short -run TestRandomFederations ./deploy/simulation
+test-slow: test-simulation
+	$(GO_TEST) -race -short $(call all_but,$(PURE) $(INTEROP) $(SIMULATION),$(LONGEST))
+	$(GO_TEST) -race -short -run TestRandomFederations $(SIMULATION)
 
 # What is tested with others' programs: batch systems, containers, workflow engines, notebooks,
 # a browser, and the tools that read what sites are given. `.ci/run` installs them. A browser gives
@@ -77,14 +86,10 @@ test-interop:
 	$(GO_TEST) -race $(filter-out $(BROWSER) ./deploy/test/reference,$(INTEROP))
 
 # The manual on three sites as they are installed. ROUND_TRIP=300ms puts their nodes far apart, which needs root.
-test-reference: export GOFLAGS += -trimpath
-test-reference: export CGO_ENABLED = 0
 test-reference:
 	$(GO_TEST) ./deploy/test/reference $(if $(ROUND_TRIP),-round-trip $(ROUND_TRIP))
 
-# The last release's own tests of the command line and of Python, against today's program. It is compiled as for `make test`.
-test-released: export GOFLAGS += -trimpath
-test-released: export CGO_ENABLED = 0
+# The last release's own tests of the command line and of Python, against today's program.
 test-released:
 	GO="$(GO)" sh deploy/test/released.sh -parallel $(AT_ONCE) -timeout 30m $(TESTFLAGS)
 
@@ -110,7 +115,7 @@ cluster-down:
 
 # The tests of the whole, through sites in containers. Without an engine they fail.
 test-docker:
-	$(GO) test -tags docker -count=1 -timeout 15m -p 1 $(TESTFLAGS) ./deploy/far ./deploy/test/containers ./deploy/test/installation
+	$(GO) test -tags docker -count=1 -timeout 15m -p 1 $(TESTFLAGS) ./deploy/test/far ./deploy/test/containers ./deploy/test/installation
 
 # Jobs under the systemd units with cgroups v2, in a virtual machine.
 test-vm: bin/static/starling
@@ -129,11 +134,11 @@ bench: build
 # An hour under load, on one node and on five: does all that is given come back?
 DURATION ?= 1h
 soak: build
-	$(GO) run ./deploy/soak -duration $(DURATION) bin/starling
+	$(GO) run ./deploy/test/soak -duration $(DURATION) bin/starling
 
 # New seeds for the simulation and all property tests, for DURATION. Failures are kept in bin/explore.
 explore:
-	@GO="$(GO)" bash deploy/explore/explore.sh "$(DURATION)" bin/explore
+	@GO="$(GO)" bash deploy/test/explore/explore.sh "$(DURATION)" bin/explore
 
 # A short run of every fuzz target. Counted, not timed: when the time of a run is
 # over, `go test` now and then takes its own deadline for a failure.
@@ -145,6 +150,10 @@ fuzz:
 			$(GO) test -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 5x "$$(dirname $$file)" || exit 1; \
 		done; \
 	done
+
+# The pages of the manual that the program generates.
+docs: build
+	bin/starling manual --markdown docs/reference
 
 # The page's JavaScript is formatted by Debian's jsbeautifier.
 SCRIPTS = $(wildcard api/page/static/*.js)
@@ -175,7 +184,7 @@ lint:
 # ROUND_TRIP=300ms LOSS=0.0001 puts them on different continents.
 SEED ?= 0
 faults:
-	$(GO) run ./deploy/faults -seed $(SEED) -round-trip $(or $(ROUND_TRIP),0) -loss $(or $(LOSS),0) $(FAULTS)
+	$(GO) run ./deploy/test/faults -seed $(SEED) -round-trip $(or $(ROUND_TRIP),0) -loss $(or $(LOSS),0) $(FAULTS)
 
 clean:
 	rm -rf bin dist

@@ -10,8 +10,8 @@ import (
 	"starling/api/ivoa"
 	"starling/api/wire"
 	"starling/federation/identity"
-	"starling/federation/software"
 	"starling/node/broker/offers"
+	"starling/node/data/software"
 	"starling/scheduling"
 )
 

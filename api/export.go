@@ -21,7 +21,7 @@ import (
 const exportPage = 250
 
 // exportPiece is how much of an export is written at once, in bytes: what the
-// slowest of clients can take in a streamGrace.
+// slowest of clients can take before its deadline.
 const exportPiece = 64 << 10
 
 // errGone: the client doesn't read any more.

@@ -5,7 +5,7 @@ import (
 
 	"starling/api/wire"
 	"starling/federation/identity"
-	"starling/federation/software"
+	"starling/node/data/software"
 )
 
 // shelf is a service that knows one program, and takes all images.

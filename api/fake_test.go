@@ -20,11 +20,11 @@ import (
 	"starling/consensus"
 	"starling/federation/digest"
 	"starling/federation/identity"
+	"starling/node/broker/admission"
 	"starling/node/broker/booking"
 	"starling/node/broker/explain"
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
-	"starling/node/controller/arrays"
 	"starling/node/controller/staging"
 	"starling/node/data/blob"
 	"starling/node/data/tree"
@@ -269,7 +269,7 @@ func (f *fake) LocalProvenance(ctx context.Context, caller identity.Caller, id i
 	return f.Provenance(ctx, caller, id)
 }
 
-func (f *fake) Rerun(ctx context.Context, caller identity.Caller, _ identity.UUID, _ *sessions.Submission, _ arrays.Again, key string) (*ivoa.Session, error) {
+func (f *fake) Rerun(ctx context.Context, caller identity.Caller, _ identity.UUID, _ *sessions.Submission, _ admission.Again, key string) (*ivoa.Session, error) {
 	return f.Direct(ctx, caller, nil, nil, key, offers.Asking{})
 }
 

@@ -20,6 +20,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/node/broker/sessions"
+	"starling/node/data/transfer"
 	"starling/node/engine"
 )
 
@@ -74,7 +75,8 @@ func away(t *testing.T, o *Options, begins, says time.Duration) {
 
 // Over HTTP/2 a deadline ends a stream though nothing is being written.
 func TestWhatIsSilentForLongIsNotCutOff(t *testing.T) {
-	const long = 4 * time.Minute // beyond all timeouts
+	const long = transfer.MaxWriteStall + time.Minute // beyond all timeouts for writing
+	const late = 4 * time.Minute                      // a program has five to begin its answer
 	for name, c := range map[string]struct {
 		path, body string
 		how        func(*testing.T, *Options)
@@ -82,8 +84,8 @@ func TestWhatIsSilentForLongIsNotCutOff(t *testing.T) {
 		"a followed output":                 {path: on("/stdout?follow=true")},
 		"events":                            {path: on("/events"), how: func(_ *testing.T, o *Options) { o.Limits.Heartbeat = time.Hour }},
 		"a followed output of another node": {path: on("/stdout?follow=true"), how: func(t *testing.T, o *Options) { away(t, o, 0, long) }},
-		"a program at another node":         {path: on("/connect/lab/"), how: func(t *testing.T, o *Options) { away(t, o, long, 0) }},
-		"one that was sent something":       {path: on("/connect/lab/"), body: "think", how: func(t *testing.T, o *Options) { away(t, o, long, long) }},
+		"a program at another node":         {path: on("/connect/lab/"), how: func(t *testing.T, o *Options) { away(t, o, late, 0) }},
+		"one that was sent something":       {path: on("/connect/lab/"), body: "think", how: func(t *testing.T, o *Options) { away(t, o, late, long) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -111,6 +113,26 @@ func TestWhatIsSilentForLongIsNotCutOff(t *testing.T) {
 				assert.Equal(t, 2, resp.ProtoMajor)
 				assert.Contains(t, plainText(t, resp), "at last")
 			})
+		})
+	}
+}
+
+// curl has a window of 32 MB, and opens it again when it has read half. So a node can send nothing to a slow one for long.
+func TestADownloadMayPauseButNotForEver(t *testing.T) {
+	for pause, whole := range map[time.Duration]bool{4 * time.Minute: true, 6 * time.Minute: false} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t)
+			w.broker.output = make([]byte, 20<<20) // more than this client's window
+			r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://127.0.0.1"+on("/stdout"), nil)
+			require.NoError(t, err)
+			r.Header.Set("Authorization", byAlice)
+			resp, err := overHTTP2(t, w.server).Do(r)
+			require.NoError(t, err)
+			defer resp.Body.Close()
+			time.Sleep(pause)
+			n, err := io.Copy(io.Discard, resp.Body)
+			assert.Equal(t, whole, err == nil, "after %s: %v", pause, err)
+			assert.Equal(t, whole, n == int64(len(w.broker.output)), "after %s: %d bytes", pause, n)
 		})
 	}
 }

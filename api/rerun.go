@@ -10,15 +10,15 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/admission"
 	"starling/node/broker/sessions"
-	"starling/node/controller/arrays"
 	"starling/node/problem"
 )
 
 // Rerunner submits sessions again.
 type Rerunner interface {
 	Submission(ctx context.Context, caller identity.Caller, id identity.UUID) (*sessions.Submission, error)
-	Rerun(ctx context.Context, caller identity.Caller, id identity.UUID, sub *sessions.Submission, again arrays.Again, key string) (*ivoa.Session, error)
+	Rerun(ctx context.Context, caller identity.Caller, id identity.UUID, sub *sessions.Submission, again admission.Again, key string) (*ivoa.Session, error)
 }
 
 // submission answers GET /sessions/{uuid}/submission.
@@ -52,7 +52,7 @@ func (s *Server) rerun(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	var again arrays.Again
+	var again admission.Again
 	if v.Request().ContentLength != 0 {
 		if err := v.DecodeJSON(&again, json.RejectUnknownMembers(true)); err != nil {
 			return err

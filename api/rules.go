@@ -13,7 +13,7 @@ import (
 // A rule says who may use a route. The zero rule lets nobody in.
 //
 // Tokens and roles are checked here, before the handler runs. Who owns a job is known only where it is looked up, so
-// the broker's access.go files check that. deploy/flock holds both to the table in docs/trust.md.
+// the broker's access.go files check that. deploy/test/flock holds both to the table in docs/trust.md.
 type rule struct {
 	name   string          // as in docs/trust.md
 	public bool            // no token is needed

@@ -8,7 +8,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa/imagename"
 	"starling/api/wire"
-	"starling/federation/software"
+	"starling/node/data/software"
 	"starling/node/problem"
 )
 

@@ -10,6 +10,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/billing"
+	"starling/node/broker/admission"
 	"starling/node/broker/booking"
 	"starling/node/broker/dispatch"
 	"starling/node/broker/explain"
@@ -17,8 +18,10 @@ import (
 	"starling/node/broker/sessions"
 	"starling/node/controller/arrays"
 	"starling/node/controller/brokered"
+	"starling/node/controller/dependencies"
 	"starling/node/controller/mobility"
 	"starling/node/controller/notify"
+	"starling/node/controller/outcomes"
 	"starling/node/controller/provenance"
 	"starling/node/controller/recall"
 	"starling/node/controller/retention"
@@ -57,14 +60,16 @@ type Broker struct {
 	Provenance *provenance.Service
 	Names      *localnames.Service
 
-	site     *site.Node
-	booking  *booking.Service
-	arrays   *arrays.Service
-	mobility *mobility.Service
-	steps    *steps.Service
-	recall   *recall.Service
-	brokered *brokered.Service
-	notify   *notify.Service
+	site         *site.Node
+	booking      *booking.Service
+	admission    *admission.Service
+	arrays       *arrays.Service
+	dependencies *dependencies.Service
+	mobility     *mobility.Service
+	steps        *steps.Service
+	recall       *recall.Service
+	brokered     *brokered.Service
+	notify       *notify.Service
 
 	cancel context.CancelFunc
 	done   sync.WaitGroup
@@ -139,7 +144,10 @@ func assemble(node *site.Node) (*Broker, error) {
 		return b.Sessions.FinalResults(reader, id)
 	}
 	b.Stores.Runs, b.Stores.ResultsOf = b.Sessions.CompletedRuns, b.booking.ResultsOf
-	b.arrays = arrays.New(node, b.Audit, b.booking, b.Dispatch, b.Offers, b.Sessions)
+	b.admission = admission.New(node, b.Audit, b.Dispatch, b.Offers, b.Sessions)
+	ends, gate := outcomes.New(node, b.Sessions), new(site.Gate)
+	b.arrays = arrays.New(node, b.Sessions, b.admission, ends, gate)
+	b.dependencies = dependencies.New(node, b.Sessions, b.admission, ends, gate)
 	b.Provenance = provenance.New(node, b.Sessions)
 	b.StageOut = stageout.New(node, b.Billing, b.booking, b.Dispatch, b.Record, b.Sessions, b.Stores, b.Provenance)
 	b.steps = steps.New(node, b.Sessions)
@@ -147,8 +155,8 @@ func assemble(node *site.Node) (*Broker, error) {
 	b.brokered = brokered.New(node, b.Billing)
 	b.notify = notify.New(node)
 	b.Explain = explain.New(node, b.booking, b.Record, b.Offers, b.Sessions)
-	b.mobility = mobility.New(node, b.booking, b.Dispatch, b.Offers, b.Sessions, b.arrays)
-	b.arrays.Placer, b.Sessions.Submitter = b.mobility.PlaceDeferred, b.arrays
+	b.mobility = mobility.New(node, b.booking, b.Dispatch, b.Offers, b.Sessions, b.admission)
+	b.dependencies.Placer, b.Sessions.Submitter, b.Sessions.Quote = b.mobility.PlaceDeferred, b.arrays, b.admission.Quote
 	b.arrays.FetchUpload = b.Staging.FetchUpload
 	node.Engine.OnChange(b.changed)
 	if node.Metrics != nil {
@@ -173,6 +181,7 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	b.aside(b.Retention.Run)
 	b.aside(b.Sessions.Run)
 	b.aside(b.arrays.Run)
+	b.aside(b.dependencies.Run)
 	b.aside(b.StageOut.Run)
 	b.aside(b.Provenance.Run)
 	b.aside(b.steps.Run)
@@ -217,6 +226,7 @@ func (b *Broker) Locate(ctx context.Context, id identity.UUID) site.Location {
 func (b *Broker) changed(tx *engine.Tx, was, is *store.Session) {
 	b.booking.Changed(tx, was, is)
 	b.arrays.Changed(tx, was, is)
+	b.dependencies.Changed(tx, was, is)
 	b.StageOut.Changed(tx, was, is)
 	b.Provenance.Changed(tx, was, is)
 	b.steps.Changed(tx, was, is)

@@ -16,9 +16,9 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/catalogue"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
+	"starling/node/data/catalogue"
 	"starling/node/site"
 )
 

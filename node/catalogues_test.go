@@ -15,11 +15,11 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/catalogue"
-	"starling/federation/catalogue/datalink"
-	"starling/federation/catalogue/linktest"
 	"starling/federation/outbound"
 	"starling/node/broker/offers"
+	"starling/node/data/catalogue"
+	"starling/node/data/catalogue/datalink"
+	"starling/node/data/catalogue/linktest"
 	"starling/node/site"
 )
 

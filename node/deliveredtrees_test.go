@@ -20,10 +20,10 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/catalogue/s3/s3test"
-	"starling/federation/catalogue/vospace/vospacetest"
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/node/data/catalogue/s3/s3test"
+	"starling/node/data/catalogue/vospace/vospacetest"
 	"starling/node/data/tree"
 	"starling/node/data/tree/treetest"
 	"starling/node/problem"

@@ -11,8 +11,8 @@ import (
 	"starling/api/ivoa"
 	"starling/api/submit"
 	"starling/federation/identity"
+	"starling/node/broker/admission"
 	"starling/node/broker/offers"
-	"starling/node/controller/arrays"
 )
 
 // eachOf makes a request one for a run for each file of the data that reads has added.
@@ -28,7 +28,7 @@ func (w *world) rerunFailed(s *ivoa.Session) *ivoa.Session {
 	w.t.Helper()
 	sub, err := w.Submission(w.t.Context(), alice, id(w.t, s))
 	require.NoError(w.t, err)
-	again, err := w.Rerun(w.t.Context(), alice, id(w.t, s), sub, arrays.Again{Failed: true}, "")
+	again, err := w.Rerun(w.t.Context(), alice, id(w.t, s), sub, admission.Again{Failed: true}, "")
 	require.NoError(w.t, err)
 	return again
 }

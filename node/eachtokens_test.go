@@ -11,12 +11,12 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/catalogue"
-	"starling/federation/catalogue/ruciotest"
-	"starling/federation/catalogue/vospace"
-	"starling/federation/catalogue/vospace/vospacetest"
-	"starling/node/controller/arrays"
+	"starling/node/broker/admission"
 	"starling/node/credentials"
+	"starling/node/data/catalogue"
+	"starling/node/data/catalogue/ruciotest"
+	"starling/node/data/catalogue/vospace"
+	"starling/node/data/catalogue/vospace/vospacetest"
 	"starling/node/site"
 )
 
@@ -69,7 +69,7 @@ func TestTheTokensOfAnArrayCoverTheFilesOfAllRuns(t *testing.T) {
 		w.ends(s, ivoa.SessionCompleted)
 		sub, err := w.Submission(t.Context(), alice, id(t, s))
 		require.NoError(t, err)
-		again, err := w.Rerun(t.Context(), withToken(alice), id(t, s), sub, arrays.Again{}, "")
+		again, err := w.Rerun(t.Context(), withToken(alice), id(t, s), sub, admission.Again{}, "")
 		require.NoError(t, err)
 		w.completes(again, 2)
 		issuer.mu.Lock()
@@ -108,7 +108,7 @@ func TestTheTokensOfAnArrayCoverTheFilesOfAllRuns(t *testing.T) {
 func TestARunThatCanHaveNoTokenFailsAndTheOthersGoOn(t *testing.T) {
 	w := newRucioSite(t)
 	s := w.submitted(withToken(alice), request(1, reads(w.storage+"/d/a", ivoa.ReadOnly), eachOf(""), func(r *ivoa.ExecutionRequest) {
-		arrays.Wanted(r).Each.Items = []string{w.storage + "/d/a", w.storage + "/d/50%25", w.storage + "/d/c"}
+		admission.Wanted(r).Each.Items = []string{w.storage + "/d/a", w.storage + "/d/50%25", w.storage + "/d/c"}
 	}))
 	assert.ElementsMatch(t, []string{w.storage + "/d/a", w.storage + "/d/c"}, w.completes(s, 2))
 	w.ends(s, ivoa.SessionFailed)

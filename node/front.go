@@ -6,11 +6,11 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/federation/software"
+	"starling/node/broker/admission"
 	"starling/node/broker/booking"
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
-	"starling/node/controller/arrays"
+	"starling/node/data/software"
 	"starling/node/foreign"
 	"starling/node/problem"
 	"starling/node/workflow"
@@ -25,7 +25,7 @@ func (b *Broker) Direct(ctx context.Context, caller identity.Caller, req *ivoa.E
 	if !caller.Run.IsZero() {
 		return b.steps.Direct(ctx, caller, req, notices, key, how)
 	}
-	return b.arrays.Direct(ctx, caller, req, notices, key, how)
+	return b.admission.Direct(ctx, caller, req, notices, key, how)
 }
 
 // Ask answers a request with offers, once the results of other sessions that it reads are located.
@@ -33,7 +33,7 @@ func (b *Broker) Ask(ctx context.Context, caller identity.Caller, req *ivoa.Exec
 	if err := checkName(caller, req); err != nil {
 		return nil, err
 	}
-	if err := b.arrays.Resolve(ctx, caller, req); err != nil {
+	if err := b.admission.Resolve(ctx, caller, req); err != nil {
 		return nil, err
 	}
 	return b.Sessions.Ask(ctx, caller, req, notices, how)
@@ -62,8 +62,8 @@ func (b *Broker) Submission(ctx context.Context, caller identity.Caller, id iden
 }
 
 // Rerun submits a session again.
-func (b *Broker) Rerun(ctx context.Context, caller identity.Caller, id identity.UUID, sub *sessions.Submission, again arrays.Again, key string) (*ivoa.Session, error) {
-	return b.arrays.Rerun(ctx, caller, id, sub, again, key)
+func (b *Broker) Rerun(ctx context.Context, caller identity.Caller, id identity.UUID, sub *sessions.Submission, again admission.Again, key string) (*ivoa.Session, error) {
+	return b.admission.Rerun(ctx, caller, id, sub, again, key)
 }
 
 // StepRefused records at a run why one of its steps wasn't accepted.

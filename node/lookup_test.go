@@ -14,7 +14,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/backoff"
-	"starling/federation/catalogue"
+	"starling/node/data/catalogue"
 	"starling/node/problem"
 	"starling/node/site"
 )

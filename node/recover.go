@@ -29,6 +29,7 @@ func (b *Broker) reload(tx *engine.Tx) error {
 	b.Dispatch.Reset(tx)
 	b.Sessions.Reset(tx)
 	b.arrays.Reset(tx)
+	b.dependencies.Reset(tx)
 	b.StageOut.Reset(tx)
 	b.steps.Reset(tx)
 	b.mobility.Reset(tx)

@@ -25,12 +25,12 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/consensus/consensustest"
-	"starling/federation/catalogue/s3/s3test"
 	"starling/federation/digest"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/config"
 	"starling/node/credentials"
+	"starling/node/data/catalogue/s3/s3test"
 	"starling/node/site"
 )
 

@@ -22,13 +22,13 @@ import (
 	"starling/api/ivoa"
 	"starling/api/submit"
 	"starling/consensus/consensustest"
-	"starling/federation/catalogue"
-	"starling/federation/catalogue/rucio"
-	"starling/federation/catalogue/ruciotest"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/node/config"
 	"starling/node/credentials"
+	"starling/node/data/catalogue"
+	"starling/node/data/catalogue/rucio"
+	"starling/node/data/catalogue/ruciotest"
 	"starling/node/site"
 )
 

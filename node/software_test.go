@@ -12,7 +12,7 @@ import (
 	"starling/api/ivoa"
 	"starling/api/wire"
 	"starling/federation/identity"
-	"starling/federation/software"
+	"starling/node/data/software"
 	"starling/node/site"
 )
 

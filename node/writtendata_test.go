@@ -8,7 +8,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/catalogue/vospace/vospacetest"
+	"starling/node/data/catalogue/vospace/vospacetest"
 	"starling/node/site"
 )
 

@@ -243,13 +243,16 @@ func (c *Client) retry() transfer.Retry {
 func (c *Client) downloadRetry() transfer.Retry {
 	retry := c.retry()
 	retry.Temporary = func(err error) bool { return passing(err) || hasStatus(err, http.StatusTooManyRequests) }
-	var since atomic.Int64 // in Unix seconds
+	var first, last atomic.Int64 // refusals in a row, in Unix seconds
 	retry.Postponed = func(err error) time.Duration {
 		p, is := errors.AsType[*Problem](err)
 		if !is || p.Status != http.StatusTooManyRequests {
 			return 0
 		}
-		if since.CompareAndSwap(0, time.Now().Unix()); time.Since(time.Unix(since.Load(), 0)) > maxUploadWait {
+		if now := time.Now().Unix(); now-last.Swap(now) > int64((p.retryAfter + c.idle()).Seconds()) {
+			first.Store(now)
+		}
+		if time.Since(time.Unix(first.Load(), 0)) > maxUploadWait {
 			return 0
 		}
 		return p.retryAfter

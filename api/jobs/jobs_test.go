@@ -13,7 +13,7 @@ import (
 	"starling/api/ivoa"
 )
 
-// The API as a whole is tested with real nodes, by TestSRCNetsJobsAPI in deploy/test.
+// The API as a whole is tested with real nodes, by TestSRCNetsJobsAPI in deploy/test/program.
 
 func translate(body string) (*ivoa.ExecutionRequest, []string, error) {
 	var s submission

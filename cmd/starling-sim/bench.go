@@ -20,7 +20,7 @@ treats them alike. Compare figures of one run only.
 A session is all of it: ask, accept, poll and complete. Direct requests, and tasks of GA4GH's
 service, are accepted in one request each; pages list the latest tasks. Programs are tasks
 that run true in a sandbox, until their clients see that they are complete; one program is
-the time that each takes when there is no other. Busy asks are answered while 64 programs
+the time that each takes when there is no other. Busy asks are answered while 32 programs
 compute, and submissions are the programs that run meanwhile: for these, each has the machine
 to itself. Commands, runs and lists are whole processes, as users start them: starling accept,
 starling run -- true (also with --detach), and lists of 10,000 sessions that have run. CORE is

@@ -24,6 +24,19 @@ func TestEveryCommandHasAManualPage(t *testing.T) {
 	assert.FileExists(t, filepath.Join(dir, "starling-keygen-node.1"))
 }
 
+func TestTheReferencePagesAreCurrent(t *testing.T) {
+	dir := t.TempDir()
+	got := starling(t, "", "manual", "--markdown", dir)
+	require.Equal(t, 0, got.status, got.err)
+	for _, page := range []string{"commands.md", "configuration.md"} {
+		want, err := os.ReadFile(filepath.Join(dir, page))
+		require.NoError(t, err)
+		committed, err := os.ReadFile(filepath.Join("../../docs/reference", page))
+		require.NoError(t, err)
+		assert.Equal(t, string(want), string(committed), "run make docs")
+	}
+}
+
 // What stands in backquotes is shown in the place of the value's type: "--client starling login".
 func TestNoFlagsHelpHasBackquotes(t *testing.T) {
 	a, _, _ := testApp(t, "http://127.0.0.1:1")

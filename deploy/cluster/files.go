@@ -1,5 +1,5 @@
 // Package cluster is five sites in Docker, as files: the images, the compose file and
-// what the sites' configurations have in common and of their own. deploy/launch makes
+// what the sites' configurations have in common and of their own. deploy/test/launch makes
 // clusters of them, for the tests and the faults, and `make cluster-up` does for people.
 package cluster
 

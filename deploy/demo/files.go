@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"starling/federation/catalogue/ruciotest"
+	"starling/node/data/catalogue/ruciotest"
 )
 
 // fileServer serves a directory over HTTP on loopback, and the catalogue of a data lake.

@@ -18,7 +18,7 @@ import (
 	"syscall"
 	"time"
 
-	"starling/deploy/terminal"
+	"starling/deploy/test/terminal"
 )
 
 func main() {

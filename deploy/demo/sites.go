@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // sites are development nodes that belong together, by name.

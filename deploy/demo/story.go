@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"starling/deploy/launch"
-	"starling/deploy/terminal"
+	"starling/deploy/test/launch"
+	"starling/deploy/test/terminal"
 )
 
 // story is what happens at the three sites.

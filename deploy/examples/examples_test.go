@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -21,7 +20,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/ivoa"
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 	"starling/node/config"
 	"starling/scheduling"
 )
@@ -47,7 +46,7 @@ func TestEveryExampleRequestIsUnderstoodWhole(t *testing.T) {
 
 // The requests of the astronomers' pages are examples, too. Some show only what they read.
 func TestTheRequestsOfTheAstronomersPagesAreUnderstoodWhole(t *testing.T) {
-	for _, page := range []string{"docs/use/requests.md", "docs/data.md"} {
+	for _, page := range []string{"docs/use/requests.md", "docs/use/data.md"} {
 		text, err := os.ReadFile("../../" + page)
 		require.NoError(t, err)
 		requests := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(text, -1)
@@ -61,17 +60,21 @@ func TestTheRequestsOfTheAstronomersPagesAreUnderstoodWhole(t *testing.T) {
 	}
 }
 
-// sitesManual returns the pages on configuration, and the given ones.
+// sitesManual returns the pages on installing, configuring and operating a node, and the given ones.
 func sitesManual(t *testing.T, others ...string) []string {
-	pages, err := fs.Glob(os.DirFS("../../docs"), "configure/*.md")
-	require.NoError(t, err)
-	return slices.Concat(pages, []string{"configure.md"}, others)
+	pages := append(others, "configure.md", "install.md")
+	for _, folder := range []string{"configure", "operate"} {
+		found, err := fs.Glob(os.DirFS("../../docs"), folder+"/*.md")
+		require.NoError(t, err)
+		pages = append(pages, found...)
+	}
+	return pages
 }
 
 // Whatever the manual for sites shows in YAML is a part of a configuration, but for the files of others.
 func TestEveryExampleOfTheSitesManualLoads(t *testing.T) {
 	loaded := 0
-	for _, page := range sitesManual(t, "install.md", "operate.md", "executor.md") {
+	for _, page := range sitesManual(t, "executor.md") {
 		text, err := os.ReadFile("../../docs/" + page)
 		require.NoError(t, err)
 		for _, example := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(text, -1) {
@@ -95,7 +98,7 @@ func TestEveryExampleOfTheSitesManualLoads(t *testing.T) {
 func TestTheCommandsOfTheSitesManualAreThere(t *testing.T) {
 	program, typed := filepath.Join(t.TempDir(), "starling"), 0
 	require.NoError(t, launch.Build(t.Context(), program))
-	for _, page := range sitesManual(t, "install.md", "operate.md", "alerts.md", "telescope.md") {
+	for _, page := range sitesManual(t, "alerts.md", "telescope.md") {
 		text, err := os.ReadFile("../../docs/" + page)
 		require.NoError(t, err)
 		lines := strings.ReplaceAll(string(text), "\\\n", " ")

@@ -17,7 +17,7 @@ import (
 
 	"starling/api/auth"
 	"starling/cmd/starling/daemon"
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 	"starling/federation/identity"
 	"starling/node/config"
 )

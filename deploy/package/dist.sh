@@ -3,7 +3,8 @@
 # package for Debian and one for Red Hat, and a container image.
 set -eu
 go=${GO:-go}
-version=$(git describe --tags --match 'v[0-9]*' 2>/dev/null || git log -1 --date=format:%Y%m%d%H%M --format='v0.0.0+%cd.%h')
+next=$(sed -n 's/^const nextRelease = "\(.*\)"$/\1/p' cmd/starling/internal/cli/build.go)
+version=$(git describe --tags --exact-match --match 'v[0-9]*' 2>/dev/null || git log -1 --date=format:%Y%m%d%H%M --format="$next-dev+%cd.%h")
 number=$(printf %s "${version#v}" | tr - '~')
 dist=${DIST:-dist}
 rm -rf "$dist"

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // word is whatever may be the name of a metric in an expression. Only those are looked

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/cmd/starling/daemon"
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // installed is where the units look for the program.

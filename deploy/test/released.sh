@@ -25,7 +25,7 @@ edit() {
 # The tests build the program where they are.
 edit deploy/launch/build.go '\[\]string{"run"}' 's/"run"/"run", "-C", os.Getenv("TEST_SOURCE")/'
 
-# Lines that expect what is now put right. The upgrade steps in docs/operate.md name each change.
+# Lines that expect what is now put right. The upgrade steps in docs/operate/upgrade.md name each change.
 chains=deploy/test/typed/chain_test.go
 edit $chains 'mv obs.ms cal.ms' ,+2d          # run --sync deleted the user's files
 edit $chains 'rm -r config obs.ms' ,+1d       # sync deleted files beside a conflict

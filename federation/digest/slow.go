@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -108,6 +109,9 @@ func kept[T any](list []T, good func(T) bool, most int) []T {
 	return list[:min(len(list), most)]
 }
 
+// ErrChanged is usual for a moment after a change, which gossip has yet to announce.
+var ErrChanged = errors.New("the node's description is not the one that it has announced")
+
 // DecodeSlow reads a slow part that has this hash. One with anything in it that
 // makes no sense is refused; what this version doesn't know of is left unread.
 func DecodeSlow(data []byte, hash Hash) (*Slow, error) {
@@ -115,7 +119,7 @@ func DecodeSlow(data []byte, hash Hash) (*Slow, error) {
 		return nil, fmt.Errorf("a digest's slow part: more than %d bytes", MaxSlow)
 	}
 	if got := HashOf(data); got != hash {
-		return nil, fmt.Errorf("a digest's slow part: its hash is %x, not %x", got, hash)
+		return nil, fmt.Errorf("%w: its hash is %x, not %x", ErrChanged, got, hash)
 	}
 	s := new(Slow)
 	if err := json.Unmarshal(data, s); err != nil {

@@ -63,9 +63,9 @@ type Question struct {
 	ArrayWorks   bool
 	// Deadline is how long the answers may take.
 	Deadline time.Duration
-	// Patient has a node asked even while another question tries whether it still hangs.
-	Patient bool
-	Wanted  Wanted
+	// Essential has a node asked even while another request probes whether it still hangs.
+	Essential bool
+	Wanted    Wanted
 	// Heard, if not nil, is told each answer as it comes, by several goroutines at once.
 	Heard func(Answer)
 }
@@ -146,7 +146,7 @@ func (p *Peers) Ask(ctx context.Context, caller identity.Caller, q Question, nod
 
 // ask asks one node.
 func (p *Peers) ask(ctx context.Context, caller identity.Caller, q Question, wanted wanted, node identity.NodeName) (a Answer) {
-	if why := p.crowd.enter(node, q.Patient); why != nil {
+	if why := p.crowd.enter(node, q.Essential); why != nil {
 		return Answer{Err: why}
 	}
 	defer func() { p.crowd.leave(node, !IsFault(a.Err, Slow) && !IsFault(a.Err, Unreachable)) }()

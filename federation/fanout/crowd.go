@@ -29,8 +29,8 @@ type waiting struct {
 }
 
 // enter reports whether a node may be asked now; then leave says whether it answered.
-// If not, the fault says why. Who can't go on without the node is patient.
-func (c *crowd) enter(node identity.NodeName, patient bool) *Fault {
+// If not, the fault says why. An essential request isn't refused for an earlier timeout.
+func (c *crowd) enter(node identity.NodeName, essential bool) *Fault {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	w := c.nodes[node]
@@ -42,7 +42,7 @@ func (c *crowd) enter(node identity.NodeName, patient bool) *Fault {
 		c.nodes[node] = w
 	}
 	switch {
-	case w.hangs && w.inside > 0 && !patient:
+	case w.hangs && w.inside > 0 && !essential:
 		return fault(Slow, "its last request timed out, and another is pending")
 	case w.inside >= mostAtOnce:
 		return fault(Slow, "it has %d pending requests of this node already", mostAtOnce)

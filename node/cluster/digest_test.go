@@ -253,6 +253,21 @@ func TestANodeThatDoesNotAnswerIsAskedLessAndLess(t *testing.T) {
 	assert.Equal(t, before+1, s.asked["b"], "with something new it is asked at once")
 }
 
+func TestADescriptionThatIsNewerThanGossipIsReportedOnlyIfItStaysSo(t *testing.T) {
+	s := newShelf("b")
+	s.answer = func(_ identity.NodeName, hash digest.Hash) (*digest.Slow, error) {
+		return digest.DecodeSlow([]byte("{}"), hash)
+	}
+	s.step()
+	s.step()
+	assert.NoError(t, s.list[0].trouble)
+	for range vainly {
+		s.time = s.time.Add(slowPauseMost)
+		s.step()
+	}
+	assert.ErrorIs(t, s.list[0].trouble, digest.ErrChanged)
+}
+
 // What was told before what is known now doesn't take its place, whoever is slower.
 func TestAnOlderSlowPartNeverWins(t *testing.T) {
 	s := newShelf("b")

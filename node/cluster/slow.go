@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -75,6 +76,9 @@ func (s *slows) look(ctx context.Context, list []acquaintance) time.Duration {
 		}
 		there[a.Node] = part
 		a.Slow, a.Transfers, a.trouble = part.has, part.model, part.err
+		if errors.Is(part.err, digest.ErrChanged) && part.vain < vainly {
+			a.trouble = nil
+		}
 		if a.Fast.Slow != part.wanted {
 			part.wanted, part.done, part.again = a.Fast.Slow, false, now
 			part.retry.Reset()

@@ -277,6 +277,9 @@ type UserFiles struct {
 type Results struct {
 	// Of how many sessions results are sent at a time.
 	AtOnce int `key:"atOnce" min:"1" max:"1000"`
+	// Of how many more sessions results of up to 4 MiB are sent at a time to other nodes' stores. With 0,
+	// these count among atOnce. `starling init` writes 96.
+	SmallAtOnce int `key:"smallAtOnce" min:"0" max:"96"`
 	// How long a place that can't be reached is tried again. After that, the session fails. Its
 	// files are kept as those of other sessions are.
 	Patience time.Duration `key:"patience" min:"1m" max:"8760h"`

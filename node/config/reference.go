@@ -26,21 +26,30 @@ var source embed.FS
 // its description, bounds and environment variable. Keys whose default depends
 // on the host are commented out.
 func Reference() string {
-	w := &referenceWriter{comments: comments(), defaults: reflect.ValueOf(Default(false))}
-	w.line(0, "# Starling's configuration. Every key is here with its default: a file needs")
-	w.line(0, "# only those that differ. An environment variable overrides its key, a flag of")
-	w.line(0, "# the command line overrides both (--set KEY=VALUE sets any key).")
-	for _, k := range tree().Inside {
-		w.line(0, "")
-		w.key(k, w.defaults.FieldByName(fieldName(k)), 0)
+	all := []string{`# Starling's configuration. Every key is here with its default: a file needs
+# only those that differ. An environment variable overrides its key, a flag of
+# the command line overrides both (--set KEY=VALUE sets any key).
+`}
+	for _, text := range Sections {
+		all = append(all, text)
 	}
-	return w.text.String()
+	return strings.Join(all, "\n")
+}
+
+// Sections yields each top-level key, and its part of the Reference.
+func Sections(yield func(name, text string) bool) {
+	described, defaults := comments(), reflect.ValueOf(Default(false))
+	for _, k := range tree().Inside {
+		w := &referenceWriter{comments: described}
+		if w.key(k, defaults.FieldByName(fieldName(k)), 0); !yield(k.Name, w.text.String()) {
+			return
+		}
+	}
 }
 
 type referenceWriter struct {
 	text     strings.Builder
 	comments map[string]string
-	defaults reflect.Value
 }
 
 func (w *referenceWriter) line(depth int, text string) {

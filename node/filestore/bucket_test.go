@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"starling/federation/catalogue/s3/s3test"
 	"starling/node/config"
+	"starling/node/data/catalogue/s3/s3test"
 	"starling/node/problem"
 )
 

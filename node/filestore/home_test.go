@@ -4,9 +4,13 @@ import (
 	"archive/tar"
 	"bytes"
 	"io"
+	"maps"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -52,5 +56,21 @@ func TestAHomesQuotaCountsEntries(t *testing.T) {
 		require.NoError(t, s.Remove(ctx, "a/"))
 		require.NoError(t, create(s, "c/d"), kind)
 		require.ErrorContains(t, create(s, "e"), full, kind)
+	}
+}
+
+func TestUploadsThatBeginTogetherAreAllCounted(t *testing.T) {
+	svc := newService(t)
+	s := home(t, svc, alice)
+	require.NoError(t, s.MakeDirectory(ctx, strings.Repeat("d/", 90))) // so that a count takes time
+	spec := homeSpec{Name: slices.Collect(maps.Keys(svc.homes.used))[0], Quota: 20}
+	for range 50 {
+		clear(svc.homes.used)
+		var uploads sync.WaitGroup
+		for range 20 {
+			uploads.Go(func() { assert.NoError(t, svc.homes.take(spec, 1, 1)) })
+		}
+		uploads.Wait()
+		require.ErrorContains(t, svc.homes.take(spec, 1, 1), "it has 20 bytes already")
 	}
 }

@@ -101,6 +101,9 @@ func (svc *Service) bind(serial, job identity.UUID) (bool, error) {
 	}
 	expired := svc.node.Now().Add(-scheduling.SpanOf(grantLifetime))
 	if err := svc.node.Store.Submit(func(tx *store.Tx) error { return tx.BindGrant(serial, job, expired) }, nil).Wait(); err != nil {
+		if svc.node.PeerKeeper != nil { // the peer can get no other grant without its user
+			return false, problem.New(problem.CodeUnavailable, "%s can't record the use of the job's grant at present", svc.node.Name)
+		}
 		return false, nil // as with a full disk: the peer gets a grant that names the job, and needs no write
 	}
 	err := svc.node.Store.View(read)

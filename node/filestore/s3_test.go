@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"starling/federation/catalogue/s3/s3test"
 	"starling/node/config"
+	"starling/node/data/catalogue/s3/s3test"
 )
 
 // newBucket returns a store in a bucket of a new service, in a directory of it.

@@ -44,7 +44,10 @@ func (s *sessionStore) selected(sel ivoa.Selection) ([]run, error) {
 		}
 	}
 	slices.SortFunc(runs, func(a, b run) int { return tree.Compare(a.Index, b.Index) })
-	if len(runs) != sel.Runs {
+	if len(runs) > sel.Runs {
+		return nil, problem.New(problem.CodeUnavailable, "this site has %d completed runs of array %s, and not %d: it has yet to learn which were taken over", len(runs), id, sel.Runs)
+	}
+	if len(runs) < sel.Runs {
 		return nil, problem.New(problem.CodeNotFound, "this site has %d completed runs of array %s, and not %d: some have expired, or aren't yours", len(runs), id, sel.Runs)
 	}
 	return runs, nil

@@ -248,3 +248,8 @@ func (n *Node) replacePeerToken(ctx context.Context, key tokenKey, sealed []byte
 		return nil
 	})
 }
+
+// AbsentOwner is the owner of an array or a deferred job, for calls that need no tokens for data.
+func (n *Node) AbsentOwner(s *store.Session) identity.Caller {
+	return n.Absent(store.DeferredOf(s).For, s.ID)
+}

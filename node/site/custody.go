@@ -98,10 +98,11 @@ func (n *Node) keepers(s *store.Session) []accounting.NodeName {
 	return keepers
 }
 
-// Living lists the nodes that are alive, this one among them.
-func (n *Node) Living() (nodes []identity.NodeName) {
+// Living lists the nodes that are alive, this one first, even before gossip lists it.
+func (n *Node) Living() []identity.NodeName {
+	nodes := []identity.NodeName{n.Name}
 	for _, k := range n.Network.Known() {
-		if k.Alive || k.Self {
+		if k.Alive && k.Node != n.Name {
 			nodes = append(nodes, k.Node)
 		}
 	}
@@ -177,4 +178,10 @@ func (n *Node) Kept(ctx context.Context, id identity.UUID) (k *Kept, err error) 
 		return err
 	})
 	return k, err
+}
+
+// PeerWith returns the other node that has a session; false if it is this one, or none that is known.
+func (n *Node) PeerWith(id identity.UUID) (identity.NodeName, bool) {
+	node := n.Locate(context.Background(), id).Node
+	return node, node != "" && node != n.Name
 }

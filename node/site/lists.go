@@ -8,8 +8,8 @@ import (
 	"fmt"
 
 	"starling/api/ivoa"
-	"starling/federation/catalogue"
 	"starling/node/data/blob"
+	"starling/node/data/catalogue"
 )
 
 // listName is what the list of a large dataset is called among a user's uploads.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"starling/federation/catalogue"
-	"starling/federation/catalogue/rucio"
+	"starling/node/data/catalogue"
+	"starling/node/data/catalogue/rucio"
 )
 
 // RucioTarget is a Rucio service to which results can be sent.

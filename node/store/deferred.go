@@ -83,3 +83,12 @@ func RestoreWaits(s *Session) {
 func Placeable(s *Session) bool {
 	return s.In(StageDeferred) && len(s.Deferred.After) == 0 && !s.Held
 }
+
+// FailUnstarted ends a job that hasn't been placed, or an array that has no runs yet.
+func FailUnstarted(s *Session, now scheduling.Instant, template string, pairs ...string) {
+	Tell(s, now, ivoa.LevelError, template, pairs...)
+	if a := s.Array; a != nil {
+		a.GiveUp(a.Pending())
+	}
+	Fire(s, EventFail, now)
+}

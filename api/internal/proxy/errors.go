@@ -29,7 +29,7 @@ func (p *proxiedRequest) explain(err error) error {
 		p.Challenge("", ErrGrant.Detail)
 		return ErrGrant
 	case p.Request().Context().Err() != nil, p.ctx.Err() != nil && !slow: // the client has left, or this node stops
-		return err
+		return errors.Join(err, context.Canceled)
 	case errors.Is(err, delegation.ErrLoop):
 		return &web.Fault{Status: http.StatusLoopDetected, Code: "loop",
 			Detail: fmt.Sprintf("this belongs to %s, and the request did not get there: %s", p.Owner, err)}

@@ -3,7 +3,6 @@ package web
 import (
 	"bytes"
 	"net/http"
-	"time"
 
 	"github.com/go-json-experiment/json"
 )
@@ -17,10 +16,6 @@ type EventWriter struct {
 	line bytes.Buffer
 	Err  error // the client is gone
 }
-
-// StreamGrace is how long one piece of a stream may take to be sent. A client
-// that reads nothing for so long is gone, whatever its connection says.
-const StreamGrace = 30 * time.Second
 
 func (w *EventWriter) Begin() {
 	h := w.Header()

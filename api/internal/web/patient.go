@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"starling/node/data/transfer"
 )
 
 // An answer that lasts has a deadline only while some of it is being sent: over HTTP/2
@@ -17,7 +19,9 @@ func (v *Context) LiftWriteDeadline() {
 }
 
 // LimitWrite bounds how long the client may take for what is sent now.
-func (v *Context) LimitWrite() { _ = v.Control().SetWriteDeadline(time.Now().Add(StreamGrace)) }
+func (v *Context) LimitWrite() {
+	_ = v.Control().SetWriteDeadline(time.Now().Add(transfer.MaxWriteStall))
+}
 
 // PatientWriter lets an answer take as long as it likes, provided that the
 // client keeps reading: the server's write timeout is for small answers.
@@ -49,6 +53,10 @@ func (w *PatientWriter) extend() {
 		w.LimitWrite()
 	}
 }
+
+// StreamGrace is how long a client may take to send the next piece of a body, or to accept a small
+// answer. After that it is gone, whatever its connection says.
+const StreamGrace = 30 * time.Second
 
 // PatientReader lets a body take as long as it likes, provided that it keeps
 // coming: the server's read timeout is for small ones. It holds nothing of the context:

@@ -48,6 +48,7 @@ async function go() {
       setTimeout(() => location.reload(), 2000);
       return new Promise(() => {});
     });
+    signal.throwIfAborted(); // parts don't load in the order in which they were asked for
     await draw(signal, who, ...rest.map(decodeURIComponent));
   } catch (wrong) {
     if (signal.aborted) return;

@@ -272,7 +272,7 @@ export async function draw(signal, who, id) {
     runs = session.array && new Runs(signal);
   // A part without an index is a workflow's step, or else the run of an array of one, which stands for that array.
   const whole = session.partOf && !session.part && await get(`/sessions/${session.partOf}`, { signal }).catch(
-      () => {}),
+      () => signal.throwIfAborted()),
     job = whole?.array ? session.partOf : id;
   const frame = (...content) => show(back(session, session.partOf && job === id), head,
     el("section", { class: "card", "aria-label": "Details" }, identity(job), details), content,

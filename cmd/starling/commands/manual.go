@@ -12,17 +12,23 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// newManual writes manual pages, for packages.
+// newManual writes manual pages, for packages and for docs/reference.
 func newManual() *cobra.Command {
-	return &cobra.Command{
+	var markdown bool
+	cmd := &cobra.Command{
 		Use:    "manual DIRECTORY",
 		Short:  "Write the manual pages of all commands into a directory",
 		Hidden: true,
 		Args:   cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if markdown {
+				return writeReference(cmd.Root(), args[0])
+			}
 			return writeManual(cmd.Root(), args[0])
 		},
 	}
+	cmd.Flags().BoolVar(&markdown, "markdown", false, "write the reference of commands and configuration keys instead")
+	return cmd
 }
 
 func writeManual(cmd *cobra.Command, dir string) error {

@@ -7,15 +7,15 @@ import (
 	"time"
 
 	"starling/api/auth/exchange"
-	"starling/federation/catalogue"
-	"starling/federation/catalogue/datalink"
-	"starling/federation/catalogue/rucio"
-	"starling/federation/catalogue/s3"
-	"starling/federation/catalogue/srcnet"
-	"starling/federation/catalogue/vospace"
-	"starling/federation/catalogue/web"
 	"starling/federation/outbound"
 	"starling/node/config"
+	"starling/node/data/catalogue"
+	"starling/node/data/catalogue/datalink"
+	"starling/node/data/catalogue/rucio"
+	"starling/node/data/catalogue/s3"
+	"starling/node/data/catalogue/srcnet"
+	"starling/node/data/catalogue/vospace"
+	"starling/node/data/catalogue/web"
 )
 
 // answersFresh is how long an answer of a catalogue is good without asking again. Data that moved

@@ -4,9 +4,9 @@ import (
 	"net/url"
 	"strings"
 
-	"starling/federation/catalogue/rucio"
 	"starling/federation/outbound"
 	"starling/node/config"
+	"starling/node/data/catalogue/rucio"
 	"starling/node/site"
 )
 

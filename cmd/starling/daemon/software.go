@@ -7,9 +7,9 @@ import (
 
 	"starling/federation/identity"
 	"starling/federation/outbound"
-	"starling/federation/software"
 	"starling/node/config"
 	"starling/node/credentials"
+	"starling/node/data/software"
 )
 
 // openSoftware makes what finds programs by name; nil where no service knows any.

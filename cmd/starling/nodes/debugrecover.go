@@ -14,7 +14,7 @@ import (
 	"starling/consensus"
 )
 
-// recoverHelp is also what docs/operate.md's "When a majority is lost" goes through.
+// recoverHelp is also what docs/operate/backup.md's "When a majority is lost" goes through.
 const recoverHelp = `Continue after more than half of the voters are lost for good.
 
 Without flags, the command shows how much of the federation's log this node

@@ -13,9 +13,9 @@ import (
 	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/api/wire"
-	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/submission"
 	"starling/cmd/starling/internal/when"
 	"starling/federation/identity"
 	"starling/node/broker/explain"
@@ -30,7 +30,7 @@ func NewPolicy(a *cli.App) *cobra.Command {
 
 // checking is what `policy check` is told.
 type checking struct {
-	asking.Request
+	submission.Request
 	config string
 	whom   wire.PolicySubject
 	at     time.Time

@@ -16,10 +16,10 @@ import (
 	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/api/wire"
-	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/submission"
+	"starling/cmd/starling/internal/upload"
 	"starling/federation/identity"
 )
 
@@ -44,7 +44,7 @@ the subdirectory that holds it stay as they are, and the exit status is 1.`,
 			if err != nil {
 				return err
 			}
-			chain, err := asking.NewChain(a)
+			chain, err := submission.NewChain(a)
 			if err != nil {
 				return err
 			}
@@ -71,7 +71,7 @@ the subdirectory that holds it stay as they are, and the exit status is 1.`,
 
 // syncChain writes the changes of some jobs, and of those before them, into their directory on this machine.
 func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
-	chain, err := asking.NewChain(y.app)
+	chain, err := submission.NewChain(y.app)
 	if err != nil {
 		return err
 	}
@@ -82,8 +82,8 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 		switch y.dir = cmp.Or(y.dir, dir); {
 		case err != nil:
 			return err
-		case dir == "" && asking.SiteDirectoryOf(s) != "":
-			return fmt.Errorf("job %s has worked in %s itself: `starling cp -r %[2]s DIR` downloads that", s.UUID(), asking.SiteDirectoryOf(s))
+		case dir == "" && submission.SiteDirectoryOf(s) != "":
+			return fmt.Errorf("job %s has worked in %s itself: `starling cp -r %[2]s DIR` downloads that", s.UUID(), submission.SiteDirectoryOf(s))
 		case dir == "":
 			return fmt.Errorf("the directory of job %s is unknown: it was submitted from Python, from another machine, or without --workdir.\n"+
 				"`starling files %[1]s --download DIR` fetches what it has written, and so does job.download(DIR) in Python", s.UUID())
@@ -121,9 +121,9 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 		return fmt.Errorf("%s is not up to date: %w", y.dir, err)
 	}
 	cli.Say(y.app.Err, "%s has the changes of %s", y.dir, display.Many(len(y.results), "job"))
-	kept := map[string][]sending.Leftover{}
+	kept := map[string][]upload.Leftover{}
 	for _, c := range update.Kept {
-		if l, err := sending.NewLeftover(y.dir, c.Entry); err == nil { // else it is gone
+		if l, err := upload.NewLeftover(y.dir, c.Entry); err == nil { // else it is gone
 			kept[y.inChain[c.Job]] = append(kept[y.inChain[c.Job]], l)
 		}
 	}
@@ -131,7 +131,7 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 }
 
 // addLeftovers adds the deletions that an earlier `run --sync` has left undone. They come before all other changes.
-func (y *syncer) addLeftovers(chain *asking.Chain) {
+func (y *syncer) addLeftovers(chain *submission.Chain) {
 	seen := map[string]bool{}
 	for _, id := range chain.Jobs {
 		job := "job " + id + " or one before it"
@@ -254,7 +254,7 @@ func calledInMerge(s *ivoa.Session) string {
 // tellUnsynced is for a driver that has waited for a job, and on a cluster would now find its changes.
 func tellUnsynced(a *cli.App, ctx context.Context, c *client.Client, id string) {
 	s, err := c.Session(ctx, id)
-	if err != nil || s.Phase != ivoa.SessionCompleted || asking.SiteDirectoryOf(s) != "" {
+	if err != nil || s.Phase != ivoa.SessionCompleted || submission.SiteDirectoryOf(s) != "" {
 		return
 	}
 	if y := newSyncer(a, c); s.Array == nil && y.addSession(ctx, s) == nil && !y.merge.HasChanges(calledInMerge(s)) {

@@ -6,13 +6,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/submission"
 )
 
 func NewChange(a *cli.App) *cobra.Command {
-	var flags asking.Request
+	var flags submission.Request
 	cmd := &cobra.Command{
 		Use:   "change JOB",
 		Short: "Change the size, run time or site of a job that waits",

@@ -13,8 +13,8 @@ import (
 
 	"starling/api/client"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/submission"
 	"starling/federation/text"
 )
 
@@ -82,7 +82,7 @@ func (r *run) finishCWL(ctx context.Context, a *cli.App, session *ivoa.Session) 
 	cli.Say(notes.Err, "accepted %s", id)
 	session, told, err := followWorkflow(notes, ctx, c, session)
 	if errors.Is(err, context.Canceled) {
-		within, end := context.WithTimeout(context.WithoutCancel(ctx), asking.GivingBack)
+		within, end := context.WithTimeout(context.WithoutCancel(ctx), submission.GivingBack)
 		defer end()
 		if _, failed := c.SetPhase(within, id, ivoa.SessionCancelled); failed != nil {
 			cli.Say(a.Err, "the run may go on: %v\n`starling cancel %s` stops it", failed, id)

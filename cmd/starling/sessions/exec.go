@@ -14,14 +14,14 @@ import (
 
 	"starling/api/client"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/submission"
+	"starling/cmd/starling/internal/upload"
 )
 
 func NewExec(a *cli.App) *cobra.Command {
-	q := &asking.Request{Input: sending.Always}
+	q := &submission.Request{Input: upload.Always}
 	cmd := &cobra.Command{
 		Use:   "exec (-f FILE | [flags] -- COMMAND…)",
 		Short: "Run a command as if it ran here: for scripts and pipes",

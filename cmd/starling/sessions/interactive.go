@@ -14,10 +14,10 @@ import (
 	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/api/shell"
-	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/request"
+	"starling/cmd/starling/internal/submission"
 )
 
 // An interactive exec is an ordinary job and two shells in it. The job's program only waits, for an
@@ -70,7 +70,7 @@ func interact(ctx context.Context, a *cli.App, session *ivoa.Session) error {
 	id := session.UUID()
 	code, err := runHeld(ctx, a, c, session)
 	if err != nil {
-		cancelling, done := context.WithTimeout(context.WithoutCancel(ctx), asking.GivingBack)
+		cancelling, done := context.WithTimeout(context.WithoutCancel(ctx), submission.GivingBack)
 		defer done()
 		var ended *client.Conflict
 		if _, failed := c.SetPhase(cancelling, id, ivoa.SessionCancelled); failed != nil && !errors.As(failed, &ended) {

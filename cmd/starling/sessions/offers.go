@@ -8,13 +8,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/submission"
 )
 
 func NewOffers(a *cli.App) *cobra.Command {
-	q := &asking.Request{}
+	q := &submission.Request{}
 	cmd := &cobra.Command{
 		Use:   "offers (-f FILE | [flags] -- COMMAND…)",
 		Short: "Show where and when a job can run, and what it costs",

@@ -12,9 +12,9 @@ import (
 	"starling/api/client"
 	"starling/api/crate"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/submission"
 	"starling/node/data/atomicfile"
 )
 
@@ -105,7 +105,7 @@ func writeCrate(ctx context.Context, a *cli.App, c *client.Client, id, dir strin
 		return err
 	}
 	if withUploads {
-		files, missing, err := asking.IncludeUploads(ctx, a, c, summary, dir)
+		files, missing, err := submission.IncludeUploads(ctx, a, c, summary, dir)
 		if err != nil {
 			return err
 		}

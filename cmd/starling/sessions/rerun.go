@@ -10,15 +10,15 @@ import (
 	"starling/api/crate"
 	"starling/api/ivoa"
 	"starling/api/wire"
-	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/submission"
 )
 
 func NewRerun(a *cli.App) *cobra.Command {
 	r := &run{}
 	var failed bool
-	var secrets asking.Secrets
-	var flags asking.Request
+	var secrets submission.Secrets
+	var flags submission.Request
 	cmd := &cobra.Command{
 		Use:   "rerun JOB|CRATE",
 		Short: "Run a job again, or the failed runs of an array",
@@ -74,7 +74,7 @@ links, and the standard output of a job without files.`,
 			if err != nil {
 				return err
 			}
-			session, err := asking.Rerun(ctx, a, c, before, failed, change)
+			session, err := submission.Rerun(ctx, a, c, before, failed, change)
 			if no, is := errors.AsType[*client.Refused](err); is {
 				return runNo(a, no.Offers)
 			}

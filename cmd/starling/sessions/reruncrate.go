@@ -13,9 +13,9 @@ import (
 	"starling/api/client"
 	"starling/api/crate"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/submission"
 	"starling/federation/identity"
 )
 
@@ -30,7 +30,7 @@ func cratePath(arg string) (path string, is bool) {
 }
 
 // rerunCrate runs the job of a crate again, and compares the results.
-func (r *run) rerunCrate(ctx context.Context, a *cli.App, c *client.Client, path string, secrets asking.Secrets, sites []identity.NodeName) error {
+func (r *run) rerunCrate(ctx context.Context, a *cli.App, c *client.Client, path string, secrets submission.Secrets, sites []identity.NodeName) error {
 	metadata, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("%s has no %s; `starling files JOB --all --crate` writes one", filepath.Dir(path), crate.FileName)
@@ -45,7 +45,7 @@ func (r *run) rerunCrate(ctx context.Context, a *cli.App, c *client.Client, path
 	if len(before.Request) == 0 {
 		return fmt.Errorf("%s describes a workflow, a notebook or a sequence, which can't be run from a crate: submit it with `starling run`", path)
 	}
-	session, err := asking.RerunCrate(ctx, a, c, before, filepath.Dir(path), secrets, sites)
+	session, err := submission.RerunCrate(ctx, a, c, before, filepath.Dir(path), secrets, sites)
 	if no, is := errors.AsType[*client.Refused](err); is {
 		return runNo(a, no.Offers)
 	}

@@ -11,9 +11,9 @@ import (
 
 	"starling/api/client"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/submission"
+	"starling/cmd/starling/internal/upload"
 )
 
 func NewRun(a *cli.App) *cobra.Command {
@@ -55,7 +55,7 @@ uploaded with the files that it names, and its outputs are printed as JSON.`,
 				}
 			}
 			if r.Downloads = r.dir != ""; r.sync {
-				r.Wish.Sync = new(sending.Tree)
+				r.Wish.Sync = new(upload.Tree)
 			}
 			session, err := r.begin(cmd.Context(), a, cmd, args)
 			var no *client.Refused
@@ -90,7 +90,7 @@ uploaded with the files that it names, and its outputs are printed as JSON.`,
 
 // run is one `starling run`.
 type run struct {
-	asking.Request
+	submission.Request
 	pick, dir, resume   string
 	quiet, detach, sync bool
 }
@@ -174,7 +174,7 @@ func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) err
 	cli.Say(a.Err, "accepted %s: starts %s%s", session.UUID(), startText(a, session), at(f.site))
 	results := destination{dir: r.dir}
 	if r.Wish.Sync != nil {
-		chain, err := asking.NewChain(a)
+		chain, err := submission.NewChain(a)
 		if err != nil {
 			return err
 		}
@@ -238,7 +238,7 @@ func runNo(a *cli.App, set *ivoa.OfferSet) error {
 // giveBack rejects all offers of a set, so that others can have what they hold.
 // One that was accepted in the same instant goes on, and that is said.
 func giveBack(a *cli.App, ctx context.Context, c *client.Client, set *ivoa.OfferSet) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), asking.GivingBack)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), submission.GivingBack)
 	defer cancel()
 	for _, offer := range set.Offers {
 		_, err := c.SetPhase(ctx, offer.UUID(), ivoa.SessionRejected)

@@ -10,9 +10,9 @@ import (
 
 	"starling/api/client"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/request/sbatch"
+	"starling/cmd/starling/internal/submission"
 )
 
 // Sbatch is the name of a command, and of a link to the program that is this command.
@@ -48,7 +48,7 @@ A link to starling that is called sbatch is this command.`,
 }
 
 func submitBatch(a *cli.App, cmd *cobra.Command, args []string) error {
-	var q asking.Request
+	var q submission.Request
 	q.Flags(cmd) // for #STARLING lines
 	q.ArrayFlags(cmd)
 	options, command, err := sbatch.CommandLine(args)

@@ -10,9 +10,9 @@ import (
 	"starling/accounting"
 	"starling/api/client"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/submission"
 	"starling/node/data/tree"
 )
 
@@ -117,7 +117,7 @@ func (r *runs) summarise(ctx context.Context, array *ivoa.Session, told *story, 
 	spent, complete := r.spent(ctx)
 	cli.Say(a.Err, "%s: %s%s", array.Phase, arrayText(array.Array), costText(spent, complete))
 	printMessages(a, told.unsaid(array))
-	for _, warning := range asking.RunWarnings(r.list, "") {
+	for _, warning := range submission.RunWarnings(r.list, "") {
 		printMessages(a, []ivoa.Message{{Level: ivoa.LevelWarn, Text: warning}})
 	}
 	r.tellFailure(ctx)

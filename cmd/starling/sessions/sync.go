@@ -10,10 +10,10 @@ import (
 
 	"starling/api/client"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/request"
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/submission"
+	"starling/cmd/starling/internal/upload"
 	"starling/node/data/tree"
 )
 
@@ -37,7 +37,7 @@ func (d destination) fetch(a *cli.App, ctx context.Context, c *client.Client, se
 // workdir is a directory of this machine that was sent to a session.
 type workdir struct {
 	name string // as it was typed
-	sent *sending.Tree
+	sent *upload.Tree
 	// inherited says that the session began with the changes of others, which aren't here either.
 	inherited bool
 }
@@ -118,7 +118,7 @@ func (w *workdir) writeResults(ctx context.Context, y *syncer, session *ivoa.Ses
 	}
 	y.tellKept(deleted, session.UUID())
 	// Later jobs go on inheriting from one that has deleted files, which are still here.
-	if chain, err := asking.NewChain(y.app); err == nil && originals != nil && len(deleted) == 0 {
+	if chain, err := submission.NewChain(y.app); err == nil && originals != nil && len(deleted) == 0 {
 		chain.Jobs = []string{session.UUID()}
 		_ = chain.MarkSynced(nil)
 	}

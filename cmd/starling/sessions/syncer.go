@@ -16,7 +16,7 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/request"
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/upload"
 	"starling/node/data/tree"
 )
 
@@ -83,7 +83,7 @@ func (y *syncer) write(ctx context.Context, ids string) (update *tree.Update, er
 	if update, err = y.merge.Plan(ctx, dir); err != nil {
 		return nil, err
 	}
-	staging, err := dir.Stage(sending.IgnoreFile)
+	staging, err := dir.Stage(upload.IgnoreFile)
 	if err == nil {
 		defer staging.Close()
 		err = y.fetch(ctx, update)

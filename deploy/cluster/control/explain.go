@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // explain says what there is now, and what to do with it.

@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 func main() {

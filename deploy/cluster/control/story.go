@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"starling/deploy/launch"
-	"starling/deploy/terminal"
+	"starling/deploy/test/launch"
+	"starling/deploy/test/terminal"
 )
 
 // story is what happens at the five sites.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // federation is the cluster of all tests, and program what its images are made of.

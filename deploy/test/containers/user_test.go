@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // eventually waits for a condition. The time bounds a test that hangs.

@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/deploy/launch"
-	"starling/federation/catalogue/linktest"
+	"starling/deploy/test/launch"
+	"starling/node/data/catalogue/linktest"
 )
 
 // cube is the identifier of the one product.

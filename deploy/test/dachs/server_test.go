@@ -16,8 +16,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"starling/deploy/launch"
-	"starling/federation/catalogue/linktest"
+	"starling/deploy/test/launch"
+	"starling/node/data/catalogue/linktest"
 )
 
 // maxWait bounds whatever a test waits for.

@@ -124,7 +124,7 @@ func sorted(text string) string {
 }
 
 func (s *site) manual(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/machines.md")
+	page, err := os.ReadFile("../../../docs/use/machines.md")
 	require.NoError(t, err)
 	dir := t.TempDir()
 	for _, block := range regexp.MustCompile("(?s)```(?:python|sh)\n(.*?)```").FindAllStringSubmatch(string(page), -1) {

@@ -23,8 +23,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/deploy/launch"
 	"starling/deploy/test/browser"
+	"starling/deploy/test/launch"
 	"starling/federation/certificate/certificatetest"
 )
 

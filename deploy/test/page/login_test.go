@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	development "starling/api/auth/issuer"
-	"starling/deploy/launch"
 	"starling/deploy/test/browser"
+	"starling/deploy/test/launch"
 	"starling/federation/certificate/certificatetest"
 )
 
@@ -55,7 +55,7 @@ func TestAUserLogsInAtHerInstitute(t *testing.T) {
 			tab.See(t, press(in), click("#no"), until(says("#say", "You declined the login")), press(in), click("#yes"),
 				until(says("#who", "alice at jodrell")), until(says("h1", "Costs")))
 			assert.Equal(t, node.URL+"/#costs", browser.Find[string](t, tab, `location.href`), "where she wanted to be, without the code")
-			assert.NotContains(t, browser.Find[string](t, tab, `JSON.stringify([localStorage, sessionStorage, document.cookie])`), "ey", "tokens are in memory only")
+			assert.NotRegexp(t, `eyJ[\w-]+\.`, browser.Find[string](t, tab, `JSON.stringify([localStorage, sessionStorage, document.cookie])`), "tokens are in memory only")
 
 			// The token is over after seconds, and the page goes on.
 			for i.refreshes() < 2 {

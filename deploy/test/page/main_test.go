@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"starling/deploy/launch"
 	"starling/deploy/test/browser"
+	"starling/deploy/test/launch"
 )
 
 // program is starling itself, home the directory of all that the tests make.

@@ -100,6 +100,27 @@ func TestAPageIsLoadedAgainOfWhichAPartGotLost(t *testing.T) {
 	assert.Greater(t, lost.Load(), int32(3))
 }
 
+func TestAViewThatLoadsLateDoesNotReplaceTheNextOne(t *testing.T) {
+	m, release := many{page.New(nil), nil}, make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/page/costs.js" {
+			select {
+			case <-release:
+			case <-r.Context().Done():
+			}
+		}
+		m.ServeHTTP(w, r)
+	}))
+	defer server.Close()
+	tab := open(t, server.URL+"/")
+	defer tab.See(t, browser.Go("about:blank"))
+	tab.See(t, until(says("h1", "Sites")), do(`location.hash = "#costs"`), until(`document.title.startsWith("Costs")`),
+		do(`location.hash = "#work"`), until(says("h1", "My jobs")))
+	close(release)
+	tab.See(t, do(`void import("/page/costs.js").then(() => setTimeout(() => window.loaded = true))`), until(`window.loaded`))
+	assert.Equal(t, "My jobs", browser.Find[string](t, tab, `document.querySelector("h1").textContent`))
+}
+
 func TestOnlyJobsOnTheScreenAreReadWhole(t *testing.T) {
 	server := httptest.NewServer(many{page.New(nil), nil})
 	defer server.Close()

@@ -135,7 +135,7 @@ func TestThePageIsUsedByKeyboard(t *testing.T) {
 // Everything that can be operated has a name, for those who hear the page.
 func TestAllControlsHaveNames(t *testing.T) {
 	tab := open(t, sites.Nodes[0].URL+"/")
-	for part, ready := range map[string]string{"sites": ".ring", "run": "form textarea", "work": ".filters", "files": ".tree button", "costs": ".bars", "node": ".executors li"} {
+	for part, ready := range map[string]string{"sites": ".ring", "run": "form textarea", "work": ".filters", "files": ".tree button", "costs": ".cards", "node": ".executors li"} {
 		tab.See(t, do(fmt.Sprintf(`location.hash = %q`, part)), until(fmt.Sprintf(`document.querySelector(%q)`, ready)))
 		assert.Empty(t, browser.Find[[]any](t, tab, `[...document.querySelectorAll("a, button, input, select, textarea, [role=img], [tabindex='0']")]
 			.filter(e => !e.closest("[hidden], .hidden") && !(e.getAttribute("aria-label") || e.textContent.trim() || e.labels?.[0]?.textContent.trim() || e.alt))

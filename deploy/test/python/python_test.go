@@ -18,8 +18,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/deploy/launch"
-	"starling/federation/catalogue/ruciotest"
+	"starling/deploy/test/launch"
+	"starling/node/data/catalogue/ruciotest"
 )
 
 const (
@@ -48,7 +48,7 @@ func TestThePythonPackage(t *testing.T) {
 	u.run(t, home, append(pip, "--python", fresh, "install", "--no-index", wheels[0])...)
 
 	t.Run("the examples of the manual", func(t *testing.T) {
-		page, err := os.ReadFile(filepath.Join(root, "docs/python.md"))
+		page, err := os.ReadFile(filepath.Join(root, "docs/use/python.md"))
 		require.NoError(t, err)
 		var script string
 		for _, block := range regexp.MustCompile("(?s)```python\n(.*?)```").FindAllStringSubmatch(string(page), -1) {

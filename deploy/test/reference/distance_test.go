@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/deploy/far"
+	"starling/deploy/test/far"
 )
 
 var roundTrip = flag.Duration("round-trip", 0, "between the nodes; it needs root")

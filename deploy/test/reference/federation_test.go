@@ -21,8 +21,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/deploy/far"
-	"starling/deploy/launch"
+	"starling/deploy/test/far"
+	"starling/deploy/test/launch"
 	"starling/federation/certificate"
 	"starling/federation/certificate/certificatetest"
 	"starling/node/executor/slurm/slurmtest"

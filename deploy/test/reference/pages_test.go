@@ -25,10 +25,14 @@ var notHere = []string{
 	"starling run --attribute", "starling run -f workflow.cwl", "id=$(starling run --detach -- sleep 60)",
 }
 
+// skippedPages are the pages whose examples need a terminal, a catalogue, an engine, other programs, or minutes.
+var skippedPages = []string{"astronomer.md", "checkpoints.md", "data.md", "imaging.md", "machines.md", "shell.md", "workflows.md"}
+
 // prerequisites are what a reader has done before the commands that begin so.
 var prerequisites = map[string]string{
-	"starling hold fit":                    "starling run --detach --name fit --array 1-2 -- sleep 600",
+	"starling hold fit":                    "starling run --detach --name fit --array 1-2 --start $LATER -- sleep 600",
 	"starling run --name plot --after fit": "starling run --name fit -- true",
+	"starling explain fit":                 "starling run --name fit -- true",
 	"starling files merge":                 "starling run --name merge -- python3 merge.py",
 	"starling send fit":                    "! starling run --name fit --output fit.csv=https://example.org/refused-once -- python3 fit.py",
 	"starling statement --owner":           "starling run --proposal P-7 -- true",
@@ -51,7 +55,10 @@ func (f *federation) addPages(t *testing.T, tests table) {
 	for _, page := range append(pages, filepath.Join(root, "README.md")) {
 		texts[filepath.Base(page)] = read(t, page)
 	}
-	delete(texts, "shell.md") // deploy/test/typed has a terminal for it
+	for _, page := range skippedPages {
+		require.Contains(t, texts, page)
+		delete(texts, page)
+	}
 	for name, text := range texts {
 		for _, s := range f.sites[:2] {
 			if examples := example.FindAllStringSubmatch(text, -1); len(examples) > 0 {
@@ -84,7 +91,7 @@ func (f *federation) tryExamples(t *testing.T, s *site, examples [][]string) {
 	u := f.astronomer(t, s)
 	write(t, filepath.Join(u.dir, "request.yaml"), regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(read(t, root, "docs/use/requests.md"))[1])
 	last := jobID.FindString(u.do(t, readersFiles+"\nstarling run --name counts -- sh -c 'echo 5 > counts.txt'"))
-	here := strings.NewReplacer("https://example.org", exampleOrg(t), "http://127.0.0.1:7733", s.url, "jodrell", s.name, "home:obs1", "home@"+s.name+":obs1",
+	here := strings.NewReplacer("https://example.org", exampleOrg(t), "http://127.0.0.1:7733", s.url, "jodrell", s.name, "--site uksrc", "--site "+s.name, "home:obs1", "home@"+s.name+":obs1",
 		"--image debian:stable-slim", "--image "+f.image).Replace
 	for _, e := range examples {
 		typed, want := someID.ReplaceAllString(here(e[1]), last), 0
@@ -92,6 +99,9 @@ func (f *federation) tryExamples(t *testing.T, s *site, examples [][]string) {
 			if strings.HasPrefix(e[1], begins) {
 				u.do(t, here(line))
 			}
+		}
+		if strings.HasPrefix(e[1], "starling release fit") { // its runs would keep Slurm's machine from the rows that need all of it
+			defer u.do(t, "starling cancel fit")
 		}
 		switch {
 		case slices.ContainsFunc(notHere, func(begins string) bool { return strings.HasPrefix(e[1], begins) }):
@@ -130,7 +140,7 @@ func exampleOrg(t *testing.T) string {
 func (f *federation) tryImaging(t *testing.T) {
 	u := f.astronomer(t, f.sites[1])
 	require.NoError(t, os.CopyFS(u.dir, os.DirFS(filepath.Join(root, "deploy/examples/catalogue"))))
-	page, typed := read(t, root, "docs/imaging.md"), ""
+	page, typed := read(t, root, "docs/use/imaging.md"), ""
 	require.Equal(t, 4, strings.Count(page, "$ starling run"))
 	for _, e := range example.FindAllStringSubmatch(page, -1) {
 		typed += e[1] + "\n"

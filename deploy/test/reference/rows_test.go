@@ -14,7 +14,7 @@ var rows = []row{
 	{name: "deleted results", federated: true, script: `
 		job=$(submit --output /output -- sh -c 'echo made; head -c 3000000 /dev/urandom >/output/image'); starling wait $job
 		says 'session: +read, delete' starling ls --stores $SITE
-		reader=$(submit --start now+1h --data session:$job -- true); refused "$reader needs" starling rm -r session:$job
+		reader=$(submit --start $LATER --data session:$job -- true); refused "$reader needs" starling rm -r session:$job
 		starling cancel $reader; await starling rm -r session:$job
 		refused 'were deleted' starling files $job; says '^made $' starling logs $job`},
 	{name: "homes at two sites", federated: true, script: `
@@ -54,7 +54,7 @@ var rows = []row{
 		printf '#!/bin/sh\n#SBATCH -c 2 -o log\n#STARLING --site %s\necho $SLURM_CPUS_PER_TASK\n' "$SITE ${IMAGE:+--image $IMAGE}" >job.sh
 		starling sync $(starling sbatch --parsable --wait job.sh); says '^2 $' cat log`},
 	{name: "hold, change and release", federated: true, script: `
-		job=$(submit --start now+1h -- sh -c 'echo $STARLING_CORES'); starling hold $job; starling change $job --cores 3; starling release $job
+		job=$(submit --start $LATER -- sh -c 'echo $STARLING_CORES'); starling hold $job; starling change $job --cores 3; starling release $job
 		says 'cores 3 ' starling jobs $job; starling cancel $job`},
 	{name: "sharing", federated: true, script: `
 		job=$(submit --proposal P-7 -- echo secret); starling wait $job
@@ -70,7 +70,7 @@ var rows = []row{
 	{name: "a NO", federated: true, script: `
 		refused "^NO: [^:]*because [^ ]+ $SITE: 4000 cores" starling run --cores 4000 -- true`},
 	{name: "more time", only: "process docker", script: `
-		job=$(submit --for 40s -- sh -c 'echo begun; sleep 50'); prints $job begun; starling extend $job 5m; starling wait $job`},
+		job=$(submit --for 2m -- sh -c "echo begun; sleep $LONG"); prints $job begun; starling extend $job 5m; starling wait $job`},
 	{name: "no more time than Slurm gives", only: "slurm", script: `
 		job=$(submit --for 5m -- sh -c 'echo begun; sleep 600'); prints $job begun
 		refused "stays 5m: the batch system refuses" starling extend $job 1h; says '"duration": ?"PT5M"' starling jobs -o json $job; starling cancel $job`},

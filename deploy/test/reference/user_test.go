@@ -17,10 +17,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
-// long is more than a token lasts with the leeway for clocks, and more than each timeout of a node's servers.
+// long is more than a token lasts with the leeway for clocks, and more than a node's servers allow a small request.
 const long = 130 * time.Second
 
 // maxLogins spreads the users' first commands, which are for two cores. A login takes the issuer's interval of 5 s.
@@ -32,6 +32,8 @@ const prelude = `starling() {
 	command starling "$@"
 }
 submit() { starling run --detach "$@"; }
+# LATER is a start with room for the other rows' jobs, which may fill Slurm with limits of an hour.
+LATER=now+1h/P7D
 fail() { echo "FAULT: $*" >&2; exit 1; }
 # says PATTERN COMMAND... wants a command to print something, whatever its status and however its lines are broken.
 says() { pattern=$1; shift; said=$("$@" 2>&1 | tr -s ' \n' '  ') || { echo "$said" >&2; false; }; echo "$said" | grep -Eq -- "$pattern" || fail "no '$pattern' from $*: $said"; }

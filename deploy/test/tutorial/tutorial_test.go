@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 const (
@@ -28,7 +28,7 @@ func TestTheTutorialLeadsFromImagesToACatalogue(t *testing.T) {
 		t.Skip("source-extractor is not installed; .ci/run installs it")
 	}
 	dir, run := newReader(t, "uksrc", "spsrc", "jpsrc")
-	examples := example.FindAllStringSubmatch(read(t, root, "docs/astronomer.md"), -1)
+	examples := example.FindAllStringSubmatch(read(t, root, "docs/use/astronomer.md"), -1)
 	require.Greater(t, len(examples), 8)
 	var all string
 	for _, e := range examples {

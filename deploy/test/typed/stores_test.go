@@ -48,3 +48,11 @@ func TestLsCpAndRmBehaveAsTheShellsDo(t *testing.T) {
 			starling cp home:job/out/copy -`, files: two, out: exactly("a\n")},
 	})
 }
+
+func TestCpShowsOneProgressLineForFilesThatGoTogether(t *testing.T) {
+	t.Parallel()
+	sandboxed.open(t)
+	screen := sandboxed.atTerminal(t, `for f in a b c; do head -c 2097152 /dev/urandom >$f; done; starling cp a b c home:together/; echo "status $?"`)
+	screen.await(" of 6.0 MiB")
+	screen.await("status 0")
+}

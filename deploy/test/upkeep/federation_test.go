@@ -19,8 +19,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/auth/issuer"
-	"starling/deploy/faults/load"
-	"starling/deploy/launch"
+	"starling/deploy/test/faults/load"
+	"starling/deploy/test/launch"
 	"starling/federation/certificate/certificatetest"
 )
 

@@ -1,5 +1,5 @@
 // Package upkeep holds no code, only a test of what operators do to a federation while it is
-// used, as docs/operate.md says: they upgrade it node by node, exchange keys and
+// used, as docs/operate says: they upgrade it node by node, exchange keys and
 // certificates, and put back what a backup has.
 package upkeep
 
@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/deploy/faults/check"
-	"starling/deploy/faults/load"
-	"starling/deploy/launch"
+	"starling/deploy/test/faults/check"
+	"starling/deploy/test/faults/load"
+	"starling/deploy/test/launch"
 )
 
 // A program written against a release runs against every later one, and so do its nodes beside

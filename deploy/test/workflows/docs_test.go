@@ -23,7 +23,7 @@ func TestThePageOnWorkflowsIsTrue(t *testing.T) {
 	installed(t, "cwltool")
 	at := started(t)[0]
 	dir := t.TempDir()
-	page := read(t, "../../../docs/workflows.md")
+	page := read(t, "../../../docs/use/workflows.md")
 	saved := savedFiles.FindAllStringSubmatch(page, -1)
 	require.NotEmpty(t, saved)
 	for _, example := range []string{"hubble.cwl", "hubble.yaml"} { // which the demo runs

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/wes"
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // LOFAR's pipelines have their containers among the hints, and update Measurement Sets in place.

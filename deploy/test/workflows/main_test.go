@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // program is starling itself, home the directory of all that the tests make, and modules that

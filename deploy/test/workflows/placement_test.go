@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // smallFiles has a site refuse files as large as the tests' intermediate ones, so that none can pass through a home.

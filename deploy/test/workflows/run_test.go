@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // The values are those that YAML readers disagree on. An engine is to make the same of them with

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // sites are three nodes that belong together, started for the first test that needs them.

@@ -19,7 +19,7 @@ import (
 
 	"starling/api/auth"
 	"starling/api/tes"
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // user speaks TES with a node as its clients do.

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // programVariable names the program under test, for the tests' process within the namespaces.

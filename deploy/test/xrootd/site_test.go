@@ -24,9 +24,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"starling/deploy/launch"
-	"starling/federation/catalogue/ruciotest"
+	"starling/deploy/test/launch"
 	"starling/federation/certificate/certificatetest"
+	"starling/node/data/catalogue/ruciotest"
 )
 
 // The network is the tests' own, so that ports can be fixed.

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/federation/catalogue/ruciotest"
+	"starling/node/data/catalogue/ruciotest"
 )
 
 func TestWithARealXRootD(t *testing.T) {

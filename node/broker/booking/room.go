@@ -21,7 +21,8 @@ import (
 // roomQueue has the jobs that wait for room. It is in memory only: after a restart they have their turn again.
 type roomQueue struct {
 	jobs   map[identity.UUID]bool
-	groups map[roomGroup][]identity.UUID // the oldest first; they may have jobs that have left
+	groups map[roomGroup]*roomLine
+	order  []*roomLine // those, and some that have become empty
 	// cleared have returned to the queue.
 	cleared map[identity.UUID]bool
 	// next is what the first user in line needs on each disk. Others leave that free, or small jobs would keep a large one out.
@@ -36,6 +37,13 @@ type roomGroup struct {
 	only  site.Disk // of a job on several machines, whose first executor can't be chosen
 }
 
+// roomLine has the jobs of a group.
+type roomLine struct {
+	roomGroup
+	jobs  []identity.UUID // the oldest first; some may have left
+	taken int64           // by its user, when the lines were last sorted
+}
+
 type roomTurn struct {
 	user  string
 	bytes int64
@@ -43,7 +51,7 @@ type roomTurn struct {
 
 func newRoomQueue() roomQueue {
 	return roomQueue{
-		jobs: map[identity.UUID]bool{}, groups: map[roomGroup][]identity.UUID{}, cleared: map[identity.UUID]bool{}, next: map[site.Disk]roomTurn{},
+		jobs: map[identity.UUID]bool{}, groups: map[roomGroup]*roomLine{}, cleared: map[identity.UUID]bool{}, next: map[site.Disk]roomTurn{},
 	}
 }
 
@@ -87,7 +95,12 @@ func (svc *Service) awaitRoom(tx *engine.Tx, s *store.Session, disk site.Disk, o
 		group.only = disk
 	}
 	delete(q.cleared, s.ID)
-	q.jobs[s.ID], q.groups[group] = true, append(q.groups[group], s.ID)
+	line := q.groups[group]
+	if line == nil {
+		line = &roomLine{roomGroup: group}
+		q.groups[group], q.order = line, append(q.order, line)
+	}
+	q.jobs[s.ID], line.jobs = true, append(line.jobs, s.ID)
 	svc.Unbook(tx, s)
 	s = svc.enqueue(tx, s, tx.Now())
 	tx.Change(s, func(s *store.Session) {
@@ -145,9 +158,9 @@ func (svc *Service) wakeSoon(tx *engine.Tx) {
 
 // measured is called when there may be more room, and reports whether jobs still depend on that.
 func (svc *Service) measured(tx *engine.Tx) bool {
-	q := &svc.state(tx).room
+	q, disks := &svc.state(tx).room, svc.workingDisks(tx)
 	for id := range q.cleared {
-		if len(svc.disksFor(tx, id, "")) == 0 { // the executors that use its room have gone
+		if len(svc.disksFor(tx, id, disks)) == 0 { // the executors that use its room have gone
 			s, disk := tx.Session(id), svc.Space.Claimed(tx, id)
 			svc.Space.Release(tx, id)
 			svc.awaitRoom(tx, s, disk, svc.roomOn(tx, disk, svc.Space.NeedOf(tx, s)))
@@ -161,24 +174,37 @@ func (svc *Service) measured(tx *engine.Tx) bool {
 func (svc *Service) wake(tx *engine.Tx) {
 	q := &svc.state(tx).room
 	clear(q.next)
-	groups := slices.SortedFunc(maps.Keys(q.groups), func(a, b roomGroup) int {
-		return cmp.Or(cmp.Compare(svc.Space.Taken(tx, a.need.User), svc.Space.Taken(tx, b.need.User)), store.CompareUUIDs(q.groups[a][0], q.groups[b][0]))
-	})
-	for _, group := range groups {
-		ids := q.groups[group]
-		for len(ids) > 0 && (!q.jobs[ids[0]] || svc.findRoom(tx, ids[0], group)) {
-			ids = ids[1:]
+	disks := svc.workingDisks(tx)
+	for _, line := range svc.linesInTurn(tx) {
+		for len(line.jobs) > 0 && (!q.jobs[line.jobs[0]] || svc.findRoom(tx, line.jobs[0], line.roomGroup, disks)) {
+			line.jobs = line.jobs[1:]
 		}
-		if q.groups[group] = ids; len(ids) == 0 {
-			delete(q.groups, group)
+		if len(line.jobs) == 0 {
+			delete(q.groups, line.roomGroup)
 		}
 	}
 }
 
+// linesInTurn sorts the lines by what their users take, and then by age. That is quick, since they stay nearly in order.
+func (svc *Service) linesInTurn(tx *engine.Tx) []*roomLine {
+	q := &svc.state(tx).room
+	q.order = slices.DeleteFunc(q.order, func(line *roomLine) bool { return len(line.jobs) == 0 })
+	for _, line := range q.order {
+		line.taken = svc.Space.Taken(tx, line.need.User)
+	}
+	slices.SortFunc(q.order, func(a, b *roomLine) int {
+		return cmp.Or(cmp.Compare(a.taken, b.taken), store.CompareUUIDs(a.jobs[0], b.jobs[0]))
+	})
+	return q.order
+}
+
 // findRoom returns a job to the queue if one of its executors has room. So it does if it has no executor, and must wait
 // for that instead.
-func (svc *Service) findRoom(tx *engine.Tx, id identity.UUID, group roomGroup) bool {
-	q, disks := &svc.state(tx).room, svc.disksFor(tx, id, group.only)
+func (svc *Service) findRoom(tx *engine.Tx, id identity.UUID, group roomGroup, working []workingDisk) bool {
+	q, disks := &svc.state(tx).room, []site.Disk{group.only}
+	if group.only == "" {
+		disks = svc.disksFor(tx, id, working)
+	}
 	for _, disk := range disks {
 		o := svc.roomOn(tx, disk, group.need)
 		if o.Fits() {
@@ -201,18 +227,33 @@ func (svc *Service) findRoom(tx *engine.Tx, id identity.UUID, group roomGroup) b
 	return true
 }
 
-// disksFor lists the disks of the executors that could run a job now.
-func (svc *Service) disksFor(tx *engine.Tx, id identity.UUID, only site.Disk) (disks []site.Disk) {
-	if only != "" {
-		return []site.Disk{only}
-	}
-	j := svc.state(tx).site.Job(store.EntryID(id))
+// workingDisk is a disk with those of its executors that take jobs now.
+type workingDisk struct {
+	name      site.Disk
+	executors []*Executor
+}
+
+func (svc *Service) workingDisks(tx *engine.Tx) (disks []workingDisk) {
+	byName := map[site.Disk][]*Executor{}
 	for _, e := range svc.state(tx).executors {
-		if !slices.Contains(disks, e.disk()) && e.Available(tx.Now()) && e.Pool.Working(tx.Now()) && e.CanRun(j) {
-			disks = append(disks, e.disk())
+		if e.Available(tx.Now()) && e.Pool.Working(tx.Now()) {
+			byName[e.disk()] = append(byName[e.disk()], e)
 		}
 	}
-	slices.Sort(disks)
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		disks = append(disks, workingDisk{name, byName[name]})
+	}
+	return disks
+}
+
+// disksFor lists the disks of the executors that could run a job now.
+func (svc *Service) disksFor(tx *engine.Tx, id identity.UUID, working []workingDisk) (disks []site.Disk) {
+	j := svc.state(tx).site.Job(store.EntryID(id))
+	for _, disk := range working {
+		if slices.ContainsFunc(disk.executors, func(e *Executor) bool { return e.CanRun(j) }) {
+			disks = append(disks, disk.name)
+		}
+	}
 	return disks
 }
 

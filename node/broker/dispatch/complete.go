@@ -11,7 +11,6 @@ import (
 	"starling/accounting/ledger"
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/audit"
@@ -230,9 +229,8 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	}
 	command.Resources = a.svc.billing.WithFootprint(s, command.Resources, until.Sub(began))
 	var notes, discounts []accounting.Command
-	awaitsInput := a.awaitsInput(s, c)
 	switch {
-	case awaitsInput:
+	case a.awaitsInput(s, c):
 		command.Resources = nil
 	case wasPreempted(s) && !achieved(c):
 		notes = append(notes, waive(s, &command, until.Sub(began)))
@@ -246,15 +244,8 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 			"the history doesn't list %d of the results; `starling files` lists all", a.results.Manifest.Unlisted)})
 	}
 
-	s, excused := a.judge(tx, s, c.Failure, achieved(c) || c.ExitCode != nil)
-	s = a.steer(tx, s, c)
-	s, requeued := a.requeue(tx, s, c, until.Sub(began))
-	again, hold := awaitsInput || requeued != "" || a.mayTryAgain(s, c), store.HoldOf(s)
-	var more wire.Change
-	if !again {
-		s, more = a.more(tx, s, c)
-		again = !more.IsZero()
-	}
+	s, next := a.decideRetry(tx, s, c, until.Sub(began))
+	again, hold := next.again(), store.HoldOf(s)
 	command.Draws = a.svc.billing.DrawExcess(tx, s, command.Charges, held(command.Estimate, again))
 	s = tx.Change(s, func(s *store.Session) {
 		dequeue(s, now)
@@ -287,18 +278,9 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	})
 	// A hold that is given back since there is no other try pays for this one: so the
 	// charge is recorded behind that.
-	switch {
-	case awaitsInput:
-		a.svc.awaitInput(tx, s, reasonOf(c))
-	case requeued != "":
-		a.svc.tryAgain(tx, s, requeued, 0)
-	case !more.IsZero():
-		a.svc.tryWithMore(tx, s, more, until.Sub(began))
-	case again && excused:
-		a.svc.tryAgain(tx, s, reasonOf(c)+", which is the site's fault and isn't counted", a.svc.excusedPause(tx, s))
-	case again:
-		a.svc.tryAgain(tx, s, reasonOf(c), veto(s, c))
-	default:
+	if again {
+		a.svc.bookRetry(tx, s, next, c, until.Sub(began))
+	} else {
 		command.Hold = hold
 		if s.Delivery != nil { // before the charge, so that nobody takes the session for ended
 			tx.Record(a.svc.billing.HoldResults(s, now))

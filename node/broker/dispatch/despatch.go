@@ -136,8 +136,7 @@ func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *
 	p, members := e.Pool, svc.newMembers(tx, s)
 	s = tx.Change(s, func(s *store.Session) {
 		s.Fence++
-		s.Tries++
-		s.Avoid = identity.UUID{}
+		countAttempt(s)
 		s.Attempt = store.Attempt{Ref: svc.Mint.New(now), Number: s.Attempt.Number + 1, Fence: s.Fence, Executor: e.ID, Started: now,
 			Protocol: e.Registration.Protocol, Checkpoints: e.Registration.Checkpoints, RemovesUploads: s.Kind == ivoa.KindWorkflow,
 			Shared: e.Registration.Shared != nil}

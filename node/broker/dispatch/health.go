@@ -15,8 +15,6 @@ import (
 const (
 	// provenAfter is how long a trial's program must run. Waiting for its end could idle an executor for days.
 	provenAfter = 5 * scheduling.Second
-	// maxExcused bounds a session's attempts that don't count: about an hour of them, if it can run nowhere else.
-	maxExcused = 100
 	// maxFaultDetail bounds an executor's message in lists, in bytes.
 	maxFaultDetail = 300
 )
@@ -84,13 +82,10 @@ func (a *Attempt) judge(tx *engine.Tx, s *store.Session, f *despatch.Failure, ra
 		svc.noteSuccess(tx, e, s)
 	case f.Probe == despatch.ProbeFailed || unstarted:
 		svc.noteFailure(tx, e, s, f)
-		excused = unstarted && e.Health.Sick(now) && (!s.NoRestart || leftUntouched(s, f)) && !store.Repeats(s) && s.Failures.Excused < maxExcused
+		excused = unstarted && e.Health.Sick(now)
 	}
-	return tx.Change(s, func(s *store.Session) {
-		if excused {
-			s.Tries--
-			s.Failures.Excused++
-		} else if f.Code != despatch.CodeLost {
+	s = tx.Change(s, func(s *store.Session) {
+		if excused = excused && excuseSickExecutor(s, f); !excused && f.Code != despatch.CodeLost {
 			s.Failures.Resume = now.Add(veto(s, despatch.Completion{Failure: f}))
 		}
 		if s.Failures.Site != svc.Name {
@@ -102,7 +97,8 @@ func (a *Attempt) judge(tx *engine.Tx, s *store.Session, f *despatch.Failure, ra
 		s.Failures.Own = f.Probe == despatch.ProbePassed && f.Code != despatch.CodeStaging && f.Code != despatch.CodeSpace
 		// A slot behind the pause would keep its cores from all others. A job whose machine is lost keeps its turn.
 		s.Plan.Unreserved = s.Plan.Unreserved || booking.MayQueue(s) && f.Code != despatch.CodeLost
-	}), excused
+	})
+	return s, excused
 }
 
 func (svc *Service) noteFailure(tx *engine.Tx, e *booking.Executor, s *store.Session, f *despatch.Failure) {

@@ -9,10 +9,10 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/catalogue"
 	"starling/node/broker/request"
 	"starling/node/credentials"
 	"starling/node/data/cache"
+	"starling/node/data/catalogue"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling/bandwidth"
@@ -167,4 +167,14 @@ func DataTokens(ctx context.Context, svc *Service, s *store.Session) (credential
 		return credentials.Tokens{}, nil
 	}
 	return svc.freshTokens(ctx, s)
+}
+
+// NoteUnreachableInput notes that a session's attempt has asked for a file at a node that is down. A request that an
+// order to stop has cut short shows nothing of that node.
+func (svc *Service) NoteUnreachableInput(s *store.Session) {
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if a := svc.state(tx).attempts[s.Attempt.Ref]; a != nil && a.Stop == nil && !a.membersStopped {
+			a.inputUnreachable = true
+		}
+	})
 }

@@ -119,23 +119,18 @@ func (a *Attempt) recordStall(tx *engine.Tx, key accounting.Key, why string) {
 	tx.Record(accounting.StallAttempt{Ref: on, Time: now}, accounting.AddNote{Ref: on, Key: key, Time: now, Text: why})
 }
 
-// maxUnheard bounds the despatches of one session that don't count as tries
-// since nobody heard of them: whoever hangs up for ever must not go on for ever.
-const maxUnheard = 100
-
 // takeBack ends an attempt that its executor never heard of, since it hung up:
 // the session waits for another executor as before, and this was no try.
 func (a *Attempt) takeBack(tx *engine.Tx) {
 	s := tx.Session(a.Session)
 	const why = "never started: the executor disconnected before it received the despatch"
-	if store.Terminal(s.Phase) || a.Stop != nil || s.Unheard >= maxUnheard {
+	if !a.mayExcuseUnheard(s) {
 		a.lose(tx, why)
 		return
 	}
 	s = tx.Change(s, func(s *store.Session) {
 		s.Attempt.Ended = true
-		s.Tries--
-		s.Unheard++
+		excuseUnheard(s)
 		store.Fire(s, store.EventRetry, tx.Now())
 	})
 	a.svc.Counts.Completed(site.OutcomeStalled, tx.Now().Sub(s.Attempt.Started))

@@ -1,21 +1,125 @@
 package dispatch
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/backoff"
+	"starling/federation/identity"
+	"starling/federation/text"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
 )
 
-// Whether an attempt that came to nothing is followed by another is decided in this file
-// alone: sessions.attempts says how many there may be, an executor that was lost asks for
-// another by being lost, and one that reports asks for it, or not. One that has reached a
-// limit of its job is the subject of requeue.go and more.go.
+// This file has all rules on whether an attempt is followed by another, when, and whether it counts against
+// sessions.attempts (Session.Tries). Other files only find out what has happened, such as that an executor is sick.
+//
+//	the attempt                                      it counts   bounded by
+//	failed, or was lost with its executor            yes         sessions.attempts
+//	failed or was lost unstarted at a sick executor  no          maxExcused; further ones count
+//	reached no executor, or lacked an input          no          maxUnheard; further ones count
+//	lacked a token that may yet come                 no          maxUnheard
+//	was preempted                                    no          nothing
+//	is requeued without a new checkpoint             yes         sessions.attempts, maxRequeues and the job's cost limits
+//	is requeued with one                             no          maxRequeues and the job's cost limits
+//	ran out of memory or time, with RetryWithMore    no          that option
+//
+// No attempt follows one whose token is refused for good, or whose executor never confirmed that it has stopped.
+
+// retry is how a session goes on after a completion. The zero value is that it doesn't.
+type retry struct {
+	awaitsInput bool
+	requeued    string // the reason
+	failed      bool
+	excused     bool
+	more        wire.Change
+}
+
+func (r retry) again() bool { return r.awaitsInput || r.requeued != "" || r.failed || !r.more.IsZero() }
+
+// decideRetry decides that for an attempt which ran for so long.
+func (a *Attempt) decideRetry(tx *engine.Tx, s *store.Session, c despatch.Completion, ran scheduling.Span) (*store.Session, retry) {
+	r := retry{awaitsInput: a.awaitsInput(s, c)}
+	s, r.excused = a.judge(tx, s, c.Failure, achieved(c) || c.ExitCode != nil)
+	s = a.steer(tx, s, c)
+	s, r.requeued = a.requeue(tx, s, c, ran)
+	if r.failed = a.mayTryAgain(s, c); !r.again() {
+		s, r.more = a.more(tx, s, c)
+	}
+	return s, r
+}
+
+// bookRetry books the next attempt, once the last has freed its slot.
+func (svc *Service) bookRetry(tx *engine.Tx, s *store.Session, r retry, c despatch.Completion, ran scheduling.Span) {
+	switch {
+	case r.awaitsInput:
+		svc.awaitInput(tx, s, reasonOf(c))
+	case r.requeued != "":
+		svc.tryAgain(tx, s, r.requeued, 0)
+	case !r.more.IsZero():
+		svc.tryWithMore(tx, s, r.more, ran)
+	case r.excused:
+		svc.tryAgain(tx, s, reasonOf(c)+", which is the site's fault and isn't counted", svc.excusedPause(tx, s))
+	default:
+		svc.tryAgain(tx, s, reasonOf(c), veto(s, c))
+	}
+}
+
+// countAttempt counts an attempt as it begins. An excuse takes that back.
+func countAttempt(s *store.Session) {
+	s.Tries++
+	s.Avoid = identity.UUID{}
+}
+
+// maxExcused is about an hour of such attempts, if the session can run nowhere else.
+const maxExcused = 100
+
+// excuseSickExecutor takes back an attempt that failed unstarted at a sick executor, and reports whether it may.
+func excuseSickExecutor(s *store.Session, f *despatch.Failure) bool {
+	if s.NoRestart && !leftUntouched(s, f) || store.Repeats(s) || s.Failures.Excused >= maxExcused {
+		return false
+	}
+	s.Tries--
+	s.Failures.Excused++
+	return true
+}
+
+// maxUnheard bounds the despatches of one session that don't count as tries
+// since nobody heard of them: whoever hangs up for ever must not go on for ever.
+const maxUnheard = 100
+
+// mayExcuseUnheard reports whether a despatch that no executor has received can be repeated without counting.
+func (a *Attempt) mayExcuseUnheard(s *store.Session) bool {
+	return !store.Terminal(s.Phase) && a.Stop == nil && s.Unheard < maxUnheard
+}
+
+func excuseUnheard(s *store.Session) {
+	s.Tries--
+	s.Unheard++
+}
+
+// Pauses before a session is tried again whose issuer is away.
+const (
+	tokenPause    = scheduling.Minute
+	maxTokenPause = 15 * tokenPause
+)
+
+// retryForToken decides about an attempt that had no tokens. Where they may be had later that was no try, and the
+// session waits; longer each time, and not for ever.
+func (a *Attempt) retryForToken(tx *engine.Tx, passing bool) (again bool, pause scheduling.Span) {
+	s := tx.Session(a.Session)
+	if !passing || !a.mayExcuseUnheard(s) {
+		return false, 0
+	}
+	pause = backoff.Delay(tokenPause, maxTokenPause, s.Unheard)
+	tx.Change(s, excuseUnheard)
+	return true, pause
+}
 
 // triesLeft reports whether a session may be despatched once more.
 func (svc *Service) triesLeft(s *store.Session) bool {
@@ -42,18 +146,8 @@ func leftUntouched(s *store.Session, f *despatch.Failure) bool {
 		s.Attempt.Running == 0 && s.Attempt.Queued == 0 && s.Plan.Machines <= 1 && f.Code != despatch.CodeLost
 }
 
-// NoteUnreachableInput notes that a session's attempt has asked for a file at a node that is down. A request that an
-// order to stop has cut short shows nothing of that node.
-func (svc *Service) NoteUnreachableInput(s *store.Session) {
-	svc.Engine.Decide(func(tx *engine.Tx) {
-		if a := svc.state(tx).attempts[s.Attempt.Ref]; a != nil && a.Stop == nil && !a.membersStopped {
-			a.inputUnreachable = true
-		}
-	})
-}
-
-// awaitsInput reports whether an attempt has failed before its program started, for want of such a
-// file. It is then neither counted nor charged: the session waits for that node, without its cores.
+// awaitsInput reports whether an attempt has failed before its program started, for want of a file at
+// a node that is down. It is then neither counted nor charged: the session waits for that node, without its cores.
 func (a *Attempt) awaitsInput(s *store.Session, c despatch.Completion) bool {
 	return a.inputUnreachable && s.Attempt.Running == 0 && !achieved(c) && c.Failure != nil && c.Failure.Retry &&
 		(a.Stop == nil || a.Stop.Reason == despatch.StopMachineFailed) && !store.Terminal(s.Phase) && !wasPreempted(s) && s.Unheard < maxUnheard
@@ -62,10 +156,7 @@ func (a *Attempt) awaitsInput(s *store.Session, c despatch.Completion) bool {
 // awaitInput books such a session anew. The pauses grow slowly, so that it starts soon after
 // the node's return; all of them together are seven hours.
 func (svc *Service) awaitInput(tx *engine.Tx, s *store.Session, why string) {
-	s = tx.Change(s, func(s *store.Session) {
-		s.Tries--
-		s.Unheard++
-	})
+	s = tx.Change(s, excuseUnheard)
 	svc.tryAgain(tx, s, why+", and is neither counted nor charged", firstPause*scheduling.Span(s.Unheard))
 }
 
@@ -139,4 +230,96 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 		store.Tell(s, now, ivoa.LevelWarn, "attempt {attempt} {reason}; "+next, "attempt", strconv.Itoa(s.Attempt.Number), "reason", why,
 			"start", ivoa.FormatInstant(s.Plan.Start.Time()))
 	})
+}
+
+// maxRequeues stops a program that writes a checkpoint each time and never finishes.
+const maxRequeues = 100
+
+func mayRequeue(s *store.Session) bool {
+	return s.Requeue && !s.NoRestart && !store.Terminal(s.Phase)
+}
+
+// requeue decides whether a session with the option Requeue goes on after an attempt that ran for so long. If so it counts
+// the attempt, and returns the reason for its user. If a limit forbids it, the user is told.
+func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion, ran scheduling.Span) (_ *store.Session, why string) {
+	switch {
+	case a.limits == nil || !mayRequeue(s) || wasPreempted(s):
+		return s, ""
+	case a.timedOut(c):
+		why = "has reached its time limit"
+	case c.ExitCode != nil && *c.ExitCode == despatch.ExitRequeue:
+		why = "has asked to be requeued"
+	default:
+		return s, ""
+	}
+	soFar := requeuedAfter(s, ran)
+	if obstacle := a.obstacle(tx, s, c, soFar); obstacle != "" {
+		return tx.Change(s, func(s *store.Session) {
+			store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is not requeued: {reason}", "reason", obstacle)
+		}), ""
+	}
+	return tx.Change(s, func(s *store.Session) {
+		if s.Requeued = soFar; c.CheckpointChanged {
+			s.Tries--
+			why += ", and saved a checkpoint"
+		}
+	}), why
+}
+
+// obstacle says why a session can't have another attempt after those so far; "" if it can. One that asks for it
+// without a new checkpoint, or whose checkpoint the site couldn't save, has as many attempts as after a failure.
+func (a *Attempt) obstacle(tx *engine.Tx, s *store.Session, c despatch.Completion, soFar store.Requeued) string {
+	switch stuck := !c.CheckpointChanged && (a.timedOut(c) && c.CheckpointError == "" || !a.svc.triesLeft(s)); {
+	case stuck && c.CheckpointError != "":
+		return "the checkpoint was not saved: " + text.Line(c.CheckpointError, 1000)
+	case stuck && !s.Attempt.Checkpoints:
+		return "its executor keeps no checkpoint for it"
+	case stuck:
+		return "no new state has arrived from $STARLING_CHECKPOINT, so it would only repeat its work"
+	case soFar.Count > maxRequeues:
+		return fmt.Sprintf("it was requeued %d times already; ask for more time", maxRequeues)
+	}
+	return a.limits.exceeded(tx, a.svc.billing, s, soFar)
+}
+
+// more returns twice the memory or time that a session with the option RetryWithMore ran out of; zero if it isn't tried
+// again with more. Its user is told if something forbids that.
+func (a *Attempt) more(tx *engine.Tx, s *store.Session, c despatch.Completion) (_ *store.Session, more wire.Change) {
+	switch {
+	case s.RetryFor == nil || s.NoRestart || store.Terminal(s.Phase) || achieved(c):
+		return s, more
+	case a.timedOut(c):
+		more.Duration = store.Duration(2 * s.Plan.Duration)
+	case c.Failure.IsOutOfMemory():
+		more.Memory = ivoa.Exactly(2 * max(1, s.Plan.PerMachine().Memory))
+	default:
+		return s, more
+	}
+	obstacle := store.WhyUnchangeable(s)
+	if s.Revision.Retries >= s.RetryWithMore {
+		obstacle = fmt.Sprintf("--retry-with-more %d is used up", s.RetryWithMore)
+	}
+	if obstacle == "" {
+		return s, more
+	}
+	return tx.Change(s, func(s *store.Session) {
+		store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is not tried again with more: {reason}", "reason", obstacle)
+	}), wire.Change{}
+}
+
+// tryWithMore has a session placed again, so that the sites judge and price its new size.
+func (svc *Service) tryWithMore(tx *engine.Tx, s *store.Session, more wire.Change, ran scheduling.Span) {
+	lacked := "time"
+	if more.Memory != nil {
+		lacked = "memory"
+	}
+	tx.Change(s, func(s *store.Session) {
+		s.Tries--
+		s.Revision.Retries++
+		s.Requeued = requeuedAfter(s, ran)
+		store.Defer(s, *s.RetryFor, svc.Mint.New(tx.Now()), tx.Now())
+		store.Revise(s, more, fmt.Sprintf("attempt %d ran out of %s; the next asks for %s", s.Attempt.Number, lacked, more), tx.Now())
+		s.Deferred.RanOutOf, s.Deferred.ByOperator = lacked, s.Priority == scheduling.Urgent // this site has allowed that
+	})
+	tx.Record(svc.billing.VoidHold(s, tx.Now())...)
 }

@@ -10,9 +10,9 @@ import (
 
 	"starling/api/auth/exchange"
 	"starling/api/ivoa"
-	"starling/federation/catalogue"
 	"starling/federation/identity"
 	"starling/node/credentials"
+	"starling/node/data/catalogue"
 )
 
 // StorageTokens gets the tokens for the copies of one request's data. It is safe for concurrent use.

@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
-	"starling/federation/catalogue"
 	"starling/federation/identity"
 	"starling/node/credentials"
+	"starling/node/data/catalogue"
 )
 
 // handing is a catalogue whose tokens are the locations for which they were asked.

@@ -8,13 +8,11 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/node/credentials"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
-	"starling/scheduling"
 )
 
 // authorise puts the tokens that a session's data want into its sequence. It
@@ -124,31 +122,12 @@ func (svc *Service) replaceTokens(ctx context.Context, id identity.UUID, sealed 
 	})
 }
 
-// Pauses before a session is tried again whose issuer is away.
-const (
-	tokenPause    = scheduling.Minute
-	maxTokenPause = 15 * tokenPause
-)
-
-// withhold ends an attempt that nobody has heard of, since there are no tokens for
-// it. Where they may be had later that was no try, and the session waits; longer
-// each time, and not for ever.
+// withhold ends an attempt that nobody has heard of, since there are no tokens for it.
 func (svc *Service) withhold(ref identity.UUID, why string, passing bool) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		a := svc.state(tx).attempts[ref]
-		if a == nil {
-			return
+		if a := svc.state(tx).attempts[ref]; a != nil {
+			again, pause := a.retryForToken(tx, passing)
+			a.stall(tx, why, again, pause)
 		}
-		s := tx.Session(a.Session)
-		if !passing || store.Terminal(s.Phase) || a.Stop != nil || s.Unheard >= maxUnheard {
-			a.stall(tx, why, false, 0)
-			return
-		}
-		pause := backoff.Delay(tokenPause, maxTokenPause, s.Unheard)
-		tx.Change(s, func(s *store.Session) {
-			s.Tries--
-			s.Unheard++
-		})
-		a.stall(tx, why, true, pause)
 	})
 }

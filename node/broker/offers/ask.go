@@ -55,6 +55,8 @@ type Asking struct {
 	Forwarded bool
 	// Grants are those of the peer that asks, or of the job or array for which the request is made again.
 	Grants fanout.Grants
+	// Trial says that the request only tests whether an array, or a job that waits for others, could run.
+	Trial bool
 	// Heard, if not nil, is told what other sites say as each of them has, before the answer is
 	// put together; by several goroutines at once.
 	Heard func(SiteAnswer)
@@ -141,6 +143,10 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	notices = append(notices, svc.Install(ctx, caller, req)...)
 	workflow.PlaceData(req, svc.mayRunImage)
 	stores := svc.lookUp(ctx, caller, req, how.Grants)
+	onlyHere := svc.lacksGrants(stores, how)
+	if onlyHere && !svc.canGetGrantsLater(caller, req, how) {
+		stores.requireGrants()
+	}
 	missing := svc.applyToInputs(caller, req, stores)
 	if steps := workflow.StepData(req); len(steps.Data) > 0 && !how.Moving {
 		missing = append(missing, svc.applyToInputs(caller, steps, svc.lookUp(ctx, caller, steps, nil))...)
@@ -178,7 +184,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	if q.moving = how.Moving; keeps {
 		q.prepareCustody(caller, plain, how)
 	}
-	if q.custody.Auto = how.AtOnce || how.Auto; !svc.AsksOthers(caller) {
+	if q.custody.Auto = how.AtOnce || how.Auto; !svc.AsksOthers(caller) || onlyHere {
 		q.plain = nil
 	}
 	if !caller.Run.IsZero() {

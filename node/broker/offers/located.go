@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"starling/api/ivoa"
-	"starling/federation/catalogue"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/federation/outbound"
 	"starling/federation/tracing"
 	"starling/node/broker/request"
+	"starling/node/data/catalogue"
 	"starling/node/problem"
 )
 

@@ -61,12 +61,12 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 	span.Count(tracing.Asked, len(nodes))
 	options := q.Options
 	options.Placement = q.policy.Name() // a peer's default may differ
-	deadline, patient := svc.Placement.Deadline, q.isOnlySite(nodes)
-	if patient {
-		deadline = max(deadline, onlySitePatience)
+	deadline, only := svc.Placement.Deadline, q.isOnlySite(nodes)
+	if only {
+		deadline = max(deadline, onlySiteTimeout)
 	}
 	q.Others.answers = svc.Network.Ask(traced, caller, fanout.Question{
-		Request: q.plain, Set: q.set, Deadline: deadline, Patient: patient, Wanted: q.wanted(), Heard: q.hear,
+		Request: q.plain, Set: q.set, Deadline: deadline, Essential: only, Wanted: q.wanted(), Heard: q.hear,
 		Grants: q.storeAccess.Grants, Options: options, Auto: q.custody.Auto, Moving: q.moving, ArrayWorks: q.arrayWorks,
 	}, nodes)
 	for i := range q.Others.answers {
@@ -80,8 +80,8 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 	}
 }
 
-// onlySitePatience is how long the only site for a job is waited for, at least.
-const onlySitePatience = 10 * time.Second
+// onlySiteTimeout is how long the only site for a job is waited for, at least.
+const onlySiteTimeout = 10 * time.Second
 
 // isOnlySite reports whether a user depends on one living node. The deadline is short so that a slow site delays no other's
 // offers; where there can be no others, a NO would help nobody. A job that moves has a site already.

@@ -11,10 +11,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"starling/api/ivoa"
-	"starling/federation/catalogue/rucio"
 	"starling/federation/identity"
 	"starling/federation/outbound"
 	"starling/node/broker/request"
+	"starling/node/data/catalogue/rucio"
 	"starling/node/site"
 )
 

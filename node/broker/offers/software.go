@@ -13,8 +13,8 @@ import (
 	"starling/api/ivoa/imagename"
 	"starling/api/wire"
 	"starling/federation/identity"
-	"starling/federation/software"
 	"starling/federation/text"
+	"starling/node/data/software"
 )
 
 // Install replaces the names of programs that a request has for images, such as

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,7 +37,8 @@ type storeCheck struct {
 type finding struct {
 	fanout.Finding
 	// objects says that the answer is NO. It isn't for a node that doesn't answer, and may be back when the job runs.
-	objects bool
+	objects    bool
+	unanswered bool
 }
 
 // mounts returns how many each input takes that can be read in place.
@@ -48,6 +50,28 @@ func (c storeCheck) mounts() map[ivoa.Stored]int {
 		}
 	}
 	return mounts
+}
+
+// lacksGrants reports whether a node hasn't answered, and no other site could ask it later, since tokens are exchanged.
+func (svc *Service) lacksGrants(c storeCheck, how Asking) bool {
+	return svc.PeerKeeper != nil && svc.Enabled(feature.Grants) && !how.Trial && !how.Moving &&
+		slices.ContainsFunc(slices.Collect(maps.Values(c.findings)), func(f finding) bool { return f.unanswered })
+}
+
+// canGetGrantsLater reports whether the job may run here, and this node keeps tokens for it: it is a run, a workflow, or has waited.
+func (svc *Service) canGetGrantsLater(caller identity.Caller, req *ivoa.ExecutionRequest, how Asking) bool {
+	_, isWorkflow := req.Executable.(*ivoa.Workflow)
+	return (caller.PeerToken != nil || isWorkflow) && (len(how.Sites) == 0 || slices.Contains(how.Sites, svc.Name))
+}
+
+// requireGrants objects to the places of nodes that haven't answered.
+func (c storeCheck) requireGrants() {
+	for p, f := range c.findings {
+		if f.unanswered {
+			f.Reason, f.objects = fmt.Sprintf("%s can't be asked for access in your absence, and not at present either: %s. Try again later", p.At().Node, f.Reason), true
+			c.findings[p] = f
+		}
+	}
 }
 
 // lookUp has each place that a request names in a store judged and measured by its node.
@@ -67,7 +91,7 @@ func (svc *Service) checkStores(ctx context.Context, caller identity.Caller, all
 		}
 		if node != svc.Name && len(caller.Via) == 0 {
 			if err := svc.reachable(caller, p.At()); err != nil {
-				c.findings[p] = finding{fanout.Finding{Reason: cmp.Or(problem.Reason(err), err.Error())}, true}
+				c.findings[p] = finding{Finding: fanout.Finding{Reason: cmp.Or(problem.Reason(err), err.Error())}, objects: true}
 				continue
 			}
 		}
@@ -113,11 +137,11 @@ func (svc *Service) checkNode(ctx context.Context, caller identity.Caller, node 
 		switch {
 		case err == nil:
 			f := answer.Findings[i]
-			findings = append(findings, finding{f, f.Refused || f.Absent || f.Reason != "" && node == svc.Name})
+			findings = append(findings, finding{Finding: f, objects: f.Refused || f.Absent || f.Reason != "" && node == svc.Name})
 		case fanout.NeedsToken(err) && svc.Enabled(feature.Grants): // nor would the job get a grant later
-			findings = append(findings, finding{fanout.Finding{Reason: fmt.Sprintf("%s gives the job no access to its store %s: %v", node, p.At().Store, err)}, true})
+			findings = append(findings, finding{Finding: fanout.Finding{Reason: fmt.Sprintf("%s gives the job no access to its store %s: %v", node, p.At().Store, err)}, objects: true})
 		default:
-			findings = append(findings, finding{Finding: fanout.Finding{Reason: err.Error()}})
+			findings = append(findings, finding{Finding: fanout.Finding{Reason: err.Error()}, unanswered: node != svc.Name})
 		}
 	}
 	return answer.Grant, findings

@@ -7,8 +7,8 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/catalogue"
-	"starling/federation/catalogue/rucio"
+	"starling/node/data/catalogue"
+	"starling/node/data/catalogue/rucio"
 	"starling/node/store"
 	"starling/scheduling"
 	"starling/scheduling/bandwidth"

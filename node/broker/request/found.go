@@ -8,7 +8,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/catalogue"
+	"starling/node/data/catalogue"
 	"starling/node/store"
 	"starling/scheduling/bandwidth"
 )

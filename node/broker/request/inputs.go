@@ -13,9 +13,9 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/catalogue"
 	"starling/federation/identity"
 	"starling/node/broker/documents"
+	"starling/node/data/catalogue"
 	"starling/node/store"
 	"starling/scheduling/bandwidth"
 )

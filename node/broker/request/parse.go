@@ -12,12 +12,12 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/catalogue"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/broker/documents"
 	"starling/node/config"
 	"starling/node/data/cache"
+	"starling/node/data/catalogue"
 	"starling/node/problem"
 	"starling/node/store"
 	"starling/node/workflow"

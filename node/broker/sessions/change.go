@@ -142,7 +142,7 @@ func (svc *Service) checkChange(ctx context.Context, owner identity.Caller, s *s
 	changed := *s
 	changed.Trail = slices.Clone(s.Trail)
 	r.apply(&changed, svc.Now())
-	if r.costs, err = svc.Submitter.Quote(ctx, &changed); s.Array != nil {
+	if r.costs, err = svc.Quote(ctx, &changed); s.Array != nil {
 		for i := range r.costs {
 			r.costs[i].Value *= float64(s.Array.Total)
 		}

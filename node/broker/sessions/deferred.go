@@ -93,7 +93,7 @@ func (svc *Service) frontDeferred(tx *engine.Tx, s *store.Session, by string) *s
 func (svc *Service) extendDeferred(ctx context.Context, did audit.Event, s *store.Session, length scheduling.Span) (extended *store.Session, err error) {
 	longer := *s
 	store.ExtendDeferred(&longer, length)
-	costs, err := svc.Submitter.Quote(ctx, &longer)
+	costs, err := svc.Quote(ctx, &longer)
 	if err != nil {
 		return nil, err
 	}

@@ -2,8 +2,8 @@ package sessions
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -77,7 +77,10 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 	})
 	if err == nil && s.Array != nil {
 		runs, _ := svc.ActiveRuns(s.ID)
-		err = svc.ChangeRunsElsewhere(ctx, caller, runs, change.QueueChange)
+		if failed := svc.ChangeRunsElsewhere(ctx, caller, runs, change.QueueChange); len(failed) > 0 {
+			done := map[ivoa.QueueChange]string{ivoa.QueueHold: "held", ivoa.QueueRelease: "released"}[change.QueueChange]
+			err = problem.New(problem.CodeConflict, "the array is %s, but not %d of its runs at other sites; try again (%v)", done, len(failed), failed[0])
+		}
 	}
 	if err != nil {
 		return nil, svc.withSession(ctx, caller, id, err)
@@ -195,8 +198,8 @@ func (svc *Service) HoldRun(tx *engine.Tx, array *store.Session, run store.Run) 
 const runsPerTimeout = 256
 
 // ChangeRunsElsewhere holds or releases the runs of an array that other sites or batch systems have. Each site judges the caller by its own
-// rules. Runs that have started are left alone.
-func (svc *Service) ChangeRunsElsewhere(ctx context.Context, caller identity.Caller, runs []store.Run, change ivoa.QueueChange) error {
+// rules. Runs that have started are left alone. It returns an error for each run that it has missed.
+func (svc *Service) ChangeRunsElsewhere(ctx context.Context, caller identity.Caller, runs []store.Run, change ivoa.QueueChange) []error {
 	ctx, cancel := context.WithTimeout(ctx, updateTimeout*time.Duration(1+len(runs)/runsPerTimeout))
 	defer cancel()
 	caller.Via = nil // the request is this node's own, and may go to the node through which the caller came
@@ -215,12 +218,7 @@ func (svc *Service) ChangeRunsElsewhere(ctx context.Context, caller identity.Cal
 		})
 	}
 	changing.Wait()
-	failed, some := errors.Join(failures...).(interface{ Unwrap() []error })
-	if !some {
-		return nil
-	}
-	done := map[ivoa.QueueChange]string{ivoa.QueueHold: "held", ivoa.QueueRelease: "released"}[change]
-	return problem.New(problem.CodeConflict, "the array is %s, but not %d of its runs at other sites; try again (%v)", done, len(failed.Unwrap()), failed.Unwrap()[0])
+	return slices.DeleteFunc(failures, func(err error) bool { return err == nil })
 }
 
 // isChangedHere reports whether this node has a run, and changeRun has left nothing to do. A run may have moved here since.

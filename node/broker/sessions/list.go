@@ -25,13 +25,14 @@ const MessageMissing = "urn:starling:message:missing"
 
 // Listed is a session in a list.
 type Listed struct {
-	ID   identity.UUID
-	view *ivoa.Session
-	size int // of the view, in bytes
+	ID      identity.UUID
+	view    *ivoa.Session
+	size    int       // of the view, in bytes
+	started time.Time // its last attempt
 }
 
 func listed(id identity.UUID, view *ivoa.Session) Listed {
-	return Listed{id, view, documents.Size(view)}
+	return Listed{id, view, documents.Size(view), view.Started.Time}
 }
 
 // A page with a limit of n ends once it has pageBytes + n*entryBytes. Ordinary sessions never fill that, and nodes of
@@ -66,8 +67,11 @@ func Merge(lists []Stretch, limit int) (all Stretch) {
 			all.Rest = one.Rest
 		}
 	}
-	slices.SortStableFunc(all.Sessions, func(x, y Listed) int { return bytes.Compare(y.ID[:], x.ID[:]) })
-	all.Sessions = slices.CompactFunc(all.Sessions, func(x, y Listed) bool { return x.ID == y.ID }) // one that is moving
+	// Two sites list a session that is moving, or that was taken over from one that has just returned. The later attempt counts.
+	slices.SortStableFunc(all.Sessions, func(x, y Listed) int {
+		return cmp.Or(bytes.Compare(y.ID[:], x.ID[:]), y.started.Compare(x.started))
+	})
+	all.Sessions = slices.CompactFunc(all.Sessions, func(x, y Listed) bool { return x.ID == y.ID })
 	if older := slices.IndexFunc(all.Sessions, func(s Listed) bool { return bytes.Compare(s.ID[:], all.Rest[:]) < 0 }); older >= 0 {
 		all.Sessions = all.Sessions[:older]
 	}

@@ -23,8 +23,10 @@ import (
 // Service looks after sessions on behalf of their users.
 type Service struct {
 	*site.Node
-	// Submitter must be set before the first call.
+	// Submitter and Quote must be set before the first call.
 	Submitter Submitter
+	// Quote returns today's price of a deferred job, or of one run of an array.
+	Quote func(context.Context, *store.Session) ([]store.Amount, error)
 
 	audit    *audit.Service
 	billing  *billing.Service
@@ -39,7 +41,7 @@ type Service struct {
 	extender  *worker.Worker[identity.UUID]
 }
 
-// Submitter is the controller that submits deferred jobs and the runs of arrays.
+// Submitter is the controller that submits the runs of arrays.
 type Submitter interface {
 	// ClaimRun returns the request of a run, and keeps the run from being submitted until release is called. If the
 	// array calls it pending after that, no site has it.
@@ -50,8 +52,6 @@ type Submitter interface {
 	ActiveRuns(tx *engine.Tx, array identity.UUID) (runs []store.Run, waiting int)
 	// ForgetRuns must precede a change that resets Array.RunRows. It does nothing for other sessions.
 	ForgetRuns(tx *engine.Tx, s *store.Session)
-	// Quote returns what a deferred job, or one run of an array, would cost today. The error is a conflict if no site would take it.
-	Quote(ctx context.Context, s *store.Session) ([]store.Amount, error)
 }
 
 type state struct {

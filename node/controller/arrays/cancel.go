@@ -12,6 +12,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/node/controller/outcomes"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/site"
@@ -56,7 +57,7 @@ func (svc *Service) cancelRest(ctx context.Context, s *store.Session) {
 	runs, waiting := svc.sessions.ActiveRuns(s.ID)
 	byNode, waitingAt := map[identity.NodeName][]store.Run{}, map[identity.NodeName]int{}
 	for i, run := range runs {
-		node, _ := svc.nodeOf(run.ID)
+		node, _ := svc.PeerWith(run.ID)
 		if byNode[node] = append(byNode[node], run); i < waiting {
 			waitingAt[node]++
 		}
@@ -124,15 +125,15 @@ func (svc *Service) cancel(ctx context.Context, s *store.Session, run store.Run)
 	case at.Node == "":
 		return false, errNoNode
 	case at.Node == svc.Name || at.Lost: // it has ended here, or is cancelled in the record
-		_, err := svc.sessions.Update(ctx, svc.absent(s), run.ID, ivoa.SetPhase(ivoa.SessionCancelled), "")
+		_, err := svc.sessions.Update(ctx, svc.AbsentOwner(s), run.ID, ivoa.SetPhase(ivoa.SessionCancelled), "")
 		if problem.Is(err, problem.CodeConflict) {
 			return false, nil
 		}
 		return false, err
 	}
 	node := at.Node
-	ctx, stop := context.WithTimeout(ctx, patience)
+	ctx, stop := context.WithTimeout(ctx, outcomes.PeerTimeout)
 	defer stop()
-	there, _, err := svc.Network.Cancel(ctx, svc.absent(s), node, run.ID)
+	there, _, err := svc.Network.Cancel(ctx, svc.AbsentOwner(s), node, run.ID)
 	return err == nil && there != nil && there.Stopping, err
 }

@@ -5,6 +5,9 @@ import (
 	"time"
 
 	"starling/api/ivoa"
+	"starling/node/broker/admission"
+	"starling/node/broker/refusals"
+	"starling/node/controller/outcomes"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
@@ -21,7 +24,7 @@ func (svc *Service) ClaimRun(ctx context.Context, array *store.Session, position
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := runOf(request, array.ID, name); err != nil {
+	if err := admission.RunOf(request, array.ID, name); err != nil {
 		return nil, nil, err
 	}
 	release := svc.claim(array, position)
@@ -29,7 +32,7 @@ func (svc *Service) ClaimRun(ctx context.Context, array *store.Session, position
 	if err := svc.countUnconfirmed(ctx, array, position, name); err != nil {
 		release()
 		return nil, nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second,
-			Detail: "run " + name + " was sent to a site that hasn't confirmed it; try again: " + reasonOf(err)}
+			Detail: "run " + name + " was sent to a site that hasn't confirmed it; try again: " + refusals.Reason(err)}
 	}
 	return request, release, nil
 }
@@ -40,11 +43,11 @@ func (svc *Service) countUnconfirmed(ctx context.Context, array *store.Session, 
 	if err != nil || offer.IsZero() {
 		return err
 	}
-	there, err := svc.sessions.Anywhere(ctx, svc.absent(array), offer)
+	there, err := svc.sessions.Anywhere(ctx, svc.AbsentOwner(array), offer)
 	if problem.Is(err, problem.CodeNotFound) {
 		return nil
 	}
-	if err != nil || isOffer(there.Phase) {
+	if err != nil || outcomes.IsOffer(there.Phase) {
 		return err
 	}
 	svc.Engine.Decide(func(tx *engine.Tx) {

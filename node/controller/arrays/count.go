@@ -9,6 +9,8 @@ import (
 	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/refusals"
+	"starling/node/controller/outcomes"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
@@ -20,11 +22,8 @@ import (
 // Changed keeps what arrays know of their runs. It is called for every change of a session,
 // within the decision that makes it.
 func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
-	if store.DeferredOf(is) != nil {
+	if is.Array != nil {
 		svc.changed(tx, was, is)
-	}
-	if was.In(store.Active) && !is.In(store.Active) {
-		svc.watcher.Add(struct{}{})
 	}
 	if !is.Part.Of.IsZero() {
 		svc.runChanged(tx, was, is)
@@ -62,10 +61,10 @@ func (svc *Service) changed(tx *engine.Tx, was, is *store.Session) {
 	case was.Revision.Number != is.Revision.Number: // the record must have the change before sites are asked
 		svc.stateOf(tx, is).pausedUntil = 0
 		tx.OnDurable(func() { svc.worker.Add(is.ID) })
-	case was.Phase == is.Phase && store.HoldsDiffer(was, is):
+	case was.Phase == is.Phase && (store.HoldsDiffer(was, is) || len(was.Array.After) > len(is.Array.After)):
 		svc.worker.Add(is.ID)
 	case was.Phase != is.Phase:
-		if is.Array != nil && store.Terminal(is.Phase) {
+		if store.Terminal(is.Phase) {
 			svc.cancelRuns(tx, is)
 		}
 		svc.worker.Add(is.ID)
@@ -237,7 +236,7 @@ func (svc *Service) stateOf(tx *engine.Tx, s *store.Session) *state {
 	known := *svc.memory.In(tx)
 	if known[s.ID] == nil {
 		known[s.ID] = new(state)
-		if s.Array != nil && s.Array.Indices != "" {
+		if s.Array.Indices != "" {
 			known[s.ID].indices, _ = ivoa.ParseOwnIndices(s.Array.Indices) // they were read when it was asked for
 		}
 	}
@@ -246,7 +245,7 @@ func (svc *Service) stateOf(tx *engine.Tx, s *store.Session) *state {
 
 // scheduleNext asks for the next call that no change would cause: after a pause, or to look at other nodes.
 func (svc *Service) scheduleNext(tx *engine.Tx, id identity.UUID) {
-	s := deferredOf(tx, id)
+	s := arrayOf(tx, id)
 	if s == nil {
 		delete(*svc.memory.In(tx), id)
 		return
@@ -256,11 +255,11 @@ func (svc *Service) scheduleNext(tx *engine.Tx, id identity.UUID) {
 	if due <= tx.Now() { // one more round follows the end of a pause, and no more
 		t.pausedUntil = 0
 	}
-	if due == 0 && s.Custody.Kept && s.Array != nil && (!t.recounted || len(s.Array.Held) > 0) { // see recount and replaceAllLost
-		due = tx.Now().Add(lossEvery)
+	if due == 0 && s.Custody.Kept && (!t.recounted || len(s.Array.Held) > 0) { // see recount and replaceAllLost
+		due = tx.Now().Add(outcomes.PollEvery)
 	}
-	var recheck scheduling.Instant
-	if t.awaits, recheck = awaitedBy(tx, s); len(t.awaits) > 0 || s.Array != nil && len(svc.active(tx, s).remote) > 0 {
+	if len(svc.active(tx, s).remote) > 0 {
+		recheck := tx.Now().Add(outcomes.RecheckEvery)
 		due = min(cmp.Or(due, recheck), recheck)
 		svc.watcher.Add(struct{}{})
 	}
@@ -268,7 +267,7 @@ func (svc *Service) scheduleNext(tx *engine.Tx, id identity.UUID) {
 		due = min(cmp.Or(due, look), look)
 	}
 	if store.Terminal(s.Phase) { // those that can't be reached aren't besieged
-		t.awaits, due = nil, tx.Now().Add(min(max(tx.Now().Sub(store.PhaseSince(s)), observeEvery), longest))
+		due = tx.Now().Add(min(max(tx.Now().Sub(store.PhaseSince(s)), refusals.MinPause), refusals.MaxPause))
 	}
 	if due != 0 {
 		svc.worker.AddAfter(id, due.Sub(tx.Now()).Duration())

@@ -2,13 +2,11 @@ package arrays
 
 import (
 	"context"
-	"slices"
 
-	"starling/accounting"
-	"starling/api/feature"
 	"starling/api/ivoa"
-	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/node/broker/refusals"
+	"starling/node/controller/outcomes"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
@@ -17,65 +15,6 @@ import (
 
 // No node takes over a run whose site was lost before it recorded the run. Only the array knows of it, and makes it
 // again. If the site returns, the log closes the later of the two.
-
-// A loss says why a run that isn't on record is given up.
-type loss struct {
-	reason string
-	final  bool // its site will never report it
-}
-
-// lossOf returns nil unless a run or a predecessor is lost. Only a node with a majority can tell.
-func (svc *Service) lossOf(ctx context.Context, s *store.Session, run identity.UUID) *loss {
-	if !s.Custody.Kept || svc.Network == nil || run.Owner() == svc.Name.Tag() || !svc.Enabled(feature.Outcomes) ||
-		!svc.InSync() || svc.isRecorded(ctx, run) {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, 2*patience)
-	defer cancel()
-	lost := svc.askSite(ctx, s, run)
-	if lost == nil || svc.Strong(ctx) != nil || svc.isRecorded(ctx, run) {
-		return nil
-	}
-	return lost
-}
-
-func (svc *Service) isRecorded(ctx context.Context, run identity.UUID) (known bool) {
-	err := svc.Record.View(ctx, func(view accounting.View) (err error) {
-		_, known, err = recorded(view, run)
-		return err
-	})
-	return known || err != nil
-}
-
-// askSite returns nil if the site that made a run's UUID has the run, or may soon be back.
-func (svc *Service) askSite(ctx context.Context, s *store.Session, run identity.UUID) *loss {
-	sites := svc.Record.Sites()
-	at := slices.IndexFunc(sites, func(site accounting.NodeName) bool { return identity.NodeName(site).Tag() == run.Owner() })
-	if at < 0 {
-		return &loss{"its site was taken out of the federation", true}
-	}
-	peer, made := svc.Peer(identity.NodeName(sites[at])), store.MadeAt(run)
-	if !peer.Alive {
-		if svc.Now().Sub(max(made, scheduling.InstantOf(peer.Since))) < scheduling.SpanOf(svc.Sessions.Takeover) {
-			return nil
-		}
-		return &loss{reason: string(peer.Node) + " is unreachable"}
-	}
-	accepted := s.Array != nil && (svc.hasRun(s.ID, run) || slices.Contains(s.Array.AfterEach, run)) ||
-		slices.ContainsFunc(store.DeferredOf(s).After, func(id identity.JobID) bool { return id.Session == run }) // else it is an offer
-	if !accepted || svc.Now().Sub(made) <= unheard {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	there, err := svc.Network.Session(ctx, svc.absent(s), peer.Node, run)
-	if fanout.HasNone(err) || err == nil && isOffer(there.Phase) {
-		return &loss{string(peer.Node) + " has lost its store, or was restored from a backup", true}
-	}
-	return nil
-}
-
-func isOffer(phase ivoa.SessionPhase) bool { return !store.Accepted(&store.Session{Phase: phase}) }
 
 func keyOfReplacement(run identity.UUID) string { return "run in place of " + run.String() }
 
@@ -92,11 +31,11 @@ func (svc *Service) usableKey(ctx context.Context, s *store.Session, key string)
 			return key, offer, err
 		}
 		if next.IsZero() {
-			switch lost := svc.lossOf(ctx, s, offer); {
-			case lost == nil || s.NoRestart && !lost.final:
+			switch lost := svc.outcomes.LossOf(ctx, s, offer, svc.hasRun(s.ID, offer)); {
+			case lost == nil || s.NoRestart && !lost.Final:
 				return key, offer, nil
 			case s.NoRestart:
-				return "", offer, unusable{problem.New(problem.CodeConflict, "%s, and it must not run twice", lost.reason)}
+				return "", offer, refusals.UnusableIfFinal(problem.New(problem.CodeConflict, "%s, and it must not run twice", lost.Reason))
 			}
 		}
 		key = keyOfReplacement(offer)
@@ -106,13 +45,13 @@ func (svc *Service) usableKey(ctx context.Context, s *store.Session, key string)
 // replaceLost makes a run again if it is lost. One that can't be made again waits for its site, like any job that
 // can't move, and fails if the site will never report it.
 func (svc *Service) replaceLost(ctx context.Context, s *store.Session, run store.Run) {
-	lost := svc.lossOf(ctx, s, run.ID)
+	lost := svc.outcomes.LossOf(ctx, s, run.ID, true)
 	if lost == nil {
 		return
 	}
 	end := func(phase ivoa.SessionPhase, why string) {
-		if lost.final {
-			svc.Engine.Decide(func(tx *engine.Tx) { svc.ended(tx, s.ID, run.ID, phase, ": "+lost.reason+why) })
+		if lost.Final {
+			svc.Engine.Decide(func(tx *engine.Tx) { svc.ended(tx, s.ID, run.ID, phase, ": "+lost.Reason+why) })
 		}
 	}
 	switch counted, phase, found := svc.madeBefore(ctx, s, run.Name); {
@@ -127,7 +66,7 @@ func (svc *Service) replaceLost(ctx context.Context, s *store.Session, run store
 	case s.NoRestart:
 		end(ivoa.SessionFailed, ", and it must not run twice")
 	case !s.Held:
-		if why := svc.makeAgain(ctx, s, run, lost.reason); why != "" {
+		if why := svc.makeAgain(ctx, s, run, lost.Reason); why != "" {
 			end(ivoa.SessionFailed, ", and it can't be made again: "+why)
 		}
 	}
@@ -150,10 +89,10 @@ func (svc *Service) makeAgain(ctx context.Context, s *store.Session, run store.R
 			change(tx, now, func(s *store.Session, a *store.Array) {
 				a.Refused = tx.Now()
 				store.Tell(s, tx.Now(), ivoa.LevelWarn, "job {session} is lost, since {loss}, and can't be made again at present: {reason}",
-					"session", run.ID.String(), "loss", reason, "reason", reasonOf(err))
+					"session", run.ID.String(), "loss", reason, "reason", refusals.Reason(err))
 			})
-		case whyNever(s, err) != "" || tx.Now().Sub(now.Array.Refused) >= scheduling.SpanOf(svc.Sessions.Lapse):
-			hopeless = reasonOf(err)
+		case refusals.WhyNever(s, err) != "" || tx.Now().Sub(now.Array.Refused) >= scheduling.SpanOf(svc.Sessions.Lapse):
+			hopeless = refusals.Reason(err)
 		}
 	})
 	return hopeless
@@ -175,9 +114,6 @@ func (svc *Service) replace(tx *engine.Tx, id identity.UUID, was, is store.Run, 
 	})
 }
 
-// lossEvery is how often an array looks for lost runs.
-const lossEvery = 10 * scheduling.Second
-
 // replaceAllLost calls replaceLost for the runs at other sites, if that is due. It also looks for held runs in the
 // record, since their turn doesn't come: a site that was cut off may have submitted them.
 func (svc *Service) replaceAllLost(ctx context.Context, id identity.UUID) {
@@ -186,7 +122,7 @@ func (svc *Service) replaceAllLost(ctx context.Context, id identity.UUID) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if s := arrayOf(tx, id); s != nil && svc.stateOf(tx, s).lossCheck <= tx.Now() {
 			runs, held = svc.active(tx, s).remote.list(), s.Array.Held
-			svc.stateOf(tx, s).lossCheck = tx.Now().Add(lossEvery * scheduling.Span(1+len(runs)/sweptPerSecond))
+			svc.stateOf(tx, s).lossCheck = tx.Now().Add(outcomes.PollEvery * scheduling.Span(1+len(runs)/sweptPerSecond))
 		}
 	})
 	for from, to := range held.All {

@@ -5,6 +5,7 @@ import (
 
 	"starling/api/feature"
 	"starling/api/ivoa"
+	"starling/node/broker/refusals"
 	"starling/node/engine"
 	"starling/node/store"
 )
@@ -39,7 +40,7 @@ func (o *oversized) add(position int, ready store.Ranges) (goOn bool) {
 
 // putOff is oversized.add for a run that may have been refused for its own inputs.
 func (svc *Service) putOff(tx *engine.Tx, s *store.Session, position int, why error) (goOn bool) {
-	t, objections := svc.stateOf(tx, s), objectionsOf(why)
+	t, objections := svc.stateOf(tx, s), refusals.Objections(why)
 	limit := slices.IndexFunc(objections, func(m ivoa.Message) bool { return m.Kind == ivoa.MessageResourceLimit })
 	hasOwnInputs := t.timing != nil && (t.timing.Each != nil || len(t.timing.Inputs) > 0)
 	if limit < 0 || !hasOwnInputs || len(s.Array.AfterEach) > 0 || // see turns

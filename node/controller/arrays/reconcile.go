@@ -1,42 +1,21 @@
 package arrays
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strconv"
-	"time"
 
-	"starling/accounting"
-	"starling/accounting/ledger"
-	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
-	asked "starling/node/broker/request"
+	"starling/node/broker/refusals"
 	"starling/node/engine"
 	"starling/node/problem"
-	"starling/node/record"
 	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
 )
-
-// How often arrays are reconciled.
-const (
-	observeEvery = scheduling.Second // at what other nodes have
-	// unheard is after how long a run is asked for at its node of which the record
-	// says nothing.
-	unheard = scheduling.Minute
-	// The pauses while no run can be made.
-	shortest = scheduling.Second
-	longest  = scheduling.Minute
-)
-
-// maxAsked bounds the runs for which one reconciliation asks their nodes.
-const maxAsked = 8
 
 // reconcile finds out which runs of an array have ended elsewhere, and asks for the next.
 func (svc *Service) reconcile(ctx context.Context, id identity.UUID) error {
@@ -53,10 +32,6 @@ func (svc *Service) reconcile(ctx context.Context, id identity.UUID) error {
 
 // advance takes one step; more says that another can follow at once.
 func (svc *Service) advance(ctx context.Context, id identity.UUID) (more bool) {
-	if s := svc.observePredecessors(ctx, id); s != nil && s.Array == nil {
-		svc.placeIfDue(ctx, id)
-		return false
-	}
 	svc.recount(ctx, id)
 	svc.replaceAllLost(ctx, id)
 	s := svc.observe(ctx, id)
@@ -121,7 +96,7 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 	if ctx.Err() != nil {
 		return false
 	}
-	orphan, held, never := false, false, whyNever(s, err)
+	orphan, held, never := false, false, refusals.WhyNever(s, err)
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		switch now := arrayOf(tx, s.ID); {
 		case now == nil:
@@ -142,11 +117,11 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 		}
 	})
 	if err == nil {
-		svc.passOnRevision(ctx, s, made.ID)
+		svc.passOnRevision(ctx, s, made.ID, name)
 	}
 	if held {
-		if err := svc.sessions.ChangeRunsElsewhere(ctx, svc.absent(s), []store.Run{made}, ivoa.QueueHold); err != nil {
-			svc.Log.WarnContext(site.ThreadOf(s), "a run of a held array is not held", "session", made.ID.String(), "error", err)
+		for _, err := range svc.sessions.ChangeRunsElsewhere(ctx, svc.AbsentOwner(s), []store.Run{made}, ivoa.QueueHold) {
+			svc.reportMissed(s, name, "held", err)
 		}
 	}
 	if orphan && svc.wasCancelled(ctx, s.ID) { // in the same instant, with no other run
@@ -172,19 +147,9 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 	if key, _, err = svc.usableKey(ctx, s, key); err != nil {
 		return run, err
 	}
-	asked.Resize(request, s.Revision.Change)
-	caller, err := svc.ownerOf(ctx, s)
+	caller, err := svc.admission.PrepareRun(ctx, s, request, name)
 	if err != nil {
 		return run, err
-	}
-	if err := svc.findOwnResult(ctx, caller, request, name); err != nil {
-		return run, unusableIfFinal(err)
-	}
-	if err := runOf(request, s.ID, name); err != nil {
-		return run, err
-	}
-	if err := svc.Resolve(ctx, caller, request, s.Array.AfterAny...); err != nil {
-		return run, unusableIfFinal(err)
 	}
 	how := offers.Asking{Options: s.Options, Grants: s.StoreAccess.Grants, InheritedSites: true, MayBeUrgent: s.Array.ByOperator}
 	how.ArrayWorks = s.Array.Failed > 0 && (s.Array.Completed > 0 || svc.hasLastingRun(s.ID))
@@ -213,10 +178,15 @@ func (svc *Service) taken(tx *engine.Tx, s *store.Session, run store.Run, positi
 	})
 }
 
-// startOf is when a session is to begin.
+// startOf is when a session is to leave the queue. Like a run of this site, it counts as started while its inputs are staged.
 func startOf(s *ivoa.Session) scheduling.Instant {
 	if s.Schedule == nil || s.Schedule.Available == nil {
 		return 0
+	}
+	if staging := s.Schedule.Preparing; staging != nil {
+		if start, err := ivoa.ParseInstant(staging.Start); err == nil {
+			return scheduling.InstantOf(start)
+		}
 	}
 	interval, err := ivoa.ParseInterval(s.Schedule.Available.Start)
 	if err != nil {
@@ -228,13 +198,13 @@ func startOf(s *ivoa.Session) scheduling.Instant {
 // refused notes that no run can be made at present. Where none could for long, and none is
 // under way, the array has failed.
 func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
-	now, reason := tx.Now(), reasonOf(why)
+	now, reason := tx.Now(), refusals.Reason(why)
 	if problem.Is(why, problem.CodePending) { // no refusal: the look-up ends by itself
-		svc.stateOf(tx, s).pausedUntil = max(now.Add(shortest), nextLook(s, now))
+		svc.stateOf(tx, s).pausedUntil = max(now.Add(refusals.MinPause), nextLook(s, now))
 		return
 	}
 	if s.Array.Active() > 0 { // they may be in each other's way, as quotas have it: the next is asked for when one has ended
-		svc.stateOf(tx, s).pausedUntil = now.Add(longest)
+		svc.stateOf(tx, s).pausedUntil = now.Add(refusals.MaxPause)
 		return
 	}
 	s = change(tx, s, func(s *store.Session, a *store.Array) {
@@ -242,8 +212,8 @@ func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 			a.Refused = now
 			store.Tell(s, now, ivoa.LevelWarn, "no run can start at present: {reason}", "reason", reason)
 		}
-		if isTooEarly(why) {
-			a.Refused = max(a.Refused, now.Add(-outagePause))
+		if refusals.IsTooEarly(why) {
+			a.Refused = max(a.Refused, now.Add(-refusals.OutagePause))
 		}
 		if now.Sub(a.Refused) >= scheduling.SpanOf(svc.Sessions.Lapse) {
 			left := a.Pending()
@@ -256,7 +226,7 @@ func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 			progress(s, now)
 		}
 	})
-	svc.stateOf(tx, s).pausedUntil = now.Add(pauseAfter(why, now.Sub(s.Array.Refused)))
+	svc.stateOf(tx, s).pausedUntil = now.Add(refusals.PauseAfter(why, now.Sub(s.Array.Refused)))
 }
 
 // observe finds out which runs elsewhere have ended. It returns the array as it is then.
@@ -275,9 +245,9 @@ func (svc *Service) observe(ctx context.Context, id identity.UUID) (s *store.Ses
 	if len(runs) == 0 {
 		return s
 	}
-	ends, begun := svc.ends(ctx, s, runs)
+	ends, begun := svc.outcomes.OfRuns(ctx, s, runs)
 	maps.DeleteFunc(ends, func(run identity.UUID, phase ivoa.SessionPhase) bool {
-		return phase != ivoa.SessionCompleted && !svc.runHasStopped(ctx, run)
+		return phase != ivoa.SessionCompleted && !svc.outcomes.RunHasStopped(ctx, run)
 	})
 	for some := range slices.Chunk(runs, maxCounted) {
 		svc.Engine.Decide(func(tx *engine.Tx) {
@@ -309,113 +279,4 @@ func (svc *Service) begunElsewhere(tx *engine.Tx, array, id identity.UUID) {
 		svc.putRun(tx, s, run)
 		store.Advance(s, ivoa.SessionRunning, tx.Now())
 	})
-}
-
-// ends says in which phase sessions have ended, and which queued runs have begun. What other
-// nodes have the record tells, which needs nobody's token.
-func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run) (ends map[identity.UUID]ivoa.SessionPhase, begun map[identity.UUID]bool) {
-	ends, begun = map[identity.UUID]ivoa.SessionPhase{}, map[identity.UUID]bool{}
-	var others, silent []store.Run
-	for _, run := range runs {
-		own, err := svc.SessionOf(run.ID)
-		switch {
-		case err != nil || own.Custody.Gone:
-			others = append(others, run)
-		case store.Terminal(own.Phase):
-			ends[run.ID] = own.Phase
-		}
-	}
-	err := svc.Record.View(ctx, func(view accounting.View) error {
-		silent = silent[:0]
-		for _, run := range others {
-			phase, known, err := recorded(view, run.ID)
-			if err != nil {
-				return err
-			}
-			if phase != "" {
-				ends[run.ID] = phase
-			}
-			if phase == "" && run.Waits(svc.Now()) {
-				attempts, err := lastAttempt(view, run.ID)
-				if begun[run.ID] = len(attempts) > 0; err != nil {
-					return err
-				}
-			}
-			if !known && svc.Now().Sub(run.Made) > unheard {
-				silent = append(silent, run)
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		svc.Log.WarnContext(site.ThreadOf(s), "the record can't tell how the runs of an array have ended", "session", s.ID.String(), "error", err)
-	}
-	for _, run := range silent[:min(len(silent), maxAsked)] {
-		switch there := svc.ask(ctx, s, run.ID); {
-		case there == nil:
-		case isOffer(there.Phase) && svc.hasRun(s.ID, run.ID) && s.Custody.Kept && svc.Enabled(feature.Outcomes): // see replaceLost
-		case store.Terminal(there.Phase):
-			ends[run.ID] = there.Phase
-		case there.Waiting == nil:
-			begun[run.ID] = run.Queued
-		}
-	}
-	return ends, begun
-}
-
-// lastAttempt returns the newest attempt of a session that the record has, or none.
-func lastAttempt(view accounting.View, id identity.UUID) ([]accounting.HistoryEntry, error) {
-	last, _, err := ledger.Histories(view, accounting.HistoryFilter{Caller: accounting.Everyone(), Session: accounting.SessionID(id.String())}, "", 1)
-	return last, err
-}
-
-// recorded is in which phase a session has ended, by its hold, which its end settles; "": it
-// has not. Known is false where nothing was held.
-func recorded(view accounting.View, id identity.UUID) (phase ivoa.SessionPhase, known bool, err error) {
-	if outcome, err := ledger.FindOutcome(view, id); outcome != nil || err != nil {
-		return ivoa.SessionPhase(cmp.Or(outcome, new(accounting.Outcome)).Phase), true, err
-	}
-	if moved, err := ledger.FindRelocation(view, id); moved != nil || err != nil { // its first hold says nothing
-		return ivoa.SessionPhase(cmp.Or(moved, new(accounting.Relocation)).Phase), true, err
-	}
-	if ledger.InCustody(view, accounting.SessionID(id.String())) {
-		return "", true, nil
-	}
-	hold, err := ledger.FindHold(view, accounting.Everyone(), accounting.HoldID(id.String()))
-	switch {
-	case errors.Is(err, accounting.ErrNotFound):
-		return "", false, nil
-	case err != nil || hold.State == accounting.Pending:
-		return "", true, err
-	}
-	last, err := lastAttempt(view, id)
-	if hold.State != accounting.Posted || len(last) == 0 || err != nil {
-		return ivoa.SessionFailed, true, err
-	}
-	phase, err = record.EndOf(view, accounting.Everyone(), id, last[0])
-	return phase, true, err
-}
-
-// patience is how long another node may take to answer.
-const patience = 5 * time.Second
-
-// ask asks another node for a session of its own; nil: it doesn't say.
-func (svc *Service) ask(ctx context.Context, s *store.Session, id identity.UUID) *ivoa.Session {
-	node, known := svc.nodeOf(id)
-	if !known || !svc.Peer(node).Alive {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	there, err := svc.Network.Session(ctx, svc.absent(s), node, id)
-	if err != nil {
-		return nil
-	}
-	return there
-}
-
-// nodeOf returns the other node that has a session; false if it is this one, or none that is known.
-func (svc *Service) nodeOf(id identity.UUID) (identity.NodeName, bool) {
-	node := svc.Locate(context.Background(), id).Node
-	return node, node != "" && node != svc.Name
 }

@@ -6,6 +6,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/refusals"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
@@ -29,7 +30,7 @@ func nextLook(s *store.Session, now scheduling.Instant) scheduling.Instant {
 	if s.Array == nil || len(s.Array.AfterEach) == 0 || len(s.Array.Pending()) == 0 {
 		return 0
 	}
-	return now.Add(min(max(now.Sub(s.Modified)/10, shortest), maxLookPause))
+	return now.Add(min(max(now.Sub(s.Modified)/10, refusals.MinPause), maxLookPause))
 }
 
 const maxLookPause = 20 * scheduling.Second
@@ -43,7 +44,7 @@ func (svc *Service) dueRuns(ctx context.Context, s *store.Session, limit int) []
 	}
 	if t.turns.expires <= svc.Now() {
 		t.turns.due, t.turns.ends = svc.observeFollowed(ctx, s, t.indices)
-		t.turns.expires = svc.Now().Add(shortest)
+		t.turns.expires = svc.Now().Add(refusals.MinPause)
 	}
 	positions := t.turns.take(s.Array, limit)
 	svc.Engine.Decide(func(tx *engine.Tx) { svc.stateOf(tx, s).turns = t.turns })
@@ -57,7 +58,7 @@ func (svc *Service) submitFollower(ctx context.Context, s *store.Session, positi
 	name := strconv.Itoa(t.indices.At(position))
 	for _, array := range s.Array.AfterEach {
 		before := identity.JobID{Session: array, Run: name}
-		switch phase := svc.endOfRun(ctx, s, before, t.turns.ends[array], true); phase {
+		switch phase := svc.outcomes.OfRun(ctx, s, before, t.turns.ends[array], true); phase {
 		case ivoa.SessionCompleted:
 		case "":
 			return false
@@ -95,7 +96,7 @@ func (t *turns) take(a *store.Array, limit int) []int {
 func (svc *Service) observeFollowed(ctx context.Context, s *store.Session, indices ivoa.Indices) (due store.Ranges, ends map[identity.UUID]ivoa.SessionPhase) {
 	due, ends = s.Array.Pending(), map[identity.UUID]ivoa.SessionPhase{}
 	for _, id := range s.Array.AfterEach {
-		array, err := svc.sessions.Anywhere(ctx, svc.absent(s), id)
+		array, err := svc.sessions.Anywhere(ctx, svc.AbsentOwner(s), id)
 		if err != nil || array.Array == nil {
 			if ends[id] = svc.endOfMissing(ctx, s, id, err); ends[id] == "" {
 				return nil, ends
@@ -122,7 +123,7 @@ func (svc *Service) endOfMissing(ctx context.Context, s *store.Session, id ident
 	if !problem.Is(why, problem.CodeNotFound) {
 		return ""
 	}
-	if lost := svc.lossOf(ctx, s, id); lost != nil && lost.final || id.Owner() == svc.Name.Tag() && svc.InSync() && !svc.isRecorded(ctx, id) {
+	if lost := svc.outcomes.LossOf(ctx, s, id, true); lost != nil && lost.Final || id.Owner() == svc.Name.Tag() && svc.InSync() && !svc.outcomes.IsRecorded(ctx, id) {
 		return ivoa.SessionFailed
 	}
 	return ""

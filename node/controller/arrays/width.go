@@ -2,14 +2,13 @@ package arrays
 
 import (
 	"cmp"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"starling/api/feature"
-	"starling/api/ivoa"
 	"starling/federation/fanout"
+	"starling/node/broker/admission"
 	"starling/node/engine"
 	"starling/node/store"
 )
@@ -26,13 +25,6 @@ const (
 	slowRound = 100 * time.Millisecond
 	// maxSubmitting bounds the submissions of all arrays together. Each takes at most half of what the others leave.
 	maxSubmitting = 2 * fanout.CallsAtOnce
-)
-
-// The limits of earlier releases. They hold until an upgrade is finalised, since such a node may get the array.
-const (
-	formerMaxActive = 256
-	formerMaxRuns   = 100_000
-	formerMaxItems  = 10_000
 )
 
 // room returns how many runs an array may submit now.
@@ -54,7 +46,7 @@ func (svc *Service) room(tx *engine.Tx, s *store.Session) int {
 		room = min(room, max(1, svc.Offers.HoldGroupsPerUser/4))
 	}
 	if !svc.Enabled(feature.PendingRuns) { // earlier releases can't read gaps, so runs are submitted in order
-		room = min(room, 1, formerMaxActive-a.Active(), minWaiting-waiting)
+		room = min(room, 1, admission.FormerMaxActive-a.Active(), minWaiting-waiting)
 	}
 	return max(room, 0)
 }
@@ -87,15 +79,4 @@ func (svc *Service) submitRound(s *store.Session, room int, next func(limit int)
 		}
 	})
 	return made.Load() > 0
-}
-
-// checkSize refuses an array that is too large before an upgrade is finalised, and warns one that is too wide.
-func (svc *Service) checkSize(s *store.Session, indices ivoa.Indices) error {
-	if indices.Count > formerMaxRuns {
-		return svc.Require(feature.LargeArrays, "an array of this size")
-	}
-	if !svc.Enabled(feature.PendingRuns) && min(indices.Count, cmp.Or(indices.AtOnce, indices.Count)) > formerMaxActive {
-		store.Tell(s, svc.Now(), ivoa.LevelWarn, "at most {runs} runs start at a time until an operator finalises the federation's upgrade", "runs", strconv.Itoa(formerMaxActive))
-	}
-	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"starling/api/feature"
 	"starling/api/ivoa"
+	"starling/node/broker/admission"
 	"starling/node/config"
 	"starling/node/engine"
 	"starling/node/site"
@@ -45,7 +46,7 @@ func TestHowManyRunsAnArraySubmits(t *testing.T) {
 		"far and wide":                     {running: 32, waiting: 8, slow: true, want: 40},
 		"far, beside older sites":          {running: 32, slow: true, version: feature.AutomaticOffers - 1, want: 16},
 		"unfinalised: one at a time":       {running: 32, slow: true, version: feature.PendingRuns - 1, want: 1},
-		"unfinalised: at the former limit": {running: formerMaxActive, version: feature.PendingRuns - 1},
+		"unfinalised: at the former limit": {running: admission.FormerMaxActive, version: feature.PendingRuns - 1},
 	} {
 		record := logOfVersion{version: cmp.Or(c.version, feature.AutomaticOffers)}
 		svc := &Service{Node: site.New(site.Options{Record: record, Offers: config.Default(true).Offers, Logger: slog.New(slog.DiscardHandler)}, 0)}

@@ -115,7 +115,7 @@ func (svc *Service) bestBid(ctx context.Context, k *site.Kept, except []identity
 	if err != nil {
 		return nil, "", err
 	}
-	if err := svc.arrays.Runnable(ctx, r.caller, k.Described, r.body); err != nil {
+	if err := svc.admission.Runnable(ctx, r.caller, k.Described, r.body); err != nil {
 		return nil, cmp.Or(problem.Reason(err), err.Error()), nil
 	}
 	named := r.how.Sites

@@ -8,12 +8,12 @@ import (
 	"starling/accounting"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
-	"starling/node/controller/arrays"
+	"starling/node/broker/refusals"
 	"starling/node/site"
 	"starling/node/store"
 )
 
-// PlaceDeferred implements arrays.Placer. The job moves while it is still deferred, and its new node places it.
+// PlaceDeferred implements dependencies.Placer. The job moves while it is still deferred, and its new node places it.
 func (svc *Service) PlaceDeferred(ctx context.Context, s *store.Session, here func() error) error {
 	asks := s.Custody.Kept && s.Deferred.Bid.IsZero() && svc.Network != nil
 	current := asks && svc.catchUp(ctx)
@@ -33,14 +33,14 @@ func (svc *Service) PlaceDeferred(ctx context.Context, s *store.Session, here fu
 	case prefersItsSite(s) && here() == nil:
 		return nil
 	case !current || svc.Record.Status().Leader == "":
-		return arrays.RefusedEverywhere(here(), arrays.ErrNoMajority)
+		return refusals.Everywhere(here(), refusals.ErrNoMajority)
 	}
 	bid, why, err := svc.firstBid(ctx, k)
 	switch {
 	case err != nil || bid != nil && bid.Node == svc.Name:
 		return here() // which meets the same error
 	case bid == nil:
-		return arrays.RefusedEverywhere(here(), errors.New(why))
+		return refusals.Everywhere(here(), errors.New(why))
 	}
 	when := "the jobs before it had ended"
 	switch {
@@ -99,5 +99,5 @@ func (in *inbox) adoptDeferred(ctx context.Context, k *site.Kept, owner identity
 	if err := in.planNotifications(k); err != nil {
 		return err
 	}
-	return in.arrays.Adopt(ctx, s, k.Origin.Request, news)
+	return in.admission.Adopt(ctx, s, k.Origin.Request, news)
 }

@@ -242,7 +242,7 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 		if err := in.planNotifications(k); err != nil {
 			return err
 		}
-		return in.arrays.Adopt(ctx, k.Described, k.Origin.Request, news)
+		return in.admission.Adopt(ctx, k.Described, k.Origin.Request, news)
 	}
 	r, err := in.requestOf(k)
 	if err != nil {
@@ -254,7 +254,7 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 	if k.Described.Deferred != nil {
 		return in.adoptDeferred(ctx, k, r.caller, news)
 	}
-	if err := in.arrays.Runnable(ctx, r.caller, k.Described, r.body); err != nil {
+	if err := in.admission.Runnable(ctx, r.caller, k.Described, r.body); err != nil {
 		return err
 	}
 	arrival := sessions.Arrival{Described: k.Described, News: news, Affordable: r.affordable}

@@ -10,11 +10,11 @@ import (
 	"starling/accounting"
 	"starling/federation/backoff"
 	"starling/federation/identity"
+	"starling/node/broker/admission"
 	"starling/node/broker/booking"
 	"starling/node/broker/dispatch"
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
-	"starling/node/controller/arrays"
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
@@ -28,7 +28,7 @@ type Service struct {
 	dispatch   *dispatch.Service
 	offers     *offers.Service
 	sessions   *sessions.Service
-	arrays     *arrays.Service
+	admission  *admission.Service
 	waiting    engine.State[waiting]
 	placing    site.Claims
 	removed    sync.Map // the names of nodes that an operator has taken out here, while the log can't record that
@@ -36,8 +36,8 @@ type Service struct {
 }
 
 // New returns a service. Run does its work.
-func New(node *site.Node, booking *booking.Service, dispatch *dispatch.Service, offers *offers.Service, sessions *sessions.Service, arrays *arrays.Service) *Service {
-	svc := &Service{Node: node, booking: booking, dispatch: dispatch, offers: offers, sessions: sessions, arrays: arrays}
+func New(node *site.Node, booking *booking.Service, dispatch *dispatch.Service, offers *offers.Service, sessions *sessions.Service, admission *admission.Service) *Service {
+	svc := &Service{Node: node, booking: booking, dispatch: dispatch, offers: offers, sessions: sessions, admission: admission}
 	svc.rebalancer = svc.newTask("rebalance", rebalancePause, svc.rebalance)
 	return svc
 }

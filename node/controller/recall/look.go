@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"starling/api/ivoa"
-	"starling/federation/catalogue"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/broker/request"
 	"starling/node/credentials"
+	"starling/node/data/catalogue"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"

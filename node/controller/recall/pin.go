@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"starling/api/ivoa"
-	"starling/federation/catalogue"
 	"starling/federation/text"
+	"starling/node/data/catalogue"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"

@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 
-	"starling/federation/catalogue/rucio"
 	"starling/federation/text"
+	"starling/node/data/catalogue/rucio"
 	"starling/node/data/tree"
 	"starling/node/store"
 )

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -64,23 +65,33 @@ func (svc *Service) try(ctx context.Context, k key) error {
 	return nil
 }
 
-// send sends the results that haven't been tried yet.
-func (svc *Service) send(ctx context.Context, s *store.Session, r *round) error {
+// openPlan returns the plan of a session's delivery. The caller closes its results.
+func (svc *Service) openPlan(s *store.Session) (*plan, io.Closer, error) {
 	asked, err := svc.RequestOf(s)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
 	written, err := sessions.ResultsOf(svc.sessions, s)
+	if err != nil {
+		return nil, nil, err
+	}
+	results, err := openResults(written)
+	if err != nil {
+		_ = written.Close()
+		return nil, nil, err
+	}
+	d := s.Delivery
+	return &plan{results: results, sendings: request.Sendings(asked), volumes: writable(asked), legacy: d.Files > 0 && !d.Trees, failed: d.Failed}, written, nil
+}
+
+// send sends the results that haven't been tried yet.
+func (svc *Service) send(ctx context.Context, s *store.Session, r *round) error {
+	p, written, err := svc.openPlan(s)
 	if err != nil {
 		return err
 	}
 	defer written.Close()
-	results, err := openResults(written)
-	if err != nil {
-		return err
-	}
 	d := *s.Delivery
-	p := &plan{results: results, sendings: request.Sendings(asked), volumes: writable(asked), legacy: d.Files > 0 && !d.Trees, failed: d.Failed}
 	if s.Crate && s.Part.During.IsZero() { // an engine would take a crate for an output of its step
 		if err := svc.addCrates(ctx, s, r, p); err != nil {
 			return err
@@ -96,7 +107,7 @@ func (svc *Service) send(ctx context.Context, s *store.Session, r *round) error 
 	case d.Files != count:
 		return problem.New(problem.CodeGone, "of the %d files that are to be sent, the site has %d left", d.Files, count)
 	}
-	b := &batcher{sender: svc.senderFor(s, results), delivery: d, save: func(d store.Delivery) { svc.progress(s.ID, r, d) }}
+	b := &batcher{sender: svc.senderFor(s, p.results), delivery: d, save: func(d store.Delivery) { svc.progress(s.ID, r, d) }}
 	absent := p.absent
 	switch err := b.sendAll(ctx, p); {
 	case err == errGivenUp:

@@ -10,9 +10,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"starling/federation/catalogue/rucio"
 	"starling/federation/identity"
 	"starling/federation/outbound"
+	"starling/node/data/catalogue/rucio"
 	"starling/node/data/tree"
 	"starling/node/problem"
 	"starling/node/site"

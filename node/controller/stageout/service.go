@@ -3,6 +3,7 @@ package stageout
 import (
 	"context"
 	"net/http"
+	"sync"
 
 	"starling/accounting"
 	"starling/federation/identity"
@@ -31,7 +32,8 @@ type Service struct {
 	stores     *filestore.Service
 	provenance *provenance.Service
 	client     *http.Client
-	worker     *worker.Worker[key]
+	small      *worker.Worker[key] // with results.smallAtOnce, it looks at all deliveries, and passes on those that aren't small
+	large      *worker.Worker[key]
 	memory     engine.State[map[identity.UUID]*round]
 }
 
@@ -50,10 +52,13 @@ func New(node *site.Node, billing *billing.Service, booking *booking.Service, di
 		Node: node, billing: billing, booking: booking, dispatch: dispatch, record: record, sessions: sessions, stores: stores,
 		provenance: provenance, client: client(node.Outbound),
 	}
-	svc.worker = worker.New(svc.try, worker.Options[key]{
-		Name: "stageout", Metrics: node.Metrics, MaxCalls: max(1, node.Results.AtOnce),
-		// One user's servers may be slow, and others must not wait for them.
-		MaxPerGroup: max(1, node.Results.AtOnce/4), Group: func(k key) string { return string(k.user) },
+	// One user's servers may be slow, and others must not wait for them.
+	byUser := func(k key) string { return string(k.user) }
+	svc.small = worker.New(svc.trySmall, worker.Options[key]{
+		Name: "stageout-small", Metrics: node.Metrics, MaxCalls: node.Results.SmallAtOnce, MaxPerGroup: max(1, node.Results.SmallAtOnce/3), Group: byUser,
+	})
+	svc.large = worker.New(svc.try, worker.Options[key]{
+		Name: "stageout", Metrics: node.Metrics, MaxCalls: max(1, node.Results.AtOnce), MaxPerGroup: max(1, node.Results.AtOnce/4), Group: byUser,
 	})
 	return svc
 }
@@ -84,12 +89,18 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 
 // schedule asks for a session's next round.
 func (svc *Service) schedule(s *store.Session) {
-	svc.worker.AddAfter(key{s.ID, s.Owners.User.ID}, s.Delivery.Next.Sub(svc.Now()).Duration())
+	first := svc.large
+	if svc.Results.SmallAtOnce > 0 {
+		first = svc.small
+	}
+	first.AddAfter(key{s.ID, s.Owners.User.ID}, s.Delivery.Next.Sub(svc.Now()).Duration())
 }
 
-// Run sends what is due, the results of so many sessions at a time as the site lets it, until
-// ctx ends.
+// Run sends what is due until ctx ends.
 func (svc *Service) Run(ctx context.Context) {
 	defer svc.client.CloseIdleConnections()
-	svc.worker.Run(ctx)
+	var small sync.WaitGroup
+	defer small.Wait()
+	small.Go(func() { svc.small.Run(ctx) })
+	svc.large.Run(ctx)
 }

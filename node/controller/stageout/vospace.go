@@ -6,8 +6,8 @@ import (
 	"net/url"
 	"time"
 
-	"starling/federation/catalogue/vospace"
 	"starling/federation/identity"
+	"starling/node/data/catalogue/vospace"
 	"starling/node/data/tree"
 	"starling/node/problem"
 )

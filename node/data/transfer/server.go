@@ -13,8 +13,11 @@ const (
 	maxStreamsInAll = 128
 	// streamTimeout is how long an upload and its first stream wait for each other.
 	streamTimeout = 10 * time.Second
-	// stallTimeout is how long a body may stand still.
+	// stallTimeout is how long an upload may stand still.
 	stallTimeout = time.Minute
+	// MaxWriteStall is how long a client may accept nothing of an answer. One that reads steadily can do so for long: over
+	// HTTP/2, curl asks for more only when it has read 16 MB.
+	MaxWriteStall = 5 * time.Minute
 )
 
 // Server is the other end of a Transport. Its handler sees ordinary requests, and alone decides who may make them. A
@@ -183,7 +186,7 @@ func sendParts(w http.ResponseWriter, parts *splitter) error {
 	control, buffer := http.NewResponseController(w), make([]byte, partHead+maxPart)
 	for {
 		part, err := parts.next(buffer)
-		_ = control.SetWriteDeadline(time.Now().Add(stallTimeout))
+		_ = control.SetWriteDeadline(time.Now().Add(MaxWriteStall))
 		if err == io.EOF {
 			return nil
 		}

@@ -145,6 +145,21 @@ func TestAFarBodyMovesOverSeveralConnections(t *testing.T) {
 	})
 }
 
+func TestADownloadInPartsMayPauseButNotForEver(t *testing.T) {
+	file := noise(8 * minSplit) // more than the client keeps
+	for pause, whole := range map[time.Duration]bool{4 * time.Minute: true, 6 * time.Minute: false} {
+		overLink(t, far, partsServer(file), func(t *testing.T, l *link) {
+			resp, err := l.Get("http://127.0.0.2/")
+			require.NoError(t, err)
+			defer resp.Body.Close()
+			time.Sleep(pause)
+			got, err := io.ReadAll(resp.Body)
+			assert.Equal(t, whole, err == nil, "after %s: %v", pause, err)
+			assert.Equal(t, whole, bytes.Equal(file, got), "after %s: %d bytes", pause, len(got))
+		})
+	}
+}
+
 func TestANearOrOlderServerGetsOneConnection(t *testing.T) {
 	file := noise(minSplit)
 	check := func(t *testing.T, l *link) {

@@ -17,7 +17,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"starling/accounting"
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // A grower is the node that runs the sessions of Grow, and the federation that it has begun.

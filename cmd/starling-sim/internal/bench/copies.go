@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"starling/api/auth"
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 	"starling/federation/identity"
 )
 

@@ -12,8 +12,8 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"starling/deploy/far"
-	"starling/deploy/launch"
+	"starling/deploy/test/far"
+	"starling/deploy/test/launch"
 )
 
 // distanceKind selects the sites that are far apart in Options.Only.

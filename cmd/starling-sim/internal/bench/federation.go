@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/time/rate"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 	"starling/federation/backoff"
 )
 

@@ -19,7 +19,7 @@ import (
 	"starling/api/client"
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // node is the node that is measured, and an executor that is registered with it.
@@ -274,7 +274,7 @@ func (n *node) runProgram(ctx context.Context, pause time.Duration) error {
 // compute starts programs that compute until they are stopped, many more than there are processors.
 // They also end when the node's data directory is removed.
 func (n *node) compute(ctx context.Context) (stop func() error, err error) {
-	const programs = 64
+	const programs = 32 // each needs 1 GiB of free disk
 	paths := make([]string, programs)
 	for i := range paths {
 		answer, err := n.post(ctx, "/ga4gh/tes/v1/tasks", endless, http.StatusOK)
@@ -299,11 +299,13 @@ func (n *node) compute(ctx context.Context) (stop func() error, err error) {
 
 // await waits until tasks are in a state.
 func (n *node) await(ctx context.Context, state string, paths []string) error {
-	for _, path := range paths {
+	ctx, cancel := context.WithTimeout(ctx, 2*patience)
+	defer cancel()
+	for i, path := range paths {
 		for {
 			answer, err := n.call(ctx, http.MethodGet, path, "", http.StatusOK)
 			if err != nil {
-				return err
+				return fmt.Errorf("only %d of %d tasks are %s; each needs 1 GiB of free disk for its results: %w", i, len(paths), state, err)
 			}
 			if strings.Contains(string(answer), `"`+state+`"`) {
 				break

@@ -12,7 +12,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // shortKind selects the comparison of short jobs in Options.Only.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"starling/deploy/launch"
+	"starling/deploy/test/launch"
 )
 
 // site is what a node is started for.

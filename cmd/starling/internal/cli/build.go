@@ -1,12 +1,14 @@
 package cli
 
 import (
-	"cmp"
 	"regexp"
 	"runtime/debug"
 )
 
-// Version is that of the release, or the commit that the program was built of.
+// nextRelease is the one that is being developed. docs/operate/upgrade.md lists all.
+const nextRelease = "v0.5.0"
+
+// Version is that of the release, or the next one's with the commit that the program was built of.
 func Version() string {
 	module := ""
 	if info, ok := debug.ReadBuildInfo(); ok {
@@ -18,18 +20,22 @@ func Version() string {
 // released is the version of a module whose commit has a tag; Go makes longer ones for all others.
 var released = regexp.MustCompile(`^v[0-9]+\.[0-9]+\.[0-9]+$`)
 
+var pseudoVersionCommit = regexp.MustCompile(`[0-9a-f]{12}$`)
+
 func versionOf(module, commit string, modified bool) string {
 	if released.MatchString(module) {
 		return module
 	}
-	commit = commit[:min(12, len(commit))]
-	if commit != "" && modified {
-		commit += "+changes"
+	if commit == "" { // as after `go install`
+		commit = pseudoVersionCommit.FindString(module)
 	}
-	if module == "(devel)" {
-		module = ""
+	if commit == "" {
+		return nextRelease + "-dev"
 	}
-	return cmp.Or(commit, module, "development")
+	if commit = commit[:min(12, len(commit))]; modified {
+		commit += ".changes"
+	}
+	return nextRelease + "-dev+" + commit
 }
 
 // Built is what the compiler has noted of how the program was built, "" where it

@@ -15,7 +15,7 @@ import (
 
 	"starling/api/client"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/upload"
 	"starling/cmd/starling/internal/when"
 )
 
@@ -82,11 +82,11 @@ type Wish struct {
 	// Synced are the UUIDs of the jobs before it whose changes are in Workdir.
 	Synced []string
 	// Leftovers are the parts of Workdir that the jobs before it have deleted.
-	Leftovers []sending.Leftover
+	Leftovers []upload.Leftover
 	// Sync, if not nil, receives what is sent of Workdir, so that results can be written back there.
-	Sync *sending.Tree
+	Sync *upload.Tree
 	// Send sends what is here to the node, and returns its location.
-	Send func(context.Context, []sending.Parcel) (locations []string, err error)
+	Send func(context.Context, []upload.Parcel) (locations []string, err error)
 	// ReadList reads a list of files.
 	ReadList func(name string) ([]Line, error)
 	// FindJob returns the UUID of the job that a user means.

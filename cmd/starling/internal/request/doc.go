@@ -1,3 +1,2 @@
-// Package request makes requests: of a file that somebody wrote, or of what
-// somebody types in a hurry.
+// Package request builds the request document of a job, from a file or from the values of flags.
 package request

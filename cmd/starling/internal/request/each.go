@@ -12,7 +12,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/display"
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/upload"
 )
 
 // Data of which each run of an array gets its own: those of --each, and of --data with placeholders.
@@ -31,7 +31,7 @@ func (b *builder) each(w Wish) {
 	}
 	b.eachInPlace(w, &all)
 	if w.Workdir != "" && w.Site == nil && slices.ContainsFunc(all.local, func(file string) bool { _, inside := Within(w.Workdir, file); return inside }) {
-		b.hint("--workdir sends all of %s to every run, unless %s names them", strings.Join(w.Each, ", "), sending.IgnoreFile)
+		b.hint("--workdir sends all of %s to every run, unless %s names them", strings.Join(w.Each, ", "), upload.IgnoreFile)
 	}
 	if len(all.remote) == 0 {
 		b.wrong("--each", b.eachLocal(all))
@@ -147,7 +147,7 @@ func (b *builder) uploadItemList(ctx context.Context, w Wish) error {
 	if !w.Hold {
 		b.timing.Kind = ivoa.KindPipelineTiming
 	}
-	locations, err := w.Send(ctx, []sending.Parcel{sending.InMemory("the list of files", ivoa.ItemListName, list)})
+	locations, err := w.Send(ctx, []upload.Parcel{upload.InMemory("the list of files", ivoa.ItemListName, list)})
 	if err == nil {
 		b.timing.ItemList = locations[0]
 	}
@@ -155,17 +155,17 @@ func (b *builder) uploadItemList(ctx context.Context, w Wish) error {
 }
 
 // parcelsOf returns the uploads of a file or a directory.
-func (b *builder) parcelsOf(file string) ([]sending.Parcel, error) {
+func (b *builder) parcelsOf(file string) ([]upload.Parcel, error) {
 	info, err := os.Stat(file)
 	switch {
 	case err != nil:
 		return nil, err
 	case info.Mode().IsRegular():
-		return []sending.Parcel{sending.File(file, filepath.Base(file), info.Size())}, nil
+		return []upload.Parcel{upload.File(file, filepath.Base(file), info.Size())}, nil
 	case !info.IsDir():
 		return nil, fmt.Errorf("%s is neither a file nor a directory", file)
 	}
-	tree, err := sending.Directory(file)
+	tree, err := upload.Directory(file)
 	if err != nil {
 		return nil, err
 	}

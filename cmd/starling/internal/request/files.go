@@ -15,7 +15,7 @@ import (
 	"unicode/utf8"
 
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/upload"
 )
 
 // What a user has on her own machine goes along with a request: what --data and --workdir
@@ -29,7 +29,7 @@ const ByteOrderMark = "\ufeff"
 
 // delivery is a data resource that is here, and has no location before it is sent.
 type delivery struct {
-	sending.Parcel
+	upload.Parcel
 	to *ivoa.SimpleDataResource
 	// item gets the location instead, if only one run of an array reads it.
 	item *string
@@ -49,7 +49,7 @@ func (b *builder) deliver(ctx context.Context, w Wish) {
 		b.err = fmt.Errorf("%s can't be sent from here", b.deliveries[0].Label)
 		return
 	}
-	parcels := make([]sending.Parcel, len(b.deliveries))
+	parcels := make([]upload.Parcel, len(b.deliveries))
 	for i, d := range b.deliveries {
 		parcels[i] = d.Parcel
 	}
@@ -68,7 +68,7 @@ func (b *builder) deliver(ctx context.Context, w Wish) {
 }
 
 // bring adds a data resource that is sent.
-func (b *builder) bring(p sending.Parcel, storage string) *ivoa.SimpleDataResource {
+func (b *builder) bring(p upload.Parcel, storage string) *ivoa.SimpleDataResource {
 	name := strings.Trim(p.Name, "/")
 	d := &ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData, Meta: &ivoa.Metadata{Name: b.unique(name)}}}
 	d.Storage = storage
@@ -84,7 +84,7 @@ func (b *builder) start(w Wish) {
 		b.startAtSite(w)
 		return
 	}
-	tree, label, flag := (*sending.Tree)(nil), w.Workdir, "--workdir"
+	tree, label, flag := (*upload.Tree)(nil), w.Workdir, "--workdir"
 	var err error
 	if w.Sync != nil && w.Workdir == "" {
 		b.wrong("--sync", errors.New("it writes back into the directory of --workdir: name one"))
@@ -96,11 +96,11 @@ func (b *builder) start(w Wish) {
 		if info, wrong := os.Stat(w.Workdir); wrong == nil && !info.IsDir() {
 			err = fmt.Errorf("%s is no directory", w.Workdir)
 		} else {
-			tree, err = sending.Directory(w.Workdir)
+			tree, err = upload.Directory(w.Workdir)
 		}
 	} else if named := b.toSend(w); len(named) > 0 {
 		label, flag = strings.Join(named, ", "), "send what the command names"
-		tree, err = sending.Files(named)
+		tree, err = upload.Files(named)
 	}
 	if err != nil {
 		b.wrong(flag, err)
@@ -212,7 +212,7 @@ func (b *builder) local(text string) (name, at string, err error) {
 	case info.Mode().IsRegular() && !utf8.ValidString(called):
 		return "", "", fmt.Errorf("the file name %q is not UTF-8: rename the file, or upload its directory", called)
 	case info.Mode().IsRegular():
-		return b.bring(sending.File(location, called, info.Size()), "").Name(), at, nil
+		return b.bring(upload.File(location, called, info.Size()), "").Name(), at, nil
 	case !info.IsDir():
 		return "", "", fmt.Errorf("%s is neither a file nor a directory", location)
 	case called == "/":
@@ -223,7 +223,7 @@ func (b *builder) local(text string) (name, at string, err error) {
 		return "", "", fmt.Errorf("%s and %s would both be %s: add :/path to one of them", first, location, place)
 	}
 	b.directories[place] = location
-	tree, err := sending.Directory(location)
+	tree, err := upload.Directory(location)
 	if err != nil {
 		return "", "", err
 	}
@@ -237,7 +237,7 @@ func (b *builder) local(text string) (name, at string, err error) {
 }
 
 // describe says what is left out of a directory, and what makes it large.
-func (b *builder) describe(tree *sending.Tree, label string) {
+func (b *builder) describe(tree *upload.Tree, label string) {
 	for _, what := range tree.LeftOut {
 		b.hint("not sent: %s", what)
 	}
@@ -255,7 +255,7 @@ func (b *builder) input(w Wish) {
 	if w.Stdin == nil || b.err != nil {
 		return
 	}
-	p, err := sending.ReadInput(w.Stdin, "stdin")
+	p, err := upload.ReadInput(w.Stdin, "stdin")
 	if err != nil {
 		b.err = Unsent{err}
 		return

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/upload"
 )
 
 // scriptPlace is where a session finds its job script.
@@ -84,7 +84,7 @@ func (b *builder) bringScript(w Wish, storage string) {
 	if !b.script.apart {
 		return
 	}
-	tree, err := sending.Renamed(map[string]string{b.script.name: w.Script})
+	tree, err := upload.Renamed(map[string]string{b.script.name: w.Script})
 	if err != nil {
 		b.wrong("send the script", err)
 		return

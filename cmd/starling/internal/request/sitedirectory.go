@@ -10,7 +10,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/display"
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/upload"
 )
 
 // SiteDirectory is a directory of a home or a store that is mounted itself as the job's working directory.
@@ -121,7 +121,7 @@ func (b *builder) startAtSite(w Wish) {
 	if len(b.localFiles) == 0 {
 		return
 	}
-	tree, err := sending.Renamed(b.localFiles)
+	tree, err := upload.Renamed(b.localFiles)
 	if err != nil {
 		b.wrong("send what the command names", err)
 		return

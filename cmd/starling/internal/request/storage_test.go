@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/upload"
 )
 
 // bookedStorage describes each storage of a wish's request: its size and its volumes, in order.
@@ -79,6 +79,6 @@ func TestStorageFlagMustHoldTheUploadedFiles(t *testing.T) {
 	}
 }
 
-func pretendToSend(_ context.Context, parcels []sending.Parcel) ([]string, error) {
+func pretendToSend(_ context.Context, parcels []upload.Parcel) ([]string, error) {
 	return slices.Repeat([]string{"https://example.org/sent"}, len(parcels)), nil
 }

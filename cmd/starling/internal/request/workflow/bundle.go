@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/upload"
 )
 
 // A bundle is a run's whole directory in archives. Nodes of earlier releases refuse it, so it is
@@ -49,7 +49,7 @@ func (s Source) bundle(ctx context.Context, w *ivoa.Workflow, places map[string]
 		}
 		w.Parameters, w.ParametersText, w.ParametersAttached = nil, "", true
 	}
-	all, err := sending.Gather(places)
+	all, err := upload.Gather(places)
 	if err != nil {
 		return err
 	}

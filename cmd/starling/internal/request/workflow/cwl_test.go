@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/upload"
 )
 
 func TestOnlyReferencesAreTakenForFiles(t *testing.T) {
@@ -61,7 +61,7 @@ func bundled(t *testing.T, s Source) (*ivoa.Workflow, map[string]string) {
 	t.Helper()
 	found := map[string]string{}
 	s.Warn = func(string) {}
-	s.Send = oneByOne(func(p sending.Parcel) (string, error) {
+	s.Send = oneByOne(func(p upload.Parcel) (string, error) {
 		content, err := p.Open()
 		require.NoError(t, err)
 		defer content.Close()

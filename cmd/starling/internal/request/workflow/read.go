@@ -10,7 +10,7 @@ import (
 
 	"starling/api/cwl"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/upload"
 )
 
 // Source is a workflow as its user names it: by a file or a URL, with a file of parameters, if
@@ -24,7 +24,7 @@ type Source struct {
 	// Earlier is the run that is resumed; nil: none. Without a File, it is repeated as it was.
 	Earlier *Earlier
 	// Send sends what is here to the node, and returns its location.
-	Send func(context.Context, []sending.Parcel) (locations []string, err error)
+	Send func(context.Context, []upload.Parcel) (locations []string, err error)
 	// Warn is told what is left out of a directory, or ignored.
 	Warn func(string)
 }
@@ -117,7 +117,7 @@ func (s Source) send(ctx context.Context, w *ivoa.Workflow, sent files, name fun
 	if s.Workdir != "" || s.Earlier != nil || places["."] != "" || hasLargeParameters(w) || sent.needsBundle() {
 		return s.bundle(ctx, w, places)
 	}
-	var parcels []sending.Parcel
+	var parcels []upload.Parcel
 	var names []string
 	for _, path := range sent.sorted() {
 		parcel, called, err := s.parcelOf(path, name(path), sent[path])
@@ -144,12 +144,12 @@ func (f files) addWorkdir(dir string) (string, error) {
 }
 
 // parcelOf returns the upload of a file or a whole directory, and the name of its attachment.
-func (s Source) parcelOf(path, name string, size int64) (sending.Parcel, string, error) {
-	parcel := sending.File(path, filepath.Base(path), size)
+func (s Source) parcelOf(path, name string, size int64) (upload.Parcel, string, error) {
+	parcel := upload.File(path, filepath.Base(path), size)
 	if size != wholeDirectory {
 		return parcel, name, nil
 	}
-	dir, err := sending.Directory(path)
+	dir, err := upload.Directory(path)
 	if err != nil {
 		return parcel, "", err
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/upload"
 )
 
 // place has the test work in a new directory with these files, by their names.
@@ -23,8 +23,8 @@ func place(t *testing.T, contents map[string]string) {
 	}
 }
 
-func oneByOne(send func(sending.Parcel) (string, error)) func(context.Context, []sending.Parcel) ([]string, error) {
-	return func(_ context.Context, parcels []sending.Parcel) (locations []string, err error) {
+func oneByOne(send func(upload.Parcel) (string, error)) func(context.Context, []upload.Parcel) ([]string, error) {
+	return func(_ context.Context, parcels []upload.Parcel) (locations []string, err error) {
 		for _, p := range parcels {
 			location, err := send(p)
 			if err != nil {
@@ -38,7 +38,7 @@ func oneByOne(send func(sending.Parcel) (string, error)) func(context.Context, [
 
 func readHere(t *testing.T, file, parameters string) (*ivoa.Workflow, []string, error) {
 	t.Helper()
-	send := oneByOne(func(p sending.Parcel) (string, error) { return "starling://a/" + p.Name, nil })
+	send := oneByOne(func(p upload.Parcel) (string, error) { return "starling://a/" + p.Name, nil })
 	w, err := Source{File: file, Parameters: parameters, Send: send, Warn: func(string) {}}.Read(context.Background())
 	if err != nil {
 		return nil, nil, err

@@ -1,0 +1,128 @@
+package submission
+
+import (
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/display"
+	"starling/federation/text"
+)
+
+// Secrets are values that a crate hides, as the user has typed them.
+type Secrets struct {
+	Variables []string // NAME=VALUE
+	URLs      []string // each fills the next hidden URL with its host and path
+}
+
+// filler puts secrets back into a request.
+type filler struct {
+	Secrets
+	used    map[string]bool
+	missing []string // the flags that the user has to add
+}
+
+// fill replaces what a request hides by the typed secrets, or else by the values of the original, which may be nil.
+func (s Secrets) fill(request, original []byte) ([]byte, error) {
+	var hidden, whole any
+	if err := json.Unmarshal(request, &hidden); err != nil {
+		return nil, err
+	}
+	_ = json.Unmarshal(original, &whole)
+	f := &filler{Secrets: s, used: map[string]bool{}}
+	hidden = f.value("", hidden, whole)
+	for _, typed := range slices.Concat(s.Variables, s.URLs) {
+		if !f.used[typed] {
+			name, _, _ := strings.Cut(withoutCredentials(typed), "=")
+			return nil, cli.Usage("the crate hides no value for %s; write -e NAME=VALUE or --url URL only for those that it does", name)
+		}
+	}
+	if len(f.missing) > 0 {
+		return nil, fmt.Errorf("the crate hides values that may be secrets; add %s", display.Clean(display.Some(f.missing, 20)))
+	}
+	return json.Marshal(hidden, json.Deterministic(true))
+}
+
+func (f *filler) value(name string, v, original any) any {
+	switch v := v.(type) {
+	case map[string]any:
+		members, _ := original.(map[string]any)
+		for _, name := range slices.Sorted(maps.Keys(v)) {
+			if name != "meta" && name != "pins" { // which have only names
+				v[name] = f.value(name, v[name], members[name])
+			}
+		}
+	case []any:
+		elements, _ := original.([]any)
+		byKey := map[any]any{}
+		for i, e := range elements {
+			byKey[keyOf(i, e)] = e
+		}
+		for i, e := range v {
+			v[i] = f.value("", e, byKey[keyOf(i, e)])
+		}
+	case string:
+		return f.text(name, v, original)
+	}
+	return v
+}
+
+// keyOf matches the elements of two lists: components by their names, since a crate leaves some out.
+func keyOf(position int, element any) any {
+	component, _ := element.(map[string]any)
+	meta, _ := component["meta"].(map[string]any)
+	if name, named := meta["name"].(string); named {
+		return name
+	}
+	return position
+}
+
+var hiddenURL = text.Pattern(`[a-zA-Z0-9+]+://(\(hidden\)@[^\s"'#]*|[^\s?]*\?\(hidden\))`)
+
+func (f *filler) text(name, v string, original any) string {
+	if !strings.Contains(v, ivoa.Hidden) {
+		return v
+	}
+	var missing []string
+	if v == ivoa.Hidden && name != "" {
+		for _, typed := range f.Variables {
+			if value, found := strings.CutPrefix(typed, name+"="); found {
+				f.used[typed] = true
+				return value
+			}
+		}
+		missing = []string{"-e " + name + "=VALUE"}
+	}
+	v = hiddenURL().ReplaceAllStringFunc(v, func(hidden string) string {
+		found := ""
+		for _, typed := range f.URLs {
+			if withoutCredentials(typed) == withoutCredentials(hidden) && (found == "" || f.used[found]) {
+				found = typed
+			}
+		}
+		if f.used[found] = true; found == "" {
+			missing = append(missing, "--url '"+hidden+"'")
+		}
+		return found
+	})
+	if whole, known := original.(string); known && len(missing) > 0 {
+		return whole
+	}
+	f.missing = append(f.missing, missing...)
+	return v
+}
+
+func withoutCredentials(location string) string {
+	u, err := url.Parse(location)
+	if err != nil || u.Host == "" {
+		plain, _, _ := strings.Cut(location, "?")
+		return plain
+	}
+	return u.Scheme + "://" + u.Host + u.Path
+}

@@ -1,0 +1,205 @@
+package submission
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"starling/api/client"
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/place"
+	"starling/cmd/starling/internal/request"
+)
+
+// workdirVariable gives `starling sbatch` a directory at a site: [DIR=]PLACE, where DIR is its counterpart here.
+const workdirVariable = "STARLING_WORKDIR"
+
+// siteDirectory is a directory of a home or a store in which a job works.
+type siteDirectory struct {
+	client *client.Client
+	at     ivoa.Stored
+	// below is its subdirectory that stands for the current directory.
+	below string
+}
+
+func namesPlace(typed string) bool {
+	return place.IsShort(typed) || strings.HasPrefix(typed, ivoa.SchemeSent+"://")
+}
+
+// readWorkdirVariable takes the job's directory from the environment, if that names one.
+func (q *Request) readWorkdirVariable(a *cli.App) error {
+	typed := a.Getenv(workdirVariable)
+	if typed == "" {
+		return nil
+	}
+	for i := 0; i < len(typed) && !namesPlace(typed); i++ { // either side may have an = of its own
+		if typed[i] == '=' && namesPlace(typed[i+1:]) {
+			q.counterpart, typed = typed[:i], typed[i+1:]
+		}
+	}
+	if !namesPlace(typed) {
+		return cli.Usage("%s names no directory at a site: write home@SITE:PATH, or DIR=home@SITE:PATH", workdirVariable)
+	}
+	if _, inside := request.Within(cmp.Or(q.counterpart, "."), "."); q.counterpart != "" && (!inside || !filepath.IsAbs(q.counterpart)) {
+		return cli.Usage("%s: %s must be the absolute path of the current directory, or of one above it", workdirVariable, q.counterpart)
+	}
+	q.Wish.Workdir = typed
+	return nil
+}
+
+// findSiteDirectory notices that --workdir names a place. From then on Wish.Workdir is its counterpart here, which isn't sent.
+func (q *Request) findSiteDirectory(ctx context.Context, a *cli.App) error {
+	w := &q.Wish
+	if info, err := os.Stat(w.Workdir); err == nil && info.IsDir() || !namesPlace(w.Workdir) {
+		return nil
+	}
+	location, err := (&expander{app: a}).location(ctx, "--workdir", w.Workdir)
+	if err != nil {
+		return err
+	}
+	if ivoa.Varies(location, true) {
+		return cli.Usage("--workdir takes no placeholders, since all runs share it: change to a run's directory in the command")
+	}
+	q.site = new(siteDirectory)
+	if q.site.client, err = a.Connect(); err != nil {
+		return err
+	}
+	q.site.at, _, _ = ivoa.ParseStored(location)
+	dir := place.Place{Stored: q.site.at}.AsDirectory()
+	w.Workdir, w.Chdir, q.site.at = cmp.Or(q.counterpart, "."), "", dir.Stored
+	if below, _ := request.Within(w.Workdir, "."); q.counterpart != "" && below != "." {
+		w.Chdir, q.site.below = below, below
+	}
+	w.Site = &request.SiteDirectory{Name: dir.String(), Location: dir.Location(), Has: func(names ...string) map[string]bool {
+		return q.site.has(ctx, names)
+	}}
+	return nil
+}
+
+// parallelStats is how many names are looked up at a time: a shell may have expanded a pattern to thousands.
+const parallelStats = 32
+
+func (d *siteDirectory) has(ctx context.Context, names []string) map[string]bool {
+	found := map[string]bool{}
+	var mu sync.Mutex
+	var calls errgroup.Group
+	calls.SetLimit(parallelStats)
+	for _, name := range names {
+		calls.Go(func() error {
+			_, err := d.client.Stat(ctx, d.file(name))
+			mu.Lock()
+			defer mu.Unlock()
+			found[name] = err == nil
+			return nil
+		})
+	}
+	_ = calls.Wait()
+	return found
+}
+
+// file is the place of a name that is relative to the current directory.
+func (d *siteDirectory) file(name string) ivoa.Stored {
+	at := d.at
+	at.Path = path.Join(at.Path, d.below, name)
+	return at
+}
+
+// readSiteScript returns the text of a job script that lies only in the site's directory, or "".
+func (q *Request) readSiteScript(ctx context.Context, name string) (string, error) {
+	if q.site == nil || !filepath.IsLocal(name) {
+		return "", nil
+	}
+	at := q.site.file(name)
+	if f, err := q.site.client.Stat(ctx, at); err != nil || f.IsDirectory() || f.Bytes > maxScript {
+		return "", nil // it may be a program on the PATH, or be written by an earlier job
+	}
+	file := q.site.client.OpenStored(ctx, at)
+	defer file.Close()
+	body, err := io.ReadAll(io.LimitReader(file, maxScript))
+	if text, _, _ := strings.Cut(string(body), "\x00"); err == nil && strings.HasPrefix(text, "#!") {
+		q.Wish.Site.Script = path.Join(request.Workdir, q.site.below, name)
+		return text, nil
+	}
+	return "", err
+}
+
+// restartOnlyIfAsked keeps a program from starting again by itself on files that it has half changed.
+func (q *Request) restartOnlyIfAsked() {
+	if q.site != nil && !q.options.Requeue && q.options.RetryWithMore == 0 {
+		q.options.NoRestart = true
+	}
+}
+
+// workAtSite checks the site's directory, and the flags that go with it.
+func (q *Request) workAtSite(ctx context.Context, a *cli.App) error {
+	name := q.Wish.Site.Name
+	switch {
+	case q.freshWorkdir:
+		return cli.Usage("--fresh-workdir is for a local directory: the job finds %s as it is", name)
+	case q.Downloads && len(q.Wish.Outputs) == 0:
+		return cli.Usage("--download fetches only --output, since the job's files stay in %s; `starling cp -r %[1]s DIR` downloads those", name)
+	}
+	q.restartOnlyIfAsked()
+	at := q.site.file(".")
+	if at.Path == "." {
+		at.Path = ""
+	}
+	start, w := place.Place{Stored: at}, q.Wish
+	switch f, err := q.site.client.Stat(ctx, at); { // the answer to the request explains any other error
+	case client.NoSuchFile(err) && q.site.below != "":
+		q.warn(a, "%s doesn't exist yet, and the job can't start without it: `starling cp -r` copies the directory there", start)
+	case client.NoSuchFile(err) && len(slices.Concat(w.After, w.AfterAny, w.AfterEach)) > 0:
+		q.warn(a, "%s doesn't exist yet: unless an earlier job makes it, this one starts in a new, empty directory", start)
+	case client.NoSuchFile(err):
+		q.warn(a, "%s doesn't exist: the job starts in a new, empty directory", start)
+	case err == nil && !f.IsDirectory():
+		return cli.Usage("--workdir: %s is no directory", start)
+	case err == nil && f.Link != "":
+		return cli.Usage("--workdir: %s is a link, which can't be mounted: name the directory that it leads to", start)
+	}
+	here, _ := os.Getwd()
+	if here = filepath.Base(here); q.sbatch != nil && q.counterpart == "" && w.Site.Has(here)[here] {
+		q.warn(a, "the job starts in %s, not in its %s: if sbatch is called in subdirectories, set %s=DIR=%[1]s", name, here, workdirVariable)
+	}
+	return nil
+}
+
+// tellOfSiteDirectory says how a job that works in a site's directory differs from others.
+func (q *Request) tellOfSiteDirectory(a *cli.App) {
+	if q.site == nil || q.sbatch != nil || a.ForPrograms() {
+		return
+	}
+	restart := "once begun, it starts again only with --requeue"
+	if !q.options.NoRestart {
+		restart = "if it starts again, it finds its half-changed files"
+	}
+	cli.Say(a.Err, "works in %s itself, so it stays at %s;\n%s;\nits provenance doesn't verify the directory's contents", q.Wish.Site.Name, q.site.at.Node, restart)
+}
+
+// SiteDirectoryOf returns the short spelling of the directory at a site in which a job works, or "".
+func SiteDirectoryOf(s *ivoa.Session) string {
+	if s.Compute == nil {
+		return ""
+	}
+	for _, v := range s.Compute.Mounted().Volumes {
+		v, is := v.(*ivoa.SimpleVolumeMount)
+		if !is || v.Path != request.Workdir || v.Mode != ivoa.ReadWrite {
+			continue
+		}
+		for _, d := range s.Data {
+			if at, stored, _ := ivoa.ParseStored(locationOf(d)); stored && (v.Resource == d.Base().UUID() || v.Resource == d.Base().Name()) {
+				return place.Place{Stored: at}.String()
+			}
+		}
+	}
+	return ""
+}

@@ -1,0 +1,505 @@
+package submission
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"starling/api/client"
+	"starling/api/ivoa"
+	"starling/api/submit"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/request"
+	"starling/cmd/starling/internal/request/sbatch"
+	"starling/cmd/starling/internal/request/workflow"
+	"starling/cmd/starling/internal/upload"
+	"starling/scheduling/placement"
+)
+
+// Request is one request, as it is typed.
+type Request struct {
+	file string
+	// parameters is the file with those of a workflow.
+	parameters string
+	// defaultContainer is the image of those of its steps that name none.
+	defaultContainer string
+	// engine is that which is to run a workflow.
+	engine string
+	// language is that of the workflow, where its file's name needn't tell.
+	language string
+	// Earlier is the run that is resumed; nil: none.
+	Earlier *workflow.Earlier
+	Print   bool
+	// arguments are those for a workflow's engine.
+	arguments []string
+	options   submit.Options
+	// scriptRequeues says that options.Requeue comes from #SBATCH or scontrol, and not from a flag.
+	scriptRequeues bool
+	// sites are options.Sites as they were typed.
+	sites []string
+	// Input says when the program gets this one's standard input.
+	Input upload.Input
+	stdin bool // --stdin
+	Wish  request.Wish
+	// Warnings, if not nil, gets the messages about what the program may miss, in the place of the
+	// app's standard error.
+	Warnings io.Writer
+	// lines are those of a script that have set flags, by the flags' names.
+	lines map[string]string
+	// sbatch are the options of `starling sbatch`; nil for other commands.
+	sbatch []sbatch.Directive
+	// wrapped is the command of its --wrap.
+	wrapped string
+	// spooled is the temporary copy of a script that was read from the stream spooledFrom.
+	spooled, spooledFrom string
+	// freshWorkdir says that the job inherits no directory.
+	freshWorkdir bool
+	// Downloads says that its results are wanted here.
+	Downloads bool
+	// site is set if it works in a directory at a site. counterpart is the local one that stands for that; "": the current.
+	site        *siteDirectory
+	counterpart string
+	// sources are the local files and directories that were uploaded for it.
+	sources []*upload.Source
+}
+
+// Flags declares the flags of a request.
+func (q *Request) Flags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.SetInterspersed(false) // flags after the command are the command's own
+	f.StringVarP(&q.file, "file", "f", "", "file with the request, in YAML, JSON or XML, or with a workflow, in CWL or Snakemake's language; - is the standard input")
+	f.StringVar(&q.parameters, "params", "", "file with the parameters of a workflow, in YAML or JSON")
+	f.StringVar(&q.engine, "engine", "", "engine that runs a workflow, such as toil-cwl-runner (default: the site's choice)")
+	f.BoolVar(&q.Print, "print-request", false, "print the request and don't send it")
+	f.StringVar(&q.options.Placement, "placement", "", "how offers are ranked: "+strings.Join(placement.Names(), ", ")+" (default: the node's choice)")
+	f.StringVar((*string)(&q.options.Priority), "priority", "", "low (may be preempted), normal or urgent (if the site allows it)")
+	f.BoolVar(&q.options.NoRestart, "no-restart", false, "never start the program a second time, whatever is lost")
+	f.BoolVar(&q.options.Requeue, "requeue", false, "at the time limit, queue it again if it has saved a new checkpoint")
+	f.BoolVar(&q.options.Crate, "crate", false, "add provenance to each directory of results that is sent or downloaded")
+	f.BoolVar(&q.options.Shared, "share", false, "let the members of the paying proposal read the job, its logs and its files")
+	f.IntVar(&q.options.RetryWithMore, "retry-with-more", 0, "if it runs out of memory or time, try again with twice as much, up to this many times")
+	f.StringSliceVar(&q.sites, "site", nil, "run it only at these sites: NAME[,NAME]")
+	f.StringVar(&q.Wish.Name, "name", "", "name of the job")
+	f.StringVar(&q.Wish.Image, "image", "", "container image or SIF file to run the command in (default: no container)")
+	f.StringVar(&q.Wish.Cores, "cores", "", "cores, N or MIN:MAX")
+	f.StringVar(&q.Wish.Memory, "memory", "", "memory, N or MIN:MAX, in GiB or with a unit: 4, 512M, 4GB:8GB")
+	f.StringVar(&q.Wish.Machines, "machines", "", "run it on N machines at once, each with --cores, --memory and --gpus")
+	f.BoolVar(&q.Wish.MPI, "mpi", false, "run it under MPI, with a rank for each core")
+	f.BoolVar(&q.Wish.Dask, "dask", false, "start a Dask cluster on its machines, and run it once")
+	f.StringVar(&q.Wish.Ranks, "ranks", "", "MPI ranks or Dask workers on each machine")
+	f.StringVar(&q.Wish.GPUs, "gpus", "", "GPUs, N or MIN:MAX")
+	f.StringVar(&q.Wish.GPUModel, "gpu-model", "", "model of the GPUs, or a part of its name: A100; several with commas: any of them")
+	f.StringArrayVar(&q.Wish.Attributes, "attribute", nil, "what else the machine must have, NAME=VALUE: instrument=IO:O")
+	f.StringVar(&q.Wish.Storage, "storage", "", "disk space for the working directory and the first --output, N or MIN:MAX, in GiB or with a unit")
+	f.StringVar(&q.Wish.For, "for", "", "time limit: 10m, 2h, 1d, 1:30:00")
+	f.StringVar(&q.Wish.Start, "start", "", "when to start, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval: 2026-12-01/P1D")
+	f.StringArrayVar(&q.Wish.Data, "data", nil, "input data, in /input: a local file or directory, home:PATH, proposal:PATH, STORE@NODE:PATH, URL[#sha256=…&size=BYTES], ivo://…, vos://…, s3+https://HOST/BUCKET/KEY, SCOPE:NAME of a catalogue, or session:JOB for the results of a job; add :/path for another place, and :rw for a copy that the job may change; :rw,keep also keeps it if unchanged")
+	f.StringVar(&q.Wish.Workdir, "workdir", "", "where the command starts: a local directory to upload, such as . (also for workflows), or a directory at a site, which is not copied: home@SITE:PATH")
+	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory for results, which are kept: /output, or results; PATH=URL also sends it, or a file, to a URL or to a place such as home:results/")
+	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "an environment variable, NAME=VALUE")
+	f.BoolVar(&q.stdin, "stdin", false, "send the standard input to the program, also if it is a pipe")
+	f.Float64Var(&q.Wish.MaxCost, "max-cost", 0, "maximum cost")
+	q.notifyFlags(cmd)
+	_ = cmd.MarkFlagFilename("file", "yaml", "yml", "json", "xml", "cwl", "smk")
+	_ = cmd.MarkFlagFilename("params", "yaml", "yml", "json")
+	_ = cmd.RegisterFlagCompletionFunc("priority", cobra.FixedCompletions([]string{"low", "normal", "urgent"}, cobra.ShellCompDirectiveNoFileComp))
+	_ = cmd.RegisterFlagCompletionFunc("placement", cobra.FixedCompletions(placement.Names(), cobra.ShellCompDirectiveNoFileComp))
+}
+
+// ArrayFlags declares the flags of `run` alone: what they ask for is accepted in one step.
+func (q *Request) ArrayFlags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&q.Wish.Array, "array", "", "run it once for each index: 1-50, 0-100:10, 1,5,9; 1-50%4 is four at a time")
+	f.StringArrayVar(&q.Wish.Each, "each", nil, "run it once for each file of a pattern in quotes, a directory, a dataset or a @LIST; {file} in the command is that file; repeat it for more")
+	f.StringSliceVar(&q.Wish.After, "after", nil, "start when these jobs have completed")
+	f.Var(cli.Positive(&q.Wish.MaxFailures), "max-failures", "stop the array when this many runs have failed")
+	f.StringSliceVar(&q.Wish.AfterAny, "after-any", nil, "start when these jobs have ended, even if they have failed")
+	f.BoolVar(&q.freshWorkdir, "fresh-workdir", false, "start with --workdir as it is here, not as the jobs before have left it")
+	f.StringSliceVar(&q.Wish.AfterEach, "after-each", nil, "start each run when the run with its index in these arrays has completed")
+}
+
+// Build reads or builds the request, and adds the options that are sent as headers.
+func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (client.Request, error) {
+	if err := q.checkOptions(cmd); err != nil {
+		return client.Request{}, err
+	}
+	if err := q.findSiteDirectory(cmd.Context(), a); err != nil {
+		return client.Request{}, err
+	}
+	q.Wish.CutWritable()
+	if err := q.expandPlaces(cmd.Context(), a); err != nil {
+		return client.Request{}, err
+	}
+	req, err := q.document(a, cmd, command)
+	req.Options = q.options
+	return req, err
+}
+
+// checkOptions reads the options as the node will, before anything is uploaded.
+func (q *Request) checkOptions(cmd *cobra.Command) (err error) {
+	if err := cli.CheckSites(cmd, q.sites); err != nil {
+		return err
+	}
+	if q.options.Requeue && q.options.NoRestart {
+		return cli.Usage("--requeue starts the program again, and --no-restart forbids that; choose one")
+	}
+	if q.options.RetryWithMore > 0 && q.options.NoRestart {
+		return cli.Usage("--retry-with-more starts the program again, and --no-restart forbids that; choose one")
+	}
+	header := submit.Header(q.options)
+	header[submit.SiteHeader] = q.sites
+	if q.options, err = submit.Parse(header); err != nil {
+		return cli.Usage("%s", q.located(err))
+	}
+	return nil
+}
+
+// document reads or builds the body of the request.
+func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (client.Request, error) {
+	if q.Earlier != nil && (len(command) > 0 && cmd.ArgsLenAtDash() != 0 || !q.isWorkflow()) {
+		return client.Request{}, cli.Usage("--resume goes on with a workflow, and takes no command or request")
+	}
+	if q.file == "" && q.Earlier == nil {
+		if q.parameters != "" {
+			return client.Request{}, cli.Usage("--params needs a workflow: name one with -f")
+		}
+		if q.engine != "" {
+			return client.Request{}, cli.Usage("--engine needs a workflow: name one with -f")
+		}
+		if cmd.Flags().Changed("max-cost") && q.Wish.MaxCost <= 0 {
+			return client.Request{}, cli.Usage("--max-cost: %v is not a valid cost; leave it out for no limit", q.Wish.MaxCost)
+		}
+		if q.Wish.Idle != "" && !q.Wish.Notebook {
+			return client.Request{}, cli.Usage("--idle is for notebooks: add --notebook")
+		}
+		if cmd.Flags().Changed("array") && strings.TrimSpace(q.Wish.Array) == "" {
+			return client.Request{}, cli.Usage("--array is empty: write the indices, as 1-50")
+		}
+		if q.Wish.Image == "" && !q.Wish.Notebook && len(command) == 1 && isShellLine(command[0]) {
+			return client.Request{}, cli.Usage("%q is not a program: to run a shell command, write sh -c before it", command[0])
+		}
+		if err := forgotten(command, cmd.ArgsLenAtDash() == 0); err != nil {
+			return client.Request{}, err
+		}
+		if q.options.Requeue && q.site == nil {
+			cli.Say(a.Err, "a requeued job keeps only $STARLING_CHECKPOINT: its other files start afresh")
+		}
+		if q.options.Requeue && q.Wish.MaxCost == 0 {
+			cli.Say(a.Err, "the job may be requeued up to 100 times, and each attempt is charged; --max-cost limits the total")
+		}
+		q.Wish.Command, q.Wish.Now = command, a.Now()
+		q.Wish.Tell = func(what string) { cli.Say(a.Err, "%s", what) }
+		q.Wish.Warn = func(what string) { q.warn(a, "%s", what) }
+		for _, warning := range q.Wish.LikelyMistakes() {
+			q.Wish.Warn(warning)
+		}
+		if err := q.findAfter(a, cmd.Context()); err != nil {
+			return client.Request{}, err
+		}
+		q.warnOfUnchanged(cmd.Context(), a)
+		prepareDirectory := q.inherit
+		if q.site != nil {
+			prepareDirectory = q.workAtSite
+		}
+		if err := prepareDirectory(cmd.Context(), a); err != nil {
+			return client.Request{}, err
+		}
+		sender := newSender(a)
+		q.Wish.Send, q.Wish.Stdin = sender.Send, q.Input.Of(a.In, command)
+		if q.stdin {
+			q.Wish.Stdin = a.In
+		}
+		if q.Wish.Stdin == nil && !q.Wish.Notebook && isUnreadPipe(a.In) {
+			q.warn(a, "the standard input is a pipe, and is not sent: --stdin sends it to the program; < /dev/null silences this message")
+		}
+		q.Wish.FindJob = func(typed string) (string, error) { return findJob(a, cmd.Context(), typed) }
+		built, err := q.Wish.Build(cmd.Context())
+		built.Body, q.sources = []byte(sender.Relocate().Replace(string(built.Body))), sender.Sent
+		if q.spooled == "" {
+			noteScript(q.sources, q.Wish.Script)
+		} else {
+			q.forgetSpooled()
+		}
+		var unsent request.Unsent
+		switch {
+		case errors.As(err, &unsent):
+			return built, err
+		case err != nil:
+			return built, cli.Usage("%s", q.located(err))
+		}
+		return built, nil
+	}
+	if q.isWorkflow() && cmd.ArgsLenAtDash() == 0 {
+		q.arguments, command = command, nil
+	}
+	if len(command) > 0 {
+		return client.Request{}, cli.Usage("either -f %s or a command, not both", q.file)
+	}
+	if q.isWorkflow() {
+		return q.workflow(a, cmd)
+	}
+	for name, value := range map[string]string{"params": q.parameters, "engine": q.engine} {
+		if value != "" {
+			return client.Request{}, cli.Usage("--%s: %s is not a workflow", name, q.file)
+		}
+	}
+	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "max-failures", "after", "after-any", "after-each", "notebook", "idle", "stdin"} {
+		if cmd.Flags().Changed(name) {
+			return client.Request{}, cli.Usage("--%s can't be combined with -f %s", name, q.file)
+		}
+	}
+	if q.file != "-" && q.file != "/dev/stdin" && isUnreadPipe(a.In) {
+		q.warn(a, "the standard input is a pipe, and is not sent with -f %s: `starling exec -- COMMAND` passes it to a program", q.file)
+	}
+	return request.Read(q.file, a.In)
+}
+
+// warn says that the program may miss something.
+func (q *Request) warn(a *cli.App, format string, args ...any) {
+	cli.Say(cmp.Or(q.Warnings, a.Err), format, args...)
+}
+
+func newSender(a *cli.App) *upload.Sender {
+	return &upload.Sender{
+		Connect: a.Connect, Tell: func(what string) { cli.Say(a.Err, "%s", what) }, Line: display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth),
+	}
+}
+
+// findAfter finds the sessions that --after, --after-any and --after-each name.
+func (q *Request) findAfter(a *cli.App, ctx context.Context) (err error) {
+	for flag, jobs := range map[string][]string{"--after": q.Wish.After, "--after-any": q.Wish.AfterAny, "--after-each": q.Wish.AfterEach} {
+		for i, typed := range jobs {
+			if jobs[i], err = findJob(a, ctx, typed); err != nil {
+				if q.lines[flag] != "" { // only --dependency leaves a line for these flags
+					err = explainNumber(a, typed, err)
+				}
+				return fmt.Errorf("%s: %w", cmp.Or(q.lines[flag], flag), err)
+			}
+		}
+	}
+	return nil
+}
+
+func findJob(a *cli.App, ctx context.Context, typed string) (string, error) {
+	c, err := a.Connect()
+	if err != nil {
+		return "", err
+	}
+	return a.Find(ctx, c, typed)
+}
+
+// forgotten says so where a command can only be a request of which -f was forgotten:
+// a file that nobody could run, or, unless it stands after --, one that isn't there.
+func forgotten(command []string, meant bool) error {
+	if len(command) != 1 || !slices.Contains([]string{".yaml", ".yml", ".json", ".xml"}, filepath.Ext(command[0])) {
+		return nil
+	}
+	name := command[0]
+	switch file, err := os.Stat(name); {
+	case err == nil && file.Mode().IsRegular() && file.Mode()&0o111 == 0:
+		return cli.Usage("%s is a request, not a program to run: -f %s submits it", name, name)
+	case errors.Is(err, fs.ErrNotExist) && !meant:
+		return cli.Usage("there is no file %s here; submit a request with -f FILE, or run a program of that name with -- %s", name, name)
+	}
+	return nil
+}
+
+// prepare reads or builds the request. With --print-request it prints it, and returns nil.
+func (q *Request) prepare(a *cli.App, cmd *cobra.Command, command []string) (*client.Request, error) {
+	if err := q.checkQuoted(cmd, command); err != nil {
+		return nil, err
+	}
+	command, err := q.script(a, cmd, command)
+	if err != nil {
+		return nil, err
+	}
+	req, err := q.Build(a, cmd, command)
+	if err != nil {
+		return nil, err
+	}
+	if q.Print {
+		return nil, q.print(a, req)
+	}
+	return &req, nil
+}
+
+// print prints a request as it would be sent, or in the form that -o asks for.
+func (q *Request) print(a *cli.App, req client.Request) error {
+	if !a.ForPrograms() || req.Media.String() == "application/"+a.Output {
+		_, err := a.Out.Write(req.Body)
+		return err
+	}
+	document := new(ivoa.ExecutionRequest)
+	if _, err := ivoa.Decode(req.Media, req.Body, ivoa.Limits{}, document); err != nil {
+		return q.unfit(err)
+	}
+	return a.WriteIVOA(document)
+}
+
+// unfit names the file whose request is wrong.
+func (q *Request) unfit(err error) error {
+	if q.file == "" {
+		return err
+	}
+	return fmt.Errorf("%s: %w", q.file, err)
+}
+
+// Ask sends the request. With --print-request it prints it, and returns nil.
+func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, command []string) (*ivoa.OfferSet, error) {
+	req, err := q.prepare(a, cmd, command)
+	if err != nil || req == nil {
+		return nil, err
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return nil, err
+	}
+	var set *ivoa.OfferSet
+	err = q.askWithFallback(a, *req, func(req client.Request) (no bool, err error) {
+		err = a.AwaitLookUp(ctx, func() (pending string, err error) {
+			set, err = c.Ask(ctx, req)
+			return client.Pending(err), err
+		})
+		return err == nil && set.Result == ivoa.No, err
+	})
+	if client.Unfit(err) {
+		return nil, q.unfit(err)
+	}
+	if err != nil {
+		return set, err
+	}
+	for _, offer := range set.Offers {
+		if err := q.heeded(a, offer); err != nil {
+			return set, err
+		}
+		remember(a, offer, q.sources)
+	}
+	if len(set.Offers) > 0 {
+		q.tellOfSiteDirectory(a)
+	}
+	return set, q.checkNotified(a, req, set.Offers...)
+}
+
+// heeded reports an error if a node of an earlier release has ignored a part of the request.
+func (q *Request) heeded(a *cli.App, s *ivoa.Session) error {
+	if !s.Requeue && q.dropScriptsRequeue() {
+		q.warn(a, notRequeued)
+	}
+	if flag := submit.Ignored(q.options, s); flag != "" {
+		return fmt.Errorf("this node's release is too old for %s: ask another node", flag)
+	}
+	if site := s.Row().Site; len(q.sites) > 0 && (s.Array == nil && !slices.Contains(q.sites, site) || s.Array != nil && len(s.Array.Sites) == 0) {
+		return errors.New("this node's release is too old for --site: ask another node")
+	}
+	if strings.Trim(q.Wish.GPUs, " 0") == "" && q.Wish.GPUModel == "" && len(q.Wish.Attributes) == 0 {
+		return nil
+	}
+	if compute, is := s.Compute.(*ivoa.SimpleComputeResource); is && len(compute.Extras) > 0 {
+		return nil
+	}
+	return errors.New("this node's release is too old for --gpus, --gpu-model and --attribute: ask another node")
+}
+
+// Take sends the request, and has the best offer accepted in the same step: so it needs none of
+// the room that other people's open offers leave. With --print-request it prints the request,
+// and returns nil. What is accepted while Ctrl-C is pressed is cancelled.
+func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, command []string) (*ivoa.Session, error) {
+	req, err := q.prepare(a, cmd, command)
+	if err != nil || req == nil {
+		return nil, err
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return nil, err
+	}
+	within, end := outlasting(ctx, hearing)
+	defer end()
+	var session *ivoa.Session
+	err = q.askWithFallback(a, *req, func(req client.Request) (no bool, err error) {
+		err = a.AwaitLookUp(ctx, func() (pending string, err error) {
+			session, err = c.Direct(within, req)
+			return client.Pending(err), err
+		})
+		_, no = errors.AsType[*client.Refused](err)
+		return no && ctx.Err() == nil, err
+	})
+	switch {
+	case within.Err() != nil && err != nil:
+		return nil, fmt.Errorf("the node has not answered within %s of the interrupt, so the job may still run: `starling jobs` lists it", hearing)
+	case client.Unfit(err):
+		return nil, q.unfit(err)
+	case refusesKind(err, ivoa.KindHeldTiming):
+		return nil, errors.New("this node's release is too old for --hold: ask another node")
+	case refusesKind(err, ivoa.KindPipelineTiming) && !a.ForPrograms():
+		return nil, errors.New("this node's release is too old for --max-failures, --after-each, and for --each with **, a list, thousands of files or several places: ask another node")
+	case refusesKind(err, ivoa.KindRunsTiming) && !a.ForPrograms():
+		return nil, errors.New("this node's release is too old for --each, --after-any and {index} in --data or --output: ask another node")
+	case q.site != nil && len(q.Wish.Each) > 0 && refusesSecondVolume(err) && !a.ForPrograms():
+		return nil, errors.New("this node's release is too old for --each over the files of --workdir: ask another node")
+	case err != nil:
+		return nil, err
+	case ctx.Err() != nil:
+		within, end := context.WithTimeout(context.WithoutCancel(ctx), GivingBack)
+		defer end()
+		_, err := c.SetPhase(within, session.UUID(), ivoa.SessionCancelled)
+		return nil, errors.Join(ctx.Err(), err)
+	}
+	if err := cmp.Or(q.heeded(a, session), q.checkNotified(a, req, session)); err != nil {
+		_, failed := c.SetPhase(ctx, session.UUID(), ivoa.SessionCancelled)
+		return nil, errors.Join(err, failed)
+	}
+	remember(a, session, q.sources)
+	q.tellOfSiteDirectory(a)
+	return session, nil
+}
+
+// refusesKind reports whether an error is the NO of a node that doesn't know a kind.
+func refusesKind(err error, kind string) bool {
+	no, is := errors.AsType[*client.Refused](err)
+	return is && no.Offers.Meta != nil && slices.ContainsFunc(no.Offers.Meta.Messages, func(m ivoa.Message) bool {
+		return m.Kind == ivoa.MessageUnknownType && m.Values["kind"] == kind
+	})
+}
+
+// refusesSecondVolume reports whether an error is a NO to a second volume at the working directory.
+func refusesSecondVolume(err error) bool {
+	no, is := errors.AsType[*client.Refused](err)
+	return is && no.Offers.Meta != nil && slices.ContainsFunc(no.Offers.Meta.Messages, func(m ivoa.Message) bool {
+		return m.Kind == ivoa.MessageDuplicateResource && m.Values["value"] == request.Workdir
+	})
+}
+
+// hearing is how long after Ctrl-C the answer to a request is still waited for: without it,
+// nobody would know which session to cancel.
+const hearing = 30 * time.Second
+
+// GivingBack bounds what is still done after Ctrl-C.
+const GivingBack = 5 * time.Second
+
+// outlasting returns a context that ends so much later than ctx: what has begun can still be
+// heard of.
+func outlasting(ctx context.Context, more time.Duration) (context.Context, context.CancelFunc) {
+	longer, end := context.WithCancel(context.WithoutCancel(ctx))
+	forget := context.AfterFunc(ctx, func() { time.AfterFunc(more, end) })
+	return longer, func() { forget(); end() }
+}
+
+// isShellLine reports whether a word is a line for a shell, rather than the name of a file.
+func isShellLine(word string) bool {
+	if !strings.Contains(word, " ") || !strings.ContainsAny(word, "|;&<>") {
+		return false
+	}
+	_, err := os.Stat(word)
+	return err != nil
+}

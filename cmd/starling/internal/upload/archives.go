@@ -1,0 +1,146 @@
+package upload
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"starling/cmd/starling/internal/display"
+	"starling/node/data/tree"
+)
+
+const (
+	// large files go by themselves, so that they needn't be sent again when others change.
+	large = 8 << 20
+	// maxApart of them do.
+	maxApart = 15
+	// maxArchive is how many bytes the others fill before another archive begins: well below what
+	// nodes take of one file.
+	maxArchive = 1 << 30
+)
+
+// Parcels are archives of all that is in the tree. They are unpacked in their order in one place,
+// by a name as ivoa.SentFile has it.
+func (t *Tree) Parcels(name, label string) (all []Parcel) {
+	apart := t.largest()
+	for _, e := range apart {
+		all = append(all, t.parcel([]tree.Entry{e}, name, filepath.Join(label, e.Path)))
+	}
+	var batch, parents []tree.Entry
+	var size int64
+	for _, e := range t.entries {
+		if e.Size > large && slices.ContainsFunc(apart, func(a tree.Entry) bool { return a.Path == e.Path }) {
+			continue
+		}
+		parents = slices.DeleteFunc(parents, func(dir tree.Entry) bool { return !tree.Within(e.Path, dir.Path) })
+		if size += tree.ArchivedSize(e); size > maxArchive && len(batch) > len(parents) {
+			// The next archive names the directories again, since it changes their times.
+			all = append(all, t.parcel(batch, name, label))
+			batch, size = slices.Clone(parents), tree.ArchivedSize(e)
+		}
+		if batch = append(batch, tree.WithFallback(e)); e.Kind == tree.Directory {
+			parents = append(parents, e)
+		}
+	}
+	if len(batch) > 0 || len(all) == 0 {
+		all = append(all, t.parcel(batch, name, label))
+	}
+	source := t.source(name, label)
+	for i := range all {
+		all[i].Source = source
+	}
+	return all
+}
+
+func (t *Tree) largest() (files []tree.Entry) {
+	for _, e := range t.entries {
+		if e.Size > large {
+			files = append(files, e)
+		}
+	}
+	slices.SortStableFunc(files, func(a, b tree.Entry) int { return cmp.Compare(b.Size, a.Size) })
+	return files[:min(len(files), maxApart)]
+}
+
+func (t *Tree) parcel(entries []tree.Entry, name, label string) Parcel {
+	return Parcel{Name: name, Label: label, Bytes: room(entries), Open: func() (io.ReadSeekCloser, error) {
+		root, err := tree.OpenRoot(cmp.Or(t.Dir, "/"))
+		if err != nil {
+			return nil, err
+		}
+		archive, err := tree.NewArchive(entries, func(e tree.Entry) (io.ReadSeekCloser, error) { return t.open(root, e) })
+		if err != nil {
+			return nil, errors.Join(err, root.Close())
+		}
+		return openArchive{archive, root}, nil
+	}}
+}
+
+type openArchive struct {
+	*tree.Archive
+	root *tree.Root
+}
+
+func (a openArchive) Close() error { return errors.Join(a.Archive.Close(), a.root.Close()) }
+
+func (t *Tree) open(root *tree.Root, e tree.Entry) (_ io.ReadSeekCloser, err error) {
+	var file *os.File
+	if source, elsewhere := t.sources[e.Path]; elsewhere {
+		file, err = os.Open(source)
+	} else {
+		file, err = root.Open(e.Path)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return section{io.NewSectionReader(file, t.skipped[e.Path], math.MaxInt64/2), file}, nil
+}
+
+// Bytes is how much room the tree takes.
+func (t *Tree) Bytes() int64 { return room(t.entries) }
+
+func room(entries []tree.Entry) (sum int64) {
+	for _, e := range entries {
+		sum += e.Size
+	}
+	return sum
+}
+
+// A tree is worth a summary from so many bytes or files on.
+const (
+	manyBytes = 100 << 20
+	manyFiles = 50_000
+)
+
+// Summary names the largest parts of a tree that takes long to send; "": it is small.
+func (t *Tree) Summary(label string) string {
+	var all tree.Totals
+	parts := map[string]int64{}
+	for _, e := range t.entries {
+		top, _, _ := strings.Cut(e.Path, "/")
+		parts[top] += e.Size
+		all.Add(e)
+	}
+	if t.Dir == "" || all.Bytes < manyBytes && all.Files < manyFiles {
+		return ""
+	}
+	names := slices.SortedFunc(maps.Keys(parts), func(a, b string) int { return cmp.Or(cmp.Compare(parts[b], parts[a]), cmp.Compare(a, b)) })
+	names = names[:min(len(names), 3)]
+	for i, name := range names {
+		names[i] = fmt.Sprintf("%s (%s)", display.Clean(name), display.Size(parts[name]))
+	}
+	return fmt.Sprintf("%s has %s in %s; the largest parts are %s. What %s names is left out",
+		label, display.Size(all.Bytes), display.Many(int(all.Files), "file"), strings.Join(names, ", "), IgnoreFile)
+}
+
+// Archive is all of the tree in one archive.
+func (t *Tree) Archive(name, label string) Parcel {
+	return t.parcel(t.entries, name, label)
+}

@@ -1,0 +1,204 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"starling/node/config"
+)
+
+// bookings says where each start of a program was, and with how many cores, and GiB of memory and of storage.
+func (f *federation) bookings(tag string) (all []string) {
+	for _, s := range f.startsWhere(func(s start) bool { return s.tag == tag }) {
+		all = append(all, fmt.Sprintf("%s %d/%d/%d", s.site, s.cores, s.booked.Memory, s.booked.Storage))
+	}
+	return all
+}
+
+func TestARerunTakesAnotherSizeTimeAndSite(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.a.submit(alice, "--site a --for 10s --array 1-2 -e SLURM_CPUS_PER_TASK=1 -e SLURM_MEM_PER_NODE=1024 -- sim fit 1m")
+		f.a.await(alice, id, "FAILED")
+		assert.Contains(t, f.c.try(alice, "rerun %s --site nowhere", id).err, "no site is called nowhere")
+		assert.Equal(t, 2, f.c.try(alice, "rerun %s --memory much", id).status)
+		f.c.do(alice, "rerun %s --failed --cores 2 --memory 2 --storage 3 --for 2m --site b", id)
+		assert.Equal(t, []string{"a 1/1/1", "a 1/1/1", "b 2/2/3", "b 2/2/3"}, f.bookings("fit"))
+		again := f.startsWhere(func(s start) bool { return s.site == "b" })[0]
+		assert.Subset(t, again.env, map[string]string{"SLURM_CPUS_PER_TASK": "2", "SLURM_MEM_PER_NODE": "2048"})
+	})
+}
+
+func TestAJobThatWaitsCanBeChanged(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		first := f.c.submit(alice, "--site c -- sim first 1m")
+		f.a.occupy(30 * time.Minute)
+		jobs := map[string]string{}
+		for tag, flags := range map[string]string{"queued": "", "held": "", "after": "--after " + first, "array": "--array 1-3%2"} {
+			jobs[tag] = f.a.submit(alice, "--site a --for 5s %s -- sim %s 20s", flags, tag)
+		}
+		follower := f.c.submit(alice, "--site c --after %s -- sim follower 1s", jobs["queued"])
+		f.c.do(alice, "hold %s", jobs["held"])
+		for _, id := range jobs {
+			assert.Contains(t, f.c.try(alice, "change %s --cores 99 --site b", id).err, "no site would")
+			assert.Contains(t, f.c.try(operator, "change %s --cores 2", id).err, "only its owner")
+			f.c.do(alice, "change %s --cores 2 --storage 3 --for 1m", id)
+			f.c.do(alice, "change %s --memory 2 --site b", id)
+		}
+		f.c.await(alice, follower, "COMPLETED")
+		assert.Empty(t, f.bookings("held"))
+		f.c.do(alice, "release %s", jobs["held"])
+		for tag, id := range jobs {
+			f.c.await(alice, id, "COMPLETED")
+			assert.Equal(t, []string{"b 2/2/3"}, slices.Compact(f.bookings(tag)), tag)
+		}
+		assert.Contains(t, f.a.do(alice, "explain %s", jobs["queued"]), "changed")
+		f.a.do(alice, "rerun %s", jobs["queued"])
+		assert.Equal(t, []string{"b 2/2/3", "b 2/2/3"}, f.bookings("queued"))
+	})
+}
+
+func TestAChangeOutlivesItsSite(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.occupy(10 * time.Minute)
+		f.c.do(alice, "cp %s home:sky", f.file("sky", "M33"))
+		id := f.a.submit(alice, "--site a --data %s --data home@c:sky -- sim fit 5s", f.file("table", "M31"))
+		f.a.do(alice, "hold %s", id)
+		f.a.do(alice, "change %s --memory 2 --site a,b", id)
+		time.Sleep(20 * time.Second)
+		f.a.kill()
+		time.Sleep(2 * takeover)
+		f.c.do(alice, "release %s", id)
+		f.c.await(alice, id, "COMPLETED")
+		assert.Regexp(t, `^\[b 1/2/\d\]$`, f.bookings("fit"))
+	})
+}
+
+func TestAJobThatRunsOutIsTriedAgainWithMore(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.c.submit(alice, "--site a --retry-with-more 3 --for 20s -- sim both 30s needs=3")
+		f.c.do(alice, "run --data session:%s -- sim follower 1s", id)
+		assert.Equal(t, []string{"a 1/1/1", "a 1/1/1", "a 1/2/1", "a 1/4/1"}, f.bookings("both"))
+
+		f.c.do(alice, "run --array 1-2 --retry-with-more 1 -- sim runs 1s needs=2")
+		assert.Len(t, f.bookings("runs"), 4)
+
+		f.b.occupy(10 * time.Second)
+		followed := f.c.try(alice, "run --site a,b --output /output --retry-with-more 1 --memory 4 -- sim large 20s needs=5")
+		assert.Zero(t, followed.status)
+		assert.Contains(t, followed.err, "attempt 1 ran out of memory")
+		assert.Equal(t, []string{"a 1/4/1", "b 1/8/1"}, f.bookings("large"), "only b has that much")
+
+		for flags, why := range map[string]string{
+			"1 -- sim x 1s needs=3":            "--retry-with-more 1 is used up",
+			"2 --memory 8 -- sim x 1s needs=9": "ran out of memory, and no site takes it with more",
+			"2 -- sim broken 1s fail":          "exit",
+		} {
+			o := f.c.try(alice, "run --retry-with-more %s", flags)
+			assert.NotZero(t, o.status)
+			assert.Contains(t, o.err, why)
+		}
+		assert.Len(t, f.bookings("broken"), 1)
+
+		// A minute costs 0.00037. Four would fit by themselves, but not after the first three.
+		assert.NotZero(t, f.c.try(alice, "run --retry-with-more 5 --for 1m --max-cost 0.002 -- sim dear 1h").status)
+		assert.Len(t, f.bookings("dear"), 2)
+	}, func(c *config.Config) {
+		if c.Capacity.Memory = 4; c.Name == "b" {
+			c.Capacity.Memory = 8
+		}
+	})
+}
+
+func TestARetryWithMoreWaitsWhileTheDiskOfItsSiteIsNearlyFull(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.a.submit(alice, "--site b --retry-with-more 1 -- sim fit 20s needs=2")
+		f.awaitStart("fit")
+		f.b.diskLow.Store(true)
+		time.Sleep(2 * time.Minute)
+		f.b.diskLow.Store(false)
+		f.a.await(alice, id, "COMPLETED")
+	})
+}
+
+func TestARetryWithMoreWaitsForTheSiteOfItsInput(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		first := f.b.submit(alice, "--site c -- sim first 5s")
+		id := f.b.submit(alice, "--site b --data session:%s --retry-with-more 1 -- sim second 1m needs=2", first)
+		f.awaitStart("second")
+		f.lose(f.c)
+		time.Sleep(90 * time.Second)
+		assert.Equal(t, "WAITING", f.b.phase(alice, id))
+		f.c.start()
+		f.b.await(alice, id, "COMPLETED")
+	})
+}
+
+func TestReleasingAnArrayReleasesARunThatWasChangedWhileHeld(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.occupy(time.Minute)
+		id := f.a.submit(alice, "--site a --array 1-2 -- sim fit 1s")
+		f.settle()
+		f.a.do(alice, "hold %s", id)
+		f.a.do(alice, "change %s --memory 2", id)
+		f.a.do(alice, "release %s", id)
+		f.a.await(alice, id, "COMPLETED")
+	})
+}
+
+func TestARetryWithMoreWaitsWhileItsSiteIsCutOffFromTheLedger(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(operator, "allocate user:carol 1 core-hours --reason test")
+		id := f.b.submit(carol, "--site b --retry-with-more 1 --for 10m -- sim fit 11m")
+		f.awaitStart("fit")
+		f.isolate(f.b)
+		time.Sleep(20 * time.Minute)
+		assert.Equal(t, "WAITING", f.b.phase(carol, id))
+		f.mendLinks()
+		f.b.await(carol, id, "COMPLETED")
+	})
+}
+
+func TestPromise14AnArrayNamesARunThatItsChangeHasMissed(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.occupy(10 * time.Minute)
+		f.delay(f.b, 800*time.Millisecond)
+		f.cut(f.b, f.c)
+		id := f.a.submit(alice, "--site b --array 7-7 -- sim fit 1s")
+		time.Sleep(100 * time.Millisecond) // the run is on its way to b, which can't ask c
+		f.a.do(alice, "change %s --site c", id)
+		time.Sleep(time.Minute)
+		assert.Regexp(t, `run 7 was being submitted, and is not changed`, f.a.try(alice, "jobs %s", id).err)
+
+		f.mendLinks()
+		f.settle()
+		f.a.do(alice, "change %s --site c", id)
+		f.a.await(alice, id, "COMPLETED")
+		assert.Equal(t, []string{"c 1/1/1"}, f.bookings("fit"))
+	})
+}
+
+func TestPromise14AnArrayNamesARunThatItsHoldHasMissed(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.occupy(10 * time.Minute)
+		f.delay(f.b, 800*time.Millisecond)
+		id := f.a.submit(alice, "--site b --array 7-7 -- sim fit 1s")
+		time.Sleep(100 * time.Millisecond) // the run is on its way to b
+		f.a.do(alice, "hold %s", id)
+		time.Sleep(2500 * time.Millisecond) // b has taken it, and the hold is on its way
+		f.b.fillDisk(true)
+		time.Sleep(time.Minute)
+		assert.Regexp(t, `run 7 was being submitted, and is not held; repeat the command \(b: b can.t accept`, f.a.try(alice, "jobs %s", id).err)
+
+		f.b.fillDisk(false)
+		f.settle()
+		f.a.do(alice, "hold %s", id)
+		time.Sleep(20 * time.Minute)
+		assert.Empty(t, f.starts("fit"))
+		f.a.do(alice, "release %s", id)
+		f.a.await(alice, id, "COMPLETED")
+	})
+}

@@ -1,0 +1,351 @@
+package admission
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	asked "starling/node/broker/request"
+	"starling/node/data/blob"
+	"starling/node/problem"
+	"starling/node/store"
+)
+
+// Data that differ from run to run: those with placeholders, and those whose items the timing lists.
+
+// fileVariable tells a run of an array over files which is its own.
+const fileVariable = "STARLING_FILE"
+
+func wrong(member string, err error) error {
+	return &problem.Problem{Code: problem.CodeInvalid, Field: "/schedule/timing/" + member, Detail: err.Error()}
+}
+
+// dataNamed returns a data resource that a request reads.
+func dataNamed(request *ivoa.ExecutionRequest, name string) (ivoa.DataResource, error) {
+	i := slices.IndexFunc(request.Data, func(d ivoa.DataResource) bool { return d.Base().Name() == name })
+	if i < 0 || name == "" {
+		return nil, wrong("each", fmt.Errorf("the request has no data resource called %.80q", name))
+	}
+	if asked.Written(request)[i] {
+		return nil, errUnmounted(name)
+	}
+	return request.Data[i], nil
+}
+
+func errUnmounted(name string) error {
+	return wrong("each", fmt.Errorf("no volume mounts the data resource %.80q to be read", name))
+}
+
+// dataOf returns the data resource that an input names.
+func dataOf(request *ivoa.ExecutionRequest, in *ivoa.ArrayInput) (ivoa.DataResource, error) {
+	d, err := dataNamed(request, in.Data)
+	if err == nil && asked.MountPath(request, d) == "" {
+		return nil, errUnmounted(in.Data)
+	}
+	return d, err
+}
+
+// onlyNames reports whether an input gives the runs names, and no files.
+func onlyNames(timing *ivoa.ArrayTiming, in *ivoa.ArrayInput) bool {
+	return timing.Inherited && in == timing.Each && in.Data == ""
+}
+
+// checkInputs checks the items of all runs, so that none fails hours later for what is known now.
+func checkInputs(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
+	timing := Wanted(request)
+	for _, in := range timing.AllInputs() {
+		d, err := dataOf(request, in)
+		if err != nil && !onlyNames(timing, in) {
+			return err
+		}
+		if len(in.Items) != indices.Count || indices.Count == 0 {
+			return wrong("indices", fmt.Errorf("there are %d indices, and %d items of %s: give one item for each index", indices.Count, len(in.Items), in.Data))
+		}
+		for n, item := range in.Items {
+			if in == timing.Each && n < len(timing.ItemSources) && d.Base().Name() != timing.ItemSources[n] {
+				if d, err = dataNamed(request, timing.ItemSources[n]); err != nil {
+					return err
+				}
+			}
+			_, simple := d.(*ivoa.SimpleDataResource)
+			isLocation := strings.Contains(item, "://")
+			switch name := ivoa.ItemName(item); {
+			case isLocation && (!simple || !ivoa.IsFileName(name)) || name == "" || ivoa.CheckStoredPath(name) != nil:
+				return wrong("each", fmt.Errorf("%.200q is neither a path within %s nor the location of a file that can replace it", item, in.Data))
+			case !utf8.ValidString(name):
+				return problem.New(problem.CodeInvalid, "the file name %.200q is not UTF-8, so it can't be passed to a run: rename the file", name)
+			}
+		}
+	}
+	if timing.Each == nil {
+		return nil
+	}
+	return cmp.Or(checkShell(request.Executable, timing.Each.Items), checkTargets(request, indices))
+}
+
+// shellSyntax finds the characters of a name that a shell doesn't take as they are.
+var shellSyntax = regexp.MustCompile(`[^\pL\pN_.,+=:@%/-]`)
+
+// checkShell refuses to paste a name into the script of `sh -c` that the shell would read as code.
+func checkShell(executable ivoa.Executable, items []string) error {
+	at := slices.IndexFunc(items, func(item string) bool { return shellSyntax.MatchString(ivoa.ItemName(item)) })
+	if at < 0 {
+		return nil
+	}
+	for _, p := range programsOf(executable) {
+		for i := range p.command {
+			if script := scriptOf(p.command[i:]); (ivoa.RunValues{File: "a"}).Fill(script, nil) != (ivoa.RunValues{File: "b"}).Fill(script, nil) {
+				return &problem.Problem{Code: problem.CodeInvalid, Detail: fmt.Sprintf(
+					`the shell would misread the file name %q: in the script after -c, write "$%s" instead of a placeholder`, ivoa.ItemName(items[at]), fileVariable)}
+			}
+		}
+	}
+	return nil
+}
+
+// scriptOf returns the script of a command that is a shell with the option -c; "" for any other.
+func scriptOf(command []string) string {
+	if !slices.Contains([]string{"sh", "bash", "dash", "zsh", "ksh", "csh", "tcsh"}, path.Base(command[0])) {
+		return ""
+	}
+	inline, isValue := false, false
+	for _, word := range command[1:] {
+		switch {
+		case isValue:
+			isValue = false
+		case strings.HasPrefix(word, "--"):
+			isValue = word == "--rcfile" || word == "--init-file"
+		case strings.HasPrefix(word, "-"), strings.HasPrefix(word, "+"):
+			inline, isValue = inline || strings.Contains(word, "c"), strings.ContainsAny(word, "oO") // as in -o pipefail
+		case inline:
+			return word
+		default:
+			return ""
+		}
+	}
+	return ""
+}
+
+// checkTargets refuses results that two runs would send to one place, because their files have the same name or stem.
+func checkTargets(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
+	items := Wanted(request).Each.Items
+	for i, written := range asked.Written(request) {
+		if !written || !varies(request.Data[i], true) {
+			continue
+		}
+		seen := map[string]string{}
+		for n, item := range items {
+			name := ivoa.ItemName(item)
+			address, _ := addressOf(request.Data[i])
+			target := ivoa.RunValues{Index: indices.At(n), File: name}.Fill(*address, nil)
+			if other, taken := seen[target]; taken {
+				return &problem.Problem{Code: problem.CodeInvalid, Detail: fmt.Sprintf("the runs of %q and %q would both send results to one place: add {index} to its URL", other, name)}
+			}
+			seen[target] = name
+		}
+	}
+	return nil
+}
+
+// addressOf returns the text that says which data are meant, or nil, and how values are escaped in it.
+func addressOf(d ivoa.DataResource) (address *string, escape func(string) string) {
+	switch d := d.(type) {
+	case *ivoa.SimpleDataResource:
+		return &d.Location, escapeValue
+	case *ivoa.S3DataResource:
+		return &d.Object, nil
+	case *ivoa.RucioDataResource:
+		if d.Rucio != nil {
+			return &d.Rucio.Object, nil
+		}
+	case *ivoa.SkaoDataResource:
+		if d.Skao != nil {
+			return &d.Skao.ObjectName, nil
+		}
+	case *ivoa.IvoaDataResource:
+		if d.Ivoa != nil {
+			return &d.Ivoa.Ivoid, nil
+		}
+	}
+	return nil, nil
+}
+
+// escapeValue escapes a text for any part of a URL.
+func escapeValue(value string) string { return strings.ReplaceAll(url.QueryEscape(value), "+", "%20") }
+
+func varies(d ivoa.DataResource, overFiles bool) bool {
+	address, _ := addressOf(d)
+	return address != nil && ivoa.Varies(*address, overFiles)
+}
+
+// fillInputs gives a run its own data, and fills in the placeholders of its command. An array whose runs all
+// have the same data keeps its command as it is: earlier releases passed {index} on to programs.
+func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index int) error {
+	inputs := timing.AllInputs()
+	if len(inputs)+len(timing.AfterEach) == 0 && !slices.ContainsFunc(request.Data, func(d ivoa.DataResource) bool { return varies(d, false) }) {
+		return nil
+	}
+	indices, err := ivoa.ParseOwnIndices(timing.Indices)
+	if err != nil {
+		return wrong("indices", err)
+	}
+	values, n := ivoa.RunValues{Index: index}, indices.Position(index)
+	if err := keepSource(request, timing, n); err != nil {
+		return err
+	}
+	if timing.Inherited {
+		values.Name = FileOfRun(timing, strconv.Itoa(index))
+	}
+	shared := slices.Clone(request.Data)
+	for _, in := range inputs {
+		d, err := dataOf(request, in)
+		switch {
+		case onlyNames(timing, in):
+		case err != nil || n < 0 || n >= len(in.Items):
+			return cmp.Or(err, wrong("each", errors.New("a run has no item")))
+		case in != timing.Each:
+			takeItem(request, d, in.Items[n])
+		case timing.Inherited:
+			values.File = path.Join(asked.MountPath(request, d), nameOfResult(d))
+		default:
+			values.File = path.Join(asked.MountPath(request, d), takeItem(request, d, in.Items[n]))
+			if file, is := asked.InLiveVolume(request, d); is {
+				values.File = file
+				asked.DropData(request, d)
+			}
+		}
+		shared = slices.DeleteFunc(shared, func(other ivoa.DataResource) bool { return other == d })
+	}
+	for _, d := range shared {
+		if address, escape := addressOf(d); address != nil {
+			*address = values.Fill(*address, escape)
+		}
+	}
+	for _, p := range programsOf(request.Executable) {
+		for i, word := range p.command {
+			p.command[i] = values.Fill(word, nil)
+		}
+		for name, value := range *p.environment {
+			(*p.environment)[name] = values.Fill(value, nil)
+		}
+		if values.File != "" {
+			p.set(fileVariable, values.File)
+		}
+	}
+	return nil
+}
+
+// keepSource puts the source of the nth item in the place of the first source, and drops all others.
+func keepSource(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, n int) error {
+	if n >= 0 && n < len(timing.ItemSources) {
+		first, err := dataOf(request, timing.Each)
+		if err != nil {
+			return err
+		}
+		own, err := dataNamed(request, timing.ItemSources[n])
+		if err != nil {
+			return err
+		}
+		own.Base().Meta, first.Base().Meta = first.Base().Meta, own.Base().Meta
+		*own.Place() = *first.Place()
+	}
+	for _, source := range timing.Sources {
+		if d, err := dataNamed(request, source.Data); err == nil && source.Data != timing.Each.Data {
+			asked.DropData(request, d)
+		}
+	}
+	return nil
+}
+
+// nameOfResult returns the name below the mount point of a job's results, or of one of them.
+func nameOfResult(d ivoa.DataResource) string {
+	simple, is := d.(*ivoa.SimpleDataResource)
+	if !is {
+		return ""
+	}
+	if all, is, _ := ivoa.ParseResultsOf(simple.Location); is {
+		return all.Name
+	}
+	return ivoa.ItemName(simple.Location)
+}
+
+// takeItem narrows a data resource to one item, and returns its path below the mount point.
+func takeItem(request *ivoa.ExecutionRequest, d ivoa.DataResource, item string) string {
+	name := ivoa.ItemName(item)
+	if simple, is := d.(*ivoa.SimpleDataResource); is {
+		if strings.Contains(item, "://") {
+			asked.Relocate(request, simple, strings.Fields(item))
+			return name
+		}
+		if at, stored, _ := ivoa.ParseStored(simple.Location); stored {
+			at = below(at, item)
+			simple.Location = at.Location()
+			return at.Name()
+		}
+	}
+	d.Place().Only = item
+	return name
+}
+
+// uploadsOf returns the uploads among the items of the runs that an array has to make, so that they are kept until
+// it has ended. It fails if one of this node's is gone.
+func (svc *Service) uploadsOf(caller identity.Caller, timing *ivoa.ArrayTiming, a *store.Array) (uploads []store.Staging, err error) {
+	all, _ := ivoa.ParseIndices(timing.Indices) // both were checked
+	made, _ := ivoa.ParseOwnIndices(a.Indices)
+	for _, in := range timing.AllInputs() {
+		for n := range made.Count {
+			for location := range strings.FieldsSeq(in.Items[all.Position(made.At(n))]) {
+				f, sent, err := ivoa.ParseSent(location)
+				if !sent || err != nil {
+					continue
+				}
+				if identity.NodeName(f.Node) == svc.Name && !svc.hasUpload(caller, f) {
+					return nil, problem.New(problem.CodeConflict, "the file %q of run %d is not at %s, or has expired: upload it again", f.Name, made.At(n), f.Node)
+				}
+				uploads = append(uploads, store.Staging{Location: f.Location()})
+			}
+		}
+	}
+	return uploads, nil
+}
+
+// uploadsOfSources is uploadsOf for an array whose files aren't listed yet.
+func uploadsOfSources(timing *ivoa.ArrayTiming) (uploads []store.Staging) {
+	for _, source := range timing.Sources {
+		for location := range strings.FieldsSeq(strings.Join(source.Items, " ")) {
+			if f, sent, err := ivoa.ParseSent(location); sent && err == nil {
+				uploads = append(uploads, store.Staging{Location: f.Location()})
+			}
+		}
+	}
+	return uploads
+}
+
+func (svc *Service) hasUpload(caller identity.Caller, f ivoa.SentFile) (there bool) {
+	if svc.UserFiles != nil {
+		_, there = svc.UserFiles.Touch(blob.OfUser(caller.User, f.SHA256), f.SHA256)
+	}
+	return there
+}
+
+// FileOfRun is the name of a run's own file, for messages; "" if it has none.
+func FileOfRun(timing *ivoa.ArrayTiming, name string) string {
+	index, err := strconv.Atoi(name)
+	if err != nil || timing == nil || timing.Each == nil {
+		return ""
+	}
+	indices, _ := ivoa.ParseOwnIndices(timing.Indices)
+	if n := indices.Position(index); n >= 0 && n < len(timing.Each.Items) {
+		return ivoa.ItemName(timing.Each.Items[n])
+	}
+	return ""
+}

@@ -1,0 +1,408 @@
+package admission
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/store"
+)
+
+// The files over which an array runs are listed once, and written into its request.
+
+// maxListings is how many directories are listed at a time.
+const maxListings = 64
+
+// unlisted reports whether the node has yet to find the files of an array.
+func unlisted(timing *ivoa.ArrayTiming) bool {
+	return timing.Each != nil && len(timing.Each.Items) == 0
+}
+
+// sourcesOf returns where the files of an array come from.
+func sourcesOf(timing *ivoa.ArrayTiming) []ivoa.ArrayInput {
+	if len(timing.Sources) > 0 || timing.Each == nil || timing.Each.Data == "" {
+		return timing.Sources
+	}
+	return []ivoa.ArrayInput{{Data: timing.Each.Data, Match: timing.Each.Match}}
+}
+
+// readSources checks the sources of a new array. Runs find their file where the first is mounted.
+func readSources(request *ivoa.ExecutionRequest) error {
+	timing := Wanted(request)
+	switch {
+	case len(timing.Sources) == 0:
+		timing.ItemSources = nil
+		return nil
+	case len(timing.Sources) > ivoa.MaxSources:
+		return wrong("sources", fmt.Errorf("an array takes its files from at most %d sources", ivoa.MaxSources))
+	case timing.Each == nil:
+		timing.Each = &ivoa.ArrayInput{Data: timing.Sources[0].Data}
+	case timing.Each.Data != timing.Sources[0].Data || timing.Each.Match != "" || timing.Inherited:
+		return wrong("sources", errors.New("give either each or sources"))
+	}
+	for _, source := range timing.Sources {
+		if _, err := dataNamed(request, source.Data); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// listing is a search for files on behalf of a user.
+type listing struct {
+	svc     *Service
+	caller  identity.Caller
+	request *ivoa.ExecutionRequest
+
+	datasets []*ivoa.Found // what catalogues know of the sources
+	warnings []string
+}
+
+// file is an item, and the name of the data resource that has it.
+type file struct{ item, source string }
+
+// list finds the files of an array, and writes them and their indices into the request.
+func (l *listing) list(ctx context.Context) error {
+	timing := Wanted(l.request)
+	var files []file
+	seen := map[string]bool{}
+	for _, source := range sourcesOf(timing) {
+		d, err := dataNamed(l.request, source.Data)
+		if err != nil {
+			return err
+		}
+		items, err := l.itemsOf(ctx, d, source)
+		if err != nil {
+			return err
+		}
+		if len(items) == 0 {
+			return problem.New(problem.CodeNotFound, "no file in %s matches %q", source.Data, cmp.Or(source.Match, "*"))
+		}
+		for _, item := range items {
+			if key := keyOfItem(d, item); isUpload(item) || !seen[key] { // two local files may have the same name and content
+				files, seen[key] = append(files, file{item, source.Data}), true
+			}
+		}
+	}
+	files, indices, err := ivoa.ChooseItems(files, timing.Indices)
+	if err != nil {
+		return wrong("indices", err)
+	}
+	timing.Indices, timing.ItemSources = indices, nil
+	for _, f := range files {
+		if timing.Each.Items = append(timing.Each.Items, f.item); len(timing.Sources) > 1 {
+			timing.ItemSources = append(timing.ItemSources, f.source)
+		}
+	}
+	return nil
+}
+
+func isUpload(item string) bool {
+	first, _, _ := strings.Cut(item, " ")
+	_, sent, err := ivoa.ParseSent(first)
+	return sent && err == nil
+}
+
+// keyOfItem is the same for a file that several sources have.
+func keyOfItem(d ivoa.DataResource, item string) string {
+	address, _ := addressOf(d)
+	if strings.Contains(item, "://") || address == nil {
+		return item
+	}
+	if dir, stored, _ := ivoa.ParseStored(*address); stored {
+		return below(dir, item).Location()
+	}
+	if s3, is := d.(*ivoa.S3DataResource); is {
+		return fmt.Sprintln(s3.Endpoint, s3.Bucket, *address, item)
+	}
+	return fmt.Sprintln(didOf(d).scope, *address, item)
+}
+
+// below returns the place of a path in a directory.
+func below(dir ivoa.Stored, name string) ivoa.Stored {
+	if !dir.Directory() {
+		dir.Path += "/"
+	}
+	dir.Path += name
+	return dir
+}
+
+func (l *listing) itemsOf(ctx context.Context, d ivoa.DataResource, source ivoa.ArrayInput) ([]string, error) {
+	if len(source.Items) > 0 {
+		return l.lookUp(ctx, source.Items)
+	}
+	if ref, is := referenceNamed(l.request, source.Data); is {
+		return l.inResults(ctx, ref, source.Match)
+	}
+	if simple, is := d.(*ivoa.SimpleDataResource); is && strings.HasPrefix(simple.Location, ivoa.AllSitesPrefix) {
+		return l.atAllSites(ctx, simple.Location, source.Match)
+	}
+	paths, dataset, err := l.svc.offers.Matching(ctx, l.caller, d, source.Match)
+	if dataset != nil {
+		l.datasets = append(l.datasets, dataset)
+	}
+	return paths, err
+}
+
+// match returns the locations of the matches in a directory of a store.
+func (l *listing) match(ctx context.Context, dir ivoa.Stored, pattern string) ([]string, error) {
+	found, _, err := l.svc.offers.Matching(ctx, l.caller, &ivoa.SimpleDataResource{Location: dir.Location()}, pattern)
+	for i, name := range found {
+		found[i] = below(dir, name).Location()
+	}
+	return found, err
+}
+
+// lookUp checks that the items which lie in stores exist, and ends those of directories with a slash.
+func (l *listing) lookUp(ctx context.Context, items []string) ([]string, error) {
+	if len(items) > ivoa.MaxItems {
+		return nil, wrong("sources", fmt.Errorf("a list has at most %d files", ivoa.MaxItems))
+	}
+	items = slices.Clone(items)
+	var searches []search
+	listed, exists := map[search]bool{}, map[string]bool{}
+	for _, item := range items { // one search for all files of a directory
+		if at, stored, err := ivoa.ParseStored(item); stored && err == nil && !strings.Contains(item, "#") && !listed[searchFor(at)] {
+			searches, listed[searchFor(at)] = append(searches, searchFor(at)), true
+		}
+	}
+	outcomes := l.matchAll(ctx, searches, func(err error) bool { return err != nil })
+	clear(listed)
+	for i, item := range items {
+		at, stored, err := ivoa.ParseStored(item)
+		if err != nil {
+			return nil, wrong("sources", fmt.Errorf("%.200q: %w", item, err))
+		}
+		if !stored || strings.Contains(item, "#") {
+			continue
+		}
+		if s := searchFor(at); !listed[s] {
+			entries, err := outcomes[s].found, outcomes[s].err
+			if listed[s] = true; err != nil {
+				return nil, err
+			}
+			for _, location := range entries {
+				exists[location] = true
+			}
+		}
+		if items[i] = at.Location(); !exists[items[i]] {
+			items[i] += "/"
+		}
+		if !exists[items[i]] {
+			return nil, problem.New(problem.CodeNotFound, "%s is in the list of files, and doesn't exist", item)
+		}
+	}
+	return items, nil
+}
+
+// atAllSites returns the matches in one directory of every site, sorted by their paths. It fails if a site doesn't
+// answer, or refuses the user.
+func (l *listing) atAllSites(ctx context.Context, location, pattern string) (items []string, err error) {
+	byPath := map[string][]string{}
+	sites := l.svc.offers.SitesWithStores()
+	searches := make([]search, len(sites))
+	for i, site := range sites {
+		dir, _, err := ivoa.ParseStored(strings.Replace(location, "*", string(site), 1))
+		if err != nil {
+			return nil, wrong("each", err)
+		}
+		searches[i] = search{dir, pattern}
+	}
+	outcomes := l.matchAll(ctx, searches, func(error) bool { return false })
+	for i, site := range sites {
+		found, err := outcomes[searches[i]].found, outcomes[searches[i]].err
+		switch refused, is := errors.AsType[*problem.Problem](err); {
+		case err == nil, problem.Is(err, problem.CodeNotFound):
+		case is && (refused.Code == problem.CodeUnavailable || refused.Code == problem.CodeForbidden):
+			return nil, problem.New(refused.Code, "%s; to go on without %s, repeat --each for the other sites", problem.Reason(err), site)
+		default:
+			return nil, err
+		}
+		for _, item := range found {
+			at, _, _ := ivoa.ParseStored(item)
+			byPath[at.Path] = append(byPath[at.Path], item)
+		}
+	}
+	var repeated []string
+	for _, name := range slices.Sorted(maps.Keys(byPath)) {
+		if items = append(items, byPath[name]...); len(byPath[name]) > 1 {
+			repeated = append(repeated, name)
+		}
+	}
+	if len(repeated) > 0 {
+		l.warn("several sites have %s, and each copy gets a run", firstOf(repeated))
+	}
+	return items, nil
+}
+
+// inResults returns the matches among the results of a job that has ended, or of an array's completed runs. The
+// reference becomes a place in a store, so that the items stay valid in a rerun.
+func (l *listing) inResults(ctx context.Context, ref reference, pattern string) ([]string, error) {
+	s, err := l.svc.sessions.Job(ctx, l.caller, ref.id)
+	if err != nil {
+		return nil, err
+	}
+	if isArray(s) && !namesRun(ref) {
+		items, err := l.inRuns(ctx, s, patternInRun(ref.Path, pattern))
+		if len(items) > 0 {
+			ref.data.Location = items[0]
+		}
+		return items, err
+	}
+	places, err := l.svc.placesOf(ctx, l.caller, s, ref)
+	if err != nil {
+		return nil, err
+	}
+	job, _ := ivoa.ParseSelection(places[0].Path)
+	places[0].Path = path.Join(job.Session, job.Path) + "/"
+	ref.data.Location = places[0].Location()
+	paths, _, err := l.svc.offers.Matching(ctx, l.caller, ref.data, pattern)
+	if len(paths) == 0 && (err == nil || problem.Is(err, problem.CodeNotFound)) {
+		places[0].Path = job.Session + "/"
+		if found, _ := l.match(ctx, places[0], otherSpelling(joinPattern(job.Path, cmp.Or(pattern, "*")))); len(found) > 0 {
+			return found, nil
+		}
+	}
+	return paths, err
+}
+
+// patternInRun joins a directory and a pattern for the results of one run. As in data, a leading * stands for its index.
+func patternInRun(dir, pattern string) string {
+	if dir == "" {
+		return cmp.Or(strings.TrimPrefix(pattern, "*/"), "*")
+	}
+	return joinPattern(dir, pattern)
+}
+
+func joinPattern(dir, pattern string) string {
+	if dir != "" && pattern != "" {
+		dir += "/"
+	}
+	return ivoa.QuotePattern(dir) + pattern
+}
+
+// otherSpelling adds or removes work/, where a job's results lie only if it has had uploads.
+func otherSpelling(pattern string) string {
+	if rest, found := strings.CutPrefix(pattern, "work/"); found {
+		return rest
+	}
+	return "work/" + pattern
+}
+
+// inRuns returns the matches among the results of all completed runs, in the order of their indices.
+func (l *listing) inRuns(ctx context.Context, array *ivoa.Session, pattern string) ([]string, error) {
+	runs, err := l.svc.runsOf(ctx, l.caller, array, ivoa.SessionCompleted)
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(runs, func(a, b *ivoa.Session) int { return cmp.Or(len(a.Part)-len(b.Part), cmp.Compare(a.Part, b.Part)) })
+	found, known := l.inRunsBySite(ctx, runs, pattern)
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(maxListings)
+	for i, run := range runs {
+		if known[i] {
+			continue
+		}
+		group.Go(func() (err error) {
+			found[i], err = l.inRun(ctx, run, pattern)
+			return err
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	var empty []string
+	for i, run := range runs {
+		if len(found[i]) == 0 {
+			empty = append(empty, run.Part)
+		}
+	}
+	if len(empty) > 0 {
+		l.warn("%s has no match for %q in run %s", called(array), pattern, firstOf(empty))
+	}
+	return slices.Concat(found...), nil
+}
+
+func (l *listing) inRun(ctx context.Context, run *ivoa.Session, pattern string) ([]string, error) {
+	node, err := l.svc.holderOf(ctx, run)
+	if err != nil {
+		return nil, err
+	}
+	results := ivoa.Stored{Node: node, Store: ivoa.StoreSessions, Path: run.UUID() + "/"}
+	switch found, err := l.match(ctx, results, pattern); {
+	case problem.Is(err, problem.CodeNotFound): // the run has written no file
+		return nil, nil
+	case len(found) > 0 || err != nil:
+		return found, err
+	}
+	return l.match(ctx, results, otherSpelling(pattern))
+}
+
+// findDatasets looks up the sources of an array whose files are given, as in a rerun.
+func (l *listing) findDatasets(ctx context.Context) {
+	for _, source := range sourcesOf(Wanted(l.request)) {
+		if d, err := dataNamed(l.request, source.Data); err == nil && l.svc.Catalogues.Knows(d) {
+			_, _ = l.itemsOf(ctx, d, ivoa.ArrayInput{}) // its runs meet the same error
+		}
+	}
+}
+
+func (l *listing) warn(format string, args ...any) {
+	l.warnings = append(l.warnings, fmt.Sprintf(format, args...))
+}
+
+// tell gives an array the warnings of its listing.
+func (l *listing) tell(s *store.Session) {
+	for _, warning := range l.warnings {
+		store.Tell(s, l.svc.Now(), ivoa.LevelWarn, "{reason}", "reason", warning)
+	}
+}
+
+// firstOf names the first of some things, and counts the others.
+func firstOf(names []string) string {
+	if len(names) == 1 {
+		return names[0]
+	}
+	return names[0] + " and " + strconv.Itoa(len(names)-1) + " more"
+}
+
+// ListFiles finds the files of an array whose predecessors have ended. Within Tx.Change, apply gives the array a run for each.
+func (svc *Service) ListFiles(ctx context.Context, s *store.Session, request *ivoa.ExecutionRequest) (apply func(*engine.Tx, *store.Session), err error) {
+	caller, err := svc.ownerOf(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	l := &listing{svc: svc, caller: caller, request: request}
+	if err := l.findRuns(ctx, s.Array.AfterEach); err != nil {
+		return nil, err
+	}
+	timing := Wanted(request)
+	indices, _ := ivoa.ParseIndices(timing.Indices) // findRuns wrote them
+	if err := checkInputs(request, indices); err != nil {
+		return nil, err
+	}
+	stored, err := svc.pack(caller.User, request, uploadsOfSources(timing))
+	return func(tx *engine.Tx, s *store.Session) {
+		stored.save(tx, s)
+		a := s.Array
+		a.Indices, a.Total, a.Unlisted, a.Refused = timing.Indices, indices.Count, false, 0
+		a.ItemList, s.Staging = stored.location, slices.Concat(s.Staging, stored.uploads)
+		l.tell(s)
+		s.Costs = slices.Clone(s.Costs)
+		for i := range s.Costs {
+			s.Costs[i].Value *= float64(a.Total)
+		}
+	}, err
+}

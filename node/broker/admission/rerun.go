@@ -1,0 +1,233 @@
+package admission
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/api/wire"
+	"starling/federation/identity"
+	"starling/node/broker/offers"
+	asked "starling/node/broker/request"
+	"starling/node/broker/sessions"
+	"starling/node/problem"
+	"starling/node/site"
+	"starling/node/store"
+)
+
+// A rerun is a new session, since one that has ended stays as it is. An array that repeats only the failed runs
+// of another counts that one's completed runs as its own.
+
+// Again says how a session is to be run again.
+type Again struct {
+	// Failed leaves out the runs that have completed.
+	Failed bool `json:"-"`
+	wire.Rerun
+}
+
+// Rerun submits a session again, with the request that its node has kept.
+func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identity.UUID, sub *sessions.Submission, again Again, key string) (*ivoa.Session, error) {
+	request := new(ivoa.ExecutionRequest)
+	if _, err := ivoa.Decode(ivoa.JSON, sub.Request, site.StoredLimits, request); err != nil {
+		return nil, problem.New(problem.CodeUnavailable, "the request of job %s can't be read: %v", id, err)
+	}
+	if err := again.Change.Check(); err != nil {
+		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/change", Detail: err.Error()}
+	}
+	_, isWorkflow := request.Executable.(*ivoa.Workflow)
+	switch {
+	case !store.Terminal(sub.Phase):
+		return nil, problem.New(problem.CodeConflict, "job %s is %s: wait until it has ended, or cancel it", id, sub.Phase)
+	case again.Failed && sub.Phase == ivoa.SessionCompleted && !svc.hasLostResults(ctx, caller, id):
+		return nil, problem.New(problem.CodeConflict, "job %s has completed, so nothing of it has failed; without --failed it runs again as a whole", id)
+	case isWorkflow:
+		return nil, problem.New(problem.CodeConflict, "job %s is a workflow: `starling run --resume %[1]s` goes on with it", id)
+	}
+	request.Membership, request.RerunOf = ivoa.Membership{}, cmp.Or(request.RerunOf, id.String())
+	asked.DropPastStart(request, svc.Now().Time())
+	asked.Resize(request, again.Change)
+	if timing := Wanted(request); timing != nil {
+		if timing.Retries = ""; again.Failed && timing.Indices != "" && !unlisted(timing) {
+			timing.Kind, timing.Retries = ivoa.KindRunsTiming, id.String()
+		}
+		svc.followReruns(ctx, caller, request)
+	}
+	for _, d := range slices.Clone(request.Data) { // after followReruns: a successor's changes are new
+		if job, is := ivoa.LayerOf(d); is && slices.Contains(again.Synced, job) {
+			asked.DropData(request, d)
+			whole, _, _ := strings.Cut(job, "_")
+			request.Synced = asked.AddOnce(request.Synced, whole)
+		}
+	}
+	for _, r := range again.Uploads {
+		if err := replace(request, r); err != nil {
+			return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/uploads", Detail: err.Error()}
+		}
+	}
+	svc.redirectUploads(request, sub.UploadsAt)
+	how := offers.Asking{Options: sub.Options, InheritedSites: true}
+	if len(again.Change.Sites) > 0 {
+		how.Sites, how.InheritedSites = again.Change.Sites, false
+	}
+	how.Shared = sub.Shared && caller.Proposal == sub.Proposal // never with another proposal than before
+	return svc.Direct(ctx, caller, request, nil, key, how)
+}
+
+// followReruns has a request wait for the newest rerun of a predecessor that has failed, and read that
+// one's results: the job after a failed one fails too, and both are run again.
+func (svc *Service) followReruns(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest) {
+	timing := Wanted(request)
+	live, _ := asked.Live(request)
+	for _, list := range [][]string{timing.After, timing.AfterAny, timing.AfterEach} {
+		for i, id := range list {
+			if list[i] = svc.successorOf(ctx, caller, id); len(live) > 0 && len(request.Synced) > 0 { // both have changed the directory
+				whole, _, _ := strings.Cut(list[i], "_")
+				request.Synced = asked.AddOnce(request.Synced, whole)
+			}
+		}
+	}
+	for _, d := range layersIn(request) {
+		job, _ := ivoa.LayerOf(d)
+		job = strings.TrimSuffix(job, "_{index}")
+		d.Location = strings.Replace(d.Location, job, svc.successorOf(ctx, caller, job), 1)
+	}
+	refs, _ := referencesIn(request) // Direct reports it
+	for _, ref := range refs {
+		// Only the id changes: encoding the location again would escape placeholders such as {index}.
+		ref.data.Location = strings.Replace(ref.data.Location, ref.Session, svc.successorOf(ctx, caller, ref.Session), 1)
+	}
+}
+
+// successorOf returns the caller's newest rerun of a job that has failed or whose results are lost, or else that job itself.
+func (svc *Service) successorOf(ctx context.Context, caller identity.Caller, text string) string {
+	job, _ := identity.ParseJobID(text) // no session has the zero UUID
+	s, err := svc.sessions.Job(ctx, caller, job)
+	if err != nil {
+		return text
+	}
+	if newer := svc.newestRerun(ctx, caller, s); newer != "" {
+		return newer
+	}
+	if job.Run != "" && (s.Phase != ivoa.SessionCompleted || s.ResultsGone() != "") {
+		return svc.successorOf(ctx, caller, job.Session.String()) + "_" + job.Run
+	}
+	return text
+}
+
+// newestRerun is "" unless a session needs a successor and has one.
+func (svc *Service) newestRerun(ctx context.Context, caller identity.Caller, s *ivoa.Session) string {
+	id, err := identity.ParseUUID(s.UUID()) // a run without a session has no rerun
+	if err != nil || !store.Terminal(s.Phase) || s.Phase == ivoa.SessionCompleted && !svc.hasLostResults(ctx, caller, id) {
+		return ""
+	}
+	first := cmp.Or(s.RerunOf, s.UUID())
+	filter := sessions.SessionFilter{Owner: caller.User, Name: s.Name(), Since: store.MadeAt(id).Time()}
+	for cursor, more := "", true; more; more = cursor != "" {
+		page, _ := svc.sessions.Sessions(ctx, caller, filter, cursor, 0) // without a list, the failed one is refused
+		for _, newer := range page.Sessions {
+			if newer.RerunOf == first && store.Accepted(&store.Session{Phase: newer.Phase}) {
+				return newer.UUID()
+			}
+		}
+		cursor = page.Cursor
+	}
+	return ""
+}
+
+// replace puts a new upload in the place of an old one.
+func replace(request *ivoa.ExecutionRequest, r wire.Replacement) error {
+	for _, location := range slices.Concat(r.From, r.To) {
+		if _, sent, err := ivoa.ParseSent(location); !sent || err != nil || strings.Contains(location, " ") {
+			return fmt.Errorf("%.200q is not the location of an upload", location)
+		}
+	}
+	if len(r.From) == 0 || len(r.To) == 0 {
+		return errors.New("a replacement needs locations in from and in to")
+	}
+	found := false
+	if timing := Wanted(request); r.Run != nil && timing != nil {
+		indices, _ := ivoa.ParseIndices(timing.Indices)
+		replaceItem := func(items []string, n int) {
+			if n >= 0 && n < len(items) && items[n] == strings.Join(r.From, " ") {
+				items[n], found = strings.Join(r.To, " "), true
+			}
+		}
+		for _, in := range timing.AllInputs() {
+			replaceItem(in.Items, indices.Position(*r.Run))
+		}
+		if len(timing.Sources) > 0 { // uploads come first
+			replaceItem(timing.Sources[0].Items, *r.Run-1)
+		}
+	} else {
+		for i, from := range r.From {
+			at := slices.IndexFunc(request.Data, func(d ivoa.DataResource) bool {
+				simple, is := d.(*ivoa.SimpleDataResource)
+				return is && simple.Location == from
+			})
+			if found = at >= 0; !found {
+				break
+			}
+			var to []string // the last old part takes all new ones, once the others are gone
+			if i == len(r.From)-1 {
+				to = r.To
+			}
+			asked.Relocate(request, request.Data[at].(*ivoa.SimpleDataResource), to)
+		}
+	}
+	if !found {
+		return fmt.Errorf("the job has no upload %.200q", r.From[0])
+	}
+	return nil
+}
+
+// keepCompleted leaves out the runs that have completed in the array that a timing retries, unless their results are lost.
+func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, timing *ivoa.ArrayTiming, indices ivoa.Indices, a *store.Array) error {
+	id, err := identity.ParseUUID(timing.Retries)
+	if err != nil {
+		return wrong("retries", err)
+	}
+	earlier, err := svc.sessions.Anywhere(ctx, caller, id)
+	if err != nil {
+		return err
+	}
+	if owner := earlier.Row().User; owner != "" {
+		return wrong("retries", errors.New("only its owner, "+owner+", can run "+called(earlier)+" again"))
+	}
+	if earlier.Array == nil || earlier.Array.Runs != int64(indices.Count) || !store.Terminal(earlier.Phase) {
+		return wrong("retries", errors.New(called(earlier)+" is not an array of these runs that has ended"))
+	}
+	runs, err := svc.runsOf(ctx, caller, earlier, ivoa.SessionCompleted)
+	if err != nil {
+		return err
+	}
+	completed := map[string]bool{}
+	a.Replaced = earlier.Array.Replaced
+	for _, run := range runs {
+		if at := ivoa.RunsAt(run.PartOf, run.Row().Site); run.ResultsGone() != "" && !slices.Contains(a.Replaced, at) {
+			a.Replaced = append(a.Replaced, at)
+		}
+	}
+	for _, run := range runs {
+		if slices.Contains(a.Replaced, ivoa.RunsAt(run.PartOf, run.Row().Site)) {
+			continue
+		}
+		completed[run.Part] = true
+		if of, err := identity.ParseUUID(run.PartOf); err == nil && !slices.Contains(a.Earlier, of) {
+			a.Earlier = append(a.Earlier, of)
+		}
+	}
+	left := indices.Without(func(index int) bool { return completed[strconv.Itoa(index)] })
+	switch {
+	case left.Count == 0:
+		return problem.New(problem.CodeConflict, "all runs of %s have completed", called(earlier))
+	case len(a.Earlier) > ivoa.MaxEarlier:
+		return problem.New(problem.CodeConflict, "the completed runs of %s come from more than %d tries: run it again as a whole", called(earlier), ivoa.MaxEarlier)
+	}
+	a.Indices, a.Total, a.Kept = left.String(), left.Count, indices.Count-left.Count
+	return nil
+}

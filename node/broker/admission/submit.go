@@ -1,0 +1,373 @@
+package admission
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+
+	"starling/api/feature"
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/audit"
+	"starling/node/broker/documents"
+	"starling/node/broker/offers"
+	asked "starling/node/broker/request"
+	"starling/node/broker/sessions"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/site"
+	"starling/node/store"
+)
+
+// Bounds of what a user may ask for.
+const (
+	mostAfter  = 200  // sessions for which one waits: processMeerKAT names 110, and all must fit into accounting.MaxStateBytes
+	mostArrays = 1000 // that one user has at a time
+)
+
+// The limits of earlier releases. They hold until an upgrade is finalised, since such a node may get the array.
+const (
+	FormerMaxActive = 256
+	formerMaxRuns   = 100_000
+	formerMaxItems  = 10_000
+)
+
+// Wanted is the array that a request asks for; nil: it asks for one execution, or a series.
+func Wanted(request *ivoa.ExecutionRequest) *ivoa.ArrayTiming {
+	if request.Schedule == nil {
+		return nil
+	}
+	timing, _ := request.Schedule.Timing.(*ivoa.ArrayTiming)
+	return timing
+}
+
+// Direct accepts a request in one step: as an array if it asks for one, as a deferred job if it waits for others or
+// for their results, and otherwise as a plain session.
+func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
+	if request.Schedule == nil || request.Schedule.Timing == nil {
+		wait, err := svc.mustWait(ctx, caller, request)
+		if err != nil {
+			return nil, err
+		}
+		if wait {
+			request.Schedule = cmp.Or(request.Schedule, new(ivoa.RequestSchedule))
+			request.Schedule.Timing = &ivoa.ArrayTiming{TimingKind: ivoa.TimingKind{Kind: ivoa.KindRunsTiming}}
+		}
+	}
+	if Wanted(request) != nil {
+		return svc.sessions.Once(ctx, caller, key, func() (*ivoa.Session, error) { return svc.accepted(ctx, caller, request, notices, key, how) })
+	}
+	if err := svc.Resolve(ctx, caller, request); err != nil {
+		return nil, err
+	}
+	return svc.sessions.Direct(ctx, caller, request, notices, key, how)
+}
+
+// accepted accepts an array if its first run could be had now, which tells what each costs. That
+// run's offers are given back: the runs are asked for one by one, the first at once.
+func (svc *Service) accepted(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
+	d, err := svc.newArray(ctx, caller, request, how)
+	if err != nil {
+		return nil, err
+	}
+	s := d.session
+	if err := svc.offers.NotifyOfArray(caller, request, s); err != nil {
+		return nil, err
+	}
+	notices = append(notices, svc.offers.Install(ctx, caller, request)...) // the same for all runs
+	encoded, err := ivoa.Encode(ivoa.JSON, request)                        // with its items
+	if err != nil {
+		return nil, err
+	}
+	s.Reads = store.ReadsIn(string(encoded))
+	stored, err := svc.pack(caller.User, request, s.Staging)
+	if err == nil && isOnlyHeld(s) {
+		stored.request, err = withoutTiming(request)
+	}
+	if err != nil {
+		return nil, err
+	}
+	s.Array.ItemList, s.Staging = stored.location, stored.uploads
+	first, err := svc.trial(ctx, caller, request, d)
+	if err != nil {
+		return nil, err
+	}
+	first.RerunOf = request.RerunOf // so that it is checked
+	if svc.mayDefer(s.Array) {      // the site that runs it notifies
+		first.Notify = request.Notify
+	}
+	how.AtOnce, how.Trial = true, true
+	q, err := svc.offers.Inquire(ctx, caller, first, notices, how)
+	if err != nil {
+		return nil, err
+	}
+	s.StoreAccess.Grants = q.GrantsForRuns(ctx, caller, s.ID, request, Wanted(request))
+	if request.Executable != nil {
+		s.Name = request.Executable.Base().Name()
+	}
+	for range documents.Walk(&request.Components) {
+		s.Components = append(s.Components, svc.Mint.New(s.Created))
+	}
+	var origin []byte
+	if s.Custody.Kept = svc.KeepsSessions(); s.Custody.Kept {
+		origin, s.Custody.Fixed = svc.EncodeOrigin(store.Origin{
+			Request: stored.request, Subject: s.Array.For, Options: how.Options, Email: asked.EmailFor(request.Notify, caller.Subject.Email),
+			Grants: s.StoreAccess.Grants,
+		})
+		if stored.uncopied != nil {
+			s.Custody.Fixed = stored.uncopied.Error()
+		}
+		if s.Array.Unlisted { // another node might number them differently
+			s.Custody.Fixed = "its files are listed when it starts, and only " + string(svc.Name) + " has that list"
+		}
+	}
+	tokens, err := svc.acquire(ctx, caller, s, request, q, d.datasets)
+	if err != nil {
+		return nil, err
+	}
+	peerTokens := svc.AcquirePeerTokens(ctx, caller, s.ID, nil)
+	if err := svc.checkLookUps(ctx, caller, request, s.Array, peerTokens); err != nil {
+		return nil, err
+	}
+	svc.askOthers(ctx, caller, q, peerTokens)
+	s.Messages = slices.Concat(s.Messages, peerTokens.Warning(svc.Now().Time(), svc.Name, s.Sites), svc.NoTakeover(svc.Now().Time()))
+	return svc.submit(ctx, caller, q, s, stored, key, origin, tokens, peerTokens)
+}
+
+// trial returns the request of an array's first run, without the data that don't exist yet.
+func (svc *Service) trial(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, d draft) (*ivoa.ExecutionRequest, error) {
+	first, a, index := ivoa.Clone(request), d.session.Array, ""
+	if indices, err := ivoa.ParseOwnIndices(a.Indices); err == nil {
+		index = strconv.Itoa(indices.At(0))
+	}
+	if timing := Wanted(first); a.Unlisted { // any name will do: that file is dropped
+		index, timing.Indices, timing.Each.Items = "1", "1", []string{d.session.ID.String()}
+	}
+	if err := RunOf(first, d.session.ID, index); err != nil {
+		return nil, err
+	}
+	if a.Unlisted {
+		if own, err := dataOf(first, Wanted(request).Each); err == nil {
+			asked.DropData(first, own)
+		}
+	}
+	for _, array := range a.AfterEach {
+		d.unfinished = append(d.unfinished, identity.JobID{Session: array}, identity.JobID{Session: array, Run: index})
+	}
+	svc.dropUnwritten(ctx, caller, first, d.unfinished)
+	return first, svc.Resolve(ctx, caller, first, a.AfterAny...)
+}
+
+// submit makes offers for the first run, and stores the array in the decision that makes them.
+func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offers.Inquiry, s *store.Session, stored packed, key string, origin, tokens []byte, peerTokens site.PeerTokens) (*ivoa.Session, error) {
+	var refusal error
+	tried, _, err := svc.offers.Answer(ctx, caller, q, func(tx *engine.Tx, tried *store.OfferSet, sessions []*store.Session) {
+		if !tried.Yes() {
+			return
+		}
+		if isOnlyHeld(s) && !canReach(s, sessions, tried) {
+			refusal = errCannotHold()
+			svc.offers.RejectAll(tx, caller, tried)
+			return
+		}
+		if fill(tx, s, q); svc.mayDefer(s.Array) && canReach(s, sessions, tried) {
+			svc.deferJob(tx, s, q, tried)
+		} else {
+			priceRuns(tx, s, q, tried)
+		}
+		s.OfferSet, s.AcceptKey = svc.Mint.New(s.Created), key
+		stored.save(tx, s)
+		tx.Add(s)
+		peerTokens.Save(tx)
+		if tokens != nil {
+			tx.Store(func(disk *store.Tx) error { return disk.PutCredentials(s.ID, tokens) })
+		}
+		if s.Custody.Kept {
+			svc.Keep(tx, s, origin)
+		}
+		svc.sessions.Remember(tx, caller, key, s.ID)
+		tx.Record(svc.audit.Allowed(audit.Event{Caller: caller, Action: audit.ActionDirect, Object: audit.Object("session", s.ID), Rule: audit.RuleOwner}))
+		svc.offers.RejectAll(tx, caller, tried)
+	})
+	if err := cmp.Or(err, refusal); err != nil {
+		return nil, err
+	}
+	svc.Counts.Asked(tried.Yes())
+	if !tried.Yes() {
+		return nil, sessions.SaysNo(tried, q.Request)
+	}
+	request, err := site.DecodeRequest(&store.OfferSet{ID: s.OfferSet, Request: stored.request})
+	if err != nil {
+		return nil, err
+	}
+	return documents.ViewSession(s, request), nil
+}
+
+// fill accepts a draft, and says whose it is and what one run takes.
+func fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry) {
+	now, d := tx.Now(), q.Demand
+	s.Owners, s.Groups, s.Kind, s.Created, s.Modified = q.Owners, q.Groups, q.Kind, now, now
+	s.Staging = slices.Concat(q.Staging, s.Staging) // so that files which the user has sent are kept until the last run
+	s.Plan = store.Plan{
+		Resources: d.Min, Start: now, Latest: now, End: now.Add(d.Total()),
+		Preparing: d.Preparing, Duration: d.Duration, Releasing: d.Releasing,
+	}
+	store.Note(s, store.Step{At: now, Phase: ivoa.SessionAccepted})
+	store.Fire(s, store.EventAdmit, now)
+	if s.Held {
+		store.Tell(s, now, ivoa.LevelInfo, "held by {user} at submission", "user", s.Array.For.User)
+	}
+}
+
+// priceRuns says what the runs of an array cost.
+func priceRuns(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tried *store.OfferSet) {
+	template, pairs := "{runs} runs, each charged separately", []string{"runs", strconv.Itoa(s.Array.Total)}
+	costs := ": about {price} {unit} for one, {total} {unit} for all"
+	switch a := s.Array; {
+	case a.Unlisted:
+		template, pairs, costs = "a run for each file, once the jobs before it have ended", nil, ": about {price} {unit} for one"
+	case a.Kept > 0:
+		template, pairs = "{runs} of {all} runs again; the others have completed", append(pairs, "all", strconv.Itoa(a.Total+a.Kept))
+	case a.Total == 1:
+		template, pairs, costs = "one run, submitted when it can start", nil, ": about {price} {unit} at today's prices"
+	}
+	for _, c := range q.CostsOfBest(tx, tried) {
+		all := c.Value * float64(s.Array.Total)
+		if c.Type == ivoa.CostMonetary {
+			template += costs
+			pairs = append(pairs, "price", roughly(c.Value), "total", roughly(all), "unit", c.Unit)
+		}
+		c.Value = all
+		s.Costs = append(s.Costs, c)
+	}
+	s.Messages = slices.Insert(s.Messages, 0, ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessageRepeats, template, pairs...))
+}
+
+// roughly writes a price with three significant digits, and no exponent.
+func roughly(price float64) string {
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(price, 'g', 3, 64), 64)
+	return strconv.FormatFloat(rounded, 'f', -1, 64)
+}
+
+// draft is an array that hasn't been accepted yet.
+type draft struct {
+	session    *store.Session
+	unfinished []identity.JobID // of the sessions that it waits for
+	datasets   []*ivoa.Found    // over whose files it runs
+}
+
+// newArray reads what the timing of a request asks for. It writes the files that it finds into the timing.
+func (svc *Service) newArray(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, how offers.Asking) (d draft, err error) {
+	now, timing := svc.Now(), Wanted(request)
+	a := &store.Array{Deferred: store.Deferred{For: store.SubjectOf(caller), ByOperator: caller.Has(identity.RoleOperator)}, Total: 1}
+	d.session = &store.Session{
+		ID: svc.Mint.New(now), Created: now, Asked: caller.Trace, Accepted: caller.Trace, Span: caller.Span, Array: a,
+		Options: how.Options, RerunOf: request.RerunOf,
+	}
+	if a.MaxFailures = int(timing.MaxFailures); a.MaxFailures < 0 {
+		return d, wrong("maxFailures", errors.New("want a number of runs, or 0 for no limit"))
+	}
+	if err := svc.takeHold(timing, d.session); err != nil {
+		return d, err
+	}
+	if err := svc.readItemList(caller, timing); err != nil {
+		return d, err
+	}
+	if err := readSources(request); err != nil {
+		return d, err
+	}
+	if err := svc.readFollowed(ctx, caller, request, a); err != nil {
+		return d, err
+	}
+	if timing.NeedsPipelineKind() {
+		if err := svc.Require(feature.ArrayRules, "--max-failures, following an array run by run, or --each with **, a list or several places,"); err != nil {
+			return d, err
+		}
+	}
+	if d.unfinished, err = svc.readAfter(ctx, caller, request, a); err != nil {
+		return d, err
+	}
+	if refs, _ := referencesIn(request); len(refs)+len(timing.AllInputs()) > 0 || timing.Kind == ivoa.KindRunsTiming {
+		if err := svc.Require(feature.RunInputs, "giving runs inputs of their own, --after-any and rerun --failed"); err != nil { // a former program would ignore them
+			return d, err
+		}
+	}
+	l := &listing{svc: svc, caller: caller, request: request}
+	if a.Unlisted = unlisted(timing) && !timing.Inherited && len(d.unfinished) > 0; !a.Unlisted {
+		err = l.findRuns(ctx, a.AfterEach)
+		a.Unlisted = errors.Is(err, errUnlisted)
+	}
+	if a.Unlisted {
+		return d, cmp.Or(listLater(timing, d.session), svc.mayHaveMore(caller))
+	}
+	d.datasets = l.datasets
+	l.tell(d.session)
+	if err == nil && timing.Indices == "" && (len(a.After) == 0 && !d.session.Held || len(timing.Inputs) > 0 || timing.Retries != "") {
+		err = wrong("indices", errors.New("say which runs there are, or after which jobs this begins"))
+	}
+	if err == nil && timing.Indices != "" {
+		err = svc.readRuns(ctx, caller, request, d.session)
+	}
+	return d, cmp.Or(err, svc.mayHaveMore(caller))
+}
+
+// listLater prepares an array whose runs are known only when other jobs have ended.
+func listLater(timing *ivoa.ArrayTiming, s *store.Session) error {
+	if timing.Each == nil {
+		timing.Each, timing.Inherited = new(ivoa.ArrayInput), true
+	}
+	if !unlisted(timing) || len(timing.Inputs) > 0 || timing.Retries != "" {
+		return wrong("each", errors.New("files that are listed after other jobs have ended can't be combined with inputs or retries"))
+	}
+	s.Staging = uploadsOfSources(timing)
+	return nil
+}
+
+// readRuns notes which runs an array has to make, and the uploads that they need.
+func (svc *Service) readRuns(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, s *store.Session) error {
+	timing := Wanted(request)
+	indices, err := ivoa.ParseIndices(timing.Indices)
+	if err != nil {
+		return wrong("indices", err)
+	}
+	if err := cmp.Or(svc.checkSize(s, indices), checkInputs(request, indices)); err != nil {
+		return err
+	}
+	s.Array.Indices, s.Array.Total = timing.Indices, indices.Count
+	if timing.Retries != "" {
+		if err := svc.keepCompleted(ctx, caller, timing, indices, s.Array); err != nil {
+			return err
+		}
+	}
+	s.Staging, err = svc.uploadsOf(caller, timing, s.Array)
+	return err
+}
+
+// mayHaveMore bounds how many arrays and deferred jobs a user has.
+func (svc *Service) mayHaveMore(caller identity.Caller) (err error) {
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		n := 0
+		for _, s := range tx.Resident() {
+			if store.DeferredOf(s) != nil && string(s.Owners.User.ID) == caller.User {
+				n++
+			}
+		}
+		if n >= mostArrays {
+			err = problem.New(problem.CodeConflict, "you have %d unfinished arrays or jobs that wait for others, which is this site's limit for one user", n)
+		}
+	})
+	return err
+}
+
+// checkSize refuses an array that is too large before an upgrade is finalised, and warns one that is too wide.
+func (svc *Service) checkSize(s *store.Session, indices ivoa.Indices) error {
+	if indices.Count > formerMaxRuns {
+		return svc.Require(feature.LargeArrays, "an array of this size")
+	}
+	if !svc.Enabled(feature.PendingRuns) && min(indices.Count, cmp.Or(indices.AtOnce, indices.Count)) > FormerMaxActive {
+		store.Tell(s, svc.Now(), ivoa.LevelWarn, "at most {runs} runs start at a time until an operator finalises the federation's upgrade", "runs", strconv.Itoa(FormerMaxActive))
+	}
+	return nil
+}
