@@ -132,6 +132,34 @@ func TestDataMayTakeLongerThanWasBookedWhileTheyMove(t *testing.T) {
 	})
 }
 
+func TestPullingAnImageCostsNoWalltime(t *testing.T) {
+	pulling := despatch.Update{Type: despatch.LogLine, Action: "run", Message: "pulling wsclean:3"}
+	pull := func(t *testing.T) (*world, *despatch.Despatch) {
+		w := onlyLent(t)
+		e := w.lend()
+		w.accepted(alice, request(1, lasting("PT2M")))
+		d := w.pollFor(e)
+		require.NotNil(t, d)
+		w.tells(d, pulling)
+		return w, d
+	}
+	inTime(t, func(t *testing.T) {
+		w, d := pull(t)
+		require.GreaterOrEqual(t, w.idles(d, 5*time.Minute), 5*time.Minute)
+		w.tells(d, despatch.Update{Type: despatch.ActionStarted, Action: "run"})
+		w.tells(d, despatch.Update{Type: despatch.LogLine, Action: "run", Message: "it runs"})
+		ran := w.idles(d, time.Hour)
+		assert.GreaterOrEqual(t, ran, 2*time.Minute)
+		assert.Less(t, ran, 3*time.Minute)
+	})
+	inTime(t, func(t *testing.T) {
+		w, d := pull(t)
+		for began := time.Now(); w.tells(d, pulling).Stop == nil; time.Sleep(20 * time.Second) {
+			require.Less(t, time.Since(began), 65*time.Minute, "a pull that never ends is stopped")
+		}
+	})
+}
+
 func TestPromise1AJobThatABatchSystemStartsLateDisplacesTheNext(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := onlyLent(t)

@@ -6,6 +6,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/broker/booking"
+	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
@@ -175,7 +176,7 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 			a.watchSlot(tx, tx.Session(s.ID))
 			return
 		}
-		if a.awaitData(tx, s) {
+		if a.awaitStart(tx, s) {
 			a.watchSlot(tx, tx.Session(s.ID))
 			return
 		}
@@ -262,11 +263,26 @@ func (a *Attempt) keepBooked(tx *engine.Tx) {
 	})
 }
 
-// awaitData extends the booking of a session whose data are still arriving when its time is up, unless
+// maxSetUp is how long an executor may take to pull a program's image and start it. Without a bound, one that never
+// reports a start would have no time limit.
+const maxSetUp = scheduling.Hour
+
+// noteSetUp notes when an executor begins to set a program up. A sequence has no program.
+func (a *Attempt) noteSetUp(s *store.Session, u despatch.Update, now scheduling.Instant) {
+	if a.setUp != 0 || s.Attempt.Running != 0 || s.Kind == ivoa.KindSequence || u.Type != despatch.LogLine && u.Progress == nil {
+		return
+	}
+	if main, _ := request.IsMain(s, u.Action); main {
+		a.setUp = now
+	}
+}
+
+// awaitStart extends the booking of a session whose data or image are still arriving when its time is up, unless
 // somebody else has booked that time.
-func (a *Attempt) awaitData(tx *engine.Tx, s *store.Session) bool {
+func (a *Attempt) awaitStart(tx *engine.Tx, s *store.Session) bool {
 	now := tx.Now()
-	if s.Phase != ivoa.SessionPreparing || a.Stop != nil || a.Overrun || now.Sub(a.heardOf) > maxSilence {
+	settingUp := s.Attempt.Running == 0 && a.setUp != 0 && now.Sub(a.setUp) < maxSetUp
+	if s.Phase != ivoa.SessionPreparing && !settingUp || a.Stop != nil || a.Overrun || now.Sub(a.heardOf) > maxSilence {
 		return false
 	}
 	end := now.Add(max(s.Plan.Duration, leastDelay)).Add(s.Plan.Releasing)

@@ -39,6 +39,9 @@ func (j *job) run(ctx context.Context, id string, r *despatch.Run) (*despatch.Co
 	}
 	j.name = j.nameOf(j.Attempt, id)
 	w := &watch{job: j, id: id, executable: e}
+	if j.State.Started(id) { // an earlier life may have ended before it said so
+		j.Report.Started(id)
+	}
 	var known ending
 	if j.State.Started(id) && j.Dir.Read(endedFile, &known) == nil { // an earlier life has come so far
 		w.disconnect()
@@ -134,7 +137,7 @@ func (j *job) launch(ctx context.Context, id string, e *container.Executable) (s
 		}
 	}
 	defer j.engine.launches.Release(1)
-	j.Report.Started(id)
+	defer j.starting(id)()
 	j.Dir.NoteImage(append([]string{image.digest()}, image.RepoDigests...)...)
 	j.Access = j.access(image)
 	if err := j.Begin(id, endedFile, fedFile); err != nil {
@@ -160,6 +163,25 @@ func (j *job) launch(ctx context.Context, id string, e *container.Executable) (s
 			return time.Now(), j.unstarted(ctx, err), nil
 		}
 		j.remove(ctx)
+	}
+}
+
+// slowStart is how long the engine may take to start a container before the node is told, which then keeps the job's time.
+const slowStart = 500 * time.Millisecond
+
+// starting returns a function that reports the start of a run, from which the node counts its time. It is reported after a
+// failure too, since the program may have run.
+func (j *job) starting(id string) (started func()) {
+	told := make(chan struct{})
+	slow := time.AfterFunc(slowStart, func() {
+		j.Report.Log(id, "the Docker engine is starting the container")
+		close(told)
+	})
+	return func() {
+		if !slow.Stop() {
+			<-told
+		}
+		j.Report.Started(id)
 	}
 }
 

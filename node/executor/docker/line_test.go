@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/moby/moby/client"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -106,6 +107,53 @@ func TestContainersWaitTheirTurnAtASlowEngineAndCanBeCancelledMeanwhile(t *testi
 		r.wait.Wait()
 		assert.Equal(t, despatch.Completed, r.done.Outcome, "%+v", r.done.Failure)
 	}
+}
+
+// The node counts a job's time from the report of its start.
+func TestASlowEngineCostsNoWalltime(t *testing.T) {
+	t.Parallel()
+	slow := make(chan struct{})
+	_, by := lineTo(t, func(_ http.ResponseWriter, r *http.Request) bool {
+		if strings.HasSuffix(r.URL.Path, "/start") {
+			<-slow
+		}
+		return true
+	})
+	b := newBackend(t, t.TempDir(), by)
+	answer := sync.OnceFunc(func() { close(slow) })
+	defer answer()
+	r := background(t, b, does())
+	started := func(u despatch.Update) bool { return u.Type == despatch.ActionStarted && u.Action == theRun }
+	first := r.hears(t, func(u despatch.Update) bool { return u.Action == theRun })
+	require.Equal(t, despatch.LogLine, first.Type)
+	answer()
+	r.hears(t, started)
+	r.wait.Wait()
+	assert.Equal(t, despatch.Completed, r.done.Outcome, "%+v", r.done.Failure)
+}
+
+func TestAProgramThatEndedInTimeCompletesThoughTheEngineSaysSoLate(t *testing.T) {
+	t.Parallel()
+	stopped := make(chan struct{})
+	stop := sync.OnceFunc(func() { close(stopped) })
+	_, by := lineTo(t, func(_ http.ResponseWriter, r *http.Request) bool {
+		switch {
+		case strings.HasSuffix(r.URL.Path, "/wait"):
+			<-stopped
+		case strings.HasSuffix(r.URL.Path, "/kill"):
+			stop()
+		}
+		return true
+	})
+	b := newBackend(t, t.TempDir(), by)
+	defer stop()
+	r := background(t, b, does())
+	require.Eventually(t, func() bool {
+		exited, err := theLab.ContainerList(t.Context(), client.ContainerListOptions{All: true, Filters: b.own().Add("status", "exited")})
+		return err == nil && len(exited.Items) == 1
+	}, patience, poll)
+	r.end(&executor.StopError{Stop: despatch.Stop{Reason: despatch.StopWalltime}})
+	assert.Equal(t, despatch.Completed, r.done.Outcome, "%+v", r.done.Failure)
 }
 
 func TestWhatIsPrintedIsFollowedAgainWhenThatBrokeOff(t *testing.T) {

@@ -36,6 +36,15 @@ type reasons struct {
 	stopped  error // the cause of the work's context
 	full     error // it takes too much storage
 	walltime time.Duration
+	since    time.Time // when the first of them came up
+}
+
+// timeIsUp reports whether the container was only stopped for its time limit.
+func (r reasons) timeIsUp() bool {
+	if stop := new(executor.StopError); errors.As(r.stopped, &stop) && stop.Reason == despatch.StopWalltime {
+		return r.full == nil
+	}
+	return r.full == nil && r.stopped == nil && r.walltime > 0
 }
 
 // outcome judges how a container ended.
@@ -43,6 +52,9 @@ func (j *job) outcome(ctx context.Context, s *container.State, why reasons) *end
 	end := &ending{Ended: &work.Ended{Start: instant(s.StartedAt), End: instant(s.FinishedAt)}}
 	if end.Ended.End.Before(end.Ended.Start) { // the engine notes a quick end before the start
 		end.Ended.Start = end.Ended.End
+	}
+	if why.timeIsUp() && end.Ended.End.Before(why.since) { // it had ended, and a busy engine hadn't said so yet
+		why = reasons{}
 	}
 	switch {
 	case why.full != nil:

@@ -67,6 +67,7 @@ func (w *watch) wait(ctx context.Context) (*containertypes.State, error) {
 	told := make(chan struct{}, 1)
 	stop := func() {
 		if late == nil {
+			w.why.since = time.Now()
 			grace = executor.Grace(w.why.stopped, executor.GraceOf(w.Despatch, w.Grace))
 			if w.why.full != nil {
 				grace = min(grace, work.FullGrace)
