@@ -63,23 +63,38 @@ func (l *Load) Occupy(ctx context.Context, site string, count int) (sessions []s
 
 // AwaitAttempts waits until each of some sessions has an attempt in a site's history, in one of the phases if any are given.
 func (l *Load) AwaitAttempts(ctx context.Context, site string, sessions []string, phases ...string) error {
-	type attempt struct{ Phase string }
+	type attempt struct {
+		Node, Phase string
+		Failure     any
+	}
 	for _, id := range sessions {
+		var attempts []attempt
 		for found := false; !found; {
 			l.do(ctx, request{
 				kind: Look, who: Operator, method: "GET", path: "/history?session=" + id, sites: []int{l.number(site)},
 				read: func(_ *Op, body []byte) {
-					found = slices.ContainsFunc(decode[struct{ History []attempt }](body).History, func(a attempt) bool {
+					attempts = decode[struct{ History []attempt }](body).History
+					found = slices.ContainsFunc(attempts, func(a attempt) bool {
 						return len(phases) == 0 || slices.Contains(phases, a.Phase)
 					})
 				},
 			})
 			if !found && !backoff.Sleep(ctx, 250*time.Millisecond) {
-				return fmt.Errorf("%s knows no attempt %v of session %s: %w", site, phases, id, context.Cause(ctx))
+				return fmt.Errorf("%s knows no attempt %v of session %s, only %+v; %s: %w", site, phases, id, attempts, l.describe(site, id), context.Cause(ctx))
 			}
 		}
 	}
 	return nil
+}
+
+// describe tells what a site says of a session, for the message of a failure.
+func (l *Load) describe(site, id string) string {
+	_, body, err := l.send(l.working, l.number(site), request{who: Operator, method: "GET", path: "/sessions/" + id})
+	if err != nil {
+		return "it can't be read: " + err.Error()
+	}
+	s := decode[session](body)
+	return fmt.Sprintf("it is %s, and says %+v", s.Phase, s.Meta.Messages)
 }
 
 // cancelAgain repeats the last cancels of a lost site, which may have died with it before they reached the log. It also

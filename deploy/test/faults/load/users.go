@@ -18,7 +18,7 @@ type (
 		Meta    struct {
 			UUID     string
 			Created  time.Time
-			Messages []struct{ Kind string }
+			Messages []struct{ Kind, Message string }
 		}
 	}
 	offerSet struct {
