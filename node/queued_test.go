@@ -134,9 +134,9 @@ func TestDataMayTakeLongerThanWasBookedWhileTheyMove(t *testing.T) {
 
 func TestPullingAnImageCostsNoWalltime(t *testing.T) {
 	pulling := despatch.Update{Type: despatch.LogLine, Action: "run", Message: "pulling wsclean:3"}
-	pull := func(t *testing.T) (*world, *despatch.Despatch) {
+	pull := func(t *testing.T, protocol int) (*world, *despatch.Despatch) {
 		w := onlyLent(t)
-		e := w.lend()
+		e := w.lend(func(r *despatch.Registration) { r.Protocol = protocol })
 		w.accepted(alice, request(1, lasting("PT2M")))
 		d := w.pollFor(e)
 		require.NotNil(t, d)
@@ -144,7 +144,7 @@ func TestPullingAnImageCostsNoWalltime(t *testing.T) {
 		return w, d
 	}
 	inTime(t, func(t *testing.T) {
-		w, d := pull(t)
+		w, d := pull(t, despatch.Protocol)
 		require.GreaterOrEqual(t, w.idles(d, 5*time.Minute), 5*time.Minute)
 		w.tells(d, despatch.Update{Type: despatch.ActionStarted, Action: "run"})
 		w.tells(d, despatch.Update{Type: despatch.LogLine, Action: "run", Message: "it runs"})
@@ -153,10 +153,30 @@ func TestPullingAnImageCostsNoWalltime(t *testing.T) {
 		assert.Less(t, ran, 3*time.Minute)
 	})
 	inTime(t, func(t *testing.T) {
-		w, d := pull(t)
+		w, d := pull(t, 0)
+		assert.Less(t, w.idles(d, time.Hour), 3*time.Minute, "a plain executor may never report a start")
+	})
+	inTime(t, func(t *testing.T) {
+		w, d := pull(t, despatch.Protocol)
 		for began := time.Now(); w.tells(d, pulling).Stop == nil; time.Sleep(20 * time.Second) {
 			require.Less(t, time.Since(began), 65*time.Minute, "a pull that never ends is stopped")
 		}
+	})
+}
+
+func TestAShortJobThatIsSetUpSlowlyNeedsOnlyItsOwnTimeBeforeTheNextBooking(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := onlyLent(t)
+		e := w.lend(func(r *despatch.Registration) { r.Protocol = despatch.Protocol })
+		w.accepted(alice, request(4, lasting("PT5S")))
+		w.accepted(bob, request(4, func(r *ivoa.ExecutionRequest) {
+			r.Schedule.Requested.Start = ivoa.FormatInstant(time.Now().Add(50 * time.Second))
+		}))
+		d := w.pollFor(e)
+		require.NotNil(t, d)
+		w.tells(d, despatch.Update{Type: despatch.LogLine, Action: "run", Message: "pulling wsclean:3"})
+		time.Sleep(8 * time.Second)
+		assert.Nil(t, w.tells(d, despatch.Update{Type: despatch.ActionStarted, Action: "run"}).Stop)
 	})
 }
 

@@ -36,7 +36,7 @@ func causeOf(f *despatch.Failure) string {
 	return "jobs can't be started"
 }
 
-// neverRan reports whether an attempt without an exit status failed before its program started. Back ends report the start
+// neverRan reports whether an attempt without an exit status failed before its program started. Most back ends report the start
 // first and then set the program up, so a failure right after that report counts, too.
 func neverRan(s *store.Session, f *despatch.Failure, now scheduling.Instant) bool {
 	if s.Attempt.FailedMember() != nil {

@@ -267,12 +267,13 @@ func (a *Attempt) keepBooked(tx *engine.Tx) {
 // reports a start would have no time limit.
 const maxSetUp = scheduling.Hour
 
-// noteSetUp notes when an executor begins to set a program up. A sequence has no program.
+// noteSetUp notes when an executor begins to set a program up. A sequence has no program, and a plain executor may never
+// report a start.
 func (a *Attempt) noteSetUp(s *store.Session, u despatch.Update, now scheduling.Instant) {
-	if a.setUp != 0 || s.Attempt.Running != 0 || s.Kind == ivoa.KindSequence || u.Type != despatch.LogLine && u.Progress == nil {
+	if a.setUp != 0 || s.Attempt.Running != 0 || s.Kind == ivoa.KindSequence || !lengthens(s) {
 		return
 	}
-	if main, _ := request.IsMain(s, u.Action); main {
+	if main, _ := request.IsMain(s, u.Action); main && (u.Type == despatch.LogLine || u.Progress != nil) {
 		a.setUp = now
 	}
 }
@@ -285,12 +286,13 @@ func (a *Attempt) awaitStart(tx *engine.Tx, s *store.Session) bool {
 	if s.Phase != ivoa.SessionPreparing && !settingUp || a.Stop != nil || a.Overrun || now.Sub(a.heardOf) > maxSilence {
 		return false
 	}
-	end := now.Add(max(s.Plan.Duration, leastDelay)).Add(s.Plan.Releasing)
-	if !a.svc.booking.Pools(tx)[s.Plan.Pool].Extend(tx, s, now, end) {
-		return false
+	for _, span := range []scheduling.Span{max(s.Plan.Duration, leastDelay), s.Plan.Duration} {
+		if end := now.Add(span).Add(s.Plan.Releasing); a.svc.booking.Pools(tx)[s.Plan.Pool].Extend(tx, s, now, end) {
+			tx.Change(s, func(s *store.Session) { s.Plan.End = end })
+			return true
+		}
 	}
-	tx.Change(s, func(s *store.Session) { s.Plan.End = end })
-	return true
+	return false
 }
 
 // stretch gives a session that begins to run later than planned, since its data

@@ -8,12 +8,14 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	containertypes "github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
 	"starling/api/despatch"
+	"starling/federation/backoff"
 	"starling/node/executor"
 	"starling/node/executor/container"
 	"starling/node/executor/gpu"
@@ -39,12 +41,10 @@ func (j *job) run(ctx context.Context, id string, r *despatch.Run) (*despatch.Co
 	}
 	j.name = j.nameOf(j.Attempt, id)
 	w := &watch{job: j, id: id, executable: e}
-	if j.State.Started(id) { // an earlier life may have ended before it said so
-		j.Report.Started(id)
-	}
 	var known ending
 	if j.State.Started(id) && j.Dir.Read(endedFile, &known) == nil { // an earlier life has come so far
 		w.disconnect()
+		j.Report.Started(id)
 		j.remove(ctx)
 		j.Ended = known.Ended
 		return known.Failure, nil
@@ -59,6 +59,8 @@ func (j *job) run(ctx context.Context, id string, r *despatch.Run) (*despatch.Co
 		if failure != nil {
 			w.disconnect()
 		}
+		j.Report.Started(id) // an earlier life may have ended before it said so
+		w.recovered = true
 	} else {
 		w.started, failure, err = j.launch(ctx, id, e)
 	}
@@ -121,6 +123,7 @@ func (j *job) launch(ctx context.Context, id string, e *container.Executable) (s
 	if err := j.Keep(); err != nil {
 		return started, work.Failure(executor.CodeInternal, true, err), nil
 	}
+	defer j.reportSetUp(ctx, id)()
 	image, failure := j.obtain(ctx, id, e.Image)
 	if ctx.Err() != nil {
 		failure, err = work.Stopped(ctx)
@@ -137,7 +140,7 @@ func (j *job) launch(ctx context.Context, id string, e *container.Executable) (s
 		}
 	}
 	defer j.engine.launches.Release(1)
-	defer j.starting(id)()
+	defer j.Report.Started(id) // last, since the job's time counts from it; after a failure too, since the program may have run
 	j.Dir.NoteImage(append([]string{image.digest()}, image.RepoDigests...)...)
 	j.Access = j.access(image)
 	if err := j.Begin(id, endedFile, fedFile); err != nil {
@@ -166,22 +169,25 @@ func (j *job) launch(ctx context.Context, id string, e *container.Executable) (s
 	}
 }
 
-// slowStart is how long the engine may take to start a container before the node is told, which then keeps the job's time.
-const slowStart = 500 * time.Millisecond
+// The node keeps a job's time for it while it hears that the container is being set up: first after slowSetUp, and then
+// every stillSettingUp.
+const (
+	slowSetUp      = 500 * time.Millisecond
+	stillSettingUp = 5 * time.Minute
+)
 
-// starting returns a function that reports the start of a run, from which the node counts its time. It is reported after a
-// failure too, since the program may have run.
-func (j *job) starting(id string) (started func()) {
-	told := make(chan struct{})
-	slow := time.AfterFunc(slowStart, func() {
-		j.Report.Log(id, "the Docker engine is starting the container")
-		close(told)
+// reportSetUp does that until end is called.
+func (j *job) reportSetUp(ctx context.Context, id string) (end func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var reporting sync.WaitGroup
+	reporting.Go(func() {
+		for pause := slowSetUp; backoff.Sleep(ctx, pause); pause = stillSettingUp {
+			j.Report.Log(id, "the Docker engine is setting the container up")
+		}
 	})
 	return func() {
-		if !slow.Stop() {
-			<-told
-		}
-		j.Report.Started(id)
+		cancel()
+		reporting.Wait()
 	}
 }
 

@@ -112,48 +112,86 @@ func TestContainersWaitTheirTurnAtASlowEngineAndCanBeCancelledMeanwhile(t *testi
 // The node counts a job's time from the report of its start.
 func TestASlowEngineCostsNoWalltime(t *testing.T) {
 	t.Parallel()
-	slow := make(chan struct{})
-	_, by := lineTo(t, func(_ http.ResponseWriter, r *http.Request) bool {
-		if strings.HasSuffix(r.URL.Path, "/start") {
-			<-slow
-		}
-		return true
-	})
-	b := newBackend(t, t.TempDir(), by)
-	answer := sync.OnceFunc(func() { close(slow) })
-	defer answer()
-	r := background(t, b, does())
-	started := func(u despatch.Update) bool { return u.Type == despatch.ActionStarted && u.Action == theRun }
-	first := r.hears(t, func(u despatch.Update) bool { return u.Action == theRun })
-	require.Equal(t, despatch.LogLine, first.Type)
-	answer()
-	r.hears(t, started)
-	r.wait.Wait()
-	assert.Equal(t, despatch.Completed, r.done.Outcome, "%+v", r.done.Failure)
+	for name, call := range map[string]string{"to find the image": theImage(), "to start": "/start"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			slow := make(chan struct{})
+			_, by := lineTo(t, func(_ http.ResponseWriter, r *http.Request) bool {
+				if strings.Contains(r.URL.Path, call) {
+					<-slow
+				}
+				return true
+			})
+			b := newBackend(t, t.TempDir(), by)
+			answer := sync.OnceFunc(func() { close(slow) })
+			defer answer()
+			r := background(t, b, does())
+			first := r.hears(t, func(u despatch.Update) bool { return u.Action == theRun })
+			require.Equal(t, despatch.LogLine, first.Type)
+			answer()
+			r.hears(t, func(u despatch.Update) bool { return u.Type == despatch.ActionStarted && u.Action == theRun })
+			r.wait.Wait()
+			assert.Equal(t, despatch.Completed, r.done.Outcome, "%+v", r.done.Failure)
+		})
+	}
 }
 
 func TestAProgramThatEndedInTimeCompletesThoughTheEngineSaysSoLate(t *testing.T) {
 	t.Parallel()
+	by, _ := lateToSayItEnded(t)
+	b := newBackend(t, t.TempDir(), by)
+	r := background(t, b, does())
+	awaitExit(t, b)
+	r.end(&executor.StopError{Stop: despatch.Stop{Reason: despatch.StopWalltime}})
+	assert.Equal(t, despatch.Completed, r.done.Outcome, "%+v", r.done.Failure)
+}
+
+// An earlier life of the executor may have stopped it, and a program that is stopped may exit as if it were done.
+func TestAProgramThatEndedWhileNobodyWatchedIsNotTakenToHaveEndedInTime(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	b := newBackend(t, root)
+	r := background(t, b, with(does("print:begun", "await:/control/go"), despatch.Volume{Path: "/control", Mode: despatch.ReadWrite}))
+	r.hears(t, func(u despatch.Update) bool { return u.Type == despatch.ActionStarted && u.Action == theRun })
+	r.end(executor.ErrDetached)
+	let(t, b)
+	awaitExit(t, b)
+	b.Close()
+
+	by, waits := lateToSayItEnded(t)
+	next := newBackend(t, root, by)
+	again := background(t, next, adopted(t, next))
+	require.Eventually(t, waits.Load, patience, poll)
+	again.end(&executor.StopError{Stop: despatch.Stop{Reason: despatch.StopWalltime}})
+	require.NotNil(t, again.done.Failure)
+	assert.Equal(t, executor.CodeWalltime, again.done.Failure.Code)
+}
+
+// lateToSayItEnded is an engine that tells of a container's end only once it is asked to stop it.
+func lateToSayItEnded(t *testing.T) (by func(*Options), waits *atomic.Bool) {
+	waits = new(atomic.Bool)
 	stopped := make(chan struct{})
 	stop := sync.OnceFunc(func() { close(stopped) })
-	_, by := lineTo(t, func(_ http.ResponseWriter, r *http.Request) bool {
+	_, by = lineTo(t, func(_ http.ResponseWriter, r *http.Request) bool {
 		switch {
 		case strings.HasSuffix(r.URL.Path, "/wait"):
+			waits.Store(true)
 			<-stopped
 		case strings.HasSuffix(r.URL.Path, "/kill"):
 			stop()
 		}
 		return true
 	})
-	b := newBackend(t, t.TempDir(), by)
-	defer stop()
-	r := background(t, b, does())
+	t.Cleanup(stop)
+	return by, waits
+}
+
+func awaitExit(t *testing.T, b *Backend) {
+	t.Helper()
 	require.Eventually(t, func() bool {
 		exited, err := theLab.ContainerList(t.Context(), client.ContainerListOptions{All: true, Filters: b.own().Add("status", "exited")})
 		return err == nil && len(exited.Items) == 1
 	}, patience, poll)
-	r.end(&executor.StopError{Stop: despatch.Stop{Reason: despatch.StopWalltime}})
-	assert.Equal(t, despatch.Completed, r.done.Outcome, "%+v", r.done.Failure)
 }
 
 func TestWhatIsPrintedIsFollowedAgainWhenThatBrokeOff(t *testing.T) {

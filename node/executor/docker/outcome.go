@@ -36,7 +36,7 @@ type reasons struct {
 	stopped  error // the cause of the work's context
 	full     error // it takes too much storage
 	walltime time.Duration
-	since    time.Time // when the first of them came up
+	since    time.Time // when the first of them came up; zero: unknown
 }
 
 // timeIsUp reports whether the container was only stopped for its time limit.

@@ -34,6 +34,7 @@ type watch struct {
 	*job
 	id         string // of the action
 	started    time.Time
+	recovered  bool // an earlier life has started it
 	executable *container.Executable
 	why        reasons
 	tasks      sync.WaitGroup
@@ -67,7 +68,9 @@ func (w *watch) wait(ctx context.Context) (*containertypes.State, error) {
 	told := make(chan struct{}, 1)
 	stop := func() {
 		if late == nil {
-			w.why.since = time.Now()
+			if !w.recovered { // or an earlier life may have stopped it
+				w.why.since = time.Now()
+			}
 			grace = executor.Grace(w.why.stopped, executor.GraceOf(w.Despatch, w.Grace))
 			if w.why.full != nil {
 				grace = min(grace, work.FullGrace)

@@ -45,7 +45,7 @@ type Attempt struct {
 
 // Run runs an attempt's program, or finds again one that an earlier life has
 // started: see Attempt.Perform. It reports that the action has started when the
-// program is about to, and leaves in Ended how it ended. The completion says why
+// program starts, and leaves in Ended how it ended. The completion says why
 // it failed, nil that it did not; the error is executor.ErrDetached or nil.
 type Run func(ctx context.Context, id string, r *despatch.Run) (*despatch.Completion, error)
 
