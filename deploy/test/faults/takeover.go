@@ -40,7 +40,7 @@ func outlastTakeover(ctx context.Context, f *federation) (string, error) {
 		return "", err
 	}
 	from := f.load.Now()
-	err = f.load.AwaitAttempts(ctx, others[0].Name, sessions, "COMPLETED", "FAILED")
+	err = f.load.AwaitAttempts(ctx, others[0].Name, sessions, "COMPLETED")
 	f.cuts = append(f.cuts, check.Cut{Site: site.Name, From: from, To: f.load.Now()})
 	return "cut " + site.Name + " off until its work had run elsewhere", errors.Join(err, deafen(context.WithoutCancel(ctx), false, site, others))
 }
@@ -55,7 +55,7 @@ func killForGood(ctx context.Context, f *federation) (string, error) {
 	if err := site.Node.Kill(ctx); err != nil {
 		return "", err
 	}
-	if err := f.load.AwaitAttempts(ctx, others[0].Name, sessions, "COMPLETED", "FAILED"); err != nil {
+	if err := f.load.AwaitAttempts(ctx, others[0].Name, sessions, "COMPLETED"); err != nil {
 		return "", err
 	}
 	f.lost = site

@@ -144,11 +144,13 @@ func (a *attempt) perform(draw *rand.Rand) {
 	}()
 	began := time.Now()
 	done := despatch.Completion{Fence: a.Fence, Key: "end", Outcome: despatch.Completed}
+	undisturbed := false
 	for _, action := range a.Sequence {
 		var w work
 		if err := json.Unmarshal(action.Value, &w); err != nil {
 			continue
 		}
+		undisturbed = w.Undisturbed
 		a.report(0, despatch.Update{Type: "action-started", Action: action.ID})
 		for w.Endless && !a.stop && !a.lost && a.load.working.Err() == nil {
 			a.report(3*time.Second, despatch.Update{Type: "heartbeat"})
@@ -167,6 +169,7 @@ func (a *attempt) perform(draw *rand.Rand) {
 	switch what := draw.IntN(40); {
 	case a.stop:
 		done.Outcome, done.Failure = despatch.Abandoned, &despatch.Failure{Code: 1, Message: "told to stop"}
+	case undisturbed:
 	case what == 0:
 		done.Outcome, done.Failure = despatch.Failed, &despatch.Failure{Code: 2, Message: "clouds"}
 	case what < 3:

@@ -50,7 +50,7 @@ func (l *Load) Occupy(ctx context.Context, site string, count int) (sessions []s
 			return nil, fmt.Errorf("%s has accepted %d of %d sessions: %w", site, len(sessions), count, context.Cause(ctx))
 		}
 		who := user(0) // who has no hard limit
-		offers := l.ask(draw, who, work{Seconds: 8, undisturbed: true})
+		offers := l.ask(draw, who, work{Seconds: 8, Undisturbed: true})
 		if i := slices.IndexFunc(offers, func(id string) bool { return madeBy(site, id) }); i >= 0 &&
 			l.change(Accept, who, offers[i], "ACCEPTED", l.from(l.number(site))).Outcome == Acknowledged {
 			sessions = append(sessions, offers[i])

@@ -47,10 +47,11 @@ const (
 
 // work is what executors of a load do: wait, and send a file.
 type work struct {
-	Seconds     float64 `json:"seconds"`
-	Bytes       int     `json:"bytes"`
-	Endless     bool    `json:"endless"` // until it is told to stop
-	undisturbed bool    // no user comes back to its offers
+	Seconds float64 `json:"seconds"`
+	Bytes   int     `json:"bytes"`
+	Endless bool    `json:"endless"` // until it is told to stop
+	// Undisturbed work must complete: no user comes back to its offers, no executor gives it up, and it has time to spare.
+	Undisturbed bool `json:"undisturbed"`
 }
 
 func drawWork(draw *rand.Rand) work {
@@ -66,6 +67,8 @@ func (w work) request(draw *rand.Rand) object {
 	cores, duration := 1+draw.IntN(6), "PT10S"
 	if w.Endless {
 		cores, duration = 1, "PT20M"
+	} else if w.Undisturbed {
+		duration = "PT30S"
 	}
 	start := time.Now().UTC().Format("2006-01-02T15:04:05.000Z") + "/PT5S"
 	return object{
@@ -147,7 +150,7 @@ func (l *Load) ask(draw *rand.Rand, who Person, w work) (offers []string) {
 			}
 			for _, offer := range set.Offers {
 				offers = append(offers, offer.Meta.UUID)
-				if !w.undisturbed {
+				if !w.Undisturbed {
 					l.known.add(&l.known.offers, owned{offer.Meta.UUID, who})
 				}
 				if !l.Forget {
