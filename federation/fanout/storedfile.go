@@ -70,6 +70,15 @@ func (f Final) Error() string { return string(f) }
 // finalHeader marks such a refusal. Its status is 404 like that of any other, as older nodes expect.
 const finalHeader = "Starling-Final"
 
+// Temporary is a reason for not lending a file that is the lender's own and will pass, such as a full disk.
+type Temporary string
+
+// Error implements error.
+func (t Temporary) Error() string { return string(t) }
+
+// temporaryHeader marks such a refusal.
+const temporaryHeader = "Starling-Temporary"
+
 // refuseLoan tells another node why it doesn't get a file.
 func refuseLoan(w http.ResponseWriter, err error) {
 	if refuseGrant(w, err) {
@@ -78,6 +87,8 @@ func refuseLoan(w http.ResponseWriter, err error) {
 	w.Header().Set(reasonHeader, url.PathEscape(err.Error()))
 	if errors.As(err, new(Final)) {
 		w.Header().Set(finalHeader, "true")
+	} else if errors.As(err, new(Temporary)) {
+		w.Header().Set(temporaryHeader, "true")
 	}
 	http.Error(w, err.Error(), http.StatusNotFound)
 }
@@ -89,6 +100,9 @@ func refusedLoan(answer *http.Response, reason string) error {
 	if reason, err := url.PathUnescape(reason); err == nil && reason != "" {
 		if answer.Header.Get(finalHeader) != "" {
 			return Final(plain(reason))
+		}
+		if answer.Header.Get(temporaryHeader) != "" {
+			return Temporary("it answers: " + plain(reason))
 		}
 		return fmt.Errorf("it answers: %s", plain(reason))
 	}

@@ -198,7 +198,7 @@ func TestPromise21AJobKeepsItsOnlyGrantWhileTheDiskOfItsInputIsFull(t *testing.T
 		f.a.occupy(time.Minute)
 		id := f.a.submit(alice, "--site a --data home@b:sky -- sim fit 1s")
 		f.b.fillDisk(true)
-		time.Sleep(90 * time.Second)
+		time.Sleep(10 * time.Minute) // longer than its attempts would last
 		f.b.fillDisk(false)
 		f.a.await(alice, id, "COMPLETED")
 	})

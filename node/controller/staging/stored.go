@@ -88,9 +88,9 @@ func (svc *Service) awaitRecord(ctx context.Context) error {
 	return nil
 }
 
-// codeOf tells a node that is down and may return from other reasons why a file didn't come.
+// codeOf tells a node that is down or out of order, and may return, from other reasons why a file didn't come.
 func (svc *Service) codeOf(node string, err error) problem.Code {
-	if errors.As(err, new(fanout.NoAnswer)) && svc.node.IsMember(identity.NodeName(node)) {
+	if (errors.As(err, new(fanout.NoAnswer)) || errors.As(err, new(fanout.Temporary))) && svc.node.IsMember(identity.NodeName(node)) {
 		return problem.CodeUnreachable
 	}
 	return problem.CodeUnavailable
@@ -149,7 +149,10 @@ func (svc *Service) LendStored(ctx context.Context, peer identity.NodeName, f fa
 		return nil, "", err
 	}
 	var told *problem.Problem
-	if errors.As(err, &told) && told.Code != problem.CodeUnavailable {
+	if errors.As(err, &told) {
+		if told.Code == problem.CodeUnavailable {
+			return nil, "", fanout.Temporary(told.Detail)
+		}
 		return nil, "", fanout.Final(told.Detail)
 	}
 	if err != nil {
