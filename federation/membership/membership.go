@@ -197,7 +197,7 @@ func (m *Membership) begin(keys [][]byte, advertise string) error {
 	if m.list, err = memberlist.Create(config); err != nil {
 		return err
 	}
-	m.wire.handOver()
+	m.wire.handOver(m.keyring)
 	return nil
 }
 

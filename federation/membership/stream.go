@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -26,6 +27,8 @@ type stream struct {
 	label *string // the federation whose label must come first; nil when it did
 	head  []byte  // what was read ahead of memberlist
 	once  sync.Once
+
+	unscreened bool // the message begins in head, and has yet to pass the screen
 }
 
 // DialTimeout connects to an address.
@@ -161,6 +164,11 @@ func (s *stream) Read(b []byte) (int, error) {
 			return 0, err
 		}
 	}
+	if s.unscreened {
+		if err := s.screen(); err != nil {
+			return 0, err
+		}
+	}
 	if len(s.head) > 0 {
 		n := copy(b, s.head)
 		s.head = s.head[n:]
@@ -182,10 +190,27 @@ func (s *stream) peek() error {
 	if _, err := io.ReadFull(s, head); err != nil {
 		return err
 	}
-	s.head = head
+	s.head, s.unscreened = head, true
 	if size := binary.BigEndian.Uint32(head[1:]); head[0] == encryptedKind && !sound(head[5], int64(size)) {
 		return errStranger
 	}
+	return nil
+}
+
+// screen reads ahead to check the message, and puts back what it has read. It runs in memberlist's first Read, and so
+// under memberlist's deadline.
+func (s *stream) screen() error {
+	s.unscreened = false
+	var ahead bytes.Buffer
+	err := screenStream(io.TeeReader(s, &ahead), s.wire.keys())
+	if errors.Is(err, errMalformed) {
+		s.wire.metrics.refuse(err)
+	}
+	if err != nil {
+		s.head, s.left = nil, 0 // memberlist reads on after an EOF
+		return err
+	}
+	s.head = append(ahead.Bytes(), s.head...)
 	return nil
 }
 

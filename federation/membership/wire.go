@@ -43,7 +43,8 @@ type wire struct {
 
 	packets chan *memberlist.Packet
 	streams chan net.Conn
-	ready   chan struct{} // closed when memberlist may have them
+	ready   chan struct{}       // closed when memberlist may have them
+	keyring *memberlist.Keyring // set before ready; nil if gossip is in the clear
 
 	closing context.Context
 	quit    context.CancelFunc
@@ -120,7 +121,17 @@ func (w *wire) StreamCh() <-chan net.Conn { return w.streams }
 
 // handOver lets memberlist have what comes in. It reads before it has declared its own node alive,
 // and if it hears of that node meanwhile, it takes it for dead for ever.
-func (w *wire) handOver() { close(w.ready) }
+func (w *wire) handOver(keyring *memberlist.Keyring) {
+	w.keyring = keyring
+	close(w.ready)
+}
+
+func (w *wire) keys() [][]byte {
+	if w.keyring == nil {
+		return nil
+	}
+	return w.keyring.GetKeys()
+}
 
 // awaitReady waits for handOver; false: the wire was shut down.
 func (w *wire) awaitReady() bool {
@@ -172,6 +183,10 @@ func (w *wire) receive() {
 		}
 		if !w.awaitReady() {
 			return
+		}
+		if err := screenPacket(packet, w.keys()); err != nil {
+			w.metrics.refuse(err)
+			continue
 		}
 		select {
 		case w.packets <- &memberlist.Packet{Buf: packet, From: from, Timestamp: time.Now()}:

@@ -20,7 +20,7 @@ func newWire(t *testing.T, federation string, encrypted bool) *wire {
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, w.Shutdown()) })
-	w.handOver()
+	w.handOver(nil)
 	return w
 }
 
