@@ -90,7 +90,7 @@ func (s *raftSink) now(message string, values []any) (unsaid int, may bool) {
 }
 
 // ordinary reports whether raft calls an error what belongs to every day: that a
-// connection was closed, and that one who has just joined needs the state first.
+// connection was closed, that one who has just joined needs the state first, and that nothing is new.
 func ordinary(message string, values []any) bool {
 	err, _ := valueOf(values, "error").(error)
 	switch message {
@@ -99,6 +99,8 @@ func ordinary(message string, values []any) bool {
 		return errors.Is(err, net.ErrClosed) || errors.Is(err, io.EOF) || errors.As(err, &broken)
 	case "failed to get log", "failed to get previous log":
 		return errors.Is(err, raft.ErrLogNotFound)
+	case "failed to take snapshot":
+		return errors.Is(err, raft.ErrNothingNewToSnapshot)
 	}
 	return false
 }

@@ -71,3 +71,13 @@ func TestWhatBelongsToEveryDayIsNoWarning(t *testing.T) {
 	log.Error("failed to get log", "index", 2, "error", io.ErrUnexpectedEOF)
 	assert.Equal(t, 2, lines(&out))
 }
+
+// Raft v1.7.2 logs this as an error; a warning would send an operator looking for a fault of the disk.
+func TestASnapshotWithNothingNewIsNoWarning(t *testing.T) {
+	var out bytes.Buffer
+	logger := raftLogger(slog.New(slog.NewTextHandler(&out, nil)))
+	logger.Error("failed to take snapshot", "error", raft.ErrNothingNewToSnapshot)
+	assert.Empty(t, out.String())
+	logger.Error("failed to take snapshot", "error", io.ErrShortWrite)
+	assert.Contains(t, out.String(), "level=WARN")
+}
