@@ -99,9 +99,14 @@ def iso_duration(span: timedelta) -> str:
 
 def instant(text: str) -> datetime:
     """Read an ISO 8601 time. One without a zone is UTC."""
+    return _utc(_zoned(text))
+
+
+def _zoned(text: str) -> datetime:
     # Before Python 3.11, fromisoformat takes neither Z nor any number of decimals.
     text = re.sub(r"\.(\d+)", lambda m: "." + m[1].ljust(6, "0")[:6], re.sub(r"(?i) ?(z|utc|gmt)$", "", text))
-    return _utc(datetime.fromisoformat(text.upper()))
+    at = datetime.fromisoformat(text.upper())
+    return at if at.tzinfo else at.replace(tzinfo=timezone.utc)
 
 
 def _utc(at: datetime) -> datetime:
@@ -116,9 +121,18 @@ def _time(text: str, now: datetime) -> datetime:
         return now + span
     named = re.fullmatch(r"(today|tomorrow)? ?(?:(\d?\d)(:\d\d.*))?", text)
     if named and text:
-        day = now.date() + timedelta(days=named[1] == "tomorrow")
-        text = f"{day} {named[2] or '0':0>2}{named[3] or ':00'}"
+        clock = _zoned(f"{now.date()} {named[2] or '0':0>2}{named[3] or ':00'}")
+        day = now.astimezone(clock.tzinfo).date() + timedelta(days=named[1] == "tomorrow")
+        return _utc(datetime.combine(day, clock.timetz()))
     return instant(text)
+
+
+def _end(text: str, start: datetime, now: datetime) -> datetime:
+    """Read the end of an interval. A time of day is the next one after start."""
+    if re.match(r"(?i) *(now|today|tomorrow|in)\b", text):
+        return _time(text, now)
+    end = _time(text, start)
+    return end + timedelta(days=1) if end < start and re.match(r" *\d+:", text) else end
 
 
 def start(value: Any, now: datetime) -> str:
@@ -129,7 +143,7 @@ def start(value: Any, now: datetime) -> str:
     try:
         at = _time(first, now)
         span = _span(rest or "1m") if ":" not in rest else None
-        return _iso(at) + "/" + (iso_duration(span) if span else _iso(_time(rest, at)))
+        return _iso(at) + "/" + (iso_duration(span) if span else _iso(_end(rest, at, now)))
     except ValueError:
         raise ValueError(
             f'start: {value!r} is not a time; give a datetime, or write "2026-12-24 18:00", "18:00", "tomorrow 8:00", '

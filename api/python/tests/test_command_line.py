@@ -112,6 +112,18 @@ class CommandLine(Case):
             self.assertLessEqual(starling.values.instant(at) - timedelta(hours=ahead), datetime.now(timezone.utc), start)
         self.assertEqual("2100-01-01T08:00:00Z/PT1M", starling.values.start("Tomorrow 8:00", datetime(2099, 12, 31, tzinfo=timezone.utc)))
 
+    def test_days_are_counted_from_now_in_the_zone_that_is_typed(self):
+        now = datetime(2026, 12, 21, 18, 30, tzinfo=timezone.utc)  # it is the 22nd in Perth
+        for typed, wanted in {
+            "tomorrow 8:00+08:00": "2026-12-23T00:00:00Z/PT1M",
+            "9:00+08:00": "2026-12-22T01:00:00Z/PT1M",
+            "tomorrow 20:00/tomorrow 23:00": "2026-12-22T20:00:00Z/2026-12-22T23:00:00Z",
+            "now+2h/now+5h": "2026-12-21T20:30:00Z/2026-12-21T23:30:00Z",
+            "22:00/01:00": "2026-12-21T22:00:00Z/2026-12-22T01:00:00Z",
+            "20:00-10:00/23:00-10:00": "2026-12-22T06:00:00Z/2026-12-22T09:00:00Z",
+        }.items():
+            self.assertEqual(wanted, starling.values.start(typed, now), typed)
+
     def test_a_script_with_options_goes_to_the_program(self):
         write({"job.sh": "#!/bin/sh\n#SBATCH --cpus-per-task=2\n#STARLING --name scripted\necho $A\n"})
         with mock.patch.dict(os.environ, PATH="/nowhere"), self.assertRaisesRegex(starling.Error, "job.sh.* not on the PATH"):

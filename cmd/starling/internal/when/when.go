@@ -2,6 +2,7 @@
 package when
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -34,16 +35,18 @@ var (
 var words = map[string]int{"YESTERDAY": -1, "TODAY": 0, "TOMORROW": 1}
 
 var (
-	utc       = text.Pattern(` ?(?:UTC|GMT|Z)$`)
-	ambiguous = text.Pattern(`^([0-9]{1,2})[/-]([0-9]{1,2})[/-]([0-9]{4})\b`)
-	offset    = text.Pattern(`^(.*?) ?([+-]) ?([0-9.]+ ?[A-Z][A-Z0-9. ]*)$`)
+	utc        = text.Pattern(` ?(?:UTC|GMT|Z)$`)
+	ambiguous  = text.Pattern(`^([0-9]{1,2})[/-]([0-9]{1,2})[/-]([0-9]{4})\b`)
+	fromNow    = text.Pattern(`^(?:NOW|YESTERDAY|TODAY|TOMORROW|IN)\b`)
+	clockFirst = text.Pattern(`^ *[0-9]+:`)
+	offset     = text.Pattern(`^(.*?) ?([+-]) ?([0-9.]+ ?[A-Z][A-Z0-9. ]*)$`)
 )
 
 // Parse reads a time: 2026-12-24T18:00:00Z, "2026-12-24 18:00", 2026-12-24, 18:00 (today),
 // "tomorrow 8:00", now, now+2h, or a span from now, as 30m, 24h, 1d and 2w are.
 func Parse(typed string, now time.Time, to Direction) (time.Time, error) {
 	now = now.UTC()
-	text := strings.ToUpper(strings.Join(strings.Fields(typed), " "))
+	text := normalise(typed)
 	if at, ok := absolute(text, now); ok {
 		return at, nil
 	}
@@ -93,15 +96,10 @@ func absolute(text string, now time.Time) (time.Time, bool) {
 		return now, true
 	}
 	text = utc().ReplaceAllString(text, "")
-	year, month, day := now.Date()
-	midnight := func(days int) time.Time { return time.Date(year, month, day+days, 0, 0, 0, 0, time.UTC) }
 	if far, rest, found := named(text); found {
-		if rest == "" {
-			return midnight(far), true
-		}
-		return at(midnight(far), rest)
+		return timeOfDay(cmp.Or(rest, "0:00"), now.AddDate(0, 0, far))
 	}
-	if found, ok := at(midnight(0), text); ok {
+	if found, ok := timeOfDay(text, now); ok {
 		return found, true
 	}
 	for _, layout := range slices.Concat(days, yearless) {
@@ -133,13 +131,16 @@ func named(text string) (far int, rest string, found bool) {
 	return far, rest, found
 }
 
-// at reads a time of a day.
-func at(midnight time.Time, clock string) (time.Time, bool) {
+// timeOfDay reads a time on the date that day has in the zone of that time.
+func timeOfDay(clock string, day time.Time) (time.Time, bool) {
 	for _, layout := range clocks {
 		for _, zone := range zones {
-			if found, err := time.Parse("2006-01-02 "+layout+zone, midnight.Format("2006-01-02 ")+clock); err == nil {
-				return found.UTC(), true
+			found, err := time.ParseInLocation(layout+zone, clock, time.UTC)
+			if err != nil {
+				continue
 			}
+			year, month, date := day.In(found.Location()).Date()
+			return found.AddDate(year, int(month)-1, date-1).UTC(), true // it was on 1 January of the year 0
 		}
 	}
 	return time.Time{}, false
@@ -172,13 +173,34 @@ func Interval(typed string, now time.Time) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text := at.Format(time.RFC3339Nano) + "/" + strings.ToUpper(strings.TrimSpace(rest))
-	if _, err := ivoa.ParseInterval(text); err != nil {
-		until, wrong := Parse(rest, at, Forward)
-		if wrong != nil {
-			return "", wrong
-		}
-		text = at.Format(time.RFC3339Nano) + "/" + until.Format(time.RFC3339Nano)
+	text := at.Format(time.RFC3339Nano) + "/" + normalise(rest)
+	if _, err := ivoa.ParseInterval(text); err == nil && !clockFirst().MatchString(rest) {
+		return text, nil
 	}
-	return text, nil
+	until, err := end(rest, at, now)
+	if err != nil {
+		return "", err
+	}
+	if until.Before(at) {
+		return "", fmt.Errorf("%q ends at %s, before it begins at %s", typed, until.Format(time.RFC3339), at.Format(time.RFC3339))
+	}
+	return at.Format(time.RFC3339Nano) + "/" + until.Format(time.RFC3339Nano), nil
 }
+
+// end reads the end of an interval. A time of day is the next one after start, and a bare span counts from start.
+func end(typed string, start, now time.Time) (time.Time, error) {
+	text := normalise(typed)
+	if fromNow().MatchString(text) {
+		return Parse(typed, now, Forward)
+	}
+	until, ok := timeOfDay(utc().ReplaceAllString(text, ""), start)
+	if !ok {
+		return Parse(typed, start, Forward)
+	}
+	if until.Before(start) {
+		return until.AddDate(0, 0, 1), nil
+	}
+	return until, nil
+}
+
+func normalise(typed string) string { return strings.ToUpper(strings.Join(strings.Fields(typed), " ")) }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"starling/api/ivoa"
 )
 
 func TestTimesAreReadAsPeopleTypeThem(t *testing.T) {
@@ -77,4 +79,42 @@ func TestDurationsAreReadAsTheyAreWritten(t *testing.T) {
 		_, err := Duration(text)
 		require.EqualError(t, err, want)
 	}
+}
+
+func TestADayIsCountedInTheZoneThatIsTyped(t *testing.T) {
+	for _, c := range []struct{ now, typed, want string }{
+		{"2026-12-21T18:30:00Z", "tomorrow 8:00+08:00", "2026-12-23T08:00:00+08:00"}, // it is the 22nd in Perth
+		{"2026-12-21T18:30:00Z", "9:00+08:00", "2026-12-22T09:00:00+08:00"},
+		{"2026-12-21T02:00:00Z", "tomorrow 8:00-10:00", "2026-12-21T08:00:00-10:00"}, // and the 20th in Hawaii
+		{"2026-12-21T02:00:00Z", "yesterday 8pm -10:00", "2026-12-19T20:00:00-10:00"},
+		{"2026-12-21T02:00:00Z", "today 20:00-10:00 + 1h", "2026-12-20T21:00:00-10:00"},
+	} {
+		got, err := Parse(c.typed, instant(t, c.now), Forward)
+		require.NoError(t, err, c.typed)
+		assert.Equal(t, instant(t, c.want).UTC(), got, c.typed)
+	}
+}
+
+func TestTheEndOfAnIntervalNamesDaysAsItsBeginningDoes(t *testing.T) {
+	now := instant(t, "2026-12-21T10:30:00Z")
+	for typed, want := range map[string]time.Duration{
+		"tomorrow 20:00/tomorrow 23:00": 3 * time.Hour, "now+2h/now+5h": 3 * time.Hour, "in 2h/in 5h": 3 * time.Hour,
+		"tomorrow 20:00/23:00": 3 * time.Hour, "tomorrow 22:00/01:00": 3 * time.Hour, "tomorrow 22:00/1am": 3 * time.Hour,
+		"20:00-10:00/23:00-10:00": 3 * time.Hour, "6:00+08:00/9:00+08:00": 3 * time.Hour, "tomorrow/+3h": 3 * time.Hour,
+		"today 20:00/tomorrow 23:00": 27 * time.Hour,
+	} {
+		text, err := Interval(typed, now)
+		require.NoError(t, err, typed)
+		got, err := ivoa.ParseInterval(text)
+		require.NoError(t, err, typed)
+		assert.Equal(t, want, got.End.Sub(got.Start), typed)
+	}
+	_, err := Interval("tomorrow 20:00/today 23:00", now)
+	assert.ErrorContains(t, err, "ends at 2026-12-21T23:00:00Z, before it begins at 2026-12-22T20:00:00Z")
+}
+
+func instant(t *testing.T, text string) time.Time {
+	at, err := time.Parse(time.RFC3339, text)
+	require.NoError(t, err)
+	return at
 }
