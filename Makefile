@@ -4,27 +4,26 @@ GO ?= go
 # The commit stands in the programs where git tells which it is.
 STAMP := $(shell git status >/dev/null 2>&1 && echo -buildvcs=true || echo -buildvcs=false)
 
-.PHONY: all build install dist module test test-simulation test-slow test-interop test-reference test-released demo cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz docs format lint clean
+.PHONY: all build install dist module test test-simulation test-processes test-race test-slow test-interop test-reference test-released test-long demo cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz docs format lint clean
 
 all: build
 
-# These targets compile alike, so that each finds the packages of the others in the cache. GOGC trades memory for time, in
-# the compiler and linker too.
-ALIKE = build demo lint test test-simulation test-reference test-released
-$(ALIKE): export GOFLAGS += -trimpath
-$(ALIKE): export CGO_ENABLED = 0
-build demo test test-simulation: export GOGC ?= 400
+# All targets compile alike, so that each finds the packages of the others in the cache, in any checkout. GOGC trades memory
+# for time, in the compiler and linker too.
+export GOFLAGS += -trimpath
+export CGO_ENABLED = 0
+build demo lint test test-simulation test-race: export GOGC ?= 400
 
 # The programs. bin/starling is all of Starling, in one file.
 build:
-	$(GO) build -trimpath $(STAMP) -o bin/ ./cmd/starling ./cmd/starling-sim
+	$(GO) build $(STAMP) -o bin/ ./cmd/starling ./cmd/starling-sim
 
 # The program with its manual, completions and units below PREFIX; nothing of it needs this directory.
 # As in the packages, starling is a small client that starts quickly, and starling-node the whole program.
 PREFIX ?= /usr/local
 install:
-	CGO_ENABLED=0 $(GO) build -trimpath $(STAMP) -o bin/install/starling-node ./cmd/starling
-	CGO_ENABLED=0 $(GO) build -trimpath $(STAMP) -tags client -ldflags "-s -w" -o bin/install/starling ./cmd/starling
+	$(GO) build $(STAMP) -o bin/install/starling-node ./cmd/starling
+	$(GO) build $(STAMP) -tags client -ldflags "-s -w" -o bin/install/starling ./cmd/starling
 	sh deploy/package/install.sh "$(DESTDIR)" "$(PREFIX)" bin/install/starling
 
 # Packages, tarballs and images for others, in dist/.
@@ -45,12 +44,15 @@ module:
 # cores keep those busy, and as many tests in each. `make lint` vets everything, and more than `go test` would.
 AT_ONCE = $$((2 * $$(getconf _NPROCESSORS_ONLN)))
 GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 30m $(TESTFLAGS)
-PROCESSES = ./deploy/test/program ./deploy/test/typed ./deploy/test/upkeep ./deploy/test/faults ./node/executor/process
+# The packages of LAUNCHERS and INTEROP_LAUNCHERS test programs that they start. The race detector would see only their own code,
+# and a result that Go has cached in another checkout would be of another program.
+LAUNCHERS = ./deploy/test/program ./deploy/test/typed ./deploy/test/upkeep
+PROCESSES = $(LAUNCHERS) ./deploy/test/faults ./node/executor/process
 SIMULATION = ./deploy/test/simulation
 # $(call all_but,PACKAGES,FIRST) lists all other packages, beginning with FIRST.
 all_but = $$($(GO) list $(2) ./... | grep -vxF "$$($(GO) list $(1))")
 # Property tests draw the same cases each time. `make explore` looks for new ones.
-test test-simulation test-slow test-interop: export RAPID_SEED ?= 1
+test test-simulation test-processes test-race test-interop: export RAPID_SEED ?= 1
 
 # The tests to run after every change. Go reports packages in the order of the list, so a long one must not come first.
 test:
@@ -60,43 +62,59 @@ test:
 test-simulation:
 	$(GO_TEST) $(SIMULATION)
 
-# That, the tests of the program in real processes, and those of `make test` again with the race detector.
-# That makes them ten times as slow, so they try fewer seeds, and the pure core, which has no
-# goroutines, is left out. A program with the detector would also wait a second at its end.
-# The longest begin first, so that none is left alone at the end.
-LONGEST = $(PROCESSES) ./deploy/test/flock ./node ./node/executor/... ./consensus
+# The program in real processes, with signals and full disks.
+test-processes:
+	$(GO_TEST) -count=1 $(LAUNCHERS)
+	$(RACE) $(filter-out $(LAUNCHERS),$(PROCESSES))
+
+# The tests of `make test` again, and two random federations, with the race detector. It makes them ten times as slow, so
+# they try fewer seeds, and the pure core, which has no goroutines, is left out. A program with the detector would also
+# wait a second at its end. The longest begin first, so that none is left alone at the end.
+RACE = CGO_ENABLED=1 GORACE="atexit_sleep_ms=0 $(GORACE)" $(GO_TEST) -race -short
+LONGEST = ./deploy/test/flock ./node ./node/executor/... ./consensus
 PURE = ./accounting/... ./scheduling/... ./federation/digest ./federation/shortlist ./api/ivoa/...
-test-slow test-interop: export GORACE := atexit_sleep_ms=0 $(GORACE)
-test-slow: export STORM_COUNT ?= 1
-test-slow: test-simulation
-	$(GO_TEST) -race -short $(call all_but,$(PURE) $(INTEROP) $(SIMULATION),$(LONGEST))
-	$(GO_TEST) -race -short -run TestRandomFederations $(SIMULATION)
+test-race: export STORM_COUNT ?= 1
+test-race:
+	$(RACE) $(call all_but,$(PURE) $(PROCESSES) $(INTEROP) $(SIMULATION),$(LONGEST))
+	$(RACE) -run TestRandomFederations $(SIMULATION)
+
+test-slow: test-simulation test-processes test-race
 
 # What is tested with others' programs: batch systems, containers, workflow engines, notebooks,
 # a browser, and the tools that read what sites are given. `.ci/run` installs them. A browser gives
 # up what it loads when the machine's networks change, as they do with every container: so those
 # tests come first.
 BROWSER = ./deploy/test/notebook ./deploy/test/page
-INTEROP = $(BROWSER) ./deploy/examples ./deploy/kubernetes ./deploy/package ./deploy/prometheus ./deploy/systemd \
-	./deploy/test/dachs ./deploy/test/machines ./deploy/test/python ./deploy/test/reference ./deploy/test/slurm ./deploy/test/tutorial ./deploy/test/workflows \
-	./deploy/test/xrootd ./federation/mail ./node/executor/docker ./node/executor/kubernetes ./node/executor/shim/join \
-	./node/executor/skaha ./node/executor/slurm/...
+INTEROP_LAUNCHERS = ./deploy/test/workflows ./deploy/test/slurm ./deploy/test/python ./deploy/test/machines ./deploy/test/dachs \
+	./deploy/test/tutorial ./deploy/test/xrootd ./deploy/examples ./deploy/kubernetes ./deploy/package ./deploy/prometheus ./deploy/systemd
+INTEROP_IN_PROCESS = ./node/executor/docker ./node/executor/slurm/... ./node/executor/kubernetes ./node/executor/skaha \
+	./node/executor/shim/join ./federation/mail
+INTEROP = $(BROWSER) $(INTEROP_LAUNCHERS) $(INTEROP_IN_PROCESS) ./deploy/test/reference
 test-interop:
-	$(GO_TEST) -race $(BROWSER)
-	$(GO_TEST) -race $(filter-out $(BROWSER) ./deploy/test/reference,$(INTEROP))
+	$(GO_TEST) -count=1 $(BROWSER)
+	$(GO_TEST) -count=1 $(INTEROP_LAUNCHERS)
+	$(RACE) $(INTEROP_IN_PROCESS)
 
 # The manual on three sites as they are installed. ROUND_TRIP=300ms puts their nodes far apart, which needs root.
 test-reference:
-	$(GO_TEST) ./deploy/test/reference $(if $(ROUND_TRIP),-round-trip $(ROUND_TRIP))
+	$(GO_TEST) -count=1 ./deploy/test/reference $(if $(ROUND_TRIP),-round-trip $(ROUND_TRIP))
 
-# The last release's own tests of the command line and of Python, against today's program.
+# The releases' own tests of the command line and of Python, against today's program.
+RELEASES ?= 6cc69aad 6c0464e4
 test-released:
-	GO="$(GO)" sh deploy/test/released.sh -parallel $(AT_ONCE) -timeout 30m $(TESTFLAGS)
+	for release in $(RELEASES); do \
+		GO="$(GO)" sh deploy/test/released.sh $$release -parallel $(AT_ONCE) -timeout 30m $(TESTFLAGS) || exit; \
+	done
+
+# What is random by design, and so no condition for a change to land: ten more random federations, and `make faults`.
+test-long:
+	$(GO_TEST) $(SIMULATION) -run TestRandomFederations -seed 3 -runs 10
+	$(MAKE) faults
 
 # Three sites, real requests, where they go and why, what came out and what it cost.
 # One build, with the same flags for both programs: they share most of their packages.
 demo:
-	$(GO) build -trimpath $(STAMP) -o bin/ ./cmd/starling ./deploy/demo
+	$(GO) build $(STAMP) -o bin/ ./cmd/starling ./deploy/demo
 	bin/demo bin/starling deploy/examples
 
 # Five sites in Docker, with TLS, tokens and networks of their own: see CONTRIBUTING.md. They
@@ -124,7 +142,7 @@ test-vm: bin/static/starling
 # The program as images want it.
 .PHONY: bin/static/starling
 bin/static/starling:
-	CGO_ENABLED=0 $(GO) build -trimpath $(STAMP) -o $@ ./cmd/starling
+	$(GO) build $(STAMP) -o $@ ./cmd/starling
 
 # How fast a node is on this machine. WITH=path/to/another/starling measures that one too,
 # in turn, and compares them.

@@ -48,7 +48,7 @@ func withCluster(tests func() int) (status int, err error) {
 	}
 	defer os.RemoveAll(dir)
 	program = filepath.Join(dir, "starling")
-	if err := launch.BuildStatic(ctx, "starling/cmd/starling", program); err != nil {
+	if err := launch.Build(ctx, program); err != nil {
 		return 1, err
 	}
 	images, err := launch.BuildImages(ctx, program)

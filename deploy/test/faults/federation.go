@@ -44,7 +44,7 @@ func begin(ctx context.Context, random *rand.Rand, distance far.Distance) (_ *fe
 	}
 	defer os.RemoveAll(dir)
 	program := filepath.Join(dir, "starling")
-	if err := launch.BuildStatic(ctx, "starling/cmd/starling", program); err != nil {
+	if err := launch.Build(ctx, program); err != nil {
 		return nil, err
 	}
 	f := &federation{random: random, weigh: func() error { return nil }}

@@ -111,7 +111,7 @@ func TestImportsPointDownTheTableOfTheArchitecture(t *testing.T) {
 }
 
 // The pure core, with all below it, reads no clock, draws no random numbers, does no I/O and starts no
-// goroutines: `make test-slow` does without the race detector there.
+// goroutines: `make test-race` does without the race detector there.
 var pure = []string{"scheduling", "accounting", "federation/digest", "federation/shortlist", "api/ivoa"}
 
 func TestThePureCoreIsPure(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"syscall"
 )
 
@@ -20,9 +19,7 @@ func Build(ctx context.Context, to string, flags ...string) error {
 	}
 	args := append(append([]string{"run"}, flags...), "-trimpath", "-buildvcs=false", "-exec", "cp", "starling/cmd/starling", to)
 	build := exec.CommandContext(ctx, "go", args...)
-	if !slices.Contains(flags, "-race") { // which needs cgo
-		build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	}
+	build.Env = append(os.Environ(), "CGO_ENABLED=0") // static, as images want it
 	if said, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("build starling: %w:\n%s", err, said)
 	}

@@ -27,17 +27,6 @@ type Images struct {
 	Node, Executor string
 }
 
-// BuildStatic builds a program of this repository as images want it: static, for any
-// Linux of this machine's architecture.
-func BuildStatic(ctx context.Context, pkg, to string) error {
-	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-o", to, pkg)
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if said, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("build %s: %w:\n%s", pkg, err, said)
-	}
-	return nil
-}
-
 // BuildImages makes the images of a static starling binary. Their names are nobody
 // else's, whoever builds the same at the same time: who has made them removes them.
 func BuildImages(ctx context.Context, program string) (Images, error) {

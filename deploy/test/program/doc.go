@@ -14,7 +14,7 @@
 //
 // A process is dear: what doesn't need one is held by the packages themselves, and what
 // needs whole nodes by deploy/test/simulation and deploy/test/flock. Here is what users, programs,
-// signals and disks do to a real one. `make test-slow` runs it.
+// signals and disks do to a real one. `make test-processes` runs it.
 //
 // The binary is the one that users get, without the race detector: the detector sees whole
 // nodes in deploy/test/flock, and commands in cmd/starling. Nothing here waits for a time, but

@@ -17,7 +17,7 @@ import (
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "the seed of the first random federation")
-	runs      = flag.Uint64("runs", 12, "how many random federations to run")
+	runs      = flag.Uint64("runs", 2, "how many random federations to run")
 )
 
 const (
@@ -29,11 +29,7 @@ const (
 
 // Promise 18, with 1 to 8, 10 and 16: whatever users and operators do, and whatever fails, the model holds.
 func TestRandomFederations(t *testing.T) {
-	count := *runs
-	if testing.Short() {
-		count = min(count, 2)
-	}
-	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
+	for seed := *firstSeed; seed < *firstSeed+*runs; seed++ {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			d := newDice(seed)
 			latency := pick(d, 2*time.Millisecond, 2*time.Millisecond, 25*time.Millisecond, 175*time.Millisecond)

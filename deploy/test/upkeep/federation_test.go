@@ -106,16 +106,13 @@ func (f *federation) issuer(t *testing.T) func(load.Person) (string, error) {
 	}
 }
 
-// build builds the program as it is, and as it was released.
+// build builds the program as it is, and as it was released. Go's cache keeps both, wherever their source lies.
 func build(t *testing.T, dir, release string) (now, released string) {
-	require.NoError(t, exec.Command("git", "-C", repository, "cat-file", "-e", release+"^{commit}").Run(),
-		"commit %s isn't in the history here: run git fetch --unshallow", release)
 	now, released = filepath.Join(dir, "starling"), filepath.Join(dir, "starling-released")
 	require.NoError(t, launch.Build(t.Context(), now))
 	source := filepath.Join(dir, "source")
-	require.NoError(t, os.Mkdir(source, 0o700))
-	run(t, "sh", "-c", "git -C "+repository+" archive "+release+" | tar -x -C "+source)
-	require.NoError(t, launch.Build(t.Context(), released, "-C", source))
+	run(t, "sh", "../unpack-release.sh", release, source)
+	require.NoError(t, launch.Build(t.Context(), released, "-C", source, "-modfile", "today.mod"))
 	return now, released
 }
 

@@ -23,10 +23,9 @@ import (
 // later ones until all have been upgraded.
 const (
 	firstRelease = "363c0b1"
-	lastRelease  = "6cc69aad" // also in ../released.sh
+	olderLog     = "6cc69aad" // the last release with an older version of the log
+	lastRelease  = "6c0464e4"
 )
-
-const repository = "../../.."
 
 // patience bounds whatever the test waits for, and longest all of it, where that hangs: the
 // machine may have other work.
@@ -57,18 +56,28 @@ func TestAFederationIsLookedAfterWhileItIsUsed(t *testing.T) {
 }
 
 func TestPromise13TheLastReleaseIsUpgraded(t *testing.T) {
-	f := begin(t, lastRelease)
+	t.Parallel()
+	upgraded(t, lastRelease)
+}
+
+// upgraded returns a federation that was upgraded from a release under load, and has an executor of that release.
+func upgraded(t *testing.T, release string) *federation {
+	f := begin(t, release)
 	f.startLoad(t)
 	f.upgrade(t)
 	f.checkLoad(t)
 	f.lendExecutor(t)
 	f.recorded(t, f.work(t))
+	return f
+}
 
+func TestPromise13AReleaseWithAnOlderLogIsUpgradedAndCannotGoBack(t *testing.T) {
+	f := upgraded(t, olderLog)
 	a := f.Nodes[0] // it has that job on record, and so the order to finalise
 	require.NoError(t, a.Stop(patience))
 	a.Program = f.released
 	require.NoError(t, a.Start())
-	f.eventually(t, "the last release to refuse the data", func() bool { return strings.Contains(a.Said(), `its format is "3"`) })
+	f.eventually(t, "the release to refuse the data", func() bool { return strings.Contains(a.Said(), `its format is "3"`) })
 	a.Kill()
 	a.Program = f.program
 	require.NoError(t, a.Start())
