@@ -50,9 +50,13 @@ func Copy(ctx context.Context, from, to Place, contents bool) (done wire.Copied,
 	defer snapshot.Close()
 	c, b := copying{Snapshot: snapshot, to: to.bare(), single: !top.Directory, done: &done}, Batch{Dir: to.bare()}
 	_, c.filesOnly = to.Store.(*Bucket)
-	if c.single {
+	if c.single || !contents { // a link of the target's name isn't followed
 		b.Dir, _ = tree.Split(b.Dir)
-	} else if !contents && c.to != "" {
+	}
+	if !c.single {
+		omitLinksToTargets(ctx, c.entries, from, to)
+	}
+	if !c.single && !contents && c.to != "" {
 		c.entries = slices.Insert(c.entries, 0, tree.Entry{Kind: tree.Directory, Mode: top.Permissions(), Modified: top.Modified})
 	}
 	err = target.receive(ctx, b, func(put putFunc) error {
@@ -67,6 +71,23 @@ func Copy(ctx context.Context, from, to Place, contents bool) (done wire.Copied,
 		return nil
 	})
 	return done, err
+}
+
+// omitLinksToTargets finds the links of a directory that lead to the very files that they would replace. The target
+// can't always tell: there a relative link may lead to another file.
+func omitLinksToTargets(ctx context.Context, entries []tree.Entry, from, to Place) {
+	for i, e := range entries {
+		if e.Kind != tree.Link {
+			continue
+		}
+		there, err := Describe(ctx, to.Store, tree.Join(to.bare(), e.Path))
+		if err != nil || there.Link != "" || there.Inode == 0 {
+			continue
+		}
+		if linked, err := from.Store.Stat(ctx, from.Path+e.Path); err == nil && linked.Inode == there.Inode {
+			entries[i] = tree.Entry{Path: e.Path, Kind: tree.Omitted, Reason: tree.ErrLinkOverFile.Error()}
+		}
+	}
 }
 
 type copying struct {

@@ -36,6 +36,8 @@ func failure(at string, err error) error {
 		return body.error
 	case errors.As(err, &known):
 		return known
+	case errors.Is(err, tree.ErrLinkOverFile), errors.Is(err, tree.ErrSameFile):
+		return problem.New(problem.CodeConflict, "%s stays as it is: %v", quoted(at), err)
 	case errors.Is(err, fs.ErrNotExist):
 		return problem.New(problem.CodeNotFound, "there is no %s", quoted(at))
 	case errors.Is(err, unix.EISDIR):

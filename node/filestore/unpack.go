@@ -39,17 +39,25 @@ func readBatch(b Batch, entries feed, put putFunc) error {
 				return err
 			}
 		}
-		err := put(e, content)
-		if errors.Is(err, unix.EISDIR) {
-			return problem.New(problem.CodeConflict, "%s is a directory, which a file can't replace", quoted(e.Path))
-		}
-		return failure(e.Path, err)
+		return putFailure(e, put(e, content))
 	})
 	var body bodyError
 	if errors.As(err, &body) {
 		return body.error
 	}
 	return err
+}
+
+// putFailure is failure for an entry that can't be put at its path.
+func putFailure(e tree.Entry, err error) error {
+	switch {
+	case errors.Is(err, unix.EISDIR):
+		return problem.New(problem.CodeConflict, "%s is a directory, which a file can't replace", quoted(e.Path))
+	case errors.Is(err, tree.ErrNoDirectory) && e.Kind == tree.Directory:
+		return problem.New(problem.CodeConflict, "%s can't be made: it is a link, or leads through a file that is no directory",
+			quoted(e.Path+"/"))
+	}
+	return failure(e.Path, err)
 }
 
 // Unpack implements Store. Links, modes and times are kept.
@@ -74,12 +82,21 @@ func (t *Tree) receive(ctx context.Context, b Batch, entries feed) error {
 			return err
 		}
 		u := &unpacking{Tree: t, root: root, writer: w, resumed: b.Resume, unsynced: map[string]bool{}}
+		var last []tree.Entry
 		err = readBatch(b, entries, func(e tree.Entry, content io.Reader) error {
-			if e.Path = tree.Join(real, strings.TrimPrefix(e.Path[len(b.Dir):], "/")); e.Path == "" {
-				return nil // the store itself keeps its mode
+			e.Path = tree.Join(real, strings.TrimPrefix(e.Path[len(b.Dir):], "/"))
+			switch {
+			case e.Path == "": // the store itself keeps its mode
+				return nil
+			case w.IsLinkOverFile(e):
+				last = append(last, e)
+				return nil
 			}
 			return t.creating(root, e.Path, func() error { return u.put(ctx, e, content) })
 		})
+		for i := 0; i < len(last) && err == nil; i++ {
+			err = putFailure(last[i], u.put(ctx, last[i], nil))
+		}
 		if err := cmp.Or(err, w.Close()); err != nil {
 			return err
 		}
@@ -98,6 +115,9 @@ type unpacking struct {
 
 func (u *unpacking) put(ctx context.Context, e tree.Entry, content io.Reader) error {
 	if err := checkPath(e.Path); err != nil {
+		return err
+	}
+	if err := u.writer.CheckReplace(e); err != nil {
 		return err
 	}
 	for dir := e.Path; dir != "."; {

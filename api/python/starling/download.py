@@ -237,13 +237,18 @@ def _save(entries: list[Result], directory: str, write: Callable[[str, Result], 
     """Return the failures."""
     os.makedirs(directory, exist_ok=True)
     top, failures, directories = os.path.realpath(directory), [], []
-    # Small files come first, so that the pack's connection is never idle.
-    for entry in sorted(entries, key=lambda e: e.kind == "f" and e.offset is None):
+    # Small files come first, so that the pack's connection is never idle. Links that replace files need their targets.
+    def turn(entry: Result) -> tuple[bool, bool]:
+        return _is_link_over_file(entry, os.path.join(top, entry.path)), entry.kind == "f" and entry.offset is None
+
+    for entry in sorted(entries, key=turn):
         try:
             if entry.kind not in ("f", "d", "l"):
                 raise Error(entry.reason)
             if entry.path:
                 path = _inside(top, entry.path)
+                if _is_link_over_file(entry, path):
+                    _check_link(top, path, entry.target)
                 write(path, entry)
                 if entry.kind == "d":
                     directories.append((path, entry))
@@ -252,6 +257,19 @@ def _save(entries: list[Result], directory: str, write: Callable[[str, Result], 
     for path, entry in reversed(directories):
         _set_attributes(path, entry._replace(mode=entry.mode | 0o700))
     return failures
+
+
+def _is_link_over_file(entry: Result, path: str) -> bool:
+    return entry.kind == "l" and os.path.isfile(path) and not os.path.islink(path)
+
+
+def _check_link(top: str, path: str, target: str) -> None:
+    """Refuse a link that may be all that the job has of the file that it would replace."""
+    leads_to = os.path.join(os.path.dirname(path), target)
+    inside = not os.path.isabs(target) and is_local(os.path.relpath(os.path.realpath(leads_to), top))
+    if not inside or not os.path.exists(leads_to) or os.path.realpath(leads_to) == path:
+        raise Error("a link replaces a file only if it leads to another file there, and this link doesn't; "
+                    "remove the file first if you don't need it")
 
 
 def _inside(top: str, relative: str) -> str:

@@ -40,6 +40,17 @@ class Sync(Case):
     def test_a_link_becomes_a_directory(self) -> None:
         self.check_nothing_changes("mkdir t; ln -s t link", "rm link; mkdir link; echo job > link/a")
 
+    def test_a_link_to_an_input_replaces_no_file(self) -> None:
+        self.check_nothing_changes("echo planes > cube", "ln -sf /input/cube cube")
+
+    def test_a_download_has_links_replace_files_only_if_they_lead_to_others(self) -> None:
+        write(dict.fromkeys(["absolute", "itself", "renamed"], "mine"))
+        links = {"absolute": "/input/absolute", "itself": "./itself", "renamed": "z"}
+        entries = [download.Result("l", name, target=target) for name, target in links.items()] + [download.Result("f", "z")]
+        results = mock.Mock(content=lambda _: [b"new"], entries=entries)
+        self.assertRaisesRegex(starling.Incomplete, "2 of the results", download.download, results, ".")
+        self.assertEqual({"absolute": "mine", "itself": "mine", "renamed": "new", "z": "new"}, contents())
+
     def test_an_edit_that_leaves_the_times_as_they_were(self) -> None:
         write({"map": "0"})
         with open("map", "r+b") as file, mmap.mmap(file.fileno(), 0) as mapped:

@@ -127,7 +127,7 @@ func (u *uploader) flush(ctx context.Context, evenEmpty bool) error {
 		return err
 	}
 	dir := u.to.Path
-	if u.from.top.Kind != tree.Directory {
+	if u.from.name != "" { // the node follows links in this path, and a link of the source's own name must not be
 		dir, _ = tree.Split(dir)
 	}
 	if err := u.client.SendBatch(ctx, u.to.With(dir).AsDirectory().Stored, body); err != nil {

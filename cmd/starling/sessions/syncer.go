@@ -35,7 +35,10 @@ type syncer struct {
 }
 
 func newSyncer(a *cli.App, c *client.Client) *syncer {
-	return &syncer{app: a, client: c, results: map[string]*client.Results{}, inChain: map[string]string{}, synced: func(string) bool { return false }}
+	return &syncer{
+		app: a, client: c, synced: func(string) bool { return false },
+		merge: tree.Merge{UsersOwn: true}, results: map[string]*client.Results{}, inChain: map[string]string{},
+	}
 }
 
 // plannedChange is a line of --dry-run.

@@ -44,11 +44,11 @@ type Download struct {
 const maxUnreported = 4096
 
 // FetchAll makes entries at paths of the directory, and gives report the outcome of each in their order, until that
-// fails. A file that is there already isn't fetched.
+// fails. A file that is there already isn't fetched. Links that replace files come last.
 func (d *Download) FetchAll(ctx context.Context, entries iter.Seq2[tree.Entry, string], report func(tree.Entry, string, error) error) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var queue []*arrival
+	var queue, last []*arrival
 	open := 0 // partial files
 	settle := func() {
 		a := queue[0]
@@ -67,7 +67,12 @@ func (d *Download) FetchAll(ctx context.Context, entries iter.Seq2[tree.Entry, s
 	}
 	for e, path := range entries {
 		a := &arrival{entry: e, path: path}
-		if queue = append(queue, a); d.begin(ctx, a) {
+		if d.Into.IsLinkOverFile(a.local()) {
+			last = append(last, a)
+			continue
+		}
+		queue = append(queue, a)
+		if d.begin(ctx, a) {
 			open++
 		}
 		for len(queue) > 0 && (queue[0].ended() || open >= FilesAtOnce || len(queue) >= maxUnreported) {
@@ -79,6 +84,10 @@ func (d *Download) FetchAll(ctx context.Context, entries iter.Seq2[tree.Entry, s
 	}
 	for len(queue) > 0 {
 		settle()
+	}
+	for i := 0; i < len(last) && err == nil; i++ {
+		a := last[i]
+		err = report(a.entry, a.path, d.put(ctx, a.entry, a.local()))
 	}
 	return err
 }
@@ -122,9 +131,13 @@ func (d *Download) put(ctx context.Context, e, local tree.Entry) error {
 	if err := tree.CheckPath(path); err != nil {
 		return err
 	}
-	switch {
-	case e.Kind == tree.Omitted:
+	if e.Kind == tree.Omitted {
 		return errors.New(e.Reason)
+	}
+	if err := d.Into.CheckReplace(local); err != nil {
+		return err
+	}
+	switch {
 	case e.Kind == tree.Directory:
 		return d.Into.Put(local, nil)
 	case d.has(e, path):

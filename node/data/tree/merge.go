@@ -18,6 +18,8 @@ type Merge struct {
 	MayReplace func(here, change Entry) bool
 	// DeleteNothing moves a plan's deletions to Update.Kept. A file and a directory then can't take each other's place.
 	DeleteNothing bool
+	// UsersOwn says that the directory can't be made again. A link that may not replace a file is then a conflict.
+	UsersOwn bool
 
 	jobs    []string
 	paths   map[string]*history

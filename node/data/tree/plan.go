@@ -34,6 +34,7 @@ type Change struct {
 	here     local
 	inTheWay bool   // it must go before a file or a directory can take its place, or its parent's
 	blocked  bool   // it is a conflict only because nothing may be deleted
+	badLink  bool   // it is a conflict only because of ErrLinkOverFile
 	rivals   string // who has made a conflict
 }
 
@@ -84,6 +85,9 @@ func (m *Merge) Plan(ctx context.Context, dir *Writer) (*Update, error) {
 		}
 	}
 	u.checkCase()
+	if m.UsersOwn {
+		u.checkLinks(dir)
+	}
 	u.confineConflicts(dir)
 	if m.DeleteNothing {
 		u.dropDeletions()
@@ -117,6 +121,7 @@ func (m *Merge) action(h *history, here Entry) Action {
 			return Conflict
 		}
 	case here.Kind != Omitted && (h.knows(here.Version()) || h.knows(unsummed.Version())):
+	case m.UsersOwn && here.Kind == 0 && h.last.Kind == Link && h.author != "": // she has done as ErrLinkOverFile says
 	case h.author == "" || disposable(here.Path):
 		return ""
 	default:
@@ -187,6 +192,24 @@ func (u *Update) checkCase() {
 			c.Action, other.Action = Conflict, Conflict
 		}
 		byInode[c.here.inode] = c
+	}
+}
+
+// checkLinks finds the links that may not replace their files, by what the directory will have.
+func (u *Update) checkLinks(dir *Writer) {
+	afterwards := func(path string) Entry {
+		switch c := u.find(path); {
+		case c != nil && c.writes():
+			return c.Entry
+		case c != nil && c.Action == Delete:
+			return Entry{}
+		}
+		return dir.entryAt(path)
+	}
+	for _, c := range u.Changes {
+		if c.Action == Replace && c.Kind == Link && checkLink(c.Entry, c.here.Entry, afterwards) != nil {
+			c.Action, c.badLink = Conflict, true
+		}
 	}
 }
 
@@ -263,10 +286,12 @@ func (u *Update) Growth() (bytes int64) {
 
 // Conflicts returns an error that names the paths with two different changes, or nil.
 func (u *Update) Conflicts() error {
-	var all, blocked []string
+	var all, blocked, badLinks []string
 	for _, c := range u.Changes {
 		if c.blocked {
 			blocked = append(blocked, c.Path)
+		} else if c.badLink {
+			badLinks = append(badLinks, c.Path)
 		} else if c.Action == Conflict { // the user may never have touched it: she may ignore it, or have synced another job
 			all = append(all, Printable(c.Path)+", "+cmp.Or(c.rivals, "by "+c.Job+", which began with another version than the one on your machine"))
 		}
@@ -276,6 +301,8 @@ func (u *Update) Conflicts() error {
 		return errors.New("a file was changed in two different ways: " + all[0])
 	case n > 1:
 		return fmt.Errorf("%d files were changed in two different ways, such as %s", n, strings.Join(all[:min(n, maxNamed)], "; "))
+	case len(badLinks) > 0:
+		return fmt.Errorf("%s: %w", Some(badLinks), ErrLinkOverFile)
 	case len(blocked) > 0:
 		return fmt.Errorf("a file and a directory have taken each other's place, so an update would delete %s; `starling sync` does that", Some(blocked))
 	}

@@ -119,7 +119,8 @@ func (r *Root) OpenBelow(dir, path string) (*os.File, error) {
 	return (&Node{Name: name, dir: fd, path: []byte(path)}).Open()
 }
 
-// Rename moves what is at a path of one directory to a path of another, and makes the directories above that. It follows no link below them.
+// Rename moves what is at a path of one directory to a path of another, and makes the directories above that. It
+// follows no link below them. The error may be ErrSameFile or ErrLinkOverFile.
 func Rename(fromDir, from, toDir, to string) error {
 	source, err := OpenRoot(fromDir)
 	if err != nil {
@@ -131,6 +132,9 @@ func Rename(fromDir, from, toDir, to string) error {
 		return err
 	}
 	defer target.Close()
+	if err := checkRename(source, from, target, to); err != nil {
+		return err
+	}
 	old, err := source.node(from, false)
 	if err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 )
 
 // Writer makes entries in a directory on disk. Files and links replace what is in their place,
-// but never a directory. Missing parents are made.
+// but never a directory. Missing parents are made. Whoever writes among a user's own files calls CheckReplace first.
 type Writer struct {
 	*Root
 	directories []Entry // which get their modes and times when they are full

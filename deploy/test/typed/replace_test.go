@@ -1,0 +1,35 @@
+package typed
+
+import "testing"
+
+func TestPromise25ALinkNeverReplacesTheFileThatItLeadsTo(t *testing.T) {
+	const linked = `d=home:link$$; ln -s ../raw/cube work/ && starling cp -r raw work $d/ && `
+	const atHome, here = `; s=$?; starling cp $d/raw/cube -; exit $s`, `; s=$?; cat raw/cube; exit $s`
+	const linkInput = `--data raw/cube -- ln -sf /input/cube `
+	cube := map[string]string{"raw/cube": "planes\n", "work/plot": ""}
+	var lines []line
+	for _, typed := range []string{
+		`starling mv "$d/work/*" $d/raw/` + atHome,
+		`starling cp -r $d/work/. $d/raw` + atHome,
+		`starling cp -r work/. $d/raw` + atHome,
+		`starling cp -r $d/work/. raw` + here,
+		`starling run --data $d/raw/cube --output out=$d/raw/ -- ln -s /input/cube out/ >&2` + atHome,
+		`starling run --output /raw --download . ` + linkInput + `/raw/cube` + here,
+		`starling run --workdir raw --sync ` + linkInput + `cube` + here,
+		`starling run --name s$$ --workdir raw ` + linkInput + `cube && starling sync s$$` + here,
+	} {
+		lines = append(lines, line{typed: linked + typed, files: cube, status: 1, out: exactly("planes\n"), err: with("a link replaces a file only if")})
+	}
+	const renamed = `mv raw/cube raw/new && ln -s new raw/cube && `
+	typedAt(t, []*site{sandboxed}, append(lines, []line{
+		{typed: linked + renamed + `starling cp -r raw $d/ && starling ls -l $d/raw`, files: cube, out: with("cube -> new")},
+		{typed: linked + `cp -r raw old && ` + renamed + `starling cp -r raw $d/v2/ && starling cp -r $d/v2/raw/. old && readlink old/cube`,
+			files: cube, out: exactly("new\n")},
+		{typed: `starling run --name s$$ --workdir . -- sh -c '` + renamed + `true' && starling sync s$$ && readlink raw/cube`, files: cube, out: exactly("new\n")},
+		{typed: `starling run --name s$$ --workdir raw ` + linkInput + `cube && mv raw/cube . && starling sync s$$ && readlink raw/cube`,
+			files: cube, out: exactly("/input/cube\n")},
+		// A directory doesn't go through a link of its name either.
+		{typed: `d=home:link$$; ln -s ../raw work/ && starling cp -r raw work $d/ && echo mine > raw/cube && starling cp -r raw $d/work/` + atHome,
+			files: cube, status: 1, out: exactly("planes\n"), err: with("is a link")},
+	}...))
+}

@@ -1,0 +1,125 @@
+package tree
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// This file has the rules for what may replace what among a user's own files. They add to those of the file system,
+// which lets no file or link take the place of a directory, and no directory that of a file or a link.
+
+var (
+	// ErrLinkOverFile refuses a link that may be all that its sender has of the file that it would replace.
+	ErrLinkOverFile = errors.New("a link replaces a file only if it leads to another file there, and this link doesn't; " +
+		"remove the file first if you don't need it")
+	// ErrSameFile refuses to move a file onto itself, or onto another hard link to it.
+	ErrSameFile = errors.New("the source and the target are the same file")
+)
+
+// CheckReplace says why a copy may not put an entry in the place of what the root has at its path.
+func (r *Root) CheckReplace(e Entry) error {
+	if e.Kind == Directory {
+		return nil
+	}
+	switch there := r.entryAt(e.Path); {
+	case e.Kind == Link:
+		return checkLink(e, there, r.entryAt)
+	case there.Kind == Link && follow(there.Path, r.entryAt).Kind == Directory:
+		return unix.EISDIR
+	}
+	return nil
+}
+
+// IsLinkOverFile reports whether an entry is a link, and the root has a file at its path. A copy makes such links last,
+// since CheckReplace wants to find what they lead to.
+func (r *Root) IsLinkOverFile(e Entry) bool { return e.Kind == Link && r.entryAt(e.Path).Kind == File }
+
+// checkLink lets a link replace a file if it then leads to something within the tree. It is not enough that it doesn't
+// lead to itself: a job knows the same file by another path, such as /input/cube.fits.
+func checkLink(link, there Entry, at func(path string) Entry) error {
+	if there.Kind != File {
+		return nil
+	}
+	afterwards := func(path string) Entry {
+		if path == link.Path {
+			return link
+		}
+		return at(path)
+	}
+	if follow(link.Path, afterwards).Kind == 0 {
+		return ErrLinkOverFile
+	}
+	return nil
+}
+
+// checkRename says why what is at a path of one root may not replace what is at a path of another.
+func checkRename(source *Root, from string, target *Root, to string) error {
+	there, err := target.Lookup(to)
+	if err != nil {
+		return nil // nothing is replaced, or the rename says what is wrong
+	}
+	isThere := func(path string) bool {
+		n, err := source.Lookup(path)
+		return err == nil && n.Stat.Dev == there.Stat.Dev && n.Stat.Ino == there.Stat.Ino
+	}
+	moved := source.entryAt(from)
+	switch {
+	case isThere(from):
+		return ErrSameFile
+	case moved.Kind != Link || there.Kind() != File:
+		return nil
+	case isThere(follow(from, source.entryAt).Path):
+		return ErrLinkOverFile
+	}
+	moved.Path = to
+	return target.CheckReplace(moved)
+}
+
+// entryAt describes what is at a path. Its kind is 0 if there is nothing, or that can't be told.
+func (r *Root) entryAt(path string) Entry {
+	n, err := r.Lookup(path)
+	if err != nil {
+		return Entry{}
+	}
+	e, err := n.Entry()
+	if err != nil {
+		return Entry{}
+	}
+	return e
+}
+
+// maxHops is how many links Linux follows in one path.
+const maxHops = 40
+
+// follow returns what a path of a tree leads to. Its kind is 0 if that is nothing, or lies outside of the tree.
+func follow(path string, at func(path string) Entry) Entry {
+	reached := Entry{Kind: Directory}
+	names, hops := strings.Split(path, "/"), 0
+	for len(names) > 0 {
+		name := names[0]
+		names = names[1:]
+		switch {
+		case reached.Kind != Directory || name == ".." && reached.Path == "":
+			return Entry{}
+		case name == "" || name == ".":
+			continue
+		case name == "..":
+			reached.Path, _ = Split(reached.Path)
+			continue
+		}
+		next := at(Join(reached.Path, name))
+		if next.Kind != Link {
+			reached = next
+			continue
+		}
+		hops++
+		if hops > maxHops || strings.HasPrefix(next.Target, "/") {
+			return Entry{}
+		}
+		names = slices.Concat(strings.Split(next.Target, "/"), names)
+	}
+	return reached
+}
