@@ -184,14 +184,16 @@ type remoteFile struct {
 	entry   tree.Entry
 	offset  int64
 	body    *transfer.Reader // nil: nothing was read since the last seek
+	listed  io.Reader        // the part of body that the entry describes
 }
 
 // Read implements io.Reader.
 func (f *remoteFile) Read(p []byte) (int, error) {
 	if f.body == nil {
 		f.body = transfer.NewReader(f.ctx, f.fetcher.Retry, f.fetcher.Idle, f.offset, f.fetcher.File(f.entry))
+		f.listed = transfer.Listed(f.body, f.entry, f.offset)
 	}
-	return f.body.Read(p)
+	return f.listed.Read(p)
 }
 
 // Seek implements io.Seeker, from the start of the file only.

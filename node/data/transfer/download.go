@@ -271,7 +271,7 @@ func (d *Download) fill(ctx context.Context, e tree.Entry, partial *os.File, res
 		in := NewReader(ctx, d.Retry, d.Idle, out.Offset, d.File(e))
 		defer in.Close()
 		told := int64(0)
-		source := &counted{Reader: in, moved: func(total int64) { d.progress(total - told); told = total }}
+		source := &counted{Reader: Listed(in, e, out.Offset), moved: func(total int64) { d.progress(total - told); told = total }}
 		if _, err := io.CopyBuffer(io.MultiWriter(out, sum), source, buffer); err != nil {
 			return resumed, err
 		}
@@ -279,7 +279,15 @@ func (d *Download) fill(ctx context.Context, e tree.Entry, partial *os.File, res
 	return resumed, verify(e, sum)
 }
 
-var errChecksum = errors.New("the file was corrupted in transfer")
+// Listed ends the content of a file, read from an offset on, where its checksum does: a log may have grown since.
+func Listed(content io.Reader, e tree.Entry, offset int64) io.Reader {
+	if e.SHA256 == "" {
+		return content
+	}
+	return io.LimitReader(content, e.Size-offset)
+}
+
+var errChecksum = errors.New("the file was corrupted in transfer, or rewritten meanwhile")
 
 func verify(e tree.Entry, sum hash.Hash) error {
 	if got := hex.EncodeToString(sum.Sum(nil)); e.SHA256 != "" && got != e.SHA256 {

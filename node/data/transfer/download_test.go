@@ -112,3 +112,15 @@ func TestAFileWithAWrongChecksumReplacesNothing(t *testing.T) {
 	assert.Equal(t, "mine", string(got))
 	assert.Equal(t, []string{"cube"}, namesIn(t, dir))
 }
+
+func TestALogThatHasGrownArrivesAsFarAsItWasListed(t *testing.T) {
+	remote, e := cube()
+	remote.content = append(remote.content, "iteration"...)
+	dir := t.TempDir()
+
+	require.NoError(t, remote.fetch(t, dir, e))
+
+	got, err := os.ReadFile(filepath.Join(dir, "cube"))
+	require.NoError(t, err)
+	assert.True(t, bytes.Equal(remote.content[:e.Size], got))
+}
