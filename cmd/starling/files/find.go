@@ -12,6 +12,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/place"
+	"starling/federation/text"
 	"starling/node/data/tree"
 )
 
@@ -91,6 +92,20 @@ func find(ctx context.Context, a *cli.App, c *client.Client, p place.Place) ([]f
 		return nil, failedAt(p, err)
 	}
 	return matches, nil
+}
+
+// loneBrackets are brackets around one ordinary character. Nobody needs them in a pattern, but files' names have them.
+var loneBrackets = text.Pattern(`\[([^*?[])\]`)
+
+// strictly is a finder for commands that take files away. It doesn't take a missing im[1].fits for a pattern that
+// matches im1.fits.
+func (find finder) strictly(p place.Place) ([]found, error) {
+	all, err := find(p)
+	plain := loneBrackets().ReplaceAllString(p.Name(), "$1")
+	if len(all) == 1 && plain != p.Name() && all[0].name() == plain {
+		return nil, fmt.Errorf("%s: no such file or directory; if you mean %s, write that name", p, tree.Printable(plain))
+	}
+	return all, err
 }
 
 // nothingAt is the error for a place that names no file.

@@ -64,7 +64,7 @@ func moveAll(ctx context.Context, a *cli.App, c *client.Client, places []place.P
 			failed = append(failed, fmt.Errorf("%s: a home or a store itself, or ., can't be moved; '%s*' names the files in it", p, p))
 			continue
 		}
-		all, err := find(p)
+		all, err := find.strictly(p)
 		sources, failed = append(sources, all...), append(failed, err)
 	}
 	if max(len(sources), len(places)) > 1 && !to.directory {

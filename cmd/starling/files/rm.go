@@ -66,7 +66,7 @@ func removeAll(ctx context.Context, a *cli.App, c *client.Client, places []place
 			failed = append(failed, fmt.Errorf("%s: a home or a store itself, or ., can't be removed; '%s*' names the files in it", p, p))
 			continue
 		}
-		all, err := find(p)
+		all, err := find.strictly(p)
 		if !force || !errors.Is(err, errNoSuchFile) {
 			failed = append(failed, err)
 		}
