@@ -186,8 +186,14 @@ paths:
           in: query
           description: >-
             stat describes the file or directory; if there is none, the problem's field is path. manifest lists it with checksums,
-            and pack has its small files, both as those of a session.
-          schema: {type: string, enum: [stat, manifest, pack]}
+            and pack has its small files, both as those of a session. entries is a manifest without checksums of what a copy to this
+            path would meet: all below a path that ends with a slash, and else at most one entry. It always has the heartbeat.
+          schema: {type: string, enum: [stat, entries, manifest, pack]}
+        - name: heartbeat
+          in: query
+          description: >-
+            Of a manifest: spaces come before it while the node reads the files. If that then fails, "!" and the reason follow.
+          schema: {type: boolean, default: false}
         - {name: archive, in: query, description: "Of a directory: all that is in it, as a tar archive.", schema: {type: boolean, default: false}}
         - {name: after, in: query, description: "Of a directory: only names after this one.", schema: {type: string}}
         - {$ref: "#/components/parameters/Limit"}
@@ -302,6 +308,7 @@ paths:
         - {name: node, in: query, description: "The node that has the target; the one that is asked, unless it is said.", schema: {type: string}}
         - {$ref: "#/components/parameters/Proposal"}
         - {name: contents, in: query, description: "The target directory keeps its own mode and time.", schema: {type: boolean, default: false}}
+        - {name: overwrite, in: query, description: "Which files at the target are replaced; all, unless it is said.", schema: {type: string, enum: [none, older]}}
       responses:
         "200":
           description: What was copied. The copy is whole only without error and omitted.
@@ -315,6 +322,7 @@ paths:
                   bytes: {type: integer}
                   omitted: {type: array, items: {type: object, required: [name, reason], properties: {name: {type: string}, reason: {type: string}}}}
                   omittedCount: {type: integer}
+                  kept: {type: integer, description: Files at the target that stay because of overwrite.}
                   error: {type: string}
                   unavailable: {type: boolean, description: "The error is an outage, and the same request resumes."}
         default: {$ref: "#/components/responses/ProblemAnswer"}

@@ -57,28 +57,31 @@ func (s *Server) renameStored(v *web.Context) error {
 	return v.NoContent(http.StatusNoContent)
 }
 
-// copyHeartbeat is how often a long copy sends a space before its answer, so that no proxy takes it for dead.
-const copyHeartbeat = 5 * time.Second
+// heartbeatInterval is how often a long request sends a space before its answer, so that no proxy takes it for dead.
+const heartbeatInterval = 5 * time.Second
 
 // copyStored answers POST /store-copies.
 func (s *Server) copyStored(v *web.Context) error {
 	if from, stored, err := ivoa.ParseStored(v.QueryParam("from")); stored && err == nil && from.Node != string(s.Node) && v.Request().ContentLength != 0 {
 		return s.pullStored(v, from)
 	}
-	q := v.Query(proxy.NodeParameter, "from", "to", "contents")
-	contents := q.Flag("contents")
+	q := v.Query(proxy.NodeParameter, "from", "to", "contents", "overwrite")
+	options := filestore.CopyOptions{Contents: q.Flag("contents"), Overwrite: tree.Overwrite(q.Text("overwrite"))}
+	if o := options.Overwrite; o != tree.OverwriteAll && o != tree.OverwriteNone && o != tree.OverwriteOlder {
+		q.Wrong("overwrite", "want none or older")
+	}
 	from, to, err := s.openPlaces(v, q, filestore.ToRead)
 	if err != nil {
 		return err
 	}
-	return s.answerCopy(v, func() (wire.Copied, error) { return filestore.Copy(v.Request().Context(), from, to, contents) })
+	return s.answerCopy(v, func() (wire.Copied, error) { return filestore.Copy(v.Request().Context(), from, to, options) })
 }
 
 // answerCopy answers with the outcome of a copy, however long that takes.
 func (s *Server) answerCopy(v *web.Context, run func() (wire.Copied, error)) (err error) {
 	v.LiftWriteDeadline()
 	var done wire.Copied
-	begun := withHeartbeat(v, func() { done, err = run() })
+	begun := withHeartbeat(v, "application/json", func() { done, err = run() })
 	v.LimitWrite()
 	switch {
 	case !begun && err != nil:
@@ -95,11 +98,11 @@ func (s *Server) answerCopy(v *web.Context, run func() (wire.Copied, error)) (er
 	return json.MarshalWrite(&web.PatientWriter{Context: v}, done)
 }
 
-// withHeartbeat calls work, and reports whether that took so long that a JSON answer has begun.
-func withHeartbeat(v *web.Context, work func()) (begun bool) {
+// withHeartbeat calls work, and reports whether that took so long that an answer of a media type has begun.
+func withHeartbeat(v *web.Context, media string, work func()) (begun bool) {
 	ended, result := make(chan struct{}), make(chan bool)
 	go func() {
-		out, tick, sent := &web.PatientWriter{Context: v}, time.NewTicker(copyHeartbeat), false
+		out, tick, sent := &web.PatientWriter{Context: v}, time.NewTicker(heartbeatInterval), false
 		defer tick.Stop()
 		for {
 			select {
@@ -109,7 +112,7 @@ func withHeartbeat(v *web.Context, work func()) (begun bool) {
 			case <-tick.C:
 			}
 			if !sent {
-				v.Header().Set("Content-Type", "application/json")
+				v.Header().Set("Content-Type", media)
 				v.Header().Set("X-Accel-Buffering", "no")
 				out.WriteHeader(http.StatusOK)
 			}

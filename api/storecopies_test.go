@@ -43,3 +43,14 @@ func TestALongCopyIsNeverSilentAndStillSaysHowItEnded(t *testing.T) {
 		}
 	})
 }
+
+func TestALongManifestIsNeverSilentAndStillSaysHowItEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		kth := newWorld(t, func(o *Options) { o.Stores = slowSources{homesAt(t, "kth")} })
+		kth.put("/home/a", "text")
+		for name, want := range map[string]string{"a": `f 644 \S+ 4 [0-9a-f]{64} 0 a\n`, "none": `!there is no "none"`} {
+			answer := plainText(t, kth.get("/stores/home/files/"+name+"?view=manifest&heartbeat=true"))
+			assert.Regexp(t, "^ {11,}"+want+"$", answer)
+		}
+	})
+}

@@ -72,10 +72,10 @@ func (s *Server) readStored(v *web.Context) error {
 	if !v.Request().URL.Query().Has(proxy.ViewParameter) {
 		return s.readHome(v)
 	}
-	q := v.Query(proxy.NodeParameter, proxy.ViewParameter)
-	view := q.Text(proxy.ViewParameter)
-	if view != proxy.ViewStat && view != "manifest" && view != "pack" {
-		q.Wrong(proxy.ViewParameter, "want stat, manifest or pack")
+	q := v.Query(proxy.NodeParameter, proxy.ViewParameter, "heartbeat")
+	view, heartbeat := q.Text(proxy.ViewParameter), q.Flag("heartbeat")
+	if view != proxy.ViewStat && view != "entries" && view != "manifest" && view != "pack" {
+		q.Wrong(proxy.ViewParameter, "want stat, entries, manifest or pack")
 	}
 	if q.Err != nil {
 		return q.Err
@@ -100,6 +100,12 @@ func (s *Server) readStored(v *web.Context) error {
 		return v.AnswerJSON(http.StatusOK, statAnswer{homeFileOf(v, at, info), bucket})
 	}
 	v.LiftWriteDeadline()
+	if view == "entries" {
+		return serveListed(v, func() ([]tree.Entry, error) { return filestore.Existing(ctx, store, at.Path) })
+	}
+	if view == "manifest" && heartbeat && v.Request().Method != http.MethodHead {
+		return serveListed(v, func() ([]tree.Entry, error) { return filestore.Summed(ctx, store, at.Path) })
+	}
 	snapshot, err := filestore.OpenSnapshot(ctx, store, at.Path)
 	if err != nil {
 		return err
@@ -114,20 +120,6 @@ func (s *Server) readStored(v *web.Context) error {
 	}
 	defer pack.Close()
 	serve(v, pack, sessions.File{}, "application/octet-stream")
-	return nil
-}
-
-// serveManifest begins its answer before the checksums are computed, which may take long.
-func serveManifest(v *web.Context, snapshot *filestore.Snapshot) error {
-	out := &web.PatientWriter{Context: v}
-	v.Header().Set("Content-Type", "application/octet-stream")
-	out.WriteHeader(http.StatusOK)
-	if v.Request().Method == http.MethodHead {
-		return nil
-	}
-	if out.FlushError() != nil || snapshot.WriteManifest(v.Request().Context(), out) != nil {
-		panic(http.ErrAbortHandler) // half a manifest must not look whole
-	}
 	return nil
 }
 

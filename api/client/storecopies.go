@@ -5,24 +5,34 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"maps"
 	"net/http"
+	"net/url"
 
 	"starling/api/ivoa"
 	"starling/api/wire"
+	"starling/node/data/tree"
 )
 
 // ErrOlderNode says that a node on the way can't copy or rename at a site.
 var ErrOlderNode = errors.New("the node's release is too old for that")
 
+// refusesParameter reports whether a node doesn't know a parameter of a query, or its value.
+func refusesParameter(err error, name string) bool {
+	refused, is := errors.AsType[*Problem](err)
+	return is && refused.Status == http.StatusBadRequest && refused.Field == name
+}
+
 // openBetween has no timeout, since a copy may take hours.
-func (c *Client) openBetween(ctx context.Context, path string, from, to ivoa.Stored, contents bool) (*http.Response, error) {
+func (c *Client) openBetween(ctx context.Context, path string, from, to ivoa.Stored, more url.Values) (*http.Response, error) {
 	what := call{method: http.MethodPost, path: path, query: nodeQuery(from.Node)}
 	what.query.Set("from", from.Location())
 	what.query.Set("to", to.Location())
-	if contents {
-		what.query.Set("contents", "true")
-	}
+	maps.Copy(what.query, more)
 	resp, err := c.open(ctx, what)
+	if refusesParameter(err, "overwrite") {
+		return nil, ErrOlderNode
+	}
 	if NotFound(err) { // of the route, or of a file?
 		what.query = nodeQuery(from.Node)
 		if _, probed := c.do(ctx, what); NotFound(probed) {
@@ -33,8 +43,13 @@ func (c *Client) openBetween(ctx context.Context, path string, from, to ivoa.Sto
 }
 
 // CopyAtSite has a node copy between two of its places. With contents, the target directory keeps its mode and time.
-func (c *Client) CopyAtSite(ctx context.Context, from, to ivoa.Stored, contents bool) (done wire.Copied, err error) {
-	resp, err := c.openBetween(ctx, "/store-copies", from, to, contents)
+func (c *Client) CopyAtSite(ctx context.Context, from, to ivoa.Stored, contents bool, o tree.Overwrite) (done wire.Copied, err error) {
+	more := url.Values{}
+	if contents {
+		more.Set("contents", "true")
+	}
+	setUnlessEmpty(more, "overwrite", string(o))
+	resp, err := c.openBetween(ctx, "/store-copies", from, to, more)
 	if err != nil {
 		return done, err
 	}
@@ -58,7 +73,7 @@ func (c *Client) readCopied(resp *http.Response) (done wire.Copied, err error) {
 
 // Rename has a node give what is at one of its places another name.
 func (c *Client) Rename(ctx context.Context, from, to ivoa.Stored) error {
-	resp, err := c.openBetween(ctx, "/store-renames", from, to, false)
+	resp, err := c.openBetween(ctx, "/store-renames", from, to, nil)
 	if err != nil {
 		return err
 	}

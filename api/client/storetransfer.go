@@ -1,7 +1,9 @@
 package client
 
 import (
+	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -14,15 +16,55 @@ import (
 	"time"
 
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
 
 // Manifest lists all that is below a directory of a store, or one file under its name, with checksums.
 // The node reads the files for those, so this has no timeout.
-func (c *Client) Manifest(ctx context.Context, at ivoa.Stored) (entries []tree.Entry, err error) {
+func (c *Client) Manifest(ctx context.Context, at ivoa.Stored) ([]tree.Entry, error) {
 	what := storeCall(http.MethodGet, at)
 	what.query.Set("view", "manifest")
+	what.query.Set("heartbeat", "true")
+	entries, err := c.readListed(ctx, what)
+	if refusesParameter(err, "heartbeat") { // an older node
+		what.query.Del("heartbeat")
+		return c.readListed(ctx, what)
+	}
+	return entries, err
+}
+
+// Existing lists what a copy to a place would meet: all that is below a directory, or else at most one entry. The error
+// may be ErrOlderNode.
+func (c *Client) Existing(ctx context.Context, at ivoa.Stored) ([]tree.Entry, error) {
+	what := storeCall(http.MethodGet, at)
+	what.query.Set("view", "entries")
+	entries, err := c.readListed(ctx, what)
+	if refusesParameter(err, "view") {
+		return nil, ErrOlderNode
+	}
+	return entries, err
+}
+
+// skipHeartbeat reads the spaces before a manifest, and returns the failure that the node may report in its place.
+func skipHeartbeat(body *bufio.Reader) error {
+	for {
+		switch next, err := body.ReadByte(); {
+		case err == io.EOF:
+			return nil
+		case err != nil:
+			return err
+		case next == wire.ManifestFailed:
+			reason, err := io.ReadAll(io.LimitReader(body, 4<<10))
+			return cmp.Or(err, errors.New(tree.Printable(string(reason))))
+		case next != ' ':
+			return body.UnreadByte()
+		}
+	}
+}
+
+func (c *Client) readListed(ctx context.Context, what call) (entries []tree.Entry, err error) {
 	retry := c.retry()
 	retry.Temporary = func(err error) bool { return passing(err) || errors.Is(err, io.ErrUnexpectedEOF) }
 	err = retry.Do(ctx, func() (bool, error) {
@@ -31,8 +73,12 @@ func (c *Client) Manifest(ctx context.Context, at ivoa.Stored) (entries []tree.E
 			return false, err
 		}
 		defer body.Close()
+		lines := bufio.NewReader(body)
+		if err := skipHeartbeat(lines); err != nil {
+			return false, err
+		}
 		entries = entries[:0]
-		for e, err := range tree.ReadManifest(body) {
+		for e, err := range tree.ReadManifest(lines) {
 			if err != nil {
 				return false, err
 			}

@@ -6,6 +6,8 @@ import "time"
 type Copied struct {
 	Files int64 `json:"files"`
 	Bytes int64 `json:"bytes"`
+	// Kept counts the files and links at the target that stay because of the parameter overwrite.
+	Kept int `json:"kept,omitzero"`
 	// Omitted names the first of OmittedCount entries that were not copied.
 	Omitted      []OmittedFile `json:"omitted,omitempty"`
 	OmittedCount int           `json:"omittedCount,omitzero"`
@@ -14,6 +16,9 @@ type Copied struct {
 	// Unavailable says that the error is an outage, after which the same copy resumes.
 	Unavailable bool `json:"unavailable,omitzero"`
 }
+
+// ManifestFailed and a reason follow the heartbeat in the place of a store's manifest that can't be made.
+const ManifestFailed = '!'
 
 // PulledFile is a file that a node is to fetch from a store of another, with that one's grant.
 type PulledFile struct {

@@ -27,9 +27,16 @@ func (p Place) bare() string { return strings.TrimSuffix(p.Path, "/") }
 // maxOmitted is how many files that weren't copied are named.
 const maxOmitted = 100
 
-// Copy copies a file, or a directory with all that is in it, to a name in a store of the same node. With contents, the target
-// directory keeps its own mode and time. It goes on after a file that can't be read, and stops at one that can't be written.
-func Copy(ctx context.Context, from, to Place, contents bool) (done wire.Copied, err error) {
+// CopyOptions say what a copy leaves as it is at its target.
+type CopyOptions struct {
+	// Contents has the target directory keep its own mode and time.
+	Contents  bool
+	Overwrite tree.Overwrite
+}
+
+// Copy copies a file, or a directory with all that is in it, to a name in a store of the same node. It goes on after a
+// file that can't be read, and stops at one that can't be written.
+func Copy(ctx context.Context, from, to Place, o CopyOptions) (done wire.Copied, err error) {
 	target, writable := to.Store.(receiver)
 	if !writable {
 		return done, errReadOnly
@@ -50,13 +57,16 @@ func Copy(ctx context.Context, from, to Place, contents bool) (done wire.Copied,
 	defer snapshot.Close()
 	c, b := copying{Snapshot: snapshot, to: to.bare(), single: !top.Directory, done: &done}, Batch{Dir: to.bare()}
 	_, c.filesOnly = to.Store.(*Bucket)
-	if c.single || !contents { // a link of the target's name isn't followed
+	if c.single || !o.Contents { // a link of the target's name isn't followed
 		b.Dir, _ = tree.Split(b.Dir)
+	}
+	if err := c.skipExisting(ctx, to.Store, o.Overwrite); err != nil {
+		return done, err
 	}
 	if !c.single {
 		omitLinksToTargets(ctx, c.entries, from, to)
 	}
-	if !c.single && !contents && c.to != "" {
+	if !c.single && !o.Contents && c.to != "" {
 		c.entries = slices.Insert(c.entries, 0, tree.Entry{Kind: tree.Directory, Mode: top.Permissions(), Modified: top.Modified})
 	}
 	err = target.receive(ctx, b, func(put putFunc) error {
@@ -95,6 +105,23 @@ type copying struct {
 	to                string
 	single, filesOnly bool
 	done              *wire.Copied
+}
+
+// skipExisting drops the entries whose files at the target are to stay.
+func (c *copying) skipExisting(ctx context.Context, target Store, o tree.Overwrite) error {
+	if o == tree.OverwriteAll {
+		return nil
+	}
+	at := c.to
+	if !c.single && at != "" {
+		at += "/"
+	}
+	there, err := Existing(ctx, target, at)
+	if c.single && len(there) == 1 {
+		there[0].Path = c.entries[0].Path
+	}
+	c.entries, c.done.Kept = o.Filter(c.entries, there)
+	return err
 }
 
 func (c *copying) copy(ctx context.Context, e tree.Entry, put putFunc) error {

@@ -59,27 +59,75 @@ func OpenSnapshot(ctx context.Context, s Store, at string) (*Snapshot, error) {
 	}, nil
 }
 
+// Existing lists what a copy to a path would meet, without checksums: all that is below a directory if the path ends with
+// a slash, and else one entry. A missing path has none.
+func Existing(ctx context.Context, s Store, at string) ([]tree.Entry, error) {
+	info, err := Describe(ctx, s, at)
+	if problem.Is(err, problem.CodeNotFound) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if (ivoa.Stored{Path: at}).Directory() {
+		snapshot, err := OpenSnapshot(ctx, s, at)
+		if err != nil {
+			return nil, err
+		}
+		return snapshot.entries, snapshot.Close()
+	}
+	e := tree.Entry{Path: path.Base(at), Kind: tree.File, Mode: info.Permissions(), Modified: info.Modified, Size: info.Bytes}
+	if info.Directory {
+		e.Kind = tree.Directory
+	}
+	return []tree.Entry{e}, nil
+}
+
+// Summed returns the entries of a snapshot with their checksums.
+func Summed(ctx context.Context, s Store, at string) ([]tree.Entry, error) {
+	snapshot, err := OpenSnapshot(ctx, s, at)
+	if err != nil {
+		return nil, err
+	}
+	defer snapshot.Close()
+	for i, e := range snapshot.entries {
+		if snapshot.entries[i], err = snapshot.summed(ctx, e); err != nil {
+			return nil, err
+		}
+	}
+	return snapshot.entries, nil
+}
+
 // Close implements io.Closer.
 func (s *Snapshot) Close() error { return s.release() }
 
-// WriteManifest writes the entries with their checksums, for which it reads every file. One that can't
-// be read is listed as omitted.
+// WriteManifest writes each entry as soon as it has its checksum.
 func (s *Snapshot) WriteManifest(ctx context.Context, to io.Writer) error {
 	w := tree.NewManifestWriter(to)
 	for _, e := range s.entries {
-		if e.Kind == tree.File && e.SHA256 == "" {
-			var err error
-			if e.SHA256, err = s.checksum(ctx, e); problem.Is(err, problem.CodeUnavailable) {
-				return err
-			} else if err != nil {
-				e = tree.Entry{Path: e.Path, Kind: tree.Omitted, Reason: cmp.Or(problem.Reason(err), "it changed, or can't be read")}
-			}
+		e, err := s.summed(ctx, e)
+		if err != nil {
+			return err
 		}
-		if err := cmp.Or(ctx.Err(), w.Add(e)); err != nil {
+		if err := w.Add(e); err != nil {
 			return err
 		}
 	}
 	return w.Flush()
+}
+
+// summed reads a file for its checksum. One that can't be read becomes an omitted entry.
+func (s *Snapshot) summed(ctx context.Context, e tree.Entry) (_ tree.Entry, err error) {
+	if e.Kind == tree.File && e.SHA256 == "" {
+		e.SHA256, err = s.checksum(ctx, e)
+	}
+	if problem.Is(err, problem.CodeUnavailable) {
+		return e, err
+	}
+	if err != nil {
+		e = tree.Entry{Path: e.Path, Kind: tree.Omitted, Reason: cmp.Or(problem.Reason(err), "it changed, or can't be read")}
+	}
+	return e, ctx.Err()
 }
 
 func (s *Snapshot) checksum(ctx context.Context, e tree.Entry) (string, error) {

@@ -6,24 +6,30 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"starling/api/client"
+	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/place"
+	"starling/cmd/starling/internal/upload"
 	"starling/node/data/tree"
 )
 
 func NewCp(a *cli.App) *cobra.Command {
 	k := &copier{app: a, written: map[string]bool{}}
+	var noClobber, update bool
 	cmd := &cobra.Command{
-		Use:   "cp [-r] SOURCE… TARGET",
+		Use:   "cp [-r] [-n | -u] SOURCE… TARGET",
 		Short: "Copy files to, from and between homes and stores",
 		Long: `Upload, download, or copy between homes and stores. If TARGET is a directory or
 ends with a slash, the sources go into it; DIR/. is what a directory has.
@@ -31,16 +37,26 @@ Missing directories are made. The TARGET - is the standard output.
 
 Permissions, times, links and empty directories are kept. A copy between two
 places of one site happens there; in any other, every file is verified by its
-checksum. After an interruption, the same command resumes.
+checksum. After an interruption, the same command on the same machine resumes.
+Everything is copied, also what .starlingignore names.
 
 Write ./ before a local name that has a colon.` + placesHelp,
 		Example: `  starling cp table.csv home:
   starling cp -r images proposal@uksrc:survey/
   starling cp 'home:results/*.fits' .`,
-		RunE: func(cmd *cobra.Command, args []string) error { return k.run(cmd.Context(), args) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if noClobber {
+				k.overwrite = tree.OverwriteNone
+			} else if update {
+				k.overwrite = tree.OverwriteOlder
+			}
+			return k.run(cmd.Context(), args)
+		},
 	}
 	recursiveFlag(cmd, &k.recursive, "copy directories with all that is in them")
 	f := cmd.Flags()
+	f.BoolVarP(&noClobber, "no-clobber", "n", false, "replace no file that exists")
+	f.BoolVarP(&update, "update", "u", false, "replace only files that are older than their source")
 	f.BoolVarP(&k.recursive, "archive", "a", false, "")
 	f.BoolP("preserve", "p", true, "")
 	_ = f.MarkHidden("archive")
@@ -82,8 +98,16 @@ func checkTarget(o operand) error {
 	if o.remote && isJob(o.at) {
 		return cli.Usage("%s: the results of a job are read-only", o.typed)
 	}
-	if first, _, _ := strings.Cut(o.typed, "/"); !o.remote && strings.Contains(first, ":") { // a mistyped place would become a local file
+	if o.remote {
+		return nil
+	}
+	// A mistyped place would become a local file.
+	first, rest, _ := strings.Cut(o.typed, "/")
+	if strings.Contains(first, ":") {
 		return cli.Usage("%s names no home or store; for a local file write ./%[1]s", tree.Printable(o.typed))
+	}
+	if at, isPlace, _ := place.Parse(first + ":"); isPlace && at.Node != "" && (at.Store == ivoa.StoreHome || at.Store == ivoa.StoreProposal) {
+		return cli.Usage("%s lacks a colon: write %s:%s, or ./%[1]s for a local file", tree.Printable(o.typed), first, tree.Printable(rest))
 	}
 	return nil
 }
@@ -93,9 +117,11 @@ type copier struct {
 	app       *cli.App
 	client    *client.Client
 	recursive bool
+	overwrite tree.Overwrite
 
 	written  map[string]bool // the targets of files that were named
 	failures int
+	kept     atomic.Int64 // files at the target that stay because of overwrite
 
 	line        *display.Progress
 	partOf      *copier // that shows its progress; nil: itself
@@ -135,6 +161,16 @@ func (k *copier) run(ctx context.Context, args []string) error {
 	if max(len(sources), len(all)-1) > 1 && !to.directory && !to.stream {
 		return fmt.Errorf("%s is not a directory; with a slash at its end, it is made", to.typed)
 	}
+	ended := func(bool) {}
+	if len(sources) == 1 && len(all) == 2 {
+		ended = k.resumeDirectory(ctx, sources[0], &to)
+	}
+	err = k.copyAndReport(ctx, sources, to)
+	ended(err == nil)
+	return err
+}
+
+func (k *copier) copyAndReport(ctx context.Context, sources []*source, to target) error {
 	if err := k.copyAll(ctx, sources, to, func(from *source, err error) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -148,6 +184,10 @@ func (k *copier) run(ctx context.Context, args []string) error {
 		return nil
 	}); err != nil {
 		return err
+	}
+	if kept := int(k.kept.Load()); kept > 0 {
+		k.line.Clear()
+		cli.Say(k.app.Err, "kept %s at the target", display.Many(kept, "file"))
 	}
 	if k.failures > maxSaid {
 		return fmt.Errorf("%d more files were not copied", k.failures-maxSaid)
@@ -215,10 +255,8 @@ func (k *copier) copy(ctx context.Context, from *source, to target) error {
 		return err
 	}
 	defer from.close()
-	k.done, k.total = 0, 0
-	for _, e := range from.entries {
-		k.total += e.Size
-	}
+	k.warnOfIgnoreFile(from)
+	k.expect(from.entries)
 	switch {
 	case to.remote:
 		return (&uploader{copier: k, from: from, to: at, filesOnly: to.filesOnly}).run(ctx)
@@ -230,10 +268,39 @@ func (k *copier) copy(ctx context.Context, from *source, to target) error {
 	return k.download(ctx, from, to.typed+string(filepath.Separator)+name)
 }
 
+// expect begins the count of a source's bytes.
+func (k *copier) expect(entries []tree.Entry) {
+	k.done, k.total = 0, 0
+	for _, e := range entries {
+		k.total += e.Size
+	}
+}
+
+// skipExisting drops the entries of a source whose files at the target are to stay.
+func (k *copier) skipExisting(from *source, there []tree.Entry) {
+	if from.top.Kind == tree.File && len(there) == 1 { // it may get another name
+		there[0].Path = from.entries[0].Path
+	}
+	var kept int
+	from.entries, kept = k.overwrite.Filter(from.entries, there)
+	k.kept.Add(int64(kept))
+	k.expect(from.entries)
+}
+
+// warnOfIgnoreFile tells a user who may rely on it. cp can't obey it: it often names the very data that are to be copied.
+func (k *copier) warnOfIgnoreFile(from *source) {
+	i := slices.IndexFunc(from.entries, func(e tree.Entry) bool { return path.Base(e.Path) == upload.IgnoreFile })
+	if from.local != "" && i >= 0 {
+		k.line.Clear()
+		cli.Say(k.app.Err, "cp doesn't read %s, and also copies the files that it names", from.labelOf(from.entries[i]))
+	}
+}
+
 // copyAtSite has the site copy, so that nothing passes through this machine.
 func (k *copier) copyAtSite(ctx context.Context, from *source, to place.Place) error {
 	k.line.Show("copying " + from.label + " at " + to.Node)
-	done, err := k.client.CopyAtSite(ctx, from.remote.Stored, to.Stored, from.name == "")
+	done, err := k.client.CopyAtSite(ctx, from.remote.Stored, to.Stored, from.name == "", k.overwrite)
+	k.kept.Add(int64(done.Kept))
 	for _, o := range done.Omitted {
 		k.failEntry(from, tree.Entry{Path: o.Name}, errors.New(o.Reason))
 	}

@@ -28,12 +28,16 @@ func (k *copier) copyAll(ctx context.Context, sources []*source, to target, repo
 		if !goesEarly(from) || copying.Err() != nil {
 			return false
 		}
-		own := &copier{app: k.app.WithNotes(io.Discard, 0), client: k.client, written: map[string]bool{}, line: display.NewProgress(io.Discard, false, 0), partOf: together}
+		own := &copier{
+			app: k.app.WithNotes(io.Discard, 0), client: k.client, overwrite: k.overwrite, written: map[string]bool{},
+			line: display.NewProgress(io.Discard, false, 0), partOf: together,
+		}
 		early := *from // copy keeps its state there
 		err := own.copy(copying, &early, to)
 		if isOutage(err) {
 			stop()
 		}
+		k.kept.Add(own.kept.Load())
 		return err == nil && own.failures == 0
 	}, func(from *source, copied bool) error {
 		var err error

@@ -47,6 +47,9 @@ func (k *copier) download(ctx context.Context, from *source, to string) error {
 	if err != nil {
 		return err
 	}
+	if k.overwrite != tree.OverwriteAll {
+		k.skipExisting(from, existingIn(into, from.entries, name))
+	}
 	from.fetcher.Into, from.fetcher.Progress = into, k.progress
 	err = from.fetcher.FetchAll(ctx, func(yield func(tree.Entry, string) bool) {
 		for _, e := range from.entries {
@@ -59,6 +62,16 @@ func (k *copier) download(ctx context.Context, from *source, to string) error {
 		return err
 	}
 	return errors.Join(os.Chmod(to, from.top.Mode), os.Chtimes(to, from.top.Modified, from.top.Modified))
+}
+
+// existingIn returns what a directory has at the paths of some entries, or at the name that a single file gets.
+func existingIn(dir *tree.Writer, entries []tree.Entry, name string) (there []tree.Entry) {
+	for _, e := range entries {
+		if found := dir.EntryAt(cmp.Or(name, e.Path)); found.Kind != 0 {
+			there = append(there, found)
+		}
+	}
+	return there
 }
 
 // print writes a file of a store to the standard output, a device or a pipe.

@@ -34,6 +34,9 @@ type uploader struct {
 }
 
 func (u *uploader) run(ctx context.Context) error {
+	if err := u.skipExistingInStore(ctx); err != nil {
+		return err
+	}
 	entries := u.from.entries
 	if u.from.top.Kind == tree.Directory && u.from.name != "" {
 		entries = slices.Insert(entries, 0, u.from.top)
@@ -71,6 +74,24 @@ func (u *uploader) run(ctx context.Context) error {
 		return err
 	}
 	return u.finish(ctx, directories)
+}
+
+func (u *uploader) skipExistingInStore(ctx context.Context) error {
+	if u.overwrite == tree.OverwriteAll {
+		return nil
+	}
+	at := u.to
+	if u.from.top.Kind == tree.Directory {
+		at = at.AsDirectory()
+	}
+	there, err := u.client.Existing(ctx, at.Stored)
+	if errors.Is(err, client.ErrOlderNode) {
+		return fmt.Errorf("the release of node %s is too old for -n and -u", at.Node)
+	}
+	if err == nil {
+		u.skipExisting(u.from, there)
+	}
+	return err
 }
 
 // pathOf is where an entry lies in the store.

@@ -190,7 +190,7 @@ func drawCommand(t *rapid.T, entries []planted, gnus machines) twinCommands {
 		}
 		b = twinCommands{target, target}
 	}
-	flags := rapid.SampledFrom([]string{"-r"}).Draw(t, "flags")
+	flags := rapid.SampledFrom([]string{"-r", "-rn", "-ru"}).Draw(t, "flags")
 	// As the manual says, a link that is named as a source is followed, and a file replaces a link at the target.
 	return twinCommands{
 		starling: fmt.Sprintf("starling cp %s %s %s", flags, a.starling, b.starling),

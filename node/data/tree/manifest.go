@@ -42,6 +42,17 @@ func (w *ManifestWriter) Add(e Entry) error {
 // Flush writes what is buffered.
 func (w *ManifestWriter) Flush() error { return w.out.Flush() }
 
+// WriteManifest writes a whole manifest.
+func WriteManifest(to io.Writer, entries []Entry) error {
+	w := NewManifestWriter(to)
+	for _, e := range entries {
+		if err := w.Add(e); err != nil {
+			return err
+		}
+	}
+	return w.Flush()
+}
+
 // ReadManifest yields the entries of a manifest that is read once, from its beginning, and checks
 // that they make a tree. An error comes last.
 func ReadManifest(r io.Reader) iter.Seq2[Entry, error] {

@@ -204,7 +204,7 @@ func (u *Update) checkLinks(dir *Writer) {
 		case c != nil && c.Action == Delete:
 			return Entry{}
 		}
-		return dir.entryAt(path)
+		return dir.EntryAt(path)
 	}
 	for _, c := range u.Changes {
 		if c.Action == Replace && c.Kind == Link && checkLink(c.Entry, c.here.Entry, afterwards) != nil {

@@ -24,10 +24,10 @@ func (r *Root) CheckReplace(e Entry) error {
 	if e.Kind == Directory {
 		return nil
 	}
-	switch there := r.entryAt(e.Path); {
+	switch there := r.EntryAt(e.Path); {
 	case e.Kind == Link:
-		return checkLink(e, there, r.entryAt)
-	case there.Kind == Link && follow(there.Path, r.entryAt).Kind == Directory:
+		return checkLink(e, there, r.EntryAt)
+	case there.Kind == Link && follow(there.Path, r.EntryAt).Kind == Directory:
 		return unix.EISDIR
 	}
 	return nil
@@ -35,7 +35,7 @@ func (r *Root) CheckReplace(e Entry) error {
 
 // IsLinkOverFile reports whether an entry is a link, and the root has a file at its path. A copy makes such links last,
 // since CheckReplace wants to find what they lead to.
-func (r *Root) IsLinkOverFile(e Entry) bool { return e.Kind == Link && r.entryAt(e.Path).Kind == File }
+func (r *Root) IsLinkOverFile(e Entry) bool { return e.Kind == Link && r.EntryAt(e.Path).Kind == File }
 
 // checkLink lets a link replace a file if it then leads to something within the tree. It is not enough that it doesn't
 // lead to itself: a job knows the same file by another path, such as /input/cube.fits.
@@ -65,21 +65,21 @@ func checkRename(source *Root, from string, target *Root, to string) error {
 		n, err := source.Lookup(path)
 		return err == nil && n.Stat.Dev == there.Stat.Dev && n.Stat.Ino == there.Stat.Ino
 	}
-	moved := source.entryAt(from)
+	moved := source.EntryAt(from)
 	switch {
 	case isThere(from):
 		return ErrSameFile
 	case moved.Kind != Link || there.Kind() != File:
 		return nil
-	case isThere(follow(from, source.entryAt).Path):
+	case isThere(follow(from, source.EntryAt).Path):
 		return ErrLinkOverFile
 	}
 	moved.Path = to
 	return target.CheckReplace(moved)
 }
 
-// entryAt describes what is at a path. Its kind is 0 if there is nothing, or that can't be told.
-func (r *Root) entryAt(path string) Entry {
+// EntryAt describes what is at a path. Its kind is 0 if there is nothing, or that can't be told.
+func (r *Root) EntryAt(path string) Entry {
 	n, err := r.Lookup(path)
 	if err != nil {
 		return Entry{}

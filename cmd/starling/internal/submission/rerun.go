@@ -21,8 +21,8 @@ import (
 
 // sourcesOf returns where this machine remembers what jobs have uploaded; false if the user has no home directory.
 func sourcesOf(a *cli.App) (upload.Sources, bool) {
-	if home := a.Getenv("HOME"); home != "" || a.Getenv("XDG_STATE_HOME") != "" {
-		return upload.Sources{Dir: filepath.Join(cmp.Or(a.Getenv("XDG_STATE_HOME"), filepath.Join(home, ".local", "state")), "starling", "uploads")}, true
+	if dir := a.StateDir(); dir != "" {
+		return upload.Sources{Dir: filepath.Join(dir, "uploads")}, true
 	}
 	return upload.Sources{}, false
 }

@@ -1,0 +1,28 @@
+package simulation
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestPromise25CpKeepsFilesAtAnyNode(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		for _, at := range []string{"home@b:obs/", "home@c:obs/"} {
+			f.a.do(alice, "cp %s %s", f.file("vis", "calibrated"), at)
+		}
+		require.NoError(t, os.Chtimes(f.file("old/vis", "raw"), time.Time{}, time.Unix(1e9, 0)))
+		f.file("old/plan", "new")
+		f.a.do(alice, "cp -r %s home@b:", f.path("old"))
+		for _, copied := range []string{f.path("old") + "/. home@c:obs", "home@b:old/. home@b:obs", "home@b:old/. home@c:obs"} {
+			for _, flag := range []string{"-u", "-n"} {
+				assert.Contains(t, f.a.try(alice, "cp -r %s %s", flag, copied).err, "kept ")
+			}
+			assert.Equal(t, "new\ncalibrated", f.a.do(alice, "cp %s/* -", strings.Fields(copied)[1]))
+		}
+	}, withShared)
+}
