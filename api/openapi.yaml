@@ -246,6 +246,7 @@ paths:
         - {name: offset, in: query, schema: {type: integer, minimum: 0, default: 0}}
         - {name: mode, in: query, description: "The file's permission bits, in octal.", schema: {type: string, default: "644"}}
         - {name: modified, in: query, schema: {type: string, format: date-time}}
+        - {name: heartbeat, in: query, description: "With an empty body: spaces come before an answer that takes long.", schema: {type: boolean, default: false}}
       requestBody:
         required: false
         content:

@@ -54,3 +54,21 @@ func TestALongManifestIsNeverSilentAndStillSaysHowItEnded(t *testing.T) {
 		}
 	})
 }
+
+// slowTargets take a minute to find room for a file.
+type slowTargets struct {
+	*filestore.Service
+	dir string
+}
+
+func (s slowTargets) OpenDirectly(identity.Caller, ivoa.Stored, filestore.Access) (filestore.Store, error) {
+	return &filestore.Tree{Dir: s.dir, Take: func(int64, int64) error { time.Sleep(time.Minute); return nil }}, nil
+}
+
+func TestALongLookAtAnUploadIsNeverSilent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		kth := newWorld(t, func(o *Options) { o.Stores = slowTargets{homesAt(t, "kth"), t.TempDir()} })
+		answer := plainText(t, kth.post("/stores/home/files/a?heartbeat=true&bytes=9&sha256="+strings.Repeat("0", 64), ""))
+		assert.Regexp(t, `^ {11,}{"bytes":0}`, answer)
+	})
+}

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
@@ -72,8 +74,8 @@ func (s *Server) readStored(v *web.Context) error {
 	if !v.Request().URL.Query().Has(proxy.ViewParameter) {
 		return s.readHome(v)
 	}
-	q := v.Query(proxy.NodeParameter, proxy.ViewParameter, "heartbeat")
-	view, heartbeat := q.Text(proxy.ViewParameter), q.Flag("heartbeat")
+	q := v.Query(proxy.NodeParameter, proxy.ViewParameter, proxy.HeartbeatParameter)
+	view, heartbeat := q.Text(proxy.ViewParameter), q.Flag(proxy.HeartbeatParameter)
 	if view != proxy.ViewStat && view != "entries" && view != "manifest" && view != "pack" {
 		q.Wrong(proxy.ViewParameter, "want stat, entries, manifest or pack")
 	}
@@ -134,6 +136,9 @@ func (s *Server) uploadStored(v *web.Context) error {
 		return err
 	}
 	v.LiftWriteDeadline()
+	if !at.Directory() && v.Request().ContentLength == 0 {
+		return answerReceived(v, store, at)
+	}
 	body := v.PatientBody()
 	var received int64
 	if at.Directory() {
@@ -149,9 +154,37 @@ func (s *Server) uploadStored(v *web.Context) error {
 		v.Discard()
 		return err
 	}
-	return v.AnswerJSON(http.StatusOK, struct {
-		Bytes int64 `json:"bytes"`
-	}{received})
+	return v.AnswerJSON(http.StatusOK, receivedAnswer{received})
+}
+
+// receivedAnswer says how much of an upload the store has.
+type receivedAnswer struct {
+	Bytes int64 `json:"bytes"`
+}
+
+// answerReceived tells the sender of a large file where to go on. For that the node reads all of a file that it has.
+func answerReceived(v *web.Context, store filestore.Store, at ivoa.Stored) error {
+	q := v.Query(append(largeParameters(), proxy.HeartbeatParameter)...)
+	u, _ := largeUpload(v, q, at)
+	heartbeat := q.Flag(proxy.HeartbeatParameter)
+	if q.Err != nil {
+		return q.Err
+	}
+	var answer receivedAnswer
+	var err error
+	look := func() { answer.Bytes, err = u.Received(v.Request().Context(), store) }
+	if !heartbeat {
+		look()
+	} else if withHeartbeat(v, "application/json", look) {
+		if err != nil { // the upload itself then fails, and says why
+			answer.Bytes = 0
+		}
+		return json.MarshalWrite(&web.PatientWriter{Context: v}, answer)
+	}
+	if err != nil {
+		return err
+	}
+	return v.AnswerJSON(http.StatusOK, answer)
 }
 
 func checksumIn(q *web.Query) string {
@@ -196,8 +229,21 @@ func checkBatchEntry() func(tree.Entry, io.Reader) error {
 }
 
 func receiveLarge(v *web.Context, store filestore.Store, at ivoa.Stored, body io.Reader) (int64, error) {
-	q := v.Query(proxy.NodeParameter, "sha256", "bytes", "offset", "mode", "modified")
-	u := filestore.Upload{User: v.Caller.User, Entry: tree.Entry{Path: at.Path, Kind: tree.File, Mode: 0o644, SHA256: checksumIn(q), Size: q.Whole("bytes"), Modified: time.Now()}}
+	q := v.Query(largeParameters()...)
+	u, offset := largeUpload(v, q, at)
+	if q.Err != nil {
+		return 0, q.Err
+	}
+	return u.Size, u.Write(context.WithoutCancel(v.Request().Context()), store, offset, body)
+}
+
+func largeParameters() []string {
+	return []string{proxy.NodeParameter, "sha256", "bytes", "offset", "mode", "modified"}
+}
+
+// largeUpload reads a query that describes a large file, and notes there what is wrong with it.
+func largeUpload(v *web.Context, q *web.Query, at ivoa.Stored) (u filestore.Upload, offset int64) {
+	u = filestore.Upload{User: v.Caller.User, Entry: tree.Entry{Path: at.Path, Kind: tree.File, Mode: 0o644, SHA256: checksumIn(q), Size: q.Whole("bytes"), Modified: time.Now()}}
 	if text := q.Text("mode"); text != "" {
 		mode, err := strconv.ParseUint(text, 8, 9)
 		if u.Mode = fs.FileMode(mode); err != nil {
@@ -214,11 +260,5 @@ func receiveLarge(v *web.Context, store filestore.Store, at ivoa.Stored, body io
 	if offset >= u.Size || length != 0 && length != u.Size-offset {
 		q.Wrong("bytes", "want the size of the file, and as the body nothing or all of it from offset on, with a Content-Length")
 	}
-	switch {
-	case q.Err != nil:
-		return 0, q.Err
-	case length == 0:
-		return u.Received(v.Request().Context(), store)
-	}
-	return u.Size, u.Write(context.WithoutCancel(v.Request().Context()), store, offset, body)
+	return u, offset
 }

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"strconv"
 	"time"
@@ -146,9 +147,24 @@ func (c *Client) SendLarge(ctx context.Context, at ivoa.Stored, e tree.Entry, co
 		Idle: c.idle() + time.Duration(e.Size/100e6)*time.Second, // the node may first read a file that it has, at 100 MB/s
 		Put: func(ctx context.Context, offset int64, body io.Reader, n int64) (int64, error) {
 			what.query.Set("offset", strconv.FormatInt(offset, 10))
+			if n == 0 {
+				return c.askReceived(ctx, what)
+			}
 			return c.postBytes(ctx, what, body, n)
 		},
 	}.Send(ctx)
+}
+
+// askReceived asks how much the node has of a large file, which it may have to read first.
+func (c *Client) askReceived(ctx context.Context, what call) (int64, error) {
+	beating := what
+	beating.query = maps.Clone(what.query)
+	beating.query.Set("heartbeat", "true")
+	received, err := c.postBytes(ctx, beating, nil, 0)
+	if refusesParameter(err, "heartbeat") { // an older node
+		return c.postBytes(ctx, what, nil, 0)
+	}
+	return received, err
 }
 
 // maxUploadWait is how long an upload follows Retry-After. Another upload of the same file may have gigabytes to go.
@@ -190,7 +206,7 @@ func (c *Client) postBytes(ctx context.Context, what call, body io.Reader, n int
 	var received struct {
 		Bytes int64 `json:"bytes"`
 	}
-	if err := json.NewDecoder(io.LimitReader(resp.Body, 1<<10)).Decode(&received); err != nil {
+	if err := json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(&received); err != nil {
 		return 0, c.unreachable(err)
 	}
 	return max(received.Bytes, 0), nil

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -42,6 +43,8 @@ const (
 	// ViewParameter asks for something about a file or a directory: ViewStat is a document, the others are streams.
 	ViewParameter = "view"
 	ViewStat      = "stat"
+	// HeartbeatParameter asks for spaces before an answer that takes long.
+	HeartbeatParameter = "heartbeat"
 )
 
 // homeOf is the other node that a request about a home names; "" if there is none.
@@ -59,6 +62,9 @@ func (s *Proxy) homeOf(v *web.Context) identity.NodeName {
 // formOfHome is that of a file, or of a document that tells of some.
 func formOfHome(v *web.Context) form {
 	directory := strings.HasSuffix(v.Request().URL.Path, "/")
+	if v.QueryParam(HeartbeatParameter) != "" && v.Request().Method == http.MethodPost {
+		return asStream
+	}
 	view := v.QueryParam(ViewParameter)
 	if web.SafeMethod(v.Request().Method) && view != ViewStat && (!directory || view != "" || v.QueryParam(ArchiveParameter) != "") {
 		return asStream
