@@ -48,7 +48,8 @@ func TestALongManifestIsNeverSilentAndStillSaysHowItEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kth := newWorld(t, func(o *Options) { o.Stores = slowSources{homesAt(t, "kth")} })
 		kth.put("/home/a", "text")
-		for name, want := range map[string]string{"a": `f 644 \S+ 4 [0-9a-f]{64} 0 a\n`, "none": `!there is no "none"`} {
+		answers := map[string]string{"a": `f 644 \S+ 4 [0-9a-f]{64} 0 a\n`, "none": `!there is no "none"`}
+		for name, want := range answers {
 			answer := plainText(t, kth.get("/stores/home/files/"+name+"?view=manifest&heartbeat=true"))
 			assert.Regexp(t, "^ {11,}"+want+"$", answer)
 		}
@@ -68,7 +69,8 @@ func (s slowTargets) OpenDirectly(identity.Caller, ivoa.Stored, filestore.Access
 func TestALongLookAtAnUploadIsNeverSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kth := newWorld(t, func(o *Options) { o.Stores = slowTargets{homesAt(t, "kth"), t.TempDir()} })
-		answer := plainText(t, kth.post("/stores/home/files/a?heartbeat=true&bytes=9&sha256="+strings.Repeat("0", 64), ""))
+		sum := strings.Repeat("0", 64)
+		answer := plainText(t, kth.post("/stores/home/files/a?heartbeat=true&bytes=9&sha256="+sum, ""))
 		assert.Regexp(t, `^ {11,}{"bytes":0}`, answer)
 	})
 }

@@ -33,6 +33,7 @@ func TestAManifestIsReadWithAndWithoutAHeartbeat(t *testing.T) {
 		require.NoError(t, err, name)
 		assert.Len(t, entries, 1, name)
 	}
-	_, err := node(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "  !too many files") }).Manifest(t.Context(), at)
+	failing := node(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "  !too many files") })
+	_, err := failing.Manifest(t.Context(), at)
 	assert.EqualError(t, err, "too many files")
 }

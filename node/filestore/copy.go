@@ -64,6 +64,9 @@ func Copy(ctx context.Context, from, to Place, o CopyOptions) (done wire.Copied,
 		return done, err
 	}
 	if !c.single {
+		if err := checkOverlap(ctx, c.entries, from, to); err != nil {
+			return done, err
+		}
 		omitLinksToTargets(ctx, c.entries, from, to)
 	}
 	if !c.single && !o.Contents && c.to != "" {

@@ -59,8 +59,8 @@ func OpenSnapshot(ctx context.Context, s Store, at string) (*Snapshot, error) {
 	}, nil
 }
 
-// Existing lists what a copy to a path would meet, without checksums: all that is below a directory if the path ends with
-// a slash, and else one entry. A missing path has none.
+// Existing lists what a copy to a path would meet, without checksums: all that is below a directory if the path ends
+// with a slash, and else one entry. A missing path has none.
 func Existing(ctx context.Context, s Store, at string) ([]tree.Entry, error) {
 	info, err := Describe(ctx, s, at)
 	if problem.Is(err, problem.CodeNotFound) {
@@ -76,7 +76,9 @@ func Existing(ctx context.Context, s Store, at string) ([]tree.Entry, error) {
 		}
 		return snapshot.entries, snapshot.Close()
 	}
-	e := tree.Entry{Path: path.Base(at), Kind: tree.File, Mode: info.Permissions(), Modified: info.Modified, Size: info.Bytes}
+	e := tree.Entry{
+		Path: path.Base(at), Kind: tree.File, Mode: info.Permissions(), Modified: info.Modified, Size: info.Bytes,
+	}
 	if info.Directory {
 		e.Kind = tree.Directory
 	}
@@ -125,7 +127,8 @@ func (s *Snapshot) summed(ctx context.Context, e tree.Entry) (_ tree.Entry, err 
 		return e, err
 	}
 	if err != nil {
-		e = tree.Entry{Path: e.Path, Kind: tree.Omitted, Reason: cmp.Or(problem.Reason(err), "it changed, or can't be read")}
+		reason := cmp.Or(problem.Reason(err), "it changed, or can't be read")
+		e = tree.Entry{Path: e.Path, Kind: tree.Omitted, Reason: reason}
 	}
 	return e, ctx.Err()
 }

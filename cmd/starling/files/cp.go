@@ -106,8 +106,10 @@ func checkTarget(o operand) error {
 	if strings.Contains(first, ":") {
 		return cli.Usage("%s names no home or store; for a local file write ./%[1]s", tree.Printable(o.typed))
 	}
-	if at, isPlace, _ := place.Parse(first + ":"); isPlace && at.Node != "" && (at.Store == ivoa.StoreHome || at.Store == ivoa.StoreProposal) {
-		return cli.Usage("%s lacks a colon: write %s:%s, or ./%[1]s for a local file", tree.Printable(o.typed), first, tree.Printable(rest))
+	at, isPlace, _ := place.Parse(first + ":")
+	if isPlace && at.Node != "" && (at.Store == ivoa.StoreHome || at.Store == ivoa.StoreProposal) {
+		return cli.Usage("%s lacks a colon: write %s:%s, or ./%[1]s for a local file",
+			tree.Printable(o.typed), first, tree.Printable(rest))
 	}
 	return nil
 }
@@ -287,7 +289,8 @@ func (k *copier) skipExisting(from *source, there []tree.Entry) {
 	k.expect(from.entries)
 }
 
-// warnOfIgnoreFile tells a user who may rely on it. cp can't obey it: it often names the very data that are to be copied.
+// warnOfIgnoreFile tells a user who may rely on an ignore file. cp can't obey it, since it often names the very data
+// that are to be copied.
 func (k *copier) warnOfIgnoreFile(from *source) {
 	i := slices.IndexFunc(from.entries, func(e tree.Entry) bool { return path.Base(e.Path) == upload.IgnoreFile })
 	if from.local != "" && i >= 0 {

@@ -14,7 +14,7 @@ import (
 // many at a time, since each waits a round trip or two. The largest wait for their turn, and so do those that
 // fail: on a busy link, a user gets few transfers at a time.
 func (k *copier) copyAll(ctx context.Context, sources []*source, to target, report func(*source, error) error) error {
-	independent := to.directory && areDistinctFiles(sources)
+	independent := to.directory && areDistinctFiles(sources, to)
 	goesEarly := func(from *source) bool { return independent && from.bytes <= transfer.WindowShare }
 	together := &copier{line: k.line}
 	for _, from := range sources {
@@ -51,11 +51,12 @@ func (k *copier) copyAll(ctx context.Context, sources []*source, to target, repo
 	})
 }
 
-// areDistinctFiles reports whether there are several sources, and their order makes no difference.
-func areDistinctFiles(sources []*source) bool {
+// areDistinctFiles reports whether there are several sources, and their order makes no difference. It does for a link
+// at the target's site, which may lead to a file that another source replaces.
+func areDistinctFiles(sources []*source, to target) bool {
 	names := map[string]bool{}
 	for _, s := range sources {
-		if s.top.Kind != tree.File || names[s.name] {
+		if s.top.Kind != tree.File || names[s.name] || s.isLink && to.remote && s.remote.Node == to.at.Node {
 			return false
 		}
 		names[s.name] = true

@@ -23,6 +23,8 @@ type source struct {
 	name  string     // in a directory at the target; "": its content goes there
 	top   tree.Entry // without a path
 	bytes int64      // of a file, when it was found
+	// isLink says that it is a link in a store.
+	isLink bool
 
 	local  string      // "": it is in a store
 	remote place.Place // with its node
@@ -47,6 +49,7 @@ func findSources(o operand, find finder) (sources []*source, err error) {
 		if s.remote.Node = f.Place().Node; f.IsDirectory() {
 			s.top.Kind = tree.Directory
 		}
+		s.isLink = f.Link != ""
 		if f.at.Contents {
 			s.name = ""
 		}

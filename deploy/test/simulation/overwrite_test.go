@@ -18,7 +18,8 @@ func TestPromise25CpKeepsFilesAtAnyNode(t *testing.T) {
 		require.NoError(t, os.Chtimes(f.file("old/vis", "raw"), time.Time{}, time.Unix(1e9, 0)))
 		f.file("old/plan", "new")
 		f.a.do(alice, "cp -r %s home@b:", f.path("old"))
-		for _, copied := range []string{f.path("old") + "/. home@c:obs", "home@b:old/. home@b:obs", "home@b:old/. home@c:obs"} {
+		copies := []string{f.path("old") + "/. home@c:obs", "home@b:old/. home@b:obs", "home@b:old/. home@c:obs"}
+		for _, copied := range copies {
 			for _, flag := range []string{"-u", "-n"} {
 				assert.Contains(t, f.a.try(alice, "cp -r %s %s", flag, copied).err, "kept ")
 			}

@@ -58,7 +58,8 @@ func TestPromise25CpMvAndRmDoWhatGNUsDoOrRefuse(t *testing.T) {
 		}
 		for _, name := range slices.Concat(slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(got))) {
 			require.Contains(rt, []string{before[name], want[name]}, got[name], name)
-			if strings.HasPrefix(before[name], "file") && slices.Contains(slices.Collect(maps.Values(want)), before[name]) {
+			gnuKeeps := slices.Contains(slices.Collect(maps.Values(want)), before[name])
+			if gnuKeeps && strings.HasPrefix(before[name], "file") {
 				require.Contains(rt, slices.Collect(maps.Values(got)), before[name], "%s is lost", name)
 			}
 		}
@@ -73,15 +74,17 @@ type planted struct {
 	modified   int64 // Unix seconds
 }
 
-// drawTree returns the directories s and t. They have few names, so that those collide, and links often lead to their twins.
+// drawTree returns the directories s and t. They have few names, so that those collide, and links often lead
+// to their twins.
 func drawTree(t *rapid.T) []planted {
 	entries := []planted{{path: "s", kind: "directory"}, {path: "t", kind: "directory"}}
 	directories, files, all := []string{"s", "t"}, []string(nil), []string{"s", "t"}
+	kinds := []string{"file", "link", "directory", "file", "link", "hard link"}
 	for range rapid.IntRange(4, 14).Draw(t, "entries") {
 		dir := rapid.SampledFrom(directories).Draw(t, "directory")
 		e := planted{
 			path:     path.Join(dir, rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "name")),
-			kind:     rapid.SampledFrom([]string{"file", "link", "directory", "file", "link", "hard link"}).Draw(t, "kind"),
+			kind:     rapid.SampledFrom(kinds).Draw(t, "kind"),
 			modified: rapid.Int64Range(1e9, 1e9+2).Draw(t, "modified"),
 		}
 		switch {
@@ -163,7 +166,8 @@ type twinCommands struct{ starling, gnu string }
 func drawCommand(t *rapid.T, entries []planted, gnus machines) twinCommands {
 	source := rapid.SampledFrom(entries).Draw(t, "source")
 	other := rapid.SampledFrom(entries).Draw(t, "other").path
-	target := rapid.SampledFrom([]string{twin(source.path), path.Dir(twin(source.path)), other, other + "/new"}).Draw(t, "target")
+	targets := []string{twin(source.path), path.Dir(twin(source.path)), other, other + "/new"}
+	target := rapid.SampledFrom(targets).Draw(t, "target")
 	if above, err := os.Stat(filepath.Join(gnus.site, path.Dir(target))); err != nil || !above.IsDir() {
 		target = other // Starling would make the missing directories
 	}
@@ -185,16 +189,17 @@ func drawCommand(t *rapid.T, entries []planted, gnus machines) twinCommands {
 	case "upload":
 		a = twinCommands{from, from}
 	case "download":
-		if landsOnLink(gnus, from, target) {
-			t.Skip("a single file is written through a link, and the files of a directory aren't: GNU's cp has no such flag")
+		if landsOnLink(gnus, from, target) { // rapid draws another case
+			t.Skip("no flag of GNU's cp writes single files through links, but not the files of a directory")
 		}
 		b = twinCommands{target, target}
 	}
 	flags := rapid.SampledFrom([]string{"-r", "-rn", "-ru"}).Draw(t, "flags")
-	// As the manual says, a link that is named as a source is followed, and a file replaces a link at the target.
+	// As the manual says: a link that is named as a source is followed, each name of a hard link becomes a file, and a
+	// file replaces a link at the target.
 	return twinCommands{
 		starling: fmt.Sprintf("starling cp %s %s %s", flags, a.starling, b.starling),
-		gnu:      fmt.Sprintf("cp -aH --remove-destination %s %s %s", flags, a.gnu, b.gnu),
+		gnu:      fmt.Sprintf("cp -aH --no-preserve=links --remove-destination %s %s %s", flags, a.gnu, b.gnu),
 	}
 }
 

@@ -18,18 +18,37 @@ func TestPromise25ALinkNeverReplacesTheFileThatItLeadsTo(t *testing.T) {
 		`starling run --workdir raw --sync ` + linkInput + `cube` + here,
 		`starling run --name s$$ --workdir raw ` + linkInput + `cube && starling sync s$$` + here,
 	} {
-		lines = append(lines, line{typed: linked + typed, files: cube, status: 1, out: exactly("planes\n"), err: with("a link replaces a file only if")})
+		lines = append(lines, line{typed: linked + typed, files: cube,
+			status: 1, out: exactly("planes\n"), err: with("a link replaces a file only if")})
 	}
 	const renamed = `mv raw/cube raw/new && ln -s new raw/cube && `
 	typedAt(t, []*site{sandboxed}, append(lines, []line{
-		{typed: linked + renamed + `starling cp -r raw $d/ && starling ls -l $d/raw`, files: cube, out: with("cube -> new")},
-		{typed: linked + `cp -r raw old && ` + renamed + `starling cp -r raw $d/v2/ && starling cp -r $d/v2/raw/. old && readlink old/cube`,
+		{typed: linked + renamed + `starling cp -r raw $d/ && starling ls -l $d/raw`,
+			files: cube, out: with("cube -> new")},
+		{typed: linked + `cp -r raw old && ` + renamed + `starling cp -r raw $d/v2/ &&
+			starling cp -r $d/v2/raw/. old && readlink old/cube`,
 			files: cube, out: exactly("new\n")},
-		{typed: `starling run --name s$$ --workdir . -- sh -c '` + renamed + `true' && starling sync s$$ && readlink raw/cube`, files: cube, out: exactly("new\n")},
-		{typed: `starling run --name s$$ --workdir raw ` + linkInput + `cube && mv raw/cube . && starling sync s$$ && readlink raw/cube`,
+		{typed: `starling run --name s$$ --workdir . -- sh -c '` + renamed + `true' &&
+			starling sync s$$ && readlink raw/cube`, files: cube, out: exactly("new\n")},
+		{typed: `starling run --name s$$ --workdir raw ` + linkInput + `cube && mv raw/cube . &&
+			starling sync s$$ && readlink raw/cube`,
 			files: cube, out: exactly("/input/cube\n")},
 		// A directory doesn't go through a link of its name either.
-		{typed: `d=home:link$$; ln -s ../raw work/ && starling cp -r raw work $d/ && echo mine > raw/cube && starling cp -r raw $d/work/` + atHome,
+		{typed: `d=home:link$$; ln -s ../raw work/ && starling cp -r raw work $d/ &&
+			echo mine > raw/cube && starling cp -r raw $d/work/` + atHome,
 			files: cube, status: 1, out: exactly("planes\n"), err: with("is a link")},
 	}...))
+}
+
+func TestPromise25ADirectoryIsNotCopiedOntoItsOwnFiles(t *testing.T) {
+	const prepare = `d=home:own$$; ln -s a/a inner; starling cp -r . $d/; `
+	const show = `; s=$?; starling cp $d/a/x $d/a/a/x -; exit $s`
+	files := map[string]string{"a/x": "outer\n", "a/a/x": "inner\n"}
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: prepare + `starling cp -r $d/a/. $d/inner` + show,
+			files: files, status: 1, out: exactly("outer\ninner\n"), err: with("into itself")},
+		{typed: prepare + `starling cp -r $d/a/. $d` + show,
+			files: files, status: 1, out: exactly("outer\ninner\n"), err: with("into itself")},
+		{typed: prepare + `starling cp -r $d/a/a/. $d/a` + show, files: files, out: exactly("inner\ninner\n")},
+	})
 }

@@ -271,7 +271,8 @@ func (d *Download) fill(ctx context.Context, e tree.Entry, partial *os.File, res
 		in := NewReader(ctx, d.Retry, d.Idle, out.Offset, d.File(e))
 		defer in.Close()
 		told := int64(0)
-		source := &counted{Reader: Listed(in, e, out.Offset), moved: func(total int64) { d.progress(total - told); told = total }}
+		rest := Listed(in, e, out.Offset)
+		source := &counted{Reader: rest, moved: func(total int64) { d.progress(total - told); told = total }}
 		if _, err := io.CopyBuffer(io.MultiWriter(out, sum), source, buffer); err != nil {
 			return resumed, err
 		}

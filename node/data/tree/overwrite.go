@@ -15,8 +15,9 @@ const (
 // Filter returns the entries that are to be copied, and counts the others. There is what the target has, by the same
 // paths and in the order of Compare.
 func (o Overwrite) Filter(entries, there []Entry) (copied []Entry, kept int) {
+	byPath := func(e Entry, path string) int { return Compare(e.Path, path) }
 	copied = slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool {
-		i, found := slices.BinarySearchFunc(there, e.Path, func(e Entry, path string) int { return Compare(e.Path, path) })
+		i, found := slices.BinarySearchFunc(there, e.Path, byPath)
 		return found && o.keeps(there[i], e)
 	})
 	return copied, len(entries) - len(copied)

@@ -13,8 +13,8 @@ import (
 
 var (
 	// ErrLinkOverFile refuses a link that may be all that its sender has of the file that it would replace.
-	ErrLinkOverFile = errors.New("a link replaces a file only if it leads to another file there, and this link doesn't; " +
-		"remove the file first if you don't need it")
+	ErrLinkOverFile = errors.New("a link replaces a file only if it leads to another file there, " +
+		"and this link doesn't; remove the file first if you don't need it")
 	// ErrSameFile refuses to move a file onto itself, or onto another hard link to it.
 	ErrSameFile = errors.New("the source and the target are the same file")
 )
