@@ -228,3 +228,25 @@ func TestNoUserAndNoPasswordAreNoCredentials(t *testing.T) {
 	assert.Equal(t, "dev", w.broker.caller.User)
 	wantProblem(t, w.do(call{path: "/sessions", header: empty}), http.StatusUnauthorized)
 }
+
+func TestPromise14ATasksURLsAndNamesArriveAsTheyWere(t *testing.T) {
+	w := newWorld(t)
+	resp := w.post("/tasks", `{"inputs": [
+			{"path": "/i/a", "url": "https://h/a", "content": ""}, {"path": "/i/R&D.txt", "url": "https://h/b?sig=S"},
+			{"path": "/i/set", "url": "https://h/set?sig=S", "type": "DIRECTORY", "content": ""}],
+		"outputs": [{"path": "/o/d", "url": "https://h/d/?sig=S", "type": "DIRECTORY"},
+			{"path": "/o/*.txt", "path_prefix": "/o", "url": "https://h/t?sig=S"}],
+		"executors": [{"image": "a", "command": ["b"]}]}`)
+	require.Equal(t, http.StatusOK, resp.StatusCode)
+	var locations []string
+	for _, d := range w.broker.asked.Data {
+		locations = append(locations, d.(*ivoa.SimpleDataResource).Location)
+	}
+	for _, result := range w.broker.asked.Executable.(*ivoa.Task).Results {
+		locations = append(locations, result.Location)
+	}
+	assert.Equal(t, []string{
+		"https://h/a", "https://h/b?sig=S#name=R%26D.txt", "https://h/set/?sig=S",
+		"https://h/d/?sig=S", "https://h/t/?sig=S",
+	}, locations)
+}

@@ -185,7 +185,7 @@ func (r ResultsOf) Location() string {
 		location += "/" + (&url.URL{Path: r.Path}).EscapedPath()
 	}
 	if r.Name != "" {
-		location += "#name=" + strings.ReplaceAll(url.PathEscape(r.Name), "&", "%26")
+		location = URL{Base: location}.With("name", r.Name).String()
 	}
 	return location
 }

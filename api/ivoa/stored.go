@@ -50,11 +50,7 @@ func (s Stored) Name() string {
 
 // Location writes the place as a location.
 func (s Stored) Location() string {
-	names := strings.Split(s.Path, "/")
-	for i, name := range names {
-		names[i] = url.PathEscape(name)
-	}
-	return SchemeSent + "://" + s.Node + "/" + s.Store + "/" + strings.Join(names, "/")
+	return SchemeSent + "://" + s.Node + "/" + s.Store + "/" + EscapePath(s.Path)
 }
 
 var errStored = errors.New("want starling://NODE/STORE/PATH, as starling://NODE/home/table.csv; a directory ends with a slash")

@@ -74,6 +74,7 @@ func (h *Handlers) accept(v *web.Context, task *Task, key string) (_ string, err
 			h.Broker.StepRefused(v.Caller.Run, task.Name, reasonFor(err))
 		}
 	}()
+	task.dropEmptyContent()
 	task.addPrefixes()
 	if err := task.check(); err != nil {
 		return "", err
@@ -166,7 +167,7 @@ func (h *Handlers) find(v *web.Context, task *Task, inputs *staging.Inputs, mayM
 				task.Inputs[i].Type = Directory
 			}
 			if task.Inputs[i].Type == Directory {
-				location = strings.TrimSuffix(location, "/") + "/"
+				location = ivoa.SplitURL(location).AsDirectory().String()
 			}
 		}
 		if err != nil {

@@ -1,6 +1,7 @@
 package tes
 
 import (
+	"net/url"
 	"strings"
 
 	"starling/api/internal/web"
@@ -40,9 +41,13 @@ func (h *Handlers) outputs(v *web.Context, session *ivoa.Session, program *ivoa.
 // urlOf is the URL by which a client knows a file of an output, that was sent to a location
 // below another.
 func urlOf(output, above, location string) string {
-	name, found := strings.CutPrefix(location, above)
-	if !found || name == "" {
+	escaped, found := strings.CutPrefix(ivoa.SplitURL(location).Base, ivoa.SplitURL(above).Base)
+	name, err := url.PathUnescape(strings.TrimPrefix(escaped, "/"))
+	switch {
+	case !found || err != nil || name == "":
 		return output
+	case strings.HasPrefix(output, "/"): // a plain path, in which nothing is escaped
+		return strings.TrimSuffix(output, "/") + "/" + name
 	}
-	return strings.TrimSuffix(output, "/") + "/" + strings.TrimPrefix(name, "/")
+	return ivoa.SplitURL(output).Below(name).String()
 }

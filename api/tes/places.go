@@ -23,6 +23,15 @@ func (o Output) result() ivoa.TaskResult {
 // several reports whether an output's path has wildcards.
 func (o Output) several() bool { return o.result().Wildcard() >= 0 }
 
+// dropEmptyContent has inputs use their URLs: the standard ignores a URL only if the content is not empty.
+func (t *Task) dropEmptyContent() {
+	for i, in := range t.Inputs {
+		if in.URL != "" && in.Content != nil && *in.Content == "" {
+			t.Inputs[i].Content = nil
+		}
+	}
+}
+
 // addPrefixes makes patterns of outputs that have {a,b} in both path and URL: their client has taken them for plain names.
 func (t *Task) addPrefixes() {
 	for i, out := range t.Outputs {

@@ -76,15 +76,12 @@ func (t *Task) request(found places) (r *ivoa.ExecutionRequest, err error) {
 // location ends, or begins with a dot: such a name is kept only if it is asked for.
 func named(location, file string) string {
 	name := path.Base(file)
-	plain, said, _ := strings.Cut(location, "#")
-	u, err := url.Parse(plain)
+	at := ivoa.SplitURL(location)
+	u, err := url.Parse(at.Base)
 	if err == nil && path.Base(u.Path) == name && !strings.HasPrefix(name, ".") {
 		return location
 	}
-	if said != "" {
-		said += "&"
-	}
-	return plain + "#" + said + "name=" + url.PathEscape(name)
+	return at.With("name", name).String()
 }
 
 // places are the locations of a task's inputs and outputs. Live is what is mounted itself for an
@@ -133,10 +130,10 @@ func (t *Task) program(outputs []string) *ivoa.Task {
 		switch {
 		case out.several():
 			result.Prefix = out.PathPrefix
-			result.Location = strings.TrimSuffix(result.Location, "/") + "/"
+			result.Location = ivoa.SplitURL(result.Location).AsDirectory().String()
 		case out.Type == Directory:
 			result.Path = path.Clean(out.Path) + "/"
-			result.Location = strings.TrimSuffix(result.Location, "/") + "/"
+			result.Location = ivoa.SplitURL(result.Location).AsDirectory().String()
 		}
 		task.Results = append(task.Results, result)
 	}

@@ -213,3 +213,15 @@ func TestInputsAtTheSitesAreReadOnlyWhereATaskWritesNothing(t *testing.T) {
 	}
 	assert.Equal(t, []string{"/in/a READONLY", "/in/a READONLY", "/in/b READONLY", "/in/c READWRITE", "/out READWRITE"}, volumes)
 }
+
+func TestTheLogNamesAnOutputsFileAsTheNextTaskCanReadIt(t *testing.T) {
+	const home = "starling://n/home/out/"
+	for _, c := range []struct{ output, above, location, want string }{
+		{"/home/ada/out#1", home, home + "a%20b", "/home/ada/out#1/a b"},
+		{"file:///home/ada/out/", home, home + "a%20b", "file:///home/ada/out/a%20b"},
+		{"https://h/d?sig=S", "https://h/d/?sig=S", "https://h/d/e/a%20b?sig=S", "https://h/d/e/a%20b?sig=S"},
+		{"https://h/f?sig=S", "https://h/f?sig=S", "https://h/f?sig=S", "https://h/f?sig=S"},
+	} {
+		assert.Equal(t, c.want, urlOf(c.output, c.above, c.location))
+	}
+}

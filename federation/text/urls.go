@@ -5,19 +5,61 @@ import (
 	"unicode"
 )
 
+// People type URLs with spaces and quotes in them, so a text doesn't say where a URL ends. In doubt the URL is taken
+// to go on, since its query may be a credential.
+var (
+	query = Pattern(`^\?[^\s"<>]+`)
+	// queryAfterSpace must begin with NAME=, or with a placeholder such as (hidden): a shell's ?.fits is no query.
+	queryAfterSpace = Pattern(`^\?(?:[\w.%~-]+=|\(\w+\))[^\s"<>]*`)
+	// moreParameters are the rest of a query that has a space or a quote in a value.
+	moreParameters = Pattern(`^(?:[^\n?]*?&[\w.%~-]+=[^\s"<>]*)*`)
+	withoutQuery   = Pattern(`^(?:[^\s/?#]*@)?[^\s"'<>)]*`)
+	closingQuote   = Pattern(`'(?:[;|&)][^'?]*)?$`)
+)
+
+const afterScheme = "://"
+
+// ReplaceURLs replaces every URL in a text, such as a message or a script. It takes linear time.
+func ReplaceURLs(said string, replace func(url string) string) string {
+	var out strings.Builder
+	for {
+		head, rest, found := strings.Cut(said, afterScheme)
+		if !found {
+			return out.String() + said
+		}
+		before := trimScheme(head)
+		url := said[len(before) : len(head)+len(afterScheme)+lengthOfURL(rest)]
+		if quote := closingQuote().FindStringIndex(url); quote != nil && strings.HasSuffix(before, "'") {
+			url = url[:quote[0]]
+		}
+		out.WriteString(before + replace(url))
+		said = said[len(before)+len(url):]
+	}
+}
+
+func trimScheme(head string) string {
+	return strings.TrimRightFunc(head, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) || r == '+' })
+}
+
+// lengthOfURL measures how much of the text after a :// belongs to its URL.
+func lengthOfURL(rest string) int {
+	own, _, another := strings.Cut(rest, afterScheme)
+	if another {
+		own = trimScheme(own)
+	}
+	if at := strings.IndexAny(own, "?\n"); at >= 0 {
+		pattern := query()
+		if strings.ContainsFunc(own[:at], unicode.IsSpace) {
+			pattern = queryAfterSpace()
+		}
+		if end := at + len(pattern.FindString(rest[at:])); end > at {
+			return end + len(moreParameters().FindString(rest[end:]))
+		}
+	}
+	return len(withoutQuery().FindString(own))
+}
+
 // WithoutURLs replaces every URL in a text by "(URL)".
 func WithoutURLs(said string) string {
-	for {
-		at := strings.Index(said, "://")
-		if at < 0 {
-			break
-		}
-		from := len(strings.TrimRightFunc(said[:at], func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }))
-		to := strings.IndexAny(said[at:], " \"'<>)")
-		if to < 0 {
-			to = len(said) - at
-		}
-		said = said[:from] + "(URL)" + said[at+to:]
-	}
-	return said
+	return ReplaceURLs(said, func(string) string { return "(URL)" })
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"starling/api/auth/exchange"
+	"starling/api/ivoa"
 	"starling/federation/identity"
 )
 
@@ -77,8 +78,7 @@ func (k *Keeper) WithReplicas(needs []Need, locations []string) []Need {
 func (k *Keeper) NeedsToWrite(locations []string) ([]Need, error) {
 	files := make([]string, len(locations))
 	for i, location := range locations {
-		plain, _, _ := strings.Cut(location, "?")
-		files[i] = strings.TrimRight(plain, "/")
+		files[i] = strings.TrimRight(ivoa.SplitURL(location).Base, "/")
 	}
 	return needsOf(k.Targets, files)
 }

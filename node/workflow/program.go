@@ -193,9 +193,7 @@ func FileOf(w *ivoa.Workflow) string {
 	if !Remote(w) {
 		return w.URL
 	}
-	plain, _, _ := strings.Cut(w.URL, "#")
-	plain, _, _ = strings.Cut(plain, "?")
-	return path.Base(plain)
+	return path.Base(ivoa.SplitURL(w.URL).Base)
 }
 
 // settingsOf are a run's parameters as words of a command: NAME=VALUE, in Python's way.

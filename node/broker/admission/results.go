@@ -62,8 +62,9 @@ func referenceNamed(request *ivoa.ExecutionRequest, name string) (reference, boo
 func (ref reference) pointAt(id identity.JobID) {
 	location := strings.Replace(ref.data.Location, ref.Session, id.String(), 1) // encoding it again would escape placeholders
 	if ref.Name == "" {
-		location, _, _ = strings.Cut(location, "#")
-		location += "#name=" + ref.Session
+		u := ivoa.SplitURL(location)
+		u.Fragment = ""
+		location = u.With("name", ref.Session).String()
 	}
 	ref.data.Location = location
 }
@@ -100,7 +101,8 @@ func (svc *Service) Resolve(ctx context.Context, caller identity.Caller, request
 		}
 		var locations []string
 		for _, at := range places {
-			locations = append(locations, at.Location()+"#name="+escapeValue(cmp.Or(ref.Name, ref.Session)))
+			named := ivoa.URL{Base: at.Location()}.With("name", cmp.Or(ref.Name, ref.Session))
+			locations = append(locations, named.String())
 		}
 		asked.Relocate(request, ref.data, locations)
 	}

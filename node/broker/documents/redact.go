@@ -1,7 +1,6 @@
 package documents
 
 import (
-	"net/url"
 	"path"
 	"reflect"
 	"slices"
@@ -37,8 +36,8 @@ func RedactRequest(req *ivoa.ExecutionRequest) Redactor {
 	r.showsOwnVariables, req.Notify = true, nil
 	r.value(reflect.ValueOf(req), "")
 	for d, name := range names {
-		if name != "" && !strings.Contains(d.Location, "#") {
-			d.Location += "#name=" + url.PathEscape(r.Text(name))
+		if at := ivoa.SplitURL(d.Location); name != "" && at.Fragment == "" {
+			d.Location = at.With("name", r.Text(name)).String()
 		}
 	}
 	return r
@@ -57,8 +56,8 @@ type Redactor struct {
 // secretPrefix is by how many bytes a piece of a credential is recognised: messages cut long names.
 const secretPrefix = 8
 
-// NewRedactor takes the session's data. Earlier clients name data after the end of their URL, query and all, and
-// messages and other names repeat that.
+// NewRedactor takes the session's data, whose queries messages may repeat. Earlier clients also name data after the
+// end of their URL, query and all.
 func NewRedactor(data []ivoa.DataResource) Redactor {
 	var pairs []string
 	for _, d := range data {
@@ -66,9 +65,13 @@ func NewRedactor(data []ivoa.DataResource) Redactor {
 		if !is {
 			continue
 		}
-		url, _, _ := strings.Cut(simple.Location, "#")
+		u := ivoa.SplitURL(simple.Location)
+		url := u.Base + u.Query
+		if hasSecretQuery(u) {
+			pairs = append(pairs, url, u.Base+"?"+ivoa.Hidden)
+		}
 		end := path.Base(url)
-		if strings.HasSuffix(strings.TrimRight(RedactURLs(url), "/"), end) || !strings.Contains(simple.Name(), end) {
+		if strings.HasSuffix(strings.TrimRight(redactLocation(url), "/"), end) || !strings.Contains(simple.Name(), end) {
 			continue
 		}
 		if at := strings.Index(end, "?"); at >= 0 && !strings.Contains(end[:at], "@") {
@@ -99,7 +102,7 @@ func (r Redactor) field(name, value string) string {
 	case "Name", "Text", "Template", "Values":
 		return r.Text(value)
 	}
-	return RedactURLs(value)
+	return redactLocation(value)
 }
 
 // value redacts a value in place. Field is the name of the struct field that holds it.
@@ -135,18 +138,42 @@ func (r Redactor) value(v reflect.Value, field string) {
 var (
 	hiddenWord = text.Pattern(`\(hidden\)[^\s"]*`)
 	urlUser    = text.Pattern(`://[^\s/?#]*@`)
-	urlQuery   = text.Pattern(`(?i)\b(?:https?|davs?|ftps?|s3|gs|vos|x?roots?)://[^\s?]*\?[^\s"<>]+`)
+	// signable finds the URLs whose query may be a credential. That of an ivo:// identifier names a dataset.
+	signable = text.Pattern(`(?i)\b(?:https?|davs?|ftps?|s3|gs|vos|x?roots?)://`)
 )
 
-// RedactURLs hides the passwords and the queries of the URLs in a text: the query of a presigned URL is a
-// credential. That of an ivo:// identifier names a dataset, and stays.
+// hasSecretQuery reports whether a text is such a URL with a query, and doesn't only mention one.
+func hasSecretQuery(u ivoa.URL) bool {
+	scheme, _, _ := strings.Cut(u.Base, "://")
+	isWord := !strings.ContainsAny(scheme, " \t\n'\"")
+	return len(u.Query) > 1 && isWord && signable().MatchString(scheme+"://")
+}
+
+// redactLocation redacts a value that may be one URL, in which any character can occur.
+func redactLocation(value string) string {
+	if u := ivoa.SplitURL(value); hasSecretQuery(u) {
+		value = u.Base + "?" + ivoa.Hidden
+	}
+	return RedactURLs(value)
+}
+
+// RedactURLs hides the passwords and the queries of the URLs in a text: the query of a presigned URL is a credential.
 func RedactURLs(said string) string {
 	if !strings.Contains(said, "://") {
 		return said
 	}
-	said = urlUser().ReplaceAllLiteralString(said, "://"+ivoa.Hidden+"@")
-	return urlQuery().ReplaceAllStringFunc(said, func(url string) string {
-		plain, _, _ := strings.Cut(url, "?")
-		return plain + "?" + ivoa.Hidden
-	})
+	return text.ReplaceURLs(urlUser().ReplaceAllLiteralString(said, "://"+ivoa.Hidden+"@"), hideQuery)
+}
+
+// hideQuery also hides a query behind a #, where some services put their tokens, and that of a URL within a query.
+func hideQuery(url string) string {
+	scheme := signable().FindStringIndex(url)
+	if scheme == nil {
+		return url
+	}
+	plain, query, _ := strings.Cut(url[scheme[1]:], "?")
+	if query == "" {
+		return url
+	}
+	return url[:scheme[1]] + plain + "?" + ivoa.Hidden
 }

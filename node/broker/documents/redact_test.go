@@ -48,3 +48,40 @@ func TestPromise8AColleagueSeesNoSecretOfAnyKindOfJob(t *testing.T) {
 func TestTheQueryOfAnIdentifierIsNoSecret(t *testing.T) {
 	assert.Equal(t, "ivo://ska.example/obs?17", RedactURLs("ivo://ska.example/obs?17"))
 }
+
+func TestPromise8NoCharacterOfAURLRevealsItsSignature(t *testing.T) {
+	for _, signed := range []string{
+		"https://h/my cube.fits?authz=SECRET",
+		"https://h/it's a \"cube\"\t<1>.fits?authz=SECRET#sha256=00",
+		`https://h/cube.fits?disposition=attachment; filename="a b"&sig=SECRET`,
+		"https://h/get?from=https://other/a b&sig=SECRET",
+		"s3+https://h/my cube.fits?SECRET",
+	} {
+		req := &ivoa.ExecutionRequest{Components: ivoa.Components{
+			Executable: &ivoa.Task{
+				Steps:   []ivoa.Executable{&ivoa.Process{Command: []string{"curl", signed}}},
+				Results: []ivoa.TaskResult{{Location: signed}},
+			},
+			Data: []ivoa.DataResource{&ivoa.SimpleDataResource{Location: signed}},
+		}}
+		message := RedactRequest(req).Text("can't fetch " + signed + " today")
+		shown, err := ivoa.Encode(ivoa.JSON, req)
+		require.NoError(t, err)
+		assert.NotContains(t, string(shown), "SECRET")
+		assert.NotContains(t, message, "SECRET")
+		assert.Contains(t, message, " today")
+	}
+}
+
+func TestOnlyTheCredentialsOfAScriptsURLsAreHidden(t *testing.T) {
+	for script, want := range map[string]string{
+		"curl -O 'https://h/my cube.fits?authz=S' && fit":  "curl -O 'https://h/my cube.fits?(hidden)' && fit",
+		"curl https://h/a 'https://h/b c?x=d e&sig=S'; ls": "curl https://h/a 'https://h/b c?(hidden)'; ls",
+		`wget "https://ada:S@h/a?S" https://h/b?S`:         `wget "https://(hidden)@h/a?(hidden)" https://h/b?(hidden)`,
+		"ivo://x?https://h/a?S":                            "ivo://x?https://h/a?(hidden)",
+		"https://proxy/https://h/a b?sig=S":                "https://proxy/https://h/a b?(hidden)",
+		"wget https://h/a && ls ?.fits":                    "wget https://h/a && ls ?.fits",
+	} {
+		assert.Equal(t, want, RedactURLs(script))
+	}
+}

@@ -4,7 +4,6 @@ package documents
 
 import (
 	"slices"
-	"strings"
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
@@ -180,7 +179,7 @@ func hideSignatures(view *ivoa.Session) {
 	hidePages(view)
 	for _, d := range view.Data {
 		if simple, ok := d.(*ivoa.SimpleDataResource); ok && writes(view, simple) {
-			simple.Location, _, _ = strings.Cut(simple.Location, "?")
+			simple.Location = withoutSignature(simple.Location)
 		}
 	}
 	task, ok := view.Executable.(*ivoa.Task)
@@ -189,8 +188,14 @@ func hideSignatures(view *ivoa.Session) {
 	}
 	task.Origin = nil
 	for i, result := range task.Results {
-		task.Results[i].Location, _, _ = strings.Cut(result.Location, "?")
+		task.Results[i].Location = withoutSignature(result.Location)
 	}
+}
+
+func withoutSignature(location string) string {
+	u := ivoa.SplitURL(location)
+	u.Query = ""
+	return u.String()
 }
 
 // writes reports whether a session sends what it writes to where data are.

@@ -217,11 +217,7 @@ func placesOfRuns(req *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming) []fanout
 
 // about adds to a location how many bytes are there.
 func about(location string, bytes int64) string {
-	before := "#"
-	if strings.Contains(location, "#") {
-		before = "&"
-	}
-	return location + before + "about=" + strconv.FormatInt(bytes, 10)
+	return ivoa.SplitURL(location).With("about", strconv.FormatInt(bytes, 10)).String()
 }
 
 // reachable says why a caller's job can't use a place at another node, as far as this node knows. A node

@@ -39,7 +39,7 @@ func TargetURL(d ivoa.DataResource) (location, name string, err error) {
 		case d.Bucket == "" || strings.Contains(d.Bucket, "/"):
 			return "", "", errors.New("its bucket is not a valid bucket name")
 		}
-		return targetOf(SchemeS3+endpoint.Scheme+"://"+endpoint.Host+"/"+escaped(d.Bucket+"/"+d.Object), "")
+		return targetOf(SchemeS3+endpoint.Scheme+"://"+endpoint.Host+"/"+ivoa.EscapePath(d.Bucket+"/"+d.Object), "")
 	case *ivoa.RucioDataResource:
 		if d.Rucio == nil {
 			return "", "", errors.New("it has no rucio: say in which scope it is, and what it is called")
@@ -95,19 +95,10 @@ func rucioTarget(host, scope, name string, kind ivoa.ObjectType) (string, string
 	case kind == ivoa.ObjectContainer:
 		return "", "", errors.New("files are put into a dataset, and not into a container: name one, with the type DATASET")
 	case kind == ivoa.ObjectDataset || plain != name:
-		at := SchemeRucio + "://" + host + "/" + escaped(scope+"/"+plain)
+		at := SchemeRucio + "://" + host + "/" + ivoa.EscapePath(scope+"/"+plain)
 		return at + "/?dataset=" + url.QueryEscape(plain), "", nil
 	}
-	return SchemeRucio + "://" + host + "/" + escaped(scope+"/"+plain), path.Base(plain), nil
-}
-
-// escaped writes a path as in a URL.
-func escaped(path string) string {
-	names := strings.Split(path, "/")
-	for i := range names {
-		names[i] = url.PathEscape(names[i])
-	}
-	return strings.Join(names, "/")
+	return SchemeRucio + "://" + host + "/" + ivoa.EscapePath(scope+"/"+plain), path.Base(plain), nil
 }
 
 // destinations are the schemes of URLs to which results are sent.

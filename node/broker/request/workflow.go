@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"path"
 	"path/filepath"
 	"slices"
@@ -175,29 +174,19 @@ func unpackedAs(location, name string) string {
 	if f.Name = name + "/"; name == "." {
 		f.Name = ""
 	}
-	if _, known, found := strings.Cut(location, "#"); found {
-		return f.Location() + "#" + known
-	}
-	return f.Location()
+	return f.Location() + ivoa.SplitURL(location).Fragment
 }
 
 // called gives data another name than their location ends with.
 func called(location, name string) string {
 	if f, sent, err := ivoa.ParseSent(location); sent && err == nil {
 		f.Name = name
-		_, known, found := strings.Cut(location, "#")
-		if location = f.Location(); found { // how large it is
-			location += "#" + known
-		}
-		if !strings.HasPrefix(name, ".") { // such a name is kept only if it is asked for
+		location = f.Location() + ivoa.SplitURL(location).Fragment // which says how large it is
+		if !strings.HasPrefix(name, ".") {                         // such a name is kept only if it is asked for
 			return location
 		}
 	}
-	separator := "#"
-	if strings.Contains(location, "#") {
-		separator = "&"
-	}
-	return location + separator + "name=" + url.PathEscape(name)
+	return ivoa.SplitURL(location).With("name", name).String()
 }
 
 // runOf adds to the sequence of a workflow what lies beside it, and the program of its engine.

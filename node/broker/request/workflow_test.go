@@ -47,3 +47,9 @@ func TestAWorkflowIsRefusedIfNoSiteRunsItsContainers(t *testing.T) {
 		assert.Contains(t, parsed.Objections[0].Text, why)
 	}
 }
+
+func TestAnAttachmentKeepsANameWithAnAmpersand(t *testing.T) {
+	content, err := ivoa.ParseContent(called("https://h/a#size=3", "R&D.cwl"))
+	assert.NoError(t, err)
+	assert.Equal(t, ivoa.Content{Location: "https://h/a", Bytes: 3, Name: "R&D.cwl"}, content)
+}

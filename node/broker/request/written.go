@@ -2,6 +2,7 @@ package request
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -242,7 +243,7 @@ func Apart(req *ivoa.ExecutionRequest, index string, own func(ivoa.DataResource)
 			continue // which is objected to when the request is read
 		}
 		if name != "" {
-			return fmt.Errorf("all runs would send %s to the same place: send a directory there, with a slash at the end of its URL, in which each run gets its own", name)
+			return errOnePlace(name)
 		}
 		switch d := req.Data[i].(type) {
 		case *ivoa.SimpleDataResource:
@@ -263,14 +264,29 @@ func Apart(req *ivoa.ExecutionRequest, index string, own func(ivoa.DataResource)
 			}
 		}
 	}
+	if task, is := req.Executable.(*ivoa.Task); is {
+		return resultsApart(task, index)
+	}
 	return nil
+}
+
+// resultsApart is Apart for the results of a task.
+func resultsApart(task *ivoa.Task, index string) error {
+	for i, result := range task.Results {
+		if !strings.HasSuffix(result.Path, "/") && result.Wildcard() < 0 {
+			return errOnePlace(path.Base(result.Path))
+		}
+		task.Results[i].Location = inDirectory(result.Location, index)
+	}
+	return nil
+}
+
+func errOnePlace(name string) error {
+	return fmt.Errorf("all runs would send %s to the same place: send a directory there, with a slash at the end "+
+		"of its URL, in which each run gets its own", name)
 }
 
 // inDirectory is the URL of a directory within another.
 func inDirectory(location, name string) string {
-	end := len(location)
-	if i := strings.IndexAny(location, "?#"); i >= 0 {
-		end = i
-	}
-	return strings.TrimRight(location[:end], "/") + "/" + name + "/" + location[end:]
+	return ivoa.SplitURL(location).Below(name + "/").String()
 }

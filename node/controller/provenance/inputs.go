@@ -76,7 +76,7 @@ func inputAt(location string) (in crate.Input) {
 	for _, algorithm := range slices.Sorted(maps.Keys(content.Checksums)) {
 		in.Checksums = append(in.Checksums, ivoa.Checksum{Type: algorithm, Value: content.Checksums[algorithm]})
 	}
-	plain, _, _ := strings.Cut(content.Location, "?")
+	plain := ivoa.SplitURL(location).Base
 	if upload, is, err := ivoa.ParseSent(plain); is && err == nil {
 		in.Name = cmp.Or(in.Name, upload.Name, "the working directory")
 	} else if in.Name == "" {

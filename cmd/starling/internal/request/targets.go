@@ -30,8 +30,7 @@ func splitOutputs(typed []string) (dirs []string, targets []target) {
 		u, err := url.Parse(to.location)
 		directory := err != nil || strings.HasSuffix(u.Path, "/") || u.Path == ""
 		if at = strings.TrimRight(at, "/"); !directory && path.Dir(at) == "/" { // it can't be a file, since no volume is there
-			end := strings.IndexAny(to.location+"?", "?#")
-			to.location, directory = to.location[:end]+"/"+to.location[end:], true
+			to.location, directory = ivoa.SplitURL(to.location).AsDirectory().String(), true
 		}
 		if !directory {
 			to.name = path.Base(at)
@@ -50,11 +49,7 @@ func (b *builder) send(at, storage string, to target) {
 		return
 	}
 	if to.name != "" && to.name != path.Base(u.Path) {
-		said := "#"
-		if strings.Contains(to.location, "#") {
-			said = "&"
-		}
-		to.location += said + "name=" + url.PathEscape(to.name)
+		to.location = ivoa.SplitURL(to.location).With("name", to.name).String()
 	}
 	d := &ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData, Meta: &ivoa.Metadata{Name: b.unique("results")}}, Location: to.location}
 	d.Storage = storage

@@ -16,6 +16,7 @@ func TestOutputsAreSentToURLs(t *testing.T) {
 		"/output=https://x/d?sig=a=b":                  {"https://x/d/?sig=a=b", "/output"},
 		"/output/fit.csv=https://x/fit.csv?sig=1":      {"https://x/fit.csv?sig=1", "/output"},
 		"/output/my fit.csv=starling://a/home/b.csv":   {"starling://a/home/b.csv#name=my%20fit.csv", "/output"},
+		"/output/R&D.txt=https://x/b.txt":              {"https://x/b.txt#name=R%26D.txt", "/output"},
 		"fit.csv=https://x/fit.csv":                    {"https://x/fit.csv", "/work"},
 		"results/=vos://example.org~vospace/home/ada/": {"vos://example.org~vospace/home/ada/", "/work/results"},
 	} {

@@ -83,8 +83,6 @@ func keyOf(position int, element any) any {
 	return position
 }
 
-var hiddenURL = text.Pattern(`[a-zA-Z0-9+]+://(\(hidden\)@[^\s"'#]*|[^\s?]*\?\(hidden\))`)
-
 func (f *filler) text(name, v string, original any) string {
 	if !strings.Contains(v, ivoa.Hidden) {
 		return v
@@ -99,7 +97,12 @@ func (f *filler) text(name, v string, original any) string {
 		}
 		missing = []string{"-e " + name + "=VALUE"}
 	}
-	v = hiddenURL().ReplaceAllStringFunc(v, func(hidden string) string {
+	v = text.ReplaceURLs(v, func(url string) string {
+		if !strings.Contains(url, ivoa.Hidden) {
+			return url
+		}
+		u := ivoa.SplitURL(url)
+		hidden := u.Base + u.Query
 		found := ""
 		for _, typed := range f.URLs {
 			if withoutCredentials(typed) == withoutCredentials(hidden) && (found == "" || f.used[found]) {
@@ -109,7 +112,7 @@ func (f *filler) text(name, v string, original any) string {
 		if f.used[found] = true; found == "" {
 			missing = append(missing, "--url '"+hidden+"'")
 		}
-		return found
+		return found + u.Fragment
 	})
 	if whole, known := original.(string); known && len(missing) > 0 {
 		return whole
@@ -121,8 +124,7 @@ func (f *filler) text(name, v string, original any) string {
 func withoutCredentials(location string) string {
 	u, err := url.Parse(location)
 	if err != nil || u.Host == "" {
-		plain, _, _ := strings.Cut(location, "?")
-		return plain
+		return ivoa.SplitURL(location).Base
 	}
 	return u.Scheme + "://" + u.Host + u.Path
 }
