@@ -2,6 +2,7 @@ package sessions
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -71,13 +72,17 @@ func (svc *Service) OpenFile(_ context.Context, caller identity.Caller, id ident
 			return nil, File{}, problem.New(problem.CodeForbidden, "of the files of job %s, only those in %s/ are shared", id, r.only)
 		}
 		if r.manifestFile == nil {
+			f, found, err := r.row(despatch.File{Name: name})
+			if err != nil || found && !r.shows(entryOf(f)) {
+				return nil, File{}, cmp.Or(err, r.noFile(name))
+			}
 			return r.openListed(despatch.File{Name: name})
 		}
 		e, found, err := r.find(name)
 		if err != nil {
 			return nil, File{}, err
 		}
-		if !found {
+		if !found || !r.shows(e) {
 			return nil, File{}, r.noFile(name)
 		}
 		content, err := r.Open(e)
@@ -90,7 +95,7 @@ func (svc *Service) OpenFile(_ context.Context, caller identity.Caller, id ident
 func (svc *Service) OpenOutput(_ context.Context, caller identity.Caller, id identity.UUID, role string, attempt ...identity.UUID) (io.ReadSeekCloser, File, error) {
 	if role == despatch.RoleManifest || role == despatch.RolePack {
 		return svc.openIn(caller, id, attempt, func(r *Results) (io.ReadSeekCloser, File, error) {
-			if r.manifestFile == nil || r.only != "" {
+			if r.manifestFile == nil || !r.showsAll("") {
 				return nil, File{}, problem.New(problem.CodeNotFound, "job %s has no manifest: list its files, and fetch them one by one", id)
 			}
 			if role == despatch.RoleManifest {

@@ -28,6 +28,7 @@ type Results struct {
 	manifest     tree.Manifest
 	manifestFile io.ReadSeekCloser // nil: there is none to be read
 	only         string            // the directory that the reader may see; "": all
+	withheld     request.OnlyRead  // the inputs that the reader may not see
 
 	mu    sync.Mutex
 	areas map[string]*site.Area // by the location of a place
@@ -121,7 +122,8 @@ func (r *Results) Entries(from string) iter.Seq2[tree.Entry, error] {
 	}
 	return func(yield func(tree.Entry, error) bool) {
 		for e, err := range r.manifest.From(from) {
-			if place, _ := r.results.Manifest.PlaceOf(e.Path); (err != nil || !r.gone(place) && tree.Within(e.Path, r.only)) && !yield(e, err) {
+			place, _ := r.results.Manifest.PlaceOf(e.Path)
+			if (err != nil || !r.gone(place) && r.shows(e)) && !yield(e, err) {
 				return
 			}
 		}
@@ -134,8 +136,8 @@ func (r *Results) listed(from string) iter.Seq2[tree.Entry, error] {
 		var all []tree.Entry
 		if err := r.svc.Store.View(func(tx *store.Tx) error {
 			return r.files(tx, func(f despatch.File) bool {
-				if isOutput(f) && !r.gone(f) && tree.Within(f.Name, r.only) {
-					all = append(all, tree.Entry{Path: f.Name, Kind: tree.File, Mode: 0o644, Size: f.Bytes, SHA256: f.SHA256})
+				if isOutput(f) && !r.gone(f) && r.shows(entryOf(f)) {
+					all = append(all, entryOf(f))
 				}
 				return true
 			})
@@ -156,6 +158,18 @@ func (r *Results) listed(from string) iter.Seq2[tree.Entry, error] {
 	}
 }
 
+func entryOf(f despatch.File) tree.Entry {
+	return tree.Entry{Path: f.Name, Kind: tree.File, Mode: 0o644, Size: f.Bytes, SHA256: f.SHA256}
+}
+
+// shows reports whether the reader may see an entry.
+func (r *Results) shows(e tree.Entry) bool { return tree.Within(e.Path, r.only) && !r.withheld.Has(e) }
+
+// showsAll reports whether the reader may certainly see everything at and below a path; "" is the top.
+func (r *Results) showsAll(dir string) bool {
+	return tree.Within(dir, r.only) && !r.withheld.MayBeIn(dir)
+}
+
 // StartDir implements filestore.Results.
 func (r *Results) StartDir() (string, error) {
 	if !site.HasRequest(r.session) {
@@ -170,7 +184,7 @@ func (r *Results) StartDir() (string, error) {
 
 // Totals counts the entries.
 func (r *Results) Totals() (totals tree.Totals, err error) {
-	if r.manifestFile != nil && r.only == "" && !slices.ContainsFunc(r.results.Manifest.Places, r.gone) {
+	if r.manifestFile != nil && r.showsAll("") && !slices.ContainsFunc(r.results.Manifest.Places, r.gone) {
 		return r.results.Totals, nil
 	}
 	for e, err := range r.Entries("") {
@@ -225,7 +239,7 @@ func (r *Results) openInArea(place despatch.File, path string) (io.ReadSeekClose
 
 // SharedPath implements filestore.Results. Kept storage isn't among them, since later jobs change it.
 func (r *Results) SharedPath(result string) (path string, is bool) {
-	if r.manifestFile == nil || !r.by.Shared || !tree.Within(result, r.only) {
+	if r.manifestFile == nil || !r.by.Shared || !r.showsAll(result) {
 		return "", false
 	}
 	for _, p := range r.results.Manifest.Places {

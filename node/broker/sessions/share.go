@@ -2,6 +2,7 @@ package sessions
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -14,8 +15,10 @@ import (
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/broker/documents"
+	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/problem"
+	"starling/node/site"
 	"starling/node/store"
 )
 
@@ -228,15 +231,34 @@ func (svc *Service) resultsFor(caller identity.Caller, s *store.Session, attempt
 	return svc.listedFor(caller, s, attempt...)
 }
 
-// listedFor opens the results that a caller may read. A workflow that hasn't succeeded leaves its engine's whole directory,
-// to be resumed, with the uploads and parameters in it. Colleagues get only its outputs.
+// listedFor opens the results that a caller may read.
 func (svc *Service) listedFor(caller identity.Caller, s *store.Session, attempt ...identity.UUID) (*Results, error) {
 	r, err := ResultsOf(svc, s, attempt...)
-	if err != nil || s.Kind != ivoa.KindWorkflow || !isColleague(caller, s) {
+	if err != nil || !isColleague(caller, s) {
 		return r, err
 	}
-	if tidy := r.last && s.Phase == ivoa.SessionCompleted && s.Attempt.RemovesUploads; !tidy {
-		r.only = workflowOutputs
+	if err := r.withholdInputs(); err != nil {
+		return nil, errors.Join(err, r.Close())
 	}
 	return r, nil
+}
+
+// withholdInputs keeps the owner's uploads and home files from a colleague. A workflow that hasn't succeeded leaves its
+// engine's whole directory, to be resumed, with the uploads and parameters in it: colleagues get only its outputs.
+func (r *Results) withholdInputs() error {
+	s := r.session
+	if s.Kind == ivoa.KindWorkflow {
+		if tidy := r.last && s.Phase == ivoa.SessionCompleted && s.Attempt.RemovesUploads; !tidy {
+			r.only = workflowOutputs
+		}
+		return nil
+	}
+	if r.ref.IsZero() || len(s.Staging) == 0 || !site.HasRequest(s) {
+		return nil
+	}
+	asked, err := r.svc.RequestOf(s)
+	if err == nil {
+		r.withheld = request.OnlyReadBy(s, asked, r.by.Provenance)
+	}
+	return err
 }

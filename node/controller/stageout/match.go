@@ -3,13 +3,10 @@ package stageout
 import (
 	"cmp"
 	"iter"
-	"net/url"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
-
-	"mvdan.cc/sh/v3/pattern"
 
 	"starling/api/ivoa"
 	"starling/node/broker/request"
@@ -91,11 +88,8 @@ func (p *plan) matching(s request.Sending) iter.Seq2[Parcel, error] {
 	if !absolute {
 		return only()
 	}
-	if s.Wildcard() >= 0 && !s.Literal {
-		wanted, err := matcher(name, isDirectory, !p.legacy)
-		if s.ExtendedGlob {
-			wanted, err = extendedMatcher(name, isDirectory)
-		}
+	if s.HasWildcards() {
+		wanted, err := s.Matcher(!p.legacy)
 		if err != nil {
 			return failed(unsendable("the wildcards of %q can't be read: %v", s.Path, err))
 		}
@@ -205,42 +199,6 @@ func (p *plan) isVolume(name string) bool {
 	return slices.ContainsFunc(p.volumes, func(v string) bool { return path.Clean(v) == path.Clean("/"+name) })
 }
 
-// matcher tells the entries that match a pattern, or lie in a directory that does. A pattern for
-// directories matches nothing else; any other matches directories only if deep is set.
-func matcher(wildcards string, directories, deep bool) (func(tree.Entry) bool, error) {
-	expression, err := pattern.Regexp(wildcards, pattern.Filenames|pattern.EntireString|pattern.NoGlobStar)
-	if err != nil {
-		return nil, err
-	}
-	matches, err := regexp.Compile(expression)
-	if err != nil {
-		return nil, err
-	}
-	names := strings.Count(wildcards, "/") + 1
-	return func(e tree.Entry) bool {
-		parts := strings.SplitN(e.Path, "/", names+1)
-		if len(parts) > names {
-			return (directories || deep) && matches.MatchString(e.Path[:len(e.Path)-len(parts[names])-1])
-		}
-		return (!directories || e.Kind == tree.Directory || e.Kind == tree.Omitted) && matches.MatchString(e.Path)
-	}, nil
-}
-
-// extendedMatcher is matcher for a pattern whose matches may lie at any depth.
-func extendedMatcher(wildcards string, directories bool) (func(tree.Entry) bool, error) {
-	glob, err := ivoa.ExtendedGlob(wildcards)
-	return func(e tree.Entry) bool {
-		name := e.Path
-		if directories && e.Kind != tree.Directory && e.Kind != tree.Omitted {
-			name, _ = tree.Split(name)
-		}
-		for name != "" && !glob.MatchString(name) {
-			name, _ = tree.Split(name)
-		}
-		return name != ""
-	}, err
-}
-
 var oneCharacter = regexp.MustCompile(`\[([A-Za-z0-9])]`)
 
 // fixedPart is the path within which all matches of a pattern lie. Engines write an optional
@@ -256,22 +214,7 @@ func fixedPart(wildcards string) string {
 
 // within is the location of a file in a directory. A query, such as a signature, stays behind
 // the path.
-func within(directory, name string) string {
-	at, rest := directory, ""
-	if i := strings.IndexAny(directory, "?#"); i >= 0 {
-		at, rest = directory[:i], directory[i:]
-	}
-	names := strings.Split(name, "/")
-	for i := range names {
-		names[i] = url.PathEscape(names[i])
-	}
-	return strings.TrimRight(at, "/") + "/" + strings.Join(names, "/") + rest
-}
+func within(directory, name string) string { return ivoa.SplitURL(directory).Below(name).String() }
 
 // shown is a location as everybody may read it: without its query, which may be a signature.
-func shown(location string) string {
-	if i := strings.IndexAny(location, "?#"); i >= 0 {
-		return location[:i]
-	}
-	return location
-}
+func shown(location string) string { return ivoa.SplitURL(location).Base }
