@@ -29,6 +29,8 @@ type fetch struct {
 	// askDigest says that a server which names no version is asked for its checksum when the transfer has
 	// broken. It may have to read the whole file for that, so it isn't asked before, nor twice in a row.
 	askDigest bool
+	// maybePage says that the first bytes have to show whether the answer is a web page instead of the file.
+	maybePage bool
 }
 
 func newFetch(s *Stager, r Request, part Part) (*fetch, error) {
@@ -195,7 +197,7 @@ func (t *fetch) begin(resp *http.Response) error {
 	if sum := digest(resp.Header); sum != "" && t.expected["sha256"] == "" {
 		t.expected["sha256"] = sum
 	}
-	t.version = version(resp.Header)
+	t.version, t.maybePage = version(resp.Header), t.mayBeWebPage(resp.Header)
 	if t.askDigest = t.version == "" && len(t.expected) == 0; t.askDigest {
 		t.sums["adler32"] = adler32.New()
 	}
@@ -232,6 +234,9 @@ func (t *fetch) take(body *probe, idle *time.Timer) error {
 		idle.Reset(t.Idle)
 		if t.Limit > 0 && t.have+int64(n) > t.Limit {
 			return t.tooLarge()
+		}
+		if t.maybePage && t.have == 0 && beginsWebPage(buffer[:n]) {
+			return errWebPage
 		}
 		if _, err := t.part.Write(buffer[:n]); err != nil {
 			return Permanent(err)

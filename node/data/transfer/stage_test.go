@@ -321,3 +321,34 @@ func FuzzSanitise(f *testing.F) {
 		}
 	})
 }
+
+func TestPromise14AWebPageDoesNotStandInForData(t *testing.T) {
+	const page = "\n<!DOCTYPE HTML>\n<html><body>Log in</body></html>"
+	for _, c := range []struct {
+		request Request
+		body    string
+		refused bool
+	}{
+		{Request{URL: "/cube.fits?sig=1"}, page, true},
+		{Request{URL: "/obs.ms/"}, page, true},
+		{Request{URL: "/night1/"}, page, true},
+		{Request{URL: "/get?id=1", Name: "cube.fits"}, page, true},
+		{Request{URL: "/cube.fits"}, "SIMPLE  = T / <html> in a comment", false},
+		{Request{URL: "/table.vot"}, "<?xml version='1.0'?><VOTABLE>", false},
+		{Request{URL: "/cube.fits", SHA256: sum(page)}, page, false},
+		{Request{URL: "/obs.ms/", Name: "index.html"}, page, false},
+		{Request{URL: "/log.HTM"}, page, false},
+		{Request{URL: "/abs/2301.01234"}, page, false},
+		{Request{URL: "/"}, page, false},
+	} {
+		_, err := fetchOne(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "text/html; charset=utf-8")
+			fmt.Fprint(w, c.body)
+		}, c.request)
+		if !c.refused {
+			assert.NoError(t, err, c.request.URL)
+		} else if assert.ErrorContains(t, err, "the server sent a web page", c.request.URL) {
+			assert.False(t, Retryable(err))
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package transfer
+
+import (
+	"bytes"
+	"errors"
+	"net/http"
+	"net/url"
+	"path"
+	"strings"
+
+	"starling/federation/text"
+)
+
+// Servers answer 200 with a login page, or with the index of a directory, where a job expects data.
+
+var errWebPage = Permanent(errors.New("the server sent a web page, such as a login page or the index of a directory; " +
+	"name the file itself, by a public or signed URL, or add #name=page.html if you want the page"))
+
+var (
+	dataExtension = text.Pattern(`^\.[A-Za-z][A-Za-z0-9]*$`)
+	pageExtension = text.Pattern(`(?i)^\.(?:[sx]?html?|php|aspx?|jsp|cgi|cfm|do|pl)$`)
+)
+
+// mayBeWebPage reports whether an answer claims to be HTML although the request names a directory or another type of
+// file. A checksum would show that anyway.
+func (t *fetch) mayBeWebPage(h http.Header) bool {
+	u, err := url.Parse(t.URL)
+	if err != nil || t.Here || t.SHA256 != "" || len(t.Checksums) > 0 ||
+		!strings.HasPrefix(strings.ToLower(h.Get("Content-Type")), "text/html") {
+		return false
+	}
+	extension := path.Ext(t.Name)
+	if extension == "" {
+		extension = path.Ext(u.Path)
+	}
+	isDirectory := len(u.Path) > 1 && strings.HasSuffix(u.Path, "/")
+	return (isDirectory || dataExtension().MatchString(extension)) && !pageExtension().MatchString(extension)
+}
+
+// beginsWebPage looks at the first bytes of a body, since some servers call all their files HTML.
+func beginsWebPage(head []byte) bool {
+	head = bytes.ToLower(bytes.TrimLeft(head, "\ufeff \t\r\n"))
+	return bytes.HasPrefix(head, []byte("<!doctype html")) ||
+		bytes.HasPrefix(head, []byte("<")) && bytes.Contains(head, []byte("<html"))
+}
