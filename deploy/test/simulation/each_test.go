@@ -209,3 +209,17 @@ func TestPromise10AFileThatFitsNoSiteHoldsUpNoOther(t *testing.T) {
 		assert.Contains(t, f.a.try(alice, "explain %s", id).text(), fmt.Sprint(tooLarge, " are given up"))
 	}, func(c *config.Config) { c.Sessions.Lapse = 5 * time.Minute })
 }
+
+func TestPromise14ADirectoryOfResultsInAListIsOneRun(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.submit(alice, "--name average -- sim average 1s writes=1")
+		f.a.submit(alice, "--name split --array 1-2 -- sim split 1s writes=1")
+		list := f.file("sets", "session:average/output\nsession:split/2/output/\nsession:split/1/output/result")
+		f.a.do(alice, "run --each @%s -- sim fit 1s", list)
+		files := map[string]string{}
+		for _, s := range f.starts("fit") {
+			files[s.index] = s.env["STARLING_FILE"]
+		}
+		assert.Equal(t, map[string]string{"1": "/input/output", "2": "/input/output", "3": "/input/result"}, files)
+	})
+}

@@ -126,6 +126,10 @@ func (b *builder) addLine(w Wish, all *sources, text string) error {
 	switch file := strings.TrimPrefix(text, "file://"); {
 	case exists(file):
 		all.local = append(all.local, filepath.Clean(file))
+	case !isPattern && namesResult(text):
+		dir, name := path.Split(strings.TrimSuffix(text, "/"))
+		results, job := b.resultsOf(w, "--each", strings.TrimPrefix(dir, ivoa.ResultsPrefix))
+		all.remote = append(all.remote, remoteSource{results, job, ivoa.ArrayInput{Match: ivoa.QuotePattern(name)}})
 	case d != nil || isPattern || !isURL(text):
 		return b.addSource(w, all, text)
 	case strings.HasPrefix(text, ivoa.AllSitesPrefix) || strings.ContainsAny(text, " \t"):
@@ -138,6 +142,13 @@ func (b *builder) addLine(w Wish, all *sources, text string) error {
 		last.Items = append(last.Items, text)
 	}
 	return nil
+}
+
+// namesResult reports whether a text is session:JOB/PATH, and not all results of a job or of an array's run.
+func namesResult(text string) bool {
+	named, is := strings.CutPrefix(text, ivoa.ResultsPrefix)
+	_, part, _ := strings.Cut(named, "/")
+	return is && strings.Trim(strings.TrimSuffix(part, "/"), "0123456789") != ""
 }
 
 // matchLocal returns the sorted matches of a pattern, or the entries of a directory. Unlike filepath.Glob it fails on a
