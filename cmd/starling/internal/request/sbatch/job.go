@@ -386,6 +386,22 @@ func (j *job) streams() {
 		j.launcher.errors = j.launcher.output
 	}
 	j.launcher.append = strings.HasPrefix(strings.ToLower(j.directives["open-mode"].Value), "a")
+	j.warnOfOneLog()
+}
+
+// warnOfOneLog is for an array whose runs write one log, each in its own copy of the directory. Only the versions of a
+// *.log are kept side by side when those copies are merged.
+func (j *job) warnOfOneLog() {
+	if !j.wish.IsArray() || j.wish.Site != nil || j.wish.Workdir == "" {
+		return
+	}
+	for _, name := range []string{j.launcher.output, j.launcher.errors} {
+		if name != "" && !differsByRun(name) && filepath.Ext(name) != ".log" {
+			j.warn("has each run write its own %s, which fails a later step that inherits the directory: "+
+				"add %%a to the name, or end it with .log", name)
+			return
+		}
+	}
 }
 
 // sentFile returns the name by which the script finds a file, and whether that lies in the directory that is sent.

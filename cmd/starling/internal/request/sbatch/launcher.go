@@ -3,6 +3,7 @@ package sbatch
 import (
 	_ "embed"
 	"fmt"
+	"slices"
 	"strings"
 
 	"starling/api/despatch"
@@ -156,6 +157,12 @@ func withoutComments(script string) string {
 func quote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }
 
 var placeholder = text.Pattern(`%([0-9]*)([%AaJjNnstux])`)
+
+// differsByRun reports whether a file name pattern gives each run of an array another name.
+func differsByRun(pattern string) bool {
+	isOfRun := func(found string) bool { return strings.ContainsAny(found, "ajJ") }
+	return !strings.Contains(pattern, `\`) && slices.ContainsFunc(placeholder().FindAllString(pattern, -1), isOfRun)
+}
 
 // noArrayIndex is what Slurm puts for %a in a job that is not an array.
 const noArrayIndex = "4294967294"

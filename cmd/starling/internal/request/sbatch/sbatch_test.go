@@ -151,3 +151,20 @@ func TestTasksNeedNotFillTheLastNodes(t *testing.T) {
 		assert.Contains(t, w.Env, "SLURM_TASKS_PER_NODE="+want)
 	}
 }
+
+func TestAnArrayWhoseRunsWriteOneLogIsWarnedOf(t *testing.T) {
+	for directives, warned := range map[string]bool{
+		"-a 1-2 -o split-%A.out": true, "-a 1-2 -o %a.out -e %x.err": true,
+		`-a 1-2 -o '\\%a.out'`: true, "-a 1-2 -o 5%%a": true,
+		"-a 1-2 -o split-%A_%3a.out": false, "-a 1-2 -o %j.out": false,
+		"-a 1-2 -o all.log": false, "-o split.out": false,
+	} {
+		for _, site := range []*request.SiteDirectory{nil, {}} {
+			w := &request.Wish{Workdir: ".", Site: site}
+			result, err := Apply("#!/bin/sh\n#SBATCH "+directives+"\n", w, nil, nil)
+			require.NoError(t, err)
+			warnings := strings.Join(result.Warnings, " ")
+			assert.Equal(t, warned && site == nil, strings.Contains(warnings, "add %a"), directives)
+		}
+	}
+}
