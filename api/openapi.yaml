@@ -3066,6 +3066,7 @@ components:
             stdout: {$ref: "#/components/schemas/Stdout"}
             stderr: {$ref: "#/components/schemas/Stdout"}
             ignoreFailure: {$ref: "#/components/schemas/IgnoreFailure"}
+            localFiles: {$ref: "#/components/schemas/LocalFiles"}
             network: {$ref: "#/components/schemas/Ports"}
     Ports:
       type: object
@@ -3138,6 +3139,7 @@ components:
             stdout: {$ref: "#/components/schemas/Stdout"}
             stderr: {$ref: "#/components/schemas/Stdout"}
             ignoreFailure: {$ref: "#/components/schemas/IgnoreFailure"}
+            localFiles: {$ref: "#/components/schemas/LocalFiles"}
     Stdin:
       description: >-
         A file in one of the session's volumes that the program reads as its standard input, as `/input/fit.py`; nothing
@@ -3153,6 +3155,16 @@ components:
         A file in one of the session's writable volumes, as `/output/log`. The program's standard output, or its standard
         error, is written to it too; both may name the same file. This is our own extension of the standard.
       type: string
+    LocalFiles:
+      description: >-
+        Uploads below `/starling-local/files/` that the command names, of a job that works in a directory at a site. If the
+        directory `site` has one of `names` when the job starts, the command gets that name instead of the upload's path.
+        `scripts` are the other uploads. This is our own extension of the standard.
+      type: object
+      properties:
+        site: {type: string}
+        names: {type: array, items: {type: string}}
+        scripts: {type: array, items: {type: string}}
     IgnoreFailure:
       description: Only of a task's step. The task goes on, even if this step has failed.
       type: boolean

@@ -68,6 +68,8 @@ type Setting struct {
 	Stderr string `json:"stderr,omitempty"`
 	// IgnoreFailure lets a task go on when this step has failed.
 	IgnoreFailure bool `json:"ignoreFailure,omitempty"`
+	// LocalFiles are the uploads in the command that give way to the files of a directory at the site.
+	LocalFiles *LocalFiles `json:"localFiles,omitempty"`
 }
 
 // Sequence carries a user's own actions to an executor that understands them

@@ -51,7 +51,10 @@ func summarise(a *cli.App, ctx context.Context, end *endReader, told *story, out
 	tellListed(a, id, end.results, results)
 }
 
-func saysReadOnly(m ivoa.Message) bool { return strings.Contains(m.Text, "Read-only file system") }
+// saysReadOnly finds a write to an input. The node itself advises on the local files beside a site's directory.
+func saysReadOnly(m ivoa.Message) bool {
+	return strings.Contains(m.Text, "Read-only file system") && !strings.Contains(m.Text, ivoa.LocalFilesDir)
+}
 
 // total adds up what attempts have booked and cost.
 func total(attempts []accounting.HistoryEntry) *accounting.HistoryEntry {

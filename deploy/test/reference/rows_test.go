@@ -33,6 +33,11 @@ var rows = []row{
 		submit --name up --workdir home@$SITE:obs --array 1-3%1 up.sh
 		starling run --workdir home@$SITE:obs --after up -- mv count counted
 		says '^3 $' starling cp home@$SITE:obs/counted -; says '^counted $' starling ls home@$SITE:obs`},
+	{name: "a stale local file beside a directory at the site", script: `
+		echo old >x.txt; submit --name new --workdir home@$SITE:stale -- sh -c 'sleep 3; echo new >x.txt'
+		says '^new $' starling run --workdir home@$SITE:stale --after new -- cat x.txt
+		starling run --workdir home@$SITE:stale --script-only -- cp x.txt y.txt
+		says '^new $' starling cp home@$SITE:stale/y.txt -`},
 	{name: "each file of a directory at the site", script: `
 		mkdir a.ms b.ms; echo raw | tee a.ms/vis >b.ms/vis; starling cp -r a.ms b.ms home@$SITE:sets/
 		starling run --workdir home@$SITE:sets --each "home@$SITE:sets/*.ms" -- sh -c 'echo flagged >>{file}/vis'

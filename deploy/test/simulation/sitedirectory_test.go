@@ -173,3 +173,17 @@ func TestPromise23TheSiteOfAJobsDirectoryIsWaitedFor(t *testing.T) {
 		f.a.await(alice, f.a.submit(alice, "%s -- sim flag 1s", obs), "COMPLETED")
 	})
 }
+
+func TestPromise22ASiteThatDoesntAnswerIsNotTakenToLackAFile(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		obs := f.atSite()
+		first := f.a.submit(alice, "--site a -- sim first 1h")
+		f.b.kill()
+		for _, command := range []string{"-- sim next 1s doc.go", "calibrate.sh"} { // the tests run beside doc.go
+			o := f.a.try(alice, "run --detach %s --after %s %s", obs, first, command)
+			assert.Equal(t, 1, o.status, command)
+			assert.Contains(t, oneLine(o.err), "can't tell whether home@b:obs/ has")
+		}
+		f.b.start()
+	})
+}

@@ -62,3 +62,39 @@ func TestPromise22RunPointsFromCopiesToTheSite(t *testing.T) {
 		{typed: steps + `last ls --after $(step 'echo $STARLING_ARRAY_INDEX > all.log' --array 1-2)`, err: with("side by side", "home@SITE:PATH")},
 	})
 }
+
+func TestPromise22WhoseFileACommandNamesIsDecidedAtTheStart(t *testing.T) {
+	const gate = `gate=$(at --detach -- sh -c 'until [ -e go ]; do sleep 0.1; done
+		echo new > "x y.txt"; echo echo site > s.sh'); `
+	set := map[string]string{"site/fit.py": "a\n", "site/in.csv": "site\n", "fit.py": "local\n", "out.csv": "old\n",
+		"x y.txt": "old\n", "x": "mine\n", "s.sh": "echo script; cat \"$@\"\n"}
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: atSite + gate + `job=$(at --detach --after $gate -- sh s.sh "x y.txt" x); at -- touch go
+			starling wait $job >&2; starling logs $job; starling jobs $job >&2`,
+			files: set, out: exactly("script\nnew\nmine\n"), err: with("the site's x y.txt")},
+		{typed: atSite + `at -- sed -i s/a/b/ fit.py`,
+files: set, status: 1, err: all(with("--script-only"), without(":rw"))},
+		{typed: atSite + `at --array 1-2 -- cp in.csv out.csv`, files: set, status: 1, err: once("--script-only")},
+		{typed: atSite + `at --script-only -- sed -i s/a/b/ fit.py; printf '#!/bin/sh\ncp "$@"' > job.sh
+			at --script-only job.sh in.csv out.csv; starling cp $d/fit.py -; starling cp $d/out.csv -`,
+			files: set, out: exactly("b\nsite\n"), err: without("your local")},
+		{typed: `starling run --script-only -- true`, status: 2, err: with("--workdir home@SITE:PATH")},
+	})
+}
+
+func TestPromise14RunWarnsOfWhatADirectoryAtASiteDoesOtherwise(t *testing.T) {
+	set := map[string]string{"site/n1/a.ms/vis": "1\n", "site/n2/a.ms/vis": "2\n", "a.ms/vis": "old\n"}
+	const linked = `mkdir -p site/w/sets; ln -s ../n1/a.ms site/w/raw.ms
+		ln -s ../../n2/a.ms site/w/sets/b.ms; ln -s sets site/w/in; `
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: atSite + `at --each '*.ms' -- cat {file}/vis`,
+files: set, err: with("copies of your local a.ms", "--each 'home@")},
+		{typed: atSite + `at --each "$d/*/*.ms" -- sh -c 'cp {file}/vis {stem}.cal'`,
+			files: set, err: with("n1/a.ms", "n2/a.ms", "a.cal", "{index}")},
+		{typed: atSite + `at --each "$d/*/*.ms" -- cp {file}/vis {stem}-{index}.cal`,
+files: set, err: without("{index}")},
+		{typed: linked + atSite + `starling run --workdir $d/w --each "$d/w/sets/*.ms" -- cat {file}/vis`,
+			files: set, status: 1, err: with("raw.ms, sets/b.ms", "leads nowhere", "--workdir home@")},
+		{typed: linked + atSite + `at -- cat w/raw.ms/vis`, files: set, out: exactly("1\n"), err: without("nowhere")},
+	})
+}

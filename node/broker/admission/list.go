@@ -393,6 +393,7 @@ func (svc *Service) ListFiles(ctx context.Context, s *store.Session, request *iv
 	if err := checkInputs(request, indices); err != nil {
 		return nil, err
 	}
+	l.warnOfEqualNames()
 	stored, err := svc.pack(caller.User, request, uploadsOfSources(timing))
 	return func(tx *engine.Tx, s *store.Session) {
 		stored.save(tx, s)

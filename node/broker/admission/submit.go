@@ -303,6 +303,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 		return d, cmp.Or(listLater(timing, d.session), svc.mayHaveMore(caller))
 	}
 	d.datasets = l.datasets
+	l.warnOfEqualNames()
 	l.tell(d.session)
 	if err == nil && timing.Indices == "" && (len(a.After) == 0 && !d.session.Held || len(timing.Inputs) > 0 || timing.Retries != "") {
 		err = wrong("indices", errors.New("say which runs there are, or after which jobs this begins"))

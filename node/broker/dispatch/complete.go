@@ -320,6 +320,7 @@ func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now schedu
 		}
 		booking.EndExecution(s, ivoa.SessionCompleted, now)
 	default:
+		passWarningsOn(s, adviceOnLocalFiles(c.Failure), now)
 		fail(s, now)
 	}
 }

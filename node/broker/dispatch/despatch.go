@@ -226,6 +226,9 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 			return nil, err
 		}
 	}
+	if err := svc.chooseLocalFiles(ctx, h, asked); err != nil {
+		return nil, err
+	}
 	secrets, isNotebook := svc.startNotebook(s, asked)
 	sequence, err := request.SequenceOf(s, asked, start)
 	if err != nil {

@@ -20,10 +20,12 @@ func (r *reader) settings() {
 			r.setting(p.at, e.Setting, volumes, true)
 			r.alias(p.at, e.Environment, volumes, isTask)
 			r.later(p.at, e.Setting, isTask)
+			r.localFiles(p.at, e.LocalFiles, isTask)
 		case *ivoa.Process:
 			r.setting(p.at, e.Setting, volumes, false)
 			r.alias(p.at, e.Environment, volumes, isTask)
 			r.later(p.at, e.Setting, isTask)
+			r.localFiles(p.at, e.LocalFiles, isTask)
 		}
 	}
 }

@@ -33,6 +33,8 @@ type Wish struct {
 	Wrapper []string
 	// Site is the directory in which it works instead of a copy of Workdir; nil: none.
 	Site *SiteDirectory
+	// ScriptOnly says that of the files here that Command names, only Script is sent to Site.
+	ScriptOnly bool
 	// Chdir is the directory below Workdir to which the launcher changes; "": none.
 	Chdir string
 	// Workflow is to be run instead of a command.
@@ -157,7 +159,7 @@ type builder struct {
 	tell        func(string)
 	warn        func(string)
 	script      scriptPlace
-	localFiles  map[string]string // that go beside a site's directory, by their paths below localFiles
+	localFiles  map[string]string // that go beside a site's directory, by their paths below ivoa.LocalFilesDir
 	aliased     bool              // the job has Workdir under its local path, too
 	// readings are data by where they are to be found, deliveries those that are here.
 	readings   []reading
@@ -283,9 +285,7 @@ func (b *builder) data(text string) {
 		b.wrong("--data", fmt.Errorf("%q is not URL[#sha256=…][:/path]", text))
 		return
 	}
-	file, _, _ := strings.Cut(location, "#")
-	file, _, _ = strings.Cut(file, "?") // the query may be a credential
-	name := b.unique(path.Base(file))
+	name := b.unique(path.Base(ivoa.SplitURL(location).Base)) // the query may be a credential
 	b.request.Data = append(b.request.Data, &ivoa.SimpleDataResource{
 		Component: ivoa.Component{Kind: ivoa.KindSimpleData, Meta: &ivoa.Metadata{Name: name}}, Location: location,
 	})

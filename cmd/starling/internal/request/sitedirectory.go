@@ -1,8 +1,10 @@
 package request
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -17,8 +19,10 @@ import (
 type SiteDirectory struct {
 	// Name is how messages call it, and Location is its URL, with a slash at the end.
 	Name, Location string
+	// Below is its subdirectory that stands for the one where the command was typed; "": itself.
+	Below string
 	// Has reports which of some paths it has. They are relative to where the command was typed.
-	Has func(names ...string) map[string]bool
+	Has func(names ...string) (map[string]bool, error)
 	// Script is the job's path of a job script that lies only there; "": none.
 	Script string
 }
@@ -28,36 +32,37 @@ type SiteDirectory struct {
 const (
 	localVolume  = "/starling-local"
 	localArchive = "files/"
-	localFiles   = localVolume + "/" + localArchive
 )
 
 // Interpreters are the programs that run scripts, by the extensions of their names.
 var Interpreters = map[string]string{".sh": "bash", ".bash": "bash", ".py": "python3", ".pl": "perl", ".R": "Rscript"}
 
 // chooseLocal finds the local files that a command names, and points the command at their copies. Of a name that the
-// site's directory has too, only a script is sent: anything else may be data that the jobs there have changed.
+// site's directory has too, only a script is sent: anything else may be data that the jobs there have changed. The node
+// applies that rule again when the job starts, to the files that were sent.
 func (b *builder) chooseLocal(w *Wish) {
+	if w.Site == nil && w.ScriptOnly {
+		b.wrong("--script-only", errors.New("it is for a job in a directory at a site: add --workdir home@SITE:PATH"))
+	}
 	if w.Site == nil || w.Notebook {
 		return
 	}
-	all := mentions(w.Command)
-	for _, name := range w.Reads { // the launcher opens these in the directory
-		all = append(all, mention{name: name, loose: true})
-	}
-	all = slices.DeleteFunc(all, func(m mention) bool {
-		return m.written || m.name == w.Script || !filepath.IsLocal(m.name) || filepath.Clean(m.name) == "." || !exists(m.name) || m.loose && !looksLikePath(m.name)
-	})
+	all := localMentions(*w)
 	var names, sent, shared, missing []string
 	for _, m := range all {
 		names = append(names, m.name)
 	}
-	atSite := w.Site.Has(names...)
+	atSite, err := w.Site.Has(names...)
+	if err != nil {
+		b.err = cmp.Or[error](b.err, Unsent{err})
+		return
+	}
 	b.localFiles, w.Command = map[string]string{}, slices.Clone(w.Command)
 	for _, m := range all {
-		switch sendable := !m.loose && isRegular(m.name); {
+		switch sendable := !w.ScriptOnly && !m.loose && isRegular(m.name); {
 		case sendable && (!atSite[m.name] || isScript(m.name)):
 			sent, b.localFiles[filepath.Clean(m.name)] = append(sent, m.name), m.name
-			w.Command[m.word] = replaceName(w.Command[m.word], m.name, path.Join(localFiles, m.name))
+			w.Command[m.word] = replaceName(w.Command[m.word], m.name, ivoa.LocalPath(m.name))
 		case sendable:
 			shared = append(shared, m.name)
 		case !atSite[m.name]:
@@ -74,7 +79,7 @@ func (b *builder) chooseLocal(w *Wish) {
 		b.hint("the job gets the site's %s, not the copy here", some(shared))
 	}
 	if len(sent) > 0 {
-		b.told("--workdir")(fmt.Sprintf("the job reads your local %s in %s", some(sent), localFiles))
+		b.told("--workdir")(fmt.Sprintf("the job reads your local %s in %s", some(sent), ivoa.LocalFilesDir))
 	}
 	b.script = scriptPlace{name: w.Site.Script}
 	if w.Script != "" && w.Site.Script == "" {
@@ -84,8 +89,36 @@ func (b *builder) chooseLocal(w *Wish) {
 				name = "script-" + name
 			}
 		}
-		b.localFiles[name], b.script.name = w.Script, localFiles+name
+		b.localFiles[name], b.script.name = w.Script, ivoa.LocalPath(name)
 	}
+}
+
+// localMentions returns the mentions of files here that a job in a site's directory may read, other than its script.
+func localMentions(w Wish) []mention {
+	all := mentions(w.Command)
+	for _, name := range w.Reads { // the launcher opens these in the directory
+		all = append(all, mention{name: name, loose: true})
+	}
+	return slices.DeleteFunc(all, func(m mention) bool {
+		isBelow := filepath.IsLocal(m.name) && filepath.Clean(m.name) != "."
+		return m.written || m.name == w.Script || !isBelow || !exists(m.name) || m.loose && !looksLikePath(m.name)
+	})
+}
+
+// uploadsThatGiveWay tells the node which of the local files are no scripts; nil if all are.
+func (b *builder) uploadsThatGiveWay(w Wish) *ivoa.LocalFiles {
+	local := &ivoa.LocalFiles{Site: path.Join(Workdir, w.Site.Below)}
+	for _, name := range slices.Sorted(maps.Keys(b.localFiles)) {
+		if file := b.localFiles[name]; file == w.Script || isScript(file) {
+			local.Scripts = append(local.Scripts, name)
+		} else {
+			local.Names = append(local.Names, file)
+		}
+	}
+	if len(local.Names) == 0 {
+		return nil
+	}
+	return local
 }
 
 func isScript(file string) bool {
@@ -121,6 +154,7 @@ func (b *builder) startAtSite(w Wish) {
 	if len(b.localFiles) == 0 {
 		return
 	}
+	b.setting().LocalFiles = b.uploadsThatGiveWay(w)
 	tree, err := upload.Renamed(b.localFiles)
 	if err != nil {
 		b.wrong("send what the command names", err)
@@ -162,6 +196,10 @@ func (b *builder) checkMounts(w Wish) {
 
 // eachInPlace has the runs use files of the site's directory where they lie, unless copies are asked for.
 func (b *builder) eachInPlace(w Wish, all *sources) {
+	if w.Site != nil && len(all.local) > 0 {
+		b.hint("--each: the runs get copies of your local %s;\nfor the site's files, write --each '%sPATTERN'",
+			display.Some(all.local, 3), w.Site.Name+strings.TrimPrefix(w.Site.Below+"/", "/"))
+	}
 	if w.Site == nil || all.at != defaultInput || slices.Contains(w.Writable, defaultInput) {
 		return
 	}
@@ -188,8 +226,14 @@ func (b *builder) eachInPlace(w Wish, all *sources) {
 
 // notebookAtSite returns the job's path of a notebook in the site's directory. A local one could not be saved.
 func notebookAtSite(w Wish, name string) (string, error) {
-	if filepath.IsLocal(name) && (w.Site.Has(name)[name] || len(w.After)+len(w.AfterAny) > 0 && !exists(name)) {
-		return name, nil
+	if filepath.IsLocal(name) {
+		atSite, err := w.Site.Has(name)
+		if err != nil {
+			return "", Unsent{err}
+		}
+		if atSite[name] || len(w.After)+len(w.AfterAny) > 0 && !exists(name) {
+			return name, nil
+		}
 	}
 	return "", fmt.Errorf("there is no notebook %s in %s: `starling cp` copies one there", name, w.Site.Name)
 }

@@ -3,7 +3,10 @@ package submission
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"path"
 	"path/filepath"
@@ -79,31 +82,50 @@ func (q *Request) findSiteDirectory(ctx context.Context, a *cli.App) error {
 	if below, _ := request.Within(w.Workdir, "."); q.counterpart != "" && below != "." {
 		w.Chdir, q.site.below = below, below
 	}
-	w.Site = &request.SiteDirectory{Name: dir.String(), Location: dir.Location(), Has: func(names ...string) map[string]bool {
-		return q.site.has(ctx, names)
-	}}
+	w.Site = &request.SiteDirectory{
+		Name: dir.String(), Location: dir.Location(), Below: q.site.below,
+		Has: func(names ...string) (map[string]bool, error) { return q.site.has(ctx, names) },
+	}
 	return nil
 }
 
 // parallelStats is how many names are looked up at a time: a shell may have expanded a pattern to thousands.
 const parallelStats = 32
 
-func (d *siteDirectory) has(ctx context.Context, names []string) map[string]bool {
+func (d *siteDirectory) has(ctx context.Context, names []string) (map[string]bool, error) {
 	found := map[string]bool{}
 	var mu sync.Mutex
-	var calls errgroup.Group
+	calls, ctx := errgroup.WithContext(ctx)
 	calls.SetLimit(parallelStats)
 	for _, name := range names {
 		calls.Go(func() error {
 			_, err := d.client.Stat(ctx, d.file(name))
+			switch status := statusOf(err); {
+			case client.NoSuchFile(err), status == http.StatusConflict: // a path through a file
+				return nil
+			case err != nil && status != http.StatusForbidden: // such as for a link out of the store
+				return d.errLookUp(name, err)
+			}
 			mu.Lock()
 			defer mu.Unlock()
-			found[name] = err == nil
+			found[name] = true
 			return nil
 		})
 	}
-	_ = calls.Wait()
-	return found
+	err := calls.Wait()
+	return found, err
+}
+
+// statusOf is the HTTP status of a node's refusal, or 0.
+func statusOf(err error) int {
+	if refusal, is := errors.AsType[*client.Problem](err); is {
+		return refusal.Status
+	}
+	return 0
+}
+
+func (d *siteDirectory) errLookUp(name string, err error) error {
+	return fmt.Errorf("can't tell whether %s has %s: %w", place.Place{Stored: d.at}, name, err)
 }
 
 // file is the place of a name that is relative to the current directory.
@@ -119,7 +141,12 @@ func (q *Request) readSiteScript(ctx context.Context, name string) (string, erro
 		return "", nil
 	}
 	at := q.site.file(name)
-	if f, err := q.site.client.Stat(ctx, at); err != nil || f.IsDirectory() || f.Bytes > maxScript {
+	f, err := q.site.client.Stat(ctx, at)
+	refusals := []int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusConflict}
+	if err != nil && !slices.Contains(refusals, statusOf(err)) { // or its #SBATCH lines would be passed over
+		return "", q.site.errLookUp(name, err)
+	}
+	if err != nil || f.IsDirectory() || f.Bytes > maxScript {
 		return "", nil // it may be a program on the PATH, or be written by an earlier job
 	}
 	file := q.site.client.OpenStored(ctx, at)
@@ -166,8 +193,13 @@ func (q *Request) workAtSite(ctx context.Context, a *cli.App) error {
 	case err == nil && f.Link != "":
 		return cli.Usage("--workdir: %s is a link, which can't be mounted: name the directory that it leads to", start)
 	}
+	q.warnOfLinks(ctx, a)
+	if q.sbatch == nil || q.counterpart != "" {
+		return nil
+	}
 	here, _ := os.Getwd()
-	if here = filepath.Base(here); q.sbatch != nil && q.counterpart == "" && w.Site.Has(here)[here] {
+	here = filepath.Base(here)
+	if atSite, _ := w.Site.Has(here); atSite[here] { // the job doesn't depend on this warning
 		q.warn(a, "the job starts in %s, not in its %s: if sbatch is called in subdirectories, set %s=DIR=%[1]s", name, here, workdirVariable)
 	}
 	return nil

@@ -106,6 +106,8 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.Start, "start", "", "when to start, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval: 2026-12-01/P1D")
 	f.StringArrayVar(&q.Wish.Data, "data", nil, "input data, in /input: a local file or directory, home:PATH, proposal:PATH, STORE@NODE:PATH, URL[#sha256=…&size=BYTES], ivo://…, vos://…, s3+https://HOST/BUCKET/KEY, SCOPE:NAME of a catalogue, or session:JOB for the results of a job; add :/path for another place, and :rw for a copy that the job may change; :rw,keep also keeps it if unchanged")
 	f.StringVar(&q.Wish.Workdir, "workdir", "", "where the command starts: a local directory to upload, such as . (also for workflows), or a directory at a site, which is not copied: home@SITE:PATH")
+	f.BoolVar(&q.Wish.ScriptOnly, "script-only", false,
+		"with a --workdir at a site, send no local file that the command names but the job script")
 	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory for results, which are kept: /output, or results; PATH=URL also sends it, or a file, to a URL or to a place such as home:results/")
 	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "an environment variable, NAME=VALUE")
 	f.BoolVar(&q.stdin, "stdin", false, "send the standard input to the program, also if it is a pipe")
@@ -254,7 +256,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			return client.Request{}, cli.Usage("--%s: %s is not a workflow", name, q.file)
 		}
 	}
-	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "max-failures", "after", "after-any", "after-each", "notebook", "idle", "stdin"} {
+	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "script-only", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "max-failures", "after", "after-any", "after-each", "notebook", "idle", "stdin"} {
 		if cmd.Flags().Changed(name) {
 			return client.Request{}, cli.Usage("--%s can't be combined with -f %s", name, q.file)
 		}

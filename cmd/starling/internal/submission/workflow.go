@@ -14,7 +14,7 @@ import (
 )
 
 // forCommands are the flags that say something of a command, and nothing of a workflow.
-var forCommands = []string{"stdin", "image", "data", "output", "env", "array", "each", "max-failures", "after", "after-any", "after-each"}
+var forCommands = []string{"stdin", "script-only", "image", "data", "output", "env", "array", "each", "max-failures", "after", "after-any", "after-each"}
 
 // WorkflowFlags declares those flags of a request that make sense for a workflow named by NameCWL.
 func (q *Request) WorkflowFlags(cmd *cobra.Command) {
