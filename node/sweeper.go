@@ -37,6 +37,9 @@ func (b *Broker) runSweeper(ctx context.Context) {
 			b.sweepKeys(ctx)
 			b.sweepUploads(ctx)
 			b.Staging.Sweep(ctx)
+			if err := b.Stores.MakeRoom(ctx); err != nil && ctx.Err() == nil {
+				b.site.Log.Error("the trash of homes can't be deleted to make room", "error", err)
+			}
 			if time.Since(homes) > sweepHomesEvery {
 				homes = time.Now()
 				b.sweepHomes(ctx, homes)
@@ -136,7 +139,7 @@ func (b *Broker) sweepUploads(ctx context.Context) {
 	}
 }
 
-// sweepHomes removes from users' homes what nobody uses any more.
+// sweepHomes lets the files of homes expire that nobody uses any more.
 func (b *Broker) sweepHomes(ctx context.Context, now time.Time) {
 	live := func(run identity.UUID) (found bool) {
 		b.site.Engine.Decide(func(tx *engine.Tx) { found = tx.Session(run) != nil })

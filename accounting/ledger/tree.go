@@ -62,6 +62,17 @@ func FindOwner(view accounting.View, owner accounting.Owner) (accounting.OwnerRe
 	return r, err
 }
 
+// FirstOwner returns the first owner for which a condition holds; zero if there is none.
+func FirstOwner(view accounting.View, holds func(accounting.Owner) bool) accounting.Owner {
+	for _, row := range view.Scan(accounting.Prefix([]byte{tagOwner})) {
+		var r accounting.OwnerRecord
+		if _, err := readRow(row, &r); err == nil && holds(r.Owner) {
+			return r.Owner
+		}
+	}
+	return accounting.Owner{}
+}
+
 // OwnerNamed finds an owner of a kind by its id, its name or a word of that, in any case.
 func OwnerNamed(view accounting.View, kind accounting.OwnerKind, name string) (accounting.OwnerRecord, bool) {
 	for _, row := range view.Scan(accounting.Prefix(nameKey(tagOwner, string(kind)))) {

@@ -63,6 +63,10 @@ const (
 	ActionStageIn  Action = "stage-in"  // another node reads a store for a job, or for a copy
 	ActionStageOut Action = "stage-out" // or writes to it
 
+	ActionAnnounce Action = "announce" // that files of a home will expire
+	ActionExpire   Action = "expire"   // they were moved to its trash
+	ActionPurge    Action = "purge"    // and deleted there
+
 	ActionDispute   Action = "dispute" // or answer one
 	ActionApprove   Action = "approve" // an exchange rate, or who may allocate
 	ActionReinstate Action = "reinstate"

@@ -74,6 +74,7 @@ func (c *Config) check(k checker) {
 	k.storage(c)
 	k.stores(c)
 	k.shared(c)
+	k.exemptHomes(c.UserFiles.ExemptHomes)
 	k.catalogues(c)
 	k.tariff(c.Tariff)
 	k.policy(c)

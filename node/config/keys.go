@@ -269,8 +269,12 @@ type UserFiles struct {
 	Space Size `key:"space" min:"0" max:"1PiB"`
 	// How long a file is kept that no session uses.
 	Retention time.Duration `key:"retention" min:"10m" max:"8760h"`
-	// How long a file in a user's or a proposal's home is kept that nobody writes or reads, sessions included.
+	// How long a file or directory at the top of a user's or a proposal's home is kept when nobody writes or reads
+	// anything in it, sessions included. It is announced for two weeks, however short this is, and then lies in a trash
+	// for two more.
 	HomeRetention time.Duration `key:"homeRetention" min:"1h" max:"87600h"`
+	// Homes in which nothing expires: ["proposal:P-7", "user:ada"].
+	ExemptHomes []string `key:"exemptHomes"`
 }
 
 // Results is how the results of sessions are sent.

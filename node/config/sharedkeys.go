@@ -86,8 +86,7 @@ func (k checker) shared(c *Config) {
 	seen := map[string]bool{}
 	for i, q := range c.Shared.Quotas {
 		key := fmt.Sprintf("shared.quotas[%d].owner", i)
-		kind, name, _ := strings.Cut(q.Owner, ":")
-		k.want((kind == "user" || kind == "proposal") && name != "", key, "%q has no home: write user:NAME or proposal:ID", q.Owner)
+		k.homeOwner(key, q.Owner)
 		k.want(!seen[q.Owner], key, "%s has two quotas; keep one", q.Owner)
 		seen[q.Owner] = true
 	}
@@ -106,6 +105,18 @@ func (k checker) shared(c *Config) {
 	for _, other := range open {
 		k.want(other == "" || !holds(other, dir), key, "lies in %s, where all users would see each other's files (stores, executor.process.visible)", other)
 	}
+}
+
+func (k checker) exemptHomes(owners []string) {
+	for i, owner := range owners {
+		k.homeOwner(fmt.Sprintf("userFiles.exemptHomes[%d]", i), owner)
+	}
+}
+
+func (k checker) homeOwner(key, owner string) {
+	kind, name, _ := strings.Cut(owner, ":")
+	k.want((kind == "user" || kind == "proposal") && name != "", key,
+		"%q has no home: write user:NAME or proposal:ID", owner)
 }
 
 func holds(dir, path string) bool {

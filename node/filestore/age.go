@@ -3,11 +3,10 @@ package filestore
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -23,110 +22,147 @@ import (
 // session.
 const runsDirectory = ".runs"
 
-// sweeping says what is removed from homes.
-type sweeping struct {
-	Now time.Time
-	// Before and RunsBefore are zero if nothing expires.
-	Before, RunsBefore time.Time
-	Ended              map[string]bool     // runs, by the names of their directories
-	InUse              map[string][]string // the paths that jobs name, by home
-}
+// maxElapsed is the most time that counts between two sweeps, which are six hours apart. Even a monotonic clock jumps
+// when a virtual machine is resumed.
+const maxElapsed = 12 * time.Hour
 
-// Sweep removes from homes the files that nobody has written or read for long enough, and
-// directories that are left empty, but nothing that one of some jobs names. Those of runs go earlier, but none while live says that its
-// session has not ended. It also removes what broken writes have left in any store.
-func (svc *Service) Sweep(ctx context.Context, now time.Time, live func(run identity.UUID) bool, jobs ...*store.Session) error {
+// Sweep announces the entries of homes that nobody has used for long enough, moves them to the trash when their notice
+// is over, and deletes old trash. It spares the paths that some jobs name, and the directories of workflows that are
+// live. It also removes what broken writes have left in any store. Calls must not overlap.
+func (svc *Service) Sweep(
+	ctx context.Context, now time.Time, live func(run identity.UUID) bool, jobs ...*store.Session,
+) error {
 	var errs []error
 	for _, n := range svc.named {
 		if t, ok := n.Place.(*Tree); ok && !t.ReadOnly {
 			errs = append(errs, t.sweepScratch(now))
 		}
 	}
-	if h := svc.homes; h != nil {
-		s, err := svc.planSweep(ctx, now, live, jobs)
-		if err == nil {
-			_, err = onHomes(ctx, h, "sweep homes", h.sweep, s)
-		}
-		errs = append(errs, err)
+	if svc.homes != nil {
+		errs = append(errs, svc.sweepHomes(ctx, now, live, jobs))
 	}
 	return errors.Join(errs...)
 }
 
-func (svc *Service) planSweep(ctx context.Context, now time.Time, live func(identity.UUID) bool, jobs []*store.Session) (sweeping, error) {
-	h, s := svc.homes, sweeping{Now: now, Ended: map[string]bool{}, InUse: map[string][]string{}}
-	retention := svc.node.UserFileLimits.HomeRetention
-	if retention == 0 {
-		return s, nil
+func (svc *Service) sweepHomes(
+	ctx context.Context, now time.Time, live func(identity.UUID) bool, jobs []*store.Session,
+) error {
+	h, began := svc.homes, time.Now()
+	var elapsed time.Duration
+	if !h.swept.IsZero() {
+		elapsed = min(max(now.Sub(h.swept), 0), maxElapsed)
 	}
-	s.Before, s.RunsBefore = now.Add(-retention), now.Add(-cmp.Or(svc.node.RunRetention, retention))
+	defer func() { h.swept = now.Add(time.Since(began)) }() // a notice may have begun at the very end
+	inUse, err := svc.pathsInUse(jobs)
+	if err != nil {
+		return err
+	}
+	all, err := onHomes(ctx, h, "list homes", h.list, none{})
+	errs := []error{err}
+	for _, home := range all {
+		s := sweeping{
+			Home: home.Name, Rule: svc.ruleOf(home.Name), Now: now, Elapsed: elapsed, InUse: inUse[home.Name],
+			Ended: map[string]bool{},
+		}
+		for _, run := range home.Runs {
+			id, err := identity.ParseUUID(run)
+			s.Ended[run] = err != nil || !live(id)
+		}
+		_, err := onHomes(ctx, h, "sweep home", h.sweep, s)
+		if err := errors.Join(err, svc.report(ctx, home.Name)); err != nil {
+			errs = append(errs, fmt.Errorf("home %s: %w", home.Name, err))
+		}
+		if ctx.Err() != nil {
+			break
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// pathsInUse returns the paths that jobs name, by home.
+func (svc *Service) pathsInUse(jobs []*store.Session) (map[string][]string, error) {
+	inUse := map[string][]string{}
 	for _, job := range jobs {
 		asked, err := svc.node.RequestOf(job)
 		if err != nil {
-			return s, err
+			return nil, err
 		}
-		homes := map[string]string{ivoa.StoreHome: nameOf(string(job.Owners.User.ID)), ivoa.StoreProposal: h.ofProposal(string(job.Owners.Proposal.ID)).Name}
+		homes := map[string]string{
+			ivoa.StoreHome:     nameOf(string(job.Owners.User.ID)),
+			ivoa.StoreProposal: svc.homes.ofProposal(string(job.Owners.Proposal.ID)).Name,
+		}
 		for _, p := range InputsOf(asked) {
-			if at := p.At(); identity.NodeName(at.Node) == svc.node.Name && homes[at.Store] != "" && !slices.Contains(s.InUse[homes[at.Store]], at.Path) {
-				s.InUse[homes[at.Store]] = append(s.InUse[homes[at.Store]], at.Path)
+			at := p.At()
+			home := homes[at.Store]
+			if identity.NodeName(at.Node) == svc.node.Name && home != "" && !slices.Contains(inUse[home], at.Path) {
+				inUse[home] = append(inUse[home], at.Path)
 			}
 		}
 	}
-	runs, err := onHomes(ctx, h, "list runs", h.runs, none{})
-	for _, name := range runs {
-		id, err := identity.ParseUUID(name)
-		s.Ended[name] = err != nil || !live(id)
-	}
-	return s, err
+	return inUse, nil
 }
 
-// runs lists what the homes have in their directories of runs.
-func (h *homes) runs(context.Context, none) (runs []string, err error) {
-	all, err := names(h.dir)
-	for _, name := range all {
-		if root, err := tree.OpenRoot(filepath.Join(h.dir, name)); err == nil {
-			_ = root.Walk(runsDirectory, tree.Visitor{Enter: func(n *tree.Node) error { // what isn't listed stays
-				runs = append(runs, n.Name)
-				return fs.SkipDir
-			}})
-			root.Close()
-		}
+// ruleOf returns how long the entries of a home are kept.
+func (svc *Service) ruleOf(home string) expiryRule {
+	limits := svc.node.UserFileLimits
+	exempt := slices.ContainsFunc(limits.ExemptHomes, func(owner string) bool { return nameOfOwner(owner) == home })
+	if exempt || limits.HomeRetention == 0 {
+		return expiryRule{}
 	}
-	return runs, err
+	return expiryRule{limits.HomeRetention, cmp.Or(svc.node.RunRetention, limits.HomeRetention)}
 }
 
-func (h *homes) sweep(ctx context.Context, s sweeping) (none, error) {
-	all, err := names(h.dir)
-	errs, remove := []error{err}, sweepFiles
-	if h.large {
-		remove = sweepWhole
-	}
-	for _, name := range all {
-		home := &Tree{Dir: filepath.Join(h.dir, name), large: h.large}
-		if errs = append(errs, home.sweepScratch(s.Now)); s.Before.IsZero() {
-			continue
-		}
-		spared := map[string]bool{runsDirectory: true, scratch: true}
-		for _, at := range s.InUse[name] {
-			for _, top := range home.markUsed(at) {
-				spared[top] = true
-			}
-		}
-		if mark, err := os.Stat(useMark(home.Dir)); !spared[""] && (err != nil || mark.ModTime().Before(s.Before)) {
-			errs = append(errs, remove(ctx, home.Dir, "", s.Before, func(name string) bool { return spared[name] }))
-		}
-		if !spared[""] && !spared[runsDirectory+"/"] {
-			errs = append(errs, remove(ctx, home.Dir, runsDirectory, s.RunsBefore, func(name string) bool { return !s.Ended[name] || spared[runsDirectory+"/"+name] }))
-		}
-	}
-	return none{}, errors.Join(errs...)
+// listedHome is the name of a home, with the names in its directory of runs.
+type listedHome struct {
+	Name string
+	Runs []string
 }
+
+// list includes the homes of which only the trash is left.
+func (h *homes) list(context.Context, none) (homes []listedHome, err error) {
+	all, err := names(h.dir)
+	for _, name := range all {
+		home, isTrash := homeOfTrash(name)
+		if !isTrash {
+			homes = append(homes, listedHome{name, runsIn(filepath.Join(h.dir, name))})
+		} else if _, found := slices.BinarySearch(all, home); !found {
+			homes = append(homes, listedHome{Name: home})
+		}
+	}
+	return homes, err
+}
+
+func runsIn(home string) (runs []string) {
+	root, err := tree.OpenRoot(home)
+	if err != nil {
+		return nil
+	}
+	defer root.Close()
+	_ = root.Walk(runsDirectory, tree.Visitor{Enter: func(n *tree.Node) error { // a run that isn't listed stays
+		runs = append(runs, n.Name)
+		return fs.SkipDir
+	}})
+	return runs
+}
+
+// entryAbove returns the entry with which a path expires: its first name, or the directory of its run.
+func entryAbove(path string) string {
+	top, below, _ := strings.Cut(path, "/")
+	if top != runsDirectory {
+		return top
+	}
+	run, _, _ := strings.Cut(below, "/")
+	return top + "/" + run
+}
+
+func isRun(entry string) bool { return tree.Within(entry, runsDirectory) }
 
 // useMark is the file whose time says when a job last had all of a home. It lies beside that, out of jobs' reach.
 func useMark(home string) string {
 	return filepath.Join(filepath.Dir(home), "."+filepath.Base(home)+".used")
 }
 
-// markUsed notes that a job uses a path of a large home, since the file system may note no reading. It returns the
+// markUsed notes that a job uses a path of a home, since the file system may note no reading. It returns the
 // entries by which the path is reached, at the top of the home or of its runs. An empty name is all of them.
 func (t *Tree) markUsed(at string) (tops []string) {
 	_ = t.in(at, func(root *os.Root, name string) error {
@@ -135,108 +171,17 @@ func (t *Tree) markUsed(at string) (tops []string) {
 			paths = append(paths, real)
 		}
 		for _, p := range paths {
-			top, below, _ := strings.Cut(p, "/")
-			if run, _, _ := strings.Cut(below, "/"); top == runsDirectory {
-				top += "/" + run
-			}
-			switch tops = append(tops, top); {
-			case !t.large:
-			case top == "":
+			top := entryAbove(p)
+			tops = append(tops, top)
+			if top == "" {
 				_ = os.WriteFile(useMark(t.Dir), []byte("\n"), 0o600)
-			default:
+			} else {
 				_ = root.Chtimes(top, time.Now(), time.Time{})
 			}
 		}
 		return nil
 	})
 	return tops
-}
-
-var errInUse = errors.New("it was used")
-
-// sweepWhole is sweepFiles for a large home. An entry of the directory goes only when nothing in it was used, and at
-// one stroke: a Measurement Set without its unread columns is destroyed.
-func sweepWhole(ctx context.Context, home, dir string, before time.Time, spared func(name string) bool) error {
-	root, err := tree.OpenRoot(home)
-	if err != nil {
-		return err
-	}
-	defer root.Close()
-	var old []string
-	err = root.Walk(dir, tree.Visitor{Enter: func(n *tree.Node) error {
-		if !spared(n.Name) && lastUse(n).Before(before) {
-			old = append(old, n.Path())
-		}
-		return fs.SkipDir
-	}})
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, tree.ErrNoDirectory) {
-		return nil
-	}
-	unused := tree.Visitor{
-		Enter: func(n *tree.Node) error {
-			if !lastUse(n).Before(before) {
-				return errInUse
-			}
-			return ctx.Err()
-		},
-		Failed: func(_ *tree.Node, err error) error {
-			if errors.Is(err, fs.ErrPermission) { // it was locked as long ago as its own time says
-				return nil
-			}
-			return err
-		},
-	}
-	for _, name := range old {
-		if used := root.Walk(name, unused); used != nil && !errors.Is(used, tree.ErrNoDirectory) && !errors.Is(used, fs.ErrPermission) {
-			continue
-		}
-		top, gone := root.Lookup(name)
-		if gone != nil || unused.Enter(top) != nil { // a job has begun meanwhile
-			continue
-		}
-		if top.Kind() == tree.Directory {
-			_ = top.Chmod(0o700) // else it can't get another parent
-		}
-		trash := path.Join(scratch, rand.Text())
-		err = cmp.Or(err, tree.Rename(home, name, home, trash), root.RemoveAll(trash))
-	}
-	return cmp.Or(err, ctx.Err())
-}
-
-// sweepFiles removes what was last used before a time from a directory of a home, except the names
-// directly in it that are spared.
-func sweepFiles(ctx context.Context, home, dir string, before time.Time, spared func(name string) bool) error {
-	root, err := tree.OpenRoot(home)
-	if err != nil {
-		return err
-	}
-	defer root.Close()
-	locked := func(n *tree.Node) bool { return n.Mode()&0o700 != 0o700 }
-	err = root.Walk(dir, tree.Visitor{
-		Enter: func(n *tree.Node) error {
-			switch {
-			case n.Depth == 0 && spared(n.Name):
-				return fs.SkipDir
-			case !lastUse(n).Before(before):
-			case n.Kind() != tree.Directory:
-				_ = n.Remove()
-			case locked(n): // else nothing in it could go
-				_ = n.Chmod(n.Mode() | 0o700)
-			}
-			return ctx.Err()
-		},
-		Leave: func(n *tree.Node) error {
-			if lastUse(n).Before(before) && n.Remove() != nil && locked(n) { // it stays unless it is empty
-				_ = n.Chmod(n.Mode())
-			}
-			return nil
-		},
-		Failed: func(*tree.Node, error) error { return nil },
-	})
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, tree.ErrNoDirectory) {
-		return nil
-	}
-	return err
 }
 
 // lastUse is when a file was last written, read, moved or made; of a directory, when anything
@@ -246,5 +191,16 @@ func lastUse(n *tree.Node) time.Time {
 	if n.Kind() != tree.Directory { // which the sweep reads itself
 		times = append(times, time.Unix(n.Stat.Atim.Unix()))
 	}
-	return slices.MaxFunc(times, time.Time.Compare)
+	return latest(times...)
 }
+
+// lastUseOfHome is when a job last had all of a home; zero if none has.
+func lastUseOfHome(home string) time.Time {
+	mark, err := os.Stat(useMark(home))
+	if err != nil {
+		return time.Time{}
+	}
+	return mark.ModTime()
+}
+
+func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/singleflight"
 
@@ -38,6 +39,14 @@ type homes struct {
 	counting singleflight.Group     // of small ones
 	free     func(dir string) (uint64, error)
 	reserve  uint64 // bytes of the disk that homes leave
+
+	// expiring is held while the state of any home's expiry is read from the disk, or changed.
+	expiring sync.Mutex
+	states   sync.Map // of expiryState, by name
+
+	// Only the node uses these.
+	swept   time.Time // when the last sweep ended
+	metrics expiryMetrics
 }
 
 func newHomes(dir string, large bool) *homes {
@@ -59,6 +68,18 @@ func nameOf(user string) string {
 	return plain[:min(len(plain), 40)] + "." + hex.EncodeToString(sum[:12])
 }
 
+// nameOfOwner is the name of the home of "user:NAME" or "proposal:ID"; "" for any other owner. A proposal's is no
+// user's, whose name has only one dot.
+func nameOfOwner(owner string) string {
+	switch kind, id, _ := strings.Cut(owner, ":"); kind {
+	case "user":
+		return nameOf(id)
+	case "proposal":
+		return "proposal." + nameOf(id)
+	}
+	return ""
+}
+
 // homeSpec is the name of a home's directory and its quota, with what messages call the home and the key that sets the quota.
 type homeSpec struct {
 	Name        string
@@ -70,10 +91,11 @@ func (h *homes) ofUser(user string) homeSpec {
 	return h.withSharedQuota("user:"+user, homeSpec{nameOf(user), h.limits.PerUser, "your home", "userFiles.perUser"})
 }
 
-// ofProposal is the home that the members of a proposal share. It is no user's, whose name has only one dot.
+// ofProposal is the home that the members of a proposal share.
 func (h *homes) ofProposal(proposal string) homeSpec {
 	return h.withSharedQuota("proposal:"+proposal, homeSpec{
-		"proposal." + nameOf(proposal), cmp.Or(h.limits.PerProposal, h.limits.PerUser), "the home of proposal " + proposal, "userFiles.perProposal",
+		nameOfOwner("proposal:" + proposal), cmp.Or(h.limits.PerProposal, h.limits.PerUser),
+		"the home of proposal " + proposal, "userFiles.perProposal",
 	})
 }
 
@@ -99,11 +121,14 @@ func (h *homes) open(spec homeSpec) (Store, error) {
 	return t, nil
 }
 
-// tree returns a home of this process, which is made if need be.
+// tree returns a home or a trash of this process, which is made if need be.
 func (h *homes) tree(spec homeSpec) (*Tree, error) {
 	dir := filepath.Join(h.dir, spec.Name)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, failure("", err)
+	}
+	if isTrash(spec.Name) {
+		return &Tree{Dir: dir}, nil
 	}
 	return &Tree{
 		Dir: dir, Quota: int64(spec.Quota), large: h.large,
@@ -129,7 +154,7 @@ func (h *homes) exists(_ context.Context, name string) (bool, error) {
 	return err == nil, nil
 }
 
-// names lists the homes that exist in a directory.
+// names lists the directories in a directory, in order.
 func names(dir string) (all []string, err error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -14,7 +14,7 @@ import (
 // formerHome is the directory in a merged home that has the files whose paths were taken.
 const formerHome = "former-home"
 
-// HasHome reports whether a user's home has anything in it, or may have.
+// HasHome reports whether a user's home or its trash has anything in it, or may have.
 func (svc *Service) HasHome(user string) bool {
 	h := svc.homes
 	if h == nil {
@@ -29,7 +29,7 @@ func (h *homes) hasFiles(_ context.Context, name string) (bool, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-	return len(entries) > 0, err
+	return len(entries) > 0 || len(h.daysInTrash(name)) > 0, err
 }
 
 // MoveHome merges one user's home into another's, and overwrites nothing. It returns the directory in that home
@@ -45,6 +45,10 @@ type merging struct{ From, To string }
 
 func (h *homes) mergeHomes(_ context.Context, m merging) (left string, err error) {
 	defer h.changed(m.From)
+	if err := h.mergeTrash(m.From, m.To); err != nil {
+		return "", err
+	}
+	_ = os.Remove(useMark(filepath.Join(h.dir, m.From)))
 	return h.merge(filepath.Join(h.dir, m.From), m.To)
 }
 

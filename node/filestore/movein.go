@@ -37,10 +37,12 @@ const (
 func (svc *Service) copiedDir() string { return filepath.Join(svc.node.FormerHome, ".copied") }
 func (svc *Service) leftDir() string   { return filepath.Join(svc.node.FormerHome, leftSuffix) }
 
-// formerHomes lists the homes that have yet to be copied.
+// formerHomes lists the homes and trashes that have yet to be copied.
 func (svc *Service) formerHomes() ([]string, error) {
 	all, err := names(svc.node.FormerHome)
-	return slices.DeleteFunc(all, func(name string) bool { return strings.HasPrefix(name, ".") || name == "lost+found" }), err
+	return slices.DeleteFunc(all, func(name string) bool {
+		return strings.HasPrefix(name, ".") && !isTrash(name) || name == "lost+found"
+	}), err
 }
 
 func (h *homes) ready() error {
@@ -115,6 +117,7 @@ func (svc *Service) moveHomes(ctx context.Context, _ none) error {
 }
 
 func (svc *Service) moveHome(ctx context.Context, name string) error {
+	_ = os.Remove(useMark(filepath.Join(svc.node.FormerHome, name)))
 	if h := svc.homes; h.owner == nil {
 		left, err := h.merge(filepath.Join(svc.node.FormerHome, name), name)
 		if svc.noteTaken(name, left); !errors.Is(err, unix.EXDEV) {

@@ -28,6 +28,7 @@ func (svc *Service) Overview(caller identity.Caller) ([]Summary, error) {
 			return nil, err
 		}
 		list = append(list, Summary{Name: ivoa.StoreHome, ReadOnly: !served, UsedBytes: used, QuotaBytes: int64(home.Quota)})
+		list = svc.withTrash(list, home, Summary{Name: storeTrash})
 		for _, proposal := range slices.Sorted(slices.Values(caller.Proposals)) {
 			if !served || svc.configured(ivoa.StoreProposal) != nil {
 				break
@@ -37,6 +38,7 @@ func (svc *Service) Overview(caller identity.Caller) ([]Summary, error) {
 				return nil, err
 			}
 			list = append(list, Summary{Name: ivoa.StoreProposal, Proposal: proposal, UsedBytes: used, QuotaBytes: int64(home.Quota)})
+			list = svc.withTrash(list, home, Summary{Name: storeProposalTrash, Proposal: proposal})
 		}
 	}
 	for _, n := range svc.named {
@@ -45,6 +47,16 @@ func (svc *Service) Overview(caller identity.Caller) ([]Summary, error) {
 		}
 	}
 	return list, nil
+}
+
+// withTrash adds the trash of a home, unless it is empty, or an executor of an older release has the homes.
+func (svc *Service) withTrash(list []Summary, home homeSpec, trash Summary) []Summary {
+	status, _ := onHomes(context.Background(), svc.homes, "expiry status", svc.homes.status, home.Name)
+	if !status.HasTrash || svc.configured(trash.Name) != nil {
+		return list
+	}
+	trash.ReadOnly = true
+	return append(list, trash)
 }
 
 // ResultsSummary is what a user's results take at a node.

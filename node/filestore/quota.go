@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"starling/api/despatch"
@@ -16,6 +17,16 @@ import (
 
 // usage is what counts against a quota.
 type usage struct{ bytes, entries int64 }
+
+// tally adds up the nodes of a walk.
+type tally struct{ usage }
+
+func (t *tally) add(n *tree.Node) {
+	t.entries++
+	if n.Kind() == tree.File {
+		t.bytes += min(n.Stat.Size, n.Stat.Blocks*512) // holes take no room
+	}
+}
 
 // counted is how much a home had when it was last looked through. Programs write there, too.
 type counted struct {
@@ -141,7 +152,7 @@ func (h *homes) weigh(ctx context.Context, name string) (usage, error) {
 func (h *homes) changed(name string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if !h.large {
+	if !h.large || isTrash(name) {
 		delete(h.used, name)
 		return
 	}
@@ -154,7 +165,7 @@ func (h *homes) changed(name string) {
 // runCounter counts large homes until ctx ends.
 func (h *homes) runCounter(ctx context.Context) {
 	all, _ := names(h.dir) // any other is counted when it is used
-	for _, name := range all {
+	for _, name := range slices.DeleteFunc(all, isTrash) {
 		h.counter.Add(name)
 	}
 	h.counter.Run(ctx)
@@ -190,19 +201,18 @@ func (h *homes) recount(ctx context.Context, name string) error {
 }
 
 // weigh measures what is at a path without links or below it, but for the scratch directory.
-func (t *Tree) weigh(ctx context.Context, name string) (used usage, err error) {
+func (t *Tree) weigh(ctx context.Context, name string) (usage, error) {
+	var used tally
 	root, err := tree.OpenRoot(t.Dir)
 	if err != nil {
-		return used, err
+		return usage{}, err
 	}
 	defer root.Close()
 	v := tree.Visitor{Enter: func(n *tree.Node) error {
 		if name == "" && isScratch(n) {
 			return fs.SkipDir
 		}
-		if used.entries++; n.Kind() == tree.File {
-			used.bytes += min(n.Stat.Size, n.Stat.Blocks*512) // holes take no room
-		}
+		used.add(n)
 		return ctx.Err()
 	}}
 	if t.large { // nobody would hear of the error, and the count would stay as it is
@@ -211,12 +221,12 @@ func (t *Tree) weigh(ctx context.Context, name string) (used usage, err error) {
 	if name != "" {
 		top, err := root.Lookup(name)
 		if err != nil {
-			return used, err
+			return used.usage, err
 		}
 		if err := v.Enter(top); top.Kind() != tree.Directory {
-			return used, err
+			return used.usage, err
 		}
 	}
 	err = root.Walk(name, v)
-	return used, err
+	return used.usage, err
 }

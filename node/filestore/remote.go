@@ -57,8 +57,11 @@ func ServeHomes(s *owner.Server) (run func(context.Context)) {
 	owner.Handle(s, "home used", h.usedIfAny)
 	owner.Handle(s, "remove home", h.remove)
 	owner.Handle(s, "merge homes", h.mergeHomes)
-	owner.Handle(s, "list runs", h.runs)
-	owner.Handle(s, "sweep homes", h.sweep)
+	owner.Handle(s, "list homes", h.list)
+	owner.Handle(s, "sweep home", h.sweep)
+	owner.Handle(s, "expiry status", h.status)
+	owner.Handle(s, "expiry reported", h.forgetEvents)
+	owner.Handle(s, "trim trash", h.trimTrash)
 	owner.Handle(s, "adopt home", h.adopt)
 	owner.HandleStream(s, "copy home", func(ctx context.Context, name string, c *owner.Conn) (none, error) {
 		return none{}, h.copyIn(ctx, name, received(c))

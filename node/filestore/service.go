@@ -45,6 +45,7 @@ func New(node *site.Node, trail *audit.Service) (*Service, error) {
 	if node.Home != "" {
 		svc.homes = newHomes(node.Home, node.Shared.Directory != "")
 		svc.homes.limits, svc.homes.quotas, svc.homes.owner = node.UserFileLimits, node.HomeQuotas, node.Owner
+		svc.homes.metrics = newExpiryMetrics(node.Metrics)
 		if err := svc.beginMove(); err != nil {
 			return nil, err
 		}

@@ -14,6 +14,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/ivoa"
+	"starling/consensus/outbox"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/config"
@@ -29,8 +30,10 @@ func newService(t *testing.T, stores ...config.Store) *Service {
 	disk, err := store.Open(store.Options{Path: filepath.Join(t.TempDir(), "sessions.db"), Now: time.Now})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, disk.Close()) })
+	commands, err := outbox.NewOutbox(disk.DB(), outbox.OutboxOptions{})
+	require.NoError(t, err)
 	node := site.New(site.Options{
-		Store: disk, Logger: slog.New(slog.DiscardHandler),
+		Store: disk, Outbox: commands, Logger: slog.New(slog.DiscardHandler),
 		Name: "jodrell", URL: "https://broker.example.org", Home: t.TempDir(), Stores: stores,
 		UserFileLimits: config.UserFiles{Largest: 10, PerUser: 20},
 	}, 0)

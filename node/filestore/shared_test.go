@@ -206,45 +206,6 @@ func TestPromise22NobodyWaitsUntilALargeHomeIsCounted(t *testing.T) {
 	assert.Zero(t, used)
 }
 
-func TestPromise22WhatJobsUseDoesNotExpireAndNothingInPart(t *testing.T) {
-	const day = 24 * time.Hour
-	h := newHomes(t.TempDir(), true)
-	for _, name := range []string{"hers/read.ms/data", "hers/read.ms/flags", "hers/old.ms/data", "hers/old", "hers/mounted/a/data", "whole/data"} {
-		plant(t, filepath.Join(h.dir, name), "x")
-	}
-	require.NoError(t, os.Symlink("mounted/a", filepath.Join(h.dir, "hers/current")))
-	require.NoError(t, os.Chtimes(filepath.Join(h.dir, "hers/read.ms/data"), time.Now().Add(50*day), time.Time{}))
-	left := func(days time.Duration, inUse map[string][]string) (files []string) {
-		_, err := h.sweep(ctx, sweeping{Now: time.Now(), Before: time.Now().Add(days * day), InUse: inUse})
-		require.NoError(t, errors.Join(err, tree.Walk(h.dir, tree.Visitor{Enter: func(n *tree.Node) error {
-			if n.Kind() == tree.File && n.Depth > 0 {
-				files = append(files, n.Path())
-			}
-			return nil
-		}})))
-		return files
-	}
-	assert.Equal(t, []string{"hers/mounted/a/data", "hers/read.ms/data", "hers/read.ms/flags", "whole/data"}, left(1, map[string][]string{"hers": {"current/"}, "whole": {""}}))
-	mark := useMark(filepath.Join(h.dir, "whole"))
-	require.NoError(t, os.Chtimes(mark, time.Time{}, time.Now().Add(60*day)))
-	assert.Equal(t, []string{"whole/data"}, left(51, nil))
-	assert.Empty(t, left(61, nil))
-}
-
-func TestPromise22ARunThatAJobUsesDoesNotExpire(t *testing.T) {
-	for named, kept := range map[string][]string{".runs/a/work/x": {"a"}, ".runs/": {"a", "b"}, "": {"a", "b"}, "obs/": nil} {
-		h, later := newHomes(t.TempDir(), true), time.Now().Add(time.Hour)
-		plant(t, filepath.Join(h.dir, "hers/.runs/a/work/x"), "x")
-		plant(t, filepath.Join(h.dir, "hers/.runs/b/work/x"), "x")
-		_, err := h.sweep(ctx, sweeping{Now: time.Now(), Before: later, RunsBefore: later,
-			Ended: map[string]bool{"a": true, "b": true}, InUse: map[string][]string{"hers": {named}}})
-		require.NoError(t, err)
-		left, err := h.runs(ctx, none{})
-		require.NoError(t, err)
-		assert.Equal(t, kept, left, "a job names %q", named)
-	}
-}
-
 func TestPromise14ACopyAtASiteIsNeitherTornNorDamaged(t *testing.T) {
 	source := filepath.Join(t.TempDir(), "flags")
 	copyOf := func(e tree.Entry, meanwhile func()) (done wire.Copied, err error) {

@@ -164,7 +164,7 @@ func dig(t *testing.T, dir string, depth int) {
 
 func TestADeepHomeIsCountedRemovedAndSwept(t *testing.T) {
 	svc := newService(t)
-	svc.node.UserFileLimits.HomeRetention, svc.homes.limits.PerUser = time.Hour, 1<<30
+	svc.homes.limits.PerUser = 1 << 30
 	s := home(t, svc, alice).(*Tree)
 	dig(t, s.Dir, 3000)
 	put(t, s, "a", "a")
@@ -172,7 +172,7 @@ func TestADeepHomeIsCountedRemovedAndSwept(t *testing.T) {
 	assert.Equal(t, problem.CodeTooLarge, codeOf(t, err))
 	require.NoError(t, s.Remove(ctx, "deep/"))
 	dig(t, s.Dir, 3000)
-	require.NoError(t, svc.Sweep(ctx, time.Now().Add(2*time.Hour), nil))
+	newCalendar(t, svc).expire()
 	assert.NoDirExists(t, filepath.Join(s.Dir, "deep"))
 }
 

@@ -92,8 +92,7 @@ func TestPromise8AProposalsHomeIsItsMembers(t *testing.T) {
 	_, err = svc.Open(identity.Caller{User: "bob", Proposals: []string{"P-7"}}, at, ToRead)
 	assert.ErrorContains(t, err, "none pays for this one")
 
-	svc.node.UserFileLimits.HomeRetention = time.Hour
-	require.NoError(t, svc.Sweep(t.Context(), time.Now().Add(2*time.Hour), func(identity.UUID) bool { return false }))
+	newCalendar(t, svc).expire()
 	_, err = shared.Stat(t.Context(), "a")
 	assert.Equal(t, problem.CodeNotFound, codeOf(t, err), "it expires as a user's home does")
 }

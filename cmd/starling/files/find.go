@@ -24,6 +24,7 @@ A place is written as:
   proposal:PATH      in your proposal's home there; --proposal chooses among yours
   STORE:PATH         in a store of that node
   home@NODE:PATH     at another node; likewise proposal@NODE and STORE@NODE
+  trash:PATH         what has expired in your home; likewise proposal-trash:PATH
   session:JOB/PATH   among the results of a job that has ended; read-only
   starling://NODE/STORE/PATH
 

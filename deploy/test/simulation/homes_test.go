@@ -57,17 +57,15 @@ func TestPromise22AHomeThatJobsHaveFilledTakesNoNewWork(t *testing.T) {
 	}, withShared, func(c *config.Config) { c.Shared.Quota = 1 << 20 })
 }
 
-// Files bear the real time, which the simulation's never reaches. So only a retention into the future lets them expire.
 func TestPromise22WhatAJobHasMountedDoesNotExpire(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		id := f.a.submit(alice, "%s -- sim flag 1h", f.atSite())
 		f.a.do(alice, "cp %s home@b:", f.file("unused", "x"))
 		f.a.await(alice, id, "RUNNING")
-		f.b.kill()
-		f.b.config.UserFiles.HomeRetention = -200 * 365 * 24 * time.Hour
-		f.b.start()
-		f.eventually("a sweep", func() bool { return len(f.b.inShared("home/*/unused")) == 0 })
-		assert.Len(t, f.b.inShared("home/*/obs/vis"), 1)
+		f.b.ageHomes()
+		announced := f.b.awaitAudited("announce")
+		assert.Contains(t, announced, "unused")
+		assert.NotContains(t, announced, "obs")
 	}, withShared)
 }
 
