@@ -163,6 +163,7 @@ paths:
                         readOnly: {type: boolean}
                         usedBytes: {type: integer}
                         quotaBytes: {type: integer}
+                        counting: {type: boolean, description: "The first count of the home hasn't ended, so it may have more than usedBytes."}
                   results:
                     type: object
                     description: What the results of your jobs take there. The quota changes with the results of others.

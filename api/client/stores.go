@@ -23,6 +23,7 @@ type StoreList struct {
 		ReadOnly   bool   `json:"readOnly,omitempty"`
 		UsedBytes  int64  `json:"usedBytes,omitempty"`
 		QuotaBytes int64  `json:"quotaBytes,omitempty"`
+		Counting   bool   `json:"counting,omitempty"` // it may have more than UsedBytes
 	} `json:"stores"`
 	// Results is what the results of her jobs take there. An older node doesn't say.
 	Results *struct {

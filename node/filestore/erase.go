@@ -25,7 +25,7 @@ func (svc *Service) RemoveHome(user string) error {
 
 func (h *homes) remove(_ context.Context, name string) (none, error) {
 	dir := filepath.Join(h.dir, name)
-	err := errors.Join(tree.RemoveAll(dir), tree.RemoveAll(useMark(dir)), h.removeTrash(name))
+	err := errors.Join(tree.RemoveAll(dir), tree.RemoveAll(useMark(dir)), h.removeTrash(name), h.removeCount(name))
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.used, name)

@@ -74,6 +74,7 @@ func (h *homes) sweep(ctx context.Context, s sweeping) (none, error) {
 		s.Elapsed = 0
 	}
 	home := &Tree{Dir: filepath.Join(h.dir, s.Home), large: h.large}
+	unlockHome(home.Dir)
 	entries, surveyErr := home.survey(ctx, s, was.Entries)
 	if ctx.Err() != nil {
 		return none{}, ctx.Err()

@@ -43,7 +43,7 @@ func newExpiryMetrics(registry prometheus.Registerer) expiryMetrics {
 // report audits, logs and counts the events of a home. After a crash it may do so twice.
 func (svc *Service) report(ctx context.Context, home string) error {
 	h := svc.homes
-	status, err := onHomes(ctx, h, "expiry status", h.status, home)
+	status, err := onHomes(ctx, h, "home status", h.status, home)
 	if err != nil || len(status.Unreported) == 0 {
 		return err
 	}

@@ -86,12 +86,12 @@ func (h *homes) stateOf(home string) (expiryState, error) {
 	if known, found := h.states.Load(home); found {
 		return known.(expiryState), nil
 	}
-	h.expiring.Lock()
-	defer h.expiring.Unlock()
+	h.beside.Lock()
+	defer h.beside.Unlock()
 	return h.loadState(home)
 }
 
-// loadState needs the lock expiring.
+// loadState needs the lock beside.
 func (h *homes) loadState(home string) (state expiryState, err error) {
 	if known, found := h.states.Load(home); found {
 		return known.(expiryState), nil
@@ -109,8 +109,8 @@ func (h *homes) loadState(home string) (state expiryState, err error) {
 
 // changeState stores what change makes of a copy of the state, also if that fails half-way.
 func (h *homes) changeState(home string, change func(*expiryState) error) error {
-	h.expiring.Lock()
-	defer h.expiring.Unlock()
+	h.beside.Lock()
+	defer h.beside.Unlock()
 	if !isThere(filepath.Join(h.dir, home)) && !isThere(h.trashDir(home)) { // its user was erased meanwhile
 		return nil
 	}
@@ -146,15 +146,18 @@ func isThere(path string) bool {
 	return err == nil
 }
 
-// expiryStatus is what the node needs to know of a home's state.
-type expiryStatus struct {
+// homeStatus is what the node needs to know of a home.
+type homeStatus struct {
 	Unreported []expiryEvent
 	HasTrash   bool
+	Uncounted  bool
 }
 
-func (h *homes) status(_ context.Context, home string) (expiryStatus, error) {
+func (h *homes) status(_ context.Context, home string) (homeStatus, error) {
 	state, err := h.stateOf(home)
-	return expiryStatus{Unreported: state.Unreported, HasTrash: len(h.daysInTrash(home)) > 0}, err
+	return homeStatus{
+		Unreported: state.Unreported, HasTrash: len(h.daysInTrash(home)) > 0, Uncounted: h.isUncounted(home),
+	}, err
 }
 
 // reported says that the node has put the first events of a home on record.

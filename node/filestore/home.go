@@ -40,9 +40,14 @@ type homes struct {
 	free     func(dir string) (uint64, error)
 	reserve  uint64 // bytes of the disk that homes leave
 
-	// expiring is held while the state of any home's expiry is read from the disk, or changed.
-	expiring sync.Mutex
-	states   sync.Map // of expiryState, by name
+	turns     chan none // has an element for each count of a large home whose turn it is
+	weighHome func(name string, progress func(usage) error) (usage, error)
+	// partsGiveWay is after how long a pause an unfinished upload is deleted if its home needs the room.
+	partsGiveWay time.Duration
+
+	// beside is held while the files beside any home are changed: its stored count, its trash, the state of its expiry.
+	beside sync.Mutex
+	states sync.Map // of expiryState, by name
 
 	// Only the node uses these.
 	swept   time.Time // when the last sweep ended
@@ -51,7 +56,8 @@ type homes struct {
 
 func newHomes(dir string, large bool) *homes {
 	h := &homes{dir: dir, large: large, used: map[string]counted{}, free: config.FreeSpace, reserve: config.DiskReserve(dir)}
-	h.counter = worker.New(h.recount, worker.Options[string]{Name: "homes-count", MaxCalls: 2})
+	h.counter = worker.New(h.recount, worker.Options[string]{Name: "homes-count", MaxCalls: maxCounts})
+	h.turns, h.weighHome, h.partsGiveWay = make(chan none, countsAtOnce), h.weighDirectory, maxPause
 	return h
 }
 
@@ -130,6 +136,7 @@ func (h *homes) tree(spec homeSpec) (*Tree, error) {
 	if isTrash(spec.Name) {
 		return &Tree{Dir: dir}, nil
 	}
+	unlockHome(dir)
 	return &Tree{
 		Dir: dir, Quota: int64(spec.Quota), large: h.large,
 		Take:        func(n, file int64) error { return h.take(spec, n, file) },

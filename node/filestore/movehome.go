@@ -48,7 +48,7 @@ func (h *homes) mergeHomes(_ context.Context, m merging) (left string, err error
 	if err := h.mergeTrash(m.From, m.To); err != nil {
 		return "", err
 	}
-	_ = os.Remove(useMark(filepath.Join(h.dir, m.From)))
+	_, _ = os.Remove(useMark(filepath.Join(h.dir, m.From))), h.removeCount(m.From)
 	return h.merge(filepath.Join(h.dir, m.From), m.To)
 }
 

@@ -16,29 +16,29 @@ type Summary struct {
 	// UsedBytes and QuotaBytes are those of a home.
 	UsedBytes  int64 `json:"usedBytes,omitzero"`
 	QuotaBytes int64 `json:"quotaBytes,omitzero"`
+	// Counting says that the first count of a home hasn't ended, so that it may have more than UsedBytes.
+	Counting bool `json:"counting,omitzero"`
 }
 
 // Overview lists the homes and the site's stores that a caller may use.
 func (svc *Service) Overview(caller identity.Caller) ([]Summary, error) {
 	list := []Summary{}
 	if h, served := svc.homes, svc.serves(caller, ivoa.StoreHome); h != nil && (served || svc.hasHome(caller)) {
-		home := h.ofUser(caller.User)
-		used, err := onHomes(context.Background(), h, "home used", h.usedIfAny, home.Name)
+		own, err := svc.summarize(h.ofUser(caller.User), Summary{Name: ivoa.StoreHome, ReadOnly: !served}, storeTrash)
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, Summary{Name: ivoa.StoreHome, ReadOnly: !served, UsedBytes: used, QuotaBytes: int64(home.Quota)})
-		list = svc.withTrash(list, home, Summary{Name: storeTrash})
+		list = append(list, own...)
 		for _, proposal := range slices.Sorted(slices.Values(caller.Proposals)) {
 			if !served || svc.configured(ivoa.StoreProposal) != nil {
 				break
 			}
-			home = h.ofProposal(proposal)
-			if used, err = onHomes(context.Background(), h, "home used", h.usedIfAny, home.Name); err != nil {
+			home := Summary{Name: ivoa.StoreProposal, Proposal: proposal}
+			common, err := svc.summarize(h.ofProposal(proposal), home, storeProposalTrash)
+			if err != nil {
 				return nil, err
 			}
-			list = append(list, Summary{Name: ivoa.StoreProposal, Proposal: proposal, UsedBytes: used, QuotaBytes: int64(home.Quota)})
-			list = svc.withTrash(list, home, Summary{Name: storeProposalTrash, Proposal: proposal})
+			list = append(list, common...)
 		}
 	}
 	for _, n := range svc.named {
@@ -49,14 +49,19 @@ func (svc *Service) Overview(caller identity.Caller) ([]Summary, error) {
 	return list, nil
 }
 
-// withTrash adds the trash of a home, unless it is empty, or an executor of an older release has the homes.
-func (svc *Service) withTrash(list []Summary, home homeSpec, trash Summary) []Summary {
-	status, _ := onHomes(context.Background(), svc.homes, "expiry status", svc.homes.status, home.Name)
-	if !status.HasTrash || svc.configured(trash.Name) != nil {
-		return list
+// summarize completes the summary of a home, and adds that of its trash unless that is empty.
+func (svc *Service) summarize(spec homeSpec, home Summary, trash string) (_ []Summary, err error) {
+	h, ctx := svc.homes, context.Background()
+	home.UsedBytes, err = onHomes(ctx, h, "home used", h.usedIfAny, spec.Name)
+	if err != nil {
+		return nil, err
 	}
-	trash.ReadOnly = true
-	return append(list, trash)
+	status, _ := onHomes(ctx, h, "home status", h.status, spec.Name) // an executor of an older release doesn't say
+	home.QuotaBytes, home.Counting = int64(spec.Quota), status.Uncounted
+	if !status.HasTrash || svc.configured(trash) != nil {
+		return []Summary{home}, nil
+	}
+	return []Summary{home, {Name: trash, Proposal: home.Proposal, ReadOnly: true}}, nil
 }
 
 // ResultsSummary is what a user's results take at a node.

@@ -2,30 +2,21 @@ package filestore
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"starling/api/despatch"
+	"starling/federation/text"
 	"starling/node/config"
-	"starling/node/data/tree"
 	"starling/node/problem"
 )
 
 // usage is what counts against a quota.
-type usage struct{ bytes, entries int64 }
-
-// tally adds up the nodes of a walk.
-type tally struct{ usage }
-
-func (t *tally) add(n *tree.Node) {
-	t.entries++
-	if n.Kind() == tree.File {
-		t.bytes += min(n.Stat.Size, n.Stat.Blocks*512) // holes take no room
-	}
+type usage struct {
+	bytes, entries int64
+	// linked are those of the bytes that also have a name elsewhere.
+	linked int64
 }
 
 // counted is how much a home had when it was last looked through. Programs write there, too.
@@ -35,6 +26,8 @@ type counted struct {
 	// Of a large home: how long that took, and when it was last used or found changed.
 	took   time.Duration
 	active time.Time
+	// known says that a large home has been counted to its end, perhaps before a restart.
+	known bool
 }
 
 const (
@@ -50,8 +43,7 @@ func (c counted) pause() time.Duration { return max(countAgain, countRest*c.took
 
 // take counts bytes of a home that are about to be written, if they may be.
 func (h *homes) take(spec homeSpec, n, file int64) error {
-	used, err := h.usedBy(spec.Name)
-	if err != nil {
+	if _, err := h.usedBy(spec.Name); err != nil {
 		return err
 	}
 	if file > int64(h.limits.Largest) && !h.large {
@@ -60,21 +52,41 @@ func (h *homes) take(spec homeSpec, n, file int64) error {
 	if free, err := h.free(h.dir); n > 0 && err == nil && free < h.reserve+uint64(n) {
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this node has no space for more files at present", RetryAfter: 30 * time.Second}
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	c := h.used[spec.Name]
-	if n >= 0 && n > int64(spec.Quota)-c.bytes {
-		return h.overQuota(spec, used)
+	if _, fits := h.add(spec, n); fits {
+		return nil
 	}
-	c.bytes = max(c.bytes+n, 0)
-	h.used[spec.Name] = c
+	home := Tree{Dir: filepath.Join(h.dir, spec.Name)}
+	freed, unfinished := home.removeIdleParts(time.Now().Add(-h.partsGiveWay))
+	if freed > 0 {
+		h.add(spec, -freed)
+	}
+	if used, fits := h.add(spec, n); !fits {
+		return h.overQuota(spec, used, unfinished)
+	}
 	return nil
 }
 
-func (h *homes) overQuota(spec homeSpec, used int64) error {
+// add counts bytes in if they fit, or out. It returns what the home had before.
+func (h *homes) add(spec homeSpec, n int64) (used int64, fits bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	c := h.used[spec.Name]
+	used = c.bytes
+	if n >= 0 && n > int64(spec.Quota)-used {
+		return used, false
+	}
+	c.bytes = max(used+n, 0)
+	h.used[spec.Name] = c
+	return used, true
+}
+
+func (h *homes) overQuota(spec homeSpec, used, unfinished int64) error {
 	left := ""
 	if _, err := os.Stat(filepath.Join(h.dir, spec.Name, runsDirectory)); err == nil {
 		left = ", such as the files of workflows that failed, in " + runsDirectory
+	}
+	if unfinished > 0 {
+		left += " (unfinished uploads take " + text.Bytes(float64(unfinished)) + " until they have rested for five minutes)"
 	}
 	if h.large && used > int64(spec.Quota) {
 		return problem.New(problem.CodeTooLarge, "%s here has %s, more than its quota of %s (%s), and takes nothing new: remove what you don't need with `starling rm`%s, or ask the site's operator for more",
@@ -143,13 +155,9 @@ func (h *homes) countIfDue(name string) (int64, error) {
 	return used.bytes, nil
 }
 
-func (h *homes) weigh(ctx context.Context, name string) (usage, error) {
-	t := Tree{Dir: filepath.Join(h.dir, name), large: h.large}
-	return t.weigh(ctx, "")
-}
-
 // changed has a home counted again.
 func (h *homes) changed(name string) {
+	h.restoreCount(name)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if !h.large || isTrash(name) {
@@ -160,73 +168,4 @@ func (h *homes) changed(name string) {
 	c.active = time.Now()
 	h.used[name] = c
 	h.counter.AddAfter(name, time.Until(c.at.Add(c.pause())))
-}
-
-// runCounter counts large homes until ctx ends.
-func (h *homes) runCounter(ctx context.Context) {
-	all, _ := names(h.dir) // any other is counted when it is used
-	for _, name := range slices.DeleteFunc(all, isTrash) {
-		h.counter.Add(name)
-	}
-	h.counter.Run(ctx)
-}
-
-// recount counts a large home, and does so ever more seldom while it stays as it is.
-func (h *homes) recount(ctx context.Context, name string) error {
-	h.mu.Lock()
-	wait := time.Until(h.used[name].at.Add(h.used[name].pause()))
-	h.mu.Unlock()
-	if wait > 0 { // it was asked for during the last count
-		h.counter.AddAfter(name, wait)
-		return nil
-	}
-	began := time.Now()
-	used, err := h.weigh(ctx, name)
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if errors.Is(err, fs.ErrNotExist) {
-		delete(h.used, name)
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	c := h.used[name]
-	if c.at, c.took = time.Now(), time.Since(began); c.usage != used {
-		c.usage, c.active = used, c.at
-	}
-	h.used[name] = c
-	h.counter.AddAfter(name, max(c.pause(), min(time.Since(c.active)/4, countAtLeast)))
-	return nil
-}
-
-// weigh measures what is at a path without links or below it, but for the scratch directory.
-func (t *Tree) weigh(ctx context.Context, name string) (usage, error) {
-	var used tally
-	root, err := tree.OpenRoot(t.Dir)
-	if err != nil {
-		return usage{}, err
-	}
-	defer root.Close()
-	v := tree.Visitor{Enter: func(n *tree.Node) error {
-		if name == "" && isScratch(n) {
-			return fs.SkipDir
-		}
-		used.add(n)
-		return ctx.Err()
-	}}
-	if t.large { // nobody would hear of the error, and the count would stay as it is
-		v.Failed = func(*tree.Node, error) error { return nil }
-	}
-	if name != "" {
-		top, err := root.Lookup(name)
-		if err != nil {
-			return used.usage, err
-		}
-		if err := v.Enter(top); top.Kind() != tree.Directory {
-			return used.usage, err
-		}
-	}
-	err = root.Walk(name, v)
-	return used.usage, err
 }

@@ -59,7 +59,7 @@ func ServeHomes(s *owner.Server) (run func(context.Context)) {
 	owner.Handle(s, "merge homes", h.mergeHomes)
 	owner.Handle(s, "list homes", h.list)
 	owner.Handle(s, "sweep home", h.sweep)
-	owner.Handle(s, "expiry status", h.status)
+	owner.Handle(s, "home status", h.status)
 	owner.Handle(s, "expiry reported", h.forgetEvents)
 	owner.Handle(s, "trim trash", h.trimTrash)
 	owner.Handle(s, "adopt home", h.adopt)

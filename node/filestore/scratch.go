@@ -1,6 +1,7 @@
 package filestore
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -18,18 +19,35 @@ import (
 )
 
 // scratch is the directory within a tree in which files are written until they are whole. It
-// isn't listed, and doesn't count against a quota.
+// isn't listed. It counts against a quota, since a job that has all of a home can write there too.
 const scratch = ".starling"
 
-// keepParts is how long a part stays that nobody writes to. Its transfer may resume meanwhile,
-// after a pause of five minutes at most.
-const keepParts = time.Hour
+const (
+	// keepParts is how long a part stays that nobody writes to. Its transfer may resume meanwhile.
+	keepParts = time.Hour
+	// maxPause is the longest pause in a transfer.
+	maxPause = 5 * time.Minute
+)
 
 // isScratch reports whether a node of a walk through a whole tree is the scratch directory.
 func isScratch(n *tree.Node) bool { return n.Depth == 0 && n.Name == scratch }
 
 // sweepScratch removes what broken writes have left.
-func (t *Tree) sweepScratch(now time.Time) error {
+func (t *Tree) sweepScratch(now time.Time) error { return t.removeParts(now.Add(-keepParts)) }
+
+// removeIdleParts is removeParts that returns how many bytes it has freed, and how many are left.
+func (t *Tree) removeIdleParts(before time.Time) (freed, left int64) {
+	was, _ := t.weigh(context.Background(), scratch) // what can't be read or removed stays counted
+	if was.bytes == 0 {
+		return 0, 0
+	}
+	_ = t.removeParts(before)
+	is, _ := t.weigh(context.Background(), scratch)
+	return max(was.bytes-was.linked-is.bytes, 0), is.bytes
+}
+
+// removeParts removes the parts that nobody has written to since a time.
+func (t *Tree) removeParts(before time.Time) error {
 	root, err := tree.OpenRoot(t.Dir)
 	if err != nil {
 		return err
@@ -37,7 +55,7 @@ func (t *Tree) sweepScratch(now time.Time) error {
 	defer root.Close()
 	var stale []string
 	err = root.Walk(scratch, tree.Visitor{Enter: func(n *tree.Node) error {
-		if now.Sub(n.Changed()) > keepParts {
+		if n.Changed().Before(before) {
 			stale = append(stale, n.Path())
 		}
 		return fs.SkipDir
@@ -66,17 +84,29 @@ func (t *Tree) Received(r Resume) int64 {
 	return found.Size()
 }
 
+// claim is Received for a transfer that is about to resume, whose part must not give way to itself.
+func (t *Tree) claim(r Resume) (bytes int64) {
+	root, err := os.OpenRoot(t.Dir)
+	if err != nil {
+		return 0
+	}
+	defer root.Close()
+	_ = root.Chtimes(r.path(), time.Now(), time.Time{})
+	return t.Received(r)
+}
+
 var errResumeLater = problem.New(problem.CodeUnavailable, "the transfer of a large file can't resume where it broke")
 
 // resume is fill for a file whose beginning may be there already. Size is that of the rest.
 func (t *Tree) resume(root *os.Root, name string, r Resume, rest io.Reader, size int64) (err error) {
+	t.count(-t.claim(r))
 	if err := t.take(r.Offset + size); err != nil {
 		_ = root.Remove(r.path())
 		return err
 	}
 	defer func() {
 		if err != nil {
-			t.count(-r.Offset - size)
+			t.count(t.Received(r) - r.Offset - size)
 		}
 	}()
 	file, err := root.OpenFile(r.path(), os.O_RDWR|os.O_CREATE, 0o600)

@@ -260,16 +260,16 @@ func (h *homes) allTrash() (days []dayOfHome, err error) {
 
 // removeTrash deletes a home's trash and its state.
 func (h *homes) removeTrash(home string) error {
-	h.expiring.Lock()
-	defer h.expiring.Unlock()
+	h.beside.Lock()
+	defer h.beside.Unlock()
 	defer h.states.Delete(home)
 	return tree.RemoveAll(h.trashDir(home))
 }
 
 // mergeTrash gives one home's trash to another, where its days begin again.
 func (h *homes) mergeTrash(from, to string) error {
-	h.expiring.Lock()
-	defer h.expiring.Unlock()
+	h.beside.Lock()
+	defer h.beside.Unlock()
 	defer h.states.Delete(from)
 	if !isThere(h.trashDir(from)) {
 		return nil

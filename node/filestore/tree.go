@@ -255,7 +255,7 @@ func (t *Tree) removeAll(name string) error {
 	before, _ := t.weigh(context.Background(), name) // what can't be read now wasn't counted in, either
 	err = root.RemoveAll(name)
 	after, _ := t.weigh(context.Background(), name)
-	t.count(after.bytes - before.bytes)
+	t.count(after.bytes - after.linked - (before.bytes - before.linked)) // a file stays until its last name goes
 	_ = t.takeEntries(after.entries - before.entries)
 	return err
 }

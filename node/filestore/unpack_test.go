@@ -124,13 +124,19 @@ func TestALargeFileResumesWhereItBroke(t *testing.T) {
 	assert.True(t, text == get(t, s, "a"))
 }
 
-func TestPartsOfBrokenWritesDoNotCountAndGo(t *testing.T) {
+func TestPartsOfBrokenWritesGiveWayAndGo(t *testing.T) {
 	svc := newService(t)
 	s := home(t, svc, alice).(*Tree)
 	part := filepath.Join(s.Dir, scratch, "part")
 	require.NoError(t, os.Mkdir(filepath.Dir(part), 0o700))
 	require.NoError(t, os.WriteFile(part, bytes.Repeat([]byte("x"), int(svc.node.UserFileLimits.PerUser)), 0o600))
+	_, err := s.Write(ctx, "a", strings.NewReader("a"), 1)
+	require.ErrorContains(t, err, "unfinished uploads take 20 bytes")
+	svc.homes.partsGiveWay = -time.Minute
 	put(t, s, "a", "a")
+	assert.NoFileExists(t, part)
+
+	require.NoError(t, os.WriteFile(part, nil, 0o600))
 	require.NoError(t, svc.Sweep(ctx, time.Now(), nil))
 	assert.FileExists(t, part, "somebody may be writing it")
 	require.NoError(t, svc.Sweep(ctx, time.Now().Add(2*keepParts), nil))

@@ -50,10 +50,11 @@ func (t *Tree) prepare(ctx context.Context, u Upload) (int64, error) {
 		})
 	}
 	if t.Take != nil {
-		if err := t.Take(u.Size-there.Bytes, u.Size); err != nil {
+		more := u.Size - there.Bytes - t.claim(u.resume(0))
+		if err := t.Take(more, u.Size); err != nil {
 			return 0, err
 		}
-		t.count(there.Bytes - u.Size)
+		t.count(-more)
 	}
 	return min(t.Received(u.resume(0)), u.Size-1), nil // the last byte gives a complete part its name
 }

@@ -33,9 +33,10 @@ async function listStores(site, signal) {
   const query = new URLSearchParams({ node: site }),
     { stores } = await get(`/stores?${query}`, { signal });
   return {
-    entries: stores.map(({ name, proposal, readOnly, usedBytes = 0, quotaBytes }) => ({
+    entries: stores.map(({ name, proposal, readOnly, usedBytes = 0, quotaBytes, counting }) => ({
       name: proposal ? `${name} ${proposal}` : name,
-      note: quotaBytes ? `${size(usedBytes)} of ${size(quotaBytes)} used` : readOnly && "read-only",
+      note: quotaBytes ? `${counting ? "at least " : ""}${size(usedBytes)} of ${size(quotaBytes)} used`
+        : readOnly && "read-only",
       open: name === "home",
       list: stored({ name: "/", url: `/stores/${name}/files/?${query}` }, proposal
         && { "Starling-Proposal": proposal }).list

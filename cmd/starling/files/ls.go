@@ -200,6 +200,9 @@ func listStores(ctx context.Context, a *cli.App, args []string) error {
 		if s.QuotaBytes > 0 {
 			used, quota = display.Size(s.UsedBytes), display.Size(s.QuotaBytes)
 		}
+		if s.Counting {
+			used = "counting"
+		}
 		t.Add(s.Name+"@"+list.Node+":", s.Proposal, access, used, quota)
 	}
 	if r := list.Results; r != nil && r.UsedBytes > 0 {

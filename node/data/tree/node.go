@@ -89,6 +89,22 @@ func (n *Node) Chmod(mode fs.FileMode) error {
 	return n.fail("chmod", chmodat(n.dir, n.Name, mode))
 }
 
+// MakeReadable lets the owner list and search a directory whose mode keeps this process from that. If it fails, so does
+// what it was needed for.
+func (n *Node) MakeReadable() {
+	if n.Kind() != Directory || n.Mode()&0o500 == 0o500 {
+		return
+	}
+	fd, err := openDirectory(n.dir, n.Name)
+	if err == nil {
+		err = unix.Fstatat(fd, ".", new(unix.Stat_t), 0)
+		unix.Close(fd)
+	}
+	if err == unix.EACCES {
+		_ = n.Chmod(n.Mode() | 0o500)
+	}
+}
+
 // Remove removes a file, a link or an empty directory.
 func (n *Node) Remove() error {
 	flags := 0

@@ -16,7 +16,7 @@ type usage struct{ bytes, entries int64 }
 
 // measure walks a directory once. storages has the id of the storage, or "", for each path below
 // it where a volume lies; byStorage has the bytes of each id. Files below the path scratch count
-// without their holes. What can't be read isn't counted.
+// without their holes, and once for all their hard links. What can't be read isn't counted.
 func measure(ctx context.Context, dir, scratch string, storages map[string]string) (all usage, byStorage map[string]int64) {
 	byStorage = map[string]int64{}
 	longest := 0
@@ -24,6 +24,7 @@ func measure(ctx context.Context, dir, scratch string, storages map[string]strin
 		longest = max(longest, len(path))
 	}
 	owners, inScratch := []string{""}, false // the storage of each open directory, by depth
+	var links tree.HardLinks
 	_ = tree.Walk(dir, tree.Visitor{
 		Failed: func(*tree.Node, error) error { return nil },
 		Enter: func(n *tree.Node) error {
@@ -45,6 +46,11 @@ func measure(ctx context.Context, dir, scratch string, storages map[string]strin
 				owners = append(owners[:n.Depth+1], owner)
 			case tree.File:
 				bytes := countedBytes(&n.Stat, inScratch)
+				if inScratch {
+					if first, _ := links.Visit(n); !first {
+						bytes = 0
+					}
+				}
 				all.bytes = min(all.bytes+bytes, maxCounted)
 				byStorage[owner] = min(byStorage[owner]+bytes, maxCounted)
 			}

@@ -101,3 +101,13 @@ func TestASlowMeasurementIsRepeatedSoonerWhenTheDiskFills(t *testing.T) {
 	assert.False(t, after(11, 98))
 	assert.True(t, after(12, 98))
 }
+
+func TestHardLinksInAHomeOrInScratchCountOnce(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "lib.so"), []byte("12345"), 0o600))
+	require.NoError(t, os.Link(filepath.Join(dir, "lib.so"), filepath.Join(dir, "env.so")))
+	home, _ := measure(t.Context(), dir, allScratch, nil)
+	assert.EqualValues(t, 5, home.bytes)
+	results, _ := measure(t.Context(), dir, "tmp", nil)
+	assert.EqualValues(t, 10, results.bytes, "each name is sent as a file of its own")
+}
