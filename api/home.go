@@ -31,8 +31,9 @@ type homeFile struct {
 	Location string `json:"location"`
 	Bytes    int64  `json:"bytes"`
 	Modified string `json:"modified,omitempty"`
-	Mode     string `json:"mode,omitempty"` // permission bits, in octal
-	Link     string `json:"link,omitempty"` // the target of a symbolic link
+	Expires  string `json:"expires,omitempty"` // at the earliest
+	Mode     string `json:"mode,omitempty"`    // permission bits, in octal
+	Link     string `json:"link,omitempty"`    // the target of a symbolic link
 }
 
 // mayUseStores says why this node doesn't answer a request about its homes and stores.
@@ -111,6 +112,7 @@ func (s *Server) listHome(v *web.Context, at ivoa.Stored, home filestore.Store, 
 		query.Set("after", found[limit-1].Name)
 		answer.Next = v.Request().URL.EscapedPath() + "?" + query.Encode()
 	}
+	filestore.AddDates(v.Request().Context(), home, at.Path, found)
 	for _, info := range found {
 		in := at
 		if in.Path += info.Name; info.Directory {
@@ -140,6 +142,9 @@ func homeFileOf(v *web.Context, at ivoa.Stored, info filestore.Info) homeFile {
 	}
 	if !info.Modified.IsZero() {
 		f.Modified = ivoa.FormatInstant(info.Modified)
+	}
+	if !info.Expires.IsZero() {
+		f.Expires = ivoa.FormatInstant(info.Expires)
 	}
 	return f
 }

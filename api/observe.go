@@ -33,6 +33,7 @@ func (s *Server) receive(next echo.HandlerFunc) echo.HandlerFunc {
 			return nil
 		}
 		v.Caller.Trace, v.Caller.Span = v.Trace, v.Span.ID()
+		s.warnOfExpiry(v)
 		handle := next
 		if answer := s.resolveRun(v); answer != nil {
 			handle = adapt(answer)

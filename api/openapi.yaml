@@ -3375,6 +3375,12 @@ components:
         location: {type: string, format: uri, description: "By which sessions read it, and send results there."}
         bytes: {type: integer, description: "0 for a directory."}
         modified: {$ref: "#/components/schemas/Time"}
+        expires:
+          allOf: [{$ref: "#/components/schemas/Time"}]
+          description: >-
+            In a home: the earliest time at which it goes to the trash. In a trash: when it is deleted.
+            From two weeks before, answers about stores, requests and the list of sessions have a sentence for people
+            in the header Starling-Expiry-Warning.
         mode: {type: string, description: "The permission bits, in octal."}
         link: {type: string, description: "The target of a symbolic link. The other fields describe what it leads to, if that is in the same store."}
         filesOnly: {type: boolean, description: "With view=stat: the store keeps no links, modes or times."}

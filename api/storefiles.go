@@ -39,6 +39,7 @@ type Stores interface {
 	MayLeave(caller identity.Caller, from ivoa.Stored) error
 	Check(ctx context.Context, caller identity.Caller, r fanout.GrantRequest) (fanout.GrantAnswer, error)
 	Pull(ctx context.Context, from ivoa.Stored, grant string, to filestore.Store, u filestore.Upload) error
+	ExpiryWarnings(caller identity.Caller) []string
 	Overview(caller identity.Caller) ([]filestore.Summary, error)
 	ResultsOverview(caller identity.Caller) filestore.ResultsSummary
 }
@@ -98,6 +99,10 @@ func (s *Server) readStored(v *web.Context) error {
 		if info.Directory && !at.Directory() {
 			at.Path += "/"
 		}
+		dir, name := tree.Split(strings.TrimSuffix(at.Path, "/"))
+		dated := []filestore.Info{{Name: name}}
+		filestore.AddDates(ctx, store, dir, dated)
+		info.Expires = dated[0].Expires
 		_, bucket := store.(*filestore.Bucket)
 		return v.AnswerJSON(http.StatusOK, statAnswer{homeFileOf(v, at, info), bucket})
 	}

@@ -37,9 +37,7 @@ func (b *Broker) runSweeper(ctx context.Context) {
 			b.sweepKeys(ctx)
 			b.sweepUploads(ctx)
 			b.Staging.Sweep(ctx)
-			if err := b.Stores.MakeRoom(ctx); err != nil && ctx.Err() == nil {
-				b.site.Log.Error("the trash of homes can't be deleted to make room", "error", err)
-			}
+			b.tendHomes(ctx)
 			if time.Since(homes) > sweepHomesEvery {
 				homes = time.Now()
 				b.sweepHomes(ctx, homes)
@@ -136,6 +134,16 @@ func (b *Broker) sweepUploads(ctx context.Context) {
 	// Files bear the system's time, not the broker's.
 	if err := b.site.Uploads.Sweep(time.Now().Add(-b.site.UploadRetention), inProgress); err != nil {
 		b.site.Log.Error("sent files that have been kept long enough can't be removed", "error", err)
+	}
+}
+
+// tendHomes does what can't wait for the next sweep of the homes.
+func (b *Broker) tendHomes(ctx context.Context) {
+	if err := b.Stores.MakeRoom(ctx); err != nil && ctx.Err() == nil {
+		b.site.Log.Error("the trash of homes can't be deleted to make room", "error", err)
+	}
+	if err := b.Stores.RefreshWarnings(ctx); err != nil && ctx.Err() == nil {
+		b.site.Log.Warn("the warnings about expiry can't be refreshed before the next sweep", "error", err)
 	}
 }
 

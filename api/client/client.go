@@ -66,6 +66,8 @@ type Client struct {
 	Window transfer.Window
 	// OnWait, if not nil, is told why an upload waits.
 	OnWait func(reason string)
+	// OnExpiryWarning, if not nil, is told each warning about expiring files that an answer has.
+	OnExpiryWarning func(warning string)
 	// DescribeKnown, if not nil, returns a suffix for the message of a Problem that has Known.
 	DescribeKnown func(*Known) string
 
@@ -277,6 +279,11 @@ func (c *Client) send(ctx context.Context, node string, what call) (*http.Respon
 	if c.failover != nil && fromGateway(resp) {
 		resp.Body.Close()
 		return nil, unreachableAt(node, fmt.Errorf("its proxy answers %d %s", resp.StatusCode, http.StatusText(resp.StatusCode)), true)
+	}
+	if c.OnExpiryWarning != nil {
+		for _, warning := range resp.Header.Values("Starling-Expiry-Warning") {
+			c.OnExpiryWarning(warning)
+		}
 	}
 	return resp, nil
 }

@@ -46,6 +46,8 @@ type StoredFile struct {
 	Bytes    int64     `json:"bytes"`
 	Mode     string    `json:"mode,omitempty"` // octal
 	Modified time.Time `json:"modified,omitzero"`
+	// Expires is the earliest time at which it leaves its home, or is deleted from the trash.
+	Expires time.Time `json:"expires,omitzero"`
 	// Link is the target of a link. The other fields describe what it leads to.
 	Link string `json:"link,omitempty"`
 	// FilesOnly says that its store keeps no links, modes or times. Only Stat sets it.

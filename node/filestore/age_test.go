@@ -162,7 +162,8 @@ func TestAnEntryOfAHomeExpiresAsAWholeWhenNobodyUsesIt(t *testing.T) {
 	s := home(t, c.Service, alice)
 	running, ended := "01938f5e-0000-8000-8000-0123456789ab", "01938f5e-0000-8000-8001-0123456789ab"
 	c.running = running
-	for _, name := range []string{"a/b/c", "a/\xff", "d/e", "d/unread", ".runs/" + running + "/x", ".runs/" + ended + "/x"} {
+	files := []string{"a/b/c", "a/\xff", "d/e", "d/unread", ".runs/" + running + "/x", ".runs/" + ended + "/x"}
+	for _, name := range files {
 		put(t, s, name, "x")
 	}
 	outside := filepath.Join(t.TempDir(), "outside")

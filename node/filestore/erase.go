@@ -15,6 +15,7 @@ func (svc *Service) RemoveHome(user string) error {
 		return nil
 	}
 	_, err := onHomes(context.Background(), h, "remove home", h.remove, nameOf(user))
+	h.warnings.set(nameOf(user), deadlines{})
 	if svc.node.FormerHome != "" {
 		for _, name := range []string{nameOf(user), trashOf(nameOf(user))} {
 			err = errors.Join(err, tree.RemoveAll(filepath.Join(svc.leftDir(), name)))

@@ -16,8 +16,12 @@ import (
 // The wall clock only says when an entry is announced. Its notice and its time in the trash are counted down while the
 // node runs, so neither a wrong clock nor an outage shortens them.
 
-// notice is for how long an entry is announced before it expires.
-const notice = 14 * 24 * time.Hour
+const (
+	// notice is for how long an entry is announced before it expires.
+	notice = 14 * 24 * time.Hour
+	// remindEvery bounds the mails about a home in which something else becomes old each day.
+	remindEvery = 7 * 24 * time.Hour
+)
 
 // expiryRule says how long the entries of a home are kept after their last use. With the zero rule nothing expires.
 type expiryRule struct{ Retention, RunRetention time.Duration }
@@ -49,14 +53,16 @@ func (s sweeping) isDue(entry string, used time.Time) bool {
 
 // advance returns the state of an entry after this sweep, which has found a last use and a size.
 func (s sweeping) advance(entry string, was, found agedEntry) agedEntry {
+	retention, ahead := s.Rule.periods(entry)
 	found.Announced = s.isDue(entry, found.Used)
 	switch {
 	case !found.Announced:
 	case was.Announced && !found.Used.After(was.Used):
 		found.Left = max(was.Left-s.Elapsed, 0)
 	default:
-		_, found.Left = s.Rule.periods(entry)
+		found.Left = ahead
 	}
+	found.Expires = latest(found.Used.Add(retention), s.Now.Add(found.Left))
 	return found
 }
 
@@ -81,7 +87,9 @@ func (h *homes) sweep(ctx context.Context, s sweeping) (none, error) {
 	}
 	err = h.changeState(s.Home, func(state *expiryState) error {
 		state.announce(entries, s.Now)
-		return errors.Join(h.ageTrash(s.Home, state, s.Elapsed), h.expire(s, state))
+		err := errors.Join(h.ageTrash(s.Home, state, s.Elapsed), h.expire(s, state))
+		state.scheduleReminder(s.Elapsed)
+		return err
 	})
 	return none{}, errors.Join(surveyErr, err, h.emptyDeleted(s.Home), unlessMissing(home.sweepScratch(s.Now)))
 }
@@ -193,6 +201,24 @@ func (state *expiryState) announce(entries map[string]agedEntry, now time.Time) 
 	state.Entries, state.Swept = entries, now
 }
 
+// scheduleReminder asks for a mail when there is something to warn of, and then once a week.
+func (state *expiryState) scheduleReminder(elapsed time.Duration) {
+	warns := false
+	for entry, e := range state.Entries {
+		warns = warns || e.Announced && !isRun(entry)
+	}
+	for _, day := range state.Trash {
+		warns = warns || day.Announced
+	}
+	state.RemindIn -= elapsed
+	switch {
+	case !warns:
+		state.RemindIn = 0
+	case state.RemindIn <= 0:
+		state.Remind, state.RemindIn = true, remindEvery
+	}
+}
+
 // expire moves the entries whose time is up to today's directory of the trash.
 func (h *homes) expire(s sweeping, state *expiryState) error {
 	event := expiryEvent{Kind: expired, Day: s.Now.UTC().Format(time.DateOnly)}
@@ -210,7 +236,7 @@ func (h *homes) expire(s sweeping, state *expiryState) error {
 		delete(state.Entries, entry)
 		event.add(entry, e.Bytes)
 		day := state.Trash[event.Day]
-		day.Left, day.Bytes = keepTrash, day.Bytes+e.Bytes
+		day.Left, day.Bytes, day.Announced = keepTrash, day.Bytes+e.Bytes, day.Announced || !isRun(entry)
 		state.Trash[event.Day] = day
 	}
 	if event.Entries > 0 {

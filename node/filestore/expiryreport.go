@@ -15,6 +15,7 @@ import (
 	"starling/node/audit"
 	"starling/node/data/tree"
 	"starling/node/engine"
+	"starling/node/store"
 )
 
 // expiryMetrics count what leaves homes by itself.
@@ -40,11 +41,22 @@ func newExpiryMetrics(registry prometheus.Registerer) expiryMetrics {
 	return m
 }
 
-// report audits, logs and counts the events of a home. After a crash it may do so twice.
+// report audits, logs and counts the events of a home, and warns its owner. After a crash it may do so twice.
 func (svc *Service) report(ctx context.Context, home string) error {
 	h := svc.homes
 	status, err := onHomes(ctx, h, "home status", h.status, home)
-	if err != nil || len(status.Unreported) == 0 {
+	if err != nil {
+		return err
+	}
+	h.warnings.set(home, status.Deadlines)
+	if len(status.Unreported) == 0 && !status.Remind {
+		return nil
+	}
+	var mails []*store.Notification
+	if status.Remind {
+		mails, err = svc.reminders(home, status.Deadlines)
+	}
+	if err != nil {
 		return err
 	}
 	owner, err := svc.ownerOfHome(ctx, home)
@@ -54,6 +66,9 @@ func (svc *Service) report(ctx context.Context, home string) error {
 	if err := svc.node.Engine.Do(ctx, func(tx *engine.Tx) error {
 		for _, e := range status.Unreported {
 			tx.Record(svc.audit.Allowed(svc.audited(owner, e)))
+		}
+		for _, mail := range mails {
+			svc.Notify(tx, mail)
 		}
 		return nil
 	}); err != nil {

@@ -22,6 +22,9 @@ type expiryState struct {
 	Trash   map[string]trashedDay // by the name of its directory
 	// Unreported events stay until the node has put them on record.
 	Unreported []expiryEvent
+	// Remind says that the owner is due a mail, and RemindIn how long it is until the next.
+	Remind   bool
+	RemindIn time.Duration
 }
 
 // agedEntry is an entry of a home that a sweep has looked through.
@@ -30,12 +33,15 @@ type agedEntry struct {
 	Bytes     int64
 	Announced bool
 	Left      time.Duration // of its notice
+	Expires   time.Time     // at the earliest, if it is announced
 }
 
 // trashedDay is a directory of the trash, with the entries that expired on one day.
 type trashedDay struct {
 	Left  time.Duration
 	Bytes int64
+	// Announced says that it has more than what workflows have left.
+	Announced bool
 }
 
 type eventKind string
@@ -150,17 +156,21 @@ func isThere(path string) bool {
 type homeStatus struct {
 	Unreported []expiryEvent
 	HasTrash   bool
+	Deadlines  deadlines
+	Remind     bool
 	Uncounted  bool
 }
 
 func (h *homes) status(_ context.Context, home string) (homeStatus, error) {
 	state, err := h.stateOf(home)
+	days := h.daysInTrash(home)
 	return homeStatus{
-		Unreported: state.Unreported, HasTrash: len(h.daysInTrash(home)) > 0, Uncounted: h.isUncounted(home),
+		Unreported: state.Unreported, HasTrash: len(days) > 0, Uncounted: h.isUncounted(home),
+		Deadlines: h.deadlinesOf(home, state, days), Remind: state.Remind,
 	}, err
 }
 
-// reported says that the node has put the first events of a home on record.
+// reported says that the node has put the first events of a home on record, and stored the mails that were due.
 type reported struct {
 	Home   string
 	Events int
@@ -169,6 +179,7 @@ type reported struct {
 func (h *homes) forgetEvents(_ context.Context, r reported) (none, error) {
 	return none{}, h.changeState(r.Home, func(state *expiryState) error {
 		state.Unreported = state.Unreported[min(r.Events, len(state.Unreported)):]
+		state.Remind = false
 		return nil
 	})
 }

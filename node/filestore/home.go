@@ -50,8 +50,10 @@ type homes struct {
 	states sync.Map // of expiryState, by name
 
 	// Only the node uses these.
-	swept   time.Time // when the last sweep ended
-	metrics expiryMetrics
+	swept    time.Time // when the last sweep ended
+	metrics  expiryMetrics
+	ruleOf   func(home string) expiryRule
+	warnings warnings
 }
 
 func newHomes(dir string, large bool) *homes {
@@ -91,17 +93,20 @@ type homeSpec struct {
 	Name        string
 	Quota       config.Size
 	Called, Key string
+	Rule        expiryRule
 }
 
 func (h *homes) ofUser(user string) homeSpec {
-	return h.withSharedQuota("user:"+user, homeSpec{nameOf(user), h.limits.PerUser, "your home", "userFiles.perUser"})
+	return h.withSharedQuota("user:"+user, homeSpec{
+		Name: nameOf(user), Quota: h.limits.PerUser, Called: "your home", Key: "userFiles.perUser",
+	})
 }
 
 // ofProposal is the home that the members of a proposal share.
 func (h *homes) ofProposal(proposal string) homeSpec {
 	return h.withSharedQuota("proposal:"+proposal, homeSpec{
-		nameOfOwner("proposal:" + proposal), cmp.Or(h.limits.PerProposal, h.limits.PerUser),
-		"the home of proposal " + proposal, "userFiles.perProposal",
+		Name: nameOfOwner("proposal:" + proposal), Quota: cmp.Or(h.limits.PerProposal, h.limits.PerUser),
+		Called: "the home of proposal " + proposal, Key: "userFiles.perProposal",
 	})
 }
 
@@ -117,6 +122,8 @@ func (h *homes) open(spec homeSpec) (Store, error) {
 	if err := h.ready(); err != nil {
 		return nil, err
 	}
+	spec.Rule = h.ruleOf(spec.Name)
+	h.warnings.opened(spec.Name)
 	if h.owner != nil {
 		return &remoteTree{h.owner, spec}, nil
 	}
@@ -133,12 +140,13 @@ func (h *homes) tree(spec homeSpec) (*Tree, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, failure("", err)
 	}
-	if isTrash(spec.Name) {
-		return &Tree{Dir: dir}, nil
+	if home, is := homeOfTrash(spec.Name); is {
+		return &Tree{Dir: dir, expiry: func() (expiryState, error) { return h.stateOf(home) }}, nil
 	}
 	unlockHome(dir)
 	return &Tree{
-		Dir: dir, Quota: int64(spec.Quota), large: h.large,
+		Dir: dir, Quota: int64(spec.Quota), large: h.large, rule: spec.Rule,
+		expiry:      func() (expiryState, error) { return h.stateOf(spec.Name) },
 		Take:        func(n, file int64) error { return h.take(spec, n, file) },
 		takeEntries: func(n int64) error { return h.takeEntries(spec, n) },
 		changed:     func() { h.changed(spec.Name) },

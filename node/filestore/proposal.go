@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"starling/accounting"
 	"starling/federation/identity"
 	"starling/node/problem"
 )
@@ -21,6 +22,7 @@ func (svc *Service) proposalHome(caller identity.Caller) (Store, error) {
 	if caller.Outsider {
 		return nil, NoMember(caller.Proposal)
 	}
+	svc.noteContact(caller, accounting.Proposal(accounting.OwnerID(caller.Proposal)))
 	return svc.homes.open(svc.homes.ofProposal(caller.Proposal))
 }
 

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"time"
 
 	"starling/api/despatch"
 	"starling/node/data/shared"
@@ -23,6 +24,7 @@ type remoteTree struct {
 type treeArgs struct {
 	Home, OtherHome homeSpec
 	Path, Other     string
+	Names           []string
 	Number          int64
 	Flag            bool
 	Entry           tree.Entry
@@ -80,6 +82,9 @@ func serveReading(s *owner.Server, h *homes) {
 	})
 	serveTree(s, h, "list", func(ctx context.Context, t *Tree, a treeArgs, _ *owner.Conn) ([]Info, error) {
 		return t.List(ctx, a.Path, a.Other, int(a.Number))
+	})
+	serveTree(s, h, "dates", func(ctx context.Context, t *Tree, a treeArgs, _ *owner.Conn) ([]time.Time, error) {
+		return t.dates(ctx, a.Path, a.Names)
 	})
 	serveTree(s, h, "open", func(ctx context.Context, t *Tree, a treeArgs, _ *owner.Conn) (*os.File, error) {
 		opened, _, err := t.Open(ctx, a.Path)

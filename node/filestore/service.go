@@ -6,13 +6,16 @@ import (
 	"net/url"
 	"strings"
 
+	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/config"
+	"starling/node/engine"
 	"starling/node/policy"
 	"starling/node/problem"
 	"starling/node/site"
+	"starling/node/store"
 	"starling/node/workflow"
 )
 
@@ -24,6 +27,8 @@ type Service struct {
 	Runs func(reader identity.Caller, array identity.UUID) (map[identity.UUID]string, error)
 	// ResultsOf says how many bytes a user's results take at this node, and how many they may.
 	ResultsOf func(user string) (kept, share int64)
+	// Notify sends a notification with a transaction.
+	Notify func(*engine.Tx, *store.Notification)
 
 	node  *site.Node
 	audit *audit.Service
@@ -45,7 +50,7 @@ func New(node *site.Node, trail *audit.Service) (*Service, error) {
 	if node.Home != "" {
 		svc.homes = newHomes(node.Home, node.Shared.Directory != "")
 		svc.homes.limits, svc.homes.quotas, svc.homes.owner = node.UserFileLimits, node.HomeQuotas, node.Owner
-		svc.homes.metrics = newExpiryMetrics(node.Metrics)
+		svc.homes.metrics, svc.homes.ruleOf = newExpiryMetrics(node.Metrics), svc.ruleOf
 		if err := svc.beginMove(); err != nil {
 			return nil, err
 		}
@@ -84,6 +89,7 @@ func (svc *Service) home(caller identity.Caller) (Store, error) {
 	if caller.User == "" {
 		return nil, problem.New(problem.CodeForbidden, "only users have a home, and you don't have the role user")
 	}
+	svc.noteContact(caller, accounting.User(accounting.OwnerID(caller.User)))
 	return svc.homes.open(svc.homes.ofUser(caller.User))
 }
 

@@ -54,6 +54,7 @@ type directory interface {
 	opener(ctx context.Context) (open func(path string) (*os.File, error), release func() error, err error)
 	locate(ctx context.Context, path string) (string, error)
 	admit(ctx context.Context) error
+	dates(ctx context.Context, dir string, names []string) ([]time.Time, error)
 	mount(ctx context.Context, path string, forProcess bool) (despatch.Live, error)
 }
 
@@ -63,6 +64,8 @@ type Info struct {
 	Directory bool
 	Bytes     int64 // 0 for a directory
 	Modified  time.Time
+	// Expires is the earliest time at which it leaves its home or its trash. Only AddDates sets it.
+	Expires time.Time
 	// Link is the target of a symbolic link. The other fields describe what it leads to, if that
 	// is in the store.
 	Link string

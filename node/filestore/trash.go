@@ -144,7 +144,7 @@ func (h *homes) ageTrash(home string, state *expiryState, elapsed time.Duration)
 		delete(known, name)
 		day.Left -= elapsed
 		if !found {
-			day.Left = keepTrash
+			day.Left, day.Announced = keepTrash, true
 		}
 		state.Trash[name] = day
 		if day.Left <= 0 {
@@ -204,8 +204,8 @@ func (svc *Service) MakeRoom(ctx context.Context) error {
 	return err
 }
 
-// shortfall is how many bytes the file system lacks for keeping trash. It should have 2 % free, and twice the reserve at
-// which homes take no more files.
+// shortfall is how many bytes the file system lacks for keeping trash. It should have 2 % free, and twice the
+// reserve at which homes take no more files.
 func (h *homes) shortfall() int64 {
 	var stat unix.Statfs_t
 	free, err := h.free(h.dir)

@@ -37,6 +37,9 @@ type Tree struct {
 	Quota int64
 	// changed has a home counted again; nil for other trees.
 	changed func()
+	// expiry returns what the sweeps know of a home, also for its trash; nil for other trees.
+	expiry func() (expiryState, error)
+	rule   expiryRule
 	// large says that it is a home in the shared directory, and mountable that it is a site's store which jobs may mount.
 	large, mountable bool
 }
@@ -147,10 +150,14 @@ func infoOfFile(at string, file *os.File) (Info, error) {
 	return infoOf(at, found)
 }
 
-// markRead keeps a file of a home from being swept, also on a disk that notes no reading.
+// markRead keeps a file of a home from being swept, also on a disk that notes no reading. Its entry is marked too,
+// so that its date moves before the next sweep.
 func (t *Tree) markRead(root *os.Root, name string) {
-	if t.Take != nil {
-		_ = root.Chtimes(name, time.Now(), time.Time{})
+	if t.Take == nil {
+		return
+	}
+	for _, used := range slices.Compact([]string{name, entryAbove(name)}) {
+		_ = root.Chtimes(used, time.Now(), time.Time{})
 	}
 }
 

@@ -19,10 +19,11 @@ func (tx *Tx) PutAdmitted(place, user string, at scheduling.Instant) error {
 	return tx.put(bucketMeta, admittedKey(place, user), at)
 }
 
-func (tx *Tx) eraseAdmitted(user string) (err error) {
+// eraseMeta deletes the rows whose keys begin with a prefix, and end with a user.
+func (tx *Tx) eraseMeta(prefix, user string) (err error) {
 	var hers [][]byte
 	cursor := tx.Bucket(bucketMeta).Cursor()
-	for key, _ := cursor.Seek([]byte(admittedPrefix)); bytes.HasPrefix(key, []byte(admittedPrefix)); key, _ = cursor.Next() {
+	for key, _ := cursor.Seek([]byte(prefix)); bytes.HasPrefix(key, []byte(prefix)); key, _ = cursor.Next() {
 		if bytes.HasSuffix(key, []byte("\x00"+user)) {
 			hers = append(hers, bytes.Clone(key))
 		}

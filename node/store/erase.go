@@ -90,8 +90,10 @@ func (tx sessionRows) EraseOfferSet(id identity.UUID) error {
 	return errors.Join(tx.Bucket(bucketOfferSets).Delete(id[:]), tx.Bucket(bucketItems).Delete(id[:]))
 }
 
-// EraseKeys deletes the rows whose keys name a user: idempotency keys, allowances, admissions to stores and unsent notifications.
+// EraseKeys deletes the rows whose keys name a user: idempotency keys, allowances, admissions to stores,
+// addresses for homes and unsent notifications.
 func (tx *Tx) EraseKeys(user string) error {
 	return errors.Join(tx.Bucket(bucketKeys).DeleteAll([]byte(user+"\x00")), tx.Bucket(bucketAllowances).DeleteAll([]byte("user\x00"+user+"\x00")),
-		tx.Bucket(bucketNotifications).DeleteAll([]byte(user+"\x00")), tx.eraseAdmitted(user))
+		tx.Bucket(bucketNotifications).DeleteAll([]byte(user+"\x00")),
+		tx.eraseMeta(admittedPrefix, user), tx.eraseMeta(contactPrefix, user))
 }

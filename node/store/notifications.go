@@ -41,7 +41,7 @@ type Notification struct {
 	Session identity.UUID      `json:"session"`
 	Via     string             `json:"via"`
 	To      string             `json:"to"`
-	Event   string             `json:"event"` // started, completed, failed or cancelled
+	Event   string             `json:"event"` // started, completed, failed, cancelled or HomeExpiring
 	At      scheduling.Instant `json:"at"`
 
 	Name     string      `json:"name,omitzero"`
@@ -50,6 +50,9 @@ type Notification struct {
 	Reason   string      `json:"reason,omitzero"`
 	Runs     *RunsCounts `json:"runs,omitempty"`
 }
+
+// HomeExpiring is the event of a mail about a home. It has no session, and its Reason has a warning on each line.
+const HomeExpiring = "expiring"
 
 // RunsCounts is how the runs of an array stand.
 type RunsCounts struct {

@@ -1,12 +1,15 @@
 // A tree of files and folders, each folder read when it is opened. An entry has a name, and may have a note,
-// the url and headers for its content, a link (href), and a way to save it. A folder has list, which returns
-// some entries and, as next, the function that lists more.
+// a date of expiry, the url and headers for its content, a link (href), and a way to save it. A folder has list,
+// which returns some entries and, as next, the function that lists more.
 
 import { act, el, fill } from "./dom.js";
 import { saveFile } from "./download.js";
-import { size } from "./words.js";
+import { date, size } from "./words.js";
 
 const note = (entry) => el("span", { class: "soft" }, entry.note ?? (entry.bytes >= 0 && size(entry.bytes)));
+const notice = 14 * 24 * 3600e3;
+const expiry = ({ expires }) => expires &&
+  el("span", { class: new Date(expires) - Date.now() < notice ? "warns" : "soft" }, `expires ${date(expires)}`);
 const download = (entry) => (entry.save || entry.url) &&
   act("Download", entry.save ?? (() => saveFile(entry)), { class: "link", "aria-label": `Download ${entry.name}` });
 
@@ -16,7 +19,7 @@ export function tree(place, preview) {
 
   const file = (entry) => el("li", {}, el("div", {},
     entry.url ? act(entry.name, () => preview(entry), { class: "link" })
-    : el(entry.href ? "a" : "span", { href: entry.href }, entry.name), note(entry), download(entry)));
+    : el(entry.href ? "a" : "span", { href: entry.href }, entry.name), note(entry), expiry(entry), download(entry)));
 
   function folder(entry, path, only) {
     const inside = el("ul"),
@@ -29,7 +32,7 @@ export function tree(place, preview) {
     };
     // A folder with an extension, such as a Measurement Set, is one thing to its user.
     toggle(opened.get(path) ?? (entry.open || only && !entry.name.includes(".")));
-    return el("li", {}, el("div", {}, button, note(entry), download(entry)), inside);
+    return el("li", {}, el("div", {}, button, note(entry), expiry(entry), download(entry)), inside);
   }
 
   function lines({ entries, next }, path) {

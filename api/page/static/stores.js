@@ -8,10 +8,10 @@ import { previewPane } from "./preview.js";
 import { size } from "./words.js";
 
 // stored is the entry of a file or folder in a store. The url names its site.
-export function stored({ name, url, bytes, link }, headers) {
-  if (link) return { name, note: `→ ${link}` };
+export function stored({ name, url, bytes, link, expires }, headers) {
+  if (link) return { name, expires, note: `→ ${link}` };
   url = pathBelow("/stores/", url);
-  if (!name.endsWith("/")) return { name, url, bytes, headers };
+  if (!name.endsWith("/")) return { name, url, bytes, expires, headers };
   const list = async (path = `${url}&limit=200`) => {
     const { files, next } = await get(pathBelow("/stores/", path), { headers });
     return { entries: files.map((file) => stored(file, headers)), next: next && (() => list(next)) };
@@ -20,6 +20,7 @@ export function stored({ name, url, bytes, link }, headers) {
   return {
     name,
     bytes: bytes || undefined,
+    expires,
     list,
     save: () => saveFile({
       name: `${name}.tar`,

@@ -8,6 +8,8 @@ const zones = new Intl.DateTimeFormat(undefined, { timeZoneName: "short" });
 // zone names the reader's time zone at an instant: CET, GMT+8.
 export const zone = (time) => zones.formatToParts(new Date(time)).find((p) => p.type === "timeZoneName").value;
 
+export const date = (time) => full.format(new Date(time));
+
 // at is a time with its zone, and with its day unless that is today.
 export function at(time) {
   if (!time) return "";

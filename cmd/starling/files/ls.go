@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -41,7 +42,7 @@ directories end with a slash. For the files of a job, see "starling files".` + p
 		},
 	}
 	f := cmd.Flags()
-	f.BoolVarP(&l.long, "long", "l", false, "show permissions, sizes and times")
+	f.BoolVarP(&l.long, "long", "l", false, "show permissions, sizes and times; at a terminal also when files expire")
 	f.BoolVarP(&l.hidden, "all", "a", false, "also list names that begin with a dot")
 	f.BoolVarP(&l.plain, "directory", "d", false, "list directories themselves, not what is in them")
 	f.BoolVar(&stores, "stores", false, "list your homes and stores at a node, and the space that they and your results use")
@@ -134,15 +135,17 @@ func (l *lister) print(sections []section, titled bool) error {
 		if titled && s.title != "" {
 			fmt.Fprintln(out, s.title)
 		}
+		// A pipe gets no dates, since scripts count its columns.
+		dated := l.app.OutWidth > 0 && slices.ContainsFunc(s.files, func(f found) bool { return !f.Expires.IsZero() })
 		for _, f := range s.files {
-			fmt.Fprintln(out, l.line(f, s.title == ""))
+			fmt.Fprintln(out, l.line(f, s.title == "", dated))
 		}
 	}
 	return out.Flush()
 }
 
 // line shows a file by its name, or by its whole place. Names are never cut, and a pipe gets their very bytes.
-func (l *lister) line(f found, whole bool) string {
+func (l *lister) line(f found, whole, dated bool) string {
 	name := f.name()
 	if whole {
 		name = f.at.With("").String() + f.at.Bare()
@@ -169,6 +172,13 @@ func (l *lister) line(f found, whole bool) string {
 	modified := "-"
 	if !f.Modified.IsZero() {
 		modified = f.Modified.UTC().Format("2006-01-02 15:04 MST")
+	}
+	if dated {
+		expires := ""
+		if !f.Expires.IsZero() {
+			expires = "expires " + f.Expires.UTC().Format(time.DateOnly)
+		}
+		name = fmt.Sprintf("%-18s  %s", expires, name)
 	}
 	return fmt.Sprintf("%s  %9s  %-20s  %s", mode, size, modified, name)
 }

@@ -21,6 +21,9 @@ var rows = []row{
 		echo 2 >here; echo 1 >there; starling cp here home:; starling cp there home@$SITE:
 		starling run --data home:here --data home@$SITE:there --output /output=home:sorted/ -- sort -o /output/both /input/here /input/there
 		says '^1 2 $' starling cp home:sorted/both -`},
+	{name: "dates of expiry", script: `
+		echo 1 >dated; starling cp dated home@$SITE:
+		says '"expires"' starling ls -o json home@$SITE:dated; starling ls trash@$SITE:`},
 	{name: "a writable HOME", script: `
 		starling exec -- sh -c 'mkdir ~/.casa && echo 1 >~/.casa/config && cd && touch note' </dev/null
 		starling run --workdir . --download . -- sh -c 'mkdir -p ~/.casa; echo 5 >made'; says '^5 $' cat work/made`},

@@ -44,9 +44,26 @@ func TestPromise25ExpiryIsAuditedAndCanBeUndone(t *testing.T) {
 		assert.Equal(t, "half", f.a.do(alice, "cp home:failed/step -"))
 
 		f.a.do(operator, "erase %s --yes", alice.User)
-		f.eventually("her files to be gone", func() bool { return len(f.a.inShared("home/*")) == 0 })
+		f.eventually("her files to be gone", func() bool { return len(f.a.inShared("home/*alice*")) == 0 })
 		records := f.a.awaitAudited("expire")
 		assert.NotContains(t, records, alice.User)
 		assert.NotContains(t, records, ".runs")
 	}, withShared)
+}
+
+func TestPromise25CommandsWarnOfExpiryAtAnyNode(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(alice, "cp %s home@b:obs/", f.file("vis", "raw"))
+		assert.Contains(t, f.a.do(alice, "ls -o json home@b:obs"), `"expires"`)
+		assert.Contains(t, f.a.do(alice, "ls -d -o json home@b:obs"), `"expires"`)
+		assert.NotContains(t, f.a.do(alice, "ls -l home@b:"), "expires", "a pipe gets the same columns as ever")
+		f.b.ageHomes()
+		f.b.awaitAudited("announce")
+		const warning = "warning: unused files in your home at b expire from"
+		for site, line := range map[*site]string{f.a: "ls home@b:obs", f.b: "run --detach -- sim make 1s"} {
+			assert.Equal(t, 1, strings.Count(site.try(alice, "%s", line).err, warning), line)
+			assert.NotContains(t, site.try(bob, "%s", line).err, warning, line)
+		}
+		assert.Empty(t, f.b.try(alice, "ls -o json").err)
+	})
 }

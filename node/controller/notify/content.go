@@ -73,6 +73,9 @@ func headline(n *store.Notification) string {
 }
 
 func mailOf(n *store.Notification, base string) mail.Message {
+	if n.Event == store.HomeExpiring {
+		return mailOfExpiry(n, base)
+	}
 	var b strings.Builder
 	field := func(name string, value any) { fmt.Fprintf(&b, "%-10s %v\n", name, value) }
 	fmt.Fprintf(&b, "%s.\n\n", headline(n))
@@ -87,4 +90,15 @@ func mailOf(n *store.Notification, base string) mail.Message {
 	fmt.Fprintf(&b, "\nFor details, run\n\n    starling jobs %s --node %s\n\n", n.Session, base)
 	b.WriteString("You get this mail because the job was submitted with --notify or --mail-type.\n")
 	return mail.Message{ID: n.ID, To: n.To, Subject: "[Starling] " + headline(n), Body: b.String(), Date: n.At.Time().UTC()}
+}
+
+func mailOfExpiry(n *store.Notification, base string) mail.Message {
+	var b strings.Builder
+	for warning := range strings.SplitSeq(n.Reason, "\n") {
+		fmt.Fprintf(&b, "Warning: %s.\n\n", warning)
+	}
+	b.WriteString("To keep a file or a directory, download or change any file in it, or name it in a job.\n")
+	fmt.Fprintf(&b, "The node is %s. You get this mail once a week, because you have used that home.\n", base)
+	subject := "[Starling] Unused files expire at " + n.Site
+	return mail.Message{ID: n.ID, To: n.To, Subject: subject, Body: b.String(), Date: n.At.Time().UTC()}
 }

@@ -58,9 +58,14 @@ func (svc *Service) emit(tx *engine.Tx, s *store.Session, what string, events ..
 		}
 		n := svc.describe(s, what)
 		n.ID, n.Via, n.To, n.At = fmt.Sprintf("%s.%s.%d", s.ID, events[0], i+1), target.Via, target.To, tx.Now()
-		tx.Store(func(disk *store.Tx) error { return disk.PutNotification(n) })
-		tx.OnDurable(func() { svc.enqueue(n) })
+		svc.Send(tx, n)
 	}
+}
+
+// Send stores a notification with a transaction, and delivers it when that is durable.
+func (svc *Service) Send(tx *engine.Tx, n *store.Notification) {
+	tx.Store(func(disk *store.Tx) error { return disk.PutNotification(n) })
+	tx.OnDurable(func() { svc.enqueue(n) })
 }
 
 func (svc *Service) describe(s *store.Session, what string) *store.Notification {

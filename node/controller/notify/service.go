@@ -1,4 +1,5 @@
-// Package notify tells users by mail or webhook that their sessions have started or ended.
+// Package notify tells users by mail or webhook that their sessions have started or ended, and by mail that
+// files in their homes expire.
 // node/DESIGN.md gives the reasons.
 package notify
 

@@ -47,9 +47,10 @@ type App struct {
 	Output                               string // "" for people, or JSON, YAML, CSV, Lines
 	Verbose                              bool   // set by the commands that have --verbose
 
-	began  bool // the command line is understood
-	client *client.Client
-	issuer *http.Client
+	began   bool   // the command line is understood
+	command string // its name
+	client  *client.Client
+	issuer  *http.Client
 }
 
 // SystemApp is the world of a real process.
@@ -162,6 +163,7 @@ func (a *App) Connect() (*client.Client, error) {
 			Say(a.Err, "starling: %s; waiting", reason)
 		}
 	}
+	c.OnExpiryWarning = a.expiryWarner()
 	c.DescribeKnown = func(k *client.Known) string { return describeKnown(k, time.Now()) }
 	authorities, err := a.Authorities()
 	if err != nil {

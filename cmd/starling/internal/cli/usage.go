@@ -39,7 +39,7 @@ func (a *App) Begin(cmd *cobra.Command, _ []string) error {
 	if err := errors.Join(cmd.ValidateRequiredFlags(), CheckFlagGroups(cmd), a.checkFormat(cmd)); err != nil {
 		return err
 	}
-	a.began = true
+	a.began, a.command = true, cmd.Name()
 	return nil
 }
 
