@@ -73,7 +73,7 @@ func TestPromise22WhoseFileACommandNamesIsDecidedAtTheStart(t *testing.T) {
 			starling wait $job >&2; starling logs $job; starling jobs $job >&2`,
 			files: set, out: exactly("script\nnew\nmine\n"), err: with("the site's x y.txt")},
 		{typed: atSite + `at -- sed -i s/a/b/ fit.py`,
-files: set, status: 1, err: all(with("--script-only"), without(":rw"))},
+			files: set, status: 1, err: all(with("--script-only"), without(":rw"))},
 		{typed: atSite + `at --array 1-2 -- cp in.csv out.csv`, files: set, status: 1, err: once("--script-only")},
 		{typed: atSite + `at --script-only -- sed -i s/a/b/ fit.py; printf '#!/bin/sh\ncp "$@"' > job.sh
 			at --script-only job.sh in.csv out.csv; starling cp $d/fit.py -; starling cp $d/out.csv -`,
@@ -88,11 +88,11 @@ func TestPromise14RunWarnsOfWhatADirectoryAtASiteDoesOtherwise(t *testing.T) {
 		ln -s ../../n2/a.ms site/w/sets/b.ms; ln -s sets site/w/in; `
 	typedAt(t, []*site{sandboxed}, []line{
 		{typed: atSite + `at --each '*.ms' -- cat {file}/vis`,
-files: set, err: with("copies of your local a.ms", "--each 'home@")},
+			files: set, err: with("copies of your local a.ms", "--each 'home@")},
 		{typed: atSite + `at --each "$d/*/*.ms" -- sh -c 'cp {file}/vis {stem}.cal'`,
 			files: set, err: with("n1/a.ms", "n2/a.ms", "a.cal", "{index}")},
 		{typed: atSite + `at --each "$d/*/*.ms" -- cp {file}/vis {stem}-{index}.cal`,
-files: set, err: without("{index}")},
+			files: set, err: without("{index}")},
 		{typed: linked + atSite + `starling run --workdir $d/w --each "$d/w/sets/*.ms" -- cat {file}/vis`,
 			files: set, status: 1, err: with("raw.ms, sets/b.ms", "leads nowhere", "--workdir home@")},
 		{typed: linked + atSite + `at -- cat w/raw.ms/vis`, files: set, out: exactly("1\n"), err: without("nowhere")},
