@@ -41,6 +41,8 @@ type note struct {
 	Ways []string `json:"ways,omitempty"`
 	// Failure is what the attempt comes to where the job was ended from here; nil: it wasn't.
 	Failure *despatch.Completion `json:"failure,omitempty"`
+	// GraceSeconds is how long its program may go on then; nil: the site's grace, in a note of an earlier release.
+	GraceSeconds *float64 `json:"graceSeconds,omitempty"`
 }
 
 // run has the system run a program, or finds the job of an earlier life.

@@ -33,7 +33,6 @@ type watch struct {
 	ways    []despatch.Connector // into the program, as this life has reported them
 	// unanswered says that the system has stopped to answer, as the user has heard.
 	unanswered bool
-	grace      time.Duration // that its program has once it is to end
 	tasks      sync.WaitGroup
 }
 
@@ -87,7 +86,7 @@ func (w *watch) wait(ctx context.Context) (refused *ending, err error) {
 		}
 		if !ending && w.ending() {
 			ending = true
-			name, grace := w.order.Name, w.grace
+			name, grace := w.order.Name, w.grace()
 			w.tasks.Go(func() { w.cancel(watching, name, grace) })
 		}
 		timer := time.NewTimer(w.next())
@@ -129,8 +128,16 @@ func (w *watch) stop(failure *despatch.Completion, grace time.Duration) {
 	if w.ending() {
 		return
 	}
-	w.note.Failure, w.grace = failure, grace
+	w.note.Failure, w.note.GraceSeconds = failure, new(grace.Seconds())
 	w.keep()
+}
+
+// grace is how long the program of a job that is to end may go on.
+func (w *watch) grace() time.Duration {
+	if w.note.GraceSeconds == nil {
+		return w.order.Grace
+	}
+	return seconds(*w.note.GraceSeconds)
 }
 
 // ending reports whether the job is to end.
