@@ -159,6 +159,28 @@ func TestSavingMayTakeLongerThanTheSession(t *testing.T) {
 	})
 }
 
+// trickle is a line that takes a minute for each byte.
+type trickle struct{ io.Reader }
+
+func (l trickle) Read(p []byte) (int, error) {
+	time.Sleep(time.Minute)
+	return l.Reader.Read(p[:1])
+}
+
+func TestPromise24AStoppedJobMayTakeHoursToSendAResult(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w, s, d := remote(t, 24*time.Hour)
+		_, err := w.update(alice, s, ivoa.SessionCancelled)
+		require.NoError(t, err)
+		text := strings.Repeat("x", 100)
+		piece := despatch.Piece{Role: "output", Name: "saved", Bytes: int64(len(text)), SHA256: sumOf(text)}
+		_, err = w.Dispatch.Receive(t.Context(), robot, ref(t, d), d.Fence, piece, trickle{strings.NewReader(text)})
+		require.NoError(t, err)
+		_, err = w.Dispatch.Complete(t.Context(), robot, ref(t, d), completion(d, despatch.Abandoned))
+		assert.NoError(t, err, "the attempt was given up")
+	})
+}
+
 func TestSentFilesAreSweptWhenTheyAreOld(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		const ago = -200 * 365 * 24 * time.Hour // a bubble's clock is behind the disk's

@@ -21,10 +21,9 @@ const (
 	// atOnce is how many files are sent at a time, so that many small ones
 	// aren't one round trip after the other.
 	atOnce = 8
-	// lastWords is how long files may still be sent once the node has ordered a
-	// stop: what a cancelled program has printed is worth that, its other files
-	// may come too.
-	lastWords = 10 * time.Second
+	// preemptedTimeout is how long the files of a preempted attempt may take. An urgent job waits for its machine,
+	// and the next attempt starts afresh.
+	preemptedTimeout = 10 * time.Second
 )
 
 // courier is a backend that takes the files of another to the node, which can't
@@ -44,6 +43,7 @@ func (c *courier) Run(ctx context.Context, d *despatch.Despatch, report Reporter
 		return c.Backend.Run(ctx, d, report)
 	}
 	e := &errand{courier: c, despatch: d, report: report, followed: map[string]bool{}}
+	e.cancelled = func() bool { return stoppedFor(ctx, despatch.StopCancelled) }
 	running, end := context.WithCancel(ctx)
 	done, err := c.Backend.Run(ctx, d, func(u despatch.Update) { e.pass(running, u) })
 	end()
@@ -59,6 +59,8 @@ type errand struct {
 	*courier
 	despatch *despatch.Despatch
 	report   Reporter
+	// cancelled reports whether the job is cancelled; nil for a checkpoint.
+	cancelled func() bool
 
 	following sync.WaitGroup
 	mu        sync.Mutex
@@ -96,18 +98,13 @@ func (e *errand) follow(running context.Context, f despatch.File) {
 // deliver sends every file of a completion, and returns it as the node is to see it. An attempt
 // fails of which a file can't be sent.
 func (e *errand) deliver(ctx context.Context, done despatch.Completion) (despatch.Completion, error) {
-	if done.Outcome == despatch.Completed { // the node refuses the files once it has given the attempt up
-		var cancel context.CancelFunc
-		ctx, cancel = PastWalltime(ctx)
-		defer cancel()
-	}
-	sending, cancel := soonAfter(ctx)
+	sending, cancel := sendingContext(ctx)
 	defer cancel()
 	if e.speaks.readsNoManifest() {
 		dropManifest(&done)
 	}
 	unsent := e.sendAll(sending, &done)
-	if errors.Is(context.Cause(ctx), ErrDetached) && sending.Err() != nil {
+	if errors.Is(context.Cause(sending), ErrDetached) {
 		return done, ErrDetached
 	}
 	for _, why := range unsent[:min(len(unsent), maxUnsentLogged)] {
@@ -160,18 +157,24 @@ func (e *errand) sendAll(ctx context.Context, done *despatch.Completion) (unsent
 	return unsent
 }
 
-// soonAfter returns a context that ends some time after another; at once where
-// nobody waits for what is done.
-func soonAfter(ctx context.Context) (context.Context, context.CancelFunc) {
-	later, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stop := context.AfterFunc(ctx, func() {
-		if cause := context.Cause(ctx); errors.Is(cause, ErrDetached) || errors.Is(cause, ErrRefused) {
-			cancel()
-			return
+// sendingContext returns the context in which an attempt's files are sent, given that of its work. A stop doesn't end
+// it: the node gives the attempt up if nothing arrives.
+func sendingContext(work context.Context) (context.Context, context.CancelFunc) {
+	sending, cancel := context.WithCancelCause(context.WithoutCancel(work))
+	onStop := context.AfterFunc(work, func() {
+		switch cause := context.Cause(work); {
+		case Preempted(work):
+			time.AfterFunc(preemptedTimeout, func() { cancel(cause) })
+		case !errors.As(cause, new(*StopError)):
+			cancel(cause)
 		}
-		time.AfterFunc(lastWords, cancel)
 	})
-	return later, func() { stop(); cancel() }
+	onEnd := context.AfterFunc(Life(work), func() {
+		if !Preempted(work) {
+			cancel(ErrDetached)
+		}
+	})
+	return sending, func() { onStop(); onEnd(); cancel(nil) }
 }
 
 // local reports whether a file is one of this machine's.

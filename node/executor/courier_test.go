@@ -1,9 +1,12 @@
 package executor_test
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"os"
@@ -11,12 +14,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
+	"starling/federation/backoff"
 	"starling/node/executor"
 	"starling/node/executor/executortest"
 )
@@ -197,4 +202,62 @@ func TestResultsThatAnOlderNodeCannotListFailTheAttempt(t *testing.T) {
 		assert.Nil(t, a.Completion.Manifest)
 		assert.Equal(t, "text", a.Files["output:a"], "what it can list, it gets")
 	}
+}
+
+// slow is a node that receives 256 KiB a second, or has no room.
+type slow struct {
+	http.Handler
+	full bool
+}
+
+func (n slow) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	switch {
+	case r.Method != http.MethodPut:
+	case n.full:
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(http.StatusServiceUnavailable)
+		fmt.Fprintf(w, `{"status": 503, "detail": "this node keeps no more files for now: it is full"}`)
+		return
+	default:
+		var body bytes.Buffer
+		for backoff.Sleep(r.Context(), time.Second) {
+			if _, err := io.CopyN(&body, r.Body, 256<<10); err != nil {
+				break
+			}
+		}
+		r.Body = io.NopCloser(&body)
+	}
+	n.Handler.ServeHTTP(w, r)
+}
+
+// stopped runs a program that leaves a result when it is stopped.
+func stopped(t *testing.T, node *executortest.Node, handler http.Handler, reason, result string) executortest.Attempt {
+	courier(t, handler, backend(func(ctx context.Context, _ executor.Reporter) (despatch.Completion, error) {
+		node.Stop("a", reason)
+		<-ctx.Done()
+		done := executor.Stopped(context.Cause(ctx))
+		done.Files = []despatch.File{written(t, "saved", despatch.RoleOutput, result)}
+		return done, nil
+	}))
+	node.Enqueue(executortest.Despatch("a", nil))
+	return completed(t, node)
+}
+
+func TestPromise24ResultsOfAStoppedJobArriveOverASlowLine(t *testing.T) {
+	for _, reason := range []string{despatch.StopWalltime, despatch.StopCancelled} {
+		synctest.Test(t, func(t *testing.T) {
+			node, result := executortest.NewNode(), strings.Repeat("x", 5<<20)
+			a := stopped(t, node, slow{Handler: node}, reason, result)
+			assert.Equal(t, len(result), len(a.Files["output:saved"]), reason)
+		})
+	}
+}
+
+func TestACancelledJobDoesNotWaitForRoomAndSaysWhatIsMissing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := executortest.NewNode()
+		a := stopped(t, node, slow{Handler: node, full: true}, despatch.StopCancelled, "text")
+		assert.Equal(t, despatch.Abandoned, a.Completion.Outcome)
+		assert.Contains(t, a.Completion.Failure.Message, "the results are incomplete: saved could not be sent")
+	})
 }

@@ -110,11 +110,17 @@ func (p *places) close() {
 	}
 }
 
-// failResults makes a completion fail that would pass for whole, and says why.
+// failResults makes a completion fail that would pass for whole, and says why. Another failure stays, and says it too.
 func failResults(done *despatch.Completion, format string, values ...any) {
-	if done.Outcome == despatch.Completed || done.Outcome == despatch.Partial {
+	why := fmt.Sprintf(format, values...)
+	switch {
+	case done.Outcome == despatch.Completed || done.Outcome == despatch.Partial:
 		done.Outcome = despatch.Failed
-		done.Failure = &despatch.Failure{Code: CodeResults, Message: despatch.Clip(fmt.Sprintf(format, values...), despatch.MaxText)}
+		done.Failure = &despatch.Failure{Code: CodeResults, Message: despatch.Clip(why, despatch.MaxText)}
+	case done.Failure != nil:
+		failure := *done.Failure
+		failure.Message = despatch.Clip(failure.Message+"; "+why, despatch.MaxText)
+		done.Failure = &failure
 	}
 }
 

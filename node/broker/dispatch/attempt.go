@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"sync/atomic"
 	"time"
 
 	"starling/accounting"
@@ -43,6 +44,7 @@ type Attempt struct {
 	dated    accounting.Instant  // the time of the newest update on record
 	known    accounting.Instant  // when the node got the first, since which it runs on record
 	heardOf  scheduling.Instant  // when it last reported more than that it lives
+	arrived  atomic.Int64        // bytes of complete files that it has sent; counted outside transactions
 	setUp    scheduling.Instant  // when it first reported on a program that hadn't started; 0: it has not
 	Stop     *despatch.Stop
 	Stopped  chan struct{} // closed when stop is set, or the attempt has ended
@@ -113,7 +115,7 @@ func (a *Attempt) Order(tx *engine.Tx, stop despatch.Stop) {
 		a.Stop = &stop
 		a.letGo()
 		a.stopMembers(stop)
-		a.watchStop(tx)
+		a.watchStop(tx, scheduling.InstantOf(stop.Deadline))
 	}
 }
 

@@ -43,16 +43,20 @@ func (a *Attempt) watchLease(tx *engine.Tx) {
 const maxSilence = 10 * scheduling.Minute
 
 // watchStop takes an attempt for lost whose executor was told to stop and doesn't come to an
-// end: or what it has would never be free again.
-func (a *Attempt) watchStop(tx *engine.Tx) {
-	svc, ref, deadline := a.svc, a.Ref, scheduling.InstantOf(a.Stop.Deadline)
+// end: or what it has would never be free again. The deadline moves on as long as its results arrive.
+func (a *Attempt) watchStop(tx *engine.Tx, deadline scheduling.Instant) {
+	svc, ref, arrived := a.svc, a.Ref, a.arrived.Load()
 	tx.At(min(max(deadline, a.heardOf).Add(maxSilence), deadline.Add(maxSaving)), func(tx *engine.Tx) {
 		a := svc.state(tx).attempts[ref]
 		if a == nil {
 			return
 		}
+		if a.arrived.Load() > arrived {
+			a.watchStop(tx, tx.Now())
+			return
+		}
 		if now := tx.Now(); now < min(a.heardOf.Add(maxSilence), deadline.Add(maxSaving)) {
-			a.watchStop(tx)
+			a.watchStop(tx, deadline)
 			return
 		}
 		if a.Stop.Reason == despatch.StopWalltime && tx.Session(a.Session).Phase == ivoa.SessionReleasing {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"starling/api/despatch"
@@ -55,6 +56,9 @@ func (svc *Service) Receive(ctx context.Context, caller identity.Caller, ref ide
 	}
 	defer a.heard()
 	admit := a.admission()
+	if piece.Archive || piece.SHA256 != "" { // not what a program still prints
+		body = &countingReader{body, &a.arrived}
+	}
 
 	if piece.Archive {
 		received, err := unpack(body, func(f despatch.File, content string) error {
@@ -69,6 +73,18 @@ func (svc *Service) Receive(ctx context.Context, caller identity.Caller, ref ide
 		Offset: piece.Offset, Body: body, Bytes: piece.Bytes, SHA256: piece.SHA256, Limit: limit, Admit: admit,
 	})
 	return despatch.Received{Bytes: have}, a.refusal(err)
+}
+
+// countingReader adds what is read to a sum.
+type countingReader struct {
+	io.Reader
+	sum *atomic.Int64
+}
+
+func (r *countingReader) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	r.sum.Add(int64(n))
+	return n, err
 }
 
 // admission lets the files of an attempt grow within the room that it was promised, and beyond as far as there is more.
@@ -136,7 +152,8 @@ func receiveProblem(err error) error {
 	case errors.Is(err, blob.ErrBusy):
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: err.Error() + "; try again when it has ended", RetryAfter: time.Second}
 	case errors.Is(err, blob.ErrFull):
-		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this node keeps no more files for now: " + err.Error(), RetryAfter: 30 * time.Second}
+		detail := despatch.NoRoom + err.Error()
+		return &problem.Problem{Code: problem.CodeUnavailable, Detail: detail, RetryAfter: 30 * time.Second}
 	case errors.Is(err, blob.ErrTooLarge):
 		return problem.New(problem.CodeTooLarge, "%v; a job's files have as much room as it has booked storage, and 1 GiB at least", err)
 	case errors.Is(err, blob.ErrDiffers):
