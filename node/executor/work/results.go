@@ -49,6 +49,7 @@ func (a *Attempt) findResults() (*finder, error) {
 	a.findMoved()
 	f.findLinked()
 	a.findChangedCopies()
+	a.warnOfHome()
 	err := tree.Walk(a.Dir.Work(), tree.Visitor{Enter: f.enter, Leave: f.leave, Failed: f.failed})
 	if errors.Is(err, errTooMany) {
 		err = nil
