@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -164,7 +166,7 @@ func nameOf(s despatch.Storage) string {
 // will be; zero if there is none.
 func (a *Area) sweepStorage(ctx context.Context, now time.Time) (next time.Time) {
 	var dirs []string
-	for _, root := range a.Roots() {
+	for _, root := range slices.AppendSeq(a.Roots(), maps.Keys(a.retiredAreas())) {
 		entries, err := os.ReadDir(filepath.Join(root, storageDir))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			a.Logger.Error("storage that has been kept long enough can't be found", "error", err)

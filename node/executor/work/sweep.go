@@ -22,12 +22,18 @@ func (a *Area) sweep(ctx context.Context) {
 	renewed := time.Now().Add(renewalTime)
 	for {
 		pause := sweepEvery
+		a.noteSweep()
 		for _, root := range a.Roots() {
 			if wait := time.Until(renewed); root == a.Shared && wait > 0 {
 				pause = wait
 				continue
 			}
 			a.sweepOnce(ctx, root, time.Now().Add(-a.Retention))
+		}
+		if !time.Now().Before(renewed) {
+			for area, retention := range a.retiredAreas() {
+				a.sweepOnce(ctx, area, time.Now().Add(-retention))
+			}
 		}
 		if next := a.sweepStorage(ctx, time.Now()); !next.IsZero() {
 			pause = min(pause, max(0, time.Until(next)))
@@ -72,7 +78,8 @@ func (a *Area) sweepOnce(ctx context.Context, root string, before time.Time) {
 		if ctx.Err() != nil {
 			return
 		}
-		if !attempt.IsDir() || attempt.Name() == storageDir || attempt.Name() == ImagesDir || !a.due(attempt, before) {
+		isAttempt := attempt.IsDir() && attempt.Name() != storageDir && attempt.Name() != ImagesDir
+		if !isAttempt || !due(root, attempt, before) {
 			continue
 		}
 		if err := tree.RemoveAll(filepath.Join(root, attempt.Name())); err != nil {
@@ -83,7 +90,7 @@ func (a *Area) sweepOnce(ctx context.Context, root string, before time.Time) {
 
 // due reports whether an attempt is to be removed. Settling renames a file, and
 // so is the last thing that changes the directory.
-func (a *Area) due(attempt os.DirEntry, before time.Time) bool {
+func due(root string, attempt os.DirEntry, before time.Time) bool {
 	info, err := attempt.Info()
-	return err == nil && info.ModTime().Before(before) && !a.Named(attempt.Name()).Open()
+	return err == nil && info.ModTime().Before(before) && !Dir(filepath.Join(root, attempt.Name())).Open()
 }

@@ -1,0 +1,34 @@
+package work
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestResultsOfARetiredExecutorExpireAfterItsOwnRetention(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const day = 24 * time.Hour
+		jobs := t.TempDir()
+		open := func(name string, retention time.Duration) *Area {
+			return newArea(t, func(o *Options) { o.Shared, o.Retention = filepath.Join(jobs, name), retention })
+		}
+		retired := open("retired", 3*day)
+		attempt := filepath.Join(retired.Shared, "session.1")
+		require.NoError(t, os.Mkdir(attempt, 0o700))
+		require.NoError(t, os.Chtimes(attempt, time.Now(), time.Now()))
+		synctest.Wait()
+		retired.Close()
+
+		open("successor", day)
+		time.Sleep(2 * day)
+		assert.DirExists(t, attempt)
+		time.Sleep(2 * day)
+		assert.NoDirExists(t, attempt)
+	})
+}
