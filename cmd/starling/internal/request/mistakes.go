@@ -6,9 +6,11 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"starling/federation/text"
 )
 
-// LikelyMistakes returns warnings for inputs and outputs that are valid, but rarely meant.
+// LikelyMistakes returns warnings for inputs, outputs and scripts that are valid, but rarely meant.
 func (w *Wish) LikelyMistakes() (warnings []string) {
 	fileTypes := []string{".fits", ".txt", ".csv", ".cat", ".png", ".pdf", ".json", ".log", ".out", ".h5", ".npy"}
 	for _, out := range w.Outputs {
@@ -27,7 +29,51 @@ func (w *Wish) LikelyMistakes() (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("--data: %s is taken for a dataset of a catalogue; for your own data\nwrite %s, %[2]s:rw or %[2]s:/PATH:rw,keep", file, name))
 		}
 	}
+	if line := unawaited(w.shellText()); line > 0 {
+		warnings = append(warnings, fmt.Sprintf("the script has no `wait` after its line %d; "+
+			"steps that still run in the\nbackground are killed when it ends", line))
+	}
 	return warnings
+}
+
+var (
+	shellName = text.Pattern(`(?:^|[/ ])(?:ba|da|k|z)?sh(?:$|\s)`)
+	// inBackground matches an & that ends a line or a block. Elsewhere it may be part of a URL or of a quoted text.
+	inBackground = text.Pattern(`(?:^|[^&<>|\\])&\s*(?:$|#|done\b|fi\b|\})`)
+	// endsBackground matches a command that shows that the author has thought of the steps in the background.
+	endsBackground = text.Pattern(`\b(?:wait|p?kill|killall)\b`)
+)
+
+// shellText returns the job's script, or the text after sh -c; "" if the command is neither.
+func (w *Wish) shellText() string {
+	if len(w.Command) > 2 && w.Command[1] == "-c" && shellName().MatchString(w.Command[0]) {
+		return w.Command[2]
+	}
+	body, _ := os.ReadFile(w.Script) // sending it reports an error
+	first, _, _ := strings.Cut(string(body), "\n")
+	if strings.HasPrefix(first, "#!") && !shellName().MatchString(first) {
+		return ""
+	}
+	if !strings.HasPrefix(first, "#!") && path.Ext(w.Script) != ".sh" {
+		return ""
+	}
+	return string(body)
+}
+
+// unawaited returns the number of the last line that starts a step in the background, if the script never waits for or
+// ends one; else 0.
+func unawaited(script string) (last int) {
+	for i, line := range strings.Split(script, "\n") {
+		line = strings.TrimSpace(line)
+		switch {
+		case strings.HasPrefix(line, "#"):
+		case endsBackground().MatchString(line):
+			return 0
+		case inBackground().MatchString(line):
+			last = i + 1
+		}
+	}
+	return last
 }
 
 func isRegular(name string) bool {
