@@ -143,7 +143,7 @@ func (j *job) launch(ctx context.Context, id string, e *container.Executable) (s
 	defer j.Report.Started(id) // last, since the job's time counts from it; after a failure too, since the program may have run
 	j.Dir.NoteImage(append([]string{image.digest()}, image.RepoDigests...)...)
 	j.Access = j.access(image)
-	if err := j.Begin(id, endedFile, fedFile); err != nil {
+	if err := j.Begin(id, endedFile, fedFile, signalledFile); err != nil {
 		return started, work.Failure(executor.CodeInternal, true, err), nil
 	}
 	if j.gpus, err = j.GPUs.Take(j.Attempt); err != nil {

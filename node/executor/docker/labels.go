@@ -66,8 +66,13 @@ func (j *job) labelsOf(e *container.Executable, image *picture) map[string]strin
 	all[labelRef] = j.Despatch.HistoryRef
 	all[labelSession] = j.Despatch.Session.UUID
 	all[labelImage] = image.location
-	if image.Config != nil && image.Config.StopSignal != "" {
+	if image.Config != nil && image.Config.StopSignal != "" && runsOwnProgram(e, image) {
 		all[labelSignal] = image.Config.StopSignal
 	}
 	return all
+}
+
+// runsOwnProgram reports whether the first process is the image's own program, for which its STOPSIGNAL is meant.
+func runsOwnProgram(e *container.Executable, image *picture) bool {
+	return e.Entrypoint == "" && (len(image.Config.Entrypoint) > 0 || len(e.Command) == 0)
 }

@@ -1,7 +1,6 @@
 package docker
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -174,16 +173,10 @@ func (w *watch) halt(ctx context.Context, refused, late bool) (err error) {
 		_, err = w.engine.ContainerRemove(ctx, w.name, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
 		return err
 	}
-	signal := "KILL"
-	if !late {
-		got, err := w.engine.ContainerInspect(ctx, w.name, client.ContainerInspectOptions{})
-		if err != nil {
-			return err
-		}
-		signal = cmp.Or(got.Container.Config.Labels[labelSignal], "TERM")
+	if late {
+		return w.kill(ctx, "KILL")
 	}
-	_, err = w.engine.ContainerKill(ctx, w.name, client.ContainerKillOptions{Signal: signal})
-	return err
+	return w.terminate(ctx)
 }
 
 // attend says what there is to see of a container that runs, and copies what it

@@ -29,7 +29,10 @@ type agent struct {
 	// rankWrapper goes before the command of MPI's ranks.
 	rankWrapper []string
 
-	// running ends when this machine's programs are to end.
+	// signalled ends when this agent gets SIGTERM.
+	signalled context.Context
+	family    *family
+	// running ends when this machine's programs have had SIGTERM.
 	running   context.Context
 	stop      context.CancelFunc
 	programs  sync.WaitGroup
@@ -52,6 +55,8 @@ type member struct {
 	*link
 	rank int
 	done chan struct{} // closed by the leader when it has hung up
+	// frozen is closed when its processes stand still; nil for an agent of a release that doesn't freeze them.
+	frozen chan struct{}
 }
 
 func runAgent(s *Spec, file string, argv []string) (int, error) {
@@ -63,8 +68,15 @@ func runAgent(s *Spec, file string, argv []string) (int, error) {
 		}
 	}
 	a := &agent{Spec: s, argv: argv, inputs: survey(s.Results), joined: make(chan *member), events: make(chan event, 3*len(s.Hosts))}
-	a.running, a.stop = context.WithCancel(signalled)
+	a.signalled = signalled
+	a.running, a.stop = context.WithCancel(context.Background())
 	defer a.stop()
+	family, err := newFamily()
+	if err != nil {
+		return 1, err
+	}
+	defer family.close()
+	a.family = family
 	if err := a.prepare(file); err != nil {
 		return 1, fmt.Errorf("prepare machine %d: %w", s.Rank, err)
 	}
@@ -97,10 +109,13 @@ func (a *agent) handle(conn net.Conn) {
 		relayRank(l, m)
 	case m.Kind == join && a.Rank == 0 && m.Number > 0 && m.Number < len(a.Hosts):
 		joining := &member{link: l, rank: m.Number, done: make(chan struct{})}
+		if m.Freezes {
+			joining.frozen = make(chan struct{})
+		}
 		select {
 		case a.joined <- joining:
 			<-joining.done
-		case <-a.running.Done():
+		case <-a.signalled.Done():
 		}
 	}
 }
@@ -111,14 +126,16 @@ func (a *agent) launch(stdout, stderr io.Writer, report func(code int, what stri
 	daemons, steps := a.plan(stdout, stderr)
 	for _, daemon := range daemons {
 		a.programs.Go(func() {
-			if code := daemon.run(a.running, 0); a.running.Err() == nil {
+			daemon.family = a.family
+			if code := daemon.run(a.running, 0); !a.family.stopping() {
 				once.Do(func() { report(max(code, 1), daemon.name) })
 			}
 		})
 	}
 	a.programs.Go(func() {
 		for i, step := range steps {
-			if code := step.run(a.running, a.Grace); code != 0 || i == len(steps)-1 {
+			step.family = a.family
+			if code := step.run(context.Background(), a.Grace); code != 0 || i == len(steps)-1 {
 				once.Do(func() { report(code, step.name) })
 				return
 			}
@@ -126,7 +143,11 @@ func (a *agent) launch(stdout, stderr io.Writer, report func(code int, what stri
 	})
 }
 
-func (a *agent) awaitPrograms() {
+// stopPrograms sends SIGTERM to all processes of this machine, and waits until they have ended or were killed.
+func (a *agent) stopPrograms() {
+	a.family.freeze()
+	a.stop() // daemons have no grace
+	a.family.terminate(a.Grace)
 	a.programs.Wait()
 	a.executing.Lock()
 	defer a.executing.Unlock()
@@ -134,6 +155,31 @@ func (a *agent) awaitPrograms() {
 
 // answering is how long an agent waits for another once the session is stopped from outside.
 const answering = 10 * time.Second
+
+// freezeTimeout is how long an agent waits for the others before it signals its own processes.
+func (a *agent) freezeTimeout() time.Duration { return min(answering, a.Grace/3) }
+
+// freezeAll freezes the processes of all machines, before any gets SIGTERM. Otherwise a script would go on when its
+// task on another machine has ended.
+func (a *agent) freezeAll(members map[int]*member) {
+	ctx, cancel := context.WithTimeout(context.Background(), a.freezeTimeout())
+	defer cancel()
+	for _, m := range members {
+		if m.frozen != nil {
+			_ = m.send(message{Kind: freeze}) // hear reports a lost link
+		}
+	}
+	a.family.freeze()
+	for _, m := range members {
+		if m.frozen != nil {
+			select {
+			case <-m.frozen:
+			case <-m.done:
+			case <-ctx.Done():
+			}
+		}
+	}
+}
 
 // lead runs machine 0, and returns the session's exit status.
 func (a *agent) lead() (int, error) {
@@ -149,15 +195,15 @@ func (a *agent) lead() (int, error) {
 	a.launch(os.Stdout, os.Stderr, func(code int, what string) { a.events <- event{kind: exited, code: code, what: what} })
 
 	code, left, failure := a.supervise(len(members))
+	a.freezeAll(members)
 	merging.Lock() // others' results must not change files under our own programs
 	for _, m := range members {
-		if a.running.Err() != nil { // the session is stopped from outside, perhaps because this machine has died
+		if a.signalled.Err() != nil { // the session is stopped from outside, perhaps because this machine has died
 			_ = m.SetReadDeadline(time.Now().Add(answering))
 		}
 		_ = m.send(message{Kind: stop})
 	}
-	a.stop()
-	a.awaitPrograms()
+	a.stopPrograms()
 	merging.Unlock()
 	for left > 0 {
 		if e := <-a.events; e.kind == finished {
@@ -187,7 +233,7 @@ func (a *agent) assemble() (members map[int]*member, complete bool) {
 			members[m.rank] = m
 		case <-slow.C:
 			fmt.Fprintf(os.Stderr, "starling: %d of %d machines are ready; the others still fetch their inputs, or can't reach machine 0\n", len(members)+1, len(a.Hosts))
-		case <-a.running.Done():
+		case <-a.signalled.Done():
 			return members, false
 		}
 	}
@@ -211,7 +257,7 @@ func (a *agent) supervise(members int) (code, left int, failure error) {
 				return e.code, members, fmt.Errorf("machine %d: %s ended with exit status %d", e.rank, e.what, e.code)
 			}
 			commands--
-		case <-a.running.Done():
+		case <-a.signalled.Done():
 			return 128 + int(syscall.SIGTERM), members, nil
 		}
 	}
@@ -222,7 +268,7 @@ func (a *agent) supervise(members int) (code, left int, failure error) {
 func (a *agent) hear(m *member, merging *sync.Mutex) {
 	defer close(m.done)
 	archive, unpacked := a.receiveResults(m.rank, merging)
-	trouble := ""
+	trouble, frozen := "", sync.OnceFunc(func() { close(m.frozen) })
 	for listening := true; listening; {
 		got, err := m.receive()
 		switch {
@@ -234,6 +280,8 @@ func (a *agent) hear(m *member, merging *sync.Mutex) {
 			_, _ = os.Stderr.Write(got.Data)
 		case got.Kind == exited:
 			a.events <- event{rank: m.rank, kind: exited, code: got.Number, what: string(got.Data)}
+		case got.Kind == freeze && m.frozen != nil:
+			frozen()
 		case got.Kind == stop:
 			_ = m.SetReadDeadline(time.Time{})
 		case got.Kind == results:
@@ -253,52 +301,47 @@ func (a *agent) hear(m *member, merging *sync.Mutex) {
 // follow runs a machine other than the first. How its programs end is for the leader to report, so it only fails if
 // the leader can't know.
 func (a *agent) follow() error {
-	conn, err := a.dial(a.running, 0, agentService)
+	conn, err := a.dial(a.signalled, 0, agentService)
 	if err != nil {
 		return nil // it was stopped
 	}
 	leader := newLink(conn)
 	defer leader.Close()
-	_ = leader.send(message{Kind: join, Number: a.Rank})
+	_ = leader.send(message{Kind: join, Number: a.Rank, Freezes: true})
 	started, stopped, hungUp := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(hungUp)
-		defer a.stop()
-		for _, next := range []chan struct{}{started, stopped} {
-			if _, err := leader.receive(); err != nil {
-				return
-			}
-			close(next)
-		}
-		a.stop()
-		_ = leader.send(message{Kind: stop})
-		_, _ = leader.receive()
+		a.obey(leader, sync.OnceFunc(func() { close(started) }), sync.OnceFunc(func() { close(stopped) }))
 	}()
 	select {
 	case <-started:
-	case <-a.running.Done():
-		select {
-		case <-started:
-		default:
-			return nil
-		}
+	case <-hungUp:
+	case <-a.signalled.Done():
+	}
+	if !isClosed(started) {
+		return nil
 	}
 	a.launch(stream{leader, stdout}, stream{leader, stderr}, func(code int, what string) {
 		_ = leader.send(message{Kind: exited, Number: code, Data: []byte(what)})
 	})
-	<-a.running.Done()
-	a.awaitPrograms()
-	select {
-	case <-stopped:
-	default: // the leader takes results only after its own programs have ended
-		_ = leader.send(message{Kind: exited, Number: 128 + int(syscall.SIGTERM), Data: []byte("its agent")})
+	awaitStop := func(timeout time.Duration) {
 		select {
 		case <-stopped:
 		case <-hungUp:
-			return nil
-		case <-time.After(answering):
-			return nil
+		case <-time.After(timeout):
 		}
+	}
+	select {
+	case <-stopped:
+	case <-hungUp:
+	case <-a.signalled.Done(): // the leader stops all machines together
+		_ = leader.send(message{Kind: exited, Number: 128 + int(syscall.SIGTERM), Data: []byte("its agent")})
+		awaitStop(a.freezeTimeout())
+	}
+	a.stopPrograms()
+	awaitStop(answering) // the leader takes results only after it has said so
+	if !isClosed(stopped) {
+		return nil
 	}
 	last := message{Kind: finished}
 	if err := sendResults(stream{leader, results}, a.Results, a.inputs); err != nil {
@@ -307,4 +350,29 @@ func (a *agent) follow() error {
 	_ = leader.send(last)
 	<-hungUp
 	return nil
+}
+
+// obey receives the leader's orders until it hangs up.
+func (a *agent) obey(leader *link, started, stopped func()) {
+	for m, err := leader.receive(); err == nil; m, err = leader.receive() {
+		switch m.Kind {
+		case start:
+			started()
+		case freeze:
+			a.family.freeze()
+			_ = leader.send(message{Kind: freeze})
+		case stop:
+			stopped()
+			_ = leader.send(message{Kind: stop})
+		}
+	}
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
 }

@@ -178,7 +178,7 @@ func (s *Spec) dial(ctx context.Context, rank int, what service) (net.Conn, erro
 type kind int
 
 const (
-	join     kind = iota + 1 // a machine is ready: Number is its rank
+	join     kind = iota + 1 // a machine is ready: Number is its rank, and Freezes says that it knows freeze
 	start                    // all are
 	execute                  // run Argv, in Dir and with Env
 	stdout                   // Data
@@ -188,6 +188,7 @@ const (
 	results                  // Data is a part of a tar archive
 	finished                 // that was all; Data says what is missing, if anything
 	relay                    // the output of rank Number follows, for the socket Dir
+	freeze                   // stop your processes with SIGSTOP; it is sent back when they stand still
 )
 
 type message struct {
@@ -196,6 +197,7 @@ type message struct {
 	Data      []byte
 	Dir       string
 	Argv, Env []string
+	Freezes   bool
 }
 
 // link carries messages. Any goroutine may send; one receives.

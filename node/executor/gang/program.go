@@ -28,6 +28,8 @@ type program struct {
 	stdout, stderr io.Writer
 	// rank says that mpirun controls it: it stays in our process group, and prints to a terminal.
 	rank bool
+	// family is nil unless an agent runs it.
+	family *family
 }
 
 // Exit statuses of a program that couldn't be started, as shells have them.
@@ -58,7 +60,10 @@ func (p program) run(ctx context.Context, grace time.Duration) int {
 	}
 	defer endErrs()
 	cmd.Stdout, cmd.Stderr = out, errs
-	if err := cmd.Start(); err != nil {
+	switch err := p.family.start(cmd); {
+	case errors.Is(err, errStopping):
+		return 128 + int(syscall.SIGTERM)
+	case err != nil:
 		return p.unstarted(err)
 	}
 	group, stopped := -cmd.Process.Pid, make(chan struct{})
@@ -66,7 +71,7 @@ func (p program) run(ctx context.Context, grace time.Duration) int {
 		defer close(stopped)
 		terminate(group, grace)
 	})
-	_ = cmd.Wait() // its status says it all
+	p.family.wait(cmd)
 	if stop() {
 		_ = syscall.Kill(group, syscall.SIGKILL)
 	} else {

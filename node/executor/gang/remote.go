@@ -16,13 +16,16 @@ import (
 func (a *agent) execute(caller *link, m message) {
 	a.executing.RLock()
 	defer a.executing.RUnlock()
-	ctx, cancel := context.WithCancel(a.running)
+	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	go func() {
 		_, _ = caller.receive()
-		cancel()
+		if !a.family.stopping() { // else the command gets its SIGTERM with all others
+			cancel()
+		}
 	}()
 	p := program{name: m.Argv[0], argv: m.Argv, dir: m.Dir, stdout: stream{caller, stdout}, stderr: stream{caller, stderr}}
+	p.family = a.family
 	for _, variable := range m.Env {
 		if !isLocal(variable) {
 			p.env = append(p.env, variable)

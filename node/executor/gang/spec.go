@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -66,6 +67,11 @@ const (
 // Agent is the command that runs argv as one machine of the session. Program is starling, and file has the Spec.
 func Agent(program, file string, argv []string) []string {
 	return commandOf(program, roleAgent, file, argv...)
+}
+
+// IsAgent reports whether a command is one that Agent has made.
+func IsAgent(argv []string) bool {
+	return len(argv) > 4 && slices.Equal(argv[:5], commandOf(argv[0], roleAgent, argv[4]))
 }
 
 func commandOf(program, role, file string, args ...string) []string {

@@ -6,11 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"starling/api/shell"
+	"starling/node/executor"
 	"starling/node/executor/batch"
+	"starling/node/executor/executortest"
 	"starling/node/executor/kubernetes/kubernetestest"
 	"starling/node/executor/work"
 )
@@ -32,6 +35,17 @@ func TestTheAgentKeepsStreamsWholeAndApart(t *testing.T) {
 	order = submitted(t, s, "missing", containing(map[string]any{"entrypoint": "wsclean"}))
 	assert.Equal(t, new(127), ended(t, s, order).ExitCode)
 	assert.Contains(t, printed(order, work.StderrFile), "wsclean can't be started", "which the agent wrote to the log")
+}
+
+func TestPromise24AStopIsAStop(t *testing.T) {
+	t.Parallel()
+	needEngine(t)
+	executortest.Stops(t, executortest.OnBackend(func(t *testing.T) executor.Backend {
+		b := newBackend(t, newSystem(t, kubernetestest.New(t, os.TempDir()), withAgent), t.TempDir())
+		b.Grace = 0 // the despatch's
+		t.Cleanup(b.Close)
+		return b
+	}, func(argv ...string) jsontext.Value { return containing(nil, argv...) }))
 }
 
 func TestWithoutTheAgentAShellRedirectsStreams(t *testing.T) {

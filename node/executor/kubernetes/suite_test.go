@@ -96,6 +96,9 @@ func makeImage(c *client.Client) error {
 		w.WriteHeader(&tar.Header{Name: name, Mode: 0o755, Size: int64(len(text))})
 		w.Write(text)
 	}
+	for _, name := range []string{"bin/sleep", "bin/setsid"} {
+		w.WriteHeader(&tar.Header{Name: name, Typeflag: tar.TypeSymlink, Linkname: "sh"})
+	}
 	w.WriteHeader(&tar.Header{Name: "tmp/", Typeflag: tar.TypeDir, Mode: 0o1777})
 	w.Close()
 	answer, err := c.ImageImport(context.Background(), client.ImageImportSource{Source: &layer, SourceName: "-"}, theImage(), client.ImageImportOptions{})

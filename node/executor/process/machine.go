@@ -90,7 +90,7 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 		env := m.environment(a, e, home, "/tmp")
 		order.Argv, order.Env = m.sandbox.wrap(a, order.Memory, devices, made, cwd, env, argv)
 		order.Shell.Env = append(loaderVariables(env), "PWD="+cwd) // bubblewrap sets it
-		order.Depth, order.Tmpfs = 2, []string{"/"}
+		order.Depth, order.InitWaits, order.Tmpfs = 2, true, []string{"/"}
 		if !a.InVolume(sharedMemory) {
 			order.Tmpfs = append(order.Tmpfs, sharedMemory)
 		}

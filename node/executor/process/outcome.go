@@ -98,6 +98,7 @@ func (j *job) ended() {
 func Ended(exit *shim.Exit) *work.Ended {
 	cpu := time.Duration((exit.UserSeconds + exit.SystemSeconds) * float64(time.Second))
 	ended := &work.Ended{Start: exit.Start, End: exit.End, CPU: &cpu, MaxRSS: exit.MaxRSS, Usage: exit.Usage}
+	ended.Unsaved = exit.Unsaved
 	if exit.Reason == "" || exit.Reason == shim.ReasonMemory {
 		code := exit.Code
 		ended.ExitCode = &code

@@ -438,7 +438,7 @@ func TestExecutablesAreChecked(t *testing.T) {
 // What is cut is told, also where the program doesn't mind.
 func TestOutputThatWasCutIsToldOf(t *testing.T) {
 	b := newBackend(t, t.TempDir(), sandboxOff)
-	done := run(t, b, shellLine(`fallocate -l 1020M /dev/stdout; dd if=/dev/zero bs=1M seek=1020 count=80 conv=notrunc 2>/dev/null; exit 0`))
+	done := run(t, b, shellLine(`fallocate -l 1020M large; dd if=/dev/zero bs=1M count=80 2>/dev/null; exit 0`))
 	require.NotNil(t, done.Failure)
 	assert.Equal(t, executor.CodeSpace, done.Failure.Code)
 	assert.Regexp(t, `its storage is full: the job takes 1\.0[1-7] GiB of the 1 GiB of storage that it may use`, done.Failure.Message, "it may be measured while it writes")

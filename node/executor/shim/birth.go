@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"starling/node/executor/shim/procs"
 	"starling/node/executor/shim/view"
 )
 
@@ -52,16 +53,13 @@ func (s *server) forkOne(j *job) error {
 	if err != nil {
 		return err
 	}
-	out, err := create(j.Dir, StdoutFile)
-	if err != nil {
-		return err
+	for _, name := range []string{StdoutFile, StderrFile} {
+		stream, err := OpenStream(filepath.Join(j.Dir, name))
+		if err != nil {
+			return err
+		}
+		j.streams = append(j.streams, stream)
 	}
-	defer out.Close()
-	errs, err := create(j.Dir, StderrFile)
-	if err != nil {
-		return err
-	}
-	defer errs.Close()
 
 	in := s.null
 	if j.Stdin != "" {
@@ -77,7 +75,7 @@ func (s *server) forkOne(j *job) error {
 	if j.whyStopped() != "" {
 		return errStopped
 	}
-	c := command{path, j.Argv, []uintptr{in.Fd(), out.Fd(), errs.Fd()}}
+	c := command{path, j.Argv, []uintptr{in.Fd(), j.streams[0].Input.Fd(), j.streams[1].Input.Fd()}}
 	if j.UnrootAt > 0 {
 		defer c.unroot(j)()
 	}
@@ -103,17 +101,13 @@ func (s *server) forkOne(j *job) error {
 	return nil
 }
 
-func create(dir, name string) (*os.File, error) {
-	return os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
-}
-
 // limitProcesses sets RLIMIT_NPROC of a process, and of those that it has already started. The shim
 // can't lower its own hard limit for the child to inherit: only root may raise it again.
 func limitProcesses(pid int, limit uint64) {
 	if unix.Prlimit(pid, unix.RLIMIT_NPROC, &unix.Rlimit{Cur: limit, Max: limit}, nil) != nil {
 		return // it has ended, or has a lower limit
 	}
-	for _, child := range children(pid) {
+	for _, child := range procs.Children(pid) {
 		limitProcesses(child, limit)
 	}
 }

@@ -4,7 +4,6 @@ package shim
 
 import (
 	"runtime"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -35,8 +34,7 @@ func (s *server) enforce(j *job, done <-chan struct{}) {
 		over, cost := s.check(j)
 		if over {
 			j.stopping(ReasonMemory) // one that is being stopped keeps its reason, and may use no more than before
-			s.signal(j, syscall.SIGKILL)
-			syscall.Kill(-j.pid, syscall.SIGKILL)
+			s.kill(j)
 			return
 		}
 		pause = max(checkEvery, checkShare*cost)

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+	"unsafe"
 
 	"github.com/go-json-experiment/json"
 	"golang.org/x/sys/unix"
@@ -23,18 +24,25 @@ type job struct {
 	began time.Time
 	pid   int // of its first process, which leads its session and group; 0 until it is born
 	ended chan struct{}
-	cores coreLimit
-	tmpfs tmpfsUsage
+	// firstEnded is closed when the first process has ended.
+	firstEnded chan struct{}
+	streams    []*Stream // its standard output and error
+	cores      coreLimit
+	tmpfs      tmpfsUsage
 	// reaped is the CPU time, in nanoseconds, of its processes that the shim has waited for.
 	reaped atomic.Int64
 	// shells wait for the processes that serve the job's shells.
-	shells sync.WaitGroup
+	shells    sync.WaitGroup
+	shellPids sync.Map // of those processes
 	// shellCPU is the CPU time, in nanoseconds, of those that have ended.
 	shellCPU atomic.Int64
 
 	mu     sync.Mutex
 	reason string      // why it is being stopped; empty while it isn't
 	late   *time.Timer // ends it when its walltime is over; nil until it is born
+	// terminated is closed when all processes of a job that is being stopped have ended, or were killed; nil while
+	// it isn't being stopped.
+	terminated chan struct{}
 }
 
 // start runs a job in the background. A job that runs already is left alone.
@@ -46,7 +54,7 @@ func (s *server) start(spec *Job) {
 
 // add makes a job known; nil if it is already.
 func (s *server) add(spec *Job) *job {
-	j := &job{Job: spec, began: time.Now(), ended: make(chan struct{})}
+	j := &job{Job: spec, began: time.Now(), ended: make(chan struct{}), firstEnded: make(chan struct{})}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, known := s.jobs[spec.Dir]; known {
@@ -67,6 +75,11 @@ func (s *server) run(j *job) *Exit {
 		exit.Code = CodeNotExecutable
 		if errors.Is(err, fs.ErrNotExist) {
 			exit.Code = CodeNotFound
+		}
+	}
+	for _, stream := range j.streams {
+		if err := stream.Close(); err != nil {
+			exit.Unsaved = err.Error()
 		}
 	}
 	close(j.ended)
@@ -97,7 +110,8 @@ func (s *server) perform(j *job, exit *Exit) error {
 	return nil
 }
 
-// watch waits for a job's first process and then ends all others.
+// watch waits for a job's first process and then kills all others. If the job is being stopped, they have their
+// grace first.
 func (s *server) watch(j *job, exit *Exit) {
 	defer s.limit(j).Stop()
 	done := make(chan struct{})
@@ -112,23 +126,25 @@ func (s *server) watch(j *job, exit *Exit) {
 	}()
 	refuseShells := s.acceptShells(j)
 	defer refuseShells()
+	if err := j.awaitFirst(exit); err != nil {
+		fmt.Fprintln(os.Stderr, "shim: wait:", err)
+		return
+	}
+	refuseShells()
+	j.mu.Lock()
+	terminated := j.terminated
+	j.mu.Unlock()
+	if terminated != nil {
+		<-terminated
+	}
+	syscall.Kill(-j.pid, syscall.SIGKILL)
 	for {
 		pid, status, err := waitGroup(j.pid, exit)
 		if err != nil {
-			fmt.Fprintln(os.Stderr, "shim: wait:", err)
-			return
+			break
 		}
 		if pid == j.pid {
 			exit.setStatus(status)
-			break
-		}
-		j.reaped.Store(int64(exit.cpu()))
-	}
-	refuseShells()
-	syscall.Kill(-j.pid, syscall.SIGKILL)
-	for {
-		if _, _, err := waitGroup(j.pid, exit); err != nil {
-			break
 		}
 	}
 	s.clearStrays(j, exit)
@@ -137,6 +153,32 @@ func (s *server) watch(j *job, exit *Exit) {
 	s.mu.Lock()
 	delete(s.mains, j.pid)
 	s.mu.Unlock()
+}
+
+// awaitFirst reaps a job's process group until the first process has ended. That stays a zombie, so that no other
+// process gets the id of the job's group and session while the rest of the job has its grace.
+func (j *job) awaitFirst(exit *Exit) error {
+	defer close(j.firstEnded)
+	for {
+		var info childInfo
+		err := unix.Waitid(unix.P_PGID, j.pid, (*unix.Siginfo)(unsafe.Pointer(&info)), unix.WEXITED|unix.WNOWAIT, nil)
+		if err == unix.EINTR {
+			continue
+		}
+		if err != nil || int(info.pid) == j.pid {
+			return err
+		}
+		_, _, _ = wait(int(info.pid), syscall.WNOHANG, exit)
+		j.reaped.Store(int64(exit.cpu()))
+	}
+}
+
+// childInfo is unix.Siginfo with the pid that waitid reports.
+type childInfo struct {
+	_   [3]int32
+	_   [0]uintptr // the union is aligned as a pointer is
+	pid int32
+	_   [unsafe.Sizeof(unix.Siginfo{})]byte
 }
 
 // limit sees to it that a job ends when its walltime is over.
@@ -216,13 +258,18 @@ func (s *server) end(j *job, reason string, grace float64) {
 	if !j.stopping(reason) {
 		return
 	}
+	terminated := make(chan struct{})
+	defer close(terminated)
+	j.mu.Lock()
+	j.terminated = terminated
+	j.mu.Unlock()
 	s.mu.Lock()
 	pid := j.pid
 	s.mu.Unlock()
 	if pid == 0 {
 		return // bear sees the reason
 	}
-	s.terminate(j, time.After(seconds(grace)))
+	s.terminate(j, seconds(grace))
 }
 
 // stopping notes the reason, and reports whether it is the first.

@@ -11,6 +11,8 @@ import (
 	"os"
 	"strconv"
 	"strings"
+
+	"starling/node/executor/shim/procs"
 )
 
 // Listener is who listens at an address of this machine.
@@ -35,8 +37,8 @@ func ListenerAt(at netip.AddrPort) (Listener, error) {
 	if len(sockets) == 0 {
 		return Nobody, nil
 	}
-	for _, child := range children(os.Getpid()) {
-		descend(child, 0, func(pid, _ int) {
+	for _, child := range procs.Children(os.Getpid()) {
+		procs.Descend(child, 0, func(pid, _ int) {
 			for _, socket := range socketsOf(pid) {
 				delete(sockets, socket)
 			}

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"starling/node/executor/shim/procs"
 )
 
 // overMemory reports whether a job uses more memory than it may. Memory that is only reserved,
@@ -50,7 +52,7 @@ func proportional(pid int) (private, shared uint64) {
 
 // readSizes reads two lines like "RssAnon: 12 kB" of a file in /proc, and returns bytes.
 func readSizes(file, first, second string) (a, b uint64, found bool) {
-	text, _ := readProc(file) // a process that is gone uses nothing
+	text, _ := procs.Read(file) // a process that is gone uses nothing
 	size := func(name string) uint64 {
 		_, rest, there := strings.Cut(string(text), "\n"+name)
 		kib, _, _ := strings.Cut(rest, "kB")

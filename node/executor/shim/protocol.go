@@ -29,6 +29,9 @@ type Job struct {
 	// sandbox, and are not asked to terminate: 0 without, 2 for bubblewrap. Where all of the
 	// tree belongs to one and the program has left it, StrayDepth and more.
 	Depth int `json:"depth,omitempty"`
+	// InitWaits says that the sandbox's init waits for all processes, as bubblewrap's does. It is then the init's
+	// parent that ends the sandbox with the first program.
+	InitWaits bool `json:"initWaits,omitempty"`
 	// Forwards says that the first process below them passes SIGTERM on, so that only it is asked to terminate.
 	Forwards bool `json:"forwards,omitempty"`
 	// View says that Argv is the command of a view.View.
@@ -79,6 +82,8 @@ type Exit struct {
 	Signal int    `json:"signal,omitempty"` // 0: it exited
 	Reason string `json:"reason,omitempty"`
 	Error  string `json:"error,omitempty"` // why it couldn't be started
+	// Unsaved is why not all that it printed is in its files.
+	Unsaved string `json:"unsaved,omitempty"`
 	// Sandboxed says that it ran in a sandbox, which exits as the program does.
 	Sandboxed bool `json:"sandboxed,omitempty"`
 

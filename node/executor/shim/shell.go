@@ -21,6 +21,7 @@ import (
 	"starling/api/shell"
 	"starling/federation/backoff"
 	"starling/node/executor/shim/join"
+	"starling/node/executor/shim/procs"
 )
 
 // A job's owner can run commands in it. The shim listens at a socket in the job's directory, which
@@ -176,9 +177,11 @@ func (s *server) startShell(ctx context.Context, j *job, conn *net.UnixConn) err
 	if err != nil {
 		return fmt.Errorf("start a shell: %w", err)
 	}
+	j.shellPids.Store(pid, true)
 	j.shells.Go(func() {
 		var used Exit
 		_, status, _ := wait(pid, 0, &used)
+		j.shellPids.Delete(pid)
 		j.shellCPU.Add(int64(used.cpu()))
 		if j.Depth > 0 && status != 0 {
 			reapOrphans(pid, target, namespace)
@@ -196,13 +199,13 @@ func reapOrphans(group, init int, namespace string) {
 	}
 	// The kernel's list of children can skip one while others end, so it is read again.
 	for deadline := time.Now().Add(clearance); ; time.Sleep(shellRetry) {
-		for _, pid := range children(os.Getpid()) {
+		for _, pid := range procs.Children(os.Getpid()) {
 			if pid != init && namespace != "" && pidNamespace(pid) == namespace {
 				_ = syscall.Kill(pid, syscall.SIGKILL)
 				_, _, _ = wait(pid, 0, nil)
 			}
 		}
-		if !lives(init) || time.Now().After(deadline) {
+		if !procs.Lives(init) || time.Now().After(deadline) {
 			return
 		}
 	}
@@ -240,8 +243,8 @@ func targetOf(j *job) (target int) {
 		return j.pid
 	}
 	// Bubblewrap's init forks the program when the sandbox is complete, and stays as it is then.
-	descend(j.pid, 0, func(pid, depth int) {
-		if depth != j.Depth-1 || len(children(pid)) == 0 {
+	procs.Descend(j.pid, 0, func(pid, depth int) {
+		if depth != j.Depth-1 || len(procs.Children(pid)) == 0 {
 			return
 		}
 		if namespace := pidNamespace(pid); namespace != "" && namespace != pidNamespace(os.Getpid()) {

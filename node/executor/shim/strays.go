@@ -5,12 +5,13 @@ package shim
 import (
 	"bytes"
 	"fmt"
-	"io"
 	"os"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
+
+	"starling/node/executor/shim/procs"
 )
 
 // clearance is how long killed processes may take to vanish. One that sits in
@@ -52,11 +53,11 @@ func (s *server) straysOf(j *job) []int {
 func (s *server) children() []int {
 	self := os.Getpid()
 	if s.foreground { // the caller of Run may fork on any thread
-		return children(self)
+		return procs.Children(self)
 	}
-	pids := threadChildren(self, self)
+	pids := procs.ThreadChildren(self, self)
 	if s.forkThread != self {
-		pids = append(pids, threadChildren(self, s.forkThread)...)
+		pids = append(pids, procs.ThreadChildren(self, s.forkThread)...)
 	}
 	return pids
 }
@@ -81,15 +82,6 @@ func (s *server) alone(j *job) bool {
 	return len(s.mains) == 1 && s.mains[j.pid] == j
 }
 
-// signal sends a signal to every process of a job below the sandbox.
-func (s *server) signal(j *job, sig syscall.Signal) {
-	s.visit(j, func(pid, depth int) {
-		if depth >= j.Depth {
-			syscall.Kill(pid, sig)
-		}
-	})
-}
-
 // visit visits every process of a job. What has left its tree is as deep as can be.
 func (s *server) visit(j *job, visit func(pid, depth int)) {
 	s.mu.Lock()
@@ -98,56 +90,20 @@ func (s *server) visit(j *job, visit func(pid, depth int)) {
 	if !alive {
 		return
 	}
-	descend(pid, 0, visit)
+	procs.Descend(pid, 0, visit)
 	for _, stray := range s.straysOf(j) {
 		if stray != pid {
-			descend(stray, StrayDepth, visit)
+			procs.Descend(stray, StrayDepth, visit)
 		}
 	}
 }
 
-// maxDepth bounds the walk down a tree of processes that may be forking.
-const (
-	maxDepth   = 64
-	StrayDepth = 32 // that of what has left its job's tree
-)
-
-// descend visits a process and all below it.
-func descend(pid, depth int, visit func(pid, depth int)) {
-	below := children(pid)
-	visit(pid, depth)
-	if depth == maxDepth {
-		return
-	}
-	for _, child := range below {
-		descend(child, depth+1, visit)
-	}
-}
-
-// children lists the children of all of a process's threads.
-func children(pid int) (pids []int) {
-	threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid)) // it may have ended
-	for _, thread := range threads {
-		if id, err := strconv.Atoi(thread.Name()); err == nil {
-			pids = append(pids, threadChildren(pid, id)...)
-		}
-	}
-	return pids
-}
-
-func threadChildren(pid, thread int) (pids []int) {
-	text, _ := readProc(fmt.Sprintf("/proc/%d/task/%d/children", pid, thread)) // it may have ended
-	for field := range strings.FieldsSeq(string(text)) {
-		if child, err := strconv.Atoi(field); err == nil {
-			pids = append(pids, child)
-		}
-	}
-	return pids
-}
+// StrayDepth is the depth of a process that has left its job's tree.
+const StrayDepth = 32
 
 // sessionOf is a process's session; zombies have theirs still.
 func sessionOf(pid int) int {
-	fields := stat(pid)
+	fields := procs.Stat(pid)
 	if len(fields) < 4 {
 		return 0
 	}
@@ -155,19 +111,9 @@ func sessionOf(pid int) int {
 	return session
 }
 
-// stat reads of a process its state, parent, group, session and so on; nil: it is gone.
-func stat(pid int) []string {
-	text, err := readProc(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return nil
-	}
-	// pid (name) state ppid pgrp session …; the name may hold anything.
-	return strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
-}
-
 // tokenOf reads the job's token from a process's environment.
 func tokenOf(pid int) string {
-	text, err := readProc(fmt.Sprintf("/proc/%d/environ", pid))
+	text, err := procs.Read(fmt.Sprintf("/proc/%d/environ", pid))
 	if err != nil {
 		return ""
 	}
@@ -177,16 +123,4 @@ func tokenOf(pid int) string {
 		}
 	}
 	return ""
-}
-
-// readProc is os.ReadFile for /proc, in half the system calls: it neither asks for the file's
-// size nor offers it to Go's poller. The shim reads a hundred such files a second for each job.
-func readProc(name string) ([]byte, error) {
-	fd, err := syscall.Open(name, syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
-	if err != nil {
-		return nil, err
-	}
-	file := os.NewFile(uintptr(fd), name)
-	defer file.Close()
-	return io.ReadAll(file)
 }

@@ -3,88 +3,88 @@
 package shim
 
 import (
-	"fmt"
-	"os"
+	"context"
 	"slices"
-	"strconv"
-	"strings"
 	"syscall"
 	"time"
+
+	"starling/node/executor/shim/procs"
 )
 
-// askEvery is how often it is looked whether more processes are to be asked to end.
-const askEvery = 50 * time.Millisecond
+// startPause is how often the shim looks whether the program of a job that is to stop has started.
+const startPause = 10 * time.Millisecond
 
-// terminate asks a job's processes to end, and kills those that run when its grace is
-// over. A shell that just waits for a program would die of being asked, and the program
-// with it, before that has saved anything: so those that don't handle the signal are asked
-// when the processes that they wait for have ended. What is started to save something is
-// not asked at all.
-func (s *server) terminate(j *job, over <-chan time.Time) {
-	waiting, found := s.ask(j)
-	for {
+// terminate sends SIGTERM to all of a job's processes together, and returns when all have ended. It kills those that
+// are left when the grace is over.
+func (s *server) terminate(j *job, grace time.Duration) {
+	ctx, cancel := context.WithTimeout(context.Background(), grace)
+	defer cancel()
+	programs := func() []int { return s.programs(j) }
+	for len(programs()) == 0 { // the sandbox is still being made
 		select {
-		case <-j.ended:
+		case <-j.firstEnded:
 			return
-		case <-over:
-			s.signal(j, syscall.SIGKILL)
-			syscall.Kill(-j.pid, syscall.SIGKILL)
+		case <-ctx.Done():
+			s.kill(j)
 			return
-		case <-time.After(askEvery):
+		case <-time.After(startPause):
 		}
-		if !found { // the sandbox was still being made
-			waiting, found = s.ask(j)
-		}
-		for pid, below := range waiting {
-			if !slices.ContainsFunc(below, lives) {
-				delete(waiting, pid)
-				// A script may have started its next command by now.
-				descend(pid, 0, func(pid, _ int) { syscall.Kill(pid, syscall.SIGTERM) })
-			}
-		}
+	}
+	keeper := procs.Freeze(func() []int { return s.keeper(j) })
+	procs.Freeze(func() []int { return s.toSignal(j) }).Terminate()
+	if !procs.Await(ctx, programs) {
+		s.kill(j)
+	}
+	for _, pid := range keeper {
+		_ = syscall.Kill(pid, syscall.SIGCONT)
+	}
+	select {
+	case <-j.firstEnded:
+	case <-ctx.Done(): // a container's runtime may hang
+		s.kill(j)
 	}
 }
 
-// ask asks those processes of a job to end that don't wait for others; waiting are the
-// others, with their children. It reports whether there were any.
-func (s *server) ask(j *job) (waiting map[int][]int, found bool) {
-	waiting = map[int][]int{}
-	var asked []int // parents first, so that a shell has its signal when its child ends
+// kill kills a job's processes, and then its sandbox.
+func (s *server) kill(j *job) {
+	procs.Kill(func() []int { return s.list(j, func(_, depth int) bool { return depth >= j.Depth }) })
+	_ = syscall.Kill(-j.pid, syscall.SIGKILL)
+}
+
+// keeper lists the process that would end a job's sandbox, and all in it, as soon as the first program has ended. It
+// stays frozen while the job stops.
+func (s *server) keeper(j *job) []int {
+	at := j.Depth - 1
+	if j.InitWaits {
+		at--
+	}
+	return s.list(j, func(pid, depth int) bool { return depth == at && len(procs.Children(pid)) > 0 })
+}
+
+// toSignal lists the processes of a job that get SIGTERM.
+func (s *server) toSignal(j *job) []int {
+	return s.list(j, func(_, depth int) bool {
+		return depth == j.Depth || depth > j.Depth && (!j.Forwards || depth >= StrayDepth)
+	})
+}
+
+// programs lists the processes for which a job that stops waits. An interactive shell ignores SIGTERM, so shells
+// that were opened in the job aren't among them.
+func (s *server) programs(j *job) []int {
+	var shells []int
+	j.shellPids.Range(func(pid, _ any) bool {
+		procs.Descend(pid.(int), 0, func(pid, _ int) { shells = append(shells, pid) })
+		return true
+	})
+	return s.list(j, func(pid, depth int) bool { return depth >= j.Depth && !slices.Contains(shells, pid) })
+}
+
+// list lists some of a job's processes, parents first.
+func (s *server) list(j *job, wanted func(pid, depth int) bool) (pids []int) {
 	s.visit(j, func(pid, depth int) {
-		if depth < j.Depth || j.Forwards && depth > j.Depth && depth < StrayDepth {
-			return
-		}
-		if below := children(pid); !handles(pid, syscall.SIGTERM) && slices.ContainsFunc(below, lives) {
-			waiting[pid] = below
-		} else if !slices.Contains(asked, pid) {
-			asked = append(asked, pid)
+		if wanted(pid, depth) {
+			pids = append(pids, pid)
 		}
 	})
-	// Nobody is asked during the walk: the children of a process that ended would be found again as strays, and with
-	// them what they have started to save their state.
-	for _, pid := range asked {
-		syscall.Kill(pid, syscall.SIGTERM)
-	}
-	return waiting, len(asked)+len(waiting) > 0
-}
-
-// handles reports whether a process has a handler for a signal.
-func handles(pid int, sig syscall.Signal) bool {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	if err != nil {
-		return false
-	}
-	for line := range strings.Lines(string(text)) {
-		if mask, ok := strings.CutPrefix(line, "SigCgt:"); ok {
-			caught, _ := strconv.ParseUint(strings.TrimSpace(mask), 16, 64)
-			return caught&(1<<(sig-1)) != 0
-		}
-	}
-	return false
-}
-
-// lives reports whether a process hasn't ended.
-func lives(pid int) bool {
-	state := stat(pid)
-	return len(state) > 0 && state[0] != "Z"
+	return pids
 }

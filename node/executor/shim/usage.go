@@ -10,6 +10,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/executor/meter"
+	"starling/node/executor/shim/procs"
 )
 
 const (
@@ -91,7 +92,7 @@ func (g *gauge) memory(pids []int) uint64 {
 // cpuTime is that of a process, and of the children that it has waited for.
 func cpuTime(pid int) (sum time.Duration) {
 	const utime, cstime = 11, 14 // with stime and cutime between them
-	if fields := stat(pid); len(fields) > cstime {
+	if fields := procs.Stat(pid); len(fields) > cstime {
 		for _, field := range fields[utime : cstime+1] {
 			ticks, _ := strconv.ParseInt(field, 10, 64)
 			sum += time.Duration(ticks) * clockTick

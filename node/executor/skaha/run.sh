@@ -15,6 +15,7 @@ show() {
 # ration ends the program when its time is over, which may be changed. That is for when the node
 # can't: it is away, or the platform doesn't listen to it any more.
 ration() {
+	trap '' TERM
 	spent=0
 	while read -r time <"$job/time" && [ "$spent" -lt "$time" ]; do
 		sleep "$pace"
@@ -22,15 +23,29 @@ ration() {
 	done
 	kill -ALRM $$
 	sleep $((grace + 1))
-	kill -KILL "$child"
+	kill -KILL "$all"
 }
 
-# pass asks the program to end. What was just started is still a shell, and may miss it.
+# pass sends SIGTERM to all processes together, once. They are frozen meanwhile, so that no script
+# sees its command end first. What was just started is still a shell, and may miss the signal.
 pass() {
+	[ -n "$child" ] && [ -z "$passed" ] || return 0
+	passed=1
 	sleep 1
-	kill -TERM "$child" 2>/dev/null
-}
-code=126 child='' asked='' stopped='' expired=''
+	kill -STOP "$all"
+	kill -TERM "$all"
+	kill -CONT "$all"
+} 2>/dev/null
+
+# saving succeeds while a process of the program is left. Orphans become children of this shell.
+saving() {
+	read -r children <"/proc/$$/task/$$/children"
+	for pid in $children; do
+		[ "$pid" = "$rationing" ] || return 0
+	done
+	return 1
+} 2>/dev/null
+code=126 child='' all='' passed='' asked='' stopped='' expired=''
 trap 'asked=1 stopped=1; [ -z "$child" ] || { echo stopped >"$job/ended"; pass; }' TERM
 trap 'asked=1 expired=1; pass' ALRM
 
@@ -50,9 +65,12 @@ volumes
 echo begun >"$job/begun"
 if cd "$start"; then
 	"$@" <"$input" &
+	# Only for the first process of a container does -1 mean no more than the job's processes.
+	if [ $$ = 1 ]; then all=-1; else all=$!; fi
 	child=$!
 	[ -z "$asked" ] || pass
 	ration &
+	rationing=$!
 	wait "$child"
 	code=$?
 	while [ -n "$asked" ]; do # it was interrupted
@@ -61,6 +79,7 @@ if cd "$start"; then
 		last=$?
 		[ "$last" = 127 ] || code=$last # or it had ended
 	done
+	while [ -n "$passed" ] && saving; do sleep 1; done
 fi
 trap '' TERM ALRM # a signal from now on hasn't cut the program short
 

@@ -56,3 +56,21 @@ func TestSuite(t *testing.T) {
 		Apart: true, NoCheckpoints: true, Outlives: true, Many: 8, BackendOnly: true, AtOnce: true,
 	}.Run(t)
 }
+
+func TestPromise24AStopIsAStop(t *testing.T) {
+	t.Parallel()
+	executortest.Stops(t, func(t *testing.T, script string, grace time.Duration) executortest.Script {
+		return executortest.OnBackend(func(t *testing.T) executor.Backend {
+			switches := skahatest.Switches{Grace: grace}
+			_, s := platform(t, skahatest.Options{Directory: t.TempDir(), Switches: switches}, func(o *Options) {
+				if grace < given { // a killed program leaves no word, so the system waits for a real platform's grace
+					began := time.Now()
+					o.Now = func() time.Time { return began.Add(20 * time.Since(began)) }
+				}
+			})
+			b := backend(t, s)
+			t.Cleanup(b.Close)
+			return b
+		}, executortest.Command)(t, script, grace)
+	})
+}

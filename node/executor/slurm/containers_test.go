@@ -13,8 +13,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -71,7 +72,7 @@ func tiny(t *testing.T) string {
 	require.NoError(t, archive.WriteHeader(&tar.Header{Name: "bin/busybox", Mode: 0o755, Size: int64(len(busybox))}))
 	_, err = archive.Write(busybox)
 	require.NoError(t, err)
-	for _, name := range []string{"cat", "echo", "env", "mkdir", "pwd", "sh", "sleep"} {
+	for _, name := range []string{"cat", "echo", "env", "mkdir", "pwd", "setsid", "sh", "sleep"} {
 		require.NoError(t, archive.WriteHeader(&tar.Header{Typeflag: tar.TypeSymlink, Name: "bin/" + name, Linkname: "busybox"}))
 	}
 	for name, text := range map[string]string{
@@ -163,14 +164,13 @@ func testRuntime(t *testing.T, c *slurmtest.Cluster, runtime rootless.Runtime, h
 			}
 		})
 	}
-	t.Run("IsAskedToEnd", func(t *testing.T) {
+	t.Run("Promise24AStopIsAStop", func(t *testing.T) {
 		t.Parallel()
-		s := run(t, c, "", contained(runtime, here+`, "command": ["sh", "-c", "trap 'echo saved; exit' TERM; echo begun; while :; do sleep 0.1; done"]`))
-		s.runs()
-		name := c.Run("squeue", "-h", "-j", s.job(), "-o", "%j")
-		require.NoError(t, s.system.Cancel(t.Context(), name, time.Minute)) // scancel may cut podman off from what is printed last
-		<-s.done
-		assert.Equal(t, "begun\nsaved\n", s.file("stdout"), s.file("slurm.log")+s.file("exit.json")+s.file("stderr"))
+		testStops(t, c, runtime, func(argv ...string) jsontext.Value {
+			image := map[string]any{"locations": []string{host + "/tiny:1"}}
+			value, _ := json.Marshal(map[string]any{"kind": container.Kind, "image": image, "command": argv})
+			return value
+		})
 	})
 }
 

@@ -9,12 +9,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
 	"starling/node/data/transfer"
 	"starling/node/executor"
 	"starling/node/executor/batch"
+	"starling/node/executor/container/rootless"
 	"starling/node/executor/executortest"
 	"starling/node/executor/process"
 	"starling/node/executor/slurm/slurmtest"
@@ -91,4 +93,13 @@ func TestSuite(t *testing.T) {
 			AtOnce:      true,
 		}.Run(t)
 	})
+	t.Run("Promise24AStopIsAStop", func(t *testing.T) { testStops(t, c, "", executortest.Command) })
+}
+
+func testStops(t *testing.T, c *slurmtest.Cluster, runtime rootless.Runtime, command func(...string) jsontext.Value) {
+	executortest.Stops(t, executortest.OnBackend(func(t *testing.T) executor.Backend {
+		b := backend(t, open(t, c, shared(t), func(o *Options) { o.Process.Containers = runtime }))
+		t.Cleanup(b.Close)
+		return b
+	}, command))
 }

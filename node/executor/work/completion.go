@@ -18,6 +18,8 @@ type Ended struct {
 	MaxRSS     int64           // bytes; 0: not known
 	ExitCode   *int            // nil where it was stopped, or didn't start
 	Usage      *despatch.Usage `json:",omitempty"` // nil: not measured
+	// Unsaved is why some of what it printed is lost.
+	Unsaved string `json:",omitempty"`
 }
 
 // plainEnded is an Ended without methods.
@@ -62,6 +64,11 @@ func (a *Attempt) completion(ctx context.Context) (despatch.Completion, error) {
 	}
 	done.Steps, done.Usage = a.told(), a.Steps.usage()
 	done.Provenance, done.Warnings = a.provenance(), a.warnings()
+	for _, step := range a.Steps { // not in the file of warnings, for which the disk may have had no room either
+		if step.Unsaved != "" {
+			done.Warnings = append(done.Warnings, step.Unsaved)
+		}
+	}
 	if a.preemption != nil {
 		done.CheckpointError, done.CheckpointChanged = a.preemption.Error, a.preemption.Changed
 	}

@@ -23,6 +23,8 @@ type Step struct {
 	MaxRSS     int64    `json:"maxRSS,omitempty"`     // bytes; 0: not known
 	// Usage is nil if it wasn't measured.
 	Usage *despatch.Usage `json:"usage,omitempty"`
+	// Unsaved is that of Ended.
+	Unsaved string `json:"unsaved,omitempty"`
 	// QueuedSeconds is how long it waited for a machine.
 	QueuedSeconds float64 `json:"queuedSeconds,omitempty"`
 	// Image is the digest of its image; "" if that is unknown.
@@ -206,7 +208,7 @@ func (a *Attempt) ended(id string) Step {
 	step := Step{MaxRSS: a.Ended.MaxRSS, Usage: a.Ended.Usage, QueuedSeconds: a.Queued.Seconds(), Step: despatch.Step{
 		Action: id, Start: a.Ended.Start, End: a.Ended.End, ExitCode: a.Ended.ExitCode, Stdout: part(StdoutFile), Stderr: part(StderrFile),
 	}}
-	a.Queued = 0
+	a.Queued, step.Unsaved = 0, a.Ended.Unsaved
 	step.Image, step.RepoDigests = a.Dir.imageDigests()
 	if a.Ended.CPU != nil {
 		used := a.Ended.CPU.Seconds()

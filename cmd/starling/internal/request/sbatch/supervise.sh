@@ -41,7 +41,7 @@ if _pipe=$(mktemp -d 2>/dev/null) && mkfifo "$_pipe/pipe" 2>/dev/null; then
 	rm -r "$_pipe"
 fi
 
-# Container engines signal only this process, and other back ends every process. The witness's exit status tells
+# A container engine by itself signals only this process, and most back ends every process. The witness's exit status tells
 # which has happened, so that the script gets SIGTERM once in both cases.
 _witness=
 if $_contained; then
@@ -55,9 +55,11 @@ _only_we_were_signalled() {
 	wait $_witness
 	[ $? = 137 ]
 }
-_tree() {
+# _freeze stops a process and all below it, and lists them. So the script can't go on when its command ends first.
+_freeze() {
+	kill -STOP "$1"
 	echo "$1"
-	for _child in $(cat /proc/"$1"/task/*/children); do _tree "$_child"; done
+	for _child in $(cat /proc/"$1"/task/*/children); do _freeze "$_child"; done
 }
 _wants_requeue() { [ -n "$_bin" ] && [ -e "$_bin/requeue" ]; }
 [ -z "$_bin" ] || true >"$_bin/supervised"
@@ -93,7 +95,11 @@ while kill -0 $_job || { { $_signalled || $_stopping; } && kill -0 "$_all"; }; d
 		$_signalled || [ $((_rounds -= 1)) -gt 0 ] || { kill -KILL $_job; break; }
 	elif $_signalled || _wants_requeue; then
 		_stopping=true
-		if ! $_signalled || _only_we_were_signalled; then kill $_timer $(_tree $_job); fi
+		if ! $_signalled || _only_we_were_signalled; then
+			_frozen=$(_freeze $_job)
+			kill $_timer $_frozen
+			kill -CONT $_frozen
+		fi
 		[ -z "$_bin" ] || true >"$_bin/stopping"
 	fi
 	if $_stopping; then sleep 0.5; else _pause $_job; fi
