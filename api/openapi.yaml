@@ -3687,6 +3687,7 @@ components:
               existing: {type: boolean, description: "An earlier session has left it: it is mounted with what it holds."}
         walltimeSeconds: {type: number, description: "How long the run action may take; then comes the order to stop."}
         graceSeconds: {type: number, description: "How long the site lets a program go on after SIGTERM."}
+        serial: {type: integer, description: "Counts the node's despatches, and one for several machines as so many. Derive from it what must differ between jobs that share a directory, such as process ids."}
         shared: {type: boolean, description: "The node reads the attempt's files where they lie, in the shared directory: send none, and report their locations."}
         sequence: {type: array, items: {$ref: "#/components/schemas/Action"}}
     Action:

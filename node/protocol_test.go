@@ -359,6 +359,17 @@ func TestPromise7AnExecutorThatDoesNotStopIsLost(t *testing.T) {
 	})
 }
 
+// Executors space the process ids of jobs by it.
+func TestDespatchesHaveConsecutiveSerials(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.accepted(alice, request(1))
+		w.accepted(alice, request(1))
+		first := w.takeWork().Serial
+		assert.Equal(t, first+1, w.takeWork().Serial)
+	})
+}
+
 func TestManyFilesComeInOneArchive(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w, s, d := remote(t, time.Hour)

@@ -28,6 +28,9 @@ type Despatch struct {
 	WalltimeSeconds float64 `json:"walltimeSeconds"`
 	// GraceSeconds is how long the site lets a program go on after SIGTERM; 0: the node doesn't say.
 	GraceSeconds float64 `json:"graceSeconds,omitzero"`
+	// Serial counts the node's despatches, and one for several machines as so many. Executors derive from it what must
+	// differ between jobs that share a directory, such as process ids. 0: the node doesn't say.
+	Serial uint32 `json:"serial,omitzero"`
 	// Storage are the session's storage resources; their sizes are part of
 	// Resources.Storage.
 	Storage  []Storage `json:"storage,omitempty"`

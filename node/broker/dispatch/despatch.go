@@ -277,6 +277,8 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 		Checkpoint:      svc.checkpointOf(s),
 		Gang:            request.GangOf(asked),
 	}
+	machines := uint32(d.Machines())
+	d.Serial = svc.serial.Add(machines) - machines
 	if d.Gang != nil {
 		svc.address(d, s, h.Rank)
 	}

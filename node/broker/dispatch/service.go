@@ -5,6 +5,7 @@ package dispatch
 
 import (
 	"fmt"
+	"sync/atomic"
 
 	"starling/federation/identity"
 	"starling/federation/outbound"
@@ -37,6 +38,8 @@ type Service struct {
 	OnEnding func(identity.UUID)
 	claims   site.Claims        // sessions for which tokens are being fetched
 	began    scheduling.Instant // the service
+	// serial is the next despatch.Despatch.Serial. It begins at the clock, so that a restart repeats none.
+	serial atomic.Uint32
 	// estimators say when their batch systems would start jobs.
 	estimators estimators
 }
@@ -60,6 +63,7 @@ func New(node *site.Node, audit *audit.Service, billing *billing.Service, record
 		networks: networks, began: node.Now(),
 		estimators: estimators{all: map[identity.UUID]*estimator{}},
 	}
+	svc.serial.Store(uint32(svc.began.Time().UnixMilli()))
 	booking.OnDue(svc.serve)
 	booking.OnPreempt(svc.preempt)
 	booking.OnDrain(svc.drain)

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -90,6 +91,7 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 		env := m.environment(a, e, home, "/tmp")
 		order.Argv, order.Env = m.sandbox.wrap(a, order.Memory, devices, made, cwd, env, argv)
 		order.Shell.Env = append(loaderVariables(env), "PWD="+cwd) // bubblewrap sets it
+		order.Serial = serialOf(a)
 		order.Depth, order.InitWaits, order.Tmpfs = 2, true, []string{"/"}
 		if !a.InVolume(sharedMemory) {
 			order.Tmpfs = append(order.Tmpfs, sharedMemory)
@@ -115,6 +117,22 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 		order.Env = append(order.Env, gpu.VisibleVariable+"="+gpu.Visible(gpus))
 	}
 	return order, err
+}
+
+// serialOf is shim.Job.Serial: 0 unless the program writes into a directory that other jobs or machines have, too.
+func serialOf(a *work.Attempt) uint32 {
+	d := a.Despatch
+	if len(a.Mounts.Live()) == 0 && d.Gang == nil {
+		return 0
+	}
+	serial := d.Serial
+	if serial == 0 { // the node is of an earlier release
+		serial = crc32.ChecksumIEEE([]byte(d.HistoryRef))
+	}
+	if d.Gang != nil {
+		serial += uint32(d.Gang.Rank)
+	}
+	return serial
 }
 
 // limits are a job's, without its program. There is no RLIMIT_FSIZE: it kills the process that

@@ -208,6 +208,9 @@ func visible(path string) bool {
 // that isn't "" is made, where there is none.
 func (s *sandbox) wrap(a *work.Attempt, memory uint64, devices []string, made, cwd string, env, argv []string) (command, outer []string) {
 	args := s.with(memory, roomFor(a.Mounts))
+	if serialOf(a) != 0 {
+		args = append(args, "--block-fd", strconv.Itoa(shim.GateFD))
+	}
 	for _, device := range devices {
 		args = append(args, "--dev-bind-try", device, device)
 	}

@@ -79,6 +79,14 @@ func (s *server) forkOne(j *job) error {
 	if j.UnrootAt > 0 {
 		defer c.unroot(j)()
 	}
+	var gate *os.File
+	if j.Serial != 0 {
+		var theirs *os.File
+		if theirs, gate, err = c.addGate(); err != nil {
+			return err
+		}
+		defer theirs.Close()
+	}
 	attributes := &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 	if j.View {
 		attributes = Namespaces(attributes)
@@ -90,12 +98,13 @@ func (s *server) forkOne(j *job) error {
 		Sys:   attributes,
 	})
 	if err != nil {
+		_ = gate.Close() // it may be nil
 		return &fs.PathError{Op: "run", Path: j.Argv[0], Err: err}
 	}
 	if j.Processes > 0 {
 		limitProcesses(pid, j.Processes)
 	}
-	j.pid = pid
+	j.pid, j.gate = pid, gate
 	j.beNice()
 	s.mains[pid] = j
 	return nil

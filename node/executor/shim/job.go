@@ -26,6 +26,7 @@ type job struct {
 	ended chan struct{}
 	// firstEnded is closed when the first process has ended.
 	firstEnded chan struct{}
+	gate       *os.File  // on which its sandbox waits; nil without a Serial
 	streams    []*Stream // its standard output and error
 	cores      coreLimit
 	tmpfs      tmpfsUsage
@@ -114,6 +115,7 @@ func (s *server) perform(j *job, exit *Exit) error {
 // grace first.
 func (s *server) watch(j *job, exit *Exit) {
 	defer s.limit(j).Stop()
+	j.movePIDs()
 	done := make(chan struct{})
 	var enforcing sync.WaitGroup
 	enforcing.Go(func() { s.enforce(j, done) })

@@ -32,6 +32,8 @@ type Job struct {
 	// InitWaits says that the sandbox's init waits for all processes, as bubblewrap's does. It is then the init's
 	// parent that ends the sandbox with the first program.
 	InitWaits bool `json:"initWaits,omitempty"`
+	// Serial chooses the process ids in the sandbox, which must then wait on GateFD. 0: they count from 1.
+	Serial uint32 `json:"serial,omitempty"`
 	// Forwards says that the first process below them passes SIGTERM on, so that only it is asked to terminate.
 	Forwards bool `json:"forwards,omitempty"`
 	// View says that Argv is the command of a view.View.

@@ -72,8 +72,8 @@ func (p *script) resetSignals() {
 	p.must("unblock signals", unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, zeros, 0, setBytes)
 }
 
-// run runs a script that clones once and ends with an exec. It returns the pid of the clone when that
-// has succeeded.
+// run runs a script that clones once. It returns the pid of the clone when that has come to an exec, or to the
+// script's end.
 func (p *script) run() (pid int, err error) {
 	defer p.pinner.Unpin()
 	reports, childEnd, err := os.Pipe()
