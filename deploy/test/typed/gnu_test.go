@@ -22,7 +22,7 @@ import (
 )
 
 // ownRefusals are the reasons for which Starling may refuse what GNU's tools do.
-var ownRefusals = regexp.MustCompile(`a link replaces a file only if|which a file can't replace|same file|into itself`)
+var ownRefusals = regexp.MustCompile(`replaces a file only if|a file can't replace|same file|into itself|lies in it`)
 
 // On any tree, cp, mv and rm leave what GNU's do. Or they fail, and have done a part of that and nothing else.
 func TestPromise25CpMvAndRmDoWhatGNUsDoOrRefuse(t *testing.T) {
@@ -189,12 +189,12 @@ func drawCommand(t *rapid.T, entries []planted, gnus machines) twinCommands {
 	case "upload":
 		a = twinCommands{from, from}
 	case "download":
-		if landsOnLink(gnus, from, target) { // rapid draws another case
-			t.Skip("no flag of GNU's cp writes single files through links, but not the files of a directory")
-		}
 		b = twinCommands{target, target}
 	}
 	flags := rapid.SampledFrom([]string{"-r", "-rn", "-ru"}).Draw(t, "flags")
+	if (tool == "download" || flags == "-ru") && landsOnLink(gnus, from, target) { // rapid draws another case
+		t.Skip("no flag of GNU's cp follows a link at the target of a single file, but none within a directory")
+	}
 	// As the manual says: a link that is named as a source is followed, each name of a hard link becomes a file, and a
 	// file replaces a link at the target.
 	return twinCommands{

@@ -2,6 +2,7 @@ package tree
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -17,6 +18,8 @@ var (
 		"and this link doesn't; remove the file first if you don't need it")
 	// ErrSameFile refuses to move a file onto itself, or onto another hard link to it.
 	ErrSameFile = errors.New("the source and the target are the same file")
+
+	errOverDirectory = fmt.Errorf("the target %w, which a file can't replace", unix.EISDIR)
 )
 
 // CheckReplace says why a copy may not put an entry in the place of what the root has at its path.
@@ -25,10 +28,12 @@ func (r *Root) CheckReplace(e Entry) error {
 		return nil
 	}
 	switch there := r.EntryAt(e.Path); {
+	case there.Kind == Directory:
+		return errOverDirectory
 	case e.Kind == Link:
 		return checkLink(e, there, r.EntryAt)
 	case there.Kind == Link && follow(there.Path, r.EntryAt).Kind == Directory:
-		return unix.EISDIR
+		return errOverDirectory
 	}
 	return nil
 }
