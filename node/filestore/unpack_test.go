@@ -178,7 +178,7 @@ func TestADeepHomeIsCountedRemovedAndSwept(t *testing.T) {
 	assert.Equal(t, problem.CodeTooLarge, codeOf(t, err))
 	require.NoError(t, s.Remove(ctx, "deep/"))
 	dig(t, s.Dir, 3000)
-	newCalendar(t, svc).expire()
+	assert.Empty(t, sweepOut(t, svc.homes, sweeping{Home: nameOf("alice"), Now: time.Now().Add(day)}))
 	assert.NoDirExists(t, filepath.Join(s.Dir, "deep"))
 }
 
