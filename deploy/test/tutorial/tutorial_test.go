@@ -24,6 +24,7 @@ const (
 var example = regexp.MustCompile(`(?m)^    \$ ((?:.*\\\n)*.*)\n((?:    [^$\n].*\n)*)`)
 
 func TestTheTutorialLeadsFromImagesToACatalogue(t *testing.T) {
+	t.Parallel()
 	if _, err := exec.LookPath("source-extractor"); err != nil {
 		t.Skip("source-extractor is not installed; .ci/run installs it")
 	}
