@@ -49,7 +49,7 @@ type SessionControl interface {
 	Session(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error)
 	Update(ctx context.Context, caller identity.Caller, id identity.UUID, update ivoa.Update, key string) (*ivoa.Session, error)
 	SendResults(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error)
-	DeleteResults(ctx context.Context, caller identity.Caller, id identity.UUID, siblings bool) (wire.DeletedResults, error)
+	DeleteResults(context.Context, identity.Caller, identity.UUID, wire.DeleteResults) (wire.DeletedResults, error)
 	Sessions(ctx context.Context, caller identity.Caller, filter sessions.SessionFilter, cursor string, limit int) (sessions.SessionPage, error)
 	Queue(ctx context.Context, caller identity.Caller, filter sessions.QueueFilter) (*ivoa.SiteList[ivoa.SiteQueue], error)
 	Shares(ctx context.Context, caller identity.Caller, filter sessions.QueueFilter) (*ivoa.SiteList[ivoa.SiteShares], error)

@@ -349,7 +349,9 @@ func (f *fake) Update(_ context.Context, caller identity.Caller, id identity.UUI
 	return nil, &problem.Problem{Code: problem.CodeConflict, Detail: "a job that is RUNNING can't be REJECTED", Session: sampleSession(f.phaseNow())}
 }
 
-func (f *fake) DeleteResults(_ context.Context, caller identity.Caller, id identity.UUID, _ bool) (wire.DeletedResults, error) {
+func (f *fake) DeleteResults(
+	_ context.Context, caller identity.Caller, id identity.UUID, _ wire.DeleteResults,
+) (wire.DeletedResults, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return wire.DeletedResults{Jobs: 1, Bytes: 5}, f.mine(caller, id)

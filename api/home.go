@@ -11,6 +11,7 @@ import (
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/broker/sessions"
 	"starling/node/filestore"
@@ -179,8 +180,11 @@ func (s *Server) writeHome(v *web.Context) error {
 
 // removeFromHome answers DELETE /home/{path}.
 func (s *Server) removeFromHome(v *web.Context) error {
-	at, home, err := s.openHomeToChange(v, filestore.ToRemove)
+	at, home, err := s.openHomeToChange(v, filestore.ToRemove, wire.EvenIfNeeded)
 	if err != nil {
+		return err
+	}
+	if err := s.checkUnneeded(v, at); err != nil {
 		return err
 	}
 	if err := home.Remove(v.Request().Context(), at.Path); err != nil {
@@ -189,12 +193,23 @@ func (s *Server) removeFromHome(v *web.Context) error {
 	return v.NoContent(http.StatusNoContent)
 }
 
+// checkUnneeded refuses to remove or rename what a job needs, unless the request insists.
+func (s *Server) checkUnneeded(v *web.Context, at ivoa.Stored) error {
+	q := v.Query(proxy.NodeParameter, "from", "to", wire.EvenIfNeeded)
+	if forced := q.Flag(wire.EvenIfNeeded); forced || q.Err != nil {
+		return q.Err
+	}
+	return s.Stores.CheckUnneeded(v.Request().Context(), v.Caller, at)
+}
+
 // unsupportedByHomes are headers that would have a change mean something else.
 var unsupportedByHomes = []string{"Content-Range", "Content-Encoding", "If-Match", "If-None-Match", "If-Unmodified-Since"}
 
 // openHomeToChange is openHome for a request that changes something.
-func (s *Server) openHomeToChange(v *web.Context, want filestore.Access) (at ivoa.Stored, home filestore.Store, err error) {
-	if err := v.Query(proxy.NodeParameter).Err; err != nil {
+func (s *Server) openHomeToChange(
+	v *web.Context, want filestore.Access, parameters ...string,
+) (at ivoa.Stored, home filestore.Store, err error) {
+	if err := v.Query(append(parameters, proxy.NodeParameter)...).Err; err != nil {
 		return at, nil, err
 	}
 	for _, name := range unsupportedByHomes {

@@ -262,6 +262,7 @@ paths:
       tags: [sessions]
       operationId: deleteStored
       summary: Remove a file, or a directory with all that is in it
+      parameters: [{$ref: "#/components/parameters/EvenIfNeeded"}]
       responses:
         "204": {description: It is gone.}
         default: {$ref: "#/components/responses/ProblemAnswer"}
@@ -338,6 +339,7 @@ paths:
         - {name: to, in: query, required: true, description: "The name that it gets, at the same node. Missing directories are made.", schema: {type: string}}
         - {name: node, in: query, description: "The node that has both; the one that is asked, unless it is said.", schema: {type: string}}
         - {$ref: "#/components/parameters/Proposal"}
+        - {$ref: "#/components/parameters/EvenIfNeeded"}
       responses:
         "204": {description: It has the new name.}
         default: {$ref: "#/components/responses/ProblemAnswer"}
@@ -385,7 +387,7 @@ paths:
                     type: array
                     items:
                       type: object
-                      properties: {refused: {type: boolean}, absent: {type: boolean}, reason: {type: string}, bytes: {type: integer, format: int64}}
+                      properties: {refused: {type: boolean}, absent: {type: boolean}, exists: {type: boolean}, reason: {type: string}, bytes: {type: integer, format: int64}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /stores/{store}/size:
     parameters: [{name: store, in: path, required: true, schema: {type: string}}]
@@ -615,9 +617,11 @@ paths:
       description: >-
         Deletes the files of all its attempts. Its output, history and provenance stay, and requests for its files are
         answered with 410. The answer is 409 while a job at any site needs them, while they are being sent, and for an
-        array: name one of its runs at each site, with `siblings`.
+        array: name one of its runs at each site, with `siblings`. A rerun needs the runs that it kept until the results
+        of its own completed runs are deleted.
       parameters:
         - {name: siblings, in: query, description: "Also those that its site has of the other ended runs or steps of its array or workflow.", schema: {type: boolean}}
+        - {$ref: "#/components/parameters/EvenIfNeeded"}
       responses:
         "200":
           description: What was deleted.
@@ -1027,6 +1031,7 @@ paths:
       tags: [sessions]
       operationId: deleteHome
       summary: Remove a file, or a directory with all that is in it
+      parameters: [{$ref: "#/components/parameters/EvenIfNeeded"}]
       responses:
         "204": {description: It is gone.}
         default: {$ref: "#/components/responses/ProblemAnswer"}
@@ -2217,6 +2222,11 @@ components:
         development node takes a request without a token for its user dev.
 
   parameters:
+    EvenIfNeeded:
+      name: evenIfNeeded
+      in: query
+      description: Without it, the answer is 409 if a waiting or running job needs what would be deleted or moved.
+      schema: {type: boolean}
     PathUUID: {name: uuid, in: path, required: true, schema: {type: string, format: uuid}}
     PathJob: {name: uuid, in: path, required: true, schema: {$ref: "#/components/schemas/JobID"}}
     PathConnector: {name: connector, in: path, required: true, description: "The connector's name, as the end of its location has it.", schema: {type: string}}

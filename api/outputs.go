@@ -13,6 +13,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/internal/web"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/broker/sessions"
 	"starling/node/data/tree"
@@ -65,13 +66,13 @@ func (s *Server) deleteResults(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	q := v.Query("siblings")
-	siblings := q.Flag("siblings")
+	q := v.Query("siblings", wire.EvenIfNeeded)
+	how := wire.DeleteResults{Siblings: q.Flag("siblings"), EvenIfNeeded: q.Flag(wire.EvenIfNeeded)}
 	if q.Err != nil {
 		return q.Err
 	}
 	v.LiftWriteDeadline()
-	done, err := s.Broker.DeleteResults(v.Request().Context(), v.Caller, id, siblings)
+	done, err := s.Broker.DeleteResults(v.Request().Context(), v.Caller, id, how)
 	if err != nil {
 		return err
 	}

@@ -47,8 +47,12 @@ func (s *Server) openPlaces(v *web.Context, q *web.Query, source filestore.Acces
 
 // renameStored answers POST /store-renames.
 func (s *Server) renameStored(v *web.Context) error {
-	from, to, err := s.openPlaces(v, v.Query(proxy.NodeParameter, "from", "to"), filestore.ToRemove)
+	from, to, err := s.openPlaces(v, v.Query(proxy.NodeParameter, "from", "to", wire.EvenIfNeeded), filestore.ToRemove)
 	if err != nil {
+		return err
+	}
+	source, _, _ := ivoa.ParseStored(v.QueryParam("from")) // openPlaces has checked it
+	if err := s.checkUnneeded(v, source); err != nil {
 		return err
 	}
 	if err := filestore.Rename(v.Request().Context(), from, to); err != nil {

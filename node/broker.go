@@ -71,6 +71,8 @@ type Broker struct {
 	brokered     *brokered.Service
 	notify       *notify.Service
 
+	withoutNeeds []identity.UUID // the jobs that the last reload has found for recordNeeds
+
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 	aside  func(func(ctx context.Context)) // does something until Close; not once it is stopping
@@ -117,6 +119,9 @@ func New(ctx context.Context, options site.Options) (*Broker, error) {
 	if err := b.Names.Start(ctx, highWater == 0); err != nil {
 		return nil, fmt.Errorf("migrate the users of auth.ownKey: %w", err)
 	}
+	if err := b.recordNeeds(ctx, b.withoutNeeds); err != nil {
+		return nil, fmt.Errorf("record what the jobs of an earlier release need: %w", err)
+	}
 	b.booking.Space.Measure()
 	b.site.Engine.Decide(b.excuseSilence)
 	b.start(ctx, uncompared)
@@ -133,7 +138,7 @@ func assemble(node *site.Node) (*Broker, error) {
 		return nil, err
 	}
 	b.Names = localnames.New(node, b.Audit, b.Billing, b.booking, b.Stores)
-	b.Retention = retention.New(node, b.Audit, b.Billing, b.Stores)
+	b.Retention = retention.New(node, b.Audit, b.Billing, b.Stores, b.booking.Space)
 	if b.Dispatch, err = dispatch.New(node, b.Audit, b.Billing, b.Record, b.booking, b.Stores); err != nil {
 		return nil, err
 	}
@@ -144,6 +149,7 @@ func assemble(node *site.Node) (*Broker, error) {
 		return b.Sessions.FinalResults(reader, id)
 	}
 	b.Stores.Runs, b.Stores.ResultsOf = b.Sessions.CompletedRuns, b.booking.ResultsOf
+	b.Stores.UsersOfStore = b.booking.Space.UsersOfStore
 	b.admission = admission.New(node, b.Audit, b.Dispatch, b.Offers, b.Sessions)
 	ends, gate := outcomes.New(node, b.Sessions), new(site.Gate)
 	b.arrays = arrays.New(node, b.Sessions, b.admission, ends, gate)

@@ -93,8 +93,12 @@ func (b *Broker) restoreSessions(tx *engine.Tx) error {
 	sets := map[identity.UUID]*store.OfferSet{}
 	reported := map[identity.UUID]reported{}
 	b.site.Counts.Recount()
+	b.withoutNeeds = nil
 	if err := b.site.Store.View(func(disk *store.Tx) error {
 		return disk.LiveSessions(func(s *store.Session) (err error) {
+			if store.MayLackNeeds(s) {
+				b.withoutNeeds = append(b.withoutNeeds, s.ID)
+			}
 			pool := b.booking.Pools(tx)[s.Plan.Pool]
 			switch {
 			case pool == nil:

@@ -7,7 +7,6 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/engine"
-	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -153,15 +152,7 @@ func (b *Broker) sweepHomes(ctx context.Context, now time.Time) {
 		b.site.Engine.Decide(func(tx *engine.Tx) { found = tx.Session(run) != nil })
 		return found
 	}
-	var jobs []*store.Session
-	b.site.Engine.Decide(func(tx *engine.Tx) {
-		for _, s := range tx.Resident() {
-			if s.In(store.Active) && s.StoreAccess.For != nil && site.HasRequest(s) {
-				jobs = append(jobs, s)
-			}
-		}
-	})
-	if err := b.Stores.Sweep(ctx, now, live, jobs...); err != nil && ctx.Err() == nil {
+	if err := b.Stores.Sweep(ctx, now, live); err != nil && ctx.Err() == nil {
 		b.site.Log.Error("old files in users' homes can't be removed", "error", err)
 	}
 }

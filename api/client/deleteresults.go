@@ -11,13 +11,13 @@ import (
 	"starling/api/wire"
 )
 
-// DeleteResults deletes the results of a session. With siblings, it also deletes those that its site has of the other
-// ended runs or steps of its array or workflow.
-func (c *Client) DeleteResults(ctx context.Context, id string, siblings bool) (done wire.DeletedResults, err error) {
-	what := call{method: http.MethodDelete, path: sessionPath(id) + "/results"}
-	if siblings {
-		what.query = url.Values{"siblings": {"true"}}
-	}
+// DeleteResults deletes the results of a session.
+func (c *Client) DeleteResults(
+	ctx context.Context, id string, how wire.DeleteResults,
+) (done wire.DeletedResults, err error) {
+	what := call{method: http.MethodDelete, path: sessionPath(id) + "/results", query: url.Values{}}
+	setFlag(what.query, "siblings", how.Siblings)
+	setFlag(what.query, wire.EvenIfNeeded, how.EvenIfNeeded)
 	resp, err := c.open(ctx, what) // without a timeout: there may be many files
 	if p, is := errors.AsType[*Problem](err); is && (p.Status == http.StatusMethodNotAllowed || wire.LacksRoute(p.Status, p.Detail)) {
 		return done, errors.New("this node or the job's site runs a release that can't delete results")
@@ -27,4 +27,11 @@ func (c *Client) DeleteResults(ctx context.Context, id string, siblings bool) (d
 	}
 	defer resp.Body.Close()
 	return done, json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&done)
+}
+
+// setFlag leaves out a parameter that is false, since older nodes refuse those that they don't know.
+func setFlag(query url.Values, name string, value bool) {
+	if value {
+		query.Set(name, "true")
+	}
 }

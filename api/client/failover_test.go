@@ -67,12 +67,13 @@ func TestWhatMeansThisNodeGoesNowhereElse(t *testing.T) {
 	for _, err := range []error{
 		p.Leave(ctx, true), p.Resume(ctx, ""), only(p.Drain(ctx, wire.Closure{})), only(p.Resize(ctx, wire.Resize{})),
 		only(p.Executors(ctx)), only(p.Expel(ctx, "b")), only(p.Pledge(ctx, "2026", nil)),
-		p.Remove(ctx, ivoa.Stored{Store: "home", Path: "x"}), only(p.Sessions(ctx, SessionFilter{Here: true}, false)),
+		p.Remove(ctx, ivoa.Stored{Store: "home", Path: "x"}, false),
+		only(p.Sessions(ctx, SessionFilter{Here: true}, false)),
 	} {
 		assert.ErrorContains(t, err, p.own.URL)
 	}
 	assert.Empty(t, p.elsewhere)
-	assert.NoError(t, p.Remove(ctx, ivoa.Stored{Node: "b", Store: "home", Path: "x"}))
+	assert.NoError(t, p.Remove(ctx, ivoa.Stored{Node: "b", Store: "home", Path: "x"}, false))
 }
 
 // The transport repeats the request by itself, and reports only that the second connection was refused.

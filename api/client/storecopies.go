@@ -45,9 +45,7 @@ func (c *Client) openBetween(ctx context.Context, path string, from, to ivoa.Sto
 // CopyAtSite has a node copy between two of its places. With contents, the target directory keeps its mode and time.
 func (c *Client) CopyAtSite(ctx context.Context, from, to ivoa.Stored, contents bool, o tree.Overwrite) (done wire.Copied, err error) {
 	more := url.Values{}
-	if contents {
-		more.Set("contents", "true")
-	}
+	setFlag(more, "contents", contents)
 	setUnlessEmpty(more, "overwrite", string(o))
 	resp, err := c.openBetween(ctx, "/store-copies", from, to, more)
 	if err != nil {
@@ -72,8 +70,10 @@ func (c *Client) readCopied(resp *http.Response) (done wire.Copied, err error) {
 }
 
 // Rename has a node give what is at one of its places another name.
-func (c *Client) Rename(ctx context.Context, from, to ivoa.Stored) error {
-	resp, err := c.openBetween(ctx, "/store-renames", from, to, nil)
+func (c *Client) Rename(ctx context.Context, from, to ivoa.Stored, evenIfNeeded bool) error {
+	more := url.Values{}
+	setFlag(more, wire.EvenIfNeeded, evenIfNeeded)
+	resp, err := c.openBetween(ctx, "/store-renames", from, to, more)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"starling/api/ivoa"
+	"starling/api/wire"
 )
 
 // StoreList is the homes and stores that a user has at a node.
@@ -142,8 +143,10 @@ func (c *Client) List(ctx context.Context, dir ivoa.Stored) ([]StoredFile, error
 }
 
 // Remove removes a file or a link; with a slash at the end of its path, a directory with all that is in it.
-func (c *Client) Remove(ctx context.Context, at ivoa.Stored) error {
-	resp, err := c.open(ctx, storeCall(http.MethodDelete, at)) // without a timeout: a directory may be large
+func (c *Client) Remove(ctx context.Context, at ivoa.Stored, evenIfNeeded bool) error {
+	what := storeCall(http.MethodDelete, at)
+	setFlag(what.query, wire.EvenIfNeeded, evenIfNeeded)
+	resp, err := c.open(ctx, what) // without a timeout: a directory may be large
 	if err != nil {
 		return err
 	}

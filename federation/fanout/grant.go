@@ -68,6 +68,8 @@ type Finding struct {
 	Absent  bool   `json:"absent,omitzero"`
 	Reason  string `json:"reason,omitzero"`
 	Bytes   int64  `json:"bytes,omitzero"`
+	// Exists says that a directory which is to be mounted is there. Older nodes never say so.
+	Exists bool `json:"exists,omitzero"`
 	// Mounts is how many it takes to read it in place, at its own node; 0: it is copied.
 	Mounts int `json:"-"`
 }

@@ -12,10 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/data/tree"
-	"starling/node/store"
 )
 
 // runsDirectory is where the runs of workflows have directories in a home, each called as its
@@ -27,11 +25,9 @@ const runsDirectory = ".runs"
 const maxElapsed = 12 * time.Hour
 
 // Sweep announces the entries of homes that nobody has used for long enough, moves them to the trash when their notice
-// is over, and deletes old trash. It spares the paths that some jobs name, and the directories of workflows that are
+// is over, and deletes old trash. It spares the paths that jobs need, and the directories of workflows that are
 // live. It also removes what broken writes have left in any store. Calls must not overlap.
-func (svc *Service) Sweep(
-	ctx context.Context, now time.Time, live func(run identity.UUID) bool, jobs ...*store.Session,
-) error {
+func (svc *Service) Sweep(ctx context.Context, now time.Time, live func(run identity.UUID) bool) error {
 	var errs []error
 	for _, n := range svc.named {
 		if t, ok := n.Place.(*Tree); ok && !t.ReadOnly {
@@ -39,21 +35,19 @@ func (svc *Service) Sweep(
 		}
 	}
 	if svc.homes != nil {
-		errs = append(errs, svc.sweepHomes(ctx, now, live, jobs))
+		errs = append(errs, svc.sweepHomes(ctx, now, live))
 	}
 	return errors.Join(errs...)
 }
 
-func (svc *Service) sweepHomes(
-	ctx context.Context, now time.Time, live func(identity.UUID) bool, jobs []*store.Session,
-) error {
+func (svc *Service) sweepHomes(ctx context.Context, now time.Time, live func(identity.UUID) bool) error {
 	h, began := svc.homes, time.Now()
 	var elapsed time.Duration
 	if !h.swept.IsZero() {
 		elapsed = min(max(now.Sub(h.swept), 0), maxElapsed)
 	}
 	defer func() { h.swept = now.Add(time.Since(began)) }() // a notice may have begun at the very end
-	inUse, err := svc.pathsInUse(jobs)
+	inUse, err := svc.pathsInUse(ctx)
 	if err != nil {
 		return err
 	}
@@ -77,29 +71,6 @@ func (svc *Service) sweepHomes(
 		}
 	}
 	return errors.Join(errs...)
-}
-
-// pathsInUse returns the paths that jobs name, by home.
-func (svc *Service) pathsInUse(jobs []*store.Session) (map[string][]string, error) {
-	inUse := map[string][]string{}
-	for _, job := range jobs {
-		asked, err := svc.node.RequestOf(job)
-		if err != nil {
-			return nil, err
-		}
-		homes := map[string]string{
-			ivoa.StoreHome:     nameOf(string(job.Owners.User.ID)),
-			ivoa.StoreProposal: svc.homes.ofProposal(string(job.Owners.Proposal.ID)).Name,
-		}
-		for _, p := range InputsOf(asked) {
-			at := p.At()
-			home := homes[at.Store]
-			if identity.NodeName(at.Node) == svc.node.Name && home != "" && !slices.Contains(inUse[home], at.Path) {
-				inUse[home] = append(inUse[home], at.Path)
-			}
-		}
-	}
-	return inUse, nil
 }
 
 // ruleOf returns how long the entries of a home are kept.

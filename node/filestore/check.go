@@ -85,7 +85,11 @@ func (svc *Service) Check(ctx context.Context, caller identity.Caller, r fanout.
 			a.Findings[i] = fanout.Finding{Refused: isPermanent(err), Reason: reasonOf(err)}
 			continue
 		}
-		if g.add(p); r.Measure && p.Use == fanout.Read {
+		g.add(p)
+		if p.Use == fanout.Mount {
+			a.Findings[i] = findDirectory(ctx, s, p)
+		}
+		if r.Measure && p.Use == fanout.Read {
 			measuring.Go(func() error {
 				a.Findings[i] = svc.measure(ctx, s, p.At())
 				return nil

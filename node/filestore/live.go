@@ -2,18 +2,21 @@ package filestore
 
 import (
 	"context"
+	"fmt"
 	"os"
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/node/broker/request"
+	"starling/node/data/tree"
 	"starling/node/problem"
 	"starling/node/store"
 )
 
 // Mount says where a directory lies that is to be mounted live, for a session on behalf of its
-// owners. One of a home is made, if need be.
+// owners. It is made if it is missing, unless it was there when the session was submitted.
 func (svc *Service) Mount(ctx context.Context, session *store.Session, at ivoa.Stored) (despatch.Live, error) {
 	s, err := svc.OpenFor(session, at, ToMount)
 	if err != nil {
@@ -23,9 +26,30 @@ func (svc *Service) Mount(ctx context.Context, session *store.Session, at ivoa.S
 	if !ok {
 		return despatch.Live{}, problem.New(problem.CodeForbidden, "store %s of node %s is no directory, and can't be mounted", at.Store, at.Node)
 	}
+	if store.Existed(session.Places, at) {
+		if _, err := d.Stat(ctx, at.Path); problem.Is(err, problem.CodeNotFound) {
+			return despatch.Live{}, problem.New(problem.CodeNotFound, "%s", vanished(at))
+		} else if err != nil {
+			return despatch.Live{}, err
+		}
+	}
 	live, err := d.mount(ctx, at.Path, session.Kind == ivoa.KindProcess)
 	live.Location = at.Location()
 	return live, err
+}
+
+// findDirectory looks for a directory that a request mounts. Mount reports any other error.
+func findDirectory(ctx context.Context, s Store, p fanout.Place) fanout.Finding {
+	_, err := s.Stat(ctx, p.At().Path)
+	if problem.Is(err, problem.CodeNotFound) && request.Existed(p.Location) {
+		return fanout.Finding{Absent: true, Reason: vanished(p.At())}
+	}
+	return fanout.Finding{Exists: err == nil}
+}
+
+func vanished(at ivoa.Stored) string {
+	return fmt.Sprintf("the directory %s@%s:%s was moved or removed after the job was submitted: "+
+		"put it back, or submit a new job", at.Store, at.Node, tree.Printable(at.Path))
 }
 
 func (t *Tree) mount(ctx context.Context, at string, forProcess bool) (despatch.Live, error) {

@@ -29,6 +29,8 @@ type Service struct {
 	ResultsOf func(user string) (kept, share int64)
 	// Notify sends a notification with a transaction.
 	Notify func(*engine.Tx, *store.Notification)
+	// UsersOfStore returns those active jobs at all sites that need something in a store of this node, and are wanted.
+	UsersOfStore func(ctx context.Context, name string, wanted func(store.Dependent) bool) ([]store.Dependent, error)
 
 	node  *site.Node
 	audit *audit.Service
@@ -47,6 +49,9 @@ type named struct {
 // New opens the stores of a node. The error is for its operator.
 func New(node *site.Node, trail *audit.Service) (*Service, error) {
 	svc := &Service{node: node, audit: trail}
+	svc.UsersOfStore = func(context.Context, string, func(store.Dependent) bool) ([]store.Dependent, error) {
+		return nil, nil // without a broker there are no jobs
+	}
 	if node.Home != "" {
 		svc.homes = newHomes(node.Home, node.Shared.Directory != "")
 		svc.homes.limits, svc.homes.quotas, svc.homes.owner = node.UserFileLimits, node.HomeQuotas, node.Owner

@@ -50,6 +50,10 @@ func encodeState(described *store.Session) []byte {
 	if state := encode(described); len(state) <= accounting.MaxStateBytes {
 		return state
 	}
+	described.Places = nil // only its own site then protects them
+	if state := encode(described); len(state) <= accounting.MaxStateBytes {
+		return state
+	}
 	described.Labels, described.Staging, described.Custody.Fixed = nil, nil, "it has too many labels or files"
 	if a := described.Array; a != nil && len(encode(described)) > accounting.MaxStateBytes {
 		a.Indices, a.Unlisted, described.Custody.Fixed = "", true, "it repeats too many scattered runs"

@@ -82,7 +82,7 @@ func Portable(s *Session) *Session {
 			p.Staging = append(p.Staging, Staging{Location: staging.Location})
 		}
 	}
-	p.Reads = ReadsOf(s)
+	p.Reads, p.Places = ReadsOf(s), s.Places
 	p.Reads = p.Reads[:min(len(p.Reads), maxPortableReads)]
 	if p.Predecessors = s.Predecessors; s.Deferred != nil {
 		p.Deferred = new(*s.Deferred)
@@ -100,6 +100,7 @@ func Portable(s *Session) *Session {
 func PortableChanged(was, is *Session) bool {
 	return HoldsDiffer(was, is) || was.Checkpoint != is.Checkpoint || was.Plan.Duration != is.Plan.Duration || was.Times.Hold != is.Times.Hold ||
 		was.Shared != is.Shared || was.Requeued.Count != is.Requeued.Count || was.Revision.Number != is.Revision.Number || was.Failures != is.Failures ||
+		!was.Needs.Equal(is.Needs) ||
 		(was.Deferred == nil) != (is.Deferred == nil) || DeferredOf(is) != nil && len(DeferredOf(was).After) != len(DeferredOf(is).After)
 }
 

@@ -8,9 +8,11 @@ import (
 	"starling/scheduling"
 )
 
-// ExpireSessions deletes the sessions that ended before a time, with their offer sets. It looks at up to limit of
-// them from one on, and returns where to go on; zero at the end.
-func (tx *Tx) ExpireSessions(from identity.UUID, before scheduling.Instant, limit int) (next identity.UUID, err error) {
+// ExpireSessions deletes the sessions that ended before a time, with their offer sets, except those that are needed
+// and their parts. It looks at up to limit of them from one on, and returns where to go on; zero at the end.
+func (tx *Tx) ExpireSessions(
+	from identity.UUID, before scheduling.Instant, limit int, needed map[identity.UUID]bool,
+) (next identity.UUID, err error) {
 	ids, next := tx.madeBefore(bucketSessions, from, before, limit)
 	if len(ids) > 0 {
 		if err := tx.PutHighWater(tx.HighWater()); err != nil {
@@ -18,11 +20,11 @@ func (tx *Tx) ExpireSessions(from identity.UUID, before scheduling.Instant, limi
 		}
 	}
 	for _, id := range ids {
-		if tx.isLive(id) {
+		if tx.isLive(id) || needed[id] {
 			continue
 		}
 		s, _ := tx.Session(id) // a damaged one stays: an error here would fail everybody's writes
-		if s == nil || s.Modified >= before || !s.Part.Of.IsZero() && tx.isLive(s.Part.Of) {
+		if s == nil || s.Modified >= before || needed[s.Part.Of] || !s.Part.Of.IsZero() && tx.isLive(s.Part.Of) {
 			continue
 		}
 		if err := tx.deleteSession(s); err != nil {

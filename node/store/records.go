@@ -141,9 +141,8 @@ type Session struct {
 	Unsent      *Delivery `json:"unsent,omitempty"`   // what has become of it, where not all have arrived
 	// StoreAccess is set if its request names places in stores.
 	StoreAccess StoreAccess `json:"storeAccess,omitzero"`
-	// Reads are the jobs whose results it reads, where its Staging doesn't say so. See ReadsOf.
-	Reads []identity.UUID `json:"reads,omitempty"`
-	Room  Room            `json:"room,omitzero"`
+	Needs
+	Room Room `json:"room,omitzero"`
 	// TokensOf is the array whose tokens the session uses; zero: it has its own, or needs none.
 	TokensOf identity.UUID `json:"tokensOf,omitzero"`
 	// Bringing are the data that services of the site bring here; BringTokens is what package

@@ -160,13 +160,13 @@ class Client:
         """Copy files to, from and between homes and stores, as `starling cp` does."""
         self._files("cp", places.operands(source) + places.operands([target]), recursive=recursive)
 
-    def mv(self, source: str | Iterable[str], target: str) -> None:
+    def mv(self, source: str | Iterable[str], target: str, *, even_if_needed: bool = False) -> None:
         """Rename files in homes and stores, as `starling mv` does."""
-        self._files("mv", places.operands(source) + places.operands([target]))
+        self._files("mv", places.operands(source) + places.operands([target]), even_if_needed=even_if_needed)
 
-    def rm(self, place: str | Iterable[str], *, recursive: bool = False) -> None:
+    def rm(self, place: str | Iterable[str], *, recursive: bool = False, even_if_needed: bool = False) -> None:
         """Remove files from a home or a store, or with "session:JOB" a job's results, as `starling rm` does."""
-        self._files("rm", places.operands(place), recursive=recursive)
+        self._files("rm", places.operands(place), recursive=recursive, even_if_needed=even_if_needed)
 
     def _files(self, command: str, operands: list[str], **flags: bool) -> Document:
         return program.call(self._node, self._ca, [command, *operands], [], {"proposal": self.proposal, **flags})

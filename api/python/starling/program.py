@@ -84,6 +84,7 @@ def call(node: Node, ca: str | None, arguments: list[str], command: list[str], o
         line = [program, *arguments, "--format=json", *_flags(options, directory), *dashes, *command]
         done = subprocess.run(line, env=environment, stdin=stdin, capture_output=True, text=True, errors="replace")
     said = re.sub(rf"(the list |@)?{re.escape(directory)}/\.\d+", "the list", done.stderr).replace("; -r ", "; recursive=True ")
+    said = said.replace("--even-if-needed", "even_if_needed=True")
     document: Document = json.loads(done.stdout or "{}")
     if document.get("result") == "NO":
         raise Refused(problems(document))

@@ -19,13 +19,14 @@ import (
 const copyInstead = "copy it with `starling cp -r`, and then remove it with `starling rm -r`"
 
 func NewMv(a *cli.App) *cobra.Command {
-	return &cobra.Command{
+	var evenIfNeeded bool
+	cmd := &cobra.Command{
 		Use:   "mv SOURCE… TARGET",
 		Short: "Rename files in homes and stores",
 		Long: `Rename files and directories within a home or a store, or between two places of a
 site that are on one file system. Nothing is copied. If TARGET is a directory or
 ends with a slash, the sources go into it. Missing directories are made, and a
-file of the same name is replaced.` + placesHelp,
+file of the same name is replaced. What a waiting or running job needs is refused.` + placesHelp,
 		Example: `  starling mv home:obs1 home:calibrated
   starling mv 'home@uksrc:*.ms' proposal@uksrc:survey/`,
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -46,12 +47,16 @@ file of the same name is replaced.` + placesHelp,
 			if err != nil {
 				return err
 			}
-			return moveAll(cmd.Context(), a, c, places[:len(places)-1], places[len(places)-1])
+			return moveAll(cmd.Context(), a, c, places[:len(places)-1], places[len(places)-1], evenIfNeeded)
 		},
 	}
+	cmd.Flags().BoolVar(&evenIfNeeded, "even-if-needed", false, "also move what a job needs")
+	return cmd
 }
 
-func moveAll(ctx context.Context, a *cli.App, c *client.Client, places []place.Place, last place.Place) error {
+func moveAll(
+	ctx context.Context, a *cli.App, c *client.Client, places []place.Place, last place.Place, evenIfNeeded bool,
+) error {
 	to, err := (&copier{client: c}).findTarget(ctx, operand{remote: true, at: last})
 	if err != nil {
 		return err
@@ -86,7 +91,7 @@ func moveAll(ctx context.Context, a *cli.App, c *client.Client, places []place.P
 		if _, taken := moved.Load(at.Path); taken {
 			return fmt.Errorf("%s: it would overwrite the %s that was just moved", from.at, tree.Printable(from.name()))
 		}
-		if err := move(ctx, c, from, at); err != nil {
+		if err := move(ctx, c, from, at, evenIfNeeded); err != nil {
 			return failedAt(from.at, err)
 		}
 		moved.Store(at.Path, true)
@@ -94,11 +99,11 @@ func moveAll(ctx context.Context, a *cli.App, c *client.Client, places []place.P
 	})...)...)
 }
 
-func move(ctx context.Context, c *client.Client, from found, to place.Place) error {
+func move(ctx context.Context, c *client.Client, from found, to place.Place, evenIfNeeded bool) error {
 	if from.Place().Node != to.Node {
 		return fmt.Errorf("it is at %s, and the target at %s: %s", from.Place().Node, to.Node, copyInstead)
 	}
-	err := c.Rename(ctx, from.Place(), to.Stored)
+	err := c.Rename(ctx, from.Place(), to.Stored, evenIfNeeded)
 	if errors.Is(err, client.ErrOlderNode) {
 		return fmt.Errorf("%w: %s", err, copyInstead)
 	}

@@ -14,15 +14,18 @@ import (
 )
 
 func NewRm(a *cli.App) *cobra.Command {
-	var recursive, force bool
+	var recursive, force, evenIfNeeded bool
 	cmd := &cobra.Command{
 		Use:   "rm [-r] [-f] PLACE…",
 		Short: "Remove files from a home or a store, or a job's results",
 		Long: `Remove files from a home or a store. This can't be undone. A link is removed,
 and not what it leads to.
 
-With -r, session:JOB deletes all results of a job that has ended, unless another
-job needs them. Its logs, history and provenance stay.` + placesHelp,
+With -r, session:JOB deletes all results of a job that has ended. Its logs,
+history and provenance stay.
+
+What a waiting or running job needs is refused, also with -f, and so are the runs
+that a rerun has kept.` + placesHelp,
 		Example: `  starling rm home:table.csv
   starling rm -r proposal:old-results 'home:*.log'
   starling rm -r session:counts`,
@@ -37,11 +40,12 @@ job needs them. Its logs, history and provenance stay.` + placesHelp,
 			if err != nil {
 				return err
 			}
-			return removeAll(cmd.Context(), a, c, places, recursive, force)
+			return removeAll(cmd.Context(), a, c, places, recursive, force, evenIfNeeded)
 		},
 	}
 	recursiveFlag(cmd, &recursive, "remove directories with all that is in them")
 	cmd.Flags().BoolVarP(&force, "force", "f", false, "ignore files that don't exist")
+	cmd.Flags().BoolVar(&evenIfNeeded, "even-if-needed", false, "also remove what a job needs")
 	return cmd
 }
 
@@ -52,7 +56,9 @@ func recursiveFlag(cmd *cobra.Command, recursive *bool, usage string) {
 	_ = cmd.Flags().MarkHidden("recurse")
 }
 
-func removeAll(ctx context.Context, a *cli.App, c *client.Client, places []place.Place, recursive, force bool) error {
+func removeAll(
+	ctx context.Context, a *cli.App, c *client.Client, places []place.Place, recursive, force, evenIfNeeded bool,
+) error {
 	var failed []error
 	var files []place.Place
 	var touched []ivoa.Stored
@@ -60,7 +66,7 @@ func removeAll(ctx context.Context, a *cli.App, c *client.Client, places []place
 	for _, p := range places {
 		switch {
 		case isJob(p):
-			failed = append(failed, removeResults(ctx, a, c, p, recursive))
+			failed = append(failed, removeResults(ctx, a, c, p, recursive, evenIfNeeded))
 			continue
 		case p.Path == "" || p.Contents:
 			failed = append(failed, fmt.Errorf("%s: a home or a store itself, or ., can't be removed; '%s*' names the files in it", p, p))
@@ -86,7 +92,7 @@ func removeAll(ctx context.Context, a *cli.App, c *client.Client, places []place
 		}
 	}
 	return errors.Join(append(failed, callEach(ctx, files, touched, func(ctx context.Context, at place.Place) error {
-		if err := c.Remove(ctx, at.Stored); err != nil && !(force && client.NotFound(err)) {
+		if err := c.Remove(ctx, at.Stored, evenIfNeeded); err != nil && !(force && client.NotFound(err)) {
 			return failedAt(at, err)
 		}
 		return nil

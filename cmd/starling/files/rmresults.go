@@ -5,18 +5,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"starling/api/client"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/place"
 )
 
 // removeResults deletes all results of the job that session:JOB names, with those of its runs or steps.
-func removeResults(ctx context.Context, a *cli.App, c *client.Client, p place.Place, recursive bool) error {
+func removeResults(
+	ctx context.Context, a *cli.App, c *client.Client, p place.Place, recursive, evenIfNeeded bool,
+) error {
 	name := p.Bare()
 	switch {
 	case name == "":
@@ -36,7 +40,7 @@ func removeResults(ctx context.Context, a *cli.App, c *client.Client, p place.Pl
 	if err != nil {
 		return failedAt(p, err)
 	}
-	r := resultRemover{app: a, client: c, at: p}
+	r := resultRemover{app: a, client: c, at: p, evenIfNeeded: evenIfNeeded}
 	if session.Array == nil {
 		r.remove(ctx, session, false)
 	}
@@ -50,17 +54,19 @@ func removeResults(ctx context.Context, a *cli.App, c *client.Client, p place.Pl
 }
 
 type resultRemover struct {
-	app    *cli.App
-	client *client.Client
-	at     place.Place
-	freed  int64 // bytes
-	failed []error
+	app          *cli.App
+	client       *client.Client
+	at           place.Place
+	evenIfNeeded bool
+	freed        int64 // bytes
+	failed       []error
 }
 
 func (r *resultRemover) fail(err error) { r.failed = append(r.failed, failedAt(r.at, err)) }
 
 func (r *resultRemover) remove(ctx context.Context, s *ivoa.Session, siblings bool) {
-	done, err := r.client.DeleteResults(ctx, s.UUID(), siblings)
+	how := wire.DeleteResults{Siblings: siblings, EvenIfNeeded: r.evenIfNeeded}
+	done, err := r.client.DeleteResults(ctx, s.UUID(), how)
 	if err != nil {
 		r.fail(err)
 	}
@@ -70,13 +76,15 @@ func (r *resultRemover) remove(ctx context.Context, s *ivoa.Session, siblings bo
 	r.freed += done.Bytes
 }
 
-// removeParts makes one request for each site, and for each of the arrays whose runs a rerun has kept.
+// removeParts makes one request for each site, and for each of the arrays whose runs a rerun has kept. The newest
+// array comes first, since a rerun needs the runs that it kept until its own results are deleted.
 func (r *resultRemover) removeParts(ctx context.Context, whole *ivoa.Session) {
 	list, err := r.client.Parts(ctx, whole.UUID(), time.Time{})
 	if err != nil {
 		r.fail(err)
 		return
 	}
+	slices.SortStableFunc(list.Sessions, func(a, b *ivoa.Session) int { return cmp.Compare(b.PartOf, a.PartOf) })
 	asked := map[[2]string]bool{}
 	for _, part := range list.Sessions {
 		if group := [2]string{part.PartOf, part.Row().Site}; client.Terminal(part.Phase) && !asked[group] {

@@ -41,6 +41,12 @@ var rows = []row{
 		says '^new $' starling run --workdir home@$SITE:stale --after new -- cat x.txt
 		starling run --workdir home@$SITE:stale --script-only -- cp x.txt y.txt
 		says '^new $' starling cp home@$SITE:stale/y.txt -`},
+	{name: "a needed directory at the site", script: `
+		echo raw >vis; starling cp vis home@$SITE:needed/; starling run --workdir home@$SITE:needed --name first -- true
+		job=$(submit --start $LATER --workdir home@$SITE:needed -- true)
+		refused "$job needs" starling rm -rf home@$SITE:needed
+		starling mv --even-if-needed home@$SITE:needed home@$SITE:moved; starling cancel $job
+		refused 'moved or removed' starling rerun first`},
 	{name: "each file of a directory at the site", script: `
 		mkdir a.ms b.ms; echo raw | tee a.ms/vis >b.ms/vis; starling cp -r a.ms b.ms home@$SITE:sets/
 		starling run --workdir home@$SITE:sets --each "home@$SITE:sets/*.ms" -- sh -c 'echo flagged >>{file}/vis'

@@ -18,6 +18,9 @@ func (sc *scenario) check() {
 		history[a.HistoryRef] = a
 	}
 	for _, u := range sc.users {
+		for _, d := range u.deprived {
+			sc.checkDeprived(d)
+		}
 		for _, j := range u.accepted() {
 			sc.readEnd(j)
 		}

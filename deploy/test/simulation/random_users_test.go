@@ -17,6 +17,9 @@ type astronomer struct {
 	actions []userAction
 	pace    time.Duration // the longest time between two commands
 	jobs    []*job
+
+	deletions int // calls of deleteNeeded
+	deprived  []deprivation
 }
 
 type userAction func(*astronomer)
@@ -28,6 +31,7 @@ func userActions() []userAction {
 		onRun((*astronomer).cancelRun), onRun((*astronomer).holdOneRun), (*astronomer).extendWaiting, onRecent((*astronomer).resize),
 		(*astronomer).submitHeld, (*astronomer).sync, (*astronomer).sync, (*astronomer).rerunCrate,
 		(*astronomer).submitChain, (*astronomer).makeMistake, (*astronomer).meddle, (*astronomer).holdMany, (*astronomer).copyLarge,
+		(*astronomer).deleteNeeded,
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"starling/federation/identity"
 	"starling/node/broker/documents"
+	asked "starling/node/broker/request"
 	"starling/node/broker/sessions"
 	"starling/node/engine"
 	"starling/node/problem"
@@ -19,6 +20,9 @@ func (svc *Service) Adopt(ctx context.Context, described *store.Session, request
 	decoded, err := site.DecodeRequest(set)
 	if err != nil {
 		return err
+	}
+	if len(s.Places) == 0 { // an older release describes none
+		s.Needs = asked.NeedsOf(decoded).WithReads(s.Reads)
 	}
 	return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 		now := tx.Now()

@@ -150,6 +150,7 @@ func (svc *Service) dropUnwritten(ctx context.Context, caller identity.Caller, f
 	if len(unfinished) == 0 {
 		return
 	}
+	asked.UnmarkExisting(first) // they may make its directory again
 	for _, d := range layersIn(first) {
 		asked.DropData(first, d)
 	}

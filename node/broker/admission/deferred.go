@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -117,5 +118,15 @@ func (svc *Service) PlaceHere(ctx context.Context, s *store.Session) error {
 		return refusals.UnusableIfFinal(err)
 	}
 	request.Notify = nil // the job has its targets already
-	return svc.sessions.Place(ctx, owner, s, request, submitted)
+	return svc.WhyRefused(ctx, owner, request, svc.sessions.Place(ctx, owner, s, request, submitted))
+}
+
+// WhyRefused replaces a NO for a deferred job or a run by a final error, if its working directory has vanished.
+func (svc *Service) WhyRefused(
+	ctx context.Context, owner identity.Caller, request *ivoa.ExecutionRequest, err error,
+) error {
+	if len(refusals.Objections(err)) == 0 {
+		return err
+	}
+	return cmp.Or(refusals.UnusableIfFinal(svc.offers.Vanished(ctx, owner, request)), err)
 }

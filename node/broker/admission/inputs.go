@@ -287,8 +287,12 @@ func takeItem(request *ivoa.ExecutionRequest, d ivoa.DataResource, item string) 
 			return name
 		}
 		if at, stored, _ := ivoa.ParseStored(simple.Location); stored {
+			existed := asked.Existed(simple.Location)
 			at = below(at, item)
 			simple.Location = at.Location()
+			if existed && at.Directory() { // it was listed there
+				simple.Location = asked.MarkExisted(simple.Location)
+			}
 			return at.Name()
 		}
 	}

@@ -15,6 +15,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	asked "starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
@@ -394,12 +395,14 @@ func (svc *Service) ListFiles(ctx context.Context, s *store.Session, request *iv
 		return nil, err
 	}
 	l.warnOfEqualNames()
+	places := asked.NeedsOf(request).Places // the jobs that it reads stay the same
 	stored, err := svc.pack(caller.User, request, uploadsOfSources(timing))
 	return func(tx *engine.Tx, s *store.Session) {
 		stored.save(tx, s)
 		a := s.Array
 		a.Indices, a.Total, a.Unlisted, a.Refused = timing.Indices, indices.Count, false, 0
 		a.ItemList, s.Staging = stored.location, slices.Concat(s.Staging, stored.uploads)
+		s.Places = places
 		l.tell(s)
 		s.Costs = slices.Clone(s.Costs)
 		for i := range s.Costs {

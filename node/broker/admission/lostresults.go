@@ -7,6 +7,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/sessions"
 	"starling/node/problem"
 )
 
@@ -26,7 +27,8 @@ func (svc *Service) errResultsLost(s *ivoa.Session, node identity.NodeName) erro
 	if s.ResultsLost() != "" && svc.IsMember(node) && !svc.Peer(node).Alive {
 		code = problem.CodeUnreachable
 	}
-	return problem.New(code, "%s is %s, but %s; `starling rerun %s --failed` makes them again", called(s), s.Phase, s.ResultsGone(), cmp.Or(s.PartOf, s.UUID()))
+	return problem.New(code, "%s is %s, but %s; `starling rerun %s --failed` makes them again %s",
+		called(s), s.Phase, s.ResultsGone(), cmp.Or(s.PartOf, s.UUID()), sessions.AsNewJob)
 }
 
 // redirectUploads points the uploads of a request whose node has left the federation to a node that has a copy.

@@ -17,6 +17,7 @@ func (svc *Service) submitted(s *store.Session) (*ivoa.ExecutionRequest, error) 
 	}
 	if err == nil && s.Revision.Number > 0 && s.Array == nil {
 		asked.Unparse(request)
+		asked.MarkExisting(request, s.Places)
 	}
 	return request, err
 }

@@ -77,11 +77,8 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 		return nil, err
 	}
 	notices = append(notices, svc.offers.Install(ctx, caller, request)...) // the same for all runs
-	encoded, err := ivoa.Encode(ivoa.JSON, request)                        // with its items
-	if err != nil {
-		return nil, err
-	}
-	s.Reads = store.ReadsIn(string(encoded))
+	svc.offers.MarkDirectories(ctx, caller, request)
+	s.Needs = asked.NeedsOf(request)
 	stored, err := svc.pack(caller.User, request, s.Staging)
 	if err == nil && isOnlyHeld(s) {
 		stored.request, err = withoutTiming(request)

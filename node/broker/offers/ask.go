@@ -104,6 +104,7 @@ type Inquiry struct {
 
 	notifications request.NotifyPlan
 	storeAccess   store.StoreAccess
+	needs         store.Needs
 
 	forBrokers []byte // as plain, for brokers of other makes; nil: none is asked
 	brokers    []brokerAnswer
@@ -178,6 +179,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 		Options: how.Options, arrayWorks: how.ArrayWorks,
 	}
 	q.keepAccess(caller, stores)
+	q.needs = stores.needsOf(req)
 	if svc.asksBrokers(caller, how) {
 		q.forBrokers = plain
 	}
@@ -530,7 +532,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 		}
 	}
 	s.Pinned, s.Results, s.Lent, s.OpenEnd = q.Executor, q.Results, q.Lent, q.openEnd
-	s.StoreAccess, s.RetryFor, s.Room = q.storeAccess, q.retryFor, q.resultRoom()
+	s.StoreAccess, s.Needs, s.RetryFor, s.Room = q.storeAccess, q.needs, q.retryFor, q.resultRoom()
 	s.SendsAlways = request.SendsAlways(q.Request.Executable)
 	s.Storage = request.StoragesOf(&q.Parsed, s)
 	pairs := pairsOf(p.Reason.Values, "site", string(q.svc.Name), "label", string(p.Label))

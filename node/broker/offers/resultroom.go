@@ -21,7 +21,7 @@ func (q *Inquiry) neverKept(tx *engine.Tx, e *booking.Executor) bool {
 	if q.CopiedBytes == 0 {
 		return false
 	}
-	user, reads := string(q.Owners.User.ID), store.ReadsOf(&store.Session{Staging: q.Staging})
+	user, reads := string(q.Owners.User.ID), q.needs.Reads
 	return q.svc.booking.RoomAt(tx, e, space.Need{User: user, Copies: q.CopiedBytes, Pinned: q.svc.booking.Space.KeptBy(tx, user, reads)}).Never
 }
 

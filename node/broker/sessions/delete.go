@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/api/wire"
 	"starling/federation/identity"
@@ -15,13 +14,15 @@ import (
 	"starling/node/broker/space"
 	"starling/node/engine"
 	"starling/node/problem"
+	"starling/node/site"
 	"starling/node/store"
 )
 
-// DeleteResults deletes the results of all attempts of a session that has ended, unless a job needs them. With siblings,
-// it also deletes those that this node has of the other ended runs or steps of its array or workflow. Logs and the lists
-// of the results stay.
-func (svc *Service) DeleteResults(ctx context.Context, caller identity.Caller, id identity.UUID, siblings bool) (done wire.DeletedResults, err error) {
+// DeleteResults deletes the results of all attempts of a session that has ended, unless a job needs them. Logs and the
+// lists of the results stay.
+func (svc *Service) DeleteResults(
+	ctx context.Context, caller identity.Caller, id identity.UUID, how wire.DeleteResults,
+) (done wire.DeletedResults, err error) {
 	s, err := svc.latest(caller, toDelete, id)
 	if err != nil {
 		return done, err
@@ -35,16 +36,15 @@ func (svc *Service) DeleteResults(ctx context.Context, caller identity.Caller, i
 	if err := svc.booking.Space.Uncounted(); err != nil {
 		return done, err
 	}
-	d := deletion{session: s, of: s.ID}
-	if siblings && !s.Part.Of.IsZero() {
+	d := deletion{caller: caller, session: s, of: s.ID, forced: how.EvenIfNeeded}
+	if how.Siblings && !s.Part.Of.IsZero() {
 		d.of = s.Part.Of
 	}
-	svc.Engine.Decide(func(tx *engine.Tx) { err = svc.gather(tx, &d) })
-	if err == nil {
-		err = svc.neededElsewhere(ctx, caller, d)
+	if !d.forced {
+		err = svc.checkUnneeded(ctx, &d)
 	}
 	if err == nil {
-		err = svc.Engine.Do(ctx, func(tx *engine.Tx) error { return svc.markDeleted(tx, caller, &d) })
+		err = svc.Engine.Do(ctx, func(tx *engine.Tx) error { return svc.markDeleted(tx, &d) })
 	}
 	if err != nil {
 		return done, err
@@ -84,23 +84,29 @@ func errBeingSent(id identity.UUID) error {
 
 // deletion is what one request deletes.
 type deletion struct {
+	caller  identity.Caller
+	forced  bool
 	session *store.Session
 	of      identity.UUID // that session, or what it is part of
 	jobs    map[identity.UUID]bool
 	kept    []space.Kept
+	reruns  []*space.Rerun // that keep some of the jobs
 }
 
 // names are the ids by which a job may read these results.
-func (d deletion) names() map[identity.UUID]bool {
-	names := maps.Clone(d.jobs)
+func (d deletion) names() []identity.UUID {
+	names := slices.Collect(maps.Keys(d.jobs))
 	if whole := d.session.Part.Of; !whole.IsZero() {
-		names[whole] = true
+		names = append(names, whole)
+	}
+	for _, r := range d.reruns {
+		names = append(names, r.ID)
 	}
 	return names
 }
 
-func errNeeded(reader string) error {
-	return problem.New(problem.CodeConflict, "job %s needs these results; wait until it has ended, or cancel it", reader)
+func (d deletion) errNeeded(readers []store.Dependent) error {
+	return site.ErrNeeded(d.caller, "these results", readers)
 }
 
 // gather finds what is to be deleted, unless a job of this node needs it.
@@ -116,60 +122,18 @@ func (svc *Service) gather(tx *engine.Tx, d *deletion) error {
 			return errBeingSent(id)
 		}
 	}
-	for id := range d.names() {
-		if reader := svc.booking.Space.Reader(tx, id); !reader.IsZero() {
-			return errNeeded(reader.String())
-		}
-	}
-	return nil
-}
-
-// neededElsewhere refuses results that a job at another site needs. The record knows those of all users, also at sites
-// that are down. Only the sites know the newest, and those of older releases.
-func (svc *Service) neededElsewhere(ctx context.Context, caller identity.Caller, d deletion) error {
-	if svc.Network == nil {
+	if d.forced {
 		return nil
 	}
-	names := d.names()
-	switch reader, err := svc.booking.Space.RemoteReader(ctx, names); {
-	case err != nil:
-		return err
-	case !reader.IsZero():
-		return errNeeded(reader.String())
-	}
-	caller.Via = nil // these requests are this node's own, and may go to the node through which the caller came
-	filter := SessionFilter{Owner: string(d.session.Owners.User.ID), Parts: true, Phases: store.ActivePhases()}
-	if svc.KeepsSessions() && svc.Enabled(feature.Readers) {
-		filter.Since = svc.Now().Time().Add(-space.RecordLag)
-	}
-	for cursor, more := "", true; more; more = cursor != "" {
-		page, err := svc.Sessions(ctx, caller, filter, cursor, 0)
-		if err != nil {
-			return err
-		}
-		if i := slices.IndexFunc(page.Messages, func(m ivoa.Message) bool { return m.Level == ivoa.LevelWarn }); i >= 0 && filter.Since.IsZero() {
-			return problem.New(problem.CodeUnavailable, "nothing was deleted, since a job at another site may need these results: %s", page.Messages[i].Text)
-		}
-		for _, s := range page.Sessions {
-			document, err := ivoa.Encode(ivoa.JSON, s)
-			if err != nil {
-				return err
-			}
-			if slices.ContainsFunc(store.ReadsIn(string(document)), func(job identity.UUID) bool { return names[job] }) {
-				return errNeeded(s.UUID())
-			}
-		}
-		cursor = page.Cursor
-	}
-	return nil
+	return d.errNeeded(svc.booking.Space.LocalReaders(tx, d.names()))
 }
 
 // markDeleted looks again, and notes in the sessions that their results are deleted. From then on nobody gets them.
-func (svc *Service) markDeleted(tx *engine.Tx, caller identity.Caller, d *deletion) error {
+func (svc *Service) markDeleted(tx *engine.Tx, d *deletion) error {
 	if err := svc.gather(tx, d); err != nil {
 		return err
 	}
-	now := tx.Now().Time()
+	caller, now := d.caller, tx.Now().Time()
 	rule := audit.RuleOf(caller, string(d.session.Owners.User.ID), true)
 	tx.Record(svc.audit.Allowed(audit.Event{Caller: caller, Action: toDelete.action, Object: audit.Object("session", d.of), Rule: rule}))
 	m := ivoa.NewMessage(now, ivoa.LevelInfo, ivoa.MessageResultsDeleted, "its results were deleted by {user} at {time}", "user", caller.User, "time", ivoa.FormatInstant(now))
@@ -195,11 +159,24 @@ func (svc *Service) markDeleted(tx *engine.Tx, caller identity.Caller, d *deleti
 	return nil
 }
 
+// AsNewJob follows the advice to rerun a job whose results are gone. The jobs after it still name the old one.
+const AsNewJob = "as a new job. In a chain, then rerun each later step in order, and go on from the last new job"
+
+// rerunFor returns the arguments of the rerun that makes the results of a session again.
+func rerunFor(s *store.Session) string {
+	if s.Part.Of.IsZero() || !s.Part.During.IsZero() {
+		return s.ID.String()
+	}
+	return s.Part.Of.String() + " --failed"
+}
+
 // resultsDeleted refuses to read results that were deleted; nil for any others.
 func resultsDeleted(s *store.Session) error {
 	for _, m := range s.Messages {
 		if m.Kind == ivoa.MessageResultsDeleted {
-			return problem.New(problem.CodeGone, "the results of job %s were deleted by %s at %s; `starling rerun %[1]s` makes them again", s.ID, m.Values["user"], m.Values["time"])
+			return problem.New(problem.CodeGone,
+				"the results of job %s were deleted by %s at %s; `starling rerun %s` makes them again %s",
+				s.ID, m.Values["user"], m.Values["time"], rerunFor(s), AsNewJob)
 		}
 	}
 	return nil

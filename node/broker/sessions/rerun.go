@@ -50,6 +50,7 @@ func (svc *Service) Submission(ctx context.Context, caller identity.Caller, id i
 		return nil, err
 	}
 	request.Unparse(req)
+	request.MarkExisting(req, s.Places)
 	request.Resize(req, s.Revision.Change)
 	sub := &Submission{Phase: s.Phase, Options: s.Options, Proposal: string(s.Owners.Proposal.ID), UploadsAt: svc.uploadsAt(ctx, s)}
 	sub.Request, err = ivoa.Encode(ivoa.JSON, req)

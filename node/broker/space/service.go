@@ -1,8 +1,9 @@
 // Package space counts the room that results take at a site: by disk and by user, what is kept and what is promised to
-// attempts in progress. It also knows which jobs still read which results, and keeps those from expiring.
+// attempts in progress. It also knows which jobs at any site need which results, files and sessions, and keeps those
+// results from expiring.
 //
-// Nothing of this is stored. What is kept is found on the disks, so the counts are right after a restart, a restore or
-// a rollback, and whoever removes the files.
+// It stores nothing: the references are part of the sessions. What is kept is found on the disks, so the counts are
+// right after a restart, a restore or a rollback, and whoever removes the files.
 package space
 
 import (
@@ -29,6 +30,10 @@ type Service struct {
 	// OnMeasured is called when there may be more room, and reports whether jobs still wait for some. It is set before
 	// the first transaction.
 	OnMeasured func(*engine.Tx) (waiting bool)
+
+	known known
+	// earlierOf has store.Array.Earlier of the jobs whose results are needed. It belongs to the counter.
+	earlierOf map[identity.UUID][]identity.UUID
 }
 
 type state struct {
@@ -38,9 +43,7 @@ type state struct {
 	byJob  map[identity.UUID][]*Kept // by session, and by the array or workflow that it is part of
 	pass   int                       // counts the listings of the disks
 
-	reads   map[identity.UUID][]identity.UUID // by the active jobs of this node
-	readers map[identity.UUID]map[identity.UUID]bool
-	remote  remoteReaders
+	local references // of the active jobs of this node
 }
 
 const (
@@ -54,7 +57,11 @@ const (
 
 // New returns a service that has counted nothing yet.
 func New(node *site.Node) *Service {
-	svc := &Service{Node: node, counted: make(chan struct{})}
+	svc := &Service{Node: node, counted: make(chan struct{}), earlierOf: map[identity.UUID][]identity.UUID{}}
+	svc.known = known{
+		recorded: newReferences(node.Name), seen: map[identity.UUID]int{},
+		reruns: map[identity.UUID]map[identity.UUID]bool{},
+	}
 	svc.meter = worker.New(svc.measureLater, worker.Options[struct{}]{Name: "free-space", Metrics: node.Metrics, Pause: time.Second})
 	svc.counter = worker.New(svc.count, worker.Options[struct{}]{Name: "results-count", Metrics: node.Metrics})
 	return svc
@@ -71,7 +78,7 @@ func (svc *Service) Reset(tx *engine.Tx) {
 	for id := range st.claims {
 		svc.Release(tx, id)
 	}
-	st.claims, st.reads, st.readers = map[identity.UUID]*claim{}, map[identity.UUID][]identity.UUID{}, map[identity.UUID]map[identity.UUID]bool{}
+	st.claims, st.local = map[identity.UUID]*claim{}, newReferences(svc.Name)
 }
 
 // RunMeter measures the free space until the context ends.

@@ -155,7 +155,7 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 	how.ArrayWorks = s.Array.Failed > 0 && (s.Array.Completed > 0 || svc.hasLastingRun(s.ID))
 	made, err := svc.sessions.Direct(ctx, caller, request, nil, key, how)
 	if err != nil {
-		return run, err
+		return run, svc.admission.WhyRefused(ctx, caller, request, err)
 	}
 	svc.sessions.InheritSharing(ctx, caller, s.ID, made)
 	run = store.Run{Name: name, Made: svc.Now(), Start: startOf(made)}

@@ -16,18 +16,29 @@ import (
 // sessionsPerWrite bounds one write of the session store, for which clients wait.
 const sessionsPerWrite = 200
 
-// expireSessions deletes the sessions that ended longer ago than the site keeps them. Their attempts stay on record.
+// expireSessions deletes the sessions that ended longer ago than the site keeps them, unless a job needs them. Their
+// attempts stay on record.
 func (svc *Service) expireSessions(ctx context.Context) error {
 	if svc.Archive.Retention.Sessions == 0 || svc.Now() < svc.expireAt {
 		return nil
 	}
 	// After a restart, quotas read what sessions have used.
 	before := svc.Now().Add(-scheduling.SpanOf(max(svc.Archive.Retention.Sessions, svc.Policy().LooksBack())))
-	for _, expire := range []func(*store.Tx, identity.UUID, scheduling.Instant, int) (identity.UUID, error){(*store.Tx).ExpireSessions, (*store.Tx).ExpireAttempts} {
+	needed, err := svc.space.NeededSessions(ctx, before)
+	if err != nil {
+		return err
+	}
+	sessions := func(tx *store.Tx, from identity.UUID) (identity.UUID, error) {
+		return tx.ExpireSessions(from, before, sessionsPerWrite, needed)
+	}
+	attempts := func(tx *store.Tx, from identity.UUID) (identity.UUID, error) {
+		return tx.ExpireAttempts(from, before, sessionsPerWrite)
+	}
+	for _, expire := range []func(*store.Tx, identity.UUID) (identity.UUID, error){sessions, attempts} {
 		for from, more := (identity.UUID{}), true; more; more = !from.IsZero() {
 			next := make(chan identity.UUID, 1)
 			if err := svc.write(ctx, func(tx *store.Tx) error {
-				id, err := expire(tx, from, before, sessionsPerWrite)
+				id, err := expire(tx, from)
 				next <- id
 				return err
 			}); err != nil {
@@ -37,11 +48,13 @@ func (svc *Service) expireSessions(ctx context.Context) error {
 		}
 	}
 	svc.expireAt = svc.Now().Add(scheduling.Minute)
-	return svc.expireOutcomes(ctx, before)
+	return svc.expireOutcomes(ctx, before, needed)
 }
 
 // expireOutcomes deletes, at all nodes, the outcomes of the sessions that this node has expired.
-func (svc *Service) expireOutcomes(ctx context.Context, before scheduling.Instant) error {
+func (svc *Service) expireOutcomes(
+	ctx context.Context, before scheduling.Instant, needed map[identity.UUID]bool,
+) error {
 	if may, _ := svc.mayWrite(); !may || !svc.Enabled(feature.Outcomes) {
 		return nil
 	}
@@ -54,7 +67,10 @@ func (svc *Service) expireOutcomes(ctx context.Context, before scheduling.Instan
 				if err != nil {
 					return err
 				}
-				if page.After = id; o.Time < accounting.Instant(before) && !ledger.InCustody(view, o.RunOf) {
+				page.After = id
+				array, _ := identity.ParseUUID(string(o.RunOf)) // zero if it is no run
+				isNeeded := needed[id] || needed[array] || ledger.InCustody(view, o.RunOf)
+				if o.Time < accounting.Instant(before) && !isNeeded {
 					expire.Sessions = append(expire.Sessions, o.Session)
 				}
 			}

@@ -14,6 +14,7 @@ import (
 	"starling/federation/backoff"
 	"starling/node/audit"
 	"starling/node/billing"
+	"starling/node/broker/space"
 	"starling/node/engine"
 	"starling/node/filestore"
 	"starling/node/site"
@@ -28,6 +29,7 @@ type Service struct {
 	audit   *audit.Service
 	billing *billing.Service
 	stores  *filestore.Service
+	space   *space.Service
 	worker  *worker.Worker[task]
 
 	mu   sync.Mutex
@@ -50,9 +52,11 @@ const (
 )
 
 // New returns a service. Run does its work.
-func New(node *site.Node, audit *audit.Service, billing *billing.Service, stores *filestore.Service) *Service {
+func New(
+	node *site.Node, audit *audit.Service, billing *billing.Service, stores *filestore.Service, space *space.Service,
+) *Service {
 	svc := &Service{
-		Node: node, audit: audit, billing: billing, stores: stores,
+		Node: node, audit: audit, billing: billing, stores: stores, space: space,
 		jobs: map[accounting.Period]*job{}, manifests: map[string]int{},
 	}
 	svc.worker = worker.New(svc.do, worker.Options[task]{

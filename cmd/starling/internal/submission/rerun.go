@@ -15,6 +15,7 @@ import (
 	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/place"
 	"starling/cmd/starling/internal/upload"
 	"starling/federation/identity"
 )
@@ -55,6 +56,8 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 	}
 	warnOfEditedDirectives(a, sources)
 	c.Proposal = a.Proposal // the job's own proposal wins over STARLING_PROPOSAL, which is only a default
+	dir := SiteDirectoryOf(before)
+	missing := dir != "" && isMissing(ctx, c, dir) // before the job makes it
 	within, end := outlasting(ctx, hearing)
 	defer end()
 	var session *ivoa.Session
@@ -66,13 +69,21 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 		return nil, err
 	}
 	remember(a, session, sources)
-	if dir := SiteDirectoryOf(before); dir != "" {
+	if missing {
+		cli.Say(a.Err, "%s is gone: unless an earlier job makes it, this one starts in a new, empty directory", dir)
+	} else if dir != "" {
 		cli.Say(a.Err, "works in %s as that is now, with all that the earlier run has changed", dir)
 	}
 	if err := warnOfOlderRuns(ctx, a, c, before, session); err != nil { // the job is accepted, and its user needs its id
 		cli.Say(a.Err, "can't check whether the jobs before this one have newer runs: %v", err)
 	}
 	return session, nil
+}
+
+func isMissing(ctx context.Context, c *client.Client, dir string) bool {
+	at, _, _ := place.Parse(dir) // SiteDirectoryOf has written it
+	_, err := c.Stat(ctx, at.Stored)
+	return client.NoSuchFile(err)
 }
 
 // syncedLayers returns the jobs whose changes a rerun gets with its upload. Inheriting them again would undo what the

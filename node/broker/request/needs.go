@@ -1,0 +1,205 @@
+package request
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/store"
+	"starling/node/workflow"
+)
+
+// maxPlaceBytes bounds the places of one job, some 80 paths. An array's session is written with every run, and all
+// descriptions must fit into accounting.MaxStateBytes.
+const maxPlaceBytes = 6 << 10
+
+// placeOverhead is what a place takes in JSON beside its location, in bytes.
+const placeOverhead = 24
+
+// NeedsOf returns the references of a job, an array or a workflow. An array's request must have its items.
+func NeedsOf(req *ivoa.ExecutionRequest) store.Needs {
+	var c collector
+	if req.Schedule != nil {
+		c.timing, _ = req.Schedule.Timing.(*ivoa.ArrayTiming)
+	}
+	items := c.itemsByData()
+	_, live := Live(req)
+	written := Written(req)
+	for i, d := range req.Data {
+		simple, is := d.(*ivoa.SimpleDataResource)
+		switch {
+		case !is || written[i] && !live[i]:
+		case len(items[simple.Name()]) > 0:
+			c.addItems(simple.Location, items[simple.Name()], live[i])
+		default:
+			c.add(simple.Location, live[i])
+		}
+	}
+	for _, d := range workflow.StepData(req).Data {
+		c.add(d.(*ivoa.SimpleDataResource).Location, false)
+	}
+	return store.Needs{Reads: c.reads(), Places: summarise(c.Places)}
+}
+
+// jobOf returns the job whose results or changes a location names. For a run that is named by its index, that is its
+// array.
+func jobOf(location string) (job identity.UUID, is bool) {
+	name := ""
+	if at, _, _ := ivoa.ParseStored(location); at.Store == ivoa.StoreSessions {
+		name = at.Path
+	}
+	for _, prefix := range []string{ivoa.ResultsPrefix, ivoa.LayerPrefix} {
+		if rest, found := strings.CutPrefix(location, prefix); found {
+			name = rest
+		}
+	}
+	if end := strings.IndexAny(name, "_./#"); end >= 0 {
+		name = name[:end]
+	}
+	job, err := identity.ParseUUID(name)
+	return job, err == nil
+}
+
+type collector struct {
+	store.Needs
+	timing *ivoa.ArrayTiming // nil: the request is for one job
+}
+
+// itemsByData returns the items of the runs, by the names of the data resources that they come from.
+func (c *collector) itemsByData() map[string][]string {
+	items := map[string][]string{}
+	if c.timing == nil {
+		return items
+	}
+	for _, in := range c.timing.AllInputs() {
+		if in == c.timing.Each && c.timing.Inherited { // its items are only names
+			continue
+		}
+		for n, item := range in.Items {
+			source := in.Data
+			if in == c.timing.Each && n < len(c.timing.ItemSources) {
+				source = c.timing.ItemSources[n]
+			}
+			items[source] = append(items[source], item)
+		}
+	}
+	for _, source := range c.timing.Sources {
+		if len(items[source.Data]) == 0 { // it isn't listed yet
+			items[source.Data] = source.Items
+		}
+	}
+	return items
+}
+
+func (c *collector) addItems(source string, items []string, mounted bool) {
+	dir, _, _ := ivoa.ParseStored(source)
+	for _, item := range items {
+		switch {
+		case strings.Contains(item, "://"):
+			for location := range strings.FieldsSeq(item) {
+				c.addExactly(location, mounted)
+			}
+		case dir.Node != "":
+			at := dir
+			at.Path = strings.TrimPrefix(strings.TrimSuffix(dir.Path, "/")+"/"+item, "/")
+			c.addExactly(at.Location(), mounted)
+		default:
+			c.addExactly(source, false)
+		}
+	}
+}
+
+// add takes a location in which the runs of an array may fill in placeholders.
+func (c *collector) add(location string, mounted bool) {
+	at, _, _ := ivoa.ParseStored(location)
+	_, isResults := jobOf(location)
+	if isResults || at.Node == "" || c.timing == nil || !ivoa.Varies(at.Path, true) {
+		c.addExactly(location, mounted)
+		return
+	}
+	at.Path, _, _ = strings.Cut(at.Path, "{")
+	c.Places = append(c.Places, store.Place{Location: at.Location(), Prefix: true})
+}
+
+func (c *collector) addExactly(location string, mounted bool) {
+	if job, is := jobOf(location); is {
+		c.Reads = append(c.Reads, job)
+	} else if at, _, _ := ivoa.ParseStored(location); at.Node != "" {
+		place := store.Place{Location: at.Location(), Mounted: mounted, Existed: mounted && Existed(location)}
+		c.Places = append(c.Places, place)
+	}
+}
+
+// manyReads is the number from which the jobs that an array reads may not all fit into the record.
+const manyReads = 100
+
+// reads adds the predecessors of an array that reads many jobs. These are then the runs of an array among its
+// predecessors, and the record keeps the oldest ids.
+func (c *collector) reads() []identity.UUID {
+	jobs := store.SortedUUIDs(c.Reads)
+	if len(jobs) < manyReads || c.timing == nil {
+		return jobs
+	}
+	for _, text := range slices.Concat(c.timing.After, c.timing.AfterAny) {
+		if id, err := identity.ParseJobID(text); err == nil {
+			jobs = append(jobs, id.Session)
+		}
+	}
+	return store.SortedUUIDs(jobs)
+}
+
+// summarise bounds places. If there are too many, it merges those of each directory into their common prefix, and if
+// need be those of each store. It may so add files, but leaves none out.
+func summarise(places []store.Place) []store.Place {
+	slices.SortStableFunc(places, func(a, b store.Place) int { return cmp.Compare(a.Location, b.Location) })
+	places = slices.Compact(places)
+	for _, groupOf := range []func(string) string{parentOf, storeOf} {
+		size := 0
+		for _, p := range places {
+			size += len(p.Location) + placeOverhead
+		}
+		if size > maxPlaceBytes {
+			places = merge(places, groupOf)
+		}
+	}
+	return slices.Clone(places) // without the room of those that were merged
+}
+
+func merge(places []store.Place, groupOf func(location string) string) (merged []store.Place) {
+	groups := map[string]int{}
+	for _, p := range places {
+		group := groupOf(p.Location)
+		switch i, known := groups[group]; {
+		case p.Existed: // its mount asks for just that place
+			merged = append(merged, p)
+		case known:
+			merged[i] = store.Place{Location: commonPrefix(merged[i].Location, p.Location), Prefix: true}
+		default:
+			groups[group] = len(merged)
+			merged = append(merged, p)
+		}
+	}
+	return merged
+}
+
+// storeOf returns starling://NODE/STORE/.
+func storeOf(location string) string {
+	parts := strings.SplitAfterN(location, "/", 5)
+	return strings.Join(parts[:4], "")
+}
+
+// parentOf returns the location of the directory that has a place; that of a store is the store.
+func parentOf(location string) string {
+	end := strings.LastIndexByte(strings.TrimSuffix(location, "/"), '/') + 1
+	return location[:max(end, len(storeOf(location)))]
+}
+
+func commonPrefix(a, b string) string {
+	n := 0
+	for n < min(len(a), len(b)) && a[n] == b[n] {
+		n++
+	}
+	return a[:n]
+}

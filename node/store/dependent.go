@@ -1,0 +1,40 @@
+package store
+
+import (
+	"slices"
+
+	"starling/federation/identity"
+)
+
+// Dependent is a job at any site, as far as those must know it who are about to delete something.
+type Dependent struct {
+	ID             identity.UUID
+	User, Proposal string
+	Shared         bool // with that proposal
+	// Needs has all of ReadsOf.
+	Needs
+	// Awaits are the jobs after which it starts. It needs their sessions, and not their results.
+	Awaits []identity.UUID
+}
+
+// DependentOf describes a session, or what the record has of one.
+func DependentOf(s *Session) Dependent {
+	return Dependent{
+		ID: s.ID, User: string(s.Owners.User.ID), Proposal: string(s.Owners.Proposal.ID), Shared: s.Shared,
+		Needs: Needs{Reads: ReadsOf(s), Places: s.Places}, Awaits: AwaitedBy(s),
+	}
+}
+
+// NeedsNothing reports whether the job has no references.
+func (d Dependent) NeedsNothing() bool { return d.IsZero() && len(d.Awaits) == 0 }
+
+// Same reports whether two descriptions of one job agree.
+func (d Dependent) Same(other Dependent) bool {
+	return d.User == other.User && d.Shared == other.Shared &&
+		d.Equal(other.Needs) && slices.Equal(d.Awaits, other.Awaits)
+}
+
+// IsVisibleTo reports whether a caller may know of the job.
+func (d Dependent) IsVisibleTo(caller identity.Caller) bool {
+	return caller.MayRead(d.User) || d.Shared && caller.IsMember(d.Proposal)
+}
