@@ -16,7 +16,7 @@ import (
 
 // seal notes the time from which on changes are the program's.
 func (a *Attempt) seal() error {
-	if len(a.State.Unpacked) == 0 && len(a.Mounts.copies()) == 0 {
+	if !a.hasWritableInputs() {
 		return nil
 	}
 	if inodes := a.directoryInodes(); len(inodes) > 0 {
@@ -37,6 +37,10 @@ func (a *Attempt) seal() error {
 		time.Sleep(time.Millisecond)
 	}
 	return err
+}
+
+func (a *Attempt) hasWritableInputs() bool {
+	return len(a.State.Unpacked) > 0 || len(a.Mounts.copies()) > 0
 }
 
 // inodesFile tells which directories the program has renamed: the files in those keep their times.
@@ -101,7 +105,8 @@ func (a *Attempt) unchanged(path string, n *tree.Node) bool {
 		return false
 	}
 	sent := func(dir string) bool { return below(path, dir) }
-	return n.Changed().Before(a.State.Sealed) && slices.ContainsFunc(a.State.Unpacked, sent) && !a.delivered(path)
+	untouched := !a.State.Run || n.Changed().Before(a.State.Sealed)
+	return untouched && slices.ContainsFunc(a.State.Unpacked, sent) && !a.delivered(path)
 }
 
 // delivered reports whether the node sends an entry on, itself or as the content of a link.
@@ -144,7 +149,7 @@ func (f *finder) findLinked() {
 // removeUnchanged removes the files that were sent and are no results. What stays is removed with
 // the attempt. In the shared directory, where later jobs see it, links and directories go too.
 func (a *Attempt) removeUnchanged() {
-	if a.State.Sealed.IsZero() {
+	if !a.hasWritableInputs() || a.State.Run && a.State.Sealed.IsZero() {
 		return
 	}
 	_ = os.Remove(a.Dir.Join(baselineFile)) // or after a restart they would count as deleted by the program

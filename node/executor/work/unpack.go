@@ -34,11 +34,8 @@ func (a *Attempt) checkMountPoints() error {
 
 // unpack stages the archive of a directory.
 func (a *Attempt) unpack(ctx context.Context, from transfer.Request, where string) (transfer.Result, error) {
-	got, err := a.extract(ctx, from, filepath.Join(a.Dir.Work(), where), "/"+where)
-	if err == nil {
-		a.State.Unpacked = append(a.State.Unpacked, where)
-	}
-	return got, err
+	a.State.Unpacked = append(a.State.Unpacked, where) // first, since half a directory is no result either
+	return a.extract(ctx, from, filepath.Join(a.Dir.Work(), where), "/"+where)
 }
 
 // extract unpacks an archive while it arrives, so that it takes no storage of its own. Errors call the directory shown.
