@@ -168,17 +168,21 @@ func (l trickle) Read(p []byte) (int, error) {
 }
 
 func TestPromise24AStoppedJobMayTakeHoursToSendAResult(t *testing.T) {
-	inTime(t, func(t *testing.T) {
-		w, s, d := remote(t, 24*time.Hour)
-		_, err := w.update(alice, s, ivoa.SessionCancelled)
-		require.NoError(t, err)
-		text := strings.Repeat("x", 100)
-		piece := despatch.Piece{Role: "output", Name: "saved", Bytes: int64(len(text)), SHA256: sumOf(text)}
-		_, err = w.Dispatch.Receive(t.Context(), robot, ref(t, d), d.Fence, piece, trickle{strings.NewReader(text)})
-		require.NoError(t, err)
-		_, err = w.Dispatch.Complete(t.Context(), robot, ref(t, d), completion(d, despatch.Abandoned))
-		assert.NoError(t, err, "the attempt was given up")
-	})
+	text := strings.Repeat("x", 100)
+	for name, checksum := range map[string]string{"with a checksum": sumOf(text), "without one": ""} {
+		t.Run(name, func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				w, s, d := remote(t, 24*time.Hour)
+				_, err := w.update(alice, s, ivoa.SessionCancelled)
+				require.NoError(t, err)
+				piece := despatch.Piece{Role: "output", Name: "saved", Bytes: int64(len(text)), SHA256: checksum}
+				_, err = w.Dispatch.Receive(t.Context(), robot, ref(t, d), d.Fence, piece, trickle{strings.NewReader(text)})
+				require.NoError(t, err)
+				_, err = w.Dispatch.Complete(t.Context(), robot, ref(t, d), completion(d, despatch.Abandoned))
+				assert.NoError(t, err, "the attempt was given up")
+			})
+		})
+	}
 }
 
 func TestSentFilesAreSweptWhenTheyAreOld(t *testing.T) {

@@ -56,7 +56,8 @@ func (svc *Service) Receive(ctx context.Context, caller identity.Caller, ref ide
 	}
 	defer a.heard()
 	admit := a.admission()
-	if piece.Archive || piece.SHA256 != "" { // not what a program still prints
+	stillPrints := piece.SHA256 == "" && (piece.Role == despatch.RoleStdout || piece.Role == despatch.RoleStderr)
+	if !stillPrints {
 		body = &countingReader{body, &a.arrived}
 	}
 

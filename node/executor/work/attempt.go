@@ -41,6 +41,7 @@ type Attempt struct {
 	summed        int64              // bytes that were read for checksums
 	preemption    *preemption        // nil: the attempt isn't known to be preempted
 	stopped       bool               // by the node, before it came to saving
+	sumDeadline   time.Time          // for the checksums of a stopped attempt; zero before the first
 }
 
 // Run runs an attempt's program, or finds again one that an earlier life has

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
+	"time"
 
 	"starling/api/despatch"
 	"starling/node/data/tree"
@@ -18,6 +19,8 @@ const (
 	readAnyway = 16 << 20
 	// readAtOnce is how many are read before it is looked again whether it is.
 	readAtOnce = 32 << 10
+	// maxSummingAfterStop is half the time after which the node gives up a stopped attempt that sends nothing.
+	maxSummingAfterStop = 5 * time.Minute
 )
 
 // describe reads a file for its checksum. There is none where the session's files are
@@ -45,11 +48,16 @@ func (a *Attempt) describe(ctx context.Context, root *tree.Root, name string, sy
 }
 
 // checksum is a file's; "" where the work is stopped before it is known. What a program
-// that was stopped has left is read all the same.
+// that was stopped has left is read all the same, for up to maxSummingAfterStop.
 func (a *Attempt) checksum(ctx context.Context, in io.Reader) (string, error) {
 	reading := ctx
 	if a.stopped {
-		reading = executor.Life(ctx)
+		if a.sumDeadline.IsZero() {
+			a.sumDeadline = time.Now().Add(maxSummingAfterStop)
+		}
+		var cancel context.CancelFunc
+		reading, cancel = context.WithDeadline(executor.Life(ctx), a.sumDeadline)
+		defer cancel()
 	}
 	if a.buffer == nil {
 		a.buffer = make([]byte, readAtOnce)
