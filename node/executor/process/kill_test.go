@@ -39,6 +39,11 @@ func live(root string) int {
 	return 0
 }
 
+// The shim of a release lives on after an upgrade, and must get no new job: it would stop that job in the old way.
+func TestTheShimHasNoNameOfAnEarlierRelease(t *testing.T) {
+	assert.NotContains(t, []string{"shim", "shim-3", "shim-6", "shim-4"}, shimName)
+}
+
 // Promise 2: what was accepted survives kill -9 of the node. The work goes on
 // under the shim, and the next life reports how it ended.
 func TestPromise2WorkOutlivesAKilledBroker(t *testing.T) {

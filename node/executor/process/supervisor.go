@@ -27,7 +27,7 @@ import (
 //
 // After a rollback, the release with shim-6 finds running programs only under lower numbers and its own. So this is
 // one of those that no release has used. The next is shim-7.
-const shimName = "shim-4"
+const shimName = "shim-5"
 
 // otherShims returns supervisors for the shims that earlier or later versions have started in a root.
 func otherShims(root string) (others []*supervisor, err error) {
