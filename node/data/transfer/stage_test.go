@@ -338,6 +338,8 @@ func TestPromise14AWebPageDoesNotStandInForData(t *testing.T) {
 		{Request{URL: "/cube.fits", SHA256: sum(page)}, page, false},
 		{Request{URL: "/obs.ms/", Name: "index.html"}, page, false},
 		{Request{URL: "/log.HTM"}, page, false},
+		{Request{URL: "/report.html", Name: "report.txt"}, page, false},
+		{Request{URL: "/get.php", Name: "cube.fits"}, page, true},
 		{Request{URL: "/abs/2301.01234"}, page, false},
 		{Request{URL: "/"}, page, false},
 	} {

@@ -18,6 +18,7 @@ var errWebPage = Permanent(errors.New("the server sent a web page, such as a log
 
 var (
 	dataExtension = text.Pattern(`^\.[A-Za-z][A-Za-z0-9]*$`)
+	htmlExtension = text.Pattern(`(?i)^\.[sx]?html?$`)
 	pageExtension = text.Pattern(`(?i)^\.(?:[sx]?html?|php|aspx?|jsp|cgi|cfm|do|pl)$`)
 )
 
@@ -27,6 +28,9 @@ func (t *fetch) mayBeWebPage(h http.Header) bool {
 	u, err := url.Parse(t.URL)
 	if err != nil || t.Here || t.SHA256 != "" || len(t.Checksums) > 0 ||
 		!strings.HasPrefix(strings.ToLower(h.Get("Content-Type")), "text/html") {
+		return false
+	}
+	if htmlExtension().MatchString(path.Ext(u.Path)) { // whatever the job calls it
 		return false
 	}
 	extension := path.Ext(t.Name)
