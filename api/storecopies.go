@@ -55,6 +55,12 @@ func (s *Server) renameStored(v *web.Context) error {
 	if err := s.checkUnneeded(v, source); err != nil {
 		return err
 	}
+	if _, err := filestore.Describe(v.Request().Context(), to.Store, to.Path); err == nil { // it would be replaced
+		target, _, _ := ivoa.ParseStored(v.QueryParam("to"))
+		if err := s.checkUnneeded(v, target); err != nil {
+			return err
+		}
+	}
 	if err := filestore.Rename(v.Request().Context(), from, to); err != nil {
 		return err
 	}

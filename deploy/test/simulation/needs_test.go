@@ -48,6 +48,32 @@ func TestPromise25ARerunKeepsTheRunsThatItDidNotRepeat(t *testing.T) {
 	}
 }
 
+func TestPromise25ARerunThatFailsAgainStillKeepsTheCompletedRuns(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		first := f.failHalf(f.b)
+		second := f.b.do(alice, "rerun --detach --failed %s", first)
+		f.b.await(alice, second+"_2", "RUNNING")
+		f.b.do(alice, "cancel %s_2", second)
+		f.eventually("the rerun has ended", func() bool { return ended(f.b.phase(alice, second)) })
+		f.settle()
+		f.a.refusesWith(alice, second+" needs", "rm -r session:%s", first)
+		f.a.do(alice, "rm -r session:%s", second)
+		assert.InDelta(t, 0, f.a.resultsKiB(alice), 10)
+	})
+}
+
+func TestPromise25MvReplacesNoFileThatAJobNeeds(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(alice, "cp %s %s home:obs/", f.file("cube", "raw"), f.file("other", "other"))
+		f.a.do(alice, "cp %s %s home:", f.path("other"), f.file("notes", "notes"))
+		job := f.a.submit(alice, "--start now+1h --data home:obs/ -- sim image 1s")
+		f.a.refusesWith(alice, job+" needs", "mv home:other home:obs/cube")
+		assert.Equal(t, "raw", f.a.do(alice, "cp home:obs/cube -"))
+		f.a.do(alice, "mv home:notes home:obs/")
+		f.a.do(alice, "mv --even-if-needed home:other home:obs/cube")
+	})
+}
+
 func TestPromise25KeptRunsDoNotExpireUnderAReaderOfTheRerun(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		f.a.useOnly(worker)

@@ -61,18 +61,23 @@ func (svc *Service) rerunsKeeping(ctx context.Context, d deletion) ([]*space.Rer
 // checkRerunDeleted refuses while a rerun that has ended has results of its own. Clients delete a rerun by deleting its
 // own runs first, and then those that it kept.
 func (svc *Service) checkRerunDeleted(ctx context.Context, caller identity.Caller, r *space.Rerun) error {
-	left := r.Completed
-	filter := SessionFilter{
-		Owner: r.User, PartOf: r.ID, Phases: []ivoa.SessionPhase{ivoa.SessionCompleted}, ownRuns: true,
-	}
-	if err := svc.eachPage(ctx, caller, filter, func(page SessionPage) error {
+	runs, deleted, completedLeft := 0, 0, r.Completed
+	filter := SessionFilter{Owner: r.User, PartOf: r.ID, ownRuns: true}
+	err := svc.eachPage(ctx, caller, filter, func(page SessionPage) error {
 		for _, run := range page.Sessions {
-			if run.ResultsGone() != "" {
-				left--
+			runs++
+			if run.ResultsGone() == "" {
+				continue
+			}
+			deleted++
+			if run.Phase == ivoa.SessionCompleted {
+				completedLeft--
 			}
 		}
 		return nil
-	}); err != nil || left <= 0 {
+	})
+	// A run that has failed may have no results, so a deletion marks only one such run at each site.
+	if isDeleted := completedLeft <= 0 && (deleted > 0 || runs == 0); err != nil || isDeleted {
 		return err
 	}
 	return problem.New(problem.CodeConflict,
