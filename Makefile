@@ -106,8 +106,10 @@ test-released:
 		GO="$(GO)" sh deploy/test/released.sh $$release -parallel $(AT_ONCE) -timeout 30m $(TESTFLAGS) || exit; \
 	done
 
-# What is random by design, and so no condition for a change to land: ten more random federations, and `make faults`.
+# What is random by design, and so no condition for a change to land: races at a job's stop, which load would hide, ten
+# more random federations, and `make faults`.
 test-long:
+	STOP_REPEATS=20 $(GO_TEST) -count=1 -p 1 ./node/executor/... -run 'Promise24|TestSuite/Promise24|TestContainers/all/./Promise24'
 	$(GO_TEST) $(SIMULATION) -run TestRandomFederations -seed 3 -runs 10
 	$(MAKE) faults
 
