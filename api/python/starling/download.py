@@ -237,6 +237,7 @@ def _save(entries: list[Result], directory: str, write: Callable[[str, Result], 
     """Return the failures."""
     os.makedirs(directory, exist_ok=True)
     top, failures, directories = os.path.realpath(directory), [], []
+
     # Small files come first, so that the pack's connection is never idle. Links that replace files need their targets.
     def turn(entry: Result) -> tuple[bool, bool]:
         return _is_link_over_file(entry, os.path.join(top, entry.path)), entry.kind == "f" and entry.offset is None
