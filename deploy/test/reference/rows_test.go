@@ -38,7 +38,7 @@ var rows = []row{
 		says '^3 $' starling cp home@$SITE:obs/counted -; says '^counted $' starling ls home@$SITE:obs`},
 	{name: "a stale local file beside a directory at the site", script: `
 		echo old >x.txt; submit --name new --workdir home@$SITE:stale -- sh -c 'sleep 3; echo new >x.txt'
-		says '^new $' starling run --workdir home@$SITE:stale --after new -- cat x.txt
+		starling run --workdir home@$SITE:stale --after new -- cat x.txt >seen; says '^new $' cat seen
 		starling run --workdir home@$SITE:stale --script-only -- cp x.txt y.txt
 		says '^new $' starling cp home@$SITE:stale/y.txt -`},
 	{name: "a needed directory at the site", script: `
