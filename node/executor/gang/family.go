@@ -81,22 +81,22 @@ func (f *family) start(cmd *exec.Cmd) error {
 	return nil
 }
 
-// wait waits for a command. If the job is stopping, it waits for all processes: the command's children may still be
-// saving their state, and printing. The family may be nil.
+// wait waits for a command. The family may be nil.
 func (f *family) wait(cmd *exec.Cmd) {
 	_ = cmd.Wait() // its status says it all
 	if f == nil {
 		return
 	}
 	f.mu.Lock()
+	defer f.mu.Unlock()
 	delete(f.started, cmd.Process.Pid)
-	f.mu.Unlock()
-	if f.stopping() {
-		<-f.ended
-	}
 }
 
+// stopping reports whether the processes were frozen. The family may be nil.
 func (f *family) stopping() bool {
+	if f == nil {
+		return false
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.halted

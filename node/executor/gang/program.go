@@ -11,7 +11,6 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -49,12 +48,12 @@ func (p program) run(ctx context.Context, grace time.Duration) int {
 	if p.rank {
 		open = openTerminal
 	}
-	out, endOut, err := pipeTo(p.stdout, open)
+	out, endOut, err := p.pipeTo(p.stdout, open)
 	if err != nil {
 		return p.unstarted(err)
 	}
 	defer endOut()
-	errs, endErrs, err := pipeTo(p.stderr, os.Pipe)
+	errs, endErrs, err := p.pipeTo(p.stderr, os.Pipe)
 	if err != nil {
 		return p.unstarted(err)
 	}
@@ -72,10 +71,10 @@ func (p program) run(ctx context.Context, grace time.Duration) int {
 		terminate(group, grace)
 	})
 	p.family.wait(cmd)
-	if stop() {
-		_ = syscall.Kill(group, syscall.SIGKILL)
-	} else {
+	if !stop() {
 		<-stopped
+	} else if !p.family.stopping() { // else its children have their grace
+		_ = syscall.Kill(group, syscall.SIGKILL)
 	}
 	return statusOf(cmd.ProcessState)
 }
@@ -108,8 +107,8 @@ func statusOf(state *os.ProcessState) int {
 }
 
 // pipeTo returns a pipe that is copied to w. end copies the rest, however slow w is, but doesn't wait for a daemon
-// that keeps the pipe open.
-func pipeTo(w io.Writer, open func() (r, w *os.File, err error)) (pipe *os.File, end func(), err error) {
+// that keeps the pipe open. Only while the job stops does end wait: the program's children may be saving, and printing.
+func (p program) pipeTo(w io.Writer, open func() (r, w *os.File, err error)) (pipe *os.File, end func(), err error) {
 	const patience = 100 * time.Millisecond
 	const maxRest = 4 << 20 // more than a pipe holds
 	r, pipe, err := open()
@@ -117,8 +116,9 @@ func pipeTo(w io.Writer, open func() (r, w *os.File, err error)) (pipe *os.File,
 		return nil, nil, err
 	}
 	var ending atomic.Bool
-	var copying sync.WaitGroup
-	copying.Go(func() {
+	copied := make(chan struct{})
+	go func() {
+		defer close(copied)
 		buffer := make([]byte, 32<<10)
 		for rest := maxRest; rest > 0; {
 			last := ending.Load()
@@ -134,11 +134,17 @@ func pipeTo(w io.Writer, open func() (r, w *os.File, err error)) (pipe *os.File,
 				return
 			}
 		}
-	})
+	}()
 	return pipe, func() {
 		pipe.Close()
+		if p.family.stopping() {
+			select {
+			case <-copied:
+			case <-p.family.ended:
+			}
+		}
 		ending.Store(true)
-		copying.Wait()
+		<-copied
 		r.Close()
 		if l, is := w.(*lines); is {
 			l.flush()

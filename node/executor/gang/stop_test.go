@@ -53,6 +53,12 @@ func TestPromise24AStopIsAStop(t *testing.T) {
 			return stoppable(t, 0, script, grace)
 		})
 	})
+	t.Run("in a task on machine 0, beside the srun that waits for it", func(t *testing.T) {
+		executortest.Stops(t, func(t *testing.T, script string, grace time.Duration) executortest.Script {
+			const outer = `srun -N2 -n2 --mpi=none sh -c '[ $SLURM_PROCID = 1 ] || exec sh -c "$SCRIPT"'; echo next`
+			return stoppable(t, 0, outer, grace, "SCRIPT="+strings.TrimSpace(script))
+		})
+	})
 	t.Run("in a task on machine 1, which is stopped first", func(t *testing.T) {
 		executortest.Stops(t, func(t *testing.T, script string, grace time.Duration) executortest.Script {
 			const outer = `srun -n1 -w ${STARLING_HOSTS##*,} sh -c "$SCRIPT"; echo next`
