@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+
+	"starling/node/executor/shim/procs"
 )
 
 // RequestFile is where a shim in the foreground finds a Request, in its job's directory, when
@@ -29,7 +31,7 @@ func Run(spec *Job, unfit func() error) (*Exit, error) {
 	if err != nil {
 		return nil, err
 	}
-	server.foreground, server.unfit = true, unfit
+	server.foreground, server.unfit, server.inherited = true, unfit, procs.Children(os.Getpid())
 	signals := make(chan os.Signal, 4)
 	signal.Notify(signals, syscall.SIGTERM, RequestSignal)
 	ignoreOthers()

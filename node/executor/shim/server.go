@@ -27,8 +27,11 @@ type server struct {
 	births chan birth
 	idle   chan struct{} // closed when nothing runs and nobody is connected
 
-	foreground bool         // it has one job, and nobody connects: see Run
-	unfit      func() error // see Run; nil in the background
+	foreground bool // it has one job, and nobody connects: see Run
+	// inherited are the children that a shim in the foreground had before its job, such as the srun that runs the
+	// job's other machines. That would kill them if it got SIGTERM.
+	inherited []int
+	unfit     func() error // see Run; nil in the background
 
 	cpus       cpuPool
 	forkThread int // the id of the thread that serves births; set before the first

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -92,7 +93,7 @@ func (s *server) visit(j *job, visit func(pid, depth int)) {
 	}
 	procs.Descend(pid, 0, visit)
 	for _, stray := range s.straysOf(j) {
-		if stray != pid {
+		if stray != pid && !slices.Contains(s.inherited, stray) {
 			procs.Descend(stray, StrayDepth, visit)
 		}
 	}
