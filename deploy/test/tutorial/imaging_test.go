@@ -37,8 +37,9 @@ func TestPromise24ImagingThatIsCancelledInEachStepEndsWithTheSameCatalogue(t *te
 	require.Equal(t, 1+8, strings.Count(uninterrupted, "\n"))
 	must("rm -r work")
 
+	// It is always the same field, since the others go on meanwhile and needn't run again.
 	steps := []struct{ name, pattern string }{
-		{"flag", "aoflagger*field1*"}, {"image", "wsclean*field2*"}, {"find", "*extract.sh*field3*"}, {"merge", "*merge.py*"},
+		{"flag", "aoflagger*field1*"}, {"image", "wsclean*field1*"}, {"find", "*extract.sh*field1*"}, {"merge", "*merge.py*"},
 	}
 	require.Len(t, commands, len(steps))
 	pauseIn := func(pattern string) {
