@@ -47,6 +47,7 @@ class Options(TypedDict, total=False):
     data: PathLike | Iterable[PathLike]
     workdir: PathLike
     fresh_workdir: bool
+    script_only: bool
     stdin: bool
     output: PathLike | Iterable[PathLike]
     env: Mapping[str, object] | str | Iterable[str]
@@ -101,7 +102,7 @@ HEADERS = {
     "proposal": ("Starling-Proposal", None),
 }
 AFTER_OFFERS = ("pick", "detach", "quiet", "verbose", "download", "sync")
-FOR_THE_PROGRAM = ("each", "after_each", "stdin", "params", "engine", "resume", "notebook", "idle")
+FOR_THE_PROGRAM = ("each", "after_each", "script_only", "stdin", "params", "engine", "resume", "notebook", "idle")
 
 _REPEATABLE = ("attribute", "data", "output", "env", "notify", "notify_on", "array", "each", "after", "after_any", "after_each", "site")
 # Taken as absent, an empty value of these would run something else than was meant.

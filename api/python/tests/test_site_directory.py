@@ -31,6 +31,12 @@ class SiteDirectory(Case):
         self.assertEqual(sorted(Path("log").read_text().split()), ["a", "b", "flagged", "raw"])
         self.assertEqual([str(warning.message) for warning in self.warnings], [])
 
+    def test_script_only_leaves_the_command_as_it_is(self):
+        write({"copy": "local\n"})
+        self.assertEqual(self.client.run("cp log copy", workdir=self.place, script_only=True).wait().phase, "COMPLETED")
+        self.client.cp(self.place + "copy", "fetched")
+        self.assertEqual(Path("fetched").read_text(), "raw\n")
+
     def test_its_files_are_not_synced(self):
         for keywords in {"sync": True}, {"download": "."}:
             with self.assertRaisesRegex(ValueError, "stay in home:"):
