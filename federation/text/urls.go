@@ -5,7 +5,7 @@ import (
 	"unicode"
 )
 
-// People type URLs with spaces and quotes in them, so a text doesn't say where a URL ends. In doubt the URL is taken
+// People type URLs with spaces and quotes in them, so only quotes say where a URL ends. In doubt the URL is taken
 // to go on, since its query may be a credential.
 var (
 	query = Pattern(`^\?[^\s"<>]+`)
@@ -15,6 +15,9 @@ var (
 	moreParameters = Pattern(`^(?:[^\n?]*?&[\w.%~-]+=[^\s"<>]*)*`)
 	withoutQuery   = Pattern(`^(?:[^\s/?#]*@)?[^\s"'<>)]*`)
 	closingQuote   = Pattern(`'(?:[;|&)][^'?]*)?$`)
+	// quotedWithQuery is a URL with a query from its opening quote, up to a quote that ends a word.
+	quotedWithQuery = Pattern(`^('[^'\n?]*\?[^'\n]*'|"[^"\n?]*\?(?:[^"\\\n]|\\.)*")(?:$|&&|[\s;|),\]<>])`)
+	furtherURL      = Pattern(`\s[\w+]+://`)
 )
 
 const afterScheme = "://"
@@ -28,13 +31,28 @@ func ReplaceURLs(said string, replace func(url string) string) string {
 			return out.String() + said
 		}
 		before := trimScheme(head)
-		url := said[len(before) : len(head)+len(afterScheme)+lengthOfURL(rest)]
-		if quote := closingQuote().FindStringIndex(url); quote != nil && strings.HasSuffix(before, "'") {
-			url = url[:quote[0]]
+		url := quotedURL(said, len(before))
+		if url == "" {
+			url = said[len(before) : len(head)+len(afterScheme)+lengthOfURL(rest)]
+			if quote := closingQuote().FindStringIndex(url); quote != nil && strings.HasSuffix(before, "'") {
+				url = url[:quote[0]]
+			}
 		}
 		out.WriteString(before + replace(url))
 		said = said[len(before)+len(url):]
 	}
+}
+
+// quotedURL returns the URL at an offset if it has a query, and is alone in quotes that aren't escaped; else "".
+func quotedURL(text string, start int) string {
+	if start == 0 || strings.HasSuffix(text[:start-1], `\`) {
+		return ""
+	}
+	found := quotedWithQuery().FindStringSubmatch(text[start-1:])
+	if found == nil || furtherURL().MatchString(found[1]) {
+		return ""
+	}
+	return found[1][1 : len(found[1])-1]
 }
 
 func trimScheme(head string) string {

@@ -75,12 +75,17 @@ func TestPromise8NoCharacterOfAURLRevealsItsSignature(t *testing.T) {
 
 func TestOnlyTheCredentialsOfAScriptsURLsAreHidden(t *testing.T) {
 	for script, want := range map[string]string{
-		"curl -O 'https://h/my cube.fits?authz=S' && fit":  "curl -O 'https://h/my cube.fits?(hidden)' && fit",
-		"curl https://h/a 'https://h/b c?x=d e&sig=S'; ls": "curl https://h/a 'https://h/b c?(hidden)'; ls",
-		`wget "https://ada:S@h/a?S" https://h/b?S`:         `wget "https://(hidden)@h/a?(hidden)" https://h/b?(hidden)`,
-		"ivo://x?https://h/a?S":                            "ivo://x?https://h/a?(hidden)",
-		"https://proxy/https://h/a b?sig=S":                "https://proxy/https://h/a b?(hidden)",
-		"wget https://h/a && ls ?.fits":                    "wget https://h/a && ls ?.fits",
+		"curl -O 'https://h/my cube.fits?authz=S' && fit":   "curl -O 'https://h/my cube.fits?(hidden)' && fit",
+		"curl https://h/a 'https://h/b c?x=d e&sig=S'; ls":  "curl https://h/a 'https://h/b c?(hidden)'; ls",
+		`wget "https://ada:S@h/a?S" https://h/b?S`:          `wget "https://(hidden)@h/a?(hidden)" https://h/b?(hidden)`,
+		`curl "https://h/tap?sig=S" -d "LANG=ADQL&QUERY=x"`: `curl "https://h/tap?(hidden)" -d "LANG=ADQL&QUERY=x"`,
+		`wget "https://h/a?sig=S"&&N=4 ./fit`:               `wget "https://h/a?(hidden)"&&N=4 ./fit`,
+		`wget 'https://h/a?authz=Bearer S'; ls`:             `wget 'https://h/a?(hidden)'; ls`,
+		`wget "https://h/a?f=\"a\" b&sig=S" -q`:             `wget "https://h/a?(hidden)" -q`,
+		`all="https://h/a?S https://h/b?S"`:                 `all="https://h/a?(hidden) https://h/b?(hidden)"`,
+		"ivo://x?https://h/a?S":                             "ivo://x?https://h/a?(hidden)",
+		"https://proxy/https://h/a b?sig=S":                 "https://proxy/https://h/a b?(hidden)",
+		"wget https://h/a && ls ?.fits":                     "wget https://h/a && ls ?.fits",
 	} {
 		assert.Equal(t, want, RedactURLs(script))
 	}
