@@ -66,6 +66,8 @@ type Area struct {
 	end     context.CancelFunc
 	sweeper sync.WaitGroup
 	soon    chan struct{} // holds one token when the sweeper is to look again
+
+	sightings map[string]sighting // of the other executors' areas; only the sweeper uses it
 }
 
 // Open makes the root, if need be, and begins to remove what has been kept long
@@ -89,7 +91,7 @@ func Open(o Options) (*Area, error) {
 		}
 	}
 	ctx, end := context.WithCancel(context.Background())
-	a := &Area{Options: o, end: end, soon: make(chan struct{}, 1)}
+	a := &Area{Options: o, sightings: map[string]sighting{}, end: end, soon: make(chan struct{}, 1)}
 	a.sweeper.Go(func() { a.sweep(ctx) })
 	return a, nil
 }

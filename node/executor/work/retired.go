@@ -31,8 +31,12 @@ func (a *Area) noteSweep() {
 	}
 }
 
+// sighting says since when an area's note has been the same.
+type sighting struct{ swept, since time.Time }
+
 // retiredAreas returns the retention of each area beside this one whose executor is away. An area without a note is
-// left alone: its executor is of an earlier release, and may keep results for longer.
+// left alone: its executor is of an earlier release, and may keep results for longer. The time in a note is only
+// compared with itself, since the two machines' clocks may differ.
 func (a *Area) retiredAreas() map[string]time.Duration {
 	if a.Shared == "" {
 		return nil
@@ -45,7 +49,10 @@ func (a *Area) retiredAreas() map[string]time.Duration {
 		if !entry.IsDir() || area == a.Shared || Dir(area).Read(sweeperFile, &note) != nil {
 			continue
 		}
-		if note.RetentionSeconds > 0 && time.Since(note.Swept) > retiredAfter {
+		if !a.sightings[area].swept.Equal(note.Swept) {
+			a.sightings[area] = sighting{swept: note.Swept, since: time.Now()}
+		}
+		if note.RetentionSeconds > 0 && time.Since(a.sightings[area].since) > retiredAfter {
 			retired[area] = time.Duration(note.RetentionSeconds) * time.Second
 		}
 	}

@@ -32,3 +32,21 @@ func TestResultsOfARetiredExecutorExpireAfterItsOwnRetention(t *testing.T) {
 		assert.NoDirExists(t, attempt)
 	})
 }
+
+func TestPromise25AnExecutorWhoseClockIsAheadTakesNoOtherForRetired(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const ahead = 100 * 24 * time.Hour
+		jobs := t.TempDir()
+		other := filepath.Join(jobs, "other")
+		attempt := filepath.Join(other, "session.1")
+		require.NoError(t, os.MkdirAll(attempt, 0o700))
+		require.NoError(t, os.Chtimes(attempt, time.Time{}, time.Now().Add(-ahead)))
+		newArea(t, func(o *Options) { o.Shared = filepath.Join(jobs, "ahead") })
+		for range 10 {
+			note := sweeperNote{Swept: time.Now().Add(-ahead), RetentionSeconds: 7 * 24 * 3600}
+			require.NoError(t, Dir(other).Write(sweeperFile, note))
+			time.Sleep(sweepEvery)
+		}
+		assert.DirExists(t, attempt)
+	})
+}
