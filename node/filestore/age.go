@@ -159,7 +159,8 @@ func (t *Tree) markUsed(at string) (tops []string) {
 // in it was made or removed.
 func lastUse(n *tree.Node) time.Time {
 	times := []time.Time{n.Changed(), time.Unix(n.Stat.Mtim.Unix())}
-	if n.Kind() != tree.Directory { // which the sweep reads itself
+	// Listing reads directories and links. Only at the top is a link's access time needed, to show that a job named it.
+	if n.Kind() == tree.File || n.Kind() == tree.Link && !strings.Contains(n.Path(), "/") {
 		times = append(times, time.Unix(n.Stat.Atim.Unix()))
 	}
 	return latest(times...)

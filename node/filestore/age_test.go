@@ -316,3 +316,16 @@ func TestTheTrashMovesWithItsHome(t *testing.T) {
 		assert.Empty(t, c.list(bob, "trash", "*"))
 	})
 }
+
+func TestTrashThatHasMovedGivesWayOnlyAsFarAsRoomLacks(t *testing.T) {
+	c := newCalendar(t, newService(t))
+	for _, day := range []string{"2027-01-01", "2027-01-02"} {
+		plant(t, filepath.Join(c.homes.trashDir(nameOf("alice")), day, "raw"), "x")
+	}
+	c.jump(0)
+	c.homes.free = func(string) (uint64, error) { return 0, nil }
+	enough := uint64(c.homes.shortfall())
+	c.homes.free = func(string) (uint64, error) { return enough - 1, nil }
+	require.NoError(t, c.MakeRoom(ctx))
+	assert.Equal(t, []string{"2027-01-02/"}, c.list(alice, "trash", "*"))
+}

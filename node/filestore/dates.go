@@ -114,6 +114,14 @@ type deadlines struct {
 	Expiry, Deletion time.Time
 }
 
+// first returns the earlier deadline; zero if there is none.
+func (d deadlines) first() time.Time {
+	if d.Deletion.IsZero() {
+		return d.Expiry
+	}
+	return earliest(d.Expiry, d.Deletion)
+}
+
 // deadlinesOf leaves out what was used, removed or taken back since the last sweep.
 func (h *homes) deadlinesOf(home string, state expiryState, daysInTrash []string) (d deadlines) {
 	for _, name := range daysInTrash {

@@ -1,12 +1,16 @@
 package filestore
 
 import (
+	"fmt"
 	"math"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 
 	"starling/federation/identity"
 	"starling/federation/mail"
@@ -89,4 +93,29 @@ func TestPromise25ThoseWhoUsedAHomeGetAMailEachWeek(t *testing.T) {
 	sent := len(mails)
 	c.run(8)
 	assert.Len(t, mails, sent, "nothing is left")
+}
+
+// Each warning is a header, and nginx takes 4 KiB of them.
+func TestAMemberOfManyProposalsIsWarnedOfTheMostUrgent(t *testing.T) {
+	c, member := newCalendar(t, newService(t)), identity.Caller{User: "alice"}
+	for i := range 20 {
+		member.Proposals = append(member.Proposals, fmt.Sprint("P-", i))
+		c.homes.warnings.set(nameOfOwner(fmt.Sprint("proposal:P-", i)), deadlines{Expiry: c.now.Add(notice - time.Duration(i))})
+	}
+	warnings := c.ExpiryWarnings(member)
+	require.Len(t, warnings, 3)
+	assert.Contains(t, warnings[0], "proposal P-19 ")
+	assert.Contains(t, warnings[2], "18 more")
+}
+
+func TestToListALinkIsNoUseOfItsDirectory(t *testing.T) {
+	c := newCalendar(t, newService(t))
+	s := home(t, c.Service, alice)
+	put(t, s, "obs/vis", "x")
+	link := filepath.Join(s.(*Tree).Dir, "obs/latest")
+	require.NoError(t, os.Symlink("vis", link))
+	listed, modified := unix.NsecToTimeval(c.now.Add(80*day).UnixNano()), unix.NsecToTimeval(c.now.UnixNano())
+	require.NoError(t, unix.Lutimes(link, []unix.Timeval{listed, modified}))
+	c.expire()
+	assert.Empty(t, c.list(alice, "home", "*"))
 }

@@ -87,7 +87,7 @@ func (h *homes) sweep(ctx context.Context, s sweeping) (none, error) {
 	}
 	err = h.changeState(s.Home, func(state *expiryState) error {
 		state.announce(entries, s.Now)
-		err := errors.Join(h.ageTrash(s.Home, state, s.Elapsed), h.expire(s, state))
+		err := errors.Join(h.ageTrash(ctx, s.Home, state, s.Elapsed), h.expire(s, state))
 		state.scheduleReminder(s.Elapsed)
 		return err
 	})

@@ -30,7 +30,7 @@ func (w *warnings) set(home string, d deadlines) {
 		w.byHome, w.stale = map[string]deadlines{}, map[string]bool{}
 	}
 	w.byHome[home] = d
-	if d.Expiry.IsZero() && d.Deletion.IsZero() {
+	if d.first().IsZero() {
 		delete(w.byHome, home)
 	}
 }
@@ -70,20 +70,39 @@ func (svc *Service) RefreshWarnings(ctx context.Context) (err error) {
 	return err
 }
 
+// maxProposalsNamed bounds the warnings, which are headers of an answer. A proxy may take only 4 KiB of those.
+const maxProposalsNamed = 2
+
 // ExpiryWarnings says what is about to expire or to be deleted in a user's home, and in those of her proposals.
 func (svc *Service) ExpiryWarnings(caller identity.Caller) (lines []string) {
 	if svc.homes == nil || caller.User == "" {
 		return nil
 	}
-	owners := []accounting.Owner{accounting.User(accounting.OwnerID(caller.User))}
-	for _, proposal := range slices.Sorted(slices.Values(caller.Proposals)) {
-		owners = append(owners, accounting.Proposal(accounting.OwnerID(proposal)))
+	type warned struct {
+		accounting.Owner
+		deadlines
 	}
-	for _, owner := range owners {
-		found := svc.warningsOf(owner, svc.homes.warnings.of(nameOfOwner(owner.String())))
-		if len(found) > 0 && (owner.Kind == accounting.KindUser || svc.serves(caller, ivoa.StoreProposal)) {
-			lines = append(lines, found...)
+	of := func(owner accounting.Owner) warned {
+		return warned{owner, svc.homes.warnings.of(nameOfOwner(owner.String()))}
+	}
+	own := of(accounting.User(accounting.OwnerID(caller.User)))
+	lines = svc.warningsOf(own.Owner, own.deadlines)
+	var proposals []warned
+	for _, proposal := range slices.Sorted(slices.Values(caller.Proposals)) {
+		if home := of(accounting.Proposal(accounting.OwnerID(proposal))); !home.first().IsZero() {
+			proposals = append(proposals, home)
 		}
+	}
+	if len(proposals) == 0 || !svc.serves(caller, ivoa.StoreProposal) {
+		return lines
+	}
+	slices.SortStableFunc(proposals, func(a, b warned) int { return a.first().Compare(b.first()) })
+	for _, home := range proposals[:min(len(proposals), maxProposalsNamed)] {
+		lines = append(lines, svc.warningsOf(home.Owner, home.deadlines)...)
+	}
+	if more := len(proposals) - maxProposalsNamed; more > 0 {
+		lines = append(lines, fmt.Sprintf("the same holds for %d more of your proposals at %s, from %s on",
+			more, svc.node.Name, proposals[maxProposalsNamed].first().UTC().Format(time.DateOnly)))
 	}
 	return lines
 }

@@ -136,7 +136,7 @@ func isEmptyDirectory(path string) bool {
 }
 
 // ageTrash counts down the days in a trash, and deletes those whose time is up.
-func (h *homes) ageTrash(home string, state *expiryState, elapsed time.Duration) (err error) {
+func (h *homes) ageTrash(ctx context.Context, home string, state *expiryState, elapsed time.Duration) (err error) {
 	known := state.Trash
 	state.Trash = map[string]trashedDay{}
 	for _, name := range h.daysInTrash(home) {
@@ -144,7 +144,9 @@ func (h *homes) ageTrash(home string, state *expiryState, elapsed time.Duration)
 		delete(known, name)
 		day.Left -= elapsed
 		if !found {
-			day.Left, day.Announced = keepTrash, true
+			trash := Tree{Dir: h.trashDir(home), large: h.large}
+			size, _ := trash.weigh(ctx, name) // a part of the size will do
+			day.Left, day.Announced, day.Bytes = keepTrash, true, size.bytes
 		}
 		state.Trash[name] = day
 		if day.Left <= 0 {

@@ -98,3 +98,17 @@ func TestABackupKeepsFilesAsTheyAre(t *testing.T) {
 	assert.Equal(t, []any{int64(256 << 20), os.FileMode(0o775), modified}, []any{cube.Size(), cube.Mode(), cube.ModTime().UTC()})
 	assert.Less(t, cube.Sys().(*syscall.Stat_t).Blocks*512, int64(1<<20), "it is sparse")
 }
+
+// A home's files expire when nobody has read them.
+func TestABackupIsNoUseOfAFile(t *testing.T) {
+	var original string
+	read := time.Date(2020, 2, 2, 0, 0, 0, 0, time.UTC)
+	backUpAndRestore(t, func(dir string) {
+		original = filepath.Join(dir, "cube")
+		require.NoError(t, os.WriteFile(original, []byte("planes"), 0o600))
+		require.NoError(t, os.Chtimes(original, read, read))
+	})
+	var stat syscall.Stat_t
+	require.NoError(t, syscall.Stat(original, &stat))
+	assert.Equal(t, read.Unix(), stat.Atim.Sec)
+}

@@ -124,6 +124,8 @@ func (m *mirror) copyFile(n *tree.Node) error {
 		return m.unreadable(n, err)
 	}
 	defer from.Close()
+	// A home's files expire when nobody reads them. Only their owner and root may set this flag.
+	_, _ = unix.FcntlInt(from.Fd(), unix.F_SETFL, unix.O_NOATIME)
 	fd, err := unix.Openat(m.dir, n.Name, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL|unix.O_CLOEXEC, 0o600)
 	if err != nil {
 		return err

@@ -52,6 +52,6 @@ func TestResultsAreInFoldersBesideTheInputs(t *testing.T) {
 func TestAHomeAtAnotherSiteIsBrowsed(t *testing.T) {
 	starling(t, "cp", "-r", directory(t, map[string]string{"obs #1.ms/notes.txt": "cloudy"})+"/obs #1.ms", "home@b:")
 	tab := open(t, sites.Nodes[0].URL+"/#files/b")
-	tab.See(t, press("obs #1.ms"), press("notes.txt"), until(says(".look pre", "cloudy")))
+	tab.See(t, until(says("main", "expires ")), press("obs #1.ms"), press("notes.txt"), until(says(".look pre", "cloudy")))
 	assert.Equal(t, "cloudy", download(t, tab, toFile, downloadOf("obs #1.ms"))["notes.txt"])
 }
