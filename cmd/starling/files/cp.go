@@ -165,7 +165,10 @@ func (k *copier) run(ctx context.Context, args []string) error {
 	}
 	ended := func(bool) {}
 	if len(sources) == 1 && len(all) == 2 {
-		ended = k.resumeDirectory(ctx, sources[0], &to)
+		ended, err = k.resumeDirectory(ctx, sources[0], &to)
+		if err != nil {
+			return err
+		}
 	}
 	err = k.copyAndReport(ctx, sources, to)
 	ended(err == nil)

@@ -104,8 +104,7 @@ func (find finder) strictly(p place.Place) ([]found, error) {
 	all, err := find(p)
 	plain := loneBrackets().ReplaceAllString(p.Name(), "$1")
 	if len(all) == 1 && plain != p.Name() && all[0].name() == plain {
-		return nil, fmt.Errorf("%s: no such file or directory; if you mean %s, write that name",
-			p, tree.Printable(plain))
+		return nil, fmt.Errorf("%s: %w; if you mean %s, write that name", p, errNoSuchFile, tree.Printable(plain))
 	}
 	return all, err
 }

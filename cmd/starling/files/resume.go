@@ -11,26 +11,38 @@ import (
 	"time"
 
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/place"
 	"starling/node/data/tree"
 )
 
 // `cp -r a b` makes b, but b/a once b exists. So a repeated command resumes only if it knows that it has made b itself
 // and not finished. An empty file on this machine says so: a mark at the target would be among the data that jobs read.
 
-// markRetention is how long a mark lasts. Later the target is more likely in use than half copied.
-const markRetention = 30 * 24 * time.Hour
+const (
+	// markRetention is how long a mark lasts. Later the target is more likely in use than half copied.
+	markRetention = 30 * 24 * time.Hour
+	// unfinishedPrefix begins the names of files that are still being written.
+	unfinishedPrefix = ".starling-"
+	// coarsestTime is the resolution of files' times on FAT.
+	coarsestTime = 2 * time.Second
+)
 
 // resumeDirectory makes the target of an unfinished copy its name again, instead of a directory to copy into. The
 // caller reports to ended whether the copy is whole.
-func (k *copier) resumeDirectory(ctx context.Context, from *source, to *target) (ended func(whole bool)) {
+func (k *copier) resumeDirectory(ctx context.Context, from *source, to *target) (ended func(whole bool), _ error) {
 	if from.top.Kind != tree.Directory || from.name == "" || !k.recursive || to.stream || to.endsWithSlash() {
-		return func(bool) {}
+		return func(bool) {}, nil
 	}
 	mark := k.markOf(from, *to)
 	switch {
 	case !to.directory:
 		k.setMark(mark)
 	case k.hasMark(mark):
+		if err := k.checkResumable(ctx, from, *to); err != nil {
+			return nil, fmt.Errorf("the unfinished copy %s is not resumed: %w\n"+
+				"to copy onto it, write the source as %s/.; to copy into it, write the target as %[1]s/",
+				tree.Printable(to.typed), err, strings.TrimSuffix(from.label, "/"))
+		}
 		to.directory = false
 		k.setMark(mark)
 		cli.Say(k.app.Err, "resuming the unfinished copy of %s to %s", from.label, tree.Printable(to.typed))
@@ -39,13 +51,54 @@ func (k *copier) resumeDirectory(ctx context.Context, from *source, to *target) 
 			tree.Printable(to.typed), tree.Printable(from.name), strings.TrimSuffix(from.label, "/"))
 		fallthrough
 	default:
-		return func(bool) {}
+		return func(bool) {}, nil
 	}
 	return func(whole bool) {
 		if whole || k.madeNoDirectory(ctx, to.operand) {
 			_ = os.Remove(mark) // at worst the same command copies onto the target once more, and says so
 		}
+	}, nil
+}
+
+// checkResumable makes sure that a target has nothing but copies of the source's files. Since the mark was set,
+// another directory may have got its name.
+func (k *copier) checkResumable(ctx context.Context, from *source, to target) error {
+	local := to.typed
+	if to.remote {
+		local = ""
 	}
+	copies, err := k.entriesBelow(ctx, local, to.at)
+	if err != nil {
+		return err
+	}
+	entries, err := k.entriesBelow(ctx, from.local, from.remote)
+	if err != nil {
+		return err
+	}
+	originals := map[string]tree.Entry{}
+	for _, e := range entries {
+		originals[e.Path] = e
+	}
+	for _, e := range copies {
+		original := originals[e.Path]
+		isAsOld := to.filesOnly || e.Modified.Sub(original.Modified).Abs() <= coarsestTime
+		isCopy := e.Kind == original.Kind && (e.Kind != tree.File || e.Size == original.Size && isAsOld)
+		if !isCopy && !strings.HasPrefix(path.Base(e.Path), unfinishedPrefix) {
+			return fmt.Errorf("its %s is not the source's", tree.Printable(e.Path))
+		}
+	}
+	return nil
+}
+
+// entriesBelow lists a local directory, or else one in a store.
+func (k *copier) entriesBelow(ctx context.Context, local string, at place.Place) ([]tree.Entry, error) {
+	if local == "" {
+		return k.client.Existing(ctx, at.AsDirectory().Stored)
+	}
+	dir := &source{local: local, top: tree.Entry{Kind: tree.Directory}}
+	defer dir.close()
+	err := dir.list(ctx, k.client)
+	return dir.entries, err
 }
 
 func (k *copier) madeNoDirectory(ctx context.Context, o operand) bool {

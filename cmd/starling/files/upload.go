@@ -17,9 +17,9 @@ import (
 	"starling/node/data/tree"
 )
 
-// uploader writes one source into a store: first its directories, links and small files in batches,
-// then the large files, several at a time, and last the modes and times of the directories, which stay writable
-// until then.
+// uploader writes one source into a store: first its directories and small files in batches, then the large files,
+// several at a time, then the links, which may replace a file only if they lead to another. The modes and times of
+// the directories come last, since those must stay writable until then.
 type uploader struct {
 	*copier
 	from      *source
@@ -41,7 +41,7 @@ func (u *uploader) run(ctx context.Context) error {
 	if u.from.top.Kind == tree.Directory && u.from.name != "" {
 		entries = slices.Insert(entries, 0, u.from.top)
 	}
-	var large, directories []tree.Entry
+	var large, links, directories []tree.Entry
 	for _, e := range entries {
 		var content []byte
 		err := u.refusal(e)
@@ -50,6 +50,9 @@ func (u *uploader) run(ctx context.Context) error {
 		case e.Kind == tree.Directory:
 			directories = append(directories, e)
 			e.Mode |= 0o700
+		case e.Kind == tree.Link:
+			links = append(links, e)
+			continue
 		case e.Size > tree.MaxPacked:
 			large = append(large, e)
 			continue
@@ -73,7 +76,8 @@ func (u *uploader) run(ctx context.Context) error {
 	if err := u.sendLarge(ctx, large); err != nil {
 		return err
 	}
-	return u.finish(ctx, directories)
+	slices.Reverse(directories) // the innermost first
+	return u.finish(ctx, slices.Concat(links, directories))
 }
 
 func (u *uploader) skipExistingInStore(ctx context.Context) error {
@@ -210,12 +214,12 @@ func (u *uploader) sendFile(ctx context.Context, e tree.Entry) error {
 	})
 }
 
-// finish gives the directories their modes and times, the innermost first.
-func (u *uploader) finish(ctx context.Context, directories []tree.Entry) error {
+// finish sends the links, and the directories with their own modes and times.
+func (u *uploader) finish(ctx context.Context, entries []tree.Entry) error {
 	if u.filesOnly {
 		return nil
 	}
-	for _, e := range slices.Backward(directories) {
+	for _, e := range entries {
 		if err := u.add(ctx, e, nil); err != nil {
 			return err
 		}

@@ -26,6 +26,19 @@ func TestARepeatedCpResumesOnlyAnUnfinishedCopy(t *testing.T) {
 	}))
 }
 
+func TestPromise25CpDoesNotResumeOntoAnotherDirectoryOfThatName(t *testing.T) {
+	const unfinished = `d=home:other$$; mkfifo obs.ms/b; ! starling cp -r obs.ms $d/cal 2>/dev/null; rm obs.ms/b;
+		starling rm -r $d/cal; `
+	const again = `; starling cp -r obs.ms $d/cal; s=$?; starling cp "$d/cal/*" -; exit $s`
+	files := map[string]string{"obs.ms/a": "table\n", "a": "precious\n", "z": "precious\n"}
+	var lines []line
+	for _, name := range []string{"a", "z"} {
+		lines = append(lines, line{typed: unfinished + `starling cp ` + name + ` $d/cal/` + again,
+			files: files, status: 1, out: exactly("precious\n"), err: with("write the source as obs.ms/.")})
+	}
+	typedAt(t, []*site{sandboxed}, lines)
+}
+
 func TestCpKeepsFilesWithNAndU(t *testing.T) {
 	files := map[string]string{
 		"from/old": "1\n", "from/new": "2\n", "from/only": "3\n", "to/old": "4\n", "to/new": "5\n",
@@ -55,6 +68,7 @@ func TestMistypedNamesCostNoFile(t *testing.T) {
 			files: images, status: 1, out: exactly("im1.fits\n"), err: with("if you mean im1.fits")},
 		{typed: gone + `starling mv "$d/im[1].fits" $d/x; s=$?; starling ls $d; exit $s`,
 			files: images, status: 1, out: exactly("im1.fits\n")},
+		{typed: gone + `starling rm -f "$d/im[1].fits" && starling ls $d`, files: images, out: exactly("im1.fits\n")},
 		{typed: gone + `starling rm "$d/im[12].fits" && starling ls $d`, files: images, out: exactly("")},
 		{typed: `starling cp home:x home@b`, status: 2, err: with("write home@b:, or ./home@b")},
 		{typed: `starling cp -r . home:ignored$$/`,

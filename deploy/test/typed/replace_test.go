@@ -33,6 +33,11 @@ func TestPromise25ALinkNeverReplacesTheFileThatItLeadsTo(t *testing.T) {
 		{typed: `starling run --name s$$ --workdir raw ` + linkInput + `cube && mv raw/cube . &&
 			starling sync s$$ && readlink raw/cube`,
 			files: cube, out: exactly("/input/cube\n")},
+		// What the link leads to is large, and so is sent apart.
+		{typed: linked + renamed + `truncate -s 2M raw/new && starling cp -r raw $d/ && starling ls -l $d/raw`,
+			files: cube, out: with("cube -> new")},
+		{typed: linked + `starling run --output out=$d/raw/ -- sh -c 'truncate -s 17M out/new; ln -s new out/cube' &&
+			starling ls -l $d/raw`, files: cube, out: with("cube -> new")},
 		// A directory doesn't go through a link of its name either.
 		{typed: `d=home:link$$; ln -s ../raw work/ && starling cp -r raw work $d/ &&
 			echo mine > raw/cube && starling cp -r raw $d/work/` + atHome,

@@ -35,15 +35,27 @@ var errGivenUp = errors.New("too many files were refused")
 // batcher gathers the items of a plan into batches, sends them, and notes what became of them.
 type batcher struct {
 	*sender
-	delivery store.Delivery
-	save     func(store.Delivery)
-	batch    []*item
-	bytes    int64 // of the batch
-	inARow   int   // files that were refused since one arrived
+	delivery     store.Delivery
+	save         func(store.Delivery)
+	batch        []*item
+	bytes        int64 // of the batch
+	inARow       int   // files that were refused since one arrived
+	refusedLinks int
 }
 
 // sendAll sends what is due of a plan. The error is errGivenUp, or ends the round.
 func (b *batcher) sendAll(ctx context.Context, p *plan) error {
+	err := b.sendDue(ctx, p)
+	d := &b.delivery
+	if err != nil || b.refusedLinks == 0 || b.refusedLinks < len(d.Refused) {
+		return err
+	}
+	// A link may replace a file only if it leads to another, which a later batch may have brought.
+	d.Again, d.Refused, d.Why = d.Refused, nil, ""
+	return b.sendDue(ctx, p)
+}
+
+func (b *batcher) sendDue(ctx context.Context, p *plan) error {
 	place := -1
 	for parcel, err := range p.parcels() {
 		if err := cmp.Or(err, ctx.Err()); err != nil {
@@ -137,6 +149,9 @@ func (b *batcher) note(items []*item) error {
 		case it.err != nil:
 			refused, why = append(refused, it.place), cmp.Or(why, text.Line(reasonOf(it.err), maxReason))
 			b.inARow++
+			if it.Kind == tree.Link {
+				b.refusedLinks++
+			}
 		default:
 			b.arrived(it)
 		}
