@@ -93,6 +93,8 @@ type Wish struct {
 	ReadList func(name string) ([]Line, error)
 	// FindJob returns the UUID of the job that a user means.
 	FindJob func(typed string) (string, error)
+	// IsArrayJob reports whether that job is an array.
+	IsArrayJob func(typed string) (bool, error)
 	// Tell, if not nil, hears what is done otherwise than it was typed.
 	Tell func(string)
 	// Warn, if not nil, hears in the place of Tell what the program may miss.

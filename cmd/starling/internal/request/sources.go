@@ -112,21 +112,21 @@ func (b *builder) addList(w Wish, all *sources, list string) error {
 		return fmt.Errorf("the list %s: %w", list, err)
 	}
 	for _, line := range lines {
-		if err := b.addLine(w, all, line.Text); err != nil {
+		if err := b.addLine(w, all, line.Text, len(lines) == 1 && len(w.Each) == 1); err != nil {
 			return fmt.Errorf("%s:%d: %w", list, line.Number, err)
 		}
 	}
 	return nil
 }
 
-func (b *builder) addLine(w Wish, all *sources, text string) error {
+func (b *builder) addLine(w Wish, all *sources, text string, alone bool) error {
 	_, pattern := splitPattern(text)
 	d, _, _ := catalogued(text)
 	isPattern := pattern != "" && !strings.HasPrefix(text, "http") // where ? begins a query
 	switch file := strings.TrimPrefix(text, "file://"); {
 	case exists(file):
 		all.local = append(all.local, filepath.Clean(file))
-	case !isPattern && namesResult(text):
+	case !isPattern && b.namesResult(w, text, alone):
 		dir, name := path.Split(strings.TrimSuffix(text, "/"))
 		results, job := b.resultsOf(w, "--each", strings.TrimPrefix(dir, ivoa.ResultsPrefix))
 		all.remote = append(all.remote, remoteSource{results, job, ivoa.ArrayInput{Match: ivoa.QuotePattern(name)}})
@@ -144,11 +144,23 @@ func (b *builder) addLine(w Wish, all *sources, text string) error {
 	return nil
 }
 
-// namesResult reports whether a text is session:JOB/PATH, and not all results of a job or of an array's run.
-func namesResult(text string) bool {
+// namesResult reports whether a line is session:JOB/PATH for one file or directory. Of an array, a path may also be an
+// index, or mean a file of each run if no other source is named.
+func (b *builder) namesResult(w Wish, text string, alone bool) bool {
 	named, is := strings.CutPrefix(text, ivoa.ResultsPrefix)
-	_, part, _ := strings.Cut(named, "/")
-	return is && strings.Trim(strings.TrimSuffix(part, "/"), "0123456789") != ""
+	job, part, _ := strings.Cut(strings.TrimSuffix(named, "/"), "/")
+	if !is || part == "" || ivoa.Varies(part, true) {
+		return false
+	}
+	first, below, _ := strings.Cut(part, "/")
+	isNumber := strings.Trim(first, "0123456789") == ""
+	dependsOnJob := isNumber && below == "" || !isNumber && alone
+	if !dependsOnJob || w.IsArrayJob == nil {
+		return true
+	}
+	isArray, err := w.IsArrayJob(job)
+	b.wrong("--each", err)
+	return !isArray
 }
 
 // matchLocal returns the sorted matches of a pattern, or the entries of a directory. Unlike filepath.Glob it fails on a

@@ -226,6 +226,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			q.warn(a, "the standard input is a pipe, and is not sent: --stdin sends it to the program; < /dev/null silences this message")
 		}
 		q.Wish.FindJob = func(typed string) (string, error) { return findJob(a, cmd.Context(), typed) }
+		q.Wish.IsArrayJob = func(typed string) (bool, error) { return isArray(a, cmd.Context(), typed) }
 		built, err := q.Wish.Build(cmd.Context())
 		built.Body, q.sources = []byte(sender.Relocate().Replace(string(built.Body))), sender.Sent
 		if q.spooled == "" {
@@ -299,6 +300,19 @@ func findJob(a *cli.App, ctx context.Context, typed string) (string, error) {
 		return "", err
 	}
 	return a.Find(ctx, c, typed)
+}
+
+func isArray(a *cli.App, ctx context.Context, typed string) (bool, error) {
+	c, err := a.Connect()
+	if err != nil {
+		return false, err
+	}
+	id, err := a.Find(ctx, c, typed)
+	if err != nil {
+		return false, err
+	}
+	job, err := c.Session(ctx, id)
+	return err == nil && job.Array != nil && !job.Array.Single, err
 }
 
 // forgotten says so where a command can only be a request of which -f was forgotten:
