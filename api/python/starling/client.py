@@ -156,9 +156,13 @@ class Client:
         listed = self._files("ls", places.operands(place), directory=bool(re.search(r"[*?[]", place)) and not place.endswith("/"))
         return [places.short(file["location"]) for file in listed["files"]]
 
-    def cp(self, source: PathLike | Iterable[PathLike], target: PathLike, *, recursive: bool = False) -> None:
+    def cp(
+        self, source: PathLike | Iterable[PathLike], target: PathLike, *,
+        recursive: bool = False, no_clobber: bool = False, update: bool = False,
+    ) -> None:
         """Copy files to, from and between homes and stores, as `starling cp` does."""
-        self._files("cp", places.operands(source) + places.operands([target]), recursive=recursive)
+        operands = places.operands(source) + places.operands([target])
+        self._files("cp", operands, recursive=recursive, no_clobber=no_clobber, update=update)
 
     def mv(self, source: str | Iterable[str], target: str, *, even_if_needed: bool = False) -> None:
         """Rename files in homes and stores, as `starling mv` does."""

@@ -13,7 +13,7 @@ import threading
 from collections import deque
 from concurrent.futures import Future
 from contextlib import contextmanager, suppress
-from typing import Callable, Iterable, Iterator, NamedTuple
+from typing import Callable, Container, Iterable, Iterator, NamedTuple
 from urllib.parse import quote, unquote_to_bytes
 
 from . import ignore, many
@@ -25,6 +25,9 @@ from .upload import Entry, is_local
 _MAX_PACKED = 1 << 20
 # The others come in ranges of this size, each by a connection of its own.
 _RANGE = 32 << 20
+
+_BAD_LINK = ("a link replaces a file only if it leads to another file there, and this link doesn't; "
+             "remove the file first if you don't need it")
 
 
 class Result(NamedTuple):
@@ -161,6 +164,8 @@ def write_back(results: Results, directory: str, sent: list[Entry]) -> None:
 
         _fail(f"can't be fetched, so {directory} stays as it is", _save([e for e in entries if e.kind == "f"], staged, fetch))
         conflicts = {e: why for e in entries if (why := _conflict(directory, e, before.get(e.path), originals.get(e.path)))}
+        real, coming = os.path.realpath(directory), {e.path for e in entries}
+        conflicts.update({e: _BAD_LINK for e in entries if _is_bad_link(real, e, coming)})
         entries = [e for e in entries if e.kind != "d" or not os.path.isdir(os.path.join(directory, e.path))]
         kept = {_top(e) for e in conflicts}
         failures = [f"{e.path}: {why}; {_top(e)} stays as it is" for e, why in conflicts.items()]
@@ -248,8 +253,10 @@ def _save(entries: list[Result], directory: str, write: Callable[[str, Result], 
                 raise Error(entry.reason)
             if entry.path:
                 path = _inside(top, entry.path)
-                if _is_link_over_file(entry, path):
-                    _check_link(top, path, entry.target)
+                if _is_bad_link(top, entry):
+                    raise Error(_BAD_LINK)
+                if entry.kind == "f" and os.path.isdir(path):
+                    raise Error("there is a directory of this name, or a link to one")
                 write(path, entry)
                 if entry.kind == "d":
                     directories.append((path, entry))
@@ -264,20 +271,23 @@ def _is_link_over_file(entry: Result, path: str) -> bool:
     return entry.kind == "l" and os.path.isfile(path) and not os.path.islink(path)
 
 
-def _check_link(top: str, path: str, target: str) -> None:
-    """Refuse a link that may be all that the job has of the file that it would replace."""
-    leads_to = os.path.join(os.path.dirname(path), target)
-    inside = not os.path.isabs(target) and is_local(os.path.relpath(os.path.realpath(leads_to), top))
-    if not inside or not os.path.exists(leads_to) or os.path.realpath(leads_to) == path:
-        raise Error("a link replaces a file only if it leads to another file there, and this link doesn't; "
-                    "remove the file first if you don't need it")
+def _is_bad_link(top: str, entry: Result, coming: Container[str] = ()) -> bool:
+    """Report whether a link may be all that the job has of the file that it would replace. `coming` is still to be written."""
+    path = os.path.join(top, entry.path)
+    if not _is_link_over_file(entry, path):
+        return False
+    leads_to = os.path.relpath(os.path.realpath(os.path.join(os.path.dirname(path), entry.target)), top)
+    exists = leads_to in coming or os.path.exists(os.path.join(top, leads_to))
+    return os.path.isabs(entry.target) or not is_local(leads_to) or not exists or leads_to == entry.path
 
 
 def _inside(top: str, relative: str) -> str:
-    """Return where a result belongs. A site's manifest must not lead out of the directory, by .. or by a link."""
+    """Return where a result belongs. A site's manifest must not lead out of the directory, and nothing is written through a link."""
     parent, name = os.path.split(os.path.join(top, relative))
     if not is_local(relative) or name in ("", ".", "..") or not is_local(os.path.relpath(os.path.realpath(parent), top)):
         raise Error(f"it would lie outside of {top}")
+    if os.path.realpath(parent) != os.path.normpath(parent):
+        raise Error("a directory above it is a link here")
     os.makedirs(parent, exist_ok=True)
     return os.path.join(os.path.realpath(parent), name)
 

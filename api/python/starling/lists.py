@@ -39,10 +39,10 @@ def _split(item: str) -> tuple[str, str]:
 
 
 def _is_one_file(name: str) -> bool:
-    """Report whether a name is neither a pattern, a list nor a job's results. The program reports a missing local file."""
+    """Report whether a name is neither a pattern, a list nor all of a job's results. The program reports a missing local file."""
     if os.path.lexists(name) or name.startswith(("http://", "https://")):
         return True
-    return ":" in name and not re.search(r"^@|^session:|[*?[]", name)
+    return ":" in name and not re.search(r"^@|^session:[^/]*/?$|[*?[]", name)
 
 
 def _is_folder(name: str) -> bool:

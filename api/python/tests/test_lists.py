@@ -105,3 +105,18 @@ class Lists(Case):
         self.assertRaisesRegex(starling.Error, "is a directory; recursive=True", self.client.rm, "home:kept")
         self.client.rm(listed, recursive=True)
         self.assertEqual([], self.client.ls("home:kept"))
+
+    def test_a_directory_of_results_is_one_item(self) -> None:
+        made = self.client.run("mkdir x.ms y.ms; touch x.ms/a x.ms/b y.ms/a").wait(TIMEOUT, check=True)
+        job = self.client.run(["echo", "{name}"], each=[f"session:{made.id}/{name}" for name in ("x.ms", "y.ms")])
+        self.assertEqual("1: x.ms\n2: y.ms\n", job.wait(TIMEOUT, check=True).logs())
+
+    def test_cp_keeps_files_on_demand(self) -> None:
+        write({"kept": "first"})
+        self.client.cp("kept", "home:flags/")
+        write({"kept": "older"})
+        os.utime("kept", (0, 0))
+        self.client.cp("kept", "home:flags/", no_clobber=True)
+        self.client.cp("kept", "home:flags/", update=True)
+        self.client.cp("home:flags/kept", ".")
+        self.assertEqual("first", Path("kept").read_text())

@@ -43,6 +43,23 @@ class Sync(Case):
     def test_a_link_to_an_input_replaces_no_file(self) -> None:
         self.check_nothing_changes("echo planes > cube", "ln -sf /input/cube cube")
 
+    def test_a_refused_link_keeps_its_table_whole(self) -> None:
+        self.check_nothing_changes("mkdir t; touch t/a t/b", "echo job > t/a; ln -sf /input/x t/b")
+
+    def test_a_link_to_a_new_file_replaces_a_file(self) -> None:
+        write({"cube": "planes"})
+        self.client.run("mv cube new; ln -s new cube", workdir=".", sync=True)
+        self.assertEqual("new", os.readlink("cube"))
+
+    def test_a_download_neither_goes_through_nor_replaces_a_link_to_a_directory(self) -> None:
+        write({"raw/t": "mine"})
+        for name in "cal", "latest":
+            os.symlink("raw", name)
+        entries = [download.Result("d", "cal"), download.Result("f", "cal/t"), download.Result("f", "latest")]
+        results = mock.Mock(content=lambda _: [b"new"], entries=entries)
+        self.assertRaisesRegex(starling.Incomplete, "3 of the results", download.download, results, ".")
+        self.assertEqual("mine", Path("latest/t").read_text())
+
     def test_a_download_has_links_replace_files_only_if_they_lead_to_others(self) -> None:
         write(dict.fromkeys(["absolute", "itself", "renamed"], "mine"))
         links = {"absolute": "/input/absolute", "itself": "./itself", "renamed": "z"}
