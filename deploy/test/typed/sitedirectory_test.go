@@ -72,6 +72,7 @@ func TestPromise22WhoseFileACommandNamesIsDecidedAtTheStart(t *testing.T) {
 		{typed: atSite + gate + `job=$(at --detach --after $gate -- sh s.sh "x y.txt" x); at -- touch go
 			starling wait $job >&2; starling logs $job; starling jobs $job >&2`,
 			files: set, out: exactly("script\nnew\nmine\n"), err: with("the site's x y.txt")},
+		{typed: atSite + `at --name p$$ -- cat x >&2; starling provenance p$$`, files: set, out: with("cat x")},
 		{typed: atSite + `at -- sed -i s/a/b/ fit.py`,
 			files: set, status: 1, err: all(with("--script-only"), without(":rw"))},
 		{typed: atSite + `at --array 1-2 -- cp in.csv out.csv`, files: set, status: 1, err: once("--script-only")},

@@ -126,10 +126,11 @@ func programsOf(s *store.Session, executable ivoa.Executable, measured despatch.
 		var image *ivoa.DockerImage
 		switch e := step.(type) {
 		case *ivoa.Process:
-			_, p.Command = ivoa.CutLauncher(e.Command)
+			p.Command = typedCommand(e.Command, e.LocalFiles)
 			p.Environment = e.Environment
 		case *ivoa.DockerContainer:
-			if _, p.Command = ivoa.CutLauncher(e.Command); e.Entrypoint != "" {
+			p.Command = typedCommand(e.Command, e.LocalFiles)
+			if e.Entrypoint != "" {
 				p.Command = append([]string{e.Entrypoint}, p.Command...)
 			}
 			p.Environment, image = e.Environment, e.Image
@@ -159,6 +160,15 @@ func programsOf(s *store.Session, executable ivoa.Executable, measured despatch.
 		all = append(all, p)
 	}
 	return all
+}
+
+// typedCommand has no launcher, and no paths of uploads that the site's files may have replaced.
+func typedCommand(command []string, local *ivoa.LocalFiles) []string {
+	_, command = ivoa.CutLauncher(command)
+	if local != nil {
+		return local.Restore(command, local.Names)
+	}
+	return command
 }
 
 // addAttempts takes the earlier attempts from the history, which may not have the end of the last one yet.
