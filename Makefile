@@ -86,14 +86,14 @@ test-slow: test-simulation test-processes test-race
 # tests come first.
 BROWSER = ./deploy/test/notebook ./deploy/test/page
 INTEROP_LAUNCHERS = ./deploy/test/workflows ./deploy/test/slurm ./deploy/test/python ./deploy/test/machines ./deploy/test/dachs \
-	./deploy/test/tutorial ./deploy/test/xrootd ./deploy/examples ./deploy/kubernetes ./deploy/package ./deploy/prometheus ./deploy/systemd
+	./deploy/test/tutorial ./deploy/test/xrootd ./deploy/kubernetes ./deploy/package ./deploy/prometheus ./deploy/systemd
 INTEROP_IN_PROCESS = ./node/executor/docker ./node/executor/slurm/... ./node/executor/kubernetes ./node/executor/skaha \
-	./node/executor/shim/join ./federation/mail
+	./node/executor/shim/join ./federation/mail ./deploy/examples
 INTEROP = $(BROWSER) $(INTEROP_LAUNCHERS) $(INTEROP_IN_PROCESS) ./deploy/test/reference
 test-interop:
 	$(GO_TEST) -count=1 $(BROWSER)
 	$(GO_TEST) -count=1 $(INTEROP_LAUNCHERS)
-	$(RACE) $(INTEROP_IN_PROCESS)
+	$(RACE) -short=false $(INTEROP_IN_PROCESS)
 
 # The manual on three sites as they are installed. ROUND_TRIP=300ms puts their nodes far apart, which needs root.
 test-reference:
