@@ -253,6 +253,21 @@ func TestPromise24ResultsOfAStoppedJobArriveOverASlowLine(t *testing.T) {
 	}
 }
 
+func TestPromise24ResultsOfAFailedProgramArriveAfterTheTimeLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node, result := executortest.NewNode(), strings.Repeat("x", 5<<20)
+		courier(t, slow{Handler: node}, backend(func(context.Context, executor.Reporter) (despatch.Completion, error) {
+			time.AfterFunc(time.Second, func() { node.Stop("a", despatch.StopWalltime) })
+			return despatch.Completion{
+				Outcome: despatch.Failed, Failure: &despatch.Failure{Message: "exit status 3"},
+				Files: []despatch.File{written(t, "half", despatch.RoleOutput, result)},
+			}, nil
+		}))
+		node.Enqueue(executortest.Despatch("a", nil))
+		assert.Equal(t, len(result), len(completed(t, node).Files["output:half"]))
+	})
+}
+
 func TestACancelledJobDoesNotWaitForRoomAndSaysWhatIsMissing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := executortest.NewNode()

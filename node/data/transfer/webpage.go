@@ -14,7 +14,8 @@ import (
 // Servers answer 200 with a login page, or with the index of a directory, where a job expects data.
 
 var errWebPage = Permanent(errors.New("the server sent a web page, such as a login page or the index of a directory; " +
-	"name the file itself, by a public or signed URL, or add #name=page.html if you want the page"))
+	"name the file itself, by a public or signed URL, or add #name=page.html if you want the page " +
+	"(a task's path must then end in .html)"))
 
 var (
 	dataExtension = text.Pattern(`^\.[A-Za-z][A-Za-z0-9]*$`)
