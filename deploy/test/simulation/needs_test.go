@@ -74,6 +74,19 @@ func TestPromise25MvReplacesNoFileThatAJobNeeds(t *testing.T) {
 	})
 }
 
+func TestAnInputCanBeRemovedAsSoonAsItsJobHasEndedElsewhere(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.do(alice, "cp %s %s home:", f.file("done", "raw"), f.file("unwanted", "raw"))
+		f.a.do(alice, "run --site a --data home@b:done -- sim image 5s")
+		f.a.do(alice, "rm home@b:done")
+		job := f.a.submit(alice, "--site a --start now+1h --data home@b:unwanted -- sim image 1s")
+		f.settle()
+		f.a.refusesWith(alice, job+" needs", "rm home@b:unwanted")
+		f.a.do(alice, "cancel %s", job)
+		f.a.do(alice, "rm home@b:unwanted")
+	})
+}
+
 func TestPromise25KeptRunsDoNotExpireUnderAReaderOfTheRerun(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		f.a.useOnly(worker)
