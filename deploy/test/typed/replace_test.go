@@ -38,6 +38,9 @@ func TestPromise25ALinkNeverReplacesTheFileThatItLeadsTo(t *testing.T) {
 			files: cube, out: with("cube -> new")},
 		{typed: linked + `starling run --output out=$d/raw/ -- sh -c 'truncate -s 17M out/new; ln -s new out/cube' &&
 			starling ls -l $d/raw`, files: cube, out: with("cube -> new")},
+		{typed: `d=home:links$$; touch $(seq 70); starling cp $(seq 70) $d/ && starling run --output out=$d/ -- sh -c '
+			cd out; truncate -s 17M m; mkdir z; for i in $(seq 70); do touch z/$i; ln -s z/$i $i; done' && starling ls -l $d`,
+			out: with("70 -> z/70")},
 		// A directory doesn't go through a link of its name either.
 		{typed: `d=home:link$$; ln -s ../raw work/ && starling cp -r raw work $d/ &&
 			echo mine > raw/cube && starling cp -r raw $d/work/` + atHome,

@@ -148,9 +148,10 @@ func (b *batcher) note(items []*item) error {
 			d.Lost.Add(text.Line("/"+it.Name(), maxName)+" ("+text.Line(string(what), maxName)+")", mostNamed)
 		case it.err != nil:
 			refused, why = append(refused, it.place), cmp.Or(why, text.Line(reasonOf(it.err), maxReason))
-			b.inARow++
-			if it.Kind == tree.Link {
+			if it.Kind == tree.Link { // its refusal says nothing of the next files
 				b.refusedLinks++
+			} else {
+				b.inARow++
 			}
 		default:
 			b.arrived(it)
