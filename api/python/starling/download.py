@@ -13,7 +13,7 @@ import threading
 from collections import deque
 from concurrent.futures import Future
 from contextlib import contextmanager, suppress
-from typing import Callable, Container, Iterable, Iterator, NamedTuple
+from typing import Callable, Iterable, Iterator, Mapping, NamedTuple
 from urllib.parse import quote, unquote_to_bytes
 
 from . import ignore, many
@@ -25,6 +25,8 @@ from .upload import Entry, is_local
 _MAX_PACKED = 1 << 20
 # The others come in ranges of this size, each by a connection of its own.
 _RANGE = 32 << 20
+# Linux follows so many links in one path.
+_MAX_HOPS = 40
 
 _BAD_LINK = ("a link replaces a file only if it leads to another file there, and this link doesn't; "
              "remove the file first if you don't need it")
@@ -130,8 +132,13 @@ class Results:
 
 
 def download(results: Results, directory: str) -> None:
+    def write(path: str, entry: Result) -> None:
+        if entry.kind == "f" and os.path.isdir(path):
+            raise Error("there is a directory of this name, or a link to one")
+        _write(path, entry, results.content(entry))
+
     results.expect(results.entries)
-    failures = _save(results.entries, directory, lambda path, entry: _write(path, entry, results.content(entry)))
+    failures = _save(results.entries, directory, write)
     _fail(f"are not saved in {directory}", failures)
     if partial := [entry.path for entry in results.entries if entry.partial]:
         warn(f"{os.path.join(directory, partial[0])} lacks what you sent and the job left unchanged; sync=True writes into the original")
@@ -164,7 +171,7 @@ def write_back(results: Results, directory: str, sent: list[Entry]) -> None:
 
         _fail(f"can't be fetched, so {directory} stays as it is", _save([e for e in entries if e.kind == "f"], staged, fetch))
         conflicts = {e: why for e in entries if (why := _conflict(directory, e, before.get(e.path), originals.get(e.path)))}
-        real, coming = os.path.realpath(directory), {e.path for e in entries}
+        real, coming = os.path.realpath(directory), {e.path: e for e in entries}
         conflicts.update({e: _BAD_LINK for e in entries if _is_bad_link(real, e, coming)})
         entries = [e for e in entries if e.kind != "d" or not os.path.isdir(os.path.join(directory, e.path))]
         kept = {_top(e) for e in conflicts}
@@ -253,10 +260,8 @@ def _save(entries: list[Result], directory: str, write: Callable[[str, Result], 
                 raise Error(entry.reason)
             if entry.path:
                 path = _inside(top, entry.path)
-                if _is_bad_link(top, entry):
+                if _is_bad_link(top, entry, {}):
                     raise Error(_BAD_LINK)
-                if entry.kind == "f" and os.path.isdir(path):
-                    raise Error("there is a directory of this name, or a link to one")
                 write(path, entry)
                 if entry.kind == "d":
                     directories.append((path, entry))
@@ -271,14 +276,24 @@ def _is_link_over_file(entry: Result, path: str) -> bool:
     return entry.kind == "l" and os.path.isfile(path) and not os.path.islink(path)
 
 
-def _is_bad_link(top: str, entry: Result, coming: Container[str] = ()) -> bool:
+def _is_bad_link(top: str, entry: Result, coming: Mapping[str, Result]) -> bool:
     """Report whether a link may be all that the job has of the file that it would replace. `coming` is still to be written."""
-    path = os.path.join(top, entry.path)
-    if not _is_link_over_file(entry, path):
+    if not _is_link_over_file(entry, os.path.join(top, entry.path)):
         return False
-    leads_to = os.path.relpath(os.path.realpath(os.path.join(os.path.dirname(path), entry.target)), top)
-    exists = leads_to in coming or os.path.exists(os.path.join(top, leads_to))
-    return os.path.isabs(entry.target) or not is_local(leads_to) or not exists or leads_to == entry.path
+    reached: list[str] = []
+    names, hops = entry.path.split("/"), 0
+    while names and hops <= _MAX_HOPS:
+        name = names.pop(0)
+        path = os.path.normpath("/".join([*reached, name or "."]))
+        here, known = os.path.join(top, path), entry if path == entry.path else coming.get(path)
+        target = known.target if known else os.readlink(here) if os.path.islink(here) else ""
+        if not is_local(path) or os.path.isabs(target) or not (known or os.path.lexists(here)):
+            return True
+        if target:
+            names, hops = target.split("/") + names, hops + 1
+        else:
+            reached = path.split("/")
+    return hops > _MAX_HOPS
 
 
 def _inside(top: str, relative: str) -> str:

@@ -49,7 +49,7 @@ def _is_folder(name: str) -> bool:
     """Tell a directory of files from one that is a dataset, such as a Measurement Set: a glob may have found just one."""
     if os.path.splitext(name.rstrip("/"))[1][1:2].isalpha() or os.path.exists(os.path.join(name, "table.dat")):
         return False
-    return os.path.isdir(name) or _is_one_file(name) and bool(re.match(r"(home|proposal|starling|[\w-]+@[\w-]+):", name))
+    return os.path.isdir(name) or _is_one_file(name) and bool(re.match(r"(home|proposal|starling|session|[\w-]+@[\w-]+):", name))
 
 
 def _line(name: str) -> bytes:

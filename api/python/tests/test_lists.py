@@ -111,6 +111,11 @@ class Lists(Case):
         job = self.client.run(["echo", "{name}"], each=[f"session:{made.id}/{name}" for name in ("x.ms", "y.ms")])
         self.assertEqual("1: x.ms\n2: y.ms\n", job.wait(TIMEOUT, check=True).logs())
 
+    def test_the_only_item_is_a_folder_of_results(self) -> None:
+        made = self.client.run("mkdir sub; touch sub/a sub/b").wait(TIMEOUT, check=True)
+        job = self.client.run(["echo", "{name}"], each=[f"session:{made.id}/sub"])
+        self.assertEqual("1: a\n2: b\n", job.wait(TIMEOUT, check=True).logs())
+
     def test_cp_keeps_files_on_demand(self) -> None:
         write({"kept": "first"})
         self.client.cp("kept", "home:flags/")

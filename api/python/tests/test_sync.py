@@ -51,6 +51,17 @@ class Sync(Case):
         self.client.run("mv cube new; ln -s new cube", workdir=".", sync=True)
         self.assertEqual("new", os.readlink("cube"))
 
+    def test_a_link_is_judged_by_the_links_that_come_with_it(self) -> None:
+        self.check_nothing_changes("mkdir t; touch t/a t/b", "echo job > t/a; ln -s /input/x t/c; ln -sf c t/b")
+        self.client.run("cd t; mkdir v2; mv b v2; ln -s v2 now; ln -s now/b b", workdir=".", sync=True)
+        self.assertEqual("now/b", os.readlink("t/b"))
+
+    def test_a_link_to_a_directory_becomes_a_file(self) -> None:
+        write({"v1/a": ""})
+        os.symlink("v1", "latest")
+        self.client.run("rm latest; echo job > latest", workdir=".", sync=True)
+        self.assertEqual("job\n", Path("latest").read_text())
+
     def test_a_download_neither_goes_through_nor_replaces_a_link_to_a_directory(self) -> None:
         write({"raw/t": "mine"})
         for name in "cal", "latest":
