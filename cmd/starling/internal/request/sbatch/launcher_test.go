@@ -64,3 +64,19 @@ func TestAMissingAliasStopsOnlyAScriptThatNamesIt(t *testing.T) {
 		assert.Contains(t, string(out), "can't provide /nowhere")
 	}
 }
+
+// Linux sends SIGHUP to a process group that is still frozen when its parent dies.
+func TestPromise24RequeueLetsAProgramInItsOwnProcessGroupSave(t *testing.T) {
+	const solve = `trap "trap '' TERM; echo saved; exit" TERM; trap "echo hung up" HUP; touch ready; sleep 600 & wait`
+	const script = `timeout 1h sh -c "$SOLVE" & until [ -e ready ]; do sleep 0.01; done
+		"$TMPDIR"/*/scontrol requeue $SLURM_JOB_ID; wait`
+	for range 8 {
+		t.Run("", func(t *testing.T) {
+			t.Parallel()
+			cmd := launch(t, "--requeue", script)
+			cmd.Env = append(cmd.Env, "SOLVE="+solve)
+			out, _ := cmd.Output() // its status asks for the requeue
+			assert.Equal(t, "saved\n", string(out))
+		})
+	}
+}

@@ -56,10 +56,11 @@ _only_we_were_signalled() {
 	[ $? = 137 ]
 }
 # _freeze stops a process and all below it, and lists them. So the script can't go on when its command ends first.
+# Children come first in the list: a process group that is still frozen when its parent dies would get SIGHUP.
 _freeze() {
 	kill -STOP "$1"
-	echo "$1"
 	for _child in $(cat /proc/"$1"/task/*/children); do _freeze "$_child"; done
+	echo "$1"
 }
 _wants_requeue() { [ -n "$_bin" ] && [ -e "$_bin/requeue" ]; }
 [ -z "$_bin" ] || true >"$_bin/supervised"
