@@ -143,9 +143,17 @@ func (a *agent) launch(stdout, stderr io.Writer, report func(code int, what stri
 	})
 }
 
+// freezingFile is in the agent's bin once the agent has begun to stop all processes of its machine.
+const freezingFile = "freezing"
+
+func (a *agent) freeze() {
+	_ = os.WriteFile(filepath.Join(a.bin(), freezingFile), nil, 0o600) // at worst mpirun gets SIGTERM twice
+	a.family.freeze()
+}
+
 // stopPrograms sends SIGTERM to all processes of this machine, and waits until they have ended or were killed.
 func (a *agent) stopPrograms() {
-	a.family.freeze()
+	a.freeze()
 	a.stop() // daemons have no grace
 	a.family.terminate(a.Grace)
 	a.programs.Wait()
@@ -169,7 +177,7 @@ func (a *agent) freezeAll(members map[int]*member) {
 			_ = m.send(message{Kind: freeze}) // hear reports a lost link
 		}
 	}
-	a.family.freeze()
+	a.freeze()
 	for _, m := range members {
 		if m.frozen != nil {
 			select {
@@ -359,7 +367,7 @@ func (a *agent) obey(leader *link, started, stopped func()) {
 		case start:
 			started()
 		case freeze:
-			a.family.freeze()
+			a.freeze()
 			_ = leader.send(message{Kind: freeze})
 		case stop:
 			stopped()

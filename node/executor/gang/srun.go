@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -101,5 +102,13 @@ func (s step) underMPI(ctx context.Context, spec *Spec) (int, error) {
 	defer end()
 	p := program{name: "mpirun", stdin: os.Stdin, stdout: os.Stdout, stderr: os.Stderr}
 	p.argv = slices.Concat([]string{"mpirun"}, options, wrapper, s.argv)
-	return p.run(ctx, spec.Grace), nil
+	aborted, abort := context.WithCancel(context.Background())
+	defer abort()
+	defer context.AfterFunc(ctx, func() {
+		// When the job stops, mpirun has its own SIGTERM. On a second it would kill its ranks at once.
+		if _, err := os.Stat(filepath.Join(spec.bin(), freezingFile)); err != nil {
+			abort()
+		}
+	})()
+	return p.run(aborted, spec.Grace), nil
 }
