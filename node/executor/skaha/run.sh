@@ -45,7 +45,7 @@ saving() {
 	done
 	return 1
 } 2>/dev/null
-code=126 child='' all='' passed='' asked='' stopped='' expired=''
+code=126 child='' rationing='' all='' passed='' asked='' stopped='' expired=''
 trap 'asked=1 stopped=1; [ -z "$child" ] || { echo stopped >"$job/ended"; pass; }' TERM
 trap 'asked=1 expired=1; pass' ALRM
 
@@ -82,6 +82,7 @@ if cd "$start"; then
 	while [ -n "$passed" ] && saving; do sleep 1; done
 fi
 trap '' TERM ALRM # a signal from now on hasn't cut the program short
+[ -z "$rationing" ] || kill -KILL "$rationing" 2>/dev/null # or it could kill what follows
 
 # The node may be another user here, and has to read what this one has made, and to remove it.
 me=$(id -u)
