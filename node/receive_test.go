@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -26,7 +27,12 @@ import (
 
 // remote is a world in which one lent executor has taken up alice's session.
 func remote(t *testing.T, retention time.Duration) (*world, *ivoa.Session, *despatch.Despatch) {
-	sent, err := blob.Open(blob.Options{Dir: consensustest.Dir(t), Space: 1 << 30})
+	return remoteOn(t, blob.Options{}, retention)
+}
+
+func remoteOn(t *testing.T, disk blob.Options, retention time.Duration) (*world, *ivoa.Session, *despatch.Despatch) {
+	disk.Dir, disk.Space = consensustest.Dir(t), 1<<30
+	sent, err := blob.Open(disk)
 	require.NoError(t, err)
 	w := onlyLent(t, func(o *site.Options) { o.Uploads, o.UploadRetention = sent, retention })
 	e := w.lend()
@@ -180,6 +186,33 @@ func TestPromise24AStoppedJobMayTakeHoursToSendAResult(t *testing.T) {
 				require.NoError(t, err)
 				_, err = w.Dispatch.Complete(t.Context(), robot, ref(t, d), completion(d, despatch.Abandoned))
 				assert.NoError(t, err, "the attempt was given up")
+			})
+		})
+	}
+}
+
+func TestAJobWhoseTimeIsUpWaitsForRoomForAnHourOrUntilItIsCancelled(t *testing.T) {
+	for name, want := range map[string]time.Duration{"left alone": time.Hour, "cancelled": 20 * time.Minute} {
+		t.Run(name, func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				var free atomic.Uint64
+				free.Store(1 << 40)
+				disk := blob.Options{Reserve: 1, Free: func() (uint64, error) { return free.Load(), nil }}
+				w, s, d := remoteOn(t, disk, 24*time.Hour)
+				_, err := w.send(robot, d, d.Fence, "output", "saved", "half", false)
+				require.NoError(t, err)
+				free.Store(0)
+				began := time.Now()
+				for waits := true; waits && time.Since(began) < 5*time.Hour; time.Sleep(10 * time.Second) {
+					if name == "cancelled" && time.Since(began) == want {
+						_, err := w.update(alice, s, ivoa.SessionCancelled)
+						require.NoError(t, err)
+					}
+					_, err = w.send(robot, d, d.Fence, "output", "saved", "half and more", false)
+					waits = problem.Is(err, problem.CodeUnavailable)
+				}
+				assert.Error(t, err)
+				assert.InDelta(t, want.Minutes(), time.Since(began).Minutes(), 10)
 			})
 		})
 	}

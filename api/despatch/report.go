@@ -193,9 +193,6 @@ type Completion struct {
 	Provenance        Provenance `json:"provenance,omitzero"`
 }
 
-// NoRoom begins the detail of the problem with which a node defers a file until it has room.
-const NoRoom = "this node keeps no more files for now: "
-
 // UnchangedInputs begins the warning that names the writable inputs which are no results.
 const UnchangedInputs = "unchanged, and so not among the results: "
 

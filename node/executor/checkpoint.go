@@ -17,11 +17,9 @@ import (
 const checkpointTimeout = 10 * time.Minute
 
 // Preempted reports whether the node has stopped a backend's work in order to run it again later.
-func Preempted(work context.Context) bool { return stoppedFor(work, despatch.StopPreempted) }
-
-func stoppedFor(work context.Context, reason string) bool {
+func Preempted(work context.Context) bool {
 	var stop *StopError
-	return errors.As(context.Cause(work), &stop) && stop.Reason == reason
+	return errors.As(context.Cause(work), &stop) && stop.Reason == despatch.StopPreempted
 }
 
 // attemptKey is the key of the attempt in the context of a backend's work.

@@ -43,7 +43,6 @@ func (c *courier) Run(ctx context.Context, d *despatch.Despatch, report Reporter
 		return c.Backend.Run(ctx, d, report)
 	}
 	e := &errand{courier: c, despatch: d, report: report, followed: map[string]bool{}}
-	e.cancelled = func() bool { return stoppedFor(ctx, despatch.StopCancelled) }
 	running, end := context.WithCancel(ctx)
 	done, err := c.Backend.Run(ctx, d, func(u despatch.Update) { e.pass(running, u) })
 	end()
@@ -59,8 +58,6 @@ type errand struct {
 	*courier
 	despatch *despatch.Despatch
 	report   Reporter
-	// cancelled reports whether the job is cancelled; nil for a checkpoint.
-	cancelled func() bool
 
 	following sync.WaitGroup
 	mu        sync.Mutex

@@ -204,7 +204,7 @@ func TestResultsThatAnOlderNodeCannotListFailTheAttempt(t *testing.T) {
 	}
 }
 
-// slow is a node that receives 256 KiB a second, or has no room.
+// slow is a node that receives 256 KiB a second, or has no room for a cancelled job's files.
 type slow struct {
 	http.Handler
 	full bool
@@ -215,8 +215,8 @@ func (n slow) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.Method != http.MethodPut:
 	case n.full:
 		w.Header().Set("Content-Type", "application/problem+json")
-		w.WriteHeader(http.StatusServiceUnavailable)
-		fmt.Fprintf(w, `{"status": 503, "detail": "this node keeps no more files for now: it is full"}`)
+		w.WriteHeader(http.StatusRequestEntityTooLarge)
+		fmt.Fprintf(w, `{"status": 413, "detail": "the node has no room for it"}`)
 		return
 	default:
 		var body bytes.Buffer
@@ -268,7 +268,7 @@ func TestPromise24ResultsOfAFailedProgramArriveAfterTheTimeLimit(t *testing.T) {
 	})
 }
 
-func TestACancelledJobDoesNotWaitForRoomAndSaysWhatIsMissing(t *testing.T) {
+func TestACancelledJobSaysWhatTheNodeHadNoRoomFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := executortest.NewNode()
 		a := stopped(t, node, slow{Handler: node, full: true}, despatch.StopCancelled, "text")

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"strings"
 	"time"
 
 	"starling/api/despatch"
@@ -38,9 +37,8 @@ func (e *errand) send(ctx context.Context, f despatch.File, content io.ReadSeeke
 }
 
 func (e *errand) upload(f despatch.File, content io.ReadSeeker) transfer.Upload {
-	retry := transfer.Retry{MinBackoff: e.timing.MinBackoff, MaxBackoff: e.timing.MaxBackoff, Temporary: e.temporary}
 	return transfer.Upload{
-		Retry:   retry,
+		Retry:   transfer.Retry{MinBackoff: e.timing.MinBackoff, MaxBackoff: e.timing.MaxBackoff, Temporary: func(err error) bool { return judge(err) == again }},
 		Content: content, Size: f.Bytes, Idle: e.timing.Answer,
 		Put: func(ctx context.Context, offset int64, body io.Reader, length int64) (int64, error) {
 			piece := despatch.Piece{Name: f.Name, Role: f.Role, Offset: offset, Bytes: f.Bytes, SHA256: f.SHA256}
@@ -48,16 +46,6 @@ func (e *errand) upload(f despatch.File, content io.ReadSeeker) transfer.Upload 
 			return received.Bytes, err
 		},
 	}
-}
-
-// temporary reports whether an upload is to be tried again. A cancel ends the wait for room at the node: that is how a
-// user frees the job's machine.
-func (e *errand) temporary(err error) bool {
-	var p *despatch.Problem
-	if errors.As(err, &p) && strings.HasPrefix(p.Detail, despatch.NoRoom) && e.cancelled != nil && e.cancelled() {
-		return false
-	}
-	return judge(err) == again
 }
 
 // sendGrowing sends a file as it grows, until the context ends.

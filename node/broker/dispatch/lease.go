@@ -51,7 +51,7 @@ func (a *Attempt) watchStop(tx *engine.Tx, deadline scheduling.Instant) {
 		if a == nil {
 			return
 		}
-		if a.arrived.Load() > arrived {
+		if a.arrived.Load() != arrived {
 			a.watchStop(tx, tx.Now())
 			return
 		}

@@ -57,8 +57,9 @@ func (svc *Service) Receive(ctx context.Context, caller identity.Caller, ref ide
 	defer a.heard()
 	admit := a.admission()
 	stillPrints := piece.SHA256 == "" && (piece.Role == despatch.RoleStdout || piece.Role == despatch.RoleStderr)
+	counted := &countingReader{Reader: body, sum: &a.arrived}
 	if !stillPrints {
-		body = &countingReader{body, &a.arrived}
+		body = counted
 	}
 
 	if piece.Archive {
@@ -68,23 +69,25 @@ func (svc *Service) Receive(ctx context.Context, caller identity.Caller, ref ide
 			})
 			return err
 		})
-		return received, a.refusal(err)
+		return received, a.refusal(err, counted.read)
 	}
 	have, err := svc.Uploads.Put(blob.File{Attempt: a.Ref, Role: piece.Role, Name: piece.Name}, blob.Piece{
 		Offset: piece.Offset, Body: body, Bytes: piece.Bytes, SHA256: piece.SHA256, Limit: limit, Admit: admit,
 	})
-	return despatch.Received{Bytes: have}, a.refusal(err)
+	return despatch.Received{Bytes: have}, a.refusal(err, counted.read)
 }
 
 // countingReader adds what is read to a sum.
 type countingReader struct {
 	io.Reader
-	sum *atomic.Int64
+	sum  *atomic.Int64
+	read int64
 }
 
 func (r *countingReader) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
 	r.sum.Add(int64(n))
+	r.read += int64(n)
 	return n, err
 }
 
@@ -106,14 +109,21 @@ func (a *Attempt) admission() func(bytes int64) error {
 	}
 }
 
-// refusal is receiveProblem. It also tells the user, once, that her job waits for room.
-func (a *Attempt) refusal(err error) error {
+// refusal is receiveProblem for a piece of which so many bytes were read. It also tells the user, once, that her job
+// waits for room. A cancel ends that wait, and so frees the job's machine.
+func (a *Attempt) refusal(err error, read int64) error {
 	if !errors.Is(err, blob.ErrFull) {
 		return receiveProblem(err)
 	}
+	a.arrived.Add(-read) // or each try would count as progress
 	a.svc.booking.Space.MeasureSoon()
+	cancelled := false
 	a.svc.Engine.Decide(func(tx *engine.Tx) {
-		if a.stalled || a.svc.state(tx).attempts[a.Ref] != a || a.svc.Engine.Writable() != nil {
+		if a.svc.state(tx).attempts[a.Ref] != a {
+			return
+		}
+		cancelled = tx.Session(a.Session).Phase == ivoa.SessionCancelled
+		if cancelled || a.stalled || a.svc.Engine.Writable() != nil {
 			return
 		}
 		a.stalled = true
@@ -122,6 +132,9 @@ func (a *Attempt) refusal(err error) error {
 				"`starling rm -r session:JOB` deletes those of another job", "site", string(a.svc.Name))
 		})
 	})
+	if cancelled {
+		return problem.New(problem.CodeTooLarge, "%s has no room for it, and a cancelled job doesn't wait", a.svc.Name)
+	}
 	return receiveProblem(err)
 }
 
@@ -153,7 +166,7 @@ func receiveProblem(err error) error {
 	case errors.Is(err, blob.ErrBusy):
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: err.Error() + "; try again when it has ended", RetryAfter: time.Second}
 	case errors.Is(err, blob.ErrFull):
-		detail := despatch.NoRoom + err.Error()
+		detail := "this node keeps no more files for now: " + err.Error()
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: detail, RetryAfter: 30 * time.Second}
 	case errors.Is(err, blob.ErrTooLarge):
 		return problem.New(problem.CodeTooLarge, "%v; a job's files have as much room as it has booked storage, and 1 GiB at least", err)
