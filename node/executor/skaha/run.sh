@@ -82,7 +82,7 @@ if cd "$start"; then
 	while [ -n "$passed" ] && saving; do sleep 1; done
 fi
 trap '' TERM ALRM # a signal from now on hasn't cut the program short
-[ -z "$rationing" ] || kill -KILL "$rationing" 2>/dev/null # or it could kill what follows
+[ -z "$rationing" ] || { kill -KILL "$rationing" && wait "$rationing"; } 2>/dev/null # or it could kill what follows
 
 # The node may be another user here, and has to read what this one has made, and to remove it.
 me=$(id -u)
