@@ -102,6 +102,5 @@ func (e *errand) contain(a *work.Attempt, o Options, d *doors) (*shim.Exit, erro
 	}
 	job.Argv = append(append([]string{}, o.Shim...), containCommand, job.Dir)
 	job.Env, job.Depth, job.WalltimeSeconds = os.Environ(), c.Depth(), e.Walltime
-	defer c.Remove(job.Dir)
-	return d.run(job)
+	return d.run(job, func() { c.Remove(job.Dir) })
 }

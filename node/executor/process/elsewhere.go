@@ -223,7 +223,7 @@ func (e *errand) run(dir work.Dir, command []string) (*shim.Exit, error) {
 	}
 	job.WalltimeSeconds = e.Walltime
 	job.Env = append(job.Env, devices()...)
-	return doors.run(job)
+	return doors.run(job, nil)
 }
 
 // devices are the variables by which a batch system tells a program which GPUs are its own.

@@ -145,7 +145,7 @@ func hostIn(networks []string) (netip.Addr, error) {
 }
 
 // run runs the program, and notes meanwhile where it listens.
-func (d *doors) run(job *shim.Job) (*shim.Exit, error) {
+func (d *doors) run(job *shim.Job, cleanUp func()) (*shim.Exit, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var watching sync.WaitGroup
 	watching.Go(func() { d.watch(ctx) })
@@ -154,7 +154,7 @@ func (d *doors) run(job *shim.Job) (*shim.Exit, error) {
 	return shim.Run(job, func() error {
 		end()
 		return d.taken()
-	})
+	}, cleanUp)
 }
 
 const (

@@ -25,13 +25,15 @@ const (
 )
 
 // Run runs one job and returns when it has ended. The job is stopped when this process gets
-// SIGTERM. If the program fails, unfit says whether that was the machine's fault.
-func Run(spec *Job, unfit func() error) (*Exit, error) {
+// SIGTERM. If the program fails, unfit says whether that was the machine's fault. cleanUp runs before the exit is
+// recorded, since the executor then ends this process.
+func Run(spec *Job, unfit func() error, cleanUp func()) (*Exit, error) {
 	server, err := become()
 	if err != nil {
 		return nil, err
 	}
-	server.foreground, server.unfit, server.inherited = true, unfit, procs.Children(os.Getpid())
+	server.foreground, server.unfit, server.cleanUp = true, unfit, cleanUp
+	server.inherited = procs.Children(os.Getpid())
 	signals := make(chan os.Signal, 4)
 	signal.Notify(signals, syscall.SIGTERM, RequestSignal)
 	ignoreOthers()

@@ -94,6 +94,9 @@ func (s *server) run(j *job) *Exit {
 			exit.Reason, exit.Error = ReasonUnfit, err.Error()
 		}
 	}
+	if s.cleanUp != nil {
+		s.cleanUp()
+	}
 	if err := exit.Record(j.Dir); err != nil {
 		fmt.Fprintln(os.Stderr, "shim: exit status:", err)
 	}

@@ -32,6 +32,7 @@ type server struct {
 	// job's other machines. That would kill them if it got SIGTERM.
 	inherited []int
 	unfit     func() error // see Run; nil in the background
+	cleanUp   func()       // likewise
 
 	cpus       cpuPool
 	forkThread int // the id of the thread that serves births; set before the first
