@@ -31,6 +31,9 @@ func (s *server) enforce(j *job, done <-chan struct{}) {
 		if first && j.Processes > 0 { // again, for a child that was being forked when the limit was set
 			limitProcesses(j.pid, j.Processes)
 		}
+		if first && j.Nice != nil { // likewise
+			s.visit(j, func(pid, _ int) { raiseNiceness(pid, *j.Nice) })
+		}
 		over, cost := s.check(j)
 		if over {
 			j.stopping(ReasonMemory) // one that is being stopped keeps its reason, and may use no more than before

@@ -19,10 +19,19 @@ func (j *job) beNice() {
 	setGroupNiceness(j.pid, *j.Nice)
 }
 
+// raiseNiceness leaves a process alone that is nicer already.
+func raiseNiceness(pid, nice int) {
+	if nicenessOf(pid) < nice {
+		_ = unix.Setpriority(unix.PRIO_PROCESS, pid, nice) // it may have ended
+	}
+}
+
 // Niceness is how nice this process is.
-func Niceness() int {
+func Niceness() int { return nicenessOf(os.Getpid()) }
+
+func nicenessOf(pid int) int {
 	const zero = 20 // the kernel tells 20 less it, to have no negative numbers
-	raw, err := unix.Getpriority(unix.PRIO_PROCESS, os.Getpid())
+	raw, err := unix.Getpriority(unix.PRIO_PROCESS, pid)
 	if err != nil {
 		return 0
 	}
