@@ -22,6 +22,9 @@ edit() {
 # The tests build the program where they are.
 edit "$(find deploy -path '*/launch/build.go')" '\[\]string{"run"}' 's/"run"/"run", "-C", os.Getenv("TEST_SOURCE")/'
 
+# Today's program may have more flags than the release's Python has keywords.
+edit api/python/tests/test_command_line.py 'assertEqual(flags, ' s/assertEqual/assertGreaterEqual/
+
 # Lines that expect what is now put right. The upgrade steps in docs/operate/upgrade.md name each change.
 chains=deploy/test/typed/chain_test.go
 case $release in
