@@ -192,7 +192,7 @@ func TestPromise24AStoppedJobMayTakeHoursToSendAResult(t *testing.T) {
 }
 
 func TestAJobWhoseTimeIsUpWaitsForRoomForAnHourOrUntilItIsCancelled(t *testing.T) {
-	for name, want := range map[string]time.Duration{"left alone": time.Hour, "cancelled": 20 * time.Minute} {
+	for name, want := range map[string]time.Duration{"left alone": time.Hour, "on a slow line": time.Hour, "cancelled": 20 * time.Minute} {
 		t.Run(name, func(t *testing.T) {
 			inTime(t, func(t *testing.T) {
 				var free atomic.Uint64
@@ -208,7 +208,11 @@ func TestAJobWhoseTimeIsUpWaitsForRoomForAnHourOrUntilItIsCancelled(t *testing.T
 						_, err := w.update(alice, s, ivoa.SessionCancelled)
 						require.NoError(t, err)
 					}
-					_, err = w.send(robot, d, d.Fence, "output", "saved", "half and more", false)
+					var body io.Reader = strings.NewReader("half and more")
+					if name == "on a slow line" {
+						body = trickle{body}
+					}
+					_, err = w.Dispatch.Receive(t.Context(), robot, ref(t, d), d.Fence, despatch.Piece{Role: "output", Name: "saved"}, body)
 					waits = problem.Is(err, problem.CodeUnavailable)
 				}
 				assert.Error(t, err)

@@ -44,7 +44,7 @@ type Attempt struct {
 	dated    accounting.Instant  // the time of the newest update on record
 	known    accounting.Instant  // when the node got the first, since which it runs on record
 	heardOf  scheduling.Instant  // when it last reported more than that it lives
-	arrived  atomic.Int64        // bytes of complete files that it has sent; counted outside transactions
+	arrived  atomic.Int64        // bytes of its results that were stored; counted outside transactions
 	setUp    scheduling.Instant  // when it first reported on a program that hadn't started; 0: it has not
 	Stop     *despatch.Stop
 	Stopped  chan struct{} // closed when stop is set, or the attempt has ended

@@ -7,7 +7,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"starling/api/despatch"
@@ -57,38 +56,25 @@ func (svc *Service) Receive(ctx context.Context, caller identity.Caller, ref ide
 	defer a.heard()
 	admit := a.admission()
 	stillPrints := piece.SHA256 == "" && (piece.Role == despatch.RoleStdout || piece.Role == despatch.RoleStderr)
-	counted := &countingReader{Reader: body, sum: &a.arrived}
-	if !stillPrints {
-		body = counted
+	progress := func(bytes int64) {
+		if !stillPrints {
+			a.arrived.Add(bytes)
+		}
 	}
 
 	if piece.Archive {
 		received, err := unpack(body, func(f despatch.File, content string) error {
 			_, err := svc.Uploads.Put(blob.File{Attempt: a.Ref, Role: despatch.RoleOutput, Name: f.Name}, blob.Piece{
-				Body: strings.NewReader(content), Bytes: f.Bytes, SHA256: f.SHA256, Limit: limit, Admit: admit,
+				Body: strings.NewReader(content), Bytes: f.Bytes, SHA256: f.SHA256, Limit: limit, Admit: admit, Progress: progress,
 			})
 			return err
 		})
-		return received, a.refusal(err, counted.read)
+		return received, a.refusal(err)
 	}
 	have, err := svc.Uploads.Put(blob.File{Attempt: a.Ref, Role: piece.Role, Name: piece.Name}, blob.Piece{
-		Offset: piece.Offset, Body: body, Bytes: piece.Bytes, SHA256: piece.SHA256, Limit: limit, Admit: admit,
+		Offset: piece.Offset, Body: body, Bytes: piece.Bytes, SHA256: piece.SHA256, Limit: limit, Admit: admit, Progress: progress,
 	})
-	return despatch.Received{Bytes: have}, a.refusal(err, counted.read)
-}
-
-// countingReader adds what is read to a sum.
-type countingReader struct {
-	io.Reader
-	sum  *atomic.Int64
-	read int64
-}
-
-func (r *countingReader) Read(p []byte) (int, error) {
-	n, err := r.Reader.Read(p)
-	r.sum.Add(int64(n))
-	r.read += int64(n)
-	return n, err
+	return despatch.Received{Bytes: have}, a.refusal(err)
 }
 
 // admission lets the files of an attempt grow within the room that it was promised, and beyond as far as there is more.
@@ -109,20 +95,19 @@ func (a *Attempt) admission() func(bytes int64) error {
 	}
 }
 
-// refusal is receiveProblem for a piece of which so many bytes were read. It also tells the user, once, that her job
-// waits for room. A cancel ends that wait, and so frees the job's machine.
-func (a *Attempt) refusal(err error, read int64) error {
+// refusal is receiveProblem, and also tells the user, once, that her job waits for room. A cancel ends that wait, and
+// so frees the job's machine.
+func (a *Attempt) refusal(err error) error {
 	if !errors.Is(err, blob.ErrFull) {
 		return receiveProblem(err)
 	}
-	a.arrived.Add(-read) // or each try would count as progress
 	a.svc.booking.Space.MeasureSoon()
 	cancelled := false
 	a.svc.Engine.Decide(func(tx *engine.Tx) {
 		if a.svc.state(tx).attempts[a.Ref] != a {
 			return
 		}
-		cancelled = tx.Session(a.Session).Phase == ivoa.SessionCancelled
+		cancelled = tx.Session(a.Session).Attempt.Stop == despatch.StopCancelled
 		if cancelled || a.stalled || a.svc.Engine.Writable() != nil {
 			return
 		}

@@ -33,6 +33,8 @@ type Piece struct {
 	Limit int64
 	// Admit, if not nil, is asked before they grow to so many bytes.
 	Admit func(bytes int64) error
+	// Progress, if not nil, is told of bytes that were new, and are stored.
+	Progress func(bytes int64)
 }
 
 // Why a piece isn't taken.
@@ -178,6 +180,9 @@ func (s *Store) write(f File, out *os.File, have int64, p Piece) (int64, error) 
 		written, err := sparse.Write(buffer[:n])
 		have += int64(written)
 		s.giveBack(f, int64(n-written))
+		if p.Progress != nil {
+			p.Progress(int64(written))
+		}
 		switch {
 		case err != nil:
 			return have, err
