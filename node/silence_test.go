@@ -26,7 +26,11 @@ func (beforeGossip) Tell(context.Context, identity.NodeName, []fanout.OfferNotic
 
 func TestANodeNeverReportsItselfAsSilent(t *testing.T) {
 	inTime(t, func(t *testing.T) {
-		f := newFlock(t, 2, 1, func(o *site.Options) { o.Network, o.Placement = beforeGossip{}, config.Default(true).Placement })
+		f := newFlock(t, 2, 1, func(o *site.Options) {
+			if o.Name == "a" { // b would refute each report
+				o.Network, o.Placement = beforeGossip{}, config.Default(true).Placement
+			}
+		})
 		time.Sleep(2 * time.Minute)
 		require.NoError(t, f.sites[0].raft.View(t.Context(), func(view accounting.View) error {
 			silent, _ := ledger.Silence(view, "a")
