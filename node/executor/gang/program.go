@@ -29,6 +29,8 @@ type program struct {
 	rank bool
 	// family is nil unless an agent runs it.
 	family *family
+	// jobStops, if not nil, reports that the agent has asked all processes to end.
+	jobStops func() bool
 }
 
 // Exit statuses of a program that couldn't be started, as shells have them.
@@ -68,21 +70,24 @@ func (p program) run(ctx context.Context, grace time.Duration) int {
 	group, stopped := -cmd.Process.Pid, make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {
 		defer close(stopped)
-		terminate(group, grace)
+		_ = syscall.Kill(group, syscall.SIGTERM)
+		awaitGroup(group, grace)
 	})
 	p.family.wait(cmd)
-	if !stop() {
+	switch {
+	case !stop():
 		<-stopped
-	} else if !p.family.stopping() { // else its children have their grace
+	case p.jobStops != nil && p.jobStops():
+		awaitGroup(group, grace)
+	case !p.family.stopping(): // else its children have their grace
 		_ = syscall.Kill(group, syscall.SIGKILL)
 	}
 	return statusOf(cmd.ProcessState)
 }
 
-// terminate asks a process group to end, and kills it after the grace. It waits for all its processes: a script often
-// ends before its programs have saved their state.
-func terminate(group int, grace time.Duration) {
-	_ = syscall.Kill(group, syscall.SIGTERM)
+// awaitGroup waits for all processes of a group, and kills them after the grace. A script often ends before its programs
+// have saved their state.
+func awaitGroup(group int, grace time.Duration) {
 	for deadline := time.Now().Add(grace); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
 		if syscall.Kill(group, 0) != nil {
 			return

@@ -102,11 +102,15 @@ func (s step) underMPI(ctx context.Context, spec *Spec) (int, error) {
 	defer end()
 	p := program{name: "mpirun", stdin: os.Stdin, stdout: os.Stdout, stderr: os.Stderr}
 	p.argv = slices.Concat([]string{"mpirun"}, options, wrapper, s.argv)
+	p.jobStops = func() bool {
+		_, err := os.Stat(filepath.Join(spec.bin(), freezingFile))
+		return err == nil
+	}
 	aborted, abort := context.WithCancel(context.Background())
 	defer abort()
 	defer context.AfterFunc(ctx, func() {
 		// When the job stops, mpirun has its own SIGTERM. On a second it would kill its ranks at once.
-		if _, err := os.Stat(filepath.Join(spec.bin(), freezingFile)); err != nil {
+		if !p.jobStops() {
 			abort()
 		}
 	})()

@@ -69,14 +69,15 @@ func TestPromise24AStopIsAStop(t *testing.T) {
 
 // A second SIGTERM has Open MPI kill its ranks at once.
 func TestPromise24TheMpirunOfSrunGetsOneSIGTERM(t *testing.T) {
-	bin := t.TempDir()
-	const mpirun = `#!/bin/sh
-[ "$1" = -n ] || exit
-trap "trap - TERM; sleep 0.2 && echo saved; exit" TERM; (echo ready; exec sleep 600) & wait
-`
-	require.NoError(t, os.WriteFile(filepath.Join(bin, "mpirun"), []byte(mpirun), 0o700))
-	script := stoppable(t, 0, "srun -N2 -n2 true", time.Minute, "PATH="+bin+":"+os.Getenv("PATH"))
-	require.Eventually(t, func() bool { return script.Printed() == "ready\n" }, time.Minute, time.Millisecond)
-	script.Stop()
-	require.Equal(t, "ready\nsaved\n", script.Printed())
+	const launcher = `trap "trap - TERM; sleep 0.2 && echo saved; exit" TERM; (echo ready; exec sleep 600) & wait`
+	for name, mpirun := range map[string]string{"a program": launcher, "a wrapper without exec": "sh -c '" + launcher + "'; exit"} {
+		t.Run(name, func(t *testing.T) {
+			bin := t.TempDir()
+			require.NoError(t, os.WriteFile(filepath.Join(bin, "mpirun"), []byte("#!/bin/sh\n[ \"$1\" = -n ] || exit\n"+mpirun), 0o700))
+			script := stoppable(t, 0, "srun -N2 -n2 true", time.Minute, "PATH="+bin+":"+os.Getenv("PATH"))
+			require.Eventually(t, func() bool { return script.Printed() == "ready\n" }, time.Minute, time.Millisecond)
+			script.Stop()
+			require.Equal(t, "ready\nsaved\n", script.Printed())
+		})
+	}
 }
