@@ -18,6 +18,9 @@ var (
 	// quotedWithQuery is a URL with a query from its opening quote, up to a quote that ends a word.
 	quotedWithQuery = Pattern(`^('[^'\n?]*\?[^'\n]*'|"[^"\n?]*\?(?:[^"\\\n]|\\.)*")(?:$|&&|[\s;|),\]<>])`)
 	furtherURL      = Pattern(`\s[\w+]+://`)
+	// A URL goes on after a quote that is inside $( ), or that + follows.
+	openCommand   = Pattern(`\$\([^)]*$`)
+	concatenation = Pattern(`^ *\+`)
 )
 
 const afterScheme = "://"
@@ -50,6 +53,9 @@ func quotedURL(text string, start int) string {
 	}
 	found := quotedWithQuery().FindStringSubmatch(text[start-1:])
 	if found == nil || furtherURL().MatchString(found[1]) {
+		return ""
+	}
+	if openCommand().MatchString(found[1]) || concatenation().MatchString(text[start-1+len(found[1]):]) {
 		return ""
 	}
 	return found[1][1 : len(found[1])-1]
