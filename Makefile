@@ -72,7 +72,7 @@ test-processes:
 # wait a second at its end. The longest begin first, so that none is left alone at the end.
 RACE = CGO_ENABLED=1 GORACE="atexit_sleep_ms=0 $(GORACE)" $(GO_TEST) -race -short
 LONGEST = ./deploy/test/flock ./node ./node/executor/... ./consensus
-PURE = ./accounting/... ./scheduling/... ./federation/digest ./federation/shortlist ./api/ivoa/...
+PURE = ./accounting/... ./scheduling/... ./federation/digest ./federation/shortlist ./api/ivoa/... ./deploy/test/house
 test-race: export STORM_COUNT ?= 1
 test-race:
 	$(RACE) $(call all_but,$(PURE) $(PROCESSES) $(INTEROP) $(SIMULATION),$(LONGEST))
