@@ -68,14 +68,14 @@ test-processes:
 	$(RACE) $(filter-out $(LAUNCHERS),$(PROCESSES))
 
 # The tests of `make test` again, and two random federations, with the race detector. It makes them ten times as slow, so
-# they try fewer seeds, and the pure core, which has no goroutines, is left out. A program with the detector would also
+# they try fewer seeds, and what has no goroutines is left out. A program with the detector would also
 # wait a second at its end. The longest begin first, so that none is left alone at the end.
 RACE = CGO_ENABLED=1 GORACE="atexit_sleep_ms=0 $(GORACE)" $(GO_TEST) -race -short
 LONGEST = ./deploy/test/flock ./node ./node/executor/... ./consensus
-PURE = ./accounting/... ./scheduling/... ./federation/digest ./federation/shortlist ./api/ivoa/... ./deploy/test/house
+PURE = ./accounting/... ./scheduling/... ./federation/digest ./federation/shortlist ./api/ivoa/...
 test-race: export STORM_COUNT ?= 1
 test-race:
-	$(RACE) $(call all_but,$(PURE) $(PROCESSES) $(INTEROP) $(SIMULATION),$(LONGEST))
+	$(RACE) $(call all_but,$(PURE) ./deploy/test/house $(PROCESSES) $(INTEROP) $(SIMULATION),$(LONGEST))
 	$(RACE) -run TestRandomFederations $(SIMULATION)
 
 test-slow: test-simulation test-processes test-race
