@@ -57,6 +57,9 @@ func (s *Server) renameStored(v *web.Context) error {
 	}
 	if _, err := filestore.Describe(v.Request().Context(), to.Store, to.Path); err == nil { // it would be replaced
 		target, _, _ := ivoa.ParseStored(v.QueryParam("to"))
+		if s.Stores.IsTrash(source.Store) {
+			return problem.New(problem.CodeConflict, "the target exists, and is newer than what has expired: take that back under another name")
+		}
 		if err := s.checkUnneeded(v, target); err != nil {
 			return err
 		}

@@ -37,6 +37,7 @@ type Stores interface {
 	// OpenDirectly is Open for a user who reads or writes a store herself, without a job.
 	OpenDirectly(caller identity.Caller, at ivoa.Stored, want filestore.Access) (filestore.Store, error)
 	MayLeave(caller identity.Caller, from ivoa.Stored) error
+	IsTrash(store string) bool
 	CheckUnneeded(ctx context.Context, caller identity.Caller, at ivoa.Stored) error
 	Check(ctx context.Context, caller identity.Caller, r fanout.GrantRequest) (fanout.GrantAnswer, error)
 	Pull(ctx context.Context, from ivoa.Stored, grant string, to filestore.Store, u filestore.Upload) error

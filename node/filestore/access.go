@@ -32,7 +32,7 @@ func (svc *Service) Open(caller identity.Caller, at ivoa.Stored, want Access) (S
 
 // OpenDirectly is Open for a user without a job. No proposal pays, so each of hers counts.
 func (svc *Service) OpenDirectly(caller identity.Caller, at ivoa.Stored, want Access) (s Store, err error) {
-	if homeBeside(at.Store) != "" && svc.configured(at.Store) == nil {
+	if svc.IsTrash(at.Store) {
 		return svc.openTrash(caller, at, want)
 	}
 	if at.Store == ivoa.StoreProposal && svc.configured(at.Store) == nil {

@@ -63,6 +63,11 @@ func homeBeside(store string) string {
 	return ""
 }
 
+// IsTrash reports whether a store is the trash of a home.
+func (svc *Service) IsTrash(store string) bool {
+	return homeBeside(store) != "" && svc.configured(store) == nil
+}
+
 // openTrash is for those who may do the same in the home. Jobs have no way to it.
 func (svc *Service) openTrash(caller identity.Caller, at ivoa.Stored, want Access) (Store, error) {
 	home := ivoa.Stored{Node: at.Node, Store: homeBeside(at.Store)}

@@ -40,6 +40,7 @@ func TestPromise25ExpiryIsAuditedAndCanBeUndone(t *testing.T) {
 		assert.Empty(t, f.a.do(bob, "ls trash:"))
 		day := f.a.do(alice, "ls trash:")
 		f.a.refusesWith(alice, "only expired files", "cp home:obs/vis trash:")
+		f.a.refusesWith(alice, "another name", "mv trash:%s.runs/failed/step home:obs/vis", day)
 		f.a.do(alice, "mv trash:%s.runs/failed home:", day)
 		assert.Equal(t, "half", f.a.do(alice, "cp home:failed/step -"))
 
