@@ -22,7 +22,8 @@ func NewRm(a *cli.App) *cobra.Command {
 and not what it leads to.
 
 With -r, session:JOB deletes all results of a job that has ended. Its logs,
-history and provenance stay.
+history and provenance stay. A completed rerun takes with it the results of the
+arrays whose runs it kept.
 
 What a waiting or running job needs is refused, also with -f, and so are the runs
 that a rerun has kept.` + placesHelp,

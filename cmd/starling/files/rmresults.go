@@ -77,7 +77,8 @@ func (r *resultRemover) remove(ctx context.Context, s *ivoa.Session, siblings bo
 }
 
 // removeParts makes one request for each site, and for each of the arrays whose runs a rerun has kept. The newest
-// array comes first, since a rerun needs the runs that it kept until its own results are deleted.
+// array comes first, since a rerun needs the runs that it kept until its own results are deleted. A rerun that
+// hasn't completed leaves them for the next try.
 func (r *resultRemover) removeParts(ctx context.Context, whole *ivoa.Session) {
 	list, err := r.client.Parts(ctx, whole.UUID(), time.Time{})
 	if err != nil {
@@ -86,11 +87,18 @@ func (r *resultRemover) removeParts(ctx context.Context, whole *ivoa.Session) {
 	}
 	slices.SortStableFunc(list.Sessions, func(a, b *ivoa.Session) int { return cmp.Compare(b.PartOf, a.PartOf) })
 	asked := map[[2]string]bool{}
+	var left []string
 	for _, part := range list.Sessions {
-		if group := [2]string{part.PartOf, part.Row().Site}; client.Terminal(part.Phase) && !asked[group] {
+		switch group := [2]string{part.PartOf, part.Row().Site}; {
+		case part.PartOf != whole.UUID() && whole.Phase != ivoa.SessionCompleted:
+			left = append(left, part.PartOf)
+		case client.Terminal(part.Phase) && !asked[group]:
 			asked[group] = true
 			r.remove(ctx, part, true)
 		}
+	}
+	for _, array := range slices.Compact(left) {
+		cli.Say(r.app.Err, "the rerun has not completed, so the runs that it kept stay; `starling rm -r session:%s` deletes them", array)
 	}
 	for _, m := range list.Messages {
 		if m.Level == ivoa.LevelWarn {

@@ -57,7 +57,12 @@ func TestPromise25ARerunThatFailsAgainStillKeepsTheCompletedRuns(t *testing.T) {
 		f.eventually("the rerun has ended", func() bool { return ended(f.b.phase(alice, second)) })
 		f.settle()
 		f.a.refusesWith(alice, second+" needs", "rm -r session:%s", first)
-		f.a.do(alice, "rm -r session:%s", second)
+		removed := f.a.try(alice, "rm -r session:%s", second)
+		require.Zero(t, removed.status, removed.err)
+		assert.Contains(t, removed.err, "session:"+first)
+		f.a.do(alice, "files %s_1 --all -d %s", first, f.path("got"))
+		assert.FileExists(t, f.path("got/output/result"))
+		f.a.do(alice, "rm -r session:%s", first)
 		assert.InDelta(t, 0, f.a.resultsKiB(alice), 10)
 	})
 }

@@ -82,7 +82,7 @@ func (svc *Service) checkRerunDeleted(ctx context.Context, caller identity.Calle
 	}
 	return problem.New(problem.CodeConflict,
 		"job %s needs these results, since it is a rerun that kept the completed runs; "+
-			"`starling rm -r session:%[1]s` deletes them with its own, or add --even-if-needed", r.ID)
+			"delete its results first, with `starling rm -r session:%[1]s`, or add --even-if-needed", r.ID)
 }
 
 // askSites looks for the owner's readers that the record doesn't have: the newest, and all before an upgrade is
