@@ -127,6 +127,10 @@ class Job(_Session):
     def _ended(self) -> bool:
         return self.document["phase"] in (*ENDED, "REJECTED", "EXPIRED")
 
+    def _stopped(self) -> bool:
+        """A cancelled job has its final phase at once, while its program may still be saving."""
+        return self._ended() and not self.document.get("stopping")
+
     def _current(self) -> Document:
         return self.document if self._ended() else self.refresh().document
 
@@ -155,18 +159,23 @@ class Job(_Session):
         return int(part) if part.isdecimal() else None
 
     def wait(self, timeout: float | None = None, check: bool = False) -> Job:
-        """Wait until the job has ended. Raise TimeoutError after `timeout` seconds, and with `check` JobFailed unless it completed."""
+        """Wait until the job has ended. Raise TimeoutError after `timeout` seconds, and with `check` JobFailed unless it completed.
+
+        For a cancelled job whose program is still saving, the timeout only ends the wait.
+        """
         began = answered = time.monotonic()
         delays = pauses()
-        while not self._ended():
+        while not self._stopped():
             try:
                 self.refresh()
                 answered = time.monotonic()
             except Error as error:
                 if not is_temporary(error) or time.monotonic() - answered > MAX_OUTAGE:
                     raise
-            if not self._ended():
+            if not self._stopped():
                 left = float("inf") if timeout is None else began + timeout - time.monotonic()
+                if left <= 0 and self._ended():
+                    break
                 if left <= 0:
                     raise TimeoutError(f"job {self.id} is still {self.document['phase']} after {timeout} s, and goes on")
                 time.sleep(min(next(delays), left))

@@ -7,7 +7,7 @@ from unittest import mock
 
 import starling
 from starling import download
-from support import PROGRAM, TIMEOUT, Case, write
+from support import PROGRAM, TIMEOUT, Case, eventually, write
 
 
 class Jobs(Case):
@@ -41,6 +41,14 @@ class Jobs(Case):
         job.cancel()
         self.assertEqual("CANCELLED", job.wait(TIMEOUT).phase)
         self.assertRaises(starling.NodeError, offers[0].accept)
+
+    def test_wait_lasts_until_a_cancelled_program_has_saved(self):
+        job = self.client.run(["sh", "-c", "trap 'sleep 1; exit' TERM; echo ready; sleep 600 & wait"])
+        eventually(lambda: job.refresh().phase == "RUNNING" and job.logs())
+        job.cancel()
+        self.assertEqual("CANCELLED", job.wait(0).phase)
+        job.wait(TIMEOUT)
+        self.assertNotIn("stopping", job.refresh().document)
 
     def test_a_run_is_found_before_and_after_its_turn(self):
         first = self.client.run("sleep 600")

@@ -3,6 +3,7 @@ package sessions
 import (
 	"context"
 	"io"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -10,6 +11,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
+	"starling/federation/backoff"
 )
 
 func NewWait(a *cli.App) *cobra.Command {
@@ -37,7 +39,7 @@ program.`,
 			}
 			completed := true
 			for _, id := range ids {
-				session, err := waitFor(cmd.Context(), a, c, id)
+				session, err := waitUntilStopped(cmd.Context(), a, c, id)
 				if err != nil {
 					return err
 				}
@@ -55,6 +57,20 @@ program.`,
 			}
 			return nil
 		},
+	}
+}
+
+// waitUntilStopped is waitFor, and also waits while the program of a cancelled job is saving.
+func waitUntilStopped(ctx context.Context, a *cli.App, c *client.Client, id string) (*ivoa.Session, error) {
+	pauses := backoff.Backoff{Min: 100 * time.Millisecond, Max: 2 * time.Second}
+	for {
+		session, err := waitFor(ctx, a, c, id)
+		if err != nil || !session.Stopping {
+			return session, err
+		}
+		if !pauses.Wait(ctx) {
+			return nil, ctx.Err()
+		}
 	}
 }
 

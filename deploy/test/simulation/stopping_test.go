@@ -51,6 +51,23 @@ func TestPromise14AfterAnyWaitsUntilItsPredecessorHasStopped(t *testing.T) {
 	}
 }
 
+func TestPromise24ARerunAndWaitLetACancelledJobSaveInItsDirectory(t *testing.T) {
+	for _, flags := range []string{"", "--array 1"} {
+		for _, command := range []string{"rerun --detach --failed", "wait"} {
+			t.Run(command+" "+flags, func(t *testing.T) {
+				simulate(t, 3, func(t *testing.T, f *federation) {
+					first := f.a.submit(alice, "%s %s -- sim solve 5m linger", f.atSite(), flags)
+					f.awaitStart("solve")
+					f.a.do(alice, "cancel %s", first)
+					o := f.c.try(alice, "%s %s", command, first)
+					assert.Equal(t, command == "wait", o.status == 1, o.err)
+					assert.Equal(t, stopped, f.starts("solve")[0].end)
+				})
+			})
+		}
+	}
+}
+
 func TestAfterAnyReadsWhatACancelledJobHasSaved(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		first := f.a.submit(alice, "--site b -- sim fit 5m linger")

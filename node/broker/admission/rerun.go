@@ -48,6 +48,11 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	case isWorkflow:
 		return nil, problem.New(problem.CodeConflict, "job %s is a workflow: `starling run --resume %[1]s` goes on with it", id)
 	}
+	if live, _ := asked.Live(request); len(live) > 0 { // or both programs would write there
+		if before, err := svc.sessions.Anywhere(ctx, caller, id); err == nil && before.Stopping {
+			return nil, problem.New(problem.CodePending, "%s is still saving its files", called(before))
+		}
+	}
 	request.Membership, request.RerunOf = ivoa.Membership{}, cmp.Or(request.RerunOf, id.String())
 	asked.DropPastStart(request, svc.Now().Time())
 	asked.Resize(request, again.Change)
