@@ -248,6 +248,8 @@ class Job(_Session):
 
     def files(self) -> list[str]:
         """Return the names of the files that the job has written. Those of an array begin with the index of their run."""
+        if self._ended():
+            self.wait()
         if "array" in self.document:
             return [name if run.index is None else f"{run.index}/{name}" for run in self._each_run("list") for name in run.files()]
         pages = [self._early.listed] if self._early.listed else self._node.pages(f"/sessions/{self.id}/files", limit=1000)
@@ -256,6 +258,8 @@ class Job(_Session):
     def read(self, name: str) -> bytes:
         """Return the content of one of `files()`. As with `starling files --get`, work/ can be left out of its name."""
         name = posixpath.normpath(name).lstrip("/")
+        if self._ended():
+            self.wait()
         if "array" not in self.document:
             try:
                 return self._read(name)

@@ -42,13 +42,12 @@ class Jobs(Case):
         self.assertEqual("CANCELLED", job.wait(TIMEOUT).phase)
         self.assertRaises(starling.NodeError, offers[0].accept)
 
-    def test_wait_lasts_until_a_cancelled_program_has_saved(self):
-        job = self.client.run(["sh", "-c", "trap 'sleep 1; exit' TERM; echo ready; sleep 600 & wait"])
+    def test_the_files_of_a_cancelled_job_are_waited_for(self):
+        job = self.client.run(["sh", "-c", "trap 'sleep 1; : >/o/saved; exit' TERM; echo ready; sleep 600 & wait"], output="/o")
         eventually(lambda: job.refresh().phase == "RUNNING" and job.logs())
         job.cancel()
         self.assertEqual("CANCELLED", job.wait(0).phase)
-        job.wait(TIMEOUT)
-        self.assertNotIn("stopping", job.refresh().document)
+        self.assertEqual(["o/saved"], job.files())
 
     def test_a_run_is_found_before_and_after_its_turn(self):
         first = self.client.run("sleep 600")

@@ -32,13 +32,18 @@ func (r *runs) files(ctx context.Context, get []string, all bool, dir string) er
 		err error
 	}
 	found := &client.FileList{Files: []client.File{}}
-	err := client.EachJob(ctx, r.client, r.list, []string{wire.PartList}, func(ctx context.Context, c *client.Client, run *ivoa.Session) (l listed) {
-		var results *client.Results
-		if results, l.err = c.Results(ctx, run.UUID(), ""); l.err == nil {
+	list := func(results *client.Results, err error) (l listed) {
+		if l.err = err; err == nil {
 			l.FileList, l.err = results.List(ctx)
 		}
 		return l
+	}
+	err := client.EachJob(ctx, r.client, r.list, []string{wire.PartList}, func(ctx context.Context, c *client.Client, run *ivoa.Session) listed {
+		return list(c.Results(ctx, run.UUID(), ""))
 	}, func(_ *client.Client, run *ivoa.Session, l listed) error {
+		if run.Stopping {
+			l = list(finalResults(r.app, ctx, r.client, run.UUID(), ""))
+		}
 		if l.err != nil {
 			return fmt.Errorf("run %s: %w", run.Part, l.err)
 		}
