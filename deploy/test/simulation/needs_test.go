@@ -67,6 +67,20 @@ func TestPromise25ARerunThatFailsAgainStillKeepsTheCompletedRuns(t *testing.T) {
 	})
 }
 
+func TestPromise25ARunIsNotAppliedTwiceToASitesDirectoryBecauseItsResultsWereDeleted(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		array := f.a.submit(alice, "%s --array 1-2%%1 -- sim apply 20s", f.atSite())
+		f.a.await(alice, array+"_1", "COMPLETED")
+		f.a.do(alice, "cancel %s", array)
+		f.a.try(alice, "wait %s", array)
+		f.settle()
+		f.a.do(alice, "rm -r session:%s", array)
+		before := len(f.starts("apply"))
+		f.a.await(alice, f.a.do(alice, "rerun --detach --failed %s", array), "COMPLETED")
+		assert.Len(t, f.starts("apply"), before+1)
+	})
+}
+
 func TestPromise25MvReplacesNoFileThatAJobNeeds(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		f.a.do(alice, "cp %s %s home:obs/", f.file("cube", "raw"), f.file("other", "other"))

@@ -68,6 +68,41 @@ func TestPromise24ARerunAndWaitLetACancelledJobSaveInItsDirectory(t *testing.T) 
 	}
 }
 
+func TestPromise24ARerunWaitsForAnEarlierRerunThatIsSaving(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		first := f.a.submit(alice, "%s -- sim solve 1m linger", f.atSite())
+		f.a.await(alice, first, "COMPLETED")
+		second := f.a.do(alice, "rerun --detach %s", first)
+		f.awaitStarts("solve", 2)
+		f.a.do(alice, "cancel %s", second)
+		f.c.do(alice, "rerun --detach %s", first)
+		assert.Equal(t, stopped, f.starts("solve")[1].end)
+	})
+}
+
+func TestPromise24AStepThatIsNotRunLetsNoLaterOneStartEarly(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		obs := f.atSite()
+		solve := f.a.submit(alice, "%s -- sim solve 5m linger", obs)
+		image := f.a.submit(alice, "%s --after %s -- sim image 1s", obs, solve)
+		report := f.a.submit(alice, "%s --after-any %s -- sim report 1s", obs, image)
+		f.awaitStart("solve")
+		f.a.do(alice, "cancel %s", solve)
+		f.awaitStart("report")
+		assert.Equal(t, stopped, f.starts("solve")[0].end)
+		f.a.await(alice, report, "COMPLETED")
+	})
+}
+
+func TestTheFilesOfACancelledArrayAreListedWhenTheyAreSaved(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id := f.a.submit(alice, "--array 1-2 -- sim fit 5m linger")
+		f.awaitStarts("fit", 2)
+		f.a.do(alice, "cancel %s", id)
+		assert.Contains(t, f.a.do(alice, "files %s", id), "2/output/result")
+	})
+}
+
 func TestAfterAnyReadsWhatACancelledJobHasSaved(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		first := f.a.submit(alice, "--site b -- sim fit 5m linger")

@@ -48,9 +48,9 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	case isWorkflow:
 		return nil, problem.New(problem.CodeConflict, "job %s is a workflow: `starling run --resume %[1]s` goes on with it", id)
 	}
-	if live, _ := asked.Live(request); len(live) > 0 { // or both programs would write there
-		if before, err := svc.sessions.Anywhere(ctx, caller, id); err == nil && before.Stopping {
-			return nil, problem.New(problem.CodePending, "%s is still saving its files", called(before))
+	if live, _ := asked.Live(request); len(live) > 0 { // two programs would write there
+		if saving := svc.stillSaving(ctx, caller, id); saving != nil {
+			return nil, problem.New(problem.CodePending, "%s is still saving its files", called(saving))
 		}
 	}
 	request.Membership, request.RerunOf = ivoa.Membership{}, cmp.Or(request.RerunOf, id.String())
@@ -81,6 +81,19 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	}
 	how.Shared = sub.Shared && caller.Proposal == sub.Proposal // never with another proposal than before
 	return svc.Direct(ctx, caller, request, nil, key, how)
+}
+
+// stillSaving returns a job or its newest rerun if that hasn't stopped yet; else nil.
+func (svc *Service) stillSaving(ctx context.Context, caller identity.Caller, id identity.UUID) *ivoa.Session {
+	s, err := svc.sessions.Anywhere(ctx, caller, id)
+	if err == nil && !s.Stopping {
+		newest, _ := identity.ParseUUID(svc.newestRerun(ctx, caller, id, s)) // no session has the zero UUID
+		s, err = svc.sessions.Anywhere(ctx, caller, newest)
+	}
+	if err != nil || !s.Stopping {
+		return nil
+	}
+	return s
 }
 
 // followReruns has a request wait for the newest rerun of a predecessor that has failed, and read that
@@ -115,8 +128,11 @@ func (svc *Service) successorOf(ctx context.Context, caller identity.Caller, tex
 	if err != nil {
 		return text
 	}
-	if newer := svc.newestRerun(ctx, caller, s); newer != "" {
-		return newer
+	id, err := identity.ParseUUID(s.UUID()) // a run without a session has no rerun
+	if err == nil && store.Terminal(s.Phase) && (s.Phase != ivoa.SessionCompleted || svc.hasLostResults(ctx, caller, id)) {
+		if newer := svc.newestRerun(ctx, caller, id, s); newer != "" {
+			return newer
+		}
 	}
 	if job.Run != "" && (s.Phase != ivoa.SessionCompleted || s.ResultsGone() != "") {
 		return svc.successorOf(ctx, caller, job.Session.String()) + "_" + job.Run
@@ -124,12 +140,8 @@ func (svc *Service) successorOf(ctx context.Context, caller identity.Caller, tex
 	return text
 }
 
-// newestRerun is "" unless a session needs a successor and has one.
-func (svc *Service) newestRerun(ctx context.Context, caller identity.Caller, s *ivoa.Session) string {
-	id, err := identity.ParseUUID(s.UUID()) // a run without a session has no rerun
-	if err != nil || !store.Terminal(s.Phase) || s.Phase == ivoa.SessionCompleted && !svc.hasLostResults(ctx, caller, id) {
-		return ""
-	}
+// newestRerun is "" if a session has none.
+func (svc *Service) newestRerun(ctx context.Context, caller identity.Caller, id identity.UUID, s *ivoa.Session) string {
 	first := cmp.Or(s.RerunOf, s.UUID())
 	filter := sessions.SessionFilter{Owner: caller.User, Name: s.Name(), Since: store.MadeAt(id).Time()}
 	for cursor, more := "", true; more; more = cursor != "" {
@@ -191,7 +203,8 @@ func replace(request *ivoa.ExecutionRequest, r wire.Replacement) error {
 }
 
 // keepCompleted leaves out the runs that have completed in the array that a timing retries, unless their results are lost.
-func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, timing *ivoa.ArrayTiming, indices ivoa.Indices, a *store.Array) error {
+func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, indices ivoa.Indices, a *store.Array) error {
+	timing := Wanted(request)
 	id, err := identity.ParseUUID(timing.Retries)
 	if err != nil {
 		return wrong("retries", err)
@@ -212,8 +225,12 @@ func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, t
 	}
 	completed := map[string]bool{}
 	a.Replaced = earlier.Array.Replaced
+	gone := (*ivoa.Session).ResultsGone
+	if live, _ := asked.Live(request); len(live) > 0 { // a run's changes there outlast its results, and mustn't be made twice
+		gone = (*ivoa.Session).ResultsLost
+	}
 	for _, run := range runs {
-		if at := ivoa.RunsAt(run.PartOf, run.Row().Site); run.ResultsGone() != "" && !slices.Contains(a.Replaced, at) {
+		if at := ivoa.RunsAt(run.PartOf, run.Row().Site); gone(run) != "" && !slices.Contains(a.Replaced, at) {
 			a.Replaced = append(a.Replaced, at)
 		}
 	}
@@ -229,7 +246,7 @@ func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, t
 	left := indices.Without(func(index int) bool { return completed[strconv.Itoa(index)] })
 	switch {
 	case left.Count == 0:
-		return problem.New(problem.CodeConflict, "all runs of %s have completed", called(earlier))
+		return problem.New(problem.CodeConflict, "all runs of %s have completed; without --failed it runs again as a whole", called(earlier))
 	case len(a.Earlier) > ivoa.MaxEarlier:
 		return problem.New(problem.CodeConflict, "the completed runs of %s come from more than %d tries: run it again as a whole", called(earlier), ivoa.MaxEarlier)
 	}

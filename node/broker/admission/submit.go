@@ -335,7 +335,7 @@ func (svc *Service) readRuns(ctx context.Context, caller identity.Caller, reques
 	}
 	s.Array.Indices, s.Array.Total = timing.Indices, indices.Count
 	if timing.Retries != "" {
-		if err := svc.keepCompleted(ctx, caller, timing, indices, s.Array); err != nil {
+		if err := svc.keepCompleted(ctx, caller, request, indices, s.Array); err != nil {
 			return err
 		}
 	}

@@ -75,7 +75,7 @@ func (svc *Service) endsOfJobs(ctx context.Context, s *store.Session, jobs []ide
 		if job.Run != "" {
 			phase = svc.outcomes.OfRun(ctx, s, job, phase, lookUp)
 		}
-		if phase != "" && phase != ivoa.SessionCompleted && slices.Contains(store.DeferredOf(s).AfterAny, job) && !svc.outcomes.PredecessorHasStopped(ctx, s, job) {
+		if phase != "" && phase != ivoa.SessionCompleted && !svc.outcomes.PredecessorHasStopped(ctx, s, job) {
 			phase = ""
 		}
 		phases = append(phases, phase)
