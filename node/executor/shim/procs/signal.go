@@ -7,10 +7,13 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 const (
-	// freezeTimeout bounds the wait for processes to stand still. Another user's process can't be stopped at all.
+	// freezeTimeout bounds the wait for processes to stand still. Another user's process can't be stopped at all,
+	// nor one that waits for a dead file system.
 	freezeTimeout = 2 * time.Second
 	// maxPause is the longest pause between two looks at a job's processes.
 	maxPause = 20 * time.Millisecond
@@ -24,9 +27,7 @@ func Freeze(list func() []int) (frozen Frozen) {
 	known := map[int]bool{}
 	deadline := time.Now().Add(freezeTimeout)
 	for pause := 100 * time.Microsecond; ; pause = min(2*pause, maxPause) {
-		// A process that still runs may be completing a fork, so only a list made afterwards is complete. A process in
-		// state D counts as still: it may wait for a dead file system, or for its frozen child of vfork.
-		complete := !slices.ContainsFunc(frozen, func(pid int) bool { return anyThread(pid, "RS") })
+		complete := !slices.ContainsFunc(frozen, mayBeForking) // only a list that is made afterwards has all children
 		for _, pid := range list() {
 			if !known[pid] {
 				_ = syscall.Kill(pid, syscall.SIGSTOP) // it may have ended
@@ -38,6 +39,17 @@ func Freeze(list func() []int) (frozen Frozen) {
 		}
 		time.Sleep(pause)
 	}
+}
+
+// mayBeForking reports whether a process that has had SIGSTOP can still get a child. A fork waits for locks in state D.
+// So does the parent of a vfork, but for a child that exists, and is frozen.
+func mayBeForking(pid int) bool {
+	sharesMemory := func(child int) bool {
+		const compareMemory = 1 // KCMP_VM
+		order, _, errno := syscall.Syscall(unix.SYS_KCMP, uintptr(pid), uintptr(child), compareMemory)
+		return errno == 0 && order == 0
+	}
+	return anyThread(pid, "RSD") && (anyThread(pid, "RS") || !slices.ContainsFunc(Children(pid), sharesMemory))
 }
 
 // Terminate sends SIGTERM to all processes before any of them runs again. So no shell sees its command end before it
