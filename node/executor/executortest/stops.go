@@ -53,9 +53,9 @@ func stopCases() map[string]stopCase {
 		},
 		"daemon": {script: `(setsid sh -c "$solve" &); sleep 600; echo next`, prints: saved},
 		"forks meanwhile": {
-			script: `n=0; while [ $((n += 1)) -le 25 ]; do
-				(sleep 600; echo next) & [ $n != 3 ] || echo ready
-			done; wait`,
+			script: `sleep 600 | { n=0; while [ $((n += 1)) -le 25 ]; do
+				(read -r line <&5; echo next) & [ $n != 3 ] || echo ready
+			done; wait; } 5<&0`,
 		},
 		"ignores SIGTERM": {script: `trap '' TERM; echo ready; sleep 600; echo next`, grace: 200 * time.Millisecond},
 	}
