@@ -53,9 +53,10 @@ func stopCases() map[string]stopCase {
 		},
 		"daemon": {script: `(setsid sh -c "$solve" &); sleep 600; echo next`, prints: saved},
 		"forks meanwhile": {
-			script: `sleep 600 | { n=0; while [ $((n += 1)) -le 25 ]; do
-				(read -r line <&5; echo next) & [ $n != 3 ] || echo ready
-			done; wait; } 5<&0`,
+			script: `sleep 600 | { n=0; while [ $((n += 1)) -le 2000 ]; do
+				older=$!; (read -r line <&5; echo next) &
+				if [ $n = 1 ]; then echo ready; else kill -KILL $older; wait $older; fi
+			done; wait; } 5<&0 2>/dev/null`,
 		},
 		"ignores SIGTERM": {script: `trap '' TERM; echo ready; sleep 600; echo next`, grace: 200 * time.Millisecond},
 	}
