@@ -76,8 +76,10 @@ func TestPromise25ARunIsNotAppliedTwiceToASitesDirectoryBecauseItsResultsWereDel
 		f.settle()
 		f.a.do(alice, "rm -r session:%s", array)
 		before := len(f.starts("apply"))
-		f.a.await(alice, f.a.do(alice, "rerun --detach --failed %s", array), "COMPLETED")
+		rerun := f.a.do(alice, "rerun --detach --failed %s", array)
+		f.a.await(alice, rerun, "COMPLETED")
 		assert.Len(t, f.starts("apply"), before+1)
+		f.c.refusesWith(alice, rerun, "rerun --detach --failed %s", array)
 	})
 }
 

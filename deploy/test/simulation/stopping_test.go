@@ -81,16 +81,31 @@ func TestPromise24ARerunWaitsForAnEarlierRerunThatIsSaving(t *testing.T) {
 }
 
 func TestPromise24AStepThatIsNotRunLetsNoLaterOneStartEarly(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, f *federation) {
-		obs := f.atSite()
-		solve := f.a.submit(alice, "%s -- sim solve 5m linger", obs)
-		image := f.a.submit(alice, "%s --after %s -- sim image 1s", obs, solve)
-		report := f.a.submit(alice, "%s --after-any %s -- sim report 1s", obs, image)
+	for after, flags := range map[string]string{"--after": "", "--after-each": "--array 1"} {
+		t.Run(after, func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				obs := f.atSite()
+				solve := f.a.submit(alice, "%s %s -- sim solve 5m linger", obs, flags)
+				image := f.a.submit(alice, "%s %s %s -- sim image 1s", obs, after, solve)
+				report := f.a.submit(alice, "%s --after-any %s -- sim report 1s", obs, image)
+				f.awaitStart("solve")
+				f.a.do(alice, "cancel %s", solve)
+				f.awaitStart("report")
+				assert.Equal(t, stopped, f.starts("solve")[0].end)
+				f.a.await(alice, report, "COMPLETED")
+			})
+		})
+	}
+}
+
+func TestAStepThatSharesNoDirectoryFailsWhileItsPredecessorSaves(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		solve := f.a.submit(alice, "-- sim solve 5m linger")
+		image := f.a.submit(alice, "--after %s -- sim image 1s", solve)
 		f.awaitStart("solve")
 		f.a.do(alice, "cancel %s", solve)
-		f.awaitStart("report")
-		assert.Equal(t, stopped, f.starts("solve")[0].end)
-		f.a.await(alice, report, "COMPLETED")
+		f.a.await(alice, image, "FAILED")
+		assert.Empty(t, f.starts("solve")[0].end)
 	})
 }
 

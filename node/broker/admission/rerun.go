@@ -228,6 +228,10 @@ func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, r
 	gone := (*ivoa.Session).ResultsGone
 	if live, _ := asked.Live(request); len(live) > 0 { // a run's changes there outlast its results, and mustn't be made twice
 		gone = (*ivoa.Session).ResultsLost
+		if newer := svc.newestRerun(ctx, caller, id, earlier); newer != "" && newer != earlier.UUID() {
+			return problem.New(problem.CodeConflict, "%s was rerun since, and its runs mustn't change the directory twice: "+
+				"go on with `starling rerun %s --failed`", called(earlier), newer)
+		}
 	}
 	for _, run := range runs {
 		if at := ivoa.RunsAt(run.PartOf, run.Row().Site); gone(run) != "" && !slices.Contains(a.Replaced, at) {

@@ -103,6 +103,9 @@ func (svc *Service) observeFollowed(ctx context.Context, s *store.Session, indic
 			}
 			continue
 		}
+		if array.Stopping && s.WorksInPlace() { // the end of this array releases jobs that may share the directory
+			return nil, ends
+		}
 		if store.Terminal(array.Phase) {
 			ends[id] = array.Phase
 			continue
