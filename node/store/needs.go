@@ -26,11 +26,6 @@ func (n Needs) Equal(other Needs) bool {
 	return slices.Equal(n.Reads, other.Reads) && slices.Equal(n.Places, other.Places)
 }
 
-// WorksInPlace reports whether the job changes a directory at a site itself, and no copy.
-func (n Needs) WorksInPlace() bool {
-	return slices.ContainsFunc(n.Places, func(p Place) bool { return p.Mounted })
-}
-
 // WithReads returns a copy that also reads some jobs. Listing an array's files replaces a job in its request by some of
 // its results, so the earlier references are kept.
 func (n Needs) WithReads(jobs []identity.UUID) Needs {

@@ -86,7 +86,7 @@ func TestPromise24AStepThatIsNotRunLetsNoLaterOneStartEarly(t *testing.T) {
 			simulate(t, 3, func(t *testing.T, f *federation) {
 				obs := f.atSite()
 				solve := f.a.submit(alice, "%s %s -- sim solve 5m linger", obs, flags)
-				image := f.a.submit(alice, "%s %s %s -- sim image 1s", obs, after, solve)
+				image := f.a.submit(alice, "%s %s -- sim image 1s", after, solve)
 				report := f.a.submit(alice, "%s --after-any %s -- sim report 1s", obs, image)
 				f.awaitStart("solve")
 				f.a.do(alice, "cancel %s", solve)

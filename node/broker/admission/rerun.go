@@ -87,13 +87,36 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 func (svc *Service) stillSaving(ctx context.Context, caller identity.Caller, id identity.UUID) *ivoa.Session {
 	s, err := svc.sessions.Anywhere(ctx, caller, id)
 	if err == nil && !s.Stopping {
-		newest, _ := identity.ParseUUID(svc.newestRerun(ctx, caller, id, s)) // no session has the zero UUID
-		s, err = svc.sessions.Anywhere(ctx, caller, newest)
+		if reruns := svc.rerunsOf(ctx, caller, id, s); len(reruns) > 0 {
+			s, err = svc.sessions.Anywhere(ctx, caller, reruns[0])
+		}
 	}
 	if err != nil || !s.Stopping {
 		return nil
 	}
 	return s
+}
+
+// checkNotOvertaken refuses to go on from an array if a later rerun has completed runs of its own, or still may.
+func (svc *Service) checkNotOvertaken(ctx context.Context, caller identity.Caller, id identity.UUID, array *ivoa.Session) error {
+	for _, rerunID := range svc.rerunsOf(ctx, caller, id, array) {
+		rerun, err := svc.sessions.Anywhere(ctx, caller, rerunID)
+		if err != nil {
+			return err
+		}
+		if rerun.Array == nil { // a request can claim to be any rerun
+			continue
+		}
+		runs, err := svc.runsOf(ctx, caller, rerun, ivoa.SessionCompleted)
+		if err != nil {
+			return err
+		}
+		if !store.Terminal(rerun.Phase) || slices.ContainsFunc(runs, func(run *ivoa.Session) bool { return run.PartOf == rerun.UUID() }) {
+			return problem.New(problem.CodeConflict, "%s was rerun since, and --failed would change its directory twice: "+
+				"go on from job %s", called(array), rerunID)
+		}
+	}
+	return nil
 }
 
 // followReruns has a request wait for the newest rerun of a predecessor that has failed, and read that
@@ -130,8 +153,8 @@ func (svc *Service) successorOf(ctx context.Context, caller identity.Caller, tex
 	}
 	id, err := identity.ParseUUID(s.UUID()) // a run without a session has no rerun
 	if err == nil && store.Terminal(s.Phase) && (s.Phase != ivoa.SessionCompleted || svc.hasLostResults(ctx, caller, id)) {
-		if newer := svc.newestRerun(ctx, caller, id, s); newer != "" {
-			return newer
+		if reruns := svc.rerunsOf(ctx, caller, id, s); len(reruns) > 0 {
+			return reruns[0].String()
 		}
 	}
 	if job.Run != "" && (s.Phase != ivoa.SessionCompleted || s.ResultsGone() != "") {
@@ -140,20 +163,21 @@ func (svc *Service) successorOf(ctx context.Context, caller identity.Caller, tex
 	return text
 }
 
-// newestRerun is "" if a session has none.
-func (svc *Service) newestRerun(ctx context.Context, caller identity.Caller, id identity.UUID, s *ivoa.Session) string {
+// rerunsOf lists the later reruns of a session, or of the job that it repeats itself. The newest is first.
+func (svc *Service) rerunsOf(ctx context.Context, caller identity.Caller, id identity.UUID, s *ivoa.Session) (reruns []identity.UUID) {
 	first := cmp.Or(s.RerunOf, s.UUID())
 	filter := sessions.SessionFilter{Owner: caller.User, Name: s.Name(), Since: store.MadeAt(id).Time()}
 	for cursor, more := "", true; more; more = cursor != "" {
 		page, _ := svc.sessions.Sessions(ctx, caller, filter, cursor, 0) // without a list, the failed one is refused
 		for _, newer := range page.Sessions {
-			if newer.RerunOf == first && store.Accepted(&store.Session{Phase: newer.Phase}) {
-				return newer.UUID()
+			rerun, err := identity.ParseUUID(newer.UUID())
+			if err == nil && rerun != id && newer.RerunOf == first && store.Accepted(&store.Session{Phase: newer.Phase}) {
+				reruns = append(reruns, rerun)
 			}
 		}
 		cursor = page.Cursor
 	}
-	return ""
+	return reruns
 }
 
 // replace puts a new upload in the place of an old one.
@@ -228,9 +252,8 @@ func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, r
 	gone := (*ivoa.Session).ResultsGone
 	if live, _ := asked.Live(request); len(live) > 0 { // a run's changes there outlast its results, and mustn't be made twice
 		gone = (*ivoa.Session).ResultsLost
-		if newer := svc.newestRerun(ctx, caller, id, earlier); newer != "" && newer != earlier.UUID() {
-			return problem.New(problem.CodeConflict, "%s was rerun since, and its runs mustn't change the directory twice: "+
-				"go on with `starling rerun %s --failed`", called(earlier), newer)
+		if err := svc.checkNotOvertaken(ctx, caller, id, earlier); err != nil {
+			return err
 		}
 	}
 	for _, run := range runs {

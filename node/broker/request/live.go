@@ -39,6 +39,12 @@ func Live(req *ivoa.ExecutionRequest) (live map[string]ivoa.Stored, of []bool) {
 	return live, of
 }
 
+// WorksInPlace reports whether a job has a live directory.
+func WorksInPlace(job *ivoa.Session) bool {
+	live, _ := Live(&ivoa.ExecutionRequest{Components: job.Components})
+	return len(live) > 0
+}
+
 // mountLive says what is to be done for data that are mounted live, in the place of staging.
 func (r *reader) mountLive(at string) store.Staging {
 	stored, _, _ := ivoa.ParseStored(at)

@@ -7,6 +7,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/broker/refusals"
+	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
@@ -103,7 +104,7 @@ func (svc *Service) observeFollowed(ctx context.Context, s *store.Session, indic
 			}
 			continue
 		}
-		if array.Stopping && s.WorksInPlace() { // the end of this array releases jobs that may share the directory
+		if array.Stopping && request.WorksInPlace(array) { // the end of this array releases jobs that may share the directory
 			return nil, ends
 		}
 		if store.Terminal(array.Phase) {

@@ -75,9 +75,7 @@ func (svc *Service) endsOfJobs(ctx context.Context, s *store.Session, jobs []ide
 		if job.Run != "" {
 			phase = svc.outcomes.OfRun(ctx, s, job, phase, lookUp)
 		}
-		// A job that fails unstarted releases those after it, and they may share its directory.
-		awaitsStop := s.WorksInPlace() || slices.Contains(store.DeferredOf(s).AfterAny, job)
-		if phase != "" && phase != ivoa.SessionCompleted && awaitsStop && !svc.outcomes.PredecessorHasStopped(ctx, s, job) {
+		if phase != "" && phase != ivoa.SessionCompleted && !svc.outcomes.PredecessorHasStopped(ctx, s, job) {
 			phase = ""
 		}
 		phases = append(phases, phase)

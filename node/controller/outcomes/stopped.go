@@ -2,9 +2,11 @@ package outcomes
 
 import (
 	"context"
+	"slices"
 
 	"starling/accounting"
 	"starling/federation/identity"
+	"starling/node/broker/request"
 	"starling/node/problem"
 	"starling/node/store"
 )
@@ -20,7 +22,9 @@ func (svc *Service) PredecessorHasStopped(ctx context.Context, s *store.Session,
 	if err != nil {
 		return ctx.Err() == nil && !problem.Is(err, problem.CodeUnavailable) || !svc.isAtLivingSite(ctx, id.Session)
 	}
-	return !before.Stopping
+	// A job that is to fail needn't wait. But its end releases others, which may work in the predecessor's directory.
+	matters := slices.Contains(store.DeferredOf(s).AfterAny, id) || request.WorksInPlace(before)
+	return !before.Stopping || !matters
 }
 
 func (svc *Service) isAtLivingSite(ctx context.Context, id identity.UUID) bool {
