@@ -87,6 +87,20 @@ func TestPromise25ARunIsNotAppliedTwiceToASitesDirectoryBecauseItsResultsWereDel
 	})
 }
 
+func TestPromise25AnArrayThatWasNeverListedIsNotAppliedTwiceToASitesDirectory(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		obs := f.atSite()
+		split := f.a.submit(alice, "%s -- sim split 20s", obs)
+		array := f.a.submit(alice, "%s --after %s --each home@b:obs/v* -- sim apply 1s", obs, split)
+		f.a.do(alice, "cancel %s", split)
+		f.a.await(alice, array, "FAILED")
+		f.a.do(alice, "rerun %s", split)
+		rerun := f.a.do(alice, "rerun --detach --failed %s", array)
+		f.a.await(alice, rerun, "COMPLETED")
+		f.a.refusesWith(alice, rerun, "rerun --detach --failed %s", array)
+	})
+}
+
 func TestPromise25MvReplacesNoFileThatAJobNeeds(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		f.a.do(alice, "cp %s %s home:obs/", f.file("cube", "raw"), f.file("other", "other"))

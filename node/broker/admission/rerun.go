@@ -48,9 +48,9 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	case isWorkflow:
 		return nil, problem.New(problem.CodeConflict, "job %s is a workflow: `starling run --resume %[1]s` goes on with it", id)
 	}
-	if live, _ := asked.Live(request); len(live) > 0 { // two programs would write there
-		if saving := svc.stillSaving(ctx, caller, id); saving != nil {
-			return nil, problem.New(problem.CodePending, "%s is still saving its files", called(saving))
+	if live, _ := asked.Live(request); len(live) > 0 {
+		if refusal := svc.checkRerunInPlace(ctx, caller, id, again.Failed); refusal != nil { // a repeated request keeps its answer
+			return svc.sessions.Once(ctx, caller, key, func() (*ivoa.Session, error) { return nil, refusal })
 		}
 	}
 	request.Membership, request.RerunOf = ivoa.Membership{}, cmp.Or(request.RerunOf, id.String())
@@ -81,42 +81,6 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	}
 	how.Shared = sub.Shared && caller.Proposal == sub.Proposal // never with another proposal than before
 	return svc.Direct(ctx, caller, request, nil, key, how)
-}
-
-// stillSaving returns a job or its newest rerun if that hasn't stopped yet; else nil.
-func (svc *Service) stillSaving(ctx context.Context, caller identity.Caller, id identity.UUID) *ivoa.Session {
-	s, err := svc.sessions.Anywhere(ctx, caller, id)
-	if err == nil && !s.Stopping {
-		if reruns := svc.rerunsOf(ctx, caller, id, s); len(reruns) > 0 {
-			s, err = svc.sessions.Anywhere(ctx, caller, reruns[0])
-		}
-	}
-	if err != nil || !s.Stopping {
-		return nil
-	}
-	return s
-}
-
-// checkNotOvertaken refuses to go on from an array if a later rerun has completed runs of its own, or still may.
-func (svc *Service) checkNotOvertaken(ctx context.Context, caller identity.Caller, id identity.UUID, array *ivoa.Session) error {
-	for _, rerunID := range svc.rerunsOf(ctx, caller, id, array) {
-		rerun, err := svc.sessions.Anywhere(ctx, caller, rerunID)
-		if err != nil {
-			return err
-		}
-		if rerun.Array == nil { // a request can claim to be any rerun
-			continue
-		}
-		runs, err := svc.runsOf(ctx, caller, rerun, ivoa.SessionCompleted)
-		if err != nil {
-			return err
-		}
-		if !store.Terminal(rerun.Phase) || slices.ContainsFunc(runs, func(run *ivoa.Session) bool { return run.PartOf == rerun.UUID() }) {
-			return problem.New(problem.CodeConflict, "%s was rerun since, and --failed would change its directory twice: "+
-				"go on from job %s", called(array), rerunID)
-		}
-	}
-	return nil
 }
 
 // followReruns has a request wait for the newest rerun of a predecessor that has failed, and read that
@@ -252,9 +216,6 @@ func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, r
 	gone := (*ivoa.Session).ResultsGone
 	if live, _ := asked.Live(request); len(live) > 0 { // a run's changes there outlast its results, and mustn't be made twice
 		gone = (*ivoa.Session).ResultsLost
-		if err := svc.checkNotOvertaken(ctx, caller, id, earlier); err != nil {
-			return err
-		}
 	}
 	for _, run := range runs {
 		if at := ivoa.RunsAt(run.PartOf, run.Row().Site); gone(run) != "" && !slices.Contains(a.Replaced, at) {
