@@ -47,7 +47,7 @@ GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 30m $(
 # The packages of LAUNCHERS and INTEROP_LAUNCHERS test programs that they start. The race detector would see only their own code,
 # and a result that Go has cached in another checkout would be of another program.
 LAUNCHERS = ./deploy/test/program ./deploy/test/typed ./deploy/test/upkeep
-PROCESSES = $(LAUNCHERS) ./deploy/test/faults ./node/executor/process
+PROCESSES = $(LAUNCHERS) ./deploy/test/faults ./node/executor/process ./node/executor/shim/procs
 SIMULATION = ./deploy/test/simulation
 # $(call all_but,PACKAGES,FIRST) lists all other packages, beginning with FIRST.
 all_but = $$($(GO) list $(2) ./... | grep -vxF "$$($(GO) list $(1))")
