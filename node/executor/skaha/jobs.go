@@ -102,9 +102,7 @@ func (s *System) Cancel(ctx context.Context, name string, _ time.Duration) error
 			job.closed = true
 			s.jobs[name] = job
 		}
-	case known && ran:
-		s.leaving[name] = leaving{job.files, s.Now().Add(given)}
-	case known && !job.began().IsZero() && !job.over(): // the platform doesn't listen, and its session does
+	case known && !ran && !job.began().IsZero() && !job.over(): // the platform doesn't listen, and its session does
 		return job.ration(0)
 	}
 	return err
@@ -141,13 +139,27 @@ func (s *System) delete(ctx context.Context, name string) (ran bool, err error) 
 		if r.Name != name {
 			continue
 		}
+		runs := s.expectLeaving(r)
 		_, err := s.ask(ctx, r.user, http.MethodDelete, func(at *service) string { return at.session(r.ID, "") }, nil)
 		if err != nil && statusOf(err) != http.StatusNotFound {
 			return ran, err
 		}
-		ran = ran || r.phase() == batch.Running
+		ran = ran || runs
 	}
 	return ran, nil
+}
+
+// expectLeaving keeps a job listed if its program runs, and reports whether it does. This comes before the session's
+// deletion, or a list in between would take the job for ended. The platform may still say Pending.
+func (s *System) expectLeaving(r record) (runs bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	job, known := s.jobs[r.Name]
+	runs = known && !job.notebook && (r.phase() == batch.Running || r.phase() == batch.Waiting && !job.began().IsZero())
+	if runs {
+		s.leaving[r.Name] = leaving{job.files, s.Now().Add(given)}
+	}
+	return runs
 }
 
 // session is where one session is, or a view of it.
