@@ -64,10 +64,11 @@ func TestJobsThatWereJustSubmittedDelayNobodyOnAnIdleCluster(t *testing.T) {
 		assert.WithinDuration(t, wanted, s.Estimate(t.Context(), now).Start, time.Minute)
 	}
 	survey()
-	c.Await("a job is pending", func() bool { // the scheduler's first pass may take one
-		c.Run("sbatch", "--mem=1G", "--time=300", "--output=/dev/null", "--wrap", "sleep 600")
-		return c.Run("squeue", "-h", "-t", "PENDING") != ""
+	c.Await("the scheduler has made its first pass, which would start the job", func() bool {
+		_, cycles, _ := strings.Cut(c.Run("sdiag"), "Total cycles:")
+		return !strings.HasPrefix(strings.TrimSpace(cycles), "0")
 	})
+	c.Run("sbatch", "--mem=1G", "--time=300", "--output=/dev/null", "--wrap", "sleep 600")
 	startsWhenWanted()
 	s.Constraint = "[a|b]"
 	assert.False(t, s.mayBeMisled(s.last.Load(), despatch.Shape{}), "only Slurm knows which machines have a feature")
