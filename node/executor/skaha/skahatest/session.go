@@ -46,8 +46,8 @@ func (s *session) run(ctx context.Context) {
 		return
 	}
 	c := &container{session: s, booked: s.memory * gib}
+	p.mu.Lock() // or a deletion would take a session that runs for one that waits, and kill it
 	err := c.start()
-	p.mu.Lock()
 	s.began, s.ask = time.Now(), c.ask
 	if p.Killed {
 		s.leave()
