@@ -21,6 +21,19 @@ var rows = []row{
 		echo 2 >here; echo 1 >there; starling cp here home:; starling cp there home@$SITE:
 		starling run --data home:here --data home@$SITE:there --output /output=home:sorted/ -- sort -o /output/both /input/here /input/there
 		says '^1 2 $' starling cp home:sorted/both -`},
+	{name: "copies that keep files", script: `
+		mkdir old; echo raw | tee old/vis >old/plan; touch -d 2001-01-01 old/vis; echo calibrated >vis; starling cp vis home@$SITE:kept/
+		for flag in -n -u; do
+			starling cp -r $flag old/. home@$SITE:kept; says '^raw calibrated $' starling cp home@$SITE:kept/plan home@$SITE:kept/vis -
+		done
+		touch -d tomorrow old/vis; starling cp -r -n old/. home@$SITE:kept; says '^calibrated $' starling cp home@$SITE:kept/vis -
+		starling cp -r -u old/. home@$SITE:kept; says '^raw $' starling cp home@$SITE:kept/vis -`},
+	{name: "a stop that saves", script: `
+		echo raw >vis; starling cp vis home@$SITE:stopped/
+		job=$(submit --workdir home@$SITE:stopped -- sh -c '
+			sh -c "trap \"sleep 2; echo saved >image; exit\" TERM; echo ready; sleep 900 & wait"; rm vis'); prints $job ready
+		starling cancel $job; refused CANCELLED starling wait $job
+		says '^saved raw $' starling cp home@$SITE:stopped/image home@$SITE:stopped/vis -`},
 	{name: "dates of expiry", script: `
 		echo 1 >dated; starling cp dated home@$SITE:
 		says '"expires"' starling ls -o json home@$SITE:dated; starling ls trash@$SITE:`},

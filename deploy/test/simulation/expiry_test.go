@@ -17,11 +17,13 @@ func (s *site) awaitAudited(action string) (records string) {
 	return records
 }
 
-// ageHomes makes all files in the site's homes overdue. They bear the real time, which the simulation's never reaches,
-// so that takes a retention into the future.
+// alwaysOverdue is a retention into the future. Files bear the real time, which the simulation's never reaches.
+const alwaysOverdue = -200 * 365 * 24 * time.Hour
+
+// ageHomes makes all files in the site's homes overdue.
 func (s *site) ageHomes() {
 	s.kill()
-	s.config.UserFiles.HomeRetention = -200 * 365 * 24 * time.Hour
+	s.config.UserFiles.HomeRetention = alwaysOverdue
 	s.config.Executor.Process.OutputRetention = 0 // so that what workflows have left goes by the other
 	s.start()
 }

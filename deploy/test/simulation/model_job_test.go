@@ -25,6 +25,7 @@ type spec struct {
 	each            bool              // each run gets a file that contains its tag and index
 	workdir         bool              // it has its owner's directory, and writes a file there that is named by its tag and index
 	atSite          bool              // it has its owner's directory at its one site instead, and writes such a file there
+	localFile       string            // the path that its command then has for a local file
 	storedAt        []string          // the sites in whose homes those files lie
 	named           bool              // $NAME is the name of such a file, its own or inherited
 	fromCrate       bool              // its directory is a copy, which no job inherits

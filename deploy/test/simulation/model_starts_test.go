@@ -57,6 +57,9 @@ func (sc *scenario) checkInputs(j *job, s start) {
 	got := maps.Clone(s.inputs)
 	maps.DeleteFunc(got, func(path, _ string) bool { return strings.Contains(path, "/") }) // other jobs' results
 	sc.judge(j, "wrong inputs", !j.workflow && !maps.Equal(got, want), "", "%s got %v, want %v", s, got, want)
+	if j.localFile != "" {
+		sc.judge(j, "wrong local file", !slices.Contains(s.command, j.localFile), "", "%s got %q, want %s", s, s.command, j.localFile)
+	}
 	if j.step != nil {
 		sc.judge(j, "wrong directory", !maps.Equal(s.workdir, j.step.finds), "", "%s found %v, want %v", s, s.workdir, j.step.finds)
 	}

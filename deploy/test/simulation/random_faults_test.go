@@ -14,6 +14,7 @@ func episodes() []episode {
 		(*scenario).slowLinks, (*scenario).delayOutbox, (*scenario).runOutOfSpace, (*scenario).skewClock, (*scenario).sicken,
 		(*scenario).loseMount, (*scenario).runLowOnSpace, (*scenario).replaceDisk, (*scenario).replaceDisk, (*scenario).removeSite,
 		(*scenario).drainSite, (*scenario).fillBatchSystem, (*scenario).runUrgentJob, (*scenario).closePeriod, (*scenario).setFreshLimit,
+		(*scenario).announceExpiry,
 	}
 }
 
@@ -156,6 +157,15 @@ func (sc *scenario) skewClock(s *site, meanwhile func()) {
 	sc.open(wrongClock, s)
 	sc.killNode(s, func() { s.setClock(sc.between(-maxSkew, maxSkew).Round(time.Second)) })
 	meanwhile()
+}
+
+// announceExpiry makes all files in a site's homes overdue for a while. Their notice outlasts the run, so the model still
+// expects each of them.
+func (sc *scenario) announceExpiry(s *site, meanwhile func()) {
+	usual := s.config.UserFiles.HomeRetention
+	sc.killNode(s, func() { s.config.UserFiles.HomeRetention = alwaysOverdue })
+	meanwhile()
+	s.config.UserFiles.HomeRetention = usual // from its next start
 }
 
 func (sc *scenario) sicken(s *site, meanwhile func()) {

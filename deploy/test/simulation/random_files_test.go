@@ -6,9 +6,12 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // project is the directory that the user's jobs get with --workdir.
@@ -74,6 +77,35 @@ func (u *astronomer) copyLarge() {
 	}
 	back, _ := os.ReadFile(dir + "/back")
 	u.sc.judge(j, "large copy differs", string(back) != string(content)+"\n", "", "from %s by %s", first, second)
+}
+
+// copyKeeping copies an older, a newer and a further file onto a directory, from the user's machine or from a home.
+func (u *astronomer) copyKeeping() {
+	began, name := time.Now(), fmt.Sprintf("%s-keeping%d", u.User, u.Uint32())
+	years := map[string]int{"target/older": 2, "target/newer": 2, "source/older": 1, "source/newer": 3, "source/further": 1}
+	for path, year := range years {
+		file := u.sc.file(name+"/"+path, filepath.Dir(path))
+		assert.NoError(u.sc.t, os.Chtimes(file, time.Time{}, time.Unix(1e9, 0).AddDate(year, 0, 0)))
+	}
+	dir, first, second, flag := u.sc.path(name), u.anySite().name, u.anySite().name, pick(u.dice, "-n", "-u")
+	defer os.RemoveAll(dir)
+	j, source, target := &job{spec: spec{tag: name}}, "home@"+first+":"+name, "home@"+second+":"+name
+	for _, line := range []string{
+		"cp -r " + dir + "/source " + source + "/", "cp -r " + dir + "/target " + target + "/",
+		"cp -r " + flag + " " + pick(u.dice, dir, source) + "/source/. " + target + "/target", "cp -r " + target + "/target " + dir + "/back",
+	} {
+		o := u.anySite().try(u.user, "%s", line)
+		why := cmp.Or(u.sc.commandExcuse(o), u.sc.fault(outage|dataLoss, began, time.Now(), o.site, first, second))
+		if u.sc.judge(j, "copy fails", o.status != 0, why, "%s: %s", line, o.err); o.status != 0 {
+			return
+		}
+	}
+	want := map[string]string{"older": "target", "newer": "target", "further": "source"}
+	if flag == "-u" {
+		want["newer"] = "source"
+	}
+	got := readTree(dir + "/back")
+	u.sc.judge(j, "wrong files kept", !maps.Equal(got, want), u.sc.fault(dataLoss, began, time.Now(), second), "cp %s left %v", flag, got)
 }
 
 // A step is a job of a chain in which each changes one file, adds one and deletes one.

@@ -172,6 +172,9 @@ func (u *astronomer) inWorkdir(s *submission) {
 	s.flag("--workdir %s --env APPEND=%s.", u.project(), s.tag)
 }
 
+// localFile lies in the directory in which the users type.
+const localFile = "doc.go"
+
 // inSiteDirectory mostly takes the directory of the job before.
 func (u *astronomer) inSiteDirectory(s *submission) {
 	if s.workdir {
@@ -186,6 +189,13 @@ func (u *astronomer) inSiteDirectory(s *submission) {
 	s.atSite, s.sites, s.storedAt = true, []string{site}, append(s.storedAt, site)
 	s.noRestart = !s.grows && !slices.Contains(s.arguments, "yields")
 	s.flag("--workdir home@%s:project --env APPEND=%s.", site, s.tag)
+	if u.chance(0.4) {
+		s.arguments, s.localFile = append(s.arguments, localFile), ivoa.LocalFilesDir+localFile
+		if u.chance(0.5) {
+			s.localFile = localFile
+			s.flag("--script-only")
+		}
+	}
 }
 
 func (u *astronomer) afterAnother(s *submission) {

@@ -31,7 +31,7 @@ func userActions() []userAction {
 		onRun((*astronomer).cancelRun), onRun((*astronomer).holdOneRun), (*astronomer).extendWaiting, onRecent((*astronomer).resize),
 		(*astronomer).submitHeld, (*astronomer).sync, (*astronomer).sync, (*astronomer).rerunCrate,
 		(*astronomer).submitChain, (*astronomer).makeMistake, (*astronomer).meddle, (*astronomer).holdMany, (*astronomer).copyLarge,
-		(*astronomer).deleteNeeded,
+		(*astronomer).deleteNeeded, (*astronomer).copyKeeping,
 	}
 }
 

@@ -20,6 +20,7 @@ type start struct {
 	user, proposal string
 	cores          int
 	rank, machines int
+	command        []string
 	env            map[string]string
 	inputs         map[string]string // the files below /input, and their content
 	workdir        map[string]string // the files of its working directory
