@@ -117,7 +117,7 @@ func TestPromise14AnOptionThatAnOlderNodeWouldDropIsRefused(t *testing.T) {
 			assert.ErrorContains(t, ask(offers.Asking{Options: options}), flag+" is new in this version")
 		}
 		assert.NoError(t, ask(offers.Asking{Options: submit.Options{NoRestart: true}}))
-		assert.NoError(t, ask(offers.Asking{Options: submit.Options{Requeue: true}, Moving: true}), "the last release may have accepted it")
+		assert.NoError(t, ask(offers.Asking{Options: submit.Options{Requeue: true}, Purpose: offers.ToPlace}), "the last release may have accepted it")
 	})
 }
 

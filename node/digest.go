@@ -112,7 +112,7 @@ func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 				continue
 			}
 			free := p.Timeline.Free(now).Min(capacity).Max(scheduling.Resources{})
-			fast.Free = fast.Free.Add(free)
+			fast.Free = fast.Free.Add(free.Add(p.Timeline.Offered(now)).Min(capacity))
 			best.consider(p, free)
 		}
 		if longest > 0 {

@@ -166,11 +166,10 @@ func (f *field) serve(at *Broker, from identity.NodeName, w http.ResponseWriter,
 		var req ivoa.ExecutionRequest
 		notices, err := ivoa.Decode(ivoa.JSON, body, ivoa.Limits{}, &req)
 		require.NoError(f.t, err)
-		set, _ := identity.ParseUUID(r.Header.Get(fanout.SetHeader))
 		options, err := submit.Parse(r.Header)
 		require.NoError(f.t, err)
-		move := r.Header.Get(fanout.MoveHeader)
-		how := offers.Asking{Options: options, For: set, Auto: move == fanout.MoveAuto, Moving: move == fanout.MoveNow}
+		how := offers.Asking{Options: options}
+		require.NoError(f.t, how.ReadPeer(r.Header))
 		offers, err := at.Sessions.Ask(r.Context(), caller, &req, notices, how)
 		f.answer(w, http.StatusSeeOther, offers, err)
 	case strings.HasPrefix(path, "/offersets/"):

@@ -18,7 +18,7 @@ import (
 // Promise 4: a series is executed as often as its owner can pay for, and not
 // once more; then it says who couldn't. Each execution holds 0.60 and is charged
 // 0.30: of 1.30 there is enough for three.
-func TestPromise4ASeriesEndsWhereTheMoneyDoes(t *testing.T) {
+func TestPromise4And26ASeriesWaitsWhereTheMoneyEnds(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.allocate(allocated(t, accounting.User("alice"), accounting.Hard, "1.30"))
@@ -28,13 +28,19 @@ func TestPromise4ASeriesEndsWhereTheMoneyDoes(t *testing.T) {
 			synctest.Wait()
 		}
 		end := w.session(s)
-		assert.Equal(t, ivoa.SessionCompleted, end.Phase)
+		assert.Equal(t, "funds", end.Waiting.Verdict.Cause)
 		assert.EqualValues(t, 3, end.Repeats.Completed)
 		assert.Contains(t, w.lastMessage(s), "user:alice can't pay 0.6 EUR")
 		attempts, charged, held := w.ledger(s)
 		assert.Equal(t, []int{3, 3}, []int{attempts, charged})
 		assert.Empty(t, held)
 		assert.EqualValues(t, 8, w.freeCores())
+
+		time.Sleep(24 * time.Hour)
+		w.allocate(allocated(t, accounting.User("alice"), accounting.Hard, "1"))
+		time.Sleep(time.Minute)
+		w.execute(despatch.Completed)
+		assert.EqualValues(t, 4, w.session(s).Repeats.Completed)
 		w.audit()
 	})
 }
@@ -86,7 +92,7 @@ func TestPromise6ASeriesGoesOnAfterAPartition(t *testing.T) {
 		synctest.Wait()
 		unpaid := func(s *ivoa.Session) bool {
 			defer w.hold()()
-			return booking.Unpaid(w.tx, id(t, s)) != nil
+			return booking.AwaitsVerdict(w.tx.Session(id(t, s)))
 		}
 		assert.False(t, unpaid(free), "who has no limit doesn't wait for who has one")
 		time.Sleep(time.Minute)

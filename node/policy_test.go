@@ -54,7 +54,7 @@ func TestPromise9APolicysNOSaysWhichRule(t *testing.T) {
 	require.Equal(t, ivoa.No, set.Result)
 	require.Len(t, set.Meta.Messages, 1)
 	m := set.Meta.Messages[0]
-	assert.Equal(t, offers.MessagePolicy, m.Kind)
+	assert.Equal(t, booking.MessagePolicy, m.Kind)
 	assert.Equal(t, "test: bob runs no true (rule no true)", m.Text)
 	assert.Equal(t, map[string]string{"site": "test", "rule": "no true", "user": "bob", "executable.command[0]": "true"}, m.Values)
 	assert.Equal(t, "{site}: {user} runs no {executable.command[0]} (rule {rule})", m.Template)
@@ -65,7 +65,7 @@ func TestPromise9APolicysNOSaysWhichRule(t *testing.T) {
 	_, err := w.Direct(context.Background(), carol, request(1), nil, "", offers.Asking{})
 	var p *problem.Problem
 	require.ErrorAs(t, err, &p)
-	assert.True(t, says(p.Offers.Meta.Messages, offers.MessagePolicy, "this site doesn't serve carol (proposal: none)"))
+	assert.True(t, says(p.Offers.Meta.Messages, booking.MessagePolicy, "this site doesn't serve carol (proposal: none)"))
 }
 
 func TestCapsShrinkOffersOrRefuse(t *testing.T) {
@@ -75,11 +75,11 @@ func TestCapsShrinkOffersOrRefuse(t *testing.T) {
 	}})
 	set := w.ask(alice, ranging(1, 8))
 	require.Equal(t, ivoa.Yes, set.Result)
-	assert.True(t, says(set.Meta.Messages, offers.MessagePolicy, "cores: 2 instead of 8 (rule small)"))
+	assert.True(t, says(set.Meta.Messages, booking.MessagePolicy, "cores: 2 instead of 8 (rule small)"))
 	for _, o := range set.Offers {
 		assert.LessOrEqual(t, *o.Compute.(*ivoa.SimpleComputeResource).Cores.Max, int64(2))
 	}
-	assert.True(t, says(w.ask(alice, request(4)).Meta.Messages, offers.MessagePolicy, "cores: 4 is more than this site's limit of 2 (rule small)"))
+	assert.True(t, says(w.ask(alice, request(4)).Meta.Messages, booking.MessagePolicy, "cores: 4 is more than this site's limit of 2 (rule small)"))
 
 	// A core for a minute is 0.60: bob gets one.
 	set = w.ask(bob, ranging(1, 8))
@@ -98,7 +98,7 @@ func TestRulesAboutOffersAreJudgedOffer(t *testing.T) {
 		set := w.ask(alice, request(1)) // it is midnight
 		require.Equal(t, ivoa.Yes, set.Result)
 		assert.Equal(t, "20:00", startOf(t, set.Offers[0]).Format("15:04"))
-		assert.True(t, says(set.Meta.Messages, offers.MessagePolicy, "rule nights forbids it"), "%v", set.Meta.Messages)
+		assert.True(t, says(set.Meta.Messages, booking.MessagePolicy, "rule nights forbids it"), "%v", set.Meta.Messages)
 		tonight := func(r *ivoa.ExecutionRequest) {
 			now := time.Now().UTC()
 			at := time.Date(now.Year(), now.Month(), now.Day(), 20, 0, 0, 0, time.UTC)
@@ -111,7 +111,7 @@ func TestRulesAboutOffersAreJudgedOffer(t *testing.T) {
 		stored, err := w.site.SessionOf(id(t, s))
 		require.NoError(t, err)
 		assert.Equal(t, stored.Plan.Start, stored.Plan.Earliest, "it isn't moved to before it was judged for")
-		assert.True(t, says(w.ask(alice, request(8, tonight)).Meta.Messages, offers.MessagePolicy, "rule dear forbids it"))
+		assert.True(t, says(w.ask(alice, request(8, tonight)).Meta.Messages, booking.MessagePolicy, "rule dear forbids it"))
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 	"starling/api/ivoa"
 	"starling/api/submit"
 	"starling/federation/identity"
+	"starling/node/broker/booking"
 	"starling/node/broker/offers"
 	"starling/node/config"
 	"starling/node/engine"
@@ -224,7 +225,7 @@ func TestUrgentWorkIsForTheSitesGroupsAndOperators(t *testing.T) {
 		set, err := w.Sessions.Ask(context.Background(), alice, request(1), nil, offers.Asking{Options: submit.Options{Priority: scheduling.Urgent}})
 		require.NoError(t, err)
 		assert.Equal(t, ivoa.No, set.Result)
-		assert.True(t, says(set.Meta.Messages, offers.MessagePolicy, "only from operators and members of /transients"), "%v", set.Meta.Messages)
+		assert.True(t, says(set.Meta.Messages, booking.MessagePolicy, "only from operators and members of /transients"), "%v", set.Meta.Messages)
 		member := alice
 		member.Groups = []string{"transients"}
 		assert.Equal(t, "urgent", w.submit(member, scheduling.Urgent, request(1)).Priority)

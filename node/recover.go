@@ -204,21 +204,21 @@ func (b *Broker) place(tx *engine.Tx, sessions []*store.Session, sets map[identi
 		if !s.In(store.Waiting) {
 			continue
 		}
+		if booking.AwaitsVerdict(s) {
+			b.booking.Reconsider(s.ID)
+		}
 		// One whose time is over is booked anew when somebody comes for it.
 		if s.Plan.End > now && b.booking.Book(tx, s) != nil {
 			homeless = append(homeless, s)
 			continue
 		}
 		b.booking.Pools(tx)[s.Plan.Pool].Await(tx, s.ID)
-		if s.Times.Unpaid {
-			b.booking.PayNext(s.ID)
-		}
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(sets), store.CompareUUIDs) {
 		b.reopen(tx, sets[id])
 	}
 	for _, s := range homeless {
-		if s = b.booking.Place(tx, s, max(now, s.NotBefore)); s.Live() {
+		if s = b.booking.Place(tx, s, now); s.Live() {
 			b.booking.Pools(tx)[s.Plan.Pool].Await(tx, s.ID)
 		}
 	}

@@ -33,7 +33,7 @@ func (b *Broker) Reload(ctx context.Context, terms site.Terms) error {
 		if terms.Capacity != before.Capacity { // what an operator has said since the start is over
 			tx.Store(func(disk *store.Tx) error { return disk.PutResized(store.Resized{}) })
 		}
-		b.Offers.Failed.Forget()
+		b.booking.Failed.Forget()
 		b.booking.ApplyPolicy(tx)
 		b.site.Counts.PrepareRules(terms.Policy.Rules())
 		tally := b.booking.Tally(tx)

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"testing"
 	"testing/synctest"
@@ -291,17 +290,17 @@ func TestAStepWaitsForAFullSite(t *testing.T) {
 	})
 }
 
-func TestPromise9AStepAtAFullSiteIsToldWhyItCannotWait(t *testing.T) {
+func TestPromise9And26AStepAtAFullSiteIsToldThatItWaitsForFunds(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t, withEngine)
 		_, _, asks := w.engine(alice)
 		w.accepted(bob, request(7, lasting("PT2H")))
 		w.takeWork()
 		w.allocate(allocated(t, accounting.User("alice"), accounting.Hard, "100"))
-		_, err := w.direct(asks, request(1, lasting("PT10H")), "")
-		var no *problem.Problem
-		require.ErrorAs(t, err, &no)
-		assert.Contains(t, fmt.Sprint(no.Offers.Meta.Messages), "the limit is hard")
+		step := w.submitted(asks, request(1, lasting("PT10H")))
+		time.Sleep(time.Second)
+		assert.Equal(t, "funds", w.session(step).Waiting.Verdict.Cause)
+		assert.Contains(t, w.lastMessage(step), "the limit is hard")
 	})
 }
 

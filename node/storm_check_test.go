@@ -172,6 +172,10 @@ func (s *storm) checkQueues() {
 		if !x.In(store.Waiting) {
 			continue
 		}
+		if x.Obstacle != nil {
+			require.True(s.t, x.Plan.Queued, "job %s is set aside, and has a slot", x.ID)
+			continue
+		}
 		if x.Plan.Queued {
 			queued++
 			continue

@@ -28,7 +28,7 @@ const maxTrouble = 200
 // node takes work; nothing: all is well.
 func (b *Broker) Warnings() []string {
 	list := warningsOf(b.site.Record.Status())
-	for _, rule := range b.Offers.Failed.List() {
+	for _, rule := range b.booking.Failed.List() {
 		list = append(list, fmt.Sprintf("rule %s of the site's policy failed for some requests, which were therefore denied", rule))
 	}
 	if err := b.site.DiskNearlyFull(); err != nil {

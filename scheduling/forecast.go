@@ -65,10 +65,7 @@ func (f *Forecast) Of(id EntryID) (e Estimate, found bool) {
 }
 
 func heldEstimate(j *Job) Estimate {
-	if j.AwaitsRoom {
-		return Estimate{Job: j, Reason: NoRoom}
-	}
-	return Estimate{Job: j, Reason: OnHold}
+	return Estimate{Job: j, Reason: cmp.Or(j.HeldFor, OnHold)}
 }
 
 func (f *Forecast) plan() map[EntryID]Estimate {

@@ -209,9 +209,6 @@ func (c *cycle) ready(j *Job) bool {
 
 // gangOffer proposes a place in the queue for a demand of several machines. Nothing is held for it.
 func (o *offering) gangOffer() ([]Proposal, []Refusal) {
-	if o.who.MustReserve {
-		return nil, []Refusal{*refuse(CodeInvalid, "its rules allow this at certain times only, and the start of several machines can't be reserved")}
-	}
 	var pools []*Pool
 	for _, c := range o.candidates {
 		pools = append(pools, c.Timeline.pool)

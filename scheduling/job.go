@@ -53,9 +53,9 @@ type Job struct {
 	Failed      bool       // an attempt has failed, perhaps for a site's reasons
 	Array       ArrayKey   // of which it is a run
 
-	Unpaid     bool // it is never due until it is paid for
-	AwaitsData bool // its input is still being recalled
-	AwaitsRoom bool // it is Held until there is room for its results
+	Unpaid     bool          // it is never due until it is paid for
+	AwaitsData bool          // its input is still being recalled
+	HeldFor    PendingReason // why it is Held, if not by its owner
 
 	Started   Instant // when it began to use its resources; 0: it hasn't
 	Stopping  bool    // it was told to stop

@@ -13,7 +13,8 @@ type Applicant struct {
 	Interactive bool
 	// Offered is what her open offers have reserved.
 	Offered Resources
-	// MustReserve exempts the request from the queue: the site's rules allow it at certain times only.
+	// MustReserve exempts the request from the queue: the site's rules allow it at certain times only. Several machines
+	// can't be reserved, and are queued all the same.
 	MustReserve bool
 }
 

@@ -11,6 +11,9 @@ type Level struct {
 // Free returns what is free at an instant.
 func (t *Timeline) Free(at Instant) Resources { return t.free.level(max(at, t.floor)) }
 
+// Offered returns what open offers hold at an instant. It isn't free, and isn't in use.
+func (t *Timeline) Offered(at Instant) Resources { return t.held.level(max(at, t.floor)).Neg() }
+
 // Outline describes a window in at most limit levels: how much of each resource one
 // of the timelines has free from each level's instant until the next. Where timelines
 // differ, none may have all of it. The first level is at the window's start.

@@ -40,10 +40,20 @@ func (c *cycle) failParked() {
 		case j.overdue(c.now):
 			c.drop(j, Expire, TimedOut)
 		case c.InMaintenance != nil && c.InMaintenance(j.Pool): // it waits for the maintenance to end
+		case c.Site.HasExecutor(j, c.now, c.ExecutorTimeout): // it waits for that to register more hours
 		case j.NotAfter == 0 && c.now.Sub(c.Site.unschedulable[j.ID]) >= c.ExecutorTimeout:
 			c.drop(j, Fail, TimedOut)
 		}
 	}
+}
+
+// HasExecutor reports whether an executor that can run a job on one machine has been heard within a timeout, whether
+// or not it works at present.
+func (s *Site) HasExecutor(j *Job, now Instant, timeout Span) bool {
+	alive := func(e Executor) bool { return e.CanRun(j) && e.Silence(now) < timeout }
+	return !j.isGang() && slices.ContainsFunc(s.pools, func(p *Pool) bool {
+		return j.Need.Fits(p.Timeline.Capacity()) && p.CanRun(j, now) && slices.ContainsFunc(p.executors, alive)
+	})
 }
 
 // failAbandoned fails the jobs that have been due for ExecutorTimeout while all their executors were silent. Jobs that

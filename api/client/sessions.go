@@ -26,12 +26,17 @@ type Request struct {
 	Media   ivoa.Media
 	Body    []byte
 	Options submit.Options
+	// Estimate asks only for starts and prices. The offers have expired at once, unless the node is too old for that.
+	Estimate bool
 }
 
 // post is the call that sends a request.
 func (r Request) post(path string) call {
 	header := submit.Header(r.Options)
 	header.Set("Prefer", "wait=0") // the command waits for catalogues itself, and says so
+	if r.Estimate {
+		header.Set(submit.EstimateHeader, "yes")
+	}
 	return call{method: http.MethodPost, path: path, media: r.Media.String(), body: r.Body, header: header}
 }
 

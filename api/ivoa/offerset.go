@@ -15,4 +15,6 @@ type OfferSet struct {
 	Result      Result     `json:"result,omitempty"`
 	Description string     `json:"description,omitempty"`
 	Offers      []*Session `json:"offers,omitempty" xml:"offers>execution"`
+	// Verdict says whether waiting helps. Only a NO to another node has it. It is ours.
+	Verdict *Verdict `json:"verdict,omitempty"`
 }

@@ -8,6 +8,18 @@ type Waiting struct {
 	Ahead *int64 `json:"ahead,omitempty"`
 	// Reason is why a session in the queue, or one that is held, hasn't started.
 	Reason string `json:"reason,omitempty"`
+	// Verdict is the obstacle for which an accepted job waits, if any.
+	Verdict *Verdict `json:"verdict,omitempty"`
+}
+
+// Verdict says why a job can't start. It is ours.
+type Verdict struct {
+	// Outcome is "later" or "never".
+	Outcome string `json:"outcome"`
+	// Cause is the kind of obstacle, such as "quota".
+	Cause string `json:"cause"`
+	// Until is when the obstacle ends, if that is known.
+	Until Time `json:"until,omitzero"`
 }
 
 // The values of Waiting.Start.

@@ -39,6 +39,7 @@ func (s *submission) request(nonce string) (*ivoa.ExecutionRequest, error) {
 	compute.Kind = ivoa.KindSimpleCompute
 	r := &ivoa.ExecutionRequest{Components: ivoa.Components{Compute: compute}}
 	var image, line string
+	var storage *ivoa.Range
 	for _, name := range slices.Sorted(maps.Keys(s.Options)) {
 		value, err := optionText(s.Options[name])
 		switch {
@@ -51,10 +52,12 @@ func (s *submission) request(nonce string) (*ivoa.ExecutionRequest, error) {
 			compute.Cores, err = amount(value, "cores")
 		case name == "--memory":
 			compute.Memory, err = amount(value, "GiB")
+		case name == "--storage":
+			storage, err = amount(value, "GiB")
 		case name == "--for":
 			r.Schedule, err = runTime(value)
 		default:
-			err = errors.New("this option is not supported; Starling has --image, --cmd, --cores, --memory and --for")
+			err = errors.New("this option is not supported; Starling has --image, --cmd, --cores, --memory, --storage and --for")
 		}
 		if err != nil {
 			return nil, invalid(atOptions+"/"+name, "%v", err)
@@ -75,7 +78,7 @@ func (s *submission) request(nonce string) (*ivoa.ExecutionRequest, error) {
 	if err := addInputs(r, s.Params.DIDs); err != nil {
 		return nil, err
 	}
-	return r, addOutput(r, s.Params.OutDataset)
+	return r, addOutput(r, s.Params.OutDataset, storage)
 }
 
 // optionText reads the value of an option. Python's users write {"--cores": 4} as often as "4".
@@ -144,9 +147,9 @@ func addInputs(r *ivoa.ExecutionRequest, dids []string) error {
 }
 
 // addOutput mounts the directory for results, and has it sent to a dataset if one is named.
-func addOutput(r *ivoa.ExecutionRequest, dataset string) error {
+func addOutput(r *ivoa.ExecutionRequest, dataset string, size *ivoa.Range) error {
 	const name = "workflow_params/out_dataset"
-	storage := &ivoa.SimpleStorageResource{Component: ivoa.Component{Kind: ivoa.KindSimpleStorage}}
+	storage := &ivoa.SimpleStorageResource{Component: ivoa.Component{Kind: ivoa.KindSimpleStorage}, Size: size}
 	storage.NeedMeta().Name = outputDirectory
 	r.Storage = append(r.Storage, storage)
 	mount(r, outputDirectory, outputDirectory, ivoa.ReadWrite)

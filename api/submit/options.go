@@ -54,6 +54,9 @@ const (
 	CrateHeader     = "Starling-Crate"
 )
 
+// EstimateHeader asks only for starts and prices, so that no site holds anything. It is no option: no job comes of it.
+const EstimateHeader = "Starling-Estimate"
+
 // option describes one field of Options.
 type option struct {
 	flag, header string

@@ -14,7 +14,7 @@ const MaxPoints = 32
 
 // Fast is how a node is now.
 type Fast struct {
-	// Capacity and Free are those of all pools together, now.
+	// Capacity and Free are those of all pools together, now. What open offers hold counts as free, unlike in the profile.
 	Capacity, Free scheduling.Resources
 	// Largest is the most of each resource that one session could get here, ever: what
 	// some pool has. Where pools differ, none may have all of it.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"strconv"
 	"sync"
@@ -31,6 +32,10 @@ const (
 	MoveAuto       = "auto" // the node that asks chooses for its user, so the session may move later
 	MoveNow        = "now"  // the session waits elsewhere, and is to move
 	proposalHeader = "Starling-Proposal"
+	// AcceptedHeader says that the request is for work that its site has accepted before, such as a run of an array.
+	AcceptedHeader = "Starling-Accepted"
+	// ReplacesHeader names a job that is being changed, and then its holds, in a request for an estimate.
+	ReplacesHeader = "Starling-Replaces"
 )
 
 // Authorizer says in a request to another node on whose behalf it is made.
@@ -58,9 +63,8 @@ type Question struct {
 	Set     identity.UUID // the asking node's, to which the offers will belong
 	Options submit.Options
 	Grants  Grants
-	// Auto and Moving set MoveHeader.
-	Auto, Moving bool
-	ArrayWorks   bool
+	// Header has those that say why the question is asked.
+	Header http.Header
 	// Deadline is how long the answers may take.
 	Deadline time.Duration
 	// Essential has a node asked even while another request probes whether it still hangs.
@@ -78,7 +82,9 @@ type Answer struct {
 	// it has to say beside them. Without offers it says NO, and why.
 	Offers   []*ivoa.Session
 	Messages []ivoa.Message
-	Took     time.Duration
+	// Verdict is that of a NO; nil: the node is of an earlier release.
+	Verdict *ivoa.Verdict
+	Took    time.Duration
 	// Err is why the node is left out: a *Fault.
 	Err error
 }
@@ -155,14 +161,7 @@ func (p *Peers) ask(ctx context.Context, caller identity.Caller, q Question, wan
 	for signer, grant := range q.Grants {
 		header.Add(grantsHeader, string(signer)+" "+grant)
 	}
-	if q.ArrayWorks {
-		header.Set(ArrayWorksHeader, "yes")
-	}
-	if q.Moving {
-		header.Set(MoveHeader, MoveNow)
-	} else if q.Auto {
-		header.Set(MoveHeader, MoveAuto)
-	}
+	maps.Copy(header, q.Header)
 	if caller.Proposal != "" {
 		header.Set(proposalHeader, caller.Proposal)
 	}

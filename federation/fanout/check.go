@@ -107,7 +107,7 @@ func (c *checker) answer(body []byte) (Answer, error) {
 	if err := c.own(&set.Component, "/offersets/", id); err != nil {
 		return Answer{}, err
 	}
-	a := Answer{Set: id, Messages: messages(set.Meta.Messages)}
+	a := Answer{Set: id, Messages: messages(set.Meta.Messages), Verdict: set.Verdict}
 	switch {
 	case set.Result == ivoa.Yes && len(set.Offers) == 0, set.Result == ivoa.No && len(set.Offers) > 0, set.Result != ivoa.Yes && set.Result != ivoa.No:
 		return Answer{}, fault(Broken, "its answer says %s, with %d offers", short(string(set.Result), 20), len(set.Offers))

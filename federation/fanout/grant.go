@@ -52,8 +52,10 @@ type GrantRequest struct {
 	// Copier asks for a grant without a job, with which that node reads the places for a user's copy.
 	Copier identity.NodeName `json:"copier,omitzero"`
 	// Measure asks whether the places to be read exist, and how large they are.
-	Measure bool    `json:"measure,omitzero"`
-	Places  []Place `json:"places"`
+	Measure bool `json:"measure,omitzero"`
+	// Accepted says that the job was accepted before, so a home that has passed its quota since doesn't refuse it.
+	Accepted bool    `json:"accepted,omitzero"`
+	Places   []Place `json:"places"`
 }
 
 // GrantAnswer has a finding for each place, and a grant for all that weren't refused.

@@ -81,6 +81,9 @@ func tidyWaiting(s *ivoa.Session) {
 		return
 	}
 	s.Waiting.Reason = plain(s.Waiting.Reason)
+	if v := s.Waiting.Verdict; v != nil {
+		v.Outcome, v.Cause = short(v.Outcome, mostName), short(v.Cause, mostName)
+	}
 	if s.Waiting.Start != ivoa.StartReserved {
 		s.Waiting.Start = ivoa.StartEstimated
 	}

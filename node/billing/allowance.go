@@ -13,6 +13,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -206,13 +207,20 @@ func (svc *Service) FundedWithin(ctx context.Context, patience time.Duration, o 
 			behind = svc.CatchUp(ctx, patience) // a record that can't keep up is read as it is
 			fresh = true
 		case behind != nil:
-			return &problem.Problem{Code: problem.CodeFunds, RetryAfter: askAgain, Detail: fmt.Sprintf(
-				"%s. This balance may be out of date, since the federation's record is unreachable: %s. Try again later, or at another node", refused.Detail, svc.WhyBehind(behind))}
+			return withoutRecord(fmt.Sprintf(
+				"%s. This balance may be out of date, since the federation's record is unreachable: %s. Try again later, or at another node", refused.Detail, svc.WhyBehind(behind)))
 		default:
 			return err
 		}
 	}
-	return problem.New(problem.CodeFunds, "other jobs have taken the rest of the account in the meantime; try again")
+	return problem.Obstructed(problem.CodeFunds, verdict.Because(verdict.Funds, "other jobs have taken the rest of the account in the meantime; try again"))
+}
+
+// withoutRecord is the refusal of what can't be paid for until the record is reachable.
+func withoutRecord(why string) error {
+	refusal := problem.Obstructed(problem.CodeFunds, verdict.Because(verdict.SiteDown, why))
+	refusal.RetryAfter = askAgain
+	return refusal
 }
 
 // askAgain is when to try again what the record couldn't be asked for.
@@ -258,7 +266,7 @@ func (svc *Service) ask(ctx context.Context, patience time.Duration, f Funds, mi
 		if ctx.Err() != nil || errors.As(err, &unwritten) {
 			return cmp.Or(ctx.Err(), err)
 		}
-		return &problem.Problem{Code: problem.CodeFunds, RetryAfter: askAgain, Detail: svc.unasked(f, missing.shares[0], err)}
+		return withoutRecord(svc.unasked(f, missing.shares[0], err))
 	}
 	svc.recordedHolds.Store(holds)
 	return nil

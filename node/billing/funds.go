@@ -3,6 +3,7 @@ package billing
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -69,6 +71,31 @@ func (svc *Service) FundsOf(ctx context.Context, o accounting.Owners) (Funds, er
 		return nil
 	})
 	return f, err
+}
+
+// CreditHolds gives funds the amounts of some holds of the same user, as they will be once a changed job has given those up.
+// It is for an estimate: no hold is placed with the result.
+func (svc *Service) CreditHolds(ctx context.Context, f *Funds, o accounting.Owners, holds []identity.UUID) error {
+	return svc.Record.View(ctx, func(view accounting.View) error {
+		for _, id := range store.SortedUUIDs(slices.Clone(holds)) {
+			h, err := ledger.FindHold(view, accounting.Caller{User: o.User.ID}, accounting.HoldID(id.String()))
+			if errors.Is(err, accounting.ErrNotFound) {
+				continue
+			}
+			if err != nil {
+				return err
+			}
+			for i, b := range f.Budgets {
+				if h.State == accounting.Pending && h.Owners.User.ID == o.User.ID && h.Period == b.Period && slices.Contains(h.Owners.Path(), b.Owner) {
+					f.Budgets[i].Held, err = b.Held.Add(-amountOf(h.Estimate, b.BudgetID))
+				}
+				if err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	})
 }
 
 func (f *Funds) addRate(view accounting.View, budget accounting.Budget, currency accounting.Unit) error {
@@ -169,7 +196,7 @@ func (f Funds) periods(at accounting.Instant) []accounting.Period {
 func (svc *Service) weighSession(tx *engine.Tx, f Funds, period accounting.Period, s *store.Session) Verdict {
 	at := accounting.Instant(s.Plan.RunStart())
 	terms := svc.termsFor(f, period, at, svc.currencyOf(s))
-	v := svc.weighPeriod(tx, f, period, svc.payable(tx, s, terms), at)
+	v := svc.weighPeriod(tx, f, period, Unspent(s, svc.payable(tx, s, terms)), at)
 	v.Terms = terms
 	free := !slices.ContainsFunc(v.Estimate, func(q accounting.Quantity) bool { return q.Name == accounting.Monetary })
 	v.allocated = v.allocated || free && slices.ContainsFunc(f.Budgets, func(b accounting.Budget) bool {
@@ -270,5 +297,5 @@ func (x Shortage) Message(now scheduling.Instant, level ivoa.Level) ivoa.Message
 
 // Refusal is a shortage as the reason why an offer can't be accepted.
 func (x Shortage) Refusal(now scheduling.Instant) *problem.Problem {
-	return &problem.Problem{Code: problem.CodeFunds, Detail: x.Message(now, ivoa.LevelError).Text}
+	return problem.Obstructed(problem.CodeFunds, verdict.Because(verdict.Funds, x.Message(now, ivoa.LevelError).Text))
 }

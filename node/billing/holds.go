@@ -1,6 +1,8 @@
 package billing
 
 import (
+	"slices"
+
 	"starling/accounting"
 	"starling/federation/identity"
 	"starling/node/engine"
@@ -88,7 +90,23 @@ func (svc *Service) WeighMore(tx *engine.Tx, f Funds, s, longer *store.Session) 
 	return svc.weighPeriod(tx, f, svc.Period(s), more, accounting.Instant(s.Plan.RunStart()))
 }
 
-// ShortOfRepeat returns the hard limit that has no room for a session's estimate beside its hold; nil if there is none.
-func (svc *Service) ShortOfRepeat(tx *engine.Tx, f Funds, s *store.Session) *Shortage {
-	return svc.weighPeriod(tx, f, svc.Period(s), svc.payable(tx, s, s.Billing), accounting.Instant(s.Plan.RunStart())).Short
+// MayKeepHold reports whether a session's hold will do for another attempt: the hard limits have room for the charges
+// beside it, and no limit has been set since that it wasn't weighed against.
+func (svc *Service) MayKeepHold(tx *engine.Tx, f Funds, s *store.Session, charges []accounting.Quantity) bool {
+	period, at := svc.Period(s), accounting.Instant(s.Plan.RunStart())
+	terms := svc.termsFor(f, period, at, svc.currencyOf(s))
+	return slices.Equal(terms.Metered, s.Billing.Metered) && svc.weighPeriod(tx, f, period, charges, at).Short == nil
+}
+
+// Unspent returns what a session holds of its estimate: less by what its holds have paid for attempts that failed.
+func Unspent(s *store.Session, estimate []accounting.Quantity) (left []accounting.Quantity) {
+	if len(s.Times.Spent) == 0 {
+		return estimate
+	}
+	for _, q := range estimate {
+		if q.Amount -= amountOf(s.Times.Spent, accounting.BudgetID{Resource: q.Name, Unit: q.Unit}); q.Amount > 0 {
+			left = append(left, q)
+		}
+	}
+	return left
 }

@@ -199,6 +199,9 @@ type Limits struct {
 type Offers struct {
 	// How long an offer can be accepted, while its resources are held.
 	HoldTime time.Duration `key:"holdTime" min:"1s" max:"24h"`
+	// How long an open offer keeps its slot. After that it yields to accepted jobs: it can
+	// still be accepted, with an estimated start. 0: it keeps the slot for all of holdTime.
+	YieldAfter time.Duration `key:"yieldAfter" min:"0s" max:"24h"`
 	// The most offers in one answer.
 	PerRequest int `key:"perRequest" min:"1" max:"64"`
 	// The most answers with open offers that one user may have. Those for the

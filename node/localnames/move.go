@@ -150,6 +150,10 @@ func (svc *Service) addPrefix(s *store.Session) {
 		return &next
 	}
 	s.For, s.OpenEnd, s.RetryFor = renamed(s.For), renamed(s.OpenEnd), renamed(s.RetryFor)
+	if s.Admission != nil {
+		s.Admission = new(*s.Admission)
+		s.Admission.Subject = *renamed(&s.Admission.Subject)
+	}
 	if store.DeferredOf(s) != nil {
 		d := store.EditDeferred(s)
 		d.For = *renamed(&d.For)

@@ -23,6 +23,8 @@ type Decision struct {
 	Caps []Ceiling
 	// Max is what is left of what the request would like.
 	Max scheduling.Resources
+	// Duration is that of the request, or what the caps leave of the site's default.
+	Duration time.Duration
 	// Remarks say what was cut down, and by which rule.
 	Remarks []Message
 	// Failed are the rules that could not be evaluated.
@@ -37,7 +39,7 @@ type Decision struct {
 
 // Decide judges a request.
 func (p *Policy) Decide(r Request) *Decision {
-	d := &Decision{Allowed: true, Max: r.Max, policy: p, request: &r}
+	d := &Decision{Allowed: true, Max: r.Max, Duration: r.Duration, policy: p, request: &r}
 	if why := p.serves.judge(r.Caller); d.step(RuleServes, p.serves.Restricts(), why) {
 		return d
 	}
@@ -66,6 +68,10 @@ func (p *Policy) Decide(r Request) *Decision {
 		for _, one := range v.caps {
 			d.Caps = ceilings(d.Caps).lay(one)
 		}
+	}
+	if longest := d.MaxDuration(); r.DefaultDuration && longest > 0 && longest < r.Duration {
+		r.Duration = longest
+		return p.Decide(r) // rules may look at the duration
 	}
 	d.applyCaps()
 	return d
@@ -154,6 +160,14 @@ func (d *Decision) applyCaps() {
 	}
 }
 
+// MaxDuration is the longest that the caps allow; 0: they don't limit that.
+func (d *Decision) MaxDuration() time.Duration {
+	if c := ceilings(d.Caps).of("duration"); c != nil {
+		return time.Duration(c.Most * float64(time.Second)).Truncate(time.Millisecond)
+	}
+	return 0
+}
+
 // MaxPrice is the most that an offer may cost, in the tariff's currency, and
 // whether there is such a limit.
 func (d *Decision) MaxPrice() (float64, bool) {
@@ -169,6 +183,8 @@ type Verdict struct {
 	Rule    string   // that decided, "" where none did
 	Message *Message // why it is denied
 	Failed  []string // rules that could not be evaluated
+	// Max is what the caps that go by the offer leave of its size.
+	Max scheduling.Resources
 	// Queue is where a batch system is to have the job.
 	Queue despatch.Queue
 
@@ -182,7 +198,7 @@ func (v Verdict) Trace() []Step { return slices.Concat(v.before, v.told.trace(v.
 
 // Offer judges an offer of a request that is allowed.
 func (d *Decision) Offer(o Offer) Verdict {
-	verdict := Verdict{Allowed: d.Allowed, Rule: d.Rule, Message: d.Message, policy: d.policy, before: d.before}
+	verdict := Verdict{Allowed: d.Allowed, Rule: d.Rule, Message: d.Message, Max: o.Size, policy: d.policy, before: d.before}
 	for i, c := range d.courses {
 		v := c.walk(&o)
 		if i == 0 || v.message != nil {
@@ -190,6 +206,7 @@ func (d *Decision) Offer(o Offer) Verdict {
 		}
 		verdict.Failed, verdict.Queue = append(verdict.Failed, v.failed...), verdict.Queue.Or(v.queue)
 		if v.message == nil {
+			verdict.Max = v.caps.beneath(verdict.Max)
 			if c2, asked := v.caps.over(o.Size, o.End.Sub(o.Start), o.Price, monetary); c2 != nil {
 				verdict.Rule, v.message = c2.Rule, c2.exceeded(asked, c.scope)
 			}

@@ -64,6 +64,16 @@ func (p *Policy) JudgesTimes(rules ...string) bool {
 	return slices.ContainsFunc(p.rules, func(r *rule) bool { return r.times && (len(rules) == 0 || slices.Contains(rules, r.name)) })
 }
 
+// CountsSessions reports whether a rule goes by how many jobs its user has, so that it may allow later what it denies now.
+func (p *Policy) CountsSessions(name string) bool {
+	return slices.ContainsFunc(p.rules, func(r *rule) bool { return r.counts && r.name == name })
+}
+
+// Restricts reports whether Decide can deny anything.
+func (p *Policy) Restricts() bool {
+	return len(p.rules) > 0 || p.serves.Restricts() || p.images.restricts()
+}
+
 // RuleOnCommands names a rule that allows or denies work by its command; "" if there is none. A
 // shell would get around such a rule.
 func (p *Policy) RuleOnCommands() string {

@@ -95,6 +95,7 @@ type Want struct {
 	Sessions, Offers int64
 	Size             scheduling.Resources
 	Time             scheduling.Span // for which the size is booked
+	Step             bool            // of a workflow
 }
 
 // What quotas limit.
@@ -109,19 +110,22 @@ const (
 
 // A Standing is where a party stands with one limit.
 type Standing struct {
-	Quota string // what it is called
-	For   Kind
-	Name  string // whose it is
-	What  string
-	Used  float64
-	Asked float64
-	Limit float64
-	Since time.Duration // how far core hours are counted back
-	over  bool
+	Quota       string // what it is called
+	For         Kind
+	Name        string // whose it is
+	What        string
+	Used        float64
+	Asked       float64
+	Limit       float64
+	Since       time.Duration // how far core hours are counted back
+	over, never bool
 }
 
 // Over reports whether what is asked is more than the limit leaves.
 func (s Standing) Over() bool { return s.over }
+
+// Never reports whether it would be so however long the job waited.
+func (s Standing) Never() bool { return s.never }
 
 // Left is what the limit leaves, at least 0.
 func (s Standing) Left() float64 { return max(0, s.Limit-s.Used) }

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"net/url"
 	"strings"
 	"time"
@@ -18,9 +19,11 @@ type Request struct {
 	Data       []Data
 	Min, Max   scheduling.Resources // that will do, and that would help
 	Duration   time.Duration
-	Repeats    bool
-	Priority   scheduling.Priority
-	Sessions   int // that the caller has already, accepted and not at their end
+	// DefaultDuration says that the request names none, so a cap cuts it down.
+	DefaultDuration bool
+	Repeats         bool
+	Priority        scheduling.Priority
+	Sessions        int // that the caller has already, accepted and not at their end
 }
 
 // Executable is what is to run.
@@ -44,7 +47,7 @@ func (r *Request) programs() []Executable {
 	return []Executable{r.Executable}
 }
 
-// Data is something that a session reads. Its fields' names are for expressions.
+// Data is something that a session reads or writes. Its fields' names are for expressions.
 type Data struct {
 	Kind     string  `cel:"kind"`     // short, as an executable's
 	Location string  `cel:"location"` // a URL, or what comes closest
@@ -56,8 +59,8 @@ type Data struct {
 // Describe reads what is to run, and on what data, from a request.
 func Describe(req *ivoa.ExecutionRequest) (Executable, []Data) {
 	var data []Data
-	for _, d := range req.Data {
-		data = append(data, describeData(d)...)
+	for _, f := range req.Files() {
+		data = append(data, describeData(f.Data)...)
 	}
 	return describe(req.Executable), data
 }
@@ -134,7 +137,7 @@ func describeData(d ivoa.DataResource) []Data {
 	case *ivoa.SimpleDataResource:
 		places = []string{x.Location}
 		content, _ := ivoa.ParseContent(x.Location)
-		bytes = content.Bytes
+		bytes = max(content.Bytes, content.About)
 	case *ivoa.S3DataResource:
 		places = []string{strings.TrimRight(x.Endpoint, "/") + "/" + x.Bucket + "/" + x.Object}
 	case *ivoa.RucioDataResource:
@@ -169,7 +172,7 @@ func describeData(d ivoa.DataResource) []Data {
 			list[i].Scheme, list[i].Host = strings.ToLower(u.Scheme), strings.TrimRight(strings.ToLower(u.Hostname()), ".")
 		}
 	}
-	list[0].Bytes = float64(max(0, bytes)) // once, so that a sum is right
+	list[0].Bytes = float64(max(0, cmp.Or(bytes, d.Place().Found.Bytes()))) // once, so that a sum is right
 	return list
 }
 

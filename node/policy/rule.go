@@ -26,6 +26,7 @@ type rule struct {
 	offers  bool // it can only be judged of an offer
 	times   bool // and by when that starts
 	command bool // its condition reads the command
+	counts  bool // and the number of its user's jobs
 }
 
 // condition is what the expressions of rules must be.
@@ -70,7 +71,7 @@ func (p *Policy) addRule(l *expression.Language, i int, c RuleConfig) error {
 	p.rules = append(p.rules, &rule{
 		name: c.Name, when: when, then: c.Then, message: message, cap: c.Cap, queue: c.Queue,
 		offers: when.Uses(varOffer) || message.uses(varOffer), times: slices.ContainsFunc(varTimes, when.Uses),
-		command: when.Uses("executable.command"),
+		command: when.Uses("executable.command"), counts: when.Uses("sessions"),
 	})
 	return nil
 }

@@ -11,8 +11,10 @@ import (
 type Booking struct {
 	Party
 	Offered bool // it is an offer that is open
-	Size    scheduling.Resources
-	Slot    scheduling.Window
+	// Aside says that it waits for an obstacle, and has nothing but its past.
+	Aside bool
+	Size  scheduling.Resources
+	Slot  scheduling.Window
 	// Past is from when to when earlier executions of a series were, and Ran how
 	// long all of them together had the same size.
 	Past scheduling.Window
@@ -22,10 +24,10 @@ type Booking struct {
 // entry is a Booking as a tally keeps it. There can be a million, so they share their parties.
 type entry struct {
 	*Party
-	offered    bool
-	size       scheduling.Resources
-	slot, past scheduling.Window
-	ran        scheduling.Span
+	offered, aside bool
+	size           scheduling.Resources
+	slot, past     scheduling.Window
+	ran            scheduling.Span
 }
 
 func (t *Tally) entryOf(b Booking) *entry {
@@ -34,7 +36,10 @@ func (t *Tally) entryOf(b Booking) *entry {
 		party := b.Party
 		p, t.parties[b.User] = &party, &party
 	}
-	return &entry{p, b.Offered, b.Size, b.Slot, b.Past, b.Ran}
+	if b.Aside {
+		b.Slot = scheduling.Window{}
+	}
+	return &entry{p, b.Offered, b.Aside, b.Size, b.Slot, b.Past, b.Ran}
 }
 
 // pieces are what a booking has of cores' time.
@@ -58,9 +63,24 @@ type Tally struct {
 
 // account is what one account has.
 type account struct {
-	sessions, offers int64
-	size             scheduling.Resources
-	live             map[identity.UUID]struct{} // its sessions, if a quota counts its core hours
+	holding
+	offers  int64
+	engines holding                    // those of workflows, which don't end while their steps wait
+	live    map[identity.UUID]struct{} // its sessions, if a quota counts its core hours
+}
+
+// holding is what some sessions have at a time.
+type holding struct {
+	sessions int64
+	size     scheduling.Resources
+}
+
+func (h *holding) add(size scheduling.Resources, sign int64) {
+	if h.sessions += sign; sign > 0 {
+		h.size = h.size.Add(size)
+	} else {
+		h.size = h.size.Sub(size)
+	}
 }
 
 // piece is cores for a time, evenly spread over a window.
@@ -101,11 +121,21 @@ func (t *Tally) Under(p *Policy) {
 }
 
 // Put counts a session as it is now, in the place of how it was.
-func (t *Tally) Put(id identity.UUID, b Booking) {
+func (t *Tally) Put(id identity.UUID, b Booking) { t.put(id, t.entryOf(b)) }
+
+func (t *Tally) put(id identity.UUID, e *entry) {
 	t.Drop(id)
-	e := t.entryOf(b)
 	t.live[id] = e
 	t.count(id, e, 1)
+}
+
+// Without calls a function while a session has nothing but its past, so that it doesn't count beside itself.
+func (t *Tally) Without(id identity.UUID, do func()) {
+	if e, known := t.live[id]; known {
+		t.put(id, &entry{Party: e.Party, aside: true, size: e.size, past: e.past, ran: e.ran})
+		defer t.put(id, e)
+	}
+	do()
 }
 
 // Drop counts a session no more.
@@ -165,26 +195,27 @@ func (t *Tally) count(id identity.UUID, e *entry, sign int64) {
 		if e.offered {
 			a.offers += sign
 		} else {
-			a.take(id, e.size, sign)
+			a.take(id, e, sign)
 		}
-		if a.sessions == 0 && a.offers == 0 {
+		if a.sessions == 0 && a.offers == 0 && len(a.live) == 0 {
 			delete(t.accounts, name)
 		}
 	}
 }
 
 // take adds a session to an account, or takes it away.
-func (a *account) take(id identity.UUID, size scheduling.Resources, sign int64) {
-	a.sessions += sign
-	if sign > 0 {
-		a.size = a.size.Add(size)
-		if a.live != nil {
-			a.live[id] = struct{}{}
-		}
+func (a *account) take(id identity.UUID, e *entry, sign int64) {
+	if sign < 0 {
+		delete(a.live, id)
+	} else if a.live != nil {
+		a.live[id] = struct{}{}
+	}
+	if e.aside {
 		return
 	}
-	a.size = a.size.Sub(size)
-	delete(a.live, id)
+	if a.add(e.size, sign); e.Workflow {
+		a.engines.add(e.size, sign)
+	}
 }
 
 // Sessions is how many a user has that are accepted and not at their end.
@@ -214,25 +245,26 @@ func (t *Tally) standings(q Quota, name Account, want Want, now scheduling.Insta
 	a := t.of(name)
 	for _, l := range q.limits() {
 		s := Standing{Quota: q.title(), For: name.For, Name: name.Name, What: l.what}
-		var used, asked int64
+		var used, asked, lasting int64
 		unit := 1.0
 		switch l.what {
 		case LimitSessions:
-			used, asked = a.sessions, want.Sessions
+			used, asked, lasting = a.sessions, want.Sessions, a.engines.sessions
 		case LimitOffers:
 			used, asked = a.offers, want.Offers
 		case LimitCores:
-			used, asked = a.size.Cores, want.Size.Cores
+			used, asked, lasting = a.size.Cores, want.Size.Cores, a.engines.size.Cores
 		case LimitMemory:
-			used, asked = a.size.Memory, want.Size.Memory
+			used, asked, lasting = a.size.Memory, want.Size.Memory, a.engines.size.Memory
 		case LimitGPUs:
-			used, asked = a.size.GPUs, want.Size.GPUs
+			used, asked, lasting = a.size.GPUs, want.Size.GPUs, a.engines.size.GPUs
 		case LimitCoreHours:
 			used, asked = t.coreTime(name, a, now.Add(-scheduling.SpanOf(q.Period))), want.Size.Cores*int64(want.Time)
 			unit, s.Since = coreHour, q.Period
 		}
 		s.Used, s.Asked, s.Limit = float64(used)/unit, float64(asked)/unit, float64(l.most)/unit
 		s.over = asked > 0 && used+asked > l.most
+		s.never = s.over && (asked > l.most || want.Step && lasting+asked > l.most)
 		list = append(list, s)
 	}
 	return list

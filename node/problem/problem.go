@@ -9,6 +9,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // Code says in one word what kind of problem it is; package api maps it to a
@@ -41,6 +42,8 @@ type Problem struct {
 	Session    *ivoa.Session  // as it stands, where an update of it conflicts
 	Offers     *ivoa.OfferSet // the NO, where a direct request is refused
 	RetryAfter time.Duration  // when to try again; 0: not said
+	// Verdict is what the problem means for an accepted job, if its code doesn't say that; see VerdictOf.
+	Verdict verdict.Verdict
 }
 
 // Error implements error.

@@ -251,5 +251,9 @@ func (n *Node) replacePeerToken(ctx context.Context, key tokenKey, sealed []byte
 
 // AbsentOwner is the owner of an array or a deferred job, for calls that need no tokens for data.
 func (n *Node) AbsentOwner(s *store.Session) identity.Caller {
-	return n.Absent(store.DeferredOf(s).For, s.ID)
+	job := s.ID
+	if !s.Part.During.IsZero() { // a step has the tokens of its workflow
+		job = s.Part.Of
+	}
+	return n.Absent(store.AdmissionOf(s).Subject, job)
 }

@@ -158,6 +158,7 @@ func ReadKept(view accounting.View, id identity.UUID) (*Kept, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read what %s has recorded of job %s: %w", custody.Node, id, err)
 	}
+	k.Described.Admission, k.Described.Obstacle = nil, nil // whatever a peer has written: these are each site's own
 	k.Described.ID, k.Described.Owners, k.Described.Custody.Epoch = id, custody.Owners, custody.Epoch
 	moved, err := ledger.FindRelocation(view, id)
 	if moved != nil {

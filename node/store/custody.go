@@ -86,11 +86,10 @@ func Portable(s *Session) *Session {
 	p.Reads = p.Reads[:min(len(p.Reads), maxPortableReads)]
 	if p.Predecessors = s.Predecessors; s.Deferred != nil {
 		p.Deferred = new(*s.Deferred)
-		p.Deferred.Refused = 0
 	}
 	if s.Array != nil {
 		a := *s.Array
-		a.After, a.Running, a.Made, a.Completed, a.Failed, a.Refused = slices.Clone(a.After), nil, 0, 0, 0, 0
+		a.After, a.Running, a.Made, a.Completed, a.Failed = slices.Clone(a.After), nil, 0, 0, 0
 		a.RunRows, a.Cancelled, a.Gaps, a.GivenUp, p.Array = 0, 0, nil, nil, &a
 	}
 	return p

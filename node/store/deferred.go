@@ -13,10 +13,9 @@ type Deferred struct {
 	// AfterAny are the predecessors that may end in any phase. None is taken out.
 	AfterAny []identity.JobID `json:"afterAny,omitempty"`
 	For      Subject          `json:"for"`
-	// ByOperator says that an operator submitted it, so it may be urgent. For has no such role.
+	// ByOperator says that an operator submitted it, so it may be urgent. For has no such role. Both are
+	// for the record and for earlier releases: this site goes by Session.Admission.
 	ByOperator bool `json:"byOperator,omitzero"`
-	// Refused is since when all tries were refused; 0: the last was not.
-	Refused scheduling.Instant `json:"refused,omitzero"`
 	// Extended says that the job asks for the duration of its plan, and not that of its request.
 	Extended bool `json:"extended,omitzero"`
 	// RanOutOf is "memory" or "time" if the job is tried again with more of it. It then fails if no site takes it.

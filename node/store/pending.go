@@ -31,7 +31,7 @@ func (a *Array) GiveUp(runs Ranges) {
 func (a *Array) take(from, to int) {
 	a.Gaps = a.Gaps.Set(a.Made, from, true).Set(from, to, false)
 	a.Held, a.HeldByOperator = a.Held.Set(from, to, false), a.HeldByOperator.Set(from, to, false)
-	a.Made, a.Refused = max(a.Made, to), 0
+	a.Made = max(a.Made, to)
 }
 
 // PositionOf returns the position of the run of a name among indices, or -1. An array without indices has one run, named "".

@@ -6,6 +6,7 @@ import (
 	"starling/api/ivoa"
 	"starling/api/submit"
 	"starling/federation/identity"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -28,6 +29,10 @@ type OfferSet struct {
 	For For `json:"for,omitzero"`
 	// Automatic says that the offers are for a run, a step or a move, so a node accepts or rejects them at once.
 	Automatic bool `json:"automatic,omitempty"`
+	// Estimate says that the offers only tell a start and a price: they hold nothing, and can't be accepted.
+	Estimate bool `json:"estimate,omitempty"`
+	// Verdict is that of a NO, for whoever has asked.
+	Verdict verdict.Verdict `json:"-"`
 	// Elsewhere are the offers that other nodes have made, best first.
 	Elsewhere []Foreign `json:"elsewhere,omitempty"`
 }
@@ -82,6 +87,12 @@ type Session struct {
 	Labels   map[string]string `json:"labels,omitempty"`  // the user's own
 	Data     []string          `json:"data,omitempty"`    // kinds of data to be staged
 	Schemes  []string          `json:"schemes,omitempty"` // URL schemes to stage them from
+	// Admission is nil in the jobs of earlier releases: see AdmissionOf.
+	Admission *Admission `json:"admission,omitempty"`
+	// Obstacle is why an accepted job, or the next run of an array, can't be placed at present.
+	Obstacle *verdict.Obstacle `json:"obstacle,omitempty"`
+	// Ran is what quotas count of its earlier attempts.
+	Ran Ran `json:"ran,omitzero"`
 	// Groups are those of the user's by which quotas count.
 	Groups []string `json:"groups,omitempty"`
 	// Queue is where a batch system is to have it.
@@ -114,7 +125,7 @@ type Session struct {
 	submit.Options
 
 	Interactive bool `json:"interactive,omitzero"` // a user connects to it
-	TimeBound   bool `json:"timeBound,omitzero"`   // the site's rules allow it at certain times only, so it is never queued
+	TimeBound   bool `json:"timeBound,omitzero"`   // the site's rules allow it at certain times only, so its start is reserved if it can be
 	Held        bool `json:"held,omitzero"`        // it doesn't start until it is released
 	// HeldByOperator says that only an operator can release it.
 	HeldByOperator bool    `json:"heldByOperator,omitzero"`
@@ -308,9 +319,11 @@ type Times struct {
 	Missed     int  `json:"missed,omitzero"`
 	LastFailed bool `json:"lastFailed,omitzero"`
 	// Hold is that of the execution; zero: the session's own, as for the first.
-	// Unpaid says that the next execution has none yet.
+	// Unpaid says that the next execution or attempt has none yet.
 	Hold   identity.UUID `json:"hold,omitzero"`
 	Unpaid bool          `json:"unpaid,omitzero"`
+	// Spent is what the holds of the execution have paid for attempts that failed. Its next hold is less by that.
+	Spent []accounting.Quantity `json:"spent,omitempty"`
 }
 
 // Outcome says how the last execution ended.

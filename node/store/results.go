@@ -15,4 +15,7 @@ type Results struct {
 type Room struct {
 	Inputs int64 `json:"inputs,omitzero"` // GiB of the storage that hold nothing but inputs
 	Copies int64 `json:"copies,omitzero"` // bytes of writable inputs
+	// Unasked are further GiB that the job has only by default or by rounding, and Staged the bytes that are copied there.
+	Unasked int64 `json:"unasked,omitzero"`
+	Staged  int64 `json:"staged,omitzero"`
 }

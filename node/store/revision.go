@@ -37,9 +37,10 @@ func WhyUnchangeable(s *Session) string {
 }
 
 // Defer takes a job back to the stage before it was placed, under a new hold. The caller frees its slot and voids its holds.
-func Defer(s *Session, owner Subject, hold identity.UUID, now scheduling.Instant) {
+func Defer(s *Session, owner *Admission, hold identity.UUID, now scheduling.Instant) {
 	// Its duration may be an extension, or this site's default.
-	s.Deferred = &Deferred{For: owner, Extended: s.OpenEnd == nil}
+	s.Admission, s.Deferred = owner, &Deferred{For: owner.Subject, ByOperator: owner.Urgent, Extended: s.OpenEnd == nil}
+	s.Times.Unpaid, s.Times.Spent = false, nil
 	s.Times.Hold, s.Added, s.NotBefore, s.Front = hold, nil, 0, false
 	s.Plan.Pool, s.Plan.Queued, s.OtherPools = identity.UUID{}, false, nil
 	if WantsToken(s) || s.Lent {
@@ -56,7 +57,8 @@ func Revise(s *Session, c wire.Change, news string, now scheduling.Instant) {
 	s.Revision.Number++
 	s.Revision.Change, s.Revision.News = c.Over(s.Revision.Change), news
 	d := EditDeferred(s)
-	d.Refused, d.Bid, d.RanOutOf = 0, identity.UUID{}, ""
+	d.Bid, d.RanOutOf = identity.UUID{}, ""
+	ClearObstacle(s)
 	if len(c.Sites) > 0 {
 		s.Sites = c.Sites
 	}
@@ -82,6 +84,8 @@ func NotPlacedYet(s *Session, now scheduling.Instant) ivoa.Message {
 	case len(s.Deferred.After) > 0:
 	case s.Revision.Number > 0:
 		template = "it is placed again, since it was changed"
+	case !s.Part.During.IsZero():
+		template = "it is placed when a site can take it"
 	case len(s.Predecessors) == 0:
 		template = "it is placed when it is released"
 	}

@@ -24,6 +24,8 @@ type Wait struct {
 	More   bool     `json:"more,omitzero"`
 	// Why is what a batch system said of one that was Queued, and the session that one began After.
 	Why string `json:"why,omitzero"`
+	// Ends is when the OpenOffers were to let go of their slots.
+	Ends scheduling.Instant `json:"ends,omitzero"`
 }
 
 // Cause is why a session waits.
@@ -32,9 +34,11 @@ type Cause string
 // The causes.
 const (
 	Wanted  Cause = "wanted"   // the request lets it begin no earlier, or its price does
+	Ruled   Cause = "ruled"    // the site's rules allow no earlier start
 	Brought Cause = "brought"  // its data had to be brought to the site first
 	Chosen  Cause = "chosen"   // the offer was one that begins later, for less or with more
 	Taken   Cause = "taken"    // there was too little free before
+	OpenOffers Cause = "open-offers" // other users' offers held what it needs
 	Closed  Cause = "closed"   // the executor doesn't work before
 	Offered Cause = "offered"  // there was too little free when it was offered
 	Gave    Cause = "gave-way" // one that was late came first

@@ -10,16 +10,13 @@ import (
 	"starling/api/ivoa"
 )
 
-// storedData is the name of the storage, and of the directory in /, in which cwltool finds data of the sites' stores.
-const storedData = "stored-data"
-
 // PlaceData completes the request for a workflow whose parameters name data in the sites' stores. If its steps can
 // have their containers, they go to the data. Otherwise the data become inputs of the engine's session.
 // A request that is complete stays as it is.
 func PlaceData(req *ivoa.ExecutionRequest, mayRunImage func(string) bool) {
 	w, is := req.Executable.(*ivoa.Workflow)
 	if !is || len(w.Needs.Data) == 0 || w.Containers == ivoa.ContainersRequired ||
-		slices.ContainsFunc(req.Storage, func(s ivoa.StorageResource) bool { return s.Base().Name() == storedData }) {
+		slices.ContainsFunc(req.Storage, ivoa.IsStoredData) {
 		return
 	}
 	images, unavailable := w.Needs.HintedImages, func(image string) bool { return image == "" || !mayRunImage(image) }
@@ -48,16 +45,16 @@ func mount(req *ivoa.ExecutionRequest, locations []string) {
 		req.Compute = &ivoa.SimpleComputeResource{Component: ivoa.Component{Kind: ivoa.KindSimpleCompute}}
 	}
 	storage := &ivoa.SimpleStorageResource{Size: ivoa.Exactly(1)} // sites fit it to what they copy
-	storage.Kind, storage.NeedMeta().Name = ivoa.KindSimpleStorage, storedData
+	storage.Kind, storage.NeedMeta().Name = ivoa.KindSimpleStorage, ivoa.StoredData
 	req.Storage = append(req.Storage, storage)
 	compute := req.Compute.Mounted()
 	for i, location := range locations {
 		d := &ivoa.SimpleDataResource{Location: location}
-		d.Kind, d.Storage, d.NeedMeta().Name = ivoa.KindSimpleData, storedData, fmt.Sprintf("%s-%d", storedData, i+1)
+		d.Kind, d.Storage, d.NeedMeta().Name = ivoa.KindSimpleData, ivoa.StoredData, fmt.Sprintf("%s-%d", ivoa.StoredData, i+1)
 		// Neighbours stay neighbours. The driver computes the same path, in locations.py.
 		parent, _ := path.Split(strings.TrimSuffix(location, "/"))
 		sum := sha256.Sum256([]byte(parent))
-		v := &ivoa.SimpleVolumeMount{Path: fmt.Sprintf("/%s/%x", storedData, sum[:8]), Mode: ivoa.ReadOnly, Resource: d.Name()}
+		v := &ivoa.SimpleVolumeMount{Path: fmt.Sprintf("/%s/%x", ivoa.StoredData, sum[:8]), Mode: ivoa.ReadOnly, Resource: d.Name()}
 		v.Kind = ivoa.KindSimpleVolume
 		req.Data, compute.Volumes = append(req.Data, d), append(compute.Volumes, v)
 	}

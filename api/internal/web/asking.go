@@ -4,8 +4,6 @@ import (
 	"errors"
 
 	"starling/api/submit"
-	"starling/federation/fanout"
-	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/node/foreign"
 )
@@ -17,15 +15,9 @@ func (v *Context) Asking() (how offers.Asking, err error) {
 	if invalid, is := errors.AsType[*submit.InvalidError](err); is {
 		return how, Invalid(invalid.Header, invalid.Err.Error())
 	}
-	how.Forwarded = header.Get(foreign.ForwardedHeader) != ""
-	if move := header.Get(fanout.MoveHeader); v.Peer != "" {
-		how.Auto, how.Moving = move == fanout.MoveAuto, move == fanout.MoveNow
-		how.Grants, how.ArrayWorks = fanout.GrantsIn(header), header.Get(fanout.ArrayWorksHeader) != ""
+	how.Forwarded, how.Estimate = header.Get(foreign.ForwardedHeader) != "", header.Get(submit.EstimateHeader) != ""
+	if v.Peer != "" {
+		err = how.ReadPeer(header)
 	}
-	if set := header.Get(fanout.SetHeader); set != "" && v.Peer != "" {
-		if how.For, err = identity.ParseUUID(set); err != nil {
-			return how, Invalid(fanout.SetHeader, err.Error())
-		}
-	}
-	return how, nil
+	return how, err
 }

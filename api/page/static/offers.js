@@ -70,7 +70,23 @@ function drawn(all, ready, accept) {
     el("li", { class: "axis", "aria-hidden": "true" }, el("span"), scale(now, last)));
 }
 
-// offers asks for them, and shows them in a place until its signal ends.
+// keeps says whether an offer is as good as an estimate: of the same site and size, no dearer, and at most a minute later.
+const keeps = (offer, estimate) =>
+  offer.site === estimate.site && offer.cores === estimate.cores && offer.memory === estimate.memory &&
+  (offer.price?.value ?? 0) <= 1.001 * (estimate.price?.value ?? 0) &&
+  offer.starts <= Math.max(estimate.starts, Date.now() + estimate.starts - estimate.prepares) + 60000;
+
+// take asks again, and returns the job if the site keeps to its estimate. It asks all sites, so that the job can still move.
+async function take(estimate, body, headers) {
+  const answer = await ask("/requests", { method: "POST", body, headers }),
+    open = ((await answer.json()).offers ?? []).map((offer) => view(offer)),
+    chosen = open.find((offer) => keeps(offer, estimate));
+  if (!chosen) return void await Promise.allSettled(open.map((offer) => update(offer.id, "/phase", "REJECTED")));
+  const session = await update(chosen.id, "/phase", "ACCEPTED");
+  return ["REJECTED", "EXPIRED"].includes(session.phase) ? undefined : session;
+}
+
+// offers asks for estimates, for which the sites hold nothing, and shows them in a place until its signal ends.
 export async function offers(place, wanted, signal) {
   const heard = [],
     head = el("h2", { "aria-live": "polite" }, "Asking the sites…"),
@@ -83,8 +99,13 @@ export async function offers(place, wanted, signal) {
     ...(wanted.proposal && { "Starling-Proposal": wanted.proposal })
   };
   let set;
-  const answer =
-    await ask("/requests", { method: "POST", body: wanted.body, accept: "text/event-stream", headers, signal });
+  const answer = await ask("/requests", {
+    method: "POST",
+    body: wanted.body,
+    accept: "text/event-stream",
+    headers: { ...headers, "Starling-Estimate": "yes" },
+    signal
+  });
   await events(answer, (kind, data) => {
     if (kind === "problem") throw new Error(data.detail);
     if (kind === "offers")
@@ -102,31 +123,18 @@ export async function offers(place, wanted, signal) {
     head.textContent = "No site can run this now";
     return fill(list, el("ul", { class: "reasons" }, why));
   }
-  const all = set.offers.map((offer) => view(offer)),
-    until = Math.min(...set.offers.map((offer) => Date.parse(offer.expires)));
-  const accept = async (offer) => {
-    const session = await update(offer.id, "/phase", "ACCEPTED");
-    if (["REJECTED", "EXPIRED"].includes(session.phase))
-      throw new Error("This offer is no longer open. Ask again.");
-    say(`Accepted: it starts ${when(offer, Date.now())} at ${offer.site}.`);
-    location.hash = `#session/${offer.id}`;
+  const accept = async (estimate) => {
+    const session = await take(estimate, wanted.body, headers);
+    if (!session) {
+      say(`${estimate.site} no longer offers this start at this price. Choose again.`);
+      return offers(place, wanted, signal);
+    }
+    say(`Accepted: it starts ${when(view(session), Date.now())} at ${estimate.site}.`);
+    location.hash = `#session/${session.meta.uuid}`;
   };
-  const hold = el("span", { class: "hold", role: "timer" });
-  fill(head, many(all.length, "offer"), hold);
-  fill(list, drawn(all, true, accept));
+  fill(head, many(set.offers.length, "offer"), el("span", { class: "hold" }, "nothing is held until you accept"));
+  fill(list, drawn(set.offers.map((offer) => view(offer)), true, accept));
   fill(others,
     why.length > 0 &&
     el("details", {}, el("summary", {}, "Why other sites made no offer"), el("ul", { class: "reasons" }, why)));
-  const count = () => {
-    const left = Math.round((until - Date.now()) / 1000);
-    hold.textContent =
-      left > 0 ? `held for you for ${Math.floor(left / 60)}:${String(left % 60).padStart(2, "0")}` : "";
-    if (left > 0) return;
-    clearInterval(ticking);
-    head.textContent = "These offers have expired. Ask again.";
-    for (const button of list.querySelectorAll("button")) button.disabled = true;
-  };
-  const ticking = setInterval(count, 1000);
-  signal.addEventListener("abort", () => clearInterval(ticking), { once: true });
-  count();
 }

@@ -114,7 +114,7 @@ function detail(n) {
     el("div", { class: "row" }, el("h2", {}, n.name),
       el("span", { class: n.alive ? "soft" : "soft bad" }, state(n))),
     works(n) && n.capacity && [
-      el("p", { class: "soft" }, `Running and reserved jobs over the next ${hours} hours`),
+      el("p", { class: "soft" }, `Running jobs, reservations and open offers over the next ${hours} hours`),
       resources.filter(([of]) => n.capacity[of]).map(([of, name, unit]) => [
         el("div", { class: "row" }, el("strong", {}, name),
           el("span", { class: "soft" }, `${load(n, of, unit)} in use now`)),

@@ -85,15 +85,20 @@ class Client:
                 download.write_back(results, word(given["workdir"]), sent)
         return job
 
-    def offers(self, command: Command = None, **options: Unpack[Options]) -> Table[Offer]:
-        """Return the offers of all sites, the best first. Raise Refused if there are none."""
+    def offers(self, command: Command = None, *, estimate: bool = False, **options: Unpack[Options]) -> Table[Offer]:
+        """Return the offers of all sites, the best first. Raise Refused if there are none.
+
+        Without a command, or with `estimate`, the sites hold nothing, and no offer can be accepted.
+        """
         only_for_run = (*AFTER_OFFERS, "array", "each", "max_failures", "after", "after_any", "after_each",
                         "fresh_workdir", "resume", "notebook", "idle")
         given = self._prepare(options, "Client.offers", only_for_run)
         line = request.command_words(command)
+        if not line and not given.keys() & {"file", "image"}:
+            line, estimate = ["true"], True
         if program.needed_for(line, given):
-            return self._offers_in(program.call(self._node, self._ca, ["offers"], line, given), given)
-        return self._offers_in(self._submit("/requests", line, given)[0], given)
+            return self._offers_in(program.call(self._node, self._ca, ["offers"], line, {**given, "estimate": estimate}), given)
+        return self._offers_in(self._submit("/requests", line, given, estimate)[0], given)
 
     def request(self, command: Command = None, **options: Unpack[Options]) -> Document:
         """Return the request that `run` would send, as `--print-request` does. Its local files are uploaded."""
@@ -212,8 +217,10 @@ class Client:
         document, sent = self._submit("/requests", line, options)
         return _accept(self._offers_in(document, options), str(pick)), sent
 
-    def _submit(self, path: str, line: list[str], options: dict[str, Any]) -> tuple[Document, list[Entry]]:
+    def _submit(self, path: str, line: list[str], options: dict[str, Any], estimate: bool = False) -> tuple[Document, list[Entry]]:
         headers = request.headers(options)
+        if estimate:
+            headers["Starling-Estimate"] = "yes"
         if path == "/direct":
             headers["Idempotency-Key"] = secrets.token_hex(16)
         body: Document | bytes

@@ -16,12 +16,21 @@ import (
 func NewOffers(a *cli.App) *cobra.Command {
 	q := &submission.Request{}
 	cmd := &cobra.Command{
-		Use:   "offers (-f FILE | [flags] -- COMMAND…)",
+		Use:   "offers [-f FILE | [flags] [-- COMMAND…]]",
 		Short: "Show where and when a job can run, and what it costs",
-		Example: `  starling offers -f request.yaml
+		Long: `Show each site's start and price for a job.
+
+Without a command, or with --estimate, these are estimates, and the sites hold
+nothing. Otherwise the sites hold their offers for you until you accept one,
+reject them, or they expire. Other users' jobs may have to wait meanwhile.`,
+		Example: `  starling offers --cores 4 --for 8h
+  starling offers -f request.yaml
   starling offers --cores 2:8 --memory 4 --for 30m -- wc -l /input/table.vot`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 && !q.NamesProgram() {
+				args, q.Estimate = []string{"true"}, true
+			}
 			set, err := q.Ask(cmd.Context(), a, cmd, args)
 			if err != nil || set == nil {
 				return err
@@ -30,8 +39,7 @@ func NewOffers(a *cli.App) *cobra.Command {
 				err = a.WriteIVOA(set)
 			} else if set.Result == ivoa.Yes {
 				if err = printOffers(a, set); err == nil {
-					cli.Say(a.Err, "take the best with `starling accept %s`", set.UUID())
-					cli.Say(a.Err, "reject them with `starling reject %s`", set.UUID())
+					adviseOnOffers(a, set)
 				}
 			} else {
 				printNo(a, set)
@@ -43,7 +51,22 @@ func NewOffers(a *cli.App) *cobra.Command {
 		},
 	}
 	q.Flags(cmd)
+	cmd.Flags().BoolVar(&q.Estimate, "estimate", false, "show only starts and prices, and have the sites hold nothing")
 	return cmd
+}
+
+// isEstimate reports whether the sites hold nothing for an answer.
+func isEstimate(set *ivoa.OfferSet) bool {
+	return !slices.ContainsFunc(set.Offers, func(offer *ivoa.Session) bool { return offer.Phase != ivoa.SessionExpired })
+}
+
+func adviseOnOffers(a *cli.App, set *ivoa.OfferSet) {
+	if isEstimate(set) {
+		cli.Say(a.Err, "nothing is held for you; submit the job with `starling run`")
+		return
+	}
+	cli.Say(a.Err, "take the best with `starling accept %s`", set.UUID())
+	cli.Say(a.Err, "reject them with `starling reject %s`, so that others needn't wait", set.UUID())
 }
 
 // offerTable sets offers in rows, with UUID and reason below each: together they
@@ -65,9 +88,11 @@ func offerTable(offers []*ivoa.Session, now time.Time) *display.Table {
 		f := factsOf(offer)
 		t.Add(strconv.Itoa(i+1), f.site, display.Start(f.start, now), lengthText(f.length), f.cores, f.memory, f.gpus,
 			f.cost(ivoa.CostMonetary), f.cost(ivoa.CostEnergy), f.cost(ivoa.CostCarbon))
-		if kind := f.startKind(); kind != "" {
+		switch kind := f.startKind(); {
+		case offer.Phase == ivoa.SessionExpired: // nobody can accept it by its id
+		case kind != "":
 			t.Below(f.UUID() + ", start " + kind)
-		} else {
+		default:
 			t.Below(f.UUID())
 		}
 		if len(f.attributes) > 0 {
@@ -100,7 +125,9 @@ func printNo(a *cli.App, set *ivoa.OfferSet) {
 // printOffers shows the offers of a set, the best first.
 func printOffers(a *cli.App, set *ivoa.OfferSet) error {
 	now := a.Now()
-	if len(set.Offers) > 0 && !set.Offers[0].Expires.IsZero() {
+	if isEstimate(set) {
+		cli.Say(a.Out, "%s", display.Many(len(set.Offers), "estimate"))
+	} else if !set.Offers[0].Expires.IsZero() {
 		until := set.Offers[0].Expires.Time
 		cli.Say(a.Out, "%s, good until %s (%s)", display.Many(len(set.Offers), "offer"), display.Instant(until, now), display.In(until, now))
 	}

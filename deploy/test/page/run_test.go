@@ -35,7 +35,7 @@ func press(text string) browser.Action {
 func ask(t *testing.T, tab browser.Tab, name, command string) {
 	t.Helper()
 	tab.See(t, until(`document.querySelector("form textarea")`), fill("textarea", command), fill("[name=name]", name),
-		press("Show me where and when"), until(says(".hold", "held for you for 4:")))
+		press("Show me where and when"), until(says(".hold", "nothing is held")))
 }
 
 // accept takes the best offer, and waits for the session.
@@ -121,14 +121,14 @@ func TestAFileIsDroppedOntoThePage(t *testing.T) {
 		dropped.items.add(new File(["echo from my file\n"], "my script.sh"));
 		document.querySelector(".drop").dispatchEvent(new DragEvent("drop", {dataTransfer: dropped, bubbles: true, cancelable: true}));
 	}`), until(says(".drop li", "18 B")), until(`document.querySelector("textarea").value == "sh 'my script.sh'"`),
-		press("Show me where and when"), until(says(".hold", "held for you")), press("Accept"), until(says("pre", "from my file")))
+		press("Show me where and when"), until(says(".hold", "nothing is held")), press("Accept"), until(says("pre", "from my file")))
 }
 
 // Whoever has no mouse goes the whole way by Tab, Enter and letters.
 func TestThePageIsUsedByKeyboard(t *testing.T) {
 	tab := open(t, sites.Nodes[0].URL+"/#run")
 	tab.See(t, until(`document.activeElement.name == "command"`), browser.Type("echo by keys"),
-		browser.TabTo("Show me where and when"), browser.Type("\r"), until(says(".hold", "held for you")),
+		browser.TabTo("Show me where and when"), browser.Type("\r"), until(says(".hold", "nothing is held")),
 		browser.TabTo("Accept"), browser.Type("\r"), until(says(".out", "by keys")))
 }
 

@@ -24,9 +24,10 @@ import (
 
 // machine is an executor's back end. It stages and saves files with the code of the real ones, and knows one program:
 //
-//	sim TAG DURATION [fail | fail=INDEX] [needs=GIB] [writes=KIB] [linger] [slow-release] [dead-url | bad-setup | veto=INDEX]
+//	sim TAG DURATION [fail | fail=INDEX | flaky] [needs=GIB] [writes=KIB] [linger] [slow-release] [dead-url | bad-setup | veto=INDEX]
 //
 // With dead-url or bad-setup, every attempt fails before the start, and asks for a retry; with veto, in an hour.
+// With flaky, its first attempt fails at its end, and asks for a retry.
 // With linger, it takes lingerTime to stop, and with slow-release its job is RELEASING for as long.
 // With APPEND=NAME in its environment, it adds its tag to the file NAME, or NAME and its index, of its working directory.
 // With DELETE=NAME, it deletes that file.
@@ -258,10 +259,14 @@ func (p *program) wait(ctx context.Context, s start) (end string, at time.Time) 
 		return p.stop(ctx), time.Now()
 	case slices.Contains(p.Command, "yields") && s.checkpoint == "":
 		return yielded, due
-	case err != nil || p.lacksMemory() || slices.Contains(p.Command, "fail") || slices.Contains(p.Command, "fail="+s.index):
+	case err != nil || p.lacksMemory() || slices.Contains(p.Command, "fail") || slices.Contains(p.Command, "fail="+s.index) || p.isFlaky():
 		return failed, due
 	}
 	return succeeded, due
+}
+
+func (p *program) isFlaky() bool {
+	return slices.Contains(p.Command, "flaky") && p.attempt.Despatch.Attempt == 1
 }
 
 func (p *program) lacksMemory() bool {
@@ -293,7 +298,7 @@ func (p *program) outcome(ctx context.Context, s start) (*despatch.Completion, e
 		return a.OutOfMemory(), nil
 	case s.end == failed:
 		a.Ended.ExitCode = new(1)
-		return work.Failure(1, false, errors.New("exit status 1")), nil
+		return work.Failure(1, p.isFlaky(), errors.New("exit status 1")), nil
 	case s.end == yielded:
 		a.Ended.ExitCode = new(despatch.ExitRequeue)
 		err := writeFile(filepath.Join(a.CheckpointDir(), "state"), s.result())

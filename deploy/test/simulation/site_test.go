@@ -45,7 +45,9 @@ type site struct {
 	stopping     sync.WaitGroup
 	issuer       atomic.Pointer[auth.Issuer]
 	lastStart    atomic.Pointer[time.Time]
-	forwarder    consensus.Forwarder // calls the logs of other nodes in its name
+	// registers changes what the worker registers when it next starts. May be nil.
+	registers func(*despatch.Registration)
+	forwarder consensus.Forwarder // calls the logs of other nodes in its name
 	faults
 }
 
@@ -155,8 +157,12 @@ func (s *site) startWorker() {
 		})},
 	}
 	backend := newMachine(s, p, worker, filepath.Join(s.workerDir(), "work"), client)
+	registration := backend.registration(s.addr.Next())
+	if s.registers != nil {
+		s.registers(&registration)
+	}
 	e, err := executor.New(executor.Options{
-		Client: client, Registration: backend.registration(s.addr.Next()), Backend: backend,
+		Client: client, Registration: registration, Backend: backend,
 		Spool: filepath.Join(s.workerDir(), "spool"), SendFiles: true, Logger: s.f.logger(p),
 	})
 	require.NoError(s.f.t, err)

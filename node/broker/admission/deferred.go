@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -9,11 +8,11 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
-	"starling/node/broker/refusals"
 	asked "starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // A job that waits for others is deferred: it books nothing until they have ended, and is then placed under its own id.
@@ -23,26 +22,31 @@ func (svc *Service) mayDefer(a *store.Array) bool {
 	return a.Indices == "" && !a.Unlisted && svc.Enabled(feature.DeferredJobs)
 }
 
-// canReach reports whether a deferred job could get to a site that has made an offer for it. No job moves to a broker of
-// another make, and some never move. These stay an array of one, whose run is a new session at that site.
-func canReach(s *store.Session, own []*store.Session, tried *store.OfferSet) bool {
-	return slices.ContainsFunc(own, func(offer *store.Session) bool { return offer.Remote == nil }) ||
-		len(tried.Elsewhere) > 0 && s.Custody.Kept && s.Custody.Fixed == ""
+// canReach reports whether a deferred job could get to a site that has made an offer for it, or will. No job moves to a
+// broker of another make, and some never move. These stay an array of one, whose run is a new session at that site.
+func canReach(s *store.Session, q *offers.Inquiry, own []*store.Session, tried *store.OfferSet) bool {
+	canMove := s.Custody.Kept && s.Custody.Fixed == ""
+	if !tried.Yes() {
+		return q.Here.Passes() || canMove
+	}
+	return slices.ContainsFunc(own, func(offer *store.Session) bool { return offer.Remote == nil }) || len(tried.Elsewhere) > 0 && canMove
 }
 
 // deferJob turns the draft of a single job into a deferred one.
-func (svc *Service) deferJob(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tried *store.OfferSet) {
+func (svc *Service) deferJob(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tried *store.OfferSet, costs []store.Amount) {
 	s.Deferred, s.Array = &s.Array.Deferred, nil
 	for _, id := range s.Deferred.After {
 		s.Predecessors = append(s.Predecessors, store.Predecessor{ID: id})
 	}
 	s.Summary, s.Labels = store.Summary(q.Request.Executable), asked.Labels(q.Request.Executable)
-	s.Costs, s.Plan.Machines, s.Custody.Auto = q.CostsOfBest(tx, tried), q.Demand.Machines, true
+	s.Costs, s.Plan.Machines, s.Custody.Auto = costs, q.Demand.Machines, true
 	template, pairs := store.NotPlacedYet(s, tx.Now()).Template, []string(nil)
 	if len(s.Sites) > 0 { // clients check by this that the node has heeded them
 		best := svc.Name
 		if len(tried.Elsewhere) > 0 && tried.Elsewhere[0].Place == 0 {
 			best = tried.Elsewhere[0].Node
+		} else if !slices.Contains(s.Sites, best) {
+			best = s.Sites[0]
 		}
 		template, pairs = template+", probably at {site}", []string{"site", string(best)}
 	}
@@ -69,8 +73,10 @@ func (svc *Service) Runnable(ctx context.Context, owner identity.Caller, s *stor
 	return svc.Resolve(ctx, owner, request, judged...)
 }
 
-// Quote returns what a deferred job, or one run of an array, would cost today. The error is a conflict if no site would take it.
-func (svc *Service) Quote(ctx context.Context, s *store.Session) (costs []store.Amount, err error) {
+// Quote returns what a job, or one run of an array, would cost today after a change. The job's own booking and holds don't
+// count against it. The error is a conflict if no site would take it. A job without a booking loses nothing by waiting for a
+// quota, so it may be changed meanwhile; its costs are then unknown.
+func (svc *Service) Quote(ctx context.Context, was, s *store.Session) (costs []store.Amount, err error) {
 	request, err := svc.submitted(s)
 	if err != nil {
 		return nil, err
@@ -83,19 +89,22 @@ func (svc *Service) Quote(ctx context.Context, s *store.Session) (costs []store.
 		return nil, err
 	}
 	request.Notify = nil
-	how := offers.Asking{Options: s.Options, Grants: s.StoreAccess.Grants, InheritedSites: true, MayBeUrgent: store.DeferredOf(s).ByOperator}
+	how := offers.Again(s, offers.ToPlace)
+	if how.Estimate = true; was.In(store.Waiting) {
+		how.Replaces = slices.Concat([]identity.UUID{was.ID, store.ExecutionOf(was)}, was.Added)
+	}
 	if s.Array == nil && (!s.Custody.Kept || s.Custody.Fixed != "") {
 		how.Sites = []identity.NodeName{svc.Name}
 	}
 	offered := false
-	_, why, err := svc.offers.BestBid(ctx, owner, request, how, func(bid offers.Bid) string {
+	_, v, err := svc.offers.BestBid(ctx, owner, request, how, func(bid offers.Bid) string {
 		if !offered {
 			offered, costs = true, bid.Costs
 		}
-		return "only the price is wanted" // so that no site holds its offer
+		return "only the price is wanted"
 	})
-	if err == nil && !offered {
-		err = problem.New(problem.CodeConflict, "no site would run the job after this change: %s", why)
+	if mayWait := v.Cause == verdict.Quota && was.In(store.Unplaced); err == nil && !offered && !mayWait {
+		err = problem.New(problem.CodeConflict, "no site would run the job after this change: %s", v.Reason)
 	}
 	return costs, err
 }
@@ -115,18 +124,8 @@ func (svc *Service) PlaceHere(ctx context.Context, s *store.Session) error {
 		return err
 	}
 	if err := svc.Runnable(ctx, owner, s, request); err != nil {
-		return refusals.UnusableIfFinal(err)
+		return problem.OfInputs(err)
 	}
 	request.Notify = nil // the job has its targets already
-	return svc.WhyRefused(ctx, owner, request, svc.sessions.Place(ctx, owner, s, request, submitted))
-}
-
-// WhyRefused replaces a NO for a deferred job or a run by a final error, if its working directory has vanished.
-func (svc *Service) WhyRefused(
-	ctx context.Context, owner identity.Caller, request *ivoa.ExecutionRequest, err error,
-) error {
-	if len(refusals.Objections(err)) == 0 {
-		return err
-	}
-	return cmp.Or(refusals.UnusableIfFinal(svc.offers.Vanished(ctx, owner, request)), err)
+	return svc.sessions.Place(ctx, owner, s, request, submitted)
 }

@@ -19,9 +19,9 @@ func (svc *Service) takeHold(timing *ivoa.ArrayTiming, s *store.Session) error {
 	return svc.Require(feature.DeferredJobs, "submitting a held job")
 }
 
-// isOnlyHeld reports whether a draft is a single job that waits for nothing but its release.
-func isOnlyHeld(s *store.Session) bool {
-	return s.Held && s.Array.Indices == "" && !s.Array.Unlisted && len(s.Array.After) == 0
+// isAlone reports whether a draft is a single job that waits for no other: only for its release, or as a step for a site.
+func isAlone(s *store.Session) bool {
+	return (s.Held || !s.Part.During.IsZero()) && s.Array.Indices == "" && !s.Array.Unlisted && len(s.Array.After) == 0
 }
 
 // withoutTiming encodes the request of such a job.

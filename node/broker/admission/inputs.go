@@ -138,14 +138,14 @@ func scriptOf(command []string) string {
 // checkTargets refuses results that two runs would send to one place, because their files have the same name or stem.
 func checkTargets(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 	items := Wanted(request).Each.Items
-	for i, written := range asked.Written(request) {
-		if !written || !varies(request.Data[i], true) {
+	for _, f := range asked.Targets(request) {
+		if !varies(f.Data, true) {
 			continue
 		}
 		seen := map[string]string{}
 		for n, item := range items {
 			name := ivoa.ItemName(item)
-			address, _ := addressOf(request.Data[i])
+			address, _ := addressOf(f.Data)
 			target := ivoa.RunValues{Index: indices.At(n), File: name}.Fill(*address, nil)
 			if other, taken := seen[target]; taken {
 				return &problem.Problem{Code: problem.CodeInvalid, Detail: fmt.Sprintf("the runs of %q and %q would both send results to one place: add {index} to its URL", other, name)}
@@ -191,7 +191,7 @@ func varies(d ivoa.DataResource, overFiles bool) bool {
 // have the same data keeps its command as it is: earlier releases passed {index} on to programs.
 func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index int) error {
 	inputs := timing.AllInputs()
-	if len(inputs)+len(timing.AfterEach) == 0 && !slices.ContainsFunc(request.Data, func(d ivoa.DataResource) bool { return varies(d, false) }) {
+	if len(inputs)+len(timing.AfterEach) == 0 && !slices.ContainsFunc(request.Files(), func(f ivoa.File) bool { return varies(f.Data, false) }) {
 		return nil
 	}
 	indices, err := ivoa.ParseOwnIndices(timing.Indices)
@@ -205,7 +205,7 @@ func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index 
 	if timing.Inherited {
 		values.Name = FileOfRun(timing, strconv.Itoa(index))
 	}
-	shared := slices.Clone(request.Data)
+	shared := request.Files()
 	for _, in := range inputs {
 		d, err := dataOf(request, in)
 		switch {
@@ -223,11 +223,11 @@ func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index 
 				asked.DropData(request, d)
 			}
 		}
-		shared = slices.DeleteFunc(shared, func(other ivoa.DataResource) bool { return other == d })
+		shared = slices.DeleteFunc(shared, func(other ivoa.File) bool { return other.Data == d })
 	}
-	for _, d := range shared {
-		if address, escape := addressOf(d); address != nil {
-			*address = values.Fill(*address, escape)
+	for _, f := range shared {
+		if address, escape := addressOf(f.Data); address != nil {
+			*cmp.Or(f.Location, address) = values.Fill(*address, escape)
 		}
 	}
 	for _, p := range programsOf(request.Executable) {

@@ -8,9 +8,9 @@ import (
 	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/broker/refusals"
 	asked "starling/node/broker/request"
 	"starling/node/problem"
+	"starling/node/verdict"
 )
 
 // A job inherits a directory as layers (ivoa.LayerPrefix). Unlike results, they are no condition for its start: its
@@ -72,7 +72,7 @@ func (svc *Service) jobOfLayer(ctx context.Context, caller identity.Caller, d *i
 	case problem.Is(err, problem.CodeNotFound):
 		return nil, problem.New(problem.CodeNotFound, "the directory of job %s can't be inherited: %s; --fresh-workdir starts without it", id, problem.Reason(err))
 	case err == nil && !hasStopped(s):
-		return nil, refusals.TooEarly(problem.New(problem.CodeUnavailable, "%s, whose directory this job inherits, has not ended", called(s)))
+		return nil, problem.Obstructed(problem.CodeUnavailable, verdict.Because(verdict.Dependency, called(s)+", whose directory this job inherits, has not ended"))
 	default:
 		return s, err
 	}

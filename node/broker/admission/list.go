@@ -400,7 +400,8 @@ func (svc *Service) ListFiles(ctx context.Context, s *store.Session, request *iv
 	return func(tx *engine.Tx, s *store.Session) {
 		stored.save(tx, s)
 		a := s.Array
-		a.Indices, a.Total, a.Unlisted, a.Refused = timing.Indices, indices.Count, false, 0
+		a.Indices, a.Total, a.Unlisted = timing.Indices, indices.Count, false
+		store.ClearObstacle(s)
 		a.ItemList, s.Staging = stored.location, slices.Concat(s.Staging, stored.uploads)
 		s.Places = places
 		l.tell(s)

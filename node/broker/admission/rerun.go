@@ -75,9 +75,10 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 		}
 	}
 	svc.redirectUploads(request, sub.UploadsAt)
-	how := offers.Asking{Options: sub.Options, InheritedSites: true}
+	how := offers.Asking{Options: sub.Options}
+	how.Sites = svc.offers.RemainingSites(caller, how.Sites)
 	if len(again.Change.Sites) > 0 {
-		how.Sites, how.InheritedSites = again.Change.Sites, false
+		how.Sites = again.Change.Sites
 	}
 	how.Shared = sub.Shared && caller.Proposal == sub.Proposal // never with another proposal than before
 	return svc.Direct(ctx, caller, request, nil, key, how)

@@ -7,7 +7,6 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/broker/refusals"
 	asked "starling/node/broker/request"
 	"starling/node/problem"
 	"starling/node/store"
@@ -25,12 +24,12 @@ func (svc *Service) PrepareRun(ctx context.Context, array *store.Session, reques
 		return caller, err
 	}
 	if err := svc.findOwnResult(ctx, caller, request, index); err != nil {
-		return caller, refusals.UnusableIfFinal(err)
+		return caller, problem.OfInputs(err)
 	}
 	if err := RunOf(request, array.ID, index); err != nil {
 		return caller, err
 	}
-	return caller, refusals.UnusableIfFinal(svc.Resolve(ctx, caller, request, array.Array.AfterAny...))
+	return caller, problem.OfInputs(svc.Resolve(ctx, caller, request, array.Array.AfterAny...))
 }
 
 // RunOf turns the request for an array into that for one of its runs.

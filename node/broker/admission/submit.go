@@ -19,6 +19,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // Bounds of what a user may ask for.
@@ -65,8 +66,15 @@ func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request 
 	return svc.sessions.Direct(ctx, caller, request, notices, key, how)
 }
 
-// accepted accepts an array if its first run could be had now, which tells what each costs. That
-// run's offers are given back: the runs are asked for one by one, the first at once.
+// DeferStep accepts a workflow's step that has met an obstacle, as a job that is placed when that has gone.
+func (svc *Service) DeferStep(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
+	request.Schedule = cmp.Or(request.Schedule, new(ivoa.RequestSchedule))
+	request.Schedule.Timing = &ivoa.ArrayTiming{TimingKind: ivoa.TimingKind{Kind: ivoa.KindRunsTiming}}
+	return svc.Direct(ctx, caller, request, notices, key, how)
+}
+
+// accepted accepts an array if there is an estimate for its first run, which tells what each costs. The runs are asked
+// for one by one, the first at once.
 func (svc *Service) accepted(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
 	d, err := svc.newArray(ctx, caller, request, how)
 	if err != nil {
@@ -80,7 +88,7 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 	svc.offers.MarkDirectories(ctx, caller, request)
 	s.Needs = asked.NeedsOf(request)
 	stored, err := svc.pack(caller.User, request, s.Staging)
-	if err == nil && isOnlyHeld(s) {
+	if err == nil && isAlone(s) {
 		stored.request, err = withoutTiming(request)
 	}
 	if err != nil {
@@ -95,11 +103,12 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 	if svc.mayDefer(s.Array) {      // the site that runs it notifies
 		first.Notify = request.Notify
 	}
-	how.AtOnce, how.Trial = true, true
+	how.Purpose, how.Estimate = max(how.Purpose, offers.ToAccept), true
 	q, err := svc.offers.Inquire(ctx, caller, first, notices, how)
 	if err != nil {
 		return nil, err
 	}
+	s.Admission = q.Admitted
 	s.StoreAccess.Grants = q.GrantsForRuns(ctx, caller, s.ID, request, Wanted(request))
 	if request.Executable != nil {
 		s.Name = request.Executable.Base().Name()
@@ -130,7 +139,7 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 	}
 	svc.askOthers(ctx, caller, q, peerTokens)
 	s.Messages = slices.Concat(s.Messages, peerTokens.Warning(svc.Now().Time(), svc.Name, s.Sites), svc.NoTakeover(svc.Now().Time()))
-	return svc.submit(ctx, caller, q, s, stored, key, origin, tokens, peerTokens)
+	return svc.submit(ctx, caller, q, d, stored, key, origin, tokens, peerTokens)
 }
 
 // trial returns the request of an array's first run, without the data that don't exist yet.
@@ -158,21 +167,23 @@ func (svc *Service) trial(ctx context.Context, caller identity.Caller, request *
 }
 
 // submit makes offers for the first run, and stores the array in the decision that makes them.
-func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offers.Inquiry, s *store.Session, stored packed, key string, origin, tokens []byte, peerTokens site.PeerTokens) (*ivoa.Session, error) {
+func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offers.Inquiry, d draft, stored packed, key string, origin, tokens []byte, peerTokens site.PeerTokens) (*ivoa.Session, error) {
+	s := d.session
 	var refusal error
 	tried, _, err := svc.offers.Answer(ctx, caller, q, func(tx *engine.Tx, tried *store.OfferSet, sessions []*store.Session) {
-		if !tried.Yes() {
+		reaches := canReach(s, q, sessions, tried)
+		switch {
+		case !tried.Yes() && (!d.mayWait(q, tried.Verdict) || isAlone(s) && !reaches):
+			refusal = errNoOffer
 			return
-		}
-		if isOnlyHeld(s) && !canReach(s, sessions, tried) {
+		case isAlone(s) && !reaches:
 			refusal = errCannotHold()
-			svc.offers.RejectAll(tx, caller, tried)
 			return
 		}
-		if fill(tx, s, q); svc.mayDefer(s.Array) && canReach(s, sessions, tried) {
-			svc.deferJob(tx, s, q, tried)
+		if fill(tx, s, q); svc.mayDefer(s.Array) && reaches {
+			svc.deferJob(tx, s, q, tried, q.CostsOfBest(tried, sessions))
 		} else {
-			priceRuns(tx, s, q, tried)
+			priceRuns(tx, s, q.CostsOfBest(tried, sessions))
 		}
 		s.OfferSet, s.AcceptKey = svc.Mint.New(s.Created), key
 		stored.save(tx, s)
@@ -186,20 +197,33 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 		}
 		svc.sessions.Remember(tx, caller, key, s.ID)
 		tx.Record(svc.audit.Allowed(audit.Event{Caller: caller, Action: audit.ActionDirect, Object: audit.Object("session", s.ID), Rule: audit.RuleOwner}))
-		svc.offers.RejectAll(tx, caller, tried)
 	})
+	if err == nil && refusal == errNoOffer {
+		svc.Counts.Asked(false)
+		return nil, sessions.SaysNo(tried, q.Request)
+	}
 	if err := cmp.Or(err, refusal); err != nil {
 		return nil, err
 	}
-	svc.Counts.Asked(tried.Yes())
-	if !tried.Yes() {
-		return nil, sessions.SaysNo(tried, q.Request)
-	}
+	svc.Counts.Asked(true)
 	request, err := site.DecodeRequest(&store.OfferSet{ID: s.OfferSet, Request: stored.request})
 	if err != nil {
 		return nil, err
 	}
 	return documents.ViewSession(s, request), nil
+}
+
+var errNoOffer = errors.New("there is no offer")
+
+// mayWait reports whether a draft is accepted although no site would start it now. A step waits for whatever can pass. A job
+// that waits for others, or is held, isn't refused for a quota that is full today: those may be the jobs that fill it.
+func (d draft) mayWait(q *offers.Inquiry, v verdict.Verdict) bool {
+	s := d.session
+	if !s.Part.During.IsZero() {
+		return v.Passes()
+	}
+	startsLater := len(d.unfinished)+len(s.Array.AfterEach) > 0 || s.Held
+	return startsLater && v.Cause == verdict.Quota && len(q.Objections) == 0
 }
 
 // fill accepts a draft, and says whose it is and what one run takes.
@@ -219,7 +243,7 @@ func fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry) {
 }
 
 // priceRuns says what the runs of an array cost.
-func priceRuns(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tried *store.OfferSet) {
+func priceRuns(tx *engine.Tx, s *store.Session, each []store.Amount) {
 	template, pairs := "{runs} runs, each charged separately", []string{"runs", strconv.Itoa(s.Array.Total)}
 	costs := ": about {price} {unit} for one, {total} {unit} for all"
 	switch a := s.Array; {
@@ -230,7 +254,7 @@ func priceRuns(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tried *store.
 	case a.Total == 1:
 		template, pairs, costs = "one run, submitted when it can start", nil, ": about {price} {unit} at today's prices"
 	}
-	for _, c := range q.CostsOfBest(tx, tried) {
+	for _, c := range each {
 		all := c.Value * float64(s.Array.Total)
 		if c.Type == ivoa.CostMonetary {
 			template += costs
@@ -261,7 +285,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 	a := &store.Array{Deferred: store.Deferred{For: store.SubjectOf(caller), ByOperator: caller.Has(identity.RoleOperator)}, Total: 1}
 	d.session = &store.Session{
 		ID: svc.Mint.New(now), Created: now, Asked: caller.Trace, Accepted: caller.Trace, Span: caller.Span, Array: a,
-		Options: how.Options, RerunOf: request.RerunOf,
+		Options: how.Options, RerunOf: request.RerunOf, Part: store.Part{Of: caller.Run.Session, During: caller.Run.Attempt},
 	}
 	if a.MaxFailures = int(timing.MaxFailures); a.MaxFailures < 0 {
 		return d, wrong("maxFailures", errors.New("want a number of runs, or 0 for no limit"))
@@ -302,7 +326,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 	d.datasets = l.datasets
 	l.warnOfEqualNames()
 	l.tell(d.session)
-	if err == nil && timing.Indices == "" && (len(a.After) == 0 && !d.session.Held || len(timing.Inputs) > 0 || timing.Retries != "") {
+	if err == nil && timing.Indices == "" && (len(a.After) == 0 && !isAlone(d.session) || len(timing.Inputs) > 0 || timing.Retries != "") {
 		err = wrong("indices", errors.New("say which runs there are, or after which jobs this begins"))
 	}
 	if err == nil && timing.Indices != "" {

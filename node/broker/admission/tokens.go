@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -177,11 +178,11 @@ func didOf(d ivoa.DataResource) did {
 // aboveTargets returns a request in which each location for results that has placeholders is the directory above them.
 func aboveTargets(asked *ivoa.ExecutionRequest) *ivoa.ExecutionRequest {
 	above := ivoa.Clone(asked)
-	for i, written := range request.Written(above) {
-		if d := above.Data[i]; written && varies(d, Wanted(asked).Each != nil) {
-			address, _ := addressOf(d)
+	for _, f := range request.Targets(above) {
+		if varies(f.Data, Wanted(asked).Each != nil) {
+			address, _ := addressOf(f.Data)
 			fixed, _, _ := strings.Cut(*address, "{")
-			*address = fixed[:strings.LastIndexByte(fixed, '/')+1]
+			*cmp.Or(f.Location, address) = fixed[:strings.LastIndexByte(fixed, '/')+1]
 		}
 	}
 	return above

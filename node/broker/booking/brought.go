@@ -31,7 +31,7 @@ func (svc *Service) DataArrived(tx *engine.Tx, s *store.Session) {
 	if !s.In(store.Waiting) {
 		return
 	}
-	s = svc.Place(tx, s, max(now, s.Plan.Earliest))
+	s = svc.Place(tx, s, now)
 	if store.Terminal(s.Phase) {
 		return
 	}

@@ -38,6 +38,9 @@ func (svc *Service) explain(tx *engine.Tx, d scheduling.Decision, was, s *store.
 	return s
 }
 
+// noHours is what a job is told whose executors are there, but closed.
+const noHours = "no executor of {site} is open for long enough at present: it waits until one registers more hours"
+
 // explainParked tells the user that a session is unschedulable, and how long it will wait.
 func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since scheduling.Instant) *store.Session {
 	now := tx.Now()
@@ -51,6 +54,13 @@ func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since schedul
 			}
 			s.Messages = store.AppendMessage(s.Messages, m)
 			store.Note(s, store.Step{At: now, Message: m.Text})
+		})
+	}
+	if scheduler := svc.state(tx).site; s.Plan.NotAfter == 0 && scheduler.HasExecutor(scheduler.Job(store.EntryID(s.ID)), now, svc.executorTimeout()) {
+		return tx.Change(s, func(s *store.Session) {
+			s.Plan.Queued = false
+			store.Fire(s, store.EventPark, now)
+			store.Tell(s, now, ivoa.LevelWarn, noHours, "site", string(svc.Name))
 		})
 	}
 	until := since.Add(svc.executorTimeout())

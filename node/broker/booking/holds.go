@@ -35,6 +35,15 @@ func (svc *Service) HoldOffers(tx *engine.Tx, set *store.OfferSet, share float64
 	return sessions
 }
 
+// KeepEstimates stores offers that hold nothing, as expired, so that their set can be read.
+func (svc *Service) KeepEstimates(tx *engine.Tx, set *store.OfferSet, sessions []*store.Session) {
+	for _, s := range sessions {
+		set.Offers = append(set.Offers, s.ID)
+		tx.Add(s)
+		svc.DropOffer(tx, s, store.EventExpire)
+	}
+}
+
 // ReopenSet holds the slots of a set again after a restart, beside those of other sets of its user
 // with which they may share room. It returns the pools that have none for them any more.
 func (svc *Service) ReopenSet(tx *engine.Tx, set *store.OfferSet) (full []*Pool) {
@@ -290,6 +299,9 @@ func (svc *Service) OpenSet(tx *engine.Tx, set *store.OfferSet) {
 	svc.state(tx).open[set.User] = append(svc.state(tx).open[set.User], set)
 	id := set.ID // the timer mustn't keep the set: most are closed long before they would expire
 	tx.At(set.Expires, func(tx *engine.Tx) { svc.ExpireSet(tx, id) })
+	if yields := svc.Yields(set); yields < set.Expires {
+		tx.At(yields, func(tx *engine.Tx) { svc.yield(tx, id) })
+	}
 	for _, id := range set.Offers {
 		if s := tx.Session(id); s != nil && s.Expires < set.Expires {
 			tx.At(s.Expires, func(tx *engine.Tx) { svc.ExpireOffer(tx, id) })
@@ -353,12 +365,16 @@ func (svc *Service) Retract(id identity.UUID) {
 
 // DropOffer ends an open offer, and frees its slot.
 func (svc *Service) DropOffer(tx *engine.Tx, s *store.Session, end store.Event) *store.Session {
-	p := svc.state(tx).pools[s.Plan.Pool]
+	svc.dropSlot(tx, s)
+	return tx.Change(s, func(s *store.Session) { store.Fire(s, end, tx.Now()) })
+}
+
+func (svc *Service) dropSlot(tx *engine.Tx, offer *store.Session) {
+	p := svc.state(tx).pools[offer.Plan.Pool]
 	// Where a sibling was accepted, the timeline has dropped it already.
-	if err := p.Timeline.DropAlternative(store.EntryID(s.ID)); err == nil {
+	if err := p.Timeline.DropAlternative(store.EntryID(offer.ID)); err == nil {
 		p.Free(tx)
 	}
-	return tx.Change(s, func(s *store.Session) { store.Fire(s, end, tx.Now()) })
 }
 
 // AnyOpen reports whether an offer of a set can still be accepted.

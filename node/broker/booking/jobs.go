@@ -55,6 +55,8 @@ func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
 		}
 	case s.Held:
 		j.Stage = scheduling.Held
+	case s.Obstacle != nil:
+		j.Stage, j.HeldFor = scheduling.Held, scheduling.PendingReason(s.Obstacle.Cause)
 	case s.Plan.Queued:
 		j.Stage = scheduling.Queued
 	}

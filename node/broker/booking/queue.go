@@ -92,6 +92,7 @@ func (svc *Service) Unhold(tx *engine.Tx, s *store.Session, by string) *store.Se
 		store.Fire(s, store.EventRelease, tx.Now())
 		store.Tell(s, tx.Now(), ivoa.LevelInfo, "released by {user}", "user", by)
 	})
+	svc.Reconsider(s.ID)
 	svc.state(tx).pools[s.Plan.Pool].Expect(tx, s)
 	return s
 }

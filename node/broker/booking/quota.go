@@ -11,6 +11,7 @@ import (
 	"starling/node/policy"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -23,25 +24,30 @@ import (
 const MessageQuota = "urn:starling:message:quota"
 
 // count notes in the tally what has become of a session. Of an array its runs count.
-func (svc *Service) count(tx *engine.Tx, s *store.Session) {
+func (svc *Service) count(tx *engine.Tx, was, s *store.Session) {
+	tally := svc.state(tx).tally
 	if store.DeferredOf(s) == nil && s.Live() && (s.Delivery == nil || store.Repeats(s)) {
-		svc.state(tx).tally.Put(s.ID, bookingOf(s))
+		tally.Put(s.ID, bookingOf(s))
 		return
 	}
-	svc.state(tx).tally.End(s.ID, s.Modified)
+	if was.In(store.Waiting) { // it has had nothing of its slot, which may only be an estimate that has passed
+		unused := bookingOf(was)
+		unused.Aside = true
+		tally.Put(s.ID, unused)
+	}
+	tally.End(s.ID, s.Modified)
 }
 
 // bookingOf is what a session has, for quotas.
 func bookingOf(s *store.Session) policy.Booking {
-	b := policy.Booking{
-		Party:   partyOf(s),
-		Offered: s.In(store.StageOffered), Size: s.Plan.Resources, Slot: store.SlotOf(s.Plan).Window,
+	ran := s.Ran
+	if done := s.Times.Done; done.Count > 0 {
+		ran = ran.Plus(store.Ran{From: done.First, Until: max(done.Ended, done.First.Add(1)), Time: scheduling.Span(done.Count) * store.SpanOf(s)})
 	}
-	if s.Times.Done.Count > 0 {
-		b.Past = scheduling.Window{Start: s.Times.Done.First, End: max(s.Times.Done.Ended, s.Times.Done.First.Add(1))}
-		b.Ran = scheduling.Span(s.Times.Done.Count) * store.SpanOf(s)
+	return policy.Booking{
+		Party: partyOf(s), Offered: s.In(store.StageOffered), Aside: s.Obstacle != nil, Size: s.Plan.Resources, Slot: store.SlotOf(s.Plan).Window,
+		Past: scheduling.Window{Start: ran.From, End: ran.Until}, Ran: ran.Time,
 	}
-	return b
 }
 
 func partyOf(s *store.Session) policy.Party {
@@ -53,25 +59,40 @@ func QuotaMessage(site identity.NodeName, s policy.Standing, now scheduling.Inst
 	return ivoa.NewMessage(now.Time(), ivoa.LevelError, MessageQuota, "{site}: "+m.Template, slices.Concat([]string{"site", string(site)}, m.Pairs)...)
 }
 
-// OverQuota says why quotas forbid that a session is accepted with a plan, or gets another
-// one; nil: they don't.
-func (svc *Service) OverQuota(tx *engine.Tx, s *store.Session, plan store.Plan) error {
-	svc.state(tx).tally.Drop(s.ID) // it doesn't count beside itself
-	defer svc.count(tx, s)
-	return svc.WithinQuota(tx, s, plan)
+// QuotaVerdict is the verdict of a quota that has no room for a job.
+func QuotaVerdict(site identity.NodeName, s policy.Standing, now scheduling.Instant) verdict.Verdict {
+	cause := verdict.Quota
+	if s.Never() {
+		cause = verdict.Unfit
+	}
+	return verdict.Because(cause, QuotaMessage(site, s, now).Text)
 }
 
-// WithinQuota is OverQuota for a session that isn't counted yet.
-func (svc *Service) WithinQuota(tx *engine.Tx, s *store.Session, plan store.Plan) error {
-	now := tx.Now()
+// OverQuota says why quotas forbid that a session is accepted with a plan, or gets another one; nil: they don't. Its own
+// booking is taken out of the count.
+func (svc *Service) OverQuota(tx *engine.Tx, s *store.Session, plan store.Plan) error {
+	now, tally := tx.Now(), svc.state(tx).tally
 	want := policy.Want{Sessions: 1, Size: plan.Resources, Time: plan.End.Sub(plan.Start)}
-	for _, standing := range svc.state(tx).tally.Standings(partyOf(s), want, now) {
-		if standing.Over() {
-			svc.Counts.Denied(standing.Quota)
-			return problem.New(problem.CodeQuota, "%s", QuotaMessage(svc.Name, standing, now).Text)
+	var v verdict.Verdict
+	tally.Without(s.ID, func() {
+		for _, standing := range tally.Standings(partyOf(s), want, now) {
+			if standing.Over() {
+				svc.Counts.Denied(standing.Quota)
+				v = v.And(QuotaVerdict(svc.Name, standing, now))
+			}
 		}
+	})
+	if v.IsPlaced() {
+		return nil
 	}
-	return nil
+	return problem.Obstructed(problem.CodeQuota, v)
+}
+
+// SessionsBeside counts a user's jobs that are accepted and haven't ended, but for one.
+func (svc *Service) SessionsBeside(tx *engine.Tx, user string, job identity.UUID) (count int) {
+	tally := svc.state(tx).tally
+	tally.Without(job, func() { count = tally.Sessions(user) })
+	return count
 }
 
 // SpentBefore reads the sessions at their end that quotas still count: of those that
@@ -95,6 +116,7 @@ func (svc *Service) SpentBefore(tx *store.Tx, spent func(policy.Booking)) error 
 			return false, fmt.Errorf("read job %s: %w", l.ID, err)
 		}
 		if ended := bookingOf(s); store.DeferredOf(s) == nil && !s.Live() && s.Modified > since {
+			ended.Aside = ended.Aside || s.Attempt.Ref.IsZero() && s.Remote == nil // it never started
 			ended.Slot.End = max(ended.Slot.Start, min(ended.Slot.End, s.Modified))
 			spent(ended)
 		}

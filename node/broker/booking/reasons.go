@@ -26,15 +26,20 @@ func (p *Pool) PendingReason(tx *engine.Tx, s *store.Session, from scheduling.In
 	w = store.Wait{At: now, From: from, Until: start.Add(s.Plan.Preparing)}
 	o := p.Timeline.Obstacle(s.Plan.PerMachine(), from, start, mostCounted)
 	ahead := p.jobsAhead(tx, s)
+	offersEnd, behindOffers := p.BehindOffers(tx, s)
 	switch {
 	case s.NotBefore > now && s.NotBefore >= start.Add(-scheduling.Soon) && slices.ContainsFunc(s.Staging, func(st store.Staging) bool { return st.BringTo != "" }):
 		w.Cause = store.Brought
+	case s.Plan.Earliest >= start && s.TimeBound:
+		w.Cause = store.Ruled
 	case s.Plan.Earliest >= start:
 		w.Cause = store.Wanted
 	case o.Closed:
 		w.Cause = store.Closed
 	case ahead > 0:
 		w.Cause, w.Others = store.Behind, ahead
+	case behindOffers:
+		w.Cause, w.Ends = store.OpenOffers, offersEnd
 	case len(o.Lacks) > 0:
 		w.Cause, w.Others, w.More = store.Taken, o.Ending, o.Ending == mostCounted
 		for _, l := range o.Lacks {

@@ -73,9 +73,9 @@ func (svc *Service) roomOn(tx *engine.Tx, disk site.Disk, need space.Need) space
 	return o
 }
 
-// mayStart reports whether a session that has its turn at an executor has room there. If not, it is set aside.
-func (svc *Service) mayStart(tx *engine.Tx, s *store.Session, e *Executor) bool {
-	if s.TimeBound || svc.Space.Claimed(tx, s.ID) == e.disk() { // the site's rules let the first start at no other time
+// hasRoom reports whether a session that has its turn at an executor has room there. If not, it is set aside.
+func (svc *Service) hasRoom(tx *engine.Tx, s *store.Session, e *Executor) bool {
+	if svc.Space.Claimed(tx, s.ID) == e.disk() {
 		return true
 	}
 	svc.Space.Release(tx, s.ID)
@@ -129,7 +129,7 @@ func WhyNoRoom(o space.Outlook) string {
 func (svc *Service) trackRoom(tx *engine.Tx, was, is *store.Session) {
 	svc.Space.Changed(tx, is)
 	q := &svc.state(tx).room
-	if is.In(store.Waiting) && !is.Held && (was == nil || !store.InProgress(was)) {
+	if is.In(store.Waiting) && !is.Held && is.Obstacle == nil && (was == nil || !store.InProgress(was)) {
 		return
 	}
 	delete(q.jobs, is.ID)
@@ -261,7 +261,7 @@ func (svc *Service) disksFor(tx *engine.Tx, id identity.UUID, working []workingD
 func (svc *Service) withRoom(tx *engine.Tx, s *store.Session, j *scheduling.Job) *scheduling.Job {
 	q, disk := &svc.state(tx).room, site.Disk("")
 	if q.jobs[s.ID] {
-		j.Stage, j.AwaitsRoom = scheduling.Held, true
+		j.Stage, j.HeldFor = scheduling.Held, scheduling.NoRoom
 	}
 	if q.cleared[s.ID] && s.Plan.Machines <= 1 {
 		disk = svc.Space.Claimed(tx, s.ID)

@@ -97,9 +97,10 @@ func (svc *Service) pool(tx *engine.Tx, id scheduling.PoolID) *Pool {
 	return svc.state(tx).pools[identity.UUID(id)]
 }
 
-// Place books a waiting session again, at from or later, and returns it. It may have become queued or unschedulable, or ended.
+// Place books a waiting session again, at from or later, and never before its own earliest start. It returns the session,
+// which may have become queued or unschedulable, or ended.
 func (svc *Service) Place(tx *engine.Tx, s *store.Session, from scheduling.Instant) *store.Session {
-	state := scheduling.State{Unplaced: []scheduling.Placement{{Job: store.EntryID(s.ID), From: from}}}
+	state := scheduling.State{Unplaced: []scheduling.Placement{{Job: store.EntryID(s.ID), From: max(from, store.NotBefore(s))}}}
 	svc.schedule(tx, state, func(_ scheduling.Decision, _, is *store.Session) { s = is })
 	return s
 }
@@ -133,6 +134,7 @@ func (svc *Service) Assign(tx *engine.Tx, polls []*Executor, start func(poll int
 // ExecutorsChanged books the unschedulable sessions that have an executor now.
 func (svc *Service) ExecutorsChanged(tx *engine.Tx) {
 	svc.schedule(tx, scheduling.State{ExecutorsChanged: true, InMaintenance: svc.inMaintenance(tx)}, nil)
+	svc.reconsiderAll(tx)
 }
 
 func (svc *Service) inMaintenance(tx *engine.Tx) func(scheduling.PoolID) bool {

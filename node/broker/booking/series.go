@@ -9,6 +9,7 @@ import (
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -29,7 +30,7 @@ func EndExecution(s *store.Session, outcome ivoa.SessionPhase, now scheduling.In
 
 // CloseExecution counts an execution that has ended, and returns the session's next phase.
 func CloseExecution(s *store.Session, outcome ivoa.SessionPhase, now scheduling.Instant) ivoa.SessionPhase {
-	s.Checkpoint, s.Requeued = "", store.Requeued{} // the next execution of a series starts afresh
+	s.Checkpoint, s.Requeued, s.Times.Spent = "", store.Requeued{}, nil // the next execution of a series starts afresh
 	if !store.Repeats(s) {
 		return outcome
 	}
@@ -76,6 +77,7 @@ func (svc *Service) ContinueSeries(tx *engine.Tx, s *store.Session, veto schedul
 	if !store.Repeats(s) || !s.In(store.Waiting) {
 		return s
 	}
+	s = tx.Change(s, func(s *store.Session) { s.Times.Unpaid = true })
 	return svc.bookNext(tx, s, now.Add(veto), news{"execution {execution} {outcome}", []string{"execution", store.NumberOf(s, now), "outcome", s.Times.Outcome()}})
 }
 
@@ -93,6 +95,7 @@ func (svc *Service) skipWindow(tx *engine.Tx, s *store.Session) *store.Session {
 	if w := documents.IntervalOf(s.Times.Window); w != "" {
 		missed = news{"no execution could begin in {window}", []string{"window", w}}
 	}
+	s = tx.Change(s, func(s *store.Session) { s.Times.Unpaid = true })
 	return svc.bookNext(tx, s, now, missed)
 }
 
@@ -106,43 +109,89 @@ func (n news) and(template string, pairs ...string) news {
 	return news{n.template + "; " + template, append(n.pairs[:len(n.pairs):len(n.pairs)], pairs...)}
 }
 
-// bookNext books a session's next execution in the first window in which there
-// is room for it, from an instant on, and has it paid for. Where there is no such
-// window, the session ends.
+// bookNext books a session's next execution in the first window in which there is room for it, from an instant on. If
+// there is room in none, it waits for some in the next. Without a further window the session ends.
 func (svc *Service) bookNext(tx *engine.Tx, s *store.Session, from scheduling.Instant, so news) *store.Session {
-	now := tx.Now()
-	p, t := svc.state(tx).pools[s.Plan.Pool], s.Times
-	length, preparing := store.SpanOf(s), s.Plan.Preparing
+	now, t, preparing := tx.Now(), s.Times, s.Plan.Preparing
 	svc.Unbook(tx, s)
-	slot, found := p.Timeline.EarliestFit(scheduling.Query{
-		Need: s.Plan.Resources, Duration: length, NotBefore: from,
-		NotAfter: scheduling.Forever.Add(-2 * length), Starts: t.Timing.Starts(t.Done).Earlier(preparing),
-	})
-	if !found {
+	p, slot, obstacle := svc.nextSlot(tx, s, from)
+	window, more := t.Timing.Next(max(slot.Start, from).Add(preparing), t.Done)
+	if !more {
 		return svc.endSeries(tx, s, so, "no remaining window has room for another run")
 	}
-	start := slot.Start.Add(preparing)
-	window, _ := t.Timing.Next(start, t.Done)
+	if !obstacle.IsPlaced() {
+		slot.Start = max(from, window.Earliest.Add(-preparing))
+	}
+	start, level := slot.Start.Add(preparing), ivoa.LevelInfo
 	missed := int(t.Timing.Passed(t.Window.Earliest, start, t.Done))
-	level := ivoa.LevelInfo
 	if missed > 0 {
 		so, level = so.and("windows without an execution: {missed}", "missed", strconv.Itoa(missed)), ivoa.LevelWarn
 	}
-	so = so.and("next at {start}", "start", ivoa.FormatInstant(start.Time()))
+	rates := svc.PoolName(tx, s.Plan.Pool)
 	s = tx.Change(s, func(s *store.Session) {
-		s.Times.Window, s.Times.Unpaid = window, true
+		if p.ID != s.Plan.Pool && s.Rates == nil {
+			s.Rates = &rates
+		}
+		s.Times.Window, s.NotBefore = window, from
 		s.Times.Missed += missed
-		s.NotBefore = from
 		s.Plan = s.Plan.StartingAt(slot.Start)
-		s.Plan.Queued, s.Plan.Unreserved = true, true
+		s.Plan.Pool, s.Plan.Queued, s.Plan.Unreserved = p.ID, true, true
 		store.Fire(s, store.EventEnqueue, now)
 		s.Plan.Earliest, s.Plan.NotAfter = svc.StartBounds(window, slot.Start, preparing)
 		s.Plan.Earliest = billing.EarliestAtPrice(svc.Costs(), svc.billing.Work(tx, s), s.Plan, now)
-		store.Tell(s, now, level, so.template, so.pairs...)
 	})
-	s = svc.reserveNext(tx, s)
-	svc.PayNext(s.ID)
+	if obstacle.IsPlaced() {
+		obstacle = svc.judge(tx, s, slot.Start)
+	}
+	if obstacle.IsPlaced() {
+		so = so.and("next at {start}", "start", ivoa.FormatInstant(start.Time()))
+	}
+	s = tx.Change(s, func(s *store.Session) { store.Tell(s, now, level, so.template, so.pairs...) })
+	switch {
+	case !obstacle.IsPlaced():
+		s = svc.SetAside(tx, s, obstacle)
+	case s.Obstacle == nil:
+		s = svc.reserveNext(tx, s)
+	}
+	if AwaitsVerdict(s) && obstacle.IsPlaced() {
+		svc.Reconsider(s.ID)
+	}
+	if s.Live() {
+		p.Expect(tx, s)
+	}
 	return s
+}
+
+// nextSlot returns the earliest slot for a series' next execution, in its own pool or else in another that can run it.
+// If there is none, it returns its own pool, and the verdict says why.
+func (svc *Service) nextSlot(tx *engine.Tx, s *store.Session, from scheduling.Instant) (*Pool, scheduling.Slot, verdict.Verdict) {
+	own, job, length := svc.state(tx).pools[s.Plan.Pool], svc.state(tx).site.Job(store.EntryID(s.ID)), store.SpanOf(s)
+	query := scheduling.Query{
+		Need: s.Plan.Resources, Duration: length, NotBefore: from,
+		NotAfter: scheduling.Forever.Add(-2 * length), Starts: s.Times.Timing.Starts(s.Times.Done).Earlier(s.Plan.Preparing),
+	}
+	best := own
+	earliest, found := own.Timeline.EarliestFit(query)
+	for _, p := range svc.PoolsInOrder(tx) {
+		if p == own || !p.CanRun(job, tx.Now()) {
+			continue
+		}
+		if slot, fits := p.Timeline.EarliestFit(query); fits && (!found || slot.Start < earliest.Start) {
+			best, earliest, found = p, slot, true
+		}
+	}
+	if found {
+		return best, earliest, verdict.Verdict{}
+	}
+	if c, closed := svc.ClosureOf(tx, own); closed {
+		why := svc.ClosureMessage(c, svc.PoolName(tx, c.Executor), tx.Now(), ivoa.LevelWarn)
+		return own, scheduling.Slot{}, verdict.Because(verdict.Drain, why.Text)
+	}
+	cause := verdict.Full
+	if len(own.Timeline.Windows()) > 0 {
+		cause = verdict.Closed
+	}
+	return own, scheduling.Slot{}, verdict.Because(cause, "no executor of "+string(svc.Name)+" has room in a remaining window of the series")
 }
 
 // reserveNext books the slot of a series' next execution if it is within its owner's share. If not, it stays queued.
@@ -181,6 +230,7 @@ func (svc *Service) StartBounds(window scheduling.StartInterval, start schedulin
 func (svc *Service) endSeries(tx *engine.Tx, s *store.Session, so news, why string) *store.Session {
 	now := tx.Now()
 	svc.state(tx).pools[s.Plan.Pool].Free(tx)
+	tx.Record(svc.billing.VoidHold(s, now)...)
 	so = so.and(why)
 	return tx.Change(s, func(s *store.Session) {
 		store.Tell(s, now, ivoa.LevelWarn, so.template, so.pairs...)

@@ -1,6 +1,6 @@
 // Package booking connects a node to its scheduler. It describes sessions and executors to
 // package scheduling, runs a cycle when something happens, and applies the plan. It also keeps
-// the holds of offers, maintenance windows, and the next execution of repeated sessions.
+// the holds of offers and maintenance windows, applies the site's rules and quotas, and places the further starts of jobs.
 package booking
 
 import (
@@ -19,14 +19,15 @@ import (
 // Service keeps the timelines.
 type Service struct {
 	*site.Node
-	Space   *space.Service
-	billing *billing.Service
-	memory  engine.State[state]
-	payer   *worker.Worker[identity.UUID]
-	due     func(*engine.Tx, *Pool)
-	preempt func(*engine.Tx, *store.Session, scheduling.Instant)
-	drain   func(*engine.Tx, store.Closure)
-	usage   *worker.Worker[struct{}]
+	Space        *space.Service
+	Failed       FailedRules
+	billing      *billing.Service
+	memory       engine.State[state]
+	reconsiderer *worker.Worker[identity.UUID]
+	due          func(*engine.Tx, *Pool)
+	preempt      func(*engine.Tx, *store.Session, scheduling.Instant)
+	drain        func(*engine.Tx, store.Closure)
+	usage        *worker.Worker[struct{}]
 }
 
 type state struct {
@@ -46,10 +47,11 @@ type state struct {
 	accepted  []identity.UUID                      // since WAITING was last written
 	closures  []store.Closure
 	room      roomQueue
-	reclose   scheduling.Instant // when a timer applies the closures next
-	tally     *policy.Tally      // what quotas count
-	began     scheduling.Instant // when this state was built
-	wake      scheduling.Instant // when a timer serves the queue next; 0: none is set
+	aside     map[identity.UUID]bool // the jobs that wait for an obstacle, and aren't held
+	reclose   scheduling.Instant     // when a timer applies the closures next
+	tally     *policy.Tally          // what quotas count
+	began     scheduling.Instant     // when this state was built
+	wake      scheduling.Instant     // when a timer serves the queue next; 0: none is set
 	stopping  bool
 }
 
@@ -57,8 +59,8 @@ type state struct {
 func New(node *site.Node, billing *billing.Service) *Service {
 	svc := &Service{Node: node, billing: billing, Space: space.New(node)}
 	svc.Space.OnMeasured = svc.measured
-	svc.payer = worker.New(svc.pay, worker.Options[identity.UUID]{
-		Name: "series", Metrics: node.Metrics, MaxCalls: 1, Retry: backoff.Backoff{Min: payAgainAfter, Max: payAgainAfter},
+	svc.reconsiderer = worker.New(svc.reconsider, worker.Options[identity.UUID]{
+		Name: "series", Metrics: node.Metrics, MaxCalls: 1, Retry: backoff.Backoff{Min: storePause, Max: storePause},
 	})
 	svc.usage = worker.New((&usageReader{Service: svc}).update, worker.Options[struct{}]{Name: "usage", Metrics: node.Metrics, Pause: usagePause})
 	billing.NamePools(svc.PoolName)
@@ -87,6 +89,7 @@ func (svc *Service) OnPreempt(preempt func(*engine.Tx, *store.Session, schedulin
 func (svc *Service) ApplyPolicy(tx *engine.Tx) {
 	svc.state(tx).site.SetPolicy(svc.SchedulingPolicy())
 	svc.serveQueue(tx)
+	svc.reconsiderAll(tx)
 }
 
 func (svc *Service) state(tx *engine.Tx) *state { return svc.memory.In(tx) }
@@ -99,7 +102,7 @@ func (svc *Service) Reset(tx *engine.Tx) {
 		dueTimers: map[identity.UUID]scheduling.Instant{},
 		sets:      map[identity.UUID]*store.OfferSet{}, made: map[identity.UUID]identity.UUID{}, open: map[string][]*store.OfferSet{},
 		kept: map[identity.UUID]*store.Kept{}, tally: policy.NewTally(svc.Policy()), stopping: svc.state(tx).stopping,
-		began: tx.Now(), room: newRoomQueue(),
+		began: tx.Now(), room: newRoomQueue(), aside: map[identity.UUID]bool{},
 	}
 	svc.Space.Reset(tx)
 	svc.ApplyPolicy(tx)
@@ -152,7 +155,8 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 	if was == nil && is.Delivery != nil { // it was read from the store: it has run, and that counts
 		svc.state(tx).tally.Put(is.ID, bookingOf(is))
 	}
-	svc.count(tx, is)
+	svc.count(tx, was, is)
+	svc.trackAside(tx, is)
 	svc.trackRoom(tx, was, is)
 	svc.updateJob(tx, was, is)
 }

@@ -63,7 +63,7 @@ type Attempt struct {
 	results    *store.Results  // of its completion
 	listed     []despatch.File // likewise
 	stalled    bool            // its user was told that its files lack room
-	limits     *limits         // set with a completion after which the session may be requeued
+	limits     *limits         // set with a completion after which another attempt may follow
 	usage      *despatch.Usage // as last reported; never changed in place
 
 	// Of a session on the machines of several executors (gang.go).

@@ -14,6 +14,7 @@ import (
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/audit"
+	"starling/node/billing"
 	"starling/node/broker/booking"
 	"starling/node/data/blob"
 	"starling/node/engine"
@@ -246,7 +247,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 
 	s, next := a.decideRetry(tx, s, c, until.Sub(began))
 	again, hold := next.again(), store.HoldOf(s)
-	command.Draws = a.svc.billing.DrawExcess(tx, s, command.Charges, held(command.Estimate, again))
+	command.Draws = a.svc.billing.DrawExcess(tx, s, command.Charges, held(billing.Unspent(s, command.Estimate), again))
 	s = tx.Change(s, func(s *store.Session) {
 		dequeue(s, now)
 		s.Attempt.Ended, s.Attempt.Steps, s.Attempt.Usage = true, stepsOf(s, c), a.totalUsage()
@@ -279,7 +280,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	// A hold that is given back since there is no other try pays for this one: so the
 	// charge is recorded behind that.
 	if again {
-		a.svc.bookRetry(tx, s, next, c, until.Sub(began))
+		a.svc.bookRetry(tx, a.payFromHold(tx, s, next, command.Charges), next, c, until.Sub(began))
 	} else {
 		command.Hold = hold
 		if s.Delivery != nil { // before the charge, so that nobody takes the session for ended

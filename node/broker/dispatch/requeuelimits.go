@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -20,7 +21,7 @@ type limits struct {
 	costs []*ivoa.FloatCost // those of the request that have a maximum
 }
 
-// limitsFor reads them, which a transaction can't wait for. They are nil unless the completion may lead to a requeue.
+// limitsFor reads them, which a transaction can't wait for. They are nil unless another attempt may follow.
 func (svc *Service) limitsFor(ctx context.Context, caller identity.Caller, ref identity.UUID, c despatch.Completion) (*limits, error) {
 	if achieved(c) {
 		return nil, nil
@@ -31,21 +32,24 @@ func (svc *Service) limitsFor(ctx context.Context, caller identity.Caller, ref i
 			s = tx.Session(a.Session)
 		}
 	})
-	if s == nil || !mayRequeue(s) {
+	if s == nil {
 		return nil, nil
+	}
+	funds, err := svc.billing.FundsOf(ctx, s.Owners)
+	l := &limits{funds: funds}
+	if err != nil || !mayRequeue(s) {
+		return l, err
 	}
 	asked, err := svc.SubmittedRequestOf(s)
 	if err != nil {
 		return nil, err
 	}
-	l := new(limits)
 	for _, cost := range asked.Costs {
 		if cost, is := cost.(*ivoa.FloatCost); is && cost.Max != nil {
 			l.costs = append(l.costs, cost)
 		}
 	}
-	l.funds, err = svc.billing.FundsOf(ctx, s.Owners)
-	return l, err
+	return l, nil
 }
 
 // requeuedAfter adds an attempt that ran for so long to the earlier ones.
@@ -66,14 +70,28 @@ func valueOf(costs []store.Amount, kind string) float64 {
 }
 
 // exceeded says which limit another attempt after those so far would pass; "" if none.
-func (l *limits) exceeded(tx *engine.Tx, accounts *billing.Service, s *store.Session, soFar store.Requeued) string {
+func (l *limits) exceeded(s *store.Session, soFar store.Requeued) string {
 	for _, limit := range l.costs {
 		if total := valueOf(soFar.Costs, limit.Type) + valueOf(s.Costs, limit.Type); total > *limit.Max {
 			return fmt.Sprintf("with another attempt it could cost %.4g, and its maximum is %.4g", total, *limit.Max)
 		}
 	}
-	if short := accounts.ShortOfRepeat(tx, l.funds, s); short != nil {
-		return short.Refusal(tx.Now()).Detail
-	}
 	return ""
+}
+
+// payFromHold has the hold of a job pay for an attempt that another follows, if a hard limit has no room for the charges
+// beside it. The job then needs a new hold: a whole one after a requeue, and after a failure the rest of this one. It is
+// voided and not posted, since the record takes a job whose hold is posted for ended.
+func (a *Attempt) payFromHold(tx *engine.Tx, s *store.Session, r retry, charges []accounting.Quantity) *store.Session {
+	accounts := a.svc.billing
+	if a.limits == nil || !r.more.IsZero() || accounts.MayKeepHold(tx, a.limits.funds, s, charges) {
+		return s
+	}
+	tx.Record(accounts.VoidHold(s, tx.Now())...)
+	return tx.Change(s, func(s *store.Session) {
+		s.Times.Unpaid, s.Added, s.Times.Spent = true, nil, slices.Concat(s.Times.Spent, charges)
+		if r.requeued != "" {
+			s.Times.Spent = nil
+		}
+	})
 }

@@ -13,6 +13,7 @@ import (
 	"starling/federation/text"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -22,7 +23,8 @@ import (
 //	the attempt                                      it counts   bounded by
 //	failed, or was lost with its executor            yes         sessions.attempts
 //	failed or was lost unstarted at a sick executor  no          maxExcused; further ones count
-//	reached no executor, or lacked an input          no          maxUnheard; further ones count
+//	reached no executor                              no          maxUnheard; further ones count
+//	lacked an input whose node is down               no          nothing
 //	lacked a token that may yet come                 no          maxUnheard
 //	was preempted                                    no          nothing
 //	is requeued without a new checkpoint             yes         sessions.attempts, maxRequeues and the job's cost limits
@@ -150,14 +152,18 @@ func leftUntouched(s *store.Session, f *despatch.Failure) bool {
 // a node that is down. It is then neither counted nor charged: the session waits for that node, without its cores.
 func (a *Attempt) awaitsInput(s *store.Session, c despatch.Completion) bool {
 	return a.inputUnreachable && s.Attempt.Running == 0 && !achieved(c) && c.Failure != nil && c.Failure.Retry &&
-		(a.Stop == nil || a.Stop.Reason == despatch.StopMachineFailed) && !store.Terminal(s.Phase) && !wasPreempted(s) && s.Unheard < maxUnheard
+		(a.Stop == nil || a.Stop.Reason == despatch.StopMachineFailed) && !store.Terminal(s.Phase) && !wasPreempted(s)
 }
 
-// awaitInput books such a session anew. The pauses grow slowly, so that it starts soon after
-// the node's return; all of them together are seven hours.
+// awaitInput sets such a session aside. The pauses grow slowly, so that it starts soon after the node's return.
 func (svc *Service) awaitInput(tx *engine.Tx, s *store.Session, why string) {
 	s = tx.Change(s, excuseUnheard)
-	svc.tryAgain(tx, s, why+", and is neither counted nor charged", firstPause*scheduling.Span(s.Unheard))
+	s = svc.tryAgain(tx, s, why+", and is neither counted nor charged", min(firstPause*scheduling.Span(s.Unheard), mostPause))
+	if s.In(store.Waiting) && s.Obstacle == nil {
+		down := verdict.Because(verdict.InputDown, "the node that has one of its inputs doesn't answer")
+		down.Until = s.NotBefore
+		svc.booking.SetAside(tx, s, down)
+	}
 }
 
 // wasCutOff reports whether the node was restarted while the engine of a workflow was at work:
@@ -208,6 +214,9 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 		veto = withdrawnPause
 	}
 	s = tx.Change(s, func(s *store.Session) {
+		if began := s.Attempt.Running; began != 0 && !preempted {
+			s.Ran = s.Ran.Plus(store.Ran{From: began, Until: now, Time: now.Sub(began)})
+		}
 		if s.NotBefore = now.Add(veto); preempted {
 			s.Tries--
 		} else if m := s.Attempt.FailedMember(); m != nil {
@@ -216,7 +225,7 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 			s.Avoid = s.Attempt.Executor
 		}
 	})
-	s = svc.booking.Place(tx, s, now.Add(veto))
+	s = svc.booking.Restart(tx, s, now.Add(veto))
 	if store.Terminal(s.Phase) {
 		return tx.Change(s, func(s *store.Session) {
 			s.Messages = store.AppendMessage(s.Messages, store.AttemptMessage(s, ivoa.LevelWarn, why, now))
@@ -225,6 +234,9 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 	next := "next try at {start}"
 	if s.Plan.Queued && veto == 0 || preempted && (s.Plan.Start < now || s.Attempt.Withdrawn) { // a start in the past: no executor takes work
 		next = "it is back in the queue"
+	}
+	if s.Obstacle != nil {
+		next = "it waits for its next start"
 	}
 	return tx.Change(s, func(s *store.Session) {
 		store.Tell(s, now, ivoa.LevelWarn, "attempt {attempt} {reason}; "+next, "attempt", strconv.Itoa(s.Attempt.Number), "reason", why,
@@ -253,7 +265,7 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 		return s, ""
 	}
 	soFar := requeuedAfter(s, ran)
-	if obstacle := a.obstacle(tx, s, c, soFar); obstacle != "" {
+	if obstacle := a.obstacle(s, c, soFar); obstacle != "" {
 		return tx.Change(s, func(s *store.Session) {
 			store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is not requeued: {reason}", "reason", obstacle)
 		}), ""
@@ -268,7 +280,7 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 
 // obstacle says why a session can't have another attempt after those so far; "" if it can. One that asks for it
 // without a new checkpoint, or whose checkpoint the site couldn't save, has as many attempts as after a failure.
-func (a *Attempt) obstacle(tx *engine.Tx, s *store.Session, c despatch.Completion, soFar store.Requeued) string {
+func (a *Attempt) obstacle(s *store.Session, c despatch.Completion, soFar store.Requeued) string {
 	switch stuck := !c.CheckpointChanged && (a.timedOut(c) && c.CheckpointError == "" || !a.svc.triesLeft(s)); {
 	case stuck && c.CheckpointError != "":
 		return "the checkpoint was not saved: " + text.Line(c.CheckpointError, 1000)
@@ -279,7 +291,7 @@ func (a *Attempt) obstacle(tx *engine.Tx, s *store.Session, c despatch.Completio
 	case soFar.Count > maxRequeues:
 		return fmt.Sprintf("it was requeued %d times already; ask for more time", maxRequeues)
 	}
-	return a.limits.exceeded(tx, a.svc.billing, s, soFar)
+	return a.limits.exceeded(s, soFar)
 }
 
 // more returns twice the memory or time that a session with the option RetryWithMore ran out of; zero if it isn't tried
@@ -317,9 +329,9 @@ func (svc *Service) tryWithMore(tx *engine.Tx, s *store.Session, more wire.Chang
 		s.Tries--
 		s.Revision.Retries++
 		s.Requeued = requeuedAfter(s, ran)
-		store.Defer(s, *s.RetryFor, svc.Mint.New(tx.Now()), tx.Now())
+		store.Defer(s, store.AdmissionOf(s), svc.Mint.New(tx.Now()), tx.Now())
 		store.Revise(s, more, fmt.Sprintf("attempt %d ran out of %s; the next asks for %s", s.Attempt.Number, lacked, more), tx.Now())
-		s.Deferred.RanOutOf, s.Deferred.ByOperator = lacked, s.Priority == scheduling.Urgent // this site has allowed that
+		s.Deferred.RanOutOf = lacked
 	})
 	tx.Record(svc.billing.VoidHold(s, tx.Now())...)
 }

@@ -6,6 +6,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -15,7 +16,7 @@ func ViewWaiting(s *store.Session, reason string) ivoa.WaitingJob {
 		UUID: s.ID.String(), Name: s.Name, Summary: s.Summary, User: string(s.Owners.User.ID), UserName: s.Owners.User.Name, Priority: string(s.Priority),
 		Cores: s.Plan.Cores, Memory: s.Plan.Memory, GPUs: s.Plan.GPUs, Reason: reason,
 	}
-	if s.Held || s.Outlook != nil && s.Outlook.Reason == scheduling.NoRoom {
+	if s.Held || s.Obstacle != nil || s.Outlook != nil && s.Outlook.Reason == scheduling.NoRoom {
 		return job
 	}
 	job.Start, job.Reserved = store.Instant(s.Plan.RunStart()), waiting(s).Start == ivoa.StartReserved
@@ -26,6 +27,21 @@ func ViewWaiting(s *store.Session, reason string) ivoa.WaitingJob {
 		}
 	}
 	return job
+}
+
+// viewVerdict is nil for the zero verdict.
+func viewVerdict(v verdict.Verdict) *ivoa.Verdict {
+	if v.IsPlaced() {
+		return nil
+	}
+	return &ivoa.Verdict{Outcome: string(v.Outcome), Cause: string(v.Cause), Until: store.Instant(v.Until)}
+}
+
+func viewObstacle(s *store.Session) *ivoa.Verdict {
+	if o := store.ObstacleOf(s); o != nil {
+		return viewVerdict(o.Verdict)
+	}
+	return nil
 }
 
 // queueOptions lists the changes of a session's place in the queue that its owner, or an operator, may make.

@@ -69,10 +69,12 @@ var wordings = []wording{
 	{ivoa.ReasonDependency, AnyEnd, "", "it starts when job {session} has ended"},
 
 	{store.Wanted, Usual, "as asked", bookedFor + "the request or the offered price allows no earlier start"},
+	{store.Ruled, Usual, "allowed hours", bookedFor + "the request and the site's allowed hours leave no earlier start"},
 	{store.Brought, Usual, "resources", bookedFor + "its data have to be copied to the site first"},
 	{store.Chosen, Usual, "as chosen", bookedFor + "the accepted offer starts later, at a lower price or with more resources"},
 	{store.Closed, Usual, "executor closed", bookedFor + "its executor is closed until then"},
 	{store.Offered, Usual, "resources", bookedFor + "nothing earlier was free when it was offered"},
+	{store.OpenOffers, Usual, "open offers", bookedFor + "another user's open offer held the resources until {ends}; it starts then, unless that offer is accepted"},
 	{store.Taken, Usual, "resources", bookedFor + "{count} jobs and open offers were ahead of it, and had the {resources}"},
 	{store.Taken, NoJob, "", bookedFor + "until then the site was short of {resources}"},
 	{store.Taken, OneJob, "", bookedFor + "another job or open offer was ahead of it, and had the {resources}"},

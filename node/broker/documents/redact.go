@@ -19,7 +19,7 @@ func redact(view *ivoa.Session) {
 	view.Connectors = slices.DeleteFunc(view.Connectors, func(c ivoa.Connector) bool {
 		return c.Kind != ivoa.KindDockerStdout && c.Kind != ivoa.KindDockerStderr
 	})
-	NewRedactor(view.Data).value(reflect.ValueOf(view), "")
+	NewRedactor(&view.Components).value(reflect.ValueOf(view), "")
 }
 
 // RedactRequest hides the same in a request, for a crate. The names of files and the variables that Starling
@@ -32,7 +32,7 @@ func RedactRequest(req *ivoa.ExecutionRequest) Redactor {
 			names[simple] = content.Name
 		}
 	}
-	r := NewRedactor(req.Data)
+	r := NewRedactor(&req.Components)
 	r.showsOwnVariables, req.Notify = true, nil
 	r.value(reflect.ValueOf(req), "")
 	for d, name := range names {
@@ -56,12 +56,12 @@ type Redactor struct {
 // secretPrefix is by how many bytes a piece of a credential is recognised: messages cut long names.
 const secretPrefix = 8
 
-// NewRedactor takes the session's data, whose queries messages may repeat. Earlier clients also name data after the
+// NewRedactor takes the session's files, whose queries messages may repeat. Earlier clients also name data after the
 // end of their URL, query and all.
-func NewRedactor(data []ivoa.DataResource) Redactor {
+func NewRedactor(job *ivoa.Components) Redactor {
 	var pairs []string
-	for _, d := range data {
-		simple, is := d.(*ivoa.SimpleDataResource)
+	for _, f := range job.Files() {
+		simple, is := f.Data.(*ivoa.SimpleDataResource)
 		if !is {
 			continue
 		}

@@ -24,6 +24,9 @@ func ViewOfferSet(set *store.OfferSet, request *ivoa.ExecutionRequest, sessions 
 	meta.Created = store.Instant(set.Created)
 	meta.Messages = set.Messages
 	if !set.Yes() {
+		if !set.For.Set.IsZero() {
+			view.Verdict = viewVerdict(set.Verdict)
+		}
 		return view
 	}
 	view.Result = ivoa.Yes
@@ -35,6 +38,11 @@ func ViewOfferSet(set *store.OfferSet, request *ivoa.ExecutionRequest, sessions 
 		if s := others[f.ID]; s != nil {
 			s.OfferSet = set.ID.String()
 			view.Offers = slices.Insert(view.Offers, min(f.Place, len(view.Offers)), viewForeign(f, s))
+		}
+	}
+	if set.Estimate && set.For.Set.IsZero() { // a peer takes only what is offered, and says this to its own user
+		for _, offer := range view.Offers {
+			offer.Phase, offer.Expires, offer.Meta.Options = ivoa.SessionExpired, meta.Created, nil
 		}
 	}
 	return view
@@ -90,12 +98,12 @@ func waiting(s *store.Session) *ivoa.Waiting {
 		return &ivoa.Waiting{Start: ivoa.StartEstimated, Reason: ivoa.ReasonHeld}
 	}
 	if s.In(store.StageDeferred) {
-		return &ivoa.Waiting{Start: ivoa.StartEstimated, Reason: ivoa.ReasonDependency}
+		return &ivoa.Waiting{Start: ivoa.StartEstimated, Reason: ivoa.ReasonDependency, Verdict: viewObstacle(s)}
 	}
 	if !s.In(store.StageOffered | store.Waiting) {
 		return nil
 	}
-	w := &ivoa.Waiting{Start: ivoa.StartReserved}
+	w := &ivoa.Waiting{Start: ivoa.StartReserved, Verdict: viewObstacle(s)}
 	if s.Plan.Unreserved || slices.ContainsFunc(s.Messages, func(m ivoa.Message) bool { return m.Kind == store.MessageExpected }) {
 		w.Start = ivoa.StartEstimated
 	}

@@ -10,6 +10,7 @@ import (
 	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/audit"
+	"starling/node/broker/booking"
 	"starling/node/broker/offers"
 	"starling/node/broker/request"
 	"starling/node/config"
@@ -36,7 +37,7 @@ func (e Explainer) Explain(as identity.Caller, req *ivoa.ExecutionRequest, notic
 	if err != nil {
 		return nil, err
 	}
-	check := e.explain(as, &offers.Inquiry{Parsed: *parsed, Options: submit.Options{Priority: priority}}, at, policy.NewTally(e.Policy))
+	check := e.explain(as, &offers.Inquiry{Parsed: *parsed, Asking: offers.Asking{Options: submit.Options{Priority: priority}}}, at, policy.NewTally(e.Policy))
 	check.Offline = true
 	return check, nil
 }
@@ -60,7 +61,7 @@ func (svc *Service) CheckPolicy(ctx context.Context, caller identity.Caller, who
 	e := Explainer{svc.Name, svc.Policy(), svc.Costs(), svc.Offers, svc.Scheduling().Urgent}
 	var check *wire.PolicyCheck
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		check = e.explain(as, &offers.Inquiry{Parsed: *parsed, Options: submit.Options{Priority: priority}}, at, svc.booking.Tally(tx))
+		check = e.explain(as, &offers.Inquiry{Parsed: *parsed, Asking: offers.Asking{Options: submit.Options{Priority: priority}}}, at, svc.booking.Tally(tx))
 	})
 	return check, nil
 }
@@ -77,7 +78,7 @@ func (e Explainer) explain(as identity.Caller, q *offers.Inquiry, at time.Time, 
 		deny(check, "scheduling.urgent", why.Text)
 	}
 	d := e.Policy.Decide(q.Judged(as, tally.Sessions(as.User)))
-	check.Rules = steps(d.Trace())
+	check.Rules, q.Demand.Duration = steps(d.Trace()), scheduling.SpanOf(d.Duration)
 	for _, c := range d.Caps {
 		check.Caps = append(check.Caps, wire.PolicyCap{What: c.What, Most: c.Most, Rule: c.Rule})
 	}
@@ -91,7 +92,9 @@ func (e Explainer) explain(as identity.Caller, q *offers.Inquiry, at time.Time, 
 	offer := e.offer(as, q, size, scheduling.InstantOf(at))
 	judged := d.Allowed && d.Judged()
 	if least := q.Demand.Min; judged && size != least && !d.Offer(offer).Allowed { // then it is offered what is allowed
-		size = least
+		if size = d.Offer(offer).Max.Max(least); !d.Offer(e.offer(as, q, size, scheduling.InstantOf(at))).Allowed {
+			size = least
+		}
 		offer = e.offer(as, q, size, scheduling.InstantOf(at))
 	}
 	check.Offer = wire.PolicyOffer{Start: offer.Start, End: offer.End, Cores: size.Cores, Memory: size.Memory, Storage: size.Storage, GPUs: size.GPUs, Price: offer.Price}
@@ -148,5 +151,5 @@ func (e Explainer) offer(as identity.Caller, q *offers.Inquiry, size scheduling.
 		Costs: e.Costs, Bytes: q.Bytes,
 		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(e.Name), Owners: audit.Owners(as), Priority: string(q.Priority)},
 	}.Quote(scheduling.Phases{Resources: size, Preparing: at.From(0), Available: available, Releasing: available.End.From(q.Demand.Releasing)})
-	return policy.Offer{Start: available.Start.Time(), End: available.End.Time(), Size: size, Price: offers.PricesOf(e.Costs, quote)}
+	return policy.Offer{Start: available.Start.Time(), End: available.End.Time(), Size: size, Price: booking.PricesOf(e.Costs, quote)}
 }

@@ -9,6 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/node/broker/documents"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -32,6 +33,9 @@ func (t *teller) explain(c *Chapter, place int) {
 	t.queued(c, last)
 	t.outages(c, last)
 	t.events(c, last)
+	if last {
+		t.obstructed(c)
+	}
 }
 
 // queued says how long an executor's batch system had a session wait, and why.
@@ -134,9 +138,32 @@ func (t *teller) waited(c *Chapter, last, began bool) {
 			t.add(c, until, kindWait, documents.Sentence(ivoa.ReasonDependency, variant), "session", before.String())
 		}
 	}
-	if last && t.Present != nil {
+	if last && t.Present != nil && store.ObstacleOf(t.Session) == nil {
 		t.present(c)
 	}
+}
+
+// obstructed says which obstacle a job waits for, or the next run of an array, and what ends it.
+func (t *teller) obstructed(c *Chapter) {
+	o := store.ObstacleOf(t.Session)
+	if o == nil {
+		return
+	}
+	template := "it waits ({cause}): {reason}; it starts when " + o.Cause.Ends()
+	switch {
+	case o.Until == 0:
+	case o.Cause == verdict.Unfit:
+		template += ", and fails if none can by {until}"
+	case o.Cause == verdict.InputDown:
+		template += "; the next try is at {until}"
+	default:
+		template += ", at {until}"
+	}
+	pairs := []string{"cause", string(o.Cause), "reason", o.Reason}
+	if o.Until != 0 {
+		pairs = append(pairs, "until", instant(o.Until))
+	}
+	t.add(c, t.Now, kindWait, template, pairs...)
 }
 
 // waits are the reasons that were noted within a time.
@@ -161,7 +188,7 @@ func because(w store.Wait) (template string, pairs []string) {
 	template = documents.Sentence(w.Cause, variant)
 	for _, pair := range [][]string{
 		{"start", instant(w.Until)}, {"due", instant(w.From)}, {"time", span(seconds(w.At.Sub(w.From)))},
-		{"count", count(w.Others)}, {"resources", enumerate(w.Lacks)}, {"session", w.Why},
+		{"count", count(w.Others)}, {"resources", enumerate(w.Lacks)}, {"session", w.Why}, {"ends", instant(w.Ends)},
 	} {
 		if strings.Contains(template, "{"+pair[0]+"}") {
 			pairs = append(pairs, pair...)

@@ -1,248 +1,22 @@
 package offers
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"maps"
 	"slices"
-	"strings"
-	"time"
 
-	"starling/accounting"
-	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/api/submit"
-	"starling/federation/fanout"
 	"starling/federation/identity"
-	"starling/federation/text"
 	"starling/federation/tracing"
-	"starling/node/audit"
 	"starling/node/billing"
 	"starling/node/broker/booking"
-	"starling/node/broker/dispatch"
 	"starling/node/broker/documents"
 	"starling/node/broker/request"
 	"starling/node/engine"
-	"starling/node/policy"
-	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
-	"starling/node/workflow"
 	"starling/scheduling"
-	"starling/scheduling/placement"
 )
-
-// Asking is the options of a request, and the circumstances in which it is made. Only the options stay with the job.
-type Asking struct {
-	submit.Options
-	// For is the offer set that another node puts together, and asks for.
-	For identity.UUID
-	// AtOnce says that the best offer is accepted as soon as it is made: it needs no share of
-	// what may be held.
-	AtOnce bool
-	// InheritedSites says that Sites come from an earlier request, so some may have left the federation since.
-	InheritedSites bool
-	// MayBeUrgent says that the right to be urgent was checked for the array or workflow that the request is part of.
-	MayBeUrgent bool
-	// Auto says that the peer who asks will accept the best offer for its user, so the session may move later.
-	Auto bool
-	// Moving says that the request is for a session that waits elsewhere. It gets no room that the user's other offers hold.
-	Moving bool
-	// ArrayWorks says that the request is for a run of an array that has others which haven't failed.
-	ArrayWorks bool
-	// Forwarded says that a broker passes the request on, so no further broker is asked.
-	Forwarded bool
-	// Grants are those of the peer that asks, or of the job or array for which the request is made again.
-	Grants fanout.Grants
-	// Trial says that the request only tests whether an array, or a job that waits for others, could run.
-	Trial bool
-	// Heard, if not nil, is told what other sites say as each of them has, before the answer is
-	// put together; by several goroutines at once.
-	Heard func(SiteAnswer)
-}
-
-// SiteAnswer is what another site says to a question.
-type SiteAnswer struct {
-	Site   identity.NodeName
-	Offers []*ivoa.Session // with paths for URLs; not to be changed
-	Why    *ivoa.Message   // there are none; nil: there are
-}
-
-// Inquiry is a request while it is being answered.
-type Inquiry struct {
-	svc *Service
-	request.Parsed
-	encoded   []byte // the request as JSON, to be stored
-	trace     identity.Trace
-	Owners    accounting.Owners
-	Funds     billing.Funds    // what limits there are for the owners
-	Groups    []string         // of the caller's, by which quotas count
-	openEnd   *store.Subject   // on whose behalf the node gives more time; nil: it doesn't
-	retryFor  *store.Subject   // likewise, another attempt with more
-	decision  *policy.Decision // the site's; nil where there are objections already
-	tokenEnds time.Time        // when the user's token ends, where data want another in exchange
-	// Lent says that results can't be sent without a token of the user's.
-	Lent  bool
-	lacks error // why the user can't lend a token with which programs are run as hers
-
-	submit.Options
-
-	atOnce bool
-	moving bool
-
-	arrayWorks bool
-	custody    store.Custody
-	origin     []byte
-	set        identity.UUID // of the answer
-	policy     placement.Policy
-	Asked      store.For        // by whom, where another node asks
-	plain      []byte           // the request as JSON, as it came; nil: no other node is asked
-	keeper     identity.Tag     // of the node with the storage that is to be used again; zero: none
-	heard      func(SiteAnswer) // is told of others' answers; nil: nobody is
-	Others     others           // what other nodes say
-
-	notifications request.NotifyPlan
-	storeAccess   store.StoreAccess
-	needs         store.Needs
-
-	forBrokers []byte // as plain, for brokers of other makes; nil: none is asked
-	brokers    []brokerAnswer
-
-	outlooks map[identity.UUID]scheduling.Outlook // of batch systems, by their executors
-}
-
-// Inquire reads a request on behalf of a caller.
-func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, how Asking) (*Inquiry, error) {
-	ctx, span := tracing.Start(ctx, "read request")
-	defer span.End()
-	if err := svc.mayAsk(caller); err != nil {
-		return nil, err
-	}
-	if err := dispatch.Recordable(audit.Owners(caller), ""); err != nil {
-		return nil, problem.New(problem.CodeForbidden, "the names in your token can't be recorded, and nothing could be charged: %v", err)
-	}
-	placed, asked, err := svc.asking(caller, how)
-	if err != nil {
-		return nil, err
-	}
-	if how.Shared && caller.Proposal == "" {
-		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: submit.ShareHeader,
-			Detail: "a job is shared with the proposal that pays for it, and none pays for this one: add --proposal NAME (`starling whoami` lists yours)"}
-	}
-	if how.InheritedSites || how.Moving { // what was accepted goes on, even if a release without this check accepted it
-		how.Sites = svc.remainingSites(caller, how.Sites)
-	} else if err := submit.Require(how.Options, svc.Require); err != nil {
-		return nil, err
-	}
-	if err := svc.CheckSites(caller, how.Sites); err != nil {
-		return nil, err
-	}
-	if err := svc.Engine.Writable(); err != nil {
-		return nil, err
-	}
-	notices = append(notices, svc.Install(ctx, caller, req)...)
-	workflow.PlaceData(req, svc.mayRunImage)
-	stores := svc.lookUp(ctx, caller, req, how.Grants)
-	onlyHere := svc.lacksGrants(stores, how)
-	if onlyHere && !svc.canGetGrantsLater(caller, req, how) {
-		stores.requireGrants()
-	}
-	missing := svc.applyToInputs(caller, req, stores)
-	if steps := workflow.StepData(req); len(steps.Data) > 0 && !how.Moving {
-		missing = append(missing, svc.applyToInputs(caller, steps, svc.lookUp(ctx, caller, steps, nil))...)
-	}
-	unknown, untold, err := svc.locate(ctx, caller, req)
-	if err != nil && len(missing) == 0 {
-		return nil, err
-	}
-	if missing = append(missing, unknown...); len(missing) == 0 {
-		missing = request.ApplyPins(req, svc.Now().Time())
-	}
-	var plain []byte
-	keeper := svc.keeperOf(req)
-	keeps := svc.KeepsSessions()
-	if svc.AsksOthers(caller) || svc.asksBrokers(caller, how) || keeps {
-		if plain, err = ivoa.Encode(ivoa.JSON, req); err != nil { // before what follows reads it, and changes it
-			return nil, err
-		}
-	}
-	known := svc.Known(ctx, caller, req)
-	known.Directories.Mounts = stores.mounts()
-	parsed, err := request.Parse(req, notices, svc.Now().Time(), svc.Offers, known)
-	if err != nil {
-		return nil, err
-	}
-	q := &Inquiry{
-		svc:    svc,
-		Parsed: *parsed, atOnce: how.AtOnce, set: svc.Mint.New(svc.Now()), policy: placed, Asked: asked, plain: plain, keeper: keeper, heard: how.Heard, trace: caller.Trace,
-		Options: how.Options, arrayWorks: how.ArrayWorks,
-	}
-	q.keepAccess(caller, stores)
-	q.needs = stores.needsOf(req)
-	if svc.asksBrokers(caller, how) {
-		q.forBrokers = plain
-	}
-	if q.moving = how.Moving; keeps {
-		q.prepareCustody(caller, plain, how)
-	}
-	if q.custody.Auto = how.AtOnce || how.Auto; !svc.AsksOthers(caller) || onlyHere {
-		q.plain = nil
-	}
-	if !caller.Run.IsZero() {
-		q.Part.Of, q.Part.During = caller.Run.Session, caller.Run.Attempt
-	}
-	q.planNotifications(caller)
-	q.needTokens(caller)
-	q.needSent(ctx, caller)
-	q.needPlaces(ctx, caller, stores)
-	q.Remarks = append(q.Remarks, untold...)
-	if len(missing) > 0 {
-		q.Hopeless, q.Objections = true, append(q.Objections, missing...)
-	}
-	if err := svc.Record.Err(); err != nil { // what ran here couldn't be recorded
-		q.Objections = append(q.Objections, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
-			"{site} takes no new work: it can't write the record of history and accounts. Its operators have been alerted", "site", string(svc.Name), temporaryValue, "true"))
-	}
-	if svc.DiskNearlyFull() != nil {
-		q.Objections = append(q.Objections, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
-			"{site} takes no new jobs: its disk is nearly full. Use another site, or try again later", "site", string(svc.Name), temporaryValue, "true"))
-	}
-	if why := PriorityObjection(svc.Name, svc.Scheduling().Urgent, caller, q.Priority, svc.Now().Time()); why != nil && !how.MayBeUrgent {
-		q.Objections = append(q.Objections, *why)
-	}
-	if q.Demand.Machines > 1 && q.Priority != scheduling.Normal {
-		q.Hopeless, q.Objections = true, append(q.Objections, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-			"a job on several machines neither preempts nor is preempted: leave out the priority {priority}", "priority", q.Priority.String()))
-	}
-	q.judge(caller)
-	q.openEnd = openEnd(caller, parsed)
-	if how.RetryWithMore > 0 {
-		q.retryFor = new(store.SubjectOf(caller))
-	}
-	q.Owners = svc.audit.Lineage(ctx, audit.Owners(caller))
-	if q.Funds, err = svc.billing.FundsOf(ctx, q.Owners); err != nil {
-		return nil, err
-	}
-	encoded, err := ivoa.Encode(ivoa.JSON, req)
-	q.encoded = bytes.Clone(encoded) // it is kept while offers are open: without the room for an answer
-	return q, err
-}
-
-// asking reads how a question is to be answered.
-func (svc *Service) asking(caller identity.Caller, how Asking) (placement.Policy, store.For, error) {
-	policy, err := placement.ByName(cmp.Or(how.Placement, svc.Placement.Policy))
-	if err != nil {
-		return nil, store.For{}, &problem.Problem{Code: problem.CodeInvalid, Field: submit.PlacementHeader, Detail: err.Error()}
-	}
-	if how.For.IsZero() {
-		return policy, store.For{}, nil
-	}
-	if len(caller.Via) == 0 || how.For.Owner() != caller.Via[len(caller.Via)-1].Tag() {
-		return nil, store.For{}, &problem.Problem{Code: problem.CodeInvalid, Field: "Starling-Offer-Set", Detail: "only a node asks for an offer set, and for one of its own"}
-	}
-	return policy, store.For{Node: caller.Via[len(caller.Via)-1], Set: how.For}, nil
-}
 
 // Answer decides on offers, and holds them. A NO for want of funds is given only on the
 // strength of a record that has all that was decided before, where that can be had. Then,
@@ -276,7 +50,7 @@ func (svc *Service) Answer(ctx context.Context, caller identity.Caller, q *Inqui
 			return set, sessions, err
 		}
 		_ = svc.billing.CatchUp(ctx, site.RecordPatience)
-		if q.Funds, err = svc.billing.FundsOf(ctx, q.Owners); err != nil {
+		if err = q.readFunds(ctx); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -287,11 +61,11 @@ func (svc *Service) Answer(ctx context.Context, caller identity.Caller, q *Inqui
 func (svc *Service) propose(tx *engine.Tx, caller identity.Caller, q *Inquiry) (set *store.OfferSet, sessions []*store.Session, short bool) {
 	now := tx.Now()
 	set = &store.OfferSet{
-		ID: q.set, User: caller.User, Created: now, Request: q.encoded, For: q.Asked, Automatic: q.automatic(),
+		ID: q.set, User: caller.User, Created: now, Request: q.encoded, For: q.Asked, Automatic: q.automatic(), Estimate: q.Estimate,
 		Expires: now.Add(scheduling.SpanOf(svc.Offers.HoldTime)), Messages: slices.Clone(q.Remarks),
 	}
 	own := svc.prospects(tx, caller, q, set)
-	q.brokerProspects(tx, caller, set, &own)
+	q.brokerProspects(tx, set, &own)
 	sessions = q.choose(tx, set, own)
 	level := ivoa.LevelError
 	if set.Yes() { // then it is only worth knowing
@@ -304,23 +78,30 @@ func (svc *Service) propose(tx *engine.Tx, caller identity.Caller, q *Inquiry) (
 	set.Messages = append(set.Messages, q.messagesOfOthers(set, level)...)
 	set.Messages = append(set.Messages, q.messagesOfBrokers(set, own, sessions, level)...)
 	q.putWantedFirst(set)
+	if q.Here = own.verdict; !set.Yes() {
+		set.Verdict = q.verdictOn(set.Messages)
+	}
 	if len(sessions) == 0 {
 		if len(set.Elsewhere) == 0 {
 			set.Expires = 0
 		}
 		return set, nil, own.short
 	}
-	set.Origin = q.origin
-	svc.booking.OpenSet(tx, set)
+	if !q.Estimate {
+		set.Origin = q.origin
+		svc.booking.OpenSet(tx, set)
+	}
 	return set, sessions, own.short
 }
 
 // automatic reports whether the request is one of many that a node makes and accepts for a user.
-func (q *Inquiry) automatic() bool { return q.moving || q.custody.Auto && !q.Part.Of.IsZero() }
+func (q *Inquiry) automatic() bool {
+	return q.Purpose == ToPlace || q.Purpose != ToChoose && !q.Part.Of.IsZero()
+}
 
 // holdShare is how much of a pool all offers together may hold.
 func (q *Inquiry) holdShare() float64 {
-	if q.atOnce || q.automatic() {
+	if q.Estimate || q.automatic() || q.Purpose != ToChoose && q.For.IsZero() {
 		return 0
 	}
 	return q.svc.Offers.HoldShare
@@ -358,144 +139,12 @@ func (svc *Service) taken(tx *engine.Tx, q *Inquiry) bool {
 	return false
 }
 
-// unable says why no pool of this node could run a question's executable.
-func (q *Inquiry) unable(tx *engine.Tx) ivoa.Message {
-	now := tx.Now()
-	if why := q.whyNeverKept(tx); why != nil {
-		return why[0]
-	}
-	if q.Executor != (identity.UUID{}) {
-		return ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-			"{site}: the executor with the storage that you want to reuse can't run this job, or is offline", "site", string(q.svc.Name))
-	}
-	var kinds []string
-	var nearest *booking.Executor // that runs the kind, and lacks least
-	taken := q.svc.taken(tx, q)
-	for _, id := range slices.SortedFunc(maps.Keys(q.svc.booking.Executors(tx)), store.CompareUUIDs) {
-		e := q.svc.booking.Executors(tx)[id]
-		if !e.Alive(now) {
-			continue
-		}
-		if e.Runs(q.Kind) && (!taken || !e.Registration.Simulated) && (nearest == nil || e.Lacks(q.DataKinds) < nearest.Lacks(q.DataKinds)) {
-			nearest = e
-		}
-		for _, k := range e.Registration.Kinds {
-			if !request.IsData(k) {
-				kinds = request.AddOnce(kinds, ivoa.ShortKind(k))
-			}
-		}
-	}
-	if nearest != nil {
-		return q.unstageable(tx, nearest)
-	}
-	program := ivoa.ShortKind(q.Kind)
-	text.SortByNearness(kinds, program)
-	if q.Kind == ivoa.KindDockerContainer {
-		program = "containers" // what people ask for who name an image
-	}
-	known := strings.Join(kinds, ", ")
-	if known == "" {
-		known = "nothing at present"
-	}
-	return ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-		"{site} has no executor that runs {program}; its executors run: {kinds}", "site", string(q.svc.Name), "program", program, "kind", q.Kind, "kinds", known)
-}
-
-// unstageable says which data an executor that runs the kind can't stage.
-func (q *Inquiry) unstageable(tx *engine.Tx, e *booking.Executor) ivoa.Message {
-	if why := cmp.Or(q.unlent(e), q.unlocated()); why != nil {
-		return *why
-	}
-	for _, kind := range q.DataKinds {
-		if why := q.unrunnable(e, kind); why != nil {
-			return *why
-		}
-		if name, wanted, is := store.NeededAttribute(kind); is && !e.Stages(kind) {
-			return q.withoutAttribute(tx, name, wanted)
-		}
-		if kind == despatch.KindKeptStorage && !slices.Contains(e.Registration.Kinds, kind) {
-			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-				"{site} has no executor that runs {program} and keeps storage after the job's end", "site", string(q.svc.Name), "program", ivoa.ShortKind(q.Kind), "kind", q.Kind)
-		}
-		if kind == despatch.KindDataToken && !slices.Contains(e.Registration.Kinds, kind) {
-			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-				"{site} has no executor that runs {program} and fetches data that need a token", "site", string(q.svc.Name), "program", ivoa.ShortKind(q.Kind), "kind", q.Kind)
-		}
-		if strings.HasPrefix(kind, despatch.KindChecksums) && !e.Stages(kind) {
-			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-				"{site} has no executor that runs {program} and compares checksums other than SHA-256", "site", string(q.svc.Name), "program", ivoa.ShortKind(q.Kind), "kind", q.Kind)
-		}
-		if name, scheme, located := strings.Cut(kind, request.LocatedAt); !e.Stages(kind) && located {
-			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-				"{site} can't fetch {data} by {schemes}", "site", string(q.svc.Name), "data", ivoa.ShortKind(name), "kind", name, "schemes", scheme)
-		} else if !e.Stages(kind) {
-			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-				"{site} can't fetch the data ({data}): none of its catalogues says where they are", "site", string(q.svc.Name), "data", ivoa.ShortKind(name), "kind", name)
-		}
-	}
-	return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-		"{site} can't fetch data from {schemes}; it supports {known}", "site", string(q.svc.Name),
-		"schemes", strings.Join(q.Schemes, " "), "known", strings.Join(e.Registration.Schemes, " "))
-}
-
-// unrunnable says which program an executor can't run; nil: the need is no program's, or it can.
-func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
-	if e.Stages(need) {
-		return nil
-	}
-	no := func(template string, pairs ...string) *ivoa.Message {
-		m := ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported, "{site} "+template,
-			append([]string{"site", string(q.svc.Name), "program", ivoa.ShortKind(q.Kind), "kind", q.Kind}, pairs...)...)
-		return &m
-	}
-	locations, isImage := request.IsImage(need)
-	files, isFile := request.NeededImageFiles(need)
-	switch {
-	case strings.HasPrefix(need, despatch.KindLive):
-		return no("has no executor that runs {program} in a directory of its homes or stores (shared.directory): upload a local --workdir, or use another site")
-	case strings.HasPrefix(need, request.EngineNeed("")):
-		return no("has no executor with the engine {engine} that can run this at present", "engine", strings.TrimPrefix(need, request.EngineNeed("")))
-	case need == request.ByDescriptor:
-		return no("can give its containers only a whole home or store, and no directory in one. Name the home itself, or run a process")
-	case need == despatch.KindSIF:
-		return no("runs no SIF images: that takes Apptainer or Singularity. Name an image in a Docker registry instead")
-	case isFile:
-		return no("has no image {image}: its directories for images are {directories}. A relative path sends your own file along",
-			"image", strings.Join(files, ", "), "directories", cmp.Or(strings.Join(e.Registration.ImageDirectories, ", "), "none"))
-	case isImage && len(locations) > 0 && len(e.Registration.ListedImages) > 0:
-		return no("runs only the images that its platform lists, and not {image}; the nearest are {images}",
-			"image", strings.Join(locations, ", "), "images", strings.Join(nearestImages(e.Registration.ListedImages, locations[0]), ", "))
-	case isImage && len(e.Registration.Images) > 0 && !request.HasDigest(locations):
-		return no("doesn't run the image {image}; it runs {images}",
-			"image", strings.Join(locations, ", "), "images", strings.Join(e.Registration.Images, ", "))
-	case (isImage || need == ivoa.KindDockerContainer) && len(e.Registration.Images) > 0:
-		return no("has no container engine, which is needed for an image with a digest, a platform, ports, labels, or no command")
-	case isImage && len(locations) > 0:
-		return no("can't run the image {image}: it runs no containers", "image", strings.Join(locations, ", "))
-	case isImage || need == ivoa.KindDockerContainer:
-		return no("runs no containers")
-	case need == ivoa.KindProcess:
-		return no("has no executor that runs {program} with a {step} as a step", "step", ivoa.ShortKind(need))
-	case strings.HasPrefix(need, despatch.KindPorts):
-		return no("has no executor that runs {program} and forwards ports")
-	case request.IsGangKind(need):
-		return no("can't run a {program} on several machines: {why}", "why", whyNoGang(e.Registration))
-	case need == despatch.KindAlias:
-		return no("can't give a {program} its directory under the absolute path that the script names: write relative paths")
-	case need == despatch.KindChanges:
-		return no("has no executor that can pass on a directory or copy a writable input: --fresh-workdir starts from your own files, and an input without :rw needs no copy")
-	case need == despatch.KindTask:
-		return no("has no executor that runs {program} and can redirect its output to files or rename its inputs")
-	}
-	return nil
-}
-
 // offer makes a session of a proposal.
 func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Session {
 	s := &store.Session{
 		ID: q.svc.Mint.New(set.Created), OfferSet: set.ID, Owners: q.Owners, Name: q.Name, Part: q.Part,
 		Kind: q.Kind, Schemes: q.Schemes, Stages: q.LastStaged(), Staging: q.Staging, Actions: request.OwnActions(q.Request.Executable), Steps: request.Steps(q.Request.Executable),
-		Groups: q.Groups, Asked: q.trace, Created: set.Created, Modified: set.Created, Expires: set.Expires,
+		Groups: q.Groups, Asked: q.asker.Trace, Created: set.Created, Modified: set.Created, Expires: set.Expires,
 		Costs: q.svc.amounts(p.Quote.Costs), Metrics: q.svc.amounts(p.Quote.Metrics),
 		Plan: store.Plan{
 			Resources: p.Resources,
@@ -531,8 +180,11 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 			s.Components[w.Place] = w.Existing.ID
 		}
 	}
-	s.Pinned, s.Results, s.Lent, s.OpenEnd = q.Executor, q.Results, q.Lent, q.openEnd
-	s.StoreAccess, s.Needs, s.RetryFor, s.Room = q.storeAccess, q.needs, q.retryFor, q.resultRoom()
+	s.Pinned, s.Results, s.Lent, s.OpenEnd = q.Executor, q.Results, q.Lent, q.openEnd()
+	s.StoreAccess, s.Needs, s.Admission, s.Room = q.storeAccess, q.needs, q.Admitted, q.Room
+	if q.RetryWithMore > 0 {
+		s.RetryFor = &q.Admitted.Subject
+	}
 	s.SendsAlways = request.SendsAlways(q.Request.Executable)
 	s.Storage = request.StoragesOf(&q.Parsed, s)
 	pairs := pairsOf(p.Reason.Values, "site", string(q.svc.Name), "label", string(p.Label))
@@ -544,6 +196,26 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 	q.notifications.Apply(s)
 	store.Fire(s, store.EventOffer, set.Created)
 	return s
+}
+
+// openEnd is on whose behalf the node gives a session more time when its time is nearly up; nil:
+// it doesn't. Clients that send tasks and workflows can't say how long these take, and a notebook
+// lasts as long as it is used. Whoever limits the costs hasn't agreed to more.
+func (q *Inquiry) openEnd() *store.Subject {
+	_, notebook := q.Request.Executable.(*ivoa.JupyterNotebook)
+	limitsCosts := slices.ContainsFunc(q.Request.Costs, func(c ivoa.CostItem) bool {
+		cost, is := c.(*ivoa.FloatCost)
+		return is && cost.Max != nil
+	})
+	if q.Kind != ivoa.KindTask && q.Kind != ivoa.KindWorkflow && !notebook || q.namesDuration() || q.Times.Repeats() || limitsCosts {
+		return nil
+	}
+	return &q.Admitted.Subject
+}
+
+func (q *Inquiry) namesDuration() bool {
+	s := q.Request.Schedule
+	return s != nil && s.Requested != nil && s.Requested.Duration != ""
 }
 
 // window is when the request lets work begin, about an instant.

@@ -11,6 +11,7 @@ import (
 	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 	"starling/scheduling/placement"
 )
@@ -31,12 +32,12 @@ type Bid struct {
 }
 
 // BestBid asks the sites of how.Sites, which may include this one, and returns the best offer that a function accepts.
-// All other offers are given back. If there is none, it says why.
-func (svc *Service) BestBid(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, how Asking, refuse func(Bid) (why string)) (best *Bid, why string, err error) {
-	how.Moving = true
+// All other offers are given back. If there is none, the verdict has the reasons of all sites.
+func (svc *Service) BestBid(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, how Asking, refuse func(Bid) (why string)) (best *Bid, v verdict.Verdict, err error) {
+	how.Purpose = ToPlace
 	q, err := svc.Inquire(ctx, caller, req, nil, how)
 	if err != nil {
-		return nil, "", err
+		return nil, v, err
 	}
 	svc.AskOthers(ctx, caller, q)
 	svc.Engine.Decide(func(tx *engine.Tx) {
@@ -58,8 +59,11 @@ func (svc *Service) BestBid(ctx context.Context, caller identity.Caller, req *iv
 			}
 			bids, options = append(bids, bid), append(options, o)
 		}
-		if q.mayOffer(svc.Name) || q.Hopeless {
+		if !q.mayOffer(svc.Name) && !q.Hopeless {
+			q.Here = verdict.Verdict{}
+		} else {
 			own := svc.prospects(tx, caller, q, set)
+			q.Here = own.verdict
 			for _, s := range own.sessions {
 				consider(svc.Name, s.ID, q.optionOf(s, now), !s.Plan.Unreserved, store.IsSilent(s.Notify), s.Messages)
 			}
@@ -81,14 +85,19 @@ func (svc *Service) BestBid(ctx context.Context, caller identity.Caller, req *iv
 				reasons = append(reasons, string(l.node)+": "+l.reason.String())
 			}
 		}
-		if why = strings.Join(slices.Compact(reasons), "; "); len(bids) > 0 {
+		if len(bids) == 0 {
+			v = q.verdictOn(nil)
+			if v.Outcome != verdict.Never {
+				v.Reason = strings.Join(slices.Compact(reasons), "; ")
+			}
+		} else {
 			bids, options = withoutSick(bids, options, func(b Bid) bool { return b.Sick })
 			i := placement.Rank(q.policy, options, rand.IntN)[0].Option
-			best, why, set.Elsewhere = &bids[i], "", []store.Foreign{{ID: bids[i].offer, Node: bids[i].Node}}
+			best, set.Elsewhere = &bids[i], []store.Foreign{{ID: bids[i].offer, Node: bids[i].Node}}
 		}
 		svc.Notify(tx, q.Others.unwanted(set)...)
 	})
-	return best, why, nil
+	return best, v, nil
 }
 
 // FirstError returns the text of the first message that is an error, or else of the first.
@@ -99,15 +108,31 @@ func FirstError(messages []ivoa.Message) string {
 	return messages[max(0, slices.IndexFunc(messages, func(m ivoa.Message) bool { return m.Level == ivoa.LevelError }))].Text
 }
 
-// prepareCustody has the sessions of a request go into the record's custody.
-func (q *Inquiry) prepareCustody(caller identity.Caller, encoded []byte, how Asking) {
-	if q.custody.Kept = true; how.Moving { // the record has the request already
-		return
+// prepareForOthers encodes the request for the peers and brokers that are to be asked, and for the record's custody.
+func (q *Inquiry) prepareForOthers(caller identity.Caller, req *ivoa.ExecutionRequest, in inputs) error {
+	svc := q.svc
+	q.keeper, q.custody = svc.keeperOf(req), store.Custody{Kept: svc.KeepsSessions(), Auto: q.Purpose != ToChoose}
+	asksPeers, asksBrokers := svc.AsksOthers(caller) && !in.onlyHere, svc.asksBrokers(caller, q.Asking)
+	if !asksPeers && !asksBrokers && !q.custody.Kept {
+		return nil
 	}
-	q.origin, q.custody.Fixed = q.svc.EncodeOrigin(store.Origin{
-		Request: encoded, Subject: store.SubjectOf(caller), Options: how.Options, Grants: q.storeAccess.Grants,
-		Email: request.EmailFor(q.Request.Notify, caller.Subject.Email),
-	})
+	encoded, err := ivoa.Encode(ivoa.JSON, req)
+	if err != nil {
+		return err
+	}
+	if asksPeers {
+		q.plain = encoded
+	}
+	if asksBrokers {
+		q.forBrokers = encoded
+	}
+	if q.custody.Kept && q.Purpose != ToPlace { // else the record has the request already
+		q.origin, q.custody.Fixed = svc.EncodeOrigin(store.Origin{
+			Request: encoded, Subject: q.Admitted.Subject, Options: q.Options, Grants: in.stores.grants,
+			Email: request.EmailFor(req.Notify, caller.Subject.Email),
+		})
+	}
+	return nil
 }
 
 // custodyOf returns the custody of an offer.

@@ -15,11 +15,13 @@ import (
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/billing"
+	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/node/foreign"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -37,7 +39,7 @@ type brokerAnswer struct {
 
 // asksBrokers reports whether a request goes to brokers of other makes. A session never moves to one.
 func (svc *Service) asksBrokers(caller identity.Caller, how Asking) bool {
-	return len(svc.Brokers) > 0 && len(caller.Via) == 0 && !how.Forwarded && !how.Moving
+	return len(svc.Brokers) > 0 && len(caller.Via) == 0 && !how.Forwarded && how.Purpose != ToPlace
 }
 
 // askBrokers asks all brokers at once.
@@ -109,19 +111,22 @@ func (q *Inquiry) brokerRequest() (*foreign.Request, error) {
 }
 
 // brokerProspects adds the brokers' offers that policy, quotas and budgets allow to this node's own.
-func (q *Inquiry) brokerProspects(tx *engine.Tx, caller identity.Caller, set *store.OfferSet, own *prospects) {
+func (q *Inquiry) brokerProspects(tx *engine.Tx, set *store.OfferSet, own *prospects) {
 	for _, a := range q.brokers {
 		if len(a.Offers) > 0 {
-			q.svc.withdrawOldest(tx, set)
+			q.withdrawOldest(tx, set)
 		}
 		before, why := len(own.sessions), a.No
 		for _, o := range a.Offers {
 			s := q.brokerOffer(set, a, o)
-			if why = q.forbids(tx, caller, s); why != "" {
-				continue
+			v := q.forbids(tx, s)
+			if v.IsPlaced() {
+				if lacks := q.afford(tx, s); lacks != nil {
+					v, own.short = lacks.Refusal(set.Created).Verdict, true
+				}
 			}
-			if lacks := q.afford(tx, s); lacks != nil {
-				why, own.short = lacks.Message(set.Created, ivoa.LevelError).Text, true
+			if why = v.Reason; !v.IsPlaced() {
+				own.verdict = own.verdict.Or(v)
 				continue
 			}
 			own.sessions = append(own.sessions, s)
@@ -133,29 +138,27 @@ func (q *Inquiry) brokerProspects(tx *engine.Tx, caller identity.Caller, set *st
 	}
 }
 
-// forbids says why a broker's offer can't be made here; "": it can. The policy judges it anew,
-// since it may be larger than the request that was judged.
-func (q *Inquiry) forbids(tx *engine.Tx, caller identity.Caller, s *store.Session) string {
-	quote := scheduling.Quote{Costs: quoted(s.Costs), Metrics: quoted(s.Metrics)}
+// forbids returns the verdict on a broker's offer. The policy judges it anew, since it may be larger than the request that
+// was judged.
+func (q *Inquiry) forbids(tx *engine.Tx, s *store.Session) verdict.Verdict {
+	quote := scheduling.Quote{Costs: booking.Quoted(s.Costs), Metrics: booking.Quoted(s.Metrics)}
 	if broken := q.Constraints.Broken(quote); broken != nil {
 		broken.Reason.Values["type"] = billing.MeasureName(q.svc.Costs(), broken.Reason.Values["type"])
-		return broken.Reason.String()
+		return verdict.Because(verdict.Unfit, broken.Reason.String())
 	}
-	if room := q.roomFor(tx); len(room.objections) > 0 {
-		return room.objections[0].Text
+	if room := q.roomFor(tx); !room.verdict.IsPlaced() {
+		return room.verdict
 	}
-	judged := q.Judged(caller, q.svc.booking.Tally(tx).Sessions(caller.User))
-	judged.Min, judged.Max, judged.Duration = s.Plan.Resources, s.Plan.Resources, s.Plan.Duration.Duration()
-	if d := q.svc.Policy().Decide(judged); !d.Allowed {
-		return policyMessage(q.svc.Name, *d.Message, tx.Now(), ivoa.LevelError).Text
+	judged := q.Judged(q.Admitted.ForRules(), q.svc.booking.SessionsBeside(tx, q.Admitted.Subject.User, q.replaced()))
+	judged.Min, judged.Max, judged.Duration, judged.DefaultDuration = s.Plan.Resources, s.Plan.Resources, s.Plan.Duration.Duration(), false
+	_, no := q.svc.booking.Decide(judged)
+	if no == nil {
+		_, no = q.permit(proposalOf(s.Plan, quote))
 	}
-	if _, no := q.verdict(caller, proposalOf(s.Plan, quote)); no != nil {
-		return policyMessage(q.svc.Name, *no.Message, tx.Now(), ivoa.LevelError).Text
+	if no != nil {
+		return no.Verdict
 	}
-	if over := new(problem.Problem); errors.As(q.svc.booking.WithinQuota(tx, s, s.Plan), &over) {
-		return over.Detail
-	}
-	return ""
+	return problem.VerdictOf(q.svc.booking.OverQuota(tx, s, s.Plan))
 }
 
 func proposalOf(p store.Plan, quote scheduling.Quote) scheduling.Proposal {

@@ -10,6 +10,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
@@ -53,20 +54,27 @@ func (q *Inquiry) choose(tx *engine.Tx, set *store.OfferSet, own prospects) []*s
 			mine = append(mine, s)
 		}
 	}
-	mine = q.svc.booking.HoldOffers(tx, set, q.holdShare(), own.pools, mine)
+	if !q.Estimate {
+		mine = q.svc.booking.HoldOffers(tx, set, q.holdShare(), own.pools, mine)
+	}
 	place := 0
 	for _, r := range ranked {
 		c := choices[r.Option]
 		switch {
 		case c.own == nil:
 			set.Elsewhere = append(set.Elsewhere, c.foreignOffer(set, place, r))
-			q.svc.heldAt(c.node, set, options[r.Option])
+			if !q.Estimate {
+				q.svc.heldAt(c.node, set, options[r.Option])
+			}
 		case !slices.Contains(mine, c.own): // it could not be held
 			continue
 		case q.Asked.Set.IsZero(): // or else the node that asks says how it ranks among all
 			c.own.Messages = slices.Insert(c.own.Messages, 1, placeMessage(identity.NodeName(options[r.Option].Site), set.Created, place, r)) // behind that which says what it is
 		}
 		place++
+	}
+	if q.Estimate {
+		q.svc.booking.KeepEstimates(tx, set, mine)
 	}
 	return mine
 }
@@ -99,19 +107,12 @@ func (q *Inquiry) optionOf(s *store.Session, now scheduling.Instant) placement.O
 		Start: start, End: start.Add(s.Plan.Duration),
 		Transfer: q.Transfer.Span, Moved: q.Transfer.Moved, Bytes: cmp.Or(q.Transfer.Bytes, q.InPlace.Bytes, int64(q.InPlace.Mounts)),
 		Resources: s.Plan.PerMachine(),
-		Quote:     scheduling.Quote{Costs: quoted(s.Costs), Metrics: quoted(s.Metrics)},
+		Quote:     scheduling.Quote{Costs: booking.Quoted(s.Costs), Metrics: booking.Quoted(s.Metrics)},
 	}
 	if s.Remote != nil { // nobody here knows which data it has
 		o.Site, o.Transfer, o.Moved = string(s.Remote.Broker), s.Plan.Preparing, o.Bytes
 	}
 	return o
-}
-
-func quoted(amounts []store.Amount) (list []scheduling.Amount) {
-	for _, a := range amounts {
-		list = append(list, scheduling.Amount{Type: a.Type, Value: a.Value, Unit: a.Unit})
-	}
-	return list
 }
 
 // foreignOption is an offer that package fanout has checked.

@@ -8,7 +8,6 @@ import (
 	"starling/federation/identity"
 	"starling/node/broker/request"
 	"starling/node/filestore"
-	"starling/node/problem"
 	"starling/node/store"
 )
 
@@ -19,30 +18,18 @@ import (
 // that site doesn't answer, it makes no offer either.
 func (svc *Service) MarkDirectories(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) {
 	var places []store.Place
-	for p, f := range svc.findDirectories(ctx, caller, req, false) {
+	for p, f := range svc.findDirectories(ctx, caller, req) {
 		places = append(places, store.Place{Location: p.At().Location(), Existed: f.Exists})
 	}
 	request.MarkExisting(req, places)
 }
 
-// Vanished returns an error if a marked directory of a request is gone. A peer's NO says that only in words.
-func (svc *Service) Vanished(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) error {
-	for _, f := range svc.findDirectories(ctx, caller, req, true) {
-		if f.Absent {
-			return problem.New(problem.CodeNotFound, "%s", f.Reason)
-		}
-	}
-	return nil
-}
-
-// findDirectories looks up the directories that a request mounts: those that are marked, or the others.
-func (svc *Service) findDirectories(
-	ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, marked bool,
-) map[fanout.Place]finding {
+// findDirectories looks up the directories that a request mounts, and that aren't marked yet.
+func (svc *Service) findDirectories(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) map[fanout.Place]finding {
 	byNode := map[identity.NodeName][]fanout.Place{}
 	for _, p := range filestore.InputsOf(req) {
 		node := identity.NodeName(p.At().Node)
-		wanted := p.Use == fanout.Mount && request.Existed(p.Location) == marked
+		wanted := p.Use == fanout.Mount && !request.Existed(p.Location)
 		if wanted && (node == svc.Name || svc.known(node) == nil) {
 			byNode[node] = append(byNode[node], p)
 		}

@@ -20,6 +20,7 @@ import (
 	"starling/node/data/tree"
 	"starling/node/filestore"
 	"starling/node/problem"
+	"starling/node/verdict"
 )
 
 // The single files of directories and datasets, for arrays that have a run for each.
@@ -30,22 +31,14 @@ const absentValue = "absent"
 // refusedValue marks the messages about places in stores that the user may not use.
 const refusedValue = "refused"
 
-// SaysRefused reports whether a message says that the user may not read a place in a store.
-func SaysRefused(m ivoa.Message) bool { return m.Values[refusedValue] == "true" }
-
-// SaysAbsent reports whether a message says that data of the request don't exist.
-func SaysAbsent(m ivoa.Message) bool {
-	return m.Kind == ivoa.MessageResourceNotFound && m.Values[absentValue] == "true"
-}
-
 // Absent returns the data of a request that don't exist at present.
 func (svc *Service) Absent(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) (absent []ivoa.DataResource) {
 	looked := ivoa.Clone(req)
 	unknown, _, _ := svc.locate(ctx, caller, looked) // the inquiry meets an error again
-	messages := append(svc.applyToInputs(caller, looked, svc.lookUp(ctx, caller, looked, nil)), unknown...)
+	messages := append(svc.applyToInputs(caller, looked, svc.lookUp(ctx, caller, looked, Asking{})), unknown...)
 	for i, d := range req.Data {
-		if slices.ContainsFunc(messages, func(m ivoa.Message) bool {
-			return SaysAbsent(m) && tree.Within(m.Values["path"], "/data/"+strconv.Itoa(i))
+		if slices.ContainsFunc(messages, func(m objection) bool {
+			return m.Values[absentValue] == "true" && tree.Within(m.Values["path"], "/data/"+strconv.Itoa(i))
 		}) {
 			absent = append(absent, d)
 		}
@@ -182,18 +175,18 @@ func narrowed(found *ivoa.Found, only string) *ivoa.Found {
 }
 
 // unnarrowed objects to data of which only a part is wanted, and isn't found. An executor would fetch all of them.
-func (svc *Service) unnarrowed(req *ivoa.ExecutionRequest) (missing []ivoa.Message) {
+func (svc *Service) unnarrowed(req *ivoa.ExecutionRequest) (missing []objection) {
 	for i, d := range req.Data {
 		at := d.Place()
 		if at.Only == "" || len(at.Found.Parts()) > 0 {
 			continue
 		}
-		reason := "no catalogue lists its files at present"
+		cause, reason := verdict.InputDown, "no catalogue lists its files at present"
 		if at.Found != nil {
-			reason = fmt.Sprintf("it has no file %q", at.Only)
+			cause, reason = verdict.Invalid, fmt.Sprintf("it has no file %q", at.Only)
 		}
-		missing = append(missing, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound, "data {data}: {reason}",
-			"path", "/data/"+strconv.Itoa(i), "data", cmp.Or(d.Base().Name(), strconv.Itoa(i+1)), "reason", reason, absentValue, strconv.FormatBool(at.Found != nil)))
+		missing = append(missing, objection{cause, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound, "data {data}: {reason}",
+			"path", "/data/"+strconv.Itoa(i), "data", cmp.Or(d.Base().Name(), strconv.Itoa(i+1)), "reason", reason, absentValue, strconv.FormatBool(at.Found != nil))})
 		at.Found = nil
 	}
 	return missing

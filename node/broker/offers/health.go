@@ -5,6 +5,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/node/broker/booking"
+	"starling/node/verdict"
 	"starling/scheduling"
 	"starling/scheduling/placement"
 )
@@ -27,7 +28,7 @@ func (at search) avoids(e *booking.Executor) bool {
 
 // lookAtHealthy looks for offers of healthy executors, and at the sick or avoided ones only if there is none.
 func (at search) lookAtHealthy(demand scheduling.Demand) found {
-	if at.arrayWorks {
+	if at.ArrayWorks {
 		for _, p := range at.pools {
 			p.Steering.WorksElsewhere(at.array)
 		}
@@ -71,4 +72,21 @@ func (c choice) sick() bool {
 		return hasMessage(c.own.Messages, messageSick)
 	}
 	return hasMessage(c.foreign.Meta.Messages, messageSick)
+}
+
+// temporaryValue marks an objection to all jobs that ends when the site is well again.
+const temporaryValue = "temporary"
+
+// checkHealth objects if the site can't record or store what would run.
+func (q *Inquiry) checkHealth() {
+	unwell := func(template string) {
+		q.object(verdict.SiteDown, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit, template,
+			"site", string(q.svc.Name), temporaryValue, "true"))
+	}
+	if q.svc.Record.Err() != nil {
+		unwell("{site} takes no new work: it can't write the record of history and accounts. Its operators have been alerted")
+	}
+	if q.svc.DiskNearlyFull() != nil {
+		unwell("{site} takes no new jobs: its disk is nearly full. Use another site, or try again later")
+	}
 }

@@ -14,6 +14,7 @@ import (
 	"starling/node/engine"
 	"starling/node/policy"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -23,16 +24,20 @@ type room struct {
 	offers     int
 	Standings  []policy.Standing
 	objections []ivoa.Message
+	verdict    verdict.Verdict
 }
 
 // roomFor says what quotas leave for a question.
 func (q *Inquiry) roomFor(tx *engine.Tx) room {
 	now := tx.Now()
-	r := RoomIn(q.svc.booking.Tally(tx), q, q.svc.Offers.PerRequest, now)
+	tally := q.svc.booking.Tally(tx)
+	var r room
+	tally.Without(q.replaced(), func() { r = RoomIn(tally, q, q.svc.Offers.PerRequest, now) })
 	for _, s := range r.Standings {
 		if s.Over() {
 			q.svc.Counts.Denied(s.Quota)
 			r.objections = append(r.objections, booking.QuotaMessage(q.svc.Name, s, now))
+			r.verdict = r.verdict.And(booking.QuotaVerdict(q.svc.Name, s, now))
 		}
 	}
 	return r
@@ -43,13 +48,18 @@ func RoomIn(tally *policy.Tally, q *Inquiry, offers int, now scheduling.Instant)
 	r := room{Max: q.Demand.Max, offers: cmp.Or(offers, scheduling.DefaultMaxOffers)}
 	_, flow := q.Request.Executable.(*ivoa.Workflow)
 	party := policy.Party{User: string(q.Owners.User.ID), Proposal: string(q.Owners.Proposal.ID), Groups: q.Groups, Workflow: flow}
-	want := policy.Want{Sessions: 1, Offers: 1, Size: q.Demand.Min, Time: q.Demand.Total()}
+	want := policy.Want{Sessions: 1, Offers: 1, Size: q.Demand.Min, Time: q.Demand.Total(), Step: !q.Part.During.IsZero()}
+	if q.Estimate {
+		want.Offers = 0
+	}
 	r.Standings = tally.Standings(party, want, now)
 	for _, s := range r.Standings {
 		left := int64(min(s.Left(), math.MaxInt32))
 		switch s.What {
 		case policy.LimitOffers:
-			r.offers = min(r.offers, int(left))
+			if !q.Estimate {
+				r.offers = min(r.offers, int(left))
+			}
 		case policy.LimitCores:
 			r.Max.Cores = min(r.Max.Cores, left)
 		case policy.LimitMemory:

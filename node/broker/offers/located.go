@@ -17,6 +17,7 @@ import (
 	"starling/node/broker/request"
 	"starling/node/data/catalogue"
 	"starling/node/problem"
+	"starling/node/verdict"
 )
 
 // MessageCatalogue says what a catalogue of data could not tell.
@@ -25,7 +26,7 @@ const MessageCatalogue = "urn:starling:message:catalogue"
 // locate asks the catalogues where the data of a request are, and writes what they know into the
 // request, for this node and for those that it asks. Missing is what there isn't; remarks is what
 // nobody could tell. The error has problem.CodePending where a look-up that offers depend on goes on.
-func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) (missing, remarks []ivoa.Message, err error) {
+func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) (missing []objection, remarks []ivoa.Message, err error) {
 	if len(caller.Via) > 0 && len(req.Data) > 0 { // the peer must hear that the look-up goes on before it gives up on this node
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, svc.Placement.Deadline/2)
@@ -58,7 +59,7 @@ func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivo
 			req.Data[i].Place().Found, unlisted[i] = nil, errors.New("the data of this request have too many files together: read them in several jobs")
 		}
 		if unlisted[i] != nil {
-			missing = append(missing, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit, "data {data}: {reason}", "data", called, "reason", unlisted[i].Error()))
+			missing = append(missing, objection{verdict.Unfit, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit, "data {data}: {reason}", "data", called, "reason", unlisted[i].Error())})
 		}
 		if f.Err == nil {
 			continue
@@ -67,7 +68,7 @@ func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivo
 		now := svc.Now().Time()
 		switch {
 		case f.Final():
-			missing = append(missing, ivoa.NewMessage(now, ivoa.LevelError, ivoa.MessageResourceNotFound, "data {data}: {reason}, says the catalogue {catalogue}", append(pairs, absentValue, "true")...))
+			missing = append(missing, objection{verdict.Invalid, ivoa.NewMessage(now, ivoa.LevelError, ivoa.MessageResourceNotFound, "data {data}: {reason}, says the catalogue {catalogue}", append(pairs, absentValue, "true")...)})
 		case f.Pending && !catalogue.Optional(req.Data[i]):
 			err = pending("the catalogue " + f.Catalogue + " is still looking up the data " + called)
 		case f.Found != nil:

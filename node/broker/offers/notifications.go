@@ -8,12 +8,14 @@ import (
 	"starling/node/broker/request"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // planNotifications checks the notifications that the request asks for.
 func (q *Inquiry) planNotifications(caller identity.Caller) {
-	q.notifications = request.PlanNotifications(q.svc.Node, q.Request.Notify, caller.Subject.Email, q.moving)
-	q.Hopeless, q.Objections = q.Hopeless || q.notifications.Hopeless, append(q.Objections, q.notifications.Objections...)
+	q.notifications = request.PlanNotifications(q.svc.Node, q.Request.Notify, caller.Subject.Email, q.Purpose == ToPlace)
+	q.Hopeless = q.Hopeless || q.notifications.Hopeless
+	q.object(verdict.Unfit, q.notifications.Objections...)
 }
 
 // ignoresNotifications reports whether a peer's offer is of a release without notifications, where some are required.

@@ -17,8 +17,8 @@ import (
 	"starling/federation/shortlist"
 	"starling/federation/tracing"
 	"starling/node/broker/request"
-	"starling/node/engine"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -40,6 +40,7 @@ type others struct {
 type left struct {
 	node   identity.NodeName
 	reason scheduling.Reason
+	cause  verdict.Cause // "": the job may not run there anyway
 }
 
 // AskOthers asks other nodes and brokers what they can offer, where that could be anything. The
@@ -67,7 +68,7 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 	}
 	q.Others.answers = svc.Network.Ask(traced, caller, fanout.Question{
 		Request: q.plain, Set: q.set, Deadline: deadline, Essential: only, Wanted: q.wanted(), Heard: q.hear,
-		Grants: q.storeAccess.Grants, Options: options, Auto: q.custody.Auto, Moving: q.moving, ArrayWorks: q.arrayWorks,
+		Grants: q.storeAccess.Grants, Options: options, Header: q.peerHeader(),
 	}, nodes)
 	for i := range q.Others.answers {
 		q.leaveOld(&q.Others.answers[i])
@@ -88,12 +89,12 @@ const onlySiteTimeout = 10 * time.Second
 func (q *Inquiry) isOnlySite(nodes []identity.NodeName) bool {
 	svc := q.svc
 	elsewhere := !q.mayOffer(svc.Name) || q.keeper != identity.Tag{} && q.keeper != svc.Name.Tag()
-	return elsewhere && len(nodes) == 1 && svc.Peer(nodes[0]).Alive && !q.moving
+	return elsewhere && len(nodes) == 1 && svc.Peer(nodes[0]).Alive && q.Purpose != ToPlace
 }
 
 // hear tells who asks what a node says, where that is wanted.
 func (q *Inquiry) hear(a fanout.Answer) {
-	if q.heard == nil {
+	if q.Heard == nil {
 		return
 	}
 	q.leaveOld(&a)
@@ -102,7 +103,7 @@ func (q *Inquiry) hear(a fanout.Answer) {
 		why := withoutOffers(a, ivoa.LevelInfo, q.svc.Now().Time())
 		said.Why = &why
 	}
-	q.heard(said)
+	q.Heard(said)
 }
 
 // leaveOld drops the offers of a node whose release has ignored a part of the request.
@@ -145,10 +146,13 @@ func newFeature(e ivoa.Executable) string {
 	return ""
 }
 
-// CostsOfBest is what the best offer of an answer costs.
-func (q *Inquiry) CostsOfBest(tx *engine.Tx, set *store.OfferSet) (costs []store.Amount) {
+// CostsOfBest is what the best offer of an answer costs, given this site's own; nothing for a NO.
+func (q *Inquiry) CostsOfBest(set *store.OfferSet, own []*store.Session) (costs []store.Amount) {
+	if !set.Yes() {
+		return nil
+	}
 	if len(set.Elsewhere) == 0 || set.Elsewhere[0].Place > 0 {
-		return tx.Session(set.Offers[0]).Costs
+		return own[0].Costs
 	}
 	quote, _ := fanout.QuoteOf(q.Others.Sessions(set)[set.Elsewhere[0].ID])
 	for _, c := range quote.Costs {
@@ -184,7 +188,7 @@ func (q *Inquiry) whomToAsk() (nodes []identity.NodeName, others []left) {
 			nodes = append(nodes, l.Node)
 			continue
 		}
-		others = append(others, left{l.Node, l.Reason()})
+		others = append(others, left{l.Node, l.Reason(), q.svc.causeOfLeft(l)})
 	}
 	return nodes, others
 }
@@ -198,7 +202,7 @@ func (q *Inquiry) onlyKeeper(known []digest.Known) (nodes []identity.NodeName, o
 		case k.Node.Tag() == q.keeper:
 			nodes = append(nodes, k.Node)
 		default:
-			others = append(others, left{k.Node, scheduling.Reason{Template: "not asked: it doesn't have the job's directory or kept storage"}})
+			others = append(others, left{node: k.Node, reason: scheduling.Reason{Template: "not asked: it doesn't have the job's directory or kept storage"}})
 		}
 	}
 	return nodes, others
@@ -231,7 +235,7 @@ func (q *Inquiry) wanted() fanout.Wanted {
 	if q.Times.Kind != "" { // within which its own windows are looked for
 		w.Start = q.Times.Start
 	}
-	if s := q.Request.Schedule; s != nil && s.Requested != nil && s.Requested.Duration != "" {
+	if q.namesDuration() {
 		w.Duration = q.Demand.Duration
 	}
 	return w
@@ -259,7 +263,7 @@ func (o others) unwanted(set *store.OfferSet) (list []*store.OfferNotice) {
 	for _, a := range o.answers {
 		t := store.OfferNotice{Node: a.Node, Set: set.ID, Until: set.Created.Add(LongestHold)}
 		for _, f := range set.Elsewhere {
-			if f.Node == a.Node {
+			if f.Node == a.Node && !set.Estimate { // an earlier release holds its offers for an estimate too
 				t.Keep = append(t.Keep, f.ID)
 			}
 		}

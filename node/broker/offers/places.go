@@ -15,6 +15,7 @@ import (
 	"starling/node/filestore"
 	"starling/node/problem"
 	"starling/node/site"
+	"starling/node/verdict"
 )
 
 // needPlaces objects to results that can't be sent where the request wants them.
@@ -39,7 +40,8 @@ func (q *Inquiry) needPlaces(ctx context.Context, caller identity.Caller, stores
 			continue
 		}
 		if told[at] = true; found.objects {
-			q.objectTo(sending, found.Reason)
+			q.Hopeless = true
+			q.object(found.causeToWrite(), q.aboutPlace(sending, found.Reason))
 			continue
 		}
 		q.Remarks = append(q.Remarks, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelWarn, messageAsked,
@@ -58,8 +60,12 @@ func (q *Inquiry) objectTo(sending request.Sending, reason string) {
 
 // objectHere is objectTo for a reason that other sites may not have.
 func (q *Inquiry) objectHere(sending request.Sending, reason string) {
-	q.Objections = append(q.Objections, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageInvalidValue, "{place}: {reason}",
-		"path", sending.At, "place", sending.Called, "reason", reason))
+	q.object(verdict.Unfit, q.aboutPlace(sending, reason))
+}
+
+func (q *Inquiry) aboutPlace(sending request.Sending, reason string) ivoa.Message {
+	return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageInvalidValue, "{place}: {reason}",
+		"path", sending.At, "place", sending.Called, "reason", reason)
 }
 
 // takes says why a location takes no results of a caller's, as far as this node knows.

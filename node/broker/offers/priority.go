@@ -8,8 +8,11 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/booking"
 	"starling/node/config"
 	"starling/node/policy"
+	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -22,8 +25,26 @@ func PriorityObjection(site identity.NodeName, urgent config.Urgent, caller iden
 	if len(urgent.Groups) > 0 {
 		who += " and members of " + strings.Join(urgent.Groups, ", ")
 	}
-	return new(ivoa.NewMessage(now, ivoa.LevelError, MessagePolicy,
+	return new(ivoa.NewMessage(now, ivoa.LevelError, booking.MessagePolicy,
 		"{site} takes urgent jobs only from {who}: use the normal priority, or ask its operators", "site", string(site), "who", who))
+}
+
+// checkPriority objects to a priority that the user, or such a job, can't have. Once a site has allowed a job to be
+// urgent, that holds for all its starts.
+func (q *Inquiry) checkPriority(caller identity.Caller) {
+	now := q.svc.Now().Time()
+	if q.Priority == scheduling.Urgent && !q.Admitted.Urgent {
+		if why := PriorityObjection(q.svc.Name, q.svc.Scheduling().Urgent, caller, q.Priority, now); why != nil {
+			q.object(verdict.Unfit, *why)
+		} else {
+			q.Admitted = &store.Admission{Subject: q.Admitted.Subject, Roles: q.Admitted.Roles, Urgent: true}
+		}
+	}
+	if q.Demand.Machines > 1 && q.Priority != scheduling.Normal {
+		q.Hopeless = true
+		q.object(verdict.Invalid, ivoa.NewMessage(now, ivoa.LevelError, ivoa.MessageNotSupported,
+			"a job on several machines neither preempts nor is preempted: leave out the priority {priority}", "priority", q.Priority.String()))
+	}
 }
 
 // interactive reports whether a user will connect to the session, as to a notebook.
@@ -32,13 +53,13 @@ func (q *Inquiry) interactive() bool {
 		slices.ContainsFunc(q.DataKinds, func(need string) bool { return strings.HasPrefix(need, despatch.KindPorts) })
 }
 
-// timeBound reports whether the site's rules forbid a proposal at some hour of the week. It can't be queued then, since
-// a queued job may start at any time.
+// timeBound reports whether the site's rules forbid a proposal at some hour of the week. Its start is reserved then, since
+// its turn in the queue may come at any time.
 func (q *Inquiry) timeBound(p scheduling.Proposal) bool {
 	if q.decision == nil || !q.svc.Policy().JudgesTimes() {
 		return false
 	}
-	offer := policy.Offer{Size: p.Resources, Price: PricesOf(q.svc.Costs(), p.Quote)}
+	offer := policy.Offer{Size: p.Resources, Price: booking.PricesOf(q.svc.Costs(), p.Quote)}
 	for hour := range time.Duration(7 * 24) {
 		offer.Start = p.Start.Earliest.Time().Add(hour * time.Hour)
 		offer.End = offer.Start.Add(p.Available.Length().Duration())

@@ -13,6 +13,7 @@ import (
 	"starling/node/engine"
 	"starling/node/policy"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -20,84 +21,130 @@ import (
 type prospects struct {
 	sessions []*store.Session
 	pools    []*booking.Pool
-	reasons  []ivoa.Message // why nothing, or not more
-	short    bool           // some are left out since nobody could pay for them
+	reasons  []ivoa.Message  // why nothing, or not more
+	verdict  verdict.Verdict // if there is nothing; zero: the job may not run here anyway
+	short    bool            // some are left out since nobody could pay for them
+}
+
+// refuse adds reasons for which one executor, or the whole site, offers nothing.
+func (own *prospects) refuse(cause verdict.Cause, reasons ...ivoa.Message) {
+	for _, m := range reasons {
+		own.reasons, own.verdict = append(own.reasons, m), own.verdict.Or(verdict.Because(cause, m.Text))
+	}
 }
 
 // prospects looks for offers of this node's.
 func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry, set *store.OfferSet) (own prospects) {
 	now := set.Created
-	if len(q.Objections) > 0 {
-		own.reasons = q.Objections
-		return own
+	switch {
+	case len(q.Objections) > 0:
+		return prospects{reasons: q.Objections, verdict: q.Here}
+	case q.keeper != (identity.Tag{}) && q.keeper != svc.Name.Tag() && svc.AsksOthers(caller):
+		return prospects{reasons: []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,
+			"{site} doesn't have the job's directory or kept storage", "site", string(svc.Name))}}
+	case !q.mayOffer(svc.Name):
+		return prospects{reasons: []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,
+			"{site} was not asked: the request is for {sites}", "site", string(svc.Name), "sites", q.wantedSites())}}
 	}
-	if q.keeper != (identity.Tag{}) && q.keeper != svc.Name.Tag() && svc.AsksOthers(caller) {
-		own.reasons = []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-			"{site} doesn't have the job's directory or kept storage", "site", string(svc.Name))}
-		return own
-	}
-	if !q.mayOffer(svc.Name) {
-		own.reasons = []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-			"{site} was not asked: the request is for {sites}", "site", string(svc.Name), "sites", q.wantedSites())}
-		return own
-	}
-	svc.withdrawOldest(tx, set)
-	if own.reasons = append(q.fullOfKept(tx), q.inUse(tx)...); len(own.reasons) > 0 {
+	q.withdrawOldest(tx, set)
+	if own.refuse(verdict.Full, append(q.fullOfKept(tx), q.inUse(tx)...)...); len(own.reasons) > 0 {
 		return own
 	}
 	room := q.roomFor(tx)
-	if own.reasons = room.objections; len(own.reasons) > 0 {
-		return own
+	if room.verdict.IsPlaced() {
+		return q.search(tx, caller, set, room)
 	}
-	demand := q.Demand
+	own = prospects{reasons: room.objections, verdict: room.verdict}
+	if room.verdict.Passes() && q.Purpose != ToChoose { // a job is to wait for a quota only if it could run after that
+		room.offers = 1
+		if beyond := q.search(tx, caller, set, room); len(beyond.sessions) == 0 && !beyond.verdict.Passes() {
+			own.reasons, own.verdict = append(beyond.reasons, own.reasons...), beyond.verdict
+		}
+	}
+	return own
+}
+
+// search looks at the executors and their timelines, within what the quotas leave.
+func (q *Inquiry) search(tx *engine.Tx, caller identity.Caller, set *store.OfferSet, room room) (own prospects) {
+	svc, now, demand := q.svc, set.Created, q.Demand
 	demand.Max = room.Max
-	if own.reasons = q.bringFirst(&demand, now); len(own.reasons) > 0 {
+	if own.refuse(verdict.Unfit, q.bringFirst(&demand, now)...); len(own.reasons) > 0 {
 		return own
 	}
 	q.lendTokens(tx, caller)
+	closures := svc.booking.ClosureMessages(tx, demand.Total(), ivoa.LevelError)
 	candidates, pools, able := svc.candidates(tx, caller, q)
 	if len(candidates) == 0 {
-		own.reasons = append([]ivoa.Message{q.unable(tx)}, svc.booking.ClosureMessages(tx, demand.Total(), ivoa.LevelError)...)
+		own.refuse(verdict.Unfit, q.unable(tx))
+		if why := q.unlocated(); why != nil {
+			own.verdict = verdict.Because(verdict.InputDown, why.Text)
+		}
+		own.refuse(verdict.Drain, closures...) // executors are often stopped for maintenance
 		return own
 	}
 	at := search{Inquiry: q, tx: tx, caller: caller, set: set, candidates: candidates, pools: pools, able: able, offers: room.offers}
 	at.array = booking.ArrayKey(q.Owners, q.Part)
-	found := at.lookAtHealthy(demand)
-	if start, allowed := at.allowedLater(found, demand); allowed {
-		demand.Start.Earliest = start
-		later := at.lookAtHealthy(demand)
-		later.forbidden, later.unpaid = append(found.forbidden, later.forbidden...), append(found.unpaid, later.unpaid...)
-		found = later
-	}
+	found := at.lookWithinRules(demand)
+	closed := false
 	for _, r := range found.refusals {
-		if _, closed := svc.booking.ClosureOf(tx, pools[r.Candidate]); closed && r.Code == scheduling.CodeNoWindow {
-			continue // the closure is told below, with its reason
+		if _, drained := svc.booking.ClosureOf(tx, pools[r.Candidate]); drained && r.Code == scheduling.CodeNoWindow {
+			closed = true // the closure is told below, with its reason
+		} else if r.Code != scheduling.CodeTooLarge || len(found.sessions) == 0 { // else another executor has it
+			own.refuse(refusalCauses[r.Code], svc.refusal(r, now))
 		}
-		if r.Code == scheduling.CodeTooLarge && len(found.sessions) > 0 {
-			continue // another executor has it
-		}
-		own.reasons = append(own.reasons, svc.refusal(r, now))
 	}
 	if len(found.sessions) == 0 {
-		own.reasons = append(own.reasons, q.whyNeverKept(tx)...)
+		own.refuse(verdict.Unfit, q.whyNeverKept(tx)...)
 	}
-	own.reasons = append(own.reasons, svc.booking.ClosureMessages(tx, demand.Total(), ivoa.LevelError)...)
-	own.reasons = append(append(own.reasons, found.unpaid...), found.forbidden...)
+	if closed {
+		own.refuse(verdict.Drain, closures...)
+	} else {
+		own.reasons = append(own.reasons, closures...)
+	}
+	own.refuse(verdict.Funds, found.unpaid...)
+	for _, no := range found.forbidden {
+		own.reasons, own.verdict = append(own.reasons, no.Message), own.verdict.Or(no.Verdict)
+	}
+	// A peer passes on only the first reason. That a small executor lacks the size says less than why the large one has none.
+	if i := slices.IndexFunc(own.reasons, func(m ivoa.Message) bool { return m.Text == own.verdict.Reason }); i > 0 {
+		own.reasons = slices.Concat(own.reasons[i:i+1], own.reasons[:i], own.reasons[i+1:])
+	}
 	own.sessions, own.pools, own.short = found.sessions, pools, len(found.unpaid) > 0
 	return own
+}
+
+// lookWithinRules looks again where the rules deny what was found: for the size that a cap allows, and from the next hour
+// that they allow.
+func (at search) lookWithinRules(demand scheduling.Demand) found {
+	seen := at.lookAtHealthy(demand)
+	if i := slices.IndexFunc(seen.forbidden, func(no *booking.Denial) bool { return no.Max != scheduling.Resources{} && demand.Min.Fits(no.Max) }); i >= 0 {
+		demand.Max = seen.forbidden[i].Max
+		if smaller := at.lookAtHealthy(demand); len(smaller.sessions) > 0 || len(seen.sessions) == 0 {
+			smaller.forbidden = append(seen.forbidden, smaller.forbidden...)
+			seen = smaller
+		}
+	}
+	if start, allowed := at.allowedLater(seen, demand); allowed {
+		demand.Start.Earliest = start
+		later := at.lookAtHealthy(demand)
+		later.forbidden, later.unpaid = append(seen.forbidden, later.forbidden...), append(seen.unpaid, later.unpaid...)
+		seen = later
+	}
+	return seen
 }
 
 // maxAutomaticSets bounds the offer sets that a faulty peer can keep open in a user's name.
 const maxAutomaticSets = 4 * fanout.CallsAtOnce
 
-// withdrawOldest makes room for another of a user's open offer sets. Automatic ones push out only their own kind.
-func (svc *Service) withdrawOldest(tx *engine.Tx, next *store.OfferSet) {
+// withdrawOldest makes room for another of a user's open offer sets. Automatic ones push out only their own kind, and an estimate none.
+func (q *Inquiry) withdrawOldest(tx *engine.Tx, next *store.OfferSet) {
+	svc := q.svc
 	limit := svc.Offers.HoldGroupsPerUser
 	if next.Automatic {
 		limit = maxAutomaticSets
 	}
 	open := svc.booking.OpenSetsOf(tx, next.User)
-	if len(open) < limit {
+	if len(open) < limit || q.Estimate {
 		return
 	}
 	open = slices.DeleteFunc(slices.Clone(open), func(set *store.OfferSet) bool { return set.Automatic != next.Automatic })
@@ -122,10 +169,11 @@ type search struct {
 
 // found is what a search has found, and what it has left out.
 type found struct {
-	sessions          []*store.Session
-	refusals          []scheduling.Refusal
-	unpaid, forbidden []ivoa.Message
-	denied            *scheduling.Proposal // the best that a rule about times forbids
+	sessions  []*store.Session
+	refusals  []scheduling.Refusal
+	unpaid    []ivoa.Message
+	forbidden []*booking.Denial
+	denied    *scheduling.Proposal // the best that a rule about times forbids
 }
 
 // look looks for offers.
@@ -139,7 +187,7 @@ func (at search) look(demand scheduling.Demand) (seen found) {
 		MaxOffers: at.offers,
 		Own:       sync.OnceValue(func() []scheduling.EntryID { return svc.booking.OwnGroups(at.tx, at.caller.User) }),
 	}
-	if at.moving { // or all sessions that move together would be offered the same slot
+	if at.Purpose == ToPlace { // or all sessions that move together would be offered the same slot
 		limits.Own = nil
 	}
 	who := svc.booking.Applicant(at.tx, booking.AccountPath(at.Owners), at.caller.User)
@@ -154,12 +202,12 @@ func (at search) look(demand scheduling.Demand) (seen found) {
 	}
 	seen.refusals = refusals
 	for _, p := range proposals {
-		queue, no := at.verdict(at.caller, p)
+		queue, no := at.permit(p)
 		if no != nil {
-			if seen.denied == nil && svc.Policy().JudgesTimes(no.Rule) {
+			if seen.denied == nil && no.Verdict.Cause == verdict.Hours {
 				seen.denied = &p
 			}
-			seen.forbidden = append(seen.forbidden, policyMessage(svc.Name, *no.Message, now, ivoa.LevelError))
+			seen.forbidden = append(seen.forbidden, no)
 			continue
 		}
 		s, e, pool := at.offer(at.set, p), at.able[p.Candidate], at.pools[p.Candidate]
@@ -207,6 +255,14 @@ func (at search) remarks(s *store.Session, e *booking.Executor, pool *booking.Po
 	if start, sooner := svc.booking.Sooner(at.tx, s); sooner {
 		say(ivoa.LevelInfo, store.MessageOffer, "{site}: if accepted now, it starts at {sooner}", "sooner", ivoa.FormatInstant(start.Add(s.Plan.Preparing).Time()))
 	}
+	if until, behind := pool.BehindOffers(at.tx, s); behind {
+		say(ivoa.LevelWarn, store.MessageOffer, "another user's open offer holds the resources at {site} until {until}: the job starts then, unless that offer is accepted",
+			"until", ivoa.FormatInstant(until.Time()))
+	}
+	if yields := svc.booking.Yields(at.set); yields < s.Expires && at.Purpose == ToChoose && !at.Estimate && !s.Plan.Queued {
+		say(ivoa.LevelInfo, store.MessageOffer, "{site} holds the slot until {until}; if the offer is accepted later, its start is an estimate",
+			"until", ivoa.FormatInstant(yields.Time()))
+	}
 	list = slices.Concat(list, at.roomRemarks(s, e), at.inPlaceMessages(now), at.transferMessages(now), at.bringMessages(now))
 	list = append(list, svc.billing.PriceMessages(at.tx, s)...)
 	return append(list, tokenMessages(at.Inquiry, s, now)...)
@@ -218,9 +274,7 @@ func (at search) allowedLater(seen found, demand scheduling.Demand) (start sched
 		return 0, false
 	}
 	p := seen.denied
-	offer := policy.Offer{
-		Start: p.Start.Earliest.Time(), End: p.Start.Earliest.Add(p.Available.Length()).Time(), Size: p.Resources, Price: PricesOf(at.svc.Costs(), p.Quote),
-	}
+	offer := at.svc.booking.OfferAt(p.Start.Earliest, p.Available.Length().Duration(), p.Resources, p.Quote)
 	later, allowed := PutOff(at.decision, offer, demand, at.svc.Offers.Horizon)
 	return scheduling.InstantOf(later), allowed
 }

@@ -1,13 +1,12 @@
 package offers
 
 import (
-	"errors"
 	"maps"
 	"slices"
 
 	"starling/api/ivoa"
 	"starling/node/billing"
-	"starling/node/problem"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -21,6 +20,18 @@ var refusalKinds = map[scheduling.Code]string{
 	scheduling.CodeHoldLimit:     ivoa.MessageResourceLimit,
 	scheduling.CodeCost:          ivoa.MessageResourceLimit,
 	scheduling.CodeMetric:        ivoa.MessageResourceLimit,
+}
+
+// refusalCauses says whether a job can wait for what a timeline lacks.
+var refusalCauses = map[scheduling.Code]verdict.Cause{
+	scheduling.CodeInvalid:       verdict.Unfit,
+	scheduling.CodeTooLarge:      verdict.Unfit,
+	scheduling.CodeNoWindow:      verdict.Closed,
+	scheduling.CodeFull:          verdict.Full,
+	scheduling.CodeStartInterval: verdict.Full,
+	scheduling.CodeHoldLimit:     verdict.Full,
+	scheduling.CodeCost:          verdict.Unfit,
+	scheduling.CodeMetric:        verdict.Unfit,
 }
 
 // refusal makes a message of a timeline's reason.
@@ -38,14 +49,4 @@ func (svc *Service) refusal(r scheduling.Refusal, now scheduling.Instant) ivoa.M
 		pairs = append(pairs, name, value)
 	}
 	return ivoa.NewMessage(now.Time(), ivoa.LevelError, refusalKinds[r.Code], "{site}: "+r.Reason.Template, pairs...)
-}
-
-// temporaryValue marks an objection to all jobs that ends when the site is well again.
-const temporaryValue = "temporary"
-
-// IsTemporary reports whether an error is a NO with such an objection.
-func IsTemporary(err error) bool {
-	no, is := errors.AsType[*problem.Problem](err)
-	return is && no.Offers != nil && no.Offers.Meta != nil &&
-		slices.ContainsFunc(no.Offers.Meta.Messages, func(m ivoa.Message) bool { return m.Values[temporaryValue] == "true" })
 }

@@ -11,23 +11,18 @@ import (
 	"starling/node/store"
 )
 
-// resultRoom is what a request says about the size of its results.
-func (q *Inquiry) resultRoom() store.Room {
-	return store.Room{Inputs: q.InputStorage, Copies: q.CopiedBytes}
-}
-
 // neverKept reports whether the results of a request can't be kept if an executor runs it, whatever is deleted.
 func (q *Inquiry) neverKept(tx *engine.Tx, e *booking.Executor) bool {
-	if q.CopiedBytes == 0 {
+	if q.Room.Copies == 0 {
 		return false
 	}
 	user, reads := string(q.Owners.User.ID), q.needs.Reads
-	return q.svc.booking.RoomAt(tx, e, space.Need{User: user, Copies: q.CopiedBytes, Pinned: q.svc.booking.Space.KeptBy(tx, user, reads)}).Never
+	return q.svc.booking.RoomAt(tx, e, space.Need{User: user, Room: q.Room, Pinned: q.svc.booking.Space.KeptBy(tx, user, reads)}).Never
 }
 
 // whyNeverKept says so, if it is true of any executor.
 func (q *Inquiry) whyNeverKept(tx *engine.Tx) []ivoa.Message {
-	if q.CopiedBytes == 0 {
+	if q.Room.Copies == 0 {
 		return nil
 	}
 	for _, p := range q.svc.booking.PoolsInOrder(tx) {
@@ -35,7 +30,7 @@ func (q *Inquiry) whyNeverKept(tx *engine.Tx) []ivoa.Message {
 			return []ivoa.Message{ivoa.NewMessage(tx.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
 				"{site} can't keep the results: the writable inputs become results and have {size}, which with the originals is too much for its {space} (uploads.space). "+
 					"Leave out :rw if the job doesn't change them, or use another site",
-				"site", string(q.svc.Name), "size", text.Bytes(float64(q.CopiedBytes)), "space", text.Bytes(float64(q.svc.Uploads.Space)))}
+				"site", string(q.svc.Name), "size", text.Bytes(float64(q.Room.Copies)), "space", text.Bytes(float64(q.svc.Uploads.Space)))}
 		}
 	}
 	return nil

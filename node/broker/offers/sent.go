@@ -8,12 +8,13 @@ import (
 	"starling/federation/identity"
 	"starling/node/data/blob"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // needSent objects to files that should have been sent to this node, and aren't here, or to
 // a node that nobody knows. What another node has, that one looks at.
 func (q *Inquiry) needSent(ctx context.Context, caller identity.Caller) {
-	if q.moving { // its keepers have them
+	if q.Purpose == ToPlace { // its keepers have them
 		return
 	}
 	object := func(template string, f ivoa.SentFile) {
@@ -21,7 +22,7 @@ func (q *Inquiry) needSent(ctx context.Context, caller identity.Caller) {
 			return
 		}
 		q.Hopeless = true
-		q.Objections = append(q.Objections, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound,
+		q.object(verdict.Unfit, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound,
 			template, "file", f.Name, "sha256", f.SHA256, "node", f.Node))
 	}
 	for _, s := range q.Staging {

@@ -3,7 +3,6 @@
 package offers
 
 import (
-	"slices"
 	"sync"
 
 	"starling/federation/backoff"
@@ -27,7 +26,6 @@ type Service struct {
 	booking  *booking.Service
 	dispatch *dispatch.Service
 	stores   *filestore.Service
-	Failed   FailedRules
 	notifier notifier
 
 	placing     sync.Mutex             // guards what follows
@@ -49,18 +47,3 @@ func New(node *site.Node, audit *audit.Service, billing *billing.Service, bookin
 
 // RestoreNotices has other nodes told what the store says that they are to be told.
 func (svc *Service) RestoreNotices(notices []*store.OfferNotice) { svc.notifier.restock(notices) }
-
-// FailedRules are the rules of the site's policy that could not be evaluated for some requests.
-type FailedRules struct{ names sync.Map }
-
-// List returns their names.
-func (f *FailedRules) List() (rules []string) {
-	for rule := range f.names.Range {
-		rules = append(rules, rule.(string))
-	}
-	slices.Sort(rules)
-	return rules
-}
-
-// Forget begins anew, for another policy.
-func (f *FailedRules) Forget() { f.names.Clear() }

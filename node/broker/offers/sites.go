@@ -39,9 +39,9 @@ func (svc *Service) CheckSites(caller identity.Caller, names []identity.NodeName
 	return nil
 }
 
-// remainingSites leaves the sites that have left the federation out of those that an earlier request named. If none
+// RemainingSites leaves the sites that have left the federation out of those that an earlier request named. If none
 // remains it returns them all, so that the request is refused and doesn't run just anywhere.
-func (svc *Service) remainingSites(caller identity.Caller, named []identity.NodeName) []identity.NodeName {
+func (svc *Service) RemainingSites(caller identity.Caller, named []identity.NodeName) []identity.NodeName {
 	remaining := slices.DeleteFunc(slices.Clone(named), func(name identity.NodeName) bool { return svc.CheckSites(caller, []identity.NodeName{name}) != nil })
 	if len(remaining) == 0 {
 		return named
@@ -74,7 +74,7 @@ func (q *Inquiry) onlySites(known []digest.Known) (wanted []digest.Known, others
 			wanted = append(wanted, k)
 			continue
 		}
-		others = append(others, left{k.Node, scheduling.Reason{Template: "not asked: the request is for {sites}", Values: map[string]string{"sites": q.wantedSites()}}})
+		others = append(others, left{node: k.Node, reason: scheduling.Reason{Template: "not asked: the request is for {sites}", Values: map[string]string{"sites": q.wantedSites()}}})
 	}
 	return wanted, others
 }

@@ -19,6 +19,7 @@ import (
 	"starling/node/filestore"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 const (
@@ -39,6 +40,29 @@ type finding struct {
 	// objects says that the answer is NO. It isn't for a node that doesn't answer, and may be back when the job runs.
 	objects    bool
 	unanswered bool
+	// mayPass says that the store or its node has only failed for now.
+	mayPass bool
+}
+
+// causeToRead says what a finding that objects to an input means for an accepted job.
+func (f finding) causeToRead() verdict.Cause {
+	switch {
+	case isFullHome(f.Reason):
+		return verdict.Quota
+	case f.Absent || f.Refused:
+		return verdict.Invalid
+	case f.mayPass:
+		return verdict.InputDown
+	}
+	return verdict.Unfit
+}
+
+// causeToWrite is the same for a place for results. Its owner may yet be given the right to write there.
+func (f finding) causeToWrite() verdict.Cause {
+	if cause := f.causeToRead(); cause != verdict.Invalid {
+		return cause
+	}
+	return verdict.Unfit
 }
 
 // mounts returns how many each input takes that can be read in place.
@@ -54,7 +78,7 @@ func (c storeCheck) mounts() map[ivoa.Stored]int {
 
 // lacksGrants reports whether a node hasn't answered, and no other site could ask it later, since tokens are exchanged.
 func (svc *Service) lacksGrants(c storeCheck, how Asking) bool {
-	return svc.PeerKeeper != nil && svc.Enabled(feature.Grants) && !how.Trial && !how.Moving &&
+	return svc.PeerKeeper != nil && svc.Enabled(feature.Grants) && !how.Estimate && how.Purpose != ToPlace &&
 		slices.ContainsFunc(slices.Collect(maps.Values(c.findings)), func(f finding) bool { return f.unanswered })
 }
 
@@ -75,9 +99,9 @@ func (c storeCheck) requireGrants() {
 }
 
 // lookUp has each place that a request names in a store judged and measured by its node.
-func (svc *Service) lookUp(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, held fanout.Grants) storeCheck {
+func (svc *Service) lookUp(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, how Asking) storeCheck {
 	byStores(svc, req)
-	return svc.checkStores(ctx, caller, fanout.GrantRequest{Measure: true, Places: filestore.PlacesOf(req)}, held)
+	return svc.checkStores(ctx, caller, fanout.GrantRequest{Measure: true, Accepted: how.isAccepted(), Places: filestore.PlacesOf(req)}, how.Grants)
 }
 
 // checkStores asks each node once. A grant that is held already stands in where a node gives no new one.
@@ -137,11 +161,11 @@ func (svc *Service) checkNode(ctx context.Context, caller identity.Caller, node 
 		switch {
 		case err == nil:
 			f := answer.Findings[i]
-			findings = append(findings, finding{Finding: f, objects: f.Refused || f.Absent || f.Reason != "" && node == svc.Name})
+			findings = append(findings, finding{Finding: f, objects: f.Refused || f.Absent || f.Reason != "" && node == svc.Name, mayPass: true})
 		case fanout.NeedsToken(err) && svc.Enabled(feature.Grants): // nor would the job get a grant later
 			findings = append(findings, finding{Finding: fanout.Finding{Reason: fmt.Sprintf("%s gives the job no access to its store %s: %v", node, p.At().Store, err)}, objects: true})
 		default:
-			findings = append(findings, finding{Finding: fanout.Finding{Reason: err.Error()}, unanswered: node != svc.Name})
+			findings = append(findings, finding{Finding: fanout.Finding{Reason: err.Error()}, unanswered: node != svc.Name, mayPass: true})
 		}
 	}
 	return answer.Grant, findings
@@ -149,7 +173,7 @@ func (svc *Service) checkNode(ctx context.Context, caller identity.Caller, node 
 
 // applyToInputs writes the sizes of a request's data into their locations, where all nodes that place the session read
 // them. It returns an objection for each that isn't there, or isn't the caller's.
-func (svc *Service) applyToInputs(caller identity.Caller, req *ivoa.ExecutionRequest, stores storeCheck) (missing []ivoa.Message) {
+func (svc *Service) applyToInputs(caller identity.Caller, req *ivoa.ExecutionRequest, stores storeCheck) (missing []objection) {
 	for i, p := range filestore.InputsOf(req) {
 		f, at := stores.findings[p], p.At()
 		if remote := identity.NodeName(at.Node) != svc.Name; f.Reason != "" && remote && at.Store == ivoa.StoreSessions {
@@ -159,10 +183,10 @@ func (svc *Service) applyToInputs(caller identity.Caller, req *ivoa.ExecutionReq
 			f.Reason = at.Node + ": " + f.Reason
 		}
 		if f.objects {
-			missing = append(missing, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound, "input {input}: {reason}",
+			missing = append(missing, objection{f.causeToRead(), ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound, "input {input}: {reason}",
 				"input", cmp.Or(req.Data[i].Base().Name(), strconv.Itoa(i+1)),
 				"path", "/data/"+strconv.Itoa(i)+"/location", "reason", f.Reason, "data", req.Data[i].Base().Name(),
-				absentValue, strconv.FormatBool(f.Absent), refusedValue, strconv.FormatBool(f.Refused)))
+				absentValue, strconv.FormatBool(f.Absent), refusedValue, strconv.FormatBool(f.Refused))})
 		}
 		if simple, is := req.Data[i].(*ivoa.SimpleDataResource); is && f.Bytes > 0 && len(caller.Via) == 0 { // else it has been said
 			simple.Location = about(simple.Location, f.Bytes)

@@ -12,6 +12,7 @@ import (
 	"starling/node/credentials"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -28,22 +29,26 @@ func (q *Inquiry) needTokens(caller identity.Caller) {
 	if q.svc.Credentials == nil {
 		return
 	}
+	cause := verdict.Unfit  // another site may need no token
+	if caller.Loan != nil { // the job has all tokens that it will ever have
+		cause = verdict.Invalid
+	}
 	say := func(level ivoa.Level, template string, pairs ...string) ivoa.Message {
 		return ivoa.NewMessage(q.svc.Now().Time(), level, MessageToken, template, append(pairs, "site", string(q.svc.Name))...)
 	}
 	for _, n := range ServicesOf(q.svc, q.Staging) {
 		if err := q.svc.Credentials.Missing(caller, n); err != nil {
-			q.Objections = append(q.Objections, say(ivoa.LevelError, "{site} has to ask {source} for the data, which needs a token; {reason}", "source", n.URL, "reason", err.Error()))
+			q.object(cause, say(ivoa.LevelError, "{site} has to ask {source} for the data, which needs a token; {reason}", "source", n.URL, "reason", err.Error()))
 		}
 	}
 	needs, err := NeedsToRead(q.svc.Node, q.Request, q.Staging)
 	if err != nil {
-		q.Objections = append(q.Objections, say(ivoa.LevelError, "{site}: {reason}", "reason", err.Error()))
+		q.object(cause, say(ivoa.LevelError, "{site}: {reason}", "reason", err.Error()))
 		return
 	}
 	for _, n := range needs {
 		if err := q.svc.Credentials.Missing(caller, n); err != nil {
-			q.Objections = append(q.Objections, say(ivoa.LevelError, "the data at {source} need a token; {reason}", "source", n.URL, "reason", err.Error()))
+			q.object(cause, say(ivoa.LevelError, "the data at {source} need a token; {reason}", "source", n.URL, "reason", err.Error()))
 			continue
 		}
 		q.Remarks = append(q.Remarks, say(ivoa.LevelInfo, "{site} would read the data at {source} with a token that {issuer} gives in exchange for yours, for {scope}",
@@ -55,11 +60,11 @@ func (q *Inquiry) needTokens(caller identity.Caller) {
 	}
 	needs, err = NeedsToSend(q.svc.Node, q.Request)
 	if err != nil {
-		q.Objections = append(q.Objections, say(ivoa.LevelError, "{site}: {reason}", "reason", err.Error()))
+		q.object(cause, say(ivoa.LevelError, "{site}: {reason}", "reason", err.Error()))
 	}
 	for _, n := range needs {
 		if err := q.svc.Credentials.Missing(caller, n); err != nil {
-			q.Objections = append(q.Objections, say(ivoa.LevelError, "sending results to {target} needs a token; {reason}", "target", n.URL, "reason", err.Error()))
+			q.object(cause, say(ivoa.LevelError, "sending results to {target} needs a token; {reason}", "target", n.URL, "reason", err.Error()))
 		}
 		q.Lent = true
 	}

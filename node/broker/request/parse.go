@@ -40,21 +40,20 @@ type Parsed struct {
 	InPlace   InPlace
 	// InputStorage is how many GiB of its storage another site may not need, which reads the data in place.
 	InputStorage int64
-	// CopiedBytes is the size of its writable inputs.
-	CopiedBytes int64
-	Bringing    scheduling.Span // how long it takes until data are here that the site's own services bring first
-	FromTape    bool            // some of them
-	unlocated   []string        // kinds of data of which the request itself has no URL
-	Storages    []wanted
-	Executor    identity.UUID // that keeps storage which is to be used again; zero: any
-	Demand      scheduling.Demand
-	Times       scheduling.Timing // without a kind where the request has none
-	Constraints scheduling.Constraints
-	Remarks     []ivoa.Message // worth saying, whatever the answer is
-	Objections  []ivoa.Message // each alone makes the answer NO
-	Results     int            // how many are to be sent
-	Part        store.Part     // of which session this is to be one, if any
-	Hopeless    bool           // some objection is to the request itself, so that all sites would make it
+	Room         store.Room
+	Bringing     scheduling.Span // how long it takes until data are here that the site's own services bring first
+	FromTape     bool            // some of them
+	unlocated    []string        // kinds of data of which the request itself has no URL
+	Storages     []wanted
+	Executor     identity.UUID // that keeps storage which is to be used again; zero: any
+	Demand       scheduling.Demand
+	Times        scheduling.Timing // without a kind where the request has none
+	Constraints  scheduling.Constraints
+	Remarks      []ivoa.Message // worth saying, whatever the answer is
+	Objections   []ivoa.Message // each alone makes the answer NO
+	Results      int            // how many are to be sent
+	Part         store.Part     // of which session this is to be one, if any
+	Hopeless     bool           // some objection is to the request itself, so that all sites would make it
 }
 
 // reader reads a request, gathering everything that is wrong

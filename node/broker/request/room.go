@@ -23,10 +23,10 @@ func (r *reader) fitStorage(inPlace map[int][]local) {
 	for i := range r.Storages {
 		w := &r.Storages[i]
 		held := r.heldBy(w, inPlace)
-		if w.Existing != nil || held.data == 0 {
+		if w.Existing != nil {
 			continue
 		}
-		if v := r.volumeAt(documents.PlaceRef(w.Place)); held.written || v != nil && v.Mode.Writable() {
+		if v := r.volumeAt(documents.PlaceRef(w.Place)); held.data == 0 || held.written || v != nil && v.Mode.Writable() {
 			if r.Request.PartOf != "" && r.Request.Part == "" && held.copied >= minAddedInputs {
 				r.resize(w, w.Least+wholeGiB(held.copied), w.most+wholeGiB(held.copied))
 			}
@@ -36,6 +36,9 @@ func (r *reader) fitStorage(inPlace map[int][]local) {
 			if held.found > w.most*Gib {
 				r.object(ivoa.MessageResourceLimit, "{path} has {size} GiB, and the data in it have {amount}: book more, or mount them READONLY",
 					"path", w.Path, "size", strconv.FormatInt(w.most, 10), "amount", text.Bytes(float64(held.found)))
+			}
+			if !w.sized && !w.Kept {
+				r.leaveUnasked(w, held)
 			}
 			continue
 		}
@@ -50,7 +53,18 @@ func (r *reader) fitStorage(inPlace map[int][]local) {
 			r.InputStorage += least
 		}
 		r.resize(w, least, max(least, w.most+min(least-w.Least, 0)))
+		if least <= defaultSize {
+			r.leaveUnasked(w, held)
+		} else if !held.uploadsOnly {
+			r.Room.Inputs += least
+		}
 	}
+}
+
+// leaveUnasked has no room set aside for a storage whose size nobody has chosen, except for what is copied there.
+func (r *reader) leaveUnasked(w *wanted, held holding) {
+	r.Room.Unasked += w.Least
+	r.Room.Staged += held.copied
 }
 
 // minAddedInputs is the size in bytes from which a workflow's step gets room for its inputs besides what it
@@ -83,7 +97,7 @@ func (r *reader) heldBy(w *wanted, inPlace map[int][]local) holding {
 			h.written = true
 		} else if v != nil && v.Mode.Copied() {
 			h.changeable = true
-			r.CopiedBytes += max(min(dataBytes(d), MaxAmount*1024), 0)
+			r.Room.Copies += max(min(dataBytes(d), MaxAmount*1024), 0)
 		}
 		if _, sent, _ := ivoa.ParseSent(heldLocation(d)); !sent {
 			h.uploadsOnly = false

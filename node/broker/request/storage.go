@@ -26,6 +26,7 @@ type wanted struct {
 	Path        string // in the request, for messages
 	name        string
 	Least, most int64 // GiB
+	sized       bool  // the request names its size
 	// lifetime is how long it is to be available, from when the session is;
 	// until is an instant instead. Zero: as long as the session.
 	lifetime time.Duration

@@ -54,6 +54,17 @@ func Sendings(req *ivoa.ExecutionRequest) []Sending {
 	return all
 }
 
+// Targets are those of a job's files that it only writes.
+func Targets(req *ivoa.ExecutionRequest) (targets []ivoa.File) {
+	written := Written(req)
+	for i, f := range req.Files() {
+		if f.Result || i < len(written) && written[i] {
+			targets = append(targets, f)
+		}
+	}
+	return targets
+}
+
 func nameOfData(d ivoa.DataResource, i int) string {
 	if name := d.Base().Name(); name != "" {
 		return "data " + name
@@ -265,14 +276,17 @@ func Apart(req *ivoa.ExecutionRequest, index string, own func(ivoa.DataResource)
 		}
 	}
 	if task, is := req.Executable.(*ivoa.Task); is {
-		return resultsApart(task, index)
+		return resultsApart(task, index, own)
 	}
 	return nil
 }
 
 // resultsApart is Apart for the results of a task.
-func resultsApart(task *ivoa.Task, index string) error {
+func resultsApart(task *ivoa.Task, index string, own func(ivoa.DataResource) bool) error {
 	for i, result := range task.Results {
+		if own(&ivoa.SimpleDataResource{Location: result.Location}) {
+			continue
+		}
 		if !strings.HasSuffix(result.Path, "/") && result.Wildcard() < 0 {
 			return errOnePlace(path.Base(result.Path))
 		}

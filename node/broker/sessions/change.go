@@ -81,19 +81,18 @@ func (svc *Service) changeRequest(ctx context.Context, caller identity.Caller, i
 // revision is a change with all that follows from it.
 type revision struct {
 	wire.Change
-	owner  identity.Caller
-	hold   identity.UUID
-	costs  []store.Amount
-	origin []byte // for the record, if the job becomes free to move
+	admitted *store.Admission
+	hold     identity.UUID
+	costs    []store.Amount
+	origin   []byte // for the record, if the job becomes free to move
 }
 
 func (r revision) apply(s *store.Session, now scheduling.Instant) {
 	if s.In(store.Waiting) {
-		store.Defer(s, store.SubjectOf(r.owner), r.hold, now)
-		s.Deferred.ByOperator = isOperator(r.owner)
+		store.Defer(s, r.admitted, r.hold, now)
 	}
 	store.Revise(s, r.Change, text.Line("it was changed: "+r.String(), maxNews), now)
-	store.DeferredOf(s).For = store.SubjectOf(r.owner) // her groups may have changed
+	s.Admission, store.DeferredOf(s).For = r.admitted, r.admitted.Subject
 	if s.Costs = r.costs; r.origin != nil {
 		s.Custody.Fixed = ""
 	}
@@ -120,6 +119,22 @@ func (svc *Service) mayChange(s *store.Session) error {
 	return svc.Require(feature.Changes, "changing a job")
 }
 
+// admitAgain returns the admission of a job that a caller extends or changes. Its payer stays the same. Its owner's groups
+// may have changed, and an operator lends it her roles, so that the rules go on allowing what they allow her now.
+func admitAgain(caller identity.Caller, s *store.Session) (*store.Admission, error) {
+	proposal := string(s.Owners.Proposal.ID)
+	if proposal != "" && !caller.IsMember(proposal) && !isOperator(caller) {
+		return nil, problem.New(problem.CodeForbidden, "proposal %s pays for the job, and you are no longer a member", proposal)
+	}
+	caller.Charge(proposal)
+	again, before := store.Admit(caller), store.AdmissionOf(s)
+	if owner := string(s.Owners.User.ID); caller.User != owner {
+		again.Subject = cmp.Or(before, &store.Admission{Subject: store.Subject{User: owner, Groups: s.Groups, Proposal: proposal}}).Subject
+	}
+	again.Urgent = s.Priority == scheduling.Urgent && (before == nil || before.Urgent || isOperator(caller))
+	return again, nil
+}
+
 // checkChange asks the sites about a changed copy of the job.
 func (svc *Service) checkChange(ctx context.Context, owner identity.Caller, s *store.Session, c wire.Change) (r revision, err error) {
 	if store.Withdrawable(s) { // as it will be
@@ -130,19 +145,17 @@ func (svc *Service) checkChange(ctx context.Context, owner identity.Caller, s *s
 	if err := cmp.Or(svc.mayChange(s), svc.offers.CheckSites(owner, c.Sites)); err != nil {
 		return r, err
 	}
-	proposal := string(s.Owners.Proposal.ID)
-	if proposal != "" && !owner.IsMember(proposal) && !isOperator(owner) {
-		return r, problem.New(problem.CodeForbidden, "proposal %s pays for the job, and you are no longer a member", proposal)
+	r = revision{Change: c, hold: svc.Mint.New(svc.Now())}
+	if r.admitted, err = admitAgain(owner, s); err != nil {
+		return r, err
 	}
-	owner.Charge(proposal)
-	r = revision{Change: c, owner: owner, hold: svc.Mint.New(svc.Now())}
-	if r.origin, err = svc.originFor(owner, s, c.Sites); err != nil {
+	if r.origin, err = svc.originFor(r.admitted.Subject, owner.Subject.Email, s, c.Sites); err != nil {
 		return r, err
 	}
 	changed := *s
 	changed.Trail = slices.Clone(s.Trail)
 	r.apply(&changed, svc.Now())
-	if r.costs, err = svc.Quote(ctx, &changed); s.Array != nil {
+	if r.costs, err = svc.Quote(ctx, s, &changed); s.Array != nil {
 		for i := range r.costs {
 			r.costs[i].Value *= float64(s.Array.Total)
 		}
@@ -152,7 +165,7 @@ func (svc *Service) checkChange(ctx context.Context, owner identity.Caller, s *s
 
 // originFor returns what the record needs to move a job that could so far run only here; nil if it needs nothing. The
 // error says why the job can't get to any of the sites.
-func (svc *Service) originFor(owner identity.Caller, s *store.Session, sites []identity.NodeName) (origin []byte, err error) {
+func (svc *Service) originFor(owner store.Subject, email identity.Email, s *store.Session, sites []identity.NodeName) (origin []byte, err error) {
 	if len(sites) == 0 {
 		return nil, nil
 	}
@@ -168,7 +181,7 @@ func (svc *Service) originFor(owner identity.Caller, s *store.Session, sites []i
 			return nil, err
 		}
 		request.Unparse(req)
-		o := store.Origin{Subject: store.SubjectOf(owner), Options: s.Options, Grants: s.StoreAccess.Grants, Email: request.EmailFor(req.Notify, owner.Subject.Email)}
+		o := store.Origin{Subject: owner, Options: s.Options, Grants: s.StoreAccess.Grants, Email: request.EmailFor(req.Notify, email)}
 		if o.Request, err = ivoa.Encode(ivoa.JSON, req); err != nil {
 			return nil, err
 		}

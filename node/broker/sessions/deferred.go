@@ -20,9 +20,7 @@ import (
 // Place asks this site for a deferred job, and books the best offer under the job's own id. It does nothing if the job
 // was held or changed, or has ended meanwhile. submitted is its request with the predecessors, and req is that without them.
 func (svc *Service) Place(ctx context.Context, owner identity.Caller, s *store.Session, req *ivoa.ExecutionRequest, submitted []byte) error {
-	d := s.Deferred
-	how := offers.Asking{Options: s.Options, Grants: s.StoreAccess.Grants, MayBeUrgent: d.ByOperator}
-	q, set, offered, err := svc.askHere(ctx, owner, req, how, d.Bid)
+	q, set, offered, err := svc.askHere(ctx, owner, req, offers.Again(s, offers.ToPlace), s.Deferred.Bid)
 	if err != nil {
 		return err
 	}
@@ -60,6 +58,8 @@ func (svc *Service) Place(ctx context.Context, owner identity.Caller, s *store.S
 
 // placed returns a deferred job with the plan and the price of an offer.
 func (svc *Service) placed(offer, was *store.Session) *store.Session {
+	was = new(*was)
+	store.ClearObstacle(was)
 	s := underIdentityOf(offer, was)
 	store.Resume(s, was)
 	s.OfferSet, s.Span, s.Times.Hold = was.OfferSet, was.Span, was.Times.Hold
@@ -90,10 +90,11 @@ func (svc *Service) frontDeferred(tx *engine.Tx, s *store.Session, by string) *s
 }
 
 // extendDeferred gives a job more time if some site would take it with that time today.
-func (svc *Service) extendDeferred(ctx context.Context, did audit.Event, s *store.Session, length scheduling.Span) (extended *store.Session, err error) {
+func (svc *Service) extendDeferred(ctx context.Context, did audit.Event, s *store.Session, admitted *store.Admission, length scheduling.Span) (extended *store.Session, err error) {
 	longer := *s
+	longer.Admission = admitted
 	store.ExtendDeferred(&longer, length)
-	costs, err := svc.Quote(ctx, &longer)
+	costs, err := svc.Quote(ctx, s, &longer)
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +106,7 @@ func (svc *Service) extendDeferred(ctx context.Context, did audit.Event, s *stor
 		tx.Record(svc.audit.Allowed(did))
 		extended = tx.Change(now, func(s *store.Session) {
 			store.ExtendDeferred(s, length)
-			s.Costs = costs
+			s.Costs, s.Admission = costs, admitted
 			tellExtended(s, tx.Now(), length)
 		})
 		return nil

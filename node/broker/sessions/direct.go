@@ -50,7 +50,7 @@ func (svc *Service) Once(ctx context.Context, caller identity.Caller, key string
 }
 
 func directly(ctx context.Context, svc *Service, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (made *ivoa.Session, err error) {
-	how.AtOnce = true
+	how.Purpose, how.Estimate = max(how.Purpose, offers.ToAccept), false
 	q, err := svc.offers.Inquire(ctx, caller, req, notices, how)
 	if err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func directly(ctx context.Context, svc *Service, caller identity.Caller, req *iv
 
 // SaysNo is the NO to a direct request.
 func SaysNo(set *store.OfferSet, request *ivoa.ExecutionRequest) error {
-	return &problem.Problem{Code: problem.CodeRefused, Detail: "there is no offer: the messages say why", Offers: documents.ViewOfferSet(set, request, nil, nil)}
+	return &problem.Problem{Code: problem.CodeRefused, Detail: "there is no offer: the messages say why", Offers: documents.ViewOfferSet(set, request, nil, nil), Verdict: set.Verdict}
 }
 
 // Remember remembers which session a caller's idempotency key is for.

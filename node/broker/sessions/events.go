@@ -31,7 +31,7 @@ func (svc *Service) Events(ctx context.Context, caller identity.Caller, id ident
 		stop()
 		return nil, err
 	}
-	return svc.sharedEvents(ctx, caller, s, documents.NewRedactor(request.Data), all, stop), nil
+	return svc.sharedEvents(ctx, caller, s, documents.NewRedactor(&request.Components), all, stop), nil
 }
 
 func (svc *Service) eventsOf(ctx context.Context, caller identity.Caller, s *store.Session, after uint64) (_ <-chan engine.Event, err error) {

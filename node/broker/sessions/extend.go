@@ -43,18 +43,18 @@ func extend(ctx context.Context, svc *Service, caller identity.Caller, id identi
 	if err != nil {
 		return nil, err
 	}
-	asked, err := svc.RequestOf(s)
+	admitted, err := admitAgain(caller, s)
 	if err != nil {
 		return nil, err
 	}
 	var extended *store.Session
 	did := audit.Event{Caller: caller, Action: toExtend.action, Object: audit.Object("session", id), Rule: audit.RuleOf(caller, string(s.Owners.User.ID), true)}
 	if span := scheduling.SpanOf(length); s.In(store.StageDeferred) && s.Absent == nil && span > s.Plan.Duration {
-		extended, err = svc.extendDeferred(ctx, did, s, span)
+		extended, err = svc.extendDeferred(ctx, did, s, admitted, span)
 	} else {
 		err = svc.withConsent(ctx, s, func(f billing.Funds) error {
 			return svc.decided(ctx, caller, toExtend, id, func(tx *engine.Tx, found *store.Session) (err error) {
-				extended, err = lengthen(tx, svc, did, found, asked, length, f)
+				extended, err = lengthen(tx, svc, did, found, admitted, length, f)
 				return err
 			})
 		})
@@ -113,7 +113,7 @@ func mayGrow(tx *engine.Tx, s *store.Session, a *dispatch.Attempt) error {
 
 // lengthen decides whether a session gets more time: if the site's rules, quotas and whoever
 // pays allow it, and nobody else has booked what follows.
-func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, asked *ivoa.ExecutionRequest, length time.Duration, f billing.Funds) (*store.Session, error) {
+func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, admitted *store.Admission, length time.Duration, f billing.Funds) (*store.Session, error) {
 	by := scheduling.SpanOf(length) - s.Plan.Duration
 	if by == 0 {
 		return s, nil
@@ -132,8 +132,13 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, as
 	longer.Plan.Duration += by
 	longer.Plan.End = longer.Plan.End.Add(by)
 	longer.Costs = svc.billing.CostsOf(tx, &longer)
-	if err := svc.offers.MayLast(tx, did.Caller, &longer, asked); err != nil {
-		return nil, err
+	if length > svc.Offers.MaxDuration {
+		return nil, problem.New(problem.CodeConflict, "%s runs nothing for longer than %s", svc.Name, text.Duration(svc.Offers.MaxDuration))
+	}
+	longer.Admission = admitted
+	if _, no := svc.booking.RulesOn(tx, &longer); no != nil {
+		svc.offers.NoteDenial(did.Caller, no)
+		return nil, problem.New(problem.CodeConflict, "%s", no.Message.Text)
 	}
 	if err := svc.booking.OverQuota(tx, s, longer.Plan); err != nil {
 		return nil, err
@@ -154,15 +159,18 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, as
 		p.Extend(tx, s, now, s.Plan.End)
 		return nil, needsConsent{attempt, length}
 	}
-	hold, overdrawn, err := svc.billing.HoldMore(tx, f, s, &longer)
-	if err != nil {
-		p.Extend(tx, s, now, s.Plan.End) // as it was
-		return nil, err
+	var overdrawn *billing.Shortage
+	if !s.Times.Unpaid { // else its next hold is for all of the time
+		hold, short, err := svc.billing.HoldMore(tx, f, s, &longer)
+		if err != nil {
+			p.Extend(tx, s, now, s.Plan.End) // as it was
+			return nil, err
+		}
+		overdrawn, longer.Added = short, append(slices.Clone(s.Added), hold)
 	}
 	tx.Record(svc.audit.Allowed(did))
 	s = tx.Change(s, func(s *store.Session) {
-		s.Plan, s.Costs = longer.Plan, longer.Costs
-		s.Added = append(slices.Clone(s.Added), hold)
+		s.Plan, s.Costs, s.Added, s.Admission = longer.Plan, longer.Costs, longer.Added, admitted
 		if overdrawn != nil {
 			s.Messages = store.RestateMessage(s.Messages, overdrawn.Message(now, ivoa.LevelWarn))
 		}

@@ -109,7 +109,7 @@ func (svc *Service) adopt(tx *engine.Tx, caller identity.Caller, offer *store.Se
 // askHere gets this site's offers for a session that exists already. It first gives back those that it holds for
 // another node's offer set.
 func (svc *Service) askHere(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, how offers.Asking, replaces identity.UUID) (*offers.Inquiry, *store.OfferSet, []*store.Session, error) {
-	how.AtOnce, how.Moving = true, true
+	how.Purpose = offers.ToPlace
 	q, err := svc.offers.Inquire(ctx, caller, req, nil, how)
 	if err != nil {
 		return nil, nil, nil, err
@@ -160,6 +160,9 @@ func (svc *Service) bookTaken(tx *engine.Tx, s *store.Session, paid takenOffer, 
 	svc.billing.KeepAllowances(tx, paid.spent...)
 	tx.Record(svc.billing.PlaceHold(s, paid.verdict.Estimate, paid.draws, f, now))
 	p := svc.booking.Pools(tx)[s.Plan.Pool]
+	if why, waits := p.PendingReason(tx, s, now); waits {
+		s = tx.Change(s, func(s *store.Session) { s.Waits(why) })
+	}
 	if svc.booking.Book(tx, s) != nil {
 		s = svc.booking.Place(tx, s, now)
 	}

@@ -143,7 +143,8 @@ func holdDeferred(tx *engine.Tx, s *store.Session, c queueChange, effect string)
 			if held {
 				template = "held by {user}: " + effect + " until it is released"
 			}
-			s.Held, store.EditDeferred(s).Refused = held, 0
+			s.Held = held
+			store.ClearObstacle(s)
 			store.Tell(s, tx.Now(), ivoa.LevelInfo, template, "user", c.user)
 		})
 	}

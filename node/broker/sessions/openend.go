@@ -86,10 +86,6 @@ func (svc *Service) double(ctx context.Context, id identity.UUID, find func(*eng
 	if s == nil {
 		return nil
 	}
-	asked, err := svc.RequestOf(s)
-	if err != nil {
-		return err
-	}
 	did := audit.Event{Caller: s.OpenEnd.Caller(), Action: toExtend.action, Object: audit.Object("session", id), Rule: audit.RuleNode}
 	did.Caller.Trace = s.Accepted
 	return svc.withConsent(ctx, s, func(f billing.Funds) error {
@@ -100,12 +96,16 @@ func (svc *Service) double(ctx context.Context, id identity.UUID, find func(*eng
 			}
 			had := s.Plan.Duration.Duration()
 			length := 2 * had
-			for _, most := range []time.Duration{svc.Offers.MaxDuration, svc.booking.Pools(tx)[s.Plan.Pool].MaxDuration.Duration()} {
+			limits := []time.Duration{svc.Offers.MaxDuration, svc.booking.Pools(tx)[s.Plan.Pool].MaxDuration.Duration()}
+			if rules, _ := svc.booking.RulesOn(tx, s); rules != nil {
+				limits = append(limits, rules.MaxDuration())
+			}
+			for _, most := range limits {
 				if had < most {
 					length = min(length, most)
 				}
 			}
-			_, err := lengthen(tx, svc, did, s, asked, length, f)
+			_, err := lengthen(tx, svc, did, s, store.AdmissionOf(s), length, f)
 			return err
 		})
 	})

@@ -91,7 +91,7 @@ func (svc *Service) holdPending(tx *engine.Tx, did audit.Event, array *store.Ses
 	if !hold && array.Held {
 		return problem.New(problem.CodeConflict, "its whole array is held: `starling release %s` releases all runs", array.ID)
 	}
-	a.Held, a.Refused = a.Held.Set(position, position+1, hold), 0
+	a.Held = a.Held.Set(position, position+1, hold)
 	a.HeldByOperator = a.HeldByOperator.Set(position, position+1, hold && (locked || c.locks(array)))
 	if a.Held.Full() || a.HeldByOperator.Full() {
 		return errTooScattered()

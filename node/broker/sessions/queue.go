@@ -36,6 +36,8 @@ func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]str
 	case s.In(store.Unplaced): // the runs of an array wait each for reasons of its own
 		if len(store.DeferredOf(s).After) > 0 {
 			reason = ivoa.ReasonDependency
+		} else if o := store.ObstacleOf(s); o != nil {
+			reason = string(o.Cause)
 		}
 	case s.In(store.Executing):
 		executor = names[s.Attempt.Executor]

@@ -107,9 +107,16 @@ func (svc *Service) ownQueue(tx *engine.Tx, user string, limit int) ivoa.SiteQue
 	queue := ivoa.SiteQueue{
 		Site: string(svc.Name), Running: len(svc.dispatch.Attempts(tx)), Queued: scheduler.QueueLength(), Held: scheduler.HeldJobs(), Jobs: []ivoa.WaitingJob{},
 	}
-	aside := svc.booking.AwaitingRoom(tx) // the scheduler has them as held
+	aside := svc.booking.SetAsideJobs(tx)
 	queue.Queued, queue.Held = queue.Queued+aside, queue.Held-aside
+	var unplaced []*store.Session // the scheduler doesn't know them
 	for _, s := range tx.Resident() {
+		if s.In(store.Unplaced) && store.ObstacleOf(s) != nil && (user == "" || string(s.Owners.User.ID) == user) {
+			unplaced = append(unplaced, s)
+		}
+		if s.In(store.StageDeferred) && store.ObstacleOf(s) != nil {
+			queue.Queued++
+		}
 		if s.Array != nil && s.In(store.StageParent) {
 			queue.PendingRuns += s.Array.Pending().Count()
 		}
@@ -150,7 +157,11 @@ func (svc *Service) ownQueue(tx *engine.Tx, user string, limit int) ivoa.SiteQue
 			queue.Jobs = append(queue.Jobs, documents.ViewWaiting(booking.WithEstimate(s, e), svc.whyWaiting(tx, s, e.Reason)))
 		}
 	}
-	queue.More = len(booked) + total - len(queue.Jobs)
+	slices.SortFunc(unplaced, func(a, b *store.Session) int { return store.CompareUUIDs(a.ID, b.ID) })
+	for _, s := range unplaced[:min(len(unplaced), limit-len(queue.Jobs))] {
+		queue.Jobs = append(queue.Jobs, documents.ViewWaiting(s, string(s.Obstacle.Cause)))
+	}
+	queue.More = len(booked) + total + len(unplaced) - len(queue.Jobs)
 	return queue
 }
 

@@ -26,7 +26,7 @@ type Service struct {
 	// Submitter and Quote must be set before the first call.
 	Submitter Submitter
 	// Quote returns today's price of a deferred job, or of one run of an array.
-	Quote func(context.Context, *store.Session) ([]store.Amount, error)
+	Quote func(ctx context.Context, was, changed *store.Session) ([]store.Amount, error)
 
 	audit    *audit.Service
 	billing  *billing.Service

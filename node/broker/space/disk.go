@@ -10,14 +10,16 @@ import (
 
 // A user's share of a disk is a part of what the results of all others leave, so there is always room for the next user.
 const (
-	// startShare is the percentage within which her jobs start.
+	// startShare is the percentage within which her jobs are promised the storage that they have asked for.
 	startShare = 80
-	// sendShare is the one within which results are taken that exceed their promise. It is larger, since such a job
-	// holds its cores while it waits.
+	// sendShare is the one within which results are taken that exceed their promise, and jobs start that need none. It
+	// is larger, since a job holds its cores while it waits to send its results.
 	sendShare = 95
 	// oversizedShare is the percentage of her share that a job is promised which has booked more than all of it. Most
 	// such jobs need scratch space, and write little.
 	oversizedShare = 10
+	// logRoom is the promise to a job that has asked for no storage. It gets more as it writes, while there is room.
+	logRoom = 64 << 10
 )
 
 func percent(bytes, share int64) int64 { return max(bytes, 0) / 100 * share }
@@ -77,17 +79,16 @@ func (d *disk) share(user string, share int64) int64 {
 // Need is what a job asks of the room for results.
 type Need struct {
 	User string
-	// Booked is its storage, and Inputs the part of that which holds nothing but inputs, in GiB.
-	Booked, Inputs int64
-	// Copies are the bytes of its writable inputs, which become results as a whole.
-	Copies int64
+	// Booked is its storage in GiB.
+	Booked int64
+	store.Room
 	// Pinned are the bytes of its user's room that can't become free before it ends, so that it must not wait for them.
 	Pinned int64
 }
 
 // NeedOf returns that of a session.
 func (svc *Service) NeedOf(tx *engine.Tx, s *store.Session) Need {
-	n := Need{User: string(s.Owners.User.ID), Booked: s.Plan.Storage, Inputs: s.Room.Inputs, Copies: s.Room.Copies}
+	n := Need{User: string(s.Owners.User.ID), Booked: s.Plan.Storage, Room: s.Room}
 	reads := store.ReadsOf(s)
 	if engine := svc.state(tx).claims[s.Part.Of]; engine != nil && !s.Part.During.IsZero() { // its workflow waits for it
 		n.Pinned, reads = engine.bytes, append(reads, s.Part.Of)
@@ -138,13 +139,16 @@ func (svc *Service) Outlook(tx *engine.Tx, name site.Disk, n Need) Outlook {
 	o := Outlook{Kept: u.kept, Share: d.share(n.User, startShare), Largest: percent(d.left+d.all.kept, startShare), Spare: d.left - d.all.promised}
 	// A program writes into an area at once, and so must wait while others' results take its room. Results that are sent
 	// are safe at their executor meanwhile.
-	gib, bound := n.Booked, o.Largest
+	gib, staged, bound := max(n.Booked-n.Unasked, 0), n.Staged, o.Largest
 	if name == site.Sent {
-		gib, bound = max(n.Booked-n.Inputs, 0), o.Share
+		gib, staged, bound = max(gib-n.Inputs, 0), 0, o.Share
 	}
 	pinned := min(n.Pinned, u.kept+u.promised) // the rest lies on other disks
-	if o.Promise = min(gib, site.Unlimited>>30)<<30 + despatch.StorageMargin; o.Promise > bound-pinned || gib == 0 && o.Promise > o.Share-pinned {
-		o.Promise, o.Partial = max(percent(o.Share-pinned, oversizedShare), 1), gib > 0
+	if o.Promise = min(gib, site.Unlimited>>30)<<30 + despatch.StorageMargin + staged; gib == 0 {
+		o.Promise, o.Share = logRoom+staged, d.share(n.User, sendShare)
+	}
+	if o.Promise > bound-pinned {
+		o.Promise, o.Partial = min(o.Promise, max(percent(o.Share-pinned, oversizedShare), 1)), gib > 0
 	}
 	if name == site.Sent { // an area may have reflinks
 		o.Promise, o.Never = max(o.Promise, n.Copies), n.Copies > 0 && n.Copies+pinned > percent(svc.sentSpace(), startShare)

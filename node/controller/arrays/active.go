@@ -9,6 +9,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -16,7 +17,7 @@ import (
 type activeRuns struct {
 	all     runSet
 	waiting runSet // not running
-	held    runSet // waiting, and held
+	aside   runSet // waiting for something of their own
 	remote  runSet // not live at this node
 	news    runSet // remote, and to be looked up at the next reconciliation
 }
@@ -43,13 +44,20 @@ func isRunning(s *store.Session) bool {
 	return store.InProgress(s) || s.In(store.StageRemote) && s.Phase == ivoa.SessionRunning
 }
 
+// waitsOnItsOwn reports whether a run waits for something that the array's other runs don't: its release, its input, or
+// the end of a long veto. The short pause after a failure doesn't count, or an array whose runs all fail would flood the queue.
+func waitsOnItsOwn(s *store.Session, now scheduling.Instant) bool {
+	isVetoed := s.Attempt.Number > 0 && s.NotBefore > now.Add(scheduling.Minute)
+	return s.Held || isVetoed || s.Obstacle != nil && s.Obstacle.Cause == verdict.InputDown
+}
+
 // track enters a run, or brings its entries up to date.
 func (r *activeRuns) track(tx *engine.Tx, run store.Run) {
 	own := tx.Session(run.ID)
 	here := own != nil && !own.Custody.Gone
 	r.all[run.ID] = run
 	r.waiting.keepIf(here && !isRunning(own) || !here && run.Waits(tx.Now()), run)
-	r.held.keepIf(r.waiting.has(run.ID) && (here && own.Held || !here && r.held.has(run.ID)), run)
+	r.aside.keepIf(r.waiting.has(run.ID) && (here && waitsOnItsOwn(own, tx.Now()) || !here && r.aside.has(run.ID)), run)
 	r.remote.keepIf(!here, run)
 	r.news.keepIf(!here && r.news.has(run.ID), run)
 }
@@ -133,7 +141,7 @@ func (svc *Service) putRun(tx *engine.Tx, s *store.Session, run store.Run) {
 
 func (svc *Service) dropRun(tx *engine.Tx, s *store.Session, id identity.UUID) {
 	runs, a := svc.active(tx, s), s.Array
-	for _, set := range []runSet{runs.all, runs.waiting, runs.held, runs.remote, runs.news} {
+	for _, set := range []runSet{runs.all, runs.waiting, runs.aside, runs.remote, runs.news} {
 		delete(set, id)
 	}
 	if i := slices.IndexFunc(a.Running, func(run store.Run) bool { return run.ID == id }); i >= 0 {

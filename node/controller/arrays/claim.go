@@ -6,7 +6,6 @@ import (
 
 	"starling/api/ivoa"
 	"starling/node/broker/admission"
-	"starling/node/broker/refusals"
 	"starling/node/controller/outcomes"
 	"starling/node/engine"
 	"starling/node/problem"
@@ -32,7 +31,7 @@ func (svc *Service) ClaimRun(ctx context.Context, array *store.Session, position
 	if err := svc.countUnconfirmed(ctx, array, position, name); err != nil {
 		release()
 		return nil, nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second,
-			Detail: "run " + name + " was sent to a site that hasn't confirmed it; try again: " + refusals.Reason(err)}
+			Detail: "run " + name + " was sent to a site that hasn't confirmed it; try again: " + problem.VerdictOf(err).Reason}
 	}
 	return request, release, nil
 }

@@ -9,10 +9,10 @@ import (
 	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/broker/refusals"
 	"starling/node/controller/outcomes"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -47,7 +47,7 @@ func (svc *Service) runChanged(tx *engine.Tx, was, is *store.Session) {
 		svc.ended(tx, s.ID, is.ID, is.Phase, whyFailed(is))
 	case !isRunning(was) && isRunning(is):
 		svc.running(tx, s)
-	case is.Held && !was.Held: // another can wait in its place
+	case waitsOnItsOwn(is, tx.Now()) && !waitsOnItsOwn(was, tx.Now()): // another can wait in its place
 		svc.worker.Add(s.ID)
 	}
 }
@@ -115,6 +115,7 @@ func (svc *Service) add(tx *engine.Tx, s *store.Session, position int, run store
 		store.Tell(s, run.Made, ivoa.LevelWarn, "run {run} is not held: a site that didn't know of the hold has submitted it", "run", run.Name)
 	}
 	s.Array.Submit(position)
+	store.ClearObstacle(s)
 	svc.putRun(tx, s, run)
 	if run.Name != "" {
 		return
@@ -267,7 +268,7 @@ func (svc *Service) scheduleNext(tx *engine.Tx, id identity.UUID) {
 		due = min(cmp.Or(due, look), look)
 	}
 	if store.Terminal(s.Phase) { // those that can't be reached aren't besieged
-		due = tx.Now().Add(min(max(tx.Now().Sub(store.PhaseSince(s)), refusals.MinPause), refusals.MaxPause))
+		due = tx.Now().Add(min(max(tx.Now().Sub(store.PhaseSince(s)), verdict.MinPause), verdict.MaxPause))
 	}
 	if due != 0 {
 		svc.worker.AddAfter(id, due.Sub(tx.Now()).Duration())

@@ -7,10 +7,10 @@ import (
 
 	"starling/api/ivoa"
 	"starling/node/broker/admission"
-	"starling/node/broker/refusals"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // requestWithItems returns the request of an array. Its items are shared, and must not be changed.
@@ -86,14 +86,15 @@ func (svc *Service) listLate(ctx context.Context, s *store.Session) bool {
 		return false
 	}
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		switch s = arrayOf(tx, s.ID); {
+		s = arrayOf(tx, s.ID)
+		switch v := problem.VerdictOf(problem.OfInputs(err)); {
 		case !s.In(store.StageParent):
-		case refusals.IsFinal(err):
+		case v.Outcome == verdict.Never:
 			change(tx, s, func(s *store.Session, _ *store.Array) {
-				store.FailUnstarted(s, tx.Now(), "no run can start: {reason}", "reason", problem.Reason(err))
+				store.FailUnstarted(s, tx.Now(), "no run can start: {reason}", "reason", v.Reason)
 			})
 		case err != nil:
-			svc.refused(tx, s, err)
+			svc.pause(tx, s, v)
 		default:
 			s = change(tx, s, func(s *store.Session, _ *store.Array) { apply(tx, s) })
 			svc.stateOf(tx, s).indices, _ = ivoa.ParseIndices(s.Array.Indices)

@@ -5,11 +5,11 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/broker/refusals"
 	"starling/node/controller/outcomes"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -35,7 +35,7 @@ func (svc *Service) usableKey(ctx context.Context, s *store.Session, key string)
 			case lost == nil || s.NoRestart && !lost.Final:
 				return key, offer, nil
 			case s.NoRestart:
-				return "", offer, refusals.UnusableIfFinal(problem.New(problem.CodeConflict, "%s, and it must not run twice", lost.Reason))
+				return "", offer, problem.OfInputs(problem.New(problem.CodeConflict, "%s, and it must not run twice", lost.Reason))
 			}
 		}
 		key = keyOfReplacement(offer)
@@ -72,7 +72,7 @@ func (svc *Service) replaceLost(ctx context.Context, s *store.Session, run store
 	}
 }
 
-// makeAgain returns a reason if the run can never be made, or all sites have refused it for sessions.lapse.
+// makeAgain returns a reason if the run can never be made, or no site has been fit for sessions.lapse.
 func (svc *Service) makeAgain(ctx context.Context, s *store.Session, run store.Run, reason string) (hopeless string) {
 	var made store.Run
 	request, err := svc.requestWithItems(ctx, s)
@@ -85,14 +85,15 @@ func (svc *Service) makeAgain(ctx context.Context, s *store.Session, run store.R
 		case now == nil || ctx.Err() != nil:
 		case err == nil:
 			svc.replace(tx, s.ID, run, made, reason)
-		case now.Array.Refused == 0:
-			change(tx, now, func(s *store.Session, a *store.Array) {
-				a.Refused = tx.Now()
-				store.Tell(s, tx.Now(), ivoa.LevelWarn, "job {session} is lost, since {loss}, and can't be made again at present: {reason}",
-					"session", run.ID.String(), "loss", reason, "reason", refusals.Reason(err))
-			})
-		case refusals.WhyNever(s, err) != "" || tx.Now().Sub(now.Array.Refused) >= scheduling.SpanOf(svc.Sessions.Lapse):
-			hopeless = refusals.Reason(err)
+		default:
+			v := problem.VerdictOf(err)
+			why := v.Reason
+			v.Reason = "job " + run.ID.String() + " is lost, since " + reason + ", and can't be made again at present: " + why
+			if o := verdict.Meet(now.Obstacle, v, tx.Now(), scheduling.SpanOf(svc.Sessions.Lapse)); o.Outcome == verdict.Never {
+				hopeless = why
+			} else {
+				svc.obstruct(tx, now, o, run.Name, true)
+			}
 		}
 	})
 	return hopeless
@@ -104,10 +105,10 @@ func (svc *Service) replace(tx *engine.Tx, id identity.UUID, was, is store.Run, 
 	if s == nil || was.ID == is.ID {
 		return
 	}
-	change(tx, s, func(s *store.Session, a *store.Array) {
+	change(tx, s, func(s *store.Session, _ *store.Array) {
 		svc.dropRun(tx, s, was.ID)
 		svc.putRun(tx, s, is)
-		if a.Refused = 0; reason != "" {
+		if store.ClearObstacle(s); reason != "" {
 			store.Tell(s, tx.Now(), ivoa.LevelWarn, "job {lost} is made again as {session}: {reason}, and the record doesn't have it",
 				"lost", was.ID.String(), "session", is.ID.String(), "reason", reason)
 		}

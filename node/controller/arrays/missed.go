@@ -5,8 +5,8 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/broker/refusals"
 	"starling/node/engine"
+	"starling/node/problem"
 	"starling/node/store"
 )
 
@@ -30,7 +30,7 @@ func (svc *Service) reportMissed(array *store.Session, run, state string, why er
 		if s := arrayOf(tx, array.ID); s != nil {
 			tx.Change(s, func(s *store.Session) {
 				store.Tell(s, tx.Now(), ivoa.LevelWarn, "run {run} was being submitted, and is not {state}; repeat the command ({reason})",
-					"run", run, "state", state, "reason", refusals.Reason(why))
+					"run", run, "state", state, "reason", problem.VerdictOf(why).Reason)
 			})
 		}
 	})

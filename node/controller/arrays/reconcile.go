@@ -4,12 +4,10 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strconv"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
-	"starling/node/broker/refusals"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/site"
@@ -47,16 +45,14 @@ func (svc *Service) advance(ctx context.Context, id identity.UUID) (more bool) {
 		return false
 	}
 	room, step := 0, svc.submitRun
-	svc.Engine.Decide(func(tx *engine.Tx) {
-		if room = svc.room(tx, arrayOf(tx, id)); room > 0 {
-			ready = svc.stateOf(tx, s).oversized.next(ready)
-		}
-	})
-	next := ready.First
-	if room > 0 && len(ready) > 0 && len(s.Array.AfterEach) > 0 && !s.Array.Unlisted {
-		next, step = func(limit int) []int { return svc.dueRuns(ctx, s, limit) }, svc.submitFollower
+	svc.Engine.Decide(func(tx *engine.Tx) { room = svc.room(tx, arrayOf(tx, id)) })
+	if room == 0 || len(ready) == 0 {
+		return false
 	}
-	return svc.submitRound(s, room, next, func(position int) bool { return svc.countRecorded(ctx, id, position) || step(ctx, s, position) })
+	if len(s.Array.AfterEach) > 0 && !s.Array.Unlisted {
+		ready, step = svc.dueRuns(ctx, s), svc.submitFollower
+	}
+	return svc.submitRound(s, room, ready, func(position int) bool { return svc.countRecorded(ctx, id, position) || step(ctx, s, position) })
 }
 
 // submitRun submits a run if it is time to, and reports whether another step can follow at once.
@@ -96,24 +92,20 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 	if ctx.Err() != nil {
 		return false
 	}
-	orphan, held, never := false, false, refusals.WhyNever(s, err)
+	orphan, held, ended := false, false, false
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		switch now := arrayOf(tx, s.ID); {
 		case now == nil:
 			orphan = err == nil
 		case err == nil:
 			svc.taken(tx, now, made, position)
-			svc.stateOf(tx, now).oversized.streak = 0
+			svc.stateOf(tx, now).putOff.streak = 0
 			if held = now.Held; held { // in the same instant
 				svc.sessions.HoldRun(tx, now, made)
 			}
 		case store.Terminal(now.Phase) || now.Held:
-		case never != "":
-			svc.skip(tx, now, position, name, never)
-		case svc.putOff(tx, now, position, err): // no progress, which would end the pause of a run beside it
-			svc.worker.Add(s.ID)
 		default:
-			svc.refused(tx, arrayOf(tx, s.ID), err)
+			ended = svc.notPlaced(tx, now, position, problem.VerdictOf(err))
 		}
 	})
 	if err == nil {
@@ -129,7 +121,7 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 			svc.Log.WarnContext(site.ThreadOf(s), "a run of a cancelled array is not cancelled", "session", made.ID.String(), "error", left)
 		}
 	}
-	return err == nil || never != ""
+	return err == nil || ended
 }
 
 // wasCancelled reports whether an array that is no longer live here was cancelled. If another node has taken it over
@@ -151,11 +143,11 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 	if err != nil {
 		return run, err
 	}
-	how := offers.Asking{Options: s.Options, Grants: s.StoreAccess.Grants, InheritedSites: true, MayBeUrgent: s.Array.ByOperator}
+	how := offers.Again(s, offers.ToStart)
 	how.ArrayWorks = s.Array.Failed > 0 && (s.Array.Completed > 0 || svc.hasLastingRun(s.ID))
 	made, err := svc.sessions.Direct(ctx, caller, request, nil, key, how)
 	if err != nil {
-		return run, svc.admission.WhyRefused(ctx, caller, request, err)
+		return run, err
 	}
 	svc.sessions.InheritSharing(ctx, caller, s.ID, made)
 	run = store.Run{Name: name, Made: svc.Now(), Start: startOf(made)}
@@ -193,40 +185,6 @@ func startOf(s *ivoa.Session) scheduling.Instant {
 		return 0
 	}
 	return scheduling.InstantOf(interval.Start)
-}
-
-// refused notes that no run can be made at present. Where none could for long, and none is
-// under way, the array has failed.
-func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
-	now, reason := tx.Now(), refusals.Reason(why)
-	if problem.Is(why, problem.CodePending) { // no refusal: the look-up ends by itself
-		svc.stateOf(tx, s).pausedUntil = max(now.Add(refusals.MinPause), nextLook(s, now))
-		return
-	}
-	if s.Array.Active() > 0 { // they may be in each other's way, as quotas have it: the next is asked for when one has ended
-		svc.stateOf(tx, s).pausedUntil = now.Add(refusals.MaxPause)
-		return
-	}
-	s = change(tx, s, func(s *store.Session, a *store.Array) {
-		if a.Refused == 0 {
-			a.Refused = now
-			store.Tell(s, now, ivoa.LevelWarn, "no run can start at present: {reason}", "reason", reason)
-		}
-		if refusals.IsTooEarly(why) {
-			a.Refused = max(a.Refused, now.Add(-refusals.OutagePause))
-		}
-		if now.Sub(a.Refused) >= scheduling.SpanOf(svc.Sessions.Lapse) {
-			left := a.Pending()
-			if len(a.AfterEach) > 0 && !a.Unlisted { // the others haven't been tried
-				left = svc.stateOf(tx, s).turns.ready(a)
-			}
-			store.Tell(s, now, ivoa.LevelError, "no run could start for {time}, and {left} are given up: {reason}",
-				"time", svc.Sessions.Lapse.String(), "left", strconv.Itoa(left.Count()), "reason", reason)
-			a.GiveUp(left)
-			progress(s, now)
-		}
-	})
-	svc.stateOf(tx, s).pausedUntil = now.Add(refusals.PauseAfter(why, now.Sub(s.Array.Refused)))
 }
 
 // observe finds out which runs elsewhere have ended. It returns the array as it is then.

@@ -48,7 +48,7 @@ type state struct {
 	lossCheck   scheduling.Instant // when it next looks for lost runs
 	slow        bool               // its last submissions were all accepted, but took long
 	turns       turns
-	oversized   oversized
+	putOff      putOff
 	runs        *activeRuns        // nil until Service.active has read them
 	nextSweep   scheduling.Instant // when the watcher may look at its remote runs again
 }

@@ -6,11 +6,11 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/broker/refusals"
 	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -22,8 +22,6 @@ type turns struct {
 	due     store.Ranges // the pending runs whose predecessors are neither pending nor active
 	ends    map[identity.UUID]ivoa.SessionPhase
 	expires scheduling.Instant
-	// next is where the search goes on, so that a run which no site takes holds up no other.
-	next int
 }
 
 // nextLook returns when an array reads those that it follows again, or 0. Waiting adds about a tenth to its idle time.
@@ -31,13 +29,13 @@ func nextLook(s *store.Session, now scheduling.Instant) scheduling.Instant {
 	if s.Array == nil || len(s.Array.AfterEach) == 0 || len(s.Array.Pending()) == 0 {
 		return 0
 	}
-	return now.Add(min(max(now.Sub(s.Modified)/10, refusals.MinPause), maxLookPause))
+	return now.Add(min(max(now.Sub(s.Modified)/10, verdict.MinPause), maxLookPause))
 }
 
 const maxLookPause = 20 * scheduling.Second
 
-// dueRuns returns the next runs whose predecessors have ended, up to a limit.
-func (svc *Service) dueRuns(ctx context.Context, s *store.Session, limit int) []int {
+// dueRuns returns the runs whose predecessors have ended, and that are still pending and not held.
+func (svc *Service) dueRuns(ctx context.Context, s *store.Session) store.Ranges {
 	var t state
 	svc.Engine.Decide(func(tx *engine.Tx) { t = *svc.stateOf(tx, s) })
 	if t.timing == nil && t.turns.expires == 0 {
@@ -45,11 +43,10 @@ func (svc *Service) dueRuns(ctx context.Context, s *store.Session, limit int) []
 	}
 	if t.turns.expires <= svc.Now() {
 		t.turns.due, t.turns.ends = svc.observeFollowed(ctx, s, t.indices)
-		t.turns.expires = svc.Now().Add(refusals.MinPause)
+		t.turns.expires = svc.Now().Add(verdict.MinPause)
 	}
-	positions := t.turns.take(s.Array, limit)
 	svc.Engine.Decide(func(tx *engine.Tx) { svc.stateOf(tx, s).turns = t.turns })
-	return positions
+	return t.turns.due.Without(t.turns.due.Without(s.Array.Ready()))
 }
 
 // submitFollower submits or fails a run that is due, and reports whether another step can follow at once.
@@ -62,6 +59,10 @@ func (svc *Service) submitFollower(ctx context.Context, s *store.Session, positi
 		switch phase := svc.outcomes.OfRun(ctx, s, before, t.turns.ends[array], true); phase {
 		case ivoa.SessionCompleted:
 		case "":
+			svc.Engine.Decide(func(tx *engine.Tx) {
+				later := &svc.stateOf(tx, s).putOff
+				later.runs = later.runs.Set(position, position+1, true)
+			})
 			return false
 		default:
 			svc.Engine.Decide(func(tx *engine.Tx) {
@@ -73,24 +74,6 @@ func (svc *Service) submitFollower(ctx context.Context, s *store.Session, positi
 		}
 	}
 	return svc.submitRun(ctx, s, position)
-}
-
-// ready returns the runs that are due, still pending, and not held.
-func (t *turns) ready(a *store.Array) store.Ranges {
-	return t.due.Without(t.due.Without(a.Ready()))
-}
-
-// take returns the ready runs in turn.
-func (t *turns) take(a *store.Array, limit int) []int {
-	ready := t.ready(a)
-	if later := ready.Set(0, t.next, false); len(later) > 0 {
-		ready = later
-	}
-	positions := ready.First(limit)
-	if n := len(positions); n > 0 {
-		t.next = positions[n-1] + 1
-	}
-	return positions
 }
 
 // observeFollowed returns the runs that are due, and the phases of the followed arrays that have ended.

@@ -66,8 +66,8 @@ func (svc *Service) noteHeldRuns(ctx context.Context, array identity.UUID, runs 
 	})
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for id, isHeld := range held {
-			if s, run := svc.findRun(tx, array, id); s != nil && svc.active(tx, s).held.has(id) != isHeld {
-				svc.active(tx, s).held.keepIf(isHeld, run)
+			if s, run := svc.findRun(tx, array, id); s != nil && svc.active(tx, s).aside.has(id) != isHeld {
+				svc.active(tx, s).aside.keepIf(isHeld, run)
 				svc.worker.Add(array)
 			}
 		}
@@ -93,7 +93,7 @@ func (svc *Service) runsToSweep(tx *engine.Tx, s *store.Session) []store.Run {
 			svc.watcher.AddAfter(struct{}{}, run.Start.Sub(now).Duration())
 		default:
 			delete(active.waiting, id)
-			delete(active.held, id)
+			delete(active.aside, id)
 			svc.worker.Add(s.ID)
 		}
 	}

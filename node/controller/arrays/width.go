@@ -37,7 +37,7 @@ func (svc *Service) room(tx *engine.Tx, s *store.Session) int {
 		return 0
 	}
 	active := svc.active(tx, s)
-	started, waiting := a.Active()-len(active.waiting), max(0, len(active.waiting)-len(active.held))
+	started, waiting := a.Active()-len(active.waiting), max(0, len(active.waiting)-len(active.aside))
 	room := min(cmp.Or(t.indices.AtOnce, a.Total)-a.Active(), max(minWaiting, started+started/2)-waiting)
 	if !t.slow {
 		room = min(room, 1+started/runsPerSubmission)
@@ -51,10 +51,11 @@ func (svc *Service) room(tx *engine.Tx, s *store.Session) int {
 	return max(room, 0)
 }
 
-// submitRound calls submit for the next runs of an array, all at once, and reports whether any has made progress.
-// next returns up to so many of their positions.
-func (svc *Service) submitRound(s *store.Session, room int, next func(limit int) []int, submit func(position int) bool) (more bool) {
-	positions := next(min(room, max(1, (maxSubmitting-int(svc.submissions.Load()))/2)))
+// submitRound calls submit for the next of an array's ready runs, all at once, and reports whether any has made progress.
+func (svc *Service) submitRound(s *store.Session, room int, ready store.Ranges, submit func(position int) bool) (more bool) {
+	var positions []int
+	limit := min(room, max(1, (maxSubmitting-int(svc.submissions.Load()))/2))
+	svc.Engine.Decide(func(tx *engine.Tx) { positions = svc.stateOf(tx, s).putOff.take(ready, limit) })
 	if len(positions) == 0 {
 		return false
 	}

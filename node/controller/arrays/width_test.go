@@ -60,7 +60,7 @@ func TestHowManyRunsAnArraySubmits(t *testing.T) {
 			svc.stateOf(tx, s).slow = c.slow
 			active := svc.active(tx, s)
 			for _, run := range s.Array.Running[c.running-c.released : c.running+c.held] {
-				active.held.keepIf(true, run)
+				active.aside.keepIf(true, run)
 				active.track(tx, run)
 			}
 			assert.Equal(t, c.want, svc.room(tx, s), name)

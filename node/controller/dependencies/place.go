@@ -2,14 +2,14 @@ package dependencies
 
 import (
 	"context"
+	"slices"
 
-	"starling/api/ivoa"
+	"starling/accounting"
 	"starling/federation/identity"
-	"starling/node/broker/offers"
-	"starling/node/broker/refusals"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -33,36 +33,66 @@ func (svc *Service) placeIfDue(ctx context.Context, id identity.UUID) {
 	}
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if s := tx.Session(id); store.Placeable(s) {
-			svc.notPlaced(tx, s, err)
+			svc.notPlaced(tx, s, problem.VerdictOf(err))
 		}
 	})
 }
 
-// notPlaced fails a job that can never start, or that all sites have refused for sessions.lapse. Any other is tried again.
-func (svc *Service) notPlaced(tx *engine.Tx, s *store.Session, why error) {
+// notPlaced fails a job that can never start. Any other waits, and is tried again.
+func (svc *Service) notPlaced(tx *engine.Tx, s *store.Session, v verdict.Verdict) {
 	now, t := tx.Now(), svc.stateOf(tx, s)
-	if why == nil || problem.Is(why, problem.CodePending) { // no refusal: it has changed meanwhile, or a look-up goes on
-		t.pausedUntil = now.Add(refusals.MinPause)
+	if v.IsPlaced() || v.Cause == verdict.Pending { // it has changed meanwhile, or a look-up goes on
+		t.pausedUntil = now.Add(verdict.MinPause)
 		return
 	}
-	s = tx.Change(s, func(s *store.Session) {
+	o := verdict.Meet(s.Obstacle, v, now, scheduling.SpanOf(svc.Sessions.Lapse))
+	t.pausedUntil = o.NextTry(now)
+	if v.Cause == verdict.Quota || v.Cause == verdict.Funds {
+		svc.line(tx, s).join(s.ID)
+	}
+	tx.Change(s, func(s *store.Session) {
 		d := store.EditDeferred(s)
 		d.Bid = identity.UUID{}
-		switch never := refusals.WhyNever(s, why); {
-		case never != "":
-			store.FailUnstarted(s, now, "the job can't start: {reason}", "reason", never)
-		case d.RanOutOf != "" && !refusals.IsOutage(why) && !offers.IsTemporary(why):
-			store.FailUnstarted(s, now, "the job ran out of {resource}, and no site takes it with more: {reason}", "resource", d.RanOutOf, "reason", refusals.Reason(why))
-		case d.Refused == 0:
-			d.Refused = now
-			m := ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessageDeferred, "the job can't start at present: {reason}", "reason", refusals.Reason(why))
-			s.Messages = store.RestateMessage(s.Messages, m)
-			store.Note(s, store.Step{At: now, Message: m.Text})
-		case refusals.LacksMajority(why) || refusals.IsTooEarly(why): // neither a partition nor an earlier step fails a job, however long it lasts
-			d.Refused = max(d.Refused, now.Add(-refusals.OutagePause))
-		case now.Sub(d.Refused) >= scheduling.SpanOf(svc.Sessions.Lapse):
-			store.FailUnstarted(s, now, "the job couldn't start for {time}, and is given up: {reason}", "time", svc.Sessions.Lapse.String(), "reason", refusals.Reason(why))
+		switch {
+		case v.Outcome == verdict.Never:
+			store.FailUnstarted(s, now, "the job can't start: {reason}", "reason", v.Reason)
+		case d.RanOutOf != "" && !v.Passes():
+			store.FailUnstarted(s, now, "the job ran out of {resource}, and no site takes it with more: {reason}", "resource", d.RanOutOf, "reason", v.Reason)
+		case o.Outcome == verdict.Never:
+			store.FailUnstarted(s, now, "the job couldn't start for {time}, and is given up: {reason}", "time", svc.Sessions.Lapse.String(), "reason", v.Reason)
+		default:
+			store.Obstruct(s, o, "", now)
 		}
 	})
-	t.pausedUntil = now.Add(refusals.PauseAfter(why, now.Sub(s.Deferred.Refused)))
+}
+
+// line has a user's jobs that wait for a quota or for funds, the oldest first.
+type line []identity.UUID
+
+func (svc *Service) line(tx *engine.Tx, s *store.Session) *line {
+	lines, user := *svc.lines.In(tx), s.Owners.User.ID
+	if lines[user] == nil {
+		lines[user] = new(line)
+	}
+	return lines[user]
+}
+
+func (l *line) join(id identity.UUID) {
+	if i, found := slices.BinarySearchFunc(*l, id, store.CompareUUIDs); !found {
+		*l = slices.Insert(*l, i, id)
+	}
+}
+
+// wakeNext ends the pause of the first job in a user's line. It is called when another of hers has ended, or has found room.
+func (svc *Service) wakeNext(tx *engine.Tx, user accounting.OwnerID) {
+	lines := *svc.lines.In(tx)
+	for l := lines[user]; l != nil && len(*l) > 0; {
+		s := tx.Session((*l)[0])
+		if *l = (*l)[1:]; store.Placeable(s) {
+			svc.stateOf(tx, s).pausedUntil = 0
+			svc.worker.Add(s.ID)
+			return
+		}
+	}
+	delete(lines, user)
 }

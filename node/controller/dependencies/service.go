@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"starling/accounting"
 	"starling/federation/identity"
 	"starling/node/broker/admission"
 	"starling/node/broker/sessions"
@@ -28,6 +29,7 @@ type Service struct {
 	admission *admission.Service
 	outcomes  *outcomes.Service
 	memory    engine.State[map[identity.UUID]*state]
+	lines     engine.State[map[accounting.OwnerID]*line]
 	worker    *worker.Worker[identity.UUID]
 	watcher   *worker.Worker[struct{}]
 	gate      *site.Gate
@@ -50,7 +52,9 @@ func New(node *site.Node, sessions *sessions.Service, admission *admission.Servi
 }
 
 // Reset forgets all jobs, before they are read anew.
-func (svc *Service) Reset(tx *engine.Tx) { *svc.memory.In(tx) = map[identity.UUID]*state{} }
+func (svc *Service) Reset(tx *engine.Tx) {
+	*svc.memory.In(tx), *svc.lines.In(tx) = map[identity.UUID]*state{}, map[accounting.OwnerID]*line{}
+}
 
 // Run reconciles the jobs that are due, until ctx ends.
 func (svc *Service) Run(ctx context.Context) {
@@ -64,6 +68,9 @@ func (svc *Service) Run(ctx context.Context) {
 func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 	if was.In(store.Active) && !is.In(store.Active) {
 		svc.watcher.Add(struct{}{})
+	}
+	if was != nil && was.Live() && !is.Live() && store.Accepted(was) || was.In(store.StageDeferred) && is.In(store.Waiting) {
+		svc.wakeNext(tx, is.Owners.User.ID)
 	}
 	switch {
 	case !waits(is) && !waits(was):

@@ -22,6 +22,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -43,9 +44,8 @@ func (svc *Service) requestOf(k *site.Kept) (r moveRequest, err error) {
 		return r, err
 	}
 	r.how.Options, r.how.Grants = s.Options, k.Origin.Grants
-	if s.Deferred != nil {
-		r.how.MayBeUrgent = s.Deferred.ByOperator && k.Node == accounting.NodeName(svc.Name)
-	} else {
+	r.how.Admitted = s.Admission // only a job that is here has one
+	if s.Deferred == nil {
 		r.keepTerms(s, svc.Now().Time())
 	}
 	r.caller = k.Origin.Subject.Caller()
@@ -110,34 +110,43 @@ func (r moveRequest) affordable(costs []store.Amount) bool {
 }
 
 // bestBid asks the living sites that a session may run at, except some.
-func (svc *Service) bestBid(ctx context.Context, k *site.Kept, except []identity.NodeName, refuse func(offers.Bid) string) (best *offers.Bid, why string, err error) {
+func (svc *Service) bestBid(ctx context.Context, k *site.Kept, except []identity.NodeName, refuse func(offers.Bid) string) (best *offers.Bid, v verdict.Verdict, err error) {
 	r, err := svc.requestOf(k)
 	if err != nil {
-		return nil, "", err
+		return nil, v, err
 	}
 	if err := svc.admission.Runnable(ctx, r.caller, k.Described, r.body); err != nil {
-		return nil, cmp.Or(problem.Reason(err), err.Error()), nil
+		return nil, problem.VerdictOf(problem.OfInputs(err)), nil
 	}
 	named := r.how.Sites
-	r.how.Sites = slices.DeleteFunc(svc.Living(), func(node identity.NodeName) bool {
+	excluded := func(node identity.NodeName) bool {
 		return slices.Contains(except, node) || len(named) > 0 && !slices.Contains(named, node) || node == svc.Name && r.unknown != nil
+	}
+	r.how.Sites = slices.DeleteFunc(svc.Living(), excluded)
+	someDown := slices.ContainsFunc(svc.Record.Sites(), func(member accounting.NodeName) bool {
+		return !excluded(identity.NodeName(member)) && !slices.Contains(r.how.Sites, identity.NodeName(member))
 	})
+	defer func() {
+		if someDown && v.Cause == verdict.Unfit {
+			v.Cause = verdict.SiteDown
+		}
+	}()
 	if len(r.how.Sites) == 0 {
-		return nil, "no other site that may run it can be reached", nil
+		return nil, verdict.Because(verdict.Unfit, "no other site that may run it can be reached"), nil
 	}
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		r.how.ArrayWorks = svc.booking.Scheduler(tx).HasLastingRun(booking.ArrayKey(k.Owners, k.Described.Part), tx.Now())
 	})
-	best, why, err = svc.offers.BestBid(ctx, r.caller, r.body, r.how, func(bid offers.Bid) string {
+	best, v, err = svc.offers.BestBid(ctx, r.caller, r.body, r.how, func(bid offers.Bid) string {
 		if price := store.Price(bid.Costs); !r.affordable(bid.Costs) {
 			return fmt.Sprintf("%s costs %s %s, and %s %s were accepted", bid.Node, booking.PriceOf(price.Value), price.Unit, booking.PriceOf(r.limit.Value), r.limit.Unit)
 		}
 		return refuse(bid)
 	})
 	if problem.Is(err, problem.CodeInvalid) || problem.Is(err, problem.CodeForbidden) {
-		return nil, problem.Reason(err), nil
+		return nil, problem.VerdictOf(err), nil
 	}
-	return best, why, err
+	return best, v, err
 }
 
 func (svc *Service) move(k *site.Kept, to identity.NodeName, set identity.UUID, reason string) accounting.MoveSession {
@@ -223,7 +232,8 @@ func (svc *Service) bidFor(ctx context.Context, o orphan) (bid *offers.Bid, whyN
 	case store.DeferredOf(o.Described) != nil && svc.Delegated != nil && o.from != svc.Name: // it needs no machine
 		return &offers.Bid{Node: svc.Name}, "", nil
 	}
-	return svc.bestBid(ctx, o.Kept, []identity.NodeName{o.from}, func(offers.Bid) string { return "" })
+	bid, v, err := svc.bestBid(ctx, o.Kept, []identity.NodeName{o.from}, func(offers.Bid) string { return "" })
+	return bid, v.Reason, err
 }
 
 func (svc *Service) note(ctx context.Context, k *site.Kept, why string, tried retries) error {

@@ -2,15 +2,16 @@ package mobility
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"strings"
 
 	"starling/accounting"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
-	"starling/node/broker/refusals"
+	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // PlaceDeferred implements dependencies.Placer. The job moves while it is still deferred, and its new node places it.
@@ -33,18 +34,21 @@ func (svc *Service) PlaceDeferred(ctx context.Context, s *store.Session, here fu
 	case prefersItsSite(s) && here() == nil:
 		return nil
 	case !current || svc.Record.Status().Leader == "":
-		return refusals.Everywhere(here(), refusals.ErrNoMajority)
+		return orElsewhere(here(), verdict.Because(verdict.SiteDown, "it can't move to another site until a majority of the sites can be reached"))
 	}
-	bid, why, err := svc.firstBid(ctx, k)
+	k.Described.Admission = store.AdmissionOf(s)
+	bid, v, err := svc.firstBid(ctx, k)
 	switch {
 	case err != nil || bid != nil && bid.Node == svc.Name:
 		return here() // which meets the same error
 	case bid == nil:
-		return refusals.Everywhere(here(), errors.New(why))
+		return orElsewhere(here(), v)
 	}
 	when := "the jobs before it had ended"
 	switch {
 	case len(s.Predecessors) > 0:
+	case !s.Part.During.IsZero():
+		when = "a site could take it"
 	case s.Revision.Number > 0:
 		when = "it was changed"
 	default:
@@ -52,6 +56,22 @@ func (svc *Service) PlaceDeferred(ctx context.Context, s *store.Session, here fu
 	}
 	_, err = svc.letGo(ctx, k, bid, fmt.Sprintf("%s made the best offer when %s", bid.Node, when), store.Placeable)
 	return err
+}
+
+// orElsewhere combines this site's error for a job with the verdict of the others. It is nil if this site has taken the job.
+func orElsewhere(err error, elsewhere verdict.Verdict) error {
+	here := problem.VerdictOf(err)
+	switch {
+	case here.IsPlaced() || here.Outcome == verdict.Never || here.Cause == verdict.Pending:
+		return err
+	case elsewhere.Outcome == verdict.Never:
+		return elsewhere
+	}
+	v := here.Or(elsewhere)
+	if v.Reason = elsewhere.Reason; !strings.Contains(v.Reason, here.Reason) {
+		v.Reason += "; " + here.Reason
+	}
+	return v
 }
 
 // prefersItsSite reports whether a job stays if it can: it is at the front of this queue, its user has chosen this site's
@@ -68,9 +88,9 @@ func (svc *Service) catchUp(ctx context.Context) bool {
 }
 
 // firstBid asks all sites for a job that has none yet. One that can't send its notifications is the last resort.
-func (svc *Service) firstBid(ctx context.Context, k *site.Kept) (best *offers.Bid, why string, err error) {
+func (svc *Service) firstBid(ctx context.Context, k *site.Kept) (best *offers.Bid, v verdict.Verdict, err error) {
 	skipped := false
-	best, why, err = svc.bestBid(ctx, k, nil, func(bid offers.Bid) string {
+	best, v, err = svc.bestBid(ctx, k, nil, func(bid offers.Bid) string {
 		if bid.Silent && !store.IsSilent(k.Described.Notify) {
 			skipped = true
 			return "its notifications would be lost"
@@ -80,12 +100,13 @@ func (svc *Service) firstBid(ctx context.Context, k *site.Kept) (best *offers.Bi
 	if best == nil && skipped {
 		return svc.bestBid(ctx, k, nil, func(offers.Bid) string { return "" })
 	}
-	return best, why, err
+	return best, v, err
 }
 
 // adoptDeferred takes a job that hasn't been placed. Its owner has the rights that this site gives her.
 func (in *inbox) adoptDeferred(ctx context.Context, k *site.Kept, owner identity.Caller, news string) error {
 	s := k.Described
+	s.Admission = store.Admit(owner)
 	s.Deferred.For, s.Deferred.ByOperator = store.SubjectOf(owner), owner.Has(identity.RoleOperator)
 	s.Deferred.Bid, _ = identity.ParseUUID(k.OfferSet) // zero if there is none
 	s.Times.Hold = in.Mint.New(in.Now())               // a node that is only cut off may use the first

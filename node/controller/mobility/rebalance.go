@@ -200,7 +200,7 @@ func (svc *Service) next(key groupKey, drained bool) (c candidate, found bool) {
 			if c = (candidate{id: one, here: s.Attempt.Begins, queued: s.Attempt.Queued}); c.queued == 0 {
 				c.here = svc.startHere(tx, s, forecast)
 			}
-			if j := svc.booking.Scheduler(tx).Job(store.EntryID(one)); key.auto && j != nil && j.AwaitsRoom {
+			if j := svc.booking.Scheduler(tx).Job(store.EntryID(one)); key.auto && j != nil && j.HeldFor == scheduling.NoRoom {
 				c.failing = string(svc.Name) + " has no room for its results"
 			}
 			if troubled || key.failed {
@@ -218,13 +218,13 @@ func (svc *Service) next(key groupKey, drained bool) (c candidate, found bool) {
 	return c, found
 }
 
-// startHere returns when a session's program is expected to start here: never, if no executor takes it at present, or its
-// results lack room.
+// startHere returns when a session's program is expected to start here: never, if no executor takes it at present, or it is
+// set aside.
 func (svc *Service) startHere(tx *engine.Tx, s *store.Session, forecast *scheduling.Forecast) scheduling.Instant {
 	scheduler, id := svc.booking.Scheduler(tx), store.EntryID(s.ID)
 	e, queued := forecast.Of(id)
 	switch {
-	case queued && e.Reason != scheduling.NoExecutor && e.Reason != scheduling.NoRoom:
+	case queued && e.Reason != scheduling.NoExecutor && e.Job.HeldFor == "":
 		return e.Start.Add(s.Plan.Preparing)
 	case queued || scheduler.Unschedulable(id) || s.Plan.Start <= tx.Now() && !svc.booking.Pools(tx)[s.Plan.Pool].CanRun(scheduler.Job(id), tx.Now()):
 		return scheduling.Forever

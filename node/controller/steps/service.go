@@ -16,10 +16,12 @@ import (
 	"strconv"
 	"time"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/federation/text"
+	"starling/node/broker/admission"
 	"starling/node/broker/offers"
 	"starling/node/broker/request"
 	"starling/node/broker/sessions"
@@ -27,21 +29,23 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/node/worker"
-	"starling/scheduling"
 )
 
 // Service looks after the steps of workflows.
 type Service struct {
 	*site.Node
-	sessions *sessions.Service
-	memory   engine.State[map[identity.UUID][]identity.UUID] // live steps, by the attempt that they don't outlive
-	worker   *worker.Worker[struct{}]
+	sessions  *sessions.Service
+	admission *admission.Service
+	offers    *offers.Service
+	memory    engine.State[map[identity.UUID][]identity.UUID] // live steps, by the attempt that they don't outlive
+	worker    *worker.Worker[struct{}]
 }
 
 // New returns a service. Run does its work.
-func New(node *site.Node, sessions *sessions.Service) *Service {
-	svc := &Service{Node: node, sessions: sessions}
+func New(node *site.Node, offers *offers.Service, sessions *sessions.Service, admission *admission.Service) *Service {
+	svc := &Service{Node: node, offers: offers, sessions: sessions, admission: admission}
 	svc.worker = worker.New(svc.endOrphans, worker.Options[struct{}]{Name: "steps", Metrics: node.Metrics, Pause: readPause})
 	return svc
 }
@@ -73,7 +77,7 @@ func (svc *Service) Caller(token string) (caller identity.Caller, err error) {
 
 // Direct makes a step of the run whose engine asks. Where the step could only begin after the time
 // of the run, and nobody has said how long that may take, the run gets more time. If it can't, the
-// step waits all the same: those before it may end early.
+// step waits all the same: those before it may end early. It also waits for an obstacle that can pass, such as a quota.
 func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
 	step, err := svc.submit(ctx, caller, request, notices, key, how)
 	if err == nil {
@@ -84,7 +88,7 @@ func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request 
 
 func (svc *Service) submit(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
 	request.PartOf = caller.Run.Session.String()
-	how, err := svc.inherit(caller.Run, how)
+	how, err := svc.inherit(caller, how)
 	if err != nil {
 		return nil, err
 	}
@@ -92,8 +96,30 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, request 
 	if err != nil {
 		return nil, err
 	}
-	asked = bytes.Clone(asked) // before it is read, which changes it
+	asked = bytes.Clone(asked) // each try reads a copy, and changes that
+	made, err := svc.place(ctx, caller, asked, notices, key, &how)
+	if !svc.mayWait(err, request) {
+		return made, err
+	}
+	return svc.admission.DeferStep(ctx, caller, request, notices, key, how)
+}
+
+// mayWait reports whether a step has certainly not been accepted, and only for an obstacle that can pass. One that names
+// its own times is told at once if it can't have them.
+func (svc *Service) mayWait(err error, request *ivoa.ExecutionRequest) bool {
+	refused, is := errors.AsType[*problem.Problem](err)
+	s := request.Schedule
+	namesTimes := s != nil && (s.Timing != nil || s.Requested != nil && s.Requested.Start != "")
+	return is && refused.Verdict.Passes() && !namesTimes && svc.Enabled(feature.DeferredJobs)
+}
+
+// place gives a step to the site with the best offer. It takes this site out of how.Sites if the step would wait here for ever.
+func (svc *Service) place(ctx context.Context, caller identity.Caller, asked []byte, notices []ivoa.Notice, key string, how *offers.Asking) (*ivoa.Session, error) {
 	for {
+		request, err := decode(asked)
+		if err != nil {
+			return nil, err
+		}
 		end, err := svc.endOf(caller.Run)
 		if err != nil {
 			return nil, err
@@ -102,8 +128,8 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, request 
 		if err != nil {
 			return nil, err
 		}
-		made, refusal := svc.sessions.Direct(ctx, caller, request, notices, key, how)
-		if !cut || !beginsLate(refusal) {
+		made, refusal := svc.sessions.Direct(ctx, caller, request, notices, key, *how)
+		if !cut || problem.VerdictOf(refusal).Cause != verdict.Full {
 			return made, refusal
 		}
 		if request, err = decode(asked); err != nil {
@@ -115,11 +141,12 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, request 
 		}
 		if !fits {
 			if how.Sites = svc.otherSites(how.Sites); len(how.Sites) == 0 {
-				return nil, refusal
+				return nil, forGood(refusal)
 			}
 		}
-		if made, err = svc.sessions.Direct(ctx, caller, request, notices, key, how); !fits && problem.Is(err, problem.CodeRefused) {
-			return nil, refusal
+		made, err = svc.sessions.Direct(ctx, caller, request, notices, key, *how)
+		if !fits && problem.Is(err, problem.CodeRefused) && !problem.VerdictOf(err).Passes() {
+			return nil, forGood(refusal)
 		}
 		return made, err
 	}
@@ -159,13 +186,16 @@ func (svc *Service) Refused(run identity.Run, name, reason string) {
 }
 
 // inherit gives a step each option of its workflow that it doesn't set itself, and keeps it at the workflow's sites.
-func (svc *Service) inherit(run identity.Run, how offers.Asking) (offers.Asking, error) {
+func (svc *Service) inherit(caller identity.Caller, how offers.Asking) (offers.Asking, error) {
 	var flow *store.Session
-	svc.Engine.Decide(func(tx *engine.Tx) { flow = tx.Session(run.Session) })
+	svc.Engine.Decide(func(tx *engine.Tx) { flow = tx.Session(caller.Run.Session) })
 	if flow == nil {
 		return how, errEnded
 	}
-	how.InheritedSites, how.MayBeUrgent = len(how.Sites) == 0, flow.Priority == scheduling.Urgent
+	how.Purpose, how.Admitted, how.Shared = offers.ToStart, store.AdmissionOf(flow), false
+	if err := svc.offers.CheckOptions(caller, how.Options); err != nil {
+		return how, err
+	}
 	how.Options = submit.WithDefaults(how.Options, flow.Options)
 	how.Shared = flow.Shared // an engine can't share what its user hasn't
 	if len(flow.Sites) > 0 {
@@ -208,13 +238,12 @@ func (svc *Service) fitsBeside(step []byte) (fits bool) {
 	return fits
 }
 
-// beginsLate reports whether a request was refused for when it could begin.
-func beginsLate(err error) bool {
-	var refused *problem.Problem
-	return errors.As(err, &refused) && refused.Offers != nil && refused.Offers.Meta != nil &&
-		slices.ContainsFunc(refused.Offers.Meta.Messages, func(m ivoa.Message) bool {
-			return m.Values["reason"] == string(scheduling.CodeStartInterval) || m.Values["reason"] == string(scheduling.CodeFull)
-		})
+// forGood returns the NO to a step that lacks the cores which the engines have. They would wait for each other.
+func forGood(refusal error) error {
+	if no, is := errors.AsType[*problem.Problem](refusal); is {
+		no.Verdict = verdict.Because(verdict.Unfit, no.Verdict.Reason)
+	}
+	return refusal
 }
 
 // endOf is when the time of a run is over. One that was cancelled makes no more steps, though

@@ -1,6 +1,7 @@
 package request
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -55,7 +56,7 @@ func (b *builder) checkFit(storage *ivoa.SimpleStorageResource) error {
 // share puts an output into the working directory's storage, and enlarges that by size. Either
 // directory can then take all of it, and it is booked only once.
 func (b *builder) share(start, output *ivoa.SimpleStorageResource, size *ivoa.Range) {
-	base := *start.Size.Min
+	base := *cmp.Or(start.Size, ivoa.Exactly(1)).Min
 	start.Size = &ivoa.Range{Min: new(base + 1)}
 	if size.Min != nil {
 		start.Size.Min = new(base + *size.Min)

@@ -29,6 +29,8 @@ import (
 
 // Request is one request, as it is typed.
 type Request struct {
+	// Estimate has Ask ask only for starts and prices.
+	Estimate bool
 	file string
 	// parameters is the file with those of a workflow.
 	parameters string
@@ -377,6 +379,7 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 	if err != nil || req == nil {
 		return nil, err
 	}
+	req.Estimate = q.Estimate
 	c, err := a.Connect()
 	if err != nil {
 		return nil, err
@@ -406,6 +409,9 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 	}
 	return set, q.checkNotified(a, req, set.Offers...)
 }
+
+// NamesProgram reports whether the flags say what to run, without a command.
+func (q *Request) NamesProgram() bool { return q.file != "" || q.Wish.Image != "" || q.Wish.Notebook }
 
 // heeded reports an error if a node of an earlier release has ignored a part of the request.
 func (q *Request) heeded(a *cli.App, s *ivoa.Session) error {

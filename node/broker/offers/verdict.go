@@ -1,0 +1,108 @@
+package offers
+
+import (
+	"errors"
+	"net/http"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/federation/fanout"
+	"starling/federation/shortlist"
+	"starling/node/broker/booking"
+	"starling/node/store"
+	"starling/node/verdict"
+	"starling/scheduling"
+)
+
+// verdictOn combines what all sites have said to a request for which there is no offer. One that a job can wait for will do.
+func (q *Inquiry) verdictOn(reasons []ivoa.Message) verdict.Verdict {
+	v := q.Here
+	if v.Outcome == verdict.Never { // the job itself is at fault
+		return v
+	}
+	now := q.svc.Now().Time()
+	for _, a := range q.Others.answers {
+		if len(a.Offers) == 0 {
+			v = v.Or(verdictOfPeer(a, withoutOffers(a, ivoa.LevelError, now).Text))
+		}
+	}
+	for _, l := range q.Others.left {
+		if l.cause != "" {
+			v = v.Or(verdict.Because(l.cause, string(l.node)+": "+l.reason.String()))
+		}
+	}
+	for _, a := range q.brokers {
+		if a.failed != nil {
+			v = v.Or(verdict.Because(verdict.SiteDown, string(a.broker.Name)+" is left out: "+a.failed.Error()))
+		}
+	}
+	return v.Or(verdict.Because(verdict.Unfit, FirstError(reasons)))
+}
+
+// verdictOfPeer reads the answer of a peer that offers nothing.
+func verdictOfPeer(a fanout.Answer, reason string) verdict.Verdict {
+	switch {
+	case a.Err != nil:
+		return verdict.Because(causeOfFault(a.Err), reason)
+	case a.Verdict == nil:
+		return verdict.Because(causeOfOlderPeer(a.Messages), reason)
+	}
+	v := verdict.Because(verdict.Cause(a.Verdict.Cause), reason)
+	if !a.Verdict.Until.IsZero() && v.Passes() {
+		v.Until = scheduling.InstantOf(a.Verdict.Until.Time)
+	}
+	return v
+}
+
+func causeOfFault(err error) verdict.Cause {
+	fault, is := errors.AsType[*fanout.Fault](err)
+	switch {
+	case !is:
+		return verdict.Unfit
+	case fault.Pending:
+		return verdict.Pending
+	case fault.Kind == fanout.Slow, fault.Kind == fanout.Unreachable, fault.Kind == fanout.Left,
+		fault.Status == http.StatusTooManyRequests, fault.Status >= http.StatusInternalServerError:
+		return verdict.SiteDown
+	}
+	return verdict.Unfit
+}
+
+// causeOfOlderPeer is the one place that reads a cause from messages: a release without verdicts sends nothing else.
+func causeOfOlderPeer(messages []ivoa.Message) verdict.Cause {
+	for _, m := range messages {
+		switch code, isRefusal := refusalCauses[scheduling.Code(m.Values["reason"])]; {
+		case m.Level != ivoa.LevelError:
+		case m.Kind == booking.MessageQuota, isFullHome(m.Text):
+			return verdict.Quota
+		case m.Kind == store.MessageFunds:
+			return verdict.Funds
+		case m.Values[temporaryValue] == "true":
+			return verdict.SiteDown
+		case strings.Contains(m.Template, "takes no new work"):
+			return verdict.Drain
+		case isRefusal && code != verdict.Unfit:
+			return code
+		}
+	}
+	return verdict.Unfit
+}
+
+// isFullHome recognises the words in which such a release refuses a home that has passed its quota, also to accepted work.
+func isFullHome(reason string) bool { return strings.Contains(reason, "and takes nothing new") }
+
+// causeOfLeft says what it means for a job that a site wasn't asked.
+func (svc *Service) causeOfLeft(l shortlist.Left) verdict.Cause {
+	switch l.Cause {
+	case shortlist.Gone, shortlist.Unheard, shortlist.Outdated:
+		if !svc.IsMember(l.Node) {
+			return ""
+		}
+		return verdict.SiteDown
+	case shortlist.Closed:
+		return verdict.Drain
+	case shortlist.TooLate:
+		return verdict.Full
+	}
+	return verdict.Unfit
+}
