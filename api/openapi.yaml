@@ -50,7 +50,7 @@ paths:
         With Accept: text/event-stream come server-sent events: "answer" with a SiteAnswer for each other site, as soon
         as that has answered, and last "offers" with the OfferSet, or "problem" with a Problem. Offers can be accepted
         once the offer set is there.
-      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/RetryWithMore"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Crate"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
+      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/RetryWithMore"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Crate"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Estimate"}, {$ref: "#/components/parameters/Forwarded"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/OfferSetFollowed"}
@@ -2313,6 +2313,11 @@ components:
       in: header
       description: yes, to add ro-crate-metadata.json to each directory of results that the job sends.
       schema: {type: string, enum: ["yes", "no"], default: "no"}
+    Estimate:
+      name: Starling-Estimate
+      in: header
+      description: yes, to ask only for starts and prices. No site holds anything, and the offers are EXPIRED at once.
+      schema: {type: string, enum: ["yes"]}
     Forwarded:
       name: Starling-Forwarded
       in: header
@@ -2591,7 +2596,8 @@ components:
         metrics: {type: array, items: {$ref: "#/components/schemas/Quantity"}}
         result: {type: string, enum: ["YES", "NO"]}
         description: {type: string}
-        offers: {type: array, description: "Best first; sessions in phase OFFERED.", items: {$ref: "#/components/schemas/Session"}}
+        offers: {type: array, description: "Best first; sessions in phase OFFERED, or EXPIRED for an estimate.", items: {$ref: "#/components/schemas/Session"}}
+        verdict: {$ref: "#/components/schemas/Verdict"}
     SiteAnswer:
       description: What another site has answered, before the offer set is put together.
       type: object
@@ -2797,7 +2803,16 @@ components:
       properties:
         start: {type: string, enum: [reserved, estimated], description: "reserved: it has a slot, and starts then or earlier. estimated: it may start earlier or later."}
         ahead: {type: integer, minimum: 0, description: "How many queued jobs go before it. Absent unless it is in the queue."}
-        reason: {type: string, description: "Why a queued or held session hasn't started: resources, jobs ahead, earliest start, kept cores, no executor, room for results, dependency or held."}
+        reason: {type: string, description: "Why a queued or held session hasn't started: resources, jobs ahead, earliest start, kept cores, no executor, room for results, dependency, held, or the cause of its verdict."}
+        verdict: {$ref: "#/components/schemas/Verdict"}
+    Verdict:
+      description: Why a job can't start. An accepted job has it while it waits for an obstacle, and so has a NO to another node.
+      type: object
+      required: [outcome, cause]
+      properties:
+        outcome: {type: string, enum: [later, never]}
+        cause: {type: string, description: "quota, allowed hours, funds, drained, executor closed, resources, site down, input unreachable, dependency, pending, no site or invalid."}
+        until: {type: string, format: date-time, description: "When the obstacle ends, if that is known."}
     Repeats:
       description: How far a session that is executed again and again has come. Absent from others.
       type: object
@@ -3463,6 +3478,7 @@ components:
         maxWalltimeSeconds: {type: integer, minimum: 0, description: "The most time that a session can have. Absent: any."}
         simulated: {type: boolean, description: "It runs nothing, and every offer says so."}
         elsewhere: {type: boolean, description: "The work is done on other machines than the executor's own, such as a batch system's."}
+        setsUp: {type: boolean, description: "It reports each program's start. A log line or a progress before that is a set-up, which takes nothing of the job's time."}
         confirmsWalltime: {type: boolean, description: "A job can have more time only if its batch system agrees: the node proposes each new limit first."}
         shells: {type: boolean, description: "It runs commands inside running jobs for their owners."}
         checkpoints: {type: boolean, description: "It saves and restores checkpoints. A session that has one goes to no other executor."}

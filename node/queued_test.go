@@ -134,9 +134,9 @@ func TestDataMayTakeLongerThanWasBookedWhileTheyMove(t *testing.T) {
 
 func TestPullingAnImageCostsNoWalltime(t *testing.T) {
 	pulling := despatch.Update{Type: despatch.LogLine, Action: "run", Message: "pulling wsclean:3"}
-	pull := func(t *testing.T, protocol int) (*world, *despatch.Despatch) {
+	pull := func(t *testing.T, protocol int, setsUp bool) (*world, *despatch.Despatch) {
 		w := onlyLent(t)
-		e := w.lend(func(r *despatch.Registration) { r.Protocol = protocol })
+		e := w.lend(func(r *despatch.Registration) { r.Protocol, r.SetsUp = protocol, setsUp })
 		w.accepted(alice, request(1, lasting("PT2M")))
 		d := w.pollFor(e)
 		require.NotNil(t, d)
@@ -144,7 +144,7 @@ func TestPullingAnImageCostsNoWalltime(t *testing.T) {
 		return w, d
 	}
 	inTime(t, func(t *testing.T) {
-		w, d := pull(t, despatch.Protocol)
+		w, d := pull(t, despatch.Protocol, true)
 		require.GreaterOrEqual(t, w.idles(d, 5*time.Minute), 5*time.Minute)
 		w.tells(d, despatch.Update{Type: despatch.ActionStarted, Action: "run"})
 		w.tells(d, despatch.Update{Type: despatch.LogLine, Action: "run", Message: "it runs"})
@@ -153,11 +153,20 @@ func TestPullingAnImageCostsNoWalltime(t *testing.T) {
 		assert.Less(t, ran, 3*time.Minute)
 	})
 	inTime(t, func(t *testing.T) {
-		w, d := pull(t, 0)
+		w, d := pull(t, despatch.Protocol, false)
 		assert.Less(t, w.idles(d, time.Hour), 3*time.Minute, "a plain executor may never report a start")
 	})
+	inTime(t, func(t *testing.T) { // release 0.5 promised that time without setsUp
+		w, first := pull(t, despatch.Protocol, false)
+		w.tells(first, despatch.Update{Type: despatch.ActionStarted, Action: "run"})
+		w.accepted(alice, request(1, lasting("PT2M")))
+		d := w.pollFor(w.lend(func(r *despatch.Registration) { r.Protocol = despatch.Protocol }))
+		require.NotNil(t, d)
+		w.tells(d, pulling)
+		assert.GreaterOrEqual(t, w.idles(d, 5*time.Minute), 5*time.Minute)
+	})
 	inTime(t, func(t *testing.T) {
-		w, d := pull(t, despatch.Protocol)
+		w, d := pull(t, despatch.Protocol, true)
 		for began := time.Now(); w.tells(d, pulling).Stop == nil; time.Sleep(20 * time.Second) {
 			require.Less(t, time.Since(began), 65*time.Minute, "a pull that never ends is stopped")
 		}

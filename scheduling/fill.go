@@ -27,9 +27,6 @@ func (c *cycle) fillGaps() {
 func (c *cycle) shortEnough(t tier) map[*Account][]*Job {
 	var found []*Job
 	for _, shape := range c.Site.shapes {
-		if shape.sample.isGang() {
-			continue
-		}
 		shape.shortest.AscendLessThan(&Job{Duration: c.vacant().maxDuration(shape) + 1}, func(j *Job) bool {
 			if j.tier() == t {
 				found = append(found, j)
@@ -58,9 +55,7 @@ func (c *cycle) fillFrom(l *lane, shortest []*Job) bool {
 		}
 		var steered []ArrayKey // whose runs mustn't hide the jobs behind them
 		for j := c.shortestReady(l, first.Class, nil); j != nil && j.Duration <= limit; j = c.shortestReady(l, first.Class, steered) {
-			if p, start, _ := c.draft.search(j); p != nil && c.startsNow(j, p, start) {
-				c.draft.charge(j)
-				c.bookQueued(j, p, start, Backfilled)
+			if c.startInGap(j) {
 				return true
 			}
 			if !slices.ContainsFunc(c.vacant().pools, func(p vacancy) bool { return p.Steering.Avoids(j.Array, c.now) }) {
@@ -70,6 +65,26 @@ func (c *cycle) fillFrom(l *lane, shortest []*Job) bool {
 		}
 	}
 	return false
+}
+
+// startInGap starts a job if it fits now, and reports whether it did.
+func (c *cycle) startInGap(j *Job) bool {
+	if j.isGang() {
+		pools, start, _ := c.draft.searchGang(j)
+		if pools == nil || !c.startsNow(j, pools[0], start) {
+			return false
+		}
+		c.draft.charge(j)
+		c.admitGang(j, pools, start, Backfilled)
+		return true
+	}
+	p, start, _ := c.draft.search(j)
+	if p == nil || !c.startsNow(j, p, start) {
+		return false
+	}
+	c.draft.charge(j)
+	c.bookQueued(j, p, start, Backfilled)
+	return true
 }
 
 // shortestReady returns the shortest job of a class that may start now and has no slot, or nil.

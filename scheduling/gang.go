@@ -229,7 +229,7 @@ func (o *offering) gangOffer() ([]Proposal, []Refusal) {
 		return nil, []Refusal{*refuse(CodeFull, "{machines} machines are never free together for {duration}",
 			"machines", strconv.Itoa(o.job.Machines), "duration", o.job.Duration.String())}
 	}
-	if ahead := o.ahead(o.job); ahead.jobs > planDepth {
+	if ahead := o.ahead(o.job); ahead.jobs > planDepth && start > o.now.Add(Soon) { // else it is backfilled
 		start = max(start, o.drained(o.job, ahead, o.usable))
 	}
 	// The price and the user's limits are those of one machine that is as large as all together.

@@ -72,11 +72,11 @@ func (v *vacancies) maxDuration(class *shape) Span {
 		return best.length
 	}
 	best = opening{}
-	j := class.sample
+	j, need := class.sample, class.sample.PerMachine()
 	runs := func(e Executor) bool { return e.Available(v.now) && e.CanRun(j) }
 	for i := range v.pools {
-		if p := &v.pools[i]; j.Need.within(&p.free) {
-			if length := p.longestSlot(j.Need, v.now); length > best.length && slices.ContainsFunc(p.executors, runs) {
+		if p := &v.pools[i]; need.within(&p.free) {
+			if length := p.longestSlot(need, v.now); length > best.length && slices.ContainsFunc(p.executors, runs) {
 				best = opening{length, p.Timeline, p.Timeline.edits}
 			}
 		}

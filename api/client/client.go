@@ -97,7 +97,7 @@ func New(base string, timeout time.Duration) (*Client, error) {
 		transport: transport,
 		copy:      new(notedCopy),
 		http: &http.Client{
-			Transport: outbound.Patient{Next: transfer.Over(transport), Longest: busyPatience},
+			Transport: outbound.Patient{Next: newThrifty(transport), Longest: busyPatience},
 			// An answer of 303 carries the document itself; there is no need to
 			// ask again, and a token must not follow to another host.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

@@ -103,7 +103,7 @@ type Input struct {
 	Directory bool `json:"directory,omitzero"`
 	// Mounted says that the job had the directory itself, and could change it. Nobody has read its contents.
 	Mounted bool `json:"mounted,omitzero"`
-	// Listing is ivoa.Found.Fingerprint, and Files are those of a dataset.
+	// Listing is ivoa.Pin.Listing, and Files are those of a dataset.
 	Listing string `json:"listing,omitempty"`
 	Files   []File `json:"files,omitempty"`
 	// Job is the job whose results it is, and Path selects some of them.

@@ -87,6 +87,9 @@ type Registration struct {
 	Shells bool `json:"shells,omitzero"`
 	// ConfirmsWalltime says that a job can have more time only if its batch system agrees: see UpdatesAnswer.ProposedSeconds.
 	ConfirmsWalltime bool `json:"confirmsWalltime,omitzero"`
+	// SetsUp says that it reports each program's start, and that a log line or a progress before that means a set-up,
+	// such as the pull of an image. The job's time doesn't run meanwhile.
+	SetsUp bool `json:"setsUp,omitzero"`
 	// Origins are all that its connectors may ever lead to: addresses or
 	// networks, with or without a port ("172.18.0.0/16", "172.18.0.2:8888",
 	// "[fd00::]/64:8888"). None means that it has no connectors. An executor that

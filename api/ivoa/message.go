@@ -41,6 +41,8 @@ const (
 	MessageResultsLost = "urn:starling:message:results-lost"
 	// MessageResultsDeleted says that its files were deleted. Its output stays.
 	MessageResultsDeleted = "urn:starling:message:results-deleted"
+	// MessageOpenOffer says until when an offer holds its slot. As a warning, it is about another user's offer.
+	MessageOpenOffer = "urn:starling:message:open-offer"
 	// MessageRoom warns that a site is short of room for the results of an offer.
 	MessageRoom = "urn:starling:message:room"
 

@@ -17,7 +17,8 @@ type Pin struct {
 	// Input counts the data that the job reads, from 1. Name is for messages.
 	Input int64  `json:"input"`
 	Name  string `json:"name,omitempty"`
-	// SHA256 is that of a file, or of a directory's archive. Listing is a Found.Fingerprint.
+	// SHA256 is that of a file, or of a directory's archive. Listing is a Found.Fingerprint or, for an input in a
+	// store that was read in place, a hash of the names, sizes and times of its files.
 	SHA256  string `json:"sha256,omitempty"`
 	Listing string `json:"listing,omitempty"`
 }

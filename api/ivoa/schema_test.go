@@ -128,7 +128,7 @@ func (set schemaSet) compareFamily(t *testing.T, at string, n schemaNode, s *Sha
 var ours = map[reflect.Type][]string{
 	typeOf[DockerContainer](): {"labels", "stdin", "workdir", "stdout", "stderr", "ignoreFailure", "localFiles"}, typeOf[JupyterNotebook](): {"image", "environment", "idle"}, typeOf[RequestSchedule](): {"timing"},
 	typeOf[SimpleComputeResource](): {"extras", "machines", "launcher", "ranks"}, typeOf[ExecutionRequest](): {"notify", "rerunOf", "synced", "pins", "partOf", "part"}, typeOf[Session](): {"priority", "noRestart", "requeue", "crate", "retryWithMore", "notify", "usage", "sharedWith", "waiting", "after", "rerunOf", "repeats", "started", "ended", "stopping", "exitCode", "steps", "array", "summary", "partOf", "part"},
-	typeOf[OfferSet](): {"verdict"},
+	typeOf[OfferSet]():           {"verdict"},
 	typeOf[SimpleDataResource](): {"found", "only"}, typeOf[S3DataResource](): {"found", "only"}, typeOf[RucioDataResource](): {"found", "only"}, typeOf[IvoaDataResource](): {"found", "only", "cutout"}, typeOf[SkaoDataResource](): {"found", "only"},
 }
 

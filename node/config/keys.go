@@ -262,7 +262,8 @@ type Uploads struct {
 // UserFiles is how much is kept of what users send. Files that are sent to another node come
 // here, too, where their session runs here.
 type UserFiles struct {
-	// The largest file, or directory, that is taken.
+	// The largest file, or directory, that is taken. Homes in shared.directory have this
+	// limit only if the key is set.
 	Largest Size `key:"largest" min:"0" max:"1PiB"`
 	// The room for all files of one user.
 	PerUser Size `key:"perUser" min:"0" max:"1PiB"`
@@ -278,7 +279,12 @@ type UserFiles struct {
 	HomeRetention time.Duration `key:"homeRetention" min:"1h" max:"87600h"`
 	// Homes in which nothing expires: ["proposal:P-7", "user:ada"].
 	ExemptHomes []string `key:"exemptHomes"`
+
+	largestIsSet bool
 }
+
+// LargestBindsSharedHomes reports whether Largest applies to the homes in the shared directory. Its default doesn't.
+func (u UserFiles) LargestBindsSharedHomes() bool { return u.largestIsSet }
 
 // Results is how the results of sessions are sent.
 type Results struct {

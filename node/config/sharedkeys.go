@@ -63,6 +63,9 @@ func (c *Config) devShared() string {
 		return ""
 	}
 	dir := filepath.Join(data, DevShared)
+	if slices.ContainsFunc(c.openDirectories(), func(open string) bool { return holds(open, dir) }) {
+		return ""
+	}
 	entries, _ := os.ReadDir(data)
 	_, absent := os.Stat(dir)
 	if absent != nil && slices.ContainsFunc(entries, func(e os.DirEntry) bool { return strings.HasSuffix(e.Name(), ".db") }) {
@@ -98,13 +101,20 @@ func (k checker) shared(c *Config) {
 	}
 	kube := c.Executor.Kubernetes
 	k.want(!slices.Contains(kube.DataClaims, DataClaim{Claim: kube.Claim, Directory: dir}), key, "needs another claim than executor.kubernetes.claim, where the executor deletes what is old")
+	for _, other := range c.openDirectories() {
+		k.want(!holds(other, dir), key, "lies in %s, where all users would see each other's files (stores, executor.process.visible)", other)
+	}
+}
+
+// openDirectories are those in which all users can read.
+func (c *Config) openDirectories() []string {
 	open := slices.Clone(c.Executor.Process.Visible)
 	for _, s := range c.Stores {
-		open = append(open, s.Directory)
+		if s.Directory != "" {
+			open = append(open, s.Directory)
+		}
 	}
-	for _, other := range open {
-		k.want(other == "" || !holds(other, dir), key, "lies in %s, where all users would see each other's files (stores, executor.process.visible)", other)
-	}
+	return open
 }
 
 func (k checker) exemptHomes(owners []string) {

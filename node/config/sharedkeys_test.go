@@ -27,6 +27,7 @@ func TestOnlyANewNodeWithDevGetsASharedDirectory(t *testing.T) {
 	assert.Equal(t, filepath.Join(data, "shared"), directory())
 	assert.Empty(t, directory("shared.directory", ""))
 	assert.Empty(t, directory("executors", "slurm", "executor.slurm.directory", "/lustre/x"), "its machines don't have the data directory")
+	assert.Empty(t, directory("stores", `[{name: here, directory: "`+filepath.Dir(data)+`"}]`), "all users could read it there")
 	require.NoError(t, os.WriteFile(filepath.Join(data, "sessions.db"), nil, 0o600))
 	assert.Empty(t, directory())
 	require.NoError(t, os.Mkdir(filepath.Join(data, "shared"), 0o700))
@@ -52,4 +53,12 @@ func TestTheSharedDirectoryHasAClaimOfItsOwn(t *testing.T) {
 executor: {kubernetes: {claim: one, directory: /srv/sessions, dataClaims: [{claim: one, directory: /srv/shared}]}}}`), 0o600))
 	_, err := Load(Sources{Host: "lab", File: file})
 	assert.ErrorContains(t, err, "needs another claim")
+}
+
+func TestTheLargestFileBindsSharedHomesOnlyIfItIsSet(t *testing.T) {
+	for want, settings := range map[bool][]string{false: nil, true: {"userFiles.largest", "4GiB"}} {
+		c, err := loadWith(settings...)
+		require.NoError(t, err)
+		assert.Equal(t, want, c.UserFiles.LargestBindsSharedHomes())
+	}
 }

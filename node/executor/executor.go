@@ -47,6 +47,7 @@ func New(o Options) (*Executor, error) {
 		return nil, fmt.Errorf("open the spool of executor %s: %w", o.Registration.Name, err)
 	}
 	o.Logger = o.Logger.With("executor", o.Registration.Name)
+	o.Registration.SetsUp = true
 	o.Registration.Protocol = cmp.Or(o.Registration.Protocol, despatch.Protocol)
 	speaks := new(protocol)
 	surveyor, _ := o.Backend.(Surveyor)

@@ -113,7 +113,7 @@ func (svc *Service) measure(ctx context.Context, s Store, at ivoa.Stored) fanout
 	content, err := Read(ctx, s, at.Path)
 	switch {
 	case err == nil:
-		f := fanout.Finding{Bytes: content.Bytes}
+		f := fanout.Finding{Bytes: content.Bytes, Stamp: content.stamp()}
 		if content.Close(); content.Bytes >= request.MinShared && !content.followed {
 			f.Mounts = len(svc.locate(s, at))
 		}

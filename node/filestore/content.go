@@ -54,6 +54,14 @@ func read(ctx context.Context, s Store, path string, prepare func(tree.Entry) tr
 	return &Content{file, info, info.Bytes, versionOf(info), false}, nil
 }
 
+// stamp is Version without the inodes, so that it outlasts a restore.
+func (c *Content) stamp() string {
+	if directory, is := c.ReadSeekCloser.(*archive); is {
+		return directory.Version()
+	}
+	return versionOf(Info{Bytes: c.Info.Bytes, Modified: c.Modified})
+}
+
 // versionOf tells versions of a file apart, by its size, its time and its inode.
 func versionOf(info Info) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %d %s %d", info.Name, info.Bytes, info.Modified.UTC().Format(time.RFC3339Nano), info.Inode))

@@ -46,7 +46,7 @@ func (h *homes) take(spec homeSpec, n, file int64) error {
 	if _, err := h.usedBy(spec.Name); err != nil {
 		return err
 	}
-	if file > int64(h.limits.Largest) && !h.large {
+	if file > int64(h.limits.Largest) && (!h.large || h.limits.LargestBindsSharedHomes()) {
 		return problem.New(problem.CodeTooLarge, "the file has %d bytes or more; this node takes files of up to %s (userFiles.largest)", file, h.limits.Largest)
 	}
 	if free, err := h.free(h.dir); n > 0 && err == nil && free < h.reserve+uint64(n) {

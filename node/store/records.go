@@ -352,6 +352,8 @@ type Staging struct {
 	// single file. Mounts is how many files that is.
 	InPlace []int `json:"inPlace,omitempty"`
 	Mounts  int   `json:"mounts,omitzero"`
+	// Stamp is fanout.Finding.Stamp, of an input in a store that is read in place, and so gets no checksum.
+	Stamp string `json:"stamp,omitzero"`
 	// BringTo is the storage element of the site to which a service brings it first, By the name of
 	// the catalogue whose service that is, and Within the URL below which it will lie; "": nobody does.
 	BringTo string `json:"bringTo,omitzero"`

@@ -33,22 +33,22 @@ type Cause string
 
 // The causes.
 const (
-	Wanted  Cause = "wanted"   // the request lets it begin no earlier, or its price does
-	Ruled   Cause = "ruled"    // the site's rules allow no earlier start
-	Brought Cause = "brought"  // its data had to be brought to the site first
-	Chosen  Cause = "chosen"   // the offer was one that begins later, for less or with more
-	Taken   Cause = "taken"    // there was too little free before
+	Wanted     Cause = "wanted"      // the request lets it begin no earlier, or its price does
+	Ruled      Cause = "ruled"       // the site's rules allow no earlier start
+	Brought    Cause = "brought"     // its data had to be brought to the site first
+	Chosen     Cause = "chosen"      // the offer was one that begins later, for less or with more
+	Taken      Cause = "taken"       // there was too little free before
 	OpenOffers Cause = "open-offers" // other users' offers held what it needs
-	Closed  Cause = "closed"   // the executor doesn't work before
-	Offered Cause = "offered"  // there was too little free when it was offered
-	Gave    Cause = "gave-way" // one that was late came first
-	Moved   Cause = "moved"    // it was booked anew
-	Nobody  Cause = "nobody"   // it was due, and no executor asked for it
-	Crowded Cause = "crowded"  // it was due, and what ran there before hadn't ended
-	Unpaid  Cause = "unpaid"   // it was due, and what it holds wasn't placed yet
-	Queued  Cause = "queued"   // it was given to an executor, and waited in the queue of its batch system
-	Behind  Cause = "behind"   // other jobs were ahead of it in the site's queue; Others counts them
-	After   Cause = "after"    // it was to begin after another of its user's sessions
+	Closed     Cause = "closed"      // the executor doesn't work before
+	Offered    Cause = "offered"     // there was too little free when it was offered
+	Gave       Cause = "gave-way"    // one that was late came first
+	Moved      Cause = "moved"       // it was booked anew
+	Nobody     Cause = "nobody"      // it was due, and no executor asked for it
+	Crowded    Cause = "crowded"     // it was due, and what ran there before hadn't ended
+	Unpaid     Cause = "unpaid"      // it was due, and what it holds wasn't placed yet
+	Queued     Cause = "queued"      // it was given to an executor, and waited in the queue of its batch system
+	Behind     Cause = "behind"      // other jobs were ahead of it in the site's queue; Others counts them
+	After      Cause = "after"       // it was to begin after another of its user's sessions
 )
 
 // maxWaits bounds what is kept of one session; of more, those in the middle are left out.

@@ -106,7 +106,7 @@ FOR_THE_PROGRAM = ("each", "after_each", "script_only", "stdin", "params", "engi
 
 _REPEATABLE = ("attribute", "data", "output", "env", "notify", "notify_on", "array", "each", "after", "after_any", "after_each", "site")
 # Taken as absent, an empty value of these would run something else than was meant.
-_NEVER_EMPTY = {"each": "it names no file", "site": "name sites, or leave it out for all", "resume": "name a job"}
+_NEVER_EMPTY = {"each": "it names no file", "site": "name sites, or leave it out for all"}
 
 _SYNONYMS = {
     "duration": "for_", "time": "for_", "walltime": "for_", "timeout": "for_", "cpus": "cores",
@@ -122,7 +122,7 @@ def checked(options: Mapping[str, Any], caller: str, unsupported: Iterable[str] 
             raise TypeError(f"{caller} has no keyword {name}" + (f"; did you mean {meant}?" if meant else ""))
         if name in unsupported and value is not None:
             raise TypeError(f"{name} is a keyword of Client.run, and not of {caller}")
-    given = {name: value for name, value in options.items() if value is not None}
+    given = {name: value for name, value in options.items() if value is not None and (name, value) != ("resume", "")}
     for name, value in given.items():
         if name in _REPEATABLE and is_collection(value) and not isinstance(value, range):
             given[name] = words(value)  # a generator can be read only once

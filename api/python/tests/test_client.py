@@ -30,6 +30,9 @@ class Jobs(Case):
         self.assertEqual(3, job.exit_code)
 
     def test_an_offer_is_accepted_and_cancelled(self):
+        for estimates in self.client.offers(cores=2, for_="20m"), self.client.offers("sleep 600", estimate=True, cores=2):
+            self.assertEqual({"EXPIRED"}, {offer.document["phase"] for offer in estimates})
+            self.assertGreater(len({offer.site for offer in estimates}), 1)
         offers = self.client.offers("sleep 600", cores=2, for_="20m")
         self.assertGreater(len({offer.site for offer in offers}), 1)
         self.assertEqual(len(offers) + 1, offers._repr_html_().count("<tr>"))

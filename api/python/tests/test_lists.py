@@ -87,9 +87,10 @@ class Lists(Case):
         self.assertWarnsRegex(starling.StarlingWarning, "data: .* nothing", self.client.request, "true", data=Path().glob("*.none"))
 
     def test_empty_values_are_refused(self) -> None:
-        for keywords in dict(each=""), dict(each="n1", site=[]), dict(after=[" "]), dict(resume=""), dict(data="session:"):
+        for keywords in dict(each=""), dict(each="n1", site=[]), dict(after=[" "]), dict(data="session:"):
             with self.subTest(keywords), self.assertRaisesRegex((ValueError, starling.Error), "is empty"):
                 self.client.request("true", **keywords)
+        self.assertEqual(self.client.request("true"), self.client.request("true", resume=""))
         self.assertRaisesRegex(starling.NodeError, "is empty", self.client.rerun, "")
         self.assertRaisesRegex(ValueError, "is empty", self.client.jobs, name="")
 

@@ -75,7 +75,8 @@ func notes(offer *ivoa.Session) (marked []string) {
 		switch {
 		case m.Level == ivoa.LevelWarn || m.Level == ivoa.LevelError:
 			marked = append(marked, "! "+m.Text)
-		case m.Kind == seriesKind, m.Kind == transferKind, m.Kind == inPlaceKind, m.Kind == ivoa.MessageExchange, m.Kind == ivoa.MessageDelegation:
+		case m.Kind == seriesKind, m.Kind == transferKind, m.Kind == inPlaceKind, m.Kind == ivoa.MessageExchange, m.Kind == ivoa.MessageDelegation,
+			m.Kind == ivoa.MessageOpenOffer:
 			marked = append(marked, m.Text)
 		case m.Kind == placeKind && m.Values["options"] != "1":
 			marked = append(marked, strings.TrimPrefix(m.Text, m.Values["site"]+": "))

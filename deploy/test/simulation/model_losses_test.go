@@ -116,6 +116,9 @@ func (sc *scenario) lostOnlyAttempt(j *job, end time.Time) excuse {
 			sites = slices.Concat(sites, sc.keepers(j.owner, j.id+"_"+index))
 		}
 	}
+	if j.atSite && j.machines == 1 { // it is tried again if its program never started
+		return sc.fault(outage|drained, j.asked, end, sites...)
+	}
 	return sc.fault(outage|drained|sick, j.asked, end, sites...)
 }
 

@@ -25,5 +25,9 @@ func TestPromise25CpKeepsFilesAtAnyNode(t *testing.T) {
 			}
 			assert.Equal(t, "new\ncalibrated", f.a.do(alice, "cp %s/* -", strings.Fields(copied)[1]))
 		}
+		require.NoError(t, os.Chtimes(f.file("new/vis", "flagged"), time.Time{}, time.Unix(4e9, 0)))
+		f.a.do(alice, "cp -u %s home@b:obs/", f.path("new/vis"))
+		f.a.do(alice, "cp -u home@b:obs/vis home@c:obs/")
+		assert.Equal(t, "flagged", f.a.do(alice, "cp home@c:obs/vis -"), "-u replaces a file that is older")
 	}, withShared)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/api/despatch"
 	"starling/node/config"
 )
 
@@ -84,7 +85,7 @@ func TestPromise22OneUsersResultsStopOnlyHerOwnJobs(t *testing.T) {
 			time.Sleep(2 * time.Minute)
 		}
 		first := f.a.produce(alice, 780)
-		offered := f.a.try(alice, "run --detach --output /output -- sim second 1s writes=300")
+		offered := f.a.try(alice, "run --detach --output /output --storage 1 -- sim second 1s writes=300")
 		require.Zero(t, offered.status, offered.err)
 		second := offered.out
 		assert.Regexp(t, `your\s+results\s+take\s+780`, offered.err)
@@ -139,13 +140,13 @@ func TestPromise22AJobWithoutRoomGoesWhereThereIsSome(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		f.a.useOnly(worker)
 		f.a.produce(alice, 780)
-		f.a.await(alice, f.a.submit(alice, "-- sim elsewhere 1s"), "COMPLETED")
+		f.a.await(alice, f.a.submit(alice, "--storage 1 -- sim elsewhere 1s"), "COMPLETED")
 		assert.NotEqual(t, "a", f.awaitStart("elsewhere").site)
 
-		pinned := f.a.submit(alice, "--site a -- sim pinned 1s")
+		pinned := f.a.submit(alice, "--storage 1 --site a -- sim pinned 1s")
 		f.b.do(operator, "drain")
 		f.c.do(operator, "drain")
-		free := f.a.submit(alice, "-- sim free 1s")
+		free := f.a.submit(alice, "--storage 1 -- sim free 1s")
 		f.a.awaitExplanation(alice, free, "it waits for room")
 		f.b.do(operator, "resume")
 		assert.Equal(t, "b", f.awaitStart("free").site)
@@ -331,8 +332,36 @@ func TestPromise22AJobThatBooksMoreThanItsInputsLeaveIsPromisedAPart(t *testing.
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		f.a.useOnly(worker)
 		first := f.a.produce(alice, 40<<10)
-		o := f.a.try(alice, "run --detach --storage 1 --data session:%s/output/result -- sim second 1s", first)
+		o := f.a.try(alice, "run --detach --storage 2 --data session:%s/output/result -- sim second 1s", first)
 		assert.Contains(t, oneLine(o.err), "has less room for results than the job books")
 		f.a.await(alice, o.out, "COMPLETED")
 	}, func(c *config.Config) { c.Uploads.Space = (2048 + 16 + 20) << 20 / 80 * 100 })
+}
+
+func TestPromise22RoomIsSetAsideOnlyForStorageThatWasAskedFor(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		f.a.registers = func(r *despatch.Registration) { r.Capacity = despatch.Capacity{Cores: 20, Memory: 20, Storage: 100} }
+		f.a.stopWorker()
+		f.a.start()
+		f.file("project/fit.sh", "fit")
+		f.a.submit(alice, "--array 1-20 --workdir %s --data %s -- sim fit 1h", f.path("project"), f.file("model", "1 2 3"))
+		f.eventually("all runs at once", func() bool { return len(f.starts("fit")) == 20 })
+	}, func(c *config.Config) { c.Uploads.Space = 4 * config.GiB })
+}
+
+func TestPromise22AJobThatAsksForNoStorageStartsWhileThereIsRoom(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		f.a.produce(alice, 8100)
+		f.a.produce(alice, 1)
+	}, func(c *config.Config) { c.Uploads.Space = 10_000 << 10 })
+}
+
+func TestPromise22AResultThatIsTooLargeTakesNoRoom(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		f.a.await(alice, f.a.submit(alice, "-- sim large 1s writes=15000"), "FAILED")
+		f.a.produce(carol, 1000)
+	}, func(c *config.Config) { c.Uploads.Space = 10_000 << 10 })
 }

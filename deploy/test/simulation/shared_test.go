@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -97,4 +98,45 @@ func TestAWorkflowRunsAtASeparateExecutor(t *testing.T) {
 		f.awaitStart("flow/step")
 		f.a.await(alice, id, "COMPLETED")
 	}, withShared, withEngine)
+}
+
+func TestPromise13DirectoriesOfOneNameAreMergedAlsoIfTheyAreLarge(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		for _, name := range []string{"x", "y"} {
+			f.a.do(alice, "cp %s home:%s/raw/", f.file(name, strings.Repeat("x", request.MinShared)), name)
+		}
+		f.a.do(alice, "run --data home:x/raw/ --data home:y/raw/ -- sim merged 1s")
+		assert.Len(t, f.starts("merged")[0].inputs, 2)
+	}, withShared)
+}
+
+func TestPromise20ACrateIsNotRunOnAnInputThatHasChangedInPlace(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		for tag, input := range map[string]string{"file": "home@b:set/vis", "directory": "home@b:set/"} {
+			f.b.do(alice, "cp %s home:set/", f.file("vis", strings.Repeat("x", request.MinShared)))
+			id := f.a.completes(alice, "--site b --data %s --output /output -- sim %s 1s", input, tag)
+			require.NotEmpty(t, f.starts(tag)[0].inPlace)
+			f.a.do(alice, "files %s --all --crate -d %s", id, f.path(tag))
+			f.c.try(alice, "rerun %s --site b", f.path(tag))
+			assert.Len(t, f.starts(tag), 2)
+
+			f.b.do(alice, "cp %s home:set/", f.file("vis", strings.Repeat("y", request.MinShared+1)))
+			changed := f.c.try(alice, "rerun %s --site b", f.path(tag))
+			assert.Equal(t, 1, changed.status)
+			assert.Contains(t, oneLine(changed.err), "it has changed")
+			assert.Len(t, f.starts(tag), 2)
+		}
+	}, withShared)
+}
+
+func TestAHomeAtItsQuotaTakesFilesAgainAfterRm(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(alice, "cp %s home:w/small", f.file("small", "x"))
+		homes, err := filepath.Glob(filepath.Join(f.a.config.Shared.Directory, "home/*/w"))
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(filepath.Join(homes[0], "big"), []byte(strings.Repeat("x", 2<<20)), 0o644))
+		f.eventually("the count", func() bool { return f.a.quietly(alice, "cp "+f.file("next", time.Now().String())+" home:").status != 0 })
+		f.a.do(alice, "rm home:w/big")
+		f.a.do(alice, "cp %s home:", f.file("last", "x"))
+	}, withShared, func(c *config.Config) { c.Shared.Quota = 1 << 20 })
 }

@@ -41,6 +41,8 @@ type Executor struct {
 	HungUp  scheduling.Instant // when its poll was cut off, with no sign of life since; 0: it wasn't
 	// Returned says that it is new to this process, or was unavailable for a time, since its last renewal.
 	Returned bool
+	// ReportsStarts says that it has reported the start of a program since this node began.
+	ReportsStarts bool
 	// Health is in memory only: after a restart, the next failures find a sick executor again.
 	Health scheduling.Health
 	Fault  Fault // the last that Health has counted

@@ -1,5 +1,15 @@
 package booking
 
+import (
+	"slices"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
 // An open offer holds its slot only until offers.yieldAfter, so that asking for the price keeps nobody waiting (promise 10).
 
 // Yields is when the offers of a set stop holding their slots, if nobody answers.

@@ -36,6 +36,11 @@ func causeOf(f *despatch.Failure) string {
 	return "jobs can't be started"
 }
 
+// hasOwnCode reports whether only the executor knows what a failure means.
+func hasOwnCode(f *despatch.Failure) bool {
+	return f.Probe == "" && !slices.Contains([]int{despatch.CodeStaging, despatch.CodeSpace, despatch.CodeLost, despatch.CodeInternal}, f.Code)
+}
+
 // neverRan reports whether an attempt without an exit status failed before its program started. Most back ends report the start
 // first and then set the program up, so a failure right after that report counts, too.
 func neverRan(s *store.Session, f *despatch.Failure, now scheduling.Instant) bool {
@@ -75,6 +80,9 @@ func (a *Attempt) judge(tx *engine.Tx, s *store.Session, f *despatch.Failure, ra
 		a.succeeded(tx, s)
 	}
 	if cause == "" || e == nil || a.inputUnreachable || store.Terminal(s.Phase) {
+		return s, false
+	}
+	if hasOwnCode(f) && svc.booking.AlternativesFor(tx, s).Untried == 0 { // excused, the job would only wait for this executor
 		return s, false
 	}
 	switch unstarted := !ran && neverRan(s, f, now); {

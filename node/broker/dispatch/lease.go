@@ -272,13 +272,19 @@ func (a *Attempt) keepBooked(tx *engine.Tx) {
 const maxSetUp = scheduling.Hour
 
 // noteSetUp notes when an executor begins to set a program up. A sequence has no program, and a plain executor may never
-// report a start.
-func (a *Attempt) noteSetUp(s *store.Session, u despatch.Update, now scheduling.Instant) {
+// report a start. One that has reported starts needn't register for a set-up, since earlier releases couldn't.
+func (a *Attempt) noteSetUp(tx *engine.Tx, s *store.Session, u despatch.Update) {
+	e := a.svc.booking.Executors(tx)[a.Executor]
+	if e == nil {
+		return
+	}
+	main, _ := request.IsMain(s, u.Action)
+	e.ReportsStarts = e.ReportsStarts || main && u.Type == despatch.ActionStarted
 	if a.setUp != 0 || s.Attempt.Running != 0 || s.Kind == ivoa.KindSequence || !lengthens(s) {
 		return
 	}
-	if main, _ := request.IsMain(s, u.Action); main && (u.Type == despatch.LogLine || u.Progress != nil) {
-		a.setUp = now
+	if main && (e.Registration.SetsUp || e.ReportsStarts) && (u.Type == despatch.LogLine || u.Progress != nil) {
+		a.setUp = tx.Now()
 	}
 }
 

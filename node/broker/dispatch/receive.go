@@ -71,9 +71,16 @@ func (svc *Service) Receive(ctx context.Context, caller identity.Caller, ref ide
 		})
 		return received, a.refusal(err)
 	}
-	have, err := svc.Uploads.Put(blob.File{Attempt: a.Ref, Role: piece.Role, Name: piece.Name}, blob.Piece{
+	file := blob.File{Attempt: a.Ref, Role: piece.Role, Name: piece.Name}
+	have, err := svc.Uploads.Put(file, blob.Piece{
 		Offset: piece.Offset, Body: body, Bytes: piece.Bytes, SHA256: piece.SHA256, Limit: limit, Admit: admit, Progress: progress,
 	})
+	isTooLarge := problem.Is(err, problem.CodeTooLarge) || errors.Is(err, blob.ErrTooLarge)
+	if isTooLarge && piece.Role == despatch.RoleOutput { // nobody can read its beginning, which would take the room of others
+		if err := svc.Uploads.Discard(file); err != nil {
+			svc.Log.ErrorContext(ctx, "the beginning of a result that is too large can't be removed", "error", err)
+		}
+	}
 	return despatch.Received{Bytes: have}, a.refusal(err)
 }
 

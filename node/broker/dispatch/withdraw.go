@@ -30,7 +30,7 @@ func (svc *Service) Withdraw(ctx context.Context, job *store.Session) error {
 		var leaving bool
 		svc.Engine.Decide(func(tx *engine.Tx) {
 			s := svc.withdraw(tx, tx.Session(job.ID))
-			leaving = s.In(store.StageStopping) && s.Attempt.Withdrawn
+			leaving = s.In(store.StageStopping) && s.Attempt.Withdrawn || svc.isBeingSubmitted(tx, s)
 		})
 		if !leaving {
 			return nil
@@ -39,6 +39,15 @@ func (svc *Service) Withdraw(ctx context.Context, job *store.Session) error {
 			return problem.New(problem.CodeUnavailable, "the job waits in a batch system, which hasn't given it back yet; try again")
 		}
 	}
+}
+
+// isBeingSubmitted reports whether a batch system has just been given a session, and hasn't said yet whether it waits there.
+func (svc *Service) isBeingSubmitted(tx *engine.Tx, s *store.Session) bool {
+	if !s.In(store.StageRunning) || s.Attempt.Queued != 0 || s.Attempt.Running != 0 {
+		return false
+	}
+	e := svc.booking.Executors(tx)[s.Attempt.Executor]
+	return e != nil && e.Registration.Elsewhere && tx.Now().Sub(s.Attempt.Started) < scheduling.SpanOf(withdrawTimeout/2)
 }
 
 // withdraw orders the stop of a session that is [store.Withdrawable], and returns it as it is then.

@@ -56,7 +56,7 @@ func (q *Inquiry) findInputs(ctx context.Context, caller identity.Caller, req *i
 		return in, err
 	}
 	if in.missing, in.untold = append(in.missing, unknown...), untold; len(in.missing) == 0 {
-		in.missing = objections(verdict.Unfit, request.ApplyPins(req, svc.Now().Time())...)
+		in.missing = objections(verdict.Unfit, request.ApplyPins(req, in.stores.stamps(req), svc.Now().Time())...)
 	}
 	return in, nil
 }

@@ -126,6 +126,11 @@ func (q *Inquiry) parse(ctx context.Context, caller identity.Caller, req *ivoa.E
 		cause = verdict.Invalid
 	}
 	q.object(cause, parsed.Objections...)
+	for i, stamp := range in.stores.stamps(req) {
+		if i < len(q.Staging) && q.Staging[i].Mounts > 0 {
+			q.Staging[i].Stamp = stamp
+		}
+	}
 	q.keepAccess(caller, in.stores)
 	q.needs = in.stores.needsOf(req)
 	if !caller.Run.IsZero() {

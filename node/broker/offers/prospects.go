@@ -256,11 +256,11 @@ func (at search) remarks(s *store.Session, e *booking.Executor, pool *booking.Po
 		say(ivoa.LevelInfo, store.MessageOffer, "{site}: if accepted now, it starts at {sooner}", "sooner", ivoa.FormatInstant(start.Add(s.Plan.Preparing).Time()))
 	}
 	if until, behind := pool.BehindOffers(at.tx, s); behind {
-		say(ivoa.LevelWarn, store.MessageOffer, "another user's open offer holds the resources at {site} until {until}: the job starts then, unless that offer is accepted",
+		say(ivoa.LevelWarn, ivoa.MessageOpenOffer, "another user's open offer holds the resources at {site} until {until}: the job starts then, unless that offer is accepted",
 			"until", ivoa.FormatInstant(until.Time()))
 	}
 	if yields := svc.booking.Yields(at.set); yields < s.Expires && at.Purpose == ToChoose && !at.Estimate && !s.Plan.Queued {
-		say(ivoa.LevelInfo, store.MessageOffer, "{site} holds the slot until {until}; if the offer is accepted later, its start is an estimate",
+		say(ivoa.LevelInfo, ivoa.MessageOpenOffer, "{site} holds the slot until {until}; if the offer is accepted later, its start is an estimate",
 			"until", ivoa.FormatInstant(yields.Time()))
 	}
 	list = slices.Concat(list, at.roomRemarks(s, e), at.inPlaceMessages(now), at.transferMessages(now), at.bringMessages(now))

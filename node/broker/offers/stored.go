@@ -76,6 +76,20 @@ func (c storeCheck) mounts() map[ivoa.Stored]int {
 	return mounts
 }
 
+// stamps returns fanout.Finding.Stamp for each data resource of a request.
+func (c storeCheck) stamps(req *ivoa.ExecutionRequest) (stamps []string) {
+	byPlace := map[ivoa.Stored]string{} // a location may have got its size since
+	for p, f := range c.findings {
+		if f.Stamp != "" {
+			byPlace[p.At()] = f.Stamp
+		}
+	}
+	for _, p := range filestore.InputsOf(req) {
+		stamps = append(stamps, byPlace[p.At()])
+	}
+	return stamps
+}
+
 // lacksGrants reports whether a node hasn't answered, and no other site could ask it later, since tokens are exchanged.
 func (svc *Service) lacksGrants(c storeCheck, how Asking) bool {
 	return svc.PeerKeeper != nil && svc.Enabled(feature.Grants) && !how.Estimate && how.Purpose != ToPlace &&

@@ -205,7 +205,15 @@ func (r *reader) mayMount(i int, d ivoa.DataResource) bool {
 			}
 		}
 	}
-	return !strings.HasSuffix(heldLocation(d), "/") || !slices.ContainsFunc(r.Request.Compute.Mounted().Volumes, func(other ivoa.VolumeMount) bool {
+	if !strings.HasSuffix(heldLocation(d), "/") {
+		return true
+	}
+	for other := range r.Request.Data { // a mount would hide what is copied to the same directory
+		if at := r.volumeOf(other); other != i && at != nil && at.Path == v.Path {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(r.Request.Compute.Mounted().Volumes, func(other ivoa.VolumeMount) bool {
 		inner, simple := other.(*ivoa.SimpleVolumeMount)
 		return simple && inner != v && within(inner.Path)
 	})

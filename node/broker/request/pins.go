@@ -10,8 +10,9 @@ import (
 )
 
 // ApplyPins holds the inputs of a request to its pins, once they have been looked up. A SHA-256 becomes an ordinary
-// checksum, which executors of any release compare before the program starts.
-func ApplyPins(req *ivoa.ExecutionRequest, now time.Time) (objections []ivoa.Message) {
+// checksum, which executors of any release compare before the program starts. stamps has that of each data resource
+// in a store, or "".
+func ApplyPins(req *ivoa.ExecutionRequest, stamps []string, now time.Time) (objections []ivoa.Message) {
 	if len(req.Pins) == 0 {
 		return nil
 	}
@@ -20,7 +21,7 @@ func ApplyPins(req *ivoa.ExecutionRequest, now time.Time) (objections []ivoa.Mes
 		if pin.Run != req.Part {
 			continue
 		}
-		if err := applyPin(inputs, pin); err != nil {
+		if err := applyPin(inputs, pin, func(d ivoa.DataResource) string { return stamps[slices.Index(req.Data, d)] }); err != nil {
 			objections = append(objections, ivoa.NewMessage(now, ivoa.LevelError, ivoa.MessageResourceNotFound,
 				"input {data} is not what the original job read: {reason}", "data", ivoa.Clip(pin.Name), "reason", err.Error()))
 		}
@@ -29,12 +30,18 @@ func ApplyPins(req *ivoa.ExecutionRequest, now time.Time) (objections []ivoa.Mes
 	return objections
 }
 
-func applyPin(inputs []ivoa.DataResource, pin ivoa.Pin) error {
+func applyPin(inputs []ivoa.DataResource, pin ivoa.Pin, stampOf func(ivoa.DataResource) string) error {
 	if pin.Input < 1 || pin.Input > int64(len(inputs)) {
 		return errors.New("the request has no such input")
 	}
 	d := inputs[pin.Input-1]
 	found := ivoa.Clone(d.Place().Found) // other requests may share it
+	if stamp := stampOf(d); pin.SHA256 == "" && stamp != "" {
+		if pin.Listing != stamp {
+			return errors.New("it has changed: its files have other names, sizes or times")
+		}
+		return nil
+	}
 	if pin.SHA256 == "" {
 		if pin.Listing != found.Fingerprint() {
 			return errors.New("its catalogue now lists other files, sizes or checksums")

@@ -89,6 +89,9 @@ func (svc *Service) Update(ctx context.Context, caller identity.Caller, id ident
 	if s == nil { // nothing had to change
 		return svc.Session(ctx, caller, id)
 	}
+	if s.Plan.Queued && s.Plan.Start <= svc.Now() { // the start that was offered has passed, as when the offer has yielded
+		s = svc.Current(s)
+	}
 	return svc.asDecided(caller, s)
 }
 

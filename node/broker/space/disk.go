@@ -18,7 +18,7 @@ const (
 	// oversizedShare is the percentage of her share that a job is promised which has booked more than all of it. Most
 	// such jobs need scratch space, and write little.
 	oversizedShare = 10
-	// logRoom is the promise to a job that has asked for no storage. It gets more as it writes, while there is room.
+	// logRoom is the most that is promised to a job that has asked for no storage. It gets more as it writes, while there is room.
 	logRoom = 64 << 10
 )
 
@@ -145,7 +145,8 @@ func (svc *Service) Outlook(tx *engine.Tx, name site.Disk, n Need) Outlook {
 	}
 	pinned := min(n.Pinned, u.kept+u.promised) // the rest lies on other disks
 	if o.Promise = min(gib, site.Unlimited>>30)<<30 + despatch.StorageMargin + staged; gib == 0 {
-		o.Promise, o.Share = logRoom+staged, d.share(n.User, sendShare)
+		o.Share = d.share(n.User, sendShare)
+		o.Promise = staged + min(logRoom, percent(o.Share, 1)+1)
 	}
 	if o.Promise > bound-pinned {
 		o.Promise, o.Partial = min(o.Promise, max(percent(o.Share-pinned, oversizedShare), 1)), gib > 0

@@ -71,7 +71,7 @@ func (q *search) describe(ctx context.Context, id identity.UUID) (*crate.Job, er
 	if j.Array {
 		j.Completed = s.Array.Completed + s.Array.Kept
 	} else if !s.Attempt.Ref.IsZero() {
-		addInputs(j, req, last.Provenance)
+		addInputs(j, req, s.Staging, last.Provenance)
 		if err := errors.Join(addResults(j, results, sendings), q.addAttempts(ctx, j, s, last)); err != nil {
 			return nil, err
 		}

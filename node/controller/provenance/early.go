@@ -29,7 +29,7 @@ func (svc *Service) copySources(ctx context.Context, id identity.UUID) error {
 		return nil
 	}
 	j := crate.Job{Synced: req.Synced}
-	addInputs(&j, req, despatch.Provenance{})
+	addInputs(&j, req, nil, despatch.Provenance{})
 	within, cancel := context.WithTimeout(ctx, keepTimeout)
 	defer cancel()
 	for _, text := range slices.Compact(j.Sources()) {

@@ -14,10 +14,11 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/broker/request"
+	"starling/node/store"
 )
 
 // addInputs describes the data that a job has read, in the order in which pins count them.
-func addInputs(j *crate.Job, req *ivoa.ExecutionRequest, measured despatch.Provenance) {
+func addInputs(j *crate.Job, req *ivoa.ExecutionRequest, staging []store.Staging, measured despatch.Provenance) {
 	_, live := request.Live(req)
 	for i, written := range request.Written(req) {
 		if written {
@@ -26,6 +27,9 @@ func addInputs(j *crate.Job, req *ivoa.ExecutionRequest, measured despatch.Prove
 		d := req.Data[i]
 		in := inputOf(d)
 		in.Mounted = live[i]
+		if i < len(staging) {
+			in.Listing = staging[i].Stamp
+		}
 		in.Name, in.SHA256 = cmp.Or(in.Name, in.Identifier, d.Base().Name()), measured.Inputs[request.StagePrefix+strconv.Itoa(i+1)]
 		if found := d.Place().Found; found != nil {
 			addFound(&in, found)

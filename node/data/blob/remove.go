@@ -88,6 +88,12 @@ func (s *Store) Remove(f File, before time.Time) (r Removal, err error) {
 	return r, err
 }
 
+// Discard removes what has come of a file that will never be whole.
+func (s *Store) Discard(f File) error {
+	_, err := s.expire(f.Attempt, filepath.Base(s.partPath(f)), time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC))
+	return err
+}
+
 // Received is how many bytes there are of a file that isn't whole.
 func (s *Store) Received(f File) int64 {
 	info, err := os.Lstat(s.partPath(f))

@@ -5,6 +5,7 @@ package process
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"starling/api/despatch"
@@ -27,6 +28,12 @@ type job struct {
 
 // run runs the program, or finds it again.
 func (j *job) run(ctx context.Context, id string, r *despatch.Run) (*despatch.Completion, error) {
+	// A job that works in a directory of the site is tried again only if its start was never reported.
+	if j.Sandboxed() && len(j.Mounts.Live()) > 0 && !j.State.Started(id) {
+		if err := j.machine.sandbox.try(); err != nil {
+			return work.Failure(executor.CodeInternal, true, fmt.Errorf("the sandbox doesn't work: %w", err)), nil
+		}
+	}
 	j.Report.Started(id)
 	j.shim, j.exit = j.supervisor, nil
 	exit, failure := j.launch(ctx, id, r)

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"starling/api/despatch"
+
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
@@ -30,4 +32,19 @@ func TestTheProbeFailsWithoutAWorkDirectoryOrASupervisor(t *testing.T) {
 	b = newBackend(t, t.TempDir(), sandboxOff, func(o *Options) { o.Shim = []string{"/no/such/shim"} })
 	_, err = b.Probe(t.Context())
 	assert.ErrorContains(t, err, "/no/such/shim")
+}
+
+func TestABrokenSandboxIsFoundBeforeAJobInASitesDirectoryIsSaidToStart(t *testing.T) {
+	sandbox := rootSandbox(t)
+	bwrap := privateBubblewrap(t)
+	b := newBackend(t, t.TempDir(), sandbox)
+	require.NoError(t, os.Remove(bwrap))
+	require.NoError(t, os.WriteFile(bwrap, []byte("#!/bin/sh\necho bwrap: broken >&2; exit 1\n"), 0o755))
+	d := shellLine("true")
+	d.Sequence[0].Run.Volumes = []despatch.Volume{{Path: "/shared", Mode: despatch.ReadWrite, Live: &despatch.Live{Root: t.TempDir()}}}
+	done, err := b.Run(t.Context(), d, func(u despatch.Update) { assert.NotEqual(t, despatch.ActionStarted, u.Type) })
+	require.NoError(t, err)
+	require.NotNil(t, done.Failure)
+	assert.Contains(t, done.Failure.Message, "bwrap: broken")
+	assert.True(t, done.Failure.Retry)
 }

@@ -31,7 +31,7 @@ import (
 type Request struct {
 	// Estimate has Ask ask only for starts and prices.
 	Estimate bool
-	file string
+	file     string
 	// parameters is the file with those of a workflow.
 	parameters string
 	// defaultContainer is the image of those of its steps that name none.
