@@ -46,7 +46,7 @@ func Default(dev bool) Config {
 		// What people have on their own machines. Larger data belong into an archive, from
 		// which each site can fetch them.
 		Shared:    Shared{NodeUser: "starling", Quotas: []HomeQuota{}},
-		UserFiles: UserFiles{Largest: 4 * GiB, PerUser: 20 * GiB, Space: 100 * GiB, Retention: 24 * time.Hour, HomeRetention: 90 * 24 * time.Hour},
+		UserFiles: UserFiles{Largest: defaultLargest, PerUser: 20 * GiB, Space: 100 * GiB, Retention: 24 * time.Hour, HomeRetention: 90 * 24 * time.Hour},
 		// Two days: a server that fails on a Saturday is back on Monday.
 		Results: Results{AtOnce: 16, Patience: 48 * time.Hour},
 		Executor: Executor{

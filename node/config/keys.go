@@ -263,7 +263,7 @@ type Uploads struct {
 // here, too, where their session runs here.
 type UserFiles struct {
 	// The largest file, or directory, that is taken. Homes in shared.directory have this
-	// limit only if the key is set.
+	// limit only if it differs from the default.
 	Largest Size `key:"largest" min:"0" max:"1PiB"`
 	// The room for all files of one user.
 	PerUser Size `key:"perUser" min:"0" max:"1PiB"`
@@ -279,12 +279,13 @@ type UserFiles struct {
 	HomeRetention time.Duration `key:"homeRetention" min:"1h" max:"87600h"`
 	// Homes in which nothing expires: ["proposal:P-7", "user:ada"].
 	ExemptHomes []string `key:"exemptHomes"`
-
-	largestIsSet bool
 }
 
-// LargestBindsSharedHomes reports whether Largest applies to the homes in the shared directory. Its default doesn't.
-func (u UserFiles) LargestBindsSharedHomes() bool { return u.largestIsSet }
+// LargestBindsSharedHomes reports whether Largest applies to the homes in the shared directory. Its default doesn't, also
+// where a site has copied it from the reference.
+func (u UserFiles) LargestBindsSharedHomes() bool { return u.Largest != defaultLargest }
+
+const defaultLargest = 4 * GiB
 
 // Results is how the results of sessions are sent.
 type Results struct {

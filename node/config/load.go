@@ -62,7 +62,6 @@ func Load(from Sources) (Config, error) {
 	if c.Dev && !from.Executor && k.sources["shared.directory"] == "" {
 		c.Shared.Directory = c.devShared()
 	}
-	c.UserFiles.largestIsSet = k.sources["userFiles.largest"] != ""
 	c.check(k)
 	if from.Serve {
 		k.secure(&c)

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -27,7 +28,9 @@ func TestOnlyANewNodeWithDevGetsASharedDirectory(t *testing.T) {
 	assert.Equal(t, filepath.Join(data, "shared"), directory())
 	assert.Empty(t, directory("shared.directory", ""))
 	assert.Empty(t, directory("executors", "slurm", "executor.slurm.directory", "/lustre/x"), "its machines don't have the data directory")
-	assert.Empty(t, directory("stores", `[{name: here, directory: "`+filepath.Dir(data)+`"}]`), "all users could read it there")
+	inStore, err := load(t, fmt.Sprintf("dev: true\ndata: %s\nstores: [{name: here, directory: %s}]\n", data, filepath.Dir(data)), nil)
+	require.NoError(t, err)
+	assert.Empty(t, inStore.Shared.Directory, "all users could read it there")
 	require.NoError(t, os.WriteFile(filepath.Join(data, "sessions.db"), nil, 0o600))
 	assert.Empty(t, directory())
 	require.NoError(t, os.Mkdir(filepath.Join(data, "shared"), 0o700))
@@ -55,8 +58,8 @@ executor: {kubernetes: {claim: one, directory: /srv/sessions, dataClaims: [{clai
 	assert.ErrorContains(t, err, "needs another claim")
 }
 
-func TestTheLargestFileBindsSharedHomesOnlyIfItIsSet(t *testing.T) {
-	for want, settings := range map[bool][]string{false: nil, true: {"userFiles.largest", "4GiB"}} {
+func TestTheLargestFileBindsSharedHomesOnlyIfItIsChanged(t *testing.T) {
+	for want, settings := range map[bool][]string{false: nil, true: {"userFiles.largest", "1MiB"}} {
 		c, err := loadWith(settings...)
 		require.NoError(t, err)
 		assert.Equal(t, want, c.UserFiles.LargestBindsSharedHomes())

@@ -329,3 +329,16 @@ func TestTrashThatHasMovedGivesWayOnlyAsFarAsRoomLacks(t *testing.T) {
 	require.NoError(t, c.MakeRoom(ctx))
 	assert.Equal(t, []string{"2027-01-02/"}, c.list(alice, "trash", "*"))
 }
+
+func TestPromise25NoTimeCountsWhileANoticeIsUnreported(t *testing.T) {
+	c := newCalendar(t, newService(t))
+	put(t, home(t, c.Service, alice), "raw", "x")
+	homes, err := names(c.homes.dir)
+	require.NoError(t, err)
+	require.Len(t, homes, 1)
+	for days := range 100 { // sweeps whose reports fail
+		_, err := c.homes.sweep(ctx, sweeping{Home: homes[0], Now: c.now.Add(time.Duration(100+days) * day), Elapsed: day, Rule: expiryRule{Retention: 90 * day}})
+		require.NoError(t, err)
+	}
+	assert.Equal(t, []string{"raw"}, c.list(alice, "home", "*"))
+}

@@ -59,6 +59,5 @@ func TestPromise13JobsThatOnlyOneExecutorCanRunEndAfterItsOwnFailures(t *testing
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		users := []user{alice, bob, carol}
 		assert.EqualValues(t, len(users)*f.a.config.Sessions.Attempts, f.a.failWithCode(660, users...))
-		f.assertNeverSick()
 	})
 }

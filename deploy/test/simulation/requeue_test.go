@@ -55,6 +55,7 @@ func TestRequeuesEnd(t *testing.T) {
 		var probe struct{ Costs []struct{ Max float64 } }
 		require.NoError(t, f.a.get(alice, "/sessions/"+f.a.submit(alice, "--site a --for 1m -- sim probe 1s"), &probe))
 		const limited = "--site a --for 1m "
+		poor := f.a.submit(carol, limited+"--requeue -- sim poor 1h saves")
 		for id, want := range map[string]struct {
 			starts int
 			why    string
@@ -62,7 +63,6 @@ func TestRequeuesEnd(t *testing.T) {
 			f.a.submit(alice, limited+"-- sim unasked 1h saves"):              {1, "ask for more"},
 			f.a.submit(alice, limited+"--requeue -- sim stateless 1h"):        {1, "no new state"},
 			f.a.submit(alice, limited+"--requeue -- sim stuck 1h saves-once"): {2, "no new state"},
-			f.a.submit(carol, limited+"--requeue -- sim poor 1h saves"):       {2, "not requeued"},
 
 			f.a.submit(alice, limited+"--requeue --max-cost %g -- sim dear 1h saves", 3.8*probe.Costs[0].Max): {3, "its maximum is"},
 		} {
@@ -70,5 +70,8 @@ func TestRequeuesEnd(t *testing.T) {
 			assert.Len(t, f.startsWhere(func(s start) bool { return s.id == id }), want.starts, want.why)
 			assert.Contains(t, strings.Join(strings.Fields(f.a.try(operator, "sessions %s", id).err), " "), want.why)
 		}
+		f.a.awaitExplanation(carol, poor, "it waits (funds)")
+		assert.Regexp(t, `^job .* WAITING it has waited \S+ it waits \(funds\)`, oneLine(f.a.do(carol, "explain %s", poor)))
+		assert.Len(t, f.starts("poor"), 2)
 	})
 }

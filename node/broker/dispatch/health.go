@@ -82,15 +82,13 @@ func (a *Attempt) judge(tx *engine.Tx, s *store.Session, f *despatch.Failure, ra
 	if cause == "" || e == nil || a.inputUnreachable || store.Terminal(s.Phase) {
 		return s, false
 	}
-	if hasOwnCode(f) && svc.booking.AlternativesFor(tx, s).Untried == 0 { // excused, the job would only wait for this executor
-		return s, false
-	}
 	switch unstarted := !ran && neverRan(s, f, now); {
 	case f.Probe == despatch.ProbePassed:
 		svc.noteSuccess(tx, e, s)
 	case f.Probe == despatch.ProbeFailed || unstarted:
 		svc.noteFailure(tx, e, s, f)
-		excused = unstarted && e.Health.Sick(now)
+		isAlone := hasOwnCode(f) && svc.booking.AlternativesFor(tx, s).Untried == 0 // the job would only wait for this executor
+		excused = unstarted && e.Health.Sick(now) && !isAlone
 	}
 	s = tx.Change(s, func(s *store.Session) {
 		if excused = excused && excuseSickExecutor(s, f); !excused && f.Code != despatch.CodeLost {

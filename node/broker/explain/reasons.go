@@ -145,11 +145,14 @@ func (t *teller) waited(c *Chapter, last, began bool) {
 
 // obstructed says which obstacle a job waits for, or the next run of an array, and what ends it.
 func (t *teller) obstructed(c *Chapter) {
-	o := store.ObstacleOf(t.Session)
-	if o == nil {
-		return
+	if o := store.ObstacleOf(t.Session); o != nil {
+		template, pairs := obstruction(o)
+		t.add(c, t.Now, kindWait, template, pairs...)
 	}
-	template := "it waits ({cause}): {reason}; it starts when " + o.Cause.Ends()
+}
+
+func obstruction(o *verdict.Obstacle) (template string, pairs []string) {
+	template = "it waits ({cause}): {reason}; it starts when " + o.Cause.Ends()
 	switch {
 	case o.Until == 0:
 	case o.Cause == verdict.Unfit:
@@ -159,11 +162,11 @@ func (t *teller) obstructed(c *Chapter) {
 	default:
 		template += ", at {until}"
 	}
-	pairs := []string{"cause", string(o.Cause), "reason", o.Reason}
+	pairs = []string{"cause", string(o.Cause), "reason", o.Reason}
 	if o.Until != 0 {
 		pairs = append(pairs, "until", instant(o.Until))
 	}
-	t.add(c, t.Now, kindWait, template, pairs...)
+	return template, pairs
 }
 
 // waits are the reasons that were noted within a time.

@@ -175,6 +175,9 @@ func (t *teller) conclude() {
 		t.out.Summary = "it was never accepted"
 	case t.Session.In(store.Unplaced) && t.Session.Held:
 		t.out.Summary = "it has waited " + span(waited) + ": it is held; `starling release " + t.Session.ID.String() + "` lets it start"
+	case store.ObstacleOf(t.Session) != nil && t.Session.Phase != ivoa.SessionRunning: // an array's other runs may be at work
+		template, pairs := obstruction(store.ObstacleOf(t.Session))
+		t.out.Summary = "it has waited " + span(waited) + ": " + ivoa.NewMessage(t.Now.Time(), ivoa.LevelInfo, kindWait, template, pairs...).Text
 	case t.Present != nil && t.Session.Outlook != nil:
 		template, pairs := t.outlook()
 		t.out.Summary = "it has waited " + span(waited) + ": " + ivoa.NewMessage(t.Now.Time(), ivoa.LevelInfo, kindWait, template, pairs...).Text

@@ -22,9 +22,14 @@ func (q *Inquiry) verdictOn(reasons []ivoa.Message) verdict.Verdict {
 	}
 	now := q.svc.Now().Time()
 	for _, a := range q.Others.answers {
-		if len(a.Offers) == 0 {
-			v = v.Or(verdictOfPeer(a, withoutOffers(a, ivoa.LevelError, now).Text))
+		if len(a.Offers) > 0 {
+			continue
 		}
+		theirs := verdictOfPeer(a, withoutOffers(a, ivoa.LevelError, now).Text)
+		if a.Node.Tag() == q.keeper { // no other site could run it
+			return theirs
+		}
+		v = v.Or(theirs)
 	}
 	for _, l := range q.Others.left {
 		if l.cause != "" {
