@@ -182,6 +182,8 @@ class Volumes:
             if needed > max(1, *size.values()):
                 raise ValueError(f"storage: the files for the working directory alone need {needed} GiB")
             workdir["size"] = size | {"min": needed} if needed > size.get("min", 1) else size
+            if size.get("max") == 1:  # nodes take exactly 1 GiB here for the default, and set nothing aside
+                workdir["size"] = {"max": 1}
         else:  # they share one storage, so that either can take all of it
             base = workdir.get("size", {"min": 1})["min"]
             workdir["size"] = {"min": base + 1} | {key: base + n for key, n in size.items()}

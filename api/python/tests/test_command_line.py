@@ -41,6 +41,7 @@ SAME = [
     ("--workdir . --output results --storage 3", dict(workdir=Path("."), output="results", storage=3), "true"),
     ("--workdir sub --storage 2:5", dict(workdir="sub", storage=(2, 5)), "true"),
     ("--storage 2", dict(storage=2), "true"),
+    ("--workdir sub --storage 1", dict(workdir="sub", storage=1), "true"),
     ("--output /a --output b --storage 2", dict(output=["/a", "b"], storage=2), "true"),
     ("--output /o=s3://b/fit --output /p/t.csv=https://h.example/u.csv --output r=s3://b/r/", dict(
         output=["/o=s3://b/fit", "/p/t.csv=https://h.example/u.csv", "r=s3://b/r/"]), "true"),

@@ -350,6 +350,15 @@ func TestPromise22RoomIsSetAsideOnlyForStorageThatWasAskedFor(t *testing.T) {
 	}, func(c *config.Config) { c.Uploads.Space = 4 * config.GiB })
 }
 
+func TestPromise22OneGiBThatWasAskedForIsAPromise(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		f.file("project/fit.sh", "fit")
+		f.a.do(alice, "run --detach --array 1-2 --storage 1 --workdir %s -- sim fit 1h", f.path("project"))
+		f.eventually("the second run waits", func() bool { return strings.Contains(f.a.warnings(), "1 job waits for room") })
+	}, func(c *config.Config) { c.Uploads.Space = 2 * config.GiB })
+}
+
 func TestPromise22AJobThatAsksForNoStorageStartsWhileThereIsRoom(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		f.a.useOnly(worker)

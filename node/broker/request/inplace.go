@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"io/fs"
 	"net/url"
+	"path"
 	"slices"
 	"strings"
 
@@ -208,8 +209,8 @@ func (r *reader) mayMount(i int, d ivoa.DataResource) bool {
 	if !strings.HasSuffix(heldLocation(d), "/") {
 		return true
 	}
-	for other := range r.Request.Data { // a mount would hide what is copied to the same directory
-		if at := r.volumeOf(other); other != i && at != nil && at.Path == v.Path {
+	for k, other := range r.Request.Data { // directories of one name are merged, and a mount would hide the other
+		if k != i && strings.HasSuffix(heldLocation(other), "/") && r.directoryOf(k) == r.directoryOf(i) {
 			return false
 		}
 	}
@@ -223,6 +224,23 @@ func (r *reader) mayMount(i int, d ivoa.DataResource) bool {
 func (r *reader) volumeOf(i int) *ivoa.SimpleVolumeMount {
 	own := len(r.components) - len(r.Request.Data) + i
 	return cmp.Or(r.volumeAt(documents.PlaceRef(own)), r.volumeAt(r.Request.Data[i].Place().Storage))
+}
+
+// directoryOf is where a program finds an input that is a directory; "" if it has no volume.
+func (r *reader) directoryOf(i int) string {
+	v := r.volumeOf(i)
+	simple, is := r.Request.Data[i].(*ivoa.SimpleDataResource)
+	if v == nil || !is {
+		return ""
+	}
+	content, _ := ivoa.ParseContent(simple.Location)
+	name := ""
+	if at, stored, _ := ivoa.ParseStored(simple.Location); stored {
+		name = at.Name()
+	} else if sent, is, _ := ivoa.ParseSent(content.Location); is {
+		name = sent.Name
+	}
+	return path.Join(v.Path, cmp.Or(content.Name, name))
 }
 
 // volumeAt is the last volume of the component at a place. Volumes still refer to components by name.

@@ -107,7 +107,7 @@ func (r *reader) storage() {
 			continue
 		}
 		least, most := r.size(path+"/size", simple.Size, defaultSize)
-		w := wanted{Place: slices.Index(r.components, documents.Base(simple)), Path: path, name: simple.Name(), Least: least, most: most, sized: simple.Size != nil}
+		w := wanted{Place: slices.Index(r.components, documents.Base(simple)), Path: path, name: simple.Name(), Least: least, most: most, size: simple.Size}
 		r.reuse(&w, simple.Size)
 		r.Demand.Min.Storage += w.Least
 		r.Demand.Max.Storage += w.most

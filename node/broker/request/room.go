@@ -1,6 +1,7 @@
 package request
 
 import (
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,7 +38,7 @@ func (r *reader) fitStorage(inPlace map[int][]local) {
 				r.object(ivoa.MessageResourceLimit, "{path} has {size} GiB, and the data in it have {amount}: book more, or mount them READONLY",
 					"path", w.Path, "size", strconv.FormatInt(w.most, 10), "amount", text.Bytes(float64(held.found)))
 			}
-			if !w.sized && !w.Kept {
+			if w.hasDefaultSize(v) && !w.Kept {
 				r.leaveUnasked(w, held)
 			}
 			continue
@@ -59,6 +60,12 @@ func (r *reader) fitStorage(inPlace map[int][]local) {
 			r.Room.Inputs += least
 		}
 	}
+}
+
+// hasDefaultSize reports whether nobody has chosen the size of a storage, given its volume or nil. Clients of all releases
+// write exactly 1 GiB for the default of the working directory.
+func (w *wanted) hasDefaultSize(v *ivoa.SimpleVolumeMount) bool {
+	return w.size == nil || v != nil && v.Path == workdir && reflect.DeepEqual(w.size, ivoa.Exactly(defaultSize))
 }
 
 // leaveUnasked has no room set aside for a storage whose size nobody has chosen, except for what is copied there.

@@ -25,8 +25,8 @@ type wanted struct {
 	Place       int    // in the walk
 	Path        string // in the request, for messages
 	name        string
-	Least, most int64 // GiB
-	sized       bool  // the request names its size
+	Least, most int64       // GiB
+	size        *ivoa.Range // as the request has it
 	// lifetime is how long it is to be available, from when the session is;
 	// until is an instant instead. Zero: as long as the session.
 	lifetime time.Duration

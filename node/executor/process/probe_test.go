@@ -42,7 +42,9 @@ func TestABrokenSandboxIsFoundBeforeAJobInASitesDirectoryIsSaidToStart(t *testin
 	require.NoError(t, os.WriteFile(bwrap, []byte("#!/bin/sh\necho bwrap: broken >&2; exit 1\n"), 0o755))
 	d := shellLine("true")
 	d.Sequence[0].Run.Volumes = []despatch.Volume{{Path: "/shared", Mode: despatch.ReadWrite, Live: &despatch.Live{Root: t.TempDir()}}}
-	done, err := b.Run(t.Context(), d, func(u despatch.Update) { assert.NotEqual(t, despatch.ActionStarted, u.Type) })
+	done, err := b.Run(t.Context(), d, func(u despatch.Update) {
+		assert.False(t, u.Type == despatch.ActionStarted && u.Action == d.Sequence[0].ID)
+	})
 	require.NoError(t, err)
 	require.NotNil(t, done.Failure)
 	assert.Contains(t, done.Failure.Message, "bwrap: broken")

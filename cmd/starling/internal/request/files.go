@@ -138,9 +138,7 @@ func (b *builder) start(w Wish) {
 		d.Storage = storage.Name()
 		b.request.Data = append(b.request.Data, d)
 	}
-	if size := 1 + 2*bytes>>30; size > 1 { // as much again may be written; a size that is named is set aside
-		storage.Size = ivoa.Exactly(size)
-	}
+	storage.Size = ivoa.Exactly(1 + 2*bytes>>30) // as much again may be written
 	b.request.Storage = append(b.request.Storage, storage)
 	b.mount(storage.Name(), Workdir, ivoa.ReadWrite)
 	b.setting().Workdir = Workdir

@@ -1,7 +1,6 @@
 package request
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -26,7 +25,9 @@ func (b *builder) sizeStorage(flag string, output *ivoa.SimpleStorageResource) {
 	case start == nil:
 		output.Size = size
 	case output == nil || output == start:
-		start.Size = size
+		if start.Size = size; size.Max != nil && *size.Max == 1 { // nodes take exactly 1 GiB here for the default, and set nothing aside
+			start.Size = &ivoa.Range{Max: size.Max}
+		}
 		b.wrong("--storage", b.checkFit(start))
 	default:
 		b.share(start, output, size)
@@ -56,7 +57,7 @@ func (b *builder) checkFit(storage *ivoa.SimpleStorageResource) error {
 // share puts an output into the working directory's storage, and enlarges that by size. Either
 // directory can then take all of it, and it is booked only once.
 func (b *builder) share(start, output *ivoa.SimpleStorageResource, size *ivoa.Range) {
-	base := *cmp.Or(start.Size, ivoa.Exactly(1)).Min
+	base := *start.Size.Min
 	start.Size = &ivoa.Range{Min: new(base + 1)}
 	if size.Min != nil {
 		start.Size.Min = new(base + *size.Min)
