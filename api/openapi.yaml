@@ -2597,7 +2597,7 @@ components:
         result: {type: string, enum: ["YES", "NO"]}
         description: {type: string}
         offers: {type: array, description: "Best first; sessions in phase OFFERED, or EXPIRED for an estimate.", items: {$ref: "#/components/schemas/Session"}}
-        verdict: {$ref: "#/components/schemas/Verdict"}
+        verdict: {$ref: "#/components/schemas/StartVerdict"}
     SiteAnswer:
       description: What another site has answered, before the offer set is put together.
       type: object
@@ -2804,8 +2804,8 @@ components:
         start: {type: string, enum: [reserved, estimated], description: "reserved: it has a slot, and starts then or earlier. estimated: it may start earlier or later."}
         ahead: {type: integer, minimum: 0, description: "How many queued jobs go before it. Absent unless it is in the queue."}
         reason: {type: string, description: "Why a queued or held session hasn't started: resources, jobs ahead, earliest start, kept cores, no executor, room for results, dependency, held, or the cause of its verdict."}
-        verdict: {$ref: "#/components/schemas/Verdict"}
-    Verdict:
+        verdict: {$ref: "#/components/schemas/StartVerdict"}
+    StartVerdict:
       description: Why a job can't start. An accepted job has it while it waits for an obstacle, and so has a NO to another node.
       type: object
       required: [outcome, cause]

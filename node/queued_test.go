@@ -176,7 +176,7 @@ func TestPullingAnImageCostsNoWalltime(t *testing.T) {
 func TestAShortJobThatIsSetUpSlowlyNeedsOnlyItsOwnTimeBeforeTheNextBooking(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := onlyLent(t)
-		e := w.lend(func(r *despatch.Registration) { r.Protocol = despatch.Protocol })
+		e := w.lend(func(r *despatch.Registration) { r.Protocol, r.SetsUp = despatch.Protocol, true })
 		w.accepted(alice, request(4, lasting("PT5S")))
 		w.accepted(bob, request(4, func(r *ivoa.ExecutionRequest) {
 			r.Schedule.Requested.Start = ivoa.FormatInstant(time.Now().Add(50 * time.Second))

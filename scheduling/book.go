@@ -77,6 +77,15 @@ func (t *Timeline) End(id EntryID, at Instant) error {
 	return nil
 }
 
+// Without calls a function while a booking, if there is one of that name, takes nothing.
+func (t *Timeline) Without(id EntryID, do func()) {
+	if b, booked := t.Booking(id); booked {
+		t.take(b.Slot, -1)
+		defer t.take(b.Slot, +1)
+	}
+	do()
+}
+
 // Move gives a booking another window, for more or less time or at another one, if it fits there. What the timeline
 // no longer knows (see Prune) is not checked.
 func (t *Timeline) Move(id EntryID, to Window) error {

@@ -23,7 +23,10 @@ func (t *Task) request(found places) (r *ivoa.ExecutionRequest, err error) {
 	if program.Origin, err = t.keep(found.inputs); err != nil {
 		return nil, err
 	}
-	storage := &ivoa.SimpleStorageResource{Size: ivoa.Exactly(max(1, wholeGiB(t.need().Disk)))}
+	storage := &ivoa.SimpleStorageResource{}
+	if n := wholeGiB(t.need().Disk); n > 0 { // a size that is named is set aside
+		storage.Size = ivoa.Exactly(n)
+	}
 	storage.Kind = ivoa.KindSimpleStorage
 	storage.NeedMeta().Name = disk
 	compute := &ivoa.SimpleComputeResource{}

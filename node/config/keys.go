@@ -263,7 +263,7 @@ type Uploads struct {
 // here, too, where their session runs here.
 type UserFiles struct {
 	// The largest file, or directory, that is taken. Homes in shared.directory have this
-	// limit only if it differs from the default.
+	// limit only if it is neither 0 nor the default.
 	Largest Size `key:"largest" min:"0" max:"1PiB"`
 	// The room for all files of one user.
 	PerUser Size `key:"perUser" min:"0" max:"1PiB"`
@@ -283,7 +283,9 @@ type UserFiles struct {
 
 // LargestBindsSharedHomes reports whether Largest applies to the homes in the shared directory. Its default doesn't, also
 // where a site has copied it from the reference.
-func (u UserFiles) LargestBindsSharedHomes() bool { return u.Largest != defaultLargest }
+func (u UserFiles) LargestBindsSharedHomes() bool {
+	return u.Largest != defaultLargest && u.Largest != 0
+}
 
 const defaultLargest = 4 * GiB
 

@@ -14,6 +14,8 @@ type Admission struct {
 	Subject Subject `json:"subject"`
 	// Roles are those that this site has given her. Only its rules see them: in her absence she can do no more than any user.
 	Roles []identity.Role `json:"roles,omitempty"`
+	// Lent says that the roles are those of an operator who has extended the job.
+	Lent bool `json:"lent,omitzero"`
 	// Urgent says that the site has allowed the job that priority.
 	Urgent bool `json:"urgent,omitzero"`
 }
@@ -47,4 +49,10 @@ func AdmissionOf(s *Session) *Admission {
 		}
 	}
 	return nil
+}
+
+// SizeRange is the least size that will do for a job, and the most that would help.
+type SizeRange struct {
+	Min scheduling.Resources `json:"min"`
+	Max scheduling.Resources `json:"max"`
 }

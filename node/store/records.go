@@ -125,8 +125,11 @@ type Session struct {
 	submit.Options
 
 	Interactive bool `json:"interactive,omitzero"` // a user connects to it
-	TimeBound   bool `json:"timeBound,omitzero"`   // the site's rules allow it at certain times only, so its start is reserved if it can be
-	Held        bool `json:"held,omitzero"`        // it doesn't start until it is released
+	// Wanted is the range of sizes that its request allows, for the site's rules; nil: only that of its plan.
+	Wanted *SizeRange `json:"wanted,omitzero"`
+
+	TimeBound bool `json:"timeBound,omitzero"` // the site's rules allow it at certain times only, so its start is reserved if it can be
+	Held      bool `json:"held,omitzero"`      // it doesn't start until it is released
 	// HeldByOperator says that only an operator can release it.
 	HeldByOperator bool    `json:"heldByOperator,omitzero"`
 	Front          bool    `json:"front,omitzero"` // an operator has moved it to the front of the queue

@@ -50,7 +50,7 @@ export function request(wish) {
   const storage = [{
     kind: "simple-storage-resource",
     meta: { name: "workdir" },
-    size: { min: Math.max(wish.disk ?? 1, Math.ceil(2 * gib)) }
+    size: 2 * gib > 1 ? { min: Math.ceil(2 * gib) } : undefined // a size that is named is set aside
   }];
   const volumes = [{ kind: "simple-volume-mount", path: "/work", mode: "READWRITE", resource: "workdir" }];
   const brought = files.map(

@@ -67,7 +67,7 @@ func adviseOnOffers(a *cli.App, set *ivoa.OfferSet) {
 		return
 	}
 	cli.Say(a.Err, "take the best with `starling accept %s`", set.UUID())
-	cli.Say(a.Err, "reject them with `starling reject %s`, so that others needn't wait", set.UUID())
+	cli.Say(a.Err, "reject them with `starling reject %s`", set.UUID())
 }
 
 // offerTable sets offers in rows, with UUID and reason below each: together they

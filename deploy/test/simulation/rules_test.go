@@ -128,3 +128,43 @@ func TestAGangStartsOnIdleMachinesBehindManyJobsThatNeedAnother(t *testing.T) {
 		assert.Contains(t, submitted.err, "starts now")
 	})
 }
+
+func TestPromise26ARetryWithMoreCountsItsEarlierAttempts(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id := f.a.submit(carol, "--retry-with-more 1 --for 1m -- sim solve 1h")
+		f.a.awaitExplanation(carol, id, "it waits (quota)")
+		assert.Len(t, f.starts("solve"), 1)
+	}, withQuota(config.Quota{CoreHours: new(0.045), Period: 24 * time.Hour}))
+}
+
+func TestPromise26ARetryIsJudgedByTheSizeThatWasAskedFor(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.await(carol, f.a.submit(carol, "--cores 1:2 --requeue -- sim wide 1s flaky"), "COMPLETED")
+		assert.Len(t, f.starts("wide"), 2)
+	}, withRules(config.PolicyRule{Name: "narrow", When: "cores.min > 1.0", Then: "deny"}))
+}
+
+func TestPromise26ANewRuleBindsARunThatIsReservedAlready(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id := f.a.submit(carol, "--requeue -- sim solve 1s flaky")
+		f.a.awaitExplanation(carol, id, "next try at")
+		f.a.addRule("new", "true")
+		f.a.awaitExplanation(carol, id, "it waits (no site)")
+		f.a.do(carol, "hold %s", id)
+		time.Sleep(2 * shortLapse)
+		f.a.do(carol, "release %s", id)
+		time.Sleep(shortLapse / 2)
+		assert.Equal(t, "WAITING", f.a.phase(carol, id), "the time of the hold doesn't count")
+		f.a.await(carol, id, "FAILED")
+		assert.Len(t, f.starts("solve"), 1)
+	}, func(c *config.Config) { c.Sessions.Lapse = shortLapse })
+}
+
+func TestPromise26AChangeIsJudgedWithoutTheJobsOwnSlot(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(builtIn)
+		id := f.a.submit(carol, "--cores 2 --start now+5m/PT1M -- sim fixed 1s")
+		f.a.do(carol, "change %s --memory 2", id)
+		f.a.await(carol, id, "COMPLETED")
+	})
+}

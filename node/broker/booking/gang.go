@@ -18,6 +18,17 @@ func (svc *Service) PoolsOf(tx *engine.Tx, s *store.Session) (pools []*Pool) {
 	return pools
 }
 
+// WithoutSlotOf calls a function while a waiting job, which may be nil, takes nothing of its pools.
+func (svc *Service) WithoutSlotOf(tx *engine.Tx, s *store.Session, do func()) {
+	if s.In(store.Waiting) {
+		for _, p := range svc.PoolsOf(tx, s) {
+			inner := do
+			do = func() { p.Timeline.Without(store.EntryID(s.ID), inner) }
+		}
+	}
+	do()
+}
+
 // MemberExecutors returns the executors for the other machines of a session that the scheduler has just started.
 func (svc *Service) MemberExecutors(tx *engine.Tx, s *store.Session) (members []*Executor) {
 	for _, p := range svc.PoolsOf(tx, s)[1:] {

@@ -8,6 +8,7 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -88,7 +89,9 @@ func (svc *Service) Unhold(tx *engine.Tx, s *store.Session, by string) *store.Se
 		return s
 	}
 	s = tx.Change(s, func(s *store.Session) {
-		s.Held = false
+		if s.Held = false; s.Obstacle != nil { // the time of a hold doesn't count toward the lapse
+			s.Obstacle = &verdict.Obstacle{Verdict: s.Obstacle.Verdict, Since: tx.Now()}
+		}
 		store.Fire(s, store.EventRelease, tx.Now())
 		store.Tell(s, tx.Now(), ivoa.LevelInfo, "released by {user}", "user", by)
 	})

@@ -45,16 +45,17 @@ func (svc *Service) judge(tx *engine.Tx, s *store.Session, start scheduling.Inst
 	planned := *s
 	planned.Plan = s.Plan.StartingAt(max(start, tx.Now()))
 	var v verdict.Verdict
-	if _, no := svc.RulesOn(tx, &planned); no != nil {
+	// An earlier release has kept no roles, without which the rules might deny what they have allowed.
+	if _, no := svc.RulesOn(tx, &planned); no != nil && s.Admission != nil {
 		v = no.Verdict
 	}
 	return v.And(problem.VerdictOf(svc.OverQuota(tx, s, planned.Plan)))
 }
 
-// mayStart reports whether a job may start that has its turn at an executor. If not, it is set aside. A job that has
-// waited in the queue is judged again here, since nobody knew when it would start.
+// mayStart reports whether a job may start that has its turn at an executor. If not, it is set aside. A further start
+// is judged again here, since the rules may have changed. So is a first one whose time nobody knew.
 func (svc *Service) mayStart(tx *engine.Tx, s *store.Session, e *Executor) bool {
-	if s.Plan.Unreserved && (s.Attempt.Number > 0 || s.TimeBound) || s.TimeBound && tx.Now().Sub(store.NotBefore(s)) > svc.Lease() {
+	if s.Attempt.Number > 0 || s.TimeBound && (s.Plan.Unreserved || tx.Now().Sub(store.NotBefore(s)) > svc.Lease()) {
 		if v := svc.judge(tx, s, s.Plan.Start); !v.IsPlaced() {
 			svc.SetAside(tx, s, v)
 			return false

@@ -95,7 +95,14 @@ func (svc *Service) RulesOn(tx *engine.Tx, s *store.Session) (*policy.Decision, 
 		Repeats: store.Repeats(s), Priority: s.Priority, Sessions: svc.SessionsBeside(tx, admitted.Subject.User, s.ID),
 	}
 	r.Executable, r.Data = policy.Describe(asked)
-	d, no := svc.Decide(r)
+	wanted := r
+	if s.Wanted != nil {
+		wanted.Min, wanted.Max = s.Wanted.Min, s.Wanted.Max
+	}
+	d, no := svc.Decide(wanted)
+	if no == nil && !s.Plan.Resources.Fits(d.Max) { // a cap can't lower a size that the job has already
+		d, no = svc.Decide(r)
+	}
 	if no == nil {
 		_, no = svc.Permit(d, svc.OfferAt(s.Plan.RunStart(), length, s.Plan.Resources, scheduling.Quote{Costs: Quoted(s.Costs)}))
 	}

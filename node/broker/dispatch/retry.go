@@ -214,8 +214,8 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 		veto = withdrawnPause
 	}
 	s = tx.Change(s, func(s *store.Session) {
-		if began := s.Attempt.Running; began != 0 && !preempted {
-			s.Ran = s.Ran.Plus(store.Ran{From: began, Until: now, Time: now.Sub(began)})
+		if !preempted {
+			addRunTime(s, now)
 		}
 		if s.NotBefore = now.Add(veto); preempted {
 			s.Tries--
@@ -242,6 +242,13 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 		store.Tell(s, now, ivoa.LevelWarn, "attempt {attempt} {reason}; "+next, "attempt", strconv.Itoa(s.Attempt.Number), "reason", why,
 			"start", ivoa.FormatInstant(s.Plan.Start.Time()))
 	})
+}
+
+// addRunTime has quotas count an attempt that another follows.
+func addRunTime(s *store.Session, now scheduling.Instant) {
+	if began := s.Attempt.Running; began != 0 {
+		s.Ran = s.Ran.Plus(store.Ran{From: began, Until: now, Time: now.Sub(began)})
+	}
 }
 
 // maxRequeues stops a program that writes a checkpoint each time and never finishes.
@@ -325,6 +332,7 @@ func (svc *Service) tryWithMore(tx *engine.Tx, s *store.Session, more wire.Chang
 	if more.Memory != nil {
 		lacked = "memory"
 	}
+	s = tx.Change(s, func(s *store.Session) { addRunTime(s, tx.Now()) }) // while it is placed: quotas close its count as it is deferred
 	tx.Change(s, func(s *store.Session) {
 		s.Tries--
 		s.Revision.Retries++

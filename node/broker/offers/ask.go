@@ -101,7 +101,7 @@ func (q *Inquiry) automatic() bool {
 
 // holdShare is how much of a pool all offers together may hold.
 func (q *Inquiry) holdShare() float64 {
-	if q.Estimate || q.automatic() || q.Purpose != ToChoose && q.For.IsZero() {
+	if q.automatic() || q.Purpose != ToChoose && q.For.IsZero() {
 		return 0
 	}
 	return q.svc.Offers.HoldShare
@@ -182,6 +182,9 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 	}
 	s.Pinned, s.Results, s.Lent, s.OpenEnd = q.Executor, q.Results, q.Lent, q.openEnd()
 	s.StoreAccess, s.Needs, s.Admission, s.Room = q.storeAccess, q.needs, q.Admitted, q.Room
+	if q.Demand.Min != p.Resources || q.Demand.Max != p.Resources {
+		s.Wanted = &store.SizeRange{Min: q.Demand.Min, Max: q.Demand.Max.Max(p.Resources)}
+	}
 	if q.RetryWithMore > 0 {
 		s.RetryFor = &q.Admitted.Subject
 	}

@@ -84,7 +84,8 @@ func (q *Inquiry) search(tx *engine.Tx, caller identity.Caller, set *store.Offer
 	}
 	at := search{Inquiry: q, tx: tx, caller: caller, set: set, candidates: candidates, pools: pools, able: able, offers: room.offers}
 	at.array = booking.ArrayKey(q.Owners, q.Part)
-	found := at.lookWithinRules(demand)
+	var found found
+	svc.booking.WithoutSlotOf(tx, tx.Session(q.replaced()), func() { found = at.lookWithinRules(demand) })
 	closed := false
 	for _, r := range found.refusals {
 		if _, drained := svc.booking.ClosureOf(tx, pools[r.Candidate]); drained && r.Code == scheduling.CodeNoWindow {

@@ -42,6 +42,9 @@ func applyPin(inputs []ivoa.DataResource, pin ivoa.Pin, stampOf func(ivoa.DataRe
 		}
 		return nil
 	}
+	if _, stored, _ := ivoa.ParseStored(heldLocation(d)); pin.SHA256 == "" && stored {
+		return errors.New("its files can't be compared at present: their site is down, slow to list them, or of an earlier release")
+	}
 	if pin.SHA256 == "" {
 		if pin.Listing != found.Fingerprint() {
 			return errors.New("its catalogue now lists other files, sizes or checksums")

@@ -130,6 +130,7 @@ func admitAgain(caller identity.Caller, s *store.Session) (*store.Admission, err
 	again, before := store.Admit(caller), store.AdmissionOf(s)
 	if owner := string(s.Owners.User.ID); caller.User != owner {
 		again.Subject = cmp.Or(before, &store.Admission{Subject: store.Subject{User: owner, Groups: s.Groups, Proposal: proposal}}).Subject
+		again.Lent = true
 	}
 	again.Urgent = s.Priority == scheduling.Urgent && (before == nil || before.Urgent || isOperator(caller))
 	return again, nil

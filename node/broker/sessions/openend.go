@@ -94,6 +94,10 @@ func (svc *Service) double(ctx context.Context, id identity.UUID, find func(*eng
 			if s == nil {
 				return nil
 			}
+			if a := s.Admission; a != nil && a.Lent { // the operator has allowed only the time that she gave
+				s = new(*s)
+				s.Admission = &store.Admission{Subject: a.Subject, Urgent: a.Urgent}
+			}
 			had := s.Plan.Duration.Duration()
 			length := 2 * had
 			limits := []time.Duration{svc.Offers.MaxDuration, svc.booking.Pools(tx)[s.Plan.Pool].MaxDuration.Duration()}
@@ -105,7 +109,7 @@ func (svc *Service) double(ctx context.Context, id identity.UUID, find func(*eng
 					length = min(length, most)
 				}
 			}
-			_, err := lengthen(tx, svc, did, s, store.AdmissionOf(s), length, f)
+			_, err := lengthen(tx, svc, did, find(tx), store.AdmissionOf(s), length, f)
 			return err
 		})
 	})

@@ -101,6 +101,11 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, request 
 	if !svc.mayWait(err, request) {
 		return made, err
 	}
+	if !svc.fitsBeside(asked) { // once the obstacle has gone, it would wait here for ever
+		if how.Sites = svc.otherSites(how.Sites); len(how.Sites) == 0 {
+			return nil, forGood(err)
+		}
+	}
 	return svc.admission.DeferStep(ctx, caller, request, notices, key, how)
 }
 
