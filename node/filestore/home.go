@@ -94,6 +94,8 @@ type homeSpec struct {
 	Quota       config.Size
 	Called, Key string
 	Rule        expiryRule
+	// Largest bounds a file of a large home; 0: nothing does. The directory's owner doesn't know the node's limits.
+	Largest config.Size
 }
 
 func (h *homes) ofUser(user string) homeSpec {
@@ -113,6 +115,9 @@ func (h *homes) ofProposal(proposal string) homeSpec {
 func (h *homes) withSharedQuota(whose string, spec homeSpec) homeSpec {
 	if quota, key := h.quotas.QuotaOf(whose); h.large && key != "" {
 		spec.Quota, spec.Key = quota, key
+	}
+	if h.limits.LargestBindsSharedHomes() {
+		spec.Largest = h.limits.Largest
 	}
 	return spec
 }

@@ -1,7 +1,9 @@
 package filestore
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"os"
 	"path/filepath"
 	"time"
@@ -46,8 +48,12 @@ func (h *homes) take(spec homeSpec, n, file int64) error {
 	if _, err := h.usedBy(spec.Name); err != nil {
 		return err
 	}
-	if file > int64(h.limits.Largest) && (!h.large || h.limits.LargestBindsSharedHomes()) {
-		return problem.New(problem.CodeTooLarge, "the file has %d bytes or more; this node takes files of up to %s (userFiles.largest)", file, h.limits.Largest)
+	largest := h.limits.Largest
+	if h.large {
+		largest = cmp.Or(spec.Largest, math.MaxInt64)
+	}
+	if file > int64(largest) {
+		return problem.New(problem.CodeTooLarge, "the file has %d bytes or more; this node takes files of up to %s (userFiles.largest)", file, largest)
 	}
 	if free, err := h.free(h.dir); n > 0 && err == nil && free < h.reserve+uint64(n) {
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this node has no space for more files at present", RetryAfter: 30 * time.Second}

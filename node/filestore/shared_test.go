@@ -42,6 +42,7 @@ func bothWays(t *testing.T, test func(*testing.T, *sharedSite)) {
 			s := &sharedSite{Service: newService(t, config.Store{Name: "archive", Directory: t.TempDir(), Removable: true}), t: t, bySocket: bySocket, stop: func() {}}
 			n, dir := s.node, t.TempDir()
 			n.Shared, n.Home, n.FormerHome = despatch.Shared{Directory: dir}, filepath.Join(dir, "home"), n.Home
+			n.UserFileLimits.Largest = config.Default(false).UserFiles.Largest
 			n.HomeQuotas = config.Shared{Quota: config.GiB, Quotas: []config.HomeQuota{{Owner: "user:bob", Quota: 1 << 20}}}
 			if bySocket {
 				socket, err := os.MkdirTemp("", "s") // t.TempDir is too long
@@ -284,5 +285,16 @@ func TestARenameStaysInItsHomes(t *testing.T) {
 		require.NoError(t, Rename(ctx, Place{hers, "obs/"}, Place{his, "survey/obs1"}))
 		assert.Equal(t, "raw", get(t, his, "survey/obs1/vis"))
 		assert.NoDirExists(t, s.path("alice", "obs"))
+	})
+}
+
+func TestPromise13ALargestFileThatASiteHasSetBindsSharedHomes(t *testing.T) {
+	bothWays(t, func(t *testing.T, s *sharedSite) {
+		s.node.UserFileLimits.Largest = 10
+		s.start()
+		own := home(t, s.Service, alice)
+		put(t, own, "small", "0123456789")
+		_, err := own.Write(ctx, "large", strings.NewReader("0123456789a"), 11)
+		assert.ErrorContains(t, err, "userFiles.largest")
 	})
 }

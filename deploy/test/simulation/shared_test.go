@@ -140,9 +140,3 @@ func TestAHomeAtItsQuotaTakesFilesAgainAfterRm(t *testing.T) {
 		f.a.do(alice, "cp %s home:", f.file("last", "x"))
 	}, withShared, func(c *config.Config) { c.Shared.Quota = 1 << 20 })
 }
-
-func TestPromise13ALargestFileThatASiteHasSetBindsSharedHomes(t *testing.T) {
-	simulate(t, 1, func(t *testing.T, f *federation) {
-		f.a.refusesWith(alice, "userFiles.largest", "cp %s home:", f.file("large", strings.Repeat("x", 2<<20)))
-	}, withShared, func(c *config.Config) { c.UserFiles.Largest = 1 << 20 })
-}
