@@ -156,6 +156,10 @@ func TestPullingAnImageCostsNoWalltime(t *testing.T) {
 		w, d := pull(t, despatch.Protocol, false)
 		assert.Less(t, w.idles(d, time.Hour), 3*time.Minute, "a plain executor may never report a start")
 	})
+	inTime(t, func(t *testing.T) {
+		w, d := pull(t, 0, true)
+		assert.Less(t, w.idles(d, time.Hour), 3*time.Minute, "the first protocol has no time to set up")
+	})
 	inTime(t, func(t *testing.T) { // release 0.5 promised that time without setsUp
 		w, first := pull(t, despatch.Protocol, false)
 		w.tells(first, despatch.Update{Type: despatch.ActionStarted, Action: "run"})

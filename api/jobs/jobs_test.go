@@ -87,3 +87,11 @@ func TestHintsWithoutEffectAreNamed(t *testing.T) {
 	require.Len(t, warnings, 1)
 	assert.Contains(t, warnings[0], "ip_address has no effect")
 }
+
+func TestStorageIsNamedOnlyIfItWasAskedFor(t *testing.T) {
+	for options, want := range map[string]*ivoa.Range{`"--cmd": "true"`: nil, `"--cmd": "true", "--storage": 2`: ivoa.Exactly(2)} {
+		request, _, err := translate(withOptions(options))
+		require.NoError(t, err)
+		assert.Equal(t, want, request.Storage[0].(*ivoa.SimpleStorageResource).Size, options)
+	}
+}

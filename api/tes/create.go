@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -132,8 +133,10 @@ func refusal(err error) error {
 	}
 	var reasons []string
 	for _, m := range no.Offers.Meta.Messages {
-		if m.Level == ivoa.LevelError {
-			reasons = append(reasons, dataLocation.ReplaceAllString(m.Text, "/inputs/$1$2/url"))
+		reason := dataLocation.ReplaceAllString(m.Text, "/inputs/$1$2/url")
+		isReason := m.Level == ivoa.LevelError || m.Level == ivoa.LevelWarn // a site that couldn't be asked is a warning
+		if isReason && !slices.Contains(reasons, reason) {
+			reasons = append(reasons, reason)
 		}
 	}
 	if len(reasons) == 0 {

@@ -225,3 +225,12 @@ func TestTheLogNamesAnOutputsFileAsTheNextTaskCanReadIt(t *testing.T) {
 		assert.Equal(t, c.want, urlOf(c.output, c.above, c.location))
 	}
 }
+
+func TestStorageIsNamedOnlyIfItWasAskedFor(t *testing.T) {
+	for resources, want := range map[string]*ivoa.Range{`{}`: nil, `{"disk_gb": 1}`: ivoa.Exactly(1)} {
+		task := parsed(t, `{"resources": `+resources+`, `+echoTask+`}`)
+		request, err := task.request(places{})
+		require.NoError(t, err)
+		assert.Equal(t, want, request.Storage[0].(*ivoa.SimpleStorageResource).Size, resources)
+	}
+}

@@ -42,6 +42,7 @@ func TestInitMakesANodeAndAnInvitationAnother(t *testing.T) {
 	assert.Equal(t, "0.0.0.0:8443", c.HTTP)
 	assert.True(t, c.Federation.Bootstrap)
 	assert.Equal(t, 96, c.Results.SmallAtOnce)
+	assert.Equal(t, time.Minute, c.Offers.YieldAfter)
 	assert.Equal(t, []config.RoleRule{{Role: "user", Group: "ska"}, {Role: "operator", User: "olga"}}, c.Auth.Roles)
 	assert.Contains(t, c.Auth.Executors, "uksrc-executor")
 	executor, err := config.Load(config.Sources{File: filepath.Join(first, "executor.yaml"), Host: "elsewhere"})

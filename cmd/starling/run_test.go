@@ -248,3 +248,14 @@ func TestWatchShowsProgressOnATerminal(t *testing.T) {
 	assert.Contains(t, errs.String(), "\rWAITING, starts in 12 s")
 	assert.Contains(t, errs.String(), "[##########..........] 50 %")
 }
+
+func TestOffersThatAnOlderNodeHoldsForAnEstimateAreRejected(t *testing.T) {
+	n := newFakeNode(t).offering()
+	got := starling(t, n.URL, "offers", "--cores", "2")
+	assert.Zero(t, got.status, got.err)
+	assert.Contains(t, got.out, "2 estimates")
+	assert.Contains(t, got.err, "nothing is held")
+	for _, id := range []string{firstID, nextID} {
+		assert.Equal(t, ivoa.SessionRejected, n.sessions[id].Phase)
+	}
+}

@@ -52,7 +52,7 @@ const maxExchanges = 8
 // AcquirePeerTokens asks for a token for every peer: the job may be changed, or read results, anywhere. If obstacle
 // isn't nil, it is why the job gets none.
 func (n *Node) AcquirePeerTokens(ctx context.Context, caller identity.Caller, job identity.UUID, obstacle error) PeerTokens {
-	if n.PeerKeeper == nil {
+	if n.PeerKeeper == nil || !caller.Run.IsZero() { // a step has the tokens of its workflow
 		return PeerTokens{}
 	}
 	if len(caller.Via) > 0 {
@@ -95,8 +95,12 @@ func (t PeerTokens) Incomplete() bool {
 	return false
 }
 
-// Warning names those of a job's sites for which it has no token; without sites, of all.
-func (t PeerTokens) Warning(now time.Time, here identity.NodeName, sites []identity.NodeName) []ivoa.Message {
+// Warning names the peers that a job may need, and for which it has no token.
+func (t PeerTokens) Warning(now time.Time, here identity.NodeName, s *store.Session) []ivoa.Message {
+	sites, effect := s.Sites, "no part of this job starts there, or finds files there later"
+	if s.Crate { // its sources may be at any site
+		sites, effect = nil, effect+", and its crate lacks the jobs that ran there"
+	}
 	var peers []string
 	for peer, token := range t.byPeer {
 		if token.err != nil && (len(sites) == 0 || slices.Contains(sites, peer)) {
@@ -108,7 +112,7 @@ func (t PeerTokens) Warning(now time.Time, here identity.NodeName, sites []ident
 	}
 	slices.Sort(peers)
 	return []ivoa.Message{ivoa.NewMessage(now, ivoa.LevelWarn, ivoa.MessageDelegation,
-		"{site} can't ask {peers} in your absence, so no part of this job starts there, or finds files there later: {reason}",
+		"{site} can't ask {peers} in your absence, so "+effect+": {reason}",
 		"site", string(here), "peers", strings.Join(peers, ", "), "reason", t.Missing(identity.NodeName(peers[0])).Error())}
 }
 
@@ -125,7 +129,7 @@ func (t PeerTokens) Save(tx *engine.Tx) {
 // It is for one request to each peer.
 func (n *Node) AsIfAbsent(caller identity.Caller, t PeerTokens) identity.Caller {
 	caller.Token, caller.Subject.Verified = identity.Secret{}, false
-	if n.PeerKeeper == nil {
+	if n.PeerKeeper == nil || !caller.Run.IsZero() {
 		return caller
 	}
 	caller.PeerToken = func(ctx context.Context, peer identity.NodeName) (identity.Secret, error) {

@@ -34,6 +34,12 @@ func (d Dependent) Same(other Dependent) bool {
 		d.Equal(other.Needs) && slices.Equal(d.Awaits, other.Awaits)
 }
 
+// MayRead reports whether the job could read results that a user has made, and a proposal or "" has paid for. Anybody
+// can name a job's id, and that alone must keep nothing.
+func (d Dependent) MayRead(user, proposal string) bool {
+	return d.User == user || proposal != "" && d.Proposal == proposal
+}
+
 // IsVisibleTo reports whether a caller may know of the job.
 func (d Dependent) IsVisibleTo(caller identity.Caller) bool {
 	return caller.MayRead(d.User) || d.Shared && caller.IsMember(d.Proposal)

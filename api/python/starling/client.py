@@ -98,7 +98,10 @@ class Client:
             line, estimate = ["true"], True
         if program.needed_for(line, given):
             return self._offers_in(program.call(self._node, self._ca, ["offers"], line, {**given, "estimate": estimate}), given)
-        return self._offers_in(self._submit("/requests", line, given, estimate)[0], given)
+        offers = self._offers_in(self._submit("/requests", line, given, estimate)[0], given)
+        if estimate:  # a node of an earlier release holds them all the same
+            _reject(offers)
+        return offers
 
     def request(self, command: Command = None, **options: Unpack[Options]) -> Document:
         """Return the request that `run` would send, as `--print-request` does. Its local files are uploaded."""
@@ -286,9 +289,14 @@ def _accept(offers: Table[Offer], pick: str) -> Job:
             raise Error(f"pick: there is no offer {number}, only {len(offers)}")
         return offers[number - 1].accept()
     except Error:
-        for offer in offers:
-            try:
-                offer.reject()
-            except Error:  # it expires by itself
-                pass
+        _reject(offers)
         raise
+
+
+def _reject(offers: Table[Offer]) -> None:
+    for offer in offers:
+        try:
+            if offer.document["phase"] == "OFFERED":
+                offer.reject()
+        except Error:  # it expires by itself
+            pass

@@ -169,6 +169,11 @@ class Jobs(Case):
                 self.assertRaisesRegex(starling.Error, f"too old for {name}", self.client.run, "sleep 600", name="old", **{name: value})
         self.assertEqual(["CANCELLED"] * 3, [job.phase for job in self.client.jobs(name="old")])
 
+    def test_offers_that_an_old_node_holds_for_an_estimate_are_rejected(self):
+        submit = self.client._submit
+        with mock.patch.object(self.client, "_submit", lambda path, line, options, _: submit(path, line, options)):
+            self.assertEqual({"REJECTED"}, {offer.document["phase"] for offer in self.client.offers(cores=2)})
+
     def test_wrong_input_says_what_is_wrong(self):
         for keywords, kind, says in [
             (dict(core=2), TypeError, "did you mean cores"),

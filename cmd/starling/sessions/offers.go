@@ -36,6 +36,11 @@ reject them, or they expire. Other users' jobs may have to wait meanwhile.`,
 			if err != nil || set == nil {
 				return err
 			}
+			if q.Estimate && !isEstimate(set) { // an earlier release holds them all the same
+				if _, err := rejectOffers(cmd.Context(), a, set); err != nil {
+					return err
+				}
+			}
 			if a.ForPrograms() {
 				err = a.WriteIVOA(set)
 			} else if set.Result == ivoa.Yes {
@@ -58,7 +63,7 @@ reject them, or they expire. Other users' jobs may have to wait meanwhile.`,
 
 // isEstimate reports whether the sites hold nothing for an answer.
 func isEstimate(set *ivoa.OfferSet) bool {
-	return !slices.ContainsFunc(set.Offers, func(offer *ivoa.Session) bool { return offer.Phase != ivoa.SessionExpired })
+	return !slices.ContainsFunc(set.Offers, func(offer *ivoa.Session) bool { return offer.Phase == ivoa.SessionOffered })
 }
 
 func adviseOnOffers(a *cli.App, set *ivoa.OfferSet) {
@@ -90,7 +95,7 @@ func offerTable(offers []*ivoa.Session, now time.Time) *display.Table {
 		t.Add(strconv.Itoa(i+1), f.site, display.Start(f.start, now), lengthText(f.length), f.cores, f.memory, f.gpus,
 			f.cost(ivoa.CostMonetary), f.cost(ivoa.CostEnergy), f.cost(ivoa.CostCarbon))
 		switch kind := f.startKind(); {
-		case offer.Phase == ivoa.SessionExpired: // nobody can accept it by its id
+		case offer.Phase != ivoa.SessionOffered: // nobody can accept it by its id
 		case kind != "":
 			t.Below(f.UUID() + ", start " + kind)
 		default:

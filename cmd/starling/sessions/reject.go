@@ -45,25 +45,37 @@ func rejectSet(ctx context.Context, a *cli.App, c *client.Client, id string) err
 	if err != nil {
 		return err
 	}
-	given := 0
-	for i, offer := range set.Offers {
-		session, err := c.SetPhase(ctx, offer.UUID(), ivoa.SessionRejected)
-		var conflict *client.Conflict
-		switch {
-		case err == nil:
-			set.Offers[i] = session
-			given++
-		case errors.As(err, &conflict): // one that is taken or gone stays as it is
-			set.Offers[i] = conflict.Session
-		default:
-			return err
-		}
+	given, err := rejectOffers(ctx, a, set)
+	if err != nil {
+		return err
 	}
 	if a.ForPrograms() {
 		return a.WriteIVOA(set)
 	}
 	cli.Say(a.Err, "%s given back", display.Many(given, "offer"))
 	return nil
+}
+
+// rejectOffers replaces the offers of a set by what has become of them, and counts those that it has rejected.
+func rejectOffers(ctx context.Context, a *cli.App, set *ivoa.OfferSet) (rejected int, err error) {
+	c, err := a.Connect()
+	if err != nil {
+		return 0, err
+	}
+	for i, offer := range set.Offers {
+		session, err := c.SetPhase(ctx, offer.UUID(), ivoa.SessionRejected)
+		var conflict *client.Conflict
+		switch {
+		case err == nil:
+			set.Offers[i] = session
+			rejected++
+		case errors.As(err, &conflict): // one that is taken or gone stays as it is
+			set.Offers[i] = conflict.Session
+		default:
+			return rejected, err
+		}
+	}
+	return rejected, nil
 }
 
 // printPhase says what has become of a session.

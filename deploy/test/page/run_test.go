@@ -164,3 +164,20 @@ func TestAnExecutorIsDrainedAndResumed(t *testing.T) {
 	tab.See(t, press("Drain"), until(says(".executors li", "drained")), until(says(".closures li", "since")),
 		press("Resume"), until(says(".executors li", "active")), until(says(".closures li", "None is planned")))
 }
+
+func TestThePageAsksAgainIfASiteNoLongerKeepsToItsEstimate(t *testing.T) {
+	tab := open(t, sites.Nodes[0].URL+"/#run")
+	ask(t, tab, "twice", "true")
+	// The next request is for twice the time, and so costs more than the estimate.
+	tab.See(t, do(`{
+		const send = window.fetch;
+		window.fetch = (url, options) => {
+			if (!String(url).endsWith("/requests")) return send(url, options);
+			window.fetch = send;
+			const request = window.asked = JSON.parse(options.body);
+			return send(url, {...options, body: JSON.stringify({...request, schedule: {requested: {duration: "PT2H"}}})});
+		};
+	}`), press("Accept"), until(says("body", "Choose again")), until(says(".hold", "nothing is held")))
+	assert.False(t, browser.Find[bool](t, tab, `"size" in window.asked.storage[0]`), "storage that nobody asked for")
+	accept(t, tab)
+}

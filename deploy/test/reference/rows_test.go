@@ -94,6 +94,9 @@ var rows = []row{
 		says '^saved $' cat out`},
 	{name: "an address that only the node may reach", script: `
 		refused "outbound.allow in $EXECUTOR_CONFIG" starling run --data $CLOSED/table -- true`},
+	{name: "an estimate", federated: true, script: `
+		says "estimate.* $SITE .*nothing is held" starling offers --estimate --for 5m -- true
+		[ -z "$(starling jobs --phase OFFERED -o json | grep '"phase"')" ] || fail "an offer is open"`},
 	{name: "a NO", federated: true, script: `
 		refused "^NO: [^:]*because [^ ]+ $SITE: 4000 cores" starling run --cores 4000 -- true`},
 	{name: "more time", only: "process docker", script: `
@@ -171,6 +174,11 @@ END`},
 		as spsrc resume; await phase $free COMPLETED; says 'moved from uksrc to spsrc' starling explain $free
 		as uksrc drain; await pending 0; says 'drained' starling queue --site uksrc
 		scancel $other; as uksrc resume; starling wait $job; prints $job '^3 $'`},
+	{name: "accepted work waits for a drain", alone: true, script: `
+		first=$(submit --start $LATER -- true); next=$(submit --after-any $first -- true); runs=$(submit --after-any $first --array 1-2 -- true)
+		trap "as $SITE resume || true" EXIT; as $SITE drain; starling cancel $first
+		for job in $next $runs; do await says 'it waits \(drained\)' starling explain $job; done
+		as $SITE resume; starling wait $next; starling wait $runs`},
 	{name: "a drain that stops jobs", alone: true, script: `
 		job=$(submit -- sh -c 'cat $STARLING_CHECKPOINT/state && exit
 			trap "echo saved >$STARLING_CHECKPOINT/state; exit" TERM; echo ready; sleep 900 & wait'); prints $job ready

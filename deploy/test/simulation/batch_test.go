@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"starling/api/despatch"
 	"starling/federation/backoff"
 	"starling/node/config"
 	"starling/node/executor"
@@ -19,7 +20,8 @@ import (
 type batchSystem struct {
 	mu         sync.Mutex
 	used, full bool
-	admitted   time.Time // the last program, which the witness has seen a moment later
+	admitted   time.Time     // the last program, which the witness has seen a moment later
+	submitTime time.Duration // until it says that a program waits
 }
 
 // fillBatch has programs wait at the site's executors.
@@ -54,6 +56,7 @@ func (p *program) awaitBatchSystem(ctx context.Context, action string) bool {
 	if p.site.batch.admit(p) {
 		return true
 	}
+	time.Sleep(p.site.batch.submitTime)
 	var start time.Time // that of a small job isn't estimated
 	if p.attempt.Despatch.Resources.Memory > 1 {
 		start = time.Now().Add(5 * time.Hour)
@@ -230,5 +233,19 @@ func TestABatchSystemIsNotAskedForTimeThatTheSiteRefuses(t *testing.T) {
 		f.a.refusesTime.Store(true) // which would be the answer if it were asked
 		f.a.refusesWith(carol, "can't pay", "extend %s 2h", id)
 		f.a.refusesWith(carol, "nothing for longer than 20h", "extend %s 21h", id)
+	})
+}
+
+func TestAJobCanBeHeldWhileItIsBeingSubmittedToABatchSystem(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.registers = func(r *despatch.Registration) { r.Elsewhere = true }
+		f.a.stopWorker()
+		f.a.start()
+		f.a.useOnly(worker)
+		f.a.batch.submitTime = 2 * time.Second
+		f.a.fillBatch(true)
+		id := f.a.submit(alice, "-- sim fit 1s")
+		f.eventually("the despatch", func() bool { return len(f.a.attempts()) > 0 })
+		f.a.do(alice, "hold %s", id)
 	})
 }

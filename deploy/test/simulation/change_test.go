@@ -205,3 +205,12 @@ func TestPromise14AnArrayNamesARunThatItsHoldHasMissed(t *testing.T) {
 		f.a.await(alice, id, "COMPLETED")
 	})
 }
+
+func TestPromise14AChangeOfAnArrayFailsIfItMissesARunThatWaits(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.fillBatch(true)
+		id := f.a.submit(alice, "--no-restart --array 1 -- sim fit 1s")
+		f.a.awaitBatchQueue(id + "_1")
+		f.a.refusesWith(alice, "not all of its runs", "change %s --memory 2", id)
+	})
+}

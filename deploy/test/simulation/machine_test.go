@@ -186,7 +186,7 @@ func (p *program) launch(ctx context.Context, action string) error {
 		return err
 	}
 	s := start{
-		tag: p.Command[1], index: p.Environment["STARLING_ARRAY_INDEX"], id: d.Session.UUID, attempt: d.HistoryRef,
+		tag: p.Command[1], index: p.Environment["STARLING_ARRAY_INDEX"], id: d.Session.UUID, attempt: d.HistoryRef, attemptNumber: d.Attempt,
 		site: p.site.name, executor: p.name, user: d.Identification.User.ID, proposal: d.Identification.Proposal.ID,
 		cores: int(d.Resources.Cores), booked: d.Resources, machines: d.Machines(), command: p.Command, env: p.Environment, despatched: p.despatched, token: p.secrets["TOKEN"],
 		inputs: readTree(filepath.Join(a.Dir.Work(), "input")), checkpoint: readTree(a.CheckpointDir())["state"],

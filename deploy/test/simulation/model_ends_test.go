@@ -21,6 +21,9 @@ func (sc *scenario) check() {
 		for _, d := range u.deprived {
 			sc.checkDeprived(d)
 		}
+		for _, s := range u.series {
+			sc.checkSeries(s)
+		}
 		for _, j := range u.accepted() {
 			sc.readEnd(j)
 		}
@@ -37,6 +40,7 @@ func (sc *scenario) check() {
 		}
 	}
 	sc.checkCapacity()
+	sc.checkRules()
 	if !sc.since(sick, time.Time{}) {
 		sc.assertNeverSick()
 	}

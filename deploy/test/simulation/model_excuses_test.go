@@ -132,7 +132,7 @@ func (sc *scenario) messageExcuse(at, message string, from, to time.Time) excuse
 	says := func(pattern string) bool { return regexp.MustCompile(pattern).MatchString(message) }
 	return cmp.Or(
 		sc.lasting(down, from, to, at),
-		sc.fault(outage|drained, from, to, named...),
+		sc.fault(outage|drained|denying, from, to, named...),
 		sc.hit(removed, time.Time{}, named...),
 		sc.fault(down|unrecorded, from, to, at).onlyIf(len(named) > 0), // it is the others that seem to be gone
 		cmp.Or(sc.fault(down, from, to, at), sc.noRecord(from, to, at)).onlyIf(says(`majority|leader|record`)),

@@ -3,7 +3,6 @@ package simulation
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"starling/federation/identity"
@@ -95,14 +94,7 @@ func (sc *scenario) mustFail(j *job) bool {
 		}
 	}
 	wasPreempted := slices.ContainsFunc(sc.startsWhere(j.owns), func(s start) bool { return s.end == preempted })
-	return len(j.failing)+len(j.cancels)+len(j.runCancels) > 0 || j.noRestart && wasPreempted || j.grows && sc.lackedCredit(j)
-}
-
-// lackedCredit reports whether Carol's hard limit has refused a larger attempt of the job.
-func (sc *scenario) lackedCredit(j *job) bool {
-	return sc.isPoor(j.owner) && slices.ContainsFunc(sc.startsWhere(j.owns), func(s start) bool {
-		return strings.Contains(sc.a.quietly(j.owner, "explain "+s.id).out, "core-hours")
-	})
+	return len(j.failing)+len(j.cancels)+len(j.runCancels) > 0 || j.noRestart && wasPreempted
 }
 
 // lostOnlyAttempt returns the fault that may have ended an attempt of a job with --no-restart.
@@ -146,7 +138,7 @@ func (sc *scenario) failureExcuse(j *job) excuse {
 		}),
 		sc.lostOnlyAttempt(j, end),
 		sc.inputSuperseded(j),
-		sc.resultsLost(j).onlyIf(j.grows && sc.isPoor(j.owner)), // with the message that lackedCredit looks for
+		sc.fault(denying, j.asked, end, sc.routes(j)...).onlyIf(j.grows),
 		sc.hit(dataLoss, j.asked, slices.Concat(j.sites, sc.keepers(j.owner, j.id))...).onlyIf(len(j.sites) == 1),
 	)
 }

@@ -228,7 +228,7 @@ func (sc *scenario) checkWait(j *job, s start) {
 		if sc.wasReady(j, s, from) {
 			idle = sc.idleSite(j, s, from, to)
 		}
-		why := cmp.Or(sc.fault(outage, from, to, needed...), sc.noMajority(from, to), sc.lateNews(j, from), sc.slowOffers(j, from, to))
+		why := cmp.Or(sc.fault(outage, from, to, needed...), sc.noMajority(from, to), sc.lateNews(j, from), sc.slowOffers(j, from, to), sc.quotaHeld(j, from, to))
 		if to.Add(maxSkew).After(made) { // its array had submitted it
 			why = cmp.Or(why, sc.fault(outage|batchFull, from, to, sc.route(j, s)...), sc.failedAttempt(s.id, from.Add(-time.Minute), to))
 		}
@@ -263,7 +263,7 @@ func (sc *scenario) idleSite(j *job, s start, from, to time.Time) string {
 	}
 	for _, site := range sc.up() {
 		avoided := j.isArray() && slices.ContainsFunc(sc.unmountedStarts(j), func(o start) bool { return o.site == site.name })
-		if j.mayRunAt(site.name) && (!j.stays || site.name == s.site) && !avoided && sc.fault(outage|sick|drained, from, to, site.name) == "" &&
+		if j.mayRunAt(site.name) && (!j.stays || site.name == s.site) && !avoided && sc.fault(outage|sick|drained|denying, from, to, site.name) == "" &&
 			!slices.ContainsFunc(meanwhile, func(o start) bool { return o.site == site.name }) && !sc.worked(site.name, from, to) {
 			return site.name
 		}
@@ -303,7 +303,7 @@ func (sc *scenario) checkSteps(j *job, engine start) {
 	if !j.workflow {
 		return
 	}
-	if len(j.cancels) == 0 && engine.end != preempted && !(sc.isPoor(j.owner) && strings.Contains(engine.refusal, "core-hours")) {
+	if len(j.cancels) == 0 && engine.end != preempted && !sc.isAtLimit(j.owner, engine.refusal) {
 		why := sc.messageExcuse(engine.site, engine.refusal, engine.began, engine.ended)
 		sc.judge(j, "step refused", engine.refusal != "", why, "%s: %s", engine, engine.refusal)
 	}

@@ -29,6 +29,7 @@ const (
 	wrongClock
 	closed      // a period
 	unfinalised // an upgrade
+	denying     // a rule denies every job
 
 	outage = down | unrecorded | noSpace
 )
@@ -37,7 +38,7 @@ const (
 func (e effect) String() string {
 	return []string{
 		"was down", "was cut off", "had no space", "lost its disk", "was removed", "lost its power", "was paused", "was sick",
-		"was drained", "had a full batch system", "had a wrong clock", "closed a period", "waited for finalise",
+		"was drained", "had a full batch system", "had a wrong clock", "closed a period", "waited for finalise", "denied all jobs",
 	}[bits.TrailingZeros(uint(e))]
 }
 

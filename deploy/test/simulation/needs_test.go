@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/api/ivoa"
 	"starling/node/config"
 )
 
@@ -314,4 +315,30 @@ func TestPromise25WhatAWaitingJobNeedsInAHomeDoesNotExpire(t *testing.T) {
 		assert.NotContains(t, announced, "far")
 		assert.NotContains(t, announced, "deferred")
 	}, withShared)
+}
+
+// An input that can't be found is accepted for a job that waits: a job before it may yet write that.
+func (s *site) waitForStrangersResults(id string) {
+	gate := s.submit(carol, "--site %s --start now+2h -- sim gate 1s", s.name)
+	s.submit(carol, "--after %s --data starling://a/%s/%s/output/image -- sim never 1s", gate, ivoa.StoreSessions, id)
+}
+
+func TestPromise25AStrangersJobDoesNotKeepResultsFromBeingDeleted(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		for _, at := range []*site{f.a, f.b} {
+			id := f.a.produce(alice, 100)
+			at.waitForStrangersResults(id)
+			f.settle()
+			assert.Zero(t, f.a.try(alice, "rm -r session:%s", id).status, at.name)
+		}
+	})
+}
+
+func TestPromise25AStrangersJobDoesNotKeepResultsFromExpiring(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.waitForStrangersResults(f.a.produce(alice, 100))
+		f.a.ageResults(30 * time.Minute)
+		time.Sleep(62 * time.Minute)
+		f.eventually("the results to expire", func() bool { return f.a.resultsKiB(alice) < 100 })
+	})
 }

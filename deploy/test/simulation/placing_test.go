@@ -134,7 +134,7 @@ func (c *startCell) sendStep() {
 
 type obstacle struct {
 	name  string
-	cause verdict.Cause // "": it is none of placing
+	cause verdict.Cause // "": the obstacle gives no verdict
 	// says is a pattern for what `explain` or a refusal says. If it is "", accepted work goes on as if there were no obstacle.
 	says  string
 	flags string

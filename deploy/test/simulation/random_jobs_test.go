@@ -57,8 +57,8 @@ func jobOptions() []jobOption {
 			}
 		}},
 		{0.3, false, (*astronomer).releasingSlowly},
-		{0.2, false, func(u *astronomer, s *submission) {
-			if !s.noRestart && s.machines == 1 && u.User != carol.User { // whose hard limit may end it
+		{0.2, false, func(_ *astronomer, s *submission) {
+			if !s.noRestart && s.machines == 1 {
 				s.arguments = append(s.arguments, "yields")
 				s.flag("--requeue")
 			}
@@ -294,7 +294,7 @@ func warnsOfName(o outcome) bool { return strings.Contains(o.err, "may have a ne
 
 // mustBeRefused reports whether the user has asked for something that she can't have.
 func (u *astronomer) mustBeRefused(j *job, o outcome) bool {
-	if strings.Contains(o.err, "core-hours") && u.sc.isPoor(u.user) || strings.Contains(o.err, "nodes finalise") && j.beforeFinalise {
+	if u.sc.isAtLimit(u.user, o.err) || strings.Contains(o.err, "nodes finalise") && j.beforeFinalise {
 		return true
 	}
 	return slices.ContainsFunc(j.after, func(d dependency) bool {
@@ -309,7 +309,7 @@ func (u *astronomer) mustBeRefused(j *job, o outcome) bool {
 func (u *astronomer) refusalExcuse(j *job, o outcome) excuse {
 	// Another site's fault is no reason for a NO to a job that needs nothing of that site.
 	hasSite := slices.ContainsFunc(u.sc.sites, func(s *site) bool {
-		return j.mayRunAt(s.name) && u.sc.fault(outage|drained|sick, j.asked, j.answered, s.name, o.site) == "" && u.sc.hit(removed, time.Time{}, s.name) == ""
+		return j.mayRunAt(s.name) && u.sc.fault(outage|drained|sick|denying, j.asked, j.answered, s.name, o.site) == "" && u.sc.hit(removed, time.Time{}, s.name) == ""
 	})
 	if hasSite && len(j.after) == 0 && j.original == nil && j.storedAt == nil && strings.Contains(o.err, "NO: ") {
 		return ""

@@ -36,9 +36,12 @@ func TestRandomFederations(t *testing.T) {
 			version := pick(d, olderLog, accounting.Version, accounting.Version, accounting.Version)
 			logins := newDice(^seed) // of their own, so that a seed keeps its other choices
 			lifetime, exchange := pick(logins, 0, shortLifetime, shortLifetime), logins.chance(0.25)
+			quota := pick(newDice(seed<<1), 0, 0, 0, 2, 3)
 			simulateWithLog(t, version, pick(d, 3, 3, 3, 4, 5), func(_ *testing.T, f *federation) {
 				f.lifetime = lifetime
-				newScenario(f, d, latency).play()
+				sc := newScenario(f, d, latency)
+				sc.quota = quota
+				sc.play()
 			}, withEngine, func(c *config.Config) {
 				c.Name += "src" // a message that names the site a can't be told from others
 				if logins.chance(0.5) {
@@ -46,6 +49,9 @@ func TestRandomFederations(t *testing.T) {
 				}
 				if c.Name != "asrc" { // as init writes it
 					c.Results.SmallAtOnce = 96
+				}
+				if quota > 0 {
+					withQuota(config.Quota{Name: bob.User, Sessions: new(int64(quota))})(c)
 				}
 				if exchange {
 					withExchange(c)
@@ -66,6 +72,7 @@ type scenario struct {
 	verdicts
 	noticeTime time.Duration       // until all nodes know that a site is unreachable
 	allocation string              // Carol's core-hours
+	quota      int                 // of Bob's jobs at each site; 0: none
 	kept       map[string][]string // see keepers
 	users      []*astronomer
 	backups    map[*site]string

@@ -20,6 +20,7 @@ type astronomer struct {
 
 	deletions int // calls of deleteNeeded
 	deprived  []deprivation
+	series    []series
 }
 
 type userAction func(*astronomer)
@@ -31,7 +32,7 @@ func userActions() []userAction {
 		onRun((*astronomer).cancelRun), onRun((*astronomer).holdOneRun), (*astronomer).extendWaiting, onRecent((*astronomer).resize),
 		(*astronomer).submitHeld, (*astronomer).sync, (*astronomer).sync, (*astronomer).rerunCrate,
 		(*astronomer).submitChain, (*astronomer).makeMistake, (*astronomer).meddle, (*astronomer).holdMany, (*astronomer).copyLarge,
-		(*astronomer).deleteNeeded, (*astronomer).copyKeeping,
+		(*astronomer).deleteNeeded, (*astronomer).copyKeeping, (*astronomer).submitSeries,
 	}
 }
 

@@ -258,8 +258,20 @@ func TestPromise22TheResultsOfAnArrayAreDeletedAtAllSites(t *testing.T) {
 	})
 }
 
+// ageResults has all results at the site expire after a time.
+func (s *site) ageResults(left time.Duration) {
+	for _, area := range []string{"work", "files"} {
+		dirs, err := filepath.Glob(filepath.Join(s.config.Data, area, "*"))
+		require.NoError(s.f.t, err)
+		for _, dir := range dirs { // they have the real time, which is months ahead. Executors keep them for a week
+			made := time.Now().Add(left - s.config.Uploads.Retention)
+			require.NoError(s.f.t, os.Chtimes(dir, made, made))
+		}
+	}
+}
+
 func TestPromise22ResultsDoNotExpireUnderAReader(t *testing.T) {
-	forBothExecutors(t, 3, func(t *testing.T, f *federation, executor string) {
+	forBothExecutors(t, 3, func(t *testing.T, f *federation, _ string) {
 		near, far, awaited := f.a.produce(alice, 100), f.a.produce(alice, 100), f.a.produce(alice, 100)
 		f.a.produce(alice, 100)
 		readers := []string{
@@ -267,12 +279,7 @@ func TestPromise22ResultsDoNotExpireUnderAReader(t *testing.T) {
 			f.b.submit(alice, "--site b --start now+62m --data session:%s -- sim plot 1s", far),
 		}
 		readers = append(readers, f.c.submit(alice, "--after %s --data session:%s -- sim plot 1s", readers[1], awaited))
-		dirs, err := filepath.Glob(filepath.Join(f.a.config.Data, map[string]string{builtIn: "work", worker: "files"}[executor], "*"))
-		require.NoError(t, err)
-		for _, dir := range dirs { // they have the real time, which is decades ahead. Executors keep them for a week
-			made := time.Now().Add(30*time.Minute - f.a.config.Uploads.Retention)
-			require.NoError(t, os.Chtimes(dir, made, made))
-		}
+		f.a.ageResults(30 * time.Minute)
 		time.Sleep(62 * time.Minute)
 		for _, id := range readers {
 			f.a.await(alice, id, "COMPLETED")

@@ -1,11 +1,15 @@
 package simulation
 
 import (
+	"fmt"
+	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
 	"starling/node/config"
@@ -167,4 +171,68 @@ func TestPromise26AChangeIsJudgedWithoutTheJobsOwnSlot(t *testing.T) {
 		f.a.do(carol, "change %s --memory 2", id)
 		f.a.await(carol, id, "COMPLETED")
 	})
+}
+
+func TestPromise26ARestartForgetsNoAttemptOfARetryWithMore(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.await(carol, f.a.submit(carol, "--retry-with-more 1 --for 5m -- sim solve 4m needs=2"), "COMPLETED")
+		used := func() string {
+			return regexp.MustCompile(`has booked [\d.]+`).FindString(oneLine(f.a.try(carol, "run --detach --for 59m -- sim other 1s").err))
+		}
+		before := used()
+		assert.Regexp(t, `has booked 0\.13`, before, "two attempts of four minutes")
+		f.a.reconfigure(func(*config.Config) {})
+		assert.Equal(t, before, used())
+	}, withQuota(config.Quota{CoreHours: new(1.0), Period: 24 * time.Hour}))
+}
+
+func TestPromise26EachRunHasItsOwnLapse(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		first := f.a.submit(carol, "--array 1-2 -- sim first 1m")
+		f.a.do(carol, "hold %s_2", f.a.submit(carol, "--name gate --array 1-2 --after %s -- sim gate 1s", first))
+		second := f.a.submit(carol, "--memory 2 --after-each gate -- sim second 1s")
+		deny := func(rules ...config.PolicyRule) { f.a.reconfigure(withRules(rules...)) }
+		deny(config.PolicyRule{Name: "mistake", When: "memory.min > 1.0", Then: "deny"})
+		f.a.await(carol, second+"_1", "FAILED")
+		assert.NotContains(t, f.a.do(carol, "queue"), "no site", "the other run waits only for its predecessor")
+		f.a.do(carol, "release gate")
+		time.Sleep(shortLapse / 2)
+		deny()
+		f.a.await(carol, second+"_2", "COMPLETED")
+	}, func(c *config.Config) { c.Sessions.Lapse = shortLapse })
+}
+
+func TestPromise26AnOperatorsExtensionLendsNoRoleToAnOpenEnd(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(builtIn)
+		var task struct{ ID string }
+		const endless = `{"executors": [{"image": "sim", "command": ["sim", "endless", "1h"]}]}`
+		require.NoError(t, f.a.call(t.Context(), f.a.token(carol), http.MethodPost, "/ga4gh/tes/v1/tasks", endless, &task))
+		f.a.await(carol, task.ID, "RUNNING")
+		f.a.do(operator, "extend %s 2m", task.ID)
+		f.a.await(carol, task.ID, "FAILED")
+		ran := f.starts("endless")[0]
+		assert.InDelta(t, 7*time.Minute, ran.ended.Sub(ran.began), float64(time.Minute))
+	}, withRules(
+		config.PolicyRule{Name: "operators", When: `"operator" in roles`, Then: "allow"},
+		config.PolicyRule{Name: "short", When: "true", Then: "cap", Cap: config.PolicyCap{Duration: 5 * time.Minute}},
+	))
+}
+
+func TestPromise26AStepThatCanNeverStartBesideItsEngineIsNotDeferred(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(builtIn)
+		f.a.registers = func(r *despatch.Registration) { r.Capacity.Cores = 1 }
+		f.a.stopWorker()
+		f.a.start()
+		f.a.do(carol, "run --detach -f %s", f.file("flow.json", workflowRequest("flow", []string{"sim", "flow", "8m"})))
+		engine := f.awaitStart("flow")
+		f.a.do(operator, "drain")
+		send := func(cores int) error {
+			task := fmt.Sprintf(`{"resources": {"cpu_cores": %d}, "executors": [{"image": "sim", "command": ["sim", "step", "1s"]}]}`, cores)
+			return f.a.call(t.Context(), engine.token.Reveal(), http.MethodPost, "/ga4gh/tes/v1/tasks", task, new(any))
+		}
+		assert.NoError(t, send(1))
+		assert.Error(t, send(2))
+	}, withEngine)
 }

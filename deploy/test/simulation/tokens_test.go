@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/api/crate"
 	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/node/config"
@@ -292,4 +293,58 @@ func TestPromise20RunsThatANodeCannotListInItsUsersAbsenceAreListedWhenSheAsks(t
 		f.settle()
 		assert.Empty(t, f.a.try(alice, "provenance %s", first).err)
 	})
+}
+
+func TestPromise21ACrateHasTheJobsOfOtherSitesOrTheAskSaysWhyNot(t *testing.T) {
+	for name, refreshes := range map[string]bool{"with a refresh token": true, "without": false} {
+		t.Run(name, func(t *testing.T) {
+			simulateExchange(t, func(t *testing.T, f *federation) {
+				first := f.b.completes(alice, "--site b --output /output -- sim first 1s")
+				f.noRefresh.Store(!refreshes)
+				o := f.a.try(alice, "run --detach --site a --data session:%s --output /output=home:out/ --crate -- sim second 2m", first)
+				require.Zero(t, o.status, o.err)
+				f.a.await(alice, o.out, "COMPLETED")
+				assert.Less(t, time.Since(f.starts("second")[0].ended), 10*time.Second, "the time in RELEASING")
+				sent := f.a.do(alice, "cp home:out/%s -", crate.FileName)
+				if refreshes {
+					assert.Equal(t, 2, jobsIn(sent))
+					assert.NotContains(t, o.err, "absence")
+					return
+				}
+				assert.Regexp(t, "can't ask b, c in your absence.*crate.* offline_access", oneLine(o.err))
+				assert.Regexp(t, "the crate is incomplete.* offline_access", oneLine(f.a.try(alice, "jobs %s", o.out).text()))
+			})
+		})
+	}
+}
+
+func TestPromise21AStepThatNeedsAnotherSiteIsRefusedForTheMissingToken(t *testing.T) {
+	simulateExchange(t, func(t *testing.T, f *federation) {
+		f.noRefresh.Store(true)
+		flow, engine := f.a.runFlowAt(f.a)
+		f.b.registerHours()
+		f.eventually("a to know of the cores", func() bool { return f.a.freeCores() > 64 })
+		time.Sleep(10 * time.Second) // and that the drains are over
+		task := `{"resources": {"cpu_cores": 8}, "executors": [{"image": "sim", "command": ["sim", "large", "1s"]}]}`
+		assert.ErrorContains(t, f.a.call(t.Context(), engine.token.Reveal(), http.MethodPost, "/ga4gh/tes/v1/tasks", task, new(any)), "offline_access")
+		assert.Regexp(t, "was refused.* offline_access", oneLine(f.a.try(alice, "jobs %s", flow.out).text()))
+	}, withEngine)
+}
+
+func TestPromise26AStepWaitsForAnotherSite(t *testing.T) {
+	_, edit := withArchive(t)
+	inBothModes(t, func(t *testing.T, f *federation) {
+		_, engine := f.a.runFlowAt(f.a)
+		f.b.do(operator, "drain")
+		_, err := f.sendStep(engine, f.b)
+		time.Sleep(2 * shortLifetime)
+		f.b.do(operator, "resume")
+		if f.exchanges() { // the step couldn't move there, so its engine is told to send it again
+			require.ErrorContains(t, err, "429 Too Many Requests")
+			f.settle()
+			_, err = f.sendStep(engine, f.b)
+		}
+		require.NoError(t, err)
+		assert.Equal(t, "b", f.awaitStart("late").site)
+	}, edit, withEngine)
 }

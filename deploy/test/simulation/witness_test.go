@@ -13,6 +13,7 @@ import (
 type start struct {
 	booked         despatch.Capacity
 	number         int    // in the whole federation, from 1
+	attemptNumber  int    // of its job, from 1
 	tag            string // the program's first argument
 	index          string // of a run of an array
 	id, attempt    string // the job's id, and the attempt's in the history

@@ -138,7 +138,7 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 		return nil, err
 	}
 	svc.askOthers(ctx, caller, q, peerTokens)
-	s.Messages = slices.Concat(s.Messages, peerTokens.Warning(svc.Now().Time(), svc.Name, s.Sites), svc.NoTakeover(svc.Now().Time()))
+	s.Messages = slices.Concat(s.Messages, peerTokens.Warning(svc.Now().Time(), svc.Name, s), svc.NoTakeover(svc.Now().Time()))
 	return svc.submit(ctx, caller, q, d, stored, key, origin, tokens, peerTokens)
 }
 

@@ -26,7 +26,7 @@ const MessageQuota = "urn:starling:message:quota"
 // count notes in the tally what has become of a session. Of an array its runs count.
 func (svc *Service) count(tx *engine.Tx, was, s *store.Session) {
 	tally := svc.state(tx).tally
-	if store.DeferredOf(s) == nil && s.Live() && (s.Delivery == nil || store.Repeats(s)) {
+	if s.Array == nil && s.Live() && (s.Delivery == nil || store.Repeats(s)) {
 		tally.Put(s.ID, bookingOf(s))
 		return
 	}
@@ -45,7 +45,8 @@ func bookingOf(s *store.Session) policy.Booking {
 		ran = ran.Plus(store.Ran{From: done.First, Until: max(done.Ended, done.First.Add(1)), Time: scheduling.Span(done.Count) * store.SpanOf(s)})
 	}
 	return policy.Booking{
-		Party: partyOf(s), Offered: s.In(store.StageOffered), Aside: s.Obstacle != nil, Size: s.Plan.Resources, Slot: store.SlotOf(s.Plan).Window,
+		Party: partyOf(s), Offered: s.In(store.StageOffered), Aside: s.Obstacle != nil || s.Deferred != nil,
+		Size: s.Plan.Resources, Slot: store.SlotOf(s.Plan).Window,
 		Past: scheduling.Window{Start: ran.From, End: ran.Until}, Ran: ran.Time,
 	}
 }
@@ -115,7 +116,7 @@ func (svc *Service) SpentBefore(tx *store.Tx, spent func(policy.Booking)) error 
 		if err != nil || s == nil {
 			return false, fmt.Errorf("read job %s: %w", l.ID, err)
 		}
-		if ended := bookingOf(s); store.DeferredOf(s) == nil && !s.Live() && s.Modified > since {
+		if ended := bookingOf(s); s.Array == nil && !s.Live() && s.Modified > since {
 			ended.Aside = ended.Aside || s.Attempt.Ref.IsZero() && s.Remote == nil // it never started
 			ended.Slot.End = max(ended.Slot.Start, min(ended.Slot.End, s.Modified))
 			spent(ended)

@@ -105,11 +105,11 @@ func (svc *Service) reconsider(ctx context.Context, id identity.UUID) error {
 	if err := svc.Engine.Settle(ctx); err != nil { // what the last attempt held and didn't need can pay for this one
 		return err
 	}
-	patience := site.RecordPatience
+	timeout := site.RecordPatience
 	if svc.Record.Status().Leader == "" { // other jobs may not need the record, and must not wait behind this one
-		patience = 0
+		timeout = 0
 	}
-	err := svc.billing.FundedWithin(ctx, patience, s.Owners, func(f billing.Funds) (err error) {
+	err := svc.billing.FundedWithin(ctx, timeout, s.Owners, func(f billing.Funds) (err error) {
 		svc.Engine.Decide(func(tx *engine.Tx) { err = svc.resume(tx, tx.Session(id), f) })
 		return err
 	})

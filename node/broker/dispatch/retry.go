@@ -332,8 +332,8 @@ func (svc *Service) tryWithMore(tx *engine.Tx, s *store.Session, more wire.Chang
 	if more.Memory != nil {
 		lacked = "memory"
 	}
-	s = tx.Change(s, func(s *store.Session) { addRunTime(s, tx.Now()) }) // while it is placed: quotas close its count as it is deferred
 	tx.Change(s, func(s *store.Session) {
+		addRunTime(s, tx.Now())
 		s.Tries--
 		s.Revision.Retries++
 		s.Requeued = requeuedAfter(s, ran)

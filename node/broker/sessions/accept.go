@@ -230,7 +230,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	accepted := tx.Change(s, func(s *store.Session) {
 		paid.apply(s, did.Caller, now)
 		brought.apply(s, now)
-		s.Messages = slices.Concat(s.Messages, brought.peerTokens.Warning(now.Time(), svc.Name, s.Sites))
+		s.Messages = slices.Concat(s.Messages, brought.peerTokens.Warning(now.Time(), svc.Name, s))
 		s.Accepted, s.Span = did.Caller.Trace, did.Caller.Span
 		if why, waits := p.PendingReason(tx, s, now); waits {
 			s.Waits(why)

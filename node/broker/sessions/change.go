@@ -236,7 +236,7 @@ func (svc *Service) ChangeRun(ctx context.Context, caller identity.Caller, id id
 	if err == nil {
 		return nil
 	}
-	if run, unread := svc.Anywhere(ctx, caller, id); unread == nil && run.Waiting == nil {
+	if run, unread := svc.Anywhere(ctx, caller, id); unread == nil && run.Phase != ivoa.SessionAccepted && run.Phase != ivoa.SessionWaiting {
 		return nil
 	}
 	return err

@@ -106,6 +106,8 @@ func (d deletion) names() []identity.UUID {
 }
 
 func (d deletion) errNeeded(readers []store.Dependent) error {
+	user, proposal := string(d.session.Owners.User.ID), store.SharedWith(d.session)
+	readers = slices.DeleteFunc(readers, func(r store.Dependent) bool { return !r.MayRead(user, proposal) })
 	return site.ErrNeeded(d.caller, "these results", readers)
 }
 

@@ -30,8 +30,8 @@ func (svc *Service) checkUnneeded(ctx context.Context, d *deletion) (err error) 
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		readers = append(readers, svc.booking.Space.LocalReaders(tx, d.names())...)
 	})
-	if len(readers) > 0 {
-		return d.errNeeded(readers)
+	if err := d.errNeeded(readers); err != nil {
+		return err
 	}
 	for _, r := range d.reruns {
 		if err := svc.checkRerunDeleted(ctx, d.caller, r); err != nil {

@@ -63,7 +63,7 @@ func (svc *Service) FinalResults(reader identity.Caller, id identity.UUID) (*Res
 	if s.In(store.StageAborting) {
 		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: fmt.Sprintf("job %s is still saving its files", id)}
 	}
-	_ = svc.booking.Space.Touch(id) // a job is about to need them, and may not be in the record yet
+	_ = svc.booking.Space.Touch(s) // a job is about to need them, and may not be in the record yet
 	return svc.resultsFor(reader, s)
 }
 

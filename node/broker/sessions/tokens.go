@@ -28,14 +28,21 @@ type Acceptance struct {
 	servicesUntil time.Time
 	// holder is the array whose tokens the session uses instead; zero: none.
 	holder identity.UUID
-	// peerTokens are for the steps of a workflow.
+	// peerTokens are those of asksPeersLater.
 	peerTokens site.PeerTokens
 }
 
 // needsTokens reports whether a session can't be accepted without tokens: for its data, for the services
-// that bring them, for its results, or for its steps.
+// that bring them, for its results, or for peers.
 func (svc *Service) needsTokens(s *store.Session) bool {
-	return store.WantsToken(s) || s.Lent || len(offers.ServicesOf(svc.offers, s.Staging)) > 0 || s.Kind == ivoa.KindWorkflow && svc.PeerKeeper != nil
+	return store.WantsToken(s) || s.Lent || len(offers.ServicesOf(svc.offers, s.Staging)) > 0 || svc.asksPeersLater(s)
+}
+
+// asksPeersLater reports whether a job needs tokens for peers in its user's absence: for its steps, or for the jobs that
+// its crate describes. A run has those of its array.
+func (svc *Service) asksPeersLater(s *store.Session) bool {
+	tracesSources := s.Crate && s.StoreAccess.ReadsResults && s.Part.Of.IsZero()
+	return svc.PeerKeeper != nil && (s.Kind == ivoa.KindWorkflow || tracesSources)
 }
 
 // acquire gets what the acceptance of an offer takes, before it is decided: an
@@ -52,6 +59,8 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, id iden
 	}
 	if s.Kind == ivoa.KindWorkflow {
 		a.peerTokens = svc.AcquirePeerTokens(ctx, caller, s.ID, svc.RequireStepTokens())
+	} else if svc.asksPeersLater(s) {
+		a.peerTokens = svc.AcquirePeerTokens(ctx, caller, s.ID, nil)
 	}
 	if svc.Credentials == nil {
 		return a, nil

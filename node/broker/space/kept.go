@@ -25,20 +25,21 @@ type key struct {
 
 // Kept is what an attempt has left on a disk.
 type Kept struct {
-	Session identity.UUID
-	partOf  identity.UUID
-	key     key
-	user    string
-	disk    site.Disk
-	dir     string    // in an area; "": not known yet
-	bytes   int64     // with its logs
-	logs    int64     // bytes; 0 if they were sent
-	pass    int       // the last that has seen it
-	touched time.Time // when it was last kept from expiring
+	Session  identity.UUID
+	partOf   identity.UUID
+	key      key
+	user     string
+	proposal string // that has paid
+	disk     site.Disk
+	dir      string    // in an area; "": not known yet
+	bytes    int64     // with its logs
+	logs     int64     // bytes; 0 if they were sent
+	pass     int       // the last that has seen it
+	touched  time.Time // when it was last kept from expiring
 }
 
 func newKept(s *store.Session, k key, disk site.Disk) *Kept {
-	return &Kept{Session: s.ID, partOf: s.Part.Of, key: k, user: string(s.Owners.User.ID), disk: disk}
+	return &Kept{Session: s.ID, partOf: s.Part.Of, key: k, user: string(s.Owners.User.ID), proposal: string(s.Owners.Proposal.ID), disk: disk}
 }
 
 // Ended counts what a session's attempt leaves in place of its promise. Results is nil if it has no manifest, and files

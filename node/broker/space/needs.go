@@ -3,7 +3,6 @@ package space
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 
 	"starling/api/ivoa"
@@ -73,30 +72,32 @@ func (svc *Service) NeededSessions(ctx context.Context, since scheduling.Instant
 	if err := errors.Join(svc.readActive(ctx), svc.readEnded(ctx, identity.UUID{})); err != nil {
 		return nil, err
 	}
-	needed, awaited := svc.neededJobs()
+	read, needed := svc.neededJobs()
 	for _, id := range svc.known.allReruns() {
 		r, err := svc.rerun(ctx, id)
 		if err != nil {
 			return nil, err
 		}
-		if r != nil && (needed[id] || r.ended >= since) {
+		if r != nil && (len(read[id]) > 0 || r.ended >= since) {
 			for _, array := range r.earlier {
-				awaited[array] = true
+				needed[array] = true
 			}
 		}
 	}
-	maps.Copy(needed, awaited)
+	for id := range read {
+		needed[id] = true
+	}
 	return needed, nil
 }
 
-// neededJobs returns the jobs whose results active jobs read, and those that they wait for. It may include what a job
-// needed that has ended since the last full scan.
-func (svc *Service) neededJobs() (read, awaited map[identity.UUID]bool) {
-	read, awaited = map[identity.UUID]bool{}, map[identity.UUID]bool{}
+// neededJobs returns the active jobs by the jobs whose results they read, and the jobs that they wait for. It may include
+// a job that has ended since the last full scan.
+func (svc *Service) neededJobs() (readers map[identity.UUID][]store.Dependent, awaited map[identity.UUID]bool) {
+	readers, awaited = map[identity.UUID][]store.Dependent{}, map[identity.UUID]bool{}
 	add := func(r references) {
 		for t := range r.byTarget {
 			if !t.results.IsZero() {
-				read[t.results] = true
+				readers[t.results] = slices.AppendSeq(readers[t.results], r.to([]target{t}))
 			} else if !t.session.IsZero() {
 				awaited[t.session] = true
 			}
@@ -106,5 +107,5 @@ func (svc *Service) neededJobs() (read, awaited map[identity.UUID]bool) {
 	svc.known.mu.Lock()
 	defer svc.known.mu.Unlock()
 	add(svc.known.recorded)
-	return read, awaited
+	return readers, awaited
 }

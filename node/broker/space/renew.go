@@ -11,6 +11,7 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/site"
+	"starling/node/store"
 )
 
 // Results expire by the time of their directories, at whichever executor has them. So those that are needed are
@@ -26,16 +27,16 @@ func (svc *Service) keepNeeded(ctx context.Context) error {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for id, s := range tx.Resident() {
 			if s.Delivery != nil {
-				jobs[id] = true
+				jobs[id] = append(jobs[id], store.DependentOf(s))
 			}
 		}
 	})
-	return errors.Join(unread, svc.Touch(slices.Collect(maps.Keys(jobs))...))
+	return errors.Join(unread, svc.renew(jobs))
 }
 
 // addKeptRuns adds the arrays whose runs the reruns among some jobs keep. It looks each job up only once.
-func (svc *Service) addKeptRuns(ctx context.Context, jobs map[identity.UUID]bool) (err error) {
-	maps.DeleteFunc(svc.earlierOf, func(id identity.UUID, _ []identity.UUID) bool { return !jobs[id] })
+func (svc *Service) addKeptRuns(ctx context.Context, jobs map[identity.UUID][]store.Dependent) (err error) {
+	maps.DeleteFunc(svc.earlierOf, func(id identity.UUID, _ []identity.UUID) bool { return len(jobs[id]) == 0 })
 	for _, id := range slices.Collect(maps.Keys(jobs)) {
 		if _, known := svc.earlierOf[id]; !known {
 			switch s, _, unread := svc.describe(ctx, id); {
@@ -48,20 +49,26 @@ func (svc *Service) addKeptRuns(ctx context.Context, jobs map[identity.UUID]bool
 			}
 		}
 		for _, array := range svc.earlierOf[id] {
-			jobs[array] = true
+			jobs[array] = append(jobs[array], jobs[id]...)
 		}
 	}
 	return err
 }
 
-// Touch lets the retention of jobs' results, and of those of their runs or steps, begin anew.
-func (svc *Service) Touch(jobs ...identity.UUID) (err error) {
+// Touch lets the retention of a job's results, and of those of its runs or steps, begin anew.
+func (svc *Service) Touch(s *store.Session) error {
+	return svc.renew(map[identity.UUID][]store.Dependent{s.ID: {store.DependentOf(s)}})
+}
+
+// renew does that for each job, if one of its readers may read the results.
+func (svc *Service) renew(jobs map[identity.UUID][]store.Dependent) (err error) {
 	now := time.Now() // files bear the system's time
 	var due []Kept
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		for _, job := range jobs {
+		for job, readers := range jobs {
 			for _, k := range svc.state(tx).byJob[job] {
-				if now.Sub(k.touched) >= svc.renewEvery() {
+				mayRead := func(r store.Dependent) bool { return r.MayRead(k.user, k.proposal) }
+				if now.Sub(k.touched) >= svc.renewEvery() && slices.ContainsFunc(readers, mayRead) {
 					k.touched, due = now, append(due, *k)
 				}
 			}

@@ -36,6 +36,11 @@ func (p *putOff) fresh(ready store.Ranges) store.Ranges {
 	return nil
 }
 
+// isLastFresh reports whether a run is tried for the first time, and all other ready ones have been.
+func (p *putOff) isLastFresh(position int, ready store.Ranges) bool {
+	return !p.runs.Has(position) && ready.Without(p.runs).Count() == 1
+}
+
 // take returns the runs to submit next: fresh ones, or else those that were put off, in turn.
 func (p *putOff) take(ready store.Ranges, limit int) []int {
 	if fresh := p.fresh(ready); len(fresh) > 0 {
@@ -77,6 +82,9 @@ func (svc *Service) mayBeOwn(s *store.Session, t *state, cause verdict.Cause) bo
 func (svc *Service) notPlaced(tx *engine.Tx, s *store.Session, position int, v verdict.Verdict) (ended bool) {
 	t, now, name := svc.stateOf(tx, s), tx.Now(), svc.nameOf(tx, s, position)
 	isOwn, o := svc.mayBeOwn(s, t, v.Cause), svc.meet(s, v, now)
+	if isOwn && t.putOff.isLastFresh(position, s.Array.Ready()) { // it hasn't waited for as long as the others
+		o = verdict.Meet(nil, v, now, scheduling.SpanOf(svc.Sessions.Lapse))
+	}
 	switch {
 	case v.Outcome == verdict.Never:
 		svc.skip(tx, s, position, name, v.Reason)
@@ -85,7 +93,7 @@ func (svc *Service) notPlaced(tx *engine.Tx, s *store.Session, position int, v v
 	case !isOwn:
 		svc.pause(tx, s, v)
 	default:
-		if len(t.putOff.runs) == 0 || s.Obstacle == nil || s.Obstacle.Cause != o.Cause {
+		if len(t.putOff.runs) == 0 || s.Obstacle == nil || s.Obstacle.Since != o.Since || s.Obstacle.Cause != o.Cause {
 			svc.obstruct(tx, s, o, t.label(name), len(t.putOff.runs) == 0 || s.Array.Active() == 0)
 		}
 		if t.putOff.add(position, v.Cause, s.Array.Ready()) {

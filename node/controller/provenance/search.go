@@ -222,6 +222,9 @@ func peerError(node identity.NodeName, id identity.UUID, err error) error {
 			code = problem.CodeGone
 		}
 	}
+	if fanout.NeedsToken(err) { // a job gets no further token in its user's absence
+		code = problem.CodeForbidden
+	}
 	return problem.New(code, "%s can't provide the provenance: %v", node, err)
 }
 

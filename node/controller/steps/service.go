@@ -106,8 +106,17 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, request 
 			return nil, forGood(err)
 		}
 	}
-	return svc.admission.DeferStep(ctx, caller, request, notices, key, how)
+	obstacle := problem.VerdictOf(err)
+	made, err = svc.admission.DeferStep(ctx, caller, request, notices, key, how)
+	if problem.Is(err, problem.CodeConflict) || problem.Is(err, problem.CodeRefused) && problem.VerdictOf(err).Passes() {
+		// The step couldn't move to the site that it waits for, or its user has too many jobs that wait. So its engine waits.
+		return nil, &problem.Problem{Code: problem.CodeLimit, RetryAfter: resendPause, Detail: "the step can't start at present: " + obstacle.Reason}
+	}
+	return made, err
 }
+
+// resendPause is how long an engine waits before it sends such a step again.
+const resendPause = 15 * time.Second
 
 // mayWait reports whether a step has certainly not been accepted, and only for an obstacle that can pass. One that names
 // its own times is told at once if it can't have them.

@@ -53,6 +53,8 @@ class Service:
                 continue
             if answer.ok:
                 return answer
+            if answer.status_code == 429:  # the node is there, and a step may have to wait for long
+                deadline = time.monotonic() + MAX_OUTAGE
             if answer.status_code not in (429, 502, 503, 504) or time.monotonic() > deadline:
                 raise (Conflict if answer.status_code == 409 else Refused)(reason(answer))
             if (delay := answer.headers.get("Retry-After", "")).isdecimal():
