@@ -1,6 +1,6 @@
 #!/bin/sh
 # released.sh COMMIT FLAG... runs a release's own tests of the command line and of Python against today's program.
-# The flags are for `go test`.
+# It also checks that programs which import the release's api/despatch still compile. The flags are for `go test`.
 set -eu
 release=$1
 shift
@@ -27,13 +27,25 @@ edit api/python/tests/test_command_line.py 'assertEqual(flags, ' s/assertEqual/a
 
 # Lines that expect what is now put right. The upgrade steps in docs/operate/upgrade.md name each change.
 chains=deploy/test/typed/chain_test.go
+incompatible=
 case $release in
 6cc69aad)
+	incompatible='- InPlace: old is comparable, new is not'
 	edit $chains 'mv obs.ms cal.ms' ,+2d          # run --sync deleted the user's files
 	edit $chains 'rm -r config obs.ms' ,+1d       # sync deleted files beside a conflict
 	edit $chains 'echo same > config' ,+1d        # run --sync took the half-written files of a failed run without a word
 	edit $chains 'starling sbatch --wrap true' d  # it was refused, and now runs
 	;;
 esac
+
+# apidiff can't be given another go.mod.
+cp today.mod go.mod && cp today.sum go.sum
+"${GO:-go}" -C "$today" build -o "$source/apidiff" golang.org/x/exp/cmd/apidiff
+./apidiff -w despatch.api "$("${GO:-go}" list ./api/despatch)"
+broken=$(cd "$today" && "$source/apidiff" -incompatible "$source/despatch.api" "$("${GO:-go}" list ./api/despatch)")
+if [ "$broken" != "$incompatible" ]; then
+	printf 'api/despatch is incompatible with that of %s:\n%s\n' "$release" "$broken" >&2
+	exit 1
+fi
 
 TEST_SOURCE=$today "${GO:-go}" test -modfile=today.mod -vet=off -count=1 "$@" ./deploy/test/typed ./deploy/test/python

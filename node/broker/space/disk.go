@@ -134,7 +134,10 @@ func (o Outlook) Fits() bool { return !o.Full && !o.Busy }
 
 // Outlook judges a need.
 func (svc *Service) Outlook(tx *engine.Tx, name site.Disk, n Need) Outlook {
-	d := svc.disk(tx, name)
+	return svc.disk(tx, name).outlook(name, n, svc.sentSpace())
+}
+
+func (d *disk) outlook(name site.Disk, n Need, sentSpace int64) Outlook {
 	u := d.users[n.User]
 	o := Outlook{Kept: u.kept, Share: d.share(n.User, startShare), Largest: percent(d.left+d.all.kept, startShare), Spare: d.left - d.all.promised}
 	// A program writes into an area at once, and so must wait while others' results take its room. Results that are sent
@@ -152,7 +155,7 @@ func (svc *Service) Outlook(tx *engine.Tx, name site.Disk, n Need) Outlook {
 		o.Promise, o.Partial = min(o.Promise, max(percent(o.Share-pinned, oversizedShare), 1)), gib > 0
 	}
 	if name == site.Sent { // an area may have reflinks
-		o.Promise, o.Never = max(o.Promise, n.Copies), n.Copies > 0 && n.Copies+pinned > percent(svc.sentSpace(), startShare)
+		o.Promise, o.Never = max(o.Promise, n.Copies), n.Copies > 0 && n.Copies+pinned > percent(sentSpace, startShare)
 	}
 	o.Full = u.kept+o.Promise > o.Share
 	o.Busy = u.kept+u.promised+o.Promise > o.Share
