@@ -152,7 +152,7 @@ func assemble(node *site.Node) (*Broker, error) {
 	b.Stores.UsersOfStore = b.booking.Space.UsersOfStore
 	b.admission = admission.New(node, b.Audit, b.Dispatch, b.Offers, b.Sessions)
 	ends, gate := outcomes.New(node, b.Sessions), new(site.Gate)
-	b.arrays = arrays.New(node, b.Sessions, b.admission, ends, gate)
+	b.arrays = arrays.New(node, b.booking, b.Sessions, b.admission, ends, gate)
 	b.dependencies = dependencies.New(node, b.Sessions, b.admission, ends, gate)
 	b.Provenance = provenance.New(node, b.Sessions)
 	b.StageOut = stageout.New(node, b.Billing, b.booking, b.Dispatch, b.Record, b.Sessions, b.Stores, b.Provenance)

@@ -104,9 +104,10 @@ func Unspent(s *store.Session, estimate []accounting.Quantity) (left []accountin
 		return estimate
 	}
 	for _, q := range estimate {
-		if q.Amount -= amountOf(s.Times.Spent, accounting.BudgetID{Resource: q.Name, Unit: q.Unit}); q.Amount > 0 {
-			left = append(left, q)
+		if spent := amountOf(s.Times.Spent, accounting.BudgetID{Resource: q.Name, Unit: q.Unit}); spent < q.Amount {
+			q.Amount -= spent // what is used up needs a whole hold again
 		}
+		left = append(left, q)
 	}
 	return left
 }

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -161,8 +162,10 @@ func (d *Decision) applyCaps() {
 }
 
 // MaxDuration is the longest that the caps allow; 0: they don't limit that.
-func (d *Decision) MaxDuration() time.Duration {
-	if c := ceilings(d.Caps).of("duration"); c != nil {
+func (d *Decision) MaxDuration() time.Duration { return ceilings(d.Caps).maxDuration() }
+
+func (list ceilings) maxDuration() time.Duration {
+	if c := list.of("duration"); c != nil {
 		return time.Duration(c.Most * float64(time.Second)).Truncate(time.Millisecond)
 	}
 	return 0
@@ -185,6 +188,8 @@ type Verdict struct {
 	Failed  []string // rules that could not be evaluated
 	// Max is what the caps that go by the offer leave of its size.
 	Max scheduling.Resources
+	// MaxDuration is what they leave of its length.
+	MaxDuration time.Duration
 	// Queue is where a batch system is to have the job.
 	Queue despatch.Queue
 
@@ -198,7 +203,8 @@ func (v Verdict) Trace() []Step { return slices.Concat(v.before, v.told.trace(v.
 
 // Offer judges an offer of a request that is allowed.
 func (d *Decision) Offer(o Offer) Verdict {
-	verdict := Verdict{Allowed: d.Allowed, Rule: d.Rule, Message: d.Message, Max: o.Size, policy: d.policy, before: d.before}
+	verdict := Verdict{Allowed: d.Allowed, Rule: d.Rule, Message: d.Message, Max: o.Size, MaxDuration: o.End.Sub(o.Start),
+		policy: d.policy, before: d.before}
 	for i, c := range d.courses {
 		v := c.walk(&o)
 		if i == 0 || v.message != nil {
@@ -207,6 +213,7 @@ func (d *Decision) Offer(o Offer) Verdict {
 		verdict.Failed, verdict.Queue = append(verdict.Failed, v.failed...), verdict.Queue.Or(v.queue)
 		if v.message == nil {
 			verdict.Max = v.caps.beneath(verdict.Max)
+			verdict.MaxDuration = min(verdict.MaxDuration, cmp.Or(v.caps.maxDuration(), verdict.MaxDuration))
 			if c2, asked := v.caps.over(o.Size, o.End.Sub(o.Start), o.Price, monetary); c2 != nil {
 				verdict.Rule, v.message = c2.Rule, c2.exceeded(asked, c.scope)
 			}

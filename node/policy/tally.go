@@ -15,8 +15,7 @@ type Booking struct {
 	Aside bool
 	Size  scheduling.Resources
 	Slot  scheduling.Window
-	// Past is from when to when earlier executions of a series were, and Ran how
-	// long all of them together had the same size.
+	// Past is from when to when its earlier attempts were, and Ran their cores times their length.
 	Past scheduling.Window
 	Ran  scheduling.Span
 }
@@ -46,7 +45,7 @@ func (t *Tally) entryOf(b Booking) *entry {
 func (e *entry) pieces() []piece {
 	return []piece{
 		{e.size.Cores, e.slot, e.slot.End.Sub(e.slot.Start)},
-		{e.size.Cores, e.past, e.ran},
+		{1, e.past, e.ran},
 	}
 }
 
@@ -132,7 +131,7 @@ func (t *Tally) put(id identity.UUID, e *entry) {
 // Without calls a function while a session has nothing but its past, so that it doesn't count beside itself.
 func (t *Tally) Without(id identity.UUID, do func()) {
 	if e, known := t.live[id]; known {
-		t.put(id, &entry{Party: e.Party, aside: true, size: e.size, past: e.past, ran: e.ran})
+		t.put(id, &entry{Party: e.Party, aside: true, past: e.past, ran: e.ran})
 		defer t.put(id, e)
 	}
 	do()
@@ -259,8 +258,8 @@ func (t *Tally) standings(q Quota, name Account, want Want, now scheduling.Insta
 		case LimitGPUs:
 			used, asked, lasting = a.size.GPUs, want.Size.GPUs, a.engines.size.GPUs
 		case LimitCoreHours:
-			used, asked = t.coreTime(name, a, now.Add(-scheduling.SpanOf(q.Period))), want.Size.Cores*int64(want.Time)
-			unit, s.Since = coreHour, q.Period
+			used, lasting = t.coreTime(name, a, now.Add(-scheduling.SpanOf(q.Period)))
+			asked, unit, s.Since = want.Size.Cores*int64(want.Time), coreHour, q.Period
 		}
 		s.Used, s.Asked, s.Limit = float64(used)/unit, float64(asked)/unit, float64(l.most)/unit
 		s.over = asked > 0 && used+asked > l.most
@@ -271,16 +270,20 @@ func (t *Tally) standings(q Quota, name Account, want Want, now scheduling.Insta
 }
 
 // coreTime is what an account has booked since an instant, and ahead, in
-// milliseconds of a core. It looks at each session of the account: only where a
+// milliseconds of a core, and the part of that in the slots of engines. It looks at each session of the account: only where a
 // quota counts core hours is that asked for.
-func (t *Tally) coreTime(name Account, a account, since scheduling.Instant) (sum int64) {
+func (t *Tally) coreTime(name Account, a account, since scheduling.Instant) (sum, ofEngines int64) {
 	for id := range a.live {
-		for _, p := range t.live[id].pieces() {
+		e := t.live[id]
+		for _, p := range e.pieces() {
 			sum += p.since(since)
+		}
+		if e.Workflow {
+			ofEngines += e.pieces()[0].since(since)
 		}
 	}
 	for _, p := range t.spent[name] {
 		sum += p.since(since)
 	}
-	return sum
+	return sum, ofEngines
 }

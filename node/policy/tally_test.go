@@ -124,7 +124,7 @@ func TestASeriesCountsItsExecutions(t *testing.T) {
 	now := 1000 * hour
 	tally.Put(identity.UUID{1}, Booking{
 		Party: Party{User: "alice"}, Size: scheduling.Resources{Cores: 2}, Slot: scheduling.Window{Start: now, End: now + hour},
-		Past: scheduling.Window{Start: now - 20*hour, End: now}, Ran: scheduling.Span(5 * hour), // five executions in twenty hours
+		Past: scheduling.Window{Start: now - 20*hour, End: now}, Ran: scheduling.Span(2 * 5 * hour), // five executions in twenty hours
 	})
 	s := tally.Standings(Party{User: "alice"}, Want{}, now)[0]
 	assert.InDelta(t, 2*1+2*2.5, s.Used, 1e-6)

@@ -8,6 +8,12 @@ import (
 	"starling/node/verdict"
 )
 
+// passing is the error of an issuer of tokens for data, which may only be away.
+type passing interface {
+	error
+	Passing() bool
+}
+
 // VerdictOf returns what an error of placing means for an accepted job. Without an error it is placed.
 func VerdictOf(err error) verdict.Verdict {
 	if err == nil {
@@ -15,6 +21,9 @@ func VerdictOf(err error) verdict.Verdict {
 	}
 	if v, is := errors.AsType[verdict.Verdict](err); is {
 		return v
+	}
+	if issuer, is := errors.AsType[passing](err); is && issuer.Passing() {
+		return verdict.Because(verdict.InputDown, err.Error())
 	}
 	p, is := errors.AsType[*Problem](err)
 	if !is {

@@ -25,6 +25,14 @@ func Admit(caller identity.Caller) *Admission {
 	return &Admission{Subject: SubjectOf(caller), Roles: caller.Roles}
 }
 
+// Own returns an admission, which may be nil, without the roles that an operator has lent.
+func (a *Admission) Own() *Admission {
+	if a == nil || !a.Lent {
+		return a
+	}
+	return &Admission{Subject: a.Subject, Urgent: a.Urgent}
+}
+
 // ForRules returns the user as the site's rules see her.
 func (a *Admission) ForRules() identity.Caller {
 	caller := a.Subject.Caller()

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"slices"
 
 	"starling/api/ivoa"
@@ -50,20 +51,22 @@ func ObstacleOf(s *Session) *verdict.Obstacle {
 	return s.Obstacle
 }
 
-// Ran is the time that the earlier attempts of a job have had their cores.
+// Ran is what the attempts of a job have used that another was to follow.
 type Ran struct {
 	From  scheduling.Instant `json:"from"`
 	Until scheduling.Instant `json:"until"`
-	Time  scheduling.Span    `json:"time"`
+	// CoreTime is their cores times their length.
+	CoreTime scheduling.Span `json:"coreTime"`
+	// Attempt is the number of the last one.
+	Attempt int `json:"attempt"`
 }
 
-// Plus adds another time.
-func (r Ran) Plus(more Ran) Ran {
-	switch {
-	case more.Time <= 0:
-		return r
-	case r.Time == 0:
-		return more
+// AddAttempt has quotas count the last attempt of a job until a time, since another is to follow. It counts each once.
+func AddAttempt(s *Session, until scheduling.Instant) {
+	r, began := &s.Ran, s.Attempt.Running
+	if r.Attempt != s.Attempt.Number && began != 0 && until > began {
+		r.From, r.Until = cmp.Or(r.From, began), until
+		r.CoreTime += until.Sub(began) * scheduling.Span(s.Plan.Cores)
 	}
-	return Ran{min(r.From, more.From), max(r.Until, more.Until), r.Time + more.Time}
+	r.Attempt = s.Attempt.Number
 }

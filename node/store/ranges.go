@@ -61,6 +61,9 @@ func Union(ranges [][2]int) (all Ranges) {
 	return all
 }
 
+// And returns the numbers that are in both.
+func (r Ranges) And(other Ranges) Ranges { return r.Without(r.Without(other)) }
+
 // First returns the smallest integers of the set, up to a limit.
 func (r Ranges) First(limit int) (first []int) {
 	for from, to := range r.All {

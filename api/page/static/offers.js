@@ -124,7 +124,15 @@ export async function offers(place, wanted, signal) {
     return fill(list, el("ul", { class: "reasons" }, why));
   }
   const accept = async (estimate) => {
-    const session = await take(estimate, wanted.body, headers);
+    const buttons = list.querySelectorAll("button");
+    let session;
+    for (const button of buttons) button.disabled = true;
+    try { // of many equally good sites, a node asks only some
+      session = await take(estimate, wanted.body, headers) ??
+        await take(estimate, wanted.body, { ...headers, "Starling-Site": estimate.site });
+    } finally {
+      for (const button of buttons) button.disabled = false;
+    }
     if (!session) {
       say(`${estimate.site} no longer offers this start at this price. Choose again.`);
       return offers(place, wanted, signal);

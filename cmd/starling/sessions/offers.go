@@ -21,9 +21,10 @@ func NewOffers(a *cli.App) *cobra.Command {
 		Short: "Show where and when a job can run, and what it costs",
 		Long: `Show each site's start and price for a job.
 
-Without a command, or with --estimate, these are estimates, and the sites hold
-nothing. Otherwise the sites hold their offers for you until you accept one,
-reject them, or they expire. Other users' jobs may have to wait meanwhile.`,
+With --estimate, or without a command, an image or a file, these are estimates,
+and the sites hold nothing. Otherwise the sites hold their offers for you until
+you accept one, reject them, or they expire. Other users' jobs may have to wait
+meanwhile.`,
 		Example: `  starling offers --cores 4 --for 8h
   starling offers -f request.yaml
   starling offers --cores 2:8 --memory 4 --for 30m -- wc -l /input/table.vot`,

@@ -168,12 +168,12 @@ func TestAnExecutorIsDrainedAndResumed(t *testing.T) {
 func TestThePageAsksAgainIfASiteNoLongerKeepsToItsEstimate(t *testing.T) {
 	tab := open(t, sites.Nodes[0].URL+"/#run")
 	ask(t, tab, "twice", "true")
-	// The next request is for twice the time, and so costs more than the estimate.
+	// The next two requests are for twice the time, and so cost more than the estimate.
 	tab.See(t, do(`{
 		const send = window.fetch;
 		window.fetch = (url, options) => {
 			if (!String(url).endsWith("/requests")) return send(url, options);
-			window.fetch = send;
+			if (window.asked) window.fetch = send;
 			const request = window.asked = JSON.parse(options.body);
 			return send(url, {...options, body: JSON.stringify({...request, schedule: {requested: {duration: "PT2H"}}})});
 		};

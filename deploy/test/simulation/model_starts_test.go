@@ -314,7 +314,7 @@ func (sc *scenario) checkSteps(j *job, engine start) {
 		if j.noRestart {
 			sc.judge(j, "restarted against --no-restart", seen[step.id], sc.hit(dataLoss, engine.began, route...), "%s", step)
 		}
-		why := cmp.Or(sc.fault(outage, engine.ended, step.ended, route...), sc.noMajority(engine.ended, engine.ended).onlyIf(step.site != engine.site))
+		why := cmp.Or(sc.fault(outage, engine.ended, step.ended, route...), sc.recordDelayed(engine.ended).onlyIf(step.site != engine.site))
 		sc.judge(j, "step outlived its engine", step.ended.Sub(engine.ended) > sc.orderTime(), why, "%s", step)
 		seen[step.id] = true
 	}

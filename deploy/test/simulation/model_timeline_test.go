@@ -30,6 +30,7 @@ const (
 	closed      // a period
 	unfinalised // an upgrade
 	denying     // a rule denies every job
+	slowLeader  // every write of the record takes its links
 
 	outage = down | unrecorded | noSpace
 )
@@ -38,7 +39,8 @@ const (
 func (e effect) String() string {
 	return []string{
 		"was down", "was cut off", "had no space", "lost its disk", "was removed", "lost its power", "was paused", "was sick",
-		"was drained", "had a full batch system", "had a wrong clock", "closed a period", "waited for finalise", "denied all jobs",
+		"was drained", "had a full batch system", "had a wrong clock", "closed a period", "waited for finalise",
+		"denied all jobs", "led the log over slow links",
 	}[bits.TrailingZeros(uint(e))]
 }
 
@@ -154,6 +156,11 @@ func (sc *scenario) noMajority(from, to time.Time) excuse {
 		absent[i.site] = true
 		return 2*len(absent) >= len(sc.sites)
 	})
+}
+
+// recordDelayed returns why all sites may have heard late of what happened at a time.
+func (sc *scenario) recordDelayed(at time.Time) excuse {
+	return cmp.Or(sc.noMajority(at, at), first(sc.find(slowLeader, at, at), func(incident) bool { return true }))
 }
 
 // noRecord returns why one of some sites may have worked without the record between two times.

@@ -103,8 +103,7 @@ func (sc *scenario) splitAll(d time.Duration) {
 
 func (sc *scenario) cutOneWay(s *site, meanwhile func()) {
 	defer sc.open(unrecorded, s)()
-	var log struct{ Leader string }
-	outbound, mayLead := sc.chance(0.5), s.get(operator, "/federation/log", &log) != nil || log.Leader == s.name || log.Leader == ""
+	outbound, mayLead := sc.chance(0.5), s.mayLead()
 	for _, other := range some(sc.dice, 0.7, sc.others(s)) {
 		if mayLead {
 			defer sc.open(unrecorded, other)()
@@ -119,8 +118,16 @@ func (sc *scenario) cutOneWay(s *site, meanwhile func()) {
 	sc.mendLinks()
 }
 
+func (s *site) mayLead() bool {
+	var log struct{ Leader string }
+	return s.get(operator, "/federation/log", &log) != nil || log.Leader == s.name || log.Leader == ""
+}
+
 func (sc *scenario) slowLinks(s *site, meanwhile func()) {
 	defer sc.open(unrecorded, s)()
+	if s.mayLead() {
+		defer sc.open(slowLeader, s)()
+	}
 	sc.delay(s, pick(sc.dice, 300*time.Millisecond, 1500*time.Millisecond))
 	meanwhile()
 	sc.delay(s, sc.latency)

@@ -93,7 +93,7 @@ func (sc *scenario) checkSeries(s series) {
 	why = cmp.Or(lostAttempt, sc.hit(dataLoss, s.asked, at))
 	sc.judge(s.job, "series too long", len(done) > s.executions, why, "%v", starts)
 	for i := 1; i < len(done); i++ {
-		early := done[i].began.Sub(done[i-1].ended) < seriesInterval
+		early := done[i].began.Sub(done[i-1].ended) < seriesInterval-time.Millisecond // in which nodes count
 		sc.judge(s.job, "series too quick", early, cmp.Or(why, sc.hit(wrongClock, s.asked, at)), "%s after %s", done[i], done[i-1])
 	}
 }

@@ -381,3 +381,28 @@ func TestPromise22AResultThatIsTooLargeTakesNoRoom(t *testing.T) {
 		f.a.produce(carol, 1000)
 	}, func(c *config.Config) { c.Uploads.Space = 10_000 << 10 })
 }
+
+// Jobs without --storage start up to 95 %, and then keep their cores while their results wait.
+func TestPromise22AFullShareOfDefaultJobsStopsOnlyItsOwner(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		f.a.produce(alice, 850)
+		f.a.submit(alice, "--array 1-2 -- sim scan 20s writes=300")
+		time.Sleep(2 * time.Minute)
+		f.a.submit(carol, "-- sim small 1s")
+		started := within(5*time.Minute, func() bool { return len(f.starts("small")) > 0 })
+		assert.True(t, started, "carol has room, and no program runs: %s", f.a.warnings())
+	}, smallUploads)
+}
+
+func TestPromise22AGangWithoutStorageIsPromisedNothing(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.diskSize.Store(1000 << 10)
+		time.Sleep(2 * time.Minute)
+		single := f.a.try(alice, "run --output /output -- sim single 1s")
+		require.NotContains(t, oneLine(single.err), "less room for results")
+		gang := f.a.try(alice, "run --machines 2 --output /output -- sim gang 1s")
+		require.Zero(t, gang.status, gang.err)
+		assert.NotContains(t, oneLine(gang.err), "less room for results")
+	}, smallUploads)
+}

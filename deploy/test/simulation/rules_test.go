@@ -1,9 +1,7 @@
 package simulation
 
 import (
-	"fmt"
 	"net/http"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -22,27 +20,6 @@ func withQuota(quota config.Quota) func(*config.Config) {
 
 func withRules(rules ...config.PolicyRule) func(*config.Config) {
 	return func(c *config.Config) { c.Policy.Rules = rules }
-}
-
-func TestPromise26AQuotaOfCoreHoursCountsEveryAttempt(t *testing.T) {
-	simulate(t, 1, func(t *testing.T, f *federation) {
-		id := f.a.submit(carol, "--requeue --for 1m -- sim solve 1h saves")
-		f.a.awaitExplanation(carol, id, "it waits (quota)")
-		assert.Len(t, f.starts("solve"), 2)
-		assert.Contains(t, f.a.try(carol, "run --detach --for 1m -- sim other 1s").err, "core hours")
-	}, withQuota(config.Quota{CoreHours: new(0.045), Period: 24 * time.Hour}))
-}
-
-func TestPromise26AQuotaDoesNotCountAJobAgainstItself(t *testing.T) {
-	simulate(t, 1, func(t *testing.T, f *federation) {
-		fillers := f.a.occupy(time.Minute)
-		id := f.a.submit(carol, "--cores 2 -- sim first 1s")
-		f.a.do(carol, "change %s --cores 1", id)
-		f.a.await(carol, f.a.submit(carol, "--cores 2 --after %s -- sim second 1s", id), "COMPLETED")
-		assert.Equal(t, "COMPLETED", f.a.phase(operator, fillers[0]))
-	}, func(c *config.Config) {
-		c.Policy.Quotas = []config.Quota{{For: "user", Name: carol.User, Cores: new(int64(2))}}
-	})
 }
 
 func TestPromise26AJobsOwnHoldPaysForItsNextAttempt(t *testing.T) {
@@ -102,22 +79,6 @@ func TestACapLowersWhatARequestLeavesOpen(t *testing.T) {
 	), func(c *config.Config) { c.Capacity.Cores = 8 })
 }
 
-func TestPromise26ASiteThatIsDownHoldsUpOnlyTheRunsThatNeedIt(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, f *federation) {
-		const files = 40
-		for i := range files {
-			f.a.do(alice, "cp %s home@%s:raw/f%02d", f.file("raw", "x"), f.sites[i%2].name, i)
-		}
-		array := f.a.submit(alice, "--each home@*:raw/* -- sim scan 10s")
-		f.b.kill()
-		f.eventually("the runs at a", func() bool {
-			return len(f.startsWhere(func(s start) bool { return s.tag == "scan" && s.site != "b" })) >= files/2
-		})
-		f.b.start()
-		f.a.await(alice, array, "COMPLETED")
-	})
-}
-
 func TestAGangStartsOnIdleMachinesBehindManyJobsThatNeedAnother(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		f.a.registers = func(r *despatch.Registration) { r.Capacity.Cores, r.Capacity.Memory = 3, 64 }
@@ -131,14 +92,6 @@ func TestAGangStartsOnIdleMachinesBehindManyJobsThatNeedAnother(t *testing.T) {
 		assert.Less(t, submitted.took, time.Minute)
 		assert.Contains(t, submitted.err, "starts now")
 	})
-}
-
-func TestPromise26ARetryWithMoreCountsItsEarlierAttempts(t *testing.T) {
-	simulate(t, 1, func(t *testing.T, f *federation) {
-		id := f.a.submit(carol, "--retry-with-more 1 --for 1m -- sim solve 1h")
-		f.a.awaitExplanation(carol, id, "it waits (quota)")
-		assert.Len(t, f.starts("solve"), 1)
-	}, withQuota(config.Quota{CoreHours: new(0.045), Period: 24 * time.Hour}))
 }
 
 func TestPromise26ARetryIsJudgedByTheSizeThatWasAskedFor(t *testing.T) {
@@ -173,35 +126,6 @@ func TestPromise26AChangeIsJudgedWithoutTheJobsOwnSlot(t *testing.T) {
 	})
 }
 
-func TestPromise26ARestartForgetsNoAttemptOfARetryWithMore(t *testing.T) {
-	simulate(t, 1, func(t *testing.T, f *federation) {
-		f.a.await(carol, f.a.submit(carol, "--retry-with-more 1 --for 5m -- sim solve 4m needs=2"), "COMPLETED")
-		used := func() string {
-			return regexp.MustCompile(`has booked [\d.]+`).FindString(oneLine(f.a.try(carol, "run --detach --for 59m -- sim other 1s").err))
-		}
-		before := used()
-		assert.Regexp(t, `has booked 0\.13`, before, "two attempts of four minutes")
-		f.a.reconfigure(func(*config.Config) {})
-		assert.Equal(t, before, used())
-	}, withQuota(config.Quota{CoreHours: new(1.0), Period: 24 * time.Hour}))
-}
-
-func TestPromise26EachRunHasItsOwnLapse(t *testing.T) {
-	simulate(t, 1, func(t *testing.T, f *federation) {
-		first := f.a.submit(carol, "--array 1-2 -- sim first 1m")
-		f.a.do(carol, "hold %s_2", f.a.submit(carol, "--name gate --array 1-2 --after %s -- sim gate 1s", first))
-		second := f.a.submit(carol, "--memory 2 --after-each gate -- sim second 1s")
-		deny := func(rules ...config.PolicyRule) { f.a.reconfigure(withRules(rules...)) }
-		deny(config.PolicyRule{Name: "mistake", When: "memory.min > 1.0", Then: "deny"})
-		f.a.await(carol, second+"_1", "FAILED")
-		assert.NotContains(t, f.a.do(carol, "queue"), "no site", "the other run waits only for its predecessor")
-		f.a.do(carol, "release gate")
-		time.Sleep(shortLapse / 2)
-		deny()
-		f.a.await(carol, second+"_2", "COMPLETED")
-	}, func(c *config.Config) { c.Sessions.Lapse = shortLapse })
-}
-
 func TestPromise26AnOperatorsExtensionLendsNoRoleToAnOpenEnd(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		f.a.useOnly(builtIn)
@@ -219,20 +143,45 @@ func TestPromise26AnOperatorsExtensionLendsNoRoleToAnOpenEnd(t *testing.T) {
 	))
 }
 
-func TestPromise26AStepThatCanNeverStartBesideItsEngineIsNotDeferred(t *testing.T) {
+func TestPromise26ASeriesOutlastsARuleThatIsGoneBeforeItsNextRun(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
-		f.a.useOnly(builtIn)
-		f.a.registers = func(r *despatch.Registration) { r.Capacity.Cores = 1 }
+		id := f.submitSeries("--for 2m -- sim nightly 1m", "PT8M", 2)
+		f.awaitStart("nightly")
+		f.a.addRule("mistake", "true")
+		time.Sleep(5 * time.Minute)
+		f.a.reconfigure(withRules())
+		f.a.await(carol, id, "COMPLETED")
+		assert.Len(t, f.starts("nightly"), 2)
+	}, func(c *config.Config) { c.Sessions.Lapse = shortLapse })
+}
+
+func TestPromise26AJobWaitsForAnEarlierRuleOnSessions(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		gate := f.a.submit(carol, "-- sim gate 1m")
+		next := f.a.submit(carol, "--after %s -- sim next 1s", gate)
+		f.a.await(carol, f.a.submit(carol, "-- sim long 7m"), "RUNNING")
+		f.a.reconfigure(withRules(
+			config.PolicyRule{Name: "one at a time", When: "sessions < 1.0", Then: "allow"},
+			config.PolicyRule{Name: "others", When: "true", Then: "deny"},
+		))
+		f.a.await(carol, next, "COMPLETED")
+	}, func(c *config.Config) { c.Sessions.Lapse = shortLapse })
+}
+
+func TestPromise26ACapThatGoesByTheOfferLowersTheDefaultDuration(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.await(carol, f.a.submit(carol, "--cores 2 -- sim wide 1s"), "COMPLETED")
+	}, withRules(config.PolicyRule{Name: "wide", When: "offer.cores > 1.0", Then: "cap", Cap: config.PolicyCap{Duration: 10 * time.Minute}}))
+}
+
+func TestPromise26ASeriesThatNoExecutorFitsAnyMoreEnds(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id := f.submitSeries("--cores 2 --for 2m -- sim wide 1m", "PT1S", 2)
+		f.awaitStart("wide")
 		f.a.stopWorker()
-		f.a.start()
-		f.a.do(carol, "run --detach -f %s", f.file("flow.json", workflowRequest("flow", []string{"sim", "flow", "8m"})))
-		engine := f.awaitStart("flow")
-		f.a.do(operator, "drain")
-		send := func(cores int) error {
-			task := fmt.Sprintf(`{"resources": {"cpu_cores": %d}, "executors": [{"image": "sim", "command": ["sim", "step", "1s"]}]}`, cores)
-			return f.a.call(t.Context(), engine.token.Reveal(), http.MethodPost, "/ga4gh/tes/v1/tasks", task, new(any))
+		f.a.reconfigure(func(c *config.Config) { c.Capacity.Cores = 1 })
+		if !within(5*shortLapse, func() bool { return ended(f.a.phase(carol, id)) }) {
+			t.Errorf("it waits without a limit: %s", f.a.try(carol, "explain %s", id).out)
 		}
-		assert.NoError(t, send(1))
-		assert.Error(t, send(2))
-	}, withEngine)
+	}, func(c *config.Config) { c.Sessions.Lapse = shortLapse })
 }

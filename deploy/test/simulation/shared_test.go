@@ -140,3 +140,27 @@ func TestAHomeAtItsQuotaTakesFilesAgainAfterRm(t *testing.T) {
 		f.a.do(alice, "cp %s home:", f.file("last", "x"))
 	}, withShared, func(c *config.Config) { c.Shared.Quota = 1 << 20 })
 }
+
+func TestPromise22TwoPartsOfOneJobsResultsAreReadInPlace(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		f.a.await(alice, f.a.submit(alice, "--name two --array 1-2 -- sim first 1s %s", writesLarge), "COMPLETED")
+		f.a.completes(alice, "--data session:two/1/output -- sim one 1s")
+		require.Equal(t, []string{"input/two/1/output"}, f.starts("one")[0].inPlace)
+		f.a.completes(alice, "--data session:two/1/output --data session:two/2/output -- sim both 1s")
+		assert.ElementsMatch(t, []string{"input/two/1/output", "input/two/2/output"}, f.starts("both")[0].inPlace)
+	}, withShared)
+}
+
+func TestPromise22AnArrayOfTwoSitesIsReadInPlaceWhereItLies(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		array := f.a.submit(alice, "--site a,b --array 1-4 --cores 2 -- sim first 1m %s", writesLarge)
+		f.a.await(alice, array, "COMPLETED")
+		f.settle()
+		for _, name := range []string{"a", "b"} {
+			require.NotEmpty(t, f.startsWhere(func(s start) bool { return s.tag == "first" && s.site == name }), "runs at %s", name)
+		}
+		f.a.completes(alice, "--site a --data session:%s -- sim merge 1s", array)
+		assert.NotEmpty(t, f.starts("merge")[0].inPlace, "the runs of its own site")
+	}, withShared)
+}

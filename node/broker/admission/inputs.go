@@ -187,13 +187,19 @@ func varies(d ivoa.DataResource, overFiles bool) bool {
 	return address != nil && ivoa.Varies(*address, overFiles)
 }
 
+// HasOwnData reports whether the runs of an array differ in their data.
+func HasOwnData(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming) bool {
+	isNumbered := func(f ivoa.File) bool { return varies(f.Data, false) }
+	return len(timing.AllInputs())+len(timing.AfterEach) > 0 || slices.ContainsFunc(request.Files(), isNumbered)
+}
+
 // fillInputs gives a run its own data, and fills in the placeholders of its command. An array whose runs all
 // have the same data keeps its command as it is: earlier releases passed {index} on to programs.
 func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index int) error {
-	inputs := timing.AllInputs()
-	if len(inputs)+len(timing.AfterEach) == 0 && !slices.ContainsFunc(request.Files(), func(f ivoa.File) bool { return varies(f.Data, false) }) {
+	if !HasOwnData(request, timing) {
 		return nil
 	}
+	inputs := timing.AllInputs()
 	indices, err := ivoa.ParseOwnIndices(timing.Indices)
 	if err != nil {
 		return wrong("indices", err)

@@ -53,8 +53,7 @@ func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request 
 			return nil, err
 		}
 		if wait {
-			request.Schedule = cmp.Or(request.Schedule, new(ivoa.RequestSchedule))
-			request.Schedule.Timing = &ivoa.ArrayTiming{TimingKind: ivoa.TimingKind{Kind: ivoa.KindRunsTiming}}
+			markDeferred(request)
 		}
 	}
 	if Wanted(request) != nil {
@@ -68,9 +67,13 @@ func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request 
 
 // DeferStep accepts a workflow's step that has met an obstacle, as a job that is placed when that has gone.
 func (svc *Service) DeferStep(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
+	markDeferred(request)
+	return svc.Direct(ctx, caller, request, notices, key, how)
+}
+
+func markDeferred(request *ivoa.ExecutionRequest) {
 	request.Schedule = cmp.Or(request.Schedule, new(ivoa.RequestSchedule))
 	request.Schedule.Timing = &ivoa.ArrayTiming{TimingKind: ivoa.TimingKind{Kind: ivoa.KindRunsTiming}}
-	return svc.Direct(ctx, caller, request, notices, key, how)
 }
 
 // accepted accepts an array if there is an estimate for its first run, which tells what each costs. The runs are asked

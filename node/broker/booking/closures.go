@@ -110,6 +110,15 @@ func (svc *Service) NodeClosed(tx *engine.Tx) bool {
 	return slices.ContainsFunc(svc.state(tx).closures, func(c store.Closure) bool { return c.Executor.IsZero() && c.Covers(tx.Now()) })
 }
 
+// MayHaveStoppedExecutors reports whether a closure concerns an executor that isn't there, or the whole node. Executors
+// are often stopped for maintenance, and nobody knows then what they will run.
+func (svc *Service) MayHaveStoppedExecutors(tx *engine.Tx) bool {
+	return slices.ContainsFunc(svc.Closures(tx), func(c store.Closure) bool {
+		e := svc.state(tx).executors[c.Executor]
+		return e == nil || !e.Alive(tx.Now())
+	})
+}
+
 // WithoutExecutor counts the sessions that are due, or could be, and that no executor which is there
 // can run.
 func (svc *Service) WithoutExecutor(tx *engine.Tx) int {

@@ -2,7 +2,6 @@ package booking
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"starling/api/ivoa"
@@ -40,14 +39,10 @@ func (svc *Service) count(tx *engine.Tx, was, s *store.Session) {
 
 // bookingOf is what a session has, for quotas.
 func bookingOf(s *store.Session) policy.Booking {
-	ran := s.Ran
-	if done := s.Times.Done; done.Count > 0 {
-		ran = ran.Plus(store.Ran{From: done.First, Until: max(done.Ended, done.First.Add(1)), Time: scheduling.Span(done.Count) * store.SpanOf(s)})
-	}
 	return policy.Booking{
 		Party: partyOf(s), Offered: s.In(store.StageOffered), Aside: s.Obstacle != nil || s.Deferred != nil,
 		Size: s.Plan.Resources, Slot: store.SlotOf(s.Plan).Window,
-		Past: scheduling.Window{Start: ran.From, End: ran.Until}, Ran: ran.Time,
+		Past: scheduling.Window{Start: s.Ran.From, End: s.Ran.Until}, Ran: s.Ran.CoreTime,
 	}
 }
 
@@ -56,8 +51,9 @@ func partyOf(s *store.Session) policy.Party {
 }
 
 func QuotaMessage(site identity.NodeName, s policy.Standing, now scheduling.Instant) ivoa.Message {
-	m := s.Message()
-	return ivoa.NewMessage(now.Time(), ivoa.LevelError, MessageQuota, "{site}: "+m.Template, slices.Concat([]string{"site", string(site)}, m.Pairs)...)
+	m := PolicyMessage(site, s.Message(), now, ivoa.LevelError)
+	m.Kind = MessageQuota
+	return m
 }
 
 // QuotaVerdict is the verdict of a quota that has no room for a job.
@@ -117,7 +113,8 @@ func (svc *Service) SpentBefore(tx *store.Tx, spent func(policy.Booking)) error 
 			return false, fmt.Errorf("read job %s: %w", l.ID, err)
 		}
 		if ended := bookingOf(s); s.Array == nil && !s.Live() && s.Modified > since {
-			ended.Aside = ended.Aside || s.Attempt.Ref.IsZero() && s.Remote == nil // it never started
+			endedWaiting := s.Remote == nil && (s.Attempt.Ref.IsZero() || s.Ran.Attempt == s.Attempt.Number)
+			ended.Aside = ended.Aside || endedWaiting
 			ended.Slot.End = max(ended.Slot.Start, min(ended.Slot.End, s.Modified))
 			spent(ended)
 		}

@@ -22,17 +22,15 @@ func TestWhatAJobTakesOfAQuota(t *testing.T) {
 	quota := config.Quota{For: "user", Cores: new(int64(100)), CoreHours: new(100.0), Period: 24 * time.Hour}
 	rules, err := config.Policy{Quotas: []config.Quota{quota}}.Compile("a", nil)
 	require.NoError(t, err)
-	earlier := store.Ran{From: now.Add(-3 * hour), Until: now, Time: 3 * hour}
+	earlier := store.Ran{From: now.Add(-3 * hour), Until: now, CoreTime: 6 * hour}
 
 	for name, c := range map[string]struct {
 		edit             func(*store.Session)
 		cores, coreHours float64
 	}{
-		"a first start": {func(*store.Session) {}, 2, 2},
-		"a retry":       {func(s *store.Session) { s.Ran = earlier }, 2, 8},
-		"a series": {func(s *store.Session) {
-			s.Times.Done = scheduling.Executed{Count: 2, First: earlier.From, Ended: earlier.Until}
-		}, 2, 6},
+		"a first start":             {func(*store.Session) {}, 2, 2},
+		"a retry":                   {func(s *store.Session) { s.Ran = earlier }, 2, 8},
+		"a retry with fewer cores":  {func(s *store.Session) { s.Ran, s.Plan.Cores = earlier, 1 }, 1, 7},
 		"a retry that is set aside": {func(s *store.Session) { s.Ran, s.Obstacle = earlier, &verdict.Obstacle{} }, 0, 6},
 		"a retry with more":         {func(s *store.Session) { s.Ran, s.Deferred = earlier, &store.Deferred{} }, 0, 6},
 	} {

@@ -68,6 +68,9 @@ func (svc *Service) mayStart(tx *engine.Tx, s *store.Session, e *Executor) bool 
 func (svc *Service) SetAside(tx *engine.Tx, s *store.Session, v verdict.Verdict) *store.Session {
 	now := tx.Now()
 	o := verdict.Meet(s.Obstacle, v, now, svc.executorTimeout())
+	if early := store.NotBefore(s).Sub(o.Since); early > 0 { // the lapse begins when the job is due
+		o = verdict.Meet(s.Obstacle, v, now, svc.executorTimeout()+early)
+	}
 	if o.Outcome == verdict.Never {
 		return svc.abandon(tx, s, "the job couldn't start for {time}, and is given up: {reason}", "time", text.Duration(svc.Sessions.Lapse), "reason", o.Reason)
 	}

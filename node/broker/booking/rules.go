@@ -31,6 +31,8 @@ type Denial struct {
 	Verdict verdict.Verdict
 	// Max is the size that the caps allow, if that is less than was judged; otherwise zero.
 	Max scheduling.Resources
+	// MaxDuration is the same for the length.
+	MaxDuration time.Duration
 }
 
 // Decide judges a request by the site's rules, apart from its time and price. The denial is nil if they allow it.
@@ -40,7 +42,14 @@ func (svc *Service) Decide(r policy.Request) (*policy.Decision, *Denial) {
 	if d.Allowed {
 		return d, nil
 	}
-	return d, svc.denial(d.Rule, *d.Message)
+	no := svc.denial(d.Rule, *d.Message)
+	if alone := r; r.Sessions > 0 { // an earlier rule may allow it once her other jobs have ended
+		alone.Sessions = 0
+		if svc.Policy().Decide(alone).Allowed {
+			no.Verdict.Cause = verdict.Quota
+		}
+	}
+	return d, no
 }
 
 func (svc *Service) denial(rule string, why policy.Message) *Denial {
@@ -68,6 +77,9 @@ func (svc *Service) Permit(d *policy.Decision, o policy.Offer) (policy.Verdict, 
 	no := svc.denial(v.Rule, *v.Message)
 	if v.Max != o.Size {
 		no.Max = v.Max
+	}
+	if v.MaxDuration < o.End.Sub(o.Start) {
+		no.MaxDuration = v.MaxDuration
 	}
 	if svc.Policy().JudgesTimes() {
 		if start, allowed := d.NextAllowed(o, o.Start.Add(svc.Offers.Horizon)); allowed { // an earlier rule may allow it then

@@ -1,6 +1,7 @@
 package booking
 
 import (
+	"slices"
 	"strconv"
 
 	"starling/api/ivoa"
@@ -36,6 +37,7 @@ func CloseExecution(s *store.Session, outcome ivoa.SessionPhase, now scheduling.
 	}
 	countExecution(s, outcome, now)
 	if _, more := s.Times.Timing.Next(now, s.Times.Done); more {
+		store.AddAttempt(s, now)
 		return ivoa.SessionWaiting
 	}
 	store.Tell(s, now, ivoa.LevelInfo, "execution {execution} {outcome}; it was the last", "execution", store.NumberOf(s, now), "outcome", s.Times.Outcome())
@@ -186,6 +188,10 @@ func (svc *Service) nextSlot(tx *engine.Tx, s *store.Session, from scheduling.In
 	if c, closed := svc.ClosureOf(tx, own); closed {
 		why := svc.ClosureMessage(c, svc.PoolName(tx, c.Executor), tx.Now(), ivoa.LevelWarn)
 		return own, scheduling.Slot{}, verdict.Because(verdict.Drain, why.Text)
+	}
+	fits := func(p *Pool) bool { return s.Plan.Resources.Fits(p.Timeline.Capacity()) }
+	if !slices.ContainsFunc(svc.PoolsInOrder(tx), fits) {
+		return own, scheduling.Slot{}, verdict.Because(verdict.Unfit, "no executor of "+string(svc.Name)+" is large enough any more")
 	}
 	cause := verdict.Full
 	if len(own.Timeline.Windows()) > 0 {

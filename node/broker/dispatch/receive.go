@@ -115,7 +115,11 @@ func (a *Attempt) refusal(err error) error {
 			return
 		}
 		cancelled = tx.Session(a.Session).Attempt.Stop == despatch.StopCancelled
-		if cancelled || a.stalled || a.svc.Engine.Writable() != nil {
+		if cancelled || a.svc.Engine.Writable() != nil {
+			return
+		}
+		a.vacate(tx, tx.Session(a.Session))
+		if a.stalled {
 			return
 		}
 		a.stalled = true
@@ -128,6 +132,18 @@ func (a *Attempt) refusal(err error) error {
 		return problem.New(problem.CodeTooLarge, "%s has no room for it, and a cancelled job doesn't wait", a.svc.Name)
 	}
 	return receiveProblem(err)
+}
+
+// vacate frees the cores of a job whose program has ended, and whose results wait for room: a full share must stop only its
+// owner. A job that has asked for storage, or is in a batch system, keeps its machine.
+func (a *Attempt) vacate(tx *engine.Tx, s *store.Session) {
+	pool := a.svc.booking.Pools(tx)[s.Plan.Pool]
+	if !a.takes || s.Phase != ivoa.SessionReleasing || s.Plan.Storage > s.Room.Unasked || s.Plan.Machines > 1 || pool.Shared() {
+		return
+	}
+	a.occupy(tx, s, false)
+	a.svc.booking.Release(tx, s)
+	a.svc.serve(tx, pool)
 }
 
 func checkPiece(p despatch.Piece) error {

@@ -214,12 +214,14 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 		veto = withdrawnPause
 	}
 	s = tx.Change(s, func(s *store.Session) {
-		if !preempted {
-			addRunTime(s, now)
-		}
-		if s.NotBefore = now.Add(veto); preempted {
+		s.NotBefore = now.Add(veto)
+		if preempted {
 			s.Tries--
-		} else if m := s.Attempt.FailedMember(); m != nil {
+			store.AddAttempt(s, s.Attempt.Running) // with no time, as it isn't charged
+			return
+		}
+		store.AddAttempt(s, now)
+		if m := s.Attempt.FailedMember(); m != nil {
 			s.Avoid = m.Executor
 		} else {
 			s.Avoid = s.Attempt.Executor
@@ -242,13 +244,6 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 		store.Tell(s, now, ivoa.LevelWarn, "attempt {attempt} {reason}; "+next, "attempt", strconv.Itoa(s.Attempt.Number), "reason", why,
 			"start", ivoa.FormatInstant(s.Plan.Start.Time()))
 	})
-}
-
-// addRunTime has quotas count an attempt that another follows.
-func addRunTime(s *store.Session, now scheduling.Instant) {
-	if began := s.Attempt.Running; began != 0 {
-		s.Ran = s.Ran.Plus(store.Ran{From: began, Until: now, Time: now.Sub(began)})
-	}
 }
 
 // maxRequeues stops a program that writes a checkpoint each time and never finishes.
@@ -333,7 +328,7 @@ func (svc *Service) tryWithMore(tx *engine.Tx, s *store.Session, more wire.Chang
 		lacked = "memory"
 	}
 	tx.Change(s, func(s *store.Session) {
-		addRunTime(s, tx.Now())
+		store.AddAttempt(s, tx.Now())
 		s.Tries--
 		s.Revision.Retries++
 		s.Requeued = requeuedAfter(s, ran)

@@ -74,7 +74,7 @@ var wordings = []wording{
 	{store.Chosen, Usual, "as chosen", bookedFor + "the accepted offer starts later, at a lower price or with more resources"},
 	{store.Closed, Usual, "executor closed", bookedFor + "its executor is closed until then"},
 	{store.Offered, Usual, "resources", bookedFor + "nothing earlier was free when it was offered"},
-	{store.OpenOffers, Usual, "open offers", bookedFor + "another user's open offer held the resources until {ends}; it starts then, unless that offer is accepted"},
+	{store.OpenOffers, Usual, "open offers", bookedFor + "another user's open offer held the resources until {ends}, or for longer if that offer was accepted"},
 	{store.Taken, Usual, "resources", bookedFor + "{count} jobs and open offers were ahead of it, and had the {resources}"},
 	{store.Taken, NoJob, "", bookedFor + "until then the site was short of {resources}"},
 	{store.Taken, OneJob, "", bookedFor + "another job or open offer was ahead of it, and had the {resources}"},

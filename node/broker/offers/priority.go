@@ -11,7 +11,6 @@ import (
 	"starling/node/broker/booking"
 	"starling/node/config"
 	"starling/node/policy"
-	"starling/node/store"
 	"starling/node/verdict"
 	"starling/scheduling"
 )
@@ -37,7 +36,8 @@ func (q *Inquiry) checkPriority(caller identity.Caller) {
 		if why := PriorityObjection(q.svc.Name, q.svc.Scheduling().Urgent, caller, q.Priority, now); why != nil {
 			q.object(verdict.Unfit, *why)
 		} else {
-			q.Admitted = &store.Admission{Subject: q.Admitted.Subject, Roles: q.Admitted.Roles, Urgent: true}
+			q.Admitted = new(*q.Admitted)
+			q.Admitted.Urgent = true
 		}
 	}
 	if q.Demand.Machines > 1 && q.Priority != scheduling.Normal {

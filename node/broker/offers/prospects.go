@@ -79,7 +79,11 @@ func (q *Inquiry) search(tx *engine.Tx, caller identity.Caller, set *store.Offer
 		if why := q.unlocated(); why != nil {
 			own.verdict = verdict.Because(verdict.InputDown, why.Text)
 		}
-		own.refuse(verdict.Drain, closures...) // executors are often stopped for maintenance
+		if svc.booking.MayHaveStoppedExecutors(tx) {
+			own.refuse(verdict.Drain, closures...)
+		} else {
+			own.reasons = append(own.reasons, closures...)
+		}
 		return own
 	}
 	at := search{Inquiry: q, tx: tx, caller: caller, set: set, candidates: candidates, pools: pools, able: able, offers: room.offers}
@@ -114,10 +118,16 @@ func (q *Inquiry) search(tx *engine.Tx, caller identity.Caller, set *store.Offer
 	return own
 }
 
-// lookWithinRules looks again where the rules deny what was found: for the size that a cap allows, and from the next hour
+// lookWithinRules looks again where the rules deny what was found: for the length and the size that a cap allows, and from the next hour
 // that they allow.
 func (at search) lookWithinRules(demand scheduling.Demand) found {
 	seen := at.lookAtHealthy(demand)
+	capped := slices.IndexFunc(seen.forbidden, func(no *booking.Denial) bool { return no.MaxDuration > 0 })
+	if capped >= 0 && len(seen.sessions) == 0 && !at.namesDuration() {
+		demand.Duration = scheduling.SpanOf(seen.forbidden[capped].MaxDuration)
+		at.Demand.Duration = demand.Duration
+		seen = at.lookAtHealthy(demand)
+	}
 	if i := slices.IndexFunc(seen.forbidden, func(no *booking.Denial) bool { return no.Max != scheduling.Resources{} && demand.Min.Fits(no.Max) }); i >= 0 {
 		demand.Max = seen.forbidden[i].Max
 		if smaller := at.lookAtHealthy(demand); len(smaller.sessions) > 0 || len(seen.sessions) == 0 {
@@ -257,7 +267,7 @@ func (at search) remarks(s *store.Session, e *booking.Executor, pool *booking.Po
 		say(ivoa.LevelInfo, store.MessageOffer, "{site}: if accepted now, it starts at {sooner}", "sooner", ivoa.FormatInstant(start.Add(s.Plan.Preparing).Time()))
 	}
 	if until, behind := pool.BehindOffers(at.tx, s); behind {
-		say(ivoa.LevelWarn, ivoa.MessageOpenOffer, "another user's open offer holds the resources at {site} until {until}: the job starts then, unless that offer is accepted",
+		say(ivoa.LevelWarn, ivoa.MessageOpenOffer, "another user's open offer holds the resources at {site} until {until}, or for longer if that offer is accepted",
 			"until", ivoa.FormatInstant(until.Time()))
 	}
 	if yields := svc.booking.Yields(at.set); yields < s.Expires && at.Purpose == ToChoose && !at.Estimate && !s.Plan.Queued {

@@ -32,7 +32,7 @@ func (svc *Service) CheckSites(caller identity.Caller, names []identity.NodeName
 	}
 	slices.Sort(there)
 	for _, name := range names {
-		if !slices.Contains(there, name) {
+		if !slices.Contains(there, name) && !svc.IsMember(name) {
 			return &problem.Problem{Code: problem.CodeInvalid, Field: "site", Detail: "no site is called " + string(name) + "; there are " + listed(there)}
 		}
 	}
@@ -68,6 +68,11 @@ func listed(names []identity.NodeName) string {
 func (q *Inquiry) onlySites(known []digest.Known) (wanted []digest.Known, others []left) {
 	if len(q.Sites) == 0 {
 		return known, nil
+	}
+	for _, name := range q.Sites {
+		if q.svc.IsMember(name) && !slices.ContainsFunc(known, func(k digest.Known) bool { return k.Node == name }) {
+			wanted = append(wanted, digest.Known{Node: name}) // it has been down for so long that gossip has forgotten it
+		}
 	}
 	for _, k := range known {
 		if k.Self || q.mayOffer(k.Node) {

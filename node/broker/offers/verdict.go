@@ -3,6 +3,7 @@ package offers
 import (
 	"errors"
 	"net/http"
+	"strconv"
 	"strings"
 
 	"starling/api/ivoa"
@@ -78,6 +79,8 @@ func causeOfOlderPeer(messages []ivoa.Message) verdict.Cause {
 	for _, m := range messages {
 		switch code, isRefusal := refusalCauses[scheduling.Code(m.Values["reason"])]; {
 		case m.Level != ivoa.LevelError:
+		case m.Kind == booking.MessageQuota && exceedsLimit(m):
+			return verdict.Unfit
 		case m.Kind == booking.MessageQuota, isFullHome(m.Text):
 			return verdict.Quota
 		case m.Kind == store.MessageFunds:
@@ -91,6 +94,13 @@ func causeOfOlderPeer(messages []ivoa.Message) verdict.Cause {
 		}
 	}
 	return verdict.Unfit
+}
+
+// exceedsLimit reports whether a request alone is more than the quota of which a message tells.
+func exceedsLimit(m ivoa.Message) bool {
+	asked, _ := strconv.ParseFloat(m.Values["asked"], 64)
+	limit, err := strconv.ParseFloat(m.Values["limit"], 64)
+	return err == nil && asked > limit
 }
 
 // isFullHome recognises the words in which such a release refuses a home that has passed its quota, also to accepted work.

@@ -34,13 +34,14 @@ func TestTheAnswerOfAPeerHasACause(t *testing.T) {
 		"a user who isn't served":    {fails(fanout.Fault{Kind: fanout.Refused, Status: http.StatusForbidden}), verdict.Unfit},
 		"a look-up":                  {fails(fanout.Fault{Kind: fanout.Refused, Pending: true}), verdict.Pending},
 
-		"an older peer's quota":     {says(ivoa.LevelError, booking.MessageQuota, "full"), verdict.Quota},
-		"an older peer's limit":     {says(ivoa.LevelError, store.MessageFunds, "can't pay"), verdict.Funds},
-		"an older peer's drain":     {says(ivoa.LevelError, "", "b takes no new work"), verdict.Drain},
-		"an older peer's full home": {says(ivoa.LevelError, "", "your home is over its quota, and takes nothing new"), verdict.Quota},
-		"an older peer's timeline":  {says(ivoa.LevelError, "", "busy", "reason", string(scheduling.CodeFull)), verdict.Full},
-		"an older peer's size":      {says(ivoa.LevelError, "", "small", "reason", string(scheduling.CodeTooLarge)), verdict.Unfit},
-		"an older peer's remark":    {says(ivoa.LevelInfo, booking.MessageQuota, "nearly full"), verdict.Unfit},
+		"an older peer's quota":       {says(ivoa.LevelError, booking.MessageQuota, "full"), verdict.Quota},
+		"an older peer's small quota": {says(ivoa.LevelError, booking.MessageQuota, "small", "asked", "4", "limit", "2"), verdict.Unfit},
+		"an older peer's limit":       {says(ivoa.LevelError, store.MessageFunds, "can't pay"), verdict.Funds},
+		"an older peer's drain":       {says(ivoa.LevelError, "", "b takes no new work"), verdict.Drain},
+		"an older peer's full home":   {says(ivoa.LevelError, "", "your home is over its quota, and takes nothing new"), verdict.Quota},
+		"an older peer's timeline":    {says(ivoa.LevelError, "", "busy", "reason", string(scheduling.CodeFull)), verdict.Full},
+		"an older peer's size":        {says(ivoa.LevelError, "", "small", "reason", string(scheduling.CodeTooLarge)), verdict.Unfit},
+		"an older peer's remark":      {says(ivoa.LevelInfo, booking.MessageQuota, "nearly full"), verdict.Unfit},
 	} {
 		assert.Equal(t, verdict.Because(c.want, "why"), verdictOfPeer(c.answer, "why"), name)
 	}

@@ -210,7 +210,7 @@ func (r *reader) mayMount(i int, d ivoa.DataResource) bool {
 		return true
 	}
 	for k, other := range r.Request.Data { // directories of one name are merged, and a mount would hide the other
-		if k != i && strings.HasSuffix(heldLocation(other), "/") && r.directoryOf(k) == r.directoryOf(i) {
+		if k != i && strings.HasSuffix(heldLocation(other), "/") && !(isSelection(d) && isSelection(other)) && r.directoryOf(k) == r.directoryOf(i) {
 			return false
 		}
 	}
@@ -218,6 +218,12 @@ func (r *reader) mayMount(i int, d ivoa.DataResource) bool {
 		inner, simple := other.(*ivoa.SimpleVolumeMount)
 		return simple && inner != v && within(inner.Path)
 	})
+}
+
+// isSelection reports whether data are results of a job, which are mounted part by part.
+func isSelection(d ivoa.DataResource) bool {
+	at, _, _ := ivoa.ParseStored(heldLocation(d))
+	return at.IsSelection()
 }
 
 // volumeOf is the volume in which a piece of data appears: its own, or that of its storage.

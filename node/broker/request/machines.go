@@ -43,6 +43,7 @@ func (r *reader) machines() {
 	r.Demand.Machines = int(c.Machines)
 	r.Demand.Min = r.Demand.Min.Times(r.Demand.Machines)
 	r.Demand.Max = r.Demand.Min
+	r.Room.Unasked, r.Room.Inputs = r.Room.Unasked*int64(c.Machines), r.Room.Inputs*int64(c.Machines)
 }
 
 func (r *reader) launcher(c *ivoa.SimpleComputeResource) {

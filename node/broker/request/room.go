@@ -28,7 +28,7 @@ func (r *reader) fitStorage(inPlace map[int][]local) {
 			continue
 		}
 		if v := r.volumeAt(documents.PlaceRef(w.Place)); held.data == 0 || held.written || v != nil && v.Mode.Writable() {
-			if r.Request.PartOf != "" && r.Request.Part == "" && held.copied >= minAddedInputs {
+			if r.isStep() && held.copied >= minAddedInputs {
 				r.resize(w, w.Least+wholeGiB(held.copied), w.most+wholeGiB(held.copied))
 			}
 			if held.inherited >= minAddedInputs {
@@ -38,7 +38,7 @@ func (r *reader) fitStorage(inPlace map[int][]local) {
 				r.object(ivoa.MessageResourceLimit, "{path} has {size} GiB, and the data in it have {amount}: book more, or mount them READONLY",
 					"path", w.Path, "size", strconv.FormatInt(w.most, 10), "amount", text.Bytes(float64(held.found)))
 			}
-			if w.hasDefaultSize(v) && !w.Kept {
+			if (w.hasDefaultSize(v) || r.isStep() && w.hasEnginesDefault()) && !w.Kept {
 				r.leaveUnasked(w, held)
 			}
 			continue
@@ -67,6 +67,14 @@ func (r *reader) fitStorage(inPlace map[int][]local) {
 func (w *wanted) hasDefaultSize(v *ivoa.SimpleVolumeMount) bool {
 	return w.size == nil || v != nil && v.Path == workdir && reflect.DeepEqual(w.size, ivoa.Exactly(defaultSize))
 }
+
+func (r *reader) isStep() bool { return r.Request.PartOf != "" && r.Request.Part == "" }
+
+// enginesDefault is the storage in GiB that CWL gives a tool that names none. Snakemake's is less.
+const enginesDefault = 2
+
+// hasEnginesDefault reports whether a step's storage is no more than its engine would book unasked.
+func (w *wanted) hasEnginesDefault() bool { return w.size.Max != nil && *w.size.Max <= enginesDefault }
 
 // leaveUnasked has no room set aside for a storage whose size nobody has chosen, except for what is copied there.
 func (r *reader) leaveUnasked(w *wanted, held holding) {

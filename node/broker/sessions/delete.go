@@ -105,9 +105,12 @@ func (d deletion) names() []identity.UUID {
 	return names
 }
 
+func (d deletion) isReadableBy(job store.Dependent) bool {
+	return job.MayRead(string(d.session.Owners.User.ID), store.SharedWith(d.session))
+}
+
 func (d deletion) errNeeded(readers []store.Dependent) error {
-	user, proposal := string(d.session.Owners.User.ID), store.SharedWith(d.session)
-	readers = slices.DeleteFunc(readers, func(r store.Dependent) bool { return !r.MayRead(user, proposal) })
+	readers = slices.DeleteFunc(readers, func(job store.Dependent) bool { return !d.isReadableBy(job) })
 	return site.ErrNeeded(d.caller, "these results", readers)
 }
 

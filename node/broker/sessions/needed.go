@@ -23,7 +23,7 @@ func (svc *Service) checkUnneeded(ctx context.Context, d *deletion) (err error) 
 	if d.reruns, err = svc.rerunsKeeping(ctx, *d); err != nil {
 		return err
 	}
-	readers, err := svc.booking.Space.RemoteReaders(ctx, d.names())
+	readers, err := svc.booking.Space.RemoteReaders(ctx, d.names(), d.isReadableBy)
 	if err != nil {
 		return err
 	}

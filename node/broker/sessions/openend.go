@@ -94,15 +94,17 @@ func (svc *Service) double(ctx context.Context, id identity.UUID, find func(*eng
 			if s == nil {
 				return nil
 			}
-			if a := s.Admission; a != nil && a.Lent { // the operator has allowed only the time that she gave
-				s = new(*s)
-				s.Admission = &store.Admission{Subject: a.Subject, Urgent: a.Urgent}
-			}
 			had := s.Plan.Duration.Duration()
+			s = new(*s)
+			s.Admission = s.Admission.Own() // an operator has allowed only the time that she gave
 			length := 2 * had
 			limits := []time.Duration{svc.Offers.MaxDuration, svc.booking.Pools(tx)[s.Plan.Pool].MaxDuration.Duration()}
 			if rules, _ := svc.booking.RulesOn(tx, s); rules != nil {
 				limits = append(limits, rules.MaxDuration())
+			}
+			s.Plan.Duration *= 2
+			if _, no := svc.booking.RulesOn(tx, s); no != nil { // a cap that goes by the offer
+				limits = append(limits, no.MaxDuration)
 			}
 			for _, most := range limits {
 				if had < most {

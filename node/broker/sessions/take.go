@@ -3,6 +3,7 @@ package sessions
 import (
 	"context"
 	"errors"
+	"net/http"
 	"slices"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // A direct request takes the best offer wherever it is. One of another node's is
@@ -101,7 +103,12 @@ func (svc *Service) takeElsewhere(ctx context.Context, caller identity.Caller, f
 		case err == nil:
 			return nil, &problem.Problem{Code: problem.CodeConflict, Detail: "the offer of " + string(f.Node) + " can't be accepted: " + lastWord(s), Session: s}
 		case fanout.IsFault(err, fanout.Refused):
-			return nil, problem.New(problem.CodeConflict, "the offer of %s can't be accepted: %v", f.Node, err)
+			refused := problem.New(problem.CodeConflict, "the offer of %s can't be accepted: %v", f.Node, err)
+			if fault, _ := errors.AsType[*fanout.Fault](err); fault.Status == http.StatusConflict {
+				// Others have just taken the quota or the funds. The next request for offers gets the verdict.
+				refused.Verdict = verdict.Because(verdict.Pending, refused.Detail)
+			}
+			return nil, refused
 		case svc.Now() >= f.Expires:
 			return nil, problem.New(problem.CodeConflict, "the offer of %s expired before it was accepted: %v", f.Node, err)
 		}

@@ -25,7 +25,14 @@ const (
 func percent(bytes, share int64) int64 { return max(bytes, 0) / 100 * share }
 
 // use is an amount of room, in bytes.
-type use struct{ kept, promised int64 }
+type use struct {
+	kept, promised int64
+	stalled        int // attempts that have more to send, and no room
+}
+
+func (u use) plus(more use) use {
+	return use{u.kept + more.kept, u.promised + more.promised, u.stalled + more.stalled}
+}
 
 type disk struct {
 	left  int64 // bytes that no kept results take
@@ -45,8 +52,8 @@ func (svc *Service) disk(tx *engine.Tx, name site.Disk) *disk {
 }
 
 func (d *disk) add(user string, more use) {
-	d.all = use{d.all.kept + more.kept, d.all.promised + more.promised}
-	if u := (use{d.users[user].kept + more.kept, d.users[user].promised + more.promised}); u != (use{}) {
+	d.all = d.all.plus(more)
+	if u := d.users[user].plus(more); u != (use{}) {
 		d.users[user] = u
 	} else {
 		delete(d.users, user)
@@ -158,7 +165,7 @@ func (d *disk) outlook(name site.Disk, n Need, sentSpace int64) Outlook {
 		o.Promise, o.Never = max(o.Promise, n.Copies), n.Copies > 0 && n.Copies+pinned > percent(sentSpace, startShare)
 	}
 	o.Full = u.kept+o.Promise > o.Share
-	o.Busy = u.kept+u.promised+o.Promise > o.Share
+	o.Busy = u.kept+u.promised+o.Promise > o.Share || u.stalled > 0
 	o.Crowded = !o.Busy && o.Promise > o.Spare
 	o.Busy = o.Busy || o.Crowded
 	return o
@@ -194,7 +201,7 @@ type claim struct {
 	user    string
 	disk    site.Disk
 	bytes   int64
-	stalled bool // it has more to send, and no room
+	stalled int // 1 while it has more to send, and no room
 }
 
 // Claim promises room to a session, in place of any earlier promise.
@@ -216,7 +223,7 @@ func (svc *Service) Claimed(tx *engine.Tx, session identity.UUID) site.Disk {
 func (svc *Service) Release(tx *engine.Tx, session identity.UUID) bool {
 	c := svc.state(tx).claims[session]
 	if c != nil {
-		svc.disk(tx, c.disk).add(c.user, use{promised: -c.bytes})
+		svc.disk(tx, c.disk).add(c.user, use{promised: -c.bytes, stalled: -c.stalled})
 		delete(svc.state(tx).claims, session)
 	}
 	return c != nil
@@ -236,19 +243,19 @@ func (svc *Service) Extend(tx *engine.Tx, session identity.UUID, bytes int64) (p
 		return c.bytes
 	}
 	u := d.users[c.user]
-	if c.stalled = u.kept+u.promised+more > d.share(c.user, sendShare) || d.all.promised+more > d.left; !c.stalled {
-		d.add(c.user, use{promised: more})
-		c.bytes = bytes
+	change := use{promised: more, stalled: -c.stalled}
+	if u.kept+u.promised+more > d.share(c.user, sendShare) || d.all.promised+more > d.left {
+		change = use{stalled: 1 - c.stalled}
 	}
+	d.add(c.user, change)
+	c.bytes, c.stalled = c.bytes+change.promised, c.stalled+change.stalled
 	return c.bytes
 }
 
 // Stalled counts the attempts that have results to send, and no room for them.
 func (svc *Service) Stalled(tx *engine.Tx) (n int) {
-	for _, c := range svc.state(tx).claims {
-		if c.stalled {
-			n++
-		}
+	for _, d := range svc.state(tx).disks {
+		n += d.all.stalled
 	}
 	return n
 }

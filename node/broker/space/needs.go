@@ -36,8 +36,8 @@ func (svc *Service) LocalReaders(tx *engine.Tx, jobs []identity.UUID) []store.De
 }
 
 // RemoteReaders does the same for the jobs that the record has at other sites.
-func (svc *Service) RemoteReaders(ctx context.Context, jobs []identity.UUID) ([]store.Dependent, error) {
-	return svc.remoteDependents(ctx, resultsOf(jobs), func(store.Dependent) bool { return true })
+func (svc *Service) RemoteReaders(ctx context.Context, jobs []identity.UUID, wanted func(store.Dependent) bool) ([]store.Dependent, error) {
+	return svc.remoteDependents(ctx, resultsOf(jobs), wanted)
 }
 
 func resultsOf(jobs []identity.UUID) (targets []target) {

@@ -51,6 +51,16 @@ func waitsOnItsOwn(s *store.Session, now scheduling.Instant) bool {
 	return s.Held || isVetoed || s.Obstacle != nil && s.Obstacle.Cause == verdict.InputDown
 }
 
+// waitingElsewhere counts the runs that wait at other sites for nothing but their turn.
+func (r *activeRuns) waitingElsewhere() (count int) {
+	for id := range r.waiting {
+		if r.remote.has(id) && !r.aside.has(id) {
+			count++
+		}
+	}
+	return count
+}
+
 // track enters a run, or brings its entries up to date.
 func (r *activeRuns) track(tx *engine.Tx, run store.Run) {
 	own := tx.Session(run.ID)

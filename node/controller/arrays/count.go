@@ -219,7 +219,9 @@ func (svc *Service) skip(tx *engine.Tx, s *store.Session, position int, name, re
 	}
 	change(tx, s, func(s *store.Session, a *store.Array) {
 		a.GiveUp(store.Ranges{position, position + 1})
-		if pending := a.Pending(); pending.Without(svc.stateOf(tx, s).putOff.runs).Count() == pending.Count() {
+		others := &svc.stateOf(tx, s).putOff
+		delete(others.obstacles, position)
+		if len(a.Pending().And(others.runs)) == 0 {
 			store.ClearObstacle(s) // no other run has met it
 		}
 		store.Tell(s, tx.Now(), level, template, "run", label, "reason", reason)

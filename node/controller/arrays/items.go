@@ -32,7 +32,8 @@ func (svc *Service) requestWithItems(ctx context.Context, s *store.Session) (*iv
 	}
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if arrayOf(tx, s.ID) != nil && !s.Array.Unlisted {
-			svc.stateOf(tx, s).timing = timing
+			t := svc.stateOf(tx, s)
+			t.timing, t.hasOwnData = timing, admission.HasOwnData(request, timing)
 		}
 	})
 	return request, nil

@@ -35,7 +35,7 @@ func (svc *Service) usableKey(ctx context.Context, s *store.Session, key string)
 			case lost == nil || s.NoRestart && !lost.Final:
 				return key, offer, nil
 			case s.NoRestart:
-				return "", offer, problem.OfInputs(problem.New(problem.CodeConflict, "%s, and it must not run twice", lost.Reason))
+				return "", offer, verdict.Because(verdict.Invalid, lost.Reason+", and it must not run twice")
 			}
 		}
 		key = keyOfReplacement(offer)

@@ -22,6 +22,8 @@ type putOff struct {
 	next int
 	// streak counts those since the last run that was accepted, or the last pause.
 	streak int
+	// obstacles has those of up to maxStreak runs, so that each has a lapse of its own. Further ones have the array's.
+	obstacles map[int]*verdict.Obstacle
 }
 
 // maxStreak refusals in a row may have a common cause, such as maintenance at all sites, so the array pauses after them.
@@ -30,15 +32,10 @@ const maxStreak = 32
 // fresh returns the ready runs that haven't been tried. An array stores the gaps between its submitted runs, so it goes
 // past only so many.
 func (p *putOff) fresh(ready store.Ranges) store.Ranges {
-	if others := ready.Without(p.runs); !ready.Without(others).Full() {
-		return others
+	if ready.And(p.runs).Full() {
+		return nil
 	}
-	return nil
-}
-
-// isLastFresh reports whether a run is tried for the first time, and all other ready ones have been.
-func (p *putOff) isLastFresh(position int, ready store.Ranges) bool {
-	return !p.runs.Has(position) && ready.Without(p.runs).Count() == 1
+	return ready.Without(p.runs)
 }
 
 // take returns the runs to submit next: fresh ones, or else those that were put off, in turn.
@@ -46,7 +43,7 @@ func (p *putOff) take(ready store.Ranges, limit int) []int {
 	if fresh := p.fresh(ready); len(fresh) > 0 {
 		return fresh.First(limit)
 	}
-	ready = ready.Without(ready.Without(p.runs))
+	ready = ready.And(p.runs)
 	if later := ready.Set(0, p.next, false); len(later) > 0 {
 		ready = later
 	}
@@ -73,17 +70,20 @@ func (p *putOff) add(position int, cause verdict.Cause, ready store.Ranges) (goO
 
 // mayBeOwn reports whether an obstacle may concern only the run that has met it.
 func (svc *Service) mayBeOwn(s *store.Session, t *state, cause verdict.Cause) bool {
-	hasOwnInputs := len(s.Array.AfterEach) > 0 || t.timing != nil && (t.timing.Each != nil || len(t.timing.Inputs) > 0)
 	shared := []verdict.Cause{verdict.Quota, verdict.Funds, verdict.Hours, verdict.Pending}
-	return hasOwnInputs && !s.Array.Unlisted && !slices.Contains(shared, cause) && svc.Enabled(feature.PendingRuns) // earlier releases can't read gaps
+	return t.hasOwnData && !s.Array.Unlisted && !slices.Contains(shared, cause) && svc.Enabled(feature.PendingRuns) // earlier releases can't read gaps
 }
 
 // notPlaced acts on the verdict on a pending run, and reports whether that has ended the run.
 func (svc *Service) notPlaced(tx *engine.Tx, s *store.Session, position int, v verdict.Verdict) (ended bool) {
 	t, now, name := svc.stateOf(tx, s), tx.Now(), svc.nameOf(tx, s, position)
-	isOwn, o := svc.mayBeOwn(s, t, v.Cause), svc.meet(s, v, now)
-	if isOwn && t.putOff.isLastFresh(position, s.Array.Ready()) { // it hasn't waited for as long as the others
-		o = verdict.Meet(nil, v, now, scheduling.SpanOf(svc.Sessions.Lapse))
+	isOwn, o := svc.mayBeOwn(s, t, v.Cause), svc.meet(s, s.Obstacle, v, now)
+	if s.Obstacle == nil || t.putOff.obstacles == nil { // a run was accepted, or the array was held
+		t.putOff.obstacles = map[int]*verdict.Obstacle{}
+	}
+	if last := t.putOff.obstacles[position]; isOwn && (last != nil || len(t.putOff.obstacles) < maxStreak) {
+		o = svc.meet(s, last, v, now)
+		t.putOff.obstacles[position] = &o
 	}
 	switch {
 	case v.Outcome == verdict.Never:
@@ -108,7 +108,7 @@ func (svc *Service) notPlaced(tx *engine.Tx, s *store.Session, position int, v v
 // pause has a whole array wait for an obstacle. If no site has been fit for too long, its pending runs are given up.
 func (svc *Service) pause(tx *engine.Tx, s *store.Session, v verdict.Verdict) {
 	t, now := svc.stateOf(tx, s), tx.Now()
-	o, isBusy := svc.meet(s, v, now), s.Array.Active() > 0
+	o, isBusy := svc.meet(s, s.Obstacle, v, now), s.Array.Active() > 0
 	switch {
 	case v.Cause == verdict.Pending:
 		t.pausedUntil = max(o.NextTry(now), nextLook(s, now))
@@ -127,10 +127,10 @@ func (svc *Service) pause(tx *engine.Tx, s *store.Session, v verdict.Verdict) {
 	}
 }
 
-// meet returns the array's obstacle after a try. No run is given up while others are under way.
-func (svc *Service) meet(s *store.Session, v verdict.Verdict, now scheduling.Instant) verdict.Obstacle {
+// meet returns the obstacle of an array or a run after a try. No run is given up while others are under way.
+func (svc *Service) meet(s *store.Session, last *verdict.Obstacle, v verdict.Verdict, now scheduling.Instant) verdict.Obstacle {
 	lapse := scheduling.SpanOf(svc.Sessions.Lapse)
-	o := verdict.Meet(s.Obstacle, v, now, lapse)
+	o := verdict.Meet(last, v, now, lapse)
 	if o.Outcome != v.Outcome && s.Array.Active() > 0 {
 		return verdict.Meet(nil, v, now, lapse)
 	}

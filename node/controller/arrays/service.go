@@ -12,6 +12,7 @@ import (
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/broker/admission"
+	"starling/node/broker/booking"
 	"starling/node/broker/sessions"
 	"starling/node/controller/outcomes"
 	"starling/node/engine"
@@ -28,6 +29,7 @@ type Service struct {
 	FetchUpload func(context.Context, *store.Session, ivoa.SentFile) error
 
 	admission  *admission.Service
+	booking    *booking.Service
 	outcomes   *outcomes.Service
 	sessions   *sessions.Service
 	memory     engine.State[map[identity.UUID]*state]
@@ -43,6 +45,7 @@ type Service struct {
 type state struct {
 	indices     ivoa.Indices
 	timing      *ivoa.ArrayTiming  // with the files of its runs; nil until one is asked for
+	hasOwnData  bool               // its runs differ in their data; known with timing
 	pausedUntil scheduling.Instant // until when no run is asked for, since none was to be had
 	recounted   bool               // it has read all its runs from the record
 	lossCheck   scheduling.Instant // when it next looks for lost runs
@@ -65,8 +68,10 @@ func (t *state) label(name string) string {
 const maxLabel = 200
 
 // New returns a service.
-func New(node *site.Node, sessions *sessions.Service, admission *admission.Service, outcomes *outcomes.Service, gate *site.Gate) *Service {
-	svc := &Service{Node: node, sessions: sessions, admission: admission, outcomes: outcomes, gate: gate}
+func New(
+	node *site.Node, booking *booking.Service, sessions *sessions.Service, admission *admission.Service, outcomes *outcomes.Service, gate *site.Gate,
+) *Service {
+	svc := &Service{Node: node, booking: booking, sessions: sessions, admission: admission, outcomes: outcomes, gate: gate}
 	svc.worker = worker.New(svc.reconcile, worker.Options[identity.UUID]{Name: "arrays", Metrics: node.Metrics})
 	svc.watcher = worker.New(svc.watch, worker.Options[struct{}]{Name: "awaited", Metrics: node.Metrics, Pause: time.Second})
 	return svc

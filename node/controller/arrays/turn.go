@@ -46,7 +46,7 @@ func (svc *Service) dueRuns(ctx context.Context, s *store.Session) store.Ranges 
 		t.turns.expires = svc.Now().Add(verdict.MinPause)
 	}
 	svc.Engine.Decide(func(tx *engine.Tx) { svc.stateOf(tx, s).turns = t.turns })
-	return t.turns.due.Without(t.turns.due.Without(s.Array.Ready()))
+	return t.turns.due.And(s.Array.Ready())
 }
 
 // submitFollower submits or fails a run that is due, and reports whether another step can follow at once.

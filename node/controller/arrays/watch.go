@@ -39,7 +39,7 @@ const sweptPerSecond = 2000
 func (svc *Service) sweep(ctx context.Context, id identity.UUID) {
 	var runs []store.Run
 	svc.Engine.Decide(func(tx *engine.Tx) { runs = svc.runsToSweep(tx, arrayOf(tx, id)) })
-	svc.noteHeldRuns(ctx, id, runs)
+	svc.noteStuckRuns(ctx, id, runs)
 	runs = slices.DeleteFunc(runs, func(run store.Run) bool {
 		return !svc.outcomes.HasNews(ctx, outcomes.Awaited{ID: run.ID, Start: run.Waits(svc.Now())})
 	})
@@ -53,21 +53,33 @@ func (svc *Service) sweep(ctx context.Context, id identity.UUID) {
 	})
 }
 
-// noteHeldRuns reads from the record which of an array's waiting runs are held at other sites.
-func (svc *Service) noteHeldRuns(ctx context.Context, array identity.UUID, runs []store.Run) {
-	held := map[identity.UUID]bool{}
+// noteStuckRuns reads from the record which of an array's waiting runs at other sites are held, or at a site that takes no work.
+func (svc *Service) noteStuckRuns(ctx context.Context, array identity.UUID, runs []store.Run) {
+	if len(runs) == 0 || svc.Network == nil {
+		return
+	}
+	stuck := map[identity.UUID]bool{}
 	_ = svc.Record.View(ctx, func(view accounting.View) error { // outcomes.HasNews meets the same error
 		for _, run := range runs {
 			if run.Waits(svc.Now()) {
-				held[run.ID] = site.IsHeld(view, run.ID)
+				stuck[run.ID] = site.IsHeld(view, run.ID)
 			}
 		}
 		return nil
 	})
+	closed := map[identity.NodeName]bool{}
+	for _, k := range svc.Network.Known() {
+		if k.Fast.Closed || !k.Alive && !k.Self {
+			closed[k.Node] = true
+		}
+	}
+	for id := range stuck {
+		stuck[id] = stuck[id] || len(closed) > 0 && closed[svc.Locate(ctx, id).Node]
+	}
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		for id, isHeld := range held {
-			if s, run := svc.findRun(tx, array, id); s != nil && svc.active(tx, s).aside.has(id) != isHeld {
-				svc.active(tx, s).aside.keepIf(isHeld, run)
+		for id, isStuck := range stuck {
+			if s, run := svc.findRun(tx, array, id); s != nil && svc.active(tx, s).aside.has(id) != isStuck {
+				svc.active(tx, s).aside.keepIf(isStuck, run)
 				svc.worker.Add(array)
 			}
 		}

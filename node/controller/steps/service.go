@@ -206,7 +206,7 @@ func (svc *Service) inherit(caller identity.Caller, how offers.Asking) (offers.A
 	if flow == nil {
 		return how, errEnded
 	}
-	how.Purpose, how.Admitted, how.Shared = offers.ToStart, store.AdmissionOf(flow), false
+	how.Purpose, how.Admitted, how.Shared = offers.ToStart, store.AdmissionOf(flow).Own(), false
 	if err := svc.offers.CheckOptions(caller, how.Options); err != nil {
 		return how, err
 	}

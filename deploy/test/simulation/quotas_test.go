@@ -1,0 +1,119 @@
+package simulation
+
+import (
+	"encoding/json"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/node/config"
+)
+
+// submitSeries submits a series of Carol's at a.
+func (f *federation) submitSeries(job, interval string, runs int) string {
+	var request map[string]any
+	require.NoError(f.t, json.Unmarshal([]byte(f.a.do(carol, "run --print-request -o json %s", job)), &request))
+	request["schedule"].(map[string]any)["timing"] = map[string]any{"kind": "urn:starling:timing:minimum-interval-1.0", "interval": interval, "maximum": runs}
+	encoded, err := json.Marshal(request)
+	require.NoError(f.t, err)
+	return f.a.do(carol, "run --detach -f %s", f.file("series.json", string(encoded)))
+}
+
+// coreHoursUsed is what a quota of one core hour has counted of Carol's.
+func (f *federation) coreHoursUsed() string {
+	used := regexp.MustCompile(`has booked [\d.]+`).FindString(oneLine(f.a.try(carol, "run --detach --for 59m -- sim other 1s").err))
+	require.NotEmpty(f.t, used)
+	return used
+}
+
+func withOneCoreHour(c *config.Config) {
+	withQuota(config.Quota{CoreHours: new(1.0), Period: 24 * time.Hour})(c)
+}
+
+func TestPromise26ASeriesCountsTheTimeThatItsRunsHaveHad(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id := f.submitSeries("--for 20m -- sim brief 2s", "PT1S", 5)
+		within(5*time.Minute, func() bool { return ended(f.a.phase(carol, id)) })
+		assert.Len(t, f.starts("brief"), 5, "ten seconds of a core hour: %s", f.a.try(carol, "explain %s", id).out)
+	}, withOneCoreHour)
+}
+
+func TestPromise26ARestartCountsTheLastRunOfASeriesOnce(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.await(carol, f.submitSeries("--for 5m -- sim twice 2m", "PT1S", 2), "COMPLETED")
+		before := f.coreHoursUsed()
+		f.a.reconfigure(func(*config.Config) {})
+		assert.Equal(t, before, f.coreHoursUsed())
+	}, withOneCoreHour)
+}
+
+func TestPromise26ARestartDoesNotCountTheWaitOfACancelledRetry(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id := f.a.submit(carol, "--requeue --for 10m -- sim solve 2m flaky")
+		f.awaitStart("solve")
+		time.Sleep(110 * time.Second)
+		f.a.awaitExplanation(carol, id, "next try at")
+		f.a.do(carol, "hold %s", id)
+		time.Sleep(6 * time.Minute)
+		f.a.do(carol, "cancel %s", id)
+		before := f.coreHoursUsed()
+		f.a.reconfigure(func(*config.Config) {})
+		assert.Equal(t, before, f.coreHoursUsed())
+	}, withOneCoreHour)
+}
+
+func TestPromise26AChangeOfCoresLeavesEarlierAttemptsAsTheyWere(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id := f.a.submit(carol, "--requeue --cores 2 --for 5m -- sim solve 4m flaky")
+		f.awaitStart("solve")
+		time.Sleep(230 * time.Second)
+		f.a.awaitExplanation(carol, id, "next try at")
+		f.a.do(carol, "hold %s", id)
+		f.a.do(carol, "change %s --cores 1", id)
+		f.a.do(carol, "cancel %s", id)
+		f.a.await(carol, id, "CANCELLED")
+		assert.Regexp(t, `has booked 0\.13`, f.coreHoursUsed(), "two cores for four minutes")
+	}, withOneCoreHour)
+}
+
+func TestPromise26AQuotaOfCoreHoursCountsEveryAttempt(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id := f.a.submit(carol, "--requeue --for 1m -- sim solve 1h saves")
+		f.a.awaitExplanation(carol, id, "it waits (quota)")
+		assert.Len(t, f.starts("solve"), 2)
+		assert.Contains(t, f.a.try(carol, "run --detach --for 1m -- sim other 1s").err, "core hours")
+	}, withQuota(config.Quota{CoreHours: new(0.045), Period: 24 * time.Hour}))
+}
+
+func TestPromise26AQuotaDoesNotCountAJobAgainstItself(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		fillers := f.a.occupy(time.Minute)
+		id := f.a.submit(carol, "--cores 2 -- sim first 1s")
+		f.a.do(carol, "change %s --cores 1", id)
+		f.a.await(carol, f.a.submit(carol, "--cores 2 --after %s -- sim second 1s", id), "COMPLETED")
+		assert.Equal(t, "COMPLETED", f.a.phase(operator, fillers[0]))
+	}, func(c *config.Config) {
+		c.Policy.Quotas = []config.Quota{{For: "user", Name: carol.User, Cores: new(int64(2))}}
+	})
+}
+
+func TestPromise26ARetryWithMoreCountsItsEarlierAttempts(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id := f.a.submit(carol, "--retry-with-more 1 --for 1m -- sim solve 1h")
+		f.a.awaitExplanation(carol, id, "it waits (quota)")
+		assert.Len(t, f.starts("solve"), 1)
+	}, withQuota(config.Quota{CoreHours: new(0.045), Period: 24 * time.Hour}))
+}
+
+func TestPromise26ARestartForgetsNoAttemptOfARetryWithMore(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.await(carol, f.a.submit(carol, "--retry-with-more 1 --for 5m -- sim solve 4m needs=2"), "COMPLETED")
+		before := f.coreHoursUsed()
+		assert.Regexp(t, `has booked 0\.13`, before, "two attempts of four minutes")
+		f.a.reconfigure(func(*config.Config) {})
+		assert.Equal(t, before, f.coreHoursUsed())
+	}, withOneCoreHour)
+}

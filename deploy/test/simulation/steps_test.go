@@ -1,0 +1,108 @@
+package simulation
+
+import (
+	"fmt"
+	"net/http"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/api/despatch"
+	"starling/node/config"
+)
+
+// startFlow starts a workflow of ten minutes and one core at a.
+func (f *federation) startFlow() (id string, engine start) {
+	id = f.a.do(carol, "run --detach --site a -f %s", f.file("flow.json", workflowRequest("flow", []string{"sim", "flow", "8m"})))
+	return id, f.awaitStart("flow")
+}
+
+// sendTask sends a task as an engine would. Tags must differ, or the node takes two tasks for one.
+func (f *federation) sendTask(engine start, tag, image, resources string) error {
+	task := fmt.Sprintf(`{"resources": {%s}, "executors": [{"image": %q, "command": ["sim", %q, "5s"]}]}`, resources, image, tag)
+	return f.site(engine.site).call(f.t.Context(), engine.token.Reveal(), http.MethodPost, "/ga4gh/tes/v1/tasks", task, new(any))
+}
+
+func TestPromise26ADrainedExecutorDoesNotKeepAStepThatItCouldNotRun(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		_, engine := f.startFlow()
+		require.Error(t, f.sendTask(engine, "before", "nosuch", ""), "no executor has the image")
+		f.a.useOnly(builtIn)
+		assert.Error(t, f.sendTask(engine, "after", "nosuch", ""), "nor has the drained one")
+	}, withEngine)
+}
+
+func TestPromise26StepsThatComeTogetherWaitForAPeersQuota(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		_, engine := f.a.runFlowAt(f.a)
+		time.Sleep(15 * time.Second) // until a knows that the drains are over
+		answers := make([]error, 6)
+		var scatter sync.WaitGroup
+		for i := range answers {
+			scatter.Go(func() {
+				answers[i] = f.sendTask(engine, fmt.Sprint("scatter", i), "sim", `"backend_parameters": {"site": "b", "duration": "PT1M"}`)
+			})
+		}
+		scatter.Wait()
+		for _, err := range answers {
+			assert.NoError(t, err)
+		}
+	}, withEngine, func(c *config.Config) {
+		if c.Name == "b" {
+			c.Capacity.Cores, c.Capacity.Memory = 32, 128
+			withQuota(config.Quota{Sessions: new(int64(2))})(c)
+		}
+	})
+}
+
+func TestPromise26AnOperatorsExtensionLendsNoRoleToSteps(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id, engine := f.startFlow()
+		require.ErrorContains(t, f.sendTask(engine, "before", "sim", `"cpu_cores": 2`), "small")
+		f.a.do(operator, "extend %s 20m", id)
+		assert.ErrorContains(t, f.sendTask(engine, "after", "sim", `"cpu_cores": 2`), "small")
+	}, withEngine, withRules(
+		config.PolicyRule{Name: "operators", When: `"operator" in roles`, Then: "allow"},
+		config.PolicyRule{Name: "small", When: "true", Then: "cap", Cap: config.PolicyCap{Cores: new(int64(1))}},
+	))
+}
+
+func TestPromise26AStepIsRefusedIfItsEngineHasTheCoreHours(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		_, engine := f.startFlow() // 0.17 core-hours, which count for as long as it lives
+		assert.ErrorContains(t, f.sendTask(engine, "long", "sim", `"backend_parameters": {"duration": "PT1H"}`), "core hours")
+	}, withEngine, withQuota(config.Quota{CoreHours: new(1.1), Period: 24 * time.Hour}))
+}
+
+func TestPromise26AStepWithItsEnginesDefaultStorageIsPromisedNothing(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		_, engine := f.startFlow()
+		f.a.useOnly(worker)
+		time.Sleep(80 * time.Second) // until the engine's own steps have ended
+		for _, tag := range []string{"one", "two"} {
+			require.NoError(t, f.sendTask(engine, tag, "sim", `"disk_gb": 2`))
+		}
+		assert.WithinDuration(t, f.awaitStart("one").began, f.awaitStart("two").began, time.Second)
+	}, withEngine, func(c *config.Config) { c.Uploads.Space = 3 << 30 })
+}
+
+func TestPromise26AStepThatCanNeverStartBesideItsEngineIsNotDeferred(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(builtIn)
+		f.a.registers = func(r *despatch.Registration) { r.Capacity.Cores = 1 }
+		f.a.stopWorker()
+		f.a.start()
+		f.a.do(carol, "run --detach -f %s", f.file("flow.json", workflowRequest("flow", []string{"sim", "flow", "8m"})))
+		engine := f.awaitStart("flow")
+		f.a.do(operator, "drain")
+		send := func(cores int) error {
+			task := fmt.Sprintf(`{"resources": {"cpu_cores": %d}, "executors": [{"image": "sim", "command": ["sim", "step", "1s"]}]}`, cores)
+			return f.a.call(t.Context(), engine.token.Reveal(), http.MethodPost, "/ga4gh/tes/v1/tasks", task, new(any))
+		}
+		assert.NoError(t, send(1))
+		assert.Error(t, send(2))
+	}, withEngine)
+}
