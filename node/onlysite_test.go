@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -10,8 +11,12 @@ import (
 
 	"starling/api/ivoa"
 	"starling/api/submit"
+	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
+	"starling/node/problem"
+	"starling/node/site"
+	"starling/node/verdict"
 )
 
 func TestPromise23TheOnlySiteForAJobIsWaitedForLonger(t *testing.T) {
@@ -30,5 +35,21 @@ func TestPromise23TheOnlySiteForAJobIsWaitedForLonger(t *testing.T) {
 				assert.NoError(t, err)
 			})
 		}
+	})
+}
+
+// forgetful is a network whose gossip has dropped b, as it does a member that has been down for three days.
+type forgetful struct{ site.Network }
+
+func (n forgetful) Known() []digest.Known {
+	return slices.DeleteFunc(n.Network.Known(), func(k digest.Known) bool { return k.Node == "b" })
+}
+
+func TestPromise26ASiteThatGossipHasForgottenIsStillDown(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		f := newField(t, three, func(o *site.Options) { o.Network = forgetful{o.Network} })
+		how := offers.Asking{Options: submit.Options{Sites: []identity.NodeName{"b"}}, Purpose: offers.ToStart}
+		_, err := f.worlds["a"].Direct(t.Context(), alice, request(1), nil, "", how)
+		assert.Equal(t, verdict.SiteDown, problem.VerdictOf(err).Cause, "%v", err)
 	})
 }

@@ -38,7 +38,7 @@ func (svc *Service) room(tx *engine.Tx, s *store.Session) int {
 	}
 	active := svc.active(tx, s)
 	started, waiting := a.Active()-len(active.waiting), max(0, len(active.waiting)-len(active.aside))
-	if waiting > 0 && svc.booking.NodeClosed(tx) { // its runs here wait for the end of that, and may not be able to move
+	if waiting > 0 && svc.Network != nil && svc.booking.NodeClosed(tx) { // its runs here wait for the end of that, and may not be able to move
 		waiting = active.waitingElsewhere()
 	}
 	room := min(cmp.Or(t.indices.AtOnce, a.Total)-a.Active(), max(minWaiting, started+started/2)-waiting)
