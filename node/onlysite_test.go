@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/api/submit"
 	"starling/federation/digest"
@@ -45,11 +46,19 @@ func (n forgetful) Known() []digest.Known {
 	return slices.DeleteFunc(n.Network.Known(), func(k digest.Known) bool { return k.Node == "b" })
 }
 
+// threeMembers is a record whose log has all three sites.
+type threeMembers struct{ site.Record }
+
+func (threeMembers) Sites() []accounting.NodeName { return []accounting.NodeName{"a", "b", "c"} }
+
 func TestPromise26ASiteThatGossipHasForgottenIsStillDown(t *testing.T) {
 	inTime(t, func(t *testing.T) {
-		f := newField(t, three, func(o *site.Options) { o.Network = forgetful{o.Network} })
-		how := offers.Asking{Options: submit.Options{Sites: []identity.NodeName{"b"}}, Purpose: offers.ToStart}
-		_, err := f.worlds["a"].Direct(t.Context(), alice, request(1), nil, "", how)
-		assert.Equal(t, verdict.SiteDown, problem.VerdictOf(err).Cause, "%v", err)
+		a := newField(t, three, func(o *site.Options) { o.Network = forgetful{o.Network} }).worlds["a"]
+		a.site.Record = threeMembers{a.site.Record}
+		for _, sites := range [][]identity.NodeName{{"b"}, nil} {
+			how := offers.Asking{Options: submit.Options{Sites: sites}, Purpose: offers.ToStart}
+			_, err := a.Direct(t.Context(), alice, request(1000), nil, "", how)
+			assert.Equal(t, verdict.SiteDown, problem.VerdictOf(err).Cause, "%v: %v", sites, err)
+		}
 	})
 }

@@ -228,7 +228,7 @@ func (b *Broker) place(tx *engine.Tx, sessions []*store.Session, sets map[identi
 // lease's time to be heard of: it may have ended in time while the node was down.
 func (b *Broker) resumeAttempt(tx *engine.Tx, s *store.Session, before reported) {
 	now := tx.Now()
-	if s.Plan.End > now {
+	if s.Plan.End > now && s.Attempt.Vacated == 0 {
 		if err := b.booking.Book(tx, s); err != nil {
 			b.site.Log.WarnContext(site.ThreadOf(s), "a running job can't be booked", "session", s.ID.String(), "error", err)
 		}

@@ -14,8 +14,8 @@ type Admission struct {
 	Subject Subject `json:"subject"`
 	// Roles are those that this site has given her. Only its rules see them: in her absence she can do no more than any user.
 	Roles []identity.Role `json:"roles,omitempty"`
-	// Lent says that the roles are those of an operator who has extended the job.
-	Lent bool `json:"lent,omitzero"`
+	// Lent are the roles of an operator who has extended the job.
+	Lent []identity.Role `json:"lentRoles,omitempty"`
 	// Urgent says that the site has allowed the job that priority.
 	Urgent bool `json:"urgent,omitzero"`
 }
@@ -27,17 +27,19 @@ func Admit(caller identity.Caller) *Admission {
 
 // Own returns an admission, which may be nil, without the roles that an operator has lent.
 func (a *Admission) Own() *Admission {
-	if a == nil || !a.Lent {
-		return a
+	if a == nil {
+		return nil
 	}
-	return &Admission{Subject: a.Subject, Urgent: a.Urgent}
+	own := *a
+	own.Lent = nil
+	return &own
 }
 
 // ForRules returns the user as the site's rules see her.
 func (a *Admission) ForRules() identity.Caller {
 	caller := a.Subject.Caller()
-	if len(a.Roles) > 0 {
-		caller.Roles = slices.Clone(a.Roles)
+	if roles := slices.Concat(a.Roles, a.Lent); len(roles) > 0 {
+		caller.Roles = roles
 	}
 	return caller
 }

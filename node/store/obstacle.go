@@ -64,6 +64,7 @@ type Ran struct {
 // AddAttempt has quotas count the last attempt of a job until a time, since another is to follow. It counts each once.
 func AddAttempt(s *Session, until scheduling.Instant) {
 	r, began := &s.Ran, s.Attempt.Running
+	until = min(until, cmp.Or(s.Attempt.Vacated, until))
 	if r.Attempt != s.Attempt.Number && began != 0 && until > began {
 		r.From, r.Until = cmp.Or(r.From, began), until
 		r.CoreTime += until.Sub(began) * scheduling.Span(s.Plan.Cores)

@@ -400,6 +400,8 @@ type Attempt struct {
 	Drained bool `json:"drained,omitzero"`
 	// Withdrawn says that it was preempted while it waited in a batch system.
 	Withdrawn bool `json:"withdrawn,omitzero"`
+	// Vacated is when it gave up its cores, if its results were still to be sent then.
+	Vacated scheduling.Instant `json:"vacated,omitzero"`
 	// Checkpoints says that its executor saves and restores checkpoints.
 	Checkpoints bool `json:"checkpoints,omitzero"`
 	// Shared says that its executor works in the site's shared directory.

@@ -14,12 +14,9 @@ import (
 
 // submitSeries submits a series of Carol's at a.
 func (f *federation) submitSeries(job, interval string, runs int) string {
-	var request map[string]any
-	require.NoError(f.t, json.Unmarshal([]byte(f.a.do(carol, "run --print-request -o json %s", job)), &request))
-	request["schedule"].(map[string]any)["timing"] = map[string]any{"kind": "urn:starling:timing:minimum-interval-1.0", "interval": interval, "maximum": runs}
-	encoded, err := json.Marshal(request)
-	require.NoError(f.t, err)
-	return f.a.do(carol, "run --detach -f %s", f.file("series.json", string(encoded)))
+	return f.submitEdited(carol, job, func(request map[string]any) {
+		request["schedule"].(map[string]any)["timing"] = map[string]any{"kind": "urn:starling:timing:minimum-interval-1.0", "interval": interval, "maximum": runs}
+	})
 }
 
 // coreHoursUsed is what a quota of one core hour has counted of Carol's.
@@ -116,4 +113,28 @@ func TestPromise26ARestartForgetsNoAttemptOfARetryWithMore(t *testing.T) {
 		f.a.reconfigure(func(*config.Config) {})
 		assert.Equal(t, before, f.coreHoursUsed())
 	}, withOneCoreHour)
+}
+
+func (f *federation) submitEdited(u user, job string, edit func(request map[string]any)) string {
+	var request map[string]any
+	require.NoError(f.t, json.Unmarshal([]byte(f.a.do(u, "run --print-request -o json %s", job)), &request))
+	edit(request)
+	encoded, err := json.Marshal(request)
+	require.NoError(f.t, err)
+	return f.a.do(u, "run --detach -f %s", f.file("request.json", string(encoded)))
+}
+
+func TestPromise26ASeriesDoesNotCountTheSendingOfItsResultsAsCoreTime(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.do(operator, "drain")
+		f.c.do(operator, "drain")
+		id := f.submitSeries("--for 1m --output /output=home@b:fit/ -- sim fit 10s", "PT1S", 2)
+		require.Equal(t, "a", f.awaitStart("fit").site)
+		f.b.kill()
+		f.a.await(carol, id, "RELEASING")
+		time.Sleep(7 * time.Minute)
+		f.b.start()
+		again := within(10*time.Minute, func() bool { return len(f.starts("fit")) == 2 })
+		assert.True(t, again, "it has had ten seconds of six core minutes: %s", f.a.try(carol, "explain %s", id).out)
+	}, withQuota(config.Quota{CoreHours: new(0.1), Period: 24 * time.Hour}))
 }

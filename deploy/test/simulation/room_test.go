@@ -382,19 +382,6 @@ func TestPromise22AResultThatIsTooLargeTakesNoRoom(t *testing.T) {
 	}, func(c *config.Config) { c.Uploads.Space = 10_000 << 10 })
 }
 
-// Jobs without --storage start up to 95 %, and then keep their cores while their results wait.
-func TestPromise22AFullShareOfDefaultJobsStopsOnlyItsOwner(t *testing.T) {
-	simulate(t, 1, func(t *testing.T, f *federation) {
-		f.a.useOnly(worker)
-		f.a.produce(alice, 850)
-		f.a.submit(alice, "--array 1-2 -- sim scan 20s writes=300")
-		time.Sleep(2 * time.Minute)
-		f.a.submit(carol, "-- sim small 1s")
-		started := within(5*time.Minute, func() bool { return len(f.starts("small")) > 0 })
-		assert.True(t, started, "carol has room, and no program runs: %s", f.a.warnings())
-	}, smallUploads)
-}
-
 func TestPromise22AGangWithoutStorageIsPromisedNothing(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		f.a.diskSize.Store(1000 << 10)

@@ -185,3 +185,17 @@ func TestPromise26ASeriesThatNoExecutorFitsAnyMoreEnds(t *testing.T) {
 		}
 	}, func(c *config.Config) { c.Sessions.Lapse = shortLapse })
 }
+
+func TestPromise26ASeriesWithShortWindowsEndsAtARuleThatStays(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id := f.submitEdited(carol, "--for 30s -- sim watch 1s", func(request map[string]any) {
+			request["schedule"].(map[string]any)["timing"] = map[string]any{"kind": "urn:starling:timing:monitor-1.0", "period": "PT3M", "window": "PT1M"}
+		})
+		f.awaitStart("watch")
+		time.Sleep(10 * time.Second)
+		f.a.addRule("never", "true")
+		if !within(16*time.Minute, func() bool { return ended(f.a.phase(carol, id)) }) {
+			t.Errorf("it has been denied in five windows, and waits without a limit: %s", f.a.try(carol, "explain %s", id).out)
+		}
+	}, func(c *config.Config) { c.Sessions.Lapse = shortLapse })
+}

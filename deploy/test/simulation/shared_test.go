@@ -164,3 +164,19 @@ func TestPromise22AnArrayOfTwoSitesIsReadInPlaceWhereItLies(t *testing.T) {
 		assert.NotEmpty(t, f.starts("merge")[0].inPlace, "the runs of its own site")
 	}, withShared)
 }
+
+func TestPromise22ResultsAndAFileAmongThemAreBothInputs(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		f.a.await(alice, f.a.submit(alice, "--name two --array 1-2 -- sim first 1s %s", writesLarge), "COMPLETED")
+		// Each run reads its predecessor's results, and a reference file of run 1.
+		array := f.a.submit(alice, "--array 1-2 --data session:two/{index} --data session:two/1/output/result -- sim second 1s")
+		within(4*time.Minute, func() bool { return ended(f.a.phase(alice, array)) })
+		assert.Equal(t, "COMPLETED", f.a.phase(alice, array+"_2"))
+		assert.Equal(t, "COMPLETED", f.a.phase(alice, array+"_1"), f.a.try(alice, "jobs %s_1", array).text())
+
+		job := f.a.submit(alice, "--data session:two --data session:two/1/output/image -- sim third 1s")
+		within(4*time.Minute, func() bool { return ended(f.a.phase(alice, job)) })
+		assert.Equal(t, "COMPLETED", f.a.phase(alice, job), f.a.try(alice, "jobs %s", job).text())
+	}, withShared)
+}

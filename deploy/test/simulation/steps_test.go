@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
+	"starling/federation/identity"
 	"starling/node/config"
 )
 
@@ -105,4 +106,18 @@ func TestPromise26AStepThatCanNeverStartBesideItsEngineIsNotDeferred(t *testing.
 		assert.NoError(t, send(1))
 		assert.Error(t, send(2))
 	}, withEngine)
+}
+
+func TestPromise26AnOperatorsExtensionLeavesStepsTheirUsersRoles(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		anna := user{User: "anna", Roles: []identity.Role{identity.RoleUser, identity.RoleAccountant}}
+		id := f.a.do(anna, "run --detach --site a -f %s", f.file("flow.json", workflowRequest("flow", []string{"sim", "flow", "8m"})))
+		engine := f.awaitStart("flow")
+		require.NoError(t, f.sendTask(engine, "before", "sim", `"cpu_cores": 2`))
+		f.a.do(operator, "extend %s 20m", id)
+		assert.NoError(t, f.sendTask(engine, "after", "sim", `"cpu_cores": 2`))
+	}, withEngine, withRules(
+		config.PolicyRule{Name: "staff", When: `"accountant" in roles`, Then: "allow"},
+		config.PolicyRule{Name: "small", When: "true", Then: "cap", Cap: config.PolicyCap{Cores: new(int64(1))}},
+	))
 }

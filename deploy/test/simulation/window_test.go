@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"starling/node/config"
 )
@@ -96,4 +97,46 @@ func TestPromise26ASiteThatIsDownHoldsUpOnlyTheRunsThatNeedIt(t *testing.T) {
 		f.b.start()
 		f.a.await(alice, array, "COMPLETED")
 	})
+}
+
+func TestPromise26AnArrayKeepsItsWindowDuringADrainThatHasAnEnd(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		array := f.a.submit(carol, "--array 1-60 -- sim scan 40s")
+		f.awaitStart("scan")
+		time.Sleep(10 * time.Second)
+		before := len(f.a.documents(carol, "partOf="+array))
+		require.LessOrEqual(t, before, 16, "4 run, and 8 wait")
+		f.a.do(operator, "drain --to 2h")
+		time.Sleep(2 * time.Minute)
+		assert.LessOrEqual(t, len(f.a.documents(carol, "partOf="+array)), before+16, "the others wait in the array")
+	})
+}
+
+func TestPromise26AnArrayKeepsItsWindowWhileTheSiteOfItsDirectoryIsDrained(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.do(alice, "cp %s home:set/", f.file("vis", "x"))
+		array := f.a.do(alice, "run --detach --workdir home@b:set --array 1-60 -- sim scan 40s")
+		f.awaitStart("scan")
+		time.Sleep(10 * time.Second)
+		before := len(f.a.documents(alice, "partOf="+array))
+		require.LessOrEqual(t, before, 16, "4 run, and 8 wait")
+		f.b.do(operator, "drain --to 2h")
+		time.Sleep(4 * time.Minute)
+		assert.LessOrEqual(t, len(f.a.documents(alice, "partOf="+array)), before+16, "the others wait in the array")
+	}, withShared)
+}
+
+func TestPromise26AllRunsOfALargeArrayAreGivenUpAfterOneLapse(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		const runs = 50
+		for i := range runs {
+			f.a.do(carol, "cp %s home:raw/f%d", f.file("raw", "x"), i+1)
+		}
+		gate := f.a.submit(carol, "-- sim gate 2m")
+		array := f.a.submit(carol, "--memory 2 --after %s --array 1-%d --data home:raw/f{index} -- sim scan 1s", gate, runs)
+		f.a.addRule("mistake", "memory.min > 1.0")
+		f.a.await(carol, gate, "COMPLETED")
+		time.Sleep(shortLapse + 70*time.Second)
+		assert.Equal(t, "FAILED", f.a.phase(carol, array), "no site has been fit for any run for 190 s of a lapse of 120 s")
+	}, func(c *config.Config) { c.Sessions.Lapse = shortLapse })
 }

@@ -67,10 +67,11 @@ func (svc *Service) mayStart(tx *engine.Tx, s *store.Session, e *Executor) bool 
 // SetAside has a job of this site wait for an obstacle, and returns it. One that no site has been fit for too long ends.
 func (svc *Service) SetAside(tx *engine.Tx, s *store.Session, v verdict.Verdict) *store.Session {
 	now := tx.Now()
-	o := verdict.Meet(s.Obstacle, v, now, svc.executorTimeout())
-	if early := store.NotBefore(s).Sub(o.Since); early > 0 { // the lapse begins when the job is due
-		o = verdict.Meet(s.Obstacle, v, now, svc.executorTimeout()+early)
+	lapse := svc.executorTimeout() + max(0, store.NotBefore(s).Sub(now)) // it begins when the job is due
+	if last := s.Obstacle; last != nil && last.Cause == v.Cause {        // and a series' missed windows don't put it off
+		lapse = max(svc.executorTimeout(), last.Until.Sub(last.Since))
 	}
+	o := verdict.Meet(s.Obstacle, v, now, lapse)
 	if o.Outcome == verdict.Never {
 		return svc.abandon(tx, s, "the job couldn't start for {time}, and is given up: {reason}", "time", text.Duration(svc.Sessions.Lapse), "reason", o.Reason)
 	}

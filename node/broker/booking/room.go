@@ -116,6 +116,8 @@ func WhyNoRoom(o space.Outlook) string {
 	switch {
 	case o.Share == 0:
 		return "the disk is full"
+	case o.Stalled && !o.Full:
+		return "the results of another job of yours wait for room; `starling rm -r session:JOB` deletes those of a job that has ended"
 	case !o.Full:
 		return "it needs " + size(o.Promise) + ", and the room is promised to other jobs until they end"
 	case o.Promise > o.Share:

@@ -260,6 +260,9 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 				s.Messages = store.AppendMessage(s.Messages, store.AttemptMessage(s, levelOf(s, c), reasonOf(c), now))
 			}
 			a.endSession(s, c, now)
+			if s.Delivery != nil {
+				s.Attempt.Vacated = cmp.Or(s.Attempt.Vacated, now)
+			}
 			a.svc.booking.LeaveStorage(tx, s, a.Executor)
 		}
 	})

@@ -254,7 +254,7 @@ func (a *Attempt) Warn(tx *engine.Tx, s *store.Session, why string) {
 func (a *Attempt) keepBooked(tx *engine.Tx) {
 	now := tx.Now()
 	s := tx.Session(a.Session)
-	if (a.takes || !a.stalled) && s.Plan.End.Sub(now) < 2*booking.TidyEvery {
+	if s.Attempt.Vacated == 0 && s.Plan.End.Sub(now) < 2*booking.TidyEvery {
 		end := now.Add(4 * booking.TidyEvery)
 		if a.svc.booking.Pools(tx)[s.Plan.Pool].Extend(tx, s, now, end) {
 			tx.Change(s, func(s *store.Session) { s.Plan.End = end })

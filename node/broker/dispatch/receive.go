@@ -13,6 +13,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/text"
+	"starling/node/broker/request"
 	"starling/node/data/blob"
 	"starling/node/engine"
 	"starling/node/problem"
@@ -135,15 +136,24 @@ func (a *Attempt) refusal(err error) error {
 }
 
 // vacate frees the cores of a job whose program has ended, and whose results wait for room: a full share must stop only its
-// owner. A job that has asked for storage, or is in a batch system, keeps its machine.
+// owner. A job keeps its machine if it has asked for storage, has several, or is in a batch system.
 func (a *Attempt) vacate(tx *engine.Tx, s *store.Session) {
 	pool := a.svc.booking.Pools(tx)[s.Plan.Pool]
-	if !a.takes || s.Phase != ivoa.SessionReleasing || s.Plan.Storage > s.Room.Unasked || s.Plan.Machines > 1 || pool.Shared() {
+	hasEnded := s.Phase == ivoa.SessionReleasing || a.programFailed
+	if !hasEnded || s.Attempt.Vacated != 0 || s.Plan.Storage > s.Room.Unasked+s.Room.Inputs || s.Plan.Machines > 1 || pool.Shared() {
 		return
 	}
+	s = tx.Change(s, func(s *store.Session) { s.Attempt.Vacated = tx.Now() })
 	a.occupy(tx, s, false)
 	a.svc.booking.Release(tx, s)
 	a.svc.serve(tx, pool)
+}
+
+// noteFailure notes that the last program of a job has failed. Its phase doesn't show that.
+func (a *Attempt) noteFailure(s *store.Session, u despatch.Update) {
+	if _, isLast := request.IsMain(s, u.Action); isLast && u.Type == despatch.ActionFailed && s.Kind != ivoa.KindSequence {
+		a.programFailed = true
+	}
 }
 
 func checkPiece(p despatch.Piece) error {

@@ -237,6 +237,7 @@ func (a *Attempt) take(tx *engine.Tx, fresh []despatch.Update, digests []uint64)
 		files = append(files, filesOf(u)...)
 		a.proposal.take(u)
 		a.noteSetUp(tx, &next, u)
+		a.noteFailure(&next, u)
 		at := a.timeOf(&next, u, now)
 		learned = append(learned, a.learn(tx, s, u, at)...)
 		if e, ok := a.svc.applyUpdate(tx, &next, u, at); ok {

@@ -69,11 +69,6 @@ func (q *Inquiry) onlySites(known []digest.Known) (wanted []digest.Known, others
 	if len(q.Sites) == 0 {
 		return known, nil
 	}
-	for _, name := range q.Sites {
-		if q.svc.IsMember(name) && !slices.ContainsFunc(known, func(k digest.Known) bool { return k.Node == name }) {
-			wanted = append(wanted, digest.Known{Node: name}) // it has been down for so long that gossip has forgotten it
-		}
-	}
 	for _, k := range known {
 		if k.Self || q.mayOffer(k.Node) {
 			wanted = append(wanted, k)

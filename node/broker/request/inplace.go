@@ -13,6 +13,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/broker/documents"
 	"starling/node/config"
+	"starling/node/data/tree"
 	"starling/node/site"
 	"starling/node/store"
 )
@@ -210,7 +211,7 @@ func (r *reader) mayMount(i int, d ivoa.DataResource) bool {
 		return true
 	}
 	for k, other := range r.Request.Data { // directories of one name are merged, and a mount would hide the other
-		if k != i && strings.HasSuffix(heldLocation(other), "/") && !(isSelection(d) && isSelection(other)) && r.directoryOf(k) == r.directoryOf(i) {
+		if k != i && strings.HasSuffix(heldLocation(other), "/") && !areApart(d, other) && r.directoryOf(k) == r.directoryOf(i) {
 			return false
 		}
 	}
@@ -220,10 +221,24 @@ func (r *reader) mayMount(i int, d ivoa.DataResource) bool {
 	})
 }
 
-// isSelection reports whether data are results of a job, which are mounted part by part.
-func isSelection(d ivoa.DataResource) bool {
-	at, _, _ := ivoa.ParseStored(heldLocation(d))
-	return at.IsSelection()
+// areApart reports whether two inputs are results of jobs, and neither has the other. Those are mounted part by part.
+func areApart(one, other ivoa.DataResource) bool {
+	var parts []ivoa.Selection
+	for _, d := range []ivoa.DataResource{one, other} {
+		at, _, _ := ivoa.ParseStored(heldLocation(d))
+		if !at.IsSelection() {
+			return false
+		}
+		part, _ := ivoa.ParseSelection(at.Path)
+		parts = append(parts, part)
+	}
+	a, b := parts[0], parts[1]
+	if a.Runs > 0 && b.Runs > 0 && a.Path == b.Path { // the runs of one array at two sites, or those that a rerun has kept
+		return true
+	}
+	otherRuns := a.Run != "" && b.Run != "" && a.Run != b.Run
+	pathA, pathB := strings.TrimSuffix(a.Path, "/"), strings.TrimSuffix(b.Path, "/")
+	return otherRuns || pathA != "" && pathB != "" && !tree.Within(pathA, pathB) && !tree.Within(pathB, pathA)
 }
 
 // volumeOf is the volume in which a piece of data appears: its own, or that of its storage.

@@ -129,8 +129,8 @@ func admitAgain(caller identity.Caller, s *store.Session) (*store.Admission, err
 	caller.Charge(proposal)
 	again, before := store.Admit(caller), store.AdmissionOf(s)
 	if owner := string(s.Owners.User.ID); caller.User != owner {
-		again.Subject = cmp.Or(before, &store.Admission{Subject: store.Subject{User: owner, Groups: s.Groups, Proposal: proposal}}).Subject
-		again.Lent = true
+		*again = *cmp.Or(before, &store.Admission{Subject: store.Subject{User: owner, Groups: s.Groups, Proposal: proposal}})
+		again.Lent = caller.Roles
 	}
 	again.Urgent = s.Priority == scheduling.Urgent && (before == nil || before.Urgent || isOperator(caller))
 	return again, nil

@@ -132,6 +132,8 @@ type Outlook struct {
 	// Busy says that it can't start until other jobs have ended, and Crowded that this is so for want of free space,
 	// and not for its user's share.
 	Busy, Crowded bool
+	// Stalled says that results of its user's other jobs wait for room.
+	Stalled bool
 	// Spare is what is neither kept nor promised.
 	Spare int64
 }
@@ -165,7 +167,8 @@ func (d *disk) outlook(name site.Disk, n Need, sentSpace int64) Outlook {
 		o.Promise, o.Never = max(o.Promise, n.Copies), n.Copies > 0 && n.Copies+pinned > percent(sentSpace, startShare)
 	}
 	o.Full = u.kept+o.Promise > o.Share
-	o.Busy = u.kept+u.promised+o.Promise > o.Share || u.stalled > 0
+	o.Stalled = u.stalled > 0
+	o.Busy = u.kept+u.promised+o.Promise > o.Share || o.Stalled
 	o.Crowded = !o.Busy && o.Promise > o.Spare
 	o.Busy = o.Busy || o.Crowded
 	return o

@@ -1,6 +1,7 @@
 package arrays
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -51,10 +52,31 @@ func waitsOnItsOwn(s *store.Session, now scheduling.Instant) bool {
 	return s.Held || isVetoed || s.Obstacle != nil && s.Obstacle.Cause == verdict.InputDown
 }
 
-// waitingElsewhere counts the runs that wait at other sites for nothing but their turn.
-func (r *activeRuns) waitingElsewhere() (count int) {
-	for id := range r.waiting {
-		if r.remote.has(id) && !r.aside.has(id) {
+// noteClosed notes whether a site takes no work at present.
+func (t *state) noteClosed(site identity.NodeName, isClosed bool, now scheduling.Instant) {
+	if !isClosed {
+		delete(t.closedSince, site)
+		return
+	}
+	if t.closedSince == nil {
+		t.closedSince = map[identity.NodeName]scheduling.Instant{}
+	}
+	t.closedSince[site] = cmp.Or(t.closedSince[site], now)
+}
+
+// isStuck reports whether a run waits at a site that has closed since it was accepted, and from which it may be unable to
+// move. A run that a closed site has accepted counts in the window, or that site would get all.
+func (t *state) isStuck(run store.Run, site identity.NodeName) bool {
+	return run.Made < t.closedSince[site]
+}
+
+// stuckHere counts such runs at this site.
+func (svc *Service) stuckHere(tx *engine.Tx, t *state, active *activeRuns) (count int) {
+	if t.noteClosed(svc.Name, svc.Network != nil && svc.booking.NodeClosed(tx), tx.Now()); t.closedSince[svc.Name] == 0 {
+		return 0
+	}
+	for id, run := range active.waiting {
+		if !active.remote.has(id) && !active.aside.has(id) && t.isStuck(run, svc.Name) {
 			count++
 		}
 	}

@@ -81,7 +81,8 @@ func (svc *Service) notPlaced(tx *engine.Tx, s *store.Session, position int, v v
 	if s.Obstacle == nil || t.putOff.obstacles == nil { // a run was accepted, or the array was held
 		t.putOff.obstacles = map[int]*verdict.Obstacle{}
 	}
-	if last := t.putOff.obstacles[position]; isOwn && (last != nil || len(t.putOff.obstacles) < maxStreak) {
+	isNew := !t.putOff.runs.Has(position) && len(t.putOff.obstacles) < maxStreak
+	if last := t.putOff.obstacles[position]; isOwn && (last != nil || isNew) {
 		o = svc.meet(s, last, v, now)
 		t.putOff.obstacles[position] = &o
 	}

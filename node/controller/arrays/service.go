@@ -52,8 +52,9 @@ type state struct {
 	slow        bool               // its last submissions were all accepted, but took long
 	turns       turns
 	putOff      putOff
-	runs        *activeRuns        // nil until Service.active has read them
-	nextSweep   scheduling.Instant // when the watcher may look at its remote runs again
+	closedSince map[identity.NodeName]scheduling.Instant // when it saw that sites take no work
+	runs        *activeRuns                              // nil until Service.active has read them
+	nextSweep   scheduling.Instant                       // when the watcher may look at its remote runs again
 }
 
 // label is how messages call a run: by its index, and its file if that is known.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"starling/accounting"
+	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/node/controller/outcomes"
 	"starling/node/engine"
@@ -53,33 +54,40 @@ func (svc *Service) sweep(ctx context.Context, id identity.UUID) {
 	})
 }
 
-// noteStuckRuns reads from the record which of an array's waiting runs at other sites are held, or at a site that takes no work.
+// noteStuckRuns finds those of an array's waiting runs at other sites that are held, or whose sites have closed.
 func (svc *Service) noteStuckRuns(ctx context.Context, array identity.UUID, runs []store.Run) {
 	if len(runs) == 0 || svc.Network == nil {
 		return
 	}
-	stuck := map[identity.UUID]bool{}
+	held, sites := map[identity.UUID]bool{}, map[identity.UUID]identity.NodeName{}
 	_ = svc.Record.View(ctx, func(view accounting.View) error { // outcomes.HasNews meets the same error
 		for _, run := range runs {
 			if run.Waits(svc.Now()) {
-				stuck[run.ID] = site.IsHeld(view, run.ID)
+				held[run.ID] = site.IsHeld(view, run.ID)
 			}
 		}
 		return nil
 	})
-	closed := map[identity.NodeName]bool{}
-	for _, k := range svc.Network.Known() {
-		if k.Fast.Closed || !k.Alive && !k.Self {
-			closed[k.Node] = true
+	peers := slices.DeleteFunc(slices.Clone(svc.Network.Known()), func(k digest.Known) bool { return k.Self })
+	isClosed := func(k digest.Known) bool { return k.Fast.Closed || !k.Alive }
+	if slices.ContainsFunc(peers, isClosed) {
+		for id := range held {
+			sites[id] = svc.Locate(ctx, id).Node
 		}
 	}
-	for id := range stuck {
-		stuck[id] = stuck[id] || len(closed) > 0 && closed[svc.Locate(ctx, id).Node]
-	}
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		for id, isStuck := range stuck {
-			if s, run := svc.findRun(tx, array, id); s != nil && svc.active(tx, s).aside.has(id) != isStuck {
-				svc.active(tx, s).aside.keepIf(isStuck, run)
+		s := arrayOf(tx, array)
+		if s == nil {
+			return
+		}
+		t, active := svc.stateOf(tx, s), svc.active(tx, s)
+		for _, k := range peers {
+			t.noteClosed(k.Node, isClosed(k), tx.Now())
+		}
+		for id, isHeld := range held {
+			run, isActive := active.all[id]
+			if isAside := isHeld || t.isStuck(run, sites[id]); isActive && active.aside.has(id) != isAside {
+				active.aside.keepIf(isAside, run)
 				svc.worker.Add(array)
 			}
 		}

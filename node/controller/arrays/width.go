@@ -37,10 +37,7 @@ func (svc *Service) room(tx *engine.Tx, s *store.Session) int {
 		return 0
 	}
 	active := svc.active(tx, s)
-	started, waiting := a.Active()-len(active.waiting), max(0, len(active.waiting)-len(active.aside))
-	if waiting > 0 && svc.Network != nil && svc.booking.NodeClosed(tx) { // its runs here wait for the end of that, and may not be able to move
-		waiting = active.waitingElsewhere()
-	}
+	started, waiting := a.Active()-len(active.waiting), max(0, len(active.waiting)-len(active.aside)-svc.stuckHere(tx, t, active))
 	room := min(cmp.Or(t.indices.AtOnce, a.Total)-a.Active(), max(minWaiting, started+started/2)-waiting)
 	if !t.slow {
 		room = min(room, 1+started/runsPerSubmission)
