@@ -56,7 +56,7 @@ func (r *reader) fitStorage(inPlace map[int][]local) {
 		r.resize(w, least, max(least, w.most+min(least-w.Least, 0)))
 		if least <= defaultSize {
 			r.leaveUnasked(w, held)
-		} else if !held.uploadsOnly {
+		} else {
 			r.Room.Inputs += least
 		}
 	}
