@@ -123,7 +123,7 @@ func (t *Tally) Under(p *Policy) {
 func (t *Tally) Put(id identity.UUID, b Booking) { t.put(id, t.entryOf(b)) }
 
 func (t *Tally) put(id identity.UUID, e *entry) {
-	t.Drop(id)
+	t.drop(id)
 	t.live[id] = e
 	t.count(id, e, 1)
 }
@@ -137,8 +137,8 @@ func (t *Tally) Without(id identity.UUID, do func()) {
 	do()
 }
 
-// Drop counts a session no more.
-func (t *Tally) Drop(id identity.UUID) {
+// drop counts a session no more.
+func (t *Tally) drop(id identity.UUID) {
 	if e, known := t.live[id]; known {
 		delete(t.live, id)
 		t.count(id, e, -1)
@@ -148,7 +148,7 @@ func (t *Tally) Drop(id identity.UUID) {
 // End counts a session no more but for its core hours, until its end.
 func (t *Tally) End(id identity.UUID, at scheduling.Instant) {
 	e, known := t.live[id]
-	t.Drop(id)
+	t.drop(id)
 	if known && !e.offered {
 		e.slot.End = max(e.slot.Start, min(e.slot.End, at))
 		t.spend(e)

@@ -178,8 +178,14 @@ func (s *busySite) submit(ctx context.Context) error {
 // completeAny ends a random running job.
 func (s *busySite) completeAny(ctx context.Context) error {
 	for until := time.Now().Add(patience); time.Now().Before(until); time.Sleep(cyclePause) {
-		if work := s.takeRunning(); work != nil {
-			return s.complete(ctx, work)
+		work := s.takeRunning()
+		if work == nil {
+			continue
+		}
+		err := s.complete(ctx, work)
+		// Filling a large site takes longer than its shortest jobs may run, and the node has ended those.
+		if refused, is := errors.AsType[*despatch.Problem](err); !is || refused.Status != http.StatusConflict {
+			return err
 		}
 	}
 	return errors.New("no job runs")
