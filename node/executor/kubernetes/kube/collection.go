@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -27,17 +28,26 @@ type Collection[T interface{ Meta() Metadata }] struct {
 	mu      sync.Mutex
 	objects map[string]T // by name
 	current bool         // the server tells what changes
+	// listed are the names that All has last got from the server. A watch that has just begun may not know of them yet.
+	listed []string
 }
 
 // All are the objects by their names. Where no watch keeps them, the server is asked.
 func (c *Collection[T]) All(ctx context.Context) (map[string]T, error) {
 	c.mu.Lock()
-	known, current := maps.Clone(c.objects), c.current
+	known := maps.Clone(c.objects)
+	current := c.current && !slices.ContainsFunc(c.listed, func(name string) bool { _, has := known[name]; return !has })
+	if current {
+		c.listed = nil
+	}
 	c.mu.Unlock()
 	if current {
 		return known, nil
 	}
 	all, _, err := c.list(ctx)
+	if err == nil {
+		c.change(func() { c.listed = slices.Collect(maps.Keys(all)) })
+	}
 	return all, err
 }
 

@@ -117,3 +117,22 @@ func TestAServerThatIsAwayIsNoEmptyOne(t *testing.T) {
 	w.Answer(0)
 	w.has(t, "a.Trouble")
 }
+
+func TestAnObjectDoesNotVanishWhileANewWatchCatchesUp(t *testing.T) {
+	cluster := kubernetestest.New(t, t.TempDir())
+	client, err := kube.New(cluster.Access())
+	require.NoError(t, err)
+	defer client.Close()
+	events := &kube.Collection[kube.Event]{Client: client, Path: client.Path(kube.Core, "events")}
+	count := func() int {
+		all, err := events.All(t.Context())
+		require.NoError(t, err)
+		return len(all)
+	}
+	cluster.Warn("job", "Slow", "")
+	require.Equal(t, 1, count())
+	events.BeginWatch()
+	assert.Equal(t, 1, count())
+	cluster.Forgive("job", "Slow")
+	assert.Zero(t, count())
+}
