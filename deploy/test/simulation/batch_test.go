@@ -238,9 +238,7 @@ func TestABatchSystemIsNotAskedForTimeThatTheSiteRefuses(t *testing.T) {
 
 func TestAJobCanBeHeldWhileItIsBeingSubmittedToABatchSystem(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
-		f.a.registers = func(r *despatch.Registration) { r.Elsewhere = true }
-		f.a.stopWorker()
-		f.a.start()
+		f.a.reregister(func(r *despatch.Registration) { r.Elsewhere = true })
 		f.a.useOnly(worker)
 		f.a.batch.submitTime = 2 * time.Second
 		f.a.fillBatch(true)

@@ -348,9 +348,7 @@ func TestPromise22AJobThatBooksMoreThanItsInputsLeaveIsPromisedAPart(t *testing.
 func TestPromise22RoomIsSetAsideOnlyForStorageThatWasAskedFor(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		f.a.useOnly(worker)
-		f.a.registers = func(r *despatch.Registration) { r.Capacity = despatch.Capacity{Cores: 20, Memory: 20, Storage: 100} }
-		f.a.stopWorker()
-		f.a.start()
+		f.a.reregister(func(r *despatch.Registration) { r.Capacity = despatch.Capacity{Cores: 20, Memory: 20, Storage: 100} })
 		f.file("project/fit.sh", "fit")
 		f.a.submit(alice, "--array 1-20 --workdir %s --data %s -- sim fit 1h", f.path("project"), f.file("model", "1 2 3"))
 		f.eventually("all runs at once", func() bool { return len(f.starts("fit")) == 20 })

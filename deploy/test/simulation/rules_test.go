@@ -81,9 +81,7 @@ func TestACapLowersWhatARequestLeavesOpen(t *testing.T) {
 
 func TestAGangStartsOnIdleMachinesBehindManyJobsThatNeedAnother(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
-		f.a.registers = func(r *despatch.Registration) { r.Capacity.Cores, r.Capacity.Memory = 3, 64 }
-		f.a.stopWorker()
-		f.a.start()
+		f.a.reregister(func(r *despatch.Registration) { r.Capacity.Cores, r.Capacity.Memory = 3, 64 })
 		for range 70 {
 			f.a.submit(alice, "--cores 1 --memory 40 -- sim large 1h")
 		}

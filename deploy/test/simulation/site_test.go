@@ -181,6 +181,14 @@ func (s *site) startWorker() {
 	s.worker = p
 }
 
+// reregister restarts the worker with another registration, and waits for the node to have that.
+func (s *site) reregister(edit func(*despatch.Registration)) {
+	s.registers = edit
+	s.stopWorker()
+	s.start()
+	s.f.settle()
+}
+
 func (s *site) stopWorker() { s.abandon(s.worker); s.worker = nil }
 
 func (s *site) abandonNode() { s.abandon(s.node); s.node = nil }

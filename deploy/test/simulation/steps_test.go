@@ -93,9 +93,7 @@ func TestPromise26AStepWithItsEnginesDefaultStorageIsPromisedNothing(t *testing.
 func TestPromise26AStepThatCanNeverStartBesideItsEngineIsNotDeferred(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		f.a.useOnly(builtIn)
-		f.a.registers = func(r *despatch.Registration) { r.Capacity.Cores = 1 }
-		f.a.stopWorker()
-		f.a.start()
+		f.a.reregister(func(r *despatch.Registration) { r.Capacity.Cores = 1 })
 		f.a.do(carol, "run --detach -f %s", f.file("flow.json", workflowRequest("flow", []string{"sim", "flow", "8m"})))
 		engine := f.awaitStart("flow")
 		f.a.do(operator, "drain")
