@@ -98,13 +98,16 @@ func TestALogIsFollowedAcrossARotation(t *testing.T) {
 				want += line + "\n"
 				awaitOutput(t, order, want)
 			}
-			say(strings.Repeat("x", minRotatedBytes))
 			for range 10 {
 				say("a line")
 			}
 			assert.Equal(t, 2, c.Requests()-before, "to find the pod, and to follow")
-			if c.Rotate(); test.silent {
-				require.Eventually(t, func() bool { return c.Requests()-before >= 4 }, testPatience, 5*time.Millisecond, "to see the new file, and to follow it")
+			say(strings.Repeat("x", minRotatedBytes)) // from here on, each silence costs a request
+			say("a line")
+			c.Rotate()
+			if test.silent {
+				before = c.Requests()
+				require.Eventually(t, func() bool { return c.Requests()-before >= 2 }, testPatience, 5*time.Millisecond, "to see the new file, and to follow it")
 			} else {
 				say("in the next file")
 			}

@@ -32,6 +32,7 @@ func (s *session) run(ctx context.Context) {
 	p.mu.Unlock()
 	if stuck {
 		<-ctx.Done()
+		return
 	}
 	select {
 	case <-time.After(queue):
