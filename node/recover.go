@@ -218,7 +218,8 @@ func (b *Broker) place(tx *engine.Tx, sessions []*store.Session, sets map[identi
 		b.reopen(tx, sets[id])
 	}
 	for _, s := range homeless {
-		if s = b.booking.Place(tx, s, now); s.Live() {
+		s = b.booking.Place(tx, s, now)
+		if s.Live() {
 			b.booking.Pools(tx)[s.Plan.Pool].Await(tx, s.ID)
 		}
 	}

@@ -77,8 +77,11 @@ const (
 
 // Draw works out what a session's hold takes from the allowances of a verdict.
 // They are spent when the result is submitted with the booking. The
-// error is a *Lacking.
+// error is a *Lacking, or says which limit forbids the hold.
 func (svc *Service) Draw(tx *engine.Tx, f Funds, v Verdict) ([]accounting.Draw, []store.Allowance, error) {
+	if v.Short != nil {
+		return nil, nil, v.Short.Refusal(tx.Now())
+	}
 	var draws []accounting.Draw
 	var changed []store.Allowance
 	var missing Lacking

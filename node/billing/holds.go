@@ -63,9 +63,6 @@ func void(holds []accounting.HoldID, now scheduling.Instant) (commands []account
 func (svc *Service) HoldMore(tx *engine.Tx, f Funds, s, longer *store.Session) (hold identity.UUID, overdrawn *Shortage, err error) {
 	now := tx.Now()
 	v := svc.WeighMore(tx, f, s, longer)
-	if v.Short != nil {
-		return hold, nil, v.Short.Refusal(now)
-	}
 	draws, spent, err := svc.Draw(tx, f, v)
 	if err != nil {
 		return hold, nil, err

@@ -75,7 +75,8 @@ type holding struct {
 }
 
 func (h *holding) add(size scheduling.Resources, sign int64) {
-	if h.sessions += sign; sign > 0 {
+	h.sessions += sign
+	if sign > 0 {
 		h.size = h.size.Add(size)
 	} else {
 		h.size = h.size.Sub(size)
@@ -212,7 +213,8 @@ func (a *account) take(id identity.UUID, e *entry, sign int64) {
 	if e.aside {
 		return
 	}
-	if a.add(e.size, sign); e.Workflow {
+	a.add(e.size, sign)
+	if e.Workflow {
 		a.engines.add(e.size, sign)
 	}
 }

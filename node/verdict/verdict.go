@@ -164,7 +164,8 @@ func Meet(last *Obstacle, v Verdict, now scheduling.Instant, lapse scheduling.Sp
 		o.Since = last.Since
 	}
 	if v.Cause == Unfit && v.Outcome == Later {
-		if o.Until = o.Since.Add(lapse); now >= o.Until {
+		o.Until = o.Since.Add(lapse)
+		if now >= o.Until {
 			o.Outcome = Never
 		}
 	}

@@ -33,7 +33,8 @@ func (r *runs) files(ctx context.Context, get []string, all bool, dir string) er
 	}
 	found := &client.FileList{Files: []client.File{}}
 	list := func(results *client.Results, err error) (l listed) {
-		if l.err = err; err == nil {
+		l.err = err
+		if err == nil {
 			l.FileList, l.err = results.List(ctx)
 		}
 		return l

@@ -89,7 +89,8 @@ func (c *startCell) acceptAtA() {
 
 func (c *startCell) askFirst() {
 	o := c.a.try(c.user, "run --detach --site b --cores 2 --for 3m %s -- sim %s 1s", c.flags, c.User)
-	if c.id = o.out; o.status != 0 {
+	c.id = o.out
+	if o.status != 0 {
 		c.id, c.refusal = "", oneLine(o.err)
 	}
 }

@@ -49,7 +49,8 @@ func (u *astronomer) deleteNeeded() {
 		return
 	}
 	isNamed := strings.Contains(oneLine(o.err), j.id+" needs")
-	if u.sc.judge(j, "refusal names no job", !isNamed, excuseFor(o), "%s", o.err); !isNamed || u.chance(0.5) {
+	u.sc.judge(j, "refusal names no job", !isNamed, excuseFor(o), "%s", o.err)
+	if !isNamed || u.chance(0.5) {
 		return
 	}
 	o = u.anySite().try(u.user, "%s --even-if-needed", command)

@@ -96,7 +96,8 @@ func (u *astronomer) copyKeeping() {
 	} {
 		o := u.anySite().try(u.user, "%s", line)
 		why := cmp.Or(u.sc.commandExcuse(o), u.sc.fault(outage|dataLoss, began, time.Now(), o.site, first, second))
-		if u.sc.judge(j, "copy fails", o.status != 0, why, "%s: %s", line, o.err); o.status != 0 {
+		u.sc.judge(j, "copy fails", o.status != 0, why, "%s: %s", line, o.err)
+		if o.status != 0 {
 			return
 		}
 	}

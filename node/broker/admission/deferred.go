@@ -90,7 +90,8 @@ func (svc *Service) Quote(ctx context.Context, was, s *store.Session) (costs []s
 	}
 	request.Notify = nil
 	how := offers.Again(s, offers.ToPlace)
-	if how.Estimate = true; was.In(store.Waiting) {
+	how.Estimate = true
+	if was.In(store.Waiting) {
 		how.Replaces = slices.Concat([]identity.UUID{was.ID, store.ExecutionOf(was)}, was.Added)
 	}
 	if s.Array == nil && (!s.Custody.Kept || s.Custody.Fixed != "") {

@@ -183,7 +183,8 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 			refusal = errCannotHold()
 			return
 		}
-		if fill(tx, s, q); svc.mayDefer(s.Array) && reaches {
+		fill(tx, s, q)
+		if svc.mayDefer(s.Array) && reaches {
 			svc.deferJob(tx, s, q, tried, q.CostsOfBest(tried, sessions))
 		} else {
 			priceRuns(tx, s, q.CostsOfBest(tried, sessions))

@@ -89,7 +89,8 @@ func (svc *Service) Unhold(tx *engine.Tx, s *store.Session, by string) *store.Se
 		return s
 	}
 	s = tx.Change(s, func(s *store.Session) {
-		if s.Held = false; s.Obstacle != nil { // the time of a hold doesn't count toward the lapse
+		s.Held = false
+		if s.Obstacle != nil { // the time of a hold doesn't count toward the lapse
 			s.Obstacle = &verdict.Obstacle{Verdict: s.Obstacle.Verdict, Since: tx.Now()}
 		}
 		store.Fire(s, store.EventRelease, tx.Now())

@@ -179,9 +179,6 @@ func (svc *Service) pay(tx *engine.Tx, s *store.Session, f billing.Funds, start 
 	now, planned := tx.Now(), *s
 	planned.Plan = s.Plan.StartingAt(start)
 	v := svc.billing.Weigh(tx, f, &planned)
-	if v.Short != nil {
-		return nil, v.Short.Refusal(now)
-	}
 	draws, spent, err := svc.billing.Draw(tx, f, v)
 	if err != nil {
 		return nil, err

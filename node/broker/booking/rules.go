@@ -43,9 +43,9 @@ func (svc *Service) Decide(r policy.Request) (*policy.Decision, *Denial) {
 		return d, nil
 	}
 	no := svc.denial(d.Rule, *d.Message)
-	if alone := r; r.Sessions > 0 { // an earlier rule may allow it once her other jobs have ended
-		alone.Sessions = 0
-		if svc.Policy().Decide(alone).Allowed {
+	if r.Sessions > 0 { // an earlier rule may allow it once her other jobs have ended
+		r.Sessions = 0
+		if svc.Policy().Decide(r).Allowed {
 			no.Verdict.Cause = verdict.Quota
 		}
 	}

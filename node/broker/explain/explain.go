@@ -92,7 +92,8 @@ func (e Explainer) explain(as identity.Caller, q *offers.Inquiry, at time.Time, 
 	offer := e.offer(as, q, size, scheduling.InstantOf(at))
 	judged := d.Allowed && d.Judged()
 	if least := q.Demand.Min; judged && size != least && !d.Offer(offer).Allowed { // then it is offered what is allowed
-		if size = d.Offer(offer).Max.Max(least); !d.Offer(e.offer(as, q, size, scheduling.InstantOf(at))).Allowed {
+		size = d.Offer(offer).Max.Max(least)
+		if !d.Offer(e.offer(as, q, size, scheduling.InstantOf(at))).Allowed {
 			size = least
 		}
 		offer = e.offer(as, q, size, scheduling.InstantOf(at))

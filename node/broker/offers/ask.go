@@ -78,7 +78,8 @@ func (svc *Service) propose(tx *engine.Tx, caller identity.Caller, q *Inquiry) (
 	set.Messages = append(set.Messages, q.messagesOfOthers(set, level)...)
 	set.Messages = append(set.Messages, q.messagesOfBrokers(set, own, sessions, level)...)
 	q.putWantedFirst(set)
-	if q.Here = own.verdict; !set.Yes() {
+	q.Here = own.verdict
+	if !set.Yes() {
 		set.Verdict = q.verdictOn(set.Messages)
 	}
 	if len(sessions) == 0 {

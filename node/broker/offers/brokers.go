@@ -125,7 +125,8 @@ func (q *Inquiry) brokerProspects(tx *engine.Tx, set *store.OfferSet, own *prosp
 					v, own.short = lacks.Refusal(set.Created).Verdict, true
 				}
 			}
-			if why = v.Reason; !v.IsPlaced() {
+			why = v.Reason
+			if !v.IsPlaced() {
 				own.verdict = own.verdict.Or(v)
 				continue
 			}

@@ -28,7 +28,7 @@ import (
 // absentValue marks the messages about data that aren't there, as opposed to data that can't be reached.
 const absentValue = "absent"
 
-// refusedValue marks the messages about places in stores that the user may not use.
+// refusedValue marks the messages about places in stores that the user may not use. Peers of release 0.5 read it.
 const refusedValue = "refused"
 
 // Absent returns the data of a request that don't exist at present.

@@ -44,7 +44,8 @@ func (q *Inquiry) findInputs(ctx context.Context, caller identity.Caller, req *i
 	}
 	workflow.PlaceData(req, svc.mayRunImage)
 	in.stores = svc.lookUp(ctx, caller, req, q.Asking)
-	if in.onlyHere = svc.lacksGrants(in.stores, q.Asking); in.onlyHere && !svc.canGetGrantsLater(caller, req, q.Asking) {
+	in.onlyHere = svc.lacksGrants(in.stores, q.Asking)
+	if in.onlyHere && !svc.canGetGrantsLater(caller, req, q.Asking) {
 		in.stores.requireGrants()
 	}
 	in.missing = svc.applyToInputs(caller, req, in.stores)

@@ -28,7 +28,8 @@ func (q *Inquiry) Judged(caller identity.Caller, sessions int) policy.Request {
 // is asked. What makes no sense isn't judged.
 func (q *Inquiry) judge() {
 	user := q.Admitted.ForRules()
-	if q.Groups = q.svc.Policy().Counted(user.Groups); len(q.Objections) > 0 {
+	q.Groups = q.svc.Policy().Counted(user.Groups)
+	if len(q.Objections) > 0 {
 		return
 	}
 	sessions := 0

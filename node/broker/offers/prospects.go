@@ -47,7 +47,8 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 			"{site} was not asked: the request is for {sites}", "site", string(svc.Name), "sites", q.wantedSites())}}
 	}
 	q.withdrawOldest(tx, set)
-	if own.refuse(verdict.Full, append(q.fullOfKept(tx), q.inUse(tx)...)...); len(own.reasons) > 0 {
+	own.refuse(verdict.Full, append(q.fullOfKept(tx), q.inUse(tx)...)...)
+	if len(own.reasons) > 0 {
 		return own
 	}
 	room := q.roomFor(tx)
@@ -68,7 +69,8 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 func (q *Inquiry) search(tx *engine.Tx, caller identity.Caller, set *store.OfferSet, room room) (own prospects) {
 	svc, now, demand := q.svc, set.Created, q.Demand
 	demand.Max = room.Max
-	if own.refuse(verdict.Unfit, q.bringFirst(&demand, now)...); len(own.reasons) > 0 {
+	own.refuse(verdict.Unfit, q.bringFirst(&demand, now)...)
+	if len(own.reasons) > 0 {
 		return own
 	}
 	q.lendTokens(tx, caller)

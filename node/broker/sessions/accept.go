@@ -266,9 +266,7 @@ func (svc *Service) pay(tx *engine.Tx, s *store.Session, plan store.Plan, f bill
 	}
 	planned := *s
 	planned.Plan, paid.plan = plan, plan
-	if paid.verdict = svc.billing.Weigh(tx, f, &planned); paid.verdict.Short != nil {
-		return paid, paid.verdict.Short.Refusal(tx.Now())
-	}
+	paid.verdict = svc.billing.Weigh(tx, f, &planned)
 	paid.draws, paid.spent, err = svc.billing.Draw(tx, f, paid.verdict)
 	return paid, err
 }

@@ -156,7 +156,8 @@ func (d *disk) outlook(name site.Disk, n Need, sentSpace int64) Outlook {
 		gib, staged, bound = max(gib-n.Inputs, 0), 0, o.Share
 	}
 	pinned := min(n.Pinned, u.kept+u.promised) // the rest lies on other disks
-	if o.Promise = min(gib, site.Unlimited>>30)<<30 + despatch.StorageMargin + staged; gib == 0 {
+	o.Promise = min(gib, site.Unlimited>>30)<<30 + despatch.StorageMargin + staged
+	if gib == 0 {
 		o.Share = d.share(n.User, sendShare)
 		o.Promise = staged + min(logRoom, percent(o.Share, 1)+1)
 	}

@@ -72,7 +72,8 @@ func (t *state) isStuck(run store.Run, site identity.NodeName) bool {
 
 // stuckHere counts such runs at this site.
 func (svc *Service) stuckHere(tx *engine.Tx, t *state, active *activeRuns) (count int) {
-	if t.noteClosed(svc.Name, svc.Network != nil && svc.booking.NodeClosed(tx), tx.Now()); t.closedSince[svc.Name] == 0 {
+	t.noteClosed(svc.Name, svc.Network != nil && svc.booking.NodeClosed(tx), tx.Now())
+	if t.closedSince[svc.Name] == 0 {
 		return 0
 	}
 	for id, run := range active.waiting {

@@ -108,7 +108,8 @@ func (svc *Service) replace(tx *engine.Tx, id identity.UUID, was, is store.Run, 
 	change(tx, s, func(s *store.Session, _ *store.Array) {
 		svc.dropRun(tx, s, was.ID)
 		svc.putRun(tx, s, is)
-		if store.ClearObstacle(s); reason != "" {
+		store.ClearObstacle(s)
+		if reason != "" {
 			store.Tell(s, tx.Now(), ivoa.LevelWarn, "job {lost} is made again as {session}: {reason}, and the record doesn't have it",
 				"lost", was.ID.String(), "session", is.ID.String(), "reason", reason)
 		}

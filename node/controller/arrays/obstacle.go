@@ -62,7 +62,8 @@ func (p *putOff) add(position int, cause verdict.Cause, ready store.Ranges) (goO
 		return true
 	}
 	p.streak++
-	if goOn = p.streak < min(maxStreak, ready.Count()); !goOn {
+	goOn = p.streak < min(maxStreak, ready.Count())
+	if !goOn {
 		p.streak = 0
 	}
 	return goOn
@@ -122,7 +123,8 @@ func (svc *Service) pause(tx *engine.Tx, s *store.Session, v verdict.Verdict) {
 		})
 	default:
 		svc.obstruct(tx, s, o, "", !isBusy) // runs that wait for each other's quota are no news
-		if t.pausedUntil = o.NextTry(now); isBusy && (v.Cause == verdict.Quota || v.Cause == verdict.Funds) {
+		t.pausedUntil = o.NextTry(now)
+		if isBusy && (v.Cause == verdict.Quota || v.Cause == verdict.Funds) {
 			t.pausedUntil = now.Add(verdict.MaxPause) // the end of a run ends the pause
 		}
 	}

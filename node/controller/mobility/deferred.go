@@ -68,7 +68,8 @@ func orElsewhere(err error, elsewhere verdict.Verdict) error {
 		return elsewhere
 	}
 	v := here.Or(elsewhere)
-	if v.Reason = elsewhere.Reason; !strings.Contains(v.Reason, here.Reason) {
+	v.Reason = elsewhere.Reason
+	if !strings.Contains(v.Reason, here.Reason) {
 		v.Reason += "; " + here.Reason
 	}
 	return v

@@ -102,7 +102,8 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, request 
 		return made, err
 	}
 	if !svc.fitsBeside(asked) { // once the obstacle has gone, it would wait here for ever
-		if how.Sites = svc.otherSites(how.Sites); len(how.Sites) == 0 {
+		how.Sites = svc.otherSites(how.Sites)
+		if len(how.Sites) == 0 {
 			return nil, forGood(err)
 		}
 	}

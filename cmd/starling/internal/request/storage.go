@@ -25,7 +25,8 @@ func (b *builder) sizeStorage(flag string, output *ivoa.SimpleStorageResource) {
 	case start == nil:
 		output.Size = size
 	case output == nil || output == start:
-		if start.Size = size; size.Max != nil && *size.Max == 1 { // nodes take exactly 1 GiB here for the default, and set nothing aside
+		start.Size = size
+		if size.Max != nil && *size.Max == 1 { // nodes take exactly 1 GiB here for the default, and set nothing aside
 			start.Size = &ivoa.Range{Max: size.Max}
 		}
 		b.wrong("--storage", b.checkFit(start))
