@@ -91,7 +91,7 @@ func (h *Handlers) accept(v *web.Context, task *Task, key string) (_ string, err
 	if err != nil {
 		return "", err
 	}
-	how.Options = submit.WithDefaults(wishes.options, how.Options)
+	how.Options, how.FewerCores = submit.WithDefaults(wishes.options, how.Options), wishes.fewerCores
 	if err := h.Charge(v, wishes.proposal); err != nil {
 		return "", err
 	}

@@ -16,7 +16,7 @@ import (
 
 // Parameters are the keys of backend_parameters that this service takes, for what the
 // standard has no words for.
-var Parameters = []string{"duration", "latest_start", "leave_above", "mount", "policy", "priority", "proposal", "restart", "site", "writable_inputs"}
+var Parameters = []string{"duration", "fewer_cores", "latest_start", "leave_above", "mount", "policy", "priority", "proposal", "restart", "site", "writable_inputs"}
 
 // wishes are what a task asks for beyond the standard.
 type wishes struct {
@@ -27,6 +27,7 @@ type wishes struct {
 	leaveAbove int64          // bytes; see ivoa.Task
 	noMount    bool           // directories of stores are inputs like any other
 	readOnly   bool           // inputs that lie at the sites aren't changed
+	fewerCores bool           // its engine asks for fewer cores if it is refused
 	unknown    []string       // keys that nothing is made of
 }
 
@@ -58,6 +59,9 @@ func (t *Task) wishes(now time.Time) (w wishes, err error) {
 			w.noMount, wrong = parseNo(value)
 		case "writableinputs":
 			w.readOnly, wrong = parseNo(value)
+		case "fewercores":
+			_, wrong = parseNo(value)
+			w.fewerCores = strings.EqualFold(value, "yes")
 		case "leaveabove":
 			if w.leaveAbove, err = strconv.ParseInt(value, 10, 64); err != nil || w.leaveAbove <= 0 {
 				wrong = "want a number of bytes, as 16777216"

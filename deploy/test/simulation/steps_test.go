@@ -119,3 +119,38 @@ func TestPromise26AnOperatorsExtensionLeavesStepsTheirUsersRoles(t *testing.T) {
 		config.PolicyRule{Name: "small", When: "true", Then: "cap", Cap: config.PolicyCap{Cores: new(int64(1))}},
 	))
 }
+
+// The drivers for Snakemake and cwltool halve a step's cores for as long as it is refused. No machine has more than two.
+func TestPromise26ThreadsAreHalvedWhileAnotherSiteIsAway(t *testing.T) {
+	for _, away := range []string{"nobody", "drained", "down"} { // the first is the control
+		t.Run(away, func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				_, engine := f.a.runFlowAt(f.a)
+				time.Sleep(15 * time.Second) // until a knows that the drains are over
+				switch away {
+				case "drained":
+					f.c.do(operator, "drain")
+				case "down":
+					f.c.kill()
+				}
+				time.Sleep(45 * time.Second)
+				cores := 8
+				for cores > 0 && f.sendTask(engine, "wide", "sim", fmt.Sprintf(`"cpu_cores": %d, "backend_parameters": {"fewer_cores": "yes"}`, cores)) != nil {
+					cores /= 2
+				}
+				assert.True(t, within(3*time.Minute, func() bool { return len(f.starts("wide")) > 0 }),
+					"it was accepted with %d cores, and a and b are idle", cores)
+			}, withEngine)
+		})
+	}
+}
+
+func TestPromise26AStepKeepsItsCoresWhileAllSitesAreDrained(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		_, engine := f.startFlow()
+		f.a.do(operator, "drain")
+		require.NoError(t, f.sendTask(engine, "wide", "sim", `"cpu_cores": 2, "backend_parameters": {"fewer_cores": "yes"}`))
+		f.a.do(operator, "resume")
+		f.awaitStart("wide")
+	}, withEngine)
+}

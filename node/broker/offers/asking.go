@@ -40,6 +40,8 @@ type Asking struct {
 	For identity.UUID
 	// ArrayWorks says that the request is for a run of an array that has others which haven't failed.
 	ArrayWorks bool
+	// FewerCores says that a workflow's engine asks for fewer cores if this step is refused.
+	FewerCores bool
 	// Forwarded says that a broker passes the request on, so no further broker is asked.
 	Forwarded bool
 	// Grants are those of the peer that asks, or of the job or array for which the request is made again.

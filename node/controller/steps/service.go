@@ -108,12 +108,30 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, request 
 		}
 	}
 	obstacle := problem.VerdictOf(err)
+	isSiteAway := obstacle.Cause == verdict.Drain || obstacle.Cause == verdict.SiteDown
+	if how.FewerCores && isSiteAway && svc.runsWithOneCore(ctx, caller, asked, how) {
+		return nil, forGood(err)
+	}
 	made, err = svc.admission.DeferStep(ctx, caller, request, notices, key, how)
 	if problem.Is(err, problem.CodeConflict) || problem.Is(err, problem.CodeRefused) && problem.VerdictOf(err).Passes() {
 		// The step couldn't move to the site that it waits for, or its user has too many jobs that wait. So its engine waits.
 		return nil, &problem.Problem{Code: problem.CodeLimit, RetryAfter: resendPause, Detail: "the step can't start at present: " + obstacle.Reason}
 	}
 	return made, err
+}
+
+// runsWithOneCore reports whether a site would offer to run a step if it needed only one core.
+func (svc *Service) runsWithOneCore(ctx context.Context, caller identity.Caller, step []byte, how offers.Asking) bool {
+	request, err := decode(step)
+	if err != nil {
+		return false
+	}
+	if compute, is := request.Compute.(*ivoa.SimpleComputeResource); is {
+		compute.Cores = ivoa.Exactly(1)
+	}
+	how.Estimate = true
+	estimates, err := svc.sessions.Ask(ctx, caller, request, nil, how)
+	return err == nil && estimates.Result == ivoa.Yes
 }
 
 // resendPause is how long an engine waits before it sends such a step again.
@@ -253,7 +271,8 @@ func (svc *Service) fitsBeside(step []byte) (fits bool) {
 	return fits
 }
 
-// forGood returns the NO to a step that lacks the cores which the engines have. They would wait for each other.
+// forGood returns the NO to a step that must not wait: for the cores of engines that wait for it, or for a site that is
+// away while fewer cores would do.
 func forGood(refusal error) error {
 	if no, is := errors.AsType[*problem.Problem](refusal); is {
 		no.Verdict = verdict.Because(verdict.Unfit, no.Verdict.Reason)

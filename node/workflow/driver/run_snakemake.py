@@ -226,7 +226,7 @@ def task_of(job: Any, more_inputs: Set[str], archives: List[str], image: str, sc
         volumes=sorted({TOP} | set(os.path.dirname(p) for p in inputs if os.path.isdir(p))),  # else these are read-only
         executors=[tes.Executor(image=image, command=["/bin/bash", OWN + "/begin.sh"], workdir=TOP)],
         resources=tes.Resources(cpu_cores=max(1, math.ceil(job.threads)), ram_gb=amount(job, "mem_mb") / 1024, disk_gb=disk,
-                                backend_parameters=PARAMETERS),
+                                backend_parameters={**PARAMETERS, "fewer_cores": "yes"}),
     )
 
 

@@ -64,12 +64,14 @@ class TaskStep(Step):
 
     def submit(self, task: Any) -> str:
         """Creates the task. Cores that are only a hint are halved until a site has so many."""
+        is_hint = not self.get_requirement("ResourceRequirement")[1]
+        task["resources"]["backend_parameters"]["fewer_cores"] = "yes" if is_hint else "no"
         while True:
             try:
                 return str(self.within.service.create(task))
             except Refused as reason:
                 cores = task["resources"]["cpu_cores"]
-                if self.get_requirement("ResourceRequirement")[1] or cores < 2 or not str(reason).startswith("no site runs"):
+                if not is_hint or cores < 2 or not str(reason).startswith("no site runs"):
                     raise
                 log.warning("[job %s] is refused with the %d cores of its hint, and asks for %d", self.name, cores, cores // 2)
                 task["resources"]["cpu_cores"] = cores // 2
