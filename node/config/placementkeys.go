@@ -10,7 +10,7 @@ type Placement struct {
 	// (carbon, or energy) look at one of them; data-local moves the fewest bytes.
 	Policy string `key:"policy" oneof:"balanced fastest cheapest greenest data-local"`
 	// The most other nodes that are asked for offers, those that promise most first;
-	// 0 asks none.
+	// 0 asks none. If none of them can ever run a job that was accepted, the rest are asked too.
 	Ask int `key:"ask" min:"0" max:"64"`
 	// How long other nodes may take to answer. Slower nodes are left out. The only site that
 	// can run a job gets at least 10 s. A list of an array's runs gets 15 ms more for each entry of its page.

@@ -197,3 +197,37 @@ func TestPromise26ASeriesWithShortWindowsEndsAtARuleThatStays(t *testing.T) {
 		}
 	}, func(c *config.Config) { c.Sessions.Lapse = shortLapse })
 }
+
+func TestPromise26AnOperatorsExtensionLendsNoRoleToARetryWithMoreTime(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(builtIn)
+		id := f.a.submit(carol, "--retry-with-more 1 --for 2m -- sim solve 1h")
+		f.a.await(carol, id, "RUNNING")
+		f.a.do(operator, "extend %s 1m", id)
+		f.a.await(carol, id, "FAILED")
+		assert.Len(t, f.starts("solve"), 1, "the cap is two minutes, the operator gave three, and the node has added three more")
+	}, withRules(
+		config.PolicyRule{Name: "operators", When: `"operator" in roles`, Then: "allow"},
+		config.PolicyRule{Name: "short", When: "true", Then: "cap", Cap: config.PolicyCap{Duration: 2 * time.Minute}},
+	))
+}
+
+// Only e allows the job. It is busy when the job is due, so the three idle sites that deny it are the only ones asked.
+func TestPromise26AJobWaitsForTheOnlyFitSiteWhenThatIsBusy(t *testing.T) {
+	simulate(t, 5, func(t *testing.T, f *federation) {
+		f.b.do(operator, "drain") // so that e is certainly among the three that are asked at the submission
+		time.Sleep(15 * time.Second)
+		gate := f.a.submit(carol, "--site a -- sim gate 2m")
+		job := f.a.submit(carol, "--memory 2 --after %s -- sim fit 1s", gate)
+		f.b.do(operator, "resume")
+		f.site("e").occupy(8 * time.Minute)
+		f.a.await(carol, gate, "COMPLETED")
+		within(12*time.Minute, func() bool { return ended(f.a.phase(carol, job)) })
+		assert.Equal(t, "COMPLETED", f.a.phase(carol, job), f.a.try(carol, "jobs %s", job).text())
+	}, func(c *config.Config) {
+		c.Sessions.Lapse = shortLapse
+		if c.Name != "e" {
+			c.Policy.Rules = []config.PolicyRule{{Name: "small", When: "memory.min > 1.0", Then: "deny"}}
+		}
+	})
+}

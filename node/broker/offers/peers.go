@@ -41,6 +41,8 @@ type left struct {
 	node   identity.NodeName
 	reason scheduling.Reason
 	cause  verdict.Cause // "": the job may not run there anyway
+	// outranked says that it may be able, and that others promised more.
+	outranked bool
 }
 
 // AskOthers asks other nodes and brokers what they can offer, where that could be anything. The
@@ -59,24 +61,45 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 	defer span.End()
 	var nodes []identity.NodeName
 	nodes, q.Others.left = q.whomToAsk()
-	span.Count(tracing.Asked, len(nodes))
-	options := q.Options
+	q.askPeers(traced, caller, nodes)
+	if q.isAccepted() && !slices.ContainsFunc(q.Others.answers, mayTakeIt) { // digests show neither rules nor images
+		q.askPeers(traced, caller, q.Others.takeOutranked())
+	}
+	span.Count(tracing.Asked, len(q.Others.answers))
+}
+
+// mayTakeIt reports whether a peer has made an offer, or has an obstacle that passes.
+func mayTakeIt(a fanout.Answer) bool { return len(a.Offers) > 0 || verdictOfPeer(a, "").Passes() }
+
+// takeOutranked removes the outranked nodes from those that were not asked, and returns them.
+func (o *others) takeOutranked() (nodes []identity.NodeName) {
+	for _, l := range o.left {
+		if l.outranked {
+			nodes = append(nodes, l.node)
+		}
+	}
+	o.left = slices.DeleteFunc(o.left, func(l left) bool { return l.outranked })
+	return nodes
+}
+
+// askPeers adds the answers of some nodes.
+func (q *Inquiry) askPeers(ctx context.Context, caller identity.Caller, nodes []identity.NodeName) {
+	svc, options := q.svc, q.Options
 	options.Placement = q.policy.Name() // a peer's default may differ
 	deadline, only := svc.Placement.Deadline, q.isOnlySite(nodes)
 	if only {
 		deadline = max(deadline, onlySiteTimeout)
 	}
-	q.Others.answers = svc.Network.Ask(traced, caller, fanout.Question{
+	answers := svc.Network.Ask(ctx, caller, fanout.Question{
 		Request: q.plain, Set: q.set, Deadline: deadline, Essential: only, Wanted: q.wanted(), Heard: q.hear,
 		Grants: q.storeAccess.Grants, Options: options, Header: q.peerHeader(),
 	}, nodes)
-	for i := range q.Others.answers {
-		q.leaveOld(&q.Others.answers[i])
-	}
-	for _, a := range q.Others.answers {
+	for _, a := range answers {
+		q.leaveOld(&a)
+		q.Others.answers = append(q.Others.answers, a)
 		svc.Counts.Answered(a)
 		if a.Err != nil {
-			svc.Log.InfoContext(traced, "a node is left out of an answer", "node", a.Node, "offerset", q.set.String(), "took", a.Took.Round(time.Millisecond), "reason", a.Err, "cause", errors.Unwrap(a.Err))
+			svc.Log.InfoContext(ctx, "a node is left out of an answer", "node", a.Node, "offerset", q.set.String(), "took", a.Took.Round(time.Millisecond), "reason", a.Err, "cause", errors.Unwrap(a.Err))
 		}
 	}
 }
@@ -187,7 +210,7 @@ func (q *Inquiry) whomToAsk() (nodes []identity.NodeName, others []left) {
 			nodes = append(nodes, l.Node)
 			continue
 		}
-		others = append(others, left{l.Node, l.Reason(), q.svc.causeOfLeft(l)})
+		others = append(others, left{l.Node, l.Reason(), q.svc.causeOfLeft(l), l.Cause == shortlist.Worse || l.Cause == shortlist.NotDrawn})
 	}
 	return nodes, others
 }
