@@ -140,3 +140,19 @@ func TestPromise26AllRunsOfALargeArrayAreGivenUpAfterOneLapse(t *testing.T) {
 		assert.Equal(t, "FAILED", f.a.phase(carol, array), "no site has been fit for any run for 190 s of a lapse of 120 s")
 	}, func(c *config.Config) { c.Sessions.Lapse = shortLapse })
 }
+
+func TestPromise26AnArrayKeepsItsWindowWhileTheInputOfAllItsRunsIsAway(t *testing.T) {
+	simulateExchange(t, func(t *testing.T, f *federation) {
+		f.b.do(alice, "cp %s home:sky", f.file("sky", "M33"))
+		f.a.occupy(time.Minute)
+		array := f.a.submit(alice, "--site a --array 1-60 --data home@b:sky -- sim fit 1s")
+		time.Sleep(10 * time.Second)
+		f.b.fillDisk(true)
+		time.Sleep(10 * time.Minute)
+		started := len(f.starts("fit"))
+		f.b.fillDisk(false)
+		submitted := len(f.a.documents(alice, "partOf="+array))
+		require.Zero(t, started, "the input can't be read")
+		assert.LessOrEqual(t, submitted, 24, "the others wait in the array, and hold no budget")
+	})
+}

@@ -47,9 +47,10 @@ func isRunning(s *store.Session) bool {
 
 // waitsOnItsOwn reports whether a run waits for something that the array's other runs don't: its release, its input, or
 // the end of a long veto. The short pause after a failure doesn't count, or an array whose runs all fail would flood the queue.
-func waitsOnItsOwn(s *store.Session, now scheduling.Instant) bool {
+func (t *state) waitsOnItsOwn(s *store.Session, now scheduling.Instant) bool {
+	mayHaveOwnInput := t.timing == nil || t.hasOwnData // which is learnt when the next run is submitted
 	isVetoed := s.Attempt.Number > 0 && s.NotBefore > now.Add(scheduling.Minute)
-	return s.Held || isVetoed || s.Obstacle != nil && s.Obstacle.Cause == verdict.InputDown
+	return s.Held || isVetoed || mayHaveOwnInput && s.Obstacle != nil && s.Obstacle.Cause == verdict.InputDown
 }
 
 // noteClosed notes whether a site takes no work at present.
@@ -85,12 +86,12 @@ func (svc *Service) stuckHere(tx *engine.Tx, t *state, active *activeRuns) (coun
 }
 
 // track enters a run, or brings its entries up to date.
-func (r *activeRuns) track(tx *engine.Tx, run store.Run) {
+func (r *activeRuns) track(tx *engine.Tx, t *state, run store.Run) {
 	own := tx.Session(run.ID)
 	here := own != nil && !own.Custody.Gone
 	r.all[run.ID] = run
 	r.waiting.keepIf(here && !isRunning(own) || !here && run.Waits(tx.Now()), run)
-	r.aside.keepIf(r.waiting.has(run.ID) && (here && waitsOnItsOwn(own, tx.Now()) || !here && r.aside.has(run.ID)), run)
+	r.aside.keepIf(r.waiting.has(run.ID) && (here && t.waitsOnItsOwn(own, tx.Now()) || !here && r.aside.has(run.ID)), run)
 	r.remote.keepIf(!here, run)
 	r.news.keepIf(!here && r.news.has(run.ID), run)
 }
@@ -113,7 +114,7 @@ func (svc *Service) active(tx *engine.Tx, s *store.Session) *activeRuns {
 	}
 	t.runs = &activeRuns{runSet{}, runSet{}, runSet{}, runSet{}, runSet{}}
 	for _, run := range slices.Concat(rows, s.Array.Running) {
-		t.runs.track(tx, run)
+		t.runs.track(tx, t, run)
 	}
 	return t.runs
 }
@@ -163,7 +164,7 @@ func (svc *Service) putRun(tx *engine.Tx, s *store.Session, run store.Run) {
 	if runs.all.has(run.ID) {
 		svc.dropRun(tx, s, run.ID)
 	}
-	runs.track(tx, run)
+	runs.track(tx, svc.stateOf(tx, s), run)
 	if !svc.Enabled(feature.PendingRuns) {
 		s.Array.Running = append(s.Array.Running, run)
 		return

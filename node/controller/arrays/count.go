@@ -38,7 +38,7 @@ func (svc *Service) runChanged(tx *engine.Tx, was, is *store.Session) {
 		}
 		return
 	}
-	svc.active(tx, s).track(tx, run)
+	svc.active(tx, s).track(tx, svc.stateOf(tx, s), run)
 	switch {
 	case was == nil:
 	case is.Custody.Gone: // it goes on at another node
@@ -47,7 +47,7 @@ func (svc *Service) runChanged(tx *engine.Tx, was, is *store.Session) {
 		svc.ended(tx, s.ID, is.ID, is.Phase, whyFailed(is))
 	case !isRunning(was) && isRunning(is):
 		svc.running(tx, s)
-	case waitsOnItsOwn(is, tx.Now()) && !waitsOnItsOwn(was, tx.Now()): // another can wait in its place
+	case svc.stateOf(tx, s).waitsOnItsOwn(is, tx.Now()) && !svc.stateOf(tx, s).waitsOnItsOwn(was, tx.Now()): // another can wait in its place
 		svc.worker.Add(s.ID)
 	}
 }

@@ -61,7 +61,7 @@ func TestHowManyRunsAnArraySubmits(t *testing.T) {
 			active := svc.active(tx, s)
 			for _, run := range s.Array.Running[c.running-c.released : c.running+c.held] {
 				active.aside.keepIf(true, run)
-				active.track(tx, run)
+				active.track(tx, new(state), run)
 			}
 			assert.Equal(t, c.want, svc.room(tx, s), name)
 		})
