@@ -13,8 +13,10 @@ type Booking struct {
 	Offered bool // it is an offer that is open
 	// Aside says that it waits for an obstacle, and has nothing but its past.
 	Aside bool
-	Size  scheduling.Resources
-	Slot  scheduling.Window
+	// Vacated says that its slot is over, and that only its results remain to be sent.
+	Vacated bool
+	Size    scheduling.Resources
+	Slot    scheduling.Window
 	// Past is from when to when its earlier attempts were, and Ran their cores times their length.
 	Past scheduling.Window
 	Ran  scheduling.Span
@@ -38,7 +40,7 @@ func (t *Tally) entryOf(b Booking) *entry {
 	if b.Aside {
 		b.Slot = scheduling.Window{}
 	}
-	return &entry{p, b.Offered, b.Aside, b.Size, b.Slot, b.Past, b.Ran}
+	return &entry{p, b.Offered, b.Aside || b.Vacated, b.Size, b.Slot, b.Past, b.Ran}
 }
 
 // pieces are what a booking has of cores' time.

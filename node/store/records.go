@@ -400,6 +400,8 @@ type Attempt struct {
 	Drained bool `json:"drained,omitzero"`
 	// Withdrawn says that it was preempted while it waited in a batch system.
 	Withdrawn bool `json:"withdrawn,omitzero"`
+	// Saving is when the node heard that its programs had ended, and that it saves their results.
+	Saving scheduling.Instant `json:"saving,omitzero"`
 	// Vacated is when it gave up its cores, if its results were still to be sent then.
 	Vacated scheduling.Instant `json:"vacated,omitzero"`
 	// Checkpoints says that its executor saves and restores checkpoints.

@@ -138,3 +138,55 @@ func TestPromise26ASeriesDoesNotCountTheSendingOfItsResultsAsCoreTime(t *testing
 		assert.True(t, again, "it has had ten seconds of six core minutes: %s", f.a.try(carol, "explain %s", id).out)
 	}, withQuota(config.Quota{CoreHours: new(0.1), Period: 24 * time.Hour}))
 }
+
+func TestPromise26QuotasDoNotCountVacatedCores(t *testing.T) {
+	t.Run("cores", func(t *testing.T) {
+		simulate(t, 1, func(t *testing.T, f *federation) {
+			f.a.useOnly(worker)
+			f.a.produce(alice, 850)
+			f.a.submit(alice, "--cores 2 --for 30m -- sim scan 20s writes=300")
+			f.awaitStall()
+			o := f.a.try(bob, "run --detach --output /output -- sim small 1s")
+			assert.Zero(t, o.status, "bob has room, and no program of the proposal runs: %s", o.err)
+		}, smallUploads, func(c *config.Config) {
+			c.Policy.Quotas = []config.Quota{{For: "proposal", Cores: new(int64(2))}}
+		})
+	})
+	t.Run("core hours", func(t *testing.T) {
+		simulate(t, 1, func(t *testing.T, f *federation) {
+			f.a.useOnly(worker)
+			first := f.a.submit(alice, "--for 1m -- sim make 1s writes=850")
+			f.a.await(alice, first, "COMPLETED")
+			id := f.a.submit(alice, "--cores 2 --for 20m -- sim scan 20s writes=300")
+			f.awaitStall()
+			time.Sleep(8 * time.Minute)
+			f.a.do(alice, "rm -r session:%s", first)
+			f.a.await(alice, id, "COMPLETED")
+			o := f.a.try(alice, "run --detach --for 50m -- sim other 1s")
+			assert.Zero(t, o.status, "she has had two cores for 20 s: %s", o.err)
+		}, smallUploads, withOneCoreHour)
+	})
+}
+
+func TestPromise26ARestartDoesNotCountTheSendingOfResultsAsCoreTime(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		used := func() string {
+			refusal := oneLine(f.a.try(carol, "run --detach --site a --for 59m -- sim other 1s").err)
+			booked := regexp.MustCompile(`has booked [\d.]+`).FindString(refusal)
+			require.NotEmpty(t, booked, refusal)
+			return booked
+		}
+		id := f.a.do(carol, "run --detach --site a --for 30m --output /output=home@b:fit/ -- sim fit 2m")
+		f.awaitStart("fit")
+		f.b.kill()
+		f.a.await(carol, id, "RELEASING")
+		time.Sleep(7 * time.Minute)
+		before := used()
+		f.a.reconfigure(func(*config.Config) {})
+		assert.Equal(t, before, used(), "while the results are being sent")
+		f.b.start()
+		f.a.await(carol, id, "COMPLETED")
+		f.a.reconfigure(func(*config.Config) {})
+		assert.Equal(t, before, used())
+	}, withOneCoreHour)
+}

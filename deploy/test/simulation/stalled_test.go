@@ -1,11 +1,13 @@
 package simulation
 
 import (
+	"net/http"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
 	"starling/node/config"
@@ -68,5 +70,56 @@ func TestPromise22AFullShareOfDefaultJobsStopsOnlyItsOwner(t *testing.T) {
 		f.awaitStall()
 		f.checkCarolStarts()
 		assert.Len(t, f.starts("scan"), 2, "her other runs wait")
+	}, smallUploads)
+}
+
+// The results of a job can't be deleted before it has ended.
+func TestPromise22ARetryDoesNotWaitForTheRoomOfItsOwnEarlierAttempt(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		id := f.a.submit(alice, "--requeue --storage 2 -- sim solve 1s flaky writes=%d", 40<<10)
+		f.awaitStart("solve")
+		if !within(10*time.Minute, func() bool { return len(f.starts("solve")) == 2 }) {
+			t.Errorf("no second attempt: %s\nrm: %s", f.a.try(alice, "explain %s", id).out, f.a.try(alice, "rm -r session:%s", id).err)
+		}
+	}, func(c *config.Config) { c.Uploads.Space = (2048 + 16 + 20) << 20 / 80 * 100 })
+}
+
+func TestPromise22AProgramThatHasFailedInTimeIsNotTakenForTimedOut(t *testing.T) {
+	// The program ends after 20 s of its minute, and its results get room after more than two.
+	run := func(f *federation, job string) string {
+		f.a.useOnly(worker)
+		first := f.a.produce(alice, 850)
+		id := f.a.submit(alice, "--for 1m %s writes=300", job)
+		f.awaitStall()
+		time.Sleep(time.Minute)
+		f.a.do(alice, "rm -r session:%s", first)
+		f.eventually("the job's end", func() bool { return ended(f.a.phase(alice, id)) })
+		return id
+	}
+	t.Run("it keeps its retry", func(t *testing.T) {
+		simulate(t, 1, func(t *testing.T, f *federation) {
+			id := run(f, "-- sim scan 20s flaky")
+			assert.Equal(t, "COMPLETED", f.a.phase(alice, id), f.a.try(alice, "explain %s", id).out)
+		}, smallUploads)
+	})
+	t.Run("it gets no more time", func(t *testing.T) {
+		simulate(t, 1, func(t *testing.T, f *federation) {
+			id := run(f, "--retry-with-more 1 -- sim scan 20s fail")
+			assert.Len(t, f.starts("scan"), 1, f.a.try(alice, "explain %s", id).out)
+		}, smallUploads)
+	})
+}
+
+func TestPromise22ATaskWhoseFirstStepHasFailedGivesUpItsCoresWhileItsResultsWait(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		f.a.produce(alice, 850)
+		const task = `{"volumes": ["/output"], "resources": {"cpu_cores": 2}, "executors": [
+			{"image": "sim", "command": ["sim", "scan", "20s", "fail", "writes=300"]},
+			{"image": "sim", "command": ["sim", "plot", "1s"]}]}`
+		require.NoError(t, f.a.call(t.Context(), f.a.token(alice), http.MethodPost, "/ga4gh/tes/v1/tasks", task, new(any)))
+		f.awaitStall()
+		f.checkCarolStarts()
 	}, smallUploads)
 }

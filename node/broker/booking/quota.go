@@ -25,7 +25,7 @@ const MessageQuota = "urn:starling:message:quota"
 // count notes in the tally what has become of a session. Of an array its runs count.
 func (svc *Service) count(tx *engine.Tx, was, s *store.Session) {
 	tally := svc.state(tx).tally
-	if s.Array == nil && s.Live() && (s.Delivery == nil || store.Repeats(s)) {
+	if s.Array == nil && !isSpent(s) {
 		tally.Put(s.ID, bookingOf(s))
 		return
 	}
@@ -37,13 +37,20 @@ func (svc *Service) count(tx *engine.Tx, was, s *store.Session) {
 	tally.End(s.ID, s.Modified)
 }
 
+// isSpent reports whether a session will use no more cores.
+func isSpent(s *store.Session) bool { return !s.Live() || s.Delivery != nil && !store.Repeats(s) }
+
 // bookingOf is what a session has, for quotas.
 func bookingOf(s *store.Session) policy.Booking {
-	return policy.Booking{
+	b := policy.Booking{
 		Party: partyOf(s), Offered: s.In(store.StageOffered), Aside: s.Obstacle != nil || s.Deferred != nil,
 		Size: s.Plan.Resources, Slot: store.SlotOf(s.Plan).Window,
 		Past: scheduling.Window{Start: s.Ran.From, End: s.Ran.Until}, Ran: s.Ran.CoreTime,
 	}
+	if s.Attempt.Vacated != 0 && s.Ran.Attempt != s.Attempt.Number { // or its slot is that of the next attempt
+		b.Vacated, b.Slot.End = true, max(b.Slot.Start, min(b.Slot.End, s.Attempt.Vacated))
+	}
+	return b
 }
 
 func partyOf(s *store.Session) policy.Party {
@@ -105,14 +112,14 @@ func (svc *Service) SpentBefore(tx *store.Tx, spent func(policy.Booking)) error 
 		if store.MadeAt(l.ID) < since.Add(-scheduling.SpanOf(longest)) {
 			return false, nil
 		}
-		if !store.Terminal(l.Phase) || l.Phase == ivoa.SessionRejected || l.Phase == ivoa.SessionExpired {
+		if !store.Terminal(l.Phase) && l.Phase != ivoa.SessionReleasing || l.Phase == ivoa.SessionRejected || l.Phase == ivoa.SessionExpired {
 			return true, nil
 		}
 		s, err := tx.Session(l.ID)
 		if err != nil || s == nil {
 			return false, fmt.Errorf("read job %s: %w", l.ID, err)
 		}
-		if ended := bookingOf(s); s.Array == nil && !s.Live() && s.Modified > since {
+		if ended := bookingOf(s); s.Array == nil && isSpent(s) && s.Modified > since {
 			endedWaiting := s.Remote == nil && (s.Attempt.Ref.IsZero() || s.Ran.Attempt == s.Attempt.Number)
 			ended.Aside = ended.Aside || endedWaiting
 			ended.Slot.End = max(ended.Slot.Start, min(ended.Slot.End, s.Modified))

@@ -152,9 +152,6 @@ func (svc *Service) LetPollsGo(tx *engine.Tx) {
 
 // Changed keeps queues and quotas as they must be when a session changes.
 func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
-	if was == nil && is.Delivery != nil { // it was read from the store: it has run, and that counts
-		svc.state(tx).tally.Put(is.ID, bookingOf(is))
-	}
 	svc.count(tx, was, is)
 	svc.trackAside(tx, is)
 	svc.trackRoom(tx, was, is)

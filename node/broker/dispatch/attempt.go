@@ -59,13 +59,12 @@ type Attempt struct {
 	inputUnreachable bool // it has asked for a file at a node that is down
 	membersStopped   bool
 
-	overflowed    bool            // it has listed more than MaxFiles
-	results       *store.Results  // of its completion
-	listed        []despatch.File // likewise
-	stalled       bool            // its user was told that its files lack room
-	programFailed bool
-	limits        *limits         // set with a completion after which another attempt may follow
-	usage         *despatch.Usage // as last reported; never changed in place
+	overflowed bool            // it has listed more than MaxFiles
+	results    *store.Results  // of its completion
+	listed     []despatch.File // likewise
+	stalled    bool            // its user was told that its files lack room
+	limits     *limits         // set with a completion after which another attempt may follow
+	usage      *despatch.Usage // as last reported; never changed in place
 
 	// Of a session on the machines of several executors (gang.go).
 	members []*member // those that haven't ended

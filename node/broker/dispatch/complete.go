@@ -305,7 +305,7 @@ func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now schedu
 	switch {
 	case store.Terminal(s.Phase):
 		store.Fire(s, store.EventStopped, now)
-	case a.timedOut(c):
+	case a.timedOut(s, c):
 		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelError, store.MessageAttempt,
 			"stopped at its time limit of {booked}; ask for more time",
 			"booked", text.Duration(s.Plan.Duration.Duration()), "duration", store.Duration(s.Plan.Duration)))
@@ -331,8 +331,18 @@ func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now schedu
 
 // timedOut reports whether an attempt has failed for its walltime. The node and the executor both
 // watch that, and either may be the first to stop the program.
-func (a *Attempt) timedOut(c despatch.Completion) bool {
-	return !achieved(c) && (a.Stop != nil && a.Stop.Reason == despatch.StopWalltime || c.Failure != nil && c.Failure.Code == despatch.CodeWalltime)
+func (a *Attempt) timedOut(s *store.Session, c despatch.Completion) bool {
+	return !achieved(c) && (a.stoppedFor(s) == despatch.StopWalltime || c.Failure != nil && c.Failure.Code == despatch.CodeWalltime)
+}
+
+// stoppedFor is why the node has stopped an attempt's program; "": it hasn't. A time limit that passes while the results
+// are saved has stopped no program.
+func (a *Attempt) stoppedFor(s *store.Session) string {
+	endedInTime := s.Attempt.Saving != 0 && s.Attempt.Saving < s.Plan.RunEnd()
+	if a.Stop == nil || a.Stop.Reason == despatch.StopWalltime && endedInTime {
+		return ""
+	}
+	return a.Stop.Reason
 }
 
 // fail ends an execution that has failed, unless its results are sent first.

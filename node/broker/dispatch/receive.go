@@ -13,7 +13,6 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/text"
-	"starling/node/broker/request"
 	"starling/node/data/blob"
 	"starling/node/engine"
 	"starling/node/problem"
@@ -139,7 +138,7 @@ func (a *Attempt) refusal(err error) error {
 // owner. A job keeps its machine if it has asked for storage, has several, or is in a batch system.
 func (a *Attempt) vacate(tx *engine.Tx, s *store.Session) {
 	pool := a.svc.booking.Pools(tx)[s.Plan.Pool]
-	hasEnded := s.Phase == ivoa.SessionReleasing || a.programFailed
+	hasEnded := s.Phase == ivoa.SessionReleasing || s.Attempt.Saving != 0
 	if !hasEnded || s.Attempt.Vacated != 0 || s.Plan.Storage > s.Room.Unasked+s.Room.Inputs || s.Plan.Machines > 1 || pool.Shared() {
 		return
 	}
@@ -147,13 +146,6 @@ func (a *Attempt) vacate(tx *engine.Tx, s *store.Session) {
 	a.occupy(tx, s, false)
 	a.svc.booking.Release(tx, s)
 	a.svc.serve(tx, pool)
-}
-
-// noteFailure notes that the last program of a job has failed. Its phase doesn't show that.
-func (a *Attempt) noteFailure(s *store.Session, u despatch.Update) {
-	if _, isLast := request.IsMain(s, u.Action); isLast && u.Type == despatch.ActionFailed && s.Kind != ivoa.KindSequence {
-		a.programFailed = true
-	}
 }
 
 func checkPiece(p despatch.Piece) error {

@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -237,7 +238,6 @@ func (a *Attempt) take(tx *engine.Tx, fresh []despatch.Update, digests []uint64)
 		files = append(files, filesOf(u)...)
 		a.proposal.take(u)
 		a.noteSetUp(tx, &next, u)
-		a.noteFailure(&next, u)
 		at := a.timeOf(&next, u, now)
 		learned = append(learned, a.learn(tx, s, u, at)...)
 		if e, ok := a.svc.applyUpdate(tx, &next, u, at); ok {
@@ -315,6 +315,8 @@ func (svc *Service) applyAction(tx *engine.Tx, s *store.Session, u despatch.Upda
 	stage, complete := request.Staged(s, u.Action)
 	main, last := request.IsMain(s, u.Action)
 	switch {
+	case u.Action == request.SaveID:
+		s.Attempt.Saving = cmp.Or(s.Attempt.Saving, tx.Now())
 	case stage > 0:
 		store.Advance(s, ivoa.SessionPreparing, now)
 		if !started && complete && stage == s.Stages {

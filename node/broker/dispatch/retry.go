@@ -135,7 +135,7 @@ func (a *Attempt) mayTryAgain(s *store.Session, c despatch.Completion) bool {
 		return !achieved(c) && !s.NoRestart
 	}
 	return c.Failure != nil && (c.Failure.Retry || a.wasCutOff(s)) && (c.Outcome == despatch.Failed || c.Outcome == despatch.Abandoned) &&
-		(a.Stop == nil || a.Stop.Reason == despatch.StopMachineFailed) &&
+		(a.stoppedFor(s) == "" || a.stoppedFor(s) == despatch.StopMachineFailed) &&
 		(a.svc.triesLeft(s) || c.ExitCode == nil && leftUntouched(s, c.Failure) && s.Tries < a.svc.Sessions.Attempts)
 }
 
@@ -259,7 +259,7 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 	switch {
 	case a.limits == nil || !mayRequeue(s) || wasPreempted(s):
 		return s, ""
-	case a.timedOut(c):
+	case a.timedOut(s, c):
 		why = "has reached its time limit"
 	case c.ExitCode != nil && *c.ExitCode == despatch.ExitRequeue:
 		why = "has asked to be requeued"
@@ -283,7 +283,7 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 // obstacle says why a session can't have another attempt after those so far; "" if it can. One that asks for it
 // without a new checkpoint, or whose checkpoint the site couldn't save, has as many attempts as after a failure.
 func (a *Attempt) obstacle(s *store.Session, c despatch.Completion, soFar store.Requeued) string {
-	switch stuck := !c.CheckpointChanged && (a.timedOut(c) && c.CheckpointError == "" || !a.svc.triesLeft(s)); {
+	switch stuck := !c.CheckpointChanged && (a.timedOut(s, c) && c.CheckpointError == "" || !a.svc.triesLeft(s)); {
 	case stuck && c.CheckpointError != "":
 		return "the checkpoint was not saved: " + text.Line(c.CheckpointError, 1000)
 	case stuck && !s.Attempt.Checkpoints:
@@ -302,7 +302,7 @@ func (a *Attempt) more(tx *engine.Tx, s *store.Session, c despatch.Completion) (
 	switch {
 	case s.RetryFor == nil || s.NoRestart || store.Terminal(s.Phase) || achieved(c):
 		return s, more
-	case a.timedOut(c):
+	case a.timedOut(s, c):
 		more.Duration = store.Duration(2 * s.Plan.Duration)
 	case c.Failure.IsOutOfMemory():
 		more.Memory = ivoa.Exactly(2 * max(1, s.Plan.PerMachine().Memory))
@@ -323,16 +323,16 @@ func (a *Attempt) more(tx *engine.Tx, s *store.Session, c despatch.Completion) (
 
 // tryWithMore has a session placed again, so that the sites judge and price its new size.
 func (svc *Service) tryWithMore(tx *engine.Tx, s *store.Session, more wire.Change, ran scheduling.Span) {
-	lacked := "time"
+	lacked, admitted := "time", store.AdmissionOf(s).Own() // an operator has allowed only the time that she gave
 	if more.Memory != nil {
-		lacked = "memory"
+		lacked, admitted = "memory", store.AdmissionOf(s)
 	}
 	tx.Change(s, func(s *store.Session) {
 		store.AddAttempt(s, tx.Now())
 		s.Tries--
 		s.Revision.Retries++
 		s.Requeued = requeuedAfter(s, ran)
-		store.Defer(s, store.AdmissionOf(s), svc.Mint.New(tx.Now()), tx.Now())
+		store.Defer(s, admitted, svc.Mint.New(tx.Now()), tx.Now())
 		store.Revise(s, more, fmt.Sprintf("attempt %d ran out of %s; the next asks for %s", s.Attempt.Number, lacked, more), tx.Now())
 		s.Deferred.RanOutOf = lacked
 	})

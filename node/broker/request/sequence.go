@@ -109,7 +109,7 @@ func SequenceOf(s *store.Session, request *ivoa.ExecutionRequest, engine *workfl
 
 // ended adds to a sequence what follows its main actions.
 func ended(sequence []despatch.Action) []despatch.Action {
-	return append(sequence, despatch.Action{ID: saveID, Kind: despatch.ActionSave}, despatch.Action{ID: releaseID, Kind: despatch.ActionRelease})
+	return append(sequence, despatch.Action{ID: SaveID, Kind: despatch.ActionSave}, despatch.Action{ID: releaseID, Kind: despatch.ActionRelease})
 }
 
 // volumesOf lists the volumes of a request, and which resource is mounted where.
@@ -251,7 +251,7 @@ const (
 	actionPrefix = "action-"
 	runID        = "run"
 	runPrefix    = runID + "-"
-	saveID       = "save"
+	SaveID       = "save"
 	releaseID    = "release"
 )
 

@@ -96,7 +96,7 @@ type Need struct {
 // NeedOf returns that of a session.
 func (svc *Service) NeedOf(tx *engine.Tx, s *store.Session) Need {
 	n := Need{User: string(s.Owners.User.ID), Booked: s.Plan.Storage, Room: s.Room}
-	reads := store.ReadsOf(s)
+	reads := store.SortedUUIDs(append(store.ReadsOf(s), s.ID))                               // its earlier attempts can't be deleted before its end
 	if engine := svc.state(tx).claims[s.Part.Of]; engine != nil && !s.Part.During.IsZero() { // its workflow waits for it
 		n.Pinned, reads = engine.bytes, append(reads, s.Part.Of)
 	}
