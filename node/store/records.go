@@ -400,8 +400,10 @@ type Attempt struct {
 	Drained bool `json:"drained,omitzero"`
 	// Withdrawn says that it was preempted while it waited in a batch system.
 	Withdrawn bool `json:"withdrawn,omitzero"`
-	// Saving is when the node heard that its programs had ended, and that it saves their results.
-	Saving scheduling.Instant `json:"saving,omitzero"`
+	// Saving says that its programs have ended, and that its executor saves their results.
+	Saving bool `json:"saving,omitzero"`
+	// EndedUnstopped says that no stop had been ordered by then.
+	EndedUnstopped bool `json:"endedUnstopped,omitzero"`
 	// Vacated is when it gave up its cores, if its results were still to be sent then.
 	Vacated scheduling.Instant `json:"vacated,omitzero"`
 	// Checkpoints says that its executor saves and restores checkpoints.

@@ -95,6 +95,9 @@ func InProgress(s *Session) bool {
 	return s.Remote == nil && !s.Attempt.Ref.IsZero() && !s.Attempt.Ended
 }
 
+// ProgramEnded reports whether only the results of an attempt are still to come. The phase shows that only after a success.
+func ProgramEnded(s *Session) bool { return s.Phase == ivoa.SessionReleasing || s.Attempt.Saving }
+
 // Repeats reports whether a session is executed again and again.
 func Repeats(s *Session) bool { return s.Times.Timing.Repeats() }
 

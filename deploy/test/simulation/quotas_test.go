@@ -190,3 +190,16 @@ func TestPromise26ARestartDoesNotCountTheSendingOfResultsAsCoreTime(t *testing.T
 		assert.Equal(t, before, used())
 	}, withOneCoreHour)
 }
+
+func TestPromise26SendingTheResultsOfASeriesAgainCountsNoCoreHours(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(carol, "cp %s home:out/result/inner", f.file("inner", "x")) // a directory is in the way of the file "result"
+		id := f.submitSeries("--for 5m --output /output=home@a:out/ -- sim twice 2m", "PT1S", 2)
+		f.eventually("the series' end", func() bool { return ended(f.a.phase(carol, id)) })
+		require.Equal(t, "FAILED", f.a.phase(carol, id), "the test needs a delivery that is refused")
+		before := f.coreHoursUsed()
+		f.a.try(carol, "send %s", id)
+		time.Sleep(time.Minute)
+		assert.Equal(t, before, f.coreHoursUsed())
+	}, withOneCoreHour)
+}

@@ -46,8 +46,9 @@ type site struct {
 	issuer       atomic.Pointer[auth.Issuer]
 	lastStart    atomic.Pointer[time.Time]
 	// registers changes what the worker registers when it next starts. May be nil.
-	registers func(*despatch.Registration)
-	forwarder consensus.Forwarder // calls the logs of other nodes in its name
+	registers    func(*despatch.Registration)
+	wrapsBackend func(*machine) executor.Backend // of its worker; may be nil
+	forwarder    consensus.Forwarder             // calls the logs of other nodes in its name
 	faults
 }
 
@@ -161,8 +162,12 @@ func (s *site) startWorker() {
 	if s.registers != nil {
 		s.registers(&registration)
 	}
+	var wrapped executor.Backend = backend
+	if s.wrapsBackend != nil {
+		wrapped = s.wrapsBackend(backend)
+	}
 	e, err := executor.New(executor.Options{
-		Client: client, Registration: registration, Backend: backend,
+		Client: client, Registration: registration, Backend: wrapped,
 		Spool: filepath.Join(s.workerDir(), "spool"), SendFiles: true, Logger: s.f.logger(p),
 	})
 	require.NoError(s.f.t, err)

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"context"
 	"net/http"
 	"strings"
 	"testing"
@@ -9,8 +10,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/config"
+	"starling/node/executor"
 )
 
 func (f *federation) awaitStall() {
@@ -122,4 +125,60 @@ func TestPromise22ATaskWhoseFirstStepHasFailedGivesUpItsCoresWhileItsResultsWait
 		f.awaitStall()
 		f.checkCarolStarts()
 	}, smallUploads)
+}
+
+func TestPromise22AFailedProgramThatOnlySendsItsResultsHasEnded(t *testing.T) {
+	t.Run("it keeps its retry after an hour", func(t *testing.T) {
+		simulate(t, 1, func(t *testing.T, f *federation) {
+			f.a.useOnly(worker)
+			first := f.a.produce(alice, 850)
+			id := f.a.submit(alice, "--for 1m -- sim scan 20s flaky writes=300")
+			f.awaitStall()
+			time.Sleep(65 * time.Minute)
+			f.a.do(alice, "rm -r session:%s", first)
+			f.eventually("the job's end", func() bool { return ended(f.a.phase(alice, id)) })
+			assert.Equal(t, "COMPLETED", f.a.phase(alice, id), f.a.try(alice, "explain %s", id).out)
+		}, smallUploads)
+	})
+	t.Run("a drain doesn't run it again", func(t *testing.T) {
+		simulate(t, 1, func(t *testing.T, f *federation) {
+			f.a.useOnly(worker)
+			first := f.a.produce(alice, 850)
+			id := f.a.submit(alice, "--for 30m -- sim scan 20s fail writes=300")
+			f.awaitStall()
+			f.a.do(operator, "drain --stop --executor %s", worker)
+			time.Sleep(time.Minute)
+			f.a.do(operator, "resume --executor %s", worker)
+			f.a.do(alice, "rm -r session:%s", first)
+			f.a.await(alice, id, "FAILED")
+			assert.Len(t, f.starts("scan"), 1, f.a.try(alice, "explain %s", id).out)
+		}, smallUploads)
+	})
+}
+
+// abandoning completes a stopped attempt as other executors may: ABANDONED, without the code of a time limit.
+type abandoning struct{ *machine }
+
+func (m abandoning) Run(ctx context.Context, d *despatch.Despatch, report executor.Reporter) (despatch.Completion, error) {
+	done, err := m.machine.Run(ctx, d, report)
+	if err == nil && done.Failure != nil && done.Failure.Code == executor.CodeWalltime {
+		done.Outcome, done.Failure = despatch.Abandoned, &despatch.Failure{Code: 1, Message: "WALLTIME"}
+		time.Sleep(10 * time.Second) // it sends its files
+	}
+	return done, err
+}
+
+func TestPromise24AProgramThatTheNodeHasStoppedHasTimedOut(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		f.a.stopWorker()
+		f.a.awaitStopped()
+		f.a.wrapsBackend = func(m *machine) executor.Backend { return abandoning{m} }
+		f.a.startWorker()
+		time.Sleep(40 * time.Second)
+		id := f.a.submit(carol, "--retry-with-more 1 --for 1m -- sim solve 90s")
+		f.eventually("the job's end", func() bool { return ended(f.a.phase(carol, id)) })
+		assert.Equal(t, "COMPLETED", f.a.phase(carol, id), f.a.try(carol, "explain %s", id).out)
+		assert.Len(t, f.starts("solve"), 2)
+	})
 }

@@ -154,3 +154,23 @@ func TestPromise26AStepKeepsItsCoresWhileAllSitesAreDrained(t *testing.T) {
 		f.awaitStart("wide")
 	}, withEngine)
 }
+
+// The engine's site is drained, and the others are booked beyond the engine's time. Fewer cores can't help a step of one.
+func TestPromise26AStepOfOneCoreWaitsForADrain(t *testing.T) {
+	for _, fewer := range []string{"no", "yes"} { // the first is the control
+		t.Run(fewer, func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				_, engine := f.a.runFlowAt(f.a)
+				time.Sleep(15 * time.Second) // until a knows that the drains are over
+				f.b.occupy(30 * time.Minute)
+				f.c.occupy(30 * time.Minute)
+				f.a.do(operator, "drain")
+				time.Sleep(15 * time.Second)
+				err := f.sendTask(engine, "narrow", "sim", `"cpu_cores": 1, "backend_parameters": {"fewer_cores": "`+fewer+`"}`)
+				require.NoError(t, err, "both drivers fail the workflow at this refusal")
+				f.a.do(operator, "resume")
+				f.awaitStart("narrow")
+			}, withEngine)
+		})
+	}
+}

@@ -38,7 +38,10 @@ func (svc *Service) count(tx *engine.Tx, was, s *store.Session) {
 }
 
 // isSpent reports whether a session will use no more cores.
-func isSpent(s *store.Session) bool { return !s.Live() || s.Delivery != nil && !store.Repeats(s) }
+func isSpent(s *store.Session) bool {
+	mayRunAgain := store.Repeats(s) && !store.Terminal(s.Phase)
+	return !s.Live() || s.Delivery != nil && !mayRunAgain
+}
 
 // bookingOf is what a session has, for quotas.
 func bookingOf(s *store.Session) policy.Booking {

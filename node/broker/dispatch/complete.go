@@ -338,8 +338,7 @@ func (a *Attempt) timedOut(s *store.Session, c despatch.Completion) bool {
 // stoppedFor is why the node has stopped an attempt's program; "": it hasn't. A time limit that passes while the results
 // are saved has stopped no program.
 func (a *Attempt) stoppedFor(s *store.Session) string {
-	endedInTime := s.Attempt.Saving != 0 && s.Attempt.Saving < s.Plan.RunEnd()
-	if a.Stop == nil || a.Stop.Reason == despatch.StopWalltime && endedInTime {
+	if a.Stop == nil || a.Stop.Reason == despatch.StopWalltime && s.Attempt.EndedUnstopped {
 		return ""
 	}
 	return a.Stop.Reason

@@ -59,7 +59,8 @@ func (a *Attempt) watchStop(tx *engine.Tx, deadline scheduling.Instant) {
 			a.watchStop(tx, deadline)
 			return
 		}
-		if a.Stop.Reason == despatch.StopWalltime && tx.Session(a.Session).Phase == ivoa.SessionReleasing {
+		s := tx.Session(a.Session)
+		if a.Stop.Reason == despatch.StopWalltime && (s.Phase == ivoa.SessionReleasing || s.Attempt.EndedUnstopped) {
 			a.lose(tx, "is lost: its program has ended, but its results were not saved in time; a disk may be full")
 			return
 		}

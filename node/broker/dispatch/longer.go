@@ -2,7 +2,6 @@ package dispatch
 
 import (
 	"starling/api/despatch"
-	"starling/api/ivoa"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
@@ -11,7 +10,7 @@ import (
 // MayLengthen says why an attempt can't be given more time; nil: it can. A nil attempt has ended.
 func (a *Attempt) MayLengthen(tx *engine.Tx, s *store.Session) error {
 	switch {
-	case a == nil || s.Phase == ivoa.SessionReleasing || a.saving > 0:
+	case a == nil || store.ProgramEnded(s) || a.saving > 0:
 		return problem.New(problem.CodeConflict, "the job's program has ended, and can't be given more time")
 	case a.Stop != nil:
 		return problem.New(problem.CodeConflict, "the job is being stopped, and can't be given more time")

@@ -35,7 +35,7 @@ func (svc *Service) drain(tx *engine.Tx, c store.Closure) {
 		if !appliesTo(c, s) {
 			continue
 		}
-		if s = svc.withdraw(tx, s); c.StopAt == 0 || c.StopAt > tx.Now() || !s.In(store.StageRunning) || s.Phase == ivoa.SessionReleasing {
+		if s = svc.withdraw(tx, s); c.StopAt == 0 || c.StopAt > tx.Now() || !s.In(store.StageRunning) || store.ProgramEnded(s) {
 			continue
 		}
 		tx.Change(s, func(s *store.Session) {

@@ -43,7 +43,7 @@ func (svc *Service) Receive(ctx context.Context, caller identity.Caller, ref ide
 		}
 		s := tx.Session(a.Session)
 		limit = max(s.Plan.Storage, 1)<<30 + despatch.StorageMargin
-		if s.Phase == ivoa.SessionReleasing {
+		if store.ProgramEnded(s) {
 			a.letSave(tx.Now())
 		}
 		a.Renew(tx.Now())
@@ -138,8 +138,7 @@ func (a *Attempt) refusal(err error) error {
 // owner. A job keeps its machine if it has asked for storage, has several, or is in a batch system.
 func (a *Attempt) vacate(tx *engine.Tx, s *store.Session) {
 	pool := a.svc.booking.Pools(tx)[s.Plan.Pool]
-	hasEnded := s.Phase == ivoa.SessionReleasing || s.Attempt.Saving != 0
-	if !hasEnded || s.Attempt.Vacated != 0 || s.Plan.Storage > s.Room.Unasked+s.Room.Inputs || s.Plan.Machines > 1 || pool.Shared() {
+	if !store.ProgramEnded(s) || s.Attempt.Vacated != 0 || s.Plan.Storage > s.Room.Unasked+s.Room.Inputs || s.Plan.Machines > 1 || pool.Shared() {
 		return
 	}
 	s = tx.Change(s, func(s *store.Session) { s.Attempt.Vacated = tx.Now() })

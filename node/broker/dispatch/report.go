@@ -1,7 +1,6 @@
 package dispatch
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -315,8 +314,8 @@ func (svc *Service) applyAction(tx *engine.Tx, s *store.Session, u despatch.Upda
 	stage, complete := request.Staged(s, u.Action)
 	main, last := request.IsMain(s, u.Action)
 	switch {
-	case u.Action == request.SaveID:
-		s.Attempt.Saving = cmp.Or(s.Attempt.Saving, tx.Now())
+	case u.Action == request.SaveID && !s.Attempt.Saving:
+		s.Attempt.Saving, s.Attempt.EndedUnstopped = true, s.Attempt.Stop == ""
 	case stage > 0:
 		store.Advance(s, ivoa.SessionPreparing, now)
 		if !started && complete && stage == s.Stages {

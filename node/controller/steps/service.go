@@ -9,6 +9,7 @@ package steps
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -109,7 +110,7 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, request 
 	}
 	obstacle := problem.VerdictOf(err)
 	isSiteAway := obstacle.Cause == verdict.Drain || obstacle.Cause == verdict.SiteDown
-	if how.FewerCores && isSiteAway && svc.runsWithOneCore(ctx, caller, asked, how) {
+	if how.FewerCores && isSiteAway && svc.lacksOnlyCores(ctx, caller, asked, how) {
 		return nil, forGood(err)
 	}
 	made, err = svc.admission.DeferStep(ctx, caller, request, notices, key, how)
@@ -120,18 +121,21 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, request 
 	return made, err
 }
 
-// runsWithOneCore reports whether a site would offer to run a step if it needed only one core.
-func (svc *Service) runsWithOneCore(ctx context.Context, caller identity.Caller, step []byte, how offers.Asking) bool {
-	request, err := decode(step)
-	if err != nil {
-		return false
-	}
-	if compute, is := request.Compute.(*ivoa.SimpleComputeResource); is {
-		compute.Cores = ivoa.Exactly(1)
-	}
+// lacksOnlyCores reports whether no site would run a step, however late, but one would if the step needed a single core.
+func (svc *Service) lacksOnlyCores(ctx context.Context, caller identity.Caller, step []byte, how offers.Asking) bool {
 	how.Estimate = true
-	estimates, err := svc.sessions.Ask(ctx, caller, request, nil, how)
-	return err == nil && estimates.Result == ivoa.Yes
+	isOffered := func(cores *ivoa.Range) bool {
+		request, err := decode(step)
+		if err != nil {
+			return false
+		}
+		if compute, is := request.Compute.(*ivoa.SimpleComputeResource); is {
+			compute.Cores = cmp.Or(cores, compute.Cores)
+		}
+		estimates, err := svc.sessions.Ask(ctx, caller, request, nil, how)
+		return err == nil && estimates.Result == ivoa.Yes
+	}
+	return isOffered(ivoa.Exactly(1)) && !isOffered(nil)
 }
 
 // resendPause is how long an engine waits before it sends such a step again.
