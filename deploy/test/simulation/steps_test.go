@@ -121,6 +121,15 @@ func TestPromise26AnOperatorsExtensionLeavesStepsTheirUsersRoles(t *testing.T) {
 }
 
 // The drivers for Snakemake and cwltool halve a step's cores for as long as it is refused. No machine has more than two.
+func (f *federation) checkHalvedStepStarts(engine start) {
+	const resources = `"cpu_cores": %d, "backend_parameters": {"fewer_cores": "yes"}`
+	cores := 8
+	for cores > 0 && f.sendTask(engine, "wide", "sim", fmt.Sprintf(resources, cores)) != nil {
+		cores /= 2
+	}
+	assert.True(f.t, within(3*time.Minute, func() bool { return len(f.starts("wide")) > 0 }), "it was accepted with %d cores", cores)
+}
+
 func TestPromise26ThreadsAreHalvedWhileAnotherSiteIsAway(t *testing.T) {
 	for _, away := range []string{"nobody", "drained", "down"} { // the first is the control
 		t.Run(away, func(t *testing.T) {
@@ -134,12 +143,7 @@ func TestPromise26ThreadsAreHalvedWhileAnotherSiteIsAway(t *testing.T) {
 					f.c.kill()
 				}
 				time.Sleep(45 * time.Second)
-				cores := 8
-				for cores > 0 && f.sendTask(engine, "wide", "sim", fmt.Sprintf(`"cpu_cores": %d, "backend_parameters": {"fewer_cores": "yes"}`, cores)) != nil {
-					cores /= 2
-				}
-				assert.True(t, within(3*time.Minute, func() bool { return len(f.starts("wide")) > 0 }),
-					"it was accepted with %d cores, and a and b are idle", cores)
+				f.checkHalvedStepStarts(engine)
 			}, withEngine)
 		})
 	}
@@ -173,4 +177,46 @@ func TestPromise26AStepOfOneCoreWaitsForADrain(t *testing.T) {
 			}, withEngine)
 		})
 	}
+}
+
+// With two sites, one drain takes all others away. A scatter often fills a quota.
+func TestPromise26ThreadsAreHalvedBesideAnotherObstacle(t *testing.T) {
+	for name, obstruct := range map[string]func(*federation){
+		"only the engine's site is left": func(f *federation) { f.b.do(operator, "drain") },
+		"the quotas are full": func(f *federation) {
+			for _, at := range []string{"a", "b", "b"} {
+				f.a.submit(alice, "--site %s -- sim other 1m", at)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 3, func(_ *testing.T, f *federation) {
+				_, engine := f.a.runFlowAt(f.a)
+				f.c.do(operator, "drain")
+				time.Sleep(80 * time.Second) // until the engine's own steps have ended
+				obstruct(f)
+				time.Sleep(15 * time.Second) // until a knows of the obstacle
+				f.checkHalvedStepStarts(engine)
+			}, withEngine, withQuota(config.Quota{Sessions: new(int64(2))}))
+		})
+	}
+}
+
+func TestPromise26AStepKeepsItsCoresIfNotEvenOneIsFreeBesideItsEngine(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.reregister(func(r *despatch.Registration) { r.Capacity.Memory = 1 })
+		f.a.useOnly(builtIn)
+		_, engine := f.a.runFlowAt(f.a)
+		f.a.do(operator, "resume --executor %s", worker)
+		f.b.do(operator, "drain")
+		f.c.do(operator, "drain")
+		time.Sleep(15 * time.Second) // until a knows of the drains
+		require.NoError(t, f.sendTask(engine, "wide", "sim", `"cpu_cores": 2, "ram_gb": 2, "backend_parameters": {"fewer_cores": "yes"}`))
+		f.b.do(operator, "resume")
+		f.awaitStart("wide")
+	}, withEngine, func(c *config.Config) {
+		if c.Name == "a" {
+			c.Capacity.Cores = 1
+		}
+	})
 }

@@ -16,10 +16,22 @@ import (
 )
 
 // verdictOn combines what all sites have said to a request for which there is no offer. One that a job can wait for will do.
-func (q *Inquiry) verdictOn(reasons []ivoa.Message) verdict.Verdict {
-	v := q.Here
-	if v.Outcome == verdict.Never { // the job itself is at fault
-		return v
+func (q *Inquiry) verdictOn(reasons []ivoa.Message) (v verdict.Verdict) {
+	refusals, isDecisive := q.Refusals()
+	if isDecisive {
+		return refusals[0]
+	}
+	for _, refusal := range refusals {
+		v = v.Or(refusal)
+	}
+	return v.Or(verdict.Because(verdict.Unfit, FirstError(reasons)))
+}
+
+// Refusals returns the verdict of each site that offers nothing, or the single verdict that decides for all sites.
+func (q *Inquiry) Refusals() (all []verdict.Verdict, isDecisive bool) {
+	all = []verdict.Verdict{q.Here}
+	if q.Here.Outcome == verdict.Never { // the job itself is at fault
+		return all, true
 	}
 	now := q.svc.Now().Time()
 	for _, a := range q.Others.answers {
@@ -28,21 +40,21 @@ func (q *Inquiry) verdictOn(reasons []ivoa.Message) verdict.Verdict {
 		}
 		theirs := verdictOfPeer(a, withoutOffers(a, ivoa.LevelError, now).Text)
 		if a.Node.Tag() == q.keeper { // no other site could run it
-			return theirs
+			return []verdict.Verdict{theirs}, true
 		}
-		v = v.Or(theirs)
+		all = append(all, theirs)
 	}
 	for _, l := range q.Others.left {
 		if l.cause != "" {
-			v = v.Or(verdict.Because(l.cause, string(l.node)+": "+l.reason.String()))
+			all = append(all, verdict.Because(l.cause, string(l.node)+": "+l.reason.String()))
 		}
 	}
 	for _, a := range q.brokers {
 		if a.failed != nil {
-			v = v.Or(verdict.Because(verdict.SiteDown, string(a.broker.Name)+" is left out: "+a.failed.Error()))
+			all = append(all, verdict.Because(verdict.SiteDown, string(a.broker.Name)+" is left out: "+a.failed.Error()))
 		}
 	}
-	return v.Or(verdict.Because(verdict.Unfit, FirstError(reasons)))
+	return all, false
 }
 
 // verdictOfPeer reads the answer of a peer that offers nothing.

@@ -9,7 +9,6 @@ package steps
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,7 +23,6 @@ import (
 	"starling/federation/text"
 	"starling/node/broker/admission"
 	"starling/node/broker/offers"
-	"starling/node/broker/request"
 	"starling/node/broker/sessions"
 	"starling/node/engine"
 	"starling/node/problem"
@@ -98,44 +96,24 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, request 
 		return nil, err
 	}
 	asked = bytes.Clone(asked) // each try reads a copy, and changes that
-	made, err := svc.place(ctx, caller, asked, notices, key, &how)
+	made, err := svc.place(ctx, caller, asked, notices, key, how)
 	if !svc.mayWait(err, request) {
 		return made, err
 	}
-	if !svc.fitsBeside(asked) { // once the obstacle has gone, it would wait here for ever
-		how.Sites = svc.otherSites(how.Sites)
-		if len(how.Sites) == 0 {
-			return nil, forGood(err)
-		}
-	}
-	obstacle := problem.VerdictOf(err)
-	isSiteAway := obstacle.Cause == verdict.Drain || obstacle.Cause == verdict.SiteDown
-	if how.FewerCores && isSiteAway && svc.lacksOnlyCores(ctx, caller, asked, how) {
+	if how.FewerCores && svc.lacksOnlyCores(ctx, caller, asked, how) {
 		return nil, forGood(err)
 	}
+	how, hasSite := svc.avoidDeadlock(asked, how)
+	if !hasSite {
+		return nil, forGood(err)
+	}
+	obstacle := problem.VerdictOf(err)
 	made, err = svc.admission.DeferStep(ctx, caller, request, notices, key, how)
 	if problem.Is(err, problem.CodeConflict) || problem.Is(err, problem.CodeRefused) && problem.VerdictOf(err).Passes() {
 		// The step couldn't move to the site that it waits for, or its user has too many jobs that wait. So its engine waits.
 		return nil, &problem.Problem{Code: problem.CodeLimit, RetryAfter: resendPause, Detail: "the step can't start at present: " + obstacle.Reason}
 	}
 	return made, err
-}
-
-// lacksOnlyCores reports whether no site would run a step, however late, but one would if the step needed a single core.
-func (svc *Service) lacksOnlyCores(ctx context.Context, caller identity.Caller, step []byte, how offers.Asking) bool {
-	how.Estimate = true
-	isOffered := func(cores *ivoa.Range) bool {
-		request, err := decode(step)
-		if err != nil {
-			return false
-		}
-		if compute, is := request.Compute.(*ivoa.SimpleComputeResource); is {
-			compute.Cores = cmp.Or(cores, compute.Cores)
-		}
-		estimates, err := svc.sessions.Ask(ctx, caller, request, nil, how)
-		return err == nil && estimates.Result == ivoa.Yes
-	}
-	return isOffered(ivoa.Exactly(1)) && !isOffered(nil)
 }
 
 // resendPause is how long an engine waits before it sends such a step again.
@@ -150,8 +128,8 @@ func (svc *Service) mayWait(err error, request *ivoa.ExecutionRequest) bool {
 	return is && refused.Verdict.Passes() && !namesTimes && svc.Enabled(feature.DeferredJobs)
 }
 
-// place gives a step to the site with the best offer. It takes this site out of how.Sites if the step would wait here for ever.
-func (svc *Service) place(ctx context.Context, caller identity.Caller, asked []byte, notices []ivoa.Notice, key string, how *offers.Asking) (*ivoa.Session, error) {
+// place gives a step to the site with the best offer.
+func (svc *Service) place(ctx context.Context, caller identity.Caller, asked []byte, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
 	for {
 		request, err := decode(asked)
 		if err != nil {
@@ -165,7 +143,7 @@ func (svc *Service) place(ctx context.Context, caller identity.Caller, asked []b
 		if err != nil {
 			return nil, err
 		}
-		made, refusal := svc.sessions.Direct(ctx, caller, request, notices, key, *how)
+		made, refusal := svc.sessions.Direct(ctx, caller, request, notices, key, how)
 		if !cut || problem.VerdictOf(refusal).Cause != verdict.Full {
 			return made, refusal
 		}
@@ -181,25 +159,12 @@ func (svc *Service) place(ctx context.Context, caller identity.Caller, asked []b
 				return nil, forGood(refusal)
 			}
 		}
-		made, err = svc.sessions.Direct(ctx, caller, request, notices, key, *how)
+		made, err = svc.sessions.Direct(ctx, caller, request, notices, key, how)
 		if !fits && problem.Is(err, problem.CodeRefused) && !problem.VerdictOf(err).Passes() {
 			return nil, forGood(refusal)
 		}
 		return made, err
 	}
-}
-
-// otherSites are the permitted sites but this one. Where none are named, all are permitted.
-func (svc *Service) otherSites(permitted []identity.NodeName) (others []identity.NodeName) {
-	if svc.Network == nil {
-		return nil
-	}
-	for _, k := range svc.Network.Known() {
-		if k.Node != svc.Name && (len(permitted) == 0 || slices.Contains(permitted, k.Node)) {
-			others = append(others, k.Node)
-		}
-	}
-	return others
 }
 
 // Bounds of what is recorded of a refused step, in bytes.
@@ -258,30 +223,6 @@ func (svc *Service) lengthen(ctx context.Context, run identity.Run, end time.Tim
 	}
 	longer, _ := svc.endOf(run)
 	return longer.After(end)
-}
-
-// fitsBeside reports whether this node has room for a step beside all engines that run: otherwise they
-// would wait for each other, whatever time they have.
-func (svc *Service) fitsBeside(step []byte) (fits bool) {
-	asked, err := decode(step)
-	if err != nil {
-		return false
-	}
-	parsed, err := request.Parse(asked, nil, svc.Now().Time(), svc.Offers)
-	if err != nil {
-		return false
-	}
-	svc.Engine.Decide(func(tx *engine.Tx) { fits = svc.sessions.FitsBesideEngines(tx, parsed.PerMachine().Min) })
-	return fits
-}
-
-// forGood returns the NO to a step that must not wait: for the cores of engines that wait for it, or for a site that is
-// away while fewer cores would do.
-func forGood(refusal error) error {
-	if no, is := errors.AsType[*problem.Problem](refusal); is {
-		no.Verdict = verdict.Because(verdict.Unfit, no.Verdict.Reason)
-	}
-	return refusal
 }
 
 // endOf is when the time of a run is over. One that was cancelled makes no more steps, though
