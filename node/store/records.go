@@ -400,8 +400,8 @@ type Attempt struct {
 	Drained bool `json:"drained,omitzero"`
 	// Withdrawn says that it was preempted while it waited in a batch system.
 	Withdrawn bool `json:"withdrawn,omitzero"`
-	// Saving says that its programs have ended, and that its executor saves their results.
-	Saving bool `json:"saving,omitzero"`
+	// Saving is when its executor began to save the results, since its programs had ended; 0: it hasn't begun.
+	Saving scheduling.Instant `json:"saving,omitzero"`
 	// EndedUnstopped says that no stop had been ordered by then.
 	EndedUnstopped bool `json:"endedUnstopped,omitzero"`
 	// Vacated is when it gave up its cores, if its results were still to be sent then.

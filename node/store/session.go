@@ -96,7 +96,7 @@ func InProgress(s *Session) bool {
 }
 
 // ProgramEnded reports whether only the results of an attempt are still to come. The phase shows that only after a success.
-func ProgramEnded(s *Session) bool { return s.Phase == ivoa.SessionReleasing || s.Attempt.Saving }
+func ProgramEnded(s *Session) bool { return s.Phase == ivoa.SessionReleasing || s.Attempt.Saving != 0 }
 
 // Repeats reports whether a session is executed again and again.
 func Repeats(s *Session) bool { return s.Times.Timing.Repeats() }

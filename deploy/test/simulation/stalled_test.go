@@ -156,6 +156,16 @@ func TestPromise22AFailedProgramThatOnlySendsItsResultsHasEnded(t *testing.T) {
 	})
 }
 
+// useOnlyWrapped leaves a site only its worker, with another back end.
+func (s *site) useOnlyWrapped(wrap func(*machine) executor.Backend) {
+	s.useOnly(worker)
+	s.stopWorker()
+	s.awaitStopped()
+	s.wrapsBackend = wrap
+	s.startWorker()
+	time.Sleep(40 * time.Second)
+}
+
 // abandoning completes a stopped attempt as other executors may: ABANDONED, without the code of a time limit.
 type abandoning struct{ *machine }
 
@@ -170,15 +180,93 @@ func (m abandoning) Run(ctx context.Context, d *despatch.Despatch, report execut
 
 func TestPromise24AProgramThatTheNodeHasStoppedHasTimedOut(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
-		f.a.useOnly(worker)
-		f.a.stopWorker()
-		f.a.awaitStopped()
-		f.a.wrapsBackend = func(m *machine) executor.Backend { return abandoning{m} }
-		f.a.startWorker()
-		time.Sleep(40 * time.Second)
+		f.a.useOnlyWrapped(func(m *machine) executor.Backend { return abandoning{m} })
 		id := f.a.submit(carol, "--retry-with-more 1 --for 1m -- sim solve 90s")
 		f.eventually("the job's end", func() bool { return ended(f.a.phase(carol, id)) })
 		assert.Equal(t, "COMPLETED", f.a.phase(carol, id), f.a.try(carol, "explain %s", id).out)
 		assert.Len(t, f.starts("solve"), 2)
+	})
+}
+
+func TestPromise22AWaitForRoomDoesNotChangeThePrice(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		first := f.a.submit(alice, "--for 1m -- sim make 55s writes=850")
+		f.a.await(alice, first, "COMPLETED")
+		id := f.a.submit(alice, "--for 1m -- sim scan 55s writes=300")
+		time.Sleep(30 * time.Minute)
+		f.a.do(alice, "rm -r session:%s", first)
+		f.a.await(alice, id, "COMPLETED")
+		f.settle()
+		attempts := f.a.attempts()
+		require.Len(t, attempts, 2)
+		assert.Equal(t, attempts[0].Charges, attempts[1].Charges, "both programs ran at the night's price")
+	}, smallUploads, func(c *config.Config) { c.Tariff.Daily = []config.Daily{{From: "22:00", To: "00:05", Factor: "0.5"}} })
+}
+
+func TestPromise22AWaitForRoomDoesNotUseUpTheMaximumCost(t *testing.T) {
+	for name, job := range map[string]string{
+		"requeue": "--requeue -- sim scan 20s yields",
+		"more":    "--retry-with-more 1 --memory 1 -- sim scan 20s needs=2",
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 1, func(t *testing.T, f *federation) {
+				f.a.useOnly(worker)
+				var minute struct{ Costs []struct{ Max float64 } }
+				require.NoError(t, f.a.get(alice, "/sessions/"+f.a.submit(alice, "--for 1m -- sim probe 1s"), &minute))
+				first := f.a.produce(alice, 850)
+				id := f.a.submit(alice, "--for 1m --max-cost %g %s writes=300", 5*minute.Costs[0].Max, job)
+				time.Sleep(10 * time.Minute)
+				f.a.do(alice, "rm -r session:%s", first)
+				f.a.await(alice, id, "COMPLETED")
+			}, smallUploads)
+		})
+	}
+}
+
+func TestPromise22AnUrgentJobSparesAProgramThatHasEnded(t *testing.T) {
+	for phase, job := range map[string]string{"FAILED": "-- sim scan 20s fail", "COMPLETED": "--no-restart -- sim scan 20s"} {
+		t.Run(phase, func(t *testing.T) {
+			simulate(t, 1, func(t *testing.T, f *federation) {
+				f.a.useOnly(worker)
+				first := f.a.produce(alice, 600)
+				id := f.a.submit(alice, "--priority low --cores 2 --storage 2 --for 30m %s writes=400", job)
+				f.awaitStall()
+				f.a.submit(operator, "--priority urgent --cores 2 --for 2m -- sim urgent 15s")
+				time.Sleep(2 * time.Minute)
+				f.a.do(alice, "rm -r session:%s", first)
+				f.a.await(alice, id, phase)
+				assert.Len(t, f.starts("scan"), 1)
+				f.awaitStart("urgent")
+			}, smallUploads)
+		})
+	}
+}
+
+func TestAFailedProgramIsNotWarnedOfItsTimeLimit(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		f.a.produce(alice, 850)
+		id := f.a.submit(alice, "--for 6m -- sim scan 20s fail writes=300")
+		time.Sleep(345 * time.Second)
+		assert.NotContains(t, oneLine(f.a.do(alice, "explain %s", id)), "starling extend")
+	}, smallUploads)
+}
+
+// savingEarly reports as an executor does that restarts after its staging has failed, and then begins again.
+type savingEarly struct{ *machine }
+
+func (m savingEarly) Run(ctx context.Context, d *despatch.Despatch, report executor.Reporter) (despatch.Completion, error) {
+	report.Started("save")
+	return m.machine.Run(ctx, d, report)
+}
+
+func TestAProgramThatStartsAfterASaveHasNotEnded(t *testing.T) {
+	simulate(t, 1, func(_ *testing.T, f *federation) {
+		f.a.useOnlyWrapped(func(m *machine) executor.Backend { return savingEarly{m} })
+		id := f.a.submit(carol, "--for 1m -- sim solve 90s")
+		f.a.await(carol, id, "RUNNING")
+		f.a.do(carol, "extend %s 5m", id)
+		f.a.await(carol, id, "COMPLETED")
 	})
 }

@@ -221,12 +221,16 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	if command.Time < command.Started || command.Time > command.Recorded { // of a wrong clock
 		command.Time = command.Recorded
 	}
+	saved := max(s.Attempt.Saving, scheduling.Instant(command.Time), began) // the executor's clock may be behind
 	if len(files) > 0 { // which are the first that the record hears, where nothing was reported before
 		a.known = cmp.Or(a.known, files[0].Recorded)
 	}
 	command.Time = max(command.Time, a.dated, a.known)
 	if cancelled != 0 {
 		command.Resources = a.svc.billing.UsedUntil(s, command.Resources, began, until, scheduling.Instant(command.Time))
+	}
+	if s.Attempt.Saving != 0 { // the results may have taken hours to arrive
+		until = min(until, saved)
 	}
 	command.Resources = a.svc.billing.WithFootprint(s, command.Resources, until.Sub(began))
 	var notes, discounts []accounting.Command

@@ -220,7 +220,8 @@ func noticeOf(s *store.Session) scheduling.Span {
 // NearlyUp reports whether the time of a running session is.
 func (a *Attempt) NearlyUp(tx *engine.Tx, s *store.Session) bool {
 	notice := noticeOf(s)
-	return notice > 0 && tx.Now() >= s.Plan.RunEnd().Add(-notice) && s.Phase == ivoa.SessionRunning && a.Stop == nil
+	isRunning := s.Phase == ivoa.SessionRunning && !store.ProgramEnded(s) && a.Stop == nil
+	return notice > 0 && tx.Now() >= s.Plan.RunEnd().Add(-notice) && isRunning
 }
 
 // warn tells the user of a session once that its time is nearly up. One with an open end is

@@ -314,14 +314,15 @@ func (svc *Service) applyAction(tx *engine.Tx, s *store.Session, u despatch.Upda
 	stage, complete := request.Staged(s, u.Action)
 	main, last := request.IsMain(s, u.Action)
 	switch {
-	case u.Action == request.SaveID && !s.Attempt.Saving:
-		s.Attempt.Saving, s.Attempt.EndedUnstopped = true, s.Attempt.Stop == ""
+	case u.Action == request.SaveID && s.Attempt.Saving == 0:
+		s.Attempt.Saving, s.Attempt.EndedUnstopped = now, s.Attempt.Stop == ""
 	case stage > 0:
 		store.Advance(s, ivoa.SessionPreparing, now)
 		if !started && complete && stage == s.Stages {
 			store.Advance(s, ivoa.SessionAvailable, now)
 		}
 	case main && started:
+		s.Attempt.Saving, s.Attempt.EndedUnstopped = 0, false // an executor may begin again after a restart
 		if s.Attempt.Queued != 0 {
 			postpone(s, now)
 			dequeue(s, now)

@@ -56,7 +56,7 @@ func checkRunning(s *store.Session, a *dispatch.Attempt) error {
 		return problem.New(problem.CodeConflict, "job %s runs at a third-party broker, which can't open a shell", s.ID)
 	case s.In(store.StageOffered):
 		return problem.New(problem.CodeConflict, "%s is an offer; accept it first", s.ID)
-	case s.Phase == ivoa.SessionReleasing || a != nil && a.Stop != nil:
+	case store.ProgramEnded(s) || a != nil && a.Stop != nil:
 		return problem.New(problem.CodeGone, "job %s is ending, and accepts no more shells", s.ID)
 	case s.Phase != ivoa.SessionRunning || a == nil:
 		return problem.New(problem.CodeConflict, "job %s isn't running yet (%s); `starling watch` shows when it starts", s.ID, strings.ToLower(string(s.Phase)))
