@@ -3,6 +3,7 @@ package simulation
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -120,14 +121,38 @@ func TestPromise26AnOperatorsExtensionLeavesStepsTheirUsersRoles(t *testing.T) {
 	))
 }
 
-// The drivers for Snakemake and cwltool halve a step's cores for as long as it is refused. No machine has more than two.
-func (f *federation) checkHalvedStepStarts(engine start) {
-	const resources = `"cpu_cores": %d, "backend_parameters": {"fewer_cores": "yes"}`
-	cores := 8
-	for cores > 0 && f.sendTask(engine, "wide", "sim", fmt.Sprintf(resources, cores)) != nil {
-		cores /= 2
+// checkHalvedStepStarts does as the drivers for Snakemake and cwltool: they send a step again after a 429, and halve its
+// cores after a refusal. No machine has more than two.
+func (f *federation) checkHalvedStepStarts(engine start) (cores int) {
+	const resources = `"cpu_cores": %d, "ram_gb": 2, "backend_parameters": {"fewer_cores": "yes"}`
+	for cores = 8; cores > 0; {
+		err := f.sendTask(engine, "wide", "sim", fmt.Sprintf(resources, cores))
+		if err == nil {
+			break
+		}
+		if strings.Contains(err.Error(), "429 Too Many Requests") {
+			time.Sleep(15 * time.Second)
+		} else {
+			cores /= 2
+		}
 	}
 	assert.True(f.t, within(3*time.Minute, func() bool { return len(f.starts("wide")) > 0 }), "it was accepted with %d cores", cores)
+	return cores
+}
+
+// checkStepGetsAWholeMachine sends such a step during a drain of some sites.
+func (f *federation) checkStepGetsAWholeMachine(engine start, drained ...*site) {
+	for _, s := range drained {
+		s.do(operator, "drain")
+	}
+	time.Sleep(15 * time.Second) // until all know of the drains
+	var driver sync.WaitGroup
+	defer driver.Wait()
+	driver.Go(func() { assert.Equal(f.t, machineCores, f.checkHalvedStepStarts(engine)) })
+	time.Sleep(time.Minute)
+	for _, s := range drained {
+		s.do(operator, "resume")
+	}
 }
 
 func TestPromise26ThreadsAreHalvedWhileAnotherSiteIsAway(t *testing.T) {
@@ -150,13 +175,14 @@ func TestPromise26ThreadsAreHalvedWhileAnotherSiteIsAway(t *testing.T) {
 }
 
 func TestPromise26AStepKeepsItsCoresWhileAllSitesAreDrained(t *testing.T) {
-	simulate(t, 1, func(t *testing.T, f *federation) {
-		_, engine := f.startFlow()
-		f.a.do(operator, "drain")
-		require.NoError(t, f.sendTask(engine, "wide", "sim", `"cpu_cores": 2, "backend_parameters": {"fewer_cores": "yes"}`))
-		f.a.do(operator, "resume")
-		f.awaitStart("wide")
-	}, withEngine)
+	for _, sites := range []int{1, 3} {
+		t.Run(fmt.Sprint(sites), func(t *testing.T) {
+			simulate(t, sites, func(_ *testing.T, f *federation) {
+				_, engine := f.a.runFlowAt(f.a)
+				f.checkStepGetsAWholeMachine(engine, f.sites...)
+			}, withEngine)
+		})
+	}
 }
 
 // The engine's site is drained, and the others are booked beyond the engine's time. Fewer cores can't help a step of one.
@@ -208,12 +234,7 @@ func TestPromise26AStepKeepsItsCoresIfNotEvenOneIsFreeBesideItsEngine(t *testing
 		f.a.useOnly(builtIn)
 		_, engine := f.a.runFlowAt(f.a)
 		f.a.do(operator, "resume --executor %s", worker)
-		f.b.do(operator, "drain")
-		f.c.do(operator, "drain")
-		time.Sleep(15 * time.Second) // until a knows of the drains
-		require.NoError(t, f.sendTask(engine, "wide", "sim", `"cpu_cores": 2, "ram_gb": 2, "backend_parameters": {"fewer_cores": "yes"}`))
-		f.b.do(operator, "resume")
-		f.awaitStart("wide")
+		f.checkStepGetsAWholeMachine(engine, f.b, f.c)
 	}, withEngine, func(c *config.Config) {
 		if c.Name == "a" {
 			c.Capacity.Cores = 1

@@ -14,19 +14,27 @@ import (
 	"starling/node/verdict"
 )
 
-// lacksOnlyCores reports whether no working site would run a step, but one would if the step needed a single core.
-func (svc *Service) lacksOnlyCores(ctx context.Context, caller identity.Caller, step []byte, how offers.Asking) bool {
+// checkCores returns an error if a step that can do with fewer cores must not be deferred: nobody knows the size of a
+// site that is away, and a deferred step can't be halved.
+func (svc *Service) checkCores(ctx context.Context, caller identity.Caller, step []byte, how offers.Asking, refusal error) error {
 	asked, err := decode(step)
 	if err != nil {
-		return false
+		return err
 	}
 	compute, isSimple := asked.Compute.(*ivoa.SimpleComputeResource)
-	if !isSimple || compute.Cores == nil || compute.Cores.Min == nil || *compute.Cores.Min < 2 {
-		return false
+	hasSeveral := isSimple && compute.Cores != nil && compute.Cores.Min != nil && *compute.Cores.Min > 1
+	if !how.FewerCores || !hasSeveral || svc.hasWorkingSite(ctx, caller, step, how) {
+		return nil
 	}
 	compute.Cores = ivoa.Exactly(1)
 	narrow, err := ivoa.Encode(ivoa.JSON, asked)
-	return err == nil && !svc.hasWorkingSite(ctx, caller, step, how) && svc.hasWorkingSite(ctx, caller, narrow, how)
+	if err != nil {
+		return err
+	}
+	if svc.hasWorkingSite(ctx, caller, narrow, how) {
+		return forGood(refusal)
+	}
+	return sendAgain(refusal)
 }
 
 // hasWorkingSite reports whether a site that is neither drained nor down would run a step, however late.

@@ -96,28 +96,33 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, request 
 		return nil, err
 	}
 	asked = bytes.Clone(asked) // each try reads a copy, and changes that
-	made, err := svc.place(ctx, caller, asked, notices, key, how)
-	if !svc.mayWait(err, request) {
-		return made, err
+	made, refusal := svc.place(ctx, caller, asked, notices, key, how)
+	if !svc.mayWait(refusal, request) {
+		return made, refusal
 	}
-	if how.FewerCores && svc.lacksOnlyCores(ctx, caller, asked, how) {
-		return nil, forGood(err)
-	}
-	how, hasSite := svc.avoidDeadlock(asked, how)
+	deferred, hasSite := svc.avoidDeadlock(asked, how)
 	if !hasSite {
-		return nil, forGood(err)
+		return nil, forGood(refusal)
 	}
-	obstacle := problem.VerdictOf(err)
-	made, err = svc.admission.DeferStep(ctx, caller, request, notices, key, how)
+	if err := svc.checkCores(ctx, caller, asked, how, refusal); err != nil {
+		return nil, err
+	}
+	made, err = svc.admission.DeferStep(ctx, caller, request, notices, key, deferred)
 	if problem.Is(err, problem.CodeConflict) || problem.Is(err, problem.CodeRefused) && problem.VerdictOf(err).Passes() {
-		// The step couldn't move to the site that it waits for, or its user has too many jobs that wait. So its engine waits.
-		return nil, &problem.Problem{Code: problem.CodeLimit, RetryAfter: resendPause, Detail: "the step can't start at present: " + obstacle.Reason}
+		// The step couldn't move to the site that it waits for, or its user has too many jobs that wait.
+		return nil, sendAgain(refusal)
 	}
 	return made, err
 }
 
-// resendPause is how long an engine waits before it sends such a step again.
+// resendPause is how long an engine waits before it sends a step again.
 const resendPause = 15 * time.Second
+
+// sendAgain has an engine wait in place of its step.
+func sendAgain(refusal error) error {
+	reason := problem.VerdictOf(refusal).Reason
+	return &problem.Problem{Code: problem.CodeLimit, RetryAfter: resendPause, Detail: "the step can't start at present: " + reason}
+}
 
 // mayWait reports whether a step has certainly not been accepted, and only for an obstacle that can pass. One that names
 // its own times is told at once if it can't have them.
