@@ -188,20 +188,36 @@ func TestPromise24AProgramThatTheNodeHasStoppedHasTimedOut(t *testing.T) {
 	})
 }
 
+// slowClock leaves the usage to the node, and dates its completions before the programs' starts.
+type slowClock struct{ *machine }
+
+func (m slowClock) Run(ctx context.Context, d *despatch.Despatch, report executor.Reporter) (despatch.Completion, error) {
+	done, err := m.machine.Run(ctx, d, report)
+	done.Resources, done.Time = nil, done.Time.Add(-time.Minute)
+	return done, err
+}
+
 func TestPromise22AWaitForRoomDoesNotChangeThePrice(t *testing.T) {
-	simulate(t, 1, func(t *testing.T, f *federation) {
-		f.a.useOnly(worker)
-		first := f.a.submit(alice, "--for 1m -- sim make 55s writes=850")
-		f.a.await(alice, first, "COMPLETED")
-		id := f.a.submit(alice, "--for 1m -- sim scan 55s writes=300")
-		time.Sleep(30 * time.Minute)
-		f.a.do(alice, "rm -r session:%s", first)
-		f.a.await(alice, id, "COMPLETED")
-		f.settle()
-		attempts := f.a.attempts()
-		require.Len(t, attempts, 2)
-		assert.Equal(t, attempts[0].Charges, attempts[1].Charges, "both programs ran at the night's price")
-	}, smallUploads, func(c *config.Config) { c.Tariff.Daily = []config.Daily{{From: "22:00", To: "00:05", Factor: "0.5"}} })
+	for name, backend := range map[string]func(*machine) executor.Backend{
+		"right clock": func(m *machine) executor.Backend { return m },
+		"slow clock":  func(m *machine) executor.Backend { return slowClock{m} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 1, func(t *testing.T, f *federation) {
+				f.a.useOnlyWrapped(backend)
+				first := f.a.submit(alice, "--for 1m -- sim make 55s writes=850")
+				f.a.await(alice, first, "COMPLETED")
+				id := f.a.submit(alice, "--for 1m -- sim scan 55s writes=300")
+				time.Sleep(30 * time.Minute)
+				f.a.do(alice, "rm -r session:%s", first)
+				f.a.await(alice, id, "COMPLETED")
+				f.settle()
+				attempts := f.a.attempts()
+				require.Len(t, attempts, 2)
+				assert.Equal(t, attempts[0].Charges, attempts[1].Charges, "both programs ran at the night's price")
+			}, smallUploads, func(c *config.Config) { c.Tariff.Daily = []config.Daily{{From: "22:00", To: "00:05", Factor: "0.5"}} })
+		})
+	}
 }
 
 func TestPromise22AWaitForRoomDoesNotUseUpTheMaximumCost(t *testing.T) {
@@ -224,7 +240,7 @@ func TestPromise22AWaitForRoomDoesNotUseUpTheMaximumCost(t *testing.T) {
 	}
 }
 
-func TestPromise22AnUrgentJobSparesAProgramThatHasEnded(t *testing.T) {
+func TestPromise22AnUrgentJobTakesOnlyTheCoresOfAProgramThatHasEnded(t *testing.T) {
 	for phase, job := range map[string]string{"FAILED": "-- sim scan 20s fail", "COMPLETED": "--no-restart -- sim scan 20s"} {
 		t.Run(phase, func(t *testing.T) {
 			simulate(t, 1, func(t *testing.T, f *federation) {
@@ -232,12 +248,11 @@ func TestPromise22AnUrgentJobSparesAProgramThatHasEnded(t *testing.T) {
 				first := f.a.produce(alice, 600)
 				id := f.a.submit(alice, "--priority low --cores 2 --storage 2 --for 30m %s writes=400", job)
 				f.awaitStall()
-				f.a.submit(operator, "--priority urgent --cores 2 --for 2m -- sim urgent 15s")
-				time.Sleep(2 * time.Minute)
+				urgent := f.a.submit(operator, "--priority urgent --cores 2 --for 2m --start now/PT2M -- sim urgent 1m")
+				f.a.await(operator, urgent, "COMPLETED")
 				f.a.do(alice, "rm -r session:%s", first)
 				f.a.await(alice, id, phase)
 				assert.Len(t, f.starts("scan"), 1)
-				f.awaitStart("urgent")
 			}, smallUploads)
 		})
 	}

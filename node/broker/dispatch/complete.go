@@ -217,11 +217,11 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 			"the executor has listed more than %d files, and sends no manifest: the others are lost. Put them into an archive, or have the executor upgraded", MaxFiles)}
 		command.Outcome, command.Failure = accounting.Phase(c.Outcome), &accounting.Failure{Code: c.Failure.Code, Message: c.Failure.Message}
 	}
+	saved := max(s.Attempt.Saving, scheduling.Instant(command.Time), began) // the executor's clock may be behind
 	command.Started = accounting.Instant(began)
 	if command.Time < command.Started || command.Time > command.Recorded { // of a wrong clock
 		command.Time = command.Recorded
 	}
-	saved := max(s.Attempt.Saving, scheduling.Instant(command.Time), began) // the executor's clock may be behind
 	if len(files) > 0 { // which are the first that the record hears, where nothing was reported before
 		a.known = cmp.Or(a.known, files[0].Recorded)
 	}

@@ -14,6 +14,10 @@ import (
 // preempt stops a running session for an urgent one. The scheduler has cut its booking at the deadline.
 func (svc *Service) preempt(tx *engine.Tx, s *store.Session, deadline scheduling.Instant) {
 	a := svc.state(tx).attempts[s.Attempt.Ref]
+	if store.ProgramEnded(s) {
+		a.vacate(tx, s)
+		return
+	}
 	tx.Change(s, func(s *store.Session) {
 		s.Attempt.Stop, s.Plan.End = despatch.StopPreempted, min(s.Plan.End, deadline)
 		store.Fire(s, store.EventStop, tx.Now())

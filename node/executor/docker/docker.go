@@ -93,11 +93,8 @@ func (b *Backend) Run(ctx context.Context, d *despatch.Despatch, report executor
 		return executor.Failure(executor.CodeInternal, err.Error(), true), nil
 	}
 	j := &job{Backend: b, Attempt: attempt, log: b.Logger.With("session", d.Session.UUID, "ref", d.HistoryRef)}
-	done, err := attempt.Perform(ctx, j.run)
-	if err == nil {
-		b.GPUs.Release(attempt)
-	}
-	return done, err
+	attempt.AfterPrograms = b.GPUs.Release
+	return attempt.Perform(ctx, j.run)
 }
 
 // Probe implements executor.Prober. It starts no container, since no image is sure to be there.

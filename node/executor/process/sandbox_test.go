@@ -96,6 +96,25 @@ func TestLinkIsFollowedToWhereItLeavesTheSandbox(t *testing.T) {
 	}
 }
 
+// The node gives an urgent job the resources of a job that only saves its results.
+func TestGPUsAreFreeWhileResultsAreSaved(t *testing.T) {
+	gpus := gpu.NewPool(filepath.Join(t.TempDir(), "gpus"), []gpu.GPU{{ID: "GPU-1"}})
+	b := newBackend(t, t.TempDir(), sandboxOff, func(o *Options) { o.GPUs = gpus })
+	withGPU := func(ref string) *despatch.Despatch {
+		d := executortest.Despatch(ref, []byte(`{"kind": "`+Kind+`", "command": ["true"]}`))
+		d.Resources.GPUs = 1
+		return d
+	}
+	var urgent despatch.Completion
+	_, err := b.Run(t.Context(), withGPU("low"), func(u despatch.Update) {
+		if u.Type == despatch.ActionStarted && u.Action == despatch.ActionSave {
+			urgent = run(t, b, withGPU("urgent"))
+		}
+	})
+	require.NoError(t, err)
+	assert.Equal(t, despatch.Completed, urgent.Outcome, urgent.Failure)
+}
+
 func TestProgramsGetTheGPUsThatTheyHaveBooked(t *testing.T) {
 	gpus := gpu.NewPool(filepath.Join(t.TempDir(), "gpus"), []gpu.GPU{{ID: "GPU-1", Minor: 0}, {ID: "GPU-2", Minor: 1}})
 	for name, how := range map[string]func(*Options){"sandbox": sandboxed(t), "bare": sandboxOff} {

@@ -26,6 +26,8 @@ type Attempt struct {
 	// Queued is how long the run waited for a machine, which is no use of any.
 	Queued time.Duration
 	Steps  Steps // the runs that have ended
+	// AfterPrograms frees what only programs need, before their results are saved. It may be nil, and may be called twice.
+	AfterPrograms func(*Attempt)
 
 	taken         map[string]bool // paths of the inputs
 	linked        map[string]bool // paths to which delivered links lead
@@ -72,6 +74,9 @@ func (a *Attempt) Perform(ctx context.Context, run Run) (despatch.Completion, er
 		tidying := action.Kind == despatch.ActionSave || action.Kind == despatch.ActionRelease
 		if a.failure != nil && !tidying {
 			continue
+		}
+		if tidying && a.AfterPrograms != nil {
+			a.AfterPrograms(a)
 		}
 		if tidying && checkpoint() != nil {
 			return despatch.Completion{}, executor.ErrDetached
