@@ -58,6 +58,7 @@ type Job struct {
 	HeldFor    PendingReason // why it is Held, if not by its owner
 
 	Started   Instant // when it began to use its resources; 0: it hasn't
+	Ended     bool    // its program has ended, so a preemption costs no work
 	Stopping  bool    // it was told to stop
 	Preempted bool    // for an urgent job, or a drain
 }

@@ -56,11 +56,13 @@ func (s *Site) stoppable() map[PoolID][]*Job {
 
 // sparedFirst orders running jobs by the claim they have to go on:
 //
-//  1. normal before low;
-//  2. larger before smaller, so that no more cores are cleared than needed;
-//  3. older before younger, so that the least work is lost.
+//  1. programs that run before those that have ended;
+//  2. normal before low;
+//  3. larger before smaller, so that no more cores are cleared than needed;
+//  4. older before younger, so that the least work is lost.
 func sparedFirst(a, b *Job) int {
 	return cmp.Or(
+		first(!a.Ended, !b.Ended),
 		first(a.Priority == Normal, b.Priority == Normal),
 		cmp.Compare(b.Need.Cores, a.Need.Cores),
 		cmp.Compare(cmp.Or(a.Started, Forever), cmp.Or(b.Started, Forever)),
@@ -102,6 +104,9 @@ func (t *Timeline) rest(id EntryID, from Instant) Slot {
 func compareLosses(a, b []*Job) int {
 	cores := func(jobs []*Job) (normal, all int64) {
 		for _, j := range jobs {
+			if j.Ended {
+				continue
+			}
 			if all += j.Need.Cores; j.Priority == Normal {
 				normal += j.Need.Cores
 			}

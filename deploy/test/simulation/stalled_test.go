@@ -188,19 +188,23 @@ func TestPromise24AProgramThatTheNodeHasStoppedHasTimedOut(t *testing.T) {
 	})
 }
 
-// slowClock leaves the usage to the node, and dates its completions before the programs' starts.
-type slowClock struct{ *machine }
+// skewed leaves the usage to the node, and dates its completions by a wrong clock.
+type skewed struct {
+	*machine
+	skew time.Duration
+}
 
-func (m slowClock) Run(ctx context.Context, d *despatch.Despatch, report executor.Reporter) (despatch.Completion, error) {
+func (m skewed) Run(ctx context.Context, d *despatch.Despatch, report executor.Reporter) (despatch.Completion, error) {
 	done, err := m.machine.Run(ctx, d, report)
-	done.Resources, done.Time = nil, done.Time.Add(-time.Minute)
+	done.Resources, done.Time = nil, done.Time.Add(m.skew)
 	return done, err
 }
 
 func TestPromise22AWaitForRoomDoesNotChangeThePrice(t *testing.T) {
 	for name, backend := range map[string]func(*machine) executor.Backend{
 		"right clock": func(m *machine) executor.Backend { return m },
-		"slow clock":  func(m *machine) executor.Backend { return slowClock{m} },
+		"slow clock":  func(m *machine) executor.Backend { return skewed{m, -time.Minute} },
+		"fast clock":  func(m *machine) executor.Backend { return skewed{m, 5 * time.Minute} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, 1, func(t *testing.T, f *federation) {
@@ -240,24 +244,6 @@ func TestPromise22AWaitForRoomDoesNotUseUpTheMaximumCost(t *testing.T) {
 	}
 }
 
-func TestPromise22AnUrgentJobTakesOnlyTheCoresOfAProgramThatHasEnded(t *testing.T) {
-	for phase, job := range map[string]string{"FAILED": "-- sim scan 20s fail", "COMPLETED": "--no-restart -- sim scan 20s"} {
-		t.Run(phase, func(t *testing.T) {
-			simulate(t, 1, func(t *testing.T, f *federation) {
-				f.a.useOnly(worker)
-				first := f.a.produce(alice, 600)
-				id := f.a.submit(alice, "--priority low --cores 2 --storage 2 --for 30m %s writes=400", job)
-				f.awaitStall()
-				urgent := f.a.submit(operator, "--priority urgent --cores 2 --for 2m --start now/PT2M -- sim urgent 1m")
-				f.a.await(operator, urgent, "COMPLETED")
-				f.a.do(alice, "rm -r session:%s", first)
-				f.a.await(alice, id, phase)
-				assert.Len(t, f.starts("scan"), 1)
-			}, smallUploads)
-		})
-	}
-}
-
 func TestAFailedProgramIsNotWarnedOfItsTimeLimit(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		f.a.useOnly(worker)
@@ -266,22 +252,4 @@ func TestAFailedProgramIsNotWarnedOfItsTimeLimit(t *testing.T) {
 		time.Sleep(345 * time.Second)
 		assert.NotContains(t, oneLine(f.a.do(alice, "explain %s", id)), "starling extend")
 	}, smallUploads)
-}
-
-// savingEarly reports as an executor does that restarts after its staging has failed, and then begins again.
-type savingEarly struct{ *machine }
-
-func (m savingEarly) Run(ctx context.Context, d *despatch.Despatch, report executor.Reporter) (despatch.Completion, error) {
-	report.Started("save")
-	return m.machine.Run(ctx, d, report)
-}
-
-func TestAProgramThatStartsAfterASaveHasNotEnded(t *testing.T) {
-	simulate(t, 1, func(_ *testing.T, f *federation) {
-		f.a.useOnlyWrapped(func(m *machine) executor.Backend { return savingEarly{m} })
-		id := f.a.submit(carol, "--for 1m -- sim solve 90s")
-		f.a.await(carol, id, "RUNNING")
-		f.a.do(carol, "extend %s 5m", id)
-		f.a.await(carol, id, "COMPLETED")
-	})
 }

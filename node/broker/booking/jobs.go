@@ -50,6 +50,7 @@ func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
 	switch a := s.Attempt; {
 	case store.InProgress(s):
 		j.Stage, j.Stopping, j.Preempted = scheduling.Running, a.Stop != "", a.Stop == despatch.StopPreempted
+		j.Ended = store.ProgramEnded(s)
 		if j.Started = a.Running; a.Queued == 0 {
 			j.Started = cmp.Or(a.Running, a.Started)
 		}

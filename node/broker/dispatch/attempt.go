@@ -30,22 +30,22 @@ type Attempt struct {
 	Session  identity.UUID
 	Executor identity.UUID
 	Fence    uint64
-	Span     scheduling.Span     // how long its lease is
-	Lease    scheduling.Instant  // when it ends without another report
-	Grace    scheduling.Instant  // before this it isn't stopped for having used up its time
-	disowned bool                // since its last report, its executor has said that it doesn't have it
-	saving   scheduling.Instant  // when it first sent a file after its work had ended; 0: it has not
-	Overrun  bool                // its booking is extended from moment to moment
-	takes    bool                // what it has booked is in use: it doesn't wait in a queue
-	warned   bool                // its user was told that its time is nearly up
-	Seen     map[uint64]struct{} // digests of the keys of updates
-	Files    map[uint64]struct{} // digests of what tells files apart
-	Staging  Begun               // the data that are being staged
-	dated    accounting.Instant  // the time of the newest update on record
-	known    accounting.Instant  // when the node got the first, since which it runs on record
-	heardOf  scheduling.Instant  // when it last reported more than that it lives
-	arrived  atomic.Int64        // bytes of its results that were stored; counted outside transactions
-	setUp    scheduling.Instant  // when it first reported on a program that hadn't started; 0: it has not
+	Span     scheduling.Span      // how long its lease is
+	Lease    scheduling.Instant   // when it ends without another report
+	Grace    scheduling.Instant   // before this it isn't stopped for having used up its time
+	disowned bool                 // since its last report, its executor has said that it doesn't have it
+	saving   scheduling.Instant   // when it first sent a file after its work had ended; 0: it has not
+	Overrun  bool                 // its booking is extended from moment to moment
+	takes    scheduling.Resources // of each of its pools
+	warned   bool                 // its user was told that its time is nearly up
+	Seen     map[uint64]struct{}  // digests of the keys of updates
+	Files    map[uint64]struct{}  // digests of what tells files apart
+	Staging  Begun                // the data that are being staged
+	dated    accounting.Instant   // the time of the newest update on record
+	known    accounting.Instant   // when the node got the first, since which it runs on record
+	heardOf  scheduling.Instant   // when it last reported more than that it lives
+	arrived  atomic.Int64         // bytes of its results that were stored; counted outside transactions
+	setUp    scheduling.Instant   // when it first reported on a program that hadn't started; 0: it has not
 	Stop     *despatch.Stop
 	Stopped  chan struct{} // closed when stop is set, or the attempt has ended
 	longer   chan struct{} // closed, and replaced, when it is given more time or a shell is wanted

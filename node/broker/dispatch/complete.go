@@ -217,7 +217,6 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 			"the executor has listed more than %d files, and sends no manifest: the others are lost. Put them into an archive, or have the executor upgraded", MaxFiles)}
 		command.Outcome, command.Failure = accounting.Phase(c.Outcome), &accounting.Failure{Code: c.Failure.Code, Message: c.Failure.Message}
 	}
-	saved := max(s.Attempt.Saving, scheduling.Instant(command.Time), began) // the executor's clock may be behind
 	command.Started = accounting.Instant(began)
 	if command.Time < command.Started || command.Time > command.Recorded { // of a wrong clock
 		command.Time = command.Recorded
@@ -230,7 +229,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 		command.Resources = a.svc.billing.UsedUntil(s, command.Resources, began, until, scheduling.Instant(command.Time))
 	}
 	if s.Attempt.Saving != 0 { // the results may have taken hours to arrive
-		until = min(until, saved)
+		until = min(until, max(began, s.Attempt.Saving))
 	}
 	command.Resources = a.svc.billing.WithFootprint(s, command.Resources, until.Sub(began))
 	var notes, discounts []accounting.Command
@@ -406,7 +405,7 @@ func (a *Attempt) dismiss(tx *engine.Tx, s *store.Session) {
 	if a.svc.Uploads != nil {
 		a.svc.Uploads.Ended(a.Ref)
 	}
-	a.occupy(tx, s, false)
+	a.occupy(tx, s, scheduling.Resources{})
 }
 
 // recordFiles makes updates of the files of a completion.

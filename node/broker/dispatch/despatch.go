@@ -182,7 +182,7 @@ const mostNamed = 200
 // Begin counts an attempt in, and sets timers for the ends of its lease and of its slot.
 func (svc *Service) Begin(tx *engine.Tx, p *booking.Pool, e *booking.Executor, s *store.Session, a *Attempt) {
 	svc.state(tx).attempts[a.Ref] = a
-	a.occupy(tx, s, s.Attempt.Queued == 0 && s.Attempt.Vacated == 0)
+	a.occupy(tx, s, inUse(s))
 	if e != nil {
 		e.Running++
 	}

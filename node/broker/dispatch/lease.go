@@ -260,6 +260,8 @@ func (a *Attempt) keepBooked(tx *engine.Tx) {
 		end := now.Add(4 * booking.TidyEvery)
 		if a.svc.booking.Pools(tx)[s.Plan.Pool].Extend(tx, s, now, end) {
 			tx.Change(s, func(s *store.Session) { s.Plan.End = end })
+		} else if a.stalled && canVacate(s) { // another job has the slot
+			a.vacate(tx, s)
 		}
 	}
 	tx.At(now.Add(booking.TidyEvery), func(tx *engine.Tx) {

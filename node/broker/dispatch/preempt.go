@@ -14,7 +14,7 @@ import (
 // preempt stops a running session for an urgent one. The scheduler has cut its booking at the deadline.
 func (svc *Service) preempt(tx *engine.Tx, s *store.Session, deadline scheduling.Instant) {
 	a := svc.state(tx).attempts[s.Attempt.Ref]
-	if store.ProgramEnded(s) {
+	if canVacate(s) {
 		a.vacate(tx, s)
 		return
 	}

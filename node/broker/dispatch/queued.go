@@ -97,25 +97,10 @@ func (a *Attempt) follow(tx *engine.Tx, was, s *store.Session) {
 	if was.Attempt.Queued == 0 && s.Attempt.Queued == 0 || was.Attempt.Queued == s.Attempt.Queued && was.Plan == s.Plan {
 		return
 	}
-	a.occupy(tx, s, s.Attempt.Queued == 0)
+	a.occupy(tx, s, inUse(s))
 	p := a.svc.booking.Pools(tx)[s.Plan.Pool]
 	booking.ForceBook(p, tx, s, max(tx.Now(), s.Attempt.Begins))
 	a.svc.serve(tx, p)
-}
-
-// occupy counts what an attempt really takes of its pool: nothing while it waits in a queue.
-func (a *Attempt) occupy(tx *engine.Tx, s *store.Session, takes bool) {
-	if a.takes == takes {
-		return
-	}
-	a.takes = takes
-	change := store.PerPool(s)
-	if !takes {
-		change = change.Neg()
-	}
-	for _, p := range a.svc.booking.PoolsOf(tx, s) {
-		p.Running = p.Running.Add(change)
-	}
 }
 
 // delay books a session anew that hasn't begun when it was expected to.

@@ -118,7 +118,7 @@ func (a *Attempt) refusal(err error) error {
 		if cancelled || a.svc.Engine.Writable() != nil {
 			return
 		}
-		if s := tx.Session(a.Session); a.mayVacate(tx, s) {
+		if s := tx.Session(a.Session); a.vacatesAtOnce(tx, s) {
 			a.vacate(tx, s)
 		}
 		if a.stalled {
@@ -134,24 +134,6 @@ func (a *Attempt) refusal(err error) error {
 		return problem.New(problem.CodeTooLarge, "%s has no room for it, and a cancelled job doesn't wait", a.svc.Name)
 	}
 	return receiveProblem(err)
-}
-
-// mayVacate reports whether a job gives up its cores while its results wait for room: a full share must stop only its
-// owner. A job keeps its machine if it has asked for storage, has several, or is in a batch system.
-func (a *Attempt) mayVacate(tx *engine.Tx, s *store.Session) bool {
-	hasStorage := s.Plan.Storage > s.Room.Unasked+s.Room.Inputs
-	return store.ProgramEnded(s) && !hasStorage && s.Plan.Machines <= 1 && !a.svc.booking.Pools(tx)[s.Plan.Pool].Shared()
-}
-
-// vacate frees the cores of a job whose program has ended, and lets it go on sending its results.
-func (a *Attempt) vacate(tx *engine.Tx, s *store.Session) {
-	if s.Attempt.Vacated != 0 {
-		return
-	}
-	s = tx.Change(s, func(s *store.Session) { s.Attempt.Vacated = tx.Now() })
-	a.occupy(tx, s, false)
-	a.svc.booking.Release(tx, s)
-	a.svc.serve(tx, a.svc.booking.Pools(tx)[s.Plan.Pool])
 }
 
 func checkPiece(p despatch.Piece) error {

@@ -313,6 +313,9 @@ func (svc *Service) applyAction(tx *engine.Tx, s *store.Session, u despatch.Upda
 	started := u.Type == despatch.ActionStarted
 	stage, complete := request.Staged(s, u.Action)
 	main, last := request.IsMain(s, u.Action)
+	if main { // an executor may begin again after a restart, or save while its program runs
+		s.Attempt.Saving, s.Attempt.EndedUnstopped = 0, false
+	}
 	switch {
 	case u.Action == request.SaveID && s.Attempt.Saving == 0:
 		s.Attempt.Saving, s.Attempt.EndedUnstopped = now, s.Attempt.Stop == ""
@@ -322,7 +325,6 @@ func (svc *Service) applyAction(tx *engine.Tx, s *store.Session, u despatch.Upda
 			store.Advance(s, ivoa.SessionAvailable, now)
 		}
 	case main && started:
-		s.Attempt.Saving, s.Attempt.EndedUnstopped = 0, false // an executor may begin again after a restart
 		if s.Attempt.Queued != 0 {
 			postpone(s, now)
 			dequeue(s, now)

@@ -1,0 +1,53 @@
+package dispatch
+
+import (
+	"starling/node/engine"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// inUse is what an attempt really takes of each of its pools.
+func inUse(s *store.Session) scheduling.Resources {
+	switch {
+	case s.Attempt.Queued != 0:
+		return scheduling.Resources{}
+	case s.Attempt.Vacated != 0: // its files still lie on the executor's disk
+		return scheduling.Resources{Storage: askedStorage(s)}
+	}
+	return store.PerPool(s)
+}
+
+func askedStorage(s *store.Session) int64 {
+	return max(0, s.Plan.Storage-s.Room.Unasked-s.Room.Inputs)
+}
+
+// occupy counts what an attempt takes, in place of what it took before.
+func (a *Attempt) occupy(tx *engine.Tx, s *store.Session, takes scheduling.Resources) {
+	for _, p := range a.svc.booking.PoolsOf(tx, s) {
+		p.Running = p.Running.Add(takes).Sub(a.takes)
+	}
+	a.takes = takes
+}
+
+// canVacate reports whether a job needs its machine only to send its results. An attempt whose program never started may
+// begin again.
+func canVacate(s *store.Session) bool {
+	return store.ProgramEnded(s) && s.Attempt.Running != 0 && s.Plan.Machines <= 1
+}
+
+// vacatesAtOnce reports whether a job gives up its cores as soon as its results lack room: a full share must stop only its
+// owner. A job that has asked for storage, or is in a batch system, keeps its booking.
+func (a *Attempt) vacatesAtOnce(tx *engine.Tx, s *store.Session) bool {
+	return canVacate(s) && askedStorage(s) == 0 && !a.svc.booking.Pools(tx)[s.Plan.Pool].Shared()
+}
+
+// vacate frees the cores of a job, and lets it go on sending its results.
+func (a *Attempt) vacate(tx *engine.Tx, s *store.Session) {
+	if s.Attempt.Vacated != 0 {
+		return
+	}
+	s = tx.Change(s, func(s *store.Session) { s.Attempt.Vacated = tx.Now() })
+	a.occupy(tx, s, inUse(s))
+	a.svc.booking.Release(tx, s)
+	a.svc.serve(tx, a.svc.booking.Pools(tx)[s.Plan.Pool])
+}
