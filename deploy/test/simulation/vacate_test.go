@@ -26,7 +26,7 @@ func (f *federation) completeUrgentJob(cores int) {
 	f.a.await(operator, id, "COMPLETED")
 }
 
-func TestPromise22AnUrgentJobTakesOnlyTheCoresOfAProgramThatHasEnded(t *testing.T) {
+func TestPromise22AnUrgentJobTakesOnlyTheBookingOfAProgramThatHasEnded(t *testing.T) {
 	for _, c := range []struct{ name, job, phase string }{
 		{"failed", "--for 30m -- sim scan 20s fail", "FAILED"},
 		{"succeeded", "--for 30m --no-restart -- sim scan 20s", "COMPLETED"},
@@ -36,16 +36,20 @@ func TestPromise22AnUrgentJobTakesOnlyTheCoresOfAProgramThatHasEnded(t *testing.
 			simulate(t, 1, func(t *testing.T, f *federation) {
 				first, id := f.stallLowJob("--cores 2 " + c.job)
 				f.completeUrgentJob(2)
-				large := f.a.submit(carol, "--storage 8 -- sim large 1s")
-				time.Sleep(time.Minute)
-				assert.Empty(t, f.starts("large"), "the results still lie on the executor's disk")
+				f.a.await(carol, f.a.submit(carol, "--storage 8 --start now+2m/PT1M -- sim reserved 1s"), "COMPLETED")
 				f.a.do(alice, "rm -r session:%s", first)
 				f.a.await(alice, id, c.phase)
 				assert.Len(t, f.starts("scan"), 1)
-				f.a.await(carol, large, "COMPLETED")
 			}, smallUploads, func(c *config.Config) { c.Capacity.Storage = 10 })
 		})
 	}
+}
+
+func TestPromise22AJobWhoseResultsWaitKeepsNoCoresAfterItsTimeLimit(t *testing.T) {
+	simulate(t, 1, func(_ *testing.T, f *federation) {
+		f.stallLowJob("--cores 2 --for 30s -- sim scan 20s")
+		f.a.await(carol, f.a.submit(carol, "--priority low -- sim small 1s"), "COMPLETED")
+	}, smallUploads)
 }
 
 func TestAnUrgentJobStopsNoProgramIfTheCoresOfAnEndedOneWillDo(t *testing.T) {

@@ -252,16 +252,16 @@ func (a *Attempt) Warn(tx *engine.Tx, s *store.Session, why string) {
 	})
 }
 
-// keepBooked extends the booking of an attempt that is being stopped.
+// keepBooked extends the booking of an attempt that is being stopped, unless it only waits for room for its results.
 func (a *Attempt) keepBooked(tx *engine.Tx) {
 	now := tx.Now()
 	s := tx.Session(a.Session)
-	if s.Attempt.Vacated == 0 && s.Plan.End.Sub(now) < 2*booking.TidyEvery {
+	if a.stalled && canVacate(s) {
+		a.vacate(tx, s)
+	} else if s.Attempt.Vacated == 0 && s.Plan.End.Sub(now) < 2*booking.TidyEvery {
 		end := now.Add(4 * booking.TidyEvery)
 		if a.svc.booking.Pools(tx)[s.Plan.Pool].Extend(tx, s, now, end) {
 			tx.Change(s, func(s *store.Session) { s.Plan.End = end })
-		} else if a.stalled && canVacate(s) { // another job has the slot
-			a.vacate(tx, s)
 		}
 	}
 	tx.At(now.Add(booking.TidyEvery), func(tx *engine.Tx) {

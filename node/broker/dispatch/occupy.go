@@ -8,17 +8,10 @@ import (
 
 // inUse is what an attempt really takes of each of its pools.
 func inUse(s *store.Session) scheduling.Resources {
-	switch {
-	case s.Attempt.Queued != 0:
+	if s.Attempt.Queued != 0 || s.Attempt.Vacated != 0 {
 		return scheduling.Resources{}
-	case s.Attempt.Vacated != 0: // its files still lie on the executor's disk
-		return scheduling.Resources{Storage: askedStorage(s)}
 	}
 	return store.PerPool(s)
-}
-
-func askedStorage(s *store.Session) int64 {
-	return max(0, s.Plan.Storage-s.Room.Unasked-s.Room.Inputs)
 }
 
 // occupy counts what an attempt takes, in place of what it took before.
@@ -38,10 +31,11 @@ func canVacate(s *store.Session) bool {
 // vacatesAtOnce reports whether a job gives up its cores as soon as its results lack room: a full share must stop only its
 // owner. A job that has asked for storage, or is in a batch system, keeps its booking.
 func (a *Attempt) vacatesAtOnce(tx *engine.Tx, s *store.Session) bool {
-	return canVacate(s) && askedStorage(s) == 0 && !a.svc.booking.Pools(tx)[s.Plan.Pool].Shared()
+	hasStorage := s.Plan.Storage > s.Room.Unasked+s.Room.Inputs
+	return canVacate(s) && !hasStorage && !a.svc.booking.Pools(tx)[s.Plan.Pool].Shared()
 }
 
-// vacate frees the cores of a job, and lets it go on sending its results.
+// vacate ends the booking of a job, and lets it go on sending its results.
 func (a *Attempt) vacate(tx *engine.Tx, s *store.Session) {
 	if s.Attempt.Vacated != 0 {
 		return

@@ -313,7 +313,7 @@ func (svc *Service) applyAction(tx *engine.Tx, s *store.Session, u despatch.Upda
 	started := u.Type == despatch.ActionStarted
 	stage, complete := request.Staged(s, u.Action)
 	main, last := request.IsMain(s, u.Action)
-	if main { // an executor may begin again after a restart, or save while its program runs
+	if main { // an executor may begin again after a restart
 		s.Attempt.Saving, s.Attempt.EndedUnstopped = 0, false
 	}
 	switch {
