@@ -253,3 +253,13 @@ func TestAFailedProgramIsNotWarnedOfItsTimeLimit(t *testing.T) {
 		assert.NotContains(t, oneLine(f.a.do(alice, "explain %s", id)), "starling extend")
 	}, smallUploads)
 }
+
+func TestAStoppedJobWhoseResultsGetNoRoomSaysSo(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		f.a.produce(alice, 850)
+		id := f.a.submit(alice, "--for 1m -- sim scan 90s writes=300")
+		time.Sleep(75 * time.Minute)
+		assert.Contains(t, oneLine(f.a.do(alice, "explain %s", id)), "stopped at its time limit, and the node had no room")
+	}, smallUploads)
+}

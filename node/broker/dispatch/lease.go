@@ -64,7 +64,11 @@ func (a *Attempt) watchStop(tx *engine.Tx, deadline scheduling.Instant) {
 			a.lose(tx, "is lost: its program has ended, but its results were not saved in time; a disk may be full")
 			return
 		}
-		a.stall(tx, "is lost: its executor was told to stop and never confirmed it", false, 0)
+		why := "is lost: its executor was told to stop and never confirmed it"
+		if a.Stop.Reason == despatch.StopWalltime && a.stalled && store.ProgramEnded(s) {
+			why = "is lost: it was stopped at its time limit, and the node had no room for its results"
+		}
+		a.stall(tx, why, false, 0)
 	})
 }
 
