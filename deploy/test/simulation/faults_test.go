@@ -105,7 +105,7 @@ func (s *site) resume() {
 	}
 }
 
-// pausable connects the built-in executor to its node.
+// pausable sends no request while its process is paused. It connects the built-in executor to its node, and the node to its issuer.
 type pausable struct {
 	site *site
 	node *process

@@ -96,7 +96,7 @@ func (s *site) start() {
 func (s *site) openNode(settings config.Config, p *process, backend **machine) (*daemon.Node, error) {
 	return daemon.Open(context.Background(), daemon.Options{
 		Config: settings, Version: "test", Log: s.f.logger(p), Now: s.now, Disk: s.disk(),
-		IssuerClient: &http.Client{Transport: &http.Transport{DialContext: p.host.DialContext}, Timeout: 10 * time.Second},
+		IssuerClient: &http.Client{Transport: pausable{s, p, &http.Transport{DialContext: p.host.DialContext}}, Timeout: 10 * time.Second},
 		Network: cluster.Network{Host: p.host, Forward: func(next consensus.Forwarder) consensus.Forwarder {
 			s.forwarder = next
 			return lateOutbox{s, next}

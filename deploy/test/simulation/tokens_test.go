@@ -3,6 +3,7 @@ package simulation
 import (
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -347,4 +348,49 @@ func TestPromise26AStepWaitsForAnotherSite(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, "b", f.awaitStart("late").site)
 	}, edit, withEngine)
+}
+
+// awaitAcceptanceUnderWay submits an array of four runs at a, and returns while a accepts b's offer for the second.
+func (f *federation) awaitAcceptanceUnderWay(flags string) (array string) {
+	const latency = 200 * time.Millisecond
+	f.delay(f.b, latency)
+	f.a.occupy(2 * time.Minute)
+	array = f.a.submit(alice, "--array 1-4%%1 %s -- sim fit 5s", flags)
+	time.Sleep(time.Until(f.awaitStart("fit").began.Add(5 * time.Second)))
+	requests := func() string {
+		metrics, err := f.b.api(f.b.token(operator)).Expect(f.t.Context(), http.StatusOK, http.MethodGet, "/metrics", nil)
+		assert.NoError(f.t, err)
+		return strings.Join(regexp.MustCompile(`starling_requests_total.*`).FindAllString(string(metrics), -1), "")
+	}
+	before := requests()
+	require.Eventually(f.t, func() bool { return requests() != before }, time.Minute, latency/10)
+	time.Sleep(latency * 3 / 2)
+	return array
+}
+
+func TestPromise26ALostTokenForOneSiteKeepsNoRunFromTheOthers(t *testing.T) {
+	for flags, starts := range map[string]int{"--site a,b": 4, "--site a,b --no-restart": 3} {
+		t.Run(flags, func(t *testing.T) {
+			simulateExchange(t, func(t *testing.T, f *federation) {
+				array := f.awaitAcceptanceUnderWay(flags)
+				f.b.kill()
+				time.Sleep(30 * time.Second) // until the first call has given up
+				f.revoked.Store(true)
+				time.Sleep(shortLifetime)
+				f.b.start()
+				f.eventually("the array's end", func() bool { return ended(f.a.phase(alice, array)) })
+				assert.Len(t, f.starts("fit"), starts)
+			}, func(c *config.Config) { c.Sessions.Takeover = 3 * time.Minute })
+		})
+	}
+}
+
+func TestAPausedNodeSpendsNoRefreshToken(t *testing.T) {
+	simulateExchange(t, func(_ *testing.T, f *federation) {
+		array := f.awaitAcceptanceUnderWay("--site b")
+		f.a.pause()
+		time.Sleep(90 * time.Second)
+		f.a.resume()
+		f.a.await(alice, array, "COMPLETED")
+	})
 }

@@ -20,7 +20,7 @@ type Loss struct {
 }
 
 // LossOf returns nil unless a run or a predecessor of a session is lost. Only a node with a majority can tell. One that
-// isn't known to be accepted may be an offer, and is lost only with its site.
+// isn't known to be accepted may be an offer, and is lost only with its site, or with the token for that site.
 func (svc *Service) LossOf(ctx context.Context, s *store.Session, run identity.UUID, accepted bool) *Loss {
 	if !s.Custody.Kept || svc.Network == nil || run.Owner() == svc.Name.Tag() || !svc.Enabled(feature.Outcomes) ||
 		!svc.InSync() || svc.IsRecorded(ctx, run) {
@@ -58,13 +58,16 @@ func (svc *Service) askSite(ctx context.Context, s *store.Session, run identity.
 		}
 		return &Loss{Reason: string(peer.Node) + " is unreachable"}
 	}
-	if !accepted || svc.Now().Sub(made) <= unheard {
+	if age := svc.Now().Sub(made); age <= unheard || !accepted && age < scheduling.SpanOf(svc.Sessions.Takeover) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, PeerTimeout)
 	defer cancel()
 	there, err := svc.Network.Session(ctx, svc.AbsentOwner(s), peer.Node, run)
-	if fanout.HasNone(err) || err == nil && IsOffer(there.Phase) {
+	if !accepted && fanout.NeedsToken(err) {
+		return &Loss{string(peer.Node) + " hasn't confirmed the job: " + err.Error(), true}
+	}
+	if accepted && (fanout.HasNone(err) || err == nil && IsOffer(there.Phase)) {
 		return &Loss{string(peer.Node) + " has lost its store, or was restored from a backup", true}
 	}
 	return nil
