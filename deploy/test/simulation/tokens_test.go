@@ -374,7 +374,6 @@ func TestPromise26ALostTokenForOneSiteKeepsNoRunFromTheOthers(t *testing.T) {
 			simulateExchange(t, func(t *testing.T, f *federation) {
 				array := f.awaitAcceptanceUnderWay(flags)
 				f.b.kill()
-				time.Sleep(30 * time.Second) // until the first call has given up
 				f.revoked.Store(true)
 				time.Sleep(shortLifetime)
 				f.b.start()

@@ -102,6 +102,7 @@ func (svc *Service) takeElsewhere(ctx context.Context, caller identity.Caller, f
 			return s, nil
 		case err == nil:
 			return nil, &problem.Problem{Code: problem.CodeConflict, Detail: "the offer of " + string(f.Node) + " can't be accepted: " + lastWord(s), Session: s}
+		case fanout.NeedsToken(err) && timeout > takeOnce: // an earlier try may have been accepted
 		case fanout.IsFault(err, fanout.Refused):
 			refused := problem.New(problem.CodeConflict, "the offer of %s can't be accepted: %v", f.Node, err)
 			if fault, _ := errors.AsType[*fanout.Fault](err); fault.Status == http.StatusConflict {
