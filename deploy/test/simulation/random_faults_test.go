@@ -213,6 +213,7 @@ func (sc *scenario) replaceDisk(s *site, meanwhile func()) {
 	}
 	if sc.chance(0.7) {
 		sc.backups[s] = s.backup()
+		sc.open(backedUp, s)()
 		time.Sleep(sc.between(5*time.Second, 2*time.Minute))
 	}
 	defer sc.goDown(s, powerCut, func() { sc.open(dataLoss, s)(); s.loseDisk() })()

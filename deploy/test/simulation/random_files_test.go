@@ -162,7 +162,7 @@ func (u *astronomer) rerunCrate() {
 		return j.rerun == nil && !j.workflow && !j.failedOnly && !j.fromCrate && !j.atSite && len(j.after) == 0
 	}
 	old := u.preferring(func(j *job) bool { return standsAlone(j) && (j.uploads != nil || j.workdir || j.each) })
-	if old == nil || !standsAlone(old) || u.look(old) != "COMPLETED" || u.sc.since(outage, time.Now()) {
+	if old == nil || !standsAlone(old) || u.look(old) != "COMPLETED" || u.sc.mayStartAgain(old) {
 		return
 	}
 	dir := u.sc.path("crates/" + old.id)

@@ -326,10 +326,16 @@ func (u *astronomer) refusalExcuse(j *job, o outcome) excuse {
 	return why
 }
 
+// mayStartAgain reports whether a job that has ended could still start somewhere, so that witnesses couldn't tell it from
+// its rerun: during a fault, or from a backup if it is an array whose end the record lacks (docs/operate/upgrade.md).
+func (sc *scenario) mayStartAgain(j *job) bool {
+	isUnrecorded := j.beforeFinalise && (j.isArray() || j.isArrayOfOne())
+	return sc.since(outage, time.Now()) || isUnrecorded && sc.since(backedUp, j.asked)
+}
+
 func (u *astronomer) rerun() {
 	old := u.preferring(func(j *job) bool { return j.rerun == nil && j.followsFailure() })
-	// During a fault, the old job could still start somewhere, and witnesses couldn't tell the two apart.
-	if old == nil || old.rerun != nil || old.workflow || !ended(u.look(old)) || u.sc.since(outage, time.Now()) {
+	if old == nil || old.rerun != nil || old.workflow || !ended(u.look(old)) || u.sc.mayStartAgain(old) {
 		return
 	}
 	if u.hasSynced(old) { // it would add to its own results
