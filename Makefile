@@ -12,7 +12,7 @@ all: build
 # for time, in the compiler and linker too.
 export GOFLAGS += -trimpath
 export CGO_ENABLED = 0
-build demo lint test test-simulation test-race: export GOGC ?= 400
+build demo explore lint test test-simulation test-race: export GOGC ?= 400
 
 # The programs. bin/starling is all of Starling, in one file.
 build:

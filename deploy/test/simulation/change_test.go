@@ -169,7 +169,9 @@ func TestPromise14AnArrayNamesARunThatItsChangeHasMissed(t *testing.T) {
 		f.cut(f.b, f.c)
 		id := f.a.submit(alice, "--site b --array 7-7 -- sim fit 1s")
 		time.Sleep(100 * time.Millisecond) // the run is on its way to b, which can't ask c
-		f.a.do(alice, "change %s --site c", id)
+		missed := f.a.try(alice, "change %s --site c", id)
+		assert.Equal(t, 1, missed.status)
+		assert.Contains(t, oneLine(missed.err), "the array was changed, but not all of its runs")
 		time.Sleep(time.Minute)
 		assert.Regexp(t, `run 7 was being submitted, and is not changed`, f.a.try(alice, "jobs %s", id).err)
 

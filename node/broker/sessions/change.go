@@ -69,8 +69,7 @@ func (svc *Service) changeRequest(ctx context.Context, caller identity.Caller, i
 		s, err = svc.commitChange(ctx, did, s, r)
 	}
 	if err == nil && s.Array != nil {
-		runs, _ := svc.ActiveRuns(s.ID)
-		err = svc.changeRuns(ctx, caller, runs, c)
+		err = svc.changeRuns(ctx, caller, s.ID, c)
 	}
 	if err != nil {
 		return nil, svc.withSession(ctx, caller, id, err)
@@ -218,9 +217,20 @@ func (svc *Service) commitChange(ctx context.Context, did audit.Event, checked *
 	return changed, err
 }
 
-func (svc *Service) changeRuns(ctx context.Context, caller identity.Caller, runs []store.Run, c wire.Change) error {
+func (svc *Service) changeRuns(ctx context.Context, caller identity.Caller, array identity.UUID, c wire.Change) error {
+	var runs []store.Run
+	var awaitSubmissions func(context.Context) error
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		runs, _ = svc.Submitter.ActiveRuns(tx, array)
+		awaitSubmissions = svc.Submitter.Submitting(tx, array)
+	})
 	var changing errgroup.Group
 	changing.SetLimit(fanout.CallsAtOnce)
+	changing.Go(func() error {
+		ctx, cancel := context.WithTimeout(ctx, takePatience)
+		defer cancel()
+		return awaitSubmissions(ctx)
+	})
 	for _, run := range runs {
 		changing.Go(func() error { return svc.ChangeRun(ctx, caller, run.ID, c) })
 	}
