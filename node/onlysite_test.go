@@ -54,7 +54,9 @@ func (threeMembers) Sites() []accounting.NodeName { return []accounting.NodeName
 func TestPromise26ASiteThatGossipHasForgottenIsStillDown(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		a := newField(t, three, func(o *site.Options) { o.Network = forgetful{o.Network} }).worlds["a"]
-		a.site.Record = threeMembers{a.site.Record}
+		a.stop()
+		a.hasThreeMembers = true
+		a.start()
 		for _, sites := range [][]identity.NodeName{{"b"}, nil} {
 			how := offers.Asking{Options: submit.Options{Sites: sites}, Purpose: offers.ToStart}
 			_, err := a.Direct(t.Context(), alice, request(1000), nil, "", how)

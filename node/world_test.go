@@ -62,6 +62,8 @@ type world struct {
 	// startTakes is how long the first reading of the record takes, as it does with a long queue.
 	startTakes time.Duration
 	version    int // of the log's commands; 0: the newest
+	// hasThreeMembers says that its log lists a, b and c.
+	hasThreeMembers bool
 	// checkpoints says that its executor saves and restores them.
 	checkpoints bool
 	// tx outlives its decision, so that tests can look at what is in memory.
@@ -124,6 +126,9 @@ func (w *world) start() {
 	}
 	if w.version > 0 {
 		w.options.Record = unfinalised{w.options.Record, w.version}
+	}
+	if w.hasThreeMembers {
+		w.options.Record = threeMembers{w.options.Record}
 	}
 	w.Broker, err = New(context.Background(), w.options)
 	require.NoError(w.t, err)
