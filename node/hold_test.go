@@ -264,7 +264,7 @@ func TestAHeldArrayStartsNoRunAtAnySite(t *testing.T) {
 		running := b.takeWork()
 		f.set(func() { f.cut["b"] = true })
 		_, err := a.changeQueue(alice, s, ivoa.QueueHold)
-		assert.ErrorContains(t, err, "the array is held, but not")
+		assert.ErrorContains(t, err, "the array is held, but some of its runs at other sites are not")
 		f.set(func() { f.cut["b"] = false })
 		assert.Equal(t, ivoa.ReasonHeld, a.changedQueue(alice, s, ivoa.QueueHold).Waiting.Reason)
 		b.finish(running)

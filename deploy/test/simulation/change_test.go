@@ -189,12 +189,14 @@ func TestPromise14AnArrayNamesARunThatItsHoldHasMissed(t *testing.T) {
 		f.delay(f.b, 800*time.Millisecond)
 		id := f.a.submit(alice, "--site b --array 7-7 -- sim fit 1s")
 		time.Sleep(100 * time.Millisecond) // the run is on its way to b
-		f.a.do(alice, "hold %s", id)
+		status := make(chan int, 1)
+		go func() { status <- f.a.try(alice, "hold %s", id).status }()
 		f.eventually("b has taken the run, and the hold is on its way", func() bool {
 			var known struct{ Nodes []struct{ Queue int } }
 			return f.b.get(operator, "/federation/nodes", &known) == nil && slices.ContainsFunc(known.Nodes, func(n struct{ Queue int }) bool { return n.Queue > 0 })
 		})
 		f.b.fillDisk(true)
+		assert.Equal(t, 1, <-status)
 		time.Sleep(time.Minute)
 		assert.Regexp(t, `run 7 was being submitted, and is not held; repeat the command \(b: b can.t accept`, f.a.try(alice, "jobs %s", id).err)
 

@@ -218,26 +218,35 @@ func (svc *Service) commitChange(ctx context.Context, did audit.Event, checked *
 }
 
 func (svc *Service) changeRuns(ctx context.Context, caller identity.Caller, array identity.UUID, c wire.Change) error {
+	err := svc.reachRuns(ctx, array, func(runs []store.Run) error {
+		var changing errgroup.Group
+		changing.SetLimit(fanout.CallsAtOnce)
+		for _, run := range runs {
+			changing.Go(func() error { return svc.ChangeRun(ctx, caller, run.ID, c) })
+		}
+		return changing.Wait()
+	})
+	if err != nil {
+		return problem.New(problem.CodeConflict, "the array was changed, but not all of its runs that wait; try again (%s)", cmp.Or(problem.Reason(err), err.Error()))
+	}
+	return nil
+}
+
+// reachRuns passes a command on to an array's active runs. The array itself passes it on to the runs that it is submitting,
+// and reachRuns waits for that too.
+func (svc *Service) reachRuns(ctx context.Context, array identity.UUID, passOn func([]store.Run) error) error {
 	var runs []store.Run
 	var awaitSubmissions func(context.Context) error
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		runs, _ = svc.Submitter.ActiveRuns(tx, array)
 		awaitSubmissions = svc.Submitter.Submitting(tx, array)
 	})
-	var changing errgroup.Group
-	changing.SetLimit(fanout.CallsAtOnce)
-	changing.Go(func() error {
-		ctx, cancel := context.WithTimeout(ctx, takePatience)
-		defer cancel()
-		return awaitSubmissions(ctx)
-	})
-	for _, run := range runs {
-		changing.Go(func() error { return svc.ChangeRun(ctx, caller, run.ID, c) })
-	}
-	if err := changing.Wait(); err != nil {
-		return problem.New(problem.CodeConflict, "the array was changed, but not all of its runs that wait; try again (%s)", cmp.Or(problem.Reason(err), err.Error()))
-	}
-	return nil
+	ctx, cancel := context.WithTimeout(ctx, takePatience)
+	defer cancel()
+	var reaching errgroup.Group
+	reaching.Go(func() error { return awaitSubmissions(ctx) })
+	reaching.Go(func() error { return passOn(runs) })
+	return reaching.Wait()
 }
 
 // ChangeRun changes a run at any site, unless it has started.

@@ -76,11 +76,7 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 		return err
 	})
 	if err == nil && s.Array != nil {
-		runs, _ := svc.ActiveRuns(s.ID)
-		if failed := svc.ChangeRunsElsewhere(ctx, caller, runs, change.QueueChange); len(failed) > 0 {
-			done := map[ivoa.QueueChange]string{ivoa.QueueHold: "held", ivoa.QueueRelease: "released"}[change.QueueChange]
-			err = problem.New(problem.CodeConflict, "the array is %s, but not %d of its runs at other sites; try again (%v)", done, len(failed), failed[0])
-		}
+		err = svc.changeQueueOfRuns(ctx, caller, s.ID, change.QueueChange)
 	}
 	if err != nil {
 		return nil, svc.withSession(ctx, caller, id, err)
@@ -92,6 +88,22 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 	view := documents.ViewSession(svc.Current(s), request)
 	documents.TellUser(view, s, caller)
 	return view, nil
+}
+
+// changeQueueOfRuns passes an array's hold or release on to the runs that its transaction couldn't reach.
+func (svc *Service) changeQueueOfRuns(ctx context.Context, caller identity.Caller, array identity.UUID, change ivoa.QueueChange) error {
+	done := map[ivoa.QueueChange]string{ivoa.QueueHold: "held", ivoa.QueueRelease: "released"}[change]
+	err := svc.reachRuns(ctx, array, func(runs []store.Run) error {
+		failed := svc.ChangeRunsElsewhere(ctx, caller, runs, change)
+		if len(failed) > 0 {
+			return fmt.Errorf("%d missed; %w", len(failed), failed[0])
+		}
+		return nil
+	})
+	if err != nil {
+		return problem.New(problem.CodeConflict, "the array is %s, but some of its runs at other sites are not; try again (%v)", done, err)
+	}
+	return nil
 }
 
 // applyChange returns the session itself if there is nothing to change.
