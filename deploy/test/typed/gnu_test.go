@@ -45,6 +45,9 @@ func TestPromise25CpMvAndRmDoWhatGNUsDoOrRefuse(t *testing.T) {
 		c := drawCommand(rt, entries, gnus)
 		before := ours.read(rt)
 		gnuStatus, _, gnuSaid := bare.types(t, gnus.laptop, c.gnu)
+		if strings.Contains(gnuSaid, "will not create hard link") {
+			rt.Skip("GNU's cp can't copy a directory that it reaches by two paths, and so has no result to compare")
+		}
 		status, _, said := bare.types(t, ours.laptop, c.starling)
 		want, got := gnus.read(rt), ours.read(rt)
 		rt.Logf("%v\n$ %s\n%s\n$ %s\n%s", entries, c.gnu, gnuSaid, c.starling, said)
