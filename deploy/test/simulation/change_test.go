@@ -162,7 +162,7 @@ func TestARetryWithMoreWaitsWhileItsSiteIsCutOffFromTheLedger(t *testing.T) {
 	})
 }
 
-func TestPromise14AnArrayNamesARunThatItsChangeHasMissed(t *testing.T) {
+func TestPromise14AChangeOfAnArrayFailsIfItMissesARunThatIsBeingSubmitted(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		f.b.occupy(10 * time.Minute)
 		f.delay(f.b, 800*time.Millisecond)
@@ -172,8 +172,6 @@ func TestPromise14AnArrayNamesARunThatItsChangeHasMissed(t *testing.T) {
 		missed := f.a.try(alice, "change %s --site c", id)
 		assert.Equal(t, 1, missed.status)
 		assert.Contains(t, oneLine(missed.err), "the array was changed, but not all of its runs")
-		time.Sleep(time.Minute)
-		assert.Regexp(t, `run 7 was being submitted, and is not changed`, f.a.try(alice, "jobs %s", id).err)
 
 		f.mendLinks()
 		f.settle()
@@ -183,7 +181,7 @@ func TestPromise14AnArrayNamesARunThatItsChangeHasMissed(t *testing.T) {
 	})
 }
 
-func TestPromise14AnArrayNamesARunThatItsHoldHasMissed(t *testing.T) {
+func TestPromise14AHoldOfAnArrayFailsIfItMissesARunThatIsBeingSubmitted(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		f.b.occupy(10 * time.Minute)
 		f.delay(f.b, 800*time.Millisecond)
@@ -197,8 +195,6 @@ func TestPromise14AnArrayNamesARunThatItsHoldHasMissed(t *testing.T) {
 		})
 		f.b.fillDisk(true)
 		assert.Equal(t, 1, <-status)
-		time.Sleep(time.Minute)
-		assert.Regexp(t, `run 7 was being submitted, and is not held; repeat the command \(b: b can.t accept`, f.a.try(alice, "jobs %s", id).err)
 
 		f.b.fillDisk(false)
 		f.settle()
@@ -216,5 +212,46 @@ func TestPromise14AChangeOfAnArrayFailsIfItMissesARunThatWaits(t *testing.T) {
 		id := f.a.submit(alice, "--no-restart --array 1 -- sim fit 1s")
 		f.a.awaitBatchQueue(id + "_1")
 		f.a.refusesWith(alice, "not all of its runs", "change %s --memory 2", id)
+	})
+}
+
+// submitToFarSite returns an array whose only run is on its way to b, where it has to wait.
+func (f *federation) submitToFarSite() (id string) {
+	f.b.occupy(4 * time.Minute)
+	f.delay(f.b, 200*time.Millisecond)
+	return f.a.submit(alice, "--site b --array 7-7 -- sim fit 1s")
+}
+
+func TestPromise14ACommandReachesARunWhoseAcceptanceIsUnconfirmed(t *testing.T) {
+	for command, bookings := range map[string][]string{"hold %s": nil, "change %s --site c": {"c 1/1/1"}} {
+		for lost, cutAfter := range map[string]time.Duration{"request": 900 * time.Millisecond, "answer": 1100 * time.Millisecond} {
+			t.Run(command+", "+lost+" lost", func(t *testing.T) {
+				simulate(t, 3, func(t *testing.T, f *federation) {
+					id := f.submitToFarSite()
+					time.Sleep(cutAfter)
+					f.cut(f.a, f.b)
+					f.cut(f.b, f.a)
+					time.Sleep(5 * time.Second)
+					first := f.a.try(alice, command, id)
+					f.mendLinks()
+					f.settle()
+					if first.status != 0 {
+						assert.Contains(t, oneLine(first.err), "run 7")
+						f.a.do(alice, command, id)
+					}
+					time.Sleep(5 * time.Minute)
+					assert.Equal(t, bookings, f.bookings("fit"))
+				}, func(c *config.Config) { c.Sessions.Takeover = time.Hour })
+			})
+		}
+	}
+}
+
+func TestAnOperatorsHoldLocksARunThatIsBeingSubmitted(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.submitToFarSite()
+		time.Sleep(100 * time.Millisecond)
+		f.a.do(operator, "hold %s", id)
+		f.a.refusesWith(alice, "an operator has held the job", "release %s_7", id)
 	})
 }

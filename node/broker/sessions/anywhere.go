@@ -20,9 +20,9 @@ import (
 // updateTimeout bounds the change of a session at another node, including the wait for a move to end.
 const updateTimeout = 5 * fanout.Patience
 
-// updateAnywhere changes a session at whichever node has it, and waits for one that is between two nodes. An update that
+// UpdateAnywhere changes a session at whichever node has it, and waits for one that is between two nodes. An update that
 // doesn't fit the session is a conflict.
-func (svc *Service) updateAnywhere(ctx context.Context, caller identity.Caller, id identity.UUID, update ivoa.Update) error {
+func (svc *Service) UpdateAnywhere(ctx context.Context, caller identity.Caller, id identity.UUID, update ivoa.Update) error {
 	ctx, cancel := context.WithTimeout(ctx, updateTimeout)
 	defer cancel()
 	var last error

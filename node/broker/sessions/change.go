@@ -222,7 +222,7 @@ func (svc *Service) changeRuns(ctx context.Context, caller identity.Caller, arra
 		var changing errgroup.Group
 		changing.SetLimit(fanout.CallsAtOnce)
 		for _, run := range runs {
-			changing.Go(func() error { return svc.ChangeRun(ctx, caller, run.ID, c) })
+			changing.Go(func() error { return svc.reviseRun(ctx, caller, run.ID, c) })
 		}
 		return changing.Wait()
 	})
@@ -232,26 +232,26 @@ func (svc *Service) changeRuns(ctx context.Context, caller identity.Caller, arra
 	return nil
 }
 
-// reachRuns passes a command on to an array's active runs. The array itself passes it on to the runs that it is submitting,
-// and reachRuns waits for that too.
+// reachRuns passes a command on to an array's active runs, and to the runs that it was submitting when the command came.
 func (svc *Service) reachRuns(ctx context.Context, array identity.UUID, passOn func([]store.Run) error) error {
-	var runs []store.Run
-	var awaitSubmissions func(context.Context) error
-	svc.Engine.Decide(func(tx *engine.Tx) {
-		runs, _ = svc.Submitter.ActiveRuns(tx, array)
-		awaitSubmissions = svc.Submitter.Submitting(tx, array)
-	})
+	first, _ := svc.ActiveRuns(array)
+	var reaching errgroup.Group
+	reaching.Go(func() error { return passOn(first) })
 	ctx, cancel := context.WithTimeout(ctx, takePatience)
 	defer cancel()
-	var reaching errgroup.Group
-	reaching.Go(func() error { return awaitSubmissions(ctx) })
-	reaching.Go(func() error { return passOn(runs) })
-	return reaching.Wait()
+	unconfirmed := svc.Submitter.ConfirmRuns(ctx, array)
+	isReached := map[identity.UUID]bool{}
+	for _, run := range first {
+		isReached[run.ID] = true
+	}
+	all, _ := svc.ActiveRuns(array)
+	missed := passOn(slices.DeleteFunc(all, func(run store.Run) bool { return isReached[run.ID] }))
+	return cmp.Or(reaching.Wait(), missed, unconfirmed)
 }
 
-// ChangeRun changes a run at any site, unless it has started.
-func (svc *Service) ChangeRun(ctx context.Context, caller identity.Caller, id identity.UUID, c wire.Change) error {
-	err := svc.updateAnywhere(ctx, caller, id, c.Update())
+// reviseRun changes a run at any site, unless it has started.
+func (svc *Service) reviseRun(ctx context.Context, caller identity.Caller, id identity.UUID, c wire.Change) error {
+	err := svc.UpdateAnywhere(ctx, caller, id, c.Update())
 	if err == nil {
 		return nil
 	}

@@ -1,9 +1,9 @@
 package sessions
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -92,14 +92,23 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 
 // changeQueueOfRuns passes an array's hold or release on to the runs that its transaction couldn't reach.
 func (svc *Service) changeQueueOfRuns(ctx context.Context, caller identity.Caller, array identity.UUID, change ivoa.QueueChange) error {
-	done := map[ivoa.QueueChange]string{ivoa.QueueHold: "held", ivoa.QueueRelease: "released"}[change]
-	err := svc.reachRuns(ctx, array, func(runs []store.Run) error {
-		failed := svc.ChangeRunsElsewhere(ctx, caller, runs, change)
-		if len(failed) > 0 {
-			return fmt.Errorf("%d missed; %w", len(failed), failed[0])
+	isHold := change == ivoa.QueueHold
+	passOn := func(runs []store.Run) error {
+		isUndone := false // by a later command
+		svc.Engine.Decide(func(tx *engine.Tx) { isUndone = tx.Session(array) == nil || tx.Session(array).Held != isHold })
+		if isUndone {
+			return nil
 		}
-		return nil
-	})
+		return svc.changeRunsElsewhere(ctx, caller, runs, change)
+	}
+	var err error
+	done := "held"
+	if isHold {
+		err = svc.reachRuns(ctx, array, passOn)
+	} else { // only active runs can have been held
+		runs, _ := svc.ActiveRuns(array)
+		done, err = "released", passOn(runs)
+	}
 	if err != nil {
 		return problem.New(problem.CodeConflict, "the array is %s, but some of its runs at other sites are not; try again (%v)", done, err)
 	}
@@ -210,9 +219,9 @@ func (svc *Service) HoldRun(tx *engine.Tx, array *store.Session, run store.Run) 
 // runsPerTimeout runs can be changed within updateTimeout, also between continents.
 const runsPerTimeout = 256
 
-// ChangeRunsElsewhere holds or releases the runs of an array that other sites or batch systems have. Each site judges the caller by its own
-// rules. Runs that have started are left alone. It returns an error for each run that it has missed.
-func (svc *Service) ChangeRunsElsewhere(ctx context.Context, caller identity.Caller, runs []store.Run, change ivoa.QueueChange) []error {
+// changeRunsElsewhere holds or releases the runs of an array that other sites or batch systems have. Each site judges the caller by its own
+// rules. Runs that have started are left alone. The error is that of the first run that it has missed.
+func (svc *Service) changeRunsElsewhere(ctx context.Context, caller identity.Caller, runs []store.Run, change ivoa.QueueChange) error {
 	ctx, cancel := context.WithTimeout(ctx, updateTimeout*time.Duration(1+len(runs)/runsPerTimeout))
 	defer cancel()
 	caller.Via = nil // the request is this node's own, and may go to the node through which the caller came
@@ -225,13 +234,13 @@ func (svc *Service) ChangeRunsElsewhere(ctx context.Context, caller identity.Cal
 		places <- struct{}{}
 		changing.Go(func() {
 			defer func() { <-places }()
-			if err := svc.updateAnywhere(ctx, caller, run.ID, ivoa.ChangeQueue(change)); !problem.Is(err, problem.CodeConflict) {
+			if err := svc.UpdateAnywhere(ctx, caller, run.ID, ivoa.ChangeQueue(change)); !problem.Is(err, problem.CodeConflict) {
 				failures[i] = err
 			}
 		})
 	}
 	changing.Wait()
-	return slices.DeleteFunc(failures, func(err error) bool { return err == nil })
+	return cmp.Or(failures...)
 }
 
 // isChangedHere reports whether this node has a run, and changeRun has left nothing to do. A run may have moved here since.

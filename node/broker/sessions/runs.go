@@ -145,10 +145,10 @@ func (svc *Service) UpdateRun(ctx context.Context, caller identity.Caller, id id
 	case *ivoa.StringValueUpdate:
 		forArray.Value = u.Value
 	}
-	err := svc.updateAnywhere(ctx, caller, id.Session, forArray)
+	err := svc.UpdateAnywhere(ctx, caller, id.Session, forArray)
 	if problem.Is(err, problem.CodeConflict) {
 		if session, _, _ := svc.FindRun(ctx, caller, id); !session.IsZero() { // it was submitted meanwhile
-			err = svc.updateAnywhere(ctx, caller, session, update)
+			err = svc.UpdateAnywhere(ctx, caller, session, update)
 		}
 	}
 	switch fault, isPeers := errors.AsType[*fanout.Fault](err); {

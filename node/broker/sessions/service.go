@@ -50,9 +50,9 @@ type Submitter interface {
 	AddRun(tx *engine.Tx, array *store.Session, position int, run store.Run)
 	// ActiveRuns returns the runs that were accepted and haven't ended, and how many of them wait. Those come first.
 	ActiveRuns(tx *engine.Tx, array identity.UUID) (runs []store.Run, waiting int)
-	// Submitting returns a function that waits for the runs which are being submitted now. Its error says why a change of
-	// the array has missed one of them.
-	Submitting(tx *engine.Tx, array identity.UUID) (await func(context.Context) error)
+	// ConfirmRuns waits for the runs that are being submitted, and counts those that sites have accepted. The error names
+	// a run for which that is unknown.
+	ConfirmRuns(ctx context.Context, array identity.UUID) error
 	// ForgetRuns must precede a change that resets Array.RunRows. It does nothing for other sessions.
 	ForgetRuns(tx *engine.Tx, s *store.Session)
 }

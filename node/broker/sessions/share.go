@@ -162,7 +162,7 @@ func (svc *Service) sharePart(ctx context.Context, caller identity.Caller, part 
 	if err != nil {
 		return err
 	}
-	return svc.updateAnywhere(ctx, caller, id, ivoa.SetShared(shared))
+	return svc.UpdateAnywhere(ctx, caller, id, ivoa.SetShared(shared))
 }
 
 // InheritSharing corrects a new run or step whose array or workflow was shared or made private while it was submitted.

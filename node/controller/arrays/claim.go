@@ -2,9 +2,14 @@ package arrays
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"starling/api/ivoa"
+	"starling/federation/fanout"
+	"starling/federation/identity"
 	"starling/node/broker/admission"
 	"starling/node/controller/outcomes"
 	"starling/node/engine"
@@ -26,18 +31,65 @@ func (svc *Service) ClaimRun(ctx context.Context, array *store.Session, position
 	if err := admission.RunOf(request, array.ID, name); err != nil {
 		return nil, nil, err
 	}
-	release := svc.claim(array, position)
+	release, err := svc.claimConfirmed(ctx, array, position, name)
+	return request, release, err
+}
+
+// ConfirmRuns implements sessions.Submitter.
+func (svc *Service) ConfirmRuns(ctx context.Context, id identity.UUID) error {
+	var array *store.Session
+	names := map[int]string{}
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		array = arrayOf(tx, id)
+		if array == nil || array.Array.Unlisted {
+			return
+		}
+		pending := array.Array.Pending()
+		tried := pending.And(svc.stateOf(tx, array).tried)
+		// The first pending runs may have been tried before the node's restart.
+		for _, position := range slices.Concat(tried.First(tried.Count()), pending.First(maxSubmitting)) {
+			names[position] = svc.nameOf(tx, array, position)
+		}
+	})
+	var confirming errgroup.Group
+	confirming.SetLimit(fanout.CallsAtOnce)
+	for position, name := range names {
+		confirming.Go(func() error {
+			release, err := svc.claimConfirmed(ctx, array, position, name)
+			if err == nil {
+				release()
+			}
+			return err
+		})
+	}
+	return confirming.Wait()
+}
+
+// claimConfirmed claims a run once it is certain whether a site has accepted it.
+func (svc *Service) claimConfirmed(ctx context.Context, array *store.Session, position int, name string) (release func(), err error) {
+	release, err = svc.submitting.ClaimWithin(ctx, "", store.RunKey(array, position))
+	if err != nil {
+		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: "run " + name + " is still being submitted"}
+	}
 	svc.countRecorded(ctx, array.ID, position)
 	if err := svc.countUnconfirmed(ctx, array, position, name); err != nil {
 		release()
-		return nil, nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second,
+		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second,
 			Detail: "run " + name + " was sent to a site that hasn't confirmed it; try again: " + problem.VerdictOf(err).Reason}
 	}
-	return request, release, nil
+	return release, nil
 }
 
 // countUnconfirmed counts a run that a site has accepted, although its answer was lost or this node has crashed since.
 func (svc *Service) countUnconfirmed(ctx context.Context, array *store.Session, position int, name string) error {
+	isPending := false
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		s := arrayOf(tx, array.ID)
+		isPending = s != nil && s.Array.Pending().Has(position)
+	})
+	if !isPending {
+		return nil
+	}
 	_, offer, err := svc.usableKey(ctx, array, store.RunKey(array, position))
 	if err != nil || offer.IsZero() {
 		return err
@@ -45,6 +97,9 @@ func (svc *Service) countUnconfirmed(ctx context.Context, array *store.Session, 
 	there, err := svc.sessions.Anywhere(ctx, svc.AbsentOwner(array), offer)
 	if problem.Is(err, problem.CodeNotFound) {
 		return nil
+	}
+	if err == nil && there.Phase == ivoa.SessionOffered { // a late acceptance would start the run as it was before
+		return svc.sessions.UpdateAnywhere(ctx, svc.AbsentOwner(array), offer, ivoa.SetPhase(ivoa.SessionRejected))
 	}
 	if err != nil || outcomes.IsOffer(there.Phase) {
 		return err

@@ -61,7 +61,8 @@ func (svc *Service) submitRun(ctx context.Context, s *store.Session, position in
 	ask, name := false, ""
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if s = arrayOf(tx, s.ID); svc.room(tx, s) > 0 {
-			ask, name = true, svc.nameOf(tx, s, position)
+			t := svc.stateOf(tx, s)
+			ask, name, t.tried = true, svc.nameOf(tx, s, position), t.tried.Set(position, position+1, true)
 		}
 	})
 	switch {
@@ -92,7 +93,7 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 	if ctx.Err() != nil {
 		return false
 	}
-	orphan, held, ended := false, false, false
+	orphan, ended := false, false
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		switch now := arrayOf(tx, s.ID); {
 		case now == nil:
@@ -100,7 +101,7 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 		case err == nil:
 			svc.taken(tx, now, made, position)
 			svc.stateOf(tx, now).putOff.streak = 0
-			if held = now.Held; held { // in the same instant
+			if now.Held { // in the same instant
 				svc.sessions.HoldRun(tx, now, made)
 			}
 		case store.Terminal(now.Phase) || now.Held:
@@ -108,14 +109,6 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 			ended = svc.notPlaced(tx, now, position, problem.VerdictOf(err))
 		}
 	})
-	if err == nil {
-		svc.passOnRevision(ctx, s, made.ID, name)
-	}
-	if held {
-		for _, err := range svc.sessions.ChangeRunsElsewhere(ctx, svc.AbsentOwner(s), []store.Run{made}, ivoa.QueueHold) {
-			svc.reportMissed(s, name, "held", err)
-		}
-	}
 	if orphan && svc.wasCancelled(ctx, s.ID) { // in the same instant, with no other run
 		if _, left := svc.cancel(ctx, s, made); left != nil {
 			svc.Log.WarnContext(site.ThreadOf(s), "a run of a cancelled array is not cancelled", "session", made.ID.String(), "error", left)

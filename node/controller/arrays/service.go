@@ -52,7 +52,7 @@ type state struct {
 	slow        bool               // its last submissions were all accepted, but took long
 	turns       turns
 	putOff      putOff
-	round       *round                                   // nil between two rounds
+	tried       store.Ranges                             // the runs that it has begun to submit since the node started
 	closedSince map[identity.NodeName]scheduling.Instant // when it saw that sites take no work
 	runs        *activeRuns                              // nil until Service.active has read them
 	nextSweep   scheduling.Instant                       // when the watcher may look at its remote runs again

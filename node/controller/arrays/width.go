@@ -55,12 +55,7 @@ func (svc *Service) room(tx *engine.Tx, s *store.Session) int {
 func (svc *Service) submitRound(s *store.Session, room int, ready store.Ranges, submit func(position int) bool) (more bool) {
 	var positions []int
 	limit := min(room, max(1, (maxSubmitting-int(svc.submissions.Load()))/2))
-	current := &round{done: make(chan struct{})}
-	defer close(current.done)
-	svc.Engine.Decide(func(tx *engine.Tx) {
-		t := svc.stateOf(tx, s)
-		positions, t.round = t.putOff.take(ready, limit), current
-	})
+	svc.Engine.Decide(func(tx *engine.Tx) { positions = svc.stateOf(tx, s).putOff.take(ready, limit) })
 	if len(positions) == 0 {
 		return false
 	}
@@ -79,7 +74,6 @@ func (svc *Service) submitRound(s *store.Session, room int, ready store.Ranges, 
 	submitting.Wait()
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		t := svc.stateOf(tx, s)
-		t.round = nil
 		t.slow = svc.Network != nil && int(made.Load()) == len(positions) && time.Since(began) >= slowRound
 		if made.Load() > 0 && len(positions) > 1 { // any that were refused may only have been in each other's way
 			t.pausedUntil = 0
