@@ -50,3 +50,13 @@ func TestPromise9ARefusalThatIsPassedOnNamesTheNodeThatMadeIt(t *testing.T) {
 		require.Contains(t, f.b.try(alice, "hold %s", id).err, "this node can't accept anything")
 	})
 }
+
+func TestPromise10ASiteSoonNoticesThatItsDiskHasRoomAgain(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.diskLow.Store(true)
+		time.Sleep(70 * time.Second) // the disk is measured once a minute
+		f.a.diskLow.Store(false)
+		time.Sleep(10 * time.Second)
+		require.NotContains(t, f.a.try(alice, "run --detach -- sim fit 1s").err, "disk is")
+	})
+}

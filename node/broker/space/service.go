@@ -8,6 +8,8 @@ package space
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -100,7 +102,7 @@ func (svc *Service) measureLater(context.Context, struct{}) error {
 	return nil
 }
 
-// Measure reads the free space of all disks, and reports whether jobs wait for room.
+// Measure reads the free space of all disks, and reports whether jobs wait for room, or new ones would.
 func (svc *Service) Measure() (waiting bool) {
 	free := svc.FreeForResults()
 	svc.Engine.Decide(func(tx *engine.Tx) {
@@ -111,7 +113,7 @@ func (svc *Service) Measure() (waiting bool) {
 				d.measured(bytes)
 			}
 		}
-		waiting = svc.OnMeasured(tx)
+		waiting = svc.OnMeasured(tx) || slices.ContainsFunc(slices.Collect(maps.Values(free)), func(bytes int64) bool { return bytes <= 0 })
 	})
 	return waiting
 }
