@@ -229,6 +229,10 @@ func (sc *scenario) checkWait(j *job, s start) {
 			idle = sc.idleSite(j, s, from, to)
 		}
 		why := cmp.Or(sc.fault(outage, from, to, needed...), sc.noMajority(from, to), sc.lateNews(j, from), sc.slowOffers(j, from, to), sc.quotaHeld(j, from, to))
+		why = cmp.Or(why, sc.reservedAhead(idle, s, from, to))
+		if j.atOnce > 0 && j.stays { // runs that can't leave an obstacle count against %N
+			why = cmp.Or(why, sc.fault(denying|drained|batchFull, from, to, sc.routes(j)...))
+		}
 		if to.Add(maxSkew).After(made) { // its array had submitted it
 			why = cmp.Or(why, sc.fault(outage|batchFull, from, to, sc.route(j, s)...), sc.failedAttempt(s.id, from.Add(-time.Minute), to))
 		}

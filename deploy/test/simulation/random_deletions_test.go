@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"starling/federation/identity"
 )
 
 // readerDelay is how long the job of deleteNeeded waits: longer than its commands take, also between far sites.
@@ -14,6 +16,38 @@ const readerDelay = 90 * time.Second
 type deprivation struct {
 	job   *job
 	began time.Time // when its data were made
+}
+
+// A reservation is the slot of such a job until its start.
+type reservation struct {
+	submitted outcome
+	flags     string
+}
+
+func (r reservation) coresAt(site string) int {
+	id, _ := identity.ParseUUID(r.submitted.out)
+	isArray := strings.Contains(r.flags, "--array")
+	switch {
+	case isArray && strings.Contains(r.flags, "@"+site+":"):
+		return 2
+	case !isArray && id.Owner() == identity.NodeName(site).Tag():
+		return 1
+	}
+	return 0
+}
+
+// reservedAhead excuses an idle site whose reservations may have left no machine for a start: no job's time limit fits before them.
+func (sc *scenario) reservedAhead(site string, s start, from, to time.Time) excuse {
+	cores := 0
+	for _, u := range sc.users {
+		for _, r := range u.reserved {
+			if r.submitted.typed.Before(to) && r.submitted.typed.Add(readerDelay).After(from) {
+				cores += r.coresAt(site)
+			}
+		}
+	}
+	blockedMachines := cores / max(1, machineCores-s.cores+1)
+	return excuse(fmt.Sprintf("%d cores of %s were reserved", cores, site)).onlyIf(2-blockedMachines < max(1, s.machines))
 }
 
 // deleteNeeded tries to delete or move the data of a job that waits, and sometimes forces that. These jobs are no
@@ -30,6 +64,7 @@ func (u *astronomer) deleteNeeded() {
 		return
 	}
 	j.id = submitted.out
+	u.reserved = append(u.reserved, reservation{submitted, flags})
 	time.Sleep(u.sc.recordTime())
 	isInTime := func() bool { return time.Since(submitted.typed) < readerDelay/2 }
 	excuseFor := func(o outcome) excuse {

@@ -20,6 +20,7 @@ type astronomer struct {
 
 	deletions int // calls of deleteNeeded
 	deprived  []deprivation
+	reserved  []reservation
 	series    []series
 }
 
