@@ -111,3 +111,26 @@ func TestACAThatIsKeptElsewhereInvitesAndRenewsForFiveYears(t *testing.T) {
 	assert.Contains(t, starling(t, "", append(invite, "--authority", safe)...).out, until)
 	assert.Contains(t, starling(t, "", "keygen", "node", "a", "--ca", safe, "--out", t.TempDir()).err, until)
 }
+
+func TestPromise27AnInvitationFollowsAChangeOfCA(t *testing.T) {
+	dir, next := t.TempDir(), t.TempDir()
+	require.Zero(t, starling(t, "", "init", "--dir", dir, "--name", "a", "--url", "https://a.example.org", "--issuer", nobodyThere).status)
+	require.Zero(t, starling(t, "", "keygen", "ca", "--out", next).status)
+	read := func(dir string) []byte {
+		text, err := os.ReadFile(filepath.Join(dir, "ca.pem"))
+		require.NoError(t, err)
+		return text
+	}
+	invite := []string{"invite", "b", "--config", filepath.Join(dir, "site.yaml"), "--out"}
+
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "ca.pem"), append(read(dir), read(next)...), 0o600))
+	file, joined := filepath.Join(dir, "during"), t.TempDir()
+	require.Zero(t, starling(t, "", append(invite, file, "--authority", next)...).status)
+	require.Zero(t, starling(t, "", "init", "--dir", joined, "--join", file, "--url", "https://b.example.org").status)
+	assert.Equal(t, string(read(dir)), string(read(joined)))
+
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "ca.pem"), read(next), 0o600))
+	got := starling(t, "", append(invite, filepath.Join(dir, "after"))...)
+	assert.Equal(t, 1, got.status)
+	assert.Contains(t, got.err, "--authority")
+}

@@ -78,6 +78,13 @@ func invite(a *cli.App, name, file, authority, out string) error {
 	if err != nil {
 		return fmt.Errorf("%w\nan invitation needs the federation's CA: run this at the first node, or name a copy of the CA's directory with --authority", err)
 	}
+	trusted, err := certificate.ReadBundle(c.Federation.CA)
+	if err != nil {
+		return err
+	}
+	if !trusted.Trusts(ca) {
+		return fmt.Errorf("the CA in %s is not among those that this node trusts (%s); name the directory of the present one with --authority", authority, c.Federation.CA)
+	}
 	now := a.Now()
 	pair, err := ca.Issue(name, now, ca.DefaultLifetime(now))
 	if err != nil {
@@ -87,7 +94,7 @@ func invite(a *cli.App, name, file, authority, out string) error {
 	if err != nil {
 		return fmt.Errorf("read the gossip keys: %w", err)
 	}
-	i.Name, i.CA, i.Certificate, i.Key, i.GossipKeys = name, string(ca.Certificate()), string(pair.Certificate), string(pair.Key), string(gossip)
+	i.Name, i.CA, i.Certificate, i.Key, i.GossipKeys = name, trusted.PEM(), string(pair.Certificate), string(pair.Key), string(gossip)
 	text, err := i.text()
 	if err != nil {
 		return err
