@@ -26,7 +26,7 @@ type Allocate struct {
 func (c Allocate) Budget() BudgetID { return BudgetOf(c.Owner, c.Period, c.Amount) }
 
 // EnrolOwner gives an owner a name and a place in the tree. Sessions that name
-// an owner do so too, but never take away what is known.
+// an owner only fill in what is unknown.
 type EnrolOwner struct {
 	Owner  Owner   `json:"owner"`
 	Name   string  `json:"name,omitempty"`

@@ -61,6 +61,8 @@ type Signature struct {
 	File        string   `json:"file"`        // SHA-256 of the Parquet file that this site wrote
 	Certificate []byte   `json:"certificate"` // DER
 	Value       []byte   `json:"value"`
+	// Authority has issued the certificate, in DER. The federation may have another CA by the time that the next site signs.
+	Authority []byte `json:"authority,omitempty"`
 }
 
 // BeginClosing begins the next part of a period's archive. While one is under way it does nothing.
@@ -76,6 +78,21 @@ type SignClosing struct {
 	Began     Instant   `json:"began"` // names the closing: a cancelled one has the same part as the next
 	Seal      Seal      `json:"seal"`
 	Signature Signature `json:"signature"`
+}
+
+// authoritiesSince is the version of the commands whose signatures have their CA.
+const authoritiesSince = 8
+
+func (c SignClosing) needs() int {
+	if len(c.Signature.Authority) > 0 {
+		return authoritiesSince
+	}
+	return closingSince
+}
+
+func (c SignClosing) without(int) Command {
+	c.Signature.Authority = nil
+	return c
 }
 
 // CancelClosing gives up a closing that not all have signed.
@@ -130,6 +147,7 @@ func (c SignClosing) Validate() error {
 		validateName(subject, "node", string(s.Node), maxShort),
 		Fingerprint(c.Seal.SHA256).validate(subject),
 		optionalName(subject, "file", s.File, 64),
+		check(len(s.Authority) <= maxCertificate, subject, "the certificate of its CA is too long"),
 		check(c.Seal.Attempts >= 0, subject, "the number of attempts is negative"),
 		check(min(len(s.Certificate), len(s.Value)) > 0 && max(len(s.Certificate), len(s.Value)) <= maxCertificate, subject, "its certificate or its value is missing or too long"),
 	)

@@ -71,6 +71,7 @@ type CompleteAttempt struct {
 	Tariff   TariffHash `json:"tariff,omitempty"`
 	// Exchange is the rate at which the tariff's price was converted; see sitesSince.
 	Exchange ExchangeRate `json:"exchange,omitzero"`
+	Basis    *Basis       `json:"basis,omitempty"` // see BasisSince
 
 	// Hold is the session's hold if this was its last attempt: it is released
 	// as the charges are posted. Empty if the session will be despatched again.

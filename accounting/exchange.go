@@ -80,6 +80,39 @@ type BillingTerms struct {
 	Rate     ExchangeRate `json:"rate,omitzero"`
 	// Metered are the resources whose usage is allocated, such as core-seconds. They are charged one for one.
 	Metered []Resource `json:"metered,omitempty"`
+	// Meters are the units of the limits on a site's own resources. Executors may report those in others.
+	Meters []Meter `json:"meters,omitempty"`
+}
+
+// A Meter counts a resource in a unit.
+type Meter struct {
+	Resource Resource `json:"resource"`
+	Unit     Unit     `json:"unit"`
+}
+
+// AddMeter has the usage of a resource charged, in a unit.
+func (t *BillingTerms) AddMeter(resource Resource, unit Unit) {
+	if !slices.Contains(t.Metered, resource) {
+		t.Metered = append(t.Metered, resource)
+	}
+	m := Meter{resource, unit}
+	if StandardUnit(resource) == "" && !slices.Contains(t.Meters, m) {
+		t.Meters = append(t.Meters, m)
+	}
+}
+
+// meter returns some usage in the unit of each limit on it.
+func (t BillingTerms) meter(used Quantity) (charges []Quantity) {
+	for _, m := range t.Meters {
+		q, err := ConvertUnit(used, m.Unit)
+		if m.Resource == used.Name && err == nil {
+			charges = append(charges, q)
+		}
+	}
+	if len(charges) == 0 {
+		return []Quantity{used}
+	}
+	return charges
 }
 
 // Apply returns the payer's bill for some usage. With an error, the money is left out.
@@ -87,7 +120,7 @@ func (t BillingTerms) Apply(priced Bill, usage []Quantity) (Bill, error) {
 	bill := Bill{Charges: slices.Clone(priced.Charges), Discounts: slices.Clone(priced.Discounts)}
 	for _, q := range usage {
 		if q.Amount > 0 && slices.Contains(t.Metered, q.Name) {
-			bill.Charges = append(bill.Charges, q)
+			bill.Charges = append(bill.Charges, t.meter(q)...)
 		}
 	}
 	i := slices.IndexFunc(bill.Charges, t.converts)

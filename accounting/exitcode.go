@@ -5,6 +5,9 @@ package accounting
 const exitCodesSince = 4
 
 func (c CompleteAttempt) needs() int {
+	if c.Basis != nil {
+		return BasisSince
+	}
 	if c.Exchange != (ExchangeRate{}) {
 		return sitesSince
 	}
@@ -15,6 +18,9 @@ func (c CompleteAttempt) needs() int {
 }
 
 func (c CompleteAttempt) without(version int) Command {
+	if version < BasisSince {
+		c.Basis = nil
+	}
 	if version < sitesSince {
 		c.Exchange = ExchangeRate{}
 	}

@@ -4,6 +4,10 @@ package accounting
 // affairs of a removed site take two others.
 const WitnessesSince = 6
 
+// AbsenceSince is the version of the commands from which a site keeps its rights after a recovery, and an erasure waits
+// for sites that have left, but not for lost attempts.
+const AbsenceSince = 8
+
 // ReportSilence lists the sites that a node has called in vain. It replaces the node's last report, and refutes all
 // reports about the node itself.
 type ReportSilence struct {

@@ -126,6 +126,7 @@ func (c CompleteAttempt) Validate() error {
 		optionalTime(subject, "started", c.Started),
 		check(c.Outcome.Terminal(), subject, "outcome is none of COMPLETED, PARTIAL, FAILED, ABANDONED"),
 		c.Failure.validate(subject),
+		c.Basis.validate(subject),
 		check(len(c.Quality) <= maxQuality, subject, "too many quality measures"),
 		validateQuantities(subject, "resources", c.Resources),
 		validateQuantities(subject, "charges", c.Charges),

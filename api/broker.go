@@ -119,7 +119,7 @@ func BrokerOf(b *node.Broker) Broker {
 	return services{
 		Starter: b, Status: b, OfferSets: b, Rerunner: b, SessionControl: b.Sessions, Outputs: b.Sessions, connectors: b.Sessions,
 		DataFinder: b.Offers, PolicyChecker: b.Explain, Explainer: b.Explain, UserFiles: b.Staging, Dispatcher: b.Dispatch,
-		RecordReader: b.Record, Ledger: b.Record, Revoker: b.Record, Finaliser: b.Record, Permitter: b.Audit, Allowances: b.Billing,
+		RecordReader: b.Record, Ledger: b.Record, Revoker: b.Record, Finaliser: b.Record, Permitter: b.Audit,
 		Disputer: b.Record, Approver: b.Record, NameAssigner: b.Names,
 		Archiver: b.Retention, ShellOpener: b.Sessions, ProvenanceReader: b.Provenance,
 	}
@@ -150,7 +150,6 @@ type services struct {
 	NameAssigner
 	Approver
 	Permitter
-	Allowances
 }
 
 type connectors = proxy.Broker

@@ -648,7 +648,7 @@ func (closed) Closures(context.Context, identity.Caller) []wire.Closure {
 	return []wire.Closure{closure}
 }
 
-func (f *fake) ReturnAllowances() error { return nil }
+func (f *fake) PrepareToLeave() error { return nil }
 
 func (f *fake) CloseFor(node identity.NodeName) { f.closedFor = append(f.closedFor, node) }
 

@@ -36,7 +36,7 @@ func (s *nodeHandlers) LeaveFederation(v *web.Context) error {
 		return q.Err
 	}
 	return s.govern(v, audit.ActionLeave, "node:"+string(s.Node), func(ctx context.Context) error {
-		if err := s.Broker.ReturnAllowances(); err != nil {
+		if err := s.Broker.PrepareToLeave(); err != nil {
 			return err
 		}
 		return s.Members.Leave(ctx, s.Broker.Unfinished(), force)
@@ -121,7 +121,6 @@ type Operation interface {
 	Finaliser
 	NameAssigner
 	Approver
-	Allowances
 	Status
 }
 
@@ -136,6 +135,8 @@ type Status interface {
 	// Maintenance takes executors, or the whole node, out of service for a time.
 	Maintenance() booking.MaintenanceOrders
 	Unfinished() int // sessions that were accepted and have not ended
+	// PrepareToLeave gives back what only this node could spend.
+	PrepareToLeave() error
 	// CloseFor closes what a node that was taken out has open on record, in its own time.
 	CloseFor(node identity.NodeName)
 }
@@ -153,12 +154,6 @@ type Permitter interface {
 type Revoker interface {
 	// Revoke writes to the record that a node's certificate is good for nothing.
 	Revoke(ctx context.Context, caller identity.Caller, order accounting.RevokeCertificate) error
-}
-
-// Allowances are the parts of hard limits that a node may spend alone.
-type Allowances interface {
-	// ReturnAllowances gives back what only this node could spend, before it leaves.
-	ReturnAllowances() error
 }
 
 // Federation is the node's place among others.

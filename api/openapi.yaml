@@ -1656,7 +1656,8 @@ paths:
       summary: Give an owner a name and a place in the tree
       description: >-
         For operators and accountants. A TAG has programmes, those have proposals, those groups; a limit of one is a
-        limit of all that is beneath it. The same again changes nothing.
+        limit of all that is beneath it. The same again changes nothing. An order with only `name` or only `parent` keeps
+        the other. One with neither takes the owner out of its parent.
       requestBody:
         required: true
         content:
@@ -4841,6 +4842,7 @@ components:
               time: {type: string, format: date-time}
               file: {type: string, description: SHA-256 of the Parquet file that this site wrote.}
               certificate: {type: string, format: byte}
+              authority: {type: string, format: byte, description: The certificate of the CA that has issued it.}
               value: {type: string, format: byte}
         removed: {type: integer, description: Attempts that have left the record so far.}
         awaited: {type: array, items: {type: string}, description: The sites that must still sign.}

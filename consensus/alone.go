@@ -12,7 +12,7 @@ import (
 )
 
 // AloneFile is where the state is put aside of a node that was by itself and joins
-// a federation. It isn't read any more.
+// a federation.
 const AloneFile = "state.alone.db"
 
 // setAside makes room for a federation's state where a node had one of its own: the

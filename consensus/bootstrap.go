@@ -28,6 +28,7 @@ func (r *Raft) belong(options RaftOptions) (err error) {
 	if err := s.Check(r.id); err != nil {
 		return err
 	}
+	r.isNew = s.Marked == 0
 	// A node that was started once without Bootstrap, and that nobody let in, has
 	// nothing that another federation's first entry would replace.
 	if s.Server == "" || options.Bootstrap && s.Term == 0 && s.Marked == 0 {

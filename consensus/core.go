@@ -33,7 +33,7 @@ type core struct {
 	transport *patientTransport
 	raft      *raft.Raft
 	metrics   *metrics
-	epochs    []outbox.Epoch
+	epochs    atomic.Pointer[[]outbox.Epoch]
 	changed   chan struct{} // holds one token when the leader changed
 	entering  atomic.Int64  // entries whose answers are waited for here
 

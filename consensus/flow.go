@@ -88,7 +88,7 @@ func (r *submitter) flow(ctx context.Context, sent entries.Sequence) (_ entries.
 // there tells that something is missing, and a session may have begun in one and ended
 // in the other.
 func (f *flow) window() int {
-	switch l, _ := outbox.EpochOf(f.of.epochs, f.next+1); {
+	switch l, _ := outbox.EpochOf(*f.of.epochs.Load(), f.next+1); {
 	case len(f.pending) > 0 && f.pending[len(f.pending)-1].epoch != l:
 		return len(f.pending)
 	case f.known != l.Store:
@@ -106,7 +106,7 @@ func (f *flow) moved() bool {
 
 // more sends the next group, and reports whether there was none.
 func (f *flow) more(ctx context.Context) (empty bool, err error) {
-	g, _, err := f.of.outbox.NextGroup(f.of.epochs, f.next, submitRecords, submitBytes)
+	g, _, err := f.of.outbox.NextGroup(*f.of.epochs.Load(), f.next, submitRecords, submitBytes)
 	if err != nil {
 		return false, fmt.Errorf("read the outbox: %w", err)
 	}
@@ -116,7 +116,7 @@ func (f *flow) more(ctx context.Context) (empty bool, err error) {
 	f.of.proposer.downgrade(g)
 	_, leader := f.of.raft.LeaderWithID()
 	h := &submission{to: string(leader), done: make(chan error, 1)}
-	h.epoch, _ = outbox.EpochOf(f.of.epochs, f.next+1)
+	h.epoch, _ = outbox.EpochOf(*f.of.epochs.Load(), f.next+1)
 	f.next += entries.Sequence(len(g.Commands))
 	h.last = f.next
 	f.pending = append(f.pending, h)

@@ -41,7 +41,7 @@ func Survey(dir, sessions string) (found RecoveryInfo, err error) {
 			return fmt.Errorf("%w: it is no state", boltfile.ErrCorrupt)
 		}
 		o := statedb.ReadOrigin(tx)
-		found.Server, found.Federation, found.Recoveries = statedb.Server(tx), o.Federation, o.Recoveries
+		found.Server, found.Federation, found.Recoveries = statedb.Server(tx), o.Federation, o.Recoveries()
 		found.Applied = statedb.RaftPosition(tx).Index
 		positions := make(map[entries.StoreID]entries.Sequence)
 		epochs = func(store entries.StoreID) entries.Sequence { return positions[store] }

@@ -23,16 +23,25 @@ func originOf(tx *bbolt.Tx, g entries.Group) ledger.Origin {
 	}}
 }
 
-// Sites returns the names of the log's members, sorted.
-func (r *Raft) Sites() (sites []accounting.NodeName) {
-	for _, s := range r.Servers() {
-		sites = append(sites, accounting.NodeName(s.Node))
+func namesOf(servers []Server, more ...accounting.NodeName) []accounting.NodeName {
+	names := slices.Clone(more)
+	for _, s := range servers {
+		names = append(names, accounting.NodeName(s.Node))
 	}
-	slices.Sort(sites)
-	return slices.Compact(sites)
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// Members returns the names of the log's nodes, sorted.
+func (r *Raft) Members() []accounting.NodeName { return namesOf(r.Servers()) }
+
+// Sites returns the members, and the sites that are absent since a recovery, sorted.
+func (r *Raft) Sites() []accounting.NodeName { return namesOf(r.Servers(), *r.absent.Load()...) }
+
+// Members returns this node's name.
+func (l *Local) Members() []accounting.NodeName {
+	return []accounting.NodeName{accounting.NodeName(l.node)}
 }
 
 // Sites returns this node's name.
-func (l *Local) Sites() []accounting.NodeName {
-	return []accounting.NodeName{accounting.NodeName(l.node)}
-}
+func (l *Local) Sites() []accounting.NodeName { return l.Members() }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -12,6 +13,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"starling/accounting"
+	"starling/accounting/ledger"
 	"starling/consensus/boltfile"
 	"starling/consensus/statedb"
 )
@@ -78,7 +80,9 @@ type Raft struct {
 		cancel context.CancelFunc
 		done   chan struct{} // closed when it has ended; nil before Start
 	}
-	fresh freshness
+	fresh  freshness
+	isNew  bool                                  // the node had no record when the log was opened
+	absent atomic.Pointer[[]accounting.NodeName] // as the state has them
 }
 
 // OpenRaft opens or makes this node's copy of the record and takes part in the
@@ -159,19 +163,25 @@ func (r *Raft) join(options RaftOptions) error {
 	if err != nil {
 		return fmt.Errorf("write %s: %w", LogFile, err)
 	}
-	if r.epochs, err = r.outbox.BeginEpoch(); err != nil {
+	epochs, err := r.outbox.BeginEpoch()
+	if err != nil {
 		return err
 	}
+	r.epochs.Store(&epochs)
 	if err := r.state.View(r.where); err != nil {
 		return err
 	}
-	show := func() error { return nil }
-	if options.Applied != nil {
-		show = func() error {
-			return r.state.View(func(tx *bbolt.Tx) error {
-				return boltfile.GuardFaults(func() error { options.Applied(statedb.RecordIn(tx)); return nil })
+	show := func() error {
+		return r.state.View(func(tx *bbolt.Tx) error {
+			return boltfile.GuardFaults(func() error {
+				record := statedb.RecordIn(tx)
+				r.absent.Store(new(ledger.Absent(record)))
+				if options.Applied != nil {
+					options.Applied(record)
+				}
+				return nil
 			})
-		}
+		})
 	}
 	if err := show(); err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -12,7 +13,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"starling/consensus/boltfile"
-	"starling/consensus/entries"
 	"starling/consensus/statedb"
 )
 
@@ -23,7 +23,7 @@ import (
 //
 // The node must be down. All is done in one transaction, or, with an error, nothing;
 // a crash after it is made up for when the node starts.
-func Recover(dir string, log *slog.Logger) (err error) {
+func Recover(dir string, random io.Reader, log *slog.Logger) (err error) {
 	for _, name := range []string{statedb.FileName, LogFile} {
 		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
 			return fmt.Errorf("recover %s: this node was never in a federation: %w", dir, err)
@@ -39,13 +39,13 @@ func Recover(dir string, log *slog.Logger) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
-	if err := recoverFiles(state, store); err != nil {
+	if err := recoverFiles(state, store, random); err != nil {
 		return fmt.Errorf("recover %s: %w", dir, err)
 	}
 	return nil
 }
 
-func recoverFiles(state *statedb.File, log LogDisk) error {
+func recoverFiles(state *statedb.File, log LogDisk, random io.Reader) error {
 	id, err := log.Get(serverIDKey)
 	if err != nil {
 		return fmt.Errorf("%w: %s names no server: %w", boltfile.ErrCorrupt, LogFile, err)
@@ -64,7 +64,7 @@ func recoverFiles(state *statedb.File, log LogDisk) error {
 		return errors.New("this node was never let into a federation: it has nothing to go on from")
 	}
 	err = state.Update(func(c *statedb.Change) error {
-		return boltfile.Guard(func() error { return TakeOver(c, log, s, string(id)) })
+		return boltfile.Guard(func() error { return TakeOver(c, log, s, string(id), random) })
 	})
 	if err != nil {
 		return err
@@ -74,7 +74,7 @@ func recoverFiles(state *statedb.File, log LogDisk) error {
 
 // TakeOver applies the tail of the log, leaves one voter, and begins another
 // lineage.
-func TakeOver(c *statedb.Change, log LogDisk, s Positions, id string) error {
+func TakeOver(c *statedb.Change, log LogDisk, s Positions, id string, random io.Reader) error {
 	end := s.At
 	if end.Index < s.Marked {
 		return fmt.Errorf("%w: the state has %d entries, its marker says %d", boltfile.ErrCorrupt, end.Index, s.Marked)
@@ -102,12 +102,19 @@ func TakeOver(c *statedb.Change, log LogDisk, s Positions, id string) error {
 		return fmt.Errorf("%s was taken out of the federation before; recover another node", id)
 	}
 	self := was.Configuration.Servers[i]
+	was.Index, was.Term = end.Index, end.Term
+	return errors.Join(
+		continueAlone(c, *was, self, random),
+		c.Rows(statedb.MetaBucket).Put(recoveredKey, binary.BigEndian.AppendUint64(nil, s.Last)))
+}
+
+// continueAlone makes a server the only voter from a marker on, in a new lineage.
+func continueAlone(c *statedb.Change, was statedb.Marker, self raft.Server, random io.Reader) error {
 	self.Suffrage = raft.Voter
 	alone := raft.Configuration{Servers: []raft.Server{self}}
-	meta, recovered := c.Rows(statedb.MetaBucket), binary.BigEndian.AppendUint64(nil, s.Last)
+	absent := slices.DeleteFunc(serversOf(was.Configuration), func(s Server) bool { return s.Node == nodeOf(string(self.ID)) })
 	return errors.Join(
-		statedb.PutConfiguration(c, end.Index, raft.EncodeConfiguration(alone)),
-		statedb.PutMarker(c, statedb.Marker{Index: end.Index, Term: end.Term, Configuration: alone, ConfigurationIndex: end.Index}),
-		meta.Put(statedb.RecoveriesKey, entries.Sequence(statedb.ReadOrigin(c.Tx).Recoveries+1).Bytes()),
-		meta.Put(recoveredKey, recovered))
+		statedb.PutConfiguration(c, was.Index, raft.EncodeConfiguration(alone)),
+		statedb.PutMarker(c, statedb.Marker{Index: was.Index, Term: was.Term, Configuration: alone, ConfigurationIndex: was.Index}),
+		statedb.RenewLineage(c, random, namesOf(absent)))
 }

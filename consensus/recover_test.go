@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"os"
 	"path/filepath"
@@ -88,7 +89,7 @@ func TestALostMajorityIsRecovered(t *testing.T) {
 		assert.Len(t, most.Servers, 5)
 
 		left[0].tail(most, consensustest.Run(20)...)
-		require.NoError(t, Recover(left[0].dir, consensustest.Quiet()))
+		require.NoError(t, Recover(left[0].dir, rand.Reader, consensustest.Quiet()))
 		after := left[0].survey()
 		assert.Equal(t, most.LastIndex+1, after.Applied, "the log's tail is kept")
 		assert.Equal(t, uint64(1), after.Recoveries)
@@ -159,7 +160,7 @@ func TestARecoveryThatWasCutShortIsFinished(t *testing.T) {
 			require.NoError(t, err)
 			s, err := readPositions(state, log)
 			require.NoError(t, err)
-			return state.Update(func(c *statedb.Change) error { return TakeOver(c, log, s, string(id)) })
+			return state.Update(func(c *statedb.Change) error { return TakeOver(c, log, s, string(id), rand.Reader) })
 		}))
 		m.up(false)
 		first, err := m.log.disk.FirstIndex()
@@ -200,7 +201,7 @@ func TestOnlyAMemberThatIsDownIsRecovered(t *testing.T) {
 		c.members[0].write(consensustest.Run(0)...)
 		c.check(1)
 		up := c.members[0]
-		assert.ErrorContains(t, Recover(up.dir, consensustest.Quiet()), "another process has it open")
+		assert.ErrorContains(t, Recover(up.dir, rand.Reader, consensustest.Quiet()), "another process has it open")
 		_, err := Survey(up.dir, filepath.Join(up.dir, "sessions.db"))
 		require.ErrorContains(t, err, "another process has it open")
 		_, err = Rejoin(up.dir, filepath.Join(up.dir, "sessions.db"))
@@ -211,7 +212,7 @@ func TestOnlyAMemberThatIsDownIsRecovered(t *testing.T) {
 		waits := c.member()
 		waits.up(false)
 		waits.kill()
-		require.ErrorContains(t, Recover(waits.dir, consensustest.Quiet()), "never let into a federation")
+		require.ErrorContains(t, Recover(waits.dir, rand.Reader, consensustest.Quiet()), "never let into a federation")
 
 		alone := newWorld(t)
 		alone.openLog()
@@ -219,7 +220,7 @@ func TestOnlyAMemberThatIsDownIsRecovered(t *testing.T) {
 		_, err = alone.log.step()
 		require.NoError(t, err)
 		alone.close()
-		require.ErrorContains(t, Recover(alone.dir, consensustest.Quiet()), "never in a federation")
+		require.ErrorContains(t, Recover(alone.dir, rand.Reader, consensustest.Quiet()), "never in a federation")
 		_, err = Rejoin(alone.dir, filepath.Join(alone.dir, "sessions.db"))
 		require.ErrorContains(t, err, "its record is nowhere else")
 		assert.FileExists(t, filepath.Join(alone.dir, statedb.FileName))
@@ -229,7 +230,7 @@ func TestOnlyAMemberThatIsDownIsRecovered(t *testing.T) {
 		cut := c.members[1] // of three
 		cut.kill()
 		require.NoError(t, os.Truncate(filepath.Join(cut.dir, LogFile), 16384))
-		require.ErrorIs(t, Recover(cut.dir, consensustest.Quiet()), boltfile.ErrCorrupt)
+		require.ErrorIs(t, Recover(cut.dir, rand.Reader, consensustest.Quiet()), boltfile.ErrCorrupt)
 		assert.Len(t, cut.rejoin(), 2, "what is damaged can be put aside")
 		cut.up(false)
 		c.join(cut, up)

@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 
-	"starling/consensus/entries"
 	"starling/consensus/statedb"
 )
 
@@ -48,12 +47,7 @@ func Restore(dir string, random io.Reader) (err error) {
 		if err != nil {
 			return err
 		}
-		alone := raft.Configuration{Servers: []raft.Server{{Suffrage: raft.Voter, ID: raft.ServerID(id), Address: serverAddress(id, servers[i].Address)}}}
-		return errors.Join(
-			log.SetUint64(termKey, was.Term),
-			statedb.SetServer(c, id),
-			statedb.PutConfiguration(c, was.Index, raft.EncodeConfiguration(alone)),
-			statedb.PutMarker(c, statedb.Marker{Index: was.Index, Term: was.Term, Configuration: alone, ConfigurationIndex: was.Index}),
-			c.Rows(statedb.MetaBucket).Put(statedb.RecoveriesKey, entries.Sequence(statedb.ReadOrigin(c.Tx).Recoveries+1).Bytes()))
+		self := raft.Server{ID: raft.ServerID(id), Address: serverAddress(id, servers[i].Address)}
+		return errors.Join(log.SetUint64(termKey, was.Term), statedb.SetServer(c, id), continueAlone(c, *was, self, random))
 	})
 }

@@ -94,9 +94,26 @@ func (r *submitter) stepBack(gap *outboxGap) (entries.Sequence, error) {
 	}
 	if gap.Expected >= gap.Got || len(waiting) == 0 || waiting[0].Sequence != expected {
 		return 0, fmt.Errorf("the log has lost records that it had taken from this node: %w. "+
-			"If the federation was restored from an older backup than this node, start this node with an empty data directory", gap.GapError)
+			"To go on without them, stop this node, run starling debug recover --rejoin --yes, and start it", gap.GapError)
 	}
 	return expected - 1, nil
+}
+
+// SkipLost lets a node go on whose new state lacks records that its outbox has dropped: a recovery or a restore has set
+// the log back. Call it before Start, when the node has the record.
+func (r *Raft) SkipLost() error {
+	oldest, _, err := r.outbox.Span()
+	missing := r.submitter.progressed() + 1
+	if err != nil || !r.isNew || oldest <= missing {
+		return err
+	}
+	epochs, err := r.outbox.SkipTo(*r.epochs.Load(), oldest)
+	if err != nil {
+		return fmt.Errorf("skip the records that the log has lost: %w", err)
+	}
+	r.epochs.Store(&epochs)
+	r.log.Warn("a recovery or a restore of the federation has lost records of this node; it goes on without them", "atLeast", oldest-missing)
+	return r.state.View(r.where)
 }
 
 // progressed is how much of the outbox is applied here.
@@ -109,7 +126,7 @@ func (r *submitter) progressed() entries.Sequence {
 // ownApplied is how much of the outbox the state has.
 func (r *core) ownApplied(tx *bbolt.Tx) entries.Sequence {
 	positions := tx.Bucket(statedb.AppliedBucket)
-	return outbox.AppliedUpTo(r.epochs, func(store entries.StoreID) entries.Sequence { return entries.SequenceOf(positions.Get([]byte(store))) })
+	return outbox.AppliedUpTo(*r.epochs.Load(), func(store entries.StoreID) entries.Sequence { return entries.SequenceOf(positions.Get([]byte(store))) })
 }
 
 // where finds how far the state is when the log is opened.

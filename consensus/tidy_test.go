@@ -24,7 +24,7 @@ func TestTheLogShrinksAfterACampaign(t *testing.T) {
 		c.grow(2)
 		leader := c.mustLead()
 		// Records after a gap fill the log, and cost the state nothing.
-		filler := entries.EncodeEntry([]entries.Group{{Store: leader.log.epochs[0].Store, First: 1e6, Commands: [][]byte{make([]byte, entryBytes)}}})
+		filler := entries.EncodeEntry([]entries.Group{{Store: (*leader.log.epochs.Load())[0].Store, First: 1e6, Commands: [][]byte{make([]byte, entryBytes)}}})
 		for range 5 * smallLog / 2 / entryBytes {
 			require.NoError(t, leader.log.raft.Apply(filler, 0).Error())
 		}

@@ -10,6 +10,7 @@ import (
 	"starling/accounting"
 	"starling/accounting/ledger"
 	"starling/api/ivoa"
+	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/broker/booking"
@@ -246,21 +247,34 @@ func (b *Broker) endAs(tx *engine.Tx, s *store.Session, phase ivoa.SessionPhase,
 const compareAgain = 10 * time.Second
 
 // runComparison compares the record with the store from a time on, and closes what is
-// open there and forgotten here.
+// open there and forgotten here. If the record was set back, it may also have open what had ended here.
 func (b *Broker) runComparison(ctx context.Context, since scheduling.Instant) {
+	started := b.site.Now()
+	hadEnded := func(s *store.Session) bool {
+		return s == nil || s.In(store.Final) && !store.InProgress(s) && s.Modified < started
+	}
 	if !b.close(ctx, leftovers{
 		node: b.site.Name, since: since, why: restored,
 		ownAttempt: func(tx *store.Tx, ref identity.UUID) (bool, error) {
-			_, known, err := tx.Attempt(ref)
-			return known, err
+			kept, known, err := tx.Attempt(ref)
+			if !known || err != nil {
+				return false, err
+			}
+			s, err := tx.Session(kept.Session)
+			return !hadEnded(s), err
 		},
 		// Nor may the store know that a session was accepted, or executed again.
 		ownHold: func(tx *store.Tx, session identity.UUID, hold accounting.HoldID) (bool, error) {
 			s, err := tx.Session(session)
-			return s != nil && store.Accepted(s) && slices.Contains(store.HoldsOf(s), hold), err
+			return !hadEnded(s) && store.Accepted(s) && slices.Contains(store.HoldsOf(s), hold), err
 		},
 	}) {
 		return
+	}
+	for b.Billing.ReturnMiscounted(ctx) != nil { // as on a full disk
+		if !backoff.Sleep(ctx, compareAgain) {
+			return
+		}
 	}
 	b.site.Engine.Decide(func(tx *engine.Tx) { tx.Store((*store.Tx).Compared) })
 }

@@ -6,6 +6,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 	"starling/federation/identity"
 	"starling/node/billing"
 	"starling/node/engine"
@@ -48,6 +49,19 @@ func (b *Broker) CloseFor(node identity.NodeName) {
 			b.mobility.Removed(tx, node)
 			b.aside(closing)
 		}
+	})
+}
+
+// PrepareToLeave gives back what this node may spend of hard limits. Its last report makes it known to the record even
+// if it has never run a job, so that erasures wait for the files that it keeps.
+func (b *Broker) PrepareToLeave() error {
+	hasReports := feature.Witnesses.In(b.site.Record.SharedVersion())
+	return b.site.Engine.Do(context.Background(), func(tx *engine.Tx) error {
+		b.Billing.ReturnAllowances(tx)
+		if hasReports {
+			tx.Record(accounting.ReportSilence{Node: accounting.NodeName(b.site.Name), Time: accounting.Instant(tx.Now())})
+		}
+		return nil
 	})
 }
 

@@ -58,7 +58,7 @@ func TestANodeThatLeavesGivesBackItsAllowances(t *testing.T) {
 		w.allocate(allocated(t, accounting.User("alice"), accounting.Hard, "9.6"))
 		w.accepted(alice, request(1))
 		require.NotEqual(t, "0", euros(w.budget(accounting.User("alice")).Entrusted))
-		require.NoError(t, w.Billing.ReturnAllowances())
+		require.NoError(t, w.PrepareToLeave())
 		assert.Equal(t, "0", euros(w.budget(accounting.User("alice")).Entrusted))
 		assert.Equal(t, "0.6", euros(w.budget(accounting.User("alice")).Held))
 		// Should it stay after all, it asks again.

@@ -163,8 +163,10 @@ func TestAllocateWarnsOfWhatMayNotBeMeant(t *testing.T) {
 	assert.Empty(t, known.Messages)
 	assert.Equal(t, "Alice Liddell", known.Budget.OwnerName)
 
-	order := allocated(t, accounting.User("7f3a-19"), accounting.Hard, "0")
-	order.Period, order.Amount = accounting.PeriodAt(w.site.Now().Time()), quantity(t, "", "5", "core-hours")
+	order := allocated(t, accounting.User("7f3a-19"), accounting.Hard, "5")
+	order.Period = accounting.PeriodAt(w.site.Now().Time())
+	w.allocate(order) // her limits need a period in common
+	order.Amount = quantity(t, "", "5", "core-hours")
 	assert.Contains(t, w.allocate(order).Messages[0], "0.008333 core-hours were used")
 }
 

@@ -28,6 +28,13 @@ const maxTrouble = 200
 // node takes work; nothing: all is well.
 func (b *Broker) Warnings() []string {
 	list := warningsOf(b.site.Record.Status())
+	members := b.site.Record.Members()
+	for _, name := range b.site.Record.Sites() {
+		if !slices.Contains(members, name) {
+			list = append(list, fmt.Sprintf("%s has not rejoined since the federation was recovered, and its money and signature wait for it; "+
+				"if it is lost for good, run: starling nodes remove %[1]s", name))
+		}
+	}
 	for _, rule := range b.booking.Failed.List() {
 		list = append(list, fmt.Sprintf("rule %s of the site's policy failed for some requests, which were therefore denied", rule))
 	}

@@ -4,8 +4,10 @@ import (
 	"crypto"
 	"crypto/ed25519"
 	"crypto/x509"
+	"encoding/pem"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -31,6 +33,17 @@ type Manifest struct {
 // NewManifest returns the manifest of a closing's archive.
 func NewManifest(c accounting.Closing, authorities string) Manifest {
 	return Manifest{Format: format, Period: c.Period, Part: c.Part, Began: c.Began, Seal: c.Seal, Signatures: c.Signatures, Authorities: authorities}
+}
+
+// SetSignatures also adds the CAs that the signatures name.
+func (m *Manifest) SetSignatures(signatures []accounting.Signature) {
+	m.Signatures = signatures
+	for _, s := range signatures {
+		authority := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Authority}))
+		if len(s.Authority) > 0 && m.Authorities != "" && !strings.Contains(m.Authorities, authority) {
+			m.Authorities += authority
+		}
+	}
 }
 
 // Encode writes a manifest as its file has it.

@@ -16,6 +16,7 @@ type attemptHead struct {
 	Size     accounting.Size    `json:"size,omitzero"`
 	Epoch    int                `json:"epoch,omitzero"`
 	Eligible accounting.Instant `json:"eligible,omitzero"`
+	Basis    *accounting.Basis  `json:"basis,omitempty"`
 	// Round is that of its period's closings when it ended; see periodRow.
 	Round int `json:"round,omitzero"`
 	// Digest is that of the completion, once there is one.
@@ -142,6 +143,9 @@ func applyCompleteAttempt(c accounting.CompleteAttempt, s *state) (accounting.Re
 	if h.Started == 0 {
 		h.Started = c.Started
 	}
+	if c.Basis != nil {
+		h.Basis, h.Started = c.Basis, c.Basis.Start
+	}
 	h.Failure, h.Quality, h.Resources, h.ExitCode = c.Failure, c.Quality, c.Resources, c.ExitCode
 	if err := s.countUsage(h, c.Resources, 1); err != nil {
 		return accounting.Result{}, err
@@ -190,6 +194,18 @@ func (s *state) charge(h *attemptHead, c accounting.CompleteAttempt) error {
 	}
 	h.Charges, h.Estimate, h.Tariff, h.Exchange = c.Charges, c.Estimate, c.Tariff, c.Exchange
 	return s.putLine(h.line(), h.lineRow())
+}
+
+// BasisOf returns the basis of an attempt that has ended. Before accounting.BasisSince none was recorded, and it is an estimate.
+func BasisOf(view accounting.View, ref accounting.Ref) (basis accounting.Basis, isRecorded bool, err error) {
+	h, err := (&state{under: view}).attempt(ref)
+	switch {
+	case err != nil:
+		return basis, false, err
+	case h.Basis != nil:
+		return *h.Basis, true, nil
+	}
+	return accounting.Basis{Start: h.Started, End: max(h.Started, h.Ended), Size: h.Size}, false, nil
 }
 
 // bill is what became of the attempt's charges so far.

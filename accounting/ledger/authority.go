@@ -26,6 +26,11 @@ func (s *state) strict() bool {
 	return s.origin.Sender != "" && s.origin.Version >= accounting.WitnessesSince
 }
 
+// isAtLeast reports whether the rules of a version apply. A node by itself has no older program to agree with.
+func (s *state) isAtLeast(version int) bool {
+	return s.origin.Members == nil || s.origin.Version >= version
+}
+
 func anySite[C accounting.Command](C, *state) error { return nil }
 
 func mayOpenAttempt(c accounting.OpenAttempt, s *state) error {
@@ -116,7 +121,7 @@ func (s *state) ofOwnSession(id accounting.SessionID, c accounting.Command) erro
 	if known != nil {
 		return s.sentBy(known.Node, c)
 	}
-	members, err := s.origin.Members()
+	members, err := s.sites()
 	if i := slices.IndexFunc(members, minted); i >= 0 {
 		return s.sentBy(members[i], c)
 	}
@@ -166,15 +171,24 @@ func (s *state) sentByOrFor(site accounting.NodeName, c accounting.Command) erro
 	if site == s.origin.Sender {
 		return nil
 	}
-	members, err := s.origin.Members()
+	members, err := s.sites()
 	if err != nil || !slices.Contains(members, site) {
 		return err
 	}
 	return s.sentBy(site, c)
 }
 
-func (s *state) sentAlone(c accounting.Command) error {
+// mayRecordRemoval lets any node remove a site that isn't in the log.
+func mayRecordRemoval(c accounting.RecordRemoval, s *state) error {
 	members, err := s.origin.Members()
+	if err != nil || !slices.Contains(members, c.Site) {
+		return err
+	}
+	return s.sentBy(c.Site, c)
+}
+
+func (s *state) sentAlone(c accounting.Command) error {
+	members, err := s.sites()
 	if err != nil || !slices.ContainsFunc(members, func(m accounting.NodeName) bool { return m != s.origin.Sender }) {
 		return err
 	}

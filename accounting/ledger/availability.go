@@ -24,7 +24,7 @@ type outageRow struct {
 func (s *state) observe(site accounting.NodeName, now accounting.Instant) error {
 	k, row := nameKey(tagObserved, string(site)), observedRow{Since: now, Changed: now}
 	known, err := readRow(s.get(k), &row)
-	down := len(s.keys(nameKey(tagSilence, string(site)))) >= outageWitnesses || s.has(silenceKey(site, ""))
+	down := len(s.keys(nameKey(tagSilence, string(site)))) >= outageWitnesses || s.isRemoved(site)
 	if err != nil || now == 0 || known && down == row.Down {
 		return err
 	}

@@ -165,7 +165,7 @@ func applySignClosing(c accounting.SignClosing, s *state) (accounting.Result, er
 
 // checkSignatures lets the removal begin if nobody's signature is missing.
 func (s *state) checkSignatures(c *closingRow) error {
-	members, err := s.members()
+	members, err := s.sites()
 	if err != nil {
 		return err
 	}
@@ -173,14 +173,6 @@ func (s *state) checkSignatures(c *closingRow) error {
 		c.State, c.Next = accounting.Removing, []byte{tagAttempt}
 	}
 	return nil
-}
-
-// members are the nodes of the log; none at a node by itself.
-func (s *state) members() ([]accounting.NodeName, error) {
-	if s.origin.Members == nil {
-		return nil, nil
-	}
-	return s.origin.Members()
 }
 
 func applyCancelClosing(c accounting.CancelClosing, s *state) (accounting.Result, error) {

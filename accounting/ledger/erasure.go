@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"slices"
 
@@ -29,8 +30,15 @@ func (s *state) knows(user accounting.OwnerID) bool {
 
 // erased reports whether the record has nothing of a user, or only an erasure that sites are carrying out.
 func (s *state) erased(user accounting.OwnerID) (bool, error) {
+	isUnderWay, err := s.isBeingErased(user)
+	return isUnderWay || !s.knows(user), err
+}
+
+// isBeingErased is false for a user who has come back since, as she may while a site that has left is awaited.
+func (s *state) isBeingErased(user accounting.OwnerID) (bool, error) {
 	erasures, err := s.erasures()
-	return slices.ContainsFunc(erasures, func(e accounting.Erasure) bool { return e.User == user }) || !s.knows(user), err
+	isBack := s.isAtLeast(accounting.AbsenceSince) && s.has(userKey(tagOwner, user))
+	return !isBack && slices.ContainsFunc(erasures, func(e accounting.Erasure) bool { return e.User == user }), err
 }
 
 func (s *state) erasures() (list []accounting.Erasure, err error) {
@@ -50,18 +58,32 @@ func Erasures(view accounting.View) ([]accounting.Erasure, error) {
 }
 
 // CheckErasure says why a user can't be erased now. One who is being erased is no error.
-func CheckErasure(view accounting.View, user accounting.OwnerID) error {
-	s := &state{under: view}
-	erasures, err := s.erasures()
+func CheckErasure(view accounting.View, origin Origin, user accounting.OwnerID) error {
+	s := &state{under: view, origin: origin}
+	isUnderWay, err := s.isBeingErased(user)
+	if isUnderWay && err == nil {
+		isUnderWay, err = s.awaitsPresentSite(user)
+	}
 	switch {
-	case err != nil || slices.ContainsFunc(erasures, func(e accounting.Erasure) bool { return e.User == user }):
+	case err != nil || isUnderWay:
 		return err
 	case !s.knows(user):
 		return &accounting.Refusal{Subject: "user " + accounting.Clip(string(user)), Kind: accounting.ErrNotFound,
-			Reason: "the record has nothing under this id: it is misspelt, or was erased. starling report --by user lists the ids"}
+			Reason: "the record has nothing under this id: it is misspelt, or was erased. starling report --by user lists the ids. " +
+				"If a site still has files or jobs of hers, as after a restore, first run: starling enrol user:ID"}
 	}
 	_, err = s.erasable(user)
 	return err
+}
+
+// awaitsPresentSite is false for an erasure that waits only for sites that have left. The others have finished, and
+// delete nothing more for it.
+func (s *state) awaitsPresentSite(user accounting.OwnerID) (bool, error) {
+	erasures, err := s.erasures()
+	sites, unknown := s.sites()
+	isPresent := func(site accounting.NodeName) bool { return sites == nil || slices.Contains(sites, site) }
+	awaits := func(e accounting.Erasure) bool { return e.User == user && slices.ContainsFunc(e.Waiting, isPresent) }
+	return slices.ContainsFunc(erasures, awaits), cmp.Or(err, unknown)
 }
 
 // belongings are the attempts and holds of a user.
@@ -108,7 +130,8 @@ func (s *state) erasable(user accounting.OwnerID) (b belongings, err error) {
 		if err != nil {
 			return b, err
 		}
-		if !h.Phase.Terminal() && !h.Superseded {
+		isLost := h.Phase == accounting.Stalled && s.isAtLeast(accounting.AbsenceSince)
+		if !h.Phase.Terminal() && !h.Superseded && !isLost {
 			return refuse(unfinished, h.Session, h.Node)
 		}
 		b.attempts = append(b.attempts, h)
@@ -191,8 +214,12 @@ func (s *state) erase(c accounting.Approve) error {
 	}
 	e := accounting.Erasure{User: c.Motion.Erase, Time: c.Time, Waiting: []accounting.NodeName{c.Node}}
 	if s.origin.Sender != "" {
-		if e.Waiting, err = s.origin.Members(); err != nil {
+		e.Waiting, err = s.sites()
+		if err != nil {
 			return err
+		}
+		if s.isAtLeast(accounting.AbsenceSince) {
+			e.Waiting = s.dataHolders(e.Waiting)
 		}
 	}
 	for s.has(erasureKey(e.Time)) {

@@ -92,7 +92,7 @@ func TestAnErasedUserIsInNoRowAndTheSumsStay(t *testing.T) {
 	after := l.report(ReportFilter{})
 	assert.Equal(t, report.Sites, after.Sites)
 	assert.Equal(t, OwnerReport{ID: pseudonym, Attempts: 2, Used: report.Users[0].Used}, after.Users[0])
-	assert.ErrorIs(t, ledger.CheckErasure(l.tx, "alice"), ErrNotFound)
+	assert.ErrorIs(t, ledger.CheckErasure(l.tx, ledger.Origin{}, "alice"), ErrNotFound)
 
 	l.apply(correct(t, 30, 1, "1", "2"))
 	l.audit()
@@ -135,7 +135,7 @@ func TestAUserIsNotErasedWhileASiteMayStillChargeHer(t *testing.T) {
 		for _, c := range commands {
 			l.apply(c)
 		}
-		assert.ErrorIs(t, ledger.CheckErasure(l.tx, "alice"), ErrConflict, name)
+		assert.ErrorIs(t, ledger.CheckErasure(l.tx, ledger.Origin{}, "alice"), ErrConflict, name)
 		l.apply(erasure("a", "alice"))
 		l.refused(erasure("b", "alice"), ErrConflict)
 	}

@@ -18,7 +18,7 @@ func mayAllocate(c accounting.Allocate, s *state) error {
 }
 
 func mayOrder[C accounting.Command](c C, s *state) error {
-	members, err := s.origin.Members()
+	members, err := s.sites()
 	if err != nil {
 		return err
 	}
@@ -37,11 +37,12 @@ func mayOrder[C accounting.Command](c C, s *state) error {
 // Judges returns the sites that may give an order, the preferred one first. None means that any site may, though it
 // may need a second one (Unapproved).
 func Judges(view accounting.View, origin Origin, order accounting.Command) ([]accounting.NodeName, error) {
-	members, err := origin.Members()
+	s := &state{under: view, origin: origin}
+	members, err := s.sites()
 	if err != nil {
 		return nil, err
 	}
-	judges, _, err := (&state{under: view, origin: origin}).judges(members, order)
+	judges, _, err := s.judges(members, order)
 	return judges, err
 }
 
@@ -147,7 +148,7 @@ func (s *state) grantorAround(c accounting.EnrolOwner, mayGrant func(accounting.
 	case len(sites) == 0:
 		return "", nil
 	case sites[0] != sites[len(sites)-1]:
-		return "", accounting.Conflict(c.Owner.String(), "%s has its allocation from %s, and %s from %s: first enrol it without a parent, then in the new one",
+		return "", accounting.Conflict(c.Owner.String(), "%s has its allocation from %s, and %s from %s: first enrol it with neither a name nor a parent, then in the new one",
 			known.Parent, sites[0], c.Parent, sites[1])
 	}
 	return sites[0], nil

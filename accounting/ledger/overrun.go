@@ -43,7 +43,7 @@ func (s *state) allocatedBy(id accounting.BudgetID, at accounting.Instant) (bool
 
 // overrun adds up what hard limits have kept from being billed to a budget's payers.
 func overrun(view accounting.View, id accounting.BudgetID) (sum accounting.Total, err error) {
-	payers, err := payersIn(view, id.Owner)
+	payers, err := withDescendants(view, id.Owner)
 	if err != nil {
 		return sum, err
 	}
@@ -62,27 +62,4 @@ func overrun(view accounting.View, id accounting.BudgetID) (sum accounting.Total
 		}
 	}
 	return sum, nil
-}
-
-// payersIn lists the proposals of a programme or a TAG. Any other owner pays for itself.
-func payersIn(view accounting.View, owner accounting.Owner) (payers []accounting.Owner, err error) {
-	if owner.Kind != accounting.KindProgramme && owner.Kind != accounting.KindTAG {
-		return []accounting.Owner{owner}, nil
-	}
-	within := map[accounting.Owner]bool{owner: true}
-	for _, kind := range []accounting.OwnerKind{accounting.KindProgramme, accounting.KindProposal} {
-		for _, row := range view.Scan(accounting.Prefix(nameKey(tagOwner, string(kind)))) {
-			r, err := optionalRow[accounting.OwnerRecord](row)
-			switch {
-			case err != nil:
-				return nil, err
-			case !within[r.Parent]:
-			case kind == accounting.KindProposal:
-				payers = append(payers, r.Owner)
-			default:
-				within[r.Owner] = true
-			}
-		}
-	}
-	return payers, nil
 }

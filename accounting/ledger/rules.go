@@ -28,7 +28,7 @@ var rules = tableOf(
 	allow(bySiteOrCleaner, func(c accounting.AddNote, s *state) error { return s.ofAttempt(c.Ref, c, s.sentByOrFor) }, applyAddNote),
 	allow(bySiteOrCleaner, func(c accounting.VoidHold, s *state) error { return s.ofHold(c.Hold, c, s.sentByOrFor) }, applyVoidHold),
 	allow(bySiteOrCleaner, func(c accounting.ConfirmErasure, s *state) error { return s.sentByOrFor(c.Node, c) }, applyConfirmErasure),
-	allow(bySiteOrCleaner, func(c accounting.RecordRemoval, s *state) error { return s.sentByOrFor(c.Site, c) }, applyRecordRemoval),
+	allow(bySiteOrCleaner, mayRecordRemoval, applyRecordRemoval),
 	allow(bySiteOrCleaner, mayReturnAllowance, applyReturnAllowance),
 
 	allow(byCustodian, func(c accounting.MoveSession, s *state) error { return s.ofCustody(c.Session, c.Epoch, c) }, applyMoveSession),

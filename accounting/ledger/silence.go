@@ -35,11 +35,6 @@ func applyReportSilence(c accounting.ReportSilence, s *state) (accounting.Result
 	return accounting.Result{}, nil
 }
 
-func applyRecordRemoval(c accounting.RecordRemoval, s *state) (accounting.Result, error) {
-	s.put(silenceKey(c.Site, ""), present)
-	return accounting.Result{}, nil
-}
-
 // mayActFor reports whether the sender may decide about a site's sessions: it is that site, the site is removed, a
 // third site has found it silent, or there is no third.
 func (s *state) mayActFor(site accounting.NodeName) (bool, error) {
@@ -65,10 +60,4 @@ func Silence(view accounting.View, node accounting.NodeName) (silent []accountin
 		suspected = suspected || site == node
 	}
 	return silent, suspected
-}
-
-// Removed lists the sites that were taken out for good, and haven't reported since.
-func Removed(view accounting.View) []accounting.NodeName {
-	sites, _ := Silence(view, "")
-	return sites
 }

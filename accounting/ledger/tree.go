@@ -7,8 +7,8 @@ import (
 	"starling/accounting"
 )
 
-// meet remembers the owners that a command names. The last name and place win;
-// a command that names none leaves them as they are.
+// meet remembers the owners that a command names. It fills in only what is unknown, since a job has the names and the
+// place of when it was accepted. Older programs let the last command win.
 func (s *state) meet(o accounting.Owners) error {
 	var parent accounting.Owner
 	branch := []struct {
@@ -33,10 +33,11 @@ func (s *state) remember(r accounting.OwnerRecord) error {
 	if err != nil {
 		return err
 	}
-	if r.Name == "" {
+	isKept := s.isAtLeast(accounting.BasisSince) && !known.Owner.IsZero()
+	if r.Name == "" || isKept && known.Name != "" {
 		r.Name = known.Name
 	}
-	if r.Parent.IsZero() || s.origin.Sender != "" { // in a federation, only EnrolOwner moves an owner
+	if r.Parent.IsZero() || isKept || s.origin.Sender != "" { // in a federation, only EnrolOwner moves an owner
 		r.Parent = known.Parent
 	}
 	if known == r {
@@ -84,4 +85,34 @@ func OwnerNamed(view accounting.View, kind accounting.OwnerKind, name string) (a
 		}
 	}
 	return accounting.OwnerRecord{}, false
+}
+
+// withAncestors lists an owner and those above it.
+func withAncestors(view accounting.View, owner accounting.Owner) (owners []accounting.Owner, err error) {
+	for !owner.IsZero() && err == nil {
+		var known accounting.OwnerRecord
+		known, err = (&state{under: view}).owner(owner)
+		owners, owner = append(owners, owner), known.Parent
+	}
+	return owners, err
+}
+
+// withDescendants lists an owner, and the programmes and proposals below it.
+func withDescendants(view accounting.View, owner accounting.Owner) ([]accounting.Owner, error) {
+	owners, isWithin := []accounting.Owner{owner}, map[accounting.Owner]bool{owner: true}
+	if owner.Kind != accounting.KindProgramme && owner.Kind != accounting.KindTAG {
+		return owners, nil
+	}
+	for _, kind := range []accounting.OwnerKind{accounting.KindProgramme, accounting.KindProposal} {
+		for _, row := range view.Scan(accounting.Prefix(nameKey(tagOwner, string(kind)))) {
+			r, err := optionalRow[accounting.OwnerRecord](row)
+			if err != nil {
+				return nil, err
+			}
+			if isWithin[r.Parent] {
+				owners, isWithin[r.Owner] = append(owners, r.Owner), true
+			}
+		}
+	}
+	return owners, nil
 }

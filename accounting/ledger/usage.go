@@ -116,14 +116,10 @@ func (s *state) countUsage(h *attemptHead, used []accounting.Quantity, sign acco
 	for i, name := range totalled {
 		row.used[i] = accounting.TotalOf(sign * amountUsed(used, name))
 	}
-	cores := int64(1)
-	if wall := amountUsed(used, accounting.TotalTime); wall > 0 {
-		cores = max(1, int64((uint64(amountUsed(used, accounting.CoreSeconds))+uint64(wall)/2)/uint64(wall)))
-	}
 	month, site := monthOf(h.Ended), h.site()
 	for _, key := range []usageKey{
 		{kind: accounting.KindNode},
-		{kind: accounting.KindProposal, owner: h.Owners.Proposal.ID, cores: cores},
+		{kind: accounting.KindProposal, owner: h.Owners.Proposal.ID, cores: max(1, h.cores(used))},
 		{kind: accounting.KindUser, owner: h.Owners.User.ID},
 	} {
 		key.month, key.site = month, site
@@ -132,6 +128,18 @@ func (s *state) countUsage(h *attemptHead, used []accounting.Quantity, sign acco
 		}
 	}
 	return nil
+}
+
+// cores estimates the size of an attempt without a basis, as it did when the attempt was added to its totals.
+func (h *attemptHead) cores(used []accounting.Quantity) int64 {
+	if h.Basis != nil {
+		return h.Basis.Size.Cores
+	}
+	wall := amountUsed(used, accounting.TotalTime)
+	if wall <= 0 {
+		return 0
+	}
+	return int64((uint64(amountUsed(used, accounting.CoreSeconds)) + uint64(wall)/2) / uint64(wall))
 }
 
 func monthOf(at accounting.Instant) accounting.Period {

@@ -47,5 +47,10 @@ const (
 	StepTokens      Feature = 7 // a peer confines an engine that asks with its user's exchanged token
 )
 
+// Version 8.
+const (
+	Basis Feature = 8 // the record says when each attempt began, and how large it was
+)
+
 // In reports whether a log of a version has the feature.
 func (f Feature) In(version int) bool { return version >= int(f) }

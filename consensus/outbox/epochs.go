@@ -1,6 +1,9 @@
 package outbox
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -62,6 +65,22 @@ func (o *Outbox) BeginEpoch() (epochs []Epoch, err error) {
 		return nil, fmt.Errorf("begin a new life of the outbox: %w", err)
 	}
 	return epochs, nil
+}
+
+// SkipTo gives up the records before the oldest that is left: the rest of its epoch becomes a new one. That has the same
+// name whenever it is made, so a copy of this outbox adds no record twice.
+func (o *Outbox) SkipTo(epochs []Epoch, oldest entries.Sequence) ([]Epoch, error) {
+	was, _ := EpochOf(epochs, oldest)
+	name := sha256.Sum256(append([]byte(was.Store), oldest.Bytes()...))
+	rest, later := Epoch{entries.StoreID(hex.EncodeToString(name[:16])), oldest}, slices.Index(epochs, was)+1
+	err := o.DB.Update(func(tx *bbolt.Tx) (err error) {
+		bucket := tx.Bucket(epochsBucket)
+		for _, lost := range epochs[:later] {
+			err = errors.Join(err, bucket.Delete(lost.First.Bytes()))
+		}
+		return errors.Join(err, bucket.Put(oldest.Bytes(), []byte(rest.Store)))
+	})
+	return append([]Epoch{rest}, epochs[later:]...), err
 }
 
 // AppliedUpTo is how much of an outbox is applied, in its own numbers, when so much

@@ -54,12 +54,12 @@ var (
 	formatKey      = []byte("format")   // -> format
 	format         = []byte("1")
 	packedFormat   = []byte("2") // with PackedBucket
-	finalFormat    = []byte("3") // as 2, and closed to the programs before finalSince
+	finalFormat    = []byte("4") // as 2, and closed to the programs before the log's version: see formatFor
 )
 
 // checkFormat refuses a file of a later program.
 func checkFormat(found []byte) error {
-	if string(found) != string(format) && string(found) != string(packedFormat) && string(found) != string(finalFormat) {
+	if len(found) != 1 || found[0] < format[0] || found[0] > finalFormat[0] {
 		return fmt.Errorf("its format is %.20q, and this program knows %q to %q: install the newer program again", found, format, finalFormat)
 	}
 	return nil

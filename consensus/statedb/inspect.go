@@ -13,8 +13,12 @@ import (
 
 // Inspect opens the state of a node that is down, for reading only, as `starling
 // debug` does.
-func Inspect(dir string, read func(accounting.View) error) (err error) {
-	path := filepath.Join(dir, FileName)
+func Inspect(dir string, read func(accounting.View) error) error {
+	return InspectFile(filepath.Join(dir, FileName), read)
+}
+
+// InspectFile is Inspect for a state that was moved aside.
+func InspectFile(path string, read func(accounting.View) error) error {
 	if err := VerifyState(path, slog.New(slog.DiscardHandler)); err != nil {
 		return err
 	}

@@ -1,36 +1,62 @@
 package statedb
 
 import (
+	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
 
 	"go.etcd.io/bbolt"
 
+	"starling/accounting"
+	"starling/accounting/ledger"
 	"starling/consensus/entries"
 )
 
 // An origin says whose record a state is: of which federation, whose id was minted
-// with its first entry and comes to every node with the state; and how often a lost
-// majority of it was given up (Recover).
+// with its first entry and comes to every node with the state; and of which recovery or restore.
 type origin struct {
 	Federation string
-	Recoveries uint64
+	// Branch counts the recoveries in its low bits. The others are random, so that two restores of one backup differ.
+	// Older programs take it all for a count, and so agree on the lineage.
+	Branch uint64
+}
+
+const recoveriesMask = 1<<16 - 1
+
+// Recoveries is how often a majority was given up.
+func (o origin) Recoveries() uint64 { return o.Branch & recoveriesMask }
+
+// RenewLineage is for a state that goes on without the other members of its log.
+func RenewLineage(c *Change, random io.Reader, absent []accounting.NodeName) error {
+	var branch uint64
+	if err := binary.Read(random, binary.BigEndian, &branch); err != nil {
+		return fmt.Errorf("renew the lineage: %w", err)
+	}
+	branch = branch&^recoveriesMask | (ReadOrigin(c.Tx).Recoveries() + 1)
+	err := c.Rows(MetaBucket).Put(RecoveriesKey, entries.Sequence(branch).Bytes())
+	if appliedVersion(c.Tx) >= accounting.WitnessesSince { // before that, no command could end an absence
+		for _, site := range absent {
+			err = errors.Join(err, ledger.RecordAbsence(c.Record(), site))
+		}
+	}
+	return err
 }
 
 // Where the state keeps it.
 var (
 	FederationKey = []byte("federation") // -> the federation's id
-	RecoveriesKey = []byte("recoveries") // -> number
+	RecoveriesKey = []byte("recoveries") // -> origin.Branch
 )
 
 // Lineage tells apart what must not be mixed: federations, and what is left of
 // those that were given up.
 func (o origin) Lineage() string {
-	if o.Recoveries == 0 {
+	if o.Branch == 0 {
 		return o.Federation
 	}
-	return fmt.Sprintf("%s+%d", o.Federation, o.Recoveries)
+	return fmt.Sprintf("%s+%d", o.Federation, o.Branch)
 }
 
 // SameFederation reports whether two lineages are of one federation.

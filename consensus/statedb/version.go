@@ -20,15 +20,21 @@ func (f *File) Version() (n int) {
 // UseNewestVersion is for a new federation, which has no older program to go back to.
 func UseNewestVersion(c *Change) error { return useVersion(c, accounting.Version) }
 
-// finalSince is the version of commands that raises the file's format. An older program looks only at the format when it
+// formatFor is the format that a version of the commands gives the file. An older program looks only at the format when it
 // starts, and would run jobs by rules that it doesn't know until it met a newer command.
-const finalSince = 7
+func formatFor(version int) []byte {
+	switch {
+	case version >= 8:
+		return finalFormat
+	case version == 7:
+		return []byte("3")
+	}
+	return format
+}
 
 func useVersion(c *Change, version int) error {
-	if version >= finalSince {
-		if err := raiseFormat(c, finalFormat); err != nil {
-			return err
-		}
+	if err := raiseFormat(c, formatFor(version)); err != nil {
+		return err
 	}
 	return c.Rows(MetaBucket).Put(VersionKey, entries.Sequence(version).Bytes())
 }

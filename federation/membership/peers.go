@@ -96,6 +96,12 @@ func Belongs(file string) (federation string) {
 	return federation
 }
 
+// HasPeers is false only if a file of peers can be read, and all that it tells of have left.
+func HasPeers(file string) bool {
+	known, err := readPeers(file)
+	return err != nil || slices.ContainsFunc(known.Peers, func(p savedPeer) bool { return !p.Left })
+}
+
 // readPeers reads and checks the file.
 func readPeers(path string) (peers, error) {
 	file, err := os.Open(path)

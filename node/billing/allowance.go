@@ -14,11 +14,7 @@ import (
 	"starling/node/site"
 	"starling/node/store"
 	"starling/node/verdict"
-	"starling/scheduling"
 )
-
-// AllowanceIdle is how long an allowance is kept that nothing is spent of. Others can't have it meanwhile.
-const AllowanceIdle = 10 * scheduling.Minute
 
 // allowance is the node's own count of what it may spend of a hard-limited
 // budget, with what the record has granted as far as that was read. Nothing is credited while a command of the node about it is under way:
@@ -173,9 +169,8 @@ func (svc *Service) KeepAllowances(tx *engine.Tx, changed ...store.Allowance) {
 		svc.state(tx).allowances[a.Budget] = a
 		tx.Store(func(disk *store.Tx) error { return disk.PutAllowance(a) })
 	}
-	if len(changed) > 0 && !svc.state(tx).returning {
-		svc.state(tx).returning = true
-		tx.At(tx.Now().Add(AllowanceIdle), svc.returnIdle)
+	if len(changed) > 0 {
+		svc.scheduleReturn(tx)
 	}
 }
 
@@ -297,43 +292,4 @@ func (svc *Service) WhyBehind(err error) string {
 
 func QuantityOf(id accounting.BudgetID, a accounting.Amount) accounting.Quantity {
 	return accounting.Quantity{Name: id.Resource, Amount: a, Unit: id.Unit}
-}
-
-// returnIdle gives back what nothing was spent of for a while, and goes on until
-// there is nothing more.
-func (svc *Service) returnIdle(tx *engine.Tx) {
-	svc.state(tx).returning = false
-	svc.giveBack(tx, tx.Now().Add(-AllowanceIdle))
-}
-
-// ReturnAllowances gives back all that this node may spend of hard limits, before it
-// leaves for good: nobody else could.
-func (svc *Service) ReturnAllowances() error {
-	return svc.Engine.Do(context.Background(), func(tx *engine.Tx) error {
-		svc.giveBack(tx, tx.Now())
-		return nil
-	})
-}
-
-// giveBack gives back what nothing was spent of since a time.
-func (svc *Service) giveBack(tx *engine.Tx, since scheduling.Instant) {
-	for id, a := range svc.state(tx).allowances {
-		if a.Remaining == 0 && !a.Asked {
-			continue
-		}
-		if a.Used > since {
-			if !svc.state(tx).returning {
-				svc.state(tx).returning = true
-				tx.At(tx.Now().Add(AllowanceIdle), svc.returnIdle)
-			}
-			continue
-		}
-		a.Number++
-		tx.Record(accounting.ReturnAllowance{
-			Node: accounting.NodeName(svc.Name), Owner: id.Owner, Period: id.Period, Number: a.Number,
-			Credited: QuantityOf(id, a.Credited), Time: accounting.Instant(tx.Now()),
-		})
-		a.Remaining, a.Asked = 0, false
-		svc.KeepAllowances(tx, a)
-	}
 }

@@ -1,7 +1,6 @@
 package billing
 
 import (
-	"errors"
 	"fmt"
 
 	"starling/accounting"
@@ -13,19 +12,26 @@ import (
 	"starling/scheduling"
 )
 
-// Charge prices what an attempt used from when to when, and puts it into the
+// Basis returns that of a session's attempt, which is charged for some time.
+func (svc *Service) Basis(tx *engine.Tx, s *store.Session, from, until scheduling.Instant) *accounting.Basis {
+	work := svc.Work(tx, s)
+	return &accounting.Basis{
+		Start: accounting.Instant(from), End: accounting.Instant(until),
+		Size: accounting.Size{Cores: work.Size.Cores, Memory: work.Size.Memory, GPUs: work.Size.GPUs}, Storage: work.Size.Storage,
+		Kind: work.Kind, Pool: work.Pool, Priority: work.Priority, Terms: s.Billing,
+	}
+}
+
+// Charge prices what an attempt used by its basis, and puts it into the
 // command that completes it. What can't be priced is not charged: the record of
 // what was used is worth more than the money, and an operator can correct it.
 // It returns the commands that go before it, to say so, and those after it,
 // which give discounts.
-func (svc *Service) Charge(tx *engine.Tx, s *store.Session, c *accounting.CompleteAttempt, began, ended scheduling.Instant) (before, after []accounting.Command) {
-	work := svc.Work(tx, s)
-	work.Usage, work.Start, work.End = c.Resources, began.Time(), ended.Time()
-	priced, unpriced := svc.costsOf(s).Charge(work)
-	bill, unconverted := s.Billing.Apply(priced, work.Usage)
+func (svc *Service) Charge(tx *engine.Tx, s *store.Session, c *accounting.CompleteAttempt) (before, after []accounting.Command) {
+	bill, err := c.Basis.Bill(svc.costsOf(s), accounting.NodeName(svc.Name), s.Owners, c.Resources)
 	c.Charges, c.Estimate, c.Tariff, c.Exchange = bill.Charges, svc.payable(tx, s, s.Billing), svc.costsOf(s).Hash(), s.Billing.Rate
 	svc.recordTariff(tx)
-	if err := errors.Join(unpriced, unconverted); err != nil {
+	if err != nil {
 		svc.Log.Error("an attempt can't be charged", "attempt", string(c.Ref), "error", err)
 		svc.Counts.Unpriced.Inc()
 		before = append(before, accounting.AddNote{
@@ -34,7 +40,7 @@ func (svc *Service) Charge(tx *engine.Tx, s *store.Session, c *accounting.Comple
 	}
 	for _, d := range bill.Discounts {
 		after = append(after, accounting.Credit{
-			ID: accounting.AdjustmentID(svc.Mint.New(ended).String()), Ref: c.Ref, Kind: accounting.EntryDiscount,
+			ID: accounting.AdjustmentID(svc.Mint.New(tx.Now()).String()), Ref: c.Ref, Kind: accounting.EntryDiscount,
 			Amounts: []accounting.Quantity{d.Off}, Reason: d.Name, By: TariffAuthor, Time: c.Recorded,
 		})
 	}

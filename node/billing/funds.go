@@ -226,6 +226,8 @@ func (svc *Service) weighPeriod(tx *engine.Tx, f Funds, period accounting.Period
 			case budget.Resource != q.Name || covered[budget.Owner] || budget.Unit != q.Unit && !foreign:
 			case budget.Period == period && budget.Contains(at):
 				v.note(svc.currencyShortage(f, budget, q))
+			case budget.Limit == accounting.Hard && budget.Contains(at):
+				outside = &Shortage{budget: budget, asked: q, template: otherPeriodTemplate}
 			case budget.Limit == accounting.Hard && outside == nil:
 				outside = &Shortage{budget: budget, asked: q, template: outsideTemplate}
 			}
@@ -272,6 +274,7 @@ const (
 	outsideTemplate   = "{account} can't pay {asked}: its allocation for {period} is valid from {start} to {end}, and the job starts outside that period"
 	overdrawnTemplate = "{account} would be overdrawn by {asked}: of {allocated} allocated for {period}, {charged} are charged and {held} held; the limit is soft"
 
+	otherPeriodTemplate = "{account} can't pay {asked}: its allocation is for {period}, and another limit of the job is for another period. An accountant must allocate both for the same one"
 	noRateTemplate      = "{site} charges in {currency}, and the limit of {account} is in {unit}: there is no exchange rate between them. Accountants record one with starling rates set"
 	currenciesTemplate  = "{site} can charge in only one currency, and the limits for {period} are in several ({limits}). An accountant must allocate them in the same one"
 	unallocatedTemplate = "{site} runs no work without an allocation, and {account} has none for this in {period}. Name a proposal that has one (--proposal), or ask an accountant"

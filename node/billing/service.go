@@ -47,6 +47,7 @@ func (svc *Service) state(tx *engine.Tx) *state { return svc.memory.In(tx) }
 // Restore takes up the allowances that the store has.
 func (svc *Service) Restore(tx *engine.Tx, allowances map[accounting.BudgetID]store.Allowance) {
 	*svc.state(tx) = state{allowances: allowances}
+	svc.scheduleReturn(tx)
 	svc.inheritedHolds.Add(1) // the outbox may have some
 }
 

@@ -31,8 +31,8 @@ func (svc *Service) termsFor(f Funds, period accounting.Period, at accounting.In
 		switch {
 		case b.Resource == accounting.Monetary && current && accounting.IsCurrency(b.Unit):
 			money = append(money, b)
-		case (current || b.Limit == accounting.Hard) && !Priced(svc.Costs(), b.Resource) && !slices.Contains(terms.Metered, b.Resource):
-			terms.Metered = append(terms.Metered, b.Resource)
+		case (current || b.Limit == accounting.Hard) && !Priced(svc.Costs(), b.Resource):
+			terms.AddMeter(b.Resource, b.Unit)
 		}
 	}
 	hard := slices.DeleteFunc(slices.Clone(money), func(b accounting.Budget) bool { return b.Limit != accounting.Hard })

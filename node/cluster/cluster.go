@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -73,6 +74,7 @@ type Cluster struct {
 	config config.Federation
 	slog   *slog.Logger
 	now    func() time.Time
+	opened time.Time
 	// network is what tests have put between this node and the others.
 	network Network
 	port    *peer.Port
@@ -114,7 +116,7 @@ func Open(ctx context.Context, o Options) (_ *Cluster, err error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	c := &Cluster{name: string(o.Name), config: o.Config, slog: o.Log, now: o.Now, network: o.Network,
+	c := &Cluster{name: string(o.Name), config: o.Config, slog: o.Log, now: o.Now, opened: o.Now(), network: o.Network,
 		place: make(chan struct{}, 1), placeEvery: cmp.Or(o.placeEvery, placeEvery), left: make(chan struct{}), lookNow: make(chan struct{}, 1), counts: newCounts()}
 	c.describing.now = make(chan struct{}, 1)
 	var background context.Context
@@ -146,6 +148,9 @@ func Open(ctx context.Context, o Options) (_ *Cluster, err error) {
 	var forward consensus.Forwarder = forwarder{c.port.Client(c.find)}
 	if o.Network.Forward != nil {
 		forward = o.Network.Forward(forward)
+	}
+	if err := c.takeUpRestored(ctx, o); err != nil {
+		return nil, err
 	}
 	if c.log, err = consensus.OpenRaft(consensus.RaftOptions{
 		Options: consensus.Options{Node: c.name, Dir: o.Dir, Outbox: o.Outbox, Log: o.Log, Registerer: o.Metrics, NoSync: o.noSync},
@@ -179,6 +184,9 @@ func Open(ctx context.Context, o Options) (_ *Cluster, err error) {
 			c.takeLeave()
 			return nil, err
 		}
+	}
+	if err := errors.Join(c.log.SkipLost(), os.RemoveAll(filepath.Join(o.Dir, RestoredDir))); err != nil {
+		return nil, err
 	}
 	var placing context.Context
 	placing, c.stay = context.WithCancel(background)

@@ -58,8 +58,8 @@ func (c *Cluster) Owner(tag identity.Tag) (node identity.NodeName, known bool) {
 			return a.Node, true
 		}
 	}
-	for _, s := range c.log.Servers() {
-		if name := identity.NodeName(s.Node); name.Tag() == tag {
+	for _, site := range c.log.Sites() {
+		if name := identity.NodeName(site); name.Tag() == tag {
 			return name, true
 		}
 	}

@@ -2,10 +2,16 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"time"
 
+	"starling/consensus/boltfile"
 	"starling/federation/backoff"
+	"starling/federation/membership"
 )
 
 // unclaimed refuses to begin a federation while members of another one know this node: it
@@ -30,3 +36,25 @@ const (
 	foundingMargin = 250 * time.Millisecond
 	foundingPause  = 20 * time.Millisecond
 )
+
+// RestoredDir has the state and the log of a node that was the only member when its backup was made, until it has started.
+const RestoredDir = "restored-record"
+
+// takeUpRestored continues from that record, unless sites have joined since: they have a newer one.
+func (c *Cluster) takeUpRestored(ctx context.Context, o Options) error {
+	dir := filepath.Join(o.Dir, RestoredDir)
+	files, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) || len(o.Config.Join) > 0 || HasPeers(o.Dir) {
+		return nil
+	}
+	if err == nil {
+		err = unclaimed(ctx, c)
+	}
+	for i := 0; err == nil && i < len(files); i++ {
+		err = boltfile.ReplaceFile(filepath.Join(dir, files[i].Name()), filepath.Join(o.Dir, files[i].Name()))
+	}
+	return err
+}
+
+// HasPeers reports whether the node of a data directory knew other members. It is true if that can't be told.
+func HasPeers(dir string) bool { return membership.HasPeers(filepath.Join(dir, PeersFile)) }

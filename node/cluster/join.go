@@ -31,8 +31,8 @@ func (c *Cluster) enter(ctx context.Context) error {
 			c.slog.Warn("the federation has not taken this node in yet; trying again", "error", err)
 		}
 		if !backoff.Sleep(patience, joinPause) {
-			return fmt.Errorf("join the federation %s: its leader could not be asked within %s (is there a majority of its voters, and is this node's %s reachable for them?): %w",
-				c.Federation(), joinPatience, c.log.Self().Address, err)
+			return fmt.Errorf("join the federation %s: its leader could not be asked within %s (is there a majority of its voters, and is this node's %s reachable for them?): %w. %s",
+				c.Federation(), joinPatience, c.log.Self().Address, err, lostMajority)
 		}
 	}
 	if err := c.receive(ctx); err != nil {

@@ -97,8 +97,13 @@ func (c *Cluster) acquaint(ctx context.Context) time.Duration {
 		a.at = m.Server + " " + m.Raft
 		a.born = now.Add(-m.NoteAge)
 		a.Alive = m.State == membership.Alive && !c.revoked.excludes(m.Name, a.certificate)
-		if a.Since = m.Seen; a.Alive {
+		switch {
+		case a.Alive:
 			a.Since = time.Time{}
+		case m.Seen.Before(c.opened): // it may have been there all the while that this node was down
+			a.Since = c.opened
+		default:
+			a.Since = m.Seen
 		}
 		list = append(list, a)
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"starling/accounting"
+	"starling/accounting/ledger"
 	"starling/api/wire"
 	"starling/consensus/entries"
 )
@@ -63,10 +65,10 @@ func (c *Cluster) Expel(ctx context.Context, node string) error {
 	}
 	members := c.Members()
 	i := slices.IndexFunc(members, func(m wire.Member) bool { return m.Name == node })
-	if i < 0 {
+	if i < 0 && !c.isOnRecord(ctx, node) {
 		return fmt.Errorf("%w: %s is not among the nodes that this one knows (starling nodes)", ErrUnknown, node)
 	}
-	if members[i].State == Alive {
+	if i >= 0 && members[i].State == Alive {
 		return fmt.Errorf("%w: %s is alive; let it leave (starling leave --node %s), or stop it, and try again a minute later", ErrRefused, node, members[i].URL)
 	}
 	patience, cancel := context.WithTimeout(ctx, departurePatience)
@@ -78,6 +80,18 @@ func (c *Cluster) Expel(ctx context.Context, node string) error {
 	return c.gossip.Load().Forget(node)
 }
 
+// isOnRecord reports whether the record still counts on a node, which gossip may have forgotten.
+func (c *Cluster) isOnRecord(ctx context.Context, node string) (found bool) {
+	_ = c.log.View(ctx, func(view accounting.View) error { // a record that can't be read removes no node
+		found = slices.Contains(ledger.DataHolders(view, c.log.Sites()), accounting.NodeName(node))
+		return nil
+	})
+	return found
+}
+
+// lostMajority is the advice for when no leader answers.
+const lostMajority = "If a majority is lost for good, as it is with one of two sites, see starling debug recover --help"
+
 // explained names the log's refusals as this package's, and says what it takes
 // where nobody answered in time.
 func explained(err error) error {
@@ -85,7 +99,8 @@ func explained(err error) error {
 	case errors.Is(err, entries.ErrRefused):
 		return refusal{err}
 	case errors.Is(err, context.DeadlineExceeded):
-		return fmt.Errorf("%w: within %s none has answered, which takes a majority of the voters (starling nodes shows who is there)", ErrLeaderless, departurePatience)
+		return fmt.Errorf("%w: within %s none has answered, which takes a majority of the voters (starling nodes shows who is there). %s",
+			ErrLeaderless, departurePatience, lostMajority)
 	}
 	return err
 }

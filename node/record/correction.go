@@ -7,95 +7,106 @@ import (
 	"slices"
 
 	"starling/accounting"
+	"starling/accounting/ledger"
 	"starling/federation/identity"
 	"starling/node/billing"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
-// price fills in what a correction's usage costs, under the tariff and the terms of the attempt.
+// price fills in what a correction's usage costs, by the tariff and the basis of the attempt.
 func (svc *Service) price(ctx context.Context, order *accounting.Correct, entry accounting.HistoryEntry) error {
-	if entry.Corrected != nil {
-		order.Tariff = cmp.Or(order.Tariff, entry.Corrected.Tariff)
-	}
-	order.Tariff = cmp.Or(order.Tariff, entry.Tariff, svc.Costs().Hash()) // an attempt that was waived names none
+	inForce := cmp.Or(entry.Corrected, &accounting.Adjustment{Resources: entry.Resources, Charges: entry.Charges, Tariff: entry.Tariff})
+	isRepriced := order.Tariff != "" && order.Tariff != inForce.Tariff
+	order.Tariff = cmp.Or(order.Tariff, inForce.Tariff, svc.Costs().Hash()) // an attempt that was waived names none
 	tariff, err := svc.billing.Tariff(ctx, entry.Node, order.Tariff)
 	if err != nil {
 		return err
 	}
-	work, err := svc.workOf(entry)
+	basis, err := svc.basisOf(ctx, entry, tariff)
 	if err != nil {
 		return err
 	}
 	if err := billing.CountUsage(tariff, order.Resources); err != nil {
 		return err
 	}
-	work.Usage = order.Resources
-	bill, err := tariff.Charge(work)
-	if err == nil {
-		bill, err = termsOf(entry, tariff).Apply(bill, work.Usage)
-	}
+	bill, err := basis.Bill(tariff, entry.Node, entry.Owners, order.Resources)
 	if err != nil {
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "/resources", Detail: fmt.Sprintf("this can't be charged: %v", err)}
 	}
-	order.Charges = due(bill, entry)
+	if isRepriced { // the ledger counts the first tariff's discounts as given back
+		order.Charges = changed(tariffDiscounts(entry), nil, bill.Net())
+		return nil
+	}
+	// Only the change is priced, so an attempt keeps its figures if it was waived, or its basis is estimated.
+	before, _ := basis.Bill(tariff, entry.Node, entry.Owners, inForce.Resources) // what can't be priced wasn't charged
+	order.Charges = changed(inForce.Charges, before.Net(), bill.Net())
 	return nil
 }
 
-// termsOf returns the terms under which an attempt was billed.
-func termsOf(entry accounting.HistoryEntry, tariff accounting.CostModel) (terms accounting.BillingTerms) {
-	if entry.Exchange != (accounting.ExchangeRate{}) {
-		terms.Rate = entry.Exchange
-		terms.Currency = entry.Exchange.Other(accounting.Unit(billing.UnitOf(tariff, billing.CostType(accounting.Monetary))))
-	}
-	for _, q := range slices.Concat(entry.Estimate, entry.Charges) {
-		if !billing.Priced(tariff, q.Name) {
-			terms.Metered = append(terms.Metered, q.Name)
-		}
-	}
-	return terms
-}
-
-// due is what an attempt is to be charged by a corrected bill, before what was
-// given back of it: the discounts that the tariff gave at the end count as given
-// back, so that they come on top of what is left to pay by the new ones.
-func due(bill accounting.Bill, entry accounting.HistoryEntry) []accounting.Quantity {
-	charges := bill.Net()
-	for _, a := range entry.Adjustments {
-		if a.By != billing.TariffAuthor || a.Kind != accounting.EntryDiscount {
-			continue
-		}
-		for _, off := range a.Amounts {
-			i := slices.IndexFunc(charges, func(q accounting.Quantity) bool { return q.Name == off.Name && q.Unit == off.Unit })
+// changed adds the difference between two bills to some charges. No charge falls below zero.
+func changed(charges, before, after []accounting.Quantity) (sums []accounting.Quantity) {
+	add := func(list []accounting.Quantity, sign accounting.Amount) {
+		for _, q := range list {
+			i := slices.IndexFunc(sums, func(sum accounting.Quantity) bool { return sum.Name == q.Name && sum.Unit == q.Unit })
 			if i < 0 {
-				charges = append(charges, off)
-				continue
+				i, sums = len(sums), append(sums, accounting.Quantity{Name: q.Name, Unit: q.Unit})
 			}
-			charges[i].Amount += off.Amount
+			sums[i].Amount += sign * q.Amount
 		}
 	}
-	return charges
+	add(charges, 1)
+	add(before, -1)
+	add(after, 1)
+	return slices.DeleteFunc(sums, func(q accounting.Quantity) bool { return q.Amount <= 0 })
 }
 
-// workOf is what a cost model is told of an attempt that has ended. Of a session
-// that is not kept any more, or is another node's, the record knows less.
-func (svc *Service) workOf(entry accounting.HistoryEntry) (accounting.Work, error) {
-	work := accounting.Work{Site: entry.Node, Owners: entry.Owners}
+func tariffDiscounts(entry accounting.HistoryEntry) (amounts []accounting.Quantity) {
+	for _, a := range entry.Adjustments {
+		if a.By == billing.TariffAuthor && a.Kind == accounting.EntryDiscount {
+			amounts = append(amounts, a.Amounts...)
+		}
+	}
+	return amounts
+}
+
+// basisOf returns an attempt's basis, with the terms for a tariff.
+func (svc *Service) basisOf(ctx context.Context, entry accounting.HistoryEntry, tariff accounting.CostModel) (basis accounting.Basis, err error) {
+	isRecorded := false
+	err = svc.Record.View(ctx, func(view accounting.View) (err error) {
+		basis, isRecorded, err = ledger.BasisOf(view, entry.HistoryRef)
+		return err
+	})
+	if err == nil && !isRecorded {
+		err = svc.completeFromJob(&basis, entry)
+		basis.Terms.Rate = entry.Exchange
+		basis.Terms.Currency = entry.Exchange.Other(accounting.Unit(billing.UnitOf(tariff, billing.CostType(accounting.Monetary))))
+	}
+	for _, q := range slices.Concat(entry.Estimate, entry.Charges) { // the ledger adds charges for limits that the node didn't know
+		if !billing.Priced(tariff, q.Name) {
+			basis.Terms.AddMeter(q.Name, q.Unit)
+		}
+	}
+	return basis, err
+}
+
+// completeFromJob improves the estimated basis of an older attempt, if this node still has its job.
+func (svc *Service) completeFromJob(basis *accounting.Basis, entry accounting.HistoryEntry) error {
 	id, err := identity.ParseUUID(string(entry.Session))
 	if err != nil {
-		return work, err
+		return err
 	}
 	var s *store.Session
-	if err := svc.Store.View(func(tx *store.Tx) (err error) {
+	err = svc.Store.View(func(tx *store.Tx) (err error) {
 		s, err = tx.Session(id)
 		return err
-	}); err != nil {
-		return work, err
-	}
+	})
 	if s != nil {
-		svc.Engine.Decide(func(tx *engine.Tx) { work = svc.billing.Work(tx, s) })
+		svc.Engine.Decide(func(tx *engine.Tx) {
+			*basis = *svc.billing.Basis(tx, s, scheduling.Instant(basis.Start), scheduling.Instant(basis.End))
+		})
 	}
-	work.Start, work.End = entry.Started.Time(), max(entry.Started, entry.Ended).Time()
-	return work, nil
+	return err
 }

@@ -44,7 +44,8 @@ func (svc *Service) Approve(ctx context.Context, caller identity.Caller, p Propo
 	}
 	decision, err := svc.Decision(ctx, motion)
 	if err == nil && motion.Erase != "" {
-		err = svc.onRecord(ctx, func(view accounting.View) error { return ledger.CheckErasure(view, motion.Erase) })
+		origin := svc.AsSender()
+		err = svc.onRecord(ctx, func(view accounting.View) error { return ledger.CheckErasure(view, origin, motion.Erase) })
 	}
 	if err != nil || decision.InEffect {
 		return decision, err

@@ -56,9 +56,9 @@ func (svc *Service) Allocate(ctx context.Context, caller identity.Caller, order 
 		}
 	}
 	var warnings []string
-	if err := svc.Record.View(ctx, func(view accounting.View) (err error) {
+	if err := svc.onRecord(ctx, func(view accounting.View) (err error) {
 		warnings, err = svc.warnings(view, audit.Asker(caller), order)
-		return err
+		return cmp.Or(err, ledger.CheckAllocation(view, order))
 	}); err != nil {
 		return answer, err
 	}
@@ -167,14 +167,29 @@ func (svc *Service) Credit(ctx context.Context, caller identity.Caller, order ac
 	return svc.adjust(ctx, did, order, order.ID, ref, key)
 }
 
-// Enrol gives an owner a name and a place in the tree.
+// Enrol gives an owner a name or a place in the tree, and keeps what the order doesn't name. An order that names neither
+// takes the owner out of its parent.
 func (svc *Service) Enrol(ctx context.Context, caller identity.Caller, order accounting.EnrolOwner) (accounting.OwnerRecord, error) {
-	none := accounting.OwnerRecord{}
+	var none, known accounting.OwnerRecord
+	svc.refresh(ctx)
+	if err := svc.onRecord(ctx, func(view accounting.View) (err error) {
+		known, err = ledger.FindOwner(view, order.Owner)
+		return err
+	}); err != nil && !problem.Is(err, problem.CodeNotFound) {
+		return none, err
+	}
+	if order.Name != "" || !order.Parent.IsZero() { // before it is passed on, since a site of an older release keeps nothing
+		order.Name, order.Parent = cmp.Or(order.Name, known.Name), cmp.Or(order.Parent, known.Parent)
+	}
 	order.By, order.Time = accounting.OwnerID(caller.User), accounting.Instant(svc.Now())
 	did, err := svc.mayJudge(ctx, caller, audit.ActionEnrol, order.Owner.String(), order)
 	if err != nil {
 		return none, err
 	}
+	if err := svc.onRecord(ctx, func(view accounting.View) error { return ledger.CheckEnrolment(view, order) }); err != nil {
+		return none, err
+	}
+	order.Name = cmp.Or(order.Name, known.Name)
 	if err := svc.record(ctx, did, order, "give it again to learn what came of it"); err != nil {
 		return none, err
 	}

@@ -1,6 +1,7 @@
 package site
 
 import (
+	"cmp"
 	"context"
 
 	"starling/accounting"
@@ -10,11 +11,12 @@ import (
 
 // AsSender is what the log will know of this node when it judges its next command.
 func (n *Node) AsSender() ledger.Origin {
-	members := n.Record.Sites()
+	members := n.Record.Members()
 	origin := ledger.Origin{Version: n.Record.SharedVersion(), Members: func() ([]accounting.NodeName, error) { return members, nil }}
 	if feature.SiteAccounts.In(origin.Version) {
 		origin.Sender = accounting.NodeName(n.Name)
 	}
+	origin.Version = cmp.Or(origin.Version, accounting.Version) // a node by itself has all features
 	return origin
 }
 

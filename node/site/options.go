@@ -57,7 +57,9 @@ type Record interface {
 	Status() consensus.Status
 	// SharedVersion is the newest version of commands that a shared log takes; 0: it isn't shared. See Node.Enabled.
 	SharedVersion() int
-	// Sites are the members of the log, sorted.
+	// Members are the nodes of the log, sorted.
+	Members() []accounting.NodeName
+	// Sites are the members, and the sites that are absent since a recovery, sorted.
 	Sites() []accounting.NodeName
 	// Tidy compresses this node's copy, and gives its free space back, as far as either is due.
 	Tidy(ctx context.Context) error

@@ -103,7 +103,7 @@ func (tx *Tx) Outages() (list []Outage, err error) {
 }
 
 // ForgetLastWrite is for a store that was copied from a backup. Its node went on after that write, and would otherwise
-// tell users that it has been down ever since.
+// tell users that it has been down ever since. The node then also compares all of the record with the store.
 func ForgetLastWrite(path string) error {
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: time.Second})
 	if err != nil {
@@ -111,7 +111,7 @@ func ForgetLastWrite(path string) error {
 	}
 	return errors.Join(db.Update(func(tx *bbolt.Tx) error {
 		if meta := tx.Bucket(bucketMeta); meta != nil {
-			return meta.Delete(keyAlive)
+			return errors.Join(meta.Delete(keyAlive), meta.Delete(keyUncompared))
 		}
 		return nil
 	}), db.Close())

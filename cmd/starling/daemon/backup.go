@@ -9,7 +9,9 @@ import (
 	"path/filepath"
 
 	"starling/consensus"
+	"starling/consensus/boltfile"
 	"starling/consensus/statedb"
+	"starling/node/cluster"
 	"starling/node/data/tree"
 	"starling/node/store"
 )
@@ -22,6 +24,10 @@ type Backup struct {
 	Bytes     int64  `json:"bytes"`
 	// Federation says that a federation was restored, with this node as its only member.
 	Federation bool `json:"federation,omitempty"`
+	// LacksRecord says that the history and the ledger aren't in the copy.
+	LacksRecord bool `json:"lacksRecord,omitempty"`
+	// OnlyMember says that the node's federation had no other.
+	OnlyMember bool `json:"onlyMember,omitempty"`
 	// LeftOut is the site's shared directory, if the copy doesn't have it.
 	LeftOut string `json:"leftOut,omitempty"`
 	// Unreadable names the files and directories that are missing from the copy, with the reason.
@@ -30,8 +36,8 @@ type Backup struct {
 
 // MakeBackup copies a node's data directory to one that isn't there yet, whether the node runs or
 // not. The databases come first: what they name is still there when the files are copied. Of a
-// node in a federation, the log is left out, and so is the record unless it is asked for: the node gets
-// them from the others.
+// node in a federation, the log is left out, and so is the record unless it is asked for or no other node
+// has it.
 func MakeBackup(ctx context.Context, data, to string, record bool) (b Backup, err error) {
 	to = filepath.Clean(to) // DIRECTORY/ is DIRECTORY
 	b.Directory = to
@@ -53,7 +59,10 @@ func MakeBackup(ctx context.Context, data, to string, record bool) (b Backup, er
 			err = errors.Join(err, tree.RemoveAll(part))
 		}
 	}()
-	c := copying{ctx: ctx, from: data, to: part, record: record, done: &b}
+	c := copying{ctx: ctx, from: data, to: part, done: &b}
+	b.OnlyMember = c.federated() && !cluster.HasPeers(data)
+	c.record = record || b.OnlyMember
+	b.LacksRecord = c.federated() && !c.record
 	if err := errors.Join(c.databases(), ctx.Err()); err != nil {
 		return b, fmt.Errorf("copy the databases: %w", err)
 	}
@@ -75,9 +84,12 @@ func Restore(ctx context.Context, backup, data string, record bool) (b Backup, e
 	if _, err := os.Stat(SessionsPath(backup)); err != nil {
 		return b, fmt.Errorf("%s is not a backup of a node: %w", backup, err)
 	}
-	c := copying{ctx: ctx, from: backup, to: data, record: record, done: &b}
-	b.Federation = record && c.federated()
-	if _, err := os.Stat(filepath.Join(backup, statedb.FileName)); err != nil && b.Federation {
+	c := copying{ctx: ctx, from: backup, to: data, done: &b}
+	_, missing := os.Stat(filepath.Join(backup, statedb.FileName))
+	b.Federation, b.OnlyMember = record && c.federated(), c.federated() && !cluster.HasPeers(backup)
+	c.record = b.Federation || b.OnlyMember && missing == nil
+	b.LacksRecord = c.federated() && !c.record
+	if missing != nil && b.Federation {
 		return b, fmt.Errorf("%s doesn't contain the record: it was made without --record", backup)
 	}
 	if err := os.MkdirAll(data, 0o700); err != nil {
@@ -98,11 +110,40 @@ func Restore(ctx context.Context, backup, data string, record bool) (b Backup, e
 	if err == nil {
 		err = store.ForgetLastWrite(SessionsPath(data))
 	}
-	if err == nil && b.Federation {
+	if err == nil && c.record {
 		err = errors.Join(consensus.Restore(data, rand.Reader), c.ownedLike(consensus.LogFile, statedb.FileName))
+	}
+	if err == nil && c.record && !b.Federation {
+		err = c.leaveRecordToNode()
 	}
 	if err != nil {
 		return b, fmt.Errorf("%w; %s is incomplete: empty it and try again", err, data)
 	}
 	return b, nil
+}
+
+// leaveRecordToNode lets the node decide about a restored record, since only it can tell whether sites have joined since.
+func (c copying) leaveRecordToNode() error {
+	dir := filepath.Join(c.to, cluster.RestoredDir)
+	err := errors.Join(os.MkdirAll(dir, 0o700), c.ownedLike(cluster.RestoredDir, "."))
+	for _, name := range []string{statedb.FileName, consensus.LogFile} {
+		err = errors.Join(err, boltfile.ReplaceFile(filepath.Join(c.to, name), filepath.Join(dir, name)))
+	}
+	return err
+}
+
+// Rejoin moves a stopped node's part of the log aside, and returns where the files are now.
+func Rejoin(data string) (moved []string, err error) {
+	if !cluster.HasPeers(data) {
+		return nil, errors.New("this node is the only member of its federation, so no other node has its record; restore it from a backup (starling restore)")
+	}
+	sessions := SessionsPath(data)
+	moved, err = consensus.Rejoin(data, sessions)
+	if _, missing := os.Stat(sessions); err != nil || missing != nil {
+		return moved, err
+	}
+	if err := store.Settle(sessions); err != nil {
+		return moved, err
+	}
+	return moved, store.ForgetLastWrite(sessions) // so the node compares all of the record that it gets, which may be older
 }

@@ -10,15 +10,21 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"go.etcd.io/bbolt"
 
+	"starling/accounting"
+	"starling/accounting/ledger"
 	"starling/api"
 	"starling/api/auth"
 	"starling/consensus"
 	"starling/consensus/boltfile"
 	"starling/consensus/outbox"
+	"starling/consensus/statedb"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node"
@@ -167,4 +173,39 @@ func (r *record) left() <-chan struct{} {
 		return nil
 	}
 	return r.cluster.Left()
+}
+
+// lostOrders returns a source of warnings about the orders that a node has given by itself, and that its federation lacks.
+func (r *record) lostOrders(o Options) func() []string {
+	var logged atomic.Int64
+	path := filepath.Join(o.Config.Data, consensus.AloneFile)
+	read := sync.OnceValues(func() (orders ledger.Orders, err error) {
+		err = statedb.InspectFile(path, func(view accounting.View) (err error) {
+			orders, err = ledger.ReadOrders(view)
+			return err
+		})
+		return orders, err
+	})
+	return func() []string {
+		if _, err := os.Stat(path); err != nil {
+			return nil
+		}
+		orders, err := read()
+		if err != nil {
+			return []string{err.Error()}
+		}
+		var missing []string
+		_ = r.log.View(context.Background(), func(view accounting.View) error { // a broken record has its own message
+			missing = orders.MissingFrom(view, accounting.At(o.Now()))
+			return nil
+		})
+		if len(missing) == 0 {
+			return nil
+		}
+		if logged.Swap(int64(len(missing))) != int64(len(missing)) { // anybody can read the warning
+			o.Log.Warn("the federation lacks orders that this node had before it joined", "orders", strings.Join(missing, "; "))
+		}
+		return []string{fmt.Sprintf("the federation lacks %d of the limits, enrolments and rates that this node had before it joined; "+
+			"the node's log lists them. Order them again, or delete %s", len(missing), consensus.AloneFile)}
+	}
 }

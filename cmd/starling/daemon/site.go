@@ -193,8 +193,9 @@ func Open(ctx context.Context, o Options) (_ *Node, err error) {
 		return nil, err
 	}
 	reload := &reloading{Options: o, broker: broker, known: known, keys: keys, now: c}
+	lostOrders := n.shared.lostOrders(o)
 	warnings := func() []string {
-		return slices.Concat(keys.reloader.Troubles(), known.troubles(), reload.troubles(), broker.Names.Warnings())
+		return slices.Concat(keys.reloader.Troubles(), known.troubles(), reload.troubles(), broker.Names.Warnings(), lostOrders())
 	}
 	server, err := newServer(o, broker, n.shared, warnings, known, spans.Tracer(), metrics)
 	if err != nil {

@@ -26,7 +26,7 @@ To restore the node, stop it and run starling restore.
 Never run two nodes from the same backup. The copy has the tokens and files
 of users, and the key credentials.key that opens the tokens: keep it as safe as the
 node. Data that the node can fetch again (cache) are left out. So is the record of a
-federation, which the other nodes have, unless you add --record. So is the
+federation, if other nodes have it, unless you add --record. So is the
 site's shared directory, with homes and results, unless it is that of --dev.`,
 		Example: `  starling backup --data /var/lib/starling /backup/starling-$(date +%F)`,
 		Args:    cobra.MaximumNArgs(1),
@@ -38,7 +38,7 @@ site's shared directory, with homes and results, unless it is that of --dev.`,
 			if err != nil {
 				return err
 			}
-			return reportCopy(a, made)
+			return reportCopy(a, made, lacking(made))
 		},
 	}
 	cmd.Flags().StringVar(&data, "data", "./starling-data", "data directory of the node")
@@ -73,7 +73,7 @@ The other nodes then join it.`,
 			if err != nil {
 				return err
 			}
-			return reportCopy(a, made)
+			return reportCopy(a, made, nextSteps(made))
 		},
 	}
 	cmd.Flags().StringVar(&data, "data", "./starling-data", "data directory of the node")
@@ -82,8 +82,34 @@ The other nodes then join it.`,
 	return cmd
 }
 
+func lacking(backup daemon.Backup) string {
+	const configuration = "the node's configuration and certificates are not in the copy"
+	if backup.LacksRecord {
+		return configuration + ". Nor are the history and the ledger: --record adds them, and at least one site should use that"
+	}
+	return configuration
+}
+
+func nextSteps(restored daemon.Backup) string {
+	switch {
+	case restored.Federation:
+		return "this node is now the only member of its federation: start it first. Then restore the other nodes without --record, and start them. " +
+			"Remove each node that is lost for good: starling nodes remove NAME"
+	case restored.OnlyMember && restored.LacksRecord:
+		return "the backup has neither the history nor the ledger, and no other node had them. " +
+			"Use one that was made with --record, or start the node and allocate all limits again"
+	case restored.OnlyMember:
+		return "start the node: without federation.join, it continues with the backup's history and ledger. " +
+			"If sites have joined since the backup, first set federation.join to one of them"
+	case restored.LacksRecord:
+		return "see that federation.join names a node that is up, and start this node: it gets the history and the ledger from there. " +
+			"In a federation of two, first stop the other node, run starling debug recover --yes there, and start it"
+	}
+	return "start the node"
+}
+
 // reportCopy prints what was copied. It returns an error if anything was left out.
-func reportCopy(a *cli.App, made daemon.Backup) error {
+func reportCopy(a *cli.App, made daemon.Backup, advice string) error {
 	if !a.ForPrograms() {
 		cli.Say(a.Out, "%s has %s, %s", made.Directory, display.Many(made.Files, "file"), display.Size(made.Bytes))
 	} else if err := a.WriteDocument(made); err != nil {
@@ -92,10 +118,7 @@ func reportCopy(a *cli.App, made daemon.Backup) error {
 	if made.LeftOut != "" {
 		cli.Say(a.Err, "homes and results are not in the copy, but in the shared directory %s: the node needs that, with its file marker. Back it up with its file system", made.LeftOut)
 	}
-	if made.Federation {
-		cli.Say(a.Err, "this node is now the only member of its federation: start it first")
-		cli.Say(a.Err, "then restore the other nodes without --record, and start them")
-	}
+	cli.Say(a.Err, "%s", advice)
 	if len(made.Unreadable) == 0 {
 		return nil
 	}

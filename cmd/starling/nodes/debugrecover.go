@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -24,7 +25,9 @@ the entry. That node has everything that any of them has applied. Recover it
 with --yes, and let the other nodes rejoin.
 
 With --yes, this node becomes the only voter of its federation, and keeps all
-its data. Then start it.
+its data. Then start it. The other sites keep their money and their say until
+they rejoin, or you take them out with starling nodes remove. In a federation
+of two, this is needed whenever the other node has lost its log.
 
 With --rejoin --yes, the node's part of the log is moved aside, and nothing is
 deleted. When the node is started, it rejoins the federation and hands over the
@@ -88,17 +91,18 @@ func showRemnant(a *cli.App, data string) error {
 
 // recoverLog makes the node the only voter.
 func recoverLog(a *cli.App, data string) error {
-	if err := consensus.Recover(recordDir(data), slog.New(slog.DiscardHandler)); err != nil {
+	if err := consensus.Recover(recordDir(data), rand.Reader, slog.New(slog.DiscardHandler)); err != nil {
 		return explainRecovery(data, err)
 	}
 	cli.Say(a.Out, "this node is now the only voter of its federation")
 	fmt.Fprintln(a.Err, "start it, then let the other nodes rejoin: starling debug recover --rejoin --yes")
+	fmt.Fprintln(a.Err, "remove each node that is lost for good: starling nodes remove NAME")
 	return nil
 }
 
 // rejoinLog has the node join anew.
 func rejoinLog(a *cli.App, data string) error {
-	moved, err := consensus.Rejoin(recordDir(data), daemon.SessionsPath(data))
+	moved, err := daemon.Rejoin(data)
 	for _, path := range moved {
 		cli.Say(a.Out, "moved aside: %s", path)
 	}
@@ -106,6 +110,7 @@ func rejoinLog(a *cli.App, data string) error {
 		return explainRecovery(data, err)
 	}
 	fmt.Fprintln(a.Err, "start the node with --join and the gossip address of a node of the federation")
+	cli.Say(a.Err, "if the federation was recovered or restored, the files that were moved aside may have charges and orders that it has lost")
 	return nil
 }
 

@@ -109,7 +109,10 @@ func NewEnrol(a *cli.App) *cobra.Command {
 		Short: "Name an owner, and place it in a programme or a TAG",
 		Long: `Name an owner, and place it in a programme or a TAG. This is for operators and
 accountants. A TAG contains programmes, and a programme contains proposals. A
-limit applies to everything below it.`,
+limit applies to everything below it.
+
+--name keeps the owner's place, and --in its name. With neither, the owner is
+taken out of its programme or TAG.`,
 		Example: `  starling enrol proposal:P-7 --name "Deep field" --in programme:surveys`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"starling/api/feature"
+
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"starling/accounting"
 )
 
 // atSite are the flags of a job that adds its tag to the file vis of a directory at b.
@@ -41,7 +41,7 @@ func TestPromise22AChainWorksInOneDirectoryAtItsSite(t *testing.T) {
 		}
 	}
 	t.Run("finalised", func(t *testing.T) { simulate(t, 3, chain) })
-	t.Run("before finalise", func(t *testing.T) { simulateWithLog(t, accounting.Version-1, 3, chain) })
+	t.Run("before finalise", func(t *testing.T) { simulateWithLog(t, int(feature.Readers)-1, 3, chain) })
 }
 
 func TestPromise22EachRunChangesItsOwnFileInPlace(t *testing.T) {

@@ -23,7 +23,7 @@ import (
 // later ones until all have been upgraded.
 const (
 	firstRelease = "363c0b1"
-	olderLog     = "6cc69aad" // the last release with an older version of the log
+	olderRelease = "6cc69aad"
 	lastRelease  = "6c0464e4"
 )
 
@@ -55,9 +55,9 @@ func TestAFederationIsLookedAfterWhileItIsUsed(t *testing.T) {
 	t.Run("a backup is put back", f.restore)
 }
 
-func TestPromise13TheLastReleaseIsUpgraded(t *testing.T) {
+func TestPromise13AnOlderReleaseIsUpgraded(t *testing.T) {
 	t.Parallel()
-	upgraded(t, lastRelease)
+	upgraded(t, olderRelease)
 }
 
 // upgraded returns a federation that was upgraded from a release under load, and has an executor of that release.
@@ -71,13 +71,13 @@ func upgraded(t *testing.T, release string) *federation {
 	return f
 }
 
-func TestPromise13AReleaseWithAnOlderLogIsUpgradedAndCannotGoBack(t *testing.T) {
-	f := upgraded(t, olderLog)
+func TestPromise13TheLastReleaseIsUpgradedAndCannotGoBack(t *testing.T) {
+	f := upgraded(t, lastRelease)
 	a := f.Nodes[0] // it has that job on record, and so the order to finalise
 	require.NoError(t, a.Stop(patience))
 	a.Program = f.released
 	require.NoError(t, a.Start())
-	f.eventually(t, "the release to refuse the data", func() bool { return strings.Contains(a.Said(), `its format is "3"`) })
+	f.eventually(t, "the release to refuse the data", func() bool { return strings.Contains(a.Said(), `its format is "4"`) })
 	a.Kill()
 	a.Program = f.program
 	require.NoError(t, a.Start())

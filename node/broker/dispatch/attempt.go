@@ -1,13 +1,11 @@
 package dispatch
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"sync/atomic"
 	"time"
 
-	"starling/accounting"
 	"starling/api/despatch"
 	"starling/federation/identity"
 	"starling/node/broker/booking"
@@ -41,8 +39,6 @@ type Attempt struct {
 	Seen     map[uint64]struct{}  // digests of the keys of updates
 	Files    map[uint64]struct{}  // digests of what tells files apart
 	Staging  Begun                // the data that are being staged
-	dated    accounting.Instant   // the time of the newest update on record
-	known    accounting.Instant   // when the node got the first, since which it runs on record
 	heardOf  scheduling.Instant   // when it last reported more than that it lives
 	arrived  atomic.Int64         // bytes of its results that were stored; counted outside transactions
 	setUp    scheduling.Instant   // when it first reported on a program that hadn't started; 0: it has not
@@ -50,6 +46,9 @@ type Attempt struct {
 	Stopped  chan struct{} // closed when stop is set, or the attempt has ended
 	longer   chan struct{} // closed, and replaced, when it is given more time or a shell is wanted
 	Waiting  int           // reports that are being held back
+
+	lastReported scheduling.Instant // the time of its latest update
+	firstHeard   scheduling.Instant // when its first update arrived
 
 	proposal *proposal // the latest time limit that its executor was asked about
 
@@ -180,39 +179,6 @@ func (a *Attempt) sift(updates []despatch.Update) (fresh []despatch.Update, dige
 		fresh = append(fresh, u)
 	}
 	return fresh, digests, duplicates
-}
-
-// timeOf is when what an update reports has happened: the executor's own time,
-// so that what comes in one report doesn't seem to be of one instant. Its clock
-// is believed between what happened before and now, and not where it is further
-// off than a lease.
-func (a *Attempt) timeOf(s *store.Session, u despatch.Update, now scheduling.Instant) scheduling.Instant {
-	at := scheduling.InstantOf(u.Time)
-	if at > now || at < now.Add(-a.Span) {
-		return now
-	}
-	if n := len(s.Trail); n > 0 {
-		at = max(at, s.Trail[n-1].At)
-	}
-	return max(at, s.Attempt.Started)
-}
-
-// date puts an update into the time that its attempt has had so far, behind the one
-// before it. A time outside of that is of a wrong clock: then it is when the node heard of
-// it. Exposures keep their own times, which are part of what was observed.
-func (a *Attempt) date(r *accounting.Update, began accounting.Instant) {
-	a.known = cmp.Or(a.known, r.Recorded)
-	if r.Time == 0 {
-		return
-	}
-	if r.Time < began || r.Time > r.Recorded {
-		r.Time = r.Recorded
-	}
-	a.dated = max(a.dated, r.Time)
-	r.Time = a.dated
-	if r.Progress != nil {
-		r.Progress.Time = r.Time
-	}
 }
 
 // Begun is an action that stages data, and when it began; zero: none has.

@@ -10,6 +10,7 @@ import (
 	"starling/accounting"
 	"starling/accounting/ledger"
 	"starling/api/despatch"
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/text"
@@ -190,24 +191,8 @@ func (svc *Service) completedBefore(ctx context.Context, caller identity.Caller,
 func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command accounting.CompleteAttempt, files []accounting.Update) accounting.HistoryEntry {
 	now := tx.Now()
 	s := tx.Session(a.Session)
-	began := s.Attempt.Running
-	switch {
-	case began == 0 && s.Attempt.Queued != 0: // it never did
-		began = now
-	case began == 0:
-		began = s.Attempt.Started
-	}
-	until := now
-	cancelled := store.CancelledAt(s)
-	if cancelled != 0 { // promise 7: the bill stops there
-		until = cancelled
-		if began > cancelled { // it was late to say that it had begun, or never did
-			if began = s.Attempt.Started; s.Attempt.Queued != 0 {
-				began = cancelled
-			}
-		}
-	}
-	until = max(until, began)  // the node may have restarted with its clock set back
+	ended := a.endOf(s, c.Time, now)
+	began, until := chargedTime(s, ended)
 	digest := command.Digest() // of what was reported, before anything is changed
 	a.usage = a.finalUsage(s, c)
 	withMembers(s, &c, &command)
@@ -217,19 +202,13 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 			"the executor has listed more than %d files, and sends no manifest: the others are lost. Put them into an archive, or have the executor upgraded", MaxFiles)}
 		command.Outcome, command.Failure = accounting.Phase(c.Outcome), &accounting.Failure{Code: c.Failure.Code, Message: c.Failure.Message}
 	}
-	command.Started = accounting.Instant(began)
-	if command.Time < command.Started || command.Time > command.Recorded { // of a wrong clock
-		command.Time = command.Recorded
+	command.Basis = a.svc.billing.Basis(tx, s, began, until)
+	command.Started, command.Time = command.Basis.Start, accounting.Instant(max(began, ended, a.lastReported))
+	if !a.svc.Enabled(feature.Basis) && (a.firstHeard != 0 || len(files) > 0) { // the record has that as the attempt's start
+		command.Time = max(command.Time, accounting.Instant(cmp.Or(a.firstHeard, now)))
 	}
-	if len(files) > 0 { // which are the first that the record hears, where nothing was reported before
-		a.known = cmp.Or(a.known, files[0].Recorded)
-	}
-	command.Time = max(command.Time, a.dated, a.known)
-	if cancelled != 0 {
-		command.Resources = a.svc.billing.UsedUntil(s, command.Resources, began, until, scheduling.Instant(command.Time))
-	}
-	if s.Attempt.Saving != 0 { // the results may have taken hours to arrive
-		until = min(until, max(began, s.Attempt.Saving))
+	if cancelled := store.CancelledAt(s); cancelled != 0 {
+		command.Resources = a.svc.billing.UsedUntil(s, command.Resources, began, max(began, cancelled), ended)
 	}
 	command.Resources = a.svc.billing.WithFootprint(s, command.Resources, until.Sub(began))
 	var notes, discounts []accounting.Command
@@ -239,7 +218,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	case wasPreempted(s) && !achieved(c):
 		notes = append(notes, waive(s, &command, until.Sub(began)))
 	default:
-		notes, discounts = a.svc.billing.Charge(tx, s, &command, began, until)
+		notes, discounts = a.svc.billing.Charge(tx, s, &command)
 	}
 	tx.Record(recordUpdates(a.Ref, files)...)
 	tx.Record(notes...)

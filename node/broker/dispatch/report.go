@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,6 +54,7 @@ func (svc *Service) Report(ctx context.Context, caller identity.Caller, ref iden
 		if refused = a.checkConnectors(tx, report.Updates); refused != nil {
 			return
 		}
+		a.noteClockLag(tx, report.Updates)
 		fresh, digests, duplicates := a.sift(report.Updates)
 		answer.Accepted, answer.Duplicates = len(report.Updates)-duplicates, duplicates
 		a.take(tx, fresh, digests)
@@ -220,7 +222,7 @@ func (a *Attempt) take(tx *engine.Tx, fresh []despatch.Update, digests []uint64)
 		return
 	}
 	now := tx.Now()
-	a.heardOf = now
+	a.heardOf, a.firstHeard = now, cmp.Or(a.firstHeard, now)
 	if len(digests) > 0 && len(a.Seen) == MaxUpdates { // with the last of them, and so once
 		fresh = append(fresh, despatch.Update{Key: "last-line", Type: despatch.LogLine, Time: now.Time(),
 			Message: fmt.Sprintf("there have been %d reports of this attempt: further lines of its log are not kept", MaxUpdates)})
@@ -231,13 +233,15 @@ func (a *Attempt) take(tx *engine.Tx, fresh []despatch.Update, digests []uint64)
 	var learned []bandwidth.Change
 	next := *s
 	for _, u := range fresh {
-		r := recorded(u, now)
-		a.date(&r, accounting.Instant(s.Attempt.Started))
-		updates = append(updates, r)
+		at, dated := a.timeOf(s, u.Time, now), u
+		if !u.Time.IsZero() { // the history is in order. Exposures keep their own times, which were observed
+			a.lastReported = max(a.lastReported, at)
+			dated.Time = a.lastReported.Time()
+		}
+		updates = append(updates, recorded(dated, now))
 		files = append(files, filesOf(u)...)
 		a.proposal.take(u)
 		a.noteSetUp(tx, &next, u)
-		at := a.timeOf(&next, u, now)
 		learned = append(learned, a.learn(tx, s, u, at)...)
 		if e, ok := a.svc.applyUpdate(tx, &next, u, at); ok {
 			passing = append(passing, e)
@@ -284,10 +288,11 @@ func filesOf(u despatch.Update) []despatch.File {
 
 // applyUpdate changes a session as an update says, and returns the passing
 // event that those who watch it should see, if it is one.
-func (svc *Service) applyUpdate(tx *engine.Tx, s *store.Session, u despatch.Update, now scheduling.Instant) (engine.Event, bool) {
+func (svc *Service) applyUpdate(tx *engine.Tx, s *store.Session, u despatch.Update, at scheduling.Instant) (engine.Event, bool) {
+	now := afterTrail(s, at)
 	switch u.Type {
 	case despatch.ActionStarted, despatch.ActionCompleted:
-		svc.applyAction(tx, s, u, now)
+		svc.applyAction(tx, s, u, at)
 		noteUpdate(s, u, now)
 	case despatch.ActionFailed:
 		noteUpdate(s, u, now)
@@ -307,18 +312,28 @@ func (svc *Service) applyUpdate(tx *engine.Tx, s *store.Session, u despatch.Upda
 	return engine.Event{}, false
 }
 
+// afterTrail keeps a session's trail in order, though updates may come in any.
+func afterTrail(s *store.Session, at scheduling.Instant) scheduling.Instant {
+	if len(s.Trail) == 0 {
+		return at
+	}
+	return max(at, s.Trail[len(s.Trail)-1].At)
+}
+
 // applyAction moves a session's phase as its actions go on. The user may have
 // cancelled it meanwhile: a terminal phase stays.
-func (svc *Service) applyAction(tx *engine.Tx, s *store.Session, u despatch.Update, now scheduling.Instant) {
-	started := u.Type == despatch.ActionStarted
+func (svc *Service) applyAction(tx *engine.Tx, s *store.Session, u despatch.Update, at scheduling.Instant) {
+	now, started := afterTrail(s, at), u.Type == despatch.ActionStarted
 	stage, complete := request.Staged(s, u.Action)
 	main, last := request.IsMain(s, u.Action)
-	if main { // an executor may begin again after a restart
+	if main && (at > s.Attempt.Saving || started && at == s.Attempt.Saving) { // an executor may begin again after a restart
 		s.Attempt.Saving, s.Attempt.EndedUnstopped = 0, false
 	}
 	switch {
 	case u.Action == request.SaveID && s.Attempt.Saving == 0:
-		s.Attempt.Saving, s.Attempt.EndedUnstopped = now, s.Attempt.Stop == ""
+		s.Attempt.Saving, s.Attempt.EndedUnstopped = at, s.Attempt.Stop == ""
+	case u.Action == request.SaveID:
+		s.Attempt.Saving = min(s.Attempt.Saving, at)
 	case stage > 0:
 		store.Advance(s, ivoa.SessionPreparing, now)
 		if !started && complete && stage == s.Stages {
@@ -329,17 +344,13 @@ func (svc *Service) applyAction(tx *engine.Tx, s *store.Session, u despatch.Upda
 			postpone(s, now)
 			dequeue(s, now)
 		}
-		if store.Advance(s, ivoa.SessionRunning, now) && s.Attempt.Running == 0 {
-			s.Attempt.Running = now
+		isFirst := s.Attempt.Running == 0
+		s.Attempt.Running = min(cmp.Or(s.Attempt.Running, at), at)
+		if store.Advance(s, ivoa.SessionRunning, now) && isFirst {
 			svc.stretch(tx, s)
 		}
-	case main:
-		if s.Attempt.Running == 0 {
-			s.Attempt.Running = now
-		}
-		if last {
-			store.Advance(s, ivoa.SessionReleasing, now)
-		}
+	case last:
+		store.Advance(s, ivoa.SessionReleasing, now)
 	}
 }
 

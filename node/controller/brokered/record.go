@@ -60,9 +60,9 @@ func (svc *Service) settle(tx *engine.Tx, s *store.Session) {
 	c := accounting.CompleteAttempt{
 		Ref: accounting.Ref(s.Attempt.Ref.String()), Started: accounting.Instant(began), Time: accounting.Instant(ended), Recorded: accounting.Instant(now),
 		Outcome: accounting.Completed, ExitCode: s.ExitCode, Resources: svc.billing.WithFootprint(s, nil, ran),
-		Hold: store.HoldOf(s),
+		Hold: store.HoldOf(s), Basis: svc.billing.Basis(tx, s, began, ended),
 	}
-	notes, _ := svc.billing.Charge(tx, s, &c, began, ended) // a quote has no discounts, and is never exceeded
+	notes, _ := svc.billing.Charge(tx, s, &c) // a quote has no discounts, and is never exceeded
 	if s.Phase != ivoa.SessionCompleted {
 		c.Outcome, c.Failure = accounting.Failed, &accounting.Failure{Code: codeFailed, Message: text.Line(s.Messages[len(s.Messages)-1].Text, accounting.MaxText)}
 	}

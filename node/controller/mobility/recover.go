@@ -116,8 +116,13 @@ func (in *inbox) recoverOne(ctx context.Context, id identity.UUID) error {
 	if k, err = in.Kept(ctx, id); k == nil || k.Closed != "" || k.To != "" || k.Node != accounting.NodeName(in.Name) {
 		return err
 	}
-	if s != nil && store.Accepted(s) && s.Custody.Epoch == k.Epoch { // it has just ended or left
-		return nil
+	if s != nil && store.Accepted(s) && s.Custody.Epoch == k.Epoch { // it has ended or left
+		return in.Engine.Do(ctx, func(tx *engine.Tx) error {
+			if tx.Session(id) == nil { // a recovery of the federation may have lost the record of its end
+				in.UpdateOutcome(tx, s)
+			}
+			return nil
+		})
 	}
 	why, err := in.stays(ctx, k)
 	switch {

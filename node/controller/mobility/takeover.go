@@ -25,15 +25,18 @@ const (
 	settleTime = 3 * scheduling.Second
 	// probeTimeout is how long a lost node has to prove that it isn't.
 	probeTimeout = 2 * time.Second
+	// deputyTurn is how long a session is left to one node, before the next tries too.
+	deputyTurn = scheduling.Minute
 )
 
 // takeover finds new sites for the sessions of lost ones. Each session has one living node that does so.
 type takeover struct {
 	*Service
-	connected scheduling.Instant                       // since when the log has a leader; 0: it has none
-	missing   map[identity.NodeName]scheduling.Instant // since when nodes are unreachable
-	removals  []accounting.NodeName                    // those on record
-	handled   []identity.NodeName                      // the removed nodes of the last round
+	connected scheduling.Instant                         // since when the log has a leader; 0: it has none
+	missing   map[identity.NodeName]scheduling.Instant   // since when nodes are unreachable
+	orphaned  map[accounting.NodeName]scheduling.Instant // since when lost custodians have had sessions
+	removals  []accounting.NodeName                      // those on record
+	handled   []identity.NodeName                        // the removed nodes of the last round
 	tried     retries
 }
 
@@ -69,7 +72,9 @@ func (t *takeover) look(ctx context.Context) (again bool, err error) {
 	}
 	if t.tried == nil {
 		t.tried, t.missing = retries{}, map[identity.NodeName]scheduling.Instant{}
+		t.orphaned = map[accounting.NodeName]scheduling.Instant{}
 	}
+	maps.DeleteFunc(t.orphaned, func(node accounting.NodeName, _ scheduling.Instant) bool { return !slices.Contains(custodians, node) })
 	maps.DeleteFunc(t.tried, func(_ identity.UUID, r retry) bool { return now.Sub(r.at) > lastRetry })
 	maps.DeleteFunc(t.missing, func(node identity.NodeName, _ scheduling.Instant) bool { return t.Peer(node).Alive })
 	removed := slices.DeleteFunc(slices.Sorted(maps.Keys(t.missing)), func(node identity.NodeName) bool { return !t.isRemoved(node) })
@@ -78,8 +83,10 @@ func (t *takeover) look(ctx context.Context) (again bool, err error) {
 	}
 	for _, node := range custodians {
 		if node != "" && !t.lost(identity.NodeName(node)) {
+			delete(t.orphaned, node)
 			continue
 		}
+		t.orphaned[node] = cmp.Or(t.orphaned[node], now)
 		if err := t.takeFrom(ctx, node); err != nil {
 			return false, err
 		}
@@ -122,9 +129,9 @@ func (t *takeover) takeFrom(ctx context.Context, custodian accounting.NodeName) 
 			return err
 		}
 		after.After = ids[len(ids)-1]
-		living, confirmed := t.Living(), map[identity.NodeName]bool{}
+		living, confirmed := slices.Sorted(slices.Values(t.Living())), map[identity.NodeName]bool{}
 		ids = slices.DeleteFunc(ids, func(id [16]byte) bool {
-			return !t.removedHere(identity.NodeName(custodian)) && site.Rendezvous(id[:], living) != t.Name || t.Now() < t.tried[id].at
+			return !t.isTaker(id, custodian, living) || t.Now() < t.tried[id].at
 		})
 		for some := range slices.Chunk(ids, t.maxMoving()) {
 			if err := t.takeOver(ctx, some, confirmed); err != nil {
@@ -132,6 +139,15 @@ func (t *takeover) takeFrom(ctx context.Context, custodian accounting.NodeName) 
 			}
 		}
 	}
+}
+
+// isTaker reports whether this node is to place a session. The node that it falls to may gossip and yet be unable to
+// write to the log, so after a while the others take turns as its deputy.
+func (t *takeover) isTaker(id [16]byte, custodian accounting.NodeName, living []identity.NodeName) bool {
+	now := t.Now()
+	deputy := living[int(now.Sub(0)/deputyTurn)%len(living)]
+	isOverdue := now.Sub(t.orphaned[custodian]) >= deputyTurn
+	return site.Rendezvous(id[:], living) == t.Name || isOverdue && deputy == t.Name || t.removedHere(identity.NodeName(custodian))
 }
 
 // takeOver places those of some sessions whose node is lost. confirmed remembers which nodes really are.

@@ -18,16 +18,18 @@ import (
 // followErasures deletes what this site has of the users who were erased from the record, and confirms that.
 func (svc *Service) followErasures(ctx context.Context) error {
 	var erasures []accounting.Erasure
+	holders := svc.Record.Sites()
 	if err := svc.Record.View(ctx, func(view accounting.View) (err error) {
 		erasures, err = ledger.Erasures(view)
+		holders = ledger.DataHolders(view, holders)
 		return err
 	}); err != nil {
 		return err
 	}
 	for _, e := range erasures {
 		for _, site := range e.Waiting {
-			// The leader confirms for a site that has left, or the user's name would stay on record.
-			done := svc.leads() && !slices.Contains(svc.Record.Sites(), site)
+			// The leader confirms for a site that was removed, or the user's name would stay on record.
+			done := svc.leads() && !slices.Contains(holders, site)
 			if may, _ := svc.mayWrite(); may && site == svc.site() {
 				var err error
 				if done, err = svc.erase(ctx, string(e.User), scheduling.Instant(e.Time)); err != nil {

@@ -86,7 +86,7 @@ func (svc *Service) addSignatures(c accounting.Closing) error {
 	if err != nil {
 		return err
 	}
-	m.Signatures = c.Signatures
+	m.SetSignatures(c.Signatures)
 	return writeManifest(dir, m)
 }
 

@@ -24,6 +24,7 @@ import (
 type key struct {
 	signer      crypto.Signer
 	certificate []byte // DER
+	issuer      []byte // DER
 	authorities string // PEM; empty for a key that no CA has issued
 }
 
@@ -33,10 +34,10 @@ const ownKeyFile = "archive.key"
 // signingKey is the node's key in its federation, as the files have it now. A node without one makes its own, once.
 func (svc *Service) signingKey() (key, error) {
 	files := svc.Archive.Keys
-	var authorities []byte
+	var authorities certificate.Bundle
 	var err error
 	if files.Key != "" {
-		authorities, err = os.ReadFile(files.CA)
+		authorities, err = certificate.ReadBundle(files.CA)
 	} else {
 		files.Key = filepath.Join(filepath.Dir(svc.Archive.Dir), ownKeyFile)
 		files.Certificate = files.Key
@@ -51,18 +52,9 @@ func (svc *Service) signingKey() (key, error) {
 	if err != nil {
 		return key{}, fmt.Errorf("load the key that signs archives from %s: %w", files.Key, err)
 	}
-	return key{signer: pair.PrivateKey.(crypto.Signer), certificate: pair.Certificate[0], authorities: certificatesIn(authorities)}, nil
-}
-
-// certificatesIn leaves out whatever else a PEM file has: manifests are handed out.
-func certificatesIn(file []byte) string {
-	var kept []byte
-	for block, rest := pem.Decode(file); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type == "CERTIFICATE" {
-			kept = append(kept, pem.EncodeToMemory(block)...)
-		}
-	}
-	return string(kept)
+	return key{
+		signer: pair.PrivateKey.(crypto.Signer), certificate: pair.Certificate[0], issuer: authorities.IssuerOf(pair.Leaf), authorities: authorities.PEM(),
+	}, nil
 }
 
 // makeKey writes a key and its self-signed certificate to one file.

@@ -62,7 +62,7 @@ func (svc *Service) writeAndSign(ctx context.Context, j *job) error {
 		return err
 	}
 	path := filepath.Join(dir, archive.AttemptsFile)
-	signature := accounting.Signature{Node: svc.site(), Certificate: key.certificate}
+	signature := accounting.Signature{Node: svc.site(), Certificate: key.certificate, Authority: key.issuer}
 	if c.Seal, signature.File, err = svc.writeAttempts(ctx, j, path); err != nil {
 		return errors.Join(fmt.Errorf("write %s: %w", path, err), os.RemoveAll(dir))
 	}
