@@ -22,6 +22,7 @@ mapfile -t properties < <(find . -name '*_test.go' -exec awk '
 		dir = FILENAME; sub(/\/[^\/]*$/, "", dir)
 		print dir, (name ~ /^Test/ ? name : "Test.*") # any test may call a helper
 	}' {} + | sort -u | shuf)
+properties=("$simulation TestRandomBooks" "$simulation TestRandomDrills" "${properties[@]}")
 
 echo "building the simulation and ${#properties[@]} property tests"
 for package in $(printf '%s\n' $simulation "${properties[@]% *}" | sort -u); do
@@ -51,7 +52,11 @@ while ((SECONDS < duration)) && [ -z "$interrupted" ]; do
 	seed=$((1 + (RANDOM << 15 | RANDOM))) began=$SECONDS
 	if ((4 * property_seconds < SECONDS)); then
 		read -r package test <<<"${properties[property_runs % ${#properties[@]}]}"
-		try "$package" "$test"
+		if [ "$package" = $simulation ]; then
+			try "$package" "$test" -seed $seed -runs $batch
+		else
+			try "$package" "$test"
+		fi
 		property_runs=$((property_runs + 1)) property_seconds=$((property_seconds + SECONDS - began))
 	else
 		try $simulation TestRandomFederations -test.v -seed $seed -runs $batch

@@ -22,9 +22,7 @@ import (
 
 // roles returns the leader of three sites, and the two followers.
 func (f *federation) roles() (leader, first, second *site) {
-	var log struct{ Leader string }
-	require.NoError(f.t, f.a.get(operator, "/federation/log", &log))
-	leader = f.site(log.Leader)
+	leader = f.leader()
 	return leader, f.others(leader)[0], f.others(leader)[1]
 }
 

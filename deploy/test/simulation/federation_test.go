@@ -21,8 +21,9 @@ import (
 
 const (
 	takeover = time.Minute // sessions.takeover
-	// olderLog is the version of the log of the release before the last. It lacks most of what `nodes finalise` turns on.
-	olderLog = 5
+	// olderLog is the version of the log of release 0.3. It lacks most of what `nodes finalise` turns on.
+	olderLog        = 5
+	lastReleasedLog = 7
 	// waitTimeout is how long a test waits for a condition, in virtual time.
 	waitTimeout = 15 * time.Minute
 	// stallTimeout is how long the virtual clock may stand still, in real time.
@@ -43,7 +44,7 @@ type federation struct {
 	*witness
 }
 
-// simulate runs a test on a new federation of one site or at least three, which are called a, b, c…
+// simulate runs a test on a new federation whose sites are called a, b, c…
 func simulate(t *testing.T, size int, test func(*testing.T, *federation), edits ...func(*config.Config)) {
 	simulateWithLog(t, accounting.Version, size, test, edits...)
 }
@@ -62,9 +63,8 @@ func simulateWithLog(t *testing.T, version, size int, test func(*testing.T, *fed
 		for i := range size {
 			f.sites = append(f.sites, newSite(f, i, edits))
 		}
-		if f.a = f.sites[0]; size > 1 {
-			f.b, f.c = f.sites[1], f.sites[2]
-		}
+		first := append(slices.Clip(f.sites), nil, nil)
+		f.a, f.b, f.c = first[0], first[1], first[2]
 		if f.exchanges() {
 			f.startIssuer()
 		}
@@ -152,7 +152,7 @@ func (f *federation) settle() {
 	for _, s := range f.up() {
 		f.eventually(s.name+" to know the others and empty its outbox", func() bool {
 			var log struct{ Outbox struct{ Depth int } }
-			return s.get(operator, "/federation/log", &log) == nil && log.Outbox.Depth == 0 && s.knowsAll()
+			return s.get(operator, "/federation/log", &log) == nil && log.Outbox.Depth == 0 && (s.config.Federation.Alone() || s.knowsAll())
 		})
 	}
 	time.Sleep(time.Second) // for the followers to apply what is committed

@@ -80,16 +80,7 @@ func (sc *scenario) checkLimit() {
 
 // checkRecord checks promises 3 to 5: all nodes have one record, which balances, holds nothing, and charges no attempt twice.
 func (sc *scenario) checkRecord() {
-	sc.eventually("all nodes to have the same record", func() bool {
-		sums := map[string]bool{}
-		for _, s := range sc.up() {
-			var log struct{ Record json.RawMessage }
-			require.NoError(sc.t, s.get(operator, "/federation/log", &log))
-			require.NotEmpty(sc.t, log.Record)
-			sums[string(log.Record)] = true
-		}
-		return len(sums) == 1
-	})
+	sc.awaitSameRecord()
 	for _, b := range sc.budgets() {
 		if sc.number(b.Held).Sign() != 0 {
 			sc.violation("still held", "%+v", b)
@@ -112,4 +103,17 @@ func (sc *scenario) checkRecord() {
 	if sum.Sign() != 0 {
 		sc.violation("unbalanced", "the accounts add up to %s", sum.FloatString(6))
 	}
+}
+
+func (f *federation) awaitSameRecord() {
+	f.eventually("all nodes to have the same record", func() bool {
+		sums := map[string]bool{}
+		for _, s := range f.up() {
+			var log struct{ Record json.RawMessage }
+			require.NoError(f.t, s.get(operator, "/federation/log", &log))
+			require.NotEmpty(f.t, log.Record)
+			sums[string(log.Record)] = true
+		}
+		return len(sums) == 1
+	})
 }

@@ -152,3 +152,11 @@ func (f *federation) file(name, line string) string {
 	}
 	return f.path(name)
 }
+
+// decode reads what an operator's command prints as JSON.
+func (s *site) decode(into any, format string, args ...any) {
+	s.f.t.Helper()
+	o := s.quietly(operator, fmt.Sprintf(format, args...)+" -o json")
+	require.Zero(s.f.t, o.status, o.err)
+	require.NoError(s.f.t, json.Unmarshal([]byte(o.out), into))
+}

@@ -1,0 +1,293 @@
+package simulation
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"starling/api/despatch"
+	"starling/node/config"
+)
+
+func observers() []user { return []user{alice, {User: "dora", Proposal: "P-2"}} }
+
+// openBooks gives two proposals and two programmes their limits. These are too high to refuse anything.
+func openBooks(f *federation) *accountant {
+	a := &accountant{federation: f, allocated: map[account]float64{}, names: map[string]string{}, parents: map[string]string{}}
+	a.setRate(f.a, 2)
+	for _, u := range observers() {
+		owner := "proposal:" + u.Proposal
+		f.a.do(operator, "enrol %s --name First --in programme:g", owner)
+		f.a.do(operator, "allocate %s 1000 core-hours --reason test", owner)
+		f.a.do(operator, "allocate %s 100 h --resource dark-time --soft --reason test", owner)
+		a.allocate(f.a, owner, 1e6)
+		a.names[owner], a.parents[owner] = "First", "programme:g"
+		a.allocated[account{owner, coreSeconds}], a.allocated[account{owner, darkTime}] = 1000*3600, 100*3600
+	}
+	a.allocate(f.a, "programme:g", 1e6)
+	a.allocate(f.a, "programme:h", 1e6)
+	return a
+}
+
+func (a *accountant) allocate(at *site, owner string, euros int) {
+	at.do(operator, "allocate %s --reason test -- %d EUR", owner, euros)
+	a.allocated[account{owner, money}] += float64(euros)
+}
+
+func (a *accountant) setRate(at *site, dollars float64) {
+	at.do(operator, "rates set EUR %g USD", dollars)
+	a.dollarsPerEuro = dollars
+}
+
+// observe has an outsider run a job, and completes its voucher.
+func (a *accountant) observe(v *voucher, habit string, darkSeconds int) *voucher {
+	a.note("the outsider reports %s", habit)
+	flags := ""
+	if v.isLow {
+		flags = "--priority low"
+	}
+	o := a.site(v.site).despatchToOutsider(v.user, v.cores, flags)
+	reportingHabits()[habit](o, v.ran)
+	if darkSeconds > 0 {
+		o.complete(despatch.Resource{Name: darkTime, Amount: despatch.Decimal(fmt.Sprint(darkSeconds)), Unit: "s"})
+	} else {
+		o.complete()
+	}
+	v.ref, v.ran, v.wait, v.programme, v.perEuro = o.attempt.HistoryRef, o.ended.Sub(o.began), o.began.Sub(o.submitted), a.parents[v.payer()], 1
+	v.used = map[string]float64{coreSeconds: float64(v.cores) * v.ran.Seconds(), darkTime: float64(darkSeconds)}
+	if v.site == "c" {
+		v.perEuro = a.dollarsPerEuro
+	}
+	a.vouchers = append(a.vouchers, v)
+	return v
+}
+
+func (a *accountant) correct(at *site, v *voucher, resource string, seconds float64) {
+	at.do(operator, "correct %s %s=%.3fs --reason test", v.ref, resource, seconds)
+	v.used[resource] = seconds
+}
+
+func (a *accountant) giveBack(at *site, command string, v *voucher) {
+	at.refusesWith(operator, "can't be given back", "%s %s %.0f EUR --reason test", command, v.ref, v.charged(money)+2)
+	if v.charged(money) > 2 {
+		at.do(operator, "%s %s 1 EUR --reason test", command, v.ref)
+		v.eurosTaken++
+	}
+}
+
+// orders has every order of docs/accounting.md about money. An order that leaves her books as they are must change nothing.
+func (a *accountant) orders(d dice, at *site, v *voucher) map[string]func() {
+	owner := v.payer()
+	return map[string]func(){
+		"raise":            func() { a.allocate(at, pick(d, owner, "programme:g"), 100) },
+		"lower":            func() { a.allocate(at, pick(d, owner, "programme:g"), -100) },
+		"allocate nothing": func() { a.allocate(at, owner, 0) },
+		"rename": func() {
+			a.names[owner] += "x"
+			at.do(operator, "enrol %s --name %s", owner, a.names[owner])
+		},
+		"move": func() {
+			a.parents[owner] = pick(d, "programme:g", "programme:h")
+			at.do(operator, "enrol %s --in %s", owner, a.parents[owner])
+		},
+		"take out": func() {
+			a.parents[owner] = ""
+			at.do(operator, "enrol %s", owner)
+		},
+		"keep the name":   func() { at.do(operator, "enrol %s --name %s", owner, a.names[owner]) },
+		"set the rate":    func() { a.setRate(at, pick(d, 0.5, 2, 4)) },
+		"remove the rate": func() { at.do(operator, "rates remove EUR USD"); a.setRate(at, a.dollarsPerEuro) },
+		"name grantors":   func() { at.do(operator, "grantors set a %s", at.name) },
+		"correct cores":   func() { a.correct(at, v, coreSeconds, pick(d, 1.0, 3600)) },
+		"correct usage":   func() { a.correct(at, v, darkTime, v.used[darkTime]+300) },
+		"correct nothing": func() { a.correct(at, v, darkTime, v.used[darkTime]) },
+		"refund":          func() { a.giveBack(at, "refund", v) },
+		"discount":        func() { a.giveBack(at, "discount", v) },
+		"dispute": func() {
+			at.do(v.user, "dispute %s --reason clouds", v.ref)
+			at.do(operator, "dispute %s --answer clear", v.ref)
+		},
+	}
+}
+
+func orderNames() []string {
+	return slices.Sorted(maps.Keys(new(accountant).orders(dice{}, nil, new(voucher))))
+}
+
+func plainVoucher() *voucher {
+	return &voucher{site: "a", user: alice, cores: 4, ran: 20 * time.Second}
+}
+
+func TestPromise4AnAttemptHasOneAccountHoweverItIsReported(t *testing.T) {
+	for habit := range reportingHabits() {
+		t.Run(habit, func(t *testing.T) {
+			simulate(t, 1, func(t *testing.T, f *federation) {
+				a := openBooks(f)
+				v := a.observe(plainVoucher(), habit, 0)
+				a.audit(f.a)
+				a.correct(f.a, v, darkTime, 0)
+				a.audit(f.a)
+			}, accountantsTariff)
+		})
+	}
+}
+
+func TestPromise4AnOrderChangesOnlyWhatItNames(t *testing.T) {
+	for _, order := range orderNames() {
+		t.Run(order, func(t *testing.T) {
+			simulate(t, 1, func(t *testing.T, f *federation) {
+				a := openBooks(f)
+				a.orders(newDice(1), f.a, a.observe(plainVoucher(), "promptly", 0))[order]()
+				a.observe(plainVoucher(), "promptly", 0)
+				a.audit(f.a)
+			}, accountantsTariff)
+		})
+	}
+}
+
+func TestRandomBooks(t *testing.T) {
+	for seed := *firstSeed; seed < *firstSeed+*runs; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				a, d, habits := openBooks(f), newDice(seed), slices.Sorted(maps.Keys(reportingHabits()))
+				for range 5 {
+					a.observe(&voucher{
+						site: pick(d, f.sites...).name, user: pick(d, observers()...), cores: pick(d, 3, 4, outsiderCores),
+						isLow: d.chance(0.3), ran: d.between(time.Second, 20*time.Second),
+					}, pick(d, habits...), pick(d, 0, 7200))
+					for range 4 {
+						a.audit(pick(d, f.sites...))
+						a.orders(d, pick(d, f.sites...), pick(d, a.vouchers...))[pick(d, orderNames()...)]()
+					}
+					a.audit(pick(d, f.sites...))
+				}
+			}, accountantsTariff)
+		})
+	}
+}
+
+func TestPromise4ACorrectionNeedsNoJob(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		a := openBooks(f)
+		v := a.observe(plainVoucher(), "promptly", 0)
+		f.a.awaitExpiry()
+		a.correct(f.a, v, coreSeconds, 10)
+		a.audit(f.a)
+	}, accountantsTariff, expiringJobs)
+}
+
+func expiringJobs(c *config.Config) { c.Retention.Sessions = time.Minute }
+
+func (s *site) awaitExpiry() {
+	assert.True(s.f.t, within(3*time.Hour, func() bool { return len(s.documents(alice, "")) == 0 }), "the job expires")
+}
+
+func TestPromise4ACorrectionKeepsTheFiguresOfAnOlderAttempt(t *testing.T) {
+	simulateWithLog(t, lastReleasedLog, 1, func(t *testing.T, f *federation) {
+		a := openBooks(f)
+		v := a.observe(plainVoucher(), "after a batch queue", 7200)
+		f.a.do(operator, "nodes finalise")
+		a.correct(f.a, v, darkTime, 7200)
+		a.auditStatements(f.a)
+		f.a.awaitExpiry()
+		a.correct(f.a, v, darkTime, 3600)
+		a.auditStatements(f.a)
+	}, accountantsTariff, expiringJobs)
+}
+
+func TestPromise4TheStartOfAnOlderJobUndoesNoEnrolment(t *testing.T) {
+	test := func(t *testing.T, f *federation) {
+		f.a.do(operator, "enrol proposal:P-1 --name Old --in programme:g")
+		f.a.occupy(time.Minute)
+		id := f.a.submit(alice, "-- sim fit 1s")
+		f.a.do(operator, "enrol proposal:P-1 --name New --in programme:h")
+		f.a.await(alice, id, "COMPLETED")
+		f.a.do(alice, "run -- sim next 1s")
+		assert.Contains(t, f.a.do(operator, "statement --owner proposal:P-1"), "New")
+		assert.Contains(t, f.a.do(operator, "statement --owner programme:h -o json"), "charged")
+	}
+	t.Run("in a federation", func(t *testing.T) { simulate(t, 1, test) })
+	t.Run("without one", func(t *testing.T) { simulate(t, 1, test, withoutFederation) })
+}
+
+func withoutFederation(c *config.Config) { c.Federation = config.Default(true).Federation }
+
+func TestPromise4ALimitThatCouldNotCountIsRefused(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		const yearly = "--period 2026 --start 2026-01-01 --end 2027-01-01 --reason test"
+		const onePeriod = "a job counts in only one period"
+		f.a.do(operator, "enrol proposal:P-1 --in programme:g")
+		f.a.do(operator, "allocate programme:g 10000 EUR "+yearly)
+		f.a.refusesWith(operator, onePeriod, "allocate proposal:P-1 1000 EUR --reason test")
+		f.a.do(operator, "allocate proposal:P-1 1000 EUR "+yearly)
+		f.a.do(alice, "run -- sim fit 1s")
+
+		f.a.do(operator, "allocate proposal:P-2 1000 EUR --reason test")
+		f.a.refusesWith(operator, onePeriod, "allocate proposal:P-2 1000 core-hours --soft "+yearly)
+		f.a.refusesWith(operator, onePeriod, "enrol proposal:P-2 --in programme:g")
+		f.a.do(operator, "enrol proposal:P-2 --in programme:h")
+		f.a.refusesWith(operator, onePeriod, "allocate programme:h 10000 EUR "+yearly)
+		f.a.do(operator, "allocate programme:h 10000 EUR --period 2027A --reason test")
+		f.a.do(operator, "allocate proposal:P-2 1000 EUR "+yearly) // it pays when the semester's is used up
+	})
+}
+
+func TestPromise4AnAllowanceReturnsTenMinutesAfterItsLastUse(t *testing.T) {
+	use := func(s *site) { s.do(alice, "run --site %s -- sim fit 1s", s.name) }
+	for name, events := range map[string]func(*site){
+		"two uses": func(s *site) { use(s); time.Sleep(time.Minute); use(s) },
+		"restart":  func(s *site) { use(s); s.kill(); s.start() },
+		"restore":  func(s *site) { s.afterBackup(func() { use(s) }) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				f.a.do(operator, "allocate proposal:P-1 1000 EUR --reason test")
+				events(f.b)
+				time.Sleep(10*time.Minute + 5*time.Second)
+				assert.Empty(t, f.a.tiedUp())
+			})
+		})
+	}
+}
+
+// tiedUp lists the budgets of which a part is held, or entrusted to a node.
+func (s *site) tiedUp() (budgets []string) {
+	for _, b := range list[struct{ Owner, Held, Entrusted string }](s, operator, "/budgets", "budgets") {
+		if b.Held != "0" || b.Entrusted != "0" && b.Entrusted != "" {
+			budgets = append(budgets, fmt.Sprintf("%+v", b))
+		}
+	}
+	return budgets
+}
+
+func TestPromise14ANodeThatJoinsNamesTheLimitsThatItCouldNotBring(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, f *federation) {
+		f.a.do(operator, "grantors set a b")
+		c := newSite(f, 2, nil)
+		joining := c.config.Federation
+		withoutFederation(&c.config)
+		f.sites = append(f.sites, c)
+		c.start()
+		orders := []string{"allocate proposal:Q 10 EUR --reason test", "enrol proposal:Q --in programme:g", "rates set USD 0.9 EUR"}
+		for _, order := range orders {
+			c.do(operator, "%s", order)
+		}
+		c.kill()
+		c.config.Federation = joining
+		c.start()
+		f.settle()
+		assert.Contains(t, c.warnings(), "lacks 3 of the limits")
+		for _, lost := range []string{"10 EUR for proposal:Q", "proposal:Q in programme:g", "1 USD = 0.9 EUR"} {
+			assert.Contains(t, f.history.String(), lost)
+		}
+		for _, order := range orders {
+			c.do(operator, "%s", order)
+		}
+		f.settle()
+		assert.NotContains(t, c.warnings(), "joined")
+	})
+}
