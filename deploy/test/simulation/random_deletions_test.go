@@ -3,6 +3,7 @@ package simulation
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -83,7 +84,7 @@ func (u *astronomer) deleteNeeded() {
 	if o.status == 0 {
 		return
 	}
-	isNamed := strings.Contains(oneLine(o.err), j.id+" needs")
+	isNamed := u.namesNeeder(o, j.id)
 	u.sc.judge(j, "refusal names no job", !isNamed, excuseFor(o), "%s", o.err)
 	if !isNamed || u.chance(0.5) {
 		return
@@ -93,6 +94,16 @@ func (u *astronomer) deleteNeeded() {
 	if o.status == 0 && isInTime() {
 		u.deprived = append(u.deprived, deprivation{j, began})
 	}
+}
+
+// namesNeeder reports whether a refusal names a job, or one of its runs.
+func (u *astronomer) namesNeeder(o outcome, id string) bool {
+	named := regexp.MustCompile(`job (\S+) needs`).FindStringSubmatch(oneLine(o.err))
+	if named == nil || named[1] == id {
+		return named != nil
+	}
+	var run document
+	return u.sc.site(o.site).get(u.user, "/sessions/"+named[1], &run) == nil && run.PartOf == id
 }
 
 // makeNeededData returns the flags of a job that needs new data, and a command that takes them away; "" after a
