@@ -48,3 +48,22 @@ func TestPromise10AJobThatWasTakenOverReturnsToItsIdleSite(t *testing.T) {
 		require.Equal(t, "a", f.starts("fit")[1].site)
 	})
 }
+
+func TestPromise10AJobThatIsCancelledOnItsWayBlocksNoSite(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		to, from, _ := f.roles()
+		from.occupy(10 * time.Minute)
+		to.do(operator, "drain")
+		id := from.submit(alice, "--site %s,%s -- sim fit 10m", from.name, to.name)
+		f.settle()
+		from.holdOutbox(true)
+		to.do(operator, "resume")
+		time.Sleep(5 * time.Second) // the move is in the outbox
+		from.try(alice, "cancel %s", id)
+		from.holdOutbox(false)
+		from.await(alice, id, "CANCELLED")
+		asked := time.Now()
+		to.submit(bob, "--site %s --cores %d --machines 2 -- sim wide 1s", to.name, machineCores)
+		require.Less(t, f.awaitStart("wide").began.Sub(asked), maxIdle)
+	})
+}

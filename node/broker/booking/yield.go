@@ -1,7 +1,9 @@
 package booking
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -12,12 +14,20 @@ import (
 
 // An open offer holds its slot only until offers.yieldAfter, so that asking for the price keeps nobody waiting (promise 10).
 
+// automaticHold is longer than a node takes to accept an offer that it has asked for. After it, the job is likely gone: it
+// may have been cancelled on its way.
+const automaticHold = 30 * time.Second
+
 // Yields is when the offers of a set stop holding their slots, if nobody answers.
 func (svc *Service) Yields(set *store.OfferSet) scheduling.Instant {
-	if svc.Offers.YieldAfter == 0 {
+	hold := svc.Offers.YieldAfter
+	if set.Automatic {
+		hold = min(cmp.Or(hold, automaticHold), automaticHold)
+	}
+	if hold == 0 {
 		return set.Expires
 	}
-	return min(set.Expires, set.Created.Add(scheduling.SpanOf(svc.Offers.YieldAfter)))
+	return min(set.Expires, set.Created.Add(scheduling.SpanOf(hold)))
 }
 
 // yield turns the open offers of a set into offers of a place in the queue.
