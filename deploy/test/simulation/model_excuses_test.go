@@ -137,7 +137,6 @@ func (sc *scenario) messageExcuse(at, message string, from, to time.Time) excuse
 		sc.fault(down|unrecorded, from, to, at).onlyIf(len(named) > 0), // it is the others that seem to be gone
 		cmp.Or(sc.fault(down, from, to, at), sc.noRecord(from, to, at)).onlyIf(says(`majority|leader|record`)),
 		sc.fault(noSpace, from, to, at).onlyIf(says(`disk|space`)),
-		sc.fault(noSpace, from, to, at).onlyIf(says(`can't be held here`)), // the site offers nothing, and the job can't move
 		sc.fault(unfinalised, from, to, sc.a.name).onlyIf(says(`finalise`)),
 	)
 }

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"encoding/json"
+	"fmt"
 	"regexp"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/api/ivoa"
 	"starling/node/config"
 )
 
@@ -202,4 +204,14 @@ func TestPromise26SendingTheResultsOfASeriesAgainCountsNoCoreHours(t *testing.T)
 		time.Sleep(time.Minute)
 		assert.Equal(t, before, f.coreHoursUsed())
 	}, withOneCoreHour)
+}
+
+func TestPromise9AHeldJobThatCannotMoveIsToldWhyItsSiteRefuses(t *testing.T) {
+	simulateExchange(t, func(t *testing.T, f *federation) {
+		f.a.submit(bob, "--site a -- sim first 10m")
+		request := f.file("held.json", timedRequest("fit", "fit", fmt.Sprintf(`"timing": {"kind": %q}`, ivoa.KindHeldTiming)))
+		f.a.refusesWith(bob, "may have 1 session", "run --detach -f %s", request)
+		f.a.diskLow.Store(true)
+		f.a.refusesWith(alice, "disk", "run --detach -f %s", request)
+	}, withQuota(config.Quota{Name: bob.User, Sessions: new(int64(1))}))
 }

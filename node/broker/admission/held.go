@@ -5,6 +5,7 @@ import (
 	"starling/api/ivoa"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // A job that is submitted as held is deferred, and stored with its hold in one transaction. The stored request doesn't
@@ -31,6 +32,11 @@ func withoutTiming(request *ivoa.ExecutionRequest) ([]byte, error) {
 	return ivoa.Encode(ivoa.JSON, plain)
 }
 
-func errCannotHold() error {
-	return problem.New(problem.CodeConflict, "the job can't be held here, since it couldn't move to a site that runs it: submit it there, or without the hold")
+// errCannotHold takes the verdict of this site, if it was asked.
+func errCannotHold(here verdict.Verdict) error {
+	const advice = "the job can't be held here, since it couldn't move to a site that runs it: submit it there, or without the hold"
+	if here.Reason == "" {
+		return problem.New(problem.CodeConflict, advice)
+	}
+	return problem.New(problem.CodeConflict, "%s. This site makes no offer: %s", advice, here.Reason)
 }

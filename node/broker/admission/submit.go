@@ -180,7 +180,7 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 			refusal = errNoOffer
 			return
 		case isAlone(s) && !reaches:
-			refusal = errCannotHold()
+			refusal = errCannotHold(q.Here)
 			return
 		}
 		fill(tx, s, q)
