@@ -78,16 +78,25 @@ func (s *Server) rerun(v *web.Context) error {
 
 // Submission returns how the caller's session was submitted, wherever it is.
 func (a anywhere) Submission(ctx context.Context, caller identity.Caller, id identity.UUID) (*sessions.Submission, error) {
-	sub, err := a.original(ctx, caller, id)
-	if fault, is := errors.AsType[*web.Fault](err); !problem.Is(err, problem.CodeGone) && (!is || fault.Status != http.StatusGone) {
-		return sub, err
+	sub, lost := a.original(ctx, caller, id)
+	if !isGone(lost) {
+		return sub, lost
 	}
 	answer, err := a.ask(ctx, caller, http.MethodGet, "/sessions/"+id.String()+"/submission?copy=true", nil, "")
+	findKeeper := a.server.proxy.RequestKeeper
+	if isGone(err) && (findKeeper == nil || findKeeper(ctx, id) == "") { // only the job's node knows what it has lost
+		return nil, lost
+	}
 	if err != nil {
 		return nil, err
 	}
 	sub = new(sessions.Submission)
 	return sub, json.Unmarshal(answer, sub)
+}
+
+func isGone(err error) bool {
+	fault, isFault := errors.AsType[*web.Fault](err)
+	return problem.Is(err, problem.CodeGone) || isFault && fault.Status == http.StatusGone
 }
 
 // original asks the session's own node how it was submitted.

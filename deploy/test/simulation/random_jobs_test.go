@@ -320,6 +320,9 @@ func (u *astronomer) refusalExcuse(j *job, o outcome) excuse {
 	if j.fromCrate && strings.Contains(o.err, "hides values") { // which only the original's site has
 		why = cmp.Or(why, u.sc.fault(outage, j.asked, j.answered, append(u.sc.whereabouts(j.original), o.site)...))
 	}
+	if j.original != nil && len(j.original.sites) == 1 && strings.Contains(o.err, "was lost with its site") { // it never moves, and so has no copy
+		why = cmp.Or(why, u.sc.hit(dataLoss, j.original.asked, j.original.sites...))
+	}
 	if j.original != nil {
 		return cmp.Or(why, u.sc.unknown(j.original))
 	}

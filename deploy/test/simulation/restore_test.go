@@ -236,3 +236,13 @@ func TestARestoredSiteSaysThatResultsAreLostBeforeAnUpgradeIsFinalised(t *testin
 		require.Contains(t, o.err, "were lost when b was restored")
 	})
 }
+
+func TestPromise9ARequestThatARestoreHasLostIsNotCalledUnreachable(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		var id string
+		f.a.afterBackup(func() { id = f.a.submit(alice, "--site a -- sim fit 10m") })
+		f.b.await(alice, id, "FAILED")
+		f.settle()
+		f.b.refusesWith(alice, "was lost with its site", "rerun --detach %s", id)
+	})
+}
