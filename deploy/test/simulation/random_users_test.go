@@ -268,7 +268,8 @@ func (u *astronomer) cancelHopeless() {
 		return
 	}
 	for _, d := range u.sc.a.documents(u.user, "phase=WAITING&phase=RUNNING") {
-		if d.PartOf == "" && !slices.ContainsFunc(u.jobs, func(j *job) bool { return j.id == d.Meta.UUID }) { // nothing is known of its needs
+		isSeries := slices.ContainsFunc(u.series, func(s series) bool { return s.id == d.Meta.UUID })
+		if d.PartOf == "" && !isSeries && !slices.ContainsFunc(u.jobs, func(j *job) bool { return j.id == d.Meta.UUID }) { // nothing is known of its needs
 			u.sc.a.try(u.user, "cancel %s", d.Meta.UUID)
 		}
 	}
