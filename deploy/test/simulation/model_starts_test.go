@@ -230,9 +230,6 @@ func (sc *scenario) checkWait(j *job, s start) {
 		}
 		why := cmp.Or(sc.fault(outage, from, to, needed...), sc.noMajority(from, to), sc.lateNews(j, from), sc.slowOffers(j, from, to), sc.quotaHeld(j, from, to))
 		why = cmp.Or(why, sc.reservedAhead(idle, s, from, to))
-		if j.atOnce > 0 && j.stays { // runs that can't leave an obstacle count against %N
-			why = cmp.Or(why, sc.fault(denying|drained|batchFull, from, to, sc.routes(j)...))
-		}
 		if to.Add(maxSkew).After(made) { // its array had submitted it
 			why = cmp.Or(why, sc.fault(outage|batchFull, from, to, sc.route(j, s)...), sc.failedAttempt(s.id, from.Add(-time.Minute), to))
 		}
@@ -285,9 +282,23 @@ func (j *job) ancestors() (all []*job) {
 	return all
 }
 
+// runsAhead counts the runs that were submitted before that of a start, and hadn't ended at a time.
+func (sc *scenario) runsAhead(j *job, s start, at time.Time) int {
+	ahead := map[string]bool{}
+	for _, o := range sc.startsWhere(j.owns) {
+		if o.id < s.id && o.ended.After(at) { // an id begins with its time
+			ahead[o.id] = true
+		}
+	}
+	return len(ahead)
+}
+
 // wasReady reports whether a start has waited for nothing but a machine since a time.
 func (sc *scenario) wasReady(j *job, s start, since time.Time) bool {
 	if j.answered.After(since) || slices.ContainsFunc(j.holds, func(h hold) bool { return h.covers(s) && h.released.After(since) }) {
+		return false
+	}
+	if j.stays && j.atOnce > 0 && sc.runsAhead(j, s, since) >= j.atOnce { // they can't leave their queues, and count against %N
 		return false
 	}
 	return !slices.ContainsFunc(j.after, func(d dependency) bool {

@@ -133,7 +133,7 @@ func (u *astronomer) change(command string, j *job, refusedIn ...string) order {
 	unpaid := command != "cancel" && u.sc.isPoor(u.user) && strings.Contains(o.err, "it is moving from") // it has given its hold back
 	if !starting && !tooLate && !unpaid {
 		// lookAt confirms that answer, and needs both the node that was asked and the node that finds a run by its index.
-		unconfirmed := u.sc.fault(down, o.typed, time.Now(), o.site, u.sc.issuer(j.id)).
+		unconfirmed := u.sc.fault(down|unrecorded, o.typed, time.Now(), o.site, u.sc.issuer(j.id)).
 			onlyIf(strings.Contains(o.err, "the job has ended"))
 		u.sc.judge(j, "order refused", o.status != 0, cmp.Or(u.sc.jobCommandExcuse(j, o), homeless, unconfirmed), "%s: %s", command, o.err)
 	}
