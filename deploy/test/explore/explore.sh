@@ -18,11 +18,10 @@ batch=$((4 * $(getconf _NPROCESSORS_ONLN))) # seeds in one run: enough that core
 # Each property is "PACKAGE TEST". TestTx is a suite of properties.
 mapfile -t properties < <(find . -name '*_test.go' -exec awk '
 	/^func / { name = $2; sub(/\(.*/, "", name) }
-	/rapid\.(Make)?Check\(|consensustest\.Seeds\(|TestTx\(/ {
+	/rapid\.(Make)?Check\(|consensustest\.Seeds\(|TestTx\(|^func TestRandom(Books|Drills)\(/ {
 		dir = FILENAME; sub(/\/[^\/]*$/, "", dir)
 		print dir, (name ~ /^Test/ ? name : "Test.*") # any test may call a helper
 	}' {} + | sort -u | shuf)
-properties=("$simulation TestRandomBooks" "$simulation TestRandomDrills" "${properties[@]}")
 
 echo "building the simulation and ${#properties[@]} property tests"
 for package in $(printf '%s\n' $simulation "${properties[@]% *}" | sort -u); do
