@@ -162,7 +162,8 @@ func (sc *scenario) checkOrders(j *job, s start) {
 	}
 	// A run that had been despatched is tried again as it was.
 	if o := j.resized; o.ok && s.despatched.After(due(o)) && !isRetry {
-		sc.judge(j, "change ignored", s.booked.Memory < 2, cmp.Or(missed(o, s.despatched), sc.failedAttempt(s.id, j.asked, s.began).onlyIf(j.isArray())), "%s", s)
+		wasPreparing := cmp.Or(sc.failedAttempt(s.id, j.asked, s.began), sc.fault(outage, o.typed, due(o), j.storedAt...).onlyIf(s.attemptNumber > 1))
+		sc.judge(j, "change ignored", s.booked.Memory < 2, cmp.Or(missed(o, s.despatched), wasPreparing.onlyIf(j.isArray())), "%s", s)
 	}
 	for _, h := range j.holds {
 		if h.ok && h.covers(s) && !isRetry { // runs that have started go on
