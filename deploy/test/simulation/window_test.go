@@ -40,6 +40,21 @@ func TestPromise26RunsAtADrainedSiteHoldUpNoOtherWhereTokensAreExchanged(t *test
 	})
 }
 
+func TestPromise26RunsAtABusySiteHoldUpNoOtherWhereTokensAreExchanged(t *testing.T) {
+	for _, busy := range []string{"a", "b"} {
+		t.Run(busy, func(t *testing.T) {
+			simulateExchange(t, func(t *testing.T, f *federation) {
+				f.c.do(operator, "drain")
+				f.a.submit(alice, "--site %s,c --array 1-40 --for 10m -- sim scan 8m", busy)
+				time.Sleep(time.Minute)
+				width := len(f.starts("scan"))
+				f.c.do(operator, "resume")
+				assert.True(t, within(30*time.Second, func() bool { return len(f.starts("scan")) == 2*width }), "c is as large, and idle")
+			})
+		})
+	}
+}
+
 func TestPromise26RunsAtTheirOwnDrainedSiteHoldUpNoOtherWhereTokensAreExchanged(t *testing.T) {
 	simulateExchange(t, func(t *testing.T, f *federation) {
 		f.c.do(operator, "drain")

@@ -40,6 +40,8 @@ type Asking struct {
 	For identity.UUID
 	// ArrayWorks says that the request is for a run of an array that has others which haven't failed.
 	ArrayWorks bool
+	// OnlyAtOnce says that the best offer is accepted only if the job needn't wait.
+	OnlyAtOnce bool
 	// FewerCores says that a workflow's engine asks for fewer cores if this step is refused.
 	FewerCores bool
 	// Forwarded says that a broker passes the request on, so no further broker is asked.

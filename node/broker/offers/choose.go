@@ -26,6 +26,34 @@ type choice struct {
 	set     identity.UUID     // of that node, which it belongs to
 }
 
+// start is when the job would leave the queue.
+func (c choice) start() scheduling.Instant {
+	if c.own != nil {
+		return c.own.Plan.Start
+	}
+	return StartOf(c.foreign)
+}
+
+// StartOf is when a session is to leave the queue. It counts as started while its inputs are staged.
+func StartOf(s *ivoa.Session) scheduling.Instant {
+	if s.Schedule == nil || s.Schedule.Available == nil {
+		return 0
+	}
+	if staging := s.Schedule.Preparing; staging != nil {
+		if start, err := ivoa.ParseInstant(staging.Start); err == nil {
+			return scheduling.InstantOf(start)
+		}
+	}
+	interval, err := ivoa.ParseInterval(s.Schedule.Available.Start)
+	if err != nil {
+		return 0
+	}
+	return scheduling.InstantOf(interval.Start)
+}
+
+// maxClockLead is how late a peer's "now" may seem here.
+const maxClockLead = 5 * scheduling.Second
+
 // choose ranks this node's prospects and other nodes' offers by the question's policy
 // and keeps the best: its own are held. It fills in the set's offers and returns its
 // own among them.
@@ -70,6 +98,9 @@ func (q *Inquiry) choose(tx *engine.Tx, set *store.OfferSet, own prospects) []*s
 			continue
 		case q.Asked.Set.IsZero(): // or else the node that asks says how it ranks among all
 			c.own.Messages = slices.Insert(c.own.Messages, 1, placeMessage(identity.NodeName(options[r.Option].Site), set.Created, place, r)) // behind that which says what it is
+		}
+		if place == 0 {
+			q.BestWaits = c.start() > set.Created.Add(maxClockLead)
 		}
 		place++
 	}

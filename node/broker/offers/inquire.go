@@ -36,6 +36,8 @@ type Inquiry struct {
 	decision *policy.Decision // the site's; nil where there are objections already
 	// Here is this site's own verdict: that of the objections, and later that of its search for offers.
 	Here verdict.Verdict
+	// BestWaits says that the best offer of the answer doesn't begin at once.
+	BestWaits bool
 
 	tokenEnds time.Time // when the user's token ends, where data want another in exchange
 	// Lent says that results can't be sent without a token of the user's.

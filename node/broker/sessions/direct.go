@@ -30,6 +30,9 @@ func (svc *Service) Direct(ctx context.Context, caller identity.Caller, req *ivo
 	})
 }
 
+// ErrWouldWait is the error of a direct request that was to start at once, and has only later offers.
+var ErrWouldWait = errors.New("no site would start the job at once")
+
 // maxRounds is how often a direct request asks for offers. Another job of the same user can displace a peer's offer
 // before it is accepted.
 const maxRounds = 4
@@ -60,6 +63,10 @@ func directly(ctx context.Context, svc *Service, caller identity.Caller, req *iv
 	var refused error
 	set, _, err := svc.offers.Answer(ctx, caller, q, func(tx *engine.Tx, set *store.OfferSet, sessions []*store.Session) {
 		if !set.Yes() {
+			return
+		}
+		if how.OnlyAtOnce && q.BestWaits {
+			refused = ErrWouldWait
 			return
 		}
 		offers := ranking(set)

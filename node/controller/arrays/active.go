@@ -19,6 +19,7 @@ type activeRuns struct {
 	all     runSet
 	waiting runSet // not running
 	aside   runSet // waiting for something of their own
+	extra   runSet // submitted beyond the window
 	remote  runSet // not live at this node
 	news    runSet // remote, and to be looked up at the next reconciliation
 }
@@ -112,7 +113,7 @@ func (svc *Service) active(tx *engine.Tx, s *store.Session) *activeRuns {
 			svc.Store.Fail(err)
 		}
 	}
-	t.runs = &activeRuns{runSet{}, runSet{}, runSet{}, runSet{}, runSet{}}
+	t.runs = &activeRuns{runSet{}, runSet{}, runSet{}, runSet{}, runSet{}, runSet{}}
 	for _, run := range slices.Concat(rows, s.Array.Running) {
 		t.runs.track(tx, t, run)
 	}
@@ -175,7 +176,7 @@ func (svc *Service) putRun(tx *engine.Tx, s *store.Session, run store.Run) {
 
 func (svc *Service) dropRun(tx *engine.Tx, s *store.Session, id identity.UUID) {
 	runs, a := svc.active(tx, s), s.Array
-	for _, set := range []runSet{runs.all, runs.waiting, runs.aside, runs.remote, runs.news} {
+	for _, set := range []runSet{runs.all, runs.waiting, runs.aside, runs.extra, runs.remote, runs.news} {
 		delete(set, id)
 	}
 	if i := slices.IndexFunc(a.Running, func(run store.Run) bool { return run.ID == id }); i >= 0 {

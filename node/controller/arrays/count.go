@@ -165,6 +165,9 @@ func (svc *Service) ended(tx *engine.Tx, id, run identity.UUID, phase ivoa.Sessi
 		svc.worker.Add(id)
 		return
 	}
+	if svc.active(tx, s).extra.has(run) { // no run waits for its cores
+		svc.stateOf(tx, s).nextExtra = 0
+	}
 	now := tx.Now()
 	s = change(tx, s, func(s *store.Session, a *store.Array) {
 		name := svc.stateOf(tx, s).label(own.Name)
@@ -268,6 +271,9 @@ func (svc *Service) scheduleNext(tx *engine.Tx, id identity.UUID) {
 		recheck := tx.Now().Add(outcomes.RecheckEvery)
 		due = min(cmp.Or(due, recheck), recheck)
 		svc.watcher.Add(struct{}{})
+	}
+	if t.nextExtra > tx.Now() {
+		due = min(cmp.Or(due, t.nextExtra), t.nextExtra)
 	}
 	if look := nextLook(s, tx.Now()); look != 0 {
 		due = min(cmp.Or(due, look), look)

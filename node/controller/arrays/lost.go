@@ -77,7 +77,7 @@ func (svc *Service) makeAgain(ctx context.Context, s *store.Session, run store.R
 	var made store.Run
 	request, err := svc.requestWithItems(ctx, s)
 	if err == nil {
-		made, err = svc.accept(ctx, s, request, run.Name, keyOfReplacement(run.ID))
+		made, err = svc.accept(ctx, s, request, run.Name, keyOfReplacement(run.ID), false)
 	}
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		now := arrayOf(tx, s.ID)

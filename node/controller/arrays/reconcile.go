@@ -2,12 +2,14 @@ package arrays
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
+	"starling/node/broker/sessions"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/site"
@@ -45,7 +47,7 @@ func (svc *Service) advance(ctx context.Context, id identity.UUID) (more bool) {
 		return false
 	}
 	room, step := 0, svc.submitRun
-	svc.Engine.Decide(func(tx *engine.Tx) { room = svc.room(tx, arrayOf(tx, id)) })
+	svc.Engine.Decide(func(tx *engine.Tx) { room, _ = svc.room(tx, arrayOf(tx, id)) })
 	if room == 0 || len(ready) == 0 {
 		return false
 	}
@@ -58,22 +60,24 @@ func (svc *Service) advance(ctx context.Context, id identity.UUID) (more bool) {
 // submitRun submits a run if it is time to, and reports whether another step can follow at once.
 func (svc *Service) submitRun(ctx context.Context, s *store.Session, position int) bool {
 	defer svc.claim(s, position)()
-	ask, name := false, ""
+	room, isExtra, name := 0, false, ""
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		if s = arrayOf(tx, s.ID); svc.room(tx, s) > 0 {
+		s = arrayOf(tx, s.ID)
+		room, isExtra = svc.room(tx, s)
+		if room > 0 {
 			t := svc.stateOf(tx, s)
-			ask, name, t.tried = true, svc.nameOf(tx, s, position), t.tried.Set(position, position+1, true)
+			name, t.tried = svc.nameOf(tx, s, position), t.tried.Set(position, position+1, true)
 		}
 	})
 	switch {
-	case !ask:
+	case room == 0:
 		return false
 	case s.Array.Unlisted:
 		return svc.listLate(ctx, s)
 	case s.Array.Held.Has(position) || !s.Array.Pending().Has(position): // its user came first
 		return true
 	}
-	return svc.askFor(ctx, s, position, name)
+	return svc.askFor(ctx, s, position, name, isExtra)
 }
 
 // isHere reports whether a session is live at this node.
@@ -84,11 +88,11 @@ func isHere(tx *engine.Tx, run store.Run) bool {
 
 // askFor asks for an array's next run, and accepts the best offer; it reports whether that was
 // to be had. The key makes it harmless to do it again, after a crash.
-func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, name string) bool {
+func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, name string, isExtra bool) bool {
 	var made store.Run
 	request, err := svc.requestWithItems(ctx, s)
 	if err == nil {
-		made, err = svc.accept(ctx, s, request, name, store.RunKey(s, position))
+		made, err = svc.accept(ctx, s, request, name, store.RunKey(s, position), isExtra)
 	}
 	if ctx.Err() != nil {
 		return false
@@ -101,10 +105,14 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 		case err == nil:
 			svc.taken(tx, now, made, position)
 			svc.stateOf(tx, now).putOff.streak = 0
+			active := svc.active(tx, now)
+			active.extra.keepIf(isExtra && active.all.has(made.ID), made)
 			if now.Held { // in the same instant
 				svc.sessions.HoldRun(tx, now, made)
 			}
 		case store.Terminal(now.Phase) || now.Held:
+		case errors.Is(err, sessions.ErrWouldWait):
+			svc.stateOf(tx, now).nextExtra = tx.Now().Add(extraPause)
 		default:
 			ended = svc.notPlaced(tx, now, position, problem.VerdictOf(err))
 		}
@@ -128,7 +136,7 @@ func (svc *Service) wasCancelled(ctx context.Context, id identity.UUID) bool {
 }
 
 // accept makes a run of an array, as anybody makes a session in one step.
-func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.ExecutionRequest, name, key string) (run store.Run, err error) {
+func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.ExecutionRequest, name, key string, onlyAtOnce bool) (run store.Run, err error) {
 	if key, _, err = svc.usableKey(ctx, s, key); err != nil {
 		return run, err
 	}
@@ -137,13 +145,14 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 		return run, err
 	}
 	how := offers.Again(s, offers.ToStart)
+	how.OnlyAtOnce = onlyAtOnce
 	how.ArrayWorks = s.Array.Failed > 0 && (s.Array.Completed > 0 || svc.hasLastingRun(s.ID))
 	made, err := svc.sessions.Direct(ctx, caller, request, nil, key, how)
 	if err != nil {
 		return run, err
 	}
 	svc.sessions.InheritSharing(ctx, caller, s.ID, made)
-	run = store.Run{Name: name, Made: svc.Now(), Start: startOf(made)}
+	run = store.Run{Name: name, Made: svc.Now(), Start: offers.StartOf(made)}
 	run.Queued = run.Start > run.Made.Add(scheduling.Soon) && made.Waiting != nil && made.Waiting.Start == ivoa.StartEstimated
 	run.ID, err = identity.ParseUUID(made.UUID())
 	return run, err
@@ -161,23 +170,6 @@ func (svc *Service) taken(tx *engine.Tx, s *store.Session, run store.Run, positi
 			store.Advance(s, ivoa.SessionRunning, tx.Now())
 		}
 	})
-}
-
-// startOf is when a session is to leave the queue. Like a run of this site, it counts as started while its inputs are staged.
-func startOf(s *ivoa.Session) scheduling.Instant {
-	if s.Schedule == nil || s.Schedule.Available == nil {
-		return 0
-	}
-	if staging := s.Schedule.Preparing; staging != nil {
-		if start, err := ivoa.ParseInstant(staging.Start); err == nil {
-			return scheduling.InstantOf(start)
-		}
-	}
-	interval, err := ivoa.ParseInterval(s.Schedule.Available.Start)
-	if err != nil {
-		return 0
-	}
-	return scheduling.InstantOf(interval.Start)
 }
 
 // observe finds out which runs elsewhere have ended. It returns the array as it is then.

@@ -11,6 +11,7 @@ import (
 	"starling/node/broker/admission"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // An array keeps three runs in the sites' queues for every two that are running, and the schedulers decide by fair
@@ -25,20 +26,26 @@ const (
 	slowRound = 100 * time.Millisecond
 	// maxSubmitting bounds the submissions of all arrays together. Each takes at most half of what the others leave.
 	maxSubmitting = 2 * fanout.CallsAtOnce
+	// extraPause is how long an array waits after an extra run has found no site that starts it at once.
+	extraPause = 15 * scheduling.Second
 )
 
-// room returns how many runs an array may submit now.
-func (svc *Service) room(tx *engine.Tx, s *store.Session) int {
+// room returns how many runs an array may submit now. An extra run is one beyond the window, and must start at once.
+func (svc *Service) room(tx *engine.Tx, s *store.Session) (room int, isExtra bool) {
 	if !s.In(store.StageParent) {
-		return 0
+		return 0, false
 	}
 	a, t := s.Array, svc.stateOf(tx, s)
 	if s.Held || len(a.After) > 0 || t.pausedUntil > tx.Now() || a.TooManyFailed() {
-		return 0
+		return 0, false
 	}
 	active := svc.active(tx, s)
 	started, waiting := a.Active()-len(active.waiting), max(0, len(active.waiting)-len(active.aside)-svc.stuckHere(tx, t, active))
-	room := min(cmp.Or(t.indices.AtOnce, a.Total)-a.Active(), max(minWaiting, started+started/2)-waiting)
+	room = max(minWaiting, started+started/2) - waiting
+	if room <= 0 && t.nextExtra <= tx.Now() && svc.mayAddExtra(s, active) {
+		room, isExtra = 1, true
+	}
+	room = min(room, cmp.Or(t.indices.AtOnce, a.Total)-a.Active())
 	if !t.slow {
 		room = min(room, 1+started/runsPerSubmission)
 	}
@@ -48,7 +55,22 @@ func (svc *Service) room(tx *engine.Tx, s *store.Session) int {
 	if !svc.Enabled(feature.PendingRuns) { // earlier releases can't read gaps, so runs are submitted in order
 		room = min(room, 1, admission.FormerMaxActive-a.Active(), minWaiting-waiting)
 	}
-	return max(room, 0)
+	return max(room, 0), isExtra
+}
+
+// mayAddExtra reports whether an array's window may be full of runs that can't move to an idle site. Extra runs that
+// wait after all have a window of their own.
+func (svc *Service) mayAddExtra(s *store.Session, active *activeRuns) bool {
+	if svc.Network == nil || len(s.Sites) == 1 || s.Custody.Kept && s.Custody.Fixed == "" {
+		return false
+	}
+	waiting := 0
+	for id := range active.extra {
+		if active.waiting.has(id) {
+			waiting++
+		}
+	}
+	return waiting < minWaiting
 }
 
 // submitRound calls submit for the next of an array's ready runs, all at once, and reports whether any has made progress.

@@ -63,7 +63,8 @@ func TestHowManyRunsAnArraySubmits(t *testing.T) {
 				active.aside.keepIf(true, run)
 				active.track(tx, new(state), run)
 			}
-			assert.Equal(t, c.want, svc.room(tx, s), name)
+			room, _ := svc.room(tx, s)
+			assert.Equal(t, c.want, room, name)
 		})
 	}
 }
