@@ -12,6 +12,9 @@ func (c *cycle) backfill() {
 		}
 		c.compress(p)
 	}
+	if len(c.Freed) > 0 {
+		c.advanceGangs()
+	}
 }
 
 // pull books jobs of any pool to start in this one now, in the order of their booked starts.

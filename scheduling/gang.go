@@ -8,8 +8,8 @@ import (
 )
 
 // A gang is a job on several machines that start together. It has one booking in the pool of a batch system, or one
-// in each of several pools. Its bookings never move: a gang waits in the queue until all of them can start, and goes
-// back there if one is lost.
+// in each of several pools. Its bookings move only together: a gang waits in the queue until all of them can start, and
+// goes back there if one is lost.
 
 // Fabric says how a pool takes part in gangs. The zero value: not at all.
 type Fabric struct {
@@ -178,18 +178,57 @@ func (c *cycle) bookGang(j *Job, pools []*Pool, start Instant, cause Cause) {
 	for _, p := range pools[1:] {
 		placed.Others = append(placed.Others, p.ID)
 	}
-	for _, p := range pools {
-		b := Booking{ID: j.ID, Slot: Slot{start.From(j.Duration), placed.perPool()}, Machines: j.Machines / len(pools)}
-		c.bookIn(p, b)
-	}
+	c.bookMembers(&placed, pools, start)
 	c.moved(&placed, pools[0], start, cause)
+}
+
+func (c *cycle) bookMembers(j *Job, pools []*Pool, start Instant) {
+	for _, p := range pools {
+		c.bookIn(p, Booking{ID: j.ID, Slot: Slot{start.From(j.Duration), j.perPool()}, Machines: j.Machines / len(pools)})
+	}
+}
+
+// advanceGangs moves the reservations of gangs into freed capacity.
+func (c *cycle) advanceGangs() {
+	var reserved []*Job
+	for id := range c.Site.bookedGangs {
+		j := c.job(id)
+		if j != nil && j.Start > c.now.Add(Soon) && !c.Site.Unschedulable(id) {
+			reserved = append(reserved, j)
+		}
+	}
+	slices.SortFunc(reserved, byStart)
+	for _, j := range reserved[:min(len(reserved), planDepth)] {
+		c.advanceGang(j)
+	}
+}
+
+func (c *cycle) advanceGang(j *Job) {
+	former := c.Site.poolsOf(j)
+	for _, p := range former {
+		_ = p.Timeline.End(j.ID, c.now) // unbook would cause another cycle, even if the gang stays
+	}
+	pools, start := earliestGang(teamsFor(c.Site.pools, j, c.now), j, max(c.now, j.NotBefore))
+	switch {
+	case pools != nil && start < j.Start:
+		c.plan.Freed = append(c.plan.Freed, former...)
+		c.bookGang(j, pools, start, EarlierSlot)
+	case gangFits(j, former, j.Start):
+		c.bookMembers(j, former, j.Start)
+	default:
+		c.requeue(j, c.now, CatchUp)
+	}
+}
+
+func gangFits(j *Job, pools []*Pool, start Instant) bool {
+	return !slices.ContainsFunc(pools, func(p *Pool) bool { return !p.Timeline.fits(Slot{start.From(j.Duration), j.perPool()}) })
 }
 
 // catchUpGang is catchUp for a gang. Nobody makes way for it: if it can't start now, it is back in the queue.
 func (c *cycle) catchUpGang(j *Job) {
 	c.unbook(j)
 	pools := c.Site.poolsOf(j)
-	if slices.ContainsFunc(pools, func(p *Pool) bool { return !p.Timeline.fits(Slot{c.now.From(j.Duration), j.perPool()}) }) {
+	if !gangFits(j, pools, c.now) {
 		c.requeue(j, c.now, CatchUp)
 		return
 	}

@@ -47,6 +47,9 @@ func (s *Site) Put(j *Job, now Instant) {
 	switch j.Stage {
 	case Booked:
 		s.addBooked(j)
+		if j.isGang() {
+			s.bookedGangs[j.ID] = struct{}{}
+		}
 		return
 	case Queued:
 		s.addQueued(j)
@@ -70,6 +73,7 @@ func (s *Site) Forget(id EntryID, now Instant) {
 func (s *Site) remove(id EntryID, now Instant) {
 	if m := s.jobs[id]; m != nil {
 		s.removeBooked(m)
+		delete(s.bookedGangs, id)
 		s.claim(m.Job, -1, now)
 	}
 	if j := s.running[id]; j != nil {

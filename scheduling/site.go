@@ -30,6 +30,7 @@ type Site struct {
 	retries map[EntryID]*Job  // the queued ones that have a back-off
 	shapes  map[string]*shape // of the queued jobs, by class
 
+	bookedGangs   map[EntryID]struct{}
 	withDue       map[*Pool]struct{}  // the pools in which a job is due
 	turns         uint64              // how many jobs have become due
 	unschedulable map[EntryID]Instant // parked jobs, and since when
@@ -44,7 +45,7 @@ func NewSite() *Site {
 		byID: map[PoolID]*Pool{}, waiting: btree.NewG(32, waiting.before),
 		jobs: map[EntryID]*Member{}, withDue: map[*Pool]struct{}{}, unschedulable: map[EntryID]Instant{},
 		root: &Account{}, queued: map[EntryID]*Job{}, held: map[EntryID]*Job{}, running: map[EntryID]*Job{}, shapes: map[string]*shape{},
-		retries: map[EntryID]*Job{}, bounds: map[Resources][]bound{},
+		retries: map[EntryID]*Job{}, bounds: map[Resources][]bound{}, bookedGangs: map[EntryID]struct{}{},
 	}
 	s.anonymous = s.Account("")
 	return s

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -65,5 +66,16 @@ func TestPromise10AJobThatIsCancelledOnItsWayBlocksNoSite(t *testing.T) {
 		asked := time.Now()
 		to.submit(bob, "--site %s --cores %d --machines 2 -- sim wide 1s", to.name, machineCores)
 		require.Less(t, f.awaitStart("wide").began.Sub(asked), maxIdle)
+	})
+}
+
+func TestPromise10TheReservationOfAGangMovesUpWhenTheJobsBeforeItEnd(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.submit(carol, "--for 5m -- sim first 4m")
+		id := f.a.submit(alice, "--machines 2 --cores 2 --for 3h -- sim wide 1s")
+		time.Sleep(time.Minute)
+		f.a.submit(operator, "--priority urgent --for 2h -- sim second 3m")
+		f.a.awaitExplanation(alice, id, "now reserved")
+		assert.True(t, within(5*time.Minute, func() bool { return len(f.starts("wide")) > 0 }))
 	})
 }
