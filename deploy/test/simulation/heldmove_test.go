@@ -56,3 +56,44 @@ func TestPromise7AJobCanBeCancelledAtTheSiteThatIsTakingIt(t *testing.T) {
 		}
 	})
 }
+
+// beginMove returns a job that has left the site of its input, and whose move the record doesn't have yet.
+func (f *federation) beginMove() string {
+	f.b.do(carol, "cp %s home:", f.file("vis", "1 2 3"))
+	f.c.do(operator, "drain")
+	id := f.b.submit(carol, "--site b,c --start now+2m --data home@b:vis -- sim fit 1s")
+	f.c.do(operator, "resume")
+	f.settle()
+	f.b.holdOutbox(true)
+	f.b.do(operator, "drain")
+	time.Sleep(5 * time.Second)
+	return id
+}
+
+func TestPromise25AJobNeedsItsDataWhileItMoves(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.beginMove()
+		f.b.refusesWith(carol, id, "rm home:vis")
+	})
+}
+
+func TestPromise26AJobFailsIfItsInputIsDeletedWhileItMoves(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.beginMove()
+		f.b.do(carol, "rm home:vis --even-if-needed")
+		f.b.holdOutbox(false)
+		f.c.await(carol, id, "FAILED")
+		f.c.awaitExplanation(carol, id, `there is no "vis"`)
+	})
+}
+
+func TestPromise26AJobBetweenTwoSitesIsTriedEveryMinute(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.beginMove()
+		f.c.do(operator, "drain")
+		f.b.holdOutbox(false)
+		time.Sleep(140 * time.Second)
+		f.c.do(operator, "resume")
+		require.True(t, within(time.Minute, func() bool { return len(f.starts("fit")) > 0 }))
+	})
+}

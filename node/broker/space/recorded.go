@@ -12,6 +12,7 @@ import (
 	"starling/accounting/ledger"
 	"starling/federation/backoff"
 	"starling/federation/identity"
+	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -179,20 +180,33 @@ func (svc *Service) recordedDependents(
 	if len(candidates) == 0 {
 		return nil, nil
 	}
+	isRecordedHere := map[identity.UUID]bool{}
 	err = svc.Record.View(ctx, func(view accounting.View) error {
 		for id := range candidates {
 			c, err := ledger.FindCustody(view, id)
 			if err != nil {
 				return err
 			}
-			if c == nil || c.Closed != "" || c.Node == accounting.NodeName(svc.Name) && c.To == "" {
+			if c == nil || c.Closed != "" {
 				continue
 			}
+			isRecordedHere[id] = c.Node == accounting.NodeName(svc.Name) && c.To == ""
 			if d := store.DependentOf(described(id, *c)); wanted(d) { // it may have been shared or listed since
 				jobs = append(jobs, d)
 			}
 		}
 		return nil
 	})
-	return jobs, err
+	return slices.DeleteFunc(jobs, func(d store.Dependent) bool { return isRecordedHere[d.ID] && svc.hasStayed(d.ID) }), err
+}
+
+// hasStayed reports whether a job is live at this node, or has ended here. The record learns of a move only after it.
+func (svc *Service) hasStayed(id identity.UUID) bool {
+	var live *store.Session
+	svc.Engine.Decide(func(tx *engine.Tx) { live = tx.Session(id) })
+	if live != nil {
+		return !live.Custody.Gone
+	}
+	stored, err := svc.SessionOf(id)
+	return err == nil && store.Terminal(stored.Phase) && !stored.Custody.Gone
 }

@@ -169,7 +169,7 @@ type retry struct {
 
 const (
 	firstRetry = 2 * scheduling.Second
-	lastRetry  = 2 * scheduling.Minute
+	lastRetry  = verdict.MaxPause
 	// renoteAfter is how often a changed reason is recorded: reasons name times, which change with every try.
 	renoteAfter = 10 * scheduling.Minute
 )
@@ -206,7 +206,7 @@ type orphan struct {
 
 // place finds sites for orphans, all at once, and records their moves in order. Where there is no site, it records why.
 func (svc *Service) place(ctx context.Context, tried retries, orphans ...orphan) error {
-	bids, whyNot, failures := make([]*offers.Bid, len(orphans)), make([]string, len(orphans)), make([]error, len(orphans))
+	bids, whyNot, failures := make([]*offers.Bid, len(orphans)), make([]verdict.Verdict, len(orphans)), make([]error, len(orphans))
 	var asking sync.WaitGroup
 	for i, o := range orphans {
 		asking.Go(func() { bids[i], whyNot[i], failures[i] = svc.bidFor(ctx, o) })
@@ -215,8 +215,10 @@ func (svc *Service) place(ctx context.Context, tried retries, orphans ...orphan)
 	for i, o := range orphans {
 		switch bid := bids[i]; {
 		case failures[i] != nil:
+		case bid == nil && whyNot[i].Outcome == verdict.Never && o.To != "": // no site has it, and could return with it
+			failures[i] = svc.record(ctx, svc.failure(o.Kept, whyNot[i].Reason))
 		case bid == nil:
-			failures[i] = svc.note(ctx, o.Kept, whyNot[i], tried)
+			failures[i] = svc.note(ctx, o.Kept, whyNot[i].Reason, tried)
 		default:
 			svc.Log.Info("a session is taken over", "session", string(o.Session), "from", o.from, "to", bid.Node)
 			failures[i] = svc.record(ctx, svc.move(o.Kept, bid.Node, bid.Set, o.reason))
@@ -225,15 +227,18 @@ func (svc *Service) place(ctx context.Context, tried retries, orphans ...orphan)
 	return cmp.Or(failures...)
 }
 
-func (svc *Service) bidFor(ctx context.Context, o orphan) (bid *offers.Bid, whyNot string, err error) {
+func (svc *Service) bidFor(ctx context.Context, o orphan) (bid *offers.Bid, whyNot verdict.Verdict, err error) {
 	switch {
 	case o.Origin == nil:
-		return nil, o.Described.Custody.Fixed, nil
+		return nil, verdict.Because(verdict.Unfit, o.Described.Custody.Fixed), nil
 	case store.DeferredOf(o.Described) != nil && svc.Delegated != nil && o.from != svc.Name: // it needs no machine
-		return &offers.Bid{Node: svc.Name}, "", nil
+		return &offers.Bid{Node: svc.Name}, whyNot, nil
 	}
-	bid, v, err := svc.bestBid(ctx, o.Kept, []identity.NodeName{o.from}, func(offers.Bid) string { return "" })
-	return bid, v.Reason, err
+	return svc.bestBid(ctx, o.Kept, []identity.NodeName{o.from}, func(offers.Bid) string { return "" })
+}
+
+func (svc *Service) failure(k *site.Kept, why string) accounting.CloseSession {
+	return accounting.CloseSession{Session: k.Session, Phase: string(ivoa.SessionFailed), Reason: line(why), Time: accounting.Instant(svc.Now())}
 }
 
 func (svc *Service) note(ctx context.Context, k *site.Kept, why string, tried retries) error {

@@ -6,7 +6,6 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
-	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/problem"
@@ -150,5 +149,5 @@ func (svc *Service) storeLost() string {
 
 // fail closes a session that this node has forgotten and can't start again.
 func (svc *Service) fail(k *site.Kept, why string) accounting.CloseSession {
-	return accounting.CloseSession{Session: k.Session, Phase: string(ivoa.SessionFailed), Reason: line(svc.storeLost() + "; " + why), Time: accounting.Instant(svc.Now())}
+	return svc.failure(k, svc.storeLost()+"; "+why)
 }

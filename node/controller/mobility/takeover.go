@@ -186,7 +186,7 @@ func (t *takeover) orphanOf(ctx context.Context, id identity.UUID, confirmed map
 	case err != nil || !confirmed[node]:
 		return nil, err
 	case why != "" && t.isRemoved(node):
-		return nil, t.record(ctx, accounting.CloseSession{Session: k.Session, Phase: string(ivoa.SessionFailed), Reason: line(reason + ", and " + why), Time: accounting.Instant(t.Now())})
+		return nil, t.record(ctx, t.failure(k, reason+", and "+why))
 	case why != "":
 		return nil, t.note(ctx, k, why, t.tried)
 	}
