@@ -147,7 +147,11 @@ func (svc *Service) UpdateRun(ctx context.Context, caller identity.Caller, id id
 	}
 	err := svc.UpdateAnywhere(ctx, caller, id.Session, forArray)
 	if problem.Is(err, problem.CodeConflict) {
-		if session, _, _ := svc.FindRun(ctx, caller, id); !session.IsZero() { // it was submitted meanwhile
+		session, _, unfound := svc.FindRun(ctx, caller, id)
+		if problem.Is(unfound, problem.CodeUnavailable) { // which names the site that may have it
+			return nil, unfound
+		}
+		if !session.IsZero() { // it was submitted meanwhile
 			err = svc.UpdateAnywhere(ctx, caller, session, update)
 		}
 	}
