@@ -91,7 +91,7 @@ func (svc *Service) poll(caller identity.Caller, id identity.UUID, left time.Dur
 			reasons = despatch.Reasons{despatch.ReasonSignedOff: 1}
 			return
 		}
-		if !svc.gate.Open(svc.Node) {
+		if !svc.gate.Open(svc.Node) || svc.booking.Stopping(tx) {
 			reasons = svc.whyNoWork(tx, e)
 			return
 		}
@@ -99,7 +99,7 @@ func (svc *Service) poll(caller identity.Caller, id identity.UUID, left time.Dur
 			given = booking.Handover{Session: s, Ticket: tx.Ticket()}
 			return
 		}
-		if svc.booking.Stopping(tx) || left <= 0 {
+		if left <= 0 {
 			reasons = svc.whyNoWork(tx, e)
 			return
 		}
