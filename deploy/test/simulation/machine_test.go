@@ -111,10 +111,11 @@ func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor
 			done.Failure.VetoSeconds = 3600
 			return &done, nil
 		}
-		if slices.Contains(p.Command, "slow-release") {
+		done, err := p.run(ctx, action)
+		if slices.Contains(p.Command, "slow-release") && a.State.Run { // a program that only waited leaves nothing to clear away
 			releasing = lingerTime
 		}
-		return p.run(ctx, action)
+		return done, err
 	})
 }
 

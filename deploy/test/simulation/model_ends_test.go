@@ -197,7 +197,8 @@ func (sc *scenario) checkExplanation(j *job, o outcome) {
 }
 
 func (sc *scenario) jobCommandExcuse(j *job, o outcome) excuse {
-	missesOthers := sc.fault(unrecorded, o.typed, time.Now(), sc.issuer(j.id)).onlyIf(strings.Contains(o.err, "are missing"))
+	blamesOthers := strings.Contains(o.err, "are missing") || strings.Contains(o.err, "is unreachable")
+	missesOthers := sc.fault(paused|unrecorded, o.typed, time.Now(), sc.issuer(j.id)).onlyIf(blamesOthers)
 	return cmp.Or(sc.commandExcuse(o), sc.unknown(j), missesOthers)
 }
 

@@ -78,7 +78,10 @@ func (sc *scenario) checkPredecessors(j *job, s start) {
 		}
 		why := anyExcuse(j.meant(d), func(p *job) excuse {
 			if d.anyEnd { // a program that was given up or cancelled may run on at a site that can't be told
-				return anyExcuse(sc.startsWhere(p.owns), func(o start) excuse { return sc.runsOn(p, o, s.began) })
+				return anyExcuse(sc.startsWhere(p.owns), func(o start) excuse {
+					runsAgain := sc.interruption(p, o).onlyIf(o.site == s.site && p.yields(o) && !o.ended.After(s.began)) // its end was lost
+					return cmp.Or(sc.runsOn(p, o, s.began), runsAgain)
+				})
 			}
 			endForgotten := anyExcuse(sc.startsWhere(p.yields), func(o start) excuse { return sc.forgettable(o.ended, o.site).onlyIf(!o.ended.After(s.began)) })
 			cancelUnknown := sc.noRecord(s.began, s.began, slices.Concat(sc.routes(p), sc.route(j, s))...).onlyIf(len(p.cancels)+len(p.runCancels) > 0)

@@ -118,7 +118,7 @@ type step struct {
 
 // submitChain submits a chain of steps, each at any node.
 func (u *astronomer) submitChain() {
-	if u.sc.since(unfinalised, time.Now()) { // nothing is inherited then
+	if slices.ContainsFunc(u.sc.sites, func(s *site) bool { return u.sc.awaitsFinalise(s.name, time.Now()) }) { // nothing is inherited then
 		return
 	}
 	name, files := fmt.Sprintf("%s-chain%d/", u.User, len(u.jobs)), map[string]string{"vis": "raw", "cal": "raw", "old/a": "raw", "old/b": "raw"}
