@@ -133,7 +133,7 @@ type Verdict struct {
 	allocated bool                  // it counts against some allocation
 	hard      []accounting.BudgetID // of the period: a hold must be drawn from each
 	Short     *Shortage             // a hard limit forbids it
-	Overdrawn *Shortage             // a soft limit would be overdrawn
+	Overdrawn *Shortage             // a soft limit would be overdrawn, or wouldn't count it
 }
 
 // A shortage is a budget that has too little.
@@ -211,6 +211,7 @@ func (svc *Service) weighSession(tx *engine.Tx, f Funds, period accounting.Perio
 
 func (svc *Service) weighPeriod(tx *engine.Tx, f Funds, period accounting.Period, estimate []accounting.Quantity, at accounting.Instant) Verdict {
 	v := Verdict{Period: period, Estimate: estimate}
+	var uncounted *Shortage
 	for _, q := range estimate {
 		covered := map[accounting.Owner]bool{}
 		for _, budget := range f.Budgets {
@@ -230,10 +231,13 @@ func (svc *Service) weighPeriod(tx *engine.Tx, f Funds, period accounting.Period
 				outside = &Shortage{budget: budget, asked: q, template: otherPeriodTemplate}
 			case budget.Limit == accounting.Hard && outside == nil:
 				outside = &Shortage{budget: budget, asked: q, template: outsideTemplate}
+			case budget.Limit == accounting.Soft && budget.Contains(at):
+				uncounted = &Shortage{budget: budget, asked: q, template: uncountedTemplate}
 			}
 		}
 		v.Short = cmp.Or(v.Short, outside)
 	}
+	v.Overdrawn = cmp.Or(v.Overdrawn, uncounted)
 	return v
 }
 
@@ -275,6 +279,7 @@ const (
 	overdrawnTemplate = "{account} would be overdrawn by {asked}: of {allocated} allocated for {period}, {charged} are charged and {held} held; the limit is soft"
 
 	otherPeriodTemplate = "{account} can't pay {asked}: its allocation is for {period}, and another limit of the job is for another period. An accountant must allocate both for the same one"
+	uncountedTemplate   = "{account} doesn't count {asked}: its soft limit is for {period}, and the job is charged in another period"
 	noRateTemplate      = "{site} charges in {currency}, and the limit of {account} is in {unit}: there is no exchange rate between them. Accountants record one with starling rates set"
 	currenciesTemplate  = "{site} can charge in only one currency, and the limits for {period} are in several ({limits}). An accountant must allocate them in the same one"
 	unallocatedTemplate = "{site} runs no work without an allocation, and {account} has none for this in {period}. Name a proposal that has one (--proposal), or ask an accountant"

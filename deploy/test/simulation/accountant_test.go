@@ -44,6 +44,8 @@ type voucher struct {
 	programme  string // of its proposal, when it was accepted
 	cores      int
 	isLow      bool
+	isRetry    bool // its wait isn't reported
+	isWaived   bool // its site has stopped it
 	ran, wait  time.Duration
 	perEuro    float64            // of its site's currency, when it was accepted
 	used       map[string]float64 // seconds
@@ -168,7 +170,9 @@ func (a *accountant) auditReport(s *site) {
 	for _, row := range report.Sites {
 		ranThere := func(v *voucher) bool { return v.site == row.Site }
 		delivered := a.total(ranThere, func(v *voucher) float64 { return v.used[coreSeconds] })
-		meanWait := a.total(ranThere, func(v *voucher) float64 { return v.wait.Seconds() / float64(row.Attempts) })
+		waitedThere := func(v *voucher) bool { return ranThere(v) && !v.isRetry }
+		jobs := a.total(waitedThere, func(*voucher) float64 { return 1 })
+		meanWait := a.total(waitedThere, func(v *voucher) float64 { return v.wait.Seconds() / jobs })
 		assert.InDelta(a.t, delivered, 3600*row.Delivered.CoreHours, tolerance, "what %s has delivered", row.Site)
 		assert.InDelta(a.t, meanWait, row.Service.Waits.MeanSeconds, tolerance, "the mean wait at %s", row.Site)
 		attempts += row.Attempts

@@ -57,8 +57,65 @@ func (a *accountant) observe(v *voucher, habit string, darkSeconds int) *voucher
 	} else {
 		o.complete()
 	}
-	v.ref, v.ran, v.wait, v.programme, v.perEuro = o.attempt.HistoryRef, o.ended.Sub(o.began), o.began.Sub(o.submitted), a.parents[v.payer()], 1
-	v.used = map[string]float64{coreSeconds: float64(v.cores) * v.ran.Seconds(), darkTime: float64(darkSeconds)}
+	v.ref, v.ran, v.wait = o.attempt.HistoryRef, o.ended.Sub(o.began), o.began.Sub(o.submitted)
+	a.enter(v).used[darkTime] = float64(darkSeconds)
+	return v
+}
+
+// A fate is what becomes of a job on a site's own machines.
+type fate struct {
+	flags, words string
+	meanwhile    func(at *site, u user, id string) // once it runs
+}
+
+func fates() map[string]fate {
+	return map[string]fate{
+		"completes":         {},
+		"fails":             {words: "fail"},
+		"is tried again":    {words: "flaky"},
+		"is requeued":       {flags: "--requeue", words: "yields"},
+		"gets more memory":  {flags: "--retry-with-more 1", words: "needs=2"},
+		"runs out of time":  {flags: "--for 10s"},
+		"is extended":       {flags: "--for 10s", meanwhile: func(at *site, u user, id string) { at.do(u, "extend %s 1m", id) }},
+		"is an array":       {flags: "--array 1-2"},
+		"is cancelled":      {meanwhile: func(at *site, u user, id string) { at.do(u, "cancel %s", id) }},
+		"outlives its node": {meanwhile: func(at *site, _ user, _ string) { at.kill(); time.Sleep(30 * time.Second); at.start() }},
+		"is stopped to drain": {meanwhile: func(at *site, _ user, _ string) {
+			at.do(operator, "drain --stop")
+			time.Sleep(time.Minute)
+			at.do(operator, "resume")
+		}},
+	}
+}
+
+// compute runs a job on a site's own machines, and enters each start of its program.
+func (a *accountant) compute(at *site, u user, cores int, name string) {
+	a.note("the job %s", name)
+	fate, tag := fates()[name], fmt.Sprint("fit", len(a.vouchers))
+	id := at.submit(u, "--site %s --cores %d --for 5m %s -- sim %s 20s %s", at.name, cores, fate.flags, tag, fate.words)
+	submitted := time.Now()
+	a.awaitStart(tag)
+	time.Sleep(5 * time.Second)
+	if fate.meanwhile != nil {
+		fate.meanwhile(at, u, id)
+	}
+	a.eventually("the job to end", func() bool { return ended(at.phase(u, id)) })
+	a.settle()
+	for _, s := range a.starts(tag) {
+		a.enter(&voucher{
+			ref: s.attempt, site: s.site, user: u, cores: s.cores, ran: s.ended.Sub(s.began), wait: s.began.Sub(submitted),
+			isRetry: s.attemptNumber > 1, isWaived: s.end == preempted,
+		})
+	}
+}
+
+// enter completes a voucher with the terms of the day.
+func (a *accountant) enter(v *voucher) *voucher {
+	v.programme, v.perEuro = a.parents[v.payer()], 1
+	if v.isWaived {
+		v.ran = 0
+	}
+	v.used = map[string]float64{coreSeconds: float64(v.cores) * v.ran.Seconds()}
 	if v.site == "c" {
 		v.perEuro = a.dollarsPerEuro
 	}
@@ -136,6 +193,56 @@ func TestPromise4AnAttemptHasOneAccountHoweverItIsReported(t *testing.T) {
 	}
 }
 
+func TestPromise4AnAttemptHasOneAccountHoweverItEnds(t *testing.T) {
+	for name := range fates() {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 1, func(t *testing.T, f *federation) {
+				a := openBooks(f)
+				a.compute(f.a, alice, 2, name)
+				a.audit(f.a)
+				for _, v := range a.vouchers {
+					a.correct(f.a, v, darkTime, 0)
+				}
+				a.audit(f.a)
+			}, accountantsTariff)
+		})
+	}
+}
+
+func TestPromise7ACancelEndsTheChargeOfAStartThatIsReportedAfterIt(t *testing.T) {
+	for name, clockLag := range map[string]time.Duration{"right clock": 0, "fast clock": -time.Hour} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 1, func(t *testing.T, f *federation) {
+				a, v := openBooks(f), plainVoucher()
+				o := f.a.despatchToOutsider(v.user, v.cores, "")
+				v.ref, o.clockLag = o.attempt.HistoryRef, clockLag
+				o.work(v.ran)
+				f.a.do(v.user, "cancel %s", o.attempt.Session.UUID)
+				o.pass(time.Second)
+				o.report(despatch.ActionStarted, "run", o.began)
+				o.ended = time.Now()
+				o.complete()
+				a.enter(v)
+				a.audit(f.a)
+			}, accountantsTariff)
+		})
+	}
+}
+
+func TestPromise4ASoftLimitCountsWhereItsProposalHasTwoPeriods(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		const yearly = "--period 2026 --start 2026-01-01 --end 2027-01-01 --reason test"
+		f.a.do(operator, "enrol proposal:P-1 --in programme:g")
+		f.a.do(operator, "allocate proposal:P-1 1000 core-hours --reason test")
+		f.a.do(operator, "allocate proposal:P-1 1 core-hours "+yearly)
+		f.a.do(operator, "allocate programme:g 1000 core-hours --soft "+yearly)
+		f.a.do(alice, "run --for 5m -- sim fit 10s")
+		f.settle()
+		assert.NotEqual(t, "0", list[struct{ Charged string }](f.a, operator, "/budgets?owner=programme:g&period=2026&resource=core-seconds", "budgets")[0].Charged)
+		assert.Contains(t, f.a.try(alice, "run --for 2h -- sim fit 10s").err, "programme:g doesn't count")
+	})
+}
+
 func TestPromise4AnOrderChangesOnlyWhatItNames(t *testing.T) {
 	for _, order := range orderNames() {
 		t.Run(order, func(t *testing.T) {
@@ -154,6 +261,9 @@ func TestRandomBooks(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			simulate(t, 3, func(t *testing.T, f *federation) {
 				a, d, habits := openBooks(f), newDice(seed), slices.Sorted(maps.Keys(reportingHabits()))
+				for range 3 { // before there are outsiders, which would get these jobs too
+					a.compute(pick(d, f.sites...), pick(d, observers()...), pick(d, 1, 2), pick(d, slices.Sorted(maps.Keys(fates()))...))
+				}
 				for range 5 {
 					a.observe(&voucher{
 						site: pick(d, f.sites...).name, user: pick(d, observers()...), cores: pick(d, 3, 4, outsiderCores),

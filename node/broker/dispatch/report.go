@@ -339,6 +339,7 @@ func (svc *Service) applyAction(tx *engine.Tx, s *store.Session, u despatch.Upda
 		if !started && complete && stage == s.Stages {
 			store.Advance(s, ivoa.SessionAvailable, now)
 		}
+	case main && started && at > cmp.Or(store.CancelledAt(s), at): // its clock may be ahead, so it is charged as if it had said nothing
 	case main && started:
 		if s.Attempt.Queued != 0 {
 			postpone(s, now)
