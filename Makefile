@@ -46,7 +46,7 @@ AT_ONCE = $$((2 * $$(getconf _NPROCESSORS_ONLN)))
 GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 30m $(TESTFLAGS)
 # The packages of LAUNCHERS and INTEROP_LAUNCHERS test programs that they start. The race detector would see only their own code,
 # and a result that Go has cached in another checkout would be of another program.
-LAUNCHERS = ./deploy/test/program ./deploy/test/typed ./deploy/test/upkeep
+LAUNCHERS = ./deploy/test/drills ./deploy/test/program ./deploy/test/typed ./deploy/test/upkeep
 PROCESSES = $(LAUNCHERS) ./deploy/test/faults ./node/executor/process ./node/executor/shim/procs
 SIMULATION = ./deploy/test/simulation
 # $(call all_but,PACKAGES,FIRST) lists all other packages, beginning with FIRST.

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"starling/deploy/test/manual"
 )
 
 // A drill follows a procedure of the manual, with the commands of its page (promise 27).
@@ -20,12 +21,10 @@ import (
 // follow types the command of a page that begins with some words. The pairs replace the page's examples.
 func (s *site) follow(page, begins string, pairs ...string) outcome {
 	s.f.t.Helper()
-	text, err := os.ReadFile(filepath.Join("../../../docs", page))
+	command, err := manual.Command(page, "starling "+begins)
 	require.NoError(s.f.t, err)
-	found := regexp.MustCompile("(?m)(?:^ +|^\\$ |`)starling (" + regexp.QuoteMeta(begins) + "[^`#\n]*)").FindSubmatch(text)
-	require.NotNil(s.f.t, found, "%s has no command %q", page, begins)
 	examples := strings.NewReplacer(append(pairs, "/var/lib/starling", s.config.Data, "DIR", s.config.Data)...)
-	o := s.try(operator, "%s", examples.Replace(string(found[1])))
+	o := s.try(operator, "%s", examples.Replace(strings.TrimPrefix(command, "starling ")))
 	require.Zero(s.f.t, o.status, o.err)
 	return o
 }

@@ -128,22 +128,22 @@ func TestPromise27AUserIsErasedAgainAfterARestore(t *testing.T) {
 }
 
 func TestPromise16ARestartedNodeWaitsBeforeItTakesJobsOver(t *testing.T) {
-	const patience = 3 * time.Minute
+	const takeoverDelay = 3 * time.Minute
 	simulate(t, 3, func(t *testing.T, f *federation) {
-		time.Sleep(patience)
+		time.Sleep(takeoverDelay)
 		ids := f.runAtC(8)
 		f.a.kill()
 		f.c.powerOff()
 		time.Sleep(10 * time.Second)
 		f.a.start()
-		time.Sleep(patience - 20*time.Second)
+		time.Sleep(takeoverDelay - 20*time.Second)
 		for _, s := range f.starts("fit") {
 			assert.Equal(t, "c", s.site)
 		}
 		for _, id := range ids {
 			f.b.await(alice, id, "COMPLETED")
 		}
-	}, func(c *config.Config) { c.Sessions.Takeover = patience }, roomyC)
+	}, func(c *config.Config) { c.Sessions.Takeover = takeoverDelay }, roomyC)
 }
 
 func roomyC(c *config.Config) {
