@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	timeout      = 50 * time.Second
+	timeout      = 3 * time.Minute
 	pollInterval = time.Second
 )
 

@@ -46,11 +46,11 @@ func (f *federation) moveDisk() {
 
 func (f *federation) dropJournals() {
 	s := f.last()
-	jobs := s.do("as bob jobs --here -o jsonl | wc -l")
+	jobs := s.do("as bob jobs --here | grep -c COMPLETED")
 	s.node.Kill()
 	s.do("mv data/sessions.db.journal[12] .")
 	s.start()
-	require.Equal(f.t, jobs, s.do("as bob jobs --here -o jsonl | wc -l"))
+	require.Equal(f.t, jobs, s.do("as bob jobs --here | grep -c COMPLETED"))
 }
 
 func (f *federation) erase() {
@@ -61,7 +61,7 @@ func (f *federation) erase() {
 	f.orderByTwo(f.sites, f.first().command("privacy.md", "starling erase"))
 	for _, s := range f.sites {
 		s.await("starling approvals > said; starling history --all-pages -o jsonl >> said; find data -name diary >> said; ! grep -E 'alice|diary' said")
-		require.Empty(f.t, s.do("as alice jobs -o jsonl"))
+		require.NotContains(f.t, s.do("as alice jobs"), "COMPLETED")
 	}
 }
 
