@@ -19,6 +19,10 @@ func (s *state) missedCharges(h *attemptHead, c accounting.CompleteAttempt, hold
 		if used.Amount <= 0 || slices.ContainsFunc(c.Charges, same) || slices.ContainsFunc(c.Estimate, same) {
 			continue
 		}
+		used, err := s.inUnitOfLimit(h, used)
+		if err != nil {
+			return nil, err
+		}
 		limited := false
 		if err := s.each(h.Owners, h.Period, used, func(b accounting.Budget) (err error) {
 			if !limited && b.Contains(h.Opened) {
@@ -33,6 +37,21 @@ func (s *state) missedCharges(h *attemptHead, c accounting.CompleteAttempt, hold
 		}
 	}
 	return missed, nil
+}
+
+// inUnitOfLimit converts the usage of a site's own resource to the unit in which an attempt's owners have a limit on it.
+func (s *state) inUnitOfLimit(h *attemptHead, used accounting.Quantity) (accounting.Quantity, error) {
+	if !s.isAtLeast(accounting.BasisSince) || accounting.StandardUnit(used.Name) != "" {
+		return used, nil
+	}
+	limits, err := limitsOfAll(s.under, h.Owners.Path())
+	for _, limit := range limits {
+		converted, incompatible := accounting.ConvertUnit(used, limit.Unit)
+		if limit.Resource == used.Name && limit.Period == h.Period && incompatible == nil {
+			return converted, nil
+		}
+	}
+	return used, err
 }
 
 // allocatedBy reports whether a budget had an allocation at a time.

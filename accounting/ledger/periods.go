@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -10,23 +11,15 @@ import (
 // All charges of a job are in one period. So the limits that bind it together need a period in common, or a hard one
 // would refuse every job and a soft one count none. Nodes check that before they send an order.
 
-// CheckAllocation refuses a limit that has no period in common with another one on the same jobs.
+// CheckAllocation refuses a limit that has no period or unit in common with another one on the same jobs.
 func CheckAllocation(view accounting.View, c accounting.Allocate) error {
 	limit, err := FindBudget(view, c.Budget())
 	if err != nil || limit.Start <= c.Start && c.End <= limit.End {
 		return err
 	}
 	limit.Start, limit.End = c.Start, c.End
-	above, err := limitsOf(view, c.Owner, withAncestors)
-	if err != nil {
-		return err
-	}
-	below, err := limitsOf(view, c.Owner, withDescendants)
-	if err != nil {
-		return err
-	}
-	others := slices.Concat(above, below)
-	return checkPeriods([]accounting.Budget{limit}, others, c.Time)
+	above, below, err := limitsAround(view, c.Owner, c.Owner)
+	return cmp.Or(err, checkTogether([]accounting.Budget{limit}, slices.Concat(above, below), c.Time))
 }
 
 // CheckEnrolment refuses a move that would bring two such limits together.
@@ -35,31 +28,30 @@ func CheckEnrolment(view accounting.View, c accounting.EnrolOwner) error {
 	if err != nil || known.Parent == c.Parent {
 		return err
 	}
-	above, err := limitsOf(view, c.Parent, withAncestors)
-	if err != nil {
-		return err
-	}
-	below, err := limitsOf(view, c.Owner, withDescendants)
-	if err != nil {
-		return err
-	}
-	return checkPeriods(below, above, c.Time)
+	above, below, err := limitsAround(view, c.Parent, c.Owner)
+	return cmp.Or(err, checkTogether(below, above, c.Time))
 }
 
-func checkPeriods(limits, others []accounting.Budget, now accounting.Instant) error {
+func checkTogether(limits, others []accounting.Budget, now accounting.Instant) error {
 	type limited struct {
 		owner    accounting.Owner
 		resource accounting.Resource
 		period   accounting.Period
 	}
-	isLimited := map[limited]bool{}
+	all := map[limited][]accounting.Budget{}
 	for _, b := range slices.Concat(limits, others) {
-		isLimited[limited{b.Owner, b.Resource, b.Period}] = true
+		key := limited{b.Owner, b.Resource, b.Period}
+		all[key] = append(all[key], b)
 	}
 	for _, a := range limits {
 		for _, b := range others {
-			overlap := max(a.Start, b.Start, now) < min(a.End, b.End)
-			if overlap && !isLimited[limited{a.Owner, a.Resource, b.Period}] && !isLimited[limited{b.Owner, b.Resource, a.Period}] {
+			from, until := max(a.Start, b.Start, now), min(a.End, b.End)
+			inCommon := slices.Concat(all[limited{a.Owner, a.Resource, b.Period}], all[limited{b.Owner, b.Resource, a.Period}])
+			switch {
+			case from >= until:
+			case a.Period == b.Period && a.Resource == b.Resource && a.Unit != b.Unit && isUsage(a.Resource): // it would be charged in both
+				return accounting.Conflict(a.BudgetID.String(), "%s has its limit (%s) in %s; allocate both in the same unit", b.Owner, b.Resource, b.Unit)
+			case !slices.ContainsFunc(inCommon, func(c accounting.Budget) bool { return c.Start <= from && until <= c.End }):
 				return accounting.Conflict(a.BudgetID.String(), "%s has its limit (%s) for the period %s, and a job counts in only one period; "+
 					"allocate both for the same --period, each with its own --start and --end", b.Owner, b.Resource, b.Period)
 			}
@@ -68,11 +60,29 @@ func checkPeriods(limits, others []accounting.Budget, now accounting.Instant) er
 	return nil
 }
 
-// relatives lists an owner, and those on one side of it in the tree.
-type relatives func(accounting.View, accounting.Owner) ([]accounting.Owner, error)
+func isUsage(r accounting.Resource) bool {
+	return r != accounting.Monetary && r != accounting.Energy && r != accounting.Carbon
+}
 
-func limitsOf(view accounting.View, owner accounting.Owner, with relatives) (limits []accounting.Budget, err error) {
-	owners, err := with(view, owner)
+// limitsAround returns the limits of an owner and its ancestors, and those of another and its descendants.
+func limitsAround(view accounting.View, upper, lower accounting.Owner) (above, below []accounting.Budget, err error) {
+	ancestors, err := withAncestors(view, upper)
+	if err != nil {
+		return nil, nil, err
+	}
+	descendants, err := withDescendants(view, lower)
+	if err != nil {
+		return nil, nil, err
+	}
+	above, err = limitsOfAll(view, ancestors)
+	if err != nil {
+		return nil, nil, err
+	}
+	below, err = limitsOfAll(view, descendants)
+	return above, below, err
+}
+
+func limitsOfAll(view accounting.View, owners []accounting.Owner) (limits []accounting.Budget, err error) {
 	for _, owner := range owners {
 		own, _, err := Budgets(view, accounting.BudgetFilter{Caller: accounting.Everyone(), Owner: owner, Limited: true}, "", accounting.MaxLimit)
 		if err != nil {
@@ -80,5 +90,5 @@ func limitsOf(view accounting.View, owner accounting.Owner, with relatives) (lim
 		}
 		limits = append(limits, own...)
 	}
-	return limits, err
+	return limits, nil
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
@@ -40,10 +41,24 @@ func (svc *Service) price(ctx context.Context, order *accounting.Correct, entry 
 		order.Charges = changed(tariffDiscounts(entry), nil, bill.Net())
 		return nil
 	}
+	if order.Tariff == entry.Tariff && dependsOnErasedUser(entry, basis, tariff) {
+		return problem.New(problem.CodeConflict, "the price of this attempt depended on its user, who has been erased; give money back with `starling refund`")
+	}
 	// Only the change is priced, so an attempt keeps its figures if it was waived, or its basis is estimated.
 	before, _ := basis.Bill(tariff, entry.Node, entry.Owners, inForce.Resources) // what can't be priced wasn't charged
 	order.Charges = changed(inForce.Charges, before.Net(), bill.Net())
 	return nil
+}
+
+// dependsOnErasedUser reports whether an attempt has a price that its user's pseudonym wouldn't get.
+func dependsOnErasedUser(entry accounting.HistoryEntry, basis accounting.Basis, tariff accounting.CostModel) bool {
+	if !strings.HasPrefix(string(entry.Owners.User.ID), accounting.PseudonymPrefix) {
+		return false
+	}
+	bill, _ := basis.Bill(tariff, entry.Node, entry.Owners, entry.Resources) // what can't be priced wasn't charged
+	paid := changed(entry.Charges, tariffDiscounts(entry), nil)
+	differences := slices.Concat(changed(paid, bill.Net(), nil), changed(bill.Net(), paid, nil))
+	return slices.ContainsFunc(differences, func(q accounting.Quantity) bool { return q.Name == accounting.Monetary })
 }
 
 // changed adds the difference between two bills to some charges. No charge falls below zero.

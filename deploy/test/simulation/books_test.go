@@ -346,6 +346,50 @@ func TestPromise4ALimitThatCouldNotCountIsRefused(t *testing.T) {
 	})
 }
 
+func TestPromise4APeriodIsInCommonOnlyBetweenItsDates(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(operator, "enrol proposal:P-1 --in programme:g")
+		f.a.do(operator, "allocate programme:g 1000 EUR --period 2026 --start 2026-01-01 --end 2027-01-01 --reason test")
+		f.a.do(operator, "allocate proposal:P-1 100 EUR --period 2026 --start 2026-11-01 --end 2027-01-01 --reason test")
+		f.a.refusesWith(operator, "only one period", "allocate proposal:P-1 100 EUR --reason test")
+	})
+}
+
+func TestPromise4NoUsageIsChargedInTwoUnits(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		openBooks(f)
+		f.a.refusesWith(operator, "the same unit", "allocate programme:g 6000 min --resource dark-time --reason test")
+		f.a.do(operator, "allocate programme:g 100 h --resource dark-time --reason test")
+	}, accountantsTariff)
+}
+
+func TestPromise4ALimitThatASiteHasMissedCountsInItsOwnUnit(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		a, v := &accountant{federation: f, allocated: map[account]float64{{"proposal:P-1", darkTime}: 36000}}, plainVoucher()
+		f.isolate(f.b)
+		f.a.do(operator, "allocate proposal:P-1 10 h --resource dark-time --reason test")
+		v.site = "b"
+		a.observe(v, "promptly", 7200)
+		f.mendLinks()
+		time.Sleep(time.Minute)
+		a.audit(f.a)
+		a.correct(f.a, v, darkTime, 3600)
+		a.audit(f.a)
+	}, accountantsTariff)
+}
+
+func TestPromise4ACorrectionIsRefusedIfItsPriceDependsOnAnErasedUser(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		a := openBooks(f)
+		for _, u := range observers() {
+			a.observe(&voucher{site: "a", user: u, cores: 4, ran: time.Second}, "promptly", 800)
+			f.a.erase(u)
+		}
+		f.a.refusesWith(operator, "starling refund", "correct %s dark-time=0s --reason test", a.vouchers[0].ref)
+		a.correct(f.a, a.vouchers[1], darkTime, 0)
+	}, accountantsTariff, func(c *config.Config) { c.Tariff.Discounts[0].Owner = "user:alice" })
+}
+
 func TestPromise4AnAllowanceReturnsTenMinutesAfterItsLastUse(t *testing.T) {
 	use := func(s *site) { s.do(alice, "run --site %s -- sim fit 1s", s.name) }
 	for name, events := range map[string]func(*site){

@@ -114,6 +114,14 @@ func reportingHabits() map[string]func(*outsider, time.Duration) {
 			o.report(despatch.ActionCompleted, "run", o.ended)
 			o.report(despatch.ActionStarted, "run", o.began)
 		},
+		"a second run before the save of the first": func(o *outsider, d time.Duration) {
+			o.workAndReport(d)
+			o.pass(time.Second)
+			o.report(despatch.ActionStarted, "run", time.Now())
+			o.report(despatch.ActionStarted, "save", o.ended)
+			o.pass(d)
+			o.ended = time.Now()
+		},
 		"a line after the end": func(o *outsider, d time.Duration) {
 			o.workAndReport(d)
 			o.pass(delay)

@@ -329,7 +329,11 @@ func (svc *Service) applyAction(tx *engine.Tx, s *store.Session, u despatch.Upda
 	if main && (at > s.Attempt.Saving || started && at == s.Attempt.Saving) { // an executor may begin again after a restart
 		s.Attempt.Saving, s.Attempt.EndedUnstopped = 0, false
 	}
+	if main && started {
+		s.Attempt.LastStart = max(s.Attempt.LastStart, at)
+	}
 	switch {
+	case u.Action == request.SaveID && at < s.Attempt.LastStart: // late news of a save before that restart
 	case u.Action == request.SaveID && s.Attempt.Saving == 0:
 		s.Attempt.Saving, s.Attempt.EndedUnstopped = at, s.Attempt.Stop == ""
 	case u.Action == request.SaveID:
