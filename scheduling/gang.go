@@ -193,7 +193,7 @@ func (c *cycle) advanceGangs() {
 	var reserved []*Job
 	for id := range c.Site.bookedGangs {
 		j := c.job(id)
-		if j != nil && j.Start > c.now.Add(Soon) && !c.Site.Unschedulable(id) {
+		if j != nil && !j.TimeBound && j.Start > c.now.Add(Soon) && !c.Site.Unschedulable(id) {
 			reserved = append(reserved, j)
 		}
 	}

@@ -35,6 +35,8 @@ type Job struct {
 	Interactive bool
 	// Unreserved says that its start was never promised. If it loses its slot, it goes back to the queue.
 	Unreserved bool
+	// TimeBound says that the site's rules forbid it at some hours, which the scheduler doesn't know.
+	TimeBound bool
 
 	Stage Stage
 	Pool  PoolID  // where it is booked, or was offered

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"starling/node/config"
+
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
@@ -78,4 +80,31 @@ func TestPromise10TheReservationOfAGangMovesUpWhenTheJobsBeforeItEnd(t *testing.
 		f.a.awaitExplanation(alice, id, "now reserved")
 		assert.True(t, within(5*time.Minute, func() bool { return len(f.starts("wide")) > 0 }))
 	})
+}
+
+func noWideJobsUntil(timeOfDay string) func(*config.Config) {
+	return withRules(config.PolicyRule{Name: "hours", When: `cores.min >= 2.0 && offer.timeOfDay >= "00:06" && offer.timeOfDay < "` + timeOfDay + `"`, Then: "deny"})
+}
+
+func TestPromise10AGangKeepsItsReservationThroughForbiddenHours(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.submit(carol, "--for 5m -- sim first 4m")
+		id := f.a.submit(alice, "--machines 2 --cores 2 --for 3h -- sim wide 1s")
+		time.Sleep(time.Minute)
+		f.a.submit(operator, "--priority urgent --for 70m -- sim second 7m")
+		f.a.awaitExplanation(alice, id, "now reserved")
+		f.a.submit(bob, "--for 5h -- sim rival 4h")
+		time.Sleep(75 * time.Minute)
+		assert.NotEmpty(t, f.starts("wide"))
+	}, noWideJobsUntil("01:10"))
+}
+
+func TestPromise26AQueuedJobKeepsABanOfLessThanAnHour(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		time.Sleep(8 * time.Minute)
+		f.a.submit(alice, "--machines 2 --cores 2 -- sim wide 1s")
+		time.Sleep(50 * time.Minute)
+		assert.Empty(t, f.starts("wide"))
+		assert.True(t, within(5*time.Minute, func() bool { return len(f.starts("wide")) > 0 }))
+	}, noWideJobsUntil("01:00"))
 }
