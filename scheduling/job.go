@@ -35,7 +35,7 @@ type Job struct {
 	Interactive bool
 	// Unreserved says that its start was never promised. If it loses its slot, it goes back to the queue.
 	Unreserved bool
-	// TimeBound says that the site's rules forbid it at some hours, which the scheduler doesn't know.
+	// TimeBound says that the site's rules may forbid it at some hours, which the scheduler doesn't know.
 	TimeBound bool
 
 	Stage Stage

@@ -133,7 +133,7 @@ type Verdict struct {
 	allocated bool                  // it counts against some allocation
 	hard      []accounting.BudgetID // of the period: a hold must be drawn from each
 	Short     *Shortage             // a hard limit forbids it
-	Overdrawn *Shortage             // a soft limit would be overdrawn, or wouldn't count it
+	Overdrawn *Shortage             // a soft limit would be overdrawn, or some limit wouldn't count it
 }
 
 // A shortage is a budget that has too little.
@@ -211,7 +211,6 @@ func (svc *Service) weighSession(tx *engine.Tx, f Funds, period accounting.Perio
 
 func (svc *Service) weighPeriod(tx *engine.Tx, f Funds, period accounting.Period, estimate []accounting.Quantity, at accounting.Instant) Verdict {
 	v := Verdict{Period: period, Estimate: estimate}
-	var uncounted *Shortage
 	for _, q := range estimate {
 		covered := map[accounting.Owner]bool{}
 		for _, budget := range f.Budgets {
@@ -231,14 +230,27 @@ func (svc *Service) weighPeriod(tx *engine.Tx, f Funds, period accounting.Period
 				outside = &Shortage{budget: budget, asked: q, template: otherPeriodTemplate}
 			case budget.Limit == accounting.Hard && outside == nil:
 				outside = &Shortage{budget: budget, asked: q, template: outsideTemplate}
-			case budget.Limit == accounting.Soft && budget.Contains(at):
-				uncounted = &Shortage{budget: budget, asked: q, template: uncountedTemplate}
 			}
 		}
 		v.Short = cmp.Or(v.Short, outside)
 	}
-	v.Overdrawn = cmp.Or(v.Overdrawn, uncounted)
+	v.Overdrawn = cmp.Or(v.Overdrawn, svc.uncounted(f, period, estimate, at))
 	return v
+}
+
+// uncounted returns a limit in force that wouldn't count a session of some period.
+func (svc *Service) uncounted(f Funds, period accounting.Period, estimate []accounting.Quantity, at accounting.Instant) *Shortage {
+	for _, limit := range f.Budgets {
+		mayBeUsed := !Priced(svc.Costs(), limit.Resource) && limit.Resource != accounting.Monetary ||
+			slices.ContainsFunc(estimate, func(q accounting.Quantity) bool { return q.Name == limit.Resource })
+		counts := func(b accounting.Budget) bool {
+			return b.Owner == limit.Owner && b.Resource == limit.Resource && b.Period == period && b.Contains(at)
+		}
+		if mayBeUsed && limit.Contains(at) && !slices.ContainsFunc(f.Budgets, counts) {
+			return &Shortage{budget: limit, template: uncountedTemplate}
+		}
+	}
+	return nil
 }
 
 // weighBudget notes what one budget means for a quantity. What the record has
@@ -279,7 +291,7 @@ const (
 	overdrawnTemplate = "{account} would be overdrawn by {asked}: of {allocated} allocated for {period}, {charged} are charged and {held} held; the limit is soft"
 
 	otherPeriodTemplate = "{account} can't pay {asked}: its allocation is for {period}, and another limit of the job is for another period. An accountant must allocate both for the same one"
-	uncountedTemplate   = "{account} doesn't count {asked}: its soft limit is for {period}, and the job is charged in another period"
+	uncountedTemplate   = "{account} doesn't count this job: its limit ({resource}) is for {period}, and the job is charged in another period"
 	noRateTemplate      = "{site} charges in {currency}, and the limit of {account} is in {unit}: there is no exchange rate between them. Accountants record one with starling rates set"
 	currenciesTemplate  = "{site} can charge in only one currency, and the limits for {period} are in several ({limits}). An accountant must allocate them in the same one"
 	unallocatedTemplate = "{site} runs no work without an allocation, and {account} has none for this in {period}. Name a proposal that has one (--proposal), or ask an accountant"
@@ -292,6 +304,8 @@ func (x Shortage) Message(now scheduling.Instant, level ivoa.Level) ivoa.Message
 	switch x.template {
 	case unallocatedTemplate:
 		values = append(values, "site", string(x.site))
+	case uncountedTemplate:
+		values = append(values, "resource", string(b.Resource))
 	case noRateTemplate, currenciesTemplate:
 		values = append(values, "site", string(x.site), "currency", string(x.asked.Unit), "unit", string(b.Unit), "limits", x.limits)
 	default:

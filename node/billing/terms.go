@@ -31,7 +31,13 @@ func (svc *Service) termsFor(f Funds, period accounting.Period, at accounting.In
 		switch {
 		case b.Resource == accounting.Monetary && current && accounting.IsCurrency(b.Unit):
 			money = append(money, b)
-		case (current || b.Limit == accounting.Hard) && !Priced(svc.Costs(), b.Resource):
+		case current && !Priced(svc.Costs(), b.Resource):
+			terms.AddMeter(b.Resource, b.Unit)
+		}
+	}
+	for _, b := range f.Budgets { // a hard limit binds outside its period too
+		isCounted := b.Resource == accounting.Monetary || Priced(svc.Costs(), b.Resource) || slices.Contains(terms.Metered, b.Resource)
+		if b.Limit == accounting.Hard && !isCounted {
 			terms.AddMeter(b.Resource, b.Unit)
 		}
 	}

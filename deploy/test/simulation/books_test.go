@@ -13,6 +13,8 @@ import (
 	"starling/node/config"
 )
 
+const yearly = "--period 2026 --start 2026-01-01 --end 2027-01-01 --reason test"
+
 func observers() []user { return []user{alice, {User: "dora", Proposal: "P-2"}} }
 
 // openBooks gives two proposals and two programmes their limits. These are too high to refuse anything.
@@ -231,7 +233,6 @@ func TestPromise7ACancelEndsTheChargeOfAStartThatIsReportedAfterIt(t *testing.T)
 
 func TestPromise4ASoftLimitCountsWhereItsProposalHasTwoPeriods(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
-		const yearly = "--period 2026 --start 2026-01-01 --end 2027-01-01 --reason test"
 		f.a.do(operator, "enrol proposal:P-1 --in programme:g")
 		f.a.do(operator, "allocate proposal:P-1 1000 core-hours --reason test")
 		f.a.do(operator, "allocate proposal:P-1 1 core-hours "+yearly)
@@ -241,6 +242,18 @@ func TestPromise4ASoftLimitCountsWhereItsProposalHasTwoPeriods(t *testing.T) {
 		assert.NotEqual(t, "0", list[struct{ Charged string }](f.a, operator, "/budgets?owner=programme:g&period=2026&resource=core-seconds", "budgets")[0].Charged)
 		assert.Contains(t, f.a.try(alice, "run --for 2h -- sim fit 10s").err, "programme:g doesn't count")
 	})
+}
+
+func TestPromise4ALimitOnUnestimatedUsageCountsWhereItsProposalHasTwoPeriods(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(operator, "enrol proposal:P-1 --in programme:g")
+		f.a.do(operator, "allocate proposal:P-1 1000 core-hours --reason test")
+		f.a.do(operator, "allocate proposal:P-1 1000 core-hours "+yearly)
+		f.a.do(operator, "allocate programme:g 10 h --resource dark-time "+yearly)
+		(&accountant{federation: f}).observe(plainVoucher(), "promptly", 7200)
+		f.settle()
+		assert.Equal(t, "2", list[budget](f.a, operator, "/budgets?owner=programme:g&period=2026&resource=dark-time", "budgets")[0].Charged)
+	}, accountantsTariff)
 }
 
 func TestPromise4AnOrderChangesOnlyWhatItNames(t *testing.T) {
@@ -328,7 +341,6 @@ func withoutFederation(c *config.Config) { c.Federation = config.Default(true).F
 
 func TestPromise4ALimitThatCouldNotCountIsRefused(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
-		const yearly = "--period 2026 --start 2026-01-01 --end 2027-01-01 --reason test"
 		const onePeriod = "a job counts in only one period"
 		f.a.do(operator, "enrol proposal:P-1 --in programme:g")
 		f.a.do(operator, "allocate programme:g 10000 EUR "+yearly)
@@ -357,9 +369,12 @@ func TestPromise4APeriodIsInCommonOnlyBetweenItsDates(t *testing.T) {
 
 func TestPromise4NoUsageIsChargedInTwoUnits(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
-		openBooks(f)
+		a := openBooks(f)
 		f.a.refusesWith(operator, "the same unit", "allocate programme:g 6000 min --resource dark-time --reason test")
 		f.a.do(operator, "allocate programme:g 100 h --resource dark-time --reason test")
+		f.a.do(operator, "allocate programme:g 6000 min --resource dark-time --period 2026B --reason test")
+		a.observe(plainVoucher(), "promptly", 7200)
+		a.auditStatements(f.a)
 	}, accountantsTariff)
 }
 

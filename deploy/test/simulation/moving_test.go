@@ -96,7 +96,7 @@ func TestPromise10AGangKeepsItsReservationThroughForbiddenHours(t *testing.T) {
 		f.a.submit(bob, "--for 5h -- sim rival 4h")
 		time.Sleep(75 * time.Minute)
 		assert.NotEmpty(t, f.starts("wide"))
-	}, noWideJobsUntil("01:10"))
+	}, noWideJobsUntil("00:50"))
 }
 
 func TestPromise26AQueuedJobKeepsABanOfLessThanAnHour(t *testing.T) {
@@ -107,4 +107,17 @@ func TestPromise26AQueuedJobKeepsABanOfLessThanAnHour(t *testing.T) {
 		assert.Empty(t, f.starts("wide"))
 		assert.True(t, within(5*time.Minute, func() bool { return len(f.starts("wide")) > 0 }))
 	}, noWideJobsUntil("01:00"))
+}
+
+func TestPromise26ADelayedJobKeepsABanOfLessThanAnHour(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.submit(carol, "--machines 2 --cores 2 --for 3m -- sim first 2m")
+		f.awaitStart("first")
+		f.a.submit(alice, "--cores 2 --for 1m -- sim wide 1s")
+		f.a.do(operator, "drain")
+		time.Sleep(10 * time.Minute)
+		f.a.do(operator, "resume")
+		time.Sleep(time.Minute)
+		assert.Empty(t, f.starts("wide"))
+	}, noWideJobsUntil("00:50"))
 }

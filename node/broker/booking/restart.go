@@ -55,9 +55,9 @@ func (svc *Service) judge(tx *engine.Tx, s *store.Session, start scheduling.Inst
 // mayStart reports whether a job may start that has its turn at an executor. If not, it is set aside. A further start
 // is judged again here, since the rules may have changed. So is a first one whose time nobody knew.
 func (svc *Service) mayStart(tx *engine.Tx, s *store.Session, e *Executor) bool {
-	isJudged := s.Attempt.Number > 0 || s.TimeBound && (s.Plan.Unreserved || tx.Now().Sub(store.NotBefore(s)) > svc.Lease())
-	mayMeetShortBan := svc.Policy().JudgesTimes() && (s.Plan.Unreserved || s.Plan.Machines > 1) // TimeBound samples only once an hour
-	if isJudged || mayMeetShortBan {
+	isUnforeseen := s.Plan.Unreserved || tx.Now().Sub(store.NotBefore(s)) > svc.Lease()
+	isJudged := s.Attempt.Number > 0 || isUnforeseen && s.TimeBound
+	if isJudged || isUnforeseen && svc.Policy().JudgesTimes() { // TimeBound can miss a ban of less than an hour
 		v := svc.judge(tx, s, s.Plan.Start)
 		if v.Cause == verdict.Hours || isJudged && !v.IsPlaced() {
 			svc.SetAside(tx, s, v)
