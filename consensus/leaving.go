@@ -82,7 +82,8 @@ func (r *admission) release(ctx context.Context, from, node string) error {
 			if from != node && (node == r.node || r.members != nil && alive(s)) {
 				return entries.Refuse("%s is alive; let it leave by itself, or stop it, and try again a minute later", node)
 			}
-			if err := checkRemoval(r.Servers(), s.ID, alive); err != nil {
+			answers := func(voter Server) bool { return alive(voter) && r.responds(ctx, voter.ID) } // gossip is seconds late
+			if err := checkRemoval(r.Servers(), s.ID, answers); err != nil {
 				return err
 			}
 			if err := r.checkSilence(ctx, from, s); err != nil {

@@ -3,6 +3,7 @@ package simulation
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -220,6 +221,57 @@ func TestPromise27ARejoiningNodeClosesWhatAnOlderRecordHasOpen(t *testing.T) {
 		f.b.stop()
 		f.a.restoreBy("restore --record", backup)
 		f.b.rejoin()
+		f.endDrills()
+	})
+}
+
+func TestPromise27NoNodeLeavesJustAfterAnotherHasStopped(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.beginDrills()
+		f.awaitIdle()
+		f.a.stop()
+		f.c.refusesWith(operator, "a majority takes", "leave")
+		f.b.do(operator, "allocate proposal:P-2 1 EUR --reason test")
+	})
+}
+
+func TestPromise27AUserIsErasedAgainWhileASiteIsDown(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(carol, "run --site a -- sim fit 1s")
+		f.c.stop()
+		f.a.erase(carol)
+		time.Sleep(time.Minute)
+		f.a.do(carol, "cp %s home:", f.file("table", "1 2 3"))
+		f.a.follow("privacy.md", "enrol", "alice", "carol")
+		f.a.erase(carol)
+		f.eventually("her file to be deleted", func() bool { return !strings.Contains(f.a.quietly(carol, "ls home:").out, "table") })
+	})
+}
+
+func TestPromise27APeriodIsClosedAgainAfterARestore(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, f *federation) {
+		f.beginDrills()
+		backup, closePeriod := f.a.backUp("--record"), drills()["close a period"].run
+		closePeriod(f, f.a)
+		f.b.stop()
+		f.a.loseDisk()
+		f.a.restoreBy("restore --record", backup)
+		f.b.rejoin()
+		f.work()
+		f.a.follow(backupPage, "close", "PERIOD", "2026A")
+		closePeriod(f, f.a)
+		f.endDrills()
+	})
+}
+
+func TestPromise27TheLastSiteIsRestoredFromBeforeTheOthersLeft(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, f *federation) {
+		f.beginDrills()
+		backup := f.a.backUp("--record")
+		f.b.leave()
+		f.a.loseDisk()
+		f.a.restoreBy("restore --record", backup)
+		f.a.removeLost(f.b)
 		f.endDrills()
 	})
 }
