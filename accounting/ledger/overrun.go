@@ -47,7 +47,7 @@ func (s *state) inUnitOfLimit(h *attemptHead, used accounting.Quantity) (account
 	limits, err := limitsOfAll(s.under, h.Owners.Path())
 	for _, limit := range limits {
 		converted, incompatible := accounting.ConvertUnit(used, limit.Unit)
-		if limit.Resource == used.Name && limit.Period == h.Period && incompatible == nil {
+		if limit.Resource == used.Name && limit.Period == h.Period && limit.Contains(h.Opened) && incompatible == nil {
 			return converted, nil
 		}
 	}

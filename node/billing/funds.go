@@ -197,7 +197,7 @@ func (svc *Service) weighSession(tx *engine.Tx, f Funds, period accounting.Perio
 	at := accounting.Instant(s.Plan.RunStart())
 	terms := svc.termsFor(f, period, at, svc.currencyOf(s))
 	v := svc.weighPeriod(tx, f, period, Unspent(s, svc.payable(tx, s, terms)), at)
-	v.Terms = terms
+	v.Terms, v.Overdrawn = terms, cmp.Or(v.Overdrawn, svc.uncounted(f, period, s, v.Estimate))
 	free := !slices.ContainsFunc(v.Estimate, func(q accounting.Quantity) bool { return q.Name == accounting.Monetary })
 	v.allocated = v.allocated || free && slices.ContainsFunc(f.Budgets, func(b accounting.Budget) bool {
 		return b.Resource == accounting.Monetary && b.Period == period && b.Contains(at) && !b.Allocated.IsZero()
@@ -234,13 +234,16 @@ func (svc *Service) weighPeriod(tx *engine.Tx, f Funds, period accounting.Period
 		}
 		v.Short = cmp.Or(v.Short, outside)
 	}
-	v.Overdrawn = cmp.Or(v.Overdrawn, svc.uncounted(f, period, estimate, at))
 	return v
 }
 
 // uncounted returns a limit in force that wouldn't count a session of some period.
-func (svc *Service) uncounted(f Funds, period accounting.Period, estimate []accounting.Quantity, at accounting.Instant) *Shortage {
+func (svc *Service) uncounted(f Funds, period accounting.Period, s *store.Session, estimate []accounting.Quantity) *Shortage {
+	at := accounting.Instant(s.Plan.RunStart())
 	for _, limit := range f.Budgets {
+		if limit.Resource == accounting.GPUSeconds && s.Plan.Resources.GPUs == 0 {
+			continue
+		}
 		mayBeUsed := !Priced(svc.Costs(), limit.Resource) && limit.Resource != accounting.Monetary ||
 			slices.ContainsFunc(estimate, func(q accounting.Quantity) bool { return q.Name == limit.Resource })
 		counts := func(b accounting.Budget) bool {

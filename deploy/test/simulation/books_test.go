@@ -256,6 +256,30 @@ func TestPromise4ALimitOnUnestimatedUsageCountsWhereItsProposalHasTwoPeriods(t *
 	}, accountantsTariff)
 }
 
+func TestPromise4ALimitOnGPUsLeavesThePeriodOfOtherJobsAlone(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(operator, "allocate proposal:P-1 1000 core-hours --reason test")
+		f.a.do(operator, "allocate proposal:P-1 1000 core-hours "+yearly)
+		f.a.do(operator, "allocate proposal:P-1 10 GPU-hours "+yearly)
+		f.a.do(alice, "run -- sim fit 10s")
+		f.settle()
+		assert.NotEqual(t, "0", list[budget](f.a, operator, "/budgets?owner=proposal:P-1&period=2026A&resource=core-seconds", "budgets")[0].Charged)
+	})
+}
+
+func TestPromise4AMissedLimitCountsBesideALaterOneInAnotherUnit(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.isolate(f.b)
+		f.a.do(operator, "allocate proposal:P-1 600 min --resource dark-time --period 2026A --start 2026-02-01 --end 2026-07-20 --reason test")
+		f.a.do(operator, "allocate proposal:P-1 10 h --resource dark-time --period 2026A --start 2026-07-20 --end 2026-08-01 --reason test")
+		(&accountant{federation: f}).observe(&voucher{site: "b", user: alice, cores: 4, ran: time.Second}, "promptly", 7200)
+		f.mendLinks()
+		assert.True(t, within(time.Minute, func() bool {
+			return slices.ContainsFunc(list[budget](f.a, operator, "/budgets?resource=dark-time", "budgets"), func(b budget) bool { return b.Charged == "120" })
+		}))
+	}, accountantsTariff)
+}
+
 func TestPromise4AnOrderChangesOnlyWhatItNames(t *testing.T) {
 	for _, order := range orderNames() {
 		t.Run(order, func(t *testing.T) {

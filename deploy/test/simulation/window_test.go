@@ -55,6 +55,20 @@ func TestPromise26RunsAtABusySiteHoldUpNoOtherWhereTokensAreExchanged(t *testing
 	}
 }
 
+func TestPromise26AnArrayWithAFullWindowForgetsADrainThatIsOver(t *testing.T) {
+	simulateExchange(t, func(t *testing.T, f *federation) {
+		f.c.do(operator, "drain")
+		id := f.a.submit(alice, "--site b,c --array 1-40 --for 10m -- sim scan 8m")
+		time.Sleep(time.Minute)
+		f.b.do(operator, "drain")
+		time.Sleep(time.Minute)
+		f.a.awaitExplanation(alice, id, "(drained)")
+		f.b.do(operator, "resume")
+		time.Sleep(90 * time.Second)
+		assert.NotContains(t, f.a.do(alice, "queue"), "drained")
+	})
+}
+
 func TestPromise26RunsAtTheirOwnDrainedSiteHoldUpNoOtherWhereTokensAreExchanged(t *testing.T) {
 	simulateExchange(t, func(t *testing.T, f *federation) {
 		f.c.do(operator, "drain")

@@ -113,6 +113,9 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 		case store.Terminal(now.Phase) || now.Held:
 		case errors.Is(err, sessions.ErrWouldWait):
 			svc.stateOf(tx, now).nextExtra = tx.Now().Add(extraPause)
+			if now.Obstacle != nil {
+				tx.Change(now, store.ClearObstacle)
+			}
 		default:
 			ended = svc.notPlaced(tx, now, position, problem.VerdictOf(err))
 		}
