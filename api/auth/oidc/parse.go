@@ -2,6 +2,7 @@ package oidc
 
 import (
 	"crypto/rsa"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"math"
@@ -96,7 +97,7 @@ func parseKey(raw jsontext.Value) (Key, error) {
 	case d.Type == "RSA":
 		key.Algorithm = RS256
 	case d.Type == "EC" && d.Curve == "P-256":
-		key.Algorithm = ES256
+		key.Algorithm, d.X, d.Y = ES256, padCoordinate(d.X), padCoordinate(d.Y)
 	case d.Type == "OKP" && d.Curve == "Ed25519":
 		key.Algorithm = EdDSA
 	default:
@@ -108,6 +109,16 @@ func parseKey(raw jsontext.Value) (Key, error) {
 	var err error
 	key.Public, err = d.decode()
 	return key, err
+}
+
+// padCoordinate restores the leading zeros that Glewlwyd leaves out of one P-256 key in 128.
+func padCoordinate(encoded string) string {
+	const size = 32
+	value, err := base64.RawURLEncoding.DecodeString(encoded)
+	if err != nil || len(value) == 0 || len(value) >= size {
+		return encoded
+	}
+	return base64.RawURLEncoding.EncodeToString(append(make([]byte, size-len(value)), value...))
 }
 
 // decode decodes an RSA, EC or OKP key, and rejects a weak one.

@@ -232,3 +232,17 @@ func FuzzParse(f *testing.F) {
 		_ = fmt.Sprint(skipped)
 	})
 }
+
+func TestACoordinateMayLackItsLeadingZero(t *testing.T) {
+	for _, name := range []string{"x", "y"} {
+		key, coordinate := members{}, []byte{1}
+		for coordinate[0] != 0 {
+			key = ecKey(t, elliptic.P256())
+			coordinate, _ = base64.RawURLEncoding.DecodeString(key[name].(string))
+		}
+		published, err := json.Marshal(key.with(name, number(coordinate[1:])))
+		require.NoError(t, err)
+		_, err = parseKey(published)
+		assert.NoError(t, err, name)
+	}
+}
