@@ -9,16 +9,34 @@ import (
 
 // missedCharges returns the usage that a completion would have charged, had its node known all limits when it accepted
 // the session. A node that is cut off doesn't.
-func (s *state) missedCharges(h *attemptHead, c accounting.CompleteAttempt, hold accounting.Hold) (missed []accounting.Quantity, err error) {
+func (s *state) missedCharges(h *attemptHead, c accounting.CompleteAttempt, hold accounting.Hold) ([]accounting.Quantity, error) {
 	if !s.strict() || c.Tariff == "" { // without a tariff, the attempt is waived
 		return nil, nil
 	}
-	accepted := cmp.Or(hold.Placed, h.Opened) // a limit may have refused the hold
-	for _, used := range c.Resources {
+	uncharged := slices.DeleteFunc(slices.Clone(c.Resources), func(used accounting.Quantity) bool {
 		same := func(q accounting.Quantity) bool { return q.Name == used.Name }
-		if used.Amount <= 0 || slices.ContainsFunc(c.Charges, same) || slices.ContainsFunc(c.Estimate, same) {
-			continue
-		}
+		return used.Amount <= 0 || slices.ContainsFunc(c.Charges, same) || slices.ContainsFunc(c.Estimate, same)
+	})
+	return s.limitedUsage(h, hold, uncharged)
+}
+
+// LimitedUsage returns the part of some usage on which an attempt's job had limits when it was accepted, in their units.
+func LimitedUsage(view accounting.View, ref accounting.Ref, usage []accounting.Quantity) ([]accounting.Quantity, error) {
+	s := &state{under: view}
+	h, err := s.attempt(ref)
+	if err != nil {
+		return nil, err
+	}
+	hold, _, err := s.hold(accounting.HoldID(h.Session))
+	if err != nil {
+		return nil, err
+	}
+	return s.limitedUsage(h, hold, usage)
+}
+
+func (s *state) limitedUsage(h *attemptHead, hold accounting.Hold, usage []accounting.Quantity) (counted []accounting.Quantity, err error) {
+	accepted := cmp.Or(hold.Placed, h.Opened) // a limit may have refused the hold
+	for _, used := range usage {
 		used, err := s.inUnitOfLimit(h, used)
 		if err != nil {
 			return nil, err
@@ -33,10 +51,10 @@ func (s *state) missedCharges(h *attemptHead, c accounting.CompleteAttempt, hold
 			return nil, err
 		}
 		if limited {
-			missed = append(missed, used)
+			counted = append(counted, used)
 		}
 	}
-	return missed, nil
+	return counted, nil
 }
 
 // inUnitOfLimit converts the usage of a site's own resource to the unit in which an attempt's owners have a limit on it.

@@ -14,12 +14,26 @@ import (
 // CheckAllocation refuses a limit that has no period or unit in common with another one on the same jobs.
 func CheckAllocation(view accounting.View, c accounting.Allocate) error {
 	limit, err := FindBudget(view, c.Budget())
-	if err != nil || limit.Start <= c.Start && c.End <= limit.End {
+	if err != nil || limit.Start == c.Start && limit.End == c.End {
 		return err
 	}
-	limit.Start, limit.End = c.Start, c.End
 	above, below, err := limitsAround(view, c.Owner, c.Owner)
-	return cmp.Or(err, checkTogether([]accounting.Budget{limit}, slices.Concat(above, below), c.Time))
+	if err != nil {
+		return err
+	}
+	before := slices.Concat(above, below)
+	isLonger := c.Start < limit.Start || limit.End < c.End
+	limit.Start, limit.End = c.Start, c.End
+	after := append(slices.DeleteFunc(slices.Clone(before), func(b accounting.Budget) bool { return b.BudgetID == limit.BudgetID }), limit)
+
+	// The owner's other limits may have had their period in common through this one.
+	affected := slices.DeleteFunc(above, func(b accounting.Budget) bool {
+		return b.Owner != c.Owner || b.BudgetID == limit.BudgetID || checkTogether([]accounting.Budget{b}, before, c.Time) != nil
+	})
+	if isLonger {
+		affected = slices.Insert(affected, 0, limit)
+	}
+	return checkTogether(affected, after, c.Time)
 }
 
 // CheckEnrolment refuses a move that would bring two such limits together.

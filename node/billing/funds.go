@@ -23,6 +23,7 @@ import (
 // the hard ones. It is read before a decision, without the lock; what the node
 // has spent since then is in its own count of its allowances.
 type Funds struct {
+	Owners     accounting.Owners
 	Budgets    []accounting.Budget
 	allowances map[accounting.BudgetID]accounting.Allowance
 	// rates convert the currencies of this site and its brokers into those of the limits, by [from, to].
@@ -37,7 +38,7 @@ type Funds struct {
 
 // FundsOf reads what the record says of those who pay.
 func (svc *Service) FundsOf(ctx context.Context, o accounting.Owners) (Funds, error) {
-	f := Funds{allowances: map[accounting.BudgetID]accounting.Allowance{}, apart: svc.apart(), recordedHolds: svc.recordedHolds.Load()}
+	f := Funds{Owners: o, allowances: map[accounting.BudgetID]accounting.Allowance{}, apart: svc.apart(), recordedHolds: svc.recordedHolds.Load()}
 	if o.User.ID == "" {
 		return f, nil
 	}

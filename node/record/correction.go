@@ -26,11 +26,11 @@ func (svc *Service) price(ctx context.Context, order *accounting.Correct, entry 
 	if err != nil {
 		return err
 	}
-	basis, err := svc.basisOf(ctx, entry, tariff)
+	basis, err := svc.basisOf(ctx, entry, tariff, order.Resources)
 	if err != nil {
 		return err
 	}
-	if err := billing.CountUsage(tariff, order.Resources); err != nil {
+	if err := cmp.Or(billing.CountUsage(tariff, order.Resources), checkAddedUsage(tariff, inForce.Resources, order.Resources)); err != nil {
 		return err
 	}
 	bill, err := basis.Bill(tariff, entry.Node, entry.Owners, order.Resources)
@@ -47,6 +47,23 @@ func (svc *Service) price(ctx context.Context, order *accounting.Correct, entry 
 	// Only the change is priced, so an attempt keeps its figures if it was waived, or its basis is estimated.
 	before, _ := basis.Bill(tariff, entry.Node, entry.Owners, inForce.Resources) // what can't be priced wasn't charged
 	order.Charges = changed(inForce.Charges, before.Net(), bill.Net())
+	return nil
+}
+
+// checkAddedUsage refuses a usage whose price would depend on the unit that it was typed in.
+func checkAddedUsage(tariff accounting.CostModel, before, after []accounting.Quantity) error {
+	for _, q := range after {
+		isKnown := slices.ContainsFunc(before, func(was accounting.Quantity) bool { return was.Name == q.Name && was.Unit == q.Unit })
+		if isKnown || q.Unit == "" || !tariff.Knows(q.Name) || cmp.Or(accounting.StandardUnit(q.Name), tariff.CountedIn(q.Name)) != "" {
+			continue
+		}
+		for _, base := range []accounting.Unit{accounting.Seconds, "B"} {
+			if _, incompatible := accounting.ConvertUnit(q, base); incompatible == nil && q.Unit != base {
+				return problem.New(problem.CodeInvalid, "the tariff has no unit for %s, and would price the bare number. If the site's executors report it in %s, "+
+					"write it in that unit. Otherwise give the tariff a rate for it, and name that tariff with --tariff", q.Name, base)
+			}
+		}
+	}
 	return nil
 }
 
@@ -87,11 +104,15 @@ func tariffDiscounts(entry accounting.HistoryEntry) (amounts []accounting.Quanti
 	return amounts
 }
 
-// basisOf returns an attempt's basis, with the terms for a tariff.
-func (svc *Service) basisOf(ctx context.Context, entry accounting.HistoryEntry, tariff accounting.CostModel) (basis accounting.Basis, err error) {
+// basisOf returns an attempt's basis, with the terms for a tariff and a corrected usage.
+func (svc *Service) basisOf(ctx context.Context, entry accounting.HistoryEntry, tariff accounting.CostModel, usage []accounting.Quantity) (basis accounting.Basis, err error) {
+	var limited []accounting.Quantity
 	isRecorded := false
 	err = svc.Record.View(ctx, func(view accounting.View) (err error) {
 		basis, isRecorded, err = ledger.BasisOf(view, entry.HistoryRef)
+		if err == nil {
+			limited, err = ledger.LimitedUsage(view, entry.HistoryRef, usage)
+		}
 		return err
 	})
 	if err == nil && !isRecorded {
@@ -99,7 +120,7 @@ func (svc *Service) basisOf(ctx context.Context, entry accounting.HistoryEntry, 
 		basis.Terms.Rate = entry.Exchange
 		basis.Terms.Currency = entry.Exchange.Other(accounting.Unit(billing.UnitOf(tariff, billing.CostType(accounting.Monetary))))
 	}
-	for _, q := range slices.Concat(entry.Estimate, entry.Charges) { // the ledger adds charges for limits that the node didn't know
+	for _, q := range slices.Concat(entry.Estimate, entry.Charges, limited) { // the node may not have known all limits
 		if !billing.Priced(tariff, q.Name) {
 			basis.Terms.AddMeter(q.Name, q.Unit)
 		}

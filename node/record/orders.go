@@ -50,10 +50,12 @@ func (svc *Service) Allocate(ctx context.Context, caller identity.Caller, order 
 	order.ID, order.Node = svc.orderID(caller, key), accounting.NodeName(svc.Name)
 	order.By, order.Time = accounting.OwnerID(caller.User), accounting.Instant(svc.Now())
 	asked := order
-	if order.Start == 0 && order.End == 0 {
-		if order.Start, order.End, err = svc.spanOf(ctx, order.Budget()); err != nil {
+	if order.Start == 0 || order.End == 0 {
+		start, end, err := svc.spanOf(ctx, order.Budget())
+		if err != nil {
 			return answer, err
 		}
+		order.Start, order.End = cmp.Or(order.Start, start), cmp.Or(order.End, end)
 	}
 	var warnings []string
 	if err := svc.onRecord(ctx, func(view accounting.View) (err error) {

@@ -88,6 +88,12 @@ var rows = []row{
 		refused 'no (job|session)' as colleague logs $job
 		starling share $job; await says '^secret $' as colleague logs $job
 		await says $SITE starling charges`},
+	{name: "a correction and a refund", federated: true, script: `
+		job=$(submit --cores 4 -- sleep 2); starling wait $job; await says COMPLETED starling history
+		ref=$(starling history -o json | sed -n 's/.*"historyRef": *"\([^"]*\)".*/\1/p'); starling dispute $ref --reason idle
+		refused "$SITE" as $ASKED correct $ref core-hours=100 --reason test
+		as $SITE correct $ref core-hours=100 --reason test; as $SITE refund $ref --all --reason test
+		await says 'correction.*refund' starling history $ref`},
 	{name: "the site's grace period and checkpoints", script: `
 		starling run --requeue --for 5s -- sh -c 'cat $STARLING_CHECKPOINT/state && exit
 			trap "sleep 40; echo saved >$STARLING_CHECKPOINT/state; exit" TERM; sleep 600 & wait' >out
@@ -174,6 +180,12 @@ END`},
 		as spsrc resume; await phase $free COMPLETED; says 'moved from uksrc to spsrc' starling explain $free
 		as uksrc drain; await pending 0; says 'drained' starling queue --site uksrc
 		scancel $other; as uksrc resume; starling wait $job; prints $job '^3 $'`},
+	{name: "an array that waits in Slurm uses an idle site", only: "slurm", alone: true, federated: true, unmoved: true, script: `
+		other=$(sbatch --parsable --chdir=/ --output=/dev/null --exclusive --time=5:00:00 --wrap 'sleep 900'); trap "scancel $other; as spsrc resume || true" EXIT
+		await says RUNNING squeue -h -j $other -o %T
+		await refused NO starling offers --estimate --start now/PT1H -- true
+		as spsrc drain; array=$(SITE=uksrc,spsrc submit --array 1-30 -- true); await says PENDING squeue -h -u nobody -o %T
+		as spsrc resume; await phase ${array}_30 COMPLETED; says '2[0-9] of 30 runs completed' starling jobs $array; starling cancel $array`},
 	{name: "accepted work waits for a drain", alone: true, script: `
 		first=$(submit --start $LATER -- true); next=$(submit --after-any $first -- true); runs=$(submit --after-any $first --array 1-2 -- true)
 		trap "as $SITE resume || true" EXIT; as $SITE drain; starling cancel $first

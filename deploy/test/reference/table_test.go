@@ -19,6 +19,8 @@ type row struct {
 	script string
 	// federated rows depend on how nodes speak for users, and run in both modes.
 	federated bool
+	// unmoved rows need jobs that stay at their site, as they do where tokens are exchanged.
+	unmoved bool
 	// alone rows fill or drain a site, so they run one by one after the others.
 	alone bool
 }
@@ -46,7 +48,7 @@ func TestPromise12And21TheManualIsTrueAtEverySite(t *testing.T) {
 			waiting, computing, alone := table{}, table{}, table{}
 			for _, r := range slices.Concat(rows, sharedRows, engineRows) {
 				for _, s := range f.sites {
-					if r.only != "" && !strings.Contains(r.only, s.backend) || delegation != "auto" && !r.federated {
+					if r.only != "" && !strings.Contains(r.only, s.backend) || delegation != "auto" && !r.federated || delegation == "auto" && r.unmoved {
 						continue
 					}
 					group := computing

@@ -391,6 +391,65 @@ func TestPromise4APeriodIsInCommonOnlyBetweenItsDates(t *testing.T) {
 	})
 }
 
+func TestPromise4ALimitIsNotShortenedWhileAnotherNeedsItsPeriod(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(operator, "enrol proposal:P-1 --in programme:g")
+		f.a.do(operator, "allocate programme:g 1000 EUR "+yearly)
+		f.a.do(operator, "allocate proposal:P-1 100 EUR "+yearly)
+		f.a.do(operator, "allocate proposal:P-1 100 EUR --reason test")
+		const shorten = "allocate proposal:P-1 1 EUR --period 2026 --start %s --end 2026-12-01 --reason test"
+		f.a.refusesWith(operator, "only one period", shorten, "2026-11-01")
+		f.a.do(operator, shorten, "2026-01-01")
+	})
+}
+
+func TestPromise4AUsageThatACorrectionAddsCountsInALimitThatItsSiteHadMissed(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		a, v := &accountant{federation: f, allocated: map[account]float64{{"proposal:P-1", darkTime}: 36000}}, plainVoucher()
+		f.isolate(f.b)
+		f.a.do(operator, "allocate proposal:P-1 10 h --resource dark-time --reason test")
+		v.site = "b"
+		a.observe(v, "promptly", 0)
+		f.mendLinks()
+		time.Sleep(time.Minute)
+		for _, seconds := range []float64{7200, 3600} {
+			a.correct(f.a, v, darkTime, seconds)
+			a.audit(f.a)
+		}
+	}, accountantsTariff)
+}
+
+func TestPromise4ASeriesCountsInTheProgrammeThatItsProposalHasJoined(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(operator, "allocate programme:h 1 EUR --reason test")
+		id := f.submitEdited(alice, "--for 1m -- sim fit 20s", func(r map[string]any) {
+			r["schedule"].(map[string]any)["timing"] = map[string]any{"kind": "urn:starling:timing:minimum-interval-1.0", "interval": "PT2M", "maximum": 3}
+		})
+		f.awaitStart("fit")
+		f.a.do(operator, "enrol proposal:P-1 --in programme:h")
+		time.Sleep(10 * time.Minute)
+		assert.Len(t, f.starts("fit"), 1)
+		f.a.do(operator, "allocate programme:h 1000 EUR --reason test")
+		f.a.do(alice, "wait %s", id)
+		f.settle()
+		assert.Equal(t, "27", list[budget](f.b, operator, "/budgets?owner=programme:h&resource=monetary", "budgets")[0].Charged)
+	}, accountantsTariff)
+}
+
+func TestPromise4AUsageThatTheTariffHasNoUnitForIsNotAddedInHours(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		v := openBooks(f).observe(plainVoucher(), "promptly", 0)
+		f.a.refusesWith(operator, "has no unit", "correct %s dark-time=2h --reason test", v.ref)
+	}, accountantsTariff)
+}
+
+func TestPromise4AnAllocationKeepsTheDateThatItDoesNotName(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(operator, "allocate proposal:P-1 1 EUR --end 2026-09-01 --reason test")
+		assert.Contains(t, f.a.do(operator, "allocate proposal:P-1 1 EUR --start 2026-03-01 --reason test -o json"), "2026-09-01")
+	})
+}
+
 func TestPromise4NoUsageIsChargedInTwoUnits(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		a := openBooks(f)

@@ -4,9 +4,11 @@ import (
 	"context"
 	"time"
 
+	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/text"
+	"starling/node/audit"
 	"starling/node/billing"
 	"starling/node/engine"
 	"starling/node/problem"
@@ -112,11 +114,16 @@ func (svc *Service) reconsider(ctx context.Context, id identity.UUID) error {
 	if err := svc.Engine.Settle(ctx); err != nil { // what the last attempt held and didn't need can pay for this one
 		return err
 	}
+	owners := s.Owners
+	if s.Times.Unpaid { // its proposal may be in another programme by now
+		owners.Programme, owners.TAG = accounting.Party{}, accounting.Party{}
+		owners = audit.Lineage(ctx, svc.Record, owners)
+	}
 	timeout := site.RecordPatience
 	if svc.Record.Status().Leader == "" { // other jobs may not need the record, and must not wait behind this one
 		timeout = 0
 	}
-	err := svc.billing.FundedWithin(ctx, timeout, s.Owners, func(f billing.Funds) (err error) {
+	err := svc.billing.FundedWithin(ctx, timeout, owners, func(f billing.Funds) (err error) {
 		svc.Engine.Decide(func(tx *engine.Tx) { err = svc.resume(tx, tx.Session(id), f) })
 		return err
 	})
@@ -180,7 +187,7 @@ func (svc *Service) outlook(tx *engine.Tx, s *store.Session) (start scheduling.I
 // pay places the hold of a job's next start. The error is a *billing.Lacking, or says which limit forbids it.
 func (svc *Service) pay(tx *engine.Tx, s *store.Session, f billing.Funds, start scheduling.Instant) (*store.Session, error) {
 	now, planned := tx.Now(), *s
-	planned.Plan = s.Plan.StartingAt(start)
+	planned.Plan, planned.Owners = s.Plan.StartingAt(start), f.Owners
 	v := svc.billing.Weigh(tx, f, &planned)
 	draws, spent, err := svc.billing.Draw(tx, f, v)
 	if err != nil {
@@ -188,6 +195,7 @@ func (svc *Service) pay(tx *engine.Tx, s *store.Session, f billing.Funds, start 
 	}
 	s = tx.Change(s, func(s *store.Session) {
 		s.Times.Unpaid, s.Times.Hold, s.Period, s.Billing = false, svc.Mint.New(now), v.Period, v.Terms
+		s.Owners.Programme, s.Owners.TAG = f.Owners.Programme, f.Owners.TAG
 		if v.Overdrawn != nil {
 			s.Messages = store.AppendMessage(s.Messages, v.Overdrawn.Message(now, ivoa.LevelWarn))
 		}
