@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"starling/accounting"
@@ -78,21 +79,66 @@ func (s *state) allocatedBy(id accounting.BudgetID, at accounting.Instant) (bool
 	return site != "", err
 }
 
-// overrun adds up what hard limits have kept from being billed to a budget's payers.
+// overrun adds up what hard limits have kept from being billed to a budget.
 func overrun(view accounting.View, id accounting.BudgetID) (sum accounting.Total, err error) {
-	payers, err := withDescendants(view, id.Owner)
-	if err != nil {
-		return sum, err
+	if id.Owner.Kind == accounting.KindProgramme || id.Owner.Kind == accounting.KindTAG {
+		return overrunBelow(view, id)
 	}
-	for _, payer := range payers {
-		account := accountHead{Owner: payer, Period: id.Period, Resource: id.Resource, Unit: id.Unit, Side: accounting.Unbilled}
-		row := view.Get(key(tagBalance, account.id()))
-		if row == nil {
-			continue
+	row := view.Get(key(tagBalance, unbilledAccount(id.Owner, id)))
+	if row == nil {
+		return sum, nil
+	}
+	unbilled, err := readBalance(row)
+	return unbilled.total, err
+}
+
+func unbilledAccount(payer accounting.Owner, id accounting.BudgetID) accounting.AccountID {
+	return accountHead{Owner: payer, Period: id.Period, Resource: id.Resource, Unit: id.Unit, Side: accounting.Unbilled}.id()
+}
+
+// overrunBelow goes by the owners of each attempt, since a proposal may have changed its programme.
+func overrunBelow(view accounting.View, id accounting.BudgetID) (sum accounting.Total, err error) {
+	isAnyArchived := false
+	for _, row := range view.Scan(accounting.Prefix(nameKey(tagOwner, string(accounting.KindProposal)))) {
+		proposal, err := optionalRow[accounting.OwnerRecord](row)
+		if err != nil {
+			return sum, err
 		}
-		unbilled, err := readBalance(row)
-		if err == nil {
-			sum, err = sum.Plus(unbilled.total)
+		account := unbilledAccount(proposal.Owner, id)
+		isAnyArchived = isAnyArchived || view.Get(key(tagCarried, account)) != nil
+		for _, row := range view.Scan(accounting.Prefix(key(tagEntry, account))) {
+			entry, err := readEntryRow(row)
+			if err != nil {
+				return sum, err
+			}
+			h, err := (&state{under: view}).attempt(entry.Ref)
+			if errors.Is(err, accounting.ErrNotFound) {
+				isAnyArchived = true
+				continue
+			}
+			if err == nil && slices.Contains(h.Owners.Path(), id.Owner) {
+				sum, err = sum.Add(entry.Amount)
+			}
+			if err != nil {
+				return sum, err
+			}
+		}
+	}
+	if !isAnyArchived {
+		return sum, nil
+	}
+	return addArchivedOverrun(view, id, sum)
+}
+
+func addArchivedOverrun(view accounting.View, id accounting.BudgetID, sum accounting.Total) (accounting.Total, error) {
+	for _, row := range view.Scan(accounting.Prefix([]byte{tagArchived})) {
+		archived, err := optionalRow[archivedRow](row)
+		if err != nil {
+			return sum, err
+		}
+		i := slices.IndexFunc(archived.Unbilled, func(q accounting.Quantity) bool { return accounting.BudgetOf(id.Owner, archived.Period, q) == id })
+		if i >= 0 && slices.Contains(archived.Owners.Path(), id.Owner) {
+			sum, err = sum.Add(archived.Unbilled[i].Amount)
 		}
 		if err != nil {
 			return sum, err

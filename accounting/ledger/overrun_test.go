@@ -38,3 +38,18 @@ func TestPromise4UsageThatMissedALimitCounts(t *testing.T) {
 		l.audit()
 	}
 }
+
+func TestPromise4AnOverrunOutlastsTheClosingOfItsPeriod(t *testing.T) {
+	l, tag, attempt := newLedger(t), Owner{Kind: KindTAG, ID: "tag"}, open(1, "alice")
+	attempt.Owners = ownersOf("alice", "P-7")
+	for _, c := range []Command{allocate(t, 1, tag, Hard, "1"), attempt, complete(t, 1, "4"), CountLines{}, begin("a"), sign("a")} {
+		l.apply(c)
+	}
+	l.advanceToTheEnd()
+	_, err := ledger.History(l.tx, Everyone(), attempt.Ref)
+	require.ErrorIs(t, err, ErrNotFound)
+	budgets, _, err := ledger.Budgets(l.tx, BudgetFilter{Caller: Everyone(), Limited: true}, "", 0)
+	require.NoError(t, err)
+	require.NoError(t, ledger.Explain(l.tx, budgets))
+	assert.Equal(t, Decimal("3"), budgets[0].Overrun.Format("EUR"))
+}

@@ -450,6 +450,18 @@ func TestPromise4AnAllocationKeepsTheDateThatItDoesNotName(t *testing.T) {
 	})
 }
 
+func TestPromise4AnOverrunStaysWithItsProgramme(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		overrun := func(owner string) string {
+			return list[struct{ Overrun string }](f.a, operator, "/budgets?resource=monetary&owner="+owner, "budgets")[0].Overrun
+		}
+		openBooks(f).observe(plainVoucher(), "promptly", 1e7)
+		f.settle()
+		f.a.do(operator, "enrol proposal:P-1 --in programme:h")
+		assert.Equal(t, []string{"125054", "125054", ""}, []string{overrun("proposal:P-1"), overrun("programme:g"), overrun("programme:h")})
+	}, accountantsTariff)
+}
+
 func TestPromise4NoUsageIsChargedInTwoUnits(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		a := openBooks(f)
