@@ -185,7 +185,7 @@ END`},
 		await says RUNNING squeue -h -j $other -o %T
 		await refused NO starling offers --estimate --start now/PT1H -- true
 		as spsrc drain; array=$(SITE=uksrc,spsrc submit --array 1-30 -- true); await says PENDING squeue -h -u nobody -o %T
-		as spsrc resume; await phase ${array}_30 COMPLETED; says '2[0-9] of 30 runs completed' starling jobs $array; starling cancel $array`},
+		as spsrc resume; await phase ${array}_30 COMPLETED; await says '2[0-9] of 30 runs completed' starling jobs $array; starling cancel $array`},
 	{name: "accepted work waits for a drain", alone: true, script: `
 		first=$(submit --start $LATER -- true); next=$(submit --after-any $first -- true); runs=$(submit --after-any $first --array 1-2 -- true)
 		trap "as $SITE resume || true" EXIT; as $SITE drain; starling cancel $first
