@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/deploy/test/far"
+	"starling/deploy/test/gluster"
 	"starling/deploy/test/launch"
 	"starling/federation/certificate"
 	"starling/federation/certificate/certificatetest"
@@ -57,6 +58,9 @@ type federation struct {
 	https        *http.Client
 	image        string // of busybox
 	slurm        *slurmtest.Cluster
+	volume       *gluster.Volume             // of the Slurm site; nil: it has a local disk
+	clients      map[string]*gluster.Machine // of the volume
+	killed       sync.Map                    // the ids of the processes that a test has killed
 	sites        []*site
 	running      context.Context // until a server has ended, after which users would wait in vain
 	stopUsers    context.CancelFunc
@@ -72,7 +76,7 @@ type site struct {
 }
 
 // start installs a federation whose nodes have that auth.delegation. With auto, its sites have shared directories.
-func start(t *testing.T, delegation string) *federation {
+func start(t *testing.T, delegation string, c cluster) *federation {
 	// What is read here `go test` looks at before it repeats an old result.
 	for _, source := range []string{"api", "accounting", "cmd", "consensus", "federation", "node", "scheduling"} {
 		_ = filepath.WalkDir(filepath.Join(root, source), func(string, fs.DirEntry, error) error { return nil })
@@ -92,7 +96,7 @@ func start(t *testing.T, delegation string) *federation {
 	f.running, f.stopUsers = context.WithCancel(t.Context())
 	require.NoError(t, launch.Install(t.Context(), f.program))
 	f.importImage(t)
-	f.slurm = slurmtest.Start(t, "PartitionName=astro Nodes=ALL Default=YES MaxTime=12:00:00")
+	f.startCluster(t, c, delegation == "auto")
 	f.startIssuer(t)
 	for _, s := range f.sites {
 		f.install(t, s, delegation)
@@ -150,8 +154,12 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 	account, shared := uint32(nodeUser), ""
 	if delegation == "auto" {
 		s.shared = s.etc + "-shared"
-		require.NoError(t, os.Mkdir(s.shared, 0o700))
-		chown(t, s.shared, executorUser)
+		if f.isOnVolume(s) {
+			s.shared = filepath.Join(f.volume.MountPoint, "starling")
+		} else {
+			require.NoError(t, os.Mkdir(s.shared, 0o700))
+			chown(t, s.shared, executorUser)
+		}
 		shared = "shared:\n  directory: " + s.shared + "\n"
 		if s.backend == "slurm" || os.Getuid() != 0 { // as on a login node
 			account = executorUser
@@ -178,6 +186,10 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 	s.executor.Env = append(s.executor.Env, strings.Fields(read(t, s.etc, "executor.env"))...)
 	chown(t, key, executorUser)
 	f.setUpBackend(t, s, data)
+	if f.isOnVolume(s) {
+		f.clients["node"].Host(s.node)
+		f.clients["executor"].Host(s.executor)
+	}
 }
 
 func (f *federation) setUpBackend(t *testing.T, s *site, data string) {
@@ -188,6 +200,7 @@ func (f *federation) setUpBackend(t *testing.T, s *site, data string) {
 		"docker":  {capacity, "--connectors", "--set=executor.docker.pull=false"},
 		"slurm": {
 			"--set=executor.slurm.config=" + f.slurm.Config, "--set=executor.slurm.callsPerMinute=1200",
+			"--set=executor.machines.networks=127.0.0.0/8", "--set=executor.machines.private=false",
 			"--set=executor.slurm.networks=127.0.0.0/8", "--set=executor.process.images=python:3.*", "--set=executor.slurm.workflows=true",
 		},
 	}[s.backend]...)
@@ -242,7 +255,13 @@ func (f *federation) asRoot(t *testing.T, arguments ...string) string {
 func (f *federation) run(t *testing.T, p *launch.Process) {
 	require.NoError(t, p.Start())
 	var watcher sync.WaitGroup
-	watcher.Go(func() { <-p.Ended(); f.stopUsers() })
+	ended, pid := p.Ended(), p.Pid()
+	watcher.Go(func() {
+		<-ended
+		if _, wasKilled := f.killed.Load(pid); !wasKilled {
+			f.stopUsers()
+		}
+	})
 	t.Cleanup(func() {
 		defer watcher.Wait()
 		assert.NoError(t, p.Stop(time.Minute))
@@ -252,6 +271,15 @@ func (f *federation) run(t *testing.T, p *launch.Process) {
 			t.Logf("%s:\n%s", p.Log, tail(complaints(said), 4000))
 		}
 	})
+}
+
+func (f *federation) killNode(t *testing.T, s *site) (restart func()) {
+	f.killed.Store(s.node.Pid(), true)
+	s.node.Kill()
+	return func() {
+		require.NoError(t, s.node.Start())
+		eventually(t, s.name+" to be ready", func() bool { return f.answers(s.url + "/readyz") })
+	}
 }
 
 // trust has all programs trust a certificate.

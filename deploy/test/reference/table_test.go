@@ -35,7 +35,7 @@ func TestPromise12And21TheManualIsTrueAtEverySite(t *testing.T) {
 	for _, delegation := range []string{"auto", "exchange"} {
 		t.Run(delegation, func(t *testing.T) {
 			t.Parallel()
-			f := start(t, delegation)
+			f := start(t, delegation, oneMachine())
 			f.logInStaff(t)
 			closed := serve(t, "127.0.0.3", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "1 2 3\n") })
 			slow := serve(t, "127.0.0.1", func(w http.ResponseWriter, _ *http.Request) {

@@ -53,6 +53,7 @@ as() { env -u STARLING_NODE HOME=$HOME/../$1 starling "${@:2}"; }
 type user struct {
 	home, dir string
 	env       []string
+	machine   []string // the command that leads to it; none: this one
 	running   context.Context
 }
 
@@ -89,6 +90,9 @@ func (f *federation) astronomer(t *testing.T, at *site) *user {
 	require.NoError(t, err)
 	u.env = append(u.env, "SITE="+at.name, "BACKEND="+at.backend, "ASKED="+asked.name, "STARLING_NODE="+asked.url, fmt.Sprint("LONG=", long.Seconds()),
 		"SLURM_CONF="+f.slurm.Config, "PYTHONPATH="+python, "PYTHONDONTWRITEBYTECODE=1")
+	if f.isOnVolume(at) { // some rows look into $SHARED
+		u.machine = f.clients["observer"].Command("env", "--chdir="+u.dir)
+	}
 	if at.backend == "docker" {
 		u.env = append(u.env, "IMAGE="+f.image)
 	}
@@ -99,7 +103,7 @@ func (f *federation) astronomer(t *testing.T, at *site) *user {
 func (u *user) try(t *testing.T, script string) (printed string, status int) {
 	ctx, cancel := context.WithTimeout(u.running, timeout)
 	defer cancel()
-	shell := exec.CommandContext(ctx, "bash", "-c", prelude+script)
+	shell := exec.CommandContext(ctx, "env", slices.Concat(u.machine, []string{"bash", "-c", prelude + script})...)
 	shell.Dir, shell.Env, shell.WaitDelay = u.dir, u.env, time.Second
 	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	shell.Cancel = func() error { return syscall.Kill(-shell.Process.Pid, syscall.SIGKILL) }

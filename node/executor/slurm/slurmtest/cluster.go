@@ -85,7 +85,7 @@ func StartMachines(t T, machines []Machine, lines ...string) *Cluster {
 	c.configure(machines, lines)
 	c.StartController()
 	for _, m := range machines {
-		c.machines = append(c.machines, c.start(m.Name, "slurmd", "-D", "-N", m.Name))
+		c.machines = append(c.machines, c.start(m.Name, slices.Concat(m.Wrapper, []string{find("slurmd"), "-D", "-N", m.Name})...))
 	}
 	c.AwaitIdle()
 	return c
@@ -120,12 +120,12 @@ func find(name string) string {
 }
 
 // start starts one of Slurm's daemons, which logs to the file LABEL.log.
-func (c *Cluster) start(label, name string, args ...string) *daemon {
+func (c *Cluster) start(label string, command ...string) *daemon {
 	c.t.Helper()
 	log, err := os.OpenFile(filepath.Join(c.dir, label+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	require.NoError(c.t, err)
 	defer log.Close()
-	cmd := exec.Command(find(name), append(args, "-f", c.Config)...)
+	cmd := exec.Command(command[0], append(command[1:], "-f", c.Config)...)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is the test's
 	require.NoError(c.t, cmd.Start())
@@ -145,7 +145,7 @@ func (c *Cluster) StartController() {
 	const jobs = 10_000 // of a life
 	c.write("slurm.conf", fmt.Sprintf("%sFirstJobId=%d\n", c.text, 1+jobs*c.lives))
 	c.lives++
-	c.controller = c.start("slurmctld", "slurmctld", "-D")
+	c.controller = c.start("slurmctld", find("slurmctld"), "-D")
 	c.Await("the controller answers", func() bool {
 		_, err := c.Try("scontrol", "ping")
 		return err == nil

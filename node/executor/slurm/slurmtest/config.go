@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 )
 
 // Machine is a node of the cluster. Slurm believes its size, whatever the host has.
@@ -23,6 +24,18 @@ type Machine struct {
 	Memory  int // GiB
 	GPUs    int
 	Model   string // of the GPUs; "": they have no type
+	// Wrapper is a command that runs its slurmd, as in a namespace.
+	Wrapper []string
+}
+
+// MemoryLimits are the settings with which the kernel enforces a job's memory. They need root and cgroups v1, since
+// Slurm asks systemd for those of v2. Elsewhere there are none.
+func MemoryLimits(t T) []string {
+	if unix.Access("/sys/fs/cgroup/memory/tasks", unix.W_OK) != nil {
+		t.Logf("Slurm can't limit memory here")
+		return nil
+	}
+	return []string{"TaskPlugin=task/cgroup"}
 }
 
 // settings are the lines of slurm.conf that all clusters have. There is no authentication, so
@@ -78,6 +91,9 @@ func (c *Cluster) configure(machines []Machine, lines []string) {
 	}
 	c.text = strings.Join(append(all, lines...), "\n") + "\n"
 	c.write("gres.conf", gres.String())
+	if has(lines, "TaskPlugin") { // less than was booked, so that the kernel kills before Starling's own check
+		c.write("cgroup.conf", "CgroupPlugin=cgroup/v1\nConstrainRAMSpace=yes\nConstrainSwapSpace=yes\nAllowedRAMSpace=25\n")
+	}
 	require.NoError(c.t, os.Mkdir(filepath.Join(c.dir, "state"), 0o755))
 	require.NoError(c.t, os.Chmod(c.dir, 0o755))
 }
