@@ -21,5 +21,9 @@ func (o Options) Check(u *url.URL) error {
 	if _, err := netip.ParseAddr(host); err != nil {
 		return nil
 	}
-	return o.judge(net.JoinHostPort(host, cmp.Or(u.Port(), map[string]string{"https": "443", "http": "80"}[u.Scheme])))
+	return o.judge(net.JoinHostPort(host, portOf(u)))
+}
+
+func portOf(u *url.URL) string {
+	return cmp.Or(u.Port(), map[string]string{"https": "443", "http": "80"}[u.Scheme])
 }

@@ -16,6 +16,9 @@ import (
 func New(o Options) *http.Client {
 	o = o.complete()
 	var transport http.RoundTripper = guarded{o, o.transport()}
+	if o.Proxy.URL != "" {
+		transport = guarded{o, o.throughProxy()}
+	}
 	if o.Patience > 0 {
 		transport = Patient{transport, o.Patience}
 	}
@@ -36,7 +39,6 @@ func (o Options) transport() *http.Transport {
 		},
 	}
 	return &http.Transport{
-		Proxy: nil, // it would resolve names for itself
 		DialContext: func(ctx context.Context, network, host string) (net.Conn, error) {
 			conn, err := dialer.DialContext(ctx, network, host)
 			return conn, named(err, host)
@@ -67,16 +69,16 @@ func named(err error, host string) error {
 // answer.
 type guarded struct {
 	Options
-	next *http.Transport
+	next interface {
+		http.RoundTripper
+		CloseIdleConnections()
+	}
 }
 
 // RoundTrip implements http.RoundTripper.
 func (g guarded) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err := g.request(r.URL); err != nil {
-		if r.Body != nil {
-			_ = r.Body.Close() // a RoundTripper closes it, whatever happens
-		}
-		return nil, err
+		return nil, unsent(r, err)
 	}
 	resp, err := g.next.RoundTrip(r)
 	if err != nil || g.MaxBody == 0 {
@@ -84,6 +86,14 @@ func (g guarded) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	resp.Body = &bounded{ReadCloser: resp.Body, host: r.URL.Host, left: g.MaxBody, most: g.MaxBody}
 	return resp, nil
+}
+
+// unsent closes the body of a request that is refused, as a RoundTripper must.
+func unsent(r *http.Request, why error) error {
+	if r.Body != nil {
+		_ = r.Body.Close()
+	}
+	return why
 }
 
 // CloseIdleConnections makes http.Client.CloseIdleConnections work.

@@ -7,8 +7,8 @@
 // of an address, no answer of a name server that changes and no redirect leads
 // into the node's own network. Some addresses are never reached, whatever the
 // configuration says: link-local ones, where clouds keep their credentials,
-// multicast and the like. The environment's proxies are not used, which would
-// resolve names for themselves.
+// multicast and the like. A proxy resolves names for itself, so only one that the
+// operator has configured is used, and never the environment's.
 //
 // What comes back is bounded in time and size, and taken as it is: nothing is
 // decompressed.

@@ -21,6 +21,8 @@ type Options struct {
 	// PrivateKey is the setting that does so for this client alone, for messages. Default:
 	// AllowKey, which opens an address to the requests of all users.
 	PrivateKey string
+	// Proxy is the way to all servers but its exceptions.
+	Proxy Proxy
 	// HTTPS refuses everything else, http included.
 	HTTPS bool
 	// HTTP1 gives each request a connection of its own, which HTTP/2 doesn't.

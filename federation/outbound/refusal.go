@@ -36,6 +36,9 @@ func Plain(err error) error {
 		return refusal
 	}
 	var dialled *net.OpError
+	if errors.As(err, &dialled) && dialled.Op == "proxyconnect" {
+		return dialled.Err
+	}
 	if errors.As(err, &dialled) && dialled.Op == "dial" {
 		why := dialled.Err
 		if call := new(os.SyscallError); errors.As(why, &call) {

@@ -63,9 +63,7 @@ func (c *Config) check(k checker) {
 	if _, i, err := outbound.ParseRanges(c.Connect.Networks); err != nil {
 		k.want(false, "connect.networks", "entry %d, %s", i+1, err)
 	}
-	if _, i, err := outbound.ParseRanges(c.Outbound.Allow); err != nil {
-		k.want(false, "outbound.allow", "entry %d, %s", i+1, err)
-	}
+	k.outbound(c.Outbound)
 	k.tls(c)
 	k.tracing(c.Tracing)
 	k.mail(c.Mail)

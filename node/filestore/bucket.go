@@ -47,7 +47,7 @@ const (
 	maxKey = 1024
 )
 
-func openBucket(c config.Store) (*Bucket, error) {
+func openBucket(c config.Store, proxy outbound.Proxy) (*Bucket, error) {
 	service, err := url.Parse(c.S3.Endpoint)
 	if err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func openBucket(c config.Store) (*Bucket, error) {
 	client, err := minio.New(service.Host, &minio.Options{
 		Creds: keys, Secure: service.Scheme == "https", Region: region, MaxRetries: tries,
 		// Where the service is, the site's operator has said.
-		Transport: outbound.New(outbound.Options{AllowPrivate: true, RootCAs: authority, Headers: time.Minute}).Transport,
+		Transport: outbound.New(outbound.Options{AllowPrivate: true, Proxy: proxy, RootCAs: authority, Headers: time.Minute}).Transport,
 	})
 	if err != nil {
 		return nil, err

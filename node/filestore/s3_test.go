@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"starling/federation/outbound"
 	"starling/node/config"
 	"starling/node/data/catalogue/s3/s3test"
 )
@@ -29,7 +30,7 @@ func newBucket(t *testing.T, edit ...func(*config.Store)) (*Bucket, *s3test.Serv
 	for _, e := range edit {
 		e(&c)
 	}
-	place, err := storeOf(c)
+	place, err := storeOf(c, outbound.Proxy{})
 	require.NoError(t, err)
 	return place.(*Bucket), s
 }

@@ -9,6 +9,7 @@ import (
 	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/federation/outbound"
 	"starling/node/audit"
 	"starling/node/config"
 	"starling/node/engine"
@@ -61,7 +62,7 @@ func New(node *site.Node, trail *audit.Service) (*Service, error) {
 		}
 	}
 	for i, c := range node.Stores {
-		place, err := storeOf(c)
+		place, err := storeOf(c, node.Outbound.Proxy)
 		if err != nil {
 			return nil, fmt.Errorf("stores[%d]: %w", i, err)
 		}
@@ -71,9 +72,9 @@ func New(node *site.Node, trail *audit.Service) (*Service, error) {
 }
 
 // storeOf makes a store of its configuration.
-func storeOf(c config.Store) (Store, error) {
+func storeOf(c config.Store, proxy outbound.Proxy) (Store, error) {
 	if c.S3.Bucket != "" {
-		return openBucket(c) // the node starts also while the service is away
+		return openBucket(c, proxy) // the node starts also while the service is away
 	}
 	t := &Tree{Dir: c.Directory, ReadOnly: c.ReadOnly, mountable: c.Mount}
 	if _, err := t.List(context.Background(), "", "", 1); err != nil {

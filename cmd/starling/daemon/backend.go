@@ -143,7 +143,7 @@ func processOptions(c config.Config, log *slog.Logger) process.Options {
 func newStager(c config.Config, client *despatch.Client, stops *stack) *transfer.Stager {
 	stager := transfer.New(transfer.Options{
 		Allow: c.Outbound.Ranges(), AllowPrivate: c.Executor.Staging.AllowPrivate, Overall: c.Executor.Staging.Timeout, MaxBytes: int64(c.Executor.Staging.MaxBytes),
-		AllowKey: c.Outbound.Key(), Node: client.Fetch, Directories: directories(c),
+		AllowKey: c.Outbound.Key(), Proxy: c.Outbound.Route(), Node: client.Fetch, Directories: directories(c),
 	})
 	stops.push(func() error { stager.Close(); return nil })
 	return stager

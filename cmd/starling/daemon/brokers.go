@@ -37,10 +37,10 @@ func newForeignBroker(o Options, b config.Broker) (*foreign.Broker, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read its authority (ca): %w", err)
 	}
-	reach := outbound.Options{
-		Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev || b.AllowPrivate, PrivateKey: "allowPrivate of the broker, in brokers", HTTPS: !c.Dev,
+	reach := c.Outbound.Apply(outbound.Options{
+		AllowPrivate: c.Dev || b.AllowPrivate, PrivateKey: "allowPrivate of the broker, in brokers", HTTPS: !c.Dev,
 		Connect: 5 * time.Second, Headers: time.Minute, Now: now,
-	}
+	})
 	token, err := brokerToken(b, outbound.New(reach), now)
 	if err != nil {
 		return nil, err

@@ -19,6 +19,7 @@ func openCache(c config.Config, metrics prometheus.Registerer, stops *stack) (*c
 	dir := cmp.Or(c.Cache.Dir, filepath.Join(c.Data, cacheDir))
 	stager := transfer.New(transfer.Options{
 		Allow: c.Outbound.Ranges(), AllowPrivate: c.Executor.Staging.AllowPrivate, Overall: c.Executor.Staging.Timeout, MaxBytes: c.Cache.Most(),
+		Proxy: c.Outbound.Route(),
 		Tries: 30, // a quarter of an hour: what has come of a large file is worth waiting for
 	})
 	kept, err := cache.Open(cache.Options{

@@ -56,7 +56,7 @@ func openCatalogues(o Options, stops *stack) (*catalogue.Finder, error) {
 
 func catalogueClient(o Options) *http.Client {
 	c := o.Config
-	return outbound.New(outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Redirects: 5, Headers: listing, Patience: busyPatience, Now: o.Now})
+	return outbound.New(c.Outbound.Apply(outbound.Options{AllowPrivate: c.Dev, Redirects: 5, Headers: listing, Patience: busyPatience, Now: o.Now}))
 }
 
 func newCatalogue(o Options, it config.Catalogue) (catalogue.Catalogue, error) {

@@ -17,7 +17,7 @@ func rucioTargets(o Options) (all []site.RucioTarget) {
 	for _, warning := range c.Warnings() {
 		o.Log.Warn("the configuration is incomplete", "problem", warning)
 	}
-	client := outbound.New(outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Redirects: 5, Now: o.Now})
+	client := outbound.New(c.Outbound.Apply(outbound.Options{AllowPrivate: c.Dev, Redirects: 5, Now: o.Now}))
 	for _, it := range c.Catalogues {
 		if it.Kind != config.CatalogueRucio || it.BringTo == "" {
 			continue

@@ -145,7 +145,7 @@ func Open(ctx context.Context, o Options) (_ *Node, err error) {
 	if err != nil {
 		return nil, err
 	}
-	spans, err := OpenSpans(c.Tracing, Spans{Service: "starling", Instance: c.Name, Version: o.Version, Log: log, Metrics: metrics, Now: o.Now})
+	spans, err := OpenSpans(c.Tracing, Spans{Service: "starling", Instance: c.Name, Version: o.Version, Proxy: c.Outbound.Route(), Log: log, Metrics: metrics, Now: o.Now})
 	if err != nil {
 		return nil, err
 	}
@@ -361,7 +361,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 		Offers:   c.Offers, Sessions: c.Sessions, Site: c.Site, StorageElements: c.StorageElements, Transfers: c.TransferSite(), Costs: terms.Costs, Policy: terms.Policy, Areas: areas, Shared: common, Owner: bySocket, Connect: c.Connect,
 		Network: networkOf(o, shared, known), Brokers: brokers, Delegated: delegatedBy(c, known), PeerKeeper: peerKeeper, OwnKey: known.now.Load().ownKey, Placement: c.Placement, Scheduling: c.Scheduling,
 		Uploads: sent, UploadRetention: c.Uploads.Retention, Credentials: tokens, Cache: kept, Catalogues: catalogues, Workflows: workflows, Notebooks: notebooks, UserFiles: own, UserFileLimits: c.UserFiles,
-		Results: c.Results, Rucio: rucioTargets(o), Outbound: outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Now: o.Now},
+		Results: c.Results, Rucio: rucioTargets(o), Outbound: c.Outbound.Apply(outbound.Options{AllowPrivate: c.Dev, Now: o.Now}),
 		Home: home, FormerHome: formerHome, HomeQuotas: c.Shared, Stores: c.Stores, GrantKey: grantKey, Software: openSoftware(o, tokens, stops), RunRetention: c.Executor.Process.OutputRetention,
 		Data: data, BatchAreas: batchAreas, FreeSpace: o.Disk.freeForJobs,
 		Archive: archiveOf(c, data, shared), Relay: relay, Mail: c.Mail,

@@ -40,7 +40,7 @@ func openSkaha(c config.Config, _ string, _ *slog.Logger) (batch.Options, despat
 	system, err := skaha.New(skaha.Options{
 		Place: skaha.Place{URL: s.URL, ID: s.ID},
 		// The operator says where it is, which may well be within the site.
-		HTTP:  outbound.New(outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: true, RootCAs: authorities, Whole: time.Minute}),
+		HTTP:  outbound.New(c.Outbound.Apply(outbound.Options{AllowPrivate: true, RootCAs: authorities, Whole: time.Minute})),
 		Token: token, AsUsers: s.AsUsers, Directory: s.Directory, Seen: s.Mounted, Image: s.Image, Notebook: s.Notebook, Capacity: despatch.Capacity(s.Capacity),
 	})
 	if err != nil {

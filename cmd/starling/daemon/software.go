@@ -18,10 +18,10 @@ func openSoftware(o Options, tokens *credentials.Keeper, stops *stack) *software
 	if len(c.Software) == 0 {
 		return nil
 	}
-	client := outbound.New(outbound.Options{
-		Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, HTTPS: !c.Dev, Redirects: 3, Patience: busyPatience,
+	client := outbound.New(c.Outbound.Apply(outbound.Options{
+		AllowPrivate: c.Dev, HTTPS: !c.Dev, Redirects: 3, Patience: busyPatience,
 		Connect: 5 * time.Second, Whole: 30 * time.Second, MaxBody: 32 << 20, Now: o.Now,
-	})
+	}))
 	stops.push(func() error { client.CloseIdleConnections(); return nil })
 	options := software.Options{Now: o.Now, Log: o.Log}
 	for _, s := range c.Software {

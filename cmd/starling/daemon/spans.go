@@ -18,6 +18,7 @@ type Spans struct {
 	Service  string // the program
 	Instance string // which one: a node's or an executor's name
 	Version  string
+	Proxy    outbound.Proxy
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer // nil: nobody
 	Now      func() time.Time      // by which the collector's certificate is good
@@ -32,6 +33,7 @@ func OpenSpans(c config.Tracing, s Spans) (*otlp.Exporter, error) {
 	// The operator has chosen the collector, and most are in the site's own network.
 	options := outbound.Options{
 		AllowPrivate: true, Connect: 5 * time.Second, Headers: 10 * time.Second, Whole: 10 * time.Second, MaxBody: 64 << 10, Now: s.Now,
+		Proxy: s.Proxy,
 	}
 	var err error
 	if options.RootCAs, err = authority(c.CA); err != nil {

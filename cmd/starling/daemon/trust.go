@@ -205,10 +205,10 @@ func issuerClient(o Options, issuer config.Issuer) (*http.Client, error) {
 		return o.IssuerClient, nil
 	}
 	c := o.Config
-	options := outbound.Options{
-		Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev || issuer.AllowPrivate, PrivateKey: "allowPrivate of the issuer, in auth.issuers", HTTPS: !c.Dev,
+	options := c.Outbound.Apply(outbound.Options{
+		AllowPrivate: c.Dev || issuer.AllowPrivate, PrivateKey: "allowPrivate of the issuer, in auth.issuers", HTTPS: !c.Dev,
 		Connect: 5 * time.Second, Headers: 5 * time.Second, Whole: 10 * time.Second, MaxBody: 1 << 20, Patience: 5 * time.Second, Now: o.Now,
-	}
+	})
 	var err error
 	if options.RootCAs, err = authority(issuer.CA); err != nil {
 		return nil, fmt.Errorf("read the authority of issuer %s (auth.issuers, ca): %w", issuer.URL, err)

@@ -161,7 +161,7 @@ func work(a *cli.App, ctx context.Context, r remote, c config.Config, log *slog.
 	if registration.Instance, err = executor.Instance(c.Data); err != nil {
 		return fmt.Errorf("tell this executor apart from others: %w", err)
 	}
-	spans, err := daemon.OpenSpans(c.Tracing, daemon.Spans{Service: "starling-executor", Instance: r.name, Version: cli.Version(), Log: log})
+	spans, err := daemon.OpenSpans(c.Tracing, daemon.Spans{Service: "starling-executor", Instance: r.name, Version: cli.Version(), Proxy: c.Outbound.Route(), Log: log})
 	if err != nil {
 		return err
 	}

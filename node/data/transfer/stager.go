@@ -25,6 +25,7 @@ type Options struct {
 	Allow outbound.Ranges
 	// AllowKey names that setting in messages.
 	AllowKey string
+	Proxy    outbound.Proxy
 	// Node makes requests to the executor's own node, for files that users have sent
 	// there; nil: there are none.
 	Node func(*http.Request) (*http.Response, error)

@@ -110,7 +110,8 @@ func environment(config string) []string {
 	for _, variable := range os.Environ() {
 		name, _, _ := strings.Cut(variable, "=")
 		switch name {
-		case "PATH", "HOME", "USER", "LOGNAME", "SLURM_CLUSTERS", "SLURM_JWT",
+		case "PATH", "HOME", "USER", "LOGNAME", "SLURM_CLUSTERS", "SLURM_JWT", "SLURM_CONF_SERVER",
+			"http_proxy", "https_proxy", "no_proxy", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", // for pulling images
 			// Where those that run containers have images and logins.
 			"CONTAINERS_CONF", "CONTAINERS_STORAGE_CONF", "REGISTRY_AUTH_FILE", "APPTAINER_CACHEDIR", "APPTAINER_TMPDIR",
 			"SINGULARITY_CACHEDIR", "SINGULARITY_TMPDIR", "CH_IMAGE_STORAGE":
