@@ -3479,6 +3479,8 @@ components:
         maxWalltimeSeconds: {type: integer, minimum: 0, description: "The most time that a session can have. Absent: any."}
         simulated: {type: boolean, description: "It runs nothing, and every offer says so."}
         elsewhere: {type: boolean, description: "The work is done on other machines than the executor's own, such as a batch system's."}
+        awayMachines: {type: array, items: {$ref: "#/components/schemas/Capacity"}, description: "The sizes of its machines that are out of service for now. Accepted jobs that need one wait for it."}
+        enforcesWalltime: {type: boolean, description: "It ends programs at their time limit itself. The node then stops no running program by its own clock."}
         setsUp: {type: boolean, description: "It reports each program's start. A log line or a progress before that is a set-up, which takes nothing of the job's time."}
         confirmsWalltime: {type: boolean, description: "A job can have more time only if its batch system agrees: the node proposes each new limit first."}
         shells: {type: boolean, description: "It runs commands inside running jobs for their owners."}
@@ -3818,6 +3820,7 @@ components:
         file: {$ref: "#/components/schemas/File"}
         connector: {$ref: "#/components/schemas/Endpoint"}
         step: {$ref: "#/components/schemas/ReportedStep"}
+        machine: {type: object, properties: {name: {type: string}, size: {$ref: "#/components/schemas/Capacity"}}, description: "Where a program has started, if the executor has several machines."}
         consent:
           description: Makes a log line the reply to `proposedSeconds`. The message of a refusal says why.
           type: object

@@ -41,6 +41,8 @@ type Job struct {
 	Stage Stage
 	Pool  PoolID  // where it is booked, or was offered
 	Start Instant // when it is booked
+	// Machine is where it runs, if its pool has several and that is known.
+	Machine Machine
 	// Others are the further pools of a booked gang, one for each machine but the first.
 	Others []PoolID
 

@@ -3,6 +3,7 @@ package scheduling
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 )
 
@@ -21,15 +22,16 @@ func (c *cycle) preemptFor(j *Job, p *Pool, start Instant) bool {
 		return false
 	}
 	var best []*Job
-	stoppable := c.Site.stoppable()
+	hosts := c.hosts()
 	for _, candidate := range c.Site.pools {
-		if len(stoppable[candidate.ID]) == 0 || !candidate.CanRun(j, c.now) {
+		if len(hosts[candidate.ID]) == 0 || !candidate.CanRun(j, c.now) {
 			continue
 		}
-		running := slices.DeleteFunc(stoppable[candidate.ID], func(r *Job) bool { _, stopped := c.changed[r.ID]; return stopped })
-		victims := candidate.Timeline.victims(running, Slot{at.From(j.Duration), j.Need})
-		if victims != nil && (best == nil || compareLosses(victims, best) < 0) {
-			p, best = candidate, victims
+		for _, name := range slices.Sorted(maps.Keys(hosts[candidate.ID])) {
+			victims := candidate.Timeline.victims(hosts[candidate.ID][name], Slot{at.From(j.Duration), j.Need})
+			if victims != nil && (best == nil || compareLosses(victims, best) < 0) {
+				p, best = candidate, victims
+			}
 		}
 	}
 	if best == nil {
@@ -47,11 +49,52 @@ func (c *cycle) preemptFor(j *Job, p *Pool, start Instant) bool {
 func (s *Site) stoppable() map[PoolID][]*Job {
 	byPool := map[PoolID][]*Job{}
 	for _, j := range s.running {
-		if s.policy.mayStop(j) && !j.isGang() {
+		if s.isStoppable(j) {
 			byPool[j.Pool] = append(byPool[j.Pool], j)
 		}
 	}
 	return byPool
+}
+
+func (s *Site) isStoppable(j *Job) bool { return s.policy.mayStop(j) && !j.isGang() }
+
+// Machine is one of a pool's.
+type Machine struct {
+	Name string
+	Size Resources
+}
+
+// A host is a machine with its running jobs. An urgent job needs all its room on one. The host without a name has the jobs whose
+// machine is unknown.
+type host struct {
+	Machine
+	stoppable []*Job
+	kept      Resources // by the other jobs
+}
+
+// hosts returns those of each pool, by name.
+func (c *cycle) hosts() map[PoolID]map[string]host {
+	byPool := map[PoolID]map[string]host{}
+	for _, j := range c.Site.running {
+		if byPool[j.Pool] == nil {
+			byPool[j.Pool] = map[string]host{}
+		}
+		h := byPool[j.Pool][j.Machine.Name]
+		if _, stopped := c.changed[j.ID]; !stopped && c.Site.isStoppable(j) {
+			h.stoppable = append(h.stoppable, j)
+		} else {
+			h.kept = h.kept.Add(j.PerMachine())
+		}
+		h.Machine = j.Machine
+		byPool[j.Pool][h.Name] = h
+	}
+	return byPool
+}
+
+func (h host) hasRoom(need Resources) bool {
+	all := h.kept.Add(need)
+	all.Storage = 0 // which is no machine's
+	return h.Name == "" || all.Fits(h.Size)
 }
 
 // sparedFirst orders running jobs by the claim they have to go on:
@@ -72,8 +115,9 @@ func sparedFirst(a, b *Job) int {
 
 // victims returns jobs whose stop at the slot's start frees the slot, and of which none can be spared; nil if stopping
 // all of them isn't enough. It clears them all, then puts back each that still leaves room.
-func (t *Timeline) victims(running []*Job, wanted Slot) (victims []*Job) {
-	if !t.Machines.Hold(wanted.Resources) {
+func (t *Timeline) victims(h host, wanted Slot) (victims []*Job) {
+	running := h.stoppable
+	if len(running) == 0 || !t.Machines.Hold(wanted.Resources) || !h.hasRoom(wanted.Resources) {
 		return nil
 	}
 	slices.SortFunc(running, sparedFirst)
@@ -82,8 +126,14 @@ func (t *Timeline) victims(running []*Job, wanted Slot) (victims []*Job) {
 	}
 	enough := t.fits(wanted)
 	for _, j := range running {
-		if t.take(t.rest(j.ID, wanted.Start), +1); enough && !t.fits(wanted) {
-			t.take(t.rest(j.ID, wanted.Start), -1)
+		rest := t.rest(j.ID, wanted.Start)
+		t.take(rest, +1)
+		switch {
+		case !enough || rest.Empty():
+		case t.fits(wanted) && h.hasRoom(wanted.Resources.Add(j.Need)):
+			h.kept = h.kept.Add(j.Need)
+		default:
+			t.take(rest, -1)
 			victims = append(victims, j)
 		}
 	}

@@ -18,8 +18,8 @@ type State struct {
 	CheckTimeouts bool
 	// ExecutorTimeout is how long a job waits for an executor that can run it.
 	ExecutorTimeout Span
-	// InMaintenance reports whether a pool is closed for maintenance. Its unschedulable jobs don't time out. May be nil.
-	InMaintenance func(PoolID) bool
+	// InMaintenance reports whether an unschedulable job waits for a maintenance to end. It then doesn't time out. May be nil.
+	InMaintenance func(*Job) bool
 	// CompressOnly limits backfill to the textbook algorithm, for comparison with published results.
 	CompressOnly bool
 }

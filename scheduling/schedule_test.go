@@ -287,7 +287,7 @@ func timeoutCases() []scheduleCase {
 	}, {
 		name:   "a parked job outlasts maintenance",
 		waits:  []work{{"x", "", 8, 0, 10, nil}},
-		events: parkedX(-90, func(s *State) { s.CheckTimeouts, s.InMaintenance = true, func(PoolID) bool { return true } }),
+		events: parkedX(-90, func(s *State) { s.CheckTimeouts, s.InMaintenance = true, func(*Job) bool { return true } }),
 	}}
 }
 

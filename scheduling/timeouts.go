@@ -39,7 +39,7 @@ func (c *cycle) failParked() {
 		switch {
 		case j.overdue(c.now):
 			c.drop(j, Expire, TimedOut)
-		case c.InMaintenance != nil && c.InMaintenance(j.Pool): // it waits for the maintenance to end
+		case c.InMaintenance != nil && c.InMaintenance(j): // it waits for the maintenance to end
 		case c.Site.HasExecutor(j, c.now, c.ExecutorTimeout): // it waits for that to register more hours
 		case j.NotAfter == 0 && c.now.Sub(c.Site.unschedulable[j.ID]) >= c.ExecutorTimeout:
 			c.drop(j, Fail, TimedOut)

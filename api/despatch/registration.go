@@ -51,6 +51,8 @@ type Registration struct {
 	// them has to hold a session. Of those that have no more than another, none is needed.
 	// None at all means that one session can have all of the capacity.
 	Machines []Capacity `json:"machines,omitempty"`
+	// AwayMachines are the sizes of those that are out of service for now. Accepted sessions that need one wait for it.
+	AwayMachines []Capacity `json:"awayMachines,omitempty"`
 	// Fabric is set by an executor that runs sessions on several machines.
 	Fabric *Fabric `json:"fabric,omitempty"`
 	// NoFabric says, for users who ask for several machines, why it can never run such sessions.
@@ -87,6 +89,9 @@ type Registration struct {
 	Shells bool `json:"shells,omitzero"`
 	// ConfirmsWalltime says that a job can have more time only if its batch system agrees: see UpdatesAnswer.ProposedSeconds.
 	ConfirmsWalltime bool `json:"confirmsWalltime,omitzero"`
+	// EnforcesWalltime says that it ends programs at their time limit itself, and may suspend them before. The node then
+	// stops no running program by its own clock.
+	EnforcesWalltime bool `json:"enforcesWalltime,omitzero"`
 	// SetsUp says that it reports each program's start, and that a log line or a progress before that means a set-up,
 	// such as the pull of an image. The job's time doesn't run meanwhile.
 	SetsUp bool `json:"setsUp,omitzero"`

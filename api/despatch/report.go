@@ -56,6 +56,14 @@ type Update struct {
 	Step *Step `json:"step,omitempty"`
 	// Consent makes a log line the reply to UpdatesAnswer.ProposedSeconds. The Message of a refusal says why.
 	Consent *Consent `json:"consent,omitempty"`
+	// Machine is where a program has started, if the executor has several.
+	Machine Machine `json:"machine,omitzero"`
+}
+
+// Machine is one of a batch system's.
+type Machine struct {
+	Name string   `json:"name"`
+	Size Capacity `json:"size"`
 }
 
 // Consent says whether a job can have a proposed time limit.

@@ -400,6 +400,8 @@ type Attempt struct {
 	Drained bool `json:"drained,omitzero"`
 	// Withdrawn says that it was preempted while it waited in a batch system.
 	Withdrawn bool `json:"withdrawn,omitzero"`
+	// Machine is where a batch system runs it; zero: that is unknown.
+	Machine despatch.Machine `json:"machine,omitzero"`
 	// LastStart is when the latest of its programs began.
 	LastStart scheduling.Instant `json:"lastStart,omitzero"`
 	// Saving is when its executor began to save the results, since its programs had ended; 0: it hasn't begun.

@@ -56,11 +56,17 @@ func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since schedul
 			store.Note(s, store.Step{At: now, Message: m.Text})
 		})
 	}
-	if scheduler := svc.state(tx).site; s.Plan.NotAfter == 0 && scheduler.HasExecutor(scheduler.Job(store.EntryID(s.ID)), now, svc.executorTimeout()) {
+	job, awaited := svc.state(tx).site.Job(store.EntryID(s.ID)), ""
+	if svc.awaitsMachine(tx, job) {
+		awaited = MachineAway + ", and the job waits for their return"
+	} else if svc.state(tx).site.HasExecutor(job, now, svc.executorTimeout()) {
+		awaited = noHours
+	}
+	if s.Plan.NotAfter == 0 && awaited != "" {
 		return tx.Change(s, func(s *store.Session) {
 			s.Plan.Queued = false
 			store.Fire(s, store.EventPark, now)
-			store.Tell(s, now, ivoa.LevelWarn, noHours, "site", string(svc.Name))
+			store.Tell(s, now, ivoa.LevelWarn, awaited, "site", string(svc.Name))
 		})
 	}
 	until := since.Add(svc.executorTimeout())

@@ -3,6 +3,7 @@ package booking
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"starling/api/despatch"
@@ -51,6 +52,7 @@ func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
 	case store.InProgress(s):
 		j.Stage, j.Stopping, j.Preempted = scheduling.Running, a.Stop != "", a.Stop == despatch.StopPreempted
 		j.Ended = store.ProgramEnded(s)
+		j.Machine = scheduling.Machine{Name: a.Machine.Name, Size: scheduling.Resources(a.Machine.Size)}
 		if j.Started = a.Running; a.Queued == 0 {
 			j.Started = cmp.Or(a.Running, a.Started)
 		}
@@ -170,6 +172,24 @@ func (e *Executor) unable(s *spec, need scheduling.Resources) string {
 	}
 	return ""
 }
+
+// HasMachineAway reports whether a machine of some size is out of service.
+func (e *Executor) HasMachineAway(need scheduling.Resources) bool {
+	return slices.ContainsFunc(e.Registration.AwayMachines, func(size despatch.Capacity) bool { return need.Fits(scheduling.Resources(size)) })
+}
+
+// awaitsMachine reports whether a job could run on a machine that is out of service.
+func (svc *Service) awaitsMachine(tx *engine.Tx, j *scheduling.Job) bool {
+	for _, e := range svc.Executors(tx) {
+		if e.HasMachineAway(j.PerMachine()) && e.Silence(tx.Now()) < svc.executorTimeout() && e.UnableToRun(j) != despatch.ReasonWrongKind {
+			return true
+		}
+	}
+	return false
+}
+
+// MachineAway says why a job can't run at present.
+const MachineAway = "the machines at {site} that are large enough are out of service"
 
 // Key implements [scheduling.Executor].
 func (e *Executor) Key() scheduling.ExecutorID { return scheduling.ExecutorID(e.ID) }

@@ -137,10 +137,10 @@ func (svc *Service) ExecutorsChanged(tx *engine.Tx) {
 	svc.reconsiderAll(tx)
 }
 
-func (svc *Service) inMaintenance(tx *engine.Tx) func(scheduling.PoolID) bool {
-	return func(id scheduling.PoolID) bool {
-		_, closed := svc.ClosureOf(tx, svc.pool(tx, id))
-		return closed
+func (svc *Service) inMaintenance(tx *engine.Tx) func(*scheduling.Job) bool {
+	return func(j *scheduling.Job) bool {
+		_, closed := svc.ClosureOf(tx, svc.pool(tx, j.Pool))
+		return closed || svc.awaitsMachine(tx, j)
 	}
 }
 

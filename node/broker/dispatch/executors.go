@@ -124,6 +124,8 @@ func checkRegistration(r despatch.Registration) error {
 		return invalid("/engines", "%d engines; at most %d", len(r.Engines), maxKinds)
 	case len(r.Trouble) > maxTrouble:
 		return invalid("/trouble", "%d bytes; at most %d", len(r.Trouble), maxTrouble)
+	case len(r.AwayMachines) > maxMachines:
+		return invalid("/awayMachines", "%d sizes; at most %d", len(r.AwayMachines), maxMachines)
 	case len(r.Expected) > maxExpected:
 		return invalid("/expected", "%d levels; at most %d", len(r.Expected), maxExpected)
 	case !slices.IsSortedFunc(r.Expected, func(x, y despatch.Level) int { return x.From.Compare(y.From) }):

@@ -196,6 +196,9 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 		}
 		// A start that was a moment late has left the slot as it was.
 		due := min(s.Attempt.Started.Add(s.Plan.Duration), s.Plan.RunEnd().Add(scheduling.OnTimeWithin))
+		if a.leavesTimeToExecutor(tx, s) {
+			due = now.Add(svc.booking.Lease())
+		}
 		if due = max(due, a.Grace); now < due {
 			tx.At(due, func(tx *engine.Tx) { a.watchSlot(tx, s) })
 			return
@@ -208,6 +211,12 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 			a.Order(tx, despatch.Stop{Reason: despatch.StopWalltime, Message: "the job has used up its time", Deadline: a.StopBy(s)})
 		}
 	})
+}
+
+// leavesTimeToExecutor reports whether the node can't know how much of its time a program has had.
+func (a *Attempt) leavesTimeToExecutor(tx *engine.Tx, s *store.Session) bool {
+	e := a.svc.booking.Executors(tx)[a.Executor]
+	return e != nil && e.Registration.EnforcesWalltime && s.Attempt.Running != 0 && !store.ProgramEnded(s)
 }
 
 // noticeOf is how long before a session's time is up its user is told: a tenth of it, and ten

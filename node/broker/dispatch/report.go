@@ -331,6 +331,7 @@ func (svc *Service) applyAction(tx *engine.Tx, s *store.Session, u despatch.Upda
 	}
 	if main && started {
 		s.Attempt.LastStart = max(s.Attempt.LastStart, at)
+		s.Attempt.Machine = despatch.Machine{Name: text.Line(u.Machine.Name, maxName), Size: u.Machine.Size}
 	}
 	switch {
 	case u.Action == request.SaveID && at < s.Attempt.LastStart: // late news of a save before that restart

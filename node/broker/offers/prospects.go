@@ -96,6 +96,8 @@ func (q *Inquiry) search(tx *engine.Tx, caller identity.Caller, set *store.Offer
 	for _, r := range found.refusals {
 		if _, drained := svc.booking.ClosureOf(tx, pools[r.Candidate]); drained && r.Code == scheduling.CodeNoWindow {
 			closed = true // the closure is told below, with its reason
+		} else if r.Code == scheduling.CodeTooLarge && able[r.Candidate].HasMachineAway(q.PerMachine().Min) {
+			own.refuse(verdict.Drain, ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported, booking.MachineAway, "site", string(svc.Name)), svc.refusal(r, now))
 		} else if r.Code != scheduling.CodeTooLarge || len(found.sessions) == 0 { // else another executor has it
 			own.refuse(refusalCauses[r.Code], svc.refusal(r, now))
 		}
@@ -264,6 +266,8 @@ func (at search) remarks(s *store.Session, e *booking.Executor, pool *booking.Po
 	}
 	if pool.Shared() {
 		say(ivoa.LevelWarn, store.MessageExpected, "{site} shares these machines with others: the start is expected, not promised")
+	} else if len(e.Registration.Machines) > 0 {
+		say(ivoa.LevelInfo, store.MessageExpected, "the start at {site} is an estimate, since its batch system chooses the machine")
 	}
 	if start, sooner := svc.booking.Sooner(at.tx, s); sooner {
 		say(ivoa.LevelInfo, store.MessageOffer, "{site}: if accepted now, it starts at {sooner}", "sooner", ivoa.FormatInstant(start.Add(s.Plan.Preparing).Time()))

@@ -85,6 +85,11 @@ func (b *Backend) Estimate(ctx context.Context, shape despatch.Shape) despatch.E
 	return despatch.Estimate{}
 }
 
+func (b *Backend) keepsTime() bool {
+	_, is := b.System.(Timekeeper)
+	return is
+}
+
 // secretOf is that of the names of directories; "" where they needn't have one. Nobody but this
 // executor knows its instance here: the one that is registered is another's.
 func secretOf(o Options, instance string) string {

@@ -13,18 +13,23 @@ const mostMachines = 100
 
 // sizes are those of machines that matter, the largest first, within what sessions have together:
 // none that has no more than another, and none at all where one holds all of it.
-func sizes(machines []despatch.Capacity, all despatch.Capacity) (few []despatch.Capacity) {
+func sizes(machines []despatch.Capacity, all despatch.Capacity) []despatch.Capacity {
 	machines = slices.Clone(machines)
 	for i := range machines {
 		machines[i] = lesser(machines[i], all)
 	}
+	if slices.Contains(machines, all) {
+		return nil
+	}
+	return largest(machines)
+}
+
+// largest sorts machines, and returns those that have more of something than any before.
+func largest(machines []despatch.Capacity) (few []despatch.Capacity) {
 	slices.SortFunc(machines, func(a, b despatch.Capacity) int {
 		return cmp.Or(cmp.Compare(b.Cores, a.Cores), cmp.Compare(b.Memory, a.Memory), cmp.Compare(b.Storage, a.Storage), cmp.Compare(b.GPUs, a.GPUs))
 	})
 	for _, m := range machines {
-		if m == all {
-			return nil
-		}
 		if !slices.ContainsFunc(few, func(larger despatch.Capacity) bool { return lesser(m, larger) == m }) {
 			few = append(few, m)
 		}

@@ -94,8 +94,10 @@ func (w *watch) outcome(end End) *ending {
 		end.Start, end.Ended.End = end.Start.UTC(), end.Ended.End.UTC() // as they are read again
 		found.Ended, found.QueuedSeconds = &end.Ended, w.note.Began.Sub(w.note.Since).Seconds()
 	}
+	// A node of an earlier release orders a stop by its own clock.
+	endedInTime := w.ending() && w.note.Failure.Failure.Code == executor.CodeWalltime && w.keepsTime() && end.ExitCode != nil
 	switch {
-	case w.ending():
+	case w.ending() && !endedInTime:
 		found.Failure = w.note.Failure
 		if found.Ended != nil {
 			found.Ended.ExitCode = nil

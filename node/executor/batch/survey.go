@@ -14,6 +14,7 @@ import (
 // an error where the system doesn't answer: then it has nothing yet.
 func (b *Backend) Register(ctx context.Context, r *despatch.Registration) error {
 	_, r.Estimates = b.System.(Estimator)
+	r.EnforcesWalltime = b.keepsTime()
 	room, err := b.ask(ctx)
 	if b.away = err != nil; b.away {
 		r.Trouble = troubled
@@ -32,6 +33,10 @@ func (b *Backend) ask(ctx context.Context) (Room, error) {
 	room.Capacity = least(room.Capacity, b.Limit)
 	room.groups = fabricOf(room.Machines, room.Capacity)
 	room.Machines = sizes(room.Machines, room.Capacity)
+	for i := range room.Away {
+		room.Away[i] = least(room.Away[i], b.Limit)
+	}
+	room.Away = largest(room.Away)
 	for i := range room.Expected {
 		room.Expected[i].Free = least(room.Expected[i].Free, b.Limit)
 	}
@@ -53,7 +58,7 @@ func least(c, limit despatch.Capacity) despatch.Capacity {
 }
 
 func (r Room) register(in *despatch.Registration) {
-	in.ListedImages = r.ListedImages
+	in.ListedImages, in.AwayMachines = r.ListedImages, r.Away
 	in.Trouble, in.Windows, in.MaxWalltimeSeconds = "", r.Windows, int64(r.MaxWalltime/time.Second)
 	if in.Fabric != nil {
 		in.Fabric = &despatch.Fabric{Machines: r.groups}
@@ -98,9 +103,9 @@ func (r Room) like(other Room) bool {
 	const moved = time.Minute
 	return r.Capacity == other.Capacity && slices.Equal(r.Machines, other.Machines) && maps.EqualFunc(r.Attributes, other.Attributes, slices.Equal) && slices.Equal(r.Images, other.Images) &&
 		r.MaxWalltime == other.MaxWalltime && slices.Equal(r.Windows, other.Windows) && slices.Equal(r.groups, other.groups) && slices.Equal(r.ListedImages, other.ListedImages) &&
-		slices.EqualFunc(r.Expected, other.Expected, func(a, b despatch.Level) bool {
-			now := time.Now()
-			past := a.From.Before(now) && b.From.Before(now)
-			return a.Free == b.Free && (past || a.From.Sub(b.From).Abs() < moved)
-		})
+		slices.Equal(r.Away, other.Away) && slices.EqualFunc(r.Expected, other.Expected, func(a, b despatch.Level) bool {
+		now := time.Now()
+		past := a.From.Before(now) && b.From.Before(now)
+		return a.Free == b.Free && (past || a.From.Sub(b.From).Abs() < moved)
+	})
 }

@@ -72,6 +72,12 @@ type Extender interface {
 	Extend(ctx context.Context, job *Job) error
 }
 
+// Timekeeper is a System that ends programs at their Walltime itself. A program that was stopped has no exit status there.
+type Timekeeper interface {
+	System
+	KeepsTime()
+}
+
 // Copier is a System whose machines can make large copies, which would otherwise all pass through the executor's.
 type Copier interface {
 	System
@@ -136,6 +142,8 @@ type Status struct {
 	Vague bool
 	// Start is when it began, or is expected to. Zero: not known.
 	Start time.Time
+	// Machine is where it runs. Zero: not known.
+	Machine despatch.Machine
 }
 
 // End is how a job ended.
@@ -155,6 +163,8 @@ type Room struct {
 	// Machines are the sizes of its machines, or of the largest jobs that it takes: one of them
 	// has to hold a job. None: not known.
 	Machines []despatch.Capacity
+	// Away are the sizes of the machines that are out of service.
+	Away []despatch.Capacity
 	// Expected is what others leave of it, from each instant to the next; this executor's own
 	// jobs don't count. None: nobody else has jobs there, so that starts are promised.
 	Expected []despatch.Level

@@ -29,6 +29,7 @@ type watch struct {
 	lacking *news           // the last of them
 	told    Status          // why it waits, as its user has heard it
 	running bool
+	machine despatch.Machine
 	paused  time.Time            // since when it is listed as waiting, though it has begun
 	ways    []despatch.Connector // into the program, as this life has reported them
 	// unanswered says that the system has stopped to answer, as the user has heard.
@@ -228,7 +229,7 @@ func (w *watch) read(now *news) (over bool) {
 	case status.Phase == Ended:
 		return true
 	case status.Phase == Running:
-		w.paused = time.Time{}
+		w.paused, w.machine = time.Time{}, status.Machine
 		w.begun(status.Start)
 	case !w.note.Began.IsZero() && status.Vague && now.asked.Sub(cmp.Or(w.paused, now.asked)) < w.Timing.Stuck:
 		w.paused = cmp.Or(w.paused, now.asked)
@@ -306,7 +307,7 @@ func (w *watch) begun(at time.Time) {
 		}
 		w.keep()
 	}
-	w.Report(despatch.Update{Type: despatch.ActionStarted, Action: w.id, Time: w.note.Began})
+	w.Report(despatch.Update{Type: despatch.ActionStarted, Action: w.id, Time: w.note.Began, Machine: w.machine})
 }
 
 // attend collects what the program prints while it runs.
@@ -382,7 +383,7 @@ func (w *watch) walltime() time.Duration {
 
 // left is what is left of it. The node's order comes first, as a rule; this is for when it can't.
 func (w *watch) left() time.Duration {
-	if all := w.walltime(); all > 0 {
+	if all := w.walltime(); all > 0 && !w.keepsTime() {
 		return all - time.Since(w.note.Began)
 	}
 	return seconds(maxWalltime)

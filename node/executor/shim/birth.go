@@ -101,13 +101,21 @@ func (s *server) forkOne(j *job) error {
 		_ = gate.Close() // it may be nil
 		return &fs.PathError{Op: "run", Path: j.Argv[0], Err: err}
 	}
-	if j.Processes > 0 {
+	if j.Processes > 0 && !j.InitWaits {
 		limitProcesses(pid, j.Processes)
 	}
 	j.pid, j.gate = pid, gate
 	j.beNice()
 	s.mains[pid] = j
 	return nil
+}
+
+// limitSandbox limits the processes of a job in bubblewrap, once that has made its user namespace. The kernel then counts
+// them by namespace. A limit from before would count all jobs of the machine together.
+func (j *job) limitSandbox() {
+	if j.Processes > 0 && j.InitWaits && j.awaitInit() != 0 {
+		limitProcesses(j.pid, j.Processes)
+	}
 }
 
 // limitProcesses sets RLIMIT_NPROC of a process, and of those that it has already started. The shim

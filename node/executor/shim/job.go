@@ -3,6 +3,7 @@
 package shim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -38,9 +39,12 @@ type job struct {
 	// shellCPU is the CPU time, in nanoseconds, of those that have ended.
 	shellCPU atomic.Int64
 
-	mu     sync.Mutex
-	reason string      // why it is being stopped; empty while it isn't
-	late   *time.Timer // ends it when its walltime is over; nil until it is born
+	mu        sync.Mutex
+	reason    string      // why it is being stopped; empty while it isn't
+	late      *time.Timer // ends it when its walltime is over; nil unless it runs
+	checkDue  time.Time   // when that timer should fire
+	suspended time.Duration
+	finished  time.Time // when its last process had ended
 	// terminated is closed when all processes of a job that is being stopped have ended, or were killed; nil while
 	// it isn't being stopped.
 	terminated chan struct{}
@@ -84,7 +88,8 @@ func (s *server) run(j *job) *Exit {
 		}
 	}
 	close(j.ended)
-	exit.End = exit.Start.Add(time.Since(j.began))
+	exit.End = exit.Start.Add(cmp.Or(j.finished, time.Now()).Sub(j.began))
+	exit.Start = exit.Start.Add(j.suspended) // the time between the two is charged
 	if s.foreground && exit.byOrder() {
 		j.awaitReason()
 	}
@@ -117,7 +122,8 @@ func (s *server) perform(j *job, exit *Exit) error {
 // watch waits for a job's first process and then kills all others. If the job is being stopped, they have their
 // grace first.
 func (s *server) watch(j *job, exit *Exit) {
-	defer s.limit(j).Stop()
+	stopClock := s.limit(j)
+	j.limitSandbox()
 	j.movePIDs()
 	done := make(chan struct{})
 	var enforcing sync.WaitGroup
@@ -125,9 +131,10 @@ func (s *server) watch(j *job, exit *Exit) {
 	var measured *gauge
 	enforcing.Go(func() { measured = s.measure(j, done) })
 	defer func() {
+		stopClock() // first, since the gauge may hang in the file system
 		close(done)
 		enforcing.Wait()
-		exit.Usage = measured.total(exit, time.Since(j.began))
+		exit.Usage = measured.total(exit, j.finished.Sub(j.began))
 	}()
 	refuseShells := s.acceptShells(j)
 	defer refuseShells()
@@ -184,38 +191,6 @@ type childInfo struct {
 	_   [0]uintptr // the union is aligned as a pointer is
 	pid int32
 	_   [unsafe.Sizeof(unix.Siginfo{})]byte
-}
-
-// limit sees to it that a job ends when its walltime is over.
-func (s *server) limit(j *job) *time.Timer {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.late = time.AfterFunc(j.left(), func() { s.end(j, ReasonWalltime, j.GraceSeconds) })
-	return j.late
-}
-
-// left is what is left of a job's walltime. Callers hold mu.
-func (j *job) left() time.Duration {
-	if j.WalltimeSeconds <= 0 {
-		return seconds(longest)
-	}
-	return seconds(j.WalltimeSeconds) - time.Since(j.began)
-}
-
-// lengthen gives a job another walltime, which counts from its beginning as the first did.
-func (s *server) lengthen(dir string, walltime float64) {
-	s.mu.Lock()
-	j := s.jobs[dir]
-	s.mu.Unlock()
-	if j == nil {
-		return
-	}
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.WalltimeSeconds = walltime
-	if j.late != nil {
-		j.late.Reset(j.left())
-	}
 }
 
 // stop ends a job on its executor's order.

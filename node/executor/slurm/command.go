@@ -111,11 +111,14 @@ func environment(config string) []string {
 		name, _, _ := strings.Cut(variable, "=")
 		switch name {
 		case "PATH", "HOME", "USER", "LOGNAME", "SLURM_CLUSTERS", "SLURM_JWT", "SLURM_CONF_SERVER",
-			"http_proxy", "https_proxy", "no_proxy", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", // for pulling images
 			// Where those that run containers have images and logins.
 			"CONTAINERS_CONF", "CONTAINERS_STORAGE_CONF", "REGISTRY_AUTH_FILE", "APPTAINER_CACHEDIR", "APPTAINER_TMPDIR",
 			"SINGULARITY_CACHEDIR", "SINGULARITY_TMPDIR", "CH_IMAGE_STORAGE":
 			all = append(all, variable)
+		case "http_proxy", "https_proxy", "no_proxy", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY": // for pulling images
+			if !strings.Contains(variable, "@") { // Apptainer would show a password to the job
+				all = append(all, variable)
+			}
 		case "SLURM_CONF":
 			if config == "" {
 				all = append(all, variable)

@@ -9,11 +9,13 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	"starling/api/despatch"
+	"starling/federation/backoff"
 	"starling/node/executor"
 	"starling/node/executor/batch"
 	"starling/node/executor/process"
@@ -44,15 +46,16 @@ func (s *System) end(ctx context.Context, job *batch.Job) (end batch.End, err er
 	}
 	if exit != nil {
 		end.Ended = *process.Ended(exit)
-		if exit.Reason != shim.ReasonStopped && syscall.Signal(exit.Signal) != syscall.SIGKILL && exit.Code != killed {
-			end.Failure = process.Judge(job.Attempt, exit)
-			end.ExitCode = codeOf(exit)
-			return end, nil
-		}
 	}
-	jobs, err := s.jobs(ctx, job.Name)
+	jobs, err := s.awaitVerdict(ctx, job.Name)
 	if err != nil {
 		return end, err
+	}
+	endedByItself := exit != nil && exit.Reason != shim.ReasonStopped && syscall.Signal(exit.Signal) != syscall.SIGKILL && exit.Code != killed
+	if endedByItself && !slices.ContainsFunc(jobs, listed.isOutOfMemory) {
+		end.Failure = process.Judge(job.Attempt, exit)
+		end.ExitCode = codeOf(exit)
+		return end, nil
 	}
 	last := listed{}
 	for _, j := range jobs {
@@ -85,6 +88,25 @@ func (s *System) end(ctx context.Context, job *batch.Job) (end batch.End, err er
 	}
 	return end, nil
 }
+
+// verdictTimeout bounds the wait for Slurm to notice the end of a job, which takes minutes after its restart.
+const verdictTimeout = 15 * time.Second
+
+// awaitVerdict lists a job once Slurm has noticed its end. Only Slurm knows that it has killed a step of a script for memory.
+func (s *System) awaitVerdict(ctx context.Context, name string) ([]listed, error) {
+	deadline, pauses := time.Now().Add(verdictTimeout), backoff.Backoff{Min: look, Max: 2 * time.Second}
+	for {
+		jobs, err := s.jobs(ctx, name)
+		runs := slices.ContainsFunc(jobs, func(j listed) bool { return j.state == "RUNNING" })
+		if err != nil || !runs || time.Now().After(deadline) {
+			return jobs, err
+		}
+		pauses.Wait(ctx)
+	}
+}
+
+// isOutOfMemory also reads the reason, since the state is COMPLETING during the epilog.
+func (j listed) isOutOfMemory() bool { return j.state == "OUT_OF_MEMORY" || j.reason == "OutOfMemory" }
 
 // killed is the exit status of a program that was killed, as shells have it.
 const killed = 128 + int(syscall.SIGKILL)
@@ -120,9 +142,10 @@ func fate(job *batch.Job, j listed) *despatch.Completion {
 	if j.reason == "TimeLimit" { // while it is still COMPLETING
 		j.state = "TIMEOUT"
 	}
-	switch j.state {
-	case "OUT_OF_MEMORY":
+	if j.isOutOfMemory() {
 		return job.OutOfMemory()
+	}
+	switch j.state {
 	case "TIMEOUT", "DEADLINE":
 		return work.Failure(executor.CodeWalltime, false, errors.New("the time limit of the job in the cluster is over"))
 	case "PREEMPTED":

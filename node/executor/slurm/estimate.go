@@ -30,9 +30,7 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 	}
 	limit := c.timeLimit(to, walltime, cmp.Or(s.Process.Grace, executor.DefaultGrace))
 	args := slices.Concat([]string{"--test-only", "--output=/dev/null"}, s.size(c, max(1, shape.Machines), shape.Resources, shape.Attributes, limit), s.choices(shape.Queue))
-	if to.Partition != "" && len(admitting) > 0 {
-		args = append(args, "--partition="+strings.Join(admitting, ","))
-	}
+	args = append(args, onlyIn(to, admitting)...)
 	start, err := s.firstStart(ctx, c, args, shape.NotBefore)
 	if tooLong(err) { // as Submit would
 		start, err = s.firstStart(ctx, c, append(args, "--time="+minutes(roundUp(walltime))), shape.NotBefore)
@@ -42,8 +40,9 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 		return despatch.Estimate{} // the job would wait for that machine
 	case errors.Is(err, batch.ErrRefused):
 		return despatch.Estimate{Refusal: strings.TrimPrefix(err.Error(), batch.ErrRefused.Error()+": ")}
-	case err != nil || s.promises(c):
+	case err != nil || s.promises(c) && len(c.machines) == 1:
 		return despatch.Estimate{}
+	case s.promises(c): // the node knows all jobs, but not how they are spread over the machines
 	case shape.Machines <= 1 && s.mayBeMisled(c, shape) && c.hasRoom(shape.Resources, admitting, from.Add(limit)):
 		return despatch.Estimate{Start: from}
 	case start.After(from.Add(time.Minute)):
@@ -52,9 +51,17 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 	return despatch.Estimate{Start: start}
 }
 
+// onlyIn narrows a job's partitions. With EnforcePartLimits=ALL, sbatch refuses a job that one of them doesn't admit.
+func onlyIn(to despatch.Queue, admitting []string) []string {
+	if to.Partition == "" || len(admitting) == 0 {
+		return nil
+	}
+	return []string{"--partition=" + strings.Join(admitting, ",")}
+}
+
 // admitting lists the partitions whose limits admit a job. If there is none, it says why not.
 func (c *cluster) admitting(to despatch.Queue, size despatch.Capacity, walltime time.Duration) (names []string, refusal string) {
-	if !slices.ContainsFunc(c.machines, func(m machine) bool { return m.cpusPerCore != c.machines[0].cpusPerCore }) {
+	if len(c.machines) > 0 && !slices.ContainsFunc(c.machines, func(m machine) bool { return m.cpusPerCore != c.machines[0].cpusPerCore }) {
 		size.Cores *= c.machines[0].cpusPerCore
 	}
 	for _, p := range c.partitionsOf(to) {

@@ -3,6 +3,7 @@
 package slurm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/api/despatch"
 	"starling/federation/backoff"
 	"starling/node/executor/batch"
 	"starling/node/executor/process"
@@ -19,12 +21,13 @@ import (
 )
 
 // jobFormat is what squeue tells of a job. What may hold the separator comes last.
-const jobFormat = "%i|%T|%S|%l|%j|%N|%r|%Z"
+const jobFormat = "%i|%T|%S|%l|%j|%N|%r|%P|%Z"
 
 // listed is a job as squeue has it.
 type listed struct {
 	id, state, name string
 	machine, reason string
+	partitions      []string
 	dir             work.Dir
 	start           time.Time     // or when it is expected to
 	limit           time.Duration // 0: none
@@ -65,16 +68,16 @@ func (s *System) turnToList(ctx context.Context) error {
 
 func parseJobs(text string) (all []listed, err error) {
 	for line := range strings.Lines(text) {
-		fields := strings.SplitN(strings.TrimRight(line, "\n"), "|", 8)
-		if len(fields) < 8 && len(all) > 0 { // the directory of the one before has several lines
+		fields := strings.SplitN(strings.TrimRight(line, "\n"), "|", 9)
+		if len(fields) < 9 && len(all) > 0 { // the directory of the one before has several lines
 			continue
 		}
-		if len(fields) < 8 {
+		if len(fields) < 9 {
 			return nil, fmt.Errorf("squeue says %.200q, which isn't a job", line)
 		}
 		all = append(all, listed{
 			id: fields[0], state: fields[1], start: instant(fields[2]), limit: duration(fields[3]),
-			name: fields[4], machine: fields[5], reason: fields[6], dir: work.Dir(fields[7]),
+			name: fields[4], machine: fields[5], reason: fields[6], partitions: strings.Split(fields[7], ","), dir: work.Dir(fields[8]),
 		})
 	}
 	return all, nil
@@ -135,6 +138,9 @@ func (j listed) status() batch.Status {
 	if status.Phase = phase(j.state); status.Phase == batch.Waiting {
 		status = explain(j.reason)
 	}
+	if status.Hopeless && len(j.partitions) > 1 && dependsOnPartition(j.reason) { // Slurm shows the reason of any one of them
+		status = batch.Status{Reason: "it waits for one of the site's partitions that can take it"}
+	}
 	status.Start = j.start
 	return status
 }
@@ -145,9 +151,10 @@ func (s *System) List(ctx context.Context) (map[string]batch.Status, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := map[string]batch.Status{}
+	all, machines := map[string]batch.Status{}, s.machinesByName()
 	for _, j := range jobs {
 		status := j.status()
+		status.Machine = machines[j.machine]
 		if status.Phase == batch.Running && process.Exit(j.dir) != nil {
 			status.Phase = batch.Ended // Slurm needs a while to notice, and minutes after a restart
 		}
@@ -157,6 +164,14 @@ func (s *System) List(ctx context.Context) (map[string]batch.Status, error) {
 		}
 	}
 	return all, nil
+}
+
+func (s *System) machinesByName() map[string]despatch.Machine {
+	all := map[string]despatch.Machine{}
+	for _, m := range cmp.Or(s.last.Load(), &cluster{}).machines {
+		all[m.name] = despatch.Machine{Name: m.name, Size: m.total()}
+	}
+	return all
 }
 
 var liveness = map[batch.Phase]int{batch.Ended: 0, batch.Waiting: 1, batch.Running: 2}

@@ -3,6 +3,7 @@
 package slurm
 
 import (
+	"slices"
 	"strings"
 
 	"starling/node/executor/batch"
@@ -49,6 +50,13 @@ var hopeless = map[string]string{
 	"JobLaunchFailure":         "the cluster can't start it",
 }
 
+// dependsOnPartition reports whether another partition may take a job that is hopeless in one.
+func dependsOnPartition(reason string) bool {
+	return !slices.Contains([]string{
+		"InvalidAccount", "InvalidQOS", "DependencyNeverSatisfied", "ReservationDeleted", "DeadLine", "JobHoldMaxRequeue", "JobLaunchFailure",
+	}, reason)
+}
+
 // explain says why a job waits, and whether it will for ever.
 func explain(reason string) (s batch.Status) {
 	name, _, _ := strings.Cut(reason, ",") // ReqNodeNotAvail, UnavailableNodes:n1
@@ -65,6 +73,8 @@ func explain(reason string) (s batch.Status) {
 	case name == "" || name == "None" || name == "(null)":
 	case limit && (strings.Contains(name, "PerJob") || strings.Contains(name, "PerNode") || strings.HasPrefix(name, "QOSMin")):
 		s.Reason, s.Hopeless = beyond(name), true
+	case limit && (strings.Contains(name, "Minutes") && !strings.Contains(name, "RunMinutes") || strings.Contains(name, "GrpWall")):
+		s.Reason = "the site has used up its allocation in the cluster (" + name + "); the cluster's administrator must renew it"
 	case limit:
 		s.Reason = "the site has reached a limit of the cluster (" + name + "); it begins when other jobs have ended"
 	default:

@@ -33,6 +33,9 @@ func (s *System) Room(ctx context.Context) (room batch.Room, err error) {
 		room.Capacity, total.Storage = add(room.Capacity, total), s.Storage
 		room.Machines, models = append(room.Machines, total), append(models, m.models...)
 	}
+	for _, m := range c.away {
+		room.Away = append(room.Away, add(m.total(), despatch.Capacity{Storage: s.Storage}))
+	}
 	room.Capacity.Storage, room.Images = s.Storage, s.Process.Images
 	room.Capacity.Cores = tighter(room.Capacity.Cores, c.reservation.total*c.machines[0].coresPerPhysical)
 	if slices.Sort(models); len(models) > 0 {

@@ -56,6 +56,9 @@ func New(o Options) (*System, error) {
 	return &System{Options: o, environment: environment(o.Config), calls: newLimiter(o.CallsPerMinute), estimates: newLimiter(o.CallsPerMinute / 2)}, nil
 }
 
+// KeepsTime implements batch.Timekeeper. Only a job's shim knows when its program began, and for how long it was suspended.
+func (s *System) KeepsTime() {}
+
 // MayRunAsOtherUser implements batch.Impersonator: an image may name a user.
 func (s *System) MayRunAsOtherUser(d *despatch.Despatch) bool {
 	return slices.ContainsFunc(d.Sequence, func(a despatch.Action) bool {

@@ -54,7 +54,7 @@ func (podman) command(c *Container, image string) (argv, environment []string, e
 		"podman", "run", "--rm", "--cidfile=" + filepath.Join(c.dir, idFile), "--interactive", "--pull=never", "--log-driver=none", "--init",
 		"--cap-drop=all", "--security-opt=no-new-privileges",
 		"--security-opt=label=disable", // SELinux would hide the session's directories
-		"--http-proxy=false",           // those variables are for the pull, and may have a password
+		"--http-proxy=false",           // those variables are for the pull
 		"--env-file=" + variables,
 		fmt.Sprintf("--shm-size=%dg", max(c.MemoryGiB, 1)), // as in Docker and Kubernetes
 	}
