@@ -201,6 +201,9 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	b.aside(b.Staging.Run)
 	b.aside(b.Staging.RemoveCheckpoints)
 	b.aside(func(ctx context.Context) { b.runComparison(ctx, uncompared) })
+	if b.site.Shared.Directory != "" {
+		b.aside(b.watchShared)
+	}
 	if b.site.Network != nil {
 		b.aside(b.Offers.RunNotifier)
 		b.aside(b.Stores.AwaitFinalise)

@@ -63,6 +63,17 @@ func (b *Broker) registerGauges(registry prometheus.Registerer) {
 			}
 			return n
 		}),
+		gauge("starling_shared_directory_outages", "Processes that can't use the shared directory: the node, and its executors.", func(tx *engine.Tx) (n float64) {
+			if b.site.SharedOutage() != "" {
+				n++
+			}
+			for _, e := range b.booking.Executors(tx) {
+				if directory := e.Registration.Shared; directory != nil && directory.Outage != "" && e.Alive(tx.Now()) {
+					n++
+				}
+			}
+			return n
+		}),
 		newResourceGauges(b),
 		executors("alive", func(alive bool) bool { return alive }),
 		executors("lost", func(alive bool) bool { return !alive }),

@@ -65,6 +65,9 @@ func idleness(tx *engine.Tx, pools *booking.Service) (list []string) {
 		if e.Sick(tx.Now()) {
 			list = append(list, fmt.Sprintf("executor %s is sick: %s (starling executors has the error)", text.Line(e.Registration.Name, maxTrouble), e.Fault.Cause))
 		}
+		if directory := e.Registration.Shared; directory != nil && directory.Lacks != "" {
+			list = append(list, fmt.Sprintf("the shared directory at executor %s: %s", text.Line(e.Registration.Name, maxTrouble), directory.Lacks))
+		}
 		if trouble := text.Line(e.Registration.Trouble, maxTrouble); trouble != "" {
 			list = append(list, fmt.Sprintf("executor %s: %s", text.Line(e.Registration.Name, maxTrouble), trouble))
 		}

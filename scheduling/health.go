@@ -16,6 +16,9 @@ const (
 // Health is the circuit breaker of one executor. After a failed probe, or several unrelated failures in a row, it is
 // sick: it gets one trial job at a time, with growing pauses, until one runs. The zero value is healthy.
 type Health struct {
+	// Suspended holds the breaker open, without trials, while a cause is known.
+	Suspended bool
+
 	failures int
 	suspects []string // the other possible causes of the failures that were counted
 	failed   Instant  // when the last failure was counted
@@ -25,7 +28,7 @@ type Health struct {
 
 // Sick reports whether the breaker is open or half open.
 func (h *Health) Sick(now Instant) bool {
-	return h.failures >= sickAfter && now.Sub(h.failed) < ForgetFailuresAfter
+	return h.Suspended || h.failures >= sickAfter && now.Sub(h.failed) < ForgetFailuresAfter
 }
 
 // Resume returns when the executor may get its next job.
@@ -37,7 +40,7 @@ func (h *Health) Resume() Instant {
 }
 
 // Admits reports whether the executor may get a job now.
-func (h *Health) Admits(now Instant) bool { return now >= h.Resume() }
+func (h *Health) Admits(now Instant) bool { return !h.Suspended && now >= h.Resume() }
 
 // Started notes a new attempt, and reports whether it is a trial.
 func (h *Health) Started(now Instant) (trial bool) {
@@ -74,7 +77,7 @@ type Evidence struct {
 
 // Failed notes a failed attempt, and reports whether it counts against the executor.
 func (h *Health) Failed(e Evidence, started, now Instant) (counts bool) {
-	if now.Sub(h.failed) >= ForgetFailuresAfter {
+	if !h.Suspended && now.Sub(h.failed) >= ForgetFailuresAfter {
 		*h = Health{}
 	}
 	switch {
@@ -97,7 +100,9 @@ func (h *Health) Failed(e Evidence, started, now Instant) (counts bool) {
 }
 
 // stale reports whether an attempt started before the breaker last opened, and so says nothing new.
-func (h *Health) stale(started, now Instant) bool { return h.Sick(now) && started <= h.failed }
+func (h *Health) stale(started, now Instant) bool {
+	return h.Suspended || h.Sick(now) && started <= h.failed
+}
 
 // HasTrialFor reports whether a job waits that hasn't failed, and that an executor could run. [Job.Class] must tell such
 // jobs from the others.

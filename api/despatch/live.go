@@ -13,6 +13,8 @@ type Live struct {
 	// follows none that lead out of Root.
 	Root string `json:"root,omitempty"`
 	Path string `json:"path,omitempty"`
+	// Inode is the one that the node has found there, for a machine that may have cached another; 0: it doesn't say.
+	Inode uint64 `json:"inode,string,omitzero"`
 	// Limit is how many bytes all that lies below Root may have while the program runs; 0:
 	// any number.
 	Limit int64 `json:"limit,omitzero"`

@@ -6,6 +6,10 @@ type Shared struct {
 	Directory string `json:"directory"`
 	// Marker is the text of the file "marker" there. The node shows it to nobody.
 	Marker string `json:"marker,omitempty"`
+	// Outage says why the executor can't use it at present. It then gets no work, and its attempts don't time out.
+	Outage string `json:"outage,omitempty"`
+	// Lacks says, for the node's operators, what its file system or its mount lacks.
+	Lacks string `json:"lacks,omitempty"`
 }
 
 // InputPart is a piece of an input that lies in the shared directory.
@@ -14,6 +18,8 @@ type InputPart struct {
 	At string `json:"at,omitempty"`
 	// Path is the file or directory, relative to InPlace.Root. No link on it may be followed.
 	Path string `json:"path,omitempty"`
+	// Inode is the one that the node has found at Path; 0: it doesn't say.
+	Inode uint64 `json:"inode,string,omitzero"`
 	// Link is the target of a symbolic link that is to be made instead.
 	Link string `json:"link,omitempty"`
 }

@@ -102,10 +102,7 @@ func (a *attempt) run(ctx context.Context) bool {
 	})
 	work := context.WithValue(context.WithValue(a.work, lifeKey{}, ctx), walltimeKey{}, &a.time)
 	work = context.WithValue(work, attemptKey{}, a)
-	done, err := a.Backend.Run(work, a.despatch, a.steps(a.outbox.put))
-	if err != nil && !errors.Is(err, ErrDetached) {
-		done = Failure(CodeInternal, err.Error(), true)
-	}
+	done, err := a.runBackend(work)
 	a.diagnose(ctx, done.Failure) // while the heartbeats go on
 	end()
 	short := timer.Stop()

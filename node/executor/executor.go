@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"starling/api/despatch"
+	"starling/node/data/shared"
 )
 
 // Executor runs a node's despatches with a backend.
@@ -29,7 +30,8 @@ type Executor struct {
 	taking     sync.RWMutex  // held while work is asked for and taken up; whole for a recount
 	doubtful   atomic.Bool   // whether an answer to that got lost, and perhaps work with it
 
-	probes probes
+	probes    probes
+	directory directory
 
 	asking context.Context // of the requests for work
 	noMore context.CancelFunc
@@ -70,6 +72,9 @@ func New(o Options) (*Executor, error) {
 		attempts:   map[string]*attempt{},
 		speaks:     speaks,
 	}
+	if s := o.Registration.Shared; s != nil {
+		e.directory.monitor = shared.NewMonitor(s.Directory, s.Marker, o.ReadMarker)
+	}
 	e.asking, e.noMore = context.WithCancel(context.Background())
 	return e, nil
 }
@@ -100,6 +105,10 @@ func (e *Executor) Run(ctx context.Context) error {
 	var registering, polls sync.WaitGroup
 	known, unknown := context.WithCancel(ctx)
 	registering.Go(func() { e.keepRegistered(known) })
+	if e.directory.monitor != nil {
+		registering.Go(func() { e.watchDirectory(known) })
+		registering.Go(func() { e.tryDirectory(known) })
+	}
 	if e.surveyor != nil {
 		registering.Go(func() { e.surveyor.Survey(known, e.amend) })
 	}
@@ -135,6 +144,10 @@ func (e *Executor) resume(ctx context.Context) error {
 		return err
 	}
 	adopted, err := e.Backend.Adopt(ctx)
+	for retry := e.Timing.retries(); shared.IsTransient(err) && retry.Wait(ctx); {
+		logRetry(e.Logger, retry, "running jobs can't be found; keeps trying", err)
+		adopted, err = e.Backend.Adopt(ctx)
+	}
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package executor
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"starling/api/despatch"
@@ -19,12 +20,17 @@ func ReportUsage(work context.Context, read func() *despatch.Usage) {
 // minUsageInterval is how often usage is reported at most.
 const minUsageInterval = 2 * time.Second
 
+// usageTimeout is how long a heartbeat waits for the file system.
+const usageTimeout = time.Second
+
 // measured is the source of an attempt's usage.
 type measured struct {
 	mu    sync.Mutex
 	read  func() *despatch.Usage // nil: the backend measures nothing
 	since time.Time
 	sent  time.Time
+
+	isReading atomic.Bool
 }
 
 func (m *measured) set(read func() *despatch.Usage) {
@@ -43,7 +49,20 @@ func (m *measured) next() *despatch.Usage {
 	}
 	m.sent = time.Now()
 	m.mu.Unlock()
-	return read()
+	if m.isReading.Swap(true) {
+		return nil
+	}
+	usage := make(chan *despatch.Usage, 1)
+	go func() { // nobody can wait for it, since it may hang in the kernel
+		defer m.isReading.Store(false)
+		usage <- read()
+	}()
+	select {
+	case u := <-usage:
+		return u
+	case <-time.After(usageTimeout):
+		return nil
+	}
 }
 
 // shorten limits how long a heartbeat is held while a program is young, so that its owner soon sees what it uses.

@@ -33,6 +33,8 @@ type Options struct {
 	// Tracer records attempts; nil: they leave no spans.
 	Tracer *tracing.Tracer
 	Timing Timing
+	// ReadMarker lets tests stall the shared directory; nil: shared.ReadMarker.
+	ReadMarker func(dir string) (string, error)
 }
 
 // Timing is how long things take; each zero value means the default.

@@ -1,6 +1,7 @@
 package filestore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,9 @@ const (
 
 // runCounter counts large homes until ctx ends.
 func (h *homes) runCounter(ctx context.Context) {
+	if !h.monitor.Await(ctx) {
+		return
+	}
 	all, _ := names(h.dir) // any other is counted when it is used
 	for _, name := range slices.DeleteFunc(all, isTrash) {
 		h.counter.Add(name)
@@ -34,6 +38,9 @@ func (h *homes) runCounter(ctx context.Context) {
 
 // recount counts a large home, and does so ever more seldom while it stays as it is.
 func (h *homes) recount(ctx context.Context, name string) error {
+	if !h.monitor.Await(ctx) {
+		return ctx.Err()
+	}
 	h.restoreCount(name)
 	h.mu.Lock()
 	wait := time.Until(h.used[name].at.Add(h.used[name].pause()))
@@ -43,6 +50,7 @@ func (h *homes) recount(ctx context.Context, name string) error {
 		return nil
 	}
 	used, took, err := h.weighInTurns(ctx, name)
+	err = cmp.Or(h.monitor.Check(), err) // a count skips what it can't read
 	if err == nil {
 		h.storeCount(name, used)
 	}

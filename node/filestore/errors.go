@@ -44,7 +44,12 @@ func failure(at string, err error) error {
 		return problem.New(problem.CodeConflict, "%s is a directory; write its name with a slash at the end", quoted(at))
 	case errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.EEXIST), errors.Is(err, tree.ErrNoDirectory):
 		return problem.New(problem.CodeConflict, "%s leads through a file that is no directory", quoted(at))
-	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):
+	case errors.Is(err, unix.ENOTEMPTY), errors.Is(err, unix.EBUSY):
+		return problem.New(problem.CodeConflict, "%s is still in use: a file in it is open or new, or the file system keeps a snapshot of it", quoted(at))
+	case errors.Is(err, unix.EDQUOT):
+		return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 30 * time.Second,
+			Detail: "the file system's quota for this store is used up: remove files, or ask the site's operator for more"}
+	case errors.Is(err, unix.ENOSPC):
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "the disk of this store is full", RetryAfter: 30 * time.Second}
 	case errors.Is(err, fs.ErrPermission):
 		return problem.New(problem.CodeForbidden, "the node may not do this at %s", quoted(at))

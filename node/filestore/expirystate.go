@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/gob"
 	"errors"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"starling/node/data/atomicfile"
+	"starling/node/owner"
 )
 
 // expiryState is what the sweeps know of one home. It is stored in the home's trash, out of jobs' reach, as a gob:
@@ -103,7 +105,10 @@ func (h *homes) loadState(home string) (state expiryState, err error) {
 		return known.(expiryState), nil
 	}
 	stored, err := os.ReadFile(h.stateFile(home))
-	if unlessMissing(err) != nil {
+	if errors.Is(err, fs.ErrNotExist) {
+		err = owner.Check(h.monitor)
+	}
+	if err != nil {
 		return state, err
 	}
 	if gob.NewDecoder(bytes.NewReader(stored)).Decode(&state) != nil {

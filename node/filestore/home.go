@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"starling/node/config"
+	"starling/node/data/shared"
 	"starling/node/owner"
 	"starling/node/worker"
 )
@@ -30,6 +31,8 @@ type homes struct {
 	large bool
 	// owner reaches the process that has the files; nil: this one has.
 	owner *owner.Client
+	// monitor watches the shared directory, if this process has it.
+	monitor *shared.Monitor
 	// moving is set until the homes from before the shared directory are in it.
 	moving atomic.Bool
 
@@ -38,7 +41,7 @@ type homes struct {
 	counter  *worker.Worker[string] // of large homes
 	counting singleflight.Group     // of small ones
 	free     func(dir string) (uint64, error)
-	reserve  uint64 // bytes of the disk that homes leave
+	reserve  func() uint64 // bytes of the disk that homes leave
 
 	turns     chan none // has an element for each count of a large home whose turn it is
 	weighHome func(name string, progress func(usage) error) (usage, error)
@@ -57,7 +60,8 @@ type homes struct {
 }
 
 func newHomes(dir string, large bool) *homes {
-	h := &homes{dir: dir, large: large, used: map[string]counted{}, free: config.FreeSpace, reserve: config.DiskReserve(dir)}
+	h := &homes{dir: dir, large: large, used: map[string]counted{}, free: config.FreeSpace}
+	h.reserve = sync.OnceValue(func() uint64 { return config.DiskReserve(dir) })
 	h.counter = worker.New(h.recount, worker.Options[string]{Name: "homes-count", MaxCalls: maxCounts})
 	h.turns, h.weighHome, h.partsGiveWay = make(chan none, countsAtOnce), h.weighDirectory, maxPause
 	return h
@@ -132,9 +136,12 @@ func (h *homes) open(spec homeSpec) (Store, error) {
 	if h.owner != nil {
 		return &remoteTree{h.owner, spec}, nil
 	}
+	if err := owner.Check(h.monitor); err != nil {
+		return nil, err
+	}
 	t, err := h.tree(spec)
 	if err != nil {
-		return nil, err
+		return nil, owner.Doubt(h.monitor, err)
 	}
 	return t, nil
 }
@@ -146,11 +153,11 @@ func (h *homes) tree(spec homeSpec) (*Tree, error) {
 		return nil, failure("", err)
 	}
 	if home, is := homeOfTrash(spec.Name); is {
-		return &Tree{Dir: dir, expiry: func() (expiryState, error) { return h.stateOf(home) }}, nil
+		return &Tree{Dir: dir, monitor: h.monitor, expiry: func() (expiryState, error) { return h.stateOf(home) }}, nil
 	}
 	unlockHome(dir)
 	return &Tree{
-		Dir: dir, Quota: int64(spec.Quota), large: h.large, rule: spec.Rule,
+		Dir: dir, Quota: int64(spec.Quota), large: h.large, rule: spec.Rule, monitor: h.monitor,
 		expiry:      func() (expiryState, error) { return h.stateOf(spec.Name) },
 		Take:        func(n, file int64) error { return h.take(spec, n, file) },
 		takeEntries: func(n int64) error { return h.takeEntries(spec, n) },
@@ -163,7 +170,7 @@ func onHomes[In, Out any](ctx context.Context, h *homes, name string, local func
 	if err := h.ready(); err != nil {
 		return out, err
 	}
-	return owner.Run(ctx, h.owner, name, local, in)
+	return owner.Run(ctx, h.owner, h.monitor, name, local, in)
 }
 
 // none is the argument or the result of an operation that has none.
@@ -171,7 +178,7 @@ type none = struct{}
 
 func (h *homes) exists(_ context.Context, name string) (bool, error) {
 	_, err := os.Stat(filepath.Join(h.dir, name))
-	return err == nil, nil
+	return err == nil, unlessMissing(err)
 }
 
 // names lists the directories in a directory, in order.

@@ -10,6 +10,7 @@ import (
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/broker/request"
+	"starling/node/data/shared"
 	"starling/node/data/tree"
 	"starling/node/problem"
 	"starling/node/store"
@@ -53,10 +54,11 @@ func vanished(at ivoa.Stored) string {
 }
 
 func (t *Tree) mount(ctx context.Context, at string, forProcess bool) (despatch.Live, error) {
+	shared.Refresh(t.Dir, at)
 	if err := t.MakeDirectory(ctx, at); err != nil {
 		return despatch.Live{}, err
 	}
-	live := despatch.Live{Root: t.Dir, Path: at}
+	live := despatch.Live{Root: t.Dir, Path: at, Inode: shared.Inode(t.Dir, at)}
 	switch {
 	case t.Take == nil: // no home
 		return live, nil

@@ -33,8 +33,9 @@ func (svc *Service) locate(s Store, at ivoa.Stored) []despatch.InputPart {
 	}
 	switch s := s.(type) {
 	case directory:
-		if path, _ := s.locate(context.Background(), at.Path); path != "" { // reading it says what is wrong
-			return []despatch.InputPart{{At: name, Path: path}}
+		if part, _ := s.locate(context.Background(), at.Path); part.Path != "" { // reading it says what is wrong
+			part.At = name
+			return []despatch.InputPart{part}
 		}
 	case *sessionStore:
 		if l := (locator{}); svc.node.Shared.Directory != "" && s.locate(&l, at.Path, name) {
@@ -44,16 +45,16 @@ func (svc *Service) locate(s Store, at ivoa.Stored) []despatch.InputPart {
 	return nil
 }
 
-// locate returns where a path lies in the shared directory; "" if it doesn't.
-func (t *Tree) locate(_ context.Context, at string) (located string, err error) {
+// locate returns where a path lies in the shared directory; zero if it doesn't.
+func (t *Tree) locate(_ context.Context, at string) (located despatch.InputPart, err error) {
 	if !t.large {
-		return "", nil
+		return located, nil
 	}
-	err = t.in(at, func(root *os.Root, clean string) error {
+	err = t.reading(at, func(root *os.Root, clean string) error {
 		real, err := t.resolveAny(root, clean)
 		if err == nil {
 			t.markUsed(at)
-			located = path.Join(shared.Homes, path.Base(t.Dir), real)
+			located = despatch.InputPart{Path: path.Join(shared.Homes, path.Base(t.Dir), real), Inode: shared.Inode(t.Dir, real)}
 		}
 		return err
 	})

@@ -99,6 +99,9 @@ func (svc *Service) Run(ctx context.Context) {
 }
 
 func (svc *Service) moveHomes(ctx context.Context, _ none) error {
+	if err := owner.Check(svc.homes.monitor); err != nil {
+		return err
+	}
 	from := svc.node.FormerHome
 	svc.node.Log.Info("homes are being moved to the shared directory", "from", from, "to", svc.homes.dir)
 	all, err := svc.formerHomes()
@@ -166,7 +169,7 @@ func (svc *Service) finishCopied(ctx context.Context) error {
 	for _, done := range all {
 		old := filepath.Join(svc.copiedDir(), done)
 		name, stays := strings.CutSuffix(done, leftSuffix)
-		left, err := owner.Run(ctx, h.owner, "adopt home", h.adopt, name)
+		left, err := owner.Run(ctx, h.owner, h.monitor, "adopt home", h.adopt, name)
 		if err != nil {
 			return err
 		}

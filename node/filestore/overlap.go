@@ -39,7 +39,8 @@ func realPath(ctx context.Context, s Store, at string) (real string) {
 			return err
 		})
 	case *remoteTree:
-		real, _ = s.locate(ctx, at)
+		part, _ := s.locate(ctx, at)
+		real = part.Path
 	default:
 		return ""
 	}

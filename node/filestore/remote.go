@@ -54,6 +54,7 @@ func serveTree[Out any](s *owner.Server, h *homes, name string, do func(context.
 // ServeHomes gives a server the operations on the homes in its directory. Run counts them until its context ends.
 func ServeHomes(s *owner.Server) (run func(context.Context)) {
 	h := newHomes(filepath.Join(s.Directory, shared.Homes), true)
+	h.monitor = s.Monitor
 	owner.Handle(s, "home exists", h.exists)
 	owner.Handle(s, "home has files", h.hasFiles)
 	owner.Handle(s, "home used", h.usedIfAny)
@@ -102,7 +103,7 @@ func serveReading(s *owner.Server, h *homes) {
 		defer release()
 		return open(a.Path)
 	})
-	serveTree(s, h, "locate", func(ctx context.Context, t *Tree, a treeArgs, _ *owner.Conn) (string, error) {
+	serveTree(s, h, "locate part", func(ctx context.Context, t *Tree, a treeArgs, _ *owner.Conn) (despatch.InputPart, error) {
 		return t.locate(ctx, a.Path)
 	})
 }
@@ -179,8 +180,8 @@ func (t *remoteTree) opener(ctx context.Context) (func(string) (*os.File, error)
 	}, func() error { return nil }, nil
 }
 
-func (t *remoteTree) locate(ctx context.Context, at string) (string, error) {
-	return callTree[string](ctx, t, "locate", treeArgs{Path: at}, nil)
+func (t *remoteTree) locate(ctx context.Context, at string) (despatch.InputPart, error) {
+	return callTree[despatch.InputPart](ctx, t, "locate part", treeArgs{Path: at}, nil)
 }
 
 // Write implements Store.

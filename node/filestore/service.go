@@ -56,6 +56,7 @@ func New(node *site.Node, trail *audit.Service) (*Service, error) {
 	if node.Home != "" {
 		svc.homes = newHomes(node.Home, node.Shared.Directory != "")
 		svc.homes.limits, svc.homes.quotas, svc.homes.owner = node.UserFileLimits, node.HomeQuotas, node.Owner
+		svc.homes.monitor = node.Monitor
 		svc.homes.metrics, svc.homes.ruleOf = newExpiryMetrics(node.Metrics), svc.ruleOf
 		if err := svc.beginMove(); err != nil {
 			return nil, err

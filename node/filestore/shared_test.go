@@ -22,6 +22,7 @@ import (
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/config"
+	"starling/node/data/shared"
 	"starling/node/data/tree"
 	"starling/node/owner"
 	"starling/node/problem"
@@ -64,7 +65,7 @@ func (s *sharedSite) start() {
 	var running sync.WaitGroup
 	s.stop = func() { cancel(); running.Wait() }
 	if s.bySocket {
-		server := &owner.Server{Directory: s.node.Shared.Directory, Marker: "m", Node: os.Geteuid()}
+		server := &owner.Server{Directory: s.node.Shared.Directory, Monitor: shared.NewMonitor("", "", func(string) (string, error) { return "m", nil }), Node: os.Geteuid()}
 		count := ServeHomes(server)
 		socket, err := owner.Listen(s.node.Owner.Socket)
 		require.NoError(s.t, err)

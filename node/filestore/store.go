@@ -52,7 +52,7 @@ type directory interface {
 	prepare(ctx context.Context, u Upload) (received int64, err error)
 	scan(ctx context.Context, dir string, keepLinks bool) (scanned, error)
 	opener(ctx context.Context) (open func(path string) (*os.File, error), release func() error, err error)
-	locate(ctx context.Context, path string) (string, error)
+	locate(ctx context.Context, path string) (despatch.InputPart, error)
 	admit(ctx context.Context) error
 	dates(ctx context.Context, dir string, names []string) ([]time.Time, error)
 	mount(ctx context.Context, path string, forProcess bool) (despatch.Live, error)

@@ -219,7 +219,7 @@ func (h *homes) shortfall() int64 {
 	if err != nil || unix.Statfs(h.dir, &stat) != nil {
 		return 0
 	}
-	return int64(max(2*h.reserve, stat.Blocks*uint64(stat.Bsize)/50)) - int64(free)
+	return int64(max(2*h.reserve(), stat.Blocks*uint64(stat.Bsize)/50)) - int64(free)
 }
 
 // trimTrash returns the homes whose trash it has touched. It goes by recorded sizes: some file systems free space late.

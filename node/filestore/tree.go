@@ -16,7 +16,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"starling/api/ivoa"
+	"starling/node/data/shared"
 	"starling/node/data/tree"
+	"starling/node/owner"
 	"starling/node/problem"
 )
 
@@ -40,6 +42,8 @@ type Tree struct {
 	// expiry returns what the sweeps know of a home, also for its trash; nil for other trees.
 	expiry func() (expiryState, error)
 	rule   expiryRule
+	// monitor watches the shared directory; nil for a tree outside it.
+	monitor *shared.Monitor
 	// large says that it is a home in the shared directory, and mountable that it is a site's store which jobs may mount.
 	large, mountable bool
 }
@@ -51,10 +55,20 @@ func (t *Tree) in(at string, do func(root *os.Root, name string) error) error {
 	}
 	root, err := os.OpenRoot(t.Dir)
 	if err != nil {
-		return failure("", err)
+		return owner.Doubt(t.monitor, failure("", err))
 	}
 	defer root.Close()
-	return failure(at, do(root, path.Clean(at))) // "" is "."
+	return owner.Doubt(t.monitor, failure(at, do(root, path.Clean(at)))) // "" is "."
+}
+
+// reading is in for what can be repeated. This machine may have cached that a file is missing, which a job has made since.
+func (t *Tree) reading(at string, do func(root *os.Root, name string) error) error {
+	err := t.in(at, do)
+	if t.large && problem.Is(err, problem.CodeNotFound) {
+		shared.Refresh(t.Dir, at)
+		return t.in(at, do)
+	}
+	return err
 }
 
 // checkPath says why users can't have a file at a path.
@@ -93,7 +107,7 @@ func (t *Tree) resolveAny(root *os.Root, name string) (string, error) {
 
 // Stat implements Store.
 func (t *Tree) Stat(_ context.Context, at string) (info Info, err error) {
-	err = t.in(at, func(root *os.Root, name string) error {
+	err = t.reading(at, func(root *os.Root, name string) error {
 		found, err := root.Stat(name)
 		if err == nil {
 			info, err = infoOf(at, found)
@@ -124,7 +138,7 @@ func infoOf(at string, found fs.FileInfo) (Info, error) {
 
 // Open implements Store.
 func (t *Tree) Open(_ context.Context, at string) (file io.ReadSeekCloser, info Info, err error) {
-	err = t.in(at, func(root *os.Root, name string) error {
+	err = t.reading(at, func(root *os.Root, name string) error {
 		opened, err := root.OpenFile(name, os.O_RDONLY|unix.O_NONBLOCK, 0) // not waiting for who writes into a pipe
 		if err != nil {
 			return err
@@ -163,7 +177,7 @@ func (t *Tree) markRead(root *os.Root, name string) {
 
 // List implements Store.
 func (t *Tree) List(_ context.Context, at, after string, limit int) (list []Info, err error) {
-	err = t.in(at, func(root *os.Root, name string) error {
+	err = t.reading(at, func(root *os.Root, name string) error {
 		dir, err := root.OpenRoot(name)
 		if err != nil {
 			return err

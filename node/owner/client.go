@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"starling/node/data/shared"
 	"starling/node/problem"
 )
 
@@ -38,30 +39,30 @@ func unreachable(cause error) error {
 		"this site's homes and results can't be reached at present, so try again; its operator should check the executor beside the node (shared.socket: %v)", cause)}
 }
 
-// Marker returns the directory's marker, if it can be reached.
-func (c *Client) Marker(ctx context.Context) (string, error) {
-	conn, marker, err := c.dial(ctx)
+// State returns the directory's marker, and its outage if it has one. The marker may then be unknown.
+func (c *Client) State(ctx context.Context) (marker string, _ shared.Outage, _ error) {
+	conn, g, err := c.dial(ctx)
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
-	return marker, conn.socket.Close()
+	return g.Marker, g.Outage, conn.socket.Close()
 }
 
-func (c *Client) dial(ctx context.Context) (_ *Conn, marker string, err error) {
+func (c *Client) dial(ctx context.Context) (_ *Conn, g greeting, err error) {
 	socket, err := new(net.Dialer).DialContext(ctx, "unix", c.Socket)
 	if err != nil {
-		return nil, "", cmp.Or(ctx.Err(), unreachable(err))
+		return nil, g, cmp.Or(ctx.Err(), unreachable(err))
 	}
-	conn, g := newConn(socket.(*net.UnixConn)), greeting{}
+	conn := newConn(socket.(*net.UnixConn))
 	_ = socket.SetDeadline(time.Now().Add(greetingTimeout))
 	if _, err = conn.Receive(&g); err == nil {
 		err = cmp.Or(c.check(g), socket.SetDeadline(time.Time{}))
 	}
 	if err != nil {
 		socket.Close()
-		return nil, "", unreachable(err)
+		return nil, g, unreachable(err)
 	}
-	return conn, g.Marker, nil
+	return conn, g, nil
 }
 
 // check is done for each call: the executor may have been started again, on a bare mount point.
@@ -71,6 +72,8 @@ func (c *Client) check(g greeting) error {
 	switch {
 	case g.Refusal != "":
 		return errors.New(g.Refusal)
+	case g.Outage != "" && g.Marker == "":
+		return nil
 	case g.Directory != c.Directory || g.Marker == "":
 		return errors.New("it has another shared.directory than the node")
 	case g.Marker == c.accepted:
@@ -83,21 +86,29 @@ func (c *Client) check(g greeting) error {
 	return nil
 }
 
-// Run calls a function: in this process if the client is nil, and else behind the socket, where Handle has it by that name.
-func Run[In, Out any](ctx context.Context, c *Client, name string, local func(context.Context, In) (Out, error), in In) (Out, error) {
-	if c == nil {
-		return local(ctx, in)
+// Run calls a function behind the socket, where Handle has it by that name. If the client is nil, it runs in this process,
+// whose directory the monitor watches.
+func Run[In, Out any](ctx context.Context, c *Client, m *shared.Monitor, name string, local func(context.Context, In) (Out, error), in In) (out Out, err error) {
+	if c != nil {
+		return Call[Out](ctx, c, name, in, nil)
 	}
-	return Call[Out](ctx, c, name, in, nil)
+	if err := Check(m); err != nil {
+		return out, err
+	}
+	out, err = local(ctx, in)
+	return out, Doubt(m, err)
 }
 
 // Call runs an operation behind the socket. Out may be an *os.File. More sends further messages, unless it is nil.
 func Call[Out any](ctx context.Context, c *Client, name string, in any, more func(*Conn) error) (out Out, err error) {
-	conn, _, err := c.dial(ctx)
+	conn, g, err := c.dial(ctx)
 	if err != nil {
 		return out, err
 	}
 	defer conn.socket.Close()
+	if g.Outage != "" {
+		return out, Unavailable(g.Outage)
+	}
 	defer context.AfterFunc(ctx, func() { conn.socket.Close() })()
 	unsent := cmp.Or(conn.Send(name, nil), conn.Send(in, nil))
 	if unsent == nil && more != nil {

@@ -17,10 +17,14 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"starling/node/data/shared"
 	"starling/node/problem"
 )
 
-type greeting struct{ Directory, Marker, Refusal string }
+type greeting struct {
+	Directory, Marker, Refusal string
+	Outage                     shared.Outage
+}
 
 // verdict begins an answer. An error without a code is an internal one.
 type verdict struct {

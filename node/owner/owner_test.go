@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"starling/node/data/shared"
 	"starling/node/problem"
 )
 
@@ -26,8 +27,12 @@ func serve(t *testing.T, s *Server, path string) (stop func()) {
 	return stop
 }
 
+func finding(marker string) *shared.Monitor {
+	return shared.NewMonitor("", "", func(string) (string, error) { return marker, nil })
+}
+
 func pair(t *testing.T) (*Server, *Client) {
-	return &Server{Directory: "/shared", Marker: "ours", Node: os.Geteuid()},
+	return &Server{Directory: "/shared", Monitor: finding("ours"), Node: os.Geteuid()},
 		&Client{Directory: "/shared", Socket: filepath.Join(t.TempDir(), "s"), Accept: func(marker string) error {
 			if marker != "ours" {
 				return errors.New("another directory")
@@ -40,7 +45,7 @@ func TestOnlyTheNodeIsServedAndOnlyItsOwnDirectory(t *testing.T) {
 	_, c := pair(t)
 	for why, edit := range map[string]func(*Server){
 		"serves another account":   func(s *Server) { s.Node++ },
-		"another directory":        func(s *Server) { s.Marker = "bare mount point" },
+		"another directory":        func(s *Server) { s.Monitor = finding("bare mount point") },
 		"another shared.directory": func(s *Server) { s.Directory = "/other" },
 	} {
 		for _, refused := range []bool{false, true} {

@@ -12,12 +12,14 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"starling/node/data/shared"
 	"starling/node/problem"
 )
 
 // Server is the end of the socket that has the directory.
 type Server struct {
-	Directory, Marker string
+	Directory string
+	Monitor   *shared.Monitor
 	// Node is the only user id that is served. Modes can't keep jobs out, which have the server's own.
 	Node int
 
@@ -94,7 +96,8 @@ func (s *Server) serve(ctx context.Context, c *Conn) {
 		_, _ = c.socket.CloseRead(), c.socket.CloseWrite()
 	})
 	var name string
-	if c.Send(greeting{Directory: s.Directory, Marker: s.Marker}, nil) != nil {
+	outage := shared.OutageOf(s.Monitor.Check())
+	if c.Send(greeting{Directory: s.Directory, Marker: s.Monitor.Marker(), Outage: outage}, nil) != nil || outage != "" {
 		return
 	}
 	if _, err := c.Receive(&name); err != nil {
@@ -111,7 +114,7 @@ func (s *Server) serve(ctx context.Context, c *Conn) {
 	if err != nil && ctx.Err() != nil { // the error may come of stopping, and must not look final
 		return
 	}
-	answer(c, out, err)
+	answer(c, out, Doubt(s.Monitor, err))
 }
 
 func answer(c *Conn, out any, err error) {

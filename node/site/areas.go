@@ -51,9 +51,10 @@ func (n *Node) SharedPath(location string) (path string, is bool) {
 
 // Area is an open directory of an area. It is not safe for concurrent use.
 type Area struct {
-	root *tree.Root // nil: it is behind the socket
-	path string     // in the root; else the location
-	node *Node
+	root    *tree.Root // nil: it is behind the socket
+	path    string     // in the root; else the location
+	node    *Node
+	monitor *shared.Monitor
 }
 
 // OpenArea opens the directory of a file: URL.
@@ -65,13 +66,17 @@ func (n *Node) OpenArea(location string) (*Area, error) {
 	if n.ownerOf(u.Path) != nil {
 		return &Area{path: location, node: n}, nil
 	}
+	monitor := n.monitorOf(u.Path)
+	if err := owner.Check(monitor); err != nil {
+		return nil, err
+	}
 	for _, area := range n.Areas {
 		if path, inside := insideOf(area, filepath.Clean(u.Path)); inside {
 			root, err := tree.OpenRoot(area)
 			if err != nil {
-				return nil, Unreadable(err)
+				return nil, owner.Doubt(monitor, unreadable(err))
 			}
-			return &Area{root: root, path: path}, nil
+			return &Area{root: root, path: path, monitor: monitor}, nil
 		}
 	}
 	return nil, Elsewhere()
@@ -87,7 +92,7 @@ func (a *Area) Open(below string) (file *os.File, err error) {
 	default:
 		file, err = a.root.OpenBelow(a.path, below)
 	}
-	return file, Unreadable(err)
+	return file, owner.Doubt(a.monitor, unreadable(err))
 }
 
 // Close releases the directory.
@@ -113,11 +118,11 @@ func (n *Node) openFile(_ context.Context, f areaFile) (*os.File, error) {
 	return area.Open(f.Below)
 }
 
-// Unreadable tells users why a file of an area can't be opened, without a path of this machine.
-func Unreadable(err error) error {
+// unreadable tells users why a file of an area can't be opened, without a path of this machine.
+func unreadable(err error) error {
 	switch {
-	case err == nil:
-		return nil
+	case err == nil || shared.IsTransient(err):
+		return err
 	case errors.Is(err, fs.ErrNotExist):
 		return problem.New(problem.CodeGone, "this file was deleted")
 	case errors.Is(err, tree.ErrNoFile):
@@ -174,6 +179,8 @@ func (n *Node) AttemptDirs() (all []AreaAttempt, err error) {
 		for i := range all {
 			all[i].Disk = n.diskOfArea(n.Shared.Directory)
 		}
+	} else if outage := owner.Check(n.Monitor); outage != nil {
+		err, areas = outage, slices.DeleteFunc(areas, func(area string) bool { return n.monitorOf(area) != nil })
 	} else if jobs := filepath.Join(n.Shared.Directory, shared.Jobs); n.Shared.Directory != "" { // each executor has a directory there
 		executors, unlisted := os.ReadDir(jobs)
 		err = unlessMissing(unlisted)
@@ -224,21 +231,24 @@ func (n *Node) inAttempt(dir string, use func(root *tree.Root, path string, modi
 
 // HasResults reports whether the results in an attempt's directory are still there.
 func (n *Node) HasResults(dir string) (bool, error) {
-	return owner.Run(context.Background(), n.ownerOf(dir), "has results", n.hasResults, dir)
+	return onPath(n, dir, "has results", n.hasResults, dir)
 }
 
 func (n *Node) hasResults(_ context.Context, dir string) (has bool, _ error) {
-	_ = n.inAttempt(dir, func(root *tree.Root, path string, _ time.Time, _ func(time.Time) error) error {
+	err := n.inAttempt(dir, func(root *tree.Root, path string, _ time.Time, _ func(time.Time) error) error {
 		_, err := root.Lookup(tree.Join(path, resultsDir))
 		has = err == nil
-		return nil
+		return err
 	})
+	if shared.IsTransient(err) {
+		return false, err
+	}
 	return has, nil
 }
 
 // RemoveResults removes them. What stays expires no later for it.
 func (n *Node) RemoveResults(dir string) error {
-	_, err := owner.Run(context.Background(), n.ownerOf(dir), "remove results", n.removeResults, dir)
+	_, err := onPath(n, dir, "remove results", n.removeResults, dir)
 	return err
 }
 
@@ -253,7 +263,7 @@ func (n *Node) removeResults(_ context.Context, dir string) (none, error) {
 
 // RemoveAttempt removes all of an attempt's directory.
 func (n *Node) RemoveAttempt(dir string) error {
-	_, err := owner.Run(context.Background(), n.ownerOf(dir), "remove attempt", n.removeAttempt, dir)
+	_, err := onPath(n, dir, "remove attempt", n.removeAttempt, dir)
 	return err
 }
 
@@ -265,7 +275,7 @@ func (n *Node) removeAttempt(_ context.Context, dir string) (none, error) {
 
 // RenewResults keeps results from expiring: their executor counts their age from the time of the directory.
 func (n *Node) RenewResults(dir string, at time.Time) error {
-	_, err := owner.Run(context.Background(), n.ownerOf(dir), "renew results", n.renewResults, renewal{dir, at})
+	_, err := onPath(n, dir, "renew results", n.renewResults, renewal{dir, at})
 	return err
 }
 

@@ -1,11 +1,9 @@
 package site
 
 import (
-	"context"
 	"path/filepath"
 	"strings"
 
-	"starling/node/owner"
 	"starling/node/store"
 )
 
@@ -44,14 +42,15 @@ func (n *Node) diskOfArea(area string) Disk {
 // FreeForResults measures how many more bytes of results each disk can take.
 func (n *Node) FreeForResults() map[Disk]int64 {
 	free := map[Disk]int64{}
+	disks := map[Disk]string{}
 	for _, area := range n.Areas {
-		disk := n.diskOfArea(area)
-		if _, measured := free[disk]; !measured {
-			free[disk], _ = n.freeIn(context.Background(), disk)
-		}
+		disks[n.diskOfArea(area)] = string(n.diskOfArea(area))
 	}
-	if disk := n.diskOfArea(n.Shared.Directory); n.Owner != nil {
-		if bytes, err := owner.Call[int64](context.Background(), n.Owner, "free space", Disk(n.Shared.Directory), nil); err == nil { // else the last measure stands
+	if n.Owner != nil {
+		disks[n.diskOfArea(n.Shared.Directory)] = n.Shared.Directory
+	}
+	for disk, dir := range disks {
+		if bytes, err := onPath(n, dir, "free space", n.freeIn, Disk(dir)); err == nil { // else the last measure stands
 			free[disk] = bytes
 		}
 	}

@@ -31,6 +31,8 @@ type Node struct {
 	lists       Claims
 	tokens      accessTokens
 	inSyncUntil atomic.Int64 // a scheduling.Instant
+
+	sharedOutage atomic.Value // of shared.Outage
 }
 
 // New completes options. The first UUIDs are newer than a time.

@@ -24,6 +24,7 @@ import (
 	"starling/node/data/blob"
 	"starling/node/data/cache"
 	"starling/node/data/catalogue"
+	"starling/node/data/shared"
 	"starling/node/data/software"
 	"starling/node/engine"
 	"starling/node/foreign"
@@ -101,6 +102,8 @@ type Options struct {
 	Shared despatch.Shared
 	// Owner reaches it if it belongs to another account; nil: the node does so itself. Shared has no marker then, and Areas nothing of it.
 	Owner *owner.Client
+	// Monitor watches the shared directory; nil if there is none, or it is behind the socket.
+	Monitor *shared.Monitor
 	// Data is the node's directory, and BatchAreas are the areas of built-in executors that may lie elsewhere, by their names.
 	Data       string
 	BatchAreas map[string]string

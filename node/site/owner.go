@@ -1,6 +1,7 @@
 package site
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 
@@ -33,16 +34,43 @@ func (n *Node) ownerOf(path string) *owner.Client {
 	return n.Owner
 }
 
-// SharedMarker returns the marker of the shared directory.
+// monitorOf returns the monitor of a path in the shared directory; nil for any other.
+func (n *Node) monitorOf(path string) *shared.Monitor {
+	if _, is := shared.Below(n.Shared.Directory, path); !is {
+		return nil
+	}
+	return n.Monitor
+}
+
+// onPath runs an operation in the process that has a path.
+func onPath[In, Out any](n *Node, path, name string, local func(context.Context, In) (Out, error), in In) (Out, error) {
+	return owner.Run(context.Background(), n.ownerOf(path), n.monitorOf(path), name, local, in)
+}
+
+// SharedMarker returns the marker of the shared directory, also during an outage if it is known.
 func (n *Node) SharedMarker() (string, error) {
 	if n.Owner == nil {
 		return n.Shared.Marker, nil
 	}
-	return n.Owner.Marker(context.Background())
+	marker, outage, err := n.Owner.State(context.Background())
+	if marker == "" {
+		err = cmp.Or(err, owner.Unavailable(outage))
+	}
+	return marker, err
 }
 
 // SharedUnreachable says why the shared directory can't be reached at present; nil if it can, or there is none.
-func (n *Node) SharedUnreachable() error {
-	_, err := n.SharedMarker()
-	return err
+func (n *Node) SharedUnreachable() (err error) {
+	outage := shared.OutageOf(n.Monitor.Check())
+	if n.Owner != nil {
+		_, outage, err = n.Owner.State(context.Background())
+	}
+	n.sharedOutage.Store(outage)
+	return cmp.Or(err, owner.Unavailable(outage))
+}
+
+// SharedOutage is the one that SharedUnreachable has last found. A transaction may call it.
+func (n *Node) SharedOutage() shared.Outage {
+	outage, _ := n.sharedOutage.Load().(shared.Outage)
+	return outage
 }

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -11,15 +12,45 @@ import (
 
 	"starling/api"
 	"starling/api/despatch"
+	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/federation/tracing"
 	"starling/node/config"
+	"starling/node/data/shared"
 	"starling/node/executor"
 )
 
 // headStart is how long the node's first listening waits for its executors. It
 // ends, so that a node that can't take them up answers and says why.
 const headStart = 5 * time.Second
+
+// onceSharedIsUsable starts the built-in executors now, or in the background after an outage of the shared directory.
+func onceSharedIsUsable(ctx context.Context, o Options, monitor *shared.Monitor, stops *stack, start func(context.Context, *stack) error) error {
+	if monitor.Check() == nil {
+		return start(ctx, stops)
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	var started stack
+	var starting sync.WaitGroup
+	starting.Go(func() {
+		for monitor.Await(ctx) {
+			err := start(ctx, &started)
+			if err == nil {
+				return
+			}
+			o.Log.Error("the built-in executors can't start; the node keeps trying", "error", errors.Join(err, started.unwind()))
+			if !backoff.Sleep(ctx, shared.RecoveryTime/2) {
+				return
+			}
+		}
+	})
+	stops.push(func() error {
+		cancel()
+		starting.Wait()
+		return started.unwind()
+	})
+	return nil
+}
 
 // startExecutors starts the built-in executors, and waits until they have
 // registered. They speak the despatch protocol as any other executor does,
@@ -45,7 +76,7 @@ func startExecutors(ctx context.Context, o Options, server *api.Server, tracer *
 		registration.Name = name
 		e, err := executor.New(executor.Options{
 			Client: client, Registration: registration, Backend: backend.Works,
-			Spool: filepath.Join(c.Data, SpoolDir, name), Logger: log, Tracer: tracer,
+			Spool: filepath.Join(c.Data, SpoolDir, name), Logger: log, Tracer: tracer, ReadMarker: o.Disk.ReadMarker,
 		})
 		if err != nil {
 			return err

@@ -10,6 +10,8 @@ import (
 type Disk struct {
 	// Free returns the free bytes of a directory's file system.
 	Free func(dir string) (uint64, error)
+	// ReadMarker reads that of the shared directory.
+	ReadMarker func(dir string) (string, error)
 	// Commit commits a transaction of the session store.
 	Commit func(*bbolt.Tx) error
 }

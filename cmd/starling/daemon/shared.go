@@ -38,32 +38,81 @@ func notedShared(data string) (despatch.Shared, error) {
 	return despatch.Shared{Directory: dir, Marker: marker}, err
 }
 
+func noteShared(data string, found despatch.Shared) error {
+	return atomicfile.Write(filepath.Join(data, markerFile), []byte(found.Marker+"\n"+found.Directory+"\n"), 0o600)
+}
+
+var errOtherDirectory = errors.New("shared.directory is not the directory that has this node's homes and results; is its file system mounted? " +
+	"To go on without those files, remove " + markerFile + " from the node's data directory")
+
 // acceptShared refuses another directory than at the last start, such as the bare mount point: homes and results would seem to be gone.
 func acceptShared(data string, found despatch.Shared) error {
 	known, err := notedShared(data)
-	switch noted := filepath.Join(data, markerFile); {
+	switch {
 	case err != nil || found == known:
 		return err
 	case known.Marker == "" || known.Marker == found.Marker:
-		return atomicfile.Write(noted, []byte(found.Marker+"\n"+found.Directory+"\n"), 0o600)
+		return noteShared(data, found)
 	}
-	return fmt.Errorf("shared.directory is not the directory that has this node's homes and results; is its file system mounted? To go on without those files, remove %s from the node's data directory", markerFile)
+	return errOtherDirectory
 }
 
-// openShared returns the site's shared directory; zero if it has none. One that is behind a socket is checked at each use.
-func openShared(c config.Config) (_ despatch.Shared, _ *owner.Client, err error) {
-	found := despatch.Shared{Directory: c.Shared.Directory}
+// sharedDirectory is a node's way to the site's shared directory; zero if it has none.
+type sharedDirectory struct {
+	despatch.Shared
+	owner   *owner.Client   // if it is behind a socket
+	monitor *shared.Monitor // if it isn't
+}
+
+// openShared makes the directory at the node's first start. Later starts go on if its file system stalls or fails.
+func openShared(c config.Config, disk Disk) (d sharedDirectory, err error) {
+	d.Directory = c.Shared.Directory
 	if c.Shared.BySocket() {
-		return found, &owner.Client{Socket: c.Shared.Socket, Directory: found.Directory, Accept: func(marker string) error {
-			return acceptShared(c.Data, despatch.Shared{Directory: found.Directory, Marker: marker})
-		}}, nil
+		d.owner = &owner.Client{Socket: c.Shared.Socket, Directory: d.Directory, Accept: func(marker string) error {
+			return acceptShared(c.Data, despatch.Shared{Directory: c.Shared.Directory, Marker: marker})
+		}}
+		return d, nil
 	}
-	if found.Directory != "" {
-		if found.Marker, err = shared.Open(found.Directory); err != nil {
-			return found, nil, err
-		}
+	if d.Directory == "" {
+		return d, acceptShared(c.Data, d.Shared)
 	}
-	return found, nil, acceptShared(c.Data, found)
+	known, err := notedShared(c.Data)
+	if err == nil && known.Marker == "" {
+		known.Marker, err = shared.Open(d.Directory)
+	}
+	if err != nil {
+		return d, err
+	}
+	d.Marker, d.monitor = known.Marker, shared.NewMonitor(d.Directory, known.Marker, disk.ReadMarker)
+	if outage := d.monitor.Check(); outage == shared.Unmounted || outage == shared.Replaced {
+		return d, errOtherDirectory
+	}
+	return d, acceptShared(c.Data, d.Shared)
+}
+
+// makeSharedOnce is for the executor that serves the node. After its first start, a missing marker means a missing mount.
+func makeSharedOnce(c config.Config) error {
+	known, err := notedShared(c.Data)
+	if err != nil || known.Directory == c.Shared.Directory {
+		return err
+	}
+	if _, err := shared.Open(c.Shared.Directory); err != nil {
+		return err
+	}
+	return noteShared(c.Data, despatch.Shared{Directory: c.Shared.Directory})
+}
+
+// AwaitShared reports whether a separate executor can use the shared directory before ctx ends, or has none.
+func AwaitShared(ctx context.Context, c config.Config, log *slog.Logger) bool {
+	if c.Shared.Directory == "" {
+		return true
+	}
+	monitor := shared.NewMonitor(c.Shared.Directory, "", nil)
+	if err := monitor.Check(); err != nil {
+		log.Warn("the executor waits for shared.directory, which must be mounted, belong to this account, and have the node's marker",
+			"directory", c.Shared.Directory, "error", err)
+	}
+	return monitor.Await(ctx)
 }
 
 // ServeShared lets the node on an executor's machine use the shared directory, if the configuration says so.
@@ -71,14 +120,14 @@ func ServeShared(c config.Config, log *slog.Logger) (stop func(), err error) {
 	if c.Shared.Socket == "" {
 		return func() {}, nil
 	}
-	s := &owner.Server{Directory: c.Shared.Directory}
+	s := &owner.Server{Directory: c.Shared.Directory, Monitor: shared.NewMonitor(c.Shared.Directory, "", nil)}
 	if s.Node, err = userID(c.Shared.NodeUser); err != nil {
 		return nil, fmt.Errorf("shared.nodeUser: %w", err)
 	}
 	if s.Node == os.Geteuid() {
 		return nil, errors.New("shared.nodeUser is this executor's own account, which its jobs have too. A node of that account needs no shared.socket: remove it from both configurations")
 	}
-	if s.Marker, err = shared.Open(s.Directory); err != nil {
+	if err := makeSharedOnce(c); err != nil {
 		return nil, err
 	}
 	socket, err := owner.Listen(c.Shared.Socket)
@@ -114,9 +163,6 @@ func sharedArea(backend string, c config.Config) (string, error) {
 	if c.Shared.Directory == "" || c.Shared.BySocket() { // a built-in executor has the node's account
 		return "", nil
 	}
-	if _, err := shared.Open(c.Shared.Directory); err != nil {
-		return "", err
-	}
 	instance, err := "node", error(nil)
 	if c.Shared.Separate() {
 		instance, err = executor.Instance(c.Data)
@@ -147,7 +193,7 @@ func registerShared(r *despatch.Registration, backend string, c config.Config, l
 		return nil
 	}
 	r.Shared.Directory = c.Shared.Directory
-	if r.Shared.Marker, err = shared.Open(c.Shared.Directory); err != nil {
+	if r.Shared.Marker, err = shared.ReadMarker(c.Shared.Directory); err != nil {
 		return err
 	}
 	r.Kinds, r.Live = append(r.Kinds, despatch.KindKeptStorage), []string{c.Shared.Directory}

@@ -17,17 +17,18 @@ import (
 func TestANodeDoesNotStartOnABareMountPoint(t *testing.T) {
 	mount := t.TempDir()
 	c := config.Config{Data: t.TempDir(), Shared: config.Shared{Directory: filepath.Join(mount, "starling")}}
-	first, _, err := openShared(c)
+	first, err := openShared(c, Disk{})
 	require.NoError(t, err)
 	away := filepath.Join(mount, "away")
 	require.NoError(t, os.Rename(c.Shared.Directory, away))
-	_, _, err = openShared(c)
+	_, err = openShared(c, Disk{})
 	require.ErrorContains(t, err, "is its file system mounted?")
-	_, _, err = openShared(config.Config{Data: c.Data})
+	require.NoDirExists(t, c.Shared.Directory)
+	_, err = openShared(config.Config{Data: c.Data}, Disk{})
 	require.ErrorContains(t, err, "has this node's homes and results")
 
 	c.Shared.Directory = away
-	moved, _, err := openShared(c)
+	moved, err := openShared(c, Disk{})
 	require.NoError(t, err)
 	require.Equal(t, first.Marker, moved.Marker)
 }
@@ -40,7 +41,7 @@ func TestABackupHasOnlyTheSharedDirectoryOfDev(t *testing.T) {
 		require.NoError(t, os.Mkdir(c.Data, 0o700))
 		db, err := bbolt.Open(SessionsPath(c.Data), 0o600, nil)
 		require.NoError(t, errors.Join(err, db.Close()))
-		before, _, err := openShared(c)
+		before, err := openShared(c, Disk{})
 		require.NoError(t, errors.Join(err, os.MkdirAll(filepath.Join(c.Shared.Directory, "home", "ada"), 0o700)))
 
 		made, err := MakeBackup(t.Context(), c.Data, filepath.Join(root, "backup"), false)
@@ -55,7 +56,7 @@ func TestABackupHasOnlyTheSharedDirectoryOfDev(t *testing.T) {
 			leftOut, c.Shared.Directory = "", filepath.Join(c.Data, name)
 		}
 		require.Equal(t, []string{leftOut, leftOut}, []string{made.LeftOut, restored.LeftOut})
-		after, _, err := openShared(c)
+		after, err := openShared(c, Disk{})
 		require.NoError(t, err)
 		require.Equal(t, before.Marker, after.Marker)
 	}

@@ -205,7 +205,9 @@ func Open(ctx context.Context, o Options) (_ *Node, err error) {
 	// The executors come first, so that nobody is told that there are none. They
 	// need no port; but they go early too, while it still answers.
 	var executors stack
-	err = startExecutors(ctx, o, server, spans.Tracer(), &executors)
+	err = onceSharedIsUsable(ctx, o, broker.Monitor(), &executors, func(ctx context.Context, stops *stack) error {
+		return startExecutors(ctx, o, server, spans.Tracer(), stops)
+	})
 	if err != nil {
 		return nil, errors.Join(err, executors.unwind())
 	}
@@ -300,7 +302,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 		}
 		areas, batchAreas[name] = append(areas, dir), dir
 	}
-	common, bySocket, err := openShared(c)
+	common, err := openShared(c, o.Disk)
 	if err != nil {
 		return nil, err
 	}
@@ -308,7 +310,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 	if common.Directory != "" {
 		home, formerHome = filepath.Join(common.Directory, layout.Homes), home
 	}
-	if common.Directory != "" && bySocket == nil {
+	if common.Directory != "" && common.owner == nil {
 		areas = append([]string{filepath.Join(common.Directory, layout.Jobs)}, areas...)
 	}
 	sent, err := blob.Open(blob.Options{
@@ -358,7 +360,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 		Name: identity.NodeName(c.Name), URL: c.URL,
 		Capacity: terms.Capacity,
 		BuiltIn:  append([]string{}, c.Executors...),
-		Offers:   c.Offers, Sessions: c.Sessions, Site: c.Site, StorageElements: c.StorageElements, Transfers: c.TransferSite(), Costs: terms.Costs, Policy: terms.Policy, Areas: areas, Shared: common, Owner: bySocket, Connect: c.Connect,
+		Offers:   c.Offers, Sessions: c.Sessions, Site: c.Site, StorageElements: c.StorageElements, Transfers: c.TransferSite(), Costs: terms.Costs, Policy: terms.Policy, Areas: areas, Shared: common.Shared, Owner: common.owner, Monitor: common.monitor, Connect: c.Connect,
 		Network: networkOf(o, shared, known), Brokers: brokers, Delegated: delegatedBy(c, known), PeerKeeper: peerKeeper, OwnKey: known.now.Load().ownKey, Placement: c.Placement, Scheduling: c.Scheduling,
 		Uploads: sent, UploadRetention: c.Uploads.Retention, Credentials: tokens, Cache: kept, Catalogues: catalogues, Workflows: workflows, Notebooks: notebooks, UserFiles: own, UserFileLimits: c.UserFiles,
 		Results: c.Results, Rucio: rucioTargets(o), Outbound: c.Outbound.Apply(outbound.Options{AllowPrivate: c.Dev, Now: o.Now}),

@@ -147,6 +147,9 @@ func work(a *cli.App, ctx context.Context, r remote, c config.Config, log *slog.
 		return err
 	}
 	defer stopServing()
+	if !daemon.AwaitShared(ctx, c, log) {
+		return nil
+	}
 	backend, err := daemon.NewBackend(r.backend, c, client, log)
 	if err != nil {
 		return fmt.Errorf("make executor %s: %w", r.name, err)

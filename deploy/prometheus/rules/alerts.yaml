@@ -265,6 +265,13 @@ groups:
         annotations:
           summary: "{{ $value }} executors of {{ $labels.instance }} fail their jobs"
           runbook_url: docs/alerts.md#starlingexecutorsick
+      - alert: StarlingSharedDirectoryUnavailable
+        expr: starling_shared_directory_outages > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "The shared directory of {{ $labels.instance }} is stalled or not mounted"
+          runbook_url: docs/alerts.md#starlingshareddirectoryunavailable
       - alert: StarlingNoExecutor
         expr: starling_executors{state="alive"} == 0 and on (instance) starling_sessions_due > 0
         for: 10m

@@ -31,6 +31,20 @@ tests:
             exp_annotations:
               summary: "2 executors of bad fail their jobs"
               runbook_url: docs/alerts.md#starlingexecutorsick
+  - name: StarlingSharedDirectoryUnavailable
+    interval: 1m
+    input_series:
+      - {series: 'starling_shared_directory_outages{instance="bad"}', values: '2x30'}
+      - {series: 'starling_shared_directory_outages{instance="good"}', values: '0x30'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: StarlingSharedDirectoryUnavailable}
+      - eval_time: 3m
+        alertname: StarlingSharedDirectoryUnavailable
+        exp_alerts:
+          - exp_labels: {instance: bad, severity: page}
+            exp_annotations:
+              summary: "The shared directory of bad is stalled or not mounted"
+              runbook_url: docs/alerts.md#starlingshareddirectoryunavailable
   - name: StarlingNoExecutor
     interval: 1m
     input_series:

@@ -23,6 +23,7 @@ import (
 // faults is what is wrong with a site.
 type faults struct {
 	paused, outboxHeld, diskFull atomic.Bool
+	sharedStalls                 atomic.Bool
 	diskLow                      atomic.Bool  // the node finds no free space, but its commits succeed
 	diskSize                     atomic.Int64 // bytes that results may take of it; 0: plenty
 	skew                         atomic.Int64 // nanoseconds
@@ -168,6 +169,7 @@ func (s *site) fillDisk(full bool) {
 
 func (s *site) disk() daemon.Disk {
 	return daemon.Disk{
+		ReadMarker: s.readMarker,
 		Free: func(string) (uint64, error) {
 			if s.diskFull.Load() || s.diskLow.Load() {
 				return 0, nil

@@ -178,6 +178,9 @@ func (p *program) run(ctx context.Context, action string) (*despatch.Completion,
 		f.finish(s, s.end, s.ended)
 		f.note("%s %s", s, s.end)
 	}
+	if _, err := executor.AwaitDirectory(ctx); err != nil { // it may write a checkpoint
+		return nil, err
+	}
 	return p.outcome(ctx, s)
 }
 

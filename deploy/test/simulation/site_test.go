@@ -168,7 +168,7 @@ func (s *site) startWorker() {
 	}
 	e, err := executor.New(executor.Options{
 		Client: client, Registration: registration, Backend: wrapped,
-		Spool: filepath.Join(s.workerDir(), "spool"), SendFiles: true, Logger: s.f.logger(p),
+		Spool: filepath.Join(s.workerDir(), "spool"), SendFiles: true, ReadMarker: s.readMarker, Logger: s.f.logger(p),
 	})
 	require.NoError(s.f.t, err)
 	ctx, cancel := context.WithCancel(context.Background())

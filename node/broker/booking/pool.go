@@ -47,7 +47,8 @@ type Executor struct {
 	Health scheduling.Health
 	Fault  Fault // the last that Health has counted
 
-	all map[identity.UUID]*Executor // those of the site
+	excusedUntil scheduling.Instant
+	all          map[identity.UUID]*Executor // those of the site
 }
 
 // RenewSeconds is how often an executor must register again.

@@ -76,6 +76,7 @@ func (svc *Service) Register(ctx context.Context, caller identity.Caller, r desp
 		if e, created, err = svc.register(tx, caller, builtIn, r); err != nil {
 			return err
 		}
+		svc.booking.NoteOutageOf(tx, e)
 		if holding != nil {
 			svc.loseAllBut(tx, holding, e)
 		}

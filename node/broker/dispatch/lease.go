@@ -22,7 +22,7 @@ func (a *Attempt) watchLease(tx *engine.Tx) {
 		if a == nil {
 			return
 		}
-		if a.Waiting > 0 { // a report is being held back: the executor is there
+		if a.Waiting > 0 || a.isExcused(tx) { // a report that is held back shows that the executor is there
 			a.Renew(now)
 		}
 		if now < a.Lease {
@@ -38,6 +38,10 @@ func (a *Attempt) watchLease(tx *engine.Tx) {
 	})
 }
 
+func (a *Attempt) isExcused(tx *engine.Tx) bool {
+	return a.svc.booking.Executors(tx)[a.Executor].IsExcused(tx.Now())
+}
+
 // maxSilence is how long an executor that was to stop may do nothing but say that it lives
 // once the deadline has passed. Listing many files takes its time.
 const maxSilence = 10 * scheduling.Minute
@@ -51,7 +55,7 @@ func (a *Attempt) watchStop(tx *engine.Tx, deadline scheduling.Instant) {
 		if a == nil {
 			return
 		}
-		if a.arrived.Load() != arrived {
+		if a.arrived.Load() != arrived || a.isExcused(tx) {
 			a.watchStop(tx, tx.Now())
 			return
 		}
@@ -216,7 +220,7 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 // leavesTimeToExecutor reports whether the node can't know how much of its time a program has had.
 func (a *Attempt) leavesTimeToExecutor(tx *engine.Tx, s *store.Session) bool {
 	e := a.svc.booking.Executors(tx)[a.Executor]
-	return e != nil && e.Registration.EnforcesWalltime && s.Attempt.Running != 0 && !store.ProgramEnded(s)
+	return a.isExcused(tx) || e != nil && e.Registration.EnforcesWalltime && s.Attempt.Running != 0 && !store.ProgramEnded(s)
 }
 
 // noticeOf is how long before a session's time is up its user is told: a tenth of it, and ten

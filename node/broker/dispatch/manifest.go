@@ -13,6 +13,7 @@ import (
 	"starling/node/broker/request"
 	"starling/node/data/blob"
 	"starling/node/data/tree"
+	"starling/node/owner"
 	"starling/node/problem"
 	"starling/node/store"
 )
@@ -33,7 +34,8 @@ func (svc *Service) readManifest(caller identity.Caller, ref identity.UUID, m *d
 	if m.File.Location != "" && !attempt.InArea() { // its files are kept elsewhere
 		return results, nil
 	}
-	if results.Totals, err = svc.checkManifest(ref, attempt, m); problem.Is(err, problem.CodeUnavailable) {
+	results.Totals, err = svc.checkManifest(ref, attempt, m)
+	if err := owner.Doubt(nil, err); problem.Is(err, problem.CodeUnavailable) {
 		return nil, err
 	} else if err != nil {
 		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/manifest", Detail: fmt.Sprintf("the manifest can't be used: %v", err)}

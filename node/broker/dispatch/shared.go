@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"starling/api/despatch"
+	"starling/federation/text"
 	"starling/node/problem"
 )
 
@@ -28,7 +29,7 @@ func (svc *Service) checkShared(r *despatch.Registration) error {
 	case subtle.ConstantTimeCompare([]byte(theirs.Marker), []byte(ours.Marker)) != 1:
 		wrong = fmt.Sprintf("the executor's %s is another directory than the node's: their files \"marker\" differ. Is its file system mounted there?", ours.Directory)
 	default:
-		r.Shared = &despatch.Shared{Directory: ours.Directory}
+		r.Shared = &despatch.Shared{Directory: ours.Directory, Outage: text.Line(theirs.Outage, maxTrouble), Lacks: text.Line(theirs.Lacks, maxTrouble)}
 		return nil
 	}
 	return &problem.Problem{Code: problem.CodeInvalid, Field: "/shared", Detail: wrong}

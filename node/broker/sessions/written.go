@@ -12,6 +12,7 @@ import (
 	"starling/api/despatch"
 	"starling/federation/identity"
 	"starling/node/data/blob"
+	"starling/node/data/shared"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
@@ -130,7 +131,7 @@ func (w written) open(f despatch.File) (content, time.Time, error) {
 	}
 	switch {
 	case err == nil:
-		info, err := file.Stat()
+		info, err := shared.StatAtLeast(file, f.Bytes)
 		if err != nil {
 			return nil, time.Time{}, errors.Join(err, file.Close())
 		}

@@ -44,7 +44,7 @@ func (svc *Service) disk(tx *engine.Tx, name site.Disk) *disk {
 	disks := svc.state(tx).disks
 	if disks[name] == nil {
 		disks[name] = &disk{left: site.Unlimited, users: map[string]use{}}
-		if free, measured := svc.FreeForResults()[name]; measured { // after a restart, running jobs get their promises before the first Measure
+		if free, measured := svc.freeAtStart[name]; measured {
 			disks[name].left = free
 		}
 	}

@@ -33,6 +33,9 @@ type Service struct {
 	// the first transaction.
 	OnMeasured func(*engine.Tx) (waiting bool)
 
+	// freeAtStart is for the promises to running jobs, which a restart makes before the first Measure.
+	freeAtStart map[site.Disk]int64
+
 	known known
 	// earlierOf has store.Array.Earlier of the jobs whose results are needed. It belongs to the counter.
 	earlierOf map[identity.UUID][]identity.UUID
@@ -60,6 +63,7 @@ const (
 // New returns a service that has counted nothing yet.
 func New(node *site.Node) *Service {
 	svc := &Service{Node: node, counted: make(chan struct{}), earlierOf: map[identity.UUID][]identity.UUID{}}
+	svc.freeAtStart = node.FreeForResults()
 	svc.known = known{
 		recorded: newReferences(node.Name), seen: map[identity.UUID]int{},
 		reruns: map[identity.UUID]map[identity.UUID]bool{},

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"starling/node/data/tree"
 )
@@ -30,15 +31,11 @@ func Open(dir string) (marker string, err error) {
 	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) { // its parent may not be mounted
 		return "", fmt.Errorf("shared.directory: %w; is its file system mounted, and may this account write there?", err)
 	}
-	path := filepath.Join(dir, markerFile)
-	text, err := os.ReadFile(path)
+	marker, err = ReadMarker(dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		if err = mark(path); err == nil {
-			text, err = os.ReadFile(path)
+		if err = mark(filepath.Join(dir, markerFile)); err == nil {
+			marker, err = ReadMarker(dir)
 		}
-	}
-	if marker = strings.TrimSpace(string(text)); err == nil && marker == "" {
-		err = fmt.Errorf("%s is empty", path)
 	}
 	if err != nil {
 		return "", fmt.Errorf("shared.directory: %w; it must belong to the account that runs jobs", err)
@@ -46,10 +43,23 @@ func Open(dir string) (marker string, err error) {
 	return marker, nil
 }
 
+// ReadMarker returns the marker of a directory. It asks the file server, whatever this machine has cached.
+func ReadMarker(dir string) (string, error) {
+	if err := syscall.Statfs(dir, new(syscall.Statfs_t)); err != nil {
+		return "", &fs.PathError{Op: "statfs", Path: dir, Err: err}
+	}
+	text, err := os.ReadFile(filepath.Join(dir, markerFile))
+	marker := strings.TrimSpace(string(text))
+	if err == nil && marker == "" {
+		err = errors.New("the file marker is empty")
+	}
+	return marker, err
+}
+
 // Marker returns the marker of a directory; "" if it has none.
 func Marker(dir string) string {
-	text, _ := os.ReadFile(filepath.Join(dir, markerFile))
-	return strings.TrimSpace(string(text))
+	marker, _ := ReadMarker(dir)
+	return marker
 }
 
 // mark writes a marker, unless another machine is faster.

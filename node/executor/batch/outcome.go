@@ -37,8 +37,11 @@ func (w *watch) perform(ctx context.Context) (*ending, error) {
 	}
 	var end End
 	if !w.note.Asked.IsZero() {
-		life := executor.Life(ctx)
+		life, attempt := executor.Life(ctx), ctx
 		err := w.ask(life, -1, func(ctx context.Context) (err error) {
+			if _, err := executor.AwaitDirectory(attempt); err != nil {
+				return err
+			}
 			end, err = w.System.End(ctx, w.order)
 			return err
 		})

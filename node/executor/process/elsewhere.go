@@ -146,6 +146,7 @@ func Main(args []string) int {
 func RunHere(dir string, command []string) int {
 	closeInherited()
 	at := work.Dir(dir)
+	at.Refresh() // an earlier step may have run on this machine
 	var task errand
 	if err := at.Read(errandFile, &task); err != nil {
 		fmt.Fprintln(os.Stderr, "there is no program to start, or it was started before:", err)
@@ -190,6 +191,7 @@ func (e *errand) run(dir work.Dir, command []string) (*shim.Exit, error) {
 	if err != nil {
 		return nil, err
 	}
+	attempt.AwaitMounts(context.Background())
 	options := Options{
 		Shim: command, Sandbox: e.Sandbox, Hidden: e.Hidden, Visible: e.Visible, Environment: e.Environment, UnshareNetwork: e.UnshareNetwork,
 		Grace: time.Duration(e.Grace * float64(time.Second)), Processes: e.Processes, Logger: slog.New(slog.NewTextHandler(os.Stderr, nil)),

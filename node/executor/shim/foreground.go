@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"starling/node/data/shared"
 	"starling/node/executor/shim/procs"
 )
 
@@ -59,6 +60,7 @@ func Run(spec *Job, unfit func() error, cleanUp func()) (*Exit, error) {
 // other is started.
 func (s *server) obeyFile(dir string) {
 	var r Request
+	shared.Refresh(dir, "")
 	text, err := os.ReadFile(filepath.Join(dir, RequestFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return

@@ -102,11 +102,21 @@ func (s *server) run(j *job) *Exit {
 	if s.cleanUp != nil {
 		s.cleanUp()
 	}
-	if err := exit.Record(j.Dir); err != nil {
-		fmt.Fprintln(os.Stderr, "shim: exit status:", err)
-	}
+	s.record(j, exit)
 	s.announce(j, exit)
 	return exit
+}
+
+// record writes a job's exit. In a batch system nothing else tells it, so the shim tries until that system ends the job.
+func (s *server) record(j *job, exit *Exit) {
+	err := exit.Record(j.Dir)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "shim: exit status:", err)
+	}
+	for err != nil && s.foreground && j.whyStopped() != ReasonStopped && !errors.Is(err, fs.ErrPermission) {
+		time.Sleep(time.Second)
+		err = exit.Record(j.Dir)
+	}
 }
 
 // perform has a job's program run, and returns why it couldn't be started.

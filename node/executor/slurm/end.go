@@ -121,6 +121,7 @@ const visible = 10 * time.Second
 // exit reads how the program ended; nil: nobody has written it down.
 func (s *System) exit(ctx context.Context, job *batch.Job) (*shim.Exit, error) {
 	for deadline := time.Now().Add(visible); ; {
+		job.Dir.Refresh()
 		exit := process.Exit(job.Dir)
 		if exit != nil || !process.HasBegun(job.Dir, job.State.Action) || time.Now().After(deadline) {
 			return exit, nil

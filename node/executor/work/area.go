@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/node/data/shared"
 	"starling/node/data/transfer"
 	"starling/node/executor"
 )
@@ -103,23 +104,31 @@ func (a *Area) Close() {
 }
 
 // Adopt implements executor.Backend: every attempt with a state that isn't
-// settled. A state that can't be read was being written when everything died,
+// settled. A state that can't be parsed was being written when everything died,
 // before anything was started.
 func (a *Area) Adopt(context.Context) ([]*despatch.Despatch, error) {
-	var paths []string
+	var dirs []Dir
 	for _, root := range a.Roots() {
-		more, err := filepath.Glob(filepath.Join(escape(root), "*", stateFile))
+		entries, err := os.ReadDir(root)
 		if err != nil {
 			return nil, err
 		}
-		paths = append(paths, more...)
+		for _, entry := range entries {
+			if entry.IsDir() {
+				dirs = append(dirs, Dir(filepath.Join(root, entry.Name())))
+			}
+		}
 	}
 	var found []*despatch.Despatch
-	for _, path := range paths {
-		dir := Dir(filepath.Dir(path))
+	for _, dir := range dirs {
 		s, err := dir.load()
-		if err != nil {
-			a.Logger.Error("a state can't be read; its attempt is given up", "file", path, "error", err)
+		switch {
+		case shared.IsTransient(err):
+			return nil, err
+		case errors.As(err, new(*fs.PathError)): // it is settled, or no attempt
+			continue
+		case err != nil:
+			a.Logger.Error("a state can't be read; its attempt is given up", "file", dir.Join(stateFile), "error", err)
 			dir.Remove()
 			continue
 		}
@@ -154,6 +163,9 @@ func (a *Area) Attempt(d *despatch.Despatch, report executor.Reporter) (*Attempt
 	}
 	t := &Attempt{Area: a, Despatch: d, Dir: dir, Report: report}
 	old, err := dir.load()
+	if shared.IsTransient(err) {
+		return nil, err
+	}
 	if err == nil && old.Despatch.HistoryRef == d.HistoryRef && old.Despatch.Fence == d.Fence {
 		t.State = old
 		t.State.durable = a.Elsewhere
@@ -173,17 +185,4 @@ func (a *Area) Attempt(d *despatch.Despatch, report executor.Reporter) (*Attempt
 	t.State = newState(d)
 	t.State.durable = a.Elsewhere
 	return t, dir.create()
-}
-
-// escape makes a path literal for filepath.Glob.
-func escape(path string) string {
-	var out []rune
-	for _, r := range path {
-		switch r {
-		case '*', '?', '[', '\\':
-			out = append(out, '\\')
-		}
-		out = append(out, r)
-	}
-	return string(out)
 }

@@ -148,6 +148,9 @@ func (a *Attempt) prepare() *despatch.Completion {
 
 // act performs one action.
 func (a *Attempt) act(ctx context.Context, action despatch.Action, run Run) (*despatch.Completion, error) {
+	if _, err := executor.AwaitDirectory(ctx); err != nil {
+		return nil, err
+	}
 	switch {
 	case action.Kind == despatch.ActionStageData && action.Stage != nil:
 		return a.stage(ctx, action.ID, action.Stage)

@@ -2,12 +2,15 @@ package work
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/despatch"
+	"starling/node/data/shared"
+	"starling/node/data/tree"
 	"starling/node/executor"
 )
 
@@ -64,17 +67,19 @@ func (a *Attempt) completion(ctx context.Context) (despatch.Completion, error) {
 	}
 	done.Steps, done.Usage = a.told(), a.Steps.usage()
 	done.Provenance, done.Warnings = a.provenance(), a.warnings()
-	for _, step := range a.Steps { // not in the file of warnings, for which the disk may have had no room either
-		if step.Unsaved != "" {
-			done.Warnings = append(done.Warnings, step.Unsaved)
-		}
-	}
 	if a.preemption != nil {
 		done.CheckpointError, done.CheckpointChanged = a.preemption.Error, a.preemption.Changed
 	}
 	usage.Total = max(usage.Run, done.Time.Sub(a.State.Began)-a.Steps.queued()-a.Queued)
 	done.Resources, done.Quality = usage.Resources(), usage.Quality()
 	streams, err := a.finalStreams(ctx)
+	if errors.Is(err, executor.ErrDetached) {
+		return done, executor.ErrDetached
+	}
+	if shared.IsTransient(err) && done.Failure == nil {
+		done.Outcome = despatch.Failed
+		done.Failure = &despatch.Failure{Code: executor.CodeResults, Message: "the program's output can't be saved in full: " + tree.Cause(err).Error()}
+	}
 	done.Files, done.Manifest = append(streams, a.files...), a.manifest
-	return done, err
+	return done, nil
 }

@@ -20,6 +20,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/data/atomicfile"
+	"starling/node/data/shared"
 	"starling/node/data/tree"
 )
 
@@ -101,11 +102,17 @@ func (d Dir) link(name string) string {
 	return ""
 }
 
-// Open reports whether the attempt has begun and is not settled.
+// Open reports whether the attempt may have begun without being settled. Callers end or remove one that isn't, so
+// only a file that is missing from a mounted area counts.
 func (d Dir) Open() bool {
+	isMounted := func() bool { _, err := os.Lstat(filepath.Dir(string(d))); return err == nil }
+	wasMounted := isMounted()
 	_, err := os.Lstat(d.Join(stateFile))
-	return err == nil
+	return !wasMounted || !errors.Is(err, fs.ErrNotExist) || !isMounted()
 }
+
+// Refresh shows the files that another machine has just made in the directory.
+func (d Dir) Refresh() { shared.Refresh(string(d), "") }
 
 // Remove removes the directory.
 func (d Dir) Remove() error { return tree.RemoveAll(string(d)) }

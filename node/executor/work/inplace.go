@@ -18,7 +18,8 @@ import (
 // on which the backend mounts it read-only.
 type Placed struct {
 	transfer.Local
-	At string `json:"at"` // relative to the work directory
+	At    string `json:"at"`             // relative to the work directory
+	Inode uint64 `json:"inode,omitzero"` // that of despatch.InputPart
 	// Replaceable says that a job can put a link in its place at any moment.
 	Replaceable bool `json:"replaceable,omitzero"`
 }

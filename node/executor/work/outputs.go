@@ -34,6 +34,19 @@ const (
 // told that they are there. It fails if a result can't be kept. The error is executor.ErrDetached
 // or nil.
 func (a *Attempt) save(ctx context.Context, id string) (*despatch.Completion, error) {
+	for {
+		failure, err := a.saveOnce(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		if hadOutage, err := executor.AwaitDirectory(ctx); !hadOutage || err != nil {
+			return failure, err
+		}
+		a.files, a.manifest, a.summed = nil, nil, 0 // results may have seemed to be missing
+	}
+}
+
+func (a *Attempt) saveOnce(ctx context.Context, id string) (*despatch.Completion, error) {
 	f, err := a.findResults()
 	if len(f.hidden) > 0 {
 		a.Report.Log(id, "these directories are not kept, since their names begin with a dot: "+strings.Join(f.hidden[:min(len(f.hidden), 10)], ", "))
@@ -111,9 +124,9 @@ func (f *finder) writeManifest(ctx context.Context) error {
 	m.File = despatch.File{Name: manifestFile, Role: despatch.RoleManifest, Location: location(file.Name()), Bytes: size, SHA256: hex.EncodeToString(sum.Sum(nil))}
 	f.manifest = m
 	if few {
-		return cmp.Or(err, file.Sync())
+		return cmp.Or(err, file.Sync(), file.Close())
 	}
-	return cmp.Or(err, unix.Syncfs(int(file.Fd())))
+	return cmp.Or(err, unix.Syncfs(int(file.Fd())), file.Close())
 }
 
 // withChecksum reads a file. One that can't be read is omitted.

@@ -1,6 +1,7 @@
 package work
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -32,6 +33,32 @@ func (in *inputs) checkShared(at *despatch.InPlace) error {
 	return nil
 }
 
+// awaitParts waits until this machine sees an input as the node did. at may be nil.
+func (in *inputs) awaitParts(ctx context.Context, at *despatch.InPlace) {
+	if at == nil || in.checkShared(at) != nil {
+		return
+	}
+	for _, p := range at.Parts {
+		in.awaitInput(ctx, at.Root, p.Path, p.Inode)
+	}
+}
+
+func (a *Attempt) awaitInput(ctx context.Context, root, name string, inode uint64) {
+	if inode != 0 { // results have none, since they never change
+		shared.AwaitInode(ctx, root, name, inode, a.State.Began)
+	}
+}
+
+// AwaitMounts waits until the paths that a program gets lead, on this machine, to what the node has found there.
+func (a *Attempt) AwaitMounts(ctx context.Context) {
+	for _, m := range a.Mounts.Live() {
+		shared.AwaitInode(ctx, m.Live.Root, m.Live.Path, m.Live.Inode, a.State.Began)
+	}
+	for _, p := range a.State.Placed {
+		a.awaitInput(ctx, p.Root, p.Path, p.Inode)
+	}
+}
+
 // placeShared prepares the mounts of an input's parts. where is its directory, relative to the work directory.
 func (in *inputs) placeShared(at *despatch.InPlace, r transfer.Request, where string) error {
 	if err := in.checkShared(at); err != nil {
@@ -56,7 +83,7 @@ func (in *inputs) placeShared(at *despatch.InPlace, r transfer.Request, where st
 			if e.Kind = n.Kind(); e.Kind != tree.File && e.Kind != tree.Directory {
 				return errors.New("it is neither a file nor a directory")
 			}
-			one := in.pin(n, Placed{Local: transfer.Local{Root: at.Root, Path: p.Path}, At: path.Join(where, p.At)}, len(placed))
+			one := in.pin(n, Placed{Local: transfer.Local{Root: at.Root, Path: p.Path}, At: path.Join(where, p.At), Inode: p.Inode}, len(placed))
 			if one.Replaceable && e.Kind == tree.File && in.runsContainers() {
 				return errors.New("containers get a home's file by a hard link into jobs/ of the shared directory, which this file system refuses")
 			}

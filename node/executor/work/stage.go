@@ -91,6 +91,10 @@ func (in *inputs) reportDue() bool {
 
 // stageFile mounts or fetches one file, or a directory of a store. If the chosen copy fails, the others are tried.
 func (in *inputs) stageFile(ctx context.Context, s *despatch.Stage, progress func(have, total int64)) error {
+	if _, err := executor.AwaitDirectory(ctx); err != nil {
+		return err
+	}
+	in.awaitParts(ctx, s.InPlace)
 	where, name, err := in.destination(s)
 	if err != nil {
 		return transfer.Permanent(err)

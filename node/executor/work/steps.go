@@ -132,10 +132,14 @@ func (a *Attempt) run(ctx context.Context, action despatch.Action, run Run) (*de
 		if err := a.checkVolumes(); err != nil {
 			return Failure(executor.CodeStaging, false, err), nil
 		}
+		a.AwaitMounts(ctx)
 	}
 	before, dir := a.Steps.usage(), string(a.Dir)
 	executor.ReportUsage(ctx, func() *despatch.Usage { return before.Then(meter.Read(dir)) })
 	failure, err := run(ctx, action.ID, action.Run)
+	if err == nil {
+		_, err = executor.AwaitDirectory(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -163,6 +167,9 @@ func (a *Attempt) run(ctx context.Context, action despatch.Action, run Run) (*de
 	}
 	if err != nil && (failure == nil || ignored) {
 		failure, ignored = Failure(executor.CodeStaging, false, err), false
+	}
+	if step.Unsaved != "" && (failure == nil || ignored) {
+		failure, ignored = Failure(executor.CodeResults, false, errors.New(step.Unsaved)), false
 	}
 	if ignored {
 		step.Failure, failure = failure.Failure, nil

@@ -3,6 +3,7 @@ package work
 import (
 	"bytes"
 	"context"
+	"errors"
 	"net/url"
 	"os"
 	"regexp"
@@ -32,6 +33,9 @@ func (a *Attempt) Announce(action string) bool {
 
 // streams are stdout and stderr as they are now.
 func (a *Attempt) streams() []despatch.File {
+	if !a.announced {
+		a.Dir.Refresh()
+	}
 	var files []despatch.File
 	for _, s := range []struct{ name, role string }{{StdoutFile, despatch.RoleStdout}, {StderrFile, despatch.RoleStderr}} {
 		info, err := os.Stat(a.Dir.Join(s.name))
@@ -43,26 +47,26 @@ func (a *Attempt) streams() []despatch.File {
 	return files
 }
 
-// finalStreams are stdout and stderr with their checksums. The error is
-// executor.ErrDetached or nil.
-func (a *Attempt) finalStreams(ctx context.Context) ([]despatch.File, error) {
+// finalStreams are stdout and stderr with their checksums, as far as they can be read and synced.
+func (a *Attempt) finalStreams(ctx context.Context) (files []despatch.File, unsaved error) {
+	if _, err := executor.AwaitDirectory(ctx); err != nil {
+		return nil, err
+	}
 	root, err := tree.OpenRoot(string(a.Dir))
 	if err != nil {
-		return nil, nil
+		return nil, err
 	}
 	defer root.Close()
-	files := a.streams()
+	files = a.streams()
 	for n := range files {
 		whole, err := a.describe(ctx, root, files[n].Name, true)
-		switch {
-		case err == executor.ErrDetached:
-			return nil, err
-		case err == nil:
+		if err == nil {
 			whole.Role, whole.Location = files[n].Role, files[n].Location
 			files[n] = whole
 		}
+		unsaved = errors.Join(unsaved, err)
 	}
-	return files, nil
+	return files, unsaved
 }
 
 // maxLine bounds the line of stderr that becomes a failure's message.

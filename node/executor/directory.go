@@ -1,0 +1,112 @@
+package executor
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"starling/api/despatch"
+	"starling/federation/backoff"
+	"starling/node/data/shared"
+)
+
+// trialEvery is how often an executor tries to write to the shared directory.
+const trialEvery = time.Minute
+
+// directory is the site's shared directory, as this machine has it.
+type directory struct {
+	monitor *shared.Monitor // nil: the executor has none
+
+	mu sync.Mutex
+	// When it was last found stalled, and last unavailable in another way.
+	stalled, broken time.Time
+}
+
+func (d *directory) check() shared.Outage {
+	outage := shared.OutageOf(d.monitor.Check())
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if outage == shared.Stalled {
+		d.stalled = time.Now()
+	} else if outage != "" {
+		d.broken = time.Now()
+	}
+	return outage
+}
+
+// mayHaveCaused reports whether an outage may be why a program has just failed. A stall only takes its time.
+func (d *directory) mayHaveCaused(f *despatch.Failure, began time.Time) bool {
+	d.check()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	isRecent := func(outage time.Time) bool { return outage.After(began) && time.Since(outage) < shared.RecoveryTime }
+	return isRecent(d.broken) || isRecent(d.stalled) && f.Code == CodeWalltime
+}
+
+// watchDirectory tells the node of outages until ctx ends.
+func (e *Executor) watchDirectory(ctx context.Context) {
+	for backoff.Sleep(ctx, shared.CheckEvery) {
+		outage := e.directory.check()
+		e.amendShared(func(s *despatch.Shared) { s.Outage = string(outage) })
+	}
+}
+
+// tryDirectory tells the node what the directory lacks. It is apart from watchDirectory, since a trial can hang.
+func (e *Executor) tryDirectory(ctx context.Context) {
+	for pause := time.Duration(0); backoff.Sleep(ctx, pause) && e.directory.monitor.Await(ctx); pause = trialEvery {
+		lacks := shared.Try(e.registration().Shared.Directory)
+		e.amendShared(func(s *despatch.Shared) { s.Lacks = lacks })
+	}
+}
+
+func (e *Executor) amendShared(change func(*despatch.Shared)) {
+	was := e.registration().Shared
+	is := *was
+	change(&is)
+	if is == *was {
+		return
+	}
+	e.Logger.Warn("the state of the shared directory has changed", "outage", is.Outage, "lacks", is.Lacks)
+	e.amend(func(r *despatch.Registration) {
+		r.Shared = new(*r.Shared) // a request may be reading it
+		change(r.Shared)
+	})
+}
+
+// AwaitDirectory waits while the shared directory is unavailable, and reports whether it was. work is the context that
+// Backend.Run has got. A stop doesn't end the wait, since the results are still wanted. The error is ErrDetached or nil.
+func AwaitDirectory(work context.Context) (waited bool, err error) {
+	a, isAttempt := work.Value(attemptKey{}).(*attempt)
+	if !isAttempt {
+		return false, nil
+	}
+	outage := a.directory.check()
+	if outage == "" {
+		return false, nil
+	}
+	Reporter(a.outbox.put).Log("", "the job waits, since "+outage.Error())
+	if !a.directory.monitor.Await(Life(work)) {
+		return true, ErrDetached
+	}
+	return true, nil
+}
+
+// runBackend has a failure tried again that an outage may have caused.
+func (a *attempt) runBackend(work context.Context) (done despatch.Completion, err error) {
+	if _, err := AwaitDirectory(work); err != nil {
+		return done, err
+	}
+	began := time.Now()
+	done, err = a.Backend.Run(work, a.despatch, a.steps(a.outbox.put))
+	if err != nil && !errors.Is(err, ErrDetached) {
+		done = Failure(CodeInternal, err.Error(), true)
+	}
+	f := done.Failure
+	if f == nil || f.Retry || work.Err() != nil || done.CheckpointChanged || !a.directory.mayHaveCaused(f, began) {
+		return done, err
+	}
+	done.ExitCode = nil
+	done.Failure = &despatch.Failure{Code: CodeLost, Retry: true, Message: "the site's shared directory was unavailable: " + f.Message}
+	return done, err
+}
