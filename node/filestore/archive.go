@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/node/data/shared"
 	"starling/node/data/tree"
 	"starling/node/problem"
 )
@@ -174,10 +175,12 @@ func (t *Tree) scan(ctx context.Context, dir string, keepLinks bool) (scanned, e
 	defer files.Close()
 	var real string
 	l, followed := &listing{dir: dir, inodes: sha256.New(), keepLinks: keepLinks}, map[string]bool{}
+	shared.Refresh(t.Dir, dir)
 	err = t.in(l.dir, func(root *os.Root, name string) (err error) {
 		if real, err = t.resolve(root, name); err != nil {
 			return err
 		}
+		shared.RefreshTree(ctx, t.Dir, real)
 		return files.Walk(real, tree.Visitor{
 			Enter: func(n *tree.Node) error {
 				if real == "" && isScratch(n) {

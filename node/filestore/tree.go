@@ -154,7 +154,7 @@ func (t *Tree) Open(_ context.Context, at string) (file io.ReadSeekCloser, info 
 }
 
 func infoOfFile(at string, file *os.File) (Info, error) {
-	found, err := file.Stat()
+	found, err := tree.CurrentInfo(file)
 	if err != nil {
 		return Info{}, err
 	}

@@ -32,6 +32,10 @@ var cachingRows = []row{
 		step() { starling run --workdir home@$SITE:chain "$@"; }
 		step --cores 9 -- test ! -e done; refused 'no ' starling ls home@$SITE:chain/done
 		step --gpus 1 -- touch done; step --cores 9 -- test -e done; starling ls home@$SITE:chain/done`},
+	{name: "files that have just grown", script: `
+		echo raw >vis; starling run --workdir . --sync -- sh -c 'echo flagged >>vis'; says '^raw flagged $' cat vis
+		starling cp vis home@$SITE:grown/; starling run --workdir home@$SITE:grown --script-only -- sh -c 'echo imaged >>vis'
+		starling cp -r home@$SITE:grown .; says '^raw flagged imaged $' cat grown/vis`},
 	{name: "the end of the output", script: `
 		for try in 1 2 3; do starling run -- sh -c 'echo a; sleep 4.6; echo b' >out; says '^a b $' cat out; done`},
 	{name: "a job on both machines", script: `

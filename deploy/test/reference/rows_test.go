@@ -98,6 +98,12 @@ var rows = []row{
 		starling run --requeue --for 5s -- sh -c 'cat $STARLING_CHECKPOINT/state && exit
 			trap "sleep 40; echo saved >$STARLING_CHECKPOINT/state; exit" TERM; sleep 600 & wait' >out
 		says '^saved $' cat out`},
+	{name: "threads are limited for each job", only: "process", script: `
+		printf '%s\n' 'import sys, threading, time' 'threading.stack_size(1 << 16)' \
+			'for _ in range(int(sys.argv[1])): threading.Thread(target=time.sleep, args=[900], daemon=True).start()' \
+			'print("ready", flush=True); time.sleep(int(sys.argv[2]))' >threads.py
+		job=$(submit -- python3 threads.py 2200 900); trap "starling cancel $job" EXIT; prints $job ready
+		starling run -- python3 threads.py 2200 0; refused "can't start new thread" starling run -- python3 threads.py 4200 0`},
 	{name: "an address that only the node may reach", script: `
 		refused "outbound.allow in $EXECUTOR_CONFIG" starling run --data $CLOSED/table -- true`},
 	{name: "an estimate", federated: true, script: `

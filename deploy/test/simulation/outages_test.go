@@ -64,7 +64,7 @@ func TestPromise28AnOutageOfTheSharedDirectoryCostsNoJob(t *testing.T) {
 					jobs[tag] = f.a.submit(alice, "--name %s --cores 2 --for 2m --workdir home:obs --output /output=home:%[1]s/ -- sim %[1]s 1m", tag)
 				}
 				jobs["next"] = f.a.submit(alice, "--data session:one --data home:one/result --after one -- sim next 1s")
-				f.awaitStart("two")
+				time.Sleep(10 * time.Second)
 				func() {
 					defer begin(f.a)()
 					time.Sleep(15 * time.Second)

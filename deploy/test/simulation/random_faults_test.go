@@ -14,7 +14,7 @@ func episodes() []episode {
 		(*scenario).slowLinks, (*scenario).delayOutbox, (*scenario).runOutOfSpace, (*scenario).skewClock, (*scenario).sicken,
 		(*scenario).loseMount, (*scenario).runLowOnSpace, (*scenario).replaceDisk, (*scenario).replaceDisk, (*scenario).removeSite,
 		(*scenario).drainSite, (*scenario).fillBatchSystem, (*scenario).runUrgentJob, (*scenario).closePeriod, (*scenario).setFreshLimit,
-		(*scenario).announceExpiry, (*scenario).denyAll,
+		(*scenario).announceExpiry, (*scenario).denyAll, (*scenario).loseSharedDirectory,
 	}
 }
 
@@ -180,6 +180,15 @@ func (sc *scenario) sicken(s *site, meanwhile func()) {
 	s.breakExecutors(pick(sc.dice, []string{builtIn}, []string{worker}, []string{builtIn, worker})...)
 	meanwhile()
 	s.breakExecutors()
+}
+
+func (sc *scenario) loseSharedDirectory(s *site, meanwhile func()) {
+	if s.config.Shared.Directory == "" {
+		return
+	}
+	defer sc.open(noSpace|sick, s)() // as on a full disk, files can be neither stored nor saved
+	defer pick(sc.dice, s.stallShared, s.unmountShared)()()
+	meanwhile()
 }
 
 func (sc *scenario) fillBatchSystem(s *site, meanwhile func()) {

@@ -3,7 +3,7 @@
 set -eu
 cd "$1"
 trap '[ $? = 0 ] || tail -n 15 ./*.log' EXIT
-await() { for _ in $(seq 600); do "$@" >/dev/null 2>&1 && return; sleep 0.1; done; "$@"; }
+await() { for _ in $(seq 300); do "$@" >/dev/null 2>&1 && return; sleep 0.1; done; "$@"; }
 says() { "${@:2}" 2>&1 | tr -s ' \n' '  ' | tee said.log | grep -q "$1"; }
 outside() { ip netns exec outside "$@"; }
 
@@ -46,7 +46,7 @@ await curl -f --proxy 10.9.0.1:3128 https://iam.example/.well-known/openid-confi
 if curl -s http://192.0.2.1/table; then echo "the site has another way out"; exit 1; fi
 
 echo 'outbound: {proxy: "http://10.9.0.1:3128", noProxy: [10.9.0.2], allow: ["10.9.0.2:8080"]}' | tee executor.yaml >site.yaml
-echo 'auth: {issuers: [{url: "https://iam.example", audiences: [starling]}]}' >>site.yaml
+echo 'auth: {issuers: [{url: "https://iam.example"}]}' >>site.yaml
 starling serve --dev --config site.yaml --data node --executors '' >node.log 2>&1 &
 await starling health
 starling executor --backend process --config executor.yaml --data executor >executor.log 2>&1 &

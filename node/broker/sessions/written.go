@@ -12,7 +12,6 @@ import (
 	"starling/api/despatch"
 	"starling/federation/identity"
 	"starling/node/data/blob"
-	"starling/node/data/shared"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
@@ -131,7 +130,7 @@ func (w written) open(f despatch.File) (content, time.Time, error) {
 	}
 	switch {
 	case err == nil:
-		info, err := shared.StatAtLeast(file, f.Bytes)
+		info, err := file.Stat()
 		if err != nil {
 			return nil, time.Time{}, errors.Join(err, file.Close())
 		}

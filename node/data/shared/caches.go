@@ -2,8 +2,6 @@ package shared
 
 import (
 	"context"
-	"fmt"
-	"io/fs"
 	"os"
 	"path"
 	"strings"
@@ -11,6 +9,7 @@ import (
 	"time"
 
 	"starling/federation/backoff"
+	"starling/node/data/tree"
 )
 
 // NFS and FUSE cache what a name leads to, and that a name is missing, whatever other machines do meanwhile.
@@ -66,13 +65,18 @@ func AwaitInode(ctx context.Context, dir, below string, inode uint64, seen time.
 	}
 }
 
-// StatAtLeast describes a file to which another machine has written some bytes. This one may have cached an earlier size.
-func StatAtLeast(file *os.File, bytes int64) (fs.FileInfo, error) {
-	for deadline := time.Now().Add(CacheTime); ; time.Sleep(100 * time.Millisecond) {
-		info, err := file.Stat()
-		if err != nil || info.Size() >= bytes || time.Now().After(deadline) || !cachesNames(fmt.Sprint("/proc/self/fd/", file.Fd())) {
-			return info, err
-		}
-		_, _ = file.ReadAt([]byte{0}, bytes-1) // which asks the server
+// RefreshTree has this machine ask again for the sizes and times of all files below a path of a directory.
+func RefreshTree(ctx context.Context, dir, below string) {
+	if !cachesNames(dir) {
+		return
 	}
+	root, err := tree.OpenRoot(dir)
+	if err != nil {
+		return
+	}
+	defer root.Close()
+	_ = root.Walk(below, tree.Visitor{ // whoever reads the files next meets the same errors
+		Enter:  func(n *tree.Node) error { n.Revalidate(); return ctx.Err() },
+		Failed: func(*tree.Node, error) error { return nil },
+	})
 }

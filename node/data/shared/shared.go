@@ -6,6 +6,7 @@
 package shared
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -33,7 +34,9 @@ func Open(dir string) (marker string, err error) {
 	}
 	marker, err = ReadMarker(dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		if err = mark(filepath.Join(dir, markerFile)); err == nil {
+		// Jobs is made now, before any machine can cache that it is missing.
+		err = cmp.Or(os.MkdirAll(filepath.Join(dir, Jobs), 0o700), mark(filepath.Join(dir, markerFile)))
+		if err == nil {
 			marker, err = ReadMarker(dir)
 		}
 	}

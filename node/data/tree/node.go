@@ -74,6 +74,7 @@ func (n *Node) Open() (*os.File, error) {
 	if err != nil {
 		return nil, n.fail("open", err)
 	}
+	revalidate(fd, "")
 	if err = unix.Fstat(fd, &n.Stat); err == nil && n.Kind() != File {
 		err = ErrNoFile
 	}
@@ -182,4 +183,16 @@ func (n *Node) Relink(target string) error {
 		defer func() { _ = chmodat(n.dir, ".", fs.FileMode(dir.Mode)) }()
 	}
 	return create(n, Entry{}, func(name string) error { return unix.Symlinkat(target, n.dir, name) })
+}
+
+// Revalidate reads Stat again, from the server of a network file system. This machine may have cached an older size.
+func (n *Node) Revalidate() {
+	revalidate(n.dir, n.Name)
+	_ = n.lstat() // the next use of a file that is gone says so
+}
+
+// CurrentInfo describes an open file in the same way.
+func CurrentInfo(file *os.File) (fs.FileInfo, error) {
+	revalidate(int(file.Fd()), "")
+	return file.Stat()
 }

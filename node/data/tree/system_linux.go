@@ -10,3 +10,8 @@ import (
 func reflink(to int, from *os.File) bool { return unix.IoctlFileClone(to, int(from.Fd())) == nil }
 
 func syncFileSystem(fd int) error { return unix.Syncfs(fd) }
+
+// revalidate has a network file system fetch the attributes of a name in a directory, or for "" those of an open file.
+func revalidate(fd int, name string) {
+	_ = unix.Statx(fd, name, unix.AT_STATX_FORCE_SYNC|unix.AT_EMPTY_PATH|unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS, new(unix.Statx_t))
+}

@@ -11,3 +11,5 @@ import (
 func reflink(int, *os.File) bool { return false }
 
 func syncFileSystem(int) error { return unix.Sync() }
+
+func revalidate(int, string) {}

@@ -97,10 +97,8 @@ func (w *watch) outcome(end End) *ending {
 		end.Start, end.Ended.End = end.Start.UTC(), end.Ended.End.UTC() // as they are read again
 		found.Ended, found.QueuedSeconds = &end.Ended, w.note.Began.Sub(w.note.Since).Seconds()
 	}
-	// A node of an earlier release orders a stop by its own clock.
-	endedInTime := w.ending() && w.note.Failure.Failure.Code == executor.CodeWalltime && w.keepsTime() && end.ExitCode != nil
 	switch {
-	case w.ending() && !endedInTime:
+	case w.ending() && !w.hasSucceededBefore(end):
 		found.Failure = w.note.Failure
 		if found.Ended != nil {
 			found.Ended.ExitCode = nil
@@ -112,6 +110,13 @@ func (w *watch) outcome(end End) *ending {
 		found.Failure = w.misfortune(*end.ExitCode)
 	}
 	return found
+}
+
+// hasSucceededBefore reports whether a program had ended well by itself when it was taken for late or lost. A node of an
+// earlier release goes by its own clock, and a controller that has crashed may list the job as waiting.
+func (w *watch) hasSucceededBefore(end End) bool {
+	code := w.note.Failure.Failure.Code
+	return w.keepsTime() && end.ExitCode != nil && *end.ExitCode == 0 && (code == executor.CodeWalltime || code == executor.CodeLost)
 }
 
 // misfortune explains an exit status; nil: there was none.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/node/data/shared"
 	"starling/node/executor"
 	"starling/node/executor/meter"
 )
@@ -142,6 +143,9 @@ func (a *Attempt) run(ctx context.Context, action despatch.Action, run Run) (*de
 	}
 	if err != nil {
 		return nil, err
+	}
+	if a.Elsewhere { // or a changed input might pass for unchanged
+		shared.RefreshTree(executor.Life(ctx), string(a.Dir), "")
 	}
 	set := settingOf(action.Run)
 	ignored := set.IgnoreFailure && failure != nil && failure.Outcome == despatch.Failed && a.Ended != nil && a.Ended.ExitCode != nil
