@@ -11,9 +11,9 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
-	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/net/http/httpproxy"
 	"golang.org/x/net/idna"
 )
@@ -37,12 +37,13 @@ const (
 type proxied struct {
 	Options
 	direct, next *http.Transport
-	unresolved   *lru.Cache[string, time.Time]
+
+	mu         sync.Mutex
+	unresolved map[string]time.Time
 }
 
 func (o Options) throughProxy() *proxied {
-	p := &proxied{Options: o, direct: o.transport(), next: o.transport()}
-	p.unresolved, _ = lru.New[string, time.Time](maxUnresolved) // it fails only for a size of 0
+	p := &proxied{Options: o, direct: o.transport(), next: o.transport(), unresolved: map[string]time.Time{}}
 	config := httpproxy.Config{HTTPProxy: o.Proxy.URL, HTTPSProxy: o.Proxy.URL, NoProxy: strings.Join(o.Proxy.Exceptions, ",")}
 	choose := config.ProxyFunc()
 	p.next.Proxy = func(r *http.Request) (*url.URL, error) { return choose(r.URL) }
@@ -120,14 +121,22 @@ func (p *proxied) judgeServer(ctx context.Context, u *url.URL) error {
 
 // resolve returns no address if only the proxy can tell.
 func (p *proxied) resolve(ctx context.Context, host string) []netip.Addr {
-	if failed, _ := p.unresolved.Get(host); time.Since(failed) < unresolvedFor {
+	p.mu.Lock()
+	failed := p.unresolved[host]
+	p.mu.Unlock()
+	if time.Since(failed) < unresolvedFor {
 		return nil
 	}
 	lookup, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	addresses, err := p.Resolver.LookupNetIP(lookup, "ip", host)
 	if err != nil && ctx.Err() == nil {
-		p.unresolved.Add(host, time.Now())
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if len(p.unresolved) == maxUnresolved {
+			clear(p.unresolved)
+		}
+		p.unresolved[host] = time.Now()
 	}
 	return addresses
 }
