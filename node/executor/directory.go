@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -35,12 +36,12 @@ func (d *directory) check() shared.Outage {
 	return outage
 }
 
-// mayHaveCaused reports whether an outage may be why a program has just failed. A stall only takes its time.
-func (d *directory) mayHaveCaused(f *despatch.Failure, began time.Time) bool {
+// mayHaveCaused reports whether an outage may be why a program has failed. A stall only takes its time.
+func (d *directory) mayHaveCaused(f *despatch.Failure, began, ended time.Time) bool {
 	d.check()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	isRecent := func(outage time.Time) bool { return outage.After(began) && time.Since(outage) < shared.RecoveryTime }
+	isRecent := func(outage time.Time) bool { return outage.After(began) && ended.Sub(outage) < shared.RecoveryTime }
 	return isRecent(d.broken) || isRecent(d.stalled) && f.Code == CodeWalltime
 }
 
@@ -55,8 +56,17 @@ func (e *Executor) watchDirectory(ctx context.Context) {
 // tryDirectory tells the node what the directory lacks. It is apart from watchDirectory, since a trial can hang.
 func (e *Executor) tryDirectory(ctx context.Context) {
 	for pause := time.Duration(0); backoff.Sleep(ctx, pause) && e.directory.monitor.Await(ctx); pause = trialEvery {
-		lacks := shared.Try(e.registration().Shared.Directory)
-		e.amendShared(func(s *despatch.Shared) { s.Lacks = lacks })
+		result := make(chan string, 1)
+		go func() { result <- shared.Try(e.registration().Shared.Directory) }()
+		select {
+		case lacks := <-result:
+			e.amendShared(func(s *despatch.Shared) { s.Lacks = lacks })
+		case <-ctx.Done():
+			select {
+			case <-result:
+			case <-time.After(e.Timing.Farewell):
+			}
+		}
 	}
 }
 
@@ -103,7 +113,7 @@ func (a *attempt) runBackend(work context.Context) (done despatch.Completion, er
 		done = Failure(CodeInternal, err.Error(), true)
 	}
 	f := done.Failure
-	if f == nil || f.Retry || work.Err() != nil || done.CheckpointChanged || !a.directory.mayHaveCaused(f, began) {
+	if f == nil || f.Retry || work.Err() != nil || done.CheckpointChanged || !a.directory.mayHaveCaused(f, began, cmp.Or(done.Time, time.Now())) {
 		return done, err
 	}
 	done.ExitCode = nil

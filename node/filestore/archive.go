@@ -175,7 +175,6 @@ func (t *Tree) scan(ctx context.Context, dir string, keepLinks bool) (scanned, e
 	defer files.Close()
 	var real string
 	l, followed := &listing{dir: dir, inodes: sha256.New(), keepLinks: keepLinks}, map[string]bool{}
-	shared.Refresh(t.Dir, dir)
 	err = t.in(l.dir, func(root *os.Root, name string) (err error) {
 		if real, err = t.resolve(root, name); err != nil {
 			return err

@@ -54,7 +54,6 @@ func vanished(at ivoa.Stored) string {
 }
 
 func (t *Tree) mount(ctx context.Context, at string, forProcess bool) (despatch.Live, error) {
-	shared.Refresh(t.Dir, at)
 	if err := t.MakeDirectory(ctx, at); err != nil {
 		return despatch.Live{}, err
 	}

@@ -50,7 +50,7 @@ func (t *Tree) locate(_ context.Context, at string) (located despatch.InputPart,
 	if !t.large {
 		return located, nil
 	}
-	err = t.reading(at, func(root *os.Root, clean string) error {
+	err = t.in(at, func(root *os.Root, clean string) error {
 		real, err := t.resolveAny(root, clean)
 		if err == nil {
 			t.markUsed(at)

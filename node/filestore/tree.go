@@ -53,22 +53,15 @@ func (t *Tree) in(at string, do func(root *os.Root, name string) error) error {
 	if err := checkPath(at); err != nil {
 		return err
 	}
+	if t.large { // a job may have made or moved a name on the path
+		shared.Refresh(t.Dir, at)
+	}
 	root, err := os.OpenRoot(t.Dir)
 	if err != nil {
 		return owner.Doubt(t.monitor, failure("", err))
 	}
 	defer root.Close()
 	return owner.Doubt(t.monitor, failure(at, do(root, path.Clean(at)))) // "" is "."
-}
-
-// reading is in for what can be repeated. This machine may have cached that a file is missing, which a job has made since.
-func (t *Tree) reading(at string, do func(root *os.Root, name string) error) error {
-	err := t.in(at, do)
-	if t.large && problem.Is(err, problem.CodeNotFound) {
-		shared.Refresh(t.Dir, at)
-		return t.in(at, do)
-	}
-	return err
 }
 
 // checkPath says why users can't have a file at a path.
@@ -107,7 +100,7 @@ func (t *Tree) resolveAny(root *os.Root, name string) (string, error) {
 
 // Stat implements Store.
 func (t *Tree) Stat(_ context.Context, at string) (info Info, err error) {
-	err = t.reading(at, func(root *os.Root, name string) error {
+	err = t.in(at, func(root *os.Root, name string) error {
 		found, err := root.Stat(name)
 		if err == nil {
 			info, err = infoOf(at, found)
@@ -138,7 +131,7 @@ func infoOf(at string, found fs.FileInfo) (Info, error) {
 
 // Open implements Store.
 func (t *Tree) Open(_ context.Context, at string) (file io.ReadSeekCloser, info Info, err error) {
-	err = t.reading(at, func(root *os.Root, name string) error {
+	err = t.in(at, func(root *os.Root, name string) error {
 		opened, err := root.OpenFile(name, os.O_RDONLY|unix.O_NONBLOCK, 0) // not waiting for who writes into a pipe
 		if err != nil {
 			return err
@@ -177,7 +170,7 @@ func (t *Tree) markRead(root *os.Root, name string) {
 
 // List implements Store.
 func (t *Tree) List(_ context.Context, at, after string, limit int) (list []Info, err error) {
-	err = t.reading(at, func(root *os.Root, name string) error {
+	err = t.in(at, func(root *os.Root, name string) error {
 		dir, err := root.OpenRoot(name)
 		if err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/node/config"
+	"starling/node/data/shared"
 	"starling/node/executor/kubernetes"
 	"starling/node/executor/kubernetes/kubernetestest"
 )
@@ -71,6 +72,8 @@ clusters: [{name: x, cluster: {server: "`+kubernetestest.New(t, k.Directory).Acc
 	require.NoError(t, err)
 	t.Cleanup(o.System.(*kubernetes.System).Close)
 	r.Shared = sharing(area)
+	_, err = shared.Open(c.Shared.Directory)
+	require.NoError(t, err)
 	require.NoError(t, registerShared(&r, "kubernetes", c, log))
 	assert.True(t, r.MountsByName)
 	assert.Equal(t, []string{c.Shared.Directory, claimed}, r.Live)

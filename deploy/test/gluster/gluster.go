@@ -58,9 +58,13 @@ volume client
   option remote-subvolume brick
   option ping-timeout 0
 end-volume
+volume times
+  type features/utime
+  subvolumes client
+end-volume
 volume writes
   type performance/write-behind
-  subvolumes client
+  subvolumes times
 end-volume
 `
 )

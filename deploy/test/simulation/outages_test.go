@@ -100,6 +100,34 @@ func TestPromise28OnlyAFailureWithoutTheMountIsTriedAgain(t *testing.T) {
 	}, withShared)
 }
 
+func TestPromise28AJobThatAStallDelaysHasAllItsTime(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.useOnly(worker)
+		id := f.a.submit(alice, "--cores 2 --start now+1m --for 10m -- sim fit 8m")
+		f.a.submit(alice, "--cores 2 --start now+12m/PT2H --for 10m -- sim next 8m")
+		time.Sleep(57 * time.Second)
+		resume := f.a.stallShared()
+		time.Sleep(5 * time.Minute)
+		resume()
+		time.Sleep(10 * time.Minute)
+		assert.EqualValues(t, "COMPLETED", f.a.phase(alice, id))
+	}, withShared)
+}
+
+func TestPromise28AStallBetweenStepsIsNotCharged(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		const step = `{"image": "sim", "command": ["sim", "fit", "1m"]}`
+		f.a.do(operator, "allocate proposal:P-1 100 core-hours --reason test")
+		require.NoError(t, f.a.call(t.Context(), f.a.token(alice), "POST", "/ga4gh/tes/v1/tasks", `{"executors": [`+step+","+step+"]}", &struct{}{}))
+		f.awaitStart("fit")
+		resume := f.a.stallShared()
+		time.Sleep(10 * time.Minute)
+		resume()
+		time.Sleep(2 * time.Minute)
+		assert.Equal(t, "120", list[budget](f.a, operator, "/budgets?resource=core-seconds", "budgets")[0].Charged)
+	}, withShared)
+}
+
 func TestPromise26JobsWaitForAMachineThatIsOutOfService(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		large := despatch.Capacity{Cores: 8, Memory: 64, Storage: 100}

@@ -37,6 +37,8 @@ func (svc *Service) NoteOutageOf(tx *engine.Tx, e *Executor) {
 	svc.HealthChanged(tx, e)
 }
 
-// IsExcused reports whether an outage keeps an executor, which may be nil, from ending its attempts or from starting
-// at all. The attempts then don't time out.
-func (e *Executor) IsExcused(now scheduling.Instant) bool { return e != nil && now < e.excusedUntil }
+// IsExcused reports whether an executor, which may be nil, has an outage or has had one since some time. That keeps it from
+// ending its attempts, or from starting at all, so they don't time out.
+func (e *Executor) IsExcused(since scheduling.Instant) bool {
+	return e != nil && since < e.excusedUntil
+}

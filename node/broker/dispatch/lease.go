@@ -220,7 +220,8 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 // leavesTimeToExecutor reports whether the node can't know how much of its time a program has had.
 func (a *Attempt) leavesTimeToExecutor(tx *engine.Tx, s *store.Session) bool {
 	e := a.svc.booking.Executors(tx)[a.Executor]
-	return a.isExcused(tx) || e != nil && e.Registration.EnforcesWalltime && s.Attempt.Running != 0 && !store.ProgramEnded(s)
+	wasDelayed := e.IsExcused(max(s.Attempt.Started, tx.Now().Add(-s.Plan.Duration)))
+	return wasDelayed || e != nil && e.Registration.EnforcesWalltime && s.Attempt.Running != 0 && !store.ProgramEnded(s)
 }
 
 // noticeOf is how long before a session's time is up its user is told: a tenth of it, and ten

@@ -62,7 +62,7 @@ func (a *Attempt) completion(ctx context.Context) (despatch.Completion, error) {
 	done.Time = time.Now().UTC()
 	if e := a.Steps.total(); e != nil {
 		usage.CPU, usage.MaxRSS = e.CPU, e.MaxRSS
-		usage.Run = max(0, e.End.Sub(e.Start)-a.Steps.between())
+		usage.Run = a.Steps.Spent()
 		done.Time, done.ExitCode = e.End, e.ExitCode
 	}
 	done.Steps, done.Usage = a.told(), a.Steps.usage()

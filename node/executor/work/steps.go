@@ -56,11 +56,11 @@ func (all Steps) Printed(name string) int64 {
 }
 
 // Spent is how much of the attempt's walltime they have taken.
-func (all Steps) Spent() time.Duration {
-	if len(all) == 0 {
-		return 0
+func (all Steps) Spent() (sum time.Duration) {
+	for _, s := range all {
+		sum += max(0, s.End.Sub(s.Start))
 	}
-	return max(0, all.last().End.Sub(all[0].Start)-all.between())
+	return sum
 }
 
 // queued is how long they have waited for machines.
@@ -69,14 +69,6 @@ func (all Steps) queued() (sum time.Duration) {
 		sum += time.Duration(s.QueuedSeconds * float64(time.Second))
 	}
 	return sum
-}
-
-// between is how long those behind the first have: others had the machines meanwhile.
-func (all Steps) between() time.Duration {
-	if len(all) == 0 {
-		return 0
-	}
-	return all[1:].queued()
 }
 
 // total is how they went, as if they were one; nil where there is none.
