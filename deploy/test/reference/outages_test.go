@@ -65,6 +65,7 @@ func TestPromise28TheFileSystemCachesVanishesAndStalls(t *testing.T) {
 	}
 	f := start(t, "auto", unequalMachines())
 	f.logInStaff(t)
+	t.Run("outage/a stall", f.stallServer) // first, while the other federations keep the processors busy
 	caching := table{}
 	for _, r := range cachingRows {
 		caching["caching/"+r.name] = func(t *testing.T) { f.astronomer(t, f.sites[0]).do(t, r.script) }
@@ -72,7 +73,6 @@ func TestPromise28TheFileSystemCachesVanishesAndStalls(t *testing.T) {
 	caching.run(t, make(chan struct{}, len(caching)))
 	t.Run("outage/lost mounts", f.loseMounts)
 	t.Run("outage/a full volume", f.fillVolume)
-	t.Run("outage/a stall", f.stallServer)
 }
 
 // checkOutageIsTold wants the answers of a site whose directory is unavailable.

@@ -46,7 +46,7 @@ await curl -f --proxy 10.9.0.1:3128 https://iam.example/.well-known/openid-confi
 if curl -s http://192.0.2.1/table; then echo "the site has another way out"; exit 1; fi
 
 echo 'outbound: {proxy: "http://10.9.0.1:3128", noProxy: [10.9.0.2], allow: ["10.9.0.2:8080"]}' | tee executor.yaml >site.yaml
-echo 'auth: {issuers: [{url: "https://iam.example"}]}' >>site.yaml
+echo 'auth: {issuers: [{url: "https://iam.example"}], roles: [{role: user, user: "*"}]}' >>site.yaml
 starling serve --dev --config site.yaml --data node --executors '' >node.log 2>&1 &
 await starling health
 starling executor --backend process --config executor.yaml --data executor >executor.log 2>&1 &
