@@ -20,7 +20,7 @@ const greetingTimeout = 3 * time.Second
 
 // Client is a node's end of the socket.
 type Client struct {
-	Socket, Directory string
+	Site, Socket, Directory string
 	// Accept says why the node can't use a directory with a marker.
 	Accept func(marker string) error
 
@@ -107,7 +107,7 @@ func Call[Out any](ctx context.Context, c *Client, name string, in any, more fun
 	}
 	defer conn.socket.Close()
 	if g.Outage != "" {
-		return out, Unavailable(g.Outage)
+		return out, Unavailable(c.Site, g.Outage)
 	}
 	defer context.AfterFunc(ctx, func() { conn.socket.Close() })()
 	unsent := cmp.Or(conn.Send(name, nil), conn.Send(in, nil))

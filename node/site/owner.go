@@ -54,7 +54,7 @@ func (n *Node) SharedMarker() (string, error) {
 	}
 	marker, outage, err := n.Owner.State(context.Background())
 	if marker == "" {
-		err = cmp.Or(err, owner.Unavailable(outage))
+		err = cmp.Or(err, owner.Unavailable(string(n.Name), outage))
 	}
 	return marker, err
 }
@@ -66,7 +66,7 @@ func (n *Node) SharedUnreachable() (err error) {
 		_, outage, err = n.Owner.State(context.Background())
 	}
 	n.sharedOutage.Store(outage)
-	return cmp.Or(err, owner.Unavailable(outage))
+	return cmp.Or(err, owner.Unavailable(string(n.Name), outage))
 }
 
 // SharedOutage is the one that SharedUnreachable has last found. A transaction may call it.

@@ -68,7 +68,7 @@ type sharedDirectory struct {
 func openShared(c config.Config, disk Disk) (d sharedDirectory, err error) {
 	d.Directory = c.Shared.Directory
 	if c.Shared.BySocket() {
-		d.owner = &owner.Client{Socket: c.Shared.Socket, Directory: d.Directory, Accept: func(marker string) error {
+		d.owner = &owner.Client{Site: c.Name, Socket: c.Shared.Socket, Directory: d.Directory, Accept: func(marker string) error {
 			return acceptShared(c.Data, despatch.Shared{Directory: c.Shared.Directory, Marker: marker})
 		}}
 		return d, nil
@@ -84,6 +84,7 @@ func openShared(c config.Config, disk Disk) (d sharedDirectory, err error) {
 		return d, err
 	}
 	d.Marker, d.monitor = known.Marker, shared.NewMonitor(d.Directory, known.Marker, disk.ReadMarker)
+	d.monitor.Site = c.Name
 	if outage := d.monitor.Check(); outage == shared.Unmounted || outage == shared.Replaced {
 		return d, errOtherDirectory
 	}

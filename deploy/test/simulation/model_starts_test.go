@@ -200,6 +200,7 @@ func (sc *scenario) checkRestart(j *job, last start, later []start) {
 		sc.judge(j, "restarted against --no-restart", again, why, "%s, then %v", last, later)
 	case last.end == lost:
 	case last.end == failed && last.toldToStop: // its node can't tell whether that has failed it
+	case last.end == failed && sc.fault(sharedUnmounted, last.began, last.ended, last.site) != "": // that may have failed it
 	case j.grows && last.end == failed && again && later[0].booked.Memory == 2*last.booked.Memory:
 	case last.end == preempted || last.end == yielded:
 		if again && j.machines == 1 {

@@ -32,6 +32,7 @@ const (
 	denying     // a rule denies every job
 	slowLeader  // every write of the record takes its links
 	backedUp
+	sharedUnmounted
 
 	outage = down | unrecorded | noSpace
 )
@@ -41,7 +42,7 @@ func (e effect) String() string {
 	return []string{
 		"was down", "was cut off", "had no space", "lost its disk", "was removed", "lost its power", "was paused", "was sick",
 		"was drained", "had a full batch system", "had a wrong clock", "closed a period", "waited for finalise",
-		"denied all jobs", "led the log over slow links", "was backed up",
+		"denied all jobs", "led the log over slow links", "was backed up", "lost its shared directory",
 	}[bits.TrailingZeros(uint(e))]
 }
 

@@ -187,7 +187,12 @@ func (sc *scenario) loseSharedDirectory(s *site, meanwhile func()) {
 		return
 	}
 	defer sc.open(noSpace|sick, s)() // as on a full disk, files can be neither stored nor saved
-	defer pick(sc.dice, s.stallShared, s.unmountShared)()()
+	if sc.chance(0.5) {
+		defer s.stallShared()()
+	} else {
+		defer sc.open(sharedUnmounted, s)()
+		defer s.unmountShared()()
+	}
 	meanwhile()
 }
 

@@ -52,6 +52,9 @@ const (
 
 // A Monitor tells whether a directory can be used, and doesn't hang with its file system. A nil Monitor finds no outage.
 type Monitor struct {
+	// Site is the name for messages; "" at an executor, which doesn't know it.
+	Site string
+
 	read func() (marker string, err error)
 
 	mu           sync.Mutex

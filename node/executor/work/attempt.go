@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"sync"
 	"time"
 
@@ -172,6 +173,9 @@ func (a *Attempt) Keep() error { return a.Dir.save(a.State) }
 // it makes the volumes. Of the one before, the files that the backend names are removed, by
 // which its end would be found again.
 func (a *Attempt) Begin(id string, leftovers ...string) error {
+	if _, err := os.Lstat(string(a.Dir)); err != nil { // or its volumes would be made on a bare mount point
+		return err
+	}
 	if len(a.Steps) > 0 {
 		if err := a.next(leftovers); err != nil {
 			return err

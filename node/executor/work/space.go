@@ -39,6 +39,9 @@ func (a *Attempt) awaitSpace(ctx context.Context, action string, write func() er
 			a.Logger.Warn("the disk is full; a job waits for room to save its results", "session", a.Despatch.Session.UUID)
 		}
 		if pauses.Wait(ctx) {
+			if _, err := executor.AwaitDirectory(ctx); err != nil {
+				return err
+			}
 			continue
 		}
 		if errors.Is(context.Cause(ctx), executor.ErrDetached) {

@@ -63,8 +63,14 @@ func (a *Attempt) stage(ctx context.Context, id string, s *despatch.Stage) (*des
 			}
 		})
 	}
+	if err == nil {
+		_, err = executor.AwaitDirectory(ctx)
+	}
 	if err == nil && id == a.lastStage() {
 		err = a.completeInputs(ctx)
+	}
+	if errors.Is(err, executor.ErrDetached) {
+		return nil, executor.ErrDetached
 	}
 	if ctx.Err() != nil {
 		return Stopped(ctx)

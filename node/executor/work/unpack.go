@@ -11,10 +11,14 @@ import (
 	"starling/api/despatch"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
+	"starling/node/executor"
 )
 
 // fetch stages what an action asks for: a file, or the archive of a directory.
 func (a *Attempt) fetch(ctx context.Context, s *despatch.Stage, r transfer.Request, where string) (transfer.Result, error) {
+	if _, err := executor.AwaitDirectory(ctx); err != nil { // another copy may have taken long
+		return transfer.Result{}, err
+	}
 	if !s.Unpack {
 		return a.Stager.Fetch(ctx, r)
 	}
