@@ -16,7 +16,7 @@ import (
 )
 
 // greetingTimeout is after how long a process counts as down that has the socket, and doesn't answer.
-const greetingTimeout = 3 * time.Second
+const greetingTimeout = shared.StallAfter + time.Second
 
 // Client is a node's end of the socket.
 type Client struct {

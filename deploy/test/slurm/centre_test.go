@@ -17,7 +17,7 @@ import (
 // centre has unequal machines in two partitions with different limits.
 func centre(t *testing.T, settings ...string) *site {
 	t.Parallel()
-	c := slurmtest.StartMachines(t, []slurmtest.Machine{{Name: "large", Cores: 8, Memory: 16}, {Name: "small", Cores: 4, Memory: 8}},
+	c := slurmtest.StartMachines(t, []slurmtest.Machine{{Name: "large", Cores: 8, Memory: 16}, {Name: "small", Cores: 4, Memory: 8, GPUs: 1}},
 		append(settings, "PartitionName=long Nodes=large Default=YES MaxTime=12:00:00", "PartitionName=short Nodes=small MaxTime=30")...)
 	return startOn(t, c, nil, "partition=long,short", "callsPerMinute=6000")
 }
@@ -83,6 +83,12 @@ func TestAJobWaitsForTheOnePartitionThatTakesIt(t *testing.T) {
 	require.Never(t, hasFailed, 12*time.Second, time.Second) // Slurm's schedulers give their reasons in turn
 	s.Run("scancel", other)
 	assert.NoError(t, s.command("wait", ids[0], ids[1]).Run())
+}
+
+func TestAJobGetsAllTheTimeOfTheOnePartitionThatHasItsMachine(t *testing.T) {
+	s := centre(t)
+	id := s.submit("--gpus 1 --for 30m", "echo ran")
+	assert.Eventually(t, func() bool { return s.says("logs", id) == "ran" }, time.Minute, time.Second)
 }
 
 func TestADrainedMachineIsNamedAsTheCauseOfANo(t *testing.T) {

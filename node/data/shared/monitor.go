@@ -42,8 +42,8 @@ func IsTransient(err error) bool {
 }
 
 const (
-	// stallAfter is more than a busy file server takes.
-	stallAfter = 5 * time.Second
+	// StallAfter is more than a busy file server takes.
+	StallAfter = 5 * time.Second
 	// CheckEvery is how often a directory is checked that nobody uses.
 	CheckEvery = 5 * time.Second
 	// RecoveryTime is how long all machines may take to notice the end of an outage.
@@ -95,7 +95,7 @@ func (m *Monitor) Check() error {
 	select {
 	case err := <-answer:
 		return err
-	case <-time.After(stallAfter):
+	case <-time.After(StallAfter):
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -24,11 +24,10 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 	}
 	walltime := time.Duration(shape.WalltimeSeconds * float64(time.Second))
 	// Unless the site enforces limits at submission, sbatch gives a start to jobs that will never run.
-	admitting, refusal := c.admitting(to, shape.Resources, walltime)
+	admitting, limit, refusal := c.route(to, shape.Resources, walltime, cmp.Or(s.Process.Grace, executor.DefaultGrace))
 	if refusal != "" {
 		return despatch.Estimate{Refusal: refusal}
 	}
-	limit := c.timeLimit(to, walltime, cmp.Or(s.Process.Grace, executor.DefaultGrace))
 	args := slices.Concat([]string{"--test-only", "--output=/dev/null"}, s.size(c, max(1, shape.Machines), shape.Resources, shape.Attributes, limit), s.choices(shape.Queue))
 	args = append(args, onlyIn(to, admitting)...)
 	start, err := s.firstStart(ctx, c, args, shape.NotBefore)
@@ -49,6 +48,22 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 		return despatch.Estimate{Start: start.Add(c.arrayDelay())}
 	}
 	return despatch.Estimate{Start: start}
+}
+
+// route chooses a job's partitions and its time limit there. If no partition admits it, it says why.
+func (c *cluster) route(to despatch.Queue, size despatch.Capacity, walltime, grace time.Duration) (partitions []string, limit time.Duration, refusal string) {
+	partitions, refusal = c.admitting(to, size, walltime)
+	machines := slices.Concat(c.machines, c.away)
+	large := slices.DeleteFunc(slices.Clone(partitions), func(name string) bool {
+		return !slices.ContainsFunc(machines, func(m machine) bool { return slices.Contains(m.partitions, name) && holds(m.total(), size) })
+	})
+	if len(large) == 0 { // sbatch says why
+		return partitions, c.timeLimit(to, walltime, grace), refusal
+	}
+	to.Partition = strings.Join(large, ",")
+	limit = c.timeLimit(to, walltime, grace)
+	partitions, _ = c.admitting(to, size, limit)
+	return partitions, limit, ""
 }
 
 // onlyIn narrows a job's partitions. With EnforcePartLimits=ALL, sbatch refuses a job that one of them doesn't admit.

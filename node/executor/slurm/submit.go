@@ -29,17 +29,17 @@ func (s *System) Submit(ctx context.Context, job *batch.Job) error {
 	if failure := process.Prepare(job.Attempt, job.Run, job.Walltime, s.Process); failure != nil {
 		return &batch.Refusal{Completion: *failure}
 	}
-	c := s.known(ctx)
-	limit := c.timeLimit(s.queue(job.Despatch.Queue), job.Walltime, job.Grace)
-	err := s.sbatch(ctx, c, job, limit)
+	c, to := s.known(ctx), s.queue(job.Despatch.Queue)
+	partitions, limit, _ := c.route(to, job.Despatch.Resources, job.Walltime, job.Grace) // sbatch has the last word
+	err := s.sbatch(ctx, job, append(s.arguments(c, job, limit), onlyIn(to, partitions)...))
 	if bare := roundUp(job.Walltime); bare < limit && tooLong(err) { // for a limit that we couldn't read
-		err = s.sbatch(ctx, c, job, bare)
+		err = s.sbatch(ctx, job, append(s.arguments(c, job, bare), onlyIn(to, partitions)...))
 	}
 	return err
 }
 
-func (s *System) sbatch(ctx context.Context, c *cluster, job *batch.Job, limit time.Duration) error {
-	_, err := s.run(ctx, s.script(string(job.Dir), job.Despatch.Machines()), "sbatch", s.arguments(c, job, limit)...)
+func (s *System) sbatch(ctx context.Context, job *batch.Job, arguments []string) error {
+	_, err := s.run(ctx, s.script(string(job.Dir), job.Despatch.Machines()), "sbatch", arguments...)
 	var failed *commandError
 	switch {
 	case errors.Is(err, errNoTurn):
@@ -82,12 +82,10 @@ func roundUp(d time.Duration) time.Duration { return (d + time.Minute - 1).Trunc
 
 // arguments are those of sbatch.
 func (s *System) arguments(c *cluster, job *batch.Job, limit time.Duration) []string {
-	to := s.queue(job.Despatch.Queue)
-	admitting, _ := c.admitting(to, job.Despatch.Resources, limit) // sbatch says why none does
 	return slices.Concat([]string{
 		"--parsable", "--no-requeue", "--job-name=" + job.Name, "--chdir=" + string(job.Dir),
 		"--output=" + pattern(job.Dir.Join(logFile)), "--open-mode=append",
-	}, s.size(c, job.Despatch.Machines(), job.Despatch.Resources, job.Despatch.Attributes, limit), s.choices(job.Despatch.Queue), onlyIn(to, admitting))
+	}, s.size(c, job.Despatch.Machines(), job.Despatch.Resources, job.Despatch.Attributes, limit), s.choices(job.Despatch.Queue))
 }
 
 // size are the arguments of sbatch that say what a job needs: d on each of its machines.
