@@ -4,7 +4,7 @@ GO ?= go
 # The commit stands in the programs where git tells which it is.
 STAMP := $(shell git status >/dev/null 2>&1 && echo -buildvcs=true || echo -buildvcs=false)
 
-.PHONY: all build install dist module test test-simulation test-processes test-race test-slow test-interop test-reference test-released test-long demo cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz docs format lint clean
+.PHONY: all build install dist module test test-simulation test-processes test-race test-slow test-interop test-reference test-released test-real test-long demo cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz docs format lint clean
 
 all: build
 
@@ -106,12 +106,22 @@ test-released:
 		GO="$(GO)" sh deploy/test/released.sh $$release -parallel $(AT_ONCE) -timeout 30m $(TESTFLAGS) || exit; \
 	done
 
+# The programs that users have, from PyPI, conda-forge and Maven Central: pinned versions, or the newest with LATEST=1.
+# The tests' nodes run as other users, who must be able to read REAL_CACHE.
+REAL_CACHE ?= /var/cache/starling-real
+test-real: export REAL_PROGRAMS = $(REAL_CACHE)/$(if $(LATEST),latest,pinned)
+test-real:
+	LATEST=$(LATEST) sh deploy/test/upstream/install.sh $(REAL_PROGRAMS)
+	$(GO) test -vet=off -tags real -count=1 -p 1 -parallel $(AT_ONCE) -timeout 60m -run ^TestReal $(TESTFLAGS) \
+		$$(grep -rl --include='*_test.go' '^func TestReal[A-Z]' . | xargs -n 1 dirname | sort -u)
+
 # What is random by design, and so no condition for a change to land: races at a job's stop, which load would hide, ten
-# more random federations, and `make faults`.
+# more random federations, and `make faults`. Then `make test-real`, which needs more registries.
 test-long:
 	STOP_REPEATS=20 $(GO_TEST) -count=1 -p 1 ./node/executor/... -run 'Promise24|TestSuite/Promise24|TestContainers/all/./Promise24'
 	$(GO_TEST) $(SIMULATION) -run TestRandomFederations -seed 3 -runs 10
 	$(MAKE) faults
+	$(MAKE) test-real
 
 # Three sites, real requests, where they go and why, what came out and what it cost.
 # One build, with the same flags for both programs: they share most of their packages.
@@ -197,7 +207,7 @@ lint:
 	mypy --cache-dir=/dev/null --strict deploy/examples/catalogue
 	mypy --cache-dir=/dev/null --strict --no-warn-unused-ignores --enable-incomplete-feature=Unpack api/python/starling
 	$(GO) vet ./...
-	$(GO) tool staticcheck -tags docker ./...
+	$(GO) tool staticcheck -tags docker,real ./...
 
 # Five sites in containers that are hurt under load, and what became of the promises.
 # FAULTS="kill-leader fill-disk" are those alone; the same SEED draws the same.

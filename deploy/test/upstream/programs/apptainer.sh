@@ -1,0 +1,1 @@
+from_conda apptainer==1.4.5

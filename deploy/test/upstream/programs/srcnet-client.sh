@@ -1,0 +1,1 @@
+from_pypi ska-src-ef-broker-client==0.1.0
