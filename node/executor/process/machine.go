@@ -67,6 +67,9 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 	if err != nil {
 		return nil, err
 	}
+	if err := clearMountPoints(a.Dir, m.options.Visible); err != nil {
+		return nil, err
+	}
 	workdir, made := a.Dir.Work(), ""
 	if e.contained() && !a.InVolume(e.Workdir) {
 		made = e.Workdir // within the sandbox

@@ -34,7 +34,9 @@ type sandbox struct {
 	// What is the same for every program: arguments that show the machine's files, and those that
 	// then hide some.
 	shown, common []string
-	sized         bool // bubblewrap can limit a tmpfs, as it can since 0.7
+	// inScratch are the arguments that show the site's directories below a job's own /tmp and /dev/shm.
+	inScratch []string
+	sized     bool // bubblewrap can limit a tmpfs, as it can since 0.7
 }
 
 // newSandbox finds bubblewrap and tries it once, since many a machine has it
@@ -52,7 +54,7 @@ func newSandbox(o Options) (*sandbox, error) {
 		o.Logger.Warn("programs run without a sandbox, with the rights of this node: bubblewrap isn't installed")
 		return nil, nil
 	}
-	s := &sandbox{shown: shown(o), common: common(o)}
+	s := &sandbox{shown: shown(o), common: common(o), inScratch: inScratch(o)}
 	if os.Getuid() == 0 {
 		err = s.probeAsRoot(o, bwrap)
 	} else {
@@ -172,6 +174,32 @@ func shown(o Options) []string {
 	return args
 }
 
+// inScratch repeats the mounts that a job's scratch directories would cover.
+func inScratch(o Options) (args []string) {
+	for _, path := range o.Visible {
+		if strings.HasPrefix(path, "/tmp/") || strings.HasPrefix(path, sharedMemory+"/") {
+			args = append(args, "--ro-bind-try", path, path)
+		}
+	}
+	return args
+}
+
+// clearMountPoints removes what an earlier step has left on the way to the site's directories below /tmp. bubblewrap
+// would follow a link there, out of the sandbox.
+func clearMountPoints(dir work.Dir, visible []string) error {
+	for _, path := range visible {
+		below, within := strings.CutPrefix(path, "/tmp/")
+		if !within {
+			continue
+		}
+		first, _, _ := strings.Cut(below, "/")
+		if err := os.RemoveAll(filepath.Join(dir.Tmp(), first)); err != nil {
+			return fmt.Errorf("an earlier step has left files in the place of %s: %w", path, errors.Unwrap(err))
+		}
+	}
+	return nil
+}
+
 func common(o Options) (args []string) {
 	for _, path := range append(secrets(), o.Hidden...) {
 		info, err := os.Stat(path)
@@ -215,6 +243,7 @@ func (s *sandbox) wrap(a *work.Attempt, memory uint64, devices []string, made, c
 		args = append(args, "--dev-bind-try", device, device)
 	}
 	args = append(args, "--bind", a.Dir.Tmp(), "/tmp")
+	args = append(args, s.inScratch...)
 	for _, b := range viewOf(a, cwd).Binds {
 		option := "--bind"
 		if b.ReadOnly {

@@ -205,3 +205,27 @@ func TestProgramsInTheSandboxEndWithTheirShim(t *testing.T) {
 	assert.Equal(t, executor.CodeLost, done.Failure.Code)
 	assert.Eventually(t, func() bool { return !strings.Contains(commandLines(t), mark) }, patience, poll)
 }
+
+func TestVisibleDirectoriesMayLieWhereJobsHaveTheirOwn(t *testing.T) {
+	for _, own := range []string{"/tmp", "/var/tmp", sharedMemory} {
+		apps, err := os.MkdirTemp(own, "apps")
+		require.NoError(t, err)
+		t.Cleanup(func() { os.RemoveAll(apps) })
+		require.NoError(t, os.WriteFile(filepath.Join(apps, "tool"), []byte("the site's\n"), 0o644))
+		b := newBackend(t, t.TempDir(), sandboxed(t), func(o *Options) { o.Visible = []string{apps, apps + "-missing"} })
+		done := run(t, b, shellLine(fmt.Sprintf("cat %s/tool; touch %[1]s/new || echo read-only; touch %s/new", apps, own)))
+		assert.Equal(t, despatch.Completed, done.Outcome, "%+v", done.Failure)
+		assert.Equal(t, "the site's\nread-only\n", content(t, done, "stdout"), own)
+		assert.FileExists(t, filepath.Join(apps, "tool"))
+	}
+}
+
+func TestPromise8NoLinkStaysOnTheWayToAVisibleDirectory(t *testing.T) {
+	dir, outside := work.Dir(t.TempDir()), t.TempDir()
+	require.NoError(t, os.Mkdir(dir.Tmp(), 0o700))
+	require.NoError(t, os.Symlink(outside, filepath.Join(dir.Tmp(), "apps")))
+	require.NoError(t, clearMountPoints(dir, []string{"/tmp", "/tmp/apps/casa"}))
+	assert.NoFileExists(t, filepath.Join(dir.Tmp(), "apps"))
+	assert.DirExists(t, dir.Tmp())
+	assert.DirExists(t, outside)
+}
