@@ -42,7 +42,7 @@ type abroad struct {
 
 func newAbroad(t *testing.T, edit ...func(*site.Options)) abroad {
 	broker := foreigntest.New("https://broker.example.net")
-	broker.Price = 12
+	broker.Price, broker.October = 12, true
 	uploads, err := blob.Open(blob.Options{Dir: consensustest.Dir(t), Space: 1 << 30})
 	require.NoError(t, err)
 	return abroad{broker: broker, world: newWorld(t, append(edit, func(o *site.Options) {
@@ -423,9 +423,10 @@ func TestAWaitingJobThatOnlyABrokerTakesIsAnArrayOfOne(t *testing.T) {
 func TestACancelWhileTheNodeIsDownReachesItsBrokerLater(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		broker := foreigntest.New("https://broker.example.net")
+		broker.October = true
 		g := newGrid(t, 3, func(o *site.Options) { o.Brokers = clientsOf(broker) })
 		a, b := g.sites[0], g.sites[1]
-		job := g.submit(a, 1, 20, onlyAbroad, pinnedImage)
+		job := g.submit(a, 1, 600, onlyAbroad, pinnedImage)
 		time.Sleep(time.Second)
 		broker.SetPhase(broker.Accepted()[0], "AVAILABLE", "")
 		time.Sleep(time.Second)

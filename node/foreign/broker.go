@@ -175,6 +175,21 @@ func clean(said string) string {
 	return text.Clip(text.WithoutURLs(text.Line(said, 4*maxText)), maxText)
 }
 
+// placeholder matches {name} and ${name}, with the brackets that the reference puts around them.
+var placeholder = text.Pattern(`( ?\[)?\$?\{(\w*)\}(\])?`)
+
+// filled returns the text of a message that has only a template. The reference sends no values either.
+func filled(m ivoa.Message) string {
+	return placeholder().ReplaceAllStringFunc(text.Clip(m.Template, maxText), func(found string) string {
+		parts := placeholder().FindStringSubmatch(found)
+		before, value, after := parts[1], m.Values[parts[2]], parts[3]
+		if value == "" && before != "" && after != "" {
+			return ""
+		}
+		return before + cmp.Or(text.Clip(value, maxText), "?") + after
+	})
+}
+
 // complaints joins the first errors among the messages of some components, or else their
 // warnings: the reference refuses a request with those.
 func complaints(of ...*ivoa.Component) string {
@@ -184,7 +199,7 @@ func complaints(of ...*ivoa.Component) string {
 		for _, c := range of {
 			for _, m := range c.NeedMeta().Messages {
 				if m.Text == "" {
-					m.Text = m.Template
+					m.Text = filled(m)
 				}
 				if m.Level == level && m.Text != "" && len(found) < maxJoined {
 					found = append(found, clean(m.Text))

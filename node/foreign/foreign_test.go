@@ -84,15 +84,32 @@ data:
 	assert.NotContains(t, sent, "777", "the seller doesn't learn the limit")
 	require.Len(t, answer.Offers, 4)
 	o := answer.Offers[0]
-	assert.Equal(t, scheduling.Resources{Cores: 4, Memory: 2}, o.Resources)
+	assert.Equal(t, scheduling.Resources{Cores: 4, Memory: 4}, o.Resources)
 	assert.Equal(t, 20*scheduling.Minute, o.Duration)
-	assert.Equal(t, []accounting.Quantity{{Name: accounting.Monetary, Amount: 3_000_000, Unit: "GBP"}}, o.Costs)
+	assert.Equal(t, []accounting.Quantity{
+		{Name: accounting.Monetary, Amount: 3_000_000, Unit: "GBP"},
+		{Name: accounting.Energy, Amount: 100_000, Unit: accounting.KilowattHours},
+		{Name: accounting.Carbon, Amount: 25_000, Unit: accounting.Kilograms},
+	}, o.Costs)
 }
 
 func TestANoHasTheBrokersReason(t *testing.T) {
 	_, answer, err := ask(t, newReference(), `executable: {kind: docker-container, image: {locations: [a]}}`)
 	require.NoError(t, err)
 	assert.Equal(t, Answer{No: "DockerContainer - image digest is required"}, answer)
+}
+
+func TestTemplatesAreShownWithoutPlaceholders(t *testing.T) {
+	for want, m := range map[string]ivoa.Message{
+		"Unknown kind":        {Template: "Unknown kind [${kind}][${name}][${uuid}]"},
+		"No storage":          {Template: "No storage [{}]"},
+		"Unknown kind [skao]": {Template: "Unknown kind [${kind}][${name}]", Values: map[string]string{"kind": "skao"}},
+		"17 is more than ?":   {Template: "{cores} is more than {limit}", Values: map[string]string{"cores": "17"}},
+		"bad JSON: {}":        {Template: "bad JSON: {text}", Text: "bad JSON: {}"},
+	} {
+		m.Level = ivoa.LevelWarn
+		assert.Equal(t, want, complaints(&ivoa.Component{Meta: &ivoa.Metadata{Messages: []ivoa.Message{m}}}))
+	}
 }
 
 func TestAnEntrypointGoesOnlyToABrokerThatHonoursIt(t *testing.T) {
@@ -113,6 +130,7 @@ func TestCarbonIsInGramsUnlessItSaysKilograms(t *testing.T) {
 		reference := newReference()
 		reference.Edit = func(o foreigntest.Object) {
 			o["costs"] = []any{foreigntest.Object{"kind": ivoa.KindFloatCost, "type": ivoa.CostCarbon, "description": description, "max": quoted}}
+			delete(o["compute"].(foreigntest.Object), "costs")
 		}
 		_, answer, err := ask(t, reference, container)
 		require.NoError(t, err)
@@ -154,8 +172,8 @@ func TestWrongOffersAreRefused(t *testing.T) {
 		"has expired already":        set("2001-01-01T00:00:00Z", "expires"),
 		"is for another program":     set([]string{"mine"}, "executable", "command"),
 		"has 1 cores, where 2":       set(object{"min": 1}, "compute", "cores"),
-		"lasts 1m":                   set("PT1M", "schedule", "available", "duration"),
-		"doesn't say when it begins": set("soon", "schedule", "available", "start"),
+		"lasts 1m":                   set("PT1M", "compute", "schedule", "available", "duration"),
+		"doesn't say when it begins": set("soon", "compute", "schedule", "available", "start"),
 		"costs -1":                   cost(object{"max": -1}),
 		"is priced in USD":           cost(object{"max": 1, "description": "USD"}),
 	} {

@@ -109,7 +109,7 @@ func (b *Broker) Run(ctx context.Context) {
 			case <-ctx.Done():
 				return
 			case id := <-b.unwanted:
-				_, _ = b.SetPhase(ctx, id, ivoa.SessionRejected) // if that fails, the offer expires
+				_ = b.SetPhase(ctx, id, ivoa.SessionRejected) // if that fails, the offer expires
 			}
 		}
 	})

@@ -72,6 +72,8 @@ func NewRequest(r *ivoa.ExecutionRequest, demand scheduling.Demand) (*Request, e
 
 // fillDefaults spells out this node's defaults, so that the request means the same everywhere.
 func fillDefaults(r *ivoa.ExecutionRequest, compute *ivoa.SimpleComputeResource, d scheduling.Demand) {
+	// Without a name, the reference crashes where it would refuse a size.
+	compute.NeedMeta().Name = cmp.Or(compute.Name(), "starling-compute")
 	compute.Cores = &ivoa.Range{Min: &d.Min.Cores, Max: new(max(d.Min.Cores, d.Max.Cores))}
 	compute.Memory = &ivoa.Range{Min: &d.Min.Memory, Max: new(max(d.Min.Memory, d.Max.Memory))}
 	requested := &ivoa.RequestedSchedule{Duration: ivoa.FormatDuration(d.Duration.Duration())}

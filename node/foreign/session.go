@@ -24,7 +24,7 @@ type Report struct {
 	Started, Ended time.Time
 	ExitCode       *int
 	Complaint      string // its errors or warnings, in a line
-	// Output has the URLs of stdout and stderr by role, as the broker names them.
+	// Output has the URLs of stdout and stderr by role. They may be relative to the broker's URL.
 	Output map[string]string
 }
 
@@ -33,10 +33,11 @@ func (b *Broker) Session(ctx context.Context, id identity.UUID) (Report, error) 
 	return b.session(ctx, id, nil)
 }
 
-// SetPhase asks for a phase, and returns the session as it is then. That may be in another
-// phase: the reference ignores an update that it can't make, where others answer 409.
-func (b *Broker) SetPhase(ctx context.Context, id identity.UUID, phase ivoa.SessionPhase) (Report, error) {
-	return b.session(ctx, id, ivoa.SetPhase(phase))
+// SetPhase asks for a phase. Only a later read tells whether the session has that phase: the reference
+// ignores an update that it can't make, and answers a cancel with a phase that it doesn't save.
+func (b *Broker) SetPhase(ctx context.Context, id identity.UUID, phase ivoa.SessionPhase) error {
+	_, err := b.session(ctx, id, ivoa.SetPhase(phase))
+	return err
 }
 
 func (b *Broker) session(ctx context.Context, id identity.UUID, update any) (Report, error) {
@@ -46,7 +47,13 @@ func (b *Broker) session(ctx context.Context, id identity.UUID, update any) (Rep
 	if err != nil {
 		return Report{}, err
 	}
-	return readReport(body, id)
+	r, err := readReport(body, id)
+	for role, location := range r.Output {
+		if !strings.HasPrefix(location, b.URL+"/") {
+			r.Output[role] = relative(location, id)
+		}
+	}
+	return r, err
 }
 
 func readReport(body []byte, id identity.UUID) (Report, error) {
@@ -91,6 +98,16 @@ func readReport(body []byte, id identity.UUID) (Report, error) {
 		}
 	}
 	return r, nil
+}
+
+// relative makes a URL below a session relative to the broker's URL. A broker behind a proxy
+// doesn't know the scheme, host and path by which this node reaches it.
+func relative(location string, session identity.UUID) string {
+	own := "sessions/" + session.String() + "/"
+	if _, rest, found := strings.Cut(location, "/"+own); found {
+		return own + rest
+	}
+	return location
 }
 
 // ErrElsewhere refuses a URL that isn't the broker's own.

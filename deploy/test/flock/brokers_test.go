@@ -43,6 +43,7 @@ func TestBrokersOfOtherMakes(t *testing.T) {
 	server := httptest.NewUnstartedServer(nil)
 	reference := foreigntest.New("http://" + server.Listener.Addr().String())
 	reference.Token, reference.Price, server.Config.Handler = "the-nodes-own", 2, reference
+	reference.October = true
 	server.Start()
 	t.Cleanup(server.Close)
 	issuer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -17,10 +17,10 @@ import (
 const mostCounted = 1000
 
 // PendingReason is why a session that is booked begins when it does, and not at an instant
-// before; nothing where that is soon.
+// before; nothing where that is soon, or where another broker has chosen the start.
 func (p *Pool) PendingReason(tx *engine.Tx, s *store.Session, from scheduling.Instant) (w store.Wait, waits bool) {
 	start, now := s.Plan.Start, tx.Now()
-	if start.Sub(from) <= scheduling.Soon {
+	if start.Sub(from) <= scheduling.Soon || s.Remote != nil {
 		return w, false
 	}
 	w = store.Wait{At: now, From: from, Until: start.Add(s.Plan.Preparing)}

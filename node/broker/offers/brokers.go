@@ -200,13 +200,16 @@ func (q *Inquiry) brokerMessages(s *store.Session, a brokerAnswer) (list []ivoa.
 	say := func(level ivoa.Level, kind, template string, pairs ...string) {
 		list = append(list, ivoa.NewMessage(s.Created.Time(), level, kind, template, append(pairs, "site", string(a.broker.Name))...))
 	}
-	say(ivoa.LevelInfo, store.MessageOffer, "{site}: another broker, asked by {node}; only stdout and stderr come back", "node", string(q.svc.Name))
+	say(ivoa.LevelInfo, store.MessageOffer, "{site}: another broker, asked by {node}; at most stdout and stderr come back", "node", string(q.svc.Name))
 	if s.Plan.Simulated {
 		say(ivoa.LevelWarn, store.MessageSimulated, "{site} only simulates this, and nothing really runs")
 	}
 	if asked := q.Demand.Max.Max(q.Demand.Min); s.Plan.Cores > asked.Cores || s.Plan.Memory > asked.Memory || s.Plan.Duration > q.Demand.Duration {
 		say(ivoa.LevelWarn, store.MessageOffer, "{site} offers more than was asked for: {cores} cores and {memory} GiB for {time}",
 			"cores", strconv.FormatInt(s.Plan.Cores, 10), "memory", strconv.FormatInt(s.Plan.Memory, 10), "time", text.Duration(s.Plan.Duration.Duration()))
+	}
+	if len(q.Request.Data) > 0 {
+		say(ivoa.LevelWarn, store.MessagePaths, `{site} chooses the names of input files: Calycopis calls a download "content", whatever its URL is`)
 	}
 	if len(a.unreturned) > 0 {
 		say(ivoa.LevelWarn, store.MessagePaths, "{site} keeps what is written to {paths}: it can't be fetched from here", "paths", strings.Join(a.unreturned, ", "))

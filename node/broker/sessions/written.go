@@ -141,6 +141,9 @@ func (w written) open(f despatch.File) (content, time.Time, error) {
 		return nil, time.Time{}, site.Elsewhere()
 	case f.SHA256 == "" && !w.ended:
 		return emptyFile{bytes.NewReader(nil)}, w.session.Modified.Time(), nil // nothing has come yet
+	case w.session.Remote != nil:
+		return nil, time.Time{}, problem.New(problem.CodeGone,
+			"this node doesn't have the file: the broker %s didn't provide it, or it was deleted", w.session.Remote.Broker)
 	}
 	return nil, time.Time{}, problem.New(problem.CodeGone, "this node doesn't have the file: the executor didn't send it, or it was deleted")
 }

@@ -23,8 +23,6 @@ const (
 	// doubtFor is how long a broker may deny a session, or ignore an acceptance, before that is believed.
 	// It outlasts the restart of a broker behind a proxy.
 	doubtFor = 2 * scheduling.Minute
-	// overrunGrace is how long a broker has to end a program whose time is up. The reference never does.
-	overrunGrace = 10 * scheduling.Minute
 	// cancelFor is how long beyond a session's end a broker is told to cancel it.
 	cancelFor = 7 * scheduling.Day
 )
@@ -37,6 +35,7 @@ type follower struct {
 	changed   scheduling.Instant // when that phase was first seen
 	heard     scheduling.Instant // the broker's last answer about it, or this node's start
 	doubted   scheduling.Instant // see doubtEnds
+	silence   string             // the error that the session's warning names
 	uncopied  error              // why the copy of its output is incomplete
 	copyTries int                // of the last of its output
 }
@@ -123,22 +122,26 @@ func (f *follower) takeOutput(ctx context.Context, b *foreign.Broker, r foreign.
 }
 
 // align reads the broker's session, and asks for the phase that the one here calls for. A broker
-// that has it already is asked for nothing, so a lost answer does no harm.
+// that has it already is asked for nothing, so a lost answer does no harm. The report is always that of a read.
 func align(ctx context.Context, b *foreign.Broker, s *store.Session) (foreign.Report, error) {
 	r, err := b.Session(ctx, s.Remote.ID)
 	switch offered, ended := r.Phase == ivoa.SessionOffered, store.Terminal(s.Phase); {
-	case err != nil || store.Terminal(r.Phase):
+	case err != nil || store.Terminal(r.Phase) || !offered && !ended:
+		return r, err
 	case offered && ended:
-		return b.SetPhase(ctx, s.Remote.ID, ivoa.SessionRejected)
+		err = b.SetPhase(ctx, s.Remote.ID, ivoa.SessionRejected)
 	case ended:
-		return b.SetPhase(ctx, s.Remote.ID, ivoa.SessionCancelled)
-	case offered:
-		r, err = b.SetPhase(ctx, s.Remote.ID, ivoa.SessionAccepted)
+		err = b.SetPhase(ctx, s.Remote.ID, ivoa.SessionCancelled)
+	default:
+		err = b.SetPhase(ctx, s.Remote.ID, ivoa.SessionAccepted)
 		if refused := new(foreign.StatusError); errors.As(err, &refused) && isFinal(refused.Status) {
-			return r, errRefused{err}
+			err = errRefused{err}
 		}
 	}
-	return r, err
+	if err != nil {
+		return r, err
+	}
+	return b.Session(ctx, s.Remote.ID)
 }
 
 // errRefused is a broker's refusal of an acceptance.
@@ -164,7 +167,8 @@ func (f *follower) failed(tx *engine.Tx, s *store.Session, why error) {
 	case now > s.Plan.End && now.Sub(f.heard) > scheduling.SpanOf(f.Sessions.Lapse):
 		f.fail(tx, s, f.heard, "{site} hasn't answered for {time}, and the job's time limit has passed: {reason}",
 			"time", text.Duration(f.Sessions.Lapse), "reason", why.Error())
-	case !says(s, silenceTemplate):
+	case !says(s, silenceTemplate) || f.silence != why.Error():
+		f.silence = why.Error()
 		f.Log.Warn("another broker gives no news of a session", "broker", s.Remote.Broker, "session", s.ID.String(), "error", why)
 		tx.Change(s, func(s *store.Session) {
 			store.Retell(s, now, ivoa.LevelWarn, silenceTemplate, "site", string(s.Remote.Broker), "reason", why.Error())
@@ -210,7 +214,9 @@ func (f *follower) reported(tx *engine.Tx, s *store.Session, r foreign.Report) {
 	}
 	switch {
 	case store.Terminal(s.Phase) && store.Terminal(r.Phase):
-		f.close(tx, s)
+		f.close(tx, noteUncancelled(tx, s, r))
+	case store.Terminal(s.Phase) && r.Phase == ivoa.SessionOffered && now.Sub(f.changed) >= doubtFor:
+		f.close(tx, s) // no acceptance is on its way any more, so nothing will run
 	case store.Terminal(s.Phase):
 		f.keepCancelling(tx, s)
 	case r.Phase == ivoa.SessionOffered:
@@ -222,11 +228,19 @@ func (f *follower) reported(tx *engine.Tx, s *store.Session, r foreign.Report) {
 	case store.Terminal(r.Phase):
 		f.close(tx, f.finish(tx, s, r, before))
 	default:
-		s = f.progress(tx, s, r)
-		if began := s.Attempt.Running; began != 0 && s.Phase == ivoa.SessionRunning && now > began.Add(s.Plan.Duration+overrunGrace) {
-			f.fail(tx, s, now, "stopped: it ran at {site} for longer than the {booked} that were offered", "booked", text.Duration(s.Plan.Duration.Duration()))
-		}
+		f.enforceLimit(tx, f.progress(tx, s, r), r)
 	}
+}
+
+// noteUncancelled warns of a session that has ended here, and that the broker has run to its own end.
+func noteUncancelled(tx *engine.Tx, s *store.Session, r foreign.Report) *store.Session {
+	if r.Phase != ivoa.SessionCompleted && r.Phase != ivoa.SessionFailed {
+		return s
+	}
+	return tx.Change(s, func(s *store.Session) {
+		store.Tell(s, tx.Now(), ivoa.LevelWarn, "{site} didn't cancel the job, which ended there as {phase}",
+			"site", string(s.Remote.Broker), "phase", string(r.Phase))
+	})
 }
 
 // progress copies a phase before the end.
@@ -244,15 +258,28 @@ func (f *follower) progress(tx *engine.Tx, s *store.Session, r foreign.Report) *
 	}
 	return tx.Change(s, func(s *store.Session) {
 		store.Advance(s, phase, now)
+		s.Remote = new(*s.Remote)
 		switch {
 		case phase == ivoa.SessionWaiting: // the broker tries it again
-			s.Attempt.Running = 0
+			s.Attempt.Running, s.Remote.Ended = 0, 0
 			store.Fire(s, store.EventWait, now)
-		case phase != ivoa.SessionPreparing && s.Attempt.Running == 0:
+			fallthrough
+		case phase == ivoa.SessionPreparing: // the phase's time limit counts from the plan
+			s.Plan = s.Plan.StartingAt(max(s.Plan.Start, now))
+		case s.Attempt.Running == 0:
 			s.Attempt.Running = plausible(r.Started, acceptedAt(s), now, now)
 			s.Plan = s.Plan.StartingAt(s.Attempt.Running.Add(-s.Plan.Preparing))
 		}
+		if phase == ivoa.SessionReleasing {
+			chargeUntil(s, now)
+		}
 	})
+}
+
+// chargeUntil stops a session's bill at an instant, unless it has stopped earlier.
+func chargeUntil(s *store.Session, until scheduling.Instant) {
+	s.Remote = new(*s.Remote)
+	s.Remote.Ended = min(cmp.Or(s.Remote.Ended, until), until)
 }
 
 // finish copies the end of a session. It was last seen alive at an instant.
@@ -269,13 +296,12 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 		}[r.Phase]
 		if f.uncopied != nil && began != 0 {
 			level := ivoa.LevelWarn
-			if len(r.Output) > 0 && end == store.EventComplete { // it has output, and that is the session's only result
+			if errors.As(f.uncopied, new(errPartial)) && end == store.EventComplete {
 				level, end = ivoa.LevelError, store.EventFail
 			}
 			store.Tell(s, now, level, "the output of {site} is missing or incomplete: {reason}", "site", string(s.Remote.Broker), "reason", f.uncopied.Error())
 		}
-		s.Remote = new(*s.Remote)
-		s.Remote.Ended = plausible(r.Ended, began, now, now)
+		chargeUntil(s, plausible(r.Ended, began, now, now))
 		if r.Phase != ivoa.SessionCompleted {
 			store.Tell(s, now, ivoa.LevelError, "{site} reports that it is {phase}: {reason}",
 				"site", string(s.Remote.Broker), "phase", string(r.Phase), "reason", cmp.Or(r.Complaint, "it doesn't say why"))
@@ -290,8 +316,7 @@ func (f *follower) fail(tx *engine.Tx, s *store.Session, until scheduling.Instan
 		return s
 	}
 	return tx.Change(s, func(s *store.Session) {
-		s.Remote = new(*s.Remote)
-		s.Remote.Ended = until
+		chargeUntil(s, until)
 		s.Messages = store.WithoutMessage(s.Messages, silenceTemplate)
 		store.Tell(s, tx.Now(), ivoa.LevelError, template, append(pairs, "site", string(s.Remote.Broker))...)
 		store.Fire(s, store.EventFail, tx.Now())

@@ -1,6 +1,7 @@
 package brokered
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,6 +24,9 @@ const (
 
 func outputRoles() []string { return []string{despatch.RoleStdout, despatch.RoleStderr} }
 
+// errPartial marks a failure that leaves a part of a stream here, which a reader would take for the whole.
+type errPartial struct{ error }
+
 // copyOutput appends what is new of stdout and stderr to this node's copy. Users read that, as
 // they read what an executor sends, and need neither the broker nor a token for it.
 func (svc *Service) copyOutput(ctx context.Context, b *foreign.Broker, attempt identity.UUID, r foreign.Report) error {
@@ -35,15 +39,29 @@ func (svc *Service) copyOutput(ctx context.Context, b *foreign.Broker, attempt i
 	defer svc.Uploads.Ended(attempt)
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
-	var first error
+	var missing, partial error
 	for _, role := range outputRoles() {
-		if location := r.Output[role]; location != "" {
-			if err := svc.copyFile(ctx, b, location, blob.File{Attempt: attempt, Role: role, Name: role}); err != nil && first == nil {
-				first = fmt.Errorf("%s: %w", role, err)
-			}
+		if r.Output[role] == "" {
+			continue
+		}
+		file := blob.File{Attempt: attempt, Role: role, Name: role}
+		switch err := svc.copyFile(ctx, b, r.Output[role], file); {
+		case err == nil:
+		case svc.hasCopy(file):
+			partial = cmp.Or[error](partial, errPartial{fmt.Errorf("%s: %w", role, err)})
+		default:
+			missing = cmp.Or(missing, fmt.Errorf("%s: %w", role, err))
 		}
 	}
-	return first
+	return cmp.Or(partial, missing)
+}
+
+func (svc *Service) hasCopy(f blob.File) bool {
+	file, err := svc.Uploads.Open(f, "")
+	if err == nil {
+		file.Close()
+	}
+	return err == nil
 }
 
 func (svc *Service) copyFile(ctx context.Context, b *foreign.Broker, location string, f blob.File) error {

@@ -1,10 +1,12 @@
-// Package foreigntest stands in for Calycopis, the IVOA's reference broker, with its habits:
+// Package foreigntest stands in for Calycopis, the IVOA's reference broker, with the habits of its version of August 2026:
 //
-//   - It requires an image's digest, and gives the reasons of a NO as warnings.
-//   - It offers twice the cores, memory and time that are asked for, whatever the maximum is, at
-//     four starts. Of a requested interval it reads only the beginning.
-//   - Its sessions are never RUNNING, have no options, and keep their expiry, which it doesn't check.
-//   - It keeps the last 65,536 characters of output.
+//   - It requires an image's digest. It gives the reasons of a NO as warnings, which have a template and no values.
+//   - It offers twice the cores and time that are asked for, whatever the maximum is, at up to four
+//     starts within two hours. Of a requested interval it reads only the beginning.
+//   - It states an offer's cores as its memory, too. Above 16 of either, it crashes unless the compute resource has a name.
+//   - Its sessions are PREPARING from their acceptance and never RUNNING. They have no options, schedule
+//     or connectors, and keep their expiry, which it doesn't check.
+//   - It answers a cancel or a rejection with the new phase, and doesn't save that phase.
 //   - It answers an update that it can't make with 200 and the unchanged session, and a missing
 //     session with an empty 404.
 //
@@ -42,9 +44,12 @@ type Call struct {
 // Reference is the broker. It runs nothing: a test moves its sessions on with SetPhase.
 type Reference struct {
 	URL   string
-	Token string  // that it requires for POSTs; "": none
+	Token string  // that it requires, except of anonymous GETs; "": none
 	User  string  // if set, it has no issuer, and wants Token as this user's password
 	Price float64 // of each offer; 0: it quotes none
+	// October makes it the version of October 2026, as its source reads. That version saves every phase,
+	// states the memory that it books, and serves the last 65,536 characters of output.
+	October bool
 	// Edit, if not nil, changes each offer.
 	Edit func(offer Object)
 
@@ -108,8 +113,10 @@ func (b *Reference) serve(w http.ResponseWriter, r *http.Request) {
 	id, stdout := strings.CutSuffix(strings.TrimPrefix(call.Path, "/sessions/"), "/docker/stdout-get")
 	var answer Object
 	switch call.Status = http.StatusOK; {
-	case r.Method != http.MethodGet && !b.authenticated(r):
+	case (r.Method != http.MethodGet || r.Header.Get("Authorization") != "") && !b.authenticated(r):
 		call.Status = http.StatusUnauthorized
+	case call.Path == "/requests" && tooLarge(document) && at(document, "compute", "meta")["name"] == nil:
+		call.Status = http.StatusInternalServerError
 	case call.Path == "/requests":
 		answer = b.offerSet(document)
 		call.Status, call.Location = http.StatusSeeOther, at(answer, "meta")["url"].(string)
@@ -122,8 +129,7 @@ func (b *Reference) serve(w http.ResponseWriter, r *http.Request) {
 			call.Answer = []byte("...[truncated]...\n" + string(all[len(all)-65536:]))
 		}
 	default:
-		b.update(id, document["value"])
-		answer = b.sessions[id]
+		answer = b.update(id, document["value"])
 	}
 	if answer != nil {
 		call.Answer, _ = json.Marshal(answer)
@@ -154,27 +160,48 @@ func (b *Reference) meta(collection string) Object {
 	return Object{"uuid": id, "url": b.URL + "/" + collection + "/" + id, "created": time.Now().UTC().Format(time.RFC3339Nano)}
 }
 
+func least(request Object, resource string) float64 {
+	amount, _ := at(request, "compute", resource)["min"].(float64)
+	return amount
+}
+
+func tooLarge(request Object) bool {
+	return max(least(request, "cores"), least(request, "memory")) > 16
+}
+
+// objection returns the template of the message with which a request is refused, or "".
+func objection(request Object) string {
+	switch {
+	case at(request, "executable", "image")["digest"] == nil:
+		return "DockerContainer - image digest is required"
+	case tooLarge(request):
+		return "Minimum cores exceeds available resources [${resource}][${cores}][${limit}]"
+	}
+	return ""
+}
+
 func (b *Reference) offerSet(request Object) Object {
 	meta := b.meta("offersets")
 	set := Object{"kind": ivoa.KindOfferSet, "meta": meta, "result": "NO"}
 	requested := at(request, "schedule", "requested")
 	duration, _ := ivoa.ParseDuration(fmt.Sprint(requested["duration"]))
-	if at(request, "executable", "image")["digest"] == nil {
-		const why = "DockerContainer - image digest is required"
-		meta["messages"] = []any{Object{"kind": "urn:missing-value", "level": "WARN", "template": why, "message": why}}
+	if why := objection(request); why != "" {
+		meta["messages"] = []any{Object{"kind": "urn:invalid-value", "level": "WARN", "template": why}}
 		return set
 	}
-	if duration > 2*time.Hour {
+	const horizon = 2 * time.Hour
+	if duration < time.Minute || duration > horizon {
 		return set
 	}
-	start := time.Now().Truncate(time.Minute).Add(2 * time.Minute)
+	duration = min(2*duration, horizon)
+	start := time.Now().Truncate(time.Minute).Add(time.Minute)
 	if interval, err := ivoa.ParseInterval(fmt.Sprint(requested["start"])); err == nil && interval.Start.After(start) {
 		start = interval.Start
 	}
 	var offers []any
 	var ids []string
-	for i := range 4 {
-		offer := b.offer(request, start.Add(time.Duration(i)*30*time.Minute), 2*duration)
+	for i := range min(4, int(horizon/duration)) {
+		offer := b.offer(request, start.Add(time.Duration(i)*duration), duration)
 		id := at(offer, "meta")["uuid"].(string)
 		if b.Edit != nil {
 			b.Edit(offer)
@@ -202,14 +229,15 @@ func (b *Reference) offer(request Object, start time.Time, duration time.Duratio
 	executable, compute := component(at(request, "executable"), "executables"), component(at(request, "compute"), "compute")
 	image := maps.Clone(at(executable, "image"))
 	image["platform"], executable["image"], executable["privileged"] = Object{"architecture": "amd64", "os": "linux"}, image, false
-	for _, name := range []string{"cores", "memory"} {
-		least, _ := at(compute, name)["min"].(float64)
-		compute[name] = Object{"min": 2 * least, "max": 2 * least}
+	cores, memory := 2*least(request, "cores"), 2*least(request, "memory")
+	if !b.October {
+		memory = cores
 	}
+	compute["cores"], compute["memory"] = Object{"min": cores, "max": cores}, Object{"min": memory, "max": memory}
 	compute["schedule"] = schedule
 	offer := Object{
 		"kind": ivoa.KindScheduledSession, "meta": b.meta("sessions"), "phase": "OFFERED", "expires": time.Now().Add(5 * time.Minute).UTC().Format(time.RFC3339Nano),
-		"executable": executable, "compute": compute, "schedule": schedule,
+		"executable": executable, "compute": compute,
 	}
 	if asked, has := request["data"].([]any); has {
 		var data []any
@@ -219,24 +247,41 @@ func (b *Reference) offer(request Object, start time.Time, duration time.Duratio
 		offer["data"] = data
 	}
 	if b.Price > 0 {
-		offer["costs"] = []any{Object{"kind": ivoa.KindFloatCost, "type": ivoa.CostMonetary, "description": "Estimated cost", "min": b.Price / 2, "max": b.Price}}
+		cost := func(kind, description string, most float64) Object {
+			return Object{"kind": ivoa.KindFloatCost, "type": kind, "description": description, "min": most / 5, "max": most}
+		}
+		offer["costs"] = []any{cost(ivoa.CostMonetary, "Money", b.Price), cost(ivoa.CostEnergy, "Energy in kWh", 0.1), cost(ivoa.CostCarbon, "Carbon in gCO2", 25)}
+		compute["costs"] = []any{cost(ivoa.CostMonetary, "Money per hour", b.Price/2)}
 	}
 	return offer
 }
 
-func (b *Reference) update(id string, to any) {
-	s := b.sessions[id]
-	switch phase := s["phase"]; {
+// update returns the answer to a request for a phase, which may differ from the saved session.
+func (b *Reference) update(id string, to any) Object {
+	saved := b.sessions[id]
+	answer := maps.Clone(saved)
+	switch phase := saved["phase"]; {
 	case to == "ACCEPTED" && phase == "OFFERED":
 		for _, sibling := range b.siblings[id] {
-			b.update(sibling, "REJECTED")
+			b.sessions[sibling]["phase"] = "REJECTED"
 		}
-		s["phase"], b.accepted = to, append(b.accepted, id)
-		s["connectors"] = []any{Object{"kind": ivoa.KindDockerStdout, "protocol": "HTTP", "location": b.URL + "/sessions/" + id + "/docker/stdout-get"}}
+		answer["phase"], saved["phase"], b.accepted = to, "PREPARING", append(b.accepted, id)
+		if b.October && saved["connectors"] == nil {
+			saved["connectors"] = Stdout(b.URL + "/sessions/" + id + "/docker/stdout-get")
+		}
 	case to == "REJECTED" && phase == "OFFERED",
 		to == "CANCELLED" && slices.Contains([]any{"OFFERED", "ACCEPTED", "WAITING", "PREPARING", "AVAILABLE"}, phase):
-		s["phase"] = to
+		answer["phase"] = to
+		if b.October {
+			saved["phase"] = to
+		}
 	}
+	return answer
+}
+
+// Stdout returns the connectors of a session whose standard output is at a location.
+func Stdout(location string) []any {
+	return []any{Object{"kind": ivoa.KindDockerStdout, "protocol": "HTTP", "location": location}}
 }
 
 // Accepted lists the sessions that were ever accepted, in order.

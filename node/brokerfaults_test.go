@@ -1,0 +1,207 @@
+package node
+
+import (
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/accounting"
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/node/foreign/foreigntest"
+)
+
+// newAugust is a world whose broker saves no cancel, and serves no output.
+func newAugust(t *testing.T) abroad {
+	w := newAbroad(t)
+	w.broker.October = false
+	return w
+}
+
+// paid returns the money that all jobs have cost, once they are settled.
+func (w abroad) paid() (euros float64) {
+	w.t.Helper()
+	for _, attempt := range w.settled() {
+		for _, charge := range attempt.Charges {
+			if charge.Name == accounting.Monetary {
+				euros += charge.Value()
+			}
+		}
+	}
+	return euros
+}
+
+func TestPromise7ACancelIsBelievedOnlyWhenTheBrokerShowsIt(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAugust(t)
+		s, there := w.runAbroad()
+		_, err := w.update(alice, s, ivoa.SessionCancelled)
+		require.NoError(t, err)
+		time.Sleep(5 * time.Minute)
+		assert.Contains(t, textOf(w.session(s).Meta), "the program may still run there")
+		w.crash()
+		w.broker.SetPhase(there, "COMPLETED", "")
+		time.Sleep(poll)
+		assert.Equal(t, ivoa.SessionCancelled, w.session(s).Phase)
+		assert.Contains(t, textOf(w.session(s).Meta), "abroad didn't cancel the job, which ended there as COMPLETED")
+		assert.NotContains(t, textOf(w.session(s).Meta), "may still run")
+		assert.Less(t, w.paid(), 0.21, "the bill stops at the cancel")
+	})
+}
+
+func TestAnAcceptanceIsBelievedOnlyWhenTheBrokerShowsIt(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAugust(t)
+		offer := w.askAbroad().Offers[0]
+		w.broker.Break(func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
+			broker(out, r)
+			for _, there := range w.broker.Accepted() {
+				w.broker.SetPhase(there, "OFFERED", "")
+			}
+		})
+		s, err := w.update(alice, offer, ivoa.SessionAccepted)
+		require.NoError(t, err)
+		time.Sleep(5 * time.Minute)
+		assert.Contains(t, textOf(w.session(s).Meta), "abroad ignores the acceptance")
+		assert.Empty(t, w.settled(), "an offer whose rejection is lost isn't followed for ever")
+	})
+}
+
+func TestEveryPhaseAtABrokerHasATimeLimit(t *testing.T) {
+	for phase, c := range map[string]struct{ runs, limit time.Duration }{
+		"ACCEPTED":  {0, 2 * time.Hour},
+		"WAITING":   {0, 7 * 24 * time.Hour},
+		"PREPARING": {0, 2 * time.Hour},
+		"RELEASING": {5 * time.Minute, 2 * time.Hour},
+	} {
+		t.Run(phase, func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				w := newAugust(t)
+				s := w.acceptAbroad()
+				time.Sleep(poll)
+				there := w.broker.Accepted()[0]
+				if c.runs > 0 {
+					w.broker.SetPhase(there, "AVAILABLE", "")
+					time.Sleep(c.runs)
+				}
+				w.broker.SetPhase(there, phase, "")
+				time.Sleep(poll)
+				w.stop()
+				time.Sleep(c.limit - time.Minute)
+				w.start()
+				time.Sleep(poll)
+				require.NotEqual(t, ivoa.SessionFailed, w.session(s).Phase)
+				time.Sleep(4 * time.Minute)
+				require.Equal(t, ivoa.SessionFailed, w.session(s).Phase)
+				assert.Contains(t, textOf(w.session(s).Meta), "the job is stuck at abroad: it is still "+phase)
+				w.broker.Forget()
+				time.Sleep(10 * poll)
+				assert.InDelta(t, 12*c.runs.Minutes()/20, w.paid(), 0.2, "only the run is charged")
+			})
+		})
+	}
+}
+
+func TestASlowBrokersJobCompletesAndOnlyItsRunIsCharged(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAugust(t)
+		s, there := w.runAbroad()
+		for _, step := range []struct {
+			phase string
+			lasts time.Duration
+		}{{"RELEASING", poll}, {"WAITING", 3 * time.Hour}, {"PREPARING", time.Hour}, {"AVAILABLE", 5 * time.Minute}, {"RELEASING", time.Hour}, {"COMPLETED", poll}} {
+			w.broker.SetPhase(there, step.phase, "")
+			time.Sleep(step.lasts)
+		}
+		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+		assert.InDelta(t, 3, w.paid(), 0.2)
+	})
+}
+
+func TestAConnectorThatCannotBeUsedFailsNoFinishedJob(t *testing.T) {
+	for location, missing := range map[string]string{
+		"http://broker.example.net/sessions/ID/docker/stdout-get": "",
+		"http://behind-proxy:8082/sessions/ID/docker/stdout-get":  "",
+		"https://logs.example.net/ID":                             "it is not below the broker's URL",
+		"https://broker.example.net/logs/ID":                      "it answers 404",
+		"":                                                        "it has no connector",
+	} {
+		t.Run(location, func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				w := newAbroad(t)
+				w.broker.Edit = func(offer foreigntest.Object) {
+					offer["connectors"] = foreigntest.Stdout(strings.Replace(location, "ID", offer["meta"].(foreigntest.Object)["uuid"].(string), 1))
+				}
+				w.broker.Break(func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
+					assert.Equal(t, w.broker.URL, r.URL.Scheme+"://"+r.URL.Host)
+					broker(out, r)
+				})
+				s, there := w.runAbroad()
+				w.broker.SetPhase(there, "COMPLETED", "two\n")
+				time.Sleep(5 * poll)
+				require.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+				stdout, _, err := w.Sessions.OpenOutput(t.Context(), alice, id(t, s), despatch.RoleStdout)
+				if missing != "" {
+					assert.Contains(t, textOf(w.session(s).Meta), missing)
+					assert.ErrorContains(t, err, "the broker abroad didn't provide it")
+					return
+				}
+				require.NoError(t, err)
+				defer stdout.Close()
+				printed, err := io.ReadAll(stdout)
+				require.NoError(t, err)
+				assert.Equal(t, "one\ntwo\n", string(printed))
+			})
+		})
+	}
+}
+
+func TestAJobNamesTheLatestErrorOfItsBroker(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAugust(t)
+		s, _ := w.runAbroad()
+		w.broker.Break(unavailable)
+		time.Sleep(poll)
+		w.broker.Break(func(out http.ResponseWriter, _ *http.Request, _ http.HandlerFunc) {
+			out.WriteHeader(http.StatusUnauthorized)
+		})
+		time.Sleep(poll)
+		assert.Contains(t, textOf(w.session(s).Meta), "no token or password that it accepts")
+		assert.NotContains(t, textOf(w.session(s).Meta), "Bad Gateway")
+	})
+}
+
+func TestWhatDiffersAtABrokerIsSaidAtTheAsk(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAugust(t)
+		large := w.askAbroad(func(r *ivoa.ExecutionRequest) { r.Compute.(*ivoa.SimpleComputeResource).Cores = ivoa.Exactly(17) })
+		assert.Contains(t, textOf(large.Meta), "abroad offers nothing: Minimum cores exceeds available resources")
+
+		withInput := w.askAbroad(func(r *ivoa.ExecutionRequest) {
+			data, err := ivoa.DataNamed("https://data.example.org/a.fits")
+			require.NoError(t, err)
+			data.Base().NeedMeta().Name = "a"
+			r.Data = []ivoa.DataResource{data}
+			r.Compute.Mounted().Volumes = []ivoa.VolumeMount{&ivoa.SimpleVolumeMount{Path: "/input", Mode: ivoa.ReadOnly, Resource: "a"}}
+		})
+		require.NotEmpty(t, withInput.Offers, textOf(withInput.Meta))
+		assert.Contains(t, textOf(withInput.Offers[0].Meta), "abroad chooses the names of input files")
+		assert.NotContains(t, textOf(w.askAbroad().Offers[0].Meta), "input files")
+	})
+}
+
+func TestTheNodesOwnBookingsExplainNoWaitAtABroker(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAugust(t)
+		s, err := w.update(alice, w.askAbroad().Offers[1], ivoa.SessionAccepted)
+		require.NoError(t, err)
+		stored, err := w.Sessions.SessionOf(id(t, s))
+		require.NoError(t, err)
+		assert.Empty(t, stored.Waited)
+	})
+}
