@@ -180,6 +180,7 @@ func facadeRules() map[endpoint]rule {
 		{get, run + "/tasks/:task"}: forReaders,
 
 		{post, "/v1/jobs"}:             forUsers,
+		{get, "/v1/jobs"}:              forCallers,
 		{get, "/v1/jobs/:job"}:         forOwner,
 		{get, "/v1/jobs/:job/logs"}:    forOwner,
 		{post, "/v1/jobs/:job/cancel"}: forOwner,

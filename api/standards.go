@@ -18,7 +18,7 @@ func standards(s *Server) (all []route) {
 	for _, r := range s.workflows.Routes() {
 		all = append(all, route{r.Method, r.Path, rules[endpoint{r.Method, r.Path}], r.Handle})
 	}
-	srcnet := &jobs.Handlers{Broker: anywhere{s.Broker, s}, Charge: chargeTo}
+	srcnet := &jobs.Handlers{Broker: anywhere{s.Broker, s}, Stores: s.Stores, Charge: chargeTo}
 	for _, r := range srcnet.Routes() {
 		all = append(all, route{r.Method, r.Path, rules[endpoint{r.Method, r.Path}], r.Handle})
 	}

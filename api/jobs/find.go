@@ -42,29 +42,38 @@ type matches struct {
 
 // search asks all sites for a job_id.
 func (h *Handlers) search(ctx context.Context, caller identity.Caller, jobID string) (found matches, err error) {
+	found.missing, err = h.visit(ctx, caller, jobID, acceptedPhases(), func(j job) bool {
+		found.jobs = append(found.jobs, j)
+		return true
+	})
+	slices.Reverse(found.jobs)
+	return found, err
+}
+
+// visit passes the caller's jobs at all sites to a function, the newest first, until that returns false.
+// The job_id "" matches every job. It returns the warnings about sites that didn't answer.
+func (h *Handlers) visit(ctx context.Context, caller identity.Caller, jobID string, phases []ivoa.SessionPhase, each func(job) bool) (missing []string, err error) {
 	// Without an owner, operators would find everybody's jobs.
-	filter := sessions.SessionFilter{Owner: caller.User, Kind: ivoa.KindTask, Labels: map[string]string{labelJob: jobID}, Phases: acceptedPhases()}
+	filter := sessions.SessionFilter{Owner: caller.User, Kind: ivoa.KindTask, Labels: map[string]string{labelJob: jobID}, Phases: phases}
 	for cursor, more := "", true; more; more = cursor != "" {
 		page, err := h.Broker.Sessions(ctx, caller, filter, cursor, 0)
 		if err != nil {
-			return found, err
+			return missing, err
+		}
+		for _, m := range page.Messages {
+			if m.Level == ivoa.LevelWarn && !slices.Contains(missing, m.Text) {
+				missing = append(missing, m.Text)
+			}
 		}
 		for _, s := range page.Sessions {
 			j, err := jobOf(s)
-			if err != nil {
-				return found, err
-			}
-			found.jobs = append(found.jobs, j)
-		}
-		for _, m := range page.Messages {
-			if m.Level == ivoa.LevelWarn && !slices.Contains(found.missing, m.Text) {
-				found.missing = append(found.missing, m.Text)
+			if err != nil || !each(j) {
+				return missing, err
 			}
 		}
 		cursor = page.Cursor
 	}
-	slices.Reverse(found.jobs)
-	return found, nil
+	return missing, nil
 }
 
 // find looks up the job_id in a request's path. It returns at least one job, or an error.

@@ -17,6 +17,7 @@ import (
 // Handlers answer the API's operations.
 type Handlers struct {
 	Broker Broker
+	Stores Stores // nil: there are none
 	// Charge has a proposal pay for a request, if its sender may.
 	Charge func(v *web.Context, proposal string) error
 }
@@ -33,6 +34,11 @@ type Broker interface {
 	Tail(ctx context.Context, caller identity.Caller, id identity.UUID, stream string, bytes int64) ([]byte, error)
 }
 
+// Stores translates a path or URL that a client knows into a location that every node knows.
+type Stores interface {
+	Find(caller identity.Caller, url string) (string, error)
+}
+
 const base = "/v1/jobs"
 
 // Route is one operation of the API.
@@ -45,6 +51,7 @@ type Route struct {
 func (h *Handlers) Routes() []Route {
 	return []Route{
 		{http.MethodPost, base, h.submit},
+		{http.MethodGet, base, h.list},
 		{http.MethodGet, base + "/:job", h.status},
 		{http.MethodGet, base + "/:job/logs", h.logs},
 		{http.MethodPost, base + "/:job/cancel", h.cancel},

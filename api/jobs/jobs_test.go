@@ -24,7 +24,7 @@ func translate(body string) (*ivoa.ExecutionRequest, []string, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	request, err := s.request("nonce")
+	request, err := s.request("nonce", func(area string) (string, error) { return area, nil })
 	return request, warnings, err
 }
 
@@ -79,6 +79,59 @@ func TestACommandLineGoesToAShellAndOptionsToTheEntryPoint(t *testing.T) {
 		compute := request.Compute.(*ivoa.SimpleComputeResource)
 		assert.Equal(t, []any{ivoa.Exactly(4), ivoa.Exactly(8), "PT2H"}, []any{compute.Cores, compute.Memory, request.Schedule.Requested.Duration})
 	}
+}
+
+func withPyOption(name, value string) string {
+	body, _ := json.Marshal(map[string]any{"job_id": "j", "workflow_type": "py", atOptions: map[string]string{"--cmd": "true", name: value}})
+	return string(body)
+}
+
+func TestMegabytesAreRoundedUpToGiB(t *testing.T) {
+	for megabytes, want := range map[string]int64{"512": 1, "1024": 1, "1025": 2, "8192": 8} {
+		request, _, err := translate(withPyOption("--memory", megabytes))
+		require.NoError(t, err)
+		assert.Equal(t, ivoa.Exactly(want), request.Compute.(*ivoa.SimpleComputeResource).Memory, megabytes)
+	}
+}
+
+func TestTimeoutDiskAndOutputAreTranslated(t *testing.T) {
+	for _, c := range [][3]string{
+		{"--timeout", "7200", `"duration":"PT2H"`},
+		{"--disk", "2.5Gi", `"size":{"min":3,"max":3}`},
+		{"--output", "davs://storm.example.org/out", `"location":"https://storm.example.org/out/"`},
+	} {
+		request, _, err := translate(withPyOption(c[0], c[1]))
+		require.NoError(t, err)
+		encoded, err := ivoa.Encode(ivoa.JSON, request)
+		require.NoError(t, err)
+		assert.Contains(t, string(encoded), c[2])
+	}
+}
+
+func TestDataOfRucioDoNotHideAnInputArea(t *testing.T) {
+	request, _, err := translate(`{"workflow_params": {"rucio_dids": ["ska:raw"]}, ` + withPyOption("--input", "starling://a/sa/obs")[1:])
+	require.NoError(t, err)
+	assert.Equal(t, "/srcnet/rucio", request.Compute.Mounted().Volumes[0].(*ivoa.SimpleVolumeMount).Path)
+}
+
+func TestAWrongOptionOfTypePyIsNamed(t *testing.T) {
+	for name, value := range map[string]string{
+		"--memory": "4G", "--disk": "10", "--gpu": "-1", "--timeout": "1m", "--env": "A=b", "--clean": "never", "--cores": "2",
+		"--input": "dav://storm.example.org/in", "--output": "davs://storm.example.org/out?signature=1",
+	} {
+		_, _, err := translate(withPyOption(name, value))
+		assert.ErrorContains(t, err, atOptions+"."+name+": ")
+	}
+}
+
+// A size that is accepted is at least 1 GiB, and doesn't overflow.
+func FuzzSizes(f *testing.F) {
+	f.Add("9999999999.5 TiB")
+	f.Fuzz(func(t *testing.T, size string) {
+		if got, err := wholeGiB(size); err == nil {
+			assert.True(t, *got.Min >= 1 && *got.Min < 1<<44, *got.Min)
+		}
+	})
 }
 
 func TestHintsWithoutEffectAreNamed(t *testing.T) {

@@ -36,7 +36,7 @@ func (h *Handlers) logs(v *web.Context) error {
 		return err
 	}
 	j := found.jobs[0]
-	answer := logs{JobID: j.labels[labelJob], RunID: j.UUID(), State: stateOf(j.Session), Backend: backendOf(v, j)}
+	answer := logs{JobID: j.labels[labelJob], RunID: j.UUID(), State: j.state(), Backend: backendOf(v, j)}
 	if answer.Stdout, err = h.stream(v, j, despatch.RoleStdout); err != nil {
 		return err
 	}

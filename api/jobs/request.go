@@ -2,7 +2,6 @@ package jobs
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -11,13 +10,14 @@ import (
 	"mvdan.cc/sh/v3/shell"
 
 	"starling/api/ivoa"
-	"starling/node/config/unit"
 )
 
 // Where a job finds its inputs, and writes its results.
 const (
 	inputDirectory  = "/srcnet/input"
 	outputDirectory = "/srcnet/output"
+	// rucioDirectory has the data of Rucio if an area takes the place of inputDirectory.
+	rucioDirectory = "/srcnet/rucio"
 )
 
 // The labels of a job's task.
@@ -26,99 +26,71 @@ const (
 	labelRequest = "srcnet.request_id"
 	labelDataset = "srcnet.out_dataset"
 	labelNotes   = "srcnet.workflow_params"
+	labelType    = "srcnet.workflow_type" // only if it is typePy
+	labelOutput  = "srcnet.output"
 	labelDigest  = "srcnet.digest"
 	// labelNonce tells which of several concurrent submissions has created the job.
 	labelNonce = "srcnet.nonce"
 )
 
-const atOptions = "workflow_engine_parameters"
-
 // request translates a submission into a session's request.
-func (s *submission) request(nonce string) (*ivoa.ExecutionRequest, error) {
-	compute := &ivoa.SimpleComputeResource{}
-	compute.Kind = ivoa.KindSimpleCompute
-	r := &ivoa.ExecutionRequest{Components: ivoa.Components{Compute: compute}}
-	var image, line string
-	var storage *ivoa.Range
-	for _, name := range slices.Sorted(maps.Keys(s.Options)) {
-		value, err := optionText(s.Options[name])
-		switch {
-		case err != nil:
-		case name == "--image":
-			image = strings.TrimPrefix(value, "docker://")
-		case name == "--cmd":
-			line = value
-		case name == "--cores":
-			compute.Cores, err = amount(value, "cores")
-		case name == "--memory":
-			compute.Memory, err = amount(value, "GiB")
-		case name == "--storage":
-			storage, err = amount(value, "GiB")
-		case name == "--for":
-			r.Schedule, err = runTime(value)
-		default:
-			err = errors.New("this option is not supported; Starling has --image, --cmd, --cores, --memory, --storage and --for")
-		}
-		if err != nil {
-			return nil, invalid(atOptions+"/"+name, "%v", err)
-		}
+func (s *submission) request(nonce string, locate locator) (*ivoa.ExecutionRequest, error) {
+	o, err := s.options()
+	if err != nil {
+		return nil, err
 	}
-	step, err := program(image, line)
+	compute := &ivoa.SimpleComputeResource{Cores: o.cores, Memory: o.memory}
+	compute.Kind = ivoa.KindSimpleCompute
+	if o.gpus != nil {
+		compute.Extras = []ivoa.Extra{&ivoa.GPUs{ExtraKind: ivoa.ExtraKind{Kind: ivoa.KindGPUs}, Count: o.gpus}}
+	}
+	r := &ivoa.ExecutionRequest{Components: ivoa.Components{Compute: compute}, Schedule: o.schedule}
+	step, err := program(o.image, o.line, o.environment)
 	if err != nil {
 		return nil, invalid(atOptions+"/--cmd", "%v", err)
 	}
 	task := &ivoa.Task{Steps: []ivoa.Executable{step}, Labels: map[string]string{
 		labelJob: s.JobID, labelRequest: s.RequestID, labelDataset: s.Params.OutDataset,
-		labelNotes: s.notes(), labelDigest: s.digest(), labelNonce: nonce,
+		labelNotes: s.notes(), labelDigest: s.digest(), labelNonce: nonce, labelOutput: o.output,
 	}}
+	if s.isPy() {
+		task.Labels[labelType] = typePy
+	}
 	maps.DeleteFunc(task.Labels, func(_, value string) bool { return value == "" })
 	task.Kind = ivoa.KindTask
 	task.NeedMeta().Name = s.JobID
 	r.Executable = task
-	if err := addInputs(r, s.Params.DIDs); err != nil {
+	didsAt := inputDirectory
+	if o.input != "" {
+		didsAt = rucioDirectory
+	}
+	if err := addInputs(r, s.Params.DIDs, didsAt); err != nil {
 		return nil, err
 	}
-	return r, addOutput(r, s.Params.OutDataset, storage)
-}
-
-// optionText reads the value of an option. Python's users write {"--cores": 4} as often as "4".
-func optionText(value any) (string, error) {
-	switch value := value.(type) {
-	case string:
-		return strings.TrimSpace(value), nil
-	case float64:
-		return strconv.FormatFloat(value, 'f', -1, 64), nil
+	if o.output != "" && s.Params.OutDataset != "" {
+		return nil, invalid(atOutput, "results go to one place; leave out either this or out_dataset")
 	}
-	return "", errors.New("its value must be a string")
-}
-
-func amount(text, of string) (*ivoa.Range, error) {
-	n, err := strconv.ParseInt(text, 10, 32)
-	if err != nil || n < 1 {
-		return nil, fmt.Errorf("%.40q is not a whole number of %s, 1 or more", text, of)
+	if strings.HasPrefix(o.input, "/") && o.input == o.output {
+		return r, addWorkArea(r, o.input, locate)
 	}
-	return ivoa.Exactly(n), nil
-}
-
-func runTime(text string) (*ivoa.RequestSchedule, error) {
-	d, err := unit.ParseDuration(text)
-	if err != nil || d <= 0 {
-		return nil, fmt.Errorf("%.40q is not a run time; write it as 10m, 2h or 1d", text)
+	if err := addOutput(r, s.Params.OutDataset, o.storage); err != nil {
+		return nil, err
 	}
-	return &ivoa.RequestSchedule{Requested: &ivoa.RequestedSchedule{Duration: ivoa.FormatDuration(d)}}, nil
+	return r, addAreas(r, o, locate)
 }
 
 // program runs a command line in a shell. A line that begins with an option has the arguments of
 // the image's entry point, as in astroquery's examples.
-func program(image, line string) (ivoa.Executable, error) {
+func program(image, line string, environment map[string]string) (ivoa.Executable, error) {
 	arguments := line == "" || strings.HasPrefix(line, "-")
 	if image == "" && arguments {
 		return nil, errors.New("there is nothing to run; give a command line here, or an --image that has an entry point")
 	}
 	if image == "" {
-		return &ivoa.Process{Component: ivoa.Component{Kind: ivoa.KindProcess}, Command: []string{"/bin/sh", "-c", line}}, nil
+		return &ivoa.Process{Component: ivoa.Component{Kind: ivoa.KindProcess}, Command: []string{"/bin/sh", "-c", line}, Environment: environment}, nil
 	}
 	c := &ivoa.DockerContainer{Component: ivoa.Component{Kind: ivoa.KindDockerContainer}, Image: &ivoa.DockerImage{Locations: []string{image}}}
+	c.Environment = environment
 	if !arguments {
 		c.Entrypoint, c.Command = "/bin/sh", []string{"-c", line}
 		return c, nil
@@ -131,7 +103,7 @@ func program(image, line string) (ivoa.Executable, error) {
 }
 
 // addInputs mounts data of Rucio. Their placement is the broker's job, as for any session.
-func addInputs(r *ivoa.ExecutionRequest, dids []string) error {
+func addInputs(r *ivoa.ExecutionRequest, dids []string, directory string) error {
 	for i, did := range dids {
 		name := "workflow_params/rucio_dids/" + strconv.Itoa(i)
 		data, err := rucioData(name, did)
@@ -140,7 +112,7 @@ func addInputs(r *ivoa.ExecutionRequest, dids []string) error {
 		}
 		if !slices.Contains(dids[:i], did) {
 			r.Data = append(r.Data, data)
-			mount(r, name, inputDirectory, ivoa.ReadOnly)
+			mount(r, name, directory, ivoa.ReadOnly)
 		}
 	}
 	return nil

@@ -21,6 +21,7 @@ type state string
 
 const (
 	pending       state = "PENDING"
+	queued        state = "SUBMITTED"
 	running       state = "RUNNING"
 	complete      state = "COMPLETE"
 	canceled      state = "CANCELED"
@@ -50,12 +51,23 @@ func stateOf(s *ivoa.Session) state {
 	return states[s.Phase]
 }
 
-func (s state) terminal() bool { return s != pending && s != running }
+// state is the job's state for its client. ska-src-ef-broker-client takes PENDING to mean that no site has the job yet.
+func (j job) state() state {
+	now := stateOf(j.Session)
+	if now == pending && j.labels[labelType] == typePy {
+		return queued
+	}
+	return now
+}
+
+func (s state) terminal() bool { return s != pending && s != queued && s != running }
 
 // status is the answer to GET /v1/jobs/{job_id}.
 type status struct {
 	JobID            string         `json:"job_id"`
 	RequestID        string         `json:"request_id,omitempty"`
+	RunID            string         `json:"run_id"`
+	Site             string         `json:"run_site_id"`
 	State            state          `json:"state"`
 	Reason           string         `json:"status_reason"`
 	LastError        *string        `json:"last_error"`
@@ -74,6 +86,8 @@ type backend struct {
 
 type progress struct {
 	Phase   ivoa.SessionPhase `json:"phase"`
+	Stage   string            `json:"stage"`
+	Message string            `json:"message,omitempty"` // why the job waits
 	Started ivoa.Time         `json:"started,omitzero"`
 	Ended   ivoa.Time         `json:"ended,omitzero"`
 }
@@ -84,16 +98,22 @@ func (h *Handlers) status(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	j := found.jobs[0]
+	return v.AnswerJSON(http.StatusOK, h.statusOf(v, found.jobs[0]))
+}
+
+func (h *Handlers) statusOf(v *web.Context, j job) status {
+	stage, site := strings.ToLower(string(j.Phase)), j.Row().Site
 	answer := status{
-		JobID: j.labels[labelJob], RequestID: j.labels[labelRequest], State: stateOf(j.Session), DispatchAttempts: h.attempts(v, j),
-		Reason: strings.ToLower(string(j.Phase)) + " at " + j.Row().Site, Backend: backendOf(v, j), Progress: progress{j.Phase, j.Started, j.Ended},
+		JobID: j.labels[labelJob], RequestID: j.labels[labelRequest], RunID: j.UUID(), Site: site,
+		State: j.state(), Reason: stage + " at " + site, DispatchAttempts: h.attempts(v, j), Backend: backendOf(v, j),
+		Progress: progress{Phase: j.Phase, Stage: stage, Started: j.Started, Ended: j.Ended},
 	}
 	if notes := jsontext.Value(j.labels[labelNotes]); notes.IsValid() {
 		answer.Notes = notes
 	}
 	if j.Waiting != nil && j.Waiting.Reason != "" {
 		answer.Reason += ": " + j.Waiting.Reason
+		answer.Progress.Message = j.Waiting.Reason
 	}
 	for _, m := range j.Meta.Messages {
 		if m.Level == ivoa.LevelError || m.Level == ivoa.LevelWarn {
@@ -103,13 +123,13 @@ func (h *Handlers) status(v *web.Context) error {
 			answer.LastError = &m.Text
 		}
 	}
-	return v.AnswerJSON(http.StatusOK, answer)
+	return answer
 }
 
 func backendOf(v *web.Context, j job) backend {
 	return backend{
 		Session: j.UUID(), Site: j.Row().Site, ExitCode: j.ExitCode,
-		OutputPath: cmp.Or(j.labels[labelDataset], v.Absolute("/sessions/"+j.UUID()+"/files")),
+		OutputPath: cmp.Or(j.labels[labelDataset], j.labels[labelOutput], v.Absolute("/sessions/"+j.UUID()+"/files")),
 	}
 }
 

@@ -42,6 +42,11 @@ const (
 	maxNotesBytes = 8 << 10
 )
 
+// typePy is the workflow_type that ska-src-ef-broker-client sends. Its options and states differ from astroquery's.
+const typePy = "py"
+
+func (s *submission) isPy() bool { return strings.EqualFold(s.Type, typePy) }
+
 // invalid is a 400 whose detail names the parameter, since clients show nothing but the detail.
 func invalid(parameter, format string, values ...any) error {
 	parameter = web.Clip(parameter)
@@ -62,8 +67,8 @@ func (s *submission) check() (warnings []string, err error) {
 		return nil, invalid("job_id", "it must fit into a URL: at most %d bytes, without / ? # %% or control characters", maxIDBytes)
 	case len(s.RequestID) > maxIDBytes:
 		return nil, invalid("request_id", "it has more than %d bytes", maxIDBytes)
-	case s.Type != "" && !strings.EqualFold(s.Type, "snakemake"):
-		return nil, invalid("workflow_type", "this API runs commands, for which clients send \"snakemake\"; send a workflow of type %q to /ga4gh/wes/v1", web.Clip(s.Type))
+	case s.Type != "" && !strings.EqualFold(s.Type, "snakemake") && !s.isPy():
+		return nil, invalid("workflow_type", "this API runs commands, for which clients send \"snakemake\" or \"py\"; send a workflow of type %q to /ga4gh/wes/v1", web.Clip(s.Type))
 	case len(s.notes()) > maxNotesBytes:
 		return nil, invalid("workflow_params", "your own members have more than %d bytes together", maxNotesBytes)
 	}
@@ -74,6 +79,9 @@ func (s *submission) check() (warnings []string, err error) {
 		if s.Hints[name] != nil {
 			warnings = append(warnings, "data_location_hints."+name+" has no effect: each site finds its own nearest replicas")
 		}
+	}
+	if s.Options["--pilot-resource"] != nil {
+		warnings = append(warnings, "--pilot-resource has no effect: the job goes to any executor that can run it")
 	}
 	return warnings, nil
 }
@@ -96,6 +104,9 @@ func (s *submission) notes() string {
 func (s *submission) digest() string {
 	dids := slices.Sorted(slices.Values(s.Params.DIDs))
 	text, _ := json.Marshal([]any{s.Options, dids, s.Params.OutDataset, s.Params.Proposal}, json.Deterministic(true))
+	if s.isPy() { // the same options mean other amounts
+		text = append(text, typePy...)
+	}
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:16])
 }

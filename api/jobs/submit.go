@@ -45,7 +45,7 @@ func (h *Handlers) submit(v *web.Context) error {
 		s.JobID = "job-" + strings.ToLower(rand.Text()[:16])
 	}
 	nonce := rand.Text()
-	request, err := s.request(nonce)
+	request, err := s.request(nonce, h.locator(v.Caller))
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (h *Handlers) submit(v *web.Context) error {
 		return &web.Fault{Status: http.StatusConflict, Code: string(problem.CodeConflict), Field: "/job_id",
 			Detail: fmt.Sprintf("job_id: you have a job %q already, with other options, data or proposal; choose another id", s.JobID)}
 	}
-	answer := submitted{JobID: s.JobID, State: stateOf(j.Session), Created: j.labels[labelNonce] == nonce, CandidateSites: h.candidates(v, j), Warnings: warnings}
+	answer := submitted{JobID: s.JobID, State: j.state(), Created: j.labels[labelNonce] == nonce, CandidateSites: h.candidates(v, j), Warnings: warnings}
 	if !answer.Created {
 		answer.DispatchAttempts = h.attempts(v, j)
 	} else if len(found.missing) > 0 {
@@ -160,11 +160,11 @@ func refusal(err error) error {
 	return &web.Fault{Status: http.StatusBadRequest, Code: string(problem.CodeRefused), Detail: "no site runs this job: " + strings.Join(reasons, "; ")}
 }
 
-// withField puts the member that is at fault into the detail of a decoding error.
+// withField puts the member or parameter that is at fault into the detail of a decoding error.
 func withField(err error) error {
 	var fault *web.Fault
-	if errors.As(err, &fault) && fault.Status == http.StatusBadRequest && strings.HasPrefix(fault.Field, "/") {
-		return invalid(fault.Field[1:], "%s", fault.Detail)
+	if errors.As(err, &fault) && fault.Status == http.StatusBadRequest && fault.Field != "" {
+		return invalid(strings.TrimPrefix(fault.Field, "/"), "%s", fault.Detail)
 	}
 	return err
 }

@@ -129,6 +129,8 @@ func TestSRCNetsJobsAPI(t *testing.T) {
 			assert.Equal(t, []any{"ws 1é", "COMPLETE", false, 1}, []any{again.JobID, again.State, again.Created, again.Attempts})
 			logs := n.jobs(http.StatusOK, "GET", "/ws%201%C3%A9/logs", nil)
 			assert.Equal(t, []any{session, true, "out\n", "err\n"}, []any{logs.RunID, logs.Stdout.Available, logs.Stdout.Content, logs.Stderr.Content})
+			assert.Contains(t, string(n.do("GET", "/v1/jobs", nil).Body), session)
+			assert.JSONEq(t, `{"jobs": []}`, string(n.do("GET", "/v1/jobs?offset=1", nil).Body))
 		}
 		assert.Equal(t, map[string]any{"observation_id": "EB1"}, c.jobEnded("ws 1é").Notes)
 		assert.Contains(t, c.jobs(http.StatusConflict, "POST", "", jobBody("ws 1é", "echo other", nil)).Detail, "choose another id")
@@ -136,6 +138,7 @@ func TestSRCNetsJobsAPI(t *testing.T) {
 		for _, other := range []option{as(tokenOf("bob", "ska")), operator} {
 			b.jobs(http.StatusNotFound, "GET", "/ws%201%C3%A9/logs", nil, other)
 			b.jobs(http.StatusNotFound, "POST", "/ws%201%C3%A9/cancel", nil, other)
+			assert.JSONEq(t, `{"jobs": []}`, string(b.do("GET", "/v1/jobs", nil, other).Body))
 			assert.True(t, b.jobs(http.StatusOK, "POST", "", body, other).Created)
 		}
 	})
@@ -226,6 +229,7 @@ func TestSRCNetsJobsAPI(t *testing.T) {
 		})
 		require.Zero(t, c.Stop())
 		assert.Contains(t, a.jobs(http.StatusServiceUnavailable, "GET", "/unrecorded", nil).Detail, "try again later")
+		assert.Contains(t, string(a.do("GET", "/v1/jobs", nil).Body), `"warnings"`)
 		eventually(t, "the record to answer", func() bool {
 			status := a.do("GET", "/v1/jobs/read", nil).Status
 			require.Contains(t, []int{http.StatusOK, http.StatusServiceUnavailable}, status)
