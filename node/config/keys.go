@@ -353,6 +353,9 @@ type Process struct {
 	// More directories that programs see in the sandbox, read-only, and so do containers under
 	// Slurm. Default: only the system and /opt.
 	Visible []string `key:"visible" example:"[/cvmfs, /apps]"`
+	// Whether programs in the sandbox get /dev/fuse, which a job's own `apptainer exec` needs
+	// for SIF files. It lets jobs reach more of the kernel.
+	FUSE bool `key:"fuse"`
 	// Variables that programs find unless their users set others.
 	Environment map[string]string `key:"environment" example:"{MODULEPATH: /apps/modules}"`
 	// Images for which this machine stands: the commands of their containers run as

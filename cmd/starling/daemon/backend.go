@@ -134,7 +134,7 @@ func processOptions(c config.Config, log *slog.Logger) process.Options {
 	}
 	return process.Options{
 		Sandbox: sandbox, Images: p.Images, Grace: c.Sessions.Grace, UnshareNetwork: !p.Network, Retention: p.OutputRetention, Logger: log,
-		Hidden: []string{c.Shared.Directory}, Visible: p.Visible, Environment: p.Environment,
+		Hidden: []string{c.Shared.Directory}, Visible: p.Visible, Environment: p.Environment, FUSE: p.FUSE,
 		Gang: process.GangOptions{Networks: c.Executor.Machines.Networks, Open: !c.Executor.Machines.Private},
 	}
 }

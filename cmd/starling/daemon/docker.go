@@ -10,6 +10,7 @@ import (
 	"starling/node/config"
 	"starling/node/executor"
 	"starling/node/executor/docker"
+	"starling/node/executor/slurm"
 )
 
 // newDocker makes the backend that runs containers of this machine's Docker
@@ -23,6 +24,7 @@ func newDocker(c config.Config, area string, client *despatch.Client, log *slog.
 	backend, err := docker.New(context.Background(), docker.Options{
 		Root: root, Attempts: area, Stager: newStager(c, client, stops), Host: d.Host, Grace: c.Sessions.Grace, NoPull: !d.Pull, Registries: d.Registries, Credentials: d.Credentials, GPUs: gpus(c, log),
 		Network: docker.Network(d.Network), NoConnectors: !d.Connectors, Processes: int64(d.Processes), Retention: d.OutputRetention, ImageRetention: d.ImageRetention, Logger: log,
+		Agent: func() (string, error) { return slurm.Install(root) },
 	})
 	if err != nil {
 		return nil, despatch.Registration{}, err

@@ -17,6 +17,7 @@ import (
 	"starling/node/executor/batch"
 	"starling/node/executor/kubernetes"
 	"starling/node/executor/kubernetes/kube"
+	"starling/node/executor/podagent"
 	"starling/node/executor/slurm"
 )
 
@@ -55,7 +56,7 @@ func openKubernetes(c config.Config, area string, log *slog.Logger) (batch.Optio
 	}
 	program, err := slurm.Install(k.Directory)
 	if err == nil {
-		err = kubernetes.CheckProgram(program)
+		err = podagent.CheckProgram(program)
 	}
 	if err != nil && k.Machines {
 		return batch.Options{}, none, fmt.Errorf("executor.kubernetes.machines: %w", err)

@@ -35,14 +35,15 @@ func (j *job) plan(e *container.Executable, image *picture) client.ContainerCrea
 	if e.Entrypoint != "" {
 		config.Entrypoint = []string{string(e.Entrypoint)}
 	}
-	return client.ContainerCreateOptions{Name: j.name, Config: config, HostConfig: j.confinement(image)}
+	return client.ContainerCreateOptions{Name: j.name, Config: config, HostConfig: j.confinement(e, image)}
 }
 
 // confinement is what the container may have and do.
-func (j *job) confinement(image *picture) *containertypes.HostConfig {
+func (j *job) confinement(e *container.Executable, image *picture) *containertypes.HostConfig {
 	booked := j.Despatch.Resources
 	memory := max(booked.Memory, 1) << 30
 	processes := j.Processes
+	casa := readOnlyFile(j.Dir.CASAFile(), work.CASAPath)
 	// The first process of a container doesn't die of a signal that it doesn't handle, nor
 	// does it look after others' children unless it was written for that.
 	init := !j.engine.bare.Load()
@@ -54,7 +55,7 @@ func (j *job) confinement(image *picture) *containertypes.HostConfig {
 		IpcMode:      "private",
 		ShmSize:      memory, // its pages count as the container's memory
 		CgroupnsMode: "private",
-		Mounts:       slices.Concat(j.volumes(), j.scratch(image), j.home()),
+		Mounts:       slices.Concat(j.volumes(), j.scratch(image), j.home(e), []mount.Mount{casa}),
 		StorageOpt:   j.engine.quota.option(j.Storage()),
 		// Its own files are where the output is served from; the engine's are
 		// whole, however much it is, until those are. The watch bounds both.
@@ -93,7 +94,12 @@ func (j *job) environment(e *container.Executable, image *picture) []string {
 	}
 	maps.Copy(own, e.Environment)
 	own[gpu.RuntimeVariable] = work.Text(cmp.Or(strings.Join(gpu.IDs(j.gpus), ","), gpu.NoDevices))
-	return j.Environment("/", nil, own)
+	all := j.Environment("/", nil, own)
+	var implied []string // by the engine
+	if image.config().IsRoots() {
+		implied = []string{"HOME=/root"}
+	}
+	return append(all, work.CASAVariables(append(implied, all...), work.CASAPath)...)
 }
 
 // volumes are the session's, where they lie.
@@ -158,12 +164,14 @@ func (j *job) lendsHome(image *picture) bool {
 }
 
 // home is mounted whatever the image says, so that a request can name it as its HOME.
-func (j *job) home() []mount.Mount {
-	if j.owner == "" {
+func (j *job) home(e *container.Executable) []mount.Mount {
+	if j.owner == "" && e.Environment["HOME"] != work.HomePath {
 		return nil
 	}
-	return []mount.Mount{j.bound(work.HomePath, filepath.Join(j.Dir.Tmp(), "home"), true)}
+	return []mount.Mount{j.bound(work.HomePath, j.homeDir(), true)}
 }
+
+func (j *job) homeDir() string { return filepath.Join(j.Dir.Tmp(), "home") }
 
 // bound is a volume that the engine makes of a directory, and forgets with the container. empty
 // says that it isn't filled with what the image has there.
@@ -182,8 +190,7 @@ func (j *job) bound(target, dir string, empty bool) mount.Mount {
 // images of their own, which aren't known yet.
 func (j *job) access(image *picture) work.Access {
 	task := slices.ContainsFunc(j.Despatch.Sequence, func(a despatch.Action) bool { return a.Run != nil && a.Run.Step > 1 })
-	root := image.Config == nil || slices.Contains([]string{"", "0", "0:0", "root", "root:root"}, image.Config.User)
-	if j.owner != "" || root && !task {
+	if j.owner != "" || image.config().IsRoots() && !task {
 		return work.AsOwner
 	}
 	return work.AsOtherUser

@@ -188,3 +188,11 @@ func retryable(err error) bool {
 	var engine engineError
 	return errors.As(err, &engine)
 }
+
+// config is what the image says of its program and user.
+func (p *picture) config() container.Config {
+	if p.Config == nil {
+		return container.Config{}
+	}
+	return container.Config{Entrypoint: p.Config.Entrypoint, Cmd: p.Config.Cmd, User: p.Config.User}
+}

@@ -194,12 +194,21 @@ func (j *job) reportSetUp(ctx context.Context, id string) (end func()) {
 // create creates the container. What bears its name already is of an attempt
 // whose directory was lost.
 func (j *job) create(ctx context.Context, e *container.Executable, image *picture) error {
+	if err := j.WriteCASAFile(); err != nil {
+		return err
+	}
 	plan := j.plan(e, image)
+	j.separatePIDs(plan, e, image)
 	for _, m := range plan.HostConfig.Mounts {
 		if m.VolumeOptions != nil {
 			dir := m.VolumeOptions.DriverConfig.Options["device"]
 			if err := os.Mkdir(dir, 0o777); err != nil && !errors.Is(err, os.ErrExist) && !strings.HasPrefix(dir, procDir) { // where others' are
 				return err
+			}
+			if dir == j.homeDir() && j.owner == "" { // the image may have a user of its own
+				if err := os.Chmod(dir, 0o777); err != nil {
+					return err
+				}
 			}
 		}
 	}

@@ -33,6 +33,9 @@ type Options struct {
 	Attempts string
 	// Stager fetches data.
 	Stager *transfer.Stager
+	// Agent returns the path of a static starling that the engine can mount. It is called for each container that
+	// shares a directory with other jobs. nil: there is none.
+	Agent func() (string, error)
 	// Host is where the engine listens: DOCKER_HOST, or its usual socket.
 	Host string
 	// NoPull says that only images that the engine has are run.

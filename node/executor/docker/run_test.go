@@ -163,20 +163,20 @@ func TestLimitsAreThoseThatAreBooked(t *testing.T) {
 	j := &job{Backend: b, Attempt: attempt}
 	b.engine.info.NCPU = 8
 	attempt.Despatch.Resources = despatch.Capacity{Cores: 3, Memory: 5, Storage: 7}
-	limits := j.confinement(&picture{})
+	limits := j.confinement(&container.Executable{}, &picture{})
 	assert.Equal(t, int64(3e9), limits.NanoCPUs)
 	assert.Equal(t, int64(5<<30), limits.Memory)
 	assert.Equal(t, limits.Memory, limits.MemorySwap, "no swap")
 	assert.Equal(t, int64(4096), *limits.PidsLimit)
 	assert.False(t, limits.Privileged)
 	attempt.Despatch.Resources.Cores = 16
-	assert.Equal(t, int64(8e9), j.confinement(&picture{}).NanoCPUs, "the engine refuses more cores than the machine has")
-	assert.Empty(t, j.confinement(&picture{}).DeviceRequests)
+	assert.Equal(t, int64(8e9), j.confinement(&container.Executable{}, &picture{}).NanoCPUs, "the engine refuses more cores than the machine has")
+	assert.Empty(t, j.confinement(&container.Executable{}, &picture{}).DeviceRequests)
 	greedy := &container.Executable{Environment: map[string]work.Text{"NVIDIA_VISIBLE_DEVICES": "all"}}
 	assert.Contains(t, j.environment(greedy, &picture{}), "NVIDIA_VISIBLE_DEVICES=void")
 	j.gpus = []gpu.GPU{{ID: "GPU-1"}, {ID: "GPU-2"}}
 	assert.Contains(t, j.environment(greedy, &picture{}), "NVIDIA_VISIBLE_DEVICES=GPU-1,GPU-2")
-	asked, err := json.Marshal(j.confinement(&picture{}).DeviceRequests)
+	asked, err := json.Marshal(j.confinement(&container.Executable{}, &picture{}).DeviceRequests)
 	require.NoError(t, err)
 	assert.JSONEq(t, `[{"Driver": "", "Count": 0, "DeviceIDs": ["GPU-1", "GPU-2"], "Capabilities": [["gpu"]], "Options": null}]`, string(asked), "as docker run --gpus does")
 	require.NoError(t, attempt.Dir.Remove())

@@ -8,6 +8,8 @@ import (
 	"io"
 	"strings"
 
+	"starling/node/executor/podagent"
+
 	"github.com/moby/moby/client"
 )
 
@@ -28,7 +30,7 @@ func (w *watch) terminate(ctx context.Context) error {
 		return err
 	}
 	signal := cmp.Or(got.Container.Config.Labels[labelSignal], "TERM")
-	hasInit := got.Container.HostConfig.Init != nil && *got.Container.HostConfig.Init
+	hasInit := got.Container.HostConfig.Init != nil && *got.Container.HostConfig.Init || got.Container.Path == podagent.Path
 	if hasInit && (strings.TrimPrefix(signal, "SIG") == "TERM" || signal == "15") {
 		err = w.terminateAll(ctx)
 	} else {

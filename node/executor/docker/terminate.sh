@@ -7,18 +7,28 @@ kill -CONT -1
 trap '' HUP INT TERM PIPE
 echo signalled
 
+# Any thread of the init may have children.
+list() {
+	children=
+	for file in /proc/1/task/*/children; do
+		read -r more <"$file"
+		children="$children $more"
+	done
+}
+
 # Orphans become children of the init, and stay as zombies while it is frozen. Shells that users have opened are no
 # children of it.
 ended() {
-	read -r before </proc/1/task/1/children
+	list
+	before=$children
 	for pid in $before; do
 		for thread in /proc/"$pid"/task/*/stat; do
 			read -r stat <"$thread"
 			case ${stat##*) } in Z*) ;; *) return 1 ;; esac
 		done
 	done
-	read -r after </proc/1/task/1/children
-	[ "$before" = "$after" ]
+	list
+	[ "$before" = "$children" ]
 }
 until ended; do sleep 0.1 || sleep 1; done >/dev/null 2>&1
 kill -CONT 1

@@ -77,17 +77,21 @@ func Stops(t *testing.T, start func(t *testing.T, script string, grace time.Dura
 		for range repeats {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				script := start(t, "exec 4>&1\n"+prelude+c.script, cmp.Or(c.grace, patience))
-				ready := func() bool { return strings.Contains(script.Printed(), "ready\n") }
-				assert.Eventually(t, ready, patience, time.Millisecond)
-				began := time.Now()
-				script.Stop()
-				assert.Less(t, time.Since(began), patience, "a process got no signal")
-				printed := strings.Fields(script.Printed())
-				assert.ElementsMatch(t, slices.Concat([]string{"ready"}, c.prints), printed)
+				c.check(t, start)
 			})
 		}
 	}
+}
+
+func (c stopCase) check(t *testing.T, start func(*testing.T, string, time.Duration) Script) {
+	script := start(t, "exec 4>&1\n"+prelude+c.script, cmp.Or(c.grace, patience))
+	ready := func() bool { return strings.Contains(script.Printed(), "ready\n") }
+	assert.Eventually(t, ready, patience, time.Millisecond)
+	began := time.Now()
+	script.Stop()
+	assert.Less(t, time.Since(began), patience, "a process got no signal")
+	printed := strings.Fields(script.Printed())
+	assert.ElementsMatch(t, slices.Concat([]string{"ready"}, c.prints), printed)
 }
 
 // OnBackend is the argument of Stops for a backend. executable makes an executable of a command.

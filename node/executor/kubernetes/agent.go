@@ -3,16 +3,14 @@ package kubernetes
 import (
 	"bufio"
 	"context"
-	"debug/elf"
 	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"starling/api/shell"
 	"starling/federation/backoff"
@@ -23,32 +21,23 @@ import (
 	"starling/node/executor/podagent"
 )
 
-// agentPath is where containers have Options.Program.
-const agentPath = streamsDir + "/starling"
-
-// CheckProgram says why a copy of starling in the claim can't run in every image; nil if it can.
-func CheckProgram(path string) error {
-	if err := unix.Access(path, unix.X_OK); err != nil {
-		return fmt.Errorf("%s can't be run; mount the claim without noexec: %w", path, err)
-	}
-	file, err := elf.Open(path)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	if slices.ContainsFunc(file.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP }) {
-		return errors.New("this starling isn't a static build; build it with CGO_ENABLED=0")
-	}
-	return nil
-}
-
 // hasAgent reports whether the agent can run in an executable's container.
 func (s *System) hasAgent(e *container.Executable) bool {
 	return s.Program != "" && e.Image.Platform.Complete().Architecture == runtime.GOARCH
 }
 
-func agentCommand(role string, args ...string) []string {
-	return append([]string{agentPath, "shim", podagent.Command, role}, args...)
+// separatePIDs gives a container that shares a directory process ids of its own, if the agent starts its program.
+func (s *System) separatePIDs(c *kube.Container, order *batch.Job, e *container.Executable) {
+	switch {
+	case len(order.Mounts.Live()) == 0:
+	case !s.hasAgent(e):
+		order.WarnOfEqualPIDs(errors.New("its container doesn't have Starling's agent"))
+	case !s.apart(order, e):
+		order.WarnOfEqualPIDs(errors.New("on Kubernetes only a command that begins with sh or bash gets its own"))
+	default:
+		name, value, _ := strings.Cut(podagent.PIDVariable(order.Serial()), "=")
+		c.Env = append(c.Env, kube.Variable{Name: name, Value: value})
+	}
 }
 
 // mounts reports whether a pod's program has a mount at path. An earlier release may have made the pod.
@@ -66,10 +55,10 @@ func (s *System) Shell(ctx context.Context, order *batch.Job, c shell.Command) (
 		return 0, fmt.Errorf("find the job's pod: %w", err)
 	case pod == nil || pod.Container(mainContainer).State.Running == nil:
 		return 0, shell.ErrJobEnded
-	case !mounts(pod, agentPath):
+	case !mounts(pod, podagent.Path):
 		return 0, errors.New("this site can't open a shell in this job: its container doesn't have Starling's agent")
 	}
-	err = s.api.Exec(ctx, s.podPath(pod), mainContainer, agentCommand(podagent.Shell), func(conn net.Conn) (err error) {
+	err = s.api.Exec(ctx, s.podPath(pod), mainContainer, podagent.CommandLine(podagent.Shell), func(conn net.Conn) (err error) {
 		status, err = shell.Run(ctx, conn, c)
 		return err
 	})
@@ -90,7 +79,7 @@ func (s *System) measure(ctx context.Context, order *batch.Job, pod *kube.Pod) {
 	m := meter.New(string(order.Dir), meter.SharedDisk, meter.Read(string(order.Dir)))
 	defer m.Save()
 	for retry := (backoff.Backoff{Min: minMeasurePause, Max: 10 * time.Minute}); retry.Wait(ctx); {
-		err := s.api.Exec(ctx, s.podPath(pod), mainContainer, agentCommand(podagent.Measure), func(agent net.Conn) error {
+		err := s.api.Exec(ctx, s.podPath(pod), mainContainer, podagent.CommandLine(podagent.Measure), func(agent net.Conn) error {
 			return sample(ctx, agent, m, startOf(*pod))
 		})
 		s.Logger.Debug("a job's usage is no longer measured", "job", order.Name, "error", err)

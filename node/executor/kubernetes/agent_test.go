@@ -10,11 +10,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/api/despatch"
 	"starling/api/shell"
 	"starling/node/executor"
 	"starling/node/executor/batch"
 	"starling/node/executor/executortest"
 	"starling/node/executor/kubernetes/kubernetestest"
+	"starling/node/executor/podagent"
 	"starling/node/executor/work"
 )
 
@@ -22,8 +24,8 @@ func TestTheAgentKeepsStreamsWholeAndApart(t *testing.T) {
 	t.Parallel()
 	needEngine(t)
 	s := newSystem(t, kubernetestest.New(t, os.TempDir()), withAgent)
-	require.NoError(t, CheckProgram(s.Program))
-	assert.ErrorContains(t, CheckProgram("/usr/bin/env"), "static")
+	require.NoError(t, podagent.CheckProgram(s.Program))
+	assert.ErrorContains(t, podagent.CheckProgram("/usr/bin/env"), "static")
 
 	order := submitted(t, s, "streams", containing(nil, "sh", "-c", "sleep 600 & echo one >&2; echo two >/dev/stderr; head -c 11000000 /dev/zero; exit 3"))
 	end := ended(t, s, order)
@@ -93,4 +95,37 @@ func TestAUserWhomTheImageDoesNotKnowHasAWritableHome(t *testing.T) {
 		ended(t, s, order)
 		assert.Equal(t, test.want, printed(order, work.StdoutFile), "%s: %s", name, printed(order, work.StderrFile))
 	}
+}
+
+func TestPodsThatShareADirectoryHaveDifferentProcessIDsOrAreTold(t *testing.T) {
+	t.Parallel()
+	needEngine(t)
+	perform := func(serial uint32, command ...string) (stdout string, warnings []string) {
+		root := t.TempDir()
+		b := newBackend(t, newSystem(t, kubernetestest.New(t, os.TempDir()), withAgent), root)
+		defer b.Close()
+		d := executortest.Despatch("a", containing(nil, command...))
+		d.Serial = serial
+		d.Sequence[0].Run.Volumes = []despatch.Volume{{Path: "/shared", Mode: despatch.ReadWrite, Live: &despatch.Live{Root: t.TempDir()}}}
+		done, err := b.Run(t.Context(), d, func(despatch.Update) {})
+		require.NoError(t, err)
+		require.Equal(t, despatch.Completed, done.Outcome, "%+v", done.Failure)
+		text, _ := os.ReadFile(b.Root + "/session-of-a.1/" + work.StdoutFile)
+		return string(text), done.Warnings
+	}
+	first, _ := perform(2, "sh", "-c", "echo $(($$ / 100))")
+	second, warnings := perform(5, "sh", "-c", "echo $(($$ / 100))")
+	assert.NotEqual(t, first, second)
+	assert.Empty(t, warnings)
+	_, warnings = perform(1, "/program", "exit:0")
+	assert.Contains(t, strings.Join(warnings, ""), "the same process ids")
+}
+
+func TestTheAgentTellsCASAItsMemory(t *testing.T) {
+	t.Parallel()
+	needEngine(t)
+	s := newSystem(t, kubernetestest.New(t, os.TempDir()), withAgent)
+	order := submitted(t, s, "casa", containing(nil, "sh", "-c", executortest.ReadCASASettings))
+	ended(t, s, order)
+	assert.Equal(t, "system.resources.memory: 716\n", printed(order, work.StdoutFile))
 }

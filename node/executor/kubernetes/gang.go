@@ -16,6 +16,7 @@ import (
 	"starling/node/executor/container"
 	"starling/node/executor/gang"
 	"starling/node/executor/kubernetes/kube"
+	"starling/node/executor/podagent"
 	"starling/node/executor/work"
 )
 
@@ -55,7 +56,7 @@ func (s *System) withGangAgent(order *batch.Job, e *container.Executable) error 
 		argv = append([]string{string(e.Entrypoint)}, argv...)
 	}
 	e.Command = nil
-	for _, word := range gang.Agent(agentPath, path.Join(shared, specFile), argv) {
+	for _, word := range gang.Agent(podagent.Path, path.Join(shared, specFile), argv) {
 		e.Command = append(e.Command, work.Text(word))
 	}
 	if e.Entrypoint != "" {

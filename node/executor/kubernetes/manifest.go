@@ -17,6 +17,7 @@ import (
 	"starling/node/executor/container"
 	"starling/node/executor/gpu"
 	"starling/node/executor/kubernetes/kube"
+	"starling/node/executor/podagent"
 	"starling/node/executor/work"
 )
 
@@ -103,6 +104,7 @@ func (s *System) pod(order *batch.Job, e *container.Executable, image string) (k
 	if order.Despatch.Resources.GPUs == 0 {
 		c.Env = append(c.Env, kube.Variable{Name: gpu.RuntimeVariable, Value: gpu.NoDevices})
 	}
+	s.separatePIDs(&c, order, e)
 	if err := s.command(&c, order, e); err != nil {
 		return spec, err
 	}
@@ -181,9 +183,10 @@ func (s *System) mount(spec *kube.PodSpec, c *kube.Container, order *batch.Job, 
 		for _, name := range []string{work.StdoutFile, work.StderrFile} {
 			bind(order.Dir.Join(name), path.Join(streamsDir, name), true)
 		}
+		bind(order.Dir.CASAFile(), work.CASAPath, false)
 	}
 	if s.hasAgent(e) {
-		bind(s.Program, agentPath, false)
+		bind(s.Program, podagent.Path, false)
 	}
 	if unbound != nil {
 		return unbound

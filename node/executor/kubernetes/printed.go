@@ -11,6 +11,7 @@ import (
 	"starling/federation/backoff"
 	"starling/node/executor/batch"
 	"starling/node/executor/kubernetes/kube"
+	"starling/node/executor/podagent"
 	"starling/node/executor/work"
 )
 
@@ -27,7 +28,7 @@ func (s *System) Observe(ctx context.Context, order *batch.Job) {
 	}
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
-	if mounts(pod, agentPath) {
+	if mounts(pod, podagent.Path) {
 		tasks.Go(func() { s.measure(ctx, order, pod) })
 	}
 	if !mounts(pod, stdoutPath) {
@@ -49,7 +50,7 @@ func (s *System) finishOutput(ctx context.Context, order *batch.Job, pod *kube.P
 		return nil
 	}
 	advice := "Write long output to a file"
-	if mounts(pod, agentPath) {
+	if mounts(pod, podagent.Path) {
 		advice = "To keep all output, run the command with sh -c"
 	}
 	rotated, err := l.finish(ctx, timeout)

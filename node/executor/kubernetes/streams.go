@@ -43,7 +43,7 @@ func (s *System) redirect(c *kube.Container, e *container.Executable) error {
 		return errors.New("this site can't lead the streams of a program that only its image names: give it in the command")
 	}
 	stdin := cmp.Or(e.Stdin, os.DevNull)
-	starter := agentCommand(podagent.Run, stdin, stdoutPath, stderrPath)
+	starter := podagent.CommandLine(podagent.Run, stdin, stdoutPath, stderrPath)
 	switch {
 	case !s.hasAgent(e):
 		starter = []string{"/bin/sh", "-c", `from=$1; shift; exec "$@" <"$from" >>` + stdoutPath + ` 2>>` + stderrPath, "sh", stdin}
@@ -57,7 +57,7 @@ func (s *System) redirect(c *kube.Container, e *container.Executable) error {
 	return nil
 }
 
-// open makes the files of what is printed. Programs may be of another user.
+// open makes the files of what is printed, and CASA's settings. Programs may be of another user.
 func open(order *batch.Job) error {
 	for _, name := range []string{work.StdoutFile, work.StderrFile} {
 		file, err := os.OpenFile(order.Dir.Join(name), os.O_CREATE|os.O_WRONLY, 0o600)
@@ -68,5 +68,5 @@ func open(order *batch.Job) error {
 			return err
 		}
 	}
-	return nil
+	return order.WriteCASAFile()
 }

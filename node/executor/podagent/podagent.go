@@ -1,7 +1,8 @@
 //go:build linux
 
 // Package podagent is the part of starling that runs inside a job's container on Kubernetes. It does what a kubelet
-// doesn't: it keeps the program's streams whole and apart, measures it, and serves shells. It has only the job's
+// doesn't: it keeps the program's streams whole and apart, measures it, and serves shells. Other runtimes use it
+// as the init of those containers that need process ids or variables which the runtime can't give. It has only the job's
 // own rights, and the executor trusts it no more than the job.
 package podagent
 
@@ -13,6 +14,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"starling/api/shell"
@@ -26,15 +28,22 @@ const Command = "pod"
 // The roles. Pods outlive upgrades, so an executor may start Measure and Shell in an older agent.
 const (
 	Run     = "run"     // STDIN STDOUT STDERR PROGRAM [ARG...]
+	Init    = "init"    // PROGRAM [ARG...]
 	Measure = "measure" // answers each byte of its input with a line: nanoseconds of CPU time, and bytes of memory
 	Shell   = "shell"   // speaks package shell's protocol on its standard input and output
 )
 
 // Main plays a role, and returns the exit status.
 func Main(args []string) (status int) {
-	lendHome()
+	isInit := len(args) > 1 && args[0] == Init
+	if !isInit { // whose executor has seen the image
+		lendHome()
+		tellCASA()
+	}
 	var err error
 	switch {
+	case isInit:
+		status, err = initialise(args[1:])
 	case len(args) > 4 && args[0] == Run:
 		status, err = run(args[1], [2]string(args[2:4]), args[4:])
 	case len(args) == 1 && args[0] == Measure:
@@ -55,6 +64,14 @@ func Main(args []string) (status int) {
 func lendHome() {
 	if _, err := os.Stat(work.HomePath); err == nil && work.IsRootsHome(cmp.Or(os.Getenv("HOME"), "/")) {
 		_ = os.Setenv("HOME", work.HomePath) // the name is valid
+	}
+}
+
+// tellCASA names the file with the job's memory, now that HOME is known.
+func tellCASA() {
+	for _, variable := range work.CASAVariables(os.Environ(), work.CASAPath) {
+		name, value, _ := strings.Cut(variable, "=")
+		_ = os.Setenv(name, value) // the name is valid
 	}
 }
 

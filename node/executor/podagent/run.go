@@ -45,6 +45,9 @@ func run(stdin string, outputs [2]string, argv []string) (status int, err error)
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil { // an entrypoint may be the first process
 		return 0, fmt.Errorf("become a subreaper: %w", err)
 	}
+	if status := skipPIDs(signals); status != 0 {
+		return status, nil
+	}
 	if status, err := join.Start(program); err != nil {
 		return status, err
 	}

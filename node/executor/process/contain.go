@@ -13,6 +13,7 @@ import (
 	"starling/api/ivoa"
 	"starling/node/executor/container"
 	"starling/node/executor/container/rootless"
+	"starling/node/executor/podagent"
 	"starling/node/executor/shim"
 	"starling/node/executor/work"
 )
@@ -58,7 +59,7 @@ func (e *errand) contain(a *work.Attempt, o Options, d *doors) (*shim.Exit, erro
 	if err := os.Chmod(a.Dir.Tmp(), 0o777|os.ModeSticky); err != nil { // the image may have a user of its own
 		return nil, err
 	}
-	for _, at := range []string{"/tmp", work.HomePath} { // one directory: a job could replace any below it by a link
+	for _, at := range c.Runtime.Scratch() { // one directory: a job could replace any below it by a link
 		if !a.InVolume(at) {
 			c.Binds = append(c.Binds, rootless.Bind{From: a.Dir.Tmp(), To: at})
 		}
@@ -92,6 +93,11 @@ func (e *errand) contain(a *work.Attempt, o Options, d *doors) (*shim.Exit, erro
 		}
 	}
 	c.GPUs, c.MemoryGiB = a.Despatch.Resources.GPUs > 0, a.Despatch.Resources.Memory
+	if err := a.WriteCASAFile(); err != nil {
+		return nil, err
+	}
+	c.Binds = append(c.Binds, rootless.Bind{From: a.Dir.CASAFile(), To: work.CASAPath, ReadOnly: true})
+	lendAgent(a, c)
 	if err := c.Prepare(string(a.Dir)); err != nil {
 		return nil, err
 	}
@@ -103,4 +109,17 @@ func (e *errand) contain(a *work.Attempt, o Options, d *doors) (*shim.Exit, erro
 	job.Argv = append(append([]string{}, o.Shim...), containCommand, job.Dir)
 	job.Env, job.Depth, job.WalltimeSeconds = os.Environ(), c.Depth(), e.Walltime
 	return d.run(job, func() { c.Remove(job.Dir) })
+}
+
+// lendAgent lets this program start a container's, which gives that process ids of its own if it shares a directory.
+func lendAgent(a *work.Attempt, c *rootless.Container) {
+	c.Agent, _ = os.Executable() // it is checked where it is needed
+	if a.Serial() == 0 || !c.Runtime.CountsPIDsAnew() {
+		return
+	}
+	if err := podagent.CheckProgram(c.Agent); err != nil {
+		a.WarnOfEqualPIDs(err)
+		return
+	}
+	c.Serial = a.Serial()
 }

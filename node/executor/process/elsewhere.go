@@ -48,6 +48,7 @@ type errand struct {
 	Visible        []string          `json:"visible,omitempty"`
 	Environment    map[string]string `json:"environment,omitempty"`
 	UnshareNetwork bool              `json:"unshareNetwork,omitempty"`
+	FUSE           bool              `json:"fuse,omitempty"`
 	Grace          float64           `json:"graceSeconds"`
 	Processes      uint64            `json:"processes"`
 	Unbooked       int64             `json:"unbooked"`
@@ -91,6 +92,7 @@ func Prepare(a *work.Attempt, r *despatch.Run, walltime time.Duration, o Options
 	return work.Failure(executor.CodeInternal, true, writeErrands(a, errand{
 		Action: a.State.Action, Executable: e, Container: container, Ports: ports, Networks: o.Networks, Sandbox: o.Sandbox, Hidden: o.Hidden, UnshareNetwork: o.UnshareNetwork,
 		Grace: executor.GraceOf(a.Despatch, o.Grace).Seconds(), Processes: o.Processes, Unbooked: a.Unbooked, Walltime: walltime.Seconds(), Visible: o.Visible, Environment: o.Environment,
+		FUSE: o.FUSE,
 	}, o.Gang))
 }
 
@@ -195,6 +197,7 @@ func (e *errand) run(dir work.Dir, command []string) (*shim.Exit, error) {
 	options := Options{
 		Shim: command, Sandbox: e.Sandbox, Hidden: e.Hidden, Visible: e.Visible, Environment: e.Environment, UnshareNetwork: e.UnshareNetwork,
 		Grace: time.Duration(e.Grace * float64(time.Second)), Processes: e.Processes, Logger: slog.New(slog.NewTextHandler(os.Stderr, nil)),
+		FUSE: e.FUSE,
 	}
 	if e.Seat != nil {
 		options.Gang, attempt.Elsewhere = e.Seat.GangOptions, true

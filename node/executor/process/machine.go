@@ -6,15 +6,17 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"starling/node/executor"
 	"starling/node/executor/gpu"
 	"starling/node/executor/shim"
+	"starling/node/executor/shim/join"
 	"starling/node/executor/work"
 )
 
@@ -81,6 +83,9 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 			return nil, err
 		}
 	}
+	if err := a.WriteCASAFile(); err != nil {
+		return nil, unfitError{err}
+	}
 	order := m.options.limits(a)
 	order.Stdin, order.Nice = stdin, m.nice
 	var devices []string
@@ -94,7 +99,10 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 		env := m.environment(a, e, home, "/tmp")
 		order.Argv, order.Env = m.sandbox.wrap(a, order.Memory, devices, made, cwd, env, argv)
 		order.Shell.Env = append(loaderVariables(env), "PWD="+cwd) // bubblewrap sets it
-		order.Serial = serialOf(a)
+		order.Serial = a.Serial()
+		if len(a.Mounts.Live()) > 0 && unix.Access(join.LastPIDFile, unix.W_OK) != nil {
+			a.WarnOfEqualPIDs(errors.New("the executor can't write " + join.LastPIDFile))
+		}
 		order.Depth, order.InitWaits, order.Tmpfs = 2, true, []string{"/"}
 		if !a.InVolume(sharedMemory) {
 			order.Tmpfs = append(order.Tmpfs, sharedMemory)
@@ -120,22 +128,6 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 		order.Env = append(order.Env, gpu.VisibleVariable+"="+gpu.Visible(gpus))
 	}
 	return order, err
-}
-
-// serialOf is shim.Job.Serial: 0 unless the program writes into a directory that other jobs or machines have, too.
-func serialOf(a *work.Attempt) uint32 {
-	d := a.Despatch
-	if len(a.Mounts.Live()) == 0 && d.Gang == nil {
-		return 0
-	}
-	serial := d.Serial
-	if serial == 0 { // the node is of an earlier release
-		serial = crc32.ChecksumIEEE([]byte(d.HistoryRef))
-	}
-	if d.Gang != nil {
-		serial += uint32(d.Gang.Rank)
-	}
-	return serial
 }
 
 // limits are a job's, without its program. There is no RLIMIT_FSIZE: it kills the process that
@@ -203,5 +195,9 @@ func (m machine) environment(a *work.Attempt, e *Executable, home, tmp string) [
 	}
 	defaults := map[string]string{"PATH": systemPath, "HOME": home, "TMPDIR": tmp}
 	maps.Copy(defaults, m.options.Environment)
-	return a.Environment(volumes, defaults, e.Environment)
+	all, casa := a.Environment(volumes, defaults, e.Environment), a.Dir.CASAFile()
+	if m.Sandboxed() {
+		casa = casaPath
+	}
+	return append(all, work.CASAVariables(all, casa)...)
 }

@@ -50,6 +50,8 @@ type Options struct {
 	Hidden []string
 	// Visible are more directories that sandboxed programs and containers see, read-only: /cvmfs.
 	Visible []string
+	// FUSE gives sandboxed programs /dev/fuse.
+	FUSE bool
 	// Environment has the site's defaults for the variables of programs.
 	Environment map[string]string
 	// ImageDirectories are where the site has images for Containers.

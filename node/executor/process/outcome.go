@@ -67,6 +67,10 @@ func misfortune(a *work.Attempt, exit *shim.Exit) *despatch.Completion {
 		exit.Code = code
 		return work.Failure(code, false, fmt.Errorf("the program can't be started: %s", strings.TrimPrefix(line, "bwrap: execvp ")))
 	}
+	if strings.Contains(line, "device /dev/fuse not found") {
+		return work.Failure(exit.Code, false, errors.New("the job has no /dev/fuse, which Apptainer needs to mount a SIF file: "+
+			"use an unpacked image, or ask the site's operator to provide the device (executor.process.fuse)"))
+	}
 	if why, code := rootless.NotStarted(exit.Code, line); why != "" {
 		exit.Code = code
 		return work.Failure(code, false, fmt.Errorf("the program can't be started: %s", why))

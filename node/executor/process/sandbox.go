@@ -24,6 +24,9 @@ import (
 // home is where a sandboxed program finds its work directory.
 const home = work.Home
 
+// casaPath is where it finds CASA's settings. A job's own Apptainer needs /var/tmp, and shows it to its containers.
+const casaPath = "/var/tmp/.starling-casarc"
+
 // nobody is the uid and gid of root's programs in the sandbox. Many programs need their uid to be in
 // /etc/passwd, and this one is there on most systems.
 const nobody = 65534
@@ -106,7 +109,7 @@ func (s *sandbox) unrootAt(argv []string) int {
 func (s *sandbox) try() error {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	command := s.with(tmpfsSlack, nil, "--", "/bin/sh", "-c", ":")
+	command := s.with(tmpfsSlack, nil, nil, "--", "/bin/sh", "-c", ":")
 	out, err := exec.CommandContext(ctx, command[0], command[1:]...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("%w: %s", err, strings.TrimSpace(string(out)))
@@ -115,9 +118,9 @@ func (s *sandbox) try() error {
 }
 
 // with is bubblewrap's command line where some of the machine's directories have room for others.
-// memory is the program's limit in bytes, or 0.
-func (s *sandbox) with(memory uint64, room []string, more ...string) []string {
-	return slices.Concat(s.bwrap, s.tmpfs("/", memory), s.shown, room, s.common, s.tmpfs(sharedMemory, memory), more)
+// memory is the program's limit in bytes, or 0. The mounts of first give way to all others.
+func (s *sandbox) with(memory uint64, first, room []string, more ...string) []string {
+	return slices.Concat(s.bwrap, s.tmpfs("/", memory), first, s.shown, room, s.common, s.tmpfs(sharedMemory, memory), more)
 }
 
 const (
@@ -214,6 +217,9 @@ func common(o Options) (args []string) {
 		}
 	}
 	args = append(args, "--proc", "/proc", "--dev", "/dev")
+	if o.FUSE {
+		args = append(args, "--dev-bind-try", "/dev/fuse", "/dev/fuse")
+	}
 	if os.Getuid() == 0 { // who may change the machine's settings without any capability
 		args = append(args, "--ro-bind", "/proc/sys", "/proc/sys")
 	}
@@ -235,8 +241,8 @@ func visible(path string) bool {
 // arguments; all others are not, since everybody on the machine can read those. A directory
 // that isn't "" is made, where there is none.
 func (s *sandbox) wrap(a *work.Attempt, memory uint64, devices []string, made, cwd string, env, argv []string) (command, outer []string) {
-	args := s.with(memory, roomFor(a.Mounts))
-	if serialOf(a) != 0 {
+	args := s.with(memory, []string{"--dir", filepath.Dir(casaPath), "--ro-bind", a.Dir.CASAFile(), casaPath}, roomFor(a.Mounts))
+	if a.Serial() != 0 {
 		args = append(args, "--block-fd", strconv.Itoa(shim.GateFD))
 	}
 	for _, device := range devices {

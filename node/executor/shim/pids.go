@@ -27,9 +27,9 @@ const (
 	minPID = 300
 )
 
-// firstPID spreads serials over the ids below a bound, by the golden ratio. Jobs whose serials differ by n then start
+// FirstPID spreads serials over the ids below a bound, by the golden ratio. Jobs whose serials differ by n then start
 // at least a third of bound/n apart. The last eighth is left for the children of the highest.
-func firstPID(serial uint32, bound int) int {
+func FirstPID(serial uint32, bound int) int {
 	const golden = 0x9E3779B9 // 2³² divided by the golden ratio
 	return minPID + int(uint64(serial*golden)*uint64(bound-bound/8-minPID)>>32)
 }
@@ -55,7 +55,7 @@ func (j *job) movePIDs() {
 	}
 	defer j.gate.Close()
 	if init := j.awaitInit(); init != 0 {
-		ids := []int{firstPID(j.Serial, machinePIDs()), firstPID(j.Serial, maxPID)}
+		ids := []int{FirstPID(j.Serial, machinePIDs()), FirstPID(j.Serial, maxPID)}
 		complain("give a job process ids of its own", join.SetLastPID(init, ids...))
 	}
 	if j.whyStopped() != "" {

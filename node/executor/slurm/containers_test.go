@@ -3,18 +3,15 @@
 package slurm
 
 import (
-	"archive/tar"
+	"bytes"
 	"fmt"
 	"log/slog"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -22,6 +19,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/data/transfer"
+	"starling/node/executor"
 	"starling/node/executor/batch"
 	"starling/node/executor/container"
 	"starling/node/executor/container/rootless"
@@ -31,23 +29,58 @@ import (
 
 // podman has Slurm's jobs find a Podman that keeps its images with the test. It uses runc, since
 // crun knows fewer kinds of cgroups.
-func podman(t *testing.T, image string) {
+func podman(t *testing.T, images executortest.Images) {
 	dir := t.TempDir()
 	real, err := exec.LookPath("podman")
 	require.NoError(t, err)
-	standIn(t, "podman", fmt.Sprintf(`exec %s --root %s/root --runroot %s/run --storage-driver vfs --runtime runc --events-backend none "$@"`, real, dir, dir))
-	out, err := exec.Command("podman", "import", "--change", "ENV LANG=images", "--change", `CMD ["echo", "by the image"]`, tiny(t), image).CombinedOutput()
+	registries := fmt.Sprintf("[[registry]]\nlocation = %q\ninsecure = true\n", filepath.Dir(images.Repository))
+	require.NoError(t, os.WriteFile(dir+"/registries.conf", []byte(registries), 0o600))
+	standIn(t, "podman", fmt.Sprintf(`export CONTAINERS_REGISTRIES_CONF=%s/registries.conf
+exec %s --root %[1]s/root --runroot %[1]s/run --storage-driver vfs --runtime runc --events-backend none "$@"`, dir, real))
+}
+
+// charliecloud has Slurm's jobs find the images where ch-image would have unpacked them.
+func charliecloud(t *testing.T, images executortest.Images) {
+	storage := t.TempDir()
+	for tag, config := range images.Configs {
+		for _, version := range []string{":" + tag, "@" + images.Digests[tag]} {
+			dir := filepath.Join(storage, "img", strings.NewReplacer("/", "%", ":", "+").Replace(images.Repository+version))
+			unpack(t, images, dir)
+			require.NoError(t, os.Mkdir(dir+"/ch", 0o755))
+			require.NoError(t, os.WriteFile(dir+"/ch/config.pulled.json", []byte(`{"config": `+config+`}`), 0o644))
+		}
+	}
+	t.Setenv("CH_IMAGE_STORAGE", storage)
+}
+
+// apptainer has Slurm's jobs find the stand-in, with the images.
+func apptainer(t *testing.T, images executortest.Images, programs string) {
+	dir := t.TempDir()
+	unpack(t, images, dir+"/root")
+	for tag, config := range images.Configs {
+		for _, name := range []string{tag, strings.TrimPrefix(images.Digests[tag], "sha256:")} {
+			require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(config), 0o644))
+		}
+	}
+	standIn(t, "apptainer", fmt.Sprintf(`exec %s/apptainer %s "$@"`, programs, dir))
+}
+
+func unpack(t *testing.T, images executortest.Images, dir string) {
+	require.NoError(t, os.MkdirAll(dir, 0o755))
+	tar := exec.Command("tar", "-C", dir, "-x")
+	tar.Stdin = bytes.NewReader(images.Layer)
+	out, err := tar.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 }
 
-// charliecloud has Slurm's jobs find an image where ch-image would have unpacked it.
-func charliecloud(t *testing.T, image string) {
-	storage := t.TempDir()
-	dir := filepath.Join(storage, "img", strings.NewReplacer("/", "%", ":", "+").Replace(image))
-	require.NoError(t, os.MkdirAll(dir, 0o755))
-	out, err := exec.Command("tar", "-C", dir, "-xf", tiny(t)).CombinedOutput()
+// buildPrograms returns a directory with the programs of testdata.
+func buildPrograms(t *testing.T) string {
+	dir := t.TempDir()
+	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-buildvcs=false", "-o", dir+"/", "./testdata/shim", "./testdata/apptainer")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	t.Setenv("CH_IMAGE_STORAGE", storage)
+	return dir
 }
 
 // standIn has a shell's script stand in for a program.
@@ -55,37 +88,6 @@ func standIn(t *testing.T, program, script string) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, program), []byte("#!/bin/sh\n"+script+"\n"), 0o755))
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
-}
-
-// tiny is an archive with a file system that has a shell.
-func tiny(t *testing.T) string {
-	path := filepath.Join(t.TempDir(), "tiny.tar")
-	file, err := os.Create(path)
-	require.NoError(t, err)
-	defer file.Close()
-	busybox, err := os.ReadFile("/bin/busybox")
-	require.NoError(t, err)
-	archive := tar.NewWriter(file)
-	for _, dir := range []string{"bin", "ch", "dev", "etc", "proc", "root", "sys", "tmp"} {
-		require.NoError(t, archive.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: dir, Mode: 0o755}))
-	}
-	require.NoError(t, archive.WriteHeader(&tar.Header{Name: "bin/busybox", Mode: 0o755, Size: int64(len(busybox))}))
-	_, err = archive.Write(busybox)
-	require.NoError(t, err)
-	for _, name := range []string{"cat", "echo", "env", "mkdir", "pwd", "setsid", "sh", "sleep"} {
-		require.NoError(t, archive.WriteHeader(&tar.Header{Typeflag: tar.TypeSymlink, Name: "bin/" + name, Linkname: "busybox"}))
-	}
-	for name, text := range map[string]string{
-		"etc/passwd": "root:x:0:0::/root:/bin/sh\n", "etc/group": "", // ch-run needs both
-		// Where Charliecloud has what an image says of itself.
-		"ch/config.pulled.json": `{"config": {"Env": ["LANG=images"], "Cmd": ["echo", "by the image"]}}`,
-	} {
-		require.NoError(t, archive.WriteHeader(&tar.Header{Name: name, Mode: 0o644, Size: int64(len(text))}))
-		_, err = archive.Write([]byte(text))
-		require.NoError(t, err)
-	}
-	require.NoError(t, archive.Close())
-	return path
 }
 
 // contained has a session run a container.
@@ -99,45 +101,59 @@ func contained(runtime rootless.Runtime, members string) func(*Options, *despatc
 }
 
 func TestContainers(t *testing.T) {
-	slurmtest.Need(t, "busybox", "podman", "catatonit", "runc", "ch-run")
-	// Whoever doesn't find an image here asks this registry for it, which has none.
-	registry := httptest.NewServer(http.NotFoundHandler())
-	t.Cleanup(registry.Close)
-	host := registry.Listener.Addr().String()
-	charliecloud(t, host+"/tiny:1")
-	podman(t, host+"/tiny:1")
-	// Debian has no Apptainer. This one says what it is told.
-	standIn(t, "apptainer", `case $1 in
-	pull) echo "from $3" >"$2";;
-	*) printf '%s\n' "$@"; env | grep ^APPTAINERENV_A=; for a; do case $a in *.sif) cat "$a";; esac; done;;
+	slurmtest.Need(t, "busybox", "podman", "catatonit", "runc", "ch-run", "bwrap")
+	images, programs := executortest.ServeImages(t), buildPrograms(t)
+	charliecloud(t, images)
+	podman(t, images)
+	apptainer(t, images, programs)
+	// This one says what it is told.
+	standIn(t, "singularity", `case $1 in
+	pull) echo "from $4" >"$3";;
+	sif) ;;
+	*) printf '%s\n' "$@"; env | grep ^SINGULARITYENV_A=; for a; do case $a in *.sif) cat "$a";; esac; done;;
 esac`)
 	c := slurmtest.Start(t)
+	site := containerSite{images, programs, c}
 	t.Run("all", func(t *testing.T) {
 		for _, runtime := range []rootless.Runtime{rootless.Podman, rootless.Charliecloud} {
-			t.Run(string(runtime), func(t *testing.T) { testRuntime(t, c, runtime, host) })
+			t.Run(string(runtime), func(t *testing.T) { site.testTable(t, runtime); site.testRuntime(t, runtime) })
 		}
-		t.Run("podman reads in place", func(t *testing.T) { t.Parallel(); testInPlace(t, c, host) })
-		t.Run("podman shares", func(t *testing.T) { t.Parallel(); testShared(t, c, host) })
-		t.Run("apptainer", func(t *testing.T) { t.Parallel(); testApptainer(t, c) })
+		t.Run("apptainer", func(t *testing.T) { site.testTable(t, rootless.Apptainer) })
+		t.Run("podman reads in place", func(t *testing.T) { t.Parallel(); testInPlace(t, c, rootless.Podman, images.Repository) })
+		t.Run("podman shares", func(t *testing.T) { t.Parallel(); testShared(t, c, images.Repository) })
+		t.Run("singularity", func(t *testing.T) { t.Parallel(); testSingularity(t, c) })
 	})
 	out, err := exec.Command("podman", "ps", "--all", "--quiet").Output()
 	require.NoError(t, err)
 	assert.Empty(t, strings.TrimSpace(string(out)))
 }
 
-func testRuntime(t *testing.T, c *slurmtest.Cluster, runtime rootless.Runtime, host string) {
-	here, nowhere := `"image": {"locations": ["`+host+`/tiny:1"]}`, host+"/none:1"
+// containerSite is a cluster that runs containers.
+type containerSite struct {
+	executortest.Images
+	programs string // see buildPrograms
+	cluster  *slurmtest.Cluster
+}
+
+// testTable checks promise 12.
+func (site containerSite) testTable(t *testing.T, runtime rootless.Runtime) {
+	executortest.Containers{Images: site.Images, Open: func(t *testing.T) executor.Backend {
+		b := backend(t, open(t, site.cluster, shared(t), func(o *Options) {
+			o.Program, o.Process.Containers = site.programs+"/shim", runtime
+		}))
+		t.Cleanup(b.Close)
+		return b
+	}}.Run(t)
+}
+
+func (site containerSite) testRuntime(t *testing.T, runtime rootless.Runtime) {
+	c := site.cluster
+	here, nowhere := `"image": {"locations": ["`+site.Repository+`:bare"]}`, site.Repository+":none"
 	for name, test := range map[string]struct {
 		members, printed string
 		exit             int
 		message          string
 	}{
-		"TheImagesCommand": {members: here, printed: "by the image\n"},
-		"TheUsers": {
-			members: here + `, "entrypoint": "sh", "command": ["-c", "pwd; echo $A $LANG $STARLING_CORES; echo kept >/results/file; exit 7"],
-				"environment": {"A": "a $HOME 'b'"}, "workdir": "/results/deep"`,
-			printed: "/results/deep\na $HOME 'b' images 2\n", exit: 7,
-		},
 		"Checkpoint": {
 			members: here + `, "command": ["sh", "-c", "echo $STARLING_CHECKPOINT >$STARLING_CHECKPOINT/a; cat $STARLING_CHECKPOINT/a"]`,
 			printed: "/starling-checkpoint\n",
@@ -167,16 +183,14 @@ func testRuntime(t *testing.T, c *slurmtest.Cluster, runtime rootless.Runtime, h
 	t.Run("Promise24AStopIsAStop", func(t *testing.T) {
 		t.Parallel()
 		testStops(t, c, runtime, func(argv ...string) jsontext.Value {
-			image := map[string]any{"locations": []string{host + "/tiny:1"}}
-			value, _ := json.Marshal(map[string]any{"kind": container.Kind, "image": image, "command": argv})
-			return value
+			return site.Executable("bare", nil, argv...)
 		})
 	})
 }
 
-func testInPlace(t *testing.T, c *slurmtest.Cluster, host string) {
+func testInPlace(t *testing.T, c *slurmtest.Cluster, runtime rootless.Runtime, repository string) {
 	s := run(t, c, "", func(o *Options, d *despatch.Despatch) {
-		contained(rootless.Podman, `"image": {"locations": ["`+host+`/tiny:1"]},
+		contained(runtime, `"image": {"locations": ["`+repository+`:bare"]},
 			"command": ["sh", "-c", "cat /input/cube /input/obs.ms/table; echo /input/*; echo x >/input/cube || echo read-only"]`)(o, d)
 		d.Sequence[0].Run.Volumes = []despatch.Volume{{Path: "/input", Mode: despatch.ReadOnly}}
 		d.Sequence = append(executortest.StageInPlace(t, t.TempDir()), d.Sequence...)
@@ -185,7 +199,7 @@ func testInPlace(t *testing.T, c *slurmtest.Cluster, host string) {
 	assert.Equal(t, "on disk, a table/input/cube /input/obs.ms\nread-only\n", s.file("stdout"), s.file("stderr"))
 }
 
-func testShared(t *testing.T, c *slurmtest.Cluster, host string) {
+func testShared(t *testing.T, c *slurmtest.Cluster, repository string) {
 	executortest.ByName(t, func(t *testing.T, dir, script string, change func(*despatch.Despatch)) (despatch.Completion, string) {
 		area := filepath.Join(dir, "jobs", filepath.Base(t.TempDir()))
 		require.NoError(t, os.Mkdir(area, 0o700))
@@ -193,7 +207,7 @@ func testShared(t *testing.T, c *slurmtest.Cluster, host string) {
 		d := executortest.Despatch("a", nil)
 		d.WalltimeSeconds = 60
 		system := open(t, c, area, func(o *Options) {
-			contained(rootless.Podman, fmt.Sprintf(`"image": {"locations": ["%s/tiny:1"]}, "command": ["sh", "-c", %q]`, host, script))(o, d)
+			contained(rootless.Podman, fmt.Sprintf(`"image": {"locations": ["%s:bare"]}, "command": ["sh", "-c", %q]`, repository, script))(o, d)
 		})
 		change(d)
 		stager := transfer.New(transfer.Options{Tries: 1, Directories: transfer.Directories{Shared: dir}})
@@ -207,7 +221,7 @@ func testShared(t *testing.T, c *slurmtest.Cluster, host string) {
 	})
 }
 
-func testApptainer(t *testing.T, c *slurmtest.Cluster) {
+func testSingularity(t *testing.T, c *slurmtest.Cluster) {
 	for _, test := range []struct {
 		executable, fetched string
 		command             []string
@@ -216,7 +230,7 @@ func testApptainer(t *testing.T, c *slurmtest.Cluster) {
 			executable: `"kind": "` + ivoa.KindDockerContainer + `", "image": {"locations": ["example.org/a/b:1"], "digest": "sha256:` + strings.Repeat("0a", 32) + `"},
 				"entrypoint": "/bin/sh", "command": ["-c", "x $A"], "environment": {"A": "a secret"}, "workdir": "/results"`,
 			fetched: "docker://example.org/a/b@sha256:" + strings.Repeat("0a", 32),
-			command: []string{"exec", "--pwd=/results", "/bin/sh", "-c", "x $A", "APPTAINERENV_A=a secret"},
+			command: []string{"exec", "--pwd=/results", "/bin/sh", "-c", "x $A", "SINGULARITYENV_A=a secret"},
 		},
 		{
 			executable: `"kind": "` + ivoa.KindDockerContainer + `", "image": {"locations": ["oras://example.org/a/b:1"]}, "command": ["x"]`,
@@ -230,7 +244,7 @@ func testApptainer(t *testing.T, c *slurmtest.Cluster) {
 		},
 	} {
 		s := run(t, c, "", func(o *Options, d *despatch.Despatch) {
-			contained(rootless.Apptainer, "")(o, d)
+			contained(rootless.Singularity, "")(o, d)
 			d.Resources.GPUs = 1
 			d.Sequence[0].Run.Executable = []byte("{" + test.executable + "}")
 		})
@@ -241,7 +255,7 @@ func testApptainer(t *testing.T, c *slurmtest.Cluster) {
 		assert.Subset(t, said, test.command)
 		assert.Subset(t, said, []string{
 			"--containall", "--cleanenv", "--no-eval", "--no-privs", "--nv",
-			"--bind=" + dir + "/tmp:/tmp:rw", "--bind=" + dir + "/work/results:/results:rw", "from " + test.fetched,
+			"--mount=type=bind,source=" + dir + "/work/results,destination=/results", "from " + test.fetched,
 		})
 		stored, _ := filepath.Glob(s.system.Root + "/images/*.sif")
 		require.Len(t, stored, 1)

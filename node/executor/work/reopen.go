@@ -2,6 +2,7 @@ package work
 
 import (
 	"fmt"
+	"log/slog"
 	"slices"
 
 	"starling/api/despatch"
@@ -19,7 +20,7 @@ func Reopen(dir Dir, id string, unbooked int64) (*Attempt, error) {
 	if at < 0 {
 		return nil, fmt.Errorf("the job has no run %q", id)
 	}
-	a := &Attempt{Area: &Area{Options: Options{Unbooked: unbooked}}, Despatch: &state.Despatch, Dir: dir, State: state, Steps: state.Steps}
+	a := &Attempt{Area: &Area{Options: Options{Unbooked: unbooked, Logger: slog.Default()}}, Despatch: &state.Despatch, Dir: dir, State: state, Steps: state.Steps}
 	a.Mounts, err = mounts(all[at].Run)
 	return a, err
 }

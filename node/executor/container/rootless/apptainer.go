@@ -4,7 +4,6 @@ package rootless
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +11,8 @@ import (
 
 	"starling/api/ivoa"
 	"starling/api/ivoa/imagename"
+	"starling/node/executor/podagent"
+	"starling/node/executor/work"
 )
 
 // apptainer runs containers in a process tree of its own. It is the name of the program, which
@@ -40,7 +41,7 @@ func (a apptainer) obtain(c *Container, location string) (string, error) {
 		return "", errors.New("images come from docker://, library://, oras://, https:// and file:/// only")
 	}
 	return store(c.Store).obtain(location, func(file string) error {
-		_, err := say(a.program(), "pull", file, location)
+		_, err := say(a.program(), "pull", "--disable-cache", file, location) // the store is the cache
 		return err
 	})
 }
@@ -68,13 +69,30 @@ func (c *Container) imageFile(file string) (string, error) {
 }
 
 func (a apptainer) command(c *Container, image string) (argv, environment []string, err error) {
-	action := "run"
-	if c.Entrypoint != "" {
-		action = "exec"
+	config, err := a.describe(image)
+	if err != nil {
+		return nil, nil, err
+	}
+	c.lendHome()
+	config.Env = withoutRootsHome(config.Env)
+	c.adoptOddVariables(config.Env)
+	s, err := c.plan(config, passesApptainer)
+	if err != nil {
+		return nil, nil, err
+	}
+	action := "exec"
+	if s.program[0] == runscript {
+		action, s.program = "run", s.program[1:]
 	}
 	argv = []string{
-		a.program(), action, "--containall", "--cleanenv", "--no-privs", "--writable-tmpfs",
+		a.program(), "--quiet", action, "--containall", "--cleanenv", "--no-privs", "--writable-tmpfs",
 		"--no-eval", // a shell would read arguments and variables
+		"--pwd=" + s.workdir,
+		// Only this option can set HOME. It is to mount nothing.
+		"--no-home", "--home=" + work.Dir(c.dir).Tmp() + ":" + homeIn(slices.Concat(config.Env, s.variables)),
+	}
+	if s.byAgent {
+		argv = append(argv, "--no-init")
 	}
 	if c.Offline {
 		argv = append(argv, "--net", "--network=none")
@@ -82,19 +100,48 @@ func (a apptainer) command(c *Container, image string) (argv, environment []stri
 	if c.GPUs {
 		argv = append(argv, "--nv")
 	}
-	if c.Workdir != "" {
-		argv = append(argv, "--pwd="+c.Workdir)
-	}
-	for _, b := range c.Binds {
-		argv = append(argv, fmt.Sprintf("--bind=%s:%s:%s", b.From, b.To, b.mode()))
-	}
 	// Whatever has this prefix means nothing outside the container.
 	prefix := strings.ToUpper(a.program()) + "ENV_"
 	environment = slices.DeleteFunc(os.Environ(), func(v string) bool {
 		return strings.HasPrefix(v, "APPTAINERENV_") || strings.HasPrefix(v, "SINGULARITYENV_")
 	})
-	for _, variable := range c.variables(nil) {
-		environment = append(environment, prefix+variable)
+	for _, variable := range s.variables {
+		if !strings.HasPrefix(variable, "HOME=") {
+			environment = append(environment, prefix+variable)
+		}
 	}
-	return append(append(argv, image), c.program(nil, nil)...), environment, nil
+	return slices.Concat(argv, c.mounts(s), []string{image}, s.program), environment, nil
+}
+
+// passesApptainer reports whether Apptainer can set a variable. A shell does that, and drops all variables at a name that
+// it doesn't take.
+func passesApptainer(name, value string) bool {
+	switch name {
+	case "HOME":
+		return filepath.IsAbs(value) && !strings.Contains(value, ":")
+	case "UID", "EUID", "GID", "IFS", "OPTIND": // the shell's own
+		return false
+	}
+	const digits, letters = "0123456789", "_abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+	return strings.IndexAny(name, letters) == 0 && strings.Trim(name, digits+letters) == ""
+}
+
+// adoptOddVariables has the agent set those variables of an image that Apptainer leaves out.
+func (c *Container) adoptOddVariables(image []string) {
+	for _, variable := range image {
+		name, value, _ := strings.Cut(variable, "=")
+		if value != "" && !passesApptainer(name, value) && !sets(c.Environment, name) && podagent.CheckProgram(c.Agent) == nil {
+			c.Environment = append(c.Environment, variable)
+		}
+	}
+}
+
+// homeIn is the last HOME of an environment that Apptainer can set.
+func homeIn(environment []string) string {
+	for _, variable := range slices.Backward(environment) {
+		if home, is := strings.CutPrefix(variable, "HOME="); is && passesApptainer("HOME", home) {
+			return home
+		}
+	}
+	return work.HomePath
 }

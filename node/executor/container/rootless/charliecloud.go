@@ -4,12 +4,17 @@ package rootless
 
 import (
 	"cmp"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+
+	"starling/node/executor/container"
+	"starling/node/executor/work"
 
 	"github.com/go-json-experiment/json"
 	"golang.org/x/sys/unix"
@@ -51,16 +56,6 @@ func (charliecloud) obtain(c *Container, location string) (string, error) {
 	return name, err
 }
 
-// pulled is what an image says of itself, as far as it matters here.
-type pulled struct {
-	Config struct {
-		Entrypoint []string `json:"Entrypoint"`
-		Cmd        []string `json:"Cmd"`
-		Env        []string `json:"Env"`
-		WorkingDir string   `json:"WorkingDir"`
-	} `json:"config"`
-}
-
 func (charliecloud) command(c *Container, image string) (argv, environment []string, err error) {
 	if c.Offline {
 		return nil, nil, errors.New("containers can't be kept from the network by Charliecloud, as this site wants it (executor.process.network)")
@@ -70,7 +65,9 @@ func (charliecloud) command(c *Container, image string) (argv, environment []str
 		return nil, nil, err
 	}
 	defer root.Close()
-	var its pulled
+	var its struct {
+		Config container.Config `json:"config"`
+	}
 	text, err := root.ReadFile("ch/config.pulled.json")
 	if err == nil {
 		err = json.Unmarshal(text, &its)
@@ -78,43 +75,68 @@ func (charliecloud) command(c *Container, image string) (argv, environment []str
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, fmt.Errorf("read what the image says of itself: %w", err)
 	}
-	program := c.program(its.Config.Entrypoint, its.Config.Cmd)
-	if len(program) == 0 {
-		return nil, nil, errors.New("the image names no program: give a command")
-	}
 	c.lendHome() // all of the image is readable here, so even root's stays
-	variables, err := listed(append(append([]string{"PATH=" + imagePath}, its.Config.Env...), c.variables(its.Config.Env)...))
+	s, err := c.plan(its.Config, fitsALine)
 	if err != nil {
 		return nil, nil, err
 	}
-	cwd := cmp.Or(c.Workdir, its.Config.WorkingDir, "/")
-	argv = []string{"ch-run", "--storage=" + storage(), "--private-tmp", "--unset-env=*", "--env-no-expand", "--set-env=" + variables, "--cd=" + cwd}
-	// The image is read-only for containers, and ch-run mounts only on what is there.
-	places := []string{cwd}
+	if s.byAgent {
+		s.program[0], err = copyInMemory(c.Agent) // ch-run has no read-only mounts
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+	var quoted []string // ch-run removes one pair of quotes
+	for _, variable := range slices.Concat([]string{"PATH=" + imagePath}, its.Config.Env, s.variables) {
+		quoted = append(quoted, strings.Replace(variable, "=", "='", 1)+"'")
+	}
+	variables, err := listed(quoted)
+	if err != nil {
+		return nil, nil, err
+	}
+	argv = []string{"ch-run", "--storage=" + storage(), "--private-tmp", "--unset-env=*", "--env-no-expand", "--set-env=" + variables, "--cd=" + s.workdir}
+	places := []string{s.workdir}
 	for _, b := range c.Binds {
-		argv = append(argv, "--bind="+b.From+":"+b.To)
+		from, err := c.withoutColon(b.From)
+		if err != nil {
+			return nil, nil, err
+		}
+		argv = append(argv, "--bind="+from+":"+b.To)
 		places = append(places, b.To)
 	}
 	for _, place := range places {
-		if inner := strings.Trim(filepath.Clean(place), "/"); inner != "" {
-			if err := root.MkdirAll(inner, 0o755); err != nil {
-				return nil, nil, fmt.Errorf("make a place for %s in the image: %w", place, err)
-			}
+		if err := makePlace(root, place); err != nil {
+			return nil, nil, fmt.Errorf("make a place for %s in the image: %w", place, err)
 		}
 	}
-	return append(append(argv, image, "--"), program...), environ(), nil
+	return append(append(argv, image, "--"), s.program...), environ(), nil
+}
+
+// makePlace makes a mount point. The image is read-only for containers, and ch-run mounts only on what is there.
+func makePlace(image *os.Root, place string) error {
+	inner := filepath.Join(".", place)
+	if place != work.CASAPath {
+		return image.MkdirAll(inner, 0o755)
+	}
+	return errors.Join(image.MkdirAll(filepath.Dir(inner), 0o755), image.WriteFile(inner, nil, 0o644))
+}
+
+// withoutColon returns a path, or a link to it. For ch-run a bind's source ends at the first colon.
+func (c *Container) withoutColon(path string) (string, error) {
+	if !strings.Contains(path, ":") {
+		return path, nil
+	}
+	link := filepath.Join(c.dir, "bind-"+rand.Text())
+	return link, os.Symlink(path, link)
+}
+
+func copyInMemory(path string) (string, error) {
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return "", err
+	}
+	return inMemory(content)
 }
 
 // imagePath is where programs are looked for in images that don't say it.
 const imagePath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-
-// program is what runs, by the image's own entrypoint and command, as Docker has it.
-func (c *Container) program(entrypoint, command []string) []string {
-	if c.Entrypoint != "" {
-		return append([]string{c.Entrypoint}, c.Command...)
-	}
-	if len(c.Command) > 0 {
-		command = c.Command
-	}
-	return append(append([]string{}, entrypoint...), command...)
-}

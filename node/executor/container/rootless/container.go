@@ -37,6 +37,9 @@ type Container struct {
 	// Store is where SIF images are kept that were pulled, and Directories where the site has its own.
 	Store       string   `json:"store,omitempty"`
 	Directories []string `json:"directories,omitempty"`
+	// Agent is this program's file. With a Serial other than 0, the agent gives the container process ids of its own.
+	Agent  string `json:"agent"`
+	Serial uint32 `json:"serial,omitempty"`
 
 	dir string
 }
@@ -53,12 +56,6 @@ const file = "container.json"
 
 // Prepare has Enter run a container, whose directory this is.
 func (c *Container) Prepare(dir string) error {
-	for _, b := range c.Binds {
-		// The runtimes write these between a bind's parts, each with its own way around it.
-		if strings.ContainsAny(b.From+b.To, ":,") {
-			return fmt.Errorf("this site's containers can't have a directory at %s: use a path without a colon or a comma", b.To)
-		}
-	}
 	text, err := json.Marshal(c)
 	if err != nil {
 		return err
@@ -120,16 +117,20 @@ func (c *Container) variables(image []string) []string {
 	all := slices.Clone(c.Environment)
 	for _, variable := range c.Defaults {
 		name, _, _ := strings.Cut(variable, "=")
-		if !slices.ContainsFunc(image, func(own string) bool { return strings.HasPrefix(own, name+"=") }) {
+		if !sets(image, name) {
 			all = append(all, variable)
 		}
 	}
 	return all
 }
 
+func sets(environment []string, name string) bool {
+	return slices.ContainsFunc(environment, func(variable string) bool { return strings.HasPrefix(variable, name+"=") })
+}
+
 // lendHome gives the container a HOME, unless the request or the image names one.
 func (c *Container) lendHome() {
-	if !slices.ContainsFunc(c.Environment, func(v string) bool { return strings.HasPrefix(v, "HOME=") }) {
+	if !sets(c.Environment, "HOME") {
 		c.Defaults = append(c.Defaults, "HOME="+work.HomePath)
 	}
 }

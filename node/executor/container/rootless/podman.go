@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"golang.org/x/sys/unix"
 
+	"starling/node/executor/container"
 	"starling/node/executor/shim"
 	"starling/node/executor/work"
 )
@@ -35,23 +36,32 @@ func (podman) obtain(c *Container, location string) (string, error) {
 }
 
 func (podman) command(c *Container, image string) (argv, environment []string, err error) {
-	own, err := say("podman", "image", "inspect", "--format={{.Digest}}{{range .RepoDigests}} {{.}}{{end}}{{println}}{{range .Config.Env}}{{println .}}{{end}}", image)
+	own, err := say("podman", "image", "inspect", "--format={{.Digest}}{{range .RepoDigests}} {{.}}{{end}}{{println}}{{json .Config}}", image)
 	if err != nil {
 		return nil, nil, err
 	}
-	lines := strings.Split(own, "\n")
-	work.Dir(c.dir).NoteImage(strings.Fields(lines[0])...)
-	named := lines[1:]
+	digests, described, _ := strings.Cut(own, "\n")
+	work.Dir(c.dir).NoteImage(strings.Fields(digests)...)
+	var config container.Config
+	if err := json.Unmarshal([]byte(described), &config); err != nil {
+		return nil, nil, fmt.Errorf("read what the image says of itself: %w", err)
+	}
 	if os.Getuid() != 0 { // the container has this user, whom its image doesn't know
 		c.lendHome()
-		named = slices.DeleteFunc(named, func(v string) bool { return strings.HasPrefix(v, "HOME=") && work.IsRootsHome(v[len("HOME="):]) })
+		config.Env = withoutRootsHome(config.Env)
+	} else if config.IsRoots() {
+		config.Env = append([]string{"HOME=/root"}, config.Env...) // Podman implies it
 	}
-	variables, err := listed(c.variables(named))
+	s, err := c.plan(config, fitsALine)
+	if err != nil {
+		return nil, nil, err
+	}
+	variables, err := listed(s.variables)
 	if err != nil {
 		return nil, nil, err
 	}
 	argv = []string{
-		"podman", "run", "--rm", "--cidfile=" + filepath.Join(c.dir, idFile), "--interactive", "--pull=never", "--log-driver=none", "--init",
+		"podman", "run", "--rm", "--cidfile=" + filepath.Join(c.dir, idFile), "--interactive", "--pull=never", "--log-driver=none",
 		"--cap-drop=all", "--security-opt=no-new-privileges",
 		"--security-opt=label=disable", // SELinux would hide the session's directories
 		"--http-proxy=false",           // those variables are for the pull
@@ -74,8 +84,9 @@ func (podman) command(c *Container, image string) (argv, environment []string, e
 		network = "none"
 	}
 	argv = append(argv, "--network="+network)
-	for _, b := range c.Binds {
-		argv = append(argv, "--volume="+b.From+":"+b.To+":"+b.mode())
+	argv = append(argv, c.mounts(s)...)
+	if !s.byAgent {
+		argv = append(argv, "--init")
 	}
 	if c.GPUs {
 		argv = append(argv, "--device=nvidia.com/gpu=all") // the job's own are all that it can open
@@ -83,14 +94,8 @@ func (podman) command(c *Container, image string) (argv, environment []string, e
 	if c.Workdir != "" {
 		argv = append(argv, "--workdir="+c.Workdir)
 	}
-	if c.Entrypoint != "" {
-		text, err := json.Marshal([]string{c.Entrypoint})
-		if err != nil {
-			return nil, nil, err
-		}
-		argv = append(argv, "--entrypoint="+string(text))
-	}
-	return append(append(argv, image), c.Command...), os.Environ(), nil
+	entrypoint, err := json.Marshal(s.program[:1])
+	return slices.Concat(argv, []string{"--entrypoint=" + string(entrypoint), image}, s.program[1:]), os.Environ(), err
 }
 
 // idFile holds the container's id, in its directory. It is for those that are killed: others are
@@ -107,11 +112,4 @@ func (podman) remove(dir string) error {
 	}
 	_, err := say("podman", "rm", "--force", "--ignore", "--time=0", "--volumes", "--cidfile="+id)
 	return errors.Join(err, os.Remove(id))
-}
-
-func (b Bind) mode() string {
-	if b.ReadOnly {
-		return "ro"
-	}
-	return "rw"
 }

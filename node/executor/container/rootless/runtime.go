@@ -18,6 +18,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/api/ivoa/imagename"
+	"starling/node/executor/work"
 )
 
 // Runtime is a program that runs containers.
@@ -33,6 +34,17 @@ const (
 
 // RunsSIF reports whether its images are SIF files.
 func (r Runtime) RunsSIF() bool { return r == Apptainer || r == Singularity }
+
+// CountsPIDsAnew reports whether each of its containers has a PID namespace.
+func (r Runtime) CountsPIDsAnew() bool { return r != Charliecloud }
+
+// Scratch are the paths at which its containers have the job's directory for temporary files.
+func (r Runtime) Scratch() []string {
+	if r == Podman { // the image's own /var/tmp is writable, and has room
+		return []string{"/tmp", work.HomePath}
+	}
+	return []string{"/tmp", "/var/tmp", work.HomePath}
+}
 
 // Kinds are those of the executables that it runs.
 func (r Runtime) Kinds() []string {
@@ -63,6 +75,9 @@ func nameOf(location, wanted string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if exact, is := name.(reference.Digested); is { // some runtimes refuse a tag beside it
+		wanted = cmp.Or(wanted, exact.Digest().String())
+	}
 	if wanted != "" {
 		if name, err = reference.WithDigest(reference.TrimNamed(name), digest.Digest(wanted)); err != nil {
 			return "", err
@@ -87,6 +102,11 @@ func say(program string, args ...string) (string, error) {
 	return "", fmt.Errorf("%s: %w", program, err)
 }
 
+// fitsALine reports whether a variable can be listed.
+func fitsALine(name, value string) bool {
+	return !strings.ContainsAny(name, " \t#") && !strings.ContainsAny(name+value, "\n\r")
+}
+
 // listed has the container's environment in a file that only this process and the one that it
 // becomes can open: everybody on the machine can read a command line.
 func listed(environment []string) (path string, err error) {
@@ -97,11 +117,16 @@ func listed(environment []string) (path string, err error) {
 		}
 		text.WriteString(variable + "\n")
 	}
-	fd, err := unix.MemfdCreate("environment", 0) // it stays open in the other
+	return inMemory([]byte(text.String()))
+}
+
+// inMemory makes a file that stays open in the program that this process becomes.
+func inMemory(content []byte) (path string, err error) {
+	fd, err := unix.MemfdCreate("starling", 0)
 	if err != nil {
 		return "", err
 	}
-	if _, err := unix.Write(fd, []byte(text.String())); err != nil {
+	if _, err := unix.Write(fd, content); err != nil {
 		return "", err
 	}
 	return fmt.Sprintf("/proc/self/fd/%d", fd), nil

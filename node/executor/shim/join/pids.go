@@ -9,6 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// LastPIDFile holds the count of a PID namespace. Some kernels lack it, and in a container it is read-only.
+const LastPIDFile = "/proc/sys/kernel/ns_last_pid"
+
 // SetLastPID makes the PID namespace of a process count on from an id. It tries the ids in order, and the last one
 // that the kernel allows counts. The namespace must hold no program of a job yet: a copy of this process enters it.
 func SetLastPID(pid int, ids ...int) error {
@@ -24,9 +27,9 @@ func SetLastPID(pid int, ids ...int) error {
 	defer unix.Close(owner)
 	var files []int // one for each write, since the kernel ignores those at an offset
 	for range ids {
-		file, err := unix.Open("/proc/sys/kernel/ns_last_pid", unix.O_WRONLY|unix.O_CLOEXEC, 0)
+		file, err := unix.Open(LastPIDFile, unix.O_WRONLY|unix.O_CLOEXEC, 0)
 		if err != nil {
-			return fmt.Errorf("open /proc/sys/kernel/ns_last_pid: %w", err)
+			return fmt.Errorf("open %s: %w", LastPIDFile, err)
 		}
 		defer unix.Close(file)
 		files = append(files, file)
