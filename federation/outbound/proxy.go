@@ -64,7 +64,22 @@ func (p *proxied) RoundTrip(r *http.Request) (*http.Response, error) {
 		r = r.Clone(r.Context())
 		r.Header.Set("Cache-Control", "no-cache")
 	}
-	return p.next.RoundTrip(r)
+	answer, err := p.next.RoundTrip(r)
+	if err == nil && r.URL.Scheme == "http" && isProxyRefusal(answer) {
+		_ = answer.Body.Close()
+		return nil, proxyRefusal(r.URL.Host, answer)
+	}
+	return answer, err
+}
+
+// isProxyRefusal tells a proxy's own refusal from one that it passes on, by squid's header or that of RFC 9209.
+func isProxyRefusal(answer *http.Response) bool {
+	isMarked := answer.Header.Get("X-Squid-Error") != "" || strings.Contains(answer.Header.Get("Proxy-Status"), "error=")
+	return answer.StatusCode == http.StatusProxyAuthRequired || answer.StatusCode == http.StatusForbidden && isMarked
+}
+
+func proxyRefusal(host string, answer *http.Response) error {
+	return &Refusal{Host: host, Why: fmt.Sprintf("is refused by the site's proxy (status %d); ask the site's operator", answer.StatusCode)}
 }
 
 // CloseIdleConnections makes http.Client.CloseIdleConnections work.
@@ -86,7 +101,7 @@ func checkTunnel(_ context.Context, _ *url.URL, connect *http.Request, answer *h
 	case http.StatusOK:
 		return nil
 	case http.StatusForbidden, http.StatusProxyAuthRequired:
-		return &Refusal{Host: connect.Host, Why: fmt.Sprintf("is refused by the site's proxy (status %d); ask the site's operator", answer.StatusCode)}
+		return proxyRefusal(connect.Host, answer)
 	}
 	return fmt.Errorf("the site's proxy can't connect to %s (status %d)", connect.Host, answer.StatusCode)
 }

@@ -47,3 +47,28 @@ func TestAProxyThatIsAwayIsNotTheUsersMistake(t *testing.T) {
 	assert.ErrorContains(t, Plain(err), "outbound.proxy")
 	assert.NoError(t, Permanent(err))
 }
+
+func TestAProxysRefusalIsToldFromTheServers(t *testing.T) {
+	for _, c := range []struct {
+		status        int
+		header, value string
+		byProxy       bool
+	}{
+		{http.StatusProxyAuthRequired, "Proxy-Authenticate", "Basic", true},
+		{http.StatusForbidden, "X-Squid-Error", "ERR_ACCESS_DENIED 0", true},
+		{http.StatusForbidden, "Proxy-Status", "gate; error=http_request_denied", true},
+		{http.StatusForbidden, "Proxy-Status", "gate; received-status=403", false},
+	} {
+		proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set(c.header, c.value)
+			w.WriteHeader(c.status)
+		}))
+		answer, err := New(Options{Proxy: Proxy{URL: proxy.URL}, Resolver: noNameServer()}).Get("http://archive.example/")
+		if c.byProxy {
+			assert.ErrorContains(t, Permanent(err), "refused by the site's proxy", c.value)
+		} else if assert.NoError(t, err) {
+			assert.NoError(t, answer.Body.Close())
+		}
+		proxy.Close()
+	}
+}

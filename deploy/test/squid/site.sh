@@ -61,5 +61,6 @@ says '4 5 6' starling run --data http://archive.example/table -- cat /input/tabl
 says jwks_uri starling run --data https://iam.example/.well-known/openid-configuration -- cat /input/openid-configuration
 says '4 5 6' starling run --data http://10.9.0.2:8080/table -- cat /input/table
 says "refused by the site's proxy" starling run --data https://banned.example/table -- true
+says "refused by the site's proxy" starling run --data http://banned.example/table -- true
 says outbound.allow starling run --data http://10.9.0.1:3128/table -- true
 ! grep 10.9.0.2:8080 access.log
