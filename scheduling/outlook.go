@@ -9,6 +9,8 @@ type Outlook struct {
 	Larger Instant
 	// Refusal is why the batch system would never run it.
 	Refusal string
+	// Away says that the refusal lasts only while machines are out of service.
+	Away bool
 }
 
 // expected returns the earliest start of a slot of some size by the outlook, or 0.

@@ -29,6 +29,8 @@ type Estimate struct {
 	Start time.Time `json:"start,omitzero"`
 	// Refusal is why the batch system would never run it, in one sentence for the user.
 	Refusal string `json:"refusal,omitempty"`
+	// Away says that the refusal lasts only while machines are out of service. Accepted jobs wait for them.
+	Away bool `json:"away,omitzero"`
 }
 
 // Estimates is the body of a request for shapes: the answers to those of the last request.

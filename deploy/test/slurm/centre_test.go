@@ -85,10 +85,21 @@ func TestAJobWaitsForTheOnePartitionThatTakesIt(t *testing.T) {
 	assert.NoError(t, s.command("wait", ids[0], ids[1]).Run())
 }
 
-func TestAJobGetsAllTheTimeOfTheOnePartitionThatHasItsMachine(t *testing.T) {
+func TestAJobGetsAllTheTimeOfAPartitionAndNoMore(t *testing.T) {
 	s := centre(t)
-	id := s.submit("--gpus 1 --for 30m", "echo ran")
+	s.Run("sbatch", "--output=/dev/null", "--exclusive", "--time=600", "--wrap", "sleep 900") // fills the long partition
+	id := s.submit("--for 30m", "echo ran")
 	assert.Eventually(t, func() bool { return s.says("logs", id) == "ran" }, time.Minute, time.Second)
+
+	const limit = "at most 30m in the partition short"
+	assert.Contains(t, s.says("offers", "--gpus", "1", "--for", "1h", "--", "true"), limit)
+	running := s.startJob("--gpus 1 --for 10m", "sleep 900")
+	assert.Contains(t, s.says("extend", running, "20m"), "can run for 30m")
+	assert.Equal(t, "30:00", s.Run("squeue", "-h", "-t", "running", "-p", "short", "-o", "%l"))
+	assert.Contains(t, s.says("extend", running, "1h"), limit)
+	waiting := s.submit("--gpus 1 --for 30m", "true")
+	assert.Contains(t, s.says("extend", waiting, "1h"), limit)
+	assert.Contains(t, s.says("change", waiting, "--for", "2h"), limit)
 }
 
 func TestADrainedMachineIsNamedAsTheCauseOfANo(t *testing.T) {
@@ -97,6 +108,8 @@ func TestADrainedMachineIsNamedAsTheCauseOfANo(t *testing.T) {
 	require.NoError(t, s.executor.Stop(time.Minute)) // spares the wait for its next survey
 	s.startExecutor()
 	assert.Contains(t, s.says("offers", "--cores", "6", "--", "true"), "out of service")
+	assert.Contains(t, s.says("offers", "--for", "1h", "--", "true"), "out of service")
+	assert.NotContains(t, s.says("offers", "--for", "13h", "--", "true"), "out of service")
 }
 
 func TestAJobFailsOfWhichSlurmKillsAStepForMemory(t *testing.T) {

@@ -40,6 +40,7 @@ func (svc *Service) BestBid(ctx context.Context, caller identity.Caller, req *iv
 		return nil, v, err
 	}
 	svc.AskOthers(ctx, caller, q)
+	q.askBatchSystems(ctx)
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		now := tx.Now()
 		set := &store.OfferSet{ID: q.set, User: caller.User, Automatic: true, Created: now, Expires: now.Add(scheduling.SpanOf(svc.Offers.HoldTime))}

@@ -11,6 +11,7 @@ import (
 	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/policy"
+	"starling/node/store"
 	"starling/scheduling"
 )
 
@@ -43,7 +44,7 @@ func (q *Inquiry) askBatchSystems(ctx context.Context) {
 	q.outlooks = map[identity.UUID]scheduling.Outlook{}
 	for id, p := range asked {
 		least, most := p.least(ctx), p.most(ctx)
-		outlook := scheduling.Outlook{Refusal: least.Refusal, Larger: scheduling.Forever}
+		outlook := scheduling.Outlook{Refusal: least.Refusal, Away: least.Away, Larger: scheduling.Forever}
 		if !least.Start.IsZero() {
 			outlook.Start = scheduling.InstantOf(least.Start)
 		}
@@ -68,4 +69,27 @@ func (q *Inquiry) shape(e *booking.Executor, size scheduling.Resources) despatch
 		shape.Queue = q.decision.Offer(policy.Offer{Start: start, End: start.Add(q.Demand.Duration.Duration()), Size: size}).Queue
 	}
 	return shape
+}
+
+// BatchRefusal says why the batch system at which a job is booked would never run it for another duration; "" if it
+// would, or doesn't say.
+func (svc *Service) BatchRefusal(ctx context.Context, s *store.Session, duration time.Duration) string {
+	var await func(context.Context) despatch.Estimate
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if e := svc.booking.Executors(tx)[s.Plan.Pool]; e != nil && e.Registration.Estimates {
+			await = svc.dispatch.Estimate(e.ID, despatch.Shape{
+				Resources: despatch.Capacity(s.Plan.PerMachine()), Machines: s.Plan.Machines,
+				Attributes: request.Selected(e.Registration, s.Data), Queue: s.Queue, WalltimeSeconds: duration.Seconds(),
+			})
+		}
+	})
+	if await == nil {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, maxEstimateWait)
+	defer cancel()
+	if estimate := await(ctx); !estimate.Away {
+		return estimate.Refusal
+	}
+	return ""
 }

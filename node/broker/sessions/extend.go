@@ -47,6 +47,11 @@ func extend(ctx context.Context, svc *Service, caller identity.Caller, id identi
 	if err != nil {
 		return nil, err
 	}
+	if s.In(store.Waiting) && scheduling.SpanOf(length) > s.Plan.Duration { // once it has the job, withConsent asks
+		if why := svc.offers.BatchRefusal(ctx, s, length); why != "" {
+			return nil, svc.withSession(ctx, caller, id, problem.New(problem.CodeConflict, "its batch system would refuse the job: %s", why))
+		}
+	}
 	var extended *store.Session
 	did := audit.Event{Caller: caller, Action: toExtend.action, Object: audit.Object("session", id), Rule: audit.RuleOf(caller, string(s.Owners.User.ID), true)}
 	if span := scheduling.SpanOf(length); s.In(store.StageDeferred) && s.Absent == nil && span > s.Plan.Duration {

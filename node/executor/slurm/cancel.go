@@ -76,17 +76,22 @@ func (s *System) Extend(ctx context.Context, job *batch.Job) error {
 	if err != nil {
 		return err
 	}
-	walltime, limit := job.Walltime, s.known(ctx).timeLimit(s.queue(job.Despatch.Queue), job.Walltime, job.Grace)
+	c, to := s.known(ctx), s.queue(job.Despatch.Queue)
 	for _, j := range jobs {
 		if phase(j.state) == batch.Ended {
 			continue
+		}
+		to.Partition = strings.Join(j.partitions, ",")
+		_, limit, refusal := c.route(to, demandOf(job))
+		if refusal != "" { // Slurm lets its operators pass the limits
+			return errors.New(refusal)
 		}
 		if j.limit > 0 && (limit > j.limit || limit == 0) {
 			if _, err := s.run(ctx, "", "scontrol", "update", "JobId="+j.id, "TimeLimit="+minutes(limit)); err != nil {
 				return err
 			}
 		}
-		if err := s.request(ctx, j, shim.Request{Lengthen: string(job.Dir), WalltimeSeconds: walltime.Seconds()}); err != nil {
+		if err := s.request(ctx, j, shim.Request{Lengthen: string(job.Dir), WalltimeSeconds: job.Walltime.Seconds()}); err != nil {
 			return err
 		}
 	}

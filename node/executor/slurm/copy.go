@@ -24,17 +24,16 @@ const (
 
 // Copy implements batch.Copier, by a job of one core.
 func (s *System) Copy(ctx context.Context, a *work.Attempt, bytes int64) error {
-	c := s.known(ctx)
-	limit := roundUp(5*time.Minute + time.Duration(bytes/slowestCopy)*time.Second)
-	if most := c.maxTime(s.queue(a.Despatch.Queue)); most > 0 {
-		limit = min(limit, most)
-	}
+	c, to := s.known(ctx), s.queue(a.Despatch.Queue)
+	walltime := tighter(5*time.Minute+time.Duration(bytes/slowestCopy)*time.Second, c.maxTime(to))
+	partitions, limit, _ := c.route(to, demand{walltime: walltime}) // srun has the last word
 	if err := s.calls.Wait(ctx); err != nil {
 		return err
 	}
 	job := exec.CommandContext(ctx, filepath.Join(s.Commands, "srun"), slices.Concat(
 		[]string{"--job-name=starling-copy", "--immediate=" + copyWait, "--quiet", "--mpi=none", "--export=NONE", "--chdir=/"},
-		s.size(c, 1, despatch.Capacity{}, nil, limit), s.choices(a.Despatch.Queue), []string{s.Program, "shim", process.CopyCommand, string(a.Dir)})...)
+		s.size(c, 1, despatch.Capacity{}, nil, limit), s.choices(a.Despatch.Queue), onlyIn(to, partitions),
+		[]string{s.Program, "shim", process.CopyCommand, string(a.Dir)})...)
 	complaints := bounded{most: maxSaid}
 	job.Env, job.Stderr, job.WaitDelay = s.environment, &complaints, patience
 	job.Cancel = func() error { return job.Process.Signal(syscall.SIGTERM) } // srun then ends its job

@@ -23,8 +23,12 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 		return despatch.Estimate{}
 	}
 	walltime := time.Duration(shape.WalltimeSeconds * float64(time.Second))
+	needs := demand{
+		machines: shape.Machines, size: shape.Resources, attributes: shape.Attributes,
+		walltime: walltime, grace: cmp.Or(s.Process.Grace, executor.DefaultGrace),
+	}
 	// Unless the site enforces limits at submission, sbatch gives a start to jobs that will never run.
-	admitting, limit, refusal := c.route(to, shape.Resources, walltime, cmp.Or(s.Process.Grace, executor.DefaultGrace))
+	admitting, limit, refusal := c.route(to, needs)
 	if refusal != "" {
 		return despatch.Estimate{Refusal: refusal}
 	}
@@ -35,8 +39,8 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 		start, err = s.firstStart(ctx, c, append(args, "--time="+minutes(roundUp(walltime))), shape.NotBefore)
 	}
 	switch from := later(time.Now(), shape.NotBefore); {
-	case unavailable(err) && slices.ContainsFunc(c.away, func(m machine) bool { return holds(m.total(), shape.Resources) }):
-		return despatch.Estimate{} // the job would wait for that machine
+	case unavailable(err) && slices.ContainsFunc(admitting, func(p string) bool { return needs.suitable(c.away, p) > 0 }):
+		return despatch.Estimate{Refusal: "the machines that could run the job are out of service", Away: true}
 	case errors.Is(err, batch.ErrRefused):
 		return despatch.Estimate{Refusal: strings.TrimPrefix(err.Error(), batch.ErrRefused.Error()+": ")}
 	case err != nil || s.promises(c) && len(c.machines) == 1:
@@ -48,22 +52,6 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 		return despatch.Estimate{Start: start.Add(c.arrayDelay())}
 	}
 	return despatch.Estimate{Start: start}
-}
-
-// route chooses a job's partitions and its time limit there. If no partition admits it, it says why.
-func (c *cluster) route(to despatch.Queue, size despatch.Capacity, walltime, grace time.Duration) (partitions []string, limit time.Duration, refusal string) {
-	partitions, refusal = c.admitting(to, size, walltime)
-	machines := slices.Concat(c.machines, c.away)
-	large := slices.DeleteFunc(slices.Clone(partitions), func(name string) bool {
-		return !slices.ContainsFunc(machines, func(m machine) bool { return slices.Contains(m.partitions, name) && holds(m.total(), size) })
-	})
-	if len(large) == 0 { // sbatch says why
-		return partitions, c.timeLimit(to, walltime, grace), refusal
-	}
-	to.Partition = strings.Join(large, ",")
-	limit = c.timeLimit(to, walltime, grace)
-	partitions, _ = c.admitting(to, size, limit)
-	return partitions, limit, ""
 }
 
 // onlyIn narrows a job's partitions. With EnforcePartLimits=ALL, sbatch refuses a job that one of them doesn't admit.

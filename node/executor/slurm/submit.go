@@ -30,7 +30,7 @@ func (s *System) Submit(ctx context.Context, job *batch.Job) error {
 		return &batch.Refusal{Completion: *failure}
 	}
 	c, to := s.known(ctx), s.queue(job.Despatch.Queue)
-	partitions, limit, _ := c.route(to, job.Despatch.Resources, job.Walltime, job.Grace) // sbatch has the last word
+	partitions, limit, _ := c.route(to, demandOf(job)) // sbatch has the last word
 	err := s.sbatch(ctx, job, append(s.arguments(c, job, limit), onlyIn(to, partitions)...))
 	if bare := roundUp(job.Walltime); bare < limit && tooLong(err) { // for a limit that we couldn't read
 		err = s.sbatch(ctx, job, append(s.arguments(c, job, bare), onlyIn(to, partitions)...))
