@@ -3486,6 +3486,7 @@ components:
         shells: {type: boolean, description: "It runs commands inside running jobs for their owners."}
         checkpoints: {type: boolean, description: "It saves and restores checkpoints. A session that has one goes to no other executor."}
         inPlace: {type: array, items: {type: string}, description: "The directories of the site's file system from which it mounts data read-only. It needs urn:starling:data:listing-1.0 among its kinds."}
+        outage: {type: string, description: "As shared.outage, for an executor whose jobs work in a directory of its own."}
         shared: {type: object, properties: {directory: {type: string}, marker: {type: string}, outage: {type: string}, lacks: {type: string}}, description: "The site's shared directory, if it works there: its path, and the text of the file marker in it. Both must be the node's. The marker is never shown. With an outage, the executor gets no work, and its attempts don't time out. What the directory lacks is shown to operators."}
         live: {type: array, items: {type: string}, description: "The directories whose homes and stores it mounts live: the shared one, and those of stores."}
         mountsByName: {type: boolean, description: "Its container runtime takes paths, so containers get no directory that a job can replace by a link."}
@@ -3550,6 +3551,7 @@ components:
               id: {type: string, description: "That of the shape."}
               start: {type: string, format: date-time, description: "When such a job would start if it were submitted now."}
               refusal: {type: string, description: "Why the batch system would never run it, for the user."}
+              away: {type: boolean, description: "The refusal lasts only while machines are out of service."}
     Shapes:
       type: object
       required: [shapes]

@@ -68,7 +68,7 @@ func (b *Broker) registerGauges(registry prometheus.Registerer) {
 				n++
 			}
 			for _, e := range b.booking.Executors(tx) {
-				if directory := e.Registration.Shared; directory != nil && directory.Outage != "" && e.Alive(tx.Now()) {
+				if r := e.Registration; (r.Outage != "" || r.Shared != nil && r.Shared.Outage != "") && e.Alive(tx.Now()) {
 					n++
 				}
 			}

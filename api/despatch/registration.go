@@ -22,6 +22,8 @@ type Registration struct {
 	InPlace []string `json:"inPlace,omitempty"`
 	// Shared says that it works in the site's shared directory: see Despatch.Shared.
 	Shared *Shared `json:"shared,omitempty"`
+	// Outage is Shared.Outage for an executor whose jobs work in a directory of its own.
+	Outage string `json:"outage,omitempty"`
 	// Live are the directories whose homes and stores it mounts live: the shared one, and those of stores. KindLive
 	// stands for all.
 	Live []string `json:"live,omitempty"`

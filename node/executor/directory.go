@@ -15,9 +15,16 @@ import (
 // trialEvery is how often an executor tries to write to the shared directory.
 const trialEvery = time.Minute
 
-// directory is the site's shared directory, as this machine has it.
+// Monitored is a Backend that may share a directory of its own with other machines.
+type Monitored interface {
+	Backend
+	// Monitor returns nil if there is no such directory.
+	Monitor() *shared.Monitor
+}
+
+// directory is what this machine shares with others: the site's shared directory, the backend's own, or both.
 type directory struct {
-	monitor *shared.Monitor // nil: the executor has none
+	monitor, own *shared.Monitor // nil: the executor has no such directory
 
 	mu sync.Mutex
 	// When it was last found stalled, and last unavailable in another way.
@@ -25,7 +32,7 @@ type directory struct {
 }
 
 func (d *directory) check() shared.Outage {
-	outage := shared.OutageOf(d.monitor.Check())
+	outage := shared.OutageOf(cmp.Or(d.monitor.Check(), d.own.Check()))
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if outage == shared.Stalled {
@@ -48,8 +55,14 @@ func (d *directory) mayHaveCaused(f *despatch.Failure, began, ended time.Time) b
 // watchDirectory tells the node of outages until ctx ends.
 func (e *Executor) watchDirectory(ctx context.Context) {
 	for backoff.Sleep(ctx, shared.CheckEvery) {
-		outage := e.directory.check()
-		e.amendShared(func(s *despatch.Shared) { s.Outage = string(outage) })
+		outage := string(e.directory.check())
+		switch registered := e.registration(); {
+		case registered.Shared != nil:
+			e.amendShared(func(s *despatch.Shared) { s.Outage = outage })
+		case registered.Outage != outage:
+			e.Logger.Warn("the state of the directory for jobs has changed", "outage", outage)
+			e.amend(func(r *despatch.Registration) { r.Outage = outage })
+		}
 	}
 }
 
@@ -96,10 +109,23 @@ func AwaitDirectory(work context.Context) (waited bool, err error) {
 		return false, nil
 	}
 	Reporter(a.outbox.put).Log("", "the job waits, since "+outage.Error())
-	if !a.directory.monitor.Await(Life(work)) {
+	if !a.directory.monitor.Await(Life(work)) || !a.directory.own.Await(Life(work)) {
 		return true, ErrDetached
 	}
 	return true, nil
+}
+
+// OutageSince is AwaitDirectory, but also reports a lost mount that has returned since a time. Work on files from
+// that time is then to be repeated.
+func OutageSince(work context.Context, began time.Time) (bool, error) {
+	waited, err := AwaitDirectory(work)
+	a, isAttempt := work.Value(attemptKey{}).(*attempt)
+	if waited || !isAttempt {
+		return waited, err
+	}
+	a.directory.mu.Lock()
+	defer a.directory.mu.Unlock()
+	return a.directory.broken.After(began), nil
 }
 
 // runBackend has a failure tried again that an outage may have caused.

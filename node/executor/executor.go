@@ -55,6 +55,7 @@ func New(o Options) (*Executor, error) {
 	surveyor, _ := o.Backend.(Surveyor)
 	estimator, _ := o.Backend.(Estimator)
 	prober, _ := o.Backend.(Prober)
+	monitored, _ := o.Backend.(Monitored)
 	if o.SendFiles {
 		o.Backend = &courier{Backend: o.Backend, client: o.Client, timing: o.Timing, log: o.Logger, speaks: speaks}
 	}
@@ -74,6 +75,9 @@ func New(o Options) (*Executor, error) {
 	}
 	if s := o.Registration.Shared; s != nil {
 		e.directory.monitor = shared.NewMonitor(s.Directory, s.Marker, o.ReadMarker)
+	}
+	if monitored != nil {
+		e.directory.own = monitored.Monitor()
 	}
 	e.asking, e.noMore = context.WithCancel(context.Background())
 	return e, nil
@@ -105,8 +109,10 @@ func (e *Executor) Run(ctx context.Context) error {
 	var registering, polls sync.WaitGroup
 	known, unknown := context.WithCancel(ctx)
 	registering.Go(func() { e.keepRegistered(known) })
-	if e.directory.monitor != nil {
+	if e.directory.monitor != nil || e.directory.own != nil {
 		registering.Go(func() { e.watchDirectory(known) })
+	}
+	if e.directory.monitor != nil {
 		registering.Go(func() { e.tryDirectory(known) })
 	}
 	if e.surveyor != nil {

@@ -180,7 +180,7 @@ func (n *Node) AttemptDirs() (all []AreaAttempt, err error) {
 			all[i].Disk = n.diskOfArea(n.Shared.Directory)
 		}
 	} else if outage := owner.Check(n.Monitor); outage != nil {
-		err, areas = outage, slices.DeleteFunc(areas, func(area string) bool { return n.monitorOf(area) != nil })
+		err, areas = outage, slices.DeleteFunc(areas, func(area string) bool { return n.monitorOf(area) == n.Monitor })
 	} else if jobs := filepath.Join(n.Shared.Directory, shared.Jobs); n.Shared.Directory != "" { // each executor has a directory there
 		executors, unlisted := os.ReadDir(jobs)
 		err = unlessMissing(unlisted)
@@ -191,6 +191,10 @@ func (n *Node) AttemptDirs() (all []AreaAttempt, err error) {
 		}
 	}
 	for _, area := range areas {
+		if outage := owner.Check(n.monitorOf(area)); outage != nil {
+			err = errors.Join(err, outage)
+			continue
+		}
 		dirs, unlisted := os.ReadDir(area)
 		err = errors.Join(err, unlessMissing(unlisted))
 		for _, dir := range dirs {

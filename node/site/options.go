@@ -107,6 +107,8 @@ type Options struct {
 	// Data is the node's directory, and BatchAreas are the areas of built-in executors that may lie elsewhere, by their names.
 	Data       string
 	BatchAreas map[string]string
+	// BatchMonitors watch those of the BatchAreas that other machines share, by their paths.
+	BatchMonitors map[string]*shared.Monitor
 	// FreeSpace says how many bytes jobs may still write below a directory; nil: any number.
 	FreeSpace func(dir string) (uint64, error)
 	// Credentials gets the tokens that sessions need for their data; nil: no data

@@ -34,12 +34,18 @@ func (n *Node) ownerOf(path string) *owner.Client {
 	return n.Owner
 }
 
-// monitorOf returns the monitor of a path in the shared directory; nil for any other.
+// monitorOf returns the monitor of a path in the shared directory, or in that of a batch system; nil for any other.
 func (n *Node) monitorOf(path string) *shared.Monitor {
-	if _, is := shared.Below(n.Shared.Directory, path); !is {
-		return nil
+	if _, is := shared.Below(n.Shared.Directory, path); is {
+		return n.Monitor
 	}
-	return n.Monitor
+	for area, monitor := range n.BatchMonitors {
+		_, is := shared.Below(area, path)
+		if is && (monitor.Marker() != "" || monitor.Check() != shared.Unmounted) { // else its executor has yet to make it
+			return monitor
+		}
+	}
+	return nil
 }
 
 // onPath runs an operation in the process that has a path.

@@ -44,6 +44,7 @@ const (
 	Gave       Cause = "gave-way"    // one that was late came first
 	Moved      Cause = "moved"       // it was booked anew
 	Nobody     Cause = "nobody"      // it was due, and no executor asked for it
+	Stalled    Cause = "stalled"     // it was due, and its executor had an outage of the shared directory
 	Crowded    Cause = "crowded"     // it was due, and what ran there before hadn't ended
 	Unpaid     Cause = "unpaid"      // it was due, and what it holds wasn't placed yet
 	Queued     Cause = "queued"      // it was given to an executor, and waited in the queue of its batch system

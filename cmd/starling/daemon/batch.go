@@ -9,6 +9,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/config"
+	"starling/node/data/shared"
 	"starling/node/executor"
 	"starling/node/executor/batch"
 )
@@ -49,12 +50,31 @@ func (s batchSystem) jobsDir(name string, c config.Config) (string, error) {
 	return filepath.Abs(cmp.Or(dir, filepath.Join(c.Data, name)))
 }
 
+// hasOwnDirectory reports whether jobs work in a directory that the configuration names for them.
+func (s batchSystem) hasOwnDirectory(c config.Config) bool {
+	return s.directory != nil && s.directory(c) != ""
+}
+
+// batchMonitors watch those directories of the built-in executors for the node. areas has their paths.
+func batchMonitors(c config.Config, areas map[string]string) map[string]*shared.Monitor {
+	monitors := map[string]*shared.Monitor{}
+	for _, name := range c.Executors {
+		if batchSystems()[name].hasOwnDirectory(c) {
+			monitor := executor.MonitorInstance(areas[name], "")
+			monitor.Site = c.Name
+			monitors[areas[name]] = monitor
+		}
+	}
+	return monitors
+}
+
 // firstAnswer is how long a batch system may take to say what it has before its executor begins
 // without that.
 const firstAnswer = 3 * time.Second
 
 // newBatch makes the backend of a batch system.
 func newBatch(name string, system batchSystem, c config.Config, area string, client *despatch.Client, log *slog.Logger, stops *stack) (executor.Backend, despatch.Registration, error) {
+	watchRoot := system.hasOwnDirectory(c) // before useShared supplies one
 	if system.useShared == nil || !system.useShared(&c, area) {
 		area = ""
 	}
@@ -65,6 +85,7 @@ func newBatch(name string, system batchSystem, c config.Config, area string, cli
 	if o.Root, err = system.jobsDir(name, c); err != nil {
 		return nil, registration, err
 	}
+	o.WatchRoot = watchRoot
 	o.Attempts, registration.Shared, registration.Elsewhere = area, sharing(area), true
 	_, registration.Shells = o.System.(batch.ShellRunner)
 	if _, registration.ConfirmsWalltime = o.System.(batch.Extender); !registration.ConfirmsWalltime {

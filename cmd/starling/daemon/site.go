@@ -365,7 +365,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 		Uploads: sent, UploadRetention: c.Uploads.Retention, Credentials: tokens, Cache: kept, Catalogues: catalogues, Workflows: workflows, Notebooks: notebooks, UserFiles: own, UserFileLimits: c.UserFiles,
 		Results: c.Results, Rucio: rucioTargets(o), Outbound: c.Outbound.Apply(outbound.Options{AllowPrivate: c.Dev, Now: o.Now}),
 		Home: home, FormerHome: formerHome, HomeQuotas: c.Shared, Stores: c.Stores, GrantKey: grantKey, Software: openSoftware(o, tokens, stops), RunRetention: c.Executor.Process.OutputRetention,
-		Data: data, BatchAreas: batchAreas, FreeSpace: o.Disk.freeForJobs,
+		Data: data, BatchAreas: batchAreas, BatchMonitors: batchMonitors(c, batchAreas), FreeSpace: o.Disk.freeForJobs,
 		Archive: archiveOf(c, data, shared), Relay: relay, Mail: c.Mail,
 		Store: sessions, Outbox: shared.outbox, Record: shared.log, Logger: o.Log, Tracer: tracer, Metrics: metrics, Now: site.SteadyClock(o.Now),
 	})

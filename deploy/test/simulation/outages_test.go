@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -97,6 +98,21 @@ func TestPromise28OnlyAFailureWithoutTheMountIsTriedAgain(t *testing.T) {
 		}
 		assert.Len(t, f.starts("stalled"), 1)
 		assert.Len(t, f.starts("unmounted"), 2)
+	}, withShared)
+}
+
+func TestExplainNamesTheOutageForWhichAJobHasWaited(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		ids := []string{f.a.submit(alice, "--start now+1m/PT2H -- sim before 1s")}
+		mount := f.a.unmountShared()
+		time.Sleep(15 * time.Second)
+		ids = append(ids, f.a.submit(alice, "-- sim during 1s"))
+		time.Sleep(5 * time.Minute)
+		mount()
+		for _, id := range ids {
+			f.a.do(alice, "wait %s", id)
+			assert.Contains(t, strings.Join(strings.Fields(f.a.do(alice, "explain %s", id)), " "), "for the site's shared directory")
+		}
 	}, withShared)
 }
 

@@ -82,10 +82,12 @@ func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since schedul
 }
 
 // lateness is the stored reason why a session did not start on time.
-func lateness(s *store.Session, cause scheduling.Cause, now scheduling.Instant) store.Wait {
+func (p *Pool) lateness(s *store.Session, cause scheduling.Cause, now scheduling.Instant) store.Wait {
 	w := store.Wait{At: now, From: s.Plan.Start, Until: now.Add(s.Plan.Preparing), Cause: store.Nobody}
 	if cause == scheduling.PoolFull {
 		w.Cause = store.Crowded
+	} else if p.hasRecoveredSince(s.Plan.Start) {
+		w.Cause = store.Stalled
 	}
 	return w
 }

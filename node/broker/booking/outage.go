@@ -21,7 +21,7 @@ func (svc *Service) NoteOutages(tx *engine.Tx) {
 
 // NoteOutageOf does that for one.
 func (svc *Service) NoteOutageOf(tx *engine.Tx, e *Executor) {
-	outage := ""
+	outage := e.Registration.Outage
 	if directory := e.Registration.Shared; directory != nil {
 		outage = cmp.Or(directory.Outage, string(svc.SharedOutage()))
 	}
@@ -41,4 +41,17 @@ func (svc *Service) NoteOutageOf(tx *engine.Tx, e *Executor) {
 // ending its attempts, or from starting at all, so they don't time out.
 func (e *Executor) IsExcused(since scheduling.Instant) bool {
 	return e != nil && since < e.excusedUntil
+}
+
+// hasRecoveredSince reports whether an outage of one of a pool's executors has ended since some time. p may be nil.
+func (p *Pool) hasRecoveredSince(since scheduling.Instant) bool {
+	if p == nil {
+		return false
+	}
+	for _, e := range p.Executors {
+		if !e.Health.Suspended && e.IsExcused(since.Add(scheduling.SpanOf(shared.RecoveryTime))) {
+			return true
+		}
+	}
+	return false
 }

@@ -60,7 +60,8 @@ func (svc *Service) apply(tx *engine.Tx, d scheduling.Decision, s *store.Session
 	case scheduling.Enqueue:
 		return svc.enqueue(tx, s, d.At)
 	case scheduling.Late:
-		return tx.Change(s, func(s *store.Session) { s.Waits(lateness(s, d.Cause, tx.Now())) })
+		p := svc.state(tx).pools[s.Plan.Pool]
+		return tx.Change(s, func(s *store.Session) { s.Waits(p.lateness(s, d.Cause, tx.Now())) })
 	case scheduling.Defer:
 		return svc.delayForData(tx, s)
 	case scheduling.Park:

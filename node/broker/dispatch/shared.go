@@ -12,6 +12,7 @@ import (
 // checkShared refuses an executor whose shared directory isn't this node's. It takes the marker out of the registration,
 // which others can read.
 func (svc *Service) checkShared(r *despatch.Registration) error {
+	r.Outage = text.Line(r.Outage, maxTrouble)
 	theirs, ours := r.Shared, svc.Shared
 	if theirs == nil {
 		return nil

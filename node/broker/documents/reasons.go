@@ -84,6 +84,7 @@ var wordings = []wording{
 	{store.Gave, Usual, "behind a late one", "its start moved to {start}: a job ahead of it was delayed"},
 	{store.Moved, Usual, "moved", "its start moved to {start}"},
 	{store.Nobody, Usual, "no executor", dueAt + "for {time} no executor that can run it asked for work"},
+	{store.Stalled, Usual, "outage", dueAt + "waited {time} for the site's shared directory, which was unavailable"},
 	{store.Crowded, Usual, "resources", dueAt + "the job before it took {time} longer"},
 	{store.Unpaid, Usual, "funds", dueAt + "reserving its funds took {time}"},
 	{store.Unpaid, Ongoing, "", "it waits for funds for its next run"},

@@ -47,14 +47,17 @@ func Open(dir string) (marker string, err error) {
 }
 
 // ReadMarker returns the marker of a directory. It asks the file server, whatever this machine has cached.
-func ReadMarker(dir string) (string, error) {
+func ReadMarker(dir string) (string, error) { return ReadMarkerFile(dir, markerFile) }
+
+// ReadMarkerFile is ReadMarker for a directory whose marker has another name.
+func ReadMarkerFile(dir, name string) (string, error) {
 	if err := syscall.Statfs(dir, new(syscall.Statfs_t)); err != nil {
 		return "", &fs.PathError{Op: "statfs", Path: dir, Err: err}
 	}
-	text, err := os.ReadFile(filepath.Join(dir, markerFile))
+	text, err := os.ReadFile(filepath.Join(dir, name))
 	marker := strings.TrimSpace(string(text))
 	if err == nil && marker == "" {
-		err = errors.New("the file marker is empty")
+		err = fmt.Errorf("the file %s is empty", name)
 	}
 	return marker, err
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"starling/api/despatch"
+	"starling/node/data/shared"
 	"starling/node/executor"
 	"starling/node/executor/work"
 )
@@ -18,13 +19,14 @@ import (
 type Backend struct {
 	Options
 	*work.Area
-	mark   string // is in the names of this executor's jobs, and of nobody else's
-	poller *poller
-	lines  lines
-	room   Room // as it is registered
-	away   bool // it is registered that the system doesn't answer
-	end    context.CancelFunc
-	tasks  sync.WaitGroup
+	mark    string          // is in the names of this executor's jobs, and of nobody else's
+	monitor *shared.Monitor // of Root; nil without WatchRoot
+	poller  *poller
+	lines   lines
+	room    Room // as it is registered
+	away    bool // it is registered that the system doesn't answer
+	end     context.CancelFunc
+	tasks   sync.WaitGroup
 }
 
 // New begins to ask the system for its jobs, and to remove what has been kept long enough.
@@ -52,6 +54,9 @@ func New(o Options) (*Backend, error) {
 	o.Root = area.Root
 	ctx, end := context.WithCancel(context.Background())
 	b := &Backend{Options: o, Area: area, mark: short(instance), poller: newPoller(o), end: end}
+	if o.WatchRoot {
+		b.monitor = executor.MonitorInstance(o.Root, instance)
+	}
 	b.tasks.Go(func() { b.poller.run(ctx) })
 	b.tasks.Go(func() { b.tidy(ctx) })
 	if w, is := o.System.(Watcher); is {
@@ -66,6 +71,9 @@ func (b *Backend) Close() {
 	b.tasks.Wait()
 	b.Area.Close()
 }
+
+// Monitor implements executor.Monitored.
+func (b *Backend) Monitor() *shared.Monitor { return b.monitor }
 
 // Run implements executor.Backend.
 func (b *Backend) Run(ctx context.Context, d *despatch.Despatch, report executor.Reporter) (despatch.Completion, error) {

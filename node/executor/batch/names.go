@@ -34,5 +34,8 @@ func (b *Backend) leftOver(name string) bool {
 	}
 	attempt, _ := strconv.Atoi(parts[2])
 	dir, err := b.DirOf(parts[1], attempt)
-	return err == nil && !dir.Open()
+	if err != nil || dir.Open() || b.monitor.Check() != nil {
+		return false
+	}
+	return !dir.Open() // the mount may have returned just before the check
 }

@@ -16,6 +16,8 @@ type Options struct {
 	// Root is the directory of everything, which the system's machines share where jobs work
 	// in their directories. One backend has it at a time.
 	Root string
+	// WatchRoot says that Root is on a file system that can stall or be unmounted.
+	WatchRoot bool
 	// Attempts is the work area's directory in the site's shared one; "": it has none.
 	Attempts string
 	// Open says that jobs are processes of their users there, who come into Root: the names of

@@ -36,6 +36,7 @@ func (w *watch) perform(ctx context.Context) (*ending, error) {
 		return refused, err
 	}
 	var end End
+	noticed := time.Now() // what follows may wait for the directory
 	if !w.note.Asked.IsZero() {
 		life, attempt := executor.Life(ctx), ctx
 		err := w.ask(life, -1, func(ctx context.Context) (err error) {
@@ -56,7 +57,7 @@ func (w *watch) perform(ctx context.Context) (*ending, error) {
 			w.Report.Log(w.id, "the program's output is incomplete: "+err.Error())
 		}
 	}
-	found := w.outcome(end)
+	found := w.outcome(end, noticed)
 	if w.note.Taken {
 		w.lines.jobEnded()
 	}
@@ -84,7 +85,7 @@ func (w *watch) ask(ctx context.Context, tries int, question func(context.Contex
 }
 
 // outcome judges how a job ended.
-func (w *watch) outcome(end End) *ending {
+func (w *watch) outcome(end End, noticed time.Time) *ending {
 	found := &ending{Failure: end.Failure, QueuedSeconds: time.Since(w.note.Since).Seconds()}
 	if ran := !end.Start.IsZero() || end.ExitCode != nil || w.running; ran {
 		w.begun(end.Start)
@@ -92,7 +93,11 @@ func (w *watch) outcome(end End) *ending {
 			end.Start = w.note.Began
 		}
 		if end.Ended.End.Before(end.Start) {
-			end.Ended.End = time.Now().UTC()
+			took := max(0, noticed.Sub(end.Start))
+			if end.Measured != nil {
+				took = min(took, *end.Measured)
+			}
+			end.Ended.End = end.Start.Add(took)
 		}
 		end.Start, end.Ended.End = end.Start.UTC(), end.Ended.End.UTC() // as they are read again
 		found.Ended, found.QueuedSeconds = &end.Ended, w.note.Began.Sub(w.note.Since).Seconds()

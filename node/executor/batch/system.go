@@ -150,6 +150,8 @@ type Status struct {
 type End struct {
 	// Ended has the program's exit status, if it had one. Its Start is zero where it never ran.
 	work.Ended
+	// Measured is how long a program had run at its last sign of life, where its end is unknown. It may be nil.
+	Measured *time.Duration
 	// Failure says what an exit status doesn't: that the program used too much memory
 	// (Attempt.OutOfMemory), say. One whose machine was lost, or that was preempted, may be
 	// tried again. Nil: the exit status, and what was printed last, say enough. Nobody knows how

@@ -74,7 +74,7 @@ func (s *server) add(spec *Job) *job {
 // run sees a job from its birth to its exit.json.
 func (s *server) run(j *job) *Exit {
 	exit := &Exit{Start: j.began.UTC(), Sandboxed: j.Depth > 0}
-	reserveExit(j.Dir)
+	reserved := reserveExit(j.Dir)
 	if err := s.perform(j, exit); err != nil {
 		exit.Error = err.Error()
 		exit.Code = CodeNotExecutable
@@ -102,17 +102,23 @@ func (s *server) run(j *job) *Exit {
 	if s.cleanUp != nil {
 		s.cleanUp()
 	}
-	s.record(j, exit)
+	s.record(j, exit, reserved)
 	s.announce(j, exit)
 	return exit
 }
 
 // record writes a job's exit. In a batch system nothing else tells it, so the shim tries until that system ends the job.
-func (s *server) record(j *job, exit *Exit) {
+// The reserved file, which may be nil, still leads into a file system that was unmounted, as the program's own files did.
+func (s *server) record(j *job, exit *Exit, reserved *os.File) {
 	err := exit.Record(j.Dir)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "shim: exit status:", err)
+	if err == nil {
+		_ = reserved.Close()
+		return
 	}
+	if exit.writeAndClose(reserved) == nil {
+		return
+	}
+	fmt.Fprintln(os.Stderr, "shim: exit status:", err)
 	for err != nil && s.foreground && j.whyStopped() != ReasonStopped && !errors.Is(err, fs.ErrPermission) {
 		time.Sleep(time.Second)
 		err = exit.Record(j.Dir)
@@ -282,13 +288,17 @@ func (j *job) whyStopped() string {
 // Record writes exit.json into a job's directory. A shim that dies while it does leaves no
 // JSON, and nobody reads the file before the shim has said so or is gone.
 func (e *Exit) Record(dir string) error {
-	text, err := json.Marshal(e)
-	if err != nil {
-		return err
-	}
 	file, err := openExit(dir)
 	if err != nil {
 		return err
+	}
+	return e.writeAndClose(file)
+}
+
+func (e *Exit) writeAndClose(file *os.File) error {
+	text, err := json.Marshal(e)
+	if err != nil {
+		return errors.Join(err, file.Close())
 	}
 	_, err = file.Write(text)
 	return errors.Join(err, file.Truncate(int64(len(text))), file.Close())
@@ -303,11 +313,13 @@ func openExit(dir string) (*os.File, error) {
 const exitBytes = 32 << 10
 
 // reserveExit makes an empty exit.json that can be written on a full disk, where the file system allows that.
-func reserveExit(dir string) {
-	if file, err := openExit(dir); err == nil {
+// It returns nil if the file can't be opened.
+func reserveExit(dir string) *os.File {
+	file, err := openExit(dir)
+	if err == nil {
 		_ = unix.Fallocate(int(file.Fd()), unix.FALLOC_FL_KEEP_SIZE, 0, exitBytes)
-		_ = file.Close()
 	}
+	return file
 }
 
 // setStatus notes how the first process ended.

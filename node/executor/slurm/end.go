@@ -4,6 +4,7 @@ package slurm
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"starling/federation/backoff"
 	"starling/node/executor"
 	"starling/node/executor/batch"
+	"starling/node/executor/meter"
 	"starling/node/executor/process"
 	"starling/node/executor/shim"
 	"starling/node/executor/work"
@@ -46,6 +48,9 @@ func (s *System) end(ctx context.Context, job *batch.Job) (end batch.End, err er
 	}
 	if exit != nil {
 		end.Ended = *process.Ended(exit)
+	} else { // Slurm's own end would include the time for which the shim has waited for the directory
+		last := cmp.Or(meter.Read(string(job.Dir)), &despatch.Usage{})
+		end.Measured = new(time.Duration(last.Seconds * float64(time.Second)))
 	}
 	jobs, err := s.awaitVerdict(ctx, job.Name)
 	if err != nil {
@@ -77,6 +82,9 @@ func (s *System) end(ctx context.Context, job *batch.Job) (end batch.End, err er
 	switch {
 	case end.Failure != nil:
 		end.ExitCode = nil
+		if exit == nil && end.Failure.Failure.Code == executor.CodeWalltime {
+			end.Failure.Failure.Message += ", and nobody knows how the program ended"
+		}
 	case exit == nil:
 		end.Failure = s.lost(job, last)
 	case exit.Reason == shim.ReasonStopped:

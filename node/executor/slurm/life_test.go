@@ -16,6 +16,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/executor/executortest"
+	"starling/node/executor/meter"
 	"starling/node/executor/process"
 	"starling/node/executor/slurm/slurmtest"
 )
@@ -105,6 +106,7 @@ func TestJobs(t *testing.T) {
 			"ARequeuedJobRunsNothingTwice":               testRequeue,
 			"AnAdministratorMayEndAJobWhichIsTriedAgain": testAdministrator,
 			"WhatNeverPassesByWaitingFailsAtOnce":        testHopeless,
+			"AJobWithoutAnExitEndsAtItsLastMeasurement":  testNoExit,
 			"GPUsAreTheProgramsOwn":                      testGPUs,
 			"ProgramsSeeWhatTheSiteLists":                testVisible,
 			"MachinesStandForImages":                     testImages,
@@ -137,6 +139,22 @@ func testRequeue(t *testing.T, c *slurmtest.Cluster) {
 	assert.True(t, done.Failure.Retry, "%+v", done.Failure)
 	c.Await("the job is gone", func() bool { return c.Run("squeue", "-h", "-j", id) == "" })
 	assert.Equal(t, "begun\n", s.file("stdout"))
+}
+
+// The executor may learn of the end much later, as after an outage of the directory.
+func testNoExit(t *testing.T, c *slurmtest.Cluster) {
+	s := run(t, c, "exec sleep 600", nil)
+	dir := s.system.Root + "/session-of-a.1"
+	c.Await("the program was measured", func() bool { return meter.Read(dir) != nil })
+	require.NoError(t, os.Remove(dir+"/exit.json"))
+	require.NoError(t, os.Symlink(os.DevNull, dir+"/exit.json"))
+	c.Run("scancel", s.job())
+	done := <-s.done
+	started := slices.IndexFunc(s.heard, func(u despatch.Update) bool { return u.Type == despatch.ActionStarted && u.Action == "run" })
+	require.NotEqual(t, -1, started)
+	charged := done.Time.Sub(s.heard[started].Time)
+	assert.Positive(t, charged)
+	assert.LessOrEqual(t, meter.Seconds(charged), meter.Read(dir).Seconds)
 }
 
 func testAdministrator(t *testing.T, c *slurmtest.Cluster) {

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -35,11 +36,12 @@ const (
 // or nil.
 func (a *Attempt) save(ctx context.Context, id string) (*despatch.Completion, error) {
 	for {
+		began := time.Now()
 		failure, err := a.saveOnce(ctx, id)
 		if err != nil {
 			return nil, err
 		}
-		if hadOutage, err := executor.AwaitDirectory(ctx); !hadOutage || err != nil {
+		if hadOutage, err := executor.OutageSince(ctx, began); !hadOutage || err != nil {
 			return failure, err
 		}
 		a.files, a.manifest, a.summed = nil, nil, 0 // results may have seemed to be missing

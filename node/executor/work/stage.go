@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"starling/api/despatch"
@@ -24,6 +25,7 @@ type inputs struct {
 	action          string
 	dataset         bool // it has several files
 	began, reported time.Time
+	repeated        atomic.Bool // an outage has cut a transfer short, and kept it from removing its file
 
 	mu        sync.Mutex // guards the attempt's state, and what follows
 	reserved  int64      // bytes of the files that are on their way
@@ -65,6 +67,9 @@ func (a *Attempt) stage(ctx context.Context, id string, s *despatch.Stage) (*des
 	}
 	if err == nil {
 		_, err = executor.AwaitDirectory(ctx)
+	}
+	if err == nil && in.repeated.Load() {
+		err = transfer.RemovePartial(a.Dir.Work())
 	}
 	if err == nil && id == a.lastStage() {
 		err = a.completeInputs(ctx)

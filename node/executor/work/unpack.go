@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
+	"time"
 
 	"starling/api/despatch"
 	"starling/node/data/transfer"
@@ -15,10 +17,25 @@ import (
 )
 
 // fetch stages what an action asks for: a file, or the archive of a directory.
-func (a *Attempt) fetch(ctx context.Context, s *despatch.Stage, r transfer.Request, where string) (transfer.Result, error) {
+// A transfer that fails in an outage of the directory is repeated.
+func (in *inputs) fetch(ctx context.Context, s *despatch.Stage, r transfer.Request, where string) (transfer.Result, error) {
 	if _, err := executor.AwaitDirectory(ctx); err != nil { // another copy may have taken long
 		return transfer.Result{}, err
 	}
+	for {
+		began := time.Now()
+		got, failure := in.fetchOnce(ctx, s, r, where)
+		if failure == nil {
+			return got, nil
+		}
+		if hadOutage, err := executor.OutageSince(ctx, began); !hadOutage || err != nil {
+			return got, cmp.Or(err, failure)
+		}
+		in.repeated.Store(true)
+	}
+}
+
+func (a *Attempt) fetchOnce(ctx context.Context, s *despatch.Stage, r transfer.Request, where string) (transfer.Result, error) {
 	if !s.Unpack {
 		return a.Stager.Fetch(ctx, r)
 	}
@@ -38,7 +55,9 @@ func (a *Attempt) checkMountPoints() error {
 
 // unpack stages the archive of a directory.
 func (a *Attempt) unpack(ctx context.Context, from transfer.Request, where string) (transfer.Result, error) {
-	a.State.Unpacked = append(a.State.Unpacked, where) // first, since half a directory is no result either
+	if !slices.Contains(a.State.Unpacked, where) { // first, since half a directory is no result either
+		a.State.Unpacked = append(a.State.Unpacked, where)
+	}
 	return a.extract(ctx, from, filepath.Join(a.Dir.Work(), where), "/"+where)
 }
 

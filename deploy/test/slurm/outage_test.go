@@ -1,0 +1,52 @@
+package slurm
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/deploy/test/launch"
+	"starling/node/executor/slurm/slurmtest"
+)
+
+// startBuiltIn starts a node with its own executor, as the manual does.
+func startBuiltIn(t *testing.T, directory string) *site {
+	home, cluster := t.TempDir(), slurmtest.Start(t)
+	program := filepath.Join(home, "starling")
+	require.NoError(t, launch.Build(t.Context(), program))
+	node, err := launch.NewNode(program, "jodrell", filepath.Join(home, "node"), "--executors", "slurm",
+		"--set", "executor.slurm.directory="+directory, "--set", "executor.slurm.config="+cluster.Config,
+		"--set", "executor.process.bubblewrap=never")
+	require.NoError(t, err)
+	require.NoError(t, node.Start())
+	t.Cleanup(func() { assert.NoError(t, node.Stop(time.Minute)) })
+	require.NoError(t, node.Ready(t.Context()))
+	s := &site{Cluster: cluster, t: t, node: node}
+	s.Await("Slurm has said what it has", func() bool { return s.command("offers", "--estimate", "--", "true").Run() == nil })
+	return s
+}
+
+func TestPromise28AJobEndsWellWhileSlurmsDirectoryIsUnmounted(t *testing.T) {
+	t.Parallel()
+	directory, release := filepath.Join(t.TempDir(), "mount"), filepath.Join(t.TempDir(), "release")
+	s := startBuiltIn(t, directory)
+	id := s.startJob("--for 10m", "until [ -e "+release+" ]; do sleep 0.1; done; echo done")
+
+	require.NoError(t, os.Rename(directory, directory+".away")) // open files stay usable, as after umount -l
+	require.NoError(t, os.Mkdir(directory, 0o700))
+	assert.Contains(t, s.says("logs", id), "unavailable")
+	require.Eventually(t, func() bool { return strings.Contains(s.says("health"), "unavailable") }, 30*time.Second, time.Second)
+	require.NoError(t, os.WriteFile(release, nil, 0o600))
+	hasEnded := func() bool { return s.Run("squeue", "-h", "-t", "all", "-o", "%T") == "COMPLETED" }
+	require.Eventually(t, hasEnded, 30*time.Second, time.Second, "the job mustn't wait for Slurm's time limit")
+
+	require.NoError(t, os.Remove(directory), "the mount point must stay empty")
+	require.NoError(t, os.Rename(directory+".away", directory))
+	s.completesAtFirstTry(id)
+	assert.Equal(t, "ready done", s.says("logs", id))
+}
