@@ -189,7 +189,7 @@ func (svc *Service) awaitsMachine(tx *engine.Tx, j *scheduling.Job) bool {
 }
 
 // MachineAway says why a job can't run at present.
-const MachineAway = "the machines at {site} that are large enough are out of service"
+const MachineAway = "the machines at {site} that could run the job are out of service"
 
 // Key implements [scheduling.Executor].
 func (e *Executor) Key() scheduling.ExecutorID { return scheduling.ExecutorID(e.ID) }

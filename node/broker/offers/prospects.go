@@ -95,11 +95,10 @@ func (q *Inquiry) search(tx *engine.Tx, caller identity.Caller, set *store.Offer
 	closed := false
 	for _, r := range found.refusals {
 		outlook := candidates[r.Candidate].Outlook
+		isAway := outlook.Away || outlook.Refusal == "" && able[r.Candidate].HasMachineAway(q.PerMachine().Min)
 		if _, drained := svc.booking.ClosureOf(tx, pools[r.Candidate]); drained && r.Code == scheduling.CodeNoWindow {
 			closed = true // the closure is told below, with its reason
-		} else if r.Code == scheduling.CodeTooLarge && outlook.Away && len(found.sessions) == 0 {
-			own.refuse(verdict.Drain, svc.refusal(r, now))
-		} else if r.Code == scheduling.CodeTooLarge && outlook.Refusal == "" && able[r.Candidate].HasMachineAway(q.PerMachine().Min) {
+		} else if r.Code == scheduling.CodeTooLarge && isAway {
 			own.refuse(verdict.Drain, ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported, booking.MachineAway, "site", string(svc.Name)), svc.refusal(r, now))
 		} else if r.Code != scheduling.CodeTooLarge || len(found.sessions) == 0 { // else another executor has it
 			own.refuse(refusalCauses[r.Code], svc.refusal(r, now))

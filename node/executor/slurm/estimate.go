@@ -40,7 +40,7 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 	}
 	switch from := later(time.Now(), shape.NotBefore); {
 	case unavailable(err) && slices.ContainsFunc(admitting, func(p string) bool { return needs.suitable(c.away, p) > 0 }):
-		return despatch.Estimate{Refusal: "the machines that could run the job are out of service", Away: true}
+		return despatch.Estimate{Refusal: "no machine in service can run a job of this size and duration", Away: true}
 	case errors.Is(err, batch.ErrRefused):
 		return despatch.Estimate{Refusal: strings.TrimPrefix(err.Error(), batch.ErrRefused.Error()+": ")}
 	case err != nil || s.promises(c) && len(c.machines) == 1:
