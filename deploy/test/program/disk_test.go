@@ -96,8 +96,8 @@ func TestPromise2AProgramThatEndsOnAFullDiskRunsOnceAndCompletes(t *testing.T) {
 		disk := smallDisk(t, "24")
 		n, g := newNode(t, filepath.Join(disk, "data")), newGate(t)
 		n.Start()
-		// The list of its results needs more room than its end gives back.
-		id := n.accept(work{command: append([]string{"sh", "-c", `seq 1000 | xargs touch && exec "$@"`, "sh"}, g.program()...)})
+		// The list of its results needs more room than its end gives back. It prints nothing: output that is lost fails a job.
+		id := n.accept(work{command: append([]string{"sh", "-c", `seq 1000 | xargs touch && exec "$@" 2>/dev/null`, "sh"}, g.program()...)})
 		g.began(1)
 		n.await(id, "RUNNING")
 		filler := filepath.Join(disk, "filler")
