@@ -66,6 +66,14 @@ type Party struct {
 	Name string  `json:"name,omitempty"`
 }
 
+// Label is the name for people, beside the id that rights and accounts go by.
+func (p Party) Label() string {
+	if p.Name == "" || p.Name == string(p.ID) {
+		return string(p.ID)
+	}
+	return p.Name + " (" + string(p.ID) + ")"
+}
+
 // Owners is a session's line of the owner tree: a TAG (time allocation group)
 // has programmes, those have proposals, and those groups, which are requests.
 // The user stands beside the tree. Everything but the user may be missing.

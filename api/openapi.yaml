@@ -4885,6 +4885,7 @@ components:
               scopes: {type: array, items: {type: string}, description: To ask for.}
               authorization_endpoint: {type: string, format: uri, description: "Where browsers log in (authorization code with PKCE); absent while the issuer hasn't said."}
               token_endpoint: {type: string, format: uri}
+              end_session_endpoint: {type: string, format: uri, description: Where browsers log out.}
     Readiness:
       type: object
       required: [ready]
@@ -4905,6 +4906,7 @@ components:
         node: {type: string}
         version: {type: string}
         user: {type: string, description: "Whom the node takes you for."}
+        userName: {type: string, description: Your name for people to read. It decides nothing.}
         roles: {type: array, items: {type: string}, description: What this node's configuration lets you do.}
         groups: {type: array, items: {type: string}, description: As your issuer says.}
         proposal: {type: string, description: "The one that pays for what you ask; none is your personal account."}

@@ -101,12 +101,13 @@ func (s *Server) document(v *web.Context) error {
 // indexPage is what GET / answers: what this is, whom the node takes the caller
 // for, and where things are.
 type indexPage struct {
-	Service string          `json:"service"`
-	Node    string          `json:"node,omitempty"`
-	Version string          `json:"version,omitempty"`
-	User    string          `json:"user"`
-	Roles   []identity.Role `json:"roles,omitempty"`
-	Groups  []string        `json:"groups,omitempty"`
+	Service  string          `json:"service"`
+	Node     string          `json:"node,omitempty"`
+	Version  string          `json:"version,omitempty"`
+	User     string          `json:"user"`
+	UserName string          `json:"userName,omitempty"`
+	Roles    []identity.Role `json:"roles,omitempty"`
+	Groups   []string        `json:"groups,omitempty"`
 	// Proposal pays for what the caller asks; Proposals may.
 	Proposal   string            `json:"proposal,omitempty"`
 	Proposals  []string          `json:"proposals,omitempty"`
@@ -134,7 +135,7 @@ func (s *Server) index(v *web.Context) error {
 	}
 	return v.AnswerJSON(http.StatusOK, indexPage{
 		Service: "Starling, an IVOA execution broker", Node: string(s.Node), Version: s.Version,
-		User: v.Caller.User, Roles: v.Caller.Roles, Groups: v.Caller.Groups,
+		User: v.Caller.User, UserName: v.Caller.Subject.FullName, Roles: v.Caller.Roles, Groups: v.Caller.Groups,
 		Proposal: v.Caller.Proposal, Proposals: v.Caller.Proposals, Links: links, Alternates: alternates,
 	})
 }

@@ -24,6 +24,7 @@ import (
 	"starling/node/controller/outcomes"
 	"starling/node/controller/provenance"
 	"starling/node/controller/recall"
+	"starling/node/controller/renewal"
 	"starling/node/controller/retention"
 	"starling/node/controller/stageout"
 	"starling/node/controller/staging"
@@ -68,6 +69,7 @@ type Broker struct {
 	mobility     *mobility.Service
 	steps        *steps.Service
 	recall       *recall.Service
+	renewal      *renewal.Service
 	brokered     *brokered.Service
 	notify       *notify.Service
 
@@ -158,6 +160,7 @@ func assemble(node *site.Node) (*Broker, error) {
 	b.StageOut = stageout.New(node, b.Billing, b.booking, b.Dispatch, b.Record, b.Sessions, b.Stores, b.Provenance)
 	b.steps = steps.New(node, b.Offers, b.Sessions, b.admission)
 	b.recall = recall.New(node, b.booking, b.Dispatch)
+	b.renewal = renewal.New(node, b.Dispatch, b.recall)
 	b.brokered = brokered.New(node, b.Billing)
 	b.notify = notify.New(node)
 	b.Stores.Notify = b.notify.Send
@@ -193,6 +196,7 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	b.aside(b.Provenance.Run)
 	b.aside(b.steps.Run)
 	b.aside(b.recall.Run)
+	b.aside(b.renewal.Run)
 	b.aside(b.brokered.Run)
 	b.aside(b.mobility.Run)
 	b.aside(b.notify.Run)
@@ -241,6 +245,7 @@ func (b *Broker) changed(tx *engine.Tx, was, is *store.Session) {
 	b.Provenance.Changed(tx, was, is)
 	b.steps.Changed(tx, was, is)
 	b.recall.Changed(tx, was, is)
+	b.renewal.Changed(tx, was, is)
 	b.mobility.Changed(tx, was, is)
 	b.brokered.Changed(tx, was, is)
 	b.notify.Changed(tx, was, is)

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -46,6 +47,14 @@ type iam struct {
 	good     string // the refresh token that is good, and no other is
 	renewals int
 	during   func() // called while a token is renewed
+	// A refresh token ends when it is idle for so long, and with its login. Zero: never.
+	idle                 time.Duration
+	loginEnd, refreshEnd time.Time
+}
+
+func (i *iam) extend() time.Time {
+	i.refreshEnd = slices.MinFunc([]time.Time{time.Now().Add(i.idle), i.loginEnd}, time.Time.Compare)
+	return i.refreshEnd
 }
 
 func (i *iam) Exchange(_ context.Context, subject identity.Secret, w exchange.Want) (exchange.Token, error) {
@@ -57,11 +66,11 @@ func (i *iam) Exchange(_ context.Context, subject identity.Secret, w exchange.Wa
 	}
 	t := exchange.Token{Access: identity.NewSecret("access-of-" + subject.Reveal()), Expires: time.Now().Add(max(i.lasting, time.Hour))}
 	if i.lasting > 0 {
-		t.Expires = time.Now().Add(i.lasting)
+		t.Expires, t.NoRefresh = time.Now().Add(i.lasting), errors.New("log in with the scope offline_access")
 		return t, nil
 	}
 	i.good = fmt.Sprintf("refresh-%s-%d", subject.Reveal(), len(i.wants))
-	t.Refresh = identity.NewSecret(i.good)
+	t.Refresh, t.RefreshExpires = identity.NewSecret(i.good), i.extend()
 	return t, nil
 }
 
@@ -74,13 +83,14 @@ func (i *iam) Refresh(_ context.Context, refresh identity.Secret, w exchange.Wan
 	if i.err != nil {
 		return exchange.Token{}, i.err
 	}
-	if refresh.Reveal() != i.good {
+	if refresh.Reveal() != i.good || i.idle > 0 && !time.Now().Before(i.refreshEnd) {
 		return exchange.Token{}, &exchange.Refusal{Issuer: iamURL, Code: "invalid_grant", Detail: "reused"}
 	}
 	i.renewals++
 	i.good = "refresh-again-" + strconv.Itoa(i.renewals)
 	return exchange.Token{
 		Access: identity.NewSecret("access-renewed-" + strconv.Itoa(i.renewals)), Refresh: identity.NewSecret(i.good), Expires: time.Now().Add(time.Hour),
+		RefreshExpires: i.extend(),
 	}, nil
 }
 

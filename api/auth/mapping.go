@@ -130,21 +130,24 @@ func (m *Mapping) local(s identity.Subject) (identity.Caller, error) {
 	return c, nil
 }
 
-// noRole says by what somebody was judged, where groups could have given a role.
+// noRole says by what somebody was judged.
 func (m *Mapping) noRole(c identity.Caller, issuer config.Issuer) error {
-	if !slices.ContainsFunc(m.roles, func(r config.RoleRule) bool { return r.Group != "" }) {
-		return ErrNoRole
-	}
-	if len(c.Groups) == 0 {
+	refusal := fmt.Errorf("%w. You are the user %q", ErrNoRole, c.User)
+	switch {
+	case !slices.ContainsFunc(m.roles, func(r config.RoleRule) bool { return r.Group != "" }):
+		return refusal
+	case c.Subject.UnusableGroups != "":
+		return fmt.Errorf("%w. Your groups at your issuer's UserInfo can't be used: %s", refusal, c.Subject.UnusableGroups)
+	case len(c.Groups) == 0:
 		return fmt.Errorf("%w. Your token names no groups (claims looked for: %s), and neither does your issuer's UserInfo: log in with the scope that it wants for them",
-			ErrNoRole, strings.Join(Trusted{Groups: issuer.Groups}.groupClaims(), ", "))
+			refusal, strings.Join(Trusted{Groups: issuer.Groups}.groupClaims(), ", "))
 	}
 	const most = 8 // that a message can have
 	shown := strings.Join(c.Groups[:min(len(c.Groups), most)], ", ")
 	if more := len(c.Groups) - most; more > 0 {
 		shown += fmt.Sprintf(" and %d more", more)
 	}
-	return fmt.Errorf("%w. Your groups here are %s", ErrNoRole, shown)
+	return fmt.Errorf("%w. Your groups here are %s", refusal, shown)
 }
 
 // Delegated is the caller on whose behalf another node asks. This node's own issuer and its

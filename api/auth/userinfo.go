@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -32,8 +33,9 @@ func (v *Verifier) withUserInfo(ctx context.Context, token string, s identity.Su
 		s.Email = said.email()
 	}
 	if needsGroups {
-		if s.Groups, err = said.groups(of.Trusted); err != nil || checkSubject(s) != nil {
-			s.Groups = nil
+		s.Groups, err = said.groups(of.Trusted)
+		if err := cmp.Or(err, checkSubject(s)); err != nil {
+			s.Groups, s.UnusableGroups = nil, err.Error()
 		}
 	}
 	return s

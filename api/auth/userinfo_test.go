@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -75,6 +76,7 @@ func TestWhoGetsNoRoleIsToldByWhat(t *testing.T) {
 	}})
 	for want, claims := range map[string][]any{
 		"Your token names no groups (claims looked for: wlcg.groups)": nil,
+		`You are the user "alice"`:                                    nil,
 		"Your groups here are lofar, noirlab":                         {"groups", []string{"/lofar", "noirlab"}},
 	} {
 		s, err := i.verifier().Verify(t.Context(), i.sign(oidc.EdDSA, i.claimed(claims...)))
@@ -83,6 +85,18 @@ func TestWhoGetsNoRoleIsToldByWhat(t *testing.T) {
 		assert.ErrorIs(t, err, ErrNoRole)
 		assert.ErrorContains(t, err, want)
 	}
+}
+
+func TestTooManyGroupsAtUserInfoAreNotCalledNone(t *testing.T) {
+	i := newIAM(t, "https://iam.example.org/")
+	of := i.trusted()
+	of.UserInfo = func(context.Context, string, string, string) ([]byte, error) {
+		return []byte(`{"sub": "alice", "groups": [` + strings.Repeat(`"a", `, maxGroups) + `"ska"]}`), nil
+	}
+	s, err := NewVerifier(at(noon), leeway, of).Verify(t.Context(), i.sign(oidc.EdDSA, i.claimed()))
+	require.NoError(t, err)
+	_, err = NewMapping(MappingOptions{Rules: config.Auth{Issuers: []config.Issuer{{URL: i.url}}, Roles: []config.RoleRule{{Role: "user", Group: "ska"}}}}).Caller(s)
+	assert.ErrorContains(t, err, "at most 256")
 }
 
 // Prometheus gets its tokens of INDIGO IAM without an audience.

@@ -6,6 +6,7 @@ import "context"
 type Who struct {
 	Node      string   `json:"node,omitempty"`
 	User      string   `json:"user"`
+	UserName  string   `json:"userName,omitempty"` // for people to read
 	Roles     []string `json:"roles,omitempty"`
 	Groups    []string `json:"groups,omitempty"`
 	Proposal  string   `json:"proposal,omitempty"`  // that pays

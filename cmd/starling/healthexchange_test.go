@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -15,6 +16,48 @@ import (
 
 	"starling/api/auth/issuer"
 )
+
+func TestHealthTriesAllTokensThatAJobWillNeed(t *testing.T) {
+	const peer, storage = "https://b.example.org", "https://storage.example.org"
+	var peerURL atomic.Value
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `{"user": "alice", "nodes": [{"name": "b", "url": %q, "alive": true}]}`, peerURL.Load())
+	}))
+	defer node.Close()
+	dir, keycloak := t.TempDir(), httptest.NewUnstartedServer(nil)
+	serves, err := issuer.New(issuer.Options{
+		Dir: filepath.Join(dir, "keycloak"), Identity: issuer.Identity{URL: "http://" + keycloak.Listener.Addr().String()}, Imitate: issuer.Keycloak,
+		Clients: []issuer.Client{{ID: node.URL, Secret: "secret"}, {ID: peer}, {ID: storage}}, Now: time.Now,
+	})
+	require.NoError(t, err)
+	defer serves.Close()
+	keycloak.Config.Handler = serves
+	keycloak.Start()
+	defer keycloak.Close()
+	keys, err := issuer.OpenDirectory(serves.Dir, time.Now)
+	require.NoError(t, err)
+	file, secret := filepath.Join(dir, "site.yaml"), filepath.Join(dir, "secret")
+	require.NoError(t, os.WriteFile(secret, []byte("secret"), 0o600))
+	for want, tt := range map[string]struct {
+		peer, login, scope string
+		status             int
+	}{
+		"can be refreshed":                    {peer, "profile", "storage.read:/", 0},
+		"without the scope offline_access":    {peer, "offline_access", "storage.read:/", 0},
+		"without {path}":                      {peer, "profile", "storage.read:{path}", 1},
+		`whose id is "https://c.example.org"`: {"https://c.example.org", "profile", "storage.read:/", 1},
+	} {
+		peerURL.Store(tt.peer)
+		token, err := keys.Issue(issuer.Grant{User: "alice", Client: issuer.PublicClient, Audience: []string{node.URL}, Scope: []string{tt.login}}, time.Hour)
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, `{dev: true, url: %q, http: %q,
+  auth: {delegation: exchange, roles: [{role: user, user: "*"}], issuers: [{url: %q, exchange: {clientID: %[1]q, secretFile: %[4]q}}]},
+  dataTokens: [{url: %q, audience: %[5]q, issuer: %[3]q, scope: %[6]q}]}`, node.URL, node.Listener.Addr(), keycloak.URL, secret, storage, tt.scope), 0o600))
+		got := starling(t, "", "health", "--config", file, "--exchange", "--token", token)
+		assert.Equal(t, tt.status, got.status, got.err)
+		assert.Contains(t, strings.Join(strings.Fields(got.err), " "), want)
+	}
+}
 
 func TestHealthTriesAnExchangeAndComparesTheGroups(t *testing.T) {
 	dir, iam := t.TempDir(), httptest.NewUnstartedServer(nil)

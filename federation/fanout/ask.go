@@ -102,7 +102,7 @@ const (
 	Left        Kind = "left"        // who asked waits no longer
 )
 
-// Fault is why a node is left out, in words for users that name no URL and no address.
+// Fault is why a node is left out, in words for users that name no URL and no address of its choice.
 // Cause, where there is one, is for the log.
 type Fault struct {
 	Kind   Kind
@@ -222,7 +222,8 @@ func (p *Peers) call(ctx context.Context, caller identity.Caller, node identity.
 		if issuers := (interface{ Passing() bool })(nil); errors.As(err, &issuers) && issuers.Passing() { // the issuer is away
 			kind = Unreachable
 		}
-		return 0, nil, fault(kind, "it can't be asked on your behalf: %v", err)
+		// The URLs stay: they name the user's issuer, and Keycloak's clients.
+		return 0, nil, &Fault{Kind: kind, Detail: short("it can't be asked on your behalf: "+err.Error(), 2*mostText)}
 	}
 	answer, err := p.Transport.RoundTrip(r)
 	if err != nil {

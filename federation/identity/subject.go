@@ -14,6 +14,8 @@ type Subject struct {
 	Groups       []string  // groups and entitlements, as the token has them
 	Capabilities []string  // the words of its scope
 	Expires      time.Time // until when it says so
+	// UnusableGroups says why the groups that UserInfo has named are left out. It is never stored or sent.
+	UnusableGroups string
 	// Run is that of a Caller.
 	Run Run
 	// Claims are what the token asks for by itself; only development issuers are

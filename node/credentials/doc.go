@@ -14,5 +14,6 @@
 // copy of the one has nothing without the other. It is erased with the end of the
 // session.
 //
-// A [PeerKeeper] does the same for the tokens with which other nodes are asked.
+// A [PeerKeeper] does the same for the tokens with which other nodes are asked. Where refresh tokens have an end,
+// node/controller/renewal uses them in time.
 package credentials

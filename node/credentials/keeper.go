@@ -123,67 +123,57 @@ type entry struct {
 	User     string    `json:"user,omitempty"` // of a token for a peer
 }
 
+// want is what a refreshed token may be good for. A token for a peer must not have offline_access.
 func (e entry) want() exchange.Want {
-	return exchange.Want{Audience: e.Source.Audience, Scope: e.Words, Offline: e.Refresh != ""}
+	return exchange.Want{Audience: e.Source.Audience, Scope: e.Words, Offline: e.User == ""}
 }
 
 // Acquire exchanges a caller's token for those that a session needs. Sealed is to
-// be kept with the session; until is when the first of them ends that can't be
-// renewed, zero if all can.
-func (k *Keeper) Acquire(ctx context.Context, session identity.UUID, caller identity.Caller, needs []Need) (sealed []byte, until time.Time, err error) {
+// be kept with the session.
+func (k *Keeper) Acquire(ctx context.Context, session identity.UUID, caller identity.Caller, needs []Need) (sealed []byte, life Lifetime, err error) {
 	var kept []entry
 	for _, n := range needs {
-		err := k.Missing(caller, n)
-		if err == nil {
-			var e entry
-			if e, err = k.acquire(ctx, caller.Token, n); err == nil {
-				kept = append(kept, e)
-				if e.Refresh == "" && !e.Optional && (until.IsZero() || e.Expires.Before(until)) {
-					until = e.Expires
-				}
-				continue
-			}
+		token, err := k.acquire(ctx, caller, n)
+		if err != nil && n.Optional {
+			continue
 		}
-		if !n.Optional {
-			return nil, time.Time{}, &Error{Source: n.Source, Cause: err}
+		if err != nil {
+			return nil, Lifetime{}, &Error{Source: n.Source, Cause: err}
 		}
+		e := entry{Source: n.Source, Words: n.Words, Optional: n.Optional, Refresh: token.Refresh.Reveal()}
+		if token.Refresh.IsZero() {
+			e.Access, e.Expires = token.Access.Reveal(), token.Expires
+		}
+		kept = append(kept, e)
+		life.add(token, n, caller)
 	}
 	sealed, err = k.seal(session, kept)
-	return sealed, until, err
+	return sealed, life, err
 }
 
 // acquire gets one token: one that can be renewed, if the issuer gives such.
-func (k *Keeper) acquire(ctx context.Context, subject identity.Secret, n Need) (entry, error) {
-	e := entry{Source: n.Source, Words: n.Words, Optional: n.Optional}
-	want := e.want()
-	want.Offline = true
-	token, err := k.Issuers[n.Issuer].Exchange(ctx, subject, want)
-	if refused := new(exchange.Refusal); errors.As(err, &refused) && refused.Code == "invalid_scope" {
-		// It may be offline_access that it doesn't give.
-		token, err = k.Issuers[n.Issuer].Exchange(ctx, subject, e.want())
+func (k *Keeper) acquire(ctx context.Context, caller identity.Caller, n Need) (exchange.Token, error) {
+	if err := k.Missing(caller, n); err != nil {
+		return exchange.Token{}, err
 	}
-	if err != nil {
-		return entry{}, err
-	}
-	if token.Refresh.IsZero() {
-		e.Access, e.Expires = token.Access.Reveal(), token.Expires
-	} else {
-		e.Refresh = token.Refresh.Reveal()
-	}
-	return e, nil
+	return k.Issuers[n.Issuer].Exchange(ctx, caller.Token, exchange.Want{Audience: n.Audience, Scope: n.Words, Offline: true})
 }
 
 // Token is what the server of some data wants to see.
 type Token struct {
 	Secret  identity.Secret
 	Expires time.Time
+	// RenewBy is as in a Lifetime.
+	RenewBy time.Time
 	scope   []string
 }
 
 // Tokens finds tokens by the location of the data.
 type Tokens struct {
-	sources []Source
-	tokens  map[Source]Token
+	// Incomplete says that an optional token is missing because its issuer is away.
+	Incomplete bool
+	sources    []Source
+	tokens     map[Source]Token
 }
 
 // For returns the token that the server of a location wants to see from who reads there.
@@ -191,6 +181,14 @@ func (t Tokens) For(location string) (Token, bool) { return t.find(location, fal
 
 // ToWrite returns the token that the server of a location wants to see from who writes there.
 func (t Tokens) ToWrite(location string) (Token, bool) { return t.find(location, true) }
+
+// RenewBy is as in a Lifetime.
+func (t Tokens) RenewBy() (first time.Time) {
+	for _, token := range t.tokens {
+		first = FirstEnd(first, token.RenewBy)
+	}
+	return first
+}
 
 // Expired reports whether any of them has.
 func (t Tokens) Expired(now time.Time) bool {
@@ -224,15 +222,16 @@ func (k *Keeper) Fresh(ctx context.Context, session identity.UUID, sealed []byte
 	tokens, changed := Tokens{tokens: map[Source]Token{}}, false
 	for i, e := range kept {
 		token, renewed, failure := k.fresh(ctx, e)
+		if renewed != "" && renewed != e.Refresh {
+			kept[i].Refresh, changed = renewed, true
+		}
 		if failure != nil && e.Optional {
+			tokens.Incomplete = tokens.Incomplete || errors.Is(failure, exchange.ErrUnavailable)
 			continue
 		}
 		if failure != nil {
 			err = &Error{Source: e.Source, Cause: failure}
 			break
-		}
-		if renewed != "" && renewed != e.Refresh {
-			kept[i].Refresh, changed = renewed, true
 		}
 		tokens.sources = append(tokens.sources, e.Source)
 		tokens.tokens[e.Source] = token
@@ -256,17 +255,14 @@ func (k *Keeper) fresh(ctx context.Context, e entry) (Token, string, error) {
 		if !k.Now().Before(e.Expires) {
 			return Token{}, "", fmt.Errorf("it ended at %s, and issuer %s gave none that can be renewed", e.Expires.UTC().Format(time.RFC3339), e.Source.Issuer)
 		}
-		return Token{identity.NewSecret(e.Access), e.Expires, e.Words}, "", nil
+		return Token{Secret: identity.NewSecret(e.Access), Expires: e.Expires, scope: e.Words}, "", nil
 	}
 	issuer := k.Issuers[e.Source.Issuer]
 	if issuer == nil {
 		return Token{}, "", fmt.Errorf("this site has no client at issuer %s any more", e.Source.Issuer)
 	}
 	token, err := issuer.Refresh(ctx, identity.NewSecret(e.Refresh), e.want())
-	if err != nil {
-		return Token{}, "", err
-	}
-	return Token{token.Access, token.Expires, e.Words}, token.Refresh.Reveal(), nil
+	return Token{token.Access, token.Expires, token.RefreshExpires, e.Words}, token.Refresh.Reveal(), err
 }
 
 func (k *Keeper) seal(session identity.UUID, kept []entry) ([]byte, error) {

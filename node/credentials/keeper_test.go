@@ -33,7 +33,6 @@ var (
 type issuer struct {
 	wants    []exchange.Want
 	refresh  bool // it gives refresh tokens
-	strict   bool // it refuses offline_access
 	rotate   bool // and replaces them
 	err      error
 	refreshd []string
@@ -44,12 +43,11 @@ func (i *issuer) Exchange(_ context.Context, subject identity.Secret, w exchange
 	if i.err != nil {
 		return exchange.Token{}, i.err
 	}
-	if w.Offline && i.strict {
-		return exchange.Token{}, &exchange.Refusal{Code: "invalid_scope"}
-	}
 	t := exchange.Token{Access: identity.NewSecret("access-for-" + subject.Reveal()), Expires: noon.Add(time.Hour)}
 	if i.refresh && w.Offline {
 		t.Refresh = identity.NewSecret("refresh-0")
+	} else if w.Offline {
+		t.NoRefresh = errors.New("the issuer's reason")
 	}
 	return t, nil
 }
@@ -85,9 +83,9 @@ func TestATokenThatCanBeRenewedIsRenewedForEachAttempt(t *testing.T) {
 	location := storm.URL + "/a.fits"
 	needs, err := k.Needs([]string{location})
 	require.NoError(t, err)
-	sealed, until, err := k.Acquire(t.Context(), session, alice, needs)
+	sealed, life, err := k.Acquire(t.Context(), session, alice, needs)
 	require.NoError(t, err)
-	assert.True(t, until.IsZero())
+	assert.True(t, life.Until.IsZero())
 	assert.Equal(t, []exchange.Want{{Audience: "storm", Scope: []string{"storage.read:/a.fits"}, Offline: true}}, iam.wants)
 
 	tokens, replaced, err := k.Fresh(t.Context(), session, sealed)
@@ -112,22 +110,19 @@ func TestATokenThatCanBeRenewedIsRenewedForEachAttempt(t *testing.T) {
 }
 
 func TestATokenThatCannotBeRenewedLastsAsLongAsItLasts(t *testing.T) {
-	for _, strict := range []bool{false, true} {
-		k, iam, _ := keep(t)
-		iam.strict = strict
-		sealed, until, err := k.Acquire(t.Context(), session, alice, []Need{{Source: storm, Words: []string{"storage.read:/a"}}})
-		require.NoError(t, err)
-		assert.Equal(t, noon.Add(time.Hour), until)
-		tokens, replaced, err := k.Fresh(t.Context(), session, sealed)
-		require.NoError(t, err)
-		assert.Empty(t, replaced)
-		token, _ := tokens.For(storm.URL + "/a")
-		assert.Equal(t, "access-for-token-of-alice", token.Secret.Reveal())
-		k.Now = func() time.Time { return until }
-		_, _, err = k.Fresh(t.Context(), session, sealed)
-		assert.ErrorContains(t, err, "it ended at 2026-11-23T13:00:00Z")
-		assert.False(t, err.(*Error).Passing())
-	}
+	k, _, _ := keep(t)
+	sealed, life, err := k.Acquire(t.Context(), session, alice, []Need{{Source: storm, Words: []string{"storage.read:/a"}}})
+	require.NoError(t, err)
+	assert.Equal(t, noon.Add(time.Hour), life.Until)
+	tokens, replaced, err := k.Fresh(t.Context(), session, sealed)
+	require.NoError(t, err)
+	assert.Empty(t, replaced)
+	token, _ := tokens.For(storm.URL + "/a")
+	assert.Equal(t, "access-for-token-of-alice", token.Secret.Reveal())
+	k.Now = func() time.Time { return life.Until }
+	_, _, err = k.Fresh(t.Context(), session, sealed)
+	assert.ErrorContains(t, err, "it ended at 2026-11-23T13:00:00Z")
+	assert.False(t, err.(*Error).Passing())
 }
 
 // Promise 8: a request may name a URL that only seems to lie below one of the configuration.
@@ -261,9 +256,9 @@ func TestASessionDoesWithoutTheTokensOfOtherReplicas(t *testing.T) {
 	chosen, replica, foreign := storm.URL+"/a.fits", storm.URL+"/b.fits", cache.URL+"/a.fits"
 	needs := k.WithReplicas(nil, []string{replica, foreign, "https://public.example.org/a.fits"})
 	require.Len(t, needs, 2)
-	sealed, until, err := k.Acquire(t.Context(), session, alice, needs)
+	sealed, life, err := k.Acquire(t.Context(), session, alice, needs)
 	require.NoError(t, err, "though she has no account at the other issuer")
-	assert.Zero(t, until)
+	assert.Zero(t, life.Until)
 	tokens, _, err := k.Fresh(t.Context(), session, sealed)
 	require.NoError(t, err)
 	_, found := tokens.For(replica)

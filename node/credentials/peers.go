@@ -1,10 +1,11 @@
 package credentials
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
+	"time"
 
 	"starling/api/auth/exchange"
 	"starling/federation/identity"
@@ -30,35 +31,34 @@ func OpenPeers(o Options, want PeerWant) (*PeerKeeper, error) {
 }
 
 // ErrNoRefreshToken is why a job has no token for a peer.
-var ErrNoRefreshToken = errors.New("your issuer gave no refresh token; log in with the scope offline_access, and submit the job again")
+var ErrNoRefreshToken = errors.New("this site keeps no refresh token of yours for the job, and has said why at its submission; " +
+	"most issuers need a login with the scope offline_access, and Keycloak a login without it")
 
 // Acquire exchanges a caller's token for a refresh token for a peer, and seals it for a job. The error is for the user.
-func (k *PeerKeeper) Acquire(ctx context.Context, job identity.UUID, caller identity.Caller, peer identity.NodeName) ([]byte, error) {
+func (k *PeerKeeper) Acquire(ctx context.Context, job identity.UUID, caller identity.Caller, peer identity.NodeName) (sealed []byte, renewBy time.Time, err error) {
 	issuer := k.keeper.Issuers[caller.Subject.Issuer]
 	if issuer == nil || caller.Token.IsZero() {
-		return nil, errors.New("your token isn't from an issuer at which this site can exchange it (auth.issuers)")
+		return nil, renewBy, errors.New("your token isn't from an issuer at which this site can exchange it (auth.issuers)")
 	}
 	want, err := k.want(caller, peer)
 	if err != nil {
-		return nil, err
+		return nil, renewBy, err
 	}
 	want.Offline = true
 	token, err := issuer.Exchange(ctx, caller.Token, want)
-	if refusal, is := errors.AsType[*exchange.Refusal](err); is && refusal.Code == "invalid_scope" || err == nil && token.Refresh.IsZero() {
-		return nil, ErrNoRefreshToken
-	}
-	if err != nil {
-		return nil, err
+	if token.Refresh.IsZero() {
+		return nil, renewBy, cmp.Or(err, token.NoRefresh)
 	}
 	// A peer could exchange an access token with offline_access for a refresh token of its own.
 	scope := slices.DeleteFunc(slices.Clone(token.Scope), func(word string) bool { return word == exchange.OfflineAccess })
-	return k.keeper.seal(job, []entry{{
+	sealed, err = k.keeper.seal(job, []entry{{
 		Source: Source{Issuer: caller.Subject.Issuer, Audience: want.Audience}, Words: scope, Refresh: token.Refresh.Reveal(), User: caller.User,
 	}})
+	return sealed, token.RefreshExpires, err
 }
 
 // Fresh gets an access token of a user for what Acquire has sealed. If the issuer has replaced the refresh token,
-// replaced is to be kept instead of sealed. The error is an *Error.
+// replaced is to be kept instead of sealed, also if there is an error. The error is an *Error.
 func (k *PeerKeeper) Fresh(ctx context.Context, job identity.UUID, user string, sealed []byte) (token Token, replaced []byte, err error) {
 	defer func() {
 		if err != nil {
@@ -72,18 +72,11 @@ func (k *PeerKeeper) Fresh(ctx context.Context, job identity.UUID, user string, 
 	if len(kept) != 1 || kept[0].User != user { // any request can claim to be a run of another user's array
 		return token, nil, ErrNoRefreshToken
 	}
-	e := &kept[0]
-	issuer := k.keeper.Issuers[e.Source.Issuer]
-	if issuer == nil {
-		return token, nil, fmt.Errorf("this site has no client at issuer %s any more", e.Source.Issuer)
-	}
-	got, err := issuer.Refresh(ctx, identity.NewSecret(e.Refresh), exchange.Want{Audience: e.Source.Audience, Scope: e.Words})
-	if err != nil {
+	token, next, err := k.keeper.fresh(ctx, kept[0])
+	if next == "" || next == kept[0].Refresh {
 		return token, nil, err
 	}
-	if next := got.Refresh.Reveal(); next != "" && next != e.Refresh {
-		e.Refresh = next
-		replaced, err = k.keeper.seal(job, kept)
-	}
-	return Token{Secret: got.Access, Expires: got.Expires}, replaced, err
+	kept[0].Refresh = next
+	replaced, sealErr := k.keeper.seal(job, kept)
+	return token, replaced, cmp.Or(err, sealErr)
 }

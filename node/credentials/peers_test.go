@@ -26,7 +26,7 @@ func TestATokenForAPeerIsItsUsersAloneAndCannotBeRenewedThere(t *testing.T) {
 		return exchange.Want{Audience: "https://" + string(peer)}, nil
 	})
 	require.NoError(t, err)
-	sealed, err := k.Acquire(t.Context(), session, alice, "b")
+	sealed, _, err := k.Acquire(t.Context(), session, alice, "b")
 	require.NoError(t, err)
 
 	_, _, err = k.Fresh(t.Context(), session, "bob", sealed)
@@ -37,6 +37,6 @@ func TestATokenForAPeerIsItsUsersAloneAndCannotBeRenewedThere(t *testing.T) {
 	assert.Equal(t, exchange.Want{Audience: "https://b", Scope: []string{"openid"}}, iam.wants[1])
 
 	iam.refresh = false
-	_, err = k.Acquire(t.Context(), session, alice, "b")
-	assert.ErrorIs(t, err, ErrNoRefreshToken)
+	_, _, err = k.Acquire(t.Context(), session, alice, "b")
+	assert.ErrorContains(t, err, "the issuer's reason")
 }

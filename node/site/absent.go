@@ -42,8 +42,9 @@ type PeerTokens struct {
 
 // refreshToken is sealed, or says why there is none.
 type refreshToken struct {
-	sealed []byte
-	err    error
+	sealed  []byte
+	renewBy time.Time
+	err     error
 }
 
 // maxExchanges bounds the concurrent requests to an issuer for one job.
@@ -68,7 +69,7 @@ func (n *Node) AcquirePeerTokens(ctx context.Context, caller identity.Caller, jo
 		t := &refreshToken{err: obstacle}
 		if tokens.byPeer[k.Node] = t; obstacle == nil {
 			exchanges.Go(func() error {
-				t.sealed, t.err = n.PeerKeeper.Acquire(ctx, job, caller, k.Node)
+				t.sealed, t.renewBy, t.err = n.PeerKeeper.Acquire(ctx, job, caller, k.Node)
 				return nil
 			})
 		}
@@ -83,6 +84,14 @@ func (t PeerTokens) Missing(peer identity.NodeName) error {
 		return token.err
 	}
 	return nil
+}
+
+// RenewBy is when the first of the tokens ends unless it is used before; zero: none has an end.
+func (t PeerTokens) RenewBy() (first time.Time) {
+	for _, token := range t.byPeer {
+		first = credentials.FirstEnd(first, token.renewBy)
+	}
+	return first
 }
 
 // Incomplete reports whether any is missing.
@@ -135,7 +144,7 @@ func (n *Node) AsIfAbsent(caller identity.Caller, t PeerTokens) identity.Caller 
 	caller.PeerToken = func(ctx context.Context, peer identity.NodeName) (identity.Secret, error) {
 		kept := t.byPeer[peer]
 		if kept == nil {
-			return identity.Secret{}, errNoPeerToken
+			return identity.Secret{}, credentials.ErrNoRefreshToken
 		}
 		if kept.err != nil {
 			return identity.Secret{}, kept.err
@@ -162,8 +171,6 @@ func (n *Node) NoTakeover(now time.Time) []ivoa.Message {
 	return []ivoa.Message{ivoa.NewMessage(now, ivoa.LevelInfo, ivoa.MessageDelegation,
 		"it doesn't move, and isn't taken over if {site} is lost (auth.delegation: exchange)", "site", string(n.Name))}
 }
-
-var errNoPeerToken = errors.New("this site keeps no refresh token of yours for the job; log in with the scope offline_access, and submit it again")
 
 type tokenKey struct {
 	job  identity.UUID
@@ -219,6 +226,13 @@ func (n *Node) peerToken(ctx context.Context, key tokenKey) (identity.Secret, er
 	return token.Secret, err
 }
 
+// RenewPeerToken uses a job's refresh token for a peer, so that it isn't idle, and returns its new end.
+func (n *Node) RenewPeerToken(ctx context.Context, s *store.Session, peer identity.NodeName) (time.Time, error) {
+	defer n.tokens.claims.Claim(string(peer), s.ID.String())()
+	token, err := n.refresh(context.WithoutCancel(ctx), tokenKey{s.ID, string(s.Owners.User.ID), peer})
+	return token.RenewBy, err
+}
+
 func (n *Node) refresh(ctx context.Context, key tokenKey) (token credentials.Token, err error) {
 	var sealed []byte
 	if err := n.Store.View(func(tx *store.Tx) error {
@@ -229,7 +243,7 @@ func (n *Node) refresh(ctx context.Context, key tokenKey) (token credentials.Tok
 	}
 	unsaved, isUnsaved := n.tokens.unsaved.LoadAndDelete(key)
 	if sealed == nil {
-		return token, errNoPeerToken
+		return token, credentials.ErrNoRefreshToken
 	}
 	if isUnsaved {
 		sealed = unsaved.([]byte)
@@ -259,5 +273,7 @@ func (n *Node) AbsentOwner(s *store.Session) identity.Caller {
 	if !s.Part.During.IsZero() { // a step has the tokens of its workflow
 		job = s.Part.Of
 	}
-	return n.Absent(store.AdmissionOf(s).Subject, job)
+	owner := n.Absent(store.AdmissionOf(s).Subject, job)
+	owner.Subject.FullName = s.Owners.User.Name
+	return owner
 }

@@ -35,6 +35,15 @@ func (tx sessionRows) PeerToken(session identity.UUID, peer identity.NodeName) [
 	return append([]byte(nil), tx.Bucket(bucketCredentials).Get(append(session[:], peer...))...)
 }
 
+// PeersWithTokens lists the peers for which a session has tokens.
+func (tx sessionRows) PeersWithTokens(session identity.UUID) (peers []identity.NodeName) {
+	tokens := tx.Bucket(bucketCredentials).Cursor()
+	for key, _ := tokens.Seek(append(session[:], 0)); bytes.HasPrefix(key, session[:]); key, _ = tokens.Next() {
+		peers = append(peers, identity.NodeName(key[len(session):]))
+	}
+	return peers
+}
+
 // eraseStrayPeerTokens erases those of sessions that have ended under a release that knows no such tokens.
 func eraseStrayPeerTokens(tx *bbolt.Tx) error {
 	const idBytes = len(identity.UUID{})

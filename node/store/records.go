@@ -1,6 +1,8 @@
 package store
 
 import (
+	"time"
+
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
@@ -159,6 +161,8 @@ type Session struct {
 	Room Room `json:"room,omitzero"`
 	// TokensOf is the array whose tokens the session uses; zero: it has its own, or needs none.
 	TokensOf identity.UUID `json:"tokensOf,omitzero"`
+	// RenewTokensBy is when the first of its own refresh tokens ends unless it is used before; zero: none has an end.
+	RenewTokensBy time.Time `json:"renewTokensBy,omitzero"`
 	// Bringing are the data that services of the site bring here; BringTokens is what package
 	// credentials has sealed for asking them.
 	Bringing    []Bringing      `json:"bringing,omitempty"`

@@ -40,6 +40,7 @@ type answer struct {
 	ExpiresIn        *int64  `json:"expires_in"`
 	Scope            *string `json:"scope"`
 	RefreshToken     string  `json:"refresh_token"`
+	RefreshExpiresIn int64   `json:"refresh_expires_in"` // Keycloak's; 0: it has no end
 	Error            string  `json:"error"`
 	ErrorDescription string  `json:"error_description"`
 }
@@ -59,8 +60,7 @@ func decode(header http.Header, body []byte) (answer, error) {
 	return a, nil
 }
 
-// token takes the token out of a good answer, if it is what was asked for and no
-// more. Kind is the type that an exchange has requested; "" for other grants.
+// token takes the token out of a good answer. Kind is the type that an exchange has requested; "" for other grants.
 func (a answer) token(w Want, kind string, now time.Time) (Token, error) {
 	switch {
 	case !strings.EqualFold(a.TokenType, "Bearer"):
@@ -79,13 +79,13 @@ func (a answer) token(w Want, kind string, now time.Time) (Token, error) {
 		t.Scope = strings.Fields(*a.Scope)
 	}
 	said := claimsOf(a.AccessToken)
-	if err := w.holds(t.Scope, said); err != nil {
-		return Token{}, err
+	if a.RefreshExpiresIn > 0 {
+		t.RefreshExpires = now.Add(lifetimeOf(a.RefreshExpiresIn))
 	}
 	t.Expires = now.Add(unsaid)
 	switch {
 	case a.ExpiresIn != nil:
-		t.Expires = now.Add(time.Duration(min(*a.ExpiresIn, int64(maxLifetime/time.Second))) * time.Second)
+		t.Expires = now.Add(lifetimeOf(*a.ExpiresIn))
 	case said.expires > 0:
 		t.Expires = time.Unix(min(said.expires, now.Add(maxLifetime).Unix()), 0)
 	}
@@ -95,13 +95,18 @@ func (a answer) token(w Want, kind string, now time.Time) (Token, error) {
 	return t, nil
 }
 
+func lifetimeOf(seconds int64) time.Duration {
+	return time.Duration(min(seconds, int64(maxLifetime/time.Second))) * time.Second
+}
+
 // identityScopes only tell who the user is. Keycloak adds them unasked.
 var identityScopes = []string{"openid", "profile", "email"}
 
 // holds refuses a token that is good for more than was wanted.
-func (w Want) holds(scope []string, said claims) error {
+func (w Want) holds(t Token) error {
+	said := claimsOf(t.Access.Reveal())
 	allowed := slices.Concat(w.words(), identityScopes)
-	for _, word := range slices.Concat(scope, said.scope) {
+	for _, word := range slices.Concat(t.Scope, said.scope) {
 		if len(w.Scope) > 0 && !slices.Contains(allowed, word) {
 			return fmt.Errorf("its scope has %q, which was not asked for", clean(word))
 		}

@@ -77,17 +77,25 @@ func (c *Client) Exchange(ctx context.Context, subject identity.Secret, w Want) 
 }
 
 // renewable asks for a refresh token by scope, as INDIGO IAM wants it, and then by type, as Keycloak does. If neither
-// gives one, the first answer counts.
+// gives one, an access token has to do.
 func (c *Client) renewable(ctx context.Context, subject identity.Secret, w Want) (Token, error) {
-	t, err := c.exchange(ctx, subject, w, accessToken)
-	if !t.Refresh.IsZero() || err != nil && !refusesScope(err) {
-		return t, err
+	t, scopeErr := c.exchange(ctx, subject, w, accessToken)
+	if !t.Refresh.IsZero() || scopeErr != nil && !refusesScope(scopeErr) {
+		return t, scopeErr
 	}
 	w.Offline = false // Keycloak refuses offline_access beside that type
-	if byType, _ := c.exchange(ctx, subject, w, refreshToken); !byType.Refresh.IsZero() {
+	byType, typeErr := c.exchange(ctx, subject, w, refreshToken)
+	if !byType.Refresh.IsZero() {
 		return byType, nil
 	}
-	return t, err
+	if scopeErr != nil {
+		var err error
+		if t, err = c.Exchange(ctx, subject, w); err != nil {
+			return Token{}, err
+		}
+	}
+	t.NoRefresh = c.noRefresh(scopeErr, typeErr)
+	return t, nil
 }
 
 // exchange asks for a token of one type.
@@ -123,17 +131,33 @@ func (c *Client) Own(ctx context.Context, w Want) (Token, error) {
 
 // Refresh gets another access token for a refresh token (RFC 6749, section 6).
 // The Token has a new refresh token where the issuer replaced the old one, which
-// is then good for nothing any more: keep it before anything else is done.
+// is then good for nothing any more: keep it before anything else is done, also if there is an error.
 func (c *Client) Refresh(ctx context.Context, refresh identity.Secret, w Want) (Token, error) {
-	var scope []string // none keeps all that was granted
-	if len(w.Scope) > 0 {
-		scope = w.words()
+	// No scope keeps all that was granted. Keycloak would refuse offline_access.
+	t, err := c.askAny(ctx, w, w.Scope, url.Values{"grant_type": {"refresh_token"}, "refresh_token": {refresh.Reveal()}})
+	if err != nil || w.holds(t) == nil {
+		return t, err
 	}
-	return c.ask(ctx, w, scope, url.Values{"grant_type": {"refresh_token"}, "refresh_token": {refresh.Reveal()}})
+	// Keycloak's refreshed tokens are for all audiences of the client. Such a token goes to nobody but its issuer.
+	w.Offline = false
+	narrow, err := c.exchange(ctx, t.Access, w, accessToken)
+	narrow.Refresh, narrow.RefreshExpires = t.Refresh, t.RefreshExpires
+	return narrow, err
 }
 
-// ask puts a form to the token endpoint.
+// ask puts a form to the token endpoint, and refuses a token that is good for more than was wanted.
 func (c *Client) ask(ctx context.Context, w Want, scope []string, form url.Values) (Token, error) {
+	t, err := c.askAny(ctx, w, scope, form)
+	if err != nil {
+		return Token{}, err
+	}
+	if err := w.holds(t); err != nil {
+		return Token{}, fmt.Errorf("issuer %s: %w: %w", c.Issuer, ErrUnusable, err)
+	}
+	return t, nil
+}
+
+func (c *Client) askAny(ctx context.Context, w Want, scope []string, form url.Values) (Token, error) {
 	at, err := c.endpoint(ctx)
 	if err != nil {
 		return Token{}, err
@@ -155,7 +179,10 @@ func (c *Client) ask(ctx context.Context, w Want, scope []string, form url.Value
 		return Token{}, err
 	}
 	if status != http.StatusOK {
-		return Token{}, &Refusal{Issuer: c.Issuer, Client: c.ClientID, Want: w, Status: status, Code: clean(got.Error), Detail: clean(got.ErrorDescription)}
+		return Token{}, &Refusal{
+			Issuer: c.Issuer, Client: c.ClientID, Want: w, OfRefresh: form.Has("refresh_token"),
+			Status: status, Code: clean(got.Error), Detail: clean(got.ErrorDescription),
+		}
 	}
 	t, err := got.token(w, form.Get("requested_token_type"), c.Now())
 	if err != nil {

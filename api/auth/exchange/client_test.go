@@ -321,10 +321,44 @@ func FuzzAnswer(f *testing.F) {
 		}
 		assert.True(t, bearer(token.Access.Reveal()))
 		assert.True(t, token.Expires.After(noon))
+		if w.holds(token) != nil {
+			return
+		}
 		assert.Subset(t, w.Scope, token.Scope)
 		if said := claimsOf(token.Access.Reveal()); said.legible {
 			assert.Subset(t, []string{"a"}, said.audience)
 			assert.NotEmpty(t, said.audience)
 		}
 	})
+}
+
+// Promise 8: the refresh token is kept, since the issuer has replaced the old one.
+func TestPromise8ARefreshedTokenThatStaysWideIsNotUsed(t *testing.T) {
+	i := newIssuer(t)
+	i.give(func(form url.Values, answer members) {
+		answer["access_token"], answer["refresh_token"] = jwt(members{"aud": "anybody", "jti": form.Get("grant_type")}), "next"
+	})
+	token, err := i.client.Refresh(t.Context(), identity.NewSecret("first"), read)
+	assert.ErrorIs(t, err, ErrUnusable)
+	assert.True(t, token.Access.IsZero())
+	assert.Equal(t, "next", token.Refresh.Reveal())
+}
+
+func TestAFailedRequestByTypeIsTheReasonForNoRefreshToken(t *testing.T) {
+	for status, want := range map[int]string{http.StatusBadRequest: "Allow refresh token", http.StatusBadGateway: "can't be asked now"} {
+		i := newIssuer(t)
+		give := i.answer
+		i.refuse(status, members{"error": "invalid_request", "error_description": "requested_token_type unsupported"})
+		refuse := i.answer
+		i.answer = func(w http.ResponseWriter, r *http.Request, form url.Values) {
+			if form.Get("requested_token_type") == refreshToken {
+				refuse(w, r, form)
+				return
+			}
+			give(w, r, form)
+		}
+		token, err := i.exchange(Want{Audience: "b", Offline: true})
+		require.NoError(t, err)
+		assert.ErrorContains(t, token.NoRefresh, want)
+	}
 }

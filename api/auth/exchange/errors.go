@@ -28,10 +28,11 @@ type Refusal struct {
 	Status int    // of HTTP
 	Code   string // invalid_grant and the like; "" where it gave none
 	Detail string // its words, bounded and printable; "" where it has none
+	// OfRefresh says that a refresh token was shown, and not the token of a user who is there.
+	OfRefresh bool
 }
 
-// Error says who refused, why, and what to do.
-func (r *Refusal) Error() string {
+func (r *Refusal) reason() string {
 	why := r.Code
 	if why == "" {
 		why = fmt.Sprintf("it answered %d %s", r.Status, http.StatusText(r.Status))
@@ -39,7 +40,12 @@ func (r *Refusal) Error() string {
 	if r.Detail != "" {
 		why += " (" + r.Detail + ")"
 	}
-	text := fmt.Sprintf("issuer %s gives no token: %s", r.Issuer, why)
+	return why
+}
+
+// Error says who refused, why, and what to do.
+func (r *Refusal) Error() string {
+	text := fmt.Sprintf("issuer %s gives no token: %s", r.Issuer, r.reason())
 	if advice := r.advice(); advice != "" {
 		text += "; " + advice
 	}
@@ -47,15 +53,17 @@ func (r *Refusal) Error() string {
 }
 
 func (r *Refusal) advice() string {
-	if r.OfUser() {
+	switch advice := r.keycloakAdvice(); {
+	case r.OfUser() && r.OfRefresh:
+		return "the job's token has ended, and a new login doesn't revive it"
+	case r.OfUser():
 		return "it takes your token no more, or not for this: log in again"
+	case advice != "":
+		return advice
 	}
 	switch r.Code {
 	case "invalid_client":
-		if r.Status == http.StatusBadRequest && strings.Contains(strings.ToLower(r.Detail), "audience") { // Keycloak
-			return fmt.Sprintf("the site's operator should have the issuer register a client whose id is %q", r.Want.Audience)
-		}
-		return "the site's operator should look at clientID and secretFile of this issuer's exchange"
+		return adviceOnSecret
 	case "unauthorized_client", "unsupported_grant_type":
 		return fmt.Sprintf("the site's operator should have the issuer let client %q exchange tokens", r.Client)
 	case "invalid_target":
@@ -66,6 +74,22 @@ func (r *Refusal) advice() string {
 		return fmt.Sprintf("log in again; if that doesn't help, the site's operator should ask the issuer whether client %q may exchange tokens for %q", r.Client, r.Want.Audience+r.Want.Resource)
 	}
 	return ""
+}
+
+const adviceOnSecret = "the site's operator should look at clientID and secretFile of this issuer's exchange"
+
+// noRefresh says why the request by scope and the request by type have given no refresh token. Each error may be nil.
+func (c *Client) noRefresh(scopeErr, typeErr error) error {
+	refusal, isRefusal := errors.AsType[*Refusal](typeErr)
+	if typeErr != nil && (!isRefusal || refusal.keycloakAdvice() != "") {
+		return typeErr
+	}
+	reason := ""
+	if refusal, is := errors.AsType[*Refusal](scopeErr); is {
+		reason = ": " + refusal.reason()
+	}
+	return fmt.Errorf("issuer %s gives no refresh token%s; log in with the scope offline_access, which client %q must have there too",
+		c.Issuer, reason, c.ClientID)
 }
 
 // Explained reports whether an error is one of this package's, which say why there

@@ -20,14 +20,17 @@ import (
 )
 
 // The nodes' URLs, which are also the ids of their clients.
-const nodeA, nodeB, nodeC, storage = "https://a.example.org", "https://b.example.org", "https://c.example.org", "https://storm.example.org"
+const nodeA, nodeB, nodeC, storage = "https://a.example.org", "https://b.example.org", "https://c.example.org", "https://storage.example.org"
 
 // product is an issuer with a product's habits. Its user alice is an operator everywhere.
 type product struct {
-	t        *testing.T
-	server   *httptest.Server
-	keys     *issuer.Directory
-	provider *oidc.Provider
+	t             *testing.T
+	url, endpoint string
+	http          *http.Client
+	provider      *oidc.Provider
+	secret        func(client string) string
+	// login returns alice's token for node a.
+	login func(scope ...string) identity.Secret
 }
 
 func newProduct(t *testing.T, name issuer.Product) product {
@@ -45,22 +48,19 @@ func newProduct(t *testing.T, name issuer.Product) product {
 	provider, err := oidc.Open(oidc.Options{Issuer: server.URL, Client: server.Client()})
 	require.NoError(t, err)
 	t.Cleanup(func() { provider.Close(); server.Close(); _ = serves.Close() })
-	return product{t, server, keys, provider}
-}
-
-// login is alice's token for node a.
-func (p product) login(scope ...string) identity.Secret {
-	token, err := p.keys.Issue(issuer.Grant{User: "alice", Groups: []string{"operators"}, Audience: []string{nodeA}, Scope: scope, Client: issuer.PublicClient}, time.Hour)
-	require.NoError(p.t, err)
-	return identity.NewSecret(token)
+	return product{t, server.URL, server.URL + "/token", server.Client(), provider, func(string) string { return "secret" }, func(scope ...string) identity.Secret {
+		token, err := keys.Issue(issuer.Grant{User: "alice", Groups: []string{"operators"}, Audience: []string{nodeA}, Scope: scope, Client: issuer.PublicClient}, time.Hour)
+		require.NoError(t, err)
+		return identity.NewSecret(token)
+	}}
 }
 
 func (p product) client(node string) *exchange.Client {
 	return exchange.New(exchange.Options{
-		Issuer: p.server.URL, ClientID: node, HTTP: p.server.Client(),
-		Secret: func() (identity.Secret, error) { return identity.NewSecret("secret"), nil },
+		Issuer: p.url, ClientID: node, HTTP: p.http,
+		Secret: func() (identity.Secret, error) { return identity.NewSecret(p.secret(node)), nil },
 		Endpoint: func(context.Context) (exchange.Endpoint, error) {
-			return exchange.Endpoint{URL: p.server.URL + "/token"}, nil
+			return exchange.Endpoint{URL: p.endpoint}, nil
 		},
 	})
 }
@@ -76,10 +76,10 @@ func (p product) exchange(node string, token identity.Secret, want exchange.Want
 func (p product) bearer(node string) auth.Bearer {
 	return auth.Bearer{
 		Verifier: auth.NewVerifier(time.Now, time.Minute, auth.Trusted{
-			Name: p.server.URL, Audiences: []string{node}, Keys: p.provider, UserInfo: p.provider.UserInfo, ExchangeClient: node,
+			Name: p.url, Audiences: []string{node}, Keys: p.provider, UserInfo: p.provider.UserInfo, ExchangeClient: node,
 		}),
 		Mapping: auth.NewMapping(auth.MappingOptions{Rules: config.Auth{
-			Issuers: []config.Issuer{{URL: p.server.URL}}, Roles: []config.RoleRule{{Role: "user", User: "*"}, {Role: "operator", Group: "operators"}},
+			Issuers: []config.Issuer{{URL: p.url}}, Roles: []config.RoleRule{{Role: "user", User: "*"}, {Role: "operator", Group: "operators"}},
 		}}),
 	}
 }
@@ -95,17 +95,38 @@ func (p product) caller(at auth.Bearer, token identity.Secret) identity.Caller {
 	return caller
 }
 
-func bothProducts(t *testing.T, test func(*testing.T, product)) {
+func TestPromise8And17And21WithIAMAndKeycloak(t *testing.T) {
 	for _, name := range []issuer.Product{issuer.IAM, issuer.Keycloak} {
-		t.Run(string(name), func(t *testing.T) { test(t, newProduct(t, name)) })
+		t.Run(string(name), func(t *testing.T) { newProduct(t, name).keeps(t, contractOfAll) })
 	}
 }
 
-func TestAUserKeepsHerGroupsAtAnotherSite(t *testing.T) {
-	bothProducts(t, func(t *testing.T, p product) {
-		token := p.exchange(nodeA, p.login(), exchange.Want{Audience: nodeB})
-		assert.Equal(t, []string{"operators"}, p.caller(p.bearer(nodeB), token).Groups)
-	})
+// A contract is what the imitation of a product does, and the real one too.
+type contract map[string]func(*testing.T, product)
+
+func (p product) keeps(t *testing.T, c contract) {
+	for name, test := range c {
+		t.Run(name, func(t *testing.T) { p.t = t; test(t, p) })
+	}
+}
+
+var contractOfAll = contract{
+	"groups": aUserKeepsHerGroupsAtAnotherSite, "refresh": aRefreshTokenGivesNarrowTokens,
+	"dead token": aDeadTokenIsTheUsersRefusal, "no login": anExchangedTokenIsNoLogin,
+	"wrong secret": func(t *testing.T, p product) {
+		p.secret = func(string) string { return "wrong" }
+		_, err := p.client(nodeA).Exchange(t.Context(), p.login(), exchange.Want{Audience: nodeB})
+		assert.ErrorContains(t, err, "look at clientID and secretFile")
+	},
+	"dead refresh token": func(t *testing.T, p product) {
+		_, err := p.client(nodeA).Refresh(t.Context(), identity.NewSecret("dead"), exchange.Want{Audience: nodeB})
+		assert.ErrorContains(t, err, "a new login doesn't revive")
+	},
+}
+
+func aUserKeepsHerGroupsAtAnotherSite(t *testing.T, p product) {
+	token := p.exchange(nodeA, p.login(), exchange.Want{Audience: nodeB})
+	assert.Equal(t, []string{"operators"}, p.caller(p.bearer(nodeB), token).Groups)
 }
 
 // IAM's tokens don't show which of them may see the groups.
@@ -118,63 +139,45 @@ func TestOneTokensUserInfoIsNotTakenForAnothers(t *testing.T) {
 	assert.Empty(t, p.caller(p.bearer(nodeB), narrow).Groups)
 }
 
-func TestBothProductsGiveARefreshToken(t *testing.T) {
-	bothProducts(t, func(t *testing.T, p product) {
-		for _, want := range []exchange.Want{{Audience: storage, Scope: []string{"storage.read:/ska"}, Offline: true}, {Audience: nodeB, Offline: true}} {
-			token, err := p.client(nodeA).Exchange(t.Context(), p.login(), want)
+func aRefreshTokenGivesNarrowTokens(t *testing.T, p product) {
+	for _, want := range []exchange.Want{{Audience: storage, Scope: []string{"storage.read:/"}, Offline: true}, {Audience: nodeB, Offline: true}} {
+		token, err := p.client(nodeA).Exchange(t.Context(), p.login(), want)
+		require.NoError(t, err)
+		for range 2 {
+			require.False(t, token.Refresh.IsZero())
+			token, err = p.client(nodeA).Refresh(t.Context(), token.Refresh, want)
 			require.NoError(t, err)
-			for range 2 {
-				require.False(t, token.Refresh.IsZero())
-				token, err = p.client(nodeA).Refresh(t.Context(), token.Refresh, want)
-				require.NoError(t, err)
-			}
-			if want.Audience == nodeB {
-				assert.Equal(t, []string{"operators"}, p.caller(p.bearer(nodeB), token.Access).Groups)
-			}
+			_, err = p.bearer(nodeC).Authenticate(bearing(token.Access))
+			require.ErrorIs(t, err, auth.ErrBadToken)
 		}
-	})
-}
-
-func TestKeycloakGivesOnlyAnAccessTokenForAnOfflineLogin(t *testing.T) {
-	p := newProduct(t, issuer.Keycloak)
-	token, err := p.client(nodeA).Exchange(t.Context(), p.login(exchange.OfflineAccess), exchange.Want{Audience: nodeB, Offline: true})
-	require.NoError(t, err)
-	assert.True(t, token.Refresh.IsZero())
-	assert.Equal(t, "alice", p.caller(p.bearer(nodeB), token.Access).User)
+		if want.Audience == nodeB {
+			assert.Equal(t, []string{"operators"}, p.caller(p.bearer(nodeB), token.Access).Groups)
+		}
+	}
 }
 
 // Promise 8: a node doesn't vouch for a user whose token her issuer has given up.
-func TestPromise8ADeadTokenIsTheUsersRefusal(t *testing.T) {
-	bothProducts(t, func(t *testing.T, p product) {
-		_, err := p.client(nodeA).Exchange(t.Context(), identity.NewSecret("dead"), exchange.Want{Audience: nodeB})
-		var refusal *exchange.Refusal
-		require.ErrorAs(t, err, &refusal)
-		assert.True(t, refusal.OfUser(), refusal)
-		assert.ErrorContains(t, err, "log in again")
-	})
-}
-
-func TestAnAudienceThatKeycloakLacksIsNamed(t *testing.T) {
-	p := newProduct(t, issuer.Keycloak)
-	_, err := p.client(nodeA).Exchange(t.Context(), p.login(), exchange.Want{Audience: "https://d.example.org"})
-	assert.ErrorContains(t, err, `a client whose id is "https://d.example.org"`)
+func aDeadTokenIsTheUsersRefusal(t *testing.T, p product) {
+	_, err := p.client(nodeA).Exchange(t.Context(), identity.NewSecret("dead"), exchange.Want{Audience: nodeB})
+	var refusal *exchange.Refusal
+	require.ErrorAs(t, err, &refusal)
+	assert.True(t, refusal.OfUser(), refusal)
+	assert.ErrorContains(t, err, "log in again")
 }
 
 // Promise 17: the node that got an exchanged token can't pass it off as a login.
-func TestPromise17AnExchangedTokenIsNoLogin(t *testing.T) {
-	bothProducts(t, func(t *testing.T, p product) {
-		token, c := p.exchange(nodeA, p.login(), exchange.Want{Audience: nodeB}), p.bearer(nodeC)
-		c.Peers = func() []string { return []string{nodeA, nodeB} }
-		p.caller(c, p.login())
-		_, err := c.Authenticate(bearing(token))
-		assert.ErrorIs(t, err, auth.ErrBadToken, "in a failover")
+func anExchangedTokenIsNoLogin(t *testing.T, p product) {
+	token, c := p.exchange(nodeA, p.login(), exchange.Want{Audience: nodeB}), p.bearer(nodeC)
+	c.Peers = func() []string { return []string{nodeA, nodeB} }
+	p.caller(c, p.login())
+	_, err := c.Authenticate(bearing(token))
+	assert.ErrorIs(t, err, auth.ErrBadToken, "in a failover")
 
-		hop := auth.Hop{From: "b", To: "c"}
-		proof, err := p.bearer(nodeB).Verifier.Prove(t.Context(), token, hop)
-		require.NoError(t, err)
-		_, err = c.Verifier.VerifyProof(t.Context(), proof, hop, nodeB)
-		assert.ErrorContains(t, err, "comes from a token exchange")
-	})
+	hop := auth.Hop{From: "b", To: "c"}
+	proof, err := p.bearer(nodeB).Verifier.Prove(t.Context(), token, hop)
+	require.NoError(t, err)
+	_, err = c.Verifier.VerifyProof(t.Context(), proof, hop, nodeB)
+	assert.ErrorContains(t, err, "comes from a token exchange")
 }
 
 // Promise 17: site b exchanges the token that it got from a for one that is good at c.

@@ -45,4 +45,8 @@ type Token struct {
 	Refresh identity.Secret // zero: the issuer gave none
 	Expires time.Time       // of the access token
 	Scope   []string        // of the access token
+	// RefreshExpires is when the refresh token ends unless it is used before; zero: the issuer doesn't say.
+	RefreshExpires time.Time
+	// NoRefresh says why there is no refresh token although one was wanted, and what to do.
+	NoRefresh error
 }

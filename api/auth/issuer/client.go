@@ -52,6 +52,9 @@ func (s *Server) authenticate(r *http.Request) (Client, error) {
 	}
 	c, known := s.clients[id]
 	if !known || subtle.ConstantTimeCompare([]byte(secret), []byte(c.Secret)) != 1 {
+		if s.Imitate == Keycloak {
+			return Client{}, errKeycloakClient
+		}
 		return Client{}, errClient
 	}
 	return c, nil

@@ -5,17 +5,21 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 )
 
 // Grant is what somebody has been granted; tokens say so.
 type Grant struct {
 	User     string   `json:"user"`             // "sub"
+	Name     string   `json:"name,omitempty"`   // "preferred_username", where "sub" is an id
 	Groups   []string `json:"groups,omitempty"` // as ska/pulsars; a slash before it is the profile's affair
 	Audience []string `json:"audience,omitempty"`
 	Scope    []string `json:"scope,omitempty"`
 	Client   string   `json:"client"`          // to whom
 	Actor    *Actor   `json:"actor,omitempty"` // who has exchanged it, where tokens say so
+	// LoginEnd is the end of the user's session, if refresh tokens can't outlast it.
+	LoginEnd time.Time `json:"loginEnd,omitzero"`
 }
 
 // maxName bounds a user's or a group's name, in bytes.

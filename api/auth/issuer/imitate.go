@@ -10,14 +10,14 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-// Product is an issuer whose habits a Server can imitate, where they matter to a node. They were read in its sources.
+// Product is an issuer whose habits a Server can imitate, where they matter to a node.
 type Product string
 
 const (
 	// IAM is INDIGO IAM 1.12 as it is shipped: its own profile of tokens, and the policy that allows all exchanges.
 	IAM Product = "iam"
-	// Keycloak has the standard token exchange, with refresh tokens allowed. Its public clients require PKCE, and have
-	// mappers for groups and for the audience that a login asks for.
+	// Keycloak is Keycloak 26 with the realm of deploy/keycloak, but logins may have offline_access, and have the
+	// audience that they ask for.
 	Keycloak Product = "keycloak"
 )
 
@@ -50,7 +50,8 @@ func (p Product) rewrite(claims jwt.MapClaims, grant Grant) {
 		}
 	case Keycloak:
 		delete(claims, "client_id")
-		claims["azp"] = grant.Client
+		delete(claims, "nbf")
+		claims["azp"], claims["typ"] = grant.Client, "Bearer"
 	}
 }
 
@@ -106,44 +107,5 @@ func (s *Server) exchangeAsIAM(c Client, form url.Values) (*tokenAnswer, error) 
 		return nil, err
 	}
 	answer.IssuedType = tokenJWT
-	return answer, nil
-}
-
-// exchangeAsKeycloak knows audiences as clients only. It gives a refresh token if that is the requested type, and only
-// within a session that isn't offline.
-func (s *Server) exchangeAsKeycloak(c Client, form url.Values) (*tokenAnswer, error) {
-	shown, err := s.genuine(form.Get("subject_token"))
-	if err != nil {
-		return nil, invalid("invalid_request", "Invalid token") // only these words tell it from a client's mistakes
-	}
-	before := shown.grant()
-	for _, audience := range form["audience"] {
-		if _, known := s.clients[audience]; !known {
-			return nil, invalid("invalid_client", "no client has the id of the audience")
-		}
-	}
-	if before.Client != c.ID && !slices.Contains(before.Audience, c.ID) {
-		return nil, refuse(http.StatusForbidden, "access_denied", "the token isn't for this client")
-	}
-	grant, err := asked(c, form)
-	if err != nil {
-		return nil, err
-	}
-	grant.User, grant.Groups, grant.Audience = before.User, before.Groups, form["audience"]
-	kind, refresh := tokenAccess, ""
-	if form.Get("requested_token_type") == tokenRefresh {
-		if slices.Contains(slices.Concat(before.Scope, grant.Scope), scopeOffline) {
-			return nil, invalid("invalid_request", "an exchange gives no refresh token for an offline session")
-		}
-		kind = tokenRefresh
-		if refresh, err = s.store.begin(grant); err != nil {
-			return nil, err
-		}
-	}
-	answer, err := s.answer(grant, s.Lifetime, refresh)
-	if err != nil {
-		return nil, err
-	}
-	answer.IssuedType = kind
 	return answer, nil
 }

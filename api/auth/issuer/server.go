@@ -26,6 +26,8 @@ type Options struct {
 	Users []User
 	// Lifetime is that of an access token; 0 is an hour.
 	Lifetime time.Duration
+	// SessionIdle and SessionMax are Keycloak's limits of a login's session; 0 is 30 days.
+	SessionIdle, SessionMax time.Duration
 	// Now tells the time.
 	Now func() time.Time
 	// Logger is told of what an operator should know; nil: nobody is.

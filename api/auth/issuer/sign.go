@@ -63,7 +63,7 @@ func (s *state) id(grant Grant, now time.Time, lifetime time.Duration) (string, 
 		return "", err
 	}
 	claims["aud"] = grant.Client
-	claims["preferred_username"] = grant.User
+	claims["preferred_username"] = cmp.Or(grant.Name, grant.User)
 	return s.signing(now).sign(typeID, claims)
 }
 
@@ -77,6 +77,9 @@ func (s *state) claims(grant Grant, now time.Time, lifetime time.Duration) (jwt.
 	}
 	claims := jwt.MapClaims{
 		"iss": s.URL, "sub": grant.User, "jti": rand.Text(), "iat": now.Unix(), "exp": now.Add(lifetime).Unix(),
+	}
+	if grant.Name != "" {
+		claims["preferred_username"] = grant.Name
 	}
 	if len(grant.Groups) > 0 {
 		name, slash := "groups", ""

@@ -1,6 +1,7 @@
 package issuer
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
@@ -70,18 +71,18 @@ func openStore(dir string, now func() time.Time) (*store, error) {
 	return s, nil
 }
 
-// begin begins a family, and returns its first refresh token.
-func (s *store) begin(grant Grant) (string, error) {
+// begin begins a family, and returns its first refresh token, which has an end of its own unless that is zero.
+func (s *store) begin(grant Grant, end time.Time) (string, error) {
 	id := rand.Text()
 	return s.refreshToken(id, 0), s.db.Update(func(tx *bbolt.Tx) error {
-		return put(tx, id, family{Grant: grant, Expires: s.now().Add(familyLife)})
+		return put(tx, id, family{Grant: grant, Expires: cmp.Or(end, s.now().Add(familyLife))})
 	})
 }
 
 // next takes a refresh token, and returns what it stands for and the one that replaces it.
 // A token that was good once ends its family: of the two that have it, one has stolen it
-// (RFC 9700 section 4.14.2). accept looks at the grant before anything is changed.
-func (s *store) next(token string, accept func(Grant) error) (grant Grant, replaced string, err error) {
+// (RFC 9700 section 4.14.2). accept looks at the grant before anything is changed, and end is as in begin.
+func (s *store) next(token string, end func(Grant) time.Time, accept func(Grant) error) (grant Grant, replaced string, err error) {
 	id, generation, genuine := s.parse(token)
 	if !genuine {
 		return Grant{}, "", errStale
@@ -101,6 +102,7 @@ func (s *store) next(token string, accept func(Grant) error) (grant Grant, repla
 			return tx.Bucket(families).Delete([]byte(id))
 		}
 		f.Generation++
+		f.Expires = cmp.Or(end(f.Grant), f.Expires)
 		grant, replaced = f.Grant, s.refreshToken(id, f.Generation)
 		return put(tx, id, f)
 	})

@@ -40,13 +40,14 @@ func (s *Server) token(w http.ResponseWriter, c Client, form url.Values) error {
 
 // tokenAnswer is what is handed out (RFC 6749 section 5.1, RFC 8693 section 2.2.1).
 type tokenAnswer struct {
-	Access     string `json:"access_token"`
-	Type       string `json:"token_type"`
-	IssuedType string `json:"issued_token_type,omitempty"`
-	ExpiresIn  int64  `json:"expires_in"`
-	Scope      string `json:"scope,omitempty"`
-	Refresh    string `json:"refresh_token,omitempty"`
-	ID         string `json:"id_token,omitempty"`
+	Access           string `json:"access_token"`
+	Type             string `json:"token_type"`
+	IssuedType       string `json:"issued_token_type,omitempty"`
+	ExpiresIn        int64  `json:"expires_in"`
+	Scope            string `json:"scope,omitempty"`
+	Refresh          string `json:"refresh_token,omitempty"`
+	RefreshExpiresIn int64  `json:"refresh_expires_in,omitempty"`
+	ID               string `json:"id_token,omitempty"`
 }
 
 // answer makes the tokens of a grant, beside the refresh token that there may be.
@@ -57,6 +58,9 @@ func (s *Server) answer(grant Grant, lifetime time.Duration, refresh string) (*t
 	}
 	grant.Scope = s.Imitate.withDefaults(grant.Scope)
 	a := &tokenAnswer{Type: "Bearer", ExpiresIn: int64(lifetime.Seconds()), Scope: strings.Join(grant.Scope, " "), Refresh: refresh}
+	if end := s.refreshEnd(grant); !end.IsZero() {
+		a.RefreshExpiresIn = max(1, int64(end.Sub(s.Now()).Seconds()))
+	}
 	if a.Access, err = issuer.access(grant, s.Now(), lifetime, s.Imitate); err != nil {
 		return nil, err
 	}
@@ -71,7 +75,7 @@ func (s *Server) begin(grant Grant, lifetime time.Duration) (*tokenAnswer, error
 	refresh := ""
 	if slices.Contains(grant.Scope, scopeOffline) || s.Imitate == Keycloak {
 		var err error
-		if refresh, err = s.store.begin(grant); err != nil {
+		if refresh, err = s.store.begin(grant, time.Time{}); err != nil {
 			return nil, err
 		}
 	}
@@ -81,7 +85,11 @@ func (s *Server) begin(grant Grant, lifetime time.Duration) (*tokenAnswer, error
 // byRefresh replaces a refresh token (RFC 6749 section 6).
 func (s *Server) byRefresh(c Client, form url.Values) (*tokenAnswer, error) {
 	scope := words(form.Get("scope"))
-	grant, next, err := s.store.next(form.Get("refresh_token"), func(g Grant) error {
+	ofKeycloakNode := s.Imitate == Keycloak && c.Secret != ""
+	if err := checkNodeScopes(scope); ofKeycloakNode && err != nil {
+		return nil, err
+	}
+	grant, next, err := s.store.next(form.Get("refresh_token"), s.refreshEnd, func(g Grant) error {
 		if g.Client != c.ID {
 			return errStale
 		}
@@ -95,6 +103,9 @@ func (s *Server) byRefresh(c Client, form url.Values) (*tokenAnswer, error) {
 	}
 	if len(scope) > 0 {
 		grant.Scope = scope
+	}
+	if ofKeycloakNode {
+		grant.Audience = s.allAudiences()
 	}
 	return s.answer(grant, s.Lifetime, next)
 }

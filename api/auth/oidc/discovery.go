@@ -31,6 +31,7 @@ type Endpoints struct {
 	DeviceAuthorization string   `json:"device_authorization_endpoint"`
 	Revocation          string   `json:"revocation_endpoint"`
 	UserInfo            string   `json:"userinfo_endpoint"`
+	EndSession          string   `json:"end_session_endpoint"`
 	GrantTypes          []string `json:"grant_types_supported"`
 }
 
@@ -87,6 +88,9 @@ func (a asker) parse(body []byte) (document, error) {
 	}
 	if !a.fit(d.Authorization) { // nothing is sent there but by browsers
 		d.Authorization = ""
+	}
+	if !a.fit(d.EndSession) {
+		d.EndSession = ""
 	}
 	if !a.fit(d.UserInfo) {
 		d.UserInfo = "" // tokens go there, and no login needs it

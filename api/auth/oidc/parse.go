@@ -66,6 +66,9 @@ func ParseKeySet(body []byte) (set KeySet, skipped []error, err error) {
 	var keys []Key
 	for i, raw := range *published.Keys {
 		key, err := parseKey(raw)
+		if errors.Is(err, errEncryptionKey) {
+			continue
+		}
 		if err != nil {
 			skipped = append(skipped, fmt.Errorf("key %d: %w", i+1, err))
 			continue
@@ -79,6 +82,9 @@ func ParseKeySet(body []byte) (set KeySet, skipped []error, err error) {
 	return set, skipped, nil
 }
 
+// errEncryptionKey is no fault: every realm of Keycloak publishes such a key.
+var errEncryptionKey = errors.New("it is for encryption")
+
 func parseKey(raw jsontext.Value) (Key, error) {
 	var d keySetDocument
 	if err := json.Unmarshal(raw, &d); err != nil {
@@ -87,6 +93,8 @@ func parseKey(raw jsontext.Value) (Key, error) {
 	switch {
 	case d.Private != nil:
 		return Key{}, errors.New("its private half is published: whoever has seen it can sign")
+	case d.Use == "enc":
+		return Key{}, errEncryptionKey
 	case d.Use != "" && d.Use != "sig", d.Operations != nil && !slices.Contains(d.Operations, "verify"):
 		return Key{}, errors.New("it is not for signatures")
 	case len(d.ID) > maxID:

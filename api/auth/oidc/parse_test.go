@@ -127,7 +127,6 @@ func TestKeysThatAreNotToBeUsed(t *testing.T) {
 		"half a point":             ecKey(t, elliptic.P256()).with("y", nil),
 		"a short Ed25519":          edKey(t).with("x", "AQAB"),
 		"X25519":                   edKey(t).with("crv", "X25519"),
-		"for encryption":           edKey(t).with("use", "enc"),
 		"for signing only":         edKey(t).with("key_ops", []string{"sign"}),
 		"its private half":         edKey(t).with("d", number(make([]byte, 32))),
 		"an endless id":            edKey(t).with("kid", strings.Repeat("k", 300)),
@@ -146,6 +145,13 @@ func TestCertificatesOfAKeyAreIgnored(t *testing.T) {
 	set, skipped := parse(t, rsaKey(t, 2048).with("x5c", []string{"no certificate"}, "x5t", "AA=="))
 	assert.Empty(t, skipped)
 	assert.Equal(t, 1, set.Len())
+}
+
+// Every realm of Keycloak publishes one.
+func TestAKeyForEncryptionIsNothingToWarnOf(t *testing.T) {
+	set, skipped := parse(t, edKey(t).with("use", "enc"))
+	assert.Empty(t, skipped)
+	assert.Zero(t, set.Len())
 }
 
 func TestTwoKeysOfOneNameAreNone(t *testing.T) {

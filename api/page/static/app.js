@@ -70,7 +70,8 @@ async function start() {
     return show(el("h1", {}, "The server is not responding"), el("p", {}, wrong.message),
       el("p", {}, el("button", { type: "button", click: start }, "Try again")));
   }
-  document.getElementById("who").replaceChildren(`${who.user} at ${who.node}`, ...logout());
+  const user = who.userName ? `${who.userName} (${who.user})` : who.user;
+  document.getElementById("who").replaceChildren(`${user} at ${who.node}`, ...logout());
   document.querySelector('nav a[href="#node"]').hidden = !who.roles?.some((role) => role === "operator" || role ===
     "auditor");
   return go();

@@ -41,7 +41,9 @@ export const mayCancel = (session) =>
 export const mayAudit = (session, who) => !ownerOf(session) || seesAll(who);
 
 // ownerOf is the user whose job it is, unless that is the reader.
-export const ownerOf = (session) => session.meta.messages?.find((m) => m.kind?.endsWith(":user"))?.values?.user;
+export const ownerOf = (session) => owner(session)?.user;
+export const ownerLabel = (session) => owner(session)?.label ?? ownerOf(session);
+const owner = (session) => session.meta.messages?.find((m) => m.kind?.endsWith(":user"))?.values;
 
 // rowOf is what a list says of a job.
 export function rowOf(session) {

@@ -20,8 +20,14 @@ const kept = (name) => JSON.parse(sessionStorage.getItem(name) ?? "null");
 // a refresh token only for offline_access. The last ones are dropped while the issuer refuses them.
 const usualScopes = ["openid", "profile", "offline_access"];
 
+// Keycloak gives a refresh token without offline_access. With that scope it keeps no session for the browser, so a
+// page that is loaded again would ask for the password.
+const isKeycloak = (offer) => offer.authorization_endpoint?.endsWith("/protocol/openid-connect/auth");
+const scopesAt = (offer) =>
+  (offer.scopes ?? usualScopes).filter((scope) => scope !== "offline_access" || !isKeycloak(offer));
+
 // begin leads to the issuer's own page; silently, if it is only to say that it still knows its user.
-async function begin(offer, resource, silently, scopes = offer.scopes ?? usualScopes) {
+async function begin(offer, resource, silently, scopes = scopesAt(offer)) {
   if (!offer.authorization_endpoint)
     throw new Error(
       `${host(offer.issuer)} is unreachable at the moment, or has no login page.`);
@@ -81,7 +87,7 @@ async function grant(login, form) {
   const again = refresh && (() => once(login, refresh));
   use(said.access_token, again);
   keep("issuer", login.offer.issuer);
-  ended = () => use("");
+  ended = () => leave(login.offer);
   lapsed = false;
   clearTimeout(renewal);
   if (again && said.expires_in)
@@ -136,14 +142,23 @@ export async function returned() {
     said.get("error_description") ?? said.get("error") ?? "no reason given"}`);
 }
 
+// leave ends the browser's session at the issuer. Without an ID token, the issuer asks its user first.
+function leave(offer) {
+  if (!offer.end_session_endpoint) return location.reload();
+  const to = new URL(offer.end_session_endpoint);
+  to.searchParams.set("client_id", offer.client_id);
+  to.searchParams.set("post_logout_redirect_uri", back());
+  location.assign(to);
+}
+
 // logout is the button that ends a login, where there is one.
 export const logout = () => (ended ? [el("button", {
       type: "button",
       class: "link",
       click: () => {
-        ended();
+        use("");
         keep("issuer");
-        location.reload();
+        ended();
       },
     },
     "Log out")]
@@ -174,7 +189,7 @@ export async function login(then, wrong) {
           submit: (event) => {
             event.preventDefault();
             use(typed.value.trim());
-            ended = () => use("");
+            ended = () => location.reload();
             then();
           },
         },

@@ -8,7 +8,18 @@ import { downloadAll } from "./download.js";
 import { tree } from "./folders.js";
 import { inputsOf } from "./inputs.js";
 import { booked, charges, elapsed, errorOf, estimate, imageOf, isArray, isWorkflow, mayAudit } from "./job.js";
-import { mayCancel, ownerOf, phase, program, progressOf, siteOf, status, timeLimit, underWay } from "./job.js";
+import {
+  mayCancel,
+  ownerLabel,
+  ownerOf,
+  phase,
+  program,
+  progressOf,
+  siteOf,
+  status,
+  timeLimit,
+  underWay
+} from "./job.js";
 import { previewPane } from "./preview.js";
 import { changeButton } from "./queue.js";
 import { rerun } from "./rerun.js";
@@ -160,7 +171,7 @@ function summary(session, { why, progress, paid, sites }) {
     extend: !done && !session.array && !isPending(session) && (own || cancel), // a colleague can only read a job
     changes: options.find((o) => o.path === "/queue")?.values ?? [],
     facts: [
-      ["Owner", ownerOf(session)],
+      ["Owner", ownerLabel(session)],
       ["Shared with", session.sharedWith],
       [array ? "Sites" : "Site", array ? sites?.join(", ") : siteOf(session)],
       [array ? "Size of each run" : "Size", booked(session)],

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/accounting"
 	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
@@ -123,7 +124,8 @@ func logIn(a *cli.App, ctx context.Context, f loginFlags) error {
 	if a.ForPrograms() {
 		return a.WriteDocument(who)
 	}
-	cli.Say(a.Err, "logged in as %s at %s", display.Clean(who.User), display.Clean(cmp.Or(who.Node, origin)))
+	user := accounting.Party{ID: accounting.OwnerID(who.User), Name: who.UserName}
+	cli.Say(a.Err, "logged in as %s at %s", display.Clean(user.Label()), display.Clean(cmp.Or(who.Node, origin)))
 	if token.Refresh.IsZero() && !token.Expires.IsZero() {
 		cli.Say(a.Err, "the login ends at %s: this issuer doesn't renew logins", display.Instant(token.Expires, a.Now()))
 	}

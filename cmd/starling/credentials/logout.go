@@ -17,7 +17,10 @@ func NewLogout(a *cli.App) *cobra.Command {
 		Short: "Delete your login for a node",
 		Long: `Delete your login for the node that is given by --node, and revoke it at the
 issuer if the issuer supports that. Nodes that don't ask the issuer accept the
-last token until it expires.`,
+last token until it expires.
+
+At Keycloak, this also ends the tokens that sites keep for your unfinished jobs.
+A job that needs your login says so in its messages.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return logOut(a, cmd.Context()) },
 	}
@@ -65,6 +68,9 @@ func logOut(a *cli.App, ctx context.Context) error {
 	}
 	if !kept.Expires.IsZero() && a.Now().Before(kept.Expires) {
 		cli.Say(a.Err, "a copy of its token would still be valid until %s", display.Instant(kept.Expires, a.Now()))
+	}
+	if told {
+		cli.Say(a.Err, "an unfinished job may now fail if it has said that it needs this login")
 	}
 	return nil
 }

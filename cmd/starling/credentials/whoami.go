@@ -84,6 +84,7 @@ func tokenOf(a *cli.App, ctx context.Context, c *client.Client) (*tokenFacts, er
 func showWho(a *cli.App, c *client.Client, who *client.Who, token *tokenFacts) {
 	line := func(name, text string) { cli.Label(a.Out, a.OutWidth, 10, name, text) }
 	line("user", who.User)
+	line("name", who.UserName)
 	line("node", strings.TrimSpace(who.Node+" "+c.Current()))
 	line("failover", strings.Join(who.Alternates, ", "))
 	line("roles", strings.Join(who.Roles, ", "))

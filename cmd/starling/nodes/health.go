@@ -36,8 +36,9 @@ configuration in --config. It doesn't verify that node's certificate, because
 it sends nothing secret.
 
 With --exchange, it then exchanges your token as that node would, and fails if
-you lose groups by that. This needs a login at the node, and the right to read
-the secret of its client.`,
+you lose groups by that. It also gets and refreshes the tokens that jobs need
+for other sites and for storage. This needs a login at the node that may use
+that storage, and the right to read the secret of the node's client.`,
 		Example: `  starling health --config /etc/starling/site.yaml
   starling health --node https://broker.example.org`,
 		Args: cobra.NoArgs,
@@ -63,7 +64,7 @@ the secret of its client.`,
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", "configuration file of a node of this machine (STARLING_CONFIG)")
-	cmd.Flags().BoolVar(&exchange, "exchange", false, "also try a token exchange, and compare your groups before and after")
+	cmd.Flags().BoolVar(&exchange, "exchange", false, "also try the token exchanges and refreshes that jobs need")
 	_ = cmd.MarkFlagFilename("config", "yaml", "yml")
 	return cmd
 }

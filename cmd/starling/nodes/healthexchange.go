@@ -16,10 +16,11 @@ import (
 	"starling/cmd/starling/internal/display"
 	"starling/federation/identity"
 	"starling/node/config"
+	"starling/node/credentials"
 )
 
 // tryExchange exchanges the caller's token as the node does to ask a peer, but for the node itself, and compares whom the
-// node takes her for with each of the two.
+// node takes her for with each of the two. It then gets the tokens for all peers and storage, which go to nobody.
 func tryExchange(a *cli.App, ctx context.Context, c config.Config) error {
 	a.Node = c.URL
 	node, err := a.Connect()
@@ -58,6 +59,68 @@ func tryExchange(a *cli.App, ctx context.Context, c config.Config) error {
 	if _, err := issuer.Exchange(ctx, got.Access, want); err == nil && c.Auth.ReexchangedRoles {
 		cli.Say(a.Err, "! the issuer exchanges that token again, so any site that an operator asks may get her roles here; set auth.reexchangedRoles to false, or forbid it at the issuer")
 	}
+	members, err := node.Nodes(ctx)
+	if err != nil {
+		return err
+	}
+	var failures []error
+	for _, trial := range slices.Concat(peerTrials(c, members, want.Scope), storageTrials(c, claims.Issuer)) {
+		if err := trial.run(a, ctx, issuer, identity.NewSecret(token)); err != nil {
+			failures = append(failures, fmt.Errorf("no token for %s: %w", trial.purpose, err))
+		}
+	}
+	return errors.Join(failures...)
+}
+
+// tokenTrial is a token that jobs need.
+type tokenTrial struct {
+	purpose string
+	want    exchange.Want
+}
+
+// peerTrials are none where the node can sign assertions instead.
+func peerTrials(c config.Config, members *client.NodeList, scope []string) (trials []tokenTrial) {
+	for _, peer := range members.Nodes {
+		if peer.Alive && peer.Broker == nil && peer.URL != c.URL && c.Auth.Delegation == "exchange" {
+			trials = append(trials, tokenTrial{"the site " + display.Clean(peer.Name), exchange.Want{Audience: peer.URL, Scope: scope}})
+		}
+	}
+	return trials
+}
+
+func storageTrials(c config.Config, issuer string) (trials []tokenTrial) {
+	for _, d := range c.DataTokens {
+		add := func(verb, scope string) {
+			if d.Issuer == issuer && scope != "" {
+				words := strings.Fields(strings.ReplaceAll(scope, credentials.Placeholder, "/any-file"))
+				trials = append(trials, tokenTrial{verb + d.URL, exchange.Want{Audience: d.Audience, Scope: words}})
+			}
+		}
+		add("reading ", d.Scope)
+		add("writing to ", d.Write)
+	}
+	return trials
+}
+
+// run only warns of a missing refresh token, since jobs that start at once need none.
+func (t tokenTrial) run(a *cli.App, ctx context.Context, issuer *exchange.Client, subject identity.Secret) error {
+	t.want.Offline = true
+	token, err := issuer.Exchange(ctx, subject, t.want)
+	if err != nil {
+		return err
+	}
+	if token.NoRefresh != nil {
+		cli.Say(a.Err, "! jobs that wait get no token for %s: %v", t.purpose, token.NoRefresh)
+		return nil
+	}
+	if token, err = issuer.Refresh(ctx, token.Refresh, t.want); err != nil {
+		return err
+	}
+	until := ""
+	if !token.RefreshExpires.IsZero() {
+		until = ", at least until " + display.Instant(token.RefreshExpires, a.Now())
+	}
+	cli.Say(a.Err, "the token for %s can be refreshed%s", t.purpose, until)
 	return nil
 }
 

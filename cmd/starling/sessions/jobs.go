@@ -1,11 +1,13 @@
 package sessions
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"starling/accounting"
 	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
@@ -188,10 +190,17 @@ func queueTable(sessions []*ivoa.Session, now time.Time) *display.Table {
 
 // userCell puts a user's name before the issuer's id, which is often opaque, and is cut first.
 func userCell(id, name string) string {
-	if name == "" || name == id {
-		return id
+	return accounting.Party{ID: accounting.OwnerID(id), Name: name}.Label()
+}
+
+// ownerLabel is "" for the reader's own job. Older nodes send only the id.
+func ownerLabel(s *ivoa.Session) string {
+	for _, m := range cmp.Or(s.Meta, new(ivoa.Metadata)).Messages {
+		if m.Kind == ivoa.MessageUser {
+			return cmp.Or(m.Values["label"], m.Values["user"])
+		}
 	}
-	return name + " (" + id + ")"
+	return ""
 }
 
 // waitingText continues the line with a session's start.
@@ -214,7 +223,7 @@ func printSession(a *cli.App, s *ivoa.Session) error {
 	row := func(name, value string) { cli.Label(a.Out, a.OutWidth, len("priority "), name, value) }
 	row("job", s.UUID())
 	row("name", s.Name())
-	row("owner", s.Row().User)
+	row("owner", ownerLabel(s))
 	if s.SharedWith != "" {
 		row("shared", "with proposal "+s.SharedWith)
 	}

@@ -27,11 +27,11 @@ import (
 
 // A dialect is how an institute's issuer speaks to pages of other sites.
 type dialect struct {
-	issuer, authorize, token, keys string // paths
-	rotates                        bool   // a refresh token works once
-	offline                        string // the scope offline_access is "needed" for a refresh token, or "refused"
-	more                           func(issuer string) url.Values
-	origin                         func(*http.Request) string // that may read tokens
+	issuer, authorize, token, keys, logout string // paths
+	rotates                                bool   // a refresh token works once
+	offline                                string // the scope offline_access is "needed" for a refresh token, "refused", or "ends the session" of the browser
+	more                                   func(issuer string) url.Values
+	origin                                 func(*http.Request) string // that may read tokens
 }
 
 var dialects = map[string]dialect{
@@ -42,11 +42,15 @@ var dialects = map[string]dialect{
 		more:   func(string) url.Values { return nil },
 		origin: func(*http.Request) string { return "*" },
 	},
-	// Keycloak answers the pages that its client is registered with, and names itself (RFC 9207). This
-	// client may have no offline sessions.
+	"without offline sessions": {
+		issuer: "/", authorize: "/authorize", token: "/token", keys: "/jwk", offline: "refused",
+		more:   func(string) url.Values { return nil },
+		origin: func(*http.Request) string { return "*" },
+	},
+	// Keycloak answers the pages that its client is registered with, and names itself (RFC 9207).
 	"Keycloak": {
 		issuer: "/realms/ska", authorize: "/realms/ska/protocol/openid-connect/auth", token: "/realms/ska/protocol/openid-connect/token",
-		keys: "/realms/ska/protocol/openid-connect/certs", rotates: true, offline: "refused",
+		keys: "/realms/ska/protocol/openid-connect/certs", logout: "/realms/ska/protocol/openid-connect/logout", rotates: true, offline: "ends the session",
 		more: func(issuer string) url.Values {
 			return url.Values{"session_state": {"a5b1c2"}, "iss": {issuer}}
 		},
@@ -87,6 +91,9 @@ func newIssuer(t *testing.T, d dialect) *issuer {
 	mux.HandleFunc("GET "+d.keys, i.certificates)
 	mux.HandleFunc("GET "+d.authorize, i.login)
 	mux.HandleFunc("POST "+d.token, i.give)
+	if d.logout != "" {
+		mux.HandleFunc("GET "+d.logout, i.logOut)
+	}
 	i.authority = authorityOf(t, i.server)
 	return i
 }
@@ -106,9 +113,24 @@ func (i *issuer) answer(w http.ResponseWriter, status int, document any) {
 }
 
 func (i *issuer) discover(w http.ResponseWriter, _ *http.Request) {
-	i.answer(w, 200, map[string]string{
+	document := map[string]string{
 		"issuer": i.url, "authorization_endpoint": i.server.URL + i.authorize, "token_endpoint": i.server.URL + i.token, "jwks_uri": i.server.URL + i.keys,
-	})
+	}
+	if i.logout != "" {
+		document["end_session_endpoint"] = i.server.URL + i.logout
+	}
+	i.answer(w, 200, document)
+}
+
+// logOut asks first, as Keycloak does if it is shown no ID token.
+func (i *issuer) logOut(w http.ResponseWriter, r *http.Request) {
+	assert.Equal(i.t, "starling", r.FormValue("client_id"))
+	if r.FormValue("answer") != "yes" {
+		assert.NoError(i.t, loginPage.Execute(w, r.URL.String()))
+		return
+	}
+	i.end()
+	http.Redirect(w, r, r.FormValue("post_logout_redirect_uri"), http.StatusFound)
 }
 
 func (i *issuer) certificates(w http.ResponseWriter, _ *http.Request) {
@@ -145,7 +167,7 @@ func (i *issuer) login(w http.ResponseWriter, r *http.Request) {
 	case silent && !i.loggedIn:
 		back.Set("error", "login_required")
 	default:
-		i.loggedIn = true
+		i.loggedIn = i.offline != "ends the session" || !strings.Contains(asked.Get("scope"), "offline_access")
 		code := rand.Text()
 		i.codes[code] = asked
 		back.Set("code", code)
@@ -186,7 +208,7 @@ func (i *issuer) give(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	token := jwt.NewWithClaims(jwt.SigningMethodES256, jwt.MapClaims{
-		"iss": i.url, "sub": "alice", "aud": audience, "iat": time.Now().Unix(), "exp": time.Now().Add(lifetime).Unix(), "jti": rand.Text(), "groups": []string{"ska"},
+		"iss": i.url, "sub": "5e1f", "preferred_username": "alice", "aud": audience, "iat": time.Now().Unix(), "exp": time.Now().Add(lifetime).Unix(), "jti": rand.Text(), "groups": []string{"ska"},
 	})
 	token.Header["kid"] = "1"
 	signed, err := token.SignedString(i.key)

@@ -1,15 +1,18 @@
 package page
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -53,7 +56,7 @@ func TestAUserLogsInAtHerInstitute(t *testing.T) {
 			tab := open(t, node.URL+"/#costs")
 			in := `Log in at ` + i.server.Listener.Addr().String()
 			tab.See(t, press(in), click("#no"), until(says("#say", "You declined the login")), press(in), click("#yes"),
-				until(says("#who", "alice at jodrell")), until(says("h1", "Costs")))
+				until(says("#who", "alice (5e1f) at jodrell")), until(says("h1", "Costs")))
 			assert.Equal(t, node.URL+"/#costs", browser.Find[string](t, tab, `location.href`), "where she wanted to be, without the code")
 			assert.NotRegexp(t, `eyJ[\w-]+\.`, browser.Find[string](t, tab, `JSON.stringify([localStorage, sessionStorage, document.cookie])`), "tokens are in memory only")
 
@@ -61,12 +64,25 @@ func TestAUserLogsInAtHerInstitute(t *testing.T) {
 			for i.refreshes() < 2 {
 				tab.See(t, do(`location.hash = "#work"`), until(says("h1", "My jobs")), do(`location.hash = "#costs"`), until(says("h1", "Costs")))
 			}
-			tab.See(t, browser.Reload(), until(says("#who", "alice at jodrell"))) // without a word, since the institute knows her
+			tab.See(t, browser.Reload(), until(says("#who", "alice (5e1f) at jodrell"))) // without a word, since the institute knows her
 
 			i.end()
 			tab.See(t, until(says("h1", "Welcome to jodrell")), press(in), until(`document.title == "Institute"`))
 		})
 	}
+}
+
+func TestThePageSurvivesAReloadAndLogsOutAtKeycloak(t *testing.T) {
+	i := newIssuer(t, dialects["Keycloak"])
+	survivesAReloadAndLogsOut(t, believing(t, i.url, i.authority), i.url, "alice", "#yes", "", "#yes")
+}
+
+// survivesAReloadAndLogsOut takes the buttons of the issuer's two pages, and the script that fills the first.
+func survivesAReloadAndLogsOut(t *testing.T, node *launch.Node, issuer, name, logIn, fill, logOut string) {
+	in, asked := press("Log in at "+strings.Split(issuer, "/")[2]), until(`document.querySelector("`+logIn+`")`)
+	open(t, node.URL+"/").See(t, in, asked, do(cmp.Or(fill, "true")), click(chromedp.CSS(logIn)), until(says("#who", name+" (")),
+		browser.Reload(), until(says("#who", name+" (")),
+		press("Log out"), click(chromedp.CSS(logOut)), until(says("h1", "Welcome to jodrell")), in, asked)
 }
 
 // The issuer for development has a page to log in at, too.

@@ -23,6 +23,7 @@ import (
 
 	"starling/deploy/test/far"
 	"starling/deploy/test/gluster"
+	"starling/deploy/test/keycloak"
 	"starling/deploy/test/launch"
 	"starling/federation/certificate"
 	"starling/federation/certificate/certificatetest"
@@ -53,8 +54,9 @@ outbound: {allow: [127.0.0.1]}
 
 type federation struct {
 	dir, program string
-	trusted      string // a PEM file, which stands for the public CAs
-	issuer       string // its URL
+	trusted      string           // a PEM file, which stands for the public CAs
+	issuer       string           // its URL
+	keycloak     *keycloak.Server // nil: the issuer imitates INDIGO IAM
 	https        *http.Client
 	image        string // of busybox
 	slurm        *slurmtest.Cluster
@@ -70,13 +72,14 @@ type federation struct {
 
 type site struct {
 	name, backend, url string
+	host, client       string // its address, and its id at the issuer
 	etc                string
 	shared             string // the directory of its machines; "": it has none
 	node, executor     *launch.Process
 }
 
 // start installs a federation whose nodes have that auth.delegation. With auto, its sites have shared directories.
-func start(t *testing.T, delegation string, c cluster) *federation {
+func start(t *testing.T, delegation string, c cluster, issuer *keycloak.Server) *federation {
 	// What is read here `go test` looks at before it repeats an old result.
 	for _, source := range []string{"api", "accounting", "cmd", "consensus", "federation", "node", "scheduling"} {
 		_ = filepath.WalkDir(filepath.Join(root, source), func(string, fs.DirEntry, error) error { return nil })
@@ -90,14 +93,23 @@ func start(t *testing.T, delegation string, c cluster) *federation {
 	require.NoError(t, errors.Join(os.Chmod(dir, 0o755), os.Mkdir(filepath.Join(dir, "bin"), 0o755)))
 	f := &federation{
 		dir: dir, program: filepath.Join(dir, "bin", "starling"), trusted: filepath.Join(dir, "trusted.pem"),
-		logins: make(chan struct{}, maxLogins),
-		sites:  []*site{{name: "uksrc", backend: "slurm"}, {name: "spsrc", backend: "process"}, {name: "jpsrc", backend: "docker"}},
+		logins: make(chan struct{}, maxLogins), keycloak: issuer,
+		sites: []*site{{name: "uksrc", backend: "slurm"}, {name: "spsrc", backend: "process"}, {name: "jpsrc", backend: "docker"}},
 	}
 	f.running, f.stopUsers = context.WithCancel(t.Context())
 	require.NoError(t, launch.Install(t.Context(), f.program))
 	f.importImage(t)
 	f.startCluster(t, c, delegation == "auto")
-	f.startIssuer(t)
+	for _, s := range f.sites { // each has an address of its own on loopback
+		unique := netip.MustParseAddrPort(reserve(t)).Port()
+		s.host = fmt.Sprintf("127.%d.%d.1", unique>>8, unique&255)
+		s.url, s.etc, s.client = "https://"+s.host+":8443", filepath.Join(f.dir, s.name), s.name
+	}
+	if issuer == nil {
+		f.startIssuer(t)
+	} else {
+		f.importRealm(t)
+	}
 	for _, s := range f.sites {
 		f.install(t, s, delegation)
 	}
@@ -120,7 +132,6 @@ func (f *federation) startIssuer(t *testing.T) {
 	f.trust(t, pem)
 	arguments := []string{"issuer", "--listen", address, "--data", filepath.Join(dir, "data"), "--tls-cert", pem, "--tls-key", key, "--for", "1m", "--imitate", "iam"}
 	for _, s := range f.sites {
-		s.etc = filepath.Join(f.dir, s.name)
 		require.NoError(t, os.WriteFile(s.etc+".secret", []byte("the-secret-of-the-client-"+s.name), 0o600))
 		arguments = append(arguments, "--client", s.name+":"+s.etc+".secret")
 	}
@@ -128,11 +139,23 @@ func (f *federation) startIssuer(t *testing.T) {
 	eventually(t, "the issuer", func() bool { return f.answers(f.issuer + "/.well-known/openid-configuration") })
 }
 
-// install follows docs/install.md. Each site has an address of its own on loopback.
+// importRealm follows docs/configure/keycloak.md, but with tokens of a minute, and nodes' refresh tokens that end if they
+// are idle for as long as the long rows wait.
+func (f *federation) importRealm(t *testing.T) {
+	f.issuer = f.keycloak.Issuer
+	f.trust(t, f.keycloak.Certificate)
+	f.keycloak.Import(t, f.sites[0].url, f.sites[1].url, f.sites[2].url)
+	f.keycloak.Admin(t, http.MethodPut, "", keycloak.Members{"accessTokenLifespan": 60}, nil)
+	for _, s := range f.sites {
+		s.client = s.url
+		client := f.keycloak.Client(t, s.url)
+		require.NoError(t, os.WriteFile(s.etc+".secret", []byte(client.Secret), 0o600))
+		f.keycloak.Admin(t, http.MethodPut, "/clients/"+client.ID, keycloak.Members{"attributes": keycloak.Members{"client.session.idle.timeout": "90"}}, nil)
+	}
+}
+
+// install follows docs/install.md.
 func (f *federation) install(t *testing.T, s *site, delegation string) {
-	unique := netip.MustParseAddrPort(reserve(t)).Port()
-	host := fmt.Sprintf("127.%d.%d.1", unique>>8, unique&255)
-	s.url = "https://" + host + ":8443"
 	init := []string{"init", "--dir", s.etc, "--data", s.etc + "-node", "--url", s.url, "--operators", "operators/" + s.name}
 	if delegation == "exchange" {
 		init = append(init, "--proofs", "off")
@@ -145,12 +168,12 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 	}
 	f.trust(t, filepath.Join(s.etc, "tls.pem"))
 
-	config, edits := filepath.Join(s.etc, "site.yaml"), []string{"0.0.0.0", host}
+	config, edits := filepath.Join(s.etc, "site.yaml"), []string{"0.0.0.0", s.host}
 	if delegation == "exchange" {
 		edits = append(edits, "\nauth:\n", "\nauth:\n  delegation: exchange\n",
-			"      login:", fmt.Sprintf("      exchange: {clientID: %s, secretFile: %s.secret}\n      login:", s.name, s.etc))
+			"      login:", fmt.Sprintf("      exchange: {clientID: %q, secretFile: %s.secret}\n      login:", s.client, s.etc))
 	}
-	edits = append(edits, f.putFarAway(t, s, host)...)
+	edits = append(edits, f.putFarAway(t, s, s.host)...)
 	account, shared := uint32(nodeUser), ""
 	if delegation == "auto" {
 		s.shared = s.etc + "-shared"

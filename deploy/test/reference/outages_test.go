@@ -63,7 +63,7 @@ func TestPromise28TheFileSystemCachesVanishesAndStalls(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root can mount a network file system")
 	}
-	f := start(t, "auto", unequalMachines())
+	f := start(t, "auto", unequalMachines(), nil)
 	f.logInStaff(t)
 	t.Run("outage/a stall", f.stallServer) // first, while the other federations keep the processors busy
 	caching := table{}

@@ -29,7 +29,7 @@ var sharedRows = []row{
 		says '^raw $' starling exec --data session:sparse/output/vis:rw -- head -n1 /input/sparse/output/vis </dev/null
 		says 'starling-copy COMPLETED' squeue -h -t all -o '%j %T'`},
 	{name: "links lead to nobody else", script: `
-		echo secret >secret; as colleague cp secret home@$SITE:; theirs=$(echo $SHARED/home/*colleague*); name=${theirs##*/}; test -s $theirs/secret
+		echo secret >secret; as colleague cp secret home@$SITE:; theirs=$(echo $SHARED/home/*$(as colleague whoami | awk '$1 == "user" {print substr($2, 1, 8)}')*); name=${theirs##*/}; test -s $theirs/secret
 		starling run --name links --output /output -- sh -c "head -c 20000000 /dev/zero >/output/large; ln -s $theirs /output/absolute; ln -s ../../../../../home/$name /output/relative"
 		refused 'No such' starling exec --data session:links -- sh -c "cat /input/links/output/*/secret $theirs/secret $SHARED/marker" </dev/null
 		for link in absolute relative; do

@@ -35,44 +35,53 @@ func TestPromise12And21TheManualIsTrueAtEverySite(t *testing.T) {
 	for _, delegation := range []string{"auto", "exchange"} {
 		t.Run(delegation, func(t *testing.T) {
 			t.Parallel()
-			f := start(t, delegation, oneMachine())
-			f.logInStaff(t)
-			closed := serve(t, "127.0.0.3", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "1 2 3\n") })
-			slow := serve(t, "127.0.0.1", func(w http.ResponseWriter, _ *http.Request) {
-				for range 30 {
-					_, _ = io.WriteString(w, "1 2 3\n")
-					w.(http.Flusher).Flush()
-					time.Sleep(time.Second)
-				}
-			})
-			waiting, computing, alone := table{}, table{}, table{}
-			for _, r := range slices.Concat(rows, sharedRows, engineRows) {
-				for _, s := range f.sites {
-					if r.only != "" && !strings.Contains(r.only, s.backend) || delegation != "auto" && !r.federated || delegation == "auto" && r.unmoved {
-						continue
-					}
-					group := computing
-					if r.alone {
-						group = alone
-					} else if strings.Contains(r.script, "$LONG") {
-						group = waiting
-					}
-					group[r.name+"/"+s.backend] = func(t *testing.T) {
-						f.astronomer(t, s).do(t, fmt.Sprintf("CLOSED=%s SLOW=%s EXECUTOR_CONFIG=%s/executor.yaml SHARED=%s\n%s", closed, slow, s.etc, s.shared, r.script))
-					}
-				}
+			start(t, delegation, oneMachine(), nil).tryRows(t, delegation, slots)
+		})
+	}
+}
+
+func (f *federation) tryRows(t *testing.T, delegation string, slots chan struct{}) {
+	f.logInStaff(t)
+	closed := serve(t, "127.0.0.3", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "1 2 3\n") })
+	slow := serve(t, "127.0.0.1", func(w http.ResponseWriter, _ *http.Request) {
+		for range 30 {
+			_, _ = io.WriteString(w, "1 2 3\n")
+			w.(http.Flusher).Flush()
+			time.Sleep(time.Second)
+		}
+	})
+	waiting, computing, alone := table{}, table{}, table{}
+	for _, r := range slices.Concat(rows, sharedRows, engineRows) {
+		for _, s := range f.sites {
+			if r.only != "" && !strings.Contains(r.only, s.backend) || delegation != "auto" && !r.federated || delegation == "auto" && r.unmoved {
+				continue
 			}
-			waiting["imaging.md"] = f.tryImaging
-			if delegation == "auto" {
-				f.addPages(t, computing)
+			group := computing
+			if r.alone {
+				group = alone
+			} else if strings.Contains(r.script, "$LONG") {
+				group = waiting
 			}
-			var running sync.WaitGroup
-			running.Go(func() { waiting.run(t, make(chan struct{}, len(waiting))) })
-			computing.run(t, slots)
-			running.Wait()
-			for _, name := range slices.Sorted(maps.Keys(alone)) {
-				t.Run(name, alone[name])
+			group[r.name+"/"+s.backend] = func(t *testing.T) {
+				f.astronomer(t, s).do(t, fmt.Sprintf("CLOSED=%s SLOW=%s EXECUTOR_CONFIG=%s/executor.yaml SHARED=%s\n%s", closed, slow, s.etc, s.shared, r.script))
 			}
+		}
+	}
+	waiting["imaging.md"] = f.tryImaging
+	if delegation == "auto" {
+		f.addPages(t, computing)
+	}
+	var running sync.WaitGroup
+	running.Go(func() { waiting.run(t, make(chan struct{}, len(waiting))) })
+	computing.run(t, slots)
+	running.Wait()
+	for _, name := range slices.Sorted(maps.Keys(alone)) {
+		t.Run(name, alone[name])
+	}
+	if delegation == "exchange" {
+		t.Run("health", func(t *testing.T) {
+			s := f.sites[0]
+			f.logIn(t, "tester", s).do(t, "said=$(starling health --config "+s.etc+"/site.yaml --exchange 2>&1); says 'jpsrc.* can be refreshed' echo $said")
 		})
 	}
 }

@@ -70,15 +70,24 @@ func (f *federation) logIn(t *testing.T, name string, at *site, groups ...string
 	code := regexp.MustCompile(`enter +(\S+)\n`)
 	eventually(t, "a code", func() bool { return code.MatchString(login.Said()) || !login.Alive() })
 	require.Regexp(t, code, login.Said())
+	f.confirm(t, code.FindStringSubmatch(login.Said())[1], name, groups)
+	eventually(t, "the login", func() bool { return !login.Alive() })
+	require.Zero(t, login.Status(), login.Said())
+	return u
+}
+
+func (f *federation) confirm(t *testing.T, code, name string, groups []string) {
+	if f.keycloak != nil {
+		f.keycloak.AddUser(t, name, groups...)
+		f.keycloak.Confirm(t, code, name)
+		return
+	}
 	answer, err := f.https.PostForm(f.issuer+"/device", url.Values{
-		"user_code": {code.FindStringSubmatch(login.Said())[1]}, "user": {name}, "groups": {strings.Join(groups, " ")}, "answer": {"yes"},
+		"user_code": {code}, "user": {name}, "groups": {strings.Join(groups, " ")}, "answer": {"yes"},
 	})
 	require.NoError(t, err)
 	require.NoError(t, answer.Body.Close())
 	require.Equal(t, http.StatusOK, answer.StatusCode)
-	eventually(t, "the login", func() bool { return !login.Alive() })
-	require.Zero(t, login.Status(), login.Said())
-	return u
 }
 
 // astronomer returns a new member of the proposal P-7. She asks the next node for jobs that run at a site.

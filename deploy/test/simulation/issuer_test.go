@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -33,7 +34,7 @@ const (
 type tokens struct {
 	lifetime time.Duration     // 0: they outlast the test
 	keys     *issuer.Directory // of the federation's issuer; nil: each node signs for its own users
-	// noRefresh leaves offline_access out of new tokens, so that nodes get no refresh tokens for them.
+	// noRefresh gives new tokens the scope for which nodes get no refresh tokens: with offline_access at Keycloak, else without.
 	noRefresh  atomic.Bool
 	revoked    atomic.Bool // the issuer takes no refresh token any more
 	issuerDown atomic.Bool
@@ -48,15 +49,28 @@ func withExchange(c *config.Config) {
 	c.Auth.Proposals = []config.ProposalRule{{Group: "proposals/{proposal}"}}
 }
 
+// withKeycloak is withExchange at an issuer that imitates Keycloak, where a client's id is its node's URL.
+func withKeycloak(c *config.Config) {
+	withExchange(c)
+	c.Auth.Issuers[0].Exchange.ClientID = c.URL
+}
+
+func (f *federation) hasKeycloak() bool {
+	return f.a.config.Auth.Issuers[0].Exchange.ClientID == f.a.config.URL
+}
+
 func (f *federation) exchanges() bool { return f.a.config.Auth.Delegation == "exchange" }
 
 // startIssuer starts `starling issuer`, with a client for each node. It replaces a refresh token at each use.
 func (f *federation) startIssuer() {
 	o := issuer.Options{Dir: filepath.Join(f.dir, "issuer"), Identity: issuer.Identity{URL: issuerURL}, Lifetime: shortLifetime, Now: time.Now}
+	if f.hasKeycloak() {
+		o.Imitate, o.SessionIdle, o.SessionMax = issuer.Keycloak, 30*time.Minute, 10*time.Hour // its defaults
+	}
 	secret := filepath.Join(f.dir, "client.secret")
 	require.NoError(f.t, os.WriteFile(secret, []byte(clientSecret), 0o600))
 	for _, s := range f.sites {
-		o.Clients = append(o.Clients, issuer.Client{ID: s.name, Secret: clientSecret})
+		o.Clients = append(o.Clients, issuer.Client{ID: s.config.Auth.Issuers[0].Exchange.ClientID, Secret: clientSecret})
 		s.config.Auth.Issuers[0].Exchange.SecretFile = secret
 	}
 	handler, err := issuer.New(o)
@@ -97,8 +111,11 @@ func (s *site) token(u user) string {
 		return token
 	}
 	grant := issuer.Grant{User: u.User, Audience: []string{s.config.URL}, Scope: []string{"openid", "profile"}, Client: issuer.PublicClient}
-	if !s.f.noRefresh.Load() {
+	if s.f.noRefresh.Load() == s.f.hasKeycloak() {
 		grant.Scope = append(grant.Scope, "offline_access")
+	}
+	if s.f.hasKeycloak() {
+		grant.Name = strings.ToUpper(u.User)
 	}
 	for _, role := range u.Roles {
 		grant.Groups = append(grant.Groups, string(role))

@@ -54,7 +54,7 @@ func TestRandomFederations(t *testing.T) {
 					withQuota(config.Quota{Name: bob.User, Sessions: new(int64(quota))})(c)
 				}
 				if exchange {
-					withExchange(c)
+					pick(newDice(seed<<2), withExchange, withKeycloak)(c)
 				}
 				if latency > 25*time.Millisecond {
 					c.Federation.Network = "wan"

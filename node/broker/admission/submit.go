@@ -184,6 +184,7 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 			return
 		}
 		fill(tx, s, q)
+		noteRefreshTokens(tx, s, q, peerTokens)
 		if svc.mayDefer(s.Array) && reaches {
 			svc.deferJob(tx, s, q, tried, q.CostsOfBest(tried, sessions))
 		} else {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
@@ -15,8 +14,11 @@ import (
 	"starling/node/broker/sessions"
 	"starling/node/credentials"
 	"starling/node/data/catalogue/rucio"
+	"starling/node/engine"
 	"starling/node/problem"
+	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // acquire gets the tokens that all runs of an array need, while their user is there; nil: they need none.
@@ -52,15 +54,15 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *stor
 		return nil, nil
 	}
 	needs = svc.Credentials.WithReplicas(credentials.Merged(needs), request.ReplicaLocations(first.Request))
-	sealed, until, err := svc.Credentials.Acquire(ctx, s.ID, caller, needs)
+	sealed, life, err := svc.Credentials.Acquire(ctx, s.ID, caller, needs)
 	if err != nil {
 		return nil, sessions.LacksToken(err)
 	}
-	s.TokensOf = s.ID
+	s.TokensOf, s.RenewTokensBy = s.ID, life.RenewBy
 	if s.Custody.Kept && s.Custody.Fixed == "" {
 		s.Custody.Fixed = "it needs its user's token, which only " + string(svc.Name) + " has"
 	}
-	svc.warnOfEnd(s, until)
+	svc.warnOfEnd(s, life)
 	return sealed, nil
 }
 
@@ -188,12 +190,23 @@ func aboveTargets(asked *ivoa.ExecutionRequest) *ivoa.ExecutionRequest {
 	return above
 }
 
-func (svc *Service) warnOfEnd(s *store.Session, until time.Time) {
-	if !until.IsZero() {
+func (svc *Service) warnOfEnd(s *store.Session, life credentials.Lifetime) {
+	if !life.Until.IsZero() {
 		s.Messages = append(s.Messages, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelWarn, offers.MessageToken,
-			"the runs need a token that ends at {end} and can't be renewed: none can begin or send results after that. Log in with the scope offline_access to get one that can",
-			"end", ivoa.FormatInstant(until)))
+			"the runs need a token that ends at {end} and can't be renewed: none can begin or send results after that. The cause: {reason}",
+			"end", ivoa.FormatInstant(life.Until), "reason", life.Why.Error()))
 	}
+}
+
+// noteRefreshTokens takes an array or a deferred job to wait for nothing but its start and its own runs.
+func noteRefreshTokens(tx *engine.Tx, s *store.Session, q *offers.Inquiry, peerTokens site.PeerTokens) {
+	start, rounds := max(tx.Now(), q.Demand.Start.Earliest), 1
+	if indices, err := ivoa.ParseOwnIndices(s.Array.Indices); err == nil && indices.AtOnce > 0 {
+		rounds = (indices.Count + indices.AtOnce - 1) / indices.AtOnce
+	}
+	const longest = 3650 * scheduling.Day // a million long runs would pass the years that can be written
+	end := start.Add(min(longest, scheduling.Span(rounds)*q.Demand.Total()))
+	sessions.NoteRefreshTokens(s, tx.Now(), end.Time(), credentials.FirstEnd(s.RenewTokensBy, peerTokens.RenewBy()))
 }
 
 // ownerOf is the caller on whose behalf a deferred job or the runs of an array are asked for.

@@ -119,6 +119,9 @@ func (a *Attempt) retryForToken(tx *engine.Tx, passing bool) (again bool, pause 
 		return false, 0
 	}
 	pause = backoff.Delay(tokenPause, maxTokenPause, s.Unheard)
+	if s.Plan.NotAfter > 0 { // so that there are several tries before its latest start
+		pause = min(pause, max(scheduling.Second, s.Plan.NotAfter.Sub(tx.Now())/2))
+	}
 	tx.Change(s, excuseUnheard)
 	return true, pause
 }

@@ -162,7 +162,7 @@ func optionsIn(phase ivoa.SessionPhase) []ivoa.Option {
 func TellUser(view *ivoa.Session, s *store.Session, caller identity.Caller) {
 	addOperatorOptions(view, s, caller)
 	if user := string(s.Owners.User.ID); anothers(caller, user) {
-		whose := ivoa.NewMessage(s.Created.Time(), ivoa.LevelInfo, store.MessageUser, "it is {user}'s", "user", user)
+		whose := ivoa.NewMessage(s.Created.Time(), ivoa.LevelInfo, store.MessageUser, "it is {label}'s", "user", user, "label", s.Owners.User.Label())
 		view.Meta.Messages = append([]ivoa.Message{whose}, view.Meta.Messages...)
 		hideSignatures(view)
 		if !caller.SeesAll() {

@@ -90,10 +90,10 @@ func (t *teller) offered(c *Chapter) {
 	}
 	s, at := t.Session, scheduling.Instant(c.From)
 	if t.Set != nil && t.Set.For.Node != "" {
-		t.add(c, at, kindEvent, "submitted by {user} at {node}; offer set {set} compares this offer with those of other sites",
-			"user", string(s.Owners.User.ID), "node", string(t.Set.For.Node), "set", t.Set.For.Set.String())
+		t.add(c, at, kindEvent, "submitted by {label} at {node}; offer set {set} compares this offer with those of other sites",
+			"user", string(s.Owners.User.ID), "label", s.Owners.User.Label(), "node", string(t.Set.For.Node), "set", t.Set.For.Set.String())
 	} else {
-		t.add(c, at, kindEvent, "submitted by {user} at this site", "user", string(s.Owners.User.ID))
+		t.add(c, at, kindEvent, "submitted by {label} at this site", "user", string(s.Owners.User.ID), "label", s.Owners.User.Label())
 	}
 	for _, m := range s.Messages {
 		if scheduling.InstantOf(m.Time.Time) == s.Created && (m.Level == ivoa.LevelInfo || m.Level == ivoa.LevelWarn) {

@@ -2,6 +2,7 @@ package sessions
 
 import (
 	"context"
+	"time"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -29,7 +30,7 @@ func (svc *Service) SendResults(ctx context.Context, caller identity.Caller, id 
 	if err := unsendable(s); err != nil {
 		return nil, err
 	}
-	sealed, err := svc.tokensToSend(ctx, caller, s)
+	sealed, renewBy, err := svc.tokensToSend(ctx, caller, s)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +45,7 @@ func (svc *Service) SendResults(ctx context.Context, caller identity.Caller, id 
 		again := s.Delivery == nil
 		sending = tx.Change(s, func(s *store.Session) {
 			if sealed != nil {
-				s.Lent, s.TokensOf = true, identity.UUID{}
+				s.Lent, s.TokensOf, s.RenewTokensBy = true, identity.UUID{}, renewBy
 			}
 			if !again {
 				d := *s.Delivery
@@ -85,16 +86,16 @@ func unsendable(s *store.Session) error {
 
 // tokensToSend gets the tokens that it takes to send a session's results; nil: none, or there are some
 // already.
-func (svc *Service) tokensToSend(ctx context.Context, caller identity.Caller, s *store.Session) ([]byte, error) {
+func (svc *Service) tokensToSend(ctx context.Context, caller identity.Caller, s *store.Session) (sealed []byte, renewBy time.Time, err error) {
 	if svc.Credentials == nil {
-		return nil, nil
+		return nil, renewBy, nil
 	}
 	needs, err := svc.needsToSend(caller, s)
 	if err != nil || len(needs) == 0 {
-		return nil, err
+		return nil, renewBy, err
 	}
-	sealed, _, err := svc.Credentials.Acquire(ctx, s.ID, caller, needs)
-	return sealed, LacksToken(err)
+	sealed, life, err := svc.Credentials.Acquire(ctx, s.ID, caller, needs)
+	return sealed, life.RenewBy, LacksToken(err)
 }
 
 // needsToSend are the tokens that sending takes, none where somebody else than the owner asks for

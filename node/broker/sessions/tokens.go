@@ -19,13 +19,12 @@ import (
 
 // Acceptance is what comes with the acceptance of an offer.
 type Acceptance struct {
-	key    string    // the Idempotency-Key, or ""
-	sealed []byte    // the tokens for the session's data; nil: none
-	until  time.Time // when the first of them ends that can't be renewed; zero: none does
+	key    string // the Idempotency-Key, or ""
+	sealed []byte // the tokens for the session's data; nil: none
+	life   credentials.Lifetime
 	// services are the tokens for the services that are to bring data; nil: none.
-	services []byte
-	// servicesUntil is until, for those.
-	servicesUntil time.Time
+	services     []byte
+	servicesLife credentials.Lifetime
 	// holder is the array whose tokens the session uses instead; zero: none.
 	holder identity.UUID
 	// peerTokens are those of asksPeersLater.
@@ -70,7 +69,7 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, id iden
 		return a, nil
 	}
 	if needs := offers.ServicesOf(svc.offers, s.Staging); len(needs) > 0 {
-		if a.services, a.servicesUntil, err = svc.Credentials.Acquire(ctx, s.ID, caller, needs); err != nil {
+		if a.services, a.servicesLife, err = svc.Credentials.Acquire(ctx, s.ID, caller, needs); err != nil {
 			return a, LacksToken(err)
 		}
 	}
@@ -83,7 +82,7 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, id iden
 	}
 	ctx, span := tracing.Start(ctx, "get tokens")
 	defer span.End()
-	a.sealed, a.until, err = svc.Credentials.Acquire(ctx, s.ID, caller, needs)
+	a.sealed, a.life, err = svc.Credentials.Acquire(ctx, s.ID, caller, needs)
 	span.FailWith(err)
 	return a, LacksToken(err)
 }
@@ -124,9 +123,9 @@ func LacksToken(err error) error {
 
 // lasts refuses to accept an offer whose data can't be read by then.
 func (a Acceptance) lasts(s *store.Session, plan store.Plan) error {
-	if arrival := s.NotBefore.Time(); !a.servicesUntil.IsZero() && s.NotBefore > 0 && a.servicesUntil.Before(arrival) {
-		return problem.New(problem.CodeConflict, "staging the data needs a token until about %s; the one that your issuer gives ends at %s, and can't be renewed. %s",
-			ivoa.FormatInstant(arrival), ivoa.FormatInstant(a.servicesUntil), renewable)
+	if arrival := s.NotBefore.Time(); !a.servicesLife.Until.IsZero() && s.NotBefore > 0 && a.servicesLife.Until.Before(arrival) {
+		return problem.New(problem.CodeConflict, "staging the data needs a token until about %s; the one that your issuer gives ends at %s, and can't be renewed: %v",
+			ivoa.FormatInstant(arrival), ivoa.FormatInstant(a.servicesLife.Until), a.servicesLife.Why)
 	}
 	if !store.WantsToken(s) || !a.holder.IsZero() {
 		return nil
@@ -135,29 +134,44 @@ func (a Acceptance) lasts(s *store.Session, plan store.Plan) error {
 	switch {
 	case a.sealed == nil:
 		return problem.New(problem.CodeConflict, "the data of job %s need a token, and this site no longer gets tokens; ask again for new offers", s.ID)
-	case !a.until.IsZero() && a.until.Before(reads):
-		return problem.New(problem.CodeConflict, "the data need a token until %s; the one that your issuer gives ends at %s, and can't be renewed. Accept an offer that begins earlier, or ask for one",
-			ivoa.FormatInstant(reads), ivoa.FormatInstant(a.until))
+	case !a.life.Until.IsZero() && a.life.Until.Before(reads):
+		return problem.New(problem.CodeConflict, "the data need a token until %s; the one that your issuer gives ends at %s, and can't be renewed. Accept an offer that begins earlier, or get a refresh token: %v",
+			ivoa.FormatInstant(reads), ivoa.FormatInstant(a.life.Until), a.life.Why)
 	}
 	return nil
 }
 
-const renewable = "Log in with the scope offline_access to get one that can"
+// NoteRefreshTokens has the refresh tokens of a job renewed that is being accepted, and tells its user that they end with
+// her login. The issuer says when a token ends if it is idle, but not for how long it can be renewed, so the job isn't refused.
+func NoteRefreshTokens(s *store.Session, now scheduling.Instant, neededUntil, renewBy time.Time) {
+	s.RenewTokensBy = renewBy
+	if renewBy.IsZero() {
+		return
+	}
+	level, template := ivoa.LevelInfo, "the job needs your login at the issuer, so don't log out before it has ended"
+	if renewBy.Before(neededUntil) {
+		level, template = ivoa.LevelWarn, "the job may last longer than your login at the issuer, and would then fail: it needs tokens until "+
+			"about {needed}, and the login is certain until {end}. The site extends the login as far as the issuer allows; a new login lasts longest"
+	}
+	s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), level, offers.MessageToken, template,
+		"needed", ivoa.FormatInstant(neededUntil), "end", ivoa.FormatInstant(renewBy)))
+}
 
 // apply notes the tokens in a session that is accepted, and warns of those that may end too early.
 func (a Acceptance) apply(s *store.Session, now scheduling.Instant) {
 	s.AcceptKey, s.BringTokens, s.TokensOf = a.key, a.services, a.holder
+	NoteRefreshTokens(s, now, s.Plan.End.Time(), credentials.FirstEnd(a.life.RenewBy, a.servicesLife.RenewBy, a.peerTokens.RenewBy()))
 	warn := func(template string) {
-		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, offers.MessageToken, template+". "+renewable,
-			"end", ivoa.FormatInstant(a.until), "session", s.ID.String()))
+		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, offers.MessageToken, template+". The cause: {reason}",
+			"end", ivoa.FormatInstant(a.life.Until), "session", s.ID.String(), "reason", a.life.Why.Error()))
 	}
-	if a.until.IsZero() {
+	if a.life.Until.IsZero() {
 		return
 	}
 	if store.WantsToken(s) && s.Plan.Queued {
 		warn("its start is an estimate, and the token for its data ends at {end} and can't be renewed: it fails if it hasn't begun by then")
 	}
-	if s.Lent && a.until.Before(s.Plan.End.Time()) {
+	if s.Lent && a.life.Until.Before(s.Plan.End.Time()) {
 		warn("the token for its results ends at {end} and can't be renewed: after that they stay at the site until `starling send {session}`")
 	}
 }

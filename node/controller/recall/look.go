@@ -36,7 +36,7 @@ const (
 
 var errNowhere = errors.New("it has not given their URLs yet")
 
-// look does what is due for a session: one at a time, since tokens may be replaced each time.
+// look does what is due for a session.
 func (svc *Service) look(ctx context.Context, id identity.UUID) error {
 	s := svc.session(id)
 	if s == nil {
@@ -90,14 +90,25 @@ func (svc *Service) tokensOf(s *store.Session) catalogue.Tokens {
 				tokens, err = svc.dispatch.Tokens(ctx, s)
 				return
 			}
-			var replaced []byte
-			tokens, replaced, err = svc.Credentials.Fresh(context.WithoutCancel(ctx), s.ID, s.BringTokens)
-			if replaced != nil {
-				err = errors.Join(err, svc.change(s.ID, func(s *store.Session) { s.BringTokens = replaced }))
-			}
+			tokens, err = svc.FreshTokens(ctx, s.ID)
 		})
 		return tokens.ForService(service), err
 	}
+}
+
+// FreshTokens gets a session's own tokens for the services, if it has any. It serves one caller at a time, since the
+// issuer may replace the refresh tokens.
+func (svc *Service) FreshTokens(ctx context.Context, id identity.UUID) (credentials.Tokens, error) {
+	defer svc.claims.Claim("tokens", id.String())()
+	s := svc.session(id)
+	if s == nil || len(s.BringTokens) == 0 || svc.Credentials == nil {
+		return credentials.Tokens{}, nil
+	}
+	tokens, replaced, err := svc.Credentials.Fresh(context.WithoutCancel(ctx), id, s.BringTokens)
+	if replaced != nil {
+		err = errors.Join(err, svc.change(id, func(s *store.Session) { s.BringTokens = replaced }))
+	}
+	return tokens, err
 }
 
 // change changes a session durably, if it still is there.

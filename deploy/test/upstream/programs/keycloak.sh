@@ -7,4 +7,5 @@ mvn --quiet --batch-mode dependency:copy -Dartifact="org.keycloak:keycloak-quark
 mkdir keycloak
 tar -xzf keycloak-quarkus-dist.tar.gz -C keycloak --strip-components 1
 rm keycloak-quarkus-dist.tar.gz
-JAVA_HOME=$directory/lib/jvm keycloak/bin/kc.sh build --db=dev-mem
+# Keycloak would look for SSSD on the system's bus.
+DBUS_SYSTEM_BUS_ADDRESS=unix:path=$directory/no-bus JAVA_HOME=$directory/lib/jvm keycloak/bin/kc.sh build --db=dev-mem

@@ -1,0 +1,18 @@
+//go:build real
+
+package reference
+
+import (
+	"testing"
+
+	"starling/deploy/test/keycloak"
+)
+
+func TestRealKeycloak(t *testing.T) {
+	server := keycloak.Start(t)
+	for _, delegation := range []string{"exchange", "auto"} {
+		t.Run(delegation, func(t *testing.T) {
+			start(t, delegation, oneMachine(), server).tryRows(t, delegation, make(chan struct{}, maxComputing))
+		})
+	}
+}

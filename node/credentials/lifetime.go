@@ -1,0 +1,39 @@
+package credentials
+
+import (
+	"fmt"
+	"time"
+
+	"starling/api/auth/exchange"
+	"starling/federation/identity"
+)
+
+// Lifetime says how long the tokens of a job last. A zero time is no end.
+type Lifetime struct {
+	// Until is when the first token ends that can't be renewed. Why is the reason, and says what to do.
+	Until time.Time
+	Why   error
+	// RenewBy is when the first refresh token ends unless it is used before.
+	RenewBy time.Time
+}
+
+func (l *Lifetime) add(t exchange.Token, n Need, caller identity.Caller) {
+	l.RenewBy = FirstEnd(l.RenewBy, t.RefreshExpires)
+	if !t.Refresh.IsZero() || n.Optional {
+		return
+	}
+	l.Until, l.Why = FirstEnd(l.Until, t.Expires), t.NoRefresh
+	if len(caller.Via) > 0 { // no other login would help
+		l.Why = fmt.Errorf("%s passes no refresh token on; submit the job at the node of the site that runs it", caller.Via[0])
+	}
+}
+
+// FirstEnd returns the earliest time that isn't zero, if there is one.
+func FirstEnd(ends ...time.Time) (first time.Time) {
+	for _, end := range ends {
+		if first.IsZero() || !end.IsZero() && end.Before(first) {
+			first = end
+		}
+	}
+	return first
+}
