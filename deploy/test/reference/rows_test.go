@@ -93,7 +93,7 @@ var rows = []row{
 		ref=$(starling history -o json | sed -n 's/.*"historyRef": *"\([^"]*\)".*/\1/p'); starling dispute $ref --reason idle
 		refused "$SITE" as $ASKED correct $ref core-hours=100 --reason test
 		as $SITE correct $ref core-hours=100 --reason test; as $SITE refund $ref --all --reason test
-		await says 'correction.*refund' starling history $ref`},
+		await says 'corrected to .* refund -' starling history $ref`},
 	{name: "the site's grace period and checkpoints", script: `
 		starling run --requeue --for 5s -- sh -c 'cat $STARLING_CHECKPOINT/state && exit
 			trap "sleep 40; echo saved >$STARLING_CHECKPOINT/state; exit" TERM; sleep 600 & wait' >out
