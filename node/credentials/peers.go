@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"starling/api/auth/exchange"
 	"starling/federation/identity"
@@ -34,27 +33,32 @@ func OpenPeers(o Options, want PeerWant) (*PeerKeeper, error) {
 var ErrNoRefreshToken = errors.New("this site keeps no refresh token of yours for the job, and has said why at its submission; " +
 	"most issuers need a login with the scope offline_access, and Keycloak a login without it")
 
-// Acquire exchanges a caller's token for a refresh token for a peer, and seals it for a job. The error is for the user.
-func (k *PeerKeeper) Acquire(ctx context.Context, job identity.UUID, caller identity.Caller, peer identity.NodeName) (sealed []byte, renewBy time.Time, err error) {
+// Acquire exchanges a caller's token for a refresh token for a peer, and seals it for a job. It uses the refresh token
+// once, so that a refusal comes while the user is there. The error is for the user.
+func (k *PeerKeeper) Acquire(ctx context.Context, job identity.UUID, caller identity.Caller, peer identity.NodeName) (sealed []byte, first Token, err error) {
 	issuer := k.keeper.Issuers[caller.Subject.Issuer]
 	if issuer == nil || caller.Token.IsZero() {
-		return nil, renewBy, errors.New("your token isn't from an issuer at which this site can exchange it (auth.issuers)")
+		return nil, first, errors.New("your token isn't from an issuer at which this site can exchange it (auth.issuers)")
 	}
 	want, err := k.want(caller, peer)
 	if err != nil {
-		return nil, renewBy, err
+		return nil, first, err
 	}
 	want.Offline = true
 	token, err := issuer.Exchange(ctx, caller.Token, want)
 	if token.Refresh.IsZero() {
-		return nil, renewBy, cmp.Or(err, token.NoRefresh)
+		return nil, first, cmp.Or(err, token.NoRefresh)
 	}
 	// A peer could exchange an access token with offline_access for a refresh token of its own.
 	scope := slices.DeleteFunc(slices.Clone(token.Scope), func(word string) bool { return word == exchange.OfflineAccess })
-	sealed, err = k.keeper.seal(job, []entry{{
-		Source: Source{Issuer: caller.Subject.Issuer, Audience: want.Audience}, Words: scope, Refresh: token.Refresh.Reveal(), User: caller.User,
-	}})
-	return sealed, token.RefreshExpires, err
+	e := entry{Source: Source{Issuer: caller.Subject.Issuer, Audience: want.Audience}, Words: scope, Refresh: token.Refresh.Reveal(), User: caller.User}
+	first, next, err := k.keeper.fresh(ctx, e)
+	if err != nil {
+		return nil, Token{}, &Error{Cause: err}
+	}
+	e.Refresh = cmp.Or(next, e.Refresh)
+	sealed, err = k.keeper.seal(job, []entry{e})
+	return sealed, first, err
 }
 
 // Fresh gets an access token of a user for what Acquire has sealed. If the issuer has replaced the refresh token,

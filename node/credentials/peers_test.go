@@ -33,7 +33,7 @@ func TestATokenForAPeerIsItsUsersAloneAndCannotBeRenewedThere(t *testing.T) {
 	assert.ErrorIs(t, err, ErrNoRefreshToken)
 	token, _, err := k.Fresh(t.Context(), session, alice.User, sealed)
 	require.NoError(t, err)
-	assert.Equal(t, "access-1", token.Secret.Reveal())
+	assert.Equal(t, "access-2", token.Secret.Reveal())
 	assert.Equal(t, exchange.Want{Audience: "https://b", Scope: []string{"openid"}}, iam.wants[1])
 
 	iam.refresh = false

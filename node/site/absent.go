@@ -42,9 +42,9 @@ type PeerTokens struct {
 
 // refreshToken is sealed, or says why there is none.
 type refreshToken struct {
-	sealed  []byte
-	renewBy time.Time
-	err     error
+	sealed []byte
+	first  credentials.Token // of its first refresh
+	err    error
 }
 
 // maxExchanges bounds the concurrent requests to an issuer for one job.
@@ -69,7 +69,7 @@ func (n *Node) AcquirePeerTokens(ctx context.Context, caller identity.Caller, jo
 		t := &refreshToken{err: obstacle}
 		if tokens.byPeer[k.Node] = t; obstacle == nil {
 			exchanges.Go(func() error {
-				t.sealed, t.renewBy, t.err = n.PeerKeeper.Acquire(ctx, job, caller, k.Node)
+				t.sealed, t.first, t.err = n.PeerKeeper.Acquire(ctx, job, caller, k.Node)
 				return nil
 			})
 		}
@@ -89,7 +89,7 @@ func (t PeerTokens) Missing(peer identity.NodeName) error {
 // RenewBy is when the first of the tokens ends unless it is used before; zero: none has an end.
 func (t PeerTokens) RenewBy() (first time.Time) {
 	for _, token := range t.byPeer {
-		first = credentials.FirstEnd(first, token.renewBy)
+		first = credentials.FirstEnd(first, token.first.RenewBy)
 	}
 	return first
 }
@@ -141,19 +141,12 @@ func (n *Node) AsIfAbsent(caller identity.Caller, t PeerTokens) identity.Caller 
 	if n.PeerKeeper == nil || !caller.Run.IsZero() {
 		return caller
 	}
-	caller.PeerToken = func(ctx context.Context, peer identity.NodeName) (identity.Secret, error) {
+	caller.PeerToken = func(_ context.Context, peer identity.NodeName) (identity.Secret, error) {
 		kept := t.byPeer[peer]
 		if kept == nil {
 			return identity.Secret{}, credentials.ErrNoRefreshToken
 		}
-		if kept.err != nil {
-			return identity.Secret{}, kept.err
-		}
-		token, replaced, err := n.PeerKeeper.Fresh(context.WithoutCancel(ctx), t.job, caller.User, kept.sealed)
-		if replaced != nil {
-			kept.sealed = replaced
-		}
-		return token.Secret, err
+		return kept.first.Secret, kept.err
 	}
 	return caller
 }

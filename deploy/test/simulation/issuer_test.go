@@ -38,6 +38,7 @@ type tokens struct {
 	noRefresh  atomic.Bool
 	revoked    atomic.Bool // the issuer takes no refresh token any more
 	issuerDown atomic.Bool
+	issuerSlow atomic.Bool
 	unanswered atomic.Int32 // requests while it was down
 }
 
@@ -84,6 +85,9 @@ func (f *federation) startIssuer() {
 			f.unanswered.Add(1)
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
+		}
+		if f.issuerSlow.Load() {
+			time.Sleep(1500 * time.Millisecond)
 		}
 		if f.revoked.Load() && r.PostFormValue("refresh_token") != "" {
 			r.PostForm.Set("refresh_token", "unknown")

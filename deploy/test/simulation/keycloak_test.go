@@ -48,3 +48,10 @@ func TestPeopleSeeNamesBesideIDs(t *testing.T) {
 		assert.Contains(t, f.a.do(operator, "jobs %s", array), "ALICE (alice)")
 	}, withKeycloak)
 }
+
+func TestPromise9APeerIsNotBlamedForTheTimeThatItsTokenTakes(t *testing.T) {
+	simulate(t, 3, func(_ *testing.T, f *federation) {
+		f.issuerSlow.Store(true)
+		f.a.await(alice, f.a.submit(alice, "--site b,c --array 1-2 -- sim fit 1s"), "COMPLETED")
+	}, withKeycloak)
+}
