@@ -21,10 +21,13 @@ build:
 # The program with its manual, completions and units below PREFIX; nothing of it needs this directory.
 # As in the packages, starling is a small client that starts quickly, and starling-node the whole program.
 PREFIX ?= /usr/local
-install:
+install: bin/install/starling
+	sh deploy/package/install.sh "$(DESTDIR)" "$(PREFIX)" $<
+
+.PHONY: bin/install/starling
+bin/install/starling:
 	$(GO) build $(STAMP) -o bin/install/starling-node ./cmd/starling
 	$(GO) build $(STAMP) -tags client -ldflags "-s -w" -o bin/install/starling ./cmd/starling
-	sh deploy/package/install.sh "$(DESTDIR)" "$(PREFIX)" bin/install/starling
 
 # Packages, tarballs and images for others, in dist/.
 dist:
@@ -158,8 +161,8 @@ bin/static/starling:
 
 # How fast a node is on this machine. WITH=path/to/another/starling measures that one too,
 # in turn, and compares them.
-bench: build
-	bin/starling-sim bench bin/starling $(WITH) $(BENCHFLAGS)
+bench: build bin/install/starling
+	bin/starling-sim bench bin/install/starling $(WITH) $(BENCHFLAGS)
 
 # An hour under load, on one node and on five: does all that is given come back?
 DURATION ?= 1h
@@ -200,7 +203,8 @@ lint:
 	@for file in $(SCRIPTS); do \
 		$(BEAUTIFY) $$file | cmp -s - $$file || { echo "make format would change $$file"; exit 1; }; \
 	done
-	flake8 --max-line-length 140 node/workflow/driver node/workflow/snakemake federation/mail/testdata
+	flake8 --max-line-length 140 node/workflow/driver node/workflow/snakemake federation/mail/testdata cmd/starling-sim
+	mypy --cache-dir=/dev/null --disable-error-code import --disallow-untyped-defs cmd/starling-sim/internal/bench
 	mypy --cache-dir=/dev/null --disable-error-code import --follow-imports=skip --disallow-untyped-defs node/workflow/driver
 	mypy --cache-dir=/dev/null --disallow-untyped-defs node/workflow/snakemake
 	flake8 --max-line-length 140 api/python deploy/examples/catalogue

@@ -26,8 +26,9 @@ to itself. Commands, runs and lists are whole processes, as users start them: st
 starling run -- true (also with --detach), and lists of 10,000 sessions that have run. CORE is
 the node's own processor time for each, which other work on the machine hardly changes.
 
-Short jobs are one array of 600 runs of true on 64 slots, in a sandbox, and then by sbatch. Root
-also runs the node as an ordinary user. The processor time is the whole machine's: keep it quiet.
+Short jobs are one array of 1,000 runs of true on 64 slots: in a sandbox, by HyperQueue if python3
+has its package, and by sbatch. Root also runs the node as an ordinary user, and HyperQueue only
+as that user. The processor time is the whole machine's: keep it quiet.
 
 Distance times whole commands of the first program on three sites with TLS that are 300 ms
 apart, and a file of 2 GB beside curl and rclone. It needs root, iproute2 and 20 GB of disk.

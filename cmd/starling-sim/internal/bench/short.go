@@ -19,7 +19,7 @@ import (
 const shortKind = "short jobs"
 
 const (
-	shortJobs = 600
+	shortJobs = 1000
 	nobody    = 65534
 )
 
@@ -29,7 +29,7 @@ type shortRow struct {
 	took, processor time.Duration
 }
 
-// measureShortJobs has each program and Slurm run one array on 64 slots, one after the other. Root also runs each
+// measureShortJobs has each program, HyperQueue and Slurm run one array on 64 slots, one after the other. Root also runs each
 // program as an ordinary user, whose sandbox is another.
 func (o Options) measureShortJobs(ctx context.Context) (rows []shortRow, err error) {
 	users := []int{os.Getuid()}
@@ -45,6 +45,11 @@ func (o Options) measureShortJobs(ctx context.Context) (rows []shortRow, err err
 			rows = append(rows, row)
 		}
 	}
+	others, err := o.shortJobsOfHyperQueue(ctx, users[len(users)-1])
+	if err != nil {
+		return nil, err
+	}
+	rows = append(rows, others...)
 	cluster, err := startSlurm(o.Progress)
 	if err != nil {
 		fmt.Fprintln(o.Progress, "leaving out Slurm:", err)
@@ -62,8 +67,7 @@ func (o Options) shortJobsOf(ctx context.Context, program string, user int) (row
 	}
 	defer os.RemoveAll(dir)
 	own := filepath.Join(dir, "starling") // where another user can reach it
-	text, err := os.ReadFile(program)
-	if err = errors.Join(err, os.WriteFile(own, text, 0o755), os.Chown(dir, user, -1)); err != nil {
+	if err = errors.Join(copyProgram(program, own), os.Chown(dir, user, -1)); err != nil {
 		return row, err
 	}
 	process, err := launch.NewNode(own, "bench", filepath.Join(dir, "data"), "--log-level", "warn", "--executors", "process",
@@ -71,9 +75,7 @@ func (o Options) shortJobsOf(ctx context.Context, program string, user int) (row
 	if err != nil {
 		return row, err
 	}
-	if process.Dir = dir; user != os.Getuid() {
-		process.User = &syscall.Credential{Uid: uint32(user), Gid: uint32(user)}
-	}
+	process.Dir, process.User = dir, credentialOf(user)
 	n := newNode(process, dir, o)
 	if err := n.start(ctx); err != nil {
 		return row, err
@@ -82,6 +84,23 @@ func (o Options) shortJobsOf(ctx context.Context, program string, user int) (row
 		return n.run(ctx, "run", "-q", "--array", fmt.Sprint("1-", shortJobs), "--", "true")
 	})
 	return row, errors.Join(err, n.stop())
+}
+
+// copyProgram also copies the whole program that stands beside an installed client.
+func copyProgram(from, to string) error {
+	text, err := os.ReadFile(from)
+	if whole, missing := os.ReadFile(from + "-node"); missing == nil {
+		err = errors.Join(err, os.WriteFile(to+"-node", whole, 0o755))
+	}
+	return errors.Join(err, os.WriteFile(to, text, 0o755))
+}
+
+// credentialOf is nil for the present user.
+func credentialOf(user int) *syscall.Credential {
+	if user == os.Getuid() {
+		return nil
+	}
+	return &syscall.Credential{Uid: uint32(user), Gid: uint32(user)}
 }
 
 func timeShortJobs(name string, run func() error) (shortRow, error) {
