@@ -21,6 +21,7 @@ func TestOnSlurm(t *testing.T) {
 	s.everywhere(t)
 	t.Run("scripts do what they do under Slurm", s.compareScripts)
 	t.Run("launchers", s.launchers)
+	t.Run("MPI", func(t *testing.T) { s.mpiTable(t, debianMPI()) })
 	t.Run("a small machine doesn't count", func(t *testing.T) {
 		_, said, status := s.typed(t, "", "starling exec --machines 3 --cores 2 -- true")
 		assert.NotZero(t, status)
@@ -54,7 +55,7 @@ func TestOnTwoExecutors(t *testing.T) {
 
 // everywhere checks what holds at every site.
 func (s *site) everywhere(t *testing.T) {
-	t.Run("the manual", s.manual)
+	t.Run("the manual", func(t *testing.T) { s.manual(t, debianMPI()) })
 	t.Run("each has the inputs, and the results of all come back for one charge", s.filesAndCharge)
 	t.Run("a shell opens on the first machine", func(t *testing.T) {
 		id := s.must(t, "", "run --detach --machines 2 --for 10m -- sleep 600")
@@ -123,7 +124,7 @@ func sorted(text string) string {
 	return strings.Join(slices.Sorted(strings.SplitSeq(strings.TrimSpace(text), "\n")), "\n")
 }
 
-func (s *site) manual(t *testing.T) {
+func (s *site) manual(t *testing.T, m mpi) {
 	page, err := os.ReadFile("../../../docs/use/machines.md")
 	require.NoError(t, err)
 	dir := t.TempDir()
@@ -134,7 +135,7 @@ func (s *site) manual(t *testing.T) {
 	examples := regexp.MustCompile(`(?m)^    \$ (starling exec .*)\n((?:    .+\n)+)`).FindAllStringSubmatch(string(page), -1)
 	require.Len(t, examples, 4)
 	for _, example := range examples {
-		out, said, status := s.typed(t, dir, example[1])
+		out, said, status := s.typed(t, dir, strings.Replace(example[1], "exec", "exec --env PATH="+m.path, 1))
 		assert.Zero(t, status, "%s:\n%s", example[1], said)
 		assert.Equal(t, sorted(strings.ReplaceAll(example[2], "    ", "")), sorted(out), "%s:\n%s", example[1], said)
 	}

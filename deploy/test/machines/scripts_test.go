@@ -75,6 +75,10 @@ func (s *site) launchers(t *testing.T) {
 		got := s.must(t, "", "exec --machines 2 --mpi -- seq 20000")
 		assert.True(t, sorted(want.String()) == sorted(got), "%d lines", strings.Count(got, "\n")+1)
 	})
+	t.Run("UCX finds the interfaces of a private network", func(t *testing.T) {
+		got := s.must(t, "", `exec --machines 2 -- find /sys/class/net -type l -printf '%f\n'`)
+		assert.Equal(t, "[0] lo\n[0] starling0\n[1] lo\n[1] starling0", sorted(got))
+	})
 	t.Run("an exception in one rank ends the job", func(t *testing.T) {
 		_, said, status := s.typed(t, "", `starling exec --machines 2 --mpi -- python3 -c 'from mpi4py import MPI; 1 / (1 - MPI.COMM_WORLD.rank); MPI.COMM_WORLD.recv()'`)
 		assert.Equal(t, 1, status)

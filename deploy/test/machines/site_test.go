@@ -77,8 +77,8 @@ func await(t *testing.T, what string, is func() bool) {
 	require.Eventually(t, is, maxWait, 100*time.Millisecond, what)
 }
 
-// onSlurm is a site with a cluster of three machines, of which one is small.
-func onSlurm(t *testing.T) *site {
+// onSlurm is a site with a cluster of three machines, of which one is small. The flags are its executor's.
+func onSlurm(t *testing.T, flags ...string) *site {
 	s := newSite(t)
 	cluster := slurmtest.StartMachines(t, []slurmtest.Machine{{Name: "a", Cores: 4, Memory: 8}, {Name: "b", Cores: 4, Memory: 8}, {Name: "small", Cores: 1, Memory: 8}})
 	data := filepath.Join(s.home, "executor")
@@ -87,6 +87,7 @@ func onSlurm(t *testing.T) *site {
 		"--set", "executor.slurm.directory=" + filepath.Join(s.home, "shared"), "--set", "executor.slurm.config=" + cluster.Config,
 		"--set", "executor.machines.networks=127.0.0.1/32",
 	}}
+	executor.Arguments = append(executor.Arguments, flags...)
 	start(t, executor)
 	await(t, "the cluster is registered", func() bool { return strings.Contains(s.must(t, "", "executors"), "9c ") })
 	s.cluster = cluster

@@ -114,10 +114,12 @@ func (a *agent) mpiEnvironment() []string {
 		"OMPI_MCA_plm=rsh", "OMPI_MCA_ras=^slurm", // a job script has SLURM_ variables, but no Slurm
 		"OMPI_MCA_plm_rsh_agent=" + rsh, "OMPI_MCA_orte_default_hostfile=" + hosts,
 		"PRTE_MCA_plm=ssh", "PRTE_MCA_ras=^slurm", "PRTE_MCA_plm_ssh_agent=" + rsh, "PRTE_MCA_prte_default_hostfile=" + hosts,
-		"OMPI_MCA_hwloc_base_binding_policy=none",       // the session has some of a machine's cores
+		// The session has some of a machine's cores.
+		"OMPI_MCA_hwloc_base_binding_policy=none", "PRTE_MCA_hwloc_default_binding_policy=none",
 		"OMPI_MCA_btl_vader_single_copy_mechanism=none", // sandboxes forbid it
 		"OMPI_ALLOW_RUN_AS_ROOT=1", "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1",
 		"HYDRA_LAUNCHER=rsh", "HYDRA_LAUNCHER_EXEC=" + rsh, "HYDRA_RMK=user", "HYDRA_HOST_FILE=" + hosts + ".hydra",
+		"HYDRA_ENV=none", // the environment travels by rsh, which leaves out the variables that describe a machine
 		"I_MPI_HYDRA_BOOTSTRAP=rsh", "I_MPI_HYDRA_BOOTSTRAP_EXEC=" + rsh, "I_MPI_HYDRA_HOST_FILE=" + hosts + ".hydra",
 	}
 }

@@ -57,6 +57,9 @@ func (s *Spec) MakePrivate() string {
 	return strings.Join(hosts, "")
 }
 
+// Interfaces are the names of a private network's interfaces.
+func Interfaces() []string { return []string{"lo", device} }
+
 func privateAddress(rank int) netip.Addr {
 	return netip.AddrFrom4([4]byte{10, 213, byte((rank + 1) >> 8), byte(rank + 1)})
 }

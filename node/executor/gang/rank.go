@@ -31,13 +31,23 @@ func (s *Spec) collectRanks(label bool) (wrapper []string, end func(), err error
 		return nil, nil, fmt.Errorf("collect the output of the ranks: %w", err)
 	}
 	var printing sync.WaitGroup
+	var running sync.RWMutex // read-locked for each rank
 	printing.Go(func() {
 		for {
 			conn, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			printing.Go(func() { printRank(newLink(conn), label) })
+			printing.Go(func() {
+				defer conn.Close() // which lets the rank's parent end
+				running.RLock()
+				printRank(newLink(conn), label)
+				running.RUnlock()
+				if s.stopping() { // mpirun kills all ranks when the first fails, and the others may be saving
+					running.Lock()
+					defer running.Unlock()
+				}
+			})
 		}
 	})
 	wrapper = []string{filepath.Join(s.bin(), "starling-rank"), strconv.Itoa(s.Rank), socket}
@@ -45,7 +55,6 @@ func (s *Spec) collectRanks(label bool) (wrapper []string, end func(), err error
 }
 
 func printRank(from *link, label bool) {
-	defer from.Close()
 	m, err := from.receive()
 	out, errs := &lines{to: os.Stdout}, &lines{to: os.Stderr}
 	if label {

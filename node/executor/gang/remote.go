@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"slices"
 	"strings"
+	"syscall"
 )
 
 // execute runs a command for another machine, until it ends or the caller stops it or hangs up.
@@ -87,5 +89,16 @@ func rsh(s *Spec, args []string) (int, error) {
 	if rank < 0 {
 		return 2, fmt.Errorf("%q is none of the job's machines: %s", args[0], strings.Join(s.Hosts, ", "))
 	}
-	return s.call(context.Background(), rank, strings.Join(args[1:], " "), os.Stdout, os.Stderr)
+	line := strings.Join(args[1:], " ")
+	if !isLauncher(os.Getppid()) {
+		return s.call(context.Background(), rank, line, os.Stdout, os.Stderr)
+	}
+	// A stop of the job ends the shell around MPI's daemon. If mpirun saw that failure, it would kill all ranks.
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	code, err := s.call(ctx, rank, line, os.Stdout, os.Stderr)
+	if s.stopping() {
+		return 0, err
+	}
+	return code, err
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -93,7 +92,7 @@ func (s step) underMPI(ctx context.Context, spec *Spec) (int, error) {
 	}
 	options := []string{"-n", strconv.Itoa(s.tasks), "-host", strings.Join(hosts, ",")}
 	if isOpenMPI() {
-		options = append(options, "--oversubscribe")
+		options = append(options, "--oversubscribe", "--map-by", "slot") // else version 5 fills the first machine
 	}
 	wrapper, end, err := spec.collectRanks(false)
 	if err != nil {
@@ -102,14 +101,11 @@ func (s step) underMPI(ctx context.Context, spec *Spec) (int, error) {
 	defer end()
 	p := program{name: "mpirun", stdin: os.Stdin, stdout: os.Stdout, stderr: os.Stderr}
 	p.argv = slices.Concat([]string{"mpirun"}, options, wrapper, s.argv)
-	p.jobStops = func() bool {
-		_, err := os.Stat(filepath.Join(spec.bin(), freezingFile))
-		return err == nil
-	}
+	p.jobStops = spec.stopping
 	aborted, abort := context.WithCancel(context.Background())
 	defer abort()
 	defer context.AfterFunc(ctx, func() {
-		// When the job stops, mpirun has its own SIGTERM. On a second it would kill its ranks at once.
+		// When the job stops, the agents signal the ranks. A signal to mpirun would cut their grace short.
 		if !p.jobStops() {
 			abort()
 		}

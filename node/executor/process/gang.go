@@ -81,6 +81,7 @@ func (m machine) joinGang(a *work.Attempt, order *shim.Job, n int) error {
 			return err
 		}
 		options = append(options, "--ro-bind", hosts, "/etc/hosts", "--unshare-uts", "--hostname", spec.Hosts[spec.Rank])
+		options = append(options, privateInterfaces()...)
 	}
 	if err := errors.Join(spec.CheckPorts(), spec.Write(file)); err != nil {
 		return err
@@ -95,6 +96,17 @@ func (m machine) joinGang(a *work.Attempt, order *shim.Job, n int) error {
 		order.Argv, order.Depth = gang.Connect(self, file, order.Argv), order.Depth+1
 	}
 	return nil
+}
+
+// privateInterfaces returns the options that list a private network's interfaces as sysfs does. UCX, which most builds
+// of MPI contain, looks for them there, and needs only the links.
+func privateInterfaces() []string {
+	const dir = "/sys/class/net"
+	options := []string{"--tmpfs", dir}
+	for _, name := range gang.Interfaces() {
+		options = append(options, "--symlink", "../../devices/virtual/net/"+name, dir+"/"+name)
+	}
+	return append(options, "--remount-ro", dir)
 }
 
 // unfitError says that another attempt, perhaps on other machines, may do.

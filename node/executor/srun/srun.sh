@@ -341,5 +341,5 @@ set -- mpirun -n "$_tasks" "$0" --as rank "$@"
 if env --block-signal=TERM true 2>/dev/null; then
 	set -- env --block-signal=TERM "$@"
 fi
-export OMPI_MCA_rmaps_base_oversubscribe=1
+export OMPI_MCA_rmaps_base_oversubscribe=1 PRTE_MCA_rmaps_default_mapping_policy=slot:oversubscribe
 attend "$@"
