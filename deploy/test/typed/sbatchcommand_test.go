@@ -43,6 +43,15 @@ func TestSbatchNamesWhatItLeavesOut(t *testing.T) {
 	})
 }
 
+func TestSbatchRefusesDriversThatNeedSlurmsIds(t *testing.T) {
+	const worker = "python3 -m distributed.cli.dask_worker tcp://127.0.0.1:1 --nthreads 1 --name "
+	typedAt(t, []*site{bare}, []line{
+		{typed: `starling sbatch job.sh`, files: job("srun --unbuffered python3 -u -m submitit.core._submit logs"), status: 2, err: with("submitit", "starling.Executor")},
+		{typed: `starling sbatch --hold job.sh`, files: job(worker + "SLURMCluster-0"), status: 2, err: with("dask-jobqueue", "--dask")},
+		{typed: `id=$(starling sbatch --parsable --hold job.sh) && starling cancel $id`, files: job(worker + "mine")},
+	})
+}
+
 func TestAScriptsProgramsHaveSrunAndScontrol(t *testing.T) {
 	const resumes = `cd $STARLING_CHECKPOINT; [ ! -e state ] || exec echo resumed; touch state; scontrol requeue $SLURM_JOB_ID`
 	typedAt(t, processes, []line{

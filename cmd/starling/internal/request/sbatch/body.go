@@ -35,6 +35,7 @@ func (j *job) commands() {
 		steps := here && strings.Contains(line, "srun")
 		j.launcher.supervised = j.launcher.supervised || steps
 		j.launcher.mpi = j.launcher.mpi || steps || here && (strings.Contains(line, "mpirun") || strings.Contains(line, "mpiexec"))
+		j.checkDriver(n, line)
 		j.checkSteps(n, line)
 		for _, found := range slurmCommand().FindAllStringSubmatch(line, -1) {
 			if found[1] == "scontrol" && found[2] != "" {
@@ -46,6 +47,18 @@ func (j *job) commands() {
 	}
 	if len(missing) > 0 {
 		j.warn("calls %s, which a job doesn't have", strings.Join(missing, ", "))
+	}
+}
+
+// checkDriver refuses the scripts of drivers that would lose track of their jobs, and wait forever or leave them running.
+func (j *job) checkDriver(n int, line string) {
+	const why = "it needs numbers as job ids, and more of Slurm's commands than sbatch; use %s instead"
+	switch {
+	case !j.bySbatch:
+	case strings.Contains(line, " -m submitit.core._submit "):
+		j.refuse(Directive{Written: "submitit", Line: n}, why, "Python's starling.Executor")
+	case strings.Contains(line, " -m distributed.cli.dask_worker ") && strings.Contains(line, " --name SLURMCluster-"):
+		j.refuse(Directive{Written: "dask-jobqueue", Line: n}, why, "starling run --dask")
 	}
 }
 
