@@ -40,15 +40,23 @@ func summarise(a *cli.App, ctx context.Context, end *endReader, told *story, out
 	if session.Phase == ivoa.SessionFailed && !outputShown {
 		tellLastLines(a, ctx, c, id, display.Ids([]string{id})[0], client.Stderr, client.Stdout)
 	}
-	if session.Phase == ivoa.SessionFailed && len(session.Data) > 0 && slices.ContainsFunc(session.NeedMeta().Messages, saysReadOnly) {
-		point(a, "hint", "to change a copy of an input, add :rw, as in --data obs.ms:rw")
-	}
+	tellReadOnly(a, session)
 	tellUsage(a, session.Phase, session)
 	if a.Verbose || end.results == nil {
 		tellResults(a, ctx, c, id, results)
 		return
 	}
 	tellListed(a, id, end.results, results)
+}
+
+// tellReadOnly gives a hint if any of the jobs has failed by writing to an input.
+func tellReadOnly(a *cli.App, jobs ...*ivoa.Session) {
+	for _, job := range jobs {
+		if job.Phase == ivoa.SessionFailed && len(job.Data) > 0 && slices.ContainsFunc(job.NeedMeta().Messages, saysReadOnly) {
+			point(a, "hint", "to change a copy of an input, add :rw, as in --data obs.ms:rw")
+			return
+		}
+	}
 }
 
 // saysReadOnly finds a write to an input. The node itself advises on the local files beside a site's directory.
@@ -124,6 +132,7 @@ func (r *runs) summarise(ctx context.Context, array *ivoa.Session, told *story, 
 		printMessages(a, []ivoa.Message{{Level: ivoa.LevelWarn, Text: warning}})
 	}
 	r.tellFailure(ctx)
+	tellReadOnly(a, r.list...)
 	tellUsage(a, array.Phase, r.list...)
 	switch {
 	case len(r.list) == 0:

@@ -23,6 +23,7 @@ func TestAFirstMistakeIsExplained(t *testing.T) {
 		{typed: request + `--output . -- true`, status: 2, err: all(with("working directory itself"), without("outside"))},
 		{typed: `starling run --workdir . --sync --detach -- true`, status: 2, err: with("--detach and --sync can't be used together")},
 		{typed: `starling run --data obs.ms -- touch /input/obs.ms/flags`, files: files, status: 1, err: with("add :rw")},
+		{typed: `starling run --array 1-2 --data obs.ms -- touch /input/obs.ms/flags`, files: files, status: 1, err: once("add :rw")},
 		{typed: `starling run --name m$$ --workdir obs.ms -- touch new; mv obs.ms moved; ! starling sync m$$ && ls`,
 			files: files, out: exactly("map.fits\nmoved\n"), err: with("no longer exists")},
 	})
