@@ -70,11 +70,32 @@ func (f found) name() string { return f.at.Name() }
 var errNoSuchFile = errors.New("no such file or directory")
 
 // find returns what is at a place, or else all that matches its last name as a shell's pattern would.
-func find(ctx context.Context, a *cli.App, c *client.Client, p place.Place) ([]found, error) {
-	p, err := resolveJob(ctx, a, c, p)
+func find(ctx context.Context, a *cli.App, c *client.Client, typed place.Place) ([]found, error) {
+	p, err := resolveJob(ctx, a, c, typed)
 	if err != nil {
 		return nil, failedAt(p, err)
 	}
+	all, err := findStored(ctx, c, p)
+	if !isJob(typed) || !errors.Is(err, errNoSuchFile) {
+		return all, err
+	}
+	all, otherErr := findStored(ctx, c, otherSpelling(p))
+	if errors.Is(otherErr, errNoSuchFile) {
+		return nil, err
+	}
+	return all, otherErr
+}
+
+// otherSpelling adds or removes work/ in a place among a job's results, which lie there only if it has had uploads.
+func otherSpelling(p place.Place) place.Place {
+	job, path, _ := strings.Cut(p.Path, "/")
+	if rest, has := strings.CutPrefix(path, "work/"); has && rest != "" {
+		return p.With(job + "/" + rest)
+	}
+	return p.With(job + "/work/" + path)
+}
+
+func findStored(ctx context.Context, c *client.Client, p place.Place) ([]found, error) {
 	file, err := c.Stat(ctx, p.Stored)
 	switch {
 	case err == nil:

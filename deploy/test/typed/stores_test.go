@@ -38,6 +38,9 @@ func TestLsCpAndRmBehaveAsTheShellsDo(t *testing.T) {
 		{typed: `starling mv a.csv home:`, files: two, status: 2, err: with("names no home or store")},
 		{typed: `starling cp home:a Proposal:a`, status: 2, err: with("names no home or store", "./Proposal:a")},
 		{typed: `starling cp a.csv session:fit/`, files: two, status: 2, err: with("read-only")},
+		{typed: `starling run -q --name w$$ --workdir . -- cp a.csv a.out && starling cp session:w$$/a.out session:w$$/work/a.out "session:w$$/*.out" - &&
+			starling cp session:w$$/b.out -`, files: two, status: 1, out: exactly("a\na\na\n"), err: all(with("b.out: no such file"), without("work/b.out"))},
+		{typed: `starling run -q --name p$$ -- sh -c 'echo a >a.out' && starling cp session:p$$/a.out session:p$$/work/a.out -`, out: exactly("a\na\n")},
 		{typed: `starling rm -r home:`, status: 1, err: with("can't be removed")},
 		{typed: `starling rm -f home:absent && starling rm home:absent`, status: 1, err: once("home:absent: no such file")},
 		{typed: `starling rm -f nostore:a`, status: 1, err: with("has no store nostore")},
