@@ -2,6 +2,7 @@
 import datetime
 import json
 import os
+import shutil
 import sys
 import threading
 import time
@@ -77,16 +78,25 @@ class Warn(OutputTransform):
         return status, headers, chunk
 
 
-for server in (c.ServerApp, c.NotebookApp):  # whichever it is
+# A terminal reads the login profile, which may reset the PATH, and then gets the kernels' PATH back.
+shell = os.environ.get("SHELL") or shutil.which("bash") or "sh"
+terminal = [shutil.which("bash") or "sh", "-lc", 'PATH=$1:$PATH; exec "$0"', shell, os.environ.get("PATH", os.defpath)]
+
+servers = [c.ServerApp]
+if "notebook.notebookapp" in sys.modules:  # later versions warn of each setting of Notebook 6
+    servers.append(c.NotebookApp)
+for server in servers:
     server.ip, server.port, server.port_retries = host, port, 0
     server.base_url = base
     server.open_browser = False
     server.allow_remote_access = True  # the node sees to who comes from where
     server.allow_root = True
     server.tornado_settings = {"transforms": [Warn, GZipContentEncoding]}
-    if os.environ.get("NOTEBOOK_LOCATION"):
-        name = urllib.parse.quote(notebook(os.environ["NOTEBOOK_LOCATION"]))
-        server.default_url = ("/lab/tree/" if lab else "/notebooks/") + name
+    server.terminado_settings = {"shell_command": terminal}
+if os.environ.get("NOTEBOOK_LOCATION"):
+    name = urllib.parse.quote(notebook(os.environ["NOTEBOOK_LOCATION"]))
+    for application in servers + [c.LabApp, c.JupyterNotebookApp]:  # whose own value replaces the server's
+        application.default_url = ("/lab/tree/" if lab else "/notebooks/") + name
 c.Application.log_level = "WARN"
 
 direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
