@@ -11,7 +11,8 @@ info:
     YAML and XML, whichever the Accept header prefers; JSON is the default.
     Everything else is JSON unless it says otherwise. Times are RFC 3339 in UTC
     with milliseconds. Empty lists and absent values are left out of answers.
-    Lists come in pages: `next` is the path of the following one.
+    Lists come in pages: `next` is the path of the following one. A query
+    parameter with an empty value counts as absent.
 
     Whatever goes wrong is answered with a problem document (RFC 9457). Every
     answer bears an X-Request-Id, under which the node's log knows it, and a
@@ -2199,7 +2200,7 @@ paths:
       responses:
         "200":
           description: What you are reading.
-          content: {application/yaml: {schema: {type: string}}}
+          content: {application/yaml: {schema: {type: object}}}
   /:
     get:
       tags: [operation]
