@@ -266,7 +266,8 @@ func (t *teller) despatched(c *Chapter) {
 		who = "unnamed"
 	}
 	t.add(c, scheduling.Instant(c.From), kindEvent, "attempt {attempt} started at {node} (executor: {executor})", "attempt", count(a.Attempt), "executor", who, "node", string(a.Node))
-	if ran := a.Ended - a.Started; a.Started > 0 && ran > 0 && !t.wasQueued(a) {
+	measured := !strings.HasPrefix(a.ExecutorName, accounting.BrokerPrefix)
+	if ran := a.Ended - a.Started; measured && a.Started > 0 && ran > 0 && !t.wasQueued(a) {
 		t.add(c, scheduling.Instant(a.Started), kindEvent, "it ran for {time}, as measured by its executor", "time", span(seconds(scheduling.Span(ran))))
 	}
 	if a.Phase == accounting.Stalled {

@@ -272,3 +272,12 @@ func TestWhatIsKeptIsBounded(t *testing.T) {
 	assert.EqualValues(t, 1000, s.Waited[63].At)
 	assert.True(t, slices.IsSortedFunc(s.Waited, func(a, b store.Wait) int { return int(a.At.Sub(b.At)) }))
 }
+
+func TestNoExecutorHasMeasuredARunAtAnotherBroker(t *testing.T) {
+	a := attempt(1, 2, 61, accounting.Completed)
+	a.ExecutorName, a.Started, a.Ended = "broker:abroad", accounting.Instant(at(9)), accounting.Instant(at(61))
+	s := session(0, ivoa.SessionOffered, 1, ivoa.SessionAccepted, 1, ivoa.SessionWaiting, 3, ivoa.SessionPreparing, 9, ivoa.SessionRunning, 61, ivoa.SessionCompleted)
+	told := strings.Join(tell(Material{Now: at(99), Session: s, Attempts: []accounting.HistoryEntry{a}}), "\n")
+	assert.Contains(t, told, "broker:abroad")
+	assert.NotContains(t, told, "as measured")
+}
