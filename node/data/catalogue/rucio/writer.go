@@ -1,9 +1,11 @@
 package rucio
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/url"
 	"slices"
 	"strings"
@@ -208,7 +210,7 @@ type element struct {
 		Scheme  string `json:"scheme"`
 		Domains struct {
 			WAN struct {
-				Write int `json:"write"` // 1 is the best, 0 none
+				Write *int `json:"write"` // the lowest is the best; nil: it can't write
 			} `json:"wan"`
 		} `json:"domains"`
 	} `json:"protocols"`
@@ -224,7 +226,13 @@ func (w Writer) scheme(ctx context.Context) (string, error) {
 	}
 	scheme, best := "", 0
 	for _, p := range e.Protocols {
-		if priority := p.Domains.WAN.Write; priority > 0 && service.CopyLocation(p.Scheme+"://host", w.Schemes) != "" && (best == 0 || priority < best) {
+		if p.Domains.WAN.Write == nil || service.CopyLocation(p.Scheme+"://host", w.Schemes) == "" {
+			continue
+		}
+		// 0 is the best priority in Rucio 41, but older versions mean "none" by it, and refuse the protocol when
+		// they are asked for a URL. So it is the last choice.
+		priority := cmp.Or(*p.Domains.WAN.Write, math.MaxInt)
+		if scheme == "" || priority < best {
 			scheme, best = p.Scheme, priority
 		}
 	}

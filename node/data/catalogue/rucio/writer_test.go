@@ -85,6 +85,25 @@ func TestTheLocationsOfAFullBatchComeInOrder(t *testing.T) {
 	}
 }
 
+func TestAWritePriorityOfZeroWorksInOldAndNewRucio(t *testing.T) {
+	for name, c := range map[string]struct {
+		https, davs *int // only davs works
+		writable    bool
+	}{
+		"0 is a priority": {nil, new(0), true},
+		"0 means none":    {new(0), new(2), true},
+		"null means none": {nil, nil, false},
+	} {
+		w := newWorld(t)
+		w.server.Add(ruciotest.Element{
+			Name: "NEW", URL: ruciotest.URL(w.url, "NEW"), Protocols: []string{"https"},
+			WritePriorities: map[string]*int{"https": c.https, "davs": c.davs},
+		})
+		_, err := w.writer("NEW", "").Locations(t.Context(), []string{"a"})
+		assert.Equal(t, c.writable, err == nil, "%s: %v", name, err)
+	}
+}
+
 func TestCheckFindsWhatRucioWouldRefuse(t *testing.T) {
 	w := newWorld(t)
 	w.server.Add(

@@ -38,6 +38,8 @@ type Element struct {
 	Restricted, NoQuota bool
 	// Protocols are what else is spoken there, which isn't by this server: root, say.
 	Protocols []string
+	// WritePriorities replace the usual priorities, by scheme; nil: the protocol can't write.
+	WritePriorities map[string]*int
 }
 
 // Add puts storage elements into the table.

@@ -200,8 +200,12 @@ func (s *Server) element(w http.ResponseWriter, r *http.Request, _ string) error
 	}
 	var protocols []any
 	for i, scheme := range append(slices.Clone(e.Protocols), u.Scheme) {
+		write, set := e.WritePriorities[scheme]
+		if !set {
+			write = new(i + 1)
+		}
 		protocols = append(protocols, map[string]any{
-			"scheme": scheme, "hostname": u.Hostname(), "port": u.Port(), "prefix": u.Path, "domains": map[string]any{"wan": map[string]int{"read": i + 1, "write": i + 1, "delete": i + 1}},
+			"scheme": scheme, "hostname": u.Hostname(), "port": u.Port(), "prefix": u.Path, "domains": map[string]any{"wan": map[string]any{"read": i + 1, "write": write, "delete": i + 1}},
 		})
 	}
 	kind := map[bool]string{true: "TAPE", false: "DISK"}[e.Tape]
