@@ -158,6 +158,9 @@ func (b *Bucket) Write(ctx context.Context, at string, body io.Reader, size int6
 	case ivoa.Stored{Path: at}.Directory():
 		return Info{}, problem.New(problem.CodeInvalid, "%s names a directory; a file's name has no slash at its end", quoted(at))
 	}
+	if err := b.checkPlace(ctx, at); err != nil {
+		return Info{}, err
+	}
 	source := &exactly{body: body, size: size}
 	options := minio.PutObjectOptions{ContentType: "application/octet-stream", SendContentMd5: true}
 	if size < 0 {
@@ -221,6 +224,9 @@ func (b *Bucket) MakeDirectory(ctx context.Context, at string) error {
 		return errReadOnly
 	case at == "":
 		return nil
+	}
+	if err := b.checkPlace(ctx, strings.TrimSuffix(at, "/")+"/"); err != nil {
+		return err
 	}
 	_, err = b.core.Client.PutObject(ctx, b.name, key+"/", bytes.NewReader(nil), 0, minio.PutObjectOptions{})
 	return b.failure(at, err)

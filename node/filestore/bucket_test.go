@@ -63,6 +63,42 @@ func TestABucketIsAStore(t *testing.T) {
 	assert.Equal(t, []string{"below/a b+c&d=é%.txt", "below/new/", "beside"}, s.Keys())
 }
 
+func TestNoFileOfABucketHidesAnother(t *testing.T) {
+	b, _ := newBucket(t)
+	checkNoFileHidesAnother(t, b)
+}
+
+func checkNoFileHidesAnother(t *testing.T, b Store) {
+	write := func(at string) error {
+		_, err := b.Write(t.Context(), at, strings.NewReader("a"), 1)
+		return err
+	}
+	for _, at := range []string{"dir/x", "dir/x", "dir/xy/z", "di"} {
+		require.NoError(t, write(at), at)
+	}
+	for _, at := range []string{"dir/x/below", "dir/x/far/below", "dir", "dir/xy"} {
+		assert.Equal(t, problem.CodeConflict, codeOf(t, write(at)), at)
+	}
+	for _, at := range []string{"dir/x", "dir/x/below/"} {
+		assert.Equal(t, problem.CodeConflict, codeOf(t, b.MakeDirectory(t.Context(), at)), at)
+	}
+	list, err := b.List(t.Context(), "dir/", "", 10)
+	require.NoError(t, err)
+	assert.Len(t, list, 2)
+}
+
+func TestAKeyThatMayOnlyWriteWrites(t *testing.T) {
+	b, s := newBucket(t)
+	s.Fails = func(w http.ResponseWriter, r *http.Request) bool {
+		if r.Method != http.MethodPut {
+			s3test.Refuse(w, http.StatusForbidden, "AccessDenied")
+		}
+		return r.Method != http.MethodPut
+	}
+	_, err := b.Write(t.Context(), "dir/a", strings.NewReader("a"), 1)
+	assert.NoError(t, err)
+}
+
 // A directory is listed in the order of names, whatever the pages of the service and the
 // reader's are.
 func TestABucketListsInTheOrderOfNames(t *testing.T) {
