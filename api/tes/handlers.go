@@ -92,13 +92,17 @@ func Serves(path string) bool {
 	return path == "/service-info" || path == "/tasks" || path == proxy.TaskPath
 }
 
-// noCredentials is what clients send that have neither user nor password.
-const noCredentials = "Basic Og=="
+// What clients send that have neither user nor password: an empty pair, or "None:None" from py-tes 0.4.
+const (
+	noCredentials   = "Basic Og=="
+	noneCredentials = "Basic Tm9uZTpOb25l"
+)
 
 // Prepare has a request understood, and refused, as clients of the standard expect.
 func Prepare(v *web.Context) {
-	if r := v.Request(); r.Header.Get("Authorization") == noCredentials {
-		r.Header.Del("Authorization")
+	header := v.Request().Header
+	if sent := header.Get("Authorization"); sent == noCredentials || sent == noneCredentials {
+		header.Del("Authorization")
 	}
 	v.Also = func(f *web.Fault) map[string]any {
 		if f.Field == "" {

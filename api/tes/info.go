@@ -3,6 +3,7 @@ package tes
 import (
 	"net/http"
 
+	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 )
 
@@ -31,13 +32,17 @@ type organization struct {
 
 // info answers GET /service-info. The storage is what the caller can read and write.
 func (h *Handlers) info(v *web.Context) error {
+	const description = "Runs tasks where that is best, here or at another site of the federation"
 	storage := []string{}
 	if h.Stores != nil {
 		storage = h.Stores.Prefixes(v.Caller)
 	}
+	if v.Path() == "/v1"+proxy.TaskPath { // only TES 0.4 asks here, and its clients refuse later members
+		return v.AnswerJSON(http.StatusOK, map[string]any{"name": h.Node, "doc": description, "storage": storage})
+	}
 	return v.AnswerJSON(http.StatusOK, serviceInfo{
 		ID: "starling." + string(h.Node), Name: string(h.Node), Type: serviceType{"org.ga4gh", "tes", "1.1.0"},
-		Description:  "Runs tasks where that is best, here or at another site of the federation",
+		Description:  description,
 		Organization: organization{string(h.Node), v.Base}, Version: h.Version,
 		Storage: storage, Parameters: Parameters,
 	})

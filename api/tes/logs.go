@@ -46,12 +46,25 @@ func (h *Handlers) logs(v *web.Context, session *ivoa.Session, program *ivoa.Tas
 		logs = append(logs, TaskLog{Logs: []ExecutorLog{}, Outputs: []OutputFileLog{}})
 	}
 	last := &logs[len(logs)-1]
-	for _, messages := range [][]ivoa.Message{program.Base().NeedMeta().Messages, session.Meta.Messages} {
-		for _, m := range messages {
-			last.SystemLogs = append(last.SystemLogs, m.Text)
-		}
+	messages := slices.Concat(program.Base().NeedMeta().Messages, session.Meta.Messages)
+	if session.Phase == ivoa.SessionFailed {
+		last.SystemLogs = causes(messages, last.SystemLogs)
+		return logs, nil
+	}
+	for _, m := range messages {
+		last.SystemLogs = append(last.SystemLogs, m.Text)
 	}
 	return logs, nil
+}
+
+// causes are the system logs of a failed task. Cromwell shows each line as a cause of the failure, so the final error
+// comes first, and progress is left out.
+func causes(messages []ivoa.Message, recorded []string) []string {
+	texts := map[ivoa.Level][]string{}
+	for _, m := range slices.Backward(messages) {
+		texts[m.Level] = append(texts[m.Level], m.Text)
+	}
+	return slices.Concat(texts[ivoa.LevelError], recorded, texts[ivoa.LevelWarn])
 }
 
 // lastLog is what a session itself says of the last attempt at a task: in a list, the record

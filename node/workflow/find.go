@@ -3,6 +3,7 @@ package workflow
 import (
 	"cmp"
 	"context"
+	"maps"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -13,14 +14,27 @@ import (
 	"starling/api/despatch"
 )
 
+// Sandbox runs commands as jobs run, each with some variables of its own.
+type Sandbox interface {
+	Environment(own map[string]string) map[string]string
+	Command(ctx context.Context, argv []string, own map[string]string) *exec.Cmd
+}
+
+// probe examines an engine in the sandbox.
+type probe struct {
+	Engine
+	sandbox Sandbox
+}
+
 // Find returns, for an executor's registration, those of the configured and the known engines that this machine has.
 // It leaves out what is known of them: that must fit the driver, which is the node's.
-func Find(ctx context.Context, configured []Engine) []despatch.Engine {
+func Find(ctx context.Context, configured []Engine, sandbox Sandbox) []despatch.Engine {
 	all := Complete(configured)
 	found := make([]despatch.Engine, len(all))
 	var asking sync.WaitGroup
-	for i, e := range all {
-		if e.find(e.Command[0]) == "" || e.find(e.versionCommand()[0]) == "" {
+	for i, engine := range all {
+		e := probe{engine, sandbox}
+		if !e.installed(e.Command[0]) || !e.installed(e.versionCommand()[0]) {
 			continue
 		}
 		own := Engine{Name: e.Name}
@@ -29,7 +43,7 @@ func Find(ctx context.Context, configured []Engine) []despatch.Engine {
 		}
 		asking.Go(func() {
 			r := despatch.Engine{Name: own.Name, Type: own.Type, Versions: own.Versions, Command: own.Command, Environment: own.Environment, Outputs: own.Outputs, Exits: own.Exits}
-			if said, err := e.ask(ctx, e.Needs); err == nil {
+			if said, err := e.ask(ctx, e.needsCommand()); err == nil {
 				r.Release = e.release(ctx)
 			} else {
 				r.Unusable = cmp.Or(said, "something that it needs isn't installed")
@@ -41,13 +55,25 @@ func Find(ctx context.Context, configured []Engine) []despatch.Engine {
 	return slices.DeleteFunc(found, func(r despatch.Engine) bool { return r.Name == "" })
 }
 
+// needsCommand fails, and may print why, unless jobs see the engine's programs and all else that it needs.
+func (e Engine) needsCommand() []string {
+	const script = `for program in "$1" "$2"; do
+  command -v "$program" >/dev/null || { echo "jobs don't see $program: add its directory to executor.process.visible"; exit 1; }
+done
+shift 2
+exec "$@"`
+	return append([]string{"/bin/sh", "-c", script, "sh", e.Command[0], e.versionCommand()[0]}, e.Needs...)
+}
+
+// programsPython finds the Python that runs the program $1. There is none if the program is a site's wrapper.
+const programsPython = `python=$(sed -n '1s/^#! *\(.*python.*\)/\1/p' "$(command -v "$1")")` + "\n"
+
 // packageVersion prints the version of the Python package $2, to which the program $1 belongs.
-const packageVersion = `python=$(sed -n '1s/^#! *\(.*python.*\)/\1/p' "$(command -v "$1")")
-[ -n "$python" ] && exec $python -c 'import sys, importlib.metadata as m; print(m.version(sys.argv[1]))' "$2"`
+const packageVersion = programsPython + `[ -n "$python" ] && exec $python -c 'import sys, importlib.metadata as m; print(m.version(sys.argv[1]))' "$2"`
 
 // release is the engine's own version; "": it doesn't say. The known engines take seconds to say it, for which an
 // executor's start would wait, so their packages are asked first.
-func (e Engine) release(ctx context.Context) string {
+func (e probe) release(ctx context.Context) string {
 	command := e.versionCommand()
 	if name := map[string]string{nameCWLTool: "cwltool", nameToil: "toil", "snakemake": "snakemake"}[command[0]]; name != "" {
 		if said, err := e.ask(ctx, []string{"sh", "-c", packageVersion, "sh", command[0], name}); err == nil {
@@ -69,28 +95,17 @@ func (e Engine) versionCommand() []string {
 	return []string{e.Command[0], "--version"}
 }
 
-// systemPath is where programs are looked for, as sessions do.
-const systemPath = "/usr/local/bin:/usr/bin:/bin"
-
-func (e Engine) path() string {
-	if path := e.Environment["PATH"]; path != "" {
-		return path
+// installed reports whether the machine has a program, even if the sandbox hides it.
+func (e probe) installed(program string) bool {
+	directories := []string{""}
+	if !filepath.IsAbs(program) {
+		directories = filepath.SplitList(e.sandbox.Environment(e.Environment)["PATH"])
 	}
-	return systemPath
-}
-
-// find is the file of a program; "": there is none.
-func (e Engine) find(program string) string {
-	if filepath.IsAbs(program) {
-		found, _ := exec.LookPath(program)
-		return found
-	}
-	for dir := range strings.SplitSeq(e.path(), ":") {
-		if found, err := exec.LookPath(filepath.Join(dir, program)); err == nil && filepath.IsAbs(found) {
-			return found
-		}
-	}
-	return ""
+	return slices.ContainsFunc(directories, func(directory string) bool {
+		file := filepath.Join(directory, program)
+		_, err := exec.LookPath(file)
+		return err == nil && filepath.IsAbs(file)
+	})
 }
 
 // patience is how long an engine may take to say something of itself.
@@ -98,20 +113,13 @@ const patience = 20 * time.Second
 
 // ask runs a short command in the engine's environment, and returns the last line that it
 // prints.
-func (e Engine) ask(ctx context.Context, command []string) (string, error) {
-	if len(command) == 0 {
-		return "", nil
-	}
+func (e probe) ask(ctx context.Context, command []string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	c := exec.CommandContext(ctx, e.find(command[0]), command[1:]...)
-	c.Dir, c.WaitDelay = "/", time.Second
-	c.Env = []string{"PATH=" + e.path(), "HOME=/nonexistent", "LANG=C.UTF-8"}
-	for name, value := range e.Environment {
-		if !strings.Contains(value, wordToken) {
-			c.Env = append(c.Env, name+"="+value)
-		}
-	}
+	variables := maps.Clone(e.Environment)
+	maps.DeleteFunc(variables, func(_, value string) bool { return strings.Contains(value, wordToken) })
+	c := e.sandbox.Command(ctx, command, variables)
+	c.WaitDelay = time.Second
 	out, err := c.Output()
 	lines := strings.Split(strings.TrimSpace(string(out)), "\n")
 	return lines[len(lines)-1], err

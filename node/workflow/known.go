@@ -20,20 +20,22 @@ func Known() []Engine {
 		{
 			Name: nameCWLTool, Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
 			Command: cwltool("--no-container"), Environment: map[string]string{"CWL_CORES": wordCores, "CWL_MEMORY": wordMemory},
-			Version: []string{"cwltool", "--version"}, Outputs: OutputsStdout,
+			Needs: pythonNeeds(nameCWLTool, "exit 0", cwltoolNeeds), Version: []string{"cwltool", "--version"}, Outputs: OutputsStdout,
 		},
 		{
 			Name: nameCWLToolTES, Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
 			Command:     cwltool(),
 			Environment: map[string]string{"CWL_CORES": wordCores, "CWL_MEMORY": wordMemory, "CWL_TES": wordTES, "CWL_TES_TOKEN": wordToken},
-			Needs:       []string{"sh", "-c", cwltoolPython + `[ -n "$python" ]`}, Version: []string{"cwltool", "--version"}, Outputs: OutputsStdout,
+			Needs:       pythonNeeds(nameCWLTool, "echo cwltool is not a Python program; exit 1", cwltoolNeeds),
+			Version:     []string{"cwltool", "--version"}, Outputs: OutputsStdout,
 		},
 		{
 			Name: nameToil, Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
 			Command: []string{"sh", "-c", startToil, wordDirectory + "/.toil",
 				"--batchSystem", "tes", "--tesEndpoint", wordTES, "--clean", "onSuccess", "--no-container", "--outdir", wordOutputs, wordOptions, wordWorkflow, wordOriginal},
 			Environment: map[string]string{"TOIL_TES_BEARER_TOKEN": wordToken},
-			Needs:       modules("tes", "toil"), Version: []string{"toil-cwl-runner", "--version"}, Outputs: OutputsStdout,
+			Needs:       pythonNeeds(nameToil, "python=python3", toilNeeds),
+			Version:     []string{"toil-cwl-runner", "--version"}, Outputs: OutputsStdout,
 			Exits: map[string]string{"33": "the workflow needs something that Toil can't do"},
 		},
 		{
@@ -44,12 +46,6 @@ func Known() []Engine {
 			Needs:       []string{"python3", "-c", snakemakeCheck}, Version: []string{"snakemake", "--version"}, Outputs: OutputsFiles,
 		},
 	}
-}
-
-// modules is a command that succeeds where Python has all of these modules. It doesn't load
-// them: that can take longer than a client waits.
-func modules(names ...string) []string {
-	return append([]string{"python3", "-c", "import sys, importlib.util as u; sys.exit(not all(map(u.find_spec, sys.argv[1:])))"}, names...)
 }
 
 // Complete returns a site's engines: those that are configured, each with what is known of

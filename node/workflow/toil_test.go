@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -42,9 +43,13 @@ func TestAFailedRunOfToilEndsWithItsStepAndError(t *testing.T) {
 		started = stamp + "[I]" + job + "/tmp/out$ sh \\\n\t    collect.sh\n"
 		ended   = stamp + "[W]" + job + "exited with status: 3\n" + stamp + "[W]" + job + "completed permanentFail\n<=========\n"
 	)
+	const logged = stamp + "[E] [toil.cwl.cwltoil] Failed command standard error:\n\treading\n\tno flux\n\t\n" +
+		stamp + "[W] [toil.fileStores] Failed job accessed files:\n\tTraceback\n"
+	scatterOfToil9 := strings.NewReplacer(".collect.", ".1.", "<=", logged+"<=").Replace(started + ended)
 	for log, want := range map[string]string{
 		started + "\tno calibrator\n" + ended: "step collect failed: exited with status: 3: no calibrator\n",
 		started + ended:                       "step collect failed: exited with status: 3\n",
+		scatterOfToil9:                        "step 1 of a scatter (sh) failed: exited with status: 3: no flux\n",
 		"the workflow is not valid\n":         "",
 	} {
 		output, code := runToil(t, filepath.Join(t.TempDir(), "store"), "cat >$4 <<'END'\n"+log+"END\nexit 7")

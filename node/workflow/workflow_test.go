@@ -1,6 +1,7 @@
 package workflow
 
 import (
+	"context"
 	"os/exec"
 	"strings"
 	"testing"
@@ -163,11 +164,21 @@ func TestEnginesAreLookedForWhereTheyAreFound(t *testing.T) {
 	for _, known := range Known() {
 		configured = append(configured, Engine{Name: known.Name, Command: []string{"/nonexistent"}})
 	}
-	found := Find(t.Context(), configured)
+	found := Find(t.Context(), configured, noSandbox{})
 	require.Len(t, found, 2)
 	assert.Equal(t, "1.2.3", found[0].Release)
 	require.Len(t, Usable(found), 1)
 	assert.Equal(t, "there", Usable(found)[0].Name)
 	assert.Equal(t, "its lacking can't be used: no Java", Unusable(found, "B"))
 	assert.Empty(t, Unusable(found, "A"))
+}
+
+type noSandbox struct{}
+
+func (noSandbox) Environment(map[string]string) map[string]string {
+	return map[string]string{"PATH": "/usr/bin:/bin"}
+}
+
+func (noSandbox) Command(ctx context.Context, argv []string, _ map[string]string) *exec.Cmd {
+	return exec.CommandContext(ctx, argv[0], argv[1:]...)
 }

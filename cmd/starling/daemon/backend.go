@@ -112,7 +112,7 @@ func newProcess(c config.Config, area string, client *despatch.Client, log *slog
 		Shells:      true,
 		Attributes:  backend.GPUs.Attributes(),
 		Shared:      sharing(backend.Attempts),
-		Engines:     findEngines(c, backend.SamePaths()),
+		Engines:     findEngines(c, backend.Trial(), backend.SamePaths()),
 	}
 	if o.Host != "" {
 		registerPorts(&registration, []string{o.Host}, notebook.Site{Path: c.Notebooks.Path}.Installed(), c)

@@ -18,12 +18,12 @@ func openWorkflows(c config.Config) (workflow.Site, error) {
 }
 
 // findEngines finds this machine's workflow engines, for an executor that runs processes.
-func findEngines(c config.Config, sandboxed bool) []despatch.Engine {
+func findEngines(c config.Config, sandbox workflow.Sandbox, sandboxed bool) []despatch.Engine {
 	var configured []workflow.Engine
 	for _, e := range c.Engines {
 		configured = append(configured, workflow.Engine(e))
 	}
-	found := workflow.Find(context.Background(), configured)
+	found := workflow.Find(context.Background(), configured, sandbox)
 	for i, e := range found {
 		switch {
 		case !sandboxed:

@@ -14,6 +14,7 @@ import (
 	"starling/node/config"
 	"starling/node/executor/batch"
 	"starling/node/executor/container/rootless"
+	"starling/node/executor/process"
 	"starling/node/executor/slurm"
 )
 
@@ -96,7 +97,8 @@ func openSlurm(c config.Config, area string, log *slog.Logger) (batch.Options, d
 		registerPorts(&registration, programs.Networks, s.Jupyter, c)
 	}
 	if s.Workflows {
-		registration.Engines = findEngines(c, c.Executor.Process.Bubblewrap != "never")
+		programs.Shim = []string{"/proc/self/exe", "shim"}
+		registration.Engines = findEngines(c, process.NewTrial(programs), c.Executor.Process.Bubblewrap != "never")
 	}
 	if len(programs.Gang.Networks) > 0 { // the survey counts the machines
 		registerGangs(&registration, &despatch.Fabric{}, len(programs.Images) > 0 && s.Containers == "")

@@ -3,5 +3,5 @@
 // compared with what the same engine makes without Starling.
 //
 // Debian has no package of the Python modules with which they speak TES and WES: those in
-// python stand in for them.
+// python stand in for them. `make test-real` repeats tests with the engines from PyPI, and with Cromwell.
 package workflows

@@ -16,6 +16,17 @@ var (
 	commands   = regexp.MustCompile(`(?m)^    \$ (.*)\n((?:    [^$\n].*\n)*)`)
 )
 
+const usersPage = "../../../docs/use/workflows.md"
+
+// saveExamples puts the files of the users' page into a directory.
+func saveExamples(t *testing.T, dir string) {
+	t.Helper()
+	save(t, dir, "hubble1929.csv", read(t, "../../examples/hubble/hubble1929.csv"))
+	for _, file := range savedFiles.FindAllStringSubmatch(read(t, usersPage), -1) {
+		save(t, dir, file[1], file[2])
+	}
+}
+
 // The page for astronomers is tried as they would: they save its files, type its commands one
 // after the other, and see what it shows.
 func TestThePageOnWorkflowsIsTrue(t *testing.T) {
@@ -23,15 +34,11 @@ func TestThePageOnWorkflowsIsTrue(t *testing.T) {
 	installed(t, "cwltool")
 	at := started(t)[0]
 	dir := t.TempDir()
-	page := read(t, "../../../docs/use/workflows.md")
-	saved := savedFiles.FindAllStringSubmatch(page, -1)
-	require.NotEmpty(t, saved)
+	page := read(t, usersPage)
 	for _, example := range []string{"hubble.cwl", "hubble.yaml"} { // which the demo runs
 		assert.Contains(t, page, read(t, "../../examples/hubble/workflow", example), example)
 	}
-	for _, file := range append(saved, []string{"", "hubble1929.csv", read(t, "../../examples/hubble/hubble1929.csv")}) {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, file[1]), []byte(file[2]), 0o600))
-	}
+	saveExamples(t, dir)
 	typed := commands.FindAllStringSubmatch(page, -1)
 	require.NotEmpty(t, typed)
 	for _, command := range typed {

@@ -18,6 +18,7 @@ func installed(t *testing.T, names ...string) {
 	t.Helper()
 	for _, name := range names {
 		if _, err := exec.LookPath(filepath.Join("/usr/bin", name)); err != nil {
+			require.Equal(t, "debian", enginesOf(t).name, "%s is not installed; .ci/run installs it", name)
 			t.Skipf("%s is not installed; .ci/run installs it", name)
 		}
 	}
@@ -28,7 +29,8 @@ func installed(t *testing.T, names ...string) {
 func types(t *testing.T, dir, line string, env ...string) *launch.Process {
 	t.Helper()
 	// The engines' own Python comes first, whatever else this machine has.
-	usual := []string{"PATH=" + filepath.Dir(program) + ":/usr/bin:/bin", "PYTHONPATH=" + modules, "PYTHONDONTWRITEBYTECODE=1", "HOME=" + home}
+	engines := enginesOf(t)
+	usual := []string{"PATH=" + filepath.Dir(program) + ":" + engines.path(), "PYTHONPATH=" + engines.pythonPath, "PYTHONDONTWRITEBYTECODE=1", "HOME=" + home}
 	p := &launch.Process{Program: "sh", Arguments: []string{"-c", "exec " + line}, Dir: dir, Env: append(usual, env...), Log: filepath.Join(t.TempDir(), "said")}
 	require.NoError(t, p.Start())
 	t.Cleanup(p.Kill)

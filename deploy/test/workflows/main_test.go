@@ -57,6 +57,8 @@ func run(m *testing.M) (status int, err error) {
 	if err := launch.Build(context.Background(), program); err != nil {
 		return 1, err
 	}
-	defer func() { err = errors.Join(err, federation.stop()) }()
+	for _, federation := range federations {
+		defer func() { err = errors.Join(err, federation.stop()) }()
+	}
 	return m.Run(), nil
 }

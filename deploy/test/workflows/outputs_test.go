@@ -79,5 +79,6 @@ func TestOutputsMatchAsInNextflowAndAMissingOneHoldsUpNoOther(t *testing.T) {
 		delivered = append(delivered, out.URL[len(dir):])
 	}
 	assert.ElementsMatch(t, []string{"/1.fits", "/a/b/2.fits", "/a/b/3.csv", "/4.reg", "/x.log"}, delivered)
-	assert.Contains(t, fmt.Sprint(log.SystemLogs), `"/out/absent" was not written`)
+	require.Len(t, log.SystemLogs, 1, "Cromwell shows each line as a cause of the failure")
+	assert.Contains(t, log.SystemLogs[0], `"/out/absent" was not written`)
 }

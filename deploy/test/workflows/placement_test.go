@@ -85,14 +85,15 @@ func TestACWLScatterRunsInContainersBesideItsMeasurementSets(t *testing.T) {
 	image := busybox(t)
 	s, stores := startSites(t, func(_, store string) string {
 		return smallFiles + "capacity: {cores: 8, memory: 16, storage: 100, gpus: 0}\nplacement: {deadline: 1m}\n" +
-			"executor: {docker: {pull: false, network: none}}\nstores: [{name: archive, directory: " + store + ", mount: true}]\n"
+			"executor: {docker: {pull: false, network: none}, process: {" + enginesOf(t).processKeys() + "}}\n" +
+			"stores: [{name: archive, directory: " + store + ", mount: true}]\n"
 	}, "--executors", "process,docker")
 	dir := t.TempDir()
 	save(t, dir, "pipeline.cwl", strings.Replace(read(t, "testdata/sets/pipeline.cwl"), "IMAGE", image, 1))
 	save(t, dir, "observe.py", observe)
 	sets := []any{stores["b"] + "/L1.ms", stores["c"] + "/L2.ms"}
 	for _, set := range sets {
-		well(t, types(t, dir, fmt.Sprint("python3 observe.py ", set)))
+		well(t, types(t, dir, fmt.Sprint("/usr/bin/python3 observe.py ", set)))
 	}
 	const parameters = "sets: [{class: Directory, location: '%s'}, {class: Directory, location: '%s'}]"
 	save(t, dir, "in.yaml", fmt.Sprintf(parameters, sets...))
@@ -116,7 +117,7 @@ func TestSnakemakesLargeIntermediateFilesStayWhereTheyWereMade(t *testing.T) {
 	installed(t, "snakemake", "python", "bwrap")
 	require.Equal(t, seen, filepath.Dir(modules), "only root can put Python's modules where the engine sees them")
 	s, _ := startSites(t, func(name, store string) string {
-		return smallFiles + fmt.Sprintf(configuration, store, modules) + only[name]
+		return smallFiles + fmt.Sprintf(configuration, store, enginesOf(t).processKeys()) + only[name]
 	})
 	dir, node := t.TempDir(), "STARLING_NODE="+s.Nodes[0].URL
 	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/large")))

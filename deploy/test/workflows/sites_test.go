@@ -21,12 +21,15 @@ type sites struct {
 	launch.Federation
 }
 
-var federation sites
+// federations has the sites of each installation of the engines.
+var federations = map[string]*sites{"debian": {}, "pypi": {}}
 
 // started returns the three sites.
 func started(t *testing.T) []*launch.Member {
 	t.Helper()
-	federation.once.Do(func() { federation.wrong = federation.start() })
+	engines := enginesOf(t)
+	federation := federations[engines.name]
+	federation.once.Do(func() { federation.wrong = federation.start(engines) })
 	require.NoError(t, federation.wrong)
 	return federation.Nodes
 }
@@ -37,11 +40,7 @@ const configuration = `
 capacity: {cores: 8, memory: 16, storage: 100, gpus: 0}
 placement: {deadline: 1m}
 stores: [{name: shared, directory: %[1]s, mount: true}]
-executor: {process: {images: ["snakemake/*", "quay.io/ucsc_cgl/toil", "lofar/pipeline"]}}
-engines:
-  - {name: cwltool}
-  - {name: toil-cwl-runner, environment: {PYTHONPATH: %[2]s}}
-  - {name: snakemake, environment: {PYTHONPATH: %[2]s}}
+executor: {process: {images: ["snakemake/*", "*/ucsc_cgl/toil", "lofar/pipeline"], %[2]s}}
 `
 
 // only is what differs at a site. The first runs no steps of workflows that work in a home.
@@ -49,18 +48,19 @@ var only = map[string]string{
 	"a": `policy: {rules: [{name: steps, when: 'data.exists(d, d.location.contains("/home/.runs/"))', then: deny}]}`,
 }
 
-func (s *sites) start() error {
+func (s *sites) start(engines installation) error {
+	dir := filepath.Join(home, engines.name)
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	for _, name := range []string{"a", "b", "c"} {
-		if err := os.MkdirAll(shared(name), 0o755); err != nil {
+		if err := errors.Join(os.MkdirAll(dir, 0o755), os.MkdirAll(shared(name), 0o755)); err != nil {
 			return err
 		}
-		config := filepath.Join(home, name+".yaml")
-		if err := os.WriteFile(config, fmt.Appendf(nil, configuration+only[name], shared(name), modules), 0o600); err != nil {
+		config := filepath.Join(dir, name+".yaml")
+		if err := os.WriteFile(config, fmt.Appendf(nil, configuration+only[name], shared(name), engines.processKeys()), 0o600); err != nil {
 			return err
 		}
-		m, err := s.AddNamed(name, program, home, "--config", config)
+		m, err := s.AddNamed(name, program, dir, "--config", config)
 		if err != nil {
 			return err
 		}

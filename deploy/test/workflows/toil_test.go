@@ -20,16 +20,6 @@ func measured(t *testing.T, at *launch.Member) (dir string) {
 	return dir
 }
 
-// Toil works in a store of a site, and each of its steps is a task there.
-func TestToilSendsItsStepsAsTasks(t *testing.T) {
-	t.Parallel()
-	installed(t, "cwltool", "toil-cwl-runner", "bwrap")
-	at := started(t)[1]
-	dir := measured(t, at)
-	well(t, types(t, dir, "toil-cwl-runner --batchSystem tes --tesEndpoint "+at.URL+" --jobStore "+dir+"/jobs --no-container --outdir made tools/fit.cwl in.yaml >told"))
-	assert.Equal(t, wanted(t, dir, "tools/fit.cwl"), sums(t, read(t, dir, "told")))
-}
-
 // A user can have Toil run at the site, too.
 func TestAWorkflowIsRunByTheEngineThatItsUserNames(t *testing.T) {
 	t.Parallel()
@@ -43,4 +33,25 @@ func TestAWorkflowIsRunByTheEngineThatItsUserNames(t *testing.T) {
 	well(t, run)
 	assert.Equal(t, wanted(t, dir, "tools/fit.cwl"), sums(t, read(t, dir, "told")))
 	assert.Regexp(t, `fit.* at b: COMPLETED`, run.Said())
+}
+
+func TestAFailedScatterOfToilNamesItsStep(t *testing.T) {
+	t.Parallel()
+	installed(t, "toil-cwl-runner", "bwrap")
+	dir := t.TempDir()
+	save(t, dir, "bands.cwl", `cwlVersion: v1.2
+class: Workflow
+requirements: {ScatterFeatureRequirement: {}}
+inputs: {bands: {type: "int[]", default: [1]}}
+outputs: []
+steps:
+  calibrate:
+    scatter: band
+    in: {band: bands}
+    out: []
+    run: {class: CommandLineTool, baseCommand: [sh, -c, "echo no flux >&2; exit 3"], inputs: {band: int}, outputs: []}
+`)
+	run := types(t, dir, "starling run -f bands.cwl --engine toil-cwl-runner -- --retryCount 0", "STARLING_NODE="+started(t)[1].URL)
+	assert.NotZero(t, ends(t, run))
+	assert.Regexp(t, `FAILED: step 0 of a scatter \(sh\) failed: exited with status: 3: no flux`, run.Said())
 }

@@ -3,6 +3,7 @@
 Snakemake remains the engine, with its own executor for TES. That executor is told here what a
 task consists of, because by itself it refuses the standard layout, books no resources, and sends
 too little: a step reads the Snakefile again, and must find the directory as the engine found it.
+Tasks are plain JSON, since the executor may come with a py-tes that doesn't know TES 1.1.
 """
 
 import json
@@ -13,6 +14,7 @@ import shlex
 import shutil
 import sys
 from importlib import import_module
+from types import SimpleNamespace
 from typing import Any, AsyncIterator, Callable, Dict, List, Set, Tuple
 
 from placeholders import PARAMETERS, Placeholders
@@ -20,8 +22,6 @@ from service import Refused, Service
 from step_files import ABSENT, RESERVED, TOP, flagged, inputs_of, inside, logs_of, members, outputs_of, pack, pack_sources, paths, walk
 
 DRIVER = os.path.abspath(sys.path.pop(0))  # its modules must not hide the workflow's own
-
-tes: Any = import_module("tes")
 
 # Where a step has its script and its archives, and where it links the files that it hasn't declared.
 OWN = "/starling-step"
@@ -37,8 +37,8 @@ def output(path: str) -> Any:
     name = re.sub(r"([*?[{\\])", r"\\\1", os.path.relpath(path, TOP))
     name = re.sub(r"[A-Za-z0-9]", r"[\g<0>]", name, count=1)
     if not re.search(r"[*?[]", name):
-        return tes.Output(path=path, url=path)
-    return tes.Output(path=os.path.join(TOP, name), path_prefix=TOP, url=TOP)
+        return dict(path=path, url=path)
+    return dict(path=os.path.join(TOP, name), path_prefix=TOP, url=TOP)
 
 
 def key_of(job: Any) -> Tuple[str, str]:
@@ -55,7 +55,6 @@ class Client:
     """The node's TES, which says why a step was refused or has failed."""
 
     def __init__(self, url: str) -> None:
-        self.client = tes.HTTPClient(url=url, token=os.environ.get("TES_TOKEN"), timeout=300)
         self.failures: Dict[str, str] = {}  # why each step has failed, by its name, unless a retry has succeeded
         self.service = Service(url, os.environ.get("TES_TOKEN", ""))
         self.cancel_task = self.service.cancel
@@ -67,32 +66,24 @@ class Client:
     def create_task(self, task: Any) -> str:
         while True:
             try:
-                return self.service.create(json.loads(task.as_json()))
+                return self.service.create(task)
             except Refused as error:
                 reason = str(error)
             # As on one machine, threads are a maximum. The reason may be that of one site only.
-            if task.resources.cpu_cores > 1 and reason.startswith("no site runs"):
-                task.resources.cpu_cores //= 2
+            if task["resources"]["cpu_cores"] > 1 and reason.startswith("no site runs"):
+                task["resources"]["cpu_cores"] //= 2
                 continue
-            self.failures[task.name] = "step %s was refused: %s" % (task.name, reason)
+            self.failures[task["name"]] = "step %s was refused: %s" % (task["name"], reason)
             raise RuntimeError(reason)
 
     def get_task(self, task_id: str, view: str) -> Any:
-        task = self.read_task(task_id, view)
-        if task.state == "COMPLETE":
+        """Returns the only member of a task that Snakemake reads."""
+        state = self.service.task(task_id, view)["state"]
+        if state == "COMPLETE":
             self.receive(self.service.task(task_id, "BASIC"))
-        elif task.state in FAILED:
-            self.report(self.read_task(task_id, "FULL"))
-        return task
-
-    def read_task(self, task_id: str, view: str) -> Any:
-        """Returns a task as the executor's own client reads it. That one never waits for a busy node; the service does."""
-        for _ in range(10):
-            try:
-                return self.client.get_task(task_id, view=view)
-            except OSError:
-                self.service.task(task_id, view)
-        return self.client.get_task(task_id, view=view)
+        elif state in FAILED:
+            self.report(self.service.task(task_id, "FULL"))
+        return SimpleNamespace(state=state)
 
     def receive(self, task: Any) -> None:
         """Takes note of the files that a task has delivered, or has left at its site."""
@@ -118,11 +109,13 @@ class Client:
             print(f"{len(left.remaining())} large intermediate files stay at their sites: see left-at-sites.json", file=sys.stderr)
 
     def report(self, task: Any) -> None:
-        last = task.logs[-1] if task.logs else None
-        said = (last and last.logs and last.logs[-1].stderr) or ""
+        attempt = (task.get("logs") or [{}])[-1]
+        said = (attempt.get("logs") or [{}])[-1].get("stderr") or ""
         sys.stderr.write(said)
-        cause = (task.state == "EXECUTOR_ERROR" and cause_in(said)) or ((last and last.system_logs) or [task.state])[-1]
-        self.failures[task.name] = "step %s (%s) failed: %s" % (task.name, task.id, cause.strip()[:500])
+        messages = attempt.get("system_logs") or [task["state"]]
+        # A failed task begins with its error; the messages of a cancelled task are in the order of time.
+        cause = (task["state"] == "EXECUTOR_ERROR" and cause_in(said)) or messages[-1 if task["state"] == "CANCELED" else 0]
+        self.failures[task["name"]] = "step %s (%s) failed: %s" % (task["name"], task["id"], cause.strip()[:500])
 
 
 def cause_in(stderr: str) -> str:
@@ -167,7 +160,7 @@ def adapt(executor: Any, client: Client) -> Any:
             extras = pack_extras(job, earlier, client)
             with open(jobscript) as script:
                 task = task_of(job, set(filter(os.path.exists, made)), [*extras, self.sources], image, script.read(), client.placeholders)
-            client.running[task.name] = jobs, extras
+            client.running[task["name"]] = jobs, extras
             return task
 
     return Steps
@@ -210,23 +203,23 @@ def task_of(job: Any, more_inputs: Set[str], archives: List[str], image: str, sc
     # Root in a container has no capabilities, so tar would fail to restore the owners of files.
     begin = "\n".join(["set -e", "export TAR_OPTIONS=--no-same-owner", "mkdir " + shlex.quote(ABSENT), *unpack, *times, run])
     disk = amount(job, "disk_mb") / 1024 + 2 * sum(map(os.path.getsize, archives)) / 2**30
-    return tes.Task(
+    return dict(
         name=job.format_wildcards("snakejob.{%s}.{%s}.sh" % ("name", "jobid")),
         description=" & ".join(j.message for j in jobs if j.message),
         inputs=[
-            *(tes.Input(path=p, url=placeholders.url(p) or os.path.realpath(p), type=kind_of(p)) for p in sorted(inputs)),
-            *(tes.Input(path=f"{OWN}/{i}.tar", url=archive) for i, archive in enumerate(archives)),
-            tes.Input(path=OWN + "/undeclared.py", url=DRIVER + "/undeclared.py"),
-            tes.Input(path=OWN + "/declared.json", content=json.dumps(declared)),
-            tes.Input(path=OWN + "/begin.sh", content=begin),
-            tes.Input(path=OWN + "/job.sh", content=script),
+            *(dict(path=p, url=placeholders.url(p) or os.path.realpath(p), type=kind_of(p)) for p in sorted(inputs)),
+            *(dict(path=f"{OWN}/{i}.tar", url=archive) for i, archive in enumerate(archives)),
+            dict(path=OWN + "/undeclared.py", url=DRIVER + "/undeclared.py"),
+            dict(path=OWN + "/declared.json", content=json.dumps(declared)),
+            dict(path=OWN + "/begin.sh", content=begin),
+            dict(path=OWN + "/job.sh", content=script),
         ],
         outputs=[*map(output, declared),
-                 *(tes.Output(path=f"{UNDECLARED}/{names}", path_prefix=UNDECLARED, url=TOP) for names in ("[!.]*", ".*"))],
+                 *(dict(path=f"{UNDECLARED}/{names}", path_prefix=UNDECLARED, url=TOP) for names in ("[!.]*", ".*"))],
         volumes=sorted({TOP} | set(os.path.dirname(p) for p in inputs if os.path.isdir(p))),  # else these are read-only
-        executors=[tes.Executor(image=image, command=["/bin/bash", OWN + "/begin.sh"], workdir=TOP)],
-        resources=tes.Resources(cpu_cores=max(1, math.ceil(job.threads)), ram_gb=amount(job, "mem_mb") / 1024, disk_gb=disk,
-                                backend_parameters={**PARAMETERS, "fewer_cores": "yes"}),
+        executors=[dict(image=image, command=["/bin/bash", OWN + "/begin.sh"], workdir=TOP)],
+        resources=dict(cpu_cores=max(1, math.ceil(job.threads)), ram_gb=amount(job, "mem_mb") / 1024, disk_gb=disk,
+                       backend_parameters={**PARAMETERS, "fewer_cores": "yes"}),
     )
 
 

@@ -1,7 +1,7 @@
 """The part of py-tes that Snakemake and Toil call. Debian has no package of it.
 
-It is written from the TES standard, and is as strict as py-tes 1.1.2 in what it reads: a field
-that the standard doesn't know is an error, as is a time or a number that can't be read.
+It imitates py-tes 0.4.2, which the engines' plugins require, and reads as strictly: a field
+that TES 0.4 doesn't know is an error, as is a time or a number that can't be read.
 """
 
 from tes import models

@@ -1,12 +1,10 @@
-"""The client of a TES server, which may have its operations at any of three prefixes."""
+"""The client of a TES server."""
 
 from typing import Optional
 
 import requests
 
 from tes.models import Created, ServiceInfo, Task, Tasks
-
-PREFIXES = ("/ga4gh/tes/v1", "/v1", "")
 
 
 class HTTPClient:
@@ -17,12 +15,12 @@ class HTTPClient:
         self.url = url.rstrip("/")
         self.timeout = timeout
         self.headers = {"Content-type": "application/json"}
-        self.auth = (user, password) if user is not None and password is not None else None
+        self.auth = None if token else (str(user), str(password))
         if token:
             self.headers["Authorization"] = f"Bearer {token}"
 
     def get_service_info(self) -> ServiceInfo:
-        return ServiceInfo.read(self._ask("GET", "/service-info"))
+        return ServiceInfo.read(self._ask("GET", "/tasks/service-info"))
 
     def create_task(self, task: Task) -> str:
         if not isinstance(task, Task):
@@ -41,19 +39,7 @@ class HTTPClient:
             "view": view, "page_size": page_size, "page_token": page_token}))
 
     def _ask(self, method: str, path: str, **more):
-        """Goes on to the next prefix after a 404 and when no answer has come, also with a POST."""
-        failed: Exception = requests.HTTPError("no prefix was tried")
-        for prefix in PREFIXES:
-            try:
-                answer = requests.request(method, self.url + prefix + path, timeout=self.timeout,
-                                          headers=self.headers, auth=self.auth, **more)
-            except (requests.ConnectionError, requests.Timeout) as e:
-                failed = e
-                continue
-            if answer.status_code == 404:
-                failed = requests.HTTPError(f"{answer.url}: {answer.text}", response=answer)
-                continue
-            if not answer.ok:
-                raise requests.HTTPError(f"{answer.status_code} from {answer.url}: {answer.text}", response=answer)
-            return answer.json()
-        raise failed
+        answer = requests.request(method, self.url + "/v1" + path, timeout=self.timeout,
+                                  headers=self.headers, auth=self.auth, **more)
+        answer.raise_for_status()
+        return answer.json()

@@ -1,4 +1,4 @@
-"""The documents of TES 1.1, by the names that its OpenAPI document gives them."""
+"""The documents of TES 0.4, by the names that its OpenAPI document gives them."""
 
 import dataclasses
 import datetime
@@ -85,8 +85,8 @@ def without_nothing(value: Any) -> Any:
 
 KINDS = one_of("FILE", "DIRECTORY")
 
-STATES = one_of("UNKNOWN", "QUEUED", "INITIALIZING", "RUNNING", "PAUSED", "COMPLETE", "EXECUTOR_ERROR",
-                "SYSTEM_ERROR", "CANCELED", "PREEMPTED", "CANCELING")
+STATES = one_of("UNKNOWN", "QUEUED", "INITIALIZING", "RUNNING", "COMPLETE", "EXECUTOR_ERROR",
+                "SYSTEM_ERROR", "CANCELED")
 
 
 @dataclass
@@ -97,7 +97,6 @@ class Input(Document):
     name: Optional[str] = field(text)
     description: Optional[str] = field(text)
     content: Optional[str] = field(text)
-    streamable: Optional[bool] = field(truth)
 
 
 @dataclass
@@ -107,7 +106,6 @@ class Output(Document):
     type: str = dataclasses.field(default="FILE", metadata={"read": KINDS})
     name: Optional[str] = field(text)
     description: Optional[str] = field(text)
-    path_prefix: Optional[str] = field(text)
 
 
 @dataclass
@@ -117,8 +115,6 @@ class Resources(Document):
     disk_gb: Optional[float] = field(float)
     preemptible: Optional[bool] = field(truth)
     zones: Optional[List[str]] = field(each(text))
-    backend_parameters: Optional[Dict[str, str]] = field(texts)
-    backend_parameters_strict: Optional[bool] = field(truth)
 
 
 @dataclass
@@ -130,7 +126,6 @@ class Executor(Document):
     stdout: Optional[str] = field(text)
     stderr: Optional[str] = field(text)
     env: Optional[Dict[str, str]] = field(texts)
-    ignore_error: Optional[bool] = field(truth)
 
 
 @dataclass
@@ -188,16 +183,6 @@ class Tasks(Document):
 
 @dataclass
 class ServiceInfo(Document):
-    id: Optional[str] = field(text)
     name: Optional[str] = field(text)
-    type: Optional[Dict[str, str]] = field(texts)
-    description: Optional[str] = field(text)
-    organization: Optional[Dict[str, str]] = field(texts)
-    contactUrl: Optional[str] = field(text)
-    documentationUrl: Optional[str] = field(text)
-    createdAt: Optional[datetime.datetime] = field(moment)
-    updatedAt: Optional[datetime.datetime] = field(moment)
-    environment: Optional[str] = field(text)
-    version: Optional[str] = field(text)
+    doc: Optional[str] = field(text)
     storage: Optional[List[str]] = field(each(text))
-    tesResources_backend_parameters: Optional[List[str]] = field(each(text))
