@@ -45,7 +45,6 @@ func TestPromise28AJobEndsWellWhileSlurmsDirectoryIsUnmounted(t *testing.T) {
 	hasEnded := func() bool { return s.Run("squeue", "-h", "-t", "all", "-o", "%T") == "COMPLETED" }
 	require.Eventually(t, hasEnded, 30*time.Second, time.Second, "the job mustn't wait for Slurm's time limit")
 
-	require.NoError(t, os.RemoveAll(filepath.Join(directory, "last-ended"))) // the shim's hint to the executor
 	require.NoError(t, os.Remove(directory), "no job's files may be written to the mount point")
 	require.NoError(t, os.Rename(directory+".away", directory))
 	s.completesAtFirstTry(id)

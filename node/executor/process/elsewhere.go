@@ -178,6 +178,9 @@ func RunHere(dir string, command []string) int {
 
 // signOff marks, in the directory of all attempts, that a program has ended.
 func signOff(dir string) {
+	if _, err := os.Lstat(dir); err != nil { // its parent may be a bare mount point
+		return
+	}
 	if err := os.WriteFile(filepath.Join(filepath.Dir(dir), LastFile), []byte(filepath.Base(dir)), 0o600); err != nil {
 		fmt.Fprintln(os.Stderr, "the executor will notice late that the program has ended:", err)
 	}
