@@ -37,7 +37,8 @@ func (h *Handlers) info(v *web.Context) error {
 	if h.Stores != nil {
 		storage = h.Stores.Prefixes(v.Caller)
 	}
-	if v.Path() == "/v1"+proxy.TaskPath { // only TES 0.4 asks here, and its clients refuse later members
+	// py-tes 0.4 refuses the later members, which other clients may read here. It asks with a type for its empty body.
+	if v.Path() == "/v1"+proxy.TaskPath && v.Request().Header.Get("Content-Type") != "" {
 		return v.AnswerJSON(http.StatusOK, map[string]any{"name": h.Node, "doc": description, "storage": storage})
 	}
 	return v.AnswerJSON(http.StatusOK, serviceInfo{
