@@ -223,7 +223,7 @@ func (t *teller) present(c *Chapter) {
 		case p.Able > 0:
 			template += agreeing(p.Able, "{able} executor can run it, but has not asked for work", "{able} executors can run it, but none has asked for work")
 		case p.Sick > 0:
-			template += "its executors are sick, and try one job at a time"
+			template += "its executors are sick (`starling nodes` says why)"
 		default:
 			template += "no executor that can run it is connected"
 		}
