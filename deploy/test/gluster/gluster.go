@@ -153,6 +153,7 @@ func (v *Volume) newMachine() *Machine {
 func (m *Machine) Mount() {
 	v, seconds := m.volume, m.caching.Seconds()
 	client := m.start("glusterfs", "--no-daemon", "--log-file=-", "--log-level=ERROR", "--volfile="+v.path("client.vol"),
+		"--fopen-keep-cache=off", // as NFS does. In a stock volume, md-cache drops the pages of a changed file
 		fmt.Sprint("--entry-timeout=", seconds), fmt.Sprint("--negative-timeout=", seconds), fmt.Sprint("--attribute-timeout=", seconds/10), v.MountPoint)
 	v.await(client, func() bool { return exec.Command("env", m.Command("mountpoint", v.MountPoint)...).Run() == nil })
 }
