@@ -189,7 +189,9 @@ END`},
 	{name: "an array that waits in Slurm uses an idle site", only: "slurm", alone: true, federated: true, unmoved: true, script: `
 		other=$(sbatch --parsable --chdir=/ --output=/dev/null --exclusive --time=5:00:00 --wrap 'sleep 900'); trap "scancel $other; as spsrc resume || true" EXIT
 		await says RUNNING squeue -h -j $other -o %T
-		await refused '✗ uksrc' starling offers --estimate --start now/PT1H -- true
+		# Offers go by the executor's last survey whenever Slurm's own estimate is late.
+		free() { as uksrc nodes -o json | python3 -c 'import json,sys; print([n["free"].get("cores", 0) for n in json.load(sys.stdin)["nodes"] if n["name"] == "uksrc"])'; }
+		await says '^\[0\]' free; await refused '✗ uksrc' starling offers --estimate --start now/PT1H -- true
 		as spsrc drain; array=$(SITE=uksrc,spsrc submit --array 1-30 -- true); await says PENDING squeue -h -u nobody -o %T
 		as spsrc resume; await phase ${array}_30 COMPLETED; await says '2[0-9] of 30 runs completed' starling jobs $array; starling cancel $array`},
 	{name: "accepted work waits for a drain", alone: true, script: `
