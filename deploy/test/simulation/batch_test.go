@@ -77,7 +77,8 @@ func (m *machine) replyToProposals(ctx context.Context, report executor.Reporter
 		for {
 			select {
 			case seconds := <-executor.Proposals(ctx):
-				report.Consent("", seconds, map[bool]error{true: errors.New("only operators may")}[m.site.refusesTime.Load()])
+				refuses := m.site.refusesTime.Load() && seconds > float64(m.site.givenSeconds.Load())
+				report.Consent("", seconds, map[bool]error{true: errors.New("only operators may")}[refuses])
 			case <-ctx.Done():
 				return
 			}
@@ -193,6 +194,17 @@ func TestATaskWithoutADurationIsToldThatItsBatchSystemGivesNoMore(t *testing.T) 
 		require.NoError(t, f.a.call(t.Context(), f.a.token(alice), "POST", "/ga4gh/tes/v1/tasks", `{"executors": [{"image": "sim", "command": ["sim", "fit", "8m"]}]}`, &task))
 		f.a.await(alice, task.ID, "FAILED")
 		require.Contains(t, f.a.try(alice, "explain %s", task.ID).text(), "can't be given more time: the job's time limit stays 5m")
+	}, func(c *config.Config) { c.Offers.DefaultDuration = 5 * time.Minute })
+}
+
+func TestATaskWithoutADurationGetsWhatIsLeftOfItsPartitionsLimit(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(operator, "drain --executor %s", builtIn)
+		f.a.refusesTime.Store(true)
+		f.a.givenSeconds.Store(9 * 60)
+		var task struct{ ID string }
+		require.NoError(t, f.a.call(t.Context(), f.a.token(alice), "POST", "/ga4gh/tes/v1/tasks", `{"executors": [{"image": "sim", "command": ["sim", "fit", "8m"]}]}`, &task))
+		f.a.await(alice, task.ID, "COMPLETED")
 	}, func(c *config.Config) { c.Offers.DefaultDuration = 5 * time.Minute })
 }
 

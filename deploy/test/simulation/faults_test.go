@@ -31,8 +31,9 @@ type faults struct {
 	unmounted                    sync.Map     // the names of executors at which every program fails at once
 	batch                        batchSystem
 	walltime                     time.Duration // the most that its executors give; 0: no limit
-	refusesTime                  atomic.Bool   // its batch system gives no job more time
-	foreign                      atomic.Bool   // its executors have no probe, and a failure code of their own
+	refusesTime                  atomic.Bool   // its batch system gives no job more time than givenSeconds
+	givenSeconds                 atomic.Int64
+	foreign                      atomic.Bool // its executors have no probe, and a failure code of their own
 }
 
 // kill is kill -9 of the node. Its programs and the other executor go on.

@@ -102,6 +102,18 @@ func TestAJobGetsAllTheTimeOfAPartitionAndNoMore(t *testing.T) {
 	assert.Contains(t, s.says("change", waiting, "--for", "2h"), limit)
 }
 
+func TestAPendingJobThatIsExtendedLeavesTheShorterPartition(t *testing.T) {
+	s := centre(t)
+	for _, partition := range []string{"long", "short"} {
+		s.Run("sbatch", "--output=/dev/null", "--exclusive", "--time=20", "--partition="+partition, "--wrap", "sleep 900")
+	}
+	id := s.submit("--for 10m", "true")
+	pending := func() string { return s.Run("squeue", "-h", "-t", "pending", "-o", "%P %l") }
+	s.Await("Slurm has the job", func() bool { return strings.HasSuffix(pending(), " 11:00") })
+	said := s.says("extend", id, "1h")
+	assert.Equal(t, "long 1:11:00", pending(), said)
+}
+
 func TestADrainedMachineIsNamedAsTheCauseOfANo(t *testing.T) {
 	s := centre(t)
 	s.Run("scontrol", "update", "NodeName=large", "State=DRAIN", "Reason=test")

@@ -50,3 +50,19 @@ func TestPromise28AJobEndsWellWhileSlurmsDirectoryIsUnmounted(t *testing.T) {
 	s.completesAtFirstTry(id)
 	assert.Equal(t, "ready done", s.says("logs", id))
 }
+
+func TestPromise28AJobThatSlurmHasNotTakenWaitsForTheMount(t *testing.T) {
+	t.Parallel()
+	directory := filepath.Join(t.TempDir(), "mount")
+	s := startBuiltIn(t, directory)
+	partition := "PartitionName=" + s.Run("sinfo", "-h", "-o", "%R")
+	s.Run("scontrol", "update", partition, "State=DRAIN")
+	id := s.submit("--no-restart", "true")
+	s.Await("Slurm refuses the job for now", func() bool { return strings.Contains(s.node.Said(), "can't be submitted") })
+
+	require.NoError(t, os.Rename(directory, directory+".away"))
+	s.Run("scontrol", "update", partition, "State=UP")
+	time.Sleep(interruption)
+	require.NoError(t, os.Rename(directory+".away", directory))
+	s.completesAtFirstTry(id)
+}

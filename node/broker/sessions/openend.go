@@ -81,14 +81,25 @@ func (svc *Service) FitsBesideEngines(tx *engine.Tx, need scheduling.Resources) 
 // double gives a session as much time again as it has had, or what the site lets it have. Nothing
 // is done when it isn't found any more.
 func (svc *Service) double(ctx context.Context, id identity.UUID, find func(*engine.Tx) *store.Session) error {
+	const smallestPart = 8 // only a batch system knows the limit of a job's partition, so it is asked for less
+	for part := time.Duration(1); ; part *= 2 {
+		askedBatchSystem, err := svc.addPart(ctx, id, part, find)
+		if err == nil || !askedBatchSystem || part == smallestPart {
+			return err
+		}
+	}
+}
+
+// addPart adds a session's time so far, divided by part.
+func (svc *Service) addPart(ctx context.Context, id identity.UUID, part time.Duration, find func(*engine.Tx) *store.Session) (askedBatchSystem bool, err error) {
 	var s *store.Session
 	svc.Engine.Decide(func(tx *engine.Tx) { s = find(tx) })
 	if s == nil {
-		return nil
+		return false, nil
 	}
 	did := audit.Event{Caller: s.OpenEnd.Caller(), Action: toExtend.action, Object: audit.Object("session", id), Rule: audit.RuleNode}
 	did.Caller.Trace = s.Accepted
-	return svc.withConsent(ctx, s, func(f billing.Funds) error {
+	err = svc.withConsent(ctx, s, func(f billing.Funds) error {
 		return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 			s := find(tx)
 			if s == nil {
@@ -97,12 +108,12 @@ func (svc *Service) double(ctx context.Context, id identity.UUID, find func(*eng
 			had := s.Plan.Duration.Duration()
 			s = new(*s)
 			s.Admission = s.Admission.Own() // an operator has allowed only the time that she gave
-			length := 2 * had
+			length := had + max(time.Second, (had/part).Truncate(time.Second))
 			limits := []time.Duration{svc.Offers.MaxDuration, svc.booking.Pools(tx)[s.Plan.Pool].MaxDuration.Duration()}
 			if rules, _ := svc.booking.RulesOn(tx, s); rules != nil {
 				limits = append(limits, rules.MaxDuration())
 			}
-			s.Plan.Duration *= 2
+			s.Plan.Duration = scheduling.SpanOf(length)
 			if _, no := svc.booking.RulesOn(tx, s); no != nil { // a cap that goes by the offer
 				limits = append(limits, no.MaxDuration)
 			}
@@ -112,7 +123,9 @@ func (svc *Service) double(ctx context.Context, id identity.UUID, find func(*eng
 				}
 			}
 			_, err := lengthen(tx, svc, did, find(tx), store.AdmissionOf(s), length, f)
+			_, askedBatchSystem = errors.AsType[needsConsent](err)
 			return err
 		})
 	})
+	return askedBatchSystem, err
 }

@@ -66,7 +66,13 @@ func (w *watch) wait(ctx context.Context) (refused *ending, err error) {
 	defer func() { endLooks() }()
 	for done, ending := ctx.Done(), false; ; {
 		if w.note.Asked.IsZero() && !w.ending() && !time.Now().Before(w.retry) && w.awaitTurn(ctx) {
-			if refused := w.submit(ctx); refused != nil {
+			waited, err := executor.AwaitDirectory(ctx)
+			if err != nil {
+				return nil, err
+			}
+			if waited && ctx.Err() != nil { // it was stopped meanwhile
+				w.endTurn()
+			} else if refused := w.submit(ctx); refused != nil {
 				return refused, nil
 			}
 		}

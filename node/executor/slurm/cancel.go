@@ -82,12 +82,16 @@ func (s *System) Extend(ctx context.Context, job *batch.Job) error {
 			continue
 		}
 		to.Partition = strings.Join(j.partitions, ",")
-		_, limit, refusal := c.route(to, demandOf(job))
+		partitions, limit, refusal := c.route(to, demandOf(job))
 		if refusal != "" { // Slurm lets its operators pass the limits
 			return errors.New(refusal)
 		}
 		if j.limit > 0 && (limit > j.limit || limit == 0) {
-			if _, err := s.run(ctx, "", "scontrol", "update", "JobId="+j.id, "TimeLimit="+minutes(limit)); err != nil {
+			update := []string{"update", "JobId=" + j.id, "TimeLimit=" + minutes(limit)}
+			if len(partitions) > 0 && len(partitions) < len(j.partitions) { // only a pending job has several
+				update = append(update, "Partition="+strings.Join(partitions, ","))
+			}
+			if _, err := s.run(ctx, "", "scontrol", update...); err != nil {
 				return err
 			}
 		}

@@ -17,11 +17,15 @@ type demand struct {
 	size            despatch.Capacity // on each machine
 	attributes      map[string][]string
 	walltime, grace time.Duration
+	savesAtLimit    bool // so it needs its grace
 }
 
 func demandOf(job *batch.Job) demand {
 	d := job.Despatch
-	return demand{machines: d.Machines(), size: d.Resources, attributes: d.Attributes, walltime: job.Walltime, grace: job.Grace}
+	return demand{
+		machines: d.Machines(), size: d.Resources, attributes: d.Attributes, walltime: job.Walltime, grace: job.Grace,
+		savesAtLimit: d.Checkpoint != nil && d.Checkpoint.AtLimit,
+	}
 }
 
 // suitable counts the machines of a partition that have the size and the model of GPU.
@@ -52,6 +56,9 @@ func (c *cluster) route(to despatch.Queue, d demand) (partitions []string, limit
 	partitions, refusal = c.admitting(to, d.size, d.walltime)
 	if refusal != "" {
 		return equipped, limit, refusal
+	}
+	if withGrace, _ := c.admitting(to, d.size, limit); d.savesAtLimit && len(withGrace) > 0 {
+		return withGrace, limit, ""
 	}
 	for _, name := range partitions {
 		to.Partition = name

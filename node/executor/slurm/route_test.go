@@ -30,6 +30,7 @@ func TestAJobGoesToEveryPartitionThatCanRunIt(t *testing.T) {
 	}{
 		{demand{walltime: 10 * time.Minute}, "long,short", "11", ""},
 		{demand{walltime: 30 * time.Minute}, "long,short", "30", ""},
+		{demand{walltime: 30 * time.Minute, savesAtLimit: true}, "long", "31", ""},
 		{demand{walltime: time.Hour}, "long", "61", ""},
 		{demand{walltime: 30 * time.Minute, machines: 2}, "short", "30", ""},
 		{demand{walltime: 30 * time.Minute, size: gpu, attributes: a100}, "short", "30", ""},
