@@ -61,3 +61,16 @@ func TestPromise26AShortOutageOfTheIssuerCostsNoBookedStart(t *testing.T) {
 		assert.NotNil(t, d, allSaid(w.session(s)))
 	})
 }
+
+func TestPromise21RenewalOutlastsAWrongSecret(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w, issuer := tokened(t)
+		issuer.idle, issuer.loginEnd = 30*time.Minute, time.Now().Add(10*time.Hour)
+		w.accepted(withToken(alice), readingIn(time.Hour, "PT1H"))
+		issuer.fail(&exchange.Refusal{Code: "unauthorized_client", OfRefresh: true})
+		time.Sleep(20 * time.Minute)
+		issuer.fail(nil)
+		time.Sleep(40*time.Minute + time.Second)
+		assert.NotNil(t, w.takeWork().Sequence[0].Stage.Authorization)
+	})
+}

@@ -34,7 +34,7 @@ var ErrNoRefreshToken = errors.New("this site keeps no refresh token of yours fo
 	"most issuers need a login with the scope offline_access, and Keycloak a login without it")
 
 // Acquire exchanges a caller's token for a refresh token for a peer, and seals it for a job. It uses the refresh token
-// once, so that a refusal comes while the user is there. The error is for the user.
+// once, so that a refusal comes while the user is there; first has no secret if the issuer is away then. The error is for the user.
 func (k *PeerKeeper) Acquire(ctx context.Context, job identity.UUID, caller identity.Caller, peer identity.NodeName) (sealed []byte, first Token, err error) {
 	issuer := k.keeper.Issuers[caller.Subject.Issuer]
 	if issuer == nil || caller.Token.IsZero() {
@@ -53,8 +53,10 @@ func (k *PeerKeeper) Acquire(ctx context.Context, job identity.UUID, caller iden
 	scope := slices.DeleteFunc(slices.Clone(token.Scope), func(word string) bool { return word == exchange.OfflineAccess })
 	e := entry{Source: Source{Issuer: caller.Subject.Issuer, Audience: want.Audience}, Words: scope, Refresh: token.Refresh.Reveal(), User: caller.User}
 	first, next, err := k.keeper.fresh(ctx, e)
-	if err != nil {
-		return nil, Token{}, &Error{Cause: err}
+	if errors.Is(err, exchange.ErrUnavailable) { // the refresh token is as good as before
+		first = Token{RenewBy: token.RefreshExpires}
+	} else if err != nil {
+		return nil, Token{}, err
 	}
 	e.Refresh = cmp.Or(next, e.Refresh)
 	sealed, err = k.keeper.seal(job, []entry{e})

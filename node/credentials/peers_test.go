@@ -36,7 +36,18 @@ func TestATokenForAPeerIsItsUsersAloneAndCannotBeRenewedThere(t *testing.T) {
 	assert.Equal(t, "access-2", token.Secret.Reveal())
 	assert.Equal(t, exchange.Want{Audience: "https://b", Scope: []string{"openid"}}, iam.wants[1])
 
+	k.keeper.Issuers[alice.Subject.Issuer] = awayAtRefresh{iam}
+	sealed, _, err = k.Acquire(t.Context(), session, alice, "b")
+	require.NoError(t, err)
+	assert.NotEmpty(t, sealed, "an outage costs no refresh token")
+
 	iam.refresh = false
 	_, _, err = k.Acquire(t.Context(), session, alice, "b")
 	assert.ErrorContains(t, err, "the issuer's reason")
+}
+
+type awayAtRefresh struct{ Issuer }
+
+func (awayAtRefresh) Refresh(context.Context, identity.Secret, exchange.Want) (exchange.Token, error) {
+	return exchange.Token{}, exchange.ErrUnavailable
 }

@@ -12,6 +12,7 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/sync/errgroup"
 
+	"starling/api/auth/exchange"
 	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -145,6 +146,9 @@ func (n *Node) AsIfAbsent(caller identity.Caller, t PeerTokens) identity.Caller 
 		kept := t.byPeer[peer]
 		if kept == nil {
 			return identity.Secret{}, credentials.ErrNoRefreshToken
+		}
+		if kept.err == nil && kept.first.Secret.IsZero() {
+			return identity.Secret{}, &credentials.Error{Cause: exchange.ErrUnavailable}
 		}
 		return kept.first.Secret, kept.err
 	}

@@ -35,11 +35,12 @@ type tokens struct {
 	lifetime time.Duration     // 0: they outlast the test
 	keys     *issuer.Directory // of the federation's issuer; nil: each node signs for its own users
 	// noRefresh gives new tokens the scope for which nodes get no refresh tokens: with offline_access at Keycloak, else without.
-	noRefresh  atomic.Bool
-	revoked    atomic.Bool // the issuer takes no refresh token any more
-	issuerDown atomic.Bool
-	issuerSlow atomic.Bool
-	unanswered atomic.Int32 // requests while it was down
+	noRefresh           atomic.Bool
+	revoked             atomic.Bool // the issuer takes no refresh token any more
+	issuerDown          atomic.Bool
+	issuerSlow          atomic.Bool
+	unanswered          atomic.Int32 // requests while it was down
+	unansweredRefreshes atomic.Int32
 }
 
 // withExchange has a site take no peer's word for a user, but only tokens of an issuer on the federation's network.
@@ -83,6 +84,9 @@ func (f *federation) startIssuer() {
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if f.issuerDown.Load() {
 			f.unanswered.Add(1)
+			if r.PostFormValue("refresh_token") != "" {
+				f.unansweredRefreshes.Add(1)
+			}
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}

@@ -55,3 +55,14 @@ func TestPromise9APeerIsNotBlamedForTheTimeThatItsTokenTakes(t *testing.T) {
 		f.a.await(alice, f.a.submit(alice, "--site b,c --array 1-2 -- sim fit 1s"), "COMPLETED")
 	}, withKeycloak)
 }
+
+func TestPromise21AJobThatHasWaitedKeepsRenewingItsTokens(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, f *federation) {
+		first := f.a.submit(alice, "--site a -- sim first 10s")
+		f.a.submit(alice, "--site a --after %s -- sim second 30m", first)
+		f.awaitStart("second")
+		f.issuerDown.Store(true)
+		time.Sleep(16 * time.Minute)
+		assert.NotZero(t, f.unansweredRefreshes.Load())
+	}, withKeycloak)
+}

@@ -65,6 +65,7 @@ func (svc *Service) placed(offer, was *store.Session) *store.Session {
 	s.OfferSet, s.Span, s.Times.Hold = was.OfferSet, was.Span, was.Times.Hold
 	s.Attempt, s.Fence, s.Tries, s.Grants, s.Ran = was.Attempt, was.Fence, was.Tries, was.Grants, was.Ran
 	s.Waited, s.Notify, s.TokensOf, s.Front = was.Waited, was.Notify, was.TokensOf, was.Front
+	s.RenewTokensBy = was.RenewTokensBy
 	s.Messages = slices.DeleteFunc(slices.Concat(offer.Messages, was.Messages), func(m ivoa.Message) bool {
 		return m.Kind == store.MessageDeferred || m.Kind == ivoa.MessageDelegation // which were for the ask
 	})

@@ -150,7 +150,7 @@ func NoteRefreshTokens(s *store.Session, now scheduling.Instant, neededUntil, re
 	}
 	level, template := ivoa.LevelInfo, "the job needs your login at the issuer, so don't log out before it has ended"
 	if renewBy.Before(neededUntil) {
-		level, template = ivoa.LevelWarn, "the job may last longer than your login at the issuer, and would then fail: it needs tokens until "+
+		level, template = ivoa.LevelWarn, "the job may last longer than your login at the issuer, and would then get no tokens: it is planned until "+
 			"about {needed}, and the login is certain until {end}. The site extends the login as far as the issuer allows; a new login lasts longest"
 	}
 	s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), level, offers.MessageToken, template,

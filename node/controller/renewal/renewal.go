@@ -71,6 +71,10 @@ func (svc *Service) renew(ctx context.Context, id identity.UUID) error {
 	if result.outage != nil {
 		return result.outage
 	}
+	refusal, isRefusal := errors.AsType[*exchange.Refusal](result.refusal)
+	if isRefusal && !refusal.OfUser() && svc.Now().Time().Before(s.RenewTokensBy) { // an operator may still mend the client
+		return result.refusal
+	}
 	if !result.renewBy.IsZero() {
 		svc.plan(id, result.renewBy)
 	}
