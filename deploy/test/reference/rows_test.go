@@ -192,7 +192,8 @@ END`},
 		# Offers go by the executor's last survey whenever Slurm's own estimate is late.
 		free() { as uksrc nodes -o json | python3 -c 'import json,sys; print([n["free"].get("cores", 0) for n in json.load(sys.stdin)["nodes"] if n["name"] == "uksrc"])'; }
 		await says '^\[0\]' free; await refused '✗ uksrc' starling offers --estimate --start now/PT1H -- true
-		as spsrc drain; array=$(SITE=uksrc,spsrc submit --array 1-30 -- true); await says PENDING squeue -h -u nobody -o %T
+		as spsrc drain; array=$(SITE=uksrc,spsrc submit --array 1-30 -- true); await says '(PENDING ){8}' squeue -h -u nobody -o %T
+		await says historyRef starling history -o json
 		as spsrc resume; await phase ${array}_30 COMPLETED; await says '2[0-9] of 30 runs completed' starling jobs $array; starling cancel $array`},
 	{name: "accepted work waits for a drain", alone: true, script: `
 		first=$(submit --start $LATER -- true); next=$(submit --after-any $first -- true); runs=$(submit --after-any $first --array 1-2 -- true)

@@ -262,3 +262,8 @@ const (
 	MaxActionDepth = 16
 	maxActionKind  = 200 // bytes
 )
+
+// NamesMain is IsMain for an action of a session that this node doesn't have.
+func NamesMain(id string) bool {
+	return id == runID || strings.HasPrefix(id, runPrefix) || strings.HasPrefix(id, actionPrefix)
+}

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
 	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/request"
 	"starling/node/problem"
 	"starling/node/record"
 	"starling/node/site"
@@ -60,8 +62,8 @@ func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run
 				ends[run.ID] = phase
 			}
 			if phase == "" && run.Waits(svc.Now()) {
-				attempts, err := lastAttempt(view, run.ID)
-				if begun[run.ID] = len(attempts) > 0; err != nil {
+				begun[run.ID], err = hasBegun(view, run.ID)
+				if err != nil {
 					return err
 				}
 			}
@@ -85,6 +87,17 @@ func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run
 		}
 	}
 	return ends, begun
+}
+
+// hasBegun reports whether the record has the start of a session's program. An attempt alone doesn't say that: it may
+// wait in a batch system for days.
+func hasBegun(view accounting.View, id identity.UUID) (bool, error) {
+	last, err := lastAttempt(view, id)
+	if err != nil || len(last) == 0 {
+		return false, err
+	}
+	whole, err := ledger.History(view, accounting.Everyone(), last[0].HistoryRef)
+	return slices.ContainsFunc(whole.Actions, func(a accounting.Action) bool { return request.NamesMain(a.ID) }), err
 }
 
 // lastAttempt returns the newest attempt of a session that the record has, or none.

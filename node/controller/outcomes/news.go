@@ -29,8 +29,7 @@ func (svc *Service) HasNews(ctx context.Context, a Awaited) (news bool) {
 		if news = phase != "" || !known; news || !a.Start || err != nil {
 			return err
 		}
-		attempts, err := lastAttempt(view, a.ID)
-		news = len(attempts) > 0
+		news, err = hasBegun(view, a.ID)
 		return err
 	})
 	return news || err != nil
