@@ -164,6 +164,10 @@ func (a *attempt) complete(done despatch.Completion) {
 	if done.Failure != nil {
 		done.Failure = shortened(*done.Failure, despatch.MaxText)
 	}
+	if err := done.Usage.Check(); err != nil { // the node would refuse the results with it
+		done.Usage = nil
+		done.Warnings = append(done.Warnings, "the job's use of CPU and memory is unknown, since the measurement is faulty: "+err.Error())
+	}
 	bytes := 0
 	done.Files = slices.DeleteFunc(done.Files, func(f despatch.File) bool {
 		if f.Check() == nil {

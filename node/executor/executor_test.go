@@ -202,6 +202,19 @@ func TestPromise3NamesAndTextsThatNoNodeTakesLoseNothingElse(t *testing.T) {
 	assert.Contains(t, a.Updates[4].Message, "its name has 2050 bytes")
 }
 
+func TestPromise3AFaultyMeasurementCostsNoResults(t *testing.T) {
+	node := executortest.NewNode()
+	work(t, node, backend(func(context.Context, executor.Reporter) (despatch.Completion, error) {
+		return despatch.Completion{Outcome: despatch.Completed, Usage: &despatch.Usage{Seconds: -1}, Files: []despatch.File{{Name: "a"}}}, nil
+	}), "", executor.Timing{Short: never})
+	node.Enqueue(executortest.Despatch("a", nil))
+	done := completed(t, node).Completion
+	assert.Equal(t, despatch.Completed, done.Outcome)
+	assert.Len(t, done.Files, 1)
+	assert.Nil(t, done.Usage, "a node would refuse the whole completion")
+	assert.Len(t, done.Warnings, 1)
+}
+
 // strict refuses, as a broker does, every report with something that isn't recorded.
 type strict struct{ http.Handler }
 

@@ -108,7 +108,7 @@ func (g *gauge) total(exit *Exit, age time.Duration) *despatch.Usage {
 		usage = *sampled
 		usage.CPUSeconds = new(max(*sampled.CPUSeconds, meter.Seconds(exit.cpu())))
 	}
-	usage.Seconds = meter.Seconds(age)
+	usage.Seconds = max(usage.Seconds, meter.Seconds(age)) // the program may have ended during the last sample
 	// The kernel knows a peak between two samples, too. But it counts mapped files, and starts
 	// a child at the size of its parent: a peak that isn't clearly above the shim's may be the shim's.
 	own, _, _ := readSizes("/proc/self/status", "VmHWM:", "VmHWM:")
