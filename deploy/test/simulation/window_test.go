@@ -128,6 +128,17 @@ func TestPromise26ASiteThatIsDownHoldsUpOnlyTheRunsThatNeedIt(t *testing.T) {
 	})
 }
 
+func TestPromise26AnArrayKeepsItsWindowWhileItsRunsWaitInABatchSystem(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.fillBatch(true)
+		array := f.a.submit(carol, "--array 1-60 --for 1m --memory 2 -- sim scan 1s")
+		time.Sleep(10 * time.Minute)
+		assert.LessOrEqual(t, len(f.a.documents(carol, "partOf="+array)), 16, "the others wait in the array")
+		f.a.fillBatch(false)
+		f.a.await(carol, array, "COMPLETED")
+	})
+}
+
 func TestPromise26AnArrayKeepsItsWindowDuringADrainThatHasAnEnd(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		array := f.a.submit(carol, "--array 1-60 -- sim scan 40s")

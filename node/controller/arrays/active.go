@@ -41,9 +41,9 @@ func (set runSet) keepIf(in bool, run store.Run) {
 
 func (set runSet) list() []store.Run { return slices.Collect(maps.Values(set)) }
 
-// isRunning is false again while a run waits to send its results, so that an array doesn't outrun their destination.
+// isRunning is false while a run waits in a batch system, or to send its results, so that an array floods neither queue.
 func isRunning(s *store.Session) bool {
-	return store.InProgress(s) || s.In(store.StageRemote) && s.Phase == ivoa.SessionRunning
+	return store.InProgress(s) && s.Attempt.Queued == 0 || s.In(store.StageRemote) && s.Phase == ivoa.SessionRunning
 }
 
 // waitsOnItsOwn reports whether a run waits for something that the array's other runs don't: its release, its input, or
