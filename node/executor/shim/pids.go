@@ -69,17 +69,20 @@ func (j *job) movePIDs() {
 func (j *job) awaitInit() (init int) {
 	const pause = 2 * time.Millisecond
 	own := pidNamespace(os.Getpid())
-	for ; procs.Lives(j.pid) && j.whyStopped() == ""; time.Sleep(pause) {
+	for {
+		time.Sleep(pause) // first, since no sandbox is ready at once, and reading /proc is much of a short job's cost
 		procs.Descend(j.pid, 0, func(pid, depth int) {
-			if namespace := pidNamespace(pid); depth == j.Depth-1 && namespace != "" && namespace != own {
+			if depth != j.Depth-1 {
+				return
+			}
+			if namespace := pidNamespace(pid); namespace != "" && namespace != own {
 				init = pid
 			}
 		})
-		if init != 0 {
-			break
+		if init != 0 || !procs.Lives(j.pid) || j.whyStopped() != "" {
+			return init
 		}
 	}
-	return init
 }
 
 // machinePIDs is the machine's bound on process ids.
