@@ -3,6 +3,7 @@ package node
 import (
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +14,10 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/node/engine"
 	"starling/node/foreign/foreigntest"
+	"starling/node/store"
+	"starling/scheduling"
 )
 
 // newAugust is a world whose broker saves no cancel, and serves no output.
@@ -203,5 +207,81 @@ func TestTheNodesOwnBookingsExplainNoWaitAtABroker(t *testing.T) {
 		stored, err := w.Sessions.SessionOf(id(t, s))
 		require.NoError(t, err)
 		assert.Empty(t, stored.Waited)
+	})
+}
+
+func TestALateJobThatRunsBetweenTwoPollsPaysNothingForItsWait(t *testing.T) {
+	for _, phase := range []string{"WAITING", "PREPARING"} {
+		t.Run(phase, func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				w := newAugust(t)
+				s := w.acceptAbroad()
+				time.Sleep(poll)
+				there := w.broker.Accepted()[0]
+				w.broker.SetPhase(there, phase, "")
+				time.Sleep(30 * time.Minute)
+				w.broker.SetPhase(there, "COMPLETED", "")
+				time.Sleep(poll)
+				assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+				assert.Less(t, w.paid(), 0.2)
+			})
+		})
+	}
+}
+
+func TestPromise14OutputOutlastsAShortOutageAtTheEndOfAJob(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAbroad(t)
+		w.broker.Break(func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
+			if strings.HasSuffix(r.URL.Path, "stdout-get") {
+				out.WriteHeader(http.StatusServiceUnavailable)
+				return
+			}
+			broker(out, r)
+		})
+		s, there := w.runAbroad()
+		w.broker.SetPhase(there, "COMPLETED", "two\n")
+		time.Sleep(time.Minute)
+		w.broker.Break(nil)
+		time.Sleep(poll)
+		require.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+		assert.Less(t, w.paid(), 0.25, "the outage isn't charged")
+		stdout, _, err := w.Sessions.OpenOutput(t.Context(), alice, id(t, s), despatch.RoleStdout)
+		require.NoError(t, err)
+		defer stdout.Close()
+		printed, err := io.ReadAll(stdout)
+		require.NoError(t, err)
+		assert.Equal(t, "one\ntwo\n", string(printed))
+	})
+}
+
+func TestPromise14AConnectorThatVanishesLeavesNoPartOfTheOutputAsTheWhole(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAbroad(t)
+		s, there := w.runAbroad()
+		w.broker.Break(func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
+			answer := httptest.NewRecorder()
+			broker(answer, r)
+			_, _ = io.WriteString(out, strings.ReplaceAll(answer.Body.String(), w.broker.URL+"/sessions/"+there+"/docker/stdout-get", ""))
+		})
+		w.broker.SetPhase(there, "COMPLETED", "two\n")
+		time.Sleep(poll)
+		assert.Equal(t, ivoa.SessionFailed, w.session(s).Phase)
+	})
+}
+
+func TestPromise13AJobThatPreparesDuringAnUpgradeIsNotStuckForItsQueueTime(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAugust(t)
+		s := w.acceptAbroad()
+		time.Sleep(poll)
+		require.NoError(t, w.Sessions.Engine.Do(t.Context(), func(tx *engine.Tx) error {
+			tx.Change(tx.Session(id(t, s)), func(s *store.Session) { // older releases kept the offered start
+				s.Plan = s.Plan.StartingAt(tx.Now().Add(-3 * scheduling.Hour))
+			})
+			return nil
+		}))
+		time.Sleep(poll)
+		assert.Equal(t, ivoa.SessionPreparing, w.session(s).Phase)
 	})
 }

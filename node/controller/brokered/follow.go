@@ -20,7 +20,7 @@ import (
 const (
 	// The API has no events, so a session is polled: after a fifth of the time since its last change, within these bounds.
 	minPoll, maxPoll = 250 * time.Millisecond, 15 * time.Second
-	// doubtFor is how long a broker may deny a session, or ignore an acceptance, before that is believed.
+	// doubtFor is how long a broker may deny a session or its output, or ignore an acceptance, before that is believed.
 	// It outlasts the restart of a broker behind a proxy.
 	doubtFor = 2 * scheduling.Minute
 	// cancelFor is how long beyond a session's end a broker is told to cancel it.
@@ -34,6 +34,8 @@ type follower struct {
 	phase     ivoa.SessionPhase
 	changed   scheduling.Instant // when that phase was first seen
 	heard     scheduling.Instant // the broker's last answer about it, or this node's start
+	alive     scheduling.Instant // the last report before its end; zero if there was none since this node's start
+	ended     scheduling.Instant // the first report of its end, if the output has delayed the end here
 	doubted   scheduling.Instant // see doubtEnds
 	silence   string             // the error that the session's warning names
 	uncopied  error              // why the copy of its output is incomplete
@@ -118,6 +120,10 @@ func (f *follower) takeOutput(ctx context.Context, b *foreign.Broker, r foreign.
 		return true, nil
 	}
 	f.copyTries++
+	f.ended = cmp.Or(f.ended, f.Now())
+	if errors.Is(f.uncopied, errOutage) {
+		return f.Now().Sub(f.ended) >= doubtFor, nil
+	}
 	return f.copyTries >= maxCopyTries, nil
 }
 
@@ -228,6 +234,7 @@ func (f *follower) reported(tx *engine.Tx, s *store.Session, r foreign.Report) {
 	case store.Terminal(r.Phase):
 		f.close(tx, f.finish(tx, s, r, before))
 	default:
+		f.alive = now
 		f.enforceLimit(tx, f.progress(tx, s, r), r)
 	}
 }
@@ -267,7 +274,7 @@ func (f *follower) progress(tx *engine.Tx, s *store.Session, r foreign.Report) *
 		case phase == ivoa.SessionPreparing: // the phase's time limit counts from the plan
 			s.Plan = s.Plan.StartingAt(max(s.Plan.Start, now))
 		case s.Attempt.Running == 0:
-			s.Attempt.Running = plausible(r.Started, acceptedAt(s), now, now)
+			s.Attempt.Running = plausible(r.Started, enteredAt(s, ivoa.SessionAccepted), now, now)
 			s.Plan = s.Plan.StartingAt(s.Attempt.Running.Add(-s.Plan.Preparing))
 		}
 		if phase == ivoa.SessionReleasing {
@@ -285,9 +292,9 @@ func chargeUntil(s *store.Session, until scheduling.Instant) {
 // finish copies the end of a session. It was last seen alive at an instant.
 func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, seen scheduling.Instant) *store.Session {
 	now := tx.Now()
-	began := s.Attempt.Running
+	began, ended := s.Attempt.Running, cmp.Or(f.ended, now)
 	if began == 0 && (r.Phase == ivoa.SessionCompleted || !r.Started.IsZero()) { // between two polls, or while this node was down
-		began = plausible(r.Started, acceptedAt(s), now, min(s.Plan.RunStart(), seen))
+		began = plausible(r.Started, enteredAt(s, ivoa.SessionAccepted), now, max(f.alive, min(s.Plan.RunStart(), seen)))
 	}
 	return tx.Change(s, func(s *store.Session) {
 		s.Attempt.Running, s.ExitCode = began, r.ExitCode
@@ -301,7 +308,7 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 			}
 			store.Tell(s, now, level, "the output of {site} is missing or incomplete: {reason}", "site", string(s.Remote.Broker), "reason", f.uncopied.Error())
 		}
-		chargeUntil(s, plausible(r.Ended, began, now, now))
+		chargeUntil(s, plausible(r.Ended, began, now, ended))
 		if r.Phase != ivoa.SessionCompleted {
 			store.Tell(s, now, ivoa.LevelError, "{site} reports that it is {phase}: {reason}",
 				"site", string(s.Remote.Broker), "phase", string(r.Phase), "reason", cmp.Or(r.Complaint, "it doesn't say why"))
@@ -340,9 +347,10 @@ func plausible(reported time.Time, from, to, fallback scheduling.Instant) schedu
 	return scheduling.InstantOf(reported)
 }
 
-func acceptedAt(s *store.Session) scheduling.Instant {
+// enteredAt is when a session first had a phase, or else when it was created.
+func enteredAt(s *store.Session, phase ivoa.SessionPhase) scheduling.Instant {
 	for _, step := range s.Trail {
-		if step.Phase == ivoa.SessionAccepted {
+		if step.Phase == phase {
 			return step.At
 		}
 	}

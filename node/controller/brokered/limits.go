@@ -34,6 +34,8 @@ func (f *follower) enforceLimit(tx *engine.Tx, s *store.Session, r foreign.Repor
 		due = cmp.Or(s.Remote.Ended, s.Plan.End) // older releases didn't store the program's end
 	case r.Phase == ivoa.SessionWaiting:
 		grace = max(grace, queueGrace)
+	default:
+		due = max(due, enteredAt(s, ivoa.SessionPreparing)) // older releases didn't move the plan of a late job
 	}
 	if now > due.Add(grace) {
 		f.fail(tx, s, now, "the job is stuck at {site}: it is still {phase}, {time} late. The delay isn't charged; try another site",

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"time"
 
 	"starling/api/despatch"
@@ -27,24 +28,40 @@ func outputRoles() []string { return []string{despatch.RoleStdout, despatch.Role
 // errPartial marks a failure that leaves a part of a stream here, which a reader would take for the whole.
 type errPartial struct{ error }
 
+func (e errPartial) Unwrap() error { return e.error }
+
+// errOutage marks a failure that may pass.
+var errOutage = errors.New("it is unavailable")
+
+// isOutage reports whether a broker may yet serve an output for which it has given an error.
+func isOutage(err error) bool {
+	if refused := new(foreign.StatusError); errors.As(err, &refused) {
+		return refused.Status >= http.StatusInternalServerError || refused.Status == http.StatusTooManyRequests
+	}
+	return err != nil && !errors.Is(err, foreign.ErrElsewhere)
+}
+
 // copyOutput appends what is new of stdout and stderr to this node's copy. Users read that, as
 // they read what an executor sends, and need neither the broker nor a token for it.
 func (svc *Service) copyOutput(ctx context.Context, b *foreign.Broker, attempt identity.UUID, r foreign.Report) error {
-	switch {
-	case len(r.Output) == 0:
-		return errors.New("it has no connector for stdout or stderr")
-	case svc.Uploads == nil:
+	if svc.Uploads == nil {
 		return errors.New("this node keeps no files of other machines")
 	}
 	defer svc.Uploads.Ended(attempt)
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
 	var missing, partial error
+	if len(r.Output) == 0 {
+		missing = errors.New("it has no connector for stdout or stderr")
+	}
 	for _, role := range outputRoles() {
+		file := blob.File{Attempt: attempt, Role: role, Name: role}
 		if r.Output[role] == "" {
+			if svc.hasCopy(file) {
+				partial = cmp.Or[error](partial, errPartial{fmt.Errorf("%s: its connector is gone", role)})
+			}
 			continue
 		}
-		file := blob.File{Attempt: attempt, Role: role, Name: role}
 		switch err := svc.copyFile(ctx, b, r.Output[role], file); {
 		case err == nil:
 		case svc.hasCopy(file):
@@ -66,6 +83,9 @@ func (svc *Service) hasCopy(f blob.File) bool {
 
 func (svc *Service) copyFile(ctx context.Context, b *foreign.Broker, location string, f blob.File) error {
 	content, from, err := b.Output(ctx, location, svc.Uploads.Received(f))
+	if isOutage(err) {
+		return fmt.Errorf("%w: %w", errOutage, err)
+	}
 	if err != nil {
 		return err
 	}
