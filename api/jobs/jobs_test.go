@@ -148,3 +148,12 @@ func TestStorageIsNamedOnlyIfItWasAskedFor(t *testing.T) {
 		assert.Equal(t, want, request.Storage[0].(*ivoa.SimpleStorageResource).Size, options)
 	}
 }
+
+func TestASlashAtTheEndMakesNoOtherWorkArea(t *testing.T) {
+	s := submission{Type: typePy, Options: map[string]any{"--cmd": "true", "--input": "/data/obs/", "--output": "/data/obs"}}
+	request, err := s.request("", func(area string) (string, error) { return "starling://a" + area, nil })
+	require.NoError(t, err)
+	for _, volume := range request.Compute.Mounted().Volumes {
+		assert.Equal(t, ivoa.ReadWrite, volume.(*ivoa.SimpleVolumeMount).Mode)
+	}
+}

@@ -3,6 +3,7 @@ package jobs
 import (
 	"errors"
 	"maps"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -70,7 +71,7 @@ func (s *submission) request(nonce string, locate locator) (*ivoa.ExecutionReque
 	if o.output != "" && s.Params.OutDataset != "" {
 		return nil, invalid(atOutput, "results go to one place; leave out either this or out_dataset")
 	}
-	if strings.HasPrefix(o.input, "/") && o.input == o.output {
+	if strings.HasPrefix(o.input, "/") && path.Clean(o.input) == path.Clean(o.output) {
 		return r, addWorkArea(r, o.input, locate)
 	}
 	if err := addOutput(r, s.Params.OutDataset, o.storage); err != nil {
