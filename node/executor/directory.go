@@ -115,6 +115,15 @@ func AwaitDirectory(work context.Context) (waited bool, err error) {
 	return true, nil
 }
 
+// CheckDirectory returns the outage of the directory in which an attempt runs, without waiting for its end.
+func CheckDirectory(work context.Context) error {
+	a, isAttempt := work.Value(attemptKey{}).(*attempt)
+	if !isAttempt {
+		return nil
+	}
+	return cmp.Or(a.directory.own, a.directory.monitor).Check()
+}
+
 // OutageSince is AwaitDirectory, but also reports a lost mount that has returned since a time. Work on files from
 // that time is then to be repeated.
 func OutageSince(work context.Context, began time.Time) (bool, error) {

@@ -14,14 +14,14 @@ import (
 	"starling/node/executor/slurm/slurmtest"
 )
 
-// startBuiltIn starts a node with its own executor, as the manual does.
-func startBuiltIn(t *testing.T, directory string) *site {
+// startBuiltIn starts a node with its own executor, as the manual does. The key says where jobs run.
+func startBuiltIn(t *testing.T, key, bubblewrap string) *site {
 	home, cluster := t.TempDir(), slurmtest.Start(t)
 	program := filepath.Join(home, "starling")
 	require.NoError(t, launch.Build(t.Context(), program))
 	node, err := launch.NewNode(program, "jodrell", filepath.Join(home, "node"), "--executors", "slurm",
-		"--set", "executor.slurm.directory="+directory, "--set", "executor.slurm.config="+cluster.Config,
-		"--set", "executor.process.bubblewrap=never")
+		"--set", key, "--set", "executor.slurm.config="+cluster.Config,
+		"--set", "executor.process.bubblewrap="+bubblewrap)
 	require.NoError(t, err)
 	require.NoError(t, node.Start())
 	t.Cleanup(func() { assert.NoError(t, node.Stop(time.Minute)) })
@@ -34,13 +34,16 @@ func startBuiltIn(t *testing.T, directory string) *site {
 func TestPromise28AJobEndsWellWhileSlurmsDirectoryIsUnmounted(t *testing.T) {
 	t.Parallel()
 	directory, release := filepath.Join(t.TempDir(), "mount"), filepath.Join(t.TempDir(), "release")
-	s := startBuiltIn(t, directory)
+	s := startBuiltIn(t, "executor.slurm.directory="+directory, "never")
 	id := s.startJob("--for 10m", "until [ -e "+release+" ]; do sleep 0.1; done; echo done")
 
 	require.NoError(t, os.Rename(directory, directory+".away")) // open files stay usable, as after umount -l
 	require.NoError(t, os.Mkdir(directory, 0o700))
 	assert.Contains(t, s.says("logs", id), "unavailable")
 	require.Eventually(t, func() bool { return strings.Contains(s.says("health"), "unavailable") }, 30*time.Second, time.Second)
+	limit := s.Run("squeue", "-h", "-o", "%l")
+	assert.Regexp(t, "^[^/]*directory is unavailable[^/]*try again[^/]*$", s.says("extend", id, "5m"))
+	assert.Equal(t, limit, s.Run("squeue", "-h", "-o", "%l"))
 	require.NoError(t, os.WriteFile(release, nil, 0o600))
 	hasEnded := func() bool { return s.Run("squeue", "-h", "-t", "all", "-o", "%T") == "COMPLETED" }
 	require.Eventually(t, hasEnded, 30*time.Second, time.Second, "the job mustn't wait for Slurm's time limit")
@@ -54,7 +57,7 @@ func TestPromise28AJobEndsWellWhileSlurmsDirectoryIsUnmounted(t *testing.T) {
 func TestPromise28AJobThatSlurmHasNotTakenWaitsForTheMount(t *testing.T) {
 	t.Parallel()
 	directory := filepath.Join(t.TempDir(), "mount")
-	s := startBuiltIn(t, directory)
+	s := startBuiltIn(t, "executor.slurm.directory="+directory, "never")
 	partition := "PartitionName=" + s.Run("sinfo", "-h", "-o", "%R")
 	s.Run("scontrol", "update", partition, "State=DRAIN")
 	id := s.submit("--no-restart", "true")

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/node/executor"
 	"starling/node/executor/batch"
 	"starling/node/executor/process"
 	"starling/node/executor/shim"
@@ -72,6 +73,9 @@ func (s *System) scancel(ctx context.Context, b *batcher[string], id string, opt
 // Extend implements batch.Extender. Most clusters let only their administrators give a job
 // more time.
 func (s *System) Extend(ctx context.Context, job *batch.Job) error {
+	if err := executor.CheckDirectory(ctx); err != nil { // the shim reads its new limit there
+		return err
+	}
 	jobs, err := s.jobs(ctx, job.Name)
 	if err != nil {
 		return err
