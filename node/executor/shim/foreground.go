@@ -34,23 +34,27 @@ func Run(spec *Job, unfit func() error, cleanUp func()) (*Exit, error) {
 		return nil, err
 	}
 	server.foreground, server.unfit, server.cleanUp = true, unfit, cleanUp
+	j := server.add(spec)
+	if spec.InitWaits {
+		lifeline, err := server.guard(j)
+		if err != nil {
+			return nil, fmt.Errorf("start the sandbox's guard: %w", err)
+		}
+		defer lifeline.Close()
+	}
 	server.inherited = procs.Children(os.Getpid())
 	signals := make(chan os.Signal, 4)
-	signal.Notify(signals, syscall.SIGTERM, RequestSignal)
+	signal.Notify(signals, RequestSignal)
+	server.stopAtSIGTERM(j)
 	ignoreOthers()
 	ended := make(chan *Exit, 1)
-	j := server.add(spec)
 	go func() { ended <- server.run(j) }()
 	server.obeyFile(spec.Dir) // it may be older than this process
 	for {
 		select {
 		case exit := <-ended:
 			return exit, nil
-		case sent := <-signals:
-			if sent == syscall.SIGTERM {
-				server.stop(spec.Dir, nil)
-				continue
-			}
+		case <-signals:
 			server.obeyFile(spec.Dir)
 		}
 	}
@@ -84,8 +88,7 @@ func (e *Exit) byOrder() bool {
 // awaitReason gives the signal that has ended the program time to reach this process: batch
 // systems send it to all of a job's.
 func (j *job) awaitReason() {
-	const enough = time.Second
-	for began := time.Now(); j.whyStopped() == "" && time.Since(began) < enough; {
-		time.Sleep(enough / 100)
+	for began := time.Now(); j.whyStopped() == "" && time.Since(began) < signalSpread; {
+		time.Sleep(signalSpread / 100)
 	}
 }

@@ -68,6 +68,17 @@ func ThreadChildren(pid, thread int) (pids []int) {
 // Stat reads a process's state, parent, group, session and so on; nil if it is gone.
 func Stat(pid int) []string { return readStat(fmt.Sprintf("/proc/%d/stat", pid)) }
 
+// Status is how a zombie has ended; 0 if that can't be read.
+func Status(pid int) syscall.WaitStatus {
+	const exitCode = 49 // the 52nd field in proc(5)
+	fields := Stat(pid)
+	if len(fields) <= exitCode {
+		return 0
+	}
+	status, _ := strconv.Atoi(fields[exitCode])
+	return syscall.WaitStatus(status)
+}
+
 func readStat(file string) []string {
 	text, err := Read(file)
 	if err != nil {
