@@ -116,12 +116,19 @@ func TestAPendingJobThatIsExtendedLeavesTheShorterPartition(t *testing.T) {
 
 func TestADrainedMachineIsNamedAsTheCauseOfANo(t *testing.T) {
 	s := centre(t)
+	second := s.submit("--for 2h --after "+s.startJob("--for 10m", "sleep 900"), "true")
 	s.Run("scontrol", "update", "NodeName=large", "State=DRAIN", "Reason=test")
 	require.NoError(t, s.executor.Stop(time.Minute)) // spares the wait for its next survey
 	s.startExecutor()
 	assert.Contains(t, s.says("offers", "--cores", "6", "--", "true"), "out of service")
 	assert.Contains(t, s.says("offers", "--for", "1h", "--", "true"), "out of service")
 	assert.NotContains(t, s.says("offers", "--for", "13h", "--", "true"), "out of service")
+
+	for _, accepted := range [][]string{{"change", second, "--for", "50m"}, {"extend", second, "10m"}} {
+		said, err := s.command(accepted...).CombinedOutput()
+		assert.NoError(t, err, "an accepted job waits for the machine: %s", said)
+	}
+	assert.Error(t, s.command("change", second, "--for", "13h").Run())
 }
 
 func TestAJobFailsOfWhichSlurmKillsAStepForMemory(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/booking"
 	"starling/node/broker/offers"
 	asked "starling/node/broker/request"
 	"starling/node/engine"
@@ -75,7 +76,7 @@ func (svc *Service) Runnable(ctx context.Context, owner identity.Caller, s *stor
 
 // Quote returns what a job, or one run of an array, would cost today after a change. The job's own booking and holds don't
 // count against it. The error is a conflict if no site would take it. A job without a booking loses nothing by waiting for a
-// quota, so it may be changed meanwhile; its costs are then unknown.
+// quota or a machine, so it may be changed meanwhile; its costs are then unknown.
 func (svc *Service) Quote(ctx context.Context, was, s *store.Session) (costs []store.Amount, err error) {
 	request, err := svc.submitted(s)
 	if err != nil {
@@ -104,7 +105,8 @@ func (svc *Service) Quote(ctx context.Context, was, s *store.Session) (costs []s
 		}
 		return "only the price is wanted"
 	})
-	if mayWait := v.Cause == verdict.Quota && was.In(store.Unplaced); err == nil && !offered && !mayWait {
+	mayWait := (v.Cause == verdict.Quota || booking.IsMachineAway(v)) && was.In(store.Unplaced)
+	if err == nil && !offered && !mayWait {
 		err = problem.New(problem.CodeConflict, "no site would run the job after this change: %s", v.Reason)
 	}
 	return costs, err
