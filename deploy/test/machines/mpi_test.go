@@ -26,8 +26,6 @@ type mpiStart struct {
 	flags, directives, launcher string
 	// machines has the machine of each rank. A script on one machine has no number, and a dash instead.
 	machines string
-	// hasty says that mpirun gets SIGTERM too, and may kill its ranks before they have saved.
-	hasty bool
 }
 
 func mpiStarts() []mpiStart {
@@ -35,7 +33,7 @@ func mpiStarts() []mpiStart {
 		{name: "--mpi", flags: "--machines 2 --cores 2 --ranks 1 --mpi", machines: "01"},
 		{name: "mpirun", directives: "-N2 -n5", launcher: "mpirun", machines: "00011"},
 		{name: "srun", directives: "-N2 -n2", launcher: "srun -n3", machines: "001"},
-		{name: "mpirun on one machine", directives: "-n2", launcher: "mpirun", machines: "--", hasty: true},
+		{name: "mpirun on one machine", directives: "-n2", launcher: "mpirun", machines: "--"},
 		{name: "srun on one machine", directives: "-n2", launcher: "srun -n3", machines: "---"},
 	}
 }
@@ -61,12 +59,7 @@ func (s *site) mpiTable(t *testing.T, m mpi) {
 			}
 			id := s.must(t, dir, fmt.Sprintf("run --detach --workdir . --env PATH=%s --env 'LIBRARY=%s' %s", m.path, m.library, command))
 			out, said := s.cancelRanks(t, id, len(start.machines))
-			want := start.output(t)
-			if start.hasty {
-				saved := regexp.MustCompile(`rank \d has saved\n`)
-				want, out = saved.ReplaceAllString(want, ""), saved.ReplaceAllString(out, "")
-			}
-			assert.Equal(t, want, out, said)
+			assert.Equal(t, start.output(t), out, said)
 		})
 	}
 }

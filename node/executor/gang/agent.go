@@ -146,6 +146,12 @@ func (a *agent) launch(stdout, stderr io.Writer, report func(code int, what stri
 // freezingFile is in the agent's bin once the agent has begun to stop all processes of its machine.
 const freezingFile = "freezing"
 
+// stopping reports whether the agent has begun to stop all processes of this machine.
+func (s *Spec) stopping() bool {
+	_, err := os.Stat(filepath.Join(s.bin(), freezingFile))
+	return err == nil
+}
+
 func (a *agent) freeze() {
 	_ = os.WriteFile(filepath.Join(a.bin(), freezingFile), nil, 0o600) // at worst mpirun gets SIGTERM twice
 	a.family.freeze()

@@ -116,7 +116,7 @@ func (f *family) terminate(grace time.Duration) {
 	defer close(f.ended)
 	ctx, cancel := context.WithTimeout(context.Background(), grace)
 	defer cancel()
-	terminateRanks(f.frozen)
+	f.frozen.Terminate()
 	if !procs.Await(ctx, procs.Own) {
 		procs.Kill(procs.Own)
 	}

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"starling/node/executor/shim/procs"
 )
 
 // execute runs a command for another machine, until it ends or the caller stops it or hangs up.
@@ -90,7 +92,7 @@ func rsh(s *Spec, args []string) (int, error) {
 		return 2, fmt.Errorf("%q is none of the job's machines: %s", args[0], strings.Join(s.Hosts, ", "))
 	}
 	line := strings.Join(args[1:], " ")
-	if !isLauncher(os.Getppid()) {
+	if !procs.IsLauncher(os.Getppid()) {
 		return s.call(context.Background(), rank, line, os.Stdout, os.Stderr)
 	}
 	// A stop of the job ends the shell around MPI's daemon. If mpirun saw that failure, it would kill all ranks.

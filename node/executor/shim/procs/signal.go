@@ -4,6 +4,9 @@ package procs
 
 import (
 	"context"
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"syscall"
 	"time"
@@ -54,13 +57,32 @@ func mayBeForking(pid int) bool {
 
 // Terminate sends SIGTERM to all processes before any of them runs again. So no shell sees its command end before it
 // has the signal itself, and what a trap starts gets none.
+//
+// MPI's launchers are spared, since they would kill their ranks within a second. A launcher ends when its ranks have. A
+// launcher without children gets the signal, so that it starts no ranks.
 func (f Frozen) Terminate() {
+	var others []int
 	for _, pid := range f {
+		if !IsLauncher(pid) || len(Children(pid)) == 0 {
+			others = append(others, pid)
+		} else { // first, since a process group that is still frozen when its parent dies would get SIGHUP
+			_ = syscall.Kill(pid, syscall.SIGCONT)
+		}
+	}
+	for _, pid := range others {
 		_ = syscall.Kill(pid, syscall.SIGTERM)
 	}
-	for _, pid := range slices.Backward(f) { // a shell with job control must not find its child stopped
+	for _, pid := range slices.Backward(others) { // a shell with job control must not find its child stopped
 		_ = syscall.Kill(pid, syscall.SIGCONT)
 	}
+}
+
+// IsLauncher reports whether a process is the mpirun of Open MPI or MPICH, or its daemon on another machine. A script
+// of such a name is no launcher.
+func IsLauncher(pid int) bool {
+	program, _ := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid)) // it may have ended
+	names := []string{"mpirun", "mpiexec", "orterun", "orted", "prterun", "prte", "prted", "mpiexec.hydra", "hydra_pmi_proxy"}
+	return slices.Contains(names, filepath.Base(program))
 }
 
 // Await waits until all processes that list returns have ended, and reports whether that was before ctx was done.
