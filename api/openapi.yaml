@@ -3994,6 +3994,7 @@ components:
         code: {type: integer}
         message: {type: string}
         retry: {type: boolean, description: "Try it again. Absent, it is true where there is a veto."}
+        unstarted: {type: boolean, description: "No program of the attempt has begun, or ever will. Leave it out unless that is certain."}
         doubtful: {type: boolean, description: "With code 607: the job may have caused it, for example by its image. Only nodes that don't know probe read it."}
         probe: {type: string, enum: [passed, failed], description: "How a test job without anything of a user's has ended, which the executor ran after this failure."}
         vetoSeconds: {type: integer, minimum: 0, description: "How long not to try it again."}

@@ -241,6 +241,8 @@ type Failure struct {
 	Doubtful bool `json:"doubtful,omitzero"`
 	// Probe is ProbePassed or ProbeFailed, for a probe that began after this failure; "": nothing is known.
 	Probe string `json:"probe,omitempty"`
+	// Unstarted says that no program of the attempt has begun, or ever will. False: that isn't certain.
+	Unstarted bool `json:"unstarted,omitzero"`
 	// Retry asks for another attempt.
 	Retry bool `json:"retry,omitzero"`
 	// VetoSeconds is how long not to try again. On the wire it asks for another attempt

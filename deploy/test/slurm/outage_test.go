@@ -69,3 +69,24 @@ func TestPromise28AJobThatSlurmHasNotTakenWaitsForTheMount(t *testing.T) {
 	require.NoError(t, os.Rename(directory+".away", directory))
 	s.completesAtFirstTry(id)
 }
+
+func TestPromise28AJobInAHomeIsTriedAgainIfSlurmStartsItWithoutTheMount(t *testing.T) {
+	t.Parallel()
+	directory := filepath.Join(t.TempDir(), "mount")
+	require.NoError(t, os.Mkdir(directory, 0o700))
+	s := startBuiltIn(t, "shared.directory="+directory, "always")
+	partition := "PartitionName=" + s.Run("sinfo", "-h", "-o", "%R")
+	s.Run("scontrol", "update", partition, "State=DOWN")
+	id := s.submit("--workdir home:obs", "echo ran >>trace; cat trace")
+	state := func() string { return s.Run("squeue", "-h", "-t", "all", "-o", "%T") }
+	s.Await("the node knows that the job is queued", func() bool {
+		return state() == "PENDING" && strings.Contains(s.says("explain", id), "partition")
+	})
+
+	require.NoError(t, os.Rename(directory, directory+".away"))
+	s.Run("scontrol", "update", partition, "State=UP")
+	s.Await("Slurm has tried to start it", func() bool { return state() == "FAILED" })
+	require.NoError(t, os.Rename(directory+".away", directory))
+	require.NoError(t, s.command("wait", id).Run(), s.says("explain", id))
+	assert.Equal(t, 1, strings.Count(s.says("logs", id), "ran"))
+}

@@ -154,12 +154,10 @@ func RunHere(dir string, command []string) int {
 		fmt.Fprintln(os.Stderr, "there is no program to start, or it was started before:", err)
 		return 1
 	}
-	begun, err := os.OpenFile(begunMark(at, task.Action), os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
+	if err := ClaimStart(at, task.Action); err != nil {
 		fmt.Fprintln(os.Stderr, "the program was started before:", err)
 		return 1
 	}
-	begun.Close()
 	if err := os.Remove(at.Join(errandFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		fmt.Fprintln(os.Stderr, err)
 	}
@@ -251,6 +249,15 @@ func Exit(dir work.Dir) *shim.Exit { return exitOf(dir) }
 func HasBegun(dir work.Dir, action string) bool {
 	_, err := os.Lstat(begunMark(dir, action))
 	return err == nil
+}
+
+// ClaimStart takes the one start that a run has. Unlike HasBegun it asks the file server, not this machine's cache.
+func ClaimStart(dir work.Dir, action string) error {
+	mark, err := os.OpenFile(begunMark(dir, action), os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	return mark.Close()
 }
 
 func begunMark(dir work.Dir, action string) string {

@@ -180,7 +180,9 @@ func (s *System) lost(job *batch.Job, j listed) *despatch.Completion {
 			"job", j.id, "state", j.state, "machine", j.machine, "directory", s.Root)
 		said = fmt.Sprintf("the cluster ended the job in state %s. Tell the site's operator: perhaps the machine %s doesn't share the directory in which jobs run", j.state, j.machine)
 	}
-	return work.Failure(executor.CodeInternal, true, fmt.Errorf("the program wasn't started: %s", said))
+	done := work.Failure(executor.CodeInternal, true, fmt.Errorf("the program wasn't started: %s", said))
+	done.Failure.Unstarted = len(job.Steps) == 0 && process.ClaimStart(job.Dir, job.State.Action) == nil
+	return done
 }
 
 // lastLine is the last line of a file that isn't empty.
