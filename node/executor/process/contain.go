@@ -56,13 +56,18 @@ func (e *errand) contain(a *work.Attempt, o Options, d *doors) (*shim.Exit, erro
 		return nil, err
 	}
 	c := e.Container
-	if err := os.Chmod(a.Dir.Tmp(), 0o777|os.ModeSticky); err != nil { // the image may have a user of its own
-		return nil, err
-	}
-	for _, at := range c.Runtime.Scratch() { // one directory: a job could replace any below it by a link
-		if !a.InVolume(at) {
-			c.Binds = append(c.Binds, rootless.Bind{From: a.Dir.Tmp(), To: at})
+	for _, at := range c.Runtime.Scratch() {
+		if a.InVolume(at) {
+			continue
 		}
+		dir, err := os.MkdirTemp(a.Dir.Tmp(), "") // a new name, so no earlier step can have left a link there
+		if err != nil {
+			return nil, err
+		}
+		if err := os.Chmod(dir, 0o777|os.ModeSticky); err != nil { // the image may have a user of its own
+			return nil, err
+		}
+		c.Binds = append(c.Binds, rootless.Bind{From: dir, To: at})
 	}
 	for _, dir := range o.Visible {
 		if _, err := os.Stat(dir); err == nil && !a.InVolume(dir) {

@@ -38,7 +38,7 @@ func (r Runtime) RunsSIF() bool { return r == Apptainer || r == Singularity }
 // CountsPIDsAnew reports whether each of its containers has a PID namespace.
 func (r Runtime) CountsPIDsAnew() bool { return r != Charliecloud }
 
-// Scratch are the paths at which its containers have the job's directory for temporary files.
+// Scratch are the paths at which its containers have directories for temporary files.
 func (r Runtime) Scratch() []string {
 	if r == Podman { // the image's own /var/tmp is writable, and has room
 		return []string{"/tmp", work.HomePath}
