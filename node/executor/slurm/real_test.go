@@ -37,14 +37,15 @@ exec unshare --map-user=65534 --map-group=65534 apptainer "$@"`, installed, home
 	for name, start := range map[string]string{"own.sif": "/app", "unpacked": "/starling-home"} {
 		t.Run("the runscript and environment of "+name, func(t *testing.T) {
 			s := run(t, site.cluster, "", func(o *Options, d *despatch.Despatch) {
-				contained(rootless.Apptainer, `"image": {"locations": ["file://`+images+"/"+name+`"]}, "command": ["a"]`)(o, d)
+				contained(rootless.Apptainer, `"image": {"locations": ["file://`+images+"/"+name+`"]}, "command": ["a"],
+					"environment": {"HOME": "/mine"}`)(o, d)
 				o.Program, o.Process.ImageDirectories = site.programs+"/shim", []string{images}
 				if name == "own.sif" { // the agent starts it
 					d.Sequence[0].Run.Volumes[0].Live = &despatch.Live{Root: t.TempDir()}
 				}
 			})
 			<-s.done
-			assert.Equal(t, "a images own "+start+"\n", s.file("stdout"), s.file("stderr"))
+			assert.Equal(t, "a images own /mine "+start+"\n", s.file("stdout"), s.file("stderr"))
 		})
 	}
 }
@@ -52,7 +53,8 @@ exec unshare --map-user=65534 --map-group=65534 apptainer "$@"`, installed, home
 // buildImages makes a directory with two forms of an image that has a definition file.
 func buildImages(t *testing.T, installed, base string) string {
 	dir := t.TempDir()
-	definition := "Bootstrap: docker\nFrom: " + base + "\n%environment\n  export USER=own\n%runscript\n  echo $1 $LANG $USER $(pwd)\n"
+	definition := "Bootstrap: docker\nFrom: " + base +
+		"\n%environment\n  export USER=own\n  export HOME=/app\n%runscript\n  echo $1 $LANG $USER $HOME $(pwd)\n"
 	require.NoError(t, os.WriteFile(dir+"/own.def", []byte(definition), 0o600))
 	for name, form := range map[string]string{"own.sif": "--sandbox=false", "unpacked": "--sandbox"} {
 		build := exec.Command(installed+"/bin/apptainer", "build", "--no-https", "--disable-cache", form, name, "own.def")

@@ -76,7 +76,10 @@ func (a apptainer) command(c *Container, image string) (argv, environment []stri
 	c.lendHome()
 	config.Env = withoutRootsHome(config.Env)
 	c.adoptOddVariables(config.Env)
-	s, err := c.plan(config, passesApptainer)
+	scriptSetsHome := slices.Contains(config.Env, "HOME=") // it would replace the user's
+	s, err := c.plan(config, func(name, value string) bool {
+		return passesApptainer(name, value) && (name != "HOME" || !scriptSetsHome)
+	})
 	if err != nil {
 		return nil, nil, err
 	}

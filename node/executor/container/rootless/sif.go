@@ -73,11 +73,15 @@ func (m sifMetadata) config() container.Config {
 			c.WorkingDir = work.HomePath
 		}
 	}
-	assignment := regexp.MustCompile(`(?m)^\s*(?:export\s+)?(\w+=)`)
-	for _, script := range own.Environment {
+	assignment := regexp.MustCompile(`(?m)^\s*(?:export\s+)?(\w+)=(.*)`)
+	for path, script := range own.Environment {
 		for _, match := range assignment.FindAllStringSubmatch(script, -1) {
-			if match[1] != "HOME=" { // Apptainer needs that value
-				c.Env = append(c.Env, match[1])
+			name, value := match[1], match[2]
+			// A=${A:-1} asks for the job's value. Docker's ENV has that form too, and counts as set, except for HOME:
+			// Apptainer always has one.
+			asks := strings.Contains(value, "$"+name) || strings.Contains(value, "${"+name)
+			if !asks || name != "HOME" && strings.HasSuffix(path, "docker2singularity.sh") {
+				c.Env = append(c.Env, name+"=")
 			}
 		}
 	}
