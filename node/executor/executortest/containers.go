@@ -22,6 +22,7 @@ type containerCase struct {
 	command []string
 	members map[string]any // more of the executable
 	volume  string         // a writable one; "": none
+	input   string         // a read-only one
 	shares  bool           // it has a directory that other jobs have, too
 
 	prints  string
@@ -72,6 +73,10 @@ func containerCases(images Images) map[string]containerCase {
 		"a volume in a scratch directory": {
 			tag: "bare", command: script("echo kept >/var/tmp/out/r"), volume: "/var/tmp/out", result: "var/tmp/out/r",
 		},
+		"a read-only volume": {
+			tag: "bare", command: script("cd /in; touch r || echo refused; echo kept >/out/r"),
+			input: "/in", volume: "/out", prints: "refused\n", result: "out/r",
+		},
 		"a tag with a digest":   {tag: "bare@" + images.Digests["app"], prints: "by the image\n"},
 		"a silent failure":      {tag: "bare", command: script("exit 255"), exit: 255, failure: "exit status 255"},
 		"no command":            {tag: "bare", failure: "command"},
@@ -113,6 +118,10 @@ func (c Containers) perform(t *testing.T, test containerCase, serial uint32) des
 	d.Serial = serial
 	if test.volume != "" {
 		d.Sequence[0].Run.Volumes = []despatch.Volume{{Path: test.volume, Mode: despatch.ReadWrite}}
+	}
+	if test.input != "" {
+		run := d.Sequence[0].Run
+		run.Volumes = append(run.Volumes, despatch.Volume{Path: test.input, Mode: despatch.ReadOnly})
 	}
 	backend := c.Open(t)
 	if test.shares {

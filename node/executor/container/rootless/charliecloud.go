@@ -95,11 +95,20 @@ func (charliecloud) command(c *Container, image string) (argv, environment []str
 		return nil, nil, err
 	}
 	argv = []string{"ch-run", "--storage=" + storage(), "--private-tmp", "--unset-env=*", "--env-no-expand", "--set-env=" + variables, "--cd=" + s.workdir}
+	argv = append(argv, fmt.Sprint("--uid=", os.Getuid()), fmt.Sprint("--gid=", os.Getgid())) // not those of withViews
 	places := []string{s.workdir}
+	var views []string
 	for _, b := range c.Binds {
 		from, err := c.withoutColon(b.From)
 		if err != nil {
 			return nil, nil, err
+		}
+		if b.ReadOnly && b.To != work.CASAPath {
+			from, err = os.MkdirTemp(c.dir, "view-")
+			if err != nil {
+				return nil, nil, err
+			}
+			views = append(views, b.From, from)
 		}
 		argv = append(argv, "--bind="+from+":"+b.To)
 		places = append(places, b.To)
@@ -109,7 +118,17 @@ func (charliecloud) command(c *Container, image string) (argv, environment []str
 			return nil, nil, fmt.Errorf("make a place for %s in the image: %w", place, err)
 		}
 	}
-	return append(append(argv, image, "--"), s.program...), environ(), nil
+	return slices.Concat(withViews(views), argv, []string{image, "--"}, s.program), environ(), nil
+}
+
+// withViews begins a command that sees the first directory of each pair at the second, read-only. ch-run has no such
+// mounts, so a result that was written beside an input would be lost without a message.
+func withViews(pairs []string) []string {
+	if len(pairs) == 0 {
+		return nil
+	}
+	const script = `until [ "$1" = ch-run ]; do mount -n --rbind "$1" "$2"; mount -n -o remount,bind,ro "$2"; shift 2; done; exec "$@"`
+	return append([]string{"unshare", "--map-root-user", "--mount", "--propagation=slave", "sh", "-ec", script, "sh"}, pairs...)
 }
 
 // makePlace makes a mount point. The image is read-only for containers, and ch-run mounts only on what is there.

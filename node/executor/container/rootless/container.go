@@ -97,8 +97,7 @@ func (c *Container) run() error {
 	if !known {
 		return fmt.Errorf("containers can't be run by %q", c.Runtime)
 	}
-	program, err := exec.LookPath(r.program())
-	if err != nil {
+	if _, err := exec.LookPath(r.program()); err != nil {
 		return fmt.Errorf("this machine of the cluster can't run containers: %s isn't installed", r.program())
 	}
 	image, err := c.obtain(r)
@@ -108,6 +107,10 @@ func (c *Container) run() error {
 	argv, environment, err := r.command(c, image)
 	if err != nil {
 		return err
+	}
+	program, err := exec.LookPath(argv[0])
+	if err != nil {
+		return fmt.Errorf("this machine of the cluster can't run containers: %w", err)
 	}
 	return fmt.Errorf("run %s: %w", program, unix.Exec(program, argv, environment))
 }
