@@ -38,8 +38,10 @@ func (s *System) End(ctx context.Context, order *batch.Job) (batch.End, error) {
 	if pod != nil && pod.Container(mainContainer).ImageID != "" {
 		order.Dir.NoteImage(pod.Container(mainContainer).ImageID)
 	}
-	if job.Spec.Mode != "" && pod != nil && !end.Start.IsZero() { // waiting for the last pod costs nothing
-		end.Start = startOf(startedLast(pods))
+	for _, p := range pods {
+		if !end.Start.IsZero() && startOf(p).After(end.Start) { // waiting for the last pod costs nothing
+			end.Start = startOf(p)
+		}
 	}
 	if end.Failure == nil && end.ExitCode != nil && *end.ExitCode != 0 {
 		end.Failure = s.complaint(ctx, order, pod, *end.ExitCode)

@@ -67,7 +67,7 @@ func (s *System) withGangAgent(order *batch.Job, e *container.Executable) error 
 
 // index makes a job one of several pods.
 func (s *System) index(job *kube.Job, order *batch.Job) error {
-	job.Spec.Mode, job.Spec.Completions, job.Spec.Parallelism = "Indexed", order.Despatch.Machines(), order.Despatch.Machines()
+	job.Spec.Mode, job.Spec.Completions, job.Spec.Parallelism = kube.Indexed, order.Despatch.Machines(), order.Despatch.Machines()
 	pod := &job.Spec.Template.Spec.PodSpec
 	return s.bind(pod, &pod.Containers[0], order.Dir.Join(gangDir), path.Join(streamsDir, gangDir), true)
 }
@@ -131,7 +131,7 @@ func telling(job *kube.Job, pods []kube.Pod) (pod kube.Pod, has bool) {
 	if len(pods) == 0 {
 		return pod, false
 	}
-	if job.Spec.Mode == "" {
+	if job.Spec.Mode != kube.Indexed {
 		return slices.MaxFunc(pods, older), true
 	}
 	pods = slices.SortedFunc(slices.Values(pods), older)

@@ -133,6 +133,16 @@ func TestTheNextLocationOfAnImageIsTried(t *testing.T) {
 	assert.True(t, becomes(t, s, "b", says("the image")).Hopeless)
 }
 
+// A kubelet says that such a container began in 1970.
+func TestAProgramThatCannotBeStartedTakesNoTime(t *testing.T) {
+	t.Parallel()
+	s := newSystem(t, kubernetestest.New(t, os.TempDir()))
+	image := map[string]any{"locations": []string{kubernetestest.Processes}}
+	end := ended(t, s, submitted(t, s, "a", containing(map[string]any{"image": image}, "/no/such/program")))
+	assert.Equal(t, new(127), end.ExitCode)
+	assert.WithinDuration(t, end.Ended.End, end.Start, 0)
+}
+
 // What a program prints while it is asked to end is its user's, too: its pod isn't deleted.
 func TestACancelledProgramKeepsWhatItPrints(t *testing.T) {
 	t.Parallel()

@@ -25,6 +25,9 @@ type JobSpec struct {
 	Template        Template `json:"template"`
 }
 
+// Indexed is the Mode of a job whose pods have numbers. The API server gives other jobs a Mode, too.
+const Indexed = "Indexed"
+
 // Template is what a job makes its pod of.
 type Template struct {
 	Metadata Metadata     `json:"metadata"`

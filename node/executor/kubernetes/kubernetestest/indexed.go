@@ -15,6 +15,14 @@ import (
 
 const policies = "networkpolicies"
 
+// setDefaults fills in what an API server adds to a job of one pod.
+func setDefaults(made object) {
+	if job, is := made.(*batch.Job); is && job.Spec.CompletionMode == nil {
+		job.Spec.CompletionMode = new(batch.NonIndexedCompletion)
+		job.Spec.Completions, job.Spec.Parallelism = new(int32(1)), new(int32(1))
+	}
+}
+
 func isIndexed(job *batch.Job) bool {
 	return job.Spec.CompletionMode != nil && *job.Spec.CompletionMode == batch.IndexedCompletion
 }

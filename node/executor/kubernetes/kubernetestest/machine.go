@@ -42,7 +42,9 @@ func (c *Cluster) run(name string) {
 		runs, err = c.startContainer(ctx, pod, log)
 	}
 	if err != nil {
-		c.terminated(name, core.ContainerStateTerminated{ExitCode: 128, Reason: "StartError", Message: err.Error(), FinishedAt: meta.Now()}, "")
+		c.terminated(name, core.ContainerStateTerminated{
+			ExitCode: 128, Reason: "StartError", Message: err.Error(), StartedAt: meta.Unix(0, 0), FinishedAt: meta.Now(),
+		}, "")
 		return
 	}
 	c.state(name, core.ContainerState{Running: &core.ContainerStateRunning{StartedAt: meta.Now()}})

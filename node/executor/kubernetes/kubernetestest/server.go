@@ -119,6 +119,7 @@ func (c *Cluster) create(w http.ResponseWriter, r *http.Request, kind string) {
 		fail(w, http.StatusForbidden, meta.StatusReasonForbidden, `admission webhook "policy.example.org" denied the request: `+message)
 		return
 	}
+	setDefaults(made)
 	if !c.store.create(kind, made) {
 		fail(w, http.StatusConflict, meta.StatusReasonAlreadyExists, fmt.Sprintf("%s %q already exists", kind, made.GetName()))
 		return
