@@ -216,12 +216,16 @@ func imageAt(location, digest string) string {
 	return name.String() + "@" + digest
 }
 
+// stopMargin lets a kubelet finish a stop, which takes some seconds more than the grace, and the executor read the
+// log. The job's deadline deletes both pod and log.
+const stopMargin = 15 * time.Second
+
 // runTime is how long the program may run, with its grace, in seconds; 0: for ever.
 func runTime(order *batch.Job) int64 {
 	if order.Walltime <= 0 {
 		return 0
 	}
-	return seconds(order.Walltime + order.Grace)
+	return seconds(order.Walltime + order.Grace + stopMargin)
 }
 
 // seconds are whole ones, rounded up.

@@ -156,6 +156,8 @@ func TestACancelledProgramKeepsWhatItPrints(t *testing.T) {
 		job := c.Job("a")
 		return job.Spec.ActiveDeadlineSeconds != nil && *job.Spec.ActiveDeadlineSeconds < int64((2*time.Hour).Seconds())
 	}, testPatience, time.Millisecond, "the cluster ends it if nobody else does")
+	assert.Greater(t, *c.Job("a").Spec.ActiveDeadlineSeconds, seconds(order.Walltime+order.Grace+10*time.Second),
+		"but not while a kubelet may still be stopping it: the pod would be deleted, with its log")
 	order.Walltime = 5 * time.Hour
 	require.NoError(t, s.Extend(t.Context(), order))
 	require.Eventually(t, func() bool {
