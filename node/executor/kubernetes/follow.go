@@ -28,6 +28,8 @@ const (
 	minRotatedBytes = 1 << 20
 	// maxDisorder is how much older than the anchor a later line may be.
 	maxDisorder = 10 * time.Second
+	// maxOverlap is how much newer a rotated file's last line may be than the next file's first. 8 ms were seen.
+	maxOverlap = 100 * time.Millisecond
 )
 
 // errQuiet ends a request from which nothing more is expected.
@@ -42,6 +44,8 @@ type podLog struct {
 
 	at, saved cursor
 	received  time.Time // when the kubelet last sent anything
+	unreached time.Time // the first timestamp of the present file, if the follower was last seen in an older file
+	overtaken bool      // such a file was rotated away
 }
 
 // logOf continues where the cursor was saved. If the program's streams are in the claim, the log has only what its
@@ -69,7 +73,12 @@ func (l *podLog) follow(running context.Context) {
 	ended := func() bool { return running.Err() != nil }
 	for retry := (backoff.Backoff{Min: time.Second, Max: rotationPeriod}); !ended(); {
 		size := l.at.Size
-		err := l.read(ctx, true, func() bool { return ended() || l.stuck(ctx) })
+		err := l.read(ctx, true, func(quiet bool) bool { return quiet && ended() || l.stuck(ctx, quiet) })
+		if !l.unreached.IsZero() {
+			_, _ = l.checkProgress(ctx) // End reports a kubelet that stays away
+			_ = l.save()                // and a directory that fails
+		}
+		l.at.Gap = l.at.Gap || l.overtaken
 		if l.at.Size > size {
 			retry.Reset()
 		}
@@ -85,18 +94,33 @@ func (l *podLog) follow(running context.Context) {
 
 // stuck reports whether the file that is being followed may have been rotated away: older kubelets stay with it.
 // Only a large log that has grown lately costs a request.
-func (l *podLog) stuck(ctx context.Context) bool {
+func (l *podLog) stuck(ctx context.Context, quiet bool) bool {
 	if l.at.Size+l.at.Lines*int64(len(stampShape)) < minRotatedBytes || time.Since(l.received) > 3*rotationPeriod {
 		return false
 	}
-	head, err := l.head(ctx)
-	if err != nil || !l.at.rotatedBefore(head) {
+	head, err := l.checkProgress(ctx)
+	if err != nil || !quiet || !l.at.rotatedBefore(head) {
 		return false
 	}
 	if l.at.reached && (head.IsZero() || !l.at.Long) { // a follower that is silent has sent all of its file
 		l.at.Final = true
 	}
 	return true
+}
+
+// checkProgress returns the log's head, and notes if the follower has fallen two files behind. A kubelet then skips
+// the file between them, without a sign.
+func (l *podLog) checkProgress(ctx context.Context) (time.Time, error) {
+	head, err := l.head(ctx)
+	if err != nil {
+		return head, err
+	}
+	l.overtaken = l.overtaken || !l.unreached.IsZero() && !head.Equal(l.unreached)
+	l.unreached = head
+	if head.Equal(l.at.First) || head.Equal(l.at.Newest) || l.at.Newest.After(head.Add(maxOverlap)) {
+		l.unreached = time.Time{}
+	}
+	return head, nil
 }
 
 // head returns the first timestamp of the log's present file; zero if that is empty.
@@ -115,8 +139,8 @@ func (l *podLog) head(ctx context.Context) (time.Time, error) {
 	return when, err
 }
 
-// read copies what is new with one request. While nothing comes, giveUp is asked whether to return errQuiet.
-func (l *podLog) read(ctx context.Context, follow bool, giveUp func() bool) error {
+// read copies what is new with one request. At each tick, giveUp is asked whether to return errQuiet.
+func (l *podLog) read(ctx context.Context, follow bool, giveUp func(quiet bool) bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	query := url.Values{"container": {mainContainer}, "timestamps": {"true"}, "follow": {strconv.FormatBool(follow)}}
@@ -151,7 +175,7 @@ func (l *podLog) read(ctx context.Context, follow bool, giveUp func() bool) erro
 }
 
 // await waits for a read, which interrupt can end. At each tick it saves the cursor.
-func (l *podLog) await(ticks <-chan time.Time, giveUp func() bool, interrupt func(), read func() (int, error)) (n int, err error) {
+func (l *podLog) await(ticks <-chan time.Time, giveUp func(quiet bool) bool, interrupt func(), read func() (int, error)) (n int, err error) {
 	done, began := make(chan struct{}), time.Now()
 	go func() { defer close(done); n, err = read() }()
 	for {
@@ -161,7 +185,7 @@ func (l *podLog) await(ticks <-chan time.Time, giveUp func() bool, interrupt fun
 			return n, err
 		case <-ticks:
 			_ = l.save() // tried again at the next
-			if time.Since(began) > quietTimeout/2 && giveUp() {
+			if giveUp(time.Since(began) > quietTimeout/2) {
 				interrupt()
 				<-done
 				return n, errQuiet
@@ -172,6 +196,7 @@ func (l *podLog) await(ticks <-chan time.Time, giveUp func() bool, interrupt fun
 
 func (l *podLog) save() error {
 	at := l.at
+	at.Gap = at.Gap || l.overtaken
 	at.Final = false // while nobody follows the next file, that too may be rotated away
 	if at == l.saved {
 		return nil

@@ -44,7 +44,7 @@ const logTimeout = 30 * time.Second
 func (s *System) finishOutput(ctx context.Context, order *batch.Job, pod *kube.Pod, timeout time.Duration) error {
 	l := s.logOf(order, pod)
 	if mounts(pod, stdoutPath) {
-		if err := l.read(ctx, false, func() bool { return true }); err != nil {
+		if err := l.read(ctx, false, func(quiet bool) bool { return quiet }); err != nil {
 			order.Report.Log(order.State.Action, "anything that the image's entrypoint printed is missing: "+err.Error())
 		}
 		return nil
@@ -54,13 +54,23 @@ func (s *System) finishOutput(ctx context.Context, order *batch.Job, pod *kube.P
 		advice = "To keep all output, run the command with sh -c"
 	}
 	rotated, err := l.finish(ctx, timeout)
+	var cut error
+	if l.at.Size >= minCutBytes {
+		if runtime := s.cuttingRuntime(ctx, pod); runtime != "" {
+			cut = fmt.Errorf("the end of the output may be missing: %s can drop what a program prints just before it exits. %s", runtime, advice)
+		}
+	}
 	switch {
 	case err != nil:
 		err = fmt.Errorf("the end of the output may be missing: the pod's log can't be read: %w", err)
+	case cut != nil && l.at.Partial > 0 && l.at.Size%minCutBytes == 0: // whole output hardly ever ends like that
+		err = cut
 	case rotated && !l.at.Gap: // a kubelet drops what reaches the old file after it has opened the new, and nothing shows it
 		return warn(order, "Kubernetes rotated the log. It was read throughout, but lines printed at that moment can be missing. "+advice)
 	case rotated:
 		err = errors.New("the output may be incomplete: the program printed more than Kubernetes keeps in a log. " + advice)
+	case cut != nil:
+		return warn(order, cut.Error())
 	default:
 		return nil
 	}
@@ -71,7 +81,7 @@ func (s *System) finishOutput(ctx context.Context, order *batch.Job, pod *kube.P
 func (l *podLog) finish(ctx context.Context, timeout time.Duration) (rotated bool, err error) {
 	deadline := time.Now().Add(timeout)
 	for retry := (backoff.Backoff{Min: 100 * time.Millisecond, Max: quietTimeout}); ; {
-		err = l.read(ctx, false, func() bool { return false })
+		err = l.read(ctx, false, func(bool) bool { return false })
 		if rotated = l.at.Gap; err == nil && !l.at.First.IsZero() {
 			var head time.Time
 			head, err = l.head(ctx)

@@ -121,6 +121,68 @@ func TestALogIsFollowedAcrossARotation(t *testing.T) {
 	}
 }
 
+// A kubelet that has sent a file goes on with the newest, however many lie between.
+func TestAJobFailsWhoseKubeletSkippedAFile(t *testing.T) {
+	t.Parallel()
+	c := kubernetestest.New(t, os.TempDir())
+	s := newSystem(t, c)
+	order, pipe := echoing(t, s)
+	pod, err := s.podOf(t.Context(), order.Name)
+	require.NoError(t, err)
+	running, stop := context.WithCancel(t.Context())
+	var observing sync.WaitGroup
+	observing.Go(func() { s.Observe(running, order) })
+	say := func(line string) {
+		pipe.WriteString(line + "\n")
+		require.Eventually(t, func() bool {
+			last := s.complaint(t.Context(), order, pod, 1)
+			return last != nil && last.Failure.Message == line
+		}, testPatience, 5*time.Millisecond)
+	}
+	long, backlog := strings.Repeat("x", minRotatedBytes)+"\n", strings.Repeat("a line\n", 10000)
+	pipe.WriteString(long)
+	awaitOutput(t, order, long)
+	c.Lag(true)
+	pipe.WriteString(backlog)
+	say("first file")
+	c.Rotate()
+	say("second file")
+	before := c.Requests()
+	assert.Eventually(t, func() bool { return c.Requests()-before >= 2 }, 3*rotationPeriod, 5*time.Millisecond, "the new file is seen")
+	c.Rotate()
+	say("third file")
+	c.Lag(false)
+	awaitOutput(t, order, long+backlog+"first file\nthird file\n")
+	pipe.Close()
+	stop()
+	observing.Wait()
+	end := ended(t, s, order)
+	require.NotNil(t, end.Failure)
+	assert.Equal(t, executor.CodeResults, end.Failure.Failure.Code)
+}
+
+func TestUsersHearOfARuntimeThatDropsTheEndOfLogs(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		runtime, script string
+		warns, fails    bool
+	}{
+		{"containerd://1.6.20~ds1", "seq 9000 | head -c 8192", true, true},
+		{"containerd://1.7.2", "seq 9000; printf end", true, false},
+		{"containerd://1.6.20~ds1", "printf short", false, false},
+		{"containerd://1.6.22", "seq 9000 | head -c 8192", false, false},
+		{"containerd://2.1.4", "seq 9000 | head -c 8192", false, false},
+		{"cri-o://1.6.0", "seq 9000 | head -c 8192", false, false},
+	} {
+		c := kubernetestest.New(t, os.TempDir())
+		c.Add(t, `{kind: Node, metadata: {name: machine}, status: {nodeInfo: {containerRuntimeVersion: "`+test.runtime+`"}}}`)
+		s := newSystem(t, c)
+		order := submitted(t, s, "a", scripted(test.script))
+		assert.Equal(t, test.fails, ended(t, s, order).Failure != nil, "%+v", test)
+		assert.Equal(t, test.warns, strings.Contains(printed(order, work.StderrFile), test.runtime), "%+v", test)
+	}
+}
+
 func TestAJobFailsWhoseLogWasRotatedUnread(t *testing.T) {
 	t.Parallel()
 	for _, later := range []string{"", "later\n"} {

@@ -81,6 +81,9 @@ type Node struct {
 	Status struct {
 		Allocatable Resources  `json:"allocatable"`
 		Conditions  Conditions `json:"conditions"`
+		Info        struct {
+			Runtime string `json:"containerRuntimeVersion"`
+		} `json:"nodeInfo"`
 	} `json:"status"`
 }
 

@@ -138,6 +138,10 @@ func (c *Cluster) log(w http.ResponseWriter, r *http.Request, name string) {
 				_, _ = w.Write([]byte(e.at.UTC().Format("2006-01-02T15:04:05.000000000Z07:00 ")))
 			}
 			_, _ = w.Write(e.text)
+			if query.Get("follow") == "true" && c.lags() {
+				_ = http.NewResponseController(w).Flush()
+				c.rest()
+			}
 		}
 		_ = http.NewResponseController(w).Flush()
 	})
@@ -153,7 +157,7 @@ func (j *journal) serve(r *http.Request, stay bool, send func([]entry)) {
 		j.mu.Unlock()
 		send(entries)
 		if sent += len(entries); file != newest && !stay {
-			file, sent = newest, 0
+			file, sent = nil, 0 // whichever is the newest by now
 			continue
 		}
 		if closed || r.URL.Query().Get("follow") != "true" {

@@ -233,7 +233,7 @@ func selector(r *http.Request) (func(object) bool, error) {
 		return nil, err
 	}
 	return func(o object) bool {
-		its := fields.Set{}
+		its := fields.Set{"metadata.name": o.GetName()}
 		switch o := o.(type) {
 		case *core.Pod:
 			its["status.phase"] = string(o.Status.Phase)

@@ -20,6 +20,7 @@ type Traps struct {
 	denied    string
 	mesh      bool
 	old       bool
+	lagging   bool
 	requests  int
 }
 
@@ -50,6 +51,14 @@ func (t *Traps) Forbid(message string) { t.set(func() { t.forbidden = message })
 // OldKubelet serves logs as 1.20 does: a follower stays with a file that was rotated, and each entry of a long
 // line has a timestamp.
 func (t *Traps) OldKubelet() { t.set(func() { t.old = true }) }
+
+// Lag has the kubelet send followed logs slowly, as it does under load.
+func (t *Traps) Lag(on bool) { t.set(func() { t.lagging = on }) }
+
+func (t *Traps) lags() (on bool) {
+	t.set(func() { on = t.lagging })
+	return on
+}
 
 // Login lets in only who has a token.
 func (t *Traps) Login(token string) { t.set(func() { t.token = token }) }
