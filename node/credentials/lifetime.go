@@ -1,6 +1,7 @@
 package credentials
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -23,7 +24,7 @@ func (l *Lifetime) add(t exchange.Token, n Need, caller identity.Caller) {
 		return
 	}
 	l.Until, l.Why = FirstEnd(l.Until, t.Expires), t.NoRefresh
-	if len(caller.Via) > 0 { // no other login would help
+	if len(caller.Via) > 0 && !errors.Is(l.Why, exchange.ErrUnavailable) { // no other login would help
 		l.Why = fmt.Errorf("%s passes no refresh token on; submit the job at the node of the site that runs it", caller.Via[0])
 	}
 }

@@ -14,7 +14,7 @@ func (r *Refusal) keycloakAdvice() string {
 	case says("invalid client credentials"):
 		return adviceOnSecret
 	case says("creating a new session is needed"):
-		return "log in without the scope offline_access: starling login --scope openid,profile"
+		return "log in without the scope offline_access, and keep your other scopes, as in: starling login --scope openid,profile"
 	case says("requested_token_type unsupported"):
 		return fmt.Sprintf(operator+`set "Allow refresh token in Standard Token Exchange" of client %q to "Same session"`, r.Client)
 	case says("standard token exchange is not enabled"):
