@@ -112,6 +112,12 @@ func TestTasksAnswerAsTheStandardSays(t *testing.T) {
 	}
 }
 
+func TestOnlyPyTESGetsTheShortServiceInfo(t *testing.T) {
+	w, path := withTask(t), "/v1/tasks/service-info"
+	assert.Contains(t, object(t, w.get(path)), "version")
+	assert.NotContains(t, object(t, w.do(call{path: path, header: map[string]string{"Content-Type": "application/json"}})), "version")
+}
+
 func TestViewsOfATask(t *testing.T) {
 	w := withTask(t)
 	assert.Equal(t, `{"id":"`+sessionID.String()+`","state":"RUNNING"}`, plainText(t, w.get(onTask("", ""))))
