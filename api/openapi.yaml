@@ -2815,6 +2815,7 @@ components:
         outcome: {type: string, enum: [later, never]}
         cause: {type: string, description: "quota, allowed hours, funds, drained, executor closed, resources, site down, input unreachable, dependency, pending, no site or invalid."}
         until: {type: string, format: date-time, description: "When the obstacle ends, if that is known."}
+        fits: {type: boolean, description: "A machine that is out of service could run the job."}
     Repeats:
       description: How far a session that is executed again and again has come. Absent from others.
       type: object

@@ -20,6 +20,8 @@ type Verdict struct {
 	Cause string `json:"cause"`
 	// Until is when the obstacle ends, if that is known.
 	Until Time `json:"until,omitzero"`
+	// Fits says that a machine which is out of service could run the job.
+	Fits bool `json:"fits,omitzero"`
 }
 
 // The values of Waiting.Start.

@@ -97,6 +97,8 @@ type Verdict struct {
 	Reason string `json:"reason,omitzero"`
 	// Until is when the obstacle ends; 0: that is unknown.
 	Until scheduling.Instant `json:"until,omitzero"`
+	// Fits says that a machine which is out of service could run the job. A drained site doesn't check a job's size.
+	Fits bool `json:"fits,omitzero"`
 }
 
 // Because returns the verdict on a job that meets an obstacle. A cause of a later release counts as Unfit.

@@ -7,7 +7,6 @@ import (
 	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/broker/booking"
 	"starling/node/broker/offers"
 	asked "starling/node/broker/request"
 	"starling/node/engine"
@@ -105,7 +104,7 @@ func (svc *Service) Quote(ctx context.Context, was, s *store.Session) (costs []s
 		}
 		return "only the price is wanted"
 	})
-	mayWait := (v.Cause == verdict.Quota || booking.IsMachineAway(v)) && was.In(store.Unplaced)
+	mayWait := (v.Cause == verdict.Quota || v.Fits) && was.In(store.Unplaced)
 	if err == nil && !offered && !mayWait {
 		err = problem.New(problem.CodeConflict, "no site would run the job after this change: %s", v.Reason)
 	}

@@ -11,7 +11,6 @@ import (
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
-	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -191,13 +190,6 @@ func (svc *Service) awaitsMachine(tx *engine.Tx, j *scheduling.Job) bool {
 
 // MachineAway says why a job can't run at present.
 const MachineAway = "the machines at {site} that could run the job are out of service"
-
-// IsMachineAway reports whether that is a verdict's reason. A drained site gives the same cause, but also to a job that
-// it could never run.
-func IsMachineAway(v verdict.Verdict) bool {
-	_, words, _ := strings.Cut(MachineAway, "{site}")
-	return v.Cause == verdict.Drain && strings.Contains(v.Reason, words)
-}
 
 // Key implements [scheduling.Executor].
 func (e *Executor) Key() scheduling.ExecutorID { return scheduling.ExecutorID(e.ID) }

@@ -100,6 +100,7 @@ func (q *Inquiry) search(tx *engine.Tx, caller identity.Caller, set *store.Offer
 			closed = true // the closure is told below, with its reason
 		} else if r.Code == scheduling.CodeTooLarge && isAway {
 			own.refuse(verdict.Drain, ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported, booking.MachineAway, "site", string(svc.Name)), svc.refusal(r, now))
+			own.verdict.Fits = true
 		} else if r.Code != scheduling.CodeTooLarge || len(found.sessions) == 0 { // else another executor has it
 			own.refuse(refusalCauses[r.Code], svc.refusal(r, now))
 		}
