@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -89,7 +90,7 @@ func (w *watch) outcome(end End, noticed time.Time) *ending {
 	found := &ending{Failure: end.Failure, QueuedSeconds: time.Since(w.note.Since).Seconds()}
 	if ran := !end.Start.IsZero() || end.ExitCode != nil || w.running; ran {
 		w.begun(end.Start)
-		if end.Start.IsZero() {
+		if end.Start.IsZero() || w.isTooLong(end, noticed) {
 			end.Start = w.note.Began
 		}
 		if end.Ended.End.Before(end.Start) {
@@ -115,6 +116,13 @@ func (w *watch) outcome(end End, noticed time.Time) *ending {
 		found.Failure = w.misfortune(*end.ExitCode)
 	}
 	return found
+}
+
+// isTooLong reports whether a system claims a longer run than the time since the job's submission. It compares durations,
+// since the machine has a clock of its own.
+func (w *watch) isTooLong(end End, noticed time.Time) bool {
+	const tolerance = time.Minute
+	return cmp.Or(end.Ended.End, noticed).Sub(end.Start) > noticed.Add(tolerance).Sub(w.note.Asked)
 }
 
 // hasSucceededBefore reports whether a program had ended well by itself when it was taken for late or lost. A node of an
