@@ -57,11 +57,11 @@ func containerCases(images Images) map[string]containerCase {
 		},
 		"room in HOME and /var/tmp": {
 			tag: "bare", prints: "/\n",
-			command: script("pwd; for dir in ~ /var/tmp; do dd if=/dev/zero of=$dir/large bs=1M count=65 || exit; done"),
+			command: script("pwd; for dir in ~ /var/tmp; do dd if=/dev/zero of=$dir/.large bs=1M count=65 || exit; done"),
 		},
 		"one name in each scratch directory": {
 			tag: "bare", prints: "1\n2\n3\n",
-			command: script("echo 1 >~/x; echo 2 >/tmp/x; echo 3 >/var/tmp/x; cat ~/x /tmp/x /var/tmp/x"),
+			command: script("echo 1 >~/.x; echo 2 >/tmp/.x; echo 3 >/var/tmp/.x; cat ~/.x /tmp/.x /var/tmp/.x"),
 		},
 		"CASA's memory": {
 			tag: "bare", command: script("echo mine >~/.casarc; " + ReadCASASettings),

@@ -60,7 +60,8 @@ func (e *errand) contain(a *work.Attempt, o Options, d *doors) (*shim.Exit, erro
 		if a.InVolume(at) {
 			continue
 		}
-		dir, err := os.MkdirTemp(a.Dir.Tmp(), "") // a new name, so no earlier step can have left a link there
+		// The name is new, so no earlier step can have left a link there.
+		dir, err := os.MkdirTemp(a.Dir.Tmp(), work.ScratchPrefix(at))
 		if err != nil {
 			return nil, err
 		}

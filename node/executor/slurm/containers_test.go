@@ -180,6 +180,13 @@ func (site containerSite) testRuntime(t *testing.T, runtime rootless.Runtime) {
 			}
 		})
 	}
+	t.Run("Promise14FilesThatAreDroppedWithHomeAreNamed", func(t *testing.T) {
+		t.Parallel()
+		const script = "cd; mkdir out .cache; touch out/r .cache/a /tmp/b /results/c"
+		done := <-run(t, c, "", contained(runtime, here+`, "command": ["sh", "-ec", "`+script+`"]`)).done
+		require.Len(t, done.Warnings, 1, "%+v", done.Failure)
+		assert.Contains(t, done.Warnings[0], "lost: ~/out/r;")
+	})
 	t.Run("Promise24AStopIsAStop", func(t *testing.T) {
 		t.Parallel()
 		testStops(t, c, runtime, func(argv ...string) jsontext.Value {

@@ -2,6 +2,7 @@ package work
 
 import (
 	"io/fs"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -33,8 +34,31 @@ func (a *Attempt) warnOfHome() {
 		return nil
 	}
 	_ = tree.Walk(a.Dir.Work(), tree.Visitor{Enter: enter}) // what can't be read isn't named
-	if len(dropped) > 0 {
-		a.warn("the job's HOME isn't kept, so these files are lost: " + tree.Some(dropped) +
-			"; write them into the working directory")
+	a.warnOfDropped(dropped, "write them into the working directory")
+}
+
+// ScratchPrefix begins the name of the directory in Dir.Tmp that a container has at a path.
+func ScratchPrefix(at string) string { return filepath.Base(at) + "-" }
+
+// warnOfLentHome is warnOfHome for a container that has just ended. Some images start in HomePath.
+func (a *Attempt) warnOfLentHome() {
+	var dropped []string
+	enter := func(n *tree.Node) error {
+		scratch, path, _ := strings.Cut(n.Path(), "/")
+		switch {
+		case !strings.HasPrefix(scratch, ScratchPrefix(HomePath)) || strings.HasPrefix(path, ".") || len(dropped) == maxDropped:
+			return fs.SkipDir
+		case n.Kind() == tree.File:
+			dropped = append(dropped, "~/"+path)
+		}
+		return nil
+	}
+	_ = tree.Walk(a.Dir.Tmp(), tree.Visitor{Enter: enter}) // what can't be read isn't named
+	a.warnOfDropped(dropped, "write them to --output, or start in a directory of your own with --workdir .")
+}
+
+func (a *Attempt) warnOfDropped(files []string, advice string) {
+	if len(files) > 0 {
+		a.warn("the job's HOME isn't kept, so these files are lost: " + tree.Some(files) + "; " + advice)
 	}
 }

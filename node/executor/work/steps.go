@@ -136,8 +136,9 @@ func (a *Attempt) run(ctx context.Context, action despatch.Action, run Run) (*de
 	if err != nil {
 		return nil, err
 	}
-	if a.Elsewhere { // or a changed input might pass for unchanged
-		shared.RefreshTree(executor.Life(ctx), string(a.Dir), "")
+	if a.Elsewhere {
+		shared.RefreshTree(executor.Life(ctx), string(a.Dir), "") // or a changed input might pass for unchanged
+		a.warnOfLentHome()
 	}
 	set := settingOf(action.Run)
 	ignored := set.IgnoreFailure && failure != nil && failure.Outcome == despatch.Failed && a.Ended != nil && a.Ended.ExitCode != nil
