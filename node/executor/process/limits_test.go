@@ -144,3 +144,15 @@ func TestProgramsArePinnedToDifferentCPUs(t *testing.T) {
 		assert.Equal(t, runtime.NumCPU() == 1, got == string(taken), "%q beside %q", got, taken)
 	}
 }
+
+func TestNoSpaceIsTriedAgainOnlyIfTheDiskLacksRoom(t *testing.T) {
+	const moreThanAnyDisk = 1 << 30 // GiB
+	for storage, retry := range map[int64]bool{1: false, moreThanAnyDisk: true} {
+		d := shellLine("echo a | cat >/dev/full")
+		d.Resources.Storage = storage
+		done := run(t, newBackend(t, t.TempDir(), sandboxOff), d)
+		require.NotNil(t, done.Failure)
+		assert.Equal(t, executor.CodeSpace, done.Failure.Code)
+		assert.Equal(t, retry, done.Failure.Retry, done.Failure.Message)
+	}
+}

@@ -75,8 +75,8 @@ func misfortune(a *work.Attempt, exit *shim.Exit) *despatch.Completion {
 		exit.Code = code
 		return work.Failure(code, false, fmt.Errorf("the program can't be started: %s", why))
 	}
-	if strings.Contains(line, "No space left on device") {
-		return work.Failure(executor.CodeSpace, true, errors.New(line))
+	if strings.Contains(line, "No space left on device") { // /dev/shm or Apptainer's overlay would be as small the next time
+		return work.Failure(executor.CodeSpace, a.DiskLacksRoom(), errors.New(line))
 	}
 	// A sandbox passes a signal on as a shell does.
 	if signal := syscall.Signal(exit.Code - 128); signal > 0 && signal <= 31 && (exit.Signal > 0 || exit.Sandboxed) {

@@ -44,17 +44,28 @@ exec unshare --map-user=65534 --map-group=65534 apptainer "$@"`, installed, home
 					d.Sequence[0].Run.Volumes[0].Live = &despatch.Live{Root: t.TempDir()}
 				}
 			})
-			<-s.done
+			done := <-s.done
 			assert.Equal(t, "a images own /mine "+start+"\n", s.file("stdout"), s.file("stderr"))
+			if name == "unpacked" {
+				assert.Contains(t, fmt.Sprint(done.Warnings), "lost: ~/r;")
+			}
 		})
 	}
+	t.Run("a full overlay", func(t *testing.T) {
+		s := run(t, site.cluster, "", contained(rootless.Apptainer, `"image": {"locations": ["`+site.Repository+`:bare"]},
+			"command": ["sh", "-c", "dd if=/dev/zero of=/large bs=1M count=70 conv=fsync status=none"]`))
+		done := <-s.done
+		require.NotNil(t, done.Failure, s.file("stderr"))
+		assert.Contains(t, done.Failure.Message, "No space left on device")
+		assert.False(t, done.Failure.Retry)
+	})
 }
 
 // buildImages makes a directory with two forms of an image that has a definition file.
 func buildImages(t *testing.T, installed, base string) string {
 	dir := t.TempDir()
 	definition := "Bootstrap: docker\nFrom: " + base +
-		"\n%environment\n  export USER=own\n  export HOME=/app\n%runscript\n  echo $1 $LANG $USER $HOME $(pwd)\n"
+		"\n%environment\n  export USER=own\n  export HOME=/app\n%runscript\n  echo $1 $LANG $USER $HOME $(pwd)\n  touch r\n"
 	require.NoError(t, os.WriteFile(dir+"/own.def", []byte(definition), 0o600))
 	for name, form := range map[string]string{"own.sif": "--sandbox=false", "unpacked": "--sandbox"} {
 		build := exec.Command(installed+"/bin/apptainer", "build", "--no-https", "--disable-cache", form, name, "own.def")

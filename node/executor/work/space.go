@@ -65,6 +65,11 @@ func (a *Attempt) probeSpace() error {
 	return nil
 }
 
+// DiskLacksRoom reports whether the disk is full, or may have been until a program removed its unfinished files.
+func (a *Attempt) DiskLacksRoom() bool {
+	return freeBytes(string(a.Dir)) < a.Storage() || a.probeSpace() != nil
+}
+
 // freeSpace removes inputs and scratch files before the release does: they may be what fills the disk.
 func (a *Attempt) freeSpace() {
 	if !slices.ContainsFunc(a.Despatch.Storage, despatch.Storage.Kept) {

@@ -86,7 +86,7 @@ func freeBytes(dir string) int64 {
 	if unix.Statfs(dir, &fs) != nil {
 		return 0
 	}
-	return int64(fs.Bfree) * int64(fs.Bsize)
+	return int64(fs.Bavail) * int64(fs.Bsize)
 }
 
 // overfull returns an error if the session, or one of its storages, holds more than it may. So
