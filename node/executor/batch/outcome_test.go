@@ -33,6 +33,6 @@ func TestPromise4AJobHasNotRunLongerThanItsSystemHasHadIt(t *testing.T) {
 		for _, r := range done.Resources {
 			used[r.Name], _ = strconv.ParseFloat(string(r.Amount), 64)
 		}
-		assert.InDelta(t, 30, used["core-seconds"], 1)
+		assert.InDelta(t, 2*30, used["core-seconds"], 1, "the job has two cores")
 	})
 }
