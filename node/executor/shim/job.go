@@ -38,6 +38,8 @@ type job struct {
 	shellPids sync.Map // of those processes
 	// shellCPU is the CPU time, in nanoseconds, of those that have ended.
 	shellCPU atomic.Int64
+	// continued gets the SIGCONT of a shim in the foreground.
+	continued chan os.Signal
 
 	mu        sync.Mutex
 	reason    string      // why it is being stopped; empty while it isn't
@@ -90,7 +92,7 @@ func (s *server) run(j *job) *Exit {
 	close(j.ended)
 	exit.End = exit.Start.Add(cmp.Or(j.finished, time.Now()).Sub(j.began))
 	exit.Start = exit.Start.Add(j.suspended) // the time between the two is charged
-	if s.foreground && exit.byOrder() {
+	if s.foreground && (exit.byOrder() || j.wasContinued()) {
 		j.awaitReason()
 	}
 	exit.Reason = j.whyStopped()

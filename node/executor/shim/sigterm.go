@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"os/exec"
 	"os/signal"
 	"slices"
@@ -54,6 +55,8 @@ func (s *server) firstPID(j *job) int {
 func (s *server) stopAtSIGTERM(j *job) {
 	terminated := make(chan struct{})
 	j.terminated = terminated
+	j.continued = make(chan os.Signal, 1)
+	signal.Notify(j.continued, syscall.SIGCONT)
 	release := sync.OnceFunc(func() { close(terminated) })
 	signalled, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM) // until this process ends
 	context.AfterFunc(signalled, func() {
@@ -73,6 +76,13 @@ func (s *server) stopAtSIGTERM(j *job) {
 			release()
 		}
 	}()
+}
+
+// wasContinued reports whether the shim has had SIGCONT, which Slurm sends to all processes before any gets SIGTERM. A
+// program may then have been interrupted although it exits with 0, as after a trap.
+func (j *job) wasContinued() bool {
+	signal.Stop(j.continued) // waits for a signal that is being delivered
+	return len(j.continued) > 0
 }
 
 // terminateOnce is terminate, but sends no second SIGTERM if bubblewrap's death shows that all processes have had one.

@@ -4,10 +4,12 @@ package slurm
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -105,6 +107,7 @@ func TestJobs(t *testing.T) {
 		for name, test := range map[string]func(*testing.T, *slurmtest.Cluster){
 			"ARequeuedJobRunsNothingTwice":               testRequeue,
 			"AnAdministratorMayEndAJobWhichIsTriedAgain": testAdministrator,
+			"AProgramThatSlurmStopsFirstIsNotComplete":   testSignalledFirst,
 			"WhatNeverPassesByWaitingFailsAtOnce":        testHopeless,
 			"AJobWithoutAnExitEndsAtItsLastMeasurement":  testNoExit,
 			"GPUsAreTheProgramsOwn":                      testGPUs,
@@ -165,6 +168,22 @@ func testAdministrator(t *testing.T, c *slurmtest.Cluster) {
 	require.NotNil(t, done.Failure)
 	assert.True(t, done.Failure.Retry, "%+v", done.Failure)
 	assert.Contains(t, done.Failure.Message, "administrator")
+}
+
+// The test sends Slurm's signals itself, since scancel only sometimes reaches the shim that late.
+func testSignalledFirst(t *testing.T, c *slurmtest.Cluster) {
+	s := run(t, c, "trap 'exit 0' TERM; echo $PPID $$; sleep 600 & wait", func(o *Options, _ *despatch.Despatch) {
+		o.Process.Sandbox = "off"
+	})
+	s.runs()
+	var shim, program int
+	_, err := fmt.Sscan(s.file("stdout"), &shim, &program)
+	require.NoError(t, err)
+	require.NoError(t, syscall.Kill(shim, syscall.SIGCONT))
+	require.NoError(t, syscall.Kill(program, syscall.SIGTERM))
+	require.Eventually(t, func() bool { return syscall.Kill(program, 0) != nil }, time.Minute, 100*time.Millisecond)
+	assert.NoError(t, syscall.Kill(shim, syscall.SIGTERM))
+	assert.Equal(t, despatch.Abandoned, (<-s.done).Outcome)
 }
 
 func testHopeless(t *testing.T, c *slurmtest.Cluster) {
