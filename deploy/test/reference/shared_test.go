@@ -11,13 +11,13 @@ var sharedRows = []row{
 		starling run --name flag --data session:make/output/set:rw -- sh -c 'echo flagged >/input/make/output/set/flags'
 		starling files flag --all -d got; starling files make --all -d got; cmp got/input/make/output/set/link got/output/set/vis; test ! -e got/output/set/flags`},
 	{name: "a home is read in place", script: `
-		mkdir set; head -c 20000000 /dev/urandom >set/vis; starling cp -r set home@$SITE:; inode=$(stat -c %i $SHARED/home/*a-home-is-read-in-place-$BACKEND*/set/vis)
+		mkdir set; head -c 20000000 /dev/urandom >set/vis; starling cp -r set home@$SITE:; inode=$(stat -c %i $(starling whoami | home)/set/vis)
 		says "^$inode $inode \$" starling exec --data home@$SITE:set/ --data home@$SITE:set/vis -- stat -c %i /input/set/vis /input/vis </dev/null
 		refused 'Read-only' starling exec --data home@$SITE:set/ -- sh -c 'echo >/input/set/vis' </dev/null
 		says '^20000000 $' starling exec --data home@$SITE:set/:rw -- sh -c 'wc -c </input/set/vis; echo >/input/set/vis' </dev/null
 		starling cp home@$SITE:set/vis - | cmp - set/vis`},
 	{name: "copies and renames at the site", script: `
-		mine=$SHARED/home/*copies-and-renames-at-the-site-$BACKEND*
+		mine=$(starling whoami | home)
 		starling run --name make --workdir home@$SITE:obs --output /output -- sh -c 'echo raw >vis; truncate -s 2000G vis; ln -s vis link; head -c 3000000 /dev/urandom >/output/image'
 		starling cp -r home@$SITE:obs proposal@$SITE:copies/; inode=$(stat -c %i $SHARED/home/proposal.*/copies/obs/vis)
 		starling mv proposal@$SITE:copies/obs home@$SITE:obs2; says "^$inode 2147483648000 \$" stat -Lc '%i %s' $mine/obs2/link
@@ -29,7 +29,7 @@ var sharedRows = []row{
 		says '^raw $' starling exec --data session:sparse/output/vis:rw -- head -n1 /input/sparse/output/vis </dev/null
 		says 'starling-copy COMPLETED' squeue -h -t all -o '%j %T'`},
 	{name: "links lead to nobody else", script: `
-		echo secret >secret; as colleague cp secret home@$SITE:; theirs=$(echo $SHARED/home/*$(as colleague whoami | awk '$1 == "user" {print substr($2, 1, 8)}')*); name=${theirs##*/}; test -s $theirs/secret
+		echo secret >secret; as colleague cp secret home@$SITE:; theirs=$(as colleague whoami | home); name=${theirs##*/}; test -s $theirs/secret
 		starling run --name links --output /output -- sh -c "head -c 20000000 /dev/zero >/output/large; ln -s $theirs /output/absolute; ln -s ../../../../../home/$name /output/relative"
 		refused 'No such' starling exec --data session:links -- sh -c "cat /input/links/output/*/secret $theirs/secret $SHARED/marker" </dev/null
 		for link in absolute relative; do

@@ -45,6 +45,8 @@ logs() { starling logs $1 2>/dev/null; }
 prints() { await says "$2" logs $1; }
 # token is what a program of her own would get from the issuer.
 token() { starling whoami >/dev/null; sed -n 's/.*"access_token": *"\([^"]*\)".*/\1/p' ~/.config/starling/logins/*.json; }
+# home turns the output of whoami into a pattern for that user's home in the shared directory.
+home() { echo $SHARED/home/*$(sed -n 's/^user  *\([a-z0-9-]*\).*/\1/p')*; }
 # as USER ARGUMENTS... is a command of the colleague, or of a site's operator, who has its name. They ask their own nodes.
 as() { env -u STARLING_NODE HOME=$HOME/../$1 starling "${@:2}"; }
 `
