@@ -58,12 +58,33 @@ func TestAPrologTakesNoneOfAJobsTime(t *testing.T) {
 
 func TestASuspensionTakesNoneOfAJobsTime(t *testing.T) {
 	s := centre(t)
-	id := s.startJob("--for 15s", "for second in $(seq 9); do sleep 1; done")
-	job := s.Run("squeue", "-h", "-o", "%i")
-	s.Run("scontrol", "suspend", job)
+	killed := s.startJob("--for 10m --no-restart", "sleep 900")
+	killedInSlurm := s.Run("squeue", "-h", "-o", "%i")
+	extended := s.startJob("--for 12s", "for second in $(seq 16); do sleep 1; done")
+	plain := s.startJob("--for 15s", "for second in $(seq 9); do sleep 1; done")
+	jobs := strings.Join(strings.Fields(s.Run("squeue", "-h", "-o", "%i")), ",")
+	s.Run("scontrol", "suspend", jobs)
+	assert.Contains(t, s.says("extend", extended, "5m"), "can run for 5m12s")
 	time.Sleep(interruption)
-	s.Run("scontrol", "resume", job)
-	s.completesAtFirstTry(id)
+	s.Run("scontrol", "resume", jobs)
+	assert.NoError(t, s.command("wait", plain).Run())
+
+	s.Run("scontrol", "suspend", killedInSlurm)
+	s.Run("scancel", killedInSlurm) // Slurm kills a suspended job together with its shim
+	assert.NoError(t, s.command("wait", extended).Run(), "it was extended while it was suspended")
+	assert.Error(t, s.command("wait", killed).Run())
+	attempts, _ := s.attempts()
+	assert.Equal(t, 3, attempts)
+
+	var minutes, seconds, charged float64
+	_, err := fmt.Sscanf(s.Run("squeue", "-h", "-t", "all", "-j", killedInSlurm, "-o", "%M"), "%f:%f", &minutes, &seconds)
+	require.NoError(t, err)
+	_, attempt, _ := strings.Cut(s.says("history", "-o", "json"), `"session": "`+killed)
+	_, amount, _ := strings.Cut(attempt, `"core-seconds", "amount": "`)
+	_, err = fmt.Sscanf(amount, "%f", &charged)
+	require.NoError(t, err)
+	const stopping = 6 // Slurm stops processes two seconds after each suspension, and counts whole seconds
+	assert.Less(t, charged, 60*minutes+seconds+stopping)
 }
 
 func TestAJobCompletesWhileTheControllerIsDown(t *testing.T) {

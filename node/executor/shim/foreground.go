@@ -44,7 +44,7 @@ func Run(spec *Job, unfit func() error, cleanUp func()) (*Exit, error) {
 	}
 	server.inherited = procs.Children(os.Getpid())
 	signals := make(chan os.Signal, 4)
-	signal.Notify(signals, RequestSignal)
+	signal.Notify(signals, RequestSignal, syscall.SIGCONT) // a suspended job can't be signalled
 	server.stopAtSIGTERM(j)
 	ignoreOthers()
 	ended := make(chan *Exit, 1)

@@ -152,7 +152,7 @@ func (s *server) watch(j *job, exit *Exit) {
 		stopClock() // first, since the gauge may hang in the file system
 		close(done)
 		enforcing.Wait()
-		exit.Usage = measured.total(exit, j.finished.Sub(j.began))
+		exit.Usage = measured.total(exit, j.finished.Sub(j.began)-j.suspended)
 	}()
 	refuseShells := s.acceptShells(j)
 	defer refuseShells()

@@ -66,7 +66,7 @@ func (g *gauge) sample(s *server, j *job) (cost time.Duration) {
 		pids, cpu = append(pids, pid), cpu+cpuTime(pid)
 	})
 	if memory := g.memory(pids); memory > 0 { // else the job has just ended
-		g.meter.Add(time.Since(j.began), cpu, int64(memory))
+		g.meter.Add(j.runTime(), cpu, int64(memory))
 	}
 	return threadTime() - began
 }

@@ -56,10 +56,20 @@ func (s *server) nextCheck(j *job) time.Duration {
 	return pause
 }
 
-func (j *job) noteDelay(due time.Time) {
+func (j *job) noteDelay(due time.Time) { j.suspended += suspensionSince(due) }
+
+func suspensionSince(due time.Time) time.Duration {
 	if delay := time.Since(due); delay > minSuspension {
-		j.suspended += delay
+		return delay
 	}
+	return 0
+}
+
+// runTime is a job's age without its suspensions, including one that the timer has yet to note.
+func (j *job) runTime() time.Duration {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return time.Since(j.began) - j.suspended - suspensionSince(j.checkDue)
 }
 
 func (j *job) left() time.Duration {

@@ -47,7 +47,7 @@ func (s *System) request(ctx context.Context, j listed, r shim.Request) error {
 		return err
 	}
 	if j.state != "RUNNING" {
-		return nil // it finds that when it begins
+		return nil // it finds that when it begins or is resumed
 	}
 	return s.scancel(ctx, &s.signals, j.id, "--batch", fmt.Sprintf("--signal=%d", shim.RequestSignal))
 }
