@@ -128,6 +128,9 @@ func (s *Spec) serve(what service, handle func(net.Conn)) (net.Listener, error) 
 		return nil, err
 	}
 	listen := net.ListenConfig{KeepAliveConfig: keepAlive, Control: giveUpSending}
+	if s.Suspendable && what == agentService {
+		listen = net.ListenConfig{KeepAlive: -1}
+	}
 	l, err := listen.Listen(context.Background(), "tcp", s.address(s.Rank, what))
 	if err != nil {
 		return nil, fmt.Errorf("machine %d can't listen for the others: %w", s.Rank, err)
@@ -163,6 +166,9 @@ func (s *Spec) dial(ctx context.Context, rank int, what service) (net.Conn, erro
 		return nil, err
 	}
 	dialer := tls.Dialer{Config: config, NetDialer: &net.Dialer{Timeout: handshake, KeepAliveConfig: keepAlive, Control: giveUpSending}}
+	if s.Suspendable && what == agentService {
+		dialer.NetDialer = &net.Dialer{Timeout: handshake, KeepAlive: -1}
+	}
 	for {
 		conn, err := dialer.DialContext(ctx, "tcp", s.address(rank, what))
 		if err == nil {

@@ -25,6 +25,9 @@ type Spec struct {
 	Underlay []string `json:"underlay,omitempty"`
 	Key      string   `json:"key"`
 	Pods     *Pods    `json:"pods,omitempty"`
+	// Suspendable says that a batch system may suspend the processes that carry the private network. The agents then
+	// can't tell a lost machine by its silence, and leave that to the batch system.
+	Suspendable bool `json:"suspendable,omitzero"`
 
 	Launcher  string `json:"launcher,omitempty"`
 	Ranks     int    `json:"ranks,omitempty"` // on each machine; 0: the launcher's default

@@ -76,6 +76,7 @@ func (m machine) joinGang(a *work.Attempt, order *shim.Job, n int) error {
 	if m.options.Gang.Open {
 		options = append(options, "--dev-bind-try", "/dev/infiniband", "/dev/infiniband", "--ro-bind-try", "/sys", "/sys")
 	} else {
+		spec.Suspendable = a.Elsewhere
 		hosts := a.Dir.Join("hosts")
 		if err := os.WriteFile(hosts, []byte(spec.MakePrivate()), 0o600); err != nil {
 			return err
