@@ -182,7 +182,7 @@ func (site containerSite) testRuntime(t *testing.T, runtime rootless.Runtime) {
 	}
 	t.Run("Promise14FilesThatAreDroppedWithHomeAreNamed", func(t *testing.T) {
 		t.Parallel()
-		const script = "cd; mkdir out .cache; touch out/r .cache/a /tmp/b /results/c"
+		const script = "cd /starling-home; mkdir out .cache; touch out/r .cache/a /tmp/b /results/c" // root keeps its own HOME in Podman
 		done := <-run(t, c, "", contained(runtime, here+`, "command": ["sh", "-ec", "`+script+`"]`)).done
 		require.Len(t, done.Warnings, 1, "%+v", done.Failure)
 		assert.Contains(t, done.Warnings[0], "lost: ~/out/r;")
