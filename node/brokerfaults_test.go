@@ -285,3 +285,52 @@ func TestPromise13AJobThatPreparesDuringAnUpgradeIsNotStuckForItsQueueTime(t *te
 		assert.Equal(t, ivoa.SessionPreparing, w.session(s).Phase)
 	})
 }
+
+// cutStdout breaks the connection in the middle of a job's stdout.
+func cutStdout(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
+	if !strings.HasSuffix(r.URL.Path, "stdout-get") {
+		broker(out, r)
+		return
+	}
+	out.Header().Set("Content-Length", "8")
+	_, _ = io.WriteString(out, "one\nt")
+}
+
+func TestABrokenDownloadOfOutputIsAnOutageAndCostsNothingAfterARestart(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAbroad(t)
+		s, there := w.runAbroad()
+		w.broker.Break(cutStdout)
+		w.broker.SetPhase(there, "COMPLETED", "two\n")
+		time.Sleep(time.Minute)
+		w.crash()
+		w.broker.Break(nil)
+		time.Sleep(poll)
+		require.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+		assert.Less(t, w.paid(), 0.25)
+		stdout, _, err := w.Sessions.OpenOutput(t.Context(), alice, id(t, s), despatch.RoleStdout)
+		require.NoError(t, err)
+		defer stdout.Close()
+		printed, err := io.ReadAll(stdout)
+		require.NoError(t, err)
+		assert.Equal(t, "one\ntwo\n", string(printed))
+	})
+}
+
+func TestALateJobThatRunsDuringARestartPaysNothingForItsWait(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAugust(t)
+		s := w.acceptAbroad()
+		time.Sleep(poll)
+		there := w.broker.Accepted()[0]
+		w.broker.SetPhase(there, "WAITING", "")
+		time.Sleep(30 * time.Minute)
+		w.broker.Break(unavailable)
+		w.crash()
+		w.broker.SetPhase(there, "COMPLETED", "")
+		w.broker.Break(nil)
+		time.Sleep(poll)
+		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+		assert.Less(t, w.paid(), 0.2)
+	})
+}

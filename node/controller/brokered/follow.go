@@ -110,6 +110,9 @@ func (f *follower) takeOutput(ctx context.Context, b *foreign.Broker, r foreign.
 			if s.Attempt.Ref.IsZero() {
 				s = f.open(tx, s)
 			}
+			if store.Terminal(r.Phase) && s.Remote.Ended == 0 { // a cancel or a restart may come before the output
+				s = tx.Change(s, func(s *store.Session) { chargeUntil(s, tx.Now()) })
+			}
 			attempt = s.Attempt.Ref
 		}
 		return nil
@@ -121,8 +124,8 @@ func (f *follower) takeOutput(ctx context.Context, b *foreign.Broker, r foreign.
 	}
 	f.copyTries++
 	f.ended = cmp.Or(f.ended, f.Now())
-	if errors.Is(f.uncopied, errOutage) {
-		return f.Now().Sub(f.ended) >= doubtFor, nil
+	if errors.Is(f.uncopied, errOutage) && f.Now().Sub(f.ended) < doubtFor {
+		return false, nil
 	}
 	return f.copyTries >= maxCopyTries, nil
 }
@@ -292,9 +295,12 @@ func chargeUntil(s *store.Session, until scheduling.Instant) {
 // finish copies the end of a session. It was last seen alive at an instant.
 func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, seen scheduling.Instant) *store.Session {
 	now := tx.Now()
-	began, ended := s.Attempt.Running, cmp.Or(f.ended, now)
+	began := s.Attempt.Running
 	if began == 0 && (r.Phase == ivoa.SessionCompleted || !r.Started.IsZero()) { // between two polls, or while this node was down
-		began = plausible(r.Started, enteredAt(s, ivoa.SessionAccepted), now, max(f.alive, min(s.Plan.RunStart(), seen)))
+		if s.Phase != ivoa.SessionWaiting { // the plan doesn't say when a job has left the broker's queue
+			seen = max(f.alive, min(s.Plan.RunStart(), seen))
+		}
+		began = plausible(r.Started, enteredAt(s, ivoa.SessionAccepted), now, seen)
 	}
 	return tx.Change(s, func(s *store.Session) {
 		s.Attempt.Running, s.ExitCode = began, r.ExitCode
@@ -308,7 +314,7 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 			}
 			store.Tell(s, now, level, "the output of {site} is missing or incomplete: {reason}", "site", string(s.Remote.Broker), "reason", f.uncopied.Error())
 		}
-		chargeUntil(s, plausible(r.Ended, began, now, ended))
+		chargeUntil(s, plausible(r.Ended, began, now, now))
 		if r.Phase != ivoa.SessionCompleted {
 			store.Tell(s, now, ivoa.LevelError, "{site} reports that it is {phase}: {reason}",
 				"site", string(s.Remote.Broker), "phase", string(r.Phase), "reason", cmp.Or(r.Complaint, "it doesn't say why"))

@@ -41,6 +41,17 @@ func isOutage(err error) bool {
 	return err != nil && !errors.Is(err, foreign.ErrElsewhere)
 }
 
+// download marks a connection that breaks as an outage.
+type download struct{ io.Reader }
+
+func (d download) Read(p []byte) (int, error) {
+	n, err := d.Reader.Read(p)
+	if err != nil && err != io.EOF {
+		err = fmt.Errorf("%w: %w", errOutage, err)
+	}
+	return n, err
+}
+
 // copyOutput appends what is new of stdout and stderr to this node's copy. Users read that, as
 // they read what an executor sends, and need neither the broker nor a token for it.
 func (svc *Service) copyOutput(ctx context.Context, b *foreign.Broker, attempt identity.UUID, r foreign.Report) error {
@@ -90,9 +101,9 @@ func (svc *Service) copyFile(ctx context.Context, b *foreign.Broker, location st
 		return err
 	}
 	defer content.Close()
-	body, truncated := io.Reader(content), false
+	body, truncated := io.Reader(download{content}), false
 	if from == 0 {
-		if body, truncated, err = foreign.Truncated(content); err != nil {
+		if body, truncated, err = foreign.Truncated(body); err != nil {
 			return err
 		}
 	}

@@ -24,6 +24,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"testing/iotest"
 	"time"
 
 	"starling/api/ivoa"
@@ -88,7 +89,11 @@ func (b *Reference) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err := r.Context().Err(); err != nil {
 		return nil, err
 	}
-	return w.Result(), nil
+	answer := w.Result()
+	if answer.ContentLength > int64(w.Body.Len()) {
+		answer.Body = io.NopCloser(io.MultiReader(w.Body, iotest.ErrReader(io.ErrUnexpectedEOF)))
+	}
+	return answer, nil
 }
 
 // ServeHTTP implements http.Handler.
