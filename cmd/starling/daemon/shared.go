@@ -205,7 +205,7 @@ func registerShared(r *despatch.Registration, backend string, c config.Config, l
 	}
 	switch {
 	case backend == "slurm" && rootless.Runtime(c.Executor.Slurm.Containers) == rootless.Charliecloud:
-		log.Warn("homes and results are copied, not read in place", "executor", backend, "why", "Charliecloud has no read-only mounts")
+		log.Warn("homes and results are copied, not read in place", "executor", backend, "why", "Charliecloud can't mount single files read-only")
 	case backend == "docker" && os.Geteuid() == 0:
 		log.Warn("homes and results are copied, not read in place", "executor", backend, "why", "root's containers run as their images' users, who may not be able to read them")
 	default:

@@ -43,7 +43,7 @@ func whyCopied(dir, backend string, r despatch.Registration, c config.Config) st
 	case backend == "kubernetes" && dataClaims(c)[dir] == "":
 		return "executor.kubernetes.dataClaims has no claim for it"
 	case backend == "slurm" && runtime == rootless.Charliecloud:
-		return "Charliecloud has no read-only mounts"
+		return "Charliecloud can't mount single files read-only"
 	case byName && slices.ContainsFunc(c.Stores, func(s config.Store) bool { return s.Directory == dir && !s.ReadOnly }):
 		return "users can write there, and a container runtime would follow their links"
 	}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
 	"starling/deploy/test/browser"
@@ -33,6 +35,9 @@ func jupyterLab() frontEnd {
 
 func TestRealJupyter(t *testing.T) {
 	require.Empty(t, absent, "a program is not installed")
+	// Without the focus, JupyterLab has no current document.
+	_, err := chromedp.Call(tab, emulation.SetFocusEmulationEnabled, emulation.SetFocusEmulationEnabledParams{Enabled: true})
+	require.NoError(t, err)
 	directory := upstream.Directory(t, "jupyterlab")
 	for _, name := range []string{"jupyter-lab", "jupyter-notebook"} {
 		t.Run(name, func(t *testing.T) {
