@@ -318,19 +318,23 @@ func TestABrokenDownloadOfOutputIsAnOutageAndCostsNothingAfterARestart(t *testin
 }
 
 func TestALateJobThatRunsDuringARestartPaysNothingForItsWait(t *testing.T) {
-	inTime(t, func(t *testing.T) {
-		w := newAugust(t)
-		s := w.acceptAbroad()
-		time.Sleep(poll)
-		there := w.broker.Accepted()[0]
-		w.broker.SetPhase(there, "WAITING", "")
-		time.Sleep(30 * time.Minute)
-		w.broker.Break(unavailable)
-		w.crash()
-		w.broker.SetPhase(there, "COMPLETED", "")
-		w.broker.Break(nil)
-		time.Sleep(poll)
-		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
-		assert.Less(t, w.paid(), 0.2)
-	})
+	for _, phase := range []string{"ACCEPTED", "WAITING", "PREPARING"} {
+		t.Run(phase, func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				w := newAugust(t)
+				s := w.acceptAbroad()
+				time.Sleep(poll)
+				there := w.broker.Accepted()[0]
+				w.broker.SetPhase(there, phase, "")
+				time.Sleep(30 * time.Minute)
+				w.broker.Break(unavailable)
+				w.crash()
+				w.broker.SetPhase(there, "COMPLETED", "")
+				w.broker.Break(nil)
+				time.Sleep(poll)
+				assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+				assert.Less(t, w.paid(), 0.2)
+			})
+		})
+	}
 }

@@ -34,7 +34,6 @@ type follower struct {
 	phase     ivoa.SessionPhase
 	changed   scheduling.Instant // when that phase was first seen
 	heard     scheduling.Instant // the broker's last answer about it, or this node's start
-	alive     scheduling.Instant // the last report before its end; zero if there was none since this node's start
 	ended     scheduling.Instant // the first report of its end, if the output has delayed the end here
 	doubted   scheduling.Instant // see doubtEnds
 	silence   string             // the error that the session's warning names
@@ -237,7 +236,6 @@ func (f *follower) reported(tx *engine.Tx, s *store.Session, r foreign.Report) {
 	case store.Terminal(r.Phase):
 		f.close(tx, f.finish(tx, s, r, before))
 	default:
-		f.alive = now
 		f.enforceLimit(tx, f.progress(tx, s, r), r)
 	}
 }
@@ -297,9 +295,7 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 	now := tx.Now()
 	began := s.Attempt.Running
 	if began == 0 && (r.Phase == ivoa.SessionCompleted || !r.Started.IsZero()) { // between two polls, or while this node was down
-		if s.Phase != ivoa.SessionWaiting { // the plan doesn't say when a job has left the broker's queue
-			seen = max(f.alive, min(s.Plan.RunStart(), seen))
-		}
+		// The planned start would be no evidence: the broker may have been jammed until now.
 		began = plausible(r.Started, enteredAt(s, ivoa.SessionAccepted), now, seen)
 	}
 	return tx.Change(s, func(s *store.Session) {
