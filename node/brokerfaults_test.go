@@ -338,3 +338,129 @@ func TestALateJobThatRunsDuringARestartPaysNothingForItsWait(t *testing.T) {
 		})
 	}
 }
+
+// servesStdout answers for a job's stdout with a content, whole or by ranges.
+func servesStdout(content string, ranges bool) foreigntest.Fault {
+	return func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
+		switch {
+		case !strings.HasSuffix(r.URL.Path, "stdout-get"):
+			broker(out, r)
+		case ranges:
+			http.ServeContent(out, r, "", time.Time{}, strings.NewReader(content))
+		default:
+			_, _ = io.WriteString(out, content)
+		}
+	}
+}
+
+func TestPromise14TheOutputsOfTwoRunsAtABrokerAreNotSpliced(t *testing.T) {
+	first := strings.Repeat("one\n", 3000)
+	for name, c := range map[string]struct {
+		last string
+		ends ivoa.SessionPhase
+	}{
+		"continued": {first + "two\n", ivoa.SessionCompleted},
+		"longer":    {strings.Repeat("two\n", 4000), ivoa.SessionFailed},
+		"shorter":   {"two\n", ivoa.SessionFailed},
+	} {
+		for how, ranges := range map[string]bool{"whole": false, "by ranges": true} {
+			t.Run(name+" "+how, func(t *testing.T) {
+				inTime(t, func(t *testing.T) {
+					w := newAbroad(t)
+					w.broker.Break(servesStdout(first, ranges))
+					s, there := w.runAbroad()
+					w.broker.SetPhase(there, "WAITING", "")
+					time.Sleep(poll)
+					w.broker.Break(servesStdout(c.last, ranges))
+					w.broker.SetPhase(there, "COMPLETED", "")
+					time.Sleep(5 * poll)
+					require.Equal(t, c.ends, w.session(s).Phase)
+					want := c.last
+					if c.ends == ivoa.SessionFailed {
+						want = first
+						assert.Contains(t, textOf(w.session(s).Meta), "doesn't continue")
+					}
+					stdout, _, err := w.Sessions.OpenOutput(t.Context(), alice, id(t, s), despatch.RoleStdout)
+					require.NoError(t, err)
+					defer stdout.Close()
+					printed, err := io.ReadAll(stdout)
+					require.NoError(t, err)
+					assert.Equal(t, want, string(printed))
+				})
+			})
+		}
+	}
+}
+
+func TestAJobThatWaitsWhileItsBrokerIsSilentPaysNothingForItsWait(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAugust(t)
+		s := w.acceptAbroad()
+		time.Sleep(poll)
+		w.broker.Break(unavailable)
+		time.Sleep(30 * time.Minute)
+		w.broker.SetPhase(w.broker.Accepted()[0], "COMPLETED", "")
+		w.broker.Break(nil)
+		time.Sleep(poll)
+		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+		assert.Less(t, w.paid(), 0.2)
+	})
+}
+
+func TestAJobOutlastsABrokersOutageThatBeginsAndEndsWithADenial(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAugust(t)
+		s, _ := w.runAbroad()
+		denies := func(out http.ResponseWriter, r *http.Request, _ http.HandlerFunc) { http.NotFound(out, r) }
+		w.broker.Break(denies)
+		time.Sleep(poll)
+		w.broker.Break(unavailable)
+		time.Sleep(3 * time.Minute)
+		w.broker.Break(denies)
+		time.Sleep(poll)
+		w.broker.Break(nil)
+		time.Sleep(poll)
+		assert.Equal(t, ivoa.SessionRunning, w.session(s).Phase)
+	})
+}
+
+func TestPromise14AJobThatIsStoppedAtABrokerSaysThatItsOutputIsIncomplete(t *testing.T) {
+	for name, c := range map[string]struct{ before, after string }{
+		"cancelled here":           {"AVAILABLE", "AVAILABLE"},
+		"cancelled there":          {"AVAILABLE", "CANCELLED"},
+		"failed between two polls": {"PREPARING", "FAILED"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				w := newAbroad(t)
+				s := w.acceptAbroad()
+				time.Sleep(poll)
+				there := w.broker.Accepted()[0]
+				w.broker.SetPhase(there, c.before, "one\n")
+				time.Sleep(poll)
+				w.broker.SetPhase(there, c.after, strings.Repeat("row\n", 20000))
+				if c.after == "AVAILABLE" {
+					_, err := w.update(alice, s, ivoa.SessionCancelled)
+					require.NoError(t, err)
+				}
+				time.Sleep(5 * poll)
+				assert.Contains(t, textOf(w.session(s).Meta), "the output of abroad is missing or incomplete")
+			})
+		})
+	}
+}
+
+func TestASecondRunAtABrokerPaysNothingForItsPreparation(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAugust(t)
+		s, there := w.runAbroad()
+		w.broker.SetPhase(there, "PREPARING", "") // WAITING fell between two polls
+		time.Sleep(20 * time.Minute)
+		w.broker.SetPhase(there, "AVAILABLE", "")
+		time.Sleep(15 * time.Minute)
+		w.broker.SetPhase(there, "COMPLETED", "")
+		time.Sleep(poll)
+		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+		assert.InDelta(t, 9, w.paid(), 0.2)
+	})
+}

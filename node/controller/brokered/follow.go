@@ -72,7 +72,7 @@ func (f *follower) round(ctx context.Context, s *store.Session) error {
 				return err
 			}
 		} else if failure == nil && !s.Attempt.Ref.IsZero() && store.Terminal(r.Phase) {
-			_ = f.copyOutput(ctx, b, s.Attempt.Ref, r) // the last lines of a program that was stopped, if they can be had
+			f.uncopied = f.copyOutput(ctx, b, s.Attempt.Ref, r) // the last lines of a program that was stopped, if they can be had
 		}
 	}
 	if ctx.Err() != nil {
@@ -164,9 +164,12 @@ const silenceTemplate = "{site} gives no news of the session: {reason}. It is as
 // failed handles a round without an answer. A broker that is only silent may well be running the
 // program, so the session waits for it at least until its planned end.
 func (f *follower) failed(tx *engine.Tx, s *store.Session, why error) {
-	now := tx.Now()
+	now, denied := tx.Now(), foreign.HasStatus(why, http.StatusNotFound)
+	if !denied {
+		f.doubted = 0 // an outage between two denials confirms neither
+	}
 	switch {
-	case foreign.HasStatus(why, http.StatusNotFound) && f.doubtEnds(now):
+	case denied && f.doubtEnds(now):
 		f.close(tx, f.fail(tx, s, f.heard, "{site} no longer knows the job"))
 	case store.Terminal(s.Phase):
 		f.keepCancelling(tx, s)
@@ -222,6 +225,9 @@ func (f *follower) reported(tx *engine.Tx, s *store.Session, r foreign.Report) {
 	}
 	switch {
 	case store.Terminal(s.Phase) && store.Terminal(r.Phase):
+		if errors.As(f.uncopied, new(errPartial)) {
+			s = tx.Change(s, func(s *store.Session) { f.tellUncopied(s, now, ivoa.LevelWarn) })
+		}
 		f.close(tx, noteUncancelled(tx, s, r))
 	case store.Terminal(s.Phase) && r.Phase == ivoa.SessionOffered && now.Sub(f.changed) >= doubtFor:
 		f.close(tx, s) // no acceptance is on its way any more, so nothing will run
@@ -257,6 +263,10 @@ func (f *follower) progress(tx *engine.Tx, s *store.Session, r foreign.Report) *
 	switch phase {
 	case ivoa.SessionAccepted:
 		return s
+	case ivoa.SessionPreparing:
+		if s.Attempt.Running != 0 { // the wait for another try fell between two polls
+			phase = ivoa.SessionWaiting
+		}
 	case ivoa.SessionAvailable: // where the reference stays while the program runs
 		phase = ivoa.SessionRunning
 	}
@@ -295,7 +305,8 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 	now := tx.Now()
 	began := s.Attempt.Running
 	if began == 0 && (r.Phase == ivoa.SessionCompleted || !r.Started.IsZero()) { // between two polls, or while this node was down
-		// The planned start would be no evidence: the broker may have been jammed until now.
+		// Neither the planned start nor an answer before a silence is evidence: the broker may have been jammed until now.
+		seen = max(seen, cmp.Or(s.Remote.Ended, now).Add(-scheduling.SpanOf(maxPoll)))
 		began = plausible(r.Started, enteredAt(s, ivoa.SessionAccepted), now, seen)
 	}
 	return tx.Change(s, func(s *store.Session) {
@@ -303,12 +314,13 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 		end := map[ivoa.SessionPhase]store.Event{
 			ivoa.SessionCompleted: store.EventComplete, ivoa.SessionFailed: store.EventFail, ivoa.SessionCancelled: store.EventCancel,
 		}[r.Phase]
-		if f.uncopied != nil && began != 0 {
+		partial := errors.As(f.uncopied, new(errPartial))
+		if partial || f.uncopied != nil && began != 0 {
 			level := ivoa.LevelWarn
-			if errors.As(f.uncopied, new(errPartial)) && end == store.EventComplete {
+			if partial && end == store.EventComplete {
 				level, end = ivoa.LevelError, store.EventFail
 			}
-			store.Tell(s, now, level, "the output of {site} is missing or incomplete: {reason}", "site", string(s.Remote.Broker), "reason", f.uncopied.Error())
+			f.tellUncopied(s, now, level)
 		}
 		chargeUntil(s, plausible(r.Ended, began, now, now))
 		if r.Phase != ivoa.SessionCompleted {
@@ -317,6 +329,10 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 		}
 		store.Fire(s, end, now)
 	})
+}
+
+func (f *follower) tellUncopied(s *store.Session, now scheduling.Instant, level ivoa.Level) {
+	store.Tell(s, now, level, "the output of {site} is missing or incomplete: {reason}", "site", string(s.Remote.Broker), "reason", f.uncopied.Error())
 }
 
 // fail ends a session that the broker hasn't ended. It is charged until an instant.

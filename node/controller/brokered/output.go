@@ -1,8 +1,10 @@
 package brokered
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -21,6 +23,8 @@ const (
 	copyTimeout = time.Minute
 	// maxCopyTries is how often the end of a session waits for the rest of its output.
 	maxCopyTries = 4
+	// overlap is how many bytes of a copy are read again, to see that the broker's stream is still the same one.
+	overlap = 4 << 10
 )
 
 func outputRoles() []string { return []string{despatch.RoleStdout, despatch.RoleStderr} }
@@ -93,7 +97,8 @@ func (svc *Service) hasCopy(f blob.File) bool {
 }
 
 func (svc *Service) copyFile(ctx context.Context, b *foreign.Broker, location string, f blob.File) error {
-	content, from, err := b.Output(ctx, location, svc.Uploads.Received(f))
+	have := svc.Uploads.Received(f)
+	content, from, err := b.Output(ctx, location, max(0, have-overlap))
 	if isOutage(err) {
 		return fmt.Errorf("%w: %w", errOutage, err)
 	}
@@ -107,10 +112,13 @@ func (svc *Service) copyFile(ctx context.Context, b *foreign.Broker, location st
 			return err
 		}
 	}
-	if truncated && svc.Uploads.Received(f) > 0 { // the tail doesn't continue the copy
+	if truncated && have > 0 { // the tail doesn't continue the copy
 		return foreign.ErrTruncated
 	}
-	_, err = svc.Uploads.Put(f, blob.Piece{Offset: from, Body: body, Limit: maxOutput})
+	if err := svc.skipCopied(body, f, from, have); err != nil {
+		return err
+	}
+	_, err = svc.Uploads.Put(f, blob.Piece{Offset: have, Body: body, Limit: maxOutput})
 	if errors.Is(err, blob.ErrTooLarge) {
 		return fmt.Errorf("only %s of output are copied", text.Bytes(maxOutput))
 	}
@@ -118,4 +126,27 @@ func (svc *Service) copyFile(ctx context.Context, b *foreign.Broker, location st
 		return foreign.ErrTruncated
 	}
 	return err
+}
+
+// skipCopied reads the bytes of a stream between two offsets, and fails unless the copy has the same bytes.
+func (svc *Service) skipCopied(stream io.Reader, f blob.File, from, to int64) error {
+	if from == to {
+		return nil
+	}
+	file, err := svc.Uploads.Open(f, "")
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	here, there := sha256.New(), sha256.New()
+	if _, err := io.Copy(here, io.NewSectionReader(file, from, to-from)); err != nil {
+		return err
+	}
+	if _, err := io.Copy(there, io.LimitReader(stream, to-from)); err != nil {
+		return err
+	}
+	if !bytes.Equal(here.Sum(nil), there.Sum(nil)) {
+		return errors.New("the broker's stream doesn't continue this node's copy, perhaps after a restart of the program; run the job again")
+	}
+	return nil
 }
