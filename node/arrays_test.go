@@ -400,10 +400,10 @@ func TestNoRunOutlivesTheCancelOfItsArray(t *testing.T) {
 		a := f.worlds["a"]
 		f.set(func() {
 			f.slow["b"] = 2 * time.Second
-			f.lies["b"] = func(w http.ResponseWriter, r *http.Request) bool { // it has no room
+			f.lie("b", func(w http.ResponseWriter, r *http.Request) bool { // it has no room
 				w.WriteHeader(http.StatusInternalServerError)
 				return true
-			}
+			})
 		})
 		s := a.submitted(alice, request(1, array("1-9")))
 		a.takeWork() // and the next runs are being asked for
@@ -425,7 +425,7 @@ func TestOlderNodesGetNoRuns(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		f := newField(t, []identity.NodeName{"a", "b"})
 		a, b := f.worlds["a"], f.worlds["b"]
-		f.lies["b"] = func(w http.ResponseWriter, r *http.Request) bool {
+		f.lie("b", func(w http.ResponseWriter, r *http.Request) bool {
 			if q := r.URL.Query(); q.Has("parts") || q.Has("partOf") {
 				w.WriteHeader(http.StatusBadRequest)
 				return true
@@ -439,7 +439,7 @@ func TestOlderNodesGetNoRuns(t *testing.T) {
 			body = regexp.MustCompile(`,}`).ReplaceAll(body, []byte("}"))
 			r.Body = io.NopCloser(bytes.NewReader(body))
 			return false
-		}
+		})
 		s := a.submitted(alice, request(8, array("1-3")))
 		assert.Len(t, a.work(all(despatch.Completed)), 3)
 		assert.Empty(t, b.work(all(despatch.Completed)))
@@ -459,14 +459,14 @@ func TestARunThatAnotherSiteHasAcceptedIsMadeOnceThroughACrash(t *testing.T) {
 		a, b := f.worlds["a"], f.worlds["b"]
 		var lost atomic.Bool
 		f.set(func() {
-			f.lies["b"] = func(_ http.ResponseWriter, r *http.Request) bool {
+			f.lie("b", func(_ http.ResponseWriter, r *http.Request) bool {
 				if r.Method != http.MethodPost || !strings.Contains(r.URL.Path, "/sessions/") || lost.Swap(true) {
 					return false
 				}
 				f.serve(b.reached.Load(), "a", httptest.NewRecorder(), r)
 				<-r.Context().Done()
 				return true
-			}
+			})
 		})
 		s := a.submitted(alice, request(8, array("1-2")))
 		synctest.Wait()

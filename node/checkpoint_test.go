@@ -250,12 +250,12 @@ func TestACheckpointIsFetchedFromTheNodeThatHasIt(t *testing.T) {
 		f := newField(t, []identity.NodeName{"a", "b"}, func(o *site.Options) { withUserFiles(t)(o) })
 		a, b := f.worlds["a"], f.worlds["b"].withCheckpoints()
 		require.NoError(t, a.sendOwn(alice, "state"))
-		f.lies["a"] = func(w http.ResponseWriter, r *http.Request) bool {
+		f.lie("a", func(w http.ResponseWriter, r *http.Request) bool {
 			if r.URL.Path == fanout.SentPath {
 				fanout.Lending(uploadsOfAlice{a}).ServeHTTP(w, r)
 			}
 			return r.URL.Path == fanout.SentPath
-		}
+		})
 		s, err := b.Sessions.Direct(t.Context(), alice, request(1), nil, "", offers.Asking{Options: submit.Options{Sites: []identity.NodeName{"b"}}})
 		require.NoError(t, err)
 		b.site.Engine.Decide(func(tx *engine.Tx) {

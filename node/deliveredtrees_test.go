@@ -90,7 +90,7 @@ func withPeerStore(t *testing.T, answer func(http.ResponseWriter, *http.Request)
 	f := newField(t, []identity.NodeName{"a", "b"}, withResults)
 	a := f.worlds["a"]
 	a.runTasks()
-	f.lies["b"] = func(w http.ResponseWriter, r *http.Request) bool {
+	f.lie("b", func(w http.ResponseWriter, r *http.Request) bool {
 		switch {
 		case strings.HasSuffix(r.URL.Path, fanout.GrantRoute):
 			f.grantsItself("a", "b", w, r)
@@ -103,7 +103,7 @@ func withPeerStore(t *testing.T, answer func(http.ResponseWriter, *http.Request)
 			fanout.Taking(a.StageOut).ServeHTTP(w, r)
 		}
 		return true
-	}
+	})
 	return a
 }
 
@@ -187,7 +187,7 @@ func TestAnInputThatIsGoneAtAnotherNodeFailsAtOnce(t *testing.T) {
 	a.keeps(alice, "x", "text")
 	b.acceptedHere(alice, request(1, reads(homeAt("a", "x").Location(), ivoa.ReadOnly)))
 	f.mu.Lock()
-	f.lies["a"] = func(w http.ResponseWriter, r *http.Request) bool {
+	f.lie("a", func(w http.ResponseWriter, r *http.Request) bool {
 		if strings.HasSuffix(r.URL.Path, fanout.GrantRoute) {
 			f.grantsItself("b", "a", w, r)
 			return true
@@ -197,7 +197,7 @@ func TestAnInputThatIsGoneAtAnotherNodeFailsAtOnce(t *testing.T) {
 			fanout.LendingStored(b.Staging).ServeHTTP(w, r)
 		}
 		return r.URL.Path == fanout.LendPath
-	}
+	})
 	f.mu.Unlock()
 	ref, err := identity.ParseUUID(b.takeWork().HistoryRef)
 	require.NoError(t, err)

@@ -142,12 +142,12 @@ func answersOf(w http.ResponseWriter, status int, body string) bool {
 func TestWhoDoesNotAnswerWellIsLeftOut(t *testing.T) {
 	answers := func(status int, body string) func(f *field) {
 		return func(f *field) {
-			f.lies["b"] = func(w http.ResponseWriter, r *http.Request) bool {
+			f.lie("b", func(w http.ResponseWriter, r *http.Request) bool {
 				if !strings.HasSuffix(r.URL.Path, "/requests") {
 					return false
 				}
 				return answersOf(w, status, body)
-			}
+			})
 		}
 	}
 	for name, c := range map[string]struct {
@@ -161,13 +161,13 @@ func TestWhoDoesNotAnswerWellIsLeftOut(t *testing.T) {
 		"stopping": {answers(http.StatusServiceUnavailable, ""), "b is left out: it answers 503 Service Unavailable"},
 		"endless":  {answers(http.StatusSeeOther, strings.Repeat(" ", 3<<20)), "b is left out: it answers with more than"},
 		"garbled": {func(f *field) {
-			f.lies["b"] = func(w http.ResponseWriter, r *http.Request) bool {
+			f.lie("b", func(w http.ResponseWriter, r *http.Request) bool {
 				if !strings.HasSuffix(r.URL.Path, "/requests") {
 					return false
 				}
 				f.serve(f.worlds["b"].Broker, "a", httptest.NewRecorder(), r)
 				return answersOf(w, http.StatusSeeOther, "<html>")
-			}
+			})
 		}, "b is left out: its answer can't be read"},
 		"NO but no": {answers(http.StatusSeeOther, `{"result":"NO"}`), "b is left out: a part of its answer has no UUID"},
 	} {
@@ -360,14 +360,14 @@ func TestADirectRequestTakesTheBestWhereverItIs(t *testing.T) {
 		inTime(t, func(t *testing.T) {
 			f := newField(t, three)
 			full(f, "a", "c")
-			f.lies["b"] = func(w http.ResponseWriter, r *http.Request) bool {
+			f.lie("b", func(w http.ResponseWriter, r *http.Request) bool {
 				if strings.Contains(r.URL.Path, "/sessions/") {
-					f.set(func() { delete(f.lies, "b") })
+					f.stopLying("b")
 					w.WriteHeader(http.StatusBadGateway)
 					return true
 				}
 				return false
-			}
+			})
 			s, err := direct(f, "")
 			require.NoError(t, err)
 			assert.EqualValues(t, "b", f.ownerOf(s).options.Name)
@@ -376,14 +376,14 @@ func TestADirectRequestTakesTheBestWhereverItIs(t *testing.T) {
 	t.Run("asked again if another job has displaced the offer", func(t *testing.T) {
 		inTime(t, func(t *testing.T) {
 			f := newField(t, three, func(o *site.Options) { o.Offers.HoldGroupsPerUser = 1 })
-			f.lies["b"] = func(_ http.ResponseWriter, r *http.Request) bool {
+			f.lie("b", func(_ http.ResponseWriter, r *http.Request) bool {
 				if strings.Contains(r.URL.Path, "/sessions/") {
-					f.set(func() { delete(f.lies, "b") })
+					f.stopLying("b")
 					_, err := f.worlds["b"].Ask(t.Context(), alice, request(1), nil, only("b"))
 					assert.NoError(t, err)
 				}
 				return false
-			}
+			})
 			s, err := f.worlds["a"].Direct(t.Context(), alice, request(8), nil, "k", only("b"))
 			require.NoError(t, err)
 			assert.Equal(t, ivoa.SessionAccepted, s.Phase)
@@ -394,11 +394,11 @@ func TestADirectRequestTakesTheBestWhereverItIs(t *testing.T) {
 		inTime(t, func(t *testing.T) {
 			f := newField(t, three)
 			full(f, "a", "c")
-			f.lies["b"] = acceptsNothing
+			f.lie("b", acceptsNothing)
 			_, err := direct(f, "k")
 			require.Equal(t, problem.CodeUnavailable, codeOf(err))
 			assert.ErrorContains(t, err, "it is unknown whether")
-			f.set(func() { delete(f.lies, "b") })
+			f.stopLying("b")
 			s, err := direct(f, "k")
 			require.NoError(t, err)
 			assert.EqualValues(t, "b", f.ownerOf(s).options.Name)
@@ -409,11 +409,11 @@ func TestADirectRequestTakesTheBestWhereverItIs(t *testing.T) {
 			inTime(t, func(t *testing.T) {
 				f := newField(t, three, func(o *site.Options) { o.Sessions.OfferRetention = retention })
 				full(f, "a", "c")
-				f.lies["b"] = acceptsNothing
+				f.lie("b", acceptsNothing)
 				_, err := direct(f, "k")
 				require.Equal(t, problem.CodeUnavailable, codeOf(err))
 				time.Sleep(time.Hour)
-				f.set(func() { delete(f.lies, "b") })
+				f.stopLying("b")
 				for _, w := range f.worlds {
 					w.register()
 				}
@@ -429,24 +429,24 @@ func TestADirectRequestTakesTheBestWhereverItIs(t *testing.T) {
 		inTime(t, func(t *testing.T) {
 			f := newField(t, three)
 			full(f, "a", "c")
-			f.lies["b"] = func(w http.ResponseWriter, r *http.Request) bool {
+			f.lie("b", func(w http.ResponseWriter, r *http.Request) bool {
 				if !strings.Contains(r.URL.Path, "/sessions/") {
 					return false
 				}
 				f.serve(f.worlds["b"].Broker, "a", httptest.NewRecorder(), r)
 				return answersOf(w, http.StatusBadGateway, "")
-			}
+			})
 			_, err := direct(f, "k")
 			require.Equal(t, problem.CodeUnavailable, codeOf(err))
 			f.set(func() {
-				f.lies["b"] = func(w http.ResponseWriter, r *http.Request) bool {
+				f.lie("b", func(w http.ResponseWriter, r *http.Request) bool {
 					return strings.Contains(r.URL.Path, "/sessions/") && answersOf(w, http.StatusTooManyRequests, "")
-				}
+				})
 			})
 			_, err = direct(f, "k")
 			require.Equal(t, problem.CodeConflict, codeOf(err), "%v", err)
 			assert.Len(t, f.said("/requests"), 2, "asked once")
-			f.set(func() { delete(f.lies, "b") })
+			f.stopLying("b")
 			s, err := direct(f, "k")
 			require.NoError(t, err)
 			assert.EqualValues(t, "b", f.ownerOf(s).options.Name)
@@ -456,18 +456,18 @@ func TestADirectRequestTakesTheBestWhereverItIs(t *testing.T) {
 		inTime(t, func(t *testing.T) {
 			f := newField(t, three)
 			full(f, "a", "c")
-			f.lies["b"] = func(w http.ResponseWriter, r *http.Request) bool {
+			f.lie("b", func(w http.ResponseWriter, r *http.Request) bool {
 				if strings.Contains(r.URL.Path, "/sessions/") {
 					w.WriteHeader(http.StatusNotFound)
 					return true
 				}
 				return false
-			}
+			})
 			s, err := direct(f, "k")
 			require.NoError(t, err)
 			owner := f.ownerOf(s)
 			assert.NotEqualValues(t, "b", owner.options.Name)
-			f.set(func() { delete(f.lies, "b") })
+			f.stopLying("b")
 			again, err := direct(f, "k")
 			require.NoError(t, err)
 			assert.Equal(t, s.UUID(), again.UUID(), "the key is of the one that was taken")

@@ -143,7 +143,7 @@ func TestAListNamesWhoIsLeftOut(t *testing.T) {
 				ids := f.spread("bbac") // ids: c, a, b's newer, b's older
 				if c.lie != "" {
 					body := strings.NewReplacer("KIND", ivoa.KindScheduledSession, "PROCESS", ivoa.KindProcess, "ALIEN", ids[0], "NEW", ids[2], "OLD", ids[3]).Replace(c.lie)
-					f.lies["b"] = func(w http.ResponseWriter, r *http.Request) bool { return answersOf(w, http.StatusOK, body) }
+					f.lie("b", func(w http.ResponseWriter, r *http.Request) bool { return answersOf(w, http.StatusOK, body) })
 				}
 				if c.edit != nil {
 					stopped := f.worlds["b"].reached.Load()

@@ -107,6 +107,7 @@ func (s *member) start(bootstrap bool) {
 	s.raft.Start(context.Background())
 	s.options.Outbox, s.options.Record = outbox, s.raft
 	s.Broker, err = New(context.Background(), s.options)
+	s.isStopped = false
 	require.NoError(s.t, err)
 	s.site.Engine.Decide(func(tx *engine.Tx) { s.tx = tx })
 }
@@ -127,14 +128,14 @@ func (f *flock) stop() {
 }
 
 func (s *member) stop() {
-	if s.Broker == nil {
+	if s.isStopped {
 		return
 	}
 	s.Broker.Close()
 	s.detach()
 	require.NoError(s.t, s.raft.Close())
 	require.NoError(s.t, s.options.Store.Close())
-	s.Broker = nil
+	s.isStopped = true
 }
 
 // eventually waits until something works.

@@ -150,11 +150,11 @@ func TestTheQueueIsOfAllSitesAndNamesThoseThatAreMissing(t *testing.T) {
 		there := a.submittedWith(alice, request(8), onlyAt("b"))
 		f.set(func() {
 			f.cut["cut"], f.slow["slow"] = true, time.Minute
-			f.lies["old"] = func(w http.ResponseWriter, _ *http.Request) bool { w.WriteHeader(http.StatusNotFound); return true }
-			f.lies["liar"] = func(w http.ResponseWriter, _ *http.Request) bool {
+			f.lie("old", func(w http.ResponseWriter, _ *http.Request) bool { w.WriteHeader(http.StatusNotFound); return true })
+			f.lie("liar", func(w http.ResponseWriter, _ *http.Request) bool {
 				_, _ = w.Write([]byte(`{"sites": [{"site": "liar", "jobs": [{"uuid": "` + there.UUID() + `"}]}]}`))
 				return true
-			}
+			})
 		})
 		list, err := a.Sessions.Queue(t.Context(), alice, sessions.QueueFilter{})
 		require.NoError(t, err)

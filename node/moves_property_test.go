@@ -69,7 +69,7 @@ func (r *gridRun) play(events []gridEvent) {
 	r.jobs = map[identity.UUID]int64{}
 	for _, e := range events {
 		switch at := r.sites[e.Site]; {
-		case at.Broker == nil:
+		case at.isStopped:
 		case e.What == "job":
 			r.jobs[r.submit(at, e.Cores, e.Seconds, offers.Asking{})] = e.Cores
 		case e.What == "blocker": // it ends far sooner than it is booked, which upsets all estimates
@@ -104,7 +104,7 @@ const longestBesideIdle = 10 + 8 + 7
 func (r *gridRun) tick() {
 	time.Sleep(time.Second)
 	if r.down != nil && time.Now().After(r.healAt) {
-		if r.down.Broker == nil {
+		if r.down.isStopped {
 			r.revive(r.down)
 		} else {
 			r.cut(r.down, false)

@@ -37,12 +37,11 @@ import (
 type field struct {
 	t      testing.TB
 	worlds map[identity.NodeName]*world
+	lies   sync.Map // by node
 
 	mu   sync.Mutex
 	cut  map[identity.NodeName]bool
 	slow map[identity.NodeName]time.Duration
-	// lies are what a node answers instead.
-	lies map[identity.NodeName]func(http.ResponseWriter, *http.Request) bool
 	sent []string // requests, as FROM METHOD TO PATH
 }
 
@@ -50,7 +49,6 @@ type field struct {
 func newField(t testing.TB, names []identity.NodeName, edit ...func(*site.Options)) *field {
 	f := &field{
 		t: t, worlds: map[identity.NodeName]*world{}, cut: map[identity.NodeName]bool{}, slow: map[identity.NodeName]time.Duration{},
-		lies: map[identity.NodeName]func(http.ResponseWriter, *http.Request) bool{},
 	}
 	for _, name := range names {
 		w := newWorld(t, append([]func(*site.Options){func(o *site.Options) {
@@ -123,7 +121,8 @@ func (e *end) RoundTrip(r *http.Request) (*http.Response, error) {
 	f := e.field
 	f.mu.Lock()
 	f.sent = append(f.sent, string(e.name)+" "+r.Method+" "+string(to)+" "+r.URL.Path)
-	cut, slow, lie := f.cut[to] || f.cut[e.name], f.slow[to], f.lies[to]
+	cut, slow := f.cut[to] || f.cut[e.name], f.slow[to]
+	instead, lies := f.lies.Load(to)
 	f.mu.Unlock()
 	var at *Broker
 	if world := f.started()[to]; world != nil {
@@ -138,7 +137,7 @@ func (e *end) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	w := httptest.NewRecorder()
 	in := r.WithContext(nodes.WithPeer(r.Context(), nodes.Peer{Node: string(e.name)}))
-	if lie == nil || !lie(w, in) {
+	if !lies || !instead.(lie)(w, in) {
 		f.serve(at, e.name, w, in)
 	}
 	return w.Result(), nil
@@ -239,6 +238,13 @@ func (f *field) answer(w http.ResponseWriter, status int, document any, err erro
 	w.WriteHeader(status)
 	_, _ = w.Write(body)
 }
+
+// A lie may answer instead of a node, and reports whether it has.
+type lie func(http.ResponseWriter, *http.Request) bool
+
+func (f *field) lie(node identity.NodeName, instead lie) { f.lies.Store(node, instead) }
+
+func (f *field) stopLying(node identity.NodeName) { f.lies.Delete(node) }
 
 // set changes how a node is reached.
 func (f *field) set(change func()) {

@@ -25,11 +25,11 @@ func TestAPeerThatIgnoresNotificationsIsLeftOut(t *testing.T) {
 			return f.worlds["a"].ask(alice, r)
 		}
 		assert.Len(t, ask(false).Offers, 2)
-		f.lies["b"] = func(_ http.ResponseWriter, r *http.Request) bool {
+		f.lie("b", func(_ http.ResponseWriter, r *http.Request) bool {
 			body, _ := io.ReadAll(r.Body)
 			r.Body = io.NopCloser(bytes.NewReader(bytes.Replace(body, []byte(`"notify"`), []byte(`"unread"`), 1)))
 			return false
-		}
+		})
 		set := ask(false)
 		assert.Len(t, set.Offers, 1)
 		assert.Contains(t, textsOfSet(set), "b is left out: its release is too old for notifications")

@@ -71,10 +71,10 @@ func TestAPeersOfferKeepsItsPriorityAndItsKindOfStart(t *testing.T) {
 func TestAPeerThatIgnoresThePriorityIsLeftOut(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		f := newField(t, []identity.NodeName{"a", "b"})
-		f.lies["b"] = func(_ http.ResponseWriter, r *http.Request) bool {
+		f.lie("b", func(_ http.ResponseWriter, r *http.Request) bool {
 			r.Header.Del(submit.PriorityHeader)
 			return false
-		}
+		})
 		set := f.worlds["a"].askedWith(alice, request(1), offers.Asking{Options: submit.Options{Priority: scheduling.Low}})
 		assert.Len(t, set.Offers, 1)
 		assert.Contains(t, textsOfSet(set), "b is left out: its release is too old for --priority")
@@ -187,13 +187,13 @@ func TestTheStepsOfAWorkflowStayAtItsSites(t *testing.T) {
 		_, err := b.Direct(t.Context(), engine, request(1), nil, "", onlyAt("a"))
 		assert.ErrorContains(t, err, "the step names none of its workflow's sites")
 
-		f.lies["b"] = func(w http.ResponseWriter, r *http.Request) bool { // as the last release answers
+		f.lie("b", func(w http.ResponseWriter, r *http.Request) bool { // as the last release answers
 			answer := httptest.NewRecorder()
 			f.serve(b.Broker, "a", answer, r)
 			w.WriteHeader(answer.Code)
 			_, _ = w.Write(regexp.MustCompile(`,"waiting":\{[^}]*\}`).ReplaceAll(answer.Body.Bytes(), nil))
 			return true
-		}
+		})
 		assert.Contains(t, textsOfSet(a.askedWith(alice, aWorkflow(), onlyAt("b"))), "b is left out: its release is too old for workflows whose steps must stay at certain sites")
 	})
 }

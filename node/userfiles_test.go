@@ -119,13 +119,13 @@ func withFilesFromA(t *testing.T, lend http.HandlerFunc) (a, b *world) {
 		w.start()
 	}
 	a, b = f.worlds["a"], f.worlds["b"]
-	f.lies["a"] = func(w http.ResponseWriter, r *http.Request) bool { // whose record is its own here
+	f.lie("a", func(w http.ResponseWriter, r *http.Request) bool { // whose record is its own here
 		if r.URL.Path != fanout.SentPath {
 			return false
 		}
 		lend(w, r)
 		return true
-	}
+	})
 	_, _, err := b.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 		Name: "process", Kinds: testKinds, Schemes: []string{despatch.SchemeSent}, Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100},
 	})

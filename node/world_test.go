@@ -59,6 +59,8 @@ type world struct {
 	keys     int
 	alone    bool  // nobody leads the log
 	stuck    error // why the log doesn't get on
+	// isStopped leaves Broker as it is, since the handlers of other nodes may still read it.
+	isStopped bool
 	// startTakes is how long the first reading of the record takes, as it does with a long queue.
 	startTakes time.Duration
 	version    int // of the log's commands; 0: the newest
@@ -131,6 +133,7 @@ func (w *world) start() {
 		w.options.Record = threeMembers{w.options.Record}
 	}
 	w.Broker, err = New(context.Background(), w.options)
+	w.isStopped = false
 	require.NoError(w.t, err)
 	w.site.Engine.Decide(func(tx *engine.Tx) { w.tx = tx })
 	w.reached.Store(w.Broker)
@@ -148,14 +151,14 @@ func (w *world) hold() (release func()) {
 }
 
 func (w *world) stop() {
-	if w.Broker == nil {
+	if w.isStopped {
 		return
 	}
 	w.reached.Store(nil)
 	w.Broker.Close()
 	require.NoError(w.t, w.log.Close())
 	require.NoError(w.t, w.options.Store.Close())
-	w.Broker = nil
+	w.isStopped = true
 }
 
 // crash loses all that is in memory, as kill -9 does: the disk is as it was at
