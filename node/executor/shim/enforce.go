@@ -23,7 +23,7 @@ func (s *server) enforce(j *job, done <-chan struct{}) {
 		select {
 		case <-done:
 			if j.Memory > 0 && j.tmpfs.bytes() > j.Memory { // it filled a tmpfs since the last check
-				j.stopping(ReasonMemory)
+				j.stopping(ReasonMemory, nil)
 			}
 			return
 		case <-time.After(pause):
@@ -36,7 +36,7 @@ func (s *server) enforce(j *job, done <-chan struct{}) {
 		}
 		over, cost := s.check(j)
 		if over {
-			j.stopping(ReasonMemory) // one that is being stopped keeps its reason, and may use no more than before
+			j.stopping(ReasonMemory, nil) // one that is being stopped keeps its reason, and may use no more than before
 			s.kill(j)
 			return
 		}

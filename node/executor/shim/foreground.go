@@ -3,6 +3,7 @@
 package shim
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -36,16 +37,20 @@ func Run(spec *Job, unfit func() error, cleanUp func()) (*Exit, error) {
 	server.foreground, server.unfit, server.cleanUp = true, unfit, cleanUp
 	j := server.add(spec)
 	if spec.InitWaits {
-		lifeline, err := server.guard(j)
+		j.lifeline, err = j.guard()
 		if err != nil {
 			return nil, fmt.Errorf("start the sandbox's guard: %w", err)
 		}
-		defer lifeline.Close()
+		defer j.lifeline.Close()
 	}
 	server.inherited = procs.Children(os.Getpid())
 	signals := make(chan os.Signal, 4)
 	signal.Notify(signals, RequestSignal, syscall.SIGCONT) // a suspended job can't be signalled
-	server.stopAtSIGTERM(j)
+	j.continued = make(chan os.Signal, 1)
+	signal.Notify(j.continued, syscall.SIGCONT)
+	// SIGTERM isn't handled in the loop below, which may hang in the file system.
+	signalled, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	context.AfterFunc(signalled, func() { server.endWith(j, ReasonStopped, server.terminateOnce) })
 	ignoreOthers()
 	ended := make(chan *Exit, 1)
 	go func() { ended <- server.run(j) }()

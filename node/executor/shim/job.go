@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -40,6 +41,8 @@ type job struct {
 	shellCPU atomic.Int64
 	// continued gets the SIGCONT of a shim in the foreground.
 	continued chan os.Signal
+	// lifeline leads to the guard of its sandbox; nil without a guard.
+	lifeline io.WriteCloser
 
 	mu        sync.Mutex
 	reason    string      // why it is being stopped; empty while it isn't
@@ -140,6 +143,9 @@ func (s *server) perform(j *job, exit *Exit) error {
 // watch waits for a job's first process and then kills all others. If the job is being stopped, they have their
 // grace first.
 func (s *server) watch(j *job, exit *Exit) {
+	if j.lifeline != nil {
+		fmt.Fprintln(j.lifeline, j.pid)
+	}
 	stopClock := s.limit(j)
 	j.limitSandbox()
 	j.movePIDs()
@@ -161,6 +167,9 @@ func (s *server) watch(j *job, exit *Exit) {
 		return
 	}
 	refuseShells()
+	if s.foreground && j.firstDiedOfSIGTERM() {
+		j.awaitReason()
+	}
 	j.mu.Lock()
 	terminated := j.terminated
 	j.mu.Unlock()
@@ -253,31 +262,33 @@ func (s *server) running() bool {
 
 // end asks a job to terminate and kills it when its grace is over.
 func (s *server) end(j *job, reason string, grace float64) {
-	if !j.stopping(reason) {
-		return
-	}
+	s.endWith(j, reason, func(j *job) { s.terminate(j, seconds(grace)) })
+}
+
+// endWith calls terminate, unless the job is being stopped already. The job's end waits for that call.
+func (s *server) endWith(j *job, reason string, terminate func(*job)) {
 	terminated := make(chan struct{})
 	defer close(terminated)
-	j.mu.Lock()
-	j.terminated = terminated
-	j.mu.Unlock()
+	if !j.stopping(reason, terminated) {
+		return
+	}
 	s.mu.Lock()
 	pid := j.pid
 	s.mu.Unlock()
 	if pid == 0 {
 		return // bear sees the reason
 	}
-	s.terminate(j, seconds(grace))
+	terminate(j)
 }
 
 // stopping notes the reason, and reports whether it is the first.
-func (j *job) stopping(reason string) bool {
+func (j *job) stopping(reason string, terminated chan struct{}) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.reason != "" {
 		return false
 	}
-	j.reason = reason
+	j.reason, j.terminated = reason, terminated
 	return true
 }
 

@@ -4,13 +4,10 @@ package shim
 
 import (
 	"context"
-	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"os/signal"
 	"slices"
-	"sync"
 	"syscall"
 	"time"
 
@@ -25,7 +22,7 @@ const signalSpread = time.Second
 
 // guard lets a job's sandbox outlive bubblewrap, but not the shim. It starts a shell that kills the job's process group,
 // which includes the init, when the lifeline closes. At the job's end that shell is killed as a stray.
-func (s *server) guard(j *job) (lifeline io.WriteCloser, err error) {
+func (j *job) guard() (lifeline io.WriteCloser, err error) {
 	if at := slices.Index(j.Argv, "--die-with-parent"); at >= 0 {
 		j.Argv = slices.Delete(j.Argv, at, at+1)
 	}
@@ -35,47 +32,14 @@ func (s *server) guard(j *job) (lifeline io.WriteCloser, err error) {
 	if err != nil {
 		return nil, err
 	}
-	go func() { // ends with this process if the job never starts
-		for s.firstPID(j) == 0 {
-			time.Sleep(startPause)
-		}
-		fmt.Fprintln(lifeline, s.firstPID(j))
-	}()
 	return lifeline, shell.Start()
 }
 
-func (s *server) firstPID(j *job) int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return j.pid
-}
-
-// stopAtSIGTERM gives a job its grace when the shim gets SIGTERM, even if the job's first process has just died of that
-// signal. It must be called before the job runs.
-func (s *server) stopAtSIGTERM(j *job) {
-	terminated := make(chan struct{})
-	j.terminated = terminated
-	j.continued = make(chan os.Signal, 1)
-	signal.Notify(j.continued, syscall.SIGCONT)
-	release := sync.OnceFunc(func() { close(terminated) })
-	signalled, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM) // until this process ends
-	context.AfterFunc(signalled, func() {
-		defer release()
-		if j.stopping(ReasonStopped) && s.firstPID(j) != 0 {
-			s.terminateOnce(j)
-		}
-	})
-	go func() { // ends with this process if the job never starts
-		<-j.firstEnded
-		var first Exit
-		first.setStatus(procs.Status(j.pid))
-		if first.Code == 128+int(syscall.SIGTERM) {
-			j.awaitReason()
-		}
-		if signalled.Err() == nil {
-			release()
-		}
-	}()
+// firstDiedOfSIGTERM must be called while the first process is a zombie.
+func (j *job) firstDiedOfSIGTERM() bool {
+	var first Exit
+	first.setStatus(procs.Status(j.pid))
+	return first.Code == 128+int(syscall.SIGTERM)
 }
 
 // wasContinued reports whether the shim has had SIGCONT, which Slurm sends to all processes before any gets SIGTERM. A
