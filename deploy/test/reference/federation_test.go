@@ -41,33 +41,34 @@ const (
 )
 
 // What the operators add to the files that `starling init` has written. Only the node may reach 127.0.0.3.
+// 192.0.2.1 exists only behind the proxy.
 const (
 	siteSettings = `
 sessions: {grace: 50s}
-outbound: {allow: [127.0.0.1, 127.0.0.3]}
+outbound: {allow: [127.0.0.1, 127.0.0.3, 192.0.2.1], proxy: "%s"}
 connect: {networks: [127.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]}
 `
 	executorSettings = `
-outbound: {allow: [127.0.0.1]}
+outbound: {allow: [127.0.0.1, 192.0.2.1], proxy: "%s"}
 `
 )
 
 type federation struct {
-	dir, program string
-	trusted      string           // a PEM file, which stands for the public CAs
-	issuer       string           // its URL
-	keycloak     *keycloak.Server // nil: the issuer imitates INDIGO IAM
-	https        *http.Client
-	image        string // of busybox
-	slurm        *slurmtest.Cluster
-	volume       *gluster.Volume             // of the Slurm site; nil: it has a local disk
-	clients      map[string]*gluster.Machine // of the volume
-	killed       sync.Map                    // the ids of the processes that a test has killed
-	sites        []*site
-	running      context.Context // until a server has ended, after which users would wait in vain
-	stopUsers    context.CancelFunc
-	mirror       *far.Mirror   // nil: the nodes are near each other
-	logins       chan struct{} // has a token for each that is under way
+	dir, program  string
+	trusted       string           // a PEM file, which stands for the public CAs
+	issuer, proxy string           // their URLs
+	keycloak      *keycloak.Server // nil: the issuer imitates INDIGO IAM
+	https         *http.Client
+	image         string // of busybox
+	slurm         *slurmtest.Cluster
+	volume        *gluster.Volume             // of the Slurm site; nil: it has a local disk
+	clients       map[string]*gluster.Machine // of the volume
+	killed        sync.Map                    // the ids of the processes that a test has killed
+	sites         []*site
+	running       context.Context // until a server has ended, after which users would wait in vain
+	stopUsers     context.CancelFunc
+	mirror        *far.Mirror   // nil: the nodes are near each other
+	logins        chan struct{} // has a token for each that is under way
 }
 
 type site struct {
@@ -98,6 +99,7 @@ func start(t *testing.T, delegation string, c cluster, issuer *keycloak.Server) 
 	}
 	f.running, f.stopUsers = context.WithCancel(t.Context())
 	require.NoError(t, launch.Install(t.Context(), f.program))
+	f.proxy = serve(t, "127.0.0.1", func(w http.ResponseWriter, r *http.Request) { fmt.Fprintln(w, "the proxy was asked for", r.URL) })
 	f.importImage(t)
 	f.startCluster(t, c, delegation == "auto")
 	for _, s := range f.sites { // each has an address of its own on loopback
@@ -193,7 +195,7 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 			shared += fmt.Sprintf("  socket: %s/shared.sock\n  nodeUser: '%d'\n", run, nodeUser)
 		}
 	}
-	write(t, config, strings.NewReplacer(edits...).Replace(read(t, config))+siteSettings+shared)
+	write(t, config, strings.NewReplacer(edits...).Replace(read(t, config))+fmt.Sprintf(siteSettings, f.proxy)+shared)
 	s.node = f.unit(t, s.etc+"-node", account, "serve", "--config", config)
 	if s.node.User != nil {
 		s.node.User.Groups = []uint32{executorUser} // as in starling.sysusers
@@ -203,7 +205,7 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 	}
 
 	config = filepath.Join(s.etc, "executor.yaml")
-	write(t, config, read(t, config)+executorSettings+shared)
+	write(t, config, read(t, config)+fmt.Sprintf(executorSettings, f.proxy)+shared)
 	key, data := filepath.Join(s.etc, "executor.key"), s.etc+"-executor"
 	s.executor = f.unit(t, data, executorUser, "executor", "--backend", s.backend, "--config", config, "--token-file", key, "--data", data)
 	s.executor.Env = append(s.executor.Env, strings.Fields(read(t, s.etc, "executor.env"))...)

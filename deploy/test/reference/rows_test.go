@@ -106,6 +106,8 @@ var rows = []row{
 		starling run -- python3 threads.py 2200 0; refused "can't start new thread" starling run -- python3 threads.py 4200 0`},
 	{name: "an address that only the node may reach", script: `
 		refused "outbound.allow in $EXECUTOR_CONFIG" starling run --data $CLOSED/table -- true`},
+	{name: "an input behind the proxy", script: `
+		says 'the proxy was asked for http://192.0.2.1/table' starling run --data http://192.0.2.1/table -- cat /input/table`},
 	{name: "an estimate", federated: true, script: `
 		says "estimate.* $SITE .*nothing is held" starling offers --estimate --for 5m -- true
 		[ -z "$(starling jobs --phase OFFERED -o json | grep '"phase"')" ] || fail "an offer is open"`},
