@@ -1,6 +1,7 @@
 package node
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -25,6 +26,15 @@ func newAugust(t *testing.T) abroad {
 	w := newAbroad(t)
 	w.broker.October = false
 	return w
+}
+
+func (w abroad) stdoutOf(s *ivoa.Session) string {
+	stdout, _, err := w.Sessions.OpenOutput(w.t.Context(), alice, id(w.t, s), despatch.RoleStdout)
+	require.NoError(w.t, err)
+	defer stdout.Close()
+	printed, err := io.ReadAll(stdout)
+	require.NoError(w.t, err)
+	return string(printed)
 }
 
 // paid returns the money that all jobs have cost, once they are settled.
@@ -147,7 +157,7 @@ func TestAConnectorThatCannotBeUsedFailsNoFinishedJob(t *testing.T) {
 				})
 				s, there := w.runAbroad()
 				w.broker.SetPhase(there, "COMPLETED", "two\n")
-				time.Sleep(5 * poll)
+				time.Sleep(2*time.Minute + 2*poll) // a 404 is believed after two minutes
 				require.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
 				stdout, _, err := w.Sessions.OpenOutput(t.Context(), alice, id(t, s), despatch.RoleStdout)
 				if missing != "" {
@@ -230,29 +240,34 @@ func TestALateJobThatRunsBetweenTwoPollsPaysNothingForItsWait(t *testing.T) {
 }
 
 func TestPromise14OutputOutlastsAShortOutageAtTheEndOfAJob(t *testing.T) {
-	inTime(t, func(t *testing.T) {
-		w := newAbroad(t)
-		w.broker.Break(func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
-			if strings.HasSuffix(r.URL.Path, "stdout-get") {
-				out.WriteHeader(http.StatusServiceUnavailable)
-				return
-			}
-			broker(out, r)
-		})
-		s, there := w.runAbroad()
-		w.broker.SetPhase(there, "COMPLETED", "two\n")
-		time.Sleep(time.Minute)
-		w.broker.Break(nil)
-		time.Sleep(poll)
-		require.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
-		assert.Less(t, w.paid(), 0.25, "the outage isn't charged")
-		stdout, _, err := w.Sessions.OpenOutput(t.Context(), alice, id(t, s), despatch.RoleStdout)
-		require.NoError(t, err)
-		defer stdout.Close()
-		printed, err := io.ReadAll(stdout)
-		require.NoError(t, err)
-		assert.Equal(t, "one\ntwo\n", string(printed))
-	})
+	for _, status := range []int{http.StatusServiceUnavailable, http.StatusUnauthorized, http.StatusNotFound} {
+		for _, end := range []ivoa.SessionPhase{ivoa.SessionCompleted, ivoa.SessionCancelled} {
+			t.Run(fmt.Sprint(status, " ", end), func(t *testing.T) {
+				inTime(t, func(t *testing.T) {
+					w := newAbroad(t)
+					w.broker.Break(func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
+						if strings.HasSuffix(r.URL.Path, "stdout-get") {
+							out.WriteHeader(status)
+							return
+						}
+						broker(out, r)
+					})
+					s, there := w.runAbroad()
+					if end == ivoa.SessionCancelled {
+						_, err := w.update(alice, s, end)
+						require.NoError(t, err)
+					}
+					w.broker.SetPhase(there, string(end), "two\n")
+					time.Sleep(time.Minute)
+					w.broker.Break(nil)
+					time.Sleep(poll)
+					require.Equal(t, end, w.session(s).Phase)
+					assert.Less(t, w.paid(), 0.25, "the outage isn't charged")
+					assert.Equal(t, "one\ntwo\n", w.stdoutOf(s))
+				})
+			})
+		}
+	}
 }
 
 func TestPromise14AConnectorThatVanishesLeavesNoPartOfTheOutputAsTheWhole(t *testing.T) {
@@ -308,12 +323,7 @@ func TestABrokenDownloadOfOutputIsAnOutageAndCostsNothingAfterARestart(t *testin
 		time.Sleep(poll)
 		require.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
 		assert.Less(t, w.paid(), 0.25)
-		stdout, _, err := w.Sessions.OpenOutput(t.Context(), alice, id(t, s), despatch.RoleStdout)
-		require.NoError(t, err)
-		defer stdout.Close()
-		printed, err := io.ReadAll(stdout)
-		require.NoError(t, err)
-		assert.Equal(t, "one\ntwo\n", string(printed))
+		assert.Equal(t, "one\ntwo\n", w.stdoutOf(s))
 	})
 }
 
@@ -380,12 +390,7 @@ func TestPromise14TheOutputsOfTwoRunsAtABrokerAreNotSpliced(t *testing.T) {
 						want = first
 						assert.Contains(t, textOf(w.session(s).Meta), "doesn't continue")
 					}
-					stdout, _, err := w.Sessions.OpenOutput(t.Context(), alice, id(t, s), despatch.RoleStdout)
-					require.NoError(t, err)
-					defer stdout.Close()
-					printed, err := io.ReadAll(stdout)
-					require.NoError(t, err)
-					assert.Equal(t, want, string(printed))
+					assert.Equal(t, want, w.stdoutOf(s))
 				})
 			})
 		}
@@ -456,6 +461,27 @@ func TestASecondRunAtABrokerPaysNothingForItsPreparation(t *testing.T) {
 		s, there := w.runAbroad()
 		w.broker.SetPhase(there, "PREPARING", "") // WAITING fell between two polls
 		time.Sleep(20 * time.Minute)
+		w.broker.SetPhase(there, "AVAILABLE", "")
+		time.Sleep(15 * time.Minute)
+		w.broker.SetPhase(there, "COMPLETED", "")
+		time.Sleep(poll)
+		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+		assert.InDelta(t, 9, w.paid(), 0.2)
+	})
+}
+
+func TestASecondRunIsNotCountedFromTheFirstStart(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAugust(t)
+		s, there := w.runAbroad()
+		started := `{"started":"` + time.Now().UTC().Format(time.RFC3339) + `",`
+		w.broker.Break(func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
+			answer := httptest.NewRecorder()
+			broker(answer, r)
+			_, _ = io.WriteString(out, strings.Replace(answer.Body.String(), "{", started, 1))
+		})
+		w.broker.SetPhase(there, "WAITING", "")
+		time.Sleep(time.Hour)
 		w.broker.SetPhase(there, "AVAILABLE", "")
 		time.Sleep(15 * time.Minute)
 		w.broker.SetPhase(there, "COMPLETED", "")

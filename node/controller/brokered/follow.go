@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"time"
 
 	"starling/api/ivoa"
@@ -71,8 +72,8 @@ func (f *follower) round(ctx context.Context, s *store.Session) error {
 			if done, err := f.takeOutput(ctx, b, r); !done {
 				return err
 			}
-		} else if failure == nil && !s.Attempt.Ref.IsZero() && store.Terminal(r.Phase) {
-			f.uncopied = f.copyOutput(ctx, b, s.Attempt.Ref, r) // the last lines of a program that was stopped, if they can be had
+		} else if failure == nil && !s.Attempt.Ref.IsZero() && store.Terminal(r.Phase) && !f.tryCopy(ctx, b, s.Attempt.Ref, r) {
+			return nil // the last lines of a program that was stopped may yet come
 		}
 	}
 	if ctx.Err() != nil {
@@ -118,15 +119,19 @@ func (f *follower) takeOutput(ctx context.Context, b *foreign.Broker, r foreign.
 	}); err != nil || attempt.IsZero() {
 		return false, err
 	}
-	if f.uncopied = f.copyOutput(ctx, b, attempt, r); f.uncopied == nil || len(r.Output) == 0 || !store.Terminal(r.Phase) {
-		return true, nil
+	return f.tryCopy(ctx, b, attempt, r), nil
+}
+
+// tryCopy copies an attempt's output. It is done unless the last of the output deserves another try.
+func (f *follower) tryCopy(ctx context.Context, b *foreign.Broker, attempt identity.UUID, r foreign.Report) (done bool) {
+	f.uncopied = f.copyOutput(ctx, b, attempt, r)
+	if f.uncopied == nil || len(r.Output) == 0 || !store.Terminal(r.Phase) {
+		return true
 	}
 	f.copyTries++
 	f.ended = cmp.Or(f.ended, f.Now())
-	if errors.Is(f.uncopied, errOutage) && f.Now().Sub(f.ended) < doubtFor {
-		return false, nil
-	}
-	return f.copyTries >= maxCopyTries, nil
+	mayPass := errors.Is(f.uncopied, errOutage) && f.Now().Sub(f.ended) < doubtFor
+	return !mayPass && f.copyTries >= maxCopyTries
 }
 
 // align reads the broker's session, and asks for the phase that the one here calls for. A broker
@@ -176,7 +181,7 @@ func (f *follower) failed(tx *engine.Tx, s *store.Session, why error) {
 	case errors.As(why, new(errRefused)):
 		f.fail(tx, s, now, "{site} refused the acceptance of its offer: {reason}; ask again", "reason", why.Error())
 	case now > s.Plan.End && now.Sub(f.heard) > scheduling.SpanOf(f.Sessions.Lapse):
-		f.fail(tx, s, f.heard, "{site} hasn't answered for {time}, and the job's time limit has passed: {reason}",
+		f.fail(tx, s, f.heard, "{site} hasn't answered for {time}, and the job's planned end has passed: {reason}",
 			"time", text.Duration(f.Sessions.Lapse), "reason", why.Error())
 	case !says(s, silenceTemplate) || f.silence != why.Error():
 		f.silence = why.Error()
@@ -285,7 +290,7 @@ func (f *follower) progress(tx *engine.Tx, s *store.Session, r foreign.Report) *
 		case phase == ivoa.SessionPreparing: // the phase's time limit counts from the plan
 			s.Plan = s.Plan.StartingAt(max(s.Plan.Start, now))
 		case s.Attempt.Running == 0:
-			s.Attempt.Running = plausible(r.Started, enteredAt(s, ivoa.SessionAccepted), now, now)
+			s.Attempt.Running = plausible(r.Started, earliestStart(s), now, now)
 			s.Plan = s.Plan.StartingAt(s.Attempt.Running.Add(-s.Plan.Preparing))
 		}
 		if phase == ivoa.SessionReleasing {
@@ -307,7 +312,7 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 	if began == 0 && (r.Phase == ivoa.SessionCompleted || !r.Started.IsZero()) { // between two polls, or while this node was down
 		// Neither the planned start nor an answer before a silence is evidence: the broker may have been jammed until now.
 		seen = max(seen, cmp.Or(s.Remote.Ended, now).Add(-scheduling.SpanOf(maxPoll)))
-		began = plausible(r.Started, enteredAt(s, ivoa.SessionAccepted), now, seen)
+		began = plausible(r.Started, earliestStart(s), now, seen)
 	}
 	return tx.Change(s, func(s *store.Session) {
 		s.Attempt.Running, s.ExitCode = began, r.ExitCode
@@ -363,6 +368,16 @@ func plausible(reported time.Time, from, to, fallback scheduling.Instant) schedu
 		return fallback
 	}
 	return scheduling.InstantOf(reported)
+}
+
+// earliestStart is when a session was accepted, or last began to wait. A broker may go on reporting the start of an earlier run.
+func earliestStart(s *store.Session) scheduling.Instant {
+	for _, step := range slices.Backward(s.Trail) {
+		if step.Phase == ivoa.SessionWaiting {
+			return step.At
+		}
+	}
+	return enteredAt(s, ivoa.SessionAccepted)
 }
 
 // enteredAt is when a session first had a phase, or else when it was created.

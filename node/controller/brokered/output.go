@@ -2,13 +2,11 @@ package brokered
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"time"
 
 	"starling/api/despatch"
@@ -37,14 +35,6 @@ func (e errPartial) Unwrap() error { return e.error }
 // errOutage marks a failure that may pass.
 var errOutage = errors.New("it is unavailable")
 
-// isOutage reports whether a broker may yet serve an output for which it has given an error.
-func isOutage(err error) bool {
-	if refused := new(foreign.StatusError); errors.As(err, &refused) {
-		return refused.Status >= http.StatusInternalServerError || refused.Status == http.StatusTooManyRequests
-	}
-	return err != nil && !errors.Is(err, foreign.ErrElsewhere)
-}
-
 // download marks a connection that breaks as an outage.
 type download struct{ io.Reader }
 
@@ -65,27 +55,31 @@ func (svc *Service) copyOutput(ctx context.Context, b *foreign.Broker, attempt i
 	defer svc.Uploads.Ended(attempt)
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
-	var missing, partial error
-	if len(r.Output) == 0 {
-		missing = errors.New("it has no connector for stdout or stderr")
-	}
+	var failure error
 	for _, role := range outputRoles() {
 		file := blob.File{Attempt: attempt, Role: role, Name: role}
-		if r.Output[role] == "" {
-			if svc.hasCopy(file) {
-				partial = cmp.Or[error](partial, errPartial{fmt.Errorf("%s: its connector is gone", role)})
-			}
+		var err error
+		if r.Output[role] != "" {
+			err = svc.copyFile(ctx, b, r.Output[role], file)
+		} else if svc.hasCopy(file) {
+			err = errors.New("its connector is gone")
+		}
+		if err == nil {
 			continue
 		}
-		switch err := svc.copyFile(ctx, b, r.Output[role], file); {
-		case err == nil:
-		case svc.hasCopy(file):
-			partial = cmp.Or[error](partial, errPartial{fmt.Errorf("%s: %w", role, err)})
-		default:
-			missing = cmp.Or(missing, fmt.Errorf("%s: %w", role, err))
+		err = fmt.Errorf("%s: %w", role, err)
+		if svc.hasCopy(file) {
+			err = errPartial{err}
 		}
+		if failure != nil {
+			err = fmt.Errorf("%w; %w", failure, err)
+		}
+		failure = err
 	}
-	return cmp.Or(partial, missing)
+	if failure == nil && len(r.Output) == 0 {
+		return errors.New("it has no connector for stdout or stderr")
+	}
+	return failure
 }
 
 func (svc *Service) hasCopy(f blob.File) bool {
@@ -99,7 +93,7 @@ func (svc *Service) hasCopy(f blob.File) bool {
 func (svc *Service) copyFile(ctx context.Context, b *foreign.Broker, location string, f blob.File) error {
 	have := svc.Uploads.Received(f)
 	content, from, err := b.Output(ctx, location, max(0, have-overlap))
-	if isOutage(err) {
+	if err != nil && !errors.Is(err, foreign.ErrElsewhere) { // a broker that restarts may answer with any status
 		return fmt.Errorf("%w: %w", errOutage, err)
 	}
 	if err != nil {
