@@ -111,7 +111,7 @@ func endOf(order *batch.Job, job *kube.Job, pod *kube.Pod) (end batch.End) {
 		end.Failure = lost(fmt.Sprintf("machine %s had to give it up: %s", pod.Spec.Node, disrupted.Message))
 	case pod.Status.Reason != "", t.Reason == "ContainerStatusUnknown":
 		end.Failure = lost(fmt.Sprintf("machine %s has ended it: %s", pod.Spec.Node, strings.TrimSpace(why+" "+t.Message)))
-	case interrupted(job, pod, t):
+	case interrupted(pod, t):
 		end.Failure = lost(deletedPod)
 	case t.Reason == "StartError", t.Reason == "ContainerCannotRun":
 		code := startCode(t)
@@ -132,11 +132,11 @@ func outOfStorage(order *batch.Job, pod *kube.Pod) *despatch.Completion {
 }
 
 // interrupted reports whether a pod's deletion ended its program, which may have saved its state and exited with 0.
-// When the kubelet confirms a deletion, the pod loses its grace and the time of the request. Then only its job knows.
-func interrupted(job *kube.Job, pod *kube.Pod, t *kube.Terminated) bool {
-	m, conditions := pod.Metadata, job.Status.Conditions
-	failed := t.ExitCode != 0 || m.DeletionGrace == 0 && (conditions.True(kube.JobFailing) || conditions.True(kube.JobFailed))
-	return !m.Deleted.IsZero() && (failed || !t.Finished.Before(m.Deleted.Add(-time.Duration(m.DeletionGrace)*time.Second)))
+// When the kubelet confirms a deletion, the pod loses its grace and the time of the request, so nothing shows that the program was first.
+func interrupted(pod *kube.Pod, t *kube.Terminated) bool {
+	m := pod.Metadata
+	endedBefore := m.DeletionGrace > 0 && t.Finished.Before(m.Deleted.Add(-time.Duration(m.DeletionGrace)*time.Second))
+	return !m.Deleted.IsZero() && (t.ExitCode != 0 || !endedBefore)
 }
 
 const deletedPod = "its pod was deleted from the cluster"

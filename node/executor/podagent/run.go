@@ -54,18 +54,23 @@ func run(stdin string, outputs [2]string, argv []string) (status int, err error)
 	var stopping atomic.Bool
 	go func() { // ends with this process
 		for s := range signals {
+			isFirstStop := s == unix.SIGTERM && !stopping.Swap(true)
 			if s != unix.SIGTERM || gang.IsAgent(argv) { // which stops the programs of all machines together
 				_ = program.Process.Signal(s)
-			} else if !stopping.Swap(true) {
+			} else if isFirstStop {
 				procs.Freeze(procs.Own).Terminate()
 			}
 		}
 	}()
 	status, err = reapUntil(program.Process.Pid)
-	if stopping.Load() {
+	if !stopping.Load() {
+		return status, err
+	}
+	if !gang.IsAgent(argv) {
 		_, _ = reapUntil(0) // it fails when no child is left
 	}
-	return status, err
+	// Kubernetes would complete the job of a deleted pod whose program saves its state and exits with 0.
+	return cmp.Or(status, 128+int(unix.SIGTERM)), err
 }
 
 // reapUntil reaps children until one of them has ended, and returns its exit status.
