@@ -245,13 +245,7 @@ func TestPromise14OutputOutlastsAShortOutageAtTheEndOfAJob(t *testing.T) {
 			t.Run(fmt.Sprint(status, " ", end), func(t *testing.T) {
 				inTime(t, func(t *testing.T) {
 					w := newAbroad(t)
-					w.broker.Break(func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
-						if strings.HasSuffix(r.URL.Path, "stdout-get") {
-							out.WriteHeader(status)
-							return
-						}
-						broker(out, r)
-					})
+					w.broker.Break(refusesStdout(status))
 					s, there := w.runAbroad()
 					if end == ivoa.SessionCancelled {
 						_, err := w.update(alice, s, end)
@@ -416,7 +410,6 @@ func TestAJobOutlastsABrokersOutageThatBeginsAndEndsWithADenial(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newAugust(t)
 		s, _ := w.runAbroad()
-		denies := func(out http.ResponseWriter, r *http.Request, _ http.HandlerFunc) { http.NotFound(out, r) }
 		w.broker.Break(denies)
 		time.Sleep(poll)
 		w.broker.Break(unavailable)
@@ -453,40 +446,4 @@ func TestPromise14AJobThatIsStoppedAtABrokerSaysThatItsOutputIsIncomplete(t *tes
 			})
 		})
 	}
-}
-
-func TestASecondRunAtABrokerPaysNothingForItsPreparation(t *testing.T) {
-	inTime(t, func(t *testing.T) {
-		w := newAugust(t)
-		s, there := w.runAbroad()
-		w.broker.SetPhase(there, "PREPARING", "") // WAITING fell between two polls
-		time.Sleep(20 * time.Minute)
-		w.broker.SetPhase(there, "AVAILABLE", "")
-		time.Sleep(15 * time.Minute)
-		w.broker.SetPhase(there, "COMPLETED", "")
-		time.Sleep(poll)
-		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
-		assert.InDelta(t, 9, w.paid(), 0.2)
-	})
-}
-
-func TestASecondRunIsNotCountedFromTheFirstStart(t *testing.T) {
-	inTime(t, func(t *testing.T) {
-		w := newAugust(t)
-		s, there := w.runAbroad()
-		started := `{"started":"` + time.Now().UTC().Format(time.RFC3339) + `",`
-		w.broker.Break(func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
-			answer := httptest.NewRecorder()
-			broker(answer, r)
-			_, _ = io.WriteString(out, strings.Replace(answer.Body.String(), "{", started, 1))
-		})
-		w.broker.SetPhase(there, "WAITING", "")
-		time.Sleep(time.Hour)
-		w.broker.SetPhase(there, "AVAILABLE", "")
-		time.Sleep(15 * time.Minute)
-		w.broker.SetPhase(there, "COMPLETED", "")
-		time.Sleep(poll)
-		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
-		assert.InDelta(t, 9, w.paid(), 0.2)
-	})
 }

@@ -15,6 +15,8 @@ type Remote struct {
 	Quote []accounting.Quantity `json:"quote,omitempty"`
 	// Ended is until when it is charged, if that is before its end here.
 	Ended scheduling.Instant `json:"ended,omitzero"`
+	// SilentSince is the broker's last answer about it, while the broker gives no news. An end here meanwhile is charged until then.
+	SilentSince scheduling.Instant `json:"silentSince,omitzero"`
 	// Closed says that nothing is left to do at the broker: it has ended there, too.
 	Closed bool `json:"closed,omitzero"`
 }

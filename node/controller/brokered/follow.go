@@ -31,15 +31,16 @@ const (
 // follower looks after one session.
 type follower struct {
 	*Service
-	id        identity.UUID
-	phase     ivoa.SessionPhase
-	changed   scheduling.Instant // when that phase was first seen
-	heard     scheduling.Instant // the broker's last answer about it, or this node's start
-	ended     scheduling.Instant // the first report of its end, if the output has delayed the end here
-	doubted   scheduling.Instant // see doubtEnds
-	silence   string             // the error that the session's warning names
-	uncopied  error              // why the copy of its output is incomplete
-	copyTries int                // of the last of its output
+	id         identity.UUID
+	phase      ivoa.SessionPhase
+	changed    scheduling.Instant // when that phase was first seen
+	heard      scheduling.Instant // the broker's last answer about it, or this node's start
+	ended      scheduling.Instant // the first report of its end, if the output has delayed the end here
+	doubted    scheduling.Instant // see doubtEnds
+	silence    string             // the error that the session's warning names
+	uncopied   error              // why the copy of its output is incomplete
+	copyTries  int                // of the last of its output
+	copiedLast bool               // its output was copied after the program's end, while the broker released it
 }
 
 // follow compares a session with the broker's, and asks for another call until both have ended. It acts only on what is durable.
@@ -68,7 +69,7 @@ func (svc *Service) follow(ctx context.Context, k key) error {
 func (f *follower) round(ctx context.Context, s *store.Session) error {
 	r, failure := foreign.Report{}, errors.New("this node's configuration no longer lists it")
 	if b := f.brokers[s.Remote.Broker]; b != nil {
-		if r, failure = align(ctx, b, s); failure == nil && hasBegun(r) && !store.Terminal(s.Phase) {
+		if r, failure = align(ctx, b, s); failure == nil && (hasBegun(r) || store.Terminal(r.Phase) && !s.Attempt.Ref.IsZero()) && !store.Terminal(s.Phase) {
 			if done, err := f.takeOutput(ctx, b, r); !done {
 				return err
 			}
@@ -110,6 +111,7 @@ func (f *follower) takeOutput(ctx context.Context, b *foreign.Broker, r foreign.
 			if s.Attempt.Ref.IsZero() {
 				s = f.open(tx, s)
 			}
+			s = noteRestart(tx, s, r)
 			if store.Terminal(r.Phase) && s.Remote.Ended == 0 { // a cancel or a restart may come before the output
 				s = tx.Change(s, func(s *store.Session) { chargeUntil(s, tx.Now()) })
 			}
@@ -125,6 +127,9 @@ func (f *follower) takeOutput(ctx context.Context, b *foreign.Broker, r foreign.
 // tryCopy copies an attempt's output. It is done unless the last of the output deserves another try.
 func (f *follower) tryCopy(ctx context.Context, b *foreign.Broker, attempt identity.UUID, r foreign.Report) (done bool) {
 	f.uncopied = f.copyOutput(ctx, b, attempt, r)
+	if f.uncopied == nil {
+		f.copiedLast = r.Phase == ivoa.SessionReleasing
+	}
 	if f.uncopied == nil || len(r.Output) == 0 || !store.Terminal(r.Phase) {
 		return true
 	}
@@ -161,7 +166,9 @@ func align(ctx context.Context, b *foreign.Broker, s *store.Session) (foreign.Re
 type errRefused struct{ error }
 
 func isFinal(status int) bool {
-	return status == http.StatusBadRequest || status == http.StatusPaymentRequired || status == http.StatusForbidden || status == http.StatusConflict
+	return slices.Contains([]int{
+		http.StatusBadRequest, http.StatusPaymentRequired, http.StatusForbidden, http.StatusConflict, http.StatusGone, http.StatusUnprocessableEntity,
+	}, status)
 }
 
 const silenceTemplate = "{site} gives no news of the session: {reason}. It is asked again"
@@ -175,18 +182,20 @@ func (f *follower) failed(tx *engine.Tx, s *store.Session, why error) {
 	}
 	switch {
 	case denied && f.doubtEnds(now):
-		f.close(tx, f.fail(tx, s, f.heard, "{site} no longer knows the job"))
+		f.giveUp(tx, f.fail(tx, s, "{site} no longer knows the job"))
 	case store.Terminal(s.Phase):
 		f.keepCancelling(tx, s)
 	case errors.As(why, new(errRefused)):
-		f.fail(tx, s, now, "{site} refused the acceptance of its offer: {reason}; ask again", "reason", why.Error())
+		f.fail(tx, s, "{site} refused the acceptance of its offer: {reason}; ask again", "reason", why.Error())
 	case now > s.Plan.End && now.Sub(f.heard) > scheduling.SpanOf(f.Sessions.Lapse):
-		f.fail(tx, s, f.heard, "{site} hasn't answered for {time}, and the job's planned end has passed: {reason}",
+		f.fail(tx, s, "{site} hasn't answered for {time}, and the job's planned end has passed: {reason}",
 			"time", text.Duration(f.Sessions.Lapse), "reason", why.Error())
 	case !says(s, silenceTemplate) || f.silence != why.Error():
 		f.silence = why.Error()
 		f.Log.Warn("another broker gives no news of a session", "broker", s.Remote.Broker, "session", s.ID.String(), "error", why)
 		tx.Change(s, func(s *store.Session) {
+			s.Remote = new(*s.Remote)
+			s.Remote.SilentSince = cmp.Or(s.Remote.SilentSince, f.heard)
 			store.Retell(s, now, ivoa.LevelWarn, silenceTemplate, "site", string(s.Remote.Broker), "reason", why.Error())
 		})
 	}
@@ -205,7 +214,7 @@ func (f *follower) keepCancelling(tx *engine.Tx, s *store.Session) {
 	switch now := tx.Now(); {
 	case now > max(s.Plan.End, s.Modified).Add(cancelFor):
 		f.Log.Error("another broker never confirmed the end of a session", "broker", s.Remote.Broker, "session", s.ID.String(), "remote", s.Remote.ID.String())
-		f.close(tx, tx.Change(s, func(s *store.Session) {
+		f.giveUp(tx, tx.Change(s, func(s *store.Session) {
 			store.Tell(s, now, ivoa.LevelWarn, "{site} never confirmed the end", "site", string(s.Remote.Broker))
 		}))
 	case !says(s, cancelTemplate):
@@ -222,8 +231,12 @@ func says(s *store.Session, template string) bool {
 // reported takes in what the broker says.
 func (f *follower) reported(tx *engine.Tx, s *store.Session, r foreign.Report) {
 	now, before := tx.Now(), f.heard
-	if f.heard = now; says(s, silenceTemplate) {
-		s = tx.Change(s, func(s *store.Session) { s.Messages = store.WithoutMessage(s.Messages, silenceTemplate) })
+	f.heard = now
+	if s.Remote.SilentSince != 0 || says(s, silenceTemplate) {
+		s = tx.Change(s, func(s *store.Session) {
+			s.Remote = new(*s.Remote)
+			s.Remote.SilentSince, s.Messages = 0, store.WithoutMessage(s.Messages, silenceTemplate)
+		})
 	}
 	if r.Phase != ivoa.SessionOffered {
 		f.doubted = 0
@@ -240,10 +253,10 @@ func (f *follower) reported(tx *engine.Tx, s *store.Session, r foreign.Report) {
 		f.keepCancelling(tx, s)
 	case r.Phase == ivoa.SessionOffered:
 		if f.doubtEnds(now) {
-			f.fail(tx, s, now, "{site} ignores the acceptance of its offer; ask again")
+			f.fail(tx, s, "{site} ignores the acceptance of its offer; ask again")
 		}
-	case r.Phase == ivoa.SessionRejected || r.Phase == ivoa.SessionExpired:
-		f.close(tx, f.fail(tx, s, now, "the offer of {site} was {phase} there before the acceptance arrived; ask again", "phase", string(r.Phase)))
+	case s.Attempt.Ref.IsZero() && (r.Phase == ivoa.SessionRejected || r.Phase == ivoa.SessionExpired):
+		f.close(tx, f.fail(tx, s, "the offer of {site} was {phase} there before the acceptance arrived; ask again", "phase", string(r.Phase)))
 	case store.Terminal(r.Phase):
 		f.close(tx, f.finish(tx, s, r, before))
 	default:
@@ -262,95 +275,29 @@ func noteUncancelled(tx *engine.Tx, s *store.Session, r foreign.Report) *store.S
 	})
 }
 
-// progress copies a phase before the end.
-func (f *follower) progress(tx *engine.Tx, s *store.Session, r foreign.Report) *store.Session {
-	now, phase := tx.Now(), r.Phase
-	switch phase {
-	case ivoa.SessionAccepted:
-		return s
-	case ivoa.SessionPreparing:
-		if s.Attempt.Running != 0 { // the wait for another try fell between two polls
-			phase = ivoa.SessionWaiting
-		}
-	case ivoa.SessionAvailable: // where the reference stays while the program runs
-		phase = ivoa.SessionRunning
-	}
-	// The bound keeps a broker that goes back and forth from filling the store.
-	if s.Phase == phase || len(s.Trail) >= store.MaxSteps || phase != ivoa.SessionWaiting && !store.Precedes(s.Phase, phase) {
-		return s
-	}
-	return tx.Change(s, func(s *store.Session) {
-		store.Advance(s, phase, now)
-		s.Remote = new(*s.Remote)
-		switch {
-		case phase == ivoa.SessionWaiting: // the broker tries it again
-			s.Attempt.Running, s.Remote.Ended = 0, 0
-			store.Fire(s, store.EventWait, now)
-			fallthrough
-		case phase == ivoa.SessionPreparing: // the phase's time limit counts from the plan
-			s.Plan = s.Plan.StartingAt(max(s.Plan.Start, now))
-		case s.Attempt.Running == 0:
-			s.Attempt.Running = plausible(r.Started, earliestStart(s), now, now)
-			s.Plan = s.Plan.StartingAt(s.Attempt.Running.Add(-s.Plan.Preparing))
-		}
-		if phase == ivoa.SessionReleasing {
-			chargeUntil(s, now)
-		}
-	})
-}
-
-// chargeUntil stops a session's bill at an instant, unless it has stopped earlier.
-func chargeUntil(s *store.Session, until scheduling.Instant) {
-	s.Remote = new(*s.Remote)
-	s.Remote.Ended = min(cmp.Or(s.Remote.Ended, until), until)
-}
-
-// finish copies the end of a session. It was last seen alive at an instant.
-func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, seen scheduling.Instant) *store.Session {
-	now := tx.Now()
-	began := s.Attempt.Running
-	if began == 0 && (r.Phase == ivoa.SessionCompleted || !r.Started.IsZero()) { // between two polls, or while this node was down
-		// Neither the planned start nor an answer before a silence is evidence: the broker may have been jammed until now.
-		seen = max(seen, cmp.Or(s.Remote.Ended, now).Add(-scheduling.SpanOf(maxPoll)))
-		began = plausible(r.Started, earliestStart(s), now, seen)
-	}
-	return tx.Change(s, func(s *store.Session) {
-		s.Attempt.Running, s.ExitCode = began, r.ExitCode
-		end := map[ivoa.SessionPhase]store.Event{
-			ivoa.SessionCompleted: store.EventComplete, ivoa.SessionFailed: store.EventFail, ivoa.SessionCancelled: store.EventCancel,
-		}[r.Phase]
-		partial := errors.As(f.uncopied, new(errPartial))
-		if partial || f.uncopied != nil && began != 0 {
-			level := ivoa.LevelWarn
-			if partial && end == store.EventComplete {
-				level, end = ivoa.LevelError, store.EventFail
-			}
-			f.tellUncopied(s, now, level)
-		}
-		chargeUntil(s, plausible(r.Ended, began, now, now))
-		if r.Phase != ivoa.SessionCompleted {
-			store.Tell(s, now, ivoa.LevelError, "{site} reports that it is {phase}: {reason}",
-				"site", string(s.Remote.Broker), "phase", string(r.Phase), "reason", cmp.Or(r.Complaint, "it doesn't say why"))
-		}
-		store.Fire(s, end, now)
-	})
-}
-
 func (f *follower) tellUncopied(s *store.Session, now scheduling.Instant, level ivoa.Level) {
 	store.Tell(s, now, level, "the output of {site} is missing or incomplete: {reason}", "site", string(s.Remote.Broker), "reason", f.uncopied.Error())
 }
 
-// fail ends a session that the broker hasn't ended. It is charged until an instant.
-func (f *follower) fail(tx *engine.Tx, s *store.Session, until scheduling.Instant, template string, pairs ...string) *store.Session {
+// fail ends a session that the broker hasn't ended.
+func (f *follower) fail(tx *engine.Tx, s *store.Session, template string, pairs ...string) *store.Session {
 	if store.Terminal(s.Phase) {
 		return s
 	}
 	return tx.Change(s, func(s *store.Session) {
-		chargeUntil(s, until)
 		s.Messages = store.WithoutMessage(s.Messages, silenceTemplate)
 		store.Tell(s, tx.Now(), ivoa.LevelError, template, append(pairs, "site", string(s.Remote.Broker))...)
 		store.Fire(s, store.EventFail, tx.Now())
 	})
+}
+
+// giveUp is close for a session whose end the broker hasn't shown.
+func (f *follower) giveUp(tx *engine.Tx, s *store.Session) {
+	if s.Attempt.Running != 0 {
+		f.uncopied = errors.New("the program may have printed more than was copied")
+		s = tx.Change(s, func(s *store.Session) { f.tellUncopied(s, tx.Now(), ivoa.LevelWarn) })
+	}
+	f.close(tx, s)
 }
 
 // close stops following a session that has ended.
@@ -358,34 +305,6 @@ func (f *follower) close(tx *engine.Tx, s *store.Session) {
 	tx.Change(s, func(s *store.Session) {
 		s.Remote = new(*s.Remote)
 		s.Remote.Closed = true
-		s.Messages = store.WithoutMessage(s.Messages, cancelTemplate)
+		s.Messages = store.WithoutMessage(store.WithoutMessage(s.Messages, silenceTemplate), cancelTemplate)
 	})
-}
-
-// plausible is a time that a broker reports, if it lies within bounds, and otherwise a fallback.
-func plausible(reported time.Time, from, to, fallback scheduling.Instant) scheduling.Instant {
-	if reported.Before(from.Time()) || reported.After(to.Time()) {
-		return fallback
-	}
-	return scheduling.InstantOf(reported)
-}
-
-// earliestStart is when a session was accepted, or last began to wait. A broker may go on reporting the start of an earlier run.
-func earliestStart(s *store.Session) scheduling.Instant {
-	for _, step := range slices.Backward(s.Trail) {
-		if step.Phase == ivoa.SessionWaiting {
-			return step.At
-		}
-	}
-	return enteredAt(s, ivoa.SessionAccepted)
-}
-
-// enteredAt is when a session first had a phase, or else when it was created.
-func enteredAt(s *store.Session, phase ivoa.SessionPhase) scheduling.Instant {
-	for _, step := range s.Trail {
-		if step.Phase == phase {
-			return step.At
-		}
-	}
-	return s.Created
 }

@@ -26,7 +26,7 @@ func (f *follower) enforceLimit(tx *engine.Tx, s *store.Session, r foreign.Repor
 	switch {
 	case s.Phase == ivoa.SessionRunning:
 		if now > s.Attempt.Running.Add(s.Plan.Duration+overrunGrace) {
-			f.fail(tx, s, now, "stopped: it ran at {site} for longer than the {booked} that were offered",
+			f.fail(tx, s, "stopped: it ran at {site} for longer than the {booked} that were offered",
 				"booked", text.Duration(s.Plan.Duration.Duration()))
 		}
 		return
@@ -38,7 +38,7 @@ func (f *follower) enforceLimit(tx *engine.Tx, s *store.Session, r foreign.Repor
 		due = max(due, enteredAt(s, ivoa.SessionPreparing)) // older releases didn't move the plan of a late job
 	}
 	if now > due.Add(grace) {
-		f.fail(tx, s, now, "the job is stuck at {site}: it is still {phase}, {time} late. The delay isn't charged; try another site",
+		f.fail(tx, s, "the job is stuck at {site}: it is still {phase}, {time} late. The delay isn't charged; try another site",
 			"phase", string(r.Phase), "time", text.Duration(grace.Duration()))
 	}
 }

@@ -54,7 +54,7 @@ func (svc *Service) settle(tx *engine.Tx, s *store.Session) {
 		tx.Record(svc.billing.VoidHold(s, now)...)
 		return
 	}
-	ended := max(cmp.Or(s.Remote.Ended, now), s.Attempt.Running)
+	ended := max(cmp.Or(s.Remote.Ended, s.Remote.SilentSince, now), s.Attempt.Running)
 	began := cmp.Or(s.Attempt.Running, ended)
 	ran := min(ended.Sub(began), s.Plan.Duration)
 	c := accounting.CompleteAttempt{

@@ -1,0 +1,137 @@
+package node
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/api/ivoa"
+	"starling/node/foreign/foreigntest"
+)
+
+// reportsStart has a broker say when its sessions have started.
+func reportsStart(at time.Time) foreigntest.Fault {
+	return func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
+		answer := httptest.NewRecorder()
+		broker(answer, r)
+		_, _ = io.WriteString(out, strings.Replace(answer.Body.String(), "{", `{"started":"`+at.UTC().Format(time.RFC3339)+`",`, 1))
+	}
+}
+
+func refusesStdout(status int) foreigntest.Fault {
+	return func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
+		if strings.HasSuffix(r.URL.Path, "stdout-get") {
+			out.WriteHeader(status)
+			return
+		}
+		broker(out, r)
+	}
+}
+
+func denies(out http.ResponseWriter, r *http.Request, _ http.HandlerFunc) { http.NotFound(out, r) }
+
+func (w abroad) cancelAbroad(s *ivoa.Session) {
+	_, err := w.update(alice, s, ivoa.SessionCancelled)
+	require.NoError(w.t, err)
+}
+
+func TestASecondRunAtABrokerHasItsOwnTimeLimitAndCharge(t *testing.T) {
+	for _, between := range []string{"ACCEPTED", "WAITING", "PREPARING", "unseen"} {
+		t.Run(between, func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				w := newAugust(t)
+				s, there := w.runAbroad()
+				w.broker.Break(reportsStart(time.Now())) // also during the second run, unless nothing else shows that run
+				time.Sleep(19 * time.Minute)
+				if between == "unseen" {
+					w.broker.Break(reportsStart(time.Now()))
+				} else {
+					w.broker.SetPhase(there, between, "")
+					time.Sleep(time.Hour)
+				}
+				w.broker.SetPhase(there, "AVAILABLE", "")
+				time.Sleep(15 * time.Minute)
+				w.broker.SetPhase(there, "COMPLETED", "")
+				time.Sleep(poll)
+				assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+				assert.InDelta(t, 9, w.paid(), 0.2)
+			})
+		})
+	}
+}
+
+func TestAJobThatEndsDuringItsBrokersSilenceIsChargedUntilTheLastAnswer(t *testing.T) {
+	for name, meanwhile := range map[string]func(abroad, *ivoa.Session){
+		"the node restarts": func(w abroad, _ *ivoa.Session) { w.crash() },
+		"the user cancels":  abroad.cancelAbroad,
+	} {
+		t.Run(name, func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				w := newAbroad(t)
+				s, _ := w.runAbroad()
+				w.broker.Break(unavailable)
+				time.Sleep(30 * time.Minute)
+				meanwhile(w, s)
+				w.broker.Break(denies)
+				time.Sleep(3 * time.Minute)
+				assert.Less(t, w.paid(), 0.25)
+				assert.Contains(t, textOf(w.session(s).Meta), "is missing or incomplete")
+				assert.NotContains(t, textOf(w.session(s).Meta), "It is asked again")
+			})
+		})
+	}
+}
+
+func TestTheWaitForABrokersOutputIsFreeAfterAnyEnd(t *testing.T) {
+	for _, end := range []string{"FAILED", "CANCELLED", "EXPIRED"} {
+		t.Run(end, func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				w := newAbroad(t)
+				s, there := w.runAbroad()
+				w.broker.Break(refusesStdout(http.StatusServiceUnavailable))
+				w.broker.SetPhase(there, end, "two\n")
+				time.Sleep(3 * time.Minute)
+				assert.Less(t, w.paid(), 0.25)
+				assert.Contains(t, textOf(w.session(s).Meta), "reports that it is "+end)
+			})
+		})
+	}
+}
+
+func TestABrokerMayDeleteTheOutputWhenItHasReleasedAJob(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAbroad(t)
+		s, there := w.runAbroad()
+		w.broker.SetPhase(there, "RELEASING", "two\n")
+		time.Sleep(poll)
+		w.broker.Break(refusesStdout(http.StatusNotFound))
+		w.broker.SetPhase(there, "COMPLETED", "")
+		time.Sleep(3 * time.Minute)
+		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+		assert.Equal(t, "one\ntwo\n", w.stdoutOf(s))
+	})
+}
+
+func TestABrokerMayRefuseAnAcceptanceWithAnyFinalStatus(t *testing.T) {
+	for _, status := range []int{http.StatusGone, http.StatusUnprocessableEntity} {
+		inTime(t, func(t *testing.T) {
+			w := newAbroad(t)
+			w.broker.Break(func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
+				if r.Method == http.MethodPost && strings.Contains(r.URL.Path, "/sessions/") {
+					out.WriteHeader(status)
+					return
+				}
+				broker(out, r)
+			})
+			s := w.acceptAbroad()
+			time.Sleep(poll)
+			assert.Contains(t, textOf(w.session(s).Meta), "refused the acceptance")
+		})
+	}
+}

@@ -1,0 +1,133 @@
+package brokered
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"starling/api/ivoa"
+	"starling/node/engine"
+	"starling/node/foreign"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// progress copies a phase before the end.
+func (f *follower) progress(tx *engine.Tx, s *store.Session, r foreign.Report) *store.Session {
+	now, phase := tx.Now(), r.Phase
+	switch phase {
+	case ivoa.SessionAccepted, ivoa.SessionPreparing:
+		if s.Attempt.Running != 0 { // the wait for another try fell between two polls
+			phase = ivoa.SessionWaiting
+		} else if phase == ivoa.SessionAccepted {
+			return s
+		}
+	case ivoa.SessionAvailable: // where the reference stays while the program runs
+		phase = ivoa.SessionRunning
+	}
+	// The bound keeps a broker that goes back and forth from filling the store.
+	if s.Phase == phase || len(s.Trail) >= store.MaxSteps || phase != ivoa.SessionWaiting && !store.Precedes(s.Phase, phase) {
+		return s
+	}
+	return tx.Change(s, func(s *store.Session) {
+		store.Advance(s, phase, now)
+		s.Remote = new(*s.Remote)
+		switch {
+		case phase == ivoa.SessionWaiting: // the broker tries it again
+			s.Attempt.Running, s.Remote.Ended = 0, 0
+			store.Fire(s, store.EventWait, now)
+			fallthrough
+		case phase == ivoa.SessionPreparing: // the phase's time limit counts from the plan
+			s.Plan = s.Plan.StartingAt(max(s.Plan.Start, now))
+		case s.Attempt.Running == 0:
+			s.Attempt.Running = plausible(r.Started, earliestStart(s), now, now)
+			s.Plan = s.Plan.StartingAt(s.Attempt.Running.Add(-s.Plan.Preparing))
+		}
+		if phase == ivoa.SessionReleasing {
+			chargeUntil(s, now)
+		}
+	})
+}
+
+// noteRestart moves a session's start to that of a second run, which has begun without a wait that a poll has seen.
+func noteRestart(tx *engine.Tx, s *store.Session, r foreign.Report) *store.Session {
+	started := plausible(r.Started, s.Attempt.Running.Add(doubtFor), tx.Now(), 0) // a smaller difference may be that of the clocks
+	if s.Attempt.Running == 0 || started == 0 || len(s.Trail) >= store.MaxSteps {
+		return s
+	}
+	return tx.Change(s, func(s *store.Session) {
+		s.Remote = new(*s.Remote)
+		s.Attempt.Running, s.Remote.Ended, s.Plan = started, 0, s.Plan.StartingAt(started.Add(-s.Plan.Preparing))
+		store.Tell(s, tx.Now(), ivoa.LevelWarn, "{site} has started the program again", "site", string(s.Remote.Broker))
+	})
+}
+
+// chargeUntil stops a session's bill at an instant, unless it has stopped earlier.
+func chargeUntil(s *store.Session, until scheduling.Instant) {
+	s.Remote = new(*s.Remote)
+	s.Remote.Ended = min(cmp.Or(s.Remote.Ended, until), until)
+}
+
+// finish copies the end of a session. It was last seen alive at an instant.
+func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, seen scheduling.Instant) *store.Session {
+	now := tx.Now()
+	began := s.Attempt.Running
+	if began == 0 && (r.Phase == ivoa.SessionCompleted || !r.Started.IsZero()) { // between two polls, or while this node was down
+		// Neither the planned start nor an answer before a silence is evidence: the broker may have been jammed until now.
+		seen = max(seen, cmp.Or(s.Remote.Ended, now).Add(-scheduling.SpanOf(maxPoll)))
+		began = plausible(r.Started, earliestStart(s), now, seen)
+	}
+	return tx.Change(s, func(s *store.Session) {
+		s.Attempt.Running, s.ExitCode = began, r.ExitCode
+		end := store.EventFail
+		switch r.Phase {
+		case ivoa.SessionCompleted:
+			end = store.EventComplete
+		case ivoa.SessionCancelled:
+			end = store.EventCancel
+		}
+		partial := errors.As(f.uncopied, new(errPartial)) && !(f.copiedLast && errors.Is(f.uncopied, errOutage))
+		if partial || f.uncopied != nil && began != 0 {
+			level := ivoa.LevelWarn
+			if partial && end == store.EventComplete {
+				level, end = ivoa.LevelError, store.EventFail
+			}
+			f.tellUncopied(s, now, level)
+		}
+		chargeUntil(s, plausible(r.Ended, began, now, now))
+		if r.Phase != ivoa.SessionCompleted {
+			store.Tell(s, now, ivoa.LevelError, "{site} reports that it is {phase}: {reason}",
+				"site", string(s.Remote.Broker), "phase", string(r.Phase), "reason", cmp.Or(r.Complaint, "it doesn't say why"))
+		}
+		store.Fire(s, end, now)
+	})
+}
+
+// plausible is a time that a broker reports, if it lies within bounds, and otherwise a fallback.
+func plausible(reported time.Time, from, to, fallback scheduling.Instant) scheduling.Instant {
+	if reported.Before(from.Time()) || reported.After(to.Time()) {
+		return fallback
+	}
+	return scheduling.InstantOf(reported)
+}
+
+// earliestStart is when a session was accepted, or last began to wait. A broker may go on reporting the start of an earlier run.
+func earliestStart(s *store.Session) scheduling.Instant {
+	for _, step := range slices.Backward(s.Trail) {
+		if step.Phase == ivoa.SessionWaiting {
+			return step.At
+		}
+	}
+	return enteredAt(s, ivoa.SessionAccepted)
+}
+
+// enteredAt is when a session first had a phase, or else when it was created.
+func enteredAt(s *store.Session, phase ivoa.SessionPhase) scheduling.Instant {
+	for _, step := range s.Trail {
+		if step.Phase == phase {
+			return step.At
+		}
+	}
+	return s.Created
+}
