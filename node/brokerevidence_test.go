@@ -16,11 +16,13 @@ import (
 )
 
 // reportsStart has a broker say when its sessions have started.
-func reportsStart(at time.Time) foreigntest.Fault {
+func reportsStart(at time.Time) foreigntest.Fault { return reports("started", at) }
+
+func reports(member string, at time.Time) foreigntest.Fault {
 	return func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
 		answer := httptest.NewRecorder()
 		broker(answer, r)
-		_, _ = io.WriteString(out, strings.Replace(answer.Body.String(), "{", `{"started":"`+at.UTC().Format(time.RFC3339)+`",`, 1))
+		_, _ = io.WriteString(out, strings.Replace(answer.Body.String(), "{", `{"`+member+`":"`+at.UTC().Format(time.RFC3339)+`",`, 1))
 	}
 }
 
@@ -42,7 +44,7 @@ func (w abroad) cancelAbroad(s *ivoa.Session) {
 }
 
 func TestASecondRunAtABrokerHasItsOwnTimeLimitAndCharge(t *testing.T) {
-	for _, between := range []string{"ACCEPTED", "WAITING", "PREPARING", "unseen"} {
+	for _, between := range []string{"ACCEPTED", "WAITING", "PREPARING", "RELEASING", "unseen"} {
 		t.Run(between, func(t *testing.T) {
 			inTime(t, func(t *testing.T) {
 				w := newAugust(t)
@@ -57,6 +59,8 @@ func TestASecondRunAtABrokerHasItsOwnTimeLimitAndCharge(t *testing.T) {
 				}
 				w.broker.SetPhase(there, "AVAILABLE", "")
 				time.Sleep(15 * time.Minute)
+				w.broker.SetPhase(there, "RELEASING", "")
+				time.Sleep(30 * time.Minute)
 				w.broker.SetPhase(there, "COMPLETED", "")
 				time.Sleep(poll)
 				assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
@@ -104,18 +108,57 @@ func TestTheWaitForABrokersOutputIsFreeAfterAnyEnd(t *testing.T) {
 	}
 }
 
-func TestABrokerMayDeleteTheOutputWhenItHasReleasedAJob(t *testing.T) {
+func TestTheNodesDowntimeIsNoAnswerOfABroker(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newAbroad(t)
-		s, there := w.runAbroad()
-		w.broker.SetPhase(there, "RELEASING", "two\n")
-		time.Sleep(poll)
-		w.broker.Break(refusesStdout(http.StatusNotFound))
-		w.broker.SetPhase(there, "COMPLETED", "")
+		s, _ := w.runAbroad()
+		w.stop()
+		time.Sleep(30 * time.Minute)
+		w.broker.Break(func(out http.ResponseWriter, _ *http.Request, _ http.HandlerFunc) { out.WriteHeader(http.StatusGone) })
+		w.start()
 		time.Sleep(3 * time.Minute)
-		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
-		assert.Equal(t, "one\ntwo\n", w.stdoutOf(s))
+		require.Equal(t, ivoa.SessionFailed, w.session(s).Phase)
+		assert.Less(t, w.paid(), 0.25)
 	})
+}
+
+func TestABrokersFastClockIsNoSecondRun(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAugust(t)
+		_, there := w.runAbroad()
+		w.broker.Break(reportsStart(time.Now().Add(3 * time.Minute)))
+		time.Sleep(15 * time.Minute)
+		w.broker.SetPhase(there, "COMPLETED", "")
+		time.Sleep(poll)
+		assert.InDelta(t, 9.2, w.paid(), 0.2)
+	})
+}
+
+func TestAReportedEndHoldsDuringTheWaitForOutput(t *testing.T) {
+	for want, meanwhile := range map[ivoa.SessionPhase]func(abroad, *ivoa.Session){
+		ivoa.SessionCompleted: func(w abroad, _ *ivoa.Session) { w.broker.Break(denies) },
+		ivoa.SessionCancelled: abroad.cancelAbroad,
+	} {
+		t.Run(string(want), func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				w := newAbroad(t)
+				w.broker.Break(refusesStdout(http.StatusNotFound)) // a part of the output would fail the job
+				s, there := w.runAbroad()
+				ended := reports("ended", time.Now())
+				w.broker.Break(unavailable)
+				w.broker.SetPhase(there, "COMPLETED", "")
+				time.Sleep(30 * time.Minute)
+				w.broker.Break(func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
+					refusesStdout(http.StatusNotFound)(out, r, func(out http.ResponseWriter, r *http.Request) { ended(out, r, broker) })
+				})
+				time.Sleep(time.Minute)
+				meanwhile(w, s)
+				time.Sleep(3 * time.Minute)
+				assert.Equal(t, want, w.session(s).Phase)
+				assert.Less(t, w.paid(), 0.25)
+			})
+		})
+	}
 }
 
 func TestABrokerMayRefuseAnAcceptanceWithAnyFinalStatus(t *testing.T) {

@@ -31,16 +31,16 @@ const (
 // follower looks after one session.
 type follower struct {
 	*Service
-	id         identity.UUID
-	phase      ivoa.SessionPhase
-	changed    scheduling.Instant // when that phase was first seen
-	heard      scheduling.Instant // the broker's last answer about it, or this node's start
-	ended      scheduling.Instant // the first report of its end, if the output has delayed the end here
-	doubted    scheduling.Instant // see doubtEnds
-	silence    string             // the error that the session's warning names
-	uncopied   error              // why the copy of its output is incomplete
-	copyTries  int                // of the last of its output
-	copiedLast bool               // its output was copied after the program's end, while the broker released it
+	id        identity.UUID
+	phase     ivoa.SessionPhase
+	changed   scheduling.Instant // when that phase was first seen
+	heard     scheduling.Instant // the broker's last answer about it, or this node's start
+	ended     scheduling.Instant // the first report of its end, if the output has delayed the end here
+	doubted   scheduling.Instant // see doubtEnds
+	silence   string             // the error that the session's warning names
+	uncopied  error              // why the copy of its output is incomplete
+	copyTries int                // of the last of its output
+	last      foreign.Report     // zero until the broker has answered this process
 }
 
 // follow compares a session with the broker's, and asks for another call until both have ended. It acts only on what is durable.
@@ -69,7 +69,11 @@ func (svc *Service) follow(ctx context.Context, k key) error {
 func (f *follower) round(ctx context.Context, s *store.Session) error {
 	r, failure := foreign.Report{}, errors.New("this node's configuration no longer lists it")
 	if b := f.brokers[s.Remote.Broker]; b != nil {
-		if r, failure = align(ctx, b, s); failure == nil && (hasBegun(r) || store.Terminal(r.Phase) && !s.Attempt.Ref.IsZero()) && !store.Terminal(s.Phase) {
+		r, failure = align(ctx, b, s)
+		if failure == nil {
+			defer func() { f.last = r }()
+		}
+		if failure == nil && (hasBegun(r) || store.Terminal(r.Phase) && !s.Attempt.Ref.IsZero()) && !store.Terminal(s.Phase) {
 			if done, err := f.takeOutput(ctx, b, r); !done {
 				return err
 			}
@@ -111,10 +115,10 @@ func (f *follower) takeOutput(ctx context.Context, b *foreign.Broker, r foreign.
 			if s.Attempt.Ref.IsZero() {
 				s = f.open(tx, s)
 			}
-			s = noteRestart(tx, s, r)
-			if store.Terminal(r.Phase) && s.Remote.Ended == 0 { // a cancel or a restart may come before the output
-				s = tx.Change(s, func(s *store.Session) { chargeUntil(s, tx.Now()) })
+			if !r.Started.Equal(f.last.Started) {
+				s = noteRestart(tx, s, r)
 			}
+			s = noteEnd(tx, s, r)
 			attempt = s.Attempt.Ref
 		}
 		return nil
@@ -127,9 +131,6 @@ func (f *follower) takeOutput(ctx context.Context, b *foreign.Broker, r foreign.
 // tryCopy copies an attempt's output. It is done unless the last of the output deserves another try.
 func (f *follower) tryCopy(ctx context.Context, b *foreign.Broker, attempt identity.UUID, r foreign.Report) (done bool) {
 	f.uncopied = f.copyOutput(ctx, b, attempt, r)
-	if f.uncopied == nil {
-		f.copiedLast = r.Phase == ivoa.SessionReleasing
-	}
 	if f.uncopied == nil || len(r.Output) == 0 || !store.Terminal(r.Phase) {
 		return true
 	}
@@ -176,12 +177,16 @@ const silenceTemplate = "{site} gives no news of the session: {reason}. It is as
 // failed handles a round without an answer. A broker that is only silent may well be running the
 // program, so the session waits for it at least until its planned end.
 func (f *follower) failed(tx *engine.Tx, s *store.Session, why error) {
-	now, denied := tx.Now(), foreign.HasStatus(why, http.StatusNotFound)
+	now, denied := tx.Now(), foreign.HasStatus(why, http.StatusNotFound) || foreign.HasStatus(why, http.StatusGone)
 	if !denied {
 		f.doubted = 0 // an outage between two denials confirms neither
 	}
 	switch {
 	case denied && f.doubtEnds(now):
+		if store.Terminal(f.last.Phase) { // the broker has deleted the session during the wait for its output
+			f.reported(tx, s, f.last)
+			return
+		}
 		f.giveUp(tx, f.fail(tx, s, "{site} no longer knows the job"))
 	case store.Terminal(s.Phase):
 		f.keepCancelling(tx, s)
@@ -195,10 +200,18 @@ func (f *follower) failed(tx *engine.Tx, s *store.Session, why error) {
 		f.Log.Warn("another broker gives no news of a session", "broker", s.Remote.Broker, "session", s.ID.String(), "error", why)
 		tx.Change(s, func(s *store.Session) {
 			s.Remote = new(*s.Remote)
-			s.Remote.SilentSince = cmp.Or(s.Remote.SilentSince, f.heard)
+			s.Remote.SilentSince = cmp.Or(s.Remote.SilentSince, f.lastSeen(s))
 			store.Retell(s, now, ivoa.LevelWarn, silenceTemplate, "site", string(s.Remote.Broker), "reason", why.Error())
 		})
 	}
+}
+
+// lastSeen is until when a session is known to have run. Answers aren't stored, so after a restart of this node only its start is known.
+func (f *follower) lastSeen(s *store.Session) scheduling.Instant {
+	if f.last.Phase == "" {
+		return s.Attempt.Running
+	}
+	return f.heard
 }
 
 // doubtEnds notes an answer that may be a passing mistake, and reports whether such answers have lasted too long for that.

@@ -23,8 +23,11 @@ func (f *follower) progress(tx *engine.Tx, s *store.Session, r foreign.Report) *
 		} else if phase == ivoa.SessionAccepted {
 			return s
 		}
-	case ivoa.SessionAvailable: // where the reference stays while the program runs
+	case ivoa.SessionAvailable, ivoa.SessionRunning: // the reference stays AVAILABLE while the program runs
 		phase = ivoa.SessionRunning
+		if s.Phase == ivoa.SessionReleasing {
+			phase = ivoa.SessionWaiting
+		}
 	}
 	// The bound keeps a broker that goes back and forth from filling the store.
 	if s.Phase == phase || len(s.Trail) >= store.MaxSteps || phase != ivoa.SessionWaiting && !store.Precedes(s.Phase, phase) {
@@ -44,16 +47,14 @@ func (f *follower) progress(tx *engine.Tx, s *store.Session, r foreign.Report) *
 			s.Attempt.Running = plausible(r.Started, earliestStart(s), now, now)
 			s.Plan = s.Plan.StartingAt(s.Attempt.Running.Add(-s.Plan.Preparing))
 		}
-		if phase == ivoa.SessionReleasing {
-			chargeUntil(s, now)
-		}
 	})
 }
 
 // noteRestart moves a session's start to that of a second run, which has begun without a wait that a poll has seen.
 func noteRestart(tx *engine.Tx, s *store.Session, r foreign.Report) *store.Session {
-	started := plausible(r.Started, s.Attempt.Running.Add(doubtFor), tx.Now(), 0) // a smaller difference may be that of the clocks
-	if s.Attempt.Running == 0 || started == 0 || len(s.Trail) >= store.MaxSteps {
+	earliest := s.Attempt.Running.Add(doubtFor) // a smaller difference may be that of the clocks
+	started := plausible(r.Started, earliest, tx.Now(), tx.Now())
+	if s.Attempt.Running == 0 || r.Started.Before(earliest.Time()) || started < earliest || len(s.Trail) >= store.MaxSteps {
 		return s
 	}
 	return tx.Change(s, func(s *store.Session) {
@@ -61,6 +62,15 @@ func noteRestart(tx *engine.Tx, s *store.Session, r foreign.Report) *store.Sessi
 		s.Attempt.Running, s.Remote.Ended, s.Plan = started, 0, s.Plan.StartingAt(started.Add(-s.Plan.Preparing))
 		store.Tell(s, tx.Now(), ivoa.LevelWarn, "{site} has started the program again", "site", string(s.Remote.Broker))
 	})
+}
+
+// noteEnd stops the bill at the first report that the program has ended. A cancel or a restart may come before the output.
+func noteEnd(tx *engine.Tx, s *store.Session, r foreign.Report) *store.Session {
+	if s.Remote.Ended != 0 || r.Phase != ivoa.SessionReleasing && !store.Terminal(r.Phase) {
+		return s
+	}
+	ended := plausible(r.Ended, cmp.Or(s.Attempt.Running, earliestStart(s)), tx.Now(), tx.Now())
+	return tx.Change(s, func(s *store.Session) { chargeUntil(s, ended) })
 }
 
 // chargeUntil stops a session's bill at an instant, unless it has stopped earlier.
@@ -87,7 +97,7 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 		case ivoa.SessionCancelled:
 			end = store.EventCancel
 		}
-		partial := errors.As(f.uncopied, new(errPartial)) && !(f.copiedLast && errors.Is(f.uncopied, errOutage))
+		partial := errors.As(f.uncopied, new(errPartial))
 		if partial || f.uncopied != nil && began != 0 {
 			level := ivoa.LevelWarn
 			if partial && end == store.EventComplete {
