@@ -135,11 +135,15 @@ func TestABrokersFastClockIsNoSecondRun(t *testing.T) {
 }
 
 func TestAReportedEndHoldsDuringTheWaitForOutput(t *testing.T) {
-	for want, meanwhile := range map[ivoa.SessionPhase]func(abroad, *ivoa.Session){
-		ivoa.SessionCompleted: func(w abroad, _ *ivoa.Session) { w.broker.Break(denies) },
-		ivoa.SessionCancelled: abroad.cancelAbroad,
+	for name, c := range map[string]struct {
+		meanwhile func(abroad, *ivoa.Session)
+		ends      ivoa.SessionPhase
+	}{
+		"a denial": {func(w abroad, _ *ivoa.Session) { w.broker.Break(denies) }, ivoa.SessionCompleted},
+		"silence":  {func(w abroad, _ *ivoa.Session) { w.broker.Break(unavailable) }, ivoa.SessionCompleted},
+		"a cancel": {abroad.cancelAbroad, ivoa.SessionCancelled},
 	} {
-		t.Run(string(want), func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			inTime(t, func(t *testing.T) {
 				w := newAbroad(t)
 				w.broker.Break(refusesStdout(http.StatusNotFound)) // a part of the output would fail the job
@@ -152,9 +156,9 @@ func TestAReportedEndHoldsDuringTheWaitForOutput(t *testing.T) {
 					refusesStdout(http.StatusNotFound)(out, r, func(out http.ResponseWriter, r *http.Request) { ended(out, r, broker) })
 				})
 				time.Sleep(time.Minute)
-				meanwhile(w, s)
-				time.Sleep(3 * time.Minute)
-				assert.Equal(t, want, w.session(s).Phase)
+				c.meanwhile(w, s)
+				time.Sleep(3 * time.Hour)
+				assert.Equal(t, c.ends, w.session(s).Phase)
 				assert.Less(t, w.paid(), 0.25)
 			})
 		})
@@ -177,4 +181,60 @@ func TestABrokerMayRefuseAnAcceptanceWithAnyFinalStatus(t *testing.T) {
 			assert.Contains(t, textOf(w.session(s).Meta), "refused the acceptance")
 		})
 	}
+}
+
+func TestPromise14ASlowDownloadOfABrokersOutputEnds(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w, printed := newAbroad(t), strings.Repeat("one\n", 200_000)
+		w.broker.BytesPerSecond = 8000
+		s, there := w.runAbroad()
+		w.broker.Break(servesStdout(printed, false))
+		w.broker.SetPhase(there, "COMPLETED", "")
+		time.Sleep(10 * time.Minute)
+		require.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+		assert.Equal(t, len(printed), len(w.stdoutOf(s)))
+	})
+}
+
+func TestPollsThatWaitBehindHangingDownloadsCostNothing(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAbroad(t)
+		for range 32 {
+			w.acceptAbroad()
+		}
+		for _, phase := range []string{"AVAILABLE", "COMPLETED"} {
+			time.Sleep(2 * time.Minute)
+			for _, there := range w.broker.Accepted() {
+				w.broker.SetPhase(there, phase, "")
+			}
+		}
+		w.broker.Break(func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
+			if strings.HasSuffix(r.URL.Path, "stdout-get") {
+				<-r.Context().Done()
+			}
+			broker(out, r)
+		})
+		time.Sleep(30 * time.Minute)
+		assert.InDelta(t, 1.2, w.paid()/float64(len(w.settled())), 0.2)
+	})
+}
+
+func TestPromise14AJobThatRanAfterItFailedHereSaysThatItsOutputIsMissing(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAbroad(t)
+		w.broker.Break(func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
+			if len(w.broker.Accepted()) > 0 {
+				unavailable(out, r, broker)
+				return
+			}
+			broker(out, r)
+		})
+		s := w.acceptAbroad()
+		time.Sleep(3 * time.Hour)
+		w.broker.SetPhase(w.broker.Accepted()[0], "COMPLETED", "one\n")
+		w.broker.Break(nil)
+		time.Sleep(poll)
+		assert.Equal(t, ivoa.SessionFailed, w.session(s).Phase)
+		assert.Contains(t, textOf(w.session(s).Meta), "is missing or incomplete")
+	})
 }

@@ -363,9 +363,10 @@ func TestPromise14TheOutputsOfTwoRunsAtABrokerAreNotSpliced(t *testing.T) {
 		last string
 		ends ivoa.SessionPhase
 	}{
-		"continued": {first + "two\n", ivoa.SessionCompleted},
-		"longer":    {strings.Repeat("two\n", 4000), ivoa.SessionFailed},
-		"shorter":   {"two\n", ivoa.SessionFailed},
+		"continued":        {first + "two\n", ivoa.SessionCompleted},
+		"alike at its end": {"two\n" + first, ivoa.SessionFailed},
+		"longer":           {strings.Repeat("two\n", 4000), ivoa.SessionFailed},
+		"shorter":          {"two\n", ivoa.SessionFailed},
 	} {
 		for how, ranges := range map[string]bool{"whole": false, "by ranges": true} {
 			t.Run(name+" "+how, func(t *testing.T) {

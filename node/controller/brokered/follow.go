@@ -118,7 +118,7 @@ func (f *follower) takeOutput(ctx context.Context, b *foreign.Broker, r foreign.
 			if !r.Started.Equal(f.last.Started) {
 				s = noteRestart(tx, s, r)
 			}
-			s = noteEnd(tx, s, r)
+			s = f.noteEnd(tx, s, r)
 			attempt = s.Attempt.Ref
 		}
 		return nil
@@ -181,18 +181,18 @@ func (f *follower) failed(tx *engine.Tx, s *store.Session, why error) {
 	if !denied {
 		f.doubted = 0 // an outage between two denials confirms neither
 	}
+	isForgotten := denied && f.doubtEnds(now)
+	isLost := now > s.Plan.End && now.Sub(max(f.heard, f.ended)) > scheduling.SpanOf(f.Sessions.Lapse)
 	switch {
-	case denied && f.doubtEnds(now):
-		if store.Terminal(f.last.Phase) { // the broker has deleted the session during the wait for its output
-			f.reported(tx, s, f.last)
-			return
-		}
+	case (isForgotten || isLost) && store.Terminal(f.last.Phase): // during the wait for its output
+		f.reported(tx, s, f.last)
+	case isForgotten:
 		f.giveUp(tx, f.fail(tx, s, "{site} no longer knows the job"))
 	case store.Terminal(s.Phase):
 		f.keepCancelling(tx, s)
 	case errors.As(why, new(errRefused)):
 		f.fail(tx, s, "{site} refused the acceptance of its offer: {reason}; ask again", "reason", why.Error())
-	case now > s.Plan.End && now.Sub(f.heard) > scheduling.SpanOf(f.Sessions.Lapse):
+	case isLost:
 		f.fail(tx, s, "{site} hasn't answered for {time}, and the job's planned end has passed: {reason}",
 			"time", text.Duration(f.Sessions.Lapse), "reason", why.Error())
 	case !says(s, silenceTemplate) || f.silence != why.Error():
@@ -259,7 +259,7 @@ func (f *follower) reported(tx *engine.Tx, s *store.Session, r foreign.Report) {
 		if errors.As(f.uncopied, new(errPartial)) {
 			s = tx.Change(s, func(s *store.Session) { f.tellUncopied(s, now, ivoa.LevelWarn) })
 		}
-		f.close(tx, noteUncancelled(tx, s, r))
+		f.close(tx, f.noteUncancelled(tx, s, r))
 	case store.Terminal(s.Phase) && r.Phase == ivoa.SessionOffered && now.Sub(f.changed) >= doubtFor:
 		f.close(tx, s) // no acceptance is on its way any more, so nothing will run
 	case store.Terminal(s.Phase):
@@ -278,13 +278,17 @@ func (f *follower) reported(tx *engine.Tx, s *store.Session, r foreign.Report) {
 }
 
 // noteUncancelled warns of a session that has ended here, and that the broker has run to its own end.
-func noteUncancelled(tx *engine.Tx, s *store.Session, r foreign.Report) *store.Session {
+func (f *follower) noteUncancelled(tx *engine.Tx, s *store.Session, r foreign.Report) *store.Session {
 	if r.Phase != ivoa.SessionCompleted && r.Phase != ivoa.SessionFailed {
 		return s
 	}
 	return tx.Change(s, func(s *store.Session) {
 		store.Tell(s, tx.Now(), ivoa.LevelWarn, "{site} didn't cancel the job, which ended there as {phase}",
 			"site", string(s.Remote.Broker), "phase", string(r.Phase))
+		if s.Attempt.Ref.IsZero() {
+			f.uncopied = errors.New("the job had ended here before it was seen to start")
+			f.tellUncopied(s, tx.Now(), ivoa.LevelWarn)
+		}
 	})
 }
 

@@ -14,14 +14,19 @@ import (
 	"starling/federation/text"
 	"starling/node/data/blob"
 	"starling/node/foreign"
+	"starling/node/store"
 )
 
 const (
-	maxOutput   = 64 << 20 // bytes of stdout and stderr together
+	maxOutput = 64 << 20 // bytes of stdout and stderr together
+	// copyTimeout bounds a copy while the program runs, and any pause in the last copy.
 	copyTimeout = time.Minute
+	// lastCopyTimeout allows maxOutput at 75 kB/s.
+	lastCopyTimeout = 15 * time.Minute
 	// maxCopyTries is how often the end of a session waits for the rest of its output.
 	maxCopyTries = 4
 	// overlap is how many bytes of a copy are read again, to see that the broker's stream is still the same one.
+	// The last copy compares all bytes.
 	overlap = 4 << 10
 )
 
@@ -36,10 +41,14 @@ func (e errPartial) Unwrap() error { return e.error }
 var errOutage = errors.New("it is unavailable")
 
 // download marks a connection that breaks as an outage.
-type download struct{ io.Reader }
+type download struct {
+	io.Reader
+	idle *time.Timer
+}
 
 func (d download) Read(p []byte) (int, error) {
 	n, err := d.Reader.Read(p)
+	d.idle.Reset(copyTimeout)
 	if err != nil && err != io.EOF {
 		err = fmt.Errorf("%w: %w", errOutage, err)
 	}
@@ -53,14 +62,12 @@ func (svc *Service) copyOutput(ctx context.Context, b *foreign.Broker, attempt i
 		return errors.New("this node keeps no files of other machines")
 	}
 	defer svc.Uploads.Ended(attempt)
-	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
-	defer cancel()
 	var failure error
 	for _, role := range outputRoles() {
 		file := blob.File{Attempt: attempt, Role: role, Name: role}
 		var err error
 		if r.Output[role] != "" {
-			err = svc.copyFile(ctx, b, r.Output[role], file)
+			err = svc.copyFile(ctx, b, r, file)
 		} else if svc.hasCopy(file) {
 			err = errors.New("its connector is gone")
 		}
@@ -90,9 +97,18 @@ func (svc *Service) hasCopy(f blob.File) bool {
 	return err == nil
 }
 
-func (svc *Service) copyFile(ctx context.Context, b *foreign.Broker, location string, f blob.File) error {
+func (svc *Service) copyFile(ctx context.Context, b *foreign.Broker, r foreign.Report, f blob.File) error {
 	have := svc.Uploads.Received(f)
-	content, from, err := b.Output(ctx, location, max(0, have-overlap))
+	from, timeout := max(0, have-overlap), copyTimeout
+	if store.Terminal(r.Phase) {
+		from, timeout = 0, lastCopyTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	ctx, giveUp := context.WithCancelCause(ctx)
+	idle := time.AfterFunc(copyTimeout, func() { giveUp(context.DeadlineExceeded) })
+	defer idle.Stop()
+	content, from, err := b.Output(ctx, r.Output[f.Role], from)
 	if err != nil && !errors.Is(err, foreign.ErrElsewhere) { // a broker that restarts may answer with any status
 		return fmt.Errorf("%w: %w", errOutage, err)
 	}
@@ -100,7 +116,7 @@ func (svc *Service) copyFile(ctx context.Context, b *foreign.Broker, location st
 		return err
 	}
 	defer content.Close()
-	body, truncated := io.Reader(download{content}), false
+	body, truncated := io.Reader(download{content, idle}), false
 	if from == 0 {
 		if body, truncated, err = foreign.Truncated(body); err != nil {
 			return err

@@ -65,11 +65,15 @@ func noteRestart(tx *engine.Tx, s *store.Session, r foreign.Report) *store.Sessi
 }
 
 // noteEnd stops the bill at the first report that the program has ended. A cancel or a restart may come before the output.
-func noteEnd(tx *engine.Tx, s *store.Session, r foreign.Report) *store.Session {
+func (f *follower) noteEnd(tx *engine.Tx, s *store.Session, r foreign.Report) *store.Session {
 	if s.Remote.Ended != 0 || r.Phase != ivoa.SessionReleasing && !store.Terminal(r.Phase) {
 		return s
 	}
-	ended := plausible(r.Ended, cmp.Or(s.Attempt.Running, earliestStart(s)), tx.Now(), tx.Now())
+	seen := tx.Now()
+	if f.last.Phase != "" && s.Remote.SilentSince == 0 { // the poll may have waited behind the downloads of other sessions
+		seen = min(seen, f.heard.Add(scheduling.SpanOf(maxPoll)))
+	}
+	ended := plausible(r.Ended, cmp.Or(s.Attempt.Running, earliestStart(s)), tx.Now(), seen)
 	return tx.Change(s, func(s *store.Session) { chargeUntil(s, ended) })
 }
 

@@ -28,6 +28,7 @@ import (
 	"time"
 
 	"starling/api/ivoa"
+	"starling/federation/backoff"
 )
 
 // Object is a JSON object.
@@ -44,6 +45,9 @@ type Call struct {
 
 // Reference is the broker. It runs nothing: a test moves its sessions on with SetPhase.
 type Reference struct {
+	// BytesPerSecond slows the stdout that RoundTrip serves; 0: no limit.
+	BytesPerSecond int
+
 	URL   string
 	Token string  // that it requires, except of anonymous GETs; "": none
 	User  string  // if set, it has no issuer, and wants Token as this user's password
@@ -93,7 +97,23 @@ func (b *Reference) RoundTrip(r *http.Request) (*http.Response, error) {
 	if answer.ContentLength > int64(w.Body.Len()) {
 		answer.Body = io.NopCloser(io.MultiReader(w.Body, iotest.ErrReader(io.ErrUnexpectedEOF)))
 	}
+	if strings.HasSuffix(r.URL.Path, "stdout-get") && b.BytesPerSecond > 0 {
+		answer.Body = slowBody{answer.Body, r, b.BytesPerSecond}
+	}
 	return answer, nil
+}
+
+type slowBody struct {
+	io.ReadCloser
+	request        *http.Request
+	bytesPerSecond int
+}
+
+func (s slowBody) Read(p []byte) (int, error) {
+	if !backoff.Sleep(s.request.Context(), time.Second) {
+		return 0, s.request.Context().Err()
+	}
+	return s.ReadCloser.Read(p[:min(len(p), s.bytesPerSecond)])
 }
 
 // ServeHTTP implements http.Handler.
