@@ -19,10 +19,15 @@ import (
 func reportsStart(at time.Time) foreigntest.Fault { return reports("started", at) }
 
 func reports(member string, at time.Time) foreigntest.Fault {
+	return replaces("{", `{"`+member+`":"`+at.UTC().Format(time.RFC3339)+`",`)
+}
+
+// replaces changes the first such text in each answer.
+func replaces(text, by string) foreigntest.Fault {
 	return func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
 		answer := httptest.NewRecorder()
 		broker(answer, r)
-		_, _ = io.WriteString(out, strings.Replace(answer.Body.String(), "{", `{"`+member+`":"`+at.UTC().Format(time.RFC3339)+`",`, 1))
+		_, _ = io.WriteString(out, strings.Replace(answer.Body.String(), text, by, 1))
 	}
 }
 
@@ -86,6 +91,7 @@ func TestAJobThatEndsDuringItsBrokersSilenceIsChargedUntilTheLastAnswer(t *testi
 				time.Sleep(3 * time.Minute)
 				assert.Less(t, w.paid(), 0.25)
 				assert.Contains(t, textOf(w.session(s).Meta), "is missing or incomplete")
+				assert.WithinDuration(t, w.session(s).Started.Time, w.session(s).Ended.Time, time.Minute)
 				assert.NotContains(t, textOf(w.session(s).Meta), "It is asked again")
 			})
 		})
@@ -236,5 +242,48 @@ func TestPromise14AJobThatRanAfterItFailedHereSaysThatItsOutputIsMissing(t *test
 		time.Sleep(poll)
 		assert.Equal(t, ivoa.SessionFailed, w.session(s).Phase)
 		assert.Contains(t, textOf(w.session(s).Meta), "is missing or incomplete")
+	})
+}
+
+func TestPromise14WhatAProgramPrintsInItsGraceAtABrokerIsCopied(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAbroad(t)
+		s, there := w.runAbroad()
+		w.broker.Break(replaces("{", `{"stopping":true,`))
+		w.cancelAbroad(s)
+		time.Sleep(5 * time.Minute)
+		w.broker.SetPhase(there, "CANCELLED", "saved\n")
+		w.broker.Break(nil)
+		time.Sleep(poll)
+		assert.Equal(t, "one\nsaved\n", w.stdoutOf(s))
+		assert.Less(t, w.paid(), 0.25)
+	})
+}
+
+func TestABrokersSlowClockMakesNoJobFree(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAugust(t)
+		w.acceptAbroad()
+		started := time.Now().Add(-5 * time.Second)
+		time.Sleep(poll)
+		w.stop()
+		time.Sleep(15 * time.Minute)
+		w.broker.SetPhase(w.broker.Accepted()[0], "COMPLETED", "")
+		w.broker.Break(reportsStart(started))
+		w.start()
+		time.Sleep(poll)
+		assert.InDelta(t, 9.2, w.paid(), 0.2)
+	})
+}
+
+func TestPromise14ACompletedJobHasItsBrokersWarnings(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAbroad(t)
+		s, there := w.runAbroad()
+		w.broker.Break(replaces(`"uuid":"`+there, `"messages":[{"level":"WARN","message":"a file was dropped"}],"uuid":"`+there))
+		w.broker.SetPhase(there, "COMPLETED", "")
+		time.Sleep(poll)
+		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+		assert.Contains(t, textOf(w.session(s).Meta), "a file was dropped")
 	})
 }

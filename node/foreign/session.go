@@ -65,6 +65,9 @@ func readReport(body []byte, id identity.UUID) (Report, error) {
 		return Report{}, errors.New("it answers with another session")
 	}
 	r := Report{Phase: s.Phase, Started: s.Started.Time, Ended: s.Ended.Time, Output: map[string]string{}}
+	if s.Stopping && (s.Phase == ivoa.SessionCancelled || s.Phase == ivoa.SessionFailed) { // its program may still print
+		r.Phase = ivoa.SessionReleasing
+	}
 	switch s.Phase {
 	case ivoa.SessionCompleted, ivoa.SessionFailed, ivoa.SessionCancelled, ivoa.SessionRejected, ivoa.SessionExpired:
 		if r.Ended.IsZero() {

@@ -44,7 +44,7 @@ func (f *follower) progress(tx *engine.Tx, s *store.Session, r foreign.Report) *
 		case phase == ivoa.SessionPreparing: // the phase's time limit counts from the plan
 			s.Plan = s.Plan.StartingAt(max(s.Plan.Start, now))
 		case s.Attempt.Running == 0:
-			s.Attempt.Running = plausible(r.Started, earliestStart(s), now, now)
+			s.Attempt.Running = startOf(s, r, now, now)
 			s.Plan = s.Plan.StartingAt(s.Attempt.Running.Add(-s.Plan.Preparing))
 		}
 	})
@@ -90,7 +90,7 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 	if began == 0 && (r.Phase == ivoa.SessionCompleted || !r.Started.IsZero()) { // between two polls, or while this node was down
 		// Neither the planned start nor an answer before a silence is evidence: the broker may have been jammed until now.
 		seen = max(seen, cmp.Or(s.Remote.Ended, now).Add(-scheduling.SpanOf(maxPoll)))
-		began = plausible(r.Started, earliestStart(s), now, seen)
+		began = startOf(s, r, now, seen)
 	}
 	return tx.Change(s, func(s *store.Session) {
 		s.Attempt.Running, s.ExitCode = began, r.ExitCode
@@ -100,6 +100,9 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 			end = store.EventComplete
 		case ivoa.SessionCancelled:
 			end = store.EventCancel
+		}
+		if r.Phase == ivoa.SessionCompleted && r.Complaint != "" {
+			store.Tell(s, now, ivoa.LevelWarn, "{site} warns: {reason}", "site", string(s.Remote.Broker), "reason", r.Complaint)
 		}
 		partial := errors.As(f.uncopied, new(errPartial))
 		if partial || f.uncopied != nil && began != 0 {
@@ -124,6 +127,15 @@ func plausible(reported time.Time, from, to, fallback scheduling.Instant) schedu
 		return fallback
 	}
 	return scheduling.InstantOf(reported)
+}
+
+// startOf is the start that a broker reports, if that is plausible. A slow clock may put a first run before its acceptance.
+func startOf(s *store.Session, r foreign.Report, now, fallback scheduling.Instant) scheduling.Instant {
+	earliest := earliestStart(s)
+	if slices.ContainsFunc(s.Trail, func(step store.Step) bool { return step.Phase == ivoa.SessionRunning }) {
+		return plausible(r.Started, earliest, now, fallback)
+	}
+	return max(earliest, plausible(r.Started, earliest.Add(-doubtFor), now, fallback))
 }
 
 // earliestStart is when a session was accepted, or last began to wait. A broker may go on reporting the start of an earlier run.

@@ -73,5 +73,8 @@ func (svc *Service) settle(tx *engine.Tx, s *store.Session) {
 		c.Failure.Code = *s.ExitCode
 	}
 	tx.Record(append(notes, c)...)
-	tx.Change(s, func(s *store.Session) { s.Attempt.Ended = true })
+	tx.Change(s, func(s *store.Session) {
+		s.Remote = new(*s.Remote)
+		s.Attempt.Ended, s.Remote.Ended = true, ended
+	})
 }
