@@ -1,6 +1,7 @@
 package node
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -276,14 +277,39 @@ func TestABrokersSlowClockMakesNoJobFree(t *testing.T) {
 	})
 }
 
-func TestPromise14ACompletedJobHasItsBrokersWarnings(t *testing.T) {
+func TestPromise14AnEndedJobHasAllWarnings(t *testing.T) {
+	for _, end := range []ivoa.SessionPhase{ivoa.SessionCompleted, ivoa.SessionCancelled} {
+		t.Run(string(end), func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				w := newAugust(t)
+				s, there := w.runAbroad()
+				w.broker.Break(replaces(`"uuid":"`+there, `"messages":[{"level":"WARN","message":"a file was dropped"}],"uuid":"`+there))
+				if end == ivoa.SessionCancelled {
+					w.cancelAbroad(s)
+				}
+				w.broker.SetPhase(there, string(end), "")
+				time.Sleep(poll)
+				assert.Equal(t, end, w.session(s).Phase)
+				assert.Regexp(t, "(?s)a file was dropped.*is missing or incomplete", textOf(w.session(s).Meta))
+			})
+		})
+	}
+}
+
+// A Starling node shows a job as running after its own outage, until the executor has reported.
+func TestABrokerThatReturnsHasTimeToCatchUp(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newAbroad(t)
 		s, there := w.runAbroad()
-		w.broker.Break(replaces(`"uuid":"`+there, `"messages":[{"level":"WARN","message":"a file was dropped"}],"uuid":"`+there))
+		started := w.session(s).Started.Time
+		w.broker.Break(unavailable)
+		time.Sleep(40 * time.Minute)
+		w.broker.Break(nil)
+		time.Sleep(poll)
 		w.broker.SetPhase(there, "COMPLETED", "")
+		w.broker.Break(replaces("{", fmt.Sprintf(`{"started":%q,"ended":%q,"usage":{"seconds":50},`, ivoa.FormatInstant(started), ivoa.FormatInstant(time.Now()))))
 		time.Sleep(poll)
 		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
-		assert.Contains(t, textOf(w.session(s).Meta), "a file was dropped")
+		assert.InDelta(t, 0.5, w.paid(), 0.02)
 	})
 }

@@ -36,6 +36,8 @@ type follower struct {
 	changed   scheduling.Instant // when that phase was first seen
 	heard     scheduling.Instant // the broker's last answer about it, or this node's start
 	ended     scheduling.Instant // the first report of its end, if the output has delayed the end here
+	returned  scheduling.Instant // the first answer after the latest silence
+	overdue   scheduling.Instant // the first answer after the limit of its phase
 	doubted   scheduling.Instant // see doubtEnds
 	silence   string             // the error that the session's warning names
 	uncopied  error              // why the copy of its output is incomplete
@@ -246,6 +248,7 @@ func (f *follower) reported(tx *engine.Tx, s *store.Session, r foreign.Report) {
 	now, before := tx.Now(), f.heard
 	f.heard = now
 	if s.Remote.SilentSince != 0 || says(s, silenceTemplate) {
+		f.returned = now
 		s = tx.Change(s, func(s *store.Session) {
 			s.Remote = new(*s.Remote)
 			s.Remote.SilentSince, s.Messages = 0, store.WithoutMessage(s.Messages, silenceTemplate)
@@ -256,9 +259,12 @@ func (f *follower) reported(tx *engine.Tx, s *store.Session, r foreign.Report) {
 	}
 	switch {
 	case store.Terminal(s.Phase) && store.Terminal(r.Phase):
-		if errors.As(f.uncopied, new(errPartial)) {
-			s = tx.Change(s, func(s *store.Session) { f.tellUncopied(s, now, ivoa.LevelWarn) })
-		}
+		s = tx.Change(s, func(s *store.Session) {
+			passOnWarnings(s, r, now)
+			if f.lacksOutput(s) {
+				f.tellUncopied(s, now, ivoa.LevelWarn)
+			}
+		})
 		f.close(tx, f.noteUncancelled(tx, s, r))
 	case store.Terminal(s.Phase) && r.Phase == ivoa.SessionOffered && now.Sub(f.changed) >= doubtFor:
 		f.close(tx, s) // no acceptance is on its way any more, so nothing will run
@@ -290,6 +296,17 @@ func (f *follower) noteUncancelled(tx *engine.Tx, s *store.Session, r foreign.Re
 			f.tellUncopied(s, tx.Now(), ivoa.LevelWarn)
 		}
 	})
+}
+
+func passOnWarnings(s *store.Session, r foreign.Report, now scheduling.Instant) {
+	if r.Complaint != "" {
+		store.Tell(s, now, ivoa.LevelWarn, "{site} warns: {reason}", "site", string(s.Remote.Broker), "reason", r.Complaint)
+	}
+}
+
+// lacksOutput reports whether the last copy has failed for a program that is known to have run.
+func (f *follower) lacksOutput(s *store.Session) bool {
+	return errors.As(f.uncopied, new(errPartial)) || f.uncopied != nil && s.Attempt.Running != 0
 }
 
 func (f *follower) tellUncopied(s *store.Session, now scheduling.Instant, level ivoa.Level) {

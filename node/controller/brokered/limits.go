@@ -25,7 +25,7 @@ func (f *follower) enforceLimit(tx *engine.Tx, s *store.Session, r foreign.Repor
 	due, grace := s.Plan.RunStart(), scheduling.SpanOf(f.Sessions.Lapse)
 	switch {
 	case s.Phase == ivoa.SessionRunning:
-		if now > s.Attempt.Running.Add(s.Plan.Duration+overrunGrace) {
+		if f.isOverdue(s.Attempt.Running.Add(s.Plan.Duration+overrunGrace), now) {
 			f.fail(tx, s, "stopped: it ran at {site} for longer than the {booked} that were offered",
 				"booked", text.Duration(s.Plan.Duration.Duration()))
 		}
@@ -37,8 +37,18 @@ func (f *follower) enforceLimit(tx *engine.Tx, s *store.Session, r foreign.Repor
 	default:
 		due = max(due, enteredAt(s, ivoa.SessionPreparing)) // older releases didn't move the plan of a late job
 	}
-	if now > due.Add(grace) {
+	if f.isOverdue(due.Add(grace), now) {
 		f.fail(tx, s, "the job is stuck at {site}: it is still {phase}, {time} late. The delay isn't charged; try another site",
 			"phase", string(r.Phase), "time", text.Duration(grace.Duration()))
 	}
+}
+
+// isOverdue gives a broker that has been silent some time to hear from its own machines. Short silences put no limit off for ever.
+func (f *follower) isOverdue(limit, now scheduling.Instant) bool {
+	if now <= limit {
+		f.overdue = 0
+		return false
+	}
+	f.overdue = cmp.Or(f.overdue, now)
+	return now.Sub(min(f.returned, f.overdue)) >= doubtFor
 }

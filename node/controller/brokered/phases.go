@@ -101,13 +101,12 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 		case ivoa.SessionCancelled:
 			end = store.EventCancel
 		}
-		if r.Phase == ivoa.SessionCompleted && r.Complaint != "" {
-			store.Tell(s, now, ivoa.LevelWarn, "{site} warns: {reason}", "site", string(s.Remote.Broker), "reason", r.Complaint)
+		if r.Phase == ivoa.SessionCompleted {
+			passOnWarnings(s, r, now)
 		}
-		partial := errors.As(f.uncopied, new(errPartial))
-		if partial || f.uncopied != nil && began != 0 {
+		if f.lacksOutput(s) {
 			level := ivoa.LevelWarn
-			if partial && end == store.EventComplete {
+			if errors.As(f.uncopied, new(errPartial)) && end == store.EventComplete {
 				level, end = ivoa.LevelError, store.EventFail
 			}
 			f.tellUncopied(s, now, level)
