@@ -2629,6 +2629,7 @@ components:
             noRestart: {type: boolean, description: "Its program is never started a second time."}
             requeue: {type: boolean, description: "It goes on from its checkpoint after the time limit."}
             crate: {type: boolean, description: "The directories that it sends become RO-Crates."}
+            chargedUntil: {type: string, format: date-time, description: "Of a session that has ended: its last attempt is charged from `started` until then."}
             stopping: {type: boolean, description: "Its phase is final, but its program or some of its runs haven't stopped yet, and may write more results."}
             notify:
               type: array

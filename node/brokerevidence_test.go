@@ -1,7 +1,6 @@
 package node
 
 import (
-	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -298,18 +297,31 @@ func TestPromise14AnEndedJobHasAllWarnings(t *testing.T) {
 
 // A Starling node shows a job as running after its own outage, until the executor has reported.
 func TestABrokerThatReturnsHasTimeToCatchUp(t *testing.T) {
-	inTime(t, func(t *testing.T) {
-		w := newAbroad(t)
-		s, there := w.runAbroad()
-		started := w.session(s).Started.Time
-		w.broker.Break(unavailable)
-		time.Sleep(40 * time.Minute)
-		w.broker.Break(nil)
-		time.Sleep(poll)
-		w.broker.SetPhase(there, "COMPLETED", "")
-		w.broker.Break(replaces("{", fmt.Sprintf(`{"started":%q,"ended":%q,"usage":{"seconds":50},`, ivoa.FormatInstant(started), ivoa.FormatInstant(time.Now()))))
-		time.Sleep(poll)
-		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
-		assert.InDelta(t, 0.5, w.paid(), 0.02)
-	})
+	for name, meanwhile := range map[string]func(abroad){
+		"at once":           func(abroad) {},
+		"the node restarts": abroad.crash,
+		"a second outage":   func(w abroad) { w.outage(3 * time.Minute) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				w := newAbroad(t)
+				s, there := w.runAbroad()
+				w.outage(40 * time.Minute)
+				time.Sleep(poll)
+				meanwhile(w)
+				time.Sleep(poll)
+				w.broker.Break(reports("chargedUntil", w.session(s).Started.Add(50*time.Second)))
+				w.broker.SetPhase(there, "COMPLETED", "")
+				time.Sleep(poll)
+				assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+				assert.InDelta(t, 0.5, w.paid(), 0.02)
+			})
+		})
+	}
+}
+
+func (w abroad) outage(length time.Duration) {
+	w.broker.Break(unavailable)
+	time.Sleep(length)
+	w.broker.Break(nil)
 }

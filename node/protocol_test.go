@@ -88,6 +88,7 @@ func TestPromise7TheBillStopsAtTheCancel(t *testing.T) {
 		entry, err := w.complete(d, done)
 		require.NoError(t, err)
 		assert.Equal(t, "40 s", amountOf(entry.Resources, accounting.CoreSeconds))
+		assert.Equal(t, 20*time.Second, w.session(s).ChargedUntil.Sub(w.session(s).Started.Time))
 		assert.Equal(t, "20 GiB s", amountOf(entry.Resources, accounting.MemoryGiBSeconds), "what the node measures")
 		assert.Equal(t, "100 ", amountOf(entry.Resources, "photons"), "a share of what it can't measure")
 		assert.Equal(t, "7 B", amountOf(entry.Resources, accounting.BytesStaged))

@@ -55,6 +55,8 @@ type Session struct {
 	// the session came to its end.
 	Started Time `json:"started,omitzero"`
 	Ended   Time `json:"ended,omitzero"`
+	// ChargedUntil is our own: the end of the charged time of the last attempt, once that attempt and the session have ended.
+	ChargedUntil Time `json:"chargedUntil,omitzero"`
 	// Stopping is our own: its phase is final, but its program or some of its runs haven't stopped, and may write more.
 	Stopping bool `json:"stopping,omitzero"`
 	// ExitCode is our own: the program's exit status in its last attempt, 128 and

@@ -66,8 +66,8 @@ func readReport(body []byte, id identity.UUID) (Report, error) {
 	}
 	r := Report{Phase: s.Phase, Started: s.Started.Time, Ended: s.Ended.Time, Output: map[string]string{}}
 	// Starling's session ends after its results are saved, which may be long after its program.
-	if s.Usage != nil && !r.Started.IsZero() && s.Usage.Seconds > 0 && s.Usage.Seconds < r.Ended.Sub(r.Started).Seconds() {
-		r.Ended = r.Started.Add(time.Duration(s.Usage.Seconds * float64(time.Second)))
+	if !s.ChargedUntil.IsZero() {
+		r.Ended = s.ChargedUntil.Time
 	}
 	if s.Stopping && (s.Phase == ivoa.SessionCancelled || s.Phase == ivoa.SessionFailed) { // its program may still print
 		r.Phase = ivoa.SessionReleasing

@@ -412,6 +412,8 @@ type Attempt struct {
 	Saving scheduling.Instant `json:"saving,omitzero"`
 	// EndedUnstopped says that no stop had been ordered by then.
 	EndedUnstopped bool `json:"endedUnstopped,omitzero"`
+	// ChargedUntil is set when it has ended. An attempt that is lost costs nothing.
+	ChargedUntil scheduling.Instant `json:"chargedUntil,omitzero"`
 	// ClockLag is by how much its executor's clock is known to be behind.
 	ClockLag scheduling.Span `json:"clockLag,omitzero"`
 	// Vacated is when it gave up its cores, if its results were still to be sent then.

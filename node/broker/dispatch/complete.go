@@ -233,7 +233,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	s = tx.Change(s, func(s *store.Session) {
 		dequeue(s, now)
 		s.Attempt.Ended, s.Attempt.Steps, s.Attempt.Usage = true, stepsOf(s, c), a.totalUsage()
-		s.ExitCode = c.ExitCode
+		s.ExitCode, s.Attempt.ChargedUntil = c.ExitCode, until
 		if again {
 			warnOfCheckpoint(s, c.CheckpointError, now)
 			store.Fire(s, store.EventRetry, now)

@@ -67,6 +67,9 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 		view.ExitCode = &code
 	}
 	view.Started, view.Ended = store.Instant(s.Attempt.Running), ended(s)
+	if store.Terminal(s.Phase) && s.Attempt.Running != 0 {
+		view.ChargedUntil = store.Instant(s.Attempt.ChargedUntil)
+	}
 	view.Priority, view.NoRestart, view.Requeue, view.Waiting = string(s.Priority), s.NoRestart, s.Requeue, waiting(s)
 	view.Crate, view.Stopping = s.Crate, store.StillStopping(s)
 	view.Steps, view.Usage = viewSteps(s.Attempt.Steps), viewUsage(s.Attempt.Usage)

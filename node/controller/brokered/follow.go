@@ -36,7 +36,7 @@ type follower struct {
 	changed   scheduling.Instant // when that phase was first seen
 	heard     scheduling.Instant // the broker's last answer about it, or this node's start
 	ended     scheduling.Instant // the first report of its end, if the output has delayed the end here
-	returned  scheduling.Instant // the first answer after the latest silence
+	returned  scheduling.Instant // the first answer after the latest silence, or this node's start
 	overdue   scheduling.Instant // the first answer after the limit of its phase
 	doubted   scheduling.Instant // see doubtEnds
 	silence   string             // the error that the session's warning names
@@ -53,7 +53,7 @@ func (svc *Service) follow(ctx context.Context, k key) error {
 		return nil
 	}
 	if err == nil {
-		known, _ := svc.followers.LoadOrStore(s.ID, &follower{Service: svc, id: s.ID, heard: svc.Now()})
+		known, _ := svc.followers.LoadOrStore(s.ID, &follower{Service: svc, id: s.ID, heard: svc.Now(), returned: svc.Now()})
 		f := known.(*follower)
 		if s.Phase != f.phase {
 			f.phase, f.changed = s.Phase, svc.Now()
@@ -249,6 +249,9 @@ func (f *follower) reported(tx *engine.Tx, s *store.Session, r foreign.Report) {
 	f.heard = now
 	if s.Remote.SilentSince != 0 || says(s, silenceTemplate) {
 		f.returned = now
+		if now.Sub(before) >= doubtFor {
+			f.overdue = 0
+		}
 		s = tx.Change(s, func(s *store.Session) {
 			s.Remote = new(*s.Remote)
 			s.Remote.SilentSince, s.Messages = 0, store.WithoutMessage(s.Messages, silenceTemplate)

@@ -19,7 +19,7 @@ const (
 )
 
 // enforceLimit fails a session that has been in its phase for too long. The limits count from
-// stored times, so a restart of this node doesn't extend them.
+// stored times, so a restart of this node extends them by doubtFor at most.
 func (f *follower) enforceLimit(tx *engine.Tx, s *store.Session, r foreign.Report) {
 	now := tx.Now()
 	due, grace := s.Plan.RunStart(), scheduling.SpanOf(f.Sessions.Lapse)

@@ -73,7 +73,7 @@ func (f *follower) noteEnd(tx *engine.Tx, s *store.Session, r foreign.Report) *s
 	if f.last.Phase != "" && s.Remote.SilentSince == 0 { // the poll may have waited behind the downloads of other sessions
 		seen = min(seen, f.heard.Add(scheduling.SpanOf(maxPoll)))
 	}
-	ended := plausible(r.Ended, cmp.Or(s.Attempt.Running, earliestStart(s)), tx.Now(), seen)
+	ended := plausible(r.Ended, cmp.Or(s.Attempt.Running, earliestStart(s)).Add(-doubtFor), tx.Now(), seen) // its clock may be slow
 	return tx.Change(s, func(s *store.Session) { chargeUntil(s, ended) })
 }
 
