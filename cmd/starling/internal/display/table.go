@@ -22,6 +22,8 @@ type Column struct {
 	Fallback bool
 	// Optional is left out where no row has anything in it.
 	Optional bool
+	// Terminal is shown only at a terminal, and Pipe only elsewhere: scripts count the columns that they know.
+	Terminal, Pipe bool
 	// Short shortens its cells, which it gets all together.
 	Short func([]string) []string
 	// Paint colours a cell where there are colours.
@@ -154,7 +156,7 @@ func (t *Table) layout(names []string, width int) (shown []int, widths []int) {
 		for _, r := range t.rows {
 			content = max(content, utf8.RuneCountInString(r.cells[i]))
 		}
-		if (c.Optional || c.Fallback) && content == 0 {
+		if (c.Optional || c.Fallback) && content == 0 || c.Terminal && width <= 0 || c.Pipe && width > 0 {
 			continue
 		}
 		widths[i] = max(content, utf8.RuneCountInString(names[i]))
