@@ -159,6 +159,10 @@ class Client:
         found = self._node.sessions(name=name, phase=",".join(words(phase)).upper(), owner=self._user(), limit=min(limit, 1000))
         return Table(Job(self._node, document) for document in itertools.islice(found, limit))
 
+    def budget(self) -> str:
+        """Return a sentence that says what is left of your budgets, as `starling budgets` does."""
+        return _answer(self._node.get("/budgets"), "Client.budget")
+
     def ls(self, place: str = "home:") -> list[str]:
         """Return the places of the files in a directory of a home or a store, or of a pattern's matches. A directory's ends with /."""
         listed = self._files("ls", places.operands(place), directory=bool(re.search(r"[*?[]", place)) and not place.endswith("/"))
@@ -265,6 +269,12 @@ class Client:
         for problem in problems(offer_set):
             warn(problem)
         return Table(Offer(self._node, offer) for offer in offer_set["offers"])
+
+
+def _answer(document: Document, caller: str) -> str:
+    if "answer" not in document:
+        raise Error(_TOO_OLD.format(caller))
+    return str(document["answer"])
 
 
 def _has_uploads(job: Document) -> bool:
