@@ -4527,6 +4527,7 @@ components:
               url: {type: string, description: "By which clients reach it; empty where that isn't known."}
               alive: {type: boolean}
               ageSeconds: {type: number, description: "How old is what is said of it, which it said of itself."}
+              answer: {type: string, description: "How full the site is, in a sentence for people."}
               member: {$ref: "#/components/schemas/Member"}
               broker:
                 type: object
@@ -4894,6 +4895,7 @@ components:
       type: object
       required: [ready]
       properties:
+        answer: {type: string, description: "Whether the node is well, in a sentence for people: its worst problem, and what to do."}
         ready: {type: boolean}
         drained: {type: boolean, description: "It is well, and takes no new work, as its operator wants it."}
         reasons: {type: array, items: {type: string}}
