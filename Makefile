@@ -4,7 +4,7 @@ GO ?= go
 # The commit stands in the programs where git tells which it is.
 STAMP := $(shell git status >/dev/null 2>&1 && echo -buildvcs=true || echo -buildvcs=false)
 
-.PHONY: all build install dist module test test-simulation test-processes test-race test-slow test-interop test-reference test-released test-real test-long demo cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz docs format lint clean
+.PHONY: all build install dist module test test-simulation test-processes test-race test-slow test-interop test-reference test-released test-real test-long demo demo-sites cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz docs format lint clean
 
 all: build
 
@@ -12,7 +12,7 @@ all: build
 # for time, in the compiler and linker too.
 export GOFLAGS += -trimpath
 export CGO_ENABLED = 0
-build demo explore lint test test-simulation test-race: export GOGC ?= 400
+build demo demo-sites explore lint test test-simulation test-race: export GOGC ?= 400
 
 # The programs. bin/starling is all of Starling, in one file.
 build:
@@ -34,8 +34,8 @@ dist:
 	GO="$(GO)" sh deploy/package/dist.sh
 
 # The address at which others find the repository, for `go install` and imports:
-#   make module PATH=git.example.org/srcnet/starling
-# This PATH isn't that of commands, which make itself still has in its environment.
+#   make module MODULE=git.example.org/srcnet/starling
+# PATH= means the same. It hides the search path for commands, so that is read back from make's own environment.
 ifeq ($(origin PATH),command line)
 MODULE := $(PATH)
 override PATH := $(shell /usr/bin/tr '\0' '\n' </proc/$$PPID/environ | /usr/bin/sed -n 's/^PATH=//p')
@@ -127,10 +127,12 @@ test-long:
 	$(MAKE) test-real
 
 # Three sites, real requests, where they go and why, what came out and what it cost.
+# demo-sites starts the same sites without the requests, and leaves them running until Ctrl-C.
 # One build, with the same flags for both programs: they share most of their packages.
-demo:
+demo-sites: DEMOFLAGS = -sites
+demo demo-sites:
 	$(GO) build $(STAMP) -o bin/ ./cmd/starling ./deploy/demo
-	bin/demo bin/starling deploy/examples
+	bin/demo $(DEMOFLAGS) bin/starling deploy/examples
 
 # Five sites in Docker, with TLS, tokens and networks of their own: see CONTRIBUTING.md. They
 # stay until cluster-down, which removes the keys and the data too, unless KEEP=1.

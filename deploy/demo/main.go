@@ -6,11 +6,14 @@
 //
 // It runs the starling binary as users at the sites would, prints each command before
 // it runs it, takes ports that are free, and leaves nothing behind.
+//
+// With -sites it only starts the sites, for the reader's own commands, and keeps them until it is interrupted.
 package main
 
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/signal"
@@ -22,22 +25,25 @@ import (
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	// However slow the machine, the demo ends by itself.
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
-	defer cancel()
-	if len(os.Args) != 3 {
-		fmt.Fprintln(os.Stderr, "usage: demo STARLING-BINARY EXAMPLES-DIRECTORY")
+	sitesOnly := flag.Bool("sites", false, "only start the sites, and keep them running until Ctrl-C")
+	flag.Parse()
+	if flag.NArg() != 2 {
+		fmt.Fprintln(os.Stderr, "usage: demo [-sites] STARLING-BINARY EXAMPLES-DIRECTORY")
 		os.Exit(2)
 	}
-	if err := demo(ctx, os.Args[1], os.Args[2]); err != nil {
+	if err := demo(ctx, flag.Arg(0), flag.Arg(1), *sitesOnly); err != nil {
 		fmt.Fprintln(os.Stderr, "demo:", err)
 		os.Exit(1)
 	}
 }
 
-func demo(ctx context.Context, binary, examples string) (err error) {
+func demo(ctx context.Context, binary, examples string, sitesOnly bool) (err error) {
+	interrupted := ctx.Done()
+	// However slow the machine, the start and the story end by themselves.
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
+	defer cancel()
 	dir, err := os.MkdirTemp("", "starling-demo-")
 	if err != nil {
 		return err
@@ -69,5 +75,12 @@ func demo(ctx context.Context, binary, examples string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, all.stop()) }()
+	if sitesOnly {
+		fmt.Println("\nThe sites run until you press Ctrl-C, which also deletes their jobs and files.")
+		fmt.Println("Open a site's address in a browser, or paste this line into another terminal:")
+		fmt.Printf("\n    export STARLING_NODE=%s PATH=\"%s:$PATH\"\n", all.Nodes[0].URL, filepath.Dir(binary))
+		<-interrupted
+		return nil
+	}
 	return story{terminal.User{Binary: binary, Dir: dir}, all}.tell(ctx)
 }

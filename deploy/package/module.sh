@@ -4,7 +4,7 @@
 set -eu
 to=${1:-}
 if ! printf %s "$to" | grep -Eq '^[a-z0-9.-]+\.[a-z]+(:[0-9]+)?(/[A-Za-z0-9._~-]+)+$'; then
-	echo "make module PATH=git.example.org/srcnet/starling: PATH is the repository's address, without https://, not \"$to\"" >&2
+	echo "make module MODULE=git.example.org/srcnet/starling: MODULE is the repository's address, without https://, not \"$to\"" >&2
 	exit 2
 fi
 go=${GO:-go}

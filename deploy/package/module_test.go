@@ -44,7 +44,7 @@ func TestTheModuleHasAPublicAddressInOneStep(t *testing.T) {
 		return string(said)
 	}
 	in("../..", `git ls-files -coz --exclude-standard | tar --null --ignore-failed-read -T - -c | tar -x -C "$COPY"`, "COPY="+copied)
-	in(copied, "git init -q -b main && git add -A && make module PATH="+address)
+	in(copied, "git init -q -b main && git add -A && make module MODULE="+address)
 	in(copied, "git -c user.name=x -c user.email=x@example.org commit -q -a -m 'a public address'")
 
 	cache := strings.TrimSpace(in(elsewhere, "go env GOMODCACHE"))
@@ -80,10 +80,16 @@ func hostsOf(text string) string {
 	return strings.Join(hosts, ",")
 }
 
+func TestPATHStillNamesTheModule(t *testing.T) {
+	said, err := exec.CommandContext(t.Context(), "make", "-C", "../..", "module", "PATH=no-address").CombinedOutput()
+	require.Error(t, err)
+	assert.Contains(t, string(said), `not "no-address"`)
+}
+
 func TestAnAddressThatIsNoneIsRefused(t *testing.T) {
 	for _, wrong := range []string{"", "https://git.example.org/starling", "starling"} {
 		said, err := exec.CommandContext(t.Context(), "sh", "module.sh", wrong).CombinedOutput()
 		require.Error(t, err)
-		assert.Contains(t, string(said), "make module PATH=git.example.org/srcnet/starling")
+		assert.Contains(t, string(said), "make module MODULE=git.example.org/srcnet/starling")
 	}
 }

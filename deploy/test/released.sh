@@ -25,7 +25,7 @@ edit "$(find deploy -path '*/launch/build.go')" '\[\]string{"run"}' 's/"run"/"ru
 # Today's program may have more flags than the release's Python has keywords.
 edit api/python/tests/test_command_line.py 'assertEqual(flags, ' s/assertEqual/assertGreaterEqual/
 
-# Lines that expect what is now put right. The upgrade steps in docs/operate/upgrade.md name each change.
+# Lines that expect what is now put right. CHANGELOG.md and docs/operate/upgrade.md name each change.
 chains=deploy/test/typed/chain_test.go
 incompatible=
 case $release in
