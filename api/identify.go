@@ -64,7 +64,7 @@ func chargeTo(v *web.Context, named string) error {
 			Detail: "only this site's own key vouches for you, so you can charge only proposals whose names begin with " + v.Caller.Namespace}
 	}
 	if !v.Caller.Has(identity.RoleOperator) && !slices.Contains(v.Caller.Proposals, named) {
-		advice := "name one of your own, or leave the header out to charge your default"
+		advice := "`starling whoami` lists your proposals. Name no proposal to charge your default"
 		if len(v.Caller.Proposals) == 0 {
 			advice = "this site's rules (auth.proposals) give your groups none. Ask its operator, or name no proposal"
 		}

@@ -87,6 +87,9 @@ func TestPromise8AProposalIsChargedByThoseWhoAreOnIt(t *testing.T) {
 		}
 		assert.Nil(t, w.broker.asked, name)
 		detail := wantProblem(t, resp, tt.status)["detail"] // its request id may end in anything
+		if tt.status == http.StatusForbidden && len(tt.caller.Proposals) > 0 {
+			assert.Contains(t, detail, "`starling whoami`", name)
+		}
 		for _, other := range []string{"P-1", "P-2", "P-3"} {
 			assert.NotContains(t, detail, other, name)
 		}

@@ -92,7 +92,7 @@ func TestMistakesInTheCommandLineAreExitStatusTwo(t *testing.T) {
 	n := newFakeNode(t)
 	for want, args := range map[string][]string{
 		`unknown command "bogus" for "starling"`:                                                                                {"bogus"},
-		"unknown command \"rnu\" for \"starling\"\n  Did you mean this?\n    rm\n    run":                                       {"rnu"},
+		"unknown command \"rnu\" for \"starling\"\n  Did you mean this?\n    run":                                               {"rnu"},
 		"unknown flag: --colour":                                                                                                {"sessions", "--colour"},
 		"the id of an offer or an offer set is missing":                                                                         {"accept"},
 		"this command takes the id of one job, not 2":                                                                           {"logs", firstID, setID},

@@ -26,13 +26,29 @@ func TestHelpFitsAScreenAndLeadsToAllCommands(t *testing.T) {
 	}
 }
 
-func TestTheHelpOfRunListsCommonFlagsFirst(t *testing.T) {
-	_, flags, _ := strings.Cut(starling(t, "http://127.0.0.1:1", "run", "--help").out, "\nFlags:\n")
-	common, more, _ := strings.Cut(flags, "\nMore Flags:\n")
-	assert.Len(t, regexp.MustCompile(`(?m)^  (-\w,|   ) --`).FindAllString(common, -1), 12, common)
-	assert.Contains(t, common, "--cores string")
-	assert.NotContains(t, more, "--cores string")
-	assert.Contains(t, more, "--placement string")
+func TestTheCommonFlagsOfAJobFitOneScreen(t *testing.T) {
+	for _, command := range []string{"run", "offers", "exec"} {
+		help := starling(t, "http://127.0.0.1:1", command, "--help").out
+		assert.Less(t, strings.Count(help, "\n"), 24, command)
+		assert.NotRegexp(t, `.{81}`, help)
+		assert.Regexp(t, `--memory SIZE .*default: 1 GiB`, help)
+		assert.Contains(t, help, "`starling help "+command+"`")
+	}
+}
+
+func TestTheHelpCommandAndAPipeGetAllFlagsByTopic(t *testing.T) {
+	help := starling(t, "http://127.0.0.1:1", "help", "run").out
+	assert.Contains(t, help, "\nArrays and dependencies:\n      --array ")
+	a, piped, _ := testApp(t, "http://127.0.0.1:1")
+	a.OutWidth = 0
+	require.Zero(t, execute(t.Context(), a, []string{"run", "--help"}))
+	assert.Equal(t, help, piped.String())
+}
+
+func TestGlobalFlagsTakeOneLine(t *testing.T) {
+	assert.Regexp(t, "\nGlobal Flags: .*`starling commands`.*\n$", starling(t, "http://127.0.0.1:1", "logs", "--help").out)
+	assert.Contains(t, starling(t, "http://127.0.0.1:1", "commands").out, "--token-file")
+	assert.Contains(t, starling(t, "http://127.0.0.1:1", "issuer", "keys", "--help").out, "--data string", "a parent's flag is not global")
 }
 
 func TestSynonymsSendTheSameRequest(t *testing.T) {

@@ -29,8 +29,8 @@ Balances, budgets and the totals of statements stay. Archived attempts can't be
 corrected, refunded or disputed any more.
 
 The node writes the archive to its data directory and signs it. In a federation,
-an operator or accountant of each site that worked in the period runs this at
-that site's node, and at least two sites must. After the last signature, all
+an operator or accountant of each site that worked in the period runs this command at
+that site's node. At least two sites must sign. After the last signature, all
 nodes delete the attempts.`,
 		Example: `  starling close 2026A
   starling close 2026A --to /backup/starling
@@ -58,9 +58,9 @@ nodes delete the attempts.`,
 		},
 	}
 	f := cmd.Flags()
-	f.BoolVar(&order.Early, "early", false, "the period hasn't ended: archive the attempts that have")
+	f.BoolVar(&order.Early, "early", false, "close the period before its end, and archive only finished attempts")
 	f.StringVar(&to, "to", "", "also download the archive into this directory")
-	f.BoolVar(&cancel, "cancel", false, "give up a closing that not all sites have signed")
+	f.BoolVar(&cancel, "cancel", false, "cancel the closing of a period that some sites have yet to sign")
 	cmd.MarkFlagsMutuallyExclusive("cancel", "early")
 	cmd.MarkFlagsMutuallyExclusive("cancel", "to")
 	return cmd

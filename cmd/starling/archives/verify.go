@@ -26,11 +26,11 @@ func NewVerify(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify ARCHIVE",
 		Short: "Check that the archive of a closed period is what the sites signed",
-		Long: `Check the archive in a directory, without any node: that no attempt was changed,
-added or left out, that every signature holds, and that every site with usage or
-charges in it has signed. Then show its totals by site.
+		Long: `Check the archive in a directory, and show its totals by site. No node is needed.
+The check passes if no attempt was changed, added or left out, every signature is
+valid, and every site with usage or charges in the archive has signed.
 
-An archive names the CA of its signatures, and so could a forged one. Give the
+A forged archive could come with a CA of its own. To rule that out, give the
 federation's CA with --ca, or compare the fingerprints that are shown.`,
 		Example: "  starling verify /backup/starling/2026A --ca /etc/starling/ca.pem",
 		Args:    argument(1, "the directory of one archive"),
@@ -50,7 +50,7 @@ federation's CA with --ca, or compare the fingerprints that are shown.`,
 		},
 	}
 	cmd.Flags().StringVar(&ca, "ca", "", "the certificate of the federation's CA, a PEM file")
-	cmd.Flags().StringSliceVar(&without, "without", nil, "accept that these sites, which have left, haven't signed")
+	cmd.Flags().StringSliceVar(&without, "without", nil, "don't require signatures from these sites, which have left the federation")
 	return cmd
 }
 

@@ -53,7 +53,7 @@ func statusOf(ctx context.Context, a *cli.App, cmd *cobra.Command, err error) in
 	case errors.Is(err, cli.ErrSaid):
 		return ExitFailure
 	}
-	tell(a, counted(cmd, err))
+	tell(a, suggestCommand(cmd, counted(cmd, err)))
 	if trace, is := client.ForOperator(err); is {
 		fmt.Fprintf(a.Err, "  trace %s: give this to the operator if you need help\n", display.Clean(trace))
 	}

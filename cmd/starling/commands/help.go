@@ -3,7 +3,6 @@ package commands
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -26,6 +25,11 @@ func fitHelp(root *cobra.Command, a *cli.App) {
 			printOverview(root)
 			return
 		}
+		// `starling help COMMAND` gets everything, and so does a pipe, where grep or a pager reads.
+		if hasTopics(cmd) && cmd.Flags().Changed("help") && a.OutWidth > 0 {
+			printBrief(cmd, a.HelpWidth())
+			return
+		}
 		help(cmd, args)
 	})
 	root.SetUsageFunc(func(cmd *cobra.Command) error {
@@ -36,10 +40,10 @@ func fitHelp(root *cobra.Command, a *cli.App) {
 		if err := usage(cmd); err != nil {
 			return err
 		}
-		text, common := wide.String(), strings.Fields(cmd.Annotations[cli.CommonFlags])
-		for _, flags := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
-			text = strings.Replace(text, strings.TrimSpace(flags.FlagUsages()), strings.TrimSpace(flagHelp(flags, common, a.HelpWidth())), 1)
-		}
+		text := strings.NewReplacer(
+			"\nFlags:\n"+cmd.LocalFlags().FlagUsages(), "\n"+flagHelp(cmd, a.HelpWidth()),
+			"Global Flags:\n"+cmd.InheritedFlags().FlagUsages(), inheritedHelp(cmd, a.HelpWidth()),
+		).Replace(wide.String())
 		_, err := io.WriteString(out, text)
 		return err
 	})
@@ -54,24 +58,26 @@ func printOverview(root *cobra.Command) {
 			fmt.Fprintf(out, "  %-9s %s\n", name, cmd.Short)
 		}
 	}
-	fmt.Fprint(out, "\n`starling commands` lists all commands, including those for costs and operators.\n`starling COMMAND --help` describes one.\n")
+	fmt.Fprint(out, "\n`starling commands` lists all commands, including those for costs and operators.\n`starling COMMAND --help` describes a command.\n")
 }
 
-// flagHelp lists the common flags first, and the others under a heading of their own.
-func flagHelp(flags *pflag.FlagSet, common []string, width int) string {
-	var first, rest pflag.FlagSet
-	for _, name := range common {
-		if f := flags.Lookup(name); f != nil {
-			first.AddFlag(f)
-		}
-	}
-	if !first.HasFlags() {
-		return flags.FlagUsagesWrapped(width)
-	}
-	flags.VisitAll(func(f *pflag.Flag) {
-		if !slices.Contains(common, f.Name) {
-			rest.AddFlag(f)
+// printBrief is the help of a command with many flags, cut to one screen.
+func printBrief(cmd *cobra.Command, width int) {
+	example, _, _ := strings.Cut(cmd.Example, "\n")
+	name := strings.TrimPrefix(cmd.CommandPath(), "starling ")
+	more := "`starling help " + name + "` has the details, more examples, and all flags by topic."
+	fmt.Fprintf(cmd.OutOrStdout(), "%s\n\nUsage:\n%s\nExample:\n%s\n\nCommon flags:\n%s\n%s\n",
+		display.Fill(cmd.Short+".", width), strings.Join(display.Fold("  "+cmd.UseLine(), width), "\n    "), example,
+		listFlags(cmd.Flags(), commonFlags, width, false), display.Fill(more, width))
+}
+
+// inheritedHelp gives one line to the flags of all commands. Flags of a parent command, such as issuer, are listed in full.
+func inheritedHelp(cmd *cobra.Command, width int) string {
+	var ofParent pflag.FlagSet
+	cmd.InheritedFlags().VisitAll(func(f *pflag.Flag) {
+		if cmd.Root().PersistentFlags().Lookup(f.Name) == nil {
+			ofParent.AddFlag(f)
 		}
 	})
-	return first.FlagUsagesWrapped(width) + "\nMore Flags:\n" + rest.FlagUsagesWrapped(width)
+	return "Global Flags: --node, --proposal, -o json and more; see `starling commands`\n" + ofParent.FlagUsagesWrapped(width)
 }

@@ -12,6 +12,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
+// manualWidth leaves room for the margin of man on a screen of 80 columns.
+const manualWidth = 72
+
 // newManual writes manual pages, for packages and for docs/reference.
 func newManual() *cobra.Command {
 	var markdown bool
@@ -51,7 +54,8 @@ func manualPage(cmd *cobra.Command, name string) string {
 	}
 	verbatim(cmd.UseLine())
 	for _, part := range []struct{ name, text string }{
-		{"DESCRIPTION", cmd.Long}, {"EXAMPLES", cmd.Example}, {"OPTIONS", cmd.LocalFlags().FlagUsages()}, {"OPTIONS OF ALL COMMANDS", cmd.InheritedFlags().FlagUsages()},
+		{"DESCRIPTION", cmd.Long}, {"EXAMPLES", cmd.Example}, {"OPTIONS", strings.TrimPrefix(flagHelp(cmd, manualWidth), "Flags:\n")},
+		{"OPTIONS OF ALL COMMANDS", cmd.InheritedFlags().FlagUsages()},
 	} {
 		if part.text != "" {
 			fmt.Fprintf(&page, ".SH %s\n", part.name)

@@ -41,7 +41,7 @@ func commandsPage(root *cobra.Command) string {
 		}
 		fmt.Fprintf(&index, "| %s | %s |\n", strings.TrimSuffix(group.Title, ":"), strings.Join(links, ", "))
 	}
-	return fmt.Sprintf("# Commands\n\n`starling COMMAND --help` prints the same.\n\n| for | commands |\n|---|---|\n%s\nAll commands take these flags:\n\n```\n%s```\n%s",
+	return fmt.Sprintf("# Commands\n\n`starling help COMMAND` prints the same text.\n\n| for | commands |\n|---|---|\n%s\nAll commands take these flags:\n\n```\n%s```\n%s",
 		&index, root.PersistentFlags().FlagUsagesWrapped(referenceWidth), &sections)
 }
 
@@ -52,7 +52,7 @@ func describeCommand(page *strings.Builder, cmd *cobra.Command) {
 		{"", display.Fill(cmd.Long, referenceWidth)},
 		{"Also called: ", strings.Join(cmd.Aliases, ", ")},
 		{"Examples:\n", cmd.Example},
-		{"Flags:\n", cmd.LocalFlags().FlagUsagesWrapped(referenceWidth)},
+		{"", flagHelp(cmd, referenceWidth)},
 	} {
 		if text := strings.Trim(part[1], "\n"); text != "" {
 			fmt.Fprintf(page, "\n%s%s\n", part[0], text)

@@ -37,7 +37,7 @@ func newRoot(a *cli.App, commands []command) *cobra.Command {
 		Use:   "starling",
 		Short: "Run programs at the best site of a federation",
 		Long: `Starling runs your programs at the sites of a federation. It shows where and when
-a program can run, and what that costs. You accept an offer, and it runs.
+a program can run, and what that costs. Accept an offer to run the program.
 
   starling run -- echo hello        run a command at the best site
   starling run -f request.yaml      run a request from a file

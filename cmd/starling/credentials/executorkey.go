@@ -14,11 +14,11 @@ func newKeygenExecutor(a *cli.App) *cobra.Command {
 	var out string
 	cmd := &cobra.Command{
 		Use:   "executor NAME",
-		Short: "Make the key of an executor, with which it needs no token",
-		Long: `Make the key of an executor. Give its file to starling executor in place of a
-token (--token-file), and add the line that this prints to auth.executors in
-the node's configuration. The key can run work for that node, and nothing else.
-It doesn't expire: to withdraw it, remove the line.`,
+		Short: "Make a key that an executor uses in place of a token",
+		Long: `Make the key of an executor. Give the key file to starling executor in place of a
+token (--token-file), and add the printed line to auth.executors in
+the node's configuration. The key lets an executor run jobs for that node, and nothing else.
+The key doesn't expire. To withdraw it, remove the line.`,
 		Example: `  starling keygen executor lab-7
   starling executor --node https://broker.example.org --token-file lab-7.key \
       --backend process`,

@@ -44,10 +44,10 @@ func NewIssuer(a *cli.App) *cobra.Command {
 		Use:   "issuer",
 		Short: "Run an issuer of tokens, for development",
 		Long: `Run an OpenID Connect issuer until Ctrl-C, for development and tests. Its login
-page accepts any user name, so it listens on loopback only, unless
+page accepts any user name, so the issuer listens on loopback only, unless
 --insecure-development is given.
 
-Nodes accept its tokens if their configuration names it (auth.issuers). Users
+Nodes accept the tokens if their configuration names this issuer (auth.issuers). Users
 get tokens with starling login, and scripts with starling token --issuer.`,
 		Example: `  starling issuer
   starling issuer --users users.yaml --client jodrell:jodrell.secret
@@ -71,9 +71,9 @@ where users.yaml lists who can log in:
 	flags.StringVar(&f.certificate, "tls-cert", "", "TLS certificate, PEM")
 	flags.StringVar(&f.key, "tls-key", "", "key of the TLS certificate, PEM")
 	flags.StringVar(&f.users, "users", "", "file that lists the users (default: accept any name)")
-	flags.StringArrayVar(&f.clients, "client", nil, "OAuth client, ID:SECRETFILE, or ID for one without a secret; repeat it for more (the client starling always exists)")
+	flags.StringArrayVar(&f.clients, "client", nil, "OAuth client, ID:SECRETFILE, or ID for a client without a secret; can be repeated (the client starling always exists)")
 	flags.DurationVar(&f.lifetime, "for", time.Hour, "how long tokens are valid")
-	flags.BoolVar(&f.insecure, "insecure-development", false, "allow an address that other machines can reach; they can then log in as anybody")
+	flags.BoolVar(&f.insecure, "insecure-development", false, "allow an address that other machines can reach; anyone there can then log in as any user")
 	cmd.MarkFlagsRequiredTogether("tls-cert", "tls-key")
 	_ = cmd.MarkFlagFilename("users", "yaml", "yml", "json")
 	_ = cmd.MarkFlagFilename("tls-cert", "pem")

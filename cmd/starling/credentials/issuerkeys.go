@@ -31,7 +31,7 @@ func newIssuerRotate(a *cli.App, data *string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rotate",
 		Short: "Replace the signing key of a development issuer",
-		Long: `Replace the signing key of a development issuer. The issuer may run meanwhile.
+		Long: `Replace the signing key of a development issuer. The issuer can keep running.
 The new key is published at once, and signs after --ahead, so that nodes have
 time to fetch it. Old keys stay published until the last token that they signed
 has expired.`,
@@ -60,7 +60,7 @@ func newIssuerWithdraw(a *cli.App, data *string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "withdraw KEY",
 		Short: "Withdraw a key of a development issuer, and all its tokens",
-		Long: `Withdraw a key of a development issuer at once. The issuer may run meanwhile.
+		Long: `Withdraw a key of a development issuer at once. The issuer can keep running.
 Nodes refuse all tokens that the key has signed as soon as they have fetched
 the issuer's keys again. If the key was the signing key, another key replaces
 it.`,

@@ -25,7 +25,7 @@ each other. A certificate authority (CA) signs the certificate of each node.
 Make the CA once, and keep it away from the nodes. All nodes share the gossip
 keys.
 
-Nodes on one machine that run with --dev need none of this. Existing files are
+Nodes on one machine that run with --dev need no certificates or keys. Existing files are
 never overwritten.`,
 		Example: `  starling keygen ca --name srcnet --out ca      once, where it is safe
   starling keygen node jodrell --ca ca           for each node
@@ -87,8 +87,8 @@ func newKeygenNode(a *cli.App) *cobra.Command {
 		Use:   "node NAME",
 		Short: "Make the certificate of a node",
 		Long: `Make the certificate and the key of a node. Before the certificate expires,
-make a new one in another directory, and replace both files of the node. The
-node reads them again without a restart. Like that of starling init, it lasts
+make a new certificate in another directory, and replace both files of the node. The
+node reloads the files without a restart. By default the certificate lasts
 five years, or until the CA expires.`,
 		Example: `  starling keygen node jodrell --ca ca --out jodrell`,
 		Args:    cobra.MaximumNArgs(1),

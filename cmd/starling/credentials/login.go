@@ -31,7 +31,7 @@ a code. Open the address in any browser, enter the code and confirm.
 
 The login is stored in your configuration directory, in starling/logins (mode
 0600), and renews itself. Other commands then use this node without --node.
-When it is unreachable, they continue at another node that it has named, unless
+If the node is unreachable, commands switch to one of its failover nodes, unless
 STARLING_FAILOVER is off.`,
 		Example: `  starling login --node https://broker.example.org
   starling login --issuer https://iam.example.org/`,
@@ -39,9 +39,9 @@ STARLING_FAILOVER is off.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return logIn(a, cmd.Context(), f) },
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.issuer, "issuer", "", "URL of the issuer, if the node accepts several or names none")
+	flags.StringVar(&f.issuer, "issuer", "", "URL of the issuer, if the node accepts several issuers or doesn't name any")
 	flags.StringVar(&f.client, "client", "", "OAuth client id (default: the node's choice)")
-	flags.StringVar(&f.audience, "audience", "", "audience of the token, if the node's URL isn't the right one")
+	flags.StringVar(&f.audience, "audience", "", "audience of the token, if it differs from the node's URL")
 	flags.StringSliceVar(&f.scopes, "scope", nil, "scopes of the token (default: the node's choice)")
 	return cmd
 }

@@ -15,11 +15,11 @@ func NewLogout(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "logout",
 		Short: "Delete your login for a node",
-		Long: `Delete your login for the node that is given by --node, and revoke it at the
-issuer if the issuer supports that. Nodes that don't ask the issuer accept the
+		Long: `Delete your login for the node that is given by --node, and revoke the login at the
+issuer if the issuer supports that. Nodes that don't check tokens with the issuer accept your
 last token until it expires.
 
-At Keycloak, this also ends the tokens that sites keep for your unfinished jobs.
+With Keycloak, logging out also revokes the tokens that sites keep for your unfinished jobs.
 A job that needs your login says so in its messages.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return logOut(a, cmd.Context()) },

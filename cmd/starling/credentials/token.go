@@ -36,8 +36,8 @@ func NewToken(a *cli.App) *cobra.Command {
 		Long: `Issue a token for a user, for development. There are two kinds:
 
   - With --data, the token is for the node that has this data directory.
-  - With --issuer, the token is from a starling issuer. All nodes accept it
-    whose configuration names that issuer, and they assign the roles.
+  - With --issuer, the token is from a starling issuer. Every node that trusts
+    that issuer accepts the token, and assigns the user's roles.
 
 With a directory, the node or the issuer need not run. Anybody who can read the
 directory can issue tokens. With the URL of an issuer, --issuer-secret-file is

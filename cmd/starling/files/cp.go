@@ -32,13 +32,13 @@ func NewCp(a *cli.App) *cobra.Command {
 		Use:   "cp [-r] [-n | -u] SOURCE… TARGET",
 		Short: "Copy files to, from and between homes and stores",
 		Long: `Upload, download, or copy between homes and stores. If TARGET is a directory or
-ends with a slash, the sources go into it; DIR/. is what a directory has.
-Missing directories are made. The TARGET - is the standard output.
+ends with a slash, the sources go into that directory. The source DIR/. copies the
+contents of DIR. Missing directories are created. Write - as TARGET to print a file.
 
-Permissions, times, links and empty directories are kept. A copy between two
-places of one site happens there; in any other, every file is verified by its
-checksum. After an interruption, the same command on the same machine resumes.
-Everything is copied, also what .starlingignore names.
+Permissions, times, links and empty directories are kept. A copy within one site
+is made at that site. In all other copies, every file is verified by its checksum.
+To resume an interrupted copy, repeat the command on the same machine.
+Files listed in .starlingignore are copied too.
 
 Write ./ before a local name that has a colon.` + placesHelp,
 		Example: `  starling cp table.csv home:
@@ -55,7 +55,7 @@ Write ./ before a local name that has a colon.` + placesHelp,
 	}
 	recursiveFlag(cmd, &k.recursive, "copy directories with all that is in them")
 	f := cmd.Flags()
-	f.BoolVarP(&noClobber, "no-clobber", "n", false, "replace no file that exists")
+	f.BoolVarP(&noClobber, "no-clobber", "n", false, "don't overwrite existing files")
 	f.BoolVarP(&update, "update", "u", false, "replace only files that are older than their source")
 	f.BoolVarP(&k.recursive, "archive", "a", false, "")
 	f.BoolP("preserve", "p", true, "")

@@ -25,12 +25,12 @@ func NewLs(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ls [-l] [-a] [PLACE… | --stores [NODE]]",
 		Short: "List files in a home or a store",
-		Long: `List files in a home or a store; without a place, your home. The names of
+		Long: `List files in a home or a store. The default is your home. The names of
 directories end with a slash. For the files of a job, see "starling files".` + placesHelp,
 		Example: `  starling ls
   starling ls -l proposal:catalogues
   starling ls --stores uksrc`,
-		ValidArgsFunction: cobra.NoFileCompletions,
+		ValidArgsFunction: CompletePlaces(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if stores {
 				return listStores(cmd.Context(), a, args)
@@ -44,7 +44,7 @@ directories end with a slash. For the files of a job, see "starling files".` + p
 	f := cmd.Flags()
 	f.BoolVarP(&l.long, "long", "l", false, "show permissions, sizes and times; at a terminal also when files expire")
 	f.BoolVarP(&l.hidden, "all", "a", false, "also list names that begin with a dot")
-	f.BoolVarP(&l.plain, "directory", "d", false, "list directories themselves, not what is in them")
+	f.BoolVarP(&l.plain, "directory", "d", false, "list directories themselves, not their contents")
 	f.BoolVar(&stores, "stores", false, "list your homes and stores at a node, and the space that they and your results use")
 	f.Bool("help", false, "help for ls") // without -h, which people type in ls -lh
 	f.BoolP("human-readable", "h", true, "")

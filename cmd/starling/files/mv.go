@@ -25,11 +25,12 @@ func NewMv(a *cli.App) *cobra.Command {
 		Short: "Rename files in homes and stores",
 		Long: `Rename files and directories within a home or a store, or between two places of a
 site that are on one file system. Nothing is copied. If TARGET is a directory or
-ends with a slash, the sources go into it. Missing directories are made, and a
-file of the same name is replaced. What a waiting or running job needs is refused.` + placesHelp,
+ends with a slash, the sources go into that directory. Missing directories are created, and a
+file of the same name is replaced. The command refuses to move files that a waiting
+or running job needs.` + placesHelp,
 		Example: `  starling mv home:obs1 home:calibrated
   starling mv 'home@uksrc:*.ms' proposal@uksrc:survey/`,
-		ValidArgsFunction: cobra.NoFileCompletions,
+		ValidArgsFunction: CompletePlaces(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
 				return cli.Usage("name a source and a target, as in `starling mv home:old home:new`")
@@ -50,7 +51,7 @@ file of the same name is replaced. What a waiting or running job needs is refuse
 			return moveAll(cmd.Context(), a, c, places[:len(places)-1], places[len(places)-1], evenIfNeeded)
 		},
 	}
-	cmd.Flags().BoolVar(&evenIfNeeded, "even-if-needed", false, "also move what a job needs")
+	cmd.Flags().BoolVar(&evenIfNeeded, "even-if-needed", false, "move files even if a job needs them")
 	return cmd
 }
 

@@ -18,20 +18,21 @@ func NewRm(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rm [-r] [-f] PLACE…",
 		Short: "Remove files from a home or a store, or a job's results",
-		Long: `Remove files from a home or a store. This can't be undone. A link is removed,
-and not what it leads to.
+		Long: `Remove files from a home or a store. This can't be undone. Removing a link
+leaves the link's target in place.
 
-With -r, session:JOB deletes all results of a job that has ended. Its logs,
-history and provenance stay. A completed rerun takes with it the results of the
-arrays whose runs it kept.
+With -r, session:JOB deletes all results of a job that has ended. The job's logs,
+history and provenance stay.
 
-What a waiting or running job needs is refused, also with -f, and so are the runs
-that a rerun has kept.` + placesHelp,
+The command refuses to remove files that a waiting or running job needs, even
+with -f. After starling rerun --failed, the new array reuses results of the
+original array, so those results are protected too. Deleting the results of the
+completed rerun also deletes the original array's results.` + placesHelp,
 		Example: `  starling rm home:table.csv
   starling rm -r proposal:old-results 'home:*.log'
   starling rm -r session:counts`,
 		Args:              cli.Some("a place, as home:table.csv"),
-		ValidArgsFunction: cobra.NoFileCompletions,
+		ValidArgsFunction: CompletePlaces(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			places, err := remotePlaces(args)
 			if err != nil {
@@ -46,7 +47,7 @@ that a rerun has kept.` + placesHelp,
 	}
 	recursiveFlag(cmd, &recursive, "remove directories with all that is in them")
 	cmd.Flags().BoolVarP(&force, "force", "f", false, "ignore files that don't exist")
-	cmd.Flags().BoolVar(&evenIfNeeded, "even-if-needed", false, "also remove what a job needs")
+	cmd.Flags().BoolVar(&evenIfNeeded, "even-if-needed", false, "remove files even if a job needs them")
 	return cmd
 }
 

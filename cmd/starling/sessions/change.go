@@ -16,9 +16,10 @@ func NewChange(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "change JOB",
 		Short: "Change the size, run time or site of a job that waits",
-		Long: `Change what a job that waits asks for. It keeps its id, and is placed and priced
-again, so it loses a reserved start. If no site would take the changed job, it
-stays as it is. For an array, this changes all runs that haven't started.`,
+		Long: `Change the resources, time limit or sites of a waiting job. The job keeps its id,
+but is placed and priced again, and loses any reserved start time. If no site
+accepts the change, the job stays as it was. For an array, the change applies to
+all runs that haven't started.`,
 		Example: `  starling change fit --memory 16 --for 4h
   starling change extract --site uksrc,espsrc`,
 		Args:              cli.One("a job"),

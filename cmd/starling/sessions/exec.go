@@ -28,20 +28,20 @@ func NewExec(a *cli.App) *cobra.Command {
 		Long: `Run a command at the best site as if it ran here. The command reads the standard
 input of starling exec. Its output appears unchanged on standard output and
 standard error. Starling prints messages of its own only if something goes wrong,
-or if a file that the command names isn't sent.
+or if a file named in the command isn't uploaded.
 
-The command begins when all of the standard input has been read. Add < /dev/null
-if it needs none and something else keeps that open, as ssh does.
+The command begins when all of the standard input has been read. Some callers,
+such as ssh, keep the input open: add < /dev/null if the command needs no input.
 
 At a terminal, a shell or an interpreter without arguments is interactive, and the
-job ends when you leave it. --tty makes any command interactive.
+job ends when you exit. --tty makes any command interactive.
 
-The exit status is that of the command. It is 128+N if signal N ended the command,
+The exit status is the command's own. The status is 128+N if signal N ended the command,
 as in a shell, and 127 or 126 if there is no such command or it can't be started.
-It is 125 if the command couldn't be run, or if nobody knows how it ended. A message
+The status is 125 if Starling couldn't run the job, or doesn't know how it ended. A message
 then says why.
 
-Ctrl-C and SIGTERM cancel the job and wait until it has ended. Another Ctrl-C,
+Ctrl-C and SIGTERM cancel the job and wait until the job has ended. Another Ctrl-C,
 a second later, ends the wait.`,
 		Example: `  starling exec -- wc -l < catalogue.csv
   starling exec --cores 4 --for 1h -- python3 fit.py > fit.json || echo "failed: $?"
@@ -86,7 +86,7 @@ a second later, ends the wait.`,
 		},
 	}
 	q.Flags(cmd)
-	cmd.Flags().BoolP("tty", "t", false, "give the command your terminal (default: if it is a shell or an interpreter without arguments)")
+	cmd.Flags().BoolP("tty", "t", false, "give the command your terminal (default: only for a shell or an interpreter without arguments)")
 	return cmd
 }
 

@@ -23,21 +23,24 @@ func NewRerun(a *cli.App) *cobra.Command {
 		Use:   "rerun JOB|CRATE",
 		Short: "Run a job again, or the failed runs of an array",
 		Long: `Run a job that has ended again, and follow it as starling run does. The new job has
-a new id, and the same name, options and proposal. Files that the job uploaded
-from this machine are uploaded again if you have changed them. --memory, --cores,
---for, --storage and --site replace what it asked for the first time. A rerun does
-not read a script's options again, and follows the same completed jobs as before.
-It warns if those have changed: starling run then takes the new ones.
+a new id, and the same name, options and proposal. If you have changed local files
+that the job used, they are uploaded again. --memory, --cores, --for, --storage and
+--site replace the original values.
+
+A rerun does not read a script's #STARLING or #SBATCH lines again. It depends on
+the same completed jobs as the original job did. You get a warning if those lines
+or jobs have changed: submit with starling run to use the changes.
 
 With --failed, only the runs of an array that have not completed run again. The new
-array also has the earlier completed runs, so that its logs, its files and
---data session:NAME cover all of them.
+array includes the runs that completed earlier, so its logs, its files and
+--data session:NAME cover the whole array.
 
-CRATE is the path of an RO-Crate: a directory, written with a slash, or a .json
-file. Its job runs on the same image and inputs, or is refused if they have
-changed. Uploads are found by their checksums, in the crate's directory and the
-current one. The exit status is 0 only if all results are identical: files and
-links, and the standard output of a job without files.`,
+CRATE is the path of an RO-Crate: a directory with a slash, such as results/, or a
+.json file. The crate's job runs on the same image and inputs, and is refused if
+they have changed. Starling looks for the job's uploads by checksum, in the crate's
+directory and the current directory. The exit status is 0 only if the new files and
+links are identical to the crate's. For a job without files, the standard output
+is compared.`,
 		Example: `  starling rerun fit
   starling rerun fit --memory 16 --for 4h
   starling rerun extract --failed --download results
@@ -61,7 +64,7 @@ links, and the standard output of a job without files.`,
 				return r.rerunCrate(ctx, a, c, path, secrets, change.Sites)
 			}
 			if len(secrets.Variables)+len(secrets.URLs) > 0 {
-				return cli.Usage("--env and --url are for a crate, and %s is none: write a directory with a slash", args[0])
+				return cli.Usage("--env and --url are for a crate, and %s is not a crate: write a crate's directory with a slash", args[0])
 			}
 			id, err := a.Find(ctx, c, args[0])
 			if err != nil {
@@ -87,9 +90,9 @@ links, and the standard output of a job without files.`,
 	flags.ChangeFlags(cmd)
 	f := cmd.Flags()
 	f.BoolVar(&failed, "failed", false, "only the runs that failed, were cancelled, or ended at a lost site")
-	f.StringArrayVarP(&secrets.Variables, "env", "e", nil, "NAME=VALUE of a variable that the crate hides; repeat it for more")
-	f.StringArrayVar(&secrets.URLs, "url", nil, "whole URL whose query or password the crate hides; repeat it for more")
-	f.StringVar(&r.dir, "download", "", "download the job's files to this directory when it has ended")
+	f.StringArrayVarP(&secrets.Variables, "env", "e", nil, "NAME=VALUE of a variable that the crate hides; can be repeated")
+	f.StringArrayVar(&secrets.URLs, "url", nil, "whole URL whose query or password the crate hides; can be repeated")
+	f.StringVar(&r.dir, "download", "", "download the job's files to this directory when the job has ended")
 	f.BoolVarP(&r.quiet, "quiet", "q", false, "don't show the output of the program")
 	f.BoolVar(&r.detach, "detach", false, "print the id of the new job, and don't wait for it")
 	verboseFlag(a, cmd, "also show phases, usage every minute, charges in detail, and each file")

@@ -21,20 +21,20 @@ const Sbatch = "sbatch"
 func NewSbatch(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   Sbatch + " [OPTION…] [SCRIPT [ARGUMENT…] | --wrap COMMAND]",
-		Short: "Submit a script as Slurm's sbatch does, for drivers of pipelines",
-		Long: `Submit a script with the current directory, and print its id as sbatch does.
+		Short: "Submit a script as Slurm's sbatch does, for existing pipelines",
+		Long: `Submit a script with the current directory, and print the job's id as sbatch does.
 Without a script or --wrap, the script is read from the standard input.
-The options are those of #SBATCH lines, and --parsable, --version and --wait,
-which exits with the job's status. Starling's own flags go into #STARLING lines
+The command takes the same options as #SBATCH lines, plus --parsable, --version and
+--wait. With --wait, it exits with the job's status. Starling's own flags go into #STARLING lines
 of the script, or into variables such as STARLING_NODE and STARLING_PROPOSAL.
 
 With STARLING_WORKDIR=home@SITE:PATH the job works in that directory at the site,
-and only the script is sent. Write DIR=home@SITE:PATH if sbatch is also called in
-subdirectories of DIR.
+and only the script is sent. If your pipeline also calls sbatch in subdirectories
+of a local directory DIR, set STARLING_WORKDIR=DIR=home@SITE:PATH.
 
-Ids are UUIDs. Only the variables that --export names are sent.
+Job ids are UUIDs. The job gets only the environment variables that --export names.
 
-A link to starling that is called sbatch is this command.`,
+To call this command as plain sbatch, make a link named sbatch to starling.`,
 		Example: `  flag=$(starling sbatch --parsable flag.sh)
   starling sbatch -d afterok:$flag image.sh`,
 		DisableFlagParsing: true,

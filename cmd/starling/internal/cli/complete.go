@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -30,12 +31,40 @@ func (a *App) Complete(list func(context.Context, *client.Client) ([]string, err
 		var found []string
 		for _, line := range all {
 			word, _, _ := strings.Cut(line, "\t")
+			if strings.ContainsFunc(word, unicode.IsControl) {
+				continue
+			}
 			if strings.HasPrefix(word, begun) && !strings.ContainsAny(word, " \"'\\$`") && !slices.Contains(typed, word) {
 				found = append(found, line)
 			}
 		}
 		return found, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveKeepOrder
 	}
+}
+
+// CompleteAfter completes the part of a word that follows the last separator, as in "uksrc,sp".
+func CompleteAfter(separator string, complete cobra.CompletionFunc) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
+		parts := strings.Split(begun, separator)
+		earlier, last := parts[:len(parts)-1], parts[len(parts)-1]
+		words, directive := complete(cmd, earlier, last)
+		for i, word := range words {
+			words[i] = strings.TrimSuffix(begun, last) + word
+		}
+		return words, directive
+	}
+}
+
+// SiteNames lists the sites of the federation, for Complete.
+func SiteNames(ctx context.Context, c *client.Client) (names []string, err error) {
+	list, err := c.Nodes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, n := range list.Nodes {
+		names = append(names, n.Name)
+	}
+	return names, nil
 }
 
 // CompleteSessions completes the ids and names of sessions in one of some phases; without

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -12,7 +11,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"starling/cmd/starling/internal/when"
-	"starling/federation/text"
 )
 
 // Time is the value of a flag that is a time, as package when reads it. A span leads in the
@@ -92,18 +90,16 @@ func FlagError(err error) error {
 // FlagErrorOf is likewise what is wrong with the flags of a command: of one that it doesn't have,
 // which was meant.
 func FlagErrorOf(cmd *cobra.Command, err error) error {
+	return FlagErrorIn(cmd.Flags(), err)
+}
+
+// FlagErrorIn is FlagErrorOf for a set of flags.
+func FlagErrorIn(flags *pflag.FlagSet, err error) error {
 	var unknown *pflag.NotExistError
-	if !errors.As(err, &unknown) || len(unknown.GetSpecifiedName()) < 2 {
+	if !errors.As(err, &unknown) {
 		return FlagError(err)
 	}
-	name, begun, known := unknown.GetSpecifiedName(), "", []string(nil)
-	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		known = append(known, f.Name)
-		if begun == "" && strings.HasPrefix(f.Name, name) {
-			begun = f.Name
-		}
-	})
-	if meant := cmp.Or(begun, text.Nearest(name, known)); meant != "" {
+	if meant := suggestFlag(flags, unknown.GetSpecifiedName()); meant != "" {
 		return fmt.Errorf("%w; did you mean --%s?", err, meant)
 	}
 	return err

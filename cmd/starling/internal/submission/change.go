@@ -1,6 +1,8 @@
 package submission
 
 import (
+	"strings"
+
 	"github.com/spf13/cobra"
 
 	"starling/api/wire"
@@ -13,12 +15,15 @@ func (q *Request) ChangeFlags(cmd *cobra.Command) {
 	all := new(cobra.Command)
 	q.Flags(all)
 	for _, name := range []string{"cores", "memory", "storage", "for", "site"} {
-		cmd.Flags().AddFlag(all.Flags().Lookup(name))
+		f := all.Flags().Lookup(name)
+		f.Usage, _, _ = strings.Cut(f.Usage, " (default") // the job keeps its own value
+		cmd.Flags().AddFlag(f)
 	}
 }
 
 // Change reads those flags.
 func (q *Request) Change(a *cli.App, cmd *cobra.Command) (wire.Change, error) {
+	q.warnOfTimeout(a)
 	c, err := q.Wish.Change(func(note string) { cli.Say(a.Err, "%s", note) })
 	if err != nil {
 		return c, cli.Usage("%v", err)

@@ -14,7 +14,7 @@ import (
 // notifyFlags declares the flags of notifications.
 func (q *Request) notifyFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringArrayVar(&q.Wish.Notify, "notify", nil, "notify when the job starts and ends: mailto: (the address in your token), or a webhook's URL")
+	f.StringArrayVar(&q.Wish.Notify, "notify", nil, "where to report the job's start and end: a webhook's URL, or just mailto: for the email address of your login")
 	f.StringSliceVar(&q.Wish.NotifyOn, "notify-on", nil, "events for --notify: start, end, fail (default: all)")
 	_ = cmd.RegisterFlagCompletionFunc("notify-on", cobra.FixedCompletions(ivoa.NotifyEvents(), cobra.ShellCompDirectiveNoFileComp))
 }

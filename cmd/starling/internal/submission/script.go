@@ -236,7 +236,7 @@ func (o *options) parse(words []string) error {
 	if err == nil && parser.NArg() > 0 {
 		err = fmt.Errorf("%q is no option", parser.Arg(0))
 	}
-	return cli.FlagError(err)
+	return cli.FlagErrorIn(parser, err)
 }
 
 // split takes a line apart as a shell does, but for anything that a shell would work out.

@@ -76,44 +76,54 @@ type Request struct {
 	sources []*upload.Source
 }
 
-// Flags declares the flags of a request.
+// Flags declares the flags of a request. The short help shows only the first line of a usage.
 func (q *Request) Flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.SetInterspersed(false) // flags after the command are the command's own
-	f.StringVarP(&q.file, "file", "f", "", "file with the request, in YAML, JSON or XML, or with a workflow, in CWL or Snakemake's language; - is the standard input")
+	f.StringVarP(&q.file, "file", "f", "", "a request (YAML, JSON or XML) or a workflow (CWL or Snakemake); -f - reads the standard input")
 	f.StringVar(&q.parameters, "params", "", "file with the parameters of a workflow, in YAML or JSON")
 	f.StringVar(&q.engine, "engine", "", "engine that runs a workflow, such as toil-cwl-runner (default: the site's choice)")
 	f.BoolVar(&q.Print, "print-request", false, "print the request and don't send it")
 	f.StringVar(&q.options.Placement, "placement", "", "how offers are ranked: "+strings.Join(placement.Names(), ", ")+" (default: the node's choice)")
-	f.StringVar((*string)(&q.options.Priority), "priority", "", "low (may be preempted), normal or urgent (if the site allows it)")
-	f.BoolVar(&q.options.NoRestart, "no-restart", false, "never start the program a second time, whatever is lost")
-	f.BoolVar(&q.options.Requeue, "requeue", false, "at the time limit, queue it again if it has saved a new checkpoint")
-	f.BoolVar(&q.options.Crate, "crate", false, "add provenance to each directory of results that is sent or downloaded")
+	f.StringVar((*string)(&q.options.Priority), "priority", "", "low (the job may be preempted), normal, or urgent if the site allows it (default: normal)")
+	f.BoolVar(&q.options.NoRestart, "no-restart", false, "never start the program a second time, even if its machine or site is lost")
+	f.BoolVar(&q.options.Requeue, "requeue", false, "at the time limit, queue the job again if the program has saved a new checkpoint")
+	f.BoolVar(&q.options.Crate, "crate", false, "add a record of provenance (an RO-Crate) to results that are sent or downloaded")
 	f.BoolVar(&q.options.Shared, "share", false, "let the members of the paying proposal read the job, its logs and its files")
-	f.IntVar(&q.options.RetryWithMore, "retry-with-more", 0, "if it runs out of memory or time, try again with twice as much, up to this many times")
-	f.StringSliceVar(&q.sites, "site", nil, "run it only at these sites: NAME[,NAME]")
-	f.StringVar(&q.Wish.Name, "name", "", "name of the job")
-	f.StringVar(&q.Wish.Image, "image", "", "container image or SIF file to run the command in (default: no container)")
-	f.StringVar(&q.Wish.Cores, "cores", "", "cores, N or MIN:MAX")
-	f.StringVar(&q.Wish.Memory, "memory", "", "memory, N or MIN:MAX, in GiB or with a unit: 4, 512M, 4GB:8GB")
-	f.StringVar(&q.Wish.Machines, "machines", "", "run it on N machines at once, each with --cores, --memory and --gpus")
-	f.BoolVar(&q.Wish.MPI, "mpi", false, "run it under MPI, with a rank for each core")
-	f.BoolVar(&q.Wish.Dask, "dask", false, "start a Dask cluster on its machines, and run it once")
+	f.IntVar(&q.options.RetryWithMore, "retry-with-more", 0, "if the job runs out of memory or time, retry with twice as much, up to N times (default: 0)")
+	f.StringSliceVar(&q.sites, "site", nil, "run the job only at these sites: uksrc,spsrc (default: any site)")
+	f.StringVar(&q.Wish.Name, "name", "", "name of the job, to use in place of its id")
+	f.StringVar(&q.Wish.Image, "image", "", "container image or SIF file (default: no container)")
+	f.StringVar(&q.Wish.Cores, "cores", "", "CPU cores: 4, or a range such as 2:8 (default: 1)")
+	f.StringVar(&q.Wish.Memory, "memory", "", "memory: 4 (GiB), 512M, or a range 4:8 (default: 1 GiB)")
+	f.StringVar(&q.Wish.Machines, "machines", "", "run the job on N machines at once; --cores, --memory and --gpus are per machine (default: 1)")
+	f.BoolVar(&q.Wish.MPI, "mpi", false, "run the command under MPI, with one rank per core")
+	f.BoolVar(&q.Wish.Dask, "dask", false, "start a Dask cluster on the job's machines, and run the command once")
 	f.StringVar(&q.Wish.Ranks, "ranks", "", "MPI ranks or Dask workers on each machine")
-	f.StringVar(&q.Wish.GPUs, "gpus", "", "GPUs, N or MIN:MAX")
-	f.StringVar(&q.Wish.GPUModel, "gpu-model", "", "model of the GPUs, or a part of its name: A100; several with commas: any of them")
-	f.StringArrayVar(&q.Wish.Attributes, "attribute", nil, "what else the machine must have, NAME=VALUE: instrument=IO:O")
-	f.StringVar(&q.Wish.Storage, "storage", "", "disk space for the working directory and the first --output, N or MIN:MAX, in GiB or with a unit")
-	f.StringVar(&q.Wish.For, "for", "", "time limit: 10m, 2h, 1d, 1:30:00")
-	f.StringVar(&q.Wish.Start, "start", "", "when to start, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval: 2026-12-01/P1D")
-	f.StringArrayVar(&q.Wish.Data, "data", nil, "input data, in /input: a local file or directory, home:PATH, proposal:PATH, STORE@NODE:PATH, URL[#sha256=…&size=BYTES], ivo://…, vos://…, s3+https://HOST/BUCKET/KEY, SCOPE:NAME of a catalogue, or session:JOB for the results of a job; add :/path for another place, and :rw for a copy that the job may change; :rw,keep also keeps it if unchanged")
-	f.StringVar(&q.Wish.Workdir, "workdir", "", "where the command starts: a local directory to upload, such as . (also for workflows), or a directory at a site, which is not copied: home@SITE:PATH")
+	f.StringVar(&q.Wish.GPUs, "gpus", "", "GPUs: 1, or a range such as 1:4 (default: none)")
+	f.StringVar(&q.Wish.GPUModel, "gpu-model", "", "GPU model, or a word of its name: A100; A100,H100 accepts either (default: any model)")
+	f.StringArrayVar(&q.Wish.Attributes, "attribute", nil, "an attribute that the machine must have, such as instrument=IO:O")
+	f.StringVar(&q.Wish.Storage, "storage", "", "disk space for the working directory and the first --output: 20 (GiB), 500M, or a range 10:50 "+
+		"(default: 1 GiB, more with large uploads)")
+	f.StringVar(&q.Wish.For, "for", "", "time limit: 10m, 2h, 1d, 1:30:00 (default: usually 1h)")
+	f.StringVar(&q.Wish.Start, "start", "", "when to start, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval: 2026-12-01/P1D "+
+		"(default: as soon as possible)")
+	f.StringArrayVar(&q.Wish.Data, "data", nil, "a file, directory or URL that the job finds in /input\n"+
+		"  stored:   home:PATH, proposal:PATH, STORE@NODE:PATH\n"+
+		"  results:  session:JOB\n"+
+		"  archives: SCOPE:NAME, ivo://…, vos://…, s3+https://…\n"+
+		"  verified: URL#sha256=…&size=BYTES\n"+
+		"SOURCE:/path puts the data at another path. SOURCE:rw gives the job a writable copy; "+
+		"SOURCE:rw,keep keeps that copy even if it is unchanged")
+	f.StringVar(&q.Wish.Workdir, "workdir", "", "working directory; --workdir . uploads the current one\n"+
+		"With home@SITE:PATH, a command works directly in that directory at the site")
 	f.BoolVar(&q.Wish.ScriptOnly, "script-only", false,
-		"with a --workdir at a site, send no local file that the command names but the job script")
-	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory for results, which are kept: /output, or results; PATH=URL also sends it, or a file, to a URL or to a place such as home:results/")
-	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "an environment variable, NAME=VALUE")
-	f.BoolVar(&q.stdin, "stdin", false, "send the standard input to the program, also if it is a pipe")
-	f.Float64Var(&q.Wish.MaxCost, "max-cost", 0, "maximum cost")
+		"with a --workdir at a site, upload only the job script, and no other file that the command names")
+	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory whose files are kept as results, such as /output; "+
+		"DIR=home:results/ or DIR=URL also sends the directory, or a single file, there")
+	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "set an environment variable for the job")
+	f.BoolVar(&q.stdin, "stdin", false, "send the standard input to the program, even from a pipe")
+	f.Float64Var(&q.Wish.MaxCost, "max-cost", 0, "the most that the job may cost (default: no limit)")
 	q.notifyFlags(cmd)
 	_ = cmd.MarkFlagFilename("file", "yaml", "yml", "json", "xml", "cwl", "smk")
 	_ = cmd.MarkFlagFilename("params", "yaml", "yml", "json")
@@ -124,13 +134,14 @@ func (q *Request) Flags(cmd *cobra.Command) {
 // ArrayFlags declares the flags of `run` alone: what they ask for is accepted in one step.
 func (q *Request) ArrayFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&q.Wish.Array, "array", "", "run it once for each index: 1-50, 0-100:10, 1,5,9; 1-50%4 is four at a time")
-	f.StringArrayVar(&q.Wish.Each, "each", nil, "run it once for each file of a pattern in quotes, a directory, a dataset or a @LIST; {file} in the command is that file; repeat it for more")
+	f.StringVar(&q.Wish.Array, "array", "", "run the command once per index: 1-50, 0-100:10 or 1,5,9; 1-50%4 runs four at a time")
+	f.StringArrayVar(&q.Wish.Each, "each", nil, "run the command once per file: --each '*.fits'\n"+
+		"FILES is a quoted pattern, a directory, a dataset or a @LIST. {file} in the command stands for the file. The flag can be repeated")
 	f.StringSliceVar(&q.Wish.After, "after", nil, "start when these jobs have completed")
 	f.Var(cli.Positive(&q.Wish.MaxFailures), "max-failures", "stop the array when this many runs have failed")
 	f.StringSliceVar(&q.Wish.AfterAny, "after-any", nil, "start when these jobs have ended, even if they have failed")
-	f.BoolVar(&q.freshWorkdir, "fresh-workdir", false, "start with --workdir as it is here, not as the jobs before have left it")
-	f.StringSliceVar(&q.Wish.AfterEach, "after-each", nil, "start each run when the run with its index in these arrays has completed")
+	f.BoolVar(&q.freshWorkdir, "fresh-workdir", false, "start from your local --workdir, without the changes made by the jobs that this job waits for")
+	f.StringSliceVar(&q.Wish.AfterEach, "after-each", nil, "start run N when run N of these arrays has completed")
 }
 
 // Build reads or builds the request, and adds the options that are sent as headers.
@@ -342,6 +353,7 @@ func (q *Request) prepare(a *cli.App, cmd *cobra.Command, command []string) (*cl
 	if err != nil {
 		return nil, err
 	}
+	q.warnOfTimeout(a)
 	req, err := q.Build(a, cmd, command)
 	if err != nil {
 		return nil, err

@@ -3,6 +3,7 @@ package submission
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -21,9 +22,11 @@ func (q *Request) WorkflowFlags(cmd *cobra.Command) {
 	all := &cobra.Command{}
 	q.Flags(all)
 	for _, name := range []string{"engine", "workdir", "name", "cores", "memory", "storage", "for", "site", "priority", "max-cost"} {
-		cmd.Flags().AddFlag(all.Flags().Lookup(name))
+		f := all.Flags().Lookup(name)
+		f.Usage, _, _ = strings.Cut(f.Usage, " (default") // those are the defaults for a command
+		cmd.Flags().AddFlag(f)
 	}
-	cmd.Flags().StringVar(&q.defaultContainer, "default-container", "", "image for the steps that name none, so that every step is a job")
+	cmd.Flags().StringVar(&q.defaultContainer, "default-container", "", "container image for steps that have no image, so that every step runs as a job")
 }
 
 // NameCWL makes the request one for a CWL workflow, whatever its file is called.
