@@ -238,6 +238,7 @@ func (b *Broker) Locate(ctx context.Context, id identity.UUID) site.Location {
 
 // changed keeps what follows from the sessions as they change.
 func (b *Broker) changed(tx *engine.Tx, was, is *store.Session) {
+	b.logJob(tx, was, is) // first, since the others may change the job again
 	b.booking.Changed(tx, was, is)
 	b.arrays.Changed(tx, was, is)
 	b.dependencies.Changed(tx, was, is)

@@ -137,6 +137,12 @@ func (tx *Tx) put(s *store.Session) {
 	tx.sessions = append(tx.sessions, s)
 }
 
+// Writes reports whether the transaction has added or changed a session, rather than only restored it.
+func (tx *Tx) Writes(id identity.UUID) bool {
+	_, written := tx.at[id]
+	return written
+}
+
 // Record adds commands to the record of history and accounts, in their order.
 func (tx *Tx) Record(commands ...accounting.Command) { tx.commands = append(tx.commands, commands...) }
 

@@ -26,6 +26,12 @@ type seldom struct {
 
 // Handle implements slog.Handler.
 func (s seldom) Handle(ctx context.Context, line slog.Record) error {
+	if line.Level >= slog.LevelWarn && abandoned(ctx, line) {
+		line.Level = slog.LevelInfo
+		if !s.Enabled(ctx, line.Level) {
+			return nil
+		}
+	}
 	before, lines := s.count(line)
 	for _, total := range before {
 		if err := s.total.Handle(ctx, total); err != nil {
