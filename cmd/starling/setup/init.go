@@ -23,12 +23,13 @@ func NewInit(a *cli.App) *cobra.Command {
 		Use:   "init",
 		Short: "Make the configuration and the keys of a new node",
 		Long: `Write the configuration and the keys of a new node and its executor, for the
-units starling and starling-executor. In a terminal, this asks for what no flag
-says. Existing files are never overwritten.
+systemd units starling and starling-executor. At a terminal, the command asks
+for the settings that you don't give as flags. It never overwrites a file.
 
-The node is the first of a federation, or joins one with --join. Where there is
-no certificate for the URL, one is made: until you replace it, users trust it
-with --ca. Certificates that are made here last five years, and a new CA ten.`,
+The node starts a new federation, or joins an existing federation with --join.
+Without --tls-cert, the command makes a certificate for the URL. Users must then
+pass --ca until you replace that certificate. New certificates last five years,
+and a new CA lasts ten years.`,
 		Example: `  starling init --start
   starling init --start --url https://broker.uksrc.example.org \
       --issuer https://iam.example.org/ --operators srcnet/uksrc/operators \
@@ -41,24 +42,24 @@ with --ca. Certificates that are made here last five years, and a new CA ten.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&s.name, "name", "", "name of the node, a DNS label; it can't be changed later (default: of the host)")
+	f.StringVar(&s.name, "name", "", "name of the node, a DNS label; it can't be changed later (default: the host's name)")
 	f.StringVar(&s.url, "url", "", "URL at which users reach the node")
-	f.StringVar(&s.issuer, "issuer", "", "URL of the OpenID Connect issuer whose tokens your users have")
-	f.StringVar(&s.client, "client", "", "id of the public client there for starling login (default starling)")
+	f.StringVar(&s.issuer, "issuer", "", "URL of the OpenID Connect issuer at which your users log in")
+	f.StringVar(&s.client, "client", "", "id of the issuer's public client that starling login uses (default starling)")
 	f.StringVar(&s.users, "users", "", "group whose members may use the site (default: all users of the issuer)")
-	f.StringVar(&s.operators, "operators", "", "group of the site's operators, or user:NAME for one")
+	f.StringVar(&s.operators, "operators", "", "group of the site's operators, or user:NAME for a single operator")
 	f.StringVar(&s.proposals, "proposals", "", "groups whose members may charge a proposal, as ska/proposals/{proposal} (default: as in the invitation)")
-	f.StringVar(&s.proofs, "proofs", "", "on or off: whether roles count through other nodes by Starling's own proofs; off is recommended (default on)")
-	f.StringVar(&s.certificate, "tls-cert", "", "TLS certificate for the URL, PEM (default: one is made)")
+	f.StringVar(&s.proofs, "proofs", "", "on or off: accept Starling's own proofs of a user's roles from other nodes; off is recommended (default on)")
+	f.StringVar(&s.certificate, "tls-cert", "", "TLS certificate for the URL, PEM (default: a new certificate)")
 	f.StringVar(&s.key, "tls-key", "", "key of the TLS certificate, PEM")
 	f.BoolVar(&s.proxied, "proxied", false, "a proxy on this machine ends TLS, and passes requests on to 127.0.0.1:7733")
-	f.StringVar(&s.advertise, "advertise", "", "host by which other nodes reach this one (default: of the URL)")
+	f.StringVar(&s.advertise, "advertise", "", "host by which other nodes reach this node (default: the URL's host)")
 	f.StringVar(&s.capacity, "capacity", "", "resources for jobs: cores=8,memory=16,storage=100,gpus=0 (GiB; default: the whole machine)")
 	f.StringVar(&s.shared, "shared", "", "directory for homes and results, on a file system that the site's machines share (default: none)")
-	f.StringVar(&join, "join", "", "file with the invitation to a federation, which starling invite has made there")
+	f.StringVar(&join, "join", "", "invitation file, made by starling invite at a site of the federation")
 	f.StringVar(&dir, "dir", usualDir, "directory for the configuration and the keys")
 	f.StringVar(&data, "data", usualData, "data directory of the node")
-	f.BoolVar(&s.start, "start", false, "start the units, now and at every boot")
+	f.BoolVar(&s.start, "start", false, "start the systemd units, now and at every boot")
 	cmd.MarkFlagsRequiredTogether("tls-cert", "tls-key")
 	_ = cmd.MarkFlagFilename("tls-cert", "pem", "crt")
 	_ = cmd.MarkFlagFilename("tls-key", "pem", "key")
@@ -94,7 +95,7 @@ func initialize(a *cli.App, ctx context.Context, s answers, at place, join strin
 		}
 		s.name, s.issuer = invited.Name, invited.Issuers[0].URL
 	}
-	if err := ask(a, questions(&s, invited)); err != nil {
+	if err := ask(a, ctx, questions(&s, invited)); err != nil {
 		return err
 	}
 	if err := s.check(); err != nil {
@@ -166,6 +167,9 @@ func checkWithIssuer(a *cli.App, ctx context.Context, issuer string, joins bool)
 		return nil, err
 	}
 	found, err := caller.Discover(ctx, issuer)
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
 	if away := new(login.Unreachable); errors.As(err, &away) {
 		return []string{"the issuer wasn't checked: " + err.Error()}, nil
 	}

@@ -20,14 +20,16 @@ func NewInvite(a *cli.App) *cobra.Command {
 		Use:   "invite NAME",
 		Short: "Make an invitation, with which another site joins the federation",
 		Long: `Make an invitation, with which another site joins the federation of this
-machine's node. It is a file with a new node's certificate and key, and with all
-that the nodes have in common: the gossip keys, the issuers, their users, and
-who may charge proposals. All other roles each site decides for itself.
+machine's node. The invitation is a file with the new node's certificate and
+key, and the settings that all nodes share: the gossip keys, the issuers, who
+counts as a user, and who may charge proposals.
+Each site assigns other roles itself.
 
-This needs the federation's CA. If you keep that elsewhere, use --authority.
-The certificate lasts five years, or until the CA expires.
+The command needs the federation's CA. If the CA is not beside the node's
+configuration, give its directory with --authority. The new certificate lasts
+five years, or until the CA expires.
 
-Whoever has the file is that node. Send it over a line that nobody else reads.`,
+Anybody who has the file can act as the new node, so send it securely.`,
 		Example: `  starling invite jpsrc
   scp jpsrc.invitation root@broker.jpsrc.example.org:
   ssh -t root@broker.jpsrc.example.org starling init --join jpsrc.invitation`,

@@ -3,6 +3,7 @@ package setup
 import (
 	"bufio"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -27,10 +28,10 @@ type question struct {
 
 // ask fills in the answers that no flag has given: those of somebody at a terminal, or the usual
 // ones. What nobody can guess is missing elsewhere.
-func ask(a *cli.App, questions []question) error {
+func ask(a *cli.App, ctx context.Context, questions []question) error {
 	var missing []string
 	person := atTerminal(a.In)
-	lines := bufio.NewReader(io.LimitReader(a.In, 64<<10))
+	lines := bufio.NewReader(io.LimitReader(interruptible{ctx, a.In}, 64<<10))
 	for _, q := range questions {
 		if *q.answer != "" || q.unless != nil && q.unless() {
 			continue
@@ -42,6 +43,7 @@ func ask(a *cli.App, questions []question) error {
 			continue
 		}
 		if err := q.put(a.Err, lines); err != nil {
+			fmt.Fprintln(a.Err)
 			return err
 		}
 	}
@@ -81,6 +83,29 @@ func (q question) put(to io.Writer, lines *bufio.Reader) error {
 		}
 		*q.answer = line
 		return nil
+	}
+}
+
+// interruptible is a reader that gives up at Ctrl-C. A read from a terminal can't be cancelled, so
+// the last read stays behind until the program exits.
+type interruptible struct {
+	ctx context.Context
+	in  io.Reader
+}
+
+func (r interruptible) Read(p []byte) (int, error) {
+	var n int
+	buffer, done := make([]byte, len(p)), make(chan error, 1)
+	go func() {
+		var err error
+		n, err = r.in.Read(buffer)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return copy(p, buffer[:n]), err
+	case <-r.ctx.Done():
+		return 0, r.ctx.Err()
 	}
 }
 

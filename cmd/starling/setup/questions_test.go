@@ -2,6 +2,7 @@ package setup
 
 import (
 	"bufio"
+	"context"
 	"io"
 	"strings"
 	"testing"
@@ -28,12 +29,20 @@ func TestAQuestionIsAskedUntilTheAnswerWillDo(t *testing.T) {
 	assert.ErrorContains(t, q.put(&shown, bufio.NewReader(strings.NewReader(""))), "the answers ended")
 }
 
+func TestCtrlCEndsAQuestion(t *testing.T) {
+	keyboard, _ := io.Pipe()
+	defer keyboard.Close()
+	ctx, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	assert.ErrorIs(t, question{}.put(io.Discard, bufio.NewReader(interruptible{ctx, keyboard})), context.Canceled)
+}
+
 // Scripts get the default; a person gets the recommendation.
 func TestProofsOffIsProposedOnlyAtATerminal(t *testing.T) {
 	var s answers
 	all := questions(&s, invitation{})
 	proofs := all[len(all)-2]
-	require.NoError(t, ask(&cli.App{In: strings.NewReader("")}, []question{proofs}))
+	require.NoError(t, ask(&cli.App{In: strings.NewReader("")}, t.Context(), []question{proofs}))
 	assert.Empty(t, s.proofs)
 	require.NoError(t, proofs.put(io.Discard, bufio.NewReader(strings.NewReader("no\n\n"))))
 	assert.Equal(t, "off", s.proofs)

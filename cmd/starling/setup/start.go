@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/display"
 	"starling/federation/certificate"
+	"starling/node/config"
 )
 
 // tell says what was made, starts it where that is wanted, and says what comes next.
@@ -40,6 +42,8 @@ func tell(a *cli.App, ctx context.Context, s answers, at place, made planned, no
 		cli.Say(a.Err, "%s is the CA, valid until %s. `starling invite` and renewals need it: keep a copy in a safe place",
 			filepath.Join(at.dir, authorityDir), a.Now().Add(certificate.AuthorityLifetime).Format(time.DateOnly))
 	}
+	cli.Say(a.Err, "jobs will run on this machine; to send them to Slurm instead, see configure/slurm.md in the manual")
+	tellPrices(a, at)
 	if s.start {
 		if err := start(a, ctx, at); err != nil {
 			return err
@@ -49,15 +53,15 @@ func tell(a *cli.App, ctx context.Context, s answers, at place, made planned, no
 		if s.shared != "" {
 			cli.Say(a.Err, "%s lets the executor write there: run systemctl daemon-reload", sharedDropIn)
 		}
-		cli.Say(a.Err, "to start it: systemctl enable --now starling starling-executor")
+		suggest(a, "to start the node and its executor", "systemctl enable --now starling starling-executor")
 	} else {
-		cli.Say(a.Err, "to start it: starling serve --config %s", at.path(siteFile))
+		suggest(a, "to start the node", "starling serve --config "+at.path(siteFile))
 		node := made.url
 		if made.trusted != "" {
 			node += " --ca " + made.trusted
 		}
-		cli.Say(a.Err, "and its executor, which runs the jobs: starling executor --backend process --config %s --token-file %s --node %s",
-			at.path("executor.yaml"), at.path("executor.key"), node)
+		suggest(a, "to start its executor, which runs the jobs", fmt.Sprintf("starling executor --backend process --config %s --token-file %s --node %s",
+			at.path("executor.yaml"), at.path("executor.key"), node))
 	}
 	trust := ""
 	if made.trusted != "" {
@@ -66,8 +70,21 @@ func tell(a *cli.App, ctx context.Context, s answers, at place, made planned, no
 	if made.selfSigned {
 		cli.Say(a.Err, "until the node has a certificate that users trust, give them %s", made.trusted)
 	}
-	cli.Say(a.Err, "users begin with: starling login --node %s%s", made.url, trust)
+	suggest(a, "users begin with", "starling login --node "+made.url+trust)
 	return nil
+}
+
+// suggest prints a command on a line of its own. The line isn't wrapped, so that it can be pasted.
+func suggest(a *cli.App, purpose, command string) {
+	fmt.Fprintf(a.Err, "%s:\n  %s\n", purpose, display.Clean(command))
+}
+
+// tellPrices names the default prices, which are per hour. The new configuration sets no tariff.
+func tellPrices(a *cli.App, at place) {
+	tariff := config.Default(false).Tariff
+	price := func(meter string) string { return fmt.Sprint(tariff.Rates[meter].Price, " ", tariff.Currency) }
+	cli.Say(a.Err, "an hour costs users %s for a core, %s for a GiB of memory and %s for a GPU; to change the prices, set tariff in %s",
+		price("core-seconds"), price("memory-gib-seconds"), price("gpu-seconds"), at.path(siteFile))
 }
 
 // patience is how long a new node may take until it takes work.
