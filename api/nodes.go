@@ -20,6 +20,7 @@ type nodeEntry struct {
 	URL        string  `json:"url"`
 	Alive      bool    `json:"alive"`
 	AgeSeconds float64 `json:"ageSeconds"` // of what it said of itself
+	Answer     string  `json:"answer"`     // how full the site is
 	*wire.Availability
 	Member *wire.Member        `json:"member,omitempty"` // nil: the node is alone
 	Broker *wire.ForeignBroker `json:"broker,omitempty"` // it is no node, but a broker of another make
@@ -61,6 +62,9 @@ func (s *nodeHandlers) nodeList(base string) nodeList {
 			entry.Broker.Trouble = health.Trouble.Error()
 		}
 		list.Nodes = append(list.Nodes, entry)
+	}
+	for i, entry := range list.Nodes {
+		list.Nodes[i].Answer = loadAnswer(entry)
 	}
 	return list
 }

@@ -95,7 +95,10 @@ func TestMetricsDoNotGrowWithWhatClientsSend(t *testing.T) {
 
 func TestReadinessSaysWhatIsWrong(t *testing.T) {
 	w := newWorld(t)
-	assert.Equal(t, map[string]any{"ready": true, "reasons": []any{}}, object(t, w.get("/readyz")))
+	well := object(t, w.get("/readyz"))
+	assert.NotEmpty(t, well["answer"])
+	delete(well, "answer")
+	assert.Equal(t, map[string]any{"ready": true, "reasons": []any{}}, well)
 	w.broker.wrong = []string{"the disk is full"}
 	resp := w.get("/readyz")
 	assert.Equal(t, http.StatusServiceUnavailable, resp.StatusCode)

@@ -10,6 +10,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/federation/identity"
+	"starling/node"
 )
 
 // healthy answers GET /healthz: the process answers, and that is all it says.
@@ -19,6 +20,7 @@ func (s *Server) healthy(v *web.Context) error {
 
 // readiness is what GET /readyz answers.
 type readiness struct {
+	Answer  string   `json:"answer"`
 	Drained bool     `json:"drained,omitempty"`
 	Ready   bool     `json:"ready"`
 	Reasons []string `json:"reasons"`
@@ -54,8 +56,10 @@ func (s *Server) readiness() readiness {
 	if s.Warnings != nil {
 		warnings = append(warnings, s.Warnings()...)
 	}
-	fast, _ := s.Broker.Digest()
-	return readiness{Ready: len(wrong) == 0, Drained: len(wrong) == 0 && fast.Closed, Reasons: wrong, Messages: warnings, Planned: s.Broker.Maintenance().Planned()}
+	fast, slow := s.Broker.Digest()
+	r := readiness{Ready: len(wrong) == 0, Drained: len(wrong) == 0 && fast.Closed, Reasons: wrong, Messages: warnings, Planned: s.Broker.Maintenance().Planned()}
+	r.Answer = healthAnswer(s.Node, r, node.AvailabilityOf(fast, &slow))
+	return r
 }
 
 // measure tells of the readiness in the metrics, too.

@@ -21,13 +21,23 @@ const (
 	tooMany = 10_000
 )
 
+// NoExecutor is the warning of a node that has no executor.
+const NoExecutor = "no executor is connected, so nothing can run (starling executors lists the lost ones)"
+
 // maxTrouble bounds what is shown of an executor's words, in bytes.
 const maxTrouble = 200
 
 // Warnings says, in words for people, what somebody should look at though the
-// node takes work; nothing: all is well.
+// node takes work; nothing: all is well. Warnings that stop jobs at the whole site come first.
 func (b *Broker) Warnings() []string {
-	list := warningsOf(b.site.Record.Status())
+	var list []string
+	if err := b.site.DiskNearlyFull(); err != nil {
+		list = append(list, fmt.Sprintf("the node makes no offers, and files of users and executors are refused: %v", err))
+	}
+	if err := b.site.SharedUnreachable(); err != nil {
+		list = append(list, problem.Reason(err))
+	}
+	list = append(list, warningsOf(b.site.Record.Status())...)
 	members := b.site.Record.Members()
 	for _, name := range b.site.Record.Sites() {
 		if !slices.Contains(members, name) {
@@ -37,12 +47,6 @@ func (b *Broker) Warnings() []string {
 	}
 	for _, rule := range b.booking.Failed.List() {
 		list = append(list, fmt.Sprintf("rule %s of the site's policy failed for some requests, which were therefore denied", rule))
-	}
-	if err := b.site.DiskNearlyFull(); err != nil {
-		list = append(list, fmt.Sprintf("the node makes no offers, and files of users and executors are refused: %v", err))
-	}
-	if err := b.site.SharedUnreachable(); err != nil {
-		list = append(list, problem.Reason(err))
 	}
 	list = append(list, b.Stores.Warnings()...)
 	b.site.Engine.Decide(func(tx *engine.Tx) { list = append(list, idleness(tx, b.booking)...) })
@@ -74,7 +78,7 @@ func idleness(tx *engine.Tx, pools *booking.Service) (list []string) {
 	}
 	slices.Sort(list)
 	if there == 0 {
-		list = append(list, "no executor is connected, so nothing can run (starling executors lists the lost ones)")
+		list = append(list, NoExecutor)
 	}
 	if n := pools.AwaitingRoom(tx); n > 0 {
 		list = append(list, number(n, "job waits for room for its results", "jobs wait for room for their results")+": free disk space, or raise uploads.space (starling queue)")

@@ -20,6 +20,7 @@ type Node struct {
 	URL        string  `json:"url"`
 	Alive      bool    `json:"alive"`
 	AgeSeconds float64 `json:"ageSeconds"`
+	Answer     string  `json:"answer,omitempty"` // how full the site is; earlier releases don't say
 	*wire.Availability
 	Member *wire.Member        `json:"member,omitempty"` // nil: the node is alone
 	Broker *wire.ForeignBroker `json:"broker,omitempty"` // it is no node, but a broker of another make

@@ -20,7 +20,7 @@ import (
 const (
 	nodeA = `{"name": "a", "url": "http://a", "alive": true, "ageSeconds": 0, "capacity": {"cores": 64, "memory": 256, "gpus": 4}, "free": {"cores": 12, "memory": 48, "gpus": 1},
 		"largest": {"cores": 64, "memory": 256}, "queue": 3, "running": 5, "executors": 1,
-		"kinds": ["https://www.purl.org/ivoa.net/EB/schema/v1.0/kinds/executable/docker-container.yaml"], "elements": [{"name": "A_STORM", "bandwidth": 2e9}],
+		"kinds": ["https://www.purl.org/ivoa.net/Calycopis-openapi/schema/v1.0/kinds/executable/docker-container.yaml"], "elements": [{"name": "A_STORM", "bandwidth": 2e9}],
 		"links": [{"source": "*", "bandwidth": 1e6}, {"source": "B_STORM", "bandwidth": 1e6, "samples": 2}], "rates": [{"type": "urn:cost:monetary", "unit": "EUR", "coreHour": 0.03}],
 		"profile": [{"afterSeconds": 0, "free": {"cores": 12}}, {"afterSeconds": 3600, "free": {"cores": 64}}], "maxDurationSeconds": 3600,
 		"member": {"name": "a", "state": "alive", "role": "leader", "applied": 7, "self": true}}`
@@ -54,17 +54,25 @@ func flockNode(t *testing.T, events ...string) *httptest.Server {
 	return n
 }
 
+func nodesInPipe(t *testing.T, url string, args ...string) string {
+	a, out, _ := testApp(t, url)
+	a.OutWidth = 0
+	require.Zero(t, execute(t.Context(), a, append([]string{"nodes"}, args...)))
+	return out.String()
+}
+
 func TestNodesShowWhatTheyHaveFree(t *testing.T) {
 	n := flockNode(t)
 	got := starling(t, n.URL, "nodes")
 	require.Equal(t, 0, got.status, got.err)
+	assert.Regexp(t, `^NODE +STATE +CORES USED +GIB USED +GPUS USED .*\na +alive +52/64 +208/256 +3/4 `, got.out)
 	assert.Equal(t, `NODE  STATE    CORES  MEMORY  GPUS  QUEUE  RUN  ROLE        HEARD
 a     alive    12/64  48/256   1/4      3    5  leader        now
 b     alive      8/8   16/16            0    0  voter    12 s ago
    call b: no route
    its clock is 3 s behind this node's
 c     unknown                                   replica     never
-`, got.out)
+`, nodesInPipe(t, n.URL))
 	got = starling(t, n.URL, "nodes", "--log")
 	assert.Regexp(t, `(?m)^b +alive +voter +5 +2 +0 +12 s ago +http://b$`, got.out)
 }
@@ -90,8 +98,10 @@ func TestAllThatIsKnownOfANodeIsTold(t *testing.T) {
 		"one job gets at most 64c 256G 0G, for at most 1h", "free      now: 12c 0G 0G\n          in 1h: 64c", "runs docker-container", "A_STORM at 1.9 GiB/s",
 		"from elsewhere at 977 KiB/s\n          from B_STORM at 977 KiB/s, learned from 2 transfers", "monetary: 0.03 EUR an hour of a core",
 	} {
-		assert.Contains(t, got.out, want)
+		assert.Contains(t, nodesInPipe(t, n.URL, "a"), want)
 	}
+	assert.Contains(t, got.out, "at most 64 cores, 256 GiB of memory")
+	assert.Contains(t, got.out, "kinds     containers\n")
 	got = starling(t, n.URL, "nodes", "a", "-o", "json")
 	assert.Contains(t, got.out, `"coreHour": 0.03`)
 	got = starling(t, n.URL, "nodes", "c")

@@ -15,6 +15,7 @@ const parts = {
   costs: () => import("./costs.js"),
   report: () => import("./report.js"),
   node: () => import("./node.js"),
+  help: () => import("./help.js"),
 };
 const names = {
   sites: "Sites",
@@ -25,7 +26,8 @@ const names = {
   queue: "Queue",
   costs: "Costs",
   report: "Report",
-  node: "This node"
+  node: "This node",
+  help: "Help"
 };
 let showing = new AbortController(),
   who;

@@ -59,20 +59,13 @@ function arc(x, y, r, share) {
     (y - r * Math.cos(turn)).toFixed(1)}`;
 }
 
-const bird = (x, y) =>
-  svg("path", {
-    class: "bird",
-    d: `M${(x - 6).toFixed(1)} ${(y - 1).toFixed(1)}q3.7 -3 6 2q2.3 -5 6 -2`
-  });
-
-// ring draws all sites around their joint load. The coloured part of each is in use, and each bird
-// beside it is a running job. Of very many sites each is a dot: the darker, the fuller.
+// ring draws all sites around their joint load. The coloured part of each is in use.
+// Of very many sites each is a dot: the darker, the fuller.
 export function ring(nodes, chosen, choose) {
   const count = nodes.length,
     far = count > 1 ? 148 : 0,
     r = Math.max(3.5, Math.min(34, (0.78 * Math.PI * far) / count || 60)),
-    dots = r < 10,
-    maxBirds = Math.min(10, Math.floor(120 / count));
+    dots = r < 10;
   const up = nodes.filter((n) => n.alive && n.capacity),
     sum = (of) => up.reduce((all, n) => all + (n[of].cores ?? 0), 0);
   const all = sum("capacity"),
@@ -114,18 +107,10 @@ export function ring(nodes, chosen, choose) {
         beside ? { class: dx > 0 ? "name right" : "name left", x: x + (r + 10) * dx, y: y + (r + 10) * dy + 5 }
         : { class: "name", x, y: dy < -0.1 ? y - r - 12 : y + r + 26 },
         n.name));
-    const [cx, cy] = [x - (r + 27) * dx, y - (r + 27) * dy];
-    for (let b = 0; n.alive && b < Math.min(maxBirds, n.running ?? 0); b++) {
-      const away = 7.5 * Math.sqrt(b),
-        angle = 2.4 * b + i;
-      site.append(bird(cx + away * Math.cos(angle), cy + away * Math.sin(angle)));
-    }
   }
   const key = (shape, text) =>
     el("li", {}, svg("svg", { class: "ring", viewBox: "0 0 14 14", "aria-hidden": "true" }, shape), text);
   return el("div", {}, drawn, el("ul", { class: "legend" },
     dots ? key(svg("circle", { class: "dot", cx: 7, cy: 7, r: 6 }), "a site: the stronger its colour, the fuller")
-    : [key(svg("path", { class: "used", d: arc(7, 7, 5, 0.7), "stroke-width": 3 }), "cores in use"),
-      key(bird(7, 7), `a running job (up to ${maxBirds} a site)`)
-    ]));
+    : key(svg("path", { class: "used", d: arc(7, 7, 5, 0.7), "stroke-width": 3 }), "cores in use")));
 }

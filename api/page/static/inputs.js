@@ -27,7 +27,7 @@ function located(location, own, who) {
     const name = decoded(path.slice(65)) || "./",
       readable = own && site === who.node && !name.endsWith("/");
     return {
-      name,
+      name: name === "./" ? "A directory" : name,
       bytes,
       note: note("uploaded"),
       url: readable &&

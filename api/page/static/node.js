@@ -20,12 +20,12 @@ async function health(signal) {
         m.clockSkewSeconds > 0 ? "ahead" : "behind"}.`);
   }
   return {
-    ready: ready.ready,
-    drained: ready.drained,
+    well: ready.ready && !ready.messages?.length,
+    answer: ready.answer,
     alerts: [
       ...(ready.reasons ?? []).map((text) => ({ text, bad: !ready.drained })),
       ...(ready.messages ?? []).map((text) => ({ text })), ...wrong.map((text) => ({ text }))
-    ]
+    ].filter(({ text }) => !ready.answer.includes(text))
   };
 }
 
@@ -102,11 +102,7 @@ export async function draw(signal, who) {
     ]);
     renew(head, [its], () => 0,
       () => el("div", {}, el("h1", {}, who.node),
-        el("p", { class: its.ready ? "lead" : "lead bad", role: "status" },
-          its.ready && all.some((e) => e.sick) ? "The node accepts jobs, but has sick executors."
-          : its.ready ? "The node is healthy and accepts jobs."
-          : its.drained ? "The node is healthy, but drained: it accepts no new jobs."
-          : "The node does not accept jobs."),
+        el("p", { class: its.well ? "lead" : "lead bad", role: "status" }, told(its.answer)),
         its.alerts.length > 0 &&
         el("ul", { class: "alerts" },
           its.alerts.map((a) => el("li", { class: a.bad ? "bad" : "warns" }, told(a.text))))));

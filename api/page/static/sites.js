@@ -62,9 +62,9 @@ function state(n) {
   if (n.closed) return "not accepting new jobs";
   if (n.sick) return el("span", { class: "bad" }, "sick: its jobs go to other sites");
   if (!n.capacity) return "no status yet";
-  return [n.trouble || !n.free.cores && "full", `${n.running} running`, n.queue && `${n.queue} waiting`, n.old &&
-      `updated ${n.old} ago`
-    ]
+  if (n.executors === 0) return el("span", { class: "bad" }, "no executor is connected");
+  const full = !n.free.cores && n.running && "full";
+  return [n.trouble || full, `${n.running} running`, n.queue && `${n.queue} waiting`, n.old && `updated ${n.old} ago`]
     .filter(Boolean)
     .join(" · ");
 }
@@ -72,8 +72,8 @@ function state(n) {
 const price = (n) => (
   n.price?.coreHour || n.price?.hour ? `${amount(n.price.coreHour || n.price.hour)} ${n.price.unit}` : "no charge");
 
-// A sick site says that nothing is free, which is not its load.
-const works = (n) => n.alive && !n.sick;
+// A sick or drained site says that nothing is free, which is not its load.
+const works = (n) => n.alive && !n.sick && !n.closed;
 const usedOf = (n, of) => n.capacity[of] - (n.free[of] ?? 0);
 const load = (n, of, unit) => `${usedOf(n, of).toLocaleString()} of ${n.capacity[of].toLocaleString()}${unit}`;
 
@@ -132,6 +132,7 @@ export async function draw(signal, who) {
   let chosen, drawing;
   const flock = el("section", { class: "card flock", "aria-label": "All sites" }),
     one = el("section", { class: "card", "aria-live": "off", "aria-label": "The selected site" }),
+    answer = el("p", { class: "lead" }),
     head = el("p", { class: "lead" });
   const list = el("tbody");
   const choose = (name) => {
@@ -145,7 +146,7 @@ export async function draw(signal, who) {
     el("th", { scope: "row" },
       el("button", { type: "button", class: "link", "aria-pressed": String(n.chosen) }, n.name)),
     cells(columns.slice(1), [...resources.map((resource) => gauge(n, resource)), state(n), n.capacity && price(n),
-      n.elements.map((e) => e.name).join(", ")
+      ...(n.storage ? [n.elements.map((e) => e.name).join(", ")] : [])
     ]));
   const sites = el("table", { class: "sites records" }, el("thead", {}, el("tr", {}, headings(columns))), list);
   const redraw = () => {
@@ -157,17 +158,21 @@ export async function draw(signal, who) {
     if (!nodes.has(chosen)) chosen = nodes.has(who.node) ? who.node : all[0]?.name;
     const away = all.filter((n) => !n.alive),
       sick = all.filter((n) => n.alive && n.sick);
+    answer.textContent = nodes.get(chosen)?.answer ?? "";
     head.textContent = `${many(all.length, "site")}${
       away.length ? `, ${away.length} of them offline` : ""}${
       sick.length ? `, ${sick.length} sick` : ""}. Jobs run at any site that has free capacity.`;
     sites.classList.toggle("no-gpus", !all.some((n) => n.capacity?.gpus));
-    const few = (n) => ({ name: n.name, alive: works(n), capacity: n.capacity, free: n.free, running: n.running });
+    const storage = all.some((n) => n.elements.length);
+    sites.tHead.rows[0].lastChild.hidden = !storage;
+    const few = (n) => ({ name: n.name, alive: works(n), capacity: n.capacity, free: n.free });
     renew(flock, [{ chosen, all: all.map(few) }], () => 0, (its) => ring(its.all, its.chosen, choose));
     renew(one, all.filter((n) => n.name === chosen), (n) => n.name, (n) => el("div", {}, detail(n)));
-    renew(list, all.map((n) => ({ ...n, points: undefined, chosen: n.name === chosen })), (n) => n.name, line);
+    renew(list, all.map((n) => ({ ...n, storage, points: undefined, chosen: n.name === chosen })), (n) => n.name,
+      line);
   };
   const put = (n) => nodes.set(n.name, { ...n, heard: Date.now() });
-  show(el("div", {}, el("h1", {}, "Sites"), head), el("div", { class: "sheet tall" }, sites),
+  show(el("div", {}, el("h1", {}, "Sites"), answer, head), el("div", { class: "sheet tall" }, sites),
     el("div", { class: "two wider" }, one, flock));
   await follow("/federation/nodes", signal, (kind, data) => {
     if (kind === "nodes") {

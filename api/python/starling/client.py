@@ -163,6 +163,24 @@ class Client:
         """Return a sentence that says what is left of your budgets, as `starling budgets` does."""
         return _answer(self._node.get("/budgets"), "Client.budget")
 
+    def health(self) -> str:
+        """Return a sentence that says whether your node is well, as `starling health` does."""
+        try:
+            document = self._node.call("GET", "/readyz", only=self._node.nodes.own)
+        except NodeError as error:
+            if "ready" not in error.document:  # a node that isn't ready answers with status 503
+                raise
+            document = error.document
+        return _answer(document, "Client.health")
+
+    def load(self, site: str | None = None) -> str:
+        """Return a sentence that says how full a site is, as `starling nodes` does. The default is your node's site."""
+        name = self._node.get("/").get("node") if site is None else site
+        sites = {entry["name"]: entry for entry in self._node.get("/federation/nodes")["nodes"]}
+        if name not in sites:
+            raise NodeError(f"there is no site {name!r}; the sites are {', '.join(sites)}", 404)
+        return _answer(sites[name], "Client.load")
+
     def ls(self, place: str = "home:") -> list[str]:
         """Return the places of the files in a directory of a home or a store, or of a pattern's matches. A directory's ends with /."""
         listed = self._files("ls", places.operands(place), directory=bool(re.search(r"[*?[]", place)) and not place.endswith("/"))

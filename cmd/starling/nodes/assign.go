@@ -12,13 +12,16 @@ func newAssign(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "assign USER --to own-key|issuer",
 		Short: "Say who owns the files and limits of an ambiguous user name",
-		Long: `Say who owns the home, uploads and limits that were stored under a name before
-the users of auth.ownKey were called local:SITE:NAME. A node warns of each name
-for which its record can't tell. Run this at that node, as an operator.
+		Long: `Say who owns the home, uploads and limits that are stored under a user name.
 
-With --to own-key, the files move to local:SITE:USER, and the limits go on
-binding her. That can't be undone. With --to issuer, the files stay with USER,
-and the limits no longer bind local:SITE:USER.`,
+Users of the node's own key (auth.ownKey) are called local:SITE:USER. Earlier
+releases called them USER, which can also be the name of a user at the issuer.
+A node warns of each name whose owner it can't determine. Run this command at
+that node, as an operator.
+
+With --to own-key, the files move to local:SITE:USER, and the limits still apply
+to that user. The move can't be undone. With --to issuer, the files stay with
+USER, and the limits no longer apply to local:SITE:USER.`,
 		Example: "  starling nodes assign alice --to own-key",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -40,7 +43,7 @@ and the limits no longer bind local:SITE:USER.`,
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&to, "to", "", "own-key: the user of this node's key; issuer: her namesake")
+	cmd.Flags().StringVar(&to, "to", "", "own-key: the user of this node's key; issuer: the issuer's user of the same name")
 	_ = cmd.MarkFlagRequired("to") // fails only for an unknown flag
 	return cmd
 }

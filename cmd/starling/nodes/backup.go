@@ -22,12 +22,16 @@ func NewBackup(a *cli.App) *cobra.Command {
 go on running: its databases are copied as they are at one moment. Run this as the
 user of the node, or as root.
 
-To restore the node, stop it and run starling restore.
-Never run two nodes from the same backup. The copy has the tokens and files
-of users, and the key credentials.key that opens the tokens: keep it as safe as the
-node. Data that the node can fetch again (cache) are left out. So is the record of a
-federation, if other nodes have it, unless you add --record. So is the
-site's shared directory, with homes and results, unless it is that of --dev.`,
+To restore the node, stop it and run starling restore. Never run two nodes from
+the same backup. The backup contains users' files and tokens, and the key that
+decrypts the tokens (credentials.key), so protect it as you protect the node.
+
+The backup leaves out:
+  - cached data, which the node can fetch again
+  - the federation's history and ledger, if other nodes have a copy; add
+    --record to include them
+  - the site's shared directory, with homes and results, unless the node made
+    that directory for --dev`,
 		Example: `  starling backup --data /var/lib/starling /backup/starling-$(date +%F)`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -62,7 +66,7 @@ same backup.
 With --record, the whole federation is restored from a backup that was made with
 --record: this node becomes its only member, and all that was recorded after the
 backup is lost. Do this at one node, and only if no node with the record is left.
-The other nodes then join it.`,
+The other nodes then join the restored node.`,
 		Example: `  starling restore --data /var/lib/starling /backup/starling-2026-11-22`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

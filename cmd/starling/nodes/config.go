@@ -49,9 +49,10 @@ func newConfigCheck(a *cli.App) *cobra.Command {
 		Short: "Check whether a node would start with a configuration",
 		Long: `Check whether a node would start with a configuration file and the environment
 variables. The exit status is 1 if it wouldn't. Run this as the user of the node:
-it also reads the files that the configuration names. With --executor, the file is
-one of starling executor, which needs less. Warnings say what won't work at a
-node that does start.`,
+the check also reads the files that the configuration names. Warnings name
+features that won't work even though the node starts.
+
+With --executor, the file is checked as the configuration of starling executor.`,
 		Example: `  sudo -u starling starling config check -f /etc/starling/starling.yaml`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -90,7 +91,7 @@ node that does start.`,
 	}
 	cmd.Flags().StringVarP(&from.file, "file", "f", "", "the configuration file (STARLING_CONFIG)")
 	cmd.Flags().Bool("dev", false, "check it for a node with --dev")
-	cmd.Flags().BoolVar(&executor, "executor", false, "check it for starling executor")
+	cmd.Flags().BoolVar(&executor, "executor", false, "check the file as an executor's configuration")
 	_ = cmd.MarkFlagFilename("file", "yaml", "yml")
 	return cmd
 }

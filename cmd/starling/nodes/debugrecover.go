@@ -53,7 +53,7 @@ func newDebugRecover(a *cli.App, data *string) *cobra.Command {
 			return recoverLog(a, *data)
 		},
 	}
-	cmd.Flags().BoolVar(&yes, "yes", false, "do it: make this node the only voter")
+	cmd.Flags().BoolVar(&yes, "yes", false, "carry out the recovery: make this node the only voter")
 	cmd.Flags().BoolVar(&rejoin, "rejoin", false, "with --yes: move this node's part of the log aside instead")
 	return cmd
 }

@@ -23,14 +23,15 @@ func NewDrain(a *cli.App) *cobra.Command {
 given time.
 
 Jobs that are booked for that time move to other executors, or wait until
-it is over. Jobs that already run continue. The command lists those that
-are expected to run into that time, and their users are told.
+it is over. Jobs that already run continue. The command lists the jobs that
+are expected to run into the maintenance, and their users are told.
 
 With --stop, running jobs are stopped and go back into the queue: programs
 get SIGTERM and their grace period, and $STARLING_CHECKPOINT is saved for the
 next attempt. The stopped attempt is neither counted nor charged.
 
-starling resume ends it. A new starling drain replaces the one before.`,
+To end the maintenance, run starling resume. Running starling drain again
+replaces the earlier maintenance window.`,
 		Example: `  starling drain --reason "new disks"
   starling drain --stop --after 10m
   starling drain --executor lab-7 --from "2026-12-24 18:00" --to "2026-12-27 08:00"`,
@@ -66,9 +67,9 @@ starling resume ends it. A new starling drain replaces the one before.`,
 	f := cmd.Flags()
 	f.StringVar(&order.Executor, "executor", "", "only the executor with this name")
 	f.Var(a.Time(&order.From, when.Forward), "from", `when it begins, in UTC: "2026-12-24 18:00", 18:00, 2h (default now)`)
-	f.Var(a.Time(&order.To, when.Forward), "to", "when it ends by itself, in UTC (default: with starling resume)")
+	f.Var(a.Time(&order.To, when.Forward), "to", "when the maintenance ends, in UTC (default: when you run starling resume)")
 	f.BoolVar(&order.Stop, "stop", false, "also stop running jobs, and queue them again")
-	f.DurationVar(&after, "after", 0, "with --stop: how long they may go on first: 10m, 2h")
+	f.DurationVar(&after, "after", 0, "with --stop: how long running jobs may continue before they are stopped: 10m, 2h")
 	f.StringVar(&order.Reason, "reason", "", "the reason, which users are told")
 	return cmd
 }

@@ -46,10 +46,11 @@ machine can be behind a firewall. The executor needs a token with the role
 executor, from --token-file or STARLING_TOKEN. The file is read again when the
 node no longer accepts the token.
 
-An executor renews its tokens itself if the file holds its key (starling keygen
-executor), or its client at the site's issuer, as JSON: {"issuer": "URL",
-"client_id": "ID", "client_secret": "SECRET"}, and a scope if it needs one. So it
-does if its user has logged in with starling login.
+The executor renews its own tokens in any of these cases:
+  - the token file holds a key from starling keygen executor
+  - the token file holds a client of the site's issuer, as JSON: {"issuer":
+    "URL", "client_id": "ID", "client_secret": "SECRET"}, optionally with "scope"
+  - the executor's user has logged in with starling login
 
 Files and reports are kept in --data until the node has received them. After a
 stop or a crash, start the executor again: it continues where it was. Programs
@@ -58,7 +59,7 @@ for them before it stops. Another Ctrl-C, a second later, stops it at once.
 
 The keys executor.*, shared.*, outbound.*, capacity.*, engines, notebooks.path,
 log.* and tracing.* of a node's configuration also apply here. starling config
-prints them. sessions.grace is the node's, unless it is set here.`,
+prints them. If sessions.grace isn't set here, the node's value applies.`,
 		Example: `  starling token --user lab-7 --roles executor --data ./starling-data > token
   chmod 600 token
   starling executor --node https://broker.example.org --token-file token \
@@ -79,7 +80,7 @@ prints them. sessions.grace is the node's, unless it is set here.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&r.backend, "backend", "", "how jobs are run: "+strings.Join(daemon.Backends(), ", "))
-	f.StringVar(&r.name, "name", "", "name of the executor, unique among those of the token's user (default HOST-BACKEND)")
+	f.StringVar(&r.name, "name", "", "name of the executor, which no other executor of the same user may have (default HOST-BACKEND)")
 	f.StringVar(&r.capacity, "capacity", "", "resources for jobs: cores=8,memory=16,storage=100,gpus=0 (GiB; default: the whole machine, or all that a batch system has)")
 	f.StringSliceVar(&r.kinds, "kinds", nil, "run only these kinds of executables: docker-container (default: all that the backend can run)")
 	f.StringArrayVar(&r.windowText, "window", nil, "a time in which the executor takes work, START/END or START/DURATION; repeat it for more (default: always)")

@@ -10,10 +10,10 @@ func newFinalise(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "finalise",
 		Aliases: []string{"finalize"},
-		Short:   "Finalise an upgrade: turn on new features, and give up going back",
-		Long: `Finalise the upgrade of the federation. Until then, the nodes record nothing that
-their former program can't read, so that each can go back to it, and features
-that need new kinds of records are off.
+		Short:   "Finalise an upgrade: turn on new features, and rule out a downgrade",
+		Long: `Finalise the upgrade of the federation. Until you finalise, each node can go
+back to the previous release, and features that need new kinds of records are
+turned off.
 
 Run this once, at any node, as an operator, when all nodes have the new program
 and work well. It can't be undone, so make a backup first (starling backup

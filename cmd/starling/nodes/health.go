@@ -24,23 +24,28 @@ import (
 // NewHealth returns the command that Docker, systemd and Kubernetes ask.
 func NewHealth(a *cli.App) *cobra.Command {
 	var file string
-	var exchange bool
+	var exchange, strict bool
 	cmd := &cobra.Command{
 		Use:   "health",
-		Short: "Check whether a node takes work",
-		Long: `Check whether a node takes work. The exit status is 0 if it does, and 1 if it
-doesn't; the reasons are then printed. No token is needed.
+		Short: "Check whether a node is healthy",
+		Long: `Check whether a node is healthy, and print its problems. No token is needed.
 
-Without --node, the command checks the node of this machine that uses the
-configuration in --config. It doesn't verify that node's certificate, because
-it sends nothing secret.
+The exit status is 1 if the node doesn't answer, is stopping, or can't store
+jobs. With --strict, the status is also 1 if the node has a warning, for example
+because no executor is connected or the node is drained. Use --strict for
+monitoring, but not for probes that restart the node.
 
-With --exchange, it then exchanges your token as that node would, and fails if
-you lose groups by that. It also gets and refreshes the tokens that jobs need
-for other sites and for storage. This needs a login at the node that may use
-that storage, and the right to read the secret of the node's client.`,
+With --config, the command checks the node on this machine that uses that
+configuration file. It doesn't verify the node's certificate, because it sends
+nothing secret.
+
+With --exchange, the command also exchanges your token as the node would, and
+fails if the new token lacks any of your groups. It then gets and refreshes the
+tokens that jobs need for other sites and for storage. You must be logged in at
+the node, have access to that storage, and be able to read the node's client
+secret.`,
 		Example: `  starling health --config /etc/starling/site.yaml
-  starling health --node https://broker.example.org`,
+  starling health --strict --node https://broker.example.org`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if exchange && healthByURL(a, file) {
@@ -53,7 +58,7 @@ that storage, and the right to read the secret of the node's client.`,
 			defer ask.client.CloseIdleConnections()
 			ctx, cancel := context.WithTimeout(cmd.Context(), min(a.Timeout, healthTimeout))
 			defer cancel()
-			if err := tellHealth(a, ctx, ask); err != nil || !exchange {
+			if err := tellHealth(a, ctx, ask, strict); err != nil || !exchange {
 				return err
 			}
 			c, err := loadConfig(a, cmd.Flags(), settings{file: file})
@@ -65,6 +70,7 @@ that storage, and the right to read the secret of the node's client.`,
 	}
 	cmd.Flags().StringVar(&file, "config", "", "configuration file of a node of this machine (STARLING_CONFIG)")
 	cmd.Flags().BoolVar(&exchange, "exchange", false, "also try the token exchanges and refreshes that jobs need")
+	cmd.Flags().BoolVar(&strict, "strict", false, "exit with status 1 if the node has any warning")
 	_ = cmd.MarkFlagFilename("config", "yaml", "yml")
 	return cmd
 }
@@ -146,6 +152,7 @@ const maxReadiness = 64 << 10
 
 // health is how a node is, for programs.
 type health struct {
+	Answer   string   `json:"answer,omitempty"` // earlier releases have none
 	URL      string   `json:"url"`
 	Ready    bool     `json:"ready"`
 	Drained  bool     `json:"drained"`
@@ -154,7 +161,7 @@ type health struct {
 	Planned  []string `json:"planned,omitempty"`
 }
 
-func tellHealth(a *cli.App, ctx context.Context, ask healthQuestion) error {
+func tellHealth(a *cli.App, ctx context.Context, ask healthQuestion, strict bool) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, ask.url+"/readyz", nil)
 	if err != nil {
 		return err
@@ -168,35 +175,48 @@ func tellHealth(a *cli.App, ctx context.Context, ask healthQuestion) error {
 	if err != nil {
 		return fmt.Errorf("the answer of the node at %s is incomplete: %w", ask.url, err)
 	}
-	var said struct {
-		Reasons, Messages, Planned []string
-		Drained                    bool
-	}
+	var said health
 	understood := json.Unmarshal(text, &said) == nil
-	if a.ForPrograms() {
-		if err := a.WriteDocument(health{ask.url, answer.StatusCode == http.StatusOK && understood, said.Drained, said.Reasons, said.Messages, said.Planned}); err != nil {
-			return err
-		}
+	said.URL, said.Ready = ask.url, answer.StatusCode == http.StatusOK && understood
+	if err := said.write(a); err != nil {
+		return err
 	}
 	switch {
-	case answer.StatusCode == http.StatusOK && understood:
-		state := "takes work"
-		if said.Drained {
-			state = "is well, and drained"
-		}
-		if a.ForPrograms() {
-			return nil
-		}
-		cli.Say(a.Out, "the node at %s %s", ask.url, state)
-		for _, p := range said.Planned {
-			cli.Say(a.Out, "%s", display.Local(p, a.Now()))
-		}
-		for _, m := range said.Messages {
-			cli.Say(a.Err, "! %s", m)
-		}
+	case said.Ready && strict && len(said.Messages) > 0, !said.Ready && said.showsAnswer(a):
+		return cli.ErrSaid
+	case said.Ready:
 		return nil
 	case len(said.Reasons) > 0:
 		return fmt.Errorf("the node at %s takes no work: %s", ask.url, strings.Join(said.Reasons, "; "))
 	}
 	return fmt.Errorf("%s is not a node that takes work: its /readyz answers %s", ask.url, answer.Status)
+}
+
+// showsAnswer reports whether the node's own sentence is printed. Scripts get the line that they know.
+func (h health) showsAnswer(a *cli.App) bool {
+	return h.Answer != "" && a.OutWidth > 0 && !a.ForPrograms()
+}
+
+func (h health) write(a *cli.App) error {
+	switch {
+	case a.ForPrograms():
+		return a.WriteDocument(h)
+	case h.showsAnswer(a):
+		cli.Say(a.Out, "%s", display.Local(h.Answer, a.Now()))
+	case !h.Ready:
+		return nil
+	case h.Drained:
+		cli.Say(a.Out, "the node at %s is well, and drained", h.URL)
+	default:
+		cli.Say(a.Out, "the node at %s takes work", h.URL)
+	}
+	for _, p := range h.Planned {
+		cli.Say(a.Out, "%s", display.Local(p, a.Now()))
+	}
+	for _, m := range h.Messages {
+		if !h.showsAnswer(a) || !strings.Contains(h.Answer, m) {
+			cli.Say(a.Err, "! %s", m)
+		}
+	}
+	return nil
 }

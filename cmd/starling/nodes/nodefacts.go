@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"starling/api/client"
+	"starling/api/despatch"
+	"starling/api/ivoa"
 	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
@@ -27,9 +29,13 @@ func tellNode(a *cli.App, n client.Node) {
 	if n.Member != nil {
 		row("version", n.Member.Version)
 	}
-	row("largest", "one job gets at most "+capacityText(n.Largest)+boundText(n))
-	row("free", levelsText(n.Profile, n.AgeSeconds)...)
-	row("kinds", abilitiesText(n.Availability)...)
+	size, kinds := capacityText, abilitiesText(n.Availability)
+	if a.OutWidth > 0 {
+		size, kinds = capacityInWords, []string{runnableInWords(n.Availability)}
+	}
+	row("largest", "one job gets at most "+size(n.Largest)+boundText(n))
+	row("free", levelsText(n.Profile, n.AgeSeconds, size)...)
+	row("kinds", kinds...)
 	row("data by", strings.Join(n.Schemes, ", "))
 	row("elements", namesOf(n.Elements, func(e digest.Element) string { return e.Name + speedText(e.Bandwidth, 0) })...)
 	row("links", namesOf(n.Links, linkText)...)
@@ -37,6 +43,31 @@ func tellNode(a *cli.App, n client.Node) {
 	if n.ComputePerformance > 0 {
 		row("speed", display.Amount(n.ComputePerformance)+" GFLOP/s of a core")
 	}
+}
+
+func capacityInWords(c despatch.Capacity) string {
+	text := fmt.Sprintf("%s, %d GiB of memory, %d GiB of disk", display.Many(int(c.Cores), "core"), c.Memory, c.Storage)
+	if c.GPUs > 0 {
+		text += ", " + display.Many(int(c.GPUs), "GPU")
+	}
+	return text
+}
+
+// runnableInWords names the kinds of job that users ask for, as the page does. The other kinds are features of executors.
+func runnableInWords(a *wire.Availability) string {
+	var names []string
+	for _, k := range []struct{ kind, name string }{
+		{ivoa.KindProcess, "programs"}, {ivoa.KindDockerContainer, "containers"}, {ivoa.KindSingularityContainer, "Singularity images"},
+		{ivoa.KindJupyterNotebook, "notebooks"}, {ivoa.KindWorkflow, "workflows"}, {ivoa.KindSequence, "observing sequences"},
+	} {
+		switch {
+		case slices.Contains(a.Simulated, k.kind):
+			names = append(names, k.name+" (simulated)")
+		case slices.Contains(a.Kinds, k.kind):
+			names = append(names, k.name)
+		}
+	}
+	return strings.Join(names, ", ")
 }
 
 func namesOf[T any](list []T, text func(T) string) (texts []string) {
@@ -54,7 +85,7 @@ func boundText(n client.Node) string {
 }
 
 // levelsText says what one session could get, from when on.
-func levelsText(levels []wire.Level, age float64) (texts []string) {
+func levelsText(levels []wire.Level, age float64, size func(despatch.Capacity) string) (texts []string) {
 	for i, l := range levels {
 		if i+1 < len(levels) && levels[i+1].AfterSeconds <= age {
 			continue // it is over
@@ -63,7 +94,7 @@ func levelsText(levels []wire.Level, age float64) (texts []string) {
 		if after := l.AfterSeconds - age; after > 0 {
 			when = "in " + display.Duration(seconds(after))
 		}
-		texts = append(texts, fmt.Sprintf("%s: %s", when, capacityText(l.Free)))
+		texts = append(texts, fmt.Sprintf("%s: %s", when, size(l.Free)))
 	}
 	return texts
 }

@@ -13,11 +13,12 @@ func newRemoveNode(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "remove NODE",
 		Short: "Remove a lost node from the federation",
-		Long: `Remove a node from the federation that is lost for good. The other nodes stop
-waiting for it. Its open attempts are closed on record, and the money that was
-held for its jobs is released. Records that it had not sent are lost,
-unless it comes back: then it joins again. To keep it out, also run starling nodes
-revoke, which makes its certificate worthless.
+		Long: `Remove a permanently lost node from the federation. The other nodes stop waiting
+for the lost node, record its running attempts as ended, and release the money
+that was held for its jobs. Records that the node had not yet sent are lost.
+
+If the node does come back, it rejoins and sends those records. To prevent that,
+also revoke its certificate with starling nodes revoke.
 
 To remove a node that still runs, use starling leave.`,
 		Args: cobra.ExactArgs(1),

@@ -26,12 +26,12 @@ the certificate and closes its connections. A node that is cut off does so when
 it is connected again. The revoked node also loses its vote, if the others have
 a majority without it.
 
-It takes the operators of two sites. Each runs this command at their own node,
-and the first gets exit status 1. For an operator whom two sites know, once is
-enough.
+Operators of two sites must agree. Each operator runs this command at their own
+node, and the first operator gets exit status 1. If you are an operator at two
+sites, you need to run the command only once.
 
-Without --certificate or --fingerprint, all certificates are revoked that the
-node has shown to the node that you ask. The node can rejoin with a new
+Without --certificate or --fingerprint, the command revokes every certificate
+that your node has seen the named node use. That node can rejoin with a new
 certificate (starling keygen node), or after starling nodes reinstate.
 
 The revoked node still has the gossip key. Replace that key, too (starling
@@ -96,7 +96,7 @@ func newReinstateNode(a *cli.App) *cobra.Command {
 again by itself. Don't do this if one of its keys was stolen: give it a new
 certificate instead.
 
-Like a revocation, this takes the operators of two sites.`,
+Like a revocation, this command needs the agreement of operators of two sites.`,
 		Example: `  starling nodes reinstate jodrell --reason "revoked by mistake"`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -16,24 +16,25 @@ func NewNodes(a *cli.App) *cobra.Command {
 	var watch, log bool
 	cmd := &cobra.Command{
 		Use:   "nodes [NODE]",
-		Short: "List the nodes of the federation, and what they have free",
-		Long: `List the nodes of the federation, as seen by the node that you ask, or show one
-node in detail.
+		Short: "List the sites of the federation, and how full they are",
+		Long: `List the sites of the federation, or show one site in detail. Each site has one
+node. The first line says how full your site is, or the site that you name.
 
-  STATE    alive, dead or left
-           closed: the node is alive, but takes no work at present
-           revoked: its certificate was revoked
-           impostor: another node answers at its address
-           unknown: it is in the log, but no gossip about it was received
-           down: a broker of another make that isn't asked at present
-  CORES, MEMORY (GiB), GPUS
-           what is free now, and the total
-  QUEUE    jobs that wait for their start
-  RUN      jobs that run
-  ROLE     leader, voter or replica (a copy without a vote) of the replicated
-           log; joining; gone (no longer a member); or broker: one of another
-           make, which this node asks for offers
-  HEARD    the age of this information. Nodes send it every 15 seconds.
+  STATE    alive, dead or left, or:
+           closed: the node is alive, but starts no new jobs at present
+           sick: all the site's executors fail their jobs
+           revoked: the node's certificate was revoked
+           impostor: a different node answers at the node's address
+           unknown: the node is a member, but has not reported yet
+           down: another kind of broker, which is unavailable at present
+  CORES USED, GIB USED (memory), GPUS USED
+           the amount in use, and the total. In a pipe, the columns are called
+           CORES, MEMORY and GPUS, and show the free amount and the total.
+  QUEUE    the number of waiting jobs
+  RUN      the number of running jobs
+  ROLE     the node's part in the replicated log: leader, voter, replica (has no
+           vote), joining or gone. A site that doesn't run Starling is a broker.
+  HEARD    the age of this information. Nodes report every 15 seconds.
 
 With --log, the table shows the replicated log: APPLIED is the last entry that
 the node has applied, LAG the number of entries that it lacks, and OUTBOX the
@@ -71,6 +72,9 @@ json.`,
 			if a.ForPrograms() {
 				return a.WriteDocument(list)
 			}
+			if own := slices.IndexFunc(list.Nodes, isOwn); own >= 0 && !log {
+				tellLoad(a, list.Nodes[own])
+			}
 			if err := a.WriteTable(view.table(list.Nodes, a.Now()), ""); err != nil || list.Upgrade == nil {
 				return err
 			}
@@ -84,6 +88,16 @@ json.`,
 	return cmd
 }
 
+// isOwn reports whether an entry describes the node that was asked.
+func isOwn(n client.Node) bool { return n.Broker == nil && (n.Member == nil || n.Member.Self) }
+
+// tellLoad says how full a site is, at a terminal.
+func tellLoad(a *cli.App, n client.Node) {
+	if a.OutWidth > 0 && n.Answer != "" {
+		cli.Say(a.Out, "%s\n", n.Answer)
+	}
+}
+
 // showNode tells all that is known of one node.
 func showNode(a *cli.App, nodes []client.Node, name string) error {
 	i := slices.IndexFunc(nodes, func(n client.Node) bool { return n.Name == name })
@@ -94,6 +108,7 @@ func showNode(a *cli.App, nodes []client.Node, name string) error {
 		return a.WriteDocument(nodes[i])
 	}
 	n := nodes[i]
+	tellLoad(a, n)
 	if err := a.WriteTable(availabilityView.table(nodes[i:i+1], a.Now()), ""); err != nil {
 		return err
 	}

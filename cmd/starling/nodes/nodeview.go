@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"starling/api/client"
+	"starling/api/despatch"
 	"starling/cmd/starling/internal/display"
 	"starling/node/cluster"
+	"starling/scheduling"
 )
 
 // A nodeView is a table of nodes: its columns, and what stands in them.
@@ -21,22 +23,35 @@ type nodeView struct {
 
 var availabilityView = nodeView{
 	columns: []display.Column{
-		{Name: "node", Flexible: true}, {Name: "state"}, {Name: "cores", Right: true}, {Name: "memory", Right: true}, {Name: "gpus", Right: true, Optional: true},
+		{Name: "node", Flexible: true}, {Name: "state"},
+		{Name: "cores", Right: true, Pipe: true}, {Name: "memory", Right: true, Pipe: true},
+		{Name: "gpus", Right: true, Pipe: true, Optional: true},
+		{Name: "cores used", Right: true, Terminal: true}, {Name: "GiB used", Right: true, Terminal: true},
+		{Name: "gpus used", Right: true, Terminal: true, Optional: true},
 		{Name: "queue", Right: true}, {Name: "run", Right: true}, {Name: "role"}, {Name: "heard", Right: true},
 	},
 	cells: func(n client.Node) []string {
-		cells := []string{n.Name, stateText(n), "", "", "", "", "", roleText(n), heardText(n)}
+		free, used, jobs := make([]string, 3), make([]string, 3), make([]string, 2)
 		if n.Availability != nil {
-			of := func(free, all int64) string { return fmt.Sprint(free, "/", all) }
-			cells[2], cells[3] = of(n.Free.Cores, n.Capacity.Cores), of(n.Free.Memory, n.Capacity.Memory)
-			if n.Capacity.GPUs > 0 {
-				cells[4] = of(n.Free.GPUs, n.Capacity.GPUs)
-			}
-			cells[5], cells[6] = strconv.Itoa(n.Queue), strconv.Itoa(n.Running)
+			free, jobs = fractions(n.Free, n.Capacity), []string{strconv.Itoa(n.Queue), strconv.Itoa(n.Running)}
 		}
-		return cells
+		// A sick or drained site reports nothing as free, which is not its load.
+		if n.Availability != nil && n.Alive && !n.Sick && !n.Closed {
+			inUse := scheduling.Resources(n.Capacity).Sub(scheduling.Resources(n.Free))
+			used = fractions(despatch.Capacity(inUse), n.Capacity)
+		}
+		return slices.Concat([]string{n.Name, stateText(n)}, free, used, jobs, []string{roleText(n), heardText(n)})
 	},
 	passing: []string{"heard"},
+}
+
+// fractions returns the cells for cores, memory and GPUs.
+func fractions(part, total despatch.Capacity) []string {
+	cells := []string{fmt.Sprint(part.Cores, "/", total.Cores), fmt.Sprint(part.Memory, "/", total.Memory), ""}
+	if total.GPUs > 0 {
+		cells[2] = fmt.Sprint(part.GPUs, "/", total.GPUs)
+	}
+	return cells
 }
 
 var logView = nodeView{
@@ -84,7 +99,7 @@ func (v nodeView) changes(before, now client.Node) string {
 	were := v.cells(before)
 	for i, cell := range v.cells(now) {
 		column := v.columns[i]
-		if cell == were[i] || slices.Contains(v.passing, column.Name) {
+		if cell == were[i] || column.Terminal || slices.Contains(v.passing, column.Name) {
 			continue
 		}
 		if cell == "" {

@@ -82,7 +82,7 @@ func (f *flock) take(change client.NodeChange, now time.Time) {
 func (f *flock) list(now time.Time) (list []client.Node) {
 	for _, name := range slices.Sorted(maps.Keys(f.nodes)) {
 		n := f.nodes[name]
-		if n.Broker != nil || n.Member != nil && !n.Member.Self {
+		if !isOwn(n) {
 			n.AgeSeconds += now.Sub(f.heard[name]).Seconds()
 		}
 		list = append(list, n)

@@ -19,8 +19,8 @@ func NewResize(a *cli.App) *cobra.Command {
 share. Resources that you don't name stay as they are. Running jobs
 continue. Booked jobs that no longer fit are booked anew.
 
-The change survives restarts. It ends when capacity in the node's configuration
-changes.`,
+The change survives restarts. It lasts until you edit the key capacity in the
+node's configuration.`,
 		Example: "  starling resize cores=64,memory=256",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			order, err := readResize(strings.Join(args, ",")) // spaces will do, too

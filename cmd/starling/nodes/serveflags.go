@@ -37,9 +37,9 @@ federation it also needs a certificate and gossip keys. If one of these is
 missing, the node doesn't start.
 
 The node reads keys and certificates again when their files change. On SIGHUP
-(systemctl reload) it also reads the configuration again, and takes over policy,
-tariff, capacity, and the issuers, roles and proposals of auth: all of it, or, if
-anything is wrong, nothing. Its log names the changes that need a restart.`,
+(systemctl reload) it also reads the configuration again, and applies policy,
+tariff, capacity, auth.issuers, auth.roles and auth.proposals. If the file has a
+mistake, the node applies no change. The log names changes that need a restart.`,
 		Example: `  starling serve --dev
   starling serve --config /etc/starling.yaml --set offers.holdTime=120s
 
