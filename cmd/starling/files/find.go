@@ -137,7 +137,7 @@ func nothingAt(p place.Place) error {
 	case strings.ContainsAny(dir, "*?"): // rm -f must not ignore this: the files that were meant are still there
 		return errors.New("only the last name of a place may have wildcards")
 	case p.Store == ivoa.StoreProposal && p.Node == "": // a colleague may have used another node
-		return fmt.Errorf("%w at this node; write proposal@NODE:PATH for the proposal's home at another", errNoSuchFile)
+		return fmt.Errorf("%w at this node; write proposal@NODE:PATH for the proposal's home at another node", errNoSuchFile)
 	}
 	return errNoSuchFile
 }
@@ -163,7 +163,7 @@ func resolveJob(ctx context.Context, a *cli.App, c *client.Client, p place.Place
 		return p, errors.New(lost)
 	}
 	if session.Array != nil {
-		return p, fmt.Errorf("its results are those of its runs; use `starling files %s`", name)
+		return p, fmt.Errorf("an array's results belong to its runs; use `starling files %s`", name)
 	}
 	p.Stored = ivoa.Stored{Node: session.Row().Site, Store: ivoa.StoreSessions, Path: job.ID + p.Path[len(name):]}
 	return p, nil

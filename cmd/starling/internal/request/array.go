@@ -21,7 +21,7 @@ func (b *builder) array(w Wish, targets []target) {
 		return
 	}
 	if w.Start != "" && !w.NotBefore && len(w.After)+len(w.AfterAny)+len(w.AfterEach) > 0 {
-		b.wrong("--start", errors.New("the job starts when those of --after have completed"))
+		b.wrong("--start", errors.New("the job starts when the jobs named by --after have completed"))
 	}
 	ownData := len(t.AllInputs())+len(t.Sources)+len(w.AfterEach) > 0 || slices.ContainsFunc(w.Data, func(data string) bool { return ivoa.Varies(data, false) }) ||
 		slices.ContainsFunc(targets, func(to target) bool { return ivoa.Varies(to.location, false) })
@@ -39,7 +39,7 @@ func (b *builder) array(w Wish, targets []target) {
 		t.Kind = ivoa.KindHeldTiming
 	}
 	if len(w.AfterEach) > 0 && len(w.Each) == 0 && slices.Contains(w.Command, "{file}") {
-		b.wrong("--after-each", errors.New("it gives a run no {file}: name one with --each 'session:JOB/PATH'"))
+		b.wrong("--after-each", errors.New("it gives a run no {file}: name the file with --each 'session:JOB/PATH'"))
 	}
 	if b.request.Schedule == nil {
 		b.request.Schedule = &ivoa.RequestSchedule{}

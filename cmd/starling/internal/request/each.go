@@ -89,7 +89,7 @@ func (b *builder) ownLocal(w Wish, text string) bool {
 	case remote:
 		return false
 	case b.eachFiles == nil && (len(w.Each) > 0 || ivoa.Varies(indexed, true) || w.Array == "" || w.Array[0] == '%'):
-		b.wrong("--data", fmt.Errorf("%s: local files can have placeholders only if those of --each are local too", template))
+		b.wrong("--data", fmt.Errorf("%s: local files can have placeholders only if the files of --each are local too", template))
 	case b.err == nil:
 		indices, _ := ivoa.ParseIndices(b.timing.Indices)
 		files := make([]string, indices.Count)

@@ -87,7 +87,7 @@ func (b *builder) start(w Wish) {
 	tree, label, flag := (*upload.Tree)(nil), w.Workdir, "--workdir"
 	var err error
 	if w.Sync != nil && w.Workdir == "" {
-		b.wrong("--sync", errors.New("it writes back into the directory of --workdir: name one"))
+		b.wrong("--sync", errors.New("it writes back into the directory of --workdir: add --workdir DIR"))
 	}
 	if w.Sync != nil && w.IsArray() {
 		b.wrong("--sync", errors.New("the runs of an array would write over each other: use --download DIR"))

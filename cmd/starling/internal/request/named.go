@@ -90,7 +90,7 @@ func (b *builder) named(w Wish) (files []string) {
 		case w.Image != "":
 			b.hint("%s is here, and isn't sent to a container: --workdir . sends this directory, --data %[1]s puts it into /input", m.name)
 		case info.IsDir():
-			b.hint("%s is a directory here, and isn't uploaded: --workdir . sends all of this one, --data %[1]s puts it into /input", m.name)
+			b.hint("%s is a directory here, and isn't uploaded: --workdir . sends the whole current directory, --data %[1]s puts it into /input", m.name)
 		case !info.Mode().IsRegular():
 		case !filepath.IsLocal(m.name):
 			b.hint("%s isn't uploaded, since it lies outside of this directory: --data %[1]s puts it into /input", m.name)
@@ -118,7 +118,7 @@ func looksLikePath(word string) bool {
 // withScript adds the job script to the files that are sent, and warns of those that its text names.
 func (b *builder) withScript(w Wish, files []string, seen map[string]bool) []string {
 	if startsBesideVolumes(w, files) {
-		b.hint("the script starts in %s, where relative paths don't lead to volumes: name those by their whole paths, as /input", Workdir)
+		b.hint("the script starts in %s, where relative paths don't lead to volumes: use absolute paths, such as /input", Workdir)
 	}
 	var missing []string
 	body, _ := os.ReadFile(w.Script) // sending it reports an error

@@ -235,5 +235,5 @@ func notebookAtSite(w Wish, name string) (string, error) {
 			return name, nil
 		}
 	}
-	return "", fmt.Errorf("there is no notebook %s in %s: `starling cp` copies one there", name, w.Site.Name)
+	return "", fmt.Errorf("there is no notebook %s in %s: `starling cp` uploads a notebook", name, w.Site.Name)
 }

@@ -50,7 +50,7 @@ func (b *builder) checkFit(storage *ivoa.SimpleStorageResource) error {
 	case size.Max != nil && needed <= *size.Max:
 		size.Min = &needed
 	default:
-		return fmt.Errorf("the files for the working directory alone need %d GiB; book at least that, and room for the results", needed)
+		return fmt.Errorf("the files for the working directory alone need %d GiB; book at least that much, plus room for the results", needed)
 	}
 	return nil
 }

@@ -70,7 +70,7 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 	}
 	remember(a, session, sources)
 	if missing {
-		cli.Say(a.Err, "%s is gone: unless an earlier job makes it, this one starts in a new, empty directory", dir)
+		cli.Say(a.Err, "%s is gone: unless an earlier job creates it, this job starts in a new, empty directory", dir)
 	} else if dir != "" {
 		cli.Say(a.Err, "works in %s as that is now, with all that the earlier run has changed", dir)
 	}

@@ -53,7 +53,7 @@ func warnOfEditedDirectives(a *cli.App, sources []*upload.Source) {
 			continue
 		}
 		if now := hashDirectives(s.Script); now != "" && now != s.Directives {
-			cli.Say(a.Err, "the #SBATCH or #STARLING lines of %s have changed, but a rerun keeps the\nold options; to use the new ones, submit the script again with `starling run`", display.Clean(filepath.Base(s.Script)))
+			cli.Say(a.Err, "the #SBATCH or #STARLING lines of %s have changed, but a rerun keeps the\nold options; to use the new options, submit the script again with `starling run`", display.Clean(filepath.Base(s.Script)))
 		}
 	}
 }
@@ -87,7 +87,7 @@ func warnOfOlderRuns(ctx context.Context, a *cli.App, c *client.Client, before, 
 		}
 	}
 	if warned {
-		cli.Say(a.Err, "to use the newer one, submit this job again with `starling run`, and name that\nrun in --after or --data session:")
+		cli.Say(a.Err, "to use the newer run, submit this job again with `starling run`, and name that\nrun in --after or --data session:")
 	}
 	return nil
 }

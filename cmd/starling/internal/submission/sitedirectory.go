@@ -173,7 +173,7 @@ func (q *Request) workAtSite(ctx context.Context, a *cli.App) error {
 	case q.freshWorkdir:
 		return cli.Usage("--fresh-workdir is for a local directory: the job finds %s as it is", name)
 	case q.Downloads && len(q.Wish.Outputs) == 0:
-		return cli.Usage("--download fetches only --output, since the job's files stay in %s; `starling cp -r %[1]s DIR` downloads those", name)
+		return cli.Usage("--download fetches only --output, since the job's files stay in %s; `starling cp -r %[1]s DIR` downloads those files", name)
 	}
 	q.restartOnlyIfAsked()
 	at := q.site.file(".")
@@ -185,7 +185,7 @@ func (q *Request) workAtSite(ctx context.Context, a *cli.App) error {
 	case client.NoSuchFile(err) && q.site.below != "":
 		q.warn(a, "%s doesn't exist yet, and the job can't start without it: `starling cp -r` copies the directory there", start)
 	case client.NoSuchFile(err) && len(slices.Concat(w.After, w.AfterAny, w.AfterEach)) > 0:
-		q.warn(a, "%s doesn't exist yet: unless an earlier job makes it, this one starts in a new, empty directory", start)
+		q.warn(a, "%s doesn't exist yet: unless an earlier job creates it, this job starts in a new, empty directory", start)
 	case client.NoSuchFile(err):
 		q.warn(a, "%s doesn't exist: the job starts in a new, empty directory", start)
 	case err == nil && !f.IsDirectory():

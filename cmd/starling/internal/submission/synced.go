@@ -51,7 +51,7 @@ func (c *Chain) InUpload(ctx context.Context, dir string, jobs []string) (synced
 	case allNew && isUpToDate(ctx, dir, &merge, c.leftoversOf(dir, synced)):
 		return nil, ""
 	}
-	return synced, fmt.Sprintf("the job won't get %s, which earlier steps wrote: after a sync and your changes it starts from your files. Edit %s to upload those too",
+	return synced, fmt.Sprintf("the job won't get %s, which earlier steps wrote: after a sync and your changes it starts from your files. Edit %s to upload the missing files too",
 		tree.Some(ignored), upload.IgnoreFile)
 }
 

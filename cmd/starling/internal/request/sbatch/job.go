@@ -354,7 +354,7 @@ func (j *job) directory() {
 	}
 	name, inside := request.Within(top, dir)
 	if info, err := os.Stat(dir); !inside || err != nil || !info.IsDir() || name != "." && j.wish.Workdir == "" {
-		j.refuse(d, "the job has no such directory; send it, or one above it, with --workdir")
+		j.refuse(d, "the job has no such directory; upload the directory, or a parent of it, with --workdir")
 		return
 	}
 	if name != "." || j.wish.Chdir != "" {

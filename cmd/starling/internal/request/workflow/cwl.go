@@ -40,7 +40,7 @@ func readFile(path string) ([]byte, error) {
 	defer file.Close()
 	body, err := io.ReadAll(io.LimitReader(file, mostRead+1))
 	if len(body) > mostRead {
-		return nil, fmt.Errorf("%s has more than %d MiB: that is no document of a workflow", path, mostRead>>20)
+		return nil, fmt.Errorf("%s has more than %d MiB: that is too large for a workflow document", path, mostRead>>20)
 	}
 	return body, err
 }

@@ -48,7 +48,7 @@ func (r *finder) parameters(file, language, workdir string) (*parameters, error)
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	if root.Kind != yaml.MappingNode {
-		return nil, fmt.Errorf("%s has no parameters; write one a line, as `name: value`", file)
+		return nil, fmt.Errorf("%s has no parameters; write one parameter per line, as `name: value`", file)
 	}
 	p.values = cwl.Part{Value: values, File: file}
 	if language == SMK {
@@ -89,7 +89,7 @@ func parse(source string) (root *yaml.Node, values any, err error) {
 		return nil, nil, err
 	}
 	if err := decoder.Decode(&next); !errors.Is(err, io.EOF) && (err != nil || resolve(next.Content[0]).ShortTag() != "!!null") {
-		return nil, nil, cmp.Or(err, fmt.Errorf("line %d: a second document begins; parameters must be in one", next.Line))
+		return nil, nil, cmp.Or(err, fmt.Errorf("line %d: a second document begins; parameters must be in one document", next.Line))
 	}
 	root = document.Content[0]
 	values, err = new(converter).value(root)
