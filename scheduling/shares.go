@@ -9,9 +9,9 @@ import (
 type Standing struct {
 	Path   []string
 	Weight float64
-	// Share is the part of the site that the account gets while it has jobs waiting, given who else has jobs here now.
+	// Share is the part of the site that the account gets if all listed accounts have jobs waiting.
 	Share float64
-	// Usage is decayed, and of all sites. Used is its part of everybody's usage, by the dominant resource.
+	// Usage is decayed, and of all sites. Used is its part of everybody's usage, by each user's dominant resource.
 	Usage Usage
 	Used  float64
 	// Rank is its place in the order among its siblings, from 1.
@@ -23,33 +23,53 @@ type Standing struct {
 // Shares lists the accounts that have usage or jobs. Each is followed by its children, the best ranked first.
 func (s *Site) Shares(now Instant) []Standing {
 	o := s.newOrder(now)
-	total := 0.0 // not the root's usage, which is estimated as a whole and may be less than its parts
-	for _, a := range s.root.children {
-		total += s.usage(a, now).dominant(o.capacity)
-	}
+	sums := map[*Account]usageSum{}
+	total := o.sumUsage(s.root, sums).dominant
 	var list []Standing
-	var visit func(*Account)
-	visit = func(parent *Account) {
+	var visit func(parent *Account, share float64)
+	visit = func(parent *Account, share float64) {
 		var children []*Account
+		weights := 0.0
 		for _, name := range slices.Sorted(maps.Keys(parent.children)) {
-			if a := parent.children[name]; a.isActive() || s.usage(a, now).Cores >= forgotten {
+			if a := parent.children[name]; a.isActive() || sums[a].usage.Cores >= forgotten {
 				children = append(children, a)
+				weights += s.weight(a)
 			}
 		}
 		for i, a := range o.sorted(children) {
 			standing := Standing{
-				Path: a.Path(), Weight: s.weight(a), Share: s.share(a, 0), Usage: s.usage(a, now),
+				Path: a.Path(), Weight: s.weight(a), Share: share * s.weight(a) / weights, Usage: sums[a].usage,
 				Rank: i + 1, Running: a.running, Queued: a.queued(),
 			}
 			if total > 0 {
-				standing.Used = standing.Usage.dominant(o.capacity) / total
+				standing.Used = sums[a].dominant / total
 			}
 			list = append(list, standing)
-			visit(a)
+			visit(a, standing.Share)
 		}
 	}
-	visit(s.root)
+	visit(s.root, 1)
 	return list
+}
+
+// usageSum adds up the usage of the leaves below an account, and each leaf's dominant resource.
+type usageSum struct {
+	usage    Usage
+	dominant float64
+}
+
+// sumUsage fills in the sums of an account and of all below it. Site.usage doesn't add up: it estimates a parent's
+// bookings by the parent's own accuracy, so a proposal can have less than one of its users.
+func (o *order) sumUsage(a *Account, sums map[*Account]usageSum) (sum usageSum) {
+	if len(a.children) == 0 {
+		sum = usageSum{o.site.usage(a, o.now), o.used(a)}
+	}
+	for _, name := range slices.Sorted(maps.Keys(a.children)) {
+		child := o.sumUsage(a.children[name], sums)
+		sum = usageSum{sum.usage.Add(child.usage), sum.dominant + child.dominant}
+	}
+	sums[a] = sum
+	return sum
 }
 
 // forgotten is the usage, in core-seconds, below which an idle account isn't listed.

@@ -74,7 +74,7 @@ type AccountShare struct {
 	// Path leads from the top of the tree to the owner: "proposal:P-7", "user:alice".
 	Path   []string `json:"path"`
 	Weight float64  `json:"weight"`
-	// Share is the part of the site that the owner gets while it has jobs waiting, and Used its part of all usage.
+	// Share is the part of the site that the owner gets if all accounts have jobs waiting, and Used its part of all usage.
 	Share float64 `json:"share"`
 	Used  float64 `json:"used"`
 	// The usage is decayed, and of all sites.

@@ -116,6 +116,7 @@ func TestSharesAreATree(t *testing.T) {
 		{"path": ["proposal:P-7", "user:dev"], "weight": 1, "share": 0.005, "used": 0.1, "coreHours": 300, "rank": 2, "siblings": 2, "runningCores": 2, "queued": 1}]}]}`)
 	assert.Equal(t, `
 uksrc: usage at all sites, with a half-life of 7d
+Usage includes the expected run time of booked and running jobs.
 ACCOUNT       WEIGHT  SHARE  USED  CORE-H  STANDING  CORES  QUEUED
 proposal:P-7       3   75 %  40 %    1235    1 of 2      6      12
 · user:dev         1  0.5 %  10 %     300    2 of 2      2       1

@@ -40,26 +40,29 @@ const accountRow = (a) => [
   a.runningCores, a.queued
 ];
 
-const site = ({ queue, shares }, who, redraw) => el("section", { class: "card queue" },
+const site = (queue, who, redraw) => el("section", { class: "card queue" },
   el("div", { class: "row" }, el("h2", {}, queue.site),
     el("span", { class: "soft" },
       `${queue.running} running, ${queue.reserved} reserved, ${queue.queued.toLocaleString()} queued, ${queue.held} held`,
       queue.pendingRuns > 0 && `, ${queue.pendingRuns.toLocaleString()} waiting in arrays`)),
   table(["#Position", "Job", "User", "#Cores", "Priority", "Start", "Reason", "Actions"],
     queue.jobs.map((job) => jobRow(job, who, redraw)), "You have no waiting jobs here.", "records"),
-  more(queue.more),
-  shares?.accounts.length > 0 && [
-    el("h3", {}, "Fair shares"),
-    table(["Account", "#Weight", "#Share", "#Used", "#Core-hours", "#Rank", "#Cores", "#Queued"],
-      shares.accounts.map(accountRow), "", "records"),
-    more(shares.more),
-    el("p", { class: "soft" }, `Usage at all sites counts, with a half-life of ${span(seconds(shares.halfLife))}.`)
-  ]);
+  more(queue.more));
+
+const siteShares = (shares) => el("section", { class: "card queue" }, el("h2", {}, shares.site),
+  table(["Account", "#Weight", "#Share", "#Used", "#Core-hours", "#Rank", "#Cores", "#Queued"],
+    shares.accounts.map(accountRow), "You have no recent usage, and no jobs here.", "records"),
+  more(shares.more),
+  el("p", { class: "soft" }, `Usage at all sites counts, with a half-life of ${span(seconds(shares.halfLife))}.`));
+
+const aboutShares = "An account gets its share of a site if all accounts have jobs waiting, and more while others are " +
+  "idle. Usage includes the expected run time of booked and running jobs.";
 
 export async function draw(signal, who) {
   const lead = el("p", { class: "lead", role: "status" }),
     missing = el("p", { class: "warns" }),
-    sites = el("div");
+    sites = el("div"),
+    fairShares = el("div");
   const redraw = async () => {
     const [queues, shares] = await Promise.all(["/queue", "/shares"].map((path) => get(
       `${path}?limit=25`, { signal })));
@@ -68,15 +71,15 @@ export async function draw(signal, who) {
     lead.textContent =
       `${many(waiting, "job is waiting", "jobs are waiting")}. ` +
       (runs ? `Arrays have yet to submit ${many(runs, "run")}. ` : "") +
-      "A reserved start is promised; an estimated one can move either way.";
+      "A reserved start is promised; an estimated start can move either way.";
     missing.textContent = (queues.messages ?? []).map((m) => `${m.message}.`).join(" ");
-    const all = queues.sites.map((queue) => ({
-      queue: { ...queue, jobs: queue.jobs.map((job) => ({ ...job, start: at(job.start) })) },
-      shares: shares.sites.find((s) => s.site === queue.site)
-    }));
-    renew(sites, all, (s) => s.queue.site, (s) => site(s, who, redraw));
+    const all = queues.sites.map((q) => ({ ...q, jobs: q.jobs.map((job) => ({ ...job, start: at(job.start) })) }));
+    all.sort((a, b) => Math.sign(b.jobs.length) - Math.sign(a.jobs.length));
+    renew(sites, all, (q) => q.site, (q) => site(q, who, redraw));
+    renew(fairShares, shares.sites, (s) => s.site, siteShares);
   };
   await redraw();
-  show(el("h1", {}, "Queue"), lead, missing, sites);
+  show(el("h1", {}, "Queue"), lead, missing, sites,
+    el("details", {}, el("summary", {}, "Fair shares"), el("p", { class: "soft" }, aboutShares), fairShares));
   for (await pause(5, signal); !signal.aborted; await pause(5, signal)) await redraw();
 }

@@ -22,12 +22,12 @@ func NewQueue(a *cli.App) *cobra.Command {
 	return siteReport(a, (*client.Client).Queue, printQueue, &cobra.Command{
 		Use:   "queue",
 		Short: "List the jobs that wait, in order",
-		Long: `List the jobs that wait at each site: first those with a slot, then the queue in
-order, then held jobs. A reserved start is promised. An estimated start can move
-either way.
+		Long: `List the waiting jobs at each site: first the jobs with a booked start, then the
+queued jobs in order, then the held jobs. A job with a reserved start begins by
+that time. A job with an estimated start may begin earlier or later.
 
-You see your own jobs, and the counts of all. Operators and auditors see every
-job. If a site doesn't answer, a warning names it.`,
+The list shows your own jobs, and the totals count everybody's jobs. Operators
+and auditors see every job. If a site doesn't answer, a warning names the site.`,
 		Example: `  starling queue
   starling queue --site uksrc --user alice`,
 	})
@@ -37,12 +37,19 @@ func NewShares(a *cli.App) *cobra.Command {
 	return siteReport(a, (*client.Client).Shares, printShares, &cobra.Command{
 		Use:   "shares",
 		Short: "Show fair shares, usage and standing",
-		Long: `Show how each site is shared. SHARE is the part of the site that an account gets
-while it has jobs waiting. USED is its part of everybody's recent usage, at all
-sites. STANDING is its place among the accounts beside it: the first one's jobs
-start next.
+		Long: `Show how each site is shared between accounts, such as proposals and users.
 
-You see your own accounts and those above them. Operators and auditors see all.
+  SHARE     the part of the site that the account gets if all accounts have
+            jobs waiting. The account gets more while others are idle
+  USED      the account's part of everybody's recent usage at all sites. Booked
+            and running jobs count in advance, with their expected run time
+  CORE-H    the account's recent usage in core-hours, counted in the same way
+  STANDING  the account's rank: jobs of the account ranked 1 start next
+
+The shares and usage of a proposal's users add up to the proposal's figures.
+
+You see your own accounts, and the proposals and programmes that contain them.
+Operators and auditors see all accounts.
 To let colleagues read a job, see "starling share".`,
 		Example: `  starling shares --site uksrc`,
 	})
@@ -78,7 +85,7 @@ func siteReport[T any](a *cli.App, read func(*client.Client, context.Context, cl
 	}
 	f := cmd.Flags()
 	f.StringSliceVar(&filter.Sites, "site", nil, "only these sites: NAME[,NAME]")
-	f.StringVar(&filter.User, "user", "", "only those of this user (for operators)")
+	f.StringVar(&filter.User, "user", "", "only rows of this user (for operators)")
 	f.Var(cli.Positive(&filter.Limit), "limit", "number of rows for each site (default 100, at most 1000)")
 	return cmd
 }
@@ -173,6 +180,9 @@ func printShares(a *cli.App, s ivoa.SiteShares, _ string) error {
 	}
 	if t.Len() == 0 {
 		cli.Say(a.Out, "no recent usage, and no jobs")
+	}
+	if t.Len() > 0 && a.OutWidth > 0 {
+		cli.Say(a.Out, "Usage includes the expected run time of booked and running jobs.")
 	}
 	return writeRows(a.Out, a.OutWidth, t, s.More)
 }

@@ -25,7 +25,9 @@ func TestAJobIsHeldAndReleasedInTheQueue(t *testing.T) {
 	require.NoError(t, answer.Body.Close())
 	require.Equal(t, http.StatusOK, answer.StatusCode)
 
-	tab.See(t, until(says(".queue td", "scavenger")), until(says(".queue td", "low")), until(says(".queue td", "estimated")), until(says(".queue td", "user:dev")),
+	tab.See(t, until(says(".queue td", "scavenger")), until(says(".queue td", "low")), until(says(".queue td", "estimated")),
+		until(`document.querySelector(".queue").innerText.includes("scavenger") && !document.querySelector("main details").open`),
+		click("main summary"), until(says(".queue td", "user:dev")),
 		press("Hold"), until(says(".queue td", "held")), click(".queue td a"), until(says(".lead", "The job is held")), until(says(".facts dd", "low")),
 		press("Release"), until(says("#say", "The job is back in the queue.")), press("Cancel"), until(says(".head .phase", "cancelled")))
 }
