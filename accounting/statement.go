@@ -27,6 +27,9 @@ type SessionStatement struct {
 	Ended    Instant         `json:"ended,omitzero"`
 	Lines    []StatementLine `json:"lines,omitempty"`
 	Pending  bool            `json:"pending,omitzero"` // some of it is not on record yet
+	// Parent is the array or workflow that the session is a part of, if the filter asks for Parents.
+	Parent     SessionID `json:"parent,omitempty"`
+	ParentName string    `json:"parentName,omitempty"`
 }
 
 // A StatementLine is one resource's part. What was never counted is left out:
@@ -54,4 +57,6 @@ type StatementFilter struct {
 	Caller Caller // who asks; the zero Caller gets ErrNotFound
 	Owner  Owner
 	Period Period
+	// Parents asks the node to add each session's parent, and the names of unfinished sessions.
+	Parents bool
 }

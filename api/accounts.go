@@ -87,8 +87,8 @@ func (s *recordHandlers) Statement(v *web.Context) error {
 		return err
 	}
 	asCSV := form == web.CsvType
-	q := v.Query("owner", "period", "limit", "cursor", web.Consistency)
-	filter := accounting.StatementFilter{Owner: owner(q), Period: period(q)}
+	q := v.Query("owner", "period", "parents", "limit", "cursor", web.Consistency)
+	filter := accounting.StatementFilter{Owner: owner(q), Period: period(q), Parents: q.Flag("parents")}
 	if filter.Owner.IsZero() {
 		filter.Owner = accounting.User(accounting.OwnerID(v.Caller.User))
 	}

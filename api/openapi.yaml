@@ -1533,6 +1533,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/OwnerQuery"}
         - {name: period, in: query, schema: {$ref: "#/components/schemas/Period"}}
+        - {name: parents, in: query, description: "Add the array or workflow of each session, and the names of unfinished sessions.", schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Consistency"}
@@ -2905,8 +2906,8 @@ components:
       properties:
         path: {type: array, items: {type: string}, description: "From the top of the tree down to the owner: proposal:ID, user:NAME."}
         weight: {type: number}
-        share: {type: number, description: "The part of the site that the owner gets while it has jobs waiting, given who else has jobs there now."}
-        used: {type: number, description: "Its part of everybody's usage, by the dominant resource."}
+        share: {type: number, description: "The part of the site that the owner gets if all accounts with jobs or recent usage have jobs waiting."}
+        used: {type: number, description: "Its part of everybody's usage, by each user's dominant resource."}
         coreHours: {type: number, description: "Decayed usage at all sites, including jobs that have a slot or run."}
         memoryGiBHours: {type: number}
         gpuHours: {type: number}
@@ -4323,6 +4324,7 @@ components:
       type: object
       required: [budgets]
       properties:
+        answer: {type: string, description: "For people: what is left of the matching allocations, and what to do. Only the first page has it."}
         budgets: {type: array, items: {$ref: "#/components/schemas/Budget"}}
         next: {$ref: "#/components/schemas/Next"}
     FoundData:
@@ -4490,6 +4492,8 @@ components:
             properties:
               session: {$ref: "#/components/schemas/UUID"}
               name: {type: string}
+              parent: {$ref: "#/components/schemas/UUID"}
+              parentName: {type: string}
               user: {type: string}
               attempts: {type: integer}
               phase: {$ref: "#/components/schemas/AttemptPhase"}

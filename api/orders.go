@@ -11,6 +11,7 @@ import (
 )
 
 type budgetList struct {
+	Answer  string              `json:"answer,omitempty"`
 	Budgets []accounting.Budget `json:"budgets"`
 	Next    string              `json:"next,omitempty"`
 }
@@ -32,8 +33,27 @@ func (s *recordHandlers) Budgets(v *web.Context) error {
 	if err != nil {
 		return err
 	}
+	list := budgetList{Budgets: page, Next: v.Next(q, string(next))}
+	if cursor == "" {
+		list.Answer, err = s.whatIsLeft(v, *look, filter, page, next)
+		if err != nil {
+			return err
+		}
+	}
 	v.TellLook(look)
-	return v.AnswerJSON(http.StatusOK, budgetList{Budgets: page, Next: v.Next(q, string(next))})
+	return v.AnswerJSON(http.StatusOK, list)
+}
+
+// whatIsLeft makes the answer from the first page, or reads further, so that the answer doesn't depend on the page's size.
+func (s *recordHandlers) whatIsLeft(v *web.Context, look record.Look, filter accounting.BudgetFilter, page []accounting.Budget, next accounting.Cursor) (_ string, err error) {
+	if next != "" {
+		filter.Limited = true
+		page, next, err = s.Broker.Budgets(v.Request().Context(), v.Caller, &look, filter, "", accounting.MaxLimit)
+		if err != nil {
+			return "", err
+		}
+	}
+	return record.WhatIsLeft(page, next != "", accounting.At(v.Began))
 }
 
 type allocationList struct {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -31,6 +32,8 @@ type Budget struct {
 
 // BudgetList is a page of budgets.
 type BudgetList struct {
+	// Answer says what is left, and what to do. Older nodes send none.
+	Answer  string   `json:"answer,omitempty"`
 	Budgets []Budget `json:"budgets"`
 	Next    string   `json:"next,omitempty"`
 }
@@ -45,6 +48,7 @@ func (c *Client) Budgets(ctx context.Context, filter AccountFilter, all bool) (*
 	setUnlessEmpty(query, "resource", filter.Resource)
 	list := new(BudgetList)
 	next, err := pages(ctx, c, "/budgets", query, all, func(page *BudgetList) string {
+		list.Answer = cmp.Or(list.Answer, page.Answer)
 		list.Budgets = append(list.Budgets, page.Budgets...)
 		return page.Next
 	})

@@ -78,14 +78,17 @@ func TestAStatementAddsUpInEightyColumns(t *testing.T) {
 	})
 	got := starling(t, n.URL, "statement", "--owner", "proposal:P-7", "--jobs")
 	assert.Equal(t, 0, got.status, got.err)
-	lines := `RESOURCE          ESTIMATED  QUANTITY  CHARGED  HELD
-core-seconds (s)              3600.25
-monetary (EUR)           30               25.5     3
+	lines := `RESOURCE        ESTIMATED  CHARGED  HELD
+monetary (EUR)         30     25.5     3
 
 ADJUSTED        PRICED  CORRECTED  DISCOUNTED  CHARGED
 monetary (EUR)      29         -1        -2.5     25.5
+
+booked    3600 core-seconds
 `
-	assert.Equal(t, `statement of proposal:P-7 (Deep field) for 2026B, August 2026 to January 2027
+	assert.Equal(t, `Charged: 25.5 EUR in 2026B. Unfinished jobs hold another 3 EUR.
+
+statement of proposal:P-7 (Deep field) for 2026B, August 2026 to January 2027
 
 BUDGET          LIMIT  ALLOCATED  CHARGED  HELD  LEFT
 monetary (EUR)  hard         100     25.5     3  71.5

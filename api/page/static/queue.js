@@ -55,8 +55,8 @@ const siteShares = (shares) => el("section", { class: "card queue" }, el("h2", {
   more(shares.more),
   el("p", { class: "soft" }, `Usage at all sites counts, with a half-life of ${span(seconds(shares.halfLife))}.`));
 
-const aboutShares = "An account gets its share of a site if all accounts have jobs waiting, and more while others are " +
-  "idle. Usage includes the expected run time of booked and running jobs.";
+const aboutShares = "An account gets its share of a site if all accounts have jobs waiting, " +
+  "and more while others are idle. Usage includes the expected run time of booked and running jobs.";
 
 export async function draw(signal, who) {
   const lead = el("p", { class: "lead", role: "status" }),
@@ -73,7 +73,8 @@ export async function draw(signal, who) {
       (runs ? `Arrays have yet to submit ${many(runs, "run")}. ` : "") +
       "A reserved start is promised; an estimated start can move either way.";
     missing.textContent = (queues.messages ?? []).map((m) => `${m.message}.`).join(" ");
-    const all = queues.sites.map((q) => ({ ...q, jobs: q.jobs.map((job) => ({ ...job, start: at(job.start) })) }));
+    const withStart = (job) => ({ ...job, start: at(job.start) });
+    const all = queues.sites.map((q) => ({ ...q, jobs: q.jobs.map(withStart) }));
     all.sort((a, b) => Math.sign(b.jobs.length) - Math.sign(a.jobs.length));
     renew(sites, all, (q) => q.site, (q) => site(q, who, redraw));
     renew(fairShares, shares.sites, (s) => s.site, siteShares);

@@ -20,9 +20,10 @@ func NewCorrect(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "correct ATTEMPT NAME=AMOUNT[UNIT]…",
 		Short: "Correct what an attempt used, and charge the difference",
-		Long: `Correct what an attempt used after it has ended, and charge the difference.
-This is for operators and accountants of the site that ran it. The new usage is
-priced by the tariff and the exchange rate of the attempt.
+		Long: `Correct the recorded usage of an attempt that has ended, and charge the
+difference. This is for operators and accountants of the site that ran the
+attempt. The new usage is priced at the attempt's original tariff and exchange
+rate.
 
 ATTEMPT is an id that starling history shows. Only the resources that you name
 change. An amount of 0 removes a resource. A resource that wasn't reported
@@ -60,7 +61,7 @@ before needs a unit. The executor's own report stays on record.`,
 		},
 	}
 	orderFlags(a, cmd, &reason, &key)
-	cmd.Flags().StringVar(&tariff, "tariff", "", "price by this tariff, if the attempt's own is not on record")
+	cmd.Flags().StringVar(&tariff, "tariff", "", "price by this tariff, if the attempt's tariff is not on record")
 	return cmd
 }
 
@@ -182,7 +183,7 @@ func entryOf(a *cli.App, ctx context.Context, c *client.Client, typed string) (*
 
 func orderFlags(a *cli.App, cmd *cobra.Command, reason, key *string) {
 	cmd.Flags().StringVar(reason, "reason", "", "the reason, which is recorded")
-	cmd.Flags().StringVar(key, "key", "", "an idempotency key: orders with the same key are carried out once")
+	cmd.Flags().StringVar(key, "key", "", "any text; repeating the command with the same key changes nothing")
 	_ = cmd.MarkFlagRequired("reason")
 }
 

@@ -24,17 +24,17 @@ func NewAllocate(a *cli.App) *cobra.Command {
 		Long: `Raise or lower the amount that an owner may be charged in a semester. This is
 for operators and accountants.
 
-AMOUNT is added to what was allocated before; a negative amount lowers it.
-UNIT is a currency, core-hours or GPU-hours. Without it, the amount is money in
-the node's currency. --resource allocates something else.
+AMOUNT is added to the owner's allocation; a negative amount lowers the
+allocation. UNIT is a currency, core-hours or GPU-hours. The default unit is the
+node's currency. To allocate another resource, such as energy, use --resource.
 
-The limit is hard, unless --soft is given: offers that would exceed it are
-refused. It can't be lower than what is already charged and held. The limit of
-a programme or a TAG applies to all its proposals together (see starling
-enrol).
+The limit is hard unless you give --soft: sites refuse jobs that would exceed
+the limit. A hard limit can't be lower than the amount already charged and held.
+The limit of a programme or a time allocation group (TAG) applies to all its
+proposals together (see starling enrol).
 
-An allocation belongs to the site that granted it first. Orders at other nodes
-go to that site, which must know you as an accountant or operator.`,
+An allocation belongs to the site that first granted it. Other nodes forward
+your change to that site, so you must be an accountant or operator there.`,
 		Example: `  starling allocate proposal:P-7 100 EUR --reason "TAC, 12 June"
   starling allocate proposal:P-7 50000 core-hours --reason "TAC, 12 June"
   starling allocate proposal:P-7 --reason "returned" -- -20
@@ -87,7 +87,7 @@ go to that site, which must know you as an accountant or operator.`,
 			if answer.Duplicate {
 				cli.Say(a.Err, "this was allocated before, with the same key; nothing has changed")
 			}
-			return a.WriteTable(budgetTable([]client.Budget{answer.Budget}, true), "")
+			return printBudgets(a, []client.Budget{answer.Budget}, "")
 		},
 	}
 	f := cmd.Flags()
@@ -97,7 +97,7 @@ go to that site, which must know you as an accountant or operator.`,
 	f.BoolVar(&soft, "soft", false, "allow the limit to be exceeded")
 	f.Var(a.Time(&start, when.Forward), "start", "start of the period, as 2026-09-01 (default: the semester's start)")
 	f.Var(a.Time(&end, when.Forward), "end", "end of the period (default: the semester's end)")
-	f.StringVar(&key, "key", "", "an idempotency key: orders with the same key are carried out once")
+	f.StringVar(&key, "key", "", "any text; repeating the command with the same key changes nothing")
 	_ = cmd.MarkFlagRequired("reason")
 	return cmd
 }
@@ -107,12 +107,13 @@ func NewEnrol(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "enrol OWNER",
 		Short: "Name an owner, and place it in a programme or a TAG",
-		Long: `Name an owner, and place it in a programme or a TAG. This is for operators and
-accountants. A TAG contains programmes, and a programme contains proposals. A
-limit applies to everything below it.
+		Long: `Give an owner a name, and place the owner in a programme or a time allocation
+group (TAG). This is for operators and accountants. A TAG contains programmes,
+and a programme contains proposals. The limit of a TAG or a programme applies to
+all its proposals together.
 
---name keeps the owner's place, and --in its name. With neither, the owner is
-taken out of its programme or TAG.`,
+--name alone only renames the owner, and --in alone only moves the owner. With
+neither flag, the owner is removed from its programme or TAG.`,
 		Example: `  starling enrol proposal:P-7 --name "Deep field" --in programme:surveys`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -147,7 +148,7 @@ taken out of its programme or TAG.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&name, "name", "", "a name for people to read")
-	f.StringVar(&parent, "in", "", "where it belongs: programme:ID or tag:ID")
+	f.StringVar(&parent, "in", "", "the owner's parent: programme:ID or tag:ID")
 	return cmd
 }
 

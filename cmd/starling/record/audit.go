@@ -24,7 +24,7 @@ func NewAudit(a *cli.App) *cobra.Command {
 		Long: `List who did what at which node, what was refused, and by which rule. The
 newest records come first.
 
-Operators and auditors see all records. Other users see those of their own
+Operators and auditors see all records. Other users see the records of their own
 requests. CSV and JSON lines contain all records that match, unless --limit is
 given.`,
 		Example: `  starling audit --denied --since yesterday
@@ -53,7 +53,7 @@ given.`,
 	f.StringVar(&filter.Action, "action", "", "only this action: accept, cancel, allocate, …")
 	f.StringVar(&filter.Object, "object", "", "only records about this object: session:UUID, or a UUID alone")
 	f.StringVar(&filter.Decision, "decision", "", "only these decisions: allowed or denied")
-	f.BoolVar(&denied, "denied", false, "only what was denied")
+	f.BoolVar(&denied, "denied", false, "only denied requests")
 	f.StringVar(&filter.At, "at", "", "only decisions of this node")
 	f.StringVar(&filter.Trace, "trace", "", "only records of the request with this trace (Starling-Trace in the answer)")
 	f.Var(a.Time(&filter.Since, when.Back), "since", "only records from this time on: 2026-12-20, yesterday, 24h")

@@ -2,6 +2,7 @@ package record
 
 import (
 	"cmp"
+	"math"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,13 +20,19 @@ func NewBudgets(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "budgets",
 		Short: "List allocations, and what is left of them",
-		Long: `List what was allocated to the owners that you may see: how much of it is
-charged, how much is held for jobs, and how much is left.
+		Long: `Show how much is left of your allocations, and of your proposals' allocations.
+Operators, accountants and auditors see the allocations of all owners.
 
-Nothing is charged beyond a hard limit: what jobs use beyond it is shown as
-overrun. A soft limit can be exceeded; the list then shows which jobs did, and
-why. Nodes keep a part of each allocation, so that they can accept jobs while
-they are cut off. That part counts as used.`,
+  CHARGED    the cost of the jobs that have run
+  HELD       the estimated cost of unfinished jobs
+  SET ASIDE  the amount that sites keep for your next jobs, in case they lose
+             contact with each other. A site returns this amount after ten
+             minutes without use. In a pipe, the column is called NODES
+  LEFT       the allocation, minus the three amounts above
+
+You are never charged more than a hard limit. If jobs use more, the excess is
+shown as "overrun". Jobs can exceed a soft limit; the list then names those
+jobs.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			filter.Resource = cmp.Or(string(accounting.ResourceOfHours(filter.Resource)), filter.Resource)
@@ -37,7 +44,14 @@ they are cut off. That part counts as used.`,
 				if a.ForPrograms() {
 					return a.WriteDocument(list)
 				}
-				if err := a.WriteTable(budgetTable(list.Budgets, true), cli.Nothing(cmd, "there are no allocations that you may see; starling allocate makes them")); err != nil {
+				if a.OutWidth > 0 && list.Answer != "" {
+					cli.Say(a.Out, "%s", display.Fill(display.Clean(list.Answer), a.OutWidth))
+					if len(list.Budgets) == 0 {
+						return nil
+					}
+					cli.Say(a.Out, "")
+				}
+				if err := printBudgets(a, list.Budgets, cli.Nothing(cmd, "there are no allocations that you may see; starling allocate makes them")); err != nil {
 					return err
 				}
 				explainOverdrafts(a, list.Budgets)
@@ -48,12 +62,37 @@ they are cut off. That part counts as used.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&filter.Owner, "owner", "", "only this owner: proposal:ID, programme:ID, tag:ID or user:NAME")
-	f.StringVar(&filter.Period, "period", "", "only this semester: 2026B")
-	f.StringVar(&filter.Resource, "resource", "", "only this resource: monetary")
+	f.StringVar(&filter.Period, "period", "", "only this semester, such as 2026B")
+	f.StringVar(&filter.Resource, "resource", "", "only this resource, such as monetary or core-hours")
 	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on a page")
 	f.BoolVar(&all, "all-pages", false, "list all pages, not only the first")
 	how.Flag(cmd)
 	return cmd
+}
+
+// printBudgets writes one table. If the terminal is too narrow for that table, each owner and period gets a heading
+// and a table of its own, so that no name is cut.
+func printBudgets(a *cli.App, budgets []client.Budget, nothing string) error {
+	var uncut strings.Builder
+	if err := budgetTable(budgets, true).Write(&uncut, math.MaxInt32); err != nil {
+		return err
+	}
+	header, _, _ := strings.Cut(uncut.String(), "\n")
+	if a.OutWidth == 0 || len(header) <= a.OutWidth || len(budgets) == 0 {
+		return a.WriteTable(budgetTable(budgets, true), nothing)
+	}
+	for gap := ""; len(budgets) > 0; gap = "\n" {
+		first, n := budgets[0], 1
+		for n < len(budgets) && budgets[n].Owner == first.Owner && budgets[n].Period == first.Period {
+			n++
+		}
+		cli.Say(a.Out, "%s%s", gap, display.Clean(named(first.Owner.String(), first.OwnerName)+", "+string(first.Period)))
+		if err := a.WriteTable(budgetTable(budgets[:n], false), ""); err != nil {
+			return err
+		}
+		budgets = budgets[n:]
+	}
+	return nil
 }
 
 // explainOverdrafts says why soft limits are below zero.
@@ -74,14 +113,15 @@ func explainOverdrafts(a *cli.App, budgets []client.Budget) {
 // whose they are.
 func budgetTable(budgets []client.Budget, whose bool) *display.Table {
 	t := display.NewTable(
-		display.Column{Name: "owner", Flexible: whose, Optional: true},
+		display.Column{Name: "owner", Optional: true},
 		display.Column{Name: "period", Optional: true},
 		display.Column{Name: "budget", Flexible: !whose},
 		display.Column{Name: "limit"},
 		display.Column{Name: "allocated", Right: true},
 		display.Column{Name: "charged", Right: true},
 		display.Column{Name: "held", Right: true},
-		display.Column{Name: "nodes", Right: true, Optional: true},
+		display.Column{Name: "nodes", Right: true, Optional: true, Pipe: true},
+		display.Column{Name: "set aside", Right: true, Optional: true, Terminal: true},
 		display.Column{Name: "left", Right: true},
 	)
 	for _, b := range budgets {
@@ -96,7 +136,7 @@ func budgetTable(budgets []client.Budget, whose bool) *display.Table {
 		if hours := accounting.HourName(b.Resource, b.Unit); hours != "" {
 			budget, amount = hours, func(d accounting.Decimal) string { return string(d.Hours()) }
 		}
-		t.Add(owner, period, budget, string(b.Limit), amount(b.Allocated), amount(b.Charged), amount(b.Held), amount(entrusted), amount(b.Left))
+		t.Add(owner, period, budget, string(b.Limit), amount(b.Allocated), amount(b.Charged), amount(b.Held), amount(entrusted), amount(entrusted), amount(b.Left))
 		var notes []string
 		if whose && b.OwnerName != "" {
 			notes = append(notes, b.OwnerName)

@@ -20,9 +20,9 @@ func NewCharges(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "charges",
 		Short: "Show what each site has charged, by month",
-		Long: `Show what each site has charged for the attempts that you may see, by month and
-proposal. With --owner proposal:ID, the members of that proposal see all that it
-has paid for. To object to a charge, use starling dispute.`,
+		Long: `Show how much each site has charged for your jobs, by month and proposal. Members
+of a proposal can add --owner proposal:ID to see the charges for all jobs of the
+proposal. To object to a charge, use starling dispute.`,
 		Example: `  starling charges --owner proposal:P-7 --since 2026-08-01`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -17,13 +17,14 @@ func NewDispute(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dispute ATTEMPT (--reason TEXT | --answer TEXT)",
 		Short: "Dispute what an attempt was charged",
-		Long: `Dispute what an attempt was charged. ATTEMPT is an id that starling history
-shows. Members of the proposal that paid may dispute each other's attempts, by
-the whole id.
+		Long: `Dispute the charge for an attempt to run a job. ATTEMPT is an id that starling
+history shows. You can also dispute a colleague's attempt that your proposal
+paid for; give the full id of that attempt.
 
 All sites record the dispute. The charge stands until the site that ran the
-attempt corrects or refunds it. That closes the dispute, and so does --answer,
-which is for that site's accountants and operators.`,
+attempt corrects or refunds the charge, which closes the dispute. That site's
+accountants and operators can also use --answer to close the dispute and keep
+the charge.`,
 		Example: `  starling dispute 01a29896-a327 --reason "the machine hung for an hour"
   starling dispute 01a29896-a327 --answer "the program was waiting for input"`,
 		Args: cobra.ExactArgs(1),
@@ -64,7 +65,7 @@ func NewDisputes(a *cli.App) *cobra.Command {
 		Use:   "disputes",
 		Short: "List disputed charges",
 		Long: `List the open disputes about your jobs and your proposals' accounts.
-Accountants, auditors and operators see those of all sites.`,
+Accountants, auditors and operators see the disputes of all sites.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.Read(&how, func(c *client.Client) error {
@@ -85,7 +86,7 @@ Accountants, auditors and operators see those of all sites.`,
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "also list those that were answered")
+	cmd.Flags().BoolVar(&all, "all", false, "also list answered disputes")
 	how.Flag(cmd)
 	return cmd
 }

@@ -20,9 +20,12 @@ the audit trail, and delete what the user's jobs have reported. All amounts
 stay. Each site then deletes the user's jobs, commands, results, uploads
 and home. This can't be undone. The user's jobs must have ended.
 
-This is for operators, and takes two sites. Each runs the same command at their
-own node, and the first gets exit status 1. For somebody whom two sites know,
-once is enough. starling approvals lists the sites that haven't finished.
+This is for operators, and needs the approval of two sites. An operator of each
+site runs the same command at that site's node. The first command exits with
+status 1, because the second approval is still missing. If you are an operator
+of two sites, one command is enough.
+
+"starling approvals" lists the sites that haven't finished erasing.
 
 Backups, archives of closed periods and log files are not changed.`,
 		Example: `  starling erase alice --yes`,
@@ -42,6 +45,6 @@ Backups, archives of closed periods and log files are not changed.`,
 				"Backups, archives of closed periods and log files still have the name")
 		},
 	}
-	cmd.Flags().BoolVar(&yes, "yes", false, "do it")
+	cmd.Flags().BoolVar(&yes, "yes", false, "confirm the erasure")
 	return cmd
 }

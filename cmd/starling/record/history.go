@@ -25,7 +25,7 @@ func NewHistory(a *cli.App) *cobra.Command {
 		Use:   "history [ATTEMPT|JOB]",
 		Short: "List the attempts to run jobs, or show one attempt",
 		Long: `List the attempts to run jobs, the newest first, or show one attempt in
-full. With a job, the command shows the attempts to run it.
+full. If you name a job, the command shows that job's attempts.
 
 CSV and JSON lines contain all attempts that match, unless --limit is given.`,
 		Example: `  starling history --phase failed
@@ -97,9 +97,9 @@ CSV and JSON lines contain all attempts that match, unless --limit is given.`,
 	f.StringVar(&filter.Owner, "owner", "", "only this owner: user:NAME, group:ID, proposal:ID, programme:ID or tag:ID")
 	f.StringVar(&filter.Session, "job", "", "only attempts to run this job")
 	f.StringVar(&filter.Phase, "phase", "", "only attempts in this phase")
-	f.StringVar(&filter.User, "user", "", "only those of this user (for operators)")
+	f.StringVar(&filter.User, "user", "", "only attempts of this user (for operators)")
 	f.StringVar(&filter.At, "site", "", "only attempts at this site")
-	f.StringVar(&filter.Trace, "trace", "", "only jobs that the request with this trace accepted")
+	f.StringVar(&filter.Trace, "trace", "", "only jobs accepted by the request with this trace id")
 	f.Var(a.Time(&filter.Since, when.Back), "since", "only attempts started at or after this time: 2026-12-20, yesterday, 24h")
 	f.Var(a.Time(&filter.Until, when.Back), "until", "only attempts started before this time")
 	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on a page")

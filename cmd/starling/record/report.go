@@ -37,18 +37,18 @@ func NewReport(a *cli.App) *cobra.Command {
 		Short: "Show what sites pledged and delivered, and who used it",
 		Long: `Show what each site pledged and delivered in a period, and how much proposals
 and users have used. Work counts in the month in which it ended. Users see all
-sites, their own use, and that of their proposals.
+sites, their own usage, and their proposals' usage.
 
-  UTILISATION  delivered, as a part of what was pledged
-  NORMALISED   core-hours of a core with the reference speed. Those of a site
-               that states no speed count as they are
-  STORAGE      what jobs had booked, as a mean over the period
+  UTILISATION  the delivered amount, as a percentage of the pledge
+  NORMALISED   core-hours, scaled to a core of the reference speed. If a site
+               states no speed, its core-hours are not scaled
+  STORAGE      the storage that jobs had booked, averaged over the period
   AVAILABLE    the part of the time in which other sites could reach the node
-  WAIT         from when a job could start until its program did
+  WAIT         the time from a job's earliest allowed start to its real start
   KWH, CO2E    energy and carbon, as the site's tariff estimates them
 
-With -o csv, all tables are one. -o apel writes APEL summary records. APEL
-counts a month twice if it is sent again with another --hepscore or --vo.`,
+-o csv combines all tables into one. -o apel writes APEL summary records. If you
+send a month again with another --hepscore or --vo, APEL counts the month twice.`,
 		Example: `  starling report
   starling report --period 2026Q4
   starling report --period 2026 --by proposal -o csv > 2026.csv

@@ -14,9 +14,10 @@ import (
 
 const twoSites = `
 
-This is for accountants and operators, and takes two sites. Each runs the same
-command at their own node, and the first gets exit status 1. For somebody whom
-two sites know, once is enough.`
+This is for accountants and operators, and needs the approval of two sites. One
+person at each site runs the same command at that site's node. The first command
+exits with status 1, because the second approval is still missing. If you have
+the role at two sites, one command is enough.`
 
 // showRules makes a command that prints a part of the federation's rules.
 func showRules(a *cli.App, cmd *cobra.Command, name string, part func(*accounting.Rules) any, show func(*accounting.Rules) error) *cobra.Command {
@@ -42,9 +43,9 @@ func NewRates(a *cli.App) *cobra.Command {
 	cmd := showRules(a, &cobra.Command{
 		Use:   "rates",
 		Short: "List the federation's exchange rates",
-		Long: `List the federation's exchange rates. A site that charges in another currency
-than that of a payer's limit converts its price at the rate of the moment when
-the offer is accepted. Without a rate, it makes that payer no offer.`,
+		Long: `List the federation's exchange rates. For example, if your allocation is in EUR
+and a site charges in JPY, the site converts its price at the rate in force when
+you accept the offer. If there is no such rate, the site makes you no offer.`,
 	}, "rates", func(r *accounting.Rules) any { return r.Rates }, func(r *accounting.Rules) error {
 		t := display.NewTable(display.Column{Name: "rate"}, display.Column{Name: "since"}, display.Column{Name: "approved by", Flexible: true})
 		for _, rate := range r.Rates {
@@ -55,7 +56,7 @@ the offer is accepted. Without a rate, it makes that payer no offer.`,
 	cmd.AddCommand(&cobra.Command{
 		Use:     "set CURRENCY PRICE CURRENCY",
 		Short:   "Record an exchange rate",
-		Long:    "Record what one unit of a currency costs in another. The rate converts in both\ndirections, and replaces the one before." + twoSites,
+		Long:    "Record what one unit of a currency costs in another. The rate converts in both\ndirections, and replaces the previous rate." + twoSites,
 		Example: "  starling rates set EUR 160 JPY",
 		Args:    cobra.ExactArgs(3),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -69,7 +70,7 @@ the offer is accepted. Without a rate, it makes that payer no offer.`,
 	}, &cobra.Command{
 		Use:     "remove CURRENCY CURRENCY",
 		Short:   "Remove an exchange rate",
-		Long:    "Remove the rate between two currencies. Accepted jobs keep theirs." + twoSites,
+		Long:    "Remove the rate between two currencies. Jobs that were already accepted keep\ntheir rate." + twoSites,
 		Example: "  starling rates remove EUR JPY",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -87,7 +88,7 @@ func NewGrantors(a *cli.App) *cobra.Command {
 		Use:   "grantors",
 		Short: "Show which sites may allocate",
 		Long: `Show which sites' accountants and operators may allocate and enrol. Until the
-federation names some, those of every site may.`,
+federation names such sites with "starling grantors set", every site may.`,
 	}, "grantors", func(r *accounting.Rules) any { return r.Grantors }, func(r *accounting.Rules) error {
 		cli.Say(a.Out, "%s may allocate", display.Clean(accounting.Grantors{Sites: r.Grantors}.String()))
 		return nil
@@ -96,7 +97,7 @@ federation names some, those of every site may.`,
 	set := &cobra.Command{
 		Use:     "set (SITE… | --all)",
 		Short:   "Name the sites that may allocate",
-		Long:    "Name the sites that may allocate, in place of those named before. What other\nsites have granted stays, and is for the grantors to change." + twoSites,
+		Long:    "Replace the list of sites that may allocate. Allocations that other sites have\ngranted stay in force, but only the listed sites can change them." + twoSites,
 		Example: "  starling grantors set uksrc jpsrc",
 		Args: func(_ *cobra.Command, args []string) error {
 			if all != (len(args) == 0) {
@@ -124,11 +125,13 @@ func NewApprovals(a *cli.App) *cobra.Command {
 	return showRules(a, &cobra.Command{
 		Use:   "approvals",
 		Short: "List the orders that wait for a second site",
-		Long: `List the orders that one site has approved in the last seven days, and that wait
-for a second: exchange rates, grantors, revoking or reinstating a node, erasing
-a user, and changes to what a removed site has earned or granted. To approve
-one for your site, run the command below it at your own node. Erasures that
-some sites haven't finished are listed, too.`,
+		Long: `List the changes that one site has approved in the last seven days, and that
+still need the approval of a second site. Two sites must approve exchange rates,
+grantors, revoking or reinstating a node, erasing a user, and changes to a
+removed site's charges or allocations.
+
+Each entry shows a command. To approve the change, run that command at your own
+node. The list also shows erasures that some sites haven't finished.`,
 	}, "pending", func(r *accounting.Rules) any { return r.Pending }, func(r *accounting.Rules) error {
 		if len(r.Pending) == 0 {
 			cli.Say(a.Err, "no order that you may see waits for a second site")

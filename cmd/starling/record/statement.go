@@ -1,6 +1,8 @@
 package record
 
 import (
+	"cmp"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,9 +21,9 @@ func NewStatement(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "statement",
 		Short: "Show what was estimated, booked and charged in a semester",
-		Long: `Show what was estimated, booked and charged in a semester, and what is left of
-the allocations. If charges were corrected, discounted or refunded, a second
-table shows how they add up:
+		Long: `Show how much your jobs were charged in a semester, which resources they used,
+and how much is left of your allocations. If charges were corrected, discounted
+or refunded, another table shows how the amounts add up:
 
   priced + corrected - discounted - refunded = charged + unbilled
 
@@ -52,7 +54,7 @@ Unbilled is the part that was not charged because of a hard limit.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&owner, "owner", "", "the owner: user:NAME, proposal:ID, programme:ID or tag:ID (default: you)")
-	f.StringVar(&period, "period", "", "the semester, as 2026B, or a day in it (default: today)")
+	f.StringVar(&period, "period", "", "the semester, such as 2026B, or a date in the semester (default: today)")
 	f.BoolVar(&sessions, "jobs", false, "also show each job")
 	f.BoolVar(&all, "all-pages", false, "list all jobs, not only the first page")
 	cli.FlagAliases(cmd, map[string]string{"sessions": "jobs"})
@@ -61,6 +63,9 @@ Unbilled is the part that was not charged because of a hard limit.`,
 }
 
 func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
+	if a.OutWidth > 0 {
+		cli.Say(a.Out, "%s\n", display.Clean(chargedText(s)))
+	}
 	name := s.Owner.String()
 	if s.Name != string(s.Owner.ID) {
 		name = named(name, s.Name)
@@ -97,8 +102,66 @@ func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
 	return nil
 }
 
-// printLines sets lines in a table, and adjustments in another.
+// chargedText says how much money was charged and is held, in each currency.
+func chargedText(s *client.Statement) string {
+	lines := s.Totals
+	if len(lines) == 0 { // a programme or a TAG has budgets, and no jobs of its own
+		for _, b := range s.Budgets {
+			lines = append(lines, accounting.StatementLine{Resource: b.Resource, Unit: b.Unit, Charged: b.Charged, Held: b.Held})
+		}
+	}
+	var charged, held []string
+	for _, l := range lines {
+		if l.Resource != accounting.Monetary {
+			continue
+		}
+		charged = append(charged, string(cmp.Or(l.Charged, "0"))+" "+string(l.Unit))
+		if l.Held != "" && l.Held != "0" {
+			held = append(held, string(l.Held)+" "+string(l.Unit))
+		}
+	}
+	text := "Charged: " + cmp.Or(strings.Join(charged, " and "), "no money") + " in " + string(s.Period) + "."
+	if len(held) > 0 {
+		text += " Unfinished jobs hold another " + strings.Join(held, " and ") + "."
+	}
+	return text
+}
+
+// splitMeters separates the lines that have a charge or an estimate, money first, from those that only count usage.
+func splitMeters(lines []accounting.StatementLine) (billed []accounting.StatementLine, meters []accounting.Quantity) {
+	var others []accounting.StatementLine
+	for _, l := range lines {
+		used, err := accounting.NewQuantity(l.Resource, string(l.Used), l.Unit)
+		switch {
+		case l.Resource == accounting.Monetary:
+			billed = append(billed, l)
+		case err == nil && l == accounting.StatementLine{Resource: l.Resource, Unit: l.Unit, Used: l.Used}:
+			meters = append(meters, used)
+		default:
+			others = append(others, l)
+		}
+	}
+	return append(billed, others...), meters
+}
+
+// printLines writes a statement's lines. At a terminal, the charges come first and the meters follow as text.
 func printLines(a *cli.App, lines []accounting.StatementLine, nothing string) error {
+	billed, meters := splitMeters(lines)
+	if a.OutWidth == 0 || len(billed) == 0 {
+		return printTables(a, lines, nothing)
+	}
+	if err := printTables(a, billed, nothing); err != nil || len(meters) == 0 {
+		return err
+	}
+	booked, measured := display.Resources(meters)
+	cli.Say(a.Out, "")
+	cli.Label(a.Out, a.OutWidth, len("measured  "), "booked", booked)
+	cli.Label(a.Out, a.OutWidth, len("measured  "), "measured", measured)
+	return nil
+}
+
+// printTables sets lines in a table, and adjustments in another.
+func printTables(a *cli.App, lines []accounting.StatementLine, nothing string) error {
 	if err := a.WriteTable(statementTable(lines), nothing); err != nil {
 		return err
 	}
@@ -138,13 +201,14 @@ func statementTable(lines []accounting.StatementLine) *display.Table {
 	t := display.NewTable(
 		display.Column{Name: "resource", Flexible: true},
 		display.Column{Name: "estimated", Right: true},
-		display.Column{Name: "quantity", Right: true},
+		display.Column{Name: "quantity", Right: true, Pipe: true},
+		display.Column{Name: "quantity", Right: true, Terminal: true, Optional: true},
 		display.Column{Name: "charged", Right: true},
 		display.Column{Name: "held", Right: true, Optional: true},
 		display.Column{Name: "unbilled", Right: true, Optional: true},
 	)
 	for _, l := range lines {
-		t.Add(measure(l.Resource, l.Unit), string(l.Estimated), string(l.Used), string(l.Charged), string(l.Held), string(l.Unbilled))
+		t.Add(measure(l.Resource, l.Unit), string(l.Estimated), string(l.Used), string(l.Used), string(l.Charged), string(l.Held), string(l.Unbilled))
 	}
 	return t
 }
