@@ -737,7 +737,7 @@ paths:
       summary: What became of a session, and why it waited
       description: >-
         Each phase, how long it took, and for what reasons, as far as that is on record: which resources were taken until
-        its start, and by how many others (never by whose), when no executor asked, how long each datum took, which
+        its start, and by how many others, when no executor asked, how long each datum took, which
         attempts came to nothing and why, when the node was down. Any node answers; one that can't reach the session's
         tells what the record of its attempts says, as does the session's node when it keeps it no longer, and both name
         what they don't know.
@@ -746,6 +746,28 @@ paths:
           description: The explanation.
           content:
             application/json: {schema: {$ref: "#/components/schemas/Explanation"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /sessions/{uuid}/cost:
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
+    get:
+      tags: [sessions]
+      operationId: getCost
+      summary: What a session has cost
+      description: >-
+        The charges of all its attempts that the caller may see, with those of an array's runs or a workflow's steps. The runs that a rerun has kept
+        are included. An array of more than 20,000 runs gets a 409.
+      responses:
+        "200":
+          description: The cost.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [answer, charged, final]
+                properties:
+                  answer: {type: string, description: "The cost in a sentence."}
+                  charged: {type: array, items: {type: object, properties: {amount: {type: string}, unit: {type: string}}}}
+                  final: {type: boolean, description: "False before the session's end, and while charges are missing."}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/usage:
     parameters: [{$ref: "#/components/parameters/PathJob"}]
@@ -2489,6 +2511,19 @@ components:
         name: {type: string}
         node: {type: string, description: "Whose session it is."}
         phase: {type: string, description: "The session's; or that of its last attempt, where nothing else is known."}
+        answer: {type: string, description: "Why the session has failed or waits, and what to do; else what it does."}
+        ahead:
+          description: Up to five sessions that have its machines before it, among those that the caller may see.
+          type: array
+          items:
+            type: object
+            properties:
+              session: {$ref: "#/components/schemas/UUID"}
+              name: {type: string}
+              user: {type: string}
+              phase: {type: string}
+              cores: {type: integer}
+              until: {type: string, format: date-time}
         summary: {type: string, description: "How long it waited, and for what most, in a line."}
         waitedSeconds: {type: number, description: "In all, from when it was accepted until an executor had it, and between attempts."}
         chapters: {type: array, items: {$ref: "#/components/schemas/Chapter"}}

@@ -249,6 +249,7 @@ var sampled = []struct {
 	{op: "GET /sessions/{uuid}/pack", path: on("/pack")},
 	{op: "GET /sessions/{uuid}/bundle", path: on("/bundle?parts=files,stdout")},
 	{op: "GET /sessions/{uuid}/usage", path: on("/usage")},
+	{op: "GET /sessions/{uuid}/cost", path: on("/cost")},
 	{op: "GET /sessions/{uuid}/explanation", path: on("/explanation")},
 	{op: "GET /queue", path: "/queue?site=kth"},
 	{op: "GET /shares", path: "/shares"},

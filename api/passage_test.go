@@ -452,8 +452,8 @@ func TestEveryRouteIsPassedOnOrAnsweredByAnyNode(t *testing.T) {
 		"GET /history/:ref", "GET /history/:ref/updates", // of the record
 		"POST /history/:ref/corrections", "POST /history/:ref/refunds", "POST /history/:ref/discounts", // into the record
 		"POST /history/:ref/dispute", "POST /history/:ref/dispute/answer",
-		"POST /sessions/:uuid/rerun",     // a new request
-		"GET /sessions/:uuid/provenance", // of jobs at many sites
+		"POST /sessions/:uuid/rerun",                                 // a new request
+		"GET /sessions/:uuid/provenance", "GET /sessions/:uuid/cost", // of jobs at many sites
 	}
 	w := newWorld(t)
 	for _, r := range w.server.routes() {

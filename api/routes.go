@@ -41,6 +41,7 @@ func (s *Server) routes() []route {
 		{get, "/queue", forCallers, siteReport(s, s.Broker.Queue)},
 		{get, "/shares", forCallers, siteReport(s, s.Broker.Shares)},
 		{get, proxy.ExplanationPath, forOwnerAndStaff, s.explanation},
+		{get, "/sessions/:uuid/cost", forReaders, s.cost},
 		{get, proxy.UsagePath, forReaders, s.usage},
 		{get, "/sessions/:uuid/provenance", forReaders, s.provenance},
 		{post, "/sessions/:uuid/results", forOwnerAndOperators, theSession(s.Broker.SendResults)},

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/api/cost"
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
@@ -69,7 +70,10 @@ func (s *Server) pendingRun(v *web.Context, id identity.JobID, run *ivoa.Session
 	case path == "/explanation":
 		return v.AnswerJSON(http.StatusOK, explain.Explanation{
 			Session: run.UUID(), Name: run.Name(), Node: identity.NodeName(run.Row().Site), Phase: string(run.Phase), Summary: state,
+			Answer: "The run has not started: " + state + ".",
 		})
+	case path == "/cost":
+		return v.AnswerJSON(http.StatusOK, cost.Of(cost.Facts{Job: run}))
 	case path == "/stdout", path == "/stderr":
 		if v.Query("follow").Flag("follow") && !over(run.Phase) {
 			return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: pendingPoll, Detail: state}

@@ -184,6 +184,20 @@ func (c *Client) findName(ctx context.Context, name string, phases []ivoa.Sessio
 	return Found{Missing: missing}, nil
 }
 
+// Newest finds the newest session that fits a filter.
+func (c *Client) Newest(ctx context.Context, filter SessionFilter) (Found, error) {
+	filter.Limit = 2
+	list, err := c.someSessions(ctx, filter)
+	if err != nil {
+		return Found{}, err
+	}
+	found := Found{Missing: list.Messages}
+	if len(list.Sessions) > 0 {
+		found.ID, found.Name = list.Sessions[0].UUID(), list.Sessions[0].Name()
+	}
+	return found, nil
+}
+
 // preferences are the phases in which sessions are looked for, one after the other.
 func preferences(phases []ivoa.SessionPhase) [][]string {
 	all := [][]string{Names(Ran), nil}

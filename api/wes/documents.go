@@ -5,6 +5,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"starling/api/cost"
 	"starling/api/ivoa"
 )
 
@@ -71,7 +72,7 @@ type RunLog struct {
 	// OutputsIncomplete is ours: it says why Outputs lack values that the engine has reported.
 	OutputsIncomplete string `json:"outputs_incomplete,omitempty"`
 	// TotalCost is ours, too.
-	TotalCost *TotalCost `json:"total_cost,omitempty"`
+	TotalCost *cost.Cost `json:"total_cost,omitempty"`
 }
 
 // Log is what a program did.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"starling/accounting"
+	"starling/api/cost"
 	"starling/api/despatch"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
@@ -16,7 +16,6 @@ import (
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
 	"starling/node/controller/staging"
-	"starling/node/record"
 )
 
 // Base is the path below which clients look for the service.
@@ -40,7 +39,7 @@ type Broker interface {
 	Session(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error)
 	Update(ctx context.Context, caller identity.Caller, id identity.UUID, update ivoa.Update, key string) (*ivoa.Session, error)
 	Sessions(ctx context.Context, caller identity.Caller, filter sessions.SessionFilter, cursor string, limit int) (sessions.SessionPage, error)
-	History(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error)
+	Cost(ctx context.Context, caller identity.Caller, job *ivoa.Session) cost.Cost
 	// Printed is the beginning of a session's standard output, of so many bytes at most.
 	Printed(ctx context.Context, caller identity.Caller, id identity.UUID, most int64) ([]byte, error)
 	// Listed are the files that a session has written.

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"starling/api/cost"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -176,10 +177,14 @@ func (h *Handlers) log(v *web.Context) error {
 	if err != nil {
 		return err
 	}
+	var total *cost.Cost
+	if !session.Ended.IsZero() { // clients poll until then
+		total = new(h.Broker.Cost(v.Request().Context(), v.Caller, session))
+	}
 	return v.AnswerJSON(http.StatusOK, RunLog{
 		RunStatus: RunStatus{session.UUID(), stateOf(session)}, Request: requestOf(w), Log: logOf(v, session),
 		TasksURL: v.Absolute(Base + "/runs/" + session.UUID() + "/tasks"), Outputs: outputs, OutputsIncomplete: incomplete,
-		TotalCost: h.totalCost(v, session),
+		TotalCost: total,
 	})
 }
 

@@ -12,6 +12,9 @@ type Explanation struct {
 	Name    string            `json:"name,omitempty"`
 	Node    identity.NodeName `json:"node"` // whose session it is
 	Phase   string            `json:"phase"`
+	// Answer says why it has failed or waits, and what to do. Earlier releases give none.
+	Answer string     `json:"answer,omitempty"`
+	Ahead  []JobAhead `json:"ahead,omitempty"`
 	// Summary is how long it waited in all, and for what most.
 	Summary string `json:"summary"`
 	// WaitedSeconds are those from its acceptance, or the end of an attempt that came to
@@ -23,6 +26,16 @@ type Explanation struct {
 	Accepted identity.Trace `json:"accepted,omitempty"`
 	// Unknown says what isn't on record here.
 	Unknown []ivoa.Message `json:"unknown,omitempty"`
+}
+
+// A JobAhead has the machines that another job waits for.
+type JobAhead struct {
+	Session string             `json:"session"`
+	Name    string             `json:"name,omitempty"`
+	User    string             `json:"user"`
+	Phase   string             `json:"phase"`
+	Cores   int64              `json:"cores"`
+	Until   accounting.Instant `json:"until"` // the end of its booking
 }
 
 // A Chapter is a time in which a session was in one phase.

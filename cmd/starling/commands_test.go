@@ -26,7 +26,7 @@ import (
 
 func TestOffersAreATable(t *testing.T) {
 	n := newFakeNode(t).offering()
-	got := starling(t, n.URL, "offers", "--cores", "2:8", "--", "echo", "-n", "hello")
+	got := starling(t, n.URL, "offers", "-v", "--cores", "2:8", "--", "echo", "-n", "hello")
 	assert.Equal(t, 0, got.status, got.err)
 	assert.Equal(t, `
 2 offers, good until 12:05:00 UTC (in 5m)
@@ -50,7 +50,7 @@ func TestAnOffersWarningStandsBelowIt(t *testing.T) {
 	n.answer.Offers[1].AddMessages(ivoa.NewMessage(noon, ivoa.LevelWarn, "urn:test", "{site} would simulate this", "site", "dev"))
 	got := starling(t, n.URL, "offers", "--", "true")
 	assert.Equal(t, 0, got.status, got.err)
-	assert.Contains(t, got.out, "\n   cheaper later: prices fall at 22:00\n   ! dev would simulate this\n")
+	assert.Contains(t, got.out, "0.02 EUR\n   ! dev would simulate this\n")
 }
 
 func TestANoSaysWhyAndFails(t *testing.T) {

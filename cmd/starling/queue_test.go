@@ -175,7 +175,8 @@ func TestOffersAndSessionsSayHowSureTheirStartIs(t *testing.T) {
 	n := newFakeNode(t).offering()
 	n.sessions[firstID].Waiting = &ivoa.Waiting{Start: ivoa.StartReserved}
 	n.sessions[nextID].Waiting = &ivoa.Waiting{Start: ivoa.StartEstimated, Ahead: new(int64(235))}
-	out := starling(t, n.URL, "offers", "--", "true").out
+	assert.Contains(t, starling(t, n.URL, "offers", "--", "true").out, "22:00:00 UTC (est.)")
+	out := starling(t, n.URL, "offers", "-v", "--", "true").out
 	assert.Contains(t, out, firstID+", start reserved\n")
 	assert.Contains(t, out, nextID+", start estimated\n")
 	assert.Contains(t, starling(t, n.URL, "sessions", nextID).out, "start    22:00:00 UTC (in 10h), estimated, 235 jobs ahead\n")

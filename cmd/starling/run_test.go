@@ -27,7 +27,7 @@ var wholeLife = []ivoa.SessionPhase{
 const attempt = `{"history": [{"historyRef": "` + nextID + `", "phase": "COMPLETED", "opened": "2026-12-01T12:00:00Z", "ended": "2026-12-01T12:00:15Z",
 	"owners": {"user": {"id": "dev"}}, "resources": [{"name": "core-seconds", "amount": "6", "unit": "s"}],
 	"estimate": [{"name": "monetary", "amount": "0.0312", "unit": "EUR"}],
-	"charges": [{"name": "monetary", "amount": "0.0017", "unit": "EUR"}]}]}`
+	"session": "` + firstID + `", "charges": [{"name": "monetary", "amount": "0.0017", "unit": "EUR"}]}]}`
 
 // A request may have a #! line, by which it asks for itself.
 func TestARequestThatRunsItselfIsNoJobScript(t *testing.T) {

@@ -1,6 +1,6 @@
 // What the list of jobs and the page of one job both show.
 
-import { get, inParallel, rowsType } from "./api.js";
+import { get } from "./api.js";
 import { el } from "./dom.js";
 import { typed } from "./request.js";
 import { cost, many, over, priced, seconds, size, span, worded } from "./words.js";
@@ -101,44 +101,15 @@ export function estimate(session) {
   return price && `${session.array ? "≈" : "≤"} ${price}${scope}`;
 }
 
-// charges adds up what was charged for a job that has ended, or for the runs of an array. It is final
-// once the history has every attempt. Runs that a rerun has kept were paid for by the earlier array.
-export async function charges(session, runs, who, signal) {
+// charges is what the node says that a job has cost, with its runs or steps.
+export async function charges(session, who, signal) {
   if (!mayAudit(session, who)) return { final: true, text: "" };
-  if (runs?.onlyFailed) return { final: true, text: "too many runs to add up" };
-  if (isWorkflow(session)) return workflowCharges(session, signal);
-  const ran = runs ? [...runs.byId.values()].filter((run) => run.partOf === session.meta.uuid)
-    : [{ id: session.meta.uuid, started: session.started }],
-    ids = new Set(ran.map((run) => run.id)),
-    attempts = [];
-  const queries = ids.size <= 8 ? [...ids].map((id) => `session=${id}`) : [new URLSearchParams({
-    user: ownerOf(session) ?? who.user,
-    since: instant(Date.parse(session.meta.created) - skew),
-    ...(session.ended && { until: instant(Date.parse(session.ended) + skew) })
-  })];
-  await inParallel(queries, async (query) => {
-    for (let next = `/history?${query}&limit=1000`; next;) {
-      const page = await get(next, { accept: rowsType, signal });
-      attempts.push(...page.rows.filter((row) => ids.has(row.session)));
-      next = page.next;
-    }
-  });
-  const sums = new Map(),
-    settled = new Set(attempts.filter((a) => a.ended).map((a) => a.session));
-  for (const { charged } of attempts)
-    if (charged) sums.set(charged.unit, (sums.get(charged.unit) ?? 0) + Number(charged.amount));
-  const whole = !runs || runs.warnings.length === 0 && runs.byId.size >= session.array.completed,
-    final = over.has(session.phase) && whole && ran.every((run) => !run.started || settled.has(run.id));
-  return paid(final, [...sums].map(([unit, value]) => ({ unit, value })));
-}
-
-// workflowCharges are those of the engine and its steps, which the node adds up.
-async function workflowCharges(session, signal) {
-  const { total_cost: total } = await get(`/ga4gh/wes/v1/runs/${session.meta.uuid}`, { signal });
-  return paid(total?.final, (total?.charged ?? []).map(({ unit, amount }) => ({ unit, value: Number(amount) })));
-}
-
-function paid(final, prices) {
-  const text = prices.map((price) => priced(price)).join(" + ");
-  return { final, text: final ? text || "no charge" : text && `≥ ${text}` };
+  try {
+    const { answer, charged, final } = await get(`/sessions/${session.meta.uuid}/cost`, { signal }),
+      text = charged.map(({ unit, amount }) => priced({ unit, value: amount })).join(" + ");
+    return { answer, final, text: final ? text || "no charge" : text && `≥ ${text}` };
+  } catch (wrong) {
+    if (wrong.status !== 409) throw wrong;
+    return { final: true, answer: wrong.message };
+  }
 }

@@ -91,7 +91,7 @@ export class Jobs {
     if (runs) job.site = runs.sites.join(", ");
     if (isSingle(session))[job.run] = runs.all(session.array);
     if (!over.has(session.phase)) return;
-    job.paid = await charges(session, runs, this.who, signal);
+    job.paid = await charges(session, this.who, signal);
     job.runs = undefined;
   }
 }

@@ -57,8 +57,14 @@ const isPending = ({ meta }) => meta.uuid.includes("_");
 
 const glosses = { PREPARING: ": copying inputs", RELEASING: ": storing results" };
 
+// answerOf is the node's answer to why a job has failed or waits. A colleague gets none.
+const answerOf = ({ phase: its, meta }, why) => ["FAILED", "WAITING"].includes(its) && why?.phase === its &&
+  told(why.answer).replaceAll(meta.uuid, meta.uuid.slice(0, 13));
+
+const withCode = (text) => text.split("`").map((piece, i) => (i % 2 ? el("code", {}, piece) : piece));
+
 // sentence gives a job's status in one line.
-function sentence(session, why) {
+function sentence(session) {
   const site = siteOf(session),
     { phase: its, started, ended } = session;
   if (session.waiting?.reason === "held") return "The job is held, and won't start until it is released.";
@@ -70,9 +76,7 @@ function sentence(session, why) {
   if (its === "RUNNING" && started)
     return `Running at ${site} since ${at(started)}. Its time limit ends at ${at(until)}.`;
   if (over.has(its)) return `${capital(its.toLowerCase())}${ended ? ` at ${at(ended)}` : ""}.`;
-  const planned = session.schedule?.available?.start?.split("/")[0],
-    reason = its === "WAITING" && why?.chapters?.at(-1)?.reasons?.find((r) => r.level !== "DEBUG")?.message;
-  if (reason) return `Waiting at ${site}: ${told(reason)}.`;
+  const planned = session.schedule?.available?.start?.split("/")[0];
   return `${capital(its.toLowerCase())}${site && ` at ${site}`}${glosses[its] ?? ""}${
     Date.parse(planned) > Date.now() ? `. It starts at ${at(planned)}` : ""}.`;
 }
@@ -157,8 +161,8 @@ function summary(session, { why, progress, paid, sites }) {
     command: meta.name ? program(session) : "",
     phase: session.phase,
     status: status(session),
-    says: sentence(session, why),
-    wrong: session.phase === "FAILED" && errorOf(session),
+    says: answerOf(session, why) || sentence(session),
+    wrong: !answerOf(session, why) && session.phase === "FAILED" && errorOf(session),
     setback: session.phase === "WAITING" && worded(meta.messages?.findLast((m) => m.level === "WARN" && m.kind.endsWith(
       ":attempt"))),
     progress: !done && progress,
@@ -181,7 +185,7 @@ function summary(session, { why, progress, paid, sites }) {
       ["Submitted", at(meta.created)],
       ["Duration", elapsed(session)],
       ["Exit code", session.exitCode?.toString()],
-      ["Cost", done ? paid?.text : estimate(session)]
+      ["Cost", done ? paid?.answer : estimate(session)]
     ]
   };
 }
@@ -225,7 +229,8 @@ function actions(its, { job, current, who }) {
 
 const heading = (its, context) => el("div", { class: "head" },
   el("div", { class: "row" }, el("h1", {}, its.name), phase(its.phase, its.status)),
-  el("p", { class: "lead", role: "status" }, its.says), its.wrong && el("p", { class: "bad" }, its.wrong),
+  el("p", { class: "lead", role: "status" }, withCode(its.says)),
+  its.wrong && el("p", { class: "bad" }, its.wrong),
   its.setback && el("p", { class: "warns" }, its.setback),
   its.array ? !its.array.unlisted && el("p", { class: "progress" }, progressBar(its))
   : its.progress && el("p", { class: "progress" }, bar(its.progress.share, `${percent(its.progress.share)} done`),
@@ -305,7 +310,7 @@ export async function draw(signal, who, id) {
   // A charge reaches the history a moment after its job has ended.
   const settle = async () => {
     for (let wait = 1; !signal.aborted && ended() && wait < 60; wait *= 2) {
-      known.paid = await charges(session, runs, who, signal).catch(() => undefined);
+      known.paid = await charges(session, who, signal).catch(() => undefined);
       paint();
       if (known.paid?.final) return;
       await pause(wait, signal);

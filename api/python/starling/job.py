@@ -158,6 +158,15 @@ class Job(_Session):
         part = self.document.get("part", "")
         return int(part) if part.isdecimal() else None
 
+    def explain(self) -> str:
+        """Why the job has failed or waits, and what to do: the first lines of `starling explain`."""
+        explanation = self._node.get(f"/sessions/{self.id}/explanation")
+        return str(explanation.get("answer") or self.reason or explanation["summary"])  # earlier releases give no answer
+
+    def charged(self) -> str:
+        """What the job has cost, with its runs or steps, in a sentence. `cost` is the price of all the booked time."""
+        return str(self._node.get(f"/sessions/{self.id}/cost")["answer"])
+
     def wait(self, timeout: float | None = None, check: bool = False) -> Job:
         """Wait until the job has ended. Raise TimeoutError after `timeout` seconds, and with `check` JobFailed unless it completed.
 

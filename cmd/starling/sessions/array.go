@@ -12,6 +12,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/client"
+	"starling/api/cost"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
@@ -24,7 +25,7 @@ func watchArray(a *cli.App, ctx context.Context, c *client.Client, session *ivoa
 	id := session.UUID()
 	told, err := followSession(a, ctx, c, session, display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth), nil)
 	if errors.Is(err, context.Canceled) {
-		cli.Say(a.Err, "the runs go on\n`starling watch %s` follows them\n`starling cancel %s` stops them", id, id)
+		cli.Say(a.Err, "the runs go on\n`starling watch %s` follows them\n`starling cancel %[1]s` stops them", shortID(a, id))
 	}
 	if err != nil {
 		return err
@@ -69,45 +70,41 @@ type runs struct {
 	of     string
 	since  time.Time // when it was asked for
 	list   []*ivoa.Session
-	single bool // it is one job that waits for others
+	// job is the array or the workflow. Its parts include the runs whose results are lost, which list hasn't.
+	job       *ivoa.Session
+	parts     []*ivoa.Session
+	lacksSite bool
+	single    bool // it is one job that waits for others
 	// missing says which runs have begun and are not in the list, and unfinished which have not ended, or that none ran.
 	missing, unfinished error
 }
 
-// spent is what all attempts at the runs have booked and cost, and whether all of them are recorded.
-func (r *runs) spent(ctx context.Context) (all *accounting.HistoryEntry, complete bool) {
-	var attempts []accounting.HistoryEntry
-	if len(r.list) > 0 && isColleagues(r.list[0]) {
-		attempts = r.attempts(ctx) // none, unless a role shows them
-		return total(attempts), len(attempts) == 0 || allOnRecord(r.list, attempts)
-	}
-	complete = await(r.app, ctx, func() bool {
-		attempts = r.attempts(ctx)
-		return allOnRecord(r.list, attempts)
+// spent is what the job has cost with its runs or steps. It waits a moment for charges that are on their way.
+func (r *runs) spent(ctx context.Context) (spent cost.Cost) {
+	await(r.app, ctx, func() bool {
+		attempts := r.attempts(ctx)
+		spent = cost.Of(cost.Facts{Job: r.job, Parts: r.parts, Attempts: attempts, Incomplete: r.lacksSite})
+		if isColleagues(r.job) && len(attempts) == 0 { // only a role would show them
+			spent = cost.Cost{Final: true}
+		}
+		return spent.Final || r.lacksSite || r.missing != nil
 	})
-	return total(attempts), complete
+	return spent
 }
 
-// tellSpent prints that.
-func tellSpent(a *cli.App, all *accounting.HistoryEntry, complete bool) {
-	if len(all.Resources)+len(all.Charges) > 0 {
-		tellAttempt(a, all)
+// tellSpent prints a cost, with what was booked.
+func tellSpent(a *cli.App, spent cost.Cost) {
+	if a.ErrWidth > 0 {
+		point(a, "cost", spent.Answer)
+		tellResources(a, &spent.Total)
+		return
 	}
-	if !complete {
+	if len(spent.Total.Resources)+len(spent.Total.Charges) > 0 {
+		tellAttempt(a, &spent.Total)
+	}
+	if !spent.Final {
 		point(a, "record", "some runs are not on record yet, and not counted here; `starling statement` will have them")
 	}
-}
-
-// allOnRecord reports whether all attempts have ended, and each run that has completed has one.
-func allOnRecord(runs []*ivoa.Session, attempts []accounting.HistoryEntry) bool {
-	ran := map[string]bool{}
-	for _, h := range attempts {
-		if h.Ended.IsZero() && h.Stalled.IsZero() {
-			return false
-		}
-		ran[string(h.Session)] = true
-	}
-	return !slices.ContainsFunc(runs, func(run *ivoa.Session) bool { return run.Phase == ivoa.SessionCompleted && !ran[run.UUID()] })
 }
 
 // fewRuns are asked for one by one; for more, all that ran meanwhile is listed.
@@ -116,14 +113,18 @@ const fewRuns = 20
 // attempts are those at all runs.
 func (r *runs) attempts(ctx context.Context) (list []accounting.HistoryEntry) {
 	ours, filters := map[string]bool{}, []client.HistoryFilter(nil)
-	for _, run := range r.list {
+	all := r.parts
+	if r.job.Array == nil { // a workflow's engine has attempts too
+		all = append(slices.Clip(all), r.job)
+	}
+	for _, run := range all {
 		ours[run.UUID()] = true
 		filters = append(filters, client.HistoryFilter{Session: run.UUID()})
 	}
 	if len(filters) > fewRuns {
-		last := slices.MaxFunc(r.list, func(a, b *ivoa.Session) int { return a.Ended.Compare(b.Ended.Time) })
+		last := slices.MaxFunc(all, func(a, b *ivoa.Session) int { return a.Ended.Compare(b.Ended.Time) })
 		filters = []client.HistoryFilter{{Since: r.since, Until: last.Ended.Add(time.Second), Limit: 1000}}
-		if slices.ContainsFunc(r.list, func(run *ivoa.Session) bool { return !client.Terminal(run.Phase) }) {
+		if slices.ContainsFunc(all, func(run *ivoa.Session) bool { return !client.Terminal(run.Phase) }) {
 			filters[0].Until = time.Time{}
 		}
 	}
@@ -146,18 +147,6 @@ func (r *runs) attempts(ctx context.Context) (list []accounting.HistoryEntry) {
 	return slices.DeleteFunc(list, func(h accounting.HistoryEntry) bool { return !ours[string(h.Session)] })
 }
 
-// plus adds quantities of the same kind.
-func plus(sum, more []accounting.Quantity) []accounting.Quantity {
-	for _, q := range more {
-		if i := slices.IndexFunc(sum, func(s accounting.Quantity) bool { return s.Name == q.Name && s.Unit == q.Unit }); i >= 0 {
-			sum[i].Amount += q.Amount
-			continue
-		}
-		sum = append(sum, q)
-	}
-	return sum
-}
-
 // runsOf returns the runs of a session that is an array; nil: it is none.
 func runsOf(a *cli.App, ctx context.Context, c *client.Client, id string) (*runs, error) {
 	session, err := c.Session(ctx, id)
@@ -172,7 +161,7 @@ func runsOf(a *cli.App, ctx context.Context, c *client.Client, id string) (*runs
 		return nil, err
 	}
 	printMessages(a, warnings(list.Messages))
-	listed := len(list.Sessions)
+	parts := slices.Clone(list.Sessions)
 	list.Sessions = slices.DeleteFunc(list.Sessions, func(run *ivoa.Session) bool { return run.ResultsLost() != "" })
 	var since time.Time
 	if made, err := identity.ParseUUID(session.UUID()); err == nil {
@@ -184,11 +173,12 @@ func runsOf(a *cli.App, ctx context.Context, c *client.Client, id string) (*runs
 		}
 	}
 	r := &runs{app: a, client: c, of: display.Ids([]string{session.UUID()})[0], since: since, list: list.Sessions, single: client.Single(session)}
+	r.job, r.parts, r.lacksSite = session, parts, len(warnings(list.Messages)) > 0
 	array := session.Array
 	if lacking := int(array.Completed) - countIn(list.Sessions, ivoa.SessionCompleted); lacking > 0 || len(warnings(list.Messages)) > 0 && len(list.Sessions) < int(array.Runs) {
 		r.missing = fmt.Errorf("only %d of %s can be reached at present; try again when all sites answer", len(list.Sessions), display.Many(int(array.Runs), "run"))
 	}
-	if lost := listed - len(list.Sessions); lost > 0 {
+	if lost := len(parts) - len(list.Sessions); lost > 0 {
 		r.missing = fmt.Errorf("only %d of %s can be reached: the results of %d were lost with their site, unless it returns; `starling rerun %s --failed` makes them again",
 			len(list.Sessions), display.Many(int(array.Runs), "run"), lost, r.of)
 	}

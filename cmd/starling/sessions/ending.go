@@ -9,6 +9,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/client"
+	"starling/api/cost"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
@@ -32,34 +33,20 @@ func tellEnd(a *cli.App, session *ivoa.Session, told *story, cost string) {
 
 // tellAttempts says what the last attempt at a session booked, cost and left, and how to get
 // it. What the node doesn't know is left out.
-func tellAttempts(a *cli.App, ctx context.Context, c *client.Client, id string) {
-	if last := lastAttempt(ctx, c, id); last != nil {
-		tellAttempt(a, last)
-		tellEarlierCharges(a, ctx, c, last)
+func tellAttempts(a *cli.App, ctx context.Context, c *client.Client, job *ivoa.Session) {
+	attempts, err := attemptsOf(ctx, c, job.UUID())
+	spent := cost.Of(cost.Facts{Job: job, Attempts: attempts, Incomplete: err != nil})
+	if a.ErrWidth > 0 && (len(attempts) > 0 || !isColleagues(job)) {
+		tellSpent(a, spent)
+	} else if len(attempts) > 0 { // scripts read the lines of the last attempt
+		tellAttempt(a, &attempts[0])
+		if sum := money(spent.Total.Charges); sum != money(attempts[0].Billed()) {
+			point(a, "in all", sum+" for "+display.Many(len(attempts), "attempt"))
+		}
 	}
-	if results, err := c.Results(ctx, id, ""); err == nil {
-		tellFiles(a, id, results)
+	if results, err := c.Results(ctx, job.UUID(), ""); err == nil {
+		tellFiles(a, job.UUID(), results)
 	}
-}
-
-// tellEarlierCharges adds the cost of all attempts, if the last was not the only one with a charge.
-func tellEarlierCharges(a *cli.App, ctx context.Context, c *client.Client, last *accounting.HistoryEntry) {
-	if last.Attempt <= 1 {
-		return
-	}
-	all, err := c.History(ctx, client.HistoryFilter{Session: string(last.Session)}, true)
-	if sum := money(total(all.History).Charges); err == nil && sum != money(last.Billed()) {
-		point(a, "in all", sum+" for "+display.Many(len(all.History), "attempt"))
-	}
-}
-
-// lastAttempt is the last one at a session; nil: none is known.
-func lastAttempt(ctx context.Context, c *client.Client, id string) *accounting.HistoryEntry {
-	attempts, err := c.History(ctx, client.HistoryFilter{Session: id, Limit: 1}, false)
-	if err != nil || len(attempts.History) == 0 {
-		return nil
-	}
-	return &attempts.History[0]
 }
 
 // recordPatience is how long the record of what has ended at another site may take to come.
@@ -105,6 +92,10 @@ func tellAttempt(a *cli.App, h *accounting.HistoryEntry) {
 		charged += ", of " + estimate + " estimated"
 	}
 	point(a, "charged", charged)
+	tellResources(a, h)
+}
+
+func tellResources(a *cli.App, h *accounting.HistoryEntry) {
 	point(a, "footprint", footprint(h.Billed()))
 	booked, measured := display.Resources(h.Resources)
 	point(a, "booked", booked)

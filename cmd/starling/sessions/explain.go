@@ -9,29 +9,31 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/api/client"
+	"starling/api/ivoa"
 	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 )
 
 func NewExplain(a *cli.App) *cobra.Command {
-	return &cobra.Command{
+	var user string
+	cmd := &cobra.Command{
 		Use:   "explain JOB",
-		Short: "Explain what happened to a job, and why it waited",
-		Long: `Explain what happened to a job: how long it was in each phase, and why.
-
-You can ask any node, and also long after the job has ended. If something
-is no longer on record, the explanation says so.`,
-		Example: `  starling explain 019a9c1e-6e2b-8000-8000-3f1c0a9b7d21
-  starling explain 019a9c1e-6e2b-8000-8000-3f1c0a9b7d21 -o json | jq .waitedSeconds`,
-		Args:              cli.One("a job"),
+		Short: "Say why a job has failed or waits",
+		Long: `Say why a job has failed or waits, and what to do. A timeline follows: how long the
+job was in each phase, and why. You can ask any node, also long after the job has
+ended. At a terminal, JOB defaults to your newest job.`,
+		Example: `  starling explain fit
+  starling explain --user alice wide-field
+  starling explain fit -o json | jq -r .answer`,
+		Args:              jobOrNone(a),
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			id, err := a.Find(cmd.Context(), c, args[0])
+			id, err := findOfUser(cmd.Context(), a, c, user, args)
 			if err != nil {
 				return err
 			}
@@ -45,6 +47,59 @@ is no longer on record, the explanation says so.`,
 			return printExplanation(a, told)
 		},
 	}
+	cmd.Flags().StringVar(&user, "user", "", "JOB is the name of a job of this user (for operators)")
+	return cmd
+}
+
+// findOfUser finds a job of the caller, or by its name a job of another user.
+func findOfUser(ctx context.Context, a *cli.App, c *client.Client, user string, args []string) (string, error) {
+	if user != "" {
+		return newestJob(ctx, a, c, client.SessionFilter{Owner: user, Name: strings.Join(args, "")})
+	}
+	typed, err := namedOrNewest(ctx, a, c, args)
+	if err != nil {
+		return "", err
+	}
+	return a.Find(ctx, c, typed)
+}
+
+// printAnswer writes the node's answer and the jobs in the way, at a terminal.
+func printAnswer(a *cli.App, told *wire.Explanation) error {
+	if a.OutWidth == 0 || told.Answer == "" {
+		return nil
+	}
+	answer := strings.ReplaceAll(told.Answer, told.Session, display.Ids([]string{told.Session})[0])
+	fmt.Fprintln(a.Out, strings.Join(display.Fold(display.Clean(display.Local(answer, a.Now())), a.OutWidth), "\n"))
+	defer fmt.Fprintln(a.Out)
+	if len(told.Ahead) == 0 {
+		return nil
+	}
+	t := display.NewTable(
+		display.Column{Name: "job ahead", Short: display.Ids},
+		display.Column{Name: "name", Flexible: true, Optional: true},
+		display.Column{Name: "user", Flexible: true},
+		display.Column{Name: "phase"},
+		display.Column{Name: "cores", Right: true},
+		display.Column{Name: "ends by", Right: true},
+	)
+	for _, j := range told.Ahead {
+		t.Add(j.Session, j.Name, j.User, j.Phase, fmt.Sprint(j.Cores), display.Instant(j.Until.Time(), a.Now()))
+	}
+	fmt.Fprintln(a.Out)
+	return a.WriteTable(t, "")
+}
+
+// leadWithAnswer does that for a job that has failed or waits. A colleague gets no explanation, and reads the job's messages.
+func leadWithAnswer(ctx context.Context, a *cli.App, c *client.Client, job *ivoa.Session) error {
+	if a.OutWidth == 0 || a.ForPrograms() || job.Phase != ivoa.SessionFailed && job.Phase != ivoa.SessionWaiting {
+		return nil
+	}
+	told, err := c.Explanation(ctx, job.UUID())
+	if err != nil {
+		return nil
+	}
+	namePredecessors(ctx, c, told)
+	return printAnswer(a, told)
 }
 
 // namePredecessors replaces the ids of the jobs that one waits for by their names, which the job's own node may not be
@@ -69,7 +124,7 @@ func namePredecessors(ctx context.Context, c *client.Client, told *wire.Explanat
 		}
 	}
 	names := strings.NewReplacer(pairs...)
-	told.Summary = names.Replace(told.Summary)
+	told.Answer, told.Summary = names.Replace(told.Answer), names.Replace(told.Summary)
 	for _, chapter := range told.Chapters {
 		for i, m := range chapter.Reasons {
 			chapter.Reasons[i].Text = names.Replace(m.Text)
@@ -81,6 +136,9 @@ func namePredecessors(ctx context.Context, c *client.Client, told *wire.Explanat
 func printExplanation(a *cli.App, told *wire.Explanation) error {
 	if a.ForPrograms() {
 		return a.WriteDocument(told)
+	}
+	if err := printAnswer(a, told); err != nil {
+		return err
 	}
 	fmt.Fprintf(a.Out, "job %s at %s: %s\n", display.Clean(told.Session), display.Clean(string(told.Node)), display.Clean(told.Phase))
 	for _, line := range display.Wrap(display.Local(display.Clean(told.Summary), a.Now()), a.HelpWidth()) {

@@ -59,6 +59,9 @@ names the site.`,
 				} else if run, _ := c.RunOf(cmd.Context(), session); run != nil { // else the job itself says what it can
 					shown, session = asOneJob(session, run), run
 				}
+				if err := leadWithAnswer(cmd.Context(), a, c, session); err != nil {
+					return err
+				}
 				if err := printSession(a, shown); err != nil || a.ForPrograms() {
 					return err
 				}
@@ -96,7 +99,18 @@ names the site.`,
 				}
 				return printTable(a, cmd, queueTable(list.Sessions, a.Now()), list.Messages, list.Next)
 			}
-			t, add := sessionTable(a.Now())
+			t, addTimed := sessionTable(a.Now())
+			if a.OutWidth > 0 && filter.Proposal == "" && !all { // rows have no times, and whole jobs are too large for long lists
+				list, err := c.Sessions(cmd.Context(), filter, false)
+				if err != nil {
+					return err
+				}
+				for _, s := range list.Sessions {
+					addTimed(s.Row(), timeCell(s, a.Now()))
+				}
+				return printTable(a, cmd, t, list.Messages, list.Next)
+			}
+			add := func(row ivoa.SessionRow) { addTimed(row, "") }
 			if filter.Proposal != "" {
 				who, err := c.Whoami(cmd.Context())
 				if err != nil {
@@ -142,7 +156,7 @@ func printTable(a *cli.App, cmd *cobra.Command, t *display.Table, messages []ivo
 }
 
 // sessionTable returns a table of sessions, and what adds one.
-func sessionTable(now time.Time) (t *display.Table, add func(ivoa.SessionRow)) {
+func sessionTable(now time.Time) (t *display.Table, add func(row ivoa.SessionRow, time string)) {
 	t = display.NewTable(
 		display.Column{Name: "id", Short: display.Ids},
 		display.Column{Name: "name", Flexible: true, Optional: true},
@@ -150,16 +164,30 @@ func sessionTable(now time.Time) (t *display.Table, add func(ivoa.SessionRow)) {
 		display.Column{Name: "phase", Paint: display.ColourPhase},
 		display.Column{Name: "site", Optional: true},
 		display.Column{Name: "created", Right: true},
+		display.Column{Name: "time", Right: true, Optional: true},
 		display.Column{Name: "runs", Optional: true},
 		display.Column{Name: "user", Optional: true},
 	)
-	return t, func(s ivoa.SessionRow) {
+	return t, func(s ivoa.SessionRow, time string) {
 		site := s.Site
 		if s.Simulated {
 			site += simulated
 		}
-		t.Add(s.UUID, s.Name, display.Cut(s.Summary, mostCommand), string(s.Phase), site, display.Instant(s.Created.Time, now), seriesCell(s.Repeats, s.Array), s.User)
+		t.Add(s.UUID, s.Name, display.Cut(s.Summary, mostCommand), string(s.Phase), site, display.Instant(s.Created.Time, now), time, seriesCell(s.Repeats, s.Array), s.User)
 	}
+}
+
+// timeCell says how long a job has run, or when it is to start.
+func timeCell(s *ivoa.Session, now time.Time) string {
+	start := factsOf(s).start
+	switch {
+	case s.Array != nil, isHeld(s.Waiting), isDeferred(s.Waiting):
+	case s.Waiting != nil && start.After(now):
+		return display.In(start, now)
+	case s.Waiting == nil && !s.Started.IsZero():
+		return display.Duration(max(0, cmp.Or(s.ChargedUntil.Time, s.Ended.Time, now).Sub(s.Started.Time)).Round(time.Second))
+	}
+	return ""
 }
 
 // mostCommand is how much of a command a table shows, in characters.
@@ -169,11 +197,13 @@ const mostCommand = 30
 func queueTable(sessions []*ivoa.Session, now time.Time) *display.Table {
 	t := display.NewTable(
 		display.Column{Name: "id", Short: display.Ids},
+		display.Column{Name: "name", Flexible: true, Optional: true, Terminal: true},
 		display.Column{Name: "user", Flexible: true},
 		display.Column{Name: "phase", Paint: display.ColourPhase},
 		display.Column{Name: "cores", Right: true},
 		display.Column{Name: "start", Right: true},
-		display.Column{Name: "executor", Flexible: true},
+		display.Column{Name: "site", Terminal: true},
+		display.Column{Name: "executor", Pipe: true},
 		display.Column{Name: "reason", Flexible: true, Optional: true},
 	)
 	for _, s := range sessions {
@@ -183,7 +213,7 @@ func queueTable(sessions []*ivoa.Session, now time.Time) *display.Table {
 				place = m.Values
 			}
 		}
-		t.Add(s.UUID(), userCell(place["user"], place["userName"]), string(s.Phase), f.cores, display.Instant(f.start, now), place["executor"], place["reason"])
+		t.Add(s.UUID(), s.Name(), userCell(place["user"], place["userName"]), string(s.Phase), f.cores, display.Instant(f.start, now), f.site, place["executor"], place["reason"])
 	}
 	return t
 }
@@ -255,7 +285,9 @@ func printSession(a *cli.App, s *ivoa.Session) error {
 	if over && cost != "" {
 		cost += " (estimated)" // what was charged follows
 	}
-	row("cost", cost)
+	if !over || a.OutWidth == 0 {
+		row("cost", cost)
+	}
 	row("notify", notifyText(s.Notify))
 	messages := messagesOf(&s.Component)
 	if over {

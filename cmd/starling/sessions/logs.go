@@ -7,66 +7,105 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"starling/accounting"
 	"starling/api/client"
+	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 )
 
 func NewLogs(a *cli.App) *cobra.Command {
-	var follow, stderr, all bool
+	var l logs
 	cmd := &cobra.Command{
 		Use:   "logs JOB",
 		Short: "Print the output of a job",
-		Long: `Print the standard output of a job. For an array this is the output of all runs, each
-line after the index of its run; JOB_INDEX is one run.
+		Long: `Print the standard output of a job. For an array, each line begins with the index of
+its run. JOB_INDEX names a single run, as in fit_17.
 
-The output is that of the last attempt. --all-attempts prints the earlier ones first.`,
-		Args:              cli.One("a job"),
+At a terminal, JOB defaults to your newest job. The last lines of the standard error
+follow there if the job has failed or has printed nothing else.
+
+The output is from the last attempt. --all-attempts prints the earlier attempts first.`,
+		Args:              jobOrNone(a),
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			output := client.Stdout
-			if stderr {
-				output = client.Stderr
-			}
-			found, err := a.FindWithAttempt(cmd.Context(), c, args[0])
+			typed, err := namedOrNewest(cmd.Context(), a, c, args)
 			if err != nil {
 				return err
 			}
-			if found.Attempt != nil && (!follow || !found.Attempt.Ended.IsZero()) {
-				return c.CopyAttemptOutput(cmd.Context(), found.ID, found.AttemptID(), output, a.Out)
-			}
-			var array *runs
-			if !found.Plain {
-				if found.ID, err = runToRead(a, cmd.Context(), c, found.ID, follow); err != nil {
-					return err
-				}
-				if array, err = runsOf(a, cmd.Context(), c, found.ID); err != nil {
-					return err
-				}
-			}
-			earlier := earlierAttempts(cmd.Context(), c, found.ID, array)
-			if all {
-				err = earlier.print(cmd.Context(), a, c, output)
-			} else if n := len(earlier.list); n > 0 {
-				cli.Say(a.Err, "earlier attempts: %d; `starling logs --all-attempts %s` prints their output too", n, args[0])
-			}
-			if array != nil {
-				return errors.Join(err, array.print(cmd.Context(), output, follow))
-			}
-			return errors.Join(err, c.CopyOutput(cmd.Context(), found.ID, output, follow, a.Out))
+			return l.print(cmd.Context(), a, c, typed)
 		},
 	}
-	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "continue until the job ends")
-	cmd.Flags().BoolVar(&stderr, "stderr", false, "print the standard error instead of the standard output")
-	cmd.Flags().BoolVar(&all, "all-attempts", false, "print the output of earlier attempts too")
+	cmd.Flags().BoolVarP(&l.follow, "follow", "f", false, "continue until the job ends")
+	cmd.Flags().BoolVar(&l.stderr, "stderr", false, "print the standard error instead of the standard output")
+	cmd.Flags().BoolVar(&l.all, "all-attempts", false, "print the output of earlier attempts too")
+	cmd.Flags().Var(cli.Positive(&l.tail), "tail", "print only this many lines from the end")
+	cmd.MarkFlagsMutuallyExclusive("tail", "follow")
+	cmd.MarkFlagsMutuallyExclusive("tail", "all-attempts")
 	return cmd
+}
+
+// logs is one `starling logs`.
+type logs struct {
+	follow, stderr, all bool
+	tail                int
+}
+
+func (l logs) print(ctx context.Context, a *cli.App, c *client.Client, typed string) error {
+	output, out := client.Stdout, &tailWriter{to: a.Out, limit: l.tail}
+	if l.stderr {
+		output = client.Stderr
+	}
+	a = a.WithTables(out, a.OutWidth)
+	found, err := a.FindWithAttempt(ctx, c, typed)
+	if err != nil {
+		return err
+	}
+	if found.Attempt != nil && (!l.follow || !found.Attempt.Ended.IsZero()) {
+		return errors.Join(c.CopyAttemptOutput(ctx, found.ID, found.AttemptID(), output, out), out.flush())
+	}
+	var array *runs
+	if !found.Plain {
+		if found.ID, err = runToRead(a, ctx, c, found.ID, l.follow); err != nil {
+			return err
+		}
+		if array, err = runsOf(a, ctx, c, found.ID); err != nil {
+			return err
+		}
+	}
+	earlier := earlierAttempts(ctx, c, found.ID, array)
+	if l.all {
+		err = earlier.print(ctx, a, c, output)
+	} else if n := len(earlier.list); n > 0 {
+		cli.Say(a.Err, "earlier attempts: %d; `starling logs --all-attempts %s` prints their output too", n, typed)
+	}
+	if array != nil {
+		err = errors.Join(err, array.print(ctx, output, l.follow), out.flush())
+	} else {
+		err = errors.Join(err, c.CopyOutput(ctx, found.ID, output, l.follow, out), out.flush())
+	}
+	switch {
+	case err != nil || l.stderr || a.OutWidth == 0:
+	case array != nil:
+		array.tellFailure(ctx, client.Stderr)
+	case !out.hasText || hasFailed(ctx, c, found.ID):
+		if !tellLastLines(a, ctx, c, found.ID, strings.Replace(typed, found.ID, shortID(a, found.ID), 1), client.Stderr) && !out.hasText {
+			cli.Say(a.Err, "the job has printed nothing; `starling explain %s` says what became of it", typed)
+		}
+	}
+	return err
+}
+
+func hasFailed(ctx context.Context, c *client.Client, id string) bool {
+	job, err := c.Session(ctx, id)
+	return err == nil && job.Phase == ivoa.SessionFailed
 }
 
 // attemptList has attempts in the order of their starts.

@@ -58,6 +58,7 @@ meanwhile.`,
 		},
 	}
 	q.Flags(cmd)
+	verboseFlag(a, cmd, "also show each offer's id, and the reasons for its rank")
 	cmd.Flags().BoolVar(&q.Estimate, "estimate", false, "show only starts and prices, and have the sites hold nothing")
 	return cmd
 }
@@ -73,12 +74,15 @@ func adviseOnOffers(a *cli.App, set *ivoa.OfferSet) {
 		return
 	}
 	cli.Say(a.Err, "take the best with `starling accept %s`", set.UUID())
+	if a.OutWidth > 0 && !a.Verbose && len(set.Offers) > 1 {
+		cli.Say(a.Err, "add --pick NUMBER to take another; `starling offers -v` explains the order")
+	}
 	cli.Say(a.Err, "reject them with `starling reject %s`", set.UUID())
 }
 
 // offerTable sets offers in rows, with UUID and reason below each: together they
-// are too wide for a line.
-func offerTable(offers []*ivoa.Session, now time.Time) *display.Table {
+// are too wide for a line. A brief table has only the notes that may change the choice.
+func offerTable(offers []*ivoa.Session, now time.Time, brief bool) *display.Table {
 	t := display.NewTable(
 		display.Column{Name: "#", Right: true},
 		display.Column{Name: "site", Flexible: true},
@@ -93,9 +97,14 @@ func offerTable(offers []*ivoa.Session, now time.Time) *display.Table {
 	)
 	for i, offer := range offers {
 		f := factsOf(offer)
-		t.Add(strconv.Itoa(i+1), f.site, display.Start(f.start, now), lengthText(f.length), f.cores, f.memory, f.gpus,
+		start := display.Start(f.start, now)
+		if brief && f.startKind() == ivoa.StartEstimated && f.start.After(now.Add(time.Second)) {
+			start += " (est.)"
+		}
+		t.Add(strconv.Itoa(i+1), f.site, start, lengthText(f.length), f.cores, f.memory, f.gpus,
 			f.cost(ivoa.CostMonetary), f.cost(ivoa.CostEnergy), f.cost(ivoa.CostCarbon))
 		switch kind := f.startKind(); {
+		case brief:
 		case offer.Phase != ivoa.SessionOffered: // nobody can accept it by its id
 		case kind != "":
 			t.Below(f.UUID() + ", start " + kind)
@@ -105,10 +114,10 @@ func offerTable(offers []*ivoa.Session, now time.Time) *display.Table {
 		if len(f.attributes) > 0 {
 			t.Below("with " + strings.Join(f.attributes, ", "))
 		}
-		if f.why != "" {
+		if f.why != "" && !brief {
 			t.Below(display.Local(f.why, now))
 		}
-		for _, text := range notes(offer) {
+		for _, text := range notes(offer, brief) {
 			t.Below(display.Local(text, now))
 		}
 	}
@@ -138,7 +147,7 @@ func printOffers(a *cli.App, set *ivoa.OfferSet) error {
 		until := set.Offers[0].Expires.Time
 		cli.Say(a.Out, "%s, good until %s (%s)", display.Many(len(set.Offers), "offer"), display.Instant(until, now), display.In(until, now))
 	}
-	if err := offerTable(set.Offers, now).Write(a.Out, a.OutWidth); err != nil {
+	if err := offerTable(set.Offers, now, a.OutWidth > 0 && !a.Verbose).Write(a.Out, a.OutWidth); err != nil {
 		return err
 	}
 	printMessages(a, messagesOf(&set.Component))

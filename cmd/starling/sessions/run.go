@@ -154,6 +154,9 @@ func (r *run) show(a *cli.App, set *ivoa.OfferSet) error {
 
 // follow follows the session to its end, or with --detach only says which it is.
 func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) error {
+	if !r.detach || a.ErrWidth > 0 {
+		cli.Say(a.Err, "accepted %s: starts %s%s", session.UUID(), startText(a, session), at(factsOf(session).site))
+	}
 	if r.detach {
 		if session.Array != nil { // also those about its files
 			printMessages(a, warnings(messagesOf(&session.Component)))
@@ -170,8 +173,6 @@ func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) err
 	if err != nil {
 		return err
 	}
-	f := factsOf(session)
-	cli.Say(a.Err, "accepted %s: starts %s%s", session.UUID(), startText(a, session), at(f.site))
 	results := destination{dir: r.dir}
 	if r.Wish.Sync != nil {
 		chain, err := submission.NewChain(a)

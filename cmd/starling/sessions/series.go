@@ -70,7 +70,7 @@ const inPlaceKind = "urn:starling:message:in-place"
 const placeKind = "urn:starling:message:place"
 
 // notes are the messages that an offer's reader must see.
-func notes(offer *ivoa.Session) (marked []string) {
+func notes(offer *ivoa.Session, brief bool) (marked []string) {
 	for _, m := range messagesOf(&offer.Component) {
 		switch {
 		case m.Level == ivoa.LevelWarn || m.Level == ivoa.LevelError:
@@ -78,7 +78,7 @@ func notes(offer *ivoa.Session) (marked []string) {
 		case m.Kind == seriesKind, m.Kind == transferKind, m.Kind == inPlaceKind, m.Kind == ivoa.MessageExchange, m.Kind == ivoa.MessageDelegation,
 			m.Kind == ivoa.MessageOpenOffer:
 			marked = append(marked, m.Text)
-		case m.Kind == placeKind && m.Values["options"] != "1":
+		case m.Kind == placeKind && m.Values["options"] != "1" && !brief:
 			marked = append(marked, strings.TrimPrefix(m.Text, m.Values["site"]+": "))
 		}
 	}

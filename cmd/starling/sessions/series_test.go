@@ -28,5 +28,5 @@ func TestAnOfferShowsWhatItsCostsAreOf(t *testing.T) {
 		ivoa.Message{Kind: seriesKind, Level: ivoa.LevelInfo, Text: "again and again"},
 		ivoa.Message{Kind: "urn:x", Level: ivoa.LevelWarn, Text: "careful"},
 	)
-	assert.Equal(t, []string{"again and again", "! careful"}, notes(offer))
+	assert.Equal(t, []string{"again and again", "! careful"}, notes(offer, false))
 }

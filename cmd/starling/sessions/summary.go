@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"starling/accounting"
 	"starling/api/client"
+	"starling/api/cost"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
@@ -25,7 +25,7 @@ func verboseFlag(a *cli.App, cmd *cobra.Command, help string) {
 
 // summarise tells how a job ended. outputShown says that the user has seen its standard error.
 func summarise(a *cli.App, ctx context.Context, end *endReader, told *story, outputShown bool, results destination) {
-	c, session, id, cost := end.client, end.session, end.id, ""
+	c, session, id, paid := end.client, end.session, end.id, ""
 	if !told.running.IsZero() && !isColleagues(session) {
 		attempts, err := end.attempts, error(nil)
 		recorded := lastHasEnded(attempts) || await(a, ctx, func() bool {
@@ -33,17 +33,17 @@ func summarise(a *cli.App, ctx context.Context, end *endReader, told *story, out
 			return lastHasEnded(attempts)
 		})
 		if err == nil {
-			cost = costText(total(attempts), recorded)
+			paid = costText(cost.Of(cost.Facts{Job: session, Attempts: attempts, Incomplete: !recorded}))
 		}
 	}
-	tellEnd(a, session, told, cost)
+	tellEnd(a, session, told, paid)
 	if session.Phase == ivoa.SessionFailed && !outputShown {
 		tellLastLines(a, ctx, c, id, display.Ids([]string{id})[0], client.Stderr, client.Stdout)
 	}
 	tellReadOnly(a, session)
 	tellUsage(a, session.Phase, session)
 	if a.Verbose || end.results == nil {
-		tellResults(a, ctx, c, id, results)
+		tellResults(a, ctx, c, session, results)
 		return
 	}
 	tellListed(a, id, end.results, results)
@@ -64,17 +64,9 @@ func saysReadOnly(m ivoa.Message) bool {
 	return strings.Contains(m.Text, "Read-only file system") && !strings.Contains(m.Text, ivoa.LocalFilesDir)
 }
 
-// total adds up what attempts have booked and cost.
-func total(attempts []accounting.HistoryEntry) *accounting.HistoryEntry {
-	var all accounting.HistoryEntry
-	for _, h := range attempts {
-		all.Charges, all.Estimate, all.Resources = plus(all.Charges, h.Billed()), plus(all.Estimate, h.Estimate), plus(all.Resources, h.Resources)
-	}
-	return &all
-}
-
-// costText continues the line with the outcome; "" where nothing has a price. complete says that all attempts are recorded.
-func costText(all *accounting.HistoryEntry, complete bool) string {
+// costText continues the line with the outcome; "" where nothing has a price.
+func costText(spent cost.Cost) string {
+	all, complete := spent.Total, spent.Final
 	switch charged := money(all.Charges); {
 	case charged == "" && !complete:
 		return ", cost not known yet"
@@ -89,12 +81,12 @@ func costText(all *accounting.HistoryEntry, complete bool) string {
 }
 
 // tellResults says where a job's files are, unless they are being downloaded, and which were not kept.
-func tellResults(a *cli.App, ctx context.Context, c *client.Client, id string, to destination) {
+func tellResults(a *cli.App, ctx context.Context, c *client.Client, job *ivoa.Session, to destination) {
 	if a.Verbose {
-		tellAttempts(a, ctx, c, id)
+		tellAttempts(a, ctx, c, job)
 		return
 	}
-	tellWritten(a, ctx, c, id, to)
+	tellWritten(a, ctx, c, job.UUID(), to)
 }
 
 // tellWritten is the short form of that.
@@ -125,21 +117,21 @@ func tellListed(a *cli.App, id string, results *client.Results, to destination) 
 // summarise tells how the runs of an array ended, and how to get at their results.
 func (r *runs) summarise(ctx context.Context, array *ivoa.Session, told *story, results destination) {
 	a := r.app
-	spent, complete := r.spent(ctx)
-	cli.Say(a.Err, "%s: %s%s", array.Phase, arrayText(array.Array), costText(spent, complete))
+	spent := r.spent(ctx)
+	cli.Say(a.Err, "%s: %s%s", array.Phase, arrayText(array.Array), costText(spent))
 	printMessages(a, told.unsaid(array))
 	for _, warning := range submission.RunWarnings(r.list, "") {
 		printMessages(a, []ivoa.Message{{Level: ivoa.LevelWarn, Text: warning}})
 	}
-	r.tellFailure(ctx)
+	r.tellFailure(ctx, client.Stderr, client.Stdout)
 	tellReadOnly(a, r.list...)
 	tellUsage(a, array.Phase, r.list...)
 	switch {
 	case len(r.list) == 0:
 	case r.lone():
-		tellResults(a, ctx, r.client, r.list[0].UUID(), results)
+		tellResults(a, ctx, r.client, r.list[0], results)
 	case a.Verbose:
-		tellSpent(a, spent, complete)
+		tellSpent(a, spent)
 		point(a, "runs", "`starling jobs --part-of "+r.of+"` lists them")
 		point(a, "output", "`starling logs "+r.of+"` shows what they printed, `starling logs "+r.of+"_INDEX` that of one")
 		point(a, "files", "`starling files "+r.of+" --download DIR` fetches them, each run's into DIR/INDEX")
@@ -153,12 +145,15 @@ func (r *runs) summarise(ctx context.Context, array *ivoa.Session, told *story, 
 }
 
 // tellFailure shows the last lines of the first failed run that has printed any.
-func (r *runs) tellFailure(ctx context.Context) {
+func (r *runs) tellFailure(ctx context.Context, streams ...string) {
 	failed := slices.DeleteFunc(slices.Clone(r.list), func(run *ivoa.Session) bool { return run.Phase != ivoa.SessionFailed })
 	for _, run := range failed[:min(len(failed), fewRuns)] {
-		if tellLastLines(r.app, ctx, r.client, run.UUID(), strings.TrimSuffix(r.of+"_"+run.Part, "_"), client.Stderr, client.Stdout) {
+		if tellLastLines(r.app, ctx, r.client, run.UUID(), strings.TrimSuffix(r.of+"_"+run.Part, "_"), streams...) {
 			return
 		}
+	}
+	if len(failed) > 0 && r.app.ErrWidth > 0 {
+		point(r.app, "failed", display.Many(len(failed), "run")+": `starling explain "+r.of+"` says why")
 	}
 }
 
@@ -170,7 +165,7 @@ func tellDetails(a *cli.App, ctx context.Context, c *client.Client, session *ivo
 		if _, isWorkflow := session.Executable.(*ivoa.Workflow); ended && isWorkflow {
 			tellWorkflowDetails(a, ctx, c, session)
 		} else if ended {
-			tellAttempts(a, ctx, c, session.UUID())
+			tellAttempts(a, ctx, c, session)
 		}
 		return nil
 	}
@@ -180,8 +175,8 @@ func tellDetails(a *cli.App, ctx context.Context, c *client.Client, session *ivo
 	}
 	tellUsage(a, session.Phase, all.list...)
 	if ended {
-		spent, complete := all.spent(ctx)
-		tellSpent(a, spent, complete)
+		spent := all.spent(ctx)
+		tellSpent(a, spent)
 	}
 	return err
 }

@@ -20,15 +20,15 @@ func NewWatch(a *cli.App) *cobra.Command {
 		Short: "Follow a job until it ends",
 		Long: `Follow a job until it ends. The exit status is 0 if the job was completed.
 It is 1 if the job failed, was cancelled or was never accepted, or if --tail
-couldn't show the whole output.`,
-		Args:              cli.One("a job"),
+couldn't show the whole output. At a terminal, JOB defaults to your newest job.`,
+		Args:              jobOrNone(a),
 		ValidArgsFunction: completeSessions(a, active...),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			id, err := a.Find(cmd.Context(), c, args[0])
+			id, err := findOfUser(cmd.Context(), a, c, "", args)
 			if err != nil {
 				return err
 			}
@@ -100,7 +100,7 @@ func watchSession(a *cli.App, ctx context.Context, c *client.Client, session *iv
 	}
 	told, err := followSession(a, ctx, c, session, line, to)
 	if errors.Is(err, context.Canceled) {
-		cli.Say(a.Err, "job %s goes on\n`starling watch %s` follows it\n`starling cancel %s` stops it", id, id, id)
+		cli.Say(a.Err, "job %s goes on\n`starling watch %[1]s` follows it\n`starling cancel %[1]s` stops it", shortID(a, id))
 		return err
 	}
 	if err != nil {

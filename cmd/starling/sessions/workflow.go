@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"starling/accounting"
 	"starling/api/client"
+	"starling/api/cost"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
@@ -24,7 +24,7 @@ func watchWorkflow(a *cli.App, ctx context.Context, c *client.Client, session *i
 	id := session.UUID()
 	session, told, err := followWorkflow(a, ctx, c, session)
 	if errors.Is(err, context.Canceled) {
-		cli.Say(a.Err, "the workflow goes on\n`starling watch %s` follows it\n`starling cancel %s` stops it and its steps", id, id)
+		cli.Say(a.Err, "the workflow goes on\n`starling watch %s` follows it\n`starling cancel %[1]s` stops it and its steps", shortID(a, id))
 	}
 	if err != nil {
 		return err
@@ -69,8 +69,8 @@ func followWorkflow(a *cli.App, ctx context.Context, c *client.Client, session *
 func tellWorkflowEnd(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, told *story) {
 	cost := ""
 	if !isColleagues(session) {
-		spent, steps, complete := workflowSpent(a, ctx, c, session)
-		if cost = costText(spent, complete); steps > 0 && money(spent.Charges) != "" {
+		spent, steps := workflowSpent(a, ctx, c, session)
+		if cost = costText(spent); steps > 0 && money(spent.Total.Charges) != "" {
 			cost += " with " + display.Many(steps, "step")
 		}
 	}
@@ -81,24 +81,22 @@ func tellWorkflowEnd(a *cli.App, ctx context.Context, c *client.Client, session 
 	}
 }
 
-// workflowSpent is what a workflow's engine and its steps have booked and cost, and whether all of that is recorded.
-func workflowSpent(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session) (spent *accounting.HistoryEntry, steps int, complete bool) {
-	all := &runs{app: a, client: c, since: session.NeedMeta().Created.Add(-skew), list: []*ivoa.Session{session}}
-	parts, err := c.Parts(ctx, session.UUID(), time.Time{})
-	if err == nil {
-		all.list = append(all.list, parts.Sessions...)
+// workflowSpent is what a workflow's engine and its steps have booked and cost.
+func workflowSpent(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session) (spent cost.Cost, steps int) {
+	all := &runs{app: a, client: c, since: session.NeedMeta().Created.Add(-skew), job: session, lacksSite: true}
+	if parts, err := c.Parts(ctx, session.UUID(), time.Time{}); err == nil {
+		all.parts, all.lacksSite = parts.Sessions, len(warnings(parts.Messages)) > 0
 	}
-	spent, complete = all.spent(ctx)
-	return spent, len(all.list) - 1, complete && err == nil && len(parts.Messages) == 0
+	return all.spent(ctx), len(all.parts)
 }
 
 // tellWorkflowDetails is tellAttempts for a workflow with its steps.
 func tellWorkflowDetails(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session) {
-	spent, steps, complete := workflowSpent(a, ctx, c, session)
+	spent, steps := workflowSpent(a, ctx, c, session)
 	if steps > 0 {
 		point(a, "steps", display.Many(steps, "job")+", included below: `starling jobs --part-of "+session.UUID()+"`")
 	}
-	tellSpent(a, spent, complete)
+	tellSpent(a, spent)
 	if results, err := c.Results(ctx, session.UUID(), ""); err == nil {
 		tellFiles(a, session.UUID(), results)
 	}

@@ -108,6 +108,10 @@ var rows = []row{
 		refused "outbound.allow in $EXECUTOR_CONFIG" starling run --data $CLOSED/table -- true`},
 	{name: "an input behind the proxy", script: `
 		says 'the proxy was asked for http://192.0.2.1/table' starling run --data http://192.0.2.1/table -- cat /input/table`},
+	{name: "why it failed, and what it cost", only: "process", federated: true, script: `
+		array=$(submit --array 1-2 -- sh -c 'echo no WCS >&2; exit 3'); refused FAILED starling wait $array
+		await says 'Run [12] failed: no WCS' starling explain -o json $array
+		cost() { curl -sH "Authorization: Bearer $(token)" $STARLING_NODE/sessions/$array/cost; }; await says 'The job cost ' cost`},
 	{name: "an estimate", federated: true, script: `
 		says "estimate.* $SITE .*nothing is held" starling offers --estimate --for 5m -- true
 		[ -z "$(starling jobs --phase OFFERED -o json | grep '"phase"')" ] || fail "an offer is open"`},

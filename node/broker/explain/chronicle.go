@@ -42,6 +42,8 @@ type Material struct {
 	Present *Present
 	// Stranded are the runs of an array that are at unreachable sites.
 	Stranded []Stranded
+	// RunFailure is that of an array's first failed run, if the record has it.
+	RunFailure *accounting.Failure
 	// StartedRuns and QueuedRuns count the active runs of an array.
 	StartedRuns, QueuedRuns int
 }

@@ -7,6 +7,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/broker/sessions"
@@ -36,6 +37,10 @@ func (svc *Service) Explanation(ctx context.Context, caller identity.Caller, id 
 		if m.Stranded, err = svc.stranded(ctx, s, runs); err != nil {
 			return nil, err
 		}
+		m.RunFailure, err = svc.runFailure(ctx, caller, s)
+		if err != nil {
+			return nil, err
+		}
 	case errors.As(err, &missing) && missing.Code == problem.CodeNotFound:
 	default:
 		return nil, err
@@ -55,7 +60,21 @@ func (svc *Service) Explanation(ctx context.Context, caller identity.Caller, id 
 		}
 	}
 	told := Tell(m)
+	if m.Present != nil {
+		told.Ahead = svc.ahead(caller, m.Session)
+	}
 	return &told, nil
+}
+
+// runFailure reads from the record why an array's first failed run has failed, since the run may be at another site.
+func (svc *Service) runFailure(ctx context.Context, caller identity.Caller, array *store.Session) (*accounting.Failure, error) {
+	m, _ := firstFailedRun(array)
+	run, err := identity.ParseUUID(m.Values["session"])
+	if err != nil || m.Values["phase"] != string(ivoa.SessionFailed) {
+		return nil, nil
+	}
+	attempts, err := svc.attemptsOf(ctx, caller, run)
+	return lastFailure(attempts), err
 }
 
 // kept gathers what the node keeps of a session beside itself.

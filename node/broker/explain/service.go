@@ -3,7 +3,7 @@
 //
 // Tell builds a session's explanation from stored facts alone: its trail, the recorded reasons
 // for waiting (store.Wait), its attempts, and the node's outages. It reads no clock. It says what
-// it doesn't know, and counts other sessions without naming them.
+// it doesn't know, and names other sessions only to a caller who may see them.
 package explain
 
 import (

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"starling/accounting"
@@ -29,11 +30,17 @@ func Tell(m Material) Explanation {
 	}
 	t.account()
 	t.conclude()
+	wait := e.Summary
 	t.whereabouts()
 	t.countRuns()
 	t.strandedRuns()
 	t.heldRuns()
 	t.followedArrays()
+	remarks, areAppended := strings.CutPrefix(e.Summary, wait)
+	if !areAppended && remarks != "" {
+		remarks = "; " + remarks
+	}
+	e.Answer = t.answer(remarks)
 	return e
 }
 

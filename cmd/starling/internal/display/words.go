@@ -102,21 +102,8 @@ func Size(bytes int64) string {
 	return strconv.FormatFloat(value, 'f', digits, 64) + " " + string("KMGTP"[unit]) + "iB"
 }
 
-// Amount says a number to three digits that matter, never as a power of ten:
-// "1234", "0.0312".
-func Amount(value float64) string {
-	if math.IsNaN(value) || math.IsInf(value, 0) {
-		return "?"
-	}
-	if magnitude := math.Abs(value); magnitude >= 100 || magnitude == 0 {
-		return strconv.FormatFloat(math.Round(value), 'f', -1, 64)
-	}
-	rounded, err := strconv.ParseFloat(strconv.FormatFloat(value, 'g', 3, 64), 64)
-	if err != nil {
-		return "?"
-	}
-	return strconv.FormatFloat(rounded, 'f', -1, 64)
-}
+// Amount says a number as the node's sentences do.
+func Amount(value float64) string { return text.Amount(value) }
 
 // Decimal says a decimal number that came as text, like Amount.
 func Decimal(text string) string {
@@ -163,9 +150,28 @@ func Wrap(text string, width int) []string {
 	if width <= 0 {
 		return []string{text}
 	}
+	return wrapWords(strings.Fields(text), width)
+}
+
+var wordOrCommand = text.Pattern("(`[^`]+`|\\S)+")
+
+// wrapAroundCommands is Wrap, but a `command` that fits a line stays in one piece, so that it can be pasted.
+func wrapAroundCommands(line string, width int) []string {
+	var words []string
+	for _, word := range wordOrCommand().FindAllString(line, -1) {
+		if utf8.RuneCountInString(word) > width {
+			words = append(words, strings.Fields(word)...)
+			continue
+		}
+		words = append(words, word)
+	}
+	return wrapWords(words, width)
+}
+
+func wrapWords(words []string, width int) []string {
 	var lines []string
 	line := ""
-	for _, word := range strings.Fields(text) {
+	for _, word := range words {
 		switch {
 		case line == "":
 			line = word
@@ -197,7 +203,7 @@ func Fold(line string, width int) []string {
 	}
 	text := strings.TrimLeft(line, " ")
 	indent := line[:len(line)-len(text)]
-	lines := Wrap(text, max(1, width-len(indent)))
+	lines := wrapAroundCommands(text, max(1, width-len(indent)))
 	for i := range lines {
 		lines[i] = indent + lines[i]
 	}

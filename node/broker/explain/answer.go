@@ -1,0 +1,204 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"starling/accounting"
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/node/store"
+	"starling/node/verdict"
+	"starling/scheduling"
+)
+
+// answer says what a user asks first: why a job has failed, or why it waits, and what to do. remarks continue its first sentence.
+func (t *teller) answer(remarks string) string {
+	finding, advice := t.finding()
+	return strings.TrimSpace(strings.TrimSuffix(finding, ".") + remarks + ". " + strings.ReplaceAll(advice, "JOB", t.ID.String()))
+}
+
+// finding returns a sentence without its full stop, and advice in which JOB stands for the job's id.
+func (t *teller) finding() (finding, advice string) {
+	s := t.Session
+	switch {
+	case s == nil:
+		return t.lastAttempt()
+	case s.Array != nil && s.Phase != ivoa.SessionWaiting && store.Accepted(s):
+		return t.ofArray()
+	case s.Phase == ivoa.SessionFailed:
+		return t.whyFailed()
+	case s.Phase == ivoa.SessionCompleted:
+		return "The job completed at " + string(t.out.Node), ""
+	case s.Phase == ivoa.SessionCancelled:
+		return "The job was cancelled", ""
+	case !store.Accepted(s):
+		return "This is an offer that nobody has accepted", ""
+	case s.Absent != nil:
+		return "The job's site doesn't answer for it", ""
+	case s.Phase == ivoa.SessionWaiting, s.Phase == ivoa.SessionAccepted, s.Attempt.Queued != 0:
+		return t.whyWaits()
+	case s.Phase == ivoa.SessionPreparing:
+		return "The job's inputs are being copied to " + string(t.Node), ""
+	case s.Phase == ivoa.SessionReleasing:
+		return "The program has ended, and its results are being stored", ""
+	}
+	return "The job is running at " + string(t.Node), ""
+}
+
+// lastAttempt is the finding for a job that only the history knows.
+func (t *teller) lastAttempt() (finding, advice string) {
+	if failure := lastFailure(t.Attempts); failure != nil {
+		return "The job's last known attempt failed: " + failure.Message, ""
+	}
+	return "The job's last known attempt is " + t.out.Phase, ""
+}
+
+func lastFailure(attempts []accounting.HistoryEntry) *accounting.Failure {
+	if len(attempts) == 0 {
+		return nil
+	}
+	return attempts[len(attempts)-1].Failure
+}
+
+func lastText(s *store.Session, level ivoa.Level) string {
+	for _, m := range slices.Backward(s.Messages) {
+		if m.Level == level {
+			return m.Text
+		}
+	}
+	return ""
+}
+
+// whyFailed prefers the job's own last error, since a job can fail before its first attempt or after its last.
+func (t *teller) whyFailed() (finding, advice string) {
+	reason, failure := lastText(t.Session, ivoa.LevelError), lastFailure(t.Attempts)
+	finding = "The job failed: " + cmp.Or(reason, lastText(t.Session, ivoa.LevelWarn), "the cause is not on record")
+	switch {
+	case failure == nil:
+	case failure.Code == despatch.CodeWalltime:
+		advice = remedy(failure, "JOB", "JOB")
+	case failure.Message != "" && (reason == "" || strings.Contains(reason, failure.Message)):
+		finding, advice = "The job failed: "+failure.Message, remedy(failure, "JOB", "JOB")
+		status := fmt.Sprint("exit status ", failure.Code)
+		if code := t.Session.ExitCode; code != nil && int(*code) == failure.Code && !strings.Contains(failure.Message, status) {
+			finding = "The job failed with " + status + ": " + failure.Message
+		}
+	}
+	if t.Session.For != nil {
+		advice = "`starling jobs --part-of JOB --phase failed` lists the failed steps, and `starling run --resume JOB` continues the workflow."
+	}
+	return finding, advice
+}
+
+// exitNotFound is a shell's status for a program that doesn't exist.
+const exitNotFound = 127
+
+// remedy says what to do about a failure. logs and rerun are the arguments of those commands.
+func remedy(f *accounting.Failure, logs, rerun string) string {
+	more := func(flag string) string { return "Use `starling rerun " + rerun + "` with a larger " + flag + "." }
+	switch {
+	case f.Code == despatch.CodeWalltime:
+		return more("--for")
+	case (&despatch.Failure{Code: f.Code, Message: f.Message}).IsOutOfMemory():
+		return more("--memory")
+	case f.Code == despatch.CodeSpace && !f.Retry:
+		return more("--storage")
+	case f.Code == exitNotFound:
+		return "Check the program's name, or give an --image that has the program."
+	case f.Code > despatch.CodeWalltime: // the site's own codes
+		return "`starling rerun " + rerun + "` tries again."
+	}
+	return "`starling logs --stderr " + logs + "` prints the program's errors, and `starling rerun " + rerun + "` tries again."
+}
+
+// firstFailedRun returns the earliest message that an array still has about a run that didn't complete.
+func firstFailedRun(s *store.Session) (ivoa.Message, bool) {
+	i := slices.IndexFunc(s.Messages, func(m ivoa.Message) bool {
+		return m.Level == ivoa.LevelWarn && m.Values["phase"] == string(ivoa.SessionFailed)
+	})
+	if i < 0 {
+		i = slices.IndexFunc(s.Messages, func(m ivoa.Message) bool { return m.Level == ivoa.LevelWarn && m.Values["run"] != "" })
+	}
+	if i < 0 || s.Array == nil {
+		return ivoa.Message{}, false
+	}
+	return s.Messages[i], true
+}
+
+func (t *teller) ofArray() (finding, advice string) {
+	s, a := t.Session, t.Session.Array
+	finding = fmt.Sprintf("%d of %d runs completed", a.Completed+a.Kept, a.Total+a.Kept)
+	if a.Failed > 0 {
+		finding += fmt.Sprintf(", %d failed", a.Failed)
+	}
+	if a.Unlisted {
+		finding = "No run started"
+	}
+	if s.Phase == ivoa.SessionCancelled {
+		return "The array was cancelled. " + finding, ""
+	}
+	if m, found := firstFailedRun(s); found && t.RunFailure != nil {
+		index, _, _ := strings.Cut(m.Values["run"], " ") // the name of its file may follow
+		finding += ". Run " + m.Values["run"] + " failed: " + t.RunFailure.Message
+		advice = remedy(t.RunFailure, strings.TrimSuffix("JOB_"+index, "_"), "JOB --failed")
+	} else if found {
+		finding += ": " + m.Text
+	}
+	if reason := lastText(s, ivoa.LevelError); reason != "" {
+		finding += "; " + reason
+	}
+	if o := store.ObstacleOf(s); o != nil && !store.Terminal(s.Phase) {
+		finding += ". The next run waits: " + o.Reason
+	}
+	return finding, advice
+}
+
+// whyWaits gives the cause of the moment, where the summary gives the cause that took longest.
+func (t *teller) whyWaits() (finding, advice string) {
+	const askForLess = "A smaller or shorter job may start sooner: see `starling change --help`."
+	s, now := t.Session, new(Chapter)
+	switch o := store.ObstacleOf(s); {
+	case s.Held:
+		return "The job is held", "`starling release JOB` lets it start."
+	case o != nil:
+		t.obstructed(now)
+		_, reason, _ := strings.Cut(now.Reasons[0].Text, ": ")
+		if o.Cause == verdict.Funds {
+			advice = "`starling budgets` shows what is left."
+		}
+		return "The job waits: " + reason, advice
+	case store.DeferredOf(s) != nil && len(store.DeferredOf(s).After) > 0:
+		after := store.DeferredOf(s).After
+		finding = fmt.Sprintf("The job starts when job %s has ended", after[0])
+		if len(after) > 1 {
+			finding = fmt.Sprintf("The job starts when job %s and %d more have ended", after[0], len(after)-1)
+		}
+		if s.Array != nil && s.Array.Unlisted {
+			advice = "The runs will be known then."
+		}
+		return finding, advice
+	case s.Attempt.Queued != 0:
+		return strings.TrimSuffix("The job waits in the batch system of "+string(t.Node)+": "+s.Attempt.Why, ": "), ""
+	case s.Array != nil:
+		return "The array's runs have not started", "`starling queue` shows what the runs wait for."
+	case s.Remote != nil:
+		return "The job waits at the broker " + string(s.Remote.Broker) + ", which gives no reason", ""
+	case t.Present == nil:
+		return "The job is about to start", ""
+	}
+	t.present(now)
+	if s.Outlook != nil && (s.Outlook.Reason == scheduling.NoCapacity || s.Outlook.Reason == scheduling.BehindOthers || s.Outlook.Reason == scheduling.CoresKept) {
+		advice = askForLess
+	}
+	if n := len(s.Waited); n > 0 && s.Outlook == nil && s.Plan.Start > t.Now && s.Waited[n-1].Until == s.Plan.RunStart() { // the booking still stands
+		template, pairs := because(s.Waited[n-1])
+		t.add(now, t.Now, kindWait, template, pairs...)
+		if s.Waited[n-1].Cause == store.Taken {
+			advice = askForLess
+		}
+	}
+	return "The job waits at " + string(t.Node) + ": " + now.Reasons[len(now.Reasons)-1].Text, advice
+}
