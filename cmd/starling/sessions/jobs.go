@@ -19,10 +19,9 @@ func NewJobs(a *cli.App) *cobra.Command {
 	var filter client.SessionFilter
 	var everything, all, queue bool
 	cmd := &cobra.Command{
-		Use:        "jobs [JOB]",
-		Aliases:    []string{"sessions"},
-		SuggestFor: []string{"status", "list", "squeue"},
-		Short:      "List your jobs, or show one",
+		Use:     "jobs [JOB]",
+		Aliases: []string{"sessions"},
+		Short:   "List your jobs, or show one",
 		Long: `List your jobs at all sites, the newest first, or show one.
 Offers that you didn't accept are listed with --all, and in JSON and YAML.
 

@@ -29,7 +29,6 @@ which prints nothing of its own and has the program's exit status.
 A script that begins with #! is uploaded. Its first comments can set flags, as in
 "#STARLING --cores 4 --for 2h"; the command line overrides them. A workflow (-f) is
 uploaded with the files that it names, and its outputs are printed as JSON.`,
-		Annotations: map[string]string{cli.CommonFlags: "name image cores memory gpus for data workdir output download each detach"},
 		Example: `  starling run -- echo hello
   starling run job.sh
   starling run -f request.yaml --download results
@@ -47,7 +46,7 @@ uploaded with the files that it names, and its outputs are printed as JSON.`,
 			if r.Wish.Notebook && cmd.ArgsLenAtDash() < 0 { // a notebook has no flags of its own
 				cmd.Flags().SetInterspersed(true)
 				if err := cmd.Flags().Parse(args); err != nil {
-					return cli.Usage("%v", cli.FlagError(err))
+					return cli.Usage("%v", cli.FlagErrorOf(cmd, err))
 				}
 				args = cmd.Flags().Args()
 				if err := cli.CheckFlagGroups(cmd); err != nil {
@@ -74,7 +73,7 @@ uploaded with the files that it names, and its outputs are printed as JSON.`,
 	f.BoolVar(&r.Wish.Notebook, "notebook", false, "open Jupyter in your browser, with the named notebook (a file or a URL); the job ends when you quit Jupyter, and keeps your notebooks")
 	f.StringVar(&r.Wish.Idle, "idle", "", "end the notebook when no kernel has worked for so long: 30m, 8h, never (default: the site's choice)")
 	f.StringVar(&r.pick, "pick", "", "the offer to accept: earliest, cheapest or its number (default: the best)")
-	f.StringVar(&r.dir, "download", "", "download the files of the job to this directory when it has ended")
+	f.StringVar(&r.dir, "download", "", "download the results to DIR when the job ends")
 	f.StringVar(&r.resume, "resume", "", "go on with this failed run of a workflow, without repeating its finished steps")
 	f.BoolVar(&r.sync, "sync", false, "write what the job has made or changed back into the directory of --workdir")
 	f.BoolVarP(&r.quiet, "quiet", "q", false, "don't show the output of the program")

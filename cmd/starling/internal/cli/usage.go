@@ -22,9 +22,6 @@ func (e Ended) Error() string { return fmt.Sprintf("exit status %d", int(e)) }
 // fails itself.
 const FailureStatus = "failure-status"
 
-// CommonFlags is the annotation that names, with spaces between them, the flags that a command's help lists first.
-const CommonFlags = "common-flags"
-
 // usageError is a mistake in the command line that only a command itself finds.
 type usageError struct{ reason string }
 
