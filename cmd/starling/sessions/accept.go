@@ -23,8 +23,8 @@ func NewAccept(a *cli.App) *cobra.Command {
 		Short: "Accept an offer, or the best offer of an offer set",
 		Long: `Accept an offer by its id. Its job then runs at the time that was offered.
 
-With the id of an offer set, the best of its offers is accepted, or the one
-that --pick chooses. The other offers of the set are rejected.`,
+An offer set is the answer of all sites to one request. Give the set's id to accept
+its best offer, or add --pick to choose another offer. The other offers of the set are rejected.`,
 		Args:              cli.One("an offer or an offer set"),
 		ValidArgsFunction: completeSessions(a, ivoa.SessionOffered),
 		RunE: func(cmd *cobra.Command, args []string) error {

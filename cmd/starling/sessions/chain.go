@@ -28,12 +28,13 @@ func NewSync(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sync JOB…",
 		Short: "Copy a job's changes back into your local --workdir",
-		Long: `Update the directory that a job was submitted from with what the job, and all
-jobs whose directory it inherited, have written, changed and deleted there.
-Nothing changes until all files have arrived. After an interruption, repeat it.
+		Long: `Apply a job's changes to the local directory that you submitted the job from. The changes
+are the files that the job has written, changed or deleted. In a chain of jobs that share
+a directory, the changes of the earlier jobs are applied too.
+Nothing changes until all files have arrived. After an interruption, repeat the command.
 
-If you have changed one of those files too, nothing is deleted, the file and
-the subdirectory that holds it stay as they are, and the exit status is 1.`,
+If you and the job have changed the same file, your file and its subdirectory stay as they
+are. The command then deletes nothing, and exits with status 1.`,
 		Example:           "  starling sync --dry-run image\n  starling sync image",
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -64,7 +65,7 @@ the subdirectory that holds it stay as they are, and the exit status is 1.`,
 			return y.syncChain(cmd.Context(), jobs...)
 		},
 	}
-	cmd.Flags().BoolVar(&failed, "failed", false, "also if the job, or one before it, has failed or was cancelled")
+	cmd.Flags().BoolVar(&failed, "failed", false, "sync even if the job, or an earlier job of its chain, has failed or was cancelled")
 	cmd.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "list what would be created, replaced and deleted, and change nothing")
 	return cmd
 }

@@ -22,8 +22,8 @@ func NewConnect(a *cli.App) *cobra.Command {
 in a browser. The link works once, and for one minute. The browser then has
 access until the job ends.
 
-Give NAME if the job has several such pages. The link leads through the
-node that you ask, whichever site runs the job.
+Give NAME if the job has several such pages. The link points to your own node, even if
+another site runs the job.
 
 With --forward, the pages are shown at an address of this machine until Ctrl-C.
 This works with every node, but only for browsers on this machine.`,

@@ -20,8 +20,8 @@ func NewData(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "data NAME...",
 		Short: "Find data, and how long a copy to each site takes",
-		Long: `Find out where data are, how large they are, and how long they take to come to
-each site. Name them as SCOPE:NAME, as the catalogues of the node do, or by a URL:
+		Long: `Find out where data are, how large they are, and how long a copy to each site
+takes. Name the data by a catalogue's SCOPE:NAME, or by a URL:
 
   starling data testing:obs1/cube.fits
   starling data ivo://example.org/obs1 https://example.org/table.csv

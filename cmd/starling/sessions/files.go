@@ -91,7 +91,7 @@ func NewFiles(a *cli.App) *cobra.Command {
 	f.BoolVar(&asCrate, "crate", false, "with --all, add the provenance, which makes the directory an RO-Crate")
 	f.BoolVar(&withUploads, "with-uploads", false, "with --crate, add the small files that you uploaded; they may hold secrets")
 	f.StringVarP(&dir, "directory", "d", ".", "directory for the downloaded files")
-	f.StringVar(&into, "download", "", "download all files into this directory; an array's runs have one each in it")
+	f.StringVar(&into, "download", "", "download all files into this directory; each run of an array gets a subdirectory")
 	cmd.MarkFlagsMutuallyExclusive("get", "all", "download")
 	cmd.MarkFlagsMutuallyExclusive("directory", "download")
 	_ = cmd.MarkFlagDirname("directory")

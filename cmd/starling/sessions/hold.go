@@ -17,10 +17,9 @@ func NewHold(a *cli.App) *cobra.Command {
 		Use:   "hold JOB…",
 		Short: "Keep waiting jobs from starting",
 		Long: `Keep waiting jobs from starting until they are released. A held job
-loses its reservation. Holding an array holds its waiting runs and stops new
-ones; runs that have started go on. JOB_17 holds only run 17.
+loses its reservation. Holding an array holds all its runs that have not started; runs that have started go on. JOB_17 holds only run 17.
 
-Only an operator can release what an operator has held.`,
+Only an operator can release a job that an operator has held.`,
 	})
 }
 

@@ -26,7 +26,7 @@ func NewJobs(a *cli.App) *cobra.Command {
 Offers that you didn't accept are listed with --all, and in JSON and YAML.
 
 JOB is the job's id, the beginning of its id, or its name. All commands
-take these.
+accept these three forms.
 
 With --proposal, the list has the jobs that this proposal pays for: your own, and
 those that other members have shared.
@@ -126,7 +126,7 @@ names the site.`,
 	}
 	f := cmd.Flags()
 	f.StringSliceVar(&filter.Phases, "phase", nil, "only jobs in these phases: "+strings.ToLower(strings.Join(client.Names(client.Ran), ", ")))
-	f.StringVar(&filter.Owner, "user", "", "only those of this user (for operators)")
+	f.StringVar(&filter.Owner, "user", "", "only jobs of this user (for operators)")
 	f.StringVar(&filter.Name, "name", "", "only jobs with this name")
 	f.Var(a.Time(&filter.Since, when.Back), "since", "only jobs created at or after this time: 2026-12-20, yesterday, 24h")
 	f.Var(a.Time(&filter.Until, when.Back), "until", "only jobs created before this time")

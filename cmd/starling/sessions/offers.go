@@ -21,8 +21,8 @@ func NewOffers(a *cli.App) *cobra.Command {
 		Short: "Show where and when a job can run, and what it costs",
 		Long: `Show each site's start and price for a job.
 
-With --estimate, or without a command, an image or a file, these are estimates,
-and the sites hold nothing. Otherwise the sites hold their offers for you until
+With --estimate, or without a command, an image or a file, you get estimates,
+and the sites reserve nothing for you. Otherwise the sites hold their offers for you until
 you accept one, reject them, or they expire. Other users' jobs may have to wait
 meanwhile.`,
 		Example: `  starling offers --cores 4 --for 8h

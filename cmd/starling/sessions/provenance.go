@@ -23,8 +23,8 @@ func NewProvenance(a *cli.App) *cobra.Command {
 		Use:   "provenance JOB",
 		Short: "Print how a job's results were made, as an RO-Crate",
 		Long: `Print the metadata of an RO-Crate for a job that has ended: its command, image,
-inputs and results with their checksums, sites, times and energy, and the same for
-the jobs that it derives from. Values of variables and credentials in URLs are
+inputs and results with their checksums, sites, times and energy. Earlier jobs whose
+results the job has read are described too. Values of variables and credentials in URLs are
 hidden. If a part is missing, a message names it, and the exit status is 1.`,
 		Example: `  starling provenance merge > merge.json
   starling rerun merge.json`,

@@ -75,7 +75,7 @@ uploaded with the files that it names, and its outputs are printed as JSON.`,
 	f.StringVar(&r.pick, "pick", "", "the offer to accept: earliest, cheapest or its number (default: the best)")
 	f.StringVar(&r.dir, "download", "", "download the results to DIR when the job ends")
 	f.StringVar(&r.resume, "resume", "", "go on with this failed run of a workflow, without repeating its finished steps")
-	f.BoolVar(&r.sync, "sync", false, "write what the job has made or changed back into the directory of --workdir")
+	f.BoolVar(&r.sync, "sync", false, "copy the files that the job has created or changed back to your --workdir")
 	f.BoolVarP(&r.quiet, "quiet", "q", false, "don't show the output of the program")
 	f.BoolVar(&r.detach, "detach", false, "print the id of the job, and don't wait for it")
 	verboseFlag(a, cmd, "also show the offers, phases, charges in detail, and each file")

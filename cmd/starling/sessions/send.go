@@ -18,11 +18,11 @@ func NewSend(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "send JOB",
 		Short: "Send results that have not arrived",
-		Long: `Send the results of a job that have not arrived where its request wants them, for
-example since you had no right to write there. Nothing is run again, and files that have
+		Long: `Try again to send a job's results to the destination that --output named, for example
+after you were given permission to write there. The program doesn't run again, and files that have
 arrived are not sent again.
 
-The exit status is 0 if all have arrived.`,
+The exit status is 0 if all files have arrived.`,
 		Example:           `  starling send fit`,
 		Args:              cli.One("a job"),
 		ValidArgsFunction: completeSessions(a, ivoa.SessionFailed, ivoa.SessionReleasing, ivoa.SessionCompleted),
@@ -45,7 +45,7 @@ The exit status is 0 if all have arrived.`,
 			return awaitResults(a, cmd.Context(), c, session)
 		},
 	}
-	cmd.Flags().BoolVar(&detach, "detach", false, "don't wait until they have arrived")
+	cmd.Flags().BoolVar(&detach, "detach", false, "don't wait until the files have arrived")
 	return cmd
 }
 

@@ -19,8 +19,8 @@ func NewShare(a *cli.App) *cobra.Command {
 	return sharingCommand(a, true, &cobra.Command{
 		Use:   "share JOB…",
 		Short: "Let the members of a job's proposal read it",
-		Long: `Let the members of the proposal that pays for a job read it: its request, its
-logs and its files. Sharing an array or a workflow shares all of its runs or
+		Long: `Let your colleagues read a job's request, logs and files. Your colleagues are the members
+of the proposal that pays for the job. Sharing an array or a workflow shares all of its runs or
 steps, also later ones. Members can't change the job or connect to it.
 
 They don't see the values of environment variables, or the queries and

@@ -18,8 +18,8 @@ func NewSoftware(a *cli.App) *cobra.Command {
 		Use:   "software [SEARCH]",
 		Short: "List the programs that you can run by name, without an image",
 		Long: `List the programs that you can run by name: --image ska:wsclean@3.4. Without the
-version, you get the newest that is stable. With SEARCH, only those are listed in
-whose name or description it stands.`,
+version, you get the newest stable version. With SEARCH, the list
+has only the programs whose name or description contains that text.`,
 		Example: `  starling software wsclean
   starling run --image ska:wsclean@3.4 -- wsclean --version`,
 		Args:              cobra.ArbitraryArgs,
@@ -124,6 +124,6 @@ func newRegister(a *cli.App) *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&r.Service, "service", "", "the service that is to list it (default: the first that takes images)")
+	cmd.Flags().StringVar(&r.Service, "service", "", "the catalogue that will list the image (default: the first catalogue that accepts images)")
 	return cmd
 }

@@ -17,7 +17,8 @@ func NewUploads(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "uploads",
 		Short: "Show or free the space that your uploads use",
-		Long: `Show how much space the files use that you have uploaded to the node, for example with
+		Long: `Show how much space your uploads take at the node. Uploads are the files that you
+have sent, for example with
 --workdir or --data. The node deletes them by itself when no job has used them for a
 while.
 
