@@ -7,6 +7,7 @@ import (
 	"starling/accounting"
 	"starling/api/wire"
 	"starling/federation/identity"
+	"starling/node/broker/sessions"
 	"starling/node/engine"
 	"starling/node/store"
 )
@@ -18,7 +19,7 @@ const maxAhead = 5
 // end first come first.
 func (svc *Service) ahead(caller identity.Caller, waiting *store.Session) (list []wire.JobAhead) {
 	plan := waiting.Plan
-	if !waiting.In(store.Waiting) || waiting.Held || plan.Earliest >= plan.Start || !caller.Run.IsZero() {
+	if !waiting.In(store.Waiting) || waiting.Held || plan.Earliest >= plan.Start {
 		return nil
 	}
 	var others []*store.Session
@@ -26,7 +27,7 @@ func (svc *Service) ahead(caller identity.Caller, waiting *store.Session) (list 
 		for _, s := range tx.Resident() {
 			needsMachines := s.In(store.Executing|store.Waiting) && !s.Held || s.In(store.StageOffered) && !s.Plan.Queued
 			isInTheWay := s.ID != waiting.ID && s.Plan.Pool == plan.Pool && s.Plan.Start < plan.Start && s.Plan.End > plan.Earliest
-			if needsMachines && isInTheWay && (caller.SeesAll() || string(s.Owners.User.ID) == caller.User) {
+			if needsMachines && isInTheWay && sessions.MayHearOf(caller, s) {
 				others = append(others, s)
 			}
 		}

@@ -52,6 +52,11 @@ var (
 	toSend    = permission{word: "send the results of", action: audit.ActionSend, changes: true}
 )
 
+// MayHearOf reports whether an answer about another job may name a session. A workflow's engine hears of none.
+func MayHearOf(caller identity.Caller, s *store.Session) bool {
+	return caller.Run.IsZero() && caller.MayRead(string(s.Owners.User.ID))
+}
+
 // may is the rule of ownership: nil, or why a caller may not have what a user owns.
 // Refusals are noted, but nobody's word is taken for what isn't there.
 func (svc *Service) may(caller identity.Caller, p permission, kind string, id identity.UUID, owner string) error {
