@@ -46,14 +46,14 @@ func (s *Server) cost(v *web.Context) error {
 func (a anywhere) Cost(ctx context.Context, caller identity.Caller, job *ivoa.Session) cost.Cost {
 	facts := cost.Facts{Job: job}
 	if _, isWorkflow := job.Executable.(*ivoa.Workflow); isWorkflow || job.Array != nil {
-		facts.Parts, facts.Incomplete = a.parts(ctx, caller, job)
+		facts.Parts, facts.LacksSite = a.parts(ctx, caller, job)
 	}
 	look := new(record.Look)
 	for _, s := range append([]*ivoa.Session{job}, facts.Parts...) {
 		filter := accounting.HistoryFilter{Session: accounting.SessionID(s.UUID())}
 		for cursor, more := accounting.Cursor(""), true; more; {
 			page, next, err := a.History(ctx, caller, look, filter, cursor, costPage)
-			facts.Attempts, facts.Incomplete = append(facts.Attempts, page...), facts.Incomplete || err != nil
+			facts.Attempts, facts.LacksHistory = append(facts.Attempts, page...), facts.LacksHistory || err != nil
 			cursor, more = next, next != "" && next != cursor
 		}
 	}

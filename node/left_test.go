@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/accounting"
+	"starling/federation/identity"
 	"starling/node/record"
 )
 
@@ -49,8 +50,10 @@ func TestAStatementNamesAWaitingJobOnlyForItsOwner(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, hers.Sessions, 1)
 		assert.NotEmpty(t, hers.Sessions[0].Name)
-		his, err := w.Record.Statement(t.Context(), colleague, nil, filter, "", 0)
-		require.NoError(t, err)
-		assert.Empty(t, his.Sessions[0].Name)
+		for _, other := range []identity.Caller{colleague, auditor} {
+			his, err := w.Record.Statement(t.Context(), other, nil, filter, "", 0)
+			require.NoError(t, err)
+			assert.Empty(t, his.Sessions[0].Name, other.User)
+		}
 	})
 }

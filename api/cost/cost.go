@@ -36,16 +36,13 @@ type Facts struct {
 	Parts []*ivoa.Session
 	// Attempts may include those of other jobs.
 	Attempts []accounting.HistoryEntry
-	// Incomplete says that a site or the history couldn't be read.
-	Incomplete bool
+	// LacksSite says that a site hasn't listed its parts, and LacksHistory that attempts couldn't be read.
+	LacksSite, LacksHistory bool
 }
 
 // Of adds a job's charges up. A rerun includes the runs that it has kept, as its results do.
 func Of(f Facts) Cost {
-	c := Cost{Final: !f.Incomplete && hasEnded(f.Job)}
-	if f.Job.Array != nil && len(f.Parts) < int(f.Job.Array.Completed) { // a site has forgotten some
-		c.Final = false
-	}
+	c := Cost{Final: !f.LacksHistory && hasEnded(f.Job) && f.hasAllParts()}
 	attempts := map[string][]accounting.HistoryEntry{}
 	for _, a := range f.Attempts {
 		attempts[string(a.Session)] = append(attempts[string(a.Session)], a)
@@ -64,6 +61,17 @@ func Of(f Facts) Cost {
 		c.Answer += " That includes " + earlier + " for the runs that were kept from an earlier array, and charged then."
 	}
 	return c
+}
+
+func (f Facts) hasAllParts() bool {
+	array := f.Job.Array
+	switch {
+	case array == nil:
+		return !f.LacksSite
+	case f.LacksSite:
+		return len(f.Parts) >= int(array.Runs)
+	}
+	return len(f.Parts) >= int(array.Completed) // a site may have forgotten some
 }
 
 func moneyOf(charges []accounting.Quantity) []Money {

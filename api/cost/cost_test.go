@@ -21,7 +21,7 @@ func paid(id accounting.SessionID, amount accounting.Amount, unit accounting.Uni
 
 func TestAnArrayCostsAllAttemptsOfItsRuns(t *testing.T) {
 	array := job("array", "", ivoa.SessionFailed)
-	array.Array = &ivoa.Array{Completed: 2}
+	array.Array = &ivoa.Array{Runs: 3, Completed: 2}
 	a, b := job("a", "array", ivoa.SessionCompleted), job("b", "array", ivoa.SessionCompleted)
 	type runs = []*ivoa.Session
 	type attempts = []accounting.HistoryEntry
@@ -31,13 +31,14 @@ func TestAnArrayCostsAllAttemptsOfItsRuns(t *testing.T) {
 		says  string
 		final bool
 	}{
-		"a run that never began": {Facts{Parts: runs{a, b, job("c", "array", ivoa.SessionCancelled)}, Attempts: both}, "cost 3 EUR.", true},
-		"further attempts":       {Facts{Parts: runs{a, b}, Attempts: append(attempts{{Session: "b", Stalled: 1}, paid("b", 4, "GBP")}, both...)}, "cost 3 EUR and 4 GBP.", true},
-		"a kept run":             {Facts{Parts: runs{a, job("b", "earlier", ivoa.SessionCompleted)}, Attempts: both}, "cost 3 EUR. That includes 2 EUR", true},
-		"a missing charge":       {Facts{Parts: runs{a, b}, Attempts: both[:1]}, "1 EUR so far", false},
-		"an open attempt":        {Facts{Parts: runs{a, b}, Attempts: attempts{both[0], {Session: "b"}}}, "1 EUR so far", false},
-		"a missing run":          {Facts{Parts: runs{a}, Attempts: both}, "1 EUR so far", false},
-		"a silent site":          {Facts{Parts: runs{a, b}, Attempts: both, Incomplete: true}, "3 EUR so far", false},
+		"a run that never began":     {Facts{Parts: runs{a, b, job("c", "array", ivoa.SessionCancelled)}, Attempts: both}, "cost 3 EUR.", true},
+		"further attempts":           {Facts{Parts: runs{a, b}, Attempts: append(attempts{{Session: "b", Stalled: 1}, paid("b", 4, "GBP")}, both...)}, "cost 3 EUR and 4 GBP.", true},
+		"a kept run":                 {Facts{Parts: runs{a, job("b", "earlier", ivoa.SessionCompleted)}, Attempts: both}, "cost 3 EUR. That includes 2 EUR", true},
+		"a missing charge":           {Facts{Parts: runs{a, b}, Attempts: both[:1]}, "1 EUR so far", false},
+		"an open attempt":            {Facts{Parts: runs{a, b}, Attempts: attempts{both[0], {Session: "b"}}}, "1 EUR so far", false},
+		"a missing run":              {Facts{Parts: runs{a}, Attempts: both}, "1 EUR so far", false},
+		"a silent site without runs": {Facts{Parts: runs{a, b, job("c", "array", ivoa.SessionFailed)}, Attempts: both, LacksSite: true}, "cost 3 EUR.", true},
+		"a silent site":              {Facts{Parts: runs{a, b}, Attempts: both, LacksSite: true}, "3 EUR so far", false},
 	} {
 		c.facts.Job = array
 		got := Of(c.facts)

@@ -122,7 +122,7 @@ const (
 func Stopped(cause error) despatch.Completion {
 	var stop *StopError
 	if errors.As(cause, &stop) && stop.Reason == despatch.StopWalltime {
-		return Failure(CodeWalltime, cmp.Or(stop.Message, stop.Reason), false)
+		return Failure(CodeWalltime, stop.Error(), false)
 	}
 	if errors.As(cause, &stop) {
 		done := Failure(CodeCancelled, stop.Error(), false)

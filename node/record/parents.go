@@ -48,10 +48,14 @@ func (svc *Service) describeJobs(ctx context.Context, caller accounting.Caller, 
 	return nil
 }
 
-// nameFor returns a job's name, or else its command. Other members of the paying proposal get neither.
+// nameFor returns a job's name to its owner and to staff. Only the owner gets the command of a job without a name, since the job
+// may be another site's.
 func nameFor(caller accounting.Caller, s *store.Session) string {
-	if !caller.SeesSession(s.Owners) {
+	switch {
+	case !caller.SeesSession(s.Owners):
 		return ""
+	case s.Owners.User.ID != caller.User:
+		return s.Name
 	}
 	return cmp.Or(s.Name, s.Summary)
 }

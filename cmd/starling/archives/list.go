@@ -26,8 +26,8 @@ func NewArchives(a *cli.App) *cobra.Command {
 		Use:   "archives [PERIOD]",
 		Short: "List closed periods, and download their archives",
 		Long: `List the periods that are closed or being closed, and who has signed them.
-Each site that has signed has a copy of the archive, which --to downloads and
-verifies. This command is for operators, accountants and auditors.`,
+Every site that signed a period keeps a copy of the
+period's archive. Use --to to download and verify the archive. This command is for operators, accountants and auditors.`,
 		Example: `  starling archives
   starling archives 2026A --to /backup/starling`,
 		Args: argument(0, "one period, or none for all"),

@@ -40,8 +40,8 @@ configuration file. It doesn't verify the node's certificate, because it sends
 nothing secret.
 
 With --exchange, the command also exchanges your token as the node would, and
-fails if the new token lacks any of your groups. It then gets and refreshes the
-tokens that jobs need for other sites and for storage. You must be logged in at
+fails if the new token lacks any of your groups. The command also checks that it can
+get and refresh the tokens that jobs need for other sites and for storage. You must be logged in at
 the node, have access to that storage, and be able to read the node's client
 secret.`,
 		Example: `  starling health --config /etc/starling/site.yaml

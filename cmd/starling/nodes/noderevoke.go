@@ -27,7 +27,8 @@ it is connected again. The revoked node also loses its vote, if the others have
 a majority without it.
 
 Operators of two sites must agree. Each operator runs this command at their own
-node, and the first operator gets exit status 1. If you are an operator at two
+node. The first command exits with
+status 1, because the second approval is still missing. If you are an operator at two
 sites, you need to run the command only once.
 
 Without --certificate or --fingerprint, the command revokes every certificate

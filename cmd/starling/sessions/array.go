@@ -83,7 +83,7 @@ type runs struct {
 func (r *runs) spent(ctx context.Context) (spent cost.Cost) {
 	await(r.app, ctx, func() bool {
 		attempts := r.attempts(ctx)
-		spent = cost.Of(cost.Facts{Job: r.job, Parts: r.parts, Attempts: attempts, Incomplete: r.lacksSite})
+		spent = cost.Of(cost.Facts{Job: r.job, Parts: r.parts, Attempts: attempts, LacksSite: r.lacksSite})
 		if isColleagues(r.job) && len(attempts) == 0 { // only a role would show them
 			spent = cost.Cost{Final: true}
 		}

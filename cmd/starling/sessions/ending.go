@@ -35,7 +35,7 @@ func tellEnd(a *cli.App, session *ivoa.Session, told *story, cost string) {
 // it. What the node doesn't know is left out.
 func tellAttempts(a *cli.App, ctx context.Context, c *client.Client, job *ivoa.Session) {
 	attempts, err := attemptsOf(ctx, c, job.UUID())
-	spent := cost.Of(cost.Facts{Job: job, Attempts: attempts, Incomplete: err != nil})
+	spent := cost.Of(cost.Facts{Job: job, Attempts: attempts, LacksHistory: err != nil})
 	if a.ErrWidth > 0 && (len(attempts) > 0 || !isColleagues(job)) {
 		tellSpent(a, spent)
 	} else if len(attempts) > 0 { // scripts read the lines of the last attempt

@@ -47,7 +47,7 @@ ended. At a terminal, JOB defaults to your newest job.`,
 			return printExplanation(a, told)
 		},
 	}
-	cmd.Flags().StringVar(&user, "user", "", "JOB is the name of a job of this user (for operators)")
+	cmd.Flags().StringVar(&user, "user", "", "JOB is the name of a job of this user (for operators); an id needs no --user")
 	return cmd
 }
 
@@ -85,7 +85,7 @@ func printAnswer(a *cli.App, told *wire.Explanation) error {
 	for _, j := range told.Ahead {
 		t.Add(j.Session, j.Name, j.User, j.Phase, fmt.Sprint(j.Cores), display.Instant(j.Until.Time(), a.Now()))
 	}
-	fmt.Fprintln(a.Out)
+	cli.Say(a.Out, "\nRunning or booked jobs that you may see (`starling queue` has the queued jobs):")
 	return a.WriteTable(t, "")
 }
 

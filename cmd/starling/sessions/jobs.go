@@ -162,7 +162,7 @@ func sessionTable(now time.Time) (t *display.Table, add func(row ivoa.SessionRow
 		display.Column{Name: "command", Flexible: true, Fallback: true},
 		display.Column{Name: "phase", Paint: display.ColourPhase},
 		display.Column{Name: "site", Optional: true},
-		display.Column{Name: "created", Right: true},
+		display.Column{Name: "created", Right: true, Dispensable: true},
 		display.Column{Name: "time", Right: true, Optional: true},
 		display.Column{Name: "runs", Optional: true},
 		display.Column{Name: "user", Optional: true},

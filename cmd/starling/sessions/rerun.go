@@ -91,7 +91,7 @@ is compared.`,
 	f := cmd.Flags()
 	f.BoolVar(&failed, "failed", false, "only the runs that failed, were cancelled, or ended at a lost site")
 	f.StringArrayVarP(&secrets.Variables, "env", "e", nil, "NAME=VALUE of a variable that the crate hides; can be repeated")
-	f.StringArrayVar(&secrets.URLs, "url", nil, "whole URL whose query or password the crate hides; can be repeated")
+	f.StringArrayVar(&secrets.URLs, "url", nil, "if the crate hides a URL's query or password, give the complete URL here; can be repeated")
 	f.StringVar(&r.dir, "download", "", "download the job's files to this directory when the job has ended")
 	f.BoolVarP(&r.quiet, "quiet", "q", false, "don't show the output of the program")
 	f.BoolVar(&r.detach, "detach", false, "print the id of the new job, and don't wait for it")

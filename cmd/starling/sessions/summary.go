@@ -33,7 +33,7 @@ func summarise(a *cli.App, ctx context.Context, end *endReader, told *story, out
 			return lastHasEnded(attempts)
 		})
 		if err == nil {
-			paid = costText(cost.Of(cost.Facts{Job: session, Attempts: attempts, Incomplete: !recorded}))
+			paid = costText(cost.Of(cost.Facts{Job: session, Attempts: attempts, LacksHistory: !recorded}))
 		}
 	}
 	tellEnd(a, session, told, paid)

@@ -73,6 +73,6 @@ func TestAllClientsAgreeOnWhyAJobWaits(t *testing.T) {
 	assert.Regexp(t, `wide-field dev WAITING .* lone `, s.screen("jobs --all-users"))
 	for _, id := range []string{job, s.exits(0, "run", "--detach", "--array", "1-2", "--", "true"), s.exits(0, "rerun", "--detach", "--failed", failed)} {
 		s.exits(0, "hold", id)
-		s.explains(id, "^The job is held(; runs: 0 running, 2 waiting)?. `starling release")
+		s.explains(id, "^The job is held(. Note: runs: 0 running, 2 waiting)?. `starling release")
 	}
 }

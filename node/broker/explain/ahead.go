@@ -16,7 +16,7 @@ import (
 const maxAhead = 5
 
 // ahead lists the jobs and offers that have the machines of a waiting job before it, and that the caller may see. Those that
-// end first come first.
+// end first come first. Queued jobs have no slot, and so no end.
 func (svc *Service) ahead(caller identity.Caller, waiting *store.Session) (list []wire.JobAhead) {
 	plan := waiting.Plan
 	if !waiting.In(store.Waiting) || waiting.Held || plan.Earliest >= plan.Start {
@@ -25,9 +25,9 @@ func (svc *Service) ahead(caller identity.Caller, waiting *store.Session) (list 
 	var others []*store.Session
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for _, s := range tx.Resident() {
-			needsMachines := s.In(store.Executing|store.Waiting) && !s.Held || s.In(store.StageOffered) && !s.Plan.Queued
+			hasSlot := s.In(store.Executing) || s.In(store.Waiting|store.StageOffered) && !s.Plan.Queued
 			isInTheWay := s.ID != waiting.ID && s.Plan.Pool == plan.Pool && s.Plan.Start < plan.Start && s.Plan.End > plan.Earliest
-			if needsMachines && isInTheWay && sessions.MayHearOf(caller, s) {
+			if hasSlot && isInTheWay && sessions.MayHearOf(caller, s) {
 				others = append(others, s)
 			}
 		}

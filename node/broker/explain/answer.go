@@ -14,10 +14,21 @@ import (
 	"starling/scheduling"
 )
 
-// answer says what a user asks first: why a job has failed, or why it waits, and what to do. remarks continue its first sentence.
-func (t *teller) answer(remarks string) string {
+// answer says what a user asks first: why a job has failed, or why it waits, and what to do. The remarks follow the finding.
+func (t *teller) answer(remarks []string) string {
 	finding, advice := t.finding()
-	return strings.TrimSpace(strings.TrimSuffix(finding, ".") + remarks + ". " + strings.ReplaceAll(advice, "JOB", t.ID.String()))
+	remarks = slices.DeleteFunc(remarks, func(remark string) bool { return strings.Contains(finding, remark) })
+	if s := t.Session; s != nil && store.Repeats(s) && s.Times.Failed > 0 {
+		remarks = append(remarks, count(s.Times.Failed)+" of the series' runs failed")
+	}
+	if t.Session != nil && t.Session.Absent != nil { // its logs can't be read
+		advice = ""
+	}
+	finding = strings.TrimSuffix(finding, ".")
+	if len(remarks) > 0 {
+		finding += ". Note: " + strings.Join(remarks, "; ")
+	}
+	return strings.TrimSpace(finding + ". " + strings.ReplaceAll(advice, "JOB", t.ID.String()))
 }
 
 // finding returns a sentence without its full stop, and advice in which JOB stands for the job's id.
@@ -33,7 +44,7 @@ func (t *teller) finding() (finding, advice string) {
 	case s.Phase == ivoa.SessionCompleted:
 		return "The job completed at " + string(t.out.Node), ""
 	case s.Phase == ivoa.SessionCancelled:
-		return "The job was cancelled", ""
+		return "The job was " + cancellation(s), ""
 	case !store.Accepted(s):
 		return "This is an offer that nobody has accepted", ""
 	case s.Absent != nil:
@@ -54,6 +65,16 @@ func (t *teller) lastAttempt() (finding, advice string) {
 		return "The job's last known attempt failed: " + failure.Message, ""
 	}
 	return "The job's last known attempt is " + t.out.Phase, ""
+}
+
+// cancellation says who has cancelled a job, if its messages do.
+func cancellation(s *store.Session) string {
+	for _, m := range s.Messages {
+		if m.Template == "cancelled by {user}" {
+			return m.Text
+		}
+	}
+	return "cancelled"
 }
 
 func lastFailure(attempts []accounting.HistoryEntry) *accounting.Failure {
@@ -142,8 +163,11 @@ func (t *teller) ofArray() (finding, advice string) {
 	}
 	if m, found := firstFailedRun(s); found && t.RunFailure != nil {
 		index, _, _ := strings.Cut(m.Values["run"], " ") // the name of its file may follow
-		finding += ". Run " + m.Values["run"] + " failed: " + t.RunFailure.Message
+		finding += ". Run " + m.Values["run"] + " failed: " + strings.TrimPrefix(t.RunFailure.Message, despatch.StopWalltime+": ")
 		advice = remedy(t.RunFailure, strings.TrimSuffix("JOB_"+index, "_"), "JOB --failed")
+		if !store.Terminal(s.Phase) {
+			advice += " A rerun is possible when the array has ended."
+		}
 	} else if found {
 		finding += ": " + m.Text
 	}
@@ -190,6 +214,9 @@ func (t *teller) whyWaits() (finding, advice string) {
 		return "The job is about to start", ""
 	}
 	t.present(now)
+	if t.Present.Parked {
+		return "The job waits at " + string(t.Node) + ": " + now.Reasons[0].Text, "`starling change JOB --site SITE` moves the job to another site."
+	}
 	if s.Outlook != nil && (s.Outlook.Reason == scheduling.NoCapacity || s.Outlook.Reason == scheduling.BehindOthers || s.Outlook.Reason == scheduling.CoresKept) {
 		advice = askForLess
 	}

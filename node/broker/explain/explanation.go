@@ -60,7 +60,7 @@ func (svc *Service) Explanation(ctx context.Context, caller identity.Caller, id 
 		}
 	}
 	told := Tell(m)
-	if m.Present != nil {
+	if m.Present != nil && !m.Present.Parked {
 		told.Ahead = svc.ahead(caller, m.Session)
 	}
 	return &told, nil

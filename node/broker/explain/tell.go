@@ -36,11 +36,7 @@ func Tell(m Material) Explanation {
 	t.strandedRuns()
 	t.heldRuns()
 	t.followedArrays()
-	remarks, areAppended := strings.CutPrefix(e.Summary, wait)
-	if !areAppended && remarks != "" {
-		remarks = "; " + remarks
-	}
-	e.Answer = t.answer(remarks)
+	e.Answer = t.answer(strings.Split(strings.TrimPrefix(e.Summary, wait), "; "))
 	return e
 }
 

@@ -22,6 +22,8 @@ type Column struct {
 	Fallback bool
 	// Optional is left out where no row has anything in it.
 	Optional bool
+	// Dispensable is left out where a flexible column would be cut too short to read.
+	Dispensable bool
 	// Terminal is shown only at a terminal, and Pipe only elsewhere: scripts count the columns that they know.
 	Terminal, Pipe bool
 	// Short shortens its cells, which it gets all together.
@@ -90,6 +92,9 @@ func (t *Table) Write(w io.Writer, width int) error {
 	names := t.names()
 	shown, widths := t.layout(names, width)
 	if t.mergeFallbacks(widths) {
+		shown, widths = t.layout(names, width)
+	}
+	if t.dropDispensable(widths) {
 		shown, widths = t.layout(names, width)
 	}
 	out := bufio.NewWriterSize(w, 64<<10)
@@ -184,8 +189,7 @@ func (t *Table) layout(names []string, width int) (shown []int, widths []int) {
 // mergeFallbacks empties the fallback columns that these widths cut too short, and reports whether there were any.
 func (t *Table) mergeFallbacks(widths []int) (merged bool) {
 	for i, c := range t.columns {
-		cut := func(r row) bool { return utf8.RuneCountInString(r.cells[i]) > widths[i] }
-		if !c.Fallback || widths[i] >= readable || !slices.ContainsFunc(t.rows, cut) {
+		if !c.Fallback || !t.isUnreadable(i, widths[i]) {
 			continue
 		}
 		for _, r := range t.rows {
@@ -194,6 +198,21 @@ func (t *Table) mergeFallbacks(widths []int) (merged bool) {
 		merged = true
 	}
 	return merged
+}
+
+func (t *Table) isUnreadable(column, width int) bool {
+	return width < readable && slices.ContainsFunc(t.rows, func(r row) bool { return utf8.RuneCountInString(r.cells[column]) > width })
+}
+
+// dropDispensable hides those columns if these widths cut another too short, and reports whether they do.
+func (t *Table) dropDispensable(widths []int) (isNarrow bool) {
+	for i, width := range widths {
+		isNarrow = isNarrow || width > 0 && t.isUnreadable(i, width)
+	}
+	for i, c := range t.columns {
+		t.columns[i].Pipe = c.Pipe || c.Dispensable && isNarrow
+	}
+	return isNarrow
 }
 
 // line appends a line of the table.

@@ -118,7 +118,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.Workdir, "workdir", "", "working directory; --workdir . uploads the current one\n"+
 		"With home@SITE:PATH, a command works directly in that directory at the site")
 	f.BoolVar(&q.Wish.ScriptOnly, "script-only", false,
-		"with a --workdir at a site, upload only the job script, and no other file that the command names")
+		"if --workdir is a directory at a site, upload only the job script, even if the job's arguments name other local files")
 	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory whose files are kept as results, such as /output; "+
 		"DIR=home:results/ or DIR=URL also sends the directory, or a single file, there")
 	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "set an environment variable for the job")
