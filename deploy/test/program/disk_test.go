@@ -54,7 +54,8 @@ func TestPromise2AFullDiskStopsAnswersAndLosesNothing(t *testing.T) {
 	disk := smallDisk(t, "24")
 	n, g := newNode(t, filepath.Join(disk, "data")), newGate(t)
 	n.Start()
-	running := n.accept(work{command: g.program()})
+	// Its result has a block already. Otherwise the program would print an error, and output that is lost fails a job.
+	running := n.accept(work{command: append([]string{"sh", "-c", `echo >result.txt && exec "$@"`, "sh"}, g.program()...)})
 	g.began(1)
 	n.await(running, "RUNNING")
 	offered := n.ask(work{pause: 0.01}).Offers[0].Meta.UUID

@@ -119,8 +119,8 @@ func (q *Request) Flags(cmd *cobra.Command) {
 		"With home@SITE:PATH, a command works directly in that directory at the site")
 	f.BoolVar(&q.Wish.ScriptOnly, "script-only", false,
 		"if --workdir is a directory at a site, upload only the job script, even if the job's arguments name other local files")
-	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory whose files are kept as results, such as /output; "+
-		"DIR=home:results/ or DIR=URL also sends the directory, or a single file, there")
+	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory whose files are kept as results, such as /output. "+
+		"To also send a directory or a file somewhere, add the destination: /output=home:results/ or /output=URL")
 	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "set an environment variable for the job")
 	f.BoolVar(&q.stdin, "stdin", false, "send the standard input to the program, even from a pipe")
 	f.Float64Var(&q.Wish.MaxCost, "max-cost", 0, "the most that the job may cost (default: no limit)")
