@@ -257,9 +257,9 @@ func TestListsAreMadeOfRows(t *testing.T) {
 	got := starling(t, node.URL, "sessions", "--all-pages")
 	assert.Equal(t, 0, got.status, got.err)
 	assert.Equal(t, `
-ID                                    NAME  COMMA…  PHASE      SITE              CREATED (UTC)  RUNS           USER
-019a0000-0000-8000-8000-000000000002  fit   echo    RUNNING    beta (simulated)       11:00:00                 bob
-019a0000-0000-8000-8000-000000000001                COMPLETED                                   2/3, 1 failed
+ID                                    NAME  COMMA…  PHASE      SITE              RUNS           USER
+019a0000-0000-8000-8000-000000000002  fit   echo    RUNNING    beta (simulated)                 bob
+019a0000-0000-8000-8000-000000000001                COMPLETED                    2/3, 1 failed
 `[1:], got.out)
 	got = starling(t, node.URL, "history", "--all-pages")
 	assert.Equal(t, 0, got.status, got.err)

@@ -21,7 +21,8 @@ export function at(time) {
 }
 
 // told is a message with its times as the reader's clock has them.
-export const told = (message = "") => message.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g, at);
+export const told = (message = "") => // but not a time in the name of a file
+  message.replace(/(?<![-.]|[^Z]\/)\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z\b(?![-.]\w)/g, at);
 
 export function span(seconds) {
   if (!isFinite(seconds)) return "";

@@ -23,9 +23,8 @@ func NewExplain(a *cli.App) *cobra.Command {
 		Long: `Say why a job has failed or waits, and what to do. A timeline follows: how long the
 job was in each phase, and why. You can ask any node, also long after the job has
 ended. At a terminal, JOB defaults to your newest job.`,
-		Example: `  starling explain fit
-  starling explain --user alice wide-field
-  starling explain fit -o json | jq -r .answer`,
+		Example: `  starling explain 019a9c1e-6e2b-8000-8000-3f1c0a9b7d21
+  starling explain 019a9c1e-6e2b-8000-8000-3f1c0a9b7d21 -o json | jq .waitedSeconds`,
 		Args:              jobOrNone(a),
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -46,7 +46,7 @@ The output is from the last attempt. --all-attempts prints the earlier attempts 
 	cmd.Flags().BoolVarP(&l.follow, "follow", "f", false, "continue until the job ends")
 	cmd.Flags().BoolVar(&l.stderr, "stderr", false, "print the standard error instead of the standard output")
 	cmd.Flags().BoolVar(&l.all, "all-attempts", false, "print the output of earlier attempts too")
-	cmd.Flags().Var(cli.Positive(&l.tail), "tail", "print only this many lines from the end")
+	cmd.Flags().Var(cli.Positive(&l.tail), "tail", "print only this many lines from the end; for an array, name a run as JOB_INDEX")
 	cmd.MarkFlagsMutuallyExclusive("tail", "follow")
 	cmd.MarkFlagsMutuallyExclusive("tail", "all-attempts")
 	return cmd
@@ -91,8 +91,13 @@ func (l logs) print(ctx context.Context, a *cli.App, c *client.Client, typed str
 	} else {
 		err = errors.Join(err, c.CopyOutput(ctx, found.ID, output, l.follow, out), out.flush())
 	}
+	if out.inLine && a.OutWidth > 0 {
+		fmt.Fprintln(a.Err)
+	}
 	switch {
 	case err != nil || l.stderr || a.OutWidth == 0:
+	case array != nil && !out.hasText && array.job.Array.Failed == 0:
+		cli.Say(a.Err, "the runs have no standard output; try `starling logs --stderr %s` or `starling explain %[1]s`", array.of)
 	case array != nil:
 		array.tellFailure(ctx, client.Stderr)
 	case !out.hasText || hasFailed(ctx, c, found.ID):

@@ -7,14 +7,16 @@ import (
 
 // tailWriter passes on all that is written, or with a limit only the last lines, when it is flushed.
 type tailWriter struct {
-	to      io.Writer
-	limit   int
-	lines   [][]byte
-	hasText bool
+	to              io.Writer
+	limit           int
+	lines           [][]byte
+	hasText, inLine bool
 }
 
 func (t *tailWriter) Write(p []byte) (int, error) {
-	t.hasText = t.hasText || len(p) > 0
+	if len(p) > 0 {
+		t.hasText, t.inLine = true, p[len(p)-1] != '\n'
+	}
 	if t.limit == 0 {
 		return t.to.Write(p)
 	}

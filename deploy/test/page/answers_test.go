@@ -35,13 +35,13 @@ func (s loneSite) explains(job, want string) {
 
 func TestAllClientsAgreeOnWhyAJobFailedAndWhatItCost(t *testing.T) {
 	s := loneSite{sites.Nodes[0].Node, t, open(t, "about:blank")}
-	const crash = `sleep 0.3; test "$STARLING_ARRAY_INDEX" = 1 || { echo no WCS >&2; exit 3; }`
+	const crash = `sleep 0.3; test "$STARLING_ARRAY_INDEX" = 1 || { echo no WCS in obs-2026-03-01T10:00:00Z.fits >&2; exit 3; }`
 	job, array := submit(t, "--site", "b", "--", "sh", "-c", crash), submit(t, "--site", "b", "--array", "1-2", "--", "sh", "-c", crash)
 	s.exits(1, "wait", job, array)
 	rerun := s.exits(0, "rerun", "--detach", "--failed", array)
 	s.exits(1, "wait", rerun)
 	for id, want := range map[string]struct{ why, cost string }{
-		job:   {"^The job failed with exit status 3: no WCS. `starling logs --stderr", `EUR\.$`},
+		job:   {"^The job failed with exit status 3: no WCS.*fits. `starling logs --stderr", `EUR\.$`},
 		array: {"^1 of 2 runs completed, 1 failed. Run 2 failed: no WCS.*--failed", `EUR\.$`},
 		rerun: {"^1 of 2 runs completed, 1 failed. Run 2 failed: no WCS", "EUR. That includes"},
 	} {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/api/cost"
 	"starling/api/wes"
 	"starling/deploy/test/launch"
 )
@@ -42,7 +43,7 @@ func TestBothEnginesUpdateDataAtTheSitesAndLeaveTheOriginals(t *testing.T) {
 func checkTotalCost(t *testing.T, at *launch.Member, id string) {
 	t.Helper()
 	var run struct {
-		Cost wes.TotalCost `json:"total_cost"`
+		Cost cost.Cost `json:"total_cost"`
 	}
 	eventually(t, "all charges", func() bool {
 		require.NoError(t, at.Get(t.Context(), wes.Base+"/runs/"+id, &run))

@@ -97,19 +97,20 @@ func lastText(s *store.Session, level ivoa.Level) string {
 func (t *teller) whyFailed() (finding, advice string) {
 	reason, failure := lastText(t.Session, ivoa.LevelError), lastFailure(t.Attempts)
 	finding = "The job failed: " + cmp.Or(reason, lastText(t.Session, ivoa.LevelWarn), "the cause is not on record")
+	again := "rerun JOB"
+	if t.Session.For != nil { // a workflow
+		again = "run --resume JOB"
+	}
 	switch {
 	case failure == nil:
 	case failure.Code == despatch.CodeWalltime:
-		advice = remedy(failure, "JOB", "JOB")
+		advice = remedy(failure, "JOB", again)
 	case failure.Message != "" && (reason == "" || strings.Contains(reason, failure.Message)):
-		finding, advice = "The job failed: "+failure.Message, remedy(failure, "JOB", "JOB")
+		finding, advice = "The job failed: "+failure.Message, remedy(failure, "JOB", again)
 		status := fmt.Sprint("exit status ", failure.Code)
 		if code := t.Session.ExitCode; code != nil && int(*code) == failure.Code && !strings.Contains(failure.Message, status) {
 			finding = "The job failed with " + status + ": " + failure.Message
 		}
-	}
-	if t.Session.For != nil {
-		advice = "`starling jobs --part-of JOB --phase failed` lists the failed steps, and `starling run --resume JOB` continues the workflow."
 	}
 	return finding, advice
 }
@@ -117,9 +118,9 @@ func (t *teller) whyFailed() (finding, advice string) {
 // exitNotFound is a shell's status for a program that doesn't exist.
 const exitNotFound = 127
 
-// remedy says what to do about a failure. logs and rerun are the arguments of those commands.
-func remedy(f *accounting.Failure, logs, rerun string) string {
-	more := func(flag string) string { return "Use `starling rerun " + rerun + "` with a larger " + flag + "." }
+// remedy says what to do about a failure. logs names the job that has the errors, and again is the command that repeats it.
+func remedy(f *accounting.Failure, logs, again string) string {
+	more := func(flag string) string { return "Use `starling " + again + "` with a larger " + flag + "." }
 	switch {
 	case f.Code == despatch.CodeWalltime:
 		return more("--for")
@@ -130,9 +131,9 @@ func remedy(f *accounting.Failure, logs, rerun string) string {
 	case f.Code == exitNotFound:
 		return "Check the program's name, or give an --image that has the program."
 	case f.Code > despatch.CodeWalltime: // the site's own codes
-		return "`starling rerun " + rerun + "` tries again."
+		return "`starling " + again + "` tries again."
 	}
-	return "`starling logs --stderr " + logs + "` prints the program's errors, and `starling rerun " + rerun + "` tries again."
+	return "`starling logs --stderr " + logs + "` prints the program's errors, and `starling " + again + "` tries again."
 }
 
 // firstFailedRun returns the earliest message that an array still has about a run that didn't complete.
@@ -164,7 +165,7 @@ func (t *teller) ofArray() (finding, advice string) {
 	if m, found := firstFailedRun(s); found && t.RunFailure != nil {
 		index, _, _ := strings.Cut(m.Values["run"], " ") // the name of its file may follow
 		finding += ". Run " + m.Values["run"] + " failed: " + strings.TrimPrefix(t.RunFailure.Message, despatch.StopWalltime+": ")
-		advice = remedy(t.RunFailure, strings.TrimSuffix("JOB_"+index, "_"), "JOB --failed")
+		advice = remedy(t.RunFailure, strings.TrimSuffix("JOB_"+index, "_"), "rerun JOB --failed")
 		if !store.Terminal(s.Phase) {
 			advice += " A rerun is possible when the array has ended."
 		}
@@ -210,6 +211,8 @@ func (t *teller) whyWaits() (finding, advice string) {
 		return "The array's runs have not started", "`starling queue` shows what the runs wait for."
 	case s.Remote != nil:
 		return "The job waits at the broker " + string(s.Remote.Broker) + ", which gives no reason", ""
+	case store.Repeats(s) && s.Times.Window.Earliest > t.Now:
+		return "The next run of the series is due at " + instant(s.Plan.RunStart()), ""
 	case t.Present == nil:
 		return "The job is about to start", ""
 	}

@@ -17,3 +17,11 @@ func TestADispensableColumnMakesRoomForNames(t *testing.T) {
 		assert.Contains(t, out.String(), want)
 	}
 }
+
+func TestADispensableColumnIsLeftOutOfATableThatIsTooWide(t *testing.T) {
+	table := NewTable(Column{Name: "phase"}, Column{Name: "created", Dispensable: true})
+	table.Add("FAILED", "12:00:00")
+	var out strings.Builder
+	require.NoError(t, table.Write(&out, 15))
+	assert.Equal(t, "PHASE\nFAILED\n", out.String())
+}

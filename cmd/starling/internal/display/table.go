@@ -22,7 +22,7 @@ type Column struct {
 	Fallback bool
 	// Optional is left out where no row has anything in it.
 	Optional bool
-	// Dispensable is left out where a flexible column would be cut too short to read.
+	// Dispensable is left out where the table doesn't fit otherwise.
 	Dispensable bool
 	// Terminal is shown only at a terminal, and Pipe only elsewhere: scripts count the columns that they know.
 	Terminal, Pipe bool
@@ -94,7 +94,7 @@ func (t *Table) Write(w io.Writer, width int) error {
 	if t.mergeFallbacks(widths) {
 		shown, widths = t.layout(names, width)
 	}
-	if t.dropDispensable(widths) {
+	if width > 0 && t.dropDispensable(shown, widths, width) {
 		shown, widths = t.layout(names, width)
 	}
 	out := bufio.NewWriterSize(w, 64<<10)
@@ -204,10 +204,12 @@ func (t *Table) isUnreadable(column, width int) bool {
 	return width < readable && slices.ContainsFunc(t.rows, func(r row) bool { return utf8.RuneCountInString(r.cells[column]) > width })
 }
 
-// dropDispensable hides those columns if these widths cut another too short, and reports whether they do.
-func (t *Table) dropDispensable(widths []int) (isNarrow bool) {
-	for i, width := range widths {
-		isNarrow = isNarrow || width > 0 && t.isUnreadable(i, width)
+// dropDispensable hides those columns if a layout is wider than the screen, or cuts another column too short.
+func (t *Table) dropDispensable(shown, widths []int, screen int) (isNarrow bool) {
+	total := -gap
+	for _, i := range shown {
+		total += widths[i] + gap
+		isNarrow = isNarrow || total > screen || t.isUnreadable(i, widths[i])
 	}
 	for i, c := range t.columns {
 		t.columns[i].Pipe = c.Pipe || c.Dispensable && isNarrow

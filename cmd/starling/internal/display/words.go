@@ -130,7 +130,8 @@ func Many(n int, one string) string {
 // Clean makes what others wrote fit for one line of a terminal.
 func Clean(said string) string { return text.Line(said, len(said)) }
 
-var instant = text.Pattern(`\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z\b`)
+// instant also takes in the rest of a file's name or path, which then doesn't parse as a time.
+var instant = text.Pattern(`(\w[-/.])?\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z\b([-.]\w)?`)
 
 // Local says the instants within a text, which nodes write in full and in UTC,
 // as shortly as Instant does.
