@@ -24,14 +24,14 @@ func NewClose(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "close PERIOD",
 		Short: "Archive the attempts of a period, and free their space",
-		Long: `Move the attempts of a period from the record into a signed Parquet archive.
-Balances, budgets and the totals of statements stay. Archived attempts can't be
-corrected, refunded or disputed any more.
+		Long: `Move a period's attempts to run jobs out of the federation's record and into a signed
+Parquet archive. Balances, budgets and the totals of statements don't change. Archived
+attempts can't be corrected, refunded or disputed any more.
 
-The node writes the archive to its data directory and signs it. In a federation,
-an operator or accountant of each site that worked in the period runs this command at
-that site's node. At least two sites must sign. After the last signature, all
-nodes delete the attempts.`,
+The node writes the archive to its data directory and signs the archive. In a
+federation, each site that ran jobs in the period must sign. To sign, an operator or
+accountant runs starling close at that site's node. At least two sites must sign. After
+the last signature, all nodes delete the archived attempts from the record.`,
 		Example: `  starling close 2026A
   starling close 2026A --to /backup/starling
   starling close 2026A --cancel`,

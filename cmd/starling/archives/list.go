@@ -25,9 +25,10 @@ func NewArchives(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "archives [PERIOD]",
 		Short: "List closed periods, and download their archives",
-		Long: `List the periods that are closed or being closed, and who has signed them.
-Every site that signed a period keeps a copy of the
-period's archive. Use --to to download and verify the archive. This command is for operators, accountants and auditors.`,
+		Long: `List the periods that are closed or being closed, and the sites that have signed each
+period's archive. Every site that signed a period keeps a copy of the period's archive.
+Use --to to download and verify the archive. This command is for operators, accountants
+and auditors.`,
 		Example: `  starling archives
   starling archives 2026A --to /backup/starling`,
 		Args: argument(0, "one period, or none for all"),

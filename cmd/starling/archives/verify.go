@@ -26,12 +26,14 @@ func NewVerify(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify ARCHIVE",
 		Short: "Check that the archive of a closed period is what the sites signed",
-		Long: `Check the archive in a directory, and show its totals by site. No node is needed.
-The check passes if no attempt was changed, added or left out, every signature is
-valid, and every site with usage or charges in the archive has signed.
+		Long: `Check the archive in a directory, and show its totals by site. No node is needed. The
+check passes if three conditions are met. First, no attempt was changed, added or left
+out. Second, every signature is valid. Third, the archive has a signature from every
+site whose usage or charges the archive contains.
 
-A forged archive could come with a CA of its own. To rule that out, give the
-federation's CA with --ca, or compare the fingerprints that are shown.`,
+A forged archive could come with its own certificate authority (CA). To detect such a
+forgery, give the federation's CA with --ca, or compare the fingerprints that are shown
+with the fingerprint of the federation's CA.`,
 		Example: "  starling verify /backup/starling/2026A --ca /etc/starling/ca.pem",
 		Args:    argument(1, "the directory of one archive"),
 		RunE: func(_ *cobra.Command, args []string) error {

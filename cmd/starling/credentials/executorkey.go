@@ -15,10 +15,10 @@ func newKeygenExecutor(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "executor NAME",
 		Short: "Make a key that an executor uses in place of a token",
-		Long: `Make the key of an executor. Give the key file to starling executor in place of a
-token (--token-file), and add the printed line to auth.executors in
-the node's configuration. The key lets an executor run jobs for that node, and nothing else.
-The key doesn't expire. To withdraw it, remove the line.`,
+		Long: `Make the key of an executor. Give the key file to starling executor in place of a token
+(--token-file), and add the printed line to auth.executors in the node's configuration.
+The key lets an executor run jobs for that node, and nothing else. The key doesn't
+expire. To withdraw the key, remove that line from auth.executors.`,
 		Example: `  starling keygen executor lab-7
   starling executor --node https://broker.example.org --token-file lab-7.key \
       --backend process`,

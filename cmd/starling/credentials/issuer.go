@@ -43,12 +43,12 @@ func NewIssuer(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "issuer",
 		Short: "Run an issuer of tokens, for development",
-		Long: `Run an OpenID Connect issuer until Ctrl-C, for development and tests. Its login
-page accepts any user name, so the issuer listens on loopback only, unless
+		Long: `Run an OpenID Connect issuer until Ctrl-C, for development and tests. The issuer's
+login page accepts any user name, so the issuer listens on loopback only, unless
 --insecure-development is given.
 
 Nodes accept the tokens if their configuration names this issuer (auth.issuers). Users
-get tokens with starling login, and scripts with starling token --issuer.`,
+get tokens with starling login, and scripts get tokens with starling token --issuer.`,
 		Example: `  starling issuer
   starling issuer --users users.yaml --client jodrell:jodrell.secret
   starling token --user alice --groups ska/pulsars --issuer ./starling-issuer
@@ -65,15 +65,15 @@ where users.yaml lists who can log in:
 	flags := cmd.Flags()
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:7780", "address to listen on, HOST:PORT")
 	flags.StringVar(&f.url, "url", "", `URL of the issuer, also its name in tokens (iss) (default: from --listen)`)
-	flags.StringVar(&f.profile, "profile", string(issuer.ProfileWLCG), "how tokens contain groups: wlcg or iam")
-	flags.StringVar(&f.imitate, "imitate", "", "behave like a product in logins, tokens and exchanges: iam (INDIGO IAM) or keycloak")
+	flags.StringVar(&f.profile, "profile", string(issuer.ProfileWLCG), "the format in which tokens list a user's groups: wlcg or iam")
+	flags.StringVar(&f.imitate, "imitate", "", "imitate the logins, tokens and token exchanges of a real issuer: iam (INDIGO IAM) or keycloak")
 	flags.StringVar(&f.algorithm, "key", "es256", "algorithm of the first key: es256, rs256 or eddsa")
 	flags.StringVar(&f.certificate, "tls-cert", "", "TLS certificate, PEM")
 	flags.StringVar(&f.key, "tls-key", "", "key of the TLS certificate, PEM")
 	flags.StringVar(&f.users, "users", "", "file that lists the users (default: accept any name)")
 	flags.StringArrayVar(&f.clients, "client", nil, "OAuth client, ID:SECRETFILE, or ID for a client without a secret; can be repeated (the client starling always exists)")
 	flags.DurationVar(&f.lifetime, "for", time.Hour, "how long tokens are valid")
-	flags.BoolVar(&f.insecure, "insecure-development", false, "allow an address that other machines can reach; anyone there can then log in as any user")
+	flags.BoolVar(&f.insecure, "insecure-development", false, "allow an address that other machines can reach; anyone on those machines can then log in as any user")
 	cmd.MarkFlagsRequiredTogether("tls-cert", "tls-key")
 	_ = cmd.MarkFlagFilename("users", "yaml", "yml", "json")
 	_ = cmd.MarkFlagFilename("tls-cert", "pem")

@@ -31,10 +31,10 @@ func newIssuerRotate(a *cli.App, data *string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rotate",
 		Short: "Replace the signing key of a development issuer",
-		Long: `Replace the signing key of a development issuer. The issuer can keep running.
-The new key is published at once, and signs after --ahead, so that nodes have
-time to fetch it. Old keys stay published until the last token that they signed
-has expired.`,
+		Long: `Replace the signing key of a development issuer. The issuer can keep running. The new
+key is published at once. The issuer starts signing with the new key only after the
+delay given by --ahead, so that nodes have time to fetch the key. An old key stays
+published until all tokens signed with that key have expired.`,
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			dir, err := issuer.OpenDirectory(*data, a.Now)
@@ -52,7 +52,7 @@ has expired.`,
 		},
 	}
 	cmd.Flags().StringVar(&algorithm, "key", "es256", "algorithm of the new key: es256, rs256 or eddsa")
-	cmd.Flags().DurationVar(&ahead, "ahead", time.Minute, "how long the key is published before it signs")
+	cmd.Flags().DurationVar(&ahead, "ahead", time.Minute, "how long the new key is published before the issuer starts signing with that key")
 	return cmd
 }
 
@@ -60,10 +60,10 @@ func newIssuerWithdraw(a *cli.App, data *string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "withdraw KEY",
 		Short: "Withdraw a key of a development issuer, and all its tokens",
-		Long: `Withdraw a key of a development issuer at once. The issuer can keep running.
-Nodes refuse all tokens that the key has signed as soon as they have fetched
-the issuer's keys again. If the key was the signing key, another key replaces
-it.`,
+		Long: `Withdraw a key of a development issuer at once. The issuer can keep running. As soon as
+a node has fetched the issuer's keys again, that node refuses all tokens signed with the
+withdrawn key. If the issuer was still signing with that key, the issuer switches to
+another key.`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {

@@ -20,10 +20,10 @@ func NewKeygen(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "keygen",
 		Short: "Make the certificates and gossip keys of a federation",
-		Long: `Make the certificates and keys by which the nodes of a federation recognise
-each other. A certificate authority (CA) signs the certificate of each node.
-Make the CA once, and keep it away from the nodes. All nodes share the gossip
-keys.
+		Long: `Make the certificates and keys by which the nodes of a federation recognise each other.
+A certificate authority (CA) signs the certificate of each node. Make the CA once, and
+keep the CA's key away from the nodes. All nodes share the gossip keys, which encrypt
+the status messages (gossip) between nodes.
 
 Nodes on one machine that run with --dev need no certificates or keys. Existing files are
 never overwritten.`,
@@ -50,9 +50,9 @@ func newKeygenCA(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ca",
 		Short: "Make the certificate authority (CA) of a federation",
-		Long: `Make the certificate authority (CA) of a federation: a certificate and a key.
-Every node needs the certificate. No node needs the key. Anybody who has the
-key can add nodes, so keep it on a machine where no node runs.`,
+		Long: `Make the certificate authority (CA) of a federation: a certificate and a key. Every
+node needs the certificate. No node needs the key. Anybody who has the key can add
+nodes, so keep the key on a machine where no node runs.`,
 		Example: `  starling keygen ca --name srcnet --out ca`,
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
@@ -75,7 +75,7 @@ key can add nodes, so keep it on a machine where no node runs.`,
 	f := cmd.Flags()
 	f.StringVar(&out, "out", ".", "output directory; it is created if necessary")
 	f.StringVar(&name, "name", "starling", "name of the federation, for people to read")
-	f.IntVar(&days, "days", int(certificate.AuthorityLifetime/perDay), "how long the certificate is valid")
+	f.IntVar(&days, "days", int(certificate.AuthorityLifetime/perDay), "how many days the certificate is valid")
 	_ = cmd.MarkFlagDirname("out")
 	return cmd
 }
@@ -86,10 +86,10 @@ func newKeygenNode(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node NAME",
 		Short: "Make the certificate of a node",
-		Long: `Make the certificate and the key of a node. Before the certificate expires,
-make a new certificate in another directory, and replace both files of the node. The
-node reloads the files without a restart. By default the certificate lasts
-five years, or until the CA expires.`,
+		Long: `Make the certificate and the key of a node. Before the certificate expires, make a new
+certificate in another directory, and replace the node's certificate file and key file
+with the new files. The node reloads the files without a restart. By default the
+certificate lasts five years, or until the CA expires if that is sooner.`,
 		Example: `  starling keygen node jodrell --ca ca --out jodrell`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -124,7 +124,7 @@ five years, or until the CA expires.`,
 	f := cmd.Flags()
 	f.StringVar(&ca, "ca", ".", "directory that contains the CA and its key")
 	f.StringVar(&out, "out", ".", "output directory; it is created if necessary")
-	f.IntVar(&days, "days", int(certificate.NodeLifetime/perDay), "how long the certificate is valid")
+	f.IntVar(&days, "days", int(certificate.NodeLifetime/perDay), "how many days the certificate is valid")
 	_ = cmd.MarkFlagDirname("ca")
 	_ = cmd.MarkFlagDirname("out")
 	return cmd
@@ -136,7 +136,7 @@ func newKeygenGossip(a *cli.App) *cobra.Command {
 		Use:   "gossip",
 		Short: "Make a key that encrypts the gossip between nodes",
 		Long: `Make a file with a key that encrypts the gossip between nodes. All nodes of a
-federation use the same file. Only nodes that have the key can take part.`,
+federation use the same file. Only nodes that have the key can take part in the gossip.`,
 		Example: `  starling keygen gossip --out gossip.keys`,
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {

@@ -26,8 +26,8 @@ func NewLogin(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "login",
 		Short: "Log in, so that a node accepts your requests",
-		Long: `Log in at the node that is given by --node. The command shows a web address and
-a code. Open the address in any browser, enter the code and confirm.
+		Long: `Log in at the node that is given by --node. starling login shows a web address and a
+code. Open the address in any browser, enter the code and confirm.
 
 The login is stored in your configuration directory, in starling/logins (mode
 0600), and renews itself. Other commands then use this node without --node.
@@ -41,7 +41,7 @@ STARLING_FAILOVER is off.`,
 	flags := cmd.Flags()
 	flags.StringVar(&f.issuer, "issuer", "", "URL of the issuer, if the node accepts several issuers or doesn't name any")
 	flags.StringVar(&f.client, "client", "", "OAuth client id (default: the node's choice)")
-	flags.StringVar(&f.audience, "audience", "", "audience of the token, if it differs from the node's URL")
+	flags.StringVar(&f.audience, "audience", "", "audience (intended recipient) of the token, if the audience differs from the node's URL")
 	flags.StringSliceVar(&f.scopes, "scope", nil, "scopes of the token (default: the node's choice)")
 	return cmd
 }

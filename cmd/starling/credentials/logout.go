@@ -16,11 +16,12 @@ func NewLogout(a *cli.App) *cobra.Command {
 		Use:   "logout",
 		Short: "Delete your login for a node",
 		Long: `Delete your login for the node that is given by --node, and revoke the login at the
-issuer if the issuer supports that. Nodes that don't check tokens with the issuer accept your
-last token until it expires.
+issuer if the issuer supports that. The issuer is the service at which you logged in. If
+a node doesn't check tokens with the issuer, that node still accepts your last token
+until the token expires.
 
-With Keycloak, logging out also revokes the tokens that sites keep for your unfinished jobs.
-A job that needs your login says so in its messages.`,
+If the issuer is Keycloak, logging out also revokes the tokens that sites keep for your
+unfinished jobs. If a job needs you to log in again, the job's messages tell you so.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return logOut(a, cmd.Context()) },
 	}

@@ -39,9 +39,10 @@ func NewToken(a *cli.App) *cobra.Command {
   - With --issuer, the token is from a starling issuer. Every node that trusts
     that issuer accepts the token, and assigns the user's roles.
 
-With a directory, the node or the issuer need not run. Anybody who can read the
-directory can issue tokens. With the URL of an issuer, --issuer-secret-file is
-also needed: it is the file admin.secret in the issuer's directory.`,
+If you give a directory, the node or issuer that owns the directory doesn't have to be
+running. Anybody who can read the directory can issue tokens. If you give the URL of an
+issuer, you also need --issuer-secret-file, which names the file admin.secret in the
+issuer's directory.`,
 		Example: `  starling token --user alice --groups ska --data ./starling-data --save
   starling token --user alice --groups ska/pulsars --issuer ./starling-issuer
   starling token --user alice --issuer http://127.0.0.1:7780 \
@@ -70,14 +71,14 @@ also needed: it is the file admin.secret in the issuer's directory.`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.user, "user", "", "name of the user")
-	flags.StringVar(&f.email, "email", "", "verified mail address of the user; not with --issuer")
+	flags.StringVar(&f.email, "email", "", "verified mail address of the user; can't be used with --issuer")
 	flags.StringSliceVar(&f.groups, "groups", nil, "groups of the user")
-	flags.StringSliceVar(&f.roles, "roles", nil, "user, executor, operator, auditor, accountant (default: user); not with --issuer")
+	flags.StringSliceVar(&f.roles, "roles", nil, "roles of the user: user, executor, operator, auditor, accountant (default: user); can't be used with --issuer")
 	flags.StringVar(&f.data, "data", "./starling-data", "data directory of the node")
 	flags.StringVar(&f.issuer, "issuer", "", "directory or URL of an issuer (starling issuer)")
 	flags.StringVar(&f.secretFile, "issuer-secret-file", "", "file with the issuer's administrator secret, if --issuer is a URL")
-	flags.StringVar(&f.audience, "audience", "", "audience (default: the URL of --node); only with --issuer")
-	flags.StringSliceVar(&f.scopes, "scope", nil, "scopes; only with --issuer")
+	flags.StringVar(&f.audience, "audience", "", "audience (intended recipient) of the token (default: the URL of --node); only with --issuer")
+	flags.StringSliceVar(&f.scopes, "scope", nil, "scopes of the token; only with --issuer")
 	flags.DurationVar(&f.lifetime, "for", 24*time.Hour, "how long the token is valid")
 	flags.BoolVar(&f.save, "save", false, "store the token as your login for --node, instead of printing it")
 	_ = cmd.MarkFlagRequired("user")

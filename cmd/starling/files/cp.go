@@ -31,16 +31,18 @@ func NewCp(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cp [-r] [-n | -u] SOURCE… TARGET",
 		Short: "Copy files to, from and between homes and stores",
-		Long: `Upload, download, or copy between homes and stores. If TARGET is a directory or
-ends with a slash, the sources go into that directory. The source DIR/. copies the
-contents of DIR. Missing directories are created. Write - as TARGET to print a file.
+		Long: `Upload, download, or copy between homes and stores. If TARGET is a directory or ends
+with a slash, the sources go into that directory. To copy only the contents of a
+directory DIR, write "DIR/." as the source. Missing directories are created. To print a
+file, give a dash (-) as TARGET.
 
-Permissions, times, links and empty directories are kept. A copy within one site
-is made at that site. In all other copies, every file is verified by its checksum.
-To resume an interrupted copy, repeat the command on the same machine.
-Files listed in .starlingignore are copied too.
+Permissions, times, links and empty directories are kept. If the source and the target
+are at the same site, that site makes the copy itself. In all other copies, every file
+is verified by its checksum. To resume an interrupted copy, repeat the same starling cp
+command on the same machine. starling cp copies even the files that .starlingignore
+excludes from a job's uploads.
 
-Write ./ before a local name that has a colon.` + placesHelp,
+If the name of a local file contains a colon, write ./ before the name.` + placesHelp,
 		Example: `  starling cp table.csv home:
   starling cp -r images proposal@uksrc:survey/
   starling cp 'home:results/*.fits' .`,

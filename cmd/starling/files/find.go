@@ -21,15 +21,15 @@ const placesHelp = `
 
 A place is written as:
   home:PATH          in your home at the node that you ask
-  proposal:PATH      in your proposal's home there; --proposal picks the proposal
+  proposal:PATH      in your proposal's home at that node (see --proposal)
   STORE:PATH         in a store of that node
   home@NODE:PATH     at another node; likewise proposal@NODE and STORE@NODE
   trash:PATH         expired files of your home; likewise proposal-trash:PATH
   session:JOB/PATH   among the results of a job that has ended; read-only
   starling://NODE/STORE/PATH
 
-The last part of PATH may contain the wildcards *, ? and [a-z]. Quote such a
-place: 'home:*.fits'.`
+The last part of PATH may contain the wildcards *, ? and [a-z]. Put quotes around a
+place that has wildcards, as in 'home:*.fits'.`
 
 // remotePlaces reads arguments that must all be in stores.
 func remotePlaces(args []string) ([]place.Place, error) {

@@ -23,11 +23,11 @@ func NewMv(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "mv SOURCE… TARGET",
 		Short: "Rename files in homes and stores",
-		Long: `Rename files and directories within a home or a store, or between two places of a
-site that are on one file system. Nothing is copied. If TARGET is a directory or
-ends with a slash, the sources go into that directory. Missing directories are created, and a
-file of the same name is replaced. The command refuses to move files that a waiting
-or running job needs.` + placesHelp,
+		Long: `Rename files and directories within a home or a store. You can also move files between
+two homes or stores of one site, if both are on the same file system. Nothing is copied.
+If TARGET is a directory or ends with a slash, the sources go into that directory.
+Missing directories are created, and a file of the same name is replaced. starling mv
+refuses to move files that a waiting or running job needs.` + placesHelp,
 		Example: `  starling mv home:obs1 home:calibrated
   starling mv 'home@uksrc:*.ms' proposal@uksrc:survey/`,
 		ValidArgsFunction: CompletePlaces(a),

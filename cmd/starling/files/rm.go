@@ -21,13 +21,13 @@ func NewRm(a *cli.App) *cobra.Command {
 		Long: `Remove files from a home or a store. This can't be undone. Removing a link
 leaves the link's target in place.
 
-With -r, session:JOB deletes all results of a job that has ended. The job's logs,
+starling rm -r session:JOB deletes all results of a job that has ended. The job's logs,
 history and provenance stay.
 
-The command refuses to remove files that a waiting or running job needs, even
-with -f. After starling rerun --failed, the new array reuses results of the
-original array, so those results are protected too. Deleting the results of the
-completed rerun also deletes the original array's results.` + placesHelp,
+starling rm refuses to remove files that a waiting or running job needs, even with -f.
+After starling rerun --failed, the new array reuses results of the original array, so
+those results are protected too. Once the rerun has completed, deleting the rerun's
+results also deletes the original array's results.` + placesHelp,
 		Example: `  starling rm home:table.csv
   starling rm -r proposal:old-results 'home:*.log'
   starling rm -r session:counts`,

@@ -18,13 +18,13 @@ func NewBackup(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup DIRECTORY",
 		Short: "Back up a node, while it runs",
-		Long: `Copy the data directory of a node of this machine to a new directory. The node can
-go on running: its databases are copied as they are at one moment. Run this as the
-user of the node, or as root.
+		Long: `Copy the data directory of a node of this machine to a new directory. The node can go
+on running: its databases are copied as they are at one moment. Run this command from
+the account that runs the node, or as root.
 
-To restore the node, stop it and run starling restore. Never run two nodes from
-the same backup. The backup contains users' files and tokens, and the key that
-decrypts the tokens (credentials.key), so protect it as you protect the node.
+To restore the node, stop the node and run starling restore. Never run two nodes from
+the same backup. The backup contains users' files and tokens, and the key that decrypts
+the tokens (credentials.key), so protect the backup as you protect the node.
 
 The backup leaves out:
   - cached data, which the node can fetch again
@@ -58,15 +58,16 @@ func NewRestore(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore DIRECTORY",
 		Short: "Copy a backup into a node's empty data directory",
-		Long: `Copy a backup, or a snapshot of a data directory, into a data directory that is
-empty or doesn't exist. Unlike cp, this copies directories of any depth. Run it as the
-user of the node, or as root, and then start the node. Never run two nodes from the
-same backup.
+		Long: `Copy a backup, or a snapshot of a data directory, into a data directory that is empty
+or doesn't exist. Unlike cp, starling restore copies directories of any depth. Run this
+command from the account that runs the node, or as root, and then start the node. Never
+run two nodes from the same backup.
 
 With --record, the whole federation is restored from a backup that was made with
---record: this node becomes its only member, and all that was recorded after the
-backup is lost. Do this at one node, and only if no node with the record is left.
-The other nodes then join the restored node.`,
+--record. This node becomes the federation's only member, and everything that was
+recorded after the backup is lost. Use --record at one node only, and only if no
+remaining node has the federation's record (the history and the ledger). The other nodes
+then join the restored node.`,
 		Example: `  starling restore --data /var/lib/starling /backup/starling-2026-11-22`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -48,9 +48,9 @@ func newConfigCheck(a *cli.App) *cobra.Command {
 		Use:   "check [-f FILE]",
 		Short: "Check whether a node would start with a configuration",
 		Long: `Check whether a node would start with a configuration file and the environment
-variables. The exit status is 1 if it wouldn't. Run this as the user of the node:
-the check also reads the files that the configuration names. Warnings name
-features that won't work even though the node starts.
+variables. The exit status is 1 if the node wouldn't start. Run this command from the
+account that runs the node: the check also reads the files that the configuration names.
+Warnings name features that won't work even though the node starts.
 
 With --executor, the file is checked as the configuration of starling executor.`,
 		Example: `  sudo -u starling starling config check -f /etc/starling/starling.yaml`,
@@ -90,7 +90,7 @@ With --executor, the file is checked as the configuration of starling executor.`
 		},
 	}
 	cmd.Flags().StringVarP(&from.file, "file", "f", "", "the configuration file (STARLING_CONFIG)")
-	cmd.Flags().Bool("dev", false, "check it for a node with --dev")
+	cmd.Flags().Bool("dev", false, "check the configuration for a node that runs with --dev")
 	cmd.Flags().BoolVar(&executor, "executor", false, "check the file as an executor's configuration")
 	_ = cmd.MarkFlagFilename("file", "yaml", "yml")
 	return cmd

@@ -13,9 +13,9 @@ func NewDebug(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "debug",
 		Short: "Inspect the data directory of a stopped node",
-		Long: `Inspect the data directory of a stopped node. These commands change nothing,
-except recover --yes. They don't work while the node runs, because it locks its
-files.`,
+		Long: `Inspect the data directory of a stopped node. These commands change nothing, except
+recover --yes. The commands don't work while the node runs, because a running node locks
+its files.`,
 	}
 	cmd.PersistentFlags().StringVar(&data, "data", "./starling-data", "data directory of the node")
 	_ = cmd.MarkPersistentFlagDirname("data")

@@ -16,23 +16,26 @@ import (
 )
 
 // recoverHelp is also what docs/operate/backup.md's "When a majority is lost" goes through.
-const recoverHelp = `Continue after more than half of the voters are lost for good.
+const recoverHelp = `Get a federation working again after more than half of its voters are permanently lost.
+Voters are the nodes that vote on the entries of the federation's shared log.
 
-Without flags, the command shows how much of the federation's log this node
-has, and changes nothing. Do this at all remaining nodes, while they are
-stopped. Choose the node whose log ends last: compare the term first, and then
-the entry. That node has everything that any of them has applied. Recover it
-with --yes, and let the other nodes rejoin.
+Without flags, starling debug recover shows how much of the federation's log this node
+has, and changes nothing. Stop all remaining nodes, and run starling debug recover
+without flags at each node. Choose the node whose log ends last: the node that shows the
+highest term or, if the terms are equal, the highest entry. That node has every entry
+that any remaining node has applied. Recover that node with --yes, and let the other
+nodes rejoin.
 
-With --yes, this node becomes the only voter of its federation, and keeps all
-its data. Then start it. The other sites keep their money and their say until
-they rejoin, or you take them out with starling nodes remove. In a federation
-of two, this is needed whenever the other node has lost its log.
+With --yes, this node becomes the only voter of its federation, and keeps all its data.
+Start the node afterwards. Each absent site keeps the money that the site holds, and its
+say in the federation's decisions. This lasts until the site rejoins, or until you
+remove the site with starling nodes remove. In a federation of two nodes, this recovery
+is needed whenever the other node has lost its log.
 
-With --rejoin --yes, the node's part of the log is moved aside, and nothing is
-deleted. When the node is started, it rejoins the federation and hands over the
-records in its outbox. Lost nodes that come back are refused until they rejoin
-in the same way.`
+With --rejoin --yes, the node's part of the log is moved aside, and nothing is deleted.
+When the node is started, the node rejoins the federation and sends the records in its
+outbox, which are the records that still wait to enter the log. Lost nodes that come
+back are refused until they rejoin in the same way.`
 
 func newDebugRecover(a *cli.App, data *string) *cobra.Command {
 	var yes, rejoin bool
@@ -54,7 +57,7 @@ func newDebugRecover(a *cli.App, data *string) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "carry out the recovery: make this node the only voter")
-	cmd.Flags().BoolVar(&rejoin, "rejoin", false, "with --yes: move this node's part of the log aside instead")
+	cmd.Flags().BoolVar(&rejoin, "rejoin", false, "with --yes: move this node's part of the log aside so that the node can rejoin, instead of making this node the only voter")
 	return cmd
 }
 

@@ -22,13 +22,15 @@ func NewDrain(a *cli.App) *cobra.Command {
 		Long: `Stop taking new work, at a whole node or at one executor, from now on or for a
 given time.
 
-Jobs that are booked for that time move to other executors, or wait until
-it is over. Jobs that already run continue. The command lists the jobs that
-are expected to run into the maintenance, and their users are told.
+Jobs that are booked for that time move to other executors, or wait until the
+maintenance is over. Jobs that already run continue. starling drain lists the jobs that
+are expected to be still running when the maintenance begins. The users of those jobs
+are told.
 
-With --stop, running jobs are stopped and go back into the queue: programs
-get SIGTERM and their grace period, and $STARLING_CHECKPOINT is saved for the
-next attempt. The stopped attempt is neither counted nor charged.
+With --stop, running jobs are stopped and go back into the queue. Each job's program
+gets SIGTERM, and then has its grace period in which to exit. The directory
+$STARLING_CHECKPOINT is saved for the next attempt. The stopped attempt doesn't count as
+one of the job's attempts, and is not charged.
 
 To end the maintenance, run starling resume. Running starling drain again
 replaces the earlier maintenance window.`,
@@ -66,7 +68,7 @@ replaces the earlier maintenance window.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&order.Executor, "executor", "", "only the executor with this name")
-	f.Var(a.Time(&order.From, when.Forward), "from", `when it begins, in UTC: "2026-12-24 18:00", 18:00, 2h (default now)`)
+	f.Var(a.Time(&order.From, when.Forward), "from", `when the maintenance begins, in UTC: "2026-12-24 18:00", 18:00, 2h (default now)`)
 	f.Var(a.Time(&order.To, when.Forward), "to", "when the maintenance ends, in UTC (default: when you run starling resume)")
 	f.BoolVar(&order.Stop, "stop", false, "also stop running jobs, and queue them again")
 	f.DurationVar(&after, "after", 0, "with --stop: how long running jobs may continue before they are stopped: 10m, 2h")

@@ -40,11 +40,11 @@ func NewExecutor(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "executor --backend " + strings.Join(daemon.Backends(), "|"),
 		Short: "Run a node's jobs on this machine",
-		Long: `Run jobs of a node (--node) on this machine, until Ctrl-C. The executor
-asks the node for work. The node never connects to the executor, so this
-machine can be behind a firewall. The executor needs a token with the role
-executor, from --token-file or STARLING_TOKEN. The file is read again when the
-node no longer accepts the token.
+		Long: `Run jobs of a node (--node) on this machine, until Ctrl-C. The executor asks the node
+for work. The node never connects to the executor, so this machine can be behind a
+firewall. The executor needs a token with the role executor, from --token-file or
+STARLING_TOKEN. The executor reads the token file again when the node no longer accepts
+the token.
 
 The executor renews its own tokens in any of these cases:
   - the token file holds a key from starling keygen executor
@@ -52,14 +52,16 @@ The executor renews its own tokens in any of these cases:
     "URL", "client_id": "ID", "client_secret": "SECRET"}, optionally with "scope"
   - the executor's user has logged in with starling login
 
-Files and reports are kept in --data until the node has received them. After a
-stop or a crash, start the executor again: it continues where it was. Programs
-and containers keep running in the meantime. With --finish, the executor waits
-for them before it stops. Another Ctrl-C, a second later, stops it at once.
+Files and reports are kept in the --data directory until the node has received them.
+After a stop or a crash, start the executor again, and the executor resumes its work.
+Programs and containers keep running in the meantime. With --finish, the executor waits
+for the running jobs to end before stopping. To stop the executor at once, press Ctrl-C
+again at least a second later.
 
-The keys executor.*, shared.*, outbound.*, capacity.*, engines, notebooks.path,
-log.* and tracing.* of a node's configuration also apply here. starling config
-prints them. If sessions.grace isn't set here, the node's value applies.`,
+The keys executor.*, shared.*, outbound.*, capacity.*, engines, notebooks.path, log.*
+and tracing.* of a node's configuration also apply to an executor. starling config
+prints these keys. If the executor's configuration doesn't set sessions.grace, the
+node's value applies.`,
 		Example: `  starling token --user lab-7 --roles executor --data ./starling-data > token
   chmod 600 token
   starling executor --node https://broker.example.org --token-file token \
@@ -83,15 +85,15 @@ prints them. If sessions.grace isn't set here, the node's value applies.`,
 	f.StringVar(&r.name, "name", "", "name of the executor, which no other executor of the same user may have (default HOST-BACKEND)")
 	f.StringVar(&r.capacity, "capacity", "", "resources for jobs: cores=8,memory=16,storage=100,gpus=0 (GiB; default: the whole machine, or all that a batch system has)")
 	f.StringSliceVar(&r.kinds, "kinds", nil, "run only these kinds of executables: docker-container (default: all that the backend can run)")
-	f.StringArrayVar(&r.windowText, "window", nil, "a time in which the executor takes work, START/END or START/DURATION; repeat it for more (default: always)")
-	f.DurationVar(&r.lease, "lease", 0, "how long the executor may be cut off before its jobs count as lost (default: the node's choice)")
+	f.StringArrayVar(&r.windowText, "window", nil, "a time in which the executor takes work, START/END or START/DURATION; repeat the flag to give more than one (default: always)")
+	f.DurationVar(&r.lease, "lease", 0, "how long the executor may be cut off from the node before the executor's jobs count as lost (default: the node's choice)")
 	f.StringVar(&r.data, "data", "./starling-executor", "directory for the files of jobs, and for unsent reports")
 	f.BoolVar(&r.finish, "finish", false, "finish the running jobs before stopping")
-	f.BoolVar(&r.connectors, "connectors", false, "let users connect to ports of containers on this machine; the node must be able to reach them, and allow it (connect.networks)")
+	f.BoolVar(&r.connectors, "connectors", false, "let users connect to ports of containers on this machine; the node must be able to reach those ports, and the node's configuration must allow such connections (connect.networks)")
 	f.StringVar(&r.file, "config", "", "configuration file (STARLING_CONFIG)")
-	f.StringArrayVar(&r.set, "set", nil, "KEY=VALUE for any configuration key, as executor.process.bubblewrap=always")
-	f.String("log-level", "", "debug, info, warn or error")
-	f.String("log-format", "", "text or json")
+	f.StringArrayVar(&r.set, "set", nil, "KEY=VALUE for any configuration key, such as executor.process.bubblewrap=always")
+	f.String("log-level", "", "lowest level of message to log: debug, info, warn or error")
+	f.String("log-format", "", "format of the log: text or json")
 	_ = cmd.MarkFlagRequired("backend")
 	_ = cmd.MarkFlagFilename("config", "yaml", "yml")
 	_ = cmd.MarkFlagDirname("data")

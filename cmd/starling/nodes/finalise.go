@@ -15,8 +15,8 @@ func newFinalise(a *cli.App) *cobra.Command {
 back to the previous release, and features that need new kinds of records are
 turned off.
 
-Run this once, at any node, as an operator, when all nodes have the new program
-and work well. It can't be undone, so make a backup first (starling backup
+Run this command once, at any node, as an operator, when all nodes have the new program
+and work well. Finalising can't be undone, so make a backup first (starling backup
 --record).`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -35,15 +35,15 @@ jobs. With --strict, the status is also 1 if the node has a warning, for example
 because no executor is connected or the node is drained. Use --strict for
 monitoring, but not for probes that restart the node.
 
-With --config, the command checks the node on this machine that uses that
-configuration file. It doesn't verify the node's certificate, because it sends
-nothing secret.
+With --config, starling health checks the node on this machine that uses that
+configuration file. This check doesn't verify the node's certificate, because the check
+sends nothing secret.
 
-With --exchange, the command also exchanges your token as the node would, and
-fails if the new token lacks any of your groups. The command also checks that it can
-get and refresh the tokens that jobs need for other sites and for storage. You must be logged in at
-the node, have access to that storage, and be able to read the node's client
-secret.`,
+With --exchange, starling health also exchanges your token for a new token at the
+issuer, as the node would. The check fails if the new token lacks any of your groups.
+starling health also tries to get and refresh the tokens that jobs need for other sites
+and for storage. You must be logged in at the node, have access to that storage, and be
+able to read the node's client secret.`,
 		Example: `  starling health --config /etc/starling/site.yaml
   starling health --strict --node https://broker.example.org`,
 		Args: cobra.NoArgs,

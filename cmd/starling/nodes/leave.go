@@ -13,10 +13,10 @@ func NewLeave(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "leave",
 		Short: "Take a node out of its federation, and stop it",
-		Long: `Take the node given by --node out of its federation, and stop it. The node first
-sends its remaining records to the other nodes. If it is the leader, another
-node takes over. The data directory is kept, so the node rejoins when you start
-it again.
+		Long: `Take the node given by --node out of its federation, and stop the node. The node first
+sends its remaining records to the other nodes. If the node is the federation's leader,
+another node becomes the leader. The data directory is kept, so the node rejoins when
+you start it again.
 
 A node that has unfinished jobs doesn't leave, unless --force is given. The
 outcome of those jobs is recorded when the node has rejoined.`,

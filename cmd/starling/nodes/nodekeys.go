@@ -17,17 +17,18 @@ func newNodeKeys(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "keys",
 		Short: "Show which gossip keys each node has",
-		Long: `Show which gossip keys each node has, as digests. Nodes read their key file
-again when it changes. To replace the key without losing a node, do each step
-at all nodes before the next step:
+		Long: `Show which gossip keys each node has. The table shows a digest of each key. A node
+reads its key file again when the file changes. To replace the key without losing a
+node, do each step at all nodes before the next step:
 
   1. starling keygen gossip --out new.keys
      Add the new key at the end of every node's key file.
   2. When all nodes have the new key, move it to the front of the file.
-     The first key encrypts.
+     A node encrypts with the first key in its file.
   3. When all nodes use the new key, remove the old key.
 
-The lines below the table count the nodes that have and use each key.`,
+The lines below the table say how many nodes have each key, and how many nodes use that
+key.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.Connect()

@@ -17,8 +17,8 @@ func newRemoveNode(a *cli.App) *cobra.Command {
 for the lost node, record its running attempts as ended, and release the money
 that was held for its jobs. Records that the node had not yet sent are lost.
 
-If the node does come back, it rejoins and sends those records. To prevent that,
-also revoke its certificate with starling nodes revoke.
+If the node does come back, it rejoins and sends those records. To prevent the node from
+rejoining, also revoke the node's certificate with starling nodes revoke.
 
 To remove a node that still runs, use starling leave.`,
 		Args: cobra.ExactArgs(1),

@@ -21,19 +21,18 @@ func newRevokeNode(a *cli.App) *cobra.Command {
 		Use:   "revoke NODE",
 		Short: "Revoke a node's certificate, so that all nodes refuse it",
 		Long: `Revoke the certificate of a node, for example because its key was stolen. The
-revocation is recorded in the log that all nodes share. Each node then refuses
-the certificate and closes its connections. A node that is cut off does so when
-it is connected again. The revoked node also loses its vote, if the others have
-a majority without it.
+revocation is recorded in the log that all nodes share. Each node then refuses the
+certificate and closes its connections to the revoked node. A node that is cut off from
+the federation does the same after reconnecting. The revoked node also loses its vote,
+if the other nodes have a majority without that vote.
 
-Operators of two sites must agree. Each operator runs this command at their own
-node. The first command exits with
-status 1, because the second approval is still missing. If you are an operator at two
-sites, you need to run the command only once.
+Operators of two sites must agree. Each operator runs this command at their own node. At
+the first site, the command exits with status 1, because the second approval is still
+missing. If you are an operator at two sites, you need to run the command only once.
 
-Without --certificate or --fingerprint, the command revokes every certificate
-that your node has seen the named node use. That node can rejoin with a new
-certificate (starling keygen node), or after starling nodes reinstate.
+Without --certificate or --fingerprint, starling nodes revoke revokes all certificates
+of NODE that your own node has seen. NODE can rejoin with a new certificate (starling
+keygen node), or after starling nodes reinstate.
 
 The revoked node still has the gossip key. Replace that key, too (starling
 nodes keys --help).`,
@@ -93,9 +92,9 @@ func newReinstateNode(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "reinstate NODE",
 		Short: "Take back the revocation of a node's certificates",
-		Long: `Take back all revocations of a node's certificates. If the node runs, it joins
-again by itself. Don't do this if one of its keys was stolen: give it a new
-certificate instead.
+		Long: `Take back all revocations of a node's certificates. If the node is running, the node
+rejoins the federation automatically. Don't reinstate a node if one of its keys was
+stolen: give the node a new certificate instead.
 
 Like a revocation, this command needs the agreement of operators of two sites.`,
 		Example: `  starling nodes reinstate jodrell --reason "revoked by mistake"`,

@@ -17,8 +17,8 @@ func NewNodes(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "nodes [NODE]",
 		Short: "List the sites of the federation, and how full they are",
-		Long: `List the sites of the federation, or show one site in detail. Each site has one
-node. The first line says how full your site is, or the site that you name.
+		Long: `List the sites of the federation, or show one site in detail. Each site has one node.
+The first line of the output says how full your site is, or the site that you name.
 
   STATE    alive, dead or left, or:
            closed: the node is alive, but starts no new jobs at present
@@ -36,9 +36,9 @@ node. The first line says how full your site is, or the site that you name.
            vote), joining or gone. A site that doesn't run Starling is a broker.
   HEARD    the age of this information. Nodes report every 15 seconds.
 
-With --log, the table shows the replicated log: APPLIED is the last entry that
-the node has applied, LAG the number of entries that it lacks, and OUTBOX the
-number of its records that wait for the log.
+With --log, the table shows the replicated log. APPLIED is the last entry that the node
+has applied. LAG is the number of entries that the node lacks. OUTBOX is the number of
+the node's records that are waiting to enter the log.
 
 With --watch, the table is updated as the nodes change. If the output isn't a
 terminal, each change is printed as a line, or as a document with --format

@@ -44,9 +44,9 @@ func newPolicyCheck(a *cli.App) *cobra.Command {
 		Long: `Explain how a site's policy judges a request, rule by rule. No offers are made.
 The exit status is 1 if the policy denies the request.
 
-Operators can check requests of other users. With --config, the command uses
-the policy in a configuration file. It then doesn't know how much of a quota is
-already used.`,
+Operators can check requests of other users. With --config, the check uses the policy in
+a configuration file, and asks no node. The check therefore doesn't know how much of a
+quota is already used.`,
 		Example: `  starling policy check -f request.yaml
   starling policy check -f request.yaml --as alice --groups ska/pulsars
   starling policy check --config starling.yaml --as bob --image debian -- true`,
@@ -71,8 +71,8 @@ already used.`,
 	f := cmd.Flags()
 	f.StringVar(&q.config, "config", "", "check the policy in this configuration file, without a node")
 	f.StringVar(&q.whom.User, "as", "", "check for this user (for operators; default: you)")
-	f.StringSliceVar(&q.whom.Groups, "groups", nil, "groups of that user")
-	f.StringVar(&q.whom.Issuer, "issuer", "", "issuer of that user")
+	f.StringSliceVar(&q.whom.Groups, "groups", nil, "groups of the user named by --as")
+	f.StringVar(&q.whom.Issuer, "issuer", "", "token issuer of the user named by --as")
 	f.Var(a.Time(&q.at, when.Forward), "at", "when an offer would begin, in UTC: 2026-12-01, \"tomorrow 22:00\" (default: now)")
 	_ = cmd.MarkFlagFilename("config", "yaml", "yml")
 	return cmd

@@ -27,17 +27,16 @@ func NewServe(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Run a node",
-		Long: `Run a node until Ctrl-C. Configure it with a file (--config), environment
-variables (STARLING_…) and flags. Flags override environment variables, and
-these override the file. starling config prints all keys.
+		Long: `Run a node until Ctrl-C. Configure it with a file (--config), environment variables
+(STARLING_…) and flags. Flags override environment variables, and environment variables
+override the file. starling config prints all keys.
 
-Without --dev, a node needs the issuers whose tokens it accepts (auth.issuers),
-and TLS for its clients (tls.certificate and tls.key, or tls.proxied). In a
-federation it also needs a certificate and gossip keys. If one of these is
-missing, the node doesn't start.
+Without --dev, a node needs a list of trusted token issuers (auth.issuers), and TLS for
+its clients (tls.certificate and tls.key, or tls.proxied). In a federation the node also
+needs a certificate and gossip keys. If one of these is missing, the node doesn't start.
 
-The node reads keys and certificates again when their files change. On SIGHUP
-(systemctl reload) it also reads the configuration again, and applies policy,
+The node reads keys and certificates again when their files change. On SIGHUP (systemctl
+reload) the node also reads the configuration again, and applies the keys policy,
 tariff, capacity, auth.issuers, auth.roles and auth.proposals. If the file has a
 mistake, the node applies no change. The log names changes that need a restart.`,
 		Example: `  starling serve --dev
@@ -70,16 +69,16 @@ A federation of two on this machine:
 	f.String("name", "", "the node's name, a DNS label")
 	f.String("http", "", "address to listen on, HOST:PORT (default 127.0.0.1:7733)")
 	f.String("url", "", "URL at which clients reach the node")
-	f.String("data", "", "directory for all that must survive (default ./starling-data)")
+	f.String("data", "", "directory for all data that must survive a restart of the node (default ./starling-data)")
 	f.String("executors", "", "built-in executors: "+strings.Join(daemon.Backends(), ", ")+`; "" for none`)
 	f.StringVar(&capacity, "capacity", "", "resources for the built-in executors: cores=8,memory=16,storage=100,gpus=0 (GiB)")
-	f.String("log-level", "", "debug, info, warn or error")
-	f.String("log-format", "", "text or json")
-	f.String("gossip", "", "address for gossip with other nodes, HOST:PORT (default: none, no federation)")
-	f.String("gossip-advertise", "", "the address that other nodes use for it, if it differs")
-	f.String("raft", "", "address for the log and requests of other nodes, HOST:PORT")
-	f.String("raft-advertise", "", "the address that other nodes use for it, if it differs")
-	f.Bool("bootstrap", false, "start a new federation; ignored if the node belongs to one")
+	f.String("log-level", "", "lowest level of message to log: debug, info, warn or error")
+	f.String("log-format", "", "format of the log: text or json")
+	f.String("gossip", "", "address for gossip with other nodes, HOST:PORT (default: none, so the node is in no federation)")
+	f.String("gossip-advertise", "", "the address that other nodes use to gossip with this node, if different from --gossip")
+	f.String("raft", "", "address on which this node listens for the replicated log and for requests from other nodes, HOST:PORT")
+	f.String("raft-advertise", "", "the address that other nodes use to reach this node's --raft port, if different from --raft")
+	f.Bool("bootstrap", false, "start a new federation; ignored if the node already belongs to a federation")
 	f.String("join", "", "gossip addresses of nodes to join, separated by commas; needed only once")
 	f.StringArrayVar(&set, "set", nil, "KEY=VALUE for any configuration key")
 	_ = cmd.MarkFlagFilename("config", "yaml", "yml")

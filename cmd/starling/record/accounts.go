@@ -38,9 +38,9 @@ func NewAccounts(a *cli.App) *cobra.Command {
 	f.StringVar(&filter.Owner, "owner", "", "only this owner: user:NAME or proposal:ID")
 	f.StringVar(&filter.Period, "period", "", "only this semester: 2026B")
 	f.StringVar(&filter.Resource, "resource", "", "only this resource: core-seconds")
-	f.StringVar(&filter.Side, "side", "", "only this side: used, charged or held")
-	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on a page")
-	f.BoolVar(&all, "all-pages", false, "list all pages, not only the first")
+	f.StringVar(&filter.Side, "side", "", "only accounts of this kind: used, charged or held")
+	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on each page of the list")
+	f.BoolVar(&all, "all-pages", false, "list all entries; without this flag, a long list stops after its first page")
 	how.Flag(cmd)
 	return cmd
 }

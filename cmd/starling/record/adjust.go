@@ -20,14 +20,14 @@ func NewCorrect(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "correct ATTEMPT NAME=AMOUNT[UNIT]…",
 		Short: "Correct what an attempt used, and charge the difference",
-		Long: `Correct the recorded usage of an attempt that has ended, and charge the
-difference. This is for operators and accountants of the site that ran the
-attempt. The new usage is priced at the attempt's original tariff and exchange
-rate.
+		Long: `Correct the recorded usage of an attempt that has ended, and charge the difference.
+This command is for operators and accountants of the site that ran the attempt. The new
+usage is priced at the attempt's original tariff and exchange rate.
 
-ATTEMPT is an id that starling history shows. Only the resources that you name
-change. An amount of 0 removes a resource. A resource that wasn't reported
-before needs a unit. The executor's own report stays on record.`,
+ATTEMPT is an id that starling history shows. The correction applies only to the
+resources that you name. An amount of 0 removes a resource from the attempt's usage. If
+you add a resource that wasn't reported before, give a unit with the amount. The usage
+that the executor originally reported stays on record.`,
 		Example: `  starling correct 01a29896-a327 core-seconds=3600 --reason "idle cores were counted"
   starling correct 01a29896-a327 dark-time=300s poor-seeing=0s --reason "log of the night"`,
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -61,7 +61,7 @@ before needs a unit. The executor's own report stays on record.`,
 		},
 	}
 	orderFlags(a, cmd, &reason, &key)
-	cmd.Flags().StringVar(&tariff, "tariff", "", "price by this tariff, if the attempt's tariff is not on record")
+	cmd.Flags().StringVar(&tariff, "tariff", "", "price the usage by this tariff, if the attempt's original tariff is not on record")
 	return cmd
 }
 
@@ -114,16 +114,18 @@ func amended(entry *accounting.HistoryEntry, words []string) ([]accounting.Quant
 
 func NewRefund(a *cli.App) *cobra.Command {
 	return newCredit(a, "refunds", "refund", "Refund an attempt that went wrong",
-		`Refund what an attempt was charged, because something went wrong. This is for
-operators and accountants of the site that ran it. ATTEMPT is an id that
-starling history shows. An attempt is never refunded more than it was charged.`)
+		`Refund what an attempt was charged, because something went wrong. This command is for
+operators and accountants of the site that ran the attempt. ATTEMPT is an id that
+starling history shows. The refunds for an attempt never exceed the charge for that
+attempt.`)
 }
 
 func NewDiscount(a *cli.App) *cobra.Command {
 	return newCredit(a, "discounts", "discount", "Give a discount on what an attempt was charged",
-		`Give a discount on what an attempt was charged. This is for operators and
-accountants of the site that ran it. ATTEMPT is an id that starling history
-shows. To give many discounts, use the tariff instead (see starling config).`)
+		`Give a discount on what an attempt was charged. This command is for operators and
+accountants of the site that ran the attempt. ATTEMPT is an id that starling history
+shows. To give many discounts, set them in the site's tariff instead (see starling
+config).`)
 }
 
 func newCredit(a *cli.App, path, verb, short, long string) *cobra.Command {
@@ -172,7 +174,7 @@ func newCredit(a *cli.App, path, verb, short, long string) *cobra.Command {
 	}
 	orderFlags(a, cmd, &reason, &key)
 	cmd.Flags().StringVar(&resource, "resource", string(accounting.Monetary), "the resource: monetary, energy, carbon, …")
-	cmd.Flags().BoolVar(&all, "all", false, "everything that was charged")
+	cmd.Flags().BoolVar(&all, "all", false, "give back the whole amount that the attempt was charged")
 	return cmd
 }
 
@@ -183,7 +185,7 @@ func entryOf(a *cli.App, ctx context.Context, c *client.Client, typed string) (*
 
 func orderFlags(a *cli.App, cmd *cobra.Command, reason, key *string) {
 	cmd.Flags().StringVar(reason, "reason", "", "the reason, which is recorded")
-	cmd.Flags().StringVar(key, "key", "", "any text; repeating the command with the same key changes nothing")
+	cmd.Flags().StringVar(key, "key", "", "any text that identifies this change. If you repeat the change with the same key, the change is not applied twice")
 	_ = cmd.MarkFlagRequired("reason")
 }
 

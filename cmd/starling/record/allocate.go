@@ -21,20 +21,20 @@ func NewAllocate(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "allocate OWNER AMOUNT [UNIT] --reason TEXT",
 		Short: "Raise or lower the amount that an owner may be charged",
-		Long: `Raise or lower the amount that an owner may be charged in a semester. This is
+		Long: `Raise or lower the amount that an owner may be charged in a semester. This command is
 for operators and accountants.
 
 AMOUNT is added to the owner's allocation; a negative amount lowers the
 allocation. UNIT is a currency, core-hours or GPU-hours. The default unit is the
 node's currency. To allocate another resource, such as energy, use --resource.
 
-The limit is hard unless you give --soft: sites refuse jobs that would exceed
-the limit. A hard limit can't be lower than the amount already charged and held.
-The limit of a programme or a time allocation group (TAG) applies to all its
-proposals together (see starling enrol).
+The allocation is a hard limit unless you give --soft. Sites refuse jobs that would
+exceed a hard limit. A hard limit can't be lower than the amount already charged plus
+the amount held for unfinished jobs. The limit of a programme or a time allocation group
+(TAG) applies to all its proposals together (see starling enrol).
 
-An allocation belongs to the site that first granted it. Other nodes forward
-your change to that site, so you must be an accountant or operator there.`,
+An allocation belongs to the site that first granted it. Other nodes forward your change
+to that site, so you must be an accountant or operator of that site.`,
 		Example: `  starling allocate proposal:P-7 100 EUR --reason "TAC, 12 June"
   starling allocate proposal:P-7 50000 core-hours --reason "TAC, 12 June"
   starling allocate proposal:P-7 --reason "returned" -- -20
@@ -97,7 +97,7 @@ your change to that site, so you must be an accountant or operator there.`,
 	f.BoolVar(&soft, "soft", false, "allow the limit to be exceeded")
 	f.Var(a.Time(&start, when.Forward), "start", "start of the period, as 2026-09-01 (default: the semester's start)")
 	f.Var(a.Time(&end, when.Forward), "end", "end of the period (default: the semester's end)")
-	f.StringVar(&key, "key", "", "any text; repeating the command with the same key changes nothing")
+	f.StringVar(&key, "key", "", "any text that identifies this change. If you repeat the change with the same key, the change is not applied twice")
 	_ = cmd.MarkFlagRequired("reason")
 	return cmd
 }
@@ -107,13 +107,14 @@ func NewEnrol(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "enrol OWNER",
 		Short: "Name an owner, and place it in a programme or a TAG",
-		Long: `Give an owner a name, and place the owner in a programme or a time allocation
-group (TAG). This is for operators and accountants. A TAG contains programmes,
-and a programme contains proposals. The limit of a TAG or a programme applies to
-all its proposals together.
+		Long: `Give an owner a name, and place the owner in a programme or a time allocation group
+(TAG). This command is for operators and accountants. A TAG contains programmes, and a
+programme contains proposals. The limit of a TAG or a programme applies to all its
+proposals together.
 
---name alone only renames the owner, and --in alone only moves the owner. With
-neither flag, the owner is removed from its programme or TAG.`,
+If you give only --name, the owner is renamed but not moved. If you give only --in, the
+owner is moved but not renamed. With neither flag, the owner is removed from its
+programme or TAG.`,
 		Example: `  starling enrol proposal:P-7 --name "Deep field" --in programme:surveys`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

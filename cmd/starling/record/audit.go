@@ -25,8 +25,8 @@ func NewAudit(a *cli.App) *cobra.Command {
 newest records come first.
 
 Operators and auditors see all records. Other users see the records of their own
-requests. CSV and JSON lines contain all records that match, unless --limit is
-given.`,
+requests. With -o csv or -o jsonl, the output contains all records that match, unless
+--limit is given.`,
 		Example: `  starling audit --denied --since yesterday
   starling audit --object 019a9c1e-6e2b-8000-8000-3f1c0a9b7d21
   starling audit --user alice -o csv > alice.csv`,
@@ -55,12 +55,12 @@ given.`,
 	f.StringVar(&filter.Decision, "decision", "", "only these decisions: allowed or denied")
 	f.BoolVar(&denied, "denied", false, "only denied requests")
 	f.StringVar(&filter.At, "at", "", "only decisions of this node")
-	f.StringVar(&filter.Trace, "trace", "", "only records of the request with this trace (Starling-Trace in the answer)")
+	f.StringVar(&filter.Trace, "trace", "", "only records of the request with this trace id; the node gives the id in the Starling-Trace header of its answer")
 	f.Var(a.Time(&filter.Since, when.Back), "since", "only records from this time on: 2026-12-20, yesterday, 24h")
 	f.Var(a.Time(&filter.Until, when.Back), "until", "only records before this time")
-	f.BoolVar(&filter.Oldest, "oldest", false, "the oldest first")
-	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on a page")
-	f.BoolVar(&all, "all-pages", false, "list all pages, not only the first")
+	f.BoolVar(&filter.Oldest, "oldest", false, "list the oldest records first")
+	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on each page of the list")
+	f.BoolVar(&all, "all-pages", false, "list all entries; without this flag, a long list stops after its first page")
 	cmd.MarkFlagsMutuallyExclusive("decision", "denied")
 	how.Flag(cmd)
 	return cmd

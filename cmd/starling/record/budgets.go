@@ -30,9 +30,9 @@ Operators, accountants and auditors see the allocations of all owners.
              minutes without use. In a pipe, the column is called NODES
   LEFT       the allocation, minus the three amounts above
 
-You are never charged more than a hard limit. If jobs use more, the excess is
-shown as "overrun". Jobs can exceed a soft limit; the list then names those
-jobs.`,
+An allocation is either a hard limit or a soft limit. You are never charged more than a
+hard limit. If jobs use more than a hard limit allows, the excess is shown as "overrun".
+Jobs can exceed a soft limit; the list then names those jobs.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			filter.Resource = cmp.Or(string(accounting.ResourceOfHours(filter.Resource)), filter.Resource)
@@ -64,8 +64,8 @@ jobs.`,
 	f.StringVar(&filter.Owner, "owner", "", "only this owner: proposal:ID, programme:ID, tag:ID or user:NAME")
 	f.StringVar(&filter.Period, "period", "", "only this semester, such as 2026B")
 	f.StringVar(&filter.Resource, "resource", "", "only this resource, such as monetary or core-hours")
-	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on a page")
-	f.BoolVar(&all, "all-pages", false, "list all pages, not only the first")
+	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on each page of the list")
+	f.BoolVar(&all, "all-pages", false, "list all entries; without this flag, a long list stops after its first page")
 	how.Flag(cmd)
 	return cmd
 }

@@ -53,7 +53,7 @@ the charge.`,
 		},
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "what is wrong with the charge")
-	cmd.Flags().StringVar(&answer, "answer", "", "close the dispute with this answer, and leave the charge")
+	cmd.Flags().StringVar(&answer, "answer", "", "close the dispute with this answer, and leave the charge unchanged")
 	cmd.MarkFlagsMutuallyExclusive("reason", "answer")
 	return cmd
 }

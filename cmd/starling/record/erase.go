@@ -15,15 +15,15 @@ func NewErase(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "erase USER --yes",
 		Short: "Replace a person by a pseudonym at all sites, and keep the sums",
-		Long: `Replace a user's id and name by a random pseudonym in the history, the ledger and
-the audit trail, and delete what the user's jobs have reported. All amounts
-stay. Each site then deletes the user's jobs, commands, results, uploads
-and home. This can't be undone. The user's jobs must have ended.
+		Long: `Replace a user's id and name by a random pseudonym in the history, the ledger and the
+audit trail, and delete what the user's jobs have reported. All recorded amounts stay
+the same. Each site then deletes the user's jobs, commands, results, uploads and home.
+This can't be undone. The user's jobs must have ended before you erase the user.
 
-This is for operators, and needs the approval of two sites. An operator of each
-site runs the same command at that site's node. The first command exits with
-status 1, because the second approval is still missing. If you are an operator
-of two sites, one command is enough.
+This command is for operators, and needs the approval of two sites. An operator of each
+site runs the same command at that site's node. At the first site, the command exits
+with status 1, because the second approval is still missing. If you are an operator of
+two sites, you need to run the command only once.
 
 "starling approvals" lists the sites that haven't finished erasing.
 

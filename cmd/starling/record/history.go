@@ -24,10 +24,11 @@ func NewHistory(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history [ATTEMPT|JOB]",
 		Short: "List the attempts to run jobs, or show one attempt",
-		Long: `List the attempts to run jobs, the newest first, or show one attempt in
-full. If you name a job, the command shows that job's attempts.
+		Long: `List the attempts to run jobs, the newest first, or show one attempt in full. If you
+name a job, starling history shows that job's attempts.
 
-CSV and JSON lines contain all attempts that match, unless --limit is given.`,
+With -o csv or -o jsonl, the output contains all attempts that match, unless --limit is
+given.`,
 		Example: `  starling history --phase failed
   starling history --owner proposal:P-7 --since 2026-08-01 -o csv > P-7.csv
   starling history -o jsonl | jq .session`,
@@ -102,9 +103,9 @@ CSV and JSON lines contain all attempts that match, unless --limit is given.`,
 	f.StringVar(&filter.Trace, "trace", "", "only jobs accepted by the request with this trace id")
 	f.Var(a.Time(&filter.Since, when.Back), "since", "only attempts started at or after this time: 2026-12-20, yesterday, 24h")
 	f.Var(a.Time(&filter.Until, when.Back), "until", "only attempts started before this time")
-	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on a page")
+	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on each page of the list")
 	f.BoolVar(&updates, "updates", false, "list everything that the executor reported about the attempt")
-	f.BoolVar(&all, "all-pages", false, "list all pages, not only the first")
+	f.BoolVar(&all, "all-pages", false, "list all entries; without this flag, a long list stops after its first page")
 	cli.FlagAliases(cmd, map[string]string{"session": "job", "at": "site"})
 	how.Flag(cmd)
 	return cmd

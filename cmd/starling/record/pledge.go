@@ -29,12 +29,13 @@ func NewPledge(a *cli.App) *cobra.Command {
 		Use:   "pledge",
 		Short: "Pledge this site's core-hours, GPU-hours and storage",
 		Long: `Record the resources that your node's site promises to deliver in a period. This
-is for the site's operators and accountants. "starling report" compares the
+command is for the site's operators and accountants. "starling report" compares the
 pledge with the resources delivered. A pledge doesn't limit any job.
 
-A new amount replaces the amount pledged earlier for the same period, and 0
-withdraws that amount. Resources that you don't name keep their amounts. The
-pledge also records the speed of the site's cores (site.computePerformance).`,
+A new amount replaces the amount pledged earlier for the same period. An amount of 0
+withdraws the pledge for that resource. Resources that you don't name keep their
+amounts. The pledge also records the speed of the site's cores
+(site.computePerformance).`,
 		Example: `  starling pledge --period 2027A --core-hours 1.5M --gpu-hours 20k
   starling pledge --period 2027A --storage 500TB`,
 		Args: cobra.NoArgs,

@@ -22,11 +22,11 @@ var reportFlags = []struct {
 }{
 	{"period", "period", "2026B, 2026, 2026Q4, 2026-12, or a range: 2026-04..2027-03 (default: this semester)", true, true},
 	{"site", "site", "only this site", true, true},
-	{"by", "by", "only the table by site, proposal or user, with all its rows", false, true},
-	{"reference", "reference", "GFLOP/s of a normalised core (default 10)", false, true},
+	{"by", "by", "show only one table, with all its rows: site, proposal or user", false, true},
+	{"reference", "reference", "speed of the reference core for the column NORMALISED, in GFLOP/s (default 10)", false, true},
 	{"vo", "vo", "for APEL: the virtual organisation", true, false},
-	{"site-name", "siteName", "for APEL: the site's name there (default: the node's)", true, false},
-	{"hepscore", "hepscore", "for APEL: HEPScore23 of one of the site's cores", true, false},
+	{"site-name", "siteName", "for APEL: the site's name in APEL (default: the node's name)", true, false},
+	{"hepscore", "hepscore", "for APEL: the HEPScore23 benchmark score of one of the site's cores", true, false},
 }
 
 // NewReport returns the command that compares pledges with what was delivered.
@@ -35,9 +35,9 @@ func NewReport(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "report",
 		Short: "Show what sites pledged and delivered, and who used it",
-		Long: `Show what each site pledged and delivered in a period, and how much proposals
-and users have used. Work counts in the month in which it ended. Users see all
-sites, their own usage, and their proposals' usage.
+		Long: `Show what each site pledged and delivered in a period, and how much proposals and users
+have used. Usage is counted in the month in which the work ended. Users see all sites,
+their own usage, and their proposals' usage.
 
   UTILISATION  the delivered amount, as a percentage of the pledge
   NORMALISED   core-hours, scaled to a core of the reference speed. If a site
@@ -47,8 +47,9 @@ sites, their own usage, and their proposals' usage.
   WAIT         the time from a job's earliest allowed start to its real start
   KWH, CO2E    energy and carbon, as the site's tariff estimates them
 
--o csv combines all tables into one. -o apel writes APEL summary records. If you
-send a month again with another --hepscore or --vo, APEL counts the month twice.`,
+-o csv combines all tables into one. -o apel writes APEL summary records. If you send a
+month's records to APEL again with a different --hepscore or --vo, APEL counts the month
+twice.`,
 		Example: `  starling report
   starling report --period 2026Q4
   starling report --period 2026 --by proposal -o csv > 2026.csv

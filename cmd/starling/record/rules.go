@@ -14,10 +14,10 @@ import (
 
 const twoSites = `
 
-This is for accountants and operators, and needs the approval of two sites. One
-person at each site runs the same command at that site's node. The first command
-exits with status 1, because the second approval is still missing. If you have
-the role at two sites, one command is enough.`
+This command is for accountants and operators, and needs the approval of two sites. One
+person at each site runs the same command at that site's node. At the first site, the
+command exits with status 1, because the second approval is still missing. If you are an
+accountant or operator at two sites, you need to run the command only once.`
 
 // showRules makes a command that prints a part of the federation's rules.
 func showRules(a *cli.App, cmd *cobra.Command, name string, part func(*accounting.Rules) any, show func(*accounting.Rules) error) *cobra.Command {
@@ -56,7 +56,7 @@ you accept the offer. If there is no such rate, the site makes you no offer.`,
 	cmd.AddCommand(&cobra.Command{
 		Use:     "set CURRENCY PRICE CURRENCY",
 		Short:   "Record an exchange rate",
-		Long:    "Record what one unit of a currency costs in another. The rate converts in both\ndirections, and replaces the previous rate." + twoSites,
+		Long:    "Record what one unit of a currency costs in another currency. The rate converts in both\ndirections, and replaces the previous rate." + twoSites,
 		Example: "  starling rates set EUR 160 JPY",
 		Args:    cobra.ExactArgs(3),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -87,8 +87,9 @@ func NewGrantors(a *cli.App) *cobra.Command {
 	cmd := showRules(a, &cobra.Command{
 		Use:   "grantors",
 		Short: "Show which sites may allocate",
-		Long: `Show which sites' accountants and operators may allocate and enrol. Until the
-federation names such sites with "starling grantors set", every site may.`,
+		Long: `Show which sites' accountants and operators may use starling allocate and starling
+enrol. Until the federation names such sites with "starling grantors set", every site
+may use both commands.`,
 	}, "grantors", func(r *accounting.Rules) any { return r.Grantors }, func(r *accounting.Rules) error {
 		cli.Say(a.Out, "%s may allocate", display.Clean(accounting.Grantors{Sites: r.Grantors}.String()))
 		return nil
@@ -97,7 +98,7 @@ federation names such sites with "starling grantors set", every site may.`,
 	set := &cobra.Command{
 		Use:     "set (SITE… | --all)",
 		Short:   "Name the sites that may allocate",
-		Long:    "Replace the list of sites that may allocate. Allocations that other sites have\ngranted stay in force, but only the listed sites can change them." + twoSites,
+		Long:    "Replace the list of sites that may allocate. Allocations that other sites have\ngranted stay in force, but only the listed sites can change those allocations." + twoSites,
 		Example: "  starling grantors set uksrc jpsrc",
 		Args: func(_ *cobra.Command, args []string) error {
 			if all != (len(args) == 0) {
@@ -125,10 +126,11 @@ func NewApprovals(a *cli.App) *cobra.Command {
 	return showRules(a, &cobra.Command{
 		Use:   "approvals",
 		Short: "List the orders that wait for a second site",
-		Long: `List the changes that one site has approved in the last seven days, and that
-still need the approval of a second site. Two sites must approve exchange rates,
-grantors, revoking or reinstating a node, erasing a user, and changes to a
-removed site's charges or allocations.
+		Long: `List the changes that one site has approved in the last seven days, and that still need
+the approval of a second site. Two sites must approve each of these changes: changing an
+exchange rate, naming the sites that may allocate (grantors), revoking or reinstating a
+node, erasing a user, and changing the charges or allocations of a site that was
+removed.
 
 Each entry shows a command. To approve the change, run that command at your own
 node. The list also shows erasures that some sites haven't finished.`,

@@ -21,10 +21,11 @@ func NewAccept(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "accept OFFER",
 		Short: "Accept an offer, or the best offer of an offer set",
-		Long: `Accept an offer by its id. Its job then runs at the time that was offered.
+		Long: `Accept an offer by its id. The job then runs at the time that was offered.
 
-An offer set is the answer of all sites to one request. Give the set's id to accept
-its best offer, or add --pick to choose another offer. The other offers of the set are rejected.`,
+An offer set is the answer of all sites to one request. Give the set's id to accept the
+best offer in the set, or add --pick to choose another offer. The other offers of the
+set are rejected.`,
 		Args:              cli.One("an offer or an offer set"),
 		ValidArgsFunction: completeSessions(a, ivoa.SessionOffered),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -53,7 +54,7 @@ its best offer, or add --pick to choose another offer. The other offers of the s
 		},
 	}
 	cmd.Flags().BoolVar(&best, "best", false, "accept the best offer of an offer set (default)")
-	cmd.Flags().StringVar(&pick, "pick", "", "the offer of an offer set to accept: earliest, cheapest or its number")
+	cmd.Flags().StringVar(&pick, "pick", "", "which offer of the offer set to accept: earliest, cheapest, or the offer's number")
 	cmd.MarkFlagsMutuallyExclusive("best", "pick")
 	return cmd
 }

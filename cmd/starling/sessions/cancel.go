@@ -21,11 +21,12 @@ func NewCancel(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cancel (JOB… | --all | [--user USER] [--phase PHASE] [--name NAME])",
 		Short: "Stop jobs and free their resources",
-		Long: `Stop jobs and free their resources. Name them, or select them at all sites
-with flags. Flags select only your own jobs unless you give --user. An array
-or a workflow is selected as a whole.
+		Long: `Stop jobs and free their resources. Either name the jobs, or use flags to select jobs
+at all sites. Flags select only your own jobs unless you give --user. An array or a
+workflow is selected as a whole.
 
-The exit status is 1 if a job couldn't be cancelled, or a site didn't answer.`,
+The exit status is 1 if a job couldn't be cancelled. The status is also 1 if a site
+didn't answer, because that site may have jobs that were not cancelled.`,
 		Example: `  starling cancel fit
   starling cancel --phase waiting
   starling cancel --user alice --name fit`,

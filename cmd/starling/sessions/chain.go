@@ -28,13 +28,15 @@ func NewSync(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sync JOB…",
 		Short: "Copy a job's changes back into your local --workdir",
-		Long: `Apply a job's changes to the local directory that you submitted the job from. The changes
-are the files that the job has written, changed or deleted. In a chain of jobs that share
-a directory, the changes of the earlier jobs are applied too.
-Nothing changes until all files have arrived. After an interruption, repeat the command.
+		Long: `Apply a job's changes to the local directory that you submitted the job from. The
+changes are the files that the job has written, changed or deleted. In a chain of jobs
+that share a directory, the changes of the earlier jobs are applied too. Your directory
+doesn't change until all files have been downloaded. After an interruption, run starling
+sync again.
 
-If you and the job have changed the same file, your file and its subdirectory stay as they
-are. The command then deletes nothing, and exits with status 1.`,
+If you and the job have changed the same file, your file and the subdirectory that
+contains your file stay as they are. After such a conflict, starling sync deletes no
+files. The exit status is then 1, because some of the job's changes were not applied.`,
 		Example:           "  starling sync --dry-run image\n  starling sync image",
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -16,10 +16,10 @@ func NewChange(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "change JOB",
 		Short: "Change the size, run time or site of a job that waits",
-		Long: `Change the resources, time limit or sites of a waiting job. The job keeps its id,
-but is placed and priced again, and loses any reserved start time. If no site
-accepts the change, the job stays as it was. For an array, the change applies to
-all runs that haven't started.`,
+		Long: `Change the resources, time limit or sites of a waiting job. The job keeps its id, but
+Starling chooses the job's site and calculates its price again. The job loses any
+reserved start time. If no site accepts the change, the job stays as it was. For an
+array, the change applies to all runs that haven't started.`,
 		Example: `  starling change fit --memory 16 --for 4h
   starling change extract --site uksrc,espsrc`,
 		Args:              cli.One("a job"),

@@ -18,15 +18,16 @@ func NewConnect(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "connect JOB [NAME]",
 		Short: "Print a link to a notebook or another page that a job serves",
-		Long: `Print a link that opens a job's notebook, or another page that it serves,
-in a browser. The link works once, and for one minute. The browser then has
-access until the job ends.
+		Long: `Print a link that opens a job's notebook, or another page that the job serves, in a
+browser. The link works only once, and expires after one minute. A browser that has
+opened the link has access to the page until the job ends.
 
 Give NAME if the job has several such pages. The link points to your own node, even if
 another site runs the job.
 
-With --forward, the pages are shown at an address of this machine until Ctrl-C.
-This works with every node, but only for browsers on this machine.`,
+With --forward, starling connect serves the job's pages at an address on your own
+machine until you press Ctrl-C. Forwarding works with every node, but only for browsers
+on this machine.`,
 		Args:              sessionAndName,
 		ValidArgsFunction: completeSessions(a, ivoa.SessionRunning),
 		RunE: func(cmd *cobra.Command, args []string) error {

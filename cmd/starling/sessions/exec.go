@@ -25,24 +25,26 @@ func NewExec(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "exec (-f FILE | [flags] -- COMMAND…)",
 		Short: "Run a command as if it ran here: for scripts and pipes",
-		Long: `Run a command at the best site as if it ran here. The command reads the standard
-input of starling exec. Its output appears unchanged on standard output and
-standard error. Starling prints messages of its own only if something goes wrong,
-or if a file named in the command isn't uploaded.
+		Long: `Run a command at the best site as if it ran on your own machine. Your program reads the
+standard input of starling exec. The program's output appears unchanged on standard
+output and standard error. Starling prints messages of its own only if something goes
+wrong, or if a file named in COMMAND isn't uploaded.
 
-The command begins when all of the standard input has been read. Some callers,
-such as ssh, keep the input open: add < /dev/null if the command needs no input.
+Your program starts only after starling exec has read all of the standard input. Some
+callers, such as ssh, keep the input open, so starling exec keeps waiting. If your
+program needs no input, add < /dev/null.
 
-At a terminal, a shell or an interpreter without arguments is interactive, and the
-job ends when you exit. --tty makes any command interactive.
+If you are at a terminal and COMMAND is a shell or an interpreter without arguments, the
+job is interactive. The job then ends when you exit the shell or interpreter. --tty
+makes any program interactive.
 
-The exit status is the command's own. The status is 128+N if signal N ended the command,
-as in a shell, and 127 or 126 if there is no such command or it can't be started.
-The status is 125 if Starling couldn't run the job, or doesn't know how it ended. A message
-then says why.
+starling exec exits with the exit status of your program. As in a shell, the status is
+128+N if signal N ended the program, 127 if the program doesn't exist, and 126 if the
+program can't be started. The status is 125 if Starling couldn't run the job, or doesn't
+know how the job ended. A message then says why.
 
-Ctrl-C and SIGTERM cancel the job and wait until the job has ended. Another Ctrl-C,
-a second later, ends the wait.`,
+On Ctrl-C or SIGTERM, starling exec cancels the job and waits until the job has ended.
+To stop waiting, press Ctrl-C again at least a second later.`,
 		Example: `  starling exec -- wc -l < catalogue.csv
   starling exec --cores 4 --for 1h -- python3 fit.py > fit.json || echo "failed: $?"
   zcat survey.gz | starling exec -- sort -u | head

@@ -20,9 +20,9 @@ func NewExplain(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "explain JOB",
 		Short: "Say why a job has failed or waits",
-		Long: `Say why a job has failed or waits, and what to do. A timeline follows: how long the
-job was in each phase, and why. You can ask any node, also long after the job has
-ended. At a terminal, JOB defaults to your newest job.`,
+		Long: `Say why a job has failed or is waiting, and what you can do. A timeline then shows how
+long the job was in each phase, and why. You can ask any node, even long after the job
+has ended. At a terminal, JOB defaults to your newest job.`,
 		Example: `  starling explain 019a9c1e-6e2b-8000-8000-3f1c0a9b7d21
   starling explain 019a9c1e-6e2b-8000-8000-3f1c0a9b7d21 -o json | jq .waitedSeconds`,
 		Args:              jobOrNone(a),
@@ -46,7 +46,7 @@ ended. At a terminal, JOB defaults to your newest job.`,
 			return printExplanation(a, told)
 		},
 	}
-	cmd.Flags().StringVar(&user, "user", "", "JOB is the name of a job of this user (for operators); an id needs no --user")
+	cmd.Flags().StringVar(&user, "user", "", "look for the name JOB among this user's jobs (for operators). If JOB is an id, you don't need --user")
 	return cmd
 }
 

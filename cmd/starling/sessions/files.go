@@ -86,10 +86,10 @@ func NewFiles(a *cli.App) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringArrayVar(&get, "get", nil, "download this file or directory; repeat it for more")
+	f.StringArrayVar(&get, "get", nil, "download this file or directory; repeat the flag to give more than one")
 	f.BoolVar(&all, "all", false, "download all files")
-	f.BoolVar(&asCrate, "crate", false, "with --all, add the provenance, which makes the directory an RO-Crate")
-	f.BoolVar(&withUploads, "with-uploads", false, "with --crate, add the small files that you uploaded; they may hold secrets")
+	f.BoolVar(&asCrate, "crate", false, "with --all, also download the record of how the results were made, which makes the directory an RO-Crate")
+	f.BoolVar(&withUploads, "with-uploads", false, "with --crate, add the small files that you uploaded with the job. Take care: those files may contain secrets")
 	f.StringVarP(&dir, "directory", "d", ".", "directory for the downloaded files")
 	f.StringVar(&into, "download", "", "download all files into this directory; each run of an array gets a subdirectory")
 	cmd.MarkFlagsMutuallyExclusive("get", "all", "download")

@@ -16,8 +16,10 @@ func NewHold(a *cli.App) *cobra.Command {
 	return queueCommand(a, ivoa.QueueHold, "held", &cobra.Command{
 		Use:   "hold JOB…",
 		Short: "Keep waiting jobs from starting",
-		Long: `Keep waiting jobs from starting until they are released. A held job
-loses its reservation. Holding an array holds all its runs that have not started; runs that have started go on. JOB_17 holds only run 17.
+		Long: `Keep waiting jobs from starting until they are released. A held job loses its reserved
+start time. Holding an array holds all its runs that have not started; runs that have
+started go on. To hold a single run, add the run's index: JOB_17 means run 17 of the
+array JOB.
 
 Only an operator can release a job that an operator has held.`,
 	})
@@ -34,9 +36,9 @@ func NewFront(a *cli.App) *cobra.Command {
 	return queueCommand(a, ivoa.QueueFront, "at the front of the queue", &cobra.Command{
 		Use:   "front JOB…",
 		Short: "Move queued jobs to the front (for operators)",
-		Long: `Move queued jobs before all others but urgent ones. Nothing is stopped for
-them, and reservations keep their slots. You must be an operator of the site
-that has the job.`,
+		Long: `Move queued jobs ahead of all other queued jobs, except urgent jobs. No running job is
+stopped to make room, and jobs with a reserved start time keep that time. You must be an
+operator of the site that has the job.`,
 	})
 }
 

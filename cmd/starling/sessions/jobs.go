@@ -22,8 +22,8 @@ func NewJobs(a *cli.App) *cobra.Command {
 		Use:     "jobs [JOB]",
 		Aliases: []string{"sessions"},
 		Short:   "List your jobs, or show one",
-		Long: `List your jobs at all sites, the newest first, or show one.
-Offers that you didn't accept are listed with --all, and in JSON and YAML.
+		Long: `List your jobs at all sites, the newest first, or show one job. Offers that you didn't
+accept are listed only if you give --all, or if the output format is JSON or YAML.
 
 JOB is the job's id, the beginning of its id, or its name. All commands
 accept these three forms.
@@ -31,8 +31,8 @@ accept these three forms.
 With --proposal, the list has the jobs that this proposal pays for: your own, and
 those that other members have shared.
 
-If a site doesn't answer, its jobs have their last known phase, and a warning
-names the site.`,
+If a site doesn't answer, that site's jobs are listed with their last known phase, and a
+warning names the site.`,
 		Args: cli.OneOrNone("a job"),
 		Example: `  starling jobs --phase running,waiting
   starling jobs -o json --all-pages`,
@@ -132,10 +132,10 @@ names the site.`,
 	f.Var(a.Time(&filter.Until, when.Back), "until", "only jobs created before this time")
 	f.StringVar(&filter.PartOf, "part-of", "", "only the runs of this array, or the steps of this workflow")
 	f.BoolVar(&filter.Here, "here", false, "only jobs at the node that you ask")
-	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on a page")
+	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on each page of the list")
 	f.BoolVar(&everything, "all", false, "also list offers that were not accepted")
 	f.BoolVar(&queue, "all-users", false, "list the waiting and running jobs of all users (for operators)")
-	f.BoolVar(&all, "all-pages", false, "list all pages, not only the first")
+	f.BoolVar(&all, "all-pages", false, "list all entries; without this flag, a long list stops after its first page")
 	cli.FlagAliases(cmd, map[string]string{"owner": "user"})
 	return cmd
 }

@@ -23,12 +23,14 @@ func NewLogs(a *cli.App) *cobra.Command {
 		Use:   "logs JOB",
 		Short: "Print the output of a job",
 		Long: `Print the standard output of a job. For an array, each line begins with the index of
-its run. JOB_INDEX names a single run, as in fit_17.
+its run. To see a single run, add the run's index to the array's name (JOB_INDEX), as in
+fit_17.
 
-At a terminal, JOB defaults to your newest job. The last lines of the standard error
-follow there if the job has failed or has printed nothing else.
+At a terminal, JOB defaults to your newest job. If the job has failed or its standard
+output is empty, a terminal also shows the last lines of the job's standard error.
 
-The output is from the last attempt. --all-attempts prints the earlier attempts first.`,
+If the job was started more than once, you see the output of the last attempt.
+--all-attempts prints the output of the earlier attempts first.`,
 		Args:              jobOrNone(a),
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -43,10 +45,10 @@ The output is from the last attempt. --all-attempts prints the earlier attempts 
 			return l.print(cmd.Context(), a, c, typed)
 		},
 	}
-	cmd.Flags().BoolVarP(&l.follow, "follow", "f", false, "continue until the job ends")
+	cmd.Flags().BoolVarP(&l.follow, "follow", "f", false, "keep printing new output until the job ends")
 	cmd.Flags().BoolVar(&l.stderr, "stderr", false, "print the standard error instead of the standard output")
 	cmd.Flags().BoolVar(&l.all, "all-attempts", false, "print the output of earlier attempts too")
-	cmd.Flags().Var(cli.Positive(&l.tail), "tail", "print only this many lines from the end; for an array, name a run as JOB_INDEX")
+	cmd.Flags().Var(cli.Positive(&l.tail), "tail", "print only this many lines from the end of the output. For an array, you must name a single run (JOB_INDEX), as in fit_17")
 	cmd.MarkFlagsMutuallyExclusive("tail", "follow")
 	cmd.MarkFlagsMutuallyExclusive("tail", "all-attempts")
 	return cmd

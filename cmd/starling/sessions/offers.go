@@ -19,12 +19,12 @@ func NewOffers(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "offers [-f FILE | [flags] [-- COMMAND…]]",
 		Short: "Show where and when a job can run, and what it costs",
-		Long: `Show each site's start and price for a job.
+		Long: `Show when each site can start a job, and at what price.
 
-With --estimate, or without a command, an image or a file, you get estimates,
-and the sites reserve nothing for you. Otherwise the sites hold their offers for you until
-you accept one, reject them, or they expire. Other users' jobs may have to wait
-meanwhile.`,
+You get only estimates if you give --estimate, or if you name nothing to run (no
+COMMAND, image or file). For an estimate, the sites reserve nothing for you. Otherwise
+the sites hold their offers for you until you accept an offer or reject the offers, or
+until the offers expire. Other users' jobs may have to wait while the offers are held.`,
 		Example: `  starling offers --cores 4 --for 8h
   starling offers -f request.yaml
   starling offers --cores 2:8 --memory 4 --for 30m -- wc -l /input/table.vot`,

@@ -22,10 +22,12 @@ func NewProvenance(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "provenance JOB",
 		Short: "Print how a job's results were made, as an RO-Crate",
-		Long: `Print the metadata of an RO-Crate for a job that has ended: its command, image,
-inputs and results with their checksums, sites, times and energy. Earlier jobs whose
-results the job has read are described too. Values of variables and credentials in URLs are
-hidden. If a part is missing, a message names it, and the exit status is 1.`,
+		Long: `Print the metadata of an RO-Crate for a job that has ended. The metadata give the job's
+command line and image, the inputs and results with their checksums, and the job's
+sites, times and energy. If the job read the results of earlier jobs, those jobs are
+described too. The values of environment variables are hidden, and so are credentials in
+URLs. If part of the provenance is missing, a message names that part, and the exit
+status is 1 because the record is incomplete.`,
 		Example: `  starling provenance merge > merge.json
   starling rerun merge.json`,
 		Args:              cli.One("a job"),

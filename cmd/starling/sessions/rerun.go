@@ -22,25 +22,29 @@ func NewRerun(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rerun JOB|CRATE",
 		Short: "Run a job again, or the failed runs of an array",
-		Long: `Run a job that has ended again, and follow it as starling run does. The new job has
-a new id, and the same name, options and proposal. If you have changed local files
-that the job used, they are uploaded again. --memory, --cores, --for, --storage and
---site replace the original values.
+		Long: `Repeat a job that has ended, and follow the new job as starling run does. The new job
+has a new id, but keeps the original job's name, options and proposal. If you have
+changed local files that the job used, those files are uploaded again. --memory,
+--cores, --for, --storage and --site replace the original values.
 
-A rerun does not read a script's #STARLING or #SBATCH lines again. It depends on
-the same completed jobs as the original job did. You get a warning if those lines
-or jobs have changed: submit with starling run to use the changes.
+A rerun does not read a script's #STARLING or #SBATCH lines again. If the original job
+waited for other jobs, the rerun depends on those same completed jobs. You get a warning
+if the script's lines or those other jobs have changed. To use the changes, submit the
+job with starling run instead.
 
-With --failed, only the runs of an array that have not completed run again. The new
-array includes the runs that completed earlier, so its logs, its files and
---data session:NAME cover the whole array.
+With --failed, Starling repeats only those runs of an array that did not complete. The
+new array includes the runs that completed earlier, so its logs, its files and --data
+session:NAME cover the whole array.
 
-CRATE is the path of an RO-Crate: a directory with a slash, such as results/, or a
-.json file. The crate's job runs on the same image and inputs, and is refused if
-they have changed. Starling looks for the job's uploads by checksum, in the crate's
-directory and the current directory. The exit status is 0 only if the new files and
-links are identical to the crate's. For a job without files, the standard output
-is compared.`,
+CRATE is the path of an RO-Crate, which is a record of how a job's results were made.
+The path is either a directory, written with a slash, such as results/, or a .json file.
+The job that the crate describes runs again with the same image and inputs. Starling
+refuses the rerun if the image or the inputs have changed. Starling looks in the crate's
+directory and the current directory for the files that were uploaded with the original
+job, and recognises the files by their checksums. Starling then checks that the results
+were reproduced: the exit status is 0 only if the new files and links are identical to
+those that the crate describes. If the job has no result files, Starling compares the
+standard output instead.`,
 		Example: `  starling rerun fit
   starling rerun fit --memory 16 --for 4h
   starling rerun extract --failed --download results
@@ -89,13 +93,13 @@ is compared.`,
 	}
 	flags.ChangeFlags(cmd)
 	f := cmd.Flags()
-	f.BoolVar(&failed, "failed", false, "only the runs that failed, were cancelled, or ended at a lost site")
-	f.StringArrayVarP(&secrets.Variables, "env", "e", nil, "NAME=VALUE of a variable that the crate hides; can be repeated")
+	f.BoolVar(&failed, "failed", false, "repeat only those runs of an array that failed, were cancelled, or ended at a lost site")
+	f.StringArrayVarP(&secrets.Variables, "env", "e", nil, "a crate hides the values of environment variables, so give a value again here, as NAME=VALUE; can be repeated")
 	f.StringArrayVar(&secrets.URLs, "url", nil, "if the crate hides a URL's query or password, give the complete URL here; can be repeated")
 	f.StringVar(&r.dir, "download", "", "download the job's files to this directory when the job has ended")
 	f.BoolVarP(&r.quiet, "quiet", "q", false, "don't show the output of the program")
 	f.BoolVar(&r.detach, "detach", false, "print the id of the new job, and don't wait for it")
-	verboseFlag(a, cmd, "also show phases, usage every minute, charges in detail, and each file")
+	verboseFlag(a, cmd, "also show the job's phases, the job's resource usage every minute, detailed charges, and each file's name")
 	cmd.MarkFlagsMutuallyExclusive("detach", "download")
 	_ = cmd.MarkFlagDirname("download")
 	return cmd

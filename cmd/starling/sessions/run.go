@@ -21,14 +21,16 @@ func NewRun(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run (-f FILE | [flags] -- COMMAND… | [flags] SCRIPT… | --notebook [flags] [NOTEBOOK])",
 		Short: "Run a command at the best site, and follow it",
-		Long: `Run a command at the best site, and follow it to its end. After Ctrl-C the job
-continues. Starling's own messages go to standard error. The exit status is 0 if the
-job completed and its whole output was shown. For scripts and pipes use starling exec,
-which prints nothing of its own and has the program's exit status.
+		Long: `Run a command at the best site, and follow the job until the job ends. If you press
+Ctrl-C, the job keeps running. Starling's own messages go to standard error. The exit
+status is 0 if the job completed and its whole output was shown. For scripts and pipes
+use starling exec, which prints nothing of its own and exits with your program's exit
+status.
 
-A script that begins with #! is uploaded. Its first comments can set flags, as in
-"#STARLING --cores 4 --for 2h"; the command line overrides them. A workflow (-f) is
-uploaded with the files that it names, and its outputs are printed as JSON.`,
+If you name a script that begins with #!, Starling uploads the script. Comments at the
+top of the script can set flags, as in "#STARLING --cores 4 --for 2h". Flags on the
+command line override flags in the script. A workflow (-f) is uploaded together with the
+files that the workflow names. The workflow's outputs are printed as JSON.`,
 		Example: `  starling run -- echo hello
   starling run job.sh
   starling run -f request.yaml --download results
@@ -70,15 +72,15 @@ uploaded with the files that it names, and its outputs are printed as JSON.`,
 	r.Flags(cmd)
 	r.ArrayFlags(cmd)
 	f := cmd.Flags()
-	f.BoolVar(&r.Wish.Notebook, "notebook", false, "open Jupyter in your browser, with the named notebook (a file or a URL); the job ends when you quit Jupyter, and keeps your notebooks")
-	f.StringVar(&r.Wish.Idle, "idle", "", "end the notebook when no kernel has worked for so long: 30m, 8h, never (default: the site's choice)")
-	f.StringVar(&r.pick, "pick", "", "the offer to accept: earliest, cheapest or its number (default: the best)")
+	f.BoolVar(&r.Wish.Notebook, "notebook", false, "open Jupyter in your browser, with the named notebook (a file or a URL); the job ends when you quit Jupyter, and your notebooks are kept")
+	f.StringVar(&r.Wish.Idle, "idle", "", "end the notebook job when all Jupyter kernels have been idle for this long: 30m, 8h, never (default: the site's choice)")
+	f.StringVar(&r.pick, "pick", "", "the offer to accept: earliest, cheapest, or the offer's number (default: the best)")
 	f.StringVar(&r.dir, "download", "", "download the results to DIR when the job ends")
-	f.StringVar(&r.resume, "resume", "", "go on with this failed run of a workflow, without repeating its finished steps")
+	f.StringVar(&r.resume, "resume", "", "continue the failed workflow JOB, without repeating the finished steps")
 	f.BoolVar(&r.sync, "sync", false, "copy the files that the job has created or changed back to your --workdir")
 	f.BoolVarP(&r.quiet, "quiet", "q", false, "don't show the output of the program")
 	f.BoolVar(&r.detach, "detach", false, "print the id of the job, and don't wait for it")
-	verboseFlag(a, cmd, "also show the offers, phases, charges in detail, and each file")
+	verboseFlag(a, cmd, "also show the offers, the job's phases, detailed charges, and each file's name")
 	cmd.MarkFlagsMutuallyExclusive("detach", "download")
 	cmd.MarkFlagsMutuallyExclusive("detach", "sync")
 	cmd.MarkFlagsMutuallyExclusive("file", "sync")

@@ -22,15 +22,17 @@ func NewSbatch(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   Sbatch + " [OPTION…] [SCRIPT [ARGUMENT…] | --wrap COMMAND]",
 		Short: "Submit a script as Slurm's sbatch does, for existing pipelines",
-		Long: `Submit a script with the current directory, and print the job's id as sbatch does.
-Without a script or --wrap, the script is read from the standard input.
-The command takes the same options as #SBATCH lines, plus --parsable, --version and
---wait. With --wait, it exits with the job's status. Starling's own flags go into #STARLING lines
-of the script, or into variables such as STARLING_NODE and STARLING_PROPOSAL.
+		Long: `Submit a script, upload the current directory with the script, and print the job's id
+as sbatch does. Without a script or --wrap, the script is read from the standard input.
+starling sbatch takes the same options as #SBATCH lines, plus --parsable, --version and
+--wait. With --wait, starling sbatch waits for the job, and exits with the job's exit
+status. Starling's own flags go into #STARLING lines of the script, or into variables
+such as STARLING_NODE and STARLING_PROPOSAL.
 
-With STARLING_WORKDIR=home@SITE:PATH the job works in that directory at the site,
-and only the script is sent. If your pipeline also calls sbatch in subdirectories
-of a local directory DIR, set STARLING_WORKDIR=DIR=home@SITE:PATH.
+With STARLING_WORKDIR=home@SITE:PATH the job works in that directory at the site, and
+only the script is sent. If your pipeline also calls sbatch in subdirectories of a local
+directory DIR, set STARLING_WORKDIR=DIR=home@SITE:PATH. Each job then starts in the
+matching subdirectory at the site.
 
 Job ids are UUIDs. The job gets only the environment variables that --export names.
 

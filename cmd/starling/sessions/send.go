@@ -19,8 +19,8 @@ func NewSend(a *cli.App) *cobra.Command {
 		Use:   "send JOB",
 		Short: "Send results that have not arrived",
 		Long: `Try again to send a job's results to the destination that --output named, for example
-after you were given permission to write there. The program doesn't run again, and files that have
-arrived are not sent again.
+after you were given permission to write to that destination. The program doesn't run
+again, and files that have arrived are not sent again.
 
 The exit status is 0 if all files have arrived.`,
 		Example:           `  starling send fit`,

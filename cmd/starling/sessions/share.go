@@ -19,15 +19,17 @@ func NewShare(a *cli.App) *cobra.Command {
 	return sharingCommand(a, true, &cobra.Command{
 		Use:   "share JOB…",
 		Short: "Let the members of a job's proposal read it",
-		Long: `Let your colleagues read a job's request, logs and files. Your colleagues are the members
-of the proposal that pays for the job. Sharing an array or a workflow shares all of its runs or
-steps, also later ones. Members can't change the job or connect to it.
+		Long: `Let your colleagues read a job's request, logs and files. Your colleagues are the
+members of the proposal that pays for the job. Sharing an array or a workflow shares all
+of its runs or steps, including runs or steps that are created later. Members can't
+change the job or connect to it.
 
-They don't see the values of environment variables, or the queries and
-passwords of URLs. They do see the command, and all that the program prints.
+Your colleagues don't see the values of environment variables, or the query strings and
+passwords in URLs. Your colleagues do see the job's command line, and everything that
+the program prints.
 
-"starling run --share" shares a job from the start, and "starling unshare" makes
-it private again. For a site's fair-share order, see "starling shares".`,
+"starling run --share" shares a job from the start, and "starling unshare" makes the job
+private again. For a site's fair-share order, see "starling shares".`,
 		Example: `  starling share fit
   starling jobs --proposal P-7`,
 	})

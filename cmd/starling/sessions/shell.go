@@ -22,15 +22,16 @@ func NewShell(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "shell JOB [-- COMMAND…]",
 		Short: "Open a terminal in a running job, or run a command in it",
-		Long: `Open a terminal in one of your running jobs, or run a command in it. You see the
-job's files, processes and environment, and share its cores and memory. JOB_INDEX
-is one run of an array. Leaving the shell doesn't end the job.
+		Long: `Open a terminal in one of your running jobs, or run a program (COMMAND) inside that
+job. You see the job's files, processes and environment, and share its cores and memory.
+To enter one run of an array, add the run's index to the array's name (JOB_INDEX), as in
+fit_17. Leaving the shell doesn't end the job.
 
-The command gets a terminal if standard input and output are both terminals.
-Otherwise its input and output pass unchanged, as in a pipe.
+Your program gets a terminal if your standard input and output are both terminals.
+Otherwise the program's input and output pass unchanged, as in a pipe.
 
-The exit status is that of the command, or 125 if it couldn't be run, or if the
-job or the connection ended first.`,
+starling shell exits with the exit status of your program. The status is 125 if the
+program couldn't be run, or if the job or the connection ended before the program did.`,
 		Example: `  starling shell fit
   starling shell fit -- top
   starling shell fit_17 -- cat partial.csv > partial.csv`,

@@ -17,9 +17,9 @@ func NewSoftware(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "software [SEARCH]",
 		Short: "List the programs that you can run by name, without an image",
-		Long: `List the programs that you can run by name: --image ska:wsclean@3.4. Without the
-version, you get the newest stable version. With SEARCH, the list
-has only the programs whose name or description contains that text.`,
+		Long: `List the programs that you can run by name, as in --image ska:wsclean@3.4. Without the
+version, you get the newest stable version. With SEARCH, the list has only the programs
+whose name or description contains that text.`,
 		Example: `  starling software wsclean
   starling run --image ska:wsclean@3.4 -- wsclean --version`,
 		Args:              cobra.ArbitraryArgs,

@@ -17,13 +17,12 @@ func NewUploads(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "uploads",
 		Short: "Show or free the space that your uploads use",
-		Long: `Show how much space your uploads take at the node. Uploads are the files that you
-have sent, for example with
---workdir or --data. The node deletes them by itself when no job has used them for a
-while.
+		Long: `Show how much space your uploads take at the node. Uploads are the files that you have
+sent, for example with --workdir or --data. The node deletes an upload automatically
+when no job has used that upload for a while.
 
---delete deletes them now, except those that a job or an open offer needs, at any site.
-Your home and the results of jobs stay as they are.`,
+--delete deletes your uploads now. An upload is kept if a job or an open offer at any
+site still needs that upload. Your home and the results of jobs stay as they are.`,
 		Example: `  starling uploads
   starling uploads --delete`,
 		Args: cobra.NoArgs,

@@ -18,9 +18,9 @@ func NewWait(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "wait JOB…",
 		Short: "Wait until jobs have ended",
-		Long: `Wait until jobs have ended, and print how they ended. The exit status is 0 if
-all were completed, and 1 if not. With -o json, exitCode is the exit status of a
-program.`,
+		Long: `Wait until jobs have ended, and print how they ended. The exit status is 0 if all the
+jobs completed successfully, and 1 if any job did not. With -o json, the field exitCode
+gives the exit status of each job's program.`,
 		Example: `  a=$(starling run --detach -- python3 one.py)
   b=$(starling run --detach -- python3 two.py)
   starling wait $a $b && starling files $a --all`,

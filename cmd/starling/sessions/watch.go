@@ -18,9 +18,10 @@ func NewWatch(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "watch JOB",
 		Short: "Follow a job until it ends",
-		Long: `Follow a job until it ends. The exit status is 0 if the job was completed.
-It is 1 if the job failed, was cancelled or was never accepted, or if --tail
-couldn't show the whole output. At a terminal, JOB defaults to your newest job.`,
+		Long: `Follow a job until it ends. The exit status is 0 if the job was completed. The status
+is 1 if the job failed, was cancelled or was never accepted. With --tail, the status is
+also 1 if part of the job's output couldn't be shown. At a terminal, JOB defaults to
+your newest job.`,
 		Args:              jobOrNone(a),
 		ValidArgsFunction: completeSessions(a, active...),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -43,7 +44,7 @@ couldn't show the whole output. At a terminal, JOB defaults to your newest job.`
 		},
 	}
 	cmd.Flags().BoolVar(&tail, "tail", false, "also show the output of the program")
-	verboseFlag(a, cmd, "also show phases, usage every minute, charges in detail, and each file")
+	verboseFlag(a, cmd, "also show the job's phases, the job's resource usage every minute, detailed charges, and each file's name")
 	return cmd
 }
 

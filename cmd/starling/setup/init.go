@@ -22,14 +22,14 @@ func NewInit(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init",
 		Short: "Make the configuration and the keys of a new node",
-		Long: `Write the configuration and the keys of a new node and its executor, for the
-systemd units starling and starling-executor. At a terminal, the command asks
-for the settings that you don't give as flags. It never overwrites a file.
+		Long: `Write the configuration and the keys of a new node and its executor, for the systemd
+units starling and starling-executor. At a terminal, starling init asks for the settings
+that you don't give as flags. Existing files are never overwritten.
 
-The node starts a new federation, or joins an existing federation with --join.
-Without --tls-cert, the command makes a certificate for the URL. Users must then
-pass --ca until you replace that certificate. New certificates last five years,
-and a new CA lasts ten years.`,
+The node starts a new federation, or joins an existing federation with --join. Without
+--tls-cert, starling init makes a certificate for the node's URL. Users must then pass
+--ca until you replace that certificate. New certificates last five years, and a new CA
+lasts ten years.`,
 		Example: `  starling init --start
   starling init --start --url https://broker.uksrc.example.org \
       --issuer https://iam.example.org/ --operators srcnet/uksrc/operators \
@@ -42,17 +42,17 @@ and a new CA lasts ten years.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&s.name, "name", "", "name of the node, a DNS label; it can't be changed later (default: the host's name)")
+	f.StringVar(&s.name, "name", "", "name of the node, a DNS label; the name can't be changed later (default: the host's name)")
 	f.StringVar(&s.url, "url", "", "URL at which users reach the node")
 	f.StringVar(&s.issuer, "issuer", "", "URL of the OpenID Connect issuer at which your users log in")
 	f.StringVar(&s.client, "client", "", "id of the issuer's public client that starling login uses (default starling)")
 	f.StringVar(&s.users, "users", "", "group whose members may use the site (default: all users of the issuer)")
 	f.StringVar(&s.operators, "operators", "", "group of the site's operators, or user:NAME for a single operator")
 	f.StringVar(&s.proposals, "proposals", "", "groups whose members may charge a proposal, as ska/proposals/{proposal} (default: as in the invitation)")
-	f.StringVar(&s.proofs, "proofs", "", "on or off: accept Starling's own proofs of a user's roles from other nodes; off is recommended (default on)")
+	f.StringVar(&s.proofs, "proofs", "", "on or off: whether this node accepts Starling's own cryptographic proofs of a user's roles when other nodes send such proofs; off is recommended (default on)")
 	f.StringVar(&s.certificate, "tls-cert", "", "TLS certificate for the URL, PEM (default: a new certificate)")
 	f.StringVar(&s.key, "tls-key", "", "key of the TLS certificate, PEM")
-	f.BoolVar(&s.proxied, "proxied", false, "a proxy on this machine ends TLS, and passes requests on to 127.0.0.1:7733")
+	f.BoolVar(&s.proxied, "proxied", false, "use this flag if a proxy on this machine handles TLS, and passes requests on to 127.0.0.1:7733")
 	f.StringVar(&s.advertise, "advertise", "", "host by which other nodes reach this node (default: the URL's host)")
 	f.StringVar(&s.capacity, "capacity", "", "resources for jobs: cores=8,memory=16,storage=100,gpus=0 (GiB; default: the whole machine)")
 	f.StringVar(&s.shared, "shared", "", "directory for homes and results, on a file system that the site's machines share (default: none)")

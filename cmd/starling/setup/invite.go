@@ -25,11 +25,11 @@ key, and the settings that all nodes share: the gossip keys, the issuers, who
 counts as a user, and who may charge proposals.
 Each site assigns other roles itself.
 
-The command needs the federation's CA. If the CA is not beside the node's
-configuration, give its directory with --authority. The new certificate lasts
-five years, or until the CA expires.
+starling invite needs the federation's certificate authority (CA). If the CA is not
+stored beside the node's configuration file, give the CA's directory with --authority.
+The new certificate lasts five years, or until the CA expires if that is sooner.
 
-Anybody who has the file can act as the new node, so send it securely.`,
+Anybody who has the file can act as the new node, so send the file securely.`,
 		Example: `  starling invite jpsrc
   scp jpsrc.invitation root@broker.jpsrc.example.org:
   ssh -t root@broker.jpsrc.example.org starling init --join jpsrc.invitation`,

@@ -20,7 +20,7 @@ type Reading struct{ consistency string }
 // Flag declares --consistency.
 func (r *Reading) Flag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&r.consistency, "consistency", "",
-		"local: read the node's copy of the record (default); strong: include everything that any node has recorded")
+		"how up to date the answer must be: local (the default) reads this node's copy of the federation's record; strong includes everything that any node has recorded")
 }
 
 // Read connects to the node, lets a command read the record, and says on the side

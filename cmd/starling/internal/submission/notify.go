@@ -14,8 +14,8 @@ import (
 // notifyFlags declares the flags of notifications.
 func (q *Request) notifyFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringArrayVar(&q.Wish.Notify, "notify", nil, "where to report the job's start and end: a webhook's URL, or just mailto: for the email address of your login")
-	f.StringSliceVar(&q.Wish.NotifyOn, "notify-on", nil, "events for --notify: start, end, fail (default: all)")
+	f.StringArrayVar(&q.Wish.Notify, "notify", nil, "where to report the job's start and end: a webhook's URL, or the bare word \"mailto:\" to use the email address of your login")
+	f.StringSliceVar(&q.Wish.NotifyOn, "notify-on", nil, "which events are reported to the --notify address: start, end, fail (default: all)")
 	_ = cmd.RegisterFlagCompletionFunc("notify-on", cobra.FixedCompletions(ivoa.NotifyEvents(), cobra.ShellCompDirectiveNoFileComp))
 }
 

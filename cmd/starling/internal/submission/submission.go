@@ -83,46 +83,46 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVarP(&q.file, "file", "f", "", "a request (YAML, JSON or XML) or a workflow (CWL or Snakemake); -f - reads the standard input")
 	f.StringVar(&q.parameters, "params", "", "file with the parameters of a workflow, in YAML or JSON")
 	f.StringVar(&q.engine, "engine", "", "engine that runs a workflow, such as toil-cwl-runner (default: the site's choice)")
-	f.BoolVar(&q.Print, "print-request", false, "print the request and don't send it")
+	f.BoolVar(&q.Print, "print-request", false, "print the job's request instead of submitting the job")
 	f.StringVar(&q.options.Placement, "placement", "", "how offers are ranked: "+strings.Join(placement.Names(), ", ")+" (default: the node's choice)")
-	f.StringVar((*string)(&q.options.Priority), "priority", "", "low (the job may be preempted), normal, or urgent if the site allows it (default: normal)")
-	f.BoolVar(&q.options.NoRestart, "no-restart", false, "never start the program a second time, even if its machine or site is lost")
-	f.BoolVar(&q.options.Requeue, "requeue", false, "at the time limit, queue the job again if the program has saved a new checkpoint")
+	f.StringVar((*string)(&q.options.Priority), "priority", "", "the job's priority: low, normal or urgent. A low-priority job may be stopped to make room for other jobs. Urgent priority needs the site's permission (default: normal)")
+	f.BoolVar(&q.options.NoRestart, "no-restart", false, "never start the program a second time, even if the job's machine or site is lost")
+	f.BoolVar(&q.options.Requeue, "requeue", false, "when the job reaches its time limit, queue the job again, provided that the program has saved a new checkpoint")
 	f.BoolVar(&q.options.Crate, "crate", false, "add a record of provenance (an RO-Crate) to results that are sent or downloaded")
-	f.BoolVar(&q.options.Shared, "share", false, "let the members of the paying proposal read the job, its logs and its files")
-	f.IntVar(&q.options.RetryWithMore, "retry-with-more", 0, "if the job runs out of memory or time, retry with twice as much, up to N times (default: 0)")
+	f.BoolVar(&q.options.Shared, "share", false, "let the members of the proposal that pays for the job read the job, its logs and its files")
+	f.IntVar(&q.options.RetryWithMore, "retry-with-more", 0, "if the job runs out of memory or time, retry with twice as much memory or time, up to N times (default: 0)")
 	f.StringSliceVar(&q.sites, "site", nil, "run the job only at these sites: uksrc,spsrc (default: any site)")
 	f.StringVar(&q.Wish.Name, "name", "", "name of the job, to use in place of its id")
 	f.StringVar(&q.Wish.Image, "image", "", "container image or SIF file (default: no container)")
 	f.StringVar(&q.Wish.Cores, "cores", "", "CPU cores: 4, or a range such as 2:8 (default: 1)")
 	f.StringVar(&q.Wish.Memory, "memory", "", "memory: 4 (GiB), 512M, or a range 4:8 (default: 1 GiB)")
 	f.StringVar(&q.Wish.Machines, "machines", "", "run the job on N machines at once; --cores, --memory and --gpus are per machine (default: 1)")
-	f.BoolVar(&q.Wish.MPI, "mpi", false, "run the command under MPI, with one rank per core")
-	f.BoolVar(&q.Wish.Dask, "dask", false, "start a Dask cluster on the job's machines, and run the command once")
-	f.StringVar(&q.Wish.Ranks, "ranks", "", "MPI ranks or Dask workers on each machine")
+	f.BoolVar(&q.Wish.MPI, "mpi", false, "run your program under MPI, with one rank per core")
+	f.BoolVar(&q.Wish.Dask, "dask", false, "start a Dask cluster on the job's machines, and run your program once")
+	f.StringVar(&q.Wish.Ranks, "ranks", "", "number of MPI ranks or Dask workers on each machine")
 	f.StringVar(&q.Wish.GPUs, "gpus", "", "GPUs: 1, or a range such as 1:4 (default: none)")
-	f.StringVar(&q.Wish.GPUModel, "gpu-model", "", "GPU model, or a word of its name: A100; A100,H100 accepts either (default: any model)")
+	f.StringVar(&q.Wish.GPUModel, "gpu-model", "", "GPU model, or one word of the model's name, such as A100. A list such as A100,H100 accepts either model (default: any model)")
 	f.StringArrayVar(&q.Wish.Attributes, "attribute", nil, "an attribute that the machine must have, such as instrument=IO:O")
-	f.StringVar(&q.Wish.Storage, "storage", "", "disk space for the working directory and the first --output: 20 (GiB), 500M, or a range 10:50 "+
+	f.StringVar(&q.Wish.Storage, "storage", "", "disk space for the working directory and the job's first --output directory: 20 (GiB), 500M, or a range 10:50 "+
 		"(default: 1 GiB, more with large uploads)")
 	f.StringVar(&q.Wish.For, "for", "", "time limit: 10m, 2h, 1d, 1:30:00 (default: usually 1h)")
-	f.StringVar(&q.Wish.Start, "start", "", "when to start, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval: 2026-12-01/P1D "+
+	f.StringVar(&q.Wish.Start, "start", "", "when to start the job, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval in which to start, such as 2026-12-01/P1D "+
 		"(default: as soon as possible)")
 	f.StringArrayVar(&q.Wish.Data, "data", nil, "a file, directory or URL that the job finds in /input\n"+
 		"  stored:   home:PATH, proposal:PATH, STORE@NODE:PATH\n"+
 		"  results:  session:JOB\n"+
 		"  archives: SCOPE:NAME, ivo://…, vos://…, s3+https://…\n"+
 		"  verified: URL#sha256=…&size=BYTES\n"+
-		"SOURCE:/path puts the data at another path. SOURCE:rw gives the job a writable copy; "+
-		"SOURCE:rw,keep keeps that copy even if it is unchanged")
+		"SOURCE:/path puts the data at /path instead of in /input. SOURCE:rw gives the job a writable copy; "+
+		"SOURCE:rw,keep keeps that copy as a result even if the job doesn't change the copy")
 	f.StringVar(&q.Wish.Workdir, "workdir", "", "working directory; --workdir . uploads the current one\n"+
-		"With home@SITE:PATH, a command works directly in that directory at the site")
+		"If you give home@SITE:PATH, the job works directly in that directory at the site")
 	f.BoolVar(&q.Wish.ScriptOnly, "script-only", false,
-		"if --workdir is a directory at a site, upload only the job script, even if the job's arguments name other local files")
+		"upload only the job script, and not the other local files that the job's arguments name. This flag applies when --workdir is a directory at a site")
 	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory whose files are kept as results, such as /output. "+
 		"To also send a directory or a file somewhere, add the destination: /output=home:results/ or /output=URL")
 	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "set an environment variable for the job")
-	f.BoolVar(&q.stdin, "stdin", false, "send the standard input to the program, even from a pipe")
+	f.BoolVar(&q.stdin, "stdin", false, "send your standard input to the job's program. Without this flag, starling run normally doesn't send input that comes from a pipe")
 	f.Float64Var(&q.Wish.MaxCost, "max-cost", 0, "the most that the job may cost (default: no limit)")
 	q.notifyFlags(cmd)
 	_ = cmd.MarkFlagFilename("file", "yaml", "yml", "json", "xml", "cwl", "smk")
@@ -134,14 +134,14 @@ func (q *Request) Flags(cmd *cobra.Command) {
 // ArrayFlags declares the flags of `run` alone: what they ask for is accepted in one step.
 func (q *Request) ArrayFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&q.Wish.Array, "array", "", "run the command once per index: 1-50, 0-100:10 or 1,5,9; 1-50%4 runs four at a time")
+	f.StringVar(&q.Wish.Array, "array", "", "run your program once for each index, such as 1-50, 0-100:10 or 1,5,9. With 1-50%4, at most four runs are active at a time")
 	f.StringArrayVar(&q.Wish.Each, "each", nil, "run the command once per file: --each '*.fits'\n"+
-		"FILES is a quoted pattern, a directory, a dataset or a @LIST. {file} in the command stands for the file. The flag can be repeated")
-	f.StringSliceVar(&q.Wish.After, "after", nil, "start when these jobs have completed")
+		"FILES is a quoted pattern, a directory, a dataset, or @LIST, where LIST is a file that lists the files. In your program's arguments, {file} stands for each run's file. The flag can be repeated")
+	f.StringSliceVar(&q.Wish.After, "after", nil, "start this job when the named jobs have completed")
 	f.Var(cli.Positive(&q.Wish.MaxFailures), "max-failures", "stop the array when this many runs have failed")
-	f.StringSliceVar(&q.Wish.AfterAny, "after-any", nil, "start when these jobs have ended, even if they have failed")
-	f.BoolVar(&q.freshWorkdir, "fresh-workdir", false, "start from your local --workdir, without the changes made by the jobs that this job waits for")
-	f.StringSliceVar(&q.Wish.AfterEach, "after-each", nil, "start run N when run N of these arrays has completed")
+	f.StringSliceVar(&q.Wish.AfterAny, "after-any", nil, "start this job when the named jobs have ended, even if they have failed")
+	f.BoolVar(&q.freshWorkdir, "fresh-workdir", false, "start from your local --workdir only. Without this flag, a job that waits for other jobs also gets the changes that those jobs made to the directory")
+	f.StringSliceVar(&q.Wish.AfterEach, "after-each", nil, "start run N of this array when run N of each named array has completed")
 }
 
 // Build reads or builds the request, and adds the options that are sent as headers.
