@@ -190,7 +190,7 @@ END`},
 		starling change $job --cores 3; await says '^3 $' squeue -h -t PENDING -u nobody -o %C
 		as spsrc drain; free=$(SITE=uksrc,spsrc submit -- true); queued $free; pending 2
 		as spsrc resume; await phase $free COMPLETED; says 'moved from uksrc to spsrc' starling explain $free
-		as uksrc drain; await pending 0; says 'drained' starling queue --site uksrc
+		as uksrc drain; await pending 0; await says 'drained' starling queue --site uksrc
 		scancel $other; as uksrc resume; starling wait $job; prints $job '^3 $'`},
 	{name: "an array that waits in Slurm uses an idle site", only: "slurm", alone: true, federated: true, unmoved: true, script: `
 		other=$(sbatch --parsable --chdir=/ --output=/dev/null --exclusive --time=5:00:00 --wrap 'sleep 900'); trap "scancel $other; as spsrc resume || true" EXIT
