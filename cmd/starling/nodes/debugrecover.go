@@ -21,8 +21,9 @@ Voters are the nodes that vote on the entries of the federation's shared log.
 
 Without flags, starling debug recover shows how much of the federation's log this node
 has, and changes nothing. Stop all remaining nodes, and run starling debug recover
-without flags at each node. Choose the node whose log ends last: the node that shows the
-highest term or, if the terms are equal, the highest entry. That node has every entry
+without flags at each node. Each node shows two numbers for the
+end of its log: a term and an entry. Choose the node with the highest term. If the
+terms are equal, choose the node with the highest entry. That node has every entry
 that any remaining node has applied. Recover that node with --yes, and let the other
 nodes rejoin.
 

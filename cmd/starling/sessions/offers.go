@@ -59,7 +59,7 @@ until the offers expire. Other users' jobs may have to wait while the offers are
 	}
 	q.Flags(cmd)
 	verboseFlag(a, cmd, "also show each offer's id, and the reasons for its rank")
-	cmd.Flags().BoolVar(&q.Estimate, "estimate", false, "show only starts and prices, and have the sites hold nothing")
+	cmd.Flags().BoolVar(&q.Estimate, "estimate", false, "show only starts and prices, and reserve nothing")
 	return cmd
 }
 
