@@ -10,7 +10,6 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/federation/text"
 	"starling/node/engine"
 	"starling/node/foreign"
 	"starling/node/problem"
@@ -70,17 +69,14 @@ func (svc *Service) follow(ctx context.Context, k key) error {
 // round asks the broker once, and stores what follows from its answer.
 func (f *follower) round(ctx context.Context, s *store.Session) error {
 	r, failure := foreign.Report{}, errors.New("this node's configuration no longer lists it")
-	if b := f.brokers[s.Remote.Broker]; b != nil {
+	b := f.brokers[s.Remote.Broker]
+	if b != nil {
 		r, failure = align(ctx, b, s)
-		if failure == nil {
-			defer func() { f.last = r }()
-		}
-		if failure == nil && (hasBegun(r) || store.Terminal(r.Phase) && !s.Attempt.Ref.IsZero()) && !store.Terminal(s.Phase) {
-			if done, err := f.takeOutput(ctx, b, r); !done {
-				return err
-			}
-		} else if failure == nil && !s.Attempt.Ref.IsZero() && store.Terminal(r.Phase) && !f.tryCopy(ctx, b, s.Attempt.Ref, r) {
-			return nil // the last lines of a program that was stopped may yet come
+	}
+	if failure == nil {
+		defer func() { f.last = r }()
+		if done, err := f.takeOutput(ctx, b, s, r); !done {
+			return err
 		}
 	}
 	if ctx.Err() != nil {
@@ -108,26 +104,39 @@ func hasBegun(r foreign.Report) bool {
 	return true
 }
 
-// takeOutput opens the session's attempt if it has none, and copies its output. It is done
-// unless the session's end has to wait for another try.
-func (f *follower) takeOutput(ctx context.Context, b *foreign.Broker, r foreign.Report) (done bool, err error) {
-	var attempt identity.UUID
-	if err := f.Engine.Do(ctx, func(tx *engine.Tx) error {
-		if s := tx.Session(f.id); s.In(store.Active) {
-			if s.Attempt.Ref.IsZero() {
-				s = f.open(tx, s)
-			}
-			if !r.Started.Equal(f.last.Started) {
-				s = noteRestart(tx, s, r)
-			}
-			s = f.noteEnd(tx, s, r)
-			attempt = s.Attempt.Ref
-		}
-		return nil
-	}); err != nil || attempt.IsZero() {
+// takeOutput copies a session's output, if there can be any. It is done unless the session's end has to wait for another try.
+func (f *follower) takeOutput(ctx context.Context, b *foreign.Broker, s *store.Session, r foreign.Report) (done bool, err error) {
+	isLastCopy := store.Terminal(r.Phase) && !s.Attempt.Ref.IsZero()
+	if store.Terminal(s.Phase) { // the last lines of a program that was stopped may yet come
+		return !isLastCopy || f.tryCopy(ctx, b, s.Attempt.Ref, r), nil
+	}
+	if !isLastCopy && !hasBegun(r) {
+		return true, nil
+	}
+	attempt, err := f.noteAttempt(ctx, r)
+	if err != nil || attempt.IsZero() {
 		return false, err
 	}
 	return f.tryCopy(ctx, b, attempt, r), nil
+}
+
+// noteAttempt opens the session's attempt if it has none, and stores the reported times. The result is zero if the session has ended here.
+func (f *follower) noteAttempt(ctx context.Context, r foreign.Report) (attempt identity.UUID, err error) {
+	err = f.Engine.Do(ctx, func(tx *engine.Tx) error {
+		s := tx.Session(f.id)
+		if !s.In(store.Active) {
+			return nil
+		}
+		if s.Attempt.Ref.IsZero() {
+			s = f.open(tx, s)
+		}
+		if !r.Started.Equal(f.last.Started) {
+			s = noteRestart(tx, s, r)
+		}
+		attempt = f.noteEnd(tx, s, r).Attempt.Ref
+		return nil
+	})
+	return attempt, err
 }
 
 // tryCopy copies an attempt's output. It is done unless the last of the output deserves another try.
@@ -174,174 +183,19 @@ func isFinal(status int) bool {
 	}, status)
 }
 
-const silenceTemplate = "{site} gives no news of the session: {reason}. It is asked again"
-
-// failed handles a round without an answer. A broker that is only silent may well be running the
-// program, so the session waits for it at least until its planned end.
-func (f *follower) failed(tx *engine.Tx, s *store.Session, why error) {
-	now, denied := tx.Now(), foreign.HasStatus(why, http.StatusNotFound) || foreign.HasStatus(why, http.StatusGone)
-	if !denied {
-		f.doubted = 0 // an outage between two denials confirms neither
-	}
-	isForgotten := denied && f.doubtEnds(now)
-	isLost := now > s.Plan.End && now.Sub(max(f.heard, f.ended)) > scheduling.SpanOf(f.Sessions.Lapse)
-	switch {
-	case (isForgotten || isLost) && store.Terminal(f.last.Phase): // during the wait for its output
-		f.reported(tx, s, f.last)
-	case isForgotten:
-		f.giveUp(tx, f.fail(tx, s, "{site} no longer knows the job"))
-	case store.Terminal(s.Phase):
-		f.keepCancelling(tx, s)
-	case errors.As(why, new(errRefused)):
-		f.fail(tx, s, "{site} refused the acceptance of its offer: {reason}; ask again", "reason", why.Error())
-	case isLost:
-		f.fail(tx, s, "{site} hasn't answered for {time}, and the job's planned end has passed: {reason}",
-			"time", text.Duration(f.Sessions.Lapse), "reason", why.Error())
-	case !says(s, silenceTemplate) || f.silence != why.Error():
-		f.silence = why.Error()
-		f.Log.Warn("another broker gives no news of a session", "broker", s.Remote.Broker, "session", s.ID.String(), "error", why)
-		tx.Change(s, func(s *store.Session) {
-			s.Remote = new(*s.Remote)
-			s.Remote.SilentSince = cmp.Or(s.Remote.SilentSince, f.lastSeen(s))
-			store.Retell(s, now, ivoa.LevelWarn, silenceTemplate, "site", string(s.Remote.Broker), "reason", why.Error())
-		})
-	}
-}
-
-// lastSeen is until when a session is known to have run. Answers aren't stored, so after a restart of this node only its start is known.
-func (f *follower) lastSeen(s *store.Session) scheduling.Instant {
-	if f.last.Phase == "" {
-		return s.Attempt.Running
-	}
-	return f.heard
-}
-
-// doubtEnds notes an answer that may be a passing mistake, and reports whether such answers have lasted too long for that.
-func (f *follower) doubtEnds(now scheduling.Instant) bool {
-	f.doubted = cmp.Or(f.doubted, now)
-	return now.Sub(f.doubted) >= doubtFor
-}
-
-const cancelTemplate = "{site} hasn't confirmed the end yet, and the program may still run there. It is told again"
-
-// keepCancelling handles a session that has ended here, and isn't known to have at the broker.
-func (f *follower) keepCancelling(tx *engine.Tx, s *store.Session) {
-	switch now := tx.Now(); {
-	case now > max(s.Plan.End, s.Modified).Add(cancelFor):
-		f.Log.Error("another broker never confirmed the end of a session", "broker", s.Remote.Broker, "session", s.ID.String(), "remote", s.Remote.ID.String())
-		f.giveUp(tx, tx.Change(s, func(s *store.Session) {
-			store.Tell(s, now, ivoa.LevelWarn, "{site} never confirmed the end", "site", string(s.Remote.Broker))
-		}))
-	case !says(s, cancelTemplate):
-		tx.Change(s, func(s *store.Session) {
-			store.Tell(s, now, ivoa.LevelWarn, cancelTemplate, "site", string(s.Remote.Broker))
-		})
-	}
-}
-
 func says(s *store.Session, template string) bool {
 	return len(store.WithoutMessage(s.Messages, template)) < len(s.Messages)
 }
 
-// reported takes in what the broker says.
-func (f *follower) reported(tx *engine.Tx, s *store.Session, r foreign.Report) {
-	now, before := tx.Now(), f.heard
-	f.heard = now
-	if s.Remote.SilentSince != 0 || says(s, silenceTemplate) {
-		f.returned = now
-		if now.Sub(before) >= doubtFor {
-			f.overdue = 0
-		}
-		s = tx.Change(s, func(s *store.Session) {
-			s.Remote = new(*s.Remote)
-			s.Remote.SilentSince, s.Messages = 0, store.WithoutMessage(s.Messages, silenceTemplate)
-		})
-	}
-	if r.Phase != ivoa.SessionOffered {
-		f.doubted = 0
-	}
-	switch {
-	case store.Terminal(s.Phase) && store.Terminal(r.Phase):
-		s = tx.Change(s, func(s *store.Session) {
-			passOnWarnings(s, r, now)
-			if f.lacksOutput(s) {
-				f.tellUncopied(s, now, ivoa.LevelWarn)
-			}
-		})
-		f.close(tx, f.noteUncancelled(tx, s, r))
-	case store.Terminal(s.Phase) && r.Phase == ivoa.SessionOffered && now.Sub(f.changed) >= doubtFor:
-		f.close(tx, s) // no acceptance is on its way any more, so nothing will run
-	case store.Terminal(s.Phase):
-		f.keepCancelling(tx, s)
-	case r.Phase == ivoa.SessionOffered:
-		if f.doubtEnds(now) {
-			f.fail(tx, s, "{site} ignores the acceptance of its offer; ask again")
-		}
-	case s.Attempt.Ref.IsZero() && (r.Phase == ivoa.SessionRejected || r.Phase == ivoa.SessionExpired):
-		f.close(tx, f.fail(tx, s, "the offer of {site} was {phase} there before the acceptance arrived; ask again", "phase", string(r.Phase)))
-	case store.Terminal(r.Phase):
-		f.close(tx, f.finish(tx, s, r, before))
-	default:
-		f.enforceLimit(tx, f.progress(tx, s, r), r)
-	}
-}
-
-// noteUncancelled warns of a session that has ended here, and that the broker has run to its own end.
-func (f *follower) noteUncancelled(tx *engine.Tx, s *store.Session, r foreign.Report) *store.Session {
-	if r.Phase != ivoa.SessionCompleted && r.Phase != ivoa.SessionFailed {
-		return s
-	}
+// change is tx.Change for an edit that may write to the session's Remote.
+func change(tx *engine.Tx, s *store.Session, edit func(*store.Session)) *store.Session {
 	return tx.Change(s, func(s *store.Session) {
-		store.Tell(s, tx.Now(), ivoa.LevelWarn, "{site} didn't cancel the job, which ended there as {phase}",
-			"site", string(s.Remote.Broker), "phase", string(r.Phase))
-		if s.Attempt.Ref.IsZero() {
-			f.uncopied = errors.New("the job had ended here before it was seen to start")
-			f.tellUncopied(s, tx.Now(), ivoa.LevelWarn)
-		}
-	})
-}
-
-func passOnWarnings(s *store.Session, r foreign.Report, now scheduling.Instant) {
-	if r.Complaint != "" {
-		store.Tell(s, now, ivoa.LevelWarn, "{site} warns: {reason}", "site", string(s.Remote.Broker), "reason", r.Complaint)
-	}
-}
-
-// lacksOutput reports whether the last copy has failed for a program that is known to have run.
-func (f *follower) lacksOutput(s *store.Session) bool {
-	return errors.As(f.uncopied, new(errPartial)) || f.uncopied != nil && s.Attempt.Running != 0
-}
-
-func (f *follower) tellUncopied(s *store.Session, now scheduling.Instant, level ivoa.Level) {
-	store.Tell(s, now, level, "the output of {site} is missing or incomplete: {reason}", "site", string(s.Remote.Broker), "reason", f.uncopied.Error())
-}
-
-// fail ends a session that the broker hasn't ended.
-func (f *follower) fail(tx *engine.Tx, s *store.Session, template string, pairs ...string) *store.Session {
-	if store.Terminal(s.Phase) {
-		return s
-	}
-	return tx.Change(s, func(s *store.Session) {
-		s.Messages = store.WithoutMessage(s.Messages, silenceTemplate)
-		store.Tell(s, tx.Now(), ivoa.LevelError, template, append(pairs, "site", string(s.Remote.Broker))...)
-		store.Fire(s, store.EventFail, tx.Now())
-	})
-}
-
-// giveUp is close for a session whose end the broker hasn't shown.
-func (f *follower) giveUp(tx *engine.Tx, s *store.Session) {
-	if s.Attempt.Running != 0 {
-		f.uncopied = errors.New("the program may have printed more than was copied")
-		s = tx.Change(s, func(s *store.Session) { f.tellUncopied(s, tx.Now(), ivoa.LevelWarn) })
-	}
-	f.close(tx, s)
-}
-
-// close stops following a session that has ended.
-func (f *follower) close(tx *engine.Tx, s *store.Session) {
-	tx.Change(s, func(s *store.Session) {
 		s.Remote = new(*s.Remote)
-		s.Remote.Closed = true
-		s.Messages = store.WithoutMessage(store.WithoutMessage(s.Messages, silenceTemplate), cancelTemplate)
+		edit(s)
 	})
+}
+
+// tell adds a message in which {site} is the session's broker.
+func tell(s *store.Session, now scheduling.Instant, level ivoa.Level, template string, pairs ...string) {
+	store.Tell(s, now, level, template, append(pairs, "site", string(s.Remote.Broker))...)
 }

@@ -26,7 +26,7 @@ const (
 // tries again is its own business.
 func (svc *Service) open(tx *engine.Tx, s *store.Session) *store.Session {
 	now, ref := tx.Now(), svc.Mint.New(tx.Now())
-	s = tx.Change(s, func(s *store.Session) { s.Attempt = store.Attempt{Ref: ref, Number: 1, Started: now} })
+	s = change(tx, s, func(s *store.Session) { s.Attempt = store.Attempt{Ref: ref, Number: 1, Started: now} })
 	tx.Store(func(disk *store.Tx) error {
 		for _, role := range outputRoles() {
 			if err := disk.PutFile(ref, despatch.File{Name: role, Role: role}); err != nil {
@@ -73,8 +73,7 @@ func (svc *Service) settle(tx *engine.Tx, s *store.Session) {
 		c.Failure.Code = *s.ExitCode
 	}
 	tx.Record(append(notes, c)...)
-	tx.Change(s, func(s *store.Session) {
-		s.Remote = new(*s.Remote)
+	change(tx, s, func(s *store.Session) {
 		s.Attempt.Ended, s.Remote.Ended = true, ended
 	})
 }
