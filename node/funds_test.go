@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -183,15 +184,21 @@ func TestASessionThatCostsMoreIsChargedAsFarAsTheLimitAllows(t *testing.T) {
 	w.audit()
 }
 
+// awaitComparison waits until a node that has just started has compared its allowances with the
+// record's. The node returns any allowance that changes during the comparison.
+func awaitComparison() { synctest.Wait() }
+
 func TestAnAllowanceSurvivesACrashAndIsReturnedWhenIdle(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.allocate(allocated(t, accounting.User("alice"), accounting.Hard, "100"))
+		awaitComparison()
 		w.accepted(alice, request(1))
 		before := w.budget(accounting.User("alice"))
 		assert.Equal(t, "1.8", euros(before.Entrusted)) // four times 0.6 were asked for
 		w.crash()
 		w.register()
+		awaitComparison()
 		w.accepted(alice, request(1))
 		assert.Equal(t, "1.2", euros(w.budget(accounting.User("alice")).Entrusted))
 		time.Sleep(3 * billing.AllowanceIdle.Duration())
@@ -203,25 +210,28 @@ func TestAnAllowanceSurvivesACrashAndIsReturnedWhenIdle(t *testing.T) {
 
 // Promise 4: what a node has forgotten to have spent is spent all the same.
 func TestPromise4ARestoredNodeSpendsNoAllowanceTwice(t *testing.T) {
-	w := newWorld(t)
-	w.allocate(allocated(t, accounting.User("alice"), accounting.Hard, "9.8"))
-	w.accepted(alice, request(1))
-	w.allocate(allocated(t, accounting.User("alice"), accounting.Hard, "-7.4"))
-	require.Equal(t, "1.8", euros(w.budget(accounting.User("alice")).Entrusted), "which is all that is left")
-	last := w.offer(alice, request(1))
-	backup := w.backup()
-	for range 3 {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.allocate(allocated(t, accounting.User("alice"), accounting.Hard, "9.8"))
+		awaitComparison()
 		w.accepted(alice, request(1))
-	}
-	require.Equal(t, "2.4", euros(w.budget(accounting.User("alice")).Held), "the record has all")
-	w.alone = true // before anybody tells it what it has forgotten
-	w.restore(backup)
-	w.register()
-	_, err := w.update(alice, last, ivoa.SessionAccepted)
-	var p *problem.Problem
-	require.ErrorAs(t, err, &p)
-	assert.Contains(t, p.Detail, "user:alice can't pay 0.6 EUR: of 2.4 EUR allocated for test, 0 EUR are charged, 2.4 EUR held")
-	w.audit()
+		w.allocate(allocated(t, accounting.User("alice"), accounting.Hard, "-7.4"))
+		require.Equal(t, "1.8", euros(w.budget(accounting.User("alice")).Entrusted), "which is all that is left")
+		last := w.offer(alice, request(1))
+		backup := w.backup()
+		for range 3 {
+			w.accepted(alice, request(1))
+		}
+		require.Equal(t, "2.4", euros(w.budget(accounting.User("alice")).Held), "the record has all")
+		w.alone = true // before anybody tells it what it has forgotten
+		w.restore(backup)
+		w.register()
+		_, err := w.update(alice, last, ivoa.SessionAccepted)
+		var p *problem.Problem
+		require.ErrorAs(t, err, &p)
+		assert.Contains(t, p.Detail, "user:alice can't pay 0.6 EUR: of 2.4 EUR allocated for test, 0 EUR are charged, 2.4 EUR held")
+		w.audit()
+	})
 }
 
 // Promise 4, with many at once.

@@ -20,6 +20,7 @@ func TestWhatANodeHasLeftIsClosedForIt(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.allocate(allocated(t, accounting.User("alice"), accounting.Hard, "4.8"))
+		awaitComparison()
 		const gone = accounting.NodeName("gone")
 		owners := accounting.Owners{User: accounting.Party{ID: "alice"}}
 		session, ref := accounting.SessionID(w.site.Mint.New(w.site.Now()).String()), accounting.Ref(w.site.Mint.New(w.site.Now()).String())
@@ -56,6 +57,7 @@ func TestANodeThatLeavesGivesBackItsAllowances(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.allocate(allocated(t, accounting.User("alice"), accounting.Hard, "9.6"))
+		awaitComparison()
 		w.accepted(alice, request(1))
 		require.NotEqual(t, "0", euros(w.budget(accounting.User("alice")).Entrusted))
 		require.NoError(t, w.PrepareToLeave())
