@@ -18,6 +18,11 @@ import (
 func (t *teller) answer(remarks []string) string {
 	finding, advice := t.finding()
 	remarks = slices.DeleteFunc(remarks, func(remark string) bool { return strings.Contains(finding, remark) })
+	for i, remark := range remarks {
+		if rest, found := strings.CutPrefix(remark, "it "); found { // the summary keeps its words for scripts
+			remarks[i] = "the job " + rest
+		}
+	}
 	if s := t.Session; s != nil && store.Repeats(s) && s.Times.Failed > 0 {
 		remarks = append(remarks, count(s.Times.Failed)+" of the series' runs failed")
 	}
@@ -42,7 +47,7 @@ func (t *teller) finding() (finding, advice string) {
 	case s.Phase == ivoa.SessionFailed:
 		return t.whyFailed()
 	case s.Phase == ivoa.SessionCompleted:
-		return "The job completed at " + string(t.out.Node), ""
+		return "The job completed at " + t.site(), ""
 	case s.Phase == ivoa.SessionCancelled:
 		return "The job was " + cancellation(s), ""
 	case !store.Accepted(s):
@@ -52,11 +57,29 @@ func (t *teller) finding() (finding, advice string) {
 	case s.Phase == ivoa.SessionWaiting, s.Phase == ivoa.SessionAccepted, s.Attempt.Queued != 0:
 		return t.whyWaits()
 	case s.Phase == ivoa.SessionPreparing:
-		return "The job's inputs are being copied to " + string(t.Node), ""
+		return "The job's inputs are being copied to " + t.site(), ""
 	case s.Phase == ivoa.SessionReleasing:
 		return "The program has ended, and its results are being stored", ""
 	}
-	return "The job is running at " + string(t.Node), ""
+	return "The job is running at " + t.site(), ""
+}
+
+// site is where the job runs. For a job at another broker, that is not the node that keeps the job.
+func (t *teller) site() string {
+	if remote := t.Session.Remote; remote != nil {
+		return string(remote.Broker)
+	}
+	return string(t.out.Node)
+}
+
+// predecessorAdvice is for a job that didn't run because an earlier job failed or was cancelled.
+func predecessorAdvice(s *store.Session) string {
+	for _, m := range s.Messages {
+		if m.Level == ivoa.LevelError && strings.HasPrefix(m.Template, "not run: ") && m.Values["session"] != "" {
+			return "`starling explain " + m.Values["session"] + "` says why. Rerun that job first, and then this job."
+		}
+	}
+	return ""
 }
 
 // lastAttempt is the finding for a job that only the history knows.
@@ -103,6 +126,7 @@ func (t *teller) whyFailed() (finding, advice string) {
 	}
 	switch {
 	case failure == nil:
+		advice = predecessorAdvice(t.Session)
 	case failure.Code == despatch.CodeWalltime:
 		advice = remedy(failure, "JOB", again)
 	case failure.Message != "" && (reason == "" || strings.Contains(reason, failure.Message)):
@@ -173,7 +197,7 @@ func (t *teller) ofArray() (finding, advice string) {
 		finding += ": " + m.Text
 	}
 	if reason := lastText(s, ivoa.LevelError); reason != "" {
-		finding += "; " + reason
+		finding, advice = finding+"; "+reason, cmp.Or(advice, predecessorAdvice(s))
 	}
 	if o := store.ObstacleOf(s); o != nil && !store.Terminal(s.Phase) {
 		finding += ". The next run waits: " + o.Reason

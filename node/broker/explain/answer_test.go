@@ -2,6 +2,7 @@ package explain
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -25,5 +26,32 @@ func TestTheAdviceFitsTheFailureAndTheKindOfJob(t *testing.T) {
 			assert.Contains(t, answer, want)
 			assert.Contains(t, answer, again)
 		}
+	}
+}
+
+func TestTheAnswerFitsTheStateOfTheJob(t *testing.T) {
+	said := func(level ivoa.Level, kind, template string, pairs ...string) []ivoa.Message {
+		return []ivoa.Message{ivoa.NewMessage(time.Time{}, level, kind, template, pairs...)}
+	}
+	abroad := &store.Remote{Broker: "abroad"}
+	for want, s := range map[string]store.Session{
+		`^The job is running at home\.$`:   {Phase: ivoa.SessionRunning},
+		`^The job is running at abroad\.$`: {Phase: ivoa.SessionRunning, Remote: abroad},
+		`^The job completed at abroad\.$`:  {Phase: ivoa.SessionCompleted, Remote: abroad},
+		`being copied to abroad\.$`:        {Phase: ivoa.SessionPreparing, Remote: abroad},
+		`^The job completed at home\. Note: the job moved from b`: {
+			Phase: ivoa.SessionCompleted, Messages: said(ivoa.LevelInfo, store.MessageMoved, "moved from b to home"),
+		},
+		"not run: flag failed. `starling explain 17` says why. Rerun that job": {
+			Phase:    ivoa.SessionFailed,
+			Messages: said(ivoa.LevelError, store.MessageAttempt, "not run: {name} failed", "name", "flag", "session", "17", "phase", "FAILED"),
+		},
+		"^No run started; not run: flag failed. `starling explain 17`": {
+			Phase: ivoa.SessionFailed, Array: &store.Array{Unlisted: true},
+			Messages: said(ivoa.LevelError, store.MessageAttempt, "not run: {name} failed", "name", "flag", "session", "17", "phase", "FAILED"),
+		},
+		`^The job waits in the batch system of home: Priority\.$`: {Phase: ivoa.SessionWaiting, Attempt: store.Attempt{Queued: 1, Why: "Priority"}},
+	} {
+		assert.Regexp(t, want, Tell(Material{Node: "home", Session: &s}).Answer)
 	}
 }

@@ -1,0 +1,36 @@
+package node
+
+import (
+	"log/slog"
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/api/ivoa"
+	"starling/node/site"
+)
+
+func TestBothSitesLogAJobThatMoves(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		log, err := os.Create(filepath.Join(t.TempDir(), "log"))
+		require.NoError(t, err)
+		t.Cleanup(func() { log.Close() })
+		logger := slog.New(slog.NewTextHandler(log, nil))
+		g := newGrid(t, 3, func(o *site.Options) { o.Logger = logger.With("site", o.Name) })
+		job := g.queuedAtA(func(*ivoa.ExecutionRequest) {})
+		time.Sleep(20 * time.Second)
+
+		text, err := os.ReadFile(log.Name())
+		require.NoError(t, err)
+		events := map[string][]string{}
+		for _, line := range regexp.MustCompile(`msg="job (\w+)" site=(\w).* session=`+job.String()).FindAllStringSubmatch(string(text), -1) {
+			events[line[2]] = append(events[line[2]], line[1])
+		}
+		assert.Equal(t, map[string][]string{"a": {"accepted", "moved"}, "b": {"accepted", "started", "ended"}}, events)
+	})
+}
