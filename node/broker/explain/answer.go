@@ -197,6 +197,9 @@ func (t *teller) ofArray() (finding, advice string) {
 		finding += ": " + m.Text
 	}
 	if reason := lastText(s, ivoa.LevelError); reason != "" {
+		if advice != "" {
+			reason, _, _ = strings.Cut(reason, "; `starling rerun ")
+		}
 		finding, advice = finding+"; "+reason, cmp.Or(advice, predecessorAdvice(s))
 	}
 	if o := store.ObstacleOf(s); o != nil && !store.Terminal(s.Phase) {
