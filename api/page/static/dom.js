@@ -24,6 +24,9 @@ export const svg = (name, attributes, ...children) =>
 // fill replaces what an element holds.
 export const fill = (node, ...children) => node.replaceChildren(...real(children));
 
+// withCode sets the `commands` of a message as code.
+export const withCode = (text) => text.split("`").map((piece, i) => (i % 2 ? el("code", {}, piece) : piece));
+
 const main = document.getElementById("main");
 export const show = (...children) => fill(main, ...children);
 

@@ -1,7 +1,7 @@
 // The node, for its operators: is it well, what do its executors do, what was refused.
 
 import { ask, get, pause } from "./api.js";
-import { act, el, fill, renew, say, show } from "./dom.js";
+import { act, el, fill, renew, say, show, withCode } from "./dom.js";
 import { at, capital, many, span, told, zone } from "./words.js";
 
 // health is what somebody should look at: errors first.
@@ -102,7 +102,7 @@ export async function draw(signal, who) {
     ]);
     renew(head, [its], () => 0,
       () => el("div", {}, el("h1", {}, who.node),
-        el("p", { class: its.well ? "lead" : "lead bad", role: "status" }, told(its.answer)),
+        el("p", { class: its.well ? "lead" : "lead bad", role: "status" }, withCode(told(its.answer))),
         its.alerts.length > 0 &&
         el("ul", { class: "alerts" },
           its.alerts.map((a) => el("li", { class: a.bad ? "bad" : "warns" }, told(a.text))))));

@@ -3,7 +3,7 @@
 import { ask, follow, get, pause, update } from "./api.js";
 import { counts, grid, progressBar } from "./array.js";
 import { scale } from "./charts.js";
-import { act, bar, confirmed, el, facts, fill, part, renew, saveAs, show } from "./dom.js";
+import { act, bar, confirmed, el, facts, fill, part, renew, saveAs, show, withCode } from "./dom.js";
 import { downloadAll } from "./download.js";
 import { tree } from "./folders.js";
 import { inputsOf } from "./inputs.js";
@@ -60,8 +60,6 @@ const glosses = { PREPARING: ": copying inputs", RELEASING: ": storing results" 
 // answerOf is the node's answer to why a job has failed or waits. A colleague gets none.
 const answerOf = ({ phase: its, meta }, why) => ["FAILED", "WAITING"].includes(its) && why?.phase === its &&
   told(why.answer).replaceAll(meta.uuid, meta.uuid.slice(0, 13));
-
-const withCode = (text) => text.split("`").map((piece, i) => (i % 2 ? el("code", {}, piece) : piece));
 
 // sentence gives a job's status in one line.
 function sentence(session) {

@@ -2,7 +2,7 @@
 
 import { follow } from "./api.js";
 import { outlook, ring, scale } from "./charts.js";
-import { bar, cells, el, facts, headings, renew, show } from "./dom.js";
+import { bar, cells, el, facts, fill, headings, renew, show, withCode } from "./dom.js";
 import { amount, at, many, size, span } from "./words.js";
 
 const hours = 24;
@@ -158,7 +158,7 @@ export async function draw(signal, who) {
     if (!nodes.has(chosen)) chosen = nodes.has(who.node) ? who.node : all[0]?.name;
     const away = all.filter((n) => !n.alive),
       sick = all.filter((n) => n.alive && n.sick);
-    answer.textContent = nodes.get(chosen)?.answer ?? "";
+    fill(answer, withCode(nodes.get(chosen)?.answer ?? ""));
     head.textContent = `${many(all.length, "site")}${
       away.length ? `, ${away.length} of them offline` : ""}${
       sick.length ? `, ${sick.length} sick` : ""}. Jobs run at any site that has free capacity.`;

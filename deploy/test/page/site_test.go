@@ -61,7 +61,7 @@ func howFullIsIt() siteQuestion { return siteQuestion{"nodes", "sites", "load"} 
 // answers waits for an answer on the page, and compares it with the first line at a terminal and with Python's.
 func (s loneSite) answers(q siteQuestion, want string) {
 	s.t.Helper()
-	s.tab.See(s.t, browser.Go("about:blank"), browser.Go(s.URL+"/#"+q.part), until(says(".lead", want)))
+	s.tab.See(s.t, browser.Go("about:blank"), browser.Go(s.URL+"/#"+q.part), until(says(".lead", strings.ReplaceAll(want, "`", ""))))
 	onPage := browser.Find[string](s.t, s.tab, `document.querySelector(".lead").textContent`)
 	screen, _ := s.run("script", "-qc", "stty cols 300; "+program+" "+q.command, "/dev/null")
 	firstLine, _, _ := strings.Cut(screen, "\r\n")
