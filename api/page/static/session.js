@@ -115,7 +115,8 @@ async function printed(id, out, note, signal, ended) {
     text = { stdout: new TextDecoder(), stderr: new TextDecoder() };
   for (let quiet = 0; !signal.aborted;) {
     const last = ended();
-    let news = false;
+    let news = false,
+      failure;
     for (const role of ["stdout", "stderr"]) {
       const answer = await ask(`/sessions/${id}/${role}`, {
         accept: "text/plain, */*",
@@ -127,6 +128,7 @@ async function printed(id, out, note, signal, ended) {
         read[role] = 0;
         out.replaceChildren();
       }
+      if (answer instanceof Error && ![404, 409, 416].includes(answer.status)) failure = answer;
       if (answer.status !== 200 && answer.status !== 206) continue;
       const bytes = await answer.arrayBuffer(),
         [, from,
@@ -142,7 +144,7 @@ async function printed(id, out, note, signal, ended) {
       if (low) out.scrollTop = out.scrollHeight;
       news = true;
     }
-    if (last) return;
+    if (last) return failure;
     quiet = news ? 0 : quiet + 1;
     await pause(Math.min(5, 1 + quiet / 4), signal);
   }
@@ -363,8 +365,9 @@ export async function draw(signal, who, id) {
   if (stepped) steps(stepped, current, signal);
   results(written, preview, current, signal);
   usage(used, id, signal, ended);
-  printed(id, out, note, signal, ended).then(() => {
-    if (!out.textContent && !signal.aborted) note.textContent = "The job printed nothing.";
+  printed(id, out, note, signal, ended).then((failure) => {
+    if (failure) note.textContent = `The output can't be read: ${failure.message}`;
+    else if (!out.textContent && !signal.aborted) note.textContent = "The job printed nothing.";
   });
   if (ended()) return settle();
   const reload = async () => {

@@ -65,9 +65,9 @@ func (s loneSite) answers(q siteQuestion, want string) {
 	onPage := browser.Find[string](s.t, s.tab, `document.querySelector(".lead").textContent`)
 	screen, _ := s.run("script", "-qc", "stty cols 300; "+program+" "+q.command, "/dev/null")
 	firstLine, _, _ := strings.Cut(screen, "\r\n")
-	assert.Equal(s.t, onPage, firstLine)
+	assert.Equal(s.t, onPage, strings.ReplaceAll(firstLine, "`", ""))
 	inPython, _ := s.run("python3", "-Bc", "import starling; print(starling.Client()."+q.method+"())")
-	assert.Equal(s.t, onPage, inPython)
+	assert.Equal(s.t, firstLine, inPython)
 }
 
 func TestANodeWithoutExecutorsIsNeitherHealthyNorFull(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/federation/identity"
 	"starling/node/store"
 	"starling/node/verdict"
 	"starling/scheduling"
@@ -136,6 +137,9 @@ func (t *teller) whyFailed() (finding, advice string) {
 			finding = "The job failed with " + status + ": " + failure.Message
 		}
 	}
+	if part := t.Session.Part; failure != nil && !part.During.IsZero() { // a step can't run again without its workflow
+		advice = "`starling logs --stderr JOB` prints this step's errors, and `starling explain " + part.Of.String() + "` covers its workflow."
+	}
 	return finding, advice
 }
 
@@ -223,10 +227,13 @@ func (t *teller) whyWaits() (finding, advice string) {
 		}
 		return "The job waits: " + reason, advice
 	case store.DeferredOf(s) != nil && len(store.DeferredOf(s).After) > 0:
-		after := store.DeferredOf(s).After
-		finding = fmt.Sprintf("The job starts when job %s has ended", after[0])
+		after, end := store.DeferredOf(s).After, "completed"
+		if slices.ContainsFunc(store.DeferredOf(s).AfterAny, func(id identity.JobID) bool { return slices.Contains(after, id) }) {
+			end = "ended"
+		}
+		finding = fmt.Sprintf("The job starts when job %s has %s", after[0], end)
 		if len(after) > 1 {
-			finding = fmt.Sprintf("The job starts when job %s and %d more have ended", after[0], len(after)-1)
+			finding = fmt.Sprintf("The job starts when job %s and %d more have %s", after[0], len(after)-1, end)
 		}
 		if s.Array != nil && s.Array.Unlisted {
 			advice = "The runs will be known then."

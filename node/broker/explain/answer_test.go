@@ -9,6 +9,7 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/federation/identity"
 	"starling/node/store"
 )
 
@@ -33,7 +34,7 @@ func TestTheAnswerFitsTheStateOfTheJob(t *testing.T) {
 	said := func(level ivoa.Level, kind, template string, pairs ...string) []ivoa.Message {
 		return []ivoa.Message{ivoa.NewMessage(time.Time{}, level, kind, template, pairs...)}
 	}
-	abroad := &store.Remote{Broker: "abroad"}
+	abroad, earlier := &store.Remote{Broker: "abroad"}, make([]identity.JobID, 1)
 	for want, s := range map[string]store.Session{
 		`^The job is running at home\.$`:   {Phase: ivoa.SessionRunning},
 		`^The job is running at abroad\.$`: {Phase: ivoa.SessionRunning, Remote: abroad},
@@ -50,6 +51,8 @@ func TestTheAnswerFitsTheStateOfTheJob(t *testing.T) {
 			Phase: ivoa.SessionFailed, Array: &store.Array{Unlisted: true},
 			Messages: said(ivoa.LevelError, store.MessageAttempt, "not run: {name} failed", "name", "flag", "session", "17", "phase", "FAILED"),
 		},
+		`has completed\.$`: {Phase: ivoa.SessionWaiting, Deferred: &store.Deferred{After: earlier}},
+		`has ended\.$`:     {Phase: ivoa.SessionWaiting, Deferred: &store.Deferred{After: earlier, AfterAny: earlier}},
 		`^The job waits in the batch system of home: Priority\.$`: {Phase: ivoa.SessionWaiting, Attempt: store.Attempt{Queued: 1, Why: "Priority"}},
 	} {
 		assert.Regexp(t, want, Tell(Material{Node: "home", Session: &s}).Answer)
@@ -62,4 +65,12 @@ func TestAStoppedArrayIsAdvisedOnce(t *testing.T) {
 	store.Tell(s, 2, ivoa.LevelError, "stopped by --max-failures 1; `starling rerun fit --failed` goes on")
 	answer := Tell(Material{Session: s, RunFailure: &accounting.Failure{Code: 1, Message: "no WCS"}}).Answer
 	assert.Contains(t, answer, "Run 3 failed: no WCS; stopped by --max-failures 1. `starling logs")
+}
+
+func TestAFailedStepLeadsToItsWorkflow(t *testing.T) {
+	workflow := store.FirstID(1000)
+	step := &store.Session{Phase: ivoa.SessionFailed, Part: store.Part{Of: workflow, During: workflow}}
+	answer := Tell(Material{Session: step, Attempts: []accounting.HistoryEntry{{Failure: &accounting.Failure{Code: 3, Message: "boom"}}}}).Answer
+	assert.Contains(t, answer, "`starling explain "+workflow.String())
+	assert.NotContains(t, answer, "rerun")
 }
