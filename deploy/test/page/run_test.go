@@ -145,6 +145,9 @@ func TestAllControlsHaveNames(t *testing.T) {
 
 // A site that dies is shown as away, and from when, while one looks; and is there again after it.
 func TestASiteDiesWhileOneLooks(t *testing.T) {
+	a, job := loneSite{sites.Nodes[0].Node, t, open(t, "about:blank")}, submit(t, "--site", "b", "--", "echo", "hello")
+	a.exits(0, "wait", job)
+	a.tab.See(t, browser.Go(a.URL+"/#session/"+job), until(says(".facts dd", "The job cost ")), browser.Go("about:blank"))
 	tab := open(t, sites.Nodes[0].URL+"/")
 	tab.See(t, until(says(".sites tr", "b")), until(`document.querySelectorAll(".sites tbody tr").length == 2 && !document.querySelector("tr.away")`))
 	its := open(t, sites.Nodes[1].URL+"/#work")
@@ -152,6 +155,7 @@ func TestASiteDiesWhileOneLooks(t *testing.T) {
 	sites.Nodes[1].Kill()
 	its.See(t, until(says("#lost", "The server is not responding")), until(says("h1", "My jobs")))
 	tab.See(t, until(says("tr.away", "offline since")), until(says(".lead", "1 of them offline")))
+	a.tab.See(t, browser.Go(a.URL+"/#session/"+job), until(says("main", "The output can't be read")))
 	assert.NoError(t, sites.Nodes[1].Start())
 	tab.See(t, until(`!document.querySelector("tr.away")`))
 	assert.NoError(t, sites.Nodes[1].Ready(t.Context()))
