@@ -106,5 +106,5 @@ func TestARunBeginsAtAnotherSiteAfterItsOwnersLoginHasEnded(t *testing.T) {
 
 func TestThePriceOfALargeArrayHasNoExponent(t *testing.T) {
 	s := newWorld(t).submitted(alice, request(1, array("1-100000")))
-	assert.Contains(t, allSaid(s)[0], "about 0.6 EUR for one, 60000 EUR for all")
+	assert.Contains(t, allSaid(s)[0], "about 0.6 EUR for one run, 60000 EUR for all")
 }

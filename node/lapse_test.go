@@ -37,7 +37,7 @@ func TestPromise9WhatNobodyComesForFailsAndSaysSo(t *testing.T) {
 		time.Sleep(2*time.Hour + 2*time.Minute)
 		synctest.Wait()
 		assert.Equal(t, ivoa.SessionFailed, w.session(s).Phase)
-		assert.Contains(t, w.lastMessage(s), "no executor has picked it up in 2h, and no other here can run it")
+		assert.Contains(t, w.lastMessage(s), "no executor has picked the job up in 2h, and no other executor here can run it")
 		assert.Equal(t, ivoa.SessionWaiting, w.session(later).Phase, "its executor may be off until then")
 		time.Sleep(28 * time.Hour)
 		w.lend()

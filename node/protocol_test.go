@@ -293,7 +293,7 @@ func TestWhatAnExecutorSaysItHasLostIsDoneAgain(t *testing.T) {
 		why   string
 	}{
 		"a": {0, "the executor doesn't have it; it was restarted, or the despatch never reached it"},
-		"":  {30 * time.Second, "its executor no longer has it, and no other has reported on it"},
+		"":  {30 * time.Second, "its executor no longer has it, and no other executor has reported on it"},
 	} {
 		t.Run("instance "+instance, func(t *testing.T) {
 			inTime(t, func(t *testing.T) {
@@ -395,10 +395,10 @@ func TestManyFilesComeInOneArchive(t *testing.T) {
 			many[i].Name = "again" // each new one would be synced to disk
 		}
 		for want, headers := range map[string][]tar.Header{
-			"write it without ..":                               {{Name: "../x", Size: 1}},
-			"archives hold those and directories, and no links": {{Name: "x", Typeflag: tar.TypeSymlink, Linkname: "/etc/passwd"}},
-			"files of more than 1048576 are sent by themselves": {{Name: "x", Size: despatch.MaxArchivedFile + 1}},
-			"the archive has more than 1000 files":              many,
+			"write it without ..": {{Name: "../x", Size: 1}},
+			"archives hold only plain files and directories, and no links": {{Name: "x", Typeflag: tar.TypeSymlink, Linkname: "/etc/passwd"}},
+			"files of more than 1048576 are sent by themselves":            {{Name: "x", Size: despatch.MaxArchivedFile + 1}},
+			"the archive has more than 1000 files":                         many,
 		} {
 			_, err := send(headers...)
 			_, _, detail := detailOf(t, err)
@@ -406,7 +406,7 @@ func TestManyFilesComeInOneArchive(t *testing.T) {
 		}
 		_, err = w.Dispatch.Receive(context.Background(), robot, ref(t, d), d.Fence, despatch.Piece{Archive: true}, strings.NewReader("no archive, whatever it is"))
 		_, _, detail := detailOf(t, err)
-		assert.Contains(t, detail, "the body is no tar archive")
+		assert.Contains(t, detail, "the body is not a tar archive")
 
 		done := completion(d, despatch.Completed)
 		done.Files = []despatch.File{{Name: "a/1.fits", Bytes: 3, SHA256: sumOf("xxx")}}

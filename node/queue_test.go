@@ -295,6 +295,6 @@ func TestQueuedSessionsFailWhenNoExecutorComes(t *testing.T) {
 		time.Sleep(20 * time.Minute)
 		synctest.Wait()
 		assert.Equal(t, ivoa.SessionFailed, w.session(last).Phase)
-		assert.Contains(t, w.lastMessage(last), "no executor has picked it up")
+		assert.Contains(t, w.lastMessage(last), "no executor has picked the job up")
 	})
 }

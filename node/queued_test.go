@@ -82,7 +82,7 @@ func TestABatchSystemSharesNothingWithTheNodesMachine(t *testing.T) {
 			require.NotNil(t, d)
 			assert.Equal(t, large.UUID(), d.Session.UUID)
 			_, err = w.extend(alice, large, time.Hour)
-			assert.Contains(t, conflictOf(t, err).Detail, "executor slurm can't give it more time there: ask before that")
+			assert.Contains(t, conflictOf(t, err).Detail, "executor slurm can't give it more time there: extend jobs before they reach the batch system")
 			_, err = w.complete(d, completion(d, despatch.Completed))
 			require.NoError(t, err)
 			assert.EqualValues(t, 8, w.freeCores())

@@ -365,7 +365,7 @@ func TestAPlaceThatTakesNoResultsIsRefusedAtTheAsk(t *testing.T) {
 			"starling://test/nothing/a": "node test has no store nothing, or you have no access to it",
 			"starling://test/theirs/a":  "node test has no store theirs, or you have no access to it",
 			"starling://nowhere/home/a": "there is no node nowhere in this federation",
-			"s3://bucket/a":             "test has none in this bucket",
+			"s3://bucket/a":             "test has no store in this bucket",
 			"ftp://example.org/a":       "ftp",
 			"https://u:p@example.org/a": "password",
 			"starling://test/home/../a": "no . or ..",

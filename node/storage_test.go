@@ -109,7 +109,7 @@ func TestStorageThatCanNotBeKeptIsANo(t *testing.T) {
 	w.withKept()
 	no("available of storage results reaches P364DT23H59M beyond the job's end: this site keeps storage for P90D at most", storing(1, year))
 	no("duration of available of storage results is -PT1H: it must be more than 0", storing(1, ivoa.StartDuration{Duration: "-PT1H"}))
-	no("storage results outlives the job, so exactly one volume must mount it; 0 do", storing(1, hour), func(r *ivoa.ExecutionRequest) {
+	no("storage results outlives the job, so exactly one volume must mount it; 0 volumes do", storing(1, hour), func(r *ivoa.ExecutionRequest) {
 		r.Compute.Mounted().Volumes = nil
 	})
 	no("path of volume 2 overlaps /keep", storing(1, hour), func(r *ivoa.ExecutionRequest) {
@@ -125,7 +125,7 @@ func TestStorageThatCanNotBeKeptIsANo(t *testing.T) {
 		w.accepted(alice, request(1, storing(40, hour)))
 		_ = i
 	}
-	no("test keeps at most 100 GiB of storage after its jobs' ends, of which 80 GiB are taken: 40 GiB more can't be kept", storing(40, hour))
+	no("test keeps at most 100 GiB of storage after jobs have ended, of which 80 GiB are taken: 40 GiB more can't be kept", storing(40, hour))
 	_, err := w.Sessions.Ask(context.Background(), alice, request(1, storing(1, ivoa.StartDuration{Duration: "long"})), nil, offers.Asking{})
 	assert.Equal(t, "invalid /storage/0/schedule/available/duration", fieldOf(err))
 	_, err = w.Sessions.Ask(context.Background(), alice, request(1, storing(1, ivoa.StartDuration{Start: "soon"})), nil, offers.Asking{})

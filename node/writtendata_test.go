@@ -72,7 +72,7 @@ func TestAPlaceThatTakesNoDataIsRefusedAtTheAsk(t *testing.T) {
 	for want, d := range map[string]ivoa.DataResource{
 		"doesn't know the VOSpace example.org~vospace": target("vos://example.org~vospace/home/ada/"),
 		"sends nothing to Rucio":                       &ivoa.RucioDataResource{Component: ivoa.Component{Kind: ivoa.KindRucioData}, Rucio: &ivoa.Rucio{Scope: "testing", Object: "a"}},
-		"test has none in this bucket":                 target("s3://bucket/a"),
+		"test has no store in this bucket":             target("s3://bucket/a"),
 		"only to http, https":                          target("ftp://example.org/a"),
 	} {
 		set := w.ask(alice, request(1, writing(ivoa.WriteOnly, d)))

@@ -39,7 +39,7 @@ func TestAnIssuerSaysWhatItIsAndIssues(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "jodrell.secret")
 	require.NoError(t, os.WriteFile(secret, []byte("a secret of 24 characters\n"), 0o600))
 	url, out, errs := running(t, "--data", dir, "--key", "eddsa", "--client", "jodrell:"+secret)
-	assert.Contains(t, out.String(), "THIS ISSUER BELIEVES WHOEVER ASKS: it is for development and tests only\n===")
+	assert.Contains(t, out.String(), "THIS ISSUER LETS ANYONE LOG IN: it is for development and tests only\n===")
 	assert.Contains(t, errs.String(), "level=WARN msg=\"this issuer believes whoever asks: it is for development and tests only\"")
 
 	// By its directory, and by its administrator's secret.

@@ -265,7 +265,7 @@ func TestWhatGoesWrongWithALogin(t *testing.T) {
 	assert.Contains(t, got.err, "--node: http://broker.example.org is not https: what is sent there could be read on the way")
 	got = p.run("login", "--issuer", "https://iam.example.org/")
 	assert.Equal(t, 1, got.status)
-	assert.Contains(t, got.err, "the node doesn't believe the issuer https://iam.example.org/, but "+p.issuer.URL)
+	assert.Contains(t, got.err, "the node doesn't trust the issuer https://iam.example.org/; it trusts "+p.issuer.URL)
 	bare := newFakeNode(t)
 	got = p.run("login", "--node", bare.URL)
 	assert.Equal(t, 0, got.status)

@@ -22,7 +22,7 @@ func TestAnOrderThatWaitsForASecondSiteFails(t *testing.T) {
 	} {
 		got := starling(t, node.URL, strings.Fields(line)...)
 		assert.Equal(t, 1, got.status, line)
-		assert.Contains(t, got.err, "it takes two sites\nuksrc has approved this", line)
+		assert.Contains(t, got.err, "two sites must approve the change\nuksrc has approved this", line)
 		assert.Contains(t, strings.Join(node.orders(), "\n"), body, line)
 	}
 	sent := len(node.orders())

@@ -67,6 +67,6 @@ func TestOnlyAFailedWorkflowIsResumed(t *testing.T) {
 	assert.Contains(t, got.err, "is not a workflow")
 	n.sessions[firstID].Executable = &ivoa.Workflow{Type: "CWL"}
 	got = starling(t, n.URL, "run", "--resume", firstID)
-	assert.Contains(t, got.err, "only one that has failed or was cancelled")
+	assert.Contains(t, got.err, "only a workflow that has failed or was cancelled")
 	assert.Empty(t, n.asked)
 }

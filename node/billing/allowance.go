@@ -211,7 +211,7 @@ func (svc *Service) FundedWithin(ctx context.Context, patience time.Duration, o 
 			return err
 		}
 	}
-	return problem.Obstructed(problem.CodeFunds, verdict.Because(verdict.Funds, "other jobs have taken the rest of the account in the meantime; try again"))
+	return problem.Obstructed(problem.CodeFunds, verdict.Because(verdict.Funds, "other jobs have taken the rest of the allocation in the meantime; try again"))
 }
 
 // withoutRecord is the refusal of what can't be paid for until the record is reachable.

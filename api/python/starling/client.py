@@ -63,11 +63,11 @@ class Client:
         then = {name: given.pop(name) for name in AFTER_OFFERS if name in given}
         line = request.command_words(command)
         if then.get("detach") and (then.get("sync") or "download" in then):
-            raise ValueError("detach: download and sync wait for the job; leave it out")
+            raise ValueError("detach: download and sync wait for the job; leave detach out")
         if places.is_site_directory(given.get("workdir")) and (then.get("sync") or "download" in then and not given.get("output")):
             raise ValueError(f"workdir: the job's files stay in {given['workdir']}, so use Client.cp instead of sync or download")
         if then.get("sync") and ("workdir" not in given or "array" in given or program.needed_for(line, given)):
-            raise ValueError("sync: it needs workdir, and a plain command without array; use download for others")
+            raise ValueError("sync: it needs workdir, and a plain command without array; use download for other jobs")
         job, sent = self._start(line, given, then.get("pick"))
         if then.get("verbose"):
             print(f"accepted {job.id} at {job.site}", file=sys.stderr)
@@ -227,7 +227,7 @@ class Client:
             return Job(self._node, program.call(self._node, self._ca, ["run", "--detach"], line, picked)), []
         if "workdir" in options and not options.get("fresh_workdir") and (options.get("after") or options.get("after_any")):
             warn("the job gets workdir as it is here, without the changes of the jobs before it: "
-                 'read those with data=f"session:{job}", submit all steps with `starling run`, '
+                 'read their results with data=f"session:{job}", submit all steps with `starling run`, '
                  'or share a directory at a site with workdir="home@SITE:PATH"')
         if pick is None:
             document, sent = self._submit("/direct", line, options)
@@ -252,7 +252,7 @@ class Client:
         sent: list[Entry] = []
         if "file" in options:
             if line or set(options) - {"file", *HEADERS}:
-                raise ValueError(f"file: the request is all in there; beside it there can only be {', '.join(HEADERS)}")
+                raise ValueError(f"file: the file holds the whole request; the only other keywords allowed are {', '.join(HEADERS)}")
             file = Path(options["file"])
             body, headers["Content-Type"] = file.read_bytes(), program.REQUEST_TYPES[file.suffix.lower()]
         else:

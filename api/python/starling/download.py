@@ -141,7 +141,8 @@ def download(results: Results, directory: str) -> None:
     failures = _save(results.entries, directory, write)
     _fail(f"are not saved in {directory}", failures)
     if partial := [entry.path for entry in results.entries if entry.partial]:
-        warn(f"{os.path.join(directory, partial[0])} lacks what you sent and the job left unchanged; sync=True writes into the original")
+        warn(f"{os.path.join(directory, partial[0])} lacks the uploaded files that the job left unchanged; "
+             "sync=True writes into the original directory")
 
 
 def write_back(results: Results, directory: str, sent: list[Entry]) -> None:
@@ -302,7 +303,7 @@ def _inside(top: str, relative: str) -> str:
     if not is_local(relative) or name in ("", ".", "..") or not is_local(os.path.relpath(os.path.realpath(parent), top)):
         raise Error(f"it would lie outside of {top}")
     if os.path.realpath(parent) != os.path.normpath(parent):
-        raise Error("a directory above it is a link here")
+        raise Error("one of its parent directories is a link on this machine")
     os.makedirs(parent, exist_ok=True)
     return os.path.join(os.path.realpath(parent), name)
 

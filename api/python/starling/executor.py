@@ -203,7 +203,7 @@ class _Batch:
             if fresh := sorted(set(differing) - self._differing):
                 self._differing.update(fresh)
                 warn(f"the site has imported your modules anew, and has other values than you for {', '.join(fresh)}: "
-                     "if you have set them, pass them as arguments")
+                     "if you have set these variables, pass their values as arguments")
             for i, future in enumerate(self._runs[index]):
                 content, traceback = common or outcomes[i]
                 _settle(future, *_unpickle(content, traceback, run_id))

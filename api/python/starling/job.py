@@ -239,7 +239,8 @@ class Job(_Session):
             yield run
             run._early = Job._early  # so that the memory is freed
         if len(runs) < len(listed):
-            raise Incomplete(f"only {len(runs)} of {len(listed)} runs can be reached: the others' results are at a site that is lost")
+            raise Incomplete(f"only {len(runs)} of {len(listed)} runs can be reached: "
+                             "the results of the other runs are at a site that is lost")
         if (reached := sum(run.document["phase"] == "COMPLETED" for run in runs)) < completed:
             raise Incomplete(f"only {reached} of {completed} completed runs can be reached; try again when all sites answer")
 
@@ -280,7 +281,7 @@ class Job(_Session):
             prefix = "" if run.index is None else f"{run.index}/"
             if name.startswith(prefix):
                 return run.read(name.removeprefix(prefix))
-        raise FileNotFoundError(f"{name} begins with the index of no run of this array")
+        raise FileNotFoundError(f"{name} doesn't begin with the index of a run of this array")
 
     def _read(self, name: str) -> bytes:
         return b"".join(self._node.stream(f"/sessions/{self.id}/files/{quote(name)}"))
@@ -315,7 +316,7 @@ class Job(_Session):
             if results := self._results():
                 download(results, os.fspath(directory))
             if not results or not results.entries:
-                warn(f"job {self.id} has no files: those in its output directories and its workdir are kept")
+                warn(f"job {self.id} has no files: only files in its output directories and its workdir are kept")
             return
         failures = []
         try:

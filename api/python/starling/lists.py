@@ -14,8 +14,8 @@ def each_flags(items: list[str], directory: str) -> list[str]:
     """Return the values of --each. The lists that they name are written into a directory."""
     split = [_split(item) for item in items]
     if len(split) == 1 and _is_folder(split[0][0]):
-        warn(f"each: {split[0][0]} is the only item, so there is a run for each entry in it: "
-             "if you mean that, pass it without a list; for one run, write a pattern that matches it")
+        warn(f"each: {split[0][0]} is the only item, so there is a run for each entry in that directory: "
+             "if you mean that, pass the directory without a list; for one run, write a pattern that matches the directory")
         return ["".join(split[0])]
     flags: list[str] = []
     for (listed, suffix), group in itertools.groupby(split, lambda item: (_is_one_file(item[0]), item[1])):

@@ -74,7 +74,7 @@ def files_to_send(command: list[str], script: str, volumes: list[str], container
         if container:
             warn(f"{name} is here, and isn't sent to a container: workdir='.' sends this directory, {as_data}")
         elif os.path.isdir(name):
-            warn(f"{name} is a directory here, and isn't sent along: workdir='.' sends all of this one, {as_data}")
+            warn(f"{name} is a directory here, and isn't sent along: workdir='.' sends the whole current directory, {as_data}")
         elif not os.path.isfile(name):
             pass
         elif not is_local(name):
@@ -88,7 +88,7 @@ def files_to_send(command: list[str], script: str, volumes: list[str], container
         return [script, *found]
     if found and _starts_beside_volumes(command, found, [v for v in volumes if v.startswith("/")]):
         warn(f"{', '.join(found)} isn't sent along, since the command names a volume by a relative path; "
-             "name it by its whole path, as /input")
+             "name the volume by its absolute path, such as /input")
         return []
     return found
 
@@ -121,6 +121,6 @@ def warn_of_foreign(command: list[str], workdir: str, volumes: list[str]) -> Non
         if relative == "." or os.path.abspath(workdir) == "/":
             continue
         if is_local(relative):
-            warn(f"{name} is a path of this machine's: write {relative}" + ("" if workdir else ", and workdir='.' to send this directory"))
+            warn(f"{name} is a path on this machine: write {relative}" + ("" if workdir else ", and workdir='.' to send this directory"))
         elif not is_installed(name) and os.path.dirname(name) != "/" and not written:
             warn(f"{name} isn't sent along; unless the site has it too, data={name!r} puts it into /input")

@@ -68,7 +68,8 @@ def _package(root: Path, name: str) -> dict[str, Path]:
         large.append(kept.pop())
         total -= sizes[large[-1]]
     if large:
-        warn(f"not sent with the package {name}, which exceeds {_MAX_PACKAGE >> 20} MiB: {_some(large)}; workdir={str(root)!r} sends all")
+        warn(f"not sent with the package {name}, which exceeds {_MAX_PACKAGE >> 20} MiB: {_some(large)}; "
+             f"workdir={str(root)!r} sends all of its files")
     return {path: root / path for path in kept}
 
 
@@ -91,7 +92,7 @@ def _warn_of_neighbours(source: Path) -> None:
     text = source.read_text(errors="replace")
     names = set(re.findall(r"""["']/?(\w[\w./-]*)["']""", text)) if "__file__" in text else set()
     if beside := sorted(name for name in names if os.path.exists(source.parent / name)):
-        warn(f"not sent: {_some(beside)}, which {source.name} names; workdir={str(source.parent)!r} sends its directory")
+        warn(f"not sent: {_some(beside)}, which {source.name} refers to; workdir={str(source.parent)!r} sends the module's directory")
 
 
 def _some(names: list[str]) -> str:

@@ -106,7 +106,7 @@ FOR_THE_PROGRAM = ("each", "after_each", "script_only", "stdin", "params", "engi
 
 _REPEATABLE = ("attribute", "data", "output", "env", "notify", "notify_on", "array", "each", "after", "after_any", "after_each", "site")
 # Taken as absent, an empty value of these would run something else than was meant.
-_NEVER_EMPTY = {"each": "it names no file", "site": "name sites, or leave it out for all"}
+_NEVER_EMPTY = {"each": "it names no file", "site": "name sites, or leave the keyword out to allow all sites"}
 
 _SYNONYMS = {
     "duration": "for_", "time": "for_", "walltime": "for_", "timeout": "for_", "cpus": "cores",
@@ -129,7 +129,7 @@ def checked(options: Mapping[str, Any], caller: str, unsupported: Iterable[str] 
         if name in _NEVER_EMPTY and not "".join(words(given[name])).strip():
             raise ValueError(f"{name}: it is empty; {_NEVER_EMPTY[name]}")
         if isinstance(value, Iterator) and not given[name]:
-            warn(f"{name}: the iterator has yielded nothing; a pattern may have no match, or it was read before")
+            warn(f"{name}: the iterator has yielded nothing; a pattern may have no match, or the iterator was already used up")
     return given
 
 

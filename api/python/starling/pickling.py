@@ -111,7 +111,7 @@ def _pack_arguments(directory: Path, runs: Iterable[bytes], apart: bool) -> Path
             _add(archive, str(index), pickled)
             files.append(file)
     if not apart and size >> 20:
-        warn(f"each run fetches the arguments of all, {size >> 20} MiB: raise chunksize until there are at most {_MAX_OWN_FILES} runs")
+        warn(f"each run fetches the arguments of all runs, {size >> 20} MiB: raise chunksize until there are at most {_MAX_OWN_FILES} runs")
     if files[0] == files[-1]:
         return files[0]
     for index, file in enumerate(files):

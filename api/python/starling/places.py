@@ -62,7 +62,7 @@ def _location(node: Node, text: str) -> str:
         return text
     names = short[4].removeprefix("~/").split("/")
     if ".." in names:
-        raise ValueError(f"{text}: a path in a store has no ..")
+        raise ValueError(f"{text}: a path in a store must not contain .. as a name")
     path = "/".join(quote(os.fsencode(name), safe="$&+=@") for name in names if name not in ("", "."))
     if path and names[-1] in ("", "."):
         path += "/"

@@ -193,14 +193,14 @@ def _schedule(options: dict[str, Any]) -> Document:
         requested["duration"] = values.iso_duration(values.duration("for_", options["for_"]))
     if "start" in options:
         if options.get("after") or options.get("after_any"):
-            raise ValueError("start: it can't be combined with after, which starts the job when others have completed")
+            raise ValueError("start: it can't be combined with after, which starts the job when other jobs have completed")
         requested["start"] = values.start(options["start"], datetime.now(timezone.utc))
     indices = "array" in options and values.indices(options["array"])
     timing = _present({"indices": indices, "after": options.get("after"), "afterAny": options.get("after_any")})
     kind = kinds.RUNS if "afterAny" in timing else kinds.ARRAY
     if "max_failures" in options:
         if not indices:
-            raise ValueError("max_failures: it stops an array; add array or each")
+            raise ValueError("max_failures: it applies only to arrays; add array or each")
         if not re.fullmatch(r"[1-9][0-9]*", str(options["max_failures"])):
             raise ValueError(f"max_failures: {options['max_failures']!r} is not a whole number of more than 0")
         kind, timing["maxFailures"] = kinds.PIPELINE, int(options["max_failures"])

@@ -44,7 +44,7 @@ class Transport:
             try:
                 self._context.load_verify_locations(ca)
             except OSError as error:
-                raise ValueError(f"ca: {ca} is no PEM file of certificates: {error}") from None
+                raise ValueError(f"ca: {ca} is not a PEM file of certificates: {error}") from None
 
     def open(
         self, method: str, url: str, headers: dict[str, str], body: bytes | None = None, timeout: float | None = None,

@@ -68,7 +68,7 @@ def directory(name: str) -> list[Entry]:
                 yield entry
                 yield from walk(entry.path + "/", rules)
             else:
-                warn(f"not sent: {entry.path}, which is no file, directory or link")
+                warn(f"not sent: {entry.path}, which is not a file, directory or link")
 
     entries = list(walk("", []))
     if ignored:
@@ -144,7 +144,7 @@ def send_file(node: Node, path: str, name: str) -> str:
 def _send(node: Node, file: IO[bytes], name: str, label: str) -> str:
     room, size = node.get("/uploads"), file.seek(0, os.SEEK_END)
     if size > room["largestBytes"]:
-        raise Error(f"{label} has {size} bytes, and this node takes at most {room['largestBytes']} of one file; "
+        raise Error(f"{label} has {size} bytes, and this node takes at most {room['largestBytes']} per file; "
                     "put it where sites can fetch it, and name its URL in data")
     file.seek(0)
     digest = hashlib.sha256()

@@ -140,7 +140,7 @@ class Volumes:
                 for archive in upload.archives(upload.directory(path))
             ]
         else:
-            raise FileNotFoundError(f"data: {path!r} is no file or directory to send; data elsewhere have a URL, or are SCOPE:NAME")
+            raise FileNotFoundError(f"data: {path!r} is not a file or directory to send; name remote data by a URL or as SCOPE:NAME")
         for send, size in sends:
             data = self._add_data(name, {"kind": kinds.DATA})
             self._uploads.append((data, (send, size)))
@@ -161,7 +161,7 @@ class Volumes:
         """Add a directory whose files are kept, and return its storage."""
         at = directory if directory.startswith("/") else posixpath.normpath(posixpath.join(WORKDIR, directory))
         if not directory.startswith("/") and (not upload.is_local(directory) or at == WORKDIR and not location):
-            raise ValueError(f"output: {directory!r} is no directory below where the program starts; write 'results' or '/output'")
+            raise ValueError(f"output: {directory!r} is not a subdirectory of the working directory; write 'results' or '/output'")
         if at not in self._writable:
             self._writable[at] = self._add_storage(at.replace("/", "-").strip("-"))
             self._mount(self._writable[at], at, "READWRITE")

@@ -24,9 +24,9 @@ func NewClose(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "close PERIOD",
 		Short: "Archive the attempts of a period, and free their space",
-		Long: `Move a period's attempts to run jobs out of the federation's record and into a signed
-Parquet archive. Balances, budgets and the totals of statements don't change. Archived
-attempts can't be corrected, refunded or disputed any more.
+		Long: `Move the job history of a period from the nodes' shared database into a signed Parquet
+archive. Balances, budgets and the totals of statements don't change. Archived attempts
+can't be corrected, refunded or disputed any more.
 
 The node writes the archive to its data directory and signs the archive. In a
 federation, each site that ran jobs in the period must sign. To sign, an operator or

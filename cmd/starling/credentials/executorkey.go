@@ -42,7 +42,7 @@ expire. To withdraw the key, remove that line from auth.executors.`,
 			if err := writeKeys(a, out, time.Time{}, keyFile{Path: name + ".key", content: text, Secret: true, Holds: "the key of " + name + ", for --token-file"}); err != nil {
 				return err
 			}
-			cli.Say(a.Err, "to let it in, add this to auth.executors in the node's configuration:\n  %s: %s", name, key.Public())
+			cli.Say(a.Err, "to admit the executor, add this to auth.executors in the node's configuration:\n  %s: %s", name, key.Public())
 			return nil
 		},
 	}

@@ -36,7 +36,7 @@ type issuerFlags struct {
 }
 
 // believes is said on every start: nobody is to mistake it for anything else.
-const believes = "THIS ISSUER BELIEVES WHOEVER ASKS: it is for development and tests only"
+const believes = "THIS ISSUER LETS ANYONE LOG IN: it is for development and tests only"
 
 func NewIssuer(a *cli.App) *cobra.Command {
 	var f issuerFlags

@@ -16,9 +16,9 @@ func NewLogout(a *cli.App) *cobra.Command {
 		Use:   "logout",
 		Short: "Delete your login for a node",
 		Long: `Delete your login for the node that is given by --node, and revoke the login at the
-issuer if the issuer supports that. The issuer is the service at which you logged in. If
-a node doesn't check tokens with the issuer, that node still accepts your last token
-until the token expires.
+issuer if the issuer supports that. The issuer is the service at which you logged in.
+Your last token may still work until it expires, because not every node asks the issuer
+whether a token was revoked.
 
 If the issuer is Keycloak, logging out also revokes the tokens that sites keep for your
 unfinished jobs. If a job needs you to log in again, the job's messages tell you so.`,
@@ -71,7 +71,7 @@ func logOut(a *cli.App, ctx context.Context) error {
 		cli.Say(a.Err, "a copy of its token would still be valid until %s", display.Instant(kept.Expires, a.Now()))
 	}
 	if told {
-		cli.Say(a.Err, "an unfinished job may now fail if it has said that it needs this login")
+		cli.Say(a.Err, "an unfinished job may now fail if its messages say that it needs this login")
 	}
 	return nil
 }

@@ -39,8 +39,7 @@ file, give a dash (-) as TARGET.
 Permissions, times, links and empty directories are kept. If the source and the target
 are at the same site, that site makes the copy itself. In all other copies, every file
 is verified by its checksum. To resume an interrupted copy, repeat the same starling cp
-command on the same machine. starling cp copies even the files that .starlingignore
-excludes from a job's uploads.
+command on the same machine. The file .starlingignore has no effect on starling cp.
 
 If the name of a local file contains a colon, write ./ before the name.` + placesHelp,
 		Example: `  starling cp table.csv home:
@@ -55,7 +54,7 @@ If the name of a local file contains a colon, write ./ before the name.` + place
 			return k.run(cmd.Context(), args)
 		},
 	}
-	recursiveFlag(cmd, &k.recursive, "copy directories with all that is in them")
+	recursiveFlag(cmd, &k.recursive, "copy directories and their contents")
 	f := cmd.Flags()
 	f.BoolVarP(&noClobber, "no-clobber", "n", false, "don't overwrite existing files")
 	f.BoolVarP(&update, "update", "u", false, "replace only files that are older than their source")
@@ -163,7 +162,7 @@ func (k *copier) run(ctx context.Context, args []string) error {
 		}
 	}
 	if max(len(sources), len(all)-1) > 1 && !to.directory && !to.stream {
-		return fmt.Errorf("%s is not a directory; with a slash at its end, it is made", to.typed)
+		return fmt.Errorf("%s is not a directory; end the name with a slash to create the directory", to.typed)
 	}
 	ended := func(bool) {}
 	if len(sources) == 1 && len(all) == 2 {
@@ -300,7 +299,7 @@ func (k *copier) warnOfIgnoreFile(from *source) {
 	i := slices.IndexFunc(from.entries, func(e tree.Entry) bool { return path.Base(e.Path) == upload.IgnoreFile })
 	if from.local != "" && i >= 0 {
 		k.line.Clear()
-		cli.Say(k.app.Err, "cp doesn't read %s, and also copies the files that it names", from.labelOf(from.entries[i]))
+		cli.Say(k.app.Err, "cp doesn't read %s, and also copies the files that are listed there", from.labelOf(from.entries[i]))
 	}
 }
 

@@ -45,7 +45,7 @@ directories end with a slash. For the files of a job, see "starling files".` + p
 	f.BoolVarP(&l.long, "long", "l", false, "show permissions, sizes and times; at a terminal, also show when files expire")
 	f.BoolVarP(&l.hidden, "all", "a", false, "also list names that begin with a dot")
 	f.BoolVarP(&l.plain, "directory", "d", false, "list directories themselves, not their contents")
-	f.BoolVar(&stores, "stores", false, "list your homes and stores at a node, and the space used by those homes and stores and by your jobs' results")
+	f.BoolVar(&stores, "stores", false, "list your homes and stores at a node, with the space used in each; also show the space that your jobs' results use")
 	f.Bool("help", false, "help for ls") // without -h, which people type in ls -lh
 	f.BoolP("human-readable", "h", true, "")
 	_ = f.MarkHidden("human-readable")

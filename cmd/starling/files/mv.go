@@ -74,7 +74,7 @@ func moveAll(
 		sources, failed = append(sources, all...), append(failed, err)
 	}
 	if max(len(sources), len(places)) > 1 && !to.directory {
-		return fmt.Errorf("%s is not a directory; with a slash at its end, it is made", last)
+		return fmt.Errorf("%s is not a directory; end the name with a slash to create the directory", last)
 	}
 	targetOf := func(from found) place.Place {
 		if to.directory {

@@ -45,7 +45,7 @@ results also deletes the original array's results.` + placesHelp,
 			return removeAll(cmd.Context(), a, c, places, recursive, force, evenIfNeeded)
 		},
 	}
-	recursiveFlag(cmd, &recursive, "remove directories with all that is in them")
+	recursiveFlag(cmd, &recursive, "remove directories and their contents")
 	cmd.Flags().BoolVarP(&force, "force", "f", false, "ignore files that don't exist")
 	cmd.Flags().BoolVar(&evenIfNeeded, "even-if-needed", false, "remove files even if a job needs them")
 	return cmd

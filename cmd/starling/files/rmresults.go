@@ -98,7 +98,7 @@ func (r *resultRemover) removeParts(ctx context.Context, whole *ivoa.Session) {
 		}
 	}
 	for _, array := range slices.Compact(left) {
-		cli.Say(r.app.Err, "the rerun has not completed, so the runs that it kept stay; `starling rm -r session:%s` deletes them", array)
+		cli.Say(r.app.Err, "the rerun has not completed, so the results that it reuses from the original array are not deleted; `starling rm -r session:%s` deletes them", array)
 	}
 	for _, m := range list.Messages {
 		if m.Level == ivoa.LevelWarn {

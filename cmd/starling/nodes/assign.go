@@ -15,9 +15,10 @@ func newAssign(a *cli.App) *cobra.Command {
 		Long: `Say who owns the home, uploads and limits that are stored under a user name.
 
 Users whose tokens are signed with the node's own key (auth.ownKey) are called
-local:SITE:USER. Earlier releases called such a user just USER, which can also be the
-name of a user at the issuer. If a node can't determine which of the two users a name
-means, the node gives a warning. Run this command at that node, as an operator.
+local:SITE:USER. Earlier releases called such a user just USER. Files stored under the
+name alice may therefore belong to the local user alice or to the issuer's user alice.
+The node gives a warning if it can't tell which user is the owner. Run this command at
+that node, as an operator.
 
 With --to own-key, the files move to local:SITE:USER, and the limits still apply
 to that user. The move can't be undone. With --to issuer, the files stay with
@@ -43,7 +44,7 @@ USER, and the limits no longer apply to local:SITE:USER.`,
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&to, "to", "", "the owner: own-key for the user whose tokens are signed with this node's key, or issuer for the issuer's user of the same name")
+	cmd.Flags().StringVar(&to, "to", "", "who owns the files: own-key (the local user) or issuer (the user who logs in at the issuer)")
 	_ = cmd.MarkFlagRequired("to") // fails only for an unknown flag
 	return cmd
 }

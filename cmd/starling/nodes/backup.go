@@ -58,10 +58,10 @@ func NewRestore(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore DIRECTORY",
 		Short: "Copy a backup into a node's empty data directory",
-		Long: `Copy a backup, or a snapshot of a data directory, into a data directory that is empty
-or doesn't exist. Unlike cp, starling restore copies directories of any depth. Run this
-command from the account that runs the node, or as root, and then start the node. Never
-run two nodes from the same backup.
+		Long: `Copy a backup, or a snapshot of a data directory, into a data directory that is empty or
+doesn't exist. Unlike cp, starling restore can copy very deeply nested directories. Run
+this command from the account that runs the node, or as root, and then start the node.
+Never run two nodes from the same backup.
 
 With --record, the whole federation is restored from a backup that was made with
 --record. This node becomes the federation's only member, and everything that was

@@ -23,19 +23,15 @@ Without flags, starling debug recover shows how much of the federation's log thi
 has, and changes nothing. Stop all remaining nodes, and run starling debug recover
 without flags at each node. Each node shows two numbers for the
 end of its log: a term and an entry. Choose the node with the highest term. If the
-terms are equal, choose the node with the highest entry. That node has every entry
-that any remaining node has applied. Recover that node with --yes, and let the other
+terms are equal, choose the node with the highest entry. That node has the most complete log. Recover that node with --yes, and let the other
 nodes rejoin.
 
 With --yes, this node becomes the only voter of its federation, and keeps all its data.
-Start the node afterwards. Each absent site keeps the money that the site holds, and its
-say in the federation's decisions. This lasts until the site rejoins, or until you
-remove the site with starling nodes remove. In a federation of two nodes, this recovery
+Start the node afterwards. An absent site remains a member: the funds that it holds stay reserved, and it still counts in the federation's decisions. If the site will not rejoin, remove it with starling nodes remove. In a federation of two nodes, this recovery
 is needed whenever the other node has lost its log.
 
 With --rejoin --yes, the node's part of the log is moved aside, and nothing is deleted.
-When the node is started, the node rejoins the federation and sends the records in its
-outbox, which are the records that still wait to enter the log. Lost nodes that come
+When the node is started, the node rejoins the federation and sends the records that it has not yet added to the log (its outbox). Lost nodes that come
 back are refused until they rejoin in the same way.`
 
 func newDebugRecover(a *cli.App, data *string) *cobra.Command {

@@ -29,8 +29,8 @@ are told.
 
 With --stop, running jobs are stopped and go back into the queue. Each job's program
 gets SIGTERM, and then has its grace period in which to exit. The directory
-$STARLING_CHECKPOINT is saved for the next attempt. The stopped attempt doesn't count as
-one of the job's attempts, and is not charged.
+$STARLING_CHECKPOINT is saved for the next attempt. The stopped attempt doesn't count
+towards the job's limit on attempts, and is not charged.
 
 To end the maintenance, run starling resume. Running starling drain again
 replaces the earlier maintenance window.`,

@@ -82,7 +82,7 @@ node's value applies.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&r.backend, "backend", "", "how jobs are run: "+strings.Join(daemon.Backends(), ", "))
-	f.StringVar(&r.name, "name", "", "name of the executor, which no other executor of the same user may have (default HOST-BACKEND)")
+	f.StringVar(&r.name, "name", "", "name of the executor; each of a user's executors needs a different name (default HOST-BACKEND)")
 	f.StringVar(&r.capacity, "capacity", "", "resources for jobs: cores=8,memory=16,storage=100,gpus=0 (GiB; default: the whole machine, or all that a batch system has)")
 	f.StringSliceVar(&r.kinds, "kinds", nil, "run only these kinds of executables: docker-container (default: all that the backend can run)")
 	f.StringArrayVar(&r.windowText, "window", nil, "a time in which the executor takes work, START/END or START/DURATION; repeat the flag to give more than one (default: always)")

@@ -20,11 +20,11 @@ func newRevokeNode(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "revoke NODE",
 		Short: "Revoke a node's certificate, so that all nodes refuse it",
-		Long: `Revoke the certificate of a node, for example because its key was stolen. The
-revocation is recorded in the log that all nodes share. Each node then refuses the
-certificate and closes its connections to the revoked node. A node that is cut off from
-the federation does the same after reconnecting. The revoked node also loses its vote,
-if the other nodes have a majority without that vote.
+		Long: `Revoke the certificate of a node, for example because its key was stolen. The revocation
+is recorded in the log that all nodes share. Each node then refuses the certificate and
+closes its connections to the revoked node. A node that is cut off from the federation
+does the same after reconnecting. If the remaining nodes form a majority, they also
+remove the revoked node from the voters.
 
 Operators of two sites must agree. Each operator runs this command at their own node. At
 the first site, the command exits with status 1, because the second approval is still

@@ -73,7 +73,7 @@ quota is already used.`,
 	f.StringVar(&q.whom.User, "as", "", "check for this user (for operators; default: you)")
 	f.StringSliceVar(&q.whom.Groups, "groups", nil, "groups of the user named by --as")
 	f.StringVar(&q.whom.Issuer, "issuer", "", "token issuer of the user named by --as")
-	f.Var(a.Time(&q.at, when.Forward), "at", "when an offer would begin, in UTC: 2026-12-01, \"tomorrow 22:00\" (default: now)")
+	f.Var(a.Time(&q.at, when.Forward), "at", "when the job would start, in UTC: 2026-12-01, \"tomorrow 22:00\" (default: now)")
 	_ = cmd.MarkFlagFilename("config", "yaml", "yml")
 	return cmd
 }

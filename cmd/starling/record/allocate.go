@@ -21,8 +21,9 @@ func NewAllocate(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "allocate OWNER AMOUNT [UNIT] --reason TEXT",
 		Short: "Raise or lower the amount that an owner may be charged",
-		Long: `Raise or lower the amount that an owner may be charged in a semester. This command is
-for operators and accountants.
+		Long: `Raise or lower the amount that an owner may be charged in a semester. An owner is a
+user, a proposal, a programme or a time allocation group. This command is for operators
+and accountants.
 
 AMOUNT is added to the owner's allocation; a negative amount lowers the
 allocation. UNIT is a currency, core-hours or GPU-hours. The default unit is the
@@ -106,7 +107,7 @@ func NewEnrol(a *cli.App) *cobra.Command {
 	var name, parent string
 	cmd := &cobra.Command{
 		Use:   "enrol OWNER",
-		Short: "Name an owner, and place it in a programme or a TAG",
+		Short: "Name a proposal or programme, and set its parent",
 		Long: `Give an owner a name, and place the owner in a programme or a time allocation group
 (TAG). This command is for operators and accountants. A TAG contains programmes, and a
 programme contains proposals. The limit of a TAG or a programme applies to all its

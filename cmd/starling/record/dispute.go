@@ -16,7 +16,7 @@ func NewDispute(a *cli.App) *cobra.Command {
 	var reason, answer string
 	cmd := &cobra.Command{
 		Use:   "dispute ATTEMPT (--reason TEXT | --answer TEXT)",
-		Short: "Dispute what an attempt was charged",
+		Short: "Dispute the charge for an attempt to run a job",
 		Long: `Dispute the charge for an attempt to run a job. ATTEMPT is an id that starling
 history shows. You can also dispute a colleague's attempt that your proposal
 paid for; give the full id of that attempt.

@@ -14,7 +14,7 @@ func NewErase(a *cli.App) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "erase USER --yes",
-		Short: "Replace a person by a pseudonym at all sites, and keep the sums",
+		Short: "Erase a user at all sites, but keep the accounting totals",
 		Long: `Replace a user's id and name by a random pseudonym in the history, the ledger and the
 audit trail, and delete what the user's jobs have reported. All recorded amounts stay
 the same. Each site then deletes the user's jobs, commands, results, uploads and home.

@@ -86,7 +86,7 @@ func currency(typed string) accounting.Unit { return accounting.Unit(strings.ToU
 func NewGrantors(a *cli.App) *cobra.Command {
 	cmd := showRules(a, &cobra.Command{
 		Use:   "grantors",
-		Short: "Show which sites may allocate",
+		Short: "Show which sites may grant allocations",
 		Long: `Show which sites' accountants and operators may use starling allocate and starling
 enrol. Until the federation names such sites with "starling grantors set", every site
 may use both commands.`,
@@ -97,8 +97,8 @@ may use both commands.`,
 	var all bool
 	set := &cobra.Command{
 		Use:     "set (SITE… | --all)",
-		Short:   "Name the sites that may allocate",
-		Long:    "Replace the list of sites that may allocate. Allocations that other sites have\ngranted stay in force, but only the listed sites can change those allocations." + twoSites,
+		Short:   "Name the sites that may grant allocations",
+		Long:    "Replace the list of sites that may grant allocations. Allocations that other sites have\ngranted stay in force, but only the listed sites can change those allocations." + twoSites,
 		Example: "  starling grantors set uksrc jpsrc",
 		Args: func(_ *cobra.Command, args []string) error {
 			if all != (len(args) == 0) {
@@ -125,7 +125,7 @@ may use both commands.`,
 func NewApprovals(a *cli.App) *cobra.Command {
 	return showRules(a, &cobra.Command{
 		Use:   "approvals",
-		Short: "List the orders that wait for a second site",
+		Short: "List the changes that wait for a second site's approval",
 		Long: `List the changes that one site has approved in the last seven days, and that still need
 the approval of a second site. Two sites must approve each of these changes: changing an
 exchange rate, naming the sites that may allocate (grantors), revoking or reinstating a

@@ -34,9 +34,10 @@ that share a directory, the changes of the earlier jobs are applied too. Your di
 doesn't change until all files have been downloaded. After an interruption, run starling
 sync again.
 
-If you and the job have changed the same file, your file and the subdirectory that
-contains your file stay as they are. After such a conflict, starling sync deletes no
-files. The exit status is then 1, because some of the job's changes were not applied.`,
+If you and the job have both changed a file, your version is kept. If that file is in a
+subdirectory, the whole top-level subdirectory is left unchanged. After such a conflict,
+starling sync deletes no files. The exit status is then 1, because some of the job's
+changes were not applied.`,
 		Example:           "  starling sync --dry-run image\n  starling sync image",
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -58,7 +59,7 @@ files. The exit status is then 1, because some of the job's changes were not app
 					return err
 				}
 				if client.Terminal(s.Phase) && s.Phase != ivoa.SessionCompleted && !failed {
-					return fmt.Errorf("job %s is %s, and may have left its data half written; --failed takes them all the same", typed, s.Phase)
+					return fmt.Errorf("job %s is %s, and may have left its data half written; --failed syncs the data anyway", typed, s.Phase)
 				}
 				jobs = append(jobs, s)
 			}
@@ -86,7 +87,7 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 		case err != nil:
 			return err
 		case dir == "" && submission.SiteDirectoryOf(s) != "":
-			return fmt.Errorf("job %s has worked in %s itself: `starling cp -r %[2]s DIR` downloads that", s.UUID(), submission.SiteDirectoryOf(s))
+			return fmt.Errorf("job %s has worked in %s itself: `starling cp -r %[2]s DIR` downloads that directory", s.UUID(), submission.SiteDirectoryOf(s))
 		case dir == "":
 			return fmt.Errorf("the directory of job %s is unknown: it was submitted from Python, from another machine, or without --workdir.\n"+
 				"`starling files %[1]s --download DIR` fetches what it has written, and so does job.download(DIR) in Python", s.UUID())
@@ -110,7 +111,7 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 		}
 	}
 	if s := y.unfinished; s != nil && !y.failed {
-		return fmt.Errorf("%s stays as it is: the earlier %s is %s, and may have left its data half written; `starling sync --failed %s` takes them all the same",
+		return fmt.Errorf("%s stays as it is: the earlier %s is %s, and may have left its data half written; `starling sync --failed %s` syncs the data anyway",
 			y.dir, calledInMerge(s), s.Phase, strings.Join(ids, " "))
 	}
 	for _, warning := range y.merge.Warnings() {
@@ -263,5 +264,5 @@ func tellUnsynced(a *cli.App, ctx context.Context, c *client.Client, id string) 
 	if y := newSyncer(a, c); s.Array == nil && y.addSession(ctx, s) == nil && !y.merge.HasChanges(calledInMerge(s)) {
 		return
 	}
-	cli.Say(a.Err, "the job's changes are not in this directory, so the next job won't see them:\nfirst run `starling sync %s`,\nor submit that with --dependency=afterok:%[1]s;\nwith STARLING_WORKDIR=home@SITE:PATH, jobs share a directory at a site", id)
+	cli.Say(a.Err, "the job's changes are not in this directory, so the next job won't see them:\nfirst run `starling sync %s`,\nor submit the next job with --dependency=afterok:%[1]s;\nwith STARLING_WORKDIR=home@SITE:PATH, jobs share a directory at a site", id)
 }

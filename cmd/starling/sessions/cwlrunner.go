@@ -29,10 +29,10 @@ func NewCWLRunner(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   CWLRunner + " [flags] WORKFLOW [PARAMETERS]",
 		Short: "Run a CWL workflow, with the standard command line of CWL",
-		Long: `Run a CWL workflow or tool at the best site, with the command line that all CWL runners
-have. The outputs are downloaded to --outdir, and printed as JSON. If you make a link
-named cwl-runner to the starling program, running that link is the same as running
-starling cwl-runner.
+		Long: `Run a CWL workflow or tool at the best site, with the standard options of a CWL runner.
+The outputs are downloaded to --outdir, and printed as JSON. If you make a link named
+cwl-runner to the starling program, running that link is the same as running starling
+cwl-runner.
 
 The exit status is 0 on success, and 33 if the workflow requires a feature that no
 site has. Ctrl-C cancels the run.`,

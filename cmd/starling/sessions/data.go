@@ -19,7 +19,7 @@ import (
 func NewData(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "data NAME...",
-		Short: "Find data, and how long a copy to each site takes",
+		Short: "Find data, and estimate the time to copy them to each site",
 		Long: `Find out where data are, how large they are, and how long a copy to each site
 takes. Name the data by a catalogue's SCOPE:NAME, or by a URL:
 

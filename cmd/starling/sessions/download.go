@@ -197,7 +197,7 @@ func (d *downloader) report() error {
 		cli.Say(d.app.Err, "… in all %s, %s, in %s", display.Many(int(d.done.Files), "file"), display.Size(d.done.Bytes), d.dir)
 	}
 	if len(d.partial) > 0 {
-		cli.Say(d.app.Err, "partial: %s. What you sent there and the job left unchanged is not fetched; `starling run --workdir . --sync` writes the changes into the original", display.Some(d.partial, 5))
+		cli.Say(d.app.Err, "partial: %s. Uploaded files that the job left unchanged are not fetched; `starling run --workdir . --sync` writes the changes into the original directory", display.Some(d.partial, 5))
 	}
 	tellOutside(d.app, d.outside)
 	if d.failed > 0 {

@@ -15,9 +15,9 @@ func NewExtend(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "extend JOB TIME",
 		Short: "Give a job more time",
-		Long: `Raise the time limit of a waiting or running job. The job's cores and memory must be
-free during the extra time, so an extension never delays another user's job. The cost
-of the extra time is reserved from your budget.`,
+		Long: `Raise the time limit of a waiting or running job. The extension is refused if the cores
+or memory are not free during the extra time. An extension therefore never delays
+another user's job. The cost of the extra time is reserved from your budget.`,
 		Example: `  starling extend fit 1h       an hour more`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {

@@ -21,10 +21,10 @@ func NewOffers(a *cli.App) *cobra.Command {
 		Short: "Show where and when a job can run, and what it costs",
 		Long: `Show when each site can start a job, and at what price.
 
-You get only estimates if you give --estimate, or if you name nothing to run (no
-COMMAND, image or file). For an estimate, the sites reserve nothing for you. Otherwise
-the sites hold their offers for you until you accept an offer or reject the offers, or
-until the offers expire. Other users' jobs may have to wait while the offers are held.`,
+Each offer reserves resources for you until it is accepted, is rejected or expires.
+Other users' jobs may have to wait in the meantime. To see start times and prices
+without reserving anything, add --estimate. You also get only an estimate if you give no
+COMMAND, image or file.`,
 		Example: `  starling offers --cores 4 --for 8h
   starling offers -f request.yaml
   starling offers --cores 2:8 --memory 4 --for 30m -- wc -l /input/table.vot`,
@@ -59,7 +59,7 @@ until the offers expire. Other users' jobs may have to wait while the offers are
 	}
 	q.Flags(cmd)
 	verboseFlag(a, cmd, "also show each offer's id, and the reasons for its rank")
-	cmd.Flags().BoolVar(&q.Estimate, "estimate", false, "show only starts and prices, and reserve nothing")
+	cmd.Flags().BoolVar(&q.Estimate, "estimate", false, "show only start times and prices, and reserve nothing")
 	return cmd
 }
 

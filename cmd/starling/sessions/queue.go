@@ -22,9 +22,9 @@ func NewQueue(a *cli.App) *cobra.Command {
 	return siteReport(a, (*client.Client).Queue, printQueue, &cobra.Command{
 		Use:   "queue",
 		Short: "List the jobs that wait, in order",
-		Long: `List the waiting jobs at each site: first the jobs with a booked start, then the
-queued jobs in order, then the held jobs. A job with a reserved start begins by
-that time. A job with an estimated start may begin earlier or later.
+		Long: `List the waiting jobs at each site: first the jobs with a booked start time, then the
+queued jobs in order, then the held jobs. A job with a reserved start begins by that
+time. A job with an estimated start may begin earlier or later.
 
 The list shows your own jobs, and the totals count everybody's jobs. Operators
 and auditors see every job. If a site doesn't answer, a warning names the site.`,

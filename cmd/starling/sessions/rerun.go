@@ -27,24 +27,24 @@ has a new id, but keeps the original job's name, options and proposal. If you ha
 changed local files that the job used, those files are uploaded again. --memory,
 --cores, --for, --storage and --site replace the original values.
 
-A rerun does not read a script's #STARLING or #SBATCH lines again. If the original job
-waited for other jobs, the rerun depends on those same completed jobs. You get a warning
-if the script's lines or those other jobs have changed. To use the changes, submit the
-job with starling run instead.
+A rerun does not read a script's #STARLING or #SBATCH lines again. A rerun also keeps
+the original dependencies, even if you have since rerun the jobs that it depends on.
+Starling warns you if the script's lines have changed or a dependency has a newer run.
+To use the changes, submit the job with starling run instead.
 
 With --failed, Starling repeats only those runs of an array that did not complete. The
-new array includes the runs that completed earlier, so its logs, its files and --data
-session:NAME cover the whole array.
+new array includes the runs that completed earlier. You therefore get all runs when you
+read the new array with starling logs, starling files or --data session:NAME.
 
 CRATE is the path of an RO-Crate, which is a record of how a job's results were made.
 The path is either a directory, written with a slash, such as results/, or a .json file.
 The job that the crate describes runs again with the same image and inputs. Starling
-refuses the rerun if the image or the inputs have changed. Starling looks in the crate's
-directory and the current directory for the files that were uploaded with the original
-job, and recognises the files by their checksums. Starling then checks that the results
-were reproduced: the exit status is 0 only if the new files and links are identical to
-those that the crate describes. If the job has no result files, Starling compares the
-standard output instead.`,
+refuses the rerun if the image or the inputs have changed. The original job's uploaded
+files must be in the crate's directory or the current directory, where Starling finds
+them by their checksums. When the job has ended, Starling checks that the results were
+reproduced: the exit status is 0 only if the new files and links are identical to those
+that the crate describes. If the job has no result files, Starling compares the standard
+output instead.`,
 		Example: `  starling rerun fit
   starling rerun fit --memory 16 --for 4h
   starling rerun extract --failed --download results
@@ -93,8 +93,8 @@ standard output instead.`,
 	}
 	flags.ChangeFlags(cmd)
 	f := cmd.Flags()
-	f.BoolVar(&failed, "failed", false, "repeat only those runs of an array that failed, were cancelled, or ended at a lost site")
-	f.StringArrayVarP(&secrets.Variables, "env", "e", nil, "a crate hides the values of environment variables, so give a value again here, as NAME=VALUE; can be repeated")
+	f.BoolVar(&failed, "failed", false, "repeat only those runs of an array that failed, were cancelled, or have their results at a site that is lost")
+	f.StringArrayVarP(&secrets.Variables, "env", "e", nil, "set an environment variable whose value the crate hides, as NAME=VALUE; can be repeated")
 	f.StringArrayVar(&secrets.URLs, "url", nil, "if the crate hides a URL's query or password, give the complete URL here; can be repeated")
 	f.StringVar(&r.dir, "download", "", "download the job's files to this directory when the job has ended")
 	f.BoolVarP(&r.quiet, "quiet", "q", false, "don't show the output of the program")

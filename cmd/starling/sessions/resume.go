@@ -38,11 +38,11 @@ func earlierRun(a *cli.App, ctx context.Context, typed, dir string) (*workflow.E
 	case !isWorkflow:
 		return nil, fmt.Errorf("job %s is not a workflow, so it can't be resumed", id)
 	case session.Phase != ivoa.SessionFailed && session.Phase != ivoa.SessionCancelled:
-		return nil, fmt.Errorf("run %s is %s: only one that has failed or was cancelled can be resumed", id, session.Phase)
+		return nil, fmt.Errorf("run %s is %s: only a workflow that has failed or was cancelled can be resumed", id, session.Phase)
 	}
 	files, err := fetchBelow(a, ctx, c, id, engineDirectory, dir)
 	if err == nil && files == 0 {
-		err = fmt.Errorf("run %s has left no files to go on with: start it again without --resume", id)
+		err = fmt.Errorf("run %s has left no files to resume from: start it again without --resume", id)
 	}
 	return &workflow.Earlier{Workflow: w, Dir: dir}, err
 }

@@ -30,9 +30,9 @@ status. Starling's own flags go into #STARLING lines of the script, or into vari
 such as STARLING_NODE and STARLING_PROPOSAL.
 
 With STARLING_WORKDIR=home@SITE:PATH the job works in that directory at the site, and
-only the script is sent. If your pipeline also calls sbatch in subdirectories of a local
-directory DIR, set STARLING_WORKDIR=DIR=home@SITE:PATH. Each job then starts in the
-matching subdirectory at the site.
+only the script is sent. If your pipeline also calls sbatch in subdirectories, map a
+local directory to the site's directory: STARLING_WORKDIR=DIR=home@SITE:PATH. A job that
+you submit in DIR/sub then starts in PATH/sub at the site.
 
 Job ids are UUIDs. The job gets only the environment variables that --export names.
 

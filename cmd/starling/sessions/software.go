@@ -102,7 +102,7 @@ func newRegister(a *cli.App) *cobra.Command {
 		Example: `  starling software register images.canfar.net/skaha/carta:5.0`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return cli.Usage("name one image that is to be listed, as images.example.org/wsclean:3.4")
+				return cli.Usage("name the image to register, such as images.example.org/wsclean:3.4")
 			}
 			return nil
 		},

@@ -98,13 +98,13 @@ func (y *syncer) write(ctx context.Context, ids string) (update *tree.Update, er
 		ids = "--failed " + ids
 	}
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		err = errors.Join(fmt.Errorf("%w; the new files need room beside the old", err), dir.RemoveAll(tree.StagingDir))
+		err = errors.Join(fmt.Errorf("%w; the new files need room beside the old files", err), dir.RemoveAll(tree.StagingDir))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w\nnothing was changed; `starling sync %s` tries again", err, ids)
 	}
 	if err := staging.Commit(update); err != nil {
-		return nil, fmt.Errorf("%w\nit is partly updated; `starling sync %s` does the rest", err, ids)
+		return nil, fmt.Errorf("%w\nthe directory is partly updated; `starling sync %s` does the rest", err, ids)
 	}
 	return update, y.report(update, ids)
 }

@@ -77,7 +77,7 @@ func tellWorkflowEnd(a *cli.App, ctx context.Context, c *client.Client, session 
 	tellEnd(a, session, told, cost)
 	if id := session.UUID(); session.Phase == ivoa.SessionFailed {
 		tellStderr(a, ctx, c, id)
-		cli.Say(a.Err, "`starling run --resume %s` goes on after the finished steps", id)
+		cli.Say(a.Err, "`starling run --resume %s` continues without repeating the finished steps", id)
 	}
 }
 

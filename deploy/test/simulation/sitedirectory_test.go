@@ -82,7 +82,7 @@ func TestPromise22AProgramThatHasBegunStartsAgainOnlyIfAsked(t *testing.T) {
 
 		o := f.c.try(alice, "rerun %s", once)
 		require.Zero(t, o.status, o.err)
-		assert.Contains(t, oneLine(o.err), "works in home@b:obs/ as that is now")
+		assert.Contains(t, oneLine(o.err), "works in home@b:obs/ in its current state")
 		assert.Contains(t, f.starts("once")[1].workdir["vis"], "once")
 	})
 }

@@ -20,7 +20,7 @@ func (svc *Service) checkLookUps(ctx context.Context, caller identity.Caller, re
 	}
 	for _, id := range svc.lookedUp(ctx, caller, request, a) {
 		if peer, _ := svc.PeerWith(id); tokens.Missing(peer) != nil {
-			return problem.New(problem.CodeConflict, "job %s is at %s, which can't be asked about it in your absence: %v", id, peer, tokens.Missing(peer))
+			return problem.New(problem.CodeConflict, "job %s is at %s, which can't be asked about that job later, in your absence: %v", id, peer, tokens.Missing(peer))
 		}
 	}
 	for _, d := range request.Data {
@@ -58,7 +58,7 @@ func (svc *Service) askOthers(ctx context.Context, caller identity.Caller, q *of
 	needsRole := caller.Outsider || q.Priority == scheduling.Urgent && caller.Has(identity.RoleOperator)
 	if needsRole && svc.Network != nil && svc.PeerKeeper == nil {
 		q.Remarks = append(q.Remarks, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelWarn, ivoa.MessageDelegation,
-			"{site} submits this in your absence, when your role operator doesn't count at other sites: submit it at the site that is to run it", "site", string(svc.Name)))
+			"{site} submits this job later, in your absence, when your role operator doesn't count at other sites: submit the job at the site that should run it", "site", string(svc.Name)))
 	}
 	svc.offers.AskOthers(ctx, svc.AsIfAbsent(caller, tokens), q)
 }

@@ -27,7 +27,7 @@ func (svc *Service) Adopt(ctx context.Context, described *store.Session, request
 	return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 		now := tx.Now()
 		if tx.Session(s.ID) != nil {
-			return problem.New(problem.CodeUnavailable, "its earlier copy here hasn't ended yet")
+			return problem.New(problem.CodeUnavailable, "an earlier copy of the job at this site hasn't ended yet")
 		}
 		set.ID, set.Created, set.Expires = svc.Mint.New(now), now, now
 		s.OfferSet, s.Plan = set.ID, s.Plan.StartingAt(now)

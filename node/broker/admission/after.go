@@ -31,7 +31,7 @@ func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, reque
 		}
 	}
 	if len(all) > mostAfter {
-		return nil, wrong("after", fmt.Errorf("a job waits for at most %d others", mostAfter))
+		return nil, wrong("after", fmt.Errorf("a job can wait for at most %d other jobs", mostAfter))
 	}
 	mayBeOutlasted := false
 	for i, text := range all {

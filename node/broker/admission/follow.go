@@ -70,7 +70,7 @@ func (svc *Service) readFollowed(ctx context.Context, caller identity.Caller, re
 		}
 	}
 	if len(timing.AfterEach) > mostAfter {
-		return wrong("afterEach", fmt.Errorf("an array follows at most %d others", mostAfter))
+		return wrong("afterEach", fmt.Errorf("--after-each takes at most %d arrays", mostAfter))
 	}
 	for _, text := range timing.AfterEach {
 		id, err := identity.ParseUUID(text)
@@ -82,7 +82,7 @@ func (svc *Service) readFollowed(ctx context.Context, caller identity.Caller, re
 	return nil
 }
 
-var errUnlisted = problem.New(problem.CodePending, "the array that this one follows hasn't listed its files yet")
+var errUnlisted = problem.New(problem.CodePending, "the earlier array, which this array waits for, hasn't listed its files yet")
 
 // followedTiming returns the timing of an array that is followed, with its items.
 func (svc *Service) followedTiming(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.ArrayTiming, error) {
@@ -91,14 +91,14 @@ func (svc *Service) followedTiming(ctx context.Context, caller identity.Caller, 
 		return nil, err
 	}
 	if !isArray(s) {
-		return nil, problem.New(problem.CodeInvalid, "%s is not an array, so nothing can follow it run by run: use --after", called(s))
+		return nil, problem.New(problem.CodeInvalid, "%s is not an array, so --after-each can't wait for its runs: use --after", called(s))
 	}
 	timing, _ := s.Array.Timing.(*ivoa.ArrayTiming)
 	if timing != nil && timing.Each == nil {
 		return timing, nil
 	}
 	if s.Row().User != "" {
-		return nil, problem.New(problem.CodeConflict, "only its owner can follow %s run by run: use --each with a pattern", called(s))
+		return nil, problem.New(problem.CodeConflict, "only its owner can start a run after each run of %s: use --each with a pattern", called(s))
 	}
 	request, err := svc.sessions.RequestAnywhere(ctx, caller, id)
 	if err != nil {
@@ -142,7 +142,7 @@ func (l *listing) findRuns(ctx context.Context, followed []identity.UUID) error 
 	}
 	for i, t := range before {
 		if err := checkPairs(timing, t, takesAll); err != nil {
-			return problem.New(problem.CodeInvalid, "this can't follow array %s run by run: %v", followed[i], err)
+			return problem.New(problem.CodeInvalid, "the runs of this array can't be paired with the runs of array %s: %v", followed[i], err)
 		}
 	}
 	return nil
@@ -176,10 +176,10 @@ func checkPairs(timing, before *ivoa.ArrayTiming, takesAll bool) error {
 		return fmt.Errorf("--each takes at most %d runs; use --after-each and --data", ivoa.MaxItems)
 	}
 	if takesAll && timing.Each != nil && !timing.Inherited && own.Count != theirs.Count {
-		return fmt.Errorf("that has %d runs, and --each finds %d files", theirs.Count, own.Count)
+		return fmt.Errorf("that array has %d runs, and --each finds %d files", theirs.Count, own.Count)
 	}
 	if lacking := own.Without(func(index int) bool { return theirs.Position(index) >= 0 }); lacking.Count > 0 {
-		return fmt.Errorf("that has no run %d", lacking.At(0))
+		return fmt.Errorf("that array has no run %d", lacking.At(0))
 	}
 	return nil
 }
@@ -225,7 +225,7 @@ func (svc *Service) findOwnResult(ctx context.Context, caller identity.Caller, r
 	case len(found) == 0:
 		return problem.New(problem.CodeNotFound, "%s has no result %q; `starling files` lists its results", called(run), pattern)
 	case len(found) > 1:
-		return problem.New(problem.CodeConflict, "%d results of %s match %q, and a run takes one: narrow the pattern, or leave out --after-each", len(found), called(run), pattern)
+		return problem.New(problem.CodeConflict, "%d results of %s match %q, and each run takes only one file: narrow the pattern, or leave out --after-each", len(found), called(run), pattern)
 	}
 	ref.data.Location = found[0]
 	return checkShell(request.Executable, found)

@@ -46,7 +46,7 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	case again.Failed && sub.Phase == ivoa.SessionCompleted && !svc.hasLostResults(ctx, caller, id):
 		return nil, problem.New(problem.CodeConflict, "job %s has completed, so nothing of it has failed; without --failed it runs again as a whole", id)
 	case isWorkflow:
-		return nil, problem.New(problem.CodeConflict, "job %s is a workflow: `starling run --resume %[1]s` goes on with it", id)
+		return nil, problem.New(problem.CodeConflict, "job %s is a workflow: `starling run --resume %[1]s` continues it", id)
 	}
 	if live, _ := asked.Live(request); len(live) > 0 {
 		if refusal := svc.checkRerunInPlace(ctx, caller, id, again.Failed); refusal != nil { // a repeated request keeps its answer

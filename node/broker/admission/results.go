@@ -87,7 +87,7 @@ func (svc *Service) Resolve(ctx context.Context, caller identity.Caller, request
 		case err != nil:
 			return err
 		case s.Row().User != "" && s.SharedWith != "" && s.SharedWith != caller.Proposal:
-			return problem.New(problem.CodeForbidden, "%s is shared with proposal %s, so only jobs that it pays for can read its results: add --proposal %[2]s", called(s), s.SharedWith)
+			return problem.New(problem.CodeForbidden, "%s is shared with proposal %s, so only jobs that this proposal pays for can read the results: add --proposal %[2]s", called(s), s.SharedWith)
 		case !store.Terminal(s.Phase):
 			return problem.New(problem.CodeConflict, "%s has not ended, so sites can't make offers for a job that reads its results yet: `starling run` without --pick (POST /direct) waits for it", called(s))
 		case s.Phase != ivoa.SessionCompleted && !slices.Contains(anyhow, ref.id):
@@ -127,7 +127,7 @@ func unsuccessful(s *ivoa.Session) string {
 	if id, _ := identity.ParseJobID(s.UUID()); id.Run != "" { // it has no session to rerun
 		again = s.PartOf
 	}
-	return fmt.Sprintf("%s is %s%s: `starling rerun %s --failed` tries again, and --after-any goes on regardless", called(s), s.Phase, how, again)
+	return fmt.Sprintf("%s is %s%s: `starling rerun %s --failed` tries again, and --after-any starts your job despite the failure", called(s), s.Phase, how, again)
 }
 
 // placesOf returns where the results of a session that has ended lie: for an array, one place at each site.

@@ -250,12 +250,12 @@ func fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry) {
 // priceRuns says what the runs of an array cost.
 func priceRuns(tx *engine.Tx, s *store.Session, each []store.Amount) {
 	template, pairs := "{runs} runs, each charged separately", []string{"runs", strconv.Itoa(s.Array.Total)}
-	costs := ": about {price} {unit} for one, {total} {unit} for all"
+	costs := ": about {price} {unit} for one run, {total} {unit} for all"
 	switch a := s.Array; {
 	case a.Unlisted:
 		template, pairs, costs = "a run for each file, once the jobs before it have ended", nil, ": about {price} {unit} for one"
 	case a.Kept > 0:
-		template, pairs = "{runs} of {all} runs again; the others have completed", append(pairs, "all", strconv.Itoa(a.Total+a.Kept))
+		template, pairs = "{runs} of {all} runs are repeated; the others have completed", append(pairs, "all", strconv.Itoa(a.Total+a.Kept))
 	case a.Total == 1:
 		template, pairs, costs = "one run, submitted when it can start", nil, ": about {price} {unit} at today's prices"
 	}
@@ -308,7 +308,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 		return d, err
 	}
 	if timing.NeedsPipelineKind() {
-		if err := svc.Require(feature.ArrayRules, "--max-failures, following an array run by run, or --each with **, a list or several places,"); err != nil {
+		if err := svc.Require(feature.ArrayRules, "--max-failures, --after-each, or this form of --each (**, a list, several places or an array's results)"); err != nil {
 			return d, err
 		}
 	}

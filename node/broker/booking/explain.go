@@ -39,7 +39,7 @@ func (svc *Service) explain(tx *engine.Tx, d scheduling.Decision, was, s *store.
 }
 
 // noHours is what a job is told whose executors are there, but closed.
-const noHours = "no executor of {site} is open for long enough at present: it waits until one registers more hours"
+const noHours = "no executor of {site} is open for long enough at present: the job waits until an executor registers more hours"
 
 // explainParked tells the user that a session is unschedulable, and how long it will wait.
 func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since scheduling.Instant) *store.Session {
@@ -76,7 +76,7 @@ func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since schedul
 	return tx.Change(s, func(s *store.Session) {
 		s.Plan.Queued = false
 		store.Fire(s, store.EventPark, now)
-		store.Tell(s, now, ivoa.LevelWarn, "no executor of {site} has {resources} for this job at present: it waits for one until {until}, and then fails",
+		store.Tell(s, now, ivoa.LevelWarn, "no executor of {site} has {resources} for this job at present: the job waits for such an executor until {until}, and then fails",
 			"site", string(svc.Name), "resources", s.Plan.Resources.String(), "until", ivoa.FormatInstant(until.Time()))
 	})
 }

@@ -20,7 +20,7 @@ func (svc *Service) Patrol(tx *engine.Tx) {
 	state := scheduling.State{CheckTimeouts: true, InMaintenance: svc.inMaintenance(tx)}
 	for _, p := range pools {
 		if p.silent(now, svc.executorTimeout()) {
-			p.withdrawAll(tx, "the executor that would run this at {site} no longer responds")
+			p.withdrawAll(tx, "the executor that would run this job at {site} no longer responds")
 		}
 		state.Deserted = append(state.Deserted, p.Pool)
 	}
@@ -64,7 +64,7 @@ func (svc *Service) ExecutorGone(tx *engine.Tx, p *Pool, why string) {
 			return
 		}
 	}
-	p.withdrawAll(tx, "the executor that would run this at {site} takes no more work")
+	p.withdrawAll(tx, "the executor that would run this job at {site} takes no more work")
 }
 
 // forgetExecutors deletes executors that lapsed long ago and have nothing left

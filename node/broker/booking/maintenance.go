@@ -94,7 +94,7 @@ func stopAt(order wire.Closure, c store.Closure) (scheduling.Instant, error) {
 	}
 	switch after := order.StopAfterSeconds; {
 	case !order.Stop && after != 0:
-		return 0, invalid("a delay needs stop, too")
+		return 0, invalid("a delay (--after) works only together with --stop")
 	case !order.Stop:
 		return 0, nil
 	case after < 0 || after > maxStopAfter:

@@ -25,8 +25,8 @@ func (svc *Maintenance) Resize(ctx context.Context, caller identity.Caller, orde
 	}
 	answer := wire.Resized{Capacity: now}
 	if svc.BuiltIn != nil && len(svc.BuiltIn) == 0 {
-		answer.Messages = []string{"the node has no executors of its own that could share this. Others get another capacity where they run: " +
-			"change --capacity, or capacity in their configuration, and start them again"}
+		answer.Messages = []string{"the node has no executors of its own that could share this capacity. To resize a separate executor, " +
+			"change --capacity, or capacity in its configuration, and restart the executor"}
 	}
 	return answer, nil
 }
@@ -43,7 +43,7 @@ func (svc *Maintenance) resize(ctx context.Context, order wire.Resize) (now desp
 				continue
 			}
 			if *change.to < 0 || *change.to > request.MaxAmount {
-				return &problem.Problem{Code: problem.CodeInvalid, Field: "/" + name, Detail: "this is no capacity"}
+				return &problem.Problem{Code: problem.CodeInvalid, Field: "/" + name, Detail: "this capacity is negative or too large"}
 			}
 			*change.of = *change.to
 		}

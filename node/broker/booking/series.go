@@ -246,7 +246,7 @@ func (svc *Service) endSeries(tx *engine.Tx, s *store.Session, so news, why stri
 
 // SeriesMessage says on an offer what its costs are of.
 func (svc *Service) SeriesMessage(s *store.Session) ivoa.Message {
-	template, pairs := "this job repeats, and each run is charged separately: the costs are those of the first", []string{"site", string(svc.Name)}
+	template, pairs := "this job repeats, and each run is charged separately: the costs are those of the first run", []string{"site", string(svc.Name)}
 	if most := store.MostOf(s, s.Plan.Start); most > 0 {
 		template, pairs = template+"; at most {most} executions", append(pairs, "most", strconv.FormatInt(most, 10))
 		for _, c := range s.Costs {

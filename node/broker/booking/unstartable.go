@@ -22,7 +22,7 @@ func (svc *Service) Lease() scheduling.Span { return scheduling.SpanOf(svc.Sessi
 
 // FailUnschedulable ends a session for which no executor has come.
 func (svc *Service) FailUnschedulable(tx *engine.Tx, s *store.Session) *store.Session {
-	return svc.abandon(tx, s, "no executor has picked it up in {time}, and no other here can run it",
+	return svc.abandon(tx, s, "no executor has picked the job up in {time}, and no other executor here can run it",
 		"time", text.Duration(svc.Sessions.Lapse))
 }
 

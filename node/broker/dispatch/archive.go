@@ -25,14 +25,14 @@ func unpack(body io.Reader, put func(f despatch.File, content string) error) (re
 			return received, nil
 		}
 		if err != nil {
-			return received, invalid("the body is no tar archive, or breaks off after %d files: %v", received.Files, err)
+			return received, invalid("the body is not a tar archive, or breaks off after %d files: %v", received.Files, err)
 		}
 		f := despatch.File{Name: strings.TrimPrefix(header.Name, "./"), Bytes: header.Size}
 		if header.Typeflag == tar.TypeDir {
 			continue
 		}
 		if header.Typeflag != tar.TypeReg {
-			return received, invalid("%.200q is no plain file: archives hold those and directories, and no links", f.Name)
+			return received, invalid("%.200q is not a plain file: archives hold only plain files and directories, and no links", f.Name)
 		}
 		if err := f.Check(); err != nil {
 			return received, invalid("%.200q can't be taken: %v", f.Name, err)

@@ -78,9 +78,9 @@ func warnOfCheckpoint(s *store.Session, why string, now scheduling.Instant) {
 	if why == "" {
 		return
 	}
-	instead := "the next attempt starts without one"
+	instead := "the next attempt starts without a checkpoint"
 	if s.Checkpoint != "" {
-		instead = "the next attempt gets the previous one"
+		instead = "the next attempt gets the previous checkpoint"
 	}
 	store.Tell(s, now, ivoa.LevelWarn, "the checkpoint was not saved: {reason}; "+instead, "reason", text.Line(why, 1000))
 }

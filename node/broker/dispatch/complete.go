@@ -33,7 +33,7 @@ func (svc *Service) Complete(ctx context.Context, caller identity.Caller, ref id
 	switch c.Outcome {
 	case despatch.Completed, despatch.Partial, despatch.Failed, despatch.Abandoned:
 	default:
-		return none, &problem.Problem{Code: problem.CodeInvalid, Field: "/outcome", Detail: fmt.Sprintf("%q is no outcome: it is COMPLETED, PARTIAL, FAILED or ABANDONED", c.Outcome)}
+		return none, &problem.Problem{Code: problem.CodeInvalid, Field: "/outcome", Detail: fmt.Sprintf("%q is not an outcome: use COMPLETED, PARTIAL, FAILED or ABANDONED", c.Outcome)}
 	}
 	if len(c.Files) > MaxFiles {
 		return none, &problem.Problem{Code: problem.CodeInvalid, Field: "/files", Detail: fmt.Sprintf("%d files; at most %d are kept of one attempt", len(c.Files), MaxFiles)}
@@ -199,7 +199,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	written := a.Keep(c.Files)
 	if a.overflowed && c.Manifest == nil && achieved(c) {
 		c.Outcome, c.Failure = despatch.Failed, &despatch.Failure{Code: despatch.CodeResults, Message: fmt.Sprintf(
-			"the executor has listed more than %d files, and sends no manifest: the others are lost. Put them into an archive, or have the executor upgraded", MaxFiles)}
+			"the executor has listed more than %d files, and sends no manifest: the other files are lost. Put them into an archive, or have the executor upgraded", MaxFiles)}
 		command.Outcome, command.Failure = accounting.Phase(c.Outcome), &accounting.Failure{Code: c.Failure.Code, Message: c.Failure.Message}
 	}
 	command.Basis = a.svc.billing.Basis(tx, s, began, until)

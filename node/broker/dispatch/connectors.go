@@ -143,7 +143,7 @@ func OriginOf(c despatch.Connector, field string) (netip.AddrPort, error) {
 	}
 	scheme := SchemeOf(c.Protocol)
 	if scheme == "" {
-		return invalid("/protocol", "%q is no protocol of a connector: it is HTTP, HTTPS or TCP", c.Protocol)
+		return invalid("/protocol", "%q is not a protocol of a connector: use HTTP, HTTPS or TCP", c.Protocol)
 	}
 	authority, ok := strings.CutPrefix(c.Origin, scheme+"://")
 	to, err := netip.ParseAddrPort(strings.TrimSuffix(authority, "/"))

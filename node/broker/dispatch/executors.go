@@ -166,7 +166,7 @@ func checkRegistration(r despatch.Registration) error {
 		}
 	}
 	if len(r.Machines) > maxMachines {
-		return invalid("/machines", "%d sizes of machines; at most %d: leave out what has no more than another", len(r.Machines), maxMachines)
+		return invalid("/machines", "%d sizes of machines; at most %d: leave out sizes that fit within another size", len(r.Machines), maxMachines)
 	}
 	for i, c := range slices.Concat([]despatch.Capacity{r.Capacity}, r.Machines) {
 		path := "/capacity"

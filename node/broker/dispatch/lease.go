@@ -31,7 +31,7 @@ func (a *Attempt) watchLease(tx *engine.Tx) {
 		}
 		why := "is lost: the executor sent no report before its lease expired"
 		if a.disowned {
-			why = "is lost: its executor no longer has it, and no other has reported on it"
+			why = "is lost: its executor no longer has it, and no other executor has reported on it"
 		}
 		a.judge(tx, tx.Session(a.Session), &despatch.Failure{Code: despatch.CodeLost, Message: "an attempt " + why, Retry: true}, false)
 		a.lose(tx, why)

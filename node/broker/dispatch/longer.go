@@ -19,7 +19,7 @@ func (a *Attempt) MayLengthen(tx *engine.Tx, s *store.Session) error {
 		if e := a.svc.booking.Executors(tx)[a.Executor]; e != nil {
 			name = "executor " + e.Registration.Name
 			if e.Registration.Elsewhere {
-				return problem.New(problem.CodeConflict, "the job was handed to a batch system, and %s can't give it more time there: ask before that", name)
+				return problem.New(problem.CodeConflict, "the job was handed to a batch system, and %s can't give it more time there: extend jobs before they reach the batch system", name)
 			}
 		}
 		return problem.New(problem.CodeConflict, "the job has started, and %s is too old to extend a running job (protocol version %d, needs %d): extend jobs there before they start",

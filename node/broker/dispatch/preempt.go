@@ -21,7 +21,7 @@ func (svc *Service) preempt(tx *engine.Tx, s *store.Session, deadline scheduling
 	tx.Change(s, func(s *store.Session) {
 		s.Attempt.Stop, s.Plan.End = despatch.StopPreempted, min(s.Plan.End, deadline)
 		store.Fire(s, store.EventStop, tx.Now())
-		store.Tell(s, tx.Now(), ivoa.LevelWarn, "an urgent job needs the machine: this one is stopped, and "+afterStop(s))
+		store.Tell(s, tx.Now(), ivoa.LevelWarn, "an urgent job needs the machine: this job is stopped, and "+afterStop(s))
 	})
 	svc.Counts.Preemptions.WithLabelValues(s.Priority.String()).Inc()
 	a.orderDurably(tx, despatch.Stop{Reason: despatch.StopPreempted, Message: "an urgent job needs the machine", Deadline: deadline.Time()})

@@ -147,11 +147,11 @@ func checkPiece(p despatch.Piece) error {
 	case slices.Contains(strings.Split(p.Name, "/"), ".."):
 		return invalid("name", "the name leads out of the work directory: write it without ..")
 	case !slices.Contains([]string{despatch.RoleOutput, despatch.RoleStdout, despatch.RoleStderr, despatch.RoleManifest, despatch.RolePack}, p.Role):
-		return invalid("role", fmt.Sprintf("%q is no role of a file: it is output, stdout, stderr, manifest, pack or checkpoint", p.Role))
+		return invalid("role", fmt.Sprintf("%q is not a role of a file: use output, stdout, stderr, manifest, pack or checkpoint", p.Role))
 	case p.Offset < 0:
-		return invalid("offset", "a piece doesn't begin before its file")
+		return invalid("offset", "the offset of a piece must not be negative")
 	case p.Bytes < 0:
-		return invalid("bytes", "a file has no less than 0 bytes")
+		return invalid("bytes", "the size of a file must not be negative")
 	case p.SHA256 != "" && !blob.Checksum(p.SHA256):
 		return invalid("sha256", "want 64 lower-case hexadecimal digits")
 	}
@@ -167,7 +167,7 @@ func receiveProblem(err error) error {
 		detail := "this node keeps no more files for now: " + err.Error()
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: detail, RetryAfter: 30 * time.Second}
 	case errors.Is(err, blob.ErrTooLarge):
-		return problem.New(problem.CodeTooLarge, "%v; a job's files have as much room as it has booked storage, and 1 GiB at least", err)
+		return problem.New(problem.CodeTooLarge, "%v; a job's files may take as much space as the job's --storage, or 1 GiB if that is more", err)
 	case errors.Is(err, blob.ErrDiffers):
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: err.Error() + "; it was discarded, upload it again"}
 	}

@@ -192,7 +192,7 @@ func checkUpdates(updates []despatch.Update) error {
 			return err
 		}
 		if u.Bytes < 0 {
-			return &problem.Problem{Code: problem.CodeInvalid, Field: fmt.Sprintf("/updates/%d/bytes", i), Detail: "data have 0 bytes or more"}
+			return &problem.Problem{Code: problem.CodeInvalid, Field: fmt.Sprintf("/updates/%d/bytes", i), Detail: "the size of data must not be negative"}
 		}
 		if u.Step != nil {
 			if err := u.Step.Check(); err != nil {

@@ -292,7 +292,7 @@ func (a *Attempt) obstacle(s *store.Session, c despatch.Completion, soFar store.
 	case stuck && !s.Attempt.Checkpoints:
 		return "its executor keeps no checkpoint for it"
 	case stuck:
-		return "no new state has arrived from $STARLING_CHECKPOINT, so it would only repeat its work"
+		return "no new state has arrived from $STARLING_CHECKPOINT, so the job would only repeat its work"
 	case soFar.Count > maxRequeues:
 		return fmt.Sprintf("it was requeued %d times already; ask for more time", maxRequeues)
 	}
@@ -320,7 +320,7 @@ func (a *Attempt) more(tx *engine.Tx, s *store.Session, c despatch.Completion) (
 		return s, more
 	}
 	return tx.Change(s, func(s *store.Session) {
-		store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is not tried again with more: {reason}", "reason", obstacle)
+		store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is not tried again with more memory or time: {reason}", "reason", obstacle)
 	}), wire.Change{}
 }
 
@@ -336,7 +336,7 @@ func (svc *Service) tryWithMore(tx *engine.Tx, s *store.Session, more wire.Chang
 		s.Revision.Retries++
 		s.Requeued = requeuedAfter(s, ran)
 		store.Defer(s, admitted, svc.Mint.New(tx.Now()), tx.Now())
-		store.Revise(s, more, fmt.Sprintf("attempt %d ran out of %s; the next asks for %s", s.Attempt.Number, lacked, more), tx.Now())
+		store.Revise(s, more, fmt.Sprintf("attempt %d ran out of %s; the next attempt asks for %s", s.Attempt.Number, lacked, more), tx.Now())
 		s.Deferred.RanOutOf = lacked
 	})
 	tx.Record(svc.billing.VoidHold(s, tx.Now())...)

@@ -37,7 +37,7 @@ func (svc *Service) admit(caller identity.Caller, q *Inquiry) (err error) {
 func (svc *Service) CheckOptions(caller identity.Caller, o submit.Options) error {
 	if o.Shared && caller.Proposal == "" {
 		return &problem.Problem{Code: problem.CodeInvalid, Field: submit.ShareHeader,
-			Detail: "a job is shared with the proposal that pays for it, and none pays for this one: add --proposal NAME (`starling whoami` lists yours)"}
+			Detail: "a job is shared with the proposal that pays for it, and none pays for this job: add --proposal NAME (`starling whoami` lists yours)"}
 	}
 	return cmp.Or(submit.Require(o, svc.Require), svc.CheckSites(caller, o.Sites))
 }

@@ -33,7 +33,7 @@ func (q *Inquiry) withoutAttribute(tx *engine.Tx, name, wanted string) ivoa.Mess
 	if name == despatch.AttributeGPUModel {
 		what = "GPU"
 	}
-	template, there := "{site} has no machine for this with {what} {wanted}; there is {there}", enumerated(values)
+	template, there := "{site} has no machine for this job with {what} {wanted}; there is {there}", enumerated(values)
 	if len(values) == 0 {
 		template, there = "{site} doesn't say which {what} its machines have, and {wanted} is needed; it lists only their {there}", enumerated(names)
 	}
@@ -41,7 +41,7 @@ func (q *Inquiry) withoutAttribute(tx *engine.Tx, name, wanted string) ivoa.Mess
 		template = "{site} doesn't say which {what} its machines have, and {wanted} is needed"
 	}
 	if name == despatch.AttributeGPUModel && !gpus {
-		template = "{site} has no GPUs for this, and {wanted} is needed"
+		template = "{site} has no GPUs for this job, and {wanted} is needed"
 	}
 	return ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported, template,
 		"site", string(q.svc.Name), "what", what, "attribute", name, "wanted", strings.ReplaceAll(wanted, ",", " or "), "there", there)

@@ -85,7 +85,7 @@ func (q *Inquiry) brokerRequest() (*foreign.Request, error) {
 	}
 	switch {
 	case len(q.Objections) > 0:
-		return nil, fmt.Errorf("%s refuses the request, and its rules hold for the brokers that it asks", q.svc.Name)
+		return nil, fmt.Errorf("%s refuses the request, and its rules also apply to the brokers that it asks", q.svc.Name)
 	case q.Priority != scheduling.Normal:
 		return nil, errors.New("the IVOA API has no priorities")
 	case slices.ContainsFunc(q.Request.Data, func(d ivoa.DataResource) bool { return d.Place().Only != "" }):
@@ -202,7 +202,7 @@ func (q *Inquiry) brokerMessages(s *store.Session, a brokerAnswer) (list []ivoa.
 	}
 	say(ivoa.LevelInfo, store.MessageOffer, "{site}: another broker, asked by {node}; at most stdout and stderr come back", "node", string(q.svc.Name))
 	if s.Plan.Simulated {
-		say(ivoa.LevelWarn, store.MessageSimulated, "{site} only simulates this, and nothing really runs")
+		say(ivoa.LevelWarn, store.MessageSimulated, "{site} only simulates this job, and nothing really runs")
 	}
 	if asked := q.Demand.Max.Max(q.Demand.Min); s.Plan.Cores > asked.Cores || s.Plan.Memory > asked.Memory || s.Plan.Duration > q.Demand.Duration {
 		say(ivoa.LevelWarn, store.MessageOffer, "{site} offers more than was asked for: {cores} cores and {memory} GiB for {time}",
@@ -234,7 +234,7 @@ func (q *Inquiry) messagesOfBrokers(set *store.OfferSet, own prospects, kept []*
 		case a.failed != nil:
 			list = append(list, ivoa.NewMessage(now, ivoa.LevelWarn, messageAsked, "{site} is left out: {reason}", "site", name, "reason", a.failed.Error()))
 		case slices.ContainsFunc(own.sessions, its) && !slices.ContainsFunc(kept, its):
-			list = append(list, ivoa.NewMessage(now, ivoa.LevelInfo, messageAsked, "{site} offers this too, but not among the best {kept} of all",
+			list = append(list, ivoa.NewMessage(now, ivoa.LevelInfo, messageAsked, "{site} also made an offer, but it is not among the best {kept} of all",
 				"site", name, "kept", strconv.Itoa(len(set.Offers)+len(set.Elsewhere))))
 		}
 	}

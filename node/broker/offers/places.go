@@ -118,7 +118,7 @@ func (svc *Service) named(caller identity.Caller, location string) error {
 		return svc.takes(caller, at.Location())
 	}
 	if scheme == "s3" {
-		return fmt.Errorf("results go to buckets by way of a store, and %s has none in this bucket: ask its operator for one, or name the service of a bucket that everybody can write to, as s3+https://s3.example.org/BUCKET/", svc.Name)
+		return fmt.Errorf("results go to buckets by way of a store, and %s has no store in this bucket: ask its operator for one, or name the service of a bucket that everybody can write to, as s3+https://s3.example.org/BUCKET/", svc.Name)
 	}
 	return nil
 }

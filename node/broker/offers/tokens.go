@@ -127,6 +127,6 @@ func tokenMessages(q *Inquiry, s *store.Session, now scheduling.Instant) []ivoa.
 		return nil
 	}
 	return []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelWarn, MessageToken,
-		"the data need a token until {reads}, and yours expires at {ends}: a longer one is requested from your issuer when you accept",
+		"the data need a token until {reads}, and yours expires at {ends}: a longer-lived token is requested from your issuer when you accept",
 		"reads", ivoa.FormatInstant(reads.Time()), "ends", ivoa.FormatInstant(q.tokenEnds))}
 }

@@ -112,9 +112,9 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 	case strings.HasPrefix(need, despatch.KindLive):
 		return no("has no executor that runs {program} in a directory of its homes or stores (shared.directory): upload a local --workdir, or use another site")
 	case strings.HasPrefix(need, request.EngineNeed("")):
-		return no("has no executor with the engine {engine} that can run this at present", "engine", strings.TrimPrefix(need, request.EngineNeed("")))
+		return no("has no executor with the engine {engine} that can run this job at present", "engine", strings.TrimPrefix(need, request.EngineNeed("")))
 	case need == request.ByDescriptor:
-		return no("can give its containers only a whole home or store, and no directory in one. Name the home itself, or run a process")
+		return no("can give its containers only a whole home or store, and not a subdirectory. Name the home itself, or run a process")
 	case need == despatch.KindSIF:
 		return no("runs no SIF images: that takes Apptainer or Singularity. Name an image in a Docker registry instead")
 	case isFile:

@@ -92,7 +92,7 @@ func (r *reader) place(path, ref, what string) string {
 		return ref
 	}
 	if !isA(r.components[index], what) {
-		r.object(ivoa.MessageInvalidValue, "{path} refers to {name}, which is no {what} resource", "path", path, "name", ref, "what", what)
+		r.object(ivoa.MessageInvalidValue, "{path} refers to {name}, which is not a {what} resource", "path", path, "name", ref, "what", what)
 	}
 	return documents.PlaceRef(index)
 }

@@ -81,7 +81,7 @@ func (r *reader) size(path string, rng *ivoa.Range, fallback int64) (least, most
 			return fallback, fallback
 		}
 		if *end.value > MaxAmount {
-			r.object(ivoa.MessageResourceLimit, "{path} is {value}: no site has as much", "path", path+"/"+end.name, "value", strconv.FormatInt(*end.value, 10))
+			r.object(ivoa.MessageResourceLimit, "{path} is {value}: no site has that much", "path", path+"/"+end.name, "value", strconv.FormatInt(*end.value, 10))
 			return fallback, fallback
 		}
 	}

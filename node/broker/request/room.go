@@ -162,7 +162,7 @@ func (r *reader) checkLimits(i int, d ivoa.DataResource, inPlace []local) {
 	}
 	switch first := r.takers[0]; {
 	case !slices.ContainsFunc(r.takers, fits):
-		r.objectHere(ivoa.MessageResourceLimit, "{data} has a file of {size}, and this site fetches none of more than {limit} (executor.staging.maxBytes)",
+		r.objectHere(ivoa.MessageResourceLimit, "{data} has a file of {size}, and this site fetches no file of more than {limit} (executor.staging.maxBytes)",
 			"data", dataName(d), "size", text.Bytes(float64(largest)), "limit", text.Bytes(float64(first.MaxFileBytes)))
 	case !slices.ContainsFunc(r.takers, waits):
 		r.objectHere(ivoa.MessageResourceLimit, "{data} has a file that takes about {time} to fetch, and this site gives up after {limit} (executor.staging.timeout)",

@@ -126,7 +126,7 @@ func (r *reader) keep(w *wanted) {
 		}
 	}
 	if len(mounted) != 1 {
-		r.object(ivoa.MessageInvalidValue, "{path} outlives the job, so exactly one volume must mount it; {count} do",
+		r.object(ivoa.MessageInvalidValue, "{path} outlives the job, so exactly one volume must mount it; {count} volumes do",
 			"path", w.Path, "count", strconv.Itoa(len(mounted)))
 		return
 	}

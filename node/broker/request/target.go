@@ -93,7 +93,7 @@ func rucioTarget(host, scope, name string, kind ivoa.ObjectType) (string, string
 	case URLBelow("", plain) == "":
 		return "", "", errors.New("its name is missing, or has . or .. or nothing between two slashes")
 	case kind == ivoa.ObjectContainer:
-		return "", "", errors.New("files are put into a dataset, and not into a container: name one, with the type DATASET")
+		return "", "", errors.New("files are put into a dataset, and not into a container: name a dataset, with the type DATASET")
 	case kind == ivoa.ObjectDataset || plain != name:
 		at := SchemeRucio + "://" + host + "/" + ivoa.EscapePath(scope+"/"+plain)
 		return at + "/?dataset=" + url.QueryEscape(plain), "", nil

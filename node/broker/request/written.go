@@ -296,8 +296,7 @@ func resultsApart(task *ivoa.Task, index string, own func(ivoa.DataResource) boo
 }
 
 func errOnePlace(name string) error {
-	return fmt.Errorf("all runs would send %s to the same place: send a directory there, with a slash at the end "+
-		"of its URL, in which each run gets its own", name)
+	return fmt.Errorf("all runs would send %s to the same place: send a directory instead, and end its URL with a slash, so that each run gets its own subdirectory", name)
 }
 
 // inDirectory is the URL of a directory within another.

@@ -68,13 +68,13 @@ func (svc *Service) absent(view accounting.View, id identity.UUID) (*store.Sessi
 		store.Overrule(s, ivoa.SessionPhase(k.Closed), now)
 		return s, nil
 	case k.To == k.Node:
-		say(ivoa.LevelInfo, store.MessageAbsent, "{site} has lost it, and is restoring it from the federation's record")
+		say(ivoa.LevelInfo, store.MessageAbsent, "{site} has lost the job, and is restoring it from the federation's record")
 	case k.FirstPlacement():
-		say(ivoa.LevelInfo, store.MessageAbsent, "it is being placed at {to}", "to", string(k.To))
+		say(ivoa.LevelInfo, store.MessageAbsent, "it is being assigned to {to}", "to", string(k.To))
 	case k.To != "":
 		say(ivoa.LevelInfo, store.MessageAbsent, "it is moving from {site} to {to}", "to", string(k.To))
 	case peer.Alive && s.Deferred != nil:
-		say(ivoa.LevelInfo, store.MessageAbsent, "it is being placed")
+		say(ivoa.LevelInfo, store.MessageAbsent, "it is being assigned to a site")
 	case peer.Alive:
 		say(ivoa.LevelInfo, store.MessageAbsent, "it is leaving {site}, once a majority of the sites has recorded that")
 	case peer.Since.IsZero():

@@ -73,7 +73,7 @@ func (svc *Service) Update(ctx context.Context, caller identity.Caller, id ident
 		return svc.decided(ctx, caller, permissionFor(phase), id, func(tx *engine.Tx, found *store.Session) (err error) {
 			if found.In(store.StageOffered) && tx.Now() >= found.Expires {
 				svc.booking.ExpireOffer(tx, found.ID)
-				expired = problem.New(problem.CodeConflict, "the offer expired at %s; ask again for new ones", ivoa.FormatInstant(found.Expires.Time()))
+				expired = problem.New(problem.CodeConflict, "the offer expired at %s; ask again for new offers", ivoa.FormatInstant(found.Expires.Time()))
 				return nil
 			}
 			s, err = svc.Decide(tx, caller, found, phase, f, brought)

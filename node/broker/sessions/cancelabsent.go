@@ -36,7 +36,7 @@ func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *
 	}
 	switch closed, err := svc.find(s.ID); {
 	case problem.Is(err, problem.CodeNotFound): // its node has acted on it already, or it had just ended there
-		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: "the job has just ended; ask again to see how"}
+		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: "the job has just ended; ask again to see how it ended"}
 	case err != nil:
 		return nil, err
 	case closed.Phase != phase && store.Terminal(closed.Phase): // its own end reached the log first
@@ -75,7 +75,7 @@ func (svc *Service) awaitCustodianOrWitness(ctx context.Context, caller identity
 		}
 		if !backoff.Sleep(soon, absentPoll) {
 			return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: string(k.Custodian()) +
-				" hasn't confirmed the cancel, and no second site has found it silent; try again, or at another node"}
+				" hasn't confirmed the cancel, and no second site has reported it unreachable; try again, here or at another node"}
 		}
 	}
 }
@@ -114,7 +114,7 @@ func (svc *Service) recordClose(ctx context.Context, caller identity.Caller, s *
 	defer cancel()
 	if svc.Barrier(soon) != nil {
 		return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second,
-			Detail: "the cancel is stored at " + string(svc.Name) + ", which can't reach a majority of the sites; repeat it if the job's site is back first"}
+			Detail: "the cancel is stored at " + string(svc.Name) + ", which can't reach a majority of the sites; repeat the cancel if the job's site comes back before that majority does"}
 	}
 	return nil
 }

@@ -103,7 +103,7 @@ const maxNews = 300
 func (svc *Service) mayChange(s *store.Session) error {
 	switch why := store.WhyUnchangeable(s); {
 	case s.In(store.StageOffered | store.StageDeclined):
-		return problem.New(problem.CodeConflict, "an offer can't be changed; ask for new ones")
+		return problem.New(problem.CodeConflict, "an offer can't be changed; ask for new offers")
 	case store.Terminal(s.Phase):
 		return problem.New(problem.CodeConflict, "the job has ended; `starling rerun` takes the same options")
 	case s.Absent != nil:

@@ -79,7 +79,7 @@ func (svc *Service) deletable(s *store.Session) error {
 }
 
 func errBeingSent(id identity.UUID) error {
-	return problem.New(problem.CodeConflict, "the results of job %s are still being saved or sent; try again when that has ended", id)
+	return problem.New(problem.CodeConflict, "the results of job %s are still being saved or sent; try again afterwards", id)
 }
 
 // deletion is what one request deletes.
@@ -165,7 +165,7 @@ func (svc *Service) markDeleted(tx *engine.Tx, d *deletion) error {
 }
 
 // AsNewJob follows the advice to rerun a job whose results are gone. The jobs after it still name the old one.
-const AsNewJob = "as a new job. In a chain, then rerun each later step in order, and go on from the last new job"
+const AsNewJob = "as a new job. In a chain, then rerun each later step in order, and continue from the last new job"
 
 // rerunFor returns the arguments of the rerun that makes the results of a session again.
 func rerunFor(s *store.Session) string {

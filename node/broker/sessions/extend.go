@@ -101,7 +101,7 @@ const mostAdded = 20
 func mayGrow(tx *engine.Tx, s *store.Session, a *dispatch.Attempt) error {
 	switch {
 	case s.In(store.StageOffered):
-		return problem.New(problem.CodeConflict, "an offer can't be extended; ask for offers of more time")
+		return problem.New(problem.CodeConflict, "an offer can't be extended; ask for offers with a longer time limit")
 	case !tx.Session(s.ID).In(store.Active):
 		return problem.New(problem.CodeConflict, "the job has ended, and can't be extended")
 	case s.In(store.StageRemote):

@@ -62,7 +62,7 @@ func (svc *Service) Adopt(ctx context.Context, caller identity.Caller, req *ivoa
 	}
 	best := slices.IndexFunc(offered, func(s *store.Session) bool { return in.Affordable(s.Costs) && !store.WantsToken(s) })
 	if best < 0 {
-		return problem.New(problem.CodeRefused, "%s costs more than was accepted, or needs a token", svc.Name)
+		return problem.New(problem.CodeRefused, "%s costs more than the accepted price, or needs a token", svc.Name)
 	}
 	return svc.billing.Funded(ctx, q.Owners, func(f billing.Funds) error {
 		return svc.Engine.Do(ctx, func(tx *engine.Tx) error {

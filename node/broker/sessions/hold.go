@@ -266,7 +266,7 @@ func (svc *Service) RestoreHold(tx *engine.Tx, s, described *store.Session) {
 		holdDeferred(tx, setHeldRuns(tx, s, a.Held, a.HeldByOperator), c, "no run starts")
 	} else if _, err := svc.applyChange(tx, s, c); err != nil && described.Held {
 		tx.Change(s, func(s *store.Session) {
-			store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is no longer held: its site was restored from a backup in which it ran")
+			store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is no longer held: its site was restored from a backup in which the job was running")
 		})
 	}
 }

@@ -145,5 +145,5 @@ func (svc *Service) endedElsewhere(s *store.Session) error {
 	if _, err := svc.SessionOf(s.ID); err != nil {
 		return problem.New(problem.CodeUnreachable, "the results of job %s are at %s, not at %s; session:%[1]s finds them", s.ID, s.Absent.EndedAt, svc.Name)
 	}
-	return problem.New(problem.CodeGone, "job %s has ended at %s, so its results at %s don't count; submit the job that reads them again", s.ID, s.Absent.EndedAt, svc.Name)
+	return problem.New(problem.CodeGone, "job %s has ended at %s, so its results at %s don't count; resubmit the job that reads them", s.ID, s.Absent.EndedAt, svc.Name)
 }

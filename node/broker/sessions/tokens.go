@@ -124,7 +124,7 @@ func LacksToken(err error) error {
 // lasts refuses to accept an offer whose data can't be read by then.
 func (a Acceptance) lasts(s *store.Session, plan store.Plan) error {
 	if arrival := s.NotBefore.Time(); !a.servicesLife.Until.IsZero() && s.NotBefore > 0 && a.servicesLife.Until.Before(arrival) {
-		return problem.New(problem.CodeConflict, "staging the data needs a token until about %s; the one that your issuer gives ends at %s, and can't be renewed: %v",
+		return problem.New(problem.CodeConflict, "staging the data needs a token until about %s; the token that your issuer gives ends at %s, and can't be renewed: %v",
 			ivoa.FormatInstant(arrival), ivoa.FormatInstant(a.servicesLife.Until), a.servicesLife.Why)
 	}
 	if !store.WantsToken(s) || !a.holder.IsZero() {
@@ -135,7 +135,7 @@ func (a Acceptance) lasts(s *store.Session, plan store.Plan) error {
 	case a.sealed == nil:
 		return problem.New(problem.CodeConflict, "the data of job %s need a token, and this site no longer gets tokens; ask again for new offers", s.ID)
 	case !a.life.Until.IsZero() && a.life.Until.Before(reads):
-		return problem.New(problem.CodeConflict, "the data need a token until %s; the one that your issuer gives ends at %s, and can't be renewed. Accept an offer that begins earlier, or get a refresh token: %v",
+		return problem.New(problem.CodeConflict, "the data need a token until %s; the token that your issuer gives ends at %s, and can't be renewed. Accept an offer that begins earlier, or get a refresh token: %v",
 			ivoa.FormatInstant(reads), ivoa.FormatInstant(a.life.Until), a.life.Why)
 	}
 	return nil
@@ -169,9 +169,9 @@ func (a Acceptance) apply(s *store.Session, now scheduling.Instant) {
 		return
 	}
 	if store.WantsToken(s) && s.Plan.Queued {
-		warn("its start is an estimate, and the token for its data ends at {end} and can't be renewed: it fails if it hasn't begun by then")
+		warn("its start is an estimate, and the token for its data ends at {end} and can't be renewed: the job fails if it hasn't begun by then")
 	}
 	if s.Lent && a.life.Until.Before(s.Plan.End.Time()) {
-		warn("the token for its results ends at {end} and can't be renewed: after that they stay at the site until `starling send {session}`")
+		warn("the token for its results ends at {end} and can't be renewed: after that the results stay at the site until `starling send {session}`")
 	}
 }

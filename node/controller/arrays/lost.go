@@ -67,7 +67,7 @@ func (svc *Service) replaceLost(ctx context.Context, s *store.Session, run store
 		end(ivoa.SessionFailed, ", and it must not run twice")
 	case !s.Held:
 		if why := svc.makeAgain(ctx, s, run, lost.Reason); why != "" {
-			end(ivoa.SessionFailed, ", and it can't be made again: "+why)
+			end(ivoa.SessionFailed, ", and it can't be submitted again: "+why)
 		}
 	}
 }
@@ -88,7 +88,7 @@ func (svc *Service) makeAgain(ctx context.Context, s *store.Session, run store.R
 		default:
 			v := problem.VerdictOf(err)
 			why := v.Reason
-			v.Reason = "job " + run.ID.String() + " is lost, since " + reason + ", and can't be made again at present: " + why
+			v.Reason = "job " + run.ID.String() + " is lost, since " + reason + ", and can't be submitted again at present: " + why
 			if o := verdict.Meet(now.Obstacle, v, tx.Now(), scheduling.SpanOf(svc.Sessions.Lapse)); o.Outcome == verdict.Never {
 				hopeless = why
 			} else {
@@ -110,7 +110,7 @@ func (svc *Service) replace(tx *engine.Tx, id identity.UUID, was, is store.Run, 
 		svc.putRun(tx, s, is)
 		store.ClearObstacle(s)
 		if reason != "" {
-			store.Tell(s, tx.Now(), ivoa.LevelWarn, "job {lost} is made again as {session}: {reason}, and the record doesn't have it",
+			store.Tell(s, tx.Now(), ivoa.LevelWarn, "job {lost} is submitted again as {session}: {reason}, and the record doesn't have it",
 				"lost", was.ID.String(), "session", is.ID.String(), "reason", reason)
 		}
 	})

@@ -116,7 +116,7 @@ func (svc *Service) pause(tx *engine.Tx, s *store.Session, v verdict.Verdict) {
 		t.pausedUntil = max(o.NextTry(now), nextLook(s, now))
 	case o.Outcome == verdict.Never:
 		change(tx, s, func(s *store.Session, a *store.Array) {
-			store.Tell(s, now, ivoa.LevelError, "no run could start for {time}, and {left} are given up: {reason}",
+			store.Tell(s, now, ivoa.LevelError, "no run could start for {time}, and {left} of the runs are given up: {reason}",
 				"time", svc.Sessions.Lapse.String(), "left", strconv.Itoa(a.Pending().Count()), "reason", v.Reason)
 			a.GiveUp(a.Pending())
 			progress(s, now)

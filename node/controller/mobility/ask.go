@@ -139,7 +139,7 @@ func (svc *Service) bestBid(ctx context.Context, k *site.Kept, except []identity
 	})
 	best, v, err = svc.offers.BestBid(ctx, r.caller, r.body, r.how, func(bid offers.Bid) string {
 		if price := store.Price(bid.Costs); !r.affordable(bid.Costs) {
-			return fmt.Sprintf("%s costs %s %s, and %s %s were accepted", bid.Node, booking.PriceOf(price.Value), price.Unit, booking.PriceOf(r.limit.Value), r.limit.Unit)
+			return fmt.Sprintf("%s costs %s %s, but the accepted price is %s %s", bid.Node, booking.PriceOf(price.Value), price.Unit, booking.PriceOf(r.limit.Value), r.limit.Unit)
 		}
 		return refuse(bid)
 	})

@@ -233,7 +233,7 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 		news = "was queued again from the record: " + move.Reason
 	}
 	if k.FirstPlacement() {
-		news = "was placed at " + string(in.Name) + ", which made the best offer"
+		news = "was assigned to " + string(in.Name) + ", which made the best offer"
 		if k.Described.Revision.Number > 0 {
 			news += " for the changed job"
 		}

@@ -113,7 +113,7 @@ func (svc *Service) reportDelay(d *delivery, why error) {
 	}
 }
 
-var errBehind = errors.New("an earlier one to the same address hasn't been delivered yet")
+var errBehind = errors.New("an earlier notification to the same address hasn't been delivered yet")
 
 // reportBacklog shows the notifications behind a delayed one as delayed. It reads the queue within the transaction, so
 // none of them can have been delivered.

@@ -171,7 +171,7 @@ func TestRetriesKeepTheOrderAndTheJobSaysWhy(t *testing.T) {
 		id := w.job("alice", webhook("start", "end"), ivoa.SessionRunning, ivoa.SessionCompleted)
 		_, tries := w.after(time.Hour)
 		assert.InDelta(w.t, 20, tries, 8, "the pauses grow")
-		const behind = `the webhook notification "completed" is delayed: an earlier one to the same address hasn't been delivered yet`
+		const behind = `the webhook notification "completed" is delayed: an earlier notification to the same address hasn't been delivered yet`
 		assert.Equal(w.t, []string{`the webhook notification "started" is delayed: the webhook can't be reached`, behind}, w.says(id))
 		later := w.job("alice", webhook("end"), ivoa.SessionCompleted)
 		w.after(time.Second)

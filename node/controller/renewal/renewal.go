@@ -132,7 +132,7 @@ func (r result) apply(s *store.Session, now time.Time) {
 	s.RenewTokensBy = r.renewBy
 	if r.refusal != nil && r.renewBy.IsZero() {
 		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now, ivoa.LevelWarn, offers.MessageToken,
-			"the job's tokens can't be renewed any more: {reason}. If the job fails for that, log in, and use `starling rerun`, "+
+			"the job's tokens can't be renewed any more: {reason}. If the job fails as a result, log in, and use `starling rerun`, "+
 				"or `starling send` for unsent results", "reason", r.refusal.Error()))
 	}
 }

@@ -49,11 +49,11 @@ func (svc *Service) end(tx *engine.Tx, s *store.Session, why string) {
 			store.Tell(s, now, ivoa.LevelError, but+notSent, pairs(s, d, why)...)
 		case why != "" && d.Lost.Count == 0:
 			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageResults,
-				"the results that it wrote have arrived: {files} files", "files", strconv.Itoa(d.Files)))
+				"the results that the job wrote have arrived: {files} files", "files", strconv.Itoa(d.Files)))
 			store.Tell(s, now, ivoa.LevelError, but+"{reason}", "reason", why)
 		case d.Failed && d.Files > 0 && d.Lost.Count == 0:
 			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageResults,
-				"what it wrote before it failed has arrived: {files} files", "files", strconv.Itoa(d.Files)))
+				"the results that the job wrote before it failed have arrived: {files} files", "files", strconv.Itoa(d.Files)))
 		case phase == ivoa.SessionCompleted && d.Files == 0:
 			store.Tell(s, now, ivoa.LevelWarn, "no results were sent, since the program wrote no files to its output paths")
 		}

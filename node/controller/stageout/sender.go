@@ -215,7 +215,7 @@ func (t *tokens) to(ctx context.Context, location string) (identity.Secret, erro
 		case errors.As(err, &failure) && failure.Passing():
 			return identity.Secret{}, problem.New(problem.CodeUnavailable, "%v", failure)
 		case errors.As(err, &failure):
-			return identity.Secret{}, problem.New(problem.CodeForbidden, "%v; `starling send` gets a new one", failure)
+			return identity.Secret{}, problem.New(problem.CodeForbidden, "%v; `starling send` gets a new token", failure)
 		case err != nil:
 			return identity.Secret{}, err
 		}

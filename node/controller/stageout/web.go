@@ -287,7 +287,7 @@ func retryAfter(said string, now time.Time) time.Duration {
 func hostOf(location string) string {
 	u, err := url.Parse(location)
 	if err != nil {
-		return "a place that is no URL"
+		return "a place that is not a URL"
 	}
 	return u.Host
 }

@@ -133,7 +133,7 @@ func (svc *Service) refusal(err error) error {
 }
 
 func (svc *Service) howToFree() string {
-	return "`starling uploads --delete` (DELETE /uploads) deletes those that no job needs, which otherwise go after " + text.Duration(svc.node.UserFileLimits.Retention)
+	return "`starling uploads --delete` (DELETE /uploads) deletes the uploads that no job needs; otherwise they expire after " + text.Duration(svc.node.UserFileLimits.Retention)
 }
 
 // Sent opens a file that the caller has sent.

@@ -66,7 +66,7 @@ func (svc *Service) stored(ctx context.Context, s *store.Session, at ivoa.Stored
 			return nil, err
 		}
 	}
-	return nil, svc.away(at, errors.New("it changes all the time"))
+	return nil, svc.away(at, errors.New("it keeps changing while it is read"))
 }
 
 // mostVersions of a file that changes while it is read are brought here before an executor is

@@ -17,7 +17,7 @@ const maxName = 63
 func (b *Backend) nameOf(d *despatch.Despatch, r *despatch.Run) (string, error) {
 	name := fmt.Sprintf("%s-%d-%d-%s%s", d.Session.UUID, d.Attempt, r.Step, b.mark, short(d.HistoryRef))
 	if len(name) > maxName || !ours.MatchString(name) {
-		return "", fmt.Errorf("the session's UUID %.100q is no name for a job", d.Session.UUID)
+		return "", fmt.Errorf("the session's UUID %.100q is not a valid name for a job", d.Session.UUID)
 	}
 	return name, nil
 }

@@ -353,7 +353,7 @@ func (w *watch) lengthen(ctx context.Context, walltime float64) {
 	before := w.State.Walltime()
 	w.State.SetWalltime(w.Dir, walltime)
 	if err := w.extend(ctx, w.walltime()); err != nil {
-		w.Report.Log(w.id, fmt.Sprintf("the batch system may end the program after %v: it refuses to extend it: %v", seconds(before), err))
+		w.Report.Log(w.id, fmt.Sprintf("the batch system may end the program after %v: it refuses to extend the time limit: %v", seconds(before), err))
 	}
 }
 

@@ -25,7 +25,7 @@ const pullTimeout = 6 * time.Hour
 func (j *job) pull(ctx context.Context, id string, name reference.Named, platform container.Platform) error {
 	registry := reference.Domain(name)
 	if len(j.Registries) > 0 && !slices.Contains(j.Registries, registry) {
-		return fmt.Errorf("this site doesn't pull from %s; it does from %s", registry, strings.Join(j.Registries, ", "))
+		return fmt.Errorf("this site doesn't pull from %s; it pulls only from %s", registry, strings.Join(j.Registries, ", "))
 	}
 	ctx, cancel := context.WithTimeout(ctx, pullTimeout)
 	defer cancel()

@@ -133,7 +133,7 @@ func merge(from io.Reader, rank int, inputs map[string]version, notes io.Writer)
 			first = cmp.Or(first, os.Rename(aside, header.Name))
 			continue
 		}
-		fmt.Fprintf(notes, "starling: several machines have written %s: that of machine %d is %s\n", header.Name, rank, filepath.Base(aside))
+		fmt.Fprintf(notes, "starling: several machines have written %s: the copy from machine %d is saved as %s\n", header.Name, rank, filepath.Base(aside))
 	}
 }
 

@@ -33,7 +33,7 @@ func (s *System) separatePIDs(c *kube.Container, order *batch.Job, e *container.
 	case !s.hasAgent(e):
 		order.WarnOfEqualPIDs(errors.New("its container doesn't have Starling's agent"))
 	case !s.apart(order, e):
-		order.WarnOfEqualPIDs(errors.New("on Kubernetes only a command that begins with sh or bash gets its own"))
+		order.WarnOfEqualPIDs(errors.New("on Kubernetes only a command that begins with sh or bash gets its own process ids"))
 	default:
 		name, value, _ := strings.Cut(podagent.PIDVariable(order.Serial()), "=")
 		c.Env = append(c.Env, kube.Variable{Name: name, Value: value})

@@ -20,7 +20,7 @@ import (
 const turnover = time.Hour
 
 // errNoRoom says what to do where nothing tells how much room there is.
-var errNoRoom = errors.New("nothing tells how much the cluster has for sessions: set executor.kubernetes.capacity, give the namespace a quota of CPU and memory, or let the service account list nodes and pods")
+var errNoRoom = errors.New("the cluster's capacity for jobs is unknown: set executor.kubernetes.capacity, give the namespace a quota of CPU and memory, or let the service account list nodes and pods")
 
 // Room implements batch.System: the quota of the namespace or else all machines, and of that
 // what the configuration allows. Others use it, too, unless it is dedicated to sessions.

@@ -134,7 +134,7 @@ func (j judge) starting(pod *kube.Pod, reason, message string) batch.Status {
 		return batch.Status{Reason: "its container can't be made: " + message, Hopeless: reason == waitBadConfig || tried > j.pulling}
 	}
 	if why := j.warnings[pod.Metadata.Name]; why != "" {
-		return batch.Status{Reason: "its container is being made; the last trouble was " + why}
+		return batch.Status{Reason: "its container is being made; the last problem was " + why}
 	}
 	return batch.Status{Reason: "its container is being made"}
 }

@@ -42,7 +42,7 @@ func TestUsersHearInPlainWordsWhyAJobWaits(t *testing.T) {
 		"image not there": {pod: waiting(early, "ErrImagePull", "not found"), want: batch.Status{Reason: "the image can't be pulled, and is tried again: not found"}},
 		"image for long":  {pod: waiting(late, "ImagePullBackOff", "not found"), want: batch.Status{Reason: "the image can't be pulled, for 10m by now: not found", Hopeless: true}},
 		"root":            {pod: waiting(early, "CreateContainerConfigError", "container has runAsNonRoot and image will run as root"), want: batch.Status{Reason: "its container can't be made: container has runAsNonRoot and image will run as root", Hopeless: true}},
-		"slow volume":     {pod: waiting(early, "ContainerCreating", ""), warning: "FailedMount: timed out", want: batch.Status{Reason: "its container is being made; the last trouble was FailedMount: timed out"}},
+		"slow volume":     {pod: waiting(early, "ContainerCreating", ""), warning: "FailedMount: timed out", want: batch.Status{Reason: "its container is being made; the last problem was FailedMount: timed out"}},
 		"quota":           {warning: "FailedCreate: exceeded quota: team", want: batch.Status{Reason: "the cluster doesn't admit its pod: FailedCreate: exceeded quota: team"}},
 		"security":        {warning: `FailedCreate: violates PodSecurity "restricted"`, want: batch.Status{Reason: `the cluster doesn't admit its pod: FailedCreate: violates PodSecurity "restricted"`, Hopeless: true}},
 		"suspended":       {job: `"suspend":true`, want: batch.Status{Reason: "somebody has suspended the job"}},

@@ -40,7 +40,7 @@ func isShell(word string) bool {
 func (s *System) redirect(c *kube.Container, e *container.Executable) error {
 	program := append(c.Command, c.Args...)
 	if len(program) == 0 {
-		return errors.New("this site can't lead the streams of a program that only its image names: give it in the command")
+		return errors.New("this site can't redirect the input or output of an image's default program: name the program in the command")
 	}
 	stdin := cmp.Or(e.Stdin, os.DevNull)
 	starter := podagent.CommandLine(podagent.Run, stdin, stdoutPath, stderrPath)

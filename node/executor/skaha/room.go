@@ -102,7 +102,7 @@ func (s *System) Room(ctx context.Context) (batch.Room, error) {
 	}
 	if err != nil {
 		if s.Capacity.Cores == 0 || s.Capacity.Memory == 0 {
-			return batch.Room{}, fmt.Errorf("the platform doesn't tell how much there is (executor.skaha.capacity can): %w", err)
+			return batch.Room{}, fmt.Errorf("the platform doesn't report its capacity (set executor.skaha.capacity): %w", err)
 		}
 		now = load{}
 	}

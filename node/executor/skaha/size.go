@@ -51,7 +51,7 @@ func (c choices) hold(booked despatch.Capacity) (cores, memory, gpus int64, err 
 			}
 		}
 		if err == nil {
-			err = fmt.Errorf("no session here has %d %s: there may be %s", least, what, list(from))
+			err = fmt.Errorf("no session here has %d %s: the allowed sizes are %s", least, what, list(from))
 		}
 		return 0
 	}

@@ -86,8 +86,8 @@ func TestRefusalsAreToldFromWaiting(t *testing.T) {
 		change func(*despatch.Despatch)
 		want   string
 	}{
-		{func(d *despatch.Despatch) { d.Resources.Cores = 17 }, "no session here has 17 cores: there may be 1, 2, 4, 8, 16"},
-		{func(d *despatch.Despatch) { d.Resources.GPUs = 2 }, "no session here has 2 GPUs: there may be 1"},
+		{func(d *despatch.Despatch) { d.Resources.Cores = 17 }, "no session here has 17 cores: the allowed sizes are 1, 2, 4, 8, 16"},
+		{func(d *despatch.Despatch) { d.Resources.GPUs = 2 }, "no session here has 2 GPUs: the allowed sizes are 1"},
 		{func(d *despatch.Despatch) { d.Sequence[0].Run.Executable = containing() }, "the platform doesn't tell which command an image has: write the command"},
 		{func(d *despatch.Despatch) {
 			d.Sequence[0].Run.Executable = []byte(strings.ReplaceAll(string(containing("x")), skahatest.Host, "other.example.org"))

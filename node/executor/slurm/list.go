@@ -139,7 +139,7 @@ func (j listed) status() batch.Status {
 		status = explain(j.reason)
 	}
 	if status.Hopeless && len(j.partitions) > 1 && dependsOnPartition(j.reason) { // Slurm shows the reason of any one of them
-		status = batch.Status{Reason: "it waits for one of the site's partitions that can take it; in one, " + status.Reason}
+		status = batch.Status{Reason: "it waits for one of the site's partitions that can take it; in one partition, " + status.Reason}
 	}
 	status.Start = j.start
 	return status

@@ -117,7 +117,7 @@ func (d Dir) Refresh() { shared.Refresh(string(d), "") }
 // Remove removes the directory.
 func (d Dir) Remove() error { return tree.RemoveAll(string(d)) }
 
-var errBadSession = errors.New("the job's UUID is no name for a directory")
+var errBadSession = errors.New("the job's UUID is not a valid name for a directory")
 
 // maxSession bounds a session's UUID, in bytes.
 const maxSession = 100

@@ -33,7 +33,7 @@ func relative(volume string) (string, error) {
 		return "", fmt.Errorf("the path %q of a volume is not absolute", volume)
 	}
 	if slices.Contains(strings.Split(volume, "/"), "..") {
-		return "", fmt.Errorf("the path %q of a volume leads upwards", volume)
+		return "", fmt.Errorf("the path %q of a volume must not contain .. as a name", volume)
 	}
 	clean := strings.TrimPrefix(path.Clean(volume), "/")
 	if clean == "" {

@@ -25,5 +25,5 @@ func (a *Attempt) Serial() uint32 {
 // WarnOfEqualPIDs tells the user why a program with a Serial has the same process ids as all others.
 func (a *Attempt) WarnOfEqualPIDs(why error) {
 	a.warn(fmt.Sprintf("this job had the same process ids as others in its shared directory (%v). "+
-		"Scratch files that are named by them, as CASA's are, can get mixed up: start parallel jobs in a subdirectory each", why))
+		"Scratch files that are named by process id, as CASA's are, can get mixed up: start each parallel job in its own subdirectory", why))
 }

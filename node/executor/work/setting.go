@@ -40,7 +40,7 @@ func (a *Attempt) StdinFile(s Setting) (string, error) {
 	if err == nil {
 		var info fs.FileInfo
 		if info, err = os.Lstat(file); err == nil && !info.Mode().IsRegular() {
-			err = errors.New("it is no regular file")
+			err = errors.New("it is not a regular file")
 		}
 	}
 	if err != nil {

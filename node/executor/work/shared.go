@@ -134,7 +134,7 @@ func (a *Attempt) runsContainers() bool {
 
 // CheckByName returns an error if a runtime that takes paths would mount a directory that a job can replace by a link.
 func (a *Attempt) CheckByName() error {
-	const why = "/%s can't be mounted in this site's containers, which get only a whole home or store: name that, or run a process"
+	const why = "/%s can't be mounted in this site's containers, which get only a whole home or store: name the whole home or store, or run a process"
 	for _, m := range a.Mounts.Live() {
 		if m.Live.Path != "" {
 			return fmt.Errorf(why, m.Path)

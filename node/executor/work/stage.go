@@ -140,7 +140,7 @@ func (in *inputs) stageFile(ctx context.Context, s *despatch.Stage, progress fun
 // destination is the directory of a file, relative to the work directory, and its name there.
 func (in *inputs) destination(s *despatch.Stage) (where, name string, err error) {
 	if s.File != "" && !ivoa.IsFileName(s.File) {
-		return "", "", fmt.Errorf("%.100q is no name for a file", s.File)
+		return "", "", fmt.Errorf("%.100q is not a valid name for a file", s.File)
 	}
 	if where = "."; s.Path != "" {
 		if where, err = relative(s.Path); err != nil {

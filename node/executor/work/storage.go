@@ -67,7 +67,7 @@ func (a *Attempt) keeping(visit func(despatch.Storage, Mount) error) error {
 			continue
 		}
 		if strings.ContainsFunc(s.ID, notInUUID) || len(s.ID) > maxSession {
-			return fmt.Errorf("%q is no id of storage", s.ID)
+			return fmt.Errorf("%q is not a storage id", s.ID)
 		}
 		if err := visit(s, m); err != nil {
 			return err

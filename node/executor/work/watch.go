@@ -127,10 +127,10 @@ func (a *Attempt) checkStorage(ctx context.Context, beside int64) (left int64, e
 		}
 		shared, _ := measure(ctx, m.Live.Root, allScratch, nil)
 		if limit := despatch.MaxEntries(m.Live.Limit); shared.entries > limit && ctx.Err() == nil {
-			return 0, fmt.Errorf("the place of %s is full: it has %d files, directories and links, and may have %d; remove what isn't needed", m.Live.Location, shared.entries, limit)
+			return 0, fmt.Errorf("the home or store that holds %s is full: it has %d files, directories and links, and may have %d; remove what isn't needed", m.Live.Location, shared.entries, limit)
 		}
 		if used := shared.bytes; used > m.Live.Limit && ctx.Err() == nil {
-			return 0, fmt.Errorf("the place of %s is full: it has %d MiB of the %d MiB that it may have, so files may be incomplete; remove what isn't needed",
+			return 0, fmt.Errorf("the home or store that holds %s is full: it has %d MiB of the %d MiB that it may have, so files may be incomplete; remove what isn't needed",
 				m.Live.Location, used>>20, m.Live.Limit>>20)
 		}
 	}

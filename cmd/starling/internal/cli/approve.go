@@ -33,7 +33,7 @@ func (a *App) Unapproved(document any, state string, messages []string) error {
 			return err
 		}
 	}
-	Say(a.Err, "%s: it takes two sites", display.Clean(state))
+	Say(a.Err, "%s: two sites must approve the change", display.Clean(state))
 	for _, m := range messages {
 		Say(a.Err, "%s", display.Clean(m))
 	}

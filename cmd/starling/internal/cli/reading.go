@@ -20,7 +20,7 @@ type Reading struct{ consistency string }
 // Flag declares --consistency.
 func (r *Reading) Flag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&r.consistency, "consistency", "",
-		"how up to date the answer must be: local (the default) reads this node's copy of the federation's record; strong includes everything that any node has recorded")
+		"local (the default) or strong. With local, the node answers from its own copy of the history and accounts, which may lag behind. With strong, the answer includes everything that any node has recorded")
 }
 
 // Read connects to the node, lets a command read the record, and says on the side

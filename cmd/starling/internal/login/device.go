@@ -103,7 +103,7 @@ func (i *Issuer) begin(ctx context.Context, want Want) (*Device, error) {
 		return nil, err
 	}
 	if said.Device == "" || said.User == "" || len(said.User) > maxCode || display.Clean(said.User) != said.User {
-		return nil, fmt.Errorf("the issuer %s answers no codes", i.URL)
+		return nil, fmt.Errorf("the issuer %s returned no login code", i.URL)
 	}
 	d := &Device{
 		Code: identity.NewSecret(said.Device), UserCode: said.User, Page: said.Page, client: want.Client, resource: want.Resource, verifier: identity.NewSecret(verifier),
@@ -198,7 +198,7 @@ func (i *Issuer) grantAs(ctx context.Context, form url.Values, as *url.Userinfo)
 		return Token{}, err
 	}
 	if !isToken(said.Access) || !strings.EqualFold(said.Type, "Bearer") || said.Refresh != "" && !isToken(said.Refresh) {
-		return Token{}, fmt.Errorf("the issuer %s answers no bearer token", i.URL)
+		return Token{}, fmt.Errorf("the issuer %s returned no bearer token", i.URL)
 	}
 	t := Token{Access: identity.NewSecret(said.Access), Refresh: identity.NewSecret(said.Refresh)}
 	if said.ExpiresIn > 0 {

@@ -107,7 +107,7 @@ func (c Caller) Discover(ctx context.Context, issuer string) (*Issuer, error) {
 		return nil, err
 	}
 	if found.URL != issuer {
-		return nil, fmt.Errorf("%s says that it is the issuer %.200q: it isn't the one that was asked for; mind the slash at the end",
+		return nil, fmt.Errorf("%s says that it is the issuer %.200q: that isn't the issuer that was asked for; check for a slash at the end of the URL",
 			issuer, display.Clean(found.URL))
 	}
 	for name, endpoint := range map[string]string{"token": found.Token, "device": found.Device, "revocation": found.Revocation} {
@@ -199,7 +199,7 @@ func (c Caller) fetch(request *http.Request, issuer string, document any) (http.
 	}
 	media, _, _ := mime.ParseMediaType(resp.Header.Get("Content-Type"))
 	if json.Unmarshal(text, document) != nil { // its error may show what was sent
-		return nil, fmt.Errorf("the issuer %s answers something else than it should, of type %.80q", issuer, display.Clean(media))
+		return nil, fmt.Errorf("the issuer %s sent an unexpected answer, of type %.80q", issuer, display.Clean(media))
 	}
 	return resp.Header, nil
 }

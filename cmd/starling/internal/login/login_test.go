@@ -241,7 +241,7 @@ func TestAnswersThatAreNotToBeBelieved(t *testing.T) {
 		"its device endpoint: http://evil/d is not https":     `{"issuer": "SELF", "token_endpoint": "SELF/t", "device_authorization_endpoint": "http://evil/d"}`,
 		"its revocation endpoint: http://evil/ is not https:": `{"issuer": "SELF", "token_endpoint": "SELF/t", "revocation_endpoint": "http://evil/"}`,
 		"has no token endpoint":                               `{"issuer": "SELF"}`,
-		"answers something else than it should":               `<html>`,
+		"sent an unexpected answer":                           `<html>`,
 		"answers more than 262144 bytes":                      `{"issuer": "` + strings.Repeat("x", maxAnswer) + `"}`,
 	} {
 		document = d
@@ -253,11 +253,11 @@ func TestAnswersThatAreNotToBeBelieved(t *testing.T) {
 
 	found := &Issuer{URL: server.URL, Token: server.URL, Device: server.URL, caller: c}
 	for want, d := range map[string]string{
-		"answers no codes":                   `{"device_code": "x", "user_code": "\u001b[2Jboo", "verification_uri": "SELF/"}`,
-		"names no page to log in at":         `{"device_code": "x", "user_code": "boo", "verification_uri": "file:///etc/passwd"}`,
-		"http://evil/ is not https":          `{"device_code": "x", "user_code": "boo", "verification_uri": "http://evil/"}`,
-		"names no page to log in at: ":       `{"device_code": "x", "user_code": "boo", "verification_uri": "SELF/\u202e"}`,
-		"answers something else than it sho": `[]`,
+		"returned no login code":       `{"device_code": "x", "user_code": "\u001b[2Jboo", "verification_uri": "SELF/"}`,
+		"names no page to log in at":   `{"device_code": "x", "user_code": "boo", "verification_uri": "file:///etc/passwd"}`,
+		"http://evil/ is not https":    `{"device_code": "x", "user_code": "boo", "verification_uri": "http://evil/"}`,
+		"names no page to log in at: ": `{"device_code": "x", "user_code": "boo", "verification_uri": "SELF/\u202e"}`,
+		"sent an unexpected answer":    `[]`,
 	} {
 		document = d
 		_, err := found.Begin(t.Context(), Want{Client: "starling"})
@@ -268,7 +268,7 @@ func TestAnswersThatAreNotToBeBelieved(t *testing.T) {
 		`{"access_token": "` + strings.Repeat("x", maxToken+1) + `", "token_type": "bearer"}`} {
 		document = d
 		_, err := found.grant(t.Context(), nil)
-		assert.ErrorContains(t, err, "answers no bearer token", d)
+		assert.ErrorContains(t, err, "returned no bearer token", d)
 	}
 
 	status, document = 400, `{"error": "nope\u001b[31m", "error_description": "`+strings.Repeat("y", 1000)+`"}`
@@ -299,7 +299,7 @@ func TestWhereToLogIn(t *testing.T) {
 		{Resource{Offers: []Offer{one, two}}, "https://b", "", two, ""},
 		{Resource{Offers: []Offer{one}, Issuers: []string{"https://a"}}, "", "mine", Offer{Issuer: "https://a", Client: "mine"}, ""},
 		{Resource{Offers: []Offer{one, two}}, "", "", Offer{}, "choose one with --issuer: https://a, https://b"},
-		{Resource{Offers: []Offer{one}}, "https://c", "", Offer{}, "the node doesn't believe the issuer https://c, but https://a"},
+		{Resource{Offers: []Offer{one}}, "https://c", "", Offer{}, "the node doesn't trust the issuer https://c; it trusts https://a"},
 		{Resource{Issuers: []string{"https://a"}}, "", "", Offer{}, "--client names one"},
 		{Resource{Issuers: []string{"https://a"}}, "", "mine", Offer{Issuer: "https://a", Client: "mine"}, ""},
 		{Resource{}, "", "", Offer{}, ErrNoIssuers.Error()},

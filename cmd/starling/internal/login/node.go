@@ -46,7 +46,7 @@ type Resource struct {
 const resourcePath = "/.well-known/oauth-protected-resource"
 
 // ErrNoIssuers says that a node names no issuer.
-var ErrNoIssuers = errors.New("the node names no issuer to log in at: it takes tokens of `starling token` only, or is of another kind; --issuer and --client name one")
+var ErrNoIssuers = errors.New("the node names no issuer to log in at: either it accepts only tokens from `starling token`, or it is another kind of broker; name an issuer with --issuer and --client")
 
 // Named asks a node which issuers it believes. A node that says it is another one
 // is not believed: a token for that one would come here.
@@ -108,9 +108,9 @@ func (r *Resource) Choose(issuer, client string) (Offer, error) {
 	case len(offers) == 0:
 		return Offer{}, ErrNoIssuers
 	case len(found) == 0:
-		return Offer{}, fmt.Errorf("the node doesn't believe the issuer %s, but %s", issuer, list)
+		return Offer{}, fmt.Errorf("the node doesn't trust the issuer %s; it trusts %s", issuer, list)
 	case len(found) > 1:
-		return Offer{}, fmt.Errorf("the node believes several issuers; choose one with --issuer: %s", list)
+		return Offer{}, fmt.Errorf("the node trusts several issuers; choose one with --issuer: %s", list)
 	}
 	if client != "" {
 		found[0].Client = client

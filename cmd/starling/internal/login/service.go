@@ -28,7 +28,7 @@ func IsService(text string) bool { return strings.HasPrefix(strings.TrimSpace(te
 func ParseService(text string) (Service, error) {
 	var s Service
 	if json.Unmarshal([]byte(text), &s) != nil {
-		return Service{}, errors.New("it is no JSON object with issuer, client_id and client_secret")
+		return Service{}, errors.New("it is not a JSON object with issuer, client_id and client_secret")
 	}
 	for name, value := range map[string]string{"issuer": s.Issuer, "client_id": s.Client, "client_secret": s.Secret} {
 		if value == "" {

@@ -87,7 +87,7 @@ func (t *Tokens) replace(ctx context.Context) error {
 	case errors.As(err, &lost) && !t.over():
 		return nil // what there is does for now
 	case refusedWith(err, "invalid_grant"):
-		return fmt.Errorf("the issuer %s doesn't go on with it: %w", t.login.Issuer, ErrOver)
+		return fmt.Errorf("the issuer %s refuses to renew the login: %w", t.login.Issuer, ErrOver)
 	case err != nil:
 		return fmt.Errorf("refresh the login for %s: %w", t.Origin, err)
 	}

@@ -63,7 +63,7 @@ func parseURL(typed string) (p Place, remote bool, err error) {
 		typed = strings.TrimSuffix(typed, ".")
 	}
 	if p.Stored, remote, err = ivoa.ParseStored(typed); !remote {
-		err = errors.New("this is no place in a home or a store; write home:PATH, proposal:PATH or STORE@NODE:PATH")
+		err = errors.New("this is not a place in a home or a store; write home:PATH, proposal:PATH or STORE@NODE:PATH")
 	}
 	return p, true, err
 }

@@ -15,7 +15,7 @@ func (w Wish) IsArray() bool { return w.Array != "" || len(w.Each)+len(w.AfterEa
 func (b *builder) array(w Wish, targets []target) {
 	t := &b.timing
 	if t.MaxFailures = int64(w.MaxFailures); t.MaxFailures > 0 && !w.IsArray() {
-		b.wrong("--max-failures", errors.New("it stops an array: add --array or --each"))
+		b.wrong("--max-failures", errors.New("it applies only to arrays: add --array or --each"))
 	}
 	if !w.IsArray() && len(w.After)+len(w.AfterAny) == 0 && !w.Hold {
 		return
@@ -39,7 +39,7 @@ func (b *builder) array(w Wish, targets []target) {
 		t.Kind = ivoa.KindHeldTiming
 	}
 	if len(w.AfterEach) > 0 && len(w.Each) == 0 && slices.Contains(w.Command, "{file}") {
-		b.wrong("--after-each", errors.New("it gives a run no {file}: name the file with --each 'session:JOB/PATH'"))
+		b.wrong("--after-each", errors.New("this flag doesn't set {file}: name the file with --each 'session:JOB/PATH'"))
 	}
 	if b.request.Schedule == nil {
 		b.request.Schedule = &ivoa.RequestSchedule{}

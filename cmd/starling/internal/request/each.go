@@ -31,7 +31,7 @@ func (b *builder) each(w Wish) {
 	}
 	b.eachInPlace(w, &all)
 	if w.Workdir != "" && w.Site == nil && slices.ContainsFunc(all.local, func(file string) bool { _, inside := Within(w.Workdir, file); return inside }) {
-		b.hint("--workdir sends all of %s to every run, unless %s names them", strings.Join(w.Each, ", "), upload.IgnoreFile)
+		b.hint("--workdir sends all of %s to every run, unless %s excludes those files", strings.Join(w.Each, ", "), upload.IgnoreFile)
 	}
 	if len(all.remote) == 0 {
 		b.wrong("--each", b.eachLocal(all))
@@ -109,7 +109,7 @@ func (b *builder) ownLocal(w Wish, text string) bool {
 // uploadItems adds a data resource that is another of some files or directories in each run.
 func (b *builder) uploadItems(in *ivoa.ArrayInput, name string, files []string, numbers, at string) error {
 	if b.ownUploads += len(files); b.ownUploads > maxOwnUploads {
-		return fmt.Errorf("an array uploads at most %d files for single runs, and this has %d: copy them to a store, or make several arrays", maxOwnUploads, b.ownUploads)
+		return fmt.Errorf("an array uploads at most %d files for individual runs, and this array has %d: copy them to a store, or make several arrays", maxOwnUploads, b.ownUploads)
 	}
 	d := simpleData("")
 	b.addRemote(d, name, at)

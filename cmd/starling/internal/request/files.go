@@ -198,7 +198,7 @@ func (b *builder) local(text string) (name, at string, err error) {
 	}
 	info, err := os.Stat(location)
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", "", fmt.Errorf("there is no file %s here; data elsewhere have a URL, as https://example.org/table.vot", location)
+		return "", "", fmt.Errorf("there is no file %s here; name remote data by a URL, such as https://example.org/table.vot", location)
 	}
 	if err != nil {
 		return "", "", err

@@ -33,7 +33,7 @@ func (b *builder) sendImage(file string) {
 		return
 	}
 	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
-		b.wrong("--image", fmt.Errorf("there is no file %s here; write the absolute path for an image of the site's", file))
+		b.wrong("--image", fmt.Errorf("there is no file %s here; write the absolute path for an image that is stored at the site", file))
 		return
 	}
 	name, _, err := b.local(file)

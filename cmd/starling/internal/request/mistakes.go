@@ -15,7 +15,7 @@ func (w *Wish) LikelyMistakes() (warnings []string) {
 	fileTypes := []string{".fits", ".txt", ".csv", ".cat", ".png", ".pdf", ".json", ".log", ".out", ".h5", ".npy"}
 	for _, out := range w.Outputs {
 		if !outputTo().MatchString(out) && (isRegular(out) || !exists(out) && slices.Contains(fileTypes, strings.ToLower(path.Ext(out)))) {
-			warnings = append(warnings, fmt.Sprintf("--output: %s will be a directory; without --output, the files that the\nprogram writes where it starts are kept", out))
+			warnings = append(warnings, fmt.Sprintf("--output: %s will be a directory; without --output, the files that the\nprogram writes in its working directory are kept", out))
 		}
 	}
 	for _, input := range w.Data {

@@ -104,7 +104,7 @@ func (b *builder) named(w Wish) (files []string) {
 		return b.withScript(w, files, seen)
 	}
 	if len(files) > 0 && startsBesideVolumes(w, files) {
-		b.hint("%s isn't uploaded, since the command names a volume by a relative path; name it by its whole path, as /input", strings.Join(files, ", "))
+		b.hint("%s isn't uploaded, since the command names a volume by a relative path; name the volume by its absolute path, such as /input", strings.Join(files, ", "))
 		return nil
 	}
 	return files

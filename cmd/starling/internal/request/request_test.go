@@ -192,9 +192,9 @@ func TestResultsOfTheLastTimeAreNotSentAlong(t *testing.T) {
 		says    string
 	}{
 		"written":                  {[]string{"sort", "-o", "sorted.txt", "/input/a.dat"}, ""},
-		"beside a volume":          {[]string{"cp", "input/a.dat", "sorted.txt"}, "sorted.txt isn't uploaded, since the command names a volume by a relative path; name it by its whole path, as /input"},
+		"beside a volume":          {[]string{"cp", "input/a.dat", "sorted.txt"}, "sorted.txt isn't uploaded, since the command names a volume by a relative path; name the volume by its absolute path, such as /input"},
 		"in a volume for results":  {[]string{"sort", "-o", "output/sorted.txt", "input/a.dat"}, ""},
-		"beside a volume, to read": {[]string{"python3", "fit.py", "output/fit.json"}, "fit.py isn't uploaded, since the command names a volume by a relative path; name it by its whole path, as /input"},
+		"beside a volume, to read": {[]string{"python3", "fit.py", "output/fit.json"}, "fit.py isn't uploaded, since the command names a volume by a relative path; name the volume by its absolute path, such as /input"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			said := ""

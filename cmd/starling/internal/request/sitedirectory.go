@@ -182,7 +182,7 @@ func (b *builder) checkMounts(w Wish) {
 	within := func(at string) bool { return !path.IsAbs(at) || strings.HasPrefix(path.Clean(at)+"/", Workdir+"/") }
 	for _, at := range w.Outputs {
 		if within(at) {
-			b.wrong("--output", fmt.Errorf("all that the job writes in %s stays there; for results of its own, name a directory such as /output", w.Site.Name))
+			b.wrong("--output", fmt.Errorf("everything that the job writes in %s stays there; to keep separate results, name a directory such as /output", w.Site.Name))
 		}
 	}
 	for flag, inputs := range map[string][]string{"--data": w.Data, "--each": w.Each} {

@@ -63,7 +63,7 @@ func crateRequest(ctx context.Context, a *cli.App, c *client.Client, s *crate.Su
 	}
 	// The user's own job may mount a store as it did before.
 	if paths := crate.Exported(req); len(paths) > 0 && originalRequest(ctx, c, s) == nil {
-		return nil, fmt.Errorf("the crate's job would write %s to a store or a server, which a crate may not ask for\nif you trust its request, submit that with `starling run -f`", display.Some(paths, 3))
+		return nil, fmt.Errorf("the crate's job would write %s to a store or a server, which a crate may not ask for\nif you trust the crate, submit its request with `starling run -f`", display.Some(paths, 3))
 	}
 	allowed := crate.AllowedRequest(req)
 	if !reflect.DeepEqual(allowed, req) {

@@ -64,7 +64,7 @@ func IncludeUploads(ctx context.Context, a *cli.App, c *client.Client, s *crate.
 		}
 	}
 	if len(in.large) > 0 {
-		cli.Say(a.Err, "left out, as over %s each or %s in all: %s", display.Size(maxIncludedFile), display.Size(maxIncluded), display.Some(in.large, 10))
+		cli.Say(a.Err, "left out, because they exceed %s each or %s in all: %s", display.Size(maxIncludedFile), display.Size(maxIncluded), display.Some(in.large, 10))
 	}
 	if len(in.files) > 0 {
 		cli.Say(a.Err, "uploads may hold secrets: check these files before you pass the crate on")

@@ -234,6 +234,6 @@ func (r *restorer) untouched(ctx context.Context, u crateUpload) (upload.Parcel,
 			}
 		}
 	}
-	r.missing = append(r.missing, u.label()+" (its files aren't listed, so all of it must be untouched)")
+	r.missing = append(r.missing, u.label()+" (its files aren't listed, so the whole directory must be unchanged)")
 	return upload.Parcel{}, false
 }

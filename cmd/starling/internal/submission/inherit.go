@@ -32,7 +32,7 @@ func (q *Request) inherit(ctx context.Context, a *cli.App) error {
 		return fmt.Errorf("find out whose directory the job inherits: %w; --fresh-workdir starts without it", err)
 	}
 	if len(found.strangers) > 0 {
-		q.warn(a, "the job doesn't inherit the directory of %s: that was not submitted with this --workdir on this machine;\n%s", display.Some(found.strangers, 3), ivoa.WorkAtSite)
+		q.warn(a, "the job doesn't inherit the directory of %s: that job was not submitted with this --workdir on this machine;\n%s", display.Some(found.strangers, 3), ivoa.WorkAtSite)
 	}
 	if len(found.writers) > 0 {
 		q.warn(a, "the job doesn't inherit the :rw inputs of %s: --data session:%s has the changed copies;\n%s", display.Some(found.writers, 3), found.writers[0], ivoa.WorkAtSite)

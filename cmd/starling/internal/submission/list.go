@@ -75,7 +75,7 @@ func findBeside(dir string, lines []request.Line) error {
 			continue
 		}
 		if here >= 0 {
-			return fmt.Errorf("%s (line %d) is beside the list, but %s is in the current directory: write all paths from here, as %s",
+			return fmt.Errorf("%s (line %d) is beside the list, but %s is in the current directory: write all paths relative to the current directory, such as %s",
 				l.Text, l.Number, lines[here].Text, beside)
 		}
 		lines[i].Text = beside

@@ -72,7 +72,7 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 	if missing {
 		cli.Say(a.Err, "%s is gone: unless an earlier job creates it, this job starts in a new, empty directory", dir)
 	} else if dir != "" {
-		cli.Say(a.Err, "works in %s as that is now, with all that the earlier run has changed", dir)
+		cli.Say(a.Err, "works in %s in its current state, including all changes made by the earlier run", dir)
 	}
 	if err := warnOfOlderRuns(ctx, a, c, before, session); err != nil { // the job is accepted, and its user needs its id
 		cli.Say(a.Err, "can't check whether the jobs before this one have newer runs: %v", err)
@@ -98,7 +98,7 @@ func syncedLayers(ctx context.Context, a *cli.App, before *ivoa.Session, sources
 		return nil, err
 	}
 	if chain.Synced(before.UUID()) || chain.Synced(before.PartOf+"_"+before.Part) {
-		cli.Say(a.Err, "the job was synced, so it starts from your directory with its own earlier changes")
+		cli.Say(a.Err, "the job was synced, so it starts from your directory with the changes that the earlier run made")
 	}
 	layers, err := chain.client.Layers(ctx, before.UUID())
 	workdir.Omitted = append(workdir.Omitted, chain.leftoversOf(workdir.Dir, layers)...)
@@ -112,7 +112,7 @@ func syncedLayers(ctx context.Context, a *cli.App, before *ivoa.Session, sources
 // uploadAgain uploads the sources of a job that the rerun needs, and updates their locations.
 func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Session, sources []*upload.Source, failed bool) (uploads []wire.Replacement, err error) {
 	if len(sources) == 0 && hasUploads(before) {
-		cli.Say(a.Err, "the job's files were not uploaded by this command on this machine, so it gets them as they were then")
+		cli.Say(a.Err, "the job's files were not uploaded by this command on this machine, so the rerun gets the files as they were then")
 	}
 	completed, err := completedRuns(ctx, c, before, failed && len(sources) > 0)
 	if err != nil {

@@ -210,9 +210,9 @@ func (q *Request) tellOfSiteDirectory(a *cli.App) {
 	if q.site == nil || q.sbatch != nil || a.ForPrograms() {
 		return
 	}
-	restart := "once begun, it starts again only with --requeue"
+	restart := "once started, the job is restarted only with --requeue"
 	if !q.options.NoRestart {
-		restart = "if it starts again, it finds its half-changed files"
+		restart = "if the job is restarted, it finds the files half changed"
 	}
 	cli.Say(a.Err, "works in %s itself, so it stays at %s;\n%s;\nits provenance doesn't verify the directory's contents", q.Wish.Site.Name, q.site.at.Node, restart)
 }

@@ -89,7 +89,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.BoolVar(&q.options.NoRestart, "no-restart", false, "never start the program a second time, even if the job's machine or site is lost")
 	f.BoolVar(&q.options.Requeue, "requeue", false, "when the job reaches its time limit, queue the job again, provided that the program has saved a new checkpoint")
 	f.BoolVar(&q.options.Crate, "crate", false, "add a record of provenance (an RO-Crate) to results that are sent or downloaded")
-	f.BoolVar(&q.options.Shared, "share", false, "let the members of the proposal that pays for the job read the job, its logs and its files")
+	f.BoolVar(&q.options.Shared, "share", false, "let the members of the job's proposal read the job, its logs and its files")
 	f.IntVar(&q.options.RetryWithMore, "retry-with-more", 0, "if the job runs out of memory or time, retry with twice as much memory or time, up to N times (default: 0)")
 	f.StringSliceVar(&q.sites, "site", nil, "run the job only at these sites: uksrc,spsrc (default: any site)")
 	f.StringVar(&q.Wish.Name, "name", "", "name of the job, to use in place of its id")
@@ -109,16 +109,16 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.Start, "start", "", "when to start the job, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval in which to start, such as 2026-12-01/P1D "+
 		"(default: as soon as possible)")
 	f.StringArrayVar(&q.Wish.Data, "data", nil, "a file, directory or URL that the job finds in /input\n"+
-		"  stored:   home:PATH, proposal:PATH, STORE@NODE:PATH\n"+
-		"  results:  session:JOB\n"+
-		"  archives: SCOPE:NAME, ivo://…, vos://…, s3+https://…\n"+
-		"  verified: URL#sha256=…&size=BYTES\n"+
-		"SOURCE:/path puts the data at /path instead of in /input. SOURCE:rw gives the job a writable copy; "+
-		"SOURCE:rw,keep keeps that copy as a result even if the job doesn't change the copy")
+		"  a home or store:  home:PATH, proposal:PATH, STORE@NODE:PATH\n"+
+		"  a job's results:  session:JOB\n"+
+		"  an archive:       SCOPE:NAME, ivo://…, vos://…, s3+https://…\n"+
+		"  with a checksum:  URL#sha256=…&size=BYTES\n"+
+		"To put the data elsewhere, add a directory: --data obs.ms:/data. To let the job change a copy of the data, add :rw, as in --data obs.ms:rw. "+
+		"A changed copy is kept as a result. To keep an unchanged copy too, add :rw,keep")
 	f.StringVar(&q.Wish.Workdir, "workdir", "", "working directory; --workdir . uploads the current one\n"+
 		"If you give home@SITE:PATH, the job works directly in that directory at the site")
 	f.BoolVar(&q.Wish.ScriptOnly, "script-only", false,
-		"upload only the job script, and not the other local files that the job's arguments name. This flag applies when --workdir is a directory at a site")
+		"with --workdir home@SITE:PATH, upload only the job script. File names in the command then refer to the site's files")
 	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory whose files are kept as results, such as /output. "+
 		"To also send a directory or a file somewhere, add the destination: /output=home:results/ or /output=URL")
 	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "set an environment variable for the job")
@@ -140,7 +140,7 @@ func (q *Request) ArrayFlags(cmd *cobra.Command) {
 	f.StringSliceVar(&q.Wish.After, "after", nil, "start this job when the named jobs have completed")
 	f.Var(cli.Positive(&q.Wish.MaxFailures), "max-failures", "stop the array when this many runs have failed")
 	f.StringSliceVar(&q.Wish.AfterAny, "after-any", nil, "start this job when the named jobs have ended, even if they have failed")
-	f.BoolVar(&q.freshWorkdir, "fresh-workdir", false, "start from your local --workdir only. Without this flag, a job that waits for other jobs also gets the changes that those jobs made to the directory")
+	f.BoolVar(&q.freshWorkdir, "fresh-workdir", false, "start from your local --workdir only. By default, a job submitted with --after also gets the earlier jobs' changes to that directory")
 	f.StringSliceVar(&q.Wish.AfterEach, "after-each", nil, "start run N of this array when run N of each named array has completed")
 }
 
@@ -183,7 +183,7 @@ func (q *Request) checkOptions(cmd *cobra.Command) (err error) {
 // document reads or builds the body of the request.
 func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (client.Request, error) {
 	if q.Earlier != nil && (len(command) > 0 && cmd.ArgsLenAtDash() != 0 || !q.isWorkflow()) {
-		return client.Request{}, cli.Usage("--resume goes on with a workflow, and takes no command or request")
+		return client.Request{}, cli.Usage("--resume continues a workflow, and takes no command or request")
 	}
 	if q.file == "" && q.Earlier == nil {
 		if q.parameters != "" {

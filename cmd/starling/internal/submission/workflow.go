@@ -47,7 +47,7 @@ func (q *Request) workflow(a *cli.App, cmd *cobra.Command) (client.Request, erro
 		}
 	}
 	if q.file == "" && (q.parameters != "" || q.Wish.Workdir != "") {
-		return client.Request{}, cli.Usage("--params and --workdir change the resumed workflow: name that with -f, too")
+		return client.Request{}, cli.Usage("--params and --workdir change the resumed workflow: name the workflow's file with -f, too")
 	}
 	if q.site != nil {
 		return client.Request{}, cli.Usage("--workdir %s is for commands: a workflow's steps have directories of their own", q.Wish.Site.Name)

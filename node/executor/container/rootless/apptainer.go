@@ -63,7 +63,7 @@ func (c *Container) imageFile(file string) (string, error) {
 	target, err := filepath.EvalSymlinks(file)
 	info, failed := os.Stat(target)
 	if err != nil || failed != nil || !imagename.Within(target, resolved...) || sent && !info.Mode().IsRegular() {
-		return "", errors.New("there is no such image among those that were sent along or that the site has")
+		return "", errors.New("there is no such image among your uploads or the site's images")
 	}
 	return target, nil
 }

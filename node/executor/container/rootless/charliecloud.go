@@ -58,7 +58,7 @@ func (charliecloud) obtain(c *Container, location string) (string, error) {
 
 func (charliecloud) command(c *Container, image string) (argv, environment []string, err error) {
 	if c.Offline {
-		return nil, nil, errors.New("containers can't be kept from the network by Charliecloud, as this site wants it (executor.process.network)")
+		return nil, nil, errors.New("containers can't be cut off from the network by Charliecloud, but this site requires that (executor.process.network)")
 	}
 	root, err := os.OpenRoot(unpacked(image))
 	if err != nil {
@@ -73,7 +73,7 @@ func (charliecloud) command(c *Container, image string) (argv, environment []str
 		err = json.Unmarshal(text, &its)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, fmt.Errorf("read what the image says of itself: %w", err)
+		return nil, nil, fmt.Errorf("read the image's metadata: %w", err)
 	}
 	c.lendHome() // all of the image is readable here, so even root's stays
 	s, err := c.plan(its.Config, fitsALine)

@@ -44,7 +44,7 @@ func (podman) command(c *Container, image string) (argv, environment []string, e
 	work.Dir(c.dir).NoteImage(strings.Fields(digests)...)
 	var config container.Config
 	if err := json.Unmarshal([]byte(described), &config); err != nil {
-		return nil, nil, fmt.Errorf("read what the image says of itself: %w", err)
+		return nil, nil, fmt.Errorf("read the image's metadata: %w", err)
 	}
 	if os.Getuid() != 0 { // the container has this user, whom its image doesn't know
 		c.lendHome()

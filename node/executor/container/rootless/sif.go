@@ -45,7 +45,7 @@ func (a apptainer) describe(image string) (container.Config, error) {
 		}
 		text, err := say(a.program(), "sif", "dump", strings.Fields(line)[0], image)
 		if err != nil {
-			return container.Config{}, fmt.Errorf("read what the image says of itself: %w", err)
+			return container.Config{}, fmt.Errorf("read the image's metadata: %w", err)
 		}
 		_ = json.Unmarshal([]byte(text), &m) // its author may have added objects of any shape
 	}

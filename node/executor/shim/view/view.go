@@ -102,7 +102,7 @@ func enter(args []string) int {
 	// A setuid program would trust the view's files, such as a user's own /etc/passwd.
 	if os.Getuid() != 0 {
 		if err := prctl(prSetNoNewPrivs, 1); err != nil {
-			return fail("the program can't be kept from more privileges: ", err, codeNotExecutable)
+			return fail("the program can't be prevented from gaining privileges: ", err, codeNotExecutable)
 		}
 	}
 	file, err := LookPath(argv[0], v.Cwd, os.Getenv("PATH"))

@@ -226,11 +226,11 @@ func (j *job) dependency() {
 			flag, list = "--after-each", &j.wish.AfterEach
 		}
 		if !slices.Contains([]string{"afterok", "afterany", "aftercorr"}, kind) || strings.Contains(condition, "?") {
-			j.refuse(d, "a job can only wait until all of some others have ended: write afterok:JOB, afterany:JOB or aftercorr:JOB")
+			j.refuse(d, "a job can only wait until all the jobs that it names have ended: write afterok:JOB, afterany:JOB or aftercorr:JOB")
 			return
 		}
 		if slices.ContainsFunc(strings.Split(jobs, ":"), func(id string) bool { return strings.TrimSpace(id) == "" }) {
-			j.refuse(d, "a job id is empty; check that the job before was submitted")
+			j.refuse(d, "a job id is empty; check that the previous job was submitted")
 			return
 		}
 		*list, j.Origins[flag] = append(*list, strings.Split(jobs, ":")...), d
@@ -342,7 +342,7 @@ func (j *job) directory() {
 	if j.wish.Site != nil { // only the job can tell whether the site has it
 		name, inside := j.sentFile(d.Value)
 		if !inside {
-			j.refuse(d, "it lies outside %s; name a directory in there by a relative path", j.wish.Site.Name)
+			j.refuse(d, "it lies outside %s; name a subdirectory by a relative path", j.wish.Site.Name)
 		}
 		j.wish.Chdir = filepath.Join(j.wish.Chdir, name)
 		j.launcher.directory = j.wish.Chdir

@@ -26,7 +26,7 @@ const (
 )
 
 const (
-	noSubmission = "with it, sbatch wouldn't run this script; remove it"
+	noSubmission = "with this option, sbatch wouldn't run this script; remove the option"
 	noStaging    = "there are no burst buffers; stage data with --data and --output"
 	noIdentity   = "a job can't run as another user or group"
 )

@@ -46,7 +46,7 @@ func (j *job) countTasksAndGPUs() (gpus int64) {
 	d, has := j.first("gpus", "gpus-per-node", "gres", "gpus-per-task")
 	if gres, hasGres := j.directives["gres"]; hasGres {
 		if name, _, _ := strings.Cut(gres.Value, ":"); name != "gpu" && name != "none" || strings.Contains(gres.Value, ",") {
-			j.refuse(gres, "of generic resources only GPUs of one model can be booked; for disk space use --storage")
+			j.refuse(gres, "only GPUs of one model can be booked, and no other generic resources; for disk space use --storage")
 		}
 	}
 	value := d.Value

@@ -182,7 +182,7 @@ func (f files) root(language, workdir, file string) (string, error) {
 	}
 	for path := range f {
 		if !within(path, workdir) {
-			return "", fmt.Errorf("%s lies outside of this directory, from where the workflow's files are looked for; change to a directory above it", path)
+			return "", fmt.Errorf("%s lies outside of this directory, where Starling looks for the workflow's files; change to a directory that contains them all", path)
 		}
 	}
 	return workdir, nil
