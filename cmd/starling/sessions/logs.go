@@ -48,7 +48,7 @@ If the job was started more than once, you see the output of the last attempt.
 	cmd.Flags().BoolVarP(&l.follow, "follow", "f", false, "keep printing new output until the job ends")
 	cmd.Flags().BoolVar(&l.stderr, "stderr", false, "print the standard error instead of the standard output")
 	cmd.Flags().BoolVar(&l.all, "all-attempts", false, "print the output of earlier attempts too")
-	cmd.Flags().Var(cli.Positive(&l.tail), "tail", "print only this many lines from the end of the output. For an array, you must name a single run (JOB_INDEX), as in fit_17")
+	cmd.Flags().Var(cli.Positive(&l.tail), "tail", "print only this many lines from the end of the output. For an array, the lines come from the last runs; to choose a run, name it, as in fit_17")
 	cmd.MarkFlagsMutuallyExclusive("tail", "follow")
 	cmd.MarkFlagsMutuallyExclusive("tail", "all-attempts")
 	return cmd
