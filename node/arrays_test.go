@@ -287,12 +287,12 @@ func TestWhatComesAfterOthersBeginsWhenTheyAreCompleted(t *testing.T) {
 		assert.Empty(t, w.runsOf(alice, never))
 
 		for why, req := range map[string]*ivoa.ExecutionRequest{
-			"is FAILED: `starling rerun": request(1, array("", then)),
-			"was not accepted":           request(1, array("", w.offer(alice, request(1)))),
-			"say which runs there are":   request(1, array("")),
-			"want indices":               request(1, array("one")),
-			"there is no job":            request(1, array("1", &ivoa.Session{Component: ivoa.Component{Meta: &ivoa.Metadata{UUID: identity.NewMint("x", 0).New(1).String()}}})),
-			"cores: 100 needed":          request(100, array("1-2")),
+			"is FAILED: `starling rerun":      request(1, array("", then)),
+			"was not accepted":                request(1, array("", w.offer(alice, request(1)))),
+			"specify the indices of the runs": request(1, array("")),
+			"want indices":                    request(1, array("one")),
+			"there is no job":                 request(1, array("1", &ivoa.Session{Component: ivoa.Component{Meta: &ivoa.Metadata{UUID: identity.NewMint("x", 0).New(1).String()}}})),
+			"cores: 100 needed":               request(100, array("1-2")),
 		} {
 			_, err := w.direct(alice, req, "")
 			var p *problem.Problem

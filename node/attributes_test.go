@@ -86,7 +86,7 @@ func TestASiteWithoutGPUsSaysSo(t *testing.T) {
 		w.lend()
 		no := w.ask(alice, request(1, wantingGPU("A100")))
 		require.Equal(t, ivoa.No, no.Result)
-		assert.Equal(t, "test has no GPUs for this job, and A100 is needed", no.Meta.Messages[0].Text)
+		assert.Equal(t, "test has no GPUs for this job, which needs A100", no.Meta.Messages[0].Text)
 	})
 }
 
@@ -98,8 +98,8 @@ func TestANoSaysWhatMachinesThereAre(t *testing.T) {
 			wanted func(*ivoa.ExecutionRequest)
 			says   string
 		}{
-			{wantingGPU("A100,H100"), "test has no machine for this job with GPU A100 or H100; there is Tesla V100"},
-			{wantingGPU("", &ivoa.Attribute{Name: "filter", Value: "r"}), "test doesn't say which filter its machines have, and r is needed; it lists only their gpu-model, instrument"},
+			{wantingGPU("A100,H100"), "this job needs GPU A100 or H100, but the machines at test have only Tesla V100"},
+			{wantingGPU("", &ivoa.Attribute{Name: "filter", Value: "r"}), "this job needs filter r, but test doesn't publish that attribute for its machines; it publishes only gpu-model, instrument"},
 			{func(r *ivoa.ExecutionRequest) {
 				r.Compute.(*ivoa.SimpleComputeResource).Extras = []ivoa.Extra{&ivoa.GPUs{Count: ivoa.Exactly(3)}}
 			}, "gpus: 3 needed, but this site has 2"},

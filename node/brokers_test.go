@@ -363,7 +363,7 @@ func TestABrokerIsLeftOutWhereARequestNeedsMoreThanTheAPIHas(t *testing.T) {
 			how     offers.Asking
 		}{
 			"the IVOA API runs only containers":         {request(1), offers.Asking{}},
-			"the IVOA API has no priorities":            {request(1, pinnedImage), offers.Asking{Options: submit.Options{Priority: scheduling.Low}}},
+			"the IVOA API doesn't support priorities":   {request(1, pinnedImage), offers.Asking{Options: submit.Options{Priority: scheduling.Low}}},
 			"the IVOA API can't promise that a program": {request(1, pinnedImage), offers.Asking{Options: submit.Options{NoRestart: true}}},
 			"files written to /out can't be fetched":    {request(1, pinnedImage, output), offers.Asking{}},
 			"the request is for test":                   {request(1, pinnedImage), offers.Asking{Options: submit.Options{Sites: []identity.NodeName{"test"}}}},
@@ -433,7 +433,7 @@ func TestACancelWhileTheNodeIsDownReachesItsBrokerLater(t *testing.T) {
 		g.settle()
 		g.kill(a)
 		time.Sleep(2 * gridTakeover)
-		assert.Contains(t, textOf(g.read(b, job).Meta), "it runs at the broker abroad, and only a follows it there")
+		assert.Contains(t, textOf(g.read(b, job).Meta), "it runs at the broker abroad, and only a tracks it there")
 		assert.Zero(t, g.started(job), "no site takes it over")
 		_, err := b.Sessions.Update(t.Context(), alice, job, ivoa.SetPhase(ivoa.SessionCancelled), "")
 		require.NoError(t, err)

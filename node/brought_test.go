@@ -139,7 +139,7 @@ func TestDataOnTapeAreBroughtBeforeTheirSessionBegins(t *testing.T) {
 		w.sends(despatch.KindTask)
 		began := time.Now()
 		offer := w.offer(alice, request(1, inRucio("obs1")))
-		assert.Equal(t, "test: data are recalled from tape to JPSRC_STORM first, which takes about "+messageOf(t, offer, offers.MessageBringing).Values["time"], messageOf(t, offer, offers.MessageBringing).Text)
+		assert.Equal(t, "test: data will be recalled from tape to JPSRC_STORM first, which takes about "+messageOf(t, offer, offers.MessageBringing).Values["time"], messageOf(t, offer, offers.MessageBringing).Text)
 		assert.Equal(t, "40000000000", messageOf(t, offer, offers.MessageTransfer).Values["moved"])
 		_, err := w.update(alice, offer, ivoa.SessionAccepted)
 		require.NoError(t, err)
@@ -193,7 +193,7 @@ func TestDataThatDontComeAreGivenUpInTheWordsOfTheirService(t *testing.T) {
 		w.wait(time.Minute)
 		s := w.session(offer)
 		assert.Equal(t, ivoa.SessionFailed, s.Phase)
-		assert.Contains(t, allSaid(s), "ska can't stage its data here: the tape is torn")
+		assert.Contains(t, allSaid(s), "ska can't stage the input data here: the tape is torn")
 		assert.Equal(t, []string{"rule-1"}, l.gone())
 		w.audit()
 	})
@@ -236,7 +236,7 @@ func TestRecalledDataMayTakeLongToList(t *testing.T) {
 		l.listing, l.progress = 7*time.Minute, catalogue.Progress{Done: true}
 		l.mu.Unlock()
 		w.wait(10 * time.Minute)
-		assert.Contains(t, strings.Join(allSaid(w.session(s)), "\n"), "its data are here")
+		assert.Contains(t, strings.Join(allSaid(w.session(s)), "\n"), "the input data have arrived")
 	})
 }
 

@@ -110,7 +110,7 @@ func TestWhatNoCatalogueKnowsIsANo(t *testing.T) {
 	w := newWorld(t, withCatalogue(t, table{}))
 	set := w.ask(alice, request(1, inRucio("obs2")))
 	assert.Equal(t, ivoa.No, set.Result)
-	assert.Equal(t, "data 1: obs2: there are no such data, says the catalogue ska", set.Meta.Messages[len(set.Meta.Messages)-1].Text)
+	assert.Equal(t, "data 1: obs2: there are no such data, according to the catalogue ska", set.Meta.Messages[len(set.Meta.Messages)-1].Text)
 }
 
 func TestACatalogueThatIsAwayIsNamed(t *testing.T) {
@@ -220,7 +220,7 @@ func TestPromise11ADatasetsChecksumsAreCompared(t *testing.T) {
 	register(despatch.KindTask)
 	set := w.ask(alice, request(1, inRucio("obs1")))
 	assert.Equal(t, ivoa.No, set.Result)
-	assert.Contains(t, set.Meta.Messages[0].Text, "compares checksums")
+	assert.Contains(t, set.Meta.Messages[0].Text, "verifies checksums")
 	register(despatch.KindTask, despatch.KindChecksums)
 	w.offer(alice, request(1, inRucio("obs1")))
 }

@@ -204,7 +204,7 @@ func TestADrainThatStopsSessionsQueuesThemAgainAtNoCost(t *testing.T) {
 			drained, err := w.Maintenance().Drain(t.Context(), operator, order)
 			require.NoError(t, err)
 			assert.Equal(t, []any{true, int64(600)}, []any{drained.Stop, drained.StopAfterSeconds})
-			assert.Contains(t, w.lastMessage(s), "if this job still runs at "+ivoa.FormatInstant(time.Now().Add(10*time.Minute)))
+			assert.Contains(t, w.lastMessage(s), "if this job is still running at "+ivoa.FormatInstant(time.Now().Add(10*time.Minute)))
 			for passed := 10 * time.Second; passed <= 10*time.Minute; passed += 10 * time.Second {
 				require.Nil(t, w.stopOf(d))
 				if w.keepAlive(10 * time.Second); passed == crashAfter {

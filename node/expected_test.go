@@ -28,7 +28,7 @@ func TestStartsAreExpectedWhereOthersUseTheMachines(t *testing.T) {
 		e := w.lend(w.expecting(free))
 		s := w.offer(alice, request(2))
 		assert.Equal(t, free, startOf(t, s))
-		assert.Contains(t, allTexts(s), "the start is expected, not promised")
+		assert.Contains(t, allTexts(s), "the start is an estimate, not a guarantee")
 		_, err := w.update(alice, s, ivoa.SessionAccepted)
 		require.NoError(t, err)
 		w.options.BuiltIn = []string{"none"} // the node's own isn't started again

@@ -257,7 +257,7 @@ func TestPromise11WhatSeveralMachinesCannotDoIsRefused(t *testing.T) {
 			assert.Contains(t, strings.Join(texts, "\n"), want)
 		}
 		r.lend()
-		refused("of an earlier release", offers.Asking{})
+		refused("run an earlier release", offers.Asking{})
 		r.lend(func(r *despatch.Registration) { r.NoFabric = "its platform starts single containers" })
 		refused("can't run a process on several machines: its platform starts single containers", offers.Asking{})
 		r.lend(inNetwork("here", 0))

@@ -202,7 +202,7 @@ func TestAHeldSessionStartsOnlyWhenItIsReleased(t *testing.T) {
 		w.changedQueue(alice, s, ivoa.QueueRelease)
 		d := w.takeWork()
 		_, err = w.changeQueue(alice, s, ivoa.QueueHold)
-		assert.ErrorContains(t, err, "only a job that waits can be held")
+		assert.ErrorContains(t, err, "only a waiting job can be held")
 		w.finish(d)
 		_, err = w.changeQueue(alice, s, ivoa.QueueRelease)
 		assert.ErrorContains(t, err, "the job has ended")

@@ -235,7 +235,7 @@ func (y *yard) look() {
 
 func told(s *store.Session) bool {
 	for _, m := range s.Messages {
-		if strings.Contains(m.Text, "the start moves to") || strings.Contains(m.Text, "next try at") || strings.Contains(m.Text, "waits for such an executor until") {
+		if strings.Contains(m.Text, "the start moves to") || strings.Contains(m.Text, "next try at") || strings.Contains(m.Text, "will wait for such an executor until") {
 			return true
 		}
 	}

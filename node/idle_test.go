@@ -54,7 +54,7 @@ func TestPromise10WhatWaitsForAnExecutorThatSignsOffBeginsAtAnother(t *testing.T
 		require.NotNil(t, d)
 		assert.Equal(t, s.UUID(), d.Session.UUID)
 		assert.Equal(t, ivoa.SessionExpired, w.session(offered).Phase)
-		assert.Contains(t, w.lastMessage(offered), "takes no more work")
+		assert.Contains(t, w.lastMessage(offered), "no longer accepts work")
 		_, why := w.poll(first)
 		assert.Equal(t, despatch.Reasons{despatch.ReasonSignedOff: 1}, why)
 		assert.Equal(t, problem.CodeNotFound, codeOf(w.Dispatch.SignOff(context.Background(), thief, other)))

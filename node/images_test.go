@@ -29,7 +29,7 @@ func TestAPlatformRunsOnlyTheImagesThatItLists(t *testing.T) {
 	assert.Empty(t, w.refusalOf(t, "locations: ['example.org/a/b@"+listed+"']"))
 	assert.Empty(t, w.refusalOf(t, "locations: ['example.org/a/b:1'], digest: '"+listed+"'"))
 	assert.NotEmpty(t, w.refusalOf(t, "locations: ['example.org/a/b:1'], digest: '"+other+"'"))
-	assert.Equal(t, "test runs only the images that its platform lists, and not example.org/c/d:2; the nearest are example.org/c/d:1, example.org/a/b:1",
+	assert.Equal(t, "test runs only the images that its platform lists, which don't include example.org/c/d:2; the closest matches are example.org/c/d:1, example.org/a/b:1",
 		w.refusalOf(t, "locations: ['example.org/c/d:2']"))
 
 	w.lend(func(r *despatch.Registration) { r.Kinds, r.Images = []string{ivoa.KindTask}, []string{"example.org/*"} })
@@ -46,7 +46,7 @@ func TestSIFImagesGoWhereApptainerAndTheirFilesAre(t *testing.T) {
 	for _, location := range []string{"oras://example.org/a:1", "library://a/b/c:1", "https://example.org/a.sif", "file:///apps/images/a%20b.sif", "file:///starling-image/a.sif"} {
 		assert.Empty(t, w.refusalOf(t, "locations: ['"+location+"']"), location)
 	}
-	assert.Contains(t, w.refusalOf(t, "locations: ['file:///apps/imagesque/a.sif']"), "its directories for images are /apps/images")
+	assert.Contains(t, w.refusalOf(t, "locations: ['file:///apps/imagesque/a.sif']"), "its image directories are /apps/images")
 	assert.Contains(t, w.refusalOf(t, "locations: ['file:///apps/images/%2e%2e/a.sif']"), "without . or ..")
 	assert.Contains(t, w.refusalOf(t, "locations: ['oras://example.org/a:1'], digest: 'sha256:"+strings.Repeat("1", 64)+"'"), "isn't checked")
 }

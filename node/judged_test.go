@@ -22,14 +22,14 @@ func TestPromise11WhatCouldNeverBeginIsNo(t *testing.T) {
 	}
 	for name, c := range map[string]struct{ request, text string }{
 		"image name":         {container("locations: [Not An Image]", ""), `location 1 of image: the image's location "Not An Image" is no name of an image`},
-		"image digest":       {container("locations: [a], digest: beef", ""), `digest of image is "beef": it must be "sha256:" and 64 hexadecimal digits`},
-		"port -1":            {container("locations: [a]", ", network: {ports: [{internal: {port: -1}}]}"), "port of internal of port 1 of network is -1: ports go from 1 to 65535"},
+		"image digest":       {container("locations: [a], digest: beef", ""), `digest of image is "beef": it must be "sha256:" followed by 64 hexadecimal digits`},
+		"port -1":            {container("locations: [a]", ", network: {ports: [{internal: {port: -1}}]}"), "port of internal of port 1 of network is -1: a port must be from 1 to 65535"},
 		"protocol of a port": {container("locations: [a]", ", network: {ports: [{internal: {port: 1}, protocol: SCTP}]}"), `protocol of port 1 of network is "SCTP": it must be UDP, TCP, HTTP or HTTPS`},
 		"long argument":      {"executable: {kind: process, command: [a, " + strings.Repeat("x", ivoa.MaxArgumentBytes+1) + "]}", "word 2 of command: 131072 bytes are too long: programs take at most 131071 at a time"},
 		"long variable":      {process("environment: {A: " + strings.Repeat("x", ivoa.MaxArgumentBytes-1) + "}"), "environment: 131072 bytes are too long"},
 		"variable's name":    {process("environment: {a=b: c}"), `environment: "a=b" is no name for an environment variable`},
-		"URL's port":         {from("http://127.0.0.1:-1/x"), "location of data table: the port of a URL is a number from 1 to 65535"},
-		"URL's large port":   {from("http://127.0.0.1:99999/x"), "location of data table: the port of a URL is a number from 1 to 65535"},
+		"URL's port":         {from("http://127.0.0.1:-1/x"), "location of data table: the port of a URL must be a number from 1 to 65535"},
+		"URL's large port":   {from("http://127.0.0.1:99999/x"), "location of data table: the port of a URL must be a number from 1 to 65535"},
 		"URL without a host": {from("http:///x"), "location of data table: the URL names no host"},
 		"password":           {from("https://alice:secret@127.0.0.1/x"), "location of data table: a URL must not contain a user name or password"},
 		"cost reversed":      {program + "costs: [{kind: simple-minmax-float-cost, type: monetary, min: 2, max: 1}]", "cost 1: min 2 is more than max 1"},
@@ -76,5 +76,5 @@ data:
 	assert.Equal(t, "data a and data b would both be the file /input/x.csv: mount one of them at another path", q.Objections[0].Text)
 	q = two("x.csv", "y.csv", ", mode: READWRITE")
 	require.Len(t, q.Objections, 1)
-	assert.Contains(t, q.Objections[0].Text, "path of volume 2: another volume is mounted at /input/ already; only data can share a place, in one mode")
+	assert.Contains(t, q.Objections[0].Text, "path of volume 2: another volume is mounted at /input/ already; only data resources with the same mode can share a mount point")
 }

@@ -116,8 +116,8 @@ func TestAnAllocationIsOfWhatIsCharged(t *testing.T) {
 	}
 	for _, tt := range []struct{ amount, unit, resource, want string }{
 		{"500", "kWh", "monetary", `monetary is counted in EUR, not in "kWh"; if you mean energy, add --resource energy`},
-		{"5", "cores", "", `monetary is counted in EUR, not in "cores"; write EUR, or name another resource (--resource): there are monetary (EUR), energy (kWh), carbon (kg)`},
-		{"5", "EUR", "enrgy", `nothing is charged for "enrgy", so that a limit would have no effect; did you mean energy?`},
+		{"5", "cores", "", `monetary is counted in EUR, not in "cores"; write EUR, or name another resource (--resource), one of monetary (EUR), energy (kWh), carbon (kg)`},
+		{"5", "EUR", "enrgy", `nothing is charged for "enrgy", so a limit would have no effect; did you mean energy?`},
 		{"5", "EUR", "core-seconds", `core-seconds is counted in s, not in "EUR"; if you mean monetary, add --resource monetary`},
 		{"-5", "cores", "monetary", `monetary is counted in EUR, not in "cores"`},
 	} {

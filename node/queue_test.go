@@ -241,7 +241,7 @@ func TestAQueuedSessionFailsAtItsLatestStart(t *testing.T) {
 		w.submit(bob, scheduling.Normal, request(8, func(r *ivoa.ExecutionRequest) { r.Schedule.Requested.Duration = "PT1H" }))
 		w.keepAlive(4 * time.Minute)
 		assert.Equal(t, ivoa.SessionFailed, w.session(s).Phase)
-		assert.Contains(t, w.lastMessage(s), "it has missed the latest start")
+		assert.Contains(t, w.lastMessage(s), "the job missed the latest start")
 	})
 }
 

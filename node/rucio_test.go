@@ -202,7 +202,7 @@ func TestADatasetTakesItsCrateAlongAndIsPinnedInTheNext(t *testing.T) {
 	set, err := w.Ask(t.Context(), withToken(alice), again, nil, offers.Asking{})
 	require.NoError(t, err)
 	assert.Empty(t, set.Offers)
-	assert.Contains(t, fmt.Sprint(set.Meta.Messages), "its catalogue now lists other files")
+	assert.Contains(t, fmt.Sprint(set.Meta.Messages), "its catalogue now lists different files")
 }
 
 func TestManyResultsAreRegisteredInBatches(t *testing.T) {
@@ -262,10 +262,10 @@ func TestAnUploadThatWasNotRegisteredIsFinishedWhereNothingIsOverwritten(t *test
 
 func TestTheAskFindsWhyResultsCouldNotBeSentToRucio(t *testing.T) {
 	for says, edit := range map[string]func(*site.Options, *credentials.Options){
-		"a scope to write with (dataTokens[].write)": func(_ *site.Options, c *credentials.Options) { c.Targets = c.Targets[1:] },
-		"list the storage of CAM in dataTokens":      func(_ *site.Options, c *credentials.Options) { c.Targets = c.Targets[:1] },
-		"(storageElements[].url)":                    func(o *site.Options, _ *credentials.Options) { o.StorageElements[0].URL = "" },
-		"the url that is its prefix":                 func(o *site.Options, _ *credentials.Options) { o.StorageElements[0].URL += "/other" },
+		"configure a token scope that allows writing to": func(_ *site.Options, c *credentials.Options) { c.Targets = c.Targets[1:] },
+		"add the storage of CAM to dataTokens":           func(_ *site.Options, c *credentials.Options) { c.Targets = c.Targets[:1] },
+		"(storageElements[].url)":                        func(o *site.Options, _ *credentials.Options) { o.StorageElements[0].URL = "" },
+		"to its prefix in Rucio":                         func(o *site.Options, _ *credentials.Options) { o.StorageElements[0].URL += "/other" },
 	} {
 		w := newRucioSite(t, edit)
 		assert.Contains(t, w.refusal("run/"), says)

@@ -20,7 +20,7 @@ func TestProgramsRunAsTheirUsersWithTokens(t *testing.T) {
 		set := w.ask(alice, request(1))
 		require.Equal(t, ivoa.No, set.Result)
 		assert.Contains(t, set.Meta.Messages[len(set.Meta.Messages)-1].Text,
-			"runs programs at "+stormURL+"/skaha/session as their users, which needs a token; you sent none; log in at issuer "+iamURL)
+			"runs programs at "+stormURL+"/skaha/session under each user's own identity, which needs a token; you sent none; log in at issuer "+iamURL)
 
 		w.accepted(withToken(alice), request(1))
 		assert.Equal(t, []exchange.Want{{Audience: "storm", Scope: []string{"storage.read:/skaha/session"}, Offline: true}}, issuer.wants)

@@ -67,12 +67,12 @@ func TestAUsersOwnActionsAreHandedOverVerbatim(t *testing.T) {
 func TestActionsThatCannotBeHandedOverAreObjections(t *testing.T) {
 	deep := strings.Repeat(`{"a":`, parse.MaxActionDepth) + "{}" + strings.Repeat("}", parse.MaxActionDepth)
 	for text, action := range map[string]string{
-		"an action is an object": `[1]`,
-		"kind must be text":      `{"kind":7}`,
-		"is the broker's own":    `{"kind":"run"}`,
-		"nested 17 deep":         deep,
-		"bytes; at most 65536":   `{"a":"` + strings.Repeat("x", parse.MaxActionBytes) + `"}`,
-		"kind has 201 bytes":     `{"kind":"` + strings.Repeat("x", 201) + `"}`,
+		"an action must be an object":      `[1]`,
+		"kind must be text":                `{"kind":7}`,
+		"is reserved for the broker's own": `{"kind":"run"}`,
+		"nested 17 deep":                   deep,
+		"bytes; the limit is 65536":        `{"a":"` + strings.Repeat("x", parse.MaxActionBytes) + `"}`,
+		"kind has 201 bytes":               `{"kind":"` + strings.Repeat("x", 201) + `"}`,
 	} {
 		q, err := parse.Parse(sequence(`{"fine":1}`, action), nil, asked, config.Default(true).Offers)
 		require.NoError(t, err)

@@ -55,7 +55,7 @@ func TestAnOfferSaysThatVolumesAreAtOtherPaths(t *testing.T) {
 			Name: "process", Kinds: testKinds, Schemes: []string{"http"}, Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100}, OtherPaths: true,
 		})
 		require.NoError(t, err)
-		const told = "can't show volumes at their paths"
+		const told = "can't mount volumes at the requested paths"
 		assert.Contains(t, fmt.Sprint(w.offer(alice, request(1, storing(1, ivoa.StartDuration{}))).Meta.Messages), told)
 		assert.NotContains(t, fmt.Sprint(w.offer(alice, request(1)).Meta.Messages), told)
 	})
@@ -105,7 +105,7 @@ func TestStorageThatCanNotBeKeptIsANo(t *testing.T) {
 		}
 		assert.Contains(t, strings.Join(said, "\n"), why)
 	}
-	no("test has no executor that runs process and keeps storage after the job's end", storing(1, hour))
+	no("test has no executor that runs process and keeps storage after the job ends", storing(1, hour))
 	w.withKept()
 	no("available of storage results reaches P364DT23H59M beyond the job's end: this site keeps storage for P90D at most", storing(1, year))
 	no("duration of available of storage results is -PT1H: it must be more than 0", storing(1, ivoa.StartDuration{Duration: "-PT1H"}))
@@ -125,7 +125,7 @@ func TestStorageThatCanNotBeKeptIsANo(t *testing.T) {
 		w.accepted(alice, request(1, storing(40, hour)))
 		_ = i
 	}
-	no("test keeps at most 100 GiB of storage after jobs have ended, of which 80 GiB are taken: 40 GiB more can't be kept", storing(40, hour))
+	no("test keeps at most 100 GiB of storage after jobs have ended, and 80 GiB are already in use, so it can't keep another 40 GiB", storing(40, hour))
 	_, err := w.Sessions.Ask(context.Background(), alice, request(1, storing(1, ivoa.StartDuration{Duration: "long"})), nil, offers.Asking{})
 	assert.Equal(t, "invalid /storage/0/schedule/available/duration", fieldOf(err))
 	_, err = w.Sessions.Ask(context.Background(), alice, request(1, storing(1, ivoa.StartDuration{Start: "soon"})), nil, offers.Asking{})
@@ -232,7 +232,7 @@ func TestALaterSessionOfTheOwnerUsesKeptStorageAgain(t *testing.T) {
 			require.Equal(t, ivoa.No, set.Result)
 			return set.Meta.Messages[0].Text
 		}
-		assert.Contains(t, said(alice, again(kept, 3)), "storage "+kept+" has 2 GiB, and 3 GiB were asked for")
+		assert.Contains(t, said(alice, again(kept, 3)), "storage "+kept+" has 2 GiB, but 3 GiB were asked for")
 		assert.Contains(t, said(bob, again(kept, 0)), "resource of volume 1 refers to "+kept+", but no component")
 		assert.Contains(t, said(bob, again(kept, 1)), "storage "+kept+" is unknown, has been released, or isn't yours")
 		assert.Contains(t, said(operator, again(kept, 1)), "isn't yours")

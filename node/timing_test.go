@@ -33,7 +33,7 @@ func TestPromise9TimingsThatMakeNoSenseAreObjections(t *testing.T) {
 		"maximum of nothing":      {timedProgram(day1, "minimum-interval-1.0', interval: PT1H, maximum: 0"), "maximum of timing is 0: it must be from 1 to 100000"},
 		"no cycle":                {timedProgram(day1, "ephemeris-1.0', epoch: 2026-01-01T00:00:00Z, phase: 0, window: 0"), "cycle of timing is missing"},
 		"phase 1":                 {timedProgram(day1, "ephemeris-1.0', epoch: 2026-01-01T00:00:00Z, cycle: PT3H, phase: 1, window: 0"), "phase of timing is 1"},
-		"phase beyond":            {timedProgram(day1, "ephemeris-1.0', epoch: 2026-01-01T00:00:00Z, cycle: PT3H, phase: 1.5, window: 0"), "phase of timing is 1.5: it is a part of the cycle"},
+		"phase beyond":            {timedProgram(day1, "ephemeris-1.0', epoch: 2026-01-01T00:00:00Z, cycle: PT3H, phase: 1.5, window: 0"), "phase of timing is 1.5: it must be a fraction of the cycle"},
 		"no epoch":                {timedProgram(day1, "ephemeris-1.0', cycle: PT3H, phase: 0, window: 0"), "epoch of timing is missing"},
 	} {
 		q, err := read(t, c.request)

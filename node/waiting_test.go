@@ -135,7 +135,7 @@ func TestBookingsFollowTheWindowsOfTheirExecutor(t *testing.T) {
 		w.lend(at(5))
 		synctest.Wait()
 		assert.Equal(t, []string{"the executor's capacity or hours have changed: the start moves to 2000-01-01T05:00:00.000Z"}, w.texts(moves))
-		assert.Contains(t, w.lastMessage(fails), "until 2000-01-01T02:03:00.000Z, and then fails")
+		assert.Contains(t, w.lastMessage(fails), "until 2000-01-01T02:03:00.000Z, and then fail")
 		time.Sleep(5 * time.Hour)
 		assert.Equal(t, ivoa.SessionFailed, w.session(fails).Phase)
 		assert.Contains(t, w.lastMessage(fails), "latest start in its request, 2000-01-01T02:03:00.000Z")

@@ -71,7 +71,7 @@ func TestAPlaceThatTakesNoDataIsRefusedAtTheAsk(t *testing.T) {
 	w := newSender(t)
 	for want, d := range map[string]ivoa.DataResource{
 		"doesn't know the VOSpace example.org~vospace": target("vos://example.org~vospace/home/ada/"),
-		"sends nothing to Rucio":                       &ivoa.RucioDataResource{Component: ivoa.Component{Kind: ivoa.KindRucioData}, Rucio: &ivoa.Rucio{Scope: "testing", Object: "a"}},
+		"isn't set up to send results to Rucio":        &ivoa.RucioDataResource{Component: ivoa.Component{Kind: ivoa.KindRucioData}, Rucio: &ivoa.Rucio{Scope: "testing", Object: "a"}},
 		"test has no store in this bucket":             target("s3://bucket/a"),
 		"only to http, https":                          target("ftp://example.org/a"),
 	} {

@@ -275,7 +275,7 @@ func (svc *Service) ask(ctx context.Context, patience time.Duration, f Funds, mi
 func (svc *Service) unasked(f Funds, x share, err error) string {
 	i := slices.IndexFunc(f.Budgets, func(budget accounting.Budget) bool { return budget.BudgetID == x.id })
 	unit := x.id.Unit
-	return fmt.Sprintf("%s can't pay %s %s here: the limit for %s is hard (last known: %s). This site may spend %s %s of it, and can't reach the federation's record for more: %s. Try again later, or at another node",
+	return fmt.Sprintf("%s can't pay %s %s here: the limit for %s is hard (last known: %s). This site may spend %s %s of it, but can't reach the federation's record to get more: %s. Try again later, or at another node",
 		x.id.Owner, (x.has + x.least).Format(unit), unit, x.id.Period, f.Budgets[i].Words(), x.has.Format(unit), unit, svc.WhyBehind(err))
 }
 

@@ -291,13 +291,13 @@ func (v *Verdict) note(x *Shortage) {
 // templates of a shortage, for people.
 const (
 	shortTemplate     = "{account} can't pay {asked}: of {allocated} allocated for {period}, {charged} are charged, {held} held and {entrusted} reserved by nodes, and the limit is hard"
-	outsideTemplate   = "{account} can't pay {asked}: its allocation for {period} is valid from {start} to {end}, and the job starts outside that period"
+	outsideTemplate   = "{account} can't pay {asked}: its allocation for {period} is valid from {start} to {end}, but the job starts outside that period"
 	overdrawnTemplate = "{account} would be overdrawn by {asked}: of {allocated} allocated for {period}, {charged} are charged and {held} held; the limit is soft"
 
-	otherPeriodTemplate = "{account} can't pay {asked}: its allocation is for {period}, and another limit of the job is for another period. An accountant must allocate both for the same period"
-	uncountedTemplate   = "{account} doesn't count this job: its limit ({resource}) is for {period}, and the job is charged in another period"
-	noRateTemplate      = "{site} charges in {currency}, and the limit of {account} is in {unit}: there is no exchange rate between them. Accountants record one with starling rates set"
-	currenciesTemplate  = "{site} can charge in only one currency, and the limits for {period} are in several ({limits}). An accountant must allocate them in the same one"
+	otherPeriodTemplate = "{account} can't pay {asked}: its allocation is for {period}, but another limit that applies to the job is for a different period. An accountant must allocate both for the same period"
+	uncountedTemplate   = "this job doesn't count against {account}: its limit ({resource}) is for {period}, but the job is charged in another period"
+	noRateTemplate      = "{site} charges in {currency}, and the limit of {account} is in {unit}: there is no exchange rate between them. An accountant can record one with starling rates set"
+	currenciesTemplate  = "{site} can charge in only one currency, but the limits for {period} are in several ({limits}). An accountant must allocate them in the same one"
 	unallocatedTemplate = "{site} runs no work without an allocation, and {account} has none for this job in {period}. Name a proposal that has an allocation (--proposal), or ask an accountant"
 )
 

@@ -34,7 +34,7 @@ func (svc *Service) Limited(q accounting.Quantity, rated []accounting.Unit) (acc
 			return q, nil
 		default:
 			return q, &problem.Problem{Code: problem.CodeInvalid, Field: "/amount/name", Detail: fmt.Sprintf(
-				"nothing is charged for %.40q, so that a limit would have no effect%s", string(q.Name),
+				"nothing is charged for %.40q, so a limit would have no effect%s", string(q.Name),
 				cmp.Or(text.DidYouMean(string(q.Name), names), "; there are "+strings.Join(all, ", ")))}
 		}
 	}
@@ -47,7 +47,7 @@ func (svc *Service) Limited(q accounting.Quantity, rated []accounting.Unit) (acc
 			return converted, nil
 		}
 	}
-	advice := fmt.Sprintf("write %s, or name another resource (--resource): there are %s", counted[0], strings.Join(all, ", "))
+	advice := fmt.Sprintf("write %s, or name another resource (--resource), one of %s", counted[0], strings.Join(all, ", "))
 	for _, other := range svc.Costs().Units() {
 		if strings.EqualFold(string(q.Unit), string(other.Unit)) {
 			advice = fmt.Sprintf("if you mean %s, add --resource %s", other.Name, other.Name)

@@ -37,7 +37,7 @@ func (svc *Service) Tariff(ctx context.Context, node accounting.NodeName, hash a
 		return present, nil
 	}
 	if accounting.IsBroker(string(hash)) {
-		return nil, &problem.Problem{Code: problem.CodeConflict, Field: "/tariff", Detail: "another broker ran the attempt, and its quote can't price other usage: refund the difference"}
+		return nil, &problem.Problem{Code: problem.CodeConflict, Field: "/tariff", Detail: "another broker ran the attempt, and its quote can't be applied to different usage: refund the difference instead"}
 	}
 	var source []byte
 	if err := svc.Record.View(ctx, func(view accounting.View) error {

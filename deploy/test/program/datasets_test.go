@@ -209,6 +209,6 @@ func TestPromise11AFileOverTheSitesLimitIsRefusedAtTheAsk(t *testing.T) {
 	n := startConfigured(t, l.site(""), "--set", "executor.staging.maxBytes=2KiB")
 	said := n.starling("offers", "--data", "ska:obs", "--", "true")
 	assert.Equal(t, 1, said.status)
-	assert.Contains(t, oneLine(said.out+said.err), "has a file of 2.9 KiB, and this site fetches no file of more than 2 KiB (executor.staging.maxBytes)")
+	assert.Contains(t, oneLine(said.out+said.err), "has a file of 2.9 KiB, but this site doesn't fetch files larger than 2 KiB (executor.staging.maxBytes)")
 	n.must("run", "--data", "ska:small", "--", "true")
 }

@@ -183,8 +183,8 @@ func TestMailIsRefusedWithTheReasonButSlurmScriptsRun(t *testing.T) {
 	n := start(t, in.relayFlags()...)
 	alice := n.asAlice()
 	for want, got := range map[string]said{
-		"you named another":   alice.starling("run", "--notify", "bob@example.org", "--", "true"),
-		"has no mail address": n.starling("run", "--array", "1-2", "--notify", "mailto:", "--", "true"),
+		"you specified another": alice.starling("run", "--notify", "bob@example.org", "--", "true"),
+		"has no mail address":   n.starling("run", "--array", "1-2", "--notify", "mailto:", "--", "true"),
 	} {
 		assert.Equal(t, 1, got.status)
 		assert.Contains(t, oneLine(got.err), want)

@@ -129,7 +129,7 @@ func TestPromise8MembersReadWhatItsOwnerHasShared(t *testing.T) {
 
 	// Without a proposal there is nobody to share with.
 	dave := a.person("dave", "")
-	dave.isRefused("starling run --share -- true", "none pays for this job")
+	dave.isRefused("starling run --share -- true", "no proposal pays for this job")
 	dave.isRefused("starling share $(starling run --detach -- true)", "no proposal pays for this job")
 	dave.isRefused("starling run --data proposal:a -- true", "add --proposal")
 

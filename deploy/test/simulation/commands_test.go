@@ -70,7 +70,7 @@ var jobCommands = []jobCommand{
 	{phase: "RUNNING", line: "explain JOB", want: prints("job ID at SITE: RUNNING")},
 	{phase: "RUNNING", line: "extend JOB 1m", want: prints("")},
 	{phase: "RUNNING", line: "change JOB --memory 2", want: refuses("only a job that waits")},
-	{phase: "RUNNING", line: "hold JOB", want: refuses("only a job that waits")},
+	{phase: "RUNNING", line: "hold JOB", want: refuses("only a waiting job")},
 	{phase: "RUNNING", line: "connect JOB", want: refuses("ID is RUNNING and has no connector")},
 	{phase: "RUNNING", line: "shell JOB -- true", want: answer{125, "executor"}}, // the simulated one has none
 	{phase: "RUNNING", line: "run --detach --site c --after-any JOB -- sim follower 1s", want: prints("")},

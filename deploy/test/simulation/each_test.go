@@ -58,9 +58,9 @@ func TestPromise14EachTakesEveryFileThatItIsGiven(t *testing.T) {
 		assert.Contains(t, f.c.try(alice, "run --detach --each home@*:raw/x* -- sim twice 1s").text(), "several sites have raw/x.ms")
 		f.lose(f.b)
 		for each, want := range map[string]string{
-			"home@*:raw/*.ms":                        "to go on without b",
+			"home@*:raw/*.ms":                        "to continue without b",
 			"home@a:raw/*.ms --each home@a:raw/*.no": `matches "*.no"`,
-			"@" + f.file("list", "home@a:raw/no.ms"): "no.ms is in the list of files, and doesn't exist",
+			"@" + f.file("list", "home@a:raw/no.ms"): "no.ms is in the list of files, but doesn't exist",
 		} {
 			o := f.c.try(alice, "run --each %s -- sim never 1s", each)
 			assert.Equal(t, 1, o.status, each)

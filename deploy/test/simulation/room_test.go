@@ -88,7 +88,7 @@ func TestPromise22OneUsersResultsStopOnlyHerOwnJobs(t *testing.T) {
 		offered := f.a.try(alice, "run --detach --output /output --storage 1 -- sim second 1s writes=300")
 		require.Zero(t, offered.status, offered.err)
 		second := offered.out
-		assert.Regexp(t, `your\s+results\s+take\s+780`, offered.err)
+		assert.Regexp(t, `your\s+results\s+already\s+use\s+780`, offered.err)
 		f.a.awaitExplanation(alice, second, "it waits for room for its results")
 		assert.Contains(t, f.a.do(alice, "queue"), "room for results")
 		assert.Contains(t, f.a.warnings(), "1 job waits for room")
@@ -340,7 +340,7 @@ func TestPromise22AJobThatBooksMoreThanItsInputsLeaveIsPromisedAPart(t *testing.
 		f.a.useOnly(worker)
 		first := f.a.produce(alice, 40<<10)
 		o := f.a.try(alice, "run --detach --storage 2 --data session:%s/output/result -- sim second 1s", first)
-		assert.Contains(t, oneLine(o.err), "has less room for results than the job books")
+		assert.Contains(t, oneLine(o.err), "has less room for results than the job requests")
 		f.a.await(alice, o.out, "COMPLETED")
 	}, func(c *config.Config) { c.Uploads.Space = (2048 + 16 + 20) << 20 / 80 * 100 })
 }

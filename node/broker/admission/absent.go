@@ -58,7 +58,7 @@ func (svc *Service) askOthers(ctx context.Context, caller identity.Caller, q *of
 	needsRole := caller.Outsider || q.Priority == scheduling.Urgent && caller.Has(identity.RoleOperator)
 	if needsRole && svc.Network != nil && svc.PeerKeeper == nil {
 		q.Remarks = append(q.Remarks, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelWarn, ivoa.MessageDelegation,
-			"{site} submits this job later, in your absence, when your role operator doesn't count at other sites: submit the job at the site that should run it", "site", string(svc.Name)))
+			"{site} will submit this job later, in your absence, and in that case your role operator doesn't count at other sites: submit the job at the site that should run it", "site", string(svc.Name)))
 	}
 	svc.offers.AskOthers(ctx, svc.AsIfAbsent(caller, tokens), q)
 }

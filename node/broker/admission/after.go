@@ -126,7 +126,7 @@ func (svc *Service) mayWaitFor(ctx context.Context, caller identity.Caller, id i
 		}
 	}
 	if _, elsewhere := svc.PeerWith(id.Session); elsewhere && before.Repeats != nil {
-		return nil, wrong("after", errors.New(called(before)+" repeats at another site: only the node of that site can wait for all its executions"))
+		return nil, wrong("after", errors.New(called(before)+" repeats at another site: to wait for all its executions, submit your job to that site's node"))
 	}
 	return before, nil
 }

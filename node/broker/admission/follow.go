@@ -59,7 +59,7 @@ func (svc *Service) readFollowed(ctx context.Context, caller identity.Caller, re
 		}
 	}
 	if timing.Inherited && (timing.Each == nil || len(timing.AfterEach) == 0) {
-		return wrong("inherited", errors.New("it needs each and afterEach"))
+		return wrong("inherited", errors.New("it can be used only together with each and afterEach"))
 	}
 	refs, _ := referencesIn(request) // readAfter reports it
 	for _, ref := range refs {
@@ -82,7 +82,7 @@ func (svc *Service) readFollowed(ctx context.Context, caller identity.Caller, re
 	return nil
 }
 
-var errUnlisted = problem.New(problem.CodePending, "the earlier array, which this array waits for, hasn't listed its files yet")
+var errUnlisted = problem.New(problem.CodePending, "the array that this one depends on hasn't listed its files yet")
 
 // followedTiming returns the timing of an array that is followed, with its items.
 func (svc *Service) followedTiming(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.ArrayTiming, error) {
@@ -98,7 +98,7 @@ func (svc *Service) followedTiming(ctx context.Context, caller identity.Caller, 
 		return timing, nil
 	}
 	if s.Row().User != "" {
-		return nil, problem.New(problem.CodeConflict, "only its owner can start a run after each run of %s: use --each with a pattern", called(s))
+		return nil, problem.New(problem.CodeConflict, "only the owner of %s can use --after-each with it: use --each with a pattern instead", called(s))
 	}
 	request, err := svc.sessions.RequestAnywhere(ctx, caller, id)
 	if err != nil {
@@ -176,7 +176,7 @@ func checkPairs(timing, before *ivoa.ArrayTiming, takesAll bool) error {
 		return fmt.Errorf("--each takes at most %d runs; use --after-each and --data", ivoa.MaxItems)
 	}
 	if takesAll && timing.Each != nil && !timing.Inherited && own.Count != theirs.Count {
-		return fmt.Errorf("that array has %d runs, and --each finds %d files", theirs.Count, own.Count)
+		return fmt.Errorf("that array has %d runs, but --each finds %d files", theirs.Count, own.Count)
 	}
 	if lacking := own.Without(func(index int) bool { return theirs.Position(index) >= 0 }); lacking.Count > 0 {
 		return fmt.Errorf("that array has no run %d", lacking.At(0))
@@ -225,7 +225,7 @@ func (svc *Service) findOwnResult(ctx context.Context, caller identity.Caller, r
 	case len(found) == 0:
 		return problem.New(problem.CodeNotFound, "%s has no result %q; `starling files` lists its results", called(run), pattern)
 	case len(found) > 1:
-		return problem.New(problem.CodeConflict, "%d results of %s match %q, and each run takes only one file: narrow the pattern, or leave out --after-each", len(found), called(run), pattern)
+		return problem.New(problem.CodeConflict, "%d results of %s match %q, but each run takes only one file: narrow the pattern, or leave out --after-each", len(found), called(run), pattern)
 	}
 	ref.data.Location = found[0]
 	return checkShell(request.Executable, found)

@@ -34,7 +34,7 @@ func withoutTiming(request *ivoa.ExecutionRequest) ([]byte, error) {
 
 // errCannotHold takes the verdict of this site, if it was asked.
 func errCannotHold(here verdict.Verdict) error {
-	const advice = "the job can't be held here, since it couldn't move to a site that can run it: submit the job at such a site, or without the hold"
+	const advice = "the job can't be held here, since it couldn't later be moved to a site that can run it: submit the job at such a site, or without the hold"
 	if here.Reason == "" {
 		return problem.New(problem.CodeConflict, advice)
 	}

@@ -37,7 +37,7 @@ func (svc *Service) checkRerunInPlace(ctx context.Context, caller identity.Calle
 		isOwn := func(run *ivoa.Session) bool { return run.PartOf == rerun.UUID() }
 		if !store.Terminal(rerun.Phase) || slices.ContainsFunc(runs, isOwn) {
 			return problem.New(problem.CodeConflict,
-				"%s was rerun since, and --failed would change its directory twice: continue with job %s", called(job), rerunID)
+				"%s has already been rerun, so using --failed again would change its directory twice: continue with job %s", called(job), rerunID)
 		}
 	}
 	return nil

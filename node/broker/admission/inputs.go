@@ -42,7 +42,7 @@ func dataNamed(request *ivoa.ExecutionRequest, name string) (ivoa.DataResource, 
 }
 
 func errUnmounted(name string) error {
-	return wrong("each", fmt.Errorf("no volume mounts the data resource %.80q to be read", name))
+	return wrong("each", fmt.Errorf("no volume mounts the data resource %.80q for reading", name))
 }
 
 // dataOf returns the data resource that an input names.
@@ -68,7 +68,7 @@ func checkInputs(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 			return err
 		}
 		if len(in.Items) != indices.Count || indices.Count == 0 {
-			return wrong("indices", fmt.Errorf("there are %d indices, and %d items of %s: give one item for each index", indices.Count, len(in.Items), in.Data))
+			return wrong("indices", fmt.Errorf("there are %d indices but %d items of %s: give one item for each index", indices.Count, len(in.Items), in.Data))
 		}
 		for n, item := range in.Items {
 			if in == timing.Each && n < len(timing.ItemSources) && d.Base().Name() != timing.ItemSources[n] {

@@ -63,7 +63,7 @@ func (svc *Service) pack(user string, request *ivoa.ExecutionRequest, uploads []
 		items.Uploads[f.Node], size = append(items.Uploads[f.Node], f.SHA256), size+len(upload.Location)
 	}
 	if len(items.Each) > formerMaxItems {
-		if err := svc.Require(feature.LargeArrays, "an array over so many files"); err != nil {
+		if err := svc.Require(feature.LargeArrays, "an array over this many files"); err != nil {
 			return p, err
 		}
 	}

@@ -37,7 +37,7 @@ const maxLayers = 1000
 func (svc *Service) resolveLayers(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest) error {
 	layers := layersIn(request)
 	if len(layers) > maxLayers {
-		return problem.New(problem.CodeTooLarge, "a job inherits the changes of at most %d other jobs: `starling sync` downloads the changes of the jobs that have ended", maxLayers)
+		return problem.New(problem.CodeTooLarge, "a job can inherit the changes of at most %d other jobs: `starling sync` downloads the changes of the jobs that have ended", maxLayers)
 	}
 	for _, d := range layers {
 		s, err := svc.jobOfLayer(ctx, caller, d)

@@ -47,7 +47,7 @@ func readSources(request *ivoa.ExecutionRequest) error {
 		timing.ItemSources = nil
 		return nil
 	case len(timing.Sources) > ivoa.MaxSources:
-		return wrong("sources", fmt.Errorf("an array takes its files from at most %d sources", ivoa.MaxSources))
+		return wrong("sources", fmt.Errorf("an array can take its files from at most %d sources", ivoa.MaxSources))
 	case timing.Each == nil:
 		timing.Each = &ivoa.ArrayInput{Data: timing.Sources[0].Data}
 	case timing.Each.Data != timing.Sources[0].Data || timing.Each.Match != "" || timing.Inherited:
@@ -169,7 +169,7 @@ func (l *listing) match(ctx context.Context, dir ivoa.Stored, pattern string) ([
 // lookUp checks that the items which lie in stores exist, and ends those of directories with a slash.
 func (l *listing) lookUp(ctx context.Context, items []string) ([]string, error) {
 	if len(items) > ivoa.MaxItems {
-		return nil, wrong("sources", fmt.Errorf("a list has at most %d files", ivoa.MaxItems))
+		return nil, wrong("sources", fmt.Errorf("a list can have at most %d files", ivoa.MaxItems))
 	}
 	items = slices.Clone(items)
 	var searches []search
@@ -202,7 +202,7 @@ func (l *listing) lookUp(ctx context.Context, items []string) ([]string, error) 
 			items[i] += "/"
 		}
 		if !exists[items[i]] {
-			return nil, problem.New(problem.CodeNotFound, "%s is in the list of files, and doesn't exist", item)
+			return nil, problem.New(problem.CodeNotFound, "%s is in the list of files, but doesn't exist", item)
 		}
 	}
 	return items, nil
@@ -227,7 +227,7 @@ func (l *listing) atAllSites(ctx context.Context, location, pattern string) (ite
 		switch refused, is := errors.AsType[*problem.Problem](err); {
 		case err == nil, problem.Is(err, problem.CodeNotFound):
 		case is && (refused.Code == problem.CodeUnavailable || refused.Code == problem.CodeForbidden):
-			return nil, problem.New(refused.Code, "%s; to go on without %s, repeat --each for the other sites", problem.Reason(err), site)
+			return nil, problem.New(refused.Code, "%s; to continue without %s, repeat --each for the other sites", problem.Reason(err), site)
 		default:
 			return nil, err
 		}

@@ -44,7 +44,7 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	case !store.Terminal(sub.Phase):
 		return nil, problem.New(problem.CodeConflict, "job %s is %s: wait until it has ended, or cancel it", id, sub.Phase)
 	case again.Failed && sub.Phase == ivoa.SessionCompleted && !svc.hasLostResults(ctx, caller, id):
-		return nil, problem.New(problem.CodeConflict, "job %s has completed, so nothing of it has failed; without --failed it runs again as a whole", id)
+		return nil, problem.New(problem.CodeConflict, "job %s has completed, so nothing of it has failed; leave out --failed to rerun the whole job", id)
 	case isWorkflow:
 		return nil, problem.New(problem.CodeConflict, "job %s is a workflow: `starling run --resume %[1]s` continues it", id)
 	}
@@ -153,7 +153,7 @@ func replace(request *ivoa.ExecutionRequest, r wire.Replacement) error {
 		}
 	}
 	if len(r.From) == 0 || len(r.To) == 0 {
-		return errors.New("a replacement needs locations in from and in to")
+		return errors.New("a replacement needs at least one location in both 'from' and 'to'")
 	}
 	found := false
 	if timing := Wanted(request); r.Run != nil && timing != nil {
@@ -206,7 +206,7 @@ func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, r
 		return wrong("retries", errors.New("only its owner, "+owner+", can run "+called(earlier)+" again"))
 	}
 	if earlier.Array == nil || earlier.Array.Runs != int64(indices.Count) || !store.Terminal(earlier.Phase) {
-		return wrong("retries", errors.New(called(earlier)+" is not an array of these runs that has ended"))
+		return wrong("retries", errors.New(called(earlier)+" is not a finished array with the same number of runs"))
 	}
 	runs, err := svc.runsOf(ctx, caller, earlier, ivoa.SessionCompleted)
 	if err != nil {
@@ -235,9 +235,9 @@ func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, r
 	left := indices.Without(func(index int) bool { return completed[strconv.Itoa(index)] })
 	switch {
 	case left.Count == 0:
-		return problem.New(problem.CodeConflict, "all runs of %s have completed; without --failed it runs again as a whole", called(earlier))
+		return problem.New(problem.CodeConflict, "all runs of %s have completed; leave out --failed to rerun the whole array", called(earlier))
 	case len(a.Earlier) > ivoa.MaxEarlier:
-		return problem.New(problem.CodeConflict, "the completed runs of %s come from more than %d tries: run it again as a whole", called(earlier), ivoa.MaxEarlier)
+		return problem.New(problem.CodeConflict, "the completed runs of %s come from more than %d tries: rerun the whole array", called(earlier), ivoa.MaxEarlier)
 	}
 	a.Indices, a.Total, a.Kept = left.String(), left.Count, indices.Count-left.Count
 	return nil

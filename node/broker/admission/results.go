@@ -40,7 +40,7 @@ func referencesIn(request *ivoa.ExecutionRequest) (all []reference, err error) {
 			ref.id, err = identity.ParseJobID(ref.Session)
 		}
 		if err != nil {
-			return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/data/" + strconv.Itoa(i) + "/location", Detail: "want session:UUID or session:UUID/PATH: " + err.Error()}
+			return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/data/" + strconv.Itoa(i) + "/location", Detail: "the location must be session:UUID or session:UUID/PATH: " + err.Error()}
 		}
 		all = append(all, ref)
 	}
@@ -144,7 +144,7 @@ func (svc *Service) placesOf(ctx context.Context, caller identity.Caller, s *ivo
 		return nil, err
 	}
 	if len(runs) == 0 {
-		return nil, problem.New(problem.CodeConflict, "%s has no results: no run of it has completed", called(s))
+		return nil, problem.New(problem.CodeConflict, "%s has no results: none of its runs has completed", called(s))
 	}
 	if s.Array.Single {
 		return svc.placeOf(ctx, runs[0], ivoa.Selection{Path: ref.Path})
@@ -252,5 +252,5 @@ func (svc *Service) runsOf(ctx context.Context, caller identity.Caller, array *i
 	case away != "":
 		return nil, problem.New(problem.CodeUnavailable, "not all runs of %s can be reached; %s", called(array), away)
 	}
-	return nil, problem.New(problem.CodeConflict, "only %d of the %d completed runs of %s are found: the others have expired, or aren't yours", completed, array.Array.Completed, called(array))
+	return nil, problem.New(problem.CodeConflict, "only %d of the %d completed runs of %s were found: the others have expired, or aren't yours", completed, array.Array.Completed, called(array))
 }

@@ -27,7 +27,7 @@ func (l *listing) warnOfEqualNames() {
 			// Each run's own file has a path of its own.
 			filled := ivoa.RunValues{Index: n, File: strconv.Itoa(n) + "/" + ivoa.ItemName(item)}.Fill(word, nil)
 			if other, taken := seen[filled]; taken {
-				l.warn("%.100s is %.100s for both %.200s and %.200s: if the runs write that file, "+
+				l.warn("%.100s expands to %.100s for both %.200s and %.200s: if the runs write that file, "+
 					"one overwrites the other; add {index} to its name",
 					word, filled, shownItem(items[other]), shownItem(item))
 				return

@@ -253,7 +253,7 @@ func priceRuns(tx *engine.Tx, s *store.Session, each []store.Amount) {
 	costs := ": about {price} {unit} for one run, {total} {unit} for all"
 	switch a := s.Array; {
 	case a.Unlisted:
-		template, pairs, costs = "a run for each file, once the jobs before it have ended", nil, ": about {price} {unit} for one"
+		template, pairs, costs = "one run per file, once the jobs that it depends on have ended", nil, ": about {price} {unit} for one"
 	case a.Kept > 0:
 		template, pairs = "{runs} of {all} runs are repeated; the others have completed", append(pairs, "all", strconv.Itoa(a.Total+a.Kept))
 	case a.Total == 1:
@@ -293,7 +293,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 		Options: how.Options, RerunOf: request.RerunOf, Part: store.Part{Of: caller.Run.Session, During: caller.Run.Attempt},
 	}
 	if a.MaxFailures = int(timing.MaxFailures); a.MaxFailures < 0 {
-		return d, wrong("maxFailures", errors.New("want a number of runs, or 0 for no limit"))
+		return d, wrong("maxFailures", errors.New("it must be a number of runs, or 0 for no limit"))
 	}
 	if err := svc.takeHold(timing, d.session); err != nil {
 		return d, err
@@ -316,7 +316,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 		return d, err
 	}
 	if refs, _ := referencesIn(request); len(refs)+len(timing.AllInputs()) > 0 || timing.Kind == ivoa.KindRunsTiming {
-		if err := svc.Require(feature.RunInputs, "giving runs inputs of their own, --after-any and rerun --failed"); err != nil { // a former program would ignore them
+		if err := svc.Require(feature.RunInputs, "using per-run inputs, --after-any or rerun --failed"); err != nil { // a former program would ignore them
 			return d, err
 		}
 	}
@@ -332,7 +332,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 	l.warnOfEqualNames()
 	l.tell(d.session)
 	if err == nil && timing.Indices == "" && (len(a.After) == 0 && !isAlone(d.session) || len(timing.Inputs) > 0 || timing.Retries != "") {
-		err = wrong("indices", errors.New("say which runs there are, or after which jobs this begins"))
+		err = wrong("indices", errors.New("specify the indices of the runs, or the jobs to wait for"))
 	}
 	if err == nil && timing.Indices != "" {
 		err = svc.readRuns(ctx, caller, request, d.session)

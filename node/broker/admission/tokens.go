@@ -193,7 +193,7 @@ func aboveTargets(asked *ivoa.ExecutionRequest) *ivoa.ExecutionRequest {
 func (svc *Service) warnOfEnd(s *store.Session, life credentials.Lifetime) {
 	if !life.Until.IsZero() {
 		s.Messages = append(s.Messages, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelWarn, offers.MessageToken,
-			"the runs need a token that ends at {end} and can't be renewed: no run can start or send results after that. The cause: {reason}",
+			"the runs need a token that expires at {end} and can't be renewed: no run can start or send results after that. The cause: {reason}",
 			"end", ivoa.FormatInstant(life.Until), "reason", life.Why.Error()))
 	}
 }

@@ -36,7 +36,7 @@ func (svc *Service) DataArrived(tx *engine.Tx, s *store.Session) {
 		return
 	}
 	tx.Change(s, func(s *store.Session) {
-		store.Tell(s, now, ivoa.LevelInfo, "its data are here: the start is {start}", "start", startOf(s))
+		store.Tell(s, now, ivoa.LevelInfo, "the input data have arrived; the job is scheduled to start at {start}", "start", startOf(s))
 	})
 }
 
@@ -51,5 +51,5 @@ func (svc *Service) DataProgress(tx *engine.Tx, s *store.Session, from string, p
 
 // DataLost ends a session whose data don't come.
 func (svc *Service) DataLost(tx *engine.Tx, s *store.Session, from, why string) {
-	svc.abandon(tx, s, "{catalogue} can't stage its data here: {reason}", "catalogue", from, "reason", why)
+	svc.abandon(tx, s, "{catalogue} can't stage the input data here: {reason}", "catalogue", from, "reason", why)
 }

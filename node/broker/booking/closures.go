@@ -186,7 +186,7 @@ func (svc *Service) RunningInto(tx *engine.Tx, c store.Closure) (list []*store.S
 		list[i] = tx.Change(s, func(s *store.Session) {
 			template, at := "{site} starts maintenance at {from}, before this job is due to end{reason}: save your work by then", c.From
 			if c.StopAt != 0 {
-				template, at = "{site} does maintenance{reason}: if this job still runs at {from}, it is stopped and queued again", c.StopAt
+				template, at = "{site} has scheduled maintenance{reason}: if this job is still running at {from}, it will be stopped and queued again", c.StopAt
 			}
 			store.Tell(s, now, ivoa.LevelWarn, template, "site", string(svc.Name), "from", ivoa.FormatInstant(max(at, now).Time()), "reason", Because(c))
 		})

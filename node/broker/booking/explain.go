@@ -58,7 +58,7 @@ func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since schedul
 	}
 	job, awaited := svc.state(tx).site.Job(store.EntryID(s.ID)), ""
 	if svc.awaitsMachine(tx, job) {
-		awaited = MachineAway + ", and the job waits for their return"
+		awaited = MachineAway + ", and the job is waiting for them to come back"
 	} else if svc.state(tx).site.HasExecutor(job, now, svc.executorTimeout()) {
 		awaited = noHours
 	}
@@ -76,7 +76,7 @@ func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since schedul
 	return tx.Change(s, func(s *store.Session) {
 		s.Plan.Queued = false
 		store.Fire(s, store.EventPark, now)
-		store.Tell(s, now, ivoa.LevelWarn, "no executor of {site} has {resources} for this job at present: the job waits for such an executor until {until}, and then fails",
+		store.Tell(s, now, ivoa.LevelWarn, "no executor of {site} has {resources} for this job at present: the job will wait for such an executor until {until}, and then fail",
 			"site", string(svc.Name), "resources", s.Plan.Resources.String(), "until", ivoa.FormatInstant(until.Time()))
 	})
 }

@@ -64,7 +64,7 @@ func (svc *Service) ExecutorGone(tx *engine.Tx, p *Pool, why string) {
 			return
 		}
 	}
-	p.withdrawAll(tx, "the executor that would run this job at {site} takes no more work")
+	p.withdrawAll(tx, "the executor that would run this job at {site} no longer accepts work")
 }
 
 // forgetExecutors deletes executors that lapsed long ago and have nothing left

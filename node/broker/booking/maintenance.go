@@ -191,7 +191,7 @@ func (svc *Maintenance) named(tx *engine.Tx, name string) (id identity.UUID, err
 		return id, problem.New(problem.CodeConflict, "%d executors are called %.100q: give the UUID of one, which `starling executors -o json` shows", len(found), name)
 	}
 	slices.Sort(known)
-	return id, problem.New(problem.CodeNotFound, "no executor is called %.100q; there are: %s", name, strings.Join(slices.Compact(known), ", "))
+	return id, problem.New(problem.CodeNotFound, "no executor is called %.100q; the executors are: %s", name, strings.Join(slices.Compact(known), ", "))
 }
 
 // otherClosures leaves out the closures of an executor, or the node's own.

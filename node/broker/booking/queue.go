@@ -78,7 +78,7 @@ func (svc *Service) Hold(tx *engine.Tx, s *store.Session, by string) (*store.Ses
 	s = tx.Change(s, func(s *store.Session) {
 		s.Held = true
 		store.Fire(s, store.EventHold, tx.Now())
-		store.Tell(s, tx.Now(), ivoa.LevelInfo, "held by {user}: it doesn't start until it is released", "user", by)
+		store.Tell(s, tx.Now(), ivoa.LevelInfo, "held by {user}: it won't start until it is released", "user", by)
 	})
 	return svc.enqueue(tx, s, max(tx.Now(), s.Plan.Start)), nil
 }
@@ -125,7 +125,7 @@ func mustWait(s *store.Session, verb string) error {
 	if s.In(store.Executing) {
 		state = "with its executor"
 	}
-	return problem.New(problem.CodeConflict, "only a job that waits can be %s, and this one is %s", verb, state)
+	return problem.New(problem.CodeConflict, "only a waiting job can be %s, but this one is %s", verb, state)
 }
 
 // Scheduler returns the scheduler's state, to read forecasts and shares and to ask for offers. Only this package

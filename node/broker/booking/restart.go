@@ -161,7 +161,7 @@ func (svc *Service) resume(tx *engine.Tx, s *store.Session, f billing.Funds) err
 		s = tx.Change(s, store.ClearObstacle)
 	}
 	if o != nil && store.Repeats(s) {
-		svc.bookNext(tx, s, max(tx.Now(), s.NotBefore), news{template: "the series goes on"})
+		svc.bookNext(tx, s, max(tx.Now(), s.NotBefore), news{template: "the series continues"})
 		return nil
 	}
 	svc.state(tx).pools[s.Plan.Pool].Expect(tx, s)

@@ -117,14 +117,14 @@ func WhyNoRoom(o space.Outlook) string {
 	case o.Share == 0:
 		return "the disk is full"
 	case o.Stalled && !o.Full:
-		return "the results of another job of yours wait for room; `starling rm -r session:JOB` deletes the results of a job that has ended"
+		return "another of your jobs is waiting for space for its results; `starling rm -r session:JOB` deletes the results of a job that has ended"
 	case !o.Full:
-		return "it needs " + size(o.Promise) + ", and the room is promised to other jobs until they end"
+		return "it needs " + size(o.Promise) + ", but the space is reserved for other jobs until they end"
 	case o.Promise > o.Share:
-		return "it needs " + size(o.Promise) + ", and only " + size(o.Share) + " are left for you; book less storage, or use another site"
+		return "it needs " + size(o.Promise) + ", but only " + size(o.Share) + " are left for you; book less storage, or use another site"
 	}
-	return "it needs " + size(o.Promise) + ", and your results take " + size(o.Kept) + " of the " + size(o.Share) +
-		" that you may have; `starling rm -r session:JOB` deletes the results of a job"
+	return "it needs " + size(o.Promise) + ", but your results already use " + size(o.Kept) + " of the " + size(o.Share) +
+		" that you are allowed; `starling rm -r session:JOB` deletes the results of a job"
 }
 
 // trackRoom keeps the promises and the jobs that wait for room in step with a session.

@@ -251,7 +251,7 @@ func (svc *Service) SeriesMessage(s *store.Session) ivoa.Message {
 		template, pairs = template+"; at most {most} executions", append(pairs, "most", strconv.FormatInt(most, 10))
 		for _, c := range s.Costs {
 			if c.Type == ivoa.CostMonetary {
-				template += ", {total} {unit} for all at its price"
+				template += ", {total} {unit} for all runs at that price"
 				pairs = append(pairs, "total", PriceOf(c.Value*float64(most)), "unit", c.Unit)
 			}
 		}

@@ -158,7 +158,7 @@ func (svc *Service) MaySettleIn(tx *engine.Tx, s *store.Session) error {
 			continue
 		}
 		if other := svc.StorageUser(tx, st.ID, s.ID); other != nil {
-			return problem.New(problem.CodeConflict, "storage %s is in use by job %s by now; ask again when that job has ended", st.ID, other.ID)
+			return problem.New(problem.CodeConflict, "storage %s is in use by job %s now; ask again when that job has ended", st.ID, other.ID)
 		}
 		if svc.state(tx).kept[st.ID] == nil {
 			return problem.New(problem.CodeConflict, "storage %s has been released; ask again without it", st.ID)

@@ -14,7 +14,7 @@ func (svc *Service) Unstartable(tx *engine.Tx, s *store.Session) *store.Session 
 	if store.Repeats(s) {
 		return svc.skipWindow(tx, s)
 	}
-	return svc.abandon(tx, s, "it has missed the latest start in its request, {latest}",
+	return svc.abandon(tx, s, "the job missed the latest start in its request, {latest}",
 		"latest", ivoa.FormatInstant(s.Plan.NotAfter.Add(s.Plan.Preparing).Time()))
 }
 

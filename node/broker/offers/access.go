@@ -61,7 +61,7 @@ func AsWhom(caller identity.Caller, whom wire.PolicySubject) (identity.Caller, e
 		return caller, nil
 	}
 	if !caller.SeesAll() {
-		return caller, problem.New(problem.CodeForbidden, "only operators and auditors may check what the policy says of others; leave their names out to check for yourself")
+		return caller, problem.New(problem.CodeForbidden, "only operators and auditors may check the policy for other users; leave their names out to check for yourself")
 	}
 	return identity.Caller{
 		User: cmp.Or(whom.User, caller.User), Groups: whom.Groups, Proposal: whom.Proposal,

@@ -19,7 +19,7 @@ func (svc *Service) admit(caller identity.Caller, q *Inquiry) (err error) {
 			return err
 		}
 		if err := dispatch.Recordable(audit.Owners(caller), ""); err != nil {
-			return problem.New(problem.CodeForbidden, "the names in your token can't be recorded, and nothing could be charged: %v", err)
+			return problem.New(problem.CodeForbidden, "the names in your token can't be recorded, so nothing could be charged: %v", err)
 		}
 		q.Admitted = store.Admit(caller)
 	}
@@ -37,7 +37,7 @@ func (svc *Service) admit(caller identity.Caller, q *Inquiry) (err error) {
 func (svc *Service) CheckOptions(caller identity.Caller, o submit.Options) error {
 	if o.Shared && caller.Proposal == "" {
 		return &problem.Problem{Code: problem.CodeInvalid, Field: submit.ShareHeader,
-			Detail: "a job is shared with the proposal that pays for it, and none pays for this job: add --proposal NAME (`starling whoami` lists yours)"}
+			Detail: "a job is shared with the proposal that pays for it, but no proposal pays for this job: add --proposal NAME (`starling whoami` lists yours)"}
 	}
 	return cmp.Or(submit.Require(o, svc.Require), svc.CheckSites(caller, o.Sites))
 }
@@ -52,7 +52,7 @@ func (svc *Service) asking(caller identity.Caller, how Asking) (placement.Policy
 		return policy, store.For{}, nil
 	}
 	if len(caller.Via) == 0 || how.For.Owner() != caller.Via[len(caller.Via)-1].Tag() {
-		return nil, store.For{}, &problem.Problem{Code: problem.CodeInvalid, Field: "Starling-Offer-Set", Detail: "only a node asks for an offer set, and for one of its own"}
+		return nil, store.For{}, &problem.Problem{Code: problem.CodeInvalid, Field: "Starling-Offer-Set", Detail: "only a node may specify an offer set, and the set must belong to that node"}
 	}
 	return policy, store.For{Node: caller.Via[len(caller.Via)-1], Set: how.For}, nil
 }

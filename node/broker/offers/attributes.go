@@ -33,15 +33,15 @@ func (q *Inquiry) withoutAttribute(tx *engine.Tx, name, wanted string) ivoa.Mess
 	if name == despatch.AttributeGPUModel {
 		what = "GPU"
 	}
-	template, there := "{site} has no machine for this job with {what} {wanted}; there is {there}", enumerated(values)
+	template, there := "this job needs {what} {wanted}, but the machines at {site} have only {there}", enumerated(values)
 	if len(values) == 0 {
-		template, there = "{site} doesn't say which {what} its machines have, and {wanted} is needed; it lists only their {there}", enumerated(names)
+		template, there = "this job needs {what} {wanted}, but {site} doesn't publish that attribute for its machines; it publishes only {there}", enumerated(names)
 	}
 	if there == "" {
-		template = "{site} doesn't say which {what} its machines have, and {wanted} is needed"
+		template = "this job needs {what} {wanted}, but {site} doesn't publish that attribute for its machines"
 	}
 	if name == despatch.AttributeGPUModel && !gpus {
-		template = "{site} has no GPUs for this job, and {wanted} is needed"
+		template = "{site} has no GPUs for this job, which needs {wanted}"
 	}
 	return ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported, template,
 		"site", string(q.svc.Name), "what", what, "attribute", name, "wanted", strings.ReplaceAll(wanted, ",", " or "), "there", there)

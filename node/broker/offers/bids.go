@@ -144,7 +144,7 @@ func (q *Inquiry) custodyOf(s *store.Session) store.Custody {
 	case store.WantsToken(s) || s.Lent:
 		c.Fixed = "it needs its user's token, which only " + string(q.svc.Name) + " has"
 	case !s.Pinned.IsZero() || q.keeper != identity.Tag{}:
-		c.Fixed = "it uses storage of " + string(q.svc.Name)
+		c.Fixed = "it uses storage at " + string(q.svc.Name)
 	case store.Repeats(s):
 		c.Fixed = "it is a series, whose progress only " + string(q.svc.Name) + " knows"
 	}

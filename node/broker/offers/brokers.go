@@ -87,13 +87,13 @@ func (q *Inquiry) brokerRequest() (*foreign.Request, error) {
 	case len(q.Objections) > 0:
 		return nil, fmt.Errorf("%s refuses the request, and its rules also apply to the brokers that it asks", q.svc.Name)
 	case q.Priority != scheduling.Normal:
-		return nil, errors.New("the IVOA API has no priorities")
+		return nil, errors.New("the IVOA API doesn't support priorities")
 	case slices.ContainsFunc(q.Request.Data, func(d ivoa.DataResource) bool { return d.Place().Only != "" }):
-		return nil, errors.New("the IVOA API can't name one file of a dataset")
+		return nil, errors.New("the IVOA API can't select a single file of a dataset")
 	case q.Crate:
-		return nil, errors.New("the IVOA API has no provenance")
+		return nil, errors.New("the IVOA API doesn't support provenance")
 	case q.Requeue:
-		return nil, errors.New("the IVOA API has no checkpoints")
+		return nil, errors.New("the IVOA API doesn't support checkpoints")
 	case q.RetryWithMore > 0:
 		return nil, errors.New("the IVOA API doesn't say whether a job ran out of memory or time")
 	case q.NoRestart:
@@ -189,7 +189,7 @@ func (q *Inquiry) brokerOffer(set *store.OfferSet, a brokerAnswer, o foreign.Off
 		s.Costs = append(s.Costs, store.Amount{Type: billing.CostType(c.Name), Value: c.Value(), Unit: string(c.Unit)})
 	}
 	if s.Custody = q.custody; s.Custody.Kept {
-		s.Custody.Fixed = fmt.Sprintf("it runs at the broker %s, and only %s follows it there", a.broker.Name, q.svc.Name)
+		s.Custody.Fixed = fmt.Sprintf("it runs at the broker %s, and only %s tracks it there", a.broker.Name, q.svc.Name)
 	}
 	s.Messages = append(q.brokerMessages(s, a), q.notifications.Warnings...)
 	return s
@@ -200,7 +200,7 @@ func (q *Inquiry) brokerMessages(s *store.Session, a brokerAnswer) (list []ivoa.
 	say := func(level ivoa.Level, kind, template string, pairs ...string) {
 		list = append(list, ivoa.NewMessage(s.Created.Time(), level, kind, template, append(pairs, "site", string(a.broker.Name))...))
 	}
-	say(ivoa.LevelInfo, store.MessageOffer, "{site}: another broker, asked by {node}; at most stdout and stderr come back", "node", string(q.svc.Name))
+	say(ivoa.LevelInfo, store.MessageOffer, "{site}: another broker, asked by {node}; no output other than stdout and stderr can be returned", "node", string(q.svc.Name))
 	if s.Plan.Simulated {
 		say(ivoa.LevelWarn, store.MessageSimulated, "{site} only simulates this job, and nothing really runs")
 	}
@@ -234,7 +234,7 @@ func (q *Inquiry) messagesOfBrokers(set *store.OfferSet, own prospects, kept []*
 		case a.failed != nil:
 			list = append(list, ivoa.NewMessage(now, ivoa.LevelWarn, messageAsked, "{site} is left out: {reason}", "site", name, "reason", a.failed.Error()))
 		case slices.ContainsFunc(own.sessions, its) && !slices.ContainsFunc(kept, its):
-			list = append(list, ivoa.NewMessage(now, ivoa.LevelInfo, messageAsked, "{site} also made an offer, but it is not among the best {kept} of all",
+			list = append(list, ivoa.NewMessage(now, ivoa.LevelInfo, messageAsked, "{site} also made an offer, but it is not among the best {kept} overall",
 				"site", name, "kept", strconv.Itoa(len(set.Offers)+len(set.Elsewhere))))
 		}
 	}

@@ -50,9 +50,9 @@ func (q *Inquiry) bringMessages(now scheduling.Instant) []ivoa.Message {
 	if q.Bringing == 0 {
 		return nil
 	}
-	template := "{site}: data are staged to {element} first, which takes about {time}"
+	template := "{site}: data will be staged to {element} first, which takes about {time}"
 	if q.FromTape {
-		template = "{site}: data are recalled from tape to {element} first, which takes about {time}"
+		template = "{site}: data will be recalled from tape to {element} first, which takes about {time}"
 	}
 	var elements []string
 	for _, s := range q.Staging {

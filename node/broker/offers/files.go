@@ -57,7 +57,7 @@ func (svc *Service) Matching(ctx context.Context, caller identity.Caller, d ivoa
 			return paths, nil, err
 		}
 	}
-	unlistable := problem.New(problem.CodeInvalid, "%s is neither a directory of a store nor a dataset that a catalogue of this node lists; for numbered files, use {index} in an array", d.Base().Name())
+	unlistable := problem.New(problem.CodeInvalid, "%s is neither a directory in a store nor a dataset in one of this node's catalogues; for numbered files, use {index} in an array", d.Base().Name())
 	if !svc.Catalogues.Knows(d) {
 		return nil, nil, unlistable
 	}
@@ -65,7 +65,7 @@ func (svc *Service) Matching(ctx context.Context, caller identity.Caller, d ivoa
 	case f.Pending:
 		return nil, nil, pending("the catalogue " + f.Catalogue + " is still looking up the data " + d.Base().Name())
 	case f.Final():
-		return nil, nil, problem.New(problem.CodeNotFound, "data %s: %v, says the catalogue %s", d.Base().Name(), outbound.Plain(f.Err), f.Catalogue)
+		return nil, nil, problem.New(problem.CodeNotFound, "data %s: %v, according to the catalogue %s", d.Base().Name(), outbound.Plain(f.Err), f.Catalogue)
 	case f.Found == nil:
 		return nil, nil, problem.New(problem.CodeUnavailable, "the catalogue %s can't list %s: %v", f.Catalogue, d.Base().Name(), outbound.Plain(f.Err))
 	case f.Found.Files[0].Name == "":

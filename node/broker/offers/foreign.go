@@ -95,7 +95,7 @@ func (svc *Service) Standing(ctx context.Context, caller identity.Caller, set *s
 
 func (svc *Service) offersOf(ctx context.Context, caller identity.Caller, node identity.NodeName, set identity.UUID) (map[identity.UUID]*ivoa.Session, error) {
 	if svc.Network == nil {
-		return nil, &fanout.Fault{Kind: fanout.Unreachable, Detail: "this node belongs to no federation at the moment"}
+		return nil, &fanout.Fault{Kind: fanout.Unreachable, Detail: "this node isn't part of a federation at the moment"}
 	}
 	caller.Via = nil // the question is this node's own: by whom the caller's came doesn't matter, were it that node
 	return svc.Network.Offers(ctx, caller, node, set)

@@ -71,7 +71,7 @@ func (q *Inquiry) awaitHolders(req *ivoa.ExecutionRequest) error {
 	for _, p := range filestore.InputsOf(req) {
 		holder := identity.NodeName(p.At().Node)
 		if p.Use == fanout.Read && holder != "" && q.svc.IsMember(holder) && !q.svc.Peer(holder).Alive {
-			return problem.Obstructed(problem.CodeUnreachable, verdict.Because(verdict.InputDown, string(holder)+" has one of its inputs, and can't be reached"))
+			return problem.Obstructed(problem.CodeUnreachable, verdict.Because(verdict.InputDown, string(holder)+" holds one of the job's inputs, but can't be reached"))
 		}
 	}
 	return nil

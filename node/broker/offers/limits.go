@@ -116,7 +116,7 @@ func (q *Inquiry) fullOfKept(tx *engine.Tx) []ivoa.Message {
 		return nil
 	}
 	return []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
-		"{site} keeps at most {limit} GiB of storage after jobs have ended, of which {kept} GiB are taken: {want} GiB more can't be kept",
+		"{site} keeps at most {limit} GiB of storage after jobs have ended, and {kept} GiB are already in use, so it can't keep another {want} GiB",
 		"site", string(q.svc.Name), "limit", strconv.FormatInt(limit, 10), "kept", strconv.FormatInt(kept, 10), "want", strconv.FormatInt(want, 10))}
 }
 

@@ -56,7 +56,7 @@ func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivo
 	for i, f := range findings {
 		called := cmp.Or(req.Data[i].Base().Name(), strconv.Itoa(i+1))
 		if room -= f.Bytes; room < 0 && f.Bytes > 0 {
-			req.Data[i].Place().Found, unlisted[i] = nil, errors.New("the data of this request have too many files together: read them in several jobs")
+			req.Data[i].Place().Found, unlisted[i] = nil, errors.New("the inputs of this request have too many files in total: split them across several jobs")
 		}
 		if unlisted[i] != nil {
 			missing = append(missing, objection{verdict.Unfit, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit, "data {data}: {reason}", "data", called, "reason", unlisted[i].Error())})
@@ -68,11 +68,11 @@ func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivo
 		now := svc.Now().Time()
 		switch {
 		case f.Final():
-			missing = append(missing, objection{verdict.Invalid, ivoa.NewMessage(now, ivoa.LevelError, ivoa.MessageResourceNotFound, "data {data}: {reason}, says the catalogue {catalogue}", append(pairs, absentValue, "true")...)})
+			missing = append(missing, objection{verdict.Invalid, ivoa.NewMessage(now, ivoa.LevelError, ivoa.MessageResourceNotFound, "data {data}: {reason}, according to the catalogue {catalogue}", append(pairs, absentValue, "true")...)})
 		case f.Pending && !catalogue.Optional(req.Data[i]):
 			err = pending("the catalogue " + f.Catalogue + " is still looking up the data " + called)
 		case f.Found != nil:
-			remarks = append(remarks, ivoa.NewMessage(now, ivoa.LevelWarn, MessageCatalogue, "data {data}: the catalogue {catalogue} doesn't answer ({reason}); using its answer of {asked}",
+			remarks = append(remarks, ivoa.NewMessage(now, ivoa.LevelWarn, MessageCatalogue, "data {data}: the catalogue {catalogue} doesn't answer ({reason}); using its answer from {asked}",
 				append(pairs, "asked", ivoa.FormatInstant(f.Found.Asked.Time))...))
 		default:
 			remarks = append(remarks, ivoa.NewMessage(now, ivoa.LevelWarn, MessageCatalogue, "data {data}: the catalogue {catalogue} can't locate the data: {reason}", pairs...))

@@ -18,5 +18,5 @@ func whyNoGang(r despatch.Registration) string {
 	case r.NoFabric != "":
 		return text.Line(r.NoFabric, maxNoFabric)
 	}
-	return "its executors aren't set up for that (docs/configure/machines.md), or are of an earlier release"
+	return "its executors aren't set up for that (docs/configure/machines.md), or run an earlier release"
 }

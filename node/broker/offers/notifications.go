@@ -41,7 +41,7 @@ func (svc *Service) NotifyOfArray(caller identity.Caller, req *ivoa.ExecutionReq
 	no.AddMessages(plan.Objections...)
 	if !plan.Hopeless && svc.Network != nil {
 		no.AddMessages(ivoa.NewMessage(svc.Now().Time(), ivoa.LevelInfo, ivoa.MessageNotification,
-			"for an array, or a job that waits for others, the node that you ask sends the notifications; try another node"))
+			"notifications for an array or a dependent job are sent by the node that you submit it to; try another node"))
 	}
 	return &problem.Problem{Code: problem.CodeRefused, Detail: "there is no offer: the messages say why", Offers: no}
 }

@@ -322,7 +322,7 @@ func (q *Inquiry) messagesOfOthers(set *store.OfferSet, level ivoa.Level) (list 
 		switch {
 		case kept:
 		case len(a.Offers) > 0:
-			list = append(list, ivoa.NewMessage(now, ivoa.LevelInfo, messageAsked, "{site} offers this job too, but none of its {count} offers is among the best {kept} of all", "site", site,
+			list = append(list, ivoa.NewMessage(now, ivoa.LevelInfo, messageAsked, "{site} offers this job too, but none of its {count} offers is among the best {kept} overall", "site", site,
 				"count", strconv.Itoa(len(a.Offers)), "kept", strconv.Itoa(len(set.Offers)+len(set.Elsewhere))))
 		default:
 			list = append(list, withoutOffers(a, level, now))

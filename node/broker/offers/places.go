@@ -45,7 +45,7 @@ func (q *Inquiry) needPlaces(ctx context.Context, caller identity.Caller, stores
 			continue
 		}
 		q.Remarks = append(q.Remarks, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelWarn, messageAsked,
-			"{node} could not confirm that you may write to its store {store} ({reason}); if you may not, the job fails when its results are sent",
+			"{node} could not confirm that you may write to its store {store} ({reason}); if you may not, the job will fail when its results are sent",
 			"node", at.Node, "store", at.Store, "reason", found.Reason))
 	}
 	if len(forRucio) > 0 && len(q.Objections) == 0 {
@@ -107,10 +107,10 @@ func (svc *Service) named(caller identity.Caller, location string) error {
 			if u.Host != "" {
 				named = fmt.Sprintf(" at %q", u.Host)
 			}
-			return misconfigured(fmt.Sprintf("%s sends nothing to Rucio%s: its operator can name a storage element for that (catalogues, bringTo)", svc.Name, named))
+			return misconfigured(fmt.Sprintf("%s isn't set up to send results to Rucio%s: its operator must configure a destination storage element (catalogues, bringTo)", svc.Name, named))
 		}
 		if at.Scope == "" {
-			return errors.New("it names no scope: write rucio://HOST/SCOPE/NAME")
+			return errors.New("the URL has no scope: write rucio://HOST/SCOPE/NAME")
 		}
 		return nil
 	}
@@ -118,7 +118,7 @@ func (svc *Service) named(caller identity.Caller, location string) error {
 		return svc.takes(caller, at.Location())
 	}
 	if scheme == "s3" {
-		return fmt.Errorf("results go to buckets by way of a store, and %s has no store in this bucket: ask its operator for one, or name the service of a bucket that everybody can write to, as s3+https://s3.example.org/BUCKET/", svc.Name)
+		return fmt.Errorf("results are written to a bucket through a store, but %s has no store in this bucket: ask its operator for one, or give the full URL of a publicly writable bucket, such as s3+https://s3.example.org/BUCKET/", svc.Name)
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func (q *Inquiry) checkPriority(caller identity.Caller) {
 	if q.Demand.Machines > 1 && q.Priority != scheduling.Normal {
 		q.Hopeless = true
 		q.object(verdict.Invalid, ivoa.NewMessage(now, ivoa.LevelError, ivoa.MessageNotSupported,
-			"a job on several machines neither preempts nor is preempted: leave out the priority {priority}", "priority", q.Priority.String()))
+			"a job on several machines can't preempt other jobs or be preempted: leave out the priority {priority}", "priority", q.Priority.String()))
 	}
 }
 

@@ -258,17 +258,17 @@ func (at search) remarks(s *store.Session, e *booking.Executor, pool *booking.Po
 		say(ivoa.LevelInfo, store.MessageExpected, "the start at {site} is an estimate")
 	}
 	if at.avoids(e) {
-		say(ivoa.LevelWarn, messageSick, "the last runs of this array have failed at once at {site}")
+		say(ivoa.LevelWarn, messageSick, "the most recent runs of this array failed immediately at {site}")
 	}
 	if s.Plan.Simulated {
 		say(ivoa.LevelWarn, store.MessageSimulated, "{site} has no executor that runs {program}: this is only a simulation, and nothing really runs",
 			"program", ivoa.ShortKind(at.Kind), "kind", at.Kind)
 	}
 	if e.Registration.OtherPaths && len(at.Request.Compute.Mounted().Volumes) > 0 {
-		say(ivoa.LevelWarn, store.MessagePaths, "{site} can't show volumes at their paths: programs find /input and /output by the variables STARLING_INPUT and STARLING_OUTPUT")
+		say(ivoa.LevelWarn, store.MessagePaths, "{site} can't mount volumes at the requested paths: programs must locate /input and /output through the variables STARLING_INPUT and STARLING_OUTPUT")
 	}
 	if pool.Shared() {
-		say(ivoa.LevelWarn, store.MessageExpected, "{site} shares these machines with others: the start is expected, not promised")
+		say(ivoa.LevelWarn, store.MessageExpected, "{site} shares these machines with others: the start is an estimate, not a guarantee")
 	} else if len(e.Registration.Machines) > 0 {
 		say(ivoa.LevelInfo, store.MessageExpected, "the start at {site} is an estimate, since its batch system chooses the machine")
 	}

@@ -28,7 +28,7 @@ func (q *Inquiry) whyNeverKept(tx *engine.Tx) []ivoa.Message {
 	for _, p := range q.svc.booking.PoolsInOrder(tx) {
 		if e := p.Able(&q.Parsed, tx.Now()); e != nil && q.neverKept(tx, e) {
 			return []ivoa.Message{ivoa.NewMessage(tx.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
-				"{site} can't keep the results: the writable inputs become results and have {size}, which with the originals is too much for its {space} (uploads.space). "+
+				"{site} can't keep the results: the writable inputs ({size}) are saved as results, and together with the originals they exceed its {space} (uploads.space). "+
 					"Leave out :rw if the job doesn't change them, or use another site",
 				"site", string(q.svc.Name), "size", text.Bytes(float64(q.Room.Copies)), "space", text.Bytes(float64(q.svc.Uploads.Space)))}
 		}
@@ -44,7 +44,7 @@ func (at search) roomRemarks(s *store.Session, e *booking.Executor) (list []ivoa
 	need := at.svc.booking.Space.NeedOf(at.tx, s)
 	o := at.svc.booking.RoomAt(at.tx, e, need)
 	if o.Partial {
-		say(ivoa.LevelWarn, ivoa.MessageRoom, "{site} has less room for results than the job books: it promises {promise}, and you have {left} left there",
+		say(ivoa.LevelWarn, ivoa.MessageRoom, "{site} has less room for results than the job requests: it guarantees {promise}, and you have {left} left there",
 			"promise", text.Bytes(float64(o.Promise)), "left", text.Bytes(float64(max(o.Share-o.Kept, 0))))
 	}
 	if o.Fits() {
@@ -57,6 +57,6 @@ func (at search) roomRemarks(s *store.Session, e *booking.Executor) (list []ivoa
 		say(ivoa.LevelWarn, ivoa.MessageRoom, "the job will wait for room for its results at {site}: {reason}", "reason", booking.WhyNoRoom(o))
 		say(ivoa.LevelInfo, messageSick, "{site} is chosen only if no other site can run the job")
 	}
-	say(ivoa.LevelInfo, store.MessageExpected, "the start at {site} is an estimate, since room for results is short")
+	say(ivoa.LevelInfo, store.MessageExpected, "the start at {site} is an estimate, since the site is low on space for results")
 	return list
 }

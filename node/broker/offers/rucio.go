@@ -57,7 +57,7 @@ func (q *Inquiry) checkRucio(ctx context.Context, caller identity.Caller, sendin
 				err = errors.New("it has not answered in time")
 			}
 			q.Remarks = append(q.Remarks, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelWarn, MessageCatalogue,
-				"{place}: Rucio could not confirm that it takes the results ({reason}); if it doesn't, the job fails when they are sent",
+				"{place}: Rucio could not confirm that it will accept the results ({reason}); if it doesn't, the job will fail when they are sent",
 				"place", sendings[i].Called, "reason", outbound.Plain(err).Error()))
 		}
 	}
@@ -76,7 +76,7 @@ func (svc *Service) rucioTakes(ctx context.Context, caller identity.Caller, at s
 	}
 	wantsTokens := keeper.Protects(target.URL)
 	if wantsTokens && !keeper.CanWrite(target.URL) {
-		return lacks("give %s a scope to write with (dataTokens[].write)", target.URL)
+		return lacks("configure a token scope that allows writing to %s (dataTokens[].write)", target.URL)
 	}
 	// Of the files of a whole scope no name is known yet.
 	location, err := target.Writer(at.RucioGroup, svc.tokensOf(caller)).Check(ctx, cmp.Or(at.Dataset, at.Name, "file"))
@@ -85,9 +85,9 @@ func (svc *Service) rucioTakes(ctx context.Context, caller identity.Caller, at s
 	}
 	switch directory := svc.ScopeDirectory(target, at.Scope); {
 	case !keeper.CanWrite(location):
-		return lacks("list the storage of %s in dataTokens, with write; Rucio wants the files at %s", target.Element, location)
+		return lacks("add the storage of %s to dataTokens with a write scope; Rucio expects the files at %s", target.Element, location)
 	case !keeper.CanWrite(directory) || !strings.HasPrefix(withoutPort443(location), withoutPort443(directory)+"/"):
-		return lacks("give %s the url that is its prefix in Rucio (storageElements[].url); Rucio wants the files at %s", target.Element, location)
+		return lacks("set the url of %s to its prefix in Rucio (storageElements[].url); Rucio expects the files at %s", target.Element, location)
 	}
 	return nil
 }

@@ -50,7 +50,7 @@ func lends(tokens *credentials.Keeper, caller identity.Caller, service string) e
 	return tokens.Missing(caller, needs[0])
 }
 
-var errNoSource = errors.New("this site doesn't know its issuer; its operator should check dataTokens")
+var errNoSource = errors.New("this site doesn't know the token's issuer; its operator should check dataTokens")
 
 // unlent says that an executor wants a token which the user can't lend; nil: it doesn't.
 func (q *Inquiry) unlent(e *booking.Executor) *ivoa.Message {
@@ -60,7 +60,7 @@ func (q *Inquiry) unlent(e *booking.Executor) *ivoa.Message {
 			continue
 		}
 		m := ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, MessageToken,
-			"{site} runs programs at {service} as their users, which needs a token; {reason}", "site", string(q.svc.Name), "service", service, "reason", q.lacks.Error())
+			"{site} runs programs at {service} under each user's own identity, which needs a token; {reason}", "site", string(q.svc.Name), "service", service, "reason", q.lacks.Error())
 		return &m
 	}
 	return nil

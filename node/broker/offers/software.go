@@ -109,7 +109,7 @@ func (s *installer) choose(path, reference string, wanted software.Wanted) (p wi
 	}
 	if len(s.found) == mostNamed {
 		s.found[key] = software.Choice{}
-		s.say(path, ivoa.LevelError, "more than %d different programs are named; write the others as images", mostNamed)
+		s.say(path, ivoa.LevelError, "more than %d different programs are named; specify the others as images", mostNamed)
 		return p, false
 	}
 	choice, err := s.Choose(s.ctx, s.caller, name, wanted)

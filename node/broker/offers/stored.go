@@ -106,7 +106,7 @@ func (svc *Service) canGetGrantsLater(caller identity.Caller, req *ivoa.Executio
 func (c storeCheck) requireGrants() {
 	for p, f := range c.findings {
 		if f.unanswered {
-			f.Reason, f.objects = fmt.Sprintf("%s can't be asked for access in your absence, and doesn't answer now: %s. Try again later", p.At().Node, f.Reason), true
+			f.Reason, f.objects = fmt.Sprintf("%s can't be asked for access in your absence, and it isn't responding now: %s. Try again later", p.At().Node, f.Reason), true
 			c.findings[p] = f
 		}
 	}

@@ -51,7 +51,7 @@ func (q *Inquiry) needTokens(caller identity.Caller) {
 			q.object(cause, say(ivoa.LevelError, "the data at {source} need a token; {reason}", "source", n.URL, "reason", err.Error()))
 			continue
 		}
-		q.Remarks = append(q.Remarks, say(ivoa.LevelInfo, "{site} would read the data at {source} with a token that {issuer} gives in exchange for yours, for {scope}",
+		q.Remarks = append(q.Remarks, say(ivoa.LevelInfo, "to read the data at {source}, {site} would exchange your token at {issuer} for one with the scope {scope}",
 			"source", n.URL, "issuer", n.Issuer, "scope", scopeText(n.Words)))
 	}
 	if len(needs) > 0 {
@@ -127,6 +127,6 @@ func tokenMessages(q *Inquiry, s *store.Session, now scheduling.Instant) []ivoa.
 		return nil
 	}
 	return []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelWarn, MessageToken,
-		"the data need a token until {reads}, and yours expires at {ends}: a longer-lived token is requested from your issuer when you accept",
+		"the data need a token until {reads}, but yours expires at {ends}: a longer-lived token will be requested from your issuer when you accept",
 		"reads", ivoa.FormatInstant(reads.Time()), "ends", ivoa.FormatInstant(q.tokenEnds))}
 }

@@ -73,7 +73,7 @@ func (q *Inquiry) unstageable(tx *engine.Tx, e *booking.Executor) ivoa.Message {
 		}
 		if kind == despatch.KindKeptStorage && !slices.Contains(e.Registration.Kinds, kind) {
 			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-				"{site} has no executor that runs {program} and keeps storage after the job's end", "site", string(q.svc.Name), "program", ivoa.ShortKind(q.Kind), "kind", q.Kind)
+				"{site} has no executor that runs {program} and keeps storage after the job ends", "site", string(q.svc.Name), "program", ivoa.ShortKind(q.Kind), "kind", q.Kind)
 		}
 		if kind == despatch.KindDataToken && !slices.Contains(e.Registration.Kinds, kind) {
 			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
@@ -81,7 +81,7 @@ func (q *Inquiry) unstageable(tx *engine.Tx, e *booking.Executor) ivoa.Message {
 		}
 		if strings.HasPrefix(kind, despatch.KindChecksums) && !e.Stages(kind) {
 			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-				"{site} has no executor that runs {program} and compares checksums other than SHA-256", "site", string(q.svc.Name), "program", ivoa.ShortKind(q.Kind), "kind", q.Kind)
+				"{site} has no executor that runs {program} and verifies checksums other than SHA-256", "site", string(q.svc.Name), "program", ivoa.ShortKind(q.Kind), "kind", q.Kind)
 		}
 		if name, scheme, located := strings.Cut(kind, request.LocatedAt); !e.Stages(kind) && located {
 			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
@@ -114,14 +114,14 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 	case strings.HasPrefix(need, request.EngineNeed("")):
 		return no("has no executor with the engine {engine} that can run this job at present", "engine", strings.TrimPrefix(need, request.EngineNeed("")))
 	case need == request.ByDescriptor:
-		return no("can give its containers only a whole home or store, and not a subdirectory. Name the home itself, or run a process")
+		return no("can mount only a whole home or store in a container, not a subdirectory. Specify the home itself, or run a process")
 	case need == despatch.KindSIF:
-		return no("runs no SIF images: that takes Apptainer or Singularity. Name an image in a Docker registry instead")
+		return no("runs no SIF images: they require Apptainer or Singularity. Name an image in a Docker registry instead")
 	case isFile:
-		return no("has no image {image}: its directories for images are {directories}. A relative path sends your own file along",
+		return no("has no image {image}: its image directories are {directories}. To upload your own image file, give a relative path",
 			"image", strings.Join(files, ", "), "directories", cmp.Or(strings.Join(e.Registration.ImageDirectories, ", "), "none"))
 	case isImage && len(locations) > 0 && len(e.Registration.ListedImages) > 0:
-		return no("runs only the images that its platform lists, and not {image}; the nearest are {images}",
+		return no("runs only the images that its platform lists, which don't include {image}; the closest matches are {images}",
 			"image", strings.Join(locations, ", "), "images", strings.Join(nearestImages(e.Registration.ListedImages, locations[0]), ", "))
 	case isImage && len(e.Registration.Images) > 0 && !request.HasDigest(locations):
 		return no("doesn't run the image {image}; it runs {images}",
@@ -133,13 +133,13 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 	case isImage || need == ivoa.KindDockerContainer:
 		return no("runs no containers")
 	case need == ivoa.KindProcess:
-		return no("has no executor that runs {program} with a {step} as a step", "step", ivoa.ShortKind(need))
+		return no("has no executor that can run a {step} step inside a {program}", "step", ivoa.ShortKind(need))
 	case strings.HasPrefix(need, despatch.KindPorts):
 		return no("has no executor that runs {program} and forwards ports")
 	case request.IsGangKind(need):
 		return no("can't run a {program} on several machines: {why}", "why", whyNoGang(e.Registration))
 	case need == despatch.KindAlias:
-		return no("can't give a {program} its directory under the absolute path that the script names: write relative paths")
+		return no("can't make the directory of a {program} available at the absolute path used in the script: write relative paths")
 	case need == despatch.KindChanges:
 		return no("has no executor that can pass on a directory or copy a writable input: --fresh-workdir starts from your own files, and an input without :rw needs no copy")
 	case need == despatch.KindTask:

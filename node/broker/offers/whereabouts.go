@@ -33,7 +33,7 @@ func (svc *Service) Whereabouts(ctx context.Context, caller identity.Caller, nam
 func (svc *Service) whereabouts(ctx context.Context, caller identity.Caller, name string, d ivoa.DataResource) wire.Whereabouts {
 	w := wire.Whereabouts{Name: name}
 	if !svc.Catalogues.Knows(d) {
-		w.Problem = "this node has no catalogue for such data; its operator can name one at `catalogues`"
+		w.Problem = "this node has no catalogue for such data; its operator can configure one under `catalogues`"
 		return w
 	}
 	finding := svc.Catalogues.Find(ctx, caller.User, d, svc.tokensOf(caller))

@@ -52,7 +52,7 @@ func (j *judge) process(at string, p *ivoa.Process) {
 		j.ports(at+"/network/ports", p.Network.Ports)
 		for i, port := range p.Network.Ports {
 			if protocol := strings.ToUpper(port.Protocol); protocol != "HTTP" && protocol != "HTTPS" {
-				j.object(ivoa.MessageNotSupported, "{path}: processes are reached by HTTP and HTTPS only", "path", fmt.Sprintf("%s/network/ports/%d/protocol", at, i))
+				j.object(ivoa.MessageNotSupported, "{path}: processes can be reached over HTTP and HTTPS only", "path", fmt.Sprintf("%s/network/ports/%d/protocol", at, i))
 			}
 		}
 		j.DataKinds = AddOnce(j.DataKinds, despatch.KindPorts)
@@ -71,7 +71,7 @@ func (j *judge) strings(at string, command []string, environment map[string]stri
 		j.wrong(at+"/environment", ivoa.CheckVariable(name, environment[name]))
 	}
 	if total > ivoa.MaxCommandBytes || len(command)+len(environment) > ivoa.MaxArguments {
-		j.object(ivoa.MessageResourceLimit, "{path}: the command and the environment are too long: programs take {bytes} bytes and {count} arguments and variables",
+		j.object(ivoa.MessageResourceLimit, "{path}: the command and the environment are too long: the limits are {bytes} bytes and {count} arguments and variables",
 			"path", at, "bytes", strconv.Itoa(ivoa.MaxCommandBytes), "count", strconv.Itoa(ivoa.MaxArguments))
 	}
 }
@@ -100,7 +100,7 @@ func (j *judge) docker(at string, d *ivoa.DockerContainer) {
 
 func (j *judge) image(at string, image *ivoa.DockerImage) {
 	if len(image.Locations) > imagename.MaxLocations {
-		j.object(ivoa.MessageResourceLimit, "{path}: an image has at most {limit}", "path", at+"/locations", "limit", strconv.Itoa(imagename.MaxLocations))
+		j.object(ivoa.MessageResourceLimit, "{path}: an image can have at most {limit} locations", "path", at+"/locations", "limit", strconv.Itoa(imagename.MaxLocations))
 		return
 	}
 	for i, location := range image.Locations {
@@ -112,7 +112,7 @@ func (j *judge) image(at string, image *ivoa.DockerImage) {
 	}
 	digits := strings.TrimPrefix(strings.ToLower(image.Digest), "sha256:")
 	if len(digits) != 64 || strings.Trim(digits, "0123456789abcdef") != "" {
-		j.object(ivoa.MessageInvalidValue, `{path} is {value}: it must be "sha256:" and 64 hexadecimal digits`, "path", at+"/digest", "value", fmt.Sprintf("%.100q", image.Digest))
+		j.object(ivoa.MessageInvalidValue, `{path} is {value}: it must be "sha256:" followed by 64 hexadecimal digits`, "path", at+"/digest", "value", fmt.Sprintf("%.100q", image.Digest))
 		return
 	}
 	image.Digest = "sha256:" + digits
@@ -135,7 +135,7 @@ func (j *judge) ports(at string, ports []ivoa.DockerPort) {
 		case p.Internal == nil || p.Internal.Port == nil:
 			j.need(path+"/internal/port", "")
 		case !isPort(int64(*p.Internal.Port)):
-			j.object(ivoa.MessageInvalidValue, "{path} is {value}: ports go from 1 to 65535", "path", path+"/internal/port", "value", strconv.Itoa(int(*p.Internal.Port)))
+			j.object(ivoa.MessageInvalidValue, "{path} is {value}: a port must be from 1 to 65535", "path", path+"/internal/port", "value", strconv.Itoa(int(*p.Internal.Port)))
 		}
 	}
 }

@@ -80,7 +80,7 @@ func (r *reader) extras(extras []ivoa.Extra) {
 			continue
 		}
 		if seen[name] {
-			r.object(ivoa.MessageInvalidValue, "{path}: {name} is asked for twice; list alternatives in one value, with commas", "path", path, "name", name)
+			r.object(ivoa.MessageInvalidValue, "{path}: {name} is asked for twice; list alternatives in one value, separated by commas", "path", path, "name", name)
 		}
 		seen[name] = true
 	}

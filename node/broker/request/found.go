@@ -33,10 +33,10 @@ func checkFound(d ivoa.DataResource) error {
 		return nil
 	}
 	if _, sent, err := ivoa.ParseSent(found.List); found.List != "" && (!sent || err != nil || len(found.Files) > 0) {
-		return errors.New("the list of a dataset's files is at no node")
+		return errors.New("the dataset's file list isn't stored at any node")
 	}
 	if len(found.Parts()) == 0 || len(found.Parts()) > catalogue.MaxInline {
-		return fmt.Errorf("a catalogue names %d files, and there can be from 1 to %d", len(found.Parts()), catalogue.MaxInline)
+		return fmt.Errorf("a catalogue lists %d files, but the number must be from 1 to %d", len(found.Parts()), catalogue.MaxInline)
 	}
 	for _, f := range found.Parts() {
 		if err := catalogue.CheckFile(f); err != nil {

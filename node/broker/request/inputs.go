@@ -60,7 +60,7 @@ func InputsOf(s *store.Session, request *ivoa.ExecutionRequest, directories Dire
 }
 
 // ErrNoInput says that a session has no such action, or the action no such file.
-var ErrNoInput = errors.New("the attempt fetches no such file")
+var ErrNoInput = errors.New("that file is not an input of this attempt")
 
 // Page returns up to limit files of an action, from a position on, and the position of the next; 0 after the
 // last. list is the open list of a large dataset (ListOf), and nil for other data.
@@ -107,7 +107,7 @@ func (in *Inputs) reader(d ivoa.DataResource, from int64, list io.ReadSeeker) (f
 			err = catalogue.CheckFile(f.FoundFile)
 		}
 		if err == nil && (f.Name == "" || f.Group < 0 || f.Group >= len(parts)) {
-			err = fmt.Errorf("the list of its files has %.80q, which belongs to none of its groups", f.Name)
+			err = fmt.Errorf("its file list contains %.80q, which isn't in any of its groups", f.Name)
 		}
 		return f, lines.Offset, err
 	}, err

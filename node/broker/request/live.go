@@ -52,7 +52,7 @@ func (r *reader) mountLive(at string) store.Staging {
 		r.needDescriptors()
 	}
 	if node := ivoa.HolderOf(at); r.ours != (identity.Tag{}) && identity.NodeName(node).Tag() != r.ours {
-		r.objectHere(ivoa.MessageNotSupported, "the job changes {location} itself, and so can run only at {node}", "location", at, "node", node)
+		r.objectHere(ivoa.MessageNotSupported, "the job changes {location} in place, so it can run only at {node}", "location", at, "node", node)
 	}
 	return store.Staging{Location: at, Live: true}
 }

@@ -52,12 +52,12 @@ func (r *reader) localFiles(at string, local *ivoa.LocalFiles, isTask bool) {
 		return
 	}
 	if _, found := DirectoryAtSite(r.Request, local.Site); !found || isTask {
-		r.wrong(at+"/localFiles/site", errors.New("it must lie in a store's directory that is mounted READWRITE, "+
-			"and a task can't have one"))
+		r.wrong(at+"/localFiles/site", errors.New("it must be inside a store directory that is mounted READWRITE, "+
+			"and it isn't allowed in a task"))
 	}
 	for i, name := range local.Names {
 		if !filepath.IsLocal(name) || ivoa.CheckStoredPath(path.Clean(name)) != nil {
-			r.wrong(fmt.Sprintf("%s/localFiles/names/%d", at, i), errors.New("want a file's path below that directory"))
+			r.wrong(fmt.Sprintf("%s/localFiles/names/%d", at, i), errors.New("it must be the relative path of a file inside that directory"))
 			return
 		}
 	}

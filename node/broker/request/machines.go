@@ -25,7 +25,7 @@ func (r *reader) machines() {
 	}
 	if c.Kind != ivoa.KindMachinesCompute {
 		if c.Machines != 0 || c.Launcher != "" || c.Ranks != 0 {
-			r.object(ivoa.MessageInvalidValue, "{path}: machines, launcher and ranks need the kind {kind}, so that older sites refuse the request",
+			r.object(ivoa.MessageInvalidValue, "{path}: machines, launcher and ranks need the kind {kind}, so that older sites refuse the request instead of ignoring them",
 				"path", "/compute/kind", "kind", ivoa.KindMachinesCompute)
 		}
 		return
@@ -81,7 +81,7 @@ func (r *reader) gangProgram() {
 		refuse("have ports that users connect to")
 	}
 	if r.Times.Kind != "" {
-		refuse("have a timing, since its start isn't reserved: ask for an interval in which to start")
+		refuse("have a timing, since its start isn't reserved: ask for a start interval instead")
 	}
 	if slices.ContainsFunc(r.Storages, func(w wanted) bool { return w.Kept || w.Existing != nil }) {
 		refuse("have storage that outlives a job: send its results to a store")

@@ -50,7 +50,7 @@ func PlanNotifications(node *site.Node, wanted []ivoa.NotifyTarget, email identi
 		switch {
 		case refused == nil:
 		case errors.Is(refused, errOtherAddress) && w.Optional:
-			p.Warnings = append(p.Warnings, say(ivoa.LevelWarn, "mail goes to the address in your token, not to the one that was named"))
+			p.Warnings = append(p.Warnings, say(ivoa.LevelWarn, "mail goes to the address in your token, not to the one you specified"))
 		case w.Optional || moving:
 			target.To, target.Disabled = "", true
 			p.Warnings = append(p.Warnings, say(ivoa.LevelWarn, "no {via} will be sent: {reason}", "via", ChannelName(target.Via), "reason", refused.Error()))
@@ -86,7 +86,7 @@ func ChannelName(via string) string {
 	return "mail"
 }
 
-var errOtherAddress = errors.New("mail goes only to the address in your token, and you named another; write mailto: without an address")
+var errOtherAddress = errors.New("mail goes only to the address in your token, but you specified another; write mailto: without an address")
 
 // resolveTarget finds where a valid target's notifications go, and why this site wouldn't send them.
 func resolveTarget(node *site.Node, w ivoa.NotifyTarget, email identity.Email) (store.NotifyTarget, error) {
@@ -107,11 +107,11 @@ func checkMail(node *site.Node, named string, email identity.Email) error {
 	case node.Relay == nil:
 		return NoRelayError(node)
 	case email.Address == "":
-		return errors.New("your token has no mail address (the claim email); log in with the scope email, or use a webhook")
+		return errors.New("your token has no mail address (the email claim); log in with the email scope, or use a webhook")
 	case !mail.IsAddress(email.Address):
-		return errors.New("the claim email of your token is not a plain ASCII address; correct it at your issuer")
+		return errors.New("the email claim in your token is not a plain ASCII address; correct it at your issuer")
 	case email.Verified == "" && !node.Mail.AssumeVerified:
-		return fmt.Errorf("your token doesn't say that its address is verified (the claim email_verified), which %s requires; ask its operator, or use a webhook", node.Name)
+		return fmt.Errorf("your token doesn't say that its address is verified (the email_verified claim), which %s requires; ask its operator, or use a webhook", node.Name)
 	case email.Verified != "" && email.Verified != identity.EmailVerified:
 		return errors.New("the address in your token is not verified; verify it at your issuer, and log in again")
 	case named != "" && !strings.EqualFold(named, email.Address) && !strings.EqualFold(unescaped, email.Address):

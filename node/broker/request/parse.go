@@ -142,7 +142,7 @@ func Parse(req *ivoa.ExecutionRequest, notices []ivoa.Notice, now time.Time, off
 	}
 	r.Demand.Max.Storage = min(r.Demand.Max.Storage, max(MaxAmount, r.Demand.Min.Storage))
 	if r.Demand.Min.Storage > MaxAmount {
-		r.object(ivoa.MessageResourceLimit, "the storage resources add up to {size} GiB, which no site has", "size", strconv.FormatInt(r.Demand.Min.Storage, 10))
+		r.object(ivoa.MessageResourceLimit, "the storage resources add up to {size} GiB, which is more than any site has", "size", strconv.FormatInt(r.Demand.Min.Storage, 10))
 	}
 	r.machines()
 	return r.Parsed, nil
@@ -230,7 +230,7 @@ func (r *reader) start(interval ivoa.Interval) {
 		return
 	}
 	if interval.End.Before(r.now) {
-		r.object(ivoa.MessageInvalidValue, "{path} is over: it ended at {end}", "path", "/schedule/requested/start", "end", ivoa.FormatInstant(interval.End))
+		r.object(ivoa.MessageInvalidValue, "{path} is in the past: it ended at {end}", "path", "/schedule/requested/start", "end", ivoa.FormatInstant(interval.End))
 	}
 	r.Demand.Start = scheduling.StartInterval{Earliest: scheduling.InstantOf(interval.Start), Latest: scheduling.InstantOf(interval.End)}
 }
@@ -250,7 +250,7 @@ func (r *reader) wishes() {
 		case float.Max != nil:
 			r.Constraints.AtMost = append(r.Constraints.AtMost, scheduling.Amount{Type: float.Type, Value: *float.Max})
 		case float.Min != nil:
-			r.remark(ivoa.MessageMissingRequiredValue, "{path} has a min and no max, so it has no effect: a cost takes only an upper limit", "path", path)
+			r.remark(ivoa.MessageMissingRequiredValue, "{path} has a min but no max, so it has no effect: a cost takes only an upper limit", "path", path)
 		default:
 			r.remark(ivoa.MessageMissingRequiredValue, "{path} has no max, so it has no effect", "path", path)
 		}
@@ -268,7 +268,7 @@ func (r *reader) wishes() {
 		case float.Min != nil:
 			r.Constraints.AtLeast = append(r.Constraints.AtLeast, scheduling.Amount{Type: float.Type, Value: *float.Min})
 		case float.Max != nil:
-			r.remark(ivoa.MessageMissingRequiredValue, "{path} has a max and no min, so it has no effect: a metric takes only a lower limit", "path", path)
+			r.remark(ivoa.MessageMissingRequiredValue, "{path} has a max but no min, so it has no effect: a metric takes only a lower limit", "path", path)
 		default:
 			r.remark(ivoa.MessageMissingRequiredValue, "{path} has no min, so it has no effect", "path", path)
 		}

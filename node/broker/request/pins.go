@@ -38,16 +38,16 @@ func applyPin(inputs []ivoa.DataResource, pin ivoa.Pin, stampOf func(ivoa.DataRe
 	found := ivoa.Clone(d.Place().Found) // other requests may share it
 	if stamp := stampOf(d); pin.SHA256 == "" && stamp != "" {
 		if pin.Listing != stamp {
-			return errors.New("it has changed: its files have other names, sizes or times")
+			return errors.New("it has changed: its files have different names, sizes or times")
 		}
 		return nil
 	}
 	if _, stored, _ := ivoa.ParseStored(heldLocation(d)); pin.SHA256 == "" && stored {
-		return errors.New("its files can't be compared at present: their site is down, slow to list them, or of an earlier release")
+		return errors.New("its files can't be compared at present: their site is down, slow to list them, or running an earlier release")
 	}
 	if pin.SHA256 == "" {
 		if pin.Listing != found.Fingerprint() {
-			return errors.New("its catalogue now lists other files, sizes or checksums")
+			return errors.New("its catalogue now lists different files, sizes or checksums")
 		}
 		return nil
 	}

@@ -131,7 +131,7 @@ func (r *reader) claims() {
 			if !ok || r.at(d.Place().Storage) == documents.Base(s) {
 				continue
 			}
-			r.object(ivoa.MessageInvalidValue, "{path} refers to {name}, which says that it is in another storage resource",
+			r.object(ivoa.MessageInvalidValue, "{path} refers to {name}, which is declared to be in a different storage resource",
 				"path", fmt.Sprintf("/storage/%d/data/%d", i, j), "name", d.Base().Name())
 		}
 	}

@@ -176,10 +176,10 @@ func (r *reader) checkCutout(d *ivoa.IvoaDataResource) error {
 		return err
 	}
 	if d.Found == nil && r.catalogues.Knows(d) { // which has said why
-		return errors.New("it can't be made")
+		return errors.New("the cutout can't be made")
 	}
 	if d.Found == nil {
-		return errors.New("no catalogue of this site knows a cutout service for these data; leave the cutout out to read them whole")
+		return errors.New("no catalogue of this site knows a cutout service for these data; omit the cutout to read the data in full")
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func (r *reader) fitStorage(inPlace map[int][]local) {
 				r.resize(w, w.Least+wholeGiB(held.inherited), w.most+wholeGiB(held.inherited))
 			}
 			if held.found > w.most*Gib {
-				r.object(ivoa.MessageResourceLimit, "{path} has {size} GiB, and the data in it have {amount}: book more, or mount them READONLY",
+				r.object(ivoa.MessageResourceLimit, "{path} has {size} GiB, but its data need {amount}: request more storage, or mount the data READONLY",
 					"path", w.Path, "size", strconv.FormatInt(w.most, 10), "amount", text.Bytes(float64(held.found)))
 			}
 			if (w.hasDefaultSize(v) || r.isStep() && w.hasEnginesDefault()) && !w.Kept {
@@ -162,10 +162,10 @@ func (r *reader) checkLimits(i int, d ivoa.DataResource, inPlace []local) {
 	}
 	switch first := r.takers[0]; {
 	case !slices.ContainsFunc(r.takers, fits):
-		r.objectHere(ivoa.MessageResourceLimit, "{data} has a file of {size}, and this site fetches no file of more than {limit} (executor.staging.maxBytes)",
+		r.objectHere(ivoa.MessageResourceLimit, "{data} has a file of {size}, but this site doesn't fetch files larger than {limit} (executor.staging.maxBytes)",
 			"data", dataName(d), "size", text.Bytes(float64(largest)), "limit", text.Bytes(float64(first.MaxFileBytes)))
 	case !slices.ContainsFunc(r.takers, waits):
-		r.objectHere(ivoa.MessageResourceLimit, "{data} has a file that takes about {time} to fetch, and this site gives up after {limit} (executor.staging.timeout)",
+		r.objectHere(ivoa.MessageResourceLimit, "{data} has a file that takes about {time} to fetch, but this site gives up after {limit} (executor.staging.timeout)",
 			"data", dataName(d), "time", text.Duration(takes.Round(time.Second)), "limit", text.Duration(time.Duration(first.MaxFileSeconds)*time.Second))
 	}
 }

@@ -47,22 +47,22 @@ func (r *reader) sequence(own *ivoa.Sequence) {
 // checkAction says what is wrong with a user's own action; "" if nothing is.
 func checkAction(action ivoa.Raw) string {
 	if len(action) > MaxActionBytes {
-		return fmt.Sprintf("the action has %d bytes; at most %d are handed over", len(action), MaxActionBytes)
+		return fmt.Sprintf("the action has %d bytes; the limit is %d", len(action), MaxActionBytes)
 	}
 	if len(action) == 0 || action[0] != '{' {
-		return "an action is an object, with a kind if the executor wants one"
+		return "an action must be an object, with a kind if the executor requires one"
 	}
 	if depth := depthOf(action); depth > MaxActionDepth {
-		return fmt.Sprintf("the action is nested %d deep; at most %d are handed over", depth, MaxActionDepth)
+		return fmt.Sprintf("the action is nested %d levels deep; the limit is %d", depth, MaxActionDepth)
 	}
 	kind, err := kindOf(action)
 	switch {
 	case err != nil:
 		return "the action's kind must be text"
 	case len(kind) > maxActionKind:
-		return fmt.Sprintf("the action's kind has %d bytes; at most %d are handed over", len(kind), maxActionKind)
+		return fmt.Sprintf("the action's kind has %d bytes; the limit is %d", len(kind), maxActionKind)
 	case slices.Contains([]string{despatch.ActionStageData, despatch.ActionRun, despatch.ActionSave, despatch.ActionRelease}, kind):
-		return fmt.Sprintf("the kind %q is the broker's own; an executor would take the action for the broker's", kind)
+		return fmt.Sprintf("the kind %q is reserved for the broker's own actions; an executor couldn't tell them apart from yours", kind)
 	}
 	return ""
 }

@@ -44,9 +44,9 @@ func (r *reader) setting(at string, s ivoa.Setting, volumes volumes, contained b
 		switch {
 		case file.path == "":
 		case !goodMountPath(file.path) || strings.HasSuffix(file.path, "/"):
-			object(file.property, file.path, "name a file by its absolute path, without .., . or //")
+			object(file.property, file.path, "it must be a file's absolute path, without '..', '.' or '//'")
 		case !volumes.hold(file.path):
-			object(file.property, file.path, "no volume holds it; {volumes}")
+			object(file.property, file.path, "it isn't inside any volume; {volumes}")
 		case file.written && !volumes.writable(file.path):
 			object(file.property, file.path, "its volume is READONLY")
 		}
@@ -54,9 +54,9 @@ func (r *reader) setting(at string, s ivoa.Setting, volumes volumes, contained b
 	switch workdir := s.Workdir; {
 	case workdir == "" || workdir == "/" && contained:
 	case !goodMountPath(workdir):
-		object("/workdir", workdir, "name a directory by its absolute path, without .., . or //")
+		object("/workdir", workdir, "it must be a directory's absolute path, without '..', '.' or '//'")
 	case !contained && !volumes.hold(strings.TrimSuffix(workdir, "/")+"/"):
-		object("/workdir", workdir, "a process starts in one of its volumes; {volumes}")
+		object("/workdir", workdir, "a process must start in one of its volumes; {volumes}")
 	}
 }
 
@@ -65,7 +65,7 @@ func (r *reader) alias(at string, environment map[string]string, volumes volumes
 	switch alias := environment[ivoa.AliasVariable]; {
 	case alias == "":
 	case isTask || !ivoa.ValidAlias(alias, slices.Collect(maps.Keys(volumes))):
-		r.object(ivoa.MessageInvalidValue, "{path} is {value}: it must be an absolute path apart from volumes and system directories, and a task can't have one",
+		r.object(ivoa.MessageInvalidValue, "{path} is {value}: it must be an absolute path that doesn't overlap volumes or system directories, and it isn't allowed in a task",
 			"path", at+"/environment/"+ivoa.AliasVariable, "value", strconv.Quote(ivoa.Clip(alias)))
 	default:
 		r.DataKinds = AddOnce(r.DataKinds, despatch.KindAlias)
@@ -75,7 +75,7 @@ func (r *reader) alias(at string, environment map[string]string, volumes volumes
 // later looks for what came with tasks: who doesn't know these would ignore it.
 func (r *reader) later(at string, s ivoa.Setting, isTask bool) {
 	if s.IgnoreFailure && !isTask {
-		r.object(ivoa.MessageInvalidValue, "{path}: only a step of a task has others after it", "path", at+"/ignoreFailure")
+		r.object(ivoa.MessageInvalidValue, "{path}: this option applies only to the steps of a task", "path", at+"/ignoreFailure")
 	}
 	if (s.Stdout != "" || s.Stderr != "") && !isTask {
 		r.DataKinds = AddOnce(r.DataKinds, despatch.KindTask)

@@ -69,7 +69,7 @@ func (r *reader) lifetimes() error {
 		session := r.Demand.Duration.Duration()
 		beyond := w.beyond(session, r.now.Add(session))
 		if beyond > r.offers.MaxStorageLifetime {
-			r.objectHere(ivoa.MessageResourceLimit, "{path} reaches {value} beyond the job's end: this site keeps storage for {limit} at most", "path", path,
+			r.objectHere(ivoa.MessageResourceLimit, "{path} extends {value} beyond the job's end: this site keeps storage for {limit} at most", "path", path,
 				"value", ivoa.FormatDuration(beyond), "limit", ivoa.FormatDuration(r.offers.MaxStorageLifetime))
 		}
 		if beyond > 0 && !w.Kept {
@@ -87,7 +87,7 @@ func (r *reader) beginBefore(end time.Time, w *wanted) {
 	}
 	r.Demand.Start.Latest = min(r.Demand.Start.Latest, latest)
 	if r.Demand.Start.Latest < r.Demand.Start.Earliest {
-		r.object(ivoa.MessageResourceLimit, "{path}: storage {uuid} is released at {end}, before the job would begin", "path", w.Path,
+		r.object(ivoa.MessageResourceLimit, "{path}: storage {uuid} will be released at {end}, before the job would begin", "path", w.Path,
 			"uuid", w.Existing.ID.String(), "end", ivoa.FormatInstant(end))
 	}
 }
@@ -215,7 +215,7 @@ func (r *reader) reuse(w *wanted, size *ivoa.Range) {
 	}
 	k := r.kept[at]
 	if size != nil && w.Least > k.Size {
-		r.object(ivoa.MessageResourceLimit, "{path}: storage {uuid} has {size} GiB, and {want} GiB were asked for",
+		r.object(ivoa.MessageResourceLimit, "{path}: storage {uuid} has {size} GiB, but {want} GiB were asked for",
 			"path", w.Path, "uuid", id.String(), "size", strconv.FormatInt(k.Size, 10), "want", strconv.FormatInt(w.Least, 10))
 	}
 	w.Least, w.most, w.Existing = k.Size, k.Size, k

@@ -33,7 +33,7 @@ func TargetURL(d ivoa.DataResource) (location, name string, err error) {
 		endpoint, err := url.Parse(d.Endpoint)
 		switch {
 		case err != nil || endpoint.Host == "" || endpoint.Scheme != "https" && endpoint.Scheme != "http":
-			return "", "", errors.New("its endpoint must be the URL of the S3 service, as https://s3.example.org")
+			return "", "", errors.New("its endpoint must be the URL of the S3 service, such as https://s3.example.org")
 		case endpoint.User != nil:
 			return "", "", ErrPassword
 		case d.Bucket == "" || strings.Contains(d.Bucket, "/"):
@@ -42,12 +42,12 @@ func TargetURL(d ivoa.DataResource) (location, name string, err error) {
 		return targetOf(SchemeS3+endpoint.Scheme+"://"+endpoint.Host+"/"+ivoa.EscapePath(d.Bucket+"/"+d.Object), "")
 	case *ivoa.RucioDataResource:
 		if d.Rucio == nil {
-			return "", "", errors.New("it has no rucio: say in which scope it is, and what it is called")
+			return "", "", errors.New("its rucio field is missing: specify a scope and a name")
 		}
 		return rucioTarget(URLHost(d.Rucio.Endpoint), d.Rucio.Scope, d.Rucio.Object, d.Rucio.Type)
 	case *ivoa.SkaoDataResource:
 		if d.Skao == nil {
-			return "", "", errors.New("it has no skao: say in which namespace it is, and what it is called")
+			return "", "", errors.New("its skao field is missing: specify a namespace and a name")
 		}
 		return rucioTarget("", d.Skao.Namespace, d.Skao.ObjectName, d.Skao.ObjectType)
 	case *ivoa.IvoaDataResource:
@@ -57,7 +57,7 @@ func TargetURL(d ivoa.DataResource) (location, name string, err error) {
 		if at := AccessURL(d.Ivoa); at != "" {
 			return targetOf(at, "")
 		}
-		return "", "", errors.New("its ivoid must be a place in a VOSpace, as vos://example.org~vospace/home/ada/, or it needs an access_url")
+		return "", "", errors.New("it needs either an access_url or an ivoid that points into a VOSpace, such as vos://example.org~vospace/home/ada/")
 	}
 	return "", "", errors.New("nothing can be written to data of this kind")
 }
@@ -70,7 +70,7 @@ func targetOf(location, name string) (string, string, error) {
 	}
 	if u.Path == "" || strings.HasSuffix(u.Path, "/") {
 		if name != "" {
-			return "", "", errors.New("a directory is sent there, since it ends with a slash: it has no name in the job")
+			return "", "", errors.New("it ends with a slash, so it is a directory and can't be given a file name")
 		}
 		return location, "", nil
 	}
@@ -91,9 +91,9 @@ func rucioTarget(host, scope, name string, kind ivoa.ObjectType) (string, string
 	case scope == "" || strings.Contains(scope, "/"):
 		return "", "", errors.New("its scope is missing or invalid")
 	case URLBelow("", plain) == "":
-		return "", "", errors.New("its name is missing, or has . or .. or nothing between two slashes")
+		return "", "", errors.New("its name is missing, or has a path segment that is empty, '.' or '..'")
 	case kind == ivoa.ObjectContainer:
-		return "", "", errors.New("files are put into a dataset, and not into a container: name a dataset, with the type DATASET")
+		return "", "", errors.New("files can be added only to a dataset, not to a container: name a dataset, with the type DATASET")
 	case kind == ivoa.ObjectDataset || plain != name:
 		at := SchemeRucio + "://" + host + "/" + ivoa.EscapePath(scope+"/"+plain)
 		return at + "/?dataset=" + url.QueryEscape(plain), "", nil
@@ -126,9 +126,9 @@ func CheckTargetURL(location string, several bool) error {
 func isDirectory(u *url.URL, several bool) error {
 	if several != strings.HasSuffix(u.Path, "/") {
 		if several {
-			return errors.New("several files go there: end the URL with a slash")
+			return errors.New("the destination receives several files: end the URL with a slash")
 		}
-		return errors.New("one file goes there: end the URL with its name")
+		return errors.New("the destination receives one file: end the URL with the file's name")
 	}
 	return nil
 }

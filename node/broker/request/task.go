@@ -68,11 +68,11 @@ func (r *reader) task(t *ivoa.Task) {
 			r.process(p.at, step)
 			r.DataKinds = AddOnce(r.DataKinds, ivoa.KindProcess)
 		default:
-			r.object(ivoa.MessageUnknownType, "{path} is {kind}: a step is a docker-container or a process", "path", p.at+"/kind", "kind", strconv.Quote(ivoa.ShortKind(step.Base().Kind)))
+			r.object(ivoa.MessageUnknownType, "{path} is {kind}: a step must be a docker-container or a process", "path", p.at+"/kind", "kind", strconv.Quote(ivoa.ShortKind(step.Base().Kind)))
 		}
 	}
 	if r.Results = len(t.Results); r.Results > maxResults {
-		r.object(ivoa.MessageResourceLimit, "{path} has {count} results; a task takes at most {limit}, and one may be a directory or have wildcards",
+		r.object(ivoa.MessageResourceLimit, "{path} has {count} results; a task takes at most {limit}, but each may be a directory or have wildcards",
 			"path", atExecutable+"/results", "count", strconv.Itoa(r.Results), "limit", strconv.Itoa(maxResults))
 	}
 	patterns := 0
@@ -82,7 +82,7 @@ func (r *reader) task(t *ivoa.Task) {
 		}
 	}
 	if patterns > maxPatterns {
-		r.object(ivoa.MessageResourceLimit, "{path} have wildcards in {count} paths; a task takes at most {limit} of them: name files, or a directory",
+		r.object(ivoa.MessageResourceLimit, "{path} have wildcards in {count} paths; a task allows at most {limit} such paths: list individual files or a directory",
 			"path", atExecutable+"/results", "count", strconv.Itoa(patterns), "limit", strconv.Itoa(maxPatterns))
 	}
 }
@@ -109,7 +109,7 @@ func (r *reader) results() {
 func checkResult(result ivoa.TaskResult, volumes volumes) (several bool, err error) {
 	several = strings.HasSuffix(result.Path, "/") || result.Wildcard() >= 0
 	if !goodMountPath(result.Path) {
-		return several, fmt.Errorf("%.200q must be an absolute path without .., . or //", result.Path)
+		return several, fmt.Errorf("%.200q must be an absolute path without '..', '.' or '//'", result.Path)
 	}
 	if _, err := path.Match(result.Path, ""); err != nil {
 		return several, fmt.Errorf("the wildcards of %.200q are invalid: close each [ with ], or write it as \\[", result.Path)
@@ -139,9 +139,9 @@ func checkPrefix(result ivoa.TaskResult) error {
 	case result.Prefix == "":
 		return nil
 	case result.Wildcard() < 0:
-		return errors.New("a prefix is removed only from names that wildcards match")
+		return errors.New("a prefix can be used only with a path that contains wildcards")
 	case !strings.HasPrefix(plainPart(result), result.Prefix):
-		return fmt.Errorf("%.200q doesn't begin with %.200q, or has a wildcard before its end", result.Path, result.Prefix)
+		return fmt.Errorf("%.200q doesn't begin with %.200q, or has a wildcard within that prefix", result.Path, result.Prefix)
 	}
 	return nil
 }

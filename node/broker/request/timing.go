@@ -77,7 +77,7 @@ func (r *reader) readTiming(wire ivoa.Timing) (err error) {
 		}
 		t.Phase, t.Window = partOf(t.Period, phase), partOf(t.Period, width)
 	case *ivoa.ArrayTiming:
-		r.object(ivoa.MessageNotSupported, "{path}: an array, or a job that waits for others, is submitted in one step: POST /direct, as `starling run` does", "path", timingPath)
+		r.object(ivoa.MessageNotSupported, "{path}: an array, or a job that waits for others, must be submitted in one step with POST /direct, as `starling run` does", "path", timingPath)
 	default:
 		r.object(ivoa.MessageUnknownType, "{kind} is not a known kind of timing", "kind", wire.KindOfTiming())
 	}
@@ -108,7 +108,7 @@ func (r *reader) span(name, text string, least scheduling.Span) (scheduling.Span
 // roomFor looks whether one execution ends before the next is to begin.
 func (r *reader) roomFor(name string, period scheduling.Span) {
 	if total := r.Demand.Total(); period > 0 && period < total {
-		r.object(ivoa.MessageInvalidValue, "{path} is {period}, but each execution takes {total}, its preparation and release included",
+		r.object(ivoa.MessageInvalidValue, "{path} is {period}, but each execution takes {total}, including preparation and release",
 			"path", timingPath+name, "period", ivoa.FormatDuration(period.Duration()), "total", ivoa.FormatDuration(total.Duration()))
 	}
 }
@@ -138,7 +138,7 @@ func (r *reader) part(name string, wanted *float64) float64 {
 	case wanted == nil:
 		r.need(timingPath+name, "")
 	case !(*wanted >= 0 && *wanted <= 1):
-		r.object(ivoa.MessageInvalidValue, "{path} is {value}: it is a part of the cycle, from 0 to 1", "path", timingPath+name,
+		r.object(ivoa.MessageInvalidValue, "{path} is {value}: it must be a fraction of the cycle, from 0 to 1", "path", timingPath+name,
 			"value", strconv.FormatFloat(*wanted, 'g', -1, 64))
 	default:
 		return *wanted

@@ -11,7 +11,7 @@ import (
 
 var (
 	errNoURL    = errors.New("it is not a URL such as https://example.org/table.fits")
-	errPort     = errors.New("the port of a URL is a number from 1 to 65535")
+	errPort     = errors.New("the port of a URL must be a number from 1 to 65535")
 	ErrPassword = errors.New("a URL must not contain a user name or password, which would be stored with the job: leave them out")
 )
 

@@ -23,7 +23,7 @@ func (r *reader) volumes() {
 			continue
 		}
 		if !goodMountPath(simple.Path) {
-			r.object(ivoa.MessageInvalidValue, "{path} is {value}: a volume is mounted at an absolute path without .., . or //", "path", path+"/path", "value", strconv.Quote(simple.Path))
+			r.object(ivoa.MessageInvalidValue, "{path} is {value}: a volume must be mounted at an absolute path without '..', '.' or '//'", "path", path+"/path", "value", strconv.Quote(simple.Path))
 		}
 		if simple.Mode == "" {
 			simple.Mode = ivoa.ReadOnly
@@ -31,7 +31,7 @@ func (r *reader) volumes() {
 		if simple.Mode.Copied() {
 			r.DataKinds = AddOnce(r.DataKinds, despatch.KindChanges)
 		} else if simple.Mode != ivoa.ReadOnly && !simple.Mode.Writable() {
-			r.object(ivoa.MessageInvalidValue, "{path} is {value}: a volume is READONLY or READWRITE, or WRITE if its data are sent out afterwards, or COPY or KEEP for writable inputs", "path", path+"/mode", "value", strconv.Quote(string(simple.Mode)))
+			r.object(ivoa.MessageInvalidValue, "{path} is {value}: the mode must be READONLY, READWRITE, WRITE (for data that are sent out afterwards), or COPY or KEEP (for writable inputs)", "path", path+"/mode", "value", strconv.Quote(string(simple.Mode)))
 		}
 		if simple.Resource == "" {
 			r.object(ivoa.MessageMissingRequiredValue, "{path} is missing: name the data or storage resource to mount", "path", path+"/resource")
@@ -41,7 +41,7 @@ func (r *reader) volumes() {
 		simple.Resource = r.place(path+"/resource", simple.Resource, "data or storage")
 		at := strings.TrimSuffix(simple.Path, "/")
 		if first := mounted[at]; first != nil && (itself || !r.shared(first, simple)) {
-			r.object(ivoa.MessageDuplicateResource, "{path}: another volume is mounted at {value} already; only data can share a place, in one mode", "path", path+"/path", "value", simple.Path)
+			r.object(ivoa.MessageDuplicateResource, "{path}: another volume is mounted at {value} already; only data resources with the same mode can share a mount point", "path", path+"/path", "value", simple.Path)
 		}
 		if mounted[at] == nil || simple.Mode != ivoa.WriteOnly {
 			mounted[at] = simple

@@ -32,7 +32,7 @@ func (r *reader) workflow(w *ivoa.Workflow) {
 		r.need(at+"/type", w.Type)
 	}
 	if size := max(len(w.Parameters), len(w.ParametersText)); size > ivoa.MaxParameters {
-		r.object(ivoa.MessageResourceLimit, "{path} has {count} bytes; at most {limit} are taken: send larger ones as an attachment",
+		r.object(ivoa.MessageResourceLimit, "{path} has {count} bytes; at most {limit} are allowed: send larger parameters as an attachment",
 			"path", at+"/parameters", "count", strconv.Itoa(size), "limit", strconv.Itoa(ivoa.MaxParameters))
 	} else {
 		r.wrong(at+"/parametersText", ivoa.CheckArgument(w.ParametersText))
@@ -48,7 +48,7 @@ func (r *reader) workflow(w *ivoa.Workflow) {
 		r.object(ivoa.MessageInvalidValue, "{path} needs an attachment called ./, and no other parameters", "path", at+"/parametersAttached")
 	}
 	if !slices.Contains([]string{"", ivoa.ContainersRequired, ivoa.ContainersHinted}, w.Containers) {
-		r.wrong(at+"/containers", errors.New("it must be required or hinted"))
+		r.wrong(at+"/containers", errors.New("it must be either 'required' or 'hinted'"))
 	}
 	r.attachments(w)
 	if workflow.Remote(w) {
@@ -69,7 +69,7 @@ func (r *reader) workflow(w *ivoa.Workflow) {
 		return
 	}
 	if w.Containers == ivoa.ContainersHinted && !engine.RunsContainers() {
-		r.remark(ivoa.MessageNotSupported, "{engine} ignores the containers among the workflow's hints, and runs the site's own programs: the engine cwltool-tes uses them", "engine", engine.Name)
+		r.remark(ivoa.MessageNotSupported, "{engine} ignores the containers in the workflow's hints, and runs the site's own programs: to use the containers, choose the engine cwltool-tes", "engine", engine.Name)
 	}
 	r.DataKinds = AddOnce(r.DataKinds, EngineNeed(engine.Name))
 	for _, f := range beside(w, engine) {
@@ -90,7 +90,7 @@ func EngineNeed(name string) string { return ivoa.KindWorkflow + LocatedAt + nam
 // stepImages refuses a workflow that would fail when it comes to a step's container.
 func (r *reader) stepImages(images []string) {
 	if len(images) > workflow.MaxImages {
-		r.wrong("/executable/images", fmt.Errorf("a workflow can require at most %d", workflow.MaxImages))
+		r.wrong("/executable/images", fmt.Errorf("a workflow can require at most %d images", workflow.MaxImages))
 		return
 	}
 	for _, image := range images {
@@ -110,7 +110,7 @@ const wholeDirectory = "./"
 func (r *reader) attachments(w *ivoa.Workflow) {
 	const at = "/executable/attachments"
 	if len(w.Attachments) > MaxAttachments {
-		r.object(ivoa.MessageResourceLimit, "{path} are {count}; one workflow has at most {limit}: put them into a directory, and send that",
+		r.object(ivoa.MessageResourceLimit, "there are {count} {path}, but a workflow can have at most {limit}: put them into a directory, and send that",
 			"path", at, "count", strconv.Itoa(len(w.Attachments)), "limit", strconv.Itoa(MaxAttachments))
 		return
 	}
@@ -119,7 +119,7 @@ func (r *reader) attachments(w *ivoa.Workflow) {
 		entry := at + "/" + strconv.Itoa(i)
 		r.wrong(entry+"/name", checkAttachment(a))
 		if taken[a.Name] && a.Name != wholeDirectory {
-			r.object(ivoa.MessageDuplicateResource, "{path}: another attachment is called {name}, too", "path", entry+"/name", "name", fmt.Sprintf("%.100q", a.Name))
+			r.object(ivoa.MessageDuplicateResource, "{path}: another attachment is already called {name}", "path", entry+"/name", "name", fmt.Sprintf("%.100q", a.Name))
 		}
 		taken[a.Name] = true
 		r.location(entry+"/location", a.Location)
@@ -134,7 +134,7 @@ func checkAttachment(a ivoa.Attachment) error {
 		return workflow.CheckName(name)
 	}
 	if f, sent, _ := ivoa.ParseSent(a.Location); !sent || !f.Directory() {
-		return errors.New("it ends with a slash, and its location is not that of a directory that was sent to a node")
+		return errors.New("it ends with a slash, but its location is not a directory that was uploaded to a node")
 	}
 	if name == "." {
 		return nil

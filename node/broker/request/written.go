@@ -221,7 +221,7 @@ func writing(r *reader) {
 	}
 	r.Results = len(Sendings(r.Request))
 	if written > maxResults {
-		r.object(ivoa.MessageResourceLimit, "{path}: {count} data are to be written; a job takes at most {limit}, and one may be a directory",
+		r.object(ivoa.MessageResourceLimit, "{path}: the request writes {count} data resources; a job takes at most {limit}, but each may be a directory",
 			"path", "/data", "count", strconv.Itoa(written), "limit", strconv.Itoa(maxResults))
 	}
 }

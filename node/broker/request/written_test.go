@@ -26,10 +26,10 @@ func TestWhereDataAreWritten(t *testing.T) {
 		{data: &ivoa.S3DataResource{Endpoint: "s3.example.org", Bucket: "data"}, wrong: "its endpoint must be the URL"},
 		{data: rucio(ivoa.Rucio{Endpoint: "https://rucio.example.org", Scope: "testing", Object: "a/b.fits"}), location: "rucio://rucio.example.org/testing/a/b.fits", name: "b.fits"},
 		{data: rucio(ivoa.Rucio{Scope: "testing", Object: "run/7", Type: ivoa.ObjectDataset}), location: "rucio:///testing/run/7/?dataset=run%2F7"},
-		{data: rucio(ivoa.Rucio{Scope: "testing", Object: "all", Type: ivoa.ObjectContainer}), wrong: "and not into a container"},
-		{data: rucio(ivoa.Rucio{Scope: "testing", Object: "../x"}), wrong: "has . or .."},
+		{data: rucio(ivoa.Rucio{Scope: "testing", Object: "all", Type: ivoa.ObjectContainer}), wrong: "not to a container"},
+		{data: rucio(ivoa.Rucio{Scope: "testing", Object: "../x"}), wrong: "is empty, '.' or '..'"},
 		{data: &ivoa.IvoaDataResource{Ivoa: &ivoa.Ivoa{Ivoid: "vos://example.org~vospace/home/ada/"}}, location: "vos://example.org~vospace/home/ada/"},
-		{data: &ivoa.IvoaDataResource{Ivoa: &ivoa.Ivoa{Ivoid: "ivo://example.org/data"}}, wrong: "a place in a VOSpace"},
+		{data: &ivoa.IvoaDataResource{Ivoa: &ivoa.Ivoa{Ivoid: "ivo://example.org/data"}}, wrong: "points into a VOSpace"},
 	} {
 		location, name, err := TargetURL(tt.data)
 		if tt.wrong != "" {

@@ -270,7 +270,7 @@ func (svc *Service) Uncounted() error {
 		return err
 	}
 	if svc.incomplete.Load() {
-		return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: recountAfter, Detail: "this site is counting its results; try again"}
+		return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: recountAfter, Detail: "this site is recalculating the disk usage of its stored results; try again"}
 	}
 	return nil
 }

@@ -265,8 +265,8 @@ func TestTargetsAreCheckedWhenTheyAreAskedFor(t *testing.T) {
 	}{
 		{to: "mailto:", email: verified},
 		{to: "MAILTO:Alice%2Bx@Example.org", email: verified},
-		{to: "mailto:bob@example.org", email: verified, refusal: "you named another"},
-		{to: "mailto:alice+x@example.org?cc=bob@example.org", email: verified, refusal: "you named another"},
+		{to: "mailto:bob@example.org", email: verified, refusal: "you specified another"},
+		{to: "mailto:alice+x@example.org?cc=bob@example.org", email: verified, refusal: "you specified another"},
 		{to: "mailto:", refusal: "has no mail address"},
 		{to: "mailto:", email: identity.Email{Address: "a@example.org, b@example.org", Verified: "true"}, refusal: "not a plain ASCII address"},
 		{to: "mailto:", email: identity.Email{Address: verified.Address}, refusal: "email_verified"},
