@@ -271,7 +271,7 @@ func (o *observatory) observes(work *despatch.Despatch, path string) {
 	other.Resources = done.Resources[:3]
 	status, body = o.complete(work, other)
 	assert.Equal(t, http.StatusConflict, status)
-	assert.Contains(t, body, "completed with another report")
+	assert.Contains(t, body, "completed with a different report")
 
 	assert.Equal(t, "COMPLETED", o.phase(path))
 	entry = o.history(work)
@@ -375,7 +375,7 @@ func (o *observatory) isClouded() {
 	}
 	require.NotEmpty(t, notes)
 	assert.Contains(t, notes[0], "the executor sent no report before its lease expired")
-	assert.Contains(t, notes[len(notes)-1], "refused: a completion COMPLETED that came after the end")
+	assert.Contains(t, notes[len(notes)-1], "refused: a completion COMPLETED that arrived after the attempt had ended")
 	assert.Equal(t, "0.7", o.charged(), "who lost its lease charges nothing")
 
 	// The third comes to an end, though only of a part.

@@ -81,7 +81,7 @@ func TestAnAcceptanceIsBelievedOnlyWhenTheBrokerShowsIt(t *testing.T) {
 		s, err := w.update(alice, offer, ivoa.SessionAccepted)
 		require.NoError(t, err)
 		time.Sleep(5 * time.Minute)
-		assert.Contains(t, textOf(w.session(s).Meta), "abroad ignores the acceptance")
+		assert.Contains(t, textOf(w.session(s).Meta), "abroad hasn't acted on the acceptance")
 		assert.Empty(t, w.settled(), "an offer whose rejection is lost isn't followed for ever")
 	})
 }

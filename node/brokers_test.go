@@ -235,7 +235,7 @@ func TestASessionEndsWithAReasonWhateverItsBrokerDoes(t *testing.T) {
 		charge  float64 // at most
 	}{
 		"it fails":   {func(w abroad, there string) { w.broker.SetPhase(there, "FAILED", "") }, "abroad reports that it is FAILED", 0.4},
-		"it forgets": {func(w abroad, _ string) { w.broker.Forget() }, "abroad no longer knows the job", 0.2},
+		"it forgets": {func(w abroad, _ string) { w.broker.Forget() }, "abroad no longer has a record of the job", 0.2},
 		"it is gone": {func(w abroad, _ string) { w.broker.Break(unavailable) }, "abroad hasn't answered for 2h", 0.2},
 		"it goes on": {func(abroad, string) {}, "it ran at abroad for longer than the 20m", 12},
 		"it babbles": {func(w abroad, there string) { w.broker.SetPhase(there, "DREAMING", "") }, `the phase "DREAMING"`, 0.2},

@@ -22,8 +22,8 @@ func TestAChangeThatCannotBeHonouredIsRefusedWithItsReason(t *testing.T) {
 		s := w.accepted(alice, request(1))
 		for value, why := range map[string]string{
 			`{"cores": {"min": 99, "max": 99}}`:              "this site has 8",
-			`{"cores": {"min": 2, "max": 2}, "gpus": "one"}`: "want JSON with cores",
-			`{}`: "want JSON with cores",
+			`{"cores": {"min": 2, "max": 2}, "gpus": "one"}`: "must be JSON with cores",
+			`{}`: "must be JSON with cores",
 		} {
 			assert.ErrorContains(t, w.change(s, value), why, value)
 		}

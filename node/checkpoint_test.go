@@ -127,7 +127,7 @@ func TestTheNewestCheckpointIsKeptUntilTheSessionEnds(t *testing.T) {
 		d = w.preempt(d, "far too large")
 		assert.Equal(t, "2nd", w.checkpointIn(d))
 		assert.Contains(t, strings.Join(w.messages(s), "\n"), "the checkpoint was not saved: the file has 13 bytes; "+
-			"this node takes files of up to 10B (userFiles.largest); the next attempt gets the previous checkpoint")
+			"this node accepts files of up to 10B (userFiles.largest); the next attempt gets the previous checkpoint")
 
 		_, err := w.complete(d, completion(d, despatch.Completed))
 		require.NoError(t, err)

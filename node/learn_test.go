@@ -160,7 +160,7 @@ func TestLessThanNothingIsNotTaken(t *testing.T) {
 		_, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 			{Key: "a", Type: despatch.ActionCompleted, Action: "stage-1", Time: time.Now(), Bytes: -1},
 		}}, 0)
-		assert.ErrorContains(t, err, "the size of data must not be negative")
+		assert.ErrorContains(t, err, "the data size must not be negative")
 	})
 }
 

@@ -61,7 +61,7 @@ func TestACompletionWithAWrongManifestIsRefused(t *testing.T) {
 		w, _, d := remote(t, time.Hour)
 		for manifest, why := range map[string]string{
 			"f 644 - 0 - 0 ../x\n":                   "leads out",
-			"f 644 - 9 " + sumOf("short") + " 0 x\n": "the pack has 5 bytes, and its files have 9",
+			"f 644 - 9 " + sumOf("short") + " 0 x\n": "the pack has 5 bytes, but its files add up to 9",
 		} {
 			_, err := w.Dispatch.Complete(t.Context(), robot, ref(t, d), w.sendTree(d, manifest, "short"))
 			assert.ErrorContains(t, err, why)

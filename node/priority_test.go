@@ -185,7 +185,7 @@ func TestTheStepsOfAWorkflowStayAtItsSites(t *testing.T) {
 			assert.Same(t, b, f.ownerOf(b.submitted(engine, request(7))))
 		}
 		_, err := b.Direct(t.Context(), engine, request(1), nil, "", onlyAt("a"))
-		assert.ErrorContains(t, err, "the step names none of its workflow's sites")
+		assert.ErrorContains(t, err, "the step must ask for at least one of the sites that its workflow may use")
 
 		f.lie("b", func(w http.ResponseWriter, r *http.Request) bool { // as the last release answers
 			answer := httptest.NewRecorder()

@@ -110,7 +110,7 @@ func TestAMissingFenceIsNoLostAttempt(t *testing.T) {
 			code, field, detail := detailOf(t, err)
 			assert.Equal(t, problem.CodeInvalid, code)
 			assert.Contains(t, field, "fence")
-			assert.Equal(t, "fence is missing: send the number that the despatch has as its fence", detail)
+			assert.Equal(t, "fence is missing: send the fence number from the despatch", detail)
 		}
 		d.Fence = fence + 1
 		_, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), completion(d, despatch.Completed))
@@ -245,7 +245,7 @@ func TestACapacityWithoutCoresIsTold(t *testing.T) {
 			Name: "r", Kinds: []string{ivoa.KindSequence}, Capacity: despatch.Capacity{Memory: 4, Storage: 10},
 		})
 		require.NoError(t, err)
-		assert.Equal(t, []string{"you get no work that needs cores, since your capacity has none: register how many cores you have"}, answer.Messages)
+		assert.Equal(t, []string{"this executor will get no work that needs cores, since its capacity has none: register how many cores it has"}, answer.Messages)
 	})
 }
 
@@ -256,7 +256,7 @@ func TestAnUpdateOfNoTypeSaysWhichThereAre(t *testing.T) {
 		_, err := w.report(w.takeWork(), "action-startet", "run")
 		_, field, detail := detailOf(t, err)
 		assert.Equal(t, "/updates/0/type", field)
-		assert.Contains(t, detail, `"action-startet" is no type of update: it is one of action-started, action-completed, `)
+		assert.Contains(t, detail, `"action-startet" is not a valid update type: use one of action-started, action-completed, `)
 		assert.Contains(t, detail, "; did you mean action-started?")
 	})
 }
@@ -397,7 +397,7 @@ func TestManyFilesComeInOneArchive(t *testing.T) {
 		for want, headers := range map[string][]tar.Header{
 			"write it without ..": {{Name: "../x", Size: 1}},
 			"archives hold only plain files and directories, and no links": {{Name: "x", Typeflag: tar.TypeSymlink, Linkname: "/etc/passwd"}},
-			"files of more than 1048576 are sent by themselves":            {{Name: "x", Size: despatch.MaxArchivedFile + 1}},
+			"files of more than 1048576 bytes must be sent separately":     {{Name: "x", Size: despatch.MaxArchivedFile + 1}},
 			"the archive has more than 1000 files":                         many,
 		} {
 			_, err := send(headers...)

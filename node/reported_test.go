@@ -181,7 +181,7 @@ func TestPromise7AnAttemptThatReportsWithoutEndIsStoppedAndEnds(t *testing.T) {
 				log = append(log, u.Text)
 			}
 		}
-		assert.Equal(t, []string{"line 0", "line 1", "there have been 100000 reports of this attempt: further lines of its log are not kept"}, log)
+		assert.Equal(t, []string{"line 0", "line 1", "this attempt has sent 100000 reports, so further log lines are not kept"}, log)
 
 		_, err = w.update(alice, s, ivoa.SessionCancelled)
 		require.NoError(t, err)

@@ -130,7 +130,7 @@ func TestAResultThatWasNotWrittenFailsTheSessionByName(t *testing.T) {
 		w.writes(w.takeWork(), "out/b.csv")
 		synctest.Wait()
 		require.Equal(t, ivoa.SessionFailed, w.session(s).Phase)
-		assert.Contains(t, w.lastMessage(s), `the result "/out/a.csv" was not written; these were: /out/b.csv`)
+		assert.Contains(t, w.lastMessage(s), `the result "/out/a.csv" was not written; the job wrote: /out/b.csv`)
 		assert.Contains(t, w.lastMessage(s), "starling files "+s.UUID())
 		_, charged, held := w.ledger(s)
 		assert.Equal(t, 1, charged, "it ran")

@@ -351,5 +351,5 @@ func TestTokensThatCannotBeRenewedAreJudgedAtTheAcceptance(t *testing.T) {
 	require.ErrorContains(t, err, "staging the data needs a token until about")
 
 	s := w.submitted(withToken(alice), request(1, writing(ivoa.WriteOnly, target(fitsURL))))
-	assert.Contains(t, strings.Join(allSaid(s), "\n"), "the results stay at the site until `starling send "+s.UUID())
+	assert.Contains(t, strings.Join(allSaid(s), "\n"), "the results stay at the site until you run `starling send "+s.UUID())
 }

@@ -48,8 +48,8 @@ func TestPromise8ExecutorsGetTokensOnlyForWhatTheSiteSays(t *testing.T) {
 			_, _, err := w.Dispatch.Register(t.Context(), robot, despatch.Registration{Name: "r", Kinds: append(testKinds[:len(testKinds):len(testKinds)], despatch.KindRunToken(service))})
 			return err
 		}
-		assert.ErrorContains(t, wants(stormURL+"/home"), "this site gives executors no tokens of its users for "+stormURL+"/home; its operator can allow it with dataTokens[].programs")
-		assert.ErrorContains(t, wants("https://other.example.org"), "no tokens")
+		assert.ErrorContains(t, wants(stormURL+"/home"), "this site doesn't give executors its users' tokens for "+stormURL+"/home; its operator can allow it with dataTokens[].programs")
+		assert.ErrorContains(t, wants("https://other.example.org"), "doesn't give executors its users' tokens")
 		assert.NoError(t, wants(platformURL+"/session"))
 	})
 }

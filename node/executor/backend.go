@@ -39,7 +39,7 @@ type Surveyor interface {
 }
 
 // ErrDetached is the cause when the executor itself is ending.
-var ErrDetached = errors.New("the executor is ending")
+var ErrDetached = errors.New("the executor is shutting down")
 
 // lifeKey is under what the context of a backend's work has the executor's own.
 type lifeKey struct{}
@@ -68,7 +68,7 @@ func PastWalltime(work context.Context) (context.Context, context.CancelFunc) {
 
 // ErrRefused is the cause when the node refuses the attempt's reports: it has
 // been taken for lost and somebody else has it now, or nobody knows it.
-var ErrRefused = errors.New("the node refuses this attempt")
+var ErrRefused = errors.New("the node refused this attempt")
 
 // StopError is the cause when the node orders a stop.
 type StopError struct{ despatch.Stop }

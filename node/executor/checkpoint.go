@@ -50,7 +50,7 @@ func SendCheckpoint(work context.Context, archive io.ReadSeeker) error {
 	case ctx.Err() != nil:
 		return fmt.Errorf("it did not reach the node within %.0f minutes", checkpointTimeout.Minutes())
 	case errors.As(err, &refusal):
-		return fmt.Errorf("the node refuses it: %s", refusal.Detail)
+		return fmt.Errorf("the node refused it: %s", refusal.Detail)
 	}
 	return err
 }

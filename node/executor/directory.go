@@ -108,7 +108,7 @@ func AwaitDirectory(work context.Context) (waited bool, err error) {
 	if outage == "" {
 		return false, nil
 	}
-	Reporter(a.outbox.put).Log("", "the job waits, since "+outage.Error())
+	Reporter(a.outbox.put).Log("", "the job is waiting because "+outage.Error())
 	if !a.directory.monitor.Await(Life(work)) || !a.directory.own.Await(Life(work)) {
 		return true, ErrDetached
 	}

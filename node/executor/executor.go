@@ -103,7 +103,7 @@ func (e *Executor) Registered() <-chan struct{} { return e.registered }
 // the executor does. It returns an error only when it couldn't begin.
 func (e *Executor) Run(ctx context.Context) error {
 	if err := e.resume(ctx); err != nil {
-		return fmt.Errorf("take up the work of executor %s: %w", e.Registration.Name, err)
+		return fmt.Errorf("resume the work of executor %s: %w", e.Registration.Name, err)
 	}
 	defer context.AfterFunc(ctx, e.noMore)()
 	var registering, polls sync.WaitGroup
@@ -151,7 +151,7 @@ func (e *Executor) resume(ctx context.Context) error {
 	}
 	adopted, err := e.Backend.Adopt(ctx)
 	for retry := e.Timing.retries(); shared.IsTransient(err) && retry.Wait(ctx); {
-		logRetry(e.Logger, retry, "running jobs can't be found; keeps trying", err)
+		logRetry(e.Logger, retry, "running jobs can't be found; retrying", err)
 		adopted, err = e.Backend.Adopt(ctx)
 	}
 	if err != nil {

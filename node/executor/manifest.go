@@ -127,7 +127,7 @@ func failResults(done *despatch.Completion, format string, values ...any) {
 // dropManifest prepares a completion for a node that reads no manifests.
 func dropManifest(done *despatch.Completion) {
 	if done.Manifest != nil && done.Manifest.Unlisted > 0 {
-		failResults(done, "the node is of an earlier release, and can't list %d of the results (links, empty directories, or files beyond %d): put them into an archive, or have the node upgraded",
+		failResults(done, "the node runs an earlier release, and can't list %d of the results (links, empty directories, or files beyond %d): put them into an archive, or have the node upgraded",
 			done.Manifest.Unlisted, despatch.MaxListed)
 	}
 	done.Manifest = nil

@@ -23,7 +23,7 @@ func (e *Executor) keepRegistered(ctx context.Context) {
 		answer, err := e.register(ctx, registration)
 		if err != nil {
 			if ctx.Err() == nil {
-				logRetry(e.Logger, retry, "not registered; keeps trying", err)
+				logRetry(e.Logger, retry, "not registered; retrying", err)
 			}
 			if !retry.Wait(ctx) {
 				return

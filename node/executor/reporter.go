@@ -65,11 +65,11 @@ func (r Reporter) Disconnected(action, name string) {
 
 // Consent replies to a proposed time limit. refusal is nil if the program can have it.
 func (r Reporter) Consent(action string, seconds float64, refusal error) {
-	u := despatch.Update{Type: despatch.LogLine, Action: action, Message: "the batch system agrees to more time", Consent: &despatch.Consent{Seconds: seconds, Given: refusal == nil}}
+	u := despatch.Update{Type: despatch.LogLine, Action: action, Message: "the batch system granted more time", Consent: &despatch.Consent{Seconds: seconds, Given: refusal == nil}}
 	if outage := shared.OutageOf(refusal); outage != "" {
 		u.Message = outage.Error() + "; try again later"
 	} else if refusal != nil {
-		u.Message = "the batch system refuses more time: " + refusal.Error()
+		u.Message = "the batch system refused more time: " + refusal.Error()
 	}
 	r(u)
 }

@@ -162,7 +162,7 @@ func (a *attempt) deliver(ctx context.Context) bool {
 		if ctx.Err() != nil {
 			return false
 		}
-		logRetry(a.log, retry, "completion not delivered; keeps trying", err)
+		logRetry(a.log, retry, "completion not delivered; retrying", err)
 		retry.Wait(ctx)
 	}
 }
@@ -180,7 +180,7 @@ func (a *attempt) strip(why error) bool {
 	if len(done.Files) > 0 || done.Manifest != nil {
 		a.outbox.put(despatch.Update{Type: despatch.LogLine, Key: "unlisted", Action: despatch.ActionSave, Time: done.Time,
 			Message: "the files of this attempt are not listed: " + why.Error()})
-		failResults(&done, "the node doesn't take the list of the results: %v", why)
+		failResults(&done, "the node rejected the list of results: %v", why)
 	}
 	if done.Failure != nil {
 		done.Failure = shortened(*done.Failure, 200)

@@ -91,7 +91,7 @@ func readRecord(path string) (*record, error) {
 		return nil, err
 	}
 	if info.Size() > maxRecord {
-		return nil, fmt.Errorf("%d bytes are more than a report has", info.Size())
+		return nil, fmt.Errorf("%d bytes is too large for a report", info.Size())
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {

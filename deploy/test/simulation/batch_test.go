@@ -178,7 +178,7 @@ func TestPromise12AJobGetsMoreTimeOnlyIfItsBatchSystemAgrees(t *testing.T) {
 		f.a.await(alice, id, "RUNNING")
 		f.b.refusesTime.Store(true)
 		for range 2 {
-			require.Contains(t, f.a.try(alice, "extend %s 5m", id).text(), "time limit stays 5m: the batch system refuses more time: only operators may")
+			require.Contains(t, f.a.try(alice, "extend %s 5m", id).text(), "time limit stays 5m: the batch system refused more time: only operators may")
 		}
 		f.b.refusesTime.Store(false)
 		f.a.do(alice, "extend %s 5m", id)

@@ -94,7 +94,7 @@ func TestAJobThatRunsOutIsTriedAgainWithMore(t *testing.T) {
 
 		for flags, why := range map[string]string{
 			"1 -- sim x 1s needs=3":            "--retry-with-more 1 is used up",
-			"2 --memory 8 -- sim x 1s needs=9": "ran out of memory, and no site takes it with more",
+			"2 --memory 8 -- sim x 1s needs=9": "ran out of memory, and no site will accept it with more",
 			"2 -- sim broken 1s fail":          "exit",
 		} {
 			o := f.c.try(alice, "run --retry-with-more %s", flags)

@@ -206,7 +206,7 @@ func TestPromise10AFileThatFitsNoSiteHoldsUpNoOther(t *testing.T) {
 		require.True(t, within(20*time.Second, func() bool { return len(f.starts("scan")) == files-tooLarge }))
 		assert.Regexp(t, `run \d+ \(\d+\) can't start at present`, f.a.try(alice, "explain %s", id).text())
 		f.a.await(alice, id, "FAILED")
-		assert.Contains(t, f.a.try(alice, "explain %s", id).text(), "run 2 (02) can't start: it is given up after 5m0s")
+		assert.Contains(t, f.a.try(alice, "explain %s", id).text(), "run 2 (02) can't start: it was abandoned after 5m0s")
 		assert.Contains(t, f.a.try(alice, "jobs %s", id).text(), fmt.Sprint(files-tooLarge, " of ", files, " runs completed, ", tooLarge, " failed"))
 	}, func(c *config.Config) { c.Sessions.Lapse = 5 * time.Minute })
 }

@@ -304,7 +304,7 @@ func (f *federation) meet(o obstacle) {
 
 func (c *startCell) checkWaits(w way, o obstacle) {
 	if o.cause == verdict.Unfit && w.name == "more" { // more than any site gives is the end of --retry-with-more
-		assert.Regexp(c.t, "no site takes it with more.*"+o.says, oneLine(c.a.try(c.user, "explain %s", c.id).out))
+		assert.Regexp(c.t, "no site will accept it with more.*"+o.says, oneLine(c.a.try(c.user, "explain %s", c.id).out))
 		c.id = ""
 		return
 	}

@@ -261,7 +261,7 @@ func TestPromise21AnArrayThatItsIssuerNoLongerServesSaysSo(t *testing.T) {
 		f.awaitStart("fit")
 		f.revoked.Store(true)
 		f.a.await(alice, array, "FAILED")
-		assert.Regexp(t, "given up: .*invalid_grant", oneLine(f.a.try(alice, "jobs %s", array).text()))
+		assert.Regexp(t, "abandoned: .*invalid_grant", oneLine(f.a.try(alice, "jobs %s", array).text()))
 	}, func(c *config.Config) { c.Sessions.Lapse = 2 * time.Minute })
 }
 

@@ -38,10 +38,10 @@ func (svc *Service) attemptFor(tx *engine.Tx, caller identity.Caller, ref identi
 	}
 	if fence == 0 {
 		// A fault of the program, and no sign that the attempt is another executor's.
-		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "fence", Detail: "fence is missing: send the number that the despatch has as its fence"}
+		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "fence", Detail: "fence is missing: send the fence number from the despatch"}
 	}
 	if fence != a.Fence {
-		return nil, problem.New(problem.CodeConflict, "the fence is %d, not %d: this attempt is another executor's", a.Fence, fence)
+		return nil, problem.New(problem.CodeConflict, "the fence is %d, not %d: this attempt belongs to another executor", a.Fence, fence)
 	}
 	e.Heard(tx.Now())
 	return a, nil

@@ -25,7 +25,7 @@ func unpack(body io.Reader, put func(f despatch.File, content string) error) (re
 			return received, nil
 		}
 		if err != nil {
-			return received, invalid("the body is not a tar archive, or breaks off after %d files: %v", received.Files, err)
+			return received, invalid("the body is not a tar archive, or is truncated after %d files: %v", received.Files, err)
 		}
 		f := despatch.File{Name: strings.TrimPrefix(header.Name, "./"), Bytes: header.Size}
 		if header.Typeflag == tar.TypeDir {
@@ -38,14 +38,14 @@ func unpack(body io.Reader, put func(f despatch.File, content string) error) (re
 			return received, invalid("%.200q can't be taken: %v", f.Name, err)
 		}
 		if header.Size > despatch.MaxArchivedFile {
-			return received, problem.New(problem.CodeTooLarge, "%.200q has %d bytes; files of more than %d are sent by themselves", f.Name, header.Size, despatch.MaxArchivedFile)
+			return received, problem.New(problem.CodeTooLarge, "%.200q has %d bytes; files of more than %d bytes must be sent separately", f.Name, header.Size, despatch.MaxArchivedFile)
 		}
 		if received.Files == despatch.MaxArchived {
 			return received, problem.New(problem.CodeTooLarge, "the archive has more than %d files; send the rest in another", despatch.MaxArchived)
 		}
 		content, err := io.ReadAll(archive)
 		if err != nil {
-			return received, invalid("the archive breaks off within %.200q: %v", f.Name, err)
+			return received, invalid("the archive is truncated in %.200q: %v", f.Name, err)
 		}
 		sum := sha256.Sum256(content)
 		f.SHA256 = hex.EncodeToString(sum[:])

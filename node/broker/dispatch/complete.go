@@ -36,7 +36,7 @@ func (svc *Service) Complete(ctx context.Context, caller identity.Caller, ref id
 		return none, &problem.Problem{Code: problem.CodeInvalid, Field: "/outcome", Detail: fmt.Sprintf("%q is not an outcome: use COMPLETED, PARTIAL, FAILED or ABANDONED", c.Outcome)}
 	}
 	if len(c.Files) > MaxFiles {
-		return none, &problem.Problem{Code: problem.CodeInvalid, Field: "/files", Detail: fmt.Sprintf("%d files; at most %d are kept of one attempt", len(c.Files), MaxFiles)}
+		return none, &problem.Problem{Code: problem.CodeInvalid, Field: "/files", Detail: fmt.Sprintf("%d files; at most %d are allowed per attempt", len(c.Files), MaxFiles)}
 	}
 	if err := checkSteps(c.Steps); err != nil {
 		return none, err
@@ -121,7 +121,7 @@ func unsent(files []despatch.File, sent func(despatch.File) bool) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return text.Line(fmt.Sprintf("files that can't be read here, since they have no location and were not sent with this role and checksum before the completion: %d, as %s",
+	return text.Line(fmt.Sprintf("files that can't be read here, since they have no location and were not sent with this role and checksum before the completion: %d, such as %s",
 		len(names), strings.Join(names[:min(len(names), 3)], ", ")), 1000)
 }
 
@@ -178,11 +178,11 @@ func (svc *Service) completedBefore(ctx context.Context, caller identity.Caller,
 		return answer, err
 	}
 	if kept.Completion != "" {
-		refused = problem.New(problem.CodeConflict, "attempt %s was completed with another report; an operator can correct it", ref)
+		refused = problem.New(problem.CodeConflict, "attempt %s was already completed with a different report; an operator can correct it", ref)
 	}
 	svc.keepNotes(accounting.AddNote{
 		Ref: command.Ref, Key: accounting.Key("late-" + command.Digest()), Time: command.Recorded,
-		Text: fmt.Sprintf("refused: a completion %s that came after the end", command.Outcome),
+		Text: fmt.Sprintf("refused: a completion %s that arrived after the attempt had ended", command.Outcome),
 	})
 	return record.CompletionAnswer{}, refused
 }
@@ -199,7 +199,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	written := a.Keep(c.Files)
 	if a.overflowed && c.Manifest == nil && achieved(c) {
 		c.Outcome, c.Failure = despatch.Failed, &despatch.Failure{Code: despatch.CodeResults, Message: fmt.Sprintf(
-			"the executor has listed more than %d files, and sends no manifest: the other files are lost. Put them into an archive, or have the executor upgraded", MaxFiles)}
+			"the executor listed more than %d files without sending a manifest, so the remaining files are lost. Put them into an archive, or have the executor upgraded", MaxFiles)}
 		command.Outcome, command.Failure = accounting.Phase(c.Outcome), &accounting.Failure{Code: c.Failure.Code, Message: c.Failure.Message}
 	}
 	command.Basis = a.svc.billing.Basis(tx, s, began, until)
@@ -224,7 +224,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	tx.Record(notes...)
 	if a.results != nil && a.results.Manifest.Unlisted > 0 {
 		tx.Record(accounting.AddNote{Ref: command.Ref, Key: "unlisted", Time: command.Recorded, Text: fmt.Sprintf(
-			"the history doesn't list %d of the results; `starling files` lists all", a.results.Manifest.Unlisted)})
+			"%d result files are not listed in this history; `starling files` shows the full list", a.results.Manifest.Unlisted)})
 	}
 
 	s, next := a.decideRetry(tx, s, c, until.Sub(began))

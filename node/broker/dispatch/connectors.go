@@ -28,7 +28,7 @@ const (
 // that isn't built in where the site's configuration doesn't admit them.
 func (svc *Service) checkOrigins(builtIn bool, origins []string) error {
 	if len(origins) > maxOrigins {
-		return &problem.Problem{Code: problem.CodeInvalid, Field: "/origins", Detail: fmt.Sprintf("%d origins; at most %d are registered", len(origins), maxOrigins)}
+		return &problem.Problem{Code: problem.CodeInvalid, Field: "/origins", Detail: fmt.Sprintf("%d origins; at most %d can be registered", len(origins), maxOrigins)}
 	}
 	ranges, bad, err := outbound.ParseRanges(origins)
 	if err != nil {
@@ -37,10 +37,10 @@ func (svc *Service) checkOrigins(builtIn bool, origins []string) error {
 	for i, r := range ranges {
 		field := fmt.Sprintf("/origins/%d", i)
 		if outbound.NeverAllowed(outbound.PlainAddress(r.Network.Addr())) && r.Network.Bits() > 0 {
-			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: fmt.Sprintf("%s is unspecified, link-local, multicast or reserved: nothing there is ever connected to", r)}
+			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: fmt.Sprintf("%s is unspecified, link-local, multicast or reserved: connections to such addresses are never forwarded", r)}
 		}
 		if !builtIn && !svc.networks.Cover(r) {
-			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: fmt.Sprintf("this site doesn't forward connections to %s; its operator can admit it with connect.networks", r)}
+			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: fmt.Sprintf("this site doesn't forward connections to %s; its operator can allow them with connect.networks", r)}
 		}
 	}
 	return nil
@@ -52,10 +52,10 @@ func (svc *Service) checkOrigins(builtIn bool, origins []string) error {
 func (svc *Service) MayLead(e *store.Executor, to netip.AddrPort) error {
 	ranges, _, err := outbound.ParseRanges(e.Registration.Origins)
 	if err != nil || !ranges.Contain(to) {
-		return fmt.Errorf("%s is none of the origins that executor %s has registered", to, e.Registration.Name)
+		return fmt.Errorf("%s is not one of the origins that executor %s has registered", to, e.Registration.Name)
 	}
 	if !e.BuiltIn && !svc.networks.Contain(to) {
-		return fmt.Errorf("this site doesn't forward connections to %s; its operator can admit it with connect.networks", to)
+		return fmt.Errorf("this site doesn't forward connections to %s; its operator can allow them with connect.networks", to)
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func (a *Attempt) checkConnectors(tx *engine.Tx, updates []despatch.Update) erro
 		}
 		field := fmt.Sprintf("/updates/%d/connector", i)
 		if u.Connector == nil {
-			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: "an update of type " + u.Type + " says which connector"}
+			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: "an update of type " + u.Type + " must include a connector"}
 		}
 		if u.Type == despatch.ConnectorClosed {
 			continue
@@ -84,7 +84,7 @@ func (a *Attempt) checkConnectors(tx *engine.Tx, updates []despatch.Update) erro
 			names = append(names, u.Connector.Name)
 		}
 		if len(names) > MaxConnectors {
-			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: fmt.Sprintf("a job has at most %d connectors", MaxConnectors)}
+			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: fmt.Sprintf("a job can have at most %d connectors", MaxConnectors)}
 		}
 		if u.Connector.URL != "" {
 			if err := checkPage(*u.Connector, field); err != nil {
@@ -109,7 +109,7 @@ func checkPage(c despatch.Connector, field string) error {
 	u, err := url.Parse(c.URL)
 	local := err == nil && u.Scheme == "http" && loopback(u.Hostname())
 	if err != nil || u.Scheme != "https" && !local || u.Host == "" || u.User != nil || len(c.URL) > maxConnectorPath || c.Origin != "" {
-		return &problem.Problem{Code: problem.CodeInvalid, Field: field + "/url", Detail: fmt.Sprintf("want an https URL of at most %d bytes, and no origin", maxConnectorPath)}
+		return &problem.Problem{Code: problem.CodeInvalid, Field: field + "/url", Detail: fmt.Sprintf("must be an https URL of at most %d bytes, and can't be combined with an origin", maxConnectorPath)}
 	}
 	if !connectorName(c.Name) {
 		_, err := OriginOf(c, field) // which says how it is written
@@ -139,20 +139,20 @@ func OriginOf(c despatch.Connector, field string) (netip.AddrPort, error) {
 		return netip.AddrPort{}, &problem.Problem{Code: problem.CodeInvalid, Field: field + member, Detail: fmt.Sprintf(format, values...)}
 	}
 	if !connectorName(c.Name) {
-		return invalid("/name", "want 1 to %d letters, digits, dots, hyphens and underscores, the first a letter or a digit", maxConnectorName)
+		return invalid("/name", "must be 1 to %d letters, digits, dots, hyphens and underscores, starting with a letter or a digit", maxConnectorName)
 	}
 	scheme := SchemeOf(c.Protocol)
 	if scheme == "" {
-		return invalid("/protocol", "%q is not a protocol of a connector: use HTTP, HTTPS or TCP", c.Protocol)
+		return invalid("/protocol", "%q is not a valid connector protocol: use HTTP, HTTPS or TCP", c.Protocol)
 	}
 	authority, ok := strings.CutPrefix(c.Origin, scheme+"://")
 	to, err := netip.ParseAddrPort(strings.TrimSuffix(authority, "/"))
 	if !ok || err != nil || to.Port() == 0 || to.Addr().Zone() != "" {
-		return invalid("/origin", "want %s://, an IP address and a port, as %[1]s://172.18.0.2:8888 is; names are not taken", scheme)
+		return invalid("/origin", "must be %s:// followed by an IP address and a port, such as %[1]s://172.18.0.2:8888; host names are not allowed", scheme)
 	}
 	if p, err := url.Parse(c.Path); c.Path != "" && (err != nil || len(c.Path) > maxConnectorPath || !strings.HasPrefix(c.Path, "/") ||
 		p.EscapedPath() != c.Path || strings.HasPrefix(c.Path, "//") || path.Clean(p.Path) != strings.TrimRight(p.Path, "/") && p.Path != "/") {
-		return invalid("/path", "want a path from the root, escaped, without .., ? and #, of at most %d bytes", maxConnectorPath)
+		return invalid("/path", "must be an absolute, URL-escaped path of at most %d bytes, without '..', '?' or '#'", maxConnectorPath)
 	}
 	return netip.AddrPortFrom(to.Addr().Unmap(), to.Port()), nil
 }

@@ -25,7 +25,7 @@ func admitEngines(builtIn bool, r *despatch.Registration) {
 		if member, err := e.Check(); err != nil {
 			registered.Unusable = member + ": " + err.Error()
 		} else if e.NeedsHome() && !builtIn && r.Shared == nil {
-			registered.Unusable = cmp.Or(registered.Unusable, "it sends steps, and its executor doesn't use shared.directory")
+			registered.Unusable = cmp.Or(registered.Unusable, "it submits steps as jobs, but its executor doesn't use shared.directory")
 		}
 		registered.Name, registered.Release, registered.Unusable = text.Line(registered.Name, maxName), text.Line(registered.Release, maxName), text.Line(registered.Unusable, maxTrouble)
 	}

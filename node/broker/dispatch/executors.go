@@ -52,9 +52,9 @@ func (svc *Service) Register(ctx context.Context, caller identity.Caller, r desp
 		return answer, false, err
 	}
 	if r.Capacity == (despatch.Capacity{}) {
-		messages = append(messages, "you get no work, since you have no capacity: register how many cores, and how many GiB of memory and storage you have")
+		messages = append(messages, "this executor will get no work, since it has no capacity: register how many cores, and how many GiB of memory and storage it has")
 	} else if r.Capacity.Cores == 0 {
-		messages = append(messages, "you get no work that needs cores, since your capacity has none: register how many cores you have")
+		messages = append(messages, "this executor will get no work that needs cores, since its capacity has none: register how many cores it has")
 	}
 	if err := svc.checkOrigins(builtIn, r.Origins); err != nil {
 		return answer, false, err
@@ -106,17 +106,17 @@ func checkRegistration(r despatch.Registration) error {
 	}
 	switch {
 	case strings.TrimSpace(r.Name) == "" || len(r.Name) > maxName:
-		return invalid("/name", "an executor has a name of 1 to %d bytes", maxName)
+		return invalid("/name", "the executor's name must be 1 to %d bytes long", maxName)
 	case len(r.Instance) > maxName:
-		return invalid("/instance", "an instance has at most %d bytes", maxName)
+		return invalid("/instance", "the instance must be at most %d bytes long", maxName)
 	case len(r.Kinds) == 0 || len(r.Kinds) > maxKinds || len(r.Schemes) > maxKinds:
-		return invalid("/kinds", "an executor runs 1 to %d kinds", maxKinds)
+		return invalid("/kinds", "an executor must list 1 to %d kinds", maxKinds)
 	case len(r.Holding) > maxHolding:
-		return invalid("/holding", "%d attempts; an executor has at most %d at a time", len(r.Holding), maxHolding)
+		return invalid("/holding", "%d attempts; an executor can have at most %d at a time", len(r.Holding), maxHolding)
 	case r.LeaseSeconds < 0 || r.LeaseSeconds > maxLeaseSeconds:
-		return invalid("/leaseSeconds", "a lease has 0 (the node's own) to %d seconds", maxLeaseSeconds)
+		return invalid("/leaseSeconds", "the lease must be 1 to %d seconds, or 0 for the node's default", maxLeaseSeconds)
 	case r.MaxWalltimeSeconds < 0 || r.MaxWalltimeSeconds > int64(scheduling.MaxSpan/scheduling.Second):
-		return invalid("/maxWalltimeSeconds", "%d is no time limit; leave it out if there is none", r.MaxWalltimeSeconds)
+		return invalid("/maxWalltimeSeconds", "%d is not a valid time limit; leave it out if there is none", r.MaxWalltimeSeconds)
 	case len(r.ListedImages) > despatch.MaxListedImages:
 		return invalid("/listedImages", "%d images; at most %d", len(r.ListedImages), despatch.MaxListedImages)
 	case len(r.ImageDirectories) > maxKinds:
@@ -130,7 +130,7 @@ func checkRegistration(r despatch.Registration) error {
 	case len(r.Expected) > maxExpected:
 		return invalid("/expected", "%d levels; at most %d", len(r.Expected), maxExpected)
 	case !slices.IsSortedFunc(r.Expected, func(x, y despatch.Level) int { return x.From.Compare(y.From) }):
-		return invalid("/expected", "the levels aren't in the order of their times")
+		return invalid("/expected", "the levels must be in chronological order")
 	case len(r.Windows) > scheduling.MaxWindows:
 		return invalid("/windows", "%d windows; at most %d", len(r.Windows), scheduling.MaxWindows)
 	}
@@ -157,16 +157,16 @@ func checkRegistration(r despatch.Registration) error {
 	}
 	for i, pattern := range r.Images {
 		if strings.TrimSpace(pattern) == "" || len(pattern) > imagename.MaxLocation {
-			return invalid(fmt.Sprintf("/images/%d", i), "a pattern has 1 to %d bytes", imagename.MaxLocation)
+			return invalid(fmt.Sprintf("/images/%d", i), "a pattern must be 1 to %d bytes long", imagename.MaxLocation)
 		}
 	}
 	for i, k := range slices.Concat(r.Kinds, r.Schemes) {
 		if k == "" || len(k) > 500 {
-			return invalid(fmt.Sprintf("/kinds/%d", i), "a kind is a URI of 1 to 500 bytes")
+			return invalid(fmt.Sprintf("/kinds/%d", i), "a kind must be a URI of 1 to 500 bytes")
 		}
 	}
 	if len(r.Machines) > maxMachines {
-		return invalid("/machines", "%d sizes of machines; at most %d: leave out sizes that fit within another size", len(r.Machines), maxMachines)
+		return invalid("/machines", "%d machine sizes; at most %d are allowed: leave out sizes that fit within another size", len(r.Machines), maxMachines)
 	}
 	for i, c := range slices.Concat([]despatch.Capacity{r.Capacity}, r.Machines) {
 		path := "/capacity"
@@ -193,7 +193,7 @@ func (svc *Service) register(tx *engine.Tx, caller identity.Caller, builtIn bool
 		return known, false, svc.renew(tx, known, r)
 	}
 	if len(svc.booking.Executors(tx)) >= maxExecutors {
-		return nil, false, problem.New(problem.CodeLimit, "this node has %d executors, and takes no more", maxExecutors)
+		return nil, false, problem.New(problem.CodeLimit, "this node has %d executors, which is the maximum", maxExecutors)
 	}
 	now := tx.Now()
 	record := &store.Executor{ID: svc.Mint.New(now), Owner: caller.User, BuiltIn: builtIn, Registration: r, Seen: now}

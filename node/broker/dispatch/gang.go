@@ -336,7 +336,7 @@ func checkFabric(f *despatch.Fabric) error {
 	}
 	if _, err := netip.ParseAddr(f.Address); err != nil || len(f.Machines) > 0 || f.Network == "" || len(f.Network) > maxTrouble {
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "/fabric", Detail: fmt.Sprintf(
-			"a fabric has either up to %d sizes of machines, or a network of at most %d bytes and an IP address", maxMachines, maxTrouble)}
+			"a fabric must have either up to %d machine sizes, or a network of at most %d bytes and an IP address", maxMachines, maxTrouble)}
 	}
 	return nil
 }

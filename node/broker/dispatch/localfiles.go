@@ -38,7 +38,7 @@ func (svc *Service) chooseLocalFiles(ctx context.Context, h booking.Handover, as
 	}
 	*command = local.Restore(*command, atSite)
 	if len(atSite) > 0 && h.Rank == 0 {
-		svc.warn(s, "the job gets the site's "+tree.Some(atSite)+", not the copy that you have sent")
+		svc.warn(s, "the job gets the site's "+tree.Some(atSite)+", not the copy that you uploaded")
 	}
 	return nil
 }
@@ -78,5 +78,5 @@ func adviceOnLocalFiles(failure *despatch.Failure) []string {
 	if !strings.Contains(failure.Message, "Read-only file system") {
 		return nil
 	}
-	return []string{"your local files are read-only in the job; with --script-only, the command names the site's files"}
+	return []string{"your local files are read-only in the job; with --script-only, the command refers to the site's files"}
 }

@@ -65,7 +65,7 @@ func (svc *Service) checkManifest(ref identity.UUID, attempt store.AttemptRef, m
 		return totals, err
 	}
 	if m.Pack.Bytes != totals.Packed {
-		err = fmt.Errorf("the pack has %d bytes, and its files have %d", m.Pack.Bytes, totals.Packed)
+		err = fmt.Errorf("the pack has %d bytes, but its files add up to %d", m.Pack.Bytes, totals.Packed)
 	}
 	return totals, errors.Join(err, pack.Close())
 }

@@ -22,7 +22,7 @@ const maxUnwanted = 100
 // lost. It returns those of them that the executor is to stop.
 func (svc *Service) Hold(ctx context.Context, caller identity.Caller, id identity.UUID, holding []string) (unwanted []string, err error) {
 	if len(holding) > maxHolding {
-		return nil, problem.New(problem.CodeInvalid, "%d attempts; an executor has at most %d at a time", len(holding), maxHolding)
+		return nil, problem.New(problem.CodeInvalid, "%d attempts; an executor can have at most %d at a time", len(holding), maxHolding)
 	}
 	if err := svc.Engine.Writable(); err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ func checkType(u despatch.Update, field string) error {
 	if slices.Contains(updateTypes, u.Type) {
 		return nil
 	}
-	return &problem.Problem{Code: problem.CodeInvalid, Field: field + "/type", Detail: fmt.Sprintf("%.40q is no type of update: it is one of %s%s",
+	return &problem.Problem{Code: problem.CodeInvalid, Field: field + "/type", Detail: fmt.Sprintf("%.40q is not a valid update type: use one of %s%s",
 		u.Type, strings.Join(updateTypes, ", "), text.DidYouMean(u.Type, updateTypes))}
 }
 

@@ -32,7 +32,7 @@ func (svc *Service) Receive(ctx context.Context, caller identity.Caller, ref ide
 		return none, err
 	}
 	if svc.Uploads == nil || svc.Uploads.Space == 0 {
-		return none, problem.New(problem.CodeTooLarge, "this node keeps no files of other machines")
+		return none, problem.New(problem.CodeTooLarge, "this node doesn't store files from other machines")
 	}
 	var a *Attempt
 	var limit int64
@@ -143,17 +143,17 @@ func checkPiece(p despatch.Piece) error {
 	switch {
 	case p.Archive:
 	case p.Name == "" || len(p.Name) > maxFileName || strings.ContainsRune(p.Name, 0):
-		return invalid("name", fmt.Sprintf("a file has a name of 1 to %d bytes", maxFileName))
+		return invalid("name", fmt.Sprintf("the file name must be 1 to %d bytes long", maxFileName))
 	case slices.Contains(strings.Split(p.Name, "/"), ".."):
 		return invalid("name", "the name leads out of the work directory: write it without ..")
 	case !slices.Contains([]string{despatch.RoleOutput, despatch.RoleStdout, despatch.RoleStderr, despatch.RoleManifest, despatch.RolePack}, p.Role):
-		return invalid("role", fmt.Sprintf("%q is not a role of a file: use output, stdout, stderr, manifest, pack or checkpoint", p.Role))
+		return invalid("role", fmt.Sprintf("%q is not a valid file role: use output, stdout, stderr, manifest, pack or checkpoint", p.Role))
 	case p.Offset < 0:
 		return invalid("offset", "the offset of a piece must not be negative")
 	case p.Bytes < 0:
 		return invalid("bytes", "the size of a file must not be negative")
 	case p.SHA256 != "" && !blob.Checksum(p.SHA256):
-		return invalid("sha256", "want 64 lower-case hexadecimal digits")
+		return invalid("sha256", "must be 64 lower-case hexadecimal digits")
 	}
 	return nil
 }
@@ -164,12 +164,12 @@ func receiveProblem(err error) error {
 	case errors.Is(err, blob.ErrBusy):
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: err.Error() + "; try again when it has ended", RetryAfter: time.Second}
 	case errors.Is(err, blob.ErrFull):
-		detail := "this node keeps no more files for now: " + err.Error()
+		detail := "this node can't store any more files for now: " + err.Error()
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: detail, RetryAfter: 30 * time.Second}
 	case errors.Is(err, blob.ErrTooLarge):
 		return problem.New(problem.CodeTooLarge, "%v; a job's files may take as much space as the job's --storage, or 1 GiB if that is more", err)
 	case errors.Is(err, blob.ErrDiffers):
-		return &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: err.Error() + "; it was discarded, upload it again"}
+		return &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: err.Error() + "; it was discarded, so upload it again"}
 	}
 	return err
 }

@@ -150,7 +150,7 @@ func RecordCompletion(ref identity.UUID, c despatch.Completion, now scheduling.I
 		r.Quality = append(r.Quality, accounting.Quality{ID: q.ID, Value: q.Value, Description: q.Description})
 	}
 	if r.Time == 0 {
-		return r, &problem.Problem{Code: problem.CodeInvalid, Field: "/time", Detail: "the time of the completion is missing"}
+		return r, &problem.Problem{Code: problem.CodeInvalid, Field: "/time", Detail: "the completion time is missing"}
 	}
 	if err := accounting.Fits(r, maxReportedBytes); err != nil {
 		return r, &problem.Problem{Code: problem.CodeInvalid, Detail: whyNot(err)}

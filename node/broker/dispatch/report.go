@@ -192,7 +192,7 @@ func checkUpdates(updates []despatch.Update) error {
 			return err
 		}
 		if u.Bytes < 0 {
-			return &problem.Problem{Code: problem.CodeInvalid, Field: fmt.Sprintf("/updates/%d/bytes", i), Detail: "the size of data must not be negative"}
+			return &problem.Problem{Code: problem.CodeInvalid, Field: fmt.Sprintf("/updates/%d/bytes", i), Detail: "the data size must not be negative"}
 		}
 		if u.Step != nil {
 			if err := u.Step.Check(); err != nil {
@@ -209,7 +209,7 @@ func checkUpdates(updates []despatch.Update) error {
 			return &problem.Problem{Code: problem.CodeInvalid, Field: fmt.Sprintf("/updates/%d", i), Detail: whyNot(err)}
 		}
 		if size := sizeOfUpdate(command.Updates[0]); size > maxUpdateBytes {
-			return problem.New(problem.CodeInvalid, "update %q has some %d bytes; at most %d are recorded of one: send its files in several updates", u.Key, size, maxUpdateBytes)
+			return problem.New(problem.CodeInvalid, "update %q is about %d bytes, but the limit is %d per update: send its files in several updates", u.Key, size, maxUpdateBytes)
 		}
 	}
 	return nil
@@ -225,7 +225,7 @@ func (a *Attempt) take(tx *engine.Tx, fresh []despatch.Update, digests []uint64)
 	a.heardOf, a.firstHeard = now, cmp.Or(a.firstHeard, now)
 	if len(digests) > 0 && len(a.Seen) == MaxUpdates { // with the last of them, and so once
 		fresh = append(fresh, despatch.Update{Key: "last-line", Type: despatch.LogLine, Time: now.Time(),
-			Message: fmt.Sprintf("there have been %d reports of this attempt: further lines of its log are not kept", MaxUpdates)})
+			Message: fmt.Sprintf("this attempt has sent %d reports, so further log lines are not kept", MaxUpdates)})
 	}
 	updates := make([]accounting.Update, 0, len(fresh))
 	var passing []engine.Event

@@ -73,7 +73,7 @@ func valueOf(costs []store.Amount, kind string) float64 {
 func (l *limits) exceeded(s *store.Session, soFar store.Requeued) string {
 	for _, limit := range l.costs {
 		if total := valueOf(soFar.Costs, limit.Type) + valueOf(s.Costs, limit.Type); total > *limit.Max {
-			return fmt.Sprintf("with another attempt the job could cost %.4g, and its maximum is %.4g", total, *limit.Max)
+			return fmt.Sprintf("with another attempt the job could cost %.4g, but its maximum is %.4g", total, *limit.Max)
 		}
 	}
 	return ""

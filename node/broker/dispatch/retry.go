@@ -66,7 +66,7 @@ func (svc *Service) bookRetry(tx *engine.Tx, s *store.Session, r retry, c despat
 	case !r.more.IsZero():
 		svc.tryWithMore(tx, s, r.more, ran)
 	case r.excused:
-		svc.tryAgain(tx, s, reasonOf(c)+", which is the site's fault and isn't counted", svc.excusedPause(tx, s))
+		svc.tryAgain(tx, s, reasonOf(c)+"; this is the site's fault and isn't counted against the job's attempts", svc.excusedPause(tx, s))
 	default:
 		svc.tryAgain(tx, s, reasonOf(c), veto(s, c))
 	}
@@ -163,7 +163,7 @@ func (svc *Service) awaitInput(tx *engine.Tx, s *store.Session, why string) {
 	s = tx.Change(s, excuseUnheard)
 	s = svc.tryAgain(tx, s, why+", and is neither counted nor charged", min(firstPause*scheduling.Span(s.Unheard), mostPause))
 	if s.In(store.Waiting) && s.Obstacle == nil {
-		down := verdict.Because(verdict.InputDown, "the node that has one of its inputs doesn't answer")
+		down := verdict.Because(verdict.InputDown, "the node that has one of its inputs isn't responding")
 		down.Until = s.NotBefore
 		svc.booking.SetAside(tx, s, down)
 	}
@@ -241,7 +241,7 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 		next = "it is back in the queue"
 	}
 	if s.Obstacle != nil {
-		next = "it waits for its next start"
+		next = "it is waiting to start again"
 	}
 	return tx.Change(s, func(s *store.Session) {
 		store.Tell(s, now, ivoa.LevelWarn, "attempt {attempt} {reason}; "+next, "attempt", strconv.Itoa(s.Attempt.Number), "reason", why,
@@ -294,7 +294,7 @@ func (a *Attempt) obstacle(s *store.Session, c despatch.Completion, soFar store.
 	case stuck:
 		return "no new state has arrived from $STARLING_CHECKPOINT, so the job would only repeat its work"
 	case soFar.Count > maxRequeues:
-		return fmt.Sprintf("it was requeued %d times already; ask for more time", maxRequeues)
+		return fmt.Sprintf("it has already been requeued %d times; ask for more time", maxRequeues)
 	}
 	return a.limits.exceeded(s, soFar)
 }
@@ -320,7 +320,7 @@ func (a *Attempt) more(tx *engine.Tx, s *store.Session, c despatch.Completion) (
 		return s, more
 	}
 	return tx.Change(s, func(s *store.Session) {
-		store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is not tried again with more memory or time: {reason}", "reason", obstacle)
+		store.Tell(s, tx.Now(), ivoa.LevelWarn, "it won't be retried with more memory or time: {reason}", "reason", obstacle)
 	}), wire.Change{}
 }
 

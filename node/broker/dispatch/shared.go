@@ -28,7 +28,7 @@ func (svc *Service) checkShared(r *despatch.Registration) error {
 	case theirs.Directory != ours.Directory:
 		wrong = fmt.Sprintf("shared.directory is %s at this node, and must be the same path at the executor", ours.Directory)
 	case subtle.ConstantTimeCompare([]byte(theirs.Marker), []byte(ours.Marker)) != 1:
-		wrong = fmt.Sprintf("the executor's %s is another directory than the node's: their files \"marker\" differ. Is its file system mounted there?", ours.Directory)
+		wrong = fmt.Sprintf("the executor's %s is not the same directory as the node's: their \"marker\" files differ. Is its file system mounted there?", ours.Directory)
 	default:
 		r.Shared = &despatch.Shared{Directory: ours.Directory, Outage: text.Line(theirs.Outage, maxTrouble), Lacks: text.Line(theirs.Lacks, maxTrouble)}
 		return nil

@@ -81,7 +81,7 @@ func (svc *Service) JoinShell(ctx context.Context, caller identity.Caller, ref i
 	case err != nil:
 		return nil, err
 	case p == nil:
-		return nil, problem.New(problem.CodeGone, "nobody waits for shell %.40q", id)
+		return nil, problem.New(problem.CodeGone, "no client is waiting for shell %.40q", id)
 	}
 	return p.deliver, nil
 }

@@ -35,7 +35,7 @@ func (svc *Service) hungUp(tx *engine.Tx, e *booking.Executor) {
 	e.HungUp = at
 	tx.At(at.Add(booking.HungUpFor), func(tx *engine.Tx) {
 		if e.HungUp == at && !e.Available(tx.Now()) && svc.booking.Executors(tx)[e.ID] == e {
-			svc.booking.Vacate(tx, e.Pool, "its executor doesn't answer")
+			svc.booking.Vacate(tx, e.Pool, "its executor isn't responding")
 		}
 	})
 }

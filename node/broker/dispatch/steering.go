@@ -22,7 +22,7 @@ func (a *Attempt) steer(tx *engine.Tx, s *store.Session, c despatch.Completion) 
 		svc := a.svc
 		tx.At(now.Add(scheduling.FailsAtOnce), func(tx *engine.Tx) { svc.lookForWorkingRun(tx, p, array) })
 		return tx.Change(s, func(s *store.Session) {
-			store.Tell(s, now, ivoa.LevelWarn, "several runs in a row have failed at once on this machine of {site}; the array now prefers other machines", "site", string(svc.Name))
+			store.Tell(s, now, ivoa.LevelWarn, "several runs in a row have failed immediately on this machine of {site}; the array now prefers other machines", "site", string(svc.Name))
 		})
 	}
 	return s

@@ -15,7 +15,7 @@ import (
 // checkSteps refuses what makes no sense of how a task's steps went.
 func checkSteps(steps []despatch.Step) error {
 	if len(steps) > despatch.MaxSteps {
-		return &problem.Problem{Code: problem.CodeInvalid, Field: "/steps", Detail: fmt.Sprintf("%d steps; a task has at most %d", len(steps), despatch.MaxSteps)}
+		return &problem.Problem{Code: problem.CodeInvalid, Field: "/steps", Detail: fmt.Sprintf("%d steps; a task can have at most %d", len(steps), despatch.MaxSteps)}
 	}
 	for i, step := range steps {
 		if err := step.Check(); err != nil {

@@ -36,7 +36,7 @@ func (svc *Service) authorise(ctx context.Context, s *store.Session, asked *ivoa
 		return errWithheld
 	}
 	if err != nil {
-		svc.giveUp(s.Attempt.Ref, "couldn't start: the tokens for its data couldn't be kept")
+		svc.giveUp(s.Attempt.Ref, "couldn't start: the tokens for its data couldn't be stored")
 		return err
 	}
 	for _, action := range sequence {
@@ -64,7 +64,7 @@ func (svc *Service) checkRunTokens(builtIn bool, kinds []string) error {
 	for i, kind := range kinds {
 		if service, is := despatch.RunTokenOf(kind); is && !builtIn && !svc.Credentials.ForPrograms(service) {
 			return &problem.Problem{Code: problem.CodeInvalid, Field: fmt.Sprintf("/kinds/%d", i),
-				Detail: fmt.Sprintf("this site gives executors no tokens of its users for %s; its operator can allow it with dataTokens[].programs", service)}
+				Detail: fmt.Sprintf("this site doesn't give executors its users' tokens for %s; its operator can allow it with dataTokens[].programs", service)}
 		}
 	}
 	return nil
@@ -72,9 +72,9 @@ func (svc *Service) checkRunTokens(builtIn bool, kinds []string) error {
 
 // errWithheld says that a session isn't handed over: nobody has heard of its
 // attempt.
-var errWithheld = errors.New("the job waits for tokens, or has failed because it had none")
+var errWithheld = errors.New("the job is waiting for tokens, or has failed because it had none")
 
-var errNoTokens = &credentials.Error{Cause: errors.New("the data need a token, and this site keeps none for the job")}
+var errNoTokens = &credentials.Error{Cause: errors.New("the data need a token, but this site has none for the job")}
 
 // Tokens gets those that were lent for a session, if any were.
 func (svc *Service) Tokens(ctx context.Context, s *store.Session) (credentials.Tokens, error) {

@@ -36,7 +36,7 @@ func (svc *Service) Withdraw(ctx context.Context, job *store.Session) error {
 			return nil
 		}
 		if !backoff.Sleep(ctx, 100*time.Millisecond) {
-			return problem.New(problem.CodeUnavailable, "the job waits in a batch system, which hasn't given it back yet; try again")
+			return problem.New(problem.CodeUnavailable, "the job is waiting in a batch system, which hasn't released it yet; try again")
 		}
 	}
 }
@@ -60,7 +60,7 @@ func (svc *Service) withdraw(tx *engine.Tx, s *store.Session) *store.Session {
 		store.Fire(s, store.EventStop, tx.Now())
 	})
 	a := svc.state(tx).attempts[s.Attempt.Ref]
-	a.orderDurably(tx, despatch.Stop{Reason: despatch.StopPreempted, Message: "the node takes the job back", Deadline: a.StopBy(s)})
+	a.orderDurably(tx, despatch.Stop{Reason: despatch.StopPreempted, Message: "the node is withdrawing the job", Deadline: a.StopBy(s)})
 	return s
 }
 

@@ -51,7 +51,7 @@ func whyNoUsage(s *store.Session) string {
 	case s.Attempt.Running == 0 && !s.Attempt.Ended:
 		return "The job has not run."
 	case !s.Attempt.Ended:
-		return "No measurement has arrived yet. Some sites measure nothing."
+		return "No measurement has arrived yet. Some sites don't measure usage."
 	}
 	return "Not measured: the job was too short, or its site doesn't measure usage."
 }

@@ -76,7 +76,7 @@ func (svc *Service) absent(view accounting.View, id identity.UUID) (*store.Sessi
 	case peer.Alive && s.Deferred != nil:
 		say(ivoa.LevelInfo, store.MessageAbsent, "it is being assigned to a site")
 	case peer.Alive:
-		say(ivoa.LevelInfo, store.MessageAbsent, "it is leaving {site}, once a majority of the sites has recorded that")
+		say(ivoa.LevelInfo, store.MessageAbsent, "it is leaving {site} as soon as a majority of the sites has recorded the move")
 	case peer.Since.IsZero():
 		say(ivoa.LevelWarn, store.MessageAbsent, "{site} is unreachable; this is the job's last known state")
 	default:

@@ -73,7 +73,7 @@ func (svc *Service) Update(ctx context.Context, caller identity.Caller, id ident
 		return svc.decided(ctx, caller, permissionFor(phase), id, func(tx *engine.Tx, found *store.Session) (err error) {
 			if found.In(store.StageOffered) && tx.Now() >= found.Expires {
 				svc.booking.ExpireOffer(tx, found.ID)
-				expired = problem.New(problem.CodeConflict, "the offer expired at %s; ask again for new offers", ivoa.FormatInstant(found.Expires.Time()))
+				expired = problem.New(problem.CodeConflict, "the offer expired at %s; request new offers", ivoa.FormatInstant(found.Expires.Time()))
 				return nil
 			}
 			s, err = svc.Decide(tx, caller, found, phase, f, brought)
@@ -134,7 +134,7 @@ func phaseOf(update ivoa.Update) (ivoa.SessionPhase, error) {
 	case *ivoa.StringValueUpdate:
 		value = u.Value
 	case *ivoa.IntegerValueUpdate, *ivoa.IntegerDeltaUpdate:
-		return "", &problem.Problem{Code: problem.CodeInvalid, Field: "/path", Detail: fmt.Sprintf("%q can't be changed by a number; meta.options lists what can be changed", update.UpdatePath())}
+		return "", &problem.Problem{Code: problem.CodeInvalid, Field: "/path", Detail: fmt.Sprintf("%q can't be set to a number; meta.options lists what can be changed", update.UpdatePath())}
 	default:
 		return "", &problem.Problem{Code: problem.CodeInvalid, Field: "/kind", Detail: "this kind of update is unknown; use " + ivoa.KindEnumValueUpdate}
 	}
@@ -209,7 +209,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	}
 	start := max(s.Plan.Start, now)
 	if start > max(s.Plan.Latest, s.Plan.Start) {
-		return nil, problem.New(problem.CodeConflict, "the job had to start by %s, which has passed; ask again for new offers",
+		return nil, problem.New(problem.CodeConflict, "the job had to start by %s, which has passed; request new offers",
 			ivoa.FormatInstant(s.Plan.Latest.Add(s.Plan.Preparing).Time()))
 	}
 	plan := s.Plan.StartingAt(start)
@@ -217,7 +217,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 		return nil, err
 	}
 	if owner := string(s.Owners.User.ID); s.Kind == ivoa.KindWorkflow && did.Caller.User != owner {
-		return nil, problem.New(problem.CodeForbidden, "the engine of job %s asks on behalf of %s, who alone can accept it", s.ID, owner)
+		return nil, problem.New(problem.CodeForbidden, "the engine of job %s submits steps on behalf of %s, so only that user can accept the job", s.ID, owner)
 	}
 	paid, err := svc.pay(tx, s, plan, f)
 	if err != nil {
@@ -225,7 +225,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	}
 	shared := p.SharesRoom(set, s)
 	if err := p.Accept(tx, s, plan); err != nil {
-		return nil, problem.New(problem.CodeConflict, "the site has lost the capacity that this offer held (%v); ask again for new offers", err)
+		return nil, problem.New(problem.CodeConflict, "the site has lost the capacity that this offer held (%v); request new offers", err)
 	}
 	accepted := tx.Change(s, func(s *store.Session) {
 		paid.apply(s, did.Caller, now)

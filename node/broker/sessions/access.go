@@ -273,14 +273,14 @@ func (svc *Service) entered(tx *engine.Tx, secret string, id identity.UUID, conn
 		svc.keepLinks(tx, id, slices.Delete(open, at, at+1))
 		return s, l, nil
 	}
-	return nil, link{}, problem.New(problem.CodeGone, "this link was used before, or is more than a minute old; get a new one with starling connect")
+	return nil, link{}, problem.New(problem.CodeGone, "this link has already been used, or is more than a minute old; get a new one with starling connect")
 }
 
 // mayLend: data are read with a token that is got in exchange for their reader's
 // own, and not for that of an operator who acts for her.
 func mayLend(caller identity.Caller, s *store.Session) error {
 	if owner := string(s.Owners.User.ID); caller.User != owner {
-		return problem.New(problem.CodeForbidden, "the data of job %s are read with a token of %s, who alone can accept it", s.ID, owner)
+		return problem.New(problem.CodeForbidden, "the data of job %s are read with a token belonging to %s, so only that user can accept the job", s.ID, owner)
 	}
 	return nil
 }
@@ -292,7 +292,7 @@ func (svc *Service) mayOpenShell(did audit.Event, s *store.Session) error {
 		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "only the owner of job %s can open a shell in it", s.ID))
 	}
 	if did.Rule = svc.Policy().RuleOnCommands(); did.Rule != "" {
-		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "%s opens no shells, because it restricts the commands that jobs run (rule %s)", svc.Name, did.Rule))
+		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "%s doesn't allow shells, because it restricts the commands that jobs run (rule %s)", svc.Name, did.Rule))
 	}
 	return nil
 }
@@ -312,7 +312,7 @@ func (svc *Service) whose(caller identity.Caller, asked string) (string, error) 
 // whoseQueue is whose for the queue and the shares, which the engine of a workflow doesn't see.
 func (svc *Service) whoseQueue(caller identity.Caller, asked string) (string, error) {
 	if !caller.Run.IsZero() {
-		return "", problem.New(problem.CodeForbidden, "the token of a workflow's engine doesn't show the queue")
+		return "", problem.New(problem.CodeForbidden, "a workflow engine's token can't be used to view the queue")
 	}
 	return svc.whose(caller, asked)
 }
@@ -361,7 +361,7 @@ func (svc *Service) Anywhere(ctx context.Context, caller identity.Caller, id ide
 	case fanout.HasNone(err):
 		return nil, problem.Missing("session", id)
 	case err != nil:
-		return nil, problem.New(problem.CodeUnavailable, "%s, which has job %s, doesn't answer: %v", at.Node, id, err)
+		return nil, problem.New(problem.CodeUnavailable, "%s, which has job %s, isn't responding: %v", at.Node, id, err)
 	}
 	return s, nil
 }

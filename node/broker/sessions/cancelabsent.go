@@ -49,7 +49,7 @@ func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *
 }
 
 func errJustMoved() error {
-	return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: "the job is not cancelled: it has just moved, or its site is back; try again"}
+	return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: "the job was not cancelled: it has just moved, or its site is back; try again"}
 }
 
 // witnessTimeout is how long a cancel waits for a second site to find the job's site silent. That takes about 3 s.
@@ -75,7 +75,7 @@ func (svc *Service) awaitCustodianOrWitness(ctx context.Context, caller identity
 		}
 		if !backoff.Sleep(soon, absentPoll) {
 			return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: string(k.Custodian()) +
-				" hasn't confirmed the cancel, and no second site has reported it unreachable; try again, here or at another node"}
+				" hasn't confirmed the cancellation, and no second site has reported it unreachable; try again, here or at another node"}
 		}
 	}
 }
@@ -114,7 +114,7 @@ func (svc *Service) recordClose(ctx context.Context, caller identity.Caller, s *
 	defer cancel()
 	if svc.Barrier(soon) != nil {
 		return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second,
-			Detail: "the cancel is stored at " + string(svc.Name) + ", which can't reach a majority of the sites; repeat the cancel if the job's site comes back before that majority does"}
+			Detail: "the cancellation is stored at " + string(svc.Name) + ", which can't reach a majority of the sites; cancel again if the job's site comes back before that majority does"}
 	}
 	return nil
 }

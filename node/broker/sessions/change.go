@@ -35,7 +35,7 @@ func changeOf(update ivoa.Update) (c wire.Change, err error) {
 		return c, &problem.Problem{Code: problem.CodeInvalid, Field: "/kind", Detail: wire.PathChange + " is changed by a " + ivoa.KindStringValueUpdate}
 	}
 	if json.Unmarshal([]byte(u.Value), &c, json.RejectUnknownMembers(true)) != nil || c.IsZero() {
-		err = errors.New(`want JSON with cores, memory, storage, duration or sites, as {"memory": {"min": 8, "max": 8}}`)
+		err = errors.New(`the body must be JSON with cores, memory, storage, duration or sites, such as {"memory": {"min": 8, "max": 8}}`)
 	} else {
 		err = c.Check()
 	}
@@ -227,7 +227,7 @@ func (svc *Service) changeRuns(ctx context.Context, caller identity.Caller, arra
 		return changing.Wait()
 	})
 	if err != nil {
-		return problem.New(problem.CodeConflict, "the array was changed, but not all of its runs that wait; try again (%s)", cmp.Or(problem.Reason(err), err.Error()))
+		return problem.New(problem.CodeConflict, "the array was changed, but not all of its runs that are waiting; try again (%s)", cmp.Or(problem.Reason(err), err.Error()))
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func (r *Results) Changes() (filestore.Changes, error) {
 	if r.results == nil || r.results.Manifest.Changes == nil {
 		totals, err := r.Totals()
 		if err == nil && totals.Entries > 0 {
-			err = problem.New(problem.CodeConflict, "the executor of %s hasn't listed what it changed in its directory: download its files, and go on with --fresh-workdir", c.Job)
+			err = problem.New(problem.CodeConflict, "the executor of %s hasn't listed what it changed in its directory: download its files, and continue with --fresh-workdir", c.Job)
 		}
 		return c, err
 	}

@@ -66,7 +66,7 @@ func (svc *Service) DeleteResults(
 func (svc *Service) deletable(s *store.Session) error {
 	switch {
 	case s.Array != nil:
-		return problem.New(problem.CodeConflict, "job %s is an array, and its results are those of its runs: name a run at each site, with siblings=true", s.ID)
+		return problem.New(problem.CodeConflict, "job %s is an array, so its results belong to its runs; to delete them, send one request per site for any run at that site, with siblings=true", s.ID)
 	case s.Delivery != nil:
 		return errBeingSent(s.ID)
 	case !store.Terminal(s.Phase):
@@ -165,7 +165,7 @@ func (svc *Service) markDeleted(tx *engine.Tx, d *deletion) error {
 }
 
 // AsNewJob follows the advice to rerun a job whose results are gone. The jobs after it still name the old one.
-const AsNewJob = "as a new job. In a chain, then rerun each later step in order, and continue from the last new job"
+const AsNewJob = "as a new job. If it is part of a chain, then rerun each later step in order, and continue from the last new job"
 
 // rerunFor returns the arguments of the rerun that makes the results of a session again.
 func rerunFor(s *store.Session) string {
@@ -180,7 +180,7 @@ func resultsDeleted(s *store.Session) error {
 	for _, m := range s.Messages {
 		if m.Kind == ivoa.MessageResultsDeleted {
 			return problem.New(problem.CodeGone,
-				"the results of job %s were deleted by %s at %s; `starling rerun %s` makes them again %s",
+				"the results of job %s were deleted by %s at %s; `starling rerun %s` recreates them %s",
 				s.ID, m.Values["user"], m.Values["time"], rerunFor(s), AsNewJob)
 		}
 	}

@@ -127,7 +127,7 @@ func (svc *Service) madeBefore(ctx context.Context, caller identity.Caller, key 
 		return nil, nil
 	}
 	if len(key) > maxKey {
-		return nil, problem.New(problem.CodeInvalid, "an Idempotency-Key has at most %d bytes", maxKey)
+		return nil, problem.New(problem.CodeInvalid, "an Idempotency-Key must be at most %d bytes long", maxKey)
 	}
 	var id identity.UUID
 	if err := svc.Store.View(func(tx *store.Tx) error {

@@ -30,7 +30,7 @@ func extends(update ivoa.Update) bool {
 func extend(ctx context.Context, svc *Service, caller identity.Caller, id identity.UUID, update ivoa.Update) (*ivoa.Session, error) {
 	u, ok := update.(*ivoa.StringValueUpdate)
 	if !ok {
-		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/kind", Detail: "a duration is changed by a " + ivoa.KindStringValueUpdate}
+		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/kind", Detail: "to change the duration, use an update of kind " + ivoa.KindStringValueUpdate}
 	}
 	length, err := ivoa.ParseDuration(u.Value)
 	if err != nil {
@@ -109,7 +109,7 @@ func mayGrow(tx *engine.Tx, s *store.Session, a *dispatch.Attempt) error {
 	case s.Array != nil || store.Repeats(s):
 		return problem.New(problem.CodeConflict, "a job that is run several times can't be extended")
 	case len(s.Added) >= mostAdded:
-		return problem.New(problem.CodeConflict, "the job has been extended %d times, and can't be again", mostAdded)
+		return problem.New(problem.CodeConflict, "the job has been extended %d times, which is the maximum", mostAdded)
 	case !s.In(store.Waiting | store.StageDeferred):
 		return a.MayLengthen(tx, s)
 	}

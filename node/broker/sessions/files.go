@@ -69,7 +69,7 @@ func isOutput(f despatch.File) bool { return f.Role == "" || f.Role == despatch.
 func (svc *Service) OpenFile(_ context.Context, caller identity.Caller, id identity.UUID, name string, attempt ...identity.UUID) (io.ReadSeekCloser, File, error) {
 	return svc.openIn(caller, id, attempt, func(r *Results) (io.ReadSeekCloser, File, error) {
 		if !tree.Within(name, r.only) {
-			return nil, File{}, problem.New(problem.CodeForbidden, "of the files of job %s, only those in %s/ are shared", id, r.only)
+			return nil, File{}, problem.New(problem.CodeForbidden, "job %s shares only the files in %s/", id, r.only)
 		}
 		if r.manifestFile == nil {
 			f, found, err := r.row(despatch.File{Name: name})

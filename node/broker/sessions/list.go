@@ -113,7 +113,7 @@ func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, 
 			nodes = append(nodes, k.Node)
 		case svc.KeepsSessions() && !k.Since.IsZero():
 			absent = append(absent, k.Node)
-			template := "{site} is unreachable since {since}: its jobs have their last known phase, and some may be missing"
+			template := "{site} is unreachable since {since}: its jobs are shown with their last known phase, and some may be missing"
 			messages = append(messages, ivoa.NewMessage(now, ivoa.LevelWarn, MessageMissing, template, "site", string(k.Node), "since", ivoa.FormatInstant(k.Since)))
 		default:
 			absent = append(absent, k.Node)
@@ -152,7 +152,7 @@ func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, 
 		one, err := svc.absentSessions(ctx, caller, scope, node, filter, before, limit)
 		if err != nil {
 			svc.Log.WarnContext(ctx, "sessions can't be listed from the record", "node", node, "error", err)
-			missing(cmp.Or(node, "sites that they move between"), ivoa.LevelWarn, "the record can't be read")
+			missing(cmp.Or(node, "sites that they move between"), ivoa.LevelWarn, "the federation's record can't be read")
 		}
 		lists = append(lists, one)
 	}
@@ -180,7 +180,7 @@ func askAll(ctx context.Context, network site.Network, caller identity.Caller, f
 	for _, answer := range network.Sessions(ctx, caller, list, nodes) {
 		var f *fanout.Fault
 		if filter.Proposal != "" && errors.As(answer.Err, &f) && f.Status == http.StatusBadRequest {
-			answer.Err = &fanout.Fault{Kind: fanout.Broken, Detail: "its release can't list jobs by proposal"}
+			answer.Err = &fanout.Fault{Kind: fanout.Broken, Detail: "its version of Starling can't list jobs by proposal"}
 		}
 		if filter.newer() && errors.As(answer.Err, &f) && f.Status == http.StatusBadRequest {
 			old = append(old, answer.Node)

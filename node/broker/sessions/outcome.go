@@ -90,7 +90,7 @@ func (svc *Service) errLost(node identity.NodeName, format string, values ...any
 
 // resultsLost refuses to read the results of a session whose end only the record knows; nil for any other.
 func (svc *Service) resultsLost(s *store.Session) error {
-	const lost = "the results of job %s %s; `starling rerun %[1]s` makes them again"
+	const lost = "the results of job %s %s; `starling rerun %[1]s` recreates them"
 	if s.Absent != nil && s.Absent.EndedAt != "" {
 		return svc.errLost(s.Absent.EndedAt, lost, s.ID, svc.whereResultsAre(s.Absent.EndedAt))
 	}
@@ -145,5 +145,5 @@ func (svc *Service) endedElsewhere(s *store.Session) error {
 	if _, err := svc.SessionOf(s.ID); err != nil {
 		return problem.New(problem.CodeUnreachable, "the results of job %s are at %s, not at %s; session:%[1]s finds them", s.ID, s.Absent.EndedAt, svc.Name)
 	}
-	return problem.New(problem.CodeGone, "job %s has ended at %s, so its results at %s don't count; resubmit the job that reads them", s.ID, s.Absent.EndedAt, svc.Name)
+	return problem.New(problem.CodeGone, "job %s has ended at %s, so its results at %s are no longer valid; resubmit the job that reads them", s.ID, s.Absent.EndedAt, svc.Name)
 }

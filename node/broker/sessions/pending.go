@@ -46,7 +46,7 @@ func (svc *Service) changePending(ctx context.Context, caller identity.Caller, i
 		case !tx.Session(array.ID).In(store.StageParent):
 			return problem.New(problem.CodeConflict, "the run has ended with its array")
 		case !array.Array.Pending().Has(position):
-			return problem.New(problem.CodeConflict, "run %s was given up, or has just been submitted", name)
+			return problem.New(problem.CodeConflict, "run %s was abandoned, or has just been submitted", name)
 		case p == toCancel:
 			return svc.cancelPending(tx, did, array, position, request)
 		}
@@ -79,7 +79,7 @@ func (svc *Service) positionToChange(array *store.Session, name string) (int, er
 }
 
 func errTooScattered() error {
-	return problem.New(problem.CodeConflict, "an array keeps at most %d separate ranges of runs that were held or cancelled before their turn; hold or cancel the whole array", store.MaxRanges)
+	return problem.New(problem.CodeConflict, "an array can have at most %d separate ranges of runs that were held or cancelled before their turn; hold or cancel the whole array", store.MaxRanges)
 }
 
 func (svc *Service) holdPending(tx *engine.Tx, did audit.Event, array *store.Session, position int, c queueChange) error {

@@ -104,7 +104,7 @@ func (svc *Service) Sessions(ctx context.Context, caller identity.Caller, filter
 	var before identity.UUID
 	if cursor != "" {
 		if before, err = identity.ParseUUID(cursor); err != nil {
-			return SessionPage{}, &problem.Problem{Code: problem.CodeInvalid, Field: "cursor", Detail: "this is not a cursor from a list"}
+			return SessionPage{}, &problem.Problem{Code: problem.CodeInvalid, Field: "cursor", Detail: "this is not a cursor from a previous page of the list"}
 		}
 	}
 	if made := store.MadeAt(filter.PartOf).Time(); !filter.PartOf.IsZero() && filter.Since.Before(made) {

@@ -49,7 +49,7 @@ func (svc *Service) FinalResults(reader identity.Caller, id identity.UUID) (*Res
 	reader.Roles = []identity.Role{identity.RoleUser}
 	s, err := svc.Stored(reader, toOpen, id)
 	if problem.Is(err, problem.CodeNotFound) {
-		return nil, problem.New(problem.CodeNotFound, "%s. To read a colleague's shared job, a job must be paid by the same proposal", problem.Reason(err))
+		return nil, problem.New(problem.CodeNotFound, "%s. To read a colleague's shared job, a job must be paid for by the same proposal", problem.Reason(err))
 	}
 	if err != nil {
 		return nil, err

@@ -49,7 +49,7 @@ func checkIndex(array *ivoa.Session, run string) error {
 	}
 	switch indices, _ := ivoa.ParseOwnIndices(timing.Indices); {
 	case timing.Each != nil && array.Array.Runs == 1 && array.Phase == ivoa.SessionWaiting && array.Array.Pending == "" && array.Array.Running == 0:
-		return problem.New(problem.CodeConflict, "array %s has no runs until its files are listed, when the jobs before it have ended", array.UUID())
+		return problem.New(problem.CodeConflict, "array %s has no runs until its files are listed, which happens when the jobs before it have ended", array.UUID())
 	case store.PositionOf(indices, run) < 0:
 		return problem.New(problem.CodeNotFound, "array %s has no run %s", array.UUID(), run)
 	}
@@ -92,7 +92,7 @@ func errNoRun(array *ivoa.Session, id identity.JobID, missing string) error {
 	case allAnswered && a.Pending == "" && a.Runs > a.Running+a.Completed+a.Failed:
 		return problem.New(problem.CodeConflict, "array %s hasn't submitted run %s yet, and its node must be upgraded to show or change a run before that", id.Session, id.Run)
 	}
-	return problem.New(problem.CodeUnavailable, "no site that answers has job %s%s; `starling explain %s` shows its array", id, missing, id.Session)
+	return problem.New(problem.CodeUnavailable, "no reachable site has job %s%s; `starling explain %s` shows its array", id, missing, id.Session)
 }
 
 // Job is Anywhere for either form of id.

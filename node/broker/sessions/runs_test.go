@@ -12,7 +12,7 @@ import (
 func TestAPendingRunAtAnOlderNodeIsNotBlamedOnAnOutage(t *testing.T) {
 	array, id := &ivoa.Session{Phase: ivoa.SessionRunning, Array: &ivoa.Array{Runs: 20, Running: 2}}, identity.JobID{Run: "17"}
 	assert.ErrorContains(t, errNoRun(array, id, ""), "must be upgraded")
-	assert.ErrorContains(t, errNoRun(array, id, "; b is unreachable"), "no site that answers")
+	assert.ErrorContains(t, errNoRun(array, id, "; b is unreachable"), "no reachable site")
 	array.Array.Pending = "18-20"
-	assert.ErrorContains(t, errNoRun(array, id, ""), "no site that answers")
+	assert.ErrorContains(t, errNoRun(array, id, ""), "no reachable site")
 }

@@ -121,7 +121,7 @@ func (svc *Service) shareParts(ctx context.Context, caller identity.Caller, whol
 	var failure error
 	for cursor, more := "", true; more; more = cursor != "" {
 		if changed.Load() > 0 && svc.Now().Time().After(until) {
-			return problem.New(problem.CodePending, "more runs are still to be changed")
+			return problem.New(problem.CodePending, "more runs still have to be changed")
 		}
 		page, err := svc.Sessions(ctx, caller, filter, cursor, 4*defaultPage)
 		if err != nil {

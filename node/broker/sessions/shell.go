@@ -47,7 +47,7 @@ func (svc *Service) OpenShell(ctx context.Context, caller identity.Caller, id id
 func checkRunning(s *store.Session, a *dispatch.Attempt) error {
 	switch {
 	case store.Terminal(s.Phase):
-		return problem.New(problem.CodeGone, "job %s has ended (%s); `starling logs` and `starling files` show what it left", s.ID, strings.ToLower(string(s.Phase)))
+		return problem.New(problem.CodeGone, "job %s has ended (%s); `starling logs` and `starling files` show what it produced", s.ID, strings.ToLower(string(s.Phase)))
 	case s.Array != nil:
 		return problem.New(problem.CodeConflict, "job %s is an array; name one of its runs: %[1]s_INDEX", s.ID)
 	case s.Kind == ivoa.KindWorkflow:

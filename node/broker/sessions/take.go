@@ -76,7 +76,7 @@ func (svc *Service) takeBest(ctx context.Context, caller identity.Caller, offers
 		}
 		if before != nil && err != nil && ctx.Err() != nil {
 			return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: problem.Reason(before) +
-				"; nor was the next offer accepted in time. Ask again, here and with the same Idempotency-Key if you gave one; or look at job " + offer.id.String()}
+				"; the next offer wasn't accepted in time either. Try again at this node, with the same Idempotency-Key if you gave one; or check job " + offer.id.String()}
 		}
 		var refused *problem.Problem
 		if err == nil || !errors.As(err, &refused) || refused.Code != problem.CodeConflict {
@@ -101,24 +101,24 @@ func (svc *Service) takeElsewhere(ctx context.Context, caller identity.Caller, f
 		case err == nil && !refused:
 			return s, nil
 		case err == nil:
-			return nil, &problem.Problem{Code: problem.CodeConflict, Detail: "the offer of " + string(f.Node) + " can't be accepted: " + lastWord(s), Session: s}
+			return nil, &problem.Problem{Code: problem.CodeConflict, Detail: "the offer from " + string(f.Node) + " can't be accepted: " + lastWord(s), Session: s}
 		case fanout.NeedsToken(err) && timeout > takeOnce: // an earlier try may have been accepted
 		case fanout.IsFault(err, fanout.Refused):
-			refused := problem.New(problem.CodeConflict, "the offer of %s can't be accepted: %v", f.Node, err)
+			refused := problem.New(problem.CodeConflict, "the offer from %s can't be accepted: %v", f.Node, err)
 			if fault, _ := errors.AsType[*fanout.Fault](err); fault.Status == http.StatusConflict {
 				// Others have just taken the quota or the funds. The next request for offers gets the verdict.
 				refused.Verdict = verdict.Because(verdict.Pending, refused.Detail)
 			}
 			return nil, refused
 		case svc.Now() >= f.Expires:
-			return nil, problem.New(problem.CodeConflict, "the offer of %s expired before it was accepted: %v", f.Node, err)
+			return nil, problem.New(problem.CodeConflict, "the offer from %s expired before it was accepted: %v", f.Node, err)
 		}
 		svc.Log.InfoContext(ctx, "an offer of another node is not accepted yet", "node", f.Node, "session", f.ID.String(), "error", err)
 		select {
 		case <-ctx.Done():
 			return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: "the best offer is from " + string(f.Node) +
 				", which doesn't answer, so it is unknown whether job " + f.ID.String() + " is accepted: " + err.Error() +
-				". Ask again, here and with the same Idempotency-Key if you gave one; or look at the job"}
+				". Try again at this node, with the same Idempotency-Key if you gave one; or check the job"}
 		case <-time.After(takePause):
 		}
 	}
@@ -127,7 +127,7 @@ func (svc *Service) takeElsewhere(ctx context.Context, caller identity.Caller, f
 // takeAgain is for an idempotency key that has been used before, for an offer of
 // another node's. What came of it that node says; nil: nothing, and nothing will.
 func (svc *Service) takeAgain(ctx context.Context, caller identity.Caller, id identity.UUID, key string) (*ivoa.Session, error) {
-	gone := problem.New(problem.CodeUnavailable, "the node that has job %s, which this Idempotency-Key was used for, isn't known here at the moment", id)
+	gone := problem.New(problem.CodeUnavailable, "this Idempotency-Key was used for job %s, but the node that has that job isn't known here at the moment", id)
 	if svc.Network == nil {
 		return nil, gone
 	}

@@ -124,7 +124,7 @@ func LacksToken(err error) error {
 // lasts refuses to accept an offer whose data can't be read by then.
 func (a Acceptance) lasts(s *store.Session, plan store.Plan) error {
 	if arrival := s.NotBefore.Time(); !a.servicesLife.Until.IsZero() && s.NotBefore > 0 && a.servicesLife.Until.Before(arrival) {
-		return problem.New(problem.CodeConflict, "staging the data needs a token until about %s; the token that your issuer gives ends at %s, and can't be renewed: %v",
+		return problem.New(problem.CodeConflict, "staging the data needs a token until about %s; the token from your issuer expires at %s, and can't be renewed: %v",
 			ivoa.FormatInstant(arrival), ivoa.FormatInstant(a.servicesLife.Until), a.servicesLife.Why)
 	}
 	if !store.WantsToken(s) || !a.holder.IsZero() {
@@ -133,9 +133,9 @@ func (a Acceptance) lasts(s *store.Session, plan store.Plan) error {
 	reads := plan.RunStart().Time()
 	switch {
 	case a.sealed == nil:
-		return problem.New(problem.CodeConflict, "the data of job %s need a token, and this site no longer gets tokens; ask again for new offers", s.ID)
+		return problem.New(problem.CodeConflict, "the data of job %s need a token, but this site no longer obtains tokens; request new offers", s.ID)
 	case !a.life.Until.IsZero() && a.life.Until.Before(reads):
-		return problem.New(problem.CodeConflict, "the data need a token until %s; the token that your issuer gives ends at %s, and can't be renewed. Accept an offer that begins earlier, or get a refresh token: %v",
+		return problem.New(problem.CodeConflict, "the data need a token until %s; the token from your issuer expires at %s, and can't be renewed. Accept an offer that begins earlier, or get a refresh token: %v",
 			ivoa.FormatInstant(reads), ivoa.FormatInstant(a.life.Until), a.life.Why)
 	}
 	return nil
@@ -150,8 +150,8 @@ func NoteRefreshTokens(s *store.Session, now scheduling.Instant, neededUntil, re
 	}
 	level, template := ivoa.LevelInfo, "the job needs your login at the issuer, so don't log out before it has ended"
 	if renewBy.Before(neededUntil) {
-		level, template = ivoa.LevelWarn, "the job may last longer than your login at the issuer, and would then get no tokens: it is planned until "+
-			"about {needed}, and the login is certain until {end}. The site extends the login as far as the issuer allows; a new login lasts longest"
+		level, template = ivoa.LevelWarn, "the job may last longer than your login at the issuer, and would then get no tokens: it is expected to run until "+
+			"about {needed}, but the login is only guaranteed until {end}. The site extends the login as far as the issuer allows; a new login lasts longest"
 	}
 	s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), level, offers.MessageToken, template,
 		"needed", ivoa.FormatInstant(neededUntil), "end", ivoa.FormatInstant(renewBy)))
@@ -169,9 +169,9 @@ func (a Acceptance) apply(s *store.Session, now scheduling.Instant) {
 		return
 	}
 	if store.WantsToken(s) && s.Plan.Queued {
-		warn("its start is an estimate, and the token for its data ends at {end} and can't be renewed: the job fails if it hasn't begun by then")
+		warn("its start time is only an estimate, and the token for its data expires at {end} and can't be renewed: the job will fail if it hasn't started by then")
 	}
 	if s.Lent && a.life.Until.Before(s.Plan.End.Time()) {
-		warn("the token for its results ends at {end} and can't be renewed: after that the results stay at the site until `starling send {session}`")
+		warn("the token for its results expires at {end} and can't be renewed: after that the results stay at the site until you run `starling send {session}`")
 	}
 }

@@ -112,7 +112,7 @@ func (svc *Service) AddRun(tx *engine.Tx, array *store.Session, position int, ru
 // add counts a run that was accepted. Lists show the site of a single job's run as the job's.
 func (svc *Service) add(tx *engine.Tx, s *store.Session, position int, run store.Run) {
 	if s.Array.Held.Has(position) {
-		store.Tell(s, run.Made, ivoa.LevelWarn, "run {run} is not held: a site that didn't know of the hold has submitted it", "run", run.Name)
+		store.Tell(s, run.Made, ivoa.LevelWarn, "run {run} is not held: it was submitted by a site that didn't know about the hold", "run", run.Name)
 	}
 	s.Array.Submit(position)
 	store.ClearObstacle(s)
@@ -181,7 +181,7 @@ func (svc *Service) ended(tx *engine.Tx, id, run identity.UUID, phase ivoa.Sessi
 				template := "run {run} has {phase}, job {session}{reason}"
 				if phase == ivoa.SessionCancelled {
 					a.Cancelled++
-					template = "run {run} was cancelled, job {session}"
+					template = "run {run} was cancelled (job {session})"
 				}
 				if name == "" {
 					template = "the job" + strings.TrimPrefix(template, "run {run}")

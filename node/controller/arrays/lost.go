@@ -110,7 +110,7 @@ func (svc *Service) replace(tx *engine.Tx, id identity.UUID, was, is store.Run, 
 		svc.putRun(tx, s, is)
 		store.ClearObstacle(s)
 		if reason != "" {
-			store.Tell(s, tx.Now(), ivoa.LevelWarn, "job {lost} is submitted again as {session}: {reason}, and the record doesn't have it",
+			store.Tell(s, tx.Now(), ivoa.LevelWarn, "job {lost} was submitted again as {session}: {reason}, and the federation's record doesn't have it",
 				"lost", was.ID.String(), "session", is.ID.String(), "reason", reason)
 		}
 	})

@@ -91,7 +91,7 @@ func (svc *Service) notPlaced(tx *engine.Tx, s *store.Session, position int, v v
 	case v.Outcome == verdict.Never:
 		svc.skip(tx, s, position, name, v.Reason)
 	case o.Outcome == verdict.Never && isOwn:
-		svc.skip(tx, s, position, name, "it is given up after "+svc.Sessions.Lapse.String()+": "+v.Reason)
+		svc.skip(tx, s, position, name, "it was abandoned after "+svc.Sessions.Lapse.String()+": "+v.Reason)
 	case !isOwn:
 		svc.pause(tx, s, v)
 	default:
@@ -116,7 +116,7 @@ func (svc *Service) pause(tx *engine.Tx, s *store.Session, v verdict.Verdict) {
 		t.pausedUntil = max(o.NextTry(now), nextLook(s, now))
 	case o.Outcome == verdict.Never:
 		change(tx, s, func(s *store.Session, a *store.Array) {
-			store.Tell(s, now, ivoa.LevelError, "no run could start for {time}, and {left} of the runs are given up: {reason}",
+			store.Tell(s, now, ivoa.LevelError, "no run could start for {time}, so {left} of the runs were abandoned: {reason}",
 				"time", svc.Sessions.Lapse.String(), "left", strconv.Itoa(a.Pending().Count()), "reason", v.Reason)
 			a.GiveUp(a.Pending())
 			progress(s, now)

@@ -67,7 +67,7 @@ func (svc *Service) submitFollower(ctx context.Context, s *store.Session, positi
 		default:
 			svc.Engine.Decide(func(tx *engine.Tx) {
 				if s := arrayOf(tx, s.ID); s.In(store.StageParent) {
-					svc.skip(tx, s, position, name, "it follows job "+before.String()+", which is "+string(phase))
+					svc.skip(tx, s, position, name, "it depends on job "+before.String()+", which is "+string(phase))
 				}
 			})
 			return true

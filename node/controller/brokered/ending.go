@@ -42,7 +42,7 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 		ended := plausible(r.Ended, began, now, now)
 		s.Remote.Ended = min(cmp.Or(s.Remote.Ended, ended), ended)
 		if r.Phase != ivoa.SessionCompleted {
-			tell(s, now, ivoa.LevelError, "{site} reports that it is {phase}: {reason}", "phase", string(r.Phase), "reason", cmp.Or(r.Complaint, "it doesn't say why"))
+			tell(s, now, ivoa.LevelError, "{site} reports that it is {phase}: {reason}", "phase", string(r.Phase), "reason", cmp.Or(r.Complaint, "no reason was given"))
 		}
 		store.Fire(s, end, now)
 	})
@@ -68,7 +68,7 @@ func (f *follower) keepCancelling(tx *engine.Tx, s *store.Session) {
 	case now > max(s.Plan.End, s.Modified).Add(cancelFor):
 		f.Log.Error("another broker never confirmed the end of a session", "broker", s.Remote.Broker, "session", s.ID.String(), "remote", s.Remote.ID.String())
 		f.giveUp(tx, change(tx, s, func(s *store.Session) {
-			tell(s, now, ivoa.LevelWarn, "{site} never confirmed the end")
+			tell(s, now, ivoa.LevelWarn, "{site} never confirmed the end of the job")
 		}))
 	case !says(s, cancelTemplate):
 		change(tx, s, func(s *store.Session) {

@@ -59,7 +59,7 @@ func (d download) Read(p []byte) (int, error) {
 // they read what an executor sends, and need neither the broker nor a token for it.
 func (svc *Service) copyOutput(ctx context.Context, b *foreign.Broker, attempt identity.UUID, r foreign.Report) error {
 	if svc.Uploads == nil {
-		return errors.New("this node keeps no files of other machines")
+		return errors.New("this node doesn't store files from other machines")
 	}
 	defer svc.Uploads.Ended(attempt)
 	var failure error

@@ -38,10 +38,10 @@ func (f *follower) reported(tx *engine.Tx, s *store.Session, r foreign.Report) {
 		f.keepCancelling(tx, s)
 	case r.Phase == ivoa.SessionOffered:
 		if f.doubtEnds(now) {
-			f.fail(tx, s, "{site} ignores the acceptance of its offer; ask again")
+			f.fail(tx, s, "{site} hasn't acted on the acceptance of its offer; request new offers")
 		}
 	case s.Attempt.Ref.IsZero() && (r.Phase == ivoa.SessionRejected || r.Phase == ivoa.SessionExpired):
-		f.close(tx, f.fail(tx, s, "the offer of {site} was {phase} there before the acceptance arrived; ask again", "phase", string(r.Phase)))
+		f.close(tx, f.fail(tx, s, "the offer from {site} was {phase} there before the acceptance arrived; ask again", "phase", string(r.Phase)))
 	case store.Terminal(r.Phase):
 		f.close(tx, f.finish(tx, s, r, before))
 	default:

@@ -42,7 +42,7 @@ func (svc *Service) open(tx *engine.Tx, s *store.Session) *store.Session {
 		Name: text.Line(s.Name, maxName), Size: accounting.Size{Cores: s.Plan.Cores, Memory: s.Plan.Memory, GPUs: s.Plan.GPUs},
 	}, accounting.AddNote{
 		Ref: accounting.Ref(ref.String()), Key: "reported", Time: accounting.Instant(now),
-		Text: fmt.Sprintf("reported by the broker %s, as its session %s; %s has measured nothing", s.Remote.Broker, s.Remote.ID, svc.Name),
+		Text: fmt.Sprintf("reported by the broker %s, as its session %s; %s took no measurements of its own", s.Remote.Broker, s.Remote.ID, svc.Name),
 	})
 	return s
 }

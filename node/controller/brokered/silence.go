@@ -28,7 +28,7 @@ func (f *follower) failed(tx *engine.Tx, s *store.Session, why error) {
 	case (isForgotten || isLost) && store.Terminal(f.last.Phase): // during the wait for its output
 		f.reported(tx, s, f.last)
 	case isForgotten:
-		f.giveUp(tx, f.fail(tx, s, "{site} no longer knows the job"))
+		f.giveUp(tx, f.fail(tx, s, "{site} no longer has a record of the job"))
 	case store.Terminal(s.Phase):
 		f.keepCancelling(tx, s)
 	case errors.As(why, new(errRefused)):

@@ -21,7 +21,7 @@ func noteRestart(tx *engine.Tx, s *store.Session, r foreign.Report) *store.Sessi
 	}
 	return change(tx, s, func(s *store.Session) {
 		s.Attempt.Running, s.Remote.Ended, s.Plan = started, 0, s.Plan.StartingAt(started.Add(-s.Plan.Preparing))
-		tell(s, tx.Now(), ivoa.LevelWarn, "{site} has started the program again")
+		tell(s, tx.Now(), ivoa.LevelWarn, "{site} has restarted the program")
 	})
 }
 

@@ -87,7 +87,7 @@ func limitsPrice(cost ivoa.CostItem) bool {
 // ownCaller judges a user by this site's configuration, as if another node asked on her behalf.
 func (svc *Service) ownCaller(asked identity.Caller) (identity.Caller, error) {
 	if svc.Delegated == nil {
-		return asked, fmt.Errorf("%s doesn't accept users on another node's assertion", svc.Name)
+		return asked, fmt.Errorf("%s doesn't accept users who were authenticated by another node", svc.Name)
 	}
 	caller, err := svc.Delegated(asked.Subject)
 	switch {

@@ -158,7 +158,7 @@ func (svc *Service) update(tx *engine.Tx, s *store.Session, r recorded) {
 	switch {
 	case !s.In(store.Active):
 	case r.archived:
-		svc.sessions.GiveUp(tx, s, "it had ended, and its period is closed")
+		svc.sessions.GiveUp(tx, s, "it had ended, and its accounting period is closed")
 	case r.started(s) && r.charged:
 		tx.Record(svc.fail(r.kept, resultsLost))
 		svc.supersede(tx, s, true)

@@ -222,10 +222,10 @@ func (in *inbox) take(ctx context.Context, k *site.Kept) (taken bool, err error)
 
 func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 	if k.Origin == nil || len(k.Moves) == 0 {
-		return problem.New(problem.CodeRefused, "the record doesn't have its request")
+		return problem.New(problem.CodeRefused, "the federation's record doesn't have its request")
 	}
 	if in.Delegated == nil { // the record has only a peer's word for its user
-		return problem.New(problem.CodeRefused, "this site takes no job without its user's token")
+		return problem.New(problem.CodeRefused, "this site doesn't accept a job without its user's token")
 	}
 	move := k.Moves[len(k.Moves)-1]
 	news := "moved from " + string(move.From) + " to " + string(in.Name) + ": " + move.Reason

@@ -254,7 +254,7 @@ func (svc *Service) handOver(ctx context.Context, c candidate, drained bool) (go
 			return "its executor is sick"
 		}
 		if !bid.Move.Worthwhile(svc.Now()) {
-			return "a move would gain too little"
+			return "a move would bring too little benefit"
 		}
 		if bid.Silent && !store.IsSilent(k.Described.Notify) {
 			return "its notifications would be lost"

@@ -130,7 +130,7 @@ func (in *inbox) recoverOne(ctx context.Context, id identity.UUID) error {
 	case why == "":
 		return in.record(ctx, in.move(k, in.Name, identity.UUID{}, in.storeLost()))
 	case k.Origin == nil:
-		why = "the record doesn't have its request, since " + why
+		why = "the federation's record doesn't have its request, since " + why
 	case why != noRestart:
 		why = resultsLost
 	}

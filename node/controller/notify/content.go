@@ -88,7 +88,7 @@ func mailOf(n *store.Notification, base string) mail.Message {
 		field("reason", n.Reason)
 	}
 	fmt.Fprintf(&b, "\nFor details, run\n\n    starling jobs %s --node %s\n\n", n.Session, base)
-	b.WriteString("You get this mail because the job was submitted with --notify or --mail-type.\n")
+	b.WriteString("You are receiving this email because the job was submitted with --notify or --mail-type.\n")
 	return mail.Message{ID: n.ID, To: n.To, Subject: "[Starling] " + headline(n), Body: b.String(), Date: n.At.Time().UTC()}
 }
 
@@ -98,7 +98,7 @@ func mailOfExpiry(n *store.Notification, base string) mail.Message {
 		fmt.Fprintf(&b, "Warning: %s.\n\n", warning)
 	}
 	b.WriteString("To keep a file or a directory, download or change any file in it, or name it in a job.\n")
-	fmt.Fprintf(&b, "The node is %s. You get this mail once a week, because you have used that home.\n", base)
+	fmt.Fprintf(&b, "The node is %s. You receive this email once a week, because you have used that home.\n", base)
 	subject := "[Starling] Unused files expire at " + n.Site
 	return mail.Message{ID: n.ID, To: n.To, Subject: subject, Body: b.String(), Date: n.At.Time().UTC()}
 }

@@ -75,7 +75,7 @@ func (svc *Service) reserveTurn(d *delivery) (wait time.Duration, limit error) {
 		return 0, nil
 	}
 	// The node's clock counts whole milliseconds.
-	return max(wait, time.Millisecond), fmt.Errorf("%s sends one user at most %d mails an hour", svc.Name, svc.Mail.PerHour)
+	return max(wait, time.Millisecond), fmt.Errorf("%s sends each user at most %d emails an hour", svc.Name, svc.Mail.PerHour)
 }
 
 // deliver sends a notification or gives it up. After an error it is still in the store, and is to be retried.

@@ -224,7 +224,7 @@ func TestOneUsersBacklogIsBoundedAndErasingEndsIt(t *testing.T) {
 		}
 		last, others := w.job("alice", webhook("end"), ivoa.SessionCompleted), w.job("bob", webhook("end"), ivoa.SessionCompleted)
 		w.after(time.Minute)
-		assert.Contains(w.t, w.says(last)[0], "was not delivered: 1000 of your notifications were waiting")
+		assert.Contains(w.t, w.says(last)[0], "was not delivered: 1000 of your notifications were already waiting")
 		require.NoError(w.t, w.Engine.Do(w.t.Context(), func(tx *engine.Tx) error {
 			tx.Store(func(disk *store.Tx) error { return disk.EraseKeys("alice") })
 			return nil
@@ -247,7 +247,7 @@ func TestMailsBeyondTheLimitWaitTheirTurn(t *testing.T) {
 		w.job("bob", target, ivoa.SessionCompleted)
 		w.after(time.Minute)
 		require.Len(w.t, w.stored(), 2)
-		assert.Contains(w.t, w.says(w.stored()[0].Session)[0], "is delayed: here sends one user at most 2 mails an hour")
+		assert.Contains(w.t, w.says(w.stored()[0].Session)[0], "is delayed: here sends each user at most 2 emails an hour")
 		w.after(30 * time.Minute)
 		assert.Len(w.t, w.stored(), 1)
 		w.after(30 * time.Minute)

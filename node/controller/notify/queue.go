@@ -18,7 +18,7 @@ const (
 	maxConnections = 4
 )
 
-var errTooMany = fmt.Errorf("%d of your notifications were waiting already", maxPending)
+var errTooMany = fmt.Errorf("%d of your notifications were already waiting", maxPending)
 
 // queues has one queue for each user and destination. So a start arrives before its end, and a
 // destination that is down is tried once for all that waits for it.

@@ -69,7 +69,7 @@ func (q *search) findArchives(ctx context.Context, room int) map[string]*crate.A
 	return all
 }
 
-const atLimit = "the crate is at its limit"
+const atLimit = "the crate has reached its size limit"
 
 func sizeOf(archive *crate.Archive) (size int) {
 	if archive != nil {

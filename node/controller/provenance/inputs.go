@@ -34,7 +34,7 @@ func addInputs(j *crate.Job, req *ivoa.ExecutionRequest, staging []store.Staging
 		if found := d.Place().Found; found != nil {
 			addFound(&in, found)
 			if found.List != "" {
-				j.Gaps = append(j.Gaps, fmt.Sprintf("the %d files of input %s are too many to be listed", found.Count(), in.Name))
+				j.Gaps = append(j.Gaps, fmt.Sprintf("there are %d files in input %s, which is too many to list", found.Count(), in.Name))
 			}
 		}
 		j.Inputs = append(j.Inputs, in)

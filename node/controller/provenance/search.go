@@ -89,7 +89,7 @@ func (q *search) run(ctx context.Context, id identity.UUID) (l crate.Lineage, er
 		}
 	}
 	if l.Gaps = q.gaps; len(queue) > 0 {
-		l.Gaps = append(l.Gaps, fmt.Sprintf("the crate is at its limit, and lacks job %s, %d others, and their sources", queue[0].id, len(queue)-1))
+		l.Gaps = append(l.Gaps, fmt.Sprintf("the crate has reached its size limit, so it omits job %s, %d others, and their sources", queue[0].id, len(queue)-1))
 	}
 	if q.limit >= withArchives {
 		l.Archives = q.findArchives(ctx, maxBytes-bytes)
@@ -200,7 +200,7 @@ func (q *search) fetch(ctx context.Context, node identity.NodeName, id identity.
 		return l, peerError(node, id, err)
 	}
 	if json.Unmarshal(answer, &l) != nil || len(l.Jobs) == 0 || slices.Contains(l.Jobs, nil) || l.Jobs[0].ID != id.String() {
-		return crate.Lineage{}, problem.New(problem.CodeUnavailable, "%s sent a malformed provenance of job %s", node, id)
+		return crate.Lineage{}, problem.New(problem.CodeUnavailable, "%s sent malformed provenance for job %s", node, id)
 	}
 	return l, nil
 }
@@ -211,7 +211,7 @@ func peerError(node identity.NodeName, id identity.UUID, err error) error {
 		switch fault.Status {
 		case http.StatusNotFound:
 			if wire.LacksRoute(fault.Status, fault.Detail) {
-				return problem.New(problem.CodeConflict, "%s, which has job %s, runs a release without provenance", node, id)
+				return problem.New(problem.CodeConflict, "%s, which has job %s, runs a release that doesn't support provenance", node, id)
 			}
 			return problem.Missing("session", id)
 		case http.StatusConflict:

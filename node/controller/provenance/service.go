@@ -119,7 +119,7 @@ func (svc *Service) Run(ctx context.Context) {
 	others.Wait()
 }
 
-var errInterrupted = errors.New("a part of the provenance is unavailable at present")
+var errInterrupted = errors.New("part of the provenance is unavailable at present")
 
 // keep stores the lineage of a job.
 func (svc *Service) keep(ctx context.Context, id identity.UUID) error {

@@ -95,7 +95,7 @@ func listArchive(ctx context.Context, file *os.File) (*crate.Archive, error) {
 			return errors.New("the archive has sparse files, or is cut short")
 		}
 		if _, err := m.Modified.MarshalText(); err != nil {
-			return errors.New("a file's time is out of range")
+			return errors.New("a file's timestamp is out of range")
 		}
 		if e.Kind == tree.File {
 			hash := sha256.New()

@@ -34,7 +34,7 @@ const (
 	mostSaid = 300
 )
 
-var errNowhere = errors.New("it has not given their URLs yet")
+var errNowhere = errors.New("it has not provided the files' URLs yet")
 
 // look does what is due for a session.
 func (svc *Service) look(ctx context.Context, id identity.UUID) error {
@@ -134,7 +134,7 @@ func (svc *Service) proceed(ctx context.Context, s *store.Session, b store.Bring
 	now := svc.Now()
 	by, found := svc.Catalogues.BringerCalled(b.Catalogue)
 	if !found {
-		svc.lose(s, b, "this site doesn't ask it any more")
+		svc.lose(s, b, "this site no longer uses that catalogue")
 		return
 	}
 	bringer := by.Catalogue.(catalogue.Bringer)
@@ -206,7 +206,7 @@ func (svc *Service) failed(ctx context.Context, s *store.Session, b store.Bringi
 		return
 	}
 	if err != errNowhere {
-		why = "it can't be asked now: " + why
+		why = "it can't be queried at present: " + why
 	}
 	b.Next = now.Add(min(max(now.Sub(b.Silent), shortest), longest))
 	svc.log(s, svc.note(s, b))

@@ -42,7 +42,7 @@ func (svc *Service) renew(ctx context.Context, s *store.Session, b store.Bringin
 	by, found := svc.Catalogues.BringerCalled(b.Catalogue)
 	asked, err := svc.RequestOf(s)
 	if !found {
-		err = errors.New("this site doesn't ask it any more")
+		err = errors.New("this site no longer uses that catalogue")
 	}
 	if err == nil {
 		b, err = svc.pin(ctx, by.Catalogue.(catalogue.Bringer), s, asked.Data[b.Data], b, as)

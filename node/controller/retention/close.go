@@ -88,7 +88,7 @@ func (svc *Service) ClosePeriod(ctx context.Context, caller identity.Caller, ord
 		return a, err
 	}
 	if a.State != accounting.Signing {
-		return a, problem.New(problem.CodeConflict, "the closing of %s has changed meanwhile; try again", order.Period)
+		return a, problem.New(problem.CodeConflict, "the closing of %s has changed in the meantime; try again", order.Period)
 	}
 	svc.addJob(a.Closing)
 	return svc.newest(ctx, order.Period)
@@ -101,7 +101,7 @@ func (svc *Service) prepare(ctx context.Context, caller identity.Caller, period 
 		return did, wire.Archive{}, err
 	}
 	if err := period.Validate(); err != nil {
-		return did, wire.Archive{}, &problem.Problem{Code: problem.CodeInvalid, Field: "/period", Detail: "want a period's name, such as 2026A"}
+		return did, wire.Archive{}, &problem.Problem{Code: problem.CodeInvalid, Field: "/period", Detail: "must be the name of a period, such as 2026A"}
 	}
 	if err := svc.Require(feature.Closing, "closing a period"); err != nil {
 		return did, wire.Archive{}, err
@@ -123,7 +123,7 @@ func (svc *Service) unavailable(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	p := problem.New(problem.CodeUnavailable, "closing a period needs the record, and %s; try again later", svc.billing.WhyBehind(err))
+	p := problem.New(problem.CodeUnavailable, "closing a period needs the federation's record, but %s; try again later", svc.billing.WhyBehind(err))
 	p.RetryAfter = 5 * time.Second
 	return p
 }

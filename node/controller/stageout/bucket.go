@@ -43,7 +43,7 @@ func (s *sender) toBucket(ctx context.Context, location string, f source) error 
 		return err
 	}
 	if info, err := bucket.Stat(ctx, key); err == nil && info.Bytes != f.Size || written.Bytes != f.Size {
-		return &damaged{u.Host + " has not kept all of the file"}
+		return &damaged{u.Host + " stored only part of the file"}
 	}
 	return nil
 }

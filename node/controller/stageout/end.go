@@ -33,7 +33,7 @@ func (svc *Service) end(tx *engine.Tx, s *store.Session, why string) {
 	}
 	but := "the programs succeeded, but "
 	if d.Failed {
-		phase, but = ivoa.SessionFailed, "the programs have failed, and "
+		phase, but = ivoa.SessionFailed, "the programs failed, and "
 	}
 	s = tx.Change(s, func(s *store.Session) {
 		s.Delivery = nil
@@ -73,10 +73,10 @@ func Arrived(s *ivoa.Session) bool {
 }
 
 const notSent = "{missing} of {files} files were not sent: {reason}. They are kept here: " +
-	"`starling send {session}` sends them again, `starling files {session} --all -d DIR` fetches them"
+	"`starling send {session}` sends them again, and `starling files {session} --all -d DIR` fetches them"
 
 const leftOut = "some results were left out, because the target can't hold them or the site couldn't keep them: {names}. " +
-	"`starling files {session} --all -d DIR` fetches all that the site has; a home or a directory store holds links and empty directories"
+	"`starling files {session} --all -d DIR` fetches everything that the site has; a home or a directory store can hold links and empty directories"
 
 func lostPairs(s *store.Session, d *store.Delivery) []string {
 	return []string{"names", listed(d.Lost.First, d.Lost.Count), "session", s.ID.String()}

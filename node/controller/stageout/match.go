@@ -91,7 +91,7 @@ func (p *plan) matching(s request.Sending) iter.Seq2[Parcel, error] {
 	if s.HasWildcards() {
 		wanted, err := s.Matcher(!p.legacy)
 		if err != nil {
-			return failed(unsendable("the wildcards of %q can't be read: %v", s.Path, err))
+			return failed(unsendable("the wildcards in %q are invalid: %v", s.Path, err))
 		}
 		return p.scan(s, selection{below: fixedPart(name), wanted: wanted, prefix: strings.TrimPrefix(s.Prefix, "/")})
 	}
@@ -190,7 +190,7 @@ func (of selection) locate(s request.Sending, e tree.Entry) (string, error) {
 	case !below:
 		return "", unsendable("%q isn't below the prefix %q of the results %q", "/"+e.Path, s.Prefix, s.Path)
 	case name == "":
-		return "", unsendable("%q has no name left once the prefix is cut off", "/"+e.Path)
+		return "", unsendable("%q has no name left once the prefix is removed", "/"+e.Path)
 	}
 	return within(s.Location, name), nil
 }

@@ -68,7 +68,7 @@ func (p *plan) parcels() iter.Seq2[Parcel, error] {
 			case again:
 				err = p.collision(parcel)
 			case len(sent) == maxParcels:
-				err = unsendable("the results are more than %d files, with each counted as often as it is sent: send an archive of them", maxParcels)
+				err = unsendable("there are more than %d files to send, counting each once per destination: send them as an archive", maxParcels)
 			default:
 				sent[[16]byte(sum[:])] = path
 			}
@@ -166,7 +166,7 @@ func (p *plan) missing(path string) error {
 	if files == 0 {
 		return unsendable("the result %q was not written, nor any other file", path)
 	}
-	return unsendable("the result %q was not written; these were: %s", path, listed(names, files))
+	return unsendable("the result %q was not written; the job wrote: %s", path, listed(names, files))
 }
 
 // listed joins the first names of so many.

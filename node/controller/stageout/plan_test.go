@@ -95,8 +95,8 @@ func TestWhichFilesAreSentWhere(t *testing.T) {
 		{ivoa.TaskResult{Path: "/out/sub/", Location: "starling://a/home/r/"}, "out/sub/c.fits > starling://a/home/r/c.fits\nout/sub/deep/d 1.txt > starling://a/home/r/deep/d%201.txt"},
 		{ivoa.TaskResult{Path: "/out/sub*/", Prefix: "/out", Location: "https://x/d/"},
 			"out/sub/c.fits > https://x/d/sub/c.fits\nout/sub/deep/d 1.txt > https://x/d/sub/deep/d%201.txt\nout/sub2/e.txt > https://x/d/sub2/e.txt"},
-		{ivoa.TaskResult{Path: "/out/*.csv", Prefix: "/out", Location: "https://x/d/"}, `the result "/out/*.csv" was not written; these were: /out/.hidden.fits, /out/1[x].txt, /out/a.fits, /out/b.fits, /out/sub/c.fits and 3 more`},
-		{ivoa.TaskResult{Path: "/out/su/", Location: "https://x/d/"}, `the result "/out/su/" was not written; these were: /out/.hidden.fits, /out/1[x].txt, /out/a.fits, /out/b.fits, /out/sub/c.fits and 3 more`},
+		{ivoa.TaskResult{Path: "/out/*.csv", Prefix: "/out", Location: "https://x/d/"}, `the result "/out/*.csv" was not written; the job wrote: /out/.hidden.fits, /out/1[x].txt, /out/a.fits, /out/b.fits, /out/sub/c.fits and 3 more`},
+		{ivoa.TaskResult{Path: "/out/su/", Location: "https://x/d/"}, `the result "/out/su/" was not written; the job wrote: /out/.hidden.fits, /out/1[x].txt, /out/a.fits, /out/b.fits, /out/sub/c.fits and 3 more`},
 		{ivoa.TaskResult{Path: "/out/*", Prefix: "/out/a.fits", Location: "https://x/d/"}, `"/out/1[x].txt" isn't below the prefix "/out/a.fits" of the results "/out/*"`},
 	} {
 		assert.Equal(t, tt.want, sent(t, tt.result, files...), "%+v", tt.result)

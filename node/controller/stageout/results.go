@@ -50,7 +50,7 @@ func openResults(of Results) (*results, error) {
 		}
 	}
 	if r.listed = all; len(all) >= maxListed && r.incomplete == "" {
-		r.incomplete = fmt.Sprintf("the job has written %d files or more, which is as many as its executor lists; put them into an archive, and send that", maxListed)
+		r.incomplete = fmt.Sprintf("the job has written %d files or more, which is the most that its executor can list; put them into an archive, and send that", maxListed)
 	}
 	return r, nil
 }

@@ -105,7 +105,7 @@ func (svc *Service) send(ctx context.Context, s *store.Session, r *round) error 
 		d.Files, d.Trees = count, true
 		svc.announce(s.ID, r, count, places)
 	case d.Files != count:
-		return problem.New(problem.CodeGone, "of the %d files that are to be sent, the site has %d left", d.Files, count)
+		return problem.New(problem.CodeGone, "of the %d files to be sent, only %d remain at the site", d.Files, count)
 	}
 	b := &batcher{sender: svc.senderFor(s, p.results), delivery: d, save: func(d store.Delivery) { svc.progress(s.ID, r, d) }}
 	absent := p.absent

@@ -32,7 +32,7 @@ func (s *sender) aimAtRucio(it *item) error {
 		return nil
 	}
 	if s.RucioAt(file.Host) == nil {
-		return problem.New(problem.CodeNotFound, "this site sends nothing to Rucio at %s", file.Host)
+		return problem.New(problem.CodeNotFound, "this site doesn't send results to Rucio at %s", file.Host)
 	}
 	if it.root != "" {
 		directory, _ := site.ParseRucio(within(it.root, ""))
@@ -274,7 +274,7 @@ func (f *rucioFile) setSums(all sums) {
 func (f *rucioFile) refuse(err error) { f.err = about(f.Entry, err) }
 
 func (f *rucioFile) refuseAsTaken() {
-	f.refuse(problem.New(problem.CodeConflict, "Rucio has other data called %s:%s, and never reuses a name; choose another", f.rucio.Scope, f.File.Name))
+	f.refuse(problem.New(problem.CodeConflict, "Rucio already has different data named %s:%s, and never reuses a name; choose another", f.rucio.Scope, f.File.Name))
 }
 
 // fromRucio makes the errors final that will be the same at another try.

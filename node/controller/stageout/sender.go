@@ -137,7 +137,7 @@ func about(e tree.Entry, err error) error {
 
 // patiently bounds the time that a target may take for one request.
 func (s *sender) patiently(ctx context.Context, location string) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, s.Results.Patience, problem.New(problem.CodeUnavailable, "%s has not taken a file within %s", placeOf(location), s.Results.Patience))
+	return context.WithTimeoutCause(ctx, s.Results.Patience, problem.New(problem.CodeUnavailable, "%s didn't accept a file within %s", placeOf(location), s.Results.Patience))
 }
 
 // deliver sends one file or empty directory to a target that takes no archives.

@@ -193,7 +193,7 @@ func (svc *Service) recorded(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, site.RecordPatience)
 	defer cancel()
 	if err := svc.Barrier(ctx); err != nil {
-		return problem.New(problem.CodeUnavailable, "the record that all nodes share can't be reached: %v", err)
+		return problem.New(problem.CodeUnavailable, "the federation's record can't be reached: %v", err)
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func TestWhatAServerHasKeptIsCompared(t *testing.T) {
 		want  string
 	}{
 		"all of it":            {map[string]string{"ETag": `"x"`, "Repr-Digest": digest("whole"), "Digest": "adler32=6820220"}, 5, ""},
-		"half of it":           {map[string]string{"Last-Modified": "Mon, 21 Dec 2026 22:00:00 GMT"}, 2, "has taken 5 bytes, and kept 2"},
+		"half of it":           {map[string]string{"Last-Modified": "Mon, 21 Dec 2026 22:00:00 GMT"}, 2, "received 5 bytes, but stored 2"},
 		"something else":       {map[string]string{"ETag": `"x"`, "Repr-Digest": digest("other")}, 5, "its sha-256 checksum differs"},
 		"something else still": {map[string]string{"ETag": `"x"`, "Digest": "adler32=00000001"}, 5, "its adler32 checksum differs"},
 		"a page about it":      {nil, 700, ""},

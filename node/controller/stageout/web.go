@@ -72,7 +72,7 @@ func (w *web) store(ctx context.Context, location string, f source, token identi
 		case passing(made):
 			return nil, made
 		default:
-			return nil, problem.New(problem.CodeForbidden, "%s answers %s, and its directory can't be made: %s", to.Host, status(answer.StatusCode), reasonOf(made))
+			return nil, problem.New(problem.CodeForbidden, "%s returned %s, and its directory can't be created: %s", to.Host, status(answer.StatusCode), reasonOf(made))
 		}
 	}
 	if err != nil {
@@ -191,7 +191,7 @@ func (w *web) look(ctx context.Context, location string, f source, token identit
 	case answer.StatusCode != http.StatusOK:
 		return nil
 	case isFile && answer.Header.Get("Content-Encoding") == "" && answer.ContentLength >= 0 && answer.ContentLength != f.Size:
-		return &damaged{fmt.Sprintf("%s has taken %d bytes, and kept %d", hostOf(location), f.Size, answer.ContentLength)}
+		return &damaged{fmt.Sprintf("%s received %d bytes, but stored %d", hostOf(location), f.Size, answer.ContentLength)}
 	case sent.contradicted(answer.Header) != "":
 		return &damaged{fmt.Sprintf("%s stored a file that differs from the one sent: its %s checksum differs", hostOf(location), sent.contradicted(answer.Header))}
 	}
@@ -287,7 +287,7 @@ func retryAfter(said string, now time.Time) time.Duration {
 func hostOf(location string) string {
 	u, err := url.Parse(location)
 	if err != nil {
-		return "a place that is not a URL"
+		return "a location that is not a URL"
 	}
 	return u.Host
 }

@@ -13,7 +13,7 @@ func (svc *Service) sender(caller identity.Caller) (string, error) {
 		return "", errNoFiles
 	}
 	if caller.User == "" {
-		return "", problem.New(problem.CodeForbidden, "only users can upload files, and you don't have the role user")
+		return "", problem.New(problem.CodeForbidden, "only users can upload files, and you don't have the 'user' role")
 	}
 	return caller.User, nil
 }

@@ -59,7 +59,7 @@ func (svc *Service) DeleteUpload(ctx context.Context, caller identity.Caller, sh
 	case err != nil:
 		return err
 	case r.Kept.Files > 0:
-		return problem.New(problem.CodeConflict, "this file is being sent or used just now; try again later")
+		return problem.New(problem.CodeConflict, "this file is being sent or used right now; try again later")
 	case r.Removed.Files == 0:
 		return missing
 	}

@@ -97,11 +97,11 @@ func (svc *Service) put(user string, piece despatch.Piece, body io.Reader) (desp
 	limits := svc.node.UserFileLimits
 	switch {
 	case !blob.Checksum(piece.SHA256):
-		return despatch.Received{}, &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: "want 64 lower-case hexadecimal digits"}
+		return despatch.Received{}, &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: "must be 64 lower-case hexadecimal digits"}
 	case piece.Offset < 0 || piece.Bytes < 0 || piece.Offset > piece.Bytes:
-		return despatch.Received{}, &problem.Problem{Code: problem.CodeInvalid, Field: "bytes", Detail: "say how many bytes the whole file has"}
+		return despatch.Received{}, &problem.Problem{Code: problem.CodeInvalid, Field: "bytes", Detail: "the total size of the file in bytes is required"}
 	case piece.Bytes > int64(limits.Largest):
-		return despatch.Received{}, problem.New(problem.CodeTooLarge, "the file has %d bytes; this node takes files of up to %s (userFiles.largest)", piece.Bytes, limits.Largest)
+		return despatch.Received{}, problem.New(problem.CodeTooLarge, "the file has %d bytes; this node accepts files of up to %s (userFiles.largest)", piece.Bytes, limits.Largest)
 	}
 	file := blob.OfUser(user, piece.SHA256)
 	// Files bear the system's time, not the broker's.
@@ -119,15 +119,15 @@ func (svc *Service) refusal(err error) error {
 	limits := svc.node.UserFileLimits
 	switch {
 	case errors.Is(err, blob.ErrBusy):
-		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this file is being uploaded already", RetryAfter: time.Second}
+		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this file is already being uploaded", RetryAfter: time.Second}
 	case errors.Is(err, blob.ErrTooMany):
-		return problem.New(problem.CodeTooLarge, "you have %d uploads at this node, which is the most it keeps; %s", blob.MaxFiles, svc.howToFree())
+		return problem.New(problem.CodeTooLarge, "you have %d uploads at this node, which is the maximum; %s", blob.MaxFiles, svc.howToFree())
 	case errors.Is(err, blob.ErrTooLarge):
-		return problem.New(problem.CodeTooLarge, "your files here would have more than %s (userFiles.perUser); %s", limits.PerUser, svc.howToFree())
+		return problem.New(problem.CodeTooLarge, "your files here would exceed %s (userFiles.perUser); %s", limits.PerUser, svc.howToFree())
 	case errors.Is(err, blob.ErrFull):
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this node has no space for more files at present", RetryAfter: 30 * time.Second}
 	case errors.Is(err, blob.ErrDiffers):
-		return &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: err.Error() + "; it was discarded, upload it again"}
+		return &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: err.Error() + "; it was discarded, so upload it again"}
 	}
 	return err
 }

@@ -208,7 +208,7 @@ func (svc *Service) inherit(caller identity.Caller, how offers.Asking) (offers.A
 	if len(flow.Sites) > 0 {
 		how.Sites = slices.DeleteFunc(slices.Clone(how.Sites), func(site identity.NodeName) bool { return !slices.Contains(flow.Sites, site) })
 		if len(how.Sites) == 0 {
-			return how, &problem.Problem{Code: problem.CodeInvalid, Field: "site", Detail: fmt.Sprintf("the step names none of its workflow's sites, %s", flow.Sites)}
+			return how, &problem.Problem{Code: problem.CodeInvalid, Field: "site", Detail: fmt.Sprintf("the step must ask for at least one of the sites that its workflow may use: %s", flow.Sites)}
 		}
 	}
 	return how, nil

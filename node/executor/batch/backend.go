@@ -34,7 +34,7 @@ type Backend struct {
 func New(o Options) (*Backend, error) {
 	o = o.withDefaults()
 	if err := os.MkdirAll(o.Root, 0o700); err != nil {
-		return nil, fmt.Errorf("make the directory for jobs: %w", err)
+		return nil, fmt.Errorf("create the directory for jobs: %w", err)
 	}
 	instance, err := executor.Instance(o.Root)
 	if err != nil {

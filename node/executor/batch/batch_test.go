@@ -158,8 +158,8 @@ func TestSystemThatIsAwayIsToldAndCostsNothing(t *testing.T) {
 		require.NoError(t, err)
 		waits := told.of(despatch.Progressed)
 		require.Len(t, waits, 3)
-		assert.Equal(t, "it waits for its turn in the batch system", waits[0].Message)
-		assert.Contains(t, waits[1].Message, "doesn't answer")
+		assert.Equal(t, "it is waiting for its turn in the batch system", waits[0].Message)
+		assert.Contains(t, waits[1].Message, "isn't responding")
 		assert.Equal(t, waits[0].Message, waits[2].Message)
 	})
 }

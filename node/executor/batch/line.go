@@ -96,7 +96,7 @@ func (w *watch) awaitTurn(ctx context.Context) bool {
 		return true
 	}
 	l := w.lines.of(system.QueueOf(w.order))
-	if !l.enter(ctx, func(why string) { w.tell(Status{Reason: cmp.Or(why, "other jobs are being submitted before it")}) }) {
+	if !l.enter(ctx, func(why string) { w.tell(Status{Reason: cmp.Or(why, "waiting for other jobs to be submitted first")}) }) {
 		return false
 	}
 	w.line = l

@@ -67,7 +67,7 @@ func (r Room) register(in *despatch.Registration) {
 }
 
 // troubled is what the node's operators hear while the system doesn't answer.
-const troubled = "the batch system doesn't answer, and jobs wait until it does; the executor's log says more"
+const troubled = "the batch system isn't responding, so jobs have to wait; see the executor's log for details"
 
 // Survey implements executor.Surveyor. While the system doesn't answer, what it had stays
 // registered: what is submitted waits.

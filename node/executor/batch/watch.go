@@ -281,7 +281,7 @@ func (w *watch) absent(now *news) (over bool) {
 // tell says why the job waits, when that has changed. The node hears at least once that it does.
 func (w *watch) tell(s Status) {
 	const moved = time.Minute // systems correct what they expect all the time
-	s.Reason = cmp.Or(s.Reason, "it waits for its turn in the batch system")
+	s.Reason = cmp.Or(s.Reason, "it is waiting for its turn in the batch system")
 	if by := s.Start.Sub(w.told.Start).Abs(); s.Reason == w.told.Reason && (by < moved || by < time.Until(s.Start)/10) {
 		return
 	}
@@ -291,12 +291,12 @@ func (w *watch) tell(s Status) {
 
 // silent says, once, that the system doesn't answer.
 func (w *watch) silent() {
-	const why = "the batch system doesn't answer; it is asked again"
+	const why = "the batch system isn't responding; retrying"
 	switch {
 	case !w.running:
 		w.tell(Status{Reason: why, Start: w.told.Start})
 	case !w.unanswered:
-		w.Report.Log(w.id, why+", and the program may go on meanwhile")
+		w.Report.Log(w.id, why+", and the program may still be running")
 	}
 	w.unanswered = true
 }

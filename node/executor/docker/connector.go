@@ -16,12 +16,12 @@ func (w *watch) connect(ctx context.Context) {
 		return
 	}
 	if w.NoConnectors {
-		w.Report.Log(w.id, "no port of the container can be reached: its executor has no connectors")
+		w.Report.Log(w.id, "the container's ports can't be reached: its executor has no connectors")
 		return
 	}
 	address, err := w.address(ctx)
 	if err != nil {
-		w.Report.Log(w.id, "no port of the container can be reached: "+err.Error())
+		w.Report.Log(w.id, "the container's ports can't be reached: "+err.Error())
 		return
 	}
 	w.doors.Lock()

@@ -31,11 +31,11 @@ func readLogins(file string) (logins, error) {
 		return l, err
 	}
 	if err := json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &l); err != nil {
-		return l, fmt.Errorf("%s isn't as `docker login` writes it: %w", file, err)
+		return l, fmt.Errorf("%s isn't in the format that `docker login` writes: %w", file, err)
 	}
 	for name, login := range l.Auths {
 		if login == (registrytypes.AuthConfig{}) {
-			return l, fmt.Errorf("%s has no password for %s, which is in a store of its user's (credsStore): log in with a file that has none: docker --config DIRECTORY login %s", file, name, name)
+			return l, fmt.Errorf("%s has no password for %s, because it uses a credential store (credsStore); log in with a configuration that doesn't use one: docker --config DIRECTORY login %s", file, name, name)
 		}
 	}
 	return l, nil
@@ -53,7 +53,7 @@ func (l logins) of(image reference.Named) (string, error) {
 				pair, err := base64.StdEncoding.DecodeString(login.Auth)
 				user, password, both := strings.Cut(strings.TrimRight(string(pair), "\x00"), ":")
 				if err != nil || !both {
-					return "", fmt.Errorf("the login for %s isn't a user and a password in base64", name)
+					return "", fmt.Errorf("the login for %s isn't a base64-encoded user name and password", name)
 				}
 				login.Username, login.Password, login.Auth = user, password, ""
 			}

@@ -57,7 +57,7 @@ func TestEachRegistryGetsItsOwnLoginAndNoOther(t *testing.T) {
 func TestLoginsThatCannotBeReadAreAnErrorAtTheStart(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		`{"auths": []}`: "isn't as `docker login` writes it",
+		`{"auths": []}`: "isn't in the format that `docker login` writes",
 		`{"auths": {"ghcr.io": {}}, "credsStore": "desktop"}`: "has no password for ghcr.io",
 	} {
 		_, err := New(t.Context(), Options{Root: t.TempDir(), Credentials: loginFile(t, text)})

@@ -30,7 +30,7 @@ type Backend struct {
 func New(ctx context.Context, o Options) (*Backend, error) {
 	o = o.withDefaults()
 	if _, err := readLogins(o.Credentials); err != nil {
-		return nil, fmt.Errorf("read the logins for registries: %w", err)
+		return nil, fmt.Errorf("read the registry credentials: %w", err)
 	}
 	engine, err := connect(ctx, o.Host)
 	if err != nil {
@@ -64,7 +64,7 @@ func New(ctx context.Context, o Options) (*Backend, error) {
 	b.Root = b.Area.Root
 	if b.network, err = b.openNetwork(ctx); err != nil {
 		b.Close()
-		return nil, fmt.Errorf("make the containers' network: %w", err)
+		return nil, fmt.Errorf("create the containers' network: %w", err)
 	}
 	return b, nil
 }

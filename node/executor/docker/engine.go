@@ -66,7 +66,7 @@ func (e *engine) ask(ctx context.Context) error {
 	}
 	e.info = answer.Info
 	if e.info.OSType != "linux" {
-		return fmt.Errorf("it runs containers of %s, not linux", e.info.OSType)
+		return fmt.Errorf("it runs %s containers, not linux containers", e.info.OSType)
 	}
 	var missing []string
 	for what, can := range map[string]bool{"memory": e.info.MemoryLimit, "cores": e.info.CPUCfsQuota, "processes": e.info.PidsLimit} {
@@ -85,10 +85,10 @@ func (e *engine) ask(ctx context.Context) error {
 func (e *engine) warnings() []string {
 	var list []string
 	if !e.info.SwapLimit {
-		list = append(list, "the Docker engine can't keep containers from swapping: the kernel counts no swap (swapaccount=1)")
+		list = append(list, "the Docker engine can't keep containers from swapping: the kernel's swap accounting is off (enable it with swapaccount=1)")
 	}
 	if !slices.ContainsFunc(e.info.SecurityOptions, func(o string) bool { return strings.HasPrefix(o, "name=seccomp") }) {
-		list = append(list, "the Docker engine has no seccomp profile: containers may call everything in the kernel")
+		list = append(list, "the Docker engine has no seccomp profile: containers can make any system call")
 	}
 	return list
 }

@@ -118,7 +118,7 @@ func (j *job) findFormer(ctx context.Context) bool {
 // before it is. What can't be started is removed.
 func (j *job) launch(ctx context.Context, id string, e *container.Executable) (started time.Time, failure *despatch.Completion, err error) {
 	if j.Despatch.Resources.GPUs > 0 && j.GPUs.Size() == 0 {
-		return started, work.Failure(executor.CodeUnsupported, false, errors.New("containers get no GPUs here")), nil
+		return started, work.Failure(executor.CodeUnsupported, false, errors.New("GPUs aren't available to containers here")), nil
 	}
 	if err := j.Keep(); err != nil {
 		return started, work.Failure(executor.CodeInternal, true, err), nil
@@ -133,7 +133,7 @@ func (j *job) launch(ctx context.Context, id string, e *container.Executable) (s
 		return started, failure, nil
 	}
 	if !j.engine.launches.TryAcquire(1) {
-		j.Report.Log(id, "the Docker engine starts other containers first")
+		j.Report.Log(id, "waiting for Docker to finish starting other containers")
 		if j.engine.launches.Acquire(ctx, 1) != nil {
 			failure, err = work.Stopped(ctx)
 			return started, failure, err
@@ -159,7 +159,7 @@ func (j *job) launch(ctx context.Context, id string, e *container.Executable) (s
 	for {
 		if err := j.create(ctx, e, image); err != nil {
 			j.remove(ctx)
-			return started, failureOf("the container can't be made", err), nil
+			return started, failureOf("the container can't be created", err), nil
 		}
 		err := j.start(ctx)
 		if !j.engine.lacksInit(err) {

@@ -368,7 +368,7 @@ func TestBackendWithoutConnectorsSaysSo(t *testing.T) {
 	r := background(t, b, executortest.Despatch("a", executable(theImage(), ports(8080, "http", ""), "sleep:600")))
 	r.hears(t, func(u despatch.Update) bool {
 		assert.Nil(t, u.Connector)
-		return u.Message == "no port of the container can be reached: its executor has no connectors"
+		return u.Message == "the container's ports can't be reached: its executor has no connectors"
 	})
 	r.stop(t)
 	close(r.updates)

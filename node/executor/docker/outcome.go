@@ -27,7 +27,7 @@ type ending struct {
 
 // vanished is the ending of a container that somebody else has removed.
 func vanished() *ending {
-	return &ending{Failure: work.Failure(executor.CodeLost, true, errors.New("the container is gone; nobody knows how it ended"))}
+	return &ending{Failure: work.Failure(executor.CodeLost, true, errors.New("the container is gone; its exit status is unknown"))}
 }
 
 // reasons are why a container was ended from outside; all nil or zero: it ended

@@ -43,7 +43,7 @@ func testLiveLimit(t *testing.T, w *world) {
 	require.NoError(t, os.Mkdir(filepath.Join(root, "runs"), 0o777))
 	done := w.shareLive(t, despatch.Live{Location: "starling://here/home/runs/", Root: root, Path: "runs/", Limit: 1 << 20}, "saves:/shared/saved")
 	require.Equal(t, despatch.Failed, done.Outcome)
-	assert.Contains(t, done.Failure.Message, "starling://here/home/runs/ is full: it has 2 MiB of the 1 MiB")
+	assert.Contains(t, done.Failure.Message, "starling://here/home/runs/ is full: it uses 2 MiB of the 1 MiB")
 }
 
 // Programs that have had a directory may have left links in it.

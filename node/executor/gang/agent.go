@@ -246,7 +246,7 @@ func (a *agent) assemble() (members map[int]*member, complete bool) {
 			}
 			members[m.rank] = m
 		case <-slow.C:
-			fmt.Fprintf(os.Stderr, "starling: %d of %d machines are ready; the others still fetch their inputs, or can't reach machine 0\n", len(members)+1, len(a.Hosts))
+			fmt.Fprintf(os.Stderr, "starling: %d of %d machines are ready; the others are still fetching their inputs, or can't reach machine 0\n", len(members)+1, len(a.Hosts))
 		case <-a.signalled.Done():
 			return members, false
 		}
@@ -287,7 +287,7 @@ func (a *agent) hear(m *member, merging *sync.Mutex) {
 		got, err := m.receive()
 		switch {
 		case err != nil:
-			trouble, listening = "the connection to it is lost", false
+			trouble, listening = "the connection to it was lost", false
 		case got.Kind == stdout:
 			_, _ = os.Stdout.Write(got.Data)
 		case got.Kind == stderr:

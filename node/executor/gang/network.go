@@ -140,7 +140,7 @@ func startInNetwork(child *exec.Cmd) (*os.File, error) {
 	}
 	err = child.Start()
 	if theirs.Close(); err != nil {
-		return nil, fmt.Errorf("make the job's private network: %w", err)
+		return nil, fmt.Errorf("create the job's private network: %w", err)
 	}
 	return receiveDevice(pair[0]), nil
 }
@@ -166,7 +166,7 @@ func receiveDevice(socket int) *os.File {
 func enterNetwork(s *Spec, argv []string) error {
 	runtime.LockOSThread() // capabilities and PR_SET_PDEATHSIG belong to the thread that execs
 	if err := openDevice(privateAddress(s.Rank)); err != nil {
-		return fmt.Errorf("machine %d can't make the job's private network: %w", s.Rank, err)
+		return fmt.Errorf("machine %d can't create the job's private network: %w", s.Rank, err)
 	}
 	_ = unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0)
 	_ = unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL), 0, 0, 0)

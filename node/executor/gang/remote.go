@@ -36,7 +36,7 @@ func (a *agent) execute(caller *link, m message) {
 		}
 	}
 	if _, err := os.Stat(p.dir); err != nil {
-		fmt.Fprintf(p.stderr, "starling: machine %d has no directory %s; the command starts in the job's own\n", a.Rank, p.dir)
+		fmt.Fprintf(p.stderr, "starling: machine %d has no directory %s; the command starts in the job's working directory\n", a.Rank, p.dir)
 		p.dir = ""
 	}
 	_ = caller.send(message{Kind: exited, Number: p.run(ctx, a.Grace)})
@@ -73,7 +73,7 @@ func (s *Spec) call(ctx context.Context, rank int, line string, out, errs io.Wri
 	defer context.AfterFunc(ctx, func() { _ = l.send(message{Kind: stop}) })()
 	code, err := l.copyOutput(out, errs)
 	if err != nil {
-		return 1, fmt.Errorf("the connection to machine %d is lost: %w", rank, err)
+		return 1, fmt.Errorf("the connection to machine %d was lost: %w", rank, err)
 	}
 	return code, nil
 }
@@ -84,12 +84,12 @@ func rsh(s *Spec, args []string) (int, error) {
 		args = args[1:]
 	}
 	if len(args) < 2 {
-		return 2, errors.New("write starling-rsh HOST COMMAND")
+		return 2, errors.New("usage: starling-rsh HOST COMMAND")
 	}
 	// Open MPI cuts the domain off a name.
 	rank := slices.IndexFunc(s.Hosts, func(host string) bool { return host == args[0] || strings.HasPrefix(host, args[0]+".") })
 	if rank < 0 {
-		return 2, fmt.Errorf("%q is none of the job's machines: %s", args[0], strings.Join(s.Hosts, ", "))
+		return 2, fmt.Errorf("%q is not one of the job's machines: %s", args[0], strings.Join(s.Hosts, ", "))
 	}
 	line := strings.Join(args[1:], " ")
 	if !procs.IsLauncher(os.Getppid()) {

@@ -93,7 +93,7 @@ func Main(args []string) int {
 
 func run(args []string) (int, error) {
 	if len(args) < 3 {
-		return 2, fmt.Errorf("want a role, a file and a command, not %q", args)
+		return 2, fmt.Errorf("expected a role, a file and a command, not %q", args)
 	}
 	role, file, argv := args[0], args[1], args[2:]
 	var spec Spec

@@ -38,7 +38,7 @@ func startTasks(spec *Spec, args []string) (int, error) {
 		var on share
 		_, err := fmt.Sscanf(text, "%d:%d", &on.machine, &on.tasks)
 		if err != nil || on.machine < 0 || on.machine >= len(spec.Hosts) || on.tasks < 1 || on.tasks > maxTasks {
-			return 2, fmt.Errorf("the job can't have the tasks %q", text)
+			return 2, fmt.Errorf("the task specification %q is not valid for this job", text)
 		}
 		s.shares, s.tasks = append(s.shares, on), s.tasks+on.tasks
 	}

@@ -55,7 +55,7 @@ func (m Machine) Find(ctx context.Context) ([]GPU, error) {
 	case errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist):
 		all := slices.Collect(maps.Values(known))
 		if slices.ContainsFunc(all, func(g GPU) bool { return strings.Contains(g.ID, "?") }) {
-			return nil, fmt.Errorf("the kernel doesn't know the machine's GPUs yet: install %s", m.Command)
+			return nil, fmt.Errorf("the kernel doesn't recognise the machine's GPUs yet: install %s", m.Command)
 		}
 		slices.SortFunc(all, func(a, b GPU) int { return cmp.Compare(a.Minor, b.Minor) })
 		return all, nil
@@ -72,7 +72,7 @@ func (m Machine) Find(ctx context.Context) ([]GPU, error) {
 func (m Machine) query(ctx context.Context, args ...string) (string, error) {
 	out, err := exec.CommandContext(ctx, m.Command, args...).Output()
 	if err != nil {
-		return "", fmt.Errorf("%s can't tell which GPUs there are: %w: %s", m.Command, err, strings.TrimSpace(string(out)))
+		return "", fmt.Errorf("%s can't list the GPUs: %w: %s", m.Command, err, strings.TrimSpace(string(out)))
 	}
 	return string(out), nil
 }
@@ -112,7 +112,7 @@ func (m Machine) kernel() (map[string]GPU, error) {
 	for _, entry := range entries {
 		text, err := os.ReadFile(filepath.Join(m.Proc, entry.Name(), "information"))
 		if err != nil {
-			return nil, fmt.Errorf("read which GPUs there are: %w", err)
+			return nil, fmt.Errorf("detect the GPUs: %w", err)
 		}
 		g := GPU{Minor: -1}
 		for line := range strings.Lines(string(text)) {

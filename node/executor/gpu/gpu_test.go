@@ -143,7 +143,7 @@ func TestPromise1EachGPUIsOneAttemptsAtATime(t *testing.T) {
 
 	late := attempt(t, 1)
 	_, err = p.Take(late)
-	assert.ErrorContains(t, err, "0 of this machine's are free")
+	assert.ErrorContains(t, err, "0 are free on this machine")
 	require.NoError(t, os.Remove(two.Dir.Join("state.json"))) // it is settled
 	_, err = p.Take(late)
 	require.NoError(t, err)

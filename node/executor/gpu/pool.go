@@ -75,7 +75,7 @@ func (p *Pool) Take(a *work.Attempt) ([]GPU, error) {
 		return its, nil
 	}
 	if len(free) < wanted {
-		return nil, fmt.Errorf("%d GPUs are booked, and %d of this machine's are free", wanted, len(free))
+		return nil, fmt.Errorf("%d GPUs are booked, but only %d are free on this machine", wanted, len(free))
 	}
 	for _, g := range free[:wanted] {
 		if err := os.Symlink(string(a.Dir), p.note(g)); err != nil {

@@ -63,7 +63,7 @@ func (s *System) Shell(ctx context.Context, order *batch.Job, c shell.Command) (
 		return err
 	})
 	if kube.Is(err, http.StatusForbidden) {
-		return 0, errors.New("this site's cluster allows no shells; its operator can give Starling the right to get and create pods/exec")
+		return 0, errors.New("this site's cluster doesn't allow shells; its operator can give Starling permission to get and create pods/exec")
 	}
 	return status, err
 }

@@ -19,7 +19,7 @@ func (o Options) locate(path string) (claim, part string, err error) {
 	}
 	switch {
 	case deepest == "":
-		return "", "", fmt.Errorf("%s lies neither in executor.kubernetes.directory nor in a claim of executor.kubernetes.dataClaims", path)
+		return "", "", fmt.Errorf("%s is neither in executor.kubernetes.directory nor in a claim of executor.kubernetes.dataClaims", path)
 	case part == ".":
 		return claim, "", nil
 	}

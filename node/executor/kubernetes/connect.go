@@ -15,7 +15,7 @@ func (s *System) Connectors(ctx context.Context, order *batch.Job) (batch.Reach,
 		return batch.Reach{}, err
 	}
 	if !s.Reachable {
-		return batch.Reach{Notes: []string{"no port of the container can be reached: this site has no connectors to its cluster"}}, nil
+		return batch.Reach{Notes: []string{"the container's ports can't be reached: this site has no connectors to its cluster"}}, nil
 	}
 	pod, err := s.podOf(ctx, order.Name)
 	if err == nil && (pod == nil || pod.Status.Address == "") {

@@ -81,7 +81,7 @@ func (at *cursor) seek(to io.Writer, log *bufio.Reader, when time.Time) error {
 			when, err = nextStamp(log)
 		}
 		if err == io.EOF {
-			return errors.New("the pod's log ends before the last line that was read of it")
+			return errors.New("the pod's log ends before the last line that was read from it")
 		}
 		if err != nil {
 			return err

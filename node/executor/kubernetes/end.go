@@ -92,7 +92,7 @@ func endOf(order *batch.Job, job *kube.Job, pod *kube.Pod) (end batch.End) {
 		return end
 	}
 	if t == nil {
-		end.Failure = lost(fmt.Sprintf("machine %s doesn't say how the program ended: %s", pod.Spec.Node, why))
+		end.Failure = lost(fmt.Sprintf("machine %s didn't report how the program ended: %s", pod.Spec.Node, why))
 		return end
 	}
 	end.Start, end.Ended.End = t.Started, t.Finished
@@ -110,7 +110,7 @@ func endOf(order *batch.Job, job *kube.Job, pod *kube.Pod) (end batch.End) {
 	case disrupted.Status == "True":
 		end.Failure = lost(fmt.Sprintf("machine %s had to evict the job's pod: %s", pod.Spec.Node, disrupted.Message))
 	case pod.Status.Reason != "", t.Reason == "ContainerStatusUnknown":
-		end.Failure = lost(fmt.Sprintf("machine %s has ended the job's pod: %s", pod.Spec.Node, strings.TrimSpace(why+" "+t.Message)))
+		end.Failure = lost(fmt.Sprintf("machine %s terminated the job's pod: %s", pod.Spec.Node, strings.TrimSpace(why+" "+t.Message)))
 	case interrupted(pod, t):
 		end.Failure = lost(deletedPod)
 	case t.Reason == "StartError", t.Reason == "ContainerCannotRun":

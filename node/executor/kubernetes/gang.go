@@ -34,7 +34,7 @@ const (
 // withGangAgent has the agent start the program, and leaves in the claim what it needs.
 func (s *System) withGangAgent(order *batch.Job, e *container.Executable) error {
 	if !s.Machines {
-		return errors.New("this site runs no sessions on several machines")
+		return errors.New("this site doesn't run jobs on several machines")
 	}
 	if arch := e.Image.Platform.Complete().Architecture; arch != runtime.GOARCH {
 		return fmt.Errorf("this site runs images for %s on several machines, not for %s", runtime.GOARCH, arch)

@@ -78,17 +78,17 @@ func free(dir string) int64 {
 // check says why the options make no sense.
 func (o Options) check() error {
 	if o.Claim == "" || o.Mounted == "" {
-		return errors.New("pods need a claim with the directories of sessions")
+		return errors.New("pods need a volume claim that holds the jobs' directories")
 	}
 	for name := range maps.Keys(merged(o.Labels, o.Annotations)) {
 		if strings.HasPrefix(name, "starling/") {
-			return fmt.Errorf("the label or annotation %s is Starling's own", name)
+			return fmt.Errorf("the label or annotation %s is reserved for Starling", name)
 		}
 	}
 	rest := o.Pod
 	rest.NodeSelector, rest.More = nil, nil
 	if text, err := json.Marshal(rest); err != nil || string(text) != "{}" {
-		return fmt.Errorf("a site can't change what Starling says of pods: %s", text)
+		return fmt.Errorf("a site can't override the pod settings that Starling manages: %s", text)
 	}
 	return nil
 }

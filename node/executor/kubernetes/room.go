@@ -63,7 +63,7 @@ func (s *System) Room(ctx context.Context) (batch.Room, error) {
 		return room, nil
 	}
 	if err != nil {
-		return room, fmt.Errorf("find what others use of the cluster: %w", err)
+		return room, fmt.Errorf("determine the cluster's usage by other workloads: %w", err)
 	}
 	room.Machines = s.machines(nodes, pods, bounds, all)
 	if where != s.pods.Path { // a quota counts pods wherever they are

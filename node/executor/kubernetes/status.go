@@ -81,10 +81,10 @@ func (j judge) unmade(job *kube.Job) batch.Status {
 		if queue == "" {
 			return batch.Status{Reason: "somebody has suspended the job"}
 		}
-		reason := "it waits in the queue " + queue
+		reason := "it is waiting in the queue " + queue
 		why := j.queued[job.Metadata.UID]
 		if beyondQuota(why) {
-			return batch.Status{Reason: "it asks for more than the queue " + queue + " ever gives: " + why.Message, Hopeless: true}
+			return batch.Status{Reason: "it asks for more than the queue " + queue + " allows: " + why.Message, Hopeless: true}
 		}
 		if why.Message != "" {
 			reason += ": " + why.Message
@@ -104,7 +104,7 @@ func (j judge) unmade(job *kube.Job) batch.Status {
 func (j judge) unplaced(pod *kube.Pod) batch.Status {
 	if c := pod.Status.Conditions.Find("PodScheduled"); c.Status == "False" {
 		message, _, _ := strings.Cut(c.Message, " preemption: ") // which is not for users
-		return batch.Status{Reason: "no machine of the cluster can take it now: " + strings.TrimSuffix(message, ".")}
+		return batch.Status{Reason: "no machine in the cluster can run it now: " + strings.TrimSuffix(message, ".")}
 	}
 	return batch.Status{}
 }
@@ -127,14 +127,14 @@ func (j judge) starting(pod *kube.Pod, reason, message string) batch.Status {
 		return batch.Status{Reason: "the image can't be pulled: " + message, Hopeless: nextImage(pod) == ""}
 	case waitPull, waitPullAgain:
 		if tried > j.pulling {
-			return batch.Status{Reason: fmt.Sprintf("the image can't be pulled, for %s by now: %s", text.Duration(j.pulling), message), Hopeless: true}
+			return batch.Status{Reason: fmt.Sprintf("the image can't be pulled after trying for %s: %s", text.Duration(j.pulling), message), Hopeless: true}
 		}
-		return batch.Status{Reason: "the image can't be pulled, and is tried again: " + message}
+		return batch.Status{Reason: "the image can't be pulled, and will be retried: " + message}
 	case waitBadConfig, waitBadRuntime:
-		return batch.Status{Reason: "its container can't be made: " + message, Hopeless: reason == waitBadConfig || tried > j.pulling}
+		return batch.Status{Reason: "its container can't be created: " + message, Hopeless: reason == waitBadConfig || tried > j.pulling}
 	}
 	if why := j.warnings[pod.Metadata.Name]; why != "" {
-		return batch.Status{Reason: "its container is being made; the last problem was " + why}
+		return batch.Status{Reason: "its container is being created; the last problem was " + why}
 	}
-	return batch.Status{Reason: "its container is being made"}
+	return batch.Status{Reason: "its container is being created"}
 }

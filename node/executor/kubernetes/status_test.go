@@ -36,13 +36,13 @@ func TestUsersHearInPlainWordsWhyAJobWaits(t *testing.T) {
 	}{
 		"no machine": {
 			pod:  `{"status":{"conditions":[{"type":"PodScheduled","status":"False","reason":"Unschedulable","message":"0/3 nodes are available: 3 Insufficient cpu. preemption: 0/3 nodes are available: 3 No preemption victims found for incoming pod."}]}}`,
-			want: batch.Status{Reason: "no machine of the cluster can take it now: 0/3 nodes are available: 3 Insufficient cpu"},
+			want: batch.Status{Reason: "no machine in the cluster can run it now: 0/3 nodes are available: 3 Insufficient cpu"},
 		},
 		"bad image":       {pod: waiting(early, "InvalidImageName", "A:B"), want: batch.Status{Reason: "the image can't be pulled: A:B", Hopeless: true}},
-		"image not there": {pod: waiting(early, "ErrImagePull", "not found"), want: batch.Status{Reason: "the image can't be pulled, and is tried again: not found"}},
-		"image for long":  {pod: waiting(late, "ImagePullBackOff", "not found"), want: batch.Status{Reason: "the image can't be pulled, for 10m by now: not found", Hopeless: true}},
-		"root":            {pod: waiting(early, "CreateContainerConfigError", "container has runAsNonRoot and image will run as root"), want: batch.Status{Reason: "its container can't be made: container has runAsNonRoot and image will run as root", Hopeless: true}},
-		"slow volume":     {pod: waiting(early, "ContainerCreating", ""), warning: "FailedMount: timed out", want: batch.Status{Reason: "its container is being made; the last problem was FailedMount: timed out"}},
+		"image not there": {pod: waiting(early, "ErrImagePull", "not found"), want: batch.Status{Reason: "the image can't be pulled, and will be retried: not found"}},
+		"image for long":  {pod: waiting(late, "ImagePullBackOff", "not found"), want: batch.Status{Reason: "the image can't be pulled after trying for 10m: not found", Hopeless: true}},
+		"root":            {pod: waiting(early, "CreateContainerConfigError", "container has runAsNonRoot and image will run as root"), want: batch.Status{Reason: "its container can't be created: container has runAsNonRoot and image will run as root", Hopeless: true}},
+		"slow volume":     {pod: waiting(early, "ContainerCreating", ""), warning: "FailedMount: timed out", want: batch.Status{Reason: "its container is being created; the last problem was FailedMount: timed out"}},
 		"quota":           {warning: "FailedCreate: exceeded quota: team", want: batch.Status{Reason: "the cluster doesn't admit its pod: FailedCreate: exceeded quota: team"}},
 		"security":        {warning: `FailedCreate: violates PodSecurity "restricted"`, want: batch.Status{Reason: `the cluster doesn't admit its pod: FailedCreate: violates PodSecurity "restricted"`, Hopeless: true}},
 		"suspended":       {job: `"suspend":true`, want: batch.Status{Reason: "somebody has suspended the job"}},
@@ -68,7 +68,7 @@ func TestUsersHearInPlainWordsWhyAJobWaits(t *testing.T) {
 	}
 	queued := read[kube.Job](t, `{"metadata":{"name":"j","uid":"u","labels":{"kueue.x-k8s.io/queue-name":"astro"}},"spec":{"suspend":true}}`)
 	its := judge{queued: map[string]kube.Condition{"u": {Message: "insufficient quota for cpu"}}}
-	assert.Equal(t, "it waits in the queue astro: insufficient quota for cpu", its.status(&queued).Reason)
+	assert.Equal(t, "it is waiting in the queue astro: insufficient quota for cpu", its.status(&queued).Reason)
 }
 
 func TestAJobHasEndedWhenTheClusterSaysSo(t *testing.T) {

@@ -150,7 +150,7 @@ func (s *System) taken(ctx context.Context, job *kube.Job) error {
 		return err
 	}
 	if there.Metadata.Labels[labelSession] != job.Metadata.Labels[labelSession] {
-		return refusal{fmt.Errorf("a job that isn't Starling's has the name %s", job.Metadata.Name)}
+		return refusal{fmt.Errorf("a job that doesn't belong to Starling already has the name %s", job.Metadata.Name)}
 	}
 	return nil
 }

@@ -80,7 +80,7 @@ func TestALostAnswerMakesNoSecondJob(t *testing.T) {
 	all, err := s.List(t.Context())
 	require.NoError(t, err)
 	assert.Len(t, all, 2)
-	becomes(t, s, "second", says("no machine of the cluster can take it now: 0/3 nodes are available: 3 Insufficient cpu"))
+	becomes(t, s, "second", says("no machine in the cluster can run it now: 0/3 nodes are available: 3 Insufficient cpu"))
 
 	c.Answer(http.StatusTooManyRequests)
 	assert.ErrorIs(t, s.Submit(t.Context(), order), batch.ErrNotTaken)
@@ -109,7 +109,7 @@ func TestQueuesOfKueueSuspendJobs(t *testing.T) {
 	c := kubernetestest.New(t, os.TempDir())
 	s := newSystem(t, c, func(o *Options) { o.Queue = "astro" })
 	submitted(t, s, "a", containing(nil, "x"))
-	becomes(t, s, "a", says("it waits in the queue astro"))
+	becomes(t, s, "a", says("it is waiting in the queue astro"))
 }
 
 func TestTheNextLocationOfAnImageIsTried(t *testing.T) {
@@ -128,7 +128,7 @@ func TestTheNextLocationOfAnImageIsTried(t *testing.T) {
 	assert.Equal(t, "$HOME $$ $(STARLING_CORES)", end.Failure.Failure.Message, "the last line tells why, and users' text stays text")
 
 	submitted(t, s, "b", containing(map[string]any{"image": map[string]any{"locations": []string{"nowhere.example/none:1"}}}, "x"))
-	assert.False(t, becomes(t, s, "b", says("the image can't be pulled, and is tried again")).Hopeless)
+	assert.False(t, becomes(t, s, "b", says("the image can't be pulled, and will be retried")).Hopeless)
 	s.Pulling = time.Nanosecond
 	assert.True(t, becomes(t, s, "b", says("the image")).Hopeless)
 }

@@ -151,11 +151,11 @@ func RunHere(dir string, command []string) int {
 	at.Refresh() // an earlier step may have run on this machine
 	var task errand
 	if err := at.Read(errandFile, &task); err != nil {
-		fmt.Fprintln(os.Stderr, "there is no program to start, or it was started before:", err)
+		fmt.Fprintln(os.Stderr, "there is no program to start, or it was already started:", err)
 		return 1
 	}
 	if err := ClaimStart(at, task.Action); err != nil {
-		fmt.Fprintln(os.Stderr, "the program was started before:", err)
+		fmt.Fprintln(os.Stderr, "the program was already started:", err)
 		return 1
 	}
 	if err := os.Remove(at.Join(errandFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -180,7 +180,7 @@ func signOff(dir string) {
 		return
 	}
 	if err := os.WriteFile(filepath.Join(filepath.Dir(dir), LastFile), []byte(filepath.Base(dir)), 0o600); err != nil {
-		fmt.Fprintln(os.Stderr, "the executor will notice late that the program has ended:", err)
+		fmt.Fprintln(os.Stderr, "the executor will be slow to notice that the program has ended:", err)
 	}
 }
 

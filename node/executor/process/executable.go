@@ -73,7 +73,7 @@ func parse(value jsontext.Value, images []string) (*Executable, error) {
 func (e *Executable) take(secrets map[string]despatch.Token) error {
 	for name, token := range secrets {
 		if token.IsZero() {
-			return errors.New("the executor has no token for the program: it was restarted, or doesn't reach its node by https")
+			return errors.New("the executor has no token for the program: it was restarted, or it doesn't use the node's https URL")
 		}
 		if e.Environment == nil {
 			e.Environment = map[string]work.Text{}

@@ -65,7 +65,7 @@ func (m machine) joinGang(a *work.Attempt, order *shim.Job, n int) error {
 	case g.Key.IsZero():
 		return errors.New("the executor has no key for the job's other machines: it was restarted, or it doesn't use the node's https URL")
 	case len(g.Hosts) != g.Machines || g.Rank >= g.Machines:
-		return errors.New("the node hasn't named the job's other machines")
+		return errors.New("the node hasn't provided the list of the job's other machines")
 	}
 	spec := gang.SpecOf(g, a.Despatch.Resources, executor.GraceOf(a.Despatch, m.options.Grace))
 	if spec.Tmp = "/tmp"; !a.Elsewhere && g.Machines > 1 {

@@ -61,7 +61,7 @@ func Connectors(a *work.Attempt, value jsontext.Value, o Options) (ways []despat
 			ways = append(ways, c)
 		}
 		if at, taken := now.Taken[c.Name]; taken {
-			notes = append(notes, fmt.Sprintf("port %s can't be reached: another program of the machine listens at %v", c.Name, at))
+			notes = append(notes, fmt.Sprintf("port %s can't be reached: another program on the machine is listening on %v", c.Name, at))
 		}
 	}
 	return ways, notes, true
@@ -205,7 +205,7 @@ func (d *doors) taken() error {
 	for _, name := range slices.Sorted(maps.Keys(d.places)) {
 		for _, at := range d.places[name] {
 			if who, err := shim.ListenerAt(at); err == nil && who != shim.Nobody && !d.served[name] {
-				return fmt.Errorf("the program couldn't listen at port %s: another program of the machine does, at %v", name, at)
+				return fmt.Errorf("the program couldn't listen on port %s: another program on the machine is already listening on %v", name, at)
 			}
 		}
 	}

@@ -171,7 +171,7 @@ func (m machine) place(a *work.Attempt, order *shim.Job, live work.Mounts) error
 	for _, v := range live {
 		for _, inner := range a.Mounts {
 			if strings.HasPrefix(inner.Path, v.Path+"/") { // it would be looked for where any job can put a link
-				return fmt.Errorf("volume /%s lies in the shared directory /%s: mount it elsewhere", inner.Path, v.Path)
+				return fmt.Errorf("volume /%s is inside the shared directory /%s: mount it elsewhere", inner.Path, v.Path)
 			}
 		}
 		places = append(places, shim.Place{Root: v.Live.Root, Path: v.Live.Path, At: filepath.Join(a.Dir.Work(), v.Path)})

@@ -22,7 +22,7 @@ import (
 // outcome judges how the program ended; nil if well.
 func (j *job) outcome(ctx context.Context) *despatch.Completion {
 	if j.exit == nil {
-		return work.Failure(executor.CodeLost, true, errors.New("the program and its supervisor are gone; nobody knows how it ended"))
+		return work.Failure(executor.CodeLost, true, errors.New("the program and its supervisor are gone; the exit status is unknown"))
 	}
 	if j.exit.Reason == shim.ReasonStopped {
 		if j.full != nil {
@@ -81,7 +81,7 @@ func misfortune(a *work.Attempt, exit *shim.Exit) *despatch.Completion {
 	// A sandbox passes a signal on as a shell does.
 	if signal := syscall.Signal(exit.Code - 128); signal > 0 && signal <= 31 && (exit.Signal > 0 || exit.Sandboxed) {
 		if signal == syscall.SIGXFSZ {
-			return work.Failure(executor.CodeSpace, false, errors.New("a file would have become larger than the file size limit (ulimit -f) that the program or the machine has set"))
+			return work.Failure(executor.CodeSpace, false, errors.New("a file would have exceeded the file size limit (ulimit -f) that the program or the machine has set"))
 		}
 		return work.Failure(exit.Code, false, fmt.Errorf("ended by %s (%v)", unix.SignalName(signal), signal))
 	}

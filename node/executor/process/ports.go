@@ -48,7 +48,7 @@ type ports struct {
 	taken map[int]bool
 }
 
-var errNoPort = errors.New("no port of this machine is free for the program")
+var errNoPort = errors.New("this machine has no free port for the program")
 
 // take finds a port of one of the machine's addresses at which nobody listens.
 func (p *ports) take(host string) (int, error) {

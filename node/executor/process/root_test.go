@@ -108,7 +108,7 @@ func TestSeveralMachinesAreOfferedOnlyIfAPrivateNetworkCanBeMade(t *testing.T) {
 	fabric, err = b.Fabric()
 	require.NoError(t, err, "jobs on one machine still run")
 	assert.Nil(t, fabric)
-	assert.Contains(t, log.String(), "can't make the job's private network: operation not permitted")
+	assert.Contains(t, log.String(), "can't create the job's private network: operation not permitted")
 }
 
 func TestPromise8ProgramsOfRootHaveAUserNamespaceAndNoDescriptorOfIt(t *testing.T) {

@@ -441,7 +441,7 @@ func TestOutputThatWasCutIsToldOf(t *testing.T) {
 	done := run(t, b, shellLine(`fallocate -l 1020M large; dd if=/dev/zero bs=1M count=80 2>/dev/null; exit 0`))
 	require.NotNil(t, done.Failure)
 	assert.Equal(t, executor.CodeSpace, done.Failure.Code)
-	assert.Regexp(t, `its storage is full: the job takes 1\.0[1-7] GiB of the 1 GiB of storage that it may use`, done.Failure.Message, "it may be measured while it writes")
+	assert.Regexp(t, `its storage is full: the job uses 1\.0[1-7] GiB of the 1 GiB of storage allowed`, done.Failure.Message, "it may be measured while it writes")
 }
 
 func TestMemoryThatIsOnlyReservedIsFree(t *testing.T) {

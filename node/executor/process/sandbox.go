@@ -52,7 +52,7 @@ func newSandbox(o Options) (*sandbox, error) {
 	bwrap, err := exec.LookPath("bwrap")
 	if err != nil {
 		if o.Sandbox == SandboxRequired {
-			return nil, fmt.Errorf("programs are to be sandboxed with bubblewrap, which isn't installed: %w", err)
+			return nil, fmt.Errorf("programs must be sandboxed with bubblewrap, which isn't installed: %w", err)
 		}
 		o.Logger.Warn("programs run without a sandbox, with the rights of this node: bubblewrap isn't installed")
 		return nil, nil
@@ -71,7 +71,7 @@ func newSandbox(o Options) (*sandbox, error) {
 		o.Logger.Warn("programs run without a sandbox, with the rights of this node: bubblewrap doesn't work here", "error", err, "why", why)
 		return nil, nil
 	}
-	return nil, fmt.Errorf("programs can't be sandboxed, since bubblewrap doesn't work here (%w): %s. To run programs with the rights of this node, all of its files included, set executor.process.bubblewrap: never", err, why)
+	return nil, fmt.Errorf("programs can't be sandboxed, since bubblewrap doesn't work here (%w): %s. To run programs with this node's own permissions, including access to all of its files, set executor.process.bubblewrap: never", err, why)
 }
 
 // probe finds out whether bubblewrap works when this command starts it, and what it supports.
@@ -197,7 +197,7 @@ func clearMountPoints(dir work.Dir, visible []string) error {
 		}
 		first, _, _ := strings.Cut(below, "/")
 		if err := os.RemoveAll(filepath.Join(dir.Tmp(), first)); err != nil {
-			return fmt.Errorf("an earlier step has left files in the place of %s: %w", path, errors.Unwrap(err))
+			return fmt.Errorf("an earlier step has left files at %s: %w", path, errors.Unwrap(err))
 		}
 	}
 	return nil
@@ -277,7 +277,7 @@ func (s *sandbox) wrap(a *work.Attempt, memory uint64, devices []string, made, c
 // a link that an earlier program has left there, out of the sandbox.
 func makeWithin(dir work.Dir, made string) error {
 	if made != "" && !filepath.IsAbs(made) || slices.Contains(strings.Split(made, "/"), "..") {
-		return fmt.Errorf("the program can't start in %s: it needs an absolute path, and no .. in it", made)
+		return fmt.Errorf("the working directory %s must be an absolute path without '..'", made)
 	}
 	for at, place := range map[string]string{home: dir.Work(), "/tmp": dir.Tmp()} {
 		name, within := strings.CutPrefix(filepath.Clean(made), at+"/")

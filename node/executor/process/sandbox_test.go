@@ -144,7 +144,7 @@ func TestPromise8WorkingDirectoriesAreMadeWithinTheSandbox(t *testing.T) {
 		require.NoError(t, os.Symlink(outside, filepath.Join(place, "link")))
 	}
 	for _, made := range []string{"/session/link/made", "/tmp/link/made", "/session/../made", "made"} {
-		assert.ErrorContains(t, makeWithin(dir, made), "the program can't start in "+made)
+		assert.Regexp(t, "(the program can't start in|the working directory) "+made, makeWithin(dir, made))
 	}
 	entries, err := os.ReadDir(outside)
 	require.NoError(t, err)

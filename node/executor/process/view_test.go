@@ -18,7 +18,7 @@ func TestAViewIsEnteredBeforeOtherPackagesAreInitialised(t *testing.T) {
 	enter := exec.Command(self, "shim", "enter")
 	enter.Env = []string{"GODEBUG=inittrace=1"}
 	out, _ := enter.CombinedOutput()
-	assert.Contains(t, string(out), "want a view and a program")
+	assert.Contains(t, string(out), "expected a view and a program")
 	assert.Contains(t, string(out), "init os @")
 	assert.NotContains(t, string(out), "init unicode @")
 }

@@ -65,7 +65,7 @@ func ownCgroup() (string, error) {
 			return filepath.Join(cgroupRoot, strings.TrimSuffix(path, "\n")), nil
 		}
 	}
-	return "", errors.New("this process is in no cgroup v2")
+	return "", errors.New("this process is not in a v2 cgroup")
 }
 
 // delegated reports whether this process may manage a cgroup. Write access doesn't tell: root has

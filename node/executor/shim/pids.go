@@ -56,7 +56,7 @@ func (j *job) movePIDs() {
 	defer j.gate.Close()
 	if init := j.awaitInit(); init != 0 {
 		ids := []int{FirstPID(j.Serial, machinePIDs()), FirstPID(j.Serial, maxPID)}
-		complain("give a job process ids of its own", join.SetLastPID(init, ids...))
+		complain("give a job its own process ids", join.SetLastPID(init, ids...))
 	}
 	if j.whyStopped() != "" {
 		_ = syscall.Kill(-j.pid, syscall.SIGKILL) // it has run nothing

@@ -61,7 +61,7 @@ func Placed(shim []string, dir string, places []Place, more bool, command []stri
 // place mounts directories and becomes the command.
 func place(args []string) int {
 	var places []Place
-	err := errors.New("want places and a command")
+	err := errors.New("expected mount points and a command")
 	if len(args) > 2 {
 		places, err = readPlaces(args[0])
 	}

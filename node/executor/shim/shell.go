@@ -56,7 +56,7 @@ func DialShell(ctx context.Context, dir string) (conn net.Conn, err error) {
 			return conn, nil
 		}
 		if !backoff.Sleep(ctx, shellRetry) {
-			return nil, errors.New("the job accepts no shell: it is ending, or an older version of Starling started it")
+			return nil, errors.New("a shell can't be opened in the job: it is ending, or an older version of Starling started it")
 		}
 	}
 }

@@ -48,7 +48,7 @@ func (s *System) offers(ctx context.Context) (*about, error) {
 		return known, unless(known != nil, err)
 	default:
 		if err := json.Unmarshal([]byte(text), &now.hosts); err != nil {
-			return nil, fmt.Errorf("read from where the platform takes images: %w", err)
+			return nil, fmt.Errorf("read the platform's image registries: %w", err)
 		}
 	}
 	if now.images, err = s.images(ctx); err != nil {

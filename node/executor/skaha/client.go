@@ -103,7 +103,7 @@ func (c *client) ask(ctx context.Context, method, to string, token identity.Secr
 		return "", fmt.Errorf("read the platform's answer: %w", err)
 	}
 	if len(text) > maxAnswer {
-		return "", fmt.Errorf("the platform answers with more than %d MiB", maxAnswer>>20)
+		return "", fmt.Errorf("the platform's response exceeds %d MiB", maxAnswer>>20)
 	}
 	return string(text), nil
 }

@@ -76,7 +76,7 @@ func (s *System) misfortune(ctx context.Context, job *batch.Job, r record, began
 		return evicted()
 	}
 	if began {
-		return work.Failure(executor.CodeLost, false, fmt.Errorf("the platform has killed the program and doesn't say why; most often a session has used more than its %d GiB of memory", max(1, job.Despatch.Resources.Memory)))
+		return work.Failure(executor.CodeLost, false, fmt.Errorf("the platform killed the program without giving a reason; the usual cause is that the session used more than its %d GiB of memory", max(1, job.Despatch.Resources.Memory)))
 	}
 	log, err := s.ask(ctx, r.user, http.MethodGet, func(at *service) string { return at.session(r.ID, "logs") }, nil)
 	if err != nil {

@@ -104,7 +104,7 @@ func (i capable) takesTokens() bool {
 func serviceOf(text string) (*service, error) {
 	var document capabilities
 	if err := xml.Unmarshal([]byte(text), &document); err != nil {
-		return nil, fmt.Errorf("it is no such document: %w", err)
+		return nil, fmt.Errorf("it is not a capabilities document: %w", err)
 	}
 	for _, standard := range []string{sessionsV1, sessionsV0} {
 		for _, c := range document.All {
@@ -116,7 +116,7 @@ func serviceOf(text string) (*service, error) {
 			}
 		}
 	}
-	return nil, errors.New("it lists no sessions that take a token")
+	return nil, errors.New("it lists no session service that accepts a token")
 }
 
 // confidential refuses a URL to which no token may be sent.
@@ -127,7 +127,7 @@ func confidential(to string) error {
 	}
 	address, _ := netip.ParseAddr(u.Hostname())
 	if u.Scheme != "https" && !(u.Scheme == "http" && (u.Hostname() == "localhost" || address.IsLoopback())) {
-		return fmt.Errorf("%s is not https, and no token is sent there", to)
+		return fmt.Errorf("%s is not https, so no token is sent there", to)
 	}
 	return nil
 }

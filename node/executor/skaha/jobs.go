@@ -227,4 +227,4 @@ func (s *System) events(ctx context.Context, r record) ([]event, error) {
 }
 
 // errRuns says that a job can't have ended yet.
-var errRuns = errors.New("its session still runs")
+var errRuns = errors.New("its session is still running")

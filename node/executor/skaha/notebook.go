@@ -36,7 +36,7 @@ func (s *System) open(job *batch.Job, about *about) (url.Values, error) {
 		return nil, fmt.Errorf("read the notebook: %w", err)
 	}
 	if n.Location != "" || n.Idle != "" || len(n.Environment) > 0 {
-		return nil, errors.New("the platform's notebooks begin empty: they take no location, idle time or environment")
+		return nil, errors.New("the platform's notebooks start empty: you can't set a location, idle time or environment")
 	}
 	p := &program{images: []string{s.Notebook}}
 	if n.Image != nil {
@@ -118,15 +118,15 @@ const pageName = "8888"
 // answers asks for a page, without a token: its URL has the password.
 func (s *System) answers(ctx context.Context, page string) error {
 	if err := confidential(page); err != nil {
-		return errors.New("the platform doesn't say at which https URL the notebook is") // the page is a secret
+		return errors.New("the platform didn't provide an https URL for the notebook") // the page is a secret
 	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, page, http.NoBody)
 	if err != nil {
-		return errors.New("the platform's URL of the notebook makes no sense")
+		return errors.New("the platform's URL for the notebook is invalid")
 	}
 	answer, err := s.HTTP.Do(r)
 	if err != nil {
-		return errors.New("the notebook doesn't answer yet")
+		return errors.New("the notebook isn't responding yet")
 	}
 	defer answer.Body.Close()
 	_, _ = io.CopyN(io.Discard, answer.Body, maxReason)

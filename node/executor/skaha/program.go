@@ -37,7 +37,7 @@ func programOf(value jsontext.Value, image string) (*program, error) {
 		return containerOf(value)
 	}
 	if image == "" {
-		return nil, errors.New("programs run in containers here: name an image")
+		return nil, errors.New("programs run in containers here: specify an image")
 	}
 	var check work.Check
 	check.Command(process.Command)
@@ -62,7 +62,7 @@ func containerOf(value jsontext.Value) (*program, error) {
 // lacks says that there is no command; nil: there is one.
 func (p *program) lacks() error {
 	if len(p.command) == 0 || p.command[0] == "" {
-		return errors.New("the platform doesn't tell which command an image has: write the command")
+		return errors.New("the platform doesn't report an image's default command: specify the command")
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func (p *program) imageAt(platform *about) (string, error) {
 		}
 	}
 	if trusted {
-		return "", fmt.Errorf("the platform runs only the images that it lists, and not %s", imagename.WithDigest(strings.Join(p.images, ", "), p.digest))
+		return "", fmt.Errorf("the platform runs only the images that it lists, which don't include %s", imagename.WithDigest(strings.Join(p.images, ", "), p.digest))
 	}
-	return "", fmt.Errorf("images come from %s here, and not %s", strings.Join(platform.hosts, ", "), strings.Join(p.images, ", "))
+	return "", fmt.Errorf("this site accepts only images from %s, so it can't run %s", strings.Join(platform.hosts, ", "), strings.Join(p.images, ", "))
 }

@@ -54,7 +54,7 @@ func whyWaiting(events []event) (reason string, hopeless bool) {
 				}
 			}
 			if len(missing) == 0 {
-				return "no machine of the platform can take it now: " + plain(e.message), false
+				return "no machine on the platform can run it now: " + plain(e.message), false
 			}
 			return "the platform has too few free " + strings.Join(missing, " and "), false
 		}
@@ -68,9 +68,9 @@ func whyKilled(events []event) (reason string, lost bool) {
 	for n := len(events) - 1; n >= 0; n-- {
 		switch e := events[n]; {
 		case e.reason == "Evicted", e.reason == "Preempted", e.reason == "NodeNotReady", e.reason == "TaintManagerEviction", e.reason == "Shutdown":
-			return "the platform has ended it: " + plain(e.message), true
+			return "the platform terminated it: " + plain(e.message), true
 		case e.reason == "DeadlineExceeded":
-			return "the platform lets no session run for longer", false
+			return "the session reached the platform's time limit", false
 		}
 	}
 	return "", false

@@ -76,7 +76,7 @@ func loadOf(text string) (load, error) {
 		memory: share{amountOf(string(document.RAM.Available)), amountOf(string(document.RAM.Requested))},
 	}
 	if l.cores.all == 0 {
-		return load{}, errors.New("the platform doesn't say how many cores there are")
+		return load{}, errors.New("the platform doesn't report how many cores it has")
 	}
 	return l, nil
 }
@@ -155,7 +155,7 @@ func largest(sizes []int64) int64 {
 func diskOf(directory string) (share, error) {
 	var disk unix.Statfs_t
 	if err := unix.Statfs(directory, &disk); err != nil {
-		return share{}, fmt.Errorf("look at the storage that sessions share with this machine: %w", err)
+		return share{}, fmt.Errorf("check the storage that sessions share with this machine: %w", err)
 	}
 	all, free := float64(disk.Blocks)*float64(disk.Bsize)/(1<<30), float64(disk.Bavail)*float64(disk.Bsize)/(1<<30)
 	return share{all: all, taken: all - free}, nil

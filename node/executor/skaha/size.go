@@ -37,7 +37,7 @@ func choicesOf(text string) (choices, error) {
 	}
 	c := choices{sorted(document.Cores.Options, document.OldCores), sorted(document.Memory.Options, document.OldMemory), sorted(document.GPUs.Options, document.OldGPUs)}
 	if len(c.cores) == 0 || len(c.memory) == 0 {
-		return choices{}, fmt.Errorf("the platform doesn't say which sizes its sessions may have")
+		return choices{}, fmt.Errorf("the platform doesn't report which session sizes it allows")
 	}
 	return c, nil
 }
@@ -51,7 +51,7 @@ func (c choices) hold(booked despatch.Capacity) (cores, memory, gpus int64, err 
 			}
 		}
 		if err == nil {
-			err = fmt.Errorf("no session here has %d %s: the allowed sizes are %s", least, what, list(from))
+			err = fmt.Errorf("a session here can't have %d %s: the allowed sizes are %s", least, what, list(from))
 		}
 		return 0
 	}

@@ -37,7 +37,7 @@ func (s *System) Submit(ctx context.Context, job *batch.Job) error {
 	}
 	if run != nil {
 		if err := k.make(job, run.String()); err != nil {
-			return verdict{fmt.Errorf("make the files of a session: %w", err), batch.ErrNotTaken}
+			return verdict{fmt.Errorf("create the session's files: %w", err), batch.ErrNotTaken}
 		}
 	}
 	_, err = s.ask(ctx, k.user, http.MethodPost, func(at *service) string { return at.sessions }, form)
@@ -95,7 +95,7 @@ func (s *System) request(job *batch.Job, about *about) (url.Values, *script, err
 // scriptOf is what the session's shell does.
 func (s *System) scriptOf(job *batch.Job, p *program) (*script, error) {
 	if len(job.Mounts.Live()) > 0 {
-		return nil, errors.New("directories of the node's machine can't be mounted here")
+		return nil, errors.New("directories on the node's machine can't be mounted here")
 	}
 	run := &script{command: p.command, owner: os.Getuid(), grace: int(math.Ceil(job.Grace.Seconds())), pace: s.pace}
 	var err error

@@ -76,7 +76,7 @@ func New(o Options) (*System, error) {
 	}
 	o.Seen = cmp.Or(strings.TrimRight(o.Seen, "/"), o.Directory)
 	if !seenPath.MatchString(o.Seen) || strings.Contains(o.Seen+"/", "/../") {
-		return nil, fmt.Errorf("sessions can't be told of the directory %q: its path may have letters, digits, dots, hyphens and underscores", o.Seen)
+		return nil, fmt.Errorf("sessions can't use the directory %q: its path may contain only letters, digits, dots, hyphens and underscores", o.Seen)
 	}
 	if o.Place.URL == "" {
 		return nil, errors.New("the platform has no URL")

@@ -86,15 +86,15 @@ func TestRefusalsAreToldFromWaiting(t *testing.T) {
 		change func(*despatch.Despatch)
 		want   string
 	}{
-		{func(d *despatch.Despatch) { d.Resources.Cores = 17 }, "no session here has 17 cores: the allowed sizes are 1, 2, 4, 8, 16"},
-		{func(d *despatch.Despatch) { d.Resources.GPUs = 2 }, "no session here has 2 GPUs: the allowed sizes are 1"},
-		{func(d *despatch.Despatch) { d.Sequence[0].Run.Executable = containing() }, "the platform doesn't tell which command an image has: write the command"},
+		{func(d *despatch.Despatch) { d.Resources.Cores = 17 }, "a session here can't have 17 cores: the allowed sizes are 1, 2, 4, 8, 16"},
+		{func(d *despatch.Despatch) { d.Resources.GPUs = 2 }, "a session here can't have 2 GPUs: the allowed sizes are 1"},
+		{func(d *despatch.Despatch) { d.Sequence[0].Run.Executable = containing() }, "the platform doesn't report an image's default command: specify the command"},
 		{func(d *despatch.Despatch) {
 			d.Sequence[0].Run.Executable = []byte(strings.ReplaceAll(string(containing("x")), skahatest.Host, "other.example.org"))
-		}, "images come from images.example.org here, and not other.example.org/skaha/base:1"},
+		}, "this site accepts only images from images.example.org, so it can't run other.example.org/skaha/base:1"},
 		{func(d *despatch.Despatch) {
 			d.Sequence[0].Run.Executable = []byte(strings.ReplaceAll(string(containing("x")), "base:1", "base:2"))
-		}, "the platform runs only the images that it lists, and not images.example.org/skaha/base:2"},
+		}, "the platform runs only the images that it lists, which don't include images.example.org/skaha/base:2"},
 	} {
 		d := executortest.Despatch("d", containing("true"))
 		c.change(d)
@@ -193,7 +193,7 @@ func TestUsersAreToldWhyASessionWaits(t *testing.T) {
 		"Warning   FailedScheduling   0/3 nodes are available: 2 Insufficient cpu, 1 Insufficient memory.   2026-12-21T10:00:00Z   2026-12-21T10:00:00Z": {
 			Reason: "the platform has too few free cores and memory"},
 		"Warning   FailedScheduling   0/3 nodes are available: 3 node(s) had untolerated taint.   x   x": {
-			Reason: "no machine of the platform can take it now: 0/3 nodes are available: 3 node(s) had untolerated taint."},
+			Reason: "no machine on the platform can run it now: 0/3 nodes are available: 3 node(s) had untolerated taint."},
 		"Normal   Scheduled   Successfully assigned it   x   x\nNormal   Pulling   Pulling image \"images.example.org/a\"   x   x": {Reason: "its image is being pulled"},
 		"Normal   Pulling   Pulling image   x   x\nWarning   Failed   Failed to pull image \"images.example.org/a\": not found   x   x\nNormal   BackOff   Back-off pulling image   x   x": {
 			Reason: `its image can't be pulled: Failed to pull image "images.example.org/a": not found`, Hopeless: true},

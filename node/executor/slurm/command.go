@@ -43,7 +43,7 @@ func (s *System) run(ctx context.Context, stdin, name string, args ...string) (s
 }
 
 // errNoTurn says that a command wasn't run.
-var errNoTurn = errors.New("too many calls wait for Slurm (executor.slurm.callsPerMinute)")
+var errNoTurn = errors.New("too many calls are waiting for Slurm (executor.slurm.callsPerMinute)")
 
 // exec runs a command at once. It gets nothing of this process's environment but what Slurm
 // needs: jobs inherit it, and there may be secrets.
@@ -58,7 +58,7 @@ func (s *System) exec(ctx context.Context, stdin, name string, args ...string) (
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	err = cmd.Run()
 	if out.over {
-		err = fmt.Errorf("it answers with more than %d MiB", maxAnswer>>20)
+		err = fmt.Errorf("its output exceeds %d MiB", maxAnswer>>20)
 	}
 	if err != nil {
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {

@@ -83,7 +83,7 @@ func (s *System) end(ctx context.Context, job *batch.Job) (end batch.End, err er
 	case end.Failure != nil:
 		end.ExitCode = nil
 		if exit == nil && end.Failure.Failure.Code == executor.CodeWalltime {
-			end.Failure.Failure.Message += ", and nobody knows how the program ended"
+			end.Failure.Failure.Message += ", and the program's exit status is unknown"
 		}
 	case exit == nil:
 		end.Failure = s.lost(job, last)
@@ -156,11 +156,11 @@ func fate(job *batch.Job, j listed) *despatch.Completion {
 	}
 	switch j.state {
 	case "TIMEOUT", "DEADLINE":
-		return work.Failure(executor.CodeWalltime, false, errors.New("the time limit of the job in the cluster is over"))
+		return work.Failure(executor.CodeWalltime, false, errors.New("the job reached its time limit in the cluster"))
 	case "PREEMPTED":
 		return work.Failure(executor.CodeLost, true, errors.New("the cluster has preempted the program for a job of higher priority"))
 	case "NODE_FAIL", "BOOT_FAIL":
-		return work.Failure(executor.CodeLost, true, fmt.Errorf("the machine%s of the cluster has failed", where))
+		return work.Failure(executor.CodeLost, true, fmt.Errorf("the cluster machine%s has failed", where))
 	}
 	return nil
 }
@@ -168,7 +168,7 @@ func fate(job *batch.Job, j listed) *despatch.Completion {
 // lost is the failure of a job whose program has left no exit.
 func (s *System) lost(job *batch.Job, j listed) *despatch.Completion {
 	if process.HasBegun(job.Dir, job.State.Action) {
-		return work.Failure(executor.CodeLost, true, errors.New("the program and its supervisor were killed; nobody knows how it ended"))
+		return work.Failure(executor.CodeLost, true, errors.New("the program and its supervisor were killed; the exit status is unknown"))
 	}
 	if j.state == "CANCELLED" {
 		done := executor.Stopped(errors.New("the cluster's administrator has cancelled the job"))

@@ -128,7 +128,7 @@ func (s *System) test(ctx context.Context, args []string, begin time.Time) (time
 	}
 	found := willStart.FindStringSubmatch(said)
 	if found == nil {
-		return time.Time{}, errors.New("sbatch names no start")
+		return time.Time{}, errors.New("sbatch didn't report a start time")
 	}
 	return instant(found[1]), nil
 }

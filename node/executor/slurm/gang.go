@@ -38,7 +38,7 @@ func withMembers(job *batch.Job, end batch.End) batch.End {
 		*end.CPU += cpu
 	}
 	if _, err := os.Lstat(job.Dir.Join(stepFailedFile)); err == nil && failure == nil && end.ExitCode == nil && end.Failure != nil && end.Failure.Failure.Retry {
-		failure = work.Failure(executor.CodeLost, true, errors.New("a machine of the job is lost: "+lastLine(job.Dir.Join(logFile))))
+		failure = work.Failure(executor.CodeLost, true, errors.New("one of the job's machines was lost: "+lastLine(job.Dir.Join(logFile))))
 	}
 	if failure != nil && end.Failure != nil {
 		end.Failure, end.ExitCode = failure, nil

@@ -190,7 +190,7 @@ func testHopeless(t *testing.T, c *slurmtest.Cluster) {
 	s := run(t, c, "echo begun", func(o *Options, d *despatch.Despatch) { o.Partition, d.WalltimeSeconds = "short", 3600 })
 	done := <-s.done
 	require.NotNil(t, done.Failure)
-	assert.Regexp(t, "it asks for more (time )?than the site's partition gives a job", done.Failure.Message)
+	assert.Regexp(t, "it asks for more (time )?than the site's partition allows per job", done.Failure.Message)
 	assert.False(t, done.Failure.Retry)
 	assert.Empty(t, s.file("stdout"))
 }

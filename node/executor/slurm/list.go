@@ -73,7 +73,7 @@ func parseJobs(text string) (all []listed, err error) {
 			continue
 		}
 		if len(fields) < 9 {
-			return nil, fmt.Errorf("squeue says %.200q, which isn't a job", line)
+			return nil, fmt.Errorf("squeue printed %.200q, which can't be parsed as a job", line)
 		}
 		all = append(all, listed{
 			id: fields[0], state: fields[1], start: instant(fields[2]), limit: duration(fields[3]),
@@ -139,7 +139,7 @@ func (j listed) status() batch.Status {
 		status = explain(j.reason)
 	}
 	if status.Hopeless && len(j.partitions) > 1 && dependsOnPartition(j.reason) { // Slurm shows the reason of any one of them
-		status = batch.Status{Reason: "it waits for one of the site's partitions that can take it; in one partition, " + status.Reason}
+		status = batch.Status{Reason: "it is waiting for any of the site's partitions that can run it; in one of them, " + status.Reason}
 	}
 	status.Start = j.start
 	return status

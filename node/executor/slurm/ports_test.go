@@ -80,7 +80,7 @@ func testStolenPort(t *testing.T, c *slurmtest.Cluster) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		for _, u := range s.heard {
-			if strings.Contains(u.Message, "another program of the machine listens at "+thief.Addr().String()) {
+			if strings.Contains(u.Message, "another program on the machine is listening on "+thief.Addr().String()) {
 				return true
 			}
 		}
@@ -89,7 +89,7 @@ func testStolenPort(t *testing.T, c *slurmtest.Cluster) {
 	require.NoError(t, os.WriteFile(s.system.Root+"/session-of-a.1/work/go", nil, 0o600))
 	done := <-s.done
 	require.NotNil(t, done.Failure)
-	assert.Contains(t, done.Failure.Message, "the program couldn't listen at port 8000: another program of the machine does")
+	assert.Contains(t, done.Failure.Message, "the program couldn't listen on port 8000: another program on the machine is already listening")
 	assert.True(t, done.Failure.Retry)
 	way, _ := s.connector()
 	assert.Zero(t, way, "nobody was led there")

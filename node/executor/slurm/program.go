@@ -17,7 +17,7 @@ import (
 func Install(dir string) (path string, err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("copy this program to where the cluster's machines find it: %w", err)
+			err = fmt.Errorf("copy this program to a directory that the cluster's machines can read: %w", err)
 		}
 	}()
 	own, err := os.Open("/proc/self/exe")

@@ -14,39 +14,39 @@ var reasons = map[string]string{
 	"Resources":                       "the cluster's machines are busy",
 	"Priority":                        "other jobs are ahead of it in the cluster's queue",
 	"Reservation":                     "its reservation hasn't begun yet",
-	"Licenses":                        "the cluster's licences that it needs are in use",
+	"Licenses":                        "the cluster licences that it needs are in use",
 	"Prolog":                          "its machine is being prepared",
-	"BeginTime":                       "it waits for its start time in the cluster",
+	"BeginTime":                       "it is waiting for its start time in the cluster",
 	"Dependency":                      "another job must end first",
-	"JobHeldUser":                     "the site holds it back",
-	"JobHeldAdmin":                    "the site's administrator holds it back",
-	"PartitionDown":                   "the site's partition takes no jobs now",
-	"PartitionInactive":               "the site's partition takes no jobs now",
+	"JobHeldUser":                     "the site has put it on hold",
+	"JobHeldAdmin":                    "the site's administrator has put it on hold",
+	"PartitionDown":                   "the site's partition isn't accepting jobs at present",
+	"PartitionInactive":               "the site's partition isn't accepting jobs at present",
 	"ReqNodeNotAvail":                 "machines that it needs are out of service or reserved",
 	"NodeDown":                        "machines that it needs are out of service",
 	"Nodes required for job are DOWN": "machines that it needs are busy, out of service or reserved",
 	"FrontEndDown":                    "the cluster is out of service",
-	"Cleaning":                        "its machine is being cleared up",
+	"Cleaning":                        "its machine is being cleaned up",
 	"SchedDefer":                      "the cluster isn't starting jobs now",
 	"PowerNotAvail":                   "the cluster has no power to spare",
 }
 
 // hopeless are reasons that no waiting removes.
 var hopeless = map[string]string{
-	"PartitionTimeLimit":       "it asks for more time than the site's partition gives a job",
-	"PartitionNodeLimit":       "it asks for more machines than the site's partition gives a job",
-	"PartitionConfig":          "it asks for more than the site's partition gives a job",
-	"BadConstraints":           "no machine of the cluster has what it asks for",
-	"InvalidAccount":           "the cluster doesn't know the site's account for it",
-	"InvalidQOS":               "the cluster doesn't know the site's quality of service for it",
-	"AccountNotAllowed":        "the site's account isn't admitted to the partition",
-	"QOSNotAllowed":            "the site's quality of service isn't admitted to the partition",
-	"QOSTimeLimit":             "it asks for more time than the site's quality of service gives a job",
+	"PartitionTimeLimit":       "it asks for more time than the site's partition allows per job",
+	"PartitionNodeLimit":       "it asks for more machines than the site's partition allows per job",
+	"PartitionConfig":          "it asks for more than the site's partition allows per job",
+	"BadConstraints":           "no machine in the cluster has the resources that it asks for",
+	"InvalidAccount":           "the cluster doesn't recognise the account that the site uses for it",
+	"InvalidQOS":               "the cluster doesn't recognise the quality of service that the site uses for it",
+	"AccountNotAllowed":        "the site's account isn't allowed to use the partition",
+	"QOSNotAllowed":            "the site's quality of service isn't allowed in the partition",
+	"QOSTimeLimit":             "it asks for more time than the site's quality of service allows per job",
 	"DependencyNeverSatisfied": "a job that it depends on has failed",
-	"ReservationDeleted":       "its reservation is gone",
-	"DeadLine":                 "it can't end before its deadline",
-	"MaxMemPerLimit":           "it asks for more memory than the cluster gives a job",
-	"JobHoldMaxRequeue":        "the cluster has tried too often to start it",
+	"ReservationDeleted":       "its reservation no longer exists",
+	"DeadLine":                 "it can't finish before its deadline",
+	"MaxMemPerLimit":           "it asks for more memory than the cluster allows per job",
+	"JobHoldMaxRequeue":        "the cluster has failed to start it too many times",
 	"JobLaunchFailure":         "the cluster can't start it",
 }
 
@@ -76,7 +76,7 @@ func explain(reason string) (s batch.Status) {
 	case limit && (strings.Contains(name, "Minutes") && !strings.Contains(name, "RunMinutes") || strings.Contains(name, "GrpWall")):
 		s.Reason = "the site has used up its allocation in the cluster (" + name + "); the cluster's administrator must renew it"
 	case limit:
-		s.Reason = "the site has reached a limit of the cluster (" + name + "); it begins when other jobs have ended"
+		s.Reason = "the site has reached a limit of the cluster (" + name + "); the job will start when other jobs have ended"
 	default:
 		s.Reason = "the cluster says " + reason
 	}

@@ -40,7 +40,7 @@ func judge(failed *commandError) error {
 	has := func(part string) bool { return strings.Contains(last, part) }
 	switch limit := limitName.FindString(failed.said); {
 	case has("accounting/qos policy") && strings.Contains(limit, "Submit"):
-		return fmt.Errorf("%w: the site has as many jobs in the cluster as it may (%s)", batch.ErrBusy, limit)
+		return fmt.Errorf("%w: the site has reached its job limit in the cluster (%s)", batch.ErrBusy, limit)
 	case has("accounting/qos policy") && limit != "":
 		return fmt.Errorf("%w: %s", batch.ErrRefused, beyond(limit))
 	case slices.ContainsFunc(passing, has):

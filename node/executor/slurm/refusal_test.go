@@ -32,7 +32,7 @@ func TestARefusalIsToldFromTroubleThatPasses(t *testing.T) {
 		{"sbatch: error: QOSMaxCpuPerJobLimit\nallocation failure: " + policy, batch.ErrRefused, "more cores than"},
 		{"sbatch: error: QOSGrpCpuLimit\n" + failed + policy, batch.ErrRefused, "(QOSGrpCpuLimit)"},
 		{"sbatch: error: QOSMinCpuNotSatisfied\n" + failed + policy, batch.ErrRefused, "too few cores"},
-		{"sbatch: error: QOSMaxSubmitJobPerUserLimit\n" + failed + policy, batch.ErrBusy, "as many jobs in the cluster as it may"},
+		{"sbatch: error: QOSMaxSubmitJobPerUserLimit\n" + failed + policy, batch.ErrBusy, "reached its job limit in the cluster"},
 		{"sbatch: error: AssocMaxSubmitJobLimit\n" + failed + policy, batch.ErrBusy, ""},
 		{failed + "Required partition not available (inactive or drain)", batch.ErrBusy, ""},
 		{failed + "Unable to contact slurm controller (connect failure)", batch.ErrBusy, ""},

@@ -25,7 +25,7 @@ func (s *System) Room(ctx context.Context) (room batch.Room, err error) {
 		return room, err
 	}
 	if len(c.machines) == 0 {
-		return room, fmt.Errorf("the partition %q has no machines that run jobs now", s.Partition)
+		return room, fmt.Errorf("the partition %q has no machines that can run jobs at present", s.Partition)
 	}
 	var models []string
 	for _, m := range c.machines {
@@ -147,7 +147,7 @@ func (s *System) askPartitions(ctx context.Context, c *cluster) error {
 		c.partitions = c.partitions[i : i+1]
 	}
 	if len(c.partitions) == 0 {
-		return fmt.Errorf("the cluster has no partition %q (executor.slurm.partition); sinfo --all lists those that there are", s.Partition)
+		return fmt.Errorf("the cluster has no partition %q (executor.slurm.partition); sinfo --all lists the existing partitions", s.Partition)
 	}
 	c.exclusive = c.linear || slices.Contains(s.Arguments, "--exclusive") || !slices.ContainsFunc(c.partitions, func(p partition) bool { return !p.exclusive })
 	return nil

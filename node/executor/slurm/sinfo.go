@@ -48,7 +48,7 @@ func parseMachines(text string, partitions []string, threads bool) (all []machin
 	for line := range strings.Lines(text) {
 		f := strings.Split(strings.TrimSpace(line), "|")
 		if len(f) < 10 {
-			return nil, fmt.Errorf("sinfo says %.200q, which isn't a machine", line)
+			return nil, fmt.Errorf("sinfo printed %.200q, which can't be parsed as a machine", line)
 		}
 		partition := strings.TrimSuffix(f[9], "*")
 		if !slices.Contains(partitions, partition) {
@@ -86,7 +86,7 @@ func parseMachine(f []string, threads bool) (machine, error) {
 	m.away = strings.HasSuffix(state, "*") || slices.ContainsFunc(awayStates, func(s string) bool { return strings.HasPrefix(state, s) })
 	cpus, layout := strings.Split(f[2], "/"), strings.Split(f[7], ":") // allocated, idle, other, all; sockets, cores, threads
 	if len(cpus) != 4 || len(layout) != 3 {
-		return m, fmt.Errorf("sinfo says %.200q and %.200q of a machine's processors", f[2], f[7])
+		return m, fmt.Errorf("sinfo printed the invalid values %.200q and %.200q for a machine's processors", f[2], f[7])
 	}
 	// A site may have set CPUs to the number of cores, and then Slurm doesn't count threads either.
 	if !threads && number(cpus[3]) > number(layout[0])*number(layout[1]) {

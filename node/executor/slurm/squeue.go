@@ -42,7 +42,7 @@ func parseUses(text string) (all []use, err error) {
 			continue
 		}
 		if len(f) < 15 {
-			return nil, fmt.Errorf("squeue says %.200q, which isn't a job", line)
+			return nil, fmt.Errorf("squeue printed %.200q, which can't be parsed as a job", line)
 		}
 		u := use{
 			job: f[0], pending: f[1] == "PENDING", start: instant(f[2]), end: instant(f[3]), hosts: expandHosts(f[9]),

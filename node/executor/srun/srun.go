@@ -86,7 +86,7 @@ func checkValue(name, value string, machines int) error {
 		return errors.New("tasks are distributed over nodes in blocks; remove --distribution")
 	case name == "nodes":
 		if _, _ = fmt.Sscanf(value, "%d", &nodes); nodes > machines { // of MIN-MAX, the least
-			return fmt.Errorf("the step needs %d nodes, and the job has %d", nodes, machines)
+			return fmt.Errorf("the step needs %d nodes, but the job has only %d", nodes, machines)
 		}
 	}
 	return nil

@@ -88,7 +88,7 @@ func Open(o Options) (*Area, error) {
 	o.Root = root
 	for _, root := range o.Roots() {
 		if err := os.MkdirAll(root, 0o700); err != nil {
-			return nil, fmt.Errorf("make the directory for work: %w", err)
+			return nil, fmt.Errorf("create the work directory: %w", err)
 		}
 	}
 	ctx, end := context.WithCancel(context.Background())

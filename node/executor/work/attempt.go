@@ -141,7 +141,7 @@ func (a *Attempt) prepare() *despatch.Completion {
 	a.discardHalfInherited()
 	for _, m := range a.Mounts { // data are fetched to there, and programs see what is there
 		if link := a.Dir.link(m.Path); link != "" {
-			return Failure(executor.CodeStaging, false, fmt.Errorf("volume /%s can't be made: an earlier job has left a link at /%s", m.Path, link))
+			return Failure(executor.CodeStaging, false, fmt.Errorf("volume /%s can't be created: an earlier job has left a link at /%s", m.Path, link))
 		}
 	}
 	return nil
@@ -162,7 +162,7 @@ func (a *Attempt) act(ctx context.Context, action despatch.Action, run Run) (*de
 	case action.Kind == despatch.ActionRelease:
 		return a.release(ctx, action.ID)
 	}
-	return Failure(executor.CodeUnsupported, false, fmt.Errorf("actions of kind %q are not performed here", action.Kind)), nil
+	return Failure(executor.CodeUnsupported, false, fmt.Errorf("actions of kind %q are not supported here", action.Kind)), nil
 }
 
 // Keep notes that there is an attempt, so that the executor's next life takes it

@@ -214,7 +214,7 @@ func (a *Attempt) sendCheckpoint(ctx context.Context) error {
 	case limit == 0:
 		return errors.New("this site stores no user files (userFiles.space is 0)")
 	case archive.Size() > limit:
-		return fmt.Errorf("its archive has %d bytes, and this site keeps at most %d (userFiles.largest)", archive.Size(), limit)
+		return fmt.Errorf("its archive has %d bytes, but this site keeps at most %d (userFiles.largest)", archive.Size(), limit)
 	}
 	return executor.SendCheckpoint(ctx, archive)
 }

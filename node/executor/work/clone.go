@@ -98,7 +98,7 @@ func (in *inputs) cloneElsewhere(ctx context.Context, c *clone, bytes int64) boo
 		err = in.Dir.Read(copyFile, &made)
 	}
 	if err != nil {
-		in.Report.Log(in.action, fmt.Sprintf("the executor copies the input itself, since no other machine has: %v", err))
+		in.Report.Log(in.action, fmt.Sprintf("the executor is copying the input itself, since no other machine has copied it: %v", err))
 		return false
 	}
 	c.Room = made.Room

@@ -42,7 +42,7 @@ func (in *inputs) stageDataset(ctx context.Context, whole *despatch.Stage) error
 		return err
 	}
 	if listed != whole.Files {
-		return transfer.Permanent(fmt.Errorf("the node lists %d files of %s, which should have %d", listed, whole.Name, whole.Files))
+		return transfer.Permanent(fmt.Errorf("the node lists %d files for %s, but there should be %d", listed, whole.Name, whole.Files))
 	}
 	return nil
 }

@@ -87,5 +87,5 @@ func TestPromise14NoInputReplacesAnother(t *testing.T) {
 		return s
 	}, func(http.ResponseWriter, *http.Request) {}, func(*Attempt) { t.Error("it ran without one of its files") })
 	require.NotNil(t, done.Failure)
-	assert.Contains(t, done.Failure.Message, "two inputs would both be /in/same")
+	assert.Contains(t, done.Failure.Message, "two inputs would both be at /in/same")
 }

@@ -33,9 +33,9 @@ func (in *inputs) findLocal(ctx context.Context, s *despatch.Stage, r transfer.R
 	switch {
 	case err != nil:
 	case s.Unpack != info.IsDir() || !info.IsDir() && !info.Mode().IsRegular():
-		err = errors.New("the site's file system has something else under its name")
+		err = errors.New("the site's file system has a different kind of entry at its path")
 	case !s.Unpack && s.Bytes > 0 && info.Size() != s.Bytes:
-		err = fmt.Errorf("on the site's file system it has %d bytes, and should have %d", info.Size(), s.Bytes)
+		err = fmt.Errorf("on the site's file system it has %d bytes, but should have %d", info.Size(), s.Bytes)
 	}
 	return local, err
 }
@@ -63,7 +63,7 @@ func (in *inputs) place(ctx context.Context, s *despatch.Stage, r transfer.Reque
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if len(in.State.Placed) == despatch.MaxInPlace {
-		return fmt.Errorf("a job reads at most %d files in place", despatch.MaxInPlace)
+		return fmt.Errorf("a job can read at most %d files in place", despatch.MaxInPlace)
 	}
 	in.State.Placed = append(in.State.Placed, Placed{Local: local, At: where})
 	return nil

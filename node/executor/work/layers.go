@@ -65,7 +65,7 @@ func (a *Attempt) discardHalfInherited() {
 // addLayer reads the lists of a layer.
 func (in *inputs) addLayer(ctx context.Context, s *despatch.Stage) error {
 	if where, err := relative(s.Path); err != nil || where != in.tracked() {
-		return fmt.Errorf("%s must lie in the writable volume in which the program starts", s.Name)
+		return fmt.Errorf("%s must be inside the writable volume in which the program starts", s.Name)
 	}
 	l := layer{in.from(transfer.Request{}, s, 0), map[string]string{}}
 	in.inherited.layers = append(in.inherited.layers, l)

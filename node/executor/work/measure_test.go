@@ -52,7 +52,7 @@ func TestAStorageCountsAllItsVolumesAndNoOthers(t *testing.T) {
 	failure := fill(t, 2, map[string]int64{"a/one": 600 << 20, "b/two": 600 << 20})
 	require.NotNil(t, failure)
 	assert.Equal(t, executor.CodeSpace, failure.Code)
-	assert.Equal(t, "storage cubes is full: it holds 1.17 GiB and has 1 GiB, so files may be incomplete; book at least 2 GiB (starling run --storage 2)", failure.Message)
+	assert.Equal(t, "storage cubes is full: it holds 1.17 GiB but its size is 1 GiB, so files may be incomplete; book at least 2 GiB (starling run --storage 2)", failure.Message)
 }
 
 func TestFilesCountByTheirLength(t *testing.T) {

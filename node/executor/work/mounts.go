@@ -30,10 +30,10 @@ type Mounts []Mount
 // directory: /input/a is input/a.
 func relative(volume string) (string, error) {
 	if !strings.HasPrefix(volume, "/") || strings.ContainsRune(volume, 0) {
-		return "", fmt.Errorf("the path %q of a volume is not absolute", volume)
+		return "", fmt.Errorf("the volume path %q is not absolute", volume)
 	}
 	if slices.Contains(strings.Split(volume, "/"), "..") {
-		return "", fmt.Errorf("the path %q of a volume must not contain .. as a name", volume)
+		return "", fmt.Errorf("the volume path %q must not contain a '..' component", volume)
 	}
 	clean := strings.TrimPrefix(path.Clean(volume), "/")
 	if clean == "" {

@@ -13,7 +13,7 @@ import (
 func Reopen(dir Dir, id string, unbooked int64) (*Attempt, error) {
 	state, err := dir.load()
 	if err != nil {
-		return nil, fmt.Errorf("read what is known of the job: %w", err)
+		return nil, fmt.Errorf("read the job's saved state: %w", err)
 	}
 	all := state.Despatch.Sequence
 	at := slices.IndexFunc(all, func(action despatch.Action) bool { return action.ID == id && action.Run != nil })

@@ -65,7 +65,7 @@ func (a *Attempt) Workdir(s Setting) (string, error) {
 	if err == nil {
 		var info fs.FileInfo
 		if info, err = os.Stat(dir); err == nil && !info.IsDir() {
-			err = errors.New("it is no directory")
+			err = errors.New("it is not a directory")
 		}
 	}
 	if err != nil {
@@ -86,7 +86,7 @@ var errLive = errors.New("its directory is shared: redirect it in a shell (< FIL
 // inVolume is where a path of the session's volumes lies on this machine.
 func (a *Attempt) inVolume(at string) (string, error) {
 	if !a.InVolume(at) {
-		return "", errors.New("no volume holds it")
+		return "", errors.New("it is not in any of the job's volumes")
 	}
 	name, err := relative(at)
 	if err != nil {

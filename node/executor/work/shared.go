@@ -85,7 +85,7 @@ func (in *inputs) placeShared(at *despatch.InPlace, r transfer.Request, where st
 			}
 			one := in.pin(n, Placed{Local: transfer.Local{Root: at.Root, Path: p.Path}, At: path.Join(where, p.At), Inode: p.Inode}, len(placed))
 			if one.Replaceable && e.Kind == tree.File && in.runsContainers() {
-				return errors.New("containers get a home's file by a hard link into jobs/ of the shared directory, which this file system refuses")
+				return errors.New("a file from a home is passed to a container by a hard link into jobs/ in the shared directory, but this file system doesn't allow that link")
 			}
 			placed = append(placed, one)
 		}
@@ -94,7 +94,7 @@ func (in *inputs) placeShared(at *despatch.InPlace, r transfer.Request, where st
 		}
 	}
 	if len(placed) > despatch.MaxInPlace {
-		return fmt.Errorf("a job reads at most %d files in place", despatch.MaxInPlace)
+		return fmt.Errorf("a job can read at most %d files in place", despatch.MaxInPlace)
 	}
 	to, err := tree.NewWriter(r.Dir)
 	if err != nil {
@@ -134,7 +134,7 @@ func (a *Attempt) runsContainers() bool {
 
 // CheckByName returns an error if a runtime that takes paths would mount a directory that a job can replace by a link.
 func (a *Attempt) CheckByName() error {
-	const why = "/%s can't be mounted in this site's containers, which get only a whole home or store: name the whole home or store, or run a process"
+	const why = "/%s can't be mounted in this site's containers, which can mount only a whole home or store: name the whole home or store, or run a process"
 	for _, m := range a.Mounts.Live() {
 		if m.Live.Path != "" {
 			return fmt.Errorf(why, m.Path)

@@ -35,7 +35,7 @@ func (a *Attempt) awaitSpace(ctx context.Context, action string, write func() er
 	for reported := (time.Time{}); isDiskFull(err); err = write() {
 		if time.Since(reported) >= spaceReminder {
 			reported = time.Now()
-			a.Report.Log(action, "the disk is full: the job waits for room to save its results")
+			a.Report.Log(action, "the disk is full: the job is waiting for space to save its results")
 			a.Logger.Warn("the disk is full; a job waits for room to save its results", "session", a.Despatch.Session.UUID)
 		}
 		if pauses.Wait(ctx) {

@@ -159,7 +159,7 @@ func (in *inputs) destination(s *despatch.Stage) (where, name string, err error)
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if in.taken[path.Join(where, name)] && s.Listing != "" {
-		return "", "", fmt.Errorf("two inputs would both be /%s: mount one of them at another path", path.Join(where, name))
+		return "", "", fmt.Errorf("two inputs would both be at /%s: mount one of them at another path", path.Join(where, name))
 	}
 	in.taken[path.Join(where, name)] = true
 	return where, name, nil
@@ -220,7 +220,7 @@ func (in *inputs) arrived(s *despatch.Stage, got transfer.Result, failures []err
 	defer in.mu.Unlock()
 	if len(failures) > 0 && in.noted < maxNoted {
 		in.noted++
-		in.Report.Log(in.action, fmt.Sprintf("%s was copied from another place: %v", path.Base(name), transfer.AllFailed(failures)))
+		in.Report.Log(in.action, fmt.Sprintf("%s was copied from another location: %v", path.Base(name), transfer.AllFailed(failures)))
 	}
 	if !got.Checked {
 		if in.unchecked++; in.unchecked == 1 {
@@ -264,7 +264,7 @@ func bearerOf(a *despatch.Authorization) (transfer.Bearer, *despatch.Completion)
 	case a == nil:
 		return transfer.Bearer{}, nil
 	case a.Scheme != despatch.SchemeBearer:
-		return transfer.Bearer{}, Failure(executor.CodeUnsupported, false, fmt.Errorf("this executor can't fetch data that need an authorization of scheme %q", a.Scheme))
+		return transfer.Bearer{}, Failure(executor.CodeUnsupported, false, fmt.Errorf("this executor can't fetch data that need the authorization scheme %q", a.Scheme))
 	case a.Token.IsZero():
 		return transfer.Bearer{}, Failure(executor.CodeStaging, true, errors.New("the executor has no token for the data: it was restarted, or it doesn't use the node's https URL"))
 	}

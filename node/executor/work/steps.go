@@ -193,7 +193,7 @@ func (a *Attempt) checkVolumes() error {
 func (a *Attempt) checkDirectory(dir string) error {
 	for at := dir; at != "."; at = path.Dir(at) {
 		if info, err := os.Lstat(filepath.Join(a.Dir.Work(), at)); err == nil && !info.IsDir() {
-			return fmt.Errorf("/%s is a file, but the job asks for a directory there: --output and the places of inputs name directories", at)
+			return fmt.Errorf("/%s is a file, but the job asks for a directory there: --output and input mount points must be directories", at)
 		}
 	}
 	return nil
@@ -247,7 +247,7 @@ func (a *Attempt) tell(id string, failure *despatch.Completion) {
 			u.Step = &a.Steps[n-1].Step
 		}
 		if ignored := a.Steps[n-1].Failure; ignored != nil {
-			u.Type, u.Message = despatch.ActionFailed, ignored.Message+"; the task goes on"
+			u.Type, u.Message = despatch.ActionFailed, ignored.Message+"; the task continues"
 		}
 	}
 	if failure != nil {

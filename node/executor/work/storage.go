@@ -106,7 +106,7 @@ func (a *Attempt) keepStorage() error {
 	return a.keeping(func(s despatch.Storage, m Mount) error {
 		from, to := filepath.Join(a.Dir.Work(), m.Path), a.storagePath(s.ID)
 		if link := a.Dir.link(m.Path); link != "" {
-			return fmt.Errorf("the program has replaced storage %s by a link, /%s", nameOf(s), link)
+			return fmt.Errorf("the program has replaced storage %s with a link at /%s", nameOf(s), link)
 		}
 		if _, err := os.Lstat(from); err != nil {
 			return nil // it was moved before, or never made

@@ -167,7 +167,7 @@ func TestMoreThanItsSizeInAStorageIsAFailureThatNamesIt(t *testing.T) {
 	done := perform(t, a, d, write(t, strings.Repeat("x", margin+1)))
 	require.NotNil(t, done.Failure)
 	assert.Equal(t, executor.CodeSpace, done.Failure.Code)
-	assert.Regexp(t, `^storage results is full: it holds 0.02 GiB and has 0 GiB`, done.Failure.Message)
+	assert.Regexp(t, `^storage results is full: it holds 0.02 GiB but its size is 0 GiB`, done.Failure.Message)
 	assert.Equal(t, []string{"keep/it/a"}, names(done), "what there is can be seen")
 }
 
@@ -196,7 +196,7 @@ func TestPromise8AVolumeBehindALinkIsLeftAlone(t *testing.T) {
 		"storage that is kept": {
 			volume:  despatch.Volume{Path: "/keep/it", Mode: despatch.ReadWrite, Storage: "019a"},
 			storage: []despatch.Storage{{ID: "019a", Size: 1, KeepSeconds: 3600}},
-			want:    "storage can't be kept: the program has replaced storage 019a by a link, /keep",
+			want:    "storage can't be kept: the program has replaced storage 019a with a link at /keep",
 		},
 		"a volume that was read only": {volume: despatch.Volume{Path: "/keep/it", Mode: despatch.ReadOnly}, want: "COMPLETED"},
 		"data beside a volume":        {volume: despatch.Volume{Path: "/out", Mode: despatch.ReadWrite}, staged: []string{"keep/it/a"}, want: "COMPLETED"},
@@ -236,5 +236,5 @@ func TestPromise8NoVolumeIsMadeBehindALinkThatWasLeft(t *testing.T) {
 		return nil, nil
 	})
 	require.NoError(t, err)
-	assert.Equal(t, "volume /keep/it/in/it can't be made: an earlier job has left a link at /keep/it/in", outcome(done))
+	assert.Equal(t, "volume /keep/it/in/it can't be created: an earlier job has left a link at /keep/it/in", outcome(done))
 }

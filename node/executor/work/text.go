@@ -56,7 +56,7 @@ func (c *Check) String(what, s string) {
 	case c.total > ivoa.MaxCommandBytes:
 		c.err = fmt.Errorf("%s is too long", what)
 	case c.count > ivoa.MaxArguments:
-		c.err = fmt.Errorf("the executable has more than %d arguments, variables and the like", ivoa.MaxArguments)
+		c.err = fmt.Errorf("the executable has more than %d arguments, variables and other entries", ivoa.MaxArguments)
 	}
 }
 

@@ -47,7 +47,7 @@ func (a *Attempt) fetchOnce(ctx context.Context, s *despatch.Stage, r transfer.R
 func (a *Attempt) checkMountPoints() error {
 	for _, m := range a.Mounts {
 		if link := a.Dir.link(m.Path); link != "" {
-			return fmt.Errorf("volume /%s can't be made: the directory that you have sent has a link at /%s", m.Path, link)
+			return fmt.Errorf("volume /%s can't be created: the directory that you uploaded has a link at /%s", m.Path, link)
 		}
 	}
 	return nil
@@ -101,7 +101,7 @@ func (a *Attempt) stream(ctx context.Context, from transfer.Request, read func(a
 var (
 	errExtraction = errors.New("the extraction has ended")
 	// errReplaced is worth another attempt, in a fresh directory.
-	errReplaced = errors.New("the directory was changed while it was fetched")
+	errReplaced = errors.New("the directory changed while it was being fetched")
 )
 
 // archiveFeed passes each byte of an archive on once, also where its transfer begins anew.

@@ -111,14 +111,14 @@ func (a *Attempt) checkStorage(ctx context.Context, beside int64) (left int64, e
 	}
 	used, booked := all.bytes+beside, a.Storage()>>30
 	if used > a.Storage()+margin {
-		return 0, fmt.Errorf("its storage is full: the job takes %.2f GiB of the %d GiB of storage that it may use, so files may be incomplete; %s", inGiB(used), booked, bookAtLeast(used))
+		return 0, fmt.Errorf("its storage is full: the job uses %.2f GiB of the %d GiB of storage allowed, so files may be incomplete; %s", inGiB(used), booked, bookAtLeast(used))
 	}
 	if all.entries > booked*entriesPerGiB {
-		return 0, fmt.Errorf("its storage is full: the job has %d files and directories, and may have %d for each GiB of storage; book more (starling run --storage)", all.entries, entriesPerGiB)
+		return 0, fmt.Errorf("its storage is full: the job has %d files and directories, but the limit is %d per GiB of storage; book more (starling run --storage)", all.entries, entriesPerGiB)
 	}
 	for _, s := range a.Despatch.Storage {
 		if used := byStorage[s.ID]; s.ID != "" && used > s.Size<<30+margin {
-			return 0, fmt.Errorf("storage %s is full: it holds %.2f GiB and has %d GiB, so files may be incomplete; %s", nameOf(s), inGiB(used), s.Size, bookAtLeast(used))
+			return 0, fmt.Errorf("storage %s is full: it holds %.2f GiB but its size is %d GiB, so files may be incomplete; %s", nameOf(s), inGiB(used), s.Size, bookAtLeast(used))
 		}
 	}
 	for _, m := range a.Mounts.Live() {
@@ -127,10 +127,10 @@ func (a *Attempt) checkStorage(ctx context.Context, beside int64) (left int64, e
 		}
 		shared, _ := measure(ctx, m.Live.Root, allScratch, nil)
 		if limit := despatch.MaxEntries(m.Live.Limit); shared.entries > limit && ctx.Err() == nil {
-			return 0, fmt.Errorf("the home or store that holds %s is full: it has %d files, directories and links, and may have %d; remove what isn't needed", m.Live.Location, shared.entries, limit)
+			return 0, fmt.Errorf("the home or store that holds %s is full: it has %d files, directories and links, but the limit is %d; remove what isn't needed", m.Live.Location, shared.entries, limit)
 		}
 		if used := shared.bytes; used > m.Live.Limit && ctx.Err() == nil {
-			return 0, fmt.Errorf("the home or store that holds %s is full: it has %d MiB of the %d MiB that it may have, so files may be incomplete; remove what isn't needed",
+			return 0, fmt.Errorf("the home or store that holds %s is full: it uses %d MiB of the %d MiB allowed, so files may be incomplete; remove what isn't needed",
 				m.Live.Location, used>>20, m.Live.Limit>>20)
 		}
 	}

@@ -38,7 +38,7 @@ func (a apptainer) obtain(c *Container, location string) (string, error) {
 		}
 		location = "docker://" + name
 	} else if !slices.Contains([]string{"library", "oras", "https", "http"}, scheme) {
-		return "", errors.New("images come from docker://, library://, oras://, https:// and file:/// only")
+		return "", errors.New("images must come from docker://, library://, oras://, https:// or file:///")
 	}
 	return store(c.Store).obtain(location, func(file string) error {
 		_, err := say(a.program(), "pull", "--disable-cache", file, location) // the store is the cache

@@ -58,7 +58,7 @@ func (charliecloud) obtain(c *Container, location string) (string, error) {
 
 func (charliecloud) command(c *Container, image string) (argv, environment []string, err error) {
 	if c.Offline {
-		return nil, nil, errors.New("containers can't be cut off from the network by Charliecloud, but this site requires that (executor.process.network)")
+		return nil, nil, errors.New("Charliecloud can't isolate containers from the network, but this site requires that (executor.process.network)")
 	}
 	root, err := os.OpenRoot(unpacked(image))
 	if err != nil {
@@ -115,7 +115,7 @@ func (charliecloud) command(c *Container, image string) (argv, environment []str
 	}
 	for _, place := range places {
 		if err := makePlace(root, place); err != nil {
-			return nil, nil, fmt.Errorf("make a place for %s in the image: %w", place, err)
+			return nil, nil, fmt.Errorf("create a mount point for %s in the image: %w", place, err)
 		}
 	}
 	return slices.Concat(withViews(views), argv, []string{image, "--"}, s.program), environ(), nil

@@ -87,7 +87,7 @@ func (c *Container) Depth() int { return runtimes[c.Runtime].depth() }
 // Remove removes what the runtime keeps of a container that has ended.
 func (c *Container) Remove(dir string) {
 	if err := runtimes[c.Runtime].remove(dir); err != nil {
-		fmt.Fprintln(os.Stderr, "what is left of the container can't be removed:", err)
+		fmt.Fprintln(os.Stderr, "the container can't be cleaned up:", err)
 	}
 }
 
@@ -98,7 +98,7 @@ func (c *Container) run() error {
 		return fmt.Errorf("containers can't be run by %q", c.Runtime)
 	}
 	if _, err := exec.LookPath(r.program()); err != nil {
-		return fmt.Errorf("this machine of the cluster can't run containers: %s isn't installed", r.program())
+		return fmt.Errorf("this cluster machine can't run containers: %s isn't installed", r.program())
 	}
 	image, err := c.obtain(r)
 	if err != nil {
@@ -110,7 +110,7 @@ func (c *Container) run() error {
 	}
 	program, err := exec.LookPath(argv[0])
 	if err != nil {
-		return fmt.Errorf("this machine of the cluster can't run containers: %w", err)
+		return fmt.Errorf("this cluster machine can't run containers: %w", err)
 	}
 	return fmt.Errorf("run %s: %w", program, unix.Exec(program, argv, environment))
 }

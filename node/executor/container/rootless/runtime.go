@@ -113,7 +113,7 @@ func listed(environment []string) (path string, err error) {
 	var text strings.Builder
 	for _, variable := range environment {
 		if name, value, _ := strings.Cut(variable, "="); strings.ContainsAny(value, "\n\r") {
-			return "", fmt.Errorf("the variable %s has more than one line, which this site's containers can't have", name)
+			return "", fmt.Errorf("the variable %s has more than one line, which this site's containers don't support", name)
 		}
 		text.WriteString(variable + "\n")
 	}

@@ -32,7 +32,7 @@ func (c *Container) plan(image container.Config, passes func(name, value string)
 		workdir: cmp.Or(c.Workdir, image.WorkingDir, "/"),
 	}
 	if len(s.program) == 0 {
-		return s, errors.New("the image names no program: give a command")
+		return s, errors.New("the image has no default program: give a command")
 	}
 	s.variables = append(s.variables, work.CASAVariables(slices.Concat(image.Env, s.variables), work.CASAPath)...)
 	for i, variable := range s.variables {
@@ -41,7 +41,7 @@ func (c *Container) plan(image container.Config, passes func(name, value string)
 			continue
 		}
 		if err := podagent.CheckProgram(c.Agent); err != nil {
-			return s, fmt.Errorf("this site's containers can't have the variable %q: %w", name, err)
+			return s, fmt.Errorf("this site's containers don't support the variable %q: %w", name, err)
 		}
 		s.variables[i], s.byAgent = podagent.Pack(i, variable), true
 	}

@@ -47,7 +47,7 @@ func (s store) obtain(location string, pull func(file string) error) (string, er
 	}
 	newer, err := s.add(link, pull)
 	if err != nil && image != "" {
-		fmt.Fprintf(os.Stderr, "%s can't be pulled again, so the image of %s is used: %v\n", location, pulled.UTC().Format(time.RFC3339), err)
+		fmt.Fprintf(os.Stderr, "%s can't be pulled again, so the copy pulled at %s is used: %v\n", location, pulled.UTC().Format(time.RFC3339), err)
 		return image, nil
 	}
 	s.evict()

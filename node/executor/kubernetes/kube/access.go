@@ -25,7 +25,7 @@ type Access struct {
 const serviceAccount = "/var/run/secrets/kubernetes.io/serviceaccount"
 
 // ErrNotInCluster says that this program doesn't run in a pod.
-var ErrNotInCluster = errors.New("this program doesn't run in a cluster")
+var ErrNotInCluster = errors.New("this program isn't running in a cluster")
 
 // InCluster is the access that pods have to the server of their own cluster.
 func InCluster() (Access, error) {

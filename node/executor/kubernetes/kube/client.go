@@ -103,7 +103,7 @@ func (c *Client) answer(ctx context.Context, method, path string, query url.Valu
 		return err
 	}
 	if err := json.UnmarshalRead(io.LimitReader(answer, maxAnswer), into, lenient()); err != nil {
-		return fmt.Errorf("read the answer of the API server to %s %s: %w", method, path, err)
+		return fmt.Errorf("read the API server's response to %s %s: %w", method, path, err)
 	}
 	return nil
 }
@@ -155,7 +155,7 @@ type Status struct {
 
 // Error implements error.
 func (s *Status) Error() string {
-	return fmt.Sprintf("the API server says %d: %s", s.Code, cmp.Or(s.Message, s.Reason, http.StatusText(s.Code)))
+	return fmt.Sprintf("the API server returned %d: %s", s.Code, cmp.Or(s.Message, s.Reason, http.StatusText(s.Code)))
 }
 
 // maxStatus bounds the answer to a request that has failed, in bytes.

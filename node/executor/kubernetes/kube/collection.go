@@ -147,7 +147,7 @@ func (c *Collection[T]) follow(events io.Reader, version *string, changed func()
 		}
 		limited.N = maxEvent
 		if err := json.UnmarshalDecode(decoder, &event); err != nil && limited.N == 0 {
-			return fmt.Errorf("a change has more than %d MiB; all is listed anew: %w", maxEvent>>20, &Status{Code: http.StatusGone})
+			return fmt.Errorf("a change exceeds %d MiB; listing everything again: %w", maxEvent>>20, &Status{Code: http.StatusGone})
 		} else if err != nil {
 			return nil // the connection has ended, perhaps in the midst of an event
 		}

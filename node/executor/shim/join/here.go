@@ -23,7 +23,7 @@ func Here(ctx context.Context, c shell.Command) (int, error) {
 	}
 	files, err := openStdio(c, nil, false)
 	if err != nil {
-		return 0, fmt.Errorf("the job can't have a terminal: %w", err)
+		return 0, fmt.Errorf("a terminal can't be allocated for the job: %w", err)
 	}
 	defer files.close()
 	command := exec.Command(c.Args[0], c.Args[1:]...)

@@ -73,7 +73,7 @@ func (s Spec) run(ctx context.Context, c shell.Command, started func(Spec, int))
 	}
 	files, err := openStdio(c, target, s.Sandboxed)
 	if err != nil {
-		return 0, fmt.Errorf("the job can't have a terminal: %w", err)
+		return 0, fmt.Errorf("a terminal can't be allocated for the job: %w", err)
 	}
 	defer files.close()
 	if c.Terminal != nil {

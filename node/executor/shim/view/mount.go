@@ -120,7 +120,7 @@ func (r root) bind(b Bind) error {
 		switch {
 		case err == nil && info.IsDir():
 		case err == nil:
-			return errors.New(next + " is no directory on this machine")
+			return errors.New(next + " is not a directory on this machine")
 		default:
 			if err := r.make(dir, part); err != nil {
 				return err

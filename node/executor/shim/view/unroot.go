@@ -53,7 +53,7 @@ func WithUserNamespace(bwrap []string, fd int) []string {
 // after "unroot", and returns bubblewrap's command, and the descriptor of its user namespace or -1.
 func PrepareUnroot(args []string) (bwrap []string, users int, err error) {
 	if len(args) < 2 {
-		return nil, -1, errors.New("want an id and bubblewrap's command")
+		return nil, -1, errors.New("expected an id and bubblewrap's command")
 	}
 	id, err := strconv.Atoi(args[0])
 	if err == nil {
@@ -63,13 +63,13 @@ func PrepareUnroot(args []string) (bwrap []string, users int, err error) {
 		return args[1:], -1, err
 	}
 	users, err = openUserNamespace(id, args[1])
-	return args[1:], users, wrap("make a user namespace for", args[1], err)
+	return args[1:], users, wrap("create a user namespace for", args[1], err)
 }
 
 // protect gives this thread a mount namespace in which bubblewrap and the devices are read-only.
 func protect(bwrap string) error {
 	if err := syscall.Unshare(syscall.CLONE_NEWNS); err != nil {
-		return wrap("make a mount namespace for", bwrap, err)
+		return wrap("create a mount namespace for", bwrap, err)
 	}
 	if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_SLAVE, ""); err != nil {
 		return wrap("stop sharing the mounts of", "/", err)

@@ -54,7 +54,7 @@ func parse(args []string) (v View, argv []string, err error) {
 		args = args[3:]
 	}
 	if len(args) < 2 || args[0] != "--" {
-		return View{}, nil, errors.New("want a view and a program")
+		return View{}, nil, errors.New("expected a view and a program")
 	}
 	return v, args[1:], nil
 }
@@ -95,7 +95,7 @@ func enter(args []string) int {
 		err = v.mount()
 	}
 	if err != nil {
-		return fail("the job's directories can't be shown to the program: ", err, codeNotExecutable)
+		return fail("the job's directories can't be made visible to the program: ", err, codeNotExecutable)
 	}
 	_ = prctl(prCapAmbient, prCapAmbientClearAll)
 	_ = prctl(syscall.PR_SET_PDEATHSIG, uintptr(syscall.SIGKILL))
