@@ -38,7 +38,7 @@ func TestOffersAreATable(t *testing.T) {
    019a0000-0000-8000-8000-000000000002
    cheaper later: prices fall at 22:00
 `[1:], got.out)
-	assert.Equal(t, "take the best with `starling accept "+setID+"`\nreject them with `starling reject "+setID+"`\n", got.err)
+	assert.Equal(t, "accept the best offer with `starling accept "+setID+"`\nreject them with `starling reject "+setID+"`\n", got.err)
 	require.Len(t, n.asked, 1)
 	assert.Contains(t, n.asked[0], "application/yaml\n")
 	assert.Contains(t, n.asked[0], `- "-n"`)
@@ -100,7 +100,7 @@ func TestMistakesInTheCommandLineAreExitStatusTwo(t *testing.T) {
 		`--cores: "x" is not an amount; write it as 4 or 2:8`:                                                                   {"run", "--cores", "x", "--", "true"},
 		forgotten + " is a request, not a program to run: -f " + forgotten + " submits it":                                      {"offers", forgotten},
 		"there is no file missing.yaml here; submit a request with -f FILE, or run a program of that name with -- missing.yaml": {"offers", "missing.yaml"},
-		"either -f a.yaml or a command, not both":                                                                               {"run", "-f", "a.yaml", "--", "true"},
+		"give either -f a.yaml or a command, not both":                                                                          {"run", "-f", "a.yaml", "--", "true"},
 		"--cores can't be combined with -f a.yaml":                                                                              {"offers", "-f", "a.yaml", "--cores", "1"},
 		`--format: "csv" is not table, json or yaml`:                                                                            {"sessions", "-o", "csv"},
 		`--node: "nowhere" is not the URL of a node; write it as http://127.0.0.1:7733`:                                         {"sessions", "--node", "nowhere"},
@@ -108,9 +108,9 @@ func TestMistakesInTheCommandLineAreExitStatusTwo(t *testing.T) {
 		"--user: the name is empty":                                                                                             {"token", "--user", ""},
 		"--max-cost: -1 is not a valid cost; leave it out for no limit":                                                         {"run", "--max-cost", "-1", "--", "true"},
 		`invalid argument "0" for "--limit" flag: it must be a whole number, 1 or more`:                                         {"history", "--limit", "0"},
-		`invalid argument "2,5" for "--max-cost" flag: it must be a number, as 2.5`:                                             {"run", "--max-cost", "2,5", "--", "true"},
-		`invalid argument "0.5EUR" for "--max-cost" flag: it must be a number, as 0.5`:                                          {"run", "--max-cost", "0.5EUR", "--", "true"},
-		`invalid argument "30" for "--timeout" flag: it must be a time with its unit, as 30s, 10m or 24h`:                       {"sessions", "--timeout", "30"},
+		`invalid argument "2,5" for "--max-cost" flag: it must be a number, such as 2.5`:                                        {"run", "--max-cost", "2,5", "--", "true"},
+		`invalid argument "0.5EUR" for "--max-cost" flag: it must be a number, such as 0.5`:                                     {"run", "--max-cost", "0.5EUR", "--", "true"},
+		`invalid argument "30" for "--timeout" flag: it must be a duration with a unit, such as 30s, 10m or 24h`:                {"sessions", "--timeout", "30"},
 		`invalid argument "x" for "--days" flag: it must be a whole number`:                                                     {"keygen", "node", "--days", "x", "a"},
 		`invalid argument "ja" for "--all" flag: it must be true or false`:                                                      {"sessions", "--all=ja"},
 		"NAME is missing: starling data NAME...":                                                                                {"data"},
@@ -178,7 +178,7 @@ func TestAcceptTakesAnOfferOrTheBestOfASet(t *testing.T) {
 
 	got = starling(t, n.URL, "accept", "019a0000-0000-8000-8000-00000000dead")
 	assert.Equal(t, 1, got.status)
-	assert.Contains(t, got.err, "you have no offer and no offer set 019a0000-0000-8000-8000-00000000dead")
+	assert.Contains(t, got.err, "019a0000-0000-8000-8000-00000000dead is not the id of any of your offers or offer sets")
 
 	got = starling(t, n.URL, "accept", setID, "--pick", "3")
 	assert.Equal(t, 1, got.status)
@@ -228,7 +228,7 @@ func TestSessionsAreATableOfOneOrAllPages(t *testing.T) {
 ID             NAME                                 PHASE    SITE  CREATED (UTC)
 019a0000-0000  a long name a long name a long…      OFFERED  dev        12:00:00
 `[1:], got.out)
-	assert.Equal(t, "there is more: --all-pages shows all of it\n", got.err)
+	assert.Equal(t, "there are more entries: use --all-pages to show them all\n", got.err)
 
 	got = starling(t, n.URL, "sessions", "--all-pages")
 	assert.Contains(t, got.out, nextID)
@@ -378,7 +378,7 @@ func TestAFileThatLeadsOutOfTheDirectoryIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.Symlink(t.TempDir(), filepath.Join(dir, "link")))
 	for name, want := range map[string]string{
-		"../a": "would lie outside", "/etc/a": "would lie outside", "x/../../a": "would lie outside", "": "would lie outside",
+		"../a": "would be written outside", "/etc/a": "would be written outside", "x/../../a": "would be written outside", "": "would be written outside",
 		"link/a": "link is a link or a file, where a directory is needed",
 	} {
 		n.files = []client.File{{Name: name}}
@@ -574,7 +574,7 @@ func TestConnectPrintsALinkForTheOneConnectorThereIs(t *testing.T) {
 	session.Connectors = []ivoa.Connector{{Protocol: "HTTP", Status: ivoa.ConnectorAvailable, Location: n.URL + "/sessions/" + firstID + "/stdout"}}
 	got := starling(t, n.URL, "connect", firstID)
 	assert.Equal(t, 1, got.status)
-	assert.Contains(t, got.err, "is RUNNING and has no connector for a browser")
+	assert.Contains(t, got.err, "is RUNNING and has no connector that a browser can open")
 
 	add("old", ivoa.ConnectorFinished)
 	session.Connectors = append(session.Connectors, ivoa.Connector{Protocol: "TCP", Status: ivoa.ConnectorAvailable, Location: "tcp://172.18.0.2:5432"})

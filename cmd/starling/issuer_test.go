@@ -112,9 +112,9 @@ func TestAnIssuerIsReachedByItsMachineAlone(t *testing.T) {
 		"--users: open ":              {"--users", dir + "/none"},
 		"is not the URL of an issuer": {"--url", "https://a/realm", "--listen", "127.0.0.1:0"},
 		"there is no profile \"x\"":   {"--profile", "x", "--listen", "127.0.0.1:0"},
-		"the key is missing; `starling issuer keys` lists the keys": {"withdraw"},
-		"no issuer has its data there: `starling issuer --data ":    {"keys"},
-		"if any flags in the group [tls-cert tls-key] are set":      {"--tls-cert", "x"},
+		"specify which key to withdraw; `starling issuer keys` lists the keys": {"withdraw"},
+		"no issuer has its data there: `starling issuer --data ":               {"keys"},
+		"if any flags in the group [tls-cert tls-key] are set":                 {"--tls-cert", "x"},
 	} {
 		got := starling(t, "", append([]string{"issuer", "--data", filepath.Join(dir, "data")}, args...)...)
 		assert.NotEqual(t, 0, got.status, args)

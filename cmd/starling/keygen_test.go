@@ -71,13 +71,13 @@ func TestKeygenRefusesWhatMakesNoSense(t *testing.T) {
 	dir := t.TempDir()
 	require.Equal(t, 0, starling(t, "", "keygen", "ca", "--out", dir, "--days", "10").status)
 	for want, args := range map[string][]string{
-		"the name of the node is missing":                   {"node"},
-		`node name "A.b": want lower-case letters`:          {"node", "A.b", "--ca", dir},
-		"--days: want 1 to 10957, not 0":                    {"node", "a", "--days", "0"},
-		"--days: want 1 to 10957, not 20000":                {"ca", "--days", "20000"},
-		"--name: name of the federation: want 1 to 64":      {"ca", "--name", ""},
-		"the CA's certificate ends on 2026-12-11":           {"node", "a", "--ca", dir, "--out", dir, "--days", "11"},
-		"--ca is the directory that `starling keygen ca` w": {"node", "a", "--ca", dir + "/none"},
+		"the name of the node is missing":                        {"node"},
+		`node name "A.b": want lower-case letters`:               {"node", "A.b", "--ca", dir},
+		"--days: want 1 to 10957, not 0":                         {"node", "a", "--days", "0"},
+		"--days: want 1 to 10957, not 20000":                     {"ca", "--days", "20000"},
+		"--name: name of the federation: want 1 to 64":           {"ca", "--name", ""},
+		"the CA's certificate ends on 2026-12-11":                {"node", "a", "--ca", dir, "--out", dir, "--days", "11"},
+		"--ca must be the directory that `starling keygen ca` w": {"node", "a", "--ca", dir + "/none"},
 	} {
 		got := starling(t, "", append([]string{"keygen"}, args...)...)
 		assert.NotEqual(t, 0, got.status, args)

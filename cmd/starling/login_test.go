@@ -177,7 +177,7 @@ func TestLoginSaysWhereToGoAndWhoOneIs(t *testing.T) {
 	assert.NotEqual(t, first, p.lastSent(p.node))
 	got = p.run("logout")
 	assert.Equal(t, 0, got.status)
-	assert.Regexp(t, `^the login for https://127.0.0.1:\d+ is deleted, and revoked at https://127.0.0.1:\d+\na copy of its token would still be valid until `, got.err)
+	assert.Regexp(t, `^the login for https://127.0.0.1:\d+ was deleted, and revoked at https://127.0.0.1:\d+\nany copy of the login's token remains valid until `, got.err)
 	got = p.run("whoami")
 	assert.Equal(t, 1, got.status)
 	assert.Contains(t, got.err, "log in with `starling login`")
@@ -258,11 +258,11 @@ func TestWhatGoesWrongWithALogin(t *testing.T) {
 	assert.Contains(t, got.err, "the login was refused on the issuer's page")
 	got = p.login("")
 	assert.Equal(t, 1, got.status)
-	assert.Contains(t, got.err, "the code has expired before anybody confirmed it")
+	assert.Contains(t, got.err, "the code expired before it was confirmed")
 
 	got = p.run("login", "--node", "http://broker.example.org")
 	assert.Equal(t, 2, got.status)
-	assert.Contains(t, got.err, "--node: http://broker.example.org is not https: what is sent there could be read on the way")
+	assert.Contains(t, got.err, "--node: http://broker.example.org is not https: anything sent there could be read in transit")
 	got = p.run("login", "--issuer", "https://iam.example.org/")
 	assert.Equal(t, 1, got.status)
 	assert.Contains(t, got.err, "the node doesn't trust the issuer https://iam.example.org/; it trusts "+p.issuer.URL)
@@ -273,7 +273,7 @@ func TestWhatGoesWrongWithALogin(t *testing.T) {
 	bare.refuses = "a bearer token is needed"
 	got = p.run("login", "--node", bare.URL)
 	assert.Equal(t, 1, got.status)
-	assert.Contains(t, got.err, "the node names no issuer to log in at")
+	assert.Contains(t, got.err, "the node doesn't list an issuer")
 	got = p.run("login", "--client", "nobody")
 	assert.Contains(t, got.err, "refuses: invalid_client")
 
@@ -288,7 +288,7 @@ func TestWhatGoesWrongWithALogin(t *testing.T) {
 	assert.Contains(t, got.err, "no answer from the issuer "+p.issuer.URL)
 	got = p.run("logout")
 	assert.Equal(t, 0, got.status)
-	assert.Contains(t, got.err, "is deleted here, but not revoked at the issuer: no answer")
+	assert.Contains(t, got.err, "was deleted locally, but not revoked at the issuer: no answer")
 }
 
 // Ctrl-C while the user is away from the page ends it, and keeps nothing.

@@ -87,9 +87,9 @@ func TestAnOldCopyIsSaidToBeOne(t *testing.T) {
 	for _, c := range []struct{ age, pending, note string }{
 		{"10", "3", ""},
 		{"0", "0", ""},
-		{"90", "0", "note: the node's copy of the record may be 1m30s behind the others'\n"},
-		{"90", "3; omitted=4", "note: the node's copy of the record may be 1m30s behind the others'; 3 records of its own are pending\n"},
-		{"90", "1", "note: the node's copy of the record may be 1m30s behind the others'; 1 record of its own is pending\n"},
+		{"90", "0", "note: the node's copy of the history and accounts may be 1m30s behind the other nodes\n"},
+		{"90", "3; omitted=4", "note: the node's copy of the history and accounts may be 1m30s behind the other nodes; 3 records of its own are pending\n"},
+		{"90", "1", "note: the node's copy of the history and accounts may be 1m30s behind the other nodes; 1 record of its own is pending\n"},
 	} {
 		n := newRecordNode(t, map[string]string{"Starling-Age": c.age, "Starling-Pending": c.pending}, `{"history": []}`, true)
 		got := starling(t, n.URL, "history", "-o", "json")

@@ -130,7 +130,7 @@ func TestRunOfAnOfferThatIsRefusedGivesTheOffersBack(t *testing.T) {
 	assert.Equal(t, "starling: user:alice can't pay 2 EUR\n", got.err)
 	got = starling(t, n.URL, "run", "--pick", "1", "--", "true")
 	assert.Equal(t, 1, got.status)
-	assert.Contains(t, got.err, "the offers are rejected\nstarling: user:alice can't pay 2 EUR\n")
+	assert.Contains(t, got.err, "the offers were rejected\nstarling: user:alice can't pay 2 EUR\n")
 	assert.Equal(t, ivoa.SessionRejected, n.sessions[firstID].Phase)
 	assert.Equal(t, ivoa.SessionRejected, n.sessions[nextID].Phase)
 }
@@ -151,7 +151,7 @@ func TestCtrlCLeavesARunningSessionToItself(t *testing.T) {
 		cancel()
 	}, "run", "--", "sleep", "60")
 	assert.Equal(t, 130, got.status)
-	assert.Contains(t, got.err, "job "+firstID+" goes on\n`starling watch "+firstID+"` follows it\n`starling cancel "+firstID+"` stops it\n")
+	assert.Contains(t, got.err, "job "+firstID+" continues in the background\n`starling watch "+firstID+"` follows it\n`starling cancel "+firstID+"` stops it\n")
 	changes := slices.DeleteFunc(n.calls(), func(call string) bool { return !strings.HasPrefix(call, "POST") })
 	assert.Equal(t, []string{"POST /direct"}, changes, "it was accepted, and nothing cancelled")
 }
@@ -166,7 +166,7 @@ func TestCtrlCBeforeAcceptanceGivesTheOffersBack(t *testing.T) {
 		return errs.Write(p)
 	})
 	assert.Equal(t, 130, execute(ctx, a, []string{"run", "--pick", "1", "--", "true"}))
-	assert.Contains(t, errs.String(), "\nthe offers are rejected\n")
+	assert.Contains(t, errs.String(), "\nthe offers were rejected\n")
 	assert.Equal(t, ivoa.SessionRejected, n.sessions[firstID].Phase)
 	assert.Equal(t, ivoa.SessionRejected, n.sessions[nextID].Phase)
 }
@@ -184,7 +184,7 @@ func TestCtrlCWhileAcceptingTellsWhatBecameOfIt(t *testing.T) {
 		cancel()
 	}, "run", "--pick", "1", "--", "true")
 	assert.Equal(t, 130, got.status)
-	assert.Contains(t, got.err, "job "+firstID+" was accepted already and goes on: `starling cancel "+firstID+"` stops it\n")
+	assert.Contains(t, got.err, "job "+firstID+" was already accepted and will continue: `starling cancel "+firstID+"` stops it\n")
 }
 
 func TestCtrlCWhileAskingLeavesNothingBehind(t *testing.T) {

@@ -44,7 +44,7 @@ func TestPromise8ARefusedCallIsRepeatedOnlyWithThatOriginsLogin(t *testing.T) {
 	require.Zero(t, p.login("yes", "--node", p.other.URL).status)
 	itsOwn := p.lastSent(p.other)
 	said, sent = refused(p.other.URL, job...)
-	assert.Equal(t, 1, strings.Count(said, "asking there with your login"), said)
+	assert.Equal(t, 1, strings.Count(said, "sending the request there with your login"), said)
 	assert.Equal(t, itsOwn, sent)
 	assert.NotEqual(t, p.lastSent(own), sent)
 

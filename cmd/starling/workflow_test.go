@@ -38,7 +38,7 @@ func TestFlagsOfWorkflowsAndCommandsAreKeptApart(t *testing.T) {
 		{"--params needs a workflow: name one with -f", []string{"run", "--params", "in.yaml", "--", "true"}},
 		{"--params: request.yaml is not a workflow", []string{"run", "--params", "in.yaml", "-f", "request.yaml"}},
 		{"--image is for commands", []string{"run", "--image", "debian", "-f", "a.cwl"}},
-		{"either -f a.cwl or a command, not both", []string{"run", "-f", "a.cwl", "true"}},
+		{"give either -f a.cwl or a command, not both", []string{"run", "-f", "a.cwl", "true"}},
 	} {
 		got := starling(t, "http://127.0.0.1:1", c.line...)
 		assert.Equal(t, 2, got.status, got.err)

@@ -63,11 +63,11 @@ class Client:
         then = {name: given.pop(name) for name in AFTER_OFFERS if name in given}
         line = request.command_words(command)
         if then.get("detach") and (then.get("sync") or "download" in then):
-            raise ValueError("detach: download and sync wait for the job; leave detach out")
+            raise ValueError("detach: can't be combined with download or sync, which wait for the job to end")
         if places.is_site_directory(given.get("workdir")) and (then.get("sync") or "download" in then and not given.get("output")):
             raise ValueError(f"workdir: the job's files stay in {given['workdir']}, so use Client.cp instead of sync or download")
         if then.get("sync") and ("workdir" not in given or "array" in given or program.needed_for(line, given)):
-            raise ValueError("sync: it needs workdir, and a plain command without array; use download for other jobs")
+            raise ValueError("sync: it needs workdir and works only for a plain command, not an array; use download for other jobs")
         job, sent = self._start(line, given, then.get("pick"))
         if then.get("verbose"):
             print(f"accepted {job.id} at {job.site}", file=sys.stderr)
@@ -80,7 +80,7 @@ class Client:
             job.download(then["download"], crate=bool(given.get("crate")))
         if then.get("sync"):
             if job.wait().phase != "COMPLETED":  # its files may be half written
-                raise JobFailed(f"{given['workdir']} stays as it is: {job._failure()}", job)
+                raise JobFailed(f"{given['workdir']} was not updated: {job._failure()}", job)
             if results := (job.runs()[0] if "array" in job.document else job)._results():
                 download.write_back(results, word(given["workdir"]), sent)
         return job
@@ -122,7 +122,7 @@ class Client:
         if _has_uploads(before.document):
             if shutil.which("starling"):  # it knows where its uploads came from
                 return Job(self._node, program.call(self._node, self._ca, ["rerun", "--detach"], [before.id], {"failed": failed, **given}))
-            warn("the job gets its files as they were when they were uploaded; Client.run sends them as they are now")
+            warn("the job uses its files as they were when first uploaded; to send the current versions, use Client.run")
         headers = {**request.headers({}), "Idempotency-Key": secrets.token_hex(16)}
         body = {"change": request.change(given)} if given else {}
         document = self._post(f"/sessions/{before.id}/rerun" + ("?failed=true" if failed else ""), body, headers)
@@ -155,7 +155,7 @@ class Client:
     def jobs(self, *, name: str | None = None, phase: str | Iterable[str] = ACCEPTED, limit: int = 20) -> Table[Job]:
         """Return your jobs at all sites, the newest first."""
         if name is not None and not name.strip():
-            raise ValueError("name: it is empty; leave it out for all jobs")
+            raise ValueError("name: the value is empty; omit it to list all jobs")
         found = self._node.sessions(name=name, phase=",".join(words(phase)).upper(), owner=self._user(), limit=min(limit, 1000))
         return Table(Job(self._node, document) for document in itertools.islice(found, limit))
 
@@ -226,7 +226,7 @@ class Client:
             picked = options if pick is None else {**options, "pick": pick}
             return Job(self._node, program.call(self._node, self._ca, ["run", "--detach"], line, picked)), []
         if "workdir" in options and not options.get("fresh_workdir") and (options.get("after") or options.get("after_any")):
-            warn("the job gets workdir as it is here, without the changes of the jobs before it: "
+            warn("the job gets your local copy of workdir, without the changes of the jobs before it: "
                  'read their results with data=f"session:{job}", submit all steps with `starling run`, '
                  'or share a directory at a site with workdir="home@SITE:PATH"')
         if pick is None:
@@ -238,7 +238,7 @@ class Client:
                 warn(problem)
             return Job(self._node, document), sent
         if not re.fullmatch(r"best|earliest|cheapest|[1-9]\d*", str(pick)):
-            raise ValueError(f"pick: {pick!r} is not 'earliest', 'cheapest' or the number of an offer, from 1")
+            raise ValueError(f"pick: {pick!r} is not 'earliest', 'cheapest' or an offer number (1 or higher)")
         document, sent = self._submit("/requests", line, options)
         return _accept(self._offers_in(document, options), str(pick)), sent
 
@@ -269,7 +269,7 @@ class Client:
                 return self._node.call("POST", path, body, headers)
             except Unreachable as error:
                 if path != "/requests" and error.sent:
-                    raise Unreachable(f"{error}; the job may have been submitted anyway: Client.jobs() lists it", error.url) from error
+                    raise Unreachable(f"{error}; the job may have been submitted anyway: check with Client.jobs()", error.url) from error
                 raise
             except NodeError as error:
                 if error.document.get("phase") == "FAILED":

@@ -124,7 +124,7 @@ class Results:
         while self._offset < entry.offset + entry.size:
             self._buffer = self._buffer or memoryview(next(self._pack, b""))
             if not self._buffer:
-                raise Error("the download has broken off")
+                raise Error("the download was interrupted")
             piece = self._buffer[:entry.offset + entry.size - self._offset]
             wanted = piece[max(0, entry.offset - self._offset):]
             self._buffer, self._offset = self._buffer[len(piece):], self._offset + len(piece)
@@ -134,7 +134,7 @@ class Results:
 def download(results: Results, directory: str) -> None:
     def write(path: str, entry: Result) -> None:
         if entry.kind == "f" and os.path.isdir(path):
-            raise Error("there is a directory of this name, or a link to one")
+            raise Error("a directory of this name, or a link to a directory, already exists")
         _write(path, entry, results.content(entry))
 
     results.expect(results.entries)
@@ -170,7 +170,7 @@ def write_back(results: Results, directory: str, sent: list[Entry]) -> None:
                     raise
                 _write(path, entry, _read(os.path.join(staged, entry.path)))
 
-        _fail(f"can't be fetched, so {directory} stays as it is", _save([e for e in entries if e.kind == "f"], staged, fetch))
+        _fail(f"can't be fetched, so {directory} was not updated", _save([e for e in entries if e.kind == "f"], staged, fetch))
         conflicts = {e: why for e in entries if (why := _conflict(directory, e, before.get(e.path), originals.get(e.path)))}
         real, coming = os.path.realpath(directory), {e.path: e for e in entries}
         conflicts.update({e: _BAD_LINK for e in entries if _is_bad_link(real, e, coming)})
@@ -194,14 +194,14 @@ def _conflict(directory: str, entry: Result, sent: os.stat_result | None, origin
     """Return why a result must not be written, or ""."""
     path = os.path.join(directory, entry.path)
     if not os.path.lexists(path):
-        return "it was moved or deleted here meanwhile" if sent and entry.partial else ""
+        return "it was moved or deleted locally after the upload" if sent and entry.partial else ""
     if sent and stat.S_ISDIR(sent.st_mode) != (entry.kind == "d"):
-        return "only one of the two versions is a directory, and sync deletes nothing"
+        return "sync won't replace a directory with a file, or a file with a directory"
     if entry.kind == "d" and os.path.isdir(path):
         return ""
     here = os.lstat(path)  # its times can miss a write through a memory map
     if not sent or (here.st_size, here.st_ctime_ns) != (sent.st_size, sent.st_ctime_ns) or original and original != _checksum(path):
-        return "it was changed here meanwhile, or wasn't sent"
+        return "it was changed locally after the upload, or was never uploaded"
     return ""
 
 
@@ -301,7 +301,7 @@ def _inside(top: str, relative: str) -> str:
     """Return where a result belongs. A site's manifest must not lead out of the directory, and nothing is written through a link."""
     parent, name = os.path.split(os.path.join(top, relative))
     if not is_local(relative) or name in ("", ".", "..") or not is_local(os.path.relpath(os.path.realpath(parent), top)):
-        raise Error(f"it would lie outside of {top}")
+        raise Error(f"it would be written outside {top}")
     if os.path.realpath(parent) != os.path.normpath(parent):
         raise Error("one of its parent directories is a link on this machine")
     os.makedirs(parent, exist_ok=True)
@@ -311,7 +311,7 @@ def _inside(top: str, relative: str) -> str:
 def _write(path: str, entry: Result, content: Iterable[bytes]) -> None:
     if entry.kind == "d":
         if os.path.islink(path):
-            raise Error("there is a link of this name")
+            raise Error("a link of this name already exists")
         os.makedirs(path, exist_ok=True)
         return
     temporary = os.path.join(os.path.dirname(path), f".starling-{secrets.token_hex(8)}")
@@ -325,7 +325,7 @@ def _write(path: str, entry: Result, content: Iterable[bytes]) -> None:
                     digest.update(chunk)
                     file.write(chunk)
             if entry.sha256 and digest.hexdigest() != entry.sha256.lower():
-                raise Error("it has arrived with a wrong checksum")
+                raise Error("the downloaded file has the wrong checksum")
             _set_attributes(temporary, entry)
         os.replace(temporary, path)
     finally:

@@ -44,7 +44,7 @@ class Refused(Error):
         self.reasons = reasons
 
     def __str__(self) -> str:
-        return "\n  ".join(["no site runs this:", *self.reasons])
+        return "\n  ".join(["no site can run this job:", *self.reasons])
 
 
 class JobFailed(Error):

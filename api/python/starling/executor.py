@@ -65,7 +65,7 @@ class Executor(concurrent.futures.Executor):
         deadline = None if timeout is None else time.monotonic() + timeout
         calls: list[pickling.Call] = [(arguments, {}) for arguments in zip(*iterables)]
         if len(calls) > chunksize * _MAX_RUNS:
-            raise ValueError(f"a map has at most {_MAX_RUNS} runs; for {len(calls)} calls, raise chunksize")
+            raise ValueError(f"a map can have at most {_MAX_RUNS} runs; for {len(calls)} calls, raise chunksize")
         futures = self._start(fn, [calls[i:i + chunksize] for i in range(0, len(calls), chunksize)]) if calls else []
 
         def results() -> Iterator[T]:
@@ -196,13 +196,13 @@ class _Batch:
             if is_temporary(error):
                 raise
             run = Job(node, node.get(f"/sessions/{run_id}"))  # it was killed, or Python didn't start
-            failure = run._failure() if run.phase != "COMPLETED" else JobFailed(f"job {run_id} has left no result: {error}", run)
+            failure = run._failure() if run.phase != "COMPLETED" else JobFailed(f"job {run_id} returned no result: {error}", run)
             for future in self._runs[run.index or 0]:
                 _settle(future, None, failure)
         else:
             if fresh := sorted(set(differing) - self._differing):
                 self._differing.update(fresh)
-                warn(f"the site has imported your modules anew, and has other values than you for {', '.join(fresh)}: "
+                warn(f"the site re-imported your modules and got different values for {', '.join(fresh)}: "
                      "if you have set these variables, pass their values as arguments")
             for i, future in enumerate(self._runs[index]):
                 content, traceback = common or outcomes[i]

@@ -38,7 +38,7 @@ class Nodes:
         origin(self.own)
         for url in self.alternates:
             if not _is_secure(url):
-                raise ValueError(f"the list of nodes: {url!r} is not https, so the token could be read on the way")
+                raise ValueError(f"the list of nodes: {url!r} is not https, so the token could be read in transit")
         switch = os.environ.get("STARLING_FAILOVER") or "on"
         if switch not in ("on", "off"):
             raise ValueError(f"STARLING_FAILOVER is {switch!r}; set it to on or off")

@@ -29,7 +29,7 @@ def find_by_prefix(node: Node, text: str) -> Document | None:
         listed = node.sessions(since=_time(max(first, 1)), until=_time(last + 1), phase=",".join(ACCEPTED), parts=parts)
         found = list(itertools.islice((job for job in listed if job["meta"]["uuid"].startswith(prefix)), 2))
         if len(found) > 1:
-            raise NodeError(f"{text!r} means several jobs, such as {' and '.join(job['meta']['uuid'] for job in found)}", 409)
+            raise NodeError(f"{text!r} matches several jobs, such as {' and '.join(job['meta']['uuid'] for job in found)}", 409)
         if found:
             return found[0]
     return None

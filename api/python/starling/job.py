@@ -186,7 +186,7 @@ class Job(_Session):
                 if left <= 0 and self._ended():
                     break
                 if left <= 0:
-                    raise TimeoutError(f"job {self.id} is still {self.document['phase']} after {timeout} s, and goes on")
+                    raise TimeoutError(f"job {self.id} is still {self.document['phase']} after {timeout} s; it has not been cancelled")
                 time.sleep(min(next(delays), left))
         if check and self.phase != "COMPLETED":
             raise self._failure()
@@ -212,7 +212,7 @@ class Job(_Session):
         """Give a job that waits other cores, memory, storage, for_ or site. If no site would take that, raise NodeError."""
         change = request.change(request.checked_change(options, "Job.change"))
         if not change:
-            raise ValueError("say what to change: cores, memory, storage, for_ or site")
+            raise ValueError("specify what to change: cores, memory, storage, for_ or site")
         update = {"kind": "uri:string-value-update", "path": "/request", "value": json.dumps(change)}
         try:
             self.document = self._node.call("POST", f"/sessions/{self.id}", update, {"Idempotency-Key": secrets.token_hex(16)})

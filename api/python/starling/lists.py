@@ -34,7 +34,7 @@ def _split(item: str) -> tuple[str, str]:
         return item, ""
     match = re.fullmatch(r"(?s)((?:(?:home|proposal|[\w-]+@[\w*-]+):)?.*?)((?::/(?!/)[^:]*)?(?::rw(?:,keep)?)?)", item.rstrip("\r\n"))
     if not match or not match[1].strip():
-        raise ValueError("each: one of its names is empty")
+        raise ValueError("each: one of the names is empty")
     return match[1] if os.path.lexists(match[1]) else os.path.expanduser(match[1]), match[2]
 
 

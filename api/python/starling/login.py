@@ -114,7 +114,7 @@ class _Login:
                 return login
         except (ValueError, KeyError, TypeError):  # their messages may show the token
             pass
-        raise LoginError(f"{self.path} is no login for {self._node}; {_AGAIN}")
+        raise LoginError(f"{self.path} does not hold a login for {self._node}; {_AGAIN}")
 
     def _refresh(self, login: dict[str, Any]) -> None:
         expired = instant(login["expires"]) <= datetime.now(timezone.utc)
@@ -144,13 +144,13 @@ class _Login:
         issuer = login["issuer"]
         found = self._call(issuer.rstrip("/") + "/.well-known/openid-configuration")
         if found.get("issuer") != issuer:
-            raise ValueError("its discovery document is that of another issuer")
+            raise ValueError("its discovery document belongs to another issuer")
         form = {"grant_type": "refresh_token", "refresh_token": login["refresh_token"], "client_id": login.get("client_id", "")}
         grant = self._call(found.get("token_endpoint", ""), urlencode(form).encode())
         if grant.get("error") == "invalid_grant":
             raise LoginError(f"the issuer {issuer} has ended the login; {_AGAIN}")
         if not grant.get("access_token"):
-            raise ValueError(f"it answers {grant.get('error', 'without a token')}")
+            raise ValueError(f"it responded: {grant.get('error', 'no token')}")
         return grant
 
     def _call(self, url: str, form: bytes | None = None) -> dict[str, Any]:

@@ -70,17 +70,17 @@ def files_to_send(command: list[str], script: str, volumes: list[str], container
         if written or loose and not _looks_like_path(name):
             continue
         seen.add(os.path.normpath(name))
-        as_data = f"data={name!r} puts it into /input"
+        as_data = f"use data={name!r} to put it in /input"
         if container:
-            warn(f"{name} is here, and isn't sent to a container: workdir='.' sends this directory, {as_data}")
+            warn(f"{name} exists locally but isn't sent to a container: use workdir='.' to send this directory, or {as_data}")
         elif os.path.isdir(name):
-            warn(f"{name} is a directory here, and isn't sent along: workdir='.' sends the whole current directory, {as_data}")
+            warn(f"{name} is a local directory and isn't sent along: use workdir='.' to send the whole current directory, or {as_data}")
         elif not os.path.isfile(name):
             pass
         elif not is_local(name):
-            warn(f"{name} isn't sent along, since it lies outside of this directory: {as_data}")
+            warn(f"{name} isn't sent along, since it is outside the current directory: {as_data}")
         elif loose:
-            warn(f"{name} is here, and isn't sent along, since it is only part of an argument: workdir='.' sends this directory")
+            warn(f"{name} exists locally but isn't sent along, as it is only part of an argument: use workdir='.' to send this directory")
         else:
             found.append(name)
     if script:
@@ -98,7 +98,7 @@ def _warn_of_script(script: str, seen: set[str], volumes: list[str]) -> None:
         named = [word for line in file if not line.lstrip().startswith("#") for word in _words_of(line)]
     local = {os.path.normpath(w) for w in named if _looks_like_path(w) and not os.path.isabs(w) and os.path.lexists(w)}
     if missing := sorted(name for name in local - seen if not _in_volume(name, volumes)):
-        warn(f"{script} names files here that aren't sent along ({', '.join(missing)}): workdir='.' sends this directory")
+        warn(f"{script} refers to local files that aren't sent along ({', '.join(missing)}): use workdir='.' to send this directory")
 
 
 def _starts_beside_volumes(command: list[str], files: list[str], volumes: list[str]) -> bool:
@@ -115,12 +115,12 @@ def warn_of_foreign(command: list[str], workdir: str, volumes: list[str]) -> Non
             continue
         if not os.path.isabs(name):
             if workdir and not written and not is_local(name):
-                warn(f"{name} isn't sent along, since it lies outside of workdir: data={name!r} puts it into /input")
+                warn(f"{name} isn't sent along, since it is outside workdir: use data={name!r} to put it in /input")
             continue
         relative = os.path.relpath(name, workdir or ".")
         if relative == "." or os.path.abspath(workdir) == "/":
             continue
         if is_local(relative):
-            warn(f"{name} is a path on this machine: write {relative}" + ("" if workdir else ", and workdir='.' to send this directory"))
+            warn(f"{name} is a path on this machine: write {relative}" + ("" if workdir else ", plus workdir='.' to send this directory"))
         elif not is_installed(name) and os.path.dirname(name) != "/" and not written:
-            warn(f"{name} isn't sent along; unless the site has it too, data={name!r} puts it into /input")
+            warn(f"{name} isn't sent along; unless the site has it too, use data={name!r} to put it in /input")

@@ -93,7 +93,7 @@ class Node:
                 except Unreachable:
                     why = why or ("" if other == url else "no other node answers either")
                 except Error as error:
-                    why = f"{other} can't stand in for it: {error}"
+                    why = f"{other} can't be used instead: {error}"
                 else:
                     self.url = other
                     if other != url:
@@ -132,7 +132,7 @@ class Node:
             except FAILURES as failure:
                 raise _unreachable(url, failure) from failure
             if self.nodes.fail_over and response.status in (502, 503, 504) and "json" not in response.headers.get("Content-Type", ""):
-                raise Unreachable(f"no answer from the node at {url}: its proxy answers {response.status}", url)
+                raise Unreachable(f"no answer from the node at {url}: its proxy returned HTTP {response.status}", url)
             delay = response.headers.get("Retry-After", "")
             if not is_temporary(error) or not delay.isdecimal() or time.monotonic() + int(delay) > deadline:
                 raise error
@@ -153,7 +153,7 @@ class Node:
                 with self.open(method, path, data, headers, only) as response:
                     return dict(json.loads(self._read(response)))
             except json.JSONDecodeError:
-                raise Error(f"{self.url} doesn't answer with JSON; is it a node of Starling?") from None
+                raise Error(f"{self.url} doesn't answer with JSON; is it a Starling node?") from None
             except Unreachable as error:
                 tries -= 1
                 error.sent = error.sent or bool(only)

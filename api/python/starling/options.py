@@ -121,7 +121,7 @@ def checked(options: Mapping[str, Any], caller: str, unsupported: Iterable[str] 
             meant = _SYNONYMS.get(name) or "".join(difflib.get_close_matches(name, Options.__annotations__, 1))
             raise TypeError(f"{caller} has no keyword {name}" + (f"; did you mean {meant}?" if meant else ""))
         if name in unsupported and value is not None:
-            raise TypeError(f"{name} is a keyword of Client.run, and not of {caller}")
+            raise TypeError(f"{name} is a keyword of Client.run, not of {caller}")
     given = {name: value for name, value in options.items() if value is not None and (name, value) != ("resume", "")}
     for name, value in given.items():
         if name in _REPEATABLE and is_collection(value) and not isinstance(value, range):
@@ -129,7 +129,7 @@ def checked(options: Mapping[str, Any], caller: str, unsupported: Iterable[str] 
         if name in _NEVER_EMPTY and not "".join(words(given[name])).strip():
             raise ValueError(f"{name}: it is empty; {_NEVER_EMPTY[name]}")
         if isinstance(value, Iterator) and not given[name]:
-            warn(f"{name}: the iterator has yielded nothing; a pattern may have no match, or the iterator was already used up")
+            warn(f"{name}: the iterator yielded nothing; either a pattern matched no files or the iterator was already used up")
     return given
 
 

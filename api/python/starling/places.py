@@ -33,7 +33,7 @@ def is_site_directory(workdir: Any) -> bool:
 def expand_output(node: Node, text: str) -> str:
     """Likewise for a value of `output`."""
     if _SHORT.fullmatch(text):
-        raise ValueError(f"output: say what to send there, as in 'results={text}'")
+        raise ValueError(f"output: specify which directory or file to send there, as in 'results={text}'")
     path, equals, place = text.partition("=")
     return path + equals + _location(node, place)
 
@@ -62,7 +62,7 @@ def _location(node: Node, text: str) -> str:
         return text
     names = short[4].removeprefix("~/").split("/")
     if ".." in names:
-        raise ValueError(f"{text}: a path in a store must not contain .. as a name")
+        raise ValueError(f"{text}: a path in a store must not contain a '..' component")
     path = "/".join(quote(os.fsencode(name), safe="$&+=@") for name in names if name not in ("", "."))
     if path and names[-1] in ("", "."):
         path += "/"
@@ -74,4 +74,4 @@ def _own_name(node: Node, place: str) -> str:
     try:
         return str(node.call("GET", "/", only=node.nodes.own)["node"])
     except Unreachable as error:
-        raise Unreachable(f"{place} is at your own node: {error}", error.url) from error
+        raise Unreachable(f"{place} is at your own node, which can't be reached: {error}", error.url) from error

@@ -48,7 +48,7 @@ def needed_for(command: list[str], options: dict[str, Any]) -> str:
     if text and not is_installed(command[0]):
         inside = is_local(os.path.relpath(command[0], options.get("workdir") or "."))
         if not inside or not text.startswith(b"#!") or b"\r\n" in text:
-            return f"{command[0]} lies outside of the directory that is sent, or was saved on Windows"
+            return f"{command[0]} is outside the uploaded directory, or was saved on Windows"
     return ""
 
 

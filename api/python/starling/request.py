@@ -86,7 +86,7 @@ def build(node: Node, command: list[str], options: dict[str, Any], find: Callabl
     """Build a request, and upload the local files that go with it. `after` has the ids of jobs, and `find` gives that of a name."""
     image, workdir = word(options.get("image", "")), word(options.get("workdir", ""))
     if not command and not image:
-        raise ValueError('there is nothing to run: give a command, as ["python3", "fit.py"]')
+        raise ValueError('there is nothing to run: give a command, such as ["python3", "fit.py"]')
     command, script = _with_interpreter(command, workdir)
     executable = _executable(command, image, options)
     document: Document = {"executable": executable, "compute": _compute(options), "schedule": _schedule(options), "costs": _costs(options)}
@@ -180,7 +180,7 @@ def _gpus(options: dict[str, Any]) -> list[Document]:
     count, model = values.range_text(options.get("gpus", "")), word(options.get("gpu_model", "")).strip()
     if re.search("[a-zA-Z]", count) and not isinstance(options["gpus"], bool):  # MODEL or MODEL:N, as in Slurm
         if model:
-            raise ValueError("gpus: gpu_model names the model already; write a number")
+            raise ValueError("gpus: give only a number, since gpu_model already sets the model")
         model, _, count = count.partition(":")
     if count in ("", "0") and not model:
         return []
@@ -202,7 +202,7 @@ def _schedule(options: dict[str, Any]) -> Document:
         if not indices:
             raise ValueError("max_failures: it applies only to arrays; add array or each")
         if not re.fullmatch(r"[1-9][0-9]*", str(options["max_failures"])):
-            raise ValueError(f"max_failures: {options['max_failures']!r} is not a whole number of more than 0")
+            raise ValueError(f"max_failures: {options['max_failures']!r} is not a whole number greater than 0")
         kind, timing["maxFailures"] = kinds.PIPELINE, int(options["max_failures"])
     return _present({"requested": requested, "timing": timing and {"kind": kind, **timing}})
 
@@ -211,7 +211,7 @@ def _costs(options: dict[str, Any]) -> list[Document]:
     if "max_cost" not in options:
         return []
     if not re.fullmatch(r"[\d.]+(e[-+]?\d+)?", str(options["max_cost"])) or not float(options["max_cost"]):
-        raise ValueError(f"max_cost: {options['max_cost']!r} is not a number of more than 0; leave it out for no limit")
+        raise ValueError(f"max_cost: {options['max_cost']!r} is not a number greater than 0; leave it out for no limit")
     return [{"kind": kinds.COST, "type": kinds.MONEY, "max": float(options["max_cost"])}]
 
 
@@ -225,7 +225,7 @@ def _notify(options: dict[str, Any]) -> list[Document]:
             events += {"all": ["start", "end", "fail"], "begin": ["start"]}.get(event, [event])
     targets = [re.sub(r"^(?=[^:/]*@[^:/]*$)", "mailto:", text.strip()) for text in words(options.get("notify"))]
     if not all(re.match(r"(?i)mailto:|https?://", target) for target in targets):
-        raise ValueError("notify: write mailto: for a mail to the address in your token, or the https:// URL of a webhook")
+        raise ValueError("notify: give 'mailto:' to email the address in your token, or the https:// URL of a webhook")
     if events and not targets:
-        raise ValueError("notify_on: it needs notify, which says where notifications go")
+        raise ValueError("notify_on: it needs notify, to set where notifications are sent")
     return [_present({"to": target, "events": events}) for target in targets]

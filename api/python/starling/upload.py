@@ -73,7 +73,7 @@ def directory(name: str) -> list[Entry]:
     entries = list(walk("", []))
     if ignored:
         more = f" and {len(ignored) - 5} more" if len(ignored) > 5 else ""
-        warn(f"not sent: {', '.join(ignored[:5])}{more}, as {ignore.FILE} says")
+        warn(f"not sent: {', '.join(ignored[:5])}{more}, excluded by {ignore.FILE}")
     return entries
 
 
@@ -88,7 +88,7 @@ def _link(top: str, entry: Entry) -> Entry:
     elif os.path.isfile(resolved):
         return Entry(entry.path, resolved, os.stat(resolved))
     else:
-        warn(f"not sent: {resolved}, to which the link {entry.path} leads; data={resolved!r} sends it")
+        warn(f"not sent: {resolved}, the target of the link {entry.path}; data={resolved!r} sends it")
     return entry._replace(target=target)
 
 
@@ -144,7 +144,7 @@ def send_file(node: Node, path: str, name: str) -> str:
 def _send(node: Node, file: IO[bytes], name: str, label: str) -> str:
     room, size = node.get("/uploads"), file.seek(0, os.SEEK_END)
     if size > room["largestBytes"]:
-        raise Error(f"{label} has {size} bytes, and this node takes at most {room['largestBytes']} per file; "
+        raise Error(f"{label} is {size} bytes, but this node accepts at most {room['largestBytes']} per file; "
                     "put it where sites can fetch it, and name its URL in data")
     file.seek(0)
     digest = hashlib.sha256()
@@ -166,7 +166,7 @@ def _put(node: Node, file: IO[bytes], path: str, size: int, label: str) -> None:
         file.seek(offset)
         chunk = file.read(min(_CHUNK, size - offset))
         if not chunk and size:
-            raise Error(f"{label} has changed while it was sent")
+            raise Error(f"{label} changed while it was being sent")
         answer = node.call("PUT", f"{path}?bytes={size}&offset={offset}", chunk, {"Content-Type": "application/octet-stream"})
         offset = answer.get("bytes", 0)  # it is further where an earlier upload broke off
         if offset >= size:

@@ -43,13 +43,13 @@ def amount(option: str, value: Any, units: dict[str, float]) -> dict[str, int]:
         match = re.fullmatch(rf"({_NUMBER})\s*([a-z]*)", text.strip().lower().replace("byte", "b"))
         if not match or match[2] not in units or float(match[1]) == 0:
             example = '4, "512M" or (2, 8)' if units is GIBIBYTES else "4 or (2, 8)"
-            raise ValueError(f"{option}: {value!r} is not an amount of more than 0; write it as {example}")
+            raise ValueError(f"{option}: {value!r} is not an amount greater than 0; write it as {example}")
         exact = float(match[1]) * units[match[2]]
         bounds[key] = max(1, math.ceil(exact - 1e-9))
         if bounds[key] > exact + 1e-9 and bounds[key] != float(match[1]):  # 4GB for 4 GiB is no surprise
             warn(f"{option}: {text} is rounded up to {bounds[key]}" + (" GiB" if units is GIBIBYTES else ""))
     if not bounds or bounds.get("min", 0) > bounds.get("max", math.inf):
-        raise ValueError(f"{option}: {value!r} is not a range; write it as (2, 8), the minimum first")
+        raise ValueError(f"{option}: {value!r} is not a range; write it as (2, 8), with the minimum first")
     return bounds
 
 

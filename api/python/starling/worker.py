@@ -48,7 +48,7 @@ def fill_function(function: types.FunctionType, state: tuple[Any, ...]) -> None:
 
 
 def _other_version(wanted: str) -> str:
-    return ("the function is compiled for Python {}, and the site runs {}.{}: choose an image with your version, "
+    return ("the function was compiled for Python {}, but the site runs {}.{}: choose an image with your version, "
             "or move the function into a module of its own").format(wanted, *sys.version_info[:2])
 
 

@@ -42,7 +42,7 @@ func NewIssuer(a *cli.App) *cobra.Command {
 	var f issuerFlags
 	cmd := &cobra.Command{
 		Use:   "issuer",
-		Short: "Run an issuer of tokens, for development",
+		Short: "Run a login service (token issuer), for development",
 		Long: `Run an OpenID Connect issuer until Ctrl-C, for development and tests. The issuer's
 login page accepts any user name, so the issuer listens on loopback only, unless
 --insecure-development is given.
@@ -93,7 +93,7 @@ func issue(a *cli.App, ctx context.Context, f issuerFlags, log *slog.Logger) (er
 	options.Logger = log
 	socket, err := daemon.Bind(ctx, sockets.System{}, f.listen)
 	if errors.Is(err, syscall.EADDRINUSE) {
-		return fmt.Errorf("another program listens on %s; choose another address with --listen", f.listen)
+		return fmt.Errorf("another program is already listening on %s; choose another address with --listen", f.listen)
 	}
 	if err != nil {
 		return err
@@ -153,7 +153,7 @@ func (f issuerFlags) options(now func() time.Time) (issuer.Options, error) {
 	case !login.Loopback(host) && !f.insecure:
 		return none, cli.Usage("--listen: other machines can reach %s, and anybody can log in under any name; listen on 127.0.0.1, or add --insecure-development", f.listen)
 	case (host == "" || ip != nil && ip.IsUnspecified()) && f.url == "":
-		return none, cli.Usage("--url is missing: the address %s doesn't say at which URL the issuer is reached", f.listen)
+		return none, cli.Usage("--url is missing: the address %s has no specific host, so the issuer's URL can't be derived from it", f.listen)
 	}
 	algorithm, err := algorithmOf(f.algorithm)
 	if err != nil {
@@ -212,7 +212,7 @@ func usersOf(path string) ([]issuer.User, error) {
 		return nil, fmt.Errorf("--users: %w", err)
 	}
 	if len(text) > maxUsersFile {
-		return nil, fmt.Errorf("--users: %s has more than %d bytes", path, maxUsersFile)
+		return nil, fmt.Errorf("--users: %s is larger than %d bytes", path, maxUsersFile)
 	}
 	var users []issuer.User
 	if err := yaml.UnmarshalStrict(text, &users); err != nil {

@@ -67,7 +67,7 @@ another key.`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return cli.Usage("the key is missing; `starling issuer keys` lists the keys")
+				return cli.Usage("specify which key to withdraw; `starling issuer keys` lists the keys")
 			}
 			dir, err := issuer.OpenDirectory(*data, a.Now)
 			if err != nil {

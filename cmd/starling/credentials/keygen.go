@@ -74,7 +74,7 @@ nodes, so keep the key on a machine where no node runs.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&out, "out", ".", "output directory; it is created if necessary")
-	f.StringVar(&name, "name", "starling", "name of the federation, for people to read")
+	f.StringVar(&name, "name", "starling", "name of the federation, for display")
 	f.IntVar(&days, "days", int(certificate.AuthorityLifetime/perDay), "how many days the certificate is valid")
 	_ = cmd.MarkFlagDirname("out")
 	return cmd
@@ -105,7 +105,7 @@ certificate lasts five years, or until the CA expires if that is sooner.`,
 			}
 			authority, err := certificate.LoadAuthority(filepath.Join(ca, caFile), filepath.Join(ca, caKeyFile))
 			if err != nil {
-				return fmt.Errorf("%w\n--ca is the directory that `starling keygen ca` wrote to", err)
+				return fmt.Errorf("%w\n--ca must be the directory that `starling keygen ca` wrote to", err)
 			}
 			now := a.Now()
 			lifetime := authority.DefaultLifetime(now)

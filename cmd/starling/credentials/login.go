@@ -39,7 +39,7 @@ STARLING_FAILOVER is off.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return logIn(a, cmd.Context(), f) },
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.issuer, "issuer", "", "URL of the issuer, if the node accepts several issuers or doesn't name any")
+	flags.StringVar(&f.issuer, "issuer", "", "URL of the issuer (the service where you log in); needed only if the node lists several issuers, or none")
 	flags.StringVar(&f.client, "client", "", "OAuth client id (default: the node's choice)")
 	flags.StringVar(&f.audience, "audience", "", "audience (intended recipient) of the token, if the audience differs from the node's URL")
 	flags.StringSliceVar(&f.scopes, "scope", nil, "scopes of the token (default: the node's choice)")
@@ -78,7 +78,7 @@ func logIn(a *cli.App, ctx context.Context, f loginFlags) error {
 	offer, resource, err := findOffer(ctx, issuers, c.Base, f)
 	if errors.Is(err, login.ErrNoIssuers) && f.issuer == "" {
 		if who, refused := c.Whoami(ctx); refused == nil && who.User != "" {
-			cli.Say(a.Err, "you need no login at %s: you are %s there", display.Clean(cmp.Or(who.Node, origin)), display.Clean(who.User))
+			cli.Say(a.Err, "you need no login at %s: it already knows you as %s", display.Clean(cmp.Or(who.Node, origin)), display.Clean(who.User))
 			return logins.SetDefault(login.NewDefault(c.Base, who.Alternates))
 		}
 	}
@@ -127,7 +127,7 @@ func logIn(a *cli.App, ctx context.Context, f loginFlags) error {
 	user := accounting.Party{ID: accounting.OwnerID(who.User), Name: who.UserName}
 	cli.Say(a.Err, "logged in as %s at %s", display.Clean(user.Label()), display.Clean(cmp.Or(who.Node, origin)))
 	if token.Refresh.IsZero() && !token.Expires.IsZero() {
-		cli.Say(a.Err, "the login ends at %s: this issuer doesn't renew logins", display.Instant(token.Expires, a.Now()))
+		cli.Say(a.Err, "the login expires at %s: this issuer doesn't renew logins", display.Instant(token.Expires, a.Now()))
 	}
 	return nil
 }

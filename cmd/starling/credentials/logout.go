@@ -61,17 +61,17 @@ func logOut(a *cli.App, ctx context.Context) error {
 	}
 	switch {
 	case untold != nil:
-		cli.Say(a.Err, "the login for %s is deleted here, but not revoked at the issuer: %s", origin, display.Clean(untold.Error()))
+		cli.Say(a.Err, "the login for %s was deleted locally, but not revoked at the issuer: %s", origin, display.Clean(untold.Error()))
 	case told:
-		cli.Say(a.Err, "the login for %s is deleted, and revoked at %s", origin, kept.Issuer)
+		cli.Say(a.Err, "the login for %s was deleted, and revoked at %s", origin, kept.Issuer)
 	default:
-		cli.Say(a.Err, "the login for %s is deleted", origin)
+		cli.Say(a.Err, "the login for %s was deleted", origin)
 	}
 	if !kept.Expires.IsZero() && a.Now().Before(kept.Expires) {
-		cli.Say(a.Err, "a copy of its token would still be valid until %s", display.Instant(kept.Expires, a.Now()))
+		cli.Say(a.Err, "any copy of the login's token remains valid until %s", display.Instant(kept.Expires, a.Now()))
 	}
 	if told {
-		cli.Say(a.Err, "an unfinished job may now fail if its messages say that it needs this login")
+		cli.Say(a.Err, "unfinished jobs that need this login may now fail; a job's messages say whether it needs the login")
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func NewToken(a *cli.App) *cobra.Command {
 		Long: `Issue a token for a user, for development. There are two kinds:
 
   - With --data, the token is for the node that has this data directory.
-  - With --issuer, the token is from a starling issuer. Every node that trusts
+  - With --issuer, the token comes from starling issuer. Every node that trusts
     that issuer accepts the token, and assigns the user's roles.
 
 If you give a directory, the node or issuer that owns the directory doesn't have to be
@@ -144,7 +144,7 @@ func nodeToken(a *cli.App, f tokenFlags) (string, error) {
 // remoteToken asks an issuer for one, as its administrator.
 func remoteToken(a *cli.App, ctx context.Context, f tokenFlags, audience string) (string, error) {
 	if f.secretFile == "" {
-		return "", cli.Usage("--issuer-secret-file is missing: with a URL, give the file %s of the issuer's directory", issuer.SecretFile)
+		return "", cli.Usage("--issuer-secret-file is missing: when --issuer is a URL, pass the file %s from the issuer's directory", issuer.SecretFile)
 	}
 	secret, err := issuer.ReadSecret(f.secretFile)
 	if err != nil {
@@ -179,6 +179,6 @@ func saveToken(a *cli.App, ctx context.Context, token string) error {
 	if err != nil {
 		return err
 	}
-	cli.Say(a.Err, "saved in %s; it is sent to %s only", path, origin)
+	cli.Say(a.Err, "saved in %s; the token will be sent only to %s", path, origin)
 	return nil
 }

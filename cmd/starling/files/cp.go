@@ -89,7 +89,7 @@ func operands(args []string) (all []operand, err error) {
 	target := all[len(all)-1]
 	for _, o := range all[:len(all)-1] {
 		if !o.remote && !target.remote {
-			return nil, cli.Usage("%s and %s are both local; a place in your home is written home:PATH", o.typed, target.typed)
+			return nil, cli.Usage("%s and %s are both local; for a path in your home, write home:PATH", o.typed, target.typed)
 		}
 	}
 	return all, checkTarget(target)
@@ -182,7 +182,7 @@ func (k *copier) copyAndReport(ctx context.Context, sources []*source, to target
 			return ctx.Err()
 		}
 		if isOutage(err) {
-			return fmt.Errorf("%s: %w\nthe copy is incomplete; the same command resumes it", from.label, err)
+			return fmt.Errorf("%s: %w\nthe copy is incomplete; run the same command again to resume it", from.label, err)
 		}
 		if err != nil {
 			k.fail(fmt.Errorf("%s: %w", from.label, err))
@@ -193,7 +193,7 @@ func (k *copier) copyAndReport(ctx context.Context, sources []*source, to target
 	}
 	if kept := int(k.kept.Load()); kept > 0 {
 		k.line.Clear()
-		cli.Say(k.app.Err, "kept %s at the target", display.Many(kept, "file"))
+		cli.Say(k.app.Err, "kept %s that already existed at the target", display.Many(kept, "file"))
 	}
 	if k.failures > maxSaid {
 		return fmt.Errorf("%d more files were not copied", k.failures-maxSaid)
@@ -299,7 +299,7 @@ func (k *copier) warnOfIgnoreFile(from *source) {
 	i := slices.IndexFunc(from.entries, func(e tree.Entry) bool { return path.Base(e.Path) == upload.IgnoreFile })
 	if from.local != "" && i >= 0 {
 		k.line.Clear()
-		cli.Say(k.app.Err, "cp doesn't read %s, and also copies the files that are listed there", from.labelOf(from.entries[i]))
+		cli.Say(k.app.Err, "cp doesn't read %s, so the files listed in it are copied too", from.labelOf(from.entries[i]))
 	}
 }
 

@@ -33,7 +33,7 @@ func (k *copier) note(ctx context.Context, from *source, e tree.Entry, failure e
 // download makes a local file or directory of a source in a store.
 func (k *copier) download(ctx context.Context, from *source, to string) error {
 	if there, err := os.Lstat(to); err == nil && !there.IsDir() && from.top.Kind == tree.Directory && from.name != "" {
-		return fmt.Errorf("%s is a link or a file, which a directory can't replace", tree.Printable(to))
+		return fmt.Errorf("%s is a link or a file, and can't be replaced by a directory", tree.Printable(to))
 	}
 	if real, err := filepath.EvalSymlinks(to); err == nil { // cp writes through a link
 		to = real

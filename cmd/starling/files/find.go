@@ -19,7 +19,7 @@ import (
 // placesHelp ends the help of these commands.
 const placesHelp = `
 
-A place is written as:
+Write a remote path in one of these forms:
   home:PATH          in your home at the node that you ask
   proposal:PATH      in your proposal's home at that node (see --proposal)
   STORE:PATH         in a store of that node
@@ -29,7 +29,7 @@ A place is written as:
   starling://NODE/STORE/PATH
 
 The last part of PATH may contain the wildcards *, ? and [a-z]. Put quotes around a
-place that has wildcards, as in 'home:*.fits'.`
+path that has wildcards, as in 'home:*.fits'.`
 
 // remotePlaces reads arguments that must all be in stores.
 func remotePlaces(args []string) ([]place.Place, error) {
@@ -135,7 +135,7 @@ func (find finder) strictly(p place.Place) ([]found, error) {
 func nothingAt(p place.Place) error {
 	switch dir, _ := tree.Split(p.Bare()); {
 	case strings.ContainsAny(dir, "*?"): // rm -f must not ignore this: the files that were meant are still there
-		return errors.New("only the last name of a place may have wildcards")
+		return errors.New("only the last name in a path may contain wildcards")
 	case p.Store == ivoa.StoreProposal && p.Node == "": // a colleague may have used another node
 		return fmt.Errorf("%w at this node; write proposal@NODE:PATH for the proposal's home at another node", errNoSuchFile)
 	}

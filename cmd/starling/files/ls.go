@@ -185,7 +185,7 @@ func (l *lister) line(f found, whole, dated bool) string {
 
 func listStores(ctx context.Context, a *cli.App, args []string) error {
 	if len(args) > 1 {
-		return cli.Usage("--stores takes the name of one node at most")
+		return cli.Usage("--stores takes at most one node name")
 	}
 	c, err := a.Connect()
 	if err != nil {

@@ -67,7 +67,7 @@ func moveAll(
 	find := findAll(ctx, a, c, places)
 	for _, p := range places {
 		if p.Path == "" || p.Contents {
-			failed = append(failed, fmt.Errorf("%s: a home or a store itself, or ., can't be moved; '%s*' names the files in it", p, p))
+			failed = append(failed, fmt.Errorf("%s: '.' and the root of a home or store can't be moved; to move the contents, write '%s*'", p, p))
 			continue
 		}
 		all, err := find.strictly(p)
@@ -102,7 +102,7 @@ func moveAll(
 
 func move(ctx context.Context, c *client.Client, from found, to place.Place, evenIfNeeded bool) error {
 	if from.Place().Node != to.Node {
-		return fmt.Errorf("it is at %s, and the target at %s: %s", from.Place().Node, to.Node, copyInstead)
+		return fmt.Errorf("the source is at %s but the target is at %s: %s", from.Place().Node, to.Node, copyInstead)
 	}
 	err := c.Rename(ctx, from.Place(), to.Stored, evenIfNeeded)
 	if errors.Is(err, client.ErrOlderNode) {

@@ -39,15 +39,15 @@ func (k *copier) resumeDirectory(ctx context.Context, from *source, to *target) 
 		k.setMark(mark)
 	case k.hasMark(mark):
 		if err := k.checkResumable(ctx, from, *to); err != nil {
-			return nil, fmt.Errorf("the unfinished copy %s is not resumed: %w\n"+
-				"to copy onto it, write the source as %s/.; to copy into it, write the target as %[1]s/",
+			return nil, fmt.Errorf("the unfinished copy %s can't be resumed: %w\n"+
+				"to merge into that directory, write the source as %s/.; to make a subdirectory in it, write the target as %[1]s/",
 				tree.Printable(to.typed), err, strings.TrimSuffix(from.label, "/"))
 		}
 		to.directory = false
 		k.setMark(mark)
 		cli.Say(k.app.Err, "resuming the unfinished copy of %s to %s", from.label, tree.Printable(to.typed))
 	case to.lastName() == from.name:
-		cli.Say(k.app.Err, "%s exists, so the copy is %[1]s/%s; to copy onto it, write the source as %s/.",
+		cli.Say(k.app.Err, "%s exists, so the copy goes to %[1]s/%s; to merge the two directories instead, write the source as %s/.",
 			tree.Printable(to.typed), tree.Printable(from.name), strings.TrimSuffix(from.label, "/"))
 		fallthrough
 	default:
@@ -84,7 +84,7 @@ func (k *copier) checkResumable(ctx context.Context, from *source, to target) er
 		isAsOld := to.filesOnly || e.Modified.Sub(original.Modified).Abs() <= coarsestTime
 		isCopy := e.Kind == original.Kind && (e.Kind != tree.File || e.Size == original.Size && isAsOld)
 		if !isCopy && !strings.HasPrefix(path.Base(e.Path), unfinishedPrefix) {
-			return fmt.Errorf("its %s is not the source's", tree.Printable(e.Path))
+			return fmt.Errorf("it contains %s, which doesn't match the source", tree.Printable(e.Path))
 		}
 	}
 	return nil

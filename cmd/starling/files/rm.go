@@ -25,9 +25,9 @@ starling rm -r session:JOB deletes all results of a job that has ended. The job'
 history and provenance stay.
 
 starling rm refuses to remove files that a waiting or running job needs, even with -f.
-After starling rerun --failed, the new array reuses results of the original array, so
-those results are protected too. Once the rerun has completed, deleting the rerun's
-results also deletes the original array's results.` + placesHelp,
+This includes the results of an array that are being reused by a new array from starling rerun --failed.
+
+Warning: once the new array has completed, deleting its results also deletes the original array's results.` + placesHelp,
 		Example: `  starling rm home:table.csv
   starling rm -r proposal:old-results 'home:*.log'
   starling rm -r session:counts`,
@@ -71,7 +71,7 @@ func removeAll(
 			failed = append(failed, removeResults(ctx, a, c, p, recursive, evenIfNeeded))
 			continue
 		case p.Path == "" || p.Contents:
-			failed = append(failed, fmt.Errorf("%s: a home or a store itself, or ., can't be removed; '%s*' names the files in it", p, p))
+			failed = append(failed, fmt.Errorf("%s: '.' and the root of a home or store can't be removed; to remove the contents, write '%s*'", p, p))
 			continue
 		}
 		all, err := find.strictly(p)
@@ -86,7 +86,7 @@ func removeAll(
 			switch matched := at.Bare() != p.Bare(); {
 			case matched && earlier.holders(f.Place()) > 0: // it will be gone
 			case at.Directory() && !recursive:
-				failed = append(failed, fmt.Errorf("%s is a directory; -r removes it with all that is in it", at))
+				failed = append(failed, fmt.Errorf("%s is a directory; -r removes it and its contents", at))
 			default:
 				earlier.add(f.Place())
 				files, touched = append(files, at), append(touched, f.Place())

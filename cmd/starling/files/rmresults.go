@@ -102,10 +102,10 @@ func (r *resultRemover) removeParts(ctx context.Context, whole *ivoa.Session) {
 	}
 	for _, m := range list.Messages {
 		if m.Level == ivoa.LevelWarn {
-			r.fail(fmt.Errorf("some results may be left: %s", m.Text))
+			r.fail(fmt.Errorf("some results may not have been deleted: %s", m.Text))
 		}
 	}
 	if !client.Terminal(whole.Phase) {
-		r.fail(errors.New("the array has not ended, so only the results of its ended runs can be deleted"))
+		r.fail(errors.New("the array has not ended, so only the results of its finished runs can be deleted"))
 	}
 }

@@ -90,7 +90,7 @@ func (u *uploader) skipExistingInStore(ctx context.Context) error {
 	}
 	there, err := u.client.Existing(ctx, at.Stored)
 	if errors.Is(err, client.ErrOlderNode) {
-		return fmt.Errorf("the release of node %s is too old for -n and -u", at.Node)
+		return fmt.Errorf("node %s runs a release that is too old for -n and -u", at.Node)
 	}
 	if err == nil {
 		u.skipExisting(u.from, there)

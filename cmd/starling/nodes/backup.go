@@ -18,8 +18,7 @@ func NewBackup(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup DIRECTORY",
 		Short: "Back up a node, while it runs",
-		Long: `Copy the data directory of a node of this machine to a new directory. The node can go
-on running: its databases are copied as they are at one moment. Run this command from
+		Long: `Copy the data directory of a node on this machine to a new directory. The node can keep running: the backup takes a consistent snapshot of its databases. Run this command from
 the account that runs the node, or as root.
 
 To restore the node, stop the node and run starling restore. Never run two nodes from

@@ -50,7 +50,7 @@ func newConfigCheck(a *cli.App) *cobra.Command {
 		Long: `Check whether a node would start with a configuration file and the environment
 variables. The exit status is 1 if the node wouldn't start. Run this command from the
 account that runs the node: the check also reads the files that the configuration names.
-Warnings name features that won't work even though the node starts.
+If the node would start but a feature wouldn't work, the check prints a warning.
 
 With --executor, the file is checked as the configuration of starling executor.`,
 		Example: `  sudo -u starling starling config check -f /etc/starling/starling.yaml`,

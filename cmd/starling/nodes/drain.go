@@ -23,9 +23,9 @@ func NewDrain(a *cli.App) *cobra.Command {
 given time.
 
 Jobs that are booked for that time move to other executors, or wait until the
-maintenance is over. Jobs that already run continue. starling drain lists the jobs that
+maintenance is over. Jobs that are already running continue. starling drain lists the jobs that
 are expected to be still running when the maintenance begins. The users of those jobs
-are told.
+are notified.
 
 With --stop, running jobs are stopped and go back into the queue. Each job's program
 gets SIGTERM, and then has its grace period in which to exit. The directory
@@ -72,7 +72,7 @@ replaces the earlier maintenance window.`,
 	f.Var(a.Time(&order.To, when.Forward), "to", "when the maintenance ends, in UTC (default: when you run starling resume)")
 	f.BoolVar(&order.Stop, "stop", false, "also stop running jobs, and queue them again")
 	f.DurationVar(&after, "after", 0, "with --stop: how long running jobs may continue before they are stopped: 10m, 2h")
-	f.StringVar(&order.Reason, "reason", "", "the reason, which users are told")
+	f.StringVar(&order.Reason, "reason", "", "the reason, which is shown to users")
 	return cmd
 }
 
@@ -80,7 +80,7 @@ func NewResume(a *cli.App) *cobra.Command {
 	var executor string
 	cmd := &cobra.Command{
 		Use:   "resume",
-		Short: "Take work again after starling drain",
+		Short: "Accept jobs again after starling drain",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.Connect()

@@ -85,7 +85,7 @@ node's value applies.`,
 	f.StringVar(&r.name, "name", "", "name of the executor; each of a user's executors needs a different name (default HOST-BACKEND)")
 	f.StringVar(&r.capacity, "capacity", "", "resources for jobs: cores=8,memory=16,storage=100,gpus=0 (GiB; default: the whole machine, or all that a batch system has)")
 	f.StringSliceVar(&r.kinds, "kinds", nil, "run only these kinds of executables: docker-container (default: all that the backend can run)")
-	f.StringArrayVar(&r.windowText, "window", nil, "a time in which the executor takes work, START/END or START/DURATION; repeat the flag to give more than one (default: always)")
+	f.StringArrayVar(&r.windowText, "window", nil, "a period in which the executor accepts work, START/END or START/DURATION; repeat the flag to give more than one (default: always)")
 	f.DurationVar(&r.lease, "lease", 0, "how long the executor may be cut off from the node before the executor's jobs count as lost (default: the node's choice)")
 	f.StringVar(&r.data, "data", "./starling-executor", "directory for the files of jobs, and for unsent reports")
 	f.BoolVar(&r.finish, "finish", false, "finish the running jobs before stopping")

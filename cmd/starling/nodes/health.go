@@ -68,7 +68,7 @@ able to read the node's client secret.`,
 			return tryExchange(a, cmd.Context(), c)
 		},
 	}
-	cmd.Flags().StringVar(&file, "config", "", "configuration file of a node of this machine (STARLING_CONFIG)")
+	cmd.Flags().StringVar(&file, "config", "", "configuration file of a node on this machine (STARLING_CONFIG)")
 	cmd.Flags().BoolVar(&exchange, "exchange", false, "also try the token exchanges and refreshes that jobs need")
 	cmd.Flags().BoolVar(&strict, "strict", false, "exit with status 1 if the node has any warning")
 	_ = cmd.MarkFlagFilename("config", "yaml", "yml")

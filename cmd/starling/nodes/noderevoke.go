@@ -81,7 +81,7 @@ nodes keys --help).`,
 	f := cmd.Flags()
 	f.StringVar(&file, "certificate", "", "PEM file of the certificate")
 	f.StringVar(&order.Fingerprint, "fingerprint", "", "SHA-256 of the certificate, as printed by openssl x509 -fingerprint -sha256")
-	f.StringVar(&order.Reason, "reason", "", "the reason, for people to read")
+	f.StringVar(&order.Reason, "reason", "", "the reason, as free text")
 	cmd.MarkFlagsMutuallyExclusive("certificate", "fingerprint")
 	_ = cmd.MarkFlagFilename("certificate", "pem", "crt")
 	return cmd
@@ -91,8 +91,8 @@ func newReinstateNode(a *cli.App) *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use:   "reinstate NODE",
-		Short: "Take back the revocation of a node's certificates",
-		Long: `Take back all revocations of a node's certificates. If the node is running, the node
+		Short: "Undo the revocation of a node's certificates",
+		Long: `Undo all revocations of a node's certificates. If the node is running, the node
 rejoins the federation automatically. Don't reinstate a node if one of its keys was
 stolen: give the node a new certificate instead.
 
@@ -115,7 +115,7 @@ Like a revocation, this command needs the agreement of operators of two sites.`,
 			return a.Approve(cmd.Context(), accounting.Motion{Reinstate: node}, reason, args[0]+" is reinstated")
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "the reason, for people to read")
+	cmd.Flags().StringVar(&reason, "reason", "", "the reason, as free text")
 	return cmd
 }
 

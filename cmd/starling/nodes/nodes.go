@@ -18,7 +18,7 @@ func NewNodes(a *cli.App) *cobra.Command {
 		Use:   "nodes [NODE]",
 		Short: "List the sites of the federation, and how full they are",
 		Long: `List the sites of the federation, or show one site in detail. Each site has one node.
-The first line of the output says how full your site is, or the site that you name.
+The first line of the output shows how full the named site is (by default, your own site).
 
   STATE    alive, dead or left, or:
            closed: the node is alive, but starts no new jobs at present

@@ -17,9 +17,9 @@ func NewResize(a *cli.App) *cobra.Command {
 		Short: "Change how much of its machine a node uses",
 		Long: `Change how much of the machine's resources a node uses for jobs. The node's built-in
 executors share these resources. Resources that you don't name stay as they are. Running
-jobs continue. Booked jobs that no longer fit are booked anew.
+jobs continue. Booked jobs that no longer fit are rescheduled.
 
-The change survives restarts. The change lasts until you edit the key "capacity" in the
+The change survives restarts, and lasts until you edit the key "capacity" in the
 node's configuration.`,
 		Example: "  starling resize cores=64,memory=256",
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -38,7 +38,7 @@ needs a certificate and gossip keys. If one of these is missing, the node doesn'
 The node reads keys and certificates again when their files change. On SIGHUP (systemctl
 reload) the node also reads the configuration again, and applies the keys policy,
 tariff, capacity, auth.issuers, auth.roles and auth.proposals. If the file has a
-mistake, the node applies no change. The log names changes that need a restart.`,
+mistake, the node applies no change. The log lists any changes that need a restart.`,
 		Example: `  starling serve --dev
   starling serve --config /etc/starling.yaml --set offers.holdTime=120s
 
@@ -65,7 +65,7 @@ A federation of two on this machine:
 	}
 	f := cmd.Flags()
 	f.StringVar(&file, "config", "", "configuration file (STARLING_CONFIG)")
-	f.Bool("dev", false, "development mode: listen on loopback only, and need no tokens")
+	f.Bool("dev", false, "development mode: listen on loopback only, and don't require tokens")
 	f.String("name", "", "the node's name, a DNS label")
 	f.String("http", "", "address to listen on, HOST:PORT (default 127.0.0.1:7733)")
 	f.String("url", "", "URL at which clients reach the node")

@@ -20,12 +20,12 @@ func NewAllocate(a *cli.App) *cobra.Command {
 	var soft bool
 	cmd := &cobra.Command{
 		Use:   "allocate OWNER AMOUNT [UNIT] --reason TEXT",
-		Short: "Raise or lower the amount that an owner may be charged",
-		Long: `Raise or lower the amount that an owner may be charged in a semester. An owner is a
+		Short: "Raise or lower the allocation of a user, proposal or programme",
+		Long: `Raise or lower the amount that OWNER may be charged in a semester. OWNER is a
 user, a proposal, a programme or a time allocation group. This command is for operators
 and accountants.
 
-AMOUNT is added to the owner's allocation; a negative amount lowers the
+AMOUNT is added to OWNER's allocation; a negative amount lowers the
 allocation. UNIT is a currency, core-hours or GPU-hours. The default unit is the
 node's currency. To allocate another resource, such as energy, use --resource.
 
@@ -93,10 +93,10 @@ to that site, so you must be an accountant or operator of that site.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&reason, "reason", "", "the reason, which is recorded")
-	f.StringVar(&period, "period", "", "the semester, as 2026B (default: the current one)")
+	f.StringVar(&period, "period", "", "the semester, such as 2026B (default: the current one)")
 	f.StringVar(&resource, "resource", string(accounting.Monetary), "the resource: monetary, core-hours, energy, carbon, …")
 	f.BoolVar(&soft, "soft", false, "allow the limit to be exceeded")
-	f.Var(a.Time(&start, when.Forward), "start", "start of the period, as 2026-09-01 (default: the semester's start)")
+	f.Var(a.Time(&start, when.Forward), "start", "start of the period, such as 2026-09-01 (default: the semester's start)")
 	f.Var(a.Time(&end, when.Forward), "end", "end of the period (default: the semester's end)")
 	f.StringVar(&key, "key", "", "any text that identifies this change. If you repeat the change with the same key, the change is not applied twice")
 	_ = cmd.MarkFlagRequired("reason")
@@ -108,13 +108,14 @@ func NewEnrol(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "enrol OWNER",
 		Short: "Name a proposal or programme, and set its parent",
-		Long: `Give an owner a name, and place the owner in a programme or a time allocation group
-(TAG). This command is for operators and accountants. A TAG contains programmes, and a
+		Long: `Set the name and the parent of OWNER, such as a proposal or a programme. The parent
+is a programme or a time allocation group (TAG). This command is for operators and
+accountants. A TAG contains programmes, and a
 programme contains proposals. The limit of a TAG or a programme applies to all its
 proposals together.
 
-If you give only --name, the owner is renamed but not moved. If you give only --in, the
-owner is moved but not renamed. With neither flag, the owner is removed from its
+If you give only --name, OWNER is renamed but not moved. If you give only --in,
+OWNER is moved but not renamed. With neither flag, OWNER is removed from its
 programme or TAG.`,
 		Example: `  starling enrol proposal:P-7 --name "Deep field" --in programme:surveys`,
 		Args:    cobra.ExactArgs(1),
@@ -149,8 +150,8 @@ programme or TAG.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&name, "name", "", "a name for people to read")
-	f.StringVar(&parent, "in", "", "the owner's parent: programme:ID or tag:ID")
+	f.StringVar(&name, "name", "", "a display name")
+	f.StringVar(&parent, "in", "", "the parent of OWNER: programme:ID or tag:ID")
 	return cmd
 }
 

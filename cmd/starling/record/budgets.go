@@ -21,18 +21,18 @@ func NewBudgets(a *cli.App) *cobra.Command {
 		Use:   "budgets",
 		Short: "List allocations, and what is left of them",
 		Long: `Show how much is left of your allocations, and of your proposals' allocations.
-Operators, accountants and auditors see the allocations of all owners.
+Operators, accountants and auditors see all allocations.
 
   CHARGED    the cost of the jobs that have run
   HELD       the estimated cost of unfinished jobs
-  SET ASIDE  the amount that sites keep for your next jobs, in case they lose
-             contact with each other. A site returns this amount after ten
+  SET ASIDE  what a site reserves for your next jobs, in case that site loses
+             contact with other sites. The site returns this amount after ten
              minutes without use. In a pipe, the column is called NODES
   LEFT       the allocation, minus the three amounts above
 
 An allocation is either a hard limit or a soft limit. You are never charged more than a
 hard limit. If jobs use more than a hard limit allows, the excess is shown as "overrun".
-Jobs can exceed a soft limit; the list then names those jobs.`,
+Jobs can exceed a soft limit; the list then shows which jobs did so.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			filter.Resource = cmp.Or(string(accounting.ResourceOfHours(filter.Resource)), filter.Resource)

@@ -49,7 +49,7 @@ proposal. To object to a charge, use starling dispute.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&owner, "owner", "", "only this owner: user:NAME, proposal:ID, programme:ID or tag:ID")
-	f.Var(a.Time(&since, when.Back), "since", "only attempts from this time on, as 2026-08-01")
+	f.Var(a.Time(&since, when.Back), "since", "only attempts from this time on, such as 2026-08-01")
 	f.Var(a.Time(&until, when.Back), "until", "only attempts before this time")
 	how.Flag(cmd)
 	return cmd

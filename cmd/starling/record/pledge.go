@@ -17,9 +17,9 @@ var pledgeFlags = []struct {
 	resource accounting.Resource
 	usage    string
 }{
-	{"core-hours", accounting.CoreSeconds, "core-hours, as 250000, 250k or 1.5M"},
-	{"gpu-hours", accounting.GPUSeconds, "GPU-hours, as 20000 or 20k"},
-	{"storage", accounting.Storage, "storage throughout the period, as 500TB or 2PiB"},
+	{"core-hours", accounting.CoreSeconds, "core-hours, such as 250000, 250k or 1.5M"},
+	{"gpu-hours", accounting.GPUSeconds, "GPU-hours, such as 20000 or 20k"},
+	{"storage", accounting.Storage, "storage throughout the period, such as 500TB or 2PiB"},
 }
 
 // NewPledge returns the command with which a site promises resources.

@@ -87,7 +87,7 @@ func NewGrantors(a *cli.App) *cobra.Command {
 	cmd := showRules(a, &cobra.Command{
 		Use:   "grantors",
 		Short: "Show which sites may grant allocations",
-		Long: `Show which sites' accountants and operators may use starling allocate and starling
+		Long: `Show the sites whose accountants and operators may use starling allocate and starling
 enrol. Until the federation names such sites with "starling grantors set", every site
 may use both commands.`,
 	}, "grantors", func(r *accounting.Rules) any { return r.Grantors }, func(r *accounting.Rules) error {
@@ -125,7 +125,7 @@ may use both commands.`,
 func NewApprovals(a *cli.App) *cobra.Command {
 	return showRules(a, &cobra.Command{
 		Use:   "approvals",
-		Short: "List the changes that wait for a second site's approval",
+		Short: "List the changes that are waiting for a second site's approval",
 		Long: `List the changes that one site has approved in the last seven days, and that still need
 the approval of a second site. Two sites must approve each of these changes: changing an
 exchange rate, naming the sites that may allocate (grantors), revoking or reinstating a

@@ -23,7 +23,7 @@ func NewAccept(a *cli.App) *cobra.Command {
 		Short: "Accept an offer, or the best offer of an offer set",
 		Long: `Accept an offer by its id. The job then runs at the time that was offered.
 
-An offer set is the answer of all sites to one request. Give the set's id to accept the
+An offer set contains the offers that all sites made for one request. Give the set's id to accept the
 best offer in the set, or add --pick to choose another offer. The other offers of the
 set are rejected.`,
 		Args:              cli.One("an offer or an offer set"),
@@ -71,7 +71,7 @@ func offered(a *cli.App, ctx context.Context, c *client.Client, typed string) (s
 func acceptOf(ctx context.Context, c *client.Client, id, pick string) (*ivoa.Session, error) {
 	set, err := c.OfferSet(ctx, id)
 	if client.NotFound(err) {
-		return nil, fmt.Errorf("you have no offer and no offer set %s", id)
+		return nil, fmt.Errorf("%s is not the id of any of your offers or offer sets", id)
 	}
 	if err != nil {
 		return nil, err

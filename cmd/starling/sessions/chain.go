@@ -42,7 +42,7 @@ changes were not applied.`,
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return cli.Usage("name a job: the last one of its chain")
+				return cli.Usage("name a job to sync; for a chain of jobs, name the last one")
 			}
 			c, err := a.Connect()
 			if err != nil {
@@ -87,7 +87,7 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 		case err != nil:
 			return err
 		case dir == "" && submission.SiteDirectoryOf(s) != "":
-			return fmt.Errorf("job %s has worked in %s itself: `starling cp -r %[2]s DIR` downloads that directory", s.UUID(), submission.SiteDirectoryOf(s))
+			return fmt.Errorf("job %s worked directly in %s, so there is nothing to sync: `starling cp -r %[2]s DIR` downloads that directory", s.UUID(), submission.SiteDirectoryOf(s))
 		case dir == "":
 			return fmt.Errorf("the directory of job %s is unknown: it was submitted from Python, from another machine, or without --workdir.\n"+
 				"`starling files %[1]s --download DIR` fetches what it has written, and so does job.download(DIR) in Python", s.UUID())
@@ -111,7 +111,7 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 		}
 	}
 	if s := y.unfinished; s != nil && !y.failed {
-		return fmt.Errorf("%s stays as it is: the earlier %s is %s, and may have left its data half written; `starling sync --failed %s` syncs the data anyway",
+		return fmt.Errorf("%s was not updated: the earlier %s is %s, and may have left its data half written; `starling sync --failed %s` syncs the data anyway",
 			y.dir, calledInMerge(s), s.Phase, strings.Join(ids, " "))
 	}
 	for _, warning := range y.merge.Warnings() {
@@ -124,7 +124,7 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 	if err != nil {
 		return fmt.Errorf("%s is not up to date: %w", y.dir, err)
 	}
-	cli.Say(y.app.Err, "%s has the changes of %s", y.dir, display.Many(len(y.results), "job"))
+	cli.Say(y.app.Err, "%s now has the changes of %s", y.dir, display.Many(len(y.results), "job"))
 	kept := map[string][]upload.Leftover{}
 	for _, c := range update.Kept {
 		if l, err := upload.NewLeftover(y.dir, c.Entry); err == nil { // else it is gone

@@ -15,7 +15,7 @@ func NewChange(a *cli.App) *cobra.Command {
 	var flags submission.Request
 	cmd := &cobra.Command{
 		Use:   "change JOB",
-		Short: "Change the size, run time or site of a job that waits",
+		Short: "Change the size, run time or site of a waiting job",
 		Long: `Change the resources, time limit or sites of a waiting job. The job keeps its id, but
 Starling chooses the job's site and calculates its price again. The job loses any
 reserved start time. If no site accepts the change, the job stays as it was. For an
@@ -30,7 +30,7 @@ array, the change applies to all runs that haven't started.`,
 				return err
 			}
 			if change.IsZero() {
-				return cli.Usage("say what to change, with --cores, --memory, --storage, --for or --site")
+				return cli.Usage("specify what to change with --cores, --memory, --storage, --for or --site")
 			}
 			c, err := a.Connect()
 			if err != nil {

@@ -102,9 +102,9 @@ func onlyConnector(session *ivoa.Session) (string, error) {
 	case len(open) > 1:
 		return "", fmt.Errorf("job %s has several connectors; name one: %s", session.UUID(), strings.Join(open, ", "))
 	case len(all) > 0:
-		return "", fmt.Errorf("job %s is %s, and none of its connectors is open for a browser: %s", session.UUID(), session.Phase, strings.Join(all, ", "))
+		return "", fmt.Errorf("job %s is %s, and none of its connectors can be opened in a browser: %s", session.UUID(), session.Phase, strings.Join(all, ", "))
 	}
-	return "", fmt.Errorf("job %s is %s and has no connector for a browser", session.UUID(), session.Phase)
+	return "", fmt.Errorf("job %s is %s and has no connector that a browser can open", session.UUID(), session.Phase)
 }
 
 // connectorName reads a connector's name from where it is:

@@ -86,7 +86,7 @@ func (r *run) finishCWL(ctx context.Context, a *cli.App, session *ivoa.Session) 
 		within, end := context.WithTimeout(context.WithoutCancel(ctx), submission.GivingBack)
 		defer end()
 		if _, failed := c.SetPhase(within, id, ivoa.SessionCancelled); failed != nil {
-			cli.Say(a.Err, "the run may go on: %v\n`starling cancel %s` stops it", failed, id)
+			cli.Say(a.Err, "the run may still be running: %v\n`starling cancel %s` stops it", failed, id)
 		}
 	}
 	if err != nil {

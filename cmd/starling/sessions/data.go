@@ -26,7 +26,7 @@ takes. Name the data by a catalogue's SCOPE:NAME, or by a URL:
   starling data testing:obs1/cube.fits
   starling data ivo://example.org/obs1 https://example.org/table.csv
 
-A job reads the data if you submit the job with starling run --data NAME.`,
+To use the data in a job, submit the job with starling run --data NAME.`,
 		Args: cobra.MatchAll(cobra.MinimumNArgs(1), func(_ *cobra.Command, names []string) error {
 			for _, name := range names {
 				if _, err := ivoa.DataNamed(name); err != nil {

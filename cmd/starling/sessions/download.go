@@ -31,7 +31,7 @@ func finalResults(a *cli.App, ctx context.Context, c *client.Client, id, attempt
 			return results, err
 		}
 		if poll.Peek() == 4*firstLook {
-			cli.Say(a.Err, "waiting for the program to stop, and for its files")
+			cli.Say(a.Err, "waiting for the program to stop and for its files to be saved")
 		}
 		if err := a.Sleep(ctx, poll.Next()); err != nil {
 			return nil, err
@@ -185,7 +185,7 @@ func (d *downloader) fetched(e tree.Entry, path string) {
 
 func (d *downloader) fail(e tree.Entry, err error) {
 	if errors.Is(err, tree.ErrEscapes) {
-		err = fmt.Errorf("it would lie outside of %s", d.dir)
+		err = fmt.Errorf("it would be written outside %s", d.dir)
 	}
 	if d.failed++; d.failed <= maxSaid {
 		d.line.Say(fmt.Sprintf("%s is not saved: %v", tree.Printable(e.Name()), tree.Cause(err)))
@@ -197,7 +197,7 @@ func (d *downloader) report() error {
 		cli.Say(d.app.Err, "… in all %s, %s, in %s", display.Many(int(d.done.Files), "file"), display.Size(d.done.Bytes), d.dir)
 	}
 	if len(d.partial) > 0 {
-		cli.Say(d.app.Err, "partial: %s. Uploaded files that the job left unchanged are not fetched; `starling run --workdir . --sync` writes the changes into the original directory", display.Some(d.partial, 5))
+		cli.Say(d.app.Err, "these downloads are partial: %s. Uploaded files that the job left unchanged are not fetched; `starling run --workdir . --sync` writes the changes into the original directory", display.Some(d.partial, 5))
 	}
 	tellOutside(d.app, d.outside)
 	if d.failed > 0 {

@@ -169,9 +169,9 @@ func tellLastLines(a *cli.App, ctx context.Context, c *client.Client, id, typed 
 			continue
 		}
 		if stream == client.Stderr {
-			cli.Say(a.Err, "  last lines of standard error (`starling logs --stderr %s` has all):", typed)
+			cli.Say(a.Err, "  last lines of standard error (`starling logs --stderr %s` shows all):", typed)
 		} else {
-			cli.Say(a.Err, "  last lines of standard output (`starling logs %s` has all):", typed)
+			cli.Say(a.Err, "  last lines of standard output (`starling logs %s` shows all):", typed)
 		}
 		lines := bytes.Split(bytes.TrimSpace(end.kept), []byte("\n"))
 		for _, line := range lines[max(0, len(lines)-lastLines):] {

@@ -142,7 +142,7 @@ func (r read) Write(p []byte) (int, error) {
 func interrupted(why, cancel error) error {
 	var conflict *client.Conflict
 	if cancel != nil && !errors.As(cancel, &conflict) { // it had ended
-		return fmt.Errorf("the job may go on: %w", cancel)
+		return fmt.Errorf("the job may still be running: %w", cancel)
 	}
 	switch {
 	case errors.Is(why, syscall.EPIPE):

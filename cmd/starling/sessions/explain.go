@@ -19,7 +19,7 @@ func NewExplain(a *cli.App) *cobra.Command {
 	var user string
 	cmd := &cobra.Command{
 		Use:   "explain JOB",
-		Short: "Say why a job has failed or waits",
+		Short: "Say why a job has failed or is waiting",
 		Long: `Say why a job has failed or is waiting, and what you can do. A timeline then shows how
 long the job was in each phase, and why. You can ask any node, even long after the job
 has ended. At a terminal, JOB defaults to your newest job.`,

@@ -32,7 +32,7 @@ func NewFiles(a *cli.App) *cobra.Command {
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if asCrate && !all && into == "" {
-				return cli.Usage("--crate describes all results: add --all")
+				return cli.Usage("--crate describes all results, so it needs a full download: add --all")
 			}
 			if withUploads && !asCrate {
 				return cli.Usage("--with-uploads puts files into a crate: add --all --crate")
@@ -55,7 +55,7 @@ func NewFiles(a *cli.App) *cobra.Command {
 				}
 			}
 			if asCrate && found.AttemptID() != "" {
-				return cli.Usage("--crate describes a job, and %s is an attempt: name job %s", args[0], found.ID)
+				return cli.Usage("--crate describes a job, but %s is an attempt: use job %s", args[0], found.ID)
 			}
 			finish := func(err error) error {
 				if err != nil || !asCrate {
@@ -154,7 +154,7 @@ func downloadSome(a *cli.App, ctx context.Context, results *client.Results, name
 		}
 	}
 	if len(missing) > 0 {
-		return fmt.Errorf("the job has no file %q; leave --get out to list its files", missing[0])
+		return fmt.Errorf("the job has no file %q; omit --get to list its files", missing[0])
 	}
 	return (&downloader{app: a, dir: dir, place: func(_ *tree.Writer, e *tree.Entry) string {
 		if slices.ContainsFunc(names, func(name string) bool { return holds(name, e) }) {

@@ -18,7 +18,7 @@ func NewHold(a *cli.App) *cobra.Command {
 		Short: "Keep waiting jobs from starting",
 		Long: `Keep waiting jobs from starting until they are released. A held job loses its reserved
 start time. Holding an array holds all its runs that have not started; runs that have
-started go on. To hold a single run, add the run's index: JOB_17 means run 17 of the
+started continue. To hold a single run, add the run's index: JOB_17 means run 17 of the
 array JOB.
 
 Only an operator can release a job that an operator has held.`,

@@ -102,7 +102,7 @@ func runHeld(ctx context.Context, a *cli.App, c *client.Client, session *ivoa.Se
 		return 0, fmt.Errorf("the job can't be interactive: %w", err)
 	}
 	defer status.Close()
-	cli.Say(a.Err, "job %s runs at %s until you leave it", display.Ids([]string{id})[0], site)
+	cli.Say(a.Err, "job %s will run at %s until you leave it", display.Ids([]string{id})[0], site)
 	code, err := runShell(ctx, a, c, id, command[len(waiter()):])
 	if err == nil {
 		fmt.Fprintln(status, code)

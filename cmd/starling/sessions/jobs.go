@@ -28,7 +28,7 @@ accept are listed only if you give --all, or if the output format is JSON or YAM
 JOB is the job's id, the beginning of its id, or its name. All commands
 accept these three forms.
 
-With --proposal, the list has the jobs that this proposal pays for: your own, and
+With --proposal, the list shows the jobs that this proposal pays for: your own, and
 those that other members have shared.
 
 If a site doesn't answer, that site's jobs are listed with their last known phase, and a

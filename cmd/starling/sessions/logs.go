@@ -27,7 +27,7 @@ its run. To see a single run, add the run's index to the array's name (JOB_INDEX
 fit_17.
 
 At a terminal, JOB defaults to your newest job. If the job has failed or its standard
-output is empty, a terminal also shows the last lines of the job's standard error.
+output is empty, the last lines of its standard error are shown too (only at a terminal).
 
 If the job was started more than once, you see the output of the last attempt.
 --all-attempts prints the output of the earlier attempts first.`,
@@ -104,7 +104,7 @@ func (l logs) print(ctx context.Context, a *cli.App, c *client.Client, typed str
 		array.tellFailure(ctx, client.Stderr)
 	case !out.hasText || hasFailed(ctx, c, found.ID):
 		if !tellLastLines(a, ctx, c, found.ID, strings.Replace(typed, found.ID, shortID(a, found.ID), 1), client.Stderr) && !out.hasText {
-			cli.Say(a.Err, "the job has printed nothing; `starling explain %s` says what became of it", typed)
+			cli.Say(a.Err, "the job has printed nothing; `starling explain %s` says what happened to it", typed)
 		}
 	}
 	return err

@@ -41,10 +41,10 @@ func newestJob(ctx context.Context, a *cli.App, c *client.Client, filter client.
 	}
 	printMessages(a, warnings(found.Missing))
 	if found.ID == "" && filter.Name != "" {
-		return "", cli.Usage("no job of the user %q that you may see is named %q; give an id, or ID_INDEX for a run, without --user", filter.Owner, filter.Name)
+		return "", cli.Usage("user %q has no job named %q that you are allowed to see; give an id, or ID_INDEX for a run, without --user", filter.Owner, filter.Name)
 	}
 	if found.ID == "" {
-		return "", cli.Usage("the user %q has no job that you may see", filter.Owner)
+		return "", cli.Usage("the user %q has no job that you are allowed to see", filter.Owner)
 	}
 	cli.Say(a.Err, "the newest job is %s %s", shortID(a, found.ID), found.Name)
 	return found.ID, nil

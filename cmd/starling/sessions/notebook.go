@@ -74,7 +74,7 @@ func showNotebook(ctx context.Context, c *client.Client, id string, say func(str
 			say("`starling connect " + id + "` makes another")
 		}
 		if err != nil && ctx.Err() == nil {
-			say("the notebook is ready, and can't be opened from here: " + err.Error())
+			say("the notebook is ready, but can't be opened from here: " + err.Error())
 		}
 	}()
 	return func() { cancel(); <-done }
@@ -91,7 +91,7 @@ func forward(ctx context.Context, c *client.Client, id, connector string, say fu
 		return err
 	}
 	defer t.Close()
-	say("open this link in a browser on this machine, for as long as this command runs:")
+	say("open this link in a browser on this machine; it works while this command runs:")
 	say("  " + t.URL)
 	<-ctx.Done()
 	return nil
@@ -99,7 +99,7 @@ func forward(ctx context.Context, c *client.Client, id, connector string, say fu
 
 // connectHint says how browsers elsewhere can see pages that need a host of their own.
 const connectHint = "this node shows pages in a sandbox, where programs that need cookies, such as notebooks, don't work. " +
-	"With --forward, starling shows them to a browser on this machine. For all browsers, the node's operator can set connect.url"
+	"Use --forward to open them in a browser on this machine. To make them work everywhere, the node's operator can set connect.url"
 
 // sayConnect prints a link, or shows the pages here.
 func sayConnect(a *cli.App, ctx context.Context, c *client.Client, id, name string, here bool) error {

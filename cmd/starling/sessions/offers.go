@@ -23,8 +23,7 @@ func NewOffers(a *cli.App) *cobra.Command {
 
 Each offer reserves resources for you until it is accepted, is rejected or expires.
 Other users' jobs may have to wait in the meantime. To see start times and prices
-without reserving anything, add --estimate. You also get only an estimate if you give no
-COMMAND, image or file.`,
+without reserving anything, add --estimate. If you give no COMMAND, image or file, --estimate is implied.`,
 		Example: `  starling offers --cores 4 --for 8h
   starling offers -f request.yaml
   starling offers --cores 2:8 --memory 4 --for 30m -- wc -l /input/table.vot`,
@@ -70,12 +69,12 @@ func isEstimate(set *ivoa.OfferSet) bool {
 
 func adviseOnOffers(a *cli.App, set *ivoa.OfferSet) {
 	if isEstimate(set) {
-		cli.Say(a.Err, "nothing is held for you; submit the job with `starling run`")
+		cli.Say(a.Err, "this is only an estimate, so nothing is held for you; submit the job with `starling run`")
 		return
 	}
-	cli.Say(a.Err, "take the best with `starling accept %s`", set.UUID())
+	cli.Say(a.Err, "accept the best offer with `starling accept %s`", set.UUID())
 	if a.OutWidth > 0 && !a.Verbose && len(set.Offers) > 1 {
-		cli.Say(a.Err, "add --pick NUMBER to take another; `starling offers -v` explains the order")
+		cli.Say(a.Err, "add --pick NUMBER to accept another; `starling offers -v` explains the order")
 	}
 	cli.Say(a.Err, "reject them with `starling reject %s`", set.UUID())
 }

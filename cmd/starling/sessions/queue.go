@@ -21,12 +21,12 @@ import (
 func NewQueue(a *cli.App) *cobra.Command {
 	return siteReport(a, (*client.Client).Queue, printQueue, &cobra.Command{
 		Use:   "queue",
-		Short: "List the jobs that wait, in order",
+		Short: "List waiting jobs, in order",
 		Long: `List the waiting jobs at each site: first the jobs with a booked start time, then the
 queued jobs in order, then the held jobs. A job with a reserved start begins by that
 time. A job with an estimated start may begin earlier or later.
 
-The list shows your own jobs, and the totals count everybody's jobs. Operators
+The list shows your own jobs, but the totals include everybody's jobs. Operators
 and auditors see every job. If a site doesn't answer, a warning names the site.`,
 		Example: `  starling queue
   starling queue --site uksrc --user alice`,

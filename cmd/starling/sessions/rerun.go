@@ -63,12 +63,12 @@ output instead.`,
 			}
 			if path, is := cratePath(args[0]); is {
 				if failed || !(wire.Change{Cores: change.Cores, Memory: change.Memory, Storage: change.Storage, Duration: change.Duration}).IsZero() {
-					return cli.Usage("a crate runs as it did before: leave out --failed, --cores, --memory, --storage and --for")
+					return cli.Usage("a crate is always rerun with its original settings: omit --failed, --cores, --memory, --storage and --for")
 				}
 				return r.rerunCrate(ctx, a, c, path, secrets, change.Sites)
 			}
 			if len(secrets.Variables)+len(secrets.URLs) > 0 {
-				return cli.Usage("--env and --url are for a crate, and %s is not a crate: write a crate's directory with a slash", args[0])
+				return cli.Usage("--env and --url apply only to crates, and %s is not one; for a crate's directory, end the name with a slash", args[0])
 			}
 			id, err := a.Find(ctx, c, args[0])
 			if err != nil {

@@ -42,7 +42,7 @@ func earlierRun(a *cli.App, ctx context.Context, typed, dir string) (*workflow.E
 	}
 	files, err := fetchBelow(a, ctx, c, id, engineDirectory, dir)
 	if err == nil && files == 0 {
-		err = fmt.Errorf("run %s has left no files to resume from: start it again without --resume", id)
+		err = fmt.Errorf("run %s left no files to resume from: start it again without --resume", id)
 	}
 	return &workflow.Earlier{Workflow: w, Dir: dir}, err
 }

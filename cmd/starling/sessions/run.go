@@ -248,12 +248,12 @@ func giveBack(a *cli.App, ctx context.Context, c *client.Client, set *ivoa.Offer
 		switch {
 		case errors.As(err, &conflict) && !client.Terminal(conflict.Session.Phase):
 			id := offer.UUID()
-			cli.Say(a.Err, "job %s was accepted already and goes on: `starling cancel %s` stops it", id, id)
+			cli.Say(a.Err, "job %s was already accepted and will continue: `starling cancel %s` stops it", id, id)
 			return nil
 		case err != nil && conflict == nil:
 			return err // expiry will free them
 		}
 	}
-	cli.Say(a.Err, "the offers are rejected")
+	cli.Say(a.Err, "the offers were rejected")
 	return nil
 }

@@ -25,7 +25,7 @@ func (r *runs) files(ctx context.Context, get []string, all bool, dir string) er
 	case len(get) > 0 && r.single:
 		return errors.New("the job has not started, so it has no files")
 	case len(get) > 0:
-		return cli.Usage("--get takes one run at a time: `starling files %s_INDEX --get %s`; or --all", r.of, get[0])
+		return cli.Usage("--get takes one run at a time: `starling files %s_INDEX --get %s`; or use --all", r.of, get[0])
 	}
 	type listed struct {
 		*client.FileList
@@ -114,7 +114,7 @@ func (r *runs) print(ctx context.Context, output string, follow bool) error {
 		return r.client.CopyOutput(ctx, r.list[0].UUID(), output, follow, r.app.Out)
 	}
 	if follow && !r.single {
-		return cli.Usage("the runs of an array are followed one at a time: `starling logs --follow %s_INDEX`", r.of)
+		return cli.Usage("the runs of an array can only be followed one at a time: `starling logs --follow %s_INDEX`", r.of)
 	}
 	err := client.EachJob(ctx, r.client, r.list, []string{output}, func(ctx context.Context, c *client.Client, run *ivoa.Session) *earlyOutput {
 		return readEarly(func(w io.Writer) error { return c.CopyOutput(ctx, run.UUID(), output, false, w) })

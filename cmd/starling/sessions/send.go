@@ -17,7 +17,7 @@ func NewSend(a *cli.App) *cobra.Command {
 	var detach bool
 	cmd := &cobra.Command{
 		Use:   "send JOB",
-		Short: "Send results that have not arrived",
+		Short: "Retry sending a job's results to their destination",
 		Long: `Try again to send a job's results to the destination that --output named, for example
 after you were given permission to write to that destination. The program doesn't run
 again, and files that have arrived are not sent again.

@@ -108,7 +108,7 @@ func startedOrCancelled(a *cli.App, ctx context.Context, job *ivoa.Session) (*iv
 func watchSingle(a *cli.App, ctx context.Context, c *client.Client, job *ivoa.Session, tail bool, results destination) error {
 	job, run, err := awaitRun(a, ctx, c, job)
 	if errors.Is(err, context.Canceled) {
-		cli.Say(a.Err, "the job goes on waiting\n`starling watch %s` follows it\n`starling cancel %[1]s` stops it", job.UUID())
+		cli.Say(a.Err, "the job is still waiting\n`starling watch %s` follows it\n`starling cancel %[1]s` stops it", job.UUID())
 	}
 	if err != nil {
 		return err

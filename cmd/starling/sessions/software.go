@@ -18,7 +18,7 @@ func NewSoftware(a *cli.App) *cobra.Command {
 		Use:   "software [SEARCH]",
 		Short: "List the programs that you can run by name, without an image",
 		Long: `List the programs that you can run by name, as in --image ska:wsclean@3.4. Without the
-version, you get the newest stable version. With SEARCH, the list has only the programs
+version, you get the newest stable version. With SEARCH, the list shows only the programs
 whose name or description contains that text.`,
 		Example: `  starling software wsclean
   starling run --image ska:wsclean@3.4 -- wsclean --version`,

@@ -143,7 +143,7 @@ func (s *steps) remind(all []*ivoa.Session) {
 	}
 	s.quiet = 2 * still
 	slices.SortStableFunc(live, func(a, b *ivoa.Session) int { return sinceOf(a).Compare(sinceOf(b)) })
-	s.line.Say("the workflow waits for:")
+	s.line.Say("the workflow is waiting for:")
 	for _, step := range live[:min(len(live), mostNamed)] {
 		s.line.Say(fmt.Sprintf("  %s: %s for %s, job %s", titleOf(step), step.Phase, display.Duration(now.Sub(sinceOf(step)).Truncate(time.Second)), step.UUID()))
 	}

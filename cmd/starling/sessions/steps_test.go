@@ -12,7 +12,7 @@ import (
 	"starling/cmd/starling/internal/display"
 )
 
-// A user must see which step a workflow waits for: it may hang, and costs as long as it runs.
+// A user must see which step a workflow is waiting for: it may hang, and costs as long as it runs.
 func TestAStepThatHangsIsNamed(t *testing.T) {
 	began := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	now := began
@@ -36,7 +36,7 @@ func TestAStepThatHangsIsNamed(t *testing.T) {
 	hangs := step("1", ivoa.SessionRunning, time.Minute, 0)
 	ended := step("2", ivoa.SessionCompleted, 0, 8*time.Minute)
 	assert.Empty(t, after(17*time.Minute, hangs, ended), "a step ended nine minutes ago")
-	assert.Equal(t, "the workflow waits for:\n  fit-1: RUNNING for 17m, job 1\n", after(18*time.Minute, hangs, ended))
+	assert.Equal(t, "the workflow is waiting for:\n  fit-1: RUNNING for 17m, job 1\n", after(18*time.Minute, hangs, ended))
 	assert.Empty(t, after(27*time.Minute, hangs, ended))
 	assert.Contains(t, after(28*time.Minute, hangs, ended), "fit-1: RUNNING for 27m")
 

@@ -101,10 +101,10 @@ func (w *workdir) writeResults(ctx context.Context, y *syncer, session *ivoa.Ses
 		case here.Kind == tree.File && change.Kind == tree.File && originals[here.Path] == here.SHA256: // the job began with these bytes
 			return true
 		case here.Kind == 0 && wasSent && change.Partial: // the changes alone would be half a table
-			err = errors.New("it was moved or deleted here meanwhile")
+			err = errors.New("it was moved or deleted locally after the upload")
 		case err != nil || here.Kind == 0:
 		case (here.Kind == tree.Directory) != (change.Kind == tree.Directory):
-			err = fmt.Errorf("here it is a %s, and --sync deletes nothing", here.Kind)
+			err = fmt.Errorf("the local version is a %s, which --sync won't delete", here.Kind)
 		case tree.IsChecksum(originals[here.Path]) && originals[here.Path] != here.SHA256 && sent.Size == here.Size: // times can miss a write
 			err = errChangedHere
 		}
@@ -176,7 +176,7 @@ func (w *workdir) mayReplace(into *tree.Writer, path string) error {
 	case !wasSent:
 		return errors.New("a local file of that name exists, and was not uploaded")
 	case sent.Kind == tree.File && here.Kind() == tree.Link:
-		return errors.New("here it is a link to a file outside of the directory")
+		return errors.New("the local version is a link to a file outside the directory")
 	case !here.Changed().Equal(changed):
 		return errChangedHere
 	}

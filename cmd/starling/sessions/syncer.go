@@ -98,7 +98,7 @@ func (y *syncer) write(ctx context.Context, ids string) (update *tree.Update, er
 		ids = "--failed " + ids
 	}
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		err = errors.Join(fmt.Errorf("%w; the new files need room beside the old files", err), dir.RemoveAll(tree.StagingDir))
+		err = errors.Join(fmt.Errorf("%w; a sync needs enough space for both the old and the new files", err), dir.RemoveAll(tree.StagingDir))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w\nnothing was changed; `starling sync %s` tries again", err, ids)
@@ -169,7 +169,7 @@ func (y *syncer) report(update *tree.Update, ids string) error {
 	}
 	tellOutside(y.app, outside)
 	if update.Conflicts() == nil {
-		say("kept, since they hold other files", update.Paths(tree.Skip))
+		say("directories kept because they contain other files", update.Paths(tree.Skip))
 		var kept []string
 		for _, c := range update.Kept {
 			kept = append(kept, c.Path)
@@ -184,6 +184,6 @@ func (y *syncer) report(update *tree.Update, ids string) error {
 // tellKept names the deletions that --sync leaves to `starling sync`.
 func (y *syncer) tellKept(paths []string, ids string) {
 	if len(paths) > 0 {
-		cli.Say(y.app.Err, "kept, though the jobs have deleted them: %s\n`starling sync %s` would delete them here", tree.Printable(display.Some(paths, 5)), ids)
+		cli.Say(y.app.Err, "kept locally, although the jobs deleted them: %s\n`starling sync %s` would delete them here", tree.Printable(display.Some(paths, 5)), ids)
 	}
 }

@@ -101,7 +101,7 @@ func watchSession(a *cli.App, ctx context.Context, c *client.Client, session *iv
 	}
 	told, err := followSession(a, ctx, c, session, line, to)
 	if errors.Is(err, context.Canceled) {
-		cli.Say(a.Err, "job %s goes on\n`starling watch %[1]s` follows it\n`starling cancel %[1]s` stops it", shortID(a, id))
+		cli.Say(a.Err, "job %s continues in the background\n`starling watch %[1]s` follows it\n`starling cancel %[1]s` stops it", shortID(a, id))
 		return err
 	}
 	if err != nil {

@@ -24,7 +24,7 @@ func watchWorkflow(a *cli.App, ctx context.Context, c *client.Client, session *i
 	id := session.UUID()
 	session, told, err := followWorkflow(a, ctx, c, session)
 	if errors.Is(err, context.Canceled) {
-		cli.Say(a.Err, "the workflow goes on\n`starling watch %s` follows it\n`starling cancel %[1]s` stops it and its steps", shortID(a, id))
+		cli.Say(a.Err, "the workflow continues in the background\n`starling watch %s` follows it\n`starling cancel %[1]s` stops it and its steps", shortID(a, id))
 	}
 	if err != nil {
 		return err

@@ -18,9 +18,8 @@ func NewInvite(a *cli.App) *cobra.Command {
 	var file, authority, out string
 	cmd := &cobra.Command{
 		Use:   "invite NAME",
-		Short: "Make an invitation, with which another site joins the federation",
-		Long: `Make an invitation, with which another site joins the federation of this
-machine's node. The invitation is a file with the new node's certificate and
+		Short: "Create an invitation for another site to join the federation",
+		Long: `Create an invitation for another site to join the federation that this machine's node belongs to. The invitation is a file with the new node's certificate and
 key, and the settings that all nodes share: the gossip keys, the issuers, who
 counts as a user, and who may charge proposals.
 Each site assigns other roles itself.

@@ -197,6 +197,6 @@ func TestAUserLogsInAtAnIssuerOfTheNode(t *testing.T) {
 
 	got = n.asUser(i, "logout")
 	assert.Zero(t, got.status)
-	assert.Contains(t, got.err, "is deleted, and revoked at "+i.url)
+	assert.Contains(t, got.err, "was deleted, and revoked at "+i.url)
 	assert.Regexp(t, `user +dev\n`, n.asUser(i, "whoami").out)
 }

@@ -137,7 +137,7 @@ func TestPromise22RunSaysWhatADirectoryAtASiteMeans(t *testing.T) {
 		assert.NotContains(t, o.err, "empty")
 		assert.Contains(t, oneLine(f.a.try(alice, "run --workdir home@b:osb -- sim typo 1s").err), "home@b:osb doesn't exist: the job starts in a new, empty directory")
 		f.a.await(alice, o.out, "COMPLETED")
-		f.a.refusesWith(alice, "has worked in home@b:obs/ itself", "sync %s", o.out)
+		f.a.refusesWith(alice, "worked directly in home@b:obs/", "sync %s", o.out)
 
 		for flags, why := range map[string]string{
 			"--sync":                             "starling cp -r home@b:obs/",

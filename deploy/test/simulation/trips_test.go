@@ -171,7 +171,7 @@ func TestACopyOfManyFilesReportsAnOutageAsSoonAsThatOfOne(t *testing.T) {
 		})
 		names, _ := filepath.Glob(f.path("in/*"))
 		o := f.a.try(alice, "cp %s home:", strings.Join(names, " "))
-		assert.Contains(t, o.err, "the same command resumes it")
+		assert.Contains(t, o.err, "run the same command again to resume it")
 		t.Log(o.took)
 		assert.Less(t, o.took, 35*time.Second)
 	})

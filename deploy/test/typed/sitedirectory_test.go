@@ -95,7 +95,7 @@ func TestPromise14RunWarnsOfWhatADirectoryAtASiteDoesOtherwise(t *testing.T) {
 		{typed: atSite + `at --each "$d/*/*.ms" -- cp {file}/vis {stem}-{index}.cal`,
 			files: set, err: without("{index}")},
 		{typed: linked + atSite + `starling run --workdir $d/w --each "$d/w/sets/*.ms" -- cat {file}/vis`,
-			files: set, status: 1, err: with("raw.ms, sets/b.ms", "leads nowhere", "--workdir home@")},
+			files: set, status: 1, err: with("raw.ms, sets/b.ms", "will be broken", "--workdir home@")},
 		{typed: linked + atSite + `at -- cat w/raw.ms/vis`, files: set, out: exactly("1\n"), err: without("nowhere")},
 	})
 }

@@ -58,7 +58,7 @@ func TestWhatAWorkflowLacksIsNamed(t *testing.T) {
 	dir := workplace(t, at, "scatter")
 	for parameters, says := range map[string]string{
 		"other: 1": "tables is missing (File[])",
-		"tables: [{class: File, path: none.csv}]": "none.csv, which isn't there",
+		"tables: [{class: File, path: none.csv}]": "none.csv, which doesn't exist",
 	} {
 		file := filepath.Join(t.TempDir(), "in.yaml")
 		require.NoError(t, os.WriteFile(file, []byte(parameters), 0o600))

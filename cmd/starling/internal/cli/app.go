@@ -79,7 +79,7 @@ func (a *App) Flags(root *cobra.Command) {
 	flags.StringVar(&a.Token, "token", "", "bearer token (STARLING_TOKEN; default: your login)")
 	flags.StringVar(&a.tokenFile, "token-file", "", "file that contains the token, with permissions 0600; you may replace the token in the file while starling runs")
 	flags.StringVar(&a.Proposal, "proposal", "", "the proposal that pays for your jobs (STARLING_PROPOSAL; default: see starling whoami)")
-	flags.StringVar(&a.ca, "ca", "", "PEM file of an additional CA to trust, for nodes and issuers (STARLING_CA)")
+	flags.StringVar(&a.ca, "ca", "", "PEM file of an additional CA to trust, for nodes and login services (STARLING_CA)")
 	flags.DurationVar(&a.Timeout, "timeout", defaultTimeout, "how long to wait for the node to answer; this is not a job's time limit")
 	flags.StringVarP(&a.Output, "format", "o", "", "output format: table, json or yaml; also csv for statement, history and audit, and jsonl for history and audit")
 	_ = root.MarkPersistentFlagFilename("ca", "pem", "crt")

@@ -61,7 +61,7 @@ func Whole(what string, number cobra.PositionalArgs) cobra.PositionalArgs {
 func AreUUIDs(what string, args []string) error {
 	for _, arg := range args {
 		if _, err := identity.ParseUUID(arg); err != nil {
-			return Usage("%q is not the UUID of %s, which looks like %s", arg, what, exampleUUID)
+			return Usage("%q is not the UUID of %s; a UUID looks like %s", arg, what, exampleUUID)
 		}
 	}
 	return nil

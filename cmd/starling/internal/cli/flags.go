@@ -71,9 +71,9 @@ func FlagError(err error) error {
 	wanted := ""
 	switch invalid.GetFlag().Value.Type() {
 	case "float64":
-		wanted = "it must be a number, as " + numberIn(invalid.GetValue())
+		wanted = "it must be a number, such as " + numberIn(invalid.GetValue())
 	case "duration":
-		wanted = "it must be a time with its unit, as 30s, 10m or 24h"
+		wanted = "it must be a duration with a unit, such as 30s, 10m or 24h"
 	case "bool":
 		wanted = "it must be true or false"
 	case "int":

@@ -18,7 +18,7 @@ func (a *App) AwaitLookUp(ctx context.Context, call func() (pending string, err 
 			return err
 		}
 		if !told {
-			Say(a.Err, "%s; waiting for it (Ctrl-C gives up)", display.Clean(pending))
+			Say(a.Err, "%s; waiting for it (Ctrl-C to stop waiting)", display.Clean(pending))
 		}
 		if !pauses.Wait(ctx) {
 			return ctx.Err()

@@ -140,7 +140,7 @@ func Nothing(cmd *cobra.Command, all string) string {
 // More says that a list goes on.
 func (a *App) More(next string) {
 	if next != "" {
-		fmt.Fprintln(a.Err, "there is more: --all-pages shows all of it")
+		fmt.Fprintln(a.Err, "there are more entries: use --all-pages to show them all")
 	}
 }
 

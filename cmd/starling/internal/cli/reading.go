@@ -40,7 +40,7 @@ func (a *App) Read(r *Reading, do func(*client.Client) error) error {
 	was := c.Read()
 	var notes []string
 	if was.Age > tooOld {
-		notes = append(notes, "the node's copy of the record may be "+display.Duration(was.Age)+" behind the others'")
+		notes = append(notes, "the node's copy of the history and accounts may be "+display.Duration(was.Age)+" behind the other nodes")
 	}
 	if was.Age > tooOld && was.Pending > 0 {
 		notes = append(notes, display.Many(was.Pending, "record")+" of its own "+agree(was.Pending)+" pending")

@@ -76,7 +76,7 @@ func (a *App) otherLogins() func(node string) func(context.Context) (string, err
 			return nil
 		}
 		if _, again := told.LoadOrStore(origin, true); !again {
-			Say(a.Err, "starling: your role counts only at %s; asking there with your login", node)
+			Say(a.Err, "starling: your role is valid only at %s; sending the request there with your login", node)
 		}
 		tokens := &login.Tokens{Store: logins, Origin: origin, Caller: issuers}
 		return func(ctx context.Context) (string, error) {

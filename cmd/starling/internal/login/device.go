@@ -57,9 +57,9 @@ const (
 
 // Errors of a login, to be shown.
 var (
-	ErrNoDevices = errors.New("the issuer offers no login by a device code; get a token from it in another way, and give it with --token-file")
+	ErrNoDevices = errors.New("the issuer doesn't support login with a device code; get a token another way, and pass it with --token-file")
 	ErrDenied    = errors.New("the login was refused on the issuer's page")
-	ErrTooLate   = errors.New("the code has expired before anybody confirmed it; begin again")
+	ErrTooLate   = errors.New("the code expired before it was confirmed; log in again")
 )
 
 // Begin asks for the codes of a login.
@@ -110,7 +110,7 @@ func (i *Issuer) begin(ctx context.Context, want Want) (*Device, error) {
 		Expires: i.caller.Now().Add(bounded(said.ExpiresIn, maxWait, maxWait)), interval: bounded(said.Interval, usualInterval, maxInterval),
 	}
 	if err := Secure(said.Page); err != nil || display.Clean(said.Page) != said.Page {
-		return nil, fmt.Errorf("the issuer %s names no page to log in at: %w", i.URL, err)
+		return nil, fmt.Errorf("the issuer %s did not return a usable login page: %w", i.URL, err)
 	}
 	if Secure(said.WholePage) == nil && display.Clean(said.WholePage) == said.WholePage {
 		d.WholePage = said.WholePage

@@ -107,7 +107,7 @@ func (c Caller) Discover(ctx context.Context, issuer string) (*Issuer, error) {
 		return nil, err
 	}
 	if found.URL != issuer {
-		return nil, fmt.Errorf("%s says that it is the issuer %.200q: that isn't the issuer that was asked for; check for a slash at the end of the URL",
+		return nil, fmt.Errorf("%s identifies itself as a different issuer, %.200q; check for a slash at the end of the URL",
 			issuer, display.Clean(found.URL))
 	}
 	for name, endpoint := range map[string]string{"token": found.Token, "device": found.Device, "revocation": found.Revocation} {
@@ -132,12 +132,12 @@ func (c Caller) Discover(ctx context.Context, issuer string) (*Issuer, error) {
 func Secure(text string) error {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.User != nil {
-		return fmt.Errorf("%.200q is not a URL, as https://issuer.example.org is", display.Clean(text))
+		return fmt.Errorf("%.200q is not a URL such as https://issuer.example.org", display.Clean(text))
 	}
 	if u.Scheme == "https" || u.Scheme == "http" && Loopback(u.Hostname()) {
 		return nil
 	}
-	return fmt.Errorf("%s is not https: what is sent there could be read on the way", display.Clean(u.Redacted()))
+	return fmt.Errorf("%s is not https: anything sent there could be read in transit", display.Clean(u.Redacted()))
 }
 
 // Loopback reports whether a host is this machine.
@@ -189,7 +189,7 @@ func (c Caller) fetch(request *http.Request, issuer string, document any) (http.
 		return nil, &Unreachable{issuer, err}
 	}
 	if len(text) > maxAnswer {
-		return nil, fmt.Errorf("the issuer %s answers more than %d bytes", issuer, maxAnswer)
+		return nil, fmt.Errorf("the issuer %s sent a response of more than %d bytes", issuer, maxAnswer)
 	}
 	if resp.StatusCode != http.StatusOK {
 		return nil, refusal(issuer, resp.StatusCode, text)

@@ -79,7 +79,7 @@ func (s Store) Find(origin string) (Login, error) {
 		return Login{}, fmt.Errorf("the login in %s can't be read; log in again: starling login", path)
 	}
 	if k.Version != keptVersion {
-		return Login{}, fmt.Errorf("the login in %s has version %d, and this program knows %d; log in again: starling login", path, k.Version, keptVersion)
+		return Login{}, fmt.Errorf("the login in %s has version %d, but this program supports version %d; log in again: starling login", path, k.Version, keptVersion)
 	}
 	if k.Node != origin {
 		return Login{}, fmt.Errorf("the login in %s is for %s, not for %s; log in again: starling login", path, k.Node, origin)
@@ -100,7 +100,7 @@ func ReadPrivate(path string) ([]byte, error) {
 		return nil, fmt.Errorf("others can read the token in %s: chmod 600 %s", path, path)
 	}
 	if info.Size() > maxFile {
-		return nil, fmt.Errorf("%s has more than %d bytes: it holds no token", path, maxFile)
+		return nil, fmt.Errorf("%s is larger than %d bytes, too large for a token file", path, maxFile)
 	}
 	return os.ReadFile(path)
 }

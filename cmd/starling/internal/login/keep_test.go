@@ -61,9 +61,9 @@ func TestALoginIsKeptForItsNodeAlone(t *testing.T) {
 	assert.ErrorContains(t, err, "is for https://a:443, not for https://b:443")
 
 	for want, content := range map[string]string{
-		"can't be read; log in again: starling login": `{"access_token": "hush"`,
-		"has version 2, and this program knows 1":     `{"version": 2}`,
-		"it holds no token":                           strings.Repeat(" ", maxFile+1),
+		"can't be read; log in again: starling login":        `{"access_token": "hush"`,
+		"has version 2, but this program supports version 1": `{"version": 2}`,
+		"too large for a token file":                         strings.Repeat(" ", maxFile+1),
 	} {
 		require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
 		_, err = s.Find(l.Node)

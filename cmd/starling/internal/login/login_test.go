@@ -235,29 +235,29 @@ func TestAnswersThatAreNotToBeBelieved(t *testing.T) {
 	defer client.CloseIdleConnections()
 	c := Caller{HTTP: client, Now: time.Now, Timeout: 20 * time.Second}
 	for want, d := range map[string]string{
-		"says that it is the issuer \"https://other\"":        `{"issuer": "https://other", "token_endpoint": "https://other/token"}`,
-		"says that it is the issuer \"SELF/\"":                `{"issuer": "SELF/", "token_endpoint": "SELF/token"}`,
-		"its token endpoint: http://evil/token is not https":  `{"issuer": "SELF", "token_endpoint": "http://evil/token"}`,
-		"its device endpoint: http://evil/d is not https":     `{"issuer": "SELF", "token_endpoint": "SELF/t", "device_authorization_endpoint": "http://evil/d"}`,
-		"its revocation endpoint: http://evil/ is not https:": `{"issuer": "SELF", "token_endpoint": "SELF/t", "revocation_endpoint": "http://evil/"}`,
-		"has no token endpoint":                               `{"issuer": "SELF"}`,
-		"sent an unexpected answer":                           `<html>`,
-		"answers more than 262144 bytes":                      `{"issuer": "` + strings.Repeat("x", maxAnswer) + `"}`,
+		"identifies itself as a different issuer, \"https://other\"": `{"issuer": "https://other", "token_endpoint": "https://other/token"}`,
+		"identifies itself as a different issuer, \"SELF/\"":         `{"issuer": "SELF/", "token_endpoint": "SELF/token"}`,
+		"its token endpoint: http://evil/token is not https":         `{"issuer": "SELF", "token_endpoint": "http://evil/token"}`,
+		"its device endpoint: http://evil/d is not https":            `{"issuer": "SELF", "token_endpoint": "SELF/t", "device_authorization_endpoint": "http://evil/d"}`,
+		"its revocation endpoint: http://evil/ is not https:":        `{"issuer": "SELF", "token_endpoint": "SELF/t", "revocation_endpoint": "http://evil/"}`,
+		"has no token endpoint":                                      `{"issuer": "SELF"}`,
+		"sent an unexpected answer":                                  `<html>`,
+		"sent a response of more than 262144 bytes":                  `{"issuer": "` + strings.Repeat("x", maxAnswer) + `"}`,
 	} {
 		document = d
 		_, err := c.Discover(t.Context(), server.URL)
 		assert.ErrorContains(t, err, strings.ReplaceAll(want, "SELF", server.URL))
 	}
 	_, err := c.Discover(t.Context(), "http://issuer.example.org")
-	assert.ErrorContains(t, err, "is not https: what is sent there could be read on the way")
+	assert.ErrorContains(t, err, "is not https: anything sent there could be read in transit")
 
 	found := &Issuer{URL: server.URL, Token: server.URL, Device: server.URL, caller: c}
 	for want, d := range map[string]string{
-		"returned no login code":       `{"device_code": "x", "user_code": "\u001b[2Jboo", "verification_uri": "SELF/"}`,
-		"names no page to log in at":   `{"device_code": "x", "user_code": "boo", "verification_uri": "file:///etc/passwd"}`,
-		"http://evil/ is not https":    `{"device_code": "x", "user_code": "boo", "verification_uri": "http://evil/"}`,
-		"names no page to log in at: ": `{"device_code": "x", "user_code": "boo", "verification_uri": "SELF/\u202e"}`,
-		"sent an unexpected answer":    `[]`,
+		"returned no login code":               `{"device_code": "x", "user_code": "\u001b[2Jboo", "verification_uri": "SELF/"}`,
+		"did not return a usable login page":   `{"device_code": "x", "user_code": "boo", "verification_uri": "file:///etc/passwd"}`,
+		"http://evil/ is not https":            `{"device_code": "x", "user_code": "boo", "verification_uri": "http://evil/"}`,
+		"did not return a usable login page: ": `{"device_code": "x", "user_code": "boo", "verification_uri": "SELF/\u202e"}`,
+		"sent an unexpected answer":            `[]`,
 	} {
 		document = d
 		_, err := found.Begin(t.Context(), Want{Client: "starling"})
@@ -300,7 +300,7 @@ func TestWhereToLogIn(t *testing.T) {
 		{Resource{Offers: []Offer{one}, Issuers: []string{"https://a"}}, "", "mine", Offer{Issuer: "https://a", Client: "mine"}, ""},
 		{Resource{Offers: []Offer{one, two}}, "", "", Offer{}, "choose one with --issuer: https://a, https://b"},
 		{Resource{Offers: []Offer{one}}, "https://c", "", Offer{}, "the node doesn't trust the issuer https://c; it trusts https://a"},
-		{Resource{Issuers: []string{"https://a"}}, "", "", Offer{}, "--client names one"},
+		{Resource{Issuers: []string{"https://a"}}, "", "", Offer{}, "specify one with --client"},
 		{Resource{Issuers: []string{"https://a"}}, "", "mine", Offer{Issuer: "https://a", Client: "mine"}, ""},
 		{Resource{}, "", "", Offer{}, ErrNoIssuers.Error()},
 	} {

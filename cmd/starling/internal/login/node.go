@@ -46,7 +46,7 @@ type Resource struct {
 const resourcePath = "/.well-known/oauth-protected-resource"
 
 // ErrNoIssuers says that a node names no issuer.
-var ErrNoIssuers = errors.New("the node names no issuer to log in at: either it accepts only tokens from `starling token`, or it is another kind of broker; name an issuer with --issuer and --client")
+var ErrNoIssuers = errors.New("the node doesn't list an issuer (login service): either it accepts only tokens from `starling token`, or it is another kind of broker; name an issuer with --issuer and --client")
 
 // Named asks a node which issuers it believes. A node that says it is another one
 // is not believed: a token for that one would come here.
@@ -81,7 +81,7 @@ func (c Caller) Named(ctx context.Context, node string) (*Resource, error) {
 		return nil, err
 	}
 	if its, err := Origin(said.URL); err != nil || its != asked {
-		return nil, fmt.Errorf("the node at %s calls itself %.200q: ask it by that URL (--node), or have its operator set `url`", node, display.Clean(said.URL))
+		return nil, fmt.Errorf("the node at %s calls itself %.200q: use that URL with --node, or ask the node's operator to set `url`", node, display.Clean(said.URL))
 	}
 	return &said, nil
 }
@@ -116,7 +116,7 @@ func (r *Resource) Choose(issuer, client string) (Offer, error) {
 		found[0].Client = client
 	}
 	if found[0].Client == "" {
-		return Offer{}, fmt.Errorf("the node names no client for logins at %s; --client names one", list)
+		return Offer{}, fmt.Errorf("the node doesn't say which OAuth client to use at %s; specify one with --client", list)
 	}
 	return found[0], nil
 }

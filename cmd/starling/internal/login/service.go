@@ -32,7 +32,7 @@ func ParseService(text string) (Service, error) {
 	}
 	for name, value := range map[string]string{"issuer": s.Issuer, "client_id": s.Client, "client_secret": s.Secret} {
 		if value == "" {
-			return Service{}, fmt.Errorf("%s is missing; it needs issuer, client_id and client_secret", name)
+			return Service{}, fmt.Errorf("%s is missing; the required fields are issuer, client_id and client_secret", name)
 		}
 	}
 	return s, nil

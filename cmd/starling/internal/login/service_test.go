@@ -60,7 +60,7 @@ func TestAServiceRenewsItsTokensInTime(t *testing.T) {
 	token("token-3")
 
 	_, err = ParseService(`{"issuer": "https://iam.example.org", "client_secret": "hidden"}`)
-	assert.EqualError(t, err, "client_id is missing; it needs issuer, client_id and client_secret")
+	assert.EqualError(t, err, "client_id is missing; the required fields are issuer, client_id and client_secret")
 	assert.False(t, IsService("eyJhbGciOi.x.y"))
 }
 

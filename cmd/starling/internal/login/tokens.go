@@ -75,7 +75,7 @@ func (t *Tokens) replace(ctx context.Context) error {
 		return nil
 	}
 	if !t.login.Lasts() {
-		return fmt.Errorf("the token for %s was good until %s: %w", t.Origin, t.login.Expires.Format(time.RFC3339), ErrOver)
+		return fmt.Errorf("the token for %s expired at %s: %w", t.Origin, t.login.Expires.Format(time.RFC3339), ErrOver)
 	}
 	// From here on nothing breaks it off but time: an answer that isn't read would
 	// be a login that is lost.

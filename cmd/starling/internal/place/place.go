@@ -41,7 +41,7 @@ func Parse(typed string) (p Place, remote bool, err error) {
 		names[0] = ""
 	}
 	if slices.Contains(names, "..") {
-		return p, true, errors.New("a path in a store must not contain .. as a name")
+		return p, true, errors.New("a path in a store must not contain a '..' component")
 	}
 	last := names[len(names)-1]
 	p.Contents = last == "."
@@ -57,7 +57,7 @@ func parseURL(typed string) (p Place, remote bool, err error) {
 		typed += "/"
 	}
 	if strings.Contains(typed, "#") {
-		return p, true, errors.New("in a URL, a # in a file's name is written %23")
+		return p, true, errors.New("in a URL, a # in a file name must be written as %23")
 	}
 	if p.Contents = strings.HasSuffix(typed, "/."); p.Contents {
 		typed = strings.TrimSuffix(typed, ".")

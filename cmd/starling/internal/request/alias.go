@@ -93,9 +93,9 @@ func (b *builder) alias(w *Wish) {
 	switch {
 	case slices.Contains(volumes, dir): // the user has put something there
 	case w.Workdir == "":
-		b.hint("%s names %s, a path on this machine: --workdir . sends this directory", where, dir)
+		b.hint("%s refers to %s, a path on this machine: --workdir . sends this directory", where, dir)
 	case w.Launcher == nil || !ivoa.ValidAlias(dir, volumes):
-		b.hint("%s names %s, a path on this machine: the job has that directory at %s, so write relative paths", where, dir, Workdir)
+		b.hint("%s refers to %s, a path on this machine: the job sees that directory at %s, so write relative paths", where, dir, Workdir)
 	default:
 		w.Env, b.aliased = append(slices.Clone(w.Env), ivoa.AliasVariable+"="+dir), true
 		if optional {

@@ -47,7 +47,7 @@ func (u unit) read(text string) (n int64, rounded bool, err error) {
 	whole := math.Ceil(value*size - 1e-9)
 	switch {
 	case value == 0:
-		return 0, false, fmt.Errorf("%q: 0 is too little; write 1 or more, or leave the flag out", text)
+		return 0, false, fmt.Errorf("%q: the amount can't be 0; write 1 or more, or leave the flag out", text)
 	case whole > maxAmount:
 		return 0, false, fmt.Errorf("%q is more than any site has", text)
 	}

@@ -21,12 +21,12 @@ func (b *builder) array(w Wish, targets []target) {
 		return
 	}
 	if w.Start != "" && !w.NotBefore && len(w.After)+len(w.AfterAny)+len(w.AfterEach) > 0 {
-		b.wrong("--start", errors.New("the job starts when the jobs named by --after have completed"))
+		b.wrong("--start", errors.New("it can't be combined with --after, which starts the job when other jobs have completed"))
 	}
 	ownData := len(t.AllInputs())+len(t.Sources)+len(w.AfterEach) > 0 || slices.ContainsFunc(w.Data, func(data string) bool { return ivoa.Varies(data, false) }) ||
 		slices.ContainsFunc(targets, func(to target) bool { return ivoa.Varies(to.location, false) })
 	if !ownData && w.Array != "" && slices.ContainsFunc(w.Command, func(word string) bool { return ivoa.Varies(word, false) }) {
-		b.hint("{index} in the command is replaced only if --data has it too; the program finds its index in $STARLING_ARRAY_INDEX")
+		b.hint("{index} in the command is replaced only if --data also contains {index}; the program can read its index from $STARLING_ARRAY_INDEX")
 	}
 	t.Kind, t.After, t.AfterAny = ivoa.KindArrayTiming, w.After, w.AfterAny
 	if ownData || len(w.AfterAny) > 0 {
@@ -75,7 +75,7 @@ func (b *builder) results(w Wish, text string) bool {
 func (b *builder) resultsOf(w Wish, flag, named string) (d ivoa.DataResource, job string) {
 	job, part, _ := strings.Cut(named, "/")
 	if !ivoa.IsFileName(job) || w.FindJob == nil {
-		b.wrong(flag, errors.New("want session:JOB or session:JOB/PATH, with the name or the id of a job"))
+		b.wrong(flag, errors.New("expected session:JOB or session:JOB/PATH, with the name or the id of a job"))
 		return nil, ""
 	}
 	id, err := w.FindJob(job)

@@ -328,7 +328,7 @@ func splitMount(text string) (location, at string) {
 func (b *builder) output(at string, to target) *ivoa.SimpleStorageResource {
 	if !strings.HasPrefix(at, "/") { // beside the user's files
 		if at = path.Clean(at); at == "." && to.name == "" {
-			b.wrong("--output", errors.New("leave it out to keep the working directory itself, or name a directory such as results or /output"))
+			b.wrong("--output", errors.New("omit this flag to keep the working directory itself, or name a directory such as results or /output"))
 			return nil
 		}
 		if !filepath.IsLocal(at) {

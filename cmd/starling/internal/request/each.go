@@ -109,13 +109,13 @@ func (b *builder) ownLocal(w Wish, text string) bool {
 // uploadItems adds a data resource that is another of some files or directories in each run.
 func (b *builder) uploadItems(in *ivoa.ArrayInput, name string, files []string, numbers, at string) error {
 	if b.ownUploads += len(files); b.ownUploads > maxOwnUploads {
-		return fmt.Errorf("an array uploads at most %d files for individual runs, and this array has %d: copy them to a store, or make several arrays", maxOwnUploads, b.ownUploads)
+		return fmt.Errorf("an array can upload at most %d files for individual runs, but this array has %d: copy them to a store, or make several arrays", maxOwnUploads, b.ownUploads)
 	}
 	d := simpleData("")
 	b.addRemote(d, name, at)
 	in.Data, in.Items = d.Name(), make([]string, len(files))
 	if missing := slices.DeleteFunc(slices.Clone(files), exists); len(missing) > 0 {
-		return fmt.Errorf("%d of the runs' files aren't here: %s", len(missing), display.Some(missing, 5))
+		return fmt.Errorf("%d of the runs' files were not found locally: %s", len(missing), display.Some(missing, 5))
 	}
 	indices, _ := ivoa.ParseIndices(numbers)
 	for n, file := range files {

@@ -32,13 +32,13 @@ func (b *builder) gpus(w Wish) *ivoa.GPUs {
 	if strings.ContainsFunc(count, unicode.IsLetter) {
 		named, rest, _ := strings.Cut(count, ":")
 		if model != "" {
-			b.wrong("--gpus", errors.New("--gpu-model names the model already; write a number"))
+			b.wrong("--gpus", errors.New("give only a number, since --gpu-model already sets the model"))
 		}
 		count, model = rest, named
 	}
 	if count == "0" {
 		if model != "" {
-			b.wrong("--gpus", errors.New("0 GPUs have no model"))
+			b.wrong("--gpus", errors.New("a GPU model can't be requested with 0 GPUs"))
 		}
 		return nil
 	}

@@ -36,14 +36,14 @@ func Read(path string, stdin io.Reader) (client.Request, error) {
 		return client.Request{}, fmt.Errorf("read the request: %w", err)
 	}
 	if len(body) > maxFile {
-		return client.Request{}, fmt.Errorf("%s has more than %d MiB, too much for a request", path, maxFile>>20)
+		return client.Request{}, fmt.Errorf("%s is larger than %d MiB, the limit for a request", path, maxFile>>20)
 	}
 	if len(bytes.TrimSpace(body)) == 0 {
 		return client.Request{}, fmt.Errorf("%s is empty", path)
 	}
 	media := mediaOf(path, body)
 	if media != ivoa.XML && !isRequest(body) {
-		return client.Request{}, fmt.Errorf("%s is neither a request nor a workflow. A request says what to run in a member called executable; a workflow is a file *.cwl, *.smk or Snakefile", path)
+		return client.Request{}, fmt.Errorf("%s is neither a request nor a workflow. A request must have an 'executable' field; a workflow file must be named *.cwl, *.smk or Snakefile", path)
 	}
 	return client.Request{Media: media, Body: body}, nil
 }

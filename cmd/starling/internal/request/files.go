@@ -87,10 +87,10 @@ func (b *builder) start(w Wish) {
 	tree, label, flag := (*upload.Tree)(nil), w.Workdir, "--workdir"
 	var err error
 	if w.Sync != nil && w.Workdir == "" {
-		b.wrong("--sync", errors.New("it writes back into the directory of --workdir: add --workdir DIR"))
+		b.wrong("--sync", errors.New("there is no local directory to copy the changes back to: add --workdir DIR"))
 	}
 	if w.Sync != nil && w.IsArray() {
-		b.wrong("--sync", errors.New("the runs of an array would write over each other: use --download DIR"))
+		b.wrong("--sync", errors.New("the runs of an array would overwrite each other's files: use --download DIR"))
 	}
 	if w.Workdir != "" {
 		if info, wrong := os.Stat(w.Workdir); wrong == nil && !info.IsDir() {
@@ -99,7 +99,7 @@ func (b *builder) start(w Wish) {
 			tree, err = upload.Directory(w.Workdir)
 		}
 	} else if named := b.toSend(w); len(named) > 0 {
-		label, flag = strings.Join(named, ", "), "send what the command names"
+		label, flag = strings.Join(named, ", "), "upload the files named in the command"
 		tree, err = upload.Files(named)
 	}
 	if err != nil {

@@ -24,14 +24,13 @@ func (w *Wish) LikelyMistakes() (warnings []string) {
 		switch {
 		case exists(input):
 		case isRegular(file) && path.Base(at) == path.Base(file) && file != input:
-			warnings = append(warnings, fmt.Sprintf("--data: the place after the colon is a directory, so the file will be at %s", path.Join(at, path.Base(file))))
+			warnings = append(warnings, fmt.Sprintf("--data: the path after the colon is a directory, so the file will be at %s", path.Join(at, path.Base(file))))
 		case exists(name) && slices.Contains([]string{"ro", "rw", "keep", "rw:keep", "rw,keep", "keep,rw"}, strings.ToLower(suffix)):
-			warnings = append(warnings, fmt.Sprintf("--data: %s is taken for a dataset of a catalogue; for your own data\nwrite %s, %[2]s:rw or %[2]s:/PATH:rw,keep", file, name))
+			warnings = append(warnings, fmt.Sprintf("--data: %s is treated as a catalogue dataset; for your own data\nwrite %s, %[2]s:rw or %[2]s:/PATH:rw,keep", file, name))
 		}
 	}
 	if line := unawaited(w.shellText()); line > 0 {
-		warnings = append(warnings, fmt.Sprintf("the script has no `wait` after its line %d; "+
-			"steps that still run in the\nbackground are killed when it ends", line))
+		warnings = append(warnings, fmt.Sprintf("the script has no `wait` after line %d; steps still running in the\nbackground are killed when it ends", line))
 	}
 	return warnings
 }

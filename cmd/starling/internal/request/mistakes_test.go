@@ -26,5 +26,5 @@ func TestAScriptThatLeavesStepsInTheBackgroundIsWarnedOf(t *testing.T) {
 	}
 	w := Wish{Command: []string{"sh", "-c", "true\nimage a &"}}
 	require.Len(t, w.LikelyMistakes(), 1)
-	assert.Contains(t, w.LikelyMistakes()[0], "no `wait` after its line 2")
+	assert.Contains(t, w.LikelyMistakes()[0], "no `wait` after line 2")
 }

@@ -88,14 +88,14 @@ func (b *builder) named(w Wish) (files []string) {
 		seen[filepath.Clean(m.name)] = true
 		switch {
 		case w.Image != "":
-			b.hint("%s is here, and isn't sent to a container: --workdir . sends this directory, --data %[1]s puts it into /input", m.name)
+			b.hint("%s is here, and isn't sent to a container: use --workdir . to send this directory, or --data %[1]s to put it in /input", m.name)
 		case info.IsDir():
-			b.hint("%s is a directory here, and isn't uploaded: --workdir . sends the whole current directory, --data %[1]s puts it into /input", m.name)
+			b.hint("%s is a directory here, and isn't uploaded: --workdir . sends the whole current directory, or --data %[1]s puts it into /input", m.name)
 		case !info.Mode().IsRegular():
 		case !filepath.IsLocal(m.name):
-			b.hint("%s isn't uploaded, since it lies outside of this directory: --data %[1]s puts it into /input", m.name)
+			b.hint("%s isn't uploaded, since it is outside the current directory: use --data %[1]s to put it in /input", m.name)
 		case m.loose:
-			b.hint("%s is here, and isn't uploaded, since it is only part of an argument: --workdir . sends this directory", m.name)
+			b.hint("%s is here, and isn't uploaded, since it is only part of an argument: use --workdir . to send this directory", m.name)
 		default:
 			files = append(files, m.name)
 		}
@@ -118,7 +118,7 @@ func looksLikePath(word string) bool {
 // withScript adds the job script to the files that are sent, and warns of those that its text names.
 func (b *builder) withScript(w Wish, files []string, seen map[string]bool) []string {
 	if startsBesideVolumes(w, files) {
-		b.hint("the script starts in %s, where relative paths don't lead to volumes: use absolute paths, such as /input", Workdir)
+		b.hint("the script starts in %s, so relative paths won't find the job's volumes: use absolute paths, such as /input", Workdir)
 	}
 	var missing []string
 	body, _ := os.ReadFile(w.Script) // sending it reports an error
@@ -133,7 +133,7 @@ func (b *builder) withScript(w Wish, files []string, seen map[string]bool) []str
 		}
 	}
 	if len(missing) > 0 {
-		b.hint("%s names files here that aren't uploaded (%s): --workdir . sends this directory", w.Script, strings.Join(missing, ", "))
+		b.hint("%s names files here that aren't uploaded (%s): use --workdir . to send this directory", w.Script, strings.Join(missing, ", "))
 	}
 	if b.script.apart {
 		return files
@@ -157,7 +157,7 @@ func (b *builder) foreign(w Wish) {
 		switch {
 		case !filepath.IsAbs(m.name):
 			if w.Workdir != "" && !m.written && !filepath.IsLocal(m.name) {
-				b.hint("%s isn't uploaded, since it lies outside of --workdir: --data %[1]s puts it into /input", m.name)
+				b.hint("%s isn't uploaded, since it is outside --workdir: use --data %[1]s to put it in /input", m.name)
 			}
 		case err != nil || name == "." || b.aliased && filepath.IsLocal(name):
 		case !filepath.IsLocal(name):

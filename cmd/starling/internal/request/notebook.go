@@ -32,7 +32,7 @@ func (b *builder) notebook(w Wish, named ivoa.Component, env map[string]string) 
 	}
 	switch {
 	case len(w.Command) > 1:
-		b.wrong("--notebook", errors.New("opens one notebook; --workdir . sends all of this directory"))
+		b.wrong("--notebook", errors.New("only one notebook can be opened; use --workdir . to send the whole directory"))
 	case len(w.Command) == 1 && strings.Contains(w.Command[0], "://"):
 		n.Location = w.Command[0]
 	case len(w.Command) == 1:
@@ -66,7 +66,7 @@ func inWorkdir(w Wish, file string) (string, error) {
 	}
 	at, err := filepath.Rel(absolute[0], absolute[1])
 	if err != nil || !filepath.IsLocal(at) {
-		return "", fmt.Errorf("%s lies outside of %s, and isn't sent; name the directory that holds it with --workdir", file, absolute[0])
+		return "", fmt.Errorf("%s is outside %s, so it isn't sent; name the directory that holds it with --workdir", file, absolute[0])
 	}
 	return filepath.ToSlash(at), nil
 }

@@ -41,7 +41,7 @@ func (b *builder) notify(w Wish) {
 		targets = append(targets, target)
 	}
 	if len(targets) == 0 && len(events) > 0 {
-		b.wrong("--notify-on", errors.New("add --notify mailto: or --notify URL, which says where notifications go"))
+		b.wrong("--notify-on", errors.New("add --notify mailto: or --notify URL to set where notifications are sent"))
 	}
 	if len(targets) > ivoa.MaxNotifyTargets {
 		b.wrong("--notify", fmt.Errorf("there are %d targets; the limit is %d", len(targets), ivoa.MaxNotifyTargets))

@@ -124,7 +124,7 @@ func TestABadWishNamesItsFlag(t *testing.T) {
 		`--for: "soon" is not a duration; write it as 10m, 1h30m, 2d or 1:30:00`:                           {Command: run, For: "soon"},
 		`--for: "0s" must be more than 0`:                                                                  {Command: run, For: "0s"},
 		`--gpus: "-1" is not an amount; write it as 1, 1:4 or a100:1`:                                      {Command: run, GPUs: "-1"},
-		`--gpus: 0 GPUs have no model`:                                                                     {Command: run, GPUs: "0", GPUModel: "A100"},
+		`--gpus: a GPU model can't be requested with 0 GPUs`:                                               {Command: run, GPUs: "0", GPUModel: "A100"},
 		`--attribute: "instrument" is not NAME=VALUE, as in instrument=IO:O`:                               {Command: run, Attributes: []string{"instrument"}},
 		`--env: "A" is not NAME=VALUE`:                                                                     {Command: run, Env: []string{"A"}},
 		`--output: "../out" is outside the working directory; name a directory such as results or /output`: {Command: run, Outputs: []string{"../out"}},
@@ -174,7 +174,7 @@ func TestAFileIsSentAsItStands(t *testing.T) {
 	assert.Equal(t, ivoa.JSON, got.Media)
 
 	_, err = Read("-", strings.NewReader("file: {class: File}"))
-	require.ErrorContains(t, err, "- is neither a request nor a workflow. A request says")
+	require.ErrorContains(t, err, "- is neither a request nor a workflow. A request must have")
 	_, err = Read("-", strings.NewReader(" \n"))
 	require.EqualError(t, err, "- is empty")
 	_, err = Read(filepath.Join(dir, "none"), nil)

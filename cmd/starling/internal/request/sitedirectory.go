@@ -42,7 +42,7 @@ var Interpreters = map[string]string{".sh": "bash", ".bash": "bash", ".py": "pyt
 // applies that rule again when the job starts, to the files that were sent.
 func (b *builder) chooseLocal(w *Wish) {
 	if w.Site == nil && w.ScriptOnly {
-		b.wrong("--script-only", errors.New("it is for a job in a directory at a site: add --workdir home@SITE:PATH"))
+		b.wrong("--script-only", errors.New("it applies only to jobs that work in a directory at a site: add --workdir home@SITE:PATH"))
 	}
 	if w.Site == nil || w.Notebook {
 		return
@@ -76,10 +76,10 @@ func (b *builder) chooseLocal(w *Wish) {
 		b.hint("not uploaded, and not in %s: %s; `starling cp -r` copies files there", w.Site.Name, some(missing))
 	}
 	if len(shared) > 0 {
-		b.hint("the job gets the site's %s, not the copy here", some(shared))
+		b.hint("the job uses the site's %s, not your local copy", some(shared))
 	}
 	if len(sent) > 0 {
-		b.told("--workdir")(fmt.Sprintf("the job reads your local %s in %s", some(sent), ivoa.LocalFilesDir))
+		b.told("--workdir")(fmt.Sprintf("the job can read your local %s in %s", some(sent), ivoa.LocalFilesDir))
 	}
 	b.script = scriptPlace{name: w.Site.Script}
 	if w.Script != "" && w.Site.Script == "" {
@@ -139,7 +139,7 @@ func replaceName(word, name, by string) string {
 // startAtSite mounts the site's directory, and the local files beside it.
 func (b *builder) startAtSite(w Wish) {
 	if w.Sync != nil {
-		b.wrong("--sync", fmt.Errorf("the job changes %s itself; `starling cp -r %[1]s .` downloads it", w.Site.Name))
+		b.wrong("--sync", fmt.Errorf("the job changes %s itself, not a copy, so there is nothing to sync; download it with `starling cp -r %[1]s .`", w.Site.Name))
 	}
 	dir := simpleData(w.Site.Location)
 	dir.NeedMeta().Name = b.unique("workdir")
@@ -157,7 +157,7 @@ func (b *builder) startAtSite(w Wish) {
 	b.setting().LocalFiles = b.uploadsThatGiveWay(w)
 	tree, err := upload.Renamed(b.localFiles)
 	if err != nil {
-		b.wrong("send what the command names", err)
+		b.wrong("upload the files named in the command", err)
 		return
 	}
 	var names []string
@@ -217,7 +217,7 @@ func (b *builder) eachInPlace(w Wish, all *sources) {
 		}
 	}
 	if inside && outside {
-		b.wrong("--each", errors.New("only some of the files are in --workdir, and the others would be copies: make two arrays"))
+		b.wrong("--each", errors.New("only some of the files are in --workdir: make two arrays, one for those files and one for the rest"))
 	}
 	if inside {
 		all.at = Workdir

@@ -46,7 +46,7 @@ func (b *builder) readSources(w Wish) (all sources, err error) {
 			text, at = typed, defaultInput
 		}
 		if all.at = cmp.Or(all.at, at); at != all.at {
-			return all, fmt.Errorf("runs would find their file in %s or in %s: give every --each the same :/path", all.at, at)
+			return all, fmt.Errorf("some runs would get their file in %s and others in %s: give every --each the same :/path", all.at, at)
 		}
 		if list, is := strings.CutPrefix(text, "@"); is && !exists(text) && w.ReadList != nil {
 			err = b.addList(w, &all, list)
@@ -58,7 +58,7 @@ func (b *builder) readSources(w Wish) (all sources, err error) {
 		}
 	}
 	if len(all.remote)+min(len(all.local), 1) > ivoa.MaxSources {
-		return all, fmt.Errorf("an array takes at most %d patterns, directories and datasets that aren't local: make several arrays", ivoa.MaxSources)
+		return all, fmt.Errorf("an array can use at most %d remote patterns, directories and datasets: make several arrays", ivoa.MaxSources)
 	}
 	all.local = distinct(all.local)
 	return all, nil
@@ -133,7 +133,7 @@ func (b *builder) addLine(w Wish, all *sources, text string, alone bool) error {
 	case d != nil || isPattern || !isURL(text):
 		return b.addSource(w, all, text)
 	case strings.HasPrefix(text, ivoa.AllSitesPrefix) || strings.ContainsAny(text, " \t"):
-		return errors.New("want one file at one site; a space in a URL is written %20")
+		return errors.New("expected a single file at one site; a space in a URL must be written as %20")
 	default:
 		if len(all.remote) == 0 || all.remote[len(all.remote)-1].Items == nil {
 			all.remote = append(all.remote, remoteSource{data: simpleData(""), name: "files"})
@@ -171,7 +171,7 @@ func matchLocal(text string) ([]string, error) {
 	case isDirectory(text):
 		dir, rest = text, "*"
 	case exists(text):
-		return nil, fmt.Errorf("it needs a pattern or a directory, and got %s: put a pattern in quotes, as in --each '%s', or write @%[1]s for a list of files",
+		return nil, fmt.Errorf("it needs a pattern or a directory, but got the file %s: put a pattern in quotes, as in --each '%s', or write @%[1]s for a list of files",
 			text, filepath.Join(filepath.Dir(text), "*"+filepath.Ext(text)))
 	case rest == "":
 		return nil, fmt.Errorf("no file here matches %s", text)

@@ -63,11 +63,11 @@ func crateRequest(ctx context.Context, a *cli.App, c *client.Client, s *crate.Su
 	}
 	// The user's own job may mount a store as it did before.
 	if paths := crate.Exported(req); len(paths) > 0 && originalRequest(ctx, c, s) == nil {
-		return nil, fmt.Errorf("the crate's job would write %s to a store or a server, which a crate may not ask for\nif you trust the crate, submit its request with `starling run -f`", display.Some(paths, 3))
+		return nil, fmt.Errorf("the crate's job would write %s to a store or a server, which crates aren't allowed to do\nif you trust the crate, submit its request with `starling run -f`", display.Some(paths, 3))
 	}
 	allowed := crate.AllowedRequest(req)
 	if !reflect.DeepEqual(allowed, req) {
-		cli.Say(a.Err, "ignored in the crate: notifications, start times, and ties to other jobs")
+		cli.Say(a.Err, "ignoring the crate's notifications, start times and dependencies on other jobs")
 	}
 	return ivoa.Encode(ivoa.JSON, allowed)
 }

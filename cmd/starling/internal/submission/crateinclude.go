@@ -64,10 +64,10 @@ func IncludeUploads(ctx context.Context, a *cli.App, c *client.Client, s *crate.
 		}
 	}
 	if len(in.large) > 0 {
-		cli.Say(a.Err, "left out, because they exceed %s each or %s in all: %s", display.Size(maxIncludedFile), display.Size(maxIncluded), display.Some(in.large, 10))
+		cli.Say(a.Err, "left out, because they exceed %s each or %s in total: %s", display.Size(maxIncludedFile), display.Size(maxIncluded), display.Some(in.large, 10))
 	}
 	if len(in.files) > 0 {
-		cli.Say(a.Err, "uploads may hold secrets: check these files before you pass the crate on")
+		cli.Say(a.Err, "uploads may hold secrets: check these files before you share the crate")
 	}
 	return in.files, in.missing, nil
 }

@@ -183,7 +183,7 @@ func (r *restorer) tell(a *cli.App, atPeers bool) error {
 		cli.Say(a.Err, "%s\ntrying the node to which they were first uploaded", message)
 	}
 	if slices.Sort(r.used); len(r.used) > 0 {
-		cli.Say(a.Err, "uploading for the crate: %s", display.Some(slices.Compact(r.used), most))
+		cli.Say(a.Err, "uploading the crate's input files: %s", display.Some(slices.Compact(r.used), most))
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 func (q *Request) expandEach(ctx context.Context, e *expander) (err error) {
 	for i, typed := range q.Wish.Each {
 		if strings.TrimSpace(typed) == "" {
-			return cli.Usage("--each is empty: write a pattern, as 'images/*.fits'")
+			return cli.Usage("--each is empty: write a pattern, such as 'images/*.fits'")
 		}
 		if q.Wish.Each[i], err = e.pattern(ctx, expandHome(typed, e.app.Getenv("HOME"))); err != nil {
 			return err

@@ -29,7 +29,7 @@ func (q *Request) askWithFallback(a *cli.App, req client.Request, ask func(clien
 		}
 		if no {
 			if alias := dropOptionalAlias(&req); alias != "" {
-				warnings = append(warnings, fmt.Sprintf("a file in the directory names %s, but no site can provide that path: the job has the directory only at /work", alias))
+				warnings = append(warnings, fmt.Sprintf("a file in the directory refers to %s, but no site can provide that path: the job sees the directory only at /work", alias))
 				continue
 			}
 		}

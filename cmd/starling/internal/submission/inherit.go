@@ -29,13 +29,13 @@ func (q *Request) inherit(ctx context.Context, a *cli.App) error {
 	}
 	found := &ancestry{Chain: chain, wish: w, seen: map[string]bool{}}
 	if err := found.visit(ctx, predecessors); err != nil {
-		return fmt.Errorf("find out whose directory the job inherits: %w; --fresh-workdir starts without it", err)
+		return fmt.Errorf("can't determine which job's directory to inherit: %w; use --fresh-workdir to inherit none", err)
 	}
 	if len(found.strangers) > 0 {
 		q.warn(a, "the job doesn't inherit the directory of %s: that job was not submitted with this --workdir on this machine;\n%s", display.Some(found.strangers, 3), ivoa.WorkAtSite)
 	}
 	if len(found.writers) > 0 {
-		q.warn(a, "the job doesn't inherit the :rw inputs of %s: --data session:%s has the changed copies;\n%s", display.Some(found.writers, 3), found.writers[0], ivoa.WorkAtSite)
+		q.warn(a, "the job doesn't inherit the :rw inputs of %s: use --data session:%s to get the changed copies;\n%s", display.Some(found.writers, 3), found.writers[0], ivoa.WorkAtSite)
 	}
 	uploaded, warning := chain.InUpload(ctx, w.Workdir, chain.Jobs)
 	if warning != "" {
@@ -60,7 +60,7 @@ func (q *Request) inherit(ctx context.Context, a *cli.App) error {
 		q.warn(a, "the job won't see what %s changes in the directory: %s;\n%s", display.Some(found.parents, 3), needsUpgrade, ivoa.WorkAtSite)
 	default:
 		w.Layers = layers
-		cli.Say(a.Err, "inherits the directory of %s", display.Some(found.parents, 3))
+		cli.Say(a.Err, "the job inherits the directory of %s", display.Some(found.parents, 3))
 	}
 	return nil
 }

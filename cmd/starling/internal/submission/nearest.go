@@ -48,11 +48,11 @@ func (c *Chain) FindHere(ctx context.Context, a *cli.App, typed string) (*ivoa.S
 		}
 	}
 	if nearest != "" && nearest != dir {
-		cli.Say(a.Err, "%s is job %s, the newest of that name from %s", found.Name, newest[nearest]+run, nearest)
+		cli.Say(a.Err, "%s is job %s, the newest of that name submitted from %s", found.Name, newest[nearest]+run, nearest)
 		return c.client.Session(ctx, newest[nearest]+run)
 	}
 	if nearest == "" && (len(newest) > 1 || c.inAnotherProject(dir)) {
-		return nil, fmt.Errorf("job %s was submitted from %s, not from this directory: go there, or give its id, %s", found.Name, dir, s.UUID())
+		return nil, fmt.Errorf("job %s was submitted from %s, not from this directory: change to that directory, or use the job's id, %s", found.Name, dir, s.UUID())
 	}
 	a.SayWhich(found)
 	return s, nil

@@ -32,6 +32,6 @@ func (q *Request) checkNotified(a *cli.App, req *client.Request, sessions ...*iv
 	if slices.ContainsFunc(asked.Notify, func(t ivoa.NotifyTarget) bool { return !t.Optional }) {
 		return errors.New("this node's release is too old for --notify: ask another node")
 	}
-	q.warn(a, "no notification will be sent from a site whose release is too old for notifications")
+	q.warn(a, "no notification will be sent if the job runs at a site whose release doesn't support notifications")
 	return nil
 }

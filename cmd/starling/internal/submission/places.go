@@ -33,7 +33,7 @@ func (q *Request) expandPlaces(ctx context.Context, a *cli.App) error {
 	}
 	for i, typed := range q.Wish.Outputs {
 		if place.IsShort(typed) {
-			return cli.Usage("--output: say what to send there, as in --output results=%s", typed)
+			return cli.Usage("--output: specify which directory or file to send there, as in --output results=%s", typed)
 		}
 		if dir, short, _ := strings.Cut(typed, "="); place.IsShort(short) {
 			location, err := e.location(ctx, "--output", short)

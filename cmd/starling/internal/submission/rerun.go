@@ -72,10 +72,10 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 	if missing {
 		cli.Say(a.Err, "%s is gone: unless an earlier job creates it, this job starts in a new, empty directory", dir)
 	} else if dir != "" {
-		cli.Say(a.Err, "works in %s in its current state, including all changes made by the earlier run", dir)
+		cli.Say(a.Err, "the job works in %s in its current state, including all changes made by the earlier run", dir)
 	}
 	if err := warnOfOlderRuns(ctx, a, c, before, session); err != nil { // the job is accepted, and its user needs its id
-		cli.Say(a.Err, "can't check whether the jobs before this one have newer runs: %v", err)
+		cli.Say(a.Err, "can't check whether this job's dependencies have been rerun: %v", err)
 	}
 	return session, nil
 }
@@ -112,7 +112,7 @@ func syncedLayers(ctx context.Context, a *cli.App, before *ivoa.Session, sources
 // uploadAgain uploads the sources of a job that the rerun needs, and updates their locations.
 func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Session, sources []*upload.Source, failed bool) (uploads []wire.Replacement, err error) {
 	if len(sources) == 0 && hasUploads(before) {
-		cli.Say(a.Err, "the job's files were not uploaded by this command on this machine, so the rerun gets the files as they were then")
+		cli.Say(a.Err, "the job's files were not uploaded by this command on this machine, so the rerun uses the original upload, with the files as they were then")
 	}
 	completed, err := completedRuns(ctx, c, before, failed && len(sources) > 0)
 	if err != nil {

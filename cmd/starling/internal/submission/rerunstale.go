@@ -82,7 +82,7 @@ func warnOfOlderRuns(ctx context.Context, a *cli.App, c *client.Client, before, 
 	warned := false
 	for _, id := range ids {
 		if i := slices.IndexFunc(candidates, func(s *ivoa.Session) bool { return supersedes(s, used[id]) }); i >= 0 {
-			cli.Say(a.Err, "the job follows the older run of %s, not %s", display.Clean(cmp.Or(used[id].Name(), id)), candidates[i].UUID())
+			cli.Say(a.Err, "the job depends on the older run of %s, not %s", display.Clean(cmp.Or(used[id].Name(), id)), candidates[i].UUID())
 			warned = true
 		}
 	}

@@ -66,7 +66,7 @@ func (q *Request) script(a *cli.App, cmd *cobra.Command, command []string) ([]st
 	first, _, _ := strings.Cut(text, "\n")
 	interpreter := strings.Fields(strings.TrimPrefix(first, "#!"))
 	if len(interpreter) == 0 {
-		return nil, cli.Usage("%s:1: #! names no program that runs the script, as #!/bin/sh does", path)
+		return nil, cli.Usage("%s:1: #! must be followed by an interpreter, as in #!/bin/sh", path)
 	}
 	if slices.ContainsFunc(interpreter, func(word string) bool { return filepath.Base(word) == "starling" }) {
 		return command, nil // a request that runs itself: #!/usr/bin/env -S starling run -f
@@ -151,7 +151,7 @@ func (q *Request) slurmJob(a *cli.App, cmd *cobra.Command, path, text string) er
 		d := job.Origins[flag]
 		q.lines[flag] = where(d.Line) + d.Written
 		if cmd.Flags().Lookup(strings.TrimPrefix(flag, "--")) == nil {
-			return cli.Usage("%s: `starling %s` can't honour this; use `starling run`", q.lines[flag], cmd.Name())
+			return cli.Usage("%s: `starling %s` doesn't support this option; use `starling run`", q.lines[flag], cmd.Name())
 		}
 	}
 	if !cmd.Flags().Changed("requeue") && !cmd.Flags().Changed("no-restart") {
@@ -187,12 +187,12 @@ func (q *Request) located(wrong error) string {
 func (q *Request) runnable(path string, info os.FileInfo, text string) error {
 	program := request.Interpreters[filepath.Ext(path)]
 	if q.file == "" && directiveLine().MatchString(text) {
-		return cli.Usage("%s has options in comments, but its first line is no #! line: begin it with #!/bin/bash", path)
+		return cli.Usage("%s has options in comments, but no #! line at the top: begin it with #!/bin/bash", path)
 	}
 	if program == "" || q.file != "" || q.Wish.Image != "" || filepath.IsAbs(path) || strings.Contains(path, "/") && info.Mode()&0o111 != 0 {
 		return nil
 	}
-	return cli.Usage("%s has no #! line, which says what program runs it: add one, or write %s %s", path, program, path)
+	return cli.Usage("%s has no #! line to name its interpreter: add one, or write %s %s", path, program, path)
 }
 
 // options are flags that a script may set.

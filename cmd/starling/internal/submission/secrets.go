@@ -40,7 +40,7 @@ func (s Secrets) fill(request, original []byte) ([]byte, error) {
 	for _, typed := range slices.Concat(s.Variables, s.URLs) {
 		if !f.used[typed] {
 			name, _, _ := strings.Cut(withoutCredentials(typed), "=")
-			return nil, cli.Usage("the crate hides no value for %s; write -e NAME=VALUE or --url URL only for hidden values", name)
+			return nil, cli.Usage("the crate has no hidden value for %s; use -e NAME=VALUE or --url URL only for hidden values", name)
 		}
 	}
 	if len(f.missing) > 0 {

@@ -70,7 +70,7 @@ func (q *Request) findSiteDirectory(ctx context.Context, a *cli.App) error {
 		return err
 	}
 	if ivoa.Varies(location, true) {
-		return cli.Usage("--workdir takes no placeholders, since all runs share it: change to a run's directory in the command")
+		return cli.Usage("--workdir can't contain placeholders, since all runs share it: change to a run's directory in the command")
 	}
 	q.site = new(siteDirectory)
 	if q.site.client, err = a.Connect(); err != nil {
@@ -171,7 +171,7 @@ func (q *Request) workAtSite(ctx context.Context, a *cli.App) error {
 	name := q.Wish.Site.Name
 	switch {
 	case q.freshWorkdir:
-		return cli.Usage("--fresh-workdir is for a local directory: the job finds %s as it is", name)
+		return cli.Usage("--fresh-workdir is for a local directory only; the job uses %s in place", name)
 	case q.Downloads && len(q.Wish.Outputs) == 0:
 		return cli.Usage("--download fetches only --output, since the job's files stay in %s; `starling cp -r %[1]s DIR` downloads those files", name)
 	}
@@ -200,7 +200,7 @@ func (q *Request) workAtSite(ctx context.Context, a *cli.App) error {
 	here, _ := os.Getwd()
 	here = filepath.Base(here)
 	if atSite, _ := w.Site.Has(here); atSite[here] { // the job doesn't depend on this warning
-		q.warn(a, "the job starts in %s, not in its %s: if sbatch is called in subdirectories, set %s=DIR=%[1]s", name, here, workdirVariable)
+		q.warn(a, "the job starts in %s, not in its subdirectory %s: if sbatch is called in subdirectories, set %s=DIR=%[1]s", name, here, workdirVariable)
 	}
 	return nil
 }
@@ -212,9 +212,9 @@ func (q *Request) tellOfSiteDirectory(a *cli.App) {
 	}
 	restart := "once started, the job is restarted only with --requeue"
 	if !q.options.NoRestart {
-		restart = "if the job is restarted, it finds the files half changed"
+		restart = "if the job is restarted, it may find partly modified files"
 	}
-	cli.Say(a.Err, "works in %s itself, so it stays at %s;\n%s;\nits provenance doesn't verify the directory's contents", q.Wish.Site.Name, q.site.at.Node, restart)
+	cli.Say(a.Err, "the job works in %s itself, not in a copy, so the job stays at %s;\n%s;\nits provenance doesn't verify the directory's contents", q.Wish.Site.Name, q.site.at.Node, restart)
 }
 
 // SiteDirectoryOf returns the short spelling of the directory at a site in which a job works, or "".

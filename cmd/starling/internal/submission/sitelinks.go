@@ -36,8 +36,8 @@ func (q *Request) warnOfLinks(ctx context.Context, a *cli.App) {
 		}
 	}
 	if len(links) > 0 {
-		q.warn(a, "a link out of %s leads nowhere in the job: %s;\n"+
-			"to follow it, work in the directory above: --workdir %s",
+		q.warn(a, "links that point outside %s will be broken in the job: %s;\n"+
+			"to keep them working, use the parent directory: --workdir %s",
 			q.Wish.Site.Name, display.Some(links, 3), place.Place{Stored: q.site.at}.With(above))
 	}
 }

@@ -44,7 +44,7 @@ func (q *Request) spool(stdin io.Reader, path string) error {
 	case len(bytes.TrimSpace(body)) == 0:
 		return cli.Usage("%s is empty: %s", name, advice)
 	case len(body) > maxScript:
-		return cli.Usage("%s has more than %d MiB: save the script as a file", name, maxScript>>20)
+		return cli.Usage("%s is larger than %d MiB: save the script as a file", name, maxScript>>20)
 	}
 	dir, err := os.MkdirTemp("", "starling-")
 	if err != nil {

@@ -109,11 +109,11 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.Start, "start", "", "when to start the job, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval in which to start, such as 2026-12-01/P1D "+
 		"(default: as soon as possible)")
 	f.StringArrayVar(&q.Wish.Data, "data", nil, "a file, directory or URL that the job finds in /input\n"+
-		"  a home or store:  home:PATH, proposal:PATH, STORE@NODE:PATH\n"+
+		"SOURCE can also be:\n  a home or store:  home:PATH, proposal:PATH, STORE@NODE:PATH\n"+
 		"  a job's results:  session:JOB\n"+
 		"  an archive:       SCOPE:NAME, ivo://…, vos://…, s3+https://…\n"+
 		"  with a checksum:  URL#sha256=…&size=BYTES\n"+
-		"To put the data elsewhere, add a directory: --data obs.ms:/data. To let the job change a copy of the data, add :rw, as in --data obs.ms:rw. "+
+		"To put the data in a directory other than /input, add that directory: --data obs.ms:/data. To let the job change a copy of the data, add :rw, as in --data obs.ms:rw. "+
 		"A changed copy is kept as a result. To keep an unchanged copy too, add :rw,keep")
 	f.StringVar(&q.Wish.Workdir, "workdir", "", "working directory; --workdir . uploads the current one\n"+
 		"If you give home@SITE:PATH, the job works directly in that directory at the site")
@@ -167,10 +167,10 @@ func (q *Request) checkOptions(cmd *cobra.Command) (err error) {
 		return err
 	}
 	if q.options.Requeue && q.options.NoRestart {
-		return cli.Usage("--requeue starts the program again, and --no-restart forbids that; choose one")
+		return cli.Usage("--requeue restarts the program, so it can't be combined with --no-restart; choose one")
 	}
 	if q.options.RetryWithMore > 0 && q.options.NoRestart {
-		return cli.Usage("--retry-with-more starts the program again, and --no-restart forbids that; choose one")
+		return cli.Usage("--retry-with-more restarts the program, so it can't be combined with --no-restart; choose one")
 	}
 	header := submit.Header(q.options)
 	header[submit.SiteHeader] = q.sites
@@ -196,10 +196,10 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			return client.Request{}, cli.Usage("--max-cost: %v is not a valid cost; leave it out for no limit", q.Wish.MaxCost)
 		}
 		if q.Wish.Idle != "" && !q.Wish.Notebook {
-			return client.Request{}, cli.Usage("--idle is for notebooks: add --notebook")
+			return client.Request{}, cli.Usage("--idle applies only to notebooks: add --notebook")
 		}
 		if cmd.Flags().Changed("array") && strings.TrimSpace(q.Wish.Array) == "" {
-			return client.Request{}, cli.Usage("--array is empty: write the indices, as 1-50")
+			return client.Request{}, cli.Usage("--array is empty: write the indices, such as 1-50")
 		}
 		if q.Wish.Image == "" && !q.Wish.Notebook && len(command) == 1 && isShellLine(command[0]) {
 			return client.Request{}, cli.Usage("%q is not a program: to run a shell command, write sh -c before it", command[0])
@@ -260,7 +260,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		q.arguments, command = command, nil
 	}
 	if len(command) > 0 {
-		return client.Request{}, cli.Usage("either -f %s or a command, not both", q.file)
+		return client.Request{}, cli.Usage("give either -f %s or a command, not both", q.file)
 	}
 	if q.isWorkflow() {
 		return q.workflow(a, cmd)
@@ -470,13 +470,13 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 	})
 	switch {
 	case within.Err() != nil && err != nil:
-		return nil, fmt.Errorf("the node has not answered within %s of the interrupt, so the job may still run: `starling jobs` lists it", hearing)
+		return nil, fmt.Errorf("the node did not answer within %s of the interrupt, so the job may still run: check with `starling jobs`", hearing)
 	case client.Unfit(err):
 		return nil, q.unfit(err)
 	case refusesKind(err, ivoa.KindHeldTiming):
 		return nil, errors.New("this node's release is too old for --hold: ask another node")
 	case refusesKind(err, ivoa.KindPipelineTiming) && !a.ForPrograms():
-		return nil, errors.New("this node's release is too old for --max-failures, --after-each, and for --each with **, a list, thousands of files or several places: ask another node")
+		return nil, errors.New("this node's release is too old for --max-failures, --after-each, or --each with **, a list, thousands of files or several places: ask another node")
 	case refusesKind(err, ivoa.KindRunsTiming) && !a.ForPrograms():
 		return nil, errors.New("this node's release is too old for --each, --after-any and {index} in --data or --output: ask another node")
 	case q.site != nil && len(q.Wish.Each) > 0 && refusesSecondVolume(err) && !a.ForPrograms():

@@ -18,7 +18,7 @@ import (
 // warnOfTurns is for an array of one run at a time, which on a cluster lets each go on where the last has stopped.
 func (q *Request) warnOfTurns(a *cli.App) {
 	if indices, err := ivoa.ParseIndices(q.Wish.Array); err == nil && indices.AtOnce == 1 && indices.Count > 1 && q.Wish.Workdir != "" {
-		q.warn(a, "the runs of an array don't see each other's changes, even one at a time;\nto pass changes on, submit separate jobs with --after or --dependency;\n%s", ivoa.WorkAtSite)
+		q.warn(a, "the runs of an array don't see each other's changes, even if they run one at a time;\nto pass changes on, submit separate jobs with --after or --dependency;\n%s", ivoa.WorkAtSite)
 	}
 }
 
@@ -53,7 +53,7 @@ func unchangedIn(ctx context.Context, c *client.Client, job string) []string {
 		runs, err = c.Parts(ctx, found.ID, time.Time{})
 	}
 	if err != nil || !client.Terminal(s.Phase) {
-		return []string{"that job passes on only the :rw inputs that it changes; :rw,keep passes on all"}
+		return []string{"that job passes on only the :rw inputs that it changes; :rw,keep passes on all of them"}
 	}
 	return RunWarnings(runs.Sessions, despatch.UnchangedInputs)
 }

@@ -32,7 +32,7 @@ func (c *Chain) InUpload(ctx context.Context, dir string, jobs []string) (synced
 	var merge tree.Merge
 	for _, job := range synced {
 		if job = strings.TrimSuffix(job, ownRun); c.readChanges(ctx, job, &merge) != nil {
-			return synced, fmt.Sprintf("the job won't get the files that %s names, even if earlier steps wrote them: the results of %s are out of reach", upload.IgnoreFile, job)
+			return synced, fmt.Sprintf("the job won't get the files listed in %s, even if earlier steps wrote them: the results of %s can't be read", upload.IgnoreFile, job)
 		}
 	}
 	var ignored []string
@@ -51,7 +51,7 @@ func (c *Chain) InUpload(ctx context.Context, dir string, jobs []string) (synced
 	case allNew && isUpToDate(ctx, dir, &merge, c.leftoversOf(dir, synced)):
 		return nil, ""
 	}
-	return synced, fmt.Sprintf("the job won't get %s, which earlier steps wrote: after a sync and your changes it starts from your files. Edit %s to upload the missing files too",
+	return synced, fmt.Sprintf("the job won't get %s, which earlier steps wrote: you changed the directory after syncing it, so the job starts from your local files. Edit %s to upload the missing files too",
 		tree.Some(ignored), upload.IgnoreFile)
 }
 

@@ -13,6 +13,6 @@ const longTimeout = 10 * time.Minute
 func (q *Request) warnOfTimeout(a *cli.App) {
 	fromFile := q.file != "" && !q.isWorkflow() // a request file has its own limit, and takes no --for
 	if a.Timeout >= longTimeout && q.Wish.For == "" && !fromFile {
-		q.warn(a, "--timeout is only how long this command waits for the node to answer;\nset the job's time limit with --for")
+		q.warn(a, "--timeout only sets how long this command waits for the node to answer;\nset the job's time limit with --for")
 	}
 }

@@ -25,7 +25,7 @@ func (q *Request) checkQuoted(cmd *cobra.Command, command []string) error {
 		}
 		first := filepath.Clean(inputs[len(inputs)-1])
 		if pattern := filepath.Join(filepath.Dir(first), "*"+filepath.Ext(first)); continuesMatches(first, pattern, command) {
-			return cli.Usage("%s would be run as the program, since --data and --each take one name: for a run for each file, put the pattern in quotes, "+
+			return cli.Usage("%s would be run as the program, since --data and --each take one name. To run once per file, put the pattern in quotes, "+
 				"as in --each '%s'; for one job, repeat --data or name the directory. If it is the program, write -- before it", command[0], pattern)
 		}
 	}

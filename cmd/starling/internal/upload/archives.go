@@ -136,7 +136,7 @@ func (t *Tree) Summary(label string) string {
 	for i, name := range names {
 		names[i] = fmt.Sprintf("%s (%s)", display.Clean(name), display.Size(parts[name]))
 	}
-	return fmt.Sprintf("%s has %s in %s; the largest parts are %s. To leave files out, list them in %s",
+	return fmt.Sprintf("%s contains %s in %s; the largest parts are %s. To leave files out, list them in %s",
 		label, display.Size(all.Bytes), display.Many(int(all.Files), "file"), strings.Join(names, ", "), IgnoreFile)
 }
 

@@ -86,7 +86,7 @@ func wholeFile(in io.Reader) (file *os.File, from, size int64, err error) {
 	}
 	size, err = io.Copy(file, io.LimitReader(in, maxInput+1))
 	if err == nil && size > maxInput {
-		err = fmt.Errorf("it has more than %d GiB", maxInput>>30)
+		err = fmt.Errorf("it is larger than %d GiB", maxInput>>30)
 	}
 	return file, 0, size, err
 }

@@ -106,7 +106,7 @@ func (s *Sender) sendMissing(ctx context.Context, c *client.Client, from int) (e
 	for {
 		if s.node != c.Current() {
 			if s.room, err = c.Uploads(ctx); client.NotFound(err) {
-				return fmt.Errorf("%s can't be sent: the node is of an earlier release, and takes no files", s.uploads[0].Label)
+				return fmt.Errorf("%s can't be sent: the node runs an earlier release that doesn't accept uploads", s.uploads[0].Label)
 			} else if err != nil {
 				return err
 			}
@@ -178,7 +178,7 @@ func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel, line *dis
 
 // TooLarge says that a file is too large to be sent.
 func TooLarge(label string, size, most int64) error {
-	return fmt.Errorf("%s has %s, and this node takes at most %s per file. Put it where sites can fetch it, and name its URL with --data",
+	return fmt.Errorf("%s is %s, but this node accepts at most %s per file. Put it where sites can fetch it, and name its URL with --data",
 		label, display.Size(size), display.Size(most))
 }
 

@@ -50,7 +50,7 @@ func Directory(dir string) (*Tree, error) {
 	}
 	err = tree.Walk(top, tree.Visitor{Enter: s.enter, Leave: s.leave})
 	if errors.Is(err, fs.ErrPermission) {
-		return nil, fmt.Errorf("%w; name it in %s to leave it out", err, IgnoreFile)
+		return nil, fmt.Errorf("%w; add it to %s to leave it out", err, IgnoreFile)
 	}
 	if len(s.ignored) > 0 {
 		s.LeftOut = append(s.LeftOut, fmt.Sprintf("%s, as %s says", display.Some(s.ignored, 5), IgnoreFile))
@@ -85,7 +85,7 @@ func (s *scan) enter(n *tree.Node) error {
 	case len(s.entries) == tree.MaxEntries:
 		return fmt.Errorf("%s has more than %d files: name a smaller directory, or leave some out with %s", s.Dir, tree.MaxEntries, IgnoreFile)
 	case len(e.Path) > tree.MaxPath:
-		return fmt.Errorf("%.100s… has a path of more than %d bytes: name it in %s to leave it out", e.Path, tree.MaxPath, IgnoreFile)
+		return fmt.Errorf("%.100s… has a path of more than %d bytes: add it to %s to leave it out", e.Path, tree.MaxPath, IgnoreFile)
 	case e.Kind == tree.Omitted:
 		s.LeftOut = append(s.LeftOut, e.Path+": "+e.Reason)
 		return nil

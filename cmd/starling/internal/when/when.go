@@ -51,7 +51,7 @@ func Parse(typed string, now time.Time, to Direction) (time.Time, error) {
 		return at, nil
 	}
 	if m := ambiguous().FindStringSubmatch(text); m != nil {
-		return time.Time{}, fmt.Errorf("%q is ambiguous: countries differ in the order of day and month; write %s", typed, readings(m[1:]))
+		return time.Time{}, fmt.Errorf("%q is ambiguous: the day and month could be in either order; write %s", typed, readings(m[1:]))
 	}
 	if m := offset().FindStringSubmatch(text); m != nil {
 		from, ok := now, true

@@ -36,7 +36,7 @@ func TestTimesAreReadAsPeopleTypeThem(t *testing.T) {
 	}
 	for typed, want := range map[string]string{"3/12/2026": "write 2026-12-03 or 2026-03-12", "20/12/2026": "write 2026-12-20", "20-12-2026 18:00": "write 2026-12-20"} {
 		_, err = Parse(typed, now, Back)
-		assert.ErrorContains(t, err, "is ambiguous: countries differ in the order of day and month; "+want)
+		assert.ErrorContains(t, err, "is ambiguous: the day and month could be in either order; "+want)
 	}
 }
 
@@ -56,7 +56,7 @@ func TestAStartIsATimeOrAnInterval(t *testing.T) {
 		assert.Error(t, err, typed)
 	}
 	_, err := Interval("25/12/2026", now)
-	assert.ErrorContains(t, err, "countries differ in the order of day and month; write 2026-12-25")
+	assert.ErrorContains(t, err, "the day and month could be in either order; write 2026-12-25")
 }
 
 func TestDurationsAreReadAsTheyAreWritten(t *testing.T) {

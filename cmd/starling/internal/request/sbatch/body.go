@@ -46,13 +46,13 @@ func (j *job) commands() {
 		}
 	}
 	if len(missing) > 0 {
-		j.warn("calls %s, which a job doesn't have", strings.Join(missing, ", "))
+		j.warn("calls %s, which Starling jobs can't use", strings.Join(missing, ", "))
 	}
 }
 
 // checkDriver refuses the scripts of drivers that would lose track of their jobs, and wait forever or leave them running.
 func (j *job) checkDriver(n int, line string) {
-	const why = "it needs numbers as job ids, and more of Slurm's commands than sbatch; use %s instead"
+	const why = "it needs numeric job ids, and Slurm commands other than sbatch; use %s instead"
 	switch {
 	case !j.bySbatch:
 	case strings.Contains(line, " -m submitit.core._submit "):
@@ -101,9 +101,9 @@ func (j *job) inherited() {
 		switch first, own := assigned[name]; {
 		case !isSet || exported || known[name] || own && first < at[0] || provided().MatchString(name):
 		case j.bySbatch:
-			j.warn(`reads $%s, which is set here but isn't sent: add %[1]s to --export`, name)
+			j.warn(`reads $%s, which is set locally but isn't passed to the job: add %[1]s to --export`, name)
 		default:
-			j.warn(`reads $%s, which is set here but isn't sent: add --env %[1]s="$%[1]s"`, name)
+			j.warn(`reads $%s, which is set locally but isn't passed to the job: add --env %[1]s="$%[1]s"`, name)
 		}
 		known[name] = true
 	}

@@ -157,7 +157,7 @@ func (j *job) timeLimit() {
 	case !ok: // --for reads more forms, as 2h, and explains what it can't read
 		j.set("--for", &j.wish.For, cmp.Or(d.Value, "none"), d)
 	case limit == 0:
-		j.refuse(d, "every job has a time limit; give one here, or with --for")
+		j.refuse(d, "every job must have a time limit; give one here, or with --for")
 	default:
 		j.set("--for", &j.wish.For, fmt.Sprintf("%dm", limit), d)
 	}
@@ -226,7 +226,7 @@ func (j *job) dependency() {
 			flag, list = "--after-each", &j.wish.AfterEach
 		}
 		if !slices.Contains([]string{"afterok", "afterany", "aftercorr"}, kind) || strings.Contains(condition, "?") {
-			j.refuse(d, "a job can only wait until all the jobs that it names have ended: write afterok:JOB, afterany:JOB or aftercorr:JOB")
+			j.refuse(d, "this kind of dependency isn't supported: write afterok:JOB, afterany:JOB or aftercorr:JOB")
 			return
 		}
 		if slices.ContainsFunc(strings.Split(jobs, ":"), func(id string) bool { return strings.TrimSpace(id) == "" }) {
@@ -240,7 +240,7 @@ func (j *job) dependency() {
 func (j *job) hold() {
 	d, has := j.directives["hold"]
 	if j.wish.Hold = has; has && !j.bySbatch {
-		j.refuse(d, "only `starling sbatch` submits a held job")
+		j.refuse(d, "only `starling sbatch` can submit a held job")
 	}
 }
 
@@ -290,7 +290,7 @@ func beginning(value string, now time.Time) (time.Time, bool) {
 func (j *job) export() {
 	for entry := range strings.SplitSeq(j.directives["export"].Value, ",") {
 		if strings.EqualFold(entry, "ALL") {
-			j.Notes = append(j.Notes, "--export=ALL sends no variables here: name them, as in --export=NAME,OTHER")
+			j.Notes = append(j.Notes, "--export=ALL sends no variables in Starling: list the ones you need, as in --export=NAME,OTHER")
 		}
 		name, value, hasValue := strings.Cut(entry, "=")
 		if !hasValue {
@@ -327,7 +327,7 @@ func (j *job) getenv(name string) (string, bool) {
 func (j *job) container() {
 	j.launcher.contained = j.wish.Image != ""
 	if d, has := j.directives["container"]; has && j.wish.Image == "" {
-		j.refuse(d, "a bundle on your cluster can't be used; name a container image with --image")
+		j.refuse(d, "a container bundle on your cluster can't be used; name a container image with --image")
 	}
 }
 
@@ -342,7 +342,7 @@ func (j *job) directory() {
 	if j.wish.Site != nil { // only the job can tell whether the site has it
 		name, inside := j.sentFile(d.Value)
 		if !inside {
-			j.refuse(d, "it lies outside %s; name a subdirectory by a relative path", j.wish.Site.Name)
+			j.refuse(d, "it is outside %s; name a subdirectory by a relative path", j.wish.Site.Name)
 		}
 		j.wish.Chdir = filepath.Join(j.wish.Chdir, name)
 		j.launcher.directory = j.wish.Chdir
@@ -367,7 +367,7 @@ func (j *job) streams() {
 	if d, has := j.directives["input"]; has && d.Value != os.DevNull {
 		name, inside := j.sentFile(d.Value)
 		if !inside {
-			j.refuse(d, "the file lies outside the working directory; name it by a relative path")
+			j.refuse(d, "the file is outside the working directory; name it by a relative path")
 		}
 		j.launcher.input = name
 		j.wish.Reads = append(j.wish.Reads, name)
@@ -397,7 +397,7 @@ func (j *job) warnOfOneLog() {
 	}
 	for _, name := range []string{j.launcher.output, j.launcher.errors} {
 		if name != "" && !differsByRun(name) && filepath.Ext(name) != ".log" {
-			j.warn("has each run write its own %s, which fails a later step that inherits the directory: "+
+			j.warn("makes every run write to %s, so a later step that inherits the directory would fail: "+
 				"add %%a to the name, or end it with .log", name)
 			return
 		}

@@ -27,7 +27,7 @@ const (
 
 const (
 	noSubmission = "with this option, sbatch wouldn't run this script; remove the option"
-	noStaging    = "there are no burst buffers; stage data with --data and --output"
+	noStaging    = "burst buffers aren't supported; stage data with --data and --output"
 	noIdentity   = "a job can't run as another user or group"
 )
 
@@ -71,7 +71,7 @@ var options = []option{
 	{name: "gid", refusal: noIdentity},
 	{name: "gpus-per-socket", refusal: "sockets can't be booked; write the total with --gpus"},
 	{name: "help", short: 'h', value: noValue, refusal: noSubmission},
-	{name: "test-only", value: noValue, refusal: "`starling offers` gets offers without running anything"},
+	{name: "test-only", value: noValue, refusal: "use `starling offers` to get offers without running anything"},
 	{name: "tres-per-task", refusal: "write --cpus-per-task and --gpus-per-task instead"},
 	{name: "uid", refusal: noIdentity},
 	{name: "usage", value: noValue, refusal: noSubmission},

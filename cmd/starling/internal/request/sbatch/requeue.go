@@ -28,14 +28,14 @@ func (j *job) signal() {
 	}
 	found := signalValue().FindStringSubmatch(strings.ToUpper(d.Value))
 	if found == nil {
-		j.refuse(d, "write a signal and the seconds before the time limit, as B:USR1@120")
+		j.refuse(d, "write a signal and the number of seconds before the time limit, as in B:USR1@120")
 		return
 	}
 	notice, _ := strconv.Atoi(cmp.Or(found[4], "60"))
 	limit, _ := when.Duration(j.wish.For) // building the request reports an error
 	s := signal{name: found[2] + found[3], notice: notice, batch: strings.Contains(found[1], "B"), limit: int(limit.Seconds())}
 	if !s.batch && !strings.Contains(j.script, "srun") {
-		j.warn("has no srun, and %s reaches only the tasks of srun: B:%s signals the script", d, s.name)
+		j.warn("doesn't call srun, but %s signals only srun's tasks: use B:%s to signal the script itself", d, s.name)
 	}
 	j.launcher.signal = s
 }
@@ -68,11 +68,11 @@ func (j *job) requeue(directives []Directive) {
 	switch {
 	case !j.Requeue:
 	case j.wish.Steps:
-		j.warn("can't go on after its time limit: jobs with --machines or several nodes have no checkpoint")
+		j.warn("can't continue after its time limit: jobs with --machines or several nodes have no checkpoint")
 	case strings.Contains(j.script, "STARLING_CHECKPOINT"):
 	case j.wish.Site != nil:
-		j.warn("goes on after its time limit only if it writes something new to $STARLING_CHECKPOINT")
+		j.warn("can continue after its time limit only if it writes something new to $STARLING_CHECKPOINT")
 	default:
-		j.warn("goes on after its time limit only if it saves its state in $STARLING_CHECKPOINT: the working directory starts afresh")
+		j.warn("can continue after its time limit only if it saves its state in $STARLING_CHECKPOINT: the working directory starts afresh")
 	}
 }

@@ -46,7 +46,7 @@ func (j *job) countTasksAndGPUs() (gpus int64) {
 	d, has := j.first("gpus", "gpus-per-node", "gres", "gpus-per-task")
 	if gres, hasGres := j.directives["gres"]; hasGres {
 		if name, _, _ := strings.Cut(gres.Value, ":"); name != "gpu" && name != "none" || strings.Contains(gres.Value, ",") {
-			j.refuse(gres, "only GPUs of one model can be booked, and no other generic resources; for disk space use --storage")
+			j.refuse(gres, "only GPUs of one model can be booked; other generic resources aren't supported. For disk space use --storage")
 		}
 	}
 	value := d.Value
@@ -126,7 +126,7 @@ func (j *job) countNodes() {
 	}
 	if perNode > 0 && tasks > perNode*j.nodes {
 		if has && largest(strings.ReplaceAll(d.Value, "-", ":"), 0)*perNode < tasks {
-			j.refuse(d, "%d tasks need more nodes, with %d on each", tasks, perNode)
+			j.refuse(d, "%d tasks need more nodes than requested, at %d tasks per node", tasks, perNode)
 		}
 		j.nodes, d = (tasks+perNode-1)/perNode, j.directives["ntasks-per-node"]
 	}
@@ -195,7 +195,7 @@ func (j *job) memory(cores, gpus int64) {
 		case !ok || float64(size)*float64(per.times) > 1<<50:
 			j.refuse(d, "write a size as 4000, 500M or 30G")
 		case size == 0:
-			j.refuse(d, "all of a machine's memory can't be booked; give a size here, or with --memory")
+			j.refuse(d, "requesting all of a machine's memory isn't supported; give a size here, or with --memory")
 		case per.times == 0:
 			j.refuse(d, "the job has no GPUs; write --mem")
 		}

@@ -65,7 +65,7 @@ func TestWhatCannotBeHonouredIsRefused(t *testing.T) {
 		"-d singleton":                "write afterok:JOB",
 		"--mem=0":                     "all of a machine's memory",
 		"--mem=1G --mem-per-cpu=1G":   "only one of",
-		"-t UNLIMITED":                "every job has a time limit",
+		"-t UNLIMITED":                "every job must have a time limit",
 		"--gres=gpu:1,scratch:50":     "only GPUs",
 		"-c1\n#SBATCH hetjob":         "3: heterogeneous jobs",
 		"--hold":                      "only `starling sbatch`",

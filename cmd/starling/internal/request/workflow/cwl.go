@@ -40,7 +40,7 @@ func readFile(path string) ([]byte, error) {
 	defer file.Close()
 	body, err := io.ReadAll(io.LimitReader(file, mostRead+1))
 	if len(body) > mostRead {
-		return nil, fmt.Errorf("%s has more than %d MiB: that is too large for a workflow document", path, mostRead>>20)
+		return nil, fmt.Errorf("%s is over %d MiB, which is too large for a workflow document", path, mostRead>>20)
 	}
 	return body, err
 }
@@ -128,7 +128,7 @@ func (r *finder) link(name, path string, within []string) (err error) {
 	if member == "$schemas" { // engines only warn
 		return nil
 	}
-	return fmt.Errorf("%s names %s, which isn't there", path, name)
+	return fmt.Errorf("%s refers to %s, which doesn't exist", path, name)
 }
 
 // isStep reports whether members lead to a step, in a list or by its name.

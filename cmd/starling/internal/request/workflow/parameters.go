@@ -70,7 +70,7 @@ func (r *finder) parameters(file, language, workdir string) (*parameters, error)
 		p.paths = append(p.paths, mention{node, at})
 		err = r.addData(at)
 		if absent(err) {
-			return nil, fmt.Errorf("%s names %s, which isn't there", file, name)
+			return nil, fmt.Errorf("%s refers to %s, which doesn't exist", file, name)
 		}
 		if err != nil {
 			return nil, err

@@ -94,7 +94,7 @@ func (s Source) inspect(w *ivoa.Workflow, found *finder, file string, p *paramet
 	}
 	ignored, err := cwl.Inspect(w, cwl.Part{Value: found.documents[file], File: file}, cmp.Or(p, &parameters{}).values, found.load)
 	if len(ignored) > 0 {
-		s.Warn(fmt.Sprintf("%s: the workflow has no such inputs, and ignores %s", s.Parameters, strings.Join(ignored, ", ")))
+		s.Warn(fmt.Sprintf("%s: ignoring parameters that are not inputs of the workflow: %s", s.Parameters, strings.Join(ignored, ", ")))
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", cmp.Or(s.Parameters, "without --params"), err)
@@ -182,7 +182,7 @@ func (f files) root(language, workdir, file string) (string, error) {
 	}
 	for path := range f {
 		if !within(path, workdir) {
-			return "", fmt.Errorf("%s lies outside of this directory, where Starling looks for the workflow's files; change to a directory that contains them all", path)
+			return "", fmt.Errorf("%s is outside the current directory, where Starling looks for the workflow's files; change to a directory that contains them all", path)
 		}
 	}
 	return workdir, nil

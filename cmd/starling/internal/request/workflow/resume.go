@@ -38,7 +38,7 @@ func (e *Earlier) addSteps(language string, places map[string]string) error {
 	}
 	steps := filepath.Join(e.Dir, finishedSteps)
 	if _, err := os.Stat(steps); err != nil {
-		return errors.New("the earlier run has kept no steps for a changed workflow: leave out -f, or --resume")
+		return errors.New("the earlier run saved no steps that a changed workflow could reuse: omit either -f or --resume")
 	}
 	places[finishedSteps] = steps
 	return nil

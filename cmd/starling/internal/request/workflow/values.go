@@ -27,7 +27,7 @@ func (c *converter) value(node *yaml.Node) (any, error) {
 	c.depth++
 	defer func() { c.depth-- }()
 	if c.values > maxValues || c.depth > maxDepth {
-		return nil, fmt.Errorf("line %d: the values are too many, or nested too deeply", node.Line)
+		return nil, fmt.Errorf("line %d: there are too many values, or they are nested too deeply", node.Line)
 	}
 	switch node = resolve(node); node.Kind {
 	case yaml.SequenceNode:

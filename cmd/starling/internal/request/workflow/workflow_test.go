@@ -141,8 +141,8 @@ func TestWhatIsMissingIsNamed(t *testing.T) {
 		"d/Snakefile": `include: "../c.cwl"`,
 	})
 	for _, c := range []struct{ file, parameters, why string }{
-		{"a.cwl", "", "a.cwl names b.cwl, which isn't there"},
-		{"c.cwl", "in.yaml", "in.yaml names gone.csv, which isn't there"},
+		{"a.cwl", "", "a.cwl refers to b.cwl, which doesn't exist"},
+		{"c.cwl", "in.yaml", "in.yaml refers to gone.csv, which doesn't exist"},
 		{"c.cwl", "list.yaml", "list.yaml has no parameters"},
 		{"c.cwl", "bad.yaml", "bad.yaml: yaml"},
 		{"gone.cwl", "", "gone.cwl: no such file"},
@@ -152,7 +152,7 @@ func TestWhatIsMissingIsNamed(t *testing.T) {
 	}
 	t.Chdir("d")
 	_, _, err := readHere(t, "Snakefile", "")
-	assert.ErrorContains(t, err, "c.cwl lies outside of this directory")
+	assert.ErrorContains(t, err, "c.cwl is outside the current directory")
 }
 
 func TestAWorkflowMayBeAtAURL(t *testing.T) {
