@@ -180,7 +180,7 @@ func TestFilesThatWereNeverSentAreSpokenOf(t *testing.T) {
 		}
 		answer, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), done)
 		require.NoError(t, err)
-		const want = "files that can't be read here, since they have no location and were not sent with this role and checksum before the completion: 1, as forgotten"
+		const want = "files that can't be read here, since they have no location and were not sent with this role and checksum before the completion: 1, such as forgotten"
 		assert.Equal(t, []string{want}, answer.Messages)
 		assert.Equal(t, accounting.Completed, answer.Phase)
 		again, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), done)
@@ -206,7 +206,7 @@ func TestAFileIsWholeByTheChecksumOfTheCompletion(t *testing.T) {
 		answer, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), done)
 		require.NoError(t, err)
 		require.Len(t, answer.Messages, 1)
-		assert.Contains(t, answer.Messages[0], ": 1, as broken")
+		assert.Contains(t, answer.Messages[0], ": 1, such as broken")
 		content, _, err := w.Sessions.OpenFile(context.Background(), alice, id(t, s), "good")
 		assert.Equal(t, "all of it", contentOf(t, content, err))
 	})

@@ -107,7 +107,7 @@ func TestStorageThatCanNotBeKeptIsANo(t *testing.T) {
 	}
 	no("test has no executor that runs process and keeps storage after the job ends", storing(1, hour))
 	w.withKept()
-	no("available of storage results reaches P364DT23H59M beyond the job's end: this site keeps storage for P90D at most", storing(1, year))
+	no("available of storage results extends P364DT23H59M beyond the job's end: this site keeps storage for P90D at most", storing(1, year))
 	no("duration of available of storage results is -PT1H: it must be more than 0", storing(1, ivoa.StartDuration{Duration: "-PT1H"}))
 	no("storage results outlives the job, so exactly one volume must mount it; 0 volumes do", storing(1, hour), func(r *ivoa.ExecutionRequest) {
 		r.Compute.Mounted().Volumes = nil

@@ -67,7 +67,7 @@ where users.yaml lists who can log in:
 	flags.StringVar(&f.url, "url", "", `URL of the issuer, also its name in tokens (iss) (default: from --listen)`)
 	flags.StringVar(&f.profile, "profile", string(issuer.ProfileWLCG), "the format in which tokens list a user's groups: wlcg or iam")
 	flags.StringVar(&f.imitate, "imitate", "", "imitate the logins, tokens and token exchanges of a real issuer: iam (INDIGO IAM) or keycloak")
-	flags.StringVar(&f.algorithm, "key", "es256", "algorithm of the first key: es256, rs256 or eddsa")
+	flags.StringVar(&f.algorithm, "key", "es256", "algorithm of the token-signing key created at the first start: es256, rs256 or eddsa")
 	flags.StringVar(&f.certificate, "tls-cert", "", "TLS certificate, PEM")
 	flags.StringVar(&f.key, "tls-key", "", "key of the TLS certificate, PEM")
 	flags.StringVar(&f.users, "users", "", "file that lists the users (default: accept any name)")

@@ -25,7 +25,8 @@ starling rm -r session:JOB deletes all results of a job that has ended. The job'
 history and provenance stay.
 
 starling rm refuses to remove files that a waiting or running job needs, even with -f.
-This includes the results of an array that are being reused by a new array from starling rerun --failed.
+For example, starling rerun
+--failed needs the results of the original array.
 
 Warning: once the new array has completed, deleting its results also deletes the original array's results.` + placesHelp,
 		Example: `  starling rm home:table.csv

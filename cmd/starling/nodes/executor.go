@@ -40,7 +40,7 @@ func NewExecutor(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "executor --backend " + strings.Join(daemon.Backends(), "|"),
 		Short: "Run a node's jobs on this machine",
-		Long: `Run jobs of a node (--node) on this machine, until Ctrl-C. The executor asks the node
+		Long: `Fetch jobs from the node given by --node, and run them on this machine until Ctrl-C. The executor asks the node
 for work. The node never connects to the executor, so this machine can be behind a
 firewall. The executor needs a token with the role executor, from --token-file or
 STARLING_TOKEN. The executor reads the token file again when the node no longer accepts

@@ -11,9 +11,8 @@ func newFinalise(a *cli.App) *cobra.Command {
 		Use:     "finalise",
 		Aliases: []string{"finalize"},
 		Short:   "Finalise an upgrade: turn on new features, and rule out a downgrade",
-		Long: `Finalise the upgrade of the federation. Until you finalise, each node can go
-back to the previous release, and features that need new kinds of records are
-turned off.
+		Long: `Finalise the upgrade of the federation. Until you finalise, you can downgrade any node to the previous release. New features whose data
+that release can't read stay off until then.
 
 Run this command once, at any node, as an operator, when all nodes have the new program
 and work well. Finalising can't be undone, so make a backup first (starling backup

@@ -107,7 +107,7 @@ func NewEnrol(a *cli.App) *cobra.Command {
 	var name, parent string
 	cmd := &cobra.Command{
 		Use:   "enrol OWNER",
-		Short: "Name a proposal or programme, and set its parent",
+		Short: "Label a proposal or programme, and set its programme or TAG",
 		Long: `Set the name and the parent of OWNER, such as a proposal or a programme. The parent
 is a programme or a time allocation group (TAG). This command is for operators and
 accountants. A TAG contains programmes, and a

@@ -100,7 +100,7 @@ func onlyConnector(session *ivoa.Session) (string, error) {
 	case len(open) == 1:
 		return open[0], nil
 	case len(open) > 1:
-		return "", fmt.Errorf("job %s has several connectors; name one: %s", session.UUID(), strings.Join(open, ", "))
+		return "", fmt.Errorf("job %s serves several pages or ports; name one: %s", session.UUID(), strings.Join(open, ", "))
 	case len(all) > 0:
 		return "", fmt.Errorf("job %s is %s, and none of its connectors can be opened in a browser: %s", session.UUID(), session.Phase, strings.Join(all, ", "))
 	}

@@ -131,7 +131,7 @@ warning names the site.`,
 	f.Var(a.Time(&filter.Since, when.Back), "since", "only jobs created at or after this time: 2026-12-20, yesterday, 24h")
 	f.Var(a.Time(&filter.Until, when.Back), "until", "only jobs created before this time")
 	f.StringVar(&filter.PartOf, "part-of", "", "only the runs of this array, or the steps of this workflow")
-	f.BoolVar(&filter.Here, "here", false, "only jobs at the node that you ask")
+	f.BoolVar(&filter.Here, "here", false, "only jobs at the site you are connected to (--node)")
 	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on each page of the list")
 	f.BoolVar(&everything, "all", false, "also list offers that were not accepted")
 	f.BoolVar(&queue, "all-users", false, "list the waiting and running jobs of all users (for operators)")

@@ -150,7 +150,7 @@ func checkRegistration(r despatch.Registration) error {
 		return invalid("/live", "list at most %d directories, by their absolute paths", maxKinds)
 	}
 	if len(r.InPlace) > 0 && !slices.Contains(r.Kinds, despatch.KindListing) {
-		return invalid("/inPlace", "an executor that reads data in place needs the kind %s", despatch.KindListing)
+		return invalid("/inPlace", "an executor that reads data in place must also list %s among its kinds", despatch.KindListing)
 	}
 	if len(r.Images) > maxKinds {
 		return invalid("/images", "%d patterns; at most %d", len(r.Images), maxKinds)

@@ -128,7 +128,7 @@ func overLimit(pod *kube.Pod) bool {
 }
 
 func outOfStorage(order *batch.Job, pod *kube.Pod) *despatch.Completion {
-	return work.Failure(executor.CodeSpace, false, fmt.Errorf("the job used more than its %d GiB of storage; book more: %s", order.Storage()>>30, pod.Status.Message))
+	return work.Failure(executor.CodeSpace, false, fmt.Errorf("the job used more than its %d GiB of storage; book more with --storage (Kubernetes said: %s)", order.Storage()>>30, pod.Status.Message))
 }
 
 // interrupted reports whether a pod's deletion ended its program, which may have saved its state and exited with 0.

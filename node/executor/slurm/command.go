@@ -43,7 +43,7 @@ func (s *System) run(ctx context.Context, stdin, name string, args ...string) (s
 }
 
 // errNoTurn says that a command wasn't run.
-var errNoTurn = errors.New("too many calls are waiting for Slurm (executor.slurm.callsPerMinute)")
+var errNoTurn = errors.New("too many Slurm commands are queued behind Starling's rate limit (executor.slurm.callsPerMinute)")
 
 // exec runs a command at once. It gets nothing of this process's environment but what Slurm
 // needs: jobs inherit it, and there may be secrets.

@@ -183,7 +183,7 @@ func (q *Request) workAtSite(ctx context.Context, a *cli.App) error {
 	start, w := place.Place{Stored: at}, q.Wish
 	switch f, err := q.site.client.Stat(ctx, at); { // the answer to the request explains any other error
 	case client.NoSuchFile(err) && q.site.below != "":
-		q.warn(a, "%s doesn't exist yet, and the job can't start without it: `starling cp -r` copies the directory there", start)
+		q.warn(a, "%s doesn't exist yet, and the job can't start without it: upload it with `starling cp -r`", start)
 	case client.NoSuchFile(err) && len(slices.Concat(w.After, w.AfterAny, w.AfterEach)) > 0:
 		q.warn(a, "%s doesn't exist yet: unless an earlier job creates it, this job starts in a new, empty directory", start)
 	case client.NoSuchFile(err):

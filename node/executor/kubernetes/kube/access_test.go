@@ -129,7 +129,7 @@ users:
 	certificate, key := pair(t)
 	access, err := FromFile(file("certificate-authority: ca.pem", "client-certificate-data: "+certificate+", client-key-data: "+key))
 	require.NoError(t, err)
-	assert.ErrorContains(t, ask(t, access), "says 401")
+	assert.ErrorContains(t, ask(t, access), "returned 401")
 	assert.Equal(t, 1, int(certificates.Load()))
 
 	for want, path := range map[string]func() string{
