@@ -28,7 +28,7 @@ starling rm refuses to remove files that a waiting or running job needs, even wi
 For example, starling rerun
 --failed needs the results of the original array.
 
-Warning: once the new array has completed, deleting its results also deletes the original array's results.` + placesHelp,
+Warning: once such a rerun has completed, deleting its results also deletes the original array's results.` + placesHelp,
 		Example: `  starling rm home:table.csv
   starling rm -r proposal:old-results 'home:*.log'
   starling rm -r session:counts`,

@@ -178,7 +178,7 @@ func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel, line *dis
 
 // TooLarge says that a file is too large to be sent.
 func TooLarge(label string, size, most int64) error {
-	return fmt.Errorf("%s is %s, but this node accepts at most %s per file. Put it where sites can fetch it, and name its URL with --data",
+	return fmt.Errorf("%s has %s, but this node accepts at most %s per file. Put it where sites can fetch it, and name its URL with --data",
 		label, display.Size(size), display.Size(most))
 }
 
