@@ -121,7 +121,7 @@ var rows = []row{
 		job=$(submit --for 2m -- sh -c "echo begun; sleep $LONG"); prints $job begun; starling extend $job 5m; starling wait $job`},
 	{name: "no more time than Slurm gives", only: "slurm", script: `
 		job=$(submit --for 5m -- sh -c 'echo begun; sleep 600'); prints $job begun
-		refused "stays 5m: the batch system refuses" starling extend $job 1h; says '"duration": ?"PT5M"' starling jobs -o json $job; starling cancel $job`},
+		refused "stays 5m: the batch system refused" starling extend $job 1h; says '"duration": ?"PT5M"' starling jobs -o json $job; starling cancel $job`},
 	{name: "more time while the data arrive", only: "slurm", script: `
 		job=$(submit --for 5m --data $SLOW/table -- sh -c 'echo begun; sleep 600'); await phase $job PREPARING; starling extend $job 1h
 		prints $job begun; says "$job[^ ]* 1:07:00" squeue -h -o '%j %l'; starling cancel $job`},

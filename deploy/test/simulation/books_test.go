@@ -240,7 +240,7 @@ func TestPromise4ASoftLimitCountsWhereItsProposalHasTwoPeriods(t *testing.T) {
 		f.a.do(alice, "run --for 5m -- sim fit 10s")
 		f.settle()
 		assert.NotEqual(t, "0", list[struct{ Charged string }](f.a, operator, "/budgets?owner=programme:g&period=2026&resource=core-seconds", "budgets")[0].Charged)
-		assert.Contains(t, f.a.try(alice, "run --for 2h -- sim fit 10s").err, "programme:g doesn't count")
+		assert.Contains(t, f.a.try(alice, "run --for 2h -- sim fit 10s").err, "doesn't count against programme:g")
 	})
 }
 

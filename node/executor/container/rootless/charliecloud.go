@@ -58,7 +58,7 @@ func (charliecloud) obtain(c *Container, location string) (string, error) {
 
 func (charliecloud) command(c *Container, image string) (argv, environment []string, err error) {
 	if c.Offline {
-		return nil, nil, errors.New("Charliecloud can't isolate containers from the network, but this site requires that (executor.process.network)")
+		return nil, nil, errors.New("this site requires containers without a network, which Charliecloud can't provide (executor.process.network)")
 	}
 	root, err := os.OpenRoot(unpacked(image))
 	if err != nil {
