@@ -70,7 +70,7 @@ func TestActionsThatCannotBeHandedOverAreObjections(t *testing.T) {
 		"an action must be an object":      `[1]`,
 		"kind must be text":                `{"kind":7}`,
 		"is reserved for the broker's own": `{"kind":"run"}`,
-		"nested 17 levels deep":                   deep,
+		"nested 17 levels deep":            deep,
 		"bytes; the limit is 65536":        `{"a":"` + strings.Repeat("x", parse.MaxActionBytes) + `"}`,
 		"kind has 201 bytes":               `{"kind":"` + strings.Repeat("x", 201) + `"}`,
 	} {
