@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/go-json-experiment/json"
 	"golang.org/x/sys/unix"
@@ -35,8 +36,25 @@ func (podman) obtain(c *Container, location string) (string, error) {
 	return name, err
 }
 
-func (podman) command(c *Container, image string) (argv, environment []string, err error) {
-	own, err := say("podman", "image", "inspect", "--format={{.Digest}}{{range .RepoDigests}} {{.}}{{end}}{{println}}{{json .Config}}", image)
+// Podman lists an image that another job is pulling shortly before it has stored the image's manifest.
+const (
+	maxInspections = 40
+	inspectAgain   = 250 * time.Millisecond
+)
+
+// inspect returns a line with an image's digests, and then its configuration.
+func (podman) inspect(image string) (string, error) {
+	for try := 1; ; try++ {
+		described, err := say("podman", "image", "inspect", "--format={{.Digest}}{{range .RepoDigests}} {{.}}{{end}}{{println}}{{json .Config}}", image)
+		if err == nil || try == maxInspections || !strings.Contains(err.Error(), "locating item named") {
+			return described, err
+		}
+		time.Sleep(inspectAgain)
+	}
+}
+
+func (p podman) command(c *Container, image string) (argv, environment []string, err error) {
+	own, err := p.inspect(image)
 	if err != nil {
 		return nil, nil, err
 	}
