@@ -69,7 +69,8 @@ func (q *search) findArchives(ctx context.Context, room int) map[string]*crate.A
 	return all
 }
 
-const atLimit = "the crate has reached its size limit"
+// atLimit is compared with the text that other sites send, so it must be the same in all releases.
+const atLimit = "the crate is at its limit"
 
 func sizeOf(archive *crate.Archive) (size int) {
 	if archive != nil {

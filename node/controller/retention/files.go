@@ -98,7 +98,7 @@ func (svc *Service) OpenArchive(ctx context.Context, caller identity.Caller, per
 	}
 	i := slices.IndexFunc(list, func(a wire.Archive) bool { return a.Period == period && a.Part == part })
 	if i < 0 || name != archive.AttemptsFile && name != archive.ManifestFile {
-		return nil, problem.New(problem.CodeNotFound, "there is no such file in any archive")
+		return nil, problem.New(problem.CodeNotFound, "there is no such archive file")
 	}
 	a := list[i]
 	if a.Directory == "" {
