@@ -72,7 +72,8 @@ func (s loneSite) answers(q siteQuestion, want string) {
 
 func TestANodeWithoutExecutorsIsNeitherHealthyNorFull(t *testing.T) {
 	s := startLoneSite(t, "--executors", "")
-	s.answers(isItWell(), "Node lone needs attention: no executor is connected")
+	s.answers(isItWell(), "Node lone needs attention: no executor is connected, so nothing can run "+
+		"(starling executors lists the lost ones). Start an executor.")
 	s.answers(howFullIsIt(), "Site lone can't run jobs: no executor is connected.")
 	assert.NotContains(t, browser.Find[string](t, s.tab, `document.querySelector(".sites").innerText`), "full")
 	assert.Equal(t, "the node at "+s.URL+" takes work", s.exits(0, "health"), "scripts read this")
