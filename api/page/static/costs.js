@@ -2,30 +2,43 @@
 
 import { ask, get } from "./api.js";
 import { act, bar, choice, el, fill, saveAs, show, table } from "./dom.js";
-import { amount, at, many } from "./words.js";
+import { amount, at, many, priced } from "./words.js";
 
-const money = (lines) => lines?.find((l) => (l.resource ?? l.name) === "monetary");
+// addMoney adds one field of the monetary lines to a map that has a total for each currency.
+function addMoney(totals, lines, field) {
+  for (const line of lines ?? []) {
+    if ((line.resource ?? line.name) === "monetary" && Number(line[field]))
+      totals.set(line.unit, (totals.get(line.unit) ?? 0) + Number(line[field]));
+  }
+  return totals;
+}
+
+const totalIn = (totals, unit) => totals.get(unit) ?? 0;
+
+const moneyText = (totals, unitOfZero = "") => [...totals].sort().map(([unit, value]) => priced({ unit, value }))
+  .join(" + ") || `0 ${unitOfZero}`;
 
 // sums adds up what was charged, by one of month, node and proposal.
 function sums(charges, by, named) {
   const all = new Map();
   for (const c of charges) {
-    const sum = all.get(c[by] ?? "") ?? { name: named(c[by]), value: 0, attempts: 0 };
-    sum.value += Number(money(c.charges)?.amount ?? 0);
+    const sum = all.get(c[by] ?? "") ?? { name: named(c[by]), charged: new Map(), attempts: 0 };
+    addMoney(sum.charged, c.charges, "amount");
     sum.attempts += c.attempts;
     all.set(c[by] ?? "", sum);
   }
   return [...all.values()];
 }
 
+// bars lists sums. It draws them only if all have one currency, which is then the unit.
 const bars = (title, all, unit) => {
-  const most = Math.max(...all.map((s) => s.value), 0);
+  const most = Math.max(...all.map((s) => totalIn(s.charged, unit)), 0);
   return el("section", { class: "card" }, el("h2", {}, title),
     all.length === 0 ? el("p", { class: "soft" }, "Nothing yet.")
     : el("dl", { class: "bars" },
       all.map((s) => el("div", {}, el("dt", {}, s.name),
-        el("dd", {}, bar(most ? s.value / most : 0, `${amount(s.value)} ${unit}`),
-          ` ${amount(s.value)} ${unit}`,
+        el("dd", {}, unit && bar(most ? totalIn(s.charged, unit) / most : 0, moneyText(s.charged, unit)),
+          ` ${moneyText(s.charged, unit)}`,
           el("span", { class: "soft" }, ` ${many(s.attempts, "attempt")}`))))));
 };
 
@@ -53,42 +66,46 @@ function budget(b) {
 // addJob counts a job of a statement in its own row, or in the row of its array or workflow.
 function addJob(rows, job) {
   const id = job.parent ?? job.session,
-    row = rows.get(id) ?? { id, phases: {}, ended: "", charged: 0, held: 0 },
-    phase = job.phase?.toLowerCase() ?? "active",
-    line = money(job.lines);
+    row = rows.get(id) ?? { id, phases: {}, ended: "", charged: new Map(), held: new Map() },
+    phase = job.phase?.toLowerCase() ?? "active";
   row.name ||= job.parentName || job.name;
-  row.unit ||= line?.unit;
   row.hasParts ||= Boolean(job.parent);
   row.phases[phase] = (row.phases[phase] ?? 0) + 1;
   if (job.ended > row.ended) row.ended = job.ended;
-  row.charged += Number(line?.charged ?? 0);
-  row.held += Number(line?.held ?? 0);
+  addMoney(row.charged, job.lines, "charged");
+  addMoney(row.held, job.lines, "held");
   rows.set(id, row);
 }
 
 function jobRow(row, unit) {
   const phases = Object.entries(row.phases).map(([phase, n]) => (row.hasParts ? many(n, phase, phase) : phase)),
-    otherUnit = row.unit && row.unit !== unit ? ` ${row.unit}` : "";
+    text = (totals) => (unit ? amount(totalIn(totals, unit)) : moneyText(totals));
   return [
     el("a", { href: `#session/${row.id}` }, row.name || row.id.slice(0, 13)), phases.join(", "),
-    row.phases.active ? "" : at(row.ended), amount(row.charged) + otherUnit,
-    row.held > 0 ? amount(row.held) + otherUnit : ""
+    row.phases.active ? "" : at(row.ended), text(row.charged), row.held.size > 0 ? text(row.held) : ""
   ];
 }
 
 const maxRows = 200;
+
+// dearerFirst compares two totals by one currency after the other.
+const dearerFirst = (a, b) => [...a.keys(), ...b.keys()].sort()
+  .reduce((order, unit) => order || totalIn(b, unit) - totalIn(a, unit), 0);
 
 // listJobs reads all pages of a statement, since the most expensive job may be on the last page.
 async function listJobs(into, statement, unit, signal) {
   const rows = new Map();
   for (let page = statement; page && into.isConnected; page = page.next && await get(page.next, { signal }))
     page.sessions?.forEach((job) => addJob(rows, job));
-  const sorted = [...rows.values()].reverse().sort((a, b) => b.charged - a.charged || b.held - a.held);
+  const sorted = [...rows.values()].reverse()
+    .sort((a, b) => dearerFirst(a.charged, b.charged) || dearerFirst(a.held, b.held));
   fill(into,
     table(["Job", "Last attempt", "Ended", unit ? `#Charged (${unit})` : "#Charged", "#Held"],
       sorted.slice(0, maxRows).map((row) => jobRow(row, unit)), "None yet.", "records"),
     sorted.length > maxRows &&
-    el("p", { class: "soft" }, `These are the ${maxRows} most expensive jobs. The CSV file lists all jobs.`));
+    el("p", { class: "soft" },
+      `These are the ${unit ? `${maxRows} most expensive` : `first ${maxRows}`} jobs. The CSV file lists all jobs.`)
+  );
 }
 
 export async function save(path, name) {
@@ -112,13 +129,15 @@ export async function draw(signal, who) {
       get(`/charges?since=${since}&${whose}`, { signal }), get(`/budgets?limited=true&${whose}`, { signal }),
       owner ? get(`/statements?limit=1000&parents=true&${whose}`, { signal }) : {}
     ]);
-    const unit = money(charges.flatMap((c) => c.charges ?? []))?.unit ?? money(statement.totals)?.unit ?? "",
-      total = charges.reduce((sum, c) => sum + Number(money(c.charges)?.amount ?? 0), 0);
-    const held = Number(money(statement.totals)?.held ?? 0),
+    const total = addMoney(new Map(), charges.flatMap((c) => c.charges ?? []), "amount"),
+      held = addMoney(new Map(), statement.totals, "held"),
+      ofStatement = (statement.totals ?? []).filter((line) => line.resource === "monetary"),
+      units = [...new Set([...total.keys(), ...ofStatement.map((line) => line.unit)])],
+      unit = units.length === 1 ? units[0] : "",
       jobs = el("section", { class: "card" }, el("p", { class: "soft" }, "Adding up the jobs…"));
     fill(its,
-      el("p", { class: "lead" }, `Charged: ${amount(total)} ${unit} in the last twelve months`,
-        held > 0 && `, and ${amount(held)} ${unit} are held for unfinished jobs`, "."),
+      el("p", { class: "lead" }, `Charged: ${moneyText(total, unit)} in the last twelve months`,
+        held.size > 0 && `, and ${moneyText(held)} are held for unfinished jobs`, "."),
       budgets.length > 0 && el("div", { class: "cards" }, budgets.map(budget)),
       el("div", { class: "cards" }, bars("By month", sums(charges, "month", month), unit),
         bars("By site", sums(charges, "node", (n) => n), unit),

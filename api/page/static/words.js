@@ -53,7 +53,7 @@ export function size(bytes) {
 }
 
 const significant = new Intl.NumberFormat(undefined, { maximumSignificantDigits: 3 });
-export const amount = (value) => significant.format(Number(value));
+export const amount = (value) => (value >= 1000 ? Math.round(value).toLocaleString() : significant.format(+value));
 export const percent = (share) => `${Math.round(100 * share)}\u00a0%`;
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 export const many = (count, one, more = `${one}s`) => `${count.toLocaleString()} ${count === 1 ? one : more}`;

@@ -1,0 +1,37 @@
+package page
+
+import (
+	"fmt"
+	"net/http"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"starling/deploy/test/browser"
+)
+
+func TestCostsKeepCurrenciesApart(t *testing.T) {
+	answers := map[string]string{
+		"/":        `{"node": "a", "user": "alice"}`,
+		"/budgets": `{"budgets": []}`,
+		"/charges": `{"charges": [
+			{"month": "2026-12", "node": "a", "attempts": 1, "charges": [{"name": "monetary", "amount": "2", "unit": "EUR"}]},
+			{"month": "2026-12", "node": "b", "attempts": 2, "charges": [
+				{"name": "monetary", "amount": "3", "unit": "EUR"}, {"name": "monetary", "amount": "12345", "unit": "JPY"}]}]}`,
+		"/statements": `{
+			"totals": [{"resource": "monetary", "unit": "EUR", "held": "1"}, {"resource": "monetary", "unit": "JPY", "held": "70"}],
+			"sessions": [
+				{"session": "1", "parent": "scan", "lines": [{"resource": "monetary", "unit": "EUR", "charged": "2", "held": "1"}]},
+				{"session": "2", "parent": "scan", "lines": [{"resource": "monetary", "unit": "JPY", "charged": "12345", "held": "70"}]},
+				{"session": "3", "lines": [{"resource": "monetary", "unit": "EUR", "charged": "3"}]}]}`,
+	}
+	tab := openFake(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, answers[r.URL.Path]) }), "costs")
+	tab.See(t, until(says("td a", "scan")))
+	shown := func(selector string) []string {
+		return browser.Find[[]string](t, tab, fmt.Sprintf(`[...document.querySelectorAll(%q)].map(e => e.textContent.trim())`, selector))
+	}
+	assert.Equal(t, []string{"Charged: 5 EUR + 12,345 JPY in the last twelve months, and 1 EUR + 70 JPY are held for unfinished jobs."}, shown(".lead"))
+	const all = "5 EUR + 12,345 JPY 3 attempts"
+	assert.Equal(t, []string{all, "2 EUR 1 attempt", "3 EUR + 12,345 JPY 2 attempts", all}, shown(".bars dd"))
+	assert.Equal(t, []string{"3 EUR", "", "2 EUR + 12,345 JPY", "1 EUR + 70 JPY"}, shown("td.number"))
+}
