@@ -15,6 +15,7 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/place"
+	"starling/federation/identity"
 )
 
 // removeResults deletes all results of the job that session:JOB names, with those of its runs or steps.
@@ -35,6 +36,9 @@ func removeResults(
 	if err != nil || job.ID == "" {
 		return failedAt(p, cmp.Or(err, errors.New("there is no such job; `starling jobs` lists yours")))
 	}
+	if err := checkNewest(ctx, c, job); err != nil {
+		return failedAt(p, err)
+	}
 	a.SayWhich(job)
 	session, err := c.Session(ctx, job.ID)
 	if err != nil {
@@ -51,6 +55,36 @@ func removeResults(
 		cli.Say(a.Err, "deleted %s", display.Size(r.freed))
 	}
 	return errors.Join(r.failed...)
+}
+
+// checkNewest fails if a name has led to an older job because the site of the newest doesn't answer. Lists lack
+// that site's jobs, but the history has them.
+func checkNewest(ctx context.Context, c *client.Client, job client.Found) error {
+	for _, m := range job.Missing {
+		if m.Level != ivoa.LevelWarn { // that site doesn't serve this user
+			continue
+		}
+		who, err := c.Whoami(ctx)
+		if err != nil {
+			return err
+		}
+		filter := client.HistoryFilter{User: who.User, At: m.Values["site"]}
+		id, err := identity.ParseUUID(job.ID)
+		if err == nil { // else it is a run that has never started
+			filter.Since = time.UnixMilli(id.Milliseconds())
+		}
+		list, err := c.History(ctx, filter, true)
+		if err != nil {
+			return err
+		}
+		for _, attempt := range list.History {
+			if attempt.Name == job.Name && string(attempt.Session) > job.ID {
+				return fmt.Errorf("nothing was deleted: a newer job of this name is at %s, which doesn't answer; "+
+					"try again later, or write session:%s if you mean the older job", attempt.Node, job.ID)
+			}
+		}
+	}
+	return nil
 }
 
 type resultRemover struct {

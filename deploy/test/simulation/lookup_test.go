@@ -169,3 +169,16 @@ func TestPromise9ACommandOutwaitsItsNodeToHearWhichSiteIsSilent(t *testing.T) {
 		assert.Contains(t, f.a.try(alice, "sessions %s", id).err, "belongs to b")
 	}, func(c *config.Config) { c.Federation.Network = "wan" })
 }
+
+func TestRmSparesAnOlderJobWhileTheNewestOfItsNameIsUnreachable(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.await(alice, f.a.submit(alice, "--site a --name only -- sim only 1s"), "COMPLETED")
+		for _, s := range []*site{f.a, f.b} {
+			s.await(alice, s.submit(alice, "--site %s --name fit -- sim fit 1s", s.name), "COMPLETED")
+		}
+		f.a.await(alice, f.a.submit(alice, "--site a -- sim other 1s"), "COMPLETED")
+		f.b.powerOff()
+		assert.Contains(t, f.a.try(alice, "rm -r session:fit").err, "nothing was deleted")
+		f.a.do(alice, "rm -r session:only")
+	})
+}
