@@ -311,7 +311,7 @@ def _accept(offers: Table[Offer], pick: str) -> Job:
         if pick == "earliest":
             return min(offers, key=lambda offer: offer.start.timestamp() if offer.start else 0).accept()
         if pick == "cheapest":
-            return min(offers, key=lambda offer: offer.cost).accept()
+            return _cheapest(offers).accept()
         number = 1 if pick == "best" else int(pick)
         if number > len(offers):
             raise Error(f"pick: there is no offer {number}, only {len(offers)}")
@@ -319,6 +319,23 @@ def _accept(offers: Table[Offer], pick: str) -> Job:
     except Error:
         _reject(offers)
         raise
+
+
+def _cheapest(offers: Table[Offer]) -> Offer:
+    best = min(offers, key=lambda offer: _charge(offer)[0])
+    if best.cost and len({currency for _, currency in map(_charge, offers)}) > 1:
+        warn("pick: the offers are in different currencies, so the lowest price may not be the cheapest; "
+             "use site to compare only sites with the same currency")
+    return best
+
+
+def _charge(offer: Offer) -> tuple[float, str]:
+    """Return the amount and the currency that an offer charges its payer, after any conversion."""
+    for message in offer.document["meta"].get("messages", []):
+        values = message.get("values", {})
+        if message.get("kind") == "urn:starling:message:exchange" and {"amount", "unit"} <= values.keys():
+            return float(values["amount"]), values["unit"]
+    return offer.cost, offer.currency
 
 
 def _reject(offers: Table[Offer]) -> None:

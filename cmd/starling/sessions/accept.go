@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -39,7 +41,7 @@ set are rejected.`,
 			}
 			session, err := c.SetPhase(cmd.Context(), id, ivoa.SessionAccepted)
 			if client.NotFound(err) {
-				session, err = acceptOf(cmd.Context(), c, id, cmp.Or(pick, "1"))
+				session, err = acceptOf(cmd.Context(), a, c, id, cmp.Or(pick, "1"))
 			}
 			if err != nil {
 				return err
@@ -68,7 +70,7 @@ func offered(a *cli.App, ctx context.Context, c *client.Client, typed string) (s
 }
 
 // acceptOf accepts one offer of a set.
-func acceptOf(ctx context.Context, c *client.Client, id, pick string) (*ivoa.Session, error) {
+func acceptOf(ctx context.Context, a *cli.App, c *client.Client, id, pick string) (*ivoa.Session, error) {
 	set, err := c.OfferSet(ctx, id)
 	if client.NotFound(err) {
 		return nil, fmt.Errorf("%s is not the id of any of your offers or offer sets", id)
@@ -76,7 +78,7 @@ func acceptOf(ctx context.Context, c *client.Client, id, pick string) (*ivoa.Ses
 	if err != nil {
 		return nil, err
 	}
-	offer, err := choose(set.Offers, pick)
+	offer, err := choose(a.Err, set.Offers, pick)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +86,7 @@ func acceptOf(ctx context.Context, c *client.Client, id, pick string) (*ivoa.Ses
 }
 
 // choose picks one of several offers, which come best first.
-func choose(offers []*ivoa.Session, pick string) (*ivoa.Session, error) {
+func choose(notes io.Writer, offers []*ivoa.Session, pick string) (*ivoa.Session, error) {
 	if len(offers) == 0 {
 		return nil, errors.New("there are no offers to choose from")
 	}
@@ -92,10 +94,12 @@ func choose(offers []*ivoa.Session, pick string) (*ivoa.Session, error) {
 	switch pick {
 	case "", "best":
 		return best, nil
-	case "earliest", "cheapest":
+	case "cheapest":
+		return cheapest(notes, offers), nil
+	case "earliest":
 		for _, offer := range offers[1:] {
 			f := factsOf(offer)
-			if pick == "earliest" && f.start.Before(bestFacts.start) || pick == "cheapest" && price(offer) < price(best) {
+			if f.start.Before(bestFacts.start) {
 				best, bestFacts = offer, f
 			}
 		}
@@ -111,14 +115,37 @@ func choose(offers []*ivoa.Session, pick string) (*ivoa.Session, error) {
 	return offers[n-1], nil
 }
 
-// price is what an offer costs; one that doesn't say is taken for free.
-func price(offer *ivoa.Session) float64 {
-	for _, item := range offer.Costs {
-		if c, ok := item.(*ivoa.FloatCost); ok && c.Type == ivoa.CostMonetary && c.Max != nil {
-			return *c.Max
+// cheapest returns the first of the offers that charge least.
+func cheapest(notes io.Writer, offers []*ivoa.Session) (best *ivoa.Session) {
+	least, currencies := 0.0, map[string]bool{}
+	for _, offer := range offers {
+		amount, currency := price(offer)
+		currencies[currency] = true
+		if best == nil || amount < least {
+			best, least = offer, amount
 		}
 	}
-	return 0
+	if least > 0 && len(currencies) > 1 {
+		cli.Say(notes, "! the offers are in different currencies, so the lowest price may not be the cheapest; "+
+			"use --site to compare only sites with the same currency")
+	}
+	return best
+}
+
+// price is what an offer charges its payer, after any conversion; one that doesn't say is taken for free.
+func price(offer *ivoa.Session) (amount float64, currency string) {
+	for _, m := range offer.NeedMeta().Messages {
+		converted, err := strconv.ParseFloat(m.Values["amount"], 64)
+		if m.Kind == ivoa.MessageExchange && err == nil {
+			return converted, m.Values["unit"]
+		}
+	}
+	for _, item := range offer.Costs {
+		if c, ok := item.(*ivoa.FloatCost); ok && c.Type == ivoa.CostMonetary && c.Max != nil {
+			return *c.Max, c.Description
+		}
+	}
+	return 0, ""
 }
 
 func at(site string) string {

@@ -195,7 +195,7 @@ func acceptPicked(a *cli.App, ctx context.Context, set *ivoa.OfferSet, pick stri
 	if err != nil {
 		return nil, err
 	}
-	offer, err := choose(set.Offers, pick)
+	offer, err := choose(a.Err, set.Offers, pick)
 	if err != nil {
 		return nil, errors.Join(err, giveBack(a, ctx, c, set))
 	}
