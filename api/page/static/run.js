@@ -115,6 +115,9 @@ export async function draw(signal, who) {
 
   const wish = () => ({ ...draft, image: draft.kind === "program" ? "" : draft.image });
   const learn = () => {
+    // Accepting an offer would submit the form as it was before this change.
+    asking.abort();
+    fill(answer);
     const its = wish();
     if (!its.command) its.command = "python3 fit.py";
     try {

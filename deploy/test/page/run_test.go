@@ -185,3 +185,10 @@ func TestThePageAsksAgainIfASiteNoLongerKeepsToItsEstimate(t *testing.T) {
 	assert.False(t, browser.Find[bool](t, tab, `"size" in window.asked.storage[0]`), "storage that nobody asked for")
 	accept(t, tab)
 }
+
+func TestAChangeOfTheFormWithdrawsItsOffers(t *testing.T) {
+	tab := open(t, sites.Nodes[0].URL+"/#run")
+	ask(t, tab, "changed", "echo first")
+	tab.See(t, fill("textarea", "echo second"))
+	assert.NotContains(t, browser.Find[string](t, tab, `document.querySelector(".answer").textContent`), "Accept")
+}
