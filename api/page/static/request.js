@@ -30,8 +30,11 @@ export function words(line) {
 
 export const quoted = (word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);
 
+// withoutLiterals removes the text in single quotes. Inside double quotes, an apostrophe quotes nothing.
+const withoutLiterals = (line) => line.replace(/("(?:\\.|[^"\\])*")|'[^']*'/g, "$1");
+
 // program is the command of a line. What only a shell understands is given to one.
-const program = (line) => (/[|&;<>$`*?~#\n]/.test(line.replace(/'[^']*'/g, "")) ? ["sh", "-c", line] : words(line));
+const program = (line) => (/[|&;<>$`*?~#\n]/.test(withoutLiterals(line)) ? ["sh", "-c", line] : words(line));
 
 // typed is the line of a command.
 export const typed = (command) => (Array.isArray(command)

@@ -30,6 +30,11 @@ def command_words(command: Any) -> list[str]:
         return words(command)
     if re.search(r"[|&;<>$`*?~\n]|^\s*\w+=", re.sub(r"""'[^']*'|"[^"$`]*\"""", "", command)):
         return ["sh", "-c", command]
+    # A shell would expand "'$X'". Scripts may rely on the literal text, as for awk, so this only warns.
+    for double_quoted in re.findall(r""""([^"]*)"|'[^']*'""", command):
+        for variable in re.findall(r"\$\{?[A-Za-z_]\w*\}?", double_quoted):
+            warn(f'{variable} is not expanded, since it is between apostrophes: to expand it, pass ["sh", "-c", command]; '
+                 "to keep it as it is, pass the command as a list of words")
     return shlex.split(command)
 
 
