@@ -26,7 +26,7 @@ func (c *Client) Approve(ctx context.Context, motion accounting.Motion, reason s
 // Rules reads the exchange rates, the grantors, and what waits for a second site.
 func (c *Client) Rules(ctx context.Context) (*accounting.Rules, error) {
 	rules := new(accounting.Rules)
-	return rules, c.getJSON(ctx, "/federation/rules", nil, rules)
+	return rules, c.getJSON(ctx, "/federation/rules", c.asWanted(nil), rules)
 }
 
 // Charge is what the attempts of one month, site and proposal were charged.
@@ -46,7 +46,7 @@ type ChargeList struct {
 // Charges sums what was charged by month, site and proposal. The query may have owner, since and until.
 func (c *Client) Charges(ctx context.Context, query url.Values) (*ChargeList, error) {
 	list := new(ChargeList)
-	return list, c.getJSON(ctx, "/charges", query, list)
+	return list, c.getJSON(ctx, "/charges", c.asWanted(query), list)
 }
 
 // Dispute objects to an attempt's charge.
