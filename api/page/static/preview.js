@@ -7,6 +7,7 @@ import { size } from "./words.js";
 
 const head = 256 * 1024; // how much of a text is looked at, in bytes
 const largest = 64 * 2 ** 20; // of a picture
+const maxRows = 500; // of a table, below its header
 
 async function bytes(file, most) {
   const range = file.bytes === 0 ? {} : { Range: `bytes=0-${most - 1}` };
@@ -24,7 +25,7 @@ function cells(text, between) {
     rows.at(-1).push(cell);
     cell = "";
   };
-  for (let i = 0; i < text.length && rows.length < 502; i++) {
+  for (let i = 0; i < text.length; i++) {
     const c = text[i];
     if (quoted) {
       if (c !== '"') cell += c;
@@ -41,13 +42,17 @@ function cells(text, between) {
   return rows.filter((row) => row.length > 1 || row[0]);
 }
 
-function grid(text, between) {
-  const [names = [], ...rows] = cells(text, between), number = names.map((_, i) => rows.slice(0, 20).every((row) => !
-    row[i]
-    || !isNaN(row[i])));
-  return el("div", { class: "scroll", tabindex: 0 }, table(names.map((name, i) =>
-    `${number[i] ? "#" : ""}${name.replace(/^#/, "")}`), rows.slice(0, 500).map((row) => names.map((_, i) => row[
-    i])), "The table has no rows."));
+function grid(text, between, cut) {
+  const all = cells(text, between),
+    [header = [], ...rows] = all.slice(0, 1 + maxRows),
+    length = Math.max(header.length, ...rows.map((row) => row.length)); // the first line may be a comment
+  const isNumeric = (i) => rows.slice(0, 20).every((row) => !row[i] || !isNaN(row[i])),
+    columns = Array.from({ length }, (_, i) => `${isNumeric(i) ? "#" : ""}${(header[i] ?? "").replace(/^#/, "")}`);
+  return [
+    el("div", { class: "scroll", tabindex: 0 },
+      table(columns, rows.map((row) => columns.map((_, i) => row[i])), "The table has no rows.")),
+    all.length > 1 + maxRows ? el("p", { class: "soft" }, `Showing the first ${maxRows} rows.`) : cut
+  ];
 }
 
 // look shows a file by what it is.
@@ -76,7 +81,7 @@ async function look(file) {
     `${file.name} is a binary file and has no preview. Download it instead.`);
   const text = new TextDecoder().decode(content),
     cut = start.length === head && el("p", { class: "soft" }, `Showing the first ${size(head)}.`);
-  if (/\.(csv|tsv)$/.test(name)) return [grid(text, name.endsWith("tsv") ? "\t" : ","), cut];
+  if (/\.(csv|tsv)$/.test(name)) return grid(text, name.endsWith("tsv") ? "\t" : ",", cut);
   return [el("pre", { tabindex: 0, "aria-label": file.name }, text), cut];
 }
 

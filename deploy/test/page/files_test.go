@@ -55,3 +55,12 @@ func TestAHomeAtAnotherSiteIsBrowsed(t *testing.T) {
 	tab.See(t, until(says("main", "expires ")), press("obs #1.ms"), press("notes.txt"), until(says(".look pre", "cloudy")))
 	assert.Equal(t, "cloudy", download(t, tab, toFile, downloadOf("obs #1.ms"))["notes.txt"])
 }
+
+func TestThePreviewOfATableHasAllColumnsAndSaysThatRowsAreMissing(t *testing.T) {
+	tab := open(t, "about:blank")
+	job := submit(t, "--output", "/o", "--", "sh", "-c", "(echo '# fluxes'; seq -f '%g,7.5' 600) > /o/long.csv")
+	starling(t, "wait", job)
+	tab.See(t, browser.Go(sites.Nodes[0].URL+"/#session/"+job), press("long.csv"), until(says(".look td", "500")))
+	assert.True(t, browser.Find[bool](t, tab, says(".look td", "7.5")))
+	assert.True(t, browser.Find[bool](t, tab, says(".look p", "Showing the first 500 rows.")))
+}
