@@ -131,16 +131,24 @@ func submit(client *smtp.Client, to string, message []byte) error {
 
 var anAddress = regexp.MustCompile(`\S*@\S*`)
 
+// aboutSite matches refusals of the node or its sender address. Postfix and Exim keep them back until the recipient is
+// named, and their codes are also used for recipients.
+var aboutSite = regexp.MustCompile(`(?i)(sender address|client host|helo command) rejected|sender verify failed|relay(ing)? (access denied|denied|not permitted)|authentication required`)
+
 // maxReply bounds what is kept of a relay's answer, in bytes.
 const maxReply = 200
 
-// rejection turns a relay's answer into a *Rejected. Relays repeat the address, which those who
+// rejection turns a relay's answer about one mail into a *Rejected. Relays repeat the address, which those who
 // read a job's messages or the log must not learn.
 func rejection(err error) error {
 	var reply *textproto.Error
 	switch {
 	case errors.As(err, &reply):
-		return &Rejected{Code: reply.Code, Text: anAddress.ReplaceAllString(text.Line(reply.Msg, maxReply), "(address)")}
+		said := anAddress.ReplaceAllString(text.Line(reply.Msg, maxReply), "(address)")
+		if aboutSite.MatchString(said) {
+			return fmt.Errorf("the relay refuses this site's mail (mail.from, mail.user): %d %s", reply.Code, said)
+		}
+		return &Rejected{Code: reply.Code, Text: said}
 	case errors.As(err, new(textproto.ProtocolError)):
 		return errors.New("the relay's answer is not SMTP")
 	}

@@ -6,8 +6,10 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
+	"errors"
 	"net/http/httptest"
 	"net/mail"
+	"net/textproto"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -131,4 +133,19 @@ func TestStartTLSNeverFallsBackToPlainText(t *testing.T) {
 	relay, _ := aiosmtpd(t, NoTLS, "PLAIN")
 	relay.Encryption = StartTLS
 	assert.ErrorContains(t, relay.Send(t.Context(), to("alice@example.org")), "doesn't offer STARTTLS")
+}
+
+// Postfix keeps these answers back until the recipient is named.
+func TestALateRefusalOfTheSenderIsForTheOperator(t *testing.T) {
+	for reply, isForUser := range map[textproto.Error]bool{
+		{Code: 553, Msg: "5.7.1 <s@example.org>: Sender address rejected: not owned by user s"}: false,
+		{Code: 554, Msg: "5.7.1 <alice@example.org>: Relay access denied"}:                      false,
+		{Code: 554, Msg: "5.7.1 <node[192.0.2.1]>: Client host rejected: Access denied"}:        false,
+		{Code: 530, Msg: "5.7.0 Authentication required"}:                                       false,
+		{Code: 550, Msg: "5.1.1 <alice@example.org>: Recipient address rejected: User unknown"}: true,
+	} {
+		err := rejection(&reply)
+		assert.Equal(t, isForUser, errors.As(err, new(*Rejected)), reply.Msg)
+		assert.NotContains(t, err.Error(), "@")
+	}
 }
