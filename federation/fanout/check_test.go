@@ -251,3 +251,16 @@ func FuzzAnswer(f *testing.F) {
 		}
 	})
 }
+
+// The last messages say how a job has ended, and whether its results are still there.
+func TestAJobOfAnotherSiteKeepsAllItsMessages(t *testing.T) {
+	job := offer()
+	for range 100 {
+		job.AddMessages(ivoa.NewMessage(noon, ivoa.LevelInfo, "urn:x", strings.Repeat("queued again ", 10)))
+	}
+	job.AddMessages(ivoa.NewMessage(noon, ivoa.LevelWarn, ivoa.MessageResultsLost, "lost\x1b"))
+	c := checkerOf(asked())
+	_, err := c.session(job)
+	require.NoError(t, err)
+	assert.Equal(t, "lost", job.ResultsLost())
+}

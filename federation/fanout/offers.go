@@ -120,7 +120,7 @@ func (c *checker) session(s *ivoa.Session) (identity.UUID, error) {
 	if err := c.own(&s.Component, "/sessions/", id); err != nil {
 		return id, err
 	}
-	s.Meta.Messages = messages(s.Meta.Messages)
+	s.Meta.Messages = wellFormed(s.Meta.Messages) // all of them: the last say how it has ended
 	tidyWaiting(s)
 	for _, part := range partsOf(s) {
 		if err := none(part); err != nil {

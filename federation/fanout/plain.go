@@ -3,6 +3,7 @@ package fanout
 import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+	"slices"
 
 	"starling/api/ivoa"
 	"starling/federation/text"
@@ -28,15 +29,25 @@ func visible(said string) string { return text.Line(said, len(said)) }
 // short is what is kept of words that may name URLs.
 func short(said string, most int) string { return text.Clip(visible(said), most) }
 
-// messages keeps what is well-formed and bounded of another node's messages. They
-// may name URLs of the user's own data; those of nodes have no business there.
+// messages keeps the first well-formed messages of an offer or an answer, up to the bounds.
 func messages(list []ivoa.Message) []ivoa.Message {
-	var kept []ivoa.Message
-	size := 0
-	for _, m := range list {
-		if len(kept) == mostMessages {
-			break
+	kept, size := wellFormed(list), 0
+	for i, m := range kept {
+		size += len(m.Kind) + len(m.Template) + len(m.Text)
+		for name, value := range m.Values {
+			size += len(name) + len(value)
 		}
+		if i == mostMessages || size > mostWords {
+			return slices.Clone(kept[:i]) // so that the rest is freed
+		}
+	}
+	return kept
+}
+
+// wellFormed keeps the well-formed messages of another node, and bounds each. They
+// may name URLs of the user's own data; those of nodes have no business there.
+func wellFormed(list []ivoa.Message) (kept []ivoa.Message) {
+	for _, m := range list {
 		m.Kind, m.Template, m.Text = short(m.Kind, mostName), short(m.Template, mostText), short(m.Text, mostText)
 		if m.Kind == "" || m.Text == "" || len(m.Values) > mostValues || m.Time.IsZero() {
 			continue
@@ -46,17 +57,12 @@ func messages(list []ivoa.Message) []ivoa.Message {
 		default:
 			continue
 		}
-		size += len(m.Kind) + len(m.Template) + len(m.Text)
 		for name, value := range m.Values {
 			if len(name) > mostName || name != visible(name) {
 				delete(m.Values, name)
 				continue
 			}
 			m.Values[name] = short(value, mostText)
-			size += len(name) + len(m.Values[name])
-		}
-		if size > mostWords {
-			break
 		}
 		kept = append(kept, m)
 	}
