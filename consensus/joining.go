@@ -10,8 +10,6 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/hashicorp/raft"
-
 	"starling/accounting"
 	"starling/consensus/entries"
 	"starling/consensus/statedb"
@@ -112,7 +110,7 @@ func (r *admission) admit(ctx context.Context, from string, c Candidate) error {
 	if err := r.presentable(from, c); err != nil {
 		return err
 	}
-	if r.raft.State() != raft.Leader {
+	if !r.mayDecide() {
 		return entries.ErrNotLeader
 	}
 	if r.admits != nil {

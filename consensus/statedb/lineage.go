@@ -28,6 +28,12 @@ const recoveriesMask = 1<<16 - 1
 // Recoveries is how often a majority was given up.
 func (o origin) Recoveries() uint64 { return o.Branch & recoveriesMask }
 
+// Supersedes reports whether a member has left the own branch for another. The counts of recoveries are equal if it has
+// restored a backup from before the last one.
+func Supersedes(branch, own uint64) bool {
+	return branch != own && branch&recoveriesMask >= own&recoveriesMask
+}
+
 // RenewLineage is for a state that goes on without the other members of its log.
 func RenewLineage(c *Change, random io.Reader, absent []accounting.NodeName) error {
 	var branch uint64

@@ -94,6 +94,7 @@ type Cluster struct {
 	public      string // key of a node without credentials, as it is gossiped
 	guests      guests
 	refusal     atomic.Pointer[error] // of the leader, while it lasts
+	split       atomic.Pointer[error] // while a member continues another record
 	revoked     revocations
 	left        chan struct{} // closed by Leave
 	counts      counts
@@ -238,6 +239,9 @@ func (c *Cluster) Trouble() error {
 	}
 	if refusal := c.refusal.Load(); refusal != nil {
 		return *refusal
+	}
+	if split := c.split.Load(); split != nil {
+		return *split
 	}
 	return c.gossip.Load().Err()
 }

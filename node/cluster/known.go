@@ -17,6 +17,7 @@ type acquaintance struct {
 	digest.Known
 	tag         identity.Tag // of what is its own
 	left        bool
+	lineage     peerLineage
 	note        []byte
 	born        time.Time        // of the note
 	certificate string           // that it says it has
@@ -93,6 +94,7 @@ func (c *Cluster) acquaint(ctx context.Context) time.Duration {
 			a.Fast, a.Said = said.fast()
 			a.note, a.certificate, a.key, a.again = m.Note, said.Certificate, said.key(), said.Again
 		}
+		a.lineage.update(m, c.log.Branch())
 		a.left = m.State == membership.Left
 		a.at = m.Server + " " + m.Raft
 		a.born = now.Add(-m.NoteAge)
@@ -107,6 +109,7 @@ func (c *Cluster) acquaint(ctx context.Context) time.Duration {
 		}
 		list = append(list, a)
 	}
+	c.checkRecoveries(list)
 	next := c.slows.look(ctx, list)
 	c.acquaintances.Store(&list)
 	return next

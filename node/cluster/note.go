@@ -30,6 +30,8 @@ type note struct {
 	Certificate string `json:"f,omitempty"`
 	// Again says that the node takes an assertion again, with whatever its subject reads.
 	Again bool `json:"b,omitempty"`
+	// Branch names the last recovery or restore of its record.
+	Branch uint64 `json:"l,omitempty"`
 	// Digest is the fast part of its digest, base64.
 	Digest string `json:"g,omitempty"`
 }
@@ -44,7 +46,7 @@ const (
 // note is what this node has to say of itself.
 func (c *Cluster) note(s consensus.Status, now time.Time) note {
 	n := note{
-		Applied: s.Applied, Commit: s.Commit, Term: s.Term, Role: s.Role,
+		Applied: s.Applied, Commit: s.Commit, Term: s.Term, Role: s.Role, Branch: c.log.Branch(),
 		Depth: s.Outbox.Depth, Oldest: s.Outbox.OldestSeconds, Clock: now.UnixMilli(), Public: c.public, Again: true,
 		Keys: strings.Join(c.gossip.Load().Keys(), ","),
 	}
