@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -47,8 +48,78 @@ func (r *reader) volumes() {
 			mounted[at] = simple
 		}
 	}
+	r.checkMounts()
 	r.files()
 	writing(r)
+}
+
+// checkMounts objects to volumes that wouldn't have their data. Data are staged into one volume or sent from one, never both.
+func (r *reader) checkMounts() {
+	live, isLive := Live(r.Request)
+	mounts, liveAt := map[string][]*ivoa.SimpleVolumeMount{}, map[string]string{}
+	for _, v := range writtenLast(r.Request.Compute.Mounted().Volumes) {
+		if v, simple := v.(*ivoa.SimpleVolumeMount); simple {
+			mounts[v.Resource] = append(mounts[v.Resource], v)
+			if dir, is := live[v.Resource]; is {
+				liveAt[path.Clean(v.Path)] = dir.Location()
+			}
+		}
+	}
+	filled, warned := r.filledStorage(), map[string]bool{}
+	isInput := func(v *ivoa.SimpleVolumeMount) bool { return v.Mode != ivoa.WriteOnly }
+	isOnlyInput := func(v *ivoa.SimpleVolumeMount) bool { return !v.Mode.Writable() }
+	isCopy := func(v *ivoa.SimpleVolumeMount) bool { return v.Mode.Copied() }
+	for i, d := range r.Request.Data {
+		at, storage := "/data/"+strconv.Itoa(i), d.Place().Storage
+		own := mounts[documents.PlaceRef(len(r.components)-len(r.Request.Data)+i)]
+		isRead := slices.ContainsFunc(own, isInput) || !filled[storage] && slices.ContainsFunc(mounts[storage], isOnlyInput)
+		used, unused := mountPoints(own)
+		if len(own) == 0 {
+			used, unused = mountPoints(mounts[storage])
+		}
+		_, inLive := ivoa.PathIn(liveAt[used], heldLocation(d))
+		switch {
+		case r.written[i] && isRead:
+			r.object(ivoa.MessageInvalidValue, "{path} is mounted as both an input and a destination (WRITE), so it would be replaced without being read: "+
+				"use one data resource for the input and another for the destination", "path", at)
+		case isLive[i] && slices.ContainsFunc(own, isCopy):
+			r.object(ivoa.MessageInvalidValue, "{path} is changed in place (READWRITE), so it can't also be a copy: "+
+				"add a second data resource for the copy", "path", at)
+		case isLive[i]:
+		case liveAt[used] != "" && !inLive:
+			r.object(ivoa.MessageDuplicateResource, "{path} can't share {value} with a directory that is changed in place: mount it at another path",
+				"path", at, "value", used)
+		case unused != "" && len(own) > 0:
+			r.object(ivoa.MessageDuplicateResource, "{path} is mounted at {first} and at {second}: use a separate data resource for each path",
+				"path", at, "first", unused, "second", used)
+		case unused != "" && !warned[storage]: // the other volume may be meant as scratch space
+			warned[storage] = true
+			r.remark(ivoa.MessageDuplicateResource, "a storage resource is mounted at {first} and at {second}: "+
+				"these are separate directories, and its data are only at {second}", "first", unused, "second", used)
+		}
+	}
+}
+
+// filledStorage returns the places of the storage resources that hold inputs, or the files of an earlier job.
+func (r *reader) filledStorage() map[string]bool {
+	filled := map[string]bool{}
+	for _, w := range r.Storages {
+		filled[documents.PlaceRef(w.Place)] = w.Existing != nil
+	}
+	for _, d := range read(r.Request.Data, r.written) {
+		filled[d.Place().Storage] = true
+	}
+	return filled
+}
+
+// mountPoints returns the path of a resource's last volume, which has its data, and another of its paths; "" for none.
+func mountPoints(mounts []*ivoa.SimpleVolumeMount) (used, unused string) {
+	for _, v := range mounts {
+		if path.Clean(v.Path) != used {
+			used, unused = path.Clean(v.Path), used
+		}
+	}
+	return used, unused
 }
 
 // KeptInputs returns the paths of the volumes whose inputs are results even if they are unchanged.
