@@ -263,8 +263,10 @@ func Apart(req *ivoa.ExecutionRequest, index string, own func(ivoa.DataResource)
 			d.Object += index + "/"
 		case *ivoa.RucioDataResource:
 			d.Rucio.Object = strings.TrimSuffix(d.Rucio.Object, "/") + "/" + index
+			d.Rucio.Type = ivoa.ObjectDataset // perhaps only the slash has said so
 		case *ivoa.SkaoDataResource:
 			d.Skao.ObjectName = strings.TrimSuffix(d.Skao.ObjectName, "/") + "/" + index
+			d.Skao.ObjectType = ivoa.ObjectDataset
 		case *ivoa.IvoaDataResource:
 			if strings.HasPrefix(strings.ToLower(d.Ivoa.Ivoid), SchemeVOSpace+"://") {
 				d.Ivoa.Ivoid = inDirectory(d.Ivoa.Ivoid, index)

@@ -53,6 +53,8 @@ func TestRunsOfAnArrayDontMeet(t *testing.T) {
 		"https://x/d/7/?sig=1":                    &ivoa.SimpleDataResource{Location: "https://x/d/?sig=1"},
 		"s3+https://s3.example.org/b/run/7/":      &ivoa.S3DataResource{Endpoint: "https://s3.example.org", Bucket: "b", Object: "run/"},
 		"rucio:///testing/run/7/?dataset=run%2F7": &ivoa.RucioDataResource{Rucio: &ivoa.Rucio{Scope: "testing", Object: "run", Type: ivoa.ObjectDataset}},
+		"rucio:///testing/set/7/?dataset=set%2F7": &ivoa.RucioDataResource{Rucio: &ivoa.Rucio{Scope: "testing", Object: "set/"}},
+		"rucio:///testing/ska/7/?dataset=ska%2F7": &ivoa.SkaoDataResource{Skao: &ivoa.Skao{Namespace: "testing", ObjectName: "ska/"}},
 		"vos://x~v/home/7/":                       &ivoa.IvoaDataResource{Ivoa: &ivoa.Ivoa{Ivoid: "vos://x~v/home/"}},
 	} {
 		r := request(d)
