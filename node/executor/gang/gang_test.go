@@ -156,3 +156,9 @@ func TestTheProgramOfAPythonCommandIsFound(t *testing.T) {
 		assert.Equal(t, want, pythonProgram(strings.Fields(command)), command)
 	}
 }
+
+func TestSrunAddsNothingToTheOutputOfATask(t *testing.T) {
+	out, said, status := runAll(t, "script", `srun -n1 -w ${STARLING_HOSTS##*,} head -c 1500000 /dev/zero | wc -c`)
+	require.Zero(t, status, said)
+	assert.Equal(t, []string{"1500000"}, out)
+}

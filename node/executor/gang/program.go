@@ -201,9 +201,14 @@ func (l *lines) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// flush ends the last line.
+// flush passes on an unfinished line. Only a labelled line gets a newline: other output may be binary data.
 func (l *lines) flush() {
-	if len(l.open) > 0 {
+	switch {
+	case len(l.open) == 0:
+	case l.label == "":
+		_, _ = l.to.Write(l.open)
+		l.open = l.open[:0]
+	default:
 		_, _ = l.Write([]byte("\n"))
 	}
 }
