@@ -27,12 +27,13 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 		machines: shape.Machines, size: shape.Resources, attributes: shape.Attributes,
 		walltime: walltime, grace: cmp.Or(s.Process.Grace, executor.DefaultGrace),
 	}
+	needs = c.chooseModel(to, needs)
 	// Unless the site enforces limits at submission, sbatch gives a start to jobs that will never run.
 	admitting, limit, refusal := c.route(to, needs)
 	if refusal != "" {
 		return despatch.Estimate{Refusal: refusal}
 	}
-	args := slices.Concat([]string{"--test-only", "--output=/dev/null"}, s.size(c, max(1, shape.Machines), shape.Resources, shape.Attributes, limit), s.choices(shape.Queue))
+	args := slices.Concat([]string{"--test-only", "--output=/dev/null"}, s.size(c, max(1, shape.Machines), shape.Resources, needs.attributes, limit), s.choices(shape.Queue))
 	args = append(args, onlyIn(to, admitting)...)
 	start, err := s.firstStart(ctx, c, args, shape.NotBefore)
 	if tooLong(err) { // as Submit would

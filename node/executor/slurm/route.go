@@ -40,9 +40,29 @@ func (d demand) suitable(machines []machine, partition string) (n int) {
 	return n
 }
 
+// chooseModel leaves a demand one of its GPU models, since sbatch takes no alternatives. It is the first model whose
+// machines can run the job, preferably machines in service.
+func (c *cluster) chooseModel(to despatch.Queue, d demand) demand {
+	if len(d.attributes[gpuModel]) < 2 {
+		return d
+	}
+	admitting, _ := c.admitting(to, d.size, d.walltime)
+	for _, machines := range [][]machine{c.machines, slices.Concat(c.machines, c.away)} {
+		for _, model := range d.attributes[gpuModel] {
+			one := d
+			one.attributes = map[string][]string{gpuModel: {model}}
+			if slices.ContainsFunc(admitting, func(p string) bool { return one.suitable(machines, p) >= max(1, d.machines) }) {
+				return one
+			}
+		}
+	}
+	return d
+}
+
 // route chooses a job's partitions, and a time limit that all of them admit. If the job is beyond the limits of each
 // partition that has its machines, route returns those partitions with a refusal.
 func (c *cluster) route(to despatch.Queue, d demand) (partitions []string, limit time.Duration, refusal string) {
+	d = c.chooseModel(to, d)
 	var equipped []string
 	for _, p := range c.partitionsOf(to) {
 		if d.suitable(c.machines, p.name)+d.suitable(c.away, p.name) >= max(1, d.machines) {

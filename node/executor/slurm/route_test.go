@@ -10,6 +10,8 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"starling/api/despatch"
+	"starling/node/executor/batch"
+	"starling/node/executor/work"
 )
 
 func TestAJobGoesToEveryPartitionThatCanRunIt(t *testing.T) {
@@ -40,5 +42,35 @@ func TestAJobGoesToEveryPartitionThatCanRunIt(t *testing.T) {
 		partitions, limit, refusal := c.route(despatch.Queue{}, want.demand)
 		got := []string{strings.Join(partitions, ","), minutes(limit), refusal}
 		assert.Equal(t, []string{want.partitions, want.minutes, want.refusal}, got, "%+v", want.demand)
+	}
+}
+
+func TestAJobGetsAGPUModelThatCanRunIt(t *testing.T) {
+	with := func(gpus int64, model, partition string) machine {
+		size := despatch.Capacity{Cores: 1, GPUs: gpus}
+		return machine{partitions: []string{partition}, models: []string{model}, size: size, maxCores: 1, cpusPerCore: 1}
+	}
+	c := &cluster{
+		partitions: []partition{{name: "long"}, {name: "short", maxTime: time.Hour}},
+		machines:   []machine{with(2, "a100", "short"), with(4, "v100", "long")},
+		away:       []machine{with(8, "h100", "long")},
+	}
+	s := &System{Options: Options{GPUs: "--gres=gpu:{gpus}"}}
+	for _, want := range []struct {
+		gpus            int64
+		walltime        time.Duration
+		gres, partition string
+	}{
+		{1, time.Minute, "a100:1", "short"},
+		{4, time.Minute, "v100:4", "long"},
+		{1, 2 * time.Hour, "v100:1", "long"},
+		{8, time.Minute, "h100:8", "long"},
+	} {
+		d := &despatch.Despatch{Attributes: map[string][]string{gpuModel: {"a100", "h100", "v100"}}}
+		d.Resources.GPUs = want.gpus
+		job := &batch.Job{Attempt: &work.Attempt{Despatch: d}, Walltime: want.walltime}
+		partitions, limit, _ := c.route(despatch.Queue{}, demandOf(job))
+		assert.Equal(t, []string{want.partition}, partitions)
+		assert.Contains(t, s.arguments(c, job, limit), "--gres=gpu:"+want.gres)
 	}
 }

@@ -82,10 +82,11 @@ func roundUp(d time.Duration) time.Duration { return (d + time.Minute - 1).Trunc
 
 // arguments are those of sbatch.
 func (s *System) arguments(c *cluster, job *batch.Job, limit time.Duration) []string {
+	d := c.chooseModel(s.queue(job.Despatch.Queue), demandOf(job))
 	return slices.Concat([]string{
 		"--parsable", "--no-requeue", "--job-name=" + job.Name, "--chdir=" + string(job.Dir),
 		"--output=" + pattern(job.Dir.Join(logFile)), "--open-mode=append",
-	}, s.size(c, job.Despatch.Machines(), job.Despatch.Resources, job.Despatch.Attributes, limit), s.choices(job.Despatch.Queue))
+	}, s.size(c, d.machines, d.size, d.attributes, limit), s.choices(job.Despatch.Queue))
 }
 
 // size are the arguments of sbatch that say what a job needs: d on each of its machines.
