@@ -3,6 +3,7 @@ package workflows
 import (
 	"encoding/json"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -78,4 +79,26 @@ func TestAFailedRunNamesItsStepAndIsResumed(t *testing.T) {
 	assert.Equal(t, drawn, read(t, dir, "last/workflow/outputs/all.txt"))
 	assert.NoFileExists(t, filepath.Join(dir, "last/workflow/3c48"))
 	assert.NoDirExists(t, filepath.Join(dir, "last/workflow/.steps"))
+}
+
+func TestAResumedRunTellsAUsersUUIDsFromCwltoolsRandomNames(t *testing.T) {
+	t.Parallel()
+	installed(t, "cwltool")
+	const script = `
+import uuid
+from checkpoints import Checkpoints
+
+def reused(inputs):
+    ids = str(uuid.uuid4()), str(uuid.uuid4())
+    return len({Checkpoints("/", {}).directory([{"id": "_:" + u}, [], [], inputs(u)]) for u in ids}) == 1
+
+assert reused(lambda u: {"f": [{"class": "File", "location": "_:" + u, "basename": u, "nameroot": u, "contents": "1"}]})
+assert not reused(lambda u: {"id": u})
+assert not reused(lambda u: {"f": {"class": "File", "location": "starling://a/sessions/" + u + "/cube.fits"}})
+assert not reused(lambda u: {"f": {"class": "File", "location": "_:literal", "basename": u, "contents": "1"}})
+`
+	c := exec.Command("sh", "-c", `exec $(sed -n '1s/^#!//p' "$(command -v cwltool)") -B -c "$0"`, script)
+	c.Dir = "../../../node/workflow/driver"
+	said, err := c.CombinedOutput()
+	assert.NoError(t, err, "%s", said)
 }

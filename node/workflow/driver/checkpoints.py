@@ -11,7 +11,7 @@ import json
 import os
 import re
 import shutil
-from typing import Any, Counter, Dict, Optional
+from typing import Any, Counter, Dict, Optional, Tuple
 
 from schema_salad.ref_resolver import uri_file_path
 
@@ -29,21 +29,29 @@ class Checkpoints:
         self.digests: Dict[str, str] = {}
 
     def directory(self, description: Any) -> str:
-        key = hashlib.sha256(json.dumps(self.stable(description), default=str).encode()).hexdigest()[:32]
+        *tool, inputs = description
+        stable = [*self.stable(tool, ("id", "name")), self.stable(inputs, ())]
+        key = hashlib.sha256(json.dumps(stable, default=str).encode()).hexdigest()[:32]
         self.seen[key] += 1
         return os.path.join(self.top, f"{key}-{self.seen[key]}")
 
-    def stable(self, value: Any, member: str = "") -> Any:
-        """Returns a value as it is in every run, with the content of the user's files."""
+    def stable(self, value: Any, generated: Tuple[str, ...], member: str = "") -> Any:
+        """Returns a value as it is in every run, with the content of the user's files.
+
+        cwltool may have made up the members that generated lists. A UUID elsewhere is the user's, and tells inputs apart.
+        """
         if isinstance(value, dict):
-            return sorted((str(name), self.stable(inner, name)) for name, inner in value.items())
+            location = str(value.get("location"))
+            if location.startswith("_:"):  # a literal, which is named after its location by default
+                value = {name: RANDOM_NAME.sub("", inner) if inner in (location, location[2:]) else inner for name, inner in value.items()}
+            return sorted((str(name), self.stable(inner, generated, name)) for name, inner in value.items())
         if isinstance(value, list):
-            return [self.stable(inner) for inner in value]
-        if not isinstance(value, str) or member not in ("id", "name", "location", "basename", "nameroot"):
+            return [self.stable(inner, generated) for inner in value]
+        if not isinstance(value, str):
             return value
         if member == "location" and value.startswith("file://"):
             return [value, self.digest(uri_file_path(value))]
-        return RANDOM_NAME.sub("", value)
+        return RANDOM_NAME.sub("", value) if member in generated else value
 
     def digest(self, path: str) -> str:
         if path not in self.digests:
