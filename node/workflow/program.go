@@ -65,6 +65,7 @@ if [ $code = 0 ]; then uploads remove; else uploads list; fi
 const (
 	tidy       = "rm -rf " + driverDirectory + "\n[ $code != 0 ] || rm -f " + Reserved + "*\n"
 	tidyShared = `if [ $code = 0 ]; then
+  find . -type d ! -perm -700 -exec chmod u+rwx '{}' ';'
   find . -mindepth 1 -delete
   code=$?
 else
@@ -72,12 +73,22 @@ else
   cp -RP --preserve=timestamps . ` + Results + `
 fi
 `
-	moveShared = `if [ $code = 0 ]; then
-  find . -mindepth 1 -maxdepth 1 ! -name '` + Reserved + `*' ! '(' -name '.*' -type d ')' -exec cp -R -t ` + Results + ` '{}' +
+)
+
+// moveShared copies the results out of the shared directory. Absolute links into it would lead nowhere afterwards.
+func (e Engine) moveShared() string {
+	own := ".*" // the directories with the engine's state, which aren't known of a site's own engines
+	if e.Name == "snakemake" {
+		own = ".snakemake"
+	}
+	return `if [ $code = 0 ]; then
+  find . -lname '` + Shared + `/*' -exec sh -c 'ln -sfnr "$(readlink "$0")" "$0"' '{}' ';'
+  find . -mindepth 1 -maxdepth 1 ! -name '` + Reserved + `*' ! '(' -name '` + own + `' -type d ')' \
+    -exec cp -R --preserve=timestamps -t ` + Results + ` '{}' +
   code=$?
 fi
 `
-)
+}
 
 // directory is where an engine works.
 func (e Engine) directory() string {
@@ -93,7 +104,7 @@ func (e Engine) script() string {
 	if e.SendsSteps() {
 		last = tidyShared
 		if e.Outputs != OutputsStdout {
-			last = moveShared + last
+			last = e.moveShared() + last
 		}
 	}
 	return "set -e\ncd " + e.directory() + "\n" + writeDriver() + begin + last + e.end()
