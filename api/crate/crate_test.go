@@ -210,3 +210,10 @@ func TestAnImageIsOneThoughEnginesReportDifferentDigests(t *testing.T) {
 		assert.Equal(t, test.pinned, request.Executable.(*ivoa.DockerContainer).Image.Digest, name)
 	}
 }
+
+func TestIncludingUploadsLeavesOtherEntitiesAsTheyAre(t *testing.T) {
+	const metadata = `{"@context": [], "@graph": [{"@id": "./", "@type": "Dataset"}, {"@id": "a", "@type": "File", "keywords": "HI"}]}`
+	extended, err := Include([]byte(metadata), nil)
+	require.NoError(t, err)
+	assert.JSONEq(t, metadata, string(extended))
+}

@@ -12,7 +12,7 @@ import (
 func Include(metadata []byte, files []File) ([]byte, error) {
 	type extended struct {
 		entity
-		Rest jsontext.Value `json:",inline"` // from a newer node
+		Rest jsontext.Value `json:",embed"` // from a newer node
 	}
 	var document struct {
 		Context jsontext.Value `json:"@context"`
