@@ -126,3 +126,6 @@ type Attachment struct {
 	// Location is the URL of its content.
 	Location string `json:"location,omitempty"`
 }
+
+// LabelSRCNetJob is the label of a Task that has its job_id in SRCNet's jobs API.
+const LabelSRCNetJob = "srcnet.job_id"

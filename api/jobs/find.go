@@ -33,7 +33,7 @@ func jobOf(s *ivoa.Session) (job, error) {
 }
 
 // matches are the caller's sessions with one job_id, the oldest first. The oldest is the job. There are
-// others only if the id was submitted at two nodes at once, or while a site was unreachable.
+// others only after a rerun, or if the id was submitted at two nodes at once or while a site was unreachable.
 type matches struct {
 	jobs []job
 	// missing names the sites that didn't answer, with the reasons.

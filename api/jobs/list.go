@@ -36,6 +36,7 @@ func (h *Handlers) list(v *web.Context) (err error) {
 	answer := listed{Jobs: []status{}}
 	answer.Warnings, err = h.visit(v.Request().Context(), v.Caller, "", phases, func(j job) bool {
 		switch {
+		case j.RerunOf != "": // it has the labels of the job that it repeats
 		case wanted != "" && j.state() != wanted:
 		case skip > 0:
 			skip--

@@ -23,7 +23,7 @@ const (
 
 // The labels of a job's task.
 const (
-	labelJob     = "srcnet.job_id"
+	labelJob     = ivoa.LabelSRCNetJob
 	labelRequest = "srcnet.request_id"
 	labelDataset = "srcnet.out_dataset"
 	labelNotes   = "srcnet.workflow_params"

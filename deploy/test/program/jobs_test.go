@@ -166,6 +166,22 @@ func TestSRCNetsJobsAPI(t *testing.T) {
 		}
 	})
 
+	t.Run("a rerun is not listed under the job_id", func(t *testing.T) {
+		a.jobs(http.StatusOK, "POST", "", jobBody("once", "echo 1", nil))
+		session := a.jobEnded("once").RunID
+		crate := t.TempDir()
+		for _, words := range [][]string{{"rerun", session}, {"files", session, "--all", "--crate", "-d", crate}, {"rerun", crate}} {
+			got := command(t, []string{"STARLING_NODE=" + a.URL, "STARLING_TOKEN=" + a.bearer}, "", words...)
+			require.Zero(t, got.status, got.err)
+		}
+		for _, n := range f.nodes {
+			var list struct{ Jobs []srcnetJob }
+			n.do("GET", "/v1/jobs?limit=1", nil).into(t, &list)
+			require.Len(t, list.Jobs, 1)
+			assert.Equal(t, session, list.Jobs[0].RunID)
+		}
+	})
+
 	t.Run("a failure says why, and a long log that it is cut", func(t *testing.T) {
 		id := a.jobs(http.StatusOK, "POST", "", jobBody("", "seq 300000; exit 3", nil), header("Starling-Site", "b")).JobID
 		ended := a.jobEnded(id)

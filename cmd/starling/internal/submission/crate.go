@@ -69,6 +69,9 @@ func crateRequest(ctx context.Context, a *cli.App, c *client.Client, s *crate.Su
 	if !reflect.DeepEqual(allowed, req) {
 		cli.Say(a.Err, "ignoring the crate's notifications, start times and dependencies on other jobs")
 	}
+	if task, is := allowed.Executable.(*ivoa.Task); is {
+		delete(task.Labels, ivoa.LabelSRCNetJob) // the id stays with the original job
+	}
 	return ivoa.Encode(ivoa.JSON, allowed)
 }
 
