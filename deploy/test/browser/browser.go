@@ -33,7 +33,8 @@ func Absent(programs ...string) string {
 func Open(dir string) (Tab, func(), error) {
 	// Root can't have the browser's own sandbox. It sees pages of ours only.
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.NoSandbox, chromedp.WSURLReadTimeout(Patience),
-		chromedp.UserDataDir(dir), chromedp.WindowSize(1280, 900), chromedp.Flag("ignore-certificate-errors", true))
+		chromedp.UserDataDir(dir), chromedp.WindowSize(1280, 900), chromedp.Flag("ignore-certificate-errors", true),
+		chromedp.Flag("disable-component-update", true))
 	allocated, end := chromedp.NewExecAllocator(context.Background(), options...)
 	first, closeTab := chromedp.NewContext(allocated)
 	stop := func() { closeTab(); end() }
