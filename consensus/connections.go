@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -21,8 +20,6 @@ type streamLayer struct {
 	lineage func() string // "" until it is known
 	locate  func(server, joined string) (address string)
 	log     *slog.Logger
-
-	suspended atomic.Bool // no connection is made, and nothing is read
 
 	mu     sync.Mutex
 	closed bool
@@ -43,9 +40,6 @@ func (l *streamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Co
 	l.mu.Unlock()
 	if closed {
 		return nil, net.ErrClosed
-	}
-	if l.suspended.Load() {
-		return nil, unreachable{errors.New("this node takes no part in the log until it rejoins")}
 	}
 	server, joined := parseAddress(to)
 	hello, err := greeting{server, l.lineage()}.encode()
@@ -146,11 +140,7 @@ func (c *keptConn) Read(p []byte) (int, error) {
 		}
 		c.greeted = true
 	}
-	n, err := c.Conn.Read(p)
-	if c.line.suspended.Load() {
-		return 0, net.ErrClosed
-	}
-	return n, err
+	return c.Conn.Read(p)
 }
 
 func (c *keptConn) Close() error {

@@ -30,7 +30,6 @@ type core struct {
 	state     *statedb.File
 	disk      *logFile
 	guarded   *LogStore // the disk, as raft uses it
-	line      *streamLayer
 	transport *patientTransport
 	raft      *raft.Raft
 	metrics   *metrics

@@ -10,6 +10,8 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/hashicorp/raft"
+
 	"starling/accounting"
 	"starling/consensus/entries"
 	"starling/consensus/statedb"
@@ -110,7 +112,7 @@ func (r *admission) admit(ctx context.Context, from string, c Candidate) error {
 	if err := r.presentable(from, c); err != nil {
 		return err
 	}
-	if !r.mayDecide() {
+	if r.raft.State() != raft.Leader {
 		return entries.ErrNotLeader
 	}
 	if r.admits != nil {

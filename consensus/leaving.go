@@ -65,7 +65,7 @@ func (r *admission) askToLeave(ctx context.Context, node string) error {
 // release takes a node out of the log, as the leader or not at all. That it is not
 // there is as good.
 func (r *admission) release(ctx context.Context, from, node string) error {
-	if !r.mayDecide() || node == r.node && from == node {
+	if r.raft.State() != raft.Leader || node == r.node && from == node {
 		return entries.ErrNotLeader
 	}
 	if from != node {

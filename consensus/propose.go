@@ -50,7 +50,7 @@ type proposal struct {
 
 // propose gives a group its place among those that wait.
 func (r *proposer) propose(ctx context.Context, g entries.Group) (*proposal, error) {
-	if !r.mayDecide() {
+	if r.raft.State() != raft.Leader {
 		return nil, entries.ErrNotLeader
 	}
 	if err := r.mayPropose(g); err != nil {

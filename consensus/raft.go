@@ -196,9 +196,9 @@ func (r *Raft) join(options RaftOptions) error {
 	if err != nil {
 		return err
 	}
-	r.line = newStreamLayer(options.Stream, r.id, func() string { return r.state.Origin().Lineage() }, r.locate, r.log)
+	line := newStreamLayer(options.Stream, r.id, func() string { return r.state.Origin().Lineage() }, r.locate, r.log)
 	r.transport = &patientTransport{Closing: r.closing, Pace: r.timing.Heartbeat / 4, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: r.line, Logger: logger, MaxPool: 3, Timeout: r.timing.RPC, MaxRPCsInFlight: max(2, r.timing.InFlight),
+		Stream: line, Logger: logger, MaxPool: 3, Timeout: r.timing.RPC, MaxRPCsInFlight: max(2, r.timing.InFlight),
 	})}
 	machine := &stateMachine{
 		State: r.state, Snapshots: snapshots, Log: r.log, Measure: r.metrics.batch, Closing: r.closing, Now: time.Now,

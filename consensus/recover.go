@@ -121,9 +121,3 @@ func continueAlone(c *statedb.Change, was statedb.Marker, self raft.Server, rand
 
 // Branch tells the lineages of one federation apart. It is 0 before the first recovery or restore.
 func (r *Raft) Branch() uint64 { return r.state.Origin().Branch }
-
-// SetSuspended cuts this node off from the log, or ends that. Meanwhile it neither votes nor decides, and its outbox waits.
-func (r *Raft) SetSuspended(suspended bool) { r.line.suspended.Store(suspended) }
-
-// mayDecide reports whether this node acts as the leader. To raft, an only voter leads even while it is suspended.
-func (r *core) mayDecide() bool { return r.raft.State() == raft.Leader && !r.line.suspended.Load() }

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"starling/consensus/entries"
 )
 
@@ -49,7 +51,7 @@ func (r *strongReads) Strong(ctx context.Context) error {
 
 // leaderIndex is up to where a leader's reads must be applied.
 func (r *strongReads) leaderIndex(ctx context.Context) (uint64, error) {
-	if !r.mayDecide() {
+	if r.raft.State() != raft.Leader {
 		return 0, entries.ErrNotLeader
 	}
 	return r.queue(ctx, r.readers)

@@ -234,14 +234,14 @@ func (c *Cluster) Log() *consensus.Raft { return c.log }
 // Trouble is what keeps this node out of its federation; nil: nothing that anybody
 // said. A node that nobody answers works on by itself, without fault.
 func (c *Cluster) Trouble() error {
+	if split := c.split.Load(); split != nil {
+		return *split
+	}
 	if disgrace := c.disgrace(); disgrace != nil {
 		return disgrace
 	}
 	if refusal := c.refusal.Load(); refusal != nil {
 		return *refusal
-	}
-	if split := c.split.Load(); split != nil {
-		return *split
 	}
 	return c.gossip.Load().Err()
 }

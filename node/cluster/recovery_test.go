@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"starling/consensus"
@@ -18,8 +17,8 @@ func threeVoters(t *testing.T) (a, b, c *site) {
 	a = newSite(t, "a").up()
 	b, c = newSite(t, "b", a).up(), newSite(t, "c", a).up()
 	for _, s := range []*site{a, b, c} {
-		s.eventually("all to vote, and be heard", func() bool {
-			return s.votes("b") && s.votes("c") && s.cluster.acquaintances.Load().of("a").lineage.wasShared
+		s.eventually("all to vote", func() bool {
+			return s.votes("b") && s.votes("c")
 		})
 	}
 	return a, b, c
@@ -40,7 +39,7 @@ func (s *site) rejoinLog() {
 
 func (s *site) warns(of string) bool { return strings.Contains(fmt.Sprint(s.cluster.Trouble()), of) }
 
-func TestPromise4AMajorityThatReturnsAfterARecoveryKeepsNoSecondRecord(t *testing.T) {
+func TestPromise17AMajorityThatReturnsAfterARecoveryWarnsAndGoesOn(t *testing.T) {
 	t.Parallel()
 	a, b, c := threeVoters(t)
 	b.down()
@@ -49,44 +48,12 @@ func TestPromise4AMajorityThatReturnsAfterARecoveryKeepsNoSecondRecord(t *testin
 	b.up()
 	c.up()
 	for _, s := range []*site{b, c} {
-		s.eventually("a refusal", func() bool { return s.warns("a majority of which was given up") && s.cluster.split.Load() != nil })
-	}
-	b.write(1)
-	assert.Error(t, b.cluster.Log().Strong(t.Context()))
-	assert.NoError(t, a.cluster.Trouble())
-
-	b.rejoinLog()
-	a.eventually("the record that has waited", func() bool { return a.has(1) })
-	assert.False(t, c.has(1))
-	assert.NoError(t, b.cluster.Trouble())
-}
-
-func TestAnOnlyVoterThatReturnsAfterARecoveryWaitsUntilThatIsUndone(t *testing.T) {
-	t.Parallel()
-	a := newSite(t, "a")
-	a.config.Voters = 1
-	b := newSite(t, "b", a.up()).up()
-	a.down()
-	b.recoverLog()
-	a.up()
-	a.eventually("a warning", func() bool { return a.warns("b was recovered") && a.member("a").Role == "leader" })
-	a.write(1)
-	a.eventually("the record to be held back", func() bool { return a.cluster.Log().Status().Error != "" })
-	assert.Error(t, a.cluster.Log().Strong(t.Context()))
-	assert.False(t, a.has(1))
-
-	b.rejoinLog()
-	b.eventually("the record", func() bool { return b.has(1) })
-	assert.NoError(t, a.cluster.Trouble())
-}
-
-func TestPromise17ARecoveryDoesNotStopAMajorityThatRuns(t *testing.T) {
-	t.Parallel()
-	a, b, c := threeVoters(t)
-	a.recoverLog()
-	for _, s := range []*site{b, c} {
-		s.eventually("a warning", func() bool { return s.warns("--rejoin") })
+		s.eventually("a warning", func() bool { return s.warns("a was recovered or restored without this node") })
 	}
 	b.write(1)
 	c.eventually("the record", func() bool { return c.has(1) })
+
+	a.rejoinLog()
+	a.eventually("the majority's record", func() bool { return a.has(1) })
+	b.eventually("the warning to end", func() bool { return b.cluster.Trouble() == nil })
 }
