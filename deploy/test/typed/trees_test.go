@@ -78,3 +78,13 @@ schedule:
 		files: map[string]string{"series.yaml": series}, out: exactly("1\nmade-1\n"),
 	}})
 }
+
+func TestTheParentOfALinkedDirectoryIsItsRealParent(t *testing.T) {
+	const tool = "cwlVersion: v1.2\nclass: CommandLineTool\nbaseCommand: ls\ninputs: []\noutputs: []\n"
+	files := map[string]string{"real/sub/a": "", "real/d/x": "right\n", "d/x": "wrong\n", "real/w.cwl": tool, "w.cwl": tool}
+	const enter = `ln -s real/sub link; cd link; `
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: enter + `starling run --name l$$ --workdir ../d --data ../d/x -- cat x /input/x && starling rerun l$$`, files: files, out: exactly("right\nright\nright\nright\n")},
+		{typed: enter + `starling run --print-request -f ../w.cwl`, files: files, out: with("/real/w.cwl")},
+	})
+}

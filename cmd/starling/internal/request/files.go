@@ -203,7 +203,7 @@ func (b *builder) local(text string) (name, at string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	whole, err := filepath.Abs(location)
+	whole, err := upload.Absolute(location)
 	if err != nil {
 		return "", "", err
 	}

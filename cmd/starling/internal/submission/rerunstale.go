@@ -27,7 +27,7 @@ import (
 // noteScript records the options of the job script, if there is one, with a job's sources.
 func noteScript(sources []*upload.Source, script string) {
 	shared := slices.IndexFunc(sources, func(s *upload.Source) bool { return s.Name == "" || s.Files != nil })
-	if path, err := filepath.Abs(script); err == nil && script != "" && shared >= 0 {
+	if path, err := upload.Absolute(script); err == nil && script != "" && shared >= 0 {
 		sources[shared].Script, sources[shared].Directives = path, hashDirectives(path)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"starling/federation/identity"
@@ -34,8 +35,26 @@ type Source struct {
 	Locations []string `json:"locations"`
 }
 
+// Absolute is filepath.Abs, but follows links before a "..", as the system does when it opens the path.
+func Absolute(path string) (string, error) {
+	last := strings.LastIndex("/"+path+"/", "/../")
+	if _, err := os.Lstat(path); err != nil || last < 0 {
+		return filepath.Abs(path)
+	}
+	parent, rest := path[:last+len("..")], path[last+len(".."):]
+	if !filepath.IsAbs(parent) {
+		here, err := os.Getwd()
+		if err != nil {
+			return "", err
+		}
+		parent = here + "/" + parent // Join would remove the ".."
+	}
+	parent, err := filepath.EvalSymlinks(parent)
+	return filepath.Join(parent, rest), err
+}
+
 func absolute(path string) string {
-	if whole, err := filepath.Abs(path); err == nil {
+	if whole, err := Absolute(path); err == nil {
 		return whole
 	}
 	return path

@@ -37,7 +37,7 @@ func newTree(dir string) *Tree {
 
 // Directory finds all that lies in a directory, but for what an IgnoreFile names.
 func Directory(dir string) (*Tree, error) {
-	top, err := filepath.Abs(dir)
+	top, err := Absolute(dir)
 	if err == nil {
 		top, err = filepath.EvalSymlinks(top)
 	}

@@ -41,7 +41,7 @@ func (s Source) Read(ctx context.Context) (*ivoa.Workflow, error) {
 	if err != nil {
 		return nil, err
 	}
-	sent, file, workdir := files{}, locate(s.File, cwd), cwd
+	sent, file, workdir := files{}, locateTyped(s.File, cwd), cwd
 	found, local := newFinder(sent), file != ""
 	if s.Workdir != "" {
 		if workdir, err = sent.addWorkdir(s.Workdir); err != nil {
@@ -55,7 +55,7 @@ func (s Source) Read(ctx context.Context) (*ivoa.Workflow, error) {
 	}
 	var values *parameters
 	if s.Parameters != "" {
-		if values, err = found.parameters(locate(s.Parameters, cwd), w.Type, workdir); err != nil {
+		if values, err = found.parameters(locateTyped(s.Parameters, cwd), w.Type, workdir); err != nil {
 			return nil, err
 		}
 	}
@@ -85,6 +85,15 @@ func (s Source) Read(ctx context.Context) (*ivoa.Workflow, error) {
 		}
 	}
 	return w, s.send(ctx, w, sent, below)
+}
+
+// locateTyped is locate for a name on the command line, where ".." means the real parent of a linked directory.
+func locateTyped(name, cwd string) string {
+	plain, _, _ := strings.Cut(name, "#")
+	if path, err := upload.Absolute(plain); err == nil && !filepath.IsAbs(plain) && path != filepath.Join(cwd, plain) {
+		return path
+	}
+	return locate(name, cwd)
 }
 
 // inspect notes what a CWL workflow needs, and checks its parameters before anything is uploaded.
@@ -138,7 +147,7 @@ func (f files) addWorkdir(dir string) (string, error) {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return "", fmt.Errorf("--workdir: %s is no directory", dir)
 	}
-	dir, err := filepath.Abs(dir)
+	dir, err := upload.Absolute(dir)
 	f[dir] = wholeDirectory
 	return dir, err
 }
