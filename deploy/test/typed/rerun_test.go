@@ -44,3 +44,12 @@ func TestTheCrateOfAnArrayNeedsOnlyTheJobsThatItReads(t *testing.T) {
 		{typed: first + `--after-each a$$ --data session:a$$ -- find /input` + save + rerun, out: identical},
 	})
 }
+
+func TestARerunNeverConfusesEqualInputs(t *testing.T) {
+	files := map[string]string{"a/x": "1\n", "b/x": "1\n"}
+	const job = `starling run -q --name e$$ --data a/x:/a --data b/x:/b -- cat /a/x /b/x; echo 2 > b/x; `
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: job + `starling rerun e$$`, files: files, status: 1, out: exactly(""), err: with("a/x", "`starling run`")},
+		{typed: job + `echo 3 > a/x; starling rerun e$$`, files: files, out: exactly("3\n2\n")},
+	})
+}

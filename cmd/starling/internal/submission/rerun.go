@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -142,6 +143,9 @@ func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa
 		locations := slices.Clone(all[:counts[i]])
 		if all = all[counts[i]:]; len(locations) > 0 && !slices.Equal(locations, source.Locations) {
 			if !slices.EqualFunc(locations, source.Locations, sameContent) {
+				if err := checkReplaceable(source, sources[:i]); err != nil {
+					return nil, err
+				}
 				changed = append(changed, source.Label)
 			}
 			uploads = append(uploads, wire.Replacement{Run: source.Run, From: source.Locations, To: locations})
@@ -155,6 +159,21 @@ func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa
 		cli.Say(a.Err, "no longer here, so the earlier upload is used: %s", display.Some(gone, 5))
 	}
 	return uploads, nil
+}
+
+// checkReplaceable fails if an earlier input has one of a source's locations: nodes would replace that input instead.
+func checkReplaceable(source *upload.Source, earlier []*upload.Source) error {
+	if source.Run != nil { // it is replaced by its index
+		return nil
+	}
+	isShared := func(location string) bool { return slices.Contains(source.Locations, location) }
+	for _, other := range earlier {
+		if other.Run == nil && slices.ContainsFunc(other.Locations, isShared) {
+			return fmt.Errorf("%s has changed, but its earlier upload has the same name and content as %s, so a rerun can't tell the two inputs apart: "+
+				"submit the job again with `starling run`", source.Label, other.Label)
+		}
+	}
+	return nil
 }
 
 // loadSources returns what a job has uploaded from this machine. A run has its share of its array's uploads.
