@@ -53,3 +53,9 @@ func TestARerunNeverConfusesEqualInputs(t *testing.T) {
 		{typed: job + `echo 3 > a/x; starling rerun e$$`, files: files, out: exactly("3\n2\n")},
 	})
 }
+
+func TestARerunNamesTheMissingFileOfAnUpload(t *testing.T) {
+	typedAt(t, []*site{bare}, []line{
+		{typed: `starling run --name g$$ -- cat a b; rm b; starling rerun g$$`, files: map[string]string{"a": "", "b": ""}, err: with("/b is missing")},
+	})
+}

@@ -130,6 +130,9 @@ func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa
 		own, err := source.Parcels()
 		if errors.Is(err, fs.ErrNotExist) {
 			gone = append(gone, source.Label)
+			if missing, is := errors.AsType[*fs.PathError](err); is && len(source.Files) > 1 {
+				cli.Say(a.Err, "%s is missing, so your changes to the files that were uploaded with it are ignored; restore it, or use `starling run`", missing.Path)
+			}
 		} else if err != nil {
 			return nil, err
 		}
