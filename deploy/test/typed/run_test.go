@@ -92,3 +92,8 @@ func TestTheSchemeOfANodesURL(t *testing.T) {
 		{typed: `starling --node "https${STARLING_NODE#http}" sessions`, status: 1, err: with("doesn't speak TLS: use http:// in its URL")},
 	})
 }
+
+func TestATypedVariableOverridesTheScripts(t *testing.T) {
+	files := map[string]string{"job.sh": "#!/bin/sh\n#STARLING --env A=script --env B=script\necho $A $B\n"}
+	typedAt(t, []*site{bare}, []line{{typed: `starling run --env A=typed job.sh`, files: files, out: exactly("typed script\n")}})
+}

@@ -103,13 +103,14 @@ func (q *Request) readHead(a *cli.App, cmd *cobra.Command, path, text string) er
 			set.typed = append(set.typed, f)
 		}
 	})
-	read := map[int]bool{}
+	read, typedVariables := map[int]bool{}, len(q.Wish.Env)
 	for n, line := range sbatch.Head(text) {
 		set.line, read[n] = fmt.Sprintf("%s:%d", path, n), strings.HasPrefix(line, "#S")
 		if err := set.read(line); err != nil {
 			return cli.Usage("%s: %v", set.line, err)
 		}
 	}
+	q.Wish.Env = slices.Concat(q.Wish.Env[typedVariables:], q.Wish.Env[:typedVariables]) // the last value wins
 	for i, line := range strings.Split(text, "\n") {
 		if found := directiveLine().FindStringSubmatch(line); found != nil && !read[i+1] {
 			cli.Say(a.Err, "%s:%d: this %s line is not read: only #SBATCH and #STARLING lines that start in column 1, above the first command, are read", path, i+1, found[1])
