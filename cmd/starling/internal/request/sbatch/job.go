@@ -75,6 +75,7 @@ func Apply(script string, w *request.Wish, environ []string, commandLine []Direc
 		}
 		j.directives[d.Name] = d
 	}
+	j.warnOfOverridden(commandLine)
 	j.identity()
 	j.resources()
 	j.timeLimit()
@@ -98,6 +99,28 @@ func Apply(script string, w *request.Wish, environ []string, commandLine []Direc
 	}
 	w.Env, w.Launcher = append(env, w.Env...), j.launcher.command()
 	return j.Result, j.err
+}
+
+// warnOfOverridden names the options of sbatch that give way to #STARLING lines, which adapt a driver's jobs to the sites.
+func (j *job) warnOfOverridden(commandLine []Directive) {
+	w := j.wish
+	set := map[string]string{
+		"job-name": w.Name, "time": w.For, "begin": w.Start, "nodes": w.Machines,
+		"cpus-per-task": w.Cores, "cpus-per-gpu": w.Cores, "mincpus": w.Cores,
+		"mem": w.Memory, "mem-per-cpu": w.Memory, "mem-per-gpu": w.Memory,
+		"gpus": w.GPUs, "gpus-per-node": w.GPUs, "gpus-per-task": w.GPUs, "gres": w.GPUs,
+	}
+	for _, d := range commandLine {
+		if set[d.Name] != "" {
+			j.warn("has a #STARLING line that overrides %s: remove that line to use the option", d)
+		}
+	}
+}
+
+// isTyped reports whether an option is on sbatch's command line.
+func (j *job) isTyped(name string) bool {
+	d, has := j.directives[name]
+	return has && d.Line == 0
 }
 
 func (j *job) refuse(d Directive, format string, args ...any) {
@@ -190,6 +213,9 @@ func Minutes(value string) (minutes int64, ok bool) {
 var arrayStep = text.Pattern(`:([0-9]+)`)
 
 func (j *job) array() {
+	if j.isTyped("array") {
+		j.wish.Array = ""
+	}
 	if d, has := j.directives["array"]; has {
 		j.set("--array", &j.wish.Array, cmp.Or(strings.NewReplacer("[", "", "]", "").Replace(d.Value), "none"), d)
 	}
@@ -213,7 +239,7 @@ func (j *job) array() {
 
 func (j *job) dependency() {
 	d, has := j.directives["dependency"]
-	if !has || d.Value == "" || len(j.wish.After)+len(j.wish.AfterAny)+len(j.wish.AfterEach) > 0 {
+	if !has || d.Value == "" || !j.isTyped("dependency") && len(j.wish.After)+len(j.wish.AfterAny)+len(j.wish.AfterEach) > 0 {
 		return
 	}
 	for condition := range strings.SplitSeq(d.Value, ",") {
@@ -298,6 +324,9 @@ func (j *job) export() {
 		}
 		if hasValue && !slices.Contains([]string{"", "ALL", "NONE", "NIL"}, strings.ToUpper(name)) {
 			j.variables[name] = value
+			if j.isTyped("export") { // the last value wins
+				j.wish.Env = append(j.wish.Env, name+"="+value)
+			}
 		}
 	}
 }

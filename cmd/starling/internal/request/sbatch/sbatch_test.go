@@ -168,3 +168,13 @@ func TestAnArrayWhoseRunsWriteOneLogIsWarnedOf(t *testing.T) {
 		}
 	}
 }
+
+func TestTypedOptionsAreNotSilentlyOverridden(t *testing.T) {
+	typed, _, err := CommandLine(strings.Fields("-a 7 -d afterok:b --export=A=typed --mem=0"))
+	require.NoError(t, err)
+	w := request.Wish{Array: "1-2", After: []string{"a"}, Env: []string{"A=script"}, Memory: "4"} // from #STARLING lines
+	result, err := Apply("#!/bin/sh\n", &w, nil, typed)
+	require.NoError(t, err)
+	assert.Equal(t, []any{"7", []string{"a", "b"}, "A=typed", "4"}, []any{w.Array, w.After, w.Env[len(w.Env)-1], w.Memory})
+	assert.Equal(t, []string{"has a #STARLING line that overrides --mem=0: remove that line to use the option"}, result.Warnings)
+}
