@@ -219,8 +219,12 @@ func (j *job) array() {
 	if d, has := j.directives["array"]; has {
 		j.set("--array", &j.wish.Array, cmp.Or(strings.NewReplacer("[", "", "]", "").Replace(d.Value), "none"), d)
 	}
+	if !j.wish.IsArray() {
+		return
+	}
+	j.launcher.array, j.variables["SLURM_ARRAY_JOB_ID"] = true, strconv.FormatInt(j.launcher.id, 10)
 	indices, err := ivoa.ParseIndices(j.wish.Array)
-	if err != nil { // there is no array, or building the request will explain
+	if err != nil { // the indices aren't known yet, or building the request will explain
 		return
 	}
 	first, last, step := indices.At(0), indices.At(0), "1"
@@ -230,10 +234,9 @@ func (j *job) array() {
 	if found := arrayStep().FindStringSubmatch(j.wish.Array); found != nil {
 		step = found[1]
 	}
-	j.launcher.array = true
 	maps.Copy(j.variables, map[string]string{
-		"SLURM_ARRAY_JOB_ID": strconv.FormatInt(j.launcher.id, 10), "SLURM_ARRAY_TASK_COUNT": strconv.Itoa(indices.Count),
-		"SLURM_ARRAY_TASK_MIN": strconv.Itoa(first), "SLURM_ARRAY_TASK_MAX": strconv.Itoa(last), "SLURM_ARRAY_TASK_STEP": step,
+		"SLURM_ARRAY_TASK_COUNT": strconv.Itoa(indices.Count),
+		"SLURM_ARRAY_TASK_MIN":   strconv.Itoa(first), "SLURM_ARRAY_TASK_MAX": strconv.Itoa(last), "SLURM_ARRAY_TASK_STEP": step,
 	})
 }
 

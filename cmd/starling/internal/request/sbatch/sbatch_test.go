@@ -178,3 +178,16 @@ func TestTypedOptionsAreNotSilentlyOverridden(t *testing.T) {
 	assert.Equal(t, []any{"7", []string{"a", "b"}, "A=typed", "4"}, []any{w.Array, w.After, w.Env[len(w.Env)-1], w.Memory})
 	assert.Equal(t, []string{"has a #STARLING line that overrides --mem=0: remove that line to use the option"}, result.Warnings)
 }
+
+func TestRunsWithoutTypedIndicesHaveTheirOwnNumbers(t *testing.T) {
+	for _, w := range []request.Wish{{Each: []string{"*.ms"}}, {AfterEach: []string{"a"}, Array: "%4"}} {
+		_, err := Apply("#!/bin/sh\n", &w, nil, nil)
+		require.NoError(t, err)
+		args := Beside(append(w.Launcher, "true"), []string{"sh", "-c", "echo $SLURM_ARRAY_TASK_ID $((SLURM_JOB_ID - SLURM_ARRAY_JOB_ID))"})
+		cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
+		cmd.Env = append(w.Env, "PATH=/usr/bin:/bin", "STARLING_ARRAY_INDEX=3")
+		out, err := cmd.Output()
+		require.NoError(t, err)
+		assert.Equal(t, "3 3\n", string(out))
+	}
+}
