@@ -314,10 +314,13 @@ func beginning(value string, now time.Time) (time.Time, bool) {
 	return time.Time{}, false
 }
 
+// exportEntry ends at a comma, unless that is inside a quoted value.
+var exportEntry = text.Pattern(`[^,=]*=(?:"[^"]*"|'[^']*')[^,]*|[^,]+`)
+
 // export sets the variables that --export names. ALL sends nothing: the environment of a login
 // shell holds secrets, and paths that mean nothing at another site.
 func (j *job) export() {
-	for entry := range strings.SplitSeq(j.directives["export"].Value, ",") {
+	for _, entry := range exportEntry().FindAllString(j.directives["export"].Value, -1) {
 		if strings.EqualFold(entry, "ALL") {
 			j.Notes = append(j.Notes, "--export=ALL sends no variables in Starling: list the ones you need, as in --export=NAME,OTHER")
 		}

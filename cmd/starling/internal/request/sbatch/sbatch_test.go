@@ -191,3 +191,10 @@ func TestRunsWithoutTypedIndicesHaveTheirOwnNumbers(t *testing.T) {
 		assert.Equal(t, "3 3\n", string(out))
 	}
 }
+
+func TestAQuotedExportKeepsItsCommas(t *testing.T) {
+	var w request.Wish
+	_, err := Apply(`#SBATCH --export="A='1,2',B=it's,C=it's"`, &w, nil, nil)
+	require.NoError(t, err)
+	assert.Subset(t, w.Env, []string{"A='1,2'", "B=it's", "C=it's"})
+}
