@@ -180,12 +180,13 @@ func (j *job) memory(cores, gpus int64) {
 		j.launcher.bookedMemory = true
 		return
 	}
+	typed := j.isTyped("mem") || j.isTyped("mem-per-cpu") || j.isTyped("mem-per-gpu")
 	for _, per := range []struct {
 		name, variable string
 		times          int64
 	}{{"mem", "SLURM_MEM_PER_NODE", 1}, {"mem-per-cpu", "SLURM_MEM_PER_CPU", cores}, {"mem-per-gpu", "SLURM_MEM_PER_GPU", gpus}} {
 		d, has := j.directives[per.name]
-		if !has {
+		if !has || typed && !j.isTyped(per.name) {
 			continue
 		}
 		size, ok := Mebibytes(d.Value)

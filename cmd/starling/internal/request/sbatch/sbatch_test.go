@@ -198,3 +198,10 @@ func TestAQuotedExportKeepsItsCommas(t *testing.T) {
 	require.NoError(t, err)
 	assert.Subset(t, w.Env, []string{"A='1,2'", "B=it's", "C=it's"})
 }
+
+func TestTypedMemoryOverridesAnyFormInTheScript(t *testing.T) {
+	var w request.Wish
+	_, err := Apply("#SBATCH --mem-per-cpu=1G", &w, nil, []Directive{{Name: "mem", Value: "2G"}})
+	require.NoError(t, err)
+	assert.Equal(t, "2", w.Memory)
+}
