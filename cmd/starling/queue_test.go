@@ -195,3 +195,12 @@ func TestRunTellsALogHowManyJobsAreAhead(t *testing.T) {
 		}, 30*time.Second, 10*time.Millisecond)
 	}, "run", "--", "true")
 }
+
+func TestCancelSelectsOnlyOwnJobsOfANamedProposal(t *testing.T) {
+	n := newFakeNode(t)
+	starling(t, n.URL, "cancel", "--all", "--proposal", "P-7")
+	require.NotEmpty(t, n.listed)
+	for _, query := range n.listed {
+		assert.Equal(t, []string{"dev", "P-7"}, []string{query.Get("owner"), query.Get("proposal")})
+	}
+}

@@ -41,6 +41,7 @@ didn't answer, because that site may have jobs that were not cancelled.`,
 				return err
 			}
 			if selects {
+				filter.Proposal, c.Proposal = a.Proposal, "" // here it chooses jobs, and nobody pays
 				return cancelSelected(a, cmd.Context(), c, filter)
 			}
 			var failed []error
