@@ -97,3 +97,7 @@ func TestATypedVariableOverridesTheScripts(t *testing.T) {
 	files := map[string]string{"job.sh": "#!/bin/sh\n#STARLING --env A=script --env B=script\necho $A $B\n"}
 	typedAt(t, []*site{bare}, []line{{typed: `starling run --env A=typed job.sh`, files: files, out: exactly("typed script\n")}})
 }
+
+func TestAnEmptyDependencyIsWarnedOf(t *testing.T) {
+	typedAt(t, []*site{bare}, []line{{typed: `starling run --print-request --after "" -- true`, err: once("--after is empty")}})
+}

@@ -295,6 +295,9 @@ func newSender(a *cli.App) *upload.Sender {
 // findAfter finds the sessions that --after, --after-any and --after-each name.
 func (q *Request) findAfter(a *cli.App, ctx context.Context) (err error) {
 	for flag, jobs := range map[string][]string{"--after": q.Wish.After, "--after-any": q.Wish.AfterAny, "--after-each": q.Wish.AfterEach} {
+		if jobs != nil && len(jobs) == 0 { // no error: a loop may submit its first step that way
+			q.warn(a, "%s is empty, and is ignored; is a variable unset?", flag)
+		}
 		for i, typed := range jobs {
 			if jobs[i], err = findJob(a, ctx, typed); err != nil {
 				if q.lines[flag] != "" { // only --dependency leaves a line for these flags
