@@ -101,3 +101,11 @@ func TestATypedVariableOverridesTheScripts(t *testing.T) {
 func TestAnEmptyDependencyIsWarnedOf(t *testing.T) {
 	typedAt(t, []*site{bare}, []line{{typed: `starling run --print-request --after "" -- true`, err: once("--after is empty")}})
 }
+
+func TestAnInvalidCostLimitIsNotTakenForNone(t *testing.T) {
+	files := map[string]string{"Snakefile": ""}
+	typedAt(t, []*site{bare}, []line{
+		{typed: `starling run --print-request --max-cost 0 -f Snakefile`, files: files, status: 2, err: with("not a valid cost")},
+		{typed: `starling run --print-request --max-cost nan -- true`, status: 2, err: with("not a valid cost")},
+	})
+}

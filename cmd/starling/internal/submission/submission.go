@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -172,6 +173,9 @@ func (q *Request) checkOptions(cmd *cobra.Command) (err error) {
 	if q.options.RetryWithMore > 0 && q.options.NoRestart {
 		return cli.Usage("--retry-with-more restarts the program, so it can't be combined with --no-restart; choose one")
 	}
+	if cmd.Flags().Changed("max-cost") && (q.Wish.MaxCost <= 0 || math.IsNaN(q.Wish.MaxCost)) {
+		return cli.Usage("--max-cost: %v is not a valid cost; leave it out for no limit", q.Wish.MaxCost)
+	}
 	header := submit.Header(q.options)
 	header[submit.SiteHeader] = q.sites
 	if q.options, err = submit.Parse(header); err != nil {
@@ -191,9 +195,6 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		}
 		if q.engine != "" {
 			return client.Request{}, cli.Usage("--engine needs a workflow: name one with -f")
-		}
-		if cmd.Flags().Changed("max-cost") && q.Wish.MaxCost <= 0 {
-			return client.Request{}, cli.Usage("--max-cost: %v is not a valid cost; leave it out for no limit", q.Wish.MaxCost)
 		}
 		if q.Wish.Idle != "" && !q.Wish.Notebook {
 			return client.Request{}, cli.Usage("--idle applies only to notebooks: add --notebook")
