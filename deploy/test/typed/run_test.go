@@ -109,3 +109,9 @@ func TestAnInvalidCostLimitIsNotTakenForNone(t *testing.T) {
 		{typed: `starling run --print-request --max-cost nan -- true`, status: 2, err: with("not a valid cost")},
 	})
 }
+
+func TestAnOutputWithAnUnknownDestinationIsWarnedOf(t *testing.T) {
+	typedAt(t, []*site{bare}, []line{
+		{typed: `starling run --print-request --output /a=scratch:res/ --output /b=home:res/ -- true`, err: once("STORE@SITE:PATH")},
+	})
+}

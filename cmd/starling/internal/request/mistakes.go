@@ -14,6 +14,9 @@ import (
 func (w *Wish) LikelyMistakes() (warnings []string) {
 	fileTypes := []string{".fits", ".txt", ".csv", ".cat", ".png", ".pdf", ".json", ".log", ".out", ".h5", ".npy"}
 	for _, out := range w.Outputs {
+		if strings.Contains(out, "=") && !outputTo().MatchString(out) {
+			warnings = append(warnings, fmt.Sprintf("--output: %s is treated as one directory name; to send results,\nwrite a URL, home:PATH or STORE@SITE:PATH after the =", out))
+		}
 		if !outputTo().MatchString(out) && (isRegular(out) || !exists(out) && slices.Contains(fileTypes, strings.ToLower(path.Ext(out)))) {
 			warnings = append(warnings, fmt.Sprintf("--output: %s will be a directory; without --output, the files that the\nprogram writes in its working directory are kept", out))
 		}
