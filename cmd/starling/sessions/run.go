@@ -55,9 +55,8 @@ files that the workflow names. The workflow's outputs are printed as JSON.`,
 					return cli.Usage("%v", err)
 				}
 			}
-			if r.Downloads = r.dir != ""; r.sync {
-				r.Wish.Sync = new(upload.Tree)
-			}
+			typedPick := r.pick
+			r.Downloads, r.FlagsRead = r.dir != "", func() { r.applyFlags(a, typedPick) }
 			session, err := r.begin(cmd.Context(), a, cmd, args)
 			var no *client.Refused
 			if errors.As(err, &no) {
@@ -94,6 +93,19 @@ type run struct {
 	submission.Request
 	pick, dir, resume   string
 	quiet, detach, sync bool
+}
+
+// applyFlags acts on the flags of run itself, which a job script may have set.
+func (r *run) applyFlags(a *cli.App, typedPick string) {
+	if r.pick != typedPick {
+		cli.Say(a.Err, "the script's --pick is ignored: give it on the command line, or use --placement")
+		r.pick = typedPick
+	}
+	if r.detach && (r.sync || r.dir != "") {
+		cli.Say(a.Err, "--sync and --download are ignored with --detach: use `starling sync` or `starling files` when the job has ended")
+	} else if r.sync {
+		r.Wish.Sync = new(upload.Tree)
+	}
 }
 
 // begin has a session accepted, with the files of the run that it resumes, if any.

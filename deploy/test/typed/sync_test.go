@@ -62,3 +62,11 @@ func TestPromise13RunWithSyncDeletesNothing(t *testing.T) {
 		{typed: steps + `last 'rm config' --sync && cat config`, files: set, out: exactly("1\n"), err: with("would delete", "config")},
 	})
 }
+
+func TestAScriptCanAskForASync(t *testing.T) {
+	files := map[string]string{"job.sh": "#!/bin/sh\n#STARLING --workdir . --sync --pick 1\necho new > table\n", "table": "old\n"}
+	typedAt(t, []*site{bare}, []line{
+		{typed: `starling run job.sh && cat table`, files: files, out: exactly("new\n"), err: with("--pick is ignored")},
+		{typed: `starling run --print-request --detach job.sh`, files: files, err: with("ignored with --detach")},
+	})
+}

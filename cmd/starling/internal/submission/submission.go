@@ -68,6 +68,8 @@ type Request struct {
 	spooled, spooledFrom string
 	// freshWorkdir says that the job inherits no directory.
 	freshWorkdir bool
+	// FlagsRead, if not nil, is called when the job script has set its flags, before the request is built.
+	FlagsRead func()
 	// Downloads says that its results are wanted here.
 	Downloads bool
 	// site is set if it works in a directory at a site. counterpart is the local one that stands for that; "": the current.
@@ -356,6 +358,9 @@ func (q *Request) prepare(a *cli.App, cmd *cobra.Command, command []string) (*cl
 	command, err := q.script(a, cmd, command)
 	if err != nil {
 		return nil, err
+	}
+	if q.FlagsRead != nil {
+		q.FlagsRead()
 	}
 	q.warnOfTimeout(a)
 	req, err := q.Build(a, cmd, command)
