@@ -61,10 +61,10 @@ func (svc *Service) Start(ctx context.Context, fresh bool) error {
 	for _, warning := range svc.Warnings() {
 		svc.warn(warning)
 	}
-	return svc.scan(ctx)
+	return svc.scan(ctx, svc.OwnKey)
 }
 
-func (svc *Service) scan(ctx context.Context) error {
+func (svc *Service) scan(ctx context.Context, key site.OwnKey) error {
 	switch names := svc.LocalNames.Load(); {
 	case names == nil:
 		if err := svc.update(ctx, func(n *store.LocalNames) { n.Since = svc.Now() }); err != nil {
@@ -81,37 +81,45 @@ func (svc *Service) scan(ctx context.Context) error {
 		return err
 	}
 	for _, name := range users {
-		if err := svc.migrateOnce(ctx, name); err != nil {
+		if err := svc.migrateOnce(ctx, name, key); err != nil {
 			return err
 		}
 	}
 	return svc.update(ctx, func(n *store.LocalNames) { n.Scanned = true })
 }
 
-// Meet migrates a caller's name at her first request. The audit trail doesn't know a user who has only stored files.
-func (svc *Service) Meet(ctx context.Context, caller identity.Caller) {
-	name, names := caller.Subject.Name, svc.LocalNames.Load()
-	if caller.Namespace == "" || names != nil && (names.Since == 0 || names.Users[name] != "") {
-		return
+// Meet runs before a request is served, with the own key as it is configured now. If a reload has brought the prefix, it
+// does the work of Start. It also migrates a caller's name at her first request, since the audit trail doesn't know a user
+// who has only stored files. An error means that the request could reach a namesake's files.
+func (svc *Service) Meet(ctx context.Context, caller identity.Caller, key site.OwnKey) error {
+	name, names, isLocal := caller.Subject.Name, svc.LocalNames.Load(), caller.Namespace != ""
+	scanned := names != nil && names.Scanned
+	if !key.Prefixed || scanned && (!isLocal || names.Since == 0 || names.Users[name] != "") {
+		return nil
 	}
 	defer svc.lock()()
 	ctx = context.WithoutCancel(ctx)
-	err := svc.scan(ctx) // a reload of the configuration may have brought the prefix
+	err := svc.scan(ctx, key)
+	if err == nil && isLocal {
+		err = svc.migrateOnce(ctx, name, key)
+	}
 	if err == nil {
-		err = svc.migrateOnce(ctx, name)
+		return nil
 	}
-	if err != nil {
-		svc.Log.Error("a user's jobs and files can't be moved to her new name; her next request tries again", "user", caller.User, "error", err)
+	svc.Log.Error("a user's jobs and files can't be moved to her new name; her next request tries again", "user", caller.User, "error", err)
+	if isLocal || !caller.Has(identity.RoleUser) {
+		return nil
 	}
+	return fmt.Errorf("%s couldn't rename the users of its own key; try again, or ask its operator to read the log", svc.Name)
 }
 
-func (svc *Service) migrateOnce(ctx context.Context, name string) error {
+func (svc *Service) migrateOnce(ctx context.Context, name string, key site.OwnKey) error {
 	if svc.LocalNames.Load().Users[name] != "" {
 		return nil
 	}
 	e, err := svc.examine(ctx, name)
 	if err == nil {
-		to, withFiles := e.verdict(svc.OwnKey.SharesName(name))
+		to, withFiles := e.verdict(key.SharesName(name))
 		_, err = svc.move(ctx, e, to, withFiles)
 	}
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 // OwnKey describes the node's own key as an issuer of tokens (auth.ownKey).
 type OwnKey struct {
 	Issuer string // its name in tokens and audit records
-	// Prefixed says that its users are called local:SITE:NAME when the node starts.
+	// Prefixed says that its users are called local:SITE:NAME.
 	Prefixed bool
 	// OtherPrefixes are those of the node's other issuers, "" for one without.
 	OtherPrefixes []string

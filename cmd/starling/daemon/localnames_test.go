@@ -16,6 +16,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -39,7 +40,7 @@ type upgraded struct {
 	node    *daemon.Node
 }
 
-func upgrade(t *testing.T, format string) *upgraded {
+func upgrade(t *testing.T, format string, edits ...func(*daemon.Options)) *upgraded {
 	t.Parallel()
 	u := &upgraded{t: t, dir: t.TempDir()}
 	require.NoError(t, os.Mkdir(u.path("data"), 0o700))
@@ -73,6 +74,9 @@ auth:
 	u.options.Config, err = config.Load(config.Sources{File: u.path("node.yaml")})
 	require.NoError(t, err)
 	u.options.Config.HTTP = "127.0.0.1:0"
+	for _, edit := range edits {
+		edit(&u.options)
+	}
 	u.restart()
 	return u
 }
@@ -295,4 +299,24 @@ func TestPromise13ANameWithoutJobsIsAmbiguousAtItsFirstRequest(t *testing.T) {
 	assert.Equal(t, 10, dave.affords())
 	u.operator().do("nodes assign dave --to own-key")
 	assert.Equal(t, "dave", dave.get("/home/notes"))
+}
+
+func TestPromise8AnIssuerThatAReloadAddsGetsNothingOfTheOwnKey(t *testing.T) {
+	u := upgrade(t, "format2", func(o *daemon.Options) {
+		withIssuer := o.Config
+		o.Reload = func() (config.Config, error) { return withIssuer, nil }
+		o.Config.Auth.Issuers = nil
+	})
+	require.NoError(t, syscall.Kill(os.Getpid(), syscall.SIGHUP))
+	require.Eventually(t, func() bool { return strings.Contains(u.read("log"), "the configuration was read again") }, time.Minute, 5*time.Millisecond)
+
+	alice, namesake := u.namesakes("alice")
+	assert.Empty(t, namesake.get("/home/dir/old"))
+	namesake.hasRun()
+	assert.Equal(t, "old", alice.get("/home/dir/old"))
+	alice.hasRun("done")
+
+	dave, _ := u.namesakes("dave")
+	assert.Empty(t, dave.get("/home/notes"), "the new issuer's dave may have stored it")
+	assert.Contains(t, dave.get("/readyz"), "nodes assign dave")
 }

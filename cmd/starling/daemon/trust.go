@@ -36,7 +36,7 @@ type trust struct {
 	// members lists the federation's nodes; it is nil for a node that is alone.
 	members func() []wire.Member
 	// meet sees each caller before her request is served; it may be nil.
-	meet func(context.Context, identity.Caller)
+	meet func(context.Context, identity.Caller, site.OwnKey) error
 	// exchanges are the issuers that give tokens in exchange for those of their users, by their URLs.
 	exchanges map[string]*exchange.Client
 }
@@ -177,10 +177,13 @@ func (t *trust) Authenticate(r *http.Request) (identity.Caller, error) {
 		bearer.Peers = t.peers
 	}
 	caller, err := bearer.Authenticate(r)
-	if err == nil && t.meet != nil {
-		t.meet(r.Context(), caller)
+	if err != nil || t.meet == nil {
+		return caller, err
 	}
-	return caller, err
+	if err := t.meet(r.Context(), caller, now.ownKey); err != nil {
+		return identity.Caller{}, fmt.Errorf("%w: %w", auth.ErrUnavailable, err)
+	}
+	return caller, nil
 }
 
 // Delegated is described at api.Mapping.
