@@ -215,6 +215,20 @@ func TestQuotasCountByWhomTheyAreFor(t *testing.T) {
 	assert.True(t, says(w.ask(in("dan", ""), request(1)).Meta.Messages, booking.MessageQuota, "everybody may have 3 sessions"), "a restart changes nothing")
 }
 
+func TestANewQuotaOfAGroupCountsTheJobsThatItHasAlready(t *testing.T) {
+	w := under(t, policy.Config{})
+	member := identity.Caller{User: "alice", Roles: alice.Roles, Groups: []string{"ska"}}
+	first := w.accepted(member, request(1))
+	limited, err := policy.New(quota(policy.PerGroup, policy.Quota{Name: "ska", Sessions: most(int64(1))}))
+	require.NoError(t, err)
+	require.NoError(t, w.Reload(context.Background(), site.Terms{Policy: limited, Costs: w.site.Costs(), Capacity: w.site.Capacity()}))
+	assert.True(t, says(w.ask(member, request(1)).Meta.Messages, booking.MessageQuota, "group ska may have 1 sessions"))
+
+	_, err = w.update(member, first, ivoa.SessionCancelled)
+	require.NoError(t, err)
+	w.offer(member, request(1))
+}
+
 // Core hours are counted over a rolling time, whatever has become of the sessions,
 // and after a restart too.
 func TestCoreHoursAreCountedOverARollingTime(t *testing.T) {

@@ -185,7 +185,9 @@ func (t *Tally) Forget(now scheduling.Instant) {
 
 // count adds a booking to its accounts, or takes it away.
 func (t *Tally) count(id identity.UUID, e *entry, sign int64) {
-	for _, name := range e.accounts() {
+	party := *e.Party
+	party.Groups = t.policy.Counted(party.Groups) // a user may be in hundreds
+	for _, name := range party.accounts() {
 		a := t.accounts[name]
 		if a == nil {
 			a = &account{}

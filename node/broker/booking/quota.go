@@ -57,7 +57,11 @@ func bookingOf(s *store.Session) policy.Booking {
 }
 
 func partyOf(s *store.Session) policy.Party {
-	return policy.Party{User: string(s.Owners.User.ID), Proposal: string(s.Owners.Proposal.ID), Groups: s.Groups, Workflow: s.Kind == ivoa.KindWorkflow}
+	groups := s.Groups // only those that had a quota when the job was submitted
+	if s.Admission != nil {
+		groups = s.Admission.Subject.Groups
+	}
+	return policy.Party{User: string(s.Owners.User.ID), Proposal: string(s.Owners.Proposal.ID), Groups: groups, Workflow: s.Kind == ivoa.KindWorkflow}
 }
 
 func QuotaMessage(site identity.NodeName, s policy.Standing, now scheduling.Instant) ivoa.Message {
