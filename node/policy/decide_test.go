@@ -239,6 +239,8 @@ func TestAttackImagesThatPassForOthers(t *testing.T) {
 		"denied":                          {Images{Deny: []string{"docker.io/evil"}}, container("evil/x"), false},
 		"denied with https's port":        {Images{Deny: []string{"ghcr.io"}}, container("ghcr.io:443/a"), false},
 		"denied in capitals":              {Images{Deny: []string{"ghcr.io"}}, container("GHCR.io/a"), false},
+		"denied official image":           {Images{Deny: []string{"docker.io/ubuntu"}}, container("docker.io/ubuntu:24.04"), false},
+		"another official image":          {Images{Deny: []string{"docker.io/ubuntu"}}, container("debian"), true},
 		"denied by digest":                {Images{Deny: []string{pinned}}, container("debian@" + pinned), false},
 		"not denied":                      {Images{Deny: []string{"docker.io/evil", other}}, container("evilish/x"), true},
 		"a process has no image":          {registries, processOf("true"), true},

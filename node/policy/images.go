@@ -24,7 +24,7 @@ func (i Images) judge(name imagename.Name) *Message {
 		}}
 	}
 	switch {
-	case slices.ContainsFunc(i.Deny, func(entry string) bool { return entry == name.Digest || within(name, entry) }):
+	case slices.ContainsFunc(i.Deny, func(entry string) bool { return blocks(entry, name) }):
 		return deny("the image {image} is blocked at this site")
 	case len(i.Registries) > 0 && !slices.ContainsFunc(i.Registries, func(entry string) bool { return within(name, entry) }):
 		return deny("the image {image} is from {registry}, and this site allows only images from {registries}")
@@ -39,6 +39,13 @@ func (i Images) judge(name imagename.Name) *Message {
 // restricts reports whether it matters which image is run.
 func (i Images) restricts() bool {
 	return i.RequireDigest || len(i.Registries)+len(i.Digests)+len(i.Deny) > 0
+}
+
+// blocks reports whether an entry of Deny names an image. Docker Hub's docker.io/ubuntu is both an
+// organisation and the official image docker.io/library/ubuntu.
+func blocks(entry string, name imagename.Name) bool {
+	path, onHub := strings.CutPrefix(entry, "docker.io/")
+	return entry == name.Digest || within(name, entry) || onHub && within(name, "docker.io/library/"+path)
 }
 
 // within reports whether an image is of a registry or, where the entry has a path,
