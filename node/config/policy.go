@@ -20,10 +20,6 @@ func (p Policy) Compile(site string, prices []accounting.Quantity) (*policy.Poli
 
 		RequireAllocation: p.RequireAllocation,
 	}
-	c.Serves.Groups = nil
-	for _, group := range p.Serves.Groups {
-		c.Serves.Groups = append(c.Serves.Groups, plainGroup(group))
-	}
 	for _, q := range prices {
 		c.Prices = append(c.Prices, string(q.Name))
 	}

@@ -22,3 +22,12 @@ func TestPromise8WhoOnlyChargesAProposalGetsNoneOfItsStores(t *testing.T) {
 		}
 	}
 }
+
+func TestAStoresGroupMayBeWrittenWithALeadingSlash(t *testing.T) {
+	svc := newService(t, config.Store{Name: "survey", Directory: t.TempDir(), Serves: config.StoreServes{Groups: []string{"/pulsars"}}})
+	at := ivoa.Stored{Node: "jodrell", Store: "survey"}
+	_, err := svc.Open(bob, at, ToRead)
+	assert.NoError(t, err)
+	_, err = svc.Open(alice, at, ToRead)
+	assert.Error(t, err)
+}

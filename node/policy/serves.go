@@ -2,6 +2,7 @@ package policy
 
 import (
 	"slices"
+	"strings"
 
 	"starling/federation/identity"
 )
@@ -14,8 +15,10 @@ func (s Serves) Admits(c identity.Caller) bool {
 	if len(s.Users)+len(s.Groups)+len(s.Proposals) == 0 {
 		return true
 	}
+	// Callers' groups have lost the leading slash that some issuers write.
+	isMember := func(group string) bool { return slices.Contains(c.Groups, strings.TrimPrefix(group, "/")) }
 	return slices.Contains(s.Users, c.User) ||
-		slices.ContainsFunc(c.Groups, func(g string) bool { return slices.Contains(s.Groups, g) }) ||
+		slices.ContainsFunc(s.Groups, isMember) ||
 		c.Proposal != "" && slices.Contains(s.Proposals, c.Proposal)
 }
 
