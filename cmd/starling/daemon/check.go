@@ -37,6 +37,14 @@ func Check(o Options) error {
 			errs = append(errs, fmt.Errorf("the catalogue %s (catalogues): %w", it.Name, err))
 		}
 	}
+	for i, s := range c.Stores {
+		if _, err := authority(s.S3.CA); err != nil {
+			errs = append(errs, fmt.Errorf("stores[%d].s3.ca: %w", i, err))
+		}
+		if s.S3.SecretFile != "" {
+			errs = append(errs, readable(s.S3.SecretFile, fmt.Sprintf("stores[%d].s3.secretFile", i)))
+		}
+	}
 	if !c.Federation.Alone() {
 		errs = append(errs, cluster.Check(cluster.Options{Config: c.Federation, Name: identity.NodeName(c.Name), Now: o.Now}))
 	} else if _, err := os.Stat(filepath.Join(c.Data, consensus.LogFile)); err == nil {
