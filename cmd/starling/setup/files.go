@@ -55,6 +55,7 @@ func write(dir string, files []file) error {
 		gid, _ := strconv.Atoi(found.Gid)
 		owners[f.owner] = [2]int{uid, gid}
 	}
+	_, absent := os.Stat(dir)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
@@ -68,8 +69,15 @@ func write(dir string, files []file) error {
 	if err := certificate.WriteNew(list...); err != nil {
 		return err
 	}
+	// The node and the executor run as other users, whom a strict umask would lock out.
 	var errs []error
+	if absent != nil {
+		errs = append(errs, os.Chmod(dir, 0o755))
+	}
 	for _, f := range files {
+		if !f.Secret {
+			errs = append(errs, os.Chmod(f.Path, 0o644))
+		}
 		if owner, known := owners[f.owner]; known {
 			errs = append(errs, os.Chown(f.Path, owner[0], owner[1]))
 		}
