@@ -77,6 +77,9 @@ func inviteTo(c config.Config) (i invitation, err error) {
 	if c.Federation.Alone() {
 		return i, errors.New("this node is in no federation: its configuration has no federation.gossip")
 	}
+	if len(c.Auth.Issuers) == 0 {
+		return i, errors.New("the new node would have no issuer for its users: add one to auth.issuers of this node first")
+	}
 	i.Join, i.Network = []string{c.Federation.GossipAdvertise}, c.Federation.Network
 	if i.Join[0] == "" {
 		i.Join[0] = c.Federation.Gossip
