@@ -152,3 +152,37 @@ func TestCASDACutsInAJob(t *testing.T) {
 	_, err = find(t, c, &ivoa.Cutout{Pos: "CIRCLE 1 2 3"})
 	assert.ErrorContains(t, err, "has not made the cutout: The tape is broken")
 }
+
+func TestPromise14AllTablesOfTheDataAreRead(t *testing.T) {
+	file := func(id, name string) string { return cells(id, "HOST/data/"+name, "", "", "#this", "", "") }
+	table := func(name string) string { return cells("x", "HOST/links/"+name, "", "", "#this", linksType, "") }
+	archiveOf := func(rows string) *Catalogue {
+		archive := http.NewServeMux()
+		archive.Handle("/", answers(200, rows, ""))
+		for _, id := range []string{"a", "b"} {
+			archive.Handle("/links/"+id, answers(200, file(id, id), descriptor("cut", "SODA#sync", "HOST/soda?ID="+id, "")))
+		}
+		c, _ := serve(t, archive)
+		return c
+	}
+	for rows, want := range map[string]string{
+		table("a") + table("b"):                  "a b",
+		file("x", "c") + table("a"):              "a c",
+		file("x", "a") + table("a"):              "a",
+		file("x", "x.tar") + table("a?ID=x.tar"): "a",
+	} {
+		files, err := find(t, archiveOf(rows), nil)
+		require.NoError(t, err)
+		var names []string
+		for _, f := range files {
+			names = append(names, nameOf(f.Copies[0].Location))
+		}
+		assert.ElementsMatch(t, strings.Fields(want), names)
+	}
+	parts, err := find(t, archiveOf(table("a")+table("b")), &ivoa.Cutout{Band: "1 2"})
+	require.NoError(t, err)
+	assert.Len(t, parts, 2)
+
+	_, err = find(t, archiveOf(table("a")+cells("x", "", "", "NotFoundFault: b", "#this", "", "")), nil)
+	assert.ErrorContains(t, err, "NotFoundFault: b")
+}

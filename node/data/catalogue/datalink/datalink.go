@@ -122,14 +122,14 @@ func (c *Catalogue) Find(ctx context.Context, d ivoa.DataResource, as catalogue.
 	case from.links == "":
 		return nil, catalogue.Unknown("the request has no URL that leads to a table of links (DataLink), and this site has no service that finds it by an identifier")
 	}
-	page, err := c.follow(ctx, from.links, from.id, as)
+	pages, err := c.follow(ctx, from.links, from.id, as)
 	if err != nil {
 		return nil, err
 	}
 	if x.Cutout != nil {
-		return c.part(ctx, page, *x.Cutout, as)
+		return c.part(ctx, pages, *x.Cutout, as)
 	}
-	files, err := page.files()
+	files, err := joinLinks(pages).files()
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -18,6 +19,8 @@ const (
 	mostBytes = 64 << 20
 	// mostTables is how many tables may lead to each other.
 	mostTables = 3
+	// maxTablesSideBySide is how many tables are read at each of these levels.
+	maxTablesSideBySide = 1000
 	// mostSaid is how much of an archive's words is shown, in bytes.
 	mostSaid = 300
 )
@@ -36,25 +39,69 @@ type link struct {
 	column                                      func(name string) string
 }
 
-// follow reads a table of links, and the one that it may lead to.
-func (c *Catalogue) follow(ctx context.Context, at, id string, as catalogue.Tokens) (*page, error) {
+// follow reads a table of links, and all that it leads to. It leaves out the tables that only lead to others.
+func (c *Catalogue) follow(ctx context.Context, at, id string, as catalogue.Tokens) (pages []*page, err error) {
+	level, rows := []string{at}, 0
 	for range mostTables {
-		p, err := c.read(ctx, at, id, as)
-		if err != nil {
-			return nil, err
-		}
-		next := ""
-		for _, l := range p.links {
-			if l.is("this") && isLinks(l.media) && l.url != "" {
-				next = l.url
+		var next []string
+		for _, table := range level {
+			p, err := c.read(ctx, table, id, as)
+			if err != nil {
+				return nil, err
+			}
+			below := p.takeTables()
+			next, rows = append(next, below...), rows+len(p.links)
+			if len(next) > maxTablesSideBySide || rows > mostCells {
+				return nil, catalogue.Unknown("%s has too many tables of links for these data: name fewer data", p.host)
+			}
+			if len(below) == 0 || p.problem() != nil || slices.ContainsFunc(p.links, link.hasData) {
+				pages = append(pages, p)
 			}
 		}
-		if next == "" {
-			return p, nil
+		if len(next) == 0 {
+			return pages, nil
 		}
-		at, id = next, ""
+		slices.Sort(next)
+		level, id = slices.Compact(next), ""
 	}
 	return nil, fmt.Errorf("the tables of links at %s are nested too deeply", hostOf(at))
+}
+
+// hasData reports whether a link has a URL of the data themselves.
+func (l link) hasData() bool { return l.is("this") && l.url != "" }
+
+// takeTables removes the links to further tables of the data, and returns their URLs. A table that is called after a
+// file, such as a tar archive, lists its content, and takes its place.
+func (p *page) takeTables() (tables []string) {
+	listed := map[string]bool{}
+	for _, l := range p.links {
+		if l.hasData() && isLinks(l.media) {
+			tables = append(tables, l.url)
+			listed[cutout{at: l.url}.id()] = true
+		}
+	}
+	if len(tables) > 0 {
+		p.links = slices.DeleteFunc(p.links, func(l link) bool {
+			return l.hasData() && (isLinks(l.media) || listed[nameOf(l.url)])
+		})
+	}
+	return tables
+}
+
+// joinLinks puts the links of several tables into one. A file that two of them list counts once.
+func joinLinks(pages []*page) *page {
+	all, seen := &page{host: pages[0].host}, map[string]*page{}
+	for _, p := range pages {
+		for _, l := range p.links {
+			if l.hasData() && seen[l.url] == nil {
+				seen[l.url] = p
+			}
+			if !l.hasData() || seen[l.url] == p {
+				all.links = append(all.links, l)
+			}
+		}
+	}
+	return all
 }
 
 func hostOf(at string) string {

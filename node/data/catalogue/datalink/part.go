@@ -22,17 +22,17 @@ import (
 const maxCutouts = 1000
 
 // part finds a part of the data: a file for each of their files that has something of it.
-func (c *Catalogue) part(ctx context.Context, top *page, wanted ivoa.Cutout, as catalogue.Tokens) ([]ivoa.FoundFile, error) {
+func (c *Catalogue) part(ctx context.Context, tops []*page, wanted ivoa.Cutout, as catalogue.Tokens) ([]ivoa.FoundFile, error) {
 	part, err := wanted.Read()
 	if err != nil {
 		return nil, catalogue.Unknown("%s", err)
 	}
-	cutouts, err := c.cutouts(ctx, top, part, as)
+	cutouts, err := c.cutouts(ctx, tops, part, as)
 	if err != nil {
 		return nil, err
 	}
 	if len(cutouts) > maxCutouts {
-		return nil, catalogue.Unknown("%s has %d files to cut, and a request can have %d: name fewer data", top.host, len(cutouts), maxCutouts)
+		return nil, catalogue.Unknown("%s has %d files to cut, and a request can have %d: name fewer data", tops[0].host, len(cutouts), maxCutouts)
 	}
 	made := make([][]ivoa.FoundFile, len(cutouts))
 	all, within := errgroup.WithContext(ctx)
@@ -56,11 +56,14 @@ func (c *Catalogue) part(ctx context.Context, top *page, wanted ivoa.Cutout, as 
 	return files, nil
 }
 
-// cutouts finds the services for a part in a table, or else in the tables below it: ALMA has one for
+// cutouts finds the services for a part in each table, or else in the tables below it: ALMA has one for
 // the content of each tar file.
-func (c *Catalogue) cutouts(ctx context.Context, top *page, part ivoa.Part, as catalogue.Tokens) (all []cutout, err error) {
-	pages := []*page{top}
-	if services, _ := top.sodas(); len(services) == 0 {
+func (c *Catalogue) cutouts(ctx context.Context, tops []*page, part ivoa.Part, as catalogue.Tokens) (all []cutout, err error) {
+	pages := slices.Clone(tops)
+	for _, top := range tops {
+		if services, _ := top.sodas(); len(services) > 0 {
+			continue
+		}
 		for _, at := range top.nested() {
 			below, err := c.read(ctx, at, "", as)
 			if err != nil {
@@ -69,7 +72,7 @@ func (c *Catalogue) cutouts(ctx context.Context, top *page, part ivoa.Part, as c
 			pages = append(pages, below)
 		}
 	}
-	why := catalogue.Unknown("%s offers no cutouts of these data: leave out the cutout to read them whole", top.host)
+	why := catalogue.Unknown("%s offers no cutouts of these data: leave out the cutout to read them whole", tops[0].host)
 	for _, p := range pages {
 		if err := p.problem(); err != nil {
 			return nil, err
