@@ -87,10 +87,18 @@ func (c *Client) locate(ctx context.Context, asked service.DID, as catalogue.Tok
 func (c *Client) sort(asked service.DID, places []place) (files []*file, err error) {
 	known := map[service.DID]*file{}
 	for _, p := range places {
+		paths := map[[2]string]string{} // by server and name
 		for _, replica := range p.Replicas {
 			named := asked
 			if p.Dataset {
 				named = didOf(replica, asked.Scope)
+			}
+			if u, err := url.Parse(replica); err == nil && p.Dataset {
+				key := [2]string{u.Scheme + "://" + u.Host, named.String()}
+				if other, taken := paths[key]; taken && other != u.Path {
+					return nil, catalogue.Unknown("two files of %s would both be called %.200q: name the files that you need", asked, named.Name)
+				}
+				paths[key] = u.Path
 			}
 			f := known[named]
 			switch {
