@@ -13,6 +13,9 @@ import (
 // checksumsOf are those of a whole file that an answer's headers have: Repr-Digest (RFC 9530),
 // Digest (RFC 3230) and Content-MD5. An ETag is none.
 func checksumsOf(resp *http.Response) (all []ivoa.Checksum) {
+	if strings.HasPrefix(strings.ToLower(resp.Header.Get("Content-Type")), "text/html") {
+		return nil // with its own checksum, a login page would pass for the file
+	}
 	add := func(algorithm, value string) {
 		if sum, err := ivoa.NewChecksum(algorithm, value); err == nil && !slices.ContainsFunc(all, func(c ivoa.Checksum) bool { return c.Type == sum.Type }) {
 			all = append(all, sum)

@@ -140,3 +140,10 @@ func FuzzChecksums(f *testing.F) {
 		}
 	})
 }
+
+func TestAWebPageDoesNotVouchForItself(t *testing.T) {
+	resp := &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Md5": {"1B2M2Y8AsgTpgAmY7PhCfg=="}}}
+	require.Len(t, checksumsOf(resp), 1)
+	resp.Header.Set("Content-Type", "text/html; charset=utf-8")
+	assert.Empty(t, checksumsOf(resp))
+}
