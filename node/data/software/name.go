@@ -86,6 +86,12 @@ func (f *Finder) Choose(ctx context.Context, caller identity.Caller, name Name, 
 	slices.SortStableFunc(list, func(a, b wire.Program) int {
 		return cmp.Or(CompareVersions(b.Version, a.Version), strings.Compare(a.Name, b.Name))
 	})
+	exact := func(p wire.Program) bool {
+		return strings.TrimPrefix(strings.ToLower(p.Version), "v") == strings.TrimPrefix(name.version, "v")
+	}
+	if name.version != "" && slices.ContainsFunc(list, exact) { // 3.4-1 sorts like 3.4.1, but is another version
+		list = slices.DeleteFunc(list, func(p wire.Program) bool { return name.takes(p) && !exact(p) })
+	}
 	first := slices.IndexFunc(list, name.takes)
 	if first < 0 {
 		return Choice{}, name.noVersion(list)

@@ -114,3 +114,17 @@ func FuzzNamesAndImages(f *testing.F) {
 		}
 	})
 }
+
+func TestAVersionIsNotTakenForOneWithTheSameNumbers(t *testing.T) {
+	w, versions := newWorld(t), []string{"3.4-1", "3.4.1", "1.01", "1.1"}
+	w.Set(func(s *softwaretest.Service) {
+		for _, v := range versions {
+			s.Rows = append(s.Rows, softwaretest.Row{URI: "ska:fit@" + v, Status: "STABLE", Kind: "DOCKER", Location: "fit:" + v})
+		}
+	})
+	for _, v := range versions {
+		choice, err := w.choose(t, "ska:fit@"+v, onDocker)
+		require.NoError(t, err)
+		assert.Equal(t, "fit:"+v, choice.Location)
+	}
+}
