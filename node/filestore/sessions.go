@@ -36,9 +36,6 @@ type sessionStore struct {
 	runs   func(reader identity.Caller, array identity.UUID) (map[identity.UUID]string, error)
 }
 
-// maxLinks is how many links one path may lead through, as on Linux.
-const maxLinks = 40
-
 // find returns the entry at a path, and the results that have it. The caller closes these.
 func (s *sessionStore) find(at string) (Results, tree.Entry, error) {
 	session, name, _ := strings.Cut(strings.TrimSuffix(at, "/"), "/")
@@ -65,25 +62,27 @@ func (s *sessionStore) find(at string) (Results, tree.Entry, error) {
 
 // follow returns the entry at a path; of a link, the one among the results that it leads to.
 func follow(results Results, name string) (e tree.Entry, found bool, err error) {
-	for range maxLinks {
-		found = false
-		for e, err = range results.Entries(name) {
-			found = err == nil && tree.Within(e.Path, name)
-			break
+	at := func(name string) tree.Entry {
+		for first, unread := range results.Entries(name) {
+			err = errors.Join(err, unread)
+			if unread != nil || !tree.Within(first.Path, name) {
+				break
+			}
+			if first.Path == name {
+				return first
+			}
+			return tree.Entry{Path: name, Kind: tree.Directory} // it is known only by what is in it
 		}
-		switch {
-		case !found:
-			return e, false, err
-		case e.Path != name: // a directory that is known only by what is in it
-			return tree.Entry{Path: name, Kind: tree.Directory}, true, nil
-		case e.Kind != tree.Link:
-			return e, true, nil
-		case path.IsAbs(e.Target):
-			return e, false, nil
-		}
-		name = path.Join(path.Dir(name), e.Target)
+		return tree.Entry{}
 	}
-	return e, false, nil
+	e = at(name)
+	if name != "" && (e.Kind == 0 || e.Kind == tree.Link) {
+		e = tree.Follow(name, at)
+		if e.Kind == tree.Directory { // after "..", Follow knows only its path
+			e = at(e.Path)
+		}
+	}
+	return e, err == nil && e.Kind != 0, err
 }
 
 func resultInfo(at string, e tree.Entry) Info {

@@ -32,7 +32,7 @@ func (r *Root) CheckReplace(e Entry) error {
 		return errOverDirectory
 	case e.Kind == Link:
 		return checkLink(e, there, r.EntryAt)
-	case there.Kind == Link && follow(there.Path, r.EntryAt).Kind == Directory:
+	case there.Kind == Link && Follow(there.Path, r.EntryAt).Kind == Directory:
 		return errOverDirectory
 	}
 	return nil
@@ -54,7 +54,7 @@ func checkLink(link, there Entry, at func(path string) Entry) error {
 		}
 		return at(path)
 	}
-	if follow(link.Path, afterwards).Kind == 0 {
+	if Follow(link.Path, afterwards).Kind == 0 {
 		return ErrLinkOverFile
 	}
 	return nil
@@ -76,7 +76,7 @@ func checkRename(source *Root, from string, target *Root, to string) error {
 		return ErrSameFile
 	case moved.Kind != Link || there.Kind() != File:
 		return nil
-	case isThere(follow(from, source.EntryAt).Path):
+	case isThere(Follow(from, source.EntryAt).Path):
 		return ErrLinkOverFile
 	}
 	moved.Path = to
@@ -99,8 +99,8 @@ func (r *Root) EntryAt(path string) Entry {
 // maxHops is how many links Linux follows in one path.
 const maxHops = 40
 
-// follow returns what a path of a tree leads to. Its kind is 0 if that is nothing, or lies outside of the tree.
-func follow(path string, at func(path string) Entry) Entry {
+// Follow returns what a path of a tree leads to. Its kind is 0 if that is nothing, or lies outside of the tree.
+func Follow(path string, at func(path string) Entry) Entry {
 	reached := Entry{Kind: Directory}
 	names, hops := strings.Split(path, "/"), 0
 	for len(names) > 0 {
