@@ -360,3 +360,20 @@ func (w *world) pendingTimers() int {
 	defer w.hold()()
 	return w.tx.Timers()
 }
+
+// An operator may resume before she has started the executors again.
+func TestTheTimeOfADrainDoesNotCountTowardsTheLapse(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := onlyLent(t)
+		w.lend()
+		s := w.accepted(alice, request(1))
+		_, err := w.Maintenance().Drain(t.Context(), operator, wire.Closure{})
+		require.NoError(t, err)
+		time.Sleep(3 * time.Hour)
+		require.NoError(t, w.Maintenance().Resume(t.Context(), operator, ""))
+		time.Sleep(110 * time.Minute)
+		require.Equal(t, ivoa.SessionWaiting, w.session(s).Phase, w.messages(s))
+		time.Sleep(15 * time.Minute)
+		assert.Equal(t, ivoa.SessionFailed, w.session(s).Phase, "no executor has come back")
+	})
+}

@@ -19,6 +19,7 @@ type Plan struct {
 	now     Instant
 
 	expectations []expectation
+	excused      []EntryID // parked jobs that wait for an obstacle to pass, so their timeout begins anew
 }
 
 // Decision says what happens to one job, and why.
@@ -81,6 +82,9 @@ func (s *Site) Apply(plan Plan) {
 	}
 	for _, e := range plan.expectations {
 		e.lane.first, e.lane.expected = e.job, e.start
+	}
+	for _, id := range plan.excused {
+		s.unschedulable[id] = max(s.unschedulable[id], plan.now)
 	}
 	for _, d := range plan.Decisions {
 		switch d.Action {

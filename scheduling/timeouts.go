@@ -39,13 +39,15 @@ func (c *cycle) failParked() {
 		switch {
 		case j.overdue(c.now):
 			c.drop(j, Expire, TimedOut)
-		case c.InMaintenance != nil && c.InMaintenance(j): // it waits for the maintenance to end
-		case c.Site.HasExecutor(j, c.now, c.ExecutorTimeout): // it waits for that to register more hours
+		case c.inMaintenance(j), c.Site.HasExecutor(j, c.now, c.ExecutorTimeout): // the executor may register more hours
+			c.plan.excused = append(c.plan.excused, j.ID)
 		case j.NotAfter == 0 && c.now.Sub(c.Site.unschedulable[j.ID]) >= c.ExecutorTimeout:
 			c.drop(j, Fail, TimedOut)
 		}
 	}
 }
+
+func (c *cycle) inMaintenance(j *Job) bool { return c.InMaintenance != nil && c.InMaintenance(j) }
 
 // HasExecutor reports whether an executor that can run a job on one machine has been heard within a timeout, whether
 // or not it works at present.
