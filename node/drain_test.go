@@ -377,3 +377,20 @@ func TestTheTimeOfADrainDoesNotCountTowardsTheLapse(t *testing.T) {
 		assert.Equal(t, ivoa.SessionFailed, w.session(s).Phase, "no executor has come back")
 	})
 }
+
+func TestAJobWhoseExecutorIsGoneWaitsForADrainedOne(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := onlyLent(t)
+		w.lend()
+		s := w.accepted(alice, request(1))
+		w.lend(second)
+		_, err := w.Maintenance().Drain(t.Context(), operator, wire.Closure{Executor: "lt-2"})
+		require.NoError(t, err)
+		time.Sleep(5 * time.Hour)
+		require.Contains(t, w.lastMessage(s), "executor lt-2 of test takes no new work")
+		require.NoError(t, w.Maintenance().Resume(t.Context(), operator, "lt-2"))
+		d, _ := w.poll(w.lend(second))
+		require.NotNil(t, d, w.messages(s))
+		assert.Equal(t, s.UUID(), d.Session.UUID)
+	})
+}

@@ -67,7 +67,12 @@ func (c *cycle) failAbandoned(p *Pool) {
 			continue
 		}
 		for _, j := range c.due(p, class) {
-			if c.now.Sub(j.Start) >= c.ExecutorTimeout {
+			switch {
+			case c.now.Sub(j.Start) < c.ExecutorTimeout:
+			case c.inMaintenance(j):
+				c.unbook(j)
+				c.finish(Decision{Job: j.ID, Action: Park, Cause: TimedOut, At: c.now})
+			default:
 				c.drop(j, Fail, TimedOut)
 			}
 		}

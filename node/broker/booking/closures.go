@@ -105,6 +105,20 @@ func (svc *Service) ClosureOf(tx *engine.Tx, p *Pool) (store.Closure, bool) {
 	return store.Closure{}, false
 }
 
+// awaitedClosure returns the present closure of a job's pool, or else of any executor that could run the job.
+func (svc *Service) awaitedClosure(tx *engine.Tx, j *scheduling.Job) (store.Closure, bool) {
+	if c, closed := svc.ClosureOf(tx, svc.pool(tx, j.Pool)); closed {
+		return c, true
+	}
+	for _, c := range svc.state(tx).closures {
+		e := svc.state(tx).executors[c.Executor]
+		if e != nil && c.Covers(tx.Now()) && e.UnableToRun(j) == "" {
+			return c, true
+		}
+	}
+	return store.Closure{}, false
+}
+
 // NodeClosed reports whether the whole node takes no new work at present.
 func (svc *Service) NodeClosed(tx *engine.Tx) bool {
 	return slices.ContainsFunc(svc.state(tx).closures, func(c store.Closure) bool { return c.Executor.IsZero() && c.Covers(tx.Now()) })

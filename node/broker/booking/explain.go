@@ -43,8 +43,8 @@ const noHours = "no executor of {site} is open for long enough at present: the j
 
 // explainParked tells the user that a session is unschedulable, and how long it will wait.
 func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since scheduling.Instant) *store.Session {
-	now := tx.Now()
-	if c, closed := svc.ClosureOf(tx, svc.state(tx).pools[s.Plan.Pool]); closed {
+	now, job := tx.Now(), svc.state(tx).site.Job(store.EntryID(s.ID))
+	if c, closed := svc.awaitedClosure(tx, job); closed {
 		return tx.Change(s, func(s *store.Session) {
 			s.Plan.Queued = false
 			store.Fire(s, store.EventPark, now)
@@ -56,7 +56,7 @@ func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since schedul
 			store.Note(s, store.Step{At: now, Message: m.Text})
 		})
 	}
-	job, awaited := svc.state(tx).site.Job(store.EntryID(s.ID)), ""
+	awaited := ""
 	if svc.awaitsMachine(tx, job) {
 		awaited = MachineAway + ", and the job is waiting for them to come back"
 	} else if svc.state(tx).site.HasExecutor(job, now, svc.executorTimeout()) {

@@ -140,7 +140,7 @@ func (svc *Service) ExecutorsChanged(tx *engine.Tx) {
 
 func (svc *Service) inMaintenance(tx *engine.Tx) func(*scheduling.Job) bool {
 	return func(j *scheduling.Job) bool {
-		_, closed := svc.ClosureOf(tx, svc.pool(tx, j.Pool))
+		_, closed := svc.awaitedClosure(tx, j)
 		return closed || svc.awaitsMachine(tx, j)
 	}
 }
