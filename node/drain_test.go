@@ -394,3 +394,17 @@ func TestAJobWhoseExecutorIsGoneWaitsForADrainedOne(t *testing.T) {
 		assert.Equal(t, s.UUID(), d.Session.UUID)
 	})
 }
+
+func TestAnExecutorThatWasOffForDaysIsStillDrained(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := onlyLent(t)
+		w.lend()
+		_, err := w.Maintenance().Drain(t.Context(), operator, wire.Closure{Executor: "lt-1"})
+		require.NoError(t, err)
+		time.Sleep(25 * time.Hour)
+		w.lend()
+		assert.Equal(t, ivoa.No, w.ask(alice, request(1)).Result)
+		assert.NoError(t, w.Maintenance().Resume(t.Context(), operator, "lt-1"))
+		assert.Empty(t, w.Maintenance().Closures(t.Context(), alice))
+	})
+}

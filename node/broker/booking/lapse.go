@@ -86,6 +86,9 @@ func (svc *Service) forgetExecutors(tx *engine.Tx) {
 	for j := range svc.state(tx).site.WithoutSlot {
 		needed[identity.UUID(j.Pool)] = true
 	}
+	for _, c := range svc.Closures(tx) { // or it would return under a new id, which isn't drained
+		needed[c.Executor] = true
+	}
 	var gone []identity.UUID
 	for _, id := range slices.SortedFunc(maps.Keys(svc.state(tx).executors), store.CompareUUIDs) {
 		e := svc.state(tx).executors[id]
