@@ -3756,6 +3756,7 @@ components:
               keepUntil: {allOf: [{$ref: "#/components/schemas/Time"}], description: "Until when it is kept at least."}
               existing: {type: boolean, description: "An earlier session has left it: it is mounted with what it holds."}
         walltimeSeconds: {type: number, description: "How long the run action may take; then comes the order to stop."}
+        runAfterSeconds: {type: number, description: "How long after the despatch the first run action may begin at the earliest. Stage the inputs meanwhile."}
         graceSeconds: {type: number, description: "How long the site lets a program go on after SIGTERM."}
         serial: {type: integer, description: "Counts the node's despatches, and one for several machines as so many. Derive from it what must differ between jobs that share a directory, such as process ids."}
         shared: {type: boolean, description: "The node reads the attempt's files where they lie, in the shared directory: send none, and report their locations."}

@@ -306,3 +306,17 @@ func TestAnOfferThatReadsInPlaceMovesNothingOfAKnownSize(t *testing.T) {
 	_, moved, bytes := offers.ReadTransfer(s)
 	assert.Equal(t, []int64{0, 5000}, []int64{moved, bytes})
 }
+
+func TestInputsAreStagedBeforeTheEarliestStartButNoProgramRuns(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.accepted(alice, reading("http://example.org/table"))
+		assert.Zero(t, w.takeWork().RunAfterSeconds, "it is wanted as soon as possible")
+
+		timed, start := reading("http://example.org/table"), time.Now().Add(30*time.Second)
+		between(start, start.Add(time.Hour))(timed)
+		w.accepted(alice, timed)
+		time.Sleep(25 * time.Second)
+		assert.InDelta(t, 5, w.takeWork().RunAfterSeconds, 0.1)
+	})
+}

@@ -26,6 +26,9 @@ type Despatch struct {
 	// WalltimeSeconds is how long the run action may take; the broker orders a
 	// stop when it has passed. The answer to a report may replace it.
 	WalltimeSeconds float64 `json:"walltimeSeconds"`
+	// RunAfterSeconds is how long after the despatch the first run action may begin at the earliest. Inputs are staged
+	// meanwhile. It is no instant, so that the executor's clock doesn't matter.
+	RunAfterSeconds float64 `json:"runAfterSeconds,omitzero"`
 	// GraceSeconds is how long the site lets a program go on after SIGTERM; 0: the node doesn't say.
 	GraceSeconds float64 `json:"graceSeconds,omitzero"`
 	// Serial counts the node's despatches, and one for several machines as so many. Executors derive from it what must

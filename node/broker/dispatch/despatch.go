@@ -265,6 +265,7 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 		Attributes:      attributes,
 		Queue:           s.Queue,
 		WalltimeSeconds: walltimeOf(s),
+		RunAfterSeconds: runAfter(s, asked, svc.Now()).Duration().Seconds(),
 		GraceSeconds:    svc.Sessions.Grace.Seconds(),
 		Trace:           s.Accepted,
 		Span:            span.ID(),
@@ -283,6 +284,17 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 		svc.address(d, s, h.Rank)
 	}
 	return d, nil
+}
+
+// runAfter is how long a session's program must still wait. The session is despatched earlier by the time that its
+// inputs are expected to take, and they may arrive much sooner.
+func runAfter(s *store.Session, asked *ivoa.ExecutionRequest, now scheduling.Instant) scheduling.Span {
+	namesStart := asked.Schedule != nil && asked.Schedule.Requested != nil && asked.Schedule.Requested.Start != ""
+	isTimed := namesStart || s.Times.Timing.Kind != "" || s.TimeBound || s.Plan.Label == string(scheduling.LabelCheaper)
+	if !isTimed || s.Plan.Preparing == 0 {
+		return 0
+	}
+	return max(0, min(s.Plan.Earliest, s.Plan.Start).Add(s.Plan.Preparing).Sub(now))
 }
 
 // leaseNow is the lease that an executor gets with its despatch; none, if it has hung up

@@ -70,7 +70,8 @@ func (a *Attempt) completion(ctx context.Context) (despatch.Completion, error) {
 	if a.preemption != nil {
 		done.CheckpointError, done.CheckpointChanged = a.preemption.Error, a.preemption.Changed
 	}
-	usage.Total = max(usage.Run, done.Time.Sub(a.State.Began)-a.Steps.queued()-a.Queued)
+	idle := a.Steps.queued() + a.Queued + time.Duration(a.State.WaitedSeconds*float64(time.Second))
+	usage.Total = max(usage.Run, done.Time.Sub(a.State.Began)-idle)
 	done.Resources, done.Quality = usage.Resources(), usage.Quality()
 	streams, err := a.finalStreams(ctx)
 	if errors.Is(err, executor.ErrDetached) {

@@ -52,6 +52,9 @@ type State struct {
 	Unpacked []string  `json:"unpacked,omitempty"`
 	Sealed   time.Time `json:"sealed,omitzero"`
 
+	// WaitedSeconds is how long the attempt was idle because of Despatch.RunAfterSeconds.
+	WaitedSeconds float64 `json:"waitedSeconds,omitzero"`
+
 	// Action is the run that was started last, and Steps are those of a task that had ended
 	// before it.
 	Action string `json:"action,omitempty"`

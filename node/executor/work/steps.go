@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/federation/backoff"
 	"starling/node/data/shared"
 	"starling/node/executor"
 	"starling/node/executor/meter"
@@ -108,6 +109,18 @@ func (s *State) Started(id string) bool {
 	return s.Run && (s.Action == id || s.Action == "") // earlier versions don't say it: they had one run
 }
 
+// awaitEarliestStart waits until the first program may begin. It returns false if ctx ends before.
+func (a *Attempt) awaitEarliestStart(ctx context.Context) bool {
+	delay, ready := time.Duration(a.Despatch.RunAfterSeconds*float64(time.Second)), time.Now()
+	left := delay - max(0, ready.Sub(a.State.Began))
+	if left <= 0 {
+		return true
+	}
+	reached := backoff.Sleep(ctx, left)
+	a.State.WaitedSeconds += time.Since(ready).Seconds()
+	return reached
+}
+
 // run runs a program, unless an earlier life has seen its end and gone on with the next.
 func (a *Attempt) run(ctx context.Context, action despatch.Action, run Run) (*despatch.Completion, error) {
 	if n := len(a.Steps); n < len(a.State.Steps) {
@@ -116,6 +129,9 @@ func (a *Attempt) run(ctx context.Context, action despatch.Action, run Run) (*de
 	}
 	a.Ended = nil
 	if !a.State.Started(action.ID) {
+		if !a.awaitEarliestStart(ctx) {
+			return Stopped(ctx)
+		}
 		if len(a.Steps) > 0 {
 			_ = os.Remove(a.Dir.Join(meter.File)) // of the step before, if there is one
 			if a.awaitSpace(ctx, action.ID, a.probeSpace) != nil {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -236,4 +237,21 @@ func TestHowAProgramEndedIsKept(t *testing.T) {
 	require.NoError(t, dir.Write("ended.json", ended))
 	require.NoError(t, dir.Read("ended.json", &again))
 	assert.Equal(t, ended, again)
+}
+
+func TestAProgramWaitsForItsEarliestStart(t *testing.T) {
+	for stopAfter, want := range map[time.Duration][]time.Duration{time.Hour: {time.Minute}, time.Second: nil} {
+		synctest.Test(t, func(t *testing.T) {
+			d, began := executortest.Despatch("a", []byte("{}")), time.Now()
+			d.RunAfterSeconds = 60
+			ctx, cancel := context.WithTimeoutCause(t.Context(), stopAfter, new(executor.StopError))
+			defer cancel()
+			var starts []time.Duration
+			backend := funcBackend{newArea(t), func(*Attempt) { starts = append(starts, time.Since(began)) }}
+			done, err := backend.Run(ctx, d, func(despatch.Update) {})
+			require.NoError(t, err)
+			assert.Equal(t, want, starts)
+			assert.Contains(t, done.Resources, despatch.Resource{Name: "total-time", Amount: "0.000000", Unit: "s"})
+		})
+	}
 }
