@@ -3,9 +3,12 @@ package simulation
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"starling/node/config"
 )
 
 func TestAJobGoesOnOverItsTimeLimit(t *testing.T) {
@@ -73,5 +76,27 @@ func TestRequeuesEnd(t *testing.T) {
 		f.a.awaitExplanation(carol, poor, "it waits (funds)")
 		assert.Regexp(t, `^job .* WAITING it has waited \S+ it waits \(funds\)`, oneLine(f.a.do(carol, "explain %s", poor)))
 		assert.Len(t, f.starts("poor"), 2)
+	})
+}
+
+func TestTheMaximumCostOfAMovingJobCoversItsEarlierAttempts(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		var probe struct{ Costs []struct{ Max float64 } }
+		require.NoError(t, f.a.get(alice, "/sessions/"+f.a.submit(alice, "--site a --for 1m -- sim probe 1s"), &probe))
+		f.b.do(operator, "drain")
+		f.c.do(operator, "drain")
+		id := f.a.submit(alice, "--for 1m --requeue --max-cost %g -- sim solve 1h saves", 3.8*probe.Costs[0].Max)
+		f.awaitStart("solve")
+		f.a.do(operator, "drain")
+		f.b.do(operator, "resume")
+		time.Sleep(2 * time.Minute)
+		require.Len(t, f.starts("solve"), 1, "the rest doesn't pay for an attempt at b")
+		f.c.do(operator, "resume")
+		f.a.await(alice, id, "FAILED")
+		assert.Len(t, f.starts("solve"), 3, "the first attempt counts only once at c")
+	}, func(c *config.Config) {
+		if c.Name == "b" {
+			c.Tariff.Daily = []config.Daily{{From: "23:00", To: "11:00", Factor: "3.5"}, {From: "11:00", To: "23:00", Factor: "3.5"}}
+		}
 	})
 }

@@ -31,8 +31,8 @@ func (svc *Service) applyRevision(s *store.Session, request *ivoa.ExecutionReque
 	asked.Resize(request, c)
 	if s.Revision.Number > 0 {
 		asked.DropPastStart(request, svc.Now().Time())
-		deductSpent(request, s.Requeued.Costs)
 	}
+	deductSpent(request, s.Requeued.Costs)
 }
 
 // deductSpent lowers the maximum costs of a request by those of the job's earlier attempts.

@@ -258,7 +258,7 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 		return err
 	}
 	arrival := sessions.Arrival{Described: k.Described, News: news, Affordable: r.affordable}
-	if len(k.Described.Predecessors) > 0 || k.Described.Revision.Number > 0 {
+	if len(k.Described.Predecessors) > 0 || k.Described.Revision.Number > 0 || k.Described.Requeued.Count > 0 {
 		arrival.Submitted = k.Origin.Request
 	}
 	arrival.Replaces, _ = identity.ParseUUID(k.OfferSet) // zero if there is none
