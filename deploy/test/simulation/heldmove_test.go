@@ -57,11 +57,11 @@ func TestPromise7AJobCanBeCancelledAtTheSiteThatIsTakingIt(t *testing.T) {
 	})
 }
 
-// beginMove returns a job that has left the site of its input, and whose move the record doesn't have yet.
-func (f *federation) beginMove() string {
-	f.b.do(carol, "cp %s home:", f.file("vis", "1 2 3"))
+// beginMove returns a job that has left b for c, and whose move the record doesn't have yet.
+func (f *federation) beginMove(inputAt *site) string {
+	inputAt.do(carol, "cp %s home:", f.file("vis", "1 2 3"))
 	f.c.do(operator, "drain")
-	id := f.b.submit(carol, "--site b,c --start now+2m --data home@b:vis -- sim fit 1s")
+	id := f.b.submit(carol, "--site b,c --start now+2m --data home@%s:vis -- sim fit 1s", inputAt.name)
 	f.c.do(operator, "resume")
 	f.settle()
 	f.b.holdOutbox(true)
@@ -72,14 +72,14 @@ func (f *federation) beginMove() string {
 
 func TestPromise25AJobNeedsItsDataWhileItMoves(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
-		id := f.beginMove()
+		id := f.beginMove(f.b)
 		f.b.refusesWith(carol, id, "rm home:vis")
 	})
 }
 
 func TestPromise26AJobFailsIfItsInputIsDeletedWhileItMoves(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
-		id := f.beginMove()
+		id := f.beginMove(f.b)
 		f.b.do(carol, "rm home:vis --even-if-needed")
 		f.b.holdOutbox(false)
 		f.c.await(carol, id, "FAILED")
@@ -89,11 +89,39 @@ func TestPromise26AJobFailsIfItsInputIsDeletedWhileItMoves(t *testing.T) {
 
 func TestPromise26AJobBetweenTwoSitesIsTriedEveryMinute(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
-		f.beginMove()
+		f.beginMove(f.b)
 		f.c.do(operator, "drain")
 		f.b.holdOutbox(false)
 		time.Sleep(140 * time.Second)
 		f.c.do(operator, "resume")
 		require.True(t, within(time.Minute, func() bool { return len(f.starts("fit")) > 0 }))
+	})
+}
+
+func TestPromise26AMovingJobFailsForItsDeletedInputWhileNoOtherSiteCanBeAsked(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.beginMove(f.a)
+		f.c.do(operator, "drain")
+		f.b.holdOutbox(false)
+		f.lose(f.b)
+		f.a.do(carol, "rm home:vis --even-if-needed")
+		f.c.do(operator, "resume")
+		f.c.await(carol, id, "FAILED")
+		f.c.awaitExplanation(carol, id, `there is no "vis"`)
+	})
+}
+
+func TestPromise26AJobWhoseInputIsDeletedFailsWhenItsLostSiteIsRemoved(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(carol, "cp %s home:", f.file("vis", "1 2 3"))
+		f.c.do(operator, "drain")
+		id := f.b.submit(carol, "--site b,c --start now+2m --data home@a:vis -- sim fit 1s")
+		f.c.do(operator, "resume")
+		f.lose(f.b)
+		f.a.do(carol, "rm home:vis --even-if-needed")
+		f.c.awaitExplanation(carol, id, `there is no "vis"`)
+		require.Equal(t, "WAITING", f.c.phase(carol, id), "its site may return with a result")
+		f.eventually("b to be removed", func() bool { return f.a.try(operator, "nodes remove b").status == 0 })
+		f.c.await(carol, id, "FAILED")
 	})
 }

@@ -58,7 +58,7 @@ func (svc *Service) Adopt(ctx context.Context, caller identity.Caller, req *ivoa
 	}
 	defer svc.booking.Retract(set.ID)
 	if len(offered) == 0 {
-		return problem.New(problem.CodeRefused, "%s", offers.FirstError(set.Messages))
+		return &problem.Problem{Code: problem.CodeRefused, Detail: offers.FirstError(set.Messages), Verdict: set.Verdict}
 	}
 	best := slices.IndexFunc(offered, func(s *store.Session) bool { return in.Affordable(s.Costs) && !store.WantsToken(s) })
 	if best < 0 {

@@ -202,6 +202,8 @@ type orphan struct {
 	*site.Kept
 	from   identity.NodeName
 	reason string
+	// siteRemoved says that its site was taken out of the federation.
+	siteRemoved bool
 }
 
 // place finds sites for orphans, all at once, and records their moves in order. Where there is no site, it records why.
@@ -215,7 +217,7 @@ func (svc *Service) place(ctx context.Context, tried retries, orphans ...orphan)
 	for i, o := range orphans {
 		switch bid := bids[i]; {
 		case failures[i] != nil:
-		case bid == nil && whyNot[i].Outcome == verdict.Never && o.To != "": // no site has it, and could return with it
+		case bid == nil && whyNot[i].Outcome == verdict.Never && (o.To != "" || o.siteRemoved): // no site has it, and could return with it
 			failures[i] = svc.record(ctx, svc.failure(o.Kept, whyNot[i].Reason))
 		case bid == nil:
 			failures[i] = svc.note(ctx, o.Kept, whyNot[i].Reason, tried)

@@ -15,6 +15,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // inbox acts on what the log has decided about this node's sessions: it takes those that were given to it, and stops
@@ -216,8 +217,11 @@ func (in *inbox) take(ctx context.Context, k *site.Kept) (taken bool, err error)
 	case ctx.Err() != nil || problem.Is(err, problem.CodeUnavailable):
 		return false, nil
 	}
+	if v := problem.VerdictOf(err); v.Outcome == verdict.Never { // there may be no other site to say the same
+		return false, in.record(ctx, in.failure(k, v.Reason))
+	}
 	in.Log.Info("a session that was given to this node can't run here", "session", string(k.Session), "reason", err)
-	return false, in.place(ctx, in.tried, orphan{k, in.Name, string(in.Name) + " can't run it after all"})
+	return false, in.place(ctx, in.tried, orphan{Kept: k, from: in.Name, reason: string(in.Name) + " can't run it after all"})
 }
 
 func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {

@@ -190,7 +190,7 @@ func (t *takeover) orphanOf(ctx context.Context, id identity.UUID, confirmed map
 	case why != "":
 		return nil, t.note(ctx, k, why, t.tried)
 	}
-	return &orphan{k, node, reason}, nil
+	return &orphan{k, node, reason, t.isRemoved(node)}, nil
 }
 
 // awaitsArray reports whether a run's array has yet to be taken from the same node. If that node returned in between, the
