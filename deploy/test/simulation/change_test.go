@@ -255,3 +255,15 @@ func TestAnOperatorsHoldLocksARunThatIsBeingSubmitted(t *testing.T) {
 		f.a.refusesWith(alice, "an operator has held the job", "release %s_7", id)
 	})
 }
+
+func TestAChangedJobFailsWhenItsLatestStartPasses(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		retried := f.a.submit(alice, "--start now/PT1M --for 3m --retry-with-more 1 -- sim retried 4m")
+		id := f.a.submit(alice, "--start now+1m/PT1M -- sim late 1s")
+		f.a.do(alice, "hold %s", id)
+		f.a.do(alice, "change %s --memory 2", id)
+		f.a.await(alice, id, "FAILED")
+		f.a.awaitExplanation(alice, id, "missed the latest start")
+		f.a.await(alice, retried, "COMPLETED")
+	})
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"starling/accounting"
+	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/problem"
@@ -15,6 +16,22 @@ import (
 
 // Placer gives a deferred job to the site with the best offer. It calls here if that is this site, or if the job can't move.
 type Placer func(ctx context.Context, s *store.Session, here func() error) error
+
+// failIfLate keeps the latest start of a job that a change has taken out of the queue, with the same grace as there.
+// A job that is tried again with more has started in time.
+func (svc *Service) failIfLate(tx *engine.Tx, s *store.Session) {
+	if !s.In(store.StageDeferred) || s.Plan.NotAfter == 0 || s.Revision.Retries > 0 {
+		return
+	}
+	if left := s.Plan.NotAfter.Sub(tx.Now()).Duration() + svc.Sessions.Lease; left > 0 {
+		svc.worker.AddAfter(s.ID, left)
+		return
+	}
+	tx.Change(s, func(s *store.Session) {
+		store.FailUnstarted(s, tx.Now(), "the job missed the latest start in its request, {latest}",
+			"latest", ivoa.FormatInstant(s.Plan.NotAfter.Add(s.Plan.Preparing).Time()))
+	})
+}
 
 // placeIfDue places a deferred job that has nothing more to wait for.
 func (svc *Service) placeIfDue(ctx context.Context, id identity.UUID) {

@@ -102,6 +102,7 @@ func (svc *Service) reconcile(ctx context.Context, id identity.UUID) error {
 		return err
 	}
 	svc.observePredecessors(ctx, id)
+	svc.Engine.Decide(func(tx *engine.Tx) { svc.failIfLate(tx, tx.Session(id)) })
 	svc.placeIfDue(ctx, id)
 	if ctx.Err() == nil {
 		svc.Engine.Decide(func(tx *engine.Tx) { svc.scheduleNext(tx, id) })
