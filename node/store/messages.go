@@ -47,6 +47,7 @@ const (
 	MessageRepeats   = "urn:starling:message:repeats"
 	MessagePhase     = "urn:starling:message:phase"
 	MessageAttempt   = "urn:starling:message:attempt"
+	MessageToken     = "urn:starling:message:data-token"
 	MessageResults   = ivoa.MessageResults // how it ended that they were sent once more
 )
 

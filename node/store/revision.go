@@ -47,7 +47,7 @@ func Defer(s *Session, owner *Admission, hold identity.UUID, now scheduling.Inst
 		s.TokensOf = cmp.Or(s.TokensOf, s.ID)
 	}
 	s.Messages = slices.DeleteFunc(slices.Clone(s.Messages), func(m ivoa.Message) bool { // the others are about its offer
-		return m.Kind != MessageAttempt && m.Kind != MessageMoved && m.Kind != ivoa.MessageNotification
+		return m.Kind != MessageAttempt && m.Kind != MessageMoved && m.Kind != MessageToken && m.Kind != ivoa.MessageNotification
 	})
 	Fire(s, EventDefer, now)
 }

@@ -66,3 +66,17 @@ func TestPromise21AJobThatHasWaitedKeepsRenewingItsTokens(t *testing.T) {
 		assert.NotZero(t, f.unansweredRefreshes.Load())
 	}, withKeycloak)
 }
+
+func TestAChangedJobKeepsTheWarningAboutItsLogin(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, f *federation) {
+		f.a.occupy(3 * time.Minute)
+		first := f.a.submit(alice, "--site b -- sim first 10s")
+		id := f.a.submit(alice, "--site a --after %s --for 20h -- sim second 1s", first)
+		time.Sleep(time.Minute)
+		const warning = "may last longer than your login"
+		assert.Contains(t, f.a.do(alice, "jobs %s -o json", id), warning)
+		f.a.do(alice, "change %s --memory 2", id)
+		f.awaitStart("second")
+		assert.Contains(t, f.a.do(alice, "jobs %s -o json", id), warning)
+	}, withKeycloak)
+}

@@ -21,7 +21,7 @@ import (
 // offer, kept sealed with the session, and handed to the executor with the
 // despatch. An executor says by its kinds that it takes such work.
 
-const MessageToken = "urn:starling:message:data-token"
+const MessageToken = store.MessageToken
 
 // needTokens finds out which of a question's data want tokens, and says what
 // becomes of that.

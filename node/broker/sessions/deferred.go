@@ -66,7 +66,10 @@ func (svc *Service) placed(offer, was *store.Session) *store.Session {
 	s.Attempt, s.Fence, s.Tries, s.Grants, s.Ran = was.Attempt, was.Fence, was.Tries, was.Grants, was.Ran
 	s.Waited, s.Notify, s.TokensOf, s.Front = was.Waited, was.Notify, was.TokensOf, was.Front
 	s.RenewTokensBy = was.RenewTokensBy
-	s.Messages = slices.DeleteFunc(slices.Concat(offer.Messages, was.Messages), func(m ivoa.Message) bool {
+	news := slices.DeleteFunc(slices.Clone(offer.Messages), func(m ivoa.Message) bool {
+		return m.Kind == store.MessageToken && slices.ContainsFunc(was.Messages, func(old ivoa.Message) bool { return old.Text == m.Text })
+	})
+	s.Messages = slices.DeleteFunc(slices.Concat(news, was.Messages), func(m ivoa.Message) bool {
 		return m.Kind == store.MessageDeferred || m.Kind == ivoa.MessageDelegation // which were for the ask
 	})
 	switch {
