@@ -66,3 +66,14 @@ func TestAJobWaitsForBothItsTimeAndItsPredecessor(t *testing.T) {
 		require.WithinRange(t, time.Now(), began.Add(3*time.Minute), began.Add(4*time.Minute))
 	})
 }
+
+func TestAHeldJobStaysInTheQueueWhenItIsChanged(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id := f.a.submit(alice, "--name fit --start now+1h -- sim fit 1s")
+		f.a.do(alice, "hold %s", id)
+		before := f.a.do(alice, "queue")
+		f.a.do(alice, "change %s --memory 2", id)
+		require.Equal(t, before, f.a.do(alice, "queue"))
+		require.NotContains(t, f.a.do(carol, "queue"), "fit")
+	})
+}

@@ -111,7 +111,11 @@ func (svc *Service) ownQueue(tx *engine.Tx, user string, limit int) ivoa.SiteQue
 	queue.Queued, queue.Held = queue.Queued+aside, queue.Held-aside
 	var unplaced []*store.Session // the scheduler doesn't know them
 	for _, s := range tx.Resident() {
-		if s.In(store.Unplaced) && store.ObstacleOf(s) != nil && (user == "" || string(s.Owners.User.ID) == user) {
+		isHeld := s.In(store.StageDeferred) && s.Held
+		if isHeld {
+			queue.Held++
+		}
+		if (isHeld || s.In(store.Unplaced) && store.ObstacleOf(s) != nil) && (user == "" || string(s.Owners.User.ID) == user) {
 			unplaced = append(unplaced, s)
 		}
 		if s.In(store.StageDeferred) && store.ObstacleOf(s) != nil {
@@ -159,7 +163,11 @@ func (svc *Service) ownQueue(tx *engine.Tx, user string, limit int) ivoa.SiteQue
 	}
 	slices.SortFunc(unplaced, func(a, b *store.Session) int { return store.CompareUUIDs(a.ID, b.ID) })
 	for _, s := range unplaced[:min(len(unplaced), limit-len(queue.Jobs))] {
-		queue.Jobs = append(queue.Jobs, documents.ViewWaiting(s, string(s.Obstacle.Cause)))
+		reason := string(scheduling.OnHold)
+		if !s.Held {
+			reason = string(s.Obstacle.Cause)
+		}
+		queue.Jobs = append(queue.Jobs, documents.ViewWaiting(s, reason))
 	}
 	queue.More = len(booked) + total + len(unplaced) - len(queue.Jobs)
 	return queue
