@@ -49,12 +49,13 @@ func (s *Server) followOutput(v *web.Context, id identity.UUID, role string) err
 // follower copies an output as it grows.
 type follower struct {
 	*web.Context
-	broker Broker
-	to     *web.PatientWriter
-	id     identity.UUID
-	role   string
-	site   identity.NodeName
-	offset int64
+	broker  Broker
+	to      *web.PatientWriter
+	id      identity.UUID
+	role    string
+	site    identity.NodeName
+	attempt identity.UUID
+	offset  int64 // in that attempt's output
 }
 
 // look copies what is new and reports whether there will be no more. Whether
@@ -70,15 +71,39 @@ func (f *follower) look(ctx context.Context) (ended bool, err error) {
 		return false, err
 	}
 	defer content.Close()
+	if file.Attempt != f.attempt {
+		if err := f.finishAttempt(ctx); err != nil {
+			return false, err
+		}
+		f.attempt, f.offset = file.Attempt, 0
+	}
+	return over(session.Phase) && !file.Open, f.copyRest(content)
+}
+
+// finishAttempt copies the output that the previous attempt wrote after the last look.
+func (f *follower) finishAttempt(ctx context.Context) error {
+	if f.attempt.IsZero() {
+		return nil
+	}
+	content, _, err := f.broker.OpenOutput(ctx, f.Caller, f.id, f.role, f.attempt)
+	if err != nil { // it may have been lost with its machine, which must not hide the next attempt
+		return nil
+	}
+	defer content.Close()
+	return f.copyRest(content)
+}
+
+// copyRest copies an output from the offset on.
+func (f *follower) copyRest(content io.ReadSeeker) error {
 	size, err := content.Seek(0, io.SeekEnd)
 	if err != nil {
-		return false, err
+		return err
 	}
-	if size < f.offset { // another attempt has begun to write anew
+	if size < f.offset { // the file was truncated
 		f.offset = 0
 	}
 	if _, err := content.Seek(f.offset, io.SeekStart); err != nil {
-		return false, err
+		return err
 	}
 	if !f.Response().Committed {
 		f.begin()
@@ -87,12 +112,12 @@ func (f *follower) look(ctx context.Context) (ended bool, err error) {
 	copied, err := io.CopyN(f.to, content, size-f.offset)
 	f.offset += copied
 	if err != nil {
-		return false, err
+		return err
 	}
 	if copied > 0 {
 		_ = f.to.FlushError()
 	}
-	return over(session.Phase) && !file.Open, nil
+	return nil
 }
 
 func (f *follower) begin() {

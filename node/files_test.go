@@ -130,6 +130,7 @@ func TestTheFilesListedAreThoseThatAreServed(t *testing.T) {
 		printed, file, err := w.Sessions.OpenOutput(context.Background(), alice, id(t, s), despatch.RoleStdout)
 		require.NoError(t, err)
 		assert.True(t, file.Open)
+		assert.Equal(t, d.HistoryRef, file.Attempt.String())
 		require.NoError(t, printed.Close())
 		_, err = w.complete(d, completion(d, despatch.Completed))
 		require.NoError(t, err)

@@ -19,6 +19,8 @@ type File struct {
 	despatch.File
 	Modified time.Time `json:"modified,omitzero"`
 	Open     bool      `json:"open,omitempty"` // it may still grow
+	// Attempt is the attempt that has printed a standard output or error.
+	Attempt identity.UUID `json:"-"`
 }
 
 // Listing is one page of the results of an attempt.
@@ -115,12 +117,14 @@ func (svc *Service) OpenOutput(_ context.Context, caller identity.Caller, id ide
 	}
 	f, found, err := from.row(despatch.File{Role: role})
 	if err == nil && !found {
-		return emptyFile{bytes.NewReader(nil)}, File{File: despatch.File{Name: role, Role: role}, Open: from.running()}, nil
+		return emptyFile{bytes.NewReader(nil)}, File{File: despatch.File{Name: role, Role: role}, Open: from.running(), Attempt: from.ref}, nil
 	}
 	if err != nil {
 		return nil, File{}, err
 	}
-	return from.openRow(f)
+	content, file, err := from.openRow(f)
+	file.Attempt = from.ref
+	return content, file, err
 }
 
 // openIn opens something of an attempt's results, which stay open until that is closed.
