@@ -63,7 +63,8 @@ func (r *ExecutionRequest) inKilograms() {
 
 // ForNodes returns a cost of a client or of another broker with carbon in kilograms.
 func (c *FloatCost) ForNodes() *FloatCost {
-	if c.Type != CostCarbon || c.Description == kilogram {
+	isCarbon := c.Type == CostCarbon || CostPrefix+c.Type == CostCarbon // requests may have the short name
+	if !isCarbon || c.Description == kilogram {
 		return c
 	}
 	return c.times(0.001, kilogram)

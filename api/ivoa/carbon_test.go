@@ -39,3 +39,11 @@ func TestClientsAreToldOfCarbonInGrams(t *testing.T) {
 		assert.Equal(t, "kg", r.Costs[0].Cost().Description)
 	}
 }
+
+func TestALimitOnCarbonIsInGramsByEitherName(t *testing.T) {
+	for _, name := range []string{CostCarbon, "carbon"} {
+		request := ExecutionRequest{Costs: []CostItem{NewFloatCost(name, 100)}}
+		request.FromClient(time.Now())
+		assert.Equal(t, 0.1, *request.Costs[0].(*FloatCost).Max, name)
+	}
+}
