@@ -109,17 +109,19 @@ func pieces(text string) (list []piece) {
 		return 0
 	}
 	before := 0
+	inVersion := false // after a digit and a dot: 6.1 is no word of 5.6.1
 	for _, r := range strings.ToLower(text) {
 		is := class(r)
 		switch {
 		case is == 0 && before != 0:
 			list[len(list)-1].last = true
 		case is != 0 && is != before:
-			list = append(list, piece{first: before == 0})
+			list = append(list, piece{first: before == 0 && !(inVersion && is == 1)})
 		}
 		if is != 0 {
 			list[len(list)-1].text += string(r)
 		}
+		inVersion = before == 1 && r == '.'
 		before = is
 	}
 	if before != 0 {

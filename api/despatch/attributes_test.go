@@ -30,6 +30,8 @@ func TestAttributesMatchAsPeopleTypeThem(t *testing.T) {
 		{"nvidia_l40s", []string{"L40S"}, []string{"L40", "L4"}},
 		{"IO:O", []string{"io:o", "IO"}, []string{"IO:I", "I"}},
 		{"Python 3.11.4", []string{"python 3.11", "python3.11", "Python"}, []string{"python 3.4", "python 3.1", "python 311"}},
+		{"CASA 5.6.1", []string{"casa 5", "casa 5.6", "5.6.1"}, []string{"casa 6", "casa 6.1", "casa 1"}},
+		{"A100 MIG 1g.10gb", []string{"10gb", "1g.10gb"}, []string{"5gb"}},
 		{"Hα 656", []string{"hα"}, []string{"h"}},
 	} {
 		has := map[string][]string{"gpu-model": {c.value, "other"}}
