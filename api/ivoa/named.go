@@ -53,16 +53,24 @@ func cutoutNamed(text string) *Cutout {
 		}
 		switch strings.ToLower(name) {
 		case "pos":
-			c.Pos = value
+			c.Pos = joinRepeated(c.Pos, value)
 		case "band":
-			c.Band = value
+			c.Band = joinRepeated(c.Band, value)
 		case "time":
-			c.Time = value
+			c.Time = joinRepeated(c.Time, value)
 		case "pol":
-			c.Pol = value
+			c.Pol = joinRepeated(c.Pol, value)
 		default:
 			return nil
 		}
 	}
 	return c
+}
+
+// joinRepeated keeps all values of a repeated parameter, as in SODA's POL=I&POL=Q. Cutout.Read refuses a second region or interval.
+func joinRepeated(earlier, value string) string {
+	if earlier == "" || earlier == value {
+		return value
+	}
+	return earlier + " " + value
 }

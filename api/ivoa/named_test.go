@@ -25,3 +25,18 @@ func TestDataAreNamedAsPeopleWriteThem(t *testing.T) {
 		assert.Error(t, err, text)
 	}
 }
+
+func TestARepeatedParameterOfACutoutIsNotDropped(t *testing.T) {
+	read := func(fragment string) (Part, error) {
+		d, err := DataNamed("ivo://example.org/cube#" + fragment)
+		require.NoError(t, err)
+		return d.(*IvoaDataResource).Cutout.Read()
+	}
+	part, err := read("POL=I&POL=Q&band=1 2&band=1 2")
+	require.NoError(t, err)
+	assert.Equal(t, Part{Pol: []string{"I", "Q"}, Band: []float64{1, 2}}, part)
+	for _, fragment := range []string{"band=1 2&band=3 4", "time=1 2&time=3 4", "pos=CIRCLE 1 2 3&pos=CIRCLE 4 5 6"} {
+		_, err := read(fragment)
+		assert.Error(t, err, fragment)
+	}
+}
