@@ -2,6 +2,7 @@ package ivoa
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -139,8 +140,16 @@ func mapNode(e *element) Node {
 	}
 	text := Shape{Form: TextForm}
 	m := members{node: &n, at: map[string]int{}}
+	for _, a := range significant(e) {
+		m.set(a.name, text.scalarText(a.value, e.pos))
+	}
+	holdsData := func(a attribute) bool { return a.name == "name" || a.name == "key" || a.name == "value" }
 	for _, child := range e.children {
-		m.set(nameOf(child), text.scalar(child))
+		value := text.scalar(child)
+		if slices.ContainsFunc(significant(child), holdsData) { // the binder refuses an object, so they aren't lost silently
+			value = genericObject(child)
+		}
+		m.set(nameOf(child), value)
 	}
 	return n
 }

@@ -121,3 +121,16 @@ func TestXMLIsWrittenAsTheSchemaSays(t *testing.T) {
 </offers-response>
 `, string(body))
 }
+
+func TestVariablesInXMLAttributesAreNotDropped(t *testing.T) {
+	var executable Executable
+	read := func(environment string) error {
+		_, err := Decode(XML, []byte(`<executable kind="process">`+environment+`</executable>`), Limits{}, &executable)
+		return err
+	}
+	require.NoError(t, read(`<environment A="1"><B type="string">2</B><entry name="C">3</entry></environment>`))
+	assert.Equal(t, map[string]string{"A": "1", "B": "2", "C": "3"}, executable.(*Process).Environment)
+	for _, entry := range []string{`<entry name="A" value="1"/>`, `<A value="1"/>`, `<entry key="A">1</entry>`, `<variable name="A">1</variable>`} {
+		assert.ErrorContains(t, read("<environment>"+entry+"</environment>"), "text is wanted", entry)
+	}
+}
