@@ -1,10 +1,17 @@
 package api
 
 import (
+	"fmt"
+	"maps"
 	"net/http"
+	"slices"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/internal/web"
 	"starling/api/wire"
+	"starling/federation/text"
 )
 
 // closures lists when no new work begins.
@@ -25,8 +32,17 @@ func (s *nodeHandlers) Drain(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
+	var body jsontext.Value
+	if err := v.DecodeJSON(&body); err != nil {
+		return err
+	}
 	var order wire.Closure
-	if err := v.DecodeJSON(&order); err != nil {
+	if err := v.ReadJSON(body, &order); err != nil {
+		return err
+	}
+	var members map[string]jsontext.Value
+	_ = json.Unmarshal(body, &members) // it has just been read as an object
+	if err := refuseMisspelt(members, "executor", "from", "to", "stop", "stopAfterSeconds"); err != nil {
 		return err
 	}
 	answer, err := s.Broker.Maintenance().Drain(v.Request().Context(), v.Caller, order)
@@ -54,8 +70,23 @@ func (s *nodeHandlers) Resize(v *web.Context) error {
 
 // Resume answers DELETE /maintenance.
 func (s *nodeHandlers) Resume(v *web.Context) error {
+	if err := refuseMisspelt(v.QueryParams(), "executor"); err != nil {
+		return err
+	}
 	if err := s.Broker.Maintenance().Resume(v.Request().Context(), v.Caller, v.QueryParam("executor")); err != nil {
 		return err
 	}
 	return v.Nothing()
+}
+
+// refuseMisspelt refuses a name that resembles a missing one: without that, an order applies to the whole node, at once and
+// for ever. Other unknown names are ignored, since programs may send them.
+func refuseMisspelt[V any](given map[string]V, known ...string) error {
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		meant := text.Nearest(name, known)
+		if _, found := given[meant]; meant != "" && !found {
+			return web.Invalid(web.Clip(name), fmt.Sprintf("%q is unknown; did you mean %q?", web.Clip(name), meant))
+		}
+	}
+	return nil
 }
