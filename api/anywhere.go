@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -51,7 +52,7 @@ func (a anywhere) session(ctx context.Context, caller identity.Caller, method st
 		return nil, err
 	}
 	session := new(ivoa.Session)
-	_, err = ivoa.Decode(ivoa.JSON, answer, ivoa.Limits{Bytes: len(answer)}, session)
+	_, err = ivoa.Decode(ivoa.JSON, answer, proxy.DocumentLimits(), session)
 	return session, err
 }
 

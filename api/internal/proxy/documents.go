@@ -28,6 +28,12 @@ const (
 	mostProblem  = 64 << 10 // bytes
 )
 
+// DocumentLimits bound another node's document. They exceed those of a request, since a job adds to its request, and an
+// offer set repeats it in each offer.
+func DocumentLimits() ivoa.Limits {
+	return ivoa.Limits{Bytes: mostDocument, Entries: 100_000, Values: 300_000}
+}
+
 // rewriteDocument reads the rest of an answer, and makes it one for the client.
 func (p *proxiedRequest) rewriteDocument(answer *http.Response, kept http.Header) error {
 	if p.Request().Method == http.MethodHead {
@@ -87,7 +93,7 @@ func (p *proxiedRequest) checkDocument(status int, contentType string, body []by
 	if media == ivoa.JSON && UrlsBeginWith(body, p.Base) && !ivoa.SaysKilograms(body) {
 		return body, nil
 	}
-	if _, err := ivoa.Decode(media, body, ivoa.Limits{Bytes: mostDocument}, document); err != nil {
+	if _, err := ivoa.Decode(media, body, DocumentLimits(), document); err != nil {
 		return nil, badAnswer{"it can't be read: " + err.Error()}
 	}
 	switch document := document.(type) {
