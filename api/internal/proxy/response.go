@@ -124,6 +124,7 @@ func (p *proxiedRequest) rewriteBody(answer *http.Response, kept http.Header) er
 	}
 	switch kind := kept.Get("Content-Type"); {
 	case kind == "", slices.Contains(streamed, kind):
+	case answer.StatusCode == http.StatusPartialContent && strings.Contains(p.Request().Header.Get("Range"), ",") && isByteRanges(kind):
 	default: // browsers make nothing of it
 		kept.Set("Content-Type", "application/octet-stream")
 	}
@@ -143,4 +144,10 @@ func (p *proxiedRequest) rewriteBody(answer *http.Response, kept http.Header) er
 var streamed = []string{
 	web.EventStream, web.PlainText, "text/csv; charset=utf-8", "application/json", "application/fits", "application/x-votable+xml",
 	"image/png", "image/jpeg", "application/pdf", "application/octet-stream", ArchiveType,
+}
+
+// isByteRanges reports whether a type is that of several ranges. A client can't separate them without its boundary.
+func isByteRanges(contentType string) bool {
+	boundary, found := strings.CutPrefix(contentType, "multipart/byteranges; boundary=")
+	return found && strings.Trim(boundary, "0123456789abcdef") == ""
 }
