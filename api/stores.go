@@ -53,7 +53,7 @@ func (s *Server) storedSize(v *web.Context) error {
 		return err
 	}
 	q := v.Query("path")
-	at := ivoa.Stored{Node: string(s.Node), Store: v.Param("store"), Path: q.Text("path")}
+	at := ivoa.Stored{Node: string(s.Node), Store: v.Param("store"), Path: v.QueryParam("path")}
 	if err := ivoa.CheckStoredPath(at.Path); err != nil {
 		q.Wrong("path", err.Error())
 	}
@@ -80,7 +80,7 @@ func (s *Server) storedMatches(v *web.Context) error {
 		return err
 	}
 	q := v.Query("path", "pattern")
-	at, pattern := ivoa.Stored{Node: string(s.Node), Store: v.Param("store"), Path: q.Text("path")}, q.Text("pattern")
+	at, pattern := ivoa.Stored{Node: string(s.Node), Store: v.Param("store"), Path: v.QueryParam("path")}, q.Text("pattern")
 	if err := ivoa.CheckStoredPath(at.Path); err != nil {
 		q.Wrong("path", err.Error())
 	}
