@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"strings"
@@ -159,6 +160,10 @@ func (s *Server) writeHome(v *web.Context) error {
 	}
 	ctx := context.WithoutCancel(v.Request().Context()) // what has come is written to its end
 	if at.Directory() {
+		if sent, _ := io.CopyN(io.Discard, v.Request().Body, 1); sent > 0 {
+			v.Discard()
+			return web.Invalid("path", "a path that ends with a slash is a directory, and takes no content; add the file's name, or send no body")
+		}
 		if err := home.MakeDirectory(ctx, at.Path); err != nil {
 			return err
 		}

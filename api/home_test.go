@@ -168,3 +168,26 @@ func TestAFileThatBreaksOffLeavesWhatWasThere(t *testing.T) {
 		}
 	}
 }
+
+func TestContentThatIsPutToADirectoryIsRefused(t *testing.T) {
+	jodrell, kth := homeNodes(t)
+	for _, at := range []*world{kth, jodrell} {
+		wantProblem(t, at.put("/home/d/?node=kth", "content"), http.StatusBadRequest)
+		assert.Equal(t, http.StatusOK, at.put("/home/d/?node=kth", "").StatusCode)
+	}
+}
+
+func TestSeveralRangesKeepTheirBoundaryThroughAnotherNode(t *testing.T) {
+	jodrell, kth := homeNodes(t)
+	kth.put("/home/f", "0123456789")
+	resp := jodrell.do(call{path: "/home/f?node=kth", header: map[string]string{"Range": "bytes=0-1,4-5"}})
+	assert.Contains(t, resp.Header.Get("Content-Type"), "multipart/byteranges; boundary=")
+}
+
+func TestLongPathsAreMeasuredAndSearched(t *testing.T) {
+	_, kth := homeNodes(t)
+	dir := strings.Repeat(strings.Repeat("n", 200)+"/", 3)
+	kth.put("/home/"+dir+"f", "text")
+	assert.Equal(t, []any{"f"}, object(t, kth.get("/stores/home/matches?path="+dir))["paths"])
+	assert.EqualValues(t, 4, object(t, kth.get("/stores/home/size?path="+dir+"f"))["bytes"])
+}
