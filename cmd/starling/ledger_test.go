@@ -206,3 +206,21 @@ user:alice exceeds its limit in 2026B (-0.6 EUR left), because of these jobs, th
   2026-12-01T12:00:00.000Z  job `+nextID+` took 0.8 EUR: accepted at leeds, alone
 `)
 }
+
+func TestOrdersBuildOnACorrectionThatTheNodesCopyLacks(t *testing.T) {
+	path, stale := "/history/"+firstID, "{"+entryJSON+"}"
+	n := newLedgerNode(t, map[string]string{
+		"GET " + path: stale, "POST " + path + "/corrections": stale, "POST " + path + "/refunds": stale,
+		"GET " + path + "?consistency=strong": "{" + entryJSON + `, "corrected": {"resources": [{"name": "core-seconds", "amount": "90", "unit": "s"}]},
+			"bill": [{"resource": "monetary", "unit": "EUR", "due": "6", "billed": "6"}]}`,
+	})
+	assert.Empty(t, starling(t, n.URL, "correct", firstID, "dark-time=1s", "--reason", "x").err)
+	assert.Empty(t, starling(t, n.URL, "refund", firstID, "--all", "--reason", "x").err)
+	assert.Equal(t, []string{
+		path + `/corrections  {"reason":"x","resources":[{"name":"core-seconds","amount":"90","unit":"s"},{"name":"dark-time","amount":"1","unit":"s"}]}`,
+		path + `/refunds  {"amounts":[{"name":"monetary","amount":"6","unit":"EUR"}],"reason":"x"}`,
+	}, n.orders())
+
+	cutOff := newLedgerNode(t, map[string]string{"GET " + path: stale, "POST " + path + "/refunds": stale})
+	assert.Contains(t, starling(t, cutOff.URL, "refund", firstID, "--all", "--reason", "x").err, "may be out of date")
+}

@@ -45,7 +45,7 @@ that the executor originally reported stays on record.`,
 			if err != nil {
 				return err
 			}
-			used, err := amended(entry, args[1:])
+			used, err := amended(upToDate(a, cmd.Context(), c, entry), args[1:])
 			if err != nil {
 				return err
 			}
@@ -153,7 +153,7 @@ func newCredit(a *cli.App, path, verb, short, long string) *cobra.Command {
 			}
 			var amounts any
 			if all {
-				billed := entry.Billed()
+				billed := upToDate(a, cmd.Context(), c, entry).Billed()
 				if len(billed) == 0 {
 					return fmt.Errorf("attempt %s is charged nothing, so there is nothing to give back", ref)
 				}
@@ -181,6 +181,18 @@ func newCredit(a *cli.App, path, verb, short, long string) *cobra.Command {
 // entryOf reads the record of the attempt that a user means.
 func entryOf(a *cli.App, ctx context.Context, c *client.Client, typed string) (*accounting.HistoryEntry, string, error) {
 	return ofAttempt(a, ctx, c, typed, func(ref string) (*accounting.HistoryEntry, error) { return c.HistoryEntry(ctx, ref) })
+}
+
+// upToDate reads an attempt again, for an order that is built from its amounts. The node's own copy may lack an order that
+// another site has just carried out. If the read fails, the copy has to do: a node takes orders even without a majority.
+func upToDate(a *cli.App, ctx context.Context, c *client.Client, copied *accounting.HistoryEntry) *accounting.HistoryEntry {
+	c.Consistency = "strong"
+	entry, err := c.HistoryEntry(ctx, string(copied.HistoryRef))
+	if err != nil {
+		cli.Say(a.Err, "warning: this order uses the node's own copy of the attempt, which may be out of date; check the result with starling history")
+		return copied
+	}
+	return entry
 }
 
 func orderFlags(a *cli.App, cmd *cobra.Command, reason, key *string) {
