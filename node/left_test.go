@@ -8,7 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/accounting"
+	"starling/api/submit"
 	"starling/federation/identity"
+	"starling/node/broker/offers"
 	"starling/node/record"
 )
 
@@ -56,4 +58,26 @@ func TestAStatementNamesAWaitingJobOnlyForItsOwner(t *testing.T) {
 			assert.Empty(t, his.Sessions[0].Name, other.User)
 		}
 	})
+}
+
+func TestPromise8AStatementNamesAnEndedJobToColleaguesOnlyIfItIsShared(t *testing.T) {
+	for isShared, forColleague := range map[bool]string{false: "", true: "target"} {
+		inTime(t, func(t *testing.T) {
+			w := newWorld(t)
+			owner, colleague := alice, bob
+			owner.Proposal, owner.Proposals, colleague.Proposals = "P-7", []string{"P-7"}, []string{"P-7"}
+			req := request(1)
+			req.Executable.Base().NeedMeta().Name = "target"
+			w.submittedWith(owner, req, offers.Asking{Options: submit.Options{Shared: isShared}})
+			w.completeNext()
+			var names []string
+			for _, reader := range []identity.Caller{owner, auditor, colleague} {
+				s, err := w.Record.Statement(t.Context(), reader, nil, accounting.StatementFilter{Owner: accounting.Proposal("P-7")}, "", 0)
+				require.NoError(t, err)
+				require.Len(t, s.Sessions, 1)
+				names = append(names, s.Sessions[0].Name)
+			}
+			assert.Equal(t, []string{"target", "target", forColleague}, names)
+		})
+	}
 }

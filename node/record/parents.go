@@ -12,6 +12,28 @@ import (
 	"starling/node/store"
 )
 
+// hideNames removes the names of other users' jobs from a proposal's statement, unless they are shared (promise 8).
+// The ledger doesn't know which jobs are shared.
+func (svc *Service) hideNames(ctx context.Context, caller accounting.Caller, jobs []accounting.SessionStatement) error {
+	for i, job := range jobs {
+		if job.Name == "" || caller.All || job.User == caller.User {
+			continue
+		}
+		id, err := identity.ParseUUID(string(job.Session))
+		if err != nil {
+			return err
+		}
+		s, err := svc.findJob(ctx, id)
+		if err != nil {
+			return err
+		}
+		if s == nil || !s.Shared {
+			jobs[i].Name = ""
+		}
+	}
+	return nil
+}
+
 // describeJobs adds what the ledger doesn't know of a statement's jobs: the array or workflow that each is a part of,
 // and the names of unfinished jobs. A job that neither the record nor this node describes any more stays as it is.
 func (svc *Service) describeJobs(ctx context.Context, caller accounting.Caller, jobs []accounting.SessionStatement) error {

@@ -85,6 +85,9 @@ func (svc *Service) Statement(ctx context.Context, caller identity.Caller, how *
 		statement, err = ledger.MakeStatement(view, filter, cursor, limit)
 		return err
 	})
+	if err == nil {
+		err = svc.hideNames(ctx, filter.Caller, statement.Sessions)
+	}
 	if err == nil && filter.Parents {
 		err = svc.describeJobs(ctx, filter.Caller, statement.Sessions)
 	}
