@@ -176,3 +176,25 @@ func TestNobodyPaysMoreForBeginningSooner(t *testing.T) {
 		})
 	}
 }
+
+func TestAnExplanationDoesNotCountASuspensionAsRunTime(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		job := w.submitted(alice, request(2))
+		d := w.takeWork()
+		time.Sleep(10 * time.Second)
+		done := completion(d, despatch.Completed)
+		done.Resources = []despatch.Resource{{Name: "core-seconds", Amount: "6", Unit: "s"}}
+		_, err := w.complete(d, done)
+		require.NoError(t, err)
+		told, err := w.Explain.Explanation(t.Context(), alice, id(t, job))
+		require.NoError(t, err)
+		var reasons []string
+		for _, chapter := range told.Chapters {
+			for _, reason := range chapter.Reasons {
+				reasons = append(reasons, reason.Text)
+			}
+		}
+		assert.Contains(t, reasons, "it ran for 3s, as measured by its executor")
+	})
+}

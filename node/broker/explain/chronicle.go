@@ -38,6 +38,8 @@ type Material struct {
 	// Attempts are those on record, the oldest first, with what was reported of them.
 	Attempts []accounting.HistoryEntry
 	Outages  []store.Outage
+	// Cores are those that each attempt had booked, where the record has them.
+	Cores map[accounting.Ref]int64
 	// Present is how a session that waits stands now; nil: it doesn't wait, or nobody knows.
 	Present *Present
 	// Stranded are the runs of an array that are at unreachable sites.

@@ -59,11 +59,31 @@ func (svc *Service) Explanation(ctx context.Context, caller identity.Caller, id 
 			return nil, err
 		}
 	}
+	m.Cores, err = svc.coresOf(ctx, entries)
+	if err != nil {
+		return nil, err
+	}
 	told := Tell(m)
 	if m.Present != nil && !m.Present.Parked {
 		told.Ahead = svc.ahead(caller, m.Session)
 	}
 	return &told, nil
+}
+
+// coresOf reads the cores of attempts from the record, since a job's size can change between them.
+func (svc *Service) coresOf(ctx context.Context, attempts []accounting.HistoryEntry) (map[accounting.Ref]int64, error) {
+	cores := map[accounting.Ref]int64{}
+	err := svc.record.Look(ctx, nil, func(view accounting.View) error {
+		for _, a := range attempts {
+			basis, _, err := ledger.BasisOf(view, a.HistoryRef)
+			if err != nil {
+				return err
+			}
+			cores[a.HistoryRef] = basis.Size.Cores
+		}
+		return nil
+	})
+	return cores, err
 }
 
 // runFailure reads from the record why an array's first failed run has failed, since the run may be at another site.

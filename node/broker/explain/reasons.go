@@ -267,8 +267,8 @@ func (t *teller) despatched(c *Chapter) {
 	}
 	t.add(c, scheduling.Instant(c.From), kindEvent, "attempt {attempt} started at {node} (executor: {executor})", "attempt", count(a.Attempt), "executor", who, "node", string(a.Node))
 	measured := !strings.HasPrefix(a.ExecutorName, accounting.BrokerPrefix)
-	if ran := a.Ended - a.Started; measured && a.Started > 0 && ran > 0 && !t.wasQueued(a) {
-		t.add(c, scheduling.Instant(a.Started), kindEvent, "it ran for {time}, as measured by its executor", "time", span(seconds(scheduling.Span(ran))))
+	if measured && a.Started > 0 && a.Ended > a.Started && !t.wasQueued(a) {
+		t.add(c, scheduling.Instant(a.Started), kindEvent, "it ran for {time}, as measured by its executor", "time", span(t.runTime(a)))
 	}
 	if a.Phase == accounting.Stalled {
 		why := "the lease was lost"
@@ -279,6 +279,18 @@ func (t *teller) despatched(c *Chapter) {
 		}
 		t.add(c, scheduling.Instant(a.Stalled), kindEvent, "it was STALLED at {time}: {reason}", "time", instant(scheduling.Instant(a.Stalled)), "reason", why)
 	}
+}
+
+// runTime is for how many seconds an attempt's program ran. The time from its start to its end also includes suspensions
+// and the upload of results, which its executor leaves out of the core-seconds.
+func (t *teller) runTime(a *accounting.HistoryEntry) float64 {
+	elapsed, cores := seconds(scheduling.Span(a.Ended-a.Started)), t.Cores[a.HistoryRef]
+	for _, q := range a.Resources {
+		if q.Name == accounting.CoreSeconds && q.Amount > 0 && cores > 0 {
+			return min(elapsed, q.Value()/float64(cores))
+		}
+	}
+	return elapsed
 }
 
 // wasQueued reports whether an attempt was in the queue of a batch system, which its executor's
