@@ -22,7 +22,7 @@ func NewAllocate(a *cli.App) *cobra.Command {
 		Use:   "allocate OWNER AMOUNT [UNIT] --reason TEXT",
 		Short: "Raise or lower the allocation of a user, proposal or programme",
 		Long: `Raise or lower the amount that OWNER may be charged in a semester. OWNER is a
-user, a group, a proposal, a programme or a time allocation group. This command is for operators
+user, a proposal, a programme or a time allocation group. This command is for operators
 and accountants.
 
 AMOUNT is added to OWNER's allocation; a negative amount lowers the
