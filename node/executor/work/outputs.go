@@ -31,10 +31,42 @@ const (
 	maxSyncs = 8
 )
 
+// savedFile has the savedResults of an attempt with writable inputs.
+const savedFile = "saved.json"
+
+// savedResults are kept for a restarted executor. It can't find the results again once the unchanged inputs are
+// removed: their directories would seem to be changed, and complete.
+type savedResults struct {
+	Action   string               `json:"action"` // the last run
+	Files    []despatch.File      `json:"files"`
+	Manifest *despatch.Manifest   `json:"manifest"`
+	Failure  *despatch.Completion `json:"failure"`
+}
+
 // save writes the manifest of the results, and sees to it that they are on disk before the node is
 // told that they are there. It fails if a result can't be kept. The error is executor.ErrDetached
 // or nil.
 func (a *Attempt) save(ctx context.Context, id string) (*despatch.Completion, error) {
+	if !a.State.Run || !a.hasWritableInputs() {
+		return a.saveDespiteOutages(ctx, id)
+	}
+	var saved savedResults
+	if a.Dir.Read(savedFile, &saved) == nil && saved.Action == a.State.Action {
+		a.files, a.manifest = saved.Files, saved.Manifest
+		return saved.Failure, nil
+	}
+	failure, err := a.saveDespiteOutages(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	saved = savedResults{Action: a.State.Action, Files: a.files, Manifest: a.manifest, Failure: failure}
+	if err := a.Dir.Write(savedFile, saved); err != nil {
+		a.Logger.Warn("the list of a job's results can't be kept for a restart", "session", a.Despatch.Session.UUID, "error", err)
+	}
+	return failure, nil
+}
+
+func (a *Attempt) saveDespiteOutages(ctx context.Context, id string) (*despatch.Completion, error) {
 	for {
 		began := time.Now()
 		failure, err := a.saveOnce(ctx, id)
