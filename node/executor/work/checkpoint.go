@@ -98,8 +98,11 @@ func (a *Attempt) checkpointChanged() bool {
 
 // atLimit reports whether a failed program is one that the node may let go on.
 func (a *Attempt) atLimit() bool {
-	f := a.failure.Failure
-	return a.Despatch.Checkpoint.AtLimit && f != nil && (f.Code == executor.CodeWalltime || f.Code == despatch.ExitRequeue)
+	return a.Despatch.Checkpoint.AtLimit && (a.failedWith(executor.CodeWalltime) || a.failedWith(despatch.ExitRequeue))
+}
+
+func (a *Attempt) failedWith(code int) bool {
+	return a.failure != nil && a.failure.Failure != nil && a.failure.Failure.Code == code
 }
 
 // grantCheckpointAccess opens the checkpoint directory to a program that may run as another user.
@@ -131,6 +134,7 @@ type preemption struct {
 	Done    bool   `json:"done,omitzero"`
 	Error   string `json:"error,omitzero"` // why the checkpoint was not saved
 	Changed bool   `json:"changed,omitzero"`
+	TimeUp  bool   `json:"timeUp,omitzero"` // the stop was for the time limit
 }
 
 // watchPreemption records an order to stop as soon as it comes. The returned function ends the watch.
@@ -147,8 +151,10 @@ func (a *Attempt) watchPreemption(ctx context.Context) (end func()) {
 	recorded := make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {
 		defer close(recorded)
-		if executor.Preempted(ctx) {
-			a.recordPreemption(preemption{})
+		var order *executor.StopError
+		timeUp := errors.As(context.Cause(ctx), &order) && order.Reason == despatch.StopWalltime
+		if executor.Preempted(ctx) || timeUp && a.Despatch.Checkpoint.AtLimit {
+			a.recordPreemption(preemption{TimeUp: timeUp})
 		}
 	})
 	return func() {
@@ -169,6 +175,9 @@ func (a *Attempt) checkpoint(ctx context.Context) error {
 	switch {
 	case a.CheckpointDir() == "" || !a.State.Run:
 		return nil
+	case a.preemption != nil && a.preemption.TimeUp && !a.failedWith(executor.CodeSpace):
+		// After a restart, the backend may not know why the program was stopped.
+		a.failure = Failure(executor.CodeWalltime, false, errors.New("stopped at its time limit"))
 	case a.preemption != nil && a.failure == nil:
 		// The stop was ordered before the executor restarted, so the backend takes exit status 0 for success.
 		stopped := executor.Stopped(&executor.StopError{Stop: despatch.Stop{Reason: despatch.StopPreempted}})
@@ -184,6 +193,7 @@ func (a *Attempt) checkpoint(ctx context.Context) error {
 		return executor.ErrDetached
 	}
 	a.preemption = &preemption{Done: true, Changed: err == nil && a.atLimit() && a.checkpointChanged()}
+	a.preemption.TimeUp = a.failedWith(executor.CodeWalltime)
 	if err != nil {
 		a.preemption.Error = despatch.Clip(err.Error(), despatch.MaxText)
 	}
@@ -197,7 +207,7 @@ func (a *Attempt) sendCheckpoint(ctx context.Context) error {
 	if err != nil || len(entries) == 0 && a.Despatch.Checkpoint.Restore == nil {
 		return err
 	}
-	if a.failure.Failure.Code == executor.CodeSpace {
+	if a.failedWith(executor.CodeSpace) {
 		return errors.New("the job's storage was full, so its files may be incomplete")
 	}
 	root, err := tree.OpenRoot(a.CheckpointDir())
