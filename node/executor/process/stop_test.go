@@ -27,3 +27,11 @@ func TestWritingToTheStreamsByNameKeepsWhatWasPrinted(t *testing.T) {
 		assert.Equal(t, "three\nfour\n", content(t, done, "stderr"))
 	})
 }
+
+func TestAScriptCanSignalItsOwnProcessGroup(t *testing.T) {
+	modes(t, func(t *testing.T, b *Backend) {
+		done := run(t, b, shellLine(`sleep 600 & trap '' TERM; kill 0; wait; echo survived`))
+		assert.Nil(t, done.Failure)
+		assert.Equal(t, "survived\n", content(t, done, "stdout"))
+	})
+}

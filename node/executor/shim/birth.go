@@ -79,6 +79,15 @@ func (s *server) forkOne(j *job) error {
 	if j.UnrootAt > 0 {
 		defer c.unroot(j)()
 	}
+	if j.InitWaits && !j.Forwards { // an agent gives its program a process group itself
+		var theirs *os.File
+		j.info, theirs, err = os.Pipe()
+		if err != nil {
+			return err
+		}
+		defer theirs.Close()
+		c.separateSession(theirs)
+	}
 	var gate *os.File
 	if j.Serial != 0 {
 		var theirs *os.File

@@ -29,6 +29,7 @@ type job struct {
 	// firstEnded is closed when the first process has ended.
 	firstEnded chan struct{}
 	gate       *os.File  // on which its sandbox waits; nil without a Serial
+	info       *os.File  // on which bubblewrap names its init; nil unless that gets its own session
 	streams    []*Stream // its standard output and error
 	cores      coreLimit
 	tmpfs      tmpfsUsage
@@ -133,6 +134,7 @@ func (s *server) record(j *job, exit *Exit, reserved *os.File) {
 // perform has a job's program run, and returns why it couldn't be started.
 func (s *server) perform(j *job, exit *Exit) error {
 	defer s.releaseCores(j)
+	defer func() { _ = j.info.Close() }() // it may be nil
 	if err := s.bear(j); err != nil {
 		return err
 	}
@@ -147,8 +149,13 @@ func (s *server) watch(j *job, exit *Exit) {
 		fmt.Fprintln(j.lifeline, j.pid)
 	}
 	stopClock := s.limit(j)
+	init := j.readInit()
+	if j.lifeline != nil && init != 0 {
+		fmt.Fprintln(j.lifeline, init)
+	}
 	j.limitSandbox()
 	j.movePIDs()
+	j.makeSessionNice(init)
 	done := make(chan struct{})
 	var enforcing sync.WaitGroup
 	enforcing.Go(func() { s.enforce(j, done) })
@@ -186,6 +193,7 @@ func (s *server) watch(j *job, exit *Exit) {
 			exit.setStatus(status)
 		}
 	}
+	endInit(init, exit)
 	s.clearStrays(j, exit)
 	j.shells.Wait()
 	exit.UserSeconds += time.Duration(j.shellCPU.Load()).Seconds()

@@ -16,7 +16,9 @@ func (j *job) beNice() {
 		return
 	}
 	_ = unix.Setpriority(unix.PRIO_PGRP, j.pid, *j.Nice)
-	setGroupNiceness(j.pid, *j.Nice)
+	if j.info == nil { // or the kernel's rate limit would refuse makeSessionNice
+		setGroupNiceness(j.pid, *j.Nice)
+	}
 }
 
 // raiseNiceness leaves a process alone that is nicer already.

@@ -39,12 +39,17 @@ func (c *command) addGate() (theirs, ours *os.File, err error) {
 	if theirs, ours, err = os.Pipe(); err != nil {
 		return nil, nil, err
 	}
+	c.pass(theirs, GateFD)
+	return theirs, ours, nil
+}
+
+// pass lets a command inherit a file as a descriptor.
+func (c *command) pass(file *os.File, fd int) {
 	const closed = ^uintptr(0)
-	for len(c.files) < GateFD {
+	for len(c.files) <= fd {
 		c.files = append(c.files, closed)
 	}
-	c.files = append(c.files, theirs.Fd())
-	return theirs, ours, nil
+	c.files[fd] = file.Fd()
 }
 
 // movePIDs moves the count of a job's PID namespace, and then lets its program start. Where the kernel doesn't allow

@@ -20,13 +20,13 @@ import (
 // signalSpread is how long a batch system may take to signal all processes of a job.
 const signalSpread = time.Second
 
-// guard lets a job's sandbox outlive bubblewrap, but not the shim. It starts a shell that kills the job's process group,
-// which includes the init, when the lifeline closes. At the job's end that shell is killed as a stray.
+// guard lets a job's sandbox outlive bubblewrap, but not the shim. It starts a shell that kills the job's process group
+// and the init when the lifeline closes. At the job's end that shell is killed as a stray.
 func (j *job) guard() (lifeline io.WriteCloser, err error) {
 	if at := slices.Index(j.Argv, "--die-with-parent"); at >= 0 {
 		j.Argv = slices.Delete(j.Argv, at, at+1)
 	}
-	shell := exec.Command("/bin/sh", "-c", `trap '' TERM INT HUP; read group || exit; read end; kill -KILL "-$group"`)
+	shell := exec.Command("/bin/sh", "-c", `trap '' TERM INT HUP; read group || exit; read init; read end; kill -KILL "-$group" $init`)
 	shell.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	lifeline, err = shell.StdinPipe()
 	if err != nil {
