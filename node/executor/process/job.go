@@ -62,6 +62,7 @@ func (j *job) run(ctx context.Context, id string, r *despatch.Run) (*despatch.Co
 			j.shim.lengthen(j.Dir, left(j.Attempt, walltime)) // first: what is noted isn't told again
 			j.State.SetWalltime(j.Dir, walltime)
 		case j.full = <-full:
+			_ = j.Dir.Write(fullFile, j.full.Error()) // the disk may be full too
 			j.shim.stop(j.Dir, min(executor.GraceOf(j.Despatch, j.Grace), work.FullGrace))
 		case <-done:
 			if errors.Is(context.Cause(ctx), executor.ErrDetached) {

@@ -156,3 +156,10 @@ func TestNoSpaceIsTriedAgainOnlyIfTheDiskLacksRoom(t *testing.T) {
 		assert.Equal(t, retry, done.Failure.Retry, done.Failure.Message)
 	}
 }
+
+func TestAStopForFullStorageIsKnownAfterARestart(t *testing.T) {
+	b, d := newBackend(t, t.TempDir(), sandboxOff), shellLine("truncate -s 1T big; sleep 600")
+	before := run(t, b, d)
+	assert.Contains(t, before.Failure.Message, "its storage is full")
+	assert.Equal(t, before.Failure, run(t, b, d).Failure)
+}

@@ -19,12 +19,19 @@ import (
 	"starling/node/executor/work"
 )
 
+// fullFile tells a restarted executor that the program was stopped for its storage.
+const fullFile = "full.json"
+
 // outcome judges how the program ended; nil if well.
 func (j *job) outcome(ctx context.Context) *despatch.Completion {
 	if j.exit == nil {
 		return work.Failure(executor.CodeLost, true, errors.New("the program and its supervisor are gone; the exit status is unknown"))
 	}
 	if j.exit.Reason == shim.ReasonStopped {
+		var why string
+		if j.Dir.Read(fullFile, &why) == nil {
+			j.full = errors.New(why)
+		}
 		if j.full != nil {
 			return work.Failure(executor.CodeSpace, false, j.full)
 		}
