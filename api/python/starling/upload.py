@@ -129,6 +129,7 @@ def send_archive(node: Node, entries: list[Entry], name: str, label: str) -> str
                 header.pax_headers = {"mtime": f"{seconds}.{nanoseconds:09}"}
                 if stat.S_ISREG(entry.info.st_mode):
                     with open(entry.source, "rb") as content:
+                        header.size = os.fstat(content.fileno()).st_size  # it may have been saved again since it was listed
                         archive.addfile(header, content)
                 else:
                     header.type = tarfile.SYMTYPE if entry.target else tarfile.DIRTYPE

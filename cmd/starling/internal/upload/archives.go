@@ -75,12 +75,28 @@ func (t *Tree) parcel(entries []tree.Entry, name, label string) Parcel {
 		if err != nil {
 			return nil, err
 		}
-		archive, err := tree.NewArchive(entries, func(e tree.Entry) (io.ReadSeekCloser, error) { return t.open(root, e) })
+		archive, err := tree.NewArchive(t.withCurrentSizes(entries), func(e tree.Entry) (io.ReadSeekCloser, error) { return t.open(root, e) })
 		if err != nil {
 			return nil, errors.Join(err, root.Close())
 		}
 		return openArchive{archive, root}, nil
 	}}
+}
+
+// withCurrentSizes updates the files that have grown since they were listed. The user may save a script while earlier
+// parcels are sent, and the archive would cut the new text off at the old size.
+func (t *Tree) withCurrentSizes(listed []tree.Entry) []tree.Entry {
+	entries := slices.Clone(listed)
+	for i, e := range entries {
+		if e.Kind != tree.File {
+			continue
+		}
+		info, err := os.Stat(cmp.Or(t.sources[e.Path], filepath.Join(t.Dir, e.Path)))
+		if err == nil {
+			entries[i].Size = max(e.Size, info.Size()-t.skipped[e.Path])
+		}
+	}
+	return entries
 }
 
 type openArchive struct {
