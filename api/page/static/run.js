@@ -191,7 +191,10 @@ export async function draw(signal, who) {
     class: "hidden",
     tabindex: -1,
     "aria-hidden": "true",
-    change: () => take(chooser.files)
+    change: () => {
+      take(chooser.files);
+      chooser.value = ""; // or else choosing the same file after an edit would be no change
+    }
   });
   const drop = el("div", { class: "drop" },
     el("p", {}, "Drop your files here, or ",
