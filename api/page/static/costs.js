@@ -122,13 +122,16 @@ export async function draw(signal, who) {
       ["", "Everybody's"]
     ] : [])
   ];
+  let chosen;
   const read = async (owner) => {
+    chosen = owner;
     const since = new Date(Date.now() - 365 * 86400000).toISOString(),
       whose = owner && `owner=${encodeURIComponent(owner)}`;
     const [{ charges }, { budgets }, statement] = await Promise.all([
       get(`/charges?since=${since}&${whose}`, { signal }), get(`/budgets?limited=true&${whose}`, { signal }),
       owner ? get(`/statements?limit=1000&parents=true&${whose}`, { signal }) : {}
     ]);
+    if (owner !== chosen) return; // answers don't come in the order of the choices
     const total = addMoney(new Map(), charges.flatMap((c) => c.charges ?? []), "amount"),
       held = addMoney(new Map(), statement.totals, "held"),
       ofStatement = (statement.totals ?? []).filter((line) => line.resource === "monetary"),

@@ -35,3 +35,28 @@ func TestCostsKeepCurrenciesApart(t *testing.T) {
 	assert.Equal(t, []string{all, "2 EUR 1 attempt", "3 EUR + 12,345 JPY 2 attempts", all}, shown(".bars dd"))
 	assert.Equal(t, []string{"3 EUR", "", "2 EUR + 12,345 JPY", "1 EUR + 70 JPY"}, shown("td.number"))
 }
+
+func TestSlowCostsOfAnEarlierChoiceAreNotShown(t *testing.T) {
+	late := make(chan struct{})
+	tab := openFake(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		amount := map[string]int{"user:alice": 1, "proposal:slow": 2, "proposal:fast": 3}[r.URL.Query().Get("owner")]
+		if amount == 2 && r.URL.Path == "/charges" {
+			select {
+			case <-late:
+			case <-r.Context().Done():
+			}
+		}
+		fmt.Fprintf(w, `{"node": "a", "user": "alice", "proposals": ["slow", "fast"], "budgets": [], "charges": [
+			{"month": "2026-12", "node": "a", "attempts": 1, "charges": [{"name": "monetary", "amount": "%d", "unit": "EUR"}]}]}`, amount)
+	}), "costs")
+	const countAnswers = `{
+		const json = Response.prototype.json;
+		window.answers = 0;
+		Response.prototype.json = function() { return json.call(this).finally(() => answers++) };
+		for (const name of ["slow", "fast"]) document.querySelector("input[value$=" + name + "]").click();
+	}`
+	tab.See(t, until(says(".lead", "1 EUR")), browser.Do(countAnswers), until(says(".lead", "3 EUR")))
+	close(late)
+	tab.See(t, until("answers == 6"))
+	assert.Contains(t, browser.Find[string](t, tab, `document.querySelector(".lead").textContent`), "3 EUR")
+}
