@@ -34,7 +34,8 @@ export const quoted = (word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word
 const withoutLiterals = (line) => line.replace(/("(?:\\.|[^"\\])*")|'[^']*'/g, "$1");
 
 // program is the command of a line. What only a shell understands is given to one.
-const program = (line) => (/[|&;<>$`*?~#\n]/.test(withoutLiterals(line)) ? ["sh", "-c", line] : words(line));
+const program = (line) =>
+  (/[|&;<>$`*?~#\n]|^\s*\w+=/.test(withoutLiterals(line)) ? ["sh", "-c", line] : words(line));
 
 // typed is the line of a command.
 export const typed = (command) => (Array.isArray(command)

@@ -15,3 +15,11 @@ func TestApostrophesInDoubleQuotesHideNoVariable(t *testing.T) {
 		assert.Contains(t, browser.Find[string](t, tab, `document.querySelector(".same pre").textContent`), want)
 	}
 }
+
+func TestAVariableBeforeACommandNeedsAShell(t *testing.T) {
+	tab := open(t, sites.Nodes[0].URL+"/#run")
+	for line, want := range map[string]string{"OMP_NUM_THREADS=4 wsclean": "-- sh -c ", "DP3 msin=a.ms": "-- DP3 "} {
+		tab.See(t, until(`document.querySelector("form textarea")`), fill("textarea", line))
+		assert.Contains(t, browser.Find[string](t, tab, `document.querySelector(".same pre").textContent`), want)
+	}
+}
