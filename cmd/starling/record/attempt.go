@@ -31,6 +31,7 @@ func ofAttempt[T any](a *cli.App, ctx context.Context, c *client.Client, typed s
 	case err != nil:
 		return got, "", err
 	case len(list.History) == 0:
+		explainArray(a, ctx, c, session)
 		return got, "", fmt.Errorf("no attempt at job %s is on record", session)
 	case len(list.History) > 1:
 		return got, "", &several{session}
@@ -38,6 +39,14 @@ func ofAttempt[T any](a *cli.App, ctx context.Context, c *client.Client, typed s
 	ref = string(list.History[0].HistoryRef)
 	got, err = read(ref)
 	return got, ref, err
+}
+
+// explainArray says why the history has nothing of a job, if the job is an array.
+func explainArray(a *cli.App, ctx context.Context, c *client.Client, id string) {
+	session, err := c.Session(ctx, id)
+	if err == nil && session.Array != nil && !client.Single(session) {
+		cli.Say(a.Err, "this job is an array, and only its runs have attempts; name a run, as in %s_INDEX", id)
+	}
 }
 
 // several says that a session has several attempts, where one is wanted.

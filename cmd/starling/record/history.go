@@ -48,6 +48,7 @@ given.`,
 					if filter.Session, err = a.Find(cmd.Context(), c, filter.Session); err != nil {
 						return err
 					}
+					explainArray(a, cmd.Context(), c, filter.Session)
 				}
 				switch {
 				case exported:
