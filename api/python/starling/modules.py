@@ -38,7 +38,8 @@ def loaded() -> dict[str, Module]:
 def is_own(module: Module) -> bool:
     """Report whether a module comes from the current directory or the script's."""
     script = getattr(sys.modules.get("__main__"), "__file__", None)
-    return module.root in (Path.cwd(), script and Path(script).absolute().parent)
+    # Python imports from the script's real directory, but leaves links and ".." in __file__.
+    return module.root in (Path.cwd(), *((Path(script).absolute().parent, Path(script).resolve().parent) if script else ()))
 
 
 def files(own: list[Module], workdir: str) -> dict[str, Path]:
