@@ -66,7 +66,7 @@ class Executor(concurrent.futures.Executor):
         calls: list[pickling.Call] = [(arguments, {}) for arguments in zip(*iterables)]
         if len(calls) > chunksize * _MAX_RUNS:
             raise ValueError(f"a map can have at most {_MAX_RUNS} runs; for {len(calls)} calls, raise chunksize")
-        futures = self._start(fn, [calls[i:i + chunksize] for i in range(0, len(calls), chunksize)]) if calls else []
+        futures = self._start(fn, [calls[i:i + chunksize] for i in range(0, len(calls), chunksize)], is_map=True) if calls else []
 
         def results() -> Iterator[T]:
             try:
@@ -95,11 +95,12 @@ class Executor(concurrent.futures.Executor):
             self.shutdown(cancel_futures=True)
             raise
 
-    def _start(self, function: Callable[..., T], runs: list[list[pickling.Call]]) -> list[Future[T]]:
+    def _start(self, function: Callable[..., T], runs: list[list[pickling.Call]], is_map: bool = False) -> list[Future[T]]:
         if self._closed:
             raise RuntimeError("cannot schedule new futures after shutdown")
         options: dict[str, Any] = {"name": getattr(function, "__name__", "call").strip("<>"), **self._options}
-        if len(runs) > 1:
+        named = words(options.get("data")) + words(options.get("output"))
+        if len(runs) > 1 or is_map and ("max_failures" in options or any("{index" in place for place in named)):
             options["array"] = f"0-{len(runs) - 1}" + (f"%{self._max_workers}" if self._max_workers else "")
         command, outputs = [self._python, f"{worker.CALLS}/{worker.PROGRAM}"], words(options.get("output"))
         options["output"] = [*outputs, os.path.dirname(worker.RESULT)]

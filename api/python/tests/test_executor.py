@@ -4,12 +4,14 @@ import importlib
 import os
 import pickle
 import shutil
+import subprocess
 import sys
 import time
 import xml.dom.minidom
+from unittest import mock
 
 import starling
-from support import TIMEOUT, Case, eventually, write
+from support import PROGRAM, TIMEOUT, Case, eventually, write
 
 
 class Executors(Case):
@@ -22,6 +24,18 @@ class Executors(Case):
         [array] = pool.jobs
         self.assertEqual(("COMPLETED", 4), (array.phase, len(array.runs())))
         self.assertRaises(RuntimeError, pool.submit, abs, 1)
+
+    @mock.patch.dict(os.environ, PATH=os.path.dirname(PROGRAM))
+    def test_a_map_of_one_run_takes_the_options_of_arrays(self):
+        write({"field0": "flux"})
+        for options in {"data": "field{index}"}, {"data": "field0", "max_failures": 2}:
+            with starling.Executor(**options) as pool:
+                self.assertEqual(["flux"], list(pool.map(lambda name: open(name).read(), ["/input/field0"], timeout=TIMEOUT)))
+
+    def test_modules_beside_a_script_in_the_parent_directory_go_along(self):
+        script = "import beam, starling; print(starling.Executor().submit(beam.width).result())"
+        write({"../beam.py": "def width(): return 7", "../fit.py": script})
+        self.assertEqual(b"7\n", subprocess.check_output([sys.executable, "../fit.py"], timeout=TIMEOUT))
 
     def test_own_modules_go_along_and_their_exceptions_come_back(self):
         write({"survey/flux.py": "class Faint(Exception): pass\ndef measure(x):\n    if x < 0: raise Faint(x)\n    return 2 * x\n"})
