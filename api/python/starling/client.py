@@ -48,7 +48,7 @@ class Client:
         transport = Transport(self._ca, timeout)
         file = Path(token_file).absolute() if token_file else None
         named = [nodes.own] if nodes.of_login else [nodes.own, *nodes.alternates]
-        self._node = Node(nodes, transport, {url: login.find_tokens(url, token, file, transport) for url in named})
+        self._node = Node(nodes, transport, {url: login.find_tokens(url, token, file, transport) for url in named}, file)
 
     def __repr__(self) -> str:
         return f"<Client of {self._node.url}>"

@@ -53,14 +53,21 @@ def find_tokens(node: str, token: str | None, token_file: Path | None, transport
     if variable and (usual or not named):
         return lambda: variable
     directory = config_directory() / "starling"
-    name = origin(node).replace("://", "_").replace(":", "_").replace("[", "").replace("]", "")
-    login = _Login(directory / "logins" / f"{name}.json", origin(node), transport)
+    login = _Login(origin(node), transport)
 
     def current() -> str:  # looks each time: in a notebook, people log in after they have made the client
         if login.path.exists():
             return login.token()
         return _read_private(directory / "token") if usual and (directory / "token").exists() else ""
     return current
+
+
+def is_of_login(token: str, node: str, transport: Transport) -> bool:
+    """Report whether a token is the current one of the user's login at a node."""
+    try:
+        return bool(token == _Login(origin(node), transport)._read()["access_token"])
+    except (OSError, LoginError):
+        return False
 
 
 def config_directory() -> Path:
@@ -92,8 +99,9 @@ def _from_file(path: Path) -> Tokens:
 class _Login:
     """A file of `starling login`."""
 
-    def __init__(self, path: Path, node: str, transport: Transport) -> None:
-        self.path, self._node, self._transport = path, node, transport
+    def __init__(self, node: str, transport: Transport) -> None:
+        name = node.replace("://", "_").replace(":", "_").replace("[", "").replace("]", "")
+        self.path, self._node, self._transport = config_directory() / "starling" / "logins" / f"{name}.json", node, transport
 
     def token(self) -> str:
         login = self._read()

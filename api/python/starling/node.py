@@ -8,6 +8,7 @@ import socket
 import ssl
 import threading
 import time
+from pathlib import Path
 from typing import Any, Iterator
 from urllib.error import URLError
 from urllib.parse import urlencode, urlsplit
@@ -50,8 +51,8 @@ def site_of(session: Document) -> str | None:
 
 
 class Node:
-    def __init__(self, nodes: Nodes, transport: Transport, tokens: dict[str, Tokens]) -> None:
-        self.nodes, self.transport, self._tokens = nodes, transport, tokens
+    def __init__(self, nodes: Nodes, transport: Transport, tokens: dict[str, Tokens], token_file: Path | None = None) -> None:
+        self.nodes, self.transport, self._tokens, self.token_file = nodes, transport, tokens, token_file
         self.url = nodes.own
         """The node in use."""
         self._choosing = threading.Lock()

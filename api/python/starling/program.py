@@ -11,7 +11,7 @@ import tempfile
 from datetime import datetime, timezone
 from typing import Any
 
-from . import lists, values
+from . import lists, login, values
 from .errors import Error, Refused, warn
 from .mentions import is_installed
 from .node import Document, Node, problems
@@ -77,7 +77,13 @@ def call(node: Node, ca: str | None, arguments: list[str], command: list[str], o
         feature = needed_for(command, options) or ("file" if "file" in options else arguments[0])
         raise Error(f"{feature}: this needs the program `starling`, which is not on the PATH; install it")
     nodes = ",".join([node.nodes.own, *node.nodes.alternates])
-    environment = {**os.environ, "STARLING_NODE": nodes, "STARLING_TOKEN": node.token(node.nodes.own), "STARLING_CA": ca or ""}
+    token = node.token(node.nodes.own)
+    # A long transfer outlasts a token, so the program must read the file or the login itself.
+    if node.token_file and node.token_file.is_file():
+        options = {**options, "token_file": node.token_file}
+    elif login.is_of_login(token, node.nodes.own, node.transport):
+        token = ""
+    environment = {**os.environ, "STARLING_NODE": nodes, "STARLING_TOKEN": token, "STARLING_CA": ca or ""}
     dashes = ["--"] if command and ("file" in options or "resume" in options) else []  # before the arguments of an engine
     stdin = None if options.get("stdin") else subprocess.DEVNULL
     with tempfile.TemporaryDirectory() as directory:

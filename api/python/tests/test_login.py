@@ -53,3 +53,22 @@ class Logins(Case):
         os.chmod("token", 0o600)
         self.assertEqual("alice", user_at(token_file="token"))
         self.assertRaises(starling.LoginError, user_at, token="wrong")
+
+    def test_the_program_follows_a_token_that_is_renewed_while_it_runs(self):
+        login, token, run = self.log_in("alice"), Path("token"), subprocess.run
+        saved = json.loads(login.read_text())
+        token.touch(0o600)
+
+        def save(access_token):
+            login.write_text(json.dumps({**saved, "access_token": access_token}))
+            token.write_text(access_token)
+
+        def renew_and_run(*arguments, **keywords):
+            save(saved["access_token"])
+            return run(*arguments, **keywords)
+
+        for file in None, token:
+            save("ends-soon")
+            with self.subTest(file), mock.patch.dict(os.environ, PATH=os.path.dirname(PROGRAM)):
+                with mock.patch.object(subprocess, "run", renew_and_run):
+                    self.assertEqual("alice", starling.Client(token_file=file)._files("whoami", [])["user"])
