@@ -183,8 +183,12 @@ class Client:
 
     def ls(self, place: str = "home:") -> list[str]:
         """Return the places of the files in a directory of a home or a store, or of a pattern's matches. A directory's ends with /."""
-        listed = self._files("ls", places.operands(place), directory=bool(re.search(r"[*?[]", place)) and not place.endswith("/"))
-        return [places.short(file["location"]) for file in listed["files"]]
+        name = place.partition(":")[2].rpartition("/")[2]
+        is_pattern = bool(re.search(r"[*?[]", name))
+        found = [places.short(file["location"]) for file in self._files("ls", places.operands(place), directory=is_pattern)["files"]]
+        if is_pattern and len(found) == 1 and found[0].endswith((f":{name}/", f"/{name}/")):  # a directory has that very name
+            return self.ls(place + "/")
+        return found
 
     def cp(
         self, source: PathLike | Iterable[PathLike], target: PathLike, *,

@@ -6,13 +6,19 @@ import itertools
 import os
 import re
 from pathlib import Path
+from typing import Callable
 
+from . import many
 from .errors import warn
 
 
-def each_flags(items: list[str], directory: str) -> list[str]:
+def each_flags(items: list[str], directory: str, literally: Callable[[str], str]) -> list[str]:
     """Return the values of --each. The lists that they name are written into a directory."""
     split = [_split(item) for item in items]
+    # A stored file, like a local one, may have a name that looks like a pattern.
+    unclear = [name for name, _ in split if not _is_one_file(name)]
+    meant = {name: found.result() for name, found in zip(unclear, many.in_order(unclear, literally, many.RUNS_AT_ONCE))}
+    split = [(meant.get(name, name), suffix) for name, suffix in split]
     if len(split) == 1 and _is_folder(split[0][0]):
         warn(f"each: {split[0][0]} is the only item, so there is a run for each entry in that directory: "
              "if you mean that, pass the directory without a list; for one run, write a pattern that matches the directory")

@@ -7,7 +7,7 @@ import re
 from typing import Any
 from urllib.parse import quote, unquote_to_bytes
 
-from .errors import Unreachable
+from .errors import NodeError, Unreachable
 from .node import Node
 from .options import is_collection, word
 
@@ -36,6 +36,20 @@ def expand_output(node: Node, text: str) -> str:
         raise ValueError(f"output: specify which directory or file to send there, as in 'results={text}'")
     path, equals, place = text.partition("=")
     return path + equals + _location(node, place)
+
+
+def literally(node: Node, proposal: str | None, text: str) -> str:
+    """Return the location, which has no wildcards, of a stored file of exactly this name; or else the text."""
+    if not _SHORT.fullmatch(text):
+        return text
+    try:
+        location = _location(node, text)
+        holder, store, path = location.removeprefix("starling://").split("/", 2)
+        headers = {"Starling-Proposal": word(proposal).encode().decode("latin-1")} if proposal else {}
+        node.call("GET", f"/stores/{store}/files/{path}?view=stat&node={holder}", headers=headers, only=node.url)
+    except (NodeError, Unreachable, ValueError):  # the submission reports any error that matters
+        return text
+    return location
 
 
 def short(location: str) -> str:

@@ -16,7 +16,7 @@ from .errors import Error, Refused, warn
 from .mentions import is_installed
 from .node import Document, Node, problems
 from .options import FOR_THE_PROGRAM, word, words
-from .places import is_site_directory
+from .places import is_site_directory, literally
 from .request import DIRECTIVE, script_text
 from .upload import is_local
 from .volumes import is_arguments
@@ -52,7 +52,7 @@ def needed_for(command: list[str], options: dict[str, Any]) -> str:
     return ""
 
 
-def _flags(options: dict[str, Any], directory: str) -> list[str]:
+def _flags(node: Node, options: dict[str, Any], directory: str) -> list[str]:
     flags = []
     for name, value in options.items():
         if name in ("cores", "memory", "storage", "gpus"):
@@ -64,7 +64,7 @@ def _flags(options: dict[str, Any], directory: str) -> list[str]:
         elif name == "array":
             value = values.indices(value)
         elif name == "each" and isinstance(value, list):
-            value = lists.each_flags(value, directory)
+            value = lists.each_flags(value, directory, lambda place: literally(node, options.get("proposal"), place))
         if value is not False:
             flags += [f"--{name.rstrip('_').replace('_', '-')}={text}" for text in words(value)]
     return flags
@@ -87,7 +87,7 @@ def call(node: Node, ca: str | None, arguments: list[str], command: list[str], o
     dashes = ["--"] if command and ("file" in options or "resume" in options) else []  # before the arguments of an engine
     stdin = None if options.get("stdin") else subprocess.DEVNULL
     with tempfile.TemporaryDirectory() as directory:
-        line = [program, *arguments, "--format=json", *_flags(options, directory), *dashes, *command]
+        line = [program, *arguments, "--format=json", *_flags(node, options, directory), *dashes, *command]
         done = subprocess.run(line, env=environment, stdin=stdin, capture_output=True, text=True, errors="replace")
     said = re.sub(rf"(the list |@)?{re.escape(directory)}/\.\d+", "the list", done.stderr).replace("; -r ", "; recursive=True ")
     said = said.replace("--even-if-needed", "even_if_needed=True")

@@ -1,0 +1,20 @@
+import os
+from unittest import mock
+
+from support import PROGRAM, TIMEOUT, Case, write
+
+
+@mock.patch.dict(os.environ, PATH=os.path.dirname(PROGRAM))
+class Homes(Case):
+    def test_brackets_in_the_name_of_a_directory_are_no_pattern(self):
+        write({"night[1]/raw/a.fits": ""})
+        self.client.cp("night[1]", "home:brackets/", recursive=True)
+        for place, wanted in {"night[1]": "raw/", "night[1]/raw": "raw/a.fits", "night[1]/r*": "raw/"}.items():
+            listed = self.client.ls("home:brackets/" + place)
+            self.assertEqual(["brackets/night[1]/" + wanted], [name.partition(":")[2] for name in listed])
+
+    def test_each_listed_file_gets_a_run_even_if_its_name_looks_like_a_pattern(self):
+        write({"alike/im1.fits": "plain", "alike/im[1].fits": "brackets"})
+        self.client.cp("alike", "home:", recursive=True)
+        job = self.client.run('cat "$STARLING_FILE"', each=self.client.ls("home:alike"))
+        self.assertEqual("1: plain\n2: brackets\n", job.wait(TIMEOUT).logs())
