@@ -157,6 +157,13 @@ func newCredit(a *cli.App, path, verb, short, long string) *cobra.Command {
 				if len(billed) == 0 {
 					return fmt.Errorf("attempt %s is charged nothing, so there is nothing to give back", ref)
 				}
+				if cmd.Flags().Changed("resource") {
+					wanted := cmp.Or(accounting.ResourceOfHours(resource), accounting.Resource(resource))
+					billed = slices.DeleteFunc(billed, func(q accounting.Quantity) bool { return q.Name != wanted })
+					if len(billed) == 0 {
+						return fmt.Errorf("attempt %s has no charge for %q; starling history %[1]s shows its charges", ref, resource)
+					}
+				}
 				amounts = billed
 			} else {
 				amount := map[string]string{"name": resource, "amount": args[1]}
