@@ -24,6 +24,8 @@ type Parcel struct {
 	above *directory
 	// link is the path of the link in whose place this file is sent; "": none.
 	link string
+	// alias is its path through a link to a directory; "": no such link was followed.
+	alias string
 }
 
 // directory is one of a chain.
@@ -52,7 +54,7 @@ func Matching(task *ivoa.Task, of Results) iter.Seq2[Match, error] {
 }
 
 // Written is the path by which the program knew the entry: that of the link, if it is sent for one.
-func (p Parcel) Written() string { return "/" + cmp.Or(p.link, p.Name()) }
+func (p Parcel) Written() string { return "/" + cmp.Or(p.alias, p.link, p.Name()) }
 
 // stays reports whether the entry is too large to be sent. Programs are always sent: TES can't tell
 // its client a file's mode.
@@ -70,6 +72,8 @@ type Match struct {
 // selection is what one sending wants of the results.
 type selection struct {
 	below  string // the path within which all of it lies
+	named  string // that path as the request reaches it, through links. Wanted and prefix go by this name
+	depth  int    // of a pattern that looks into linked directories; 0: it doesn't
 	wanted func(tree.Entry) bool
 	prefix string // is cut off the paths; the rest is appended to the location
 	// links are those that were followed to come here.
@@ -77,8 +81,8 @@ type selection struct {
 }
 
 // whole selects a directory with all that is in it.
-func whole(dir string, links ...string) selection {
-	return selection{below: dir, wanted: func(tree.Entry) bool { return true }, prefix: dir, links: links}
+func whole(dir, named string, links ...string) selection {
+	return selection{below: dir, named: named, wanted: func(tree.Entry) bool { return true }, prefix: named, links: links}
 }
 
 // matching yields the parcels of one sending, in the order of tree.Compare.
@@ -93,7 +97,7 @@ func (p *plan) matching(s request.Sending) iter.Seq2[Parcel, error] {
 		if err != nil {
 			return failed(unsendable("the wildcards in %q are invalid: %v", s.Path, err))
 		}
-		return p.scan(s, selection{below: fixedPart(name), wanted: wanted, prefix: strings.TrimPrefix(s.Prefix, "/")})
+		return p.glob(s, fixedPart(name), wanted)
 	}
 	// As with cp, a link that is named itself stands for what it leads to.
 	e, found, err := p.results.resolve(name)
@@ -106,13 +110,48 @@ func (p *plan) matching(s request.Sending) iter.Seq2[Parcel, error] {
 	case !found, isDirectory && e.Kind == tree.File:
 		return only()
 	case e.Kind == tree.Directory: // also where the request calls it a file, as workflow engines do
-		return p.scan(s, whole(e.Path))
+		return p.scan(s, whole(e.Path, name))
 	}
 	parcel := Parcel{Entry: e, Location: s.Location}
 	if e.Path != name {
 		parcel.link = name
 	}
 	return only(parcel)
+}
+
+// glob yields the matches of a pattern. That of a TES task looks into linked directories, as a shell does.
+func (p *plan) glob(s request.Sending, fixed string, wanted func(tree.Entry) bool) iter.Seq2[Parcel, error] {
+	of := selection{below: fixed, named: fixed, wanted: wanted, prefix: strings.TrimPrefix(s.Prefix, "/")}
+	if !s.FromTES || p.legacy {
+		return p.scan(s, of)
+	}
+	dir, base := tree.Split(fixed)
+	e, found, err := p.results.resolve(dir)
+	if err != nil {
+		return failed(err)
+	}
+	if found && e.Kind == tree.Directory {
+		of.below = tree.Join(e.Path, base)
+	}
+	of.depth = strings.Count(s.Path, "/") - 1
+	return p.scan(s, of)
+}
+
+// behind yields the matches of a pattern in the directory that a link leads to. It looks behind no further link,
+// since directories that link to each other would take exponential time.
+func (p *plan) behind(s request.Sending, of selection, link tree.Entry, named string) iter.Seq2[Parcel, error] {
+	if link.Kind != tree.Link || strings.Count(named, "/") >= of.depth {
+		return only()
+	}
+	e, found, err := p.results.resolve(link.Path)
+	switch {
+	case err != nil:
+		return failed(err)
+	case !found, e.Kind != tree.Directory, tree.Within(link.Path, e.Path):
+		return only()
+	}
+	of.below, of.named, of.depth = e.Path, named, 0
+	return p.scan(s, of)
 }
 
 // scan yields the parcels of a selection that is sent into a directory.
@@ -128,7 +167,12 @@ func (p *plan) scan(s request.Sending, of selection) iter.Seq2[Parcel, error] {
 			if !tree.Within(e.Path, of.below) {
 				break
 			}
-			if !of.wanted(e) || e.Path == of.below && p.isVolume(e.Path) { // whose mode is the executor's
+			named := e
+			named.Path = path.Join(of.named, e.Path[len(of.below):])
+			if !of.wanted(named) || e.Path == of.below && p.isVolume(e.Path) { // whose mode is the executor's
+				if !yieldAll(p.behind(s, of, e, named.Path), yield) {
+					return
+				}
 				continue
 			}
 			if empty != nil && !tree.Within(e.Path, empty.Path) && !yield(*empty, nil) {
@@ -138,7 +182,10 @@ func (p *plan) scan(s request.Sending, of selection) iter.Seq2[Parcel, error] {
 				above = above.above
 			}
 			parcel := Parcel{Entry: e, root: s.Location, above: above}
-			if parcel.Location, err = of.locate(s, e); err != nil {
+			if named.Path != e.Path {
+				parcel.alias = named.Path
+			}
+			if parcel.Location, err = of.locate(s, named); err != nil {
 				yield(Parcel{}, err)
 				return
 			}
@@ -149,16 +196,24 @@ func (p *plan) scan(s request.Sending, of selection) iter.Seq2[Parcel, error] {
 				}
 				parcel.Kind, parcel.Reason = tree.Omitted, "its unchanged files weren't kept"
 			}
-			for parcel, err := range p.contentOf(s, parcel, of.links) {
-				if !yield(parcel, err) || err != nil {
-					return
-				}
+			if !yieldAll(p.contentOf(s, parcel, of.links), yield) {
+				return
 			}
 		}
 		if empty != nil {
 			yield(*empty, nil)
 		}
 	}
+}
+
+// yieldAll passes parcels on, and reports whether more may follow.
+func yieldAll(parcels iter.Seq2[Parcel, error], yield func(Parcel, error) bool) bool {
+	for parcel, err := range parcels {
+		if !yield(parcel, err) || err != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // contentOf yields a parcel, or what it leads to where it is a link that stands for its content. A
@@ -175,7 +230,7 @@ func (p *plan) contentOf(s request.Sending, parcel Parcel, followed []string) it
 		return only(parcel)
 	case e.Kind == tree.Directory:
 		s.Location = within(parcel.Location, "")
-		return p.scan(s, whole(e.Path, append(slices.Clip(followed), parcel.Path)...))
+		return p.scan(s, whole(e.Path, cmp.Or(parcel.alias, parcel.Path), append(slices.Clip(followed), parcel.Path)...))
 	}
 	parcel.link, parcel.Entry = parcel.Path, e
 	return only(parcel)

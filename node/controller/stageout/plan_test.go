@@ -159,3 +159,26 @@ func TestLinksOfATaskOfTESStandForTheirContent(t *testing.T) {
 		"out/a/b > to/b/a/b", "out/b/x > to/b/a/f", "out/a/gone > to/b/a/gone", "out/b/x > to/b/x", "out/b/x > to/f", "out/a/gone > to/gone",
 	}, "\n"), said(p))
 }
+
+// Engines find the files that were left at a site by these paths.
+func TestPromise14FilesBehindALinkedDirectoryHaveTheLinksPath(t *testing.T) {
+	of := written("out/", "out/a/", "out/a/l -> ../real", "out/b.ms -> real", "out/real/", "out/real/f -> x", "out/real/x")
+	for path, want := range map[string][]string{
+		"/out/a/":       {"/out/a/l/f > to/l/f", "/out/a/l/x > to/l/x"},
+		"/out/b.ms/":    {"/out/b.ms/f > to/f", "/out/b.ms/x > to/x"},
+		"/out/*.ms/":    {"/out/b.ms/f > to/b.ms/f", "/out/b.ms/x > to/b.ms/x"},
+		"/out/*/x":      {"/out/b.ms/x > to/b.ms/x", "/out/real/x > to/real/x"},
+		"/out/b.ms/x*":  {"/out/b.ms/x > to/b.ms/x"},
+		"/out/[b].ms/x": {"/out/b.ms/x > to/b.ms/x"},
+		"/out/*.fits":   nil,
+	} {
+		p := planOf(t, of, ivoa.TaskResult{Path: path, Prefix: "/out", Location: "to"})
+		p.sendings[0].FromTES = true
+		var got []string
+		for parcel, err := range p.parcels() {
+			require.NoError(t, err, path)
+			got = append(got, parcel.Written()+" > "+parcel.Location)
+		}
+		assert.Equal(t, want, got, path)
+	}
+}

@@ -106,7 +106,10 @@ class Placeholders:
             if found[0] == path:
                 return str(first["url"])
             remote = first["path"][:len(path) - len(found[0])]
-            if within(remote, first["output"]):  # else several steps have filled the directory
+            # What a link led to may lie outside the directory at the site.
+            there = urllib.parse.unquote(directory_url(first, remote))
+            whole = all(urllib.parse.unquote(self.files[name]["url"]).startswith(there) for name in found)
+            if whole and within(remote, first["output"]):  # else several steps have filled the directory
                 return directory_url(first, remote)
         self.fetch([path])
         return None
