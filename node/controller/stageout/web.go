@@ -259,7 +259,8 @@ func judge(host string, answer *http.Response, now time.Time) error {
 		return nil
 	case code == http.StatusNotImplemented, code == http.StatusHTTPVersionNotSupported, code > http.StatusInsufficientStorage && code <= http.StatusNotExtended: // tomorrow, too
 		return problem.New(problem.CodeForbidden, "%s answers %s", host, status(code))
-	case code >= 500, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout, code == http.StatusTooEarly:
+	case code >= 500, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout, code == http.StatusTooEarly,
+		code == http.StatusLocked:
 		return &problem.Problem{
 			Code: problem.CodeUnavailable, Detail: host + " answers " + status(code), RetryAfter: retryAfter(answer.Header.Get("Retry-After"), now),
 		}

@@ -137,3 +137,8 @@ func TestRetryAfter(t *testing.T) {
 		assert.Equal(t, want, retryAfter(said, now), said)
 	}
 }
+
+func TestALockedFileIsSentAgain(t *testing.T) {
+	_, err := puts(t, open, sourceOf("a", "a"), func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusLocked) })
+	assert.True(t, problem.Is(err, problem.CodeUnavailable), err)
+}
