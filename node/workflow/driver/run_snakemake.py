@@ -281,7 +281,11 @@ def configured(arguments: List[str], parameters: str) -> List[str]:
     with open(parameters) as file:
         if file.read().strip() == "{}":
             return arguments
-    for i, word in enumerate(arguments):
+    for i, word in reversed(list(enumerate(arguments))):
+        if word.startswith(("--configfile=", "--configfiles=")):
+            # An option is repeated to end the list of files, or a target would be taken for one.
+            snakefile = arguments[arguments.index("--snakefile"):][:2]
+            return [*arguments[:i], "--configfile", parameters, word.partition("=")[2], *snakefile, *arguments[i + 1:]]
         if word in ("--configfile", "--configfiles"):  # only the last of these options counts
             return [*arguments[:i + 1], parameters, *arguments[i + 1:]]
     return ["--configfile", parameters, *arguments]
