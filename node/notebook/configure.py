@@ -1,5 +1,6 @@
 # The configuration of a notebook's server, which runs it: Jupyter 6 and later.
 import datetime
+import http.client
 import json
 import os
 import shutil
@@ -33,9 +34,11 @@ def notebook(location):
                     if not piece:
                         break
                     copy.write(piece)
+                if source.length:  # read() takes a broken connection for the end
+                    raise OSError("the download broke off, and %d bytes are missing" % source.length)
             os.rename(name + ".part", name)
-        except OSError as e:
-            sys.exit("the notebook can't be fetched from %s: %s" % (location, e))
+        except (OSError, http.client.HTTPException) as e:
+            sys.exit("the notebook can't be fetched from %s: %s" % (location.partition("?")[0], e))
     return name
 
 
