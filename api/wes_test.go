@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"io"
 	"mime/multipart"
@@ -31,16 +32,17 @@ import (
 // runs is a broker all of whose sessions are runs of a workflow, or with task, steps of one.
 type runs struct {
 	*fake
-	exit int64
-	task bool
-	kept map[string]string // by checksum
+	exit     int64
+	task     bool
+	language string
+	kept     map[string]string // by checksum
 }
 
 func (r *runs) run(s *ivoa.Session, err error) (*ivoa.Session, error) {
 	if s == nil {
 		return nil, err
 	}
-	w := &ivoa.Workflow{Type: "CWL", TypeVersion: "v1.2", URL: "sort.cwl", Parameters: ivoa.Raw(`{"n":1}`), Labels: map[string]string{"project": "P-7"}}
+	w := &ivoa.Workflow{Type: cmp.Or(r.language, "CWL"), TypeVersion: "v1.2", URL: "sort.cwl", Parameters: ivoa.Raw(`{"n":1}`), Labels: map[string]string{"project": "P-7"}}
 	s.Executable, s.Started = w, ivoa.At(noonUTC)
 	if r.task {
 		step := &ivoa.Process{Command: []string{"sort", "in"}}
@@ -328,6 +330,14 @@ func TestOutputsAreURLsThatWork(t *testing.T) {
 		"far":    map[string]any{"class": "File", "location": "https://example.org/x"}, "count": 3.0, "location": "file:///etc/passwd",
 	}, run["outputs"])
 	assert.Equal(t, 200, w.get(strings.TrimPrefix(at, testBase)+"m%2031.txt").StatusCode)
+}
+
+func TestJSONThatASnakefilePrintsIsNoOutput(t *testing.T) {
+	w, r := newRuns(t)
+	r.language, r.phase, r.output = "SMK", ivoa.SessionCompleted, []byte(`{"printed": 1}`)
+	run := plainText(t, w.get(wes.Base+"/runs/"+sessionID.String()))
+	assert.Contains(t, run, "COMPLETE")
+	assert.NotContains(t, run, `"printed"`)
 }
 
 func TestNumbersAmongOutputsKeepTheirDigits(t *testing.T) {

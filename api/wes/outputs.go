@@ -38,6 +38,9 @@ func (h *Handlers) outputs(v *web.Context, session *ivoa.Session, w *ivoa.Workfl
 	if err != nil {
 		return nil, "", err
 	}
+	if h.leavesFiles(w) {
+		printed = nil
+	}
 	var outputs map[string]any
 	if json.Unmarshal(quoteNonFinite(printed), &outputs, numbersAsText()) == nil && outputs != nil {
 		locate(outputs, func(path string) string { return v.Absolute(web.FilePath(id, path, v.Request().URL)) })
@@ -67,6 +70,12 @@ func (h *Handlers) outputs(v *web.Context, session *ivoa.Session, w *ivoa.Workfl
 	}
 	listed, err := json.Marshal(made, web.JSONOptions)
 	return listed, incomplete, err
+}
+
+// leavesFiles reports whether a run's outputs are its files, whatever the workflow's own code has printed.
+func (h *Handlers) leavesFiles(w *ivoa.Workflow) bool {
+	engine, err := workflow.Choose(append(workflow.Usable(h.Engines.usable()), workflow.Known()...), w)
+	return err == nil && engine.Outputs == workflow.OutputsFiles
 }
 
 var stringOrNonFinite = text.Pattern(`"(?:[^"\\]|\\.)*"|NaN|-?Infinity`)
