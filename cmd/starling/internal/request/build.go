@@ -120,6 +120,7 @@ func (w Wish) Build(ctx context.Context) (client.Request, error) {
 			b.data(data)
 		}
 	}
+	b.checkOverlaps(ctx)
 	b.sendImage(w.Image)
 	b.mountData(w)
 	var first *ivoa.SimpleStorageResource
