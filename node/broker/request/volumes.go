@@ -161,7 +161,7 @@ func (r *reader) files() {
 			mounts[v.Resource] = strings.TrimSuffix(v.Path, "/")
 		}
 	}
-	taken, archives := map[string]string{}, map[string]bool{}
+	taken := map[string]stagedInput{}
 	n := 0
 	for i, c := range r.components {
 		d, ok := c.(ivoa.DataResource)
@@ -178,17 +178,40 @@ func (r *reader) files() {
 		if at == "" {
 			continue
 		}
-		called := r.entry("data", n-1)
-		sent, isSent, _ := ivoa.ParseSent(heldLocation(d))
-		stored, _, _ := ivoa.ParseStored(heldLocation(d))
-		archive := isSent && sent.Directory() || stored.IsSelection()
+		second := stagedInput{r.entry("data", n-1), heldLocation(d)}
 		for _, name := range fileNames(d, r.Staging[n-1].Location) {
-			// A large directory is sent as several archives, and so are an array's results, which are unpacked in one place.
-			if first := taken[at+"/"+name]; first != "" && !(archive && archives[at+"/"+name]) {
-				r.object(ivoa.MessageDuplicateResource, "{first} and {second} would both be the file {file}: mount one of them at another path", "first", first, "second", called, "file", at+"/"+name)
+			if first, is := taken[at+"/"+name]; is {
+				r.checkNamesakes(first, second, at+"/"+name)
 			}
-			taken[at+"/"+name], archives[at+"/"+name] = called, archive
+			taken[at+"/"+name] = second
 		}
+	}
+}
+
+// stagedInput is a data resource: what messages call it, and its location if a node holds it.
+type stagedInput struct{ called, held string }
+
+// inParts reports whether it may be one of several archives that are unpacked in one place. A large directory is sent
+// so, and so are an array's results.
+func (in stagedInput) inParts() bool {
+	sent, isSent, err := ivoa.ParseSent(in.held)
+	stored, _, _ := ivoa.ParseStored(in.held)
+	return isSent && err == nil && sent.Directory() || stored.IsSelection()
+}
+
+func (in stagedInput) isDirectory() bool { return in.inParts() || strings.HasSuffix(in.held, "/") }
+
+// checkNamesakes judges two inputs that have the same path in the job.
+func (r *reader) checkNamesakes(first, second stagedInput, at string) {
+	_, stored, _ := ivoa.ParseStored(first.held)
+	values := []string{"first", first.called, "second", second.called, "file", at}
+	switch {
+	case first.inParts() && second.inParts(), stored && first.held == second.held:
+	case first.isDirectory() && second.isDirectory(): // no objection, since their files may have different names
+		r.remark(ivoa.MessageDuplicateResource, "{first} and {second} are both the directory {file}, "+
+			"so files of the same name replace each other: mount one of them at another path", values...)
+	default:
+		r.object(ivoa.MessageDuplicateResource, "{first} and {second} would both be the file {file}: mount one of them at another path", values...)
 	}
 }
 

@@ -72,3 +72,17 @@ func TestAWarningSaysWhichVolumeOfAStorageHasItsData(t *testing.T) {
 	require.Len(t, q.Remarks, 1)
 	assert.Contains(t, q.Remarks[0].Text, "its data are only at /two")
 }
+
+func TestInputsOfAStoreDoNotReplaceEachOtherUnawares(t *testing.T) {
+	q := parseVolumes(t, "one/x.fits two/x.fits", "disk:/in:READONLY")
+	if assert.Len(t, q.Objections, 1) {
+		assert.Contains(t, q.Objections[0].Text, "would both be the file /in/x.fits")
+	}
+	q = parseVolumes(t, "one/a.ms/ two/a.ms/", "disk:/in:READONLY")
+	assert.Empty(t, q.Objections, "their files may have different names")
+	if assert.Len(t, q.Remarks, 1) {
+		assert.Contains(t, q.Remarks[0].Text, "are both the directory /in/a.ms")
+	}
+	q = parseVolumes(t, "x.fits x.fits#size=1", "disk:/in:READONLY")
+	assert.Empty(t, append(q.Objections, q.Remarks...), "one file that is named twice")
+}
