@@ -29,6 +29,7 @@ func noteScript(sources []*upload.Source, script string) {
 	shared := slices.IndexFunc(sources, func(s *upload.Source) bool { return s.Name == "" || s.Files != nil })
 	if path, err := upload.Absolute(script); err == nil && script != "" && shared >= 0 {
 		sources[shared].Script, sources[shared].Directives = path, hashDirectives(path)
+		sources[shared].Interpreter = hashInterpreter(path)
 	}
 }
 
@@ -47,10 +48,24 @@ func hashDirectives(script string) string {
 	return fmt.Sprintf("%x", hash.Sum(nil))
 }
 
+// hashInterpreter is hashDirectives for the #! line, whose words have become a part of the request's command.
+func hashInterpreter(script string) string {
+	text, err := readScript(script)
+	if err != nil {
+		return ""
+	}
+	first, _, _ := strings.Cut(strings.TrimPrefix(text, request.ByteOrderMark), "\n")
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(strings.TrimSpace(first))))
+}
+
 func warnOfEditedDirectives(a *cli.App, sources []*upload.Source) {
 	for _, s := range sources {
 		if s.Directives == "" {
 			continue
+		}
+		interpreter := hashInterpreter(s.Script)
+		if interpreter != "" && s.Interpreter != "" && interpreter != s.Interpreter {
+			cli.Say(a.Err, "the #! line of %s has changed, but a rerun keeps the old interpreter;\nto use the new line, submit the script again with `starling run`", display.Clean(filepath.Base(s.Script)))
 		}
 		if now := hashDirectives(s.Script); now != "" && now != s.Directives {
 			cli.Say(a.Err, "the #SBATCH or #STARLING lines of %s have changed, but a rerun keeps the\nold options; to use the new options, submit the script again with `starling run`", display.Clean(filepath.Base(s.Script)))

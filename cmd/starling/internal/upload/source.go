@@ -30,6 +30,8 @@ type Source struct {
 	// Script is the path of the job's script, and Directives a hash of the options that it had when it was submitted.
 	Script     string `json:"script,omitempty"`
 	Directives string `json:"directives,omitempty"`
+	// Interpreter is likewise a hash of its #! line.
+	Interpreter string `json:"interpreter,omitempty"`
 	// Run is the index of the run that alone reads it; nil: all do.
 	Run       *int     `json:"run,omitempty"`
 	Locations []string `json:"locations"`
