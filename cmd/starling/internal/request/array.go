@@ -25,9 +25,13 @@ func (b *builder) array(w Wish, targets []target) {
 	}
 	ownData := len(t.AllInputs())+len(t.Sources)+len(w.AfterEach) > 0 || slices.ContainsFunc(w.Data, func(data string) bool { return ivoa.Varies(data, false) }) ||
 		slices.ContainsFunc(targets, func(to target) bool { return ivoa.Varies(to.location, false) })
-	if !ownData && w.Array != "" && slices.ContainsFunc(w.Command, func(word string) bool { return ivoa.Varies(word, false) }) {
-		b.hint("{index} in the command is replaced only if --data also contains {index}; the program can read its index from $STARLING_ARRAY_INDEX")
+	warnOfIndex := func(where string, words []string) {
+		if !ownData && w.Array != "" && slices.ContainsFunc(words, func(word string) bool { return ivoa.Varies(word, false) }) {
+			b.hint("{index} in %s is replaced only if --data also contains {index}; the program can read its index from $STARLING_ARRAY_INDEX", where)
+		}
 	}
+	warnOfIndex("the command", w.Command)
+	warnOfIndex("--env", w.Env)
 	t.Kind, t.After, t.AfterAny = ivoa.KindArrayTiming, w.After, w.AfterAny
 	if ownData || len(w.AfterAny) > 0 {
 		t.Kind = ivoa.KindRunsTiming
