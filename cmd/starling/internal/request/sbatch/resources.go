@@ -88,6 +88,9 @@ func (j *job) countTasksAndGPUs() (gpus int64) {
 	j.pass("ntasks-per-gpu", "SLURM_NTASKS_PER_GPU")
 	j.pass("gpus-per-task", "SLURM_GPUS_PER_TASK")
 	if has && j.wish.GPUs == "" {
+		if largest(model, 0) > gpus { // --gpus would read 3090:2 as a range
+			j.set("--gpu-model", &j.wish.GPUModel, model, d)
+		}
 		if j.wish.GPUModel != "" {
 			model = ""
 		}

@@ -34,6 +34,7 @@ func TestDirectivesBecomeFlags(t *testing.T) {
 		"-N2 -n1":                                        {Cores: "1"},
 		"--gres=gpu --cpus-per-gpu=4":                    {Cores: "4", GPUs: "1"},
 		"--gres=gpu:a100":                                {GPUs: "a100:1"},
+		"--gres=gpu:3090:2":                              {GPUs: "2", GPUModel: "3090"},
 		"-n2 --gpus-per-task=a100:2 --mem-per-gpu=8G":    {Cores: "2", GPUs: "a100:4", Memory: "32"},
 		"-G2 --ntasks-per-gpu=3":                         {Cores: "6", GPUs: "2"},
 		"-t 10\n  # or rather\n\n#SBATCH\t-t 1:01 # ok":  {For: "2m"},
