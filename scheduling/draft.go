@@ -11,6 +11,8 @@ type draft struct {
 	slots []tentative
 	// longCores are taken by the long jobs that were started or planned.
 	longCores int64
+	// appointments caches bookedAppointments.
+	appointments []*Job
 }
 
 type tentative struct {
@@ -51,7 +53,7 @@ func (d *draft) truncate(n int) {
 // it has no slot.
 func (d *draft) search(j *Job) (*Pool, Instant, PendingReason) {
 	from := max(d.now, j.NotBefore)
-	if d.site.takesKeptCores(j, d.longCores, d.capacity) {
+	if d.takesKeptCores(j, d.now) {
 		return nil, 0, CoresKept
 	}
 	p, start := d.site.earliest(j, from, d.now)

@@ -131,7 +131,7 @@ func (d *draft) searchGang(j *Job) ([]*Pool, Instant, PendingReason) {
 	switch {
 	case len(teams) == 0:
 		return nil, 0, NoExecutor
-	case d.site.takesKeptCores(j, d.longCores, d.capacity):
+	case d.takesKeptCores(j, d.now):
 		return nil, 0, CoresKept
 	}
 	if pools, start := earliestGang(teams, j, max(d.now, j.NotBefore)); pools != nil {

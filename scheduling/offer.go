@@ -55,7 +55,7 @@ func (s *Site) Offer(who Applicant, candidates []Candidate, d Demand, c Constrai
 		return o.gangOffer()
 	}
 	ahead := o.ahead(o.job)
-	far := ahead.jobs > planDepth || s.takesKeptCores(o.job, 0, o.capacity) && !o.job.isAppointment(o.now)
+	far := ahead.jobs > planDepth || o.takesKeptCores(o.job, o.now) && !o.job.isAppointment(o.now)
 	if far && !o.job.isAppointment(o.now) && !o.anyRoom() {
 		return o.estimated(o.drained(o.job, ahead, o.usable))
 	}
@@ -157,7 +157,7 @@ func (o *offering) commitment(p Proposal) Commitment {
 	appointment, startsNow := j.isAppointment(o.now), j.Start <= o.now.Add(Soon)
 	shared := o.candidates[p.Candidate].Shared
 	switch {
-	case !o.holdable(p), !appointment && o.site.takesKeptCores(&j, o.longCores, o.capacity):
+	case !o.holdable(p), !appointment && o.takesKeptCores(&j, j.Start):
 		return QueuePlace
 	case j.Priority == Urgent && !appointment:
 		if startsNow {

@@ -46,9 +46,33 @@ func (s *Site) SetPolicy(p Policy) {
 	}
 }
 
-// takesKeptCores reports whether a job would take cores that are kept for short work, after other long jobs have taken
-// more. A long job that is alone may: the site can shrink under a job that it has accepted.
-func (s *Site) takesKeptCores(j *Job, more int64, capacity Resources) bool {
-	cores, taken := s.policy.longCores(j), s.longCores+more
-	return cores > 0 && taken > 0 && taken+cores > capacity.Cores-s.policy.ShortCores
+// takesKeptCores reports whether a job that starts at an instant would take cores that are kept for short work. A long job
+// that is alone may: the site can shrink under a job that it has accepted.
+func (d *draft) takesKeptCores(j *Job, start Instant) bool {
+	policy := &d.site.policy
+	cores, taken := policy.longCores(j), d.site.longCores+d.longCores
+	allowed := max(0, d.capacity.Cores-policy.ShortCores-cores)
+	if cores == 0 || taken <= allowed {
+		return false
+	}
+	end := max(start, j.NotBefore).Add(j.Duration)
+	for _, later := range d.bookedAppointments() {
+		if later.NotBefore >= end {
+			taken -= policy.longCores(later)
+		}
+	}
+	return taken > allowed
+}
+
+// bookedAppointments returns the booked jobs that may not start yet.
+func (d *draft) bookedAppointments() []*Job {
+	if d.appointments == nil {
+		d.appointments = []*Job{}
+		for _, m := range d.site.jobs {
+			if m.Job.isAppointment(d.now) {
+				d.appointments = append(d.appointments, m.Job)
+			}
+		}
+	}
+	return d.appointments
 }

@@ -377,3 +377,12 @@ func TestPrioritiesAreReadAsTyped(t *testing.T) {
 	_, err := ParsePriority("high")
 	assert.EqualError(t, err, `"high" is not a priority: use low, normal or urgent`)
 }
+
+func TestALongJobForTomorrowKeepsNoLongJobOutToday(t *testing.T) {
+	v := newVirtual(t, Policy{ShortCores: 1, ShortWithin: 15 * Minute}, 4)
+	v.submit("alice", 3, Hour, notBefore(hours(20)))
+	first, second := v.submit("bob", 3, Hour), v.submit("bob", 1, Hour)
+	overlapping := v.submit("bob", 1, Day)
+	v.run(Day)
+	assert.Equal(t, []Instant{noon, hours(1), hours(21)}, []Instant{first.firstStart, second.firstStart, overlapping.firstStart})
+}
