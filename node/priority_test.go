@@ -220,3 +220,25 @@ func TestAQueuedJobIsChargedByTheTariffOfItsRun(t *testing.T) {
 		assert.Equal(t, []accounting.Quantity{{Name: accounting.Monetary, Amount: 3_000_000, Unit: "EUR"}}, entry.Charges)
 	})
 }
+
+func TestTheQueueKeepsItsOrderThroughADrain(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.submitted(alice, request(8))
+		running := w.takeWork()
+		low := w.submit(bob, scheduling.Low, request(8))
+		normal, front := w.submitted(alice, request(8)), w.submitted(alice, request(8))
+		_, err := w.Maintenance().Drain(t.Context(), operator, wire.Closure{})
+		require.NoError(t, err)
+		w.finish(running)
+		_, err = w.changeQueue(operator, front, "FRONT")
+		assert.NoError(t, err)
+
+		require.NoError(t, w.Maintenance().Resume(t.Context(), operator, ""))
+		for _, next := range []*ivoa.Session{front, normal, low} {
+			d := w.takeWork()
+			assert.Equal(t, next.UUID(), d.Session.UUID)
+			w.finish(d)
+		}
+	})
+}

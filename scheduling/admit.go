@@ -18,7 +18,7 @@ const (
 
 // servesQueue reports whether a queued job may be able to start after this cycle's events.
 func (c *cycle) servesQueue() bool {
-	return c.Site.QueueLength() > 0 && (len(c.Freed) > 0 || c.ExecutorsChanged || c.CheckTimeouts)
+	return c.Site.QueueLength() > 0 && !c.awaitsQueue && (len(c.Freed) > 0 || c.ExecutorsChanged || c.CheckTimeouts)
 }
 
 // admit goes through the queue in order, up to a tier. A job that can start now is booked. One that can't gets a

@@ -19,6 +19,9 @@ type cycle struct {
 	vacancies *vacancies // nil until they are needed
 	admitted  int        // jobs that have left the queue
 	blocked   int        // queued jobs that were looked at and can't start
+
+	// awaitsQueue says that a job which could start now is returning to the queue. The next cycle serves the queue with it.
+	awaitsQueue bool
 }
 
 // job returns a job as this cycle has left it, or nil if it no longer waits for a decision.

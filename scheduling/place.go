@@ -120,7 +120,8 @@ func (c *cycle) advanceAccepted() {
 	}
 }
 
-// placeUnschedulable books the parked jobs for which there is an executor now.
+// placeUnschedulable books the parked jobs for which there is an executor now. Those without a reservation return to the
+// queue, so that priorities and shares decide among them.
 func (c *cycle) placeUnschedulable() {
 	if !c.ExecutorsChanged && !c.CheckTimeouts {
 		return
@@ -135,8 +136,9 @@ func (c *cycle) placeUnschedulable() {
 		}
 		switch p, start := c.earliest(j, from); {
 		case p == nil:
-		case j.Unreserved && start > c.now:
-			c.placeOrQueue(j, from, ExecutorCame)
+		case j.Unreserved:
+			c.requeue(j, from, ExecutorCame)
+			c.awaitsQueue = c.awaitsQueue || start <= c.now
 		default:
 			c.book(j, p, start, ExecutorCame)
 		}

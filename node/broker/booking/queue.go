@@ -106,7 +106,8 @@ func (svc *Service) MoveToFront(tx *engine.Tx, s *store.Session, by string) (*st
 	if err := mustWait(s, "moved to the front"); err != nil || s.Front {
 		return s, err
 	}
-	if !s.Plan.Queued {
+	returnsToQueue := s.Plan.Unreserved && svc.Scheduler(tx).Unschedulable(store.EntryID(s.ID))
+	if !s.Plan.Queued && !returnsToQueue {
 		return nil, problem.New(problem.CodeConflict, "the job's start is already reserved, ahead of the whole queue")
 	}
 	s = tx.Change(s, func(s *store.Session) {

@@ -134,7 +134,10 @@ func (svc *Service) Assign(tx *engine.Tx, polls []*Executor, start func(poll int
 
 // ExecutorsChanged books the unschedulable sessions that have an executor now.
 func (svc *Service) ExecutorsChanged(tx *engine.Tx) {
-	svc.schedule(tx, scheduling.State{ExecutorsChanged: true, InMaintenance: svc.inMaintenance(tx)}, nil)
+	plan := svc.schedule(tx, scheduling.State{ExecutorsChanged: true, InMaintenance: svc.inMaintenance(tx)}, nil)
+	if len(plan.Freed) > 0 { // jobs have returned to the queue, and the executor's first poll should find one
+		svc.backfill(tx)
+	}
 	svc.reconsiderAll(tx)
 }
 
