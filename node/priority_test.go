@@ -242,3 +242,20 @@ func TestTheQueueKeepsItsOrderThroughADrain(t *testing.T) {
 		}
 	})
 }
+
+func TestAJobStartsBeforeAChangeOfTariffIfThatCostsNoMore(t *testing.T) {
+	for ahead, wait := range map[string]time.Duration{"PT10H": 0, "PT7H": 6 * time.Hour} {
+		inTime(t, func(t *testing.T) {
+			w := newWorld(t, priced(t, pricing.Config{Models: []pricing.ModelConfig{{
+				Name: "daily", Cost: "2.0", Bands: []pricing.BandConfig{{Hours: accounting.Hours{From: "06:00", To: "08:00"}, Cost: "1.0"}},
+			}}}))
+			fastest := offers.Asking{Options: submit.Options{Placement: "fastest"}}
+			w.submittedWith(alice, request(8, lasting(ahead)), fastest)
+			running := w.takeWork()
+			next := w.submittedWith(bob, request(8), fastest)
+			w.finish(running)
+			w.wait(time.Second)
+			assert.WithinDuration(t, time.Now().Add(wait), w.starts(next), time.Minute, ahead)
+		})
+	}
+}

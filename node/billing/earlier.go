@@ -9,11 +9,10 @@ import (
 )
 
 // EarliestAtPrice is how early a plan for some work may start, so that it costs no more than it
-// does: no earlier than the plan says, which is since the price changed last. Where it changes
-// while the work runs, that may cost more the sooner it begins.
+// does: no earlier than the plan says, nor than any start that would cost more.
 func EarliestAtPrice(costs accounting.CostModel, work accounting.Work, plan store.Plan, now scheduling.Instant) scheduling.Instant {
 	start, length, from := plan.Start, plan.Preparing+plan.Duration, max(plan.Earliest, now)
-	if from >= start || len(costs.Changes(start.Add(plan.Preparing).Add(1).Time(), start.Add(length).Time())) == 0 {
+	if from >= start || len(costs.Changes(from.Add(plan.Preparing).Add(1).Time(), start.Add(length).Time())) == 0 {
 		return plan.Earliest
 	}
 	billFrom := func(start scheduling.Instant) (accounting.Bill, error) {
@@ -24,11 +23,14 @@ func EarliestAtPrice(costs accounting.CostModel, work accounting.Work, plan stor
 		return start
 	}
 	// The cost grows or falls steadily between the starts at which a change of the price
-	// comes to lie at the end.
+	// comes to lie at the beginning or the end.
 	starts := []scheduling.Instant{from}
-	for _, change := range costs.Changes(from.Add(length).Time(), start.Add(length).Time()) {
-		starts = append(starts, scheduling.InstantOf(change).Add(-length))
+	for _, edge := range []scheduling.Span{plan.Preparing, length} {
+		for _, change := range costs.Changes(from.Add(edge).Time(), start.Add(edge).Time()) {
+			starts = append(starts, scheduling.InstantOf(change).Add(-edge))
+		}
 	}
+	slices.Sort(starts)
 	for _, earlier := range slices.Backward(starts) {
 		if bill, err := billFrom(earlier); err != nil || dearer(bill.Net(), planned.Net()) {
 			return start

@@ -139,7 +139,7 @@ func (svc *Service) bookNext(tx *engine.Tx, s *store.Session, from scheduling.In
 		s.Plan = s.Plan.StartingAt(slot.Start)
 		s.Plan.Pool, s.Plan.Queued, s.Plan.Unreserved = p.ID, true, true
 		store.Fire(s, store.EventEnqueue, now)
-		s.Plan.Earliest, s.Plan.NotAfter = svc.StartBounds(window, slot.Start, preparing)
+		s.Plan.Earliest, s.Plan.NotAfter = StartBounds(window, preparing)
 		s.Plan.Earliest = billing.EarliestAtPrice(svc.Costs(), svc.billing.Work(tx, s), s.Plan, now)
 	})
 	if obstacle.IsPlaced() {
@@ -217,19 +217,12 @@ func (svc *Service) reserveNext(tx *engine.Tx, s *store.Session) *store.Session 
 	return s
 }
 
-// StartBounds is when a plan may start so that the work begins in a window: no
-// earlier than the tariff last changed, either, which may be when the work is to
-// begin, and no later than notAfter, 0 where the window has no end.
-func (svc *Service) StartBounds(window scheduling.StartInterval, start scheduling.Instant, preparing scheduling.Span) (earliest, notAfter scheduling.Instant) {
-	bound := max(window.Earliest.Add(-preparing), 0)
-	begins := start.Add(preparing)
-	if changes := svc.Costs().Changes(svc.Now().Time(), begins.Add(1).Time()); len(changes) > 0 {
-		bound = max(bound, scheduling.InstantOf(changes[len(changes)-1]).Add(-preparing))
-	}
+// StartBounds is when a plan may start so that the work begins in a window. notAfter is 0 if the window has no end.
+func StartBounds(window scheduling.StartInterval, preparing scheduling.Span) (earliest, notAfter scheduling.Instant) {
 	if window.Latest < scheduling.Forever {
 		notAfter = max(1, window.Latest.Add(-preparing))
 	}
-	return bound, notAfter
+	return max(window.Earliest.Add(-preparing), 0), notAfter
 }
 
 // endSeries ends a session for which there is no further execution.
