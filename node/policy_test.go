@@ -349,3 +349,20 @@ func TestTheTallyIsWhatARestartWouldCount(t *testing.T) {
 		assert.InDelta(t, before[i].Used, after.Used, 1e-3, "%s of %s", after.What, after.Name)
 	}
 }
+
+func TestAReservationMovesEarlierIfTheRulesAboutTimesAllowIt(t *testing.T) {
+	for when, wait := range map[string]time.Duration{
+		`offer.cores > 64 && offer.timeOfDay > "08:00"`:                    0,
+		`user == "bob" && offer.start < timestamp("2000-01-01T02:00:00Z")`: 3 * time.Hour,
+	} {
+		inTime(t, func(t *testing.T) {
+			w := under(t, policy.Config{Rules: []policy.RuleConfig{rule("hours", when)}})
+			w.submitted(alice, request(8, lasting("PT3H")))
+			running := w.takeWork()
+			next := w.submitted(bob, request(8))
+			w.finish(running)
+			w.wait(time.Second)
+			assert.WithinDuration(t, time.Now().Add(wait), w.starts(next), time.Minute, when)
+		})
+	}
+}

@@ -164,9 +164,6 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 	s.Expires = min(s.Expires, max(s.Plan.Latest, s.Plan.Start))
 	window := q.window(p.Available.Start)
 	s.Plan.Earliest, s.Plan.NotAfter = booking.StartBounds(window, q.Demand.Preparing)
-	if q.svc.Policy().JudgesTimes() && !s.Plan.Queued { // it may begin when it was judged for, and not before
-		s.Plan.Earliest = max(s.Plan.Earliest, s.Plan.Start)
-	}
 	if q.Bringing > 0 {
 		s.NotBefore = set.Created.Add(q.Bringing)
 	}

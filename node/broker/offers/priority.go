@@ -11,6 +11,7 @@ import (
 	"starling/node/broker/booking"
 	"starling/node/config"
 	"starling/node/policy"
+	"starling/node/store"
 	"starling/node/verdict"
 	"starling/scheduling"
 )
@@ -68,4 +69,20 @@ func (q *Inquiry) timeBound(p scheduling.Proposal) bool {
 		}
 	}
 	return false
+}
+
+// mayMoveEarlier reports whether an offer has to wait, and the rules decide the same for its earlier starts.
+func (q *Inquiry) mayMoveEarlier(s *store.Session, quote scheduling.Quote) bool {
+	const step = 15 * scheduling.Minute // a shorter ban is noticed when the job is due
+	from, length := max(s.Created, s.Plan.Earliest), s.Plan.Duration.Duration()
+	if s.TimeBound || q.decision == nil || from >= s.Plan.Start {
+		return false
+	}
+	for start := from; start < s.Plan.Start; start = start.Add(step) {
+		v := q.decision.Offer(q.svc.booking.OfferAt(start.Add(s.Plan.Preparing), length, s.Plan.Resources, quote))
+		if !v.Allowed || v.Queue != s.Queue {
+			return false
+		}
+	}
+	return true
 }

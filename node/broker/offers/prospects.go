@@ -232,6 +232,9 @@ func (at search) look(demand scheduling.Demand) (seen found) {
 		s.Queue, s.Data, s.TimeBound = queue, at.NeedsAt(e.Registration), who.MustReserve || at.timeBound(p)
 		s.Custody = at.custodyOf(s)
 		s.Plan.Pool, s.Plan.Simulated = pool.ID, e.Registration.Simulated
+		if svc.Policy().JudgesTimes() && !s.Plan.Queued && !at.mayMoveEarlier(s, p.Quote) {
+			s.Plan.Earliest = max(s.Plan.Earliest, s.Plan.Start)
+		}
 		s.Plan.Earliest = billing.EarliestAtPrice(svc.Costs(), svc.billing.Work(at.tx, s), s.Plan, now)
 		s.Messages = append(s.Messages, at.remarks(s, e, pool)...)
 		if lacks := at.afford(at.tx, s); lacks != nil {
