@@ -259,3 +259,14 @@ func TestAJobStartsBeforeAChangeOfTariffIfThatCostsNoMore(t *testing.T) {
 		})
 	}
 }
+
+func TestAnUrgentJobPreemptsWithinItsAllowedHours(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := under(t, policy.Config{Rules: []policy.RuleConfig{rule("late", `offer.timeOfDay >= "22:00"`)}})
+		w.submit(alice, scheduling.Low, request(8, lasting("PT3H")))
+		w.takeWork()
+		urgent := w.submit(operator, scheduling.Urgent, request(8))
+		w.wait(time.Second)
+		assert.WithinDuration(t, time.Now(), w.starts(urgent), time.Minute)
+	})
+}

@@ -213,7 +213,9 @@ func (at search) look(demand scheduling.Demand) (seen found) {
 	scheduler := svc.booking.Scheduler(at.tx)
 	proposals, refusals := scheduler.Offer(who, at.candidates, demand, at.Constraints, limits)
 	who.MustReserve = slices.ContainsFunc(proposals, func(p scheduling.Proposal) bool {
-		return (p.Commitment != scheduling.Reservation || demand.Starts != nil) && at.timeBound(p)
+		// Only a queued job can preempt. The rules judge it again when it starts.
+		preempts := at.Priority == scheduling.Urgent && p.Slot.Start <= now.Add(svc.SchedulingPolicy().Grace)
+		return (p.Commitment != scheduling.Reservation && !preempts || demand.Starts != nil) && at.timeBound(p)
 	})
 	if who.MustReserve {
 		proposals, refusals = scheduler.Offer(who, at.candidates, demand, at.Constraints, limits)
