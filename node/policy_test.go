@@ -366,3 +366,12 @@ func TestAReservationMovesEarlierIfTheRulesAboutTimesAllowIt(t *testing.T) {
 		})
 	}
 }
+
+func TestARuleOnSessionsBindsOffersThatWereMadeTogether(t *testing.T) {
+	w := under(t, policy.Config{Rules: []policy.RuleConfig{rule("one", `sessions >= 1`)}})
+	first, second := w.offer(alice, request(1)), w.offer(alice, request(1))
+	_, err := w.update(alice, first, ivoa.SessionAccepted)
+	require.NoError(t, err)
+	_, err = w.update(alice, second, ivoa.SessionAccepted)
+	assert.ErrorContains(t, err, "rule one")
+}

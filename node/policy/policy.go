@@ -65,8 +65,9 @@ func (p *Policy) JudgesTimes(rules ...string) bool {
 }
 
 // CountsSessions reports whether a rule goes by how many jobs its user has, so that it may allow later what it denies now.
-func (p *Policy) CountsSessions(name string) bool {
-	return slices.ContainsFunc(p.rules, func(r *rule) bool { return r.counts && r.name == name })
+// Without names it reports whether any rule does.
+func (p *Policy) CountsSessions(rules ...string) bool {
+	return slices.ContainsFunc(p.rules, func(r *rule) bool { return r.counts && (len(rules) == 0 || slices.Contains(rules, r.name)) })
 }
 
 // Restricts reports whether Decide can deny anything.

@@ -11,6 +11,8 @@ import (
 	"starling/node/billing"
 	"starling/node/engine"
 	"starling/node/policy"
+	"starling/node/problem"
+	"starling/node/site"
 	"starling/node/store"
 	"starling/node/verdict"
 	"starling/scheduling"
@@ -96,7 +98,7 @@ func (svc *Service) RulesOn(tx *engine.Tx, s *store.Session) (*policy.Decision, 
 	if admitted == nil || !svc.Policy().Restricts() {
 		return nil, nil
 	}
-	asked, err := svc.RequestOf(s)
+	asked, err := svc.judgedRequest(tx, s)
 	if err != nil {
 		why := "the job's request can't be read: " + err.Error()
 		return nil, svc.denial("", policy.Message{Template: "{reason}", Pairs: []string{"reason", why}})
@@ -119,6 +121,25 @@ func (svc *Service) RulesOn(tx *engine.Tx, s *store.Session) (*policy.Decision, 
 		_, no = svc.Permit(d, svc.OfferAt(s.Plan.RunStart(), length, s.Plan.Resources, scheduling.Quote{Costs: Quoted(s.Costs)}))
 	}
 	return d, no
+}
+
+// judgedRequest returns a session's request. That of an offer may not be stored yet.
+func (svc *Service) judgedRequest(tx *engine.Tx, s *store.Session) (*ivoa.ExecutionRequest, error) {
+	if set := svc.state(tx).sets[s.OfferSet]; set != nil && set.Request != nil {
+		return site.DecodeRequest(set)
+	}
+	return svc.RequestOf(s)
+}
+
+// TooManySessions says why a rule forbids accepting an offer beside the jobs that its user has by now; nil: none does.
+func (svc *Service) TooManySessions(tx *engine.Tx, offer *store.Session) error {
+	if !svc.Policy().CountsSessions() {
+		return nil
+	}
+	if _, no := svc.RulesOn(tx, offer); no != nil && no.Verdict.Cause == verdict.Quota {
+		return problem.Obstructed(problem.CodeQuota, no.Verdict)
+	}
+	return nil
 }
 
 // OfferAt describes a start to the rules.

@@ -264,6 +264,9 @@ func (svc *Service) pay(tx *engine.Tx, s *store.Session, plan store.Plan, f bill
 	if err := svc.booking.OverQuota(tx, s, plan); err != nil {
 		return paid, err
 	}
+	if err := svc.booking.TooManySessions(tx, s); err != nil {
+		return paid, err
+	}
 	planned := *s
 	planned.Plan, paid.plan = plan, plan
 	paid.verdict = svc.billing.Weigh(tx, f, &planned)
