@@ -304,3 +304,12 @@ func TestStorageIsTheLaterSessionsThoughNobodyHeardOfItsWork(t *testing.T) {
 	defer w.hold()()
 	assert.EqualValues(t, 2, w.booking.KeptGiB(w.tx), "it is kept as long as it was to be")
 }
+
+func TestTheOffersForOneRequestCountOnceAsKeptStorage(t *testing.T) {
+	w := newWorld(t)
+	w.withKept()
+	kept, req := storing(40, ivoa.StartDuration{Duration: "PT1H"}), ranging(1, 2)
+	kept(req)
+	require.Len(t, w.ask(alice, req).Offers, 2)
+	assert.Equal(t, ivoa.Yes, w.ask(bob, request(1, kept)).Result)
+}

@@ -55,11 +55,17 @@ func (svc *Service) KeptGiB(tx *engine.Tx) (sum int64) {
 	for _, k := range svc.state(tx).kept {
 		sum += k.Size
 	}
+	largest := map[identity.UUID]int64{} // only one offer of a set can be accepted
 	for _, s := range tx.Resident() {
+		var size int64
 		for _, st := range s.Storage {
 			if st.Lasts(0) > 0 && st.Until == 0 && !st.Existing {
-				sum += st.Size
+				size += st.Size
 			}
+		}
+		if size > largest[s.OfferSet] {
+			sum += size - largest[s.OfferSet]
+			largest[s.OfferSet] = size
 		}
 	}
 	return sum
