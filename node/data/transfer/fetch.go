@@ -113,6 +113,12 @@ func (t *fetch) resumed(h http.Header) error {
 		err = errors.New("the file has changed on the server")
 	case t.version == "" && len(t.expected) == 0:
 		err = errNoChecksum
+	case t.total == 0: // a server may send less than the rest
+		total, _ := strconv.ParseInt(size, 10, 64) // "*": it doesn't say
+		t.total = max(total, 0)
+		if t.Limit > 0 && t.total > t.Limit {
+			err = t.tooLarge()
+		}
 	}
 	if err != nil {
 		t.startAnew()

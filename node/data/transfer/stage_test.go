@@ -354,3 +354,21 @@ func TestPromise14AWebPageDoesNotStandInForData(t *testing.T) {
 		}
 	}
 }
+
+func TestAShortRangeDoesNotEndAFileOfUnknownSize(t *testing.T) {
+	got, err := fetchOne(t, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("ETag", `"1"`)
+		var from int
+		if _, err := fmt.Sscanf(r.Header.Get("Range"), "bytes=%d-", &from); err != nil {
+			fmt.Fprint(w, table[:5])
+			_ = http.NewResponseController(w).Flush()
+			panic(http.ErrAbortHandler)
+		}
+		to := min(from+10, len(table))
+		w.Header().Set("Content-Range", fmt.Sprintf("bytes %d-%d/%d", from, to-1, len(table)))
+		w.WriteHeader(http.StatusPartialContent)
+		fmt.Fprint(w, table[from:to])
+	}, Request{URL: "/table.csv"})
+	require.NoError(t, err)
+	assert.Equal(t, sum(table), got.SHA256)
+}
