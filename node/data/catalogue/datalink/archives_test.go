@@ -186,3 +186,13 @@ func TestPromise14AllTablesOfTheDataAreRead(t *testing.T) {
 	_, err = find(t, archiveOf(table("a")+cells("x", "", "", "NotFoundFault: b", "#this", "", "")), nil)
 	assert.ErrorContains(t, err, "NotFoundFault: b")
 }
+
+func TestATableThatEndsWithAnErrorIsNotTakenForAllFiles(t *testing.T) {
+	c, _ := serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprint(w, `<VOTABLE><RESOURCE type="results"><INFO name="QUERY_STATUS" value="OK"/><TABLE>`,
+			`<FIELD name="access_url"/><FIELD name="semantics"/><DATA><TABLEDATA>`, cells("http://"+r.Host+"/a", "#this"),
+			`</TABLEDATA></DATA></TABLE><INFO name="QUERY_STATUS" value="ERROR">no database</INFO></RESOURCE></VOTABLE>`)
+	}))
+	_, err := find(t, c, nil)
+	assert.ErrorContains(t, err, "no database")
+}

@@ -1,6 +1,7 @@
 package datalink
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -125,6 +126,8 @@ func (c *Catalogue) read(ctx context.Context, at, id string, as catalogue.Tokens
 		p.add(document, id)
 	}
 	switch {
+	case len(p.links) > 0 && p.problem() == nil && statusOf(document) != "": // DALI puts a late error after the rows
+		return nil, fmt.Errorf("%s has failed to list all links of these data%s", p.host, statusOf(document))
 	case len(p.links) > 0: // some say in a table what is wrong, with any status
 		return p, nil
 	case resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusGone:
@@ -141,8 +144,8 @@ func (c *Catalogue) read(ctx context.Context, at, id string, as catalogue.Tokens
 func statusOf(document *voTable) string {
 	for _, r := range document.Resources {
 		for _, info := range r.Infos {
-			if strings.EqualFold(info.Name, "QUERY_STATUS") && strings.EqualFold(info.Value, "ERROR") && info.Text != "" {
-				return ": " + text.Line(info.Text, mostSaid)
+			if strings.EqualFold(info.Name, "QUERY_STATUS") && strings.EqualFold(info.Value, "ERROR") {
+				return ": " + text.Line(cmp.Or(info.Text, "it gives no reason"), mostSaid)
 			}
 		}
 	}
