@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"maps"
 	"net/http"
 	"net/url"
@@ -174,12 +175,28 @@ func (c *Catalogue) measureFile(ctx context.Context, file *ivoa.FoundFile, as ca
 			file.Copies = file.Copies[1:]
 			continue
 		}
-		if _, known := found.Bytes(); err == nil && known {
+		if _, known := found.Bytes(); err == nil && known && !c.isLoginPage(ctx, *file, found.Size, as) {
 			file.Size, file.Checksums = found.Size, found.Checksums
 		}
 		return nil
 	}
 	return err
+}
+
+// isLoginPage reports whether a size that differs from the table's is that of a web page. The table's size then stays,
+// and makes the download fail. If the file's name has an extension, the download recognises a page by itself.
+func (c *Catalogue) isLoginPage(ctx context.Context, file ivoa.FoundFile, size int64, as catalogue.Tokens) bool {
+	location := file.Copies[0].Location
+	if file.Size == 0 || file.Size == size || strings.Contains(nameOf(location), ".") {
+		return false
+	}
+	resp, err := c.send(ctx, location, "", http.Header{"Range": {"bytes=0-511"}}, as)
+	if err != nil {
+		return false
+	}
+	defer resp.Body.Close()
+	head, _ := io.ReadAll(io.LimitReader(resp.Body, 512)) // a part of it will do
+	return resp.StatusCode/100 == 2 && strings.HasPrefix(http.DetectContentType(head), "text/html")
 }
 
 // send makes a request with the user's token for its URL, if that wants one. A form is posted, and
