@@ -111,6 +111,13 @@ func listRun(l *listing, results Results, run run, part string, sources map[stri
 	}
 	typed, found := part, part == ""
 	part = truePath(results, start, typed)
+	target, there, err := follow(results, part)
+	if err != nil {
+		return err
+	}
+	if there && target.Path != part && target.Path != "" { // the link alone would lead nowhere in the job
+		part, l.followed = target.Path, true
+	}
 	if link, is := workLink(results, run, start); is && found {
 		if err := l.add(link, 0); err != nil {
 			return err
@@ -127,8 +134,10 @@ func listRun(l *listing, results Results, run run, part string, sources map[stri
 			return problem.New(problem.CodeConflict, "%s couldn't keep %s (%s): name a part of its results without that", called, quoted(e.Path), e.Reason)
 		}
 		listed := e
-		if e.Kind == tree.Link && part != "" { // its target may not be selected
-			if target, there, err := follow(results, e.Path); err == nil && there && target.Kind == tree.File && !tree.Within(target.Path, part) {
+		if e.Kind == tree.Link && part != "" { // its target, or a link on the way there, may not be selected
+			detour := leaves(tree.Entry{Path: strings.TrimPrefix(e.Path, part+"/"), Kind: tree.Link, Target: e.Target})
+			if target, there, err := follow(results, e.Path); err == nil && there && target.Kind == tree.File &&
+				(detour || !tree.Within(target.Path, part)) {
 				l.followed = true
 				e, listed = target, tree.Entry{Path: e.Path, Kind: tree.File, Mode: target.Mode, Modified: target.Modified, Size: target.Size}
 			}

@@ -1,6 +1,7 @@
 package filestore
 
 import (
+	"crypto/sha256"
 	"iter"
 	"testing"
 
@@ -40,5 +41,21 @@ func TestAPathOfResultsLeadsThroughLinksToDirectories(t *testing.T) {
 		if assert.Equal(t, want != "", found, name) && found {
 			assert.Equal(t, want, e.Path)
 		}
+	}
+}
+
+func (listedResults) StartDir() (string, error) { return "", nil }
+
+func TestAJobThatNamesALinkAmongResultsGetsItsDirectory(t *testing.T) {
+	results := listedResults{entries: []tree.Entry{
+		{Path: "latest", Kind: tree.Link, Target: "v1"},
+		{Path: "v1", Kind: tree.Directory},
+		{Path: "v1/a", Kind: tree.File},
+		{Path: "v1/b", Kind: tree.Link, Target: "../latest/a"},
+	}}
+	for part, file := range map[string]string{"latest": "latest/a", "latest/a": "latest/a", "v1": "v1/b"} {
+		sources := map[string]origin{}
+		assert.NoError(t, listRun(&listing{inodes: sha256.New()}, results, run{}, part, sources))
+		assert.Equal(t, "v1/a", sources[file].Path, part)
 	}
 }
