@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -161,6 +162,7 @@ func (h *homes) tree(spec homeSpec) (*Tree, error) {
 		expiry:      func() (expiryState, error) { return h.stateOf(spec.Name) },
 		Take:        func(n, file int64) error { return h.take(spec, n, file) },
 		takeEntries: func(n int64) error { return h.takeEntries(spec, n) },
+		countBack:   func(n int64) { h.add(homeSpec{Name: spec.Name, Quota: math.MaxInt64}, n) },
 		changed:     func() { h.changed(spec.Name) },
 	}, nil
 }

@@ -99,3 +99,14 @@ func TestSlowHomesDoNotStopTheCountOfOthers(t *testing.T) {
 		assert.True(t, h.isUncounted("slow"))
 	})
 }
+
+func TestARefusedReplacementFreesNoQuota(t *testing.T) {
+	svc := newService(t)
+	s := home(t, svc, alice).(*Tree)
+	for _, name := range []string{"a", "b", "c"} {
+		plant(t, filepath.Join(s.Dir, name), "0123456789")
+	}
+	_, err := s.Write(ctx, "a", strings.NewReader("9876543210"), 10)
+	require.Error(t, err)
+	assert.EqualValues(t, 30, usedOf(t, svc.homes, nameOf("alice")))
+}

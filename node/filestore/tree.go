@@ -35,6 +35,8 @@ type Tree struct {
 	Take func(bytes, file int64) error
 	// takeEntries does the same for files, directories and links.
 	takeEntries func(n int64) error
+	// countBack counts bytes that have stayed after all, even above the quota.
+	countBack func(bytes int64)
 	// Quota is the room in a home, in bytes; 0 for other trees.
 	Quota int64
 	// changed has a home counted again; nil for other trees.

@@ -112,7 +112,10 @@ func came(n, size int64) string {
 
 // count notes bytes that are about to go, as a negative number, or that have stayed after all.
 func (t *Tree) count(bytes int64) {
-	if t.Take != nil && bytes != 0 {
+	switch {
+	case bytes > 0 && t.countBack != nil:
+		t.countBack(bytes)
+	case bytes < 0 && t.Take != nil:
 		_ = t.Take(bytes, 0)
 	}
 }
