@@ -58,6 +58,7 @@ type Want struct {
 	Bytes     int64
 	SHA256    string            // hexadecimal; empty: not known
 	Checksums map[string]string // others, by algorithm
+	Name      string            // in the job; it shows whether a web page is wanted
 }
 
 // key tells apart what is kept.
@@ -274,5 +275,5 @@ func (c *Cache) look(ctx context.Context, w Want, as Reader, origin string) erro
 
 // WantOf is the file that an executor is to fetch.
 func WantOf(s despatch.Stage) Want {
-	return Want{URL: s.Location, Bytes: s.Bytes, SHA256: s.SHA256, Checksums: s.Checksums}
+	return Want{URL: s.Location, Bytes: s.Bytes, SHA256: s.SHA256, Checksums: s.Checksums, Name: s.File}
 }

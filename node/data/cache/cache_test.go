@@ -21,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"starling/api/despatch"
 	"starling/federation/identity"
 	"starling/node/data/transfer"
 )
@@ -475,3 +476,24 @@ func TestOnlyWhatOthersMayAskForIsTaken(t *testing.T) {
 }
 
 var _ io.ReadSeekCloser = (*File)(nil)
+
+func TestAFileThatWasPurgedFromTheDiskIsFetchedAgain(t *testing.T) {
+	o, c := newOrigin(t, "0123456789"), openCache(t, t.TempDir(), 100)
+	for range 2 {
+		got, err := read(t, c, o.want("cube"), user("ada"))
+		require.NoError(t, err)
+		assert.Equal(t, o.content, got)
+		require.NoError(t, os.Remove(c.path(o.want("cube").key())))
+	}
+}
+
+func TestTheNameInTheJobDecidesWhetherAWebPageIsWanted(t *testing.T) {
+	o, c := newOrigin(t, "<!doctype html><html>Please log in</html>"), openCache(t, t.TempDir(), 100)
+	readAs := func(path, name string) error {
+		stage := despatch.Stage{Location: o.URL + path, File: name, Bytes: int64(len(o.content))}
+		_, err := read(t, c, WantOf(stage), user("ada"))
+		return err
+	}
+	assert.ErrorContains(t, readAs("/download", "cube.fits"), "web page")
+	assert.NoError(t, readAs("/index/", "page.html"))
+}

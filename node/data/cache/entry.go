@@ -111,7 +111,8 @@ func (c *Cache) fetch(e *entry, w Want) {
 	bearer, err := renew(c.ctx)
 	if err == nil {
 		_, err = c.Stager.Stream(c.ctx, transfer.Request{
-			URL: w.URL, Bytes: w.Bytes, Limit: w.Bytes, SHA256: w.SHA256, Checksums: w.Checksums, Bearer: bearer, Renew: renew,
+			URL: w.URL, Bytes: w.Bytes, Limit: w.Bytes, SHA256: w.SHA256, Checksums: w.Checksums,
+			Name: w.Name, Bearer: bearer, Renew: renew,
 		}, e)
 	}
 	if err == nil {
@@ -148,6 +149,9 @@ func (e *entry) open(ctx context.Context) (*File, error) {
 		return nil, errChanged
 	}
 	data, err := os.Open(e.cache.pathOf(e))
+	if e.whole && errors.Is(err, os.ErrNotExist) { // scratch disks are purged
+		return nil, errChanged
+	}
 	if err != nil {
 		return nil, err
 	}
