@@ -216,14 +216,21 @@ func (c *Client) post(ctx context.Context, to string, form url.Values) (int, ans
 	if err != nil {
 		return 0, answer{}, c.failed(ctx, err)
 	}
-	if resp.StatusCode >= 500 || resp.StatusCode == http.StatusTooManyRequests {
+	got, err := decode(resp.Header, body)
+	if isOutage(resp.StatusCode, got) {
 		return 0, answer{}, c.unavailable(fmt.Errorf("it answered %d %s", resp.StatusCode, http.StatusText(resp.StatusCode)))
 	}
-	got, err := decode(resp.Header, body)
 	if err != nil && resp.StatusCode == http.StatusOK {
 		return 0, answer{}, fmt.Errorf("issuer %s: %w: %w", c.Issuer, ErrUnusable, err)
 	}
 	return resp.StatusCode, got, nil
+}
+
+// isOutage reports whether an answer only says that the issuer is down or busy. A proxy that can't reach the issuer
+// may also answer 404, or redirect to a maintenance page. Such an answer has no OAuth error code.
+func isOutage(status int, got answer) bool {
+	fromProxy := status/100 == 3 || status == http.StatusNotFound || status == http.StatusRequestTimeout
+	return status >= 500 || status == http.StatusTooManyRequests || fromProxy && got.Error == ""
 }
 
 // failed is why there is no answer: the caller has left, or the issuer is silent.

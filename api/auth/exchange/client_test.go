@@ -362,3 +362,16 @@ func TestAFailedRequestByTypeIsTheReasonForNoRefreshToken(t *testing.T) {
 		assert.ErrorContains(t, token.NoRefresh, want)
 	}
 }
+
+// Traefik answers 404 while the issuer behind it restarts. A refusal would fail the jobs that start meanwhile.
+func TestPromise26AProxyWithoutItsIssuerRefusesNoToken(t *testing.T) {
+	i := newIssuer(t)
+	for _, status := range []int{http.StatusNotFound, http.StatusRequestTimeout, http.StatusFound} {
+		i.answer = func(w http.ResponseWriter, _ *http.Request, _ url.Values) { http.Error(w, "maintenance", status) }
+		_, err := i.exchange(read)
+		assert.ErrorIs(t, err, ErrUnavailable, status)
+	}
+	i.refuse(http.StatusNotFound, members{"error": "invalid_client"})
+	_, err := i.exchange(read)
+	assert.ErrorAs(t, err, new(*Refusal))
+}
