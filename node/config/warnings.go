@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -14,6 +15,13 @@ func (c *Config) Warnings() (all []string) {
 			for _, w := range c.rucioWarnings(it) {
 				all = append(all, fmt.Sprintf("catalogues[%d] (%s): %s", i, it.Name, w))
 			}
+		}
+	}
+	data, _ := filepath.Abs(c.Data)
+	for i, s := range c.Stores {
+		if s.Directory != "" && holds(s.Directory, data) {
+			all = append(all, fmt.Sprintf("stores[%d] (%s) contains the data directory %s, so the store's users can read the node's keys "+
+				"and each other's files; move the data directory out of the store", i, s.Name, data))
 		}
 	}
 	return all

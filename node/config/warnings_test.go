@@ -35,3 +35,12 @@ func TestWarningsSayWhyResultsCantBeSentToRucio(t *testing.T) {
 		}
 	}
 }
+
+func TestAStoreThatContainsTheDataDirectoryIsWarnedOf(t *testing.T) {
+	c := &Config{Data: "/data/starling", Stores: []Store{
+		{Name: "beside", Directory: "/data/star"}, {Name: "all", Directory: "/data/"}, {Name: "bucket"},
+	}}
+	if warnings := c.Warnings(); assert.Len(t, warnings, 1) {
+		assert.Contains(t, warnings[0], "stores[1] (all) contains the data directory /data/starling")
+	}
+}
