@@ -44,6 +44,10 @@ func (i Images) restricts() bool {
 // blocks reports whether an entry of Deny names an image. Docker Hub's docker.io/ubuntu is both an
 // organisation and the official image docker.io/library/ubuntu.
 func blocks(entry string, name imagename.Name) bool {
+	isHubAlias := name.Registry == "registry-1.docker.io" || name.Registry == "registry.hub.docker.com"
+	if isHubAlias && !within(name, entry) { // these hosts serve the same images as docker.io
+		name.Registry = "docker.io"
+	}
 	path, onHub := strings.CutPrefix(entry, "docker.io/")
 	return entry == name.Digest || within(name, entry) || onHub && within(name, "docker.io/library/"+path)
 }
