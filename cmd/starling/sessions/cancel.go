@@ -78,8 +78,6 @@ func checkSelection(cmd *cobra.Command, args []string, filter *client.SessionFil
 		return false, cli.Some("a job")(cmd, args)
 	case len(args) > 0:
 		return false, cli.Usage("either name jobs or select them with flags, not both")
-	case cmd.Flags().Changed("proposal") && strings.TrimSpace(cmd.Flag("proposal").Value.String()) == "":
-		return false, cli.Usage("--proposal is empty")
 	}
 	return true, nil
 }
