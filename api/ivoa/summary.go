@@ -18,7 +18,8 @@ func Summary(executable Executable) string {
 		}
 		return strings.Join(commands, "; ")
 	case *JupyterNotebook:
-		return strings.TrimSpace("notebook " + e.Location[strings.LastIndex(e.Location, "/")+1:])
+		location, _, _ := strings.Cut(e.Location, "?")
+		return strings.TrimSpace("notebook " + location[strings.LastIndex(location, "/")+1:])
 	}
 	return ""
 }
