@@ -63,7 +63,9 @@ func (svc *Service) KeptGiB(tx *engine.Tx) (sum int64) {
 				size += st.Size
 			}
 		}
-		if size > largest[s.OfferSet] {
+		if !s.In(store.StageOffered) {
+			sum += size
+		} else if size > largest[s.OfferSet] {
 			sum += size - largest[s.OfferSet]
 			largest[s.OfferSet] = size
 		}
