@@ -107,7 +107,7 @@ func (svc *Service) Meet(ctx context.Context, caller identity.Caller, key site.O
 		return nil
 	}
 	svc.Log.Error("a user's jobs and files can't be moved to her new name; her next request tries again", "user", caller.User, "error", err)
-	if isLocal || !caller.Has(identity.RoleUser) {
+	if !couldReachNamesake(caller) {
 		return nil
 	}
 	return fmt.Errorf("%s couldn't rename the users of its own key; try again, or ask its operator to read the log", svc.Name)
