@@ -135,7 +135,7 @@ func (p program) pipeTo(w io.Writer, open func() (r, w *os.File, err error)) (pi
 			if last {
 				rest -= n
 			}
-			if err != nil && (!errors.Is(err, os.ErrDeadlineExceeded) || last && !readable(r)) {
+			if err != nil && (!errors.Is(err, os.ErrDeadlineExceeded) || last && unread(r) == 0) {
 				return
 			}
 		}
@@ -157,15 +157,14 @@ func (p program) pipeTo(w io.Writer, open func() (r, w *os.File, err error)) (pi
 	}, nil
 }
 
-// readable reports whether a pipe holds data. On a busy machine a deadline can pass before the read is tried.
-func readable(pipe *os.File) (holds bool) {
+// unread returns how many bytes a pipe holds. On a busy machine a deadline can pass before the read is tried.
+func unread(pipe *os.File) (n int) {
 	if raw, err := pipe.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) {
-			n, _ := unix.IoctlGetInt(int(fd), unix.TIOCINQ)
-			holds = n > 0
+			n, _ = unix.IoctlGetInt(int(fd), unix.TIOCINQ)
 		})
 	}
-	return holds
+	return n
 }
 
 // lines passes on whole lines, so that those of different machines don't mix.
