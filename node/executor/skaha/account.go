@@ -28,13 +28,16 @@ type known struct {
 	// notebook says that it is one, which writes no files; closed that nobody can be asked for it any
 	// more, and it is to end.
 	notebook, closed bool
+	// deadline is when a job that was cancelled through its files is surely over. A session that was killed never says so.
+	deadline time.Time
+	grace    time.Duration
 }
 
 // status is how a job is by what its session has written, where nobody can ask the platform. A
 // notebook goes on, as far as is known.
-func (k known) status() batch.Status {
+func (k known) status(now time.Time) batch.Status {
 	switch {
-	case k.closed:
+	case k.closed, !k.deadline.IsZero() && !now.Before(k.deadline):
 		return batch.Status{Phase: batch.Ended}
 	case k.notebook:
 		return batch.Status{Phase: batch.Running}
@@ -50,7 +53,7 @@ func (s *System) remember(job *batch.Job) known {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	k := s.jobs[job.Name]
-	k.files, k.notebook = filesOf(job), isNotebook(job.Run.Executable)
+	k.files, k.notebook, k.grace = filesOf(job), isNotebook(job.Run.Executable), job.Grace
 	if k.start.IsZero() {
 		k.start = k.began()
 	}

@@ -1,8 +1,10 @@
 package skaha
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"io/fs"
 	"net/http"
 	"net/url"
 	"time"
@@ -70,7 +72,7 @@ func (s *System) List(ctx context.Context) (map[string]batch.Status, error) {
 	for name, job := range s.jobs {
 		status, listed := all[name]
 		if _, in := s.logins[job.user]; !listed && s.AsUsers && !in {
-			all[name] = job.status()
+			all[name] = job.status(s.Now())
 		} else if listed && status.Phase == batch.Waiting && job.finished() {
 			all[name] = job.files.status()
 		} else if listed && status.Phase != batch.Waiting && !job.notebook {
@@ -102,8 +104,17 @@ func (s *System) Cancel(ctx context.Context, name string, _ time.Duration) error
 			job.closed = true
 			s.jobs[name] = job
 		}
-	case known && !ran && !job.began().IsZero() && !job.over(): // the platform doesn't listen, and its session does
-		return job.ration(0)
+	case known && !ran && !job.over(): // the platform may not listen, but its session does
+		if failed := job.ration(0); failed != nil {
+			return cmp.Or(err, unless(errors.Is(failed, fs.ErrNotExist), failed))
+		}
+		if job.began().IsZero() { // and now it never will
+			job.deadline = s.Now()
+		} else {
+			err = nil
+			job.deadline = cmp.Or(job.deadline, s.Now().Add(job.grace+late))
+		}
+		s.jobs[name] = job
 	}
 	return err
 }

@@ -12,12 +12,17 @@ show() {
 	[ "$1" -ef "$there/work$1" ] || root=$there/work
 }
 
+# allowed SECONDS succeeds if the program may run for longer. While the storage fails, it may.
+allowed() {
+	! read -r _limit <"$job/time" || [ "$1" -lt "$_limit" ]
+} 2>/dev/null
+
 # ration ends the program when its time is over, which may be changed. That is for when the node
 # can't: it is away, or the platform doesn't listen to it any more.
 ration() {
 	trap '' TERM
 	spent=0
-	while read -r time <"$job/time" && [ "$spent" -lt "$time" ]; do
+	while allowed "$spent"; do
 		sleep "$pace"
 		spent=$((spent + pace))
 	done
@@ -63,7 +68,9 @@ volumes
 [ -z "$mounted" ] || start=$root$start
 
 echo begun >"$job/begun"
-if cd "$start"; then
+if ! allowed 0; then # it was cancelled while it waited
+	expired=1
+elif cd "$start"; then
 	"$@" <"$input" &
 	# Only for the first process of a container does -1 mean no more than the job's processes.
 	if [ $$ = 1 ]; then all=-1; else all=$!; fi
