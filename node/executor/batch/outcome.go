@@ -129,7 +129,16 @@ func (w *watch) isTooLong(end End, noticed time.Time) bool {
 // earlier release goes by its own clock, and a controller that has crashed may list the job as waiting.
 func (w *watch) hasSucceededBefore(end End) bool {
 	code := w.note.Failure.Failure.Code
-	return w.keepsTime() && end.ExitCode != nil && *end.ExitCode == 0 && (code == executor.CodeWalltime || code == executor.CodeLost)
+	if end.ExitCode == nil || *end.ExitCode != 0 {
+		return false
+	}
+	if w.keepsTime() {
+		return code == executor.CodeWalltime || code == executor.CodeLost
+	}
+	// The limit may have passed while the system didn't answer. Some systems tell times in whole seconds.
+	latest := end.Ended.End.Add(time.Second)
+	inTime := latest.Sub(end.Start) < w.walltime() && latest.Before(cmp.Or(w.stopped, w.note.Began.Add(w.walltime())))
+	return code == executor.CodeWalltime && end.Failure == nil && inTime
 }
 
 // misfortune explains an exit status; nil: there was none.

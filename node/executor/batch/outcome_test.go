@@ -36,3 +36,34 @@ func TestPromise4AJobHasNotRunLongerThanItsSystemHasHadIt(t *testing.T) {
 		assert.InDelta(t, 2*30, used["core-seconds"], 1, "the job has two cores")
 	})
 }
+
+// silentSystem lists and cancels nothing for a while.
+type silentSystem struct {
+	*fakeSystem
+	from, until time.Time
+}
+
+func (s silentSystem) List(ctx context.Context) (map[string]Status, error) {
+	if time.Now().After(s.from) && time.Now().Before(s.until) {
+		return nil, context.DeadlineExceeded
+	}
+	return s.fakeSystem.List(ctx)
+}
+
+func (silentSystem) Cancel(context.Context, string, time.Duration) error {
+	return context.DeadlineExceeded
+}
+
+func TestAnOutageOfTheSystemFailsOnlyJobsThatPassedTheirLimit(t *testing.T) {
+	for limit, want := range map[float64]bool{60: true, 20: false} {
+		synctest.Test(t, func(t *testing.T) {
+			b := open(t, silentSystem{newFake(), time.Now().Add(15 * time.Second), time.Now().Add(5 * time.Minute)}, inMemory(t), Timing{})
+			defer b.Close()
+			d := executortest.Despatch("a", fakeProgram(30, 0))
+			d.WalltimeSeconds = limit
+			done, err := b.Run(t.Context(), d, func(despatch.Update) {})
+			require.NoError(t, err)
+			assert.Equal(t, want, done.Failure == nil, "with a limit of %v s: %v", limit, done.Failure)
+		})
+	}
+}

@@ -28,6 +28,7 @@ type watch struct {
 	missing int             // how many answers have lacked it since it was listed; -1: it never was
 	lacking *news           // the last of them
 	told    Status          // why it waits, as its user has heard it
+	stopped time.Time       // when this life decided to end it
 	running bool
 	machine despatch.Machine
 	paused  time.Time            // since when it is listed as waiting, though it has begun
@@ -135,6 +136,7 @@ func (w *watch) stop(failure *despatch.Completion, grace time.Duration) {
 	if w.ending() {
 		return
 	}
+	w.stopped = time.Now()
 	w.note.Failure, w.note.GraceSeconds = failure, new(grace.Seconds())
 	w.keep()
 }

@@ -215,6 +215,9 @@ func (s *System) Cancel(ctx context.Context, name string, grace time.Duration) e
 	if err != nil {
 		return err
 	}
+	if pod != nil && grace > 0 && succeeded(*pod) { // End needs its status and its log
+		return nil
+	}
 	if pod != nil && grace > 0 && pod.Container(mainContainer).State.Running != nil {
 		path := s.podPath(pod)
 		if seconds(grace) < pod.Spec.GraceSeconds {
