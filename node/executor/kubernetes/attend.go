@@ -65,10 +65,11 @@ func (s *System) correct(ctx context.Context, path, name string, spec map[string
 func nextImage(pod *kube.Pod) string {
 	others := strings.Fields(pod.Metadata.Annotations[noteImages])
 	waiting := pod.Container(mainContainer).State.Waiting
-	if len(others) == 0 || len(pod.Spec.Containers) == 0 || waiting == nil || !slices.Contains([]string{waitPullAgain, waitBadImage}, waiting.Reason) {
+	main := slices.IndexFunc(pod.Spec.Containers, func(c kube.Container) bool { return c.Name == mainContainer }) // a sidecar may come first
+	if len(others) == 0 || main < 0 || waiting == nil || !slices.Contains([]string{waitPullAgain, waitBadImage}, waiting.Reason) {
 		return ""
 	}
-	now := pod.Spec.Containers[0].Image
+	now := pod.Spec.Containers[main].Image
 	if !strings.Contains(waiting.Message, strconv.Quote(now)) { // it tells of the one before
 		return ""
 	}

@@ -37,6 +37,7 @@ func (s *System) Room(ctx context.Context) (batch.Room, error) {
 	if err != nil {
 		return batch.Room{}, err
 	}
+	away := slices.DeleteFunc(slices.Clone(nodes), func(n kube.Node) bool { return !s.isOutOfService(n) })
 	nodes = slices.DeleteFunc(nodes, func(n kube.Node) bool { return !s.takesOurPods(n) })
 	all, where := s.allowed(quotas, nodes), s.pods.Path
 	if all == (amount{}) {
@@ -49,6 +50,9 @@ func (s *System) Room(ctx context.Context) (batch.Room, error) {
 	room := batch.Room{Capacity: s.capacity(all), Machines: s.machines(nodes, nil, bounds, all), Attributes: s.attributes(nodes)}
 	if room.Capacity.Cores == 0 || room.Capacity.Memory == 0 {
 		return batch.Room{}, errNoRoom
+	}
+	if len(away) > 0 {
+		room.Away = s.machines(away, nil, bounds, all)
 	}
 	if s.Dedicated {
 		return room, nil
@@ -97,6 +101,14 @@ func (s *System) takesOurPods(n kube.Node) bool {
 		}
 	}
 	return !n.Spec.Closed && n.Status.Conditions.True("Ready") && !slices.ContainsFunc(n.Spec.Taints, func(t kube.Taint) bool { return t.Repels(s.tolerations) })
+}
+
+// isOutOfService reports whether a machine would take our pods if it weren't cordoned or unhealthy.
+func (s *System) isOutOfService(n kube.Node) bool {
+	well := n
+	well.Spec.Closed, well.Status.Conditions = false, kube.Conditions{{Type: "Ready", Status: "True"}}
+	well.Spec.Taints = slices.DeleteFunc(slices.Clone(n.Spec.Taints), func(t kube.Taint) bool { return strings.HasPrefix(t.Key, "node.kubernetes.io/") })
+	return s.takesOurPods(well) && !s.takesOurPods(n)
 }
 
 // machines are the sizes of those that sessions may go to, less what the pods of daemon sets have:

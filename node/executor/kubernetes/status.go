@@ -131,7 +131,9 @@ func (j judge) starting(pod *kube.Pod, reason, message string) batch.Status {
 		}
 		return batch.Status{Reason: "the image can't be pulled, and will be retried: " + message}
 	case waitBadConfig, waitBadRuntime:
-		return batch.Status{Reason: "its container can't be created: " + message, Hopeless: reason == waitBadConfig || tried > j.pulling}
+		// The kubelet also calls it a bad configuration when a volume's file system fails, and tries again.
+		ofVolume := strings.Contains(message, "subPath") || strings.Contains(message, "/volumes/")
+		return batch.Status{Reason: "its container can't be created: " + message, Hopeless: reason == waitBadConfig && !ofVolume || tried > j.pulling}
 	}
 	if why := j.warnings[pod.Metadata.Name]; why != "" {
 		return batch.Status{Reason: "its container is being created; the last problem was " + why}
