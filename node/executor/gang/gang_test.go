@@ -162,3 +162,14 @@ func TestSrunAddsNothingToTheOutputOfATask(t *testing.T) {
 	require.Zero(t, status, said)
 	assert.Equal(t, []string{"1500000"}, out)
 }
+
+func TestPromise14InputThatIsNotPassedOnCausesAWarning(t *testing.T) {
+	for script, warns := range map[string]bool{
+		`seq 3 | starling-rsh $far wc -l`: true, `srun -n1 -w $far wc -l </etc/passwd`: true,
+		`seq 3 | starling-rsh -n $far true`: false, `starling-rsh $far true`: false,
+	} {
+		_, said, status := runAll(t, "script", "far=${STARLING_HOSTS##*,}; "+script)
+		require.Zero(t, status, said)
+		assert.Equal(t, warns, strings.Contains(said, "standard input"), script)
+	}
+}

@@ -195,7 +195,6 @@ const (
 	finished                 // that was all; Data says what is missing, if anything
 	relay                    // the output of rank Number follows, for the socket Dir
 	freeze                   // stop your processes with SIGSTOP; it is sent back when they stand still
-	stdin                    // to a caller: send more input; from it: Data, which is empty at the end
 )
 
 type message struct {
@@ -205,7 +204,6 @@ type message struct {
 	Dir       string
 	Argv, Env []string
 	Freezes   bool
-	HasInput  bool // the caller of execute answers stdin
 }
 
 // link carries messages. Any goroutine may send; one receives.
@@ -229,8 +227,8 @@ func (l *link) receive() (m message, err error) {
 	return m, err
 }
 
-// copyOutput writes a program's output, and returns its exit status. It passes on the requests for input.
-func (l *link) copyOutput(out, errs io.Writer, requests chan<- struct{}) (int, error) {
+// copyOutput writes a program's output, and returns its exit status.
+func (l *link) copyOutput(out, errs io.Writer) (int, error) {
 	for {
 		switch m, err := l.receive(); {
 		case err != nil:
@@ -239,8 +237,6 @@ func (l *link) copyOutput(out, errs io.Writer, requests chan<- struct{}) (int, e
 			_, _ = out.Write(m.Data)
 		case m.Kind == stderr:
 			_, _ = errs.Write(m.Data)
-		case m.Kind == stdin && requests != nil:
-			requests <- struct{}{}
 		case m.Kind == exited:
 			return m.Number, nil
 		}

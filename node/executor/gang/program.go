@@ -135,7 +135,7 @@ func (p program) pipeTo(w io.Writer, open func() (r, w *os.File, err error)) (pi
 			if last {
 				rest -= n
 			}
-			if err != nil && (!errors.Is(err, os.ErrDeadlineExceeded) || last && unread(r) == 0) {
+			if err != nil && (!errors.Is(err, os.ErrDeadlineExceeded) || last && !readable(r)) {
 				return
 			}
 		}
@@ -157,14 +157,15 @@ func (p program) pipeTo(w io.Writer, open func() (r, w *os.File, err error)) (pi
 	}, nil
 }
 
-// unread returns how many bytes a pipe holds. On a busy machine a deadline can pass before the read is tried.
-func unread(pipe *os.File) (n int) {
+// readable reports whether a pipe holds data. On a busy machine a deadline can pass before the read is tried.
+func readable(pipe *os.File) (holds bool) {
 	if raw, err := pipe.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) {
-			n, _ = unix.IoctlGetInt(int(fd), unix.TIOCINQ)
+			n, _ := unix.IoctlGetInt(int(fd), unix.TIOCINQ)
+			holds = n > 0
 		})
 	}
-	return n
+	return holds
 }
 
 // lines passes on whole lines, so that those of different machines don't mix.

@@ -61,7 +61,7 @@ func printRank(from *link, label bool) {
 		out, errs = labelled(os.Stdout, m.Number), labelled(os.Stderr, m.Number)
 	}
 	if err == nil {
-		_, _ = from.copyOutput(out, errs, nil) // mpirun reports a rank that was lost
+		_, _ = from.copyOutput(out, errs) // mpirun reports a rank that was lost
 	}
 	out.flush()
 	errs.flush()

@@ -54,6 +54,7 @@ func startTasks(spec *Spec, args []string) (int, error) {
 func (s step) direct(ctx context.Context, spec *Spec) (code int, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	warnOfInput("srun")
 	words := "exec"
 	for _, word := range s.argv {
 		words += " " + quote(word)
@@ -66,13 +67,9 @@ func (s step) direct(ctx context.Context, spec *Spec) (code int, err error) {
 	for _, on := range s.shares {
 		for local := range on.tasks {
 			line := fmt.Sprintf("export _rank=%d _local=%d; %s", task, local, words)
-			var in *os.File
-			if task == 0 {
-				in = os.Stdin
-			}
 			go func() {
 				out, errs := &lines{to: os.Stdout}, &lines{to: os.Stderr}
-				code, err := spec.call(ctx, on.machine, line, in, out, errs)
+				code, err := spec.call(ctx, on.machine, line, out, errs)
 				out.flush()
 				errs.flush()
 				endings <- ending{code, err}
