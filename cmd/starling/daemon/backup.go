@@ -34,6 +34,9 @@ type Backup struct {
 	Unreadable []string `json:"unreadable,omitempty"`
 }
 
+// unfinishedMarker is the file that distinguishes the remains of a killed backup from an unrelated directory.
+const unfinishedMarker = ".unfinished-backup"
+
 // MakeBackup copies a node's data directory to one that isn't there yet, whether the node runs or
 // not. The databases come first: what they name is still there when the files are copied. Of a
 // node in a federation, the log is left out, and so is the record unless it is asked for or no other node
@@ -48,10 +51,17 @@ func MakeBackup(ctx context.Context, data, to string, record bool) (b Backup, er
 		return b, fmt.Errorf("find the node's data (--data): %w", err)
 	}
 	part := to + ".part"
-	if err := tree.RemoveAll(part); err != nil {
-		return b, err
+	marker := filepath.Join(part, unfinishedMarker)
+	if _, err := os.Lstat(marker); err == nil {
+		if err := tree.RemoveAll(part); err != nil {
+			return b, err
+		}
 	}
-	if err := os.Mkdir(part, 0o700); err != nil {
+	err = os.Mkdir(part, 0o700)
+	if errors.Is(err, os.ErrExist) {
+		return b, fmt.Errorf("%s is in the way, since the copy is made under that name; move it, or name another directory", part)
+	}
+	if err != nil {
 		return b, err
 	}
 	defer func() {
@@ -59,6 +69,9 @@ func MakeBackup(ctx context.Context, data, to string, record bool) (b Backup, er
 			err = errors.Join(err, tree.RemoveAll(part))
 		}
 	}()
+	if err := os.WriteFile(marker, nil, 0o600); err != nil {
+		return b, err
+	}
 	c := copying{ctx: ctx, from: data, to: part, done: &b}
 	b.OnlyMember = c.federated() && !cluster.HasPeers(data)
 	c.record = record || b.OnlyMember
@@ -69,7 +82,7 @@ func MakeBackup(ctx context.Context, data, to string, record bool) (b Backup, er
 	if err := c.files(); err != nil {
 		return b, fmt.Errorf("copy the files: %w", err)
 	}
-	if err := c.owned("."); err != nil {
+	if err := errors.Join(c.owned("."), os.Remove(marker)); err != nil {
 		return b, err
 	}
 	return b, os.Rename(part, to)

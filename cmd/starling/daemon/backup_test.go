@@ -112,3 +112,20 @@ func TestABackupIsNoUseOfAFile(t *testing.T) {
 	require.NoError(t, syscall.Stat(original, &stat))
 	assert.Equal(t, read.Unix(), stat.Atim.Sec)
 }
+
+func TestABackupDeletesOnlyItsOwnPartialCopy(t *testing.T) {
+	data, backup := t.TempDir(), filepath.Join(t.TempDir(), "backup")
+	db, err := bbolt.Open(SessionsPath(data), 0o600, nil)
+	require.NoError(t, err)
+	require.NoError(t, db.Close())
+	require.NoError(t, os.MkdirAll(backup+".part/thesis", 0o700))
+	_, err = MakeBackup(t.Context(), data, backup, false)
+	require.ErrorContains(t, err, "backup.part is in the way")
+	require.DirExists(t, backup+".part/thesis")
+
+	require.NoError(t, os.WriteFile(backup+".part/.unfinished-backup", nil, 0o600))
+	_, err = MakeBackup(t.Context(), data, backup, false)
+	require.NoError(t, err, "a killed backup doesn't block the next")
+	assert.NoDirExists(t, backup+"/thesis")
+	assert.NoFileExists(t, backup+"/.unfinished-backup")
+}
