@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,12 +20,33 @@ func (c *Config) Warnings() (all []string) {
 	}
 	data, _ := filepath.Abs(c.Data)
 	for i, s := range c.Stores {
-		if s.Directory != "" && holds(s.Directory, data) {
-			all = append(all, fmt.Sprintf("stores[%d] (%s) contains the data directory %s, so the store's users can read the node's keys "+
-				"and each other's files; move the data directory out of the store", i, s.Name, data))
+		if s.Contains(data) {
+			all = append(all, fmt.Sprintf("stores[%d] (%s) contains the data directory %s, with the node's keys and all users' files, "+
+				"so nobody can use the store; move the data directory out of the store", i, s.Name, data))
 		}
 	}
 	return all
+}
+
+// Contains reports whether a directory, given by its absolute path, can be reached through the store. It compares
+// the directories themselves if they exist, since links give them other names.
+func (s Store) Contains(dir string) bool {
+	if s.Directory == "" || dir == "" {
+		return false
+	}
+	top, topErr := os.Stat(s.Directory)
+	at, err := filepath.EvalSymlinks(dir)
+	if topErr != nil || err != nil {
+		return holds(s.Directory, dir)
+	}
+	for ; ; at = filepath.Dir(at) {
+		if info, err := os.Stat(at); err == nil && os.SameFile(top, info) {
+			return true
+		}
+		if at == filepath.Dir(at) {
+			return false
+		}
+	}
 }
 
 // rucioWarnings says what a Rucio that wants tokens, and its storage element, lack.

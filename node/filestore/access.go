@@ -96,6 +96,9 @@ func (svc *Service) open(caller identity.Caller, at ivoa.Stored, want Access, se
 		return svc.openBuiltIn(caller, at.Store, want, served)
 	case !served:
 		return nil, svc.noStore(at.Store)
+	case n.exposesNode:
+		return nil, problem.New(problem.CodeForbidden, "store %s of node %s can't be used, since it contains the node's data directory; "+
+			"ask its operator to move that directory out of the store", n.Name, svc.node.Name)
 	case want != ToRead && n.ReadOnly:
 		return nil, problem.New(problem.CodeForbidden, "store %s of node %s is read-only", n.Name, svc.node.Name)
 	case want == ToMount && !n.Mount:

@@ -45,6 +45,8 @@ type named struct {
 	serves policy.Serves
 	Place  Store
 	prefix string // of its URLs, as clients know them; with a slash at its end
+	// exposesNode says that it contains the node's data directory.
+	exposesNode bool
 }
 
 // New opens the stores of a node. The error is for its operator.
@@ -67,7 +69,9 @@ func New(node *site.Node, trail *audit.Service) (*Service, error) {
 		if err != nil {
 			return nil, fmt.Errorf("stores[%d]: %w", i, err)
 		}
-		svc.named = append(svc.named, named{Store: c, serves: policy.Serves(c.Serves), Place: place, prefix: c.Prefix()})
+		svc.named = append(svc.named, named{
+			Store: c, serves: policy.Serves(c.Serves), Place: place, prefix: c.Prefix(), exposesNode: c.Contains(node.Data),
+		})
 	}
 	return svc, nil
 }

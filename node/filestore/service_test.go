@@ -190,3 +190,20 @@ func TestPromise13AUserWhoIsNoLongerServedCanFetchAndDeleteHerFiles(t *testing.T
 	require.NoError(t, err)
 	assert.NoError(t, hers.Remove(ctx, "hers"))
 }
+
+func TestAStoreThatContainsTheDataDirectoryIsRefused(t *testing.T) {
+	dir, link := t.TempDir(), filepath.Join(t.TempDir(), "link")
+	require.NoError(t, os.Mkdir(filepath.Join(dir, "data"), 0o700))
+	require.NoError(t, os.Symlink(dir, link))
+	node := newService(t, config.Store{Name: "all", Directory: dir}, config.Store{Name: "linked", Directory: link},
+		config.Store{Name: "beside", Directory: t.TempDir()}).node
+	node.Data = filepath.Join(dir, "data")
+	svc, err := New(node, nil)
+	require.NoError(t, err)
+	for _, name := range []string{"all", "linked"} {
+		_, err = svc.Open(alice, ivoa.Stored{Node: "jodrell", Store: name}, ToRead)
+		assert.ErrorContains(t, err, "contains the node's data directory", name)
+	}
+	_, err = svc.Open(alice, ivoa.Stored{Node: "jodrell", Store: "beside"}, ToRead)
+	assert.NoError(t, err)
+}

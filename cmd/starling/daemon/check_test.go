@@ -19,3 +19,10 @@ func TestTheCheckReadsTheFilesOfBuckets(t *testing.T) {
 	assert.ErrorContains(t, check(config.Bucket{Bucket: "survey", SecretFile: missing}), "stores[0].s3.secretFile")
 	assert.ErrorContains(t, check(config.Bucket{Bucket: "survey", CA: missing}), "stores[0].s3.ca")
 }
+
+func TestAStoreThatContainsTheDataDirectoryIsNotReadInPlace(t *testing.T) {
+	data := t.TempDir()
+	stores := guardInPlace([]config.Store{{Directory: data, InPlace: true}, {Directory: t.TempDir(), InPlace: true}}, data)
+	assert.False(t, stores[0].InPlace)
+	assert.True(t, stores[1].InPlace)
+}

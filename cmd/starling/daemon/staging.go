@@ -66,6 +66,16 @@ func directories(c config.Config) (d transfer.Directories) {
 	return d
 }
 
+// guardInPlace turns off inPlace for stores that contain the data directory. The node refuses to open them, but a job
+// that is already accepted would read in place without opening its store.
+func guardInPlace(stores []config.Store, data string) []config.Store {
+	stores = slices.Clone(stores)
+	for i, s := range stores {
+		stores[i].InPlace = s.InPlace && !s.Contains(data)
+	}
+	return stores
+}
+
 // dataClaims are the claims of Kubernetes by the directories that they hold.
 func dataClaims(c config.Config) map[string]string {
 	claims := map[string]string{}
