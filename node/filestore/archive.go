@@ -91,8 +91,14 @@ func (l *listing) add(e tree.Entry, inode uint64) error {
 }
 
 // addListed adds a directory of a store that has neither modes nor links.
-func (l *listing) addListed(ctx context.Context, s Store, below string) error {
-	list, err := s.List(ctx, tree.Join(l.dir, below), "", tree.MaxEntries+1)
+func (l *listing) addListed(ctx context.Context, s Store, below string) (err error) {
+	var list []Info
+	var lost string
+	if b, is := s.(*Bucket); is {
+		list, lost, err = b.listWhole(ctx, tree.Join(l.dir, below), tree.MaxEntries+1)
+	} else {
+		list, err = s.List(ctx, tree.Join(l.dir, below), "", tree.MaxEntries+1)
+	}
 	for _, info := range list {
 		e := tree.Entry{Path: tree.Join(below, info.Name), Kind: tree.File, Mode: 0o644, Modified: info.Modified, Size: info.Bytes}
 		if info.Directory {
@@ -108,7 +114,15 @@ func (l *listing) addListed(ctx context.Context, s Store, below string) error {
 			return err
 		}
 	}
-	return err
+	if lost == "" {
+		return err
+	}
+	name := "…" // the entry needs a name that is valid, unique and last in order
+	if len(list) > 0 && list[len(list)-1].Name >= name {
+		name = list[len(list)-1].Name + name
+	}
+	reason := fmt.Sprintf("the bucket has keys that can't be paths of files, such as %.200q", lost)
+	return l.add(tree.Entry{Path: tree.Join(below, name), Kind: tree.Omitted, Reason: reason}, 0)
 }
 
 // openListed opens a file by way of its store, unless it has changed since it was listed.

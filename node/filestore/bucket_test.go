@@ -15,6 +15,7 @@ import (
 
 	"starling/node/config"
 	"starling/node/data/catalogue/s3/s3test"
+	"starling/node/data/tree"
 	"starling/node/problem"
 )
 
@@ -216,4 +217,22 @@ func TestAFileIsReadOnWhereItsConnectionBroke(t *testing.T) {
 	require.NoError(t, err)
 	_, err = io.ReadAll(file)
 	assert.Equal(t, problem.CodeConflict, codeOf(t, err))
+}
+
+func TestKeysWithoutAPathAreNotLeftOutSilently(t *testing.T) {
+	b, s := newBucket(t)
+	unchanged := func(e tree.Entry) tree.Entry { return e }
+	for _, key := range []string{"d//two", "d/./two", "d/..", "d/one/hidden"} {
+		s.Objects = map[string]string{"below/d/one": "1", "below/" + key: "2"}
+		_, err := pack(t.Context(), b, "d/", unchanged)
+		assert.ErrorContains(t, err, key)
+		entries, err := Summed(t.Context(), b, "d/")
+		require.NoError(t, err)
+		require.Len(t, entries, 2, key)
+		assert.Equal(t, tree.File, entries[0].Kind)
+		assert.Equal(t, tree.Omitted, entries[1].Kind)
+	}
+	s.Objects = map[string]string{"below/d/": "", "below/d//": "", "below/d/one": "1"}
+	_, err := pack(t.Context(), b, "d/", unchanged)
+	assert.NoError(t, err, "markers of directories hold no data")
 }

@@ -14,6 +14,11 @@ const mostKeys = 1000
 // List implements Store. A service lists keys, in which a directory's name is followed by a
 // slash: "a-b" comes before "a/", though "a" comes before "a-b".
 func (b *Bucket) List(ctx context.Context, at, after string, limit int) ([]Info, error) {
+	return b.list(ctx, at, after, limit, func(string) {})
+}
+
+// list is List, and calls skipped with each key or prefix that no path leads to.
+func (b *Bucket) list(ctx context.Context, at, after string, limit int, skipped func(key string)) ([]Info, error) {
 	dir, err := b.key(at)
 	if err != nil {
 		return nil, err
@@ -31,18 +36,22 @@ func (b *Bucket) List(ctx context.Context, at, after string, limit int) ([]Info,
 		if err != nil {
 			return nil, b.failure(at, err)
 		}
-		for _, p := range page.CommonPrefixes {
-			name := strings.TrimSuffix(strings.TrimPrefix(p.Prefix, dir), "/")
-			found[name] = Info{Name: name, Directory: true}
-		}
-		for _, o := range page.Contents { // a file hides a directory of its name, as for Stat
-			name := strings.TrimPrefix(o.Key, dir)
-			found[name] = Info{Name: name, Bytes: o.Size, Modified: o.LastModified}
-		}
-		for name := range found { // the directory itself, and what no path leads to
-			if name <= after || ivoa.CheckStoredPath(name) != nil {
-				delete(found, name)
+		add := func(key string, info Info) {
+			other, taken := found[info.Name]
+			hidden := taken && info.Directory && !other.Directory
+			switch {
+			case key == dir:
+			case hidden || info.Name == "" || ivoa.CheckStoredPath(info.Name) != nil:
+				skipped(key)
+			case info.Name > after:
+				found[info.Name] = info
 			}
+		}
+		for _, o := range page.Contents { // first, since a file hides a directory of its name, as for Stat
+			add(o.Key, Info{Name: strings.TrimPrefix(o.Key, dir), Bytes: o.Size, Modified: o.LastModified})
+		}
+		for _, p := range page.CommonPrefixes {
+			add(p.Prefix, Info{Name: strings.TrimSuffix(strings.TrimPrefix(p.Prefix, dir), "/"), Directory: true})
 		}
 		if token = page.NextContinuationToken; !page.IsTruncated || len(found) >= limit {
 			break
@@ -59,6 +68,30 @@ func (b *Bucket) List(ctx context.Context, at, after string, limit int) ([]Info,
 		}
 	}
 	return first(found, limit), ctx.Err()
+}
+
+// listWhole is List from the start. It also returns the key of one object that no path leads to, if there is any.
+func (b *Bucket) listWhole(ctx context.Context, at string, limit int) (list []Info, lost string, err error) {
+	var skipped []string
+	list, err = b.list(ctx, at, "", limit, func(key string) { skipped = append(skipped, key) })
+	if err != nil {
+		return nil, "", err
+	}
+	for _, key := range skipped {
+		page, err := b.core.ListObjectsV2(b.name, key, "", "", "", mostKeys)
+		if err != nil {
+			return nil, "", b.failure(at, err)
+		}
+		for _, o := range page.Contents {
+			if o.Size > 0 || !strings.HasSuffix(o.Key, "/") { // the marker of a directory is no loss
+				return list, o.Key, nil
+			}
+		}
+		if page.IsTruncated {
+			return list, key, nil
+		}
+	}
+	return list, "", nil
 }
 
 // first are the first of what was found, in the order of names.
