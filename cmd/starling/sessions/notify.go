@@ -18,11 +18,12 @@ func notifyText(targets []ivoa.NotifyStatus) string {
 	return display.Clean(strings.Join(parts, "; "))
 }
 
-// askWarnings say what won't be done as it was asked for: notifications, room for results, a start behind an open offer, and
-// work at other sites in the user's absence.
+// askWarnings say what won't be done as it was asked for: notifications, room for results, a start behind an open offer,
+// inputs that replace each other, and work at other sites in the user's absence.
 func askWarnings(s *ivoa.Session) (found []ivoa.Message) {
 	for _, m := range messagesOf(&s.Component) {
-		if m.Kind == ivoa.MessageNotification || m.Kind == ivoa.MessageRoom || (m.Kind == ivoa.MessageDelegation || m.Kind == ivoa.MessageOpenOffer) && m.Level == ivoa.LevelWarn {
+		if m.Kind == ivoa.MessageNotification || m.Kind == ivoa.MessageRoom || m.Kind == ivoa.MessageDuplicateResource ||
+			(m.Kind == ivoa.MessageDelegation || m.Kind == ivoa.MessageOpenOffer) && m.Level == ivoa.LevelWarn {
 			found = append(found, m)
 		}
 	}

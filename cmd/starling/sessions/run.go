@@ -147,7 +147,13 @@ func (r *run) accept(ctx context.Context, a *cli.App, cmd *cobra.Command, comman
 	if err != nil {
 		return nil, err
 	}
-	return session, r.show(a, c.OffersOf(ctx, session))
+	set := c.OffersOf(ctx, session)
+	for _, own := range askWarnings(session) { // these are shown when the job is followed
+		set.NeedMeta().Messages = slices.DeleteFunc(messagesOf(&set.Component), func(m ivoa.Message) bool {
+			return m.Kind == ivoa.MessageDuplicateResource && m.Text == own.Text
+		})
+	}
+	return session, r.show(a, set)
 }
 
 // shows reports whether people read along.

@@ -59,3 +59,18 @@ func TestCpShowsOneProgressLineForFilesThatGoTogether(t *testing.T) {
 	screen.await(" of 6.0 MiB")
 	screen.await("status 0")
 }
+
+func TestEverySubmissionWarnsOfTwoDirectoriesWithOneName(t *testing.T) {
+	const prepare = `starling cp a home:one$$/a.ms/ && starling cp a home:two$$/a.ms/ && starling `
+	var lines []line
+	for _, command := range []string{
+		"run", "exec", "run --detach", "run --array 1-2", "run --detach --array 1-2",
+		"run --detach --after $(starling run --detach -- true)",
+	} {
+		lines = append(lines, line{
+			typed: prepare + command + ` --data home:one$$/a.ms/ --data home:two$$/a.ms/ -- true`,
+			files: map[string]string{"a": "a\n"}, err: once("are both the directory /input/a.ms"),
+		})
+	}
+	typedAt(t, []*site{sandboxed}, lines)
+}

@@ -240,6 +240,7 @@ func fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry) {
 		Resources: d.Min, Start: now, Latest: now, End: now.Add(d.Total()),
 		Preparing: d.Preparing, Duration: d.Duration, Releasing: d.Releasing,
 	}
+	s.Messages = append(s.Messages, q.MountWarnings()...)
 	store.Note(s, store.Step{At: now, Phase: ivoa.SessionAccepted})
 	store.Fire(s, store.EventAdmit, now)
 	if s.Held {

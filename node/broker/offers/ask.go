@@ -193,7 +193,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 	if store.Repeats(s) {
 		s.Messages = append(s.Messages, q.svc.booking.SeriesMessage(s))
 	}
-	s.Messages = append(s.Messages, q.svc.NoTakeover(set.Created.Time())...)
+	s.Messages = slices.Concat(s.Messages, q.svc.NoTakeover(set.Created.Time()), q.MountWarnings())
 	q.notifications.Apply(s)
 	store.Fire(s, store.EventOffer, set.Created)
 	return s

@@ -215,6 +215,12 @@ func (r *reader) checkNamesakes(first, second stagedInput, at string) {
 	}
 }
 
+// MountWarnings are the remarks about data that the job may not find where its user expects them. The job carries them
+// too, since many ways of submitting never show an offer set.
+func (p *Parsed) MountWarnings() []ivoa.Message {
+	return slices.DeleteFunc(slices.Clone(p.Remarks), func(m ivoa.Message) bool { return m.Kind != ivoa.MessageDuplicateResource })
+}
+
 // fileNames are the names under which data are staged; none where only their executor knows.
 func fileNames(d ivoa.DataResource, location string) (names []string) {
 	for _, f := range filesOf(d) { // of a large dataset only some: its executor finds the other clashes

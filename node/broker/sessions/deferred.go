@@ -67,7 +67,8 @@ func (svc *Service) placed(offer, was *store.Session) *store.Session {
 	s.Waited, s.Notify, s.TokensOf, s.Front = was.Waited, was.Notify, was.TokensOf, was.Front
 	s.RenewTokensBy = was.RenewTokensBy
 	news := slices.DeleteFunc(slices.Clone(offer.Messages), func(m ivoa.Message) bool {
-		return m.Kind == store.MessageToken && slices.ContainsFunc(was.Messages, func(old ivoa.Message) bool { return old.Text == m.Text })
+		return (m.Kind == store.MessageToken || m.Kind == ivoa.MessageDuplicateResource) &&
+			slices.ContainsFunc(was.Messages, func(old ivoa.Message) bool { return old.Text == m.Text })
 	})
 	s.Messages = slices.DeleteFunc(slices.Concat(news, was.Messages), func(m ivoa.Message) bool {
 		return m.Kind == store.MessageDeferred || m.Kind == ivoa.MessageDelegation // which were for the ask
