@@ -84,7 +84,7 @@ func (c *Cluster) acquaint(ctx context.Context) time.Duration {
 		}
 	}
 	var list acquaintances
-	for _, m := range c.gossip.Load().Members() {
+	for _, m := range c.listedMembers() {
 		a := before[m.Name]
 		if a.Node == "" {
 			a.Node, a.Self, a.tag = identity.NodeName(m.Name), m.Name == c.name, identity.NodeName(m.Name).Tag()
@@ -113,6 +113,22 @@ func (c *Cluster) acquaint(ctx context.Context) time.Duration {
 	next := c.slows.look(ctx, list)
 	c.acquaintances.Store(&list)
 	return next
+}
+
+// listedMembers adds to gossip's list the sites that it has dropped after days of silence. Until they are removed they
+// have jobs and need files, so callers must see that they are unreachable.
+func (c *Cluster) listedMembers() []membership.Member {
+	gossip := c.gossip.Load()
+	members, unlisted := gossip.Members(), gossip.Remembered()
+	for _, m := range members {
+		delete(unlisted, m.Name)
+	}
+	for _, site := range c.log.Sites() {
+		if m, found := unlisted[string(site)]; found {
+			members = append(members, m)
+		}
+	}
+	return members
 }
 
 // sameBytes reports whether two notes are one: notes are never changed, so one that is
