@@ -1,6 +1,7 @@
 package imagename
 
 import (
+	"errors"
 	"strings"
 
 	"github.com/distribution/reference"
@@ -25,6 +26,15 @@ func Listed(list []string, location string) (tagged string, found bool) {
 		}
 	}
 	return "", false
+}
+
+// ErrOtherDigest refuses a location that Contradicts. A site's rules have judged one digest, and the user expects the other.
+var ErrOtherDigest = errors.New("the image's location names another digest than image.digest; remove one of the two")
+
+// Contradicts reports whether a location names another digest than the one beside it.
+func Contradicts(location, digest string) bool {
+	_, own, found := strings.Cut(location, "@")
+	return found && digest != "" && own != digest
 }
 
 // WithDigest is a location that names its digest, if there is one.

@@ -59,7 +59,12 @@ func (s *System) manifest(order *batch.Job, e *container.Executable) (*kube.Job,
 	}
 	var images []string
 	for _, location := range e.Image.Locations {
-		images = append(images, imageAt(location, e.Image.Digest))
+		if !imagename.Contradicts(location, e.Image.Digest) {
+			images = append(images, imageAt(location, e.Image.Digest))
+		}
+	}
+	if len(images) == 0 {
+		return nil, imagename.ErrOtherDigest
 	}
 	if len(images) > 1 {
 		job.Spec.Template.Metadata.Annotations[noteImages] = strings.Join(images[1:], " ")
@@ -210,10 +215,7 @@ func imageAt(location, digest string) string {
 	if err != nil {
 		return location
 	}
-	if text := name.String(); digest == "" || strings.Contains(text, "@") {
-		return text
-	}
-	return name.String() + "@" + digest
+	return imagename.WithDigest(name.String(), digest)
 }
 
 // stopMargin lets a kubelet finish a stop, which takes some seconds more than the grace, and the executor read the

@@ -237,3 +237,18 @@ func TestASiteAddsToPodsAndChangesNothingOfOurs(t *testing.T) {
 	_, err = New(o)
 	assert.ErrorContains(t, err, "securityContext")
 }
+
+func TestALocationWithAnotherDigestIsNotRun(t *testing.T) {
+	s, err := New(Options{Access: kube.Access{Config: rest.Config{Host: "http://127.0.0.1:1"}}, Claim: "c", Mounted: "/srv"})
+	require.NoError(t, err)
+	wanted, other := "sha256:"+strings.Repeat("a", 64), "sha256:"+strings.Repeat("b", 64)
+	manifest := func(locations ...string) (*kube.Job, error) {
+		program := containing(map[string]any{"image": map[string]any{"locations": locations, "digest": wanted}}, "x")
+		return s.manifest(withRun(order(), program), must(t, program))
+	}
+	job, err := manifest("example.org/a@"+other, "example.org/b@"+wanted)
+	require.NoError(t, err)
+	assert.Equal(t, "example.org/b@"+wanted, job.Spec.Template.Spec.Containers[0].Image)
+	_, err = manifest("example.org/a@" + other)
+	assert.ErrorContains(t, err, "another digest")
+}

@@ -69,8 +69,12 @@ func (p *program) lacks() error {
 
 // imageAt is the first of the program's images that the platform runs, by the name that it has there.
 func (p *program) imageAt(platform *about) (string, error) {
+	locations := slices.DeleteFunc(slices.Clone(p.images), func(l string) bool { return imagename.Contradicts(l, p.digest) })
+	if len(locations) == 0 {
+		return "", imagename.ErrOtherDigest
+	}
 	trusted := false
-	for _, location := range p.images {
+	for _, location := range locations {
 		name, err := imagename.Parse(location)
 		if err != nil {
 			return "", err
@@ -79,7 +83,7 @@ func (p *program) imageAt(platform *about) (string, error) {
 			continue
 		}
 		if trusted = true; platform.images == nil {
-			return name.String(), nil
+			return imagename.WithDigest(name.String(), p.digest), nil
 		}
 		if tagged, listed := imagename.Listed(platform.images, imagename.WithDigest(location, p.digest)); listed {
 			return tagged, nil

@@ -328,3 +328,10 @@ func TestNoTokenGoesWhereOthersReadIt(t *testing.T) {
 		}
 	}
 }
+
+func TestTheDigestBindsAtAPlatformThatListsNoImages(t *testing.T) {
+	p := &program{images: []string{"example.org/a@sha256:" + strings.Repeat("b", 64), "example.org/b:1"}, digest: skahatest.Digest}
+	image, err := p.imageAt(&about{})
+	require.NoError(t, err)
+	assert.Equal(t, "example.org/b:1@"+skahatest.Digest, image)
+}

@@ -75,6 +75,9 @@ func nameOf(location, wanted string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if imagename.Contradicts(location, wanted) {
+		return "", imagename.ErrOtherDigest
+	}
 	if exact, is := name.(reference.Digested); is { // some runtimes refuse a tag beside it
 		wanted = cmp.Or(wanted, exact.Digest().String())
 	}
