@@ -3,11 +3,13 @@ package auth
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json"
 
+	"starling/api/auth/oidc"
 	"starling/federation/identity"
 )
 
@@ -23,6 +25,7 @@ func (v *Verifier) withUserInfo(ctx context.Context, token string, s identity.Su
 	}
 	body, err := of.UserInfo(ctx, s.Name, strings.Join(s.Capabilities, " "), token)
 	if err != nil {
+		s.GroupsUnknown = needsGroups && of.GroupsRequired && errors.Is(err, oidc.ErrUserInfoDown)
 		return s
 	}
 	var said claims

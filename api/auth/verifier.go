@@ -55,6 +55,8 @@ type Trusted struct {
 	// UserInfo asks the issuer what it says of a user beside the token, as a JSON object; nil:
 	// it can't be asked.
 	UserInfo func(ctx context.Context, user, scope, token string) ([]byte, error)
+	// GroupsRequired says that a job would escape a rule, or have another payer, without its user's groups.
+	GroupsRequired bool
 	// ExchangeClient is the client as which this node exchanges tokens; "": it doesn't.
 	ExchangeClient string
 	// LoginClient is the client of users' logins.

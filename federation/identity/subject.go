@@ -16,6 +16,8 @@ type Subject struct {
 	Expires      time.Time // until when it says so
 	// UnusableGroups says why the groups that UserInfo has named are left out. It is never stored or sent.
 	UnusableGroups string
+	// GroupsUnknown says that the site needs the groups, and UserInfo is unavailable. It is never stored or sent.
+	GroupsUnknown bool
 	// Run is that of a Caller.
 	Run Run
 	// Claims are what the token asks for by itself; only development issuers are

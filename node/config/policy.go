@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strings"
 
 	"starling/accounting"
@@ -38,6 +39,13 @@ func (p Policy) Compile(site string, prices []accounting.Quantity) (*policy.Poli
 		})
 	}
 	return policy.New(c)
+}
+
+// RestrictsByGroup reports whether a job may escape a rule or a quota, or have another payer, if its user's groups are missing.
+func (c Config) RestrictsByGroup() bool {
+	return c.Auth.Payer == "only" && len(c.Auth.Proposals) > 0 ||
+		slices.ContainsFunc(c.Policy.Quotas, func(q Quota) bool { return policy.Kind(q.For) == policy.PerGroup }) ||
+		slices.ContainsFunc(c.Policy.Rules, func(r PolicyRule) bool { return strings.Contains(r.When, "groups") })
 }
 
 // plainGroup is a group as callers' groups are spelt: without the leading slash that

@@ -77,6 +77,15 @@ func Unavailable(err error) *Problem {
 	}
 }
 
+// GroupsUnknown refuses to admit a job while its user's groups can't be read.
+func GroupsUnknown() *Problem {
+	return &Problem{
+		Code:       CodeUnavailable,
+		Detail:     "this site needs your groups, but your issuer's UserInfo endpoint doesn't answer. Try again later; accepted jobs go on",
+		RetryAfter: 30 * time.Second,
+	}
+}
+
 // OfStore makes a problem of why the session store takes no writes; other errors stay as
 // they are.
 func OfStore(err error) error {

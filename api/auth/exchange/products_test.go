@@ -196,3 +196,32 @@ func TestPromise17ASiteCanRefuseRolesToATokenThatWasExchangedAgain(t *testing.T)
 		assert.Contains(t, p.caller(c, again).Withheld, "auth.reexchangedRoles", name)
 	}
 }
+
+// userInfoStatus answers for an issuer's UserInfo with a status.
+type userInfoStatus struct {
+	http.RoundTripper
+	status int
+}
+
+func (u userInfoStatus) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Path == "/userinfo" {
+		return &http.Response{StatusCode: u.status, Body: http.NoBody}, nil
+	}
+	return u.RoundTripper.RoundTrip(r)
+}
+
+func TestAnOutageOfUserInfoIsNotTakenForNoGroups(t *testing.T) {
+	p := newProduct(t, issuer.IAM)
+	for status, isOutage := range map[int]bool{401: false, 403: false, 429: true, 503: true} {
+		provider, err := oidc.Open(oidc.Options{Issuer: p.url, Client: &http.Client{Transport: userInfoStatus{p.http.Transport, status}}})
+		require.NoError(t, err)
+		defer provider.Close()
+		for _, required := range []bool{false, true} {
+			subject, err := auth.NewVerifier(time.Now, time.Minute, auth.Trusted{
+				Name: p.url, Audiences: []string{nodeA}, Keys: provider, UserInfo: provider.UserInfo, GroupsRequired: required,
+			}).Verify(t.Context(), p.login().Reveal())
+			require.NoError(t, err)
+			assert.Equal(t, isOutage && required, subject.GroupsUnknown, status)
+		}
+	}
+}

@@ -136,7 +136,7 @@ func (a asker) getAs(ctx context.Context, from, token string, most int) ([]byte,
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s answers %d", from, answer.StatusCode)
+		return nil, statusError{from, answer.StatusCode}
 	}
 	body, err := io.ReadAll(io.LimitReader(answer.Body, int64(most)+1))
 	if err != nil {
@@ -147,3 +147,11 @@ func (a asker) getAs(ctx context.Context, from, token string, most int) ([]byte,
 	}
 	return body, nil
 }
+
+// statusError is an answer other than 200.
+type statusError struct {
+	url    string
+	status int
+}
+
+func (e statusError) Error() string { return fmt.Sprintf("%s answers %d", e.url, e.status) }

@@ -5,10 +5,14 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"net/http"
 	"time"
 
 	"starling/federation/answers"
 )
+
+// ErrUserInfoDown says that UserInfo has neither described the user nor refused the token.
+var ErrUserInfoDown = errors.New("the issuer's UserInfo is unavailable")
 
 // maxUser bounds what an issuer says of one user, in bytes.
 const maxUser = 64 << 10
@@ -37,8 +41,12 @@ func (p *Provider) UserInfo(ctx context.Context, user, scope, token string) ([]b
 		scope = fmt.Sprintf("\x00%x", sha256.Sum256([]byte(token)))
 	}
 	said := p.users.Ask(user+"\x00"+scope, func(ctx context.Context) ([]byte, error) { return p.getAs(ctx, at.UserInfo, token, maxUser) })(ctx)
-	if said.At.IsZero() {
+	if !said.At.IsZero() {
+		return said.Value, nil
+	}
+	answer, answered := errors.AsType[statusError](said.Err)
+	if answered && answer.status < http.StatusInternalServerError && answer.status != http.StatusTooManyRequests {
 		return nil, said.Err
 	}
-	return said.Value, nil
+	return nil, fmt.Errorf("%w: %w", ErrUserInfoDown, said.Err)
 }

@@ -139,7 +139,7 @@ func (t *trust) follow(c config.Config) error {
 		provider := next.sources[len(next.sources)-1].Provider
 		trusted = append(trusted, auth.Trusted{
 			Name: issuer.URL, Audiences: c.Auth.Audience, Keys: provider, Groups: issuer.Groups, UserInfo: provider.UserInfo,
-			ExchangeClient: issuer.Exchange.ClientID, LoginClient: issuer.Login.ClientID,
+			ExchangeClient: issuer.Exchange.ClientID, LoginClient: issuer.Login.ClientID, GroupsRequired: c.RestrictsByGroup(),
 		})
 		next.issuers = append(next.issuers, api.Issuer{
 			URL: issuer.URL, ClientID: issuer.Login.ClientID, Scopes: issuer.Login.Scopes,

@@ -18,6 +18,9 @@ func (svc *Service) admit(caller identity.Caller, q *Inquiry) (err error) {
 		if err := svc.mayAsk(caller); err != nil {
 			return err
 		}
+		if caller.Subject.GroupsUnknown {
+			return problem.GroupsUnknown()
+		}
 		if err := dispatch.Recordable(audit.Owners(caller), ""); err != nil {
 			return problem.New(problem.CodeForbidden, "the names in your token can't be recorded, so nothing could be charged: %v", err)
 		}

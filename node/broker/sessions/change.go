@@ -121,6 +121,9 @@ func (svc *Service) mayChange(s *store.Session) error {
 // admitAgain returns the admission of a job that a caller extends or changes. Its payer stays the same. Its owner's groups
 // may have changed, and an operator lends it her roles, so that the rules go on allowing what they allow her now.
 func admitAgain(caller identity.Caller, s *store.Session) (*store.Admission, error) {
+	if caller.Subject.GroupsUnknown {
+		return nil, problem.GroupsUnknown()
+	}
 	proposal := string(s.Owners.Proposal.ID)
 	if proposal != "" && !caller.IsMember(proposal) && !isOperator(caller) {
 		return nil, problem.New(problem.CodeForbidden, "proposal %s pays for the job, and you are no longer a member", proposal)
