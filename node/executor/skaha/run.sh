@@ -46,11 +46,42 @@ pass() {
 saving() {
 	read -r children <"/proc/$$/task/$$/children"
 	for pid in $children; do
-		[ "$pid" = "$rationing" ] || return 0
+		case $pid in "$rationing" | "$_out" | "$_err") ;; *) return 0 ;; esac
 	done
 	return 1
 } 2>/dev/null
-code=126 child='' rationing='' all='' passed='' asked='' stopped='' expired=''
+# relay opens 3 and 4 for the program's output. They are pipes, since >/dev/stdout would truncate a
+# file. Only the first process of a container can make sure that pipes end.
+relay() {
+	if [ $$ = 1 ] && [ /proc/1 -ef /proc/self ] &&
+		{ command -v cat && _pipes=$(mktemp -d) && mkfifo "$_pipes/out" "$_pipes/err"; } >/dev/null 2>&1; then
+		(trap '' HUP TERM USR1 USR2; exec cat <"$_pipes/out") &
+		_out=$!
+		(trap '' HUP TERM USR1 USR2; exec cat <"$_pipes/err" >&2) &
+		_err=$!
+		# A signal interrupts these calls, which wait for the readers.
+		until command exec 3>"$_pipes/out"; do [ -n "$asked" ] || exit 125; done 2>/dev/null
+		until command exec 4>"$_pipes/err"; do [ -n "$asked" ] || exit 125; done 2>/dev/null
+		rm -r "$_pipes"
+	else
+		exec 3>&1 4>&2
+	fi
+}
+
+# drain kills the processes that the program has left, and fails unless all output was copied.
+drain() {
+	exec 3>&- 4>&-
+	kill -STOP -1
+	for pid in /proc/[0-9]*; do
+		case ${pid#/proc/} in 1 | "$_out" | "$_err") ;; *) kill -KILL "${pid#/proc/}" ;; esac
+	done
+	kill -CONT -1
+	wait "$_out"
+	last=$?
+	wait "$_err" && [ "$last" = 0 ]
+} 2>/dev/null
+
+code=126 _out='' _err='' child='' rationing='' all='' passed='' asked='' stopped='' expired=''
 trap 'asked=1 stopped=1; [ -z "$child" ] || { echo stopped >"$job/ended"; pass; }' TERM
 trap 'asked=1 expired=1; pass' ALRM
 
@@ -67,11 +98,13 @@ volumes
 [ -z "$STARLING_OUTPUT" ] || export STARLING_OUTPUT="$root/output"
 [ -z "$mounted" ] || start=$root$start
 
+relay
 echo begun >"$job/begun"
 if ! allowed 0; then # it was cancelled while it waited
 	expired=1
 elif cd "$start"; then
-	"$@" <"$input" &
+	"$@" <"$input" >&3 2>&4 3>&- 4>&- &
+	exec 3>&- 4>&-
 	# Only for the first process of a container does -1 mean no more than the job's processes.
 	if [ $$ = 1 ]; then all=-1; else all=$!; fi
 	child=$!
@@ -90,6 +123,10 @@ elif cd "$start"; then
 fi
 trap '' TERM ALRM # a signal from now on hasn't cut the program short
 [ -z "$rationing" ] || { kill -KILL "$rationing" && wait "$rationing"; } 2>/dev/null # or it could kill what follows
+if [ -n "$_out" ] && ! drain && [ "$code" = 0 ]; then
+	echo "starling: the program's output is incomplete" >&2
+	code=1
+fi
 
 # The node may be another user here, and has to read what this one has made, and to remove it.
 me=$(id -u)

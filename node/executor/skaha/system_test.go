@@ -116,3 +116,12 @@ func TestASessionRunsAProgramAndTellsHowItEnded(t *testing.T) {
 	assert.NotNil(t, end.CPU)
 	_ = context.Background
 }
+
+func TestPromise14WritingToAStreamByNameErasesNothing(t *testing.T) {
+	t.Parallel()
+	_, s := platform(t, skahatest.Options{})
+	job := jobOf(t, s, executortest.Despatch("a", containing("sh", "-c", "sleep 600 & echo one; echo two >/dev/stdout")))
+	require.NoError(t, s.Submit(t.Context(), job))
+	assert.Equal(t, new(0), ended(t, s, job).ExitCode)
+	assert.Equal(t, "one\ntwo\n", printed(t, job))
+}
