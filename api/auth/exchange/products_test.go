@@ -212,14 +212,15 @@ func (u userInfoStatus) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func TestAnOutageOfUserInfoIsNotTakenForNoGroups(t *testing.T) {
 	p := newProduct(t, issuer.IAM)
+	token := p.exchange(nodeA, p.login(), exchange.Want{Audience: nodeB})
 	for status, isOutage := range map[int]bool{401: false, 403: false, 429: true, 503: true} {
 		provider, err := oidc.Open(oidc.Options{Issuer: p.url, Client: &http.Client{Transport: userInfoStatus{p.http.Transport, status}}})
 		require.NoError(t, err)
 		defer provider.Close()
 		for _, required := range []bool{false, true} {
 			subject, err := auth.NewVerifier(time.Now, time.Minute, auth.Trusted{
-				Name: p.url, Audiences: []string{nodeA}, Keys: provider, UserInfo: provider.UserInfo, GroupsRequired: required,
-			}).Verify(t.Context(), p.login().Reveal())
+				Name: p.url, Audiences: []string{nodeB}, Keys: provider, UserInfo: provider.UserInfo, GroupsRequired: required,
+			}).Verify(t.Context(), token.Reveal())
 			require.NoError(t, err)
 			assert.Equal(t, isOutage && required, subject.GroupsUnknown, status)
 		}
