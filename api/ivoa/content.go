@@ -60,9 +60,23 @@ func (c *Content) read(part string) error {
 		return c.call(value)
 	}
 	if _, known := checksumDigits[plainAlgorithm(name)]; !known && !isHexadecimal(name, 32) && !isHexadecimal(value, 8) {
-		return nil // a place within the file, as #hdu=1
+		return c.readUnknown(part)
 	}
 	return c.add(name, value)
+}
+
+// readUnknown ignores a place within the file, as #hdu=1, but keeps a checksum that it ends with, as in #checksum=md5:….
+func (c *Content) readUnknown(part string) error {
+	plain, _ := url.PathUnescape(part) // what is badly escaped is no checksum
+	words := strings.FieldsFunc(plain, func(r rune) bool { return strings.ContainsRune("=:#;,", r) })
+	if len(words) < 2 {
+		return nil
+	}
+	sum, err := NewChecksum(words[len(words)-2], words[len(words)-1])
+	if err != nil {
+		return nil
+	}
+	return c.add(sum.Type, sum.Value)
 }
 
 // call reads the file's name, which is escaped as in any URL.

@@ -79,3 +79,12 @@ func FuzzParseContent(f *testing.F) {
 		require.Equal(t, c, got)
 	})
 }
+
+func TestAChecksumIsNotTakenForAPlaceInTheFile(t *testing.T) {
+	sum := strings.Repeat("a", 32)
+	for _, before := range []string{"checksum=md5:", "hdu=1#md5=", "hdu=1;MD5=", "md5%3D"} {
+		content, err := ParseContent("https://h/x#" + before + sum)
+		require.NoError(t, err)
+		assert.Equal(t, map[string]string{"md5": sum}, content.Checksums, before)
+	}
+}
