@@ -22,6 +22,12 @@ const MaxNotices = 32
 
 // bind sets v, which is of the shape's type and is zero, from a node.
 func (b *binder) bind(s *Shape, n *Node, v reflect.Value) error {
+	switch {
+	case n.surplus && n.Form == ObjectForm:
+		b.warn(n, "the text beside its elements is ignored")
+	case n.surplus:
+		b.warn(n, "its XML attributes are ignored")
+	}
 	if s.Pointer {
 		v.Set(reflect.New(s.Typ))
 		v = v.Elem()
@@ -146,6 +152,13 @@ func (b *binder) unknown(s *Shape, n, rest *Node, name string, value *Node) {
 	})
 }
 
+// warn gives notice that a part of the current value has no effect.
+func (b *binder) warn(n *Node, message string) {
+	if len(b.notices) < MaxNotices {
+		b.notices = append(b.notices, Notice{Path: b.trail.String(), Line: b.line(n.pos), Message: message})
+	}
+}
+
 // meant is the property of an object that was probably meant by an unknown one:
 // one that isn't there.
 func (s *Shape) meant(n *Node, name string) string {
@@ -224,6 +237,9 @@ func (b *binder) textMap(n *Node, v reflect.Value) error {
 		case TextForm, NumberForm, BoolForm:
 			values[name] = value.Text
 		case nullForm:
+			if value.bare {
+				b.warn(value, fmt.Sprintf("%q has no value and is ignored: write NAME: VALUE, and quote a value that has commas", Clip(name)))
+			}
 		default:
 			b.trail = append(b.trail, step{name, -1})
 			return b.want(TextForm, value)

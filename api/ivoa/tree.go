@@ -19,6 +19,8 @@ type Node struct {
 
 	twice    bool // in XML, another member has its name
 	gathered bool // in XML, a list that was made of members of one name
+	surplus  bool // in XML, its element has attributes or text that are not read
+	bare     bool // in YAML's braces, no colon follows its name
 }
 
 // Member returns a member of an object, or nil.

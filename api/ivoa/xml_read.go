@@ -56,7 +56,9 @@ func (s *Shape) scalar(e *element) Node {
 	if len(e.children) > 0 {
 		return Node{Form: ObjectForm, pos: e.pos}
 	}
-	return s.scalarText(string(e.text), e.pos)
+	n := s.scalarText(string(e.text), e.pos)
+	n.surplus = slices.ContainsFunc(significant(e), func(a attribute) bool { return a.name != "type" }) // the shape knows the type
+	return n
 }
 
 func (s *Shape) scalarText(text string, pos int) Node {
@@ -79,7 +81,7 @@ func (s *Shape) scalarText(text string, pos int) Node {
 // object reads attributes and children as members. The entries of a list are
 // children of one name, or stand together in an element named for the property.
 func (s *Shape) object(e *element) Node {
-	n := Node{Form: ObjectForm, pos: e.pos}
+	n := Node{Form: ObjectForm, pos: e.pos, surplus: !e.blank()}
 	if len(e.children) == 0 && !e.blank() {
 		return Node{Form: TextForm, pos: e.pos, Text: string(e.text)}
 	}

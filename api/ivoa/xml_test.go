@@ -134,3 +134,12 @@ func TestVariablesInXMLAttributesAreNotDropped(t *testing.T) {
 		assert.ErrorContains(t, read("<environment>"+entry+"</environment>"), "text is wanted", entry)
 	}
 }
+
+func TestIgnoredAttributesAndTextOfXMLAreNamed(t *testing.T) {
+	for memory, want := range map[string]int{`<min unit="MiB">2</min>`: 1, `2<max>4</max>`: 1, ` <min type="int">2</min> `: 0} {
+		var compute ComputeResource
+		notices, err := Decode(XML, []byte(`<compute kind="simple-compute"><memory>`+memory+`</memory></compute>`), Limits{}, &compute)
+		require.NoError(t, err)
+		assert.Len(t, notices, want, memory)
+	}
+}

@@ -167,9 +167,16 @@ func (r *yamlReader) object(y *yaml.Node, depth int) (Node, error) {
 			return Node{}, err
 		}
 		r.trail = r.trail[:len(r.trail)-1]
+		value.bare = y.Style&yaml.FlowStyle != 0 && lacksColon(y.Content[i], y.Content[i+1])
 		n.Add(name, value)
 	}
 	return n, nil
+}
+
+// lacksColon reports whether a name in braces stands alone, as Q does in {POL: I,Q}. The parser puts the empty value at
+// the next comma or brace, which then leaves no room for ": ".
+func lacksColon(name, value *yaml.Node) bool {
+	return value.Value == "" && value.Column < name.Column+utf8.RuneCountInString(name.Value)+len(": ")
 }
 
 // name reads a key, as text whatever it looks like.

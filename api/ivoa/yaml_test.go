@@ -102,3 +102,13 @@ result: "NO"
 description: "2026-12-01: no"
 `, string(body))
 }
+
+func TestAVariableThatBracesCutOffIsNamed(t *testing.T) {
+	for environment, lost := range map[string]string{"{POL: I,Q}": `"Q"`, "{ BAND: 0.5,1.5 }": `"1.5"`, "{A=1, B: 2}": `"A=1"`} {
+		var executable Executable
+		notices, err := Decode(YAML, []byte("kind: process\nenvironment: "+environment), Limits{}, &executable)
+		require.NoError(t, err)
+		require.Len(t, notices, 1, environment)
+		assert.Contains(t, notices[0].Message, lost)
+	}
+}
