@@ -237,6 +237,12 @@ func (r *reader) start(interval ivoa.Interval) {
 
 // wishes reads the limits on costs and metrics.
 func (r *reader) wishes() {
+	for _, c := range r.components {
+		if len(c.Base().Costs)+len(c.Base().Metrics) > 0 { // no objection: offers have them there, and clients copy offers
+			r.remark(ivoa.MessageInvalidValue, "costs and metrics inside compute or another component limit nothing: move them to the top level of the request")
+			break
+		}
+	}
 	for i, c := range r.Request.Costs {
 		float, ok := c.(*ivoa.FloatCost)
 		if !ok {
