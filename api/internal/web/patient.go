@@ -67,6 +67,7 @@ type PatientReader struct {
 	control *http.ResponseController // nil: nobody waits
 	Bytes   int
 	Err     error // for which the body broke off
+	atEOF   bool
 
 	mu       sync.Mutex // an answered request has no deadline left that could be moved
 	ended    bool
@@ -82,11 +83,15 @@ func (v *Context) PatientBody() *PatientReader {
 }
 
 func (r *PatientReader) Read(p []byte) (int, error) {
+	if r.atEOF { // net/http now watches the idle connection, and a deadline would cancel the request
+		return 0, io.EOF
+	}
 	if !r.extend() {
 		return 0, http.ErrBodyReadAfterClose
 	}
 	n, err := r.body.Read(p)
 	r.Bytes += n
+	r.atEOF = err == io.EOF
 	if err != nil && err != io.EOF {
 		r.Err = err
 	}
