@@ -87,10 +87,14 @@ func (route RelayRoute) place(path string, u *url.URL) string {
 // setCookies keeps the program's cookies below its prefix, and drops any that
 // has the name of one of ours.
 func (route RelayRoute) setCookies(resp *http.Response) {
-	cookies := resp.Cookies()
+	lines := resp.Header.Values("Set-Cookie")
 	resp.Header.Del("Set-Cookie")
-	for _, c := range cookies {
-		if route.PrivateCookie(c.Name) {
+	for _, line := range lines {
+		// The value stays as it is: net/http refuses quotes and backslashes, which browsers accept.
+		pair, attributes, _ := strings.Cut(line, ";")
+		name, value, named := strings.Cut(pair, "=")
+		c, err := http.ParseSetCookie(name + "=;" + attributes)
+		if err != nil || !named || route.PrivateCookie(c.Name) {
 			continue
 		}
 		c.Domain = ""
@@ -103,7 +107,7 @@ func (route RelayRoute) setCookies(resp *http.Response) {
 			c.Path = route.Prefix
 		}
 		if text := c.String(); text != "" {
-			resp.Header.Add("Set-Cookie", text)
+			resp.Header.Add("Set-Cookie", strings.Replace(text, "=", "="+value, 1))
 		}
 	}
 }

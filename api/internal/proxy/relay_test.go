@@ -165,3 +165,11 @@ func FuzzLocation(f *testing.F) {
 		}
 	})
 }
+
+func TestCookiesOfAProgramKeepTheirValues(t *testing.T) {
+	for _, pair := range []string{`a={"b":1}`, `a="b\054c"`, "a=b,c", "a=b==", "a="} {
+		resp := &http.Response{Header: http.Header{"Set-Cookie": {pair + "; Domain=broker.example", `ours ={"b":1}`, "nameless"}}}
+		route("/").setCookies(resp)
+		assert.Equal(t, []string{pair + "; Path=" + aware}, resp.Header["Set-Cookie"])
+	}
+}
