@@ -40,7 +40,7 @@ func (p *proxiedRequest) rewriteDocument(answer *http.Response, kept http.Header
 		return nil
 	}
 	most := mostDocument
-	if answer.StatusCode >= http.StatusBadRequest {
+	if answer.StatusCode >= http.StatusBadRequest && answer.StatusCode != http.StatusConflict { // a conflict has the whole session
 		most = mostProblem
 	}
 	var in bytes.Buffer
