@@ -45,6 +45,9 @@ func (s *nodeHandlers) Drain(v *web.Context) error {
 	if err := refuseMisspelt(members, "executor", "from", "to", "stop", "stopAfterSeconds"); err != nil {
 		return err
 	}
+	if order.Executor == "" && v.QueryParam("executor") != "" {
+		return web.Invalid("executor", `name the executor in the body, as {"executor": "NAME"}`)
+	}
 	answer, err := s.Broker.Maintenance().Drain(v.Request().Context(), v.Caller, order)
 	if err != nil {
 		return err
@@ -72,6 +75,11 @@ func (s *nodeHandlers) Resize(v *web.Context) error {
 func (s *nodeHandlers) Resume(v *web.Context) error {
 	if err := refuseMisspelt(v.QueryParams(), "executor"); err != nil {
 		return err
+	}
+	var body wire.Closure
+	_ = v.DecodeJSON(&body) // none is needed
+	if body.Executor != "" && v.QueryParam("executor") == "" {
+		return web.Invalid("/executor", "name the executor in the query, as ?executor=NAME")
 	}
 	if err := s.Broker.Maintenance().Resume(v.Request().Context(), v.Caller, v.QueryParam("executor")); err != nil {
 		return err

@@ -18,6 +18,8 @@ func TestAMisspeltOrderOfMaintenanceIsNotTakenForTheWholeNode(t *testing.T) {
 		{http.MethodPost, "", `{"executor": "lt-1", "ticket": 7}`, http.StatusOK},
 		{http.MethodDelete, "?executors=lt-1", "", http.StatusBadRequest},
 		{http.MethodDelete, "?executor=lt-1&ticket=7", "", http.StatusNoContent},
+		{http.MethodPost, "?executor=lt-1", `{}`, http.StatusBadRequest},
+		{http.MethodDelete, "", `{"executor": "lt-1"}`, http.StatusBadRequest},
 	} {
 		resp := w.do(call{method: c.method, path: "/maintenance" + c.query, body: c.body, stranger: true})
 		assert.Equal(t, c.status, resp.StatusCode, "%+v", c)
