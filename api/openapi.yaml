@@ -984,7 +984,7 @@ paths:
         One that is too large, or for which you have no room left, is refused (413).
       parameters:
         - {name: offset, in: query, description: "Of the piece's first byte in the file.", schema: {type: integer, minimum: 0, default: 0}}
-        - {name: bytes, in: query, description: "Of the whole file; that of the body unless it is said.", schema: {type: integer, minimum: 0}}
+        - {name: bytes, in: query, description: "Of the whole file; the Content-Length unless it is said, so a chunked body needs it.", schema: {type: integer, minimum: 0}}
       requestBody:
         required: true
         content:
@@ -2283,7 +2283,7 @@ components:
     IdempotencyKey:
       name: Idempotency-Key
       in: header
-      description: The same request again with the same key is done once. Keys are remembered for 24 hours.
+      description: The same request again with the same key is done once. Use a new key for each new job, since /direct answers a known key with its earlier job, whatever the body is. Keys are remembered for 24 hours.
       schema: {type: string, minLength: 1, maxLength: 255}
     Proposal:
       name: Starling-Proposal
@@ -2573,7 +2573,7 @@ components:
     JobID:
       description: >-
         A UUID, or UUID_INDEX for a run of an array. Until the array submits the run, its document has that id, and it can be
-        read, watched, held, released and cancelled. Afterwards the id leads to the run's session.
+        read, watched, held, released and cancelled. Afterwards the id leads to the run's session. Paths with /connect/ need the UUID.
       type: string
       pattern: "^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}(_[0-9]+)?$"
     Time: {type: string, format: date-time, description: "RFC 3339, UTC, milliseconds"}
