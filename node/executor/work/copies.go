@@ -70,6 +70,9 @@ func (a *Attempt) findChangedCopies() {
 		}
 		return nil
 	})
+}
+
+func (a *Attempt) warnOfUnchangedCopies() {
 	var dropped []string
 	for input, changed := range a.changedCopies {
 		if !changed && !a.delivered(input) {

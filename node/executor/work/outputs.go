@@ -53,6 +53,7 @@ func (a *Attempt) save(ctx context.Context, id string) (*despatch.Completion, er
 	var saved savedResults
 	if a.Dir.Read(savedFile, &saved) == nil && saved.Action == a.State.Action {
 		a.files, a.manifest = saved.Files, saved.Manifest
+		a.newFinder().findKeptInputs() // or the release would remove them
 		return saved.Failure, nil
 	}
 	failure, err := a.saveDespiteOutages(ctx, id)

@@ -76,3 +76,28 @@ func TestARestartedExecutorSendsTheCheckpointOfAJobWhoseTimeWasUp(t *testing.T) 
 		assert.Contains(t, done.CheckpointError, "no node to send it to", "it has tried to send the checkpoint")
 	}
 }
+
+func TestPromise14ARestartDeletesNoResultOfAWritableInput(t *testing.T) {
+	area, d := withDirectory(t, despatch.Volume{Copy: true})
+	var changed string
+	before := perform(t, area, d, func(a *Attempt) {
+		changed = filepath.Join(a.Dir.Work(), "in/a")
+		require.NoError(t, os.WriteFile(changed, []byte("new"), 0o644))
+	})
+	assert.Equal(t, before.Warnings, resume(t, area, d, nil).Warnings)
+	assert.FileExists(t, changed)
+}
+
+func TestPromise14ARestartDeletesNoFileOfARenamedDirectory(t *testing.T) {
+	area, d := withDirectory(t, despatch.Volume{})
+	sub := *d.Sequence[0].Stage
+	sub.Path = "/in/old"
+	d.Sequence = append([]despatch.Action{{ID: "sub", Kind: despatch.ActionStageData, Stage: &sub}}, d.Sequence...)
+	var renamed string
+	perform(t, area, d, func(a *Attempt) {
+		renamed = filepath.Join(a.Dir.Work(), "in/new")
+		require.NoError(t, os.Rename(filepath.Join(a.Dir.Work(), "in/old"), renamed))
+	})
+	resume(t, area, d, nil)
+	assert.FileExists(t, filepath.Join(renamed, "a"))
+}

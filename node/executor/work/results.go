@@ -37,18 +37,29 @@ type parent struct {
 
 var errTooMany = fmt.Errorf("there are more than %d results; put them into an archive", tree.MaxEntries)
 
-func (a *Attempt) findResults() (*finder, error) {
+func (a *Attempt) newFinder() *finder {
 	f := &finder{Attempt: a, staged: map[string]bool{}}
 	for _, name := range a.State.Staged {
 		f.staged[name] = true
 	}
+	return f
+}
+
+// findKeptInputs notes the inputs that are results whatever their own times say. Attempt.unchanged depends on it.
+func (f *finder) findKeptInputs() {
+	f.findMoved()
+	f.findLinked()
+	f.findChangedCopies()
+}
+
+func (a *Attempt) findResults() (*finder, error) {
+	f := a.newFinder()
 	a.removeMirrors()
 	if err := a.touchChanged(); err != nil {
 		return f, err
 	}
-	a.findMoved()
-	f.findLinked()
-	a.findChangedCopies()
+	f.findKeptInputs()
+	a.warnOfUnchangedCopies()
 	a.warnOfHome()
 	err := tree.Walk(a.Dir.Work(), tree.Visitor{Enter: f.enter, Leave: f.leave, Failed: f.failed})
 	if errors.Is(err, errTooMany) {
