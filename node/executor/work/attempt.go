@@ -44,6 +44,7 @@ type Attempt struct {
 	summed        int64              // bytes that were read for checksums
 	preemption    *preemption        // nil: the attempt isn't known to be preempted
 	stopped       bool               // by the node, before it came to saving
+	savedBefore   bool               // the results were saved before the executor restarted
 	sumDeadline   time.Time          // for the checksums of a stopped attempt; zero before the first
 }
 
@@ -116,7 +117,8 @@ func (a *Attempt) Perform(ctx context.Context, run Run) (despatch.Completion, er
 	if err != nil {
 		return despatch.Completion{}, err
 	}
-	if errors.Is(context.Cause(ctx), executor.ErrRefused) {
+	// The node also refuses an attempt whose completion it received just before the executor crashed.
+	if errors.Is(context.Cause(ctx), executor.ErrRefused) && !a.savedBefore {
 		a.Dir.Remove()
 	}
 	return done, nil

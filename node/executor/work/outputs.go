@@ -31,11 +31,11 @@ const (
 	maxSyncs = 8
 )
 
-// savedFile has the savedResults of an attempt with writable inputs.
+// savedFile has the savedResults of an attempt whose program has run.
 const savedFile = "saved.json"
 
 // savedResults are kept for a restarted executor. It can't find the results again once the unchanged inputs are
-// removed: their directories would seem to be changed, and complete.
+// removed: their directories would seem to be changed, and complete. And the node may be serving the manifest already.
 type savedResults struct {
 	Action   string               `json:"action"` // the last run
 	Files    []despatch.File      `json:"files"`
@@ -47,12 +47,12 @@ type savedResults struct {
 // told that they are there. It fails if a result can't be kept. The error is executor.ErrDetached
 // or nil.
 func (a *Attempt) save(ctx context.Context, id string) (*despatch.Completion, error) {
-	if !a.State.Run || !a.hasWritableInputs() {
+	if !a.State.Run {
 		return a.saveDespiteOutages(ctx, id)
 	}
 	var saved savedResults
 	if a.Dir.Read(savedFile, &saved) == nil && saved.Action == a.State.Action {
-		a.files, a.manifest = saved.Files, saved.Manifest
+		a.files, a.manifest, a.savedBefore = saved.Files, saved.Manifest, true
 		a.newFinder().findKeptInputs() // or the release would remove them
 		return saved.Failure, nil
 	}

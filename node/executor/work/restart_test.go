@@ -101,3 +101,16 @@ func TestPromise14ARestartDeletesNoFileOfARenamedDirectory(t *testing.T) {
 	resume(t, area, d, nil)
 	assert.FileExists(t, filepath.Join(renamed, "a"))
 }
+
+// A node refuses the updates of an attempt whose completion it has, and may serve the results from this directory.
+func TestPromise25ResultsSurviveACrashBeforeTheCompletionIsAnswered(t *testing.T) {
+	area, d := newArea(t, func(o *Options) { o.Home = true }), executortest.Despatch("a", nil)
+	perform(t, area, d, func(a *Attempt) { require.NoError(t, os.WriteFile(filepath.Join(a.Dir.Work(), "fit"), nil, 0o644)) })
+	attempt, err := area.Attempt(d, func(despatch.Update) {})
+	require.NoError(t, err)
+	ctx, stop := context.WithCancelCause(t.Context())
+	stop(executor.ErrRefused)
+	_, err = attempt.Perform(ctx, func(context.Context, string, *despatch.Run) (*despatch.Completion, error) { return nil, nil })
+	require.NoError(t, err)
+	assert.FileExists(t, filepath.Join(attempt.Dir.Work(), "fit"))
+}
