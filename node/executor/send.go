@@ -109,6 +109,26 @@ func (a *attempt) judged(err error, n int) bool {
 	return true
 }
 
+// confirmTimeout is how long a program waits for ConfirmWanted. It then starts, since a partition must cost no work.
+const confirmTimeout = 5 * time.Second
+
+// ConfirmWanted asks the node whether an attempt is to go on, and ends its work if not. work is the context that
+// Backend.Run has got.
+func ConfirmWanted(work context.Context) bool {
+	a, isAttempt := work.Value(attemptKey{}).(*attempt)
+	if !isAttempt {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(work, confirmTimeout)
+	defer cancel()
+	report := despatch.Updates{Fence: a.despatch.Fence, Updates: []despatch.Update{a.outbox.heartbeat()}}
+	answer, err := a.Client.Update(ctx, a.despatch.HistoryRef, report, 0)
+	if a.judged(err, 0) {
+		a.obey(answer.Stop)
+	}
+	return work.Err() == nil
+}
+
 // obey stops the work if the node says so.
 func (a *attempt) obey(order *despatch.Stop) {
 	if order != nil && a.work.Err() == nil {

@@ -167,7 +167,7 @@ func (a *Area) Attempt(d *despatch.Despatch, report executor.Reporter) (*Attempt
 		return nil, err
 	}
 	if err == nil && old.Despatch.HistoryRef == d.HistoryRef && old.Despatch.Fence == d.Fence {
-		t.State = old
+		t.State, t.resumed = old, true
 		t.State.durable = a.Elsewhere
 		if old.Run {
 			return t, nil

@@ -44,6 +44,7 @@ type Attempt struct {
 	summed        int64              // bytes that were read for checksums
 	preemption    *preemption        // nil: the attempt isn't known to be preempted
 	stopped       bool               // by the node, before it came to saving
+	resumed       bool               // it began before the executor restarted
 	savedBefore   bool               // the results were saved before the executor restarted
 	sumDeadline   time.Time          // for the checksums of a stopped attempt; zero before the first
 }

@@ -4,11 +4,13 @@ import (
 	"archive/tar"
 	"context"
 	"errors"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -113,4 +115,29 @@ func TestPromise25ResultsSurviveACrashBeforeTheCompletionIsAnswered(t *testing.T
 	_, err = attempt.Perform(ctx, func(context.Context, string, *despatch.Run) (*despatch.Completion, error) { return nil, nil })
 	require.NoError(t, err)
 	assert.FileExists(t, filepath.Join(attempt.Dir.Work(), "fit"))
+}
+
+func TestPromise7ARestartedExecutorStartsNoProgramOfAnEndedAttempt(t *testing.T) {
+	for name, end := range map[string]func(*executortest.Node){
+		"cancelled": func(n *executortest.Node) { n.Stop("a", despatch.StopCancelled) },
+		"lost":      func(n *executortest.Node) { n.Refence("a") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			area, d, node := newArea(t), executortest.Despatch("a", nil), executortest.NewNode()
+			attempt, err := area.Attempt(d, func(despatch.Update) {})
+			require.NoError(t, err)
+			require.NoError(t, attempt.Keep())
+			node.Enqueue(d)
+			end(node)
+
+			e, err := executor.New(executor.Options{
+				Client:  &despatch.Client{Base: "http://node", HTTP: &http.Client{Transport: executortest.Transport{Handler: node}}},
+				Backend: funcBackend{area, func(*Attempt) { t.Error("the program has started") }},
+				Logger:  slog.New(slog.DiscardHandler), Timing: executor.Timing{Short: time.Hour},
+			})
+			require.NoError(t, err)
+			e.Finish()
+			require.NoError(t, e.Run(t.Context()))
+		})
+	}
 }

@@ -142,6 +142,9 @@ func (a *Attempt) run(ctx context.Context, action despatch.Action, run Run) (*de
 			return Failure(executor.CodeStaging, false, err), nil
 		}
 		a.AwaitMounts(ctx)
+		if a.resumed && !executor.ConfirmWanted(ctx) { // it may have been cancelled while the executor was down
+			return Stopped(ctx)
+		}
 	}
 	before, dir := a.Steps.usage(), string(a.Dir)
 	executor.ReportUsage(ctx, func() *despatch.Usage { return before.Then(meter.Read(dir)) })
