@@ -20,7 +20,8 @@ type attempt struct {
 	log      *slog.Logger
 	outbox   *outbox
 	began    time.Time
-	done     chan struct{} // closed when it has ended
+	done     chan struct{}     // closed when it has ended
+	holders  []<-chan struct{} // the same, of earlier attempts that have its kept storage
 
 	thread context.Context // of the request that the work is for
 	span   tracing.Span
@@ -126,6 +127,21 @@ func (a *attempt) run(ctx context.Context) bool {
 		a.outbox.dropImplied()
 	}
 	return true
+}
+
+// awaitStorage waits until earlier attempts have put the kept storage back. The node hands it out again as soon as it
+// takes one of them for lost. The error is ErrDetached or nil.
+func (a *attempt) awaitStorage(work context.Context) error {
+	for _, done := range a.holders {
+		select {
+		case <-done:
+		case <-work.Done():
+		}
+		if Life(work).Err() != nil {
+			return ErrDetached
+		}
+	}
+	return nil
 }
 
 // lastAnswer is how long the node may take to say whether work is still wanted.

@@ -142,6 +142,9 @@ func (a *attempt) runBackend(work context.Context) (done despatch.Completion, er
 	if _, err := AwaitDirectory(work); err != nil {
 		return done, err
 	}
+	if err := a.awaitStorage(work); err != nil {
+		return done, err
+	}
 	began := time.Now()
 	done, err = a.Backend.Run(work, a.despatch, a.steps(a.outbox.put))
 	if err != nil && !errors.Is(err, ErrDetached) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -174,6 +175,7 @@ func (e *Executor) resume(ctx context.Context) error {
 func (e *Executor) begin(ctx context.Context, d *despatch.Despatch, record *record, free func()) {
 	a := newAttempt(e, d, record)
 	e.mu.Lock()
+	a.holders = e.holdersOf(d.Storage)
 	running := e.attempts[d.HistoryRef]
 	if running == nil || running.despatch.Fence < d.Fence {
 		e.attempts[d.HistoryRef] = a
@@ -193,6 +195,21 @@ func (e *Executor) begin(ctx context.Context, d *despatch.Despatch, record *reco
 		}
 		a.perform(ctx)
 	})
+}
+
+// holdersOf returns the done channels of the attempts that have any of this kept storage. The caller holds mu.
+func (e *Executor) holdersOf(storage []despatch.Storage) (holders []<-chan struct{}) {
+	for _, wanted := range storage {
+		if !wanted.Kept() {
+			continue
+		}
+		for _, a := range e.attempts {
+			if slices.ContainsFunc(a.despatch.Storage, func(s despatch.Storage) bool { return s.ID == wanted.ID }) {
+				holders = append(holders, a.done)
+			}
+		}
+	}
+	return holders
 }
 
 func (e *Executor) end(a *attempt) {

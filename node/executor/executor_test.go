@@ -456,3 +456,25 @@ func TestReportsBearTheTraceOfTheDespatch(t *testing.T) {
 	completed(t, node)
 	assert.Contains(t, <-traces, trace)
 }
+
+func TestKeptStorageHasOneAttemptAtATime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := executortest.NewNode()
+		var begun atomic.Int32
+		work(t, node, backend(func(ctx context.Context, _ executor.Reporter) (despatch.Completion, error) {
+			if begun.Add(1) == 1 {
+				<-ctx.Done()
+			}
+			return despatch.Completion{Outcome: despatch.Completed}, nil
+		}), "", executor.Timing{})
+		for _, ref := range []string{"lost", "a"} {
+			d := executortest.Despatch(ref, nil)
+			d.Storage = []despatch.Storage{{ID: "kept", Existing: true}}
+			node.Enqueue(d)
+			synctest.Wait()
+		}
+		assert.EqualValues(t, 1, begun.Load())
+		node.Refence("lost")
+		completed(t, node)
+	})
+}
