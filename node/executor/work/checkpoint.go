@@ -49,6 +49,11 @@ func (a *Attempt) restoreCheckpoint(ctx context.Context) (*despatch.Completion, 
 	} else if err != nil {
 		return Failure(executor.CodeInternal, true, err), nil
 	}
+	for _, m := range a.Mounts {
+		if below("/"+m.Path, CheckpointPath) {
+			a.warn(fmt.Sprintf("/%s is in the checkpoint directory, where inputs may be hidden and results may not be kept; use another path", m.Path))
+		}
+	}
 	from := a.Despatch.Checkpoint.Restore
 	if from == nil {
 		return nil, nil

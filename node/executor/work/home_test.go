@@ -30,3 +30,12 @@ func TestPromise14FilesThatAreDroppedWithHomeAreNamed(t *testing.T) {
 	require.Len(t, said, 1)
 	assert.Contains(t, said[0], "~/catalogues/sources.txt, ~/data/beside")
 }
+
+func TestPromise14AVolumeThatTheCheckpointHidesIsNamed(t *testing.T) {
+	d := executortest.Despatch("a", nil)
+	d.Checkpoint = &despatch.Checkpoint{}
+	d.Sequence[0].Run.Volumes = []despatch.Volume{{Path: CheckpointPath + "/out", Mode: despatch.ReadWrite}}
+	done := perform(t, newArea(t), d, func(*Attempt) {})
+	require.Len(t, done.Warnings, 1)
+	assert.Contains(t, done.Warnings[0], CheckpointPath+"/out")
+}
