@@ -69,6 +69,15 @@ func (p Pattern) Find(list func(dir string) ([]DirEntry, error)) ([]string, erro
 	return p.find(list, "", p.expect(nil, 0))
 }
 
+// Covers reports whether a file, or a directory above the file, matches.
+func (p Pattern) Covers(file string) bool {
+	found, _ := p.Find(func(dir string) ([]DirEntry, error) {
+		name, _, isDirectory := strings.Cut(file[len(dir):], "/")
+		return []DirEntry{{Name: name, Directory: isDirectory}}, nil
+	})
+	return len(found) > 0
+}
+
 // find searches a directory whose entries may match the parts at some positions.
 func (p Pattern) find(list func(string) ([]DirEntry, error), dir string, positions []int) (found []string, err error) {
 	entries, err := list(dir)

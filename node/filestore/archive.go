@@ -95,7 +95,7 @@ func (l *listing) addListed(ctx context.Context, s Store, below string) (err err
 	var list []Info
 	var lost string
 	if b, is := s.(*Bucket); is {
-		list, lost, err = b.listWhole(ctx, tree.Join(l.dir, below), tree.MaxEntries+1)
+		list, lost, err = b.listWhole(ctx, tree.Join(l.dir, below), tree.MaxEntries+1, func(string) bool { return true })
 	} else {
 		list, err = s.List(ctx, tree.Join(l.dir, below), "", tree.MaxEntries+1)
 	}

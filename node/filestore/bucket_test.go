@@ -219,6 +219,19 @@ func TestAFileIsReadOnWhereItsConnectionBroke(t *testing.T) {
 	assert.Equal(t, problem.CodeConflict, codeOf(t, err))
 }
 
+func TestAPatternDoesNotSkipAKeyWithoutAPath(t *testing.T) {
+	b, s := newBucket(t)
+	s.Objects = map[string]string{"below/d/one.fits": "1", "below/d//log": "2"}
+	found, err := Match(t.Context(), b, "d/", "*.fits")
+	require.NoError(t, err)
+	assert.Equal(t, []string{"one.fits"}, found)
+	s.Objects["below/d//two.fits"] = "3"
+	for dir, pattern := range map[string]string{"d/": "*.fits", "": "**/*.fits"} {
+		_, err = Match(t.Context(), b, dir, pattern)
+		assert.ErrorContains(t, err, "d//two.fits", pattern)
+	}
+}
+
 func TestKeysWithoutAPathAreNotLeftOutSilently(t *testing.T) {
 	b, s := newBucket(t)
 	unchanged := func(e tree.Entry) tree.Entry { return e }

@@ -70,8 +70,8 @@ func (b *Bucket) list(ctx context.Context, at, after string, limit int, skipped 
 	return first(found, limit), ctx.Err()
 }
 
-// listWhole is List from the start. It also returns the key of one object that no path leads to, if there is any.
-func (b *Bucket) listWhole(ctx context.Context, at string, limit int) (list []Info, lost string, err error) {
+// listWhole is List from the start. It also returns the key of one wanted object that no path leads to, if there is any.
+func (b *Bucket) listWhole(ctx context.Context, at string, limit int, wanted func(key string) bool) (list []Info, lost string, err error) {
 	var skipped []string
 	list, err = b.list(ctx, at, "", limit, func(key string) { skipped = append(skipped, key) })
 	if err != nil {
@@ -83,7 +83,7 @@ func (b *Bucket) listWhole(ctx context.Context, at string, limit int) (list []In
 			return nil, "", b.failure(at, err)
 		}
 		for _, o := range page.Contents {
-			if o.Size > 0 || !strings.HasSuffix(o.Key, "/") { // the marker of a directory is no loss
+			if (o.Size > 0 || !strings.HasSuffix(o.Key, "/")) && wanted(o.Key) { // the marker of a directory is no loss
 				return list, o.Key, nil
 			}
 		}

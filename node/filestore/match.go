@@ -3,6 +3,7 @@ package filestore
 import (
 	"cmp"
 	"context"
+	"path"
 	"slices"
 	"strings"
 
@@ -27,6 +28,9 @@ func Match(ctx context.Context, s Store, dir, pattern string) ([]string, error) 
 	listDir := func(below string, limit int) ([]Info, error) {
 		return s.List(ctx, tree.Join(strings.TrimSuffix(dir, "/"), below), "", limit)
 	}
+	if bucket, is := s.(*Bucket); is {
+		listDir = bucket.matchLister(ctx, strings.TrimSuffix(dir, "/"), parsed)
+	}
 	if results, is := s.(*sessionStore); is {
 		if sel, is := ivoa.ParseSelection(dir); is && sel.Runs > 0 && sel.Path == "" && !sel.Layer {
 			if listDir, err = results.runLister(ctx, sel); err != nil {
@@ -47,6 +51,19 @@ func Match(ctx context.Context, s Store, dir, pattern string) ([]string, error) 
 	})
 	slices.Sort(found)
 	return found, err
+}
+
+// matchLister returns what lists the directories below dir. It fails at a key such as d//two that the pattern is meant for.
+func (b *Bucket) matchLister(ctx context.Context, dir string, pattern ivoa.Pattern) func(below string, limit int) ([]Info, error) {
+	wanted := func(key string) bool { return pattern.Covers(path.Clean("./" + strings.TrimPrefix(key, b.prefix+dir))) }
+	return func(below string, limit int) ([]Info, error) {
+		list, lost, err := b.listWhole(ctx, tree.Join(dir, below), limit, wanted)
+		if lost != "" {
+			return nil, problem.New(problem.CodeConflict, "the bucket's key %s is not a valid path: rename the object, or use a narrower pattern",
+				quoted(strings.TrimPrefix(lost, b.prefix)))
+		}
+		return list, err
+	}
 }
 
 // runLister returns what lists the directories of a selection of runs. Each run is a directory, called by its index.
