@@ -185,7 +185,7 @@ func (m *Machine) Host(p *launch.Process) {
 // start runs the server or a client ahead of other programs. A real server has its own processors, and a real client is in
 // the kernel. Here each call would otherwise wait for a processor several times, and under load a small file takes a second.
 func (m *Machine) start(command ...string) *launch.Process {
-	p := &launch.Process{Program: "nice", Arguments: append([]string{"--adjustment=-20"}, m.Command(command...)...), Log: m.holder.Log}
+	p := &launch.Process{Program: "nice", Arguments: append([]string{"--adjustment=-12"}, m.Command(command...)...), Log: m.holder.Log}
 	require.NoError(m.volume.t, p.Start())
 	m.volume.t.Cleanup(p.Kill)
 	return p

@@ -146,6 +146,7 @@ func (f *federation) tryImaging(t *testing.T) {
 		typed += e[1] + "\n"
 	}
 	printed := u.do(t, fmt.Sprintf(`[ $ASKED = jpsrc ]; SITE=
+		export OPENBLAS_NUM_THREADS=1 # its threads spin on sched_yield, which takes a minute on busy cores
 		for site in uksrc spsrc; do as colleague run --detach --name $site --site $site --array 1-20 --workdir . --output merge.py -- true; done
 		cp extract.sh quick.sh; sed -i "1a sleep $LONG" extract.sh # the last step is due after the token has ended
 		%s
@@ -153,7 +154,7 @@ func (f *federation) tryImaging(t *testing.T) {
 		starling nodes >nodes; if grep sick nodes; then fail "a site is sick"; fi
 		starling cp -r home@spsrc:raw kept; diff -r south kept
 
-		export OPENBLAS_NUM_THREADS=1 TMPDIR=$HOME; mkdir local; mv work/catalogue.csv theirs.csv
+		export TMPDIR=$HOME; mkdir local; mv work/catalogue.csv theirs.csv
 		for ms in north/* south/*; do
 			stem=local/$(basename $ms .ms)
 			aoflagger $ms; wsclean -size 128 128 -scale 10asec -name $stem $ms; sh quick.sh $stem-image.fits $stem.cat
