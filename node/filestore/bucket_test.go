@@ -232,6 +232,16 @@ func TestAPatternDoesNotSkipAKeyWithoutAPath(t *testing.T) {
 	}
 }
 
+func TestANameWithBracketsMatchesItselfIfItExists(t *testing.T) {
+	b, s := newBucket(t)
+	s.Objects = map[string]string{"below/d/c1.fits": "1", "below/d/c[1].fits": "2"}
+	for pattern, want := range map[string]string{"c[1].fits": "c[1].fits", `c\[1].fits`: "c[1].fits", "c[12].fits": "c1.fits"} {
+		found, err := Match(t.Context(), b, "d/", pattern)
+		require.NoError(t, err)
+		assert.Equal(t, []string{want}, found, pattern)
+	}
+}
+
 func TestKeysWithoutAPathAreNotLeftOutSilently(t *testing.T) {
 	b, s := newBucket(t)
 	unchanged := func(e tree.Entry) tree.Entry { return e }

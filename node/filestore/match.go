@@ -18,6 +18,16 @@ const maxSearched = 200_000
 // Match returns the sorted paths below a directory that match a shell pattern. Those of directories end
 // with a slash; a pattern that ends with one matches only directories. The empty pattern is *.
 func Match(ctx context.Context, s Store, dir, pattern string) ([]string, error) {
+	if strings.Contains(pattern, "[") { // a path that exists means itself, as for cp
+		found, err := match(ctx, s, dir, ivoa.QuotePattern(pattern))
+		if err != nil || len(found) > 0 {
+			return found, err
+		}
+	}
+	return match(ctx, s, dir, pattern)
+}
+
+func match(ctx context.Context, s Store, dir, pattern string) ([]string, error) {
 	if info, err := s.Stat(ctx, strings.TrimSuffix(dir, "/")); err == nil && !info.Directory {
 		return nil, problem.New(problem.CodeConflict, "%s is a file: name a directory, or a pattern", quoted(strings.TrimSuffix(dir, "/")))
 	}
