@@ -276,6 +276,9 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 		}), ""
 	}
 	return tx.Change(s, func(s *store.Session) {
+		if s.Times.Timing.Kind == "" { // the job has met its latest start, and only continues
+			s.Plan.NotAfter = 0
+		}
 		if s.Requeued = soFar; c.CheckpointChanged {
 			s.Tries--
 			why += ", and saved a checkpoint"
