@@ -19,6 +19,9 @@ const indexVariable = "STARLING_ARRAY_INDEX"
 // results that it reads. It returns the caller on whose behalf that is asked.
 func (svc *Service) PrepareRun(ctx context.Context, array *store.Session, request *ivoa.ExecutionRequest, index string) (identity.Caller, error) {
 	asked.Resize(request, array.Revision.Change)
+	if array.Array.Made > 0 && startsAtInstant(request) {
+		asked.DropPastStart(request, svc.Now().Time())
+	}
 	caller, err := svc.ownerOf(ctx, array)
 	if err != nil {
 		return caller, err
@@ -30,6 +33,16 @@ func (svc *Service) PrepareRun(ctx context.Context, array *store.Session, reques
 		return caller, err
 	}
 	return caller, problem.OfInputs(svc.Resolve(ctx, caller, request, array.Array.AfterAny...))
+}
+
+// startsAtInstant reports whether a request says when its array begins. Clients send a time as an interval of one minute.
+// A longer interval bounds the start of every run.
+func startsAtInstant(request *ivoa.ExecutionRequest) bool {
+	if request.Schedule == nil || request.Schedule.Requested == nil {
+		return false
+	}
+	window, err := ivoa.ParseInterval(request.Schedule.Requested.Start)
+	return err != nil || window.End.Sub(window.Start).Minutes() <= 1
 }
 
 // RunOf turns the request for an array into that for one of its runs.
