@@ -109,6 +109,10 @@ func (svc *Service) changeQueueOfRuns(ctx context.Context, caller identity.Calle
 		runs, _ := svc.ActiveRuns(array)
 		done, err = "released", passOn(runs)
 	}
+	if isTimeBoundRefusal(err) {
+		return problem.New(problem.CodeConflict, "the array is held, but some of its runs will still start, because their site "+
+			"allows them only at certain hours; `starling queue` lists them, and you can cancel them")
+	}
 	if err != nil {
 		return problem.New(problem.CodeConflict, "the array is %s, but some of its runs at other sites are not; try again (%v)", done, err)
 	}
@@ -136,9 +140,16 @@ func (svc *Service) applyChange(tx *engine.Tx, s *store.Session, c queueChange) 
 	return markHolder(tx, svc.booking.Unhold(tx, s, c.user), c), nil
 }
 
+// timeBoundRefusal must keep its words: only they tell an array that a peer's run is still waiting, and will start.
+const timeBoundRefusal = "the site's rules allow this job only at certain hours, so it can't wait in the queue; cancel it instead"
+
+func isTimeBoundRefusal(err error) bool {
+	return strings.HasSuffix(problem.Reason(err), timeBoundRefusal)
+}
+
 func (svc *Service) hold(tx *engine.Tx, s *store.Session, c queueChange) (*store.Session, error) {
 	if s.TimeBound && s.In(store.Waiting) {
-		return nil, problem.New(problem.CodeConflict, "the site's rules allow this job only at certain hours, so it can't wait in the queue; cancel it instead")
+		return nil, problem.New(problem.CodeConflict, timeBoundRefusal)
 	}
 	s, err := svc.booking.Hold(tx, s, c.user)
 	if err != nil {
@@ -234,7 +245,8 @@ func (svc *Service) changeRunsElsewhere(ctx context.Context, caller identity.Cal
 		places <- struct{}{}
 		changing.Go(func() {
 			defer func() { <-places }()
-			if err := svc.UpdateAnywhere(ctx, caller, run.ID, ivoa.ChangeQueue(change)); !problem.Is(err, problem.CodeConflict) {
+			err := svc.UpdateAnywhere(ctx, caller, run.ID, ivoa.ChangeQueue(change))
+			if !problem.Is(err, problem.CodeConflict) || isTimeBoundRefusal(err) {
 				failures[i] = err
 			}
 		})
