@@ -157,6 +157,9 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 	svc.sessions.InheritSharing(ctx, caller, s.ID, made)
 	run = store.Run{Name: name, Made: svc.Now(), Start: offers.StartOf(made)}
 	run.Queued = run.Start > run.Made.Add(scheduling.Soon) && made.Waiting != nil && made.Waiting.Start == ivoa.StartEstimated
+	if s.Phase == ivoa.SessionWaiting && run.Start > run.Made { // the array starts when a run is seen to begin
+		run.Queued = true
+	}
 	run.ID, err = identity.ParseUUID(made.UUID())
 	return run, err
 }
