@@ -198,3 +198,10 @@ func TestAnExplanationDoesNotCountASuspensionAsRunTime(t *testing.T) {
 		assert.Contains(t, reasons, "it ran for 3s, as measured by its executor")
 	})
 }
+
+func TestPromise4AHardLimitBindsWhereCPUTimeIsPriced(t *testing.T) {
+	w := newWorld(t, priced(t, pricing.Config{Tariff: accounting.TariffConfig{Rates: map[string]accounting.RateConfig{"cpu-seconds": {Price: "0.01"}}}}))
+	assert.InDelta(t, 1.2, *w.offer(bob, request(2)).Costs[0].(*ivoa.FloatCost).Max, 1e-9)
+	w.allocateIn(accounting.User("alice"), accounting.Hard, "1", "EUR")
+	w.refusesFunds(alice, 2, "can't pay 1.2 EUR")
+}

@@ -65,12 +65,22 @@ func MeasureName(costs accounting.CostModel, kind string) string {
 
 // Estimate prices work that books its size for a duration from a start.
 func Estimate(costs accounting.CostModel, work accounting.Work, start time.Time, d time.Duration) (accounting.Bill, error) {
-	usage, err := work.Size.Usage(d)
+	usage, err := expectedUsage(work.Size, d)
 	if err != nil {
 		return accounting.Bill{}, err
 	}
 	work.Usage, work.Start, work.End = usage, start, start.Add(d)
 	return costs.Charge(work)
+}
+
+// expectedUsage is the usage of a job that keeps all its cores busy for a duration.
+func expectedUsage(size accounting.Footprint, d time.Duration) ([]accounting.Quantity, error) {
+	usage, err := size.Usage(d)
+	i := slices.IndexFunc(usage, func(q accounting.Quantity) bool { return q.Name == accounting.CoreSeconds })
+	if i >= 0 {
+		usage = append(usage, accounting.Quantity{Name: accounting.CPUSeconds, Amount: usage[i].Amount, Unit: accounting.Seconds})
+	}
+	return usage, err
 }
 
 // Work is what a session's plan is to be charged for, without usage and time.

@@ -74,10 +74,7 @@ func (svc *Service) payable(tx *engine.Tx, s *store.Session, terms accounting.Bi
 	}
 	var usage []accounting.Quantity
 	if len(terms.Metered) > 0 {
-		usage, _ = svc.Work(tx, s).Size.Usage(s.Plan.Duration.Duration()) // bill has failed on the same
-		if i := slices.IndexFunc(usage, func(q accounting.Quantity) bool { return q.Name == accounting.CoreSeconds }); i >= 0 {
-			usage = append(usage, accounting.Quantity{Name: accounting.CPUSeconds, Amount: usage[i].Amount, Unit: accounting.Seconds})
-		}
+		usage, _ = expectedUsage(svc.Work(tx, s).Size, s.Plan.Duration.Duration()) // bill has failed on the same
 	}
 	bill, err := terms.Apply(priced, usage)
 	if err != nil {
