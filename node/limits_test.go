@@ -193,3 +193,24 @@ func TestAProposalsMembersSeeAndDisputeWhatItPaid(t *testing.T) {
 	_, err = w.Record.AnswerDispute(ctx, member, ref, "never mind")
 	assert.Equal(t, problem.CodeForbidden, code(t, err))
 }
+
+func TestAJobIsChargedByTheTariffOfItsAcceptance(t *testing.T) {
+	euros := func(amount string) []accounting.Quantity {
+		return []accounting.Quantity{quantity(t, accounting.Monetary, amount, "EUR")}
+	}
+	w := newWorld(t, func(o *site.Options) { o.Costs = perCoreSecond(t, "0.01", "EUR") })
+	w.accepted(alice, request(1))
+	w.accepted(alice, request(1))
+	w.options.Costs = perCoreSecond(t, "1", "GBP")
+	require.NoError(t, w.Reload(t.Context(), site.Terms{Policy: w.site.Policy(), Costs: w.options.Costs, Capacity: w.site.Capacity(), Scheduling: w.site.Scheduling()}))
+	assert.Equal(t, euros("0.15"), w.correctTo(w.completeNext(), "15"), "after a reload")
+
+	w.stop()
+	w.start()
+	w.register()
+	assert.Equal(t, euros("0.15"), w.correctTo(w.completeNext(), "15"), "after a restart")
+
+	w.accepted(alice, request(1))
+	assert.Equal(t, []accounting.Quantity{quantity(t, accounting.Monetary, "15", "GBP")}, w.correctTo(w.completeNext(), "15"), "a new job")
+	w.audit()
+}

@@ -30,7 +30,7 @@ func (svc *Service) Basis(tx *engine.Tx, s *store.Session, from, until schedulin
 func (svc *Service) Charge(tx *engine.Tx, s *store.Session, c *accounting.CompleteAttempt) (before, after []accounting.Command) {
 	bill, err := c.Basis.Bill(svc.costsOf(s), accounting.NodeName(svc.Name), s.Owners, c.Resources)
 	c.Charges, c.Estimate, c.Tariff, c.Exchange = bill.Charges, svc.payable(tx, s, s.Billing), svc.costsOf(s).Hash(), s.Billing.Rate
-	svc.recordTariff(tx)
+	svc.recordTariff(tx, s)
 	if err != nil {
 		svc.Log.Error("an attempt can't be charged", "attempt", string(c.Ref), "error", err)
 		svc.Counts.Unpriced.Inc()

@@ -128,6 +128,7 @@ func (svc *Service) apart() scheduling.Instant {
 
 // A Verdict is what limits mean for one estimate.
 type Verdict struct {
+	Tariff    accounting.TariffHash
 	Period    accounting.Period
 	Terms     accounting.BillingTerms
 	Estimate  []accounting.Quantity // under those terms
@@ -196,9 +197,11 @@ func (f Funds) periods(at accounting.Instant) []accounting.Period {
 // weighSession says what the limits of one period mean for a session.
 func (svc *Service) weighSession(tx *engine.Tx, f Funds, period accounting.Period, s *store.Session) Verdict {
 	at := accounting.Instant(s.Plan.RunStart())
+	s = new(*s)
+	s.Tariff = svc.Costs().Hash() // a new hold is at the present prices, as it is at the present exchange rate
 	terms := svc.termsFor(f, period, at, svc.currencyOf(s))
 	v := svc.weighPeriod(tx, f, period, Unspent(s, svc.payable(tx, s, terms)), at)
-	v.Terms, v.Overdrawn = terms, cmp.Or(v.Overdrawn, svc.uncounted(f, period, s, v.Estimate))
+	v.Tariff, v.Terms, v.Overdrawn = s.Tariff, terms, cmp.Or(v.Overdrawn, svc.uncounted(f, period, s, v.Estimate))
 	free := !slices.ContainsFunc(v.Estimate, func(q accounting.Quantity) bool { return q.Name == accounting.Monetary })
 	v.allocated = v.allocated || free && slices.ContainsFunc(f.Budgets, func(b accounting.Budget) bool {
 		return b.Resource == accounting.Monetary && b.Period == period && b.Contains(at) && !b.Allocated.IsZero()

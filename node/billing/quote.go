@@ -11,7 +11,7 @@ import (
 // costsOf is what prices a session: the site's tariff, or the quote of the broker that runs it.
 func (svc *Service) costsOf(s *store.Session) accounting.CostModel {
 	if s.Remote == nil {
-		return svc.Costs()
+		return svc.tariffOf(s)
 	}
 	return quote{CostModel: svc.Costs(), remote: s.Remote, offered: s.Plan.Duration.Duration()}
 }

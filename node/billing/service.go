@@ -4,6 +4,7 @@
 package billing
 
 import (
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,14 +25,18 @@ type Service struct {
 	poolName func(*engine.Tx, identity.UUID) string
 	// inheritedHolds counts the holds against inherited limits, and recordedHolds those known to be in the record.
 	inheritedHolds, recordedHolds atomic.Int64
+	// tariffs caches the cost models of accepted jobs by their hashes.
+	tariffs sync.Map
 }
 
 type state struct {
 	// allowances are what the node may spend of accounts with a hard limit.
 	allowances map[accounting.BudgetID]store.Allowance
 	returning  bool // a timer is set to return the idle ones
-	// tariff is the last one that this run of the node has put on record.
-	tariff accounting.TariffHash
+	// recordedTariffs are those that this run of the node has put on record.
+	recordedTariffs []accounting.TariffHash
+	// storedTariff is the last one that it has written to the store.
+	storedTariff accounting.TariffHash
 }
 
 // New returns a service that knows of no allowances yet.

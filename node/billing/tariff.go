@@ -2,6 +2,7 @@ package billing
 
 import (
 	"context"
+	"slices"
 
 	"starling/accounting"
 	"starling/accounting/costs"
@@ -9,15 +10,59 @@ import (
 	"starling/api/feature"
 	"starling/node/engine"
 	"starling/node/problem"
+	"starling/node/store"
 )
 
-// recordTariff puts the present tariff on record, once in a run of the node, so that corrections can be priced by it.
-func (svc *Service) recordTariff(tx *engine.Tx) {
+// KeepTariff stores the present tariff for a job that is being accepted. The record won't do, since a node that is cut
+// off accepts jobs too.
+func (svc *Service) KeepTariff(tx *engine.Tx) {
 	models, has := svc.Costs().(*costs.Models)
-	if !has || svc.state(tx).tariff == models.Hash() || !svc.Enabled(feature.SiteAccounts) {
+	if !has || svc.state(tx).storedTariff == models.Hash() {
 		return
 	}
-	svc.state(tx).tariff = models.Hash()
+	svc.state(tx).storedTariff = models.Hash()
+	svc.tariffs.Store(models.Hash(), models)
+	source, err := models.Source()
+	if err != nil {
+		svc.Log.Error("the tariff can't be stored, so a restart with another tariff would change the price of accepted jobs", "error", err)
+		return
+	}
+	tx.Store(func(disk *store.Tx) error { return disk.PutTariff(models.Hash(), source) })
+}
+
+// tariffOf returns the tariff under which a job was accepted, or else the present one.
+func (svc *Service) tariffOf(s *store.Session) accounting.CostModel {
+	present := svc.Costs()
+	if s.Tariff == "" || s.Tariff == present.Hash() {
+		return present
+	}
+	cached, found := svc.tariffs.Load(s.Tariff)
+	if found {
+		return cached.(accounting.CostModel)
+	}
+	var models *costs.Models
+	err := svc.Store.View(func(disk *store.Tx) error {
+		source, err := disk.Tariff(s.Tariff)
+		if err == nil {
+			models, err = costs.Parse(source)
+		}
+		return err
+	})
+	if err != nil {
+		svc.Log.Error("a job's tariff can't be read, so the present tariff applies", "session", s.ID.String(), "error", err)
+		return present
+	}
+	svc.tariffs.Store(s.Tariff, models)
+	return models
+}
+
+// recordTariff puts a job's tariff on record, once in a run of the node, so that corrections can be priced by it.
+func (svc *Service) recordTariff(tx *engine.Tx, s *store.Session) {
+	models, has := svc.tariffOf(s).(*costs.Models)
+	if !has || slices.Contains(svc.state(tx).recordedTariffs, models.Hash()) || !svc.Enabled(feature.SiteAccounts) {
+		return
+	}
+	svc.state(tx).recordedTariffs = append(svc.state(tx).recordedTariffs, models.Hash())
 	source, err := models.Source()
 	c := accounting.RecordTariff{Node: accounting.NodeName(svc.Name), Hash: models.Hash(), Source: source}
 	if err == nil {

@@ -180,6 +180,8 @@ type Session struct {
 	Period accounting.Period `json:"period,omitzero"`
 	// Billing is how its price counts against its payer's limits.
 	Billing accounting.BillingTerms `json:"billing,omitzero"`
+	// Tariff has priced its hold, and prices its charges. If it is empty, the site's present tariff does.
+	Tariff accounting.TariffHash `json:"tariff,omitzero"`
 	// Storage are the session's storage resources, in their order; Pinned is the
 	// executor that has those of an earlier session, zero where there are none.
 	Storage []Storage     `json:"storage,omitempty"`

@@ -195,12 +195,14 @@ func (svc *Service) pay(tx *engine.Tx, s *store.Session, f billing.Funds, start 
 	}
 	s = tx.Change(s, func(s *store.Session) {
 		s.Times.Unpaid, s.Times.Hold, s.Period, s.Billing = false, svc.Mint.New(now), v.Period, v.Terms
+		s.Tariff = v.Tariff
 		s.Owners.Programme, s.Owners.TAG = f.Owners.Programme, f.Owners.TAG
 		if v.Overdrawn != nil {
 			s.Messages = store.AppendMessage(s.Messages, v.Overdrawn.Message(now, ivoa.LevelWarn))
 		}
 	})
 	svc.billing.KeepAllowances(tx, spent...)
+	svc.billing.KeepTariff(tx)
 	tx.Record(svc.billing.PlaceHold(s, v.Estimate, draws, f, now))
 	return s, nil
 }

@@ -243,6 +243,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	}
 	svc.billing.KeepAllowances(tx, paid.spent...)
 	svc.offers.Notify(tx, offers.Traced(did.Caller, svc.offers.Siblings(set, s.ID))...)
+	svc.billing.KeepTariff(tx)
 	tx.Record(svc.billing.PlaceHold(accepted, paid.verdict.Estimate, paid.draws, f, now), svc.audit.Allowed(did))
 	brought.peerTokens.Save(tx)
 	if brought.sealed != nil {
@@ -277,7 +278,7 @@ func (svc *Service) pay(tx *engine.Tx, s *store.Session, plan store.Plan, f bill
 // apply makes the changes to a session that every acceptance makes.
 func (paid payment) apply(s *store.Session, by identity.Caller, now scheduling.Instant) {
 	s.Plan, s.Period, s.Bringing = paid.plan, paid.verdict.Period, store.ToBring(s, now)
-	s.Billing = paid.verdict.Terms
+	s.Billing, s.Tariff = paid.verdict.Terms, paid.verdict.Tariff
 	if paid.verdict.Overdrawn != nil {
 		s.Messages = store.AppendMessage(s.Messages, paid.verdict.Overdrawn.Message(now, ivoa.LevelWarn))
 	}
