@@ -153,7 +153,7 @@ func newCredit(a *cli.App, path, verb, short, long string) *cobra.Command {
 			}
 			var amounts any
 			if all {
-				billed := upToDate(a, cmd.Context(), c, entry).Billed()
+				billed := wholeCredit(upToDate(a, cmd.Context(), c, entry), accounting.EntryKind(verb))
 				if len(billed) == 0 {
 					return fmt.Errorf("attempt %s is charged nothing, so there is nothing to give back", ref)
 				}
@@ -183,6 +183,20 @@ func newCredit(a *cli.App, path, verb, short, long string) *cobra.Command {
 	cmd.Flags().StringVar(&resource, "resource", string(accounting.Monetary), "the resource: monetary, energy, carbon, …")
 	cmd.Flags().BoolVar(&all, "all", false, "give back the whole amount that the attempt was charged")
 	return cmd
+}
+
+// wholeCredit returns the amounts that leave an attempt without a charge. The ledger takes a discount off the unbilled
+// part first, so a discount must cover that part too.
+func wholeCredit(entry *accounting.HistoryEntry, kind accounting.EntryKind) (amounts []accounting.Quantity) {
+	if kind != accounting.EntryDiscount || entry.Bill == nil {
+		return entry.Billed()
+	}
+	for _, line := range entry.Bill {
+		if line.Billed > 0 {
+			amounts = append(amounts, line.Quantity(line.Billed+line.Unbilled))
+		}
+	}
+	return amounts
 }
 
 // entryOf reads the record of the attempt that a user means.
