@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/accounting"
+	"starling/accounting/costs"
 	"starling/api/ivoa"
 	"starling/api/wire"
 	"starling/federation/identity"
@@ -101,4 +103,17 @@ func TestAPolicyCanBeTriedBeforeANodeHasIt(t *testing.T) {
 	assert.Equal(t, "dear", check.Rule)
 	assert.True(t, check.Offline)
 	assert.Zero(t, check.Quotas[0].Used)
+}
+
+func TestACheckHasTheDiscountOfTheProposalsProgramme(t *testing.T) {
+	surveys := accounting.Owner{Kind: accounting.KindProgramme, ID: "surveys"}
+	w := newWorld(t, priced(t, costs.Config{
+		Models:    []costs.ModelConfig{{Name: "flat", Cost: "8.0"}},
+		Discounts: []costs.DiscountConfig{{Name: "surveys", Owner: surveys, Percent: "25"}},
+	}))
+	_, err := w.Record.Enrol(t.Context(), accountant, accounting.EnrolOwner{Owner: accounting.Proposal("P-7"), Parent: surveys})
+	require.NoError(t, err)
+	member := alice
+	member.Proposal = "P-7"
+	assert.InDelta(t, 6, w.check(member, wire.PolicySubject{}, request(1), noon).Offer.Price["monetary"], 0)
 }

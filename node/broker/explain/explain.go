@@ -37,7 +37,7 @@ func (e Explainer) Explain(as identity.Caller, req *ivoa.ExecutionRequest, notic
 	if err != nil {
 		return nil, err
 	}
-	check := e.explain(as, &offers.Inquiry{Parsed: *parsed, Asking: offers.Asking{Options: submit.Options{Priority: priority}}}, at, policy.NewTally(e.Policy))
+	check := e.explain(as, audit.Owners(as), &offers.Inquiry{Parsed: *parsed, Asking: offers.Asking{Options: submit.Options{Priority: priority}}}, at, policy.NewTally(e.Policy))
 	check.Offline = true
 	return check, nil
 }
@@ -59,14 +59,16 @@ func (svc *Service) CheckPolicy(ctx context.Context, caller identity.Caller, who
 		return nil, err
 	}
 	e := Explainer{svc.Name, svc.Policy(), svc.Costs(), svc.Offers, svc.Scheduling().Urgent}
+	owners := audit.Lineage(ctx, svc.Record, audit.Owners(as))
 	var check *wire.PolicyCheck
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		check = e.explain(as, &offers.Inquiry{Parsed: *parsed, Asking: offers.Asking{Options: submit.Options{Priority: priority}}}, at, svc.booking.Tally(tx))
+		check = e.explain(as, owners, &offers.Inquiry{Parsed: *parsed, Asking: offers.Asking{Options: submit.Options{Priority: priority}}}, at, svc.booking.Tally(tx))
 	})
 	return check, nil
 }
 
-func (e Explainer) explain(as identity.Caller, q *offers.Inquiry, at time.Time, tally *policy.Tally) *wire.PolicyCheck {
+func (e Explainer) explain(as identity.Caller, owners accounting.Owners, q *offers.Inquiry, at time.Time, tally *policy.Tally) *wire.PolicyCheck {
+	q.Owners = owners
 	check := &wire.PolicyCheck{
 		Node: e.Name, Result: ivoa.Yes,
 		As: wire.PolicySubject{User: as.User, Issuer: as.Subject.Issuer, Groups: as.Groups, Proposal: as.Proposal},
@@ -89,14 +91,14 @@ func (e Explainer) explain(as identity.Caller, q *offers.Inquiry, at time.Time, 
 		deny(check, d.Rule, d.Message.String())
 	}
 	size := e.quotas(check, as, q, d, tally, at)
-	offer := e.offer(as, q, size, scheduling.InstantOf(at))
+	offer := e.offer(q, size, scheduling.InstantOf(at))
 	judged := d.Allowed && d.Judged()
 	if least := q.Demand.Min; judged && size != least && !d.Offer(offer).Allowed { // then it is offered what is allowed
 		size = d.Offer(offer).Max.Max(least)
-		if !d.Offer(e.offer(as, q, size, scheduling.InstantOf(at))).Allowed {
+		if !d.Offer(e.offer(q, size, scheduling.InstantOf(at))).Allowed {
 			size = least
 		}
-		offer = e.offer(as, q, size, scheduling.InstantOf(at))
+		offer = e.offer(q, size, scheduling.InstantOf(at))
 	}
 	check.Offer = wire.PolicyOffer{Start: offer.Start, End: offer.End, Cores: size.Cores, Memory: size.Memory, Storage: size.Storage, GPUs: size.GPUs, Price: offer.Price}
 	if !judged {
@@ -134,7 +136,7 @@ func deny(c *wire.PolicyCheck, rule, why string) {
 // quotas fills in where the caller stands, and returns the size that is left.
 func (e Explainer) quotas(check *wire.PolicyCheck, as identity.Caller, q *offers.Inquiry, d *policy.Decision, tally *policy.Tally, at time.Time) scheduling.Resources {
 	q.Demand.Max = d.Max.Max(q.Demand.Min)
-	q.Owners, q.Groups = audit.Owners(as), e.Policy.Counted(as.Groups)
+	q.Groups = e.Policy.Counted(as.Groups)
 	r := offers.RoomIn(tally, q, e.Offers.PerRequest, scheduling.InstantOf(at))
 	for _, s := range r.Standings {
 		check.Quotas = append(check.Quotas, wire.PolicyQuota{Quota: s.Quota, For: string(s.For), Name: s.Name, What: s.What, Used: s.Used, Asked: s.Asked, Limit: s.Limit})
@@ -146,11 +148,11 @@ func (e Explainer) quotas(check *wire.PolicyCheck, as identity.Caller, q *offers
 }
 
 // offer is the one that would begin at a time, if there were room.
-func (e Explainer) offer(as identity.Caller, q *offers.Inquiry, size scheduling.Resources, at scheduling.Instant) policy.Offer {
+func (e Explainer) offer(q *offers.Inquiry, size scheduling.Resources, at scheduling.Instant) policy.Offer {
 	available := at.From(q.Demand.Duration)
 	quote := offers.Terms{
 		Costs: e.Costs, Bytes: q.Bytes,
-		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(e.Name), Owners: audit.Owners(as), Priority: string(q.Priority)},
+		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(e.Name), Owners: q.Owners, Priority: string(q.Priority)},
 	}.Quote(scheduling.Phases{Resources: size, Preparing: at.From(0), Available: available, Releasing: available.End.From(q.Demand.Releasing)})
 	return policy.Offer{Start: available.Start.Time(), End: available.End.Time(), Size: size, Price: booking.PricesOf(e.Costs, quote)}
 }
