@@ -100,7 +100,11 @@ func (c *Cost) add(s *ivoa.Session, attempts []accounting.HistoryEntry) {
 		}
 		c.Total.Charges = plus(c.Total.Charges, a.Billed())
 		c.Total.Estimate = plus(c.Total.Estimate, a.Estimate)
-		c.Total.Resources = plus(c.Total.Resources, a.Resources)
+		used := a.Resources
+		if a.Corrected != nil {
+			used = a.Corrected.Resources
+		}
+		c.Total.Resources = plus(c.Total.Resources, used)
 	}
 }
 

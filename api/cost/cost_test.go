@@ -46,3 +46,11 @@ func TestAnArrayCostsAllAttemptsOfItsRuns(t *testing.T) {
 		assert.Equal(t, c.final, got.Final, name)
 	}
 }
+
+func TestTheUsageOfAJobIsThatOfItsCorrection(t *testing.T) {
+	attempt := paid("a", 1, "EUR")
+	attempt.Resources = []accounting.Quantity{{Name: accounting.CoreSeconds, Amount: 1}}
+	attempt.Corrected = &accounting.Adjustment{Resources: []accounting.Quantity{{Name: accounting.CoreSeconds, Amount: 2}}}
+	got := Of(Facts{Job: job("a", "", ivoa.SessionCompleted), Attempts: []accounting.HistoryEntry{attempt}})
+	assert.Equal(t, attempt.Corrected.Resources, got.Total.Resources)
+}
