@@ -31,7 +31,7 @@ type Tariff struct {
 	// expression sees usage["core-seconds"] and the like, start, end, duration,
 	// hours, timeOfDay ("22:05"), weekday ("sat"), all UTC, priority ("low",
 	// "normal", "urgent"), and session.kind,
-	// .cores, .memory, .storage (GiB), .gpus, .site, .pool, .user, .group,
+	// .cores, .memory, .storage (GiB), .gpus, .site, .pool, .user,
 	// .proposal, .programme and .tag. All numbers are decimals: write 3600.0,
 	// not 3600. A result that is no amount (below 0, or divided by 0) charges
 	// nothing, and a note in the history says so.
@@ -82,7 +82,7 @@ type Discount struct {
 	Name string `key:"name"`
 	// Off which charge; monetary where absent.
 	Resource string `key:"resource" optional:"yes"`
-	// Whom it is for, as proposal:P-7, programme:surveys, tag:UK, group:ID or
+	// Whom it is for, as proposal:P-7, programme:surveys, tag:UK or
 	// user:alice; everybody where absent.
 	Owner string `key:"owner" optional:"yes"`
 	// The first day, or instant, on which sessions start that get it.
