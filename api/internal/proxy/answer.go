@@ -60,6 +60,9 @@ func (route RelayRoute) location(text string) string {
 		return text
 	}
 	path := u.EscapedPath()
+	if path == route.prefix() { // X-Forwarded-Prefix has no slash at its end
+		path = route.Prefix
+	}
 	if strings.HasPrefix(path, route.Prefix) { // it knows under which path it is seen
 		return route.place(path, u)
 	}
@@ -101,7 +104,7 @@ func (route RelayRoute) setCookies(resp *http.Response) {
 		path, inside := strings.CutPrefix(c.Path, route.Path)
 		switch {
 		case strings.HasPrefix(c.Path, route.Prefix):
-		case inside:
+		case inside && c.Path != route.prefix():
 			c.Path = route.Prefix + strings.TrimLeft(path, "/")
 		default:
 			c.Path = route.Prefix

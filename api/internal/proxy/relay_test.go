@@ -173,3 +173,11 @@ func TestCookiesOfAProgramKeepTheirValues(t *testing.T) {
 		assert.Equal(t, []string{pair + "; Path=" + aware}, resp.Header["Set-Cookie"])
 	}
 }
+
+func TestAProgramCanNameItsRootByTheForwardedPrefix(t *testing.T) {
+	r := route("/")
+	assert.Equal(t, aware+"?a=b", r.location(r.prefix()+"?a=b"))
+	resp := &http.Response{Header: http.Header{"Set-Cookie": {"a=1; Path=" + r.prefix()}}}
+	r.setCookies(resp)
+	assert.Equal(t, "a=1; Path="+aware, resp.Header.Get("Set-Cookie"))
+}
