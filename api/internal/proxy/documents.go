@@ -76,10 +76,10 @@ func (p *proxiedRequest) checkDocument(status int, contentType string, body []by
 	}
 	media, ok := ivoa.MediaOf(contentType)
 	var document any
-	switch p.Path() {
-	case "/sessions/:uuid":
+	switch {
+	case p.Path() == "/sessions/:uuid", p.Path() == "/sessions/:uuid/results" && p.Request().Method == http.MethodPost:
 		document = new(ivoa.Session)
-	case "/offersets/:uuid":
+	case p.Path() == "/offersets/:uuid":
 		document = new(ivoa.OfferSet)
 	default:
 		if !ok || contentType == "" || media != ivoa.JSON {
