@@ -32,17 +32,8 @@ func (s *nodeHandlers) Drain(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
-	var body jsontext.Value
-	if err := v.DecodeJSON(&body); err != nil {
-		return err
-	}
 	var order wire.Closure
-	if err := v.ReadJSON(body, &order); err != nil {
-		return err
-	}
-	var members map[string]jsontext.Value
-	_ = json.Unmarshal(body, &members) // it has just been read as an object
-	if err := refuseMisspelt(members, "executor", "from", "to", "stop", "stopAfterSeconds"); err != nil {
+	if err := decodeMaintenance(v, &order, "executor", "from", "to", "stop", "stopAfterSeconds"); err != nil {
 		return err
 	}
 	if order.Executor == "" && v.QueryParam("executor") != "" {
@@ -61,7 +52,7 @@ func (s *nodeHandlers) Resize(v *web.Context) error {
 		return err
 	}
 	var order wire.Resize
-	if err := v.DecodeJSON(&order); err != nil {
+	if err := decodeMaintenance(v, &order, "cores", "memory", "storage", "gpus"); err != nil {
 		return err
 	}
 	capacity, err := s.Broker.Maintenance().Resize(v.Request().Context(), v.Caller, order)
@@ -85,6 +76,20 @@ func (s *nodeHandlers) Resume(v *web.Context) error {
 		return err
 	}
 	return v.Nothing()
+}
+
+// decodeMaintenance reads an order, and refuses misspellings of its known members.
+func decodeMaintenance(v *web.Context, order any, known ...string) error {
+	var body jsontext.Value
+	if err := v.DecodeJSON(&body); err != nil {
+		return err
+	}
+	if err := v.ReadJSON(body, order); err != nil {
+		return err
+	}
+	var members map[string]jsontext.Value
+	_ = json.Unmarshal(body, &members) // it has just been read as an object
+	return refuseMisspelt(members, known...)
 }
 
 // refuseMisspelt refuses a name that resembles a missing one: without that, an order applies to the whole node, at once and

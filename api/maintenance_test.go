@@ -25,3 +25,14 @@ func TestAMisspeltOrderOfMaintenanceIsNotTakenForTheWholeNode(t *testing.T) {
 		assert.Equal(t, c.status, resp.StatusCode, "%+v", c)
 	}
 }
+
+func TestAMisspeltCapacityIsRefused(t *testing.T) {
+	w := newWorld(t, func(o *Options) { o.Authenticator = names{dev: true} })
+	for body, status := range map[string]int{
+		`{"core": 2, "memory": 16}`: http.StatusBadRequest,
+		`{"cores": 2, "ticket": 7}`: http.StatusOK,
+	} {
+		resp := w.do(call{method: http.MethodPost, path: "/maintenance/capacity", body: body, stranger: true})
+		assert.Equal(t, status, resp.StatusCode, body)
+	}
+}
