@@ -109,6 +109,8 @@ type Session struct {
 	Created  scheduling.Instant `json:"created"`
 	Modified scheduling.Instant `json:"modified"`
 	Expires  scheduling.Instant `json:"expires,omitzero"` // of the offer
+	// Arrived is when the job was first placed at this site; 0 means Created. It does not move with the job.
+	Arrived scheduling.Instant `json:"arrived,omitzero"`
 
 	// Part says that this is part of another session; Array, that others are parts of it.
 	Part Part `json:"part,omitzero"`

@@ -173,7 +173,7 @@ func eligible(s *store.Session, now scheduling.Instant) accounting.Instant {
 	if s.Attempt.Number > 1 {
 		return 0
 	}
-	return accounting.Instant(min(max(s.Created, s.Plan.Earliest), now))
+	return accounting.Instant(min(max(s.Created, s.Arrived, s.Plan.Earliest), now))
 }
 
 // mostNamed is how much of a session's name is recorded, in bytes.

@@ -150,6 +150,7 @@ func underIdentityOf(offer, was *store.Session) *store.Session {
 	s.ID, s.Created, s.Part, s.AcceptKey, s.Asked, s.Accepted = was.ID, was.Created, was.Part, was.AcceptKey, was.Asked, was.Accepted
 	s.Options, s.Checkpoint, s.Custody, s.Predecessors = was.Options, was.Checkpoint, was.Custody, was.Predecessors
 	s.Requeued, s.Revision = was.Requeued, was.Revision
+	s.Arrived = cmp.Or(was.Arrived, offer.Created)
 	s.Failures, s.Tries = was.Failures, was.Failures.Tries
 	return s
 }
