@@ -91,7 +91,9 @@ func hasEnded(s *ivoa.Session) bool {
 
 func (c *Cost) add(s *ivoa.Session, attempts []accounting.HistoryEntry) {
 	hasRun := s.Array == nil && (!s.Started.IsZero() || s.Phase == ivoa.SessionCompleted)
-	if hasRun && len(attempts) == 0 {
+	// Closing a period can archive the first attempts of a job that still runs.
+	hasFirst := slices.ContainsFunc(attempts, func(a accounting.HistoryEntry) bool { return a.Attempt <= 1 })
+	if !hasFirst && (hasRun || len(attempts) > 0) {
 		c.Final = false
 	}
 	for _, a := range attempts {
@@ -138,7 +140,8 @@ func (c *Cost) sentence(job *ivoa.Session) string {
 	case c.Final:
 		return fmt.Sprintf("The job cost %s.", sum)
 	case hasEnded(job):
-		return fmt.Sprintf("The job has cost %s so far, but some charges can't be read at present. Ask again later, or see `starling statement`.", sum)
+		return fmt.Sprintf("The job has cost %s so far, but some charges can't be read at present. Ask again later, or see `starling statement`. "+
+			"The charges of a closed period are listed only in its archive.", sum)
 	}
 	return fmt.Sprintf("The job has cost %s so far. Each run is charged when it ends.", sum)
 }

@@ -54,3 +54,13 @@ func TestTheUsageOfAJobIsThatOfItsCorrection(t *testing.T) {
 	got := Of(Facts{Job: job("a", "", ivoa.SessionCompleted), Attempts: []accounting.HistoryEntry{attempt}})
 	assert.Equal(t, attempt.Corrected.Resources, got.Total.Resources)
 }
+
+func TestACostIsNotFinalWithoutTheArchivedAttempts(t *testing.T) {
+	first, second := paid("a", 1, "EUR"), paid("a", 2, "EUR")
+	first.Attempt, second.Attempt = 1, 2
+	ended := job("a", "", ivoa.SessionCompleted)
+	assert.True(t, Of(Facts{Job: ended, Attempts: []accounting.HistoryEntry{second, first}}).Final)
+	partial := Of(Facts{Job: ended, Attempts: []accounting.HistoryEntry{second}})
+	assert.False(t, partial.Final)
+	assert.Contains(t, partial.Answer, "closed period")
+}
