@@ -31,7 +31,8 @@ node's currency. To allocate another resource, such as energy, use --resource.
 
 The allocation is a hard limit unless you give --soft. Sites refuse jobs that would
 exceed a hard limit. A hard limit can't be lower than the amount already charged plus
-the amount held for unfinished jobs. The limit of a programme or a time allocation group
+the amounts held for unfinished jobs and set aside by sites (see starling budgets).
+The limit of a programme or a time allocation group
 (TAG) applies to all its proposals together (see starling enrol).
 
 An allocation belongs to the site that first granted it. Other nodes forward your change
