@@ -174,6 +174,30 @@ func TestCompletedAfterAWalltimeStopIsCompleted(t *testing.T) {
 	}
 }
 
+// An executor that was down reports late, when the node has ordered the stop.
+func TestAProgramThatFailedBeforeItsLimitHasNotTimedOut(t *testing.T) {
+	for _, early := range []bool{true, false} {
+		inTime(t, func(t *testing.T) {
+			w := newWorld(t)
+			s := w.accepted(alice, request(1))
+			d := w.takeWork()
+			_, err := w.report(d, despatch.ActionStarted, "run")
+			require.NoError(t, err)
+			done := completion(d, despatch.Failed)
+			done.Time = time.Now().Add(time.Second)
+			done.ExitCode, done.Failure = new(3), &despatch.Failure{Code: 3, Message: "bad input"}
+			w.untilStopped(d)
+			want := "bad input"
+			if !early {
+				done.Time, want = time.Now(), "stopped at its time limit"
+			}
+			_, err = w.complete(d, done)
+			require.NoError(t, err)
+			assert.Contains(t, w.lastMessage(s), want)
+		})
+	}
+}
+
 func TestTheExitCodeIsInSessionAndHistory(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -49,6 +49,7 @@ type Attempt struct {
 
 	lastReported scheduling.Instant // the time of its latest update
 	firstHeard   scheduling.Instant // when its first update arrived
+	timeUp       scheduling.Instant // when it was told to stop for its time limit; 0: not since the node started
 
 	proposal *proposal // the latest time limit that its executor was asked about
 

@@ -314,16 +314,26 @@ func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now schedu
 // timedOut reports whether an attempt has failed for its walltime. The node and the executor both
 // watch that, and either may be the first to stop the program.
 func (a *Attempt) timedOut(s *store.Session, c despatch.Completion) bool {
-	return !achieved(c) && (a.stoppedFor(s) == despatch.StopWalltime || c.Failure != nil && c.Failure.Code == despatch.CodeWalltime)
+	return !achieved(c) && (a.stoppedFor(s, c) == despatch.StopWalltime || c.Failure != nil && c.Failure.Code == despatch.CodeWalltime)
 }
 
 // stoppedFor is why the node has stopped an attempt's program; "": it hasn't. A time limit that passes while the results
 // are saved has stopped no program.
-func (a *Attempt) stoppedFor(s *store.Session) string {
-	if a.Stop == nil || a.Stop.Reason == despatch.StopWalltime && s.Attempt.EndedUnstopped {
+func (a *Attempt) stoppedFor(s *store.Session, c despatch.Completion) string {
+	if a.Stop == nil || a.Stop.Reason == despatch.StopWalltime && (s.Attempt.EndedUnstopped || a.exitedInTime(s, c)) {
 		return ""
 	}
 	return a.Stop.Reason
+}
+
+// exitedInTime reports whether a program had exited by itself before its time was up, though its executor says so only
+// afterwards. The reported start and end are by one clock, which may differ from the node's.
+func (a *Attempt) exitedInTime(s *store.Session, c despatch.Completion) bool {
+	if c.ExitCode == nil || s.Attempt.Running == 0 {
+		return false
+	}
+	const margin = scheduling.Second // the start may be reported a moment late
+	return a.endOf(s, c.Time, a.svc.Now()).Add(margin) < min(a.timeUp, s.Attempt.Running.Add(s.Plan.Duration))
 }
 
 // fail ends an execution that has failed, unless its results are sent first.

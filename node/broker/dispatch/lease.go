@@ -212,6 +212,7 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 				s.Attempt.Stop = despatch.StopWalltime
 				store.Fire(s, store.EventStop, now)
 			})
+			a.timeUp = now
 			a.Order(tx, despatch.Stop{Reason: despatch.StopWalltime, Message: "the job has used up its time", Deadline: a.StopBy(s)})
 		}
 	})

@@ -138,7 +138,7 @@ func (a *Attempt) mayTryAgain(s *store.Session, c despatch.Completion) bool {
 		return !achieved(c) && !s.NoRestart
 	}
 	return c.Failure != nil && (c.Failure.Retry || a.wasCutOff(s)) && (c.Outcome == despatch.Failed || c.Outcome == despatch.Abandoned) &&
-		(a.stoppedFor(s) == "" || a.stoppedFor(s) == despatch.StopMachineFailed) &&
+		(a.stoppedFor(s, c) == "" || a.stoppedFor(s, c) == despatch.StopMachineFailed) &&
 		(a.svc.triesLeft(s) || c.ExitCode == nil && leftUntouched(s, c.Failure) && s.Tries < a.svc.Sessions.Attempts)
 }
 
