@@ -58,3 +58,14 @@ func (a *Attempt) removeMirrors() {
 		}
 	}
 }
+
+// removedMirrors returns the paths of the mount points that removeMirrors has removed.
+func (a *Attempt) removedMirrors() (paths []string) {
+	volume, names := a.mirrored()
+	for _, name := range names {
+		if !fileExists(filepath.Join(a.Dir.Work(), volume, name)) {
+			paths = append(paths, path.Join(volume, name))
+		}
+	}
+	return paths
+}

@@ -97,6 +97,8 @@ func (a *Attempt) saveOnce(ctx context.Context, id string) (*despatch.Completion
 		return Failure(executor.CodeResults, false, fmt.Errorf("the results can't be listed: %w", tree.Cause(err))), nil
 	case len(f.lost) > 0:
 		return Failure(executor.CodeResults, false, fmt.Errorf("%d of the results can't be kept, such as %.300q: %s", len(f.lost), f.lost[0].Path, f.lost[0].Reason)), nil
+	case f.unlocked:
+		return Failure(executor.CodeSpace, false, a.overfull(ctx, 0)), nil
 	}
 	return nil, nil
 }

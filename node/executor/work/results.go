@@ -24,6 +24,9 @@ type finder struct {
 	was     map[string]string // former versions, by paths in the tracked directory; nil: there is no baseline
 	deleted []tree.Entry
 	waited  bool // for disk space
+
+	mirrors  []string // mount points at which the program has seen other volumes
+	unlocked bool     // the program had locked a directory, whose files could not be measured
 }
 
 // parent is a directory that is being visited.
@@ -47,6 +50,7 @@ func (a *Attempt) newFinder() *finder {
 
 // findKeptInputs notes the inputs that are results whatever their own times say. Attempt.unchanged depends on it.
 func (f *finder) findKeptInputs() {
+	f.mirrors = f.removedMirrors()
 	f.findMoved()
 	f.findLinked()
 	f.findChangedCopies()
@@ -54,6 +58,7 @@ func (f *finder) findKeptInputs() {
 
 func (a *Attempt) findResults() (*finder, error) {
 	f := a.newFinder()
+	f.unlockWork()
 	a.removeMirrors()
 	if err := a.touchChanged(); err != nil {
 		return f, err
@@ -61,11 +66,33 @@ func (a *Attempt) findResults() (*finder, error) {
 	f.findKeptInputs()
 	a.warnOfUnchangedCopies()
 	a.warnOfHome()
+	f.findMissingVolumes()
 	err := tree.Walk(a.Dir.Work(), tree.Visitor{Enter: f.enter, Leave: f.leave, Failed: f.failed})
 	if errors.Is(err, errTooMany) {
 		err = nil
 	}
 	return f, cmp.Or(err, f.compareWithBaseline())
+}
+
+// unlockWork is letOwner for the work directory itself, which is a process's HOME.
+func (f *finder) unlockWork() {
+	if info, err := os.Stat(f.Dir.Work()); err == nil && info.Mode()&0o500 != 0o500 {
+		f.unlocked = os.Chmod(f.Dir.Work(), info.Mode()|0o500) == nil
+	}
+}
+
+// findMissingVolumes notes the outputs that have left the results. A program can't rename a mount point, but it can
+// rename the directory around one.
+func (f *finder) findMissingVolumes() {
+	for _, m := range f.Mounts {
+		around := filepath.Dir(m.Path)
+		if !f.State.Run || !f.holdsResults(m.Path) || f.holdsResults(around) {
+			continue
+		}
+		if _, err := os.Lstat(filepath.Join(f.Dir.Work(), around)); errors.Is(err, fs.ErrNotExist) {
+			f.lost = append(f.lost, tree.Entry{Path: m.Path, Kind: tree.Omitted, Reason: "the program has moved or removed the directory around it"})
+		}
+	}
 }
 
 func (f *finder) enter(n *tree.Node) error {
@@ -106,6 +133,7 @@ func (f *finder) add(n *tree.Node, unchanged bool) error {
 	case tree.Directory:
 		ours := slices.ContainsFunc(f.Mounts, func(m Mount) bool { return below(m.Path, e.Path) })
 		f.parents = append(f.parents, parent{index: len(f.found), optional: unchanged || ours})
+		f.unlocked = f.unlocked || n.Mode()&0o500 != 0o500
 		letOwner(n, 0o500)
 	case tree.File:
 		letOwner(n, 0o400)
@@ -197,8 +225,32 @@ func (f *finder) portable(link tree.Entry) string {
 	if !filepath.IsAbs(link.Target) {
 		return link.Target
 	}
-	target := filepath.Clean(link.Target)
-	path, known := strings.CutPrefix(target, f.Dir.Work()+"/")
+	target, rest := f.cutAfterLink(link.Target)
+	path, known := f.inWork(target)
+	relative, err := filepath.Rel(filepath.Dir(link.Path), path)
+	if !known || !f.holdsResults(path) || err != nil {
+		return link.Target
+	}
+	return relative + rest
+}
+
+// cutAfterLink splits a path before the first ".." that follows a link. Cleaning that part would name another file.
+func (f *finder) cutAfterLink(target string) (head, rest string) {
+	for i := 1; i < len(target); i++ {
+		if target[i:] != "/.." && !strings.HasPrefix(target[i:], "/../") {
+			continue
+		}
+		if path, known := f.inWork(target[:i]); known && f.Dir.link(path) != "" {
+			return target[:i], target[i:]
+		}
+	}
+	return target, ""
+}
+
+// inWork returns where an absolute path of the program lies in the work directory.
+func (f *finder) inWork(target string) (path string, known bool) {
+	target = filepath.Clean(target)
+	path, known = strings.CutPrefix(target, f.Dir.Work()+"/")
 	if !known {
 		path, known = strings.CutPrefix(target, Home+"/")
 	}
@@ -206,9 +258,10 @@ func (f *finder) portable(link tree.Entry) string {
 		path = target[1:]
 		_, known = f.Mounts.around(path)
 	}
-	relative, err := filepath.Rel(filepath.Dir(link.Path), path)
-	if !known || !f.holdsResults(path) || err != nil {
-		return link.Target
+	for _, mirror := range f.mirrors {
+		if tree.Within(path, mirror) {
+			return strings.TrimPrefix(path, filepath.Dir(mirror)+"/"), known
+		}
 	}
-	return relative
+	return path, known
 }
