@@ -194,16 +194,18 @@ func TestAProposalsMembersSeeAndDisputeWhatItPaid(t *testing.T) {
 	assert.Equal(t, problem.CodeForbidden, code(t, err))
 }
 
-func TestAJobIsChargedByTheTariffOfItsAcceptance(t *testing.T) {
+func TestAJobIsChargedByTheTariffOfItsOffer(t *testing.T) {
 	euros := func(amount string) []accounting.Quantity {
 		return []accounting.Quantity{quantity(t, accounting.Monetary, amount, "EUR")}
 	}
 	w := newWorld(t, func(o *site.Options) { o.Costs = perCoreSecond(t, "0.01", "EUR") })
 	w.accepted(alice, request(1))
-	w.accepted(alice, request(1))
+	offer := w.offer(alice, request(1))
 	w.options.Costs = perCoreSecond(t, "1", "GBP")
 	require.NoError(t, w.Reload(t.Context(), site.Terms{Policy: w.site.Policy(), Costs: w.options.Costs, Capacity: w.site.Capacity(), Scheduling: w.site.Scheduling()}))
 	assert.Equal(t, euros("0.15"), w.correctTo(w.completeNext(), "15"), "after a reload")
+	_, err := w.update(alice, offer, ivoa.SessionAccepted)
+	require.NoError(t, err)
 
 	w.stop()
 	w.start()

@@ -197,8 +197,10 @@ func (f Funds) periods(at accounting.Instant) []accounting.Period {
 // weighSession says what the limits of one period mean for a session.
 func (svc *Service) weighSession(tx *engine.Tx, f Funds, period accounting.Period, s *store.Session) Verdict {
 	at := accounting.Instant(s.Plan.RunStart())
-	s = new(*s)
-	s.Tariff = svc.Costs().Hash() // a new hold is at the present prices, as it is at the present exchange rate
+	if !s.In(store.StageOffered) { // a later hold is at the present prices, as it is at the present exchange rate
+		s = new(*s)
+		s.Tariff = svc.Costs().Hash()
+	}
 	terms := svc.termsFor(f, period, at, svc.currencyOf(s))
 	v := svc.weighPeriod(tx, f, period, Unspent(s, svc.payable(tx, s, terms)), at)
 	v.Tariff, v.Terms, v.Overdrawn = s.Tariff, terms, cmp.Or(v.Overdrawn, svc.uncounted(f, period, s, v.Estimate))

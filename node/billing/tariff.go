@@ -13,7 +13,7 @@ import (
 	"starling/node/store"
 )
 
-// KeepTariff stores the present tariff for a job that is being accepted. The record won't do, since a node that is cut
+// KeepTariff stores the present tariff for an offer or a new hold. The record won't do, since a node that is cut
 // off accepts jobs too.
 func (svc *Service) KeepTariff(tx *engine.Tx) {
 	models, has := svc.Costs().(*costs.Models)
@@ -30,7 +30,7 @@ func (svc *Service) KeepTariff(tx *engine.Tx) {
 	tx.Store(func(disk *store.Tx) error { return disk.PutTariff(models.Hash(), source) })
 }
 
-// tariffOf returns the tariff under which a job was accepted, or else the present one.
+// tariffOf returns the tariff under which a job was offered, or else the present one.
 func (svc *Service) tariffOf(s *store.Session) accounting.CostModel {
 	present := svc.Costs()
 	if s.Tariff == "" || s.Tariff == present.Hash() {

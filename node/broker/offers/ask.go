@@ -64,6 +64,7 @@ func (svc *Service) propose(tx *engine.Tx, caller identity.Caller, q *Inquiry) (
 		ID: q.set, User: caller.User, Created: now, Request: q.encoded, For: q.Asked, Automatic: q.automatic(), Estimate: q.Estimate,
 		Expires: now.Add(scheduling.SpanOf(svc.Offers.HoldTime)), Messages: slices.Clone(q.Remarks),
 	}
+	svc.billing.KeepTariff(tx)
 	own := svc.prospects(tx, caller, q, set)
 	q.brokerProspects(tx, set, &own)
 	sessions = q.choose(tx, set, own)
@@ -146,7 +147,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 		ID: q.svc.Mint.New(set.Created), OfferSet: set.ID, Owners: q.Owners, Name: q.Name, Part: q.Part,
 		Kind: q.Kind, Schemes: q.Schemes, Stages: q.LastStaged(), Staging: q.Staging, Actions: request.OwnActions(q.Request.Executable), Steps: request.Steps(q.Request.Executable),
 		Groups: q.Groups, Asked: q.asker.Trace, Created: set.Created, Modified: set.Created, Expires: set.Expires,
-		Costs: q.svc.amounts(p.Quote.Costs), Metrics: q.svc.amounts(p.Quote.Metrics),
+		Costs: q.svc.amounts(p.Quote.Costs), Metrics: q.svc.amounts(p.Quote.Metrics), Tariff: q.svc.Costs().Hash(),
 		Plan: store.Plan{
 			Resources: p.Resources,
 			Machines:  q.Demand.Machines,

@@ -243,7 +243,6 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	}
 	svc.billing.KeepAllowances(tx, paid.spent...)
 	svc.offers.Notify(tx, offers.Traced(did.Caller, svc.offers.Siblings(set, s.ID))...)
-	svc.billing.KeepTariff(tx)
 	tx.Record(svc.billing.PlaceHold(accepted, paid.verdict.Estimate, paid.draws, f, now), svc.audit.Allowed(did))
 	brought.peerTokens.Save(tx)
 	if brought.sealed != nil {
