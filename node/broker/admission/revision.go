@@ -49,7 +49,7 @@ func deductSpent(request *ivoa.ExecutionRequest, spent []store.Amount) {
 // sample returns the request of a deferred job, or of a run of an array, without the data that don't exist yet.
 func (svc *Service) sample(ctx context.Context, owner identity.Caller, s *store.Session, request *ivoa.ExecutionRequest) (*ivoa.ExecutionRequest, error) {
 	if s.Array != nil {
-		asked.Resize(request, s.Revision.Change)
+		svc.updateArrayRequest(s, request)
 		return svc.trial(ctx, owner, request, draft{session: s, unfinished: s.Array.After})
 	}
 	svc.dropUnwritten(ctx, owner, request, s.Deferred.After)
