@@ -2,14 +2,48 @@ package simulation
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"starling/node/executor"
 )
 
 func TestAJobThatStartedOnTimeIsRequeuedAfterItsLatestStart(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		id := f.a.submit(alice, "--start now+10s --requeue --for 3m -- sim solve 1h saves resumes")
 		assert.Contains(t, f.a.try(alice, "wait %s", id).text(), "COMPLETED")
+	})
+}
+
+func TestAJobThatStartedOnTimeContinuesAfterAStop(t *testing.T) {
+	for name, stop := range map[string]func(*federation){
+		"urgent job": func(f *federation) {
+			f.a.submit(operator, "--priority urgent --cores 2 -- sim urgent 1s")
+		},
+		"drain": func(f *federation) {
+			f.a.do(operator, "drain --stop --to 2m")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 1, func(t *testing.T, f *federation) {
+				f.a.useOnlyWrapped(func(m *machine) executor.Backend { return m })
+				id := f.a.submit(alice, "--start now+10s --priority low --cores 2 --for 10m -- sim solve 1h resumes")
+				time.Sleep(3 * time.Minute)
+				stop(f)
+				assert.Contains(t, f.a.try(alice, "wait %s", id).text(), "COMPLETED")
+			})
+		})
+	}
+}
+
+func TestAnArrayCanBeChangedAfterItsStartTime(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id := f.a.submit(alice, "--start now+10s --array 1-2%%1 -- sim scan 3m")
+		time.Sleep(2 * time.Minute)
+		f.a.do(alice, "change %s --memory 3", id)
+		f.a.do(alice, "wait %s", id)
+		assert.Contains(t, oneLine(f.a.do(alice, "jobs %s_2", id)), "memory 3 GiB")
 	})
 }
 

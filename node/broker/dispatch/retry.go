@@ -218,6 +218,9 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 	}
 	s = tx.Change(s, func(s *store.Session) {
 		s.NotBefore = now.Add(veto)
+		if preempted && outlivesLatestStart(s) {
+			s.Plan.NotAfter = 0
+		}
 		if preempted {
 			s.Tries--
 			store.AddAttempt(s, s.Attempt.Running) // with no time, as it isn't charged
