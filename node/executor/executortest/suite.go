@@ -162,7 +162,8 @@ func (w *world) start(t testing.TB) {
 		Logger:       slog.New(slog.DiscardHandler),
 		Timing: executor.Timing{
 			Short: 20 * time.Millisecond, Hold: 40 * time.Millisecond, Spacing: 5 * time.Millisecond,
-			MinBackoff: 5 * time.Millisecond, MaxBackoff: 50 * time.Millisecond, Farewell: 50 * time.Millisecond,
+			MinBackoff: 5 * time.Millisecond, MaxBackoff: 50 * time.Millisecond,
+			Farewell: patience, // a test ends when the node has the completion, but only the node's answer settles the attempt
 		},
 	})
 	require.NoError(t, err)
