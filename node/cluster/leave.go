@@ -77,7 +77,11 @@ func (c *Cluster) Expel(ctx context.Context, node string) error {
 		return err
 	}
 	c.slog.Info("a node was taken out of the federation", "node", node)
-	return c.gossip.Load().Forget(node)
+	err := c.gossip.Load().Forget(node)
+	if i >= 0 && members[i].State == Revoked {
+		return nil // a revoked node may go on gossiping until the gossip key is replaced
+	}
+	return err
 }
 
 // isOnRecord reports whether the record still counts on a node, which gossip may have forgotten.

@@ -83,7 +83,7 @@ func TestPromise17ARevocationTakesTwoSitesAndCanBeUndone(t *testing.T) {
 func TestPromise8ARevokedNodeIsOutEverywhereUntilItHasAnotherCertificate(t *testing.T) {
 	t.Parallel()
 	ca := certificatetest.New(t)
-	sites := certifiedSites(t, ca, "a", "b", "c", "d")
+	sites := certifiedSites(t, ca, "a", "b", "c", "d", "e") // a majority remains without b and d
 	a, b, c, d := sites[0], sites[1], sites[2], sites[3]
 	a.write(1)
 	b.eventually("the record", func() bool { return b.has(1) })
@@ -142,6 +142,22 @@ func TestPromise8ARevokedNodeIsOutEverywhereUntilItHasAnotherCertificate(t *test
 	for _, s := range []*site{a, c, d} {
 		s.eventually("b to be back", func() bool { return s.member("b").State == Alive && s.member("b").Role != gone })
 	}
+}
+
+// Revoke advises this removal if the log had no leader at the time.
+func TestARevokedNodeThatStillGossipsCanBeRemoved(t *testing.T) {
+	t.Parallel()
+	sites := certifiedSites(t, certificatetest.New(t), "a", "b", "c")
+	a, b, c := sites[0], sites[1], sites[2]
+	stolen := accounting.Certificate{Node: "b", Fingerprint: accounting.Fingerprint(b.cluster.credentials.Fingerprint())}
+	require.NoError(t, a.approve(accounting.Motion{Revoke: &stolen}))
+	require.NoError(t, c.approve(accounting.Motion{Revoke: &stolen}))
+	for _, s := range []*site{a, c} {
+		s.eventually("b to be shown as revoked", func() bool { return s.member("b").State == Revoked })
+	}
+
+	require.NoError(t, a.cluster.Expel(t.Context(), "b"))
+	a.eventually("b to be out of the log", func() bool { return len(a.cluster.Log().Servers()) == 2 })
 }
 
 // A node that can't reach the record refuses the certificate all the same.
