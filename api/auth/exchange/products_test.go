@@ -213,7 +213,7 @@ func (u userInfoStatus) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestAnOutageOfUserInfoIsNotTakenForNoGroups(t *testing.T) {
 	p := newProduct(t, issuer.IAM)
 	token := p.exchange(nodeA, p.login(), exchange.Want{Audience: nodeB})
-	for status, isOutage := range map[int]bool{401: false, 403: false, 429: true, 503: true} {
+	for status, isOutage := range map[int]bool{302: true, 400: false, 401: false, 403: false, 404: true, 408: true, 429: true, 503: true} {
 		provider, err := oidc.Open(oidc.Options{Issuer: p.url, Client: &http.Client{Transport: userInfoStatus{p.http.Transport, status}}})
 		require.NoError(t, err)
 		defer provider.Close()
