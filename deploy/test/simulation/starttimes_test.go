@@ -87,3 +87,14 @@ func TestTheRerunOfARunThatWasCancelledBeforeItsTurnHasTheChangesOfItsArray(t *t
 		assert.Contains(t, oneLine(f.a.do(alice, "jobs %s", again)), "memory 3 GiB")
 	})
 }
+
+func TestDelayedRunsDoNotMissTheStartTimeOfTheirArray(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id := f.a.submit(alice, "--start now+10s --array 1-2 -- sim scan 1s")
+		f.settle()
+		f.a.do(alice, "hold %s_2", id)
+		time.Sleep(10 * time.Minute)
+		f.a.try(alice, "release %s_2", id)
+		assert.Contains(t, f.a.try(alice, "wait %s", id).text(), "COMPLETED")
+	})
+}

@@ -35,19 +35,9 @@ func (svc *Service) PrepareRun(ctx context.Context, array *store.Session, reques
 // updateArrayRequest applies an array's changes to its request, and drops a start time that was only for its first runs.
 func (svc *Service) updateArrayRequest(array *store.Session, request *ivoa.ExecutionRequest) {
 	asked.Resize(request, array.Revision.Change)
-	if array.Array.Made > 0 && startsAtInstant(request) {
+	if array.Array.Made > 0 && asked.StartsAtInstant(request) {
 		asked.DropPastStart(request, svc.Now().Time())
 	}
-}
-
-// startsAtInstant reports whether a request says when its array begins. Clients send a time as an interval of one minute.
-// A longer interval bounds the start of every run.
-func startsAtInstant(request *ivoa.ExecutionRequest) bool {
-	if request.Schedule == nil || request.Schedule.Requested == nil {
-		return false
-	}
-	window, err := ivoa.ParseInterval(request.Schedule.Requested.Start)
-	return err != nil || window.End.Sub(window.Start).Minutes() <= 1
 }
 
 // RunOf turns the request for an array into that for one of its runs.

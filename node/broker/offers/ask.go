@@ -165,6 +165,9 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 	s.Expires = min(s.Expires, max(s.Plan.Latest, s.Plan.Start))
 	window := q.window(p.Available.Start)
 	s.Plan.Earliest, s.Plan.NotAfter = booking.StartBounds(window, q.Demand.Preparing)
+	if q.Part.Name != "" && q.Times.Kind == "" && request.StartsAtInstant(q.Request) {
+		s.Plan.NotAfter = 0 // the time is its array's, so a run that is delayed still follows
+	}
 	if q.Bringing > 0 {
 		s.NotBefore = set.Created.Add(q.Bringing)
 	}

@@ -99,6 +99,16 @@ func workingStorage(req *ivoa.ExecutionRequest) []*ivoa.SimpleStorageResource {
 	return []*ivoa.SimpleStorageResource{s}
 }
 
+// StartsAtInstant reports whether a request says when its array begins. Clients send a time as an interval of one minute.
+// A longer interval bounds the start of every run.
+func StartsAtInstant(request *ivoa.ExecutionRequest) bool {
+	if request.Schedule == nil || request.Schedule.Requested == nil {
+		return false
+	}
+	window, err := ivoa.ParseInterval(request.Schedule.Requested.Start)
+	return err != nil || window.End.Sub(window.Start).Minutes() <= 1
+}
+
 // DropPastStart lets a request start now if its time to start is over.
 func DropPastStart(req *ivoa.ExecutionRequest, now time.Time) {
 	if req.Schedule == nil || req.Schedule.Requested == nil {
