@@ -207,6 +207,20 @@ user:alice exceeds its limit in 2026B (-0.6 EUR left), because of these jobs, th
 `)
 }
 
+func TestACorrectionFailsIfAnotherWasMadeMeanwhile(t *testing.T) {
+	path := "/history/" + firstID
+	for meanwhile, status := range map[string]int{"correction": 1, "refund": 0} {
+		n := newLedgerNode(t, map[string]string{
+			"GET " + path:                   "{" + entryJSON + "}",
+			"POST " + path + "/corrections": "{" + entryJSON + `, "adjustments": [{"kind": "` + meanwhile + `"}, {"kind": "correction"}]}`,
+		})
+		got := starling(t, n.URL, "correct", firstID, "dark-time=1s", "--reason", "x")
+		assert.Equal(t, status, got.status, got.err)
+		assert.Equal(t, status == 1, strings.Contains(got.err, "another correction"), got.err)
+		assert.Contains(t, got.out, "corrected")
+	}
+}
+
 func TestOrdersBuildOnACorrectionThatTheNodesCopyLacks(t *testing.T) {
 	path, stale := "/history/"+firstID, "{"+entryJSON+"}"
 	n := newLedgerNode(t, map[string]string{

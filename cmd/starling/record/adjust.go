@@ -45,7 +45,8 @@ that the executor originally reported stays on record.`,
 			if err != nil {
 				return err
 			}
-			used, err := amended(upToDate(a, cmd.Context(), c, entry), args[1:])
+			entry = upToDate(a, cmd.Context(), c, entry)
+			used, err := amended(entry, args[1:])
 			if err != nil {
 				return err
 			}
@@ -57,12 +58,31 @@ that the executor originally reported stays on record.`,
 			if err != nil {
 				return err
 			}
-			return printAdjusted(a, answer)
+			return cmp.Or(printAdjusted(a, answer), checkSoleCorrection(entry, answer))
 		},
 	}
 	orderFlags(a, cmd, &reason, &key)
 	cmd.Flags().StringVar(&tariff, "tariff", "", "price the usage by this tariff, if the attempt's original tariff is not on record")
 	return cmd
+}
+
+// checkSoleCorrection fails if two corrections were built on the same entry. Each states the whole usage, so the later
+// one has undone the earlier one.
+func checkSoleCorrection(before *accounting.HistoryEntry, after *client.Adjusted) error {
+	if after.Duplicate || countCorrections(&after.HistoryEntry) <= countCorrections(before)+1 {
+		return nil
+	}
+	return fmt.Errorf("another correction was recorded at the same time as yours, and only the later one counts; "+
+		"check starling history %s, and correct the attempt again", display.Clean(string(after.HistoryRef)))
+}
+
+func countCorrections(entry *accounting.HistoryEntry) (count int) {
+	for _, adjustment := range entry.Adjustments {
+		if adjustment.Kind == accounting.EntryCorrection {
+			count++
+		}
+	}
+	return count
 }
 
 // amended is what an attempt used by the newest word on it, with what is said
