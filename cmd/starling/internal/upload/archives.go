@@ -75,11 +75,12 @@ func (t *Tree) parcel(entries []tree.Entry, name, label string) Parcel {
 		if err != nil {
 			return nil, err
 		}
-		archive, err := tree.NewArchive(t.withCurrentSizes(entries), func(e tree.Entry) (io.ReadSeekCloser, error) { return t.open(root, e) })
+		current := t.withCurrentSizes(entries)
+		archive, err := tree.NewArchive(current, func(e tree.Entry) (io.ReadSeekCloser, error) { return t.open(root, e) })
 		if err != nil {
 			return nil, errors.Join(err, root.Close())
 		}
-		return openArchive{archive, root}, nil
+		return openArchive{archive, root, func() bool { return room(t.withCurrentSizes(current)) > room(current) }}, nil
 	}}
 }
 
@@ -102,6 +103,8 @@ func (t *Tree) withCurrentSizes(listed []tree.Entry) []tree.Entry {
 type openArchive struct {
 	*tree.Archive
 	root *tree.Root
+	// hasGrown reports whether a file is now longer than its copy in the archive.
+	hasGrown func() bool
 }
 
 func (a openArchive) Close() error { return errors.Join(a.Archive.Close(), a.root.Close()) }

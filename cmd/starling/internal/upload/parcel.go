@@ -142,22 +142,39 @@ func withoutName(location string) string {
 	return prefix + sent.SHA256
 }
 
+// read opens a parcel, and returns its content with the size and the checksum.
+func (s *Sender) read(ctx context.Context, p Parcel, line *display.Progress) (content io.ReadSeekCloser, size int64, sum string, err error) {
+	content, err = p.Open()
+	if err != nil {
+		return nil, 0, "", fmt.Errorf("read %s: %w", p.Label, err)
+	}
+	size, err = content.Seek(0, io.SeekEnd)
+	if err == nil && size > s.room.LargestBytes {
+		_ = content.Close()
+		return nil, 0, "", TooLarge(p.Label, size, s.room.LargestBytes)
+	}
+	sum, err = checksum(ctx, content, size, progress(line, "reading "+p.Label, size))
+	if err != nil {
+		_ = content.Close()
+		return nil, 0, "", fmt.Errorf("read %s: %w", p.Label, err)
+	}
+	return content, size, sum, nil
+}
+
 // send sends one parcel, and shows its progress on a line.
 func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel, line *display.Progress, contents *singleflight.Group) (location string, err error) {
-	content, err := p.Open()
+	defer line.Clear()
+	content, size, sum, err := s.read(ctx, p, line)
+	archive, isArchive := content.(openArchive)
+	if isArchive && archive.hasGrown() {
+		// A file that was saved meanwhile may be cut off. There is only one more try, since a log never stops growing.
+		_ = content.Close()
+		content, size, sum, err = s.read(ctx, p, line)
+	}
 	if err != nil {
-		return "", fmt.Errorf("read %s: %w", p.Label, err)
+		return "", err
 	}
 	defer content.Close()
-	size, err := content.Seek(0, io.SeekEnd)
-	if err == nil && size > s.room.LargestBytes {
-		return "", TooLarge(p.Label, size, s.room.LargestBytes)
-	}
-	defer line.Clear()
-	sum, err := checksum(ctx, content, size, progress(line, "reading "+p.Label, size))
-	if err != nil {
-		return "", fmt.Errorf("read %s: %w", p.Label, err)
-	}
 	if _, err, _ = contents.Do(sum, func() (any, error) { // many files may have the same content
 		if there, err := c.HasUpload(ctx, sum); err != nil || there {
 			return nil, err

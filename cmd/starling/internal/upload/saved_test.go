@@ -2,13 +2,18 @@ package upload
 
 import (
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"starling/api/client"
 )
 
 func TestAFileThatIsSavedBeforeItsTurnIsSentWhole(t *testing.T) {
@@ -25,4 +30,40 @@ func TestAFileThatIsSavedBeforeItsTurnIsSentWhole(t *testing.T) {
 	content, err := io.ReadAll(archive)
 	require.NoError(t, err)
 	assert.Contains(t, strings.ReplaceAll(string(content), "\x00", ""), "gain=1250\n")
+}
+
+func TestAFileThatIsSavedWhileItsArchiveIsReadIsSentWhole(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { // it has every upload
+		w.Header().Set("Content-Type", "application/json")
+		_, _ = io.WriteString(w, `{"largestBytes": 100000}`)
+	}))
+	defer node.Close()
+	file := filepath.Join(t.TempDir(), "parset")
+	require.NoError(t, os.WriteFile(file, []byte("gain=1\n"), 0o600))
+	listed, err := Directory(filepath.Dir(file))
+	require.NoError(t, err)
+	parcel := listed.Parcels("", ".")[0]
+	sendWhileSaving := func(text func() string) string {
+		edited := parcel
+		edited.Open = func() (io.ReadSeekCloser, error) {
+			archive, err := parcel.Open()
+			assert.NoError(t, os.WriteFile(file, []byte(text()), 0o600))
+			return archive, err
+		}
+		sender := Sender{Connect: func() (*client.Client, error) { return client.New(node.URL, time.Minute) }}
+		locations, err := sender.Send(t.Context(), []Parcel{edited})
+		require.NoError(t, err)
+		return locations[0]
+	}
+
+	location := sendWhileSaving(func() string { return "gain=1250\n" })
+	whole, err := parcel.SHA256(t.Context())
+	require.NoError(t, err)
+	assert.Contains(t, location, whole)
+
+	log := "gain=1250\n"
+	assert.NotEmpty(t, sendWhileSaving(func() string {
+		log += "one more line\n"
+		return log
+	}), "a file that keeps growing is sent too")
 }
