@@ -1,5 +1,6 @@
 # What follows is the same for all sessions. Script sets the variables and arguments before it,
-# and defines volumes.
+# and defines volumes. Variables that are set before the program starts begin with an underscore,
+# since they would replace the image's variables of the same name.
 
 # show NAME has a volume at its path, where the image lets its user make that. Otherwise programs
 # find all volumes below the work directory.
@@ -7,14 +8,14 @@ show() {
 	if [ ! -L "$1" ]; then
 		rmdir "$1"
 		mkdir -p "${1%/*}/"
-		ln -s "$there/work$1" "$1"
+		ln -s "$_there/work$1" "$1"
 	fi 2>/dev/null
-	[ "$1" -ef "$there/work$1" ] || root=$there/work
+	[ "$1" -ef "$_there/work$1" ] || _root=$_there/work
 }
 
 # allowed SECONDS succeeds if the program may run for longer. While the storage fails, it may.
 allowed() {
-	! read -r _limit <"$job/time" || [ "$1" -lt "$_limit" ]
+	! read -r _limit <"$_job/time" || [ "$1" -lt "$_limit" ]
 } 2>/dev/null
 
 # ration ends the program when its time is over, which may be changed. That is for when the node
@@ -23,30 +24,30 @@ ration() {
 	trap '' TERM
 	spent=0
 	while allowed "$spent"; do
-		sleep "$pace"
-		spent=$((spent + pace))
+		sleep "$_pace"
+		spent=$((spent + _pace))
 	done
 	kill -ALRM $$
-	sleep $((grace + 1))
-	kill -KILL "$all"
+	sleep $((_grace + 1))
+	kill -KILL "$_all"
 }
 
 # pass sends SIGTERM to all processes together, once. They are frozen meanwhile, so that no script
 # sees its command end first. What was just started is still a shell, and may miss the signal.
 pass() {
-	[ -n "$child" ] && [ -z "$passed" ] || return 0
-	passed=1
+	[ -n "$_child" ] && [ -z "$_passed" ] || return 0
+	_passed=1
 	sleep 1
-	kill -STOP "$all"
-	kill -TERM "$all"
-	kill -CONT "$all"
+	kill -STOP "$_all"
+	kill -TERM "$_all"
+	kill -CONT "$_all"
 } 2>/dev/null
 
 # saving succeeds while a process of the program is left. Orphans become children of this shell.
 saving() {
 	read -r children <"/proc/$$/task/$$/children"
 	for pid in $children; do
-		case $pid in "$rationing" | "$_out" | "$_err") ;; *) return 0 ;; esac
+		case $pid in "$_rationing" | "$_out" | "$_err") ;; *) return 0 ;; esac
 	done
 	return 1
 } 2>/dev/null
@@ -60,8 +61,8 @@ relay() {
 		(trap '' HUP TERM USR1 USR2; exec cat <"$_pipes/err" >&2) &
 		_err=$!
 		# A signal interrupts these calls, which wait for the readers.
-		until command exec 3>"$_pipes/out"; do [ -n "$asked" ] || exit 125; done 2>/dev/null
-		until command exec 4>"$_pipes/err"; do [ -n "$asked" ] || exit 125; done 2>/dev/null
+		until command exec 3>"$_pipes/out"; do [ -n "$_asked" ] || exit 125; done 2>/dev/null
+		until command exec 4>"$_pipes/err"; do [ -n "$_asked" ] || exit 125; done 2>/dev/null
 		rm -r "$_pipes"
 	else
 		exec 3>&1 4>&2
@@ -81,62 +82,62 @@ drain() {
 	wait "$_err" && [ "$last" = 0 ]
 } 2>/dev/null
 
-code=126 _out='' _err='' child='' rationing='' all='' passed='' asked='' stopped='' expired=''
-trap 'asked=1 stopped=1; [ -z "$child" ] || { echo stopped >"$job/ended"; pass; }' TERM
-trap 'asked=1 expired=1; pass' ALRM
+_code=126 _out='' _err='' _child='' _rationing='' _all='' _passed='' _asked='' _stopped='' _expired=''
+trap '_asked=1 _stopped=1; [ -z "$_child" ] || { echo stopped >"$_job/ended"; pass; }' TERM
+trap '_asked=1 _expired=1; pass' ALRM
 
 # The platform tells nobody whether a lost request was heard, and may have been asked twice.
-if ! mkdir "$job/taken/by"; then
-	[ -d "$job/taken/by" ] && exit 0
+if ! mkdir "$_job/taken/by"; then
+	[ -d "$_job/taken/by" ] && exit 0
 	exit 125
 fi
 umask 022
-exec >>"$there/stdout" 2>>"$there/stderr" </dev/null || exit 125
-root=
+exec >>"$_there/stdout" 2>>"$_there/stderr" </dev/null || exit 125
+_root=
 volumes
-[ -z "$STARLING_INPUT" ] || export STARLING_INPUT="$root/input"
-[ -z "$STARLING_OUTPUT" ] || export STARLING_OUTPUT="$root/output"
-[ -z "$mounted" ] || start=$root$start
+[ -z "$STARLING_INPUT" ] || export STARLING_INPUT="$_root/input"
+[ -z "$STARLING_OUTPUT" ] || export STARLING_OUTPUT="$_root/output"
+[ -z "$_mounted" ] || _start=$_root$_start
 
 relay
-echo begun >"$job/begun"
+echo begun >"$_job/begun"
 if ! allowed 0; then # it was cancelled while it waited
-	expired=1
-elif cd "$start"; then
-	"$@" <"$input" >&3 2>&4 3>&- 4>&- &
+	_expired=1
+elif cd "$_start"; then
+	"$@" <"$_input" >&3 2>&4 3>&- 4>&- &
 	exec 3>&- 4>&-
 	# Only for the first process of a container does -1 mean no more than the job's processes.
-	if [ $$ = 1 ]; then all=-1; else all=$!; fi
-	child=$!
-	[ -z "$asked" ] || pass
+	if [ $$ = 1 ]; then _all=-1; else _all=$!; fi
+	_child=$!
+	[ -z "$_asked" ] || pass
 	ration &
-	rationing=$!
-	wait "$child"
-	code=$?
-	while [ -n "$asked" ]; do # it was interrupted
-		asked=
-		wait "$child"
+	_rationing=$!
+	wait "$_child"
+	_code=$?
+	while [ -n "$_asked" ]; do # it was interrupted
+		_asked=
+		wait "$_child"
 		last=$?
-		[ "$last" = 127 ] || code=$last # or it had ended
+		[ "$last" = 127 ] || _code=$last # or it had ended
 	done
-	while [ -n "$passed" ] && saving; do sleep 1; done
+	while [ -n "$_passed" ] && saving; do sleep 1; done
 fi
 trap '' TERM ALRM # a signal from now on hasn't cut the program short
-[ -z "$rationing" ] || { kill -KILL "$rationing" && wait "$rationing"; } 2>/dev/null # or it could kill what follows
-if [ -n "$_out" ] && ! drain && [ "$code" = 0 ]; then
+[ -z "$_rationing" ] || { kill -KILL "$_rationing" && wait "$_rationing"; } 2>/dev/null # or it could kill what follows
+if [ -n "$_out" ] && ! drain && [ "$_code" = 0 ]; then
 	echo "starling: the program's output is incomplete" >&2
-	code=1
+	_code=1
 fi
 
 # The node may be another user here, and has to read what this one has made, and to remove it.
 me=$(id -u)
-if [ "$me" = "$owner" ]; then
+if [ "$me" = "$_owner" ]; then
 	:
 elif command -v find; then
-	find "$there/work" -user "$me" -type d -exec chmod a+rwx {} +
-	find "$there/work" -user "$me" -type f ! -perm -0004 -exec chmod a+r {} +
+	find "$_there/work" -user "$me" -type d -exec chmod a+rwx {} +
+	find "$_there/work" -user "$me" -type f ! -perm -0004 -exec chmod a+r {} +
 else
-	chmod -R a+rwX "$there/work"
+	chmod -R a+rwX "$_there/work"
 fi >/dev/null 2>&1
 {
 	times
@@ -145,8 +146,8 @@ fi >/dev/null 2>&1
 			[ "$what" != oom_kill ] || echo "killed $count"
 		done <"$events"
 	done
-	[ -z "$stopped" ] || echo stopped
-	[ -z "$expired" ] || echo expired
-	echo "exit $code"
-} >"$job/ended"
-exit "$code"
+	[ -z "$_stopped" ] || echo stopped
+	[ -z "$_expired" ] || echo expired
+	echo "exit $_code"
+} >"$_job/ended"
+exit "$_code"

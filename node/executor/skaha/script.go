@@ -33,14 +33,14 @@ var placed = []string{"STARLING_INPUT", "STARLING_OUTPUT"}
 func (s script) String() string {
 	var b strings.Builder
 	set := func(name, value string) { fmt.Fprintf(&b, "%s=%s\n", name, quote(value)) }
-	set("there", s.there)
-	set("job", s.job)
-	set("owner", fmt.Sprint(s.owner))
-	set("grace", fmt.Sprint(s.grace))
-	set("pace", fmt.Sprint(s.pace))
-	set("input", cmp.Or(s.input, "/dev/null"))
-	set("start", cmp.Or(s.start, s.there+"/work"))
-	set("mounted", map[bool]string{true: "yes"}[s.mounted])
+	set("_there", s.there)
+	set("_job", s.job)
+	set("_owner", fmt.Sprint(s.owner))
+	set("_grace", fmt.Sprint(s.grace))
+	set("_pace", fmt.Sprint(s.pace))
+	set("_input", cmp.Or(s.input, "/dev/null"))
+	set("_start", cmp.Or(s.start, s.there+"/work"))
+	set("_mounted", map[bool]string{true: "yes"}[s.mounted])
 	b.WriteString("volumes() {\n\t:\n")
 	for _, v := range s.volumes {
 		fmt.Fprintf(&b, "\tshow %s\n", quote(v))

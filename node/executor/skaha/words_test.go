@@ -60,6 +60,23 @@ func TestWordsReachTheProgramAsTheyAre(t *testing.T) {
 	}
 }
 
+func TestTheVariablesOfAnImageReachTheProgram(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	require.NoError(t, os.MkdirAll(filepath.Join(dir, "job/taken"), 0o777))
+	text := script{there: dir, job: dir + "/job", start: dir, owner: os.Getuid(), pace: 1, command: []string{"env"}}.String()
+	var variables []string
+	for _, name := range strings.Fields("root job input start owner code all") {
+		variables = append(variables, name+"=image")
+	}
+	shell := exec.Command("sh", "-c", text)
+	shell.Env = append([]string{"PATH=" + os.Getenv("PATH")}, variables...)
+	require.NoError(t, shell.Run())
+	printed, err := os.ReadFile(filepath.Join(dir, work.StdoutFile))
+	require.NoError(t, err)
+	assert.Subset(t, strings.Fields(string(printed)), variables)
+}
+
 // None of a user's words change the Job that the platform makes of a request.
 func FuzzRequests(f *testing.F) {
 	s, err := New(Options{Place: Place{URL: "https://canfar.example.org"}, Directory: "/x", Seen: seen})
