@@ -38,11 +38,12 @@ func (l Layer) setText(k *Key, text, source string, bad *Problems) {
 			if part = strings.TrimSpace(part); part == "" {
 				continue
 			}
-			if _, err := ParseScalar(part, k.Kind.Elem(), k.Bounds); err != nil {
+			value, err := ParseScalar(part, k.Kind.Elem(), k.Bounds)
+			if err != nil {
 				bad.Add(source, k.Path, "%s", err)
 				return
 			}
-			list = append(list, part)
+			list = append(list, value.String())
 		}
 		l[k.Path] = Setting{list, source}
 		return
