@@ -23,9 +23,18 @@ var (
 	timeOfDay    = regexp.MustCompile(`^([01][0-9]|2[0-4]):[0-5][0-9]$`)
 )
 
-// times reports texts with which an expression compares the time of day in vain.
 func (k checker) times(key, expression string) {
-	for _, found := range comparedTime.FindAllStringSubmatch(expression, -1) {
-		k.want(timeOfDay.MatchString(found[1]), key, "timeOfDay is never %q: write hours and minutes with two digits each, as 08:00", found[1])
+	for _, mistake := range mistypedTimes(expression) {
+		k.want(false, key, "%s", mistake)
 	}
+}
+
+// mistypedTimes describes the texts with which an expression compares the time of day in vain.
+func mistypedTimes(expression string) (mistakes []string) {
+	for _, found := range comparedTime.FindAllStringSubmatch(expression, -1) {
+		if !timeOfDay.MatchString(found[1]) {
+			mistakes = append(mistakes, fmt.Sprintf("timeOfDay is never %q: write hours and minutes with two digits each, as 08:00", found[1]))
+		}
+	}
+	return mistakes
 }

@@ -18,6 +18,11 @@ func (c *Config) Warnings() (all []string) {
 			}
 		}
 	}
+	for i, d := range c.Tariff.Discounts {
+		for _, mistake := range mistypedTimes(d.Amount) {
+			all = append(all, fmt.Sprintf("tariff.discounts[%d].amount: %s", i, mistake))
+		}
+	}
 	data, _ := filepath.Abs(c.Data)
 	for i, s := range c.Stores {
 		if s.Contains(data) {

@@ -44,3 +44,11 @@ func TestAStoreThatContainsTheDataDirectoryIsWarnedOf(t *testing.T) {
 		assert.Contains(t, warnings[0], "stores[1] (all) contains the data directory /data/starling")
 	}
 }
+
+func TestAMistypedTimeInADiscountIsWarnedOf(t *testing.T) {
+	var c Config
+	c.Tariff.Discounts = []Discount{{Amount: `timeOfDay < "6:00" || timeOfDay > "22:00" ? charge : 0.0`}}
+	if warnings := c.Warnings(); assert.Len(t, warnings, 1) {
+		assert.Contains(t, warnings[0], `tariff.discounts[0].amount: timeOfDay is never "6:00"`)
+	}
+}
