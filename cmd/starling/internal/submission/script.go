@@ -87,7 +87,17 @@ func (q *Request) script(a *cli.App, cmd *cobra.Command, command []string) ([]st
 		command = command[1:]
 	}
 	q.file = ""
-	return slices.Concat(interpreter, []string{path}, command), nil
+	return slices.Concat(keepQuotes(first, interpreter), []string{path}, command), nil
+}
+
+// keepQuotes leaves it to `env -S` to split a #! line with quotes. It reads quotes only in the argument after -S.
+func keepQuotes(line string, words []string) []string {
+	if len(words) < 4 || filepath.Base(words[0]) != "env" || words[1] != "-S" || !strings.ContainsAny(strings.Join(words[3:], ""), `"'`) {
+		return words
+	}
+	_, arguments, _ := strings.Cut(line, words[0])
+	_, arguments, _ = strings.Cut(arguments, "-S")
+	return []string{words[0], "-S", strings.TrimSpace(arguments)}
 }
 
 // readHead takes the options of a script. The command line wins over #STARLING lines, and these

@@ -1,0 +1,27 @@
+package submission
+
+import (
+	"os"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/cmd/starling/internal/cli"
+)
+
+func TestEnvGetsTheQuotedWordsOfAScriptsFirstLineWhole(t *testing.T) {
+	t.Chdir(t.TempDir())
+	var a cli.App
+	a.Getenv = func(string) string { return "" }
+	for line, want := range map[string][]string{
+		`#!/usr/bin/env -S awk -v "a=b  c" -f`: {"/usr/bin/env", "-S", `awk -v "a=b  c" -f`, "sum"},
+		`#!/usr/bin/env -S awk -f`:             {"/usr/bin/env", "-S", "awk", "-f", "sum"},
+	} {
+		require.NoError(t, os.WriteFile("sum", []byte(line+"\n"), 0o700))
+		command, err := new(Request).script(&a, &cobra.Command{}, []string{"sum"})
+		require.NoError(t, err)
+		assert.Equal(t, want, command)
+	}
+}
