@@ -9,7 +9,11 @@ import (
 func CommandLine(args []string) (given []Directive, command []string, err error) {
 	var words []word
 	for i, arg := range args {
-		if given, err = parse(words); err == nil && !strings.HasPrefix(arg, "-") {
+		given, err = parse(words)
+		if err == nil && arg == "--" {
+			return given, args[i+1:], nil
+		}
+		if err == nil && !strings.HasPrefix(arg, "-") {
 			return given, args[i:], nil
 		}
 		words = append(words, word{text: arg})

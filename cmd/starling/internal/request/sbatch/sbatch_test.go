@@ -206,3 +206,12 @@ func TestTypedMemoryOverridesAnyFormInTheScript(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, "2", w.Memory)
 }
+
+func TestTwoDashesEndTheOptions(t *testing.T) {
+	for _, line := range []string{"-J fit -- job.sh -- -x", "-J -- job.sh -- -x"} {
+		options, command, err := CommandLine(strings.Fields(line))
+		require.NoError(t, err, line)
+		assert.Len(t, options, 1, line)
+		assert.Equal(t, []string{"job.sh", "--", "-x"}, command, line)
+	}
+}
