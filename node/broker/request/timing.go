@@ -77,7 +77,7 @@ func (r *reader) readTiming(wire ivoa.Timing) (err error) {
 		}
 		t.Phase, t.Window = partOf(t.Period, phase), partOf(t.Period, width)
 	case *ivoa.ArrayTiming:
-		r.object(ivoa.MessageNotSupported, "{path}: an array, or a job that waits for others, must be submitted in one step with POST /direct, as `starling run` does", "path", timingPath)
+		r.object(ivoa.MessageNotSupported, "{path}: an array, or a job that waits for others, must be submitted in one step with POST /direct, as `starling run` does without --pick", "path", timingPath)
 	default:
 		r.object(ivoa.MessageUnknownType, "{kind} is not a known kind of timing", "kind", wire.KindOfTiming())
 	}
