@@ -48,7 +48,7 @@ func (r *reader) setting(at string, s ivoa.Setting, volumes volumes, contained b
 		case !volumes.hold(file.path):
 			object(file.property, file.path, "it isn't inside any volume; {volumes}")
 		case file.written && !volumes.writable(file.path):
-			object(file.property, file.path, "its volume is READONLY")
+			object(file.property, file.path, "its volume is READONLY or COPY")
 		}
 	}
 	switch workdir := s.Workdir; {
