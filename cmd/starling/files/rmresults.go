@@ -96,7 +96,13 @@ type resultRemover struct {
 	failed       []error
 }
 
-func (r *resultRemover) fail(err error) { r.failed = append(r.failed, failedAt(r.at, err)) }
+// fail records an error once: several sites may refuse for the same reason.
+func (r *resultRemover) fail(err error) {
+	err = failedAt(r.at, err)
+	if !slices.ContainsFunc(r.failed, func(known error) bool { return known.Error() == err.Error() }) {
+		r.failed = append(r.failed, err)
+	}
+}
 
 func (r *resultRemover) remove(ctx context.Context, s *ivoa.Session, siblings bool) {
 	how := wire.DeleteResults{Siblings: siblings, EvenIfNeeded: r.evenIfNeeded}
