@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -66,6 +67,21 @@ func TestPromise26AnArrayWithAFullWindowForgetsADrainThatIsOver(t *testing.T) {
 		f.b.do(operator, "resume")
 		time.Sleep(90 * time.Second)
 		assert.NotContains(t, f.a.do(alice, "queue"), "drained")
+	})
+}
+
+func TestTheListOfJobsNamesADrainAsTheQueueDoes(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		for range 8 {
+			f.a.submit(alice, "--cores 2 --for 10m -- sim scan 8m")
+		}
+		time.Sleep(time.Minute)
+		f.a.do(operator, "drain")
+		time.Sleep(15 * time.Minute)
+		drained := strings.Count(f.a.do(alice, "queue"), "drained")
+		require.NotZero(t, drained)
+		jobs := f.a.do(operator, "jobs --all-users")
+		assert.Equal(t, drained, strings.Count(jobs, "drained"), jobs)
 	})
 }
 

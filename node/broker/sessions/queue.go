@@ -6,6 +6,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/broker/documents"
+	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -21,8 +22,26 @@ func bookedReason(s *store.Session, now scheduling.Instant) string {
 	return documents.Brief(s.Waited[len(s.Waited)-1].Cause)
 }
 
+// waitingReasons says why sessions that have a place in the schedule wait, in the words of the queue.
+func (svc *Service) waitingReasons(page []*store.Session) map[identity.UUID]string {
+	reasons := map[identity.UUID]string{}
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		for _, s := range page {
+			switch {
+			case s.Outlook != nil:
+				reasons[s.ID] = svc.whyWaiting(tx, s, s.Outlook.Reason)
+			case svc.booking.Scheduler(tx).Unschedulable(store.EntryID(s.ID)):
+				reasons[s.ID] = svc.whyWaiting(tx, s, scheduling.NoExecutor)
+			default:
+				reasons[s.ID] = bookedReason(s, tx.Now())
+			}
+		}
+	})
+	return reasons
+}
+
 // tellPlace says whose a session is and, until it has ended, where it is and why it waits.
-func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]string, now scheduling.Instant) {
+func tellPlace(view *ivoa.Session, s *store.Session, names, reasons map[identity.UUID]string, now scheduling.Instant) {
 	if names == nil || s.In(store.StageOffered|store.StageDeclined) {
 		return
 	}
@@ -44,10 +63,8 @@ func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]str
 		if s.Attempt.Queued != 0 {
 			reason = cmp.Or(s.Attempt.Why, documents.Brief(store.Queued))
 		}
-	case s.Outlook != nil:
-		reason = string(s.Outlook.Reason)
 	default:
-		reason = bookedReason(s, now)
+		reason = reasons[s.ID]
 	}
 	values := []string{"user", string(s.Owners.User.ID), "executor", executor, "reason", reason}
 	if s.Owners.User.Name != "" {

@@ -230,9 +230,13 @@ func (svc *Service) viewAll(page []*store.Session, requests []*ivoa.ExecutionReq
 		svc.booking.WithEstimates(page)
 		svc.dispatch.WithUsage(page)
 	}
+	var reasons map[identity.UUID]string
+	if names != nil {
+		reasons = svc.waitingReasons(page)
+	}
 	for i, s := range page {
 		view := viewInList(s, requests[i], filter, caller)
-		tellPlace(view, s, names, svc.Now())
+		tellPlace(view, s, names, reasons, svc.Now())
 		all.Sessions = append(all.Sessions, listed(s.ID, view))
 	}
 	return all
