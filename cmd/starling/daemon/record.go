@@ -89,7 +89,8 @@ func (r *record) openAlone(c config.Config, metrics prometheus.Registerer, log *
 }
 
 func inFederation(data string) error {
-	return fmt.Errorf("the node in %s belongs to a federation (there is a %s): start it with --gossip and --raft, or with another --data", data, consensus.LogFile)
+	return fmt.Errorf("the node in %s belongs to a federation (there is a %s), or has tried to join one: start it with --gossip and --raft, or with another --data. "+
+		"If it has never joined, also give a correct --join, or --bootstrap to continue as a federation of one site", data, consensus.LogFile)
 }
 
 func (r *record) openShared(ctx context.Context, o Options, metrics prometheus.Registerer, stops *stack) (err error) {
