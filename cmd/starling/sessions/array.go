@@ -177,6 +177,9 @@ func runsOf(a *cli.App, ctx context.Context, c *client.Client, id string) (*runs
 	array := session.Array
 	if lacking := int(array.Completed) - countIn(list.Sessions, ivoa.SessionCompleted); lacking > 0 || len(warnings(list.Messages)) > 0 && len(list.Sessions) < int(array.Runs) {
 		r.missing = fmt.Errorf("only %d of %s can be reached at present; try again when all sites answer", len(list.Sessions), display.Many(int(array.Runs), "run"))
+		if !r.lacksSite {
+			r.missing = fmt.Errorf("%w. If the array is a colleague's, the other runs may not be shared with you", r.missing)
+		}
 	}
 	if lost := len(parts) - len(list.Sessions); lost > 0 {
 		r.missing = fmt.Errorf("only %d of %s can be reached: the results of %d were lost with their site, unless it returns; `starling rerun %s --failed` makes them again",
