@@ -217,7 +217,7 @@ func (c *Client) post(ctx context.Context, to string, form url.Values) (int, ans
 		return 0, answer{}, c.failed(ctx, err)
 	}
 	got, err := decode(resp.Header, body)
-	if isOutage(resp.StatusCode, got) {
+	if IsOutage(resp.StatusCode, got.Error == "") {
 		return 0, answer{}, c.unavailable(fmt.Errorf("it answered %d %s", resp.StatusCode, http.StatusText(resp.StatusCode)))
 	}
 	if err != nil && resp.StatusCode == http.StatusOK {
@@ -226,11 +226,11 @@ func (c *Client) post(ctx context.Context, to string, form url.Values) (int, ans
 	return resp.StatusCode, got, nil
 }
 
-// isOutage reports whether an answer only says that the issuer is down or busy. A proxy that can't reach the issuer
-// may also answer 404, or redirect to a maintenance page. Such an answer has no OAuth error code.
-func isOutage(status int, got answer) bool {
-	fromProxy := status/100 == 3 || status == http.StatusNotFound || status == http.StatusRequestTimeout
-	return status >= 500 || status == http.StatusTooManyRequests || fromProxy && got.Error == ""
+// IsOutage reports whether a status only says that the issuer is down or busy. A proxy that can't reach the issuer
+// may also answer 404, or redirect to a maintenance page.
+func IsOutage(status int, mayBeFromProxy bool) bool {
+	isUnrouted := status/100 == 3 || status == http.StatusNotFound || status == http.StatusRequestTimeout
+	return status >= http.StatusInternalServerError || status == http.StatusTooManyRequests || isUnrouted && mayBeFromProxy
 }
 
 // failed is why there is no answer: the caller has left, or the issuer is silent.

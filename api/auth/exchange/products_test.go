@@ -201,11 +201,12 @@ func TestPromise17ASiteCanRefuseRolesToATokenThatWasExchangedAgain(t *testing.T)
 type userInfoStatus struct {
 	http.RoundTripper
 	status int
+	media  string
 }
 
 func (u userInfoStatus) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Path == "/userinfo" {
-		return &http.Response{StatusCode: u.status, Body: http.NoBody}, nil
+		return &http.Response{StatusCode: u.status, Header: http.Header{"Content-Type": {u.media}}, Body: http.NoBody}, nil
 	}
 	return u.RoundTripper.RoundTrip(r)
 }
@@ -213,8 +214,12 @@ func (u userInfoStatus) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestAnOutageOfUserInfoIsNotTakenForNoGroups(t *testing.T) {
 	p := newProduct(t, issuer.IAM)
 	token := p.exchange(nodeA, p.login(), exchange.Want{Audience: nodeB})
-	for status, isOutage := range map[int]bool{302: true, 400: false, 401: false, 403: false, 404: true, 408: true, 429: true, 503: true} {
-		provider, err := oidc.Open(oidc.Options{Issuer: p.url, Client: &http.Client{Transport: userInfoStatus{p.http.Transport, status}}})
+	for status, isOutage := range map[userInfoStatus]bool{
+		{status: 302, media: "text/html"}: true, {status: 404, media: "text/plain"}: true, {status: 429}: true, {status: 503}: true,
+		{status: 401, media: "text/html"}: false, {status: 403}: false, {status: 404}: false, {status: 404, media: "application/json"}: false,
+	} {
+		status.RoundTripper = p.http.Transport
+		provider, err := oidc.Open(oidc.Options{Issuer: p.url, Client: &http.Client{Transport: status}})
 		require.NoError(t, err)
 		defer provider.Close()
 		for _, required := range []bool{false, true} {
@@ -222,7 +227,7 @@ func TestAnOutageOfUserInfoIsNotTakenForNoGroups(t *testing.T) {
 				Name: p.url, Audiences: []string{nodeB}, Keys: provider, UserInfo: provider.UserInfo, GroupsRequired: required,
 			}).Verify(t.Context(), token.Reveal())
 			require.NoError(t, err)
-			assert.Equal(t, isOutage && required, subject.GroupsUnknown, status)
+			assert.Equal(t, isOutage && required, subject.GroupsUnknown, "%d %s", status.status, status.media)
 		}
 	}
 }

@@ -136,7 +136,7 @@ func (a asker) getAs(ctx context.Context, from, token string, most int) ([]byte,
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
-		return nil, statusError{from, answer.StatusCode}
+		return nil, statusError{from, answer.StatusCode, strings.HasPrefix(answer.Header.Get("Content-Type"), "text/")}
 	}
 	body, err := io.ReadAll(io.LimitReader(answer.Body, int64(most)+1))
 	if err != nil {
@@ -152,6 +152,7 @@ func (a asker) getAs(ctx context.Context, from, token string, most int) ([]byte,
 type statusError struct {
 	url    string
 	status int
+	isPage bool
 }
 
 func (e statusError) Error() string { return fmt.Sprintf("%s answers %d", e.url, e.status) }

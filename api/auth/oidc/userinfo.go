@@ -5,9 +5,9 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
+	"starling/api/auth/exchange"
 	"starling/federation/answers"
 )
 
@@ -45,15 +45,8 @@ func (p *Provider) UserInfo(ctx context.Context, user, scope, token string) ([]b
 		return said.Value, nil
 	}
 	answer, answered := errors.AsType[statusError](said.Err)
-	if answered && !isOutage(answer.status) {
+	if answered && !exchange.IsOutage(answer.status, answer.isPage) { // an issuer's own 404 means that the token has no user
 		return nil, said.Err
 	}
 	return nil, fmt.Errorf("%w: %w", ErrUserInfoDown, said.Err)
-}
-
-// isOutage reports whether a status says nothing about the token. A proxy that can't reach the issuer may also answer
-// 404, or redirect to a maintenance page.
-func isOutage(status int) bool {
-	fromProxy := status/100 == 3 || status == http.StatusNotFound || status == http.StatusRequestTimeout
-	return fromProxy || status >= http.StatusInternalServerError || status == http.StatusTooManyRequests
 }
