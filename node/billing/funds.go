@@ -128,7 +128,6 @@ func (svc *Service) apart() scheduling.Instant {
 
 // A Verdict is what limits mean for one estimate.
 type Verdict struct {
-	Tariff    accounting.TariffHash
 	Period    accounting.Period
 	Terms     accounting.BillingTerms
 	Estimate  []accounting.Quantity // under those terms
@@ -197,13 +196,9 @@ func (f Funds) periods(at accounting.Instant) []accounting.Period {
 // weighSession says what the limits of one period mean for a session.
 func (svc *Service) weighSession(tx *engine.Tx, f Funds, period accounting.Period, s *store.Session) Verdict {
 	at := accounting.Instant(s.Plan.RunStart())
-	if !s.In(store.StageOffered) { // a later hold is at the present prices, as it is at the present exchange rate
-		s = new(*s)
-		s.Tariff = svc.Costs().Hash()
-	}
-	terms := svc.termsFor(f, period, at, svc.currencyOf(s))
+	terms := svc.termsFor(f, period, at, s)
 	v := svc.weighPeriod(tx, f, period, Unspent(s, svc.payable(tx, s, terms)), at)
-	v.Tariff, v.Terms, v.Overdrawn = s.Tariff, terms, cmp.Or(v.Overdrawn, svc.uncounted(f, period, s, v.Estimate))
+	v.Terms, v.Overdrawn = terms, cmp.Or(v.Overdrawn, svc.uncounted(f, period, s, v.Estimate))
 	free := !slices.ContainsFunc(v.Estimate, func(q accounting.Quantity) bool { return q.Name == accounting.Monetary })
 	v.allocated = v.allocated || free && slices.ContainsFunc(f.Budgets, func(b accounting.Budget) bool {
 		return b.Resource == accounting.Monetary && b.Period == period && b.Contains(at) && !b.Allocated.IsZero()
@@ -250,7 +245,7 @@ func (svc *Service) uncounted(f Funds, period accounting.Period, s *store.Sessio
 		if limit.Resource == accounting.GPUSeconds && s.Plan.Resources.GPUs == 0 {
 			continue
 		}
-		mayBeUsed := !Priced(svc.Costs(), limit.Resource) && limit.Resource != accounting.Monetary ||
+		mayBeUsed := !Priced(svc.tariffOf(s), limit.Resource) && limit.Resource != accounting.Monetary ||
 			slices.ContainsFunc(estimate, func(q accounting.Quantity) bool { return q.Name == limit.Resource })
 		counts := func(b accounting.Budget) bool {
 			return b.Owner == limit.Owner && b.Resource == limit.Resource && b.Period == period && b.Contains(at)

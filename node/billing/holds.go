@@ -91,7 +91,7 @@ func (svc *Service) WeighMore(tx *engine.Tx, f Funds, s, longer *store.Session) 
 // beside it, and no limit has been set since that it wasn't weighed against.
 func (svc *Service) MayKeepHold(tx *engine.Tx, f Funds, s *store.Session, charges []accounting.Quantity) bool {
 	period, at := svc.Period(s), accounting.Instant(s.Plan.RunStart())
-	terms := svc.termsFor(f, period, at, svc.currencyOf(s))
+	terms := svc.termsFor(f, period, at, s)
 	return slices.Equal(terms.Metered, s.Billing.Metered) && svc.weighPeriod(tx, f, period, charges, at).Short == nil
 }
 

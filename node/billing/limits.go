@@ -59,7 +59,7 @@ func (svc *Service) Limited(q accounting.Quantity, rated []accounting.Unit) (acc
 
 // Currencies are those that the federation's sites charge in.
 func (svc *Service) Currencies() []accounting.Unit {
-	currencies := []accounting.Unit{svc.currency()}
+	currencies := []accounting.Unit{tariffCurrency(svc.Costs())}
 	if svc.Network != nil {
 		currencies = append(currencies, countedAt(svc.Network.Known(), accounting.Monetary)...)
 	}

@@ -2,6 +2,7 @@ package billing
 
 import (
 	"math/big"
+	"slices"
 	"time"
 
 	"starling/accounting"
@@ -18,11 +19,15 @@ func (svc *Service) costsOf(s *store.Session) accounting.CostModel {
 
 // currencies are those in which sessions of this node are priced.
 func (svc *Service) currencies() []accounting.Unit {
-	all := []accounting.Unit{svc.currency()}
+	all := []accounting.Unit{tariffCurrency(svc.Costs())}
 	for _, b := range svc.Brokers {
 		all = append(all, b.Currency)
 	}
-	return all
+	for _, tariff := range svc.tariffs.Range {
+		all = append(all, tariffCurrency(tariff.(accounting.CostModel)))
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 // currencyOf is the one in which a session is priced.
@@ -30,7 +35,7 @@ func (svc *Service) currencyOf(s *store.Session) accounting.Unit {
 	if price := store.Price(s.Costs); s.Remote != nil && price.Unit != "" {
 		return accounting.Unit(price.Unit)
 	}
-	return svc.currency()
+	return tariffCurrency(svc.tariffOf(s))
 }
 
 // quote prices a session of another broker.

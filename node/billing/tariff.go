@@ -13,7 +13,7 @@ import (
 	"starling/node/store"
 )
 
-// KeepTariff stores the present tariff for an offer or a new hold. The record won't do, since a node that is cut
+// KeepTariff stores the present tariff for an offer or a run of a series. The record won't do, since a node that is cut
 // off accepts jobs too.
 func (svc *Service) KeepTariff(tx *engine.Tx) {
 	models, has := svc.Costs().(*costs.Models)

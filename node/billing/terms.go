@@ -12,9 +12,8 @@ import (
 	"starling/scheduling"
 )
 
-// currency is the one that this site's tariff charges in.
-func (svc *Service) currency() accounting.Unit {
-	return accounting.Unit(UnitOf(svc.Costs(), ivoa.CostMonetary))
+func tariffCurrency(tariff accounting.CostModel) accounting.Unit {
+	return accounting.Unit(UnitOf(tariff, ivoa.CostMonetary))
 }
 
 // Priced reports whether a tariff charges a resource. Limits on any other count its usage.
@@ -24,19 +23,20 @@ func Priced(costs accounting.CostModel, name accounting.Resource) bool {
 
 // termsFor chooses the terms under which all limits of a period bind. It prefers the currency of the price, and one
 // that also suits the soft limits.
-func (svc *Service) termsFor(f Funds, period accounting.Period, at accounting.Instant, currency accounting.Unit) (terms accounting.BillingTerms) {
+func (svc *Service) termsFor(f Funds, period accounting.Period, at accounting.Instant, s *store.Session) (terms accounting.BillingTerms) {
+	tariff, currency := svc.tariffOf(s), svc.currencyOf(s)
 	var money []accounting.Budget
 	for _, b := range f.Budgets {
 		current := b.Period == period && b.Contains(at)
 		switch {
 		case b.Resource == accounting.Monetary && current && accounting.IsCurrency(b.Unit):
 			money = append(money, b)
-		case current && !Priced(svc.Costs(), b.Resource):
+		case current && !Priced(tariff, b.Resource):
 			terms.AddMeter(b.Resource, b.Unit)
 		}
 	}
 	for _, b := range f.Budgets { // a hard limit binds outside its period too
-		isCounted := b.Resource == accounting.Monetary || Priced(svc.Costs(), b.Resource) || slices.Contains(terms.Metered, b.Resource)
+		isCounted := b.Resource == accounting.Monetary || Priced(tariff, b.Resource) || slices.Contains(terms.Metered, b.Resource)
 		if b.Limit == accounting.Hard && !isCounted {
 			terms.AddMeter(b.Resource, b.Unit)
 		}

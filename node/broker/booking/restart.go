@@ -188,6 +188,9 @@ func (svc *Service) outlook(tx *engine.Tx, s *store.Session) (start scheduling.I
 func (svc *Service) pay(tx *engine.Tx, s *store.Session, f billing.Funds, start scheduling.Instant) (*store.Session, error) {
 	now, planned := tx.Now(), *s
 	planned.Plan, planned.Owners = s.Plan.StartingAt(start), f.Owners
+	if store.Repeats(s) { // a series may never end, so it can't keep the prices of its offer
+		planned.Tariff = svc.Costs().Hash()
+	}
 	v := svc.billing.Weigh(tx, f, &planned)
 	draws, spent, err := svc.billing.Draw(tx, f, v)
 	if err != nil {
@@ -195,7 +198,7 @@ func (svc *Service) pay(tx *engine.Tx, s *store.Session, f billing.Funds, start 
 	}
 	s = tx.Change(s, func(s *store.Session) {
 		s.Times.Unpaid, s.Times.Hold, s.Period, s.Billing = false, svc.Mint.New(now), v.Period, v.Terms
-		s.Tariff = v.Tariff
+		s.Tariff = planned.Tariff
 		s.Owners.Programme, s.Owners.TAG = f.Owners.Programme, f.Owners.TAG
 		if v.Overdrawn != nil {
 			s.Messages = store.AppendMessage(s.Messages, v.Overdrawn.Message(now, ivoa.LevelWarn))

@@ -277,7 +277,7 @@ func (svc *Service) pay(tx *engine.Tx, s *store.Session, plan store.Plan, f bill
 // apply makes the changes to a session that every acceptance makes.
 func (paid payment) apply(s *store.Session, by identity.Caller, now scheduling.Instant) {
 	s.Plan, s.Period, s.Bringing = paid.plan, paid.verdict.Period, store.ToBring(s, now)
-	s.Billing, s.Tariff = paid.verdict.Terms, paid.verdict.Tariff
+	s.Billing = paid.verdict.Terms
 	if paid.verdict.Overdrawn != nil {
 		s.Messages = store.AppendMessage(s.Messages, paid.verdict.Overdrawn.Message(now, ivoa.LevelWarn))
 	}

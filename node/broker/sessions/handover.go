@@ -159,7 +159,6 @@ func underIdentityOf(offer, was *store.Session) *store.Session {
 func (svc *Service) bookTaken(tx *engine.Tx, s *store.Session, paid takenOffer, f billing.Funds) {
 	now := tx.Now()
 	svc.billing.KeepAllowances(tx, paid.spent...)
-	svc.billing.KeepTariff(tx)
 	tx.Record(svc.billing.PlaceHold(s, paid.verdict.Estimate, paid.draws, f, now))
 	p := svc.booking.Pools(tx)[s.Plan.Pool]
 	if why, waits := p.PendingReason(tx, s, now); waits {

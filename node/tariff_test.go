@@ -1,0 +1,64 @@
+package node
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/accounting"
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/node/site"
+)
+
+func (w *world) reloadTariff(price, currency string) {
+	w.t.Helper()
+	w.options.Costs = perCoreSecond(w.t, price, currency)
+	terms := site.Terms{Policy: w.site.Policy(), Costs: w.options.Costs, Capacity: w.site.Capacity(), Scheduling: w.site.Scheduling()}
+	require.NoError(w.t, w.Reload(w.t.Context(), terms))
+}
+
+func TestAnAttemptThatNeedsANewHoldKeepsTheTariffOfItsOffer(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t, func(o *site.Options) { o.Costs = perCoreSecond(t, "0.01", "EUR") })
+		w.allocateIn(accounting.User("alice"), accounting.Hard, "0.7", "EUR") // the hold is 0.6, and an attempt costs 0.3
+		w.accepted(alice, request(1))
+		d := w.runNext()
+		w.reloadTariff("1", "EUR")
+		failed := completion(d, despatch.Failed)
+		failed.Failure = &despatch.Failure{Code: 1, Message: "try again", Retry: true}
+		_, err := w.complete(d, failed)
+		require.NoError(t, err)
+		w.allocateIn(accounting.User("alice"), accounting.Hard, "100", "EUR")
+		time.Sleep(time.Minute)
+		assert.Equal(t, []accounting.Quantity{quantity(t, accounting.Monetary, "0.15", "EUR")}, w.correctTo(w.completeNext(), "15"))
+		w.audit()
+	})
+}
+
+func TestALaterRunOfASeriesHasTheTariffOfItsBooking(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t, func(o *site.Options) { o.Costs = perCoreSecond(t, "0.01", "EUR") })
+		w.accepted(alice, request(1, timed(spaced("PT1M", 2))))
+		w.reloadTariff("1", "EUR")
+		w.execute(despatch.Completed)
+		time.Sleep(time.Minute)
+		w.reloadTariff("2", "EUR")
+		assert.Equal(t, []accounting.Quantity{quantity(t, accounting.Monetary, "15", "EUR")}, w.correctTo(w.completeNext(), "15"))
+		w.audit()
+	})
+}
+
+func TestAnOfferIsConvertedAfterItsSiteHasChangedItsCurrency(t *testing.T) {
+	w := newWorld(t, func(o *site.Options) { o.Costs = perCoreSecond(t, "0.01", "GBP") })
+	w.setRate("GBP", "2", "EUR")
+	w.allocateIn(accounting.User("alice"), accounting.Hard, "100", "EUR")
+	offer := w.offer(alice, request(1))
+	w.reloadTariff("1", "EUR")
+	_, err := w.update(alice, offer, ivoa.SessionAccepted)
+	require.NoError(t, err)
+	assert.Equal(t, []accounting.Quantity{quantity(t, accounting.Monetary, "0.3", "EUR")}, w.correctTo(w.completeNext(), "15"))
+	w.audit()
+}
