@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/accounting"
+	"starling/accounting/costs"
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/site"
@@ -36,6 +37,26 @@ func TestAnAttemptThatNeedsANewHoldKeepsTheTariffOfItsOffer(t *testing.T) {
 		assert.Equal(t, []accounting.Quantity{quantity(t, accounting.Monetary, "0.15", "EUR")}, w.correctTo(w.completeNext(), "15"))
 		w.audit()
 	})
+}
+
+func TestUsageIsCountedInTheUnitsOfItsJobsTariff(t *testing.T) {
+	rates := map[string]accounting.RateConfig{"dark-time": {Unit: "h", Price: "1"}}
+	hourly, err := costs.New(costs.Config{Tariff: accounting.TariffConfig{Currency: "EUR", Rates: rates}})
+	require.NoError(t, err)
+	w := newWorld(t, func(o *site.Options) { o.Costs = hourly })
+	w.accepted(alice, request(1))
+	d := w.takeWork()
+	w.reloadTariff("1", "EUR")
+	done := completion(d, despatch.Completed)
+	done.Resources = []despatch.Resource{{Name: "dark-time", Amount: "7200", Unit: "s"}}
+	answer, err := w.complete(d, done)
+	require.NoError(t, err)
+	assert.Equal(t, []accounting.Quantity{quantity(t, accounting.Monetary, "2", "EUR")}, answer.Charges)
+
+	answer, err = w.complete(d, done)
+	require.NoError(t, err)
+	assert.True(t, answer.Duplicate)
+	w.audit()
 }
 
 func TestALaterRunOfASeriesHasTheTariffOfItsBooking(t *testing.T) {

@@ -6,15 +6,31 @@ import (
 	"math/big"
 
 	"starling/accounting"
+	"starling/federation/identity"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
 )
 
-// CountUsage puts what an executor reports as used into the units that prices are for.
-func (svc *Service) CountUsage(used []accounting.Quantity) error {
-	return CountUsage(svc.Costs(), used)
+// CountUsage puts what an executor reports as used into the units of the tariff that prices the attempt. It reads the
+// store, since a completion may be repeated after its job has ended.
+func (svc *Service) CountUsage(ref identity.UUID, used []accounting.Quantity) error {
+	var s *store.Session
+	err := svc.Store.View(func(disk *store.Tx) error {
+		attempt, known, err := disk.Attempt(ref)
+		if err == nil && known {
+			s, err = disk.Session(attempt.Session)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if s == nil {
+		return CountUsage(svc.Costs(), used)
+	}
+	return CountUsage(svc.tariffOf(s), used)
 }
 
 // CountUsage puts usage into the units that a tariff's prices are for.

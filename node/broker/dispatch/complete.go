@@ -55,7 +55,7 @@ func (svc *Service) Complete(ctx context.Context, caller identity.Caller, ref id
 	if err != nil {
 		return none, err
 	}
-	if err := svc.billing.CountUsage(command.Resources); err != nil {
+	if err := svc.billing.CountUsage(ref, command.Resources); err != nil {
 		return none, err
 	}
 	if entry, is, err := svc.completeMember(ctx, caller, ref, c, command.Resources); is {
