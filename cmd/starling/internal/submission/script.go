@@ -97,7 +97,19 @@ func keepQuotes(line string, words []string) []string {
 	}
 	_, arguments, _ := strings.Cut(line, words[0])
 	_, arguments, _ = strings.Cut(arguments, "-S")
+	// A file is uploaded only if it is an argument by itself. Escapes and variables still need env.
+	unquoted, err := split(arguments)
+	if err == nil && !strings.ContainsAny(arguments, `\$`) && slices.ContainsFunc(unquoted, namesLocalFile) {
+		return slices.Concat(words[:1], unquoted)
+	}
 	return []string{words[0], "-S", strings.TrimSpace(arguments)}
+}
+
+// namesLocalFile reports whether a word, or the value of NAME=VALUE, is a file below the current directory.
+func namesLocalFile(word string) bool {
+	name := word[strings.IndexByte(word, '=')+1:]
+	info, err := os.Stat(name)
+	return err == nil && info.Mode().IsRegular() && filepath.IsLocal(name)
 }
 
 // readHead takes the options of a script. The command line wins over #STARLING lines, and these

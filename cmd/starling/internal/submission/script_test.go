@@ -15,9 +15,13 @@ func TestEnvGetsTheQuotedWordsOfAScriptsFirstLineWhole(t *testing.T) {
 	t.Chdir(t.TempDir())
 	var a cli.App
 	a.Getenv = func(string) string { return "" }
+	require.NoError(t, os.WriteFile("lib", nil, 0o600))
 	for line, want := range map[string][]string{
-		`#!/usr/bin/env -S awk -v "a=b  c" -f`: {"/usr/bin/env", "-S", `awk -v "a=b  c" -f`, "sum"},
-		`#!/usr/bin/env -S awk -f`:             {"/usr/bin/env", "-S", "awk", "-f", "sum"},
+		`#!/usr/bin/env -S sh lib "b  c"`:       {"/usr/bin/env", "sh", "lib", "b  c", "sum"},
+		`#!/usr/bin/env -S awk --file="lib" -f`: {"/usr/bin/env", "awk", "--file=lib", "-f", "sum"},
+		`#!/usr/bin/env -S sh lib "${HOME}"`:    {"/usr/bin/env", "-S", `sh lib "${HOME}"`, "sum"},
+		`#!/usr/bin/env -S awk -v "a=b  c" -f`:  {"/usr/bin/env", "-S", `awk -v "a=b  c" -f`, "sum"},
+		`#!/usr/bin/env -S awk -f`:              {"/usr/bin/env", "-S", "awk", "-f", "sum"},
 	} {
 		require.NoError(t, os.WriteFile("sum", []byte(line+"\n"), 0o700))
 		command, err := new(Request).script(&a, &cobra.Command{}, []string{"sum"})
