@@ -234,6 +234,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			return client.Request{}, err
 		}
 		sender := newSender(a)
+		sender.Warn = q.Wish.Warn
 		q.Wish.Send, q.Wish.Stdin = sender.Send, q.Input.Of(a.In, command)
 		if q.stdin {
 			q.Wish.Stdin = a.In
@@ -290,8 +291,9 @@ func (q *Request) warn(a *cli.App, format string, args ...any) {
 }
 
 func newSender(a *cli.App) *upload.Sender {
+	say := func(what string) { cli.Say(a.Err, "%s", what) }
 	return &upload.Sender{
-		Connect: a.Connect, Tell: func(what string) { cli.Say(a.Err, "%s", what) }, Line: display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth),
+		Connect: a.Connect, Tell: say, Warn: say, Line: display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth),
 	}
 }
 

@@ -80,7 +80,7 @@ func (t *Tree) parcel(entries []tree.Entry, name, label string) Parcel {
 		if err != nil {
 			return nil, errors.Join(err, root.Close())
 		}
-		return openArchive{archive, root, func() bool { return room(t.withCurrentSizes(current)) > room(current) }}, nil
+		return openArchive{archive, root, func() []string { return t.grownFiles(current) }}, nil
 	}}
 }
 
@@ -100,11 +100,20 @@ func (t *Tree) withCurrentSizes(listed []tree.Entry) []tree.Entry {
 	return entries
 }
 
+func (t *Tree) grownFiles(listed []tree.Entry) (paths []string) {
+	for i, e := range t.withCurrentSizes(listed) {
+		if e.Size > listed[i].Size {
+			paths = append(paths, e.Path)
+		}
+	}
+	return paths
+}
+
 type openArchive struct {
 	*tree.Archive
 	root *tree.Root
-	// hasGrown reports whether a file is now longer than its copy in the archive.
-	hasGrown func() bool
+	// grownFiles returns the files that are now longer than their copies in the archive.
+	grownFiles func() []string
 }
 
 func (a openArchive) Close() error { return errors.Join(a.Archive.Close(), a.root.Close()) }

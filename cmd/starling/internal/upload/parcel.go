@@ -52,6 +52,8 @@ type Sender struct {
 	Connect func() (*client.Client, error)
 	// Tell hears what takes long.
 	Tell func(string)
+	// Warn hears which files may be incomplete.
+	Warn func(string)
 	// Line shows the progress; nil: nothing does.
 	Line *display.Progress
 	// Sent are the sources of what was sent, each with its locations.
@@ -166,10 +168,11 @@ func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel, line *dis
 	defer line.Clear()
 	content, size, sum, err := s.read(ctx, p, line)
 	archive, isArchive := content.(openArchive)
-	if isArchive && archive.hasGrown() {
+	if isArchive && len(archive.grownFiles()) > 0 {
 		// A file that was saved meanwhile may be cut off. There is only one more try, since a log never stops growing.
 		_ = content.Close()
 		content, size, sum, err = s.read(ctx, p, line)
+		s.warnOfGrownFiles(content, line)
 	}
 	if err != nil {
 		return "", err
@@ -191,6 +194,17 @@ func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel, line *dis
 	}
 	location = s.room.Location + sum + "/" + ivoa.SentFile{Name: p.Name}.PathName()
 	return fmt.Sprintf("%s#size=%d", location, size), nil
+}
+
+func (s *Sender) warnOfGrownFiles(content io.Reader, line *display.Progress) {
+	archive, isArchive := content.(openArchive)
+	if !isArchive || s.Warn == nil {
+		return
+	}
+	line.Clear()
+	for _, path := range archive.grownFiles() {
+		s.Warn(display.Clean(path) + " keeps changing, so its uploaded copy may be cut off. If the job needs the whole file, submit it again when the file is complete")
+	}
 }
 
 // TooLarge says that a file is too large to be sent.

@@ -43,6 +43,7 @@ func TestAFileThatIsSavedWhileItsArchiveIsReadIsSentWhole(t *testing.T) {
 	listed, err := Directory(filepath.Dir(file))
 	require.NoError(t, err)
 	parcel := listed.Parcels("", ".")[0]
+	var told string
 	sendWhileSaving := func(text func() string) string {
 		edited := parcel
 		edited.Open = func() (io.ReadSeekCloser, error) {
@@ -51,6 +52,7 @@ func TestAFileThatIsSavedWhileItsArchiveIsReadIsSentWhole(t *testing.T) {
 			return archive, err
 		}
 		sender := Sender{Connect: func() (*client.Client, error) { return client.New(node.URL, time.Minute) }}
+		sender.Warn = func(what string) { told += what }
 		locations, err := sender.Send(t.Context(), []Parcel{edited})
 		require.NoError(t, err)
 		return locations[0]
@@ -60,10 +62,12 @@ func TestAFileThatIsSavedWhileItsArchiveIsReadIsSentWhole(t *testing.T) {
 	whole, err := parcel.SHA256(t.Context())
 	require.NoError(t, err)
 	assert.Contains(t, location, whole)
+	assert.Empty(t, told)
 
 	log := "gain=1250\n"
 	assert.NotEmpty(t, sendWhileSaving(func() string {
 		log += "one more line\n"
 		return log
 	}), "a file that keeps growing is sent too")
+	assert.Contains(t, told, "parset keeps changing")
 }
