@@ -167,6 +167,10 @@ func (a *accountant) orders(d dice, at *site, v *voucher) map[string]func() {
 		"refund":          func() { a.giveBack(at, "refund", v) },
 		"discount":        func() { a.giveBack(at, "discount", v) },
 		"dispute": func() {
+			if v.isWaived && v.used[coreSeconds]+v.used[darkTime] == 0 {
+				at.refusesWith(v.user, "nothing is charged", "dispute %s --reason clouds", v.ref)
+				return
+			}
 			at.do(v.user, "dispute %s --reason clouds", v.ref)
 			at.do(operator, "dispute %s --answer clear", v.ref)
 		},
