@@ -163,7 +163,7 @@ func (w *world) start(t testing.TB) {
 		Timing: executor.Timing{
 			Short: 20 * time.Millisecond, Hold: 40 * time.Millisecond, Spacing: 5 * time.Millisecond,
 			MinBackoff: 5 * time.Millisecond, MaxBackoff: 50 * time.Millisecond,
-			Farewell: patience, // a test ends when the node has the completion, but only the node's answer settles the attempt
+			Farewell: patience, // tests stop the executor early, and it cleans up only after the node has acknowledged the completion
 		},
 	})
 	require.NoError(t, err)
