@@ -87,22 +87,33 @@ func (q *Request) script(a *cli.App, cmd *cobra.Command, command []string) ([]st
 		command = command[1:]
 	}
 	q.file = ""
-	return slices.Concat(keepQuotes(first, interpreter), []string{path}, command), nil
+	return slices.Concat(keepEnvSyntax(first, interpreter), []string{path}, command), nil
 }
 
-// keepQuotes leaves it to `env -S` to split a #! line with quotes. It reads quotes only in the argument after -S.
-func keepQuotes(line string, words []string) []string {
-	if len(words) < 4 || filepath.Base(words[0]) != "env" || words[1] != "-S" || !strings.ContainsAny(strings.Join(words[3:], ""), `"'`) {
+var (
+	// splitOption matches a #! line with any spelling of env's -S. Its groups are the flags before the S, and the arguments.
+	splitOption = text.Pattern(`^#!\s*\S+\s+(?:-([iv]*)S|--split-string=)\s*(.*)`)
+	// laterSyntax matches a quote, a variable, an escaped space or a comment after the first word.
+	laterSyntax = text.Pattern(`\s(?:#|.*(?:["']|\$\{|\\_))`)
+)
+
+// keepEnvSyntax leaves it to `env -S` to split a #! line that has more than plain words. It reads its syntax only in the
+// argument after -S.
+func keepEnvSyntax(line string, words []string) []string {
+	found := splitOption().FindStringSubmatch(line)
+	if found == nil || filepath.Base(words[0]) != "env" || !laterSyntax().MatchString(found[2]) {
 		return words
 	}
-	_, arguments, _ := strings.Cut(line, words[0])
-	_, arguments, _ = strings.Cut(arguments, "-S")
+	env, flags, arguments := []string{words[0]}, found[1], found[2]
+	if flags != "" {
+		env = append(env, "-"+flags)
+	}
 	// A file is uploaded only if it is an argument by itself. Escapes and variables still need env.
 	unquoted, err := split(arguments)
 	if err == nil && !strings.ContainsAny(arguments, `\$`) && slices.ContainsFunc(unquoted, namesLocalFile) {
-		return slices.Concat(words[:1], unquoted)
+		return slices.Concat(env, unquoted)
 	}
-	return []string{words[0], "-S", strings.TrimSpace(arguments)}
+	return append(env, "-S", strings.TrimSpace(arguments))
 }
 
 // namesLocalFile reports whether a word, or the value of NAME=VALUE, is a file below the current directory.

@@ -22,6 +22,13 @@ func TestEnvGetsTheQuotedWordsOfAScriptsFirstLineWhole(t *testing.T) {
 		`#!/usr/bin/env -S sh lib "${HOME}"`:    {"/usr/bin/env", "-S", `sh lib "${HOME}"`, "sum"},
 		`#!/usr/bin/env -S awk -v "a=b  c" -f`:  {"/usr/bin/env", "-S", `awk -v "a=b  c" -f`, "sum"},
 		`#!/usr/bin/env -S awk -f`:              {"/usr/bin/env", "-S", "awk", "-f", "sum"},
+		`#!/usr/bin/env -S perl -I${HOME}/lib`:  {"/usr/bin/env", "-S", "perl -I${HOME}/lib", "sum"},
+		`#!/usr/bin/env -S sh -e\_-u`:           {"/usr/bin/env", "-S", `sh -e\_-u`, "sum"},
+		`#!/usr/bin/env -S sh -e # strict`:      {"/usr/bin/env", "-S", "sh -e # strict", "sum"},
+		`#!/usr/bin/env -S awk -F\t -f lib -f`:  {"/usr/bin/env", "-S", "awk", `-F\t`, "-f", "lib", "-f", "sum"},
+		`#!/usr/bin/env -Ssh "b"`:               {"/usr/bin/env", "-S", `sh "b"`, "sum"},
+		`#!/usr/bin/env -iS sh lib "b"`:         {"/usr/bin/env", "-i", "sh", "lib", "b", "sum"},
+		`#!/usr/bin/env --split-string=sh "b"`:  {"/usr/bin/env", "-S", `sh "b"`, "sum"},
 	} {
 		require.NoError(t, os.WriteFile("sum", []byte(line+"\n"), 0o700))
 		command, err := new(Request).script(&a, &cobra.Command{}, []string{"sum"})
