@@ -18,6 +18,13 @@ func (c *Config) Warnings() (all []string) {
 			}
 		}
 	}
+	for i, m := range c.Tariff.Models {
+		for j, band := range m.Bands {
+			for _, mistake := range mistypedTimes(band.Cost) {
+				all = append(all, fmt.Sprintf("tariff.models[%d].bands[%d].cost: %s", i, j, mistake))
+			}
+		}
+	}
 	for i, d := range c.Tariff.Discounts {
 		for _, mistake := range mistypedTimes(d.Amount) {
 			all = append(all, fmt.Sprintf("tariff.discounts[%d].amount: %s", i, mistake))

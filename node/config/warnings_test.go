@@ -52,3 +52,12 @@ func TestAMistypedTimeInADiscountIsWarnedOf(t *testing.T) {
 		assert.Contains(t, warnings[0], `tariff.discounts[0].amount: timeOfDay is never "6:00"`)
 	}
 }
+
+func TestAMistypedTimeInABandIsWarnedOf(t *testing.T) {
+	var c Config
+	c.Tariff.Models = []Model{{Bands: []Band{{Cost: "1.0"}, {Cost: `timeOfDay < "8:00" ? 1.0 : 2.0`}}}}
+	warnings := c.Warnings()
+	if assert.Len(t, warnings, 1) {
+		assert.Contains(t, warnings[0], `tariff.models[0].bands[1].cost: timeOfDay is never "8:00"`)
+	}
+}
