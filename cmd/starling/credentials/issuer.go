@@ -120,13 +120,10 @@ func issue(a *cli.App, ctx context.Context, f issuerFlags, log *slog.Logger) (er
 	return serveIssuer(ctx, socket, serves)
 }
 
-// serveIssuer serves until ctx ends. What it answers is small: a client has
-// seconds for it.
+// serveIssuer serves until ctx ends. Its timeouts outlast those of the command line, since a login is lost with an answer
+// that has the next refresh token.
 func serveIssuer(ctx context.Context, socket net.Listener, handler http.Handler) error {
-	server := &http.Server{
-		Handler: handler, MaxHeaderBytes: 16 << 10,
-		ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second, IdleTimeout: time.Minute,
-	}
+	server := &http.Server{Handler: handler, MaxHeaderBytes: 16 << 10, ReadTimeout: time.Minute, WriteTimeout: time.Minute}
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(socket) }()
 	select {

@@ -3,6 +3,7 @@ package memnet
 import (
 	"io"
 	"net"
+	"os"
 	"syscall"
 	"time"
 )
@@ -100,6 +101,8 @@ func (c *conn) Write(p []byte) (int, error) {
 	switch {
 	case c.closed:
 		return 0, c.failure("write", net.ErrClosed)
+	case !c.writeDeadline.IsZero() && !time.Now().Before(c.writeDeadline):
+		return 0, c.failure("write", os.ErrDeadlineExceeded)
 	case c.timedOut || c.sawClose():
 		return 0, c.failure("write", syscall.EPIPE)
 	case len(p) > 0 && !c.peer.closed:
