@@ -245,7 +245,7 @@ func (svc *Service) uncounted(f Funds, period accounting.Period, s *store.Sessio
 		if limit.Resource == accounting.GPUSeconds && s.Plan.Resources.GPUs == 0 {
 			continue
 		}
-		mayBeUsed := !Priced(svc.tariffOf(s), limit.Resource) && limit.Resource != accounting.Monetary ||
+		mayBeUsed := !Priced(svc.TariffOf(s), limit.Resource) && limit.Resource != accounting.Monetary ||
 			slices.ContainsFunc(estimate, func(q accounting.Quantity) bool { return q.Name == limit.Resource })
 		counts := func(b accounting.Budget) bool {
 			return b.Owner == limit.Owner && b.Resource == limit.Resource && b.Period == period && b.Contains(at)

@@ -12,7 +12,7 @@ import (
 // costsOf is what prices a session: the site's tariff, or the quote of the broker that runs it.
 func (svc *Service) costsOf(s *store.Session) accounting.CostModel {
 	if s.Remote == nil {
-		return svc.tariffOf(s)
+		return svc.TariffOf(s)
 	}
 	return quote{CostModel: svc.Costs(), remote: s.Remote, offered: s.Plan.Duration.Duration()}
 }
@@ -35,7 +35,7 @@ func (svc *Service) currencyOf(s *store.Session) accounting.Unit {
 	if price := store.Price(s.Costs); s.Remote != nil && price.Unit != "" {
 		return accounting.Unit(price.Unit)
 	}
-	return tariffCurrency(svc.tariffOf(s))
+	return tariffCurrency(svc.TariffOf(s))
 }
 
 // quote prices a session of another broker.

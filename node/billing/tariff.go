@@ -30,8 +30,8 @@ func (svc *Service) KeepTariff(tx *engine.Tx) {
 	tx.Store(func(disk *store.Tx) error { return disk.PutTariff(models.Hash(), source) })
 }
 
-// tariffOf returns the tariff under which a job was offered, or else the present one.
-func (svc *Service) tariffOf(s *store.Session) accounting.CostModel {
+// TariffOf returns the tariff under which a job was offered, or else the present one.
+func (svc *Service) TariffOf(s *store.Session) accounting.CostModel {
 	present := svc.Costs()
 	if s.Tariff == "" || s.Tariff == present.Hash() {
 		return present
@@ -58,7 +58,7 @@ func (svc *Service) tariffOf(s *store.Session) accounting.CostModel {
 
 // recordTariff puts a job's tariff on record, once in a run of the node, so that corrections can be priced by it.
 func (svc *Service) recordTariff(tx *engine.Tx, s *store.Session) {
-	models, has := svc.tariffOf(s).(*costs.Models)
+	models, has := svc.TariffOf(s).(*costs.Models)
 	if !has || slices.Contains(svc.state(tx).recordedTariffs, models.Hash()) || !svc.Enabled(feature.SiteAccounts) {
 		return
 	}

@@ -24,7 +24,7 @@ func Priced(costs accounting.CostModel, name accounting.Resource) bool {
 // termsFor chooses the terms under which all limits of a period bind. It prefers the currency of the price, and one
 // that also suits the soft limits.
 func (svc *Service) termsFor(f Funds, period accounting.Period, at accounting.Instant, s *store.Session) (terms accounting.BillingTerms) {
-	tariff, currency := svc.tariffOf(s), svc.currencyOf(s)
+	tariff, currency := svc.TariffOf(s), svc.currencyOf(s)
 	var money []accounting.Budget
 	for _, b := range f.Budgets {
 		current := b.Period == period && b.Contains(at)

@@ -30,7 +30,7 @@ func (svc *Service) CountUsage(ref identity.UUID, used []accounting.Quantity) er
 	if s == nil {
 		return CountUsage(svc.Costs(), used)
 	}
-	return CountUsage(svc.tariffOf(s), used)
+	return CountUsage(svc.TariffOf(s), used)
 }
 
 // CountUsage puts usage into the units that a tariff's prices are for.

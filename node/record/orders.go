@@ -105,6 +105,9 @@ func (svc *Service) limited(ctx context.Context, order accounting.Allocate) (acc
 		return order.Amount, err
 	}
 	var rated []accounting.Unit
+	if there.Limit != accounting.Unlimited && there.Resource == accounting.Monetary && accounting.IsCurrency(there.Unit) {
+		rated = append(rated, there.Unit) // accepted jobs keep their currency when their site changes to another
+	}
 	for _, rate := range rules.Rates {
 		rated = append(rated, rate.Base, rate.Quote)
 	}

@@ -2,6 +2,7 @@ package booking
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"starling/accounting"
@@ -10,6 +11,7 @@ import (
 	"starling/federation/text"
 	"starling/node/audit"
 	"starling/node/billing"
+	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/site"
@@ -42,10 +44,23 @@ func (svc *Service) review(tx *engine.Tx, s *store.Session) *store.Session {
 	return s
 }
 
+// plannedAt returns a copy of a job with its next start at an instant. A series may never end, so it can't keep the prices
+// of its offer: each run has the tariff under which its hold is placed.
+func (svc *Service) plannedAt(tx *engine.Tx, s *store.Session, start scheduling.Instant) store.Session {
+	planned := *s
+	planned.Plan = s.Plan.StartingAt(start)
+	if store.Repeats(s) {
+		if s.Times.Unpaid {
+			planned.Tariff = svc.Costs().Hash()
+		}
+		planned.Costs = svc.billing.CostsOf(tx, &planned)
+	}
+	return planned
+}
+
 // judge applies the site's rules and quotas to a job that is to start at an instant, or now if that has passed.
 func (svc *Service) judge(tx *engine.Tx, s *store.Session, start scheduling.Instant) verdict.Verdict {
-	planned := *s
-	planned.Plan = s.Plan.StartingAt(max(start, tx.Now()))
+	planned := svc.plannedAt(tx, s, max(start, tx.Now()))
 	var v verdict.Verdict
 	// An earlier release has kept no roles, without which the rules might deny what they have allowed.
 	if _, no := svc.RulesOn(tx, &planned); no != nil && s.Admission != nil {
@@ -186,10 +201,13 @@ func (svc *Service) outlook(tx *engine.Tx, s *store.Session) (start scheduling.I
 
 // pay places the hold of a job's next start. The error is a *billing.Lacking, or says which limit forbids it.
 func (svc *Service) pay(tx *engine.Tx, s *store.Session, f billing.Funds, start scheduling.Instant) (*store.Session, error) {
-	now, planned := tx.Now(), *s
-	planned.Plan, planned.Owners = s.Plan.StartingAt(start), f.Owners
-	if store.Repeats(s) { // a series may never end, so it can't keep the prices of its offer
-		planned.Tariff = svc.Costs().Hash()
+	now, planned := tx.Now(), svc.plannedAt(tx, s, start)
+	planned.Owners = f.Owners
+	if !slices.Equal(planned.Costs, s.Costs) {
+		err := svc.checkCostLimits(&planned)
+		if err != nil {
+			return nil, err
+		}
 	}
 	v := svc.billing.Weigh(tx, f, &planned)
 	draws, spent, err := svc.billing.Draw(tx, f, v)
@@ -208,6 +226,20 @@ func (svc *Service) pay(tx *engine.Tx, s *store.Session, f billing.Funds, start 
 	svc.billing.KeepTariff(tx)
 	tx.Record(svc.billing.PlaceHold(s, v.Estimate, draws, f, now))
 	return s, nil
+}
+
+// checkCostLimits refuses a run of a series that costs more than its request allows. A later run may be cheaper again.
+func (svc *Service) checkCostLimits(run *store.Session) error {
+	asked, err := svc.RequestOf(run)
+	if err != nil {
+		return err
+	}
+	broken := scheduling.Constraints{AtMost: request.CostLimits(asked)}.Broken(scheduling.Quote{Costs: Quoted(run.Costs)})
+	if broken == nil {
+		return nil
+	}
+	broken.Reason.Values["type"] = billing.MeasureName(svc.Costs(), broken.Reason.Values["type"])
+	return verdict.Because(verdict.Funds, broken.Reason.String()+", the limit in its request; to pay more, cancel the job and submit it with a higher limit")
 }
 
 func (svc *Service) trackAside(tx *engine.Tx, s *store.Session) {

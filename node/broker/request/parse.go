@@ -254,13 +254,13 @@ func (r *reader) wishes() {
 		r.ordered(path, float.Min, float.Max)
 		switch {
 		case float.Max != nil:
-			r.Constraints.AtMost = append(r.Constraints.AtMost, scheduling.Amount{Type: float.Type, Value: *float.Max})
 		case float.Min != nil:
 			r.remark(ivoa.MessageMissingRequiredValue, "{path} has a min but no max, so it has no effect: a cost takes only an upper limit", "path", path)
 		default:
 			r.remark(ivoa.MessageMissingRequiredValue, "{path} has no max, so it has no effect", "path", path)
 		}
 	}
+	r.Constraints.AtMost = CostLimits(r.Request)
 	for i, m := range r.Request.Metrics {
 		float, ok := m.(*ivoa.FloatMetric)
 		if !ok {
@@ -279,6 +279,17 @@ func (r *reader) wishes() {
 			r.remark(ivoa.MessageMissingRequiredValue, "{path} has no min, so it has no effect", "path", path)
 		}
 	}
+}
+
+// CostLimits returns the upper limits on the costs of a request that has been parsed.
+func CostLimits(request *ivoa.ExecutionRequest) (limits []scheduling.Amount) {
+	for _, c := range request.Costs {
+		float, ok := c.(*ivoa.FloatCost)
+		if ok && float.Max != nil {
+			limits = append(limits, scheduling.Amount{Type: float.Type, Value: *float.Max})
+		}
+	}
+	return limits
 }
 
 func AddOnce(list []string, item string) []string {
