@@ -167,12 +167,14 @@ func (s *Sender) read(ctx context.Context, p Parcel, line *display.Progress) (co
 func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel, line *display.Progress, contents *singleflight.Group) (location string, err error) {
 	defer line.Clear()
 	content, size, sum, err := s.read(ctx, p, line)
-	archive, isArchive := content.(openArchive)
-	if isArchive && len(archive.grownFiles()) > 0 {
+	if err == nil && len(p.grownFiles(content, size)) > 0 {
 		// A file that was saved meanwhile may be cut off. There is only one more try, since a log never stops growing.
 		_ = content.Close()
 		content, size, sum, err = s.read(ctx, p, line)
-		s.warnOfGrownFiles(content, line)
+		if err == nil && s.Warn != nil {
+			line.Clear()
+			s.warnOfGrownFiles(p.grownFiles(content, size))
+		}
 	}
 	if err != nil {
 		return "", err
@@ -196,13 +198,21 @@ func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel, line *dis
 	return fmt.Sprintf("%s#size=%d", location, size), nil
 }
 
-func (s *Sender) warnOfGrownFiles(content io.Reader, line *display.Progress) {
+// grownFiles returns the files of a parcel that have grown since its content was read, with some size.
+func (p Parcel) grownFiles(content io.Seeker, size int64) []string {
 	archive, isArchive := content.(openArchive)
-	if !isArchive || s.Warn == nil {
-		return
+	if isArchive {
+		return archive.grownFiles()
 	}
-	line.Clear()
-	for _, path := range archive.grownFiles() {
+	end, err := content.Seek(0, io.SeekEnd)
+	if err == nil && end > size {
+		return []string{p.Label}
+	}
+	return nil
+}
+
+func (s *Sender) warnOfGrownFiles(paths []string) {
+	for _, path := range paths {
 		s.Warn(display.Clean(path) + " keeps changing, so its uploaded copy may be cut off. If the job needs the whole file, submit it again when the file is complete")
 	}
 }

@@ -32,12 +32,16 @@ func TestAFileThatIsSavedBeforeItsTurnIsSentWhole(t *testing.T) {
 	assert.Contains(t, strings.ReplaceAll(string(content), "\x00", ""), "gain=1250\n")
 }
 
-func TestAFileThatIsSavedWhileItsArchiveIsReadIsSentWhole(t *testing.T) {
-	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { // it has every upload
+func nodeWithEveryUpload(t *testing.T) (connect func() (*client.Client, error)) {
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = io.WriteString(w, `{"largestBytes": 100000}`)
 	}))
-	defer node.Close()
+	t.Cleanup(node.Close)
+	return func() (*client.Client, error) { return client.New(node.URL, time.Minute) }
+}
+
+func TestAFileThatIsSavedWhileItsArchiveIsReadIsSentWhole(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "parset")
 	require.NoError(t, os.WriteFile(file, []byte("gain=1\n"), 0o600))
 	listed, err := Directory(filepath.Dir(file))
@@ -51,7 +55,7 @@ func TestAFileThatIsSavedWhileItsArchiveIsReadIsSentWhole(t *testing.T) {
 			assert.NoError(t, os.WriteFile(file, []byte(text()), 0o600))
 			return archive, err
 		}
-		sender := Sender{Connect: func() (*client.Client, error) { return client.New(node.URL, time.Minute) }}
+		sender := Sender{Connect: nodeWithEveryUpload(t)}
 		sender.Warn = func(what string) { told += what }
 		locations, err := sender.Send(t.Context(), []Parcel{edited})
 		require.NoError(t, err)
@@ -70,4 +74,30 @@ func TestAFileThatIsSavedWhileItsArchiveIsReadIsSentWhole(t *testing.T) {
 		return log
 	}), "a file that keeps growing is sent too")
 	assert.Contains(t, told, "parset keeps changing")
+}
+
+// growingFile gets longer whenever it is read.
+type growingFile struct{ *os.File }
+
+func (f growingFile) Read(p []byte) (int, error) {
+	_, err := f.WriteAt([]byte{'\n'}, int64(len(p)))
+	if err != nil {
+		return 0, err
+	}
+	return f.File.Read(p)
+}
+
+func TestASingleFileThatKeepsGrowingIsWarnedOf(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "cube.fits")
+	require.NoError(t, os.WriteFile(path, []byte("SIMPLE"), 0o600))
+	parcel := File(path, "cube.fits", 6)
+	parcel.Open = func() (io.ReadSeekCloser, error) {
+		file, err := os.OpenFile(path, os.O_RDWR, 0)
+		return growingFile{file}, err
+	}
+	var told string
+	sender := Sender{Connect: nodeWithEveryUpload(t), Warn: func(what string) { told += what }}
+	_, err := sender.Send(t.Context(), []Parcel{parcel})
+	require.NoError(t, err)
+	assert.Contains(t, told, "cube.fits keeps changing")
 }
