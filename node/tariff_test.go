@@ -137,3 +137,17 @@ func TestALimitInASitesFormerCurrencyCanBeRaised(t *testing.T) {
 	raised := w.allocateIn(accounting.User("alice"), accounting.Hard, "2", "EUR")
 	assert.Equal(t, accounting.TotalOf(quantity(t, accounting.Monetary, "3", "EUR").Amount), raised.Budget.Allocated)
 }
+
+func TestASoftLimitCountsAnOfferFromBeforeARestartWithAnotherCurrency(t *testing.T) {
+	w := newWorld(t, func(o *site.Options) { o.Costs = perCoreSecond(t, "0.01", "GBP") })
+	w.setRate("GBP", "2", "EUR")
+	w.allocateIn(accounting.User("alice"), accounting.Soft, "100", "EUR")
+	offer := w.offer(alice, request(1))
+	w.stop()
+	w.options.Costs = perCoreSecond(t, "1", "USD")
+	w.start()
+	_, err := w.update(alice, offer, ivoa.SessionAccepted)
+	require.NoError(t, err)
+	assert.Equal(t, []accounting.Quantity{quantity(t, accounting.Monetary, "0.3", "EUR")}, w.correctTo(w.completeNext(), "15"))
+	w.audit()
+}

@@ -121,6 +121,18 @@ func FindRate(view accounting.View, a, b accounting.Unit) (*accounting.RecordedR
 	return optionalRow[accounting.RecordedRate](view.Get(rateKey(a, b)))
 }
 
+// Rates returns all exchange rates.
+func Rates(view accounting.View) (rates []accounting.RecordedRate, err error) {
+	for _, row := range view.Scan(accounting.Prefix([]byte{tagRate})) {
+		var rate accounting.RecordedRate
+		if _, err := readRow(row, &rate); err != nil {
+			return nil, err
+		}
+		rates = append(rates, rate)
+	}
+	return rates, nil
+}
+
 // Rules returns what the sites have agreed on, and the approvals that haven't lapsed.
 func Rules(view accounting.View, now accounting.Instant) (accounting.Rules, error) {
 	grantors, err := (&state{under: view}).grantors()
@@ -128,12 +140,9 @@ func Rules(view accounting.View, now accounting.Instant) (accounting.Rules, erro
 	if err != nil {
 		return rules, err
 	}
-	for _, row := range view.Scan(accounting.Prefix([]byte{tagRate})) {
-		var rate accounting.RecordedRate
-		if _, err := readRow(row, &rate); err != nil {
-			return rules, err
-		}
-		rules.Rates = append(rules.Rates, rate)
+	rules.Rates, err = Rates(view)
+	if err != nil {
+		return rules, err
 	}
 	for _, row := range view.Scan(accounting.Prefix([]byte{tagApproval})) {
 		var approval accounting.Approve

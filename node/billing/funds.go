@@ -26,8 +26,7 @@ type Funds struct {
 	Owners     accounting.Owners
 	Budgets    []accounting.Budget
 	allowances map[accounting.BudgetID]accounting.Allowance
-	// rates convert the currencies of this site and its brokers into those of the limits, by [from, to].
-	rates map[[2]accounting.Unit]accounting.ExchangeRate
+	rates      []accounting.RecordedRate
 	// apart is since when others may have spent what this node doesn't know of; 0 if
 	// it hears them.
 	apart scheduling.Instant
@@ -55,11 +54,6 @@ func (svc *Service) FundsOf(ctx context.Context, o accounting.Owners) (Funds, er
 			f.Budgets = append(f.Budgets, budgets...)
 		}
 		for _, budget := range f.Budgets {
-			for _, currency := range svc.currencies() {
-				if err := f.addRate(view, budget, currency); err != nil {
-					return err
-				}
-			}
 			if budget.Limit != accounting.Hard {
 				continue
 			}
@@ -69,7 +63,10 @@ func (svc *Service) FundsOf(ctx context.Context, o accounting.Owners) (Funds, er
 			}
 			f.allowances[budget.BudgetID] = a
 		}
-		return nil
+		if len(f.Budgets) > 0 {
+			f.rates, err = ledger.Rates(view)
+		}
+		return err
 	})
 	return f, err
 }
@@ -99,18 +96,14 @@ func (svc *Service) CreditHolds(ctx context.Context, f *Funds, o accounting.Owne
 	})
 }
 
-func (f *Funds) addRate(view accounting.View, budget accounting.Budget, currency accounting.Unit) error {
-	if budget.Resource != accounting.Monetary || budget.Unit == currency {
-		return nil
-	}
-	rate, err := ledger.FindRate(view, currency, budget.Unit)
-	if rate != nil {
-		if f.rates == nil {
-			f.rates = map[[2]accounting.Unit]accounting.ExchangeRate{}
+// rateBetween finds the exchange rate between two currencies, which converts either way.
+func (f Funds) rateBetween(a, b accounting.Unit) (rate accounting.ExchangeRate, known bool) {
+	for _, r := range f.rates {
+		if r.Base == a && r.Quote == b || r.Base == b && r.Quote == a {
+			return r.ExchangeRate, true
 		}
-		f.rates[[2]accounting.Unit{currency, budget.Unit}] = rate.ExchangeRate
 	}
-	return err
+	return rate, false
 }
 
 // maxApart is for how long a node that has a leader may have heard nothing new.

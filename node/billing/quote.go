@@ -2,7 +2,6 @@ package billing
 
 import (
 	"math/big"
-	"slices"
 	"time"
 
 	"starling/accounting"
@@ -15,19 +14,6 @@ func (svc *Service) costsOf(s *store.Session) accounting.CostModel {
 		return svc.TariffOf(s)
 	}
 	return quote{CostModel: svc.Costs(), remote: s.Remote, offered: s.Plan.Duration.Duration()}
-}
-
-// currencies are those in which sessions of this node are priced.
-func (svc *Service) currencies() []accounting.Unit {
-	all := []accounting.Unit{tariffCurrency(svc.Costs())}
-	for _, b := range svc.Brokers {
-		all = append(all, b.Currency)
-	}
-	for _, tariff := range svc.tariffs.Range {
-		all = append(all, tariffCurrency(tariff.(accounting.CostModel)))
-	}
-	slices.Sort(all)
-	return slices.Compact(all)
 }
 
 // currencyOf is the one in which a session is priced.

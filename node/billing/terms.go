@@ -47,7 +47,7 @@ func (svc *Service) termsFor(f Funds, period accounting.Period, at accounting.In
 			break
 		}
 		for _, b := range money {
-			if rate, known := f.rates[[2]accounting.Unit{currency, b.Unit}]; known && unbound(limits, money, b.Unit) == nil {
+			if rate, known := f.rateBetween(currency, b.Unit); known && unbound(limits, money, b.Unit) == nil {
 				terms.Currency, terms.Rate = b.Unit, rate
 				return terms
 			}
@@ -98,7 +98,7 @@ func (v Verdict) Conversion(now scheduling.Instant) *ivoa.Message {
 // currencyShortage says why a limit in another currency can't count a charge.
 func (svc *Service) currencyShortage(f Funds, limit accounting.Budget, asked accounting.Quantity) *Shortage {
 	x := &Shortage{budget: limit, asked: asked, site: svc.Name, template: noRateTemplate}
-	if _, known := f.rates[[2]accounting.Unit{asked.Unit, limit.Unit}]; known || limit.Unit == asked.Unit {
+	if _, known := f.rateBetween(asked.Unit, limit.Unit); known || limit.Unit == asked.Unit {
 		var limits []string
 		for _, b := range f.Budgets {
 			if b.Resource == accounting.Monetary && b.Period == limit.Period {

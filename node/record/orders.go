@@ -95,10 +95,10 @@ func (svc *Service) limited(ctx context.Context, order accounting.Allocate) (acc
 		return order.Amount, err
 	}
 	var there accounting.Budget
-	var rules accounting.Rules
+	var rates []accounting.RecordedRate
 	if err := svc.onRecord(ctx, func(view accounting.View) (err error) {
 		if there, err = ledger.FindBudget(view, order.Budget()); err == nil && order.Amount.Name == accounting.Monetary {
-			rules, err = ledger.Rules(view, 0)
+			rates, err = ledger.Rates(view)
 		}
 		return err
 	}); err != nil || order.Amount.Amount <= 0 && there.Limit != accounting.Unlimited {
@@ -108,7 +108,7 @@ func (svc *Service) limited(ctx context.Context, order accounting.Allocate) (acc
 	if there.Limit != accounting.Unlimited && there.Resource == accounting.Monetary && accounting.IsCurrency(there.Unit) {
 		rated = append(rated, there.Unit) // accepted jobs keep their currency when their site changes to another
 	}
-	for _, rate := range rules.Rates {
+	for _, rate := range rates {
 		rated = append(rated, rate.Base, rate.Quote)
 	}
 	return svc.billing.Limited(order.Amount, rated)
