@@ -7,9 +7,9 @@ import (
 
 	"starling/accounting"
 	"starling/api/despatch"
-	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/billing"
+	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
@@ -18,7 +18,7 @@ import (
 // limits bound what all attempts of a session may cost.
 type limits struct {
 	funds billing.Funds
-	costs []*ivoa.FloatCost // those of the request that have a maximum
+	costs []scheduling.Amount
 }
 
 // limitsFor reads them, which a transaction can't wait for. They are nil unless another attempt may follow.
@@ -44,11 +44,7 @@ func (svc *Service) limitsFor(ctx context.Context, caller identity.Caller, ref i
 	if err != nil {
 		return nil, err
 	}
-	for _, cost := range asked.Costs {
-		if cost, is := cost.(*ivoa.FloatCost); is && cost.Max != nil {
-			l.costs = append(l.costs, cost)
-		}
-	}
+	l.costs = request.CostLimits(asked)
 	return l, nil
 }
 
@@ -72,8 +68,8 @@ func valueOf(costs []store.Amount, kind string) float64 {
 // exceeded says which limit another attempt after those so far would pass; "" if none.
 func (l *limits) exceeded(s *store.Session, soFar store.Requeued) string {
 	for _, limit := range l.costs {
-		if total := valueOf(soFar.Costs, limit.Type) + valueOf(s.Costs, limit.Type); total > *limit.Max {
-			return fmt.Sprintf("with another attempt the job could cost %.4g, but its maximum is %.4g", total, *limit.Max)
+		if total := valueOf(soFar.Costs, limit.Type) + valueOf(s.Costs, limit.Type); total > limit.Value {
+			return fmt.Sprintf("with another attempt the job could cost %.4g, but its maximum is %.4g", total, limit.Value)
 		}
 	}
 	return ""

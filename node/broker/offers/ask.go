@@ -208,10 +208,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 // lasts as long as it is used. Whoever limits the costs hasn't agreed to more.
 func (q *Inquiry) openEnd() *store.Subject {
 	_, notebook := q.Request.Executable.(*ivoa.JupyterNotebook)
-	limitsCosts := slices.ContainsFunc(q.Request.Costs, func(c ivoa.CostItem) bool {
-		cost, is := c.(*ivoa.FloatCost)
-		return is && cost.Max != nil
-	})
+	limitsCosts := len(request.CostLimits(q.Request)) > 0
 	if q.Kind != ivoa.KindTask && q.Kind != ivoa.KindWorkflow && !notebook || q.namesDuration() || q.Times.Repeats() || limitsCosts {
 		return nil
 	}
