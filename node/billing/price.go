@@ -100,23 +100,27 @@ func (svc *Service) bill(tx *engine.Tx, s *store.Session) (accounting.Bill, erro
 	return Estimate(svc.costsOf(s), svc.Work(tx, s), s.Plan.RunStart().Time(), s.Plan.Duration.Duration())
 }
 
-// EstimateOf is what a session's plan is expected to be charged, discounts off.
-func (svc *Service) EstimateOf(tx *engine.Tx, s *store.Session) []accounting.Quantity {
-	bill, err := svc.bill(tx, s)
-	if err != nil {
-		svc.Log.ErrorContext(site.ThreadOf(s), "a job can't be estimated", "session", s.ID.String(), "error", err)
-	}
-	return bill.Net()
-}
-
-// CostsOf is what a session is shown to cost, by the plan that it has now.
+// CostsOf is what a session is shown to cost, by the plan and the tariff that it has now. A cost that can't be estimated
+// stays as it was.
 func (svc *Service) CostsOf(tx *engine.Tx, s *store.Session) []store.Amount {
 	costs := slices.Clone(s.Costs)
-	for _, q := range svc.EstimateOf(tx, s) {
+	bill, err := svc.bill(tx, s)
+	charges := bill.Net()
+	if err != nil {
+		svc.Log.ErrorContext(site.ThreadOf(s), "a job can't be estimated", "session", s.ID.String(), "error", err)
+	} else { // a bill leaves out what is free
+		charges = slices.Concat(svc.costsOf(s).Units(), charges)
 		for i := range costs {
-			if costs[i].Type == CostType(q.Name) {
-				costs[i].Value = q.Value()
-			}
+			costs[i].Value = 0
+		}
+	}
+	for _, q := range charges {
+		cost := store.Amount{Type: CostType(q.Name), Value: q.Value(), Unit: string(q.Unit)}
+		i := slices.IndexFunc(costs, func(c store.Amount) bool { return c.Type == cost.Type })
+		if i < 0 {
+			costs = append(costs, cost)
+		} else {
+			costs[i] = cost
 		}
 	}
 	return costs

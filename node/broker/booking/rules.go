@@ -118,9 +118,20 @@ func (svc *Service) RulesOn(tx *engine.Tx, s *store.Session) (*policy.Decision, 
 		d, no = svc.Decide(r)
 	}
 	if no == nil {
-		_, no = svc.Permit(d, svc.OfferAt(s.Plan.RunStart(), length, s.Plan.Resources, scheduling.Quote{Costs: Quoted(s.Costs)}))
+		_, no = svc.Permit(d, svc.offerOf(s))
 	}
 	return d, no
+}
+
+// offerOf describes a job's plan to the rules. They may ask for a price that is newer than the job's tariff.
+func (svc *Service) offerOf(s *store.Session) policy.Offer {
+	o := svc.OfferAt(s.Plan.RunStart(), s.Plan.Duration.Duration(), s.Plan.Resources, scheduling.Quote{Costs: Quoted(s.Costs)})
+	for _, q := range svc.Costs().Units() {
+		if !billing.Priced(svc.billing.TariffOf(s), q.Name) {
+			o.Price[string(q.Name)] = 0
+		}
+	}
+	return o
 }
 
 // judgedRequest returns a session's request. That of an offer may not be stored yet.
