@@ -13,6 +13,7 @@ import (
 	"starling/node/billing"
 	"starling/node/broker/request"
 	"starling/node/engine"
+	"starling/node/policy"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
@@ -63,10 +64,32 @@ func (svc *Service) judge(tx *engine.Tx, s *store.Session, start scheduling.Inst
 	planned := svc.plannedAt(tx, s, max(start, tx.Now()))
 	var v verdict.Verdict
 	// An earlier release has kept no roles, without which the rules might deny what they have allowed.
-	if _, no := svc.RulesOn(tx, &planned); no != nil && s.Admission != nil {
+	d, no := svc.RulesOn(tx, &planned)
+	if no != nil && s.Admission != nil {
 		v = no.Verdict
 	}
+	if v.Cause == verdict.Unfit && store.Repeats(s) && svc.allowedAtLaterPrice(tx, d, &planned) {
+		v.Cause = verdict.Hours
+	}
 	return v.And(problem.VerdictOf(svc.OverQuota(tx, s, planned.Plan)))
+}
+
+// allowedAtLaterPrice reports whether the rules allow a run of a series at some time of the following week. It tries each
+// hour as well as the bands, since an expression can depend on the time too.
+func (svc *Service) allowedAtLaterPrice(tx *engine.Tx, d *policy.Decision, run *store.Session) bool {
+	if d == nil || !d.Allowed {
+		return false
+	}
+	from := run.Plan.RunStart().Time()
+	until := from.AddDate(0, 0, 7)
+	starts := svc.billing.TariffOf(run).Changes(from, until)
+	for at := until.Truncate(time.Hour); at.After(from); at = at.Add(-time.Hour) {
+		starts = append(starts, at)
+	}
+	return slices.ContainsFunc(starts, func(at time.Time) bool {
+		later := svc.plannedAt(tx, run, scheduling.InstantOf(at).Add(-run.Plan.Preparing))
+		return d.Offer(svc.offerOf(&later)).Allowed
+	})
 }
 
 // mayStart reports whether a job may start that has its turn at an executor. If not, it is set aside. A further start
