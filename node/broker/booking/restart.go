@@ -59,7 +59,8 @@ func (svc *Service) plannedAt(tx *engine.Tx, s *store.Session, start scheduling.
 	return planned
 }
 
-// judge applies the site's rules and quotas to a job that is to start at an instant, or now if that has passed.
+// judge applies the site's rules and quotas, and a series' cost limits, to a job that is to start at an instant, or now if
+// that has passed.
 func (svc *Service) judge(tx *engine.Tx, s *store.Session, start scheduling.Instant) verdict.Verdict {
 	planned := svc.plannedAt(tx, s, max(start, tx.Now()))
 	var v verdict.Verdict
@@ -71,6 +72,7 @@ func (svc *Service) judge(tx *engine.Tx, s *store.Session, start scheduling.Inst
 	if v.Cause == verdict.Unfit && store.Repeats(s) && svc.allowedAtLaterPrice(tx, d, &planned) {
 		v.Cause = verdict.Hours
 	}
+	v = v.And(problem.VerdictOf(svc.checkCostLimits(s, planned.Costs)))
 	return v.And(problem.VerdictOf(svc.OverQuota(tx, s, planned.Plan)))
 }
 
@@ -226,11 +228,9 @@ func (svc *Service) outlook(tx *engine.Tx, s *store.Session) (start scheduling.I
 func (svc *Service) pay(tx *engine.Tx, s *store.Session, f billing.Funds, start scheduling.Instant) (*store.Session, error) {
 	now, planned := tx.Now(), svc.plannedAt(tx, s, start)
 	planned.Owners = f.Owners
-	if !slices.Equal(planned.Costs, s.Costs) {
-		err := svc.checkCostLimits(&planned)
-		if err != nil {
-			return nil, err
-		}
+	err := svc.checkCostLimits(s, planned.Costs)
+	if err != nil {
+		return nil, err
 	}
 	v := svc.billing.Weigh(tx, f, &planned)
 	draws, spent, err := svc.billing.Draw(tx, f, v)
@@ -252,12 +252,15 @@ func (svc *Service) pay(tx *engine.Tx, s *store.Session, f billing.Funds, start 
 }
 
 // checkCostLimits refuses a run of a series that costs more than its request allows. A later run may be cheaper again.
-func (svc *Service) checkCostLimits(run *store.Session) error {
-	asked, err := svc.RequestOf(run)
+func (svc *Service) checkCostLimits(s *store.Session, costs []store.Amount) error {
+	if slices.Equal(costs, s.Costs) {
+		return nil
+	}
+	asked, err := svc.RequestOf(s)
 	if err != nil {
 		return err
 	}
-	broken := scheduling.Constraints{AtMost: request.CostLimits(asked)}.Broken(scheduling.Quote{Costs: Quoted(run.Costs)})
+	broken := scheduling.Constraints{AtMost: request.CostLimits(asked)}.Broken(scheduling.Quote{Costs: Quoted(costs)})
 	if broken == nil {
 		return nil
 	}
