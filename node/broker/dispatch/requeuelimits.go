@@ -48,10 +48,18 @@ func (svc *Service) limitsFor(ctx context.Context, caller identity.Caller, ref i
 	return l, nil
 }
 
+// costsFrom prices a whole attempt that runs from an instant. The job's offer may be of another band, or for a series of
+// another tariff.
+func (svc *Service) costsFrom(tx *engine.Tx, s *store.Session, start scheduling.Instant) []store.Amount {
+	planned := *s
+	planned.Plan = s.Plan.StartingAt(start.Add(-s.Plan.Preparing))
+	return svc.billing.CostsOf(tx, &planned)
+}
+
 // requeuedAfter adds an attempt that ran for so long to the earlier ones.
-func requeuedAfter(s *store.Session, ran scheduling.Span) store.Requeued {
+func (svc *Service) requeuedAfter(tx *engine.Tx, s *store.Session, ran scheduling.Span) store.Requeued {
 	soFar := store.Requeued{Count: s.Requeued.Count + 1}
-	for _, cost := range s.Costs {
+	for _, cost := range svc.costsFrom(tx, s, tx.Now().Add(-ran)) {
 		cost.Value = valueOf(s.Requeued.Costs, cost.Type) + cost.Value*float64(ran)/float64(max(s.Plan.Duration, 1))
 		soFar.Costs = append(soFar.Costs, cost)
 	}
@@ -66,9 +74,9 @@ func valueOf(costs []store.Amount, kind string) float64 {
 }
 
 // exceeded says which limit another attempt after those so far would pass; "" if none.
-func (l *limits) exceeded(s *store.Session, soFar store.Requeued) string {
+func (l *limits) exceeded(next []store.Amount, soFar store.Requeued) string {
 	for _, limit := range l.costs {
-		if total := valueOf(soFar.Costs, limit.Type) + valueOf(s.Costs, limit.Type); total > limit.Value {
+		if total := valueOf(soFar.Costs, limit.Type) + valueOf(next, limit.Type); total > limit.Value {
 			return fmt.Sprintf("with another attempt the job could cost %.4g, but its maximum is %.4g", total, limit.Value)
 		}
 	}

@@ -272,8 +272,8 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 	default:
 		return s, ""
 	}
-	soFar := requeuedAfter(s, ran)
-	if obstacle := a.obstacle(s, c, soFar); obstacle != "" {
+	soFar := a.svc.requeuedAfter(tx, s, ran)
+	if obstacle := a.obstacle(tx, s, c, soFar); obstacle != "" {
 		return tx.Change(s, func(s *store.Session) {
 			store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is not requeued: {reason}", "reason", obstacle)
 		}), ""
@@ -291,7 +291,7 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 
 // obstacle says why a session can't have another attempt after those so far; "" if it can. One that asks for it
 // without a new checkpoint, or whose checkpoint the site couldn't save, has as many attempts as after a failure.
-func (a *Attempt) obstacle(s *store.Session, c despatch.Completion, soFar store.Requeued) string {
+func (a *Attempt) obstacle(tx *engine.Tx, s *store.Session, c despatch.Completion, soFar store.Requeued) string {
 	switch stuck := !c.CheckpointChanged && (a.timedOut(s, c) && c.CheckpointError == "" || !a.svc.triesLeft(s)); {
 	case stuck && c.CheckpointError != "":
 		return "the checkpoint was not saved: " + text.Line(c.CheckpointError, 1000)
@@ -302,7 +302,7 @@ func (a *Attempt) obstacle(s *store.Session, c despatch.Completion, soFar store.
 	case soFar.Count > maxRequeues:
 		return fmt.Sprintf("it has already been requeued %d times; ask for more time", maxRequeues)
 	}
-	return a.limits.exceeded(s, soFar)
+	return a.limits.exceeded(a.svc.costsFrom(tx, s, tx.Now()), soFar)
 }
 
 // more returns twice the memory or time that a session with the option RetryWithMore ran out of; zero if it isn't tried
@@ -340,7 +340,7 @@ func (svc *Service) tryWithMore(tx *engine.Tx, s *store.Session, more wire.Chang
 		store.AddAttempt(s, tx.Now())
 		s.Tries--
 		s.Revision.Retries++
-		s.Requeued = requeuedAfter(s, ran)
+		s.Requeued = svc.requeuedAfter(tx, s, ran)
 		store.Defer(s, admitted, svc.Mint.New(tx.Now()), tx.Now())
 		store.Revise(s, more, fmt.Sprintf("attempt %d ran out of %s; the next attempt asks for %s", s.Attempt.Number, lacked, more), tx.Now())
 		s.Deferred.RanOutOf = lacked

@@ -1,0 +1,128 @@
+package node
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/accounting"
+	"starling/accounting/costs"
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/api/submit"
+	"starling/node/broker/offers"
+	"starling/node/policy"
+	"starling/node/site"
+)
+
+// dearMornings prices a minute at 0.6, but at 6 from 00:10 to 04:00. Virtual time begins at midnight.
+func dearMornings(t *testing.T) accounting.CostModel {
+	banded, err := costs.New(costs.Config{Tariff: accounting.TariffConfig{
+		Currency: "EUR", Rates: map[string]accounting.RateConfig{"core-seconds": {Price: "0.01"}},
+		Daily: []accounting.DailyConfig{{Hours: accounting.Hours{From: "00:10", To: "04:00"}, Factor: "10"}},
+	}})
+	require.NoError(t, err)
+	return banded
+}
+
+func onlyCredits(t *testing.T) accounting.CostModel {
+	tariff, err := costs.New(costs.Config{
+		Tariff: accounting.TariffConfig{Currency: "EUR"},
+		Models: []costs.ModelConfig{{Name: "flat", Resource: "credits", Unit: "cr", Cost: "0.1"}},
+	})
+	require.NoError(t, err)
+	return tariff
+}
+
+func (w *world) reloadPriceRule(tariff accounting.CostModel, denied string) {
+	w.t.Helper()
+	rules, err := policy.New(policy.Config{Prices: []string{"monetary", "credits"}, Rules: []policy.RuleConfig{rule("cheap", denied)}})
+	require.NoError(w.t, err)
+	require.NoError(w.t, w.Reload(w.t.Context(), site.Terms{Policy: rules, Costs: tariff, Capacity: w.site.Capacity(), Scheduling: w.site.Scheduling()}))
+}
+
+func TestRulesSeeAllPricesOfASeriesByTheNewTariff(t *testing.T) {
+	for _, resource := range []string{"monetary", "credits"} {
+		t.Run(resource, func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				w := newWorld(t, func(o *site.Options) { o.Costs = dearMornings(t) })
+				series := w.accepted(alice, request(1, timed(spaced("PT1M", 2))))
+				w.reloadPriceRule(onlyCredits(t), `offer.price["`+resource+`"] > 0.5`)
+				w.execute(despatch.Completed)
+				assert.Contains(t, w.lastMessage(series), "next at")
+			})
+		})
+	}
+}
+
+func TestARunThatKeepsItsTariffCostsNothingOfANewResource(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t, func(o *site.Options) { o.Costs = dearMornings(t) })
+		w.accepted(alice, request(1, timed(spaced("PT1M", 2))))
+		w.execute(despatch.Completed)
+		time.Sleep(time.Second)
+		w.reloadPriceRule(onlyCredits(t), `offer.price["credits"] > 0.5`)
+		w.execute(despatch.Completed)
+	})
+}
+
+func TestASeriesOutlastsTheHoursInWhichARuleDeniesItsPrice(t *testing.T) {
+	for limit, want := range map[string]ivoa.SessionPhase{"1.0": ivoa.SessionWaiting, "0.1": ivoa.SessionCompleted} {
+		t.Run(limit, func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				w := newWorld(t, func(o *site.Options) { o.Costs = dearMornings(t) })
+				series := w.accepted(alice, request(1, timed(spaced("PT20M", 2))))
+				w.reloadPriceRule(dearMornings(t), `offer.price["monetary"] > `+limit)
+				w.execute(despatch.Completed)
+				time.Sleep(4*time.Hour + time.Minute)
+				require.Equal(t, want, w.session(series).Phase)
+				if want == ivoa.SessionWaiting {
+					w.execute(despatch.Completed)
+				}
+			})
+		})
+	}
+}
+
+func TestADelayedRunOfASeriesKeepsItsCostLimit(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t, func(o *site.Options) { o.Costs = dearMornings(t) })
+		asked := request(1, timed(spaced("PT2M", 2)))
+		asked.Costs = []ivoa.CostItem{ivoa.NewFloatCost("monetary", 1)}
+		series := w.accepted(alice, asked)
+		w.execute(despatch.Completed)
+		time.Sleep(time.Minute)
+		w.changedQueue(alice, series, ivoa.QueueHold)
+		time.Sleep(3 * time.Hour)
+		w.changedQueue(alice, series, ivoa.QueueRelease)
+		d, _, err := w.Dispatch.Despatch(t.Context(), builtIn, w.executor, time.Second)
+		require.NoError(t, err)
+		require.Nil(t, d)
+		assert.Contains(t, w.lastMessage(series), "would be 6, more than 1")
+
+		time.Sleep(time.Hour)
+		w.execute(despatch.Completed)
+		w.audit()
+	})
+}
+
+func TestARequeueCountsThePriceOfItsOwnTime(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t, func(o *site.Options) { o.Costs = dearMornings(t) })
+		asked := request(1, timed(spaced("PT20M", 2)))
+		asked.Costs = []ivoa.CostItem{ivoa.NewFloatCost("monetary", 6.5)}
+		series := w.submittedWith(alice, asked, offers.Asking{Options: submit.Options{Requeue: true}})
+		w.execute(despatch.Completed)
+		d := w.await()
+		_, err := w.report(d, despatch.ActionStarted, "run")
+		require.NoError(t, err)
+		time.Sleep(10 * time.Second)
+		again := completion(d, despatch.Failed)
+		again.ExitCode, again.Failure = new(despatch.ExitRequeue), &despatch.Failure{Code: 1, Message: "requeue"}
+		_, err = w.complete(d, again)
+		require.NoError(t, err)
+		assert.Contains(t, w.allMessages(series), "could cost 7, but its maximum is 6.5")
+	})
+}
