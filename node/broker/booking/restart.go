@@ -50,16 +50,24 @@ func (svc *Service) review(tx *engine.Tx, s *store.Session) *store.Session {
 func (svc *Service) plannedAt(tx *engine.Tx, s *store.Session, start scheduling.Instant) store.Session {
 	planned := *s
 	planned.Plan = s.Plan.StartingAt(start)
-	if store.Repeats(s) {
-		if s.Times.Unpaid {
-			planned.Tariff = svc.Costs().Hash()
-		}
+	if store.Repeats(s) && s.Times.Unpaid {
+		planned.Tariff = svc.Costs().Hash()
+	}
+	if svc.priceVaries(s, start) {
 		planned.Costs = svc.billing.CostsOf(tx, &planned)
 	}
 	return planned
 }
 
-// judge applies the site's rules and quotas, and a series' cost limits, to a job that is to start at an instant, or now if
+// tariffCycle is the time after which a tariff's bands repeat.
+const tariffCycle = 7 * 24 * time.Hour
+
+// priceVaries reports whether a start of a job may have another price than the job's offer.
+func (svc *Service) priceVaries(s *store.Session, start scheduling.Instant) bool {
+	return store.Repeats(s) || len(svc.billing.TariffOf(s).Changes(s.Created.Time(), start.Time().Add(tariffCycle))) > 0
+}
+
+// judge applies the site's rules and quotas, and the user's cost limits, to a job that is to start at an instant, or now if
 // that has passed.
 func (svc *Service) judge(tx *engine.Tx, s *store.Session, start scheduling.Instant) verdict.Verdict {
 	planned := svc.plannedAt(tx, s, max(start, tx.Now()))
@@ -69,21 +77,21 @@ func (svc *Service) judge(tx *engine.Tx, s *store.Session, start scheduling.Inst
 	if no != nil && s.Admission != nil {
 		v = no.Verdict
 	}
-	if v.Cause == verdict.Unfit && store.Repeats(s) && svc.allowedAtLaterPrice(tx, d, &planned) {
+	if v.Cause == verdict.Unfit && svc.priceVaries(s, start) && svc.allowedAtLaterPrice(tx, d, &planned) {
 		v.Cause = verdict.Hours
 	}
 	v = v.And(problem.VerdictOf(svc.checkCostLimits(s, planned.Costs)))
 	return v.And(problem.VerdictOf(svc.OverQuota(tx, s, planned.Plan)))
 }
 
-// allowedAtLaterPrice reports whether the rules allow a run of a series at some time of the following week. It tries each
+// allowedAtLaterPrice reports whether the rules allow a job at some time of the following week. It tries each
 // hour as well as the bands, since an expression can depend on the time too.
 func (svc *Service) allowedAtLaterPrice(tx *engine.Tx, d *policy.Decision, run *store.Session) bool {
 	if d == nil || !d.Allowed {
 		return false
 	}
 	from := run.Plan.RunStart().Time()
-	until := from.AddDate(0, 0, 7)
+	until := from.Add(tariffCycle)
 	starts := svc.billing.TariffOf(run).Changes(from, until)
 	for at := until.Truncate(time.Hour); at.After(from); at = at.Add(-time.Hour) {
 		starts = append(starts, at)
@@ -103,6 +111,13 @@ func (svc *Service) mayStart(tx *engine.Tx, s *store.Session, e *Executor) bool 
 		v := svc.judge(tx, s, s.Plan.Start)
 		if v.Cause == verdict.Hours || isJudged && !v.IsPlaced() {
 			svc.SetAside(tx, s, v)
+			return false
+		}
+	}
+	if isUnforeseen && !isJudged {
+		err := svc.checkCostLimits(s, svc.plannedAt(tx, s, tx.Now()).Costs)
+		if err != nil {
+			svc.SetAside(tx, s, problem.VerdictOf(err))
 			return false
 		}
 	}
@@ -251,7 +266,7 @@ func (svc *Service) pay(tx *engine.Tx, s *store.Session, f billing.Funds, start 
 	return s, nil
 }
 
-// checkCostLimits refuses a run of a series that costs more than its request allows. A later run may be cheaper again.
+// checkCostLimits refuses a start that costs more than the job's request allows. A later start may be cheaper again.
 func (svc *Service) checkCostLimits(s *store.Session, costs []store.Amount) error {
 	if slices.Equal(costs, s.Costs) {
 		return nil
@@ -260,12 +275,14 @@ func (svc *Service) checkCostLimits(s *store.Session, costs []store.Amount) erro
 	if err != nil {
 		return err
 	}
-	broken := scheduling.Constraints{AtMost: request.CostLimits(asked)}.Broken(scheduling.Quote{Costs: Quoted(costs)})
-	if broken == nil {
+	limits := scheduling.Constraints{AtMost: request.CostLimits(asked)}
+	broken := limits.Broken(scheduling.Quote{Costs: Quoted(costs)})
+	isExtendedBeyondLimits := limits.Broken(scheduling.Quote{Costs: Quoted(s.Costs)}) != nil
+	if broken == nil || isExtendedBeyondLimits {
 		return nil
 	}
 	broken.Reason.Values["type"] = billing.MeasureName(svc.Costs(), broken.Reason.Values["type"])
-	return verdict.Because(verdict.Funds, broken.Reason.String()+", the limit in its request; to pay more, cancel the job and submit it with a higher limit")
+	return verdict.Because(verdict.Funds, broken.Reason.String()+", the limit in its request. Wait for a lower price, or submit the job again with a higher limit")
 }
 
 func (svc *Service) trackAside(tx *engine.Tx, s *store.Session) {

@@ -48,19 +48,21 @@ func (svc *Service) limitsFor(ctx context.Context, caller identity.Caller, ref i
 	return l, nil
 }
 
-// costsFrom prices a whole attempt that runs from an instant. The job's offer may be of another band, or for a series of
+// costsFrom prices an attempt by its own start and length. The job's offer may be of another band, or for a series of
 // another tariff.
-func (svc *Service) costsFrom(tx *engine.Tx, s *store.Session, start scheduling.Instant) []store.Amount {
+func (svc *Service) costsFrom(tx *engine.Tx, s *store.Session, start scheduling.Instant, length scheduling.Span) []store.Amount {
 	planned := *s
 	planned.Plan = s.Plan.StartingAt(start.Add(-s.Plan.Preparing))
+	planned.Plan.Duration = length
 	return svc.billing.CostsOf(tx, &planned)
 }
 
 // requeuedAfter adds an attempt that ran for so long to the earlier ones.
 func (svc *Service) requeuedAfter(tx *engine.Tx, s *store.Session, ran scheduling.Span) store.Requeued {
 	soFar := store.Requeued{Count: s.Requeued.Count + 1}
-	for _, cost := range svc.costsFrom(tx, s, tx.Now().Add(-ran)) {
-		cost.Value = valueOf(s.Requeued.Costs, cost.Type) + cost.Value*float64(ran)/float64(max(s.Plan.Duration, 1))
+	began, _ := chargedTime(s, tx.Now())
+	for _, cost := range svc.costsFrom(tx, s, began, ran) {
+		cost.Value += valueOf(s.Requeued.Costs, cost.Type)
 		soFar.Costs = append(soFar.Costs, cost)
 	}
 	return soFar

@@ -302,7 +302,7 @@ func (a *Attempt) obstacle(tx *engine.Tx, s *store.Session, c despatch.Completio
 	case soFar.Count > maxRequeues:
 		return fmt.Sprintf("it has already been requeued %d times; ask for more time", maxRequeues)
 	}
-	return a.limits.exceeded(a.svc.costsFrom(tx, s, tx.Now()), soFar)
+	return a.limits.exceeded(a.svc.costsFrom(tx, s, tx.Now(), s.Plan.Duration), soFar)
 }
 
 // more returns twice the memory or time that a session with the option RetryWithMore ran out of; zero if it isn't tried

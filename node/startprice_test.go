@@ -115,14 +115,65 @@ func TestARequeueCountsThePriceOfItsOwnTime(t *testing.T) {
 		asked.Costs = []ivoa.CostItem{ivoa.NewFloatCost("monetary", 6.5)}
 		series := w.submittedWith(alice, asked, offers.Asking{Options: submit.Options{Requeue: true}})
 		w.execute(despatch.Completed)
-		d := w.await()
-		_, err := w.report(d, despatch.ActionStarted, "run")
-		require.NoError(t, err)
-		time.Sleep(10 * time.Second)
-		again := completion(d, despatch.Failed)
-		again.ExitCode, again.Failure = new(despatch.ExitRequeue), &despatch.Failure{Code: 1, Message: "requeue"}
-		_, err = w.complete(d, again)
-		require.NoError(t, err)
+		w.requeueAfter(10 * time.Second)
 		assert.Contains(t, w.allMessages(series), "could cost 7, but its maximum is 6.5")
+	})
+}
+
+func TestARequeueDoesNotCountTheDearHoursThatAnAttemptNeverReached(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		time.Sleep(9*time.Minute + 30*time.Second)
+		w := newWorld(t, func(o *site.Options) { o.Costs = dearMornings(t) })
+		asked := request(1)
+		asked.Costs = []ivoa.CostItem{ivoa.NewFloatCost("monetary", 5)}
+		job := w.submittedWith(alice, asked, offers.Asking{Options: submit.Options{Requeue: true}})
+		w.requeueAfter(30 * time.Second)
+		assert.Contains(t, w.allMessages(job), "could cost 6.3, but its maximum is 5")
+	})
+}
+
+func (w *world) requeueAfter(ran time.Duration) {
+	d := w.await()
+	_, err := w.report(d, despatch.ActionStarted, "run")
+	require.NoError(w.t, err)
+	time.Sleep(ran)
+	again := completion(d, despatch.Failed)
+	again.ExitCode, again.Failure = new(despatch.ExitRequeue), &despatch.Failure{Code: 1, Message: "requeue"}
+	_, err = w.complete(d, again)
+	require.NoError(w.t, err)
+}
+
+func TestAJobThatIsDelayedIntoDearHoursKeepsItsCostLimit(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t, func(o *site.Options) { o.Costs = dearMornings(t) })
+		asked := request(1)
+		asked.Costs = []ivoa.CostItem{ivoa.NewFloatCost("monetary", 1)}
+		job := w.accepted(alice, asked)
+		w.changedQueue(alice, job, ivoa.QueueHold)
+		time.Sleep(3 * time.Hour)
+		w.changedQueue(alice, job, ivoa.QueueRelease)
+		d, _, err := w.Dispatch.Despatch(t.Context(), builtIn, w.executor, time.Second)
+		require.NoError(t, err)
+		require.True(t, d == nil, "the job has started")
+		assert.Contains(t, w.lastMessage(job), "would be 6, more than 1")
+
+		time.Sleep(time.Hour)
+		w.execute(despatch.Completed)
+		w.audit()
+	})
+}
+
+func TestAJobThatWasExtendedBeyondItsCostLimitStartsInDearHoursToo(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t, func(o *site.Options) { o.Costs = dearMornings(t) })
+		asked := request(1)
+		asked.Costs = []ivoa.CostItem{ivoa.NewFloatCost("monetary", 1)}
+		job := w.accepted(alice, asked)
+		_, err := w.extend(alice, job, 2*time.Minute)
+		require.NoError(t, err)
+		w.changedQueue(alice, job, ivoa.QueueHold)
+		time.Sleep(time.Hour)
+		w.changedQueue(alice, job, ivoa.QueueRelease)
+		assert.Equal(t, job.UUID(), w.takeWork().Session.UUID)
 	})
 }
