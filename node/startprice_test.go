@@ -12,9 +12,12 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/api/submit"
+	"starling/node/broker/booking"
 	"starling/node/broker/offers"
+	"starling/node/engine"
 	"starling/node/policy"
 	"starling/node/site"
+	"starling/node/store"
 )
 
 // dearMornings prices a minute at 0.6, but at 6 from 00:10 to 04:00. Virtual time begins at midnight.
@@ -175,5 +178,22 @@ func TestAJobThatWasExtendedBeyondItsCostLimitStartsInDearHoursToo(t *testing.T)
 		time.Sleep(time.Hour)
 		w.changedQueue(alice, job, ivoa.QueueRelease)
 		assert.Equal(t, job.UUID(), w.takeWork().Session.UUID)
+	})
+}
+
+func TestAJobAcrossTwoBandsStartsBeforeItsRequestIsStored(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		time.Sleep(9*time.Minute + 30*time.Second)
+		w := newWorld(t, func(o *site.Options) { o.Costs = dearMornings(t) })
+		job := w.accepted(alice, request(1))
+		time.Sleep(time.Second)
+		started := false
+		w.site.Engine.Decide(func(tx *engine.Tx) {
+			// The store doesn't know this offer set, as between a submission and its commit.
+			tx.Change(tx.Session(id(t, job)), func(s *store.Session) { s.OfferSet = w.site.Mint.New(tx.Now()) })
+			polls := []*booking.Executor{w.booking.Executors(tx)[w.executor]}
+			w.booking.Assign(tx, polls, func(int, *store.Session) { started = true })
+		})
+		assert.True(t, started)
 	})
 }

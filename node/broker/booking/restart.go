@@ -272,6 +272,9 @@ func (svc *Service) checkCostLimits(s *store.Session, costs []store.Amount) erro
 		return nil
 	}
 	asked, err := svc.RequestOf(s)
+	if problem.Is(err, problem.CodeGone) { // not stored yet: the job's offer met the limits a moment ago
+		return nil
+	}
 	if err != nil {
 		return err
 	}
