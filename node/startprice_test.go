@@ -197,3 +197,24 @@ func TestAJobAcrossTwoBandsStartsBeforeItsRequestIsStored(t *testing.T) {
 		assert.True(t, started)
 	})
 }
+
+func TestADelayedRequeueCountsEarlierAttemptsTowardsItsCostLimit(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t, func(o *site.Options) { o.Costs = dearMornings(t) })
+		asked := request(1)
+		asked.Costs = []ivoa.CostItem{ivoa.NewFloatCost("monetary", 6.2)}
+		job := w.submittedWith(alice, asked, offers.Asking{Options: submit.Options{Requeue: true}})
+		w.requeueAfter(30 * time.Second)
+		w.changedQueue(alice, job, ivoa.QueueHold)
+		time.Sleep(3 * time.Hour)
+		w.changedQueue(alice, job, ivoa.QueueRelease)
+		d, _, err := w.Dispatch.Despatch(t.Context(), builtIn, w.executor, time.Second)
+		require.NoError(t, err)
+		require.True(t, d == nil, "the job has started")
+		assert.Contains(t, w.lastMessage(job), "would be 6.3, more than 6.2")
+
+		time.Sleep(time.Hour)
+		w.execute(despatch.Completed)
+		w.audit()
+	})
+}

@@ -278,9 +278,34 @@ func (svc *Service) checkCostLimits(s *store.Session, costs []store.Amount) erro
 	if err != nil {
 		return err
 	}
+	err = svc.checkTotalCost(s, asked, nil, costs)
+	if err != nil || len(s.Requeued.Costs) == 0 {
+		return err
+	}
+	// The limits of a job that was placed again have been lowered by some of its attempts, which must not count twice.
+	submitted, err := svc.SubmittedRequestOf(s)
+	if err != nil {
+		return err
+	}
+	return svc.checkTotalCost(s, submitted, s.Requeued.Costs, costs)
+}
+
+// checkTotalCost compares the costs of a start, plus those already spent, with the limits of a request.
+func (svc *Service) checkTotalCost(s *store.Session, asked *ivoa.ExecutionRequest, spent, costs []store.Amount) error {
+	total := func(next []store.Amount) scheduling.Quote {
+		sums := Quoted(next)
+		for i := range sums {
+			for _, earlier := range spent {
+				if earlier.Type == sums[i].Type {
+					sums[i].Value += earlier.Value
+				}
+			}
+		}
+		return scheduling.Quote{Costs: sums}
+	}
 	limits := scheduling.Constraints{AtMost: request.CostLimits(asked)}
-	broken := limits.Broken(scheduling.Quote{Costs: Quoted(costs)})
-	isExtendedBeyondLimits := limits.Broken(scheduling.Quote{Costs: Quoted(s.Costs)}) != nil
+	broken := limits.Broken(total(costs))
+	isExtendedBeyondLimits := limits.Broken(total(s.Costs)) != nil
 	if broken == nil || isExtendedBeyondLimits {
 		return nil
 	}
