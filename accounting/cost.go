@@ -33,6 +33,8 @@ type CostModel interface {
 	Knows(usage Resource) bool
 	// ByPool reports whether prices can depend on Work.Pool.
 	ByPool() bool
+	// ByTime reports whether an expression reads the time, so that prices can change at instants that Changes omits.
+	ByTime() bool
 }
 
 // Work is what a cost model prices: what is used, from when to when, by whom.

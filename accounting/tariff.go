@@ -170,6 +170,9 @@ func (t *Tariff) Knows(usage Resource) bool {
 // ByPool reports false: a tariff is the same at all executors.
 func (*Tariff) ByPool() bool { return false }
 
+// ByTime reports false: a tariff has no expressions.
+func (*Tariff) ByTime() bool { return false }
+
 // Charge prices each part of the usage at the factor of its time. It is exact:
 // rounded once, half to even, in the millionth of the unit. What costs nothing
 // is left out. Who uses it makes no difference.

@@ -186,11 +186,14 @@ func TestAJobAcrossTwoBandsStartsBeforeItsRequestIsStored(t *testing.T) {
 		time.Sleep(9*time.Minute + 30*time.Second)
 		w := newWorld(t, func(o *site.Options) { o.Costs = dearMornings(t) })
 		job := w.accepted(alice, request(1))
+		w.reloadPriceRule(dearMornings(t), `offer.price["monetary"] > 100.0`)
 		time.Sleep(time.Second)
 		started := false
 		w.site.Engine.Decide(func(tx *engine.Tx) {
 			// The store doesn't know this offer set, as between a submission and its commit.
-			tx.Change(tx.Session(id(t, job)), func(s *store.Session) { s.OfferSet = w.site.Mint.New(tx.Now()) })
+			set := &store.OfferSet{ID: w.site.Mint.New(tx.Now())}
+			tx.PutOfferSet(set)
+			tx.Change(tx.Session(id(t, job)), func(s *store.Session) { s.OfferSet, s.TimeBound, s.Plan.Unreserved = set.ID, true, true })
 			polls := []*booking.Executor{w.booking.Executors(tx)[w.executor]}
 			w.booking.Assign(tx, polls, func(int, *store.Session) { started = true })
 		})
@@ -217,4 +220,23 @@ func TestADelayedRequeueCountsEarlierAttemptsTowardsItsCostLimit(t *testing.T) {
 		w.execute(despatch.Completed)
 		w.audit()
 	})
+}
+
+func TestAnOfferIsNotPostponedIntoHoursThatAnExpressionMakesDearer(t *testing.T) {
+	for dearFrom, want := range map[string]ivoa.SessionPhase{"00:01": ivoa.SessionExpired, "12:00": ivoa.SessionOffered} {
+		t.Run(dearFrom, func(t *testing.T) {
+			inTime(t, func(t *testing.T) {
+				tariff, err := costs.New(costs.Config{
+					Tariff: accounting.TariffConfig{Currency: "EUR"},
+					Models: []costs.ModelConfig{{Name: "day", Cost: `timeOfDay >= "` + dearFrom + `" ? 10.0 : 1.0`}},
+				})
+				require.NoError(t, err)
+				w := newWorld(t, func(o *site.Options) { o.Costs = tariff })
+				first, second := w.offer(alice, request(7)), w.offer(alice, request(7))
+				_, err = w.update(alice, first, ivoa.SessionAccepted)
+				require.NoError(t, err)
+				assert.Equal(t, want, w.session(second).Phase)
+			})
+		})
+	}
 }

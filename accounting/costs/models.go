@@ -152,8 +152,13 @@ func (m *Models) Knows(usage accounting.Resource) bool {
 }
 
 // ByPool is described at accounting.CostModel.
-func (m *Models) ByPool() bool {
-	uses := func(e *expression.Expression) bool { return e != nil && e.Uses("session.pool") }
+func (m *Models) ByPool() bool { return m.usesAny("session.pool") }
+
+// ByTime is described at accounting.CostModel.
+func (m *Models) ByTime() bool { return m.usesAny(varStart, varEnd, varTimeOfDay, varWeekday) }
+
+func (m *Models) usesAny(names ...string) bool {
+	uses := func(e *expression.Expression) bool { return e != nil && slices.ContainsFunc(names, e.Uses) }
 	return slices.ContainsFunc(m.models, func(one *model) bool { return slices.ContainsFunc(one.costs, uses) }) ||
 		slices.ContainsFunc(m.discounts, func(d *discount) bool { return uses(d.amount) })
 }

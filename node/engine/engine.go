@@ -54,6 +54,8 @@ type Engine struct {
 	violations violations
 	wake       chan struct{} // holds one token when the earliest timer has changed
 
+	uncommittedSets sync.Map // of *store.OfferSet, by ID
+
 	mu     sync.Mutex                       // guards what follows, and every State
 	live   map[identity.UUID]*store.Session // without those that are paged out
 	timers timerHeap

@@ -165,6 +165,7 @@ func (tx *Tx) Ticket() *store.Ticket {
 func (tx *Tx) Reset() {
 	clear(tx.engine.live)
 	clear(tx.engine.pagedOut)
+	tx.engine.uncommittedSets.Clear()
 	tx.engine.timers = nil
 }
 

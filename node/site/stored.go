@@ -29,11 +29,8 @@ func (n *Node) RequestOf(s *store.Session) (*ivoa.ExecutionRequest, error) {
 	if s.Absent != nil {
 		return DecodeRequest(&store.OfferSet{ID: s.ID, Request: s.Absent.Request})
 	}
-	var set *store.OfferSet
-	if err := n.Store.View(func(tx *store.Tx) (err error) {
-		set, err = tx.OfferSet(s.OfferSet)
-		return err
-	}); err != nil {
+	set, err := n.Engine.OfferSet(s.OfferSet)
+	if err != nil {
 		return nil, err
 	}
 	if set == nil {
@@ -71,11 +68,8 @@ func outline(s *store.Session) *ivoa.ExecutionRequest {
 
 // SubmittedRequestOf is RequestOf with a job's predecessors, which its request loses when it is placed.
 func (n *Node) SubmittedRequestOf(s *store.Session) (*ivoa.ExecutionRequest, error) {
-	var set *store.OfferSet
-	if err := n.Store.View(func(tx *store.Tx) (err error) {
-		set, err = tx.OfferSet(s.OfferSet)
-		return err
-	}); err != nil {
+	set, err := n.Engine.OfferSet(s.OfferSet)
+	if err != nil {
 		return nil, err
 	}
 	if set == nil || len(set.Submitted) == 0 {

@@ -231,6 +231,19 @@ type Requeued struct {
 	Costs []Amount `json:"costs,omitempty"` // the quoted costs, in proportion to the time that each ran
 }
 
+// CostsWith returns the total costs of these attempts and a further one.
+func (r Requeued) CostsWith(next []Amount) (total []Amount) {
+	for _, cost := range next {
+		for _, earlier := range r.Costs {
+			if earlier.Type == cost.Type {
+				cost.Value += earlier.Value
+			}
+		}
+		total = append(total, cost)
+	}
+	return total
+}
+
 // Outlook is where a queued session stands.
 type Outlook struct {
 	Ahead  int

@@ -38,7 +38,7 @@ func (svc *Service) Adopt(ctx context.Context, described *store.Session, request
 			s.Messages = append(s.Messages, store.NotPlacedYet(s, now))
 		}
 		sessions.Arrive(s, news, tx)
-		tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })
+		tx.PutOfferSet(set)
 		tx.Add(s)
 		svc.Keep(tx, s, nil)
 		return nil

@@ -88,7 +88,7 @@ func (svc *Service) pack(user string, request *ivoa.ExecutionRequest, uploads []
 // save writes the offer set of a session.
 func (p packed) save(tx *engine.Tx, s *store.Session) {
 	set := &store.OfferSet{ID: s.OfferSet, User: string(s.Owners.User.ID), Offers: []identity.UUID{s.ID}, Request: p.request, Created: s.Created, Expires: s.Created}
-	tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })
+	tx.PutOfferSet(set)
 	if p.items != nil {
 		tx.Store(func(disk *store.Tx) error { return disk.PutItems(set.ID, p.items) })
 	}

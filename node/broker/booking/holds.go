@@ -264,7 +264,7 @@ func (p *Pool) holdLater(tx *engine.Tx, s *store.Session, why string) bool {
 		NotBefore: max(now, s.Plan.Start), NotAfter: store.LatestStart(s),
 	})
 	start := slot.Start
-	if !found || s.Times.Timing.Kind != "" || len(p.svc.billing.TariffOf(s).Changes(s.Plan.Start.Time(), start.Time())) > 0 ||
+	if !found || s.Times.Timing.Kind != "" || !p.svc.keepsPrice(tx, s, start) ||
 		!s.Plan.Unreserved && p.Timeline.Hold(store.EntryID(s.ID), 0, scheduling.Alternative{ID: store.EntryID(s.ID), Slot: slot}) != nil {
 		return false
 	}

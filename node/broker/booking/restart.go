@@ -2,7 +2,6 @@ package booking
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"starling/accounting"
@@ -11,9 +10,7 @@ import (
 	"starling/federation/text"
 	"starling/node/audit"
 	"starling/node/billing"
-	"starling/node/broker/request"
 	"starling/node/engine"
-	"starling/node/policy"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
@@ -45,28 +42,6 @@ func (svc *Service) review(tx *engine.Tx, s *store.Session) *store.Session {
 	return s
 }
 
-// plannedAt returns a copy of a job with its next start at an instant. A series may never end, so it can't keep the prices
-// of its offer: each run has the tariff under which its hold is placed.
-func (svc *Service) plannedAt(tx *engine.Tx, s *store.Session, start scheduling.Instant) store.Session {
-	planned := *s
-	planned.Plan = s.Plan.StartingAt(start)
-	if store.Repeats(s) && s.Times.Unpaid {
-		planned.Tariff = svc.Costs().Hash()
-	}
-	if svc.priceVaries(s, start) {
-		planned.Costs = svc.billing.CostsOf(tx, &planned)
-	}
-	return planned
-}
-
-// tariffCycle is the time after which a tariff's bands repeat.
-const tariffCycle = 7 * 24 * time.Hour
-
-// priceVaries reports whether a start of a job may have another price than the job's offer.
-func (svc *Service) priceVaries(s *store.Session, start scheduling.Instant) bool {
-	return store.Repeats(s) || len(svc.billing.TariffOf(s).Changes(s.Created.Time(), start.Time().Add(tariffCycle))) > 0
-}
-
 // judge applies the site's rules and quotas, and the user's cost limits, to a job that is to start at an instant, or now if
 // that has passed.
 func (svc *Service) judge(tx *engine.Tx, s *store.Session, start scheduling.Instant) verdict.Verdict {
@@ -80,26 +55,8 @@ func (svc *Service) judge(tx *engine.Tx, s *store.Session, start scheduling.Inst
 	if v.Cause == verdict.Unfit && svc.priceVaries(s, start) && svc.allowedAtLaterPrice(tx, d, &planned) {
 		v.Cause = verdict.Hours
 	}
-	v = v.And(problem.VerdictOf(svc.checkCostLimits(s, planned.Costs)))
+	v = v.And(problem.VerdictOf(svc.checkCostLimits(tx, s, &planned)))
 	return v.And(problem.VerdictOf(svc.OverQuota(tx, s, planned.Plan)))
-}
-
-// allowedAtLaterPrice reports whether the rules allow a job at some time of the following week. It tries each
-// hour as well as the bands, since an expression can depend on the time too.
-func (svc *Service) allowedAtLaterPrice(tx *engine.Tx, d *policy.Decision, run *store.Session) bool {
-	if d == nil || !d.Allowed {
-		return false
-	}
-	from := run.Plan.RunStart().Time()
-	until := from.Add(tariffCycle)
-	starts := svc.billing.TariffOf(run).Changes(from, until)
-	for at := until.Truncate(time.Hour); at.After(from); at = at.Add(-time.Hour) {
-		starts = append(starts, at)
-	}
-	return slices.ContainsFunc(starts, func(at time.Time) bool {
-		later := svc.plannedAt(tx, run, scheduling.InstantOf(at).Add(-run.Plan.Preparing))
-		return d.Offer(svc.offerOf(&later)).Allowed
-	})
 }
 
 // mayStart reports whether a job may start that has its turn at an executor. If not, it is set aside. A further start
@@ -115,7 +72,7 @@ func (svc *Service) mayStart(tx *engine.Tx, s *store.Session, e *Executor) bool 
 		}
 	}
 	if isUnforeseen && !isJudged {
-		err := svc.checkCostLimits(s, svc.plannedAt(tx, s, tx.Now()).Costs)
+		err := svc.checkCostLimits(tx, s, new(svc.plannedAt(tx, s, tx.Now())))
 		if err != nil {
 			svc.SetAside(tx, s, problem.VerdictOf(err))
 			return false
@@ -243,7 +200,7 @@ func (svc *Service) outlook(tx *engine.Tx, s *store.Session) (start scheduling.I
 func (svc *Service) pay(tx *engine.Tx, s *store.Session, f billing.Funds, start scheduling.Instant) (*store.Session, error) {
 	now, planned := tx.Now(), svc.plannedAt(tx, s, start)
 	planned.Owners = f.Owners
-	err := svc.checkCostLimits(s, planned.Costs)
+	err := svc.checkCostLimits(tx, s, &planned)
 	if err != nil {
 		return nil, err
 	}
@@ -264,53 +221,6 @@ func (svc *Service) pay(tx *engine.Tx, s *store.Session, f billing.Funds, start 
 	svc.billing.KeepTariff(tx)
 	tx.Record(svc.billing.PlaceHold(s, v.Estimate, draws, f, now))
 	return s, nil
-}
-
-// checkCostLimits refuses a start that costs more than the job's request allows. A later start may be cheaper again.
-func (svc *Service) checkCostLimits(s *store.Session, costs []store.Amount) error {
-	if slices.Equal(costs, s.Costs) {
-		return nil
-	}
-	asked, err := svc.RequestOf(s)
-	if problem.Is(err, problem.CodeGone) { // not stored yet: the job's offer met the limits a moment ago
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	err = svc.checkTotalCost(s, asked, nil, costs)
-	if err != nil || len(s.Requeued.Costs) == 0 {
-		return err
-	}
-	// The limits of a job that was placed again have been lowered by some of its attempts, which must not count twice.
-	submitted, err := svc.SubmittedRequestOf(s)
-	if err != nil {
-		return err
-	}
-	return svc.checkTotalCost(s, submitted, s.Requeued.Costs, costs)
-}
-
-// checkTotalCost compares the costs of a start, plus those already spent, with the limits of a request.
-func (svc *Service) checkTotalCost(s *store.Session, asked *ivoa.ExecutionRequest, spent, costs []store.Amount) error {
-	total := func(next []store.Amount) scheduling.Quote {
-		sums := Quoted(next)
-		for i := range sums {
-			for _, earlier := range spent {
-				if earlier.Type == sums[i].Type {
-					sums[i].Value += earlier.Value
-				}
-			}
-		}
-		return scheduling.Quote{Costs: sums}
-	}
-	limits := scheduling.Constraints{AtMost: request.CostLimits(asked)}
-	broken := limits.Broken(total(costs))
-	isExtendedBeyondLimits := limits.Broken(total(s.Costs)) != nil
-	if broken == nil || isExtendedBeyondLimits {
-		return nil
-	}
-	broken.Reason.Values["type"] = billing.MeasureName(svc.Costs(), broken.Reason.Values["type"])
-	return verdict.Because(verdict.Funds, broken.Reason.String()+", the limit in its request. Wait for a lower price, or submit the job again with a higher limit")
 }
 
 func (svc *Service) trackAside(tx *engine.Tx, s *store.Session) {

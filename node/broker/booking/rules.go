@@ -12,7 +12,6 @@ import (
 	"starling/node/engine"
 	"starling/node/policy"
 	"starling/node/problem"
-	"starling/node/site"
 	"starling/node/store"
 	"starling/node/verdict"
 	"starling/scheduling"
@@ -98,7 +97,7 @@ func (svc *Service) RulesOn(tx *engine.Tx, s *store.Session) (*policy.Decision, 
 	if admitted == nil || !svc.Policy().Restricts() {
 		return nil, nil
 	}
-	asked, err := svc.judgedRequest(tx, s)
+	asked, err := svc.RequestOf(s)
 	if err != nil {
 		why := "the job's request can't be read: " + err.Error()
 		return nil, svc.denial("", policy.Message{Template: "{reason}", Pairs: []string{"reason", why}})
@@ -132,14 +131,6 @@ func (svc *Service) offerOf(s *store.Session) policy.Offer {
 		}
 	}
 	return o
-}
-
-// judgedRequest returns a session's request. That of an offer may not be stored yet.
-func (svc *Service) judgedRequest(tx *engine.Tx, s *store.Session) (*ivoa.ExecutionRequest, error) {
-	if set := svc.state(tx).sets[s.OfferSet]; set != nil && set.Request != nil {
-		return site.DecodeRequest(set)
-	}
-	return svc.RequestOf(s)
 }
 
 // TooManySessions says why a rule forbids accepting an offer beside the jobs that its user has by now; nil: none does.

@@ -59,27 +59,17 @@ func (svc *Service) costsFrom(tx *engine.Tx, s *store.Session, start scheduling.
 
 // requeuedAfter adds an attempt that ran for so long to the earlier ones.
 func (svc *Service) requeuedAfter(tx *engine.Tx, s *store.Session, ran scheduling.Span) store.Requeued {
-	soFar := store.Requeued{Count: s.Requeued.Count + 1}
 	began, _ := chargedTime(s, tx.Now())
-	for _, cost := range svc.costsFrom(tx, s, began, ran) {
-		cost.Value += valueOf(s.Requeued.Costs, cost.Type)
-		soFar.Costs = append(soFar.Costs, cost)
-	}
-	return soFar
-}
-
-func valueOf(costs []store.Amount, kind string) float64 {
-	if i := slices.IndexFunc(costs, func(c store.Amount) bool { return c.Type == kind }); i >= 0 {
-		return costs[i].Value
-	}
-	return 0
+	return store.Requeued{Count: s.Requeued.Count + 1, Costs: s.Requeued.CostsWith(svc.costsFrom(tx, s, began, ran))}
 }
 
 // exceeded says which limit another attempt after those so far would pass; "" if none.
 func (l *limits) exceeded(next []store.Amount, soFar store.Requeued) string {
 	for _, limit := range l.costs {
-		if total := valueOf(soFar.Costs, limit.Type) + valueOf(next, limit.Type); total > limit.Value {
-			return fmt.Sprintf("with another attempt the job could cost %.4g, but its maximum is %.4g", total, limit.Value)
+		for _, total := range soFar.CostsWith(next) {
+			if total.Type == limit.Type && total.Value > limit.Value {
+				return fmt.Sprintf("with another attempt the job could cost %.4g, but its maximum is %.4g", total.Value, limit.Value)
+			}
 		}
 	}
 	return ""

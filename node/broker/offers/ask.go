@@ -39,7 +39,7 @@ func (svc *Service) Answer(ctx context.Context, caller identity.Caller, q *Inqui
 					return nil
 				}
 			}
-			tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })
+			tx.PutOfferSet(set)
 			svc.Notify(tx, Traced(caller, q.Others.unwanted(set))...)
 			if then != nil {
 				then(tx, set, sessions)

@@ -96,7 +96,7 @@ func (svc *Service) adopt(tx *engine.Tx, caller identity.Caller, offer *store.Se
 	}
 	set.Offers = append(slices.Clone(set.Offers), s.ID) // so that the request stays
 	set.Submitted = in.Submitted
-	tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(&set) })
+	tx.PutOfferSet(&set)
 	tx.Add(s)
 	svc.Keep(tx, s, nil)
 	svc.bookTaken(tx, s, paid, f)

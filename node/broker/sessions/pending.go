@@ -113,7 +113,7 @@ func (svc *Service) cancelPending(tx *engine.Tx, did audit.Event, array *store.S
 		return errTooScattered()
 	}
 	set := &store.OfferSet{ID: run.OfferSet, User: string(run.Owners.User.ID), Offers: []identity.UUID{run.ID}, Request: encoded, Created: now, Expires: now}
-	tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })
+	tx.PutOfferSet(set)
 	if tx.Add(run); run.Custody.Kept {
 		svc.Keep(tx, run, nil)
 	}
