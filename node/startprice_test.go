@@ -240,3 +240,26 @@ func TestAnOfferIsNotPostponedIntoHoursThatAnExpressionMakesDearer(t *testing.T)
 		})
 	}
 }
+
+func TestARequeueInCheapHoursDoesNotReturnToThePriceOfItsOffer(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		time.Sleep(3*time.Hour + 59*time.Minute)
+		w := newWorld(t, func(o *site.Options) { o.Costs = dearMornings(t) })
+		asked := request(1)
+		asked.Costs = []ivoa.CostItem{ivoa.NewFloatCost("monetary", 7)}
+		asked.Schedule.Requested.Start = "2000-01-01T03:59:00Z/PT1S"
+		job := w.submittedWith(alice, asked, offers.Asking{Options: submit.Options{Requeue: true}})
+		w.requeueAfter(50 * time.Second)
+		w.changedQueue(alice, job, ivoa.QueueHold)
+		time.Sleep(23 * time.Hour)
+		w.changedQueue(alice, job, ivoa.QueueRelease)
+		d, _, err := w.Dispatch.Despatch(t.Context(), builtIn, w.executor, time.Second)
+		require.NoError(t, err)
+		require.True(t, d == nil, "the job has started")
+		assert.Contains(t, w.lastMessage(job), "would be 11, more than 7")
+
+		time.Sleep(time.Hour + time.Minute)
+		w.execute(despatch.Completed)
+		w.audit()
+	})
+}

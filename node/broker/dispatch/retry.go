@@ -272,8 +272,8 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 	default:
 		return s, ""
 	}
-	soFar := a.svc.requeuedAfter(tx, s, ran)
-	if obstacle := a.obstacle(tx, s, c, soFar); obstacle != "" {
+	soFar, next := a.svc.requeuedAfter(tx, s, ran), a.svc.costsFrom(tx, s, tx.Now(), s.Plan.Duration)
+	if obstacle := a.obstacle(s, c, next, soFar); obstacle != "" {
 		return tx.Change(s, func(s *store.Session) {
 			store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is not requeued: {reason}", "reason", obstacle)
 		}), ""
@@ -281,6 +281,10 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 	return tx.Change(s, func(s *store.Session) {
 		if s.Times.Timing.Kind == "" { // the job has met its latest start, and only continues
 			s.Plan.NotAfter = 0
+		}
+		// A job whose price exceeds its limit counts as extended by its user, and would start at any price.
+		if a.limits.exceeded(s.Costs, soFar) != "" {
+			s.Costs = next
 		}
 		if s.Requeued = soFar; c.CheckpointChanged {
 			s.Tries--
@@ -291,7 +295,7 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 
 // obstacle says why a session can't have another attempt after those so far; "" if it can. One that asks for it
 // without a new checkpoint, or whose checkpoint the site couldn't save, has as many attempts as after a failure.
-func (a *Attempt) obstacle(tx *engine.Tx, s *store.Session, c despatch.Completion, soFar store.Requeued) string {
+func (a *Attempt) obstacle(s *store.Session, c despatch.Completion, next []store.Amount, soFar store.Requeued) string {
 	switch stuck := !c.CheckpointChanged && (a.timedOut(s, c) && c.CheckpointError == "" || !a.svc.triesLeft(s)); {
 	case stuck && c.CheckpointError != "":
 		return "the checkpoint was not saved: " + text.Line(c.CheckpointError, 1000)
@@ -302,7 +306,7 @@ func (a *Attempt) obstacle(tx *engine.Tx, s *store.Session, c despatch.Completio
 	case soFar.Count > maxRequeues:
 		return fmt.Sprintf("it has already been requeued %d times; ask for more time", maxRequeues)
 	}
-	return a.limits.exceeded(a.svc.costsFrom(tx, s, tx.Now(), s.Plan.Duration), soFar)
+	return a.limits.exceeded(next, soFar)
 }
 
 // more returns twice the memory or time that a session with the option RetryWithMore ran out of; zero if it isn't tried
