@@ -263,3 +263,23 @@ func TestARequeueInCheapHoursDoesNotReturnToThePriceOfItsOffer(t *testing.T) {
 		w.audit()
 	})
 }
+
+func TestAJobThatMissesAnExpressionsCheapHoursBySecondsKeepsItsCostLimit(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		tariff, err := costs.New(costs.Config{
+			Tariff: accounting.TariffConfig{Currency: "EUR"},
+			Models: []costs.ModelConfig{{Name: "day", Cost: `timeOfDay >= "00:01" ? 10.0 : 1.0`}},
+		})
+		require.NoError(t, err)
+		w := newWorld(t, func(o *site.Options) { o.Costs = tariff })
+		asked := request(1)
+		asked.Costs = []ivoa.CostItem{ivoa.NewFloatCost("monetary", 2)}
+		asked.Schedule.Requested.Start = "2000-01-01T00:00:55Z/P2D"
+		job := w.accepted(alice, asked)
+		time.Sleep(65 * time.Second)
+		d, _, err := w.Dispatch.Despatch(t.Context(), builtIn, w.executor, time.Second)
+		require.NoError(t, err)
+		require.True(t, d == nil, "the job has started")
+		assert.Contains(t, w.lastMessage(job), "would be 10, more than 2")
+	})
+}

@@ -71,7 +71,8 @@ func (svc *Service) mayStart(tx *engine.Tx, s *store.Session, e *Executor) bool 
 			return false
 		}
 	}
-	if isUnforeseen && !isJudged {
+	// With an expression, a delay of seconds can change the price of the whole run.
+	if !isJudged && (isUnforeseen || svc.billing.TariffOf(s).ByTime()) {
 		err := svc.checkCostLimits(tx, s, new(svc.plannedAt(tx, s, tx.Now())))
 		if err != nil {
 			svc.SetAside(tx, s, problem.VerdictOf(err))
