@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"starling/node/config"
 )
 
 // runElsewhere has a job run at c, with a file that was sent to a. Those two keep the file.
@@ -23,12 +26,16 @@ func (f *federation) runElsewhere() {
 
 // awaitCopies waits until so many of the nodes that are up have that file.
 func (f *federation) awaitCopies(n int, timeout time.Duration) {
-	path := fmt.Sprintf("/uploads/%x", sha256.Sum256([]byte("1 2 3\n")))
-	lacks := func(s *site) bool {
-		_, err := s.api(s.token(alice)).Expect(f.t.Context(), http.StatusOK, http.MethodGet, path, nil)
+	require.True(f.t, within(timeout, func() bool { return f.copiesOf(alice, "1 2 3") >= n }), "%d nodes have the file", n)
+}
+
+// copiesOf counts the nodes that are up, and have a user's upload of one line.
+func (f *federation) copiesOf(u user, line string) int {
+	path := fmt.Sprintf("/uploads/%x", sha256.Sum256([]byte(line+"\n")))
+	return len(slices.DeleteFunc(f.up(), func(s *site) bool {
+		_, err := s.api(s.token(u)).Expect(f.t.Context(), http.StatusOK, http.MethodGet, path, nil)
 		return err != nil
-	}
-	require.True(f.t, within(timeout, func() bool { return len(slices.DeleteFunc(f.up(), lacks)) >= n }), "%d nodes have the file", n)
+	}))
 }
 
 func TestPromise16AnotherNodeKeepsTheUploadsOfAKeeperThatIsGone(t *testing.T) {
@@ -71,11 +78,28 @@ func TestPromise16ANodeLeavesOnlyByForceWithTheLastCopyOfAnUpload(t *testing.T) 
 }
 
 func TestPromise2AJobThatCannotMoveGetsItsUploadsBeforeTheirNodeLeaves(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, f *federation) {
-		id := f.a.submit(alice, "--site c --start now+2m --data %s -- sim fit 1s", f.file("table", "1 2 3"))
-		f.settle()
-		f.a.do(operator, "leave")
-		f.a.stop()
-		f.c.await(alice, id, "COMPLETED")
-	})
+	for name, c := range map[string]struct {
+		edit         func(*config.Config)
+		isUnrecorded bool
+	}{
+		"it is pinned":         {func(*config.Config) {}, false},
+		"tokens are exchanged": {withExchange, false},
+		"its record is late":   {func(*config.Config) {}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				f.settle()
+				running := f.others(f.leader())[0] // the outbox of a leader can't be held
+				leaving := f.others(running)[0]
+				running.holdOutbox(c.isUnrecorded)
+				id := leaving.submit(alice, "--site %s --start now+2m --data %s -- sim fit 1s", running.name, f.file("table", "1 2 3"))
+				var releasing sync.WaitGroup
+				releasing.Go(func() { time.Sleep(2 * time.Second); running.holdOutbox(false) })
+				leaving.do(operator, "leave")
+				leaving.stop()
+				releasing.Wait()
+				running.await(alice, id, "COMPLETED")
+			}, c.edit)
+		})
+	}
 }

@@ -2,6 +2,7 @@ package staging
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -35,6 +36,7 @@ func (svc *Service) HandOverUploads(ctx context.Context) (stranded int, err erro
 	}
 	limited, cancel := context.WithTimeout(ctx, handoverTimeout)
 	defer cancel()
+	svc.awaitPeersRecords(limited)
 	stale := svc.node.Strong(limited)
 	pending, err := svc.dependents(ctx)
 	if err != nil || len(pending) == 0 {
@@ -63,6 +65,17 @@ func (svc *Service) HandOverUploads(ctx context.Context) (stranded int, err erro
 			return len(uncopied), nil
 		}
 	}
+}
+
+// awaitPeersRecords waits until the record has the sessions that other nodes have accepted a moment ago.
+func (svc *Service) awaitPeersRecords(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, handoverCallTimeout)
+	defer cancel()
+	var calls sync.WaitGroup
+	for _, node := range svc.node.Living()[1:] {
+		calls.Go(func() { _, _ = svc.node.Network.HandOver(ctx, node, nil) }) // one that is stuck keeps no node from leaving
+	}
+	calls.Wait()
 }
 
 // dependents returns the sessions of other nodes that may get uploads from this one.
@@ -150,12 +163,13 @@ func (svc *Service) countCopies(ctx context.Context, holders map[identity.UUID][
 }
 
 // TakeUploads answers HandOverUploads of a peer. It gives this node's sessions another keeper than the peer, begins to
-// fetch the uploads that this node is to have, and returns the sessions of which it lacks some.
+// fetch the uploads that this node is to have, and returns the sessions of which it lacks some. It answers once the
+// record has all sessions that this node has accepted.
 func (svc *Service) TakeUploads(ctx context.Context, peer identity.NodeName, sessions []identity.UUID) (lacking []identity.UUID, err error) {
 	if svc.node.UserFiles == nil {
 		return sessions, nil
 	}
-	if err := svc.node.Strong(ctx); err != nil {
+	if err := errors.Join(svc.node.Barrier(ctx), svc.node.Strong(ctx)); err != nil {
 		return nil, err
 	}
 	var own []*site.Kept
