@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -67,13 +66,23 @@ func (c *Cluster) Revoke(ctx context.Context, r wire.Revocation, by string, reco
 		return wire.Exclusion{Revocations: []accounting.RevokeCertificate{}, Pending: true, Messages: waiting}, nil
 	}
 	if err := c.dismiss(ctx, r.Node); err != nil {
-		left := cmp.Or(c.standstill(),
-			fmt.Errorf("nobody speaks to %s any more, but it is still counted in the log: %w. When that is mended: starling nodes remove %s", r.Node, err, r.Node))
-		out.Messages = append(out.Messages, left.Error())
+		out.Messages = append(out.Messages, c.whyStillCounted(r.Node, err).Error())
 		return out, nil
 	}
 	out.Removed = true
 	return out, nil
+}
+
+// whyStillCounted explains the error of dismiss. Gossip may not have noticed yet that another voter is down.
+func (c *Cluster) whyStillCounted(node string, err error) error {
+	if stopped := c.standstill(); stopped != nil {
+		return stopped
+	}
+	if errors.Is(err, ErrLeaderless) {
+		return fmt.Errorf("the record may have stopped: no leader has answered within %s. If it has, `starling health` soon says how to go on. "+
+			"Afterwards run `starling nodes remove %s`", departurePatience, node)
+	}
+	return fmt.Errorf("nobody speaks to %s any more, but it is still counted in the log: %w. When that is mended: starling nodes remove %[1]s", node, err)
 }
 
 // dismiss takes a node out of the log, if it is there.

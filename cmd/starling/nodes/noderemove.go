@@ -38,7 +38,7 @@ To remove a node that still runs, use starling leave.`,
 			for _, r := range remembering {
 				fmt.Fprintf(a.Out, "%s still lists it: %s\n", display.Clean(r.Node), display.Clean(r.Detail))
 			}
-			cli.Say(a.Err, "it joins again if its machine comes back: `starling nodes revoke %s` keeps it out", display.Clean(args[0]))
+			cli.Say(a.Err, "unless it is revoked, it joins again if its machine comes back: `starling nodes revoke %s` keeps it out", display.Clean(args[0]))
 			return nil
 		},
 	}

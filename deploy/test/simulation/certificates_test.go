@@ -13,10 +13,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/federation/certificate"
+	"starling/node/config"
 )
 
 // simulateWithCertificates is simulate for nodes that have certificates of a CA.
-func simulateWithCertificates(t *testing.T, size int, test func(t *testing.T, f *federation, ca string)) {
+func simulateWithCertificates(t *testing.T, size int, test func(t *testing.T, f *federation, ca string), edits ...func(*config.Config)) {
 	// A node with certificates listens for SIGHUP, and Go's goroutines for signals can't begin in virtual time.
 	_, stop := signal.NotifyContext(t.Context(), syscall.SIGHUP)
 	stop()
@@ -24,7 +25,7 @@ func simulateWithCertificates(t *testing.T, size int, test func(t *testing.T, f 
 		ca := f.newCA("ca")
 		f.useCertificates(ca)
 		test(t, f, ca)
-	})
+	}, edits...)
 }
 
 // certifyFor gives a site a certificate that lasts less than the day that keygen needs.
@@ -99,4 +100,18 @@ func TestPromise27ARevocationThatStopsTheRecordSaysHowToGoOn(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Between far sites, gossip takes longer to notice a lost node than the command waits.
+func TestPromise27ARevocationJustAfterAVotersLossSaysWhereToLook(t *testing.T) {
+	simulateWithCertificates(t, 4, func(t *testing.T, f *federation, _ string) {
+		f.awaitVoters(4)
+		f.settle()
+		leader := f.leader()
+		asked, down := f.others(leader)[0], f.others(leader)[1]
+		down.stop()
+		revoked := asked.try(operator, "nodes revoke %s --certificate %s", leader.name, leader.etc("node.pem"))
+		assert.Regexp(t, "the record may have stopped.*starling health", oneLine(revoked.err))
+		assert.True(t, within(time.Minute, func() bool { return strings.Contains(asked.warnings(), "the record has stopped") }))
+	}, func(c *config.Config) { c.Federation.Network = "wan" })
 }
