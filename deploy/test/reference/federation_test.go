@@ -44,7 +44,7 @@ const (
 // 192.0.2.1 exists only behind the proxy.
 const (
 	siteSettings = `
-sessions: {grace: 50s}
+sessions: {grace: 50s, lapse: %s}
 outbound: {allow: [127.0.0.1, 127.0.0.3, 192.0.2.1], proxy: "%s"}
 connect: {networks: [127.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]}
 `
@@ -171,7 +171,9 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 	f.trust(t, filepath.Join(s.etc, "tls.pem"))
 
 	config, edits := filepath.Join(s.etc, "site.yaml"), []string{"0.0.0.0", s.host}
+	lapse := "2h"
 	if delegation == "exchange" {
+		lapse = "2m" // the least, for the row of a blocked job. The other federations have outages that are longer
 		edits = append(edits, "\nauth:\n", "\nauth:\n  delegation: exchange\n",
 			"      login:", fmt.Sprintf("      exchange: {clientID: %q, secretFile: %s.secret}\n      login:", s.client, s.etc))
 	}
@@ -195,7 +197,7 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 			shared += fmt.Sprintf("  socket: %s/shared.sock\n  nodeUser: '%d'\n", run, nodeUser)
 		}
 	}
-	write(t, config, strings.NewReplacer(edits...).Replace(read(t, config))+fmt.Sprintf(siteSettings, f.proxy)+shared)
+	write(t, config, strings.NewReplacer(edits...).Replace(read(t, config))+fmt.Sprintf(siteSettings, lapse, f.proxy)+shared)
 	s.node = f.unit(t, s.etc+"-node", account, "serve", "--config", config)
 	if s.node.User != nil {
 		s.node.User.Groups = []uint32{executorUser} // as in starling.sysusers

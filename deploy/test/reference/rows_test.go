@@ -174,6 +174,13 @@ r["executable"]["network"] = {"ports": [{"internal": {"port": 8000}, "protocol":
 	{name: "a failure stops an array", federated: true, script: `
 		array=$(submit --array 1-2 --max-failures 1 -- sh -c "[ \$STARLING_ARRAY_INDEX = 1 ] || sleep 900; sleep $LONG; false")
 		refused FAILED starling wait $array; await phase ${array}_2 CANCELLED`},
+	{name: "a blocked job", only: "process", federated: true, exchangeOnly: true, script: `
+		me=user:$(starling whoami -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["user"])')
+		first=$(submit --start $LATER -- true); next=$(submit --for 1m --after-any $first -- true)
+		allocate() { as $SITE allocate $me $1 core-hours --reason test; }
+		allocate 0.001; starling cancel $first; SLEEPS=$LONG await says '"blocked"' starling jobs -o json $next
+		refused "able to start since .* can't pay" starling wait $next
+		allocate 10; starling wait $next`},
 	{name: "a map in Python", only: "slurm process", federated: true, script: `
 		python3 - <<END
 import starling, time
@@ -197,7 +204,7 @@ END`},
 		as spsrc resume; await phase $free COMPLETED; says 'moved from uksrc to spsrc' starling explain $free
 		as uksrc drain; await pending 0; await says 'drained' starling queue --site uksrc
 		scancel $other; as uksrc resume; starling wait $job; prints $job '^3 $'`},
-	{name: "an array that waits in Slurm uses an idle site", only: "slurm", alone: true, federated: true, unmoved: true, script: `
+	{name: "an array that waits in Slurm uses an idle site", only: "slurm", alone: true, federated: true, exchangeOnly: true, script: `
 		other=$(sbatch --parsable --chdir=/ --output=/dev/null --exclusive --time=5:00:00 --wrap 'sleep 900'); trap "scancel $other; as spsrc resume || true" EXIT
 		await says RUNNING squeue -h -j $other -o %T
 		# Offers go by the executor's last survey whenever Slurm's own estimate is late.

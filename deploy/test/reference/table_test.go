@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -20,8 +21,8 @@ type row struct {
 	script string
 	// federated rows depend on how nodes speak for users, and run in both modes.
 	federated bool
-	// unmoved rows need jobs that stay at their site, as they do where tokens are exchanged.
-	unmoved bool
+	// exchangeOnly rows need that federation: its jobs stay at their site, and its sessions.lapse is short.
+	exchangeOnly bool
 	// alone rows fill or drain a site, so they run one by one after the others.
 	alone bool
 }
@@ -55,7 +56,7 @@ func (f *federation) tryRows(t *testing.T, delegation, byHand string, slots chan
 	waiting, computing, alone := table{}, table{}, table{}
 	for _, r := range slices.Concat(rows, sharedRows, engineRows) {
 		for _, s := range f.sites {
-			if r.only != "" && !strings.Contains(r.only, s.backend) || delegation != "auto" && !r.federated || delegation == "auto" && r.unmoved {
+			if r.only != "" && !strings.Contains(r.only, s.backend) || delegation != "auto" && !r.federated || delegation == "auto" && r.exchangeOnly {
 				continue
 			}
 			group := computing
@@ -92,6 +93,17 @@ func (f *federation) tryRows(t *testing.T, delegation, byHand string, slots chan
 			f.logIn(t, "tester", s).do(t, "said=$(starling health --config "+s.etc+"/site.yaml --exchange 2>&1); says 'jpsrc.* can be refreshed' echo $said")
 		})
 	}
+	t.Run("a node that leaves", f.leave)
+}
+
+// leave ends the node that has the only copy of an upload, before the job that needs it starts.
+func (f *federation) leave(t *testing.T) {
+	running, leaving := f.sites[1], f.sites[2]
+	u := f.astronomer(t, running)
+	f.killed.Store(leaving.node.Pid(), true)
+	u.do(t, `echo 1 2 3 >table; submit --start now+20s/PT1H --data table -- cat /input/table >id; as $ASKED leave --force`)
+	eventually(t, leaving.name+" to end", func() bool { return !leaving.node.Alive() })
+	f.logIn(t, filepath.Base(u.home), running, "proposals/P-7").do(t, `starling wait $(cat id); prints $(cat id) '^1 2 3 $'`)
 }
 
 // table has tests by their names.

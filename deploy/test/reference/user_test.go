@@ -66,7 +66,7 @@ func (f *federation) logIn(t *testing.T, name string, at *site, groups ...string
 	u := &user{home: filepath.Join(f.dir, "homes", name), running: f.running}
 	u.dir, u.env = filepath.Join(u.home, "work"), f.environment(u.home)
 	require.NoError(t, os.MkdirAll(u.dir, 0o700))
-	login := &launch.Process{Program: f.program, Arguments: []string{"login", "--node", at.url}, Env: u.env, Log: u.home + ".log"}
+	login := &launch.Process{Program: f.program, Arguments: []string{"login", "--node", at.url}, Env: u.env, Log: u.home + "." + at.name + ".log"}
 	require.NoError(t, login.Start())
 	defer login.Kill()
 	code := regexp.MustCompile(`enter +(\S+)\n`)

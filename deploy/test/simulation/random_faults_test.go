@@ -1,7 +1,9 @@
 package simulation
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -14,7 +16,7 @@ func episodes() []episode {
 		(*scenario).slowLinks, (*scenario).delayOutbox, (*scenario).runOutOfSpace, (*scenario).skewClock, (*scenario).sicken,
 		(*scenario).loseMount, (*scenario).runLowOnSpace, (*scenario).replaceDisk, (*scenario).replaceDisk, (*scenario).removeSite,
 		(*scenario).drainSite, (*scenario).fillBatchSystem, (*scenario).runUrgentJob, (*scenario).closePeriod, (*scenario).setFreshLimit,
-		(*scenario).announceExpiry, (*scenario).denyAll, (*scenario).loseSharedDirectory,
+		(*scenario).announceExpiry, (*scenario).denyAll, (*scenario).loseSharedDirectory, (*scenario).leaveAndReturn,
 	}
 }
 
@@ -250,6 +252,30 @@ func (sc *scenario) removeSite(s *site, meanwhile func()) {
 		time.Sleep(5 * time.Second)
 		return pick(sc.dice, sc.up()...).try(operator, "nodes remove %s", s.name).status == 0
 	})
+}
+
+// leaveAndReturn checks promise 16: a node that leaves takes no copy of another site's uploads along.
+func (sc *scenario) leaveAndReturn(s *site, meanwhile func()) {
+	if !sc.maySpare() {
+		return
+	}
+	j := &job{asked: time.Now(), spec: spec{tag: fmt.Sprint("handed-over", len(sc.find(down, time.Time{}, time.Now())))}}
+	var others []string
+	for _, other := range sc.others(s) {
+		others = append(others, other.name)
+	}
+	sent := s.try(operator, "run --detach --site %s --for 1m --data %s -- sim %s 40s", strings.Join(others, ","), sc.file(j.tag+"/table", j.tag), j.tag)
+	defer sc.open(down, s)()
+	s.try(operator, "leave --force")
+	s.stop()
+	if sent.status == 0 {
+		copies := sc.copiesOf(operator, j.tag)
+		hasEnded := slices.ContainsFunc(sc.starts(j.tag), func(p start) bool { return p.end != "" })
+		sc.judge(j, "upload not handed over", copies < 2 && !hasEnded, sc.fault(outage, j.asked, time.Now(), others...), "%d copies", copies)
+	}
+	meanwhile()
+	s.start()
+	sc.settle()
 }
 
 func (sc *scenario) drainSite(s *site, meanwhile func()) {

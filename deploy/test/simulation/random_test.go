@@ -37,10 +37,15 @@ func TestRandomFederations(t *testing.T) {
 			logins := newDice(^seed) // of their own, so that a seed keeps its other choices
 			lifetime, exchange := pick(logins, 0, shortLifetime, shortLifetime), logins.chance(0.25)
 			quota := pick(newDice(seed<<1), 0, 0, 0, 2, 3)
+			blocking := newDice(seed << 3)
+			blocks := blocking.chance(0.5)
 			simulateWithLog(t, version, pick(d, 3, 3, 3, 4, 5), func(_ *testing.T, f *federation) {
 				f.lifetime = lifetime
 				sc := newScenario(f, d, latency)
 				sc.quota = quota
+				if blocks {
+					sc.blocked = sc.block(blocking)
+				}
 				sc.play()
 			}, withEngine, func(c *config.Config) {
 				c.Name += "src" // a message that names the site a can't be told from others
@@ -52,6 +57,9 @@ func TestRandomFederations(t *testing.T) {
 				}
 				if quota > 0 {
 					withQuota(config.Quota{Name: bob.User, Sessions: new(int64(quota))})(c)
+				}
+				if blocks {
+					withLongLapse(c)
 				}
 				if exchange {
 					pick(newDice(seed<<2), withExchange, withKeycloak)(c)
@@ -75,6 +83,7 @@ type scenario struct {
 	noticeTime time.Duration       // until all nodes know that a site is unreachable
 	allocation string              // Carol's core-hours
 	quota      int                 // of Bob's jobs at each site; 0: none
+	blocked    *job                // nil: none
 	kept       map[string][]string // see keepers
 	users      []*astronomer
 	backups    map[*site]string
@@ -116,6 +125,7 @@ func (sc *scenario) play() {
 	time.Sleep(recoveryTime)
 	sc.checkLimit()
 	sc.allocate("100")
+	sc.checkBlocked(sc.blocked)
 	sc.drain()
 	sc.check()
 }
