@@ -91,12 +91,13 @@ func TestPromise13CommandsWaitForAQuotaThatALongJobHolds(t *testing.T) {
 			at *site
 		}{{carol, f.a}, {bob, f.b}} {
 			first := c.at.submit(c.user, "--site a --for 1m -- sim first 10s")
-			c.at.submit(c.user, "--site a --for 10m --after %s -- sim long 6m", first)
-			last := c.at.submit(c.user, "--site a --for 10m --after %s -- sim long 6m", first)
-			typing.Go(func() {
-				o := c.at.try(c.user, "wait %s", last)
-				assert.Zero(t, o.status, o.err)
-			})
+			for range 2 { // either may be the one that waits
+				id := c.at.submit(c.user, "--site a --for 10m --after %s -- sim long 4m30s", first)
+				typing.Go(func() {
+					o := c.at.try(c.user, "wait %s", id)
+					assert.Zero(t, o.status, o.err)
+				})
+			}
 		}
 		typing.Wait()
 	}, withShortLapse, withQuota(config.Quota{Sessions: new(int64(1))}))
