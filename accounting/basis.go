@@ -23,13 +23,18 @@ type Basis struct {
 	Terms    BillingTerms `json:"terms,omitzero"`
 }
 
-// Bill prices some usage of the attempt. With an error, the bill has what could be priced.
-func (b Basis) Bill(costs CostModel, site NodeName, owners Owners, usage []Quantity) (Bill, error) {
+// Price is what the tariff asks for some usage of the attempt. With an error, the bill has what could be priced.
+func (b Basis) Price(costs CostModel, site NodeName, owners Owners, usage []Quantity) (Bill, error) {
 	owners.Group = Party{} // an offer is priced before its group exists
-	priced, unpriced := costs.Charge(Work{
+	return costs.Charge(Work{
 		Kind: b.Kind, Site: site, Pool: b.Pool, Owners: owners, Priority: b.Priority, Usage: usage, Start: b.Start.Time(), End: b.End.Time(),
 		Size: Footprint{Resources: scheduling.Resources{Cores: b.Size.Cores, Memory: b.Size.Memory, GPUs: b.Size.GPUs, Storage: b.Storage}},
 	})
+}
+
+// Bill is Price under the payer's terms.
+func (b Basis) Bill(costs CostModel, site NodeName, owners Owners, usage []Quantity) (Bill, error) {
+	priced, unpriced := b.Price(costs, site, owners, usage)
 	bill, unconverted := b.Terms.Apply(priced, usage)
 	return bill, errors.Join(unpriced, unconverted)
 }

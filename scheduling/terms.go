@@ -1,6 +1,9 @@
 package scheduling
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Amount is a cost or a metric: a kind of quantity, by its URN, and how much of it. Unit is what it is counted in; ""
 // where nobody has said.
@@ -28,11 +31,30 @@ type Terms interface {
 // Constraints are what the user demands of a quote: at most this much of a cost, at least this much of a metric.
 type Constraints struct {
 	AtMost, AtLeast []Amount
+	// Converted has the limits of AtMost that name their unit in other units too.
+	Converted []Amount
+}
+
+// LimitsOn returns the limits on a quote's costs, in the quote's units where they are known in those.
+func (c Constraints) LimitsOn(q Quote) []Amount {
+	if len(c.Converted) == 0 {
+		return c.AtMost
+	}
+	limits := slices.Clone(c.AtMost)
+	for _, converted := range c.Converted {
+		isQuoted := slices.ContainsFunc(q.Costs, func(a Amount) bool { return a.Type == converted.Type && a.Unit == converted.Unit })
+		for i, limit := range c.AtMost {
+			if isQuoted && limit.Type == converted.Type && limit.Unit != "" {
+				limits[i] = converted
+			}
+		}
+	}
+	return limits
 }
 
 // Broken returns why a quote doesn't meet the constraints, or nil if it does. What the site doesn't quote is not met.
 func (c Constraints) Broken(q Quote) *Refusal {
-	for _, limit := range c.AtMost {
+	for _, limit := range c.LimitsOn(q) {
 		if r := broken(CodeCost, limit, q.Costs, func(v float64) bool { return v <= limit.Value }); r != nil {
 			return r
 		}

@@ -39,6 +39,8 @@ const (
 	MessageAbsent = "urn:starling:message:absent"
 	// MessageResultsLost says that a session has ended, and that its site can't serve its output and files.
 	MessageResultsLost = "urn:starling:message:results-lost"
+	// MessageLimitRaised says that an extension has passed the job's cost limit.
+	MessageLimitRaised = "urn:starling:message:limit-raised"
 	// MessageResultsDeleted says that its files were deleted. Its output stays.
 	MessageResultsDeleted = "urn:starling:message:results-deleted"
 	// MessageOpenOffer says until when an offer holds its slot. As a warning, it is about another user's offer.
@@ -115,3 +117,6 @@ func (s *Session) textOf(kind string) string {
 	}
 	return ""
 }
+
+// LimitRaised says to what an extension has raised the job's cost limit; "" if none has.
+func (s *Session) LimitRaised() string { return s.textOf(MessageLimitRaised) }

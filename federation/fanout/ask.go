@@ -34,6 +34,8 @@ const (
 	proposalHeader = "Starling-Proposal"
 	// AcceptedHeader says that the request is for work that its site has accepted before, such as a run of an array.
 	AcceptedHeader = "Starling-Accepted"
+	// CurrencyHeader has the currency of the cost limit in the request of a job that has had a site.
+	CurrencyHeader = "Starling-Limit-Currency"
 	// ReplacesHeader names a job that is being changed, and then its holds, in a request for an estimate.
 	ReplacesHeader = "Starling-Replaces"
 )

@@ -319,7 +319,7 @@ func (c *checker) quote(o *ivoa.Session) error {
 	if !ok {
 		return fault(Wrong, "its offer has costs or metrics that are no numbers")
 	}
-	for _, limit := range c.wanted.Constraints.AtMost {
+	for _, limit := range c.wanted.Constraints.LimitsOn(q) {
 		if value, quoted := amount(q.Costs, limit.Type); !quoted || value > limit.Value {
 			return fault(Wrong, "its offer costs more than was asked for")
 		}

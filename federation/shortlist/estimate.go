@@ -155,7 +155,7 @@ func (e *estimator) unwanted(o *placement.Option) Cause {
 
 // dear returns the limit that a quote breaks, −1 if there is none.
 func dear(c scheduling.Constraints, q scheduling.Quote) int {
-	return slices.IndexFunc(c.AtMost, func(limit scheduling.Amount) bool {
+	return slices.IndexFunc(c.LimitsOn(q), func(limit scheduling.Amount) bool {
 		return slices.ContainsFunc(q.Costs, func(a scheduling.Amount) bool { return a.Type == limit.Type && a.Value > limit.Value })
 	})
 }

@@ -220,7 +220,7 @@ func (l Left) tooLate() scheduling.Reason {
 }
 
 func (l Left) tooDear() scheduling.Reason {
-	limit := l.request.Constraints.AtMost[dear(l.request.Constraints, l.estimate.Quote)]
+	limit := l.request.Constraints.LimitsOn(l.estimate.Quote)[dear(l.request.Constraints, l.estimate.Quote)]
 	value := limit
 	for _, a := range l.estimate.Quote.Costs {
 		if a.Type == limit.Type {

@@ -1,7 +1,9 @@
 package billing
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 
 	"starling/accounting"
 	"starling/api/ivoa"
@@ -22,33 +24,74 @@ func (svc *Service) Basis(tx *engine.Tx, s *store.Session, from, until schedulin
 	}
 }
 
-// Charge prices what an attempt used by its basis, and puts it into the
-// command that completes it. What can't be priced is not charged: the record of
-// what was used is worth more than the money, and an operator can correct it.
-// It returns the commands that go before it, to say so, and those after it,
-// which give discounts.
-func (svc *Service) Charge(tx *engine.Tx, s *store.Session, c *accounting.CompleteAttempt) (before, after []accounting.Command) {
-	bill, err := c.Basis.Bill(svc.costsOf(s), accounting.NodeName(svc.Name), s.Owners, c.Resources)
+// A Charge is what follows from an attempt's usage, beside the command that completes it.
+type Charge struct {
+	Spent store.Spent
+	// Notes go before that command, and Discounts after it.
+	Notes, Discounts []accounting.Command
+}
+
+// Bounded returns the part of an attempt's price that a cost limit binds: all that offers price. A low limit would
+// otherwise buy any amount of a site's own usage.
+func (svc *Service) Bounded(s *store.Session, c accounting.CompleteAttempt) []accounting.Quantity {
+	if len(s.Terms.MaxCost) == 0 {
+		return nil
+	}
+	estimated := slices.DeleteFunc(slices.Clone(c.Resources), func(q accounting.Quantity) bool { return accounting.StandardUnit(q.Name) == "" })
+	whole, _ := c.Basis.Price(svc.costsOf(s), accounting.NodeName(svc.Name), s.Owners, c.Resources) // Charge reports the error
+	part, _ := c.Basis.Price(svc.costsOf(s), accounting.NodeName(svc.Name), s.Owners, estimated)
+	limited := part.Net()
+	for i, q := range limited {
+		limited[i].Amount = min(q.Amount, amountOf(whole.Net(), accounting.BudgetID{Resource: q.Name, Unit: q.Unit}))
+	}
+	return limited
+}
+
+// Charge prices what an attempt used by its basis, and puts it into the command that completes it. Money beyond the job's
+// cost limit is given back (promise 29). reserved is what must be left of that limit for a retry.
+//
+// What can't be priced is not charged: the record of what was used is worth more than the money, and an operator can correct it.
+func (svc *Service) Charge(tx *engine.Tx, s *store.Session, c *accounting.CompleteAttempt, reserved []accounting.Quantity) (charge Charge) {
+	priced, unpriced := c.Basis.Price(svc.costsOf(s), accounting.NodeName(svc.Name), s.Owners, c.Resources)
+	var excess []accounting.Quantity
+	charge.Spent, excess = s.Terms.Charge(s.Spent, svc.Bounded(s, *c), reserved)
+	for _, q := range excess {
+		if q.Name == accounting.Monetary { // energy and carbon are facts
+			q.Unit = svc.currencyOf(s)
+			priced.Discounts = append(priced.Discounts, accounting.Discount{Name: costLimit, Off: q})
+		}
+	}
+	bill, unconverted := c.Basis.Terms.Apply(priced, c.Resources)
 	c.Charges, c.Estimate, c.Tariff, c.Exchange = bill.Charges, svc.payable(tx, s, s.Billing), svc.costsOf(s).Hash(), s.Billing.Rate
 	svc.recordTariff(tx, s)
-	if err != nil {
+	if err := errors.Join(unpriced, unconverted); err != nil {
 		svc.Log.Error("an attempt can't be charged", "attempt", string(c.Ref), "error", err)
 		svc.Counts.Unpriced.Inc()
-		before = append(before, accounting.AddNote{
+		charge.Notes = append(charge.Notes, accounting.AddNote{
 			Ref: c.Ref, Key: "costs", Time: c.Recorded, Text: text.Line(fmt.Sprintf("not charged: %v; an operator can correct it", err), accounting.MaxText),
 		})
 	}
 	for _, d := range bill.Discounts {
-		after = append(after, accounting.Credit{
+		author := TariffAuthor
+		if d.Name == costLimit {
+			author = costLimitAuthor
+		}
+		charge.Discounts = append(charge.Discounts, accounting.Credit{
 			ID: accounting.AdjustmentID(svc.Mint.New(tx.Now()).String()), Ref: c.Ref, Kind: accounting.EntryDiscount,
-			Amounts: []accounting.Quantity{d.Off}, Reason: d.Name, By: TariffAuthor, Time: c.Recorded,
+			Amounts: []accounting.Quantity{d.Off}, Reason: d.Name, By: author, Time: c.Recorded,
 		})
 	}
-	return before, after
+	return charge
 }
 
 // TariffAuthor is by whose word the discounts of a tariff are given.
 const TariffAuthor accounting.OwnerID = "tariff"
+
+// The name and the author of the discount that keeps a job within its cost limit.
+const (
+	costLimit                          = "cost limit"
+	costLimitAuthor accounting.OwnerID = "cost-limit"
+)
 
 // PriceMessages say what there is to say of the price of an offer beside the
 // price itself: what was taken off it, and what could not be priced.

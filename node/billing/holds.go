@@ -97,11 +97,11 @@ func (svc *Service) MayKeepHold(tx *engine.Tx, f Funds, s *store.Session, charge
 
 // Unspent returns what a session holds of its estimate: less by what its holds have paid for attempts that failed.
 func Unspent(s *store.Session, estimate []accounting.Quantity) (left []accounting.Quantity) {
-	if len(s.Times.Spent) == 0 {
+	if len(s.Times.Paid) == 0 {
 		return estimate
 	}
 	for _, q := range estimate {
-		if spent := amountOf(s.Times.Spent, accounting.BudgetID{Resource: q.Name, Unit: q.Unit}); spent < q.Amount {
+		if spent := amountOf(s.Times.Paid, accounting.BudgetID{Resource: q.Name, Unit: q.Unit}); spent < q.Amount {
 			q.Amount -= spent // what is used up needs a whole hold again
 		}
 		left = append(left, q)

@@ -10,6 +10,7 @@ import (
 	"starling/federation/digest"
 	"starling/federation/text"
 	"starling/node/problem"
+	"starling/node/store"
 )
 
 // Limited is an amount that somebody is to be allocated, in the unit in which its resource is
@@ -74,7 +75,7 @@ func countedAt(nodes []digest.Known, name accounting.Resource) (counted []accoun
 			continue
 		}
 		for _, rate := range node.Slow.Rates {
-			if rate.Type == CostType(name) {
+			if rate.Type == store.CostType(name) {
 				counted = append(counted, accounting.Unit(rate.Unit))
 			}
 		}

@@ -10,25 +10,8 @@ import (
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
-
-// costTypes are the types of cost that the standard knows.
-var costTypes = map[accounting.Resource]string{
-	accounting.Monetary: ivoa.CostMonetary,
-	accounting.Energy:   ivoa.CostEnergy,
-	accounting.Carbon:   ivoa.CostCarbon,
-}
-
-// costPrefix begins the types of all other costs; the resource's name ends them.
-const costPrefix = "urn:starling:cost:"
-
-// CostType is the type of cost that charges of a resource stand for.
-func CostType(name accounting.Resource) string {
-	if known, ok := costTypes[name]; ok {
-		return known
-	}
-	return costPrefix + string(name)
-}
 
 // UnitOf is the unit of a type of cost or metric; "" where it is not known.
 func UnitOf(costs accounting.CostModel, kind string) string {
@@ -39,7 +22,7 @@ func UnitOf(costs accounting.CostModel, kind string) string {
 		return "MB/s"
 	}
 	for _, q := range costs.Units() {
-		if CostType(q.Name) == kind {
+		if store.CostType(q.Name) == kind {
 			return string(q.Unit)
 		}
 	}
@@ -115,7 +98,7 @@ func (svc *Service) CostsOf(tx *engine.Tx, s *store.Session) []store.Amount {
 		}
 	}
 	for _, q := range charges {
-		cost := store.Amount{Type: CostType(q.Name), Value: q.Value(), Unit: string(q.Unit)}
+		cost := store.Amount{Type: store.CostType(q.Name), Value: q.Value(), Unit: string(q.Unit)}
 		i := slices.IndexFunc(costs, func(c store.Amount) bool { return c.Type == cost.Type })
 		if i < 0 {
 			costs = append(costs, cost)
@@ -124,6 +107,13 @@ func (svc *Service) CostsOf(tx *engine.Tx, s *store.Session) []store.Amount {
 		}
 	}
 	return costs
+}
+
+// CostsAt is CostsOf for a program that starts at an instant.
+func (svc *Service) CostsAt(tx *engine.Tx, s *store.Session, start scheduling.Instant) []store.Amount {
+	planned := *s
+	planned.Plan = s.Plan.StartingAt(start.Add(-s.Plan.Preparing))
+	return svc.CostsOf(tx, &planned)
 }
 
 // ValueOf is the amount of one charge, as a number for people to compare, and

@@ -8,6 +8,7 @@ import (
 	"starling/accounting"
 	"starling/federation/digest"
 	"starling/federation/identity"
+	"starling/node/store"
 	"starling/scheduling"
 )
 
@@ -52,7 +53,7 @@ func (r *Rates) ask(start time.Time) []digest.Rate {
 			return max(0, value-base)
 		}
 		rate := digest.Rate{
-			Type: CostType(q.Name), Unit: string(q.Unit), Hour: base,
+			Type: store.CostType(q.Name), Unit: string(q.Unit), Hour: base,
 			CoreHour: more(core), MemoryHour: more(memory), StorageHour: more(storage), GPUHour: more(gpu),
 		}
 		if priced {

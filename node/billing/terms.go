@@ -1,10 +1,12 @@
 package billing
 
 import (
+	"context"
 	"slices"
 	"strings"
 
 	"starling/accounting"
+	"starling/accounting/ledger"
 	"starling/api/ivoa"
 	"starling/node/engine"
 	"starling/node/site"
@@ -108,4 +110,16 @@ func (svc *Service) currencyShortage(f Funds, limit accounting.Budget, asked acc
 		x.template, x.limits = currenciesTemplate, strings.Join(limits, ", ")
 	}
 	return x
+}
+
+// ExchangeRates returns the rates that the record has.
+func (svc *Service) ExchangeRates(ctx context.Context) (rates []accounting.ExchangeRate, err error) {
+	err = svc.Record.View(ctx, func(view accounting.View) error {
+		recorded, err := ledger.Rates(view)
+		for _, r := range recorded {
+			rates = append(rates, r.ExchangeRate)
+		}
+		return err
+	})
+	return rates, err
 }

@@ -118,7 +118,7 @@ func (svc *Service) basisOf(ctx context.Context, entry accounting.HistoryEntry, 
 	if err == nil && !isRecorded {
 		err = svc.completeFromJob(&basis, entry)
 		basis.Terms.Rate = entry.Exchange
-		basis.Terms.Currency = entry.Exchange.Other(accounting.Unit(billing.UnitOf(tariff, billing.CostType(accounting.Monetary))))
+		basis.Terms.Currency = entry.Exchange.Other(accounting.Unit(billing.UnitOf(tariff, store.CostType(accounting.Monetary))))
 	}
 	for _, q := range slices.Concat(entry.Estimate, entry.Charges, limited) { // the node may not have known all limits
 		if !billing.Priced(tariff, q.Name) {

@@ -16,6 +16,7 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/site"
+	"starling/node/store"
 )
 
 // What operators and accountants order of the ledger: allocations, corrections,
@@ -224,7 +225,7 @@ func (svc *Service) withUnit(q accounting.Quantity) (accounting.Quantity, error)
 		q.Name = accounting.Monetary
 	}
 	if q.Unit == "" {
-		q.Unit = accounting.Unit(billing.UnitOf(svc.Costs(), billing.CostType(q.Name)))
+		q.Unit = accounting.Unit(billing.UnitOf(svc.Costs(), store.CostType(q.Name)))
 	}
 	return q, nil
 }

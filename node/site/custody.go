@@ -163,6 +163,7 @@ func ReadKept(view accounting.View, id identity.UUID) (*Kept, error) {
 		k.Origin = new(store.Origin)
 		err = json.Unmarshal(origin, k.Origin)
 		k.Origin.RestoreOptions(k.Described)
+		store.RestoreTerms(k.Described, k.Origin.Request)
 		k.Described.StoreAccess.Grants = k.Origin.Grants
 	}
 	if err != nil {

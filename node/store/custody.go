@@ -22,8 +22,6 @@ type Custody struct {
 	Auto bool `json:"auto,omitzero"`
 	// Fixed says why it can never move; "": it can.
 	Fixed string `json:"fixed,omitzero"`
-	// Accepted is the price that its user accepted, if it has moved since.
-	Accepted float64 `json:"accepted,omitzero"`
 }
 
 // Origin is what it takes to ask for a session again at another node.
@@ -76,7 +74,8 @@ func Portable(s *Session) *Session {
 		Plan: Plan{Resources: s.Plan.Resources, Machines: s.Plan.Machines, Duration: s.Plan.Duration, Simulated: s.Plan.Simulated, Unreserved: true},
 	}
 	p.Notify = WithoutAddresses(s.Notify)
-	p.RerunOf, p.Requeued, p.Revision, p.Failures = s.RerunOf, s.Requeued, s.Revision, s.Failures
+	p.RerunOf, p.Revision, p.Failures = s.RerunOf, s.Revision, s.Failures
+	p.Terms, p.Spent = s.Terms, s.Spent
 	for _, staging := range s.Staging {
 		if _, sent, _ := ivoa.ParseSent(staging.Location); sent {
 			p.Staging = append(p.Staging, Staging{Location: staging.Location})
@@ -98,7 +97,7 @@ func Portable(s *Session) *Session {
 // PortableChanged reports whether other nodes need to hear of a change.
 func PortableChanged(was, is *Session) bool {
 	return HoldsDiffer(was, is) || was.Checkpoint != is.Checkpoint || was.Plan.Duration != is.Plan.Duration || was.Times.Hold != is.Times.Hold ||
-		was.Shared != is.Shared || was.Requeued.Count != is.Requeued.Count || was.Revision.Number != is.Revision.Number || was.Failures != is.Failures ||
+		was.Shared != is.Shared || !was.Spent.Equal(is.Spent) || was.Revision.Number != is.Revision.Number || was.Failures != is.Failures ||
 		!was.Needs.Equal(is.Needs) ||
 		(was.Deferred == nil) != (is.Deferred == nil) || DeferredOf(is) != nil && len(DeferredOf(was).After) != len(DeferredOf(is).After)
 }
@@ -121,14 +120,4 @@ func SentFiles(s *Session) (files []ivoa.SentFile) {
 	}
 	add(s.Checkpoint)
 	return files
-}
-
-// Price returns a session's price in money; the zero value if it has none.
-func Price(costs []Amount) Amount {
-	for _, c := range costs {
-		if c.Type == ivoa.CostMonetary {
-			return c
-		}
-	}
-	return Amount{}
 }

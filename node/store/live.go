@@ -18,7 +18,7 @@ func (tx sessionRows) LiveSessions(visit func(*Session) error) error {
 	sessions, live := tx.Bucket(bucketSessions), tx.Bucket(bucketLive).Cursor()
 	for key, _ := live.First(); key != nil || len(ahead) > 0; {
 		if key == nil || len(ahead) > min(2*runtime.GOMAXPROCS(0), maxBatchesAhead) {
-			if err := ahead[0].each(visit); err != nil {
+			if err := ahead[0].each(func(s *Session) error { tx.restoreTerms(s); return visit(s) }); err != nil {
 				return err
 			}
 			ahead = ahead[1:]

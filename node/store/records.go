@@ -175,8 +175,10 @@ type Session struct {
 
 	// Checkpoint is the location of the last saved checkpoint, as ivoa.ParseSent reads it: an
 	// archive that the node named there keeps as an upload of the session's user.
-	Checkpoint string   `json:"checkpoint,omitzero"`
-	Requeued   Requeued `json:"requeued,omitzero"`
+	Checkpoint string `json:"checkpoint,omitzero"`
+
+	Terms Terms `json:"terms"`
+	Spent Spent `json:"spent,omitzero"`
 
 	// Period is the one that an accepted session is charged in.
 	Period accounting.Period `json:"period,omitzero"`
@@ -222,26 +224,8 @@ type Session struct {
 	// Grants let browsers use connectors; they outlive an attempt.
 	Grants []Grant `json:"grants,omitempty"`
 
-	unchecked []fired // see Fire
-}
-
-// Requeued sums up the attempts after which a session went on over one of its limits.
-type Requeued struct {
-	Count int      `json:"count"`
-	Costs []Amount `json:"costs,omitempty"` // the quoted costs, in proportion to the time that each ran
-}
-
-// CostsWith returns the total costs of these attempts and a further one.
-func (r Requeued) CostsWith(next []Amount) (total []Amount) {
-	for _, cost := range next {
-		for _, earlier := range r.Costs {
-			if earlier.Type == cost.Type {
-				cost.Value += earlier.Value
-			}
-		}
-		total = append(total, cost)
-	}
-	return total
+	unchecked  []fired // see Fire
+	lacksTerms bool    // see RestoreTerms
 }
 
 // Outlook is where a queued session stands.
@@ -346,8 +330,8 @@ type Times struct {
 	// Unpaid says that the next execution or attempt has none yet.
 	Hold   identity.UUID `json:"hold,omitzero"`
 	Unpaid bool          `json:"unpaid,omitzero"`
-	// Spent is what the holds of the execution have paid for attempts that failed. Its next hold is less by that.
-	Spent []accounting.Quantity `json:"spent,omitempty"`
+	// Paid is what the holds of the execution have paid for attempts that failed. Its next hold is less by that.
+	Paid []accounting.Quantity `json:"spent,omitempty"`
 }
 
 // Outcome says how the last execution ended.

@@ -15,6 +15,10 @@ type releasedSession struct {
 	*sessionFields
 	Custody releasedCustody `json:"custody,omitzero"`
 	Array   *releasedArray  `json:"array,omitempty"`
+
+	Terms    *Terms           `json:"terms,omitzero"` // nil: see releasedterms.go
+	Revision releasedRevision `json:"revision,omitzero"`
+	Requeued releasedRequeued `json:"requeued,omitzero"`
 }
 
 // sessionFields is Session without its JSON methods.
@@ -22,7 +26,8 @@ type sessionFields Session
 
 type releasedCustody struct {
 	Custody
-	NoRestart bool `json:"noRestart,omitzero"`
+	NoRestart bool    `json:"noRestart,omitzero"`
+	Accepted  float64 `json:"accepted,omitzero"` // the agreed price, if the job has moved to a lower one
 }
 
 type releasedArray struct {
@@ -32,7 +37,8 @@ type releasedArray struct {
 
 // MarshalJSONTo writes a session so that the last release can read it.
 func (s *Session) MarshalJSONTo(out *jsontext.Encoder) error {
-	r := releasedSession{sessionFields: (*sessionFields)(s), Custody: releasedCustody{s.Custody, s.NoRestart}}
+	r := releasedSession{sessionFields: (*sessionFields)(s), Custody: releasedCustody{Custody: s.Custody, NoRestart: s.NoRestart}}
+	r.writeTerms(s)
 	if s.Array != nil {
 		r.Array = &releasedArray{*s.Array, s.Placement}
 	}
@@ -49,6 +55,7 @@ func (s *Session) UnmarshalJSONFrom(in *jsontext.Decoder) error {
 	if r.Array != nil {
 		s.Array, s.Placement = &r.Array.Array, cmp.Or(s.Placement, r.Array.Placement)
 	}
+	r.readTerms(s)
 	return nil
 }
 

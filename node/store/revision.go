@@ -15,8 +15,6 @@ import (
 type Revision struct {
 	Number int         `json:"number,omitzero"` // of changes
 	Change wire.Change `json:"change,omitzero"` // all of them, without the sites
-	// Retries counts those that the node has made for the option RetryWithMore.
-	Retries int `json:"retries,omitzero"`
 	// News is the message about the last one, which the job repeats at each site.
 	News string `json:"news,omitzero"`
 }
@@ -40,7 +38,7 @@ func WhyUnchangeable(s *Session) string {
 func Defer(s *Session, owner *Admission, hold identity.UUID, now scheduling.Instant) {
 	// Its duration may be an extension, or this site's default.
 	s.Admission, s.Deferred = owner, &Deferred{For: owner.Subject, ByOperator: owner.Urgent, Extended: s.OpenEnd == nil}
-	s.Times.Unpaid, s.Times.Spent = false, nil
+	s.Times.Unpaid, s.Times.Paid = false, nil
 	s.Arrived = cmp.Or(s.Arrived, s.Created) // its wait goes on if it stays here
 	s.Times.Hold, s.Added, s.NotBefore, s.Front = hold, nil, 0, false
 	s.Plan.Pool, s.Plan.Queued, s.OtherPools = identity.UUID{}, false, nil

@@ -231,6 +231,7 @@ func (tx sessionRows) Session(id identity.UUID) (*Session, error) {
 	if !found {
 		return nil, err
 	}
+	tx.restoreTerms(&s)
 	return &s, nil
 }
 

@@ -43,6 +43,7 @@ another user's job. The cost of the extra time is reserved from your budget.`,
 			if err != nil {
 				return err
 			}
+			limit := session.LimitRaised()
 			session, why, err := c.SetDuration(cmd.Context(), id, factsOf(session).length+more)
 			if err != nil {
 				return err
@@ -52,6 +53,9 @@ another user's job. The cost of the extra time is reserved from your budget.`,
 			}
 			if a.ForPrograms() {
 				return a.WriteIVOA(session)
+			}
+			if raised := session.LimitRaised(); raised != limit {
+				cli.Say(a.Err, "warning: %s", display.Clean(raised))
 			}
 			f := factsOf(session)
 			if isDeferred(session.Waiting) || isHeld(session.Waiting) { // it has no start yet

@@ -1,12 +1,15 @@
 package simulation
 
 import (
+	"cmp"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/accounting"
 	"starling/node/config"
 )
 
@@ -54,4 +57,104 @@ func TestAJobFailsIfItsPriceWillNotFallToItsCostLimit(t *testing.T) {
 	}, func(c *config.Config) {
 		c.Tariff.Discounts = []config.Discount{{Name: "opening", Percent: "90", Until: config.Moment(time.Now().Add(30 * time.Minute).UTC().Format(time.RFC3339))}}
 	})
+}
+
+// perSecond has each site charge a price for a second, such as "3 USD". Without one it charges 1 EUR.
+func perSecond(prices map[string]string) func(*config.Config) {
+	return func(c *config.Config) {
+		price, currency, _ := strings.Cut(cmp.Or(prices[c.Name], "1 EUR"), " ")
+		c.Tariff = config.Tariff{Currency: currency, Models: []config.Model{{Name: "time", Cost: `hours * 3600.0 * double(` + price + `)`}}}
+	}
+}
+
+// billed returns the money that a job's attempts have cost, by currency.
+func (s *site) billed(id string) map[accounting.Unit]float64 {
+	s.f.settle()
+	sums := map[accounting.Unit]float64{}
+	for _, attempt := range list[accounting.HistoryEntry](s, operator, "/history?consistency=strong&session="+id, "history") {
+		for _, q := range attempt.Billed() {
+			if q.Name == accounting.Monetary {
+				sums[q.Unit] += q.Value()
+			}
+		}
+	}
+	return sums
+}
+
+func TestPromise29ALimitIsALimit(t *testing.T) {
+	for name, c := range map[string]struct {
+		flags, program string
+		extension      string
+		phase          string
+		starts         int
+		billed         float64
+	}{
+		"a failed attempt":           {flags: "--for 1m --max-cost 60", program: "55s flaky", phase: "COMPLETED", starts: 2, billed: 55},
+		"a failure within the limit": {flags: "--for 1m --max-cost 200", program: "55s flaky", phase: "COMPLETED", starts: 2, billed: 110},
+		"a failure, with --requeue":  {flags: "--for 1m --max-cost 70 --requeue", program: "55s flaky", phase: "COMPLETED", starts: 2, billed: 65},
+		"the grace":                  {flags: "--for 5s --max-cost 5", program: "1h linger", phase: "FAILED", starts: 1, billed: 5},
+		"the grace without a limit":  {flags: "--for 5s", program: "1h linger", phase: "FAILED", starts: 1, billed: 15},
+		"an extension":               {flags: "--for 1m --max-cost 70", program: "1h linger", extension: "1m", phase: "FAILED", starts: 1, billed: 120},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 1, func(t *testing.T, f *federation) {
+				id := f.a.submit(alice, "%s -- sim fit %s", c.flags, c.program)
+				f.awaitStart("fit")
+				if c.extension != "" {
+					assert.Contains(t, oneLine(f.a.try(alice, "extend %s %s", id, c.extension).text()), "cost limit, which is raised to 120 EUR")
+				}
+				f.a.await(alice, id, c.phase)
+				assert.Len(t, f.starts("fit"), c.starts)
+				assert.InDelta(t, c.billed, f.a.billed(id)["EUR"], 0.5)
+			}, perSecond(nil))
+		})
+	}
+}
+
+// only drains all sites but one.
+func (f *federation) only(open *site) {
+	for _, s := range f.others(open) {
+		s.do(operator, "drain")
+	}
+	open.try(operator, "resume")
+}
+
+func TestPromise29ALimitGoesAlongInTheCurrencyOfEachSite(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(operator, "rates set EUR 100 JPY")
+		f.only(f.a)
+		id := f.a.submit(alice, "--for 1m --max-cost 190 --requeue -- sim solve 1h saves")
+		f.awaitStart("solve")
+		f.only(f.b)
+		f.a.await(alice, id, "FAILED")
+		assert.Equal(t, []string{"a 1/1/1", "b 1/1/1", "b 1/1/1"}, f.bookings("solve"))
+		assert.InDeltaMapValues(t, map[accounting.Unit]float64{"EUR": 60, "JPY": 12000}, f.a.billed(id), 10)
+	}, perSecond(map[string]string{"b": "100 JPY"}))
+}
+
+func TestALimitKeepsItsNumberWithoutAnExchangeRate(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.only(f.a)
+		id := f.a.submit(alice, "--for 1m --max-cost 130 --requeue -- sim solve 1h saves")
+		f.awaitStart("solve")
+		f.only(f.b)
+		assert.Contains(t, oneLine(f.a.try(alice, "wait %s", id).text()+f.a.try(alice, "jobs %s", id).text()), "no exchange rate between EUR and USD")
+		assert.Equal(t, []string{"a 1/1/1", "b 1/1/1"}, f.bookings("solve"))
+	}, perSecond(map[string]string{"b": "1 USD"}))
+}
+
+func TestAChangedJobMovesOnlyWithinItsNewPrice(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.only(f.a)
+		id := f.a.submit(alice, "--start now+10m/PT1H --for 5m -- sim fit 1s")
+		f.only(f.b)
+		f.a.awaitExplanation(alice, id, "moved from a to b")
+		f.a.do(alice, "change %s --for 1m", id)
+		f.settle()
+		f.only(f.c)
+		time.Sleep(12 * time.Minute)
+		assert.Empty(t, f.starts("fit"), "c asks three times as much")
+		f.only(f.a)
+		f.a.await(alice, id, "COMPLETED")
+	}, perSecond(map[string]string{"c": "3 EUR"}))
 }

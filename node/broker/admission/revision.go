@@ -32,18 +32,7 @@ func (svc *Service) applyRevision(s *store.Session, request *ivoa.ExecutionReque
 	if s.Revision.Number > 0 {
 		asked.DropPastStart(request, svc.Now().Time())
 	}
-	deductSpent(request, s.Requeued.Costs)
-}
-
-// deductSpent lowers the maximum costs of a request by those of the job's earlier attempts.
-func deductSpent(request *ivoa.ExecutionRequest, spent []store.Amount) {
-	for _, cost := range request.Costs {
-		for _, amount := range spent {
-			if limit, is := cost.(*ivoa.FloatCost); is && limit.Max != nil && limit.Type == amount.Type {
-				limit.Min, limit.Max = nil, new(max(0, *limit.Max-amount.Value))
-			}
-		}
-	}
+	asked.LimitCosts(request, s.Terms.Room(s.Spent))
 }
 
 // sample returns the request of a deferred job, or of a run of an array, without the data that don't exist yet.

@@ -239,6 +239,7 @@ func (d draft) mayWait(q *offers.Inquiry, v verdict.Verdict) bool {
 func fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry) {
 	now, d := tx.Now(), q.Demand
 	s.Owners, s.Groups, s.Kind, s.Created, s.Modified = q.Owners, q.Groups, q.Kind, now, now
+	s.Terms.MaxCost = q.MaxCost
 	s.Staging = slices.Concat(q.Staging, s.Staging) // so that files which the user has sent are kept until the last run
 	s.Plan = store.Plan{
 		Resources: d.Min, Start: now, Latest: now, End: now.Add(d.Total()),

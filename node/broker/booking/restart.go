@@ -55,7 +55,7 @@ func (svc *Service) judge(tx *engine.Tx, s *store.Session, start scheduling.Inst
 	if v.Cause == verdict.Unfit && svc.priceVaries(s, start) && svc.allowedAtLaterPrice(tx, d, &planned) {
 		v.Cause = verdict.Hours
 	}
-	v = v.And(problem.VerdictOf(svc.checkCostLimits(tx, s, &planned)))
+	v = v.And(svc.withinLimit(tx, &planned))
 	return v.And(problem.VerdictOf(svc.OverQuota(tx, s, planned.Plan)))
 }
 
@@ -73,9 +73,8 @@ func (svc *Service) mayStart(tx *engine.Tx, s *store.Session, e *Executor) bool 
 	}
 	// With an expression, a delay of seconds can change the price of the whole run.
 	if !isJudged && (isUnforeseen || svc.billing.TariffOf(s).ByTime()) {
-		err := svc.checkCostLimits(tx, s, new(svc.plannedAt(tx, s, tx.Now())))
-		if err != nil {
-			svc.SetAside(tx, s, problem.VerdictOf(err))
+		if v := svc.withinLimit(tx, new(svc.plannedAt(tx, s, tx.Now()))); !v.IsPlaced() {
+			svc.SetAside(tx, s, v)
 			return false
 		}
 	}
@@ -201,9 +200,8 @@ func (svc *Service) outlook(tx *engine.Tx, s *store.Session) (start scheduling.I
 func (svc *Service) pay(tx *engine.Tx, s *store.Session, f billing.Funds, start scheduling.Instant) (*store.Session, error) {
 	now, planned := tx.Now(), svc.plannedAt(tx, s, start)
 	planned.Owners = f.Owners
-	err := svc.checkCostLimits(tx, s, &planned)
-	if err != nil {
-		return nil, err
+	if v := svc.withinLimit(tx, &planned); !v.IsPlaced() {
+		return nil, v
 	}
 	v := svc.billing.Weigh(tx, f, &planned)
 	draws, spent, err := svc.billing.Draw(tx, f, v)

@@ -162,7 +162,7 @@ func PricesOf(costs accounting.CostModel, quote scheduling.Quote) map[string]flo
 	prices := make(map[string]float64, len(quote.Costs))
 	for _, q := range costs.Units() {
 		for _, cost := range quote.Costs {
-			if cost.Type == billing.CostType(q.Name) {
+			if cost.Type == store.CostType(q.Name) {
 				prices[string(q.Name)] = cost.Value
 			}
 		}

@@ -31,7 +31,7 @@ func EndExecution(s *store.Session, outcome ivoa.SessionPhase, now scheduling.In
 
 // CloseExecution counts an execution that has ended, and returns the session's next phase.
 func CloseExecution(s *store.Session, outcome ivoa.SessionPhase, now scheduling.Instant) ivoa.SessionPhase {
-	s.Checkpoint, s.Requeued, s.Times.Spent = "", store.Requeued{}, nil // the next execution of a series starts afresh
+	s.Checkpoint, s.Times.Paid = "", nil
 	if !store.Repeats(s) {
 		return outcome
 	}
@@ -60,7 +60,7 @@ func countExecution(s *store.Session, phase ivoa.SessionPhase, now scheduling.In
 	if t.LastFailed = phase != ivoa.SessionCompleted; t.LastFailed {
 		t.Failed++
 	}
-	s.Tries, s.Unheard = 0, 0
+	s.Tries, s.Unheard, s.Spent = 0, 0, store.Spent{}         // the next execution starts afresh
 	s.Trail = s.Trail[max(0, len(s.Trail)-store.MaxSteps/2):] // a series may be long
 }
 

@@ -1,10 +1,11 @@
 package booking
 
 import (
+	"fmt"
 	"slices"
 
+	"starling/accounting"
 	"starling/node/billing"
-	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/policy"
 	"starling/node/store"
@@ -53,63 +54,26 @@ func (svc *Service) allowedAtLaterPrice(tx *engine.Tx, d *policy.Decision, plann
 		svc.anyLaterStart(tx, planned, hourly, func(later *store.Session) bool { return d.Offer(svc.offerOf(later)).Allowed })
 }
 
-// checkCostLimits refuses a planned start that costs more than the job's request allows. The job waits without a time limit
-// only if a later start can be cheap enough. A series always can, since it follows the site's tariff.
-func (svc *Service) checkCostLimits(tx *engine.Tx, s, planned *store.Session) error {
-	if slices.Equal(planned.Costs, s.Costs) {
-		return nil
+// withinLimit refuses a planned start whose price passes what is left of the job's cost limit. The job waits without a time
+// limit only if a later start can be cheap enough. A series always can, since it follows the site's tariff.
+func (svc *Service) withinLimit(tx *engine.Tx, planned *store.Session) verdict.Verdict {
+	excessOf := func(s *store.Session) []accounting.Quantity {
+		return s.Terms.Excess(s.Spent, store.Quantities(s.Costs))
 	}
-	limits, err := svc.costLimitsOf(s)
-	if err != nil {
-		return err
+	excess := excessOf(planned)
+	if len(excess) == 0 {
+		return verdict.Verdict{}
 	}
-	refusal := firstExceeded(limits, planned.Costs)
-	if refusal == nil {
-		return nil
+	name, limit := excess[0].Name, "the limit in its request"
+	if len(planned.Spent.Costs) > 0 {
+		limit = "which its earlier attempts have left of " + limit
 	}
-	refusal.Reason.Values["type"] = billing.MeasureName(svc.Costs(), refusal.Reason.Values["type"])
-	reason := refusal.Reason.String() + ", the limit in its request. "
-	isAffordable := func(later *store.Session) bool { return firstExceeded(limits, later.Costs) == nil }
-	if store.Repeats(s) || svc.anyLaterStart(tx, planned, svc.billing.TariffOf(s).ByTime(), isAffordable) {
+	room, _ := billing.ValueOf(planned.Terms.Room(planned.Spent), name)
+	reason := fmt.Sprintf("the %s would be %.6g, more than %.6g, %s. ",
+		billing.MeasureName(svc.Costs(), store.CostType(name)), room+excess[0].Value(), room, limit)
+	isAffordable := func(later *store.Session) bool { return len(excessOf(later)) == 0 }
+	if store.Repeats(planned) || svc.anyLaterStart(tx, planned, svc.billing.TariffOf(planned).ByTime(), isAffordable) {
 		return verdict.Because(verdict.Funds, reason+"Wait for a lower price, or submit the job again with a higher limit")
 	}
 	return verdict.Because(verdict.Unfit, reason+"No start within a week is cheap enough, so submit the job again with a higher limit")
-}
-
-// costLimit has the maximum costs of a request, and the earlier attempts that count towards them.
-type costLimit struct {
-	maximum []scheduling.Amount
-	spent   store.Requeued
-}
-
-// costLimitsOf returns the limits of a job, without those beyond which its user has extended the job.
-func (svc *Service) costLimitsOf(s *store.Session) ([]costLimit, error) {
-	placed, err := svc.RequestOf(s)
-	if err != nil {
-		return nil, err
-	}
-	limits := []costLimit{{maximum: request.CostLimits(placed)}}
-	if len(s.Requeued.Costs) > 0 {
-		// The limits of a job that was placed again have been lowered by some of its attempts, which must not count twice.
-		submitted, err := svc.SubmittedRequestOf(s)
-		if err != nil {
-			return nil, err
-		}
-		limits = append(limits, costLimit{maximum: request.CostLimits(submitted), spent: s.Requeued})
-	}
-	return slices.DeleteFunc(limits, func(limit costLimit) bool { return limit.exceededBy(s.Costs) != nil }), nil
-}
-
-func (limit costLimit) exceededBy(next []store.Amount) *scheduling.Refusal {
-	return scheduling.Constraints{AtMost: limit.maximum}.Broken(scheduling.Quote{Costs: Quoted(limit.spent.CostsWith(next))})
-}
-
-func firstExceeded(limits []costLimit, next []store.Amount) *scheduling.Refusal {
-	for _, limit := range limits {
-		refusal := limit.exceededBy(next)
-		if refusal != nil {
-			return refusal
-		}
-	}
-	return nil
 }

@@ -212,29 +212,22 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 		command.Resources = a.svc.billing.UsedUntil(s, command.Resources, began, max(began, cancelled), ended)
 	}
 	command.Resources = a.svc.billing.WithFootprint(s, command.Resources, until.Sub(began))
-	var notes, discounts []accounting.Command
-	switch {
-	case a.awaitsInput(s, c):
-		command.Resources = nil
-	case wasPreempted(s) && !achieved(c):
-		notes = append(notes, waive(s, &command, until.Sub(began)))
-	default:
-		notes, discounts = a.svc.billing.Charge(tx, s, &command)
-	}
+	s, next := a.decideRetry(tx, s, c, a.svc.billing.Bounded(s, command))
+	charge := a.charge(tx, s, c, &command, next)
 	tx.Record(recordUpdates(a.Ref, files)...)
-	tx.Record(notes...)
+	tx.Record(charge.Notes...)
 	if a.results != nil && a.results.Manifest.Unlisted > 0 {
 		tx.Record(accounting.AddNote{Ref: command.Ref, Key: "unlisted", Time: command.Recorded, Text: fmt.Sprintf(
 			"%d result files are not listed in this history; `starling files` shows the full list", a.results.Manifest.Unlisted)})
 	}
 
-	s, next := a.decideRetry(tx, s, c, until.Sub(began))
 	again, hold := next.again(), store.HoldOf(s)
 	command.Draws = a.svc.billing.DrawExcess(tx, s, command.Charges, held(billing.Unspent(s, command.Estimate), again))
 	s = tx.Change(s, func(s *store.Session) {
 		dequeue(s, now)
 		s.Attempt.Ended, s.Attempt.Steps, s.Attempt.Usage = true, stepsOf(s, c), a.totalUsage()
 		s.ExitCode, s.Attempt.ChargedUntil = c.ExitCode, until
+		s.Spent = charge.Spent
 		if again {
 			warnOfCheckpoint(s, c.CheckpointError, now)
 			store.Fire(s, store.EventRetry, now)
@@ -266,7 +259,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	// A hold that is given back since there is no other try pays for this one: so the
 	// charge is recorded behind that.
 	if again {
-		a.svc.bookRetry(tx, a.payFromHold(tx, s, next, command.Charges), next, c, until.Sub(began))
+		a.svc.bookRetry(tx, a.payFromHold(tx, s, next, command.Charges), next, c)
 	} else {
 		command.Hold = hold
 		if s.Delivery != nil { // before the charge, so that nobody takes the session for ended
@@ -276,9 +269,24 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 		a.svc.booking.ContinueSeries(tx, s, veto(s, c))
 	}
 	tx.Record(command)
-	tx.Record(discounts...)
+	tx.Record(charge.Discounts...)
 	a.svc.Counts.Completed(string(c.Outcome), now.Sub(began))
 	return entry
+}
+
+// charge puts an attempt's charges into the command that completes it, unless the attempt is free.
+func (a *Attempt) charge(tx *engine.Tx, s *store.Session, c despatch.Completion, command *accounting.CompleteAttempt, next retry) billing.Charge {
+	var reserved []accounting.Quantity
+	switch {
+	case next.awaitsInput:
+		command.Resources = nil
+		return billing.Charge{Spent: s.Spent}
+	case wasPreempted(s) && !achieved(c):
+		return billing.Charge{Spent: s.Spent, Notes: []accounting.Command{waive(s, command)}}
+	case next.failed && next.requeued == "": // the site bears its failure, rather than the retry
+		reserved = s.Terms.RetryPrice(store.Quantities(a.svc.billing.CostsAt(tx, s, tx.Now())))
+	}
+	return a.svc.billing.Charge(tx, s, command, reserved)
 }
 
 // endSession brings a session to its last phase, unless it is there already

@@ -96,10 +96,11 @@ func wasPreempted(s *store.Session) bool {
 }
 
 // waive records a preempted attempt without usage or charges, and returns the note that says so.
-func waive(s *store.Session, c *accounting.CompleteAttempt, lost scheduling.Span) accounting.Command {
+func waive(s *store.Session, c *accounting.CompleteAttempt) accounting.Command {
+	lost := c.Basis.End.Time().Sub(c.Basis.Start.Time())
 	c.Resources = nil
 	return accounting.AddNote{
 		Ref: c.Ref, Key: "preempted", Time: c.Recorded,
-		Text: preemptionOf(s) + " after " + text.Duration(lost.Duration()) + "; not charged",
+		Text: preemptionOf(s) + " after " + text.Duration(lost) + "; not charged",
 	}
 }

@@ -1,16 +1,19 @@
 package dispatch
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
 
+	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/api/wire"
 	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/federation/text"
+	"starling/node/billing"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/node/verdict"
@@ -44,12 +47,12 @@ type retry struct {
 
 func (r retry) again() bool { return r.awaitsInput || r.requeued != "" || r.failed || !r.more.IsZero() }
 
-// decideRetry decides that for an attempt which ran for so long.
-func (a *Attempt) decideRetry(tx *engine.Tx, s *store.Session, c despatch.Completion, ran scheduling.Span) (*store.Session, retry) {
+// decideRetry decides that for an attempt with some charges that count towards the cost limit.
+func (a *Attempt) decideRetry(tx *engine.Tx, s *store.Session, c despatch.Completion, charges []accounting.Quantity) (*store.Session, retry) {
 	r := retry{awaitsInput: a.awaitsInput(s, c)}
 	s, r.excused = a.judge(tx, s, c.Failure, achieved(c) || c.ExitCode != nil)
 	s = a.steer(tx, s, c)
-	s, r.requeued = a.requeue(tx, s, c, ran)
+	s, r.requeued = a.requeue(tx, s, c, charges)
 	if r.failed = a.mayTryAgain(s, c); !r.again() {
 		s, r.more = a.more(tx, s, c)
 	}
@@ -57,14 +60,14 @@ func (a *Attempt) decideRetry(tx *engine.Tx, s *store.Session, c despatch.Comple
 }
 
 // bookRetry books the next attempt, once the last has freed its slot.
-func (svc *Service) bookRetry(tx *engine.Tx, s *store.Session, r retry, c despatch.Completion, ran scheduling.Span) {
+func (svc *Service) bookRetry(tx *engine.Tx, s *store.Session, r retry, c despatch.Completion) {
 	switch {
 	case r.awaitsInput:
 		svc.awaitInput(tx, s, reasonOf(c))
 	case r.requeued != "":
 		svc.tryAgain(tx, s, r.requeued, 0)
 	case !r.more.IsZero():
-		svc.tryWithMore(tx, s, r.more, ran)
+		svc.tryWithMore(tx, s, r.more)
 	case r.excused:
 		svc.tryAgain(tx, s, reasonOf(c)+"; this is the site's fault and isn't counted against the job's attempts", svc.excusedPause(tx, s))
 	default:
@@ -259,11 +262,11 @@ func mayRequeue(s *store.Session) bool {
 	return s.Requeue && !s.NoRestart && !store.Terminal(s.Phase)
 }
 
-// requeue decides whether a session with the option Requeue goes on after an attempt that ran for so long. If so it counts
+// requeue decides whether a session with the option Requeue goes on after an attempt with some charges. If so it counts
 // the attempt, and returns the reason for its user. If a limit forbids it, the user is told.
-func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion, ran scheduling.Span) (_ *store.Session, why string) {
+func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion, charges []accounting.Quantity) (_ *store.Session, why string) {
 	switch {
-	case a.limits == nil || !mayRequeue(s) || wasPreempted(s):
+	case achieved(c) || !mayRequeue(s) || wasPreempted(s):
 		return s, ""
 	case a.timedOut(s, c):
 		why = "has reached its time limit"
@@ -272,8 +275,9 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 	default:
 		return s, ""
 	}
-	soFar, next := a.svc.requeuedAfter(tx, s, ran), a.svc.costsFrom(tx, s, tx.Now(), s.Plan.Duration)
-	if obstacle := a.obstacle(s, c, next, soFar); obstacle != "" {
+	spent, _ := s.Terms.Charge(s.Spent, charges, nil)
+	next := a.svc.billing.CostsAt(tx, s, tx.Now())
+	if obstacle := cmp.Or(a.obstacle(s, c), tooDear(s.Terms, spent, store.Quantities(next))); obstacle != "" {
 		return tx.Change(s, func(s *store.Session) {
 			store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is not requeued: {reason}", "reason", obstacle)
 		}), ""
@@ -282,11 +286,9 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 		if s.Times.Timing.Kind == "" { // the job has met its latest start, and only continues
 			s.Plan.NotAfter = 0
 		}
-		// A job whose price exceeds its limit counts as extended by its user, and would start at any price.
-		if a.limits.exceeded(s.Costs, soFar) != "" {
-			s.Costs = next
-		}
-		if s.Requeued = soFar; c.CheckpointChanged {
+		s.Costs = next
+		s.Spent.Requeues++
+		if c.CheckpointChanged {
 			s.Tries--
 			why += ", and saved a checkpoint"
 		}
@@ -295,7 +297,7 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 
 // obstacle says why a session can't have another attempt after those so far; "" if it can. One that asks for it
 // without a new checkpoint, or whose checkpoint the site couldn't save, has as many attempts as after a failure.
-func (a *Attempt) obstacle(s *store.Session, c despatch.Completion, next []store.Amount, soFar store.Requeued) string {
+func (a *Attempt) obstacle(s *store.Session, c despatch.Completion) string {
 	switch stuck := !c.CheckpointChanged && (a.timedOut(s, c) && c.CheckpointError == "" || !a.svc.triesLeft(s)); {
 	case stuck && c.CheckpointError != "":
 		return "the checkpoint was not saved: " + text.Line(c.CheckpointError, 1000)
@@ -303,10 +305,20 @@ func (a *Attempt) obstacle(s *store.Session, c despatch.Completion, next []store
 		return "its executor keeps no checkpoint for it"
 	case stuck:
 		return "no new state has arrived from $STARLING_CHECKPOINT, so the job would only repeat its work"
-	case soFar.Count > maxRequeues:
+	case s.Spent.Requeues >= maxRequeues:
 		return fmt.Sprintf("it has already been requeued %d times; ask for more time", maxRequeues)
 	}
-	return a.limits.exceeded(next, soFar)
+	return ""
+}
+
+// tooDear says that another attempt at some price could pass the job's cost limit; "" if it can't.
+func tooDear(terms store.Terms, spent store.Spent, price []accounting.Quantity) string {
+	excess := terms.Excess(spent, price)
+	if len(excess) == 0 {
+		return ""
+	}
+	maximum, _ := billing.ValueOf(terms.Room(store.Spent{}), excess[0].Name)
+	return fmt.Sprintf("with another attempt the job could cost %.4g, but its maximum is %.4g", maximum+excess[0].Value(), maximum)
 }
 
 // more returns twice the memory or time that a session with the option RetryWithMore ran out of; zero if it isn't tried
@@ -323,7 +335,7 @@ func (a *Attempt) more(tx *engine.Tx, s *store.Session, c despatch.Completion) (
 		return s, more
 	}
 	obstacle := store.WhyUnchangeable(s)
-	if s.Revision.Retries >= s.RetryWithMore {
+	if s.Spent.Enlarged >= s.RetryWithMore {
 		obstacle = fmt.Sprintf("--retry-with-more %d is used up", s.RetryWithMore)
 	}
 	if obstacle == "" {
@@ -335,7 +347,7 @@ func (a *Attempt) more(tx *engine.Tx, s *store.Session, c despatch.Completion) (
 }
 
 // tryWithMore has a session placed again, so that the sites judge and price its new size.
-func (svc *Service) tryWithMore(tx *engine.Tx, s *store.Session, more wire.Change, ran scheduling.Span) {
+func (svc *Service) tryWithMore(tx *engine.Tx, s *store.Session, more wire.Change) {
 	lacked, admitted := "time", store.AdmissionOf(s).Own() // an operator has allowed only the time that she gave
 	if more.Memory != nil {
 		lacked, admitted = "memory", store.AdmissionOf(s)
@@ -343,8 +355,7 @@ func (svc *Service) tryWithMore(tx *engine.Tx, s *store.Session, more wire.Chang
 	tx.Change(s, func(s *store.Session) {
 		store.AddAttempt(s, tx.Now())
 		s.Tries--
-		s.Revision.Retries++
-		s.Requeued = svc.requeuedAfter(tx, s, ran)
+		s.Spent.Enlarged++
 		store.Defer(s, admitted, svc.Mint.New(tx.Now()), tx.Now())
 		store.Revise(s, more, fmt.Sprintf("attempt %d ran out of %s; the next attempt asks for %s", s.Attempt.Number, lacked, more), tx.Now())
 		s.Deferred.RanOutOf = lacked

@@ -171,7 +171,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 			Bytes: q.Bytes, Label: string(p.Label),
 			Unreserved: p.Commitment != scheduling.Reservation, Queued: p.Commitment == scheduling.QueuePlace,
 		},
-		Options: q.Options, Interactive: q.interactive(), RerunOf: q.Request.RerunOf,
+		Options: q.Options, Interactive: q.interactive(), RerunOf: q.Request.RerunOf, Terms: store.Terms{MaxCost: q.MaxCost},
 	}
 	s.Summary = store.Summary(q.Request.Executable)
 	s.Labels = request.Labels(q.Request.Executable)
@@ -221,8 +221,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 // lasts as long as it is used. Whoever limits the costs hasn't agreed to more.
 func (q *Inquiry) openEnd() *store.Subject {
 	_, notebook := q.Request.Executable.(*ivoa.JupyterNotebook)
-	limitsCosts := len(request.CostLimits(q.Request)) > 0
-	if q.Kind != ivoa.KindTask && q.Kind != ivoa.KindWorkflow && !notebook || q.namesDuration() || q.Times.Repeats() || limitsCosts {
+	if q.Kind != ivoa.KindTask && q.Kind != ivoa.KindWorkflow && !notebook || q.namesDuration() || q.Times.Repeats() || len(q.MaxCost) > 0 {
 		return nil
 	}
 	return &q.Admitted.Subject

@@ -3,6 +3,7 @@ package offers
 import (
 	"net/http"
 
+	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/api/submit"
 	"starling/federation/fanout"
@@ -36,6 +37,8 @@ type Asking struct {
 	Estimate bool
 	// Replaces are the id and the holds of a job that is being changed. They don't count against its estimate.
 	Replaces []identity.UUID
+	// Currency is that of the request's limit on money, if the job has had a site; "": each site takes the limit in its own.
+	Currency accounting.Unit
 	// For is the offer set that another node puts together, and asks for.
 	For identity.UUID
 	// ArrayWorks says that the request is for a run of an array that has others which haven't failed.
@@ -55,7 +58,7 @@ type Asking struct {
 
 // Again returns how to ask for a job that this site has accepted, or for a run of it.
 func Again(s *store.Session, purpose Purpose) Asking {
-	return Asking{Options: s.Options, Purpose: purpose, Admitted: store.AdmissionOf(s), Grants: s.StoreAccess.Grants}
+	return Asking{Options: s.Options, Purpose: purpose, Admitted: store.AdmissionOf(s), Grants: s.StoreAccess.Grants, Currency: s.Terms.Currency()}
 }
 
 // SiteAnswer is what another site says to a question.
@@ -81,6 +84,7 @@ func (how Asking) peerHeader() http.Header {
 	setIf(how.Purpose == ToStart, fanout.AcceptedHeader, "yes")
 	setIf(how.Estimate, submit.EstimateHeader, "yes")
 	setIf(how.ArrayWorks, fanout.ArrayWorksHeader, "yes")
+	setIf(how.Currency != "", fanout.CurrencyHeader, string(how.Currency))
 	for _, id := range how.Replaces {
 		header.Add(fanout.ReplacesHeader, id.String())
 	}
@@ -102,6 +106,7 @@ func (how *Asking) ReadPeer(header http.Header) (err error) {
 	}
 	how.Estimate = header.Get(submit.EstimateHeader) != ""
 	how.Grants, how.ArrayWorks = fanout.GrantsIn(header), header.Get(fanout.ArrayWorksHeader) != ""
+	how.Currency = accounting.Unit(header.Get(fanout.CurrencyHeader))
 	replaced := header.Values(fanout.ReplacesHeader)
 	for _, text := range replaced[:min(len(replaced), maxReplaced)] {
 		if id, err := identity.ParseUUID(text); err == nil && how.Estimate {

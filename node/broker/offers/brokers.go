@@ -186,7 +186,7 @@ func (q *Inquiry) brokerOffer(set *store.OfferSet, a brokerAnswer, o foreign.Off
 	plan.Latest = max(plan.Start, s.Expires)
 	s.Plan, s.Stages, s.Staging, s.NotBefore = plan, 0, nil, 0
 	for _, c := range o.Costs {
-		s.Costs = append(s.Costs, store.Amount{Type: billing.CostType(c.Name), Value: c.Value(), Unit: string(c.Unit)})
+		s.Costs = append(s.Costs, store.Amount{Type: store.CostType(c.Name), Value: c.Value(), Unit: string(c.Unit)})
 	}
 	if s.Custody = q.custody; s.Custody.Kept {
 		s.Custody.Fixed = fmt.Sprintf("it runs at the broker %s, and only %s tracks it there", a.broker.Name, q.svc.Name)

@@ -3,6 +3,7 @@ package offers
 import (
 	"bytes"
 	"context"
+	"slices"
 	"time"
 
 	"starling/accounting"
@@ -31,9 +32,10 @@ type Inquiry struct {
 	asker   identity.Caller
 
 	Owners   accounting.Owners
-	Funds    billing.Funds    // what limits there are for the owners
-	Groups   []string         // of the caller's, by which quotas count
-	decision *policy.Decision // the site's; nil where there are objections already
+	Funds    billing.Funds             // what limits there are for the owners
+	Rates    []accounting.ExchangeRate // of the currency of its cost limit
+	Groups   []string                  // of the caller's, by which quotas count
+	decision *policy.Decision          // the site's; nil where there are objections already
 	// Here is this site's own verdict: that of the objections, and later that of its search for offers.
 	Here verdict.Verdict
 	// BestWaits says that the best offer of the answer doesn't begin at once.
@@ -140,7 +142,26 @@ func (q *Inquiry) parse(ctx context.Context, caller identity.Caller, req *ivoa.E
 	if !caller.Run.IsZero() {
 		q.Part.Of, q.Part.During = caller.Run.Session, caller.Run.Attempt
 	}
-	return nil
+	return q.convertLimit(ctx)
+}
+
+// convertLimit states the limit on money of a job that has had a site in each currency for which there is a rate.
+func (q *Inquiry) convertLimit(ctx context.Context) error {
+	i := slices.IndexFunc(q.Constraints.AtMost, func(limit scheduling.Amount) bool { return limit.Type == ivoa.CostMonetary })
+	if q.Currency == "" || i < 0 {
+		return nil
+	}
+	rates, err := q.svc.billing.ExchangeRates(ctx)
+	limit := &q.Constraints.AtMost[i]
+	limit.Unit = string(q.Currency)
+	for _, rate := range rates {
+		if rate.Joins(q.Currency, rate.Other(q.Currency)) {
+			converted := store.Exchange(store.NewQuantity(accounting.Monetary, limit.Value, q.Currency), rate)
+			q.Rates = append(q.Rates, rate)
+			q.Constraints.Converted = append(q.Constraints.Converted, scheduling.Amount{Type: limit.Type, Value: converted.Value(), Unit: string(converted.Unit)})
+		}
+	}
+	return err
 }
 
 func (q *Inquiry) readFunds(ctx context.Context) (err error) {

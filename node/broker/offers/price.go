@@ -5,6 +5,7 @@ import (
 	"starling/api/ivoa"
 	"starling/node/billing"
 	"starling/node/broker/booking"
+	"starling/node/store"
 	"starling/scheduling"
 )
 
@@ -40,7 +41,7 @@ func (t Terms) Quote(p scheduling.Phases) scheduling.Quote {
 	for _, q := range t.Costs.Units() {
 		value, charged := billing.ValueOf(net, q.Name)
 		if charged || err == nil {
-			quote.Costs = append(quote.Costs, scheduling.Amount{Type: billing.CostType(q.Name), Value: value})
+			quote.Costs = append(quote.Costs, scheduling.Amount{Type: store.CostType(q.Name), Value: value, Unit: string(q.Unit)})
 		}
 	}
 	if t.site.computePerformance > 0 {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -49,11 +50,12 @@ type Parsed struct {
 	Demand       scheduling.Demand
 	Times        scheduling.Timing // without a kind where the request has none
 	Constraints  scheduling.Constraints
-	Remarks      []ivoa.Message // worth saying, whatever the answer is
-	Objections   []ivoa.Message // each alone makes the answer NO
-	Results      int            // how many are to be sent
-	Part         store.Part     // of which session this is to be one, if any
-	Hopeless     bool           // some objection is to the request itself, so that all sites would make it
+	MaxCost      []accounting.Quantity // its limits, for the terms
+	Remarks      []ivoa.Message        // worth saying, whatever the answer is
+	Objections   []ivoa.Message        // each alone makes the answer NO
+	Results      int                   // how many are to be sent
+	Part         store.Part            // of which session this is to be one, if any
+	Hopeless     bool                  // some objection is to the request itself, so that all sites would make it
 }
 
 // reader reads a request, gathering everything that is wrong
@@ -254,13 +256,14 @@ func (r *reader) wishes() {
 		r.ordered(path, float.Min, float.Max)
 		switch {
 		case float.Max != nil:
+			r.Constraints.AtMost = append(r.Constraints.AtMost, scheduling.Amount{Type: float.Type, Value: *float.Max})
 		case float.Min != nil:
 			r.remark(ivoa.MessageMissingRequiredValue, "{path} has a min but no max, so it has no effect: a cost takes only an upper limit", "path", path)
 		default:
 			r.remark(ivoa.MessageMissingRequiredValue, "{path} has no max, so it has no effect", "path", path)
 		}
 	}
-	r.Constraints.AtMost = CostLimits(r.Request)
+	r.MaxCost = store.CostLimits(r.Request.Costs)
 	for i, m := range r.Request.Metrics {
 		float, ok := m.(*ivoa.FloatMetric)
 		if !ok {
@@ -279,17 +282,6 @@ func (r *reader) wishes() {
 			r.remark(ivoa.MessageMissingRequiredValue, "{path} has no min, so it has no effect", "path", path)
 		}
 	}
-}
-
-// CostLimits returns the upper limits on the costs of a request that has been parsed.
-func CostLimits(request *ivoa.ExecutionRequest) (limits []scheduling.Amount) {
-	for _, c := range request.Costs {
-		float, ok := c.(*ivoa.FloatCost)
-		if ok && float.Max != nil {
-			limits = append(limits, scheduling.Amount{Type: float.Type, Value: *float.Max})
-		}
-	}
-	return limits
 }
 
 func AddOnce(list []string, item string) []string {

@@ -7,8 +7,10 @@ import (
 	"strconv"
 	"time"
 
+	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/api/wire"
+	"starling/node/store"
 )
 
 // Resize gives a request that hasn't been parsed the sizes and the duration of a change.
@@ -120,5 +122,16 @@ func DropPastStart(req *ivoa.ExecutionRequest, now time.Time) {
 	}
 	if err == nil && last.Before(now) {
 		req.Schedule.Requested.Start = ""
+	}
+}
+
+// LimitCosts gives a request the room that is left of its cost limits.
+func LimitCosts(req *ivoa.ExecutionRequest, room []accounting.Quantity) {
+	for _, cost := range req.Costs {
+		for _, q := range room {
+			if limit, is := cost.(*ivoa.FloatCost); is && limit.Max != nil && limit.Type == store.CostType(q.Name) {
+				limit.Min, limit.Max = nil, new(q.Value())
+			}
+		}
 	}
 }

@@ -229,6 +229,8 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	}
 	accepted := tx.Change(s, func(s *store.Session) {
 		paid.apply(s, did.Caller, now)
+		takeUnits(s, nil, now)
+		store.Agree(s)
 		brought.apply(s, now)
 		s.Messages = slices.Concat(s.Messages, brought.peerTokens.Warning(now.Time(), svc.Name, s))
 		s.Accepted, s.Span = did.Caller.Trace, did.Caller.Span
@@ -285,6 +287,16 @@ func (paid payment) apply(s *store.Session, by identity.Caller, now scheduling.I
 		owner := store.SubjectOf(by)
 		owner.Proposal = string(s.Owners.Proposal.ID)
 		s.For = &owner
+	}
+}
+
+// takeUnits states a job's terms in the units of the offer that it has taken.
+func takeUnits(s *store.Session, rates []accounting.ExchangeRate, now scheduling.Instant) {
+	from, converted := s.Terms.Currency(), false
+	s.Terms, s.Spent, converted = s.Terms.In(s.Spent, store.Quantities(s.Costs), rates)
+	if !converted {
+		store.Tell(s, now, ivoa.LevelWarn, "there is no exchange rate between {from} and {to}, so the cost limit is now the same number of {to}",
+			"from", string(from), "to", string(s.Terms.Currency()))
 	}
 }
 

@@ -3,6 +3,7 @@ package sessions
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -141,6 +142,7 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, ad
 		return nil, problem.New(problem.CodeConflict, "%s runs nothing for longer than %s", svc.Name, text.Duration(svc.Offers.MaxDuration))
 	}
 	longer.Admission = admitted
+	longer.Terms = s.Terms.Extend(s.Spent, store.Quantities(svc.billing.CostsOf(tx, s)), store.Quantities(longer.Costs))
 	if _, no := svc.booking.RulesOn(tx, &longer); no != nil {
 		svc.offers.NoteDenial(did.Caller, no)
 		return nil, problem.New(problem.CodeConflict, "%s", no.Message.Text)
@@ -176,6 +178,10 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, ad
 	tx.Record(svc.audit.Allowed(did))
 	s = tx.Change(s, func(s *store.Session) {
 		s.Plan, s.Costs, s.Added, s.Admission = longer.Plan, longer.Costs, longer.Added, admitted
+		if !slices.Equal(s.Terms.Extra, longer.Terms.Extra) {
+			tellLimitRaised(s, longer.Terms, now)
+		}
+		s.Terms = longer.Terms
 		if overdrawn != nil {
 			s.Messages = store.RestateMessage(s.Messages, overdrawn.Message(now, ivoa.LevelWarn))
 		}
@@ -190,4 +196,14 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, ad
 // tellExtended reports a job's new time limit. Programs read it in ISO 8601, as the value "duration".
 func tellExtended(s *store.Session, now scheduling.Instant, limit scheduling.Span) {
 	store.Retell(s, now, ivoa.LevelInfo, "time limit raised to {limit}", "limit", text.Duration(limit.Duration()), "duration", store.Duration(limit))
+}
+
+// tellLimitRaised says that an extension has passed the job's cost limit.
+func tellLimitRaised(s *store.Session, terms store.Terms, now scheduling.Instant) {
+	var limits []string
+	for _, q := range terms.Room(store.Spent{}) {
+		limits = append(limits, fmt.Sprintf("%s %s", q.Amount.Format(q.Unit), q.Unit))
+	}
+	s.Messages = store.RestateMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, ivoa.MessageLimitRaised,
+		"an extension has passed the job's cost limit, which is raised to {limit}", "limit", strings.Join(limits, " and ")))
 }

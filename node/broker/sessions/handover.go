@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/billing"
@@ -70,12 +71,12 @@ func (svc *Service) Adopt(ctx context.Context, caller identity.Caller, req *ivoa
 			if offer == nil || tx.Session(in.Described.ID) != nil {
 				return problem.New(problem.CodeUnavailable, "its offer has expired, or its earlier attempt here hasn't stopped yet")
 			}
-			return svc.adopt(tx, caller, offer, in, f)
+			return svc.adopt(tx, caller, offer, in, f, q.Rates)
 		})
 	})
 }
 
-func (svc *Service) adopt(tx *engine.Tx, caller identity.Caller, offer *store.Session, in Arrival, f billing.Funds) error {
+func (svc *Service) adopt(tx *engine.Tx, caller identity.Caller, offer *store.Session, in Arrival, f billing.Funds, rates []accounting.ExchangeRate) error {
 	now, set := tx.Now(), *svc.booking.OpenSets(tx)[offer.OfferSet]
 	paid, err := svc.takeOffer(tx, offer, f)
 	if err != nil {
@@ -83,11 +84,11 @@ func (svc *Service) adopt(tx *engine.Tx, caller identity.Caller, offer *store.Se
 	}
 	was := in.Described
 	s := underIdentityOf(offer, was)
-	s.Custody.Accepted = max(was.Custody.Accepted, store.Price(was.Costs).Value)
 	s.Times.Hold = svc.Mint.New(now) // its first hold was voided
 	s.Attempt.Number, s.Fence = in.Attempts, uint64(in.Attempts)
 	paid.apply(s, caller, now)
 	Arrive(s, in.News, tx)
+	takeUnits(s, rates, now)
 	if s.Held, s.HeldByOperator = was.Held, was.HeldByOperator; s.Held {
 		s.Plan.Queued, s.Plan.Unreserved = true, true
 	}
@@ -149,7 +150,7 @@ func underIdentityOf(offer, was *store.Session) *store.Session {
 	s := new(*offer)
 	s.ID, s.Created, s.Part, s.AcceptKey, s.Asked, s.Accepted = was.ID, was.Created, was.Part, was.AcceptKey, was.Asked, was.Accepted
 	s.Options, s.Checkpoint, s.Custody, s.Predecessors = was.Options, was.Checkpoint, was.Custody, was.Predecessors
-	s.Requeued, s.Revision = was.Requeued, was.Revision
+	s.Terms, s.Spent, s.Revision = was.Terms, was.Spent, was.Revision
 	s.Arrived = cmp.Or(was.Arrived, offer.Created)
 	s.Failures, s.Tries = was.Failures, was.Failures.Tries
 	return s

@@ -62,7 +62,7 @@ func (svc *Service) settle(tx *engine.Tx, s *store.Session) {
 		Outcome: accounting.Completed, ExitCode: s.ExitCode, Resources: svc.billing.WithFootprint(s, nil, ran),
 		Hold: store.HoldOf(s), Basis: svc.billing.Basis(tx, s, began, ended),
 	}
-	notes, _ := svc.billing.Charge(tx, s, &c) // a quote has no discounts, and is never exceeded
+	charge := svc.billing.Charge(tx, s, &c, nil)
 	if s.Phase != ivoa.SessionCompleted {
 		c.Outcome, c.Failure = accounting.Failed, &accounting.Failure{Code: codeFailed, Message: text.Line(s.Messages[len(s.Messages)-1].Text, accounting.MaxText)}
 	}
@@ -72,8 +72,10 @@ func (svc *Service) settle(tx *engine.Tx, s *store.Session) {
 	case s.Phase == ivoa.SessionFailed && s.ExitCode != nil && *s.ExitCode != 0:
 		c.Failure.Code = *s.ExitCode
 	}
-	tx.Record(append(notes, c)...)
+	tx.Record(append(charge.Notes, c)...)
+	tx.Record(charge.Discounts...)
 	change(tx, s, func(s *store.Session) {
 		s.Attempt.Ended, s.Remote.Ended = true, ended
+		s.Spent = charge.Spent
 	})
 }

@@ -32,7 +32,7 @@ type moveRequest struct {
 	body   *ivoa.ExecutionRequest
 	how    offers.Asking
 	// limit is the most that it may cost; nil if the request has a limit of its own, which every offer keeps.
-	limit *store.Amount
+	limit *accounting.Quantity
 	// unknown is why this site doesn't take the user; nil if it does.
 	unknown error
 }
@@ -43,7 +43,7 @@ func (svc *Service) requestOf(k *site.Kept) (r moveRequest, err error) {
 	if r.body, err = site.DecodeRequest(&store.OfferSet{ID: s.ID, Request: k.Origin.Request}); err != nil {
 		return r, err
 	}
-	r.how.Options, r.how.Grants = s.Options, k.Origin.Grants
+	r.how.Options, r.how.Grants, r.how.Currency = s.Options, k.Origin.Grants, s.Terms.Currency()
 	r.how.Admitted = s.Admission // only a job that is here has one
 	if s.Deferred == nil {
 		r.keepTerms(s, svc.Now().Time())
@@ -72,16 +72,9 @@ func (r *moveRequest) keepTerms(s *store.Session, now time.Time) {
 	if s.Kind != ivoa.KindWorkflow || r.body.Schedule.Requested.Duration != "" {
 		r.body.Schedule.Requested.Duration = store.Duration(s.Plan.Duration)
 	}
-	if !slices.ContainsFunc(r.body.Costs, limitsPrice) {
-		price := store.Price(s.Costs)
-		price.Value = max(price.Value, s.Custody.Accepted)
-		r.limit = &price
+	if !s.Terms.LimitsMoney() {
+		r.limit = &s.Terms.Price
 	}
-}
-
-func limitsPrice(cost ivoa.CostItem) bool {
-	float, is := cost.(*ivoa.FloatCost)
-	return is && float.Type == ivoa.CostMonetary && float.Max != nil
 }
 
 // ownCaller judges a user by this site's configuration, as if another node asked on her behalf.
@@ -104,9 +97,8 @@ func (svc *Service) ownCaller(asked identity.Caller) (identity.Caller, error) {
 
 // affordable reports whether the session may cost so much. Prices in two currencies can't be compared.
 func (r moveRequest) affordable(costs []store.Amount) bool {
-	const rounding = 1e-9
 	price := store.Price(costs)
-	return r.limit == nil || price.Value == 0 || price.Unit == r.limit.Unit && price.Value <= r.limit.Value*(1+rounding)
+	return r.limit == nil || price.Value == 0 || price.Unit == string(r.limit.Unit) && price.Value <= r.limit.Value()
 }
 
 // bestBid asks the living sites that a session may run at, except some.
@@ -139,7 +131,7 @@ func (svc *Service) bestBid(ctx context.Context, k *site.Kept, except []identity
 	})
 	best, v, err = svc.offers.BestBid(ctx, r.caller, r.body, r.how, func(bid offers.Bid) string {
 		if price := store.Price(bid.Costs); !r.affordable(bid.Costs) {
-			return fmt.Sprintf("%s costs %s %s, but the accepted price is %s %s", bid.Node, booking.PriceOf(price.Value), price.Unit, booking.PriceOf(r.limit.Value), r.limit.Unit)
+			return fmt.Sprintf("%s costs %s %s, but the accepted price is %s %s", bid.Node, booking.PriceOf(price.Value), price.Unit, booking.PriceOf(r.limit.Value()), r.limit.Unit)
 		}
 		return refuse(bid)
 	})

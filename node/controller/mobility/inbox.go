@@ -261,10 +261,7 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 	if err := in.admission.Runnable(ctx, r.caller, k.Described, r.body); err != nil {
 		return err
 	}
-	arrival := sessions.Arrival{Described: k.Described, News: news, Affordable: r.affordable}
-	if len(k.Described.Predecessors) > 0 || k.Described.Revision.Number > 0 || k.Described.Requeued.Count > 0 {
-		arrival.Submitted = k.Origin.Request
-	}
+	arrival := sessions.Arrival{Described: k.Described, News: news, Affordable: r.affordable, Submitted: k.Origin.Request}
 	arrival.Replaces, _ = identity.ParseUUID(k.OfferSet) // zero if there is none
 	if err := in.Record.View(ctx, func(view accounting.View) error {
 		arrival.Attempts, err = attemptsOf(view, k)

@@ -1,0 +1,93 @@
+package store
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/go-json-experiment/json"
+
+	"starling/accounting"
+	"starling/api/ivoa"
+)
+
+// Releases up to 0.6 have no terms. They keep parts of them in the members below, and read the cost limit from the request.
+// They drop what they don't know when they rewrite a job, so a job is converted again whenever it returns from one.
+
+type releasedRevision struct {
+	Revision
+	Retries int `json:"retries,omitzero"`
+}
+
+type releasedRequeued struct {
+	Count int      `json:"count"` // with the retries
+	Costs []Amount `json:"costs,omitempty"`
+}
+
+// writeTerms derives the old members from a job's terms.
+func (r *releasedSession) writeTerms(s *Session) {
+	r.Terms = &s.Terms
+	r.Revision = releasedRevision{s.Revision, s.Spent.Enlarged}
+	r.Requeued = releasedRequeued{s.Spent.Requeues + s.Spent.Enlarged, Amounts(s.Spent.Costs)}
+	if agreed := s.Terms.Price.Value(); agreed > Price(s.Costs).Value {
+		r.Custody.Accepted = agreed
+	}
+}
+
+// readTerms gives a job its terms, or all that the old members say of them. RestoreTerms adds the rest.
+func (r *releasedSession) readTerms(s *Session) {
+	s.Revision = r.Revision.Revision
+	if r.Terms != nil {
+		s.Terms = *r.Terms
+		return
+	}
+	s.lacksTerms = true
+	s.Spent = Spent{Costs: Quantities(r.Requeued.Costs), Requeues: max(0, r.Requeued.Count-r.Revision.Retries), Enlarged: r.Revision.Retries}
+	Agree(s)
+	if price := &s.Terms.Price; r.Custody.Accepted > price.Value() {
+		*price = NewQuantity(price.Name, r.Custody.Accepted, price.Unit)
+	}
+}
+
+// RestoreTerms completes the terms of a job that an earlier release has written, from the request that was submitted. Any
+// other job stays as it is.
+func RestoreTerms(s *Session, submitted []byte) {
+	if !s.lacksTerms {
+		return
+	}
+	var request struct {
+		Costs []*ivoa.FloatCost `json:"costs"`
+	}
+	_ = json.Unmarshal(submitted, &request) // a job whose request is damaged fails when it needs that
+	var limits []ivoa.CostItem
+	for _, cost := range slices.DeleteFunc(request.Costs, func(c *ivoa.FloatCost) bool { return c == nil }) {
+		limits = append(limits, cost)
+	}
+	var price []accounting.Quantity
+	if DeferredOf(s) == nil {
+		price = Quantities(s.Costs)
+	}
+	charged := s.Spent.Costs
+	for _, limit := range CostLimits(limits) {
+		unit := cmp.Or(find(price, limit.Name).Unit, find(charged, limit.Name).Unit)
+		s.Terms.MaxCost = append(s.Terms.MaxCost, NewQuantity(limit.Name, limit.Value(), unit))
+	}
+	s.Spent.Costs = nil
+	s.Spent, _ = s.Terms.Charge(s.Spent, charged, nil)
+	s.Terms.Extra = s.Terms.Excess(s.Spent, price) // only an extension has let a price pass the limit
+	s.lacksTerms = false
+}
+
+// restoreTerms is RestoreTerms for a job of this store. One that has ended needs no limit.
+func (tx sessionRows) restoreTerms(s *Session) {
+	if !s.lacksTerms || Terminal(s.Phase) {
+		return
+	}
+	set, _ := tx.OfferSet(s.OfferSet) // as for a damaged request
+	switch {
+	case set == nil:
+	case len(set.Submitted) > 0:
+		RestoreTerms(s, set.Submitted)
+	default:
+		RestoreTerms(s, set.Request)
+	}
+}

@@ -1,0 +1,117 @@
+package store
+
+import (
+	"cmp"
+	"slices"
+
+	"starling/accounting"
+)
+
+// Terms are what a job's user has agreed to. They go with the job, and every site goes by them.
+type Terms struct {
+	// Price is that of one attempt, as last agreed. A move doesn't change it.
+	Price accounting.Quantity `json:"price,omitzero"`
+	// MaxCost bounds all attempts together. It has no units until a site has taken the job.
+	MaxCost []accounting.Quantity `json:"maxCost,omitempty"`
+	// Extra is what extensions have added beyond MaxCost.
+	Extra []accounting.Quantity `json:"extra,omitempty"`
+}
+
+// Spent sums up a job's attempts. A series counts each execution by itself.
+type Spent struct {
+	// Costs are the charges that count towards MaxCost, in its units.
+	Costs []accounting.Quantity `json:"costs,omitempty"`
+	// Requeues and Enlarged count the attempts that were followed by a requeue, and by one with more memory or time.
+	Requeues int `json:"requeues,omitzero"`
+	Enlarged int `json:"enlarged,omitzero"`
+}
+
+// Equal reports whether two sums are the same.
+func (s Spent) Equal(other Spent) bool {
+	return s.Requeues == other.Requeues && s.Enlarged == other.Enlarged && slices.Equal(s.Costs, other.Costs)
+}
+
+// Room returns what is left of each cost limit.
+func (t Terms) Room(spent Spent) (room []accounting.Quantity) {
+	for _, q := range t.MaxCost {
+		q.Amount = max(0, q.Amount+amountOf(t.Extra, q.Name)-amountOf(spent.Costs, q.Name))
+		room = append(room, q)
+	}
+	return room
+}
+
+// Excess returns by how much a price passes the room; nothing if it fits.
+func (t Terms) Excess(spent Spent, price []accounting.Quantity) (excess []accounting.Quantity) {
+	for _, q := range t.Room(spent) {
+		q.Amount = amountOf(price, q.Name) - q.Amount
+		if q.Amount > 0 {
+			excess = append(excess, q)
+		}
+	}
+	return excess
+}
+
+// Charge adds the charges of an attempt to the sum, as far as there is room, and returns the excess. reserved is the price
+// of a retry that follows, for which it leaves room.
+func (t Terms) Charge(spent Spent, charges, reserved []accounting.Quantity) (_ Spent, excess []accounting.Quantity) {
+	for _, room := range t.Room(spent) {
+		counted, over := room, room
+		counted.Amount = min(amountOf(charges, room.Name), max(0, room.Amount-amountOf(reserved, room.Name)))
+		over.Amount = amountOf(charges, room.Name) - counted.Amount
+		spent.Costs, excess = plus(spent.Costs, counted), plus(excess, over)
+	}
+	return spent, excess
+}
+
+// RetryPrice returns what a failed attempt leaves of the room: the price of a start now, and at least the agreed price, so
+// that the job can still move.
+func (t Terms) RetryPrice(now []accounting.Quantity) []accounting.Quantity {
+	more := t.Price
+	more.Amount = max(0, more.Amount-amountOf(now, more.Name))
+	return plus(now, more)
+}
+
+// Extend returns the terms of a job whose price an extension has raised. What the extension adds may pass the limit.
+func (t Terms) Extend(spent Spent, was, is []accounting.Quantity) Terms {
+	for _, q := range t.Excess(spent, is) {
+		q.Amount = min(q.Amount, max(0, amountOf(is, q.Name)-amountOf(was, q.Name)))
+		t.Extra = plus(t.Extra, q)
+	}
+	t.Price = money(is)
+	return t
+}
+
+// Currency returns that of the limit on money; "" if there is no such limit, or no site has taken the job yet.
+func (t Terms) Currency() accounting.Unit { return money(t.MaxCost).Unit }
+
+// LimitsMoney reports whether there is a limit on money.
+func (t Terms) LimitsMoney() bool { return money(t.MaxCost).Name != "" }
+
+// In returns the terms and the sum in the units of a site's price. Without a rate for its currency the numbers stay as they
+// are, and converted is false.
+func (t Terms) In(spent Spent, price []accounting.Quantity, rates []accounting.ExchangeRate) (_ Terms, _ Spent, converted bool) {
+	from, to := t.Currency(), money(price).Unit
+	rate := slices.IndexFunc(rates, func(r accounting.ExchangeRate) bool { return r.Joins(from, to) })
+	convert := func(q accounting.Quantity) accounting.Quantity {
+		if q.Name == accounting.Monetary && rate >= 0 {
+			return Exchange(q, rates[rate])
+		}
+		return NewQuantity(q.Name, q.Value(), cmp.Or(find(price, q.Name).Unit, q.Unit))
+	}
+	next := t
+	next.MaxCost, next.Extra, next.Price = nil, nil, convert(t.Price)
+	room := t.Room(spent)
+	spent.Costs = nil
+	for i, limit := range t.MaxCost {
+		extra := limit
+		extra.Amount = amountOf(t.Extra, limit.Name)
+		limit, extra = convert(limit), convert(extra)
+		used := limit // from the room, which is what the site's offer has met, however the parts are rounded
+		used.Amount = max(0, limit.Amount+extra.Amount-convert(room[i]).Amount)
+		next.MaxCost, next.Extra, spent.Costs = append(next.MaxCost, limit), plus(next.Extra, extra), plus(spent.Costs, used)
+	}
+	return next, spent, rate >= 0 || from == "" || to == "" || from == to
+}
+
+// Agree makes a job's costs the price that its user has agreed to.
+func Agree(s *Session) { s.Terms.Price = money(Quantities(s.Costs)) }
