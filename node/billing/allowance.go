@@ -162,6 +162,26 @@ func (svc *Service) DrawExcess(tx *engine.Tx, s *store.Session, charges, held []
 	return draws
 }
 
+// AreDrawn reports whether some draws cover all that the hard limits of a period count of some charges. A balance that was
+// only read would promise nothing: all jobs see the same.
+func (f Funds) AreDrawn(period accounting.Period, charges []accounting.Quantity, draws []accounting.Draw) bool {
+	for _, b := range f.Budgets {
+		owed := amountOf(charges, b.BudgetID)
+		for _, d := range draws {
+			if accounting.BudgetOf(d.Owner, period, d.Amount) == b.BudgetID {
+				owed -= d.Amount.Amount
+			}
+		}
+		if b.Limit == accounting.Hard && b.Period == period && owed > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// IsCutOff reports whether the node couldn't reach the record when it read the funds.
+func (f Funds) IsCutOff() bool { return f.apart != 0 }
+
 // KeepAllowances puts allowances in place, and sees to it that what nobody needs
 // is returned.
 func (svc *Service) KeepAllowances(tx *engine.Tx, changed ...store.Allowance) {

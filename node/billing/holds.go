@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"starling/accounting"
-	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
@@ -57,26 +56,8 @@ func void(holds []accounting.HoldID, now scheduling.Instant) (commands []account
 	return commands
 }
 
-// HoldMore holds what a session's longer plan is expected to cost more than the one it has,
-// in the period in which the session is charged, and returns the hold, and by what a soft
-// limit is overdrawn. The error is a *Lacking, or says which limit forbids it.
-func (svc *Service) HoldMore(tx *engine.Tx, f Funds, s, longer *store.Session) (hold identity.UUID, overdrawn *Shortage, err error) {
-	now := tx.Now()
-	v := svc.WeighMore(tx, f, s, longer)
-	draws, spent, err := svc.Draw(tx, f, v)
-	if err != nil {
-		return hold, nil, err
-	}
-	hold = svc.Mint.New(now)
-	placed := svc.PlaceHold(s, v.Estimate, draws, f, now)
-	placed.Hold = accounting.HoldID(hold.String())
-	svc.KeepAllowances(tx, spent...)
-	tx.Record(placed)
-	return hold, v.Overdrawn, nil
-}
-
-// WeighMore judges what a longer plan adds to a session's costs, and holds nothing.
-func (svc *Service) WeighMore(tx *engine.Tx, f Funds, s, longer *store.Session) Verdict {
+// WeighAdded is Weigh for what a longer plan adds to a session's costs, in the session's period.
+func (svc *Service) WeighAdded(tx *engine.Tx, f Funds, s, longer *store.Session) Verdict {
 	var more []accounting.Quantity
 	held := svc.payable(tx, s, s.Billing)
 	for _, q := range svc.payable(tx, longer, s.Billing) {
@@ -87,12 +68,20 @@ func (svc *Service) WeighMore(tx *engine.Tx, f Funds, s, longer *store.Session) 
 	return svc.weighPeriod(tx, f, svc.Period(s), more, accounting.Instant(s.Plan.RunStart()))
 }
 
-// MayKeepHold reports whether a session's hold will do for another attempt: the hard limits have room for the charges
-// beside it, and no limit has been set since that it wasn't weighed against.
-func (svc *Service) MayKeepHold(tx *engine.Tx, f Funds, s *store.Session, charges []accounting.Quantity) bool {
-	period, at := svc.Period(s), accounting.Instant(s.Plan.RunStart())
-	terms := svc.termsFor(f, period, at, s)
-	return slices.Equal(terms.Metered, s.Billing.Metered) && svc.weighPeriod(tx, f, period, charges, at).Short == nil
+// HoldLasts reports whether a session's hold will do for a planned start: its period has that start, and no limit has been
+// set since that the hold wasn't weighed against, or passes.
+func (svc *Service) HoldLasts(tx *engine.Tx, f Funds, planned *store.Session) bool {
+	period, at := svc.Period(planned), accounting.Instant(planned.Plan.RunStart())
+	periods := f.periods(at)
+	if len(periods) == 0 && !svc.Policy().RequiresAllocation() {
+		periods = []accounting.Period{accounting.PeriodAt(at.Time())}
+	}
+	nothingMore := svc.payable(tx, planned, planned.Billing)
+	for i := range nothingMore {
+		nothingMore[i].Amount = 0
+	}
+	return slices.Contains(periods, period) && slices.Equal(svc.termsFor(f, period, at, planned).Metered, planned.Billing.Metered) &&
+		svc.weighPeriod(tx, f, period, nothingMore, at).Short == nil
 }
 
 // Unspent returns what a session holds of its estimate: less by what its holds have paid for attempts that failed.

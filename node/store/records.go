@@ -330,9 +330,14 @@ type Times struct {
 	// Unpaid says that the next execution or attempt has none yet.
 	Hold   identity.UUID `json:"hold,omitzero"`
 	Unpaid bool          `json:"unpaid,omitzero"`
+	// Unweighed says that nobody has checked yet whether the hold will do for the next start.
+	Unweighed bool `json:"unweighed,omitzero"`
 	// Paid is what the holds of the execution have paid for attempts that failed. Its next hold is less by that.
 	Paid []accounting.Quantity `json:"spent,omitempty"`
 }
+
+// AwaitsFunds reports whether the next start waits until the funds have been read.
+func (t Times) AwaitsFunds() bool { return t.Unpaid || t.Unweighed }
 
 // Outcome says how the last execution ended.
 func (t Times) Outcome() string {

@@ -38,7 +38,7 @@ func WhyUnchangeable(s *Session) string {
 func Defer(s *Session, owner *Admission, hold identity.UUID, now scheduling.Instant) {
 	// Its duration may be an extension, or this site's default.
 	s.Admission, s.Deferred = owner, &Deferred{For: owner.Subject, ByOperator: owner.Urgent, Extended: s.OpenEnd == nil}
-	s.Times.Unpaid, s.Times.Paid = false, nil
+	s.Times.Unpaid, s.Times.Unweighed, s.Times.Paid = false, false, nil
 	s.Arrived = cmp.Or(s.Arrived, s.Created) // its wait goes on if it stays here
 	s.Times.Hold, s.Added, s.NotBefore, s.Front = hold, nil, 0, false
 	s.Plan.Pool, s.Plan.Queued, s.OtherPools = identity.UUID{}, false, nil

@@ -73,7 +73,7 @@ func Dormant(s *Session) bool {
 	uploaded := func(st Staging) bool { _, sent, _ := ivoa.ParseSent(st.Location); return sent }
 	kept := func(st Storage) bool { return st.Existing || st.Lasts(0) > 0 }
 	return !slices.ContainsFunc(s.Staging, uploaded) && s.Checkpoint == "" && len(s.Bringing) == 0 && !slices.ContainsFunc(s.Storage, kept) &&
-		s.Times.Hold.IsZero() && !s.Times.Unpaid && s.Obstacle == nil
+		s.Times.Hold.IsZero() && !s.Times.AwaitsFunds() && s.Obstacle == nil
 }
 
 // NotBefore is how far a session's booking may be moved forward.

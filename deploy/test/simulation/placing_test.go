@@ -168,6 +168,16 @@ func obstacles() []obstacle {
 			allocate("0.001")
 			return func() { allocate("10") }
 		}},
+		{name: "allocation ended", cause: verdict.Funds, says: `starts outside that period`, raise: func(f *federation, users []user) func() {
+			allocate := func(period string) {
+				for _, u := range users {
+					f.a.do(operator, "allocate user:%s 10 core-hours %s --reason test", u.User, period)
+				}
+				f.settle()
+			}
+			allocate("--period 2025B")
+			return func() { allocate("--period 2026A") }
+		}},
 		{name: "full home", flags: "--workdir home@b:w", prepare: storeAt("b", "w/big"), raise: func(f *federation, _ []user) func() {
 			f.b.reconfigure(func(c *config.Config) { c.Shared.Quota = 10 })
 			return func() {}

@@ -45,7 +45,7 @@ func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
 		NotBefore: store.NotBefore(s), BackOff: s.NotBefore, NotAfter: s.Plan.NotAfter, Grace: svc.Lease(), Repeats: store.Repeats(s),
 		FailedOn: scheduling.ExecutorID(s.Avoid), LastAttempt: s.Tries+1 >= svc.Sessions.Attempts && !s.Failures.Own,
 		Failed: s.Failures.Any(), Array: ArrayKey(s.Owners, s.Part),
-		Unpaid: s.Times.Unpaid, AwaitsData: store.AwaitsData(s), TimeBound: svc.Policy().JudgesTimes(),
+		Unpaid: s.Times.AwaitsFunds(), AwaitsData: store.AwaitsData(s), TimeBound: svc.Policy().JudgesTimes(),
 		Overhead: s.Plan.Preparing + s.Plan.Releasing, Priority: s.Priority, Front: s.Front, Interactive: s.Interactive, Unreserved: s.Plan.Unreserved,
 	}
 	switch a := s.Attempt; {

@@ -89,16 +89,20 @@ func (svc *Service) Unhold(tx *engine.Tx, s *store.Session, by string) *store.Se
 		return s
 	}
 	s = tx.Change(s, func(s *store.Session) {
-		s.Held = false
+		s.Held, s.Plan = false, s.Plan.StartingAt(max(tx.Now(), s.Plan.Start)) // quotas count it from now
+		awaitFunds(s)
 		if s.Obstacle != nil { // the time of a hold doesn't count toward the lapse
 			s.Obstacle = &verdict.Obstacle{Verdict: s.Obstacle.Verdict, Since: tx.Now()}
 		}
 		store.Fire(s, store.EventRelease, tx.Now())
 		store.Tell(s, tx.Now(), ivoa.LevelInfo, "released by {user}", "user", by)
 	})
-	svc.Reconsider(s.ID)
 	svc.state(tx).pools[s.Plan.Pool].Expect(tx, s)
-	return s
+	if s.Obstacle != nil {
+		svc.Reconsider(s.ID)
+		return s
+	}
+	return svc.review(tx, s)
 }
 
 // MoveToFront puts a queued session before all others but urgent ones. It takes no slot from a reservation.

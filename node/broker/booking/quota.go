@@ -8,7 +8,6 @@ import (
 	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/policy"
-	"starling/node/problem"
 	"starling/node/store"
 	"starling/node/verdict"
 	"starling/scheduling"
@@ -81,24 +80,19 @@ func QuotaVerdict(site identity.NodeName, s policy.Standing, now scheduling.Inst
 	return v
 }
 
-// OverQuota says why quotas forbid that a session is accepted with a plan, or gets another one; nil: they don't. Its own
-// booking is taken out of the count.
-func (svc *Service) OverQuota(tx *engine.Tx, s *store.Session, plan store.Plan) error {
-	now, tally := tx.Now(), svc.state(tx).tally
+// withinQuotas returns the verdict of the quotas on a job's plan. Its own booking is taken out of the count.
+func (svc *Service) withinQuotas(tx *engine.Tx, planned *store.Session) (v verdict.Verdict) {
+	now, tally, plan := tx.Now(), svc.state(tx).tally, planned.Plan
 	want := policy.Want{Sessions: 1, Size: plan.Resources, Time: plan.End.Sub(plan.Start)}
-	var v verdict.Verdict
-	tally.Without(s.ID, func() {
-		for _, standing := range tally.Standings(partyOf(s), want, now) {
+	tally.Without(planned.ID, func() {
+		for _, standing := range tally.Standings(partyOf(planned), want, now) {
 			if standing.Over() {
 				svc.Counts.Denied(standing.Quota)
 				v = v.And(QuotaVerdict(svc.Name, standing, now))
 			}
 		}
 	})
-	if v.IsPlaced() {
-		return nil
-	}
-	return problem.Obstructed(problem.CodeQuota, v)
+	return v
 }
 
 // SessionsBeside counts a user's jobs that are accepted and haven't ended, but for one.

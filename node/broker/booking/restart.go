@@ -2,10 +2,10 @@ package booking
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"starling/accounting"
-	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/audit"
@@ -18,14 +18,16 @@ import (
 	"starling/scheduling"
 )
 
-// A retry, a requeue and the next execution of a series are further starts of a job that this site has. The rules, the
-// quotas and the funds of the moment bind them as they bind the first (promise 26). A job that meets an obstacle is set
-// aside: it has no slot and takes nothing of a quota, and is judged again until the obstacle has gone.
+// Each start of a job that this site has passes the gate (promise 26). A job that meets an obstacle there is set aside: it
+// has no slot and takes nothing of a quota, and is judged again until the obstacle has gone.
 
 // Restart places another attempt of a job, at from or later, and returns the job.
 func (svc *Service) Restart(tx *engine.Tx, s *store.Session, from scheduling.Instant) *store.Session {
-	return svc.review(tx, svc.Place(tx, s, from))
+	return svc.review(tx, svc.Place(tx, tx.Change(s, awaitFunds), from))
 }
+
+// awaitFunds keeps a job from starting before reconsider has looked at its hold.
+func awaitFunds(s *store.Session) { s.Times.Unweighed = !s.Times.Unpaid }
 
 // review judges a further start that has just got its time. The record isn't read in a transaction, so funds are judged
 // a moment later, by reconsider.
@@ -33,50 +35,29 @@ func (svc *Service) review(tx *engine.Tx, s *store.Session) *store.Session {
 	if !s.In(store.Waiting) {
 		return s
 	}
-	if v := svc.judge(tx, s, s.Plan.Start); !v.IsPlaced() {
+	if v := svc.judgeStart(tx, s, s.Plan.Start, FurtherStart); !v.IsPlaced() {
 		return svc.SetAside(tx, s, v)
 	}
 	if s.Times.Unpaid {
 		svc.Reconsider(s.ID)
+	} else {
+		svc.reweigher.Add(s.ID)
 	}
 	return s
 }
 
-// judge applies the site's rules and quotas, and the user's cost limits, to a job that is to start at an instant, or now if
-// that has passed.
-func (svc *Service) judge(tx *engine.Tx, s *store.Session, start scheduling.Instant) verdict.Verdict {
-	planned := svc.plannedAt(tx, s, max(start, tx.Now()))
-	var v verdict.Verdict
-	// An earlier release has kept no roles, without which the rules might deny what they have allowed.
-	d, no := svc.RulesOn(tx, &planned)
-	if no != nil && s.Admission != nil {
-		v = no.Verdict
-	}
-	if v.Cause == verdict.Unfit && svc.priceVaries(s, start) && svc.allowedAtLaterPrice(tx, d, &planned) {
-		v.Cause = verdict.Hours
-	}
-	v = v.And(svc.withinLimit(tx, &planned))
-	return v.And(problem.VerdictOf(svc.OverQuota(tx, s, planned.Plan)))
-}
-
-// mayStart reports whether a job may start that has its turn at an executor. If not, it is set aside. A further start
-// is judged again here, since the rules may have changed. So is a first one whose time nobody knew.
+// mayStart reports whether a job may start that has its turn at an executor. If not, it is set aside.
 func (svc *Service) mayStart(tx *engine.Tx, s *store.Session, e *Executor) bool {
-	isUnforeseen := s.Plan.Unreserved || tx.Now().Sub(store.NotBefore(s)) > svc.Lease()
-	isJudged := s.Attempt.Number > 0 || isUnforeseen && s.TimeBound
-	if isJudged || isUnforeseen && svc.Policy().JudgesTimes() { // TimeBound can miss a ban of less than an hour
-		v := svc.judge(tx, s, s.Plan.Start)
-		if v.Cause == verdict.Hours || isJudged && !v.IsPlaced() {
-			svc.SetAside(tx, s, v)
-			return false
-		}
+	occasion := PromisedStart
+	switch {
+	case s.Attempt.Number > 0: // the rules may have changed since it was booked
+		occasion = FurtherStart
+	case s.Plan.Unreserved || tx.Now().Sub(store.NotBefore(s)) > svc.Lease():
+		occasion = FirstStart
 	}
-	// With an expression, a delay of seconds can change the price of the whole run.
-	if !isJudged && (isUnforeseen || svc.billing.TariffOf(s).ByTime()) {
-		if v := svc.withinLimit(tx, new(svc.plannedAt(tx, s, tx.Now()))); !v.IsPlaced() {
-			svc.SetAside(tx, s, v)
-			return false
-		}
+	if v := svc.judgeStart(tx, s, s.Plan.Start, occasion); !v.IsPlaced() {
+		svc.SetAside(tx, s, v)
+		return false
 	}
 	return svc.hasRoom(tx, s, e)
 }
@@ -107,11 +88,16 @@ func (svc *Service) SetAside(tx *engine.Tx, s *store.Session, v verdict.Verdict)
 func (svc *Service) Reconsider(id identity.UUID) { svc.reconsiderer.Add(id) }
 
 // RunReconsiderer does that until ctx ends.
-func (svc *Service) RunReconsiderer(ctx context.Context) { svc.reconsiderer.Run(ctx) }
+func (svc *Service) RunReconsiderer(ctx context.Context) {
+	var reweighing sync.WaitGroup
+	defer reweighing.Wait()
+	reweighing.Go(func() { svc.reweigher.Run(ctx) })
+	svc.reconsiderer.Run(ctx)
+}
 
 // AwaitsVerdict reports whether a job, which may be nil, is one for Reconsider.
 func AwaitsVerdict(s *store.Session) bool {
-	return s.In(store.Waiting) && !s.Held && (s.Times.Unpaid || s.Obstacle != nil)
+	return s.In(store.Waiting) && !s.Held && (s.Times.AwaitsFunds() || s.Obstacle != nil)
 }
 
 // storePause is when a job is judged again after the store has failed.
@@ -123,12 +109,12 @@ func (svc *Service) reconsider(ctx context.Context, id identity.UUID) error {
 	if !AwaitsVerdict(s) {
 		return nil
 	}
-	if err := svc.Engine.Settle(ctx); err != nil { // what the last attempt held and didn't need can pay for this one
-		return err
-	}
 	owners := s.Owners
-	if s.Times.Unpaid { // its proposal may be in another programme by now
-		owners.Programme, owners.TAG = accounting.Party{}, accounting.Party{}
+	if s.Times.Unpaid {
+		if err := svc.Engine.Settle(ctx); err != nil { // what the last attempt held and didn't need can pay for this one
+			return err
+		}
+		owners.Programme, owners.TAG = accounting.Party{}, accounting.Party{} // its proposal may be in another programme by now
 		owners = audit.Lineage(ctx, svc.Record, owners)
 	}
 	timeout := site.RecordPatience
@@ -136,7 +122,11 @@ func (svc *Service) reconsider(ctx context.Context, id identity.UUID) error {
 		timeout = 0
 	}
 	err := svc.billing.FundedWithin(ctx, timeout, owners, func(f billing.Funds) (err error) {
-		svc.Engine.Decide(func(tx *engine.Tx) { err = svc.resume(tx, tx.Session(id), f) })
+		svc.Engine.Decide(func(tx *engine.Tx) {
+			if current := tx.Session(id); AwaitsVerdict(current) && current.Times.Unpaid == s.Times.Unpaid { // else another call follows
+				err = svc.resume(tx, current, f)
+			}
+		})
 		return err
 	})
 	v := problem.VerdictOf(err)
@@ -153,26 +143,30 @@ func (svc *Service) reconsider(ctx context.Context, id identity.UUID) error {
 
 // resume pays for the next start of a job, and lets one that is set aside go on. The error says what is in its way.
 func (svc *Service) resume(tx *engine.Tx, s *store.Session, f billing.Funds) error {
-	if !AwaitsVerdict(s) {
-		return nil
+	start, v := svc.outlook(tx, s)
+	if !v.IsPlaced() {
+		return v
 	}
-	start, o := s.Plan.Start, s.Obstacle
-	if o != nil {
-		var v verdict.Verdict
-		if start, v = svc.outlook(tx, s); !v.IsPlaced() {
-			return v
-		}
-	}
-	if s.Times.Unpaid {
+	planned, wasAside := svc.plannedAt(tx, s, start), s.Obstacle != nil
+	var payment Payment
+	switch {
+	case s.Times.Unpaid:
+		planned.Owners = f.Owners
 		var err error
-		if s, err = svc.pay(tx, s, f, start); err != nil {
+		if payment, err = svc.Pay(tx, s, &planned, f, FurtherStart); err != nil {
 			return err
 		}
+	case !svc.billing.HoldLasts(tx, f, &planned):
+		svc.Reconsider(svc.DropHold(tx, s, s.Times.Paid).ID) // once the record has that money back
+		return nil
 	}
-	if o != nil {
-		s = tx.Change(s, store.ClearObstacle)
-	}
-	if o != nil && store.Repeats(s) {
+	s = tx.Change(s, func(s *store.Session) {
+		s.Times.Unweighed = false
+		payment.Apply(s, tx.Now())
+		store.ClearObstacle(s)
+	})
+	payment.Record(tx, s)
+	if wasAside && store.Repeats(s) {
 		svc.bookNext(tx, s, max(tx.Now(), s.NotBefore), news{template: "the series continues"})
 		return nil
 	}
@@ -180,8 +174,11 @@ func (svc *Service) resume(tx *engine.Tx, s *store.Session, f billing.Funds) err
 	return nil
 }
 
-// outlook returns when a job that is set aside could start, and the verdict on that start.
+// outlook returns when a job that awaits a verdict could start, and the verdict on that start.
 func (svc *Service) outlook(tx *engine.Tx, s *store.Session) (start scheduling.Instant, v verdict.Verdict) {
+	if s.Obstacle == nil { // it was judged as it got its time
+		return max(tx.Now(), s.Plan.Start), v
+	}
 	start = max(tx.Now(), s.NotBefore)
 	if o := s.Obstacle; o.Cause == verdict.InputDown && tx.Now() < o.Until { // only an attempt can tell whether it has returned
 		return start, o.Verdict
@@ -193,33 +190,7 @@ func (svc *Service) outlook(tx *engine.Tx, s *store.Session) (start scheduling.I
 		}
 		start = slot.Start
 	}
-	return start, svc.judge(tx, s, start)
-}
-
-// pay places the hold of a job's next start. The error is a *billing.Lacking, or says which limit forbids it.
-func (svc *Service) pay(tx *engine.Tx, s *store.Session, f billing.Funds, start scheduling.Instant) (*store.Session, error) {
-	now, planned := tx.Now(), svc.plannedAt(tx, s, start)
-	planned.Owners = f.Owners
-	if v := svc.withinLimit(tx, &planned); !v.IsPlaced() {
-		return nil, v
-	}
-	v := svc.billing.Weigh(tx, f, &planned)
-	draws, spent, err := svc.billing.Draw(tx, f, v)
-	if err != nil {
-		return nil, err
-	}
-	s = tx.Change(s, func(s *store.Session) {
-		s.Times.Unpaid, s.Times.Hold, s.Period, s.Billing = false, svc.Mint.New(now), v.Period, v.Terms
-		s.Tariff = planned.Tariff
-		s.Owners.Programme, s.Owners.TAG = f.Owners.Programme, f.Owners.TAG
-		if v.Overdrawn != nil {
-			s.Messages = store.AppendMessage(s.Messages, v.Overdrawn.Message(now, ivoa.LevelWarn))
-		}
-	})
-	svc.billing.KeepAllowances(tx, spent...)
-	svc.billing.KeepTariff(tx)
-	tx.Record(svc.billing.PlaceHold(s, v.Estimate, draws, f, now))
-	return s, nil
+	return start, svc.judgeStart(tx, s, start, FurtherStart)
 }
 
 func (svc *Service) trackAside(tx *engine.Tx, s *store.Session) {

@@ -11,7 +11,6 @@ import (
 	"starling/node/billing"
 	"starling/node/engine"
 	"starling/node/policy"
-	"starling/node/problem"
 	"starling/node/store"
 	"starling/node/verdict"
 	"starling/scheduling"
@@ -133,15 +132,16 @@ func (svc *Service) offerOf(s *store.Session) policy.Offer {
 	return o
 }
 
-// TooManySessions says why a rule forbids accepting an offer beside the jobs that its user has by now; nil: none does.
-func (svc *Service) TooManySessions(tx *engine.Tx, offer *store.Session) error {
-	if !svc.Policy().CountsSessions() {
+// withinRules returns the denial of a planned start, or nil. It spares the rules if none could deny for the only cause that counts.
+func (svc *Service) withinRules(tx *engine.Tx, planned *store.Session, only verdict.Cause) *Denial {
+	if only == verdict.Quota && !svc.Policy().CountsSessions() || only == verdict.Hours && !svc.Policy().JudgesTimes() {
 		return nil
 	}
-	if _, no := svc.RulesOn(tx, offer); no != nil && no.Verdict.Cause == verdict.Quota {
-		return problem.Obstructed(problem.CodeQuota, no.Verdict)
+	d, no := svc.RulesOn(tx, planned)
+	if no != nil && no.Verdict.Cause == verdict.Unfit && svc.priceVaries(planned, planned.Plan.Start) && svc.allowedAtLaterPrice(tx, d, planned) {
+		no.Verdict.Cause = verdict.Hours
 	}
-	return nil
+	return no
 }
 
 // OfferAt describes a start to the rules.

@@ -143,7 +143,7 @@ func (svc *Service) bookNext(tx *engine.Tx, s *store.Session, from scheduling.In
 		s.Plan.Earliest = billing.EarliestAtPrice(svc.Costs(), svc.billing.Work(tx, s), s.Plan, now)
 	})
 	if obstacle.IsPlaced() {
-		obstacle = svc.judge(tx, s, slot.Start)
+		obstacle = svc.judgeStart(tx, s, slot.Start, FurtherStart)
 	}
 	if obstacle.IsPlaced() {
 		so = so.and("next at {start}", "start", ivoa.FormatInstant(start.Time()))

@@ -24,10 +24,12 @@ type Service struct {
 	billing      *billing.Service
 	memory       engine.State[state]
 	reconsiderer *worker.Worker[identity.UUID]
-	due          func(*engine.Tx, *Pool)
-	preempt      func(*engine.Tx, *store.Session, scheduling.Instant)
-	drain        func(*engine.Tx, store.Closure)
-	usage        *worker.Worker[struct{}]
+	// reweigher reconsiders the jobs that have a hold. They need no allowance, and must not wait behind those that do.
+	reweigher *worker.Worker[identity.UUID]
+	due       func(*engine.Tx, *Pool)
+	preempt   func(*engine.Tx, *store.Session, scheduling.Instant)
+	drain     func(*engine.Tx, store.Closure)
+	usage     *worker.Worker[struct{}]
 }
 
 type state struct {
@@ -62,6 +64,7 @@ func New(node *site.Node, billing *billing.Service) *Service {
 	svc.reconsiderer = worker.New(svc.reconsider, worker.Options[identity.UUID]{
 		Name: "series", Metrics: node.Metrics, MaxCalls: 1, Retry: backoff.Backoff{Min: storePause, Max: storePause},
 	})
+	svc.reweigher = worker.New(svc.reconsider, worker.Options[identity.UUID]{Name: "holds", Metrics: node.Metrics, MaxCalls: 1})
 	svc.usage = worker.New((&usageReader{Service: svc}).update, worker.Options[struct{}]{Name: "usage", Metrics: node.Metrics, Pause: usagePause})
 	billing.NamePools(svc.PoolName)
 	return svc

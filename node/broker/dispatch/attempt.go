@@ -8,6 +8,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/federation/identity"
+	"starling/node/billing"
 	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/node/store"
@@ -64,7 +65,7 @@ type Attempt struct {
 	results    *store.Results  // of its completion
 	listed     []despatch.File // likewise
 	stalled    bool            // its user was told that its files lack room
-	limits     *limits         // set with a completion after which another attempt may follow
+	funds      billing.Funds   // set with a completion after which another attempt may follow
 	usage      *despatch.Usage // as last reported; never changed in place
 
 	// Of a session on the machines of several executors (gang.go).

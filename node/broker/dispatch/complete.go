@@ -76,7 +76,7 @@ func (svc *Service) Complete(ctx context.Context, caller identity.Caller, ref id
 		inManifest := results != nil && cmp.Or(f.Role, despatch.RoleOutput) == despatch.RoleOutput
 		return inManifest || svc.sent(ctx, caller, ref, c.Fence, f)
 	})
-	limits, err := svc.limitsFor(ctx, caller, ref, c)
+	funds, err := svc.fundsFor(ctx, caller, ref, c)
 	if err != nil {
 		return none, err
 	}
@@ -91,7 +91,7 @@ func (svc *Service) Complete(ctx context.Context, caller identity.Caller, ref id
 		if err := audit.CheckIDs(c.IDs, tx.Session(a.Session)); err != nil {
 			return err
 		}
-		a.results, a.listed, a.limits = results, c.Files, limits
+		a.results, a.listed, a.funds = results, c.Files, funds
 		answer = a.Conclude(tx, c, command, files)
 		return nil
 	})
@@ -259,7 +259,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	// A hold that is given back since there is no other try pays for this one: so the
 	// charge is recorded behind that.
 	if again {
-		a.svc.bookRetry(tx, a.payFromHold(tx, s, next, command.Charges), next, c)
+		a.svc.bookRetry(tx, a.settleHold(tx, s, next, command), next, c)
 	} else {
 		command.Hold = hold
 		if s.Delivery != nil { // before the charge, so that nobody takes the session for ended

@@ -159,7 +159,8 @@ func (q *Inquiry) forbids(tx *engine.Tx, s *store.Session) verdict.Verdict {
 	if no != nil {
 		return no.Verdict
 	}
-	return problem.VerdictOf(q.svc.booking.OverQuota(tx, s, s.Plan))
+	v, _ := q.svc.booking.Judge(tx, s, booking.Acceptance)
+	return v
 }
 
 func proposalOf(p store.Plan, quote scheduling.Quote) scheduling.Proposal {

@@ -219,7 +219,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	if owner := string(s.Owners.User.ID); s.Kind == ivoa.KindWorkflow && did.Caller.User != owner {
 		return nil, problem.New(problem.CodeForbidden, "the engine of job %s submits steps on behalf of %s, so only that user can accept the job", s.ID, owner)
 	}
-	paid, err := svc.pay(tx, s, plan, f)
+	paid, err := svc.booking.Admit(tx, s, plan, f)
 	if err != nil {
 		return nil, err
 	}
@@ -228,7 +228,8 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 		return nil, problem.New(problem.CodeConflict, "the site has lost the capacity that this offer held (%v); request new offers", err)
 	}
 	accepted := tx.Change(s, func(s *store.Session) {
-		paid.apply(s, did.Caller, now)
+		takePlan(s, plan, did.Caller, now)
+		paid.Apply(s, now)
 		takeUnits(s, nil, now)
 		store.Agree(s)
 		brought.apply(s, now)
@@ -243,9 +244,9 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	if shared {
 		p.HoldRest(tx, set.User, set)
 	}
-	svc.billing.KeepAllowances(tx, paid.spent...)
 	svc.offers.Notify(tx, offers.Traced(did.Caller, svc.offers.Siblings(set, s.ID))...)
-	tx.Record(svc.billing.PlaceHold(accepted, paid.verdict.Estimate, paid.draws, f, now), svc.audit.Allowed(did))
+	paid.Record(tx, accepted)
+	tx.Record(svc.audit.Allowed(did))
 	brought.peerTokens.Save(tx)
 	if brought.sealed != nil {
 		tx.Store(func(disk *store.Tx) error { return disk.PutCredentials(accepted.ID, brought.sealed) })
@@ -253,36 +254,9 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	return svc.booking.Accepted(tx, accepted), nil
 }
 
-// payment is what accepting a plan takes of its payer's limits.
-type payment struct {
-	plan    store.Plan
-	verdict billing.Verdict
-	draws   []accounting.Draw
-	spent   []store.Allowance
-}
-
-// pay checks a plan against quotas and limits. It changes nothing.
-func (svc *Service) pay(tx *engine.Tx, s *store.Session, plan store.Plan, f billing.Funds) (paid payment, err error) {
-	if err := svc.booking.OverQuota(tx, s, plan); err != nil {
-		return paid, err
-	}
-	if err := svc.booking.TooManySessions(tx, s); err != nil {
-		return paid, err
-	}
-	planned := *s
-	planned.Plan, paid.plan = plan, plan
-	paid.verdict = svc.billing.Weigh(tx, f, &planned)
-	paid.draws, paid.spent, err = svc.billing.Draw(tx, f, paid.verdict)
-	return paid, err
-}
-
-// apply makes the changes to a session that every acceptance makes.
-func (paid payment) apply(s *store.Session, by identity.Caller, now scheduling.Instant) {
-	s.Plan, s.Period, s.Bringing = paid.plan, paid.verdict.Period, store.ToBring(s, now)
-	s.Billing = paid.verdict.Terms
-	if paid.verdict.Overdrawn != nil {
-		s.Messages = store.AppendMessage(s.Messages, paid.verdict.Overdrawn.Message(now, ivoa.LevelWarn))
-	}
+// takePlan makes the changes to a session that every acceptance makes.
+func takePlan(s *store.Session, plan store.Plan, by identity.Caller, now scheduling.Instant) {
+	s.Plan, s.Bringing = plan, store.ToBring(s, now)
 	if s.Kind == ivoa.KindWorkflow {
 		owner := store.SubjectOf(by)
 		owner.Proposal = string(s.Owners.Proposal.ID)

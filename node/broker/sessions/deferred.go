@@ -48,11 +48,12 @@ func (svc *Service) Place(ctx context.Context, owner identity.Caller, s *store.S
 			})
 			svc.bookTaken(tx, tx.Change(was, func(s *store.Session) {
 				*s = *svc.placed(offer, was)
-				paid.apply(s, owner, tx.Now())
+				takePlan(s, paid.plan, owner, tx.Now())
+				paid.Apply(s, tx.Now())
 				takeUnits(s, q.Rates, tx.Now())
 				store.Agree(s)
 				store.Fire(s, store.EventPlace, tx.Now())
-			}), paid, f)
+			}), paid)
 			return nil
 		})
 	})

@@ -143,19 +143,20 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, ad
 	}
 	longer.Admission = admitted
 	longer.Terms = s.Terms.Extend(s.Spent, store.Quantities(svc.billing.CostsOf(tx, s)), store.Quantities(longer.Costs))
-	if _, no := svc.booking.RulesOn(tx, &longer); no != nil {
+	switch v, no := svc.booking.Judge(tx, &longer, booking.Extension); {
+	case no != nil:
 		svc.offers.NoteDenial(did.Caller, no)
 		return nil, problem.New(problem.CodeConflict, "%s", no.Message.Text)
-	}
-	if err := svc.booking.OverQuota(tx, s, longer.Plan); err != nil {
-		return nil, err
+	case !v.IsPlaced():
+		return nil, problem.Obstructed(problem.CodeQuota, v)
 	}
 	p, now := svc.booking.Pools(tx)[s.Plan.Pool], tx.Now()
 	if p.MaxDuration > 0 && longer.Plan.Duration > p.MaxDuration {
 		return nil, problem.New(problem.CodeConflict, "its executor runs nothing for longer than %s", text.Duration(p.MaxDuration.Duration()))
 	}
-	if short := svc.billing.WeighMore(tx, f, s, &longer).Short; short != nil {
-		return nil, short.Refusal(now)
+	paid, err := svc.booking.Pay(tx, s, &longer, f, booking.Extension)
+	if err != nil {
+		return nil, err
 	}
 	if most, fits := booking.Lengthen(tx, p, s, by); !fits {
 		end := s.Plan.RunEnd().Add(most).Add(booking.Late(tx, s))
@@ -166,27 +167,17 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, ad
 		p.Extend(tx, s, now, s.Plan.End)
 		return nil, needsConsent{attempt, length}
 	}
-	var overdrawn *billing.Shortage
-	if !s.Times.Unpaid { // else its next hold is for all of the time
-		hold, short, err := svc.billing.HoldMore(tx, f, s, &longer)
-		if err != nil {
-			p.Extend(tx, s, now, s.Plan.End) // as it was
-			return nil, err
-		}
-		overdrawn, longer.Added = short, append(slices.Clone(s.Added), hold)
-	}
 	tx.Record(svc.audit.Allowed(did))
 	s = tx.Change(s, func(s *store.Session) {
-		s.Plan, s.Costs, s.Added, s.Admission = longer.Plan, longer.Costs, longer.Added, admitted
+		s.Plan, s.Costs, s.Admission = longer.Plan, longer.Costs, admitted
 		if !slices.Equal(s.Terms.Extra, longer.Terms.Extra) {
 			tellLimitRaised(s, longer.Terms, now)
 		}
 		s.Terms = longer.Terms
-		if overdrawn != nil {
-			s.Messages = store.RestateMessage(s.Messages, overdrawn.Message(now, ivoa.LevelWarn))
-		}
+		paid.Apply(s, now)
 		tellExtended(s, now, s.Plan.Duration)
 	})
+	paid.Record(tx, s)
 	if attempt != nil {
 		attempt.Lengthen()
 	}

@@ -86,7 +86,8 @@ func (svc *Service) adopt(tx *engine.Tx, caller identity.Caller, offer *store.Se
 	s := underIdentityOf(offer, was)
 	s.Times.Hold = svc.Mint.New(now) // its first hold was voided
 	s.Attempt.Number, s.Fence = in.Attempts, uint64(in.Attempts)
-	paid.apply(s, caller, now)
+	takePlan(s, paid.plan, caller, now)
+	paid.Apply(s, now)
 	Arrive(s, in.News, tx)
 	takeUnits(s, rates, now)
 	if s.Held, s.HeldByOperator = was.Held, was.HeldByOperator; s.Held {
@@ -100,7 +101,7 @@ func (svc *Service) adopt(tx *engine.Tx, caller identity.Caller, offer *store.Se
 	tx.PutOfferSet(&set)
 	tx.Add(s)
 	svc.Keep(tx, s, nil)
-	svc.bookTaken(tx, s, paid, f)
+	svc.bookTaken(tx, s, paid)
 	if array, run := tx.Session(s.Part.Of), tx.Session(s.ID); array.In(store.StageEnded) && array.Array != nil && run.In(store.Active) {
 		svc.CancelPart(tx, run) // it has come for the cores of the cancelled runs
 	}
@@ -126,23 +127,25 @@ func (svc *Service) askHere(ctx context.Context, caller identity.Caller, req *iv
 
 // takenOffer is the payment for an offer whose slot goes to a session that exists already.
 type takenOffer struct {
-	payment
+	booking.Payment
+	plan   store.Plan
 	shared bool // its owner's other offers had the same room, and must be held again
 }
 
 // takeOffer checks that an offer can be paid for, and frees its slot for bookTaken.
 func (svc *Service) takeOffer(tx *engine.Tx, offer *store.Session, f billing.Funds) (takenOffer, error) {
-	paid, err := svc.pay(tx, offer, offer.Plan.StartingAt(max(offer.Plan.Start, tx.Now())), f)
+	plan := offer.Plan.StartingAt(max(offer.Plan.Start, tx.Now()))
+	paid, err := svc.booking.Admit(tx, offer, plan, f)
 	if err != nil {
 		return takenOffer{}, err
 	}
 	p, set := svc.booking.Pools(tx)[offer.Plan.Pool], svc.booking.OpenSets(tx)[offer.OfferSet]
-	shared := p.SharesRoom(set, offer) && p.Accept(tx, offer, paid.plan) == nil
+	shared := p.SharesRoom(set, offer) && p.Accept(tx, offer, plan) == nil
 	if shared {
 		svc.booking.Unbook(tx, offer)
 	}
 	svc.booking.CloseOffers(tx, set, identity.UUID{}, store.EventReject)
-	return takenOffer{paid, shared}, nil
+	return takenOffer{paid, plan, shared}, nil
 }
 
 // underIdentityOf returns a copy of an offer that continues an existing session.
@@ -157,10 +160,9 @@ func underIdentityOf(offer, was *store.Session) *store.Session {
 }
 
 // bookTaken places the hold of a session that has taken an offer, and books it.
-func (svc *Service) bookTaken(tx *engine.Tx, s *store.Session, paid takenOffer, f billing.Funds) {
+func (svc *Service) bookTaken(tx *engine.Tx, s *store.Session, paid takenOffer) {
 	now := tx.Now()
-	svc.billing.KeepAllowances(tx, paid.spent...)
-	tx.Record(svc.billing.PlaceHold(s, paid.verdict.Estimate, paid.draws, f, now))
+	paid.Record(tx, s)
 	p := svc.booking.Pools(tx)[s.Plan.Pool]
 	if why, waits := p.PendingReason(tx, s, now); waits {
 		s = tx.Change(s, func(s *store.Session) { s.Waits(why) })
