@@ -41,6 +41,8 @@ const (
 	MessageResultsLost = "urn:starling:message:results-lost"
 	// MessageLimitRaised says that an extension has passed the job's cost limit.
 	MessageLimitRaised = "urn:starling:message:limit-raised"
+	// MessageNotExtended warns that a rerun lacks the extension of the job that it repeats.
+	MessageNotExtended = "urn:starling:message:not-extended"
 	// MessageResultsDeleted says that its files were deleted. Its output stays.
 	MessageResultsDeleted = "urn:starling:message:results-deleted"
 	// MessageOpenOffer says until when an offer holds its slot. As a warning, it is about another user's offer.

@@ -74,7 +74,7 @@ func Portable(s *Session) *Session {
 		Plan: Plan{Resources: s.Plan.Resources, Machines: s.Plan.Machines, Duration: s.Plan.Duration, Simulated: s.Plan.Simulated, Unreserved: true},
 	}
 	p.Notify = WithoutAddresses(s.Notify)
-	p.RerunOf, p.Revision, p.Failures = s.RerunOf, s.Revision, s.Failures
+	p.RerunOf, p.Failures = s.RerunOf, s.Failures
 	p.Terms, p.Spent = s.Terms, s.Spent
 	for _, staging := range s.Staging {
 		if _, sent, _ := ivoa.ParseSent(staging.Location); sent {
@@ -97,7 +97,7 @@ func Portable(s *Session) *Session {
 // PortableChanged reports whether other nodes need to hear of a change.
 func PortableChanged(was, is *Session) bool {
 	return HoldsDiffer(was, is) || was.Checkpoint != is.Checkpoint || was.Plan.Duration != is.Plan.Duration || was.Times.Hold != is.Times.Hold ||
-		was.Shared != is.Shared || !was.Spent.Equal(is.Spent) || was.Revision.Number != is.Revision.Number || was.Failures != is.Failures ||
+		was.Shared != is.Shared || !was.Spent.Equal(is.Spent) || was.Terms.Number != is.Terms.Number || was.Failures != is.Failures ||
 		!was.Needs.Equal(is.Needs) ||
 		(was.Deferred == nil) != (is.Deferred == nil) || DeferredOf(is) != nil && len(DeferredOf(was).After) != len(DeferredOf(is).After)
 }

@@ -16,8 +16,6 @@ type Deferred struct {
 	// ByOperator says that an operator submitted it, so it may be urgent. For has no such role. Both are
 	// for the record and for earlier releases: this site goes by Session.Admission.
 	ByOperator bool `json:"byOperator,omitzero"`
-	// Extended says that the job asks for the duration of its plan, and not that of its request.
-	Extended bool `json:"extended,omitzero"`
 	// RanOutOf is "memory" or "time" if the job is tried again with more of it. It then fails if no site takes it.
 	RanOutOf string `json:"ranOutOf,omitzero"`
 	// Bid is the offer set of the node that has moved the job here, because this site's offer was the best.
@@ -40,12 +38,6 @@ func EditDeferred(s *Session) *Deferred {
 		s.Deferred = new(*s.Deferred)
 	}
 	return DeferredOf(s)
-}
-
-// ExtendDeferred sets the duration that a deferred job asks for.
-func ExtendDeferred(s *Session, length scheduling.Span) {
-	s.Plan.End = s.Plan.End.Add(length - s.Plan.Duration)
-	s.Plan.Duration, EditDeferred(s).Extended = length, true
 }
 
 // Predecessor is a session after which another starts.

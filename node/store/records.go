@@ -120,7 +120,6 @@ type Session struct {
 	// Deferred is set until a job with Predecessors, or one that was changed, is placed. An array has its own.
 	Deferred     *Deferred     `json:"deferred,omitempty"`
 	Predecessors []Predecessor `json:"predecessors,omitempty"`
-	Revision     Revision      `json:"revision,omitzero"`
 	// RerunOf is that of its request, which the record doesn't keep.
 	RerunOf string `json:"rerunOf,omitzero"`
 	// Remote says that a broker of another make runs it.

@@ -16,9 +16,10 @@ type releasedSession struct {
 	Custody releasedCustody `json:"custody,omitzero"`
 	Array   *releasedArray  `json:"array,omitempty"`
 
-	Terms    *Terms           `json:"terms,omitzero"` // nil: see releasedterms.go
-	Revision releasedRevision `json:"revision,omitzero"`
-	Requeued releasedRequeued `json:"requeued,omitzero"`
+	Terms    *Terms            `json:"terms,omitzero"` // nil: see releasedterms.go
+	Deferred *releasedDeferred `json:"deferred,omitempty"`
+	Revision releasedRevision  `json:"revision,omitzero"`
+	Requeued releasedRequeued  `json:"requeued,omitzero"`
 }
 
 // sessionFields is Session without its JSON methods.

@@ -8,14 +8,22 @@ import (
 
 	"starling/accounting"
 	"starling/api/ivoa"
+	"starling/api/wire"
 )
 
 // Releases up to 0.6 have no terms. They keep parts of them in the members below, and read the cost limit from the request.
 // They drop what they don't know when they rewrite a job, so a job is converted again whenever it returns from one.
 
 type releasedRevision struct {
-	Revision
-	Retries int `json:"retries,omitzero"`
+	Number  int         `json:"number,omitzero"`
+	Change  wire.Change `json:"change,omitzero"`
+	Retries int         `json:"retries,omitzero"`
+	News    string      `json:"news,omitzero"`
+}
+
+type releasedDeferred struct {
+	Deferred
+	Extended bool `json:"extended,omitzero"` // it asks for the duration of its plan
 }
 
 type releasedRequeued struct {
@@ -26,7 +34,12 @@ type releasedRequeued struct {
 // writeTerms derives the old members from a job's terms.
 func (r *releasedSession) writeTerms(s *Session) {
 	r.Terms = &s.Terms
-	r.Revision = releasedRevision{s.Revision, s.Spent.Enlarged}
+	if s.Terms.News != "" { // else they would call a job that was only extended changed
+		r.Revision = releasedRevision{Number: s.Terms.Number, Change: s.Terms.Change, Retries: s.Spent.Enlarged, News: s.Terms.News}
+	}
+	if s.Deferred != nil {
+		r.Deferred = &releasedDeferred{*s.Deferred, s.Terms.Duration != 0}
+	}
 	r.Requeued = releasedRequeued{s.Spent.Requeues + s.Spent.Enlarged, Amounts(s.Spent.Costs)}
 	if agreed := s.Terms.Price.Value(); agreed > Price(s.Costs).Value {
 		r.Custody.Accepted = agreed
@@ -35,14 +48,24 @@ func (r *releasedSession) writeTerms(s *Session) {
 
 // readTerms gives a job its terms, or all that the old members say of them. RestoreTerms adds the rest.
 func (r *releasedSession) readTerms(s *Session) {
-	s.Revision = r.Revision.Revision
+	if r.Deferred != nil {
+		s.Deferred = &r.Deferred.Deferred
+	}
 	if r.Terms != nil {
 		s.Terms = *r.Terms
 		return
 	}
 	s.lacksTerms = true
 	s.Spent = Spent{Costs: Quantities(r.Requeued.Costs), Requeues: max(0, r.Requeued.Count-r.Revision.Retries), Enlarged: r.Revision.Retries}
+	s.Terms = Terms{
+		Number: r.Revision.Number, Change: r.Revision.Change, News: r.Revision.News,
+		Extended: len(s.Added) > 0 && s.OpenEnd == nil, Begun: r.Requeued.Count > 0 && s.Times.Timing.Kind == "",
+	}
 	Agree(s)
+	KeepSize(s)
+	if s.Array != nil || r.Deferred != nil && !r.Deferred.Extended {
+		s.Terms.Duration = 0
+	}
 	if price := &s.Terms.Price; r.Custody.Accepted > price.Value() {
 		*price = NewQuantity(price.Name, r.Custody.Accepted, price.Unit)
 	}
@@ -55,9 +78,17 @@ func RestoreTerms(s *Session, submitted []byte) {
 		return
 	}
 	var request struct {
-		Costs []*ivoa.FloatCost `json:"costs"`
+		Costs    []*ivoa.FloatCost `json:"costs"`
+		Schedule struct {
+			Requested struct {
+				Duration string `json:"duration"`
+			} `json:"requested"`
+		} `json:"schedule"`
 	}
 	_ = json.Unmarshal(submitted, &request) // a job whose request is damaged fails when it needs that
+	if s.Kind == ivoa.KindWorkflow && request.Schedule.Requested.Duration == "" && s.Terms.Change.Duration == "" && s.Deferred == nil {
+		s.Terms.Duration = 0 // the record doesn't say that its end is open
+	}
 	var limits []ivoa.CostItem
 	for _, cost := range slices.DeleteFunc(request.Costs, func(c *ivoa.FloatCost) bool { return c == nil }) {
 		limits = append(limits, cost)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
+	"starling/api/wire"
 )
 
 const (
@@ -55,8 +56,11 @@ func TestPromise13AJobOfAnEarlierReleaseGetsItsTerms(t *testing.T) {
 
 // An earlier release drops the members that it doesn't know.
 func TestPromise13TermsOutlastAnEarlierRelease(t *testing.T) {
-	s := readReleased(t, costs60, "{}")
-	s.Terms = Terms{Price: eur(80)[0], MaxCost: eur(200)}
+	s := readReleased(t, costs60+`, "deferred": {}, "plan": {"duration": 5000}`, "{}")
+	s.Terms = Terms{
+		Number: 2, Change: wire.Change{Memory: ivoa.Exactly(2)}, News: "it was changed", Duration: 5000, Begun: true,
+		Price: eur(80)[0], MaxCost: eur(200),
+	}
 	s.Spent = Spent{Costs: eur(70), Requeues: 2, Enlarged: 1}
 	for _, dropped := range [][]string{nil, {"terms", "spent"}} {
 		var members map[string]any

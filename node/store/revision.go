@@ -10,15 +10,6 @@ import (
 	"starling/scheduling"
 )
 
-// Revision is how a job has been changed since it was submitted. Its request stays as it came, here and in the record, and
-// whoever asks for the job again applies the change.
-type Revision struct {
-	Number int         `json:"number,omitzero"` // of changes
-	Change wire.Change `json:"change,omitzero"` // all of them, without the sites
-	// News is the message about the last one, which the job repeats at each site.
-	News string `json:"news,omitzero"`
-}
-
 // WhyUnchangeable says why a job can't give up its place and be placed again; "": it can.
 func WhyUnchangeable(s *Session) string {
 	switch {
@@ -36,8 +27,10 @@ func WhyUnchangeable(s *Session) string {
 
 // Defer takes a job back to the stage before it was placed, under a new hold. The caller frees its slot and voids its holds.
 func Defer(s *Session, owner *Admission, hold identity.UUID, now scheduling.Instant) {
-	// Its duration may be an extension, or this site's default.
-	s.Admission, s.Deferred = owner, &Deferred{For: owner.Subject, ByOperator: owner.Urgent, Extended: s.OpenEnd == nil}
+	s.Admission, s.Deferred = owner, &Deferred{For: owner.Subject, ByOperator: owner.Urgent}
+	if s.OpenEnd != nil { // it would lose that with a time limit
+		s.Terms.Duration = 0
+	}
 	s.Times.Unpaid, s.Times.Unweighed, s.Times.Paid = false, false, nil
 	s.Arrived = cmp.Or(s.Arrived, s.Created) // its wait goes on if it stays here
 	s.Times.Hold, s.Added, s.NotBefore, s.Front = hold, nil, 0, false
@@ -53,22 +46,10 @@ func Defer(s *Session, owner *Admission, hold identity.UUID, now scheduling.Inst
 
 // Revise changes a deferred job or an array. Its plan shows the least that it asks for.
 func Revise(s *Session, c wire.Change, news string, now scheduling.Instant) {
-	s.Revision.Number++
-	s.Revision.Change, s.Revision.News = c.Over(s.Revision.Change), news
+	Amend(s, Amendment{Change: c, News: news})
 	d := EditDeferred(s)
 	d.Bid, d.RanOutOf = identity.UUID{}, ""
 	ClearObstacle(s)
-	if len(c.Sites) > 0 {
-		s.Sites = c.Sites
-	}
-	for amount, r := range map[*int64]*ivoa.Range{&s.Plan.Resources.Cores: c.Cores, &s.Plan.Resources.Memory: c.Memory} {
-		if r != nil {
-			*amount = *cmp.Or(r.Min, new(int64(1))) * int64(max(1, s.Plan.Machines))
-		}
-	}
-	if length, err := ivoa.ParseDuration(c.Duration); err == nil {
-		ExtendDeferred(s, scheduling.SpanOf(length))
-	}
 	s.Messages = slices.DeleteFunc(slices.Clone(s.Messages), func(m ivoa.Message) bool { return m.Kind == MessageDeferred })
 	if s.Deferred != nil {
 		s.Messages = slices.Insert(s.Messages, 0, NotPlacedYet(s, now))
@@ -81,7 +62,7 @@ func NotPlacedYet(s *Session, now scheduling.Instant) ivoa.Message {
 	template := "it is placed when the jobs before it have ended"
 	switch {
 	case len(s.Deferred.After) > 0:
-	case s.Revision.Number > 0:
+	case s.Terms.News != "":
 		template = "it is placed again, since it was changed"
 	case !s.Part.During.IsZero():
 		template = "it is placed when a site can take it"

@@ -5,10 +5,28 @@ import (
 	"slices"
 
 	"starling/accounting"
+	"starling/api/ivoa"
+	"starling/api/wire"
+	"starling/scheduling"
 )
 
 // Terms are what a job's user has agreed to. They go with the job, and every site goes by them.
+//
+// Its request stays as it came, here and in the record. Whoever asks for the job again applies the terms to that.
 type Terms struct {
+	// Number counts the amendments: changes, extensions and retries with more.
+	Number int `json:"number,omitzero"`
+	// Change has all changes, without the sites. News is the message about the last one, which the job repeats at each site.
+	Change wire.Change `json:"change,omitzero"`
+	News   string      `json:"news,omitzero"`
+	// Duration is the time limit, since sites have different defaults; 0: as the request says. Extended says that a user has raised it.
+	Duration scheduling.Span `json:"duration,omitzero"`
+	Extended bool            `json:"extended,omitzero"`
+	// Size has the cores and the memory, for each machine, of an offer that the user has chosen; 0: her range.
+	Size scheduling.Resources `json:"size,omitzero"`
+	// Begun says that the latest start no longer binds.
+	Begun bool `json:"begun,omitzero"`
+
 	// Price is that of one attempt, as last agreed. A move doesn't change it.
 	Price accounting.Quantity `json:"price,omitzero"`
 	// MaxCost bounds all attempts together. It has no units until a site has taken the job.
@@ -71,13 +89,12 @@ func (t Terms) RetryPrice(now []accounting.Quantity) []accounting.Quantity {
 	return plus(now, more)
 }
 
-// Extend returns the terms of a job whose price an extension has raised. What the extension adds may pass the limit.
-func (t Terms) Extend(spent Spent, was, is []accounting.Quantity) Terms {
+// RaiseLimit returns the terms of a job whose price an extension has raised. What the extension adds may pass the limit.
+func (t Terms) RaiseLimit(spent Spent, was, is []accounting.Quantity) Terms {
 	for _, q := range t.Excess(spent, is) {
 		q.Amount = min(q.Amount, max(0, amountOf(is, q.Name)-amountOf(was, q.Name)))
 		t.Extra = plus(t.Extra, q)
 	}
-	t.Price = money(is)
 	return t
 }
 
@@ -113,5 +130,24 @@ func (t Terms) In(spent Spent, price []accounting.Quantity, rates []accounting.E
 	return next, spent, rate >= 0 || from == "" || to == "" || from == to
 }
 
-// Agree makes a job's costs the price that its user has agreed to.
-func Agree(s *Session) { s.Terms.Price = money(Quantities(s.Costs)) }
+// Agree makes the price and the time limit of a job's plan its terms. A workflow without a limit gets time as it needs it.
+func Agree(s *Session) {
+	s.Terms.Price, s.Terms.Duration = money(Quantities(s.Costs)), s.Plan.Duration
+	if s.Kind == ivoa.KindWorkflow && s.OpenEnd != nil {
+		s.Terms.Duration = 0
+	}
+}
+
+// KeepSize keeps the size of an offer that its user has chosen among others.
+func KeepSize(s *Session) {
+	if size := s.Plan.PerMachine(); !s.Custody.Auto && s.Wanted != nil {
+		s.Terms.Size = scheduling.Resources{Cores: size.Cores, Memory: size.Memory}
+	}
+}
+
+// Begin frees a job from its latest start, which it has met: it only continues. A timing binds every attempt.
+func Begin(s *Session) {
+	if s.Times.Timing.Kind == "" {
+		s.Terms.Begun, s.Plan.NotAfter = true, 0
+	}
+}

@@ -60,9 +60,8 @@ func TestPromise29AnExtensionAddsOnlyItsOwnPrice(t *testing.T) {
 		"in dearer hours":        {limit: 70, was: 600, is: 660, extra: 60},
 		"no limit":               {was: 60, is: 120},
 	} {
-		terms := Terms{MaxCost: eur(c.limit)}.Extend(Spent{Costs: eur(c.spent)}, eur(c.was), eur(c.is))
+		terms := Terms{MaxCost: eur(c.limit)}.RaiseLimit(Spent{Costs: eur(c.spent)}, eur(c.was), eur(c.is))
 		assert.Equal(t, eur(c.extra), terms.Extra, name)
-		assert.Equal(t, eur(c.is)[0], terms.Price, name)
 	}
 }
 
@@ -100,7 +99,7 @@ func TestPromise29TheSumNeverPassesTheLimit(t *testing.T) {
 			price := amount.Draw(t, "price")
 			if rapid.Bool().Draw(t, "is extended") {
 				added := amount.Draw(t, "extension")
-				terms, allowed = terms.Extend(spent, price, plus(price, added[0])), allowed+added[0].Amount
+				terms, allowed = terms.RaiseLimit(spent, price, plus(price, added[0])), allowed+added[0].Amount
 			}
 			var excess []accounting.Quantity
 			spent, excess = terms.Charge(spent, price, rapid.OneOf(amount, rapid.Just(eur(0))).Draw(t, "reserved"))

@@ -23,7 +23,7 @@ func notifyText(targets []ivoa.NotifyStatus) string {
 func askWarnings(s *ivoa.Session) (found []ivoa.Message) {
 	for _, m := range messagesOf(&s.Component) {
 		if m.Kind == ivoa.MessageNotification || m.Kind == ivoa.MessageRoom || m.Kind == ivoa.MessageDuplicateResource ||
-			(m.Kind == ivoa.MessageDelegation || m.Kind == ivoa.MessageOpenOffer) && m.Level == ivoa.LevelWarn {
+			(m.Kind == ivoa.MessageDelegation || m.Kind == ivoa.MessageOpenOffer || m.Kind == ivoa.MessageNotExtended) && m.Level == ivoa.LevelWarn {
 			found = append(found, m)
 		}
 	}

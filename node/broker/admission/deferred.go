@@ -59,7 +59,7 @@ func (svc *Service) deferJob(tx *engine.Tx, s *store.Session, q *offers.Inquiry,
 // Runnable turns the request that a job was submitted with into one that sites make offers for: with the changes since,
 // and with the results of its predecessors, which have ended.
 func (svc *Service) Runnable(ctx context.Context, owner identity.Caller, s *store.Session, request *ivoa.ExecutionRequest) error {
-	svc.applyRevision(s, request)
+	svc.applyTerms(s, request)
 	if len(s.Predecessors) == 0 || Wanted(request) == nil {
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 	"starling/api/ivoa"
 	"starling/api/wire"
 	"starling/federation/identity"
+	"starling/federation/text"
 	"starling/node/broker/offers"
 	asked "starling/node/broker/request"
 	"starling/node/broker/sessions"
@@ -54,8 +55,7 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 		}
 	}
 	request.Membership, request.RerunOf = ivoa.Membership{}, cmp.Or(request.RerunOf, id.String())
-	asked.DropPastStart(request, svc.Now().Time())
-	asked.Resize(request, again.Change)
+	asked.Apply(request, store.Terms{Change: again.Change}, store.Spent{}, svc.Now().Time())
 	if timing := Wanted(request); timing != nil {
 		if timing.Retries = ""; again.Failed && timing.Indices != "" && !unlisted(timing) {
 			timing.Kind, timing.Retries = ivoa.KindRunsTiming, id.String()
@@ -81,7 +81,12 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 		how.Sites = again.Change.Sites
 	}
 	how.Shared = sub.Shared && caller.Proposal == sub.Proposal // never with another proposal than before
-	return svc.Direct(ctx, caller, request, nil, key, how)
+	s, err := svc.Direct(ctx, caller, request, nil, key, how)
+	if limit, invalid := ivoa.ParseDuration(sub.ExtendedTo); err == nil && invalid == nil && again.Change.Duration == "" {
+		s.AddMessages(ivoa.NewMessage(svc.Now().Time(), ivoa.LevelWarn, ivoa.MessageNotExtended,
+			"the job was extended to {limit}, and its rerun isn't: if it needs that time, extend it too, or cancel it and add --for {limit}", "limit", text.Duration(limit)))
+	}
+	return s, err
 }
 
 // followReruns has a request wait for the newest rerun of a predecessor that has failed, and read that

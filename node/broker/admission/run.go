@@ -18,7 +18,7 @@ const indexVariable = "STARLING_ARRAY_INDEX"
 // PrepareRun turns an array's request into one that sites make offers for: a run's, with the changes since, and with the
 // results that it reads. It returns the caller on whose behalf that is asked.
 func (svc *Service) PrepareRun(ctx context.Context, array *store.Session, request *ivoa.ExecutionRequest, index string) (identity.Caller, error) {
-	svc.updateArrayRequest(array, request)
+	svc.applyTerms(array, request)
 	caller, err := svc.ownerOf(ctx, array)
 	if err != nil {
 		return caller, err
@@ -30,14 +30,6 @@ func (svc *Service) PrepareRun(ctx context.Context, array *store.Session, reques
 		return caller, err
 	}
 	return caller, problem.OfInputs(svc.Resolve(ctx, caller, request, array.Array.AfterAny...))
-}
-
-// updateArrayRequest applies an array's changes to its request, and drops a start time that was only for its first runs.
-func (svc *Service) updateArrayRequest(array *store.Session, request *ivoa.ExecutionRequest) {
-	asked.Resize(request, array.Revision.Change)
-	if array.Array.Made > 0 && asked.StartsAtInstant(request) {
-		asked.DropPastStart(request, svc.Now().Time())
-	}
 }
 
 // RunOf turns the request for an array into that for one of its runs.

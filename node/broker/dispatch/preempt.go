@@ -55,16 +55,12 @@ func afterStop(s *store.Session) string {
 	if s.NoRestart {
 		return "fails, since it must not run twice"
 	}
-	if s.Plan.NotAfter != 0 && !outlivesLatestStart(s) && !store.Repeats(s) {
+	begun := *s
+	store.Begin(&begun)
+	if s.Plan.NotAfter != 0 && (s.Attempt.Running == 0 || !begun.Terms.Begun) && !store.Repeats(s) {
 		return "will run again unless the latest start in its request prevents that"
 	}
 	return "will run again"
-}
-
-// outlivesLatestStart reports whether a preempted job may run again after its latest start, which it has met once. A drain
-// can last for days, so only a job with a checkpoint waits for its end. A timing binds every attempt.
-func outlivesLatestStart(s *store.Session) bool {
-	return s.Times.Timing.Kind == "" && s.Attempt.Running != 0 && (!s.Attempt.Drained || s.Checkpoint != "")
 }
 
 // orderDurably orders a stop once the transaction is durable. After a crash, an executor that had the order first would

@@ -221,8 +221,8 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 	}
 	s = tx.Change(s, func(s *store.Session) {
 		s.NotBefore = now.Add(veto)
-		if preempted && outlivesLatestStart(s) {
-			s.Plan.NotAfter = 0
+		if preempted && s.Attempt.Running != 0 {
+			store.Begin(s)
 		}
 		if preempted {
 			s.Tries--
@@ -283,9 +283,7 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 		}), ""
 	}
 	return tx.Change(s, func(s *store.Session) {
-		if s.Times.Timing.Kind == "" { // the job has met its latest start, and only continues
-			s.Plan.NotAfter = 0
-		}
+		store.Begin(s)
 		s.Costs = next
 		s.Spent.Requeues++
 		if c.CheckpointChanged {
@@ -356,6 +354,7 @@ func (svc *Service) tryWithMore(tx *engine.Tx, s *store.Session, more wire.Chang
 		store.AddAttempt(s, tx.Now())
 		s.Tries--
 		s.Spent.Enlarged++
+		store.Begin(s)
 		store.Defer(s, admitted, svc.Mint.New(tx.Now()), tx.Now())
 		store.Revise(s, more, fmt.Sprintf("attempt %d ran out of %s; the next attempt asks for %s", s.Attempt.Number, lacked, more), tx.Now())
 		s.Deferred.RanOutOf = lacked

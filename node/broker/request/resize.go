@@ -5,16 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"time"
 
-	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/api/wire"
-	"starling/node/store"
 )
 
-// Resize gives a request that hasn't been parsed the sizes and the duration of a change.
-func Resize(req *ivoa.ExecutionRequest, c wire.Change) {
+// resize gives a request the sizes and the duration of a change.
+func resize(req *ivoa.ExecutionRequest, c wire.Change) {
 	c = ivoa.Clone(c)
 	if req.Compute == nil && (c.Cores != nil || c.Memory != nil) {
 		req.Compute = &ivoa.SimpleComputeResource{Component: ivoa.Component{Kind: ivoa.KindSimpleCompute}}
@@ -109,29 +106,4 @@ func StartsAtInstant(request *ivoa.ExecutionRequest) bool {
 	}
 	window, err := ivoa.ParseInterval(request.Schedule.Requested.Start)
 	return err != nil || window.End.Sub(window.Start).Minutes() <= 1
-}
-
-// DropPastStart lets a request start now if its time to start is over.
-func DropPastStart(req *ivoa.ExecutionRequest, now time.Time) {
-	if req.Schedule == nil || req.Schedule.Requested == nil {
-		return
-	}
-	last, err := ivoa.ParseInstant(req.Schedule.Requested.Start)
-	if window, invalid := ivoa.ParseInterval(req.Schedule.Requested.Start); invalid == nil {
-		last, err = window.End, nil
-	}
-	if err == nil && last.Before(now) {
-		req.Schedule.Requested.Start = ""
-	}
-}
-
-// LimitCosts gives a request the room that is left of its cost limits.
-func LimitCosts(req *ivoa.ExecutionRequest, room []accounting.Quantity) {
-	for _, cost := range req.Costs {
-		for _, q := range room {
-			if limit, is := cost.(*ivoa.FloatCost); is && limit.Max != nil && limit.Type == store.CostType(q.Name) {
-				limit.Min, limit.Max = nil, new(q.Value())
-			}
-		}
-	}
 }

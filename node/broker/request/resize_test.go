@@ -24,7 +24,7 @@ func TestAChangeReachesTheVariablesOfASlurmScript(t *testing.T) {
 		}
 		script, req := &ivoa.Process{Environment: variables("2", "4096", "1024")}, new(ivoa.ExecutionRequest)
 		req.Executable, req.Compute = script, &ivoa.SimpleComputeResource{Cores: ivoa.Exactly(4), Memory: ivoa.Exactly(4)}
-		Resize(req, c.change)
+		resize(req, c.change)
 		assert.Equal(t, variables(c.cpus, c.perNode, c.perCore), script.Environment, name)
 	}
 }

@@ -232,6 +232,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 		paid.Apply(s, now)
 		takeUnits(s, nil, now)
 		store.Agree(s)
+		store.KeepSize(s)
 		brought.apply(s, now)
 		s.Messages = slices.Concat(s.Messages, brought.peerTokens.Warning(now.Time(), svc.Name, s))
 		s.Accepted, s.Span = did.Caller.Trace, did.Caller.Span

@@ -203,7 +203,7 @@ func (svc *Service) commitChange(ctx context.Context, did audit.Event, checked *
 		if err := svc.mayChange(s); err != nil {
 			return err
 		}
-		if s.Revision.Number != checked.Revision.Number || s.Custody != checked.Custody {
+		if s.Terms.Number != checked.Terms.Number || s.Custody != checked.Custody {
 			return errJustChanged()
 		}
 		tx.Record(svc.audit.Allowed(did))

@@ -31,7 +31,7 @@ func (svc *Service) Place(ctx context.Context, owner identity.Caller, s *store.S
 	return svc.billing.Funded(ctx, q.Owners, func(f billing.Funds) error {
 		return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 			offer, was := tx.Session(offered[0].ID), tx.Session(s.ID)
-			if offer == nil || !store.Placeable(was) || was.Plan.Duration != s.Plan.Duration || was.Revision.Number != s.Revision.Number {
+			if offer == nil || !store.Placeable(was) || was.Terms.Number != s.Terms.Number {
 				return nil
 			}
 			paid, err := svc.takeOffer(tx, offer, f)
@@ -101,7 +101,7 @@ func (svc *Service) frontDeferred(tx *engine.Tx, s *store.Session, by string) *s
 func (svc *Service) extendDeferred(ctx context.Context, did audit.Event, s *store.Session, admitted *store.Admission, length scheduling.Span) (extended *store.Session, err error) {
 	longer := *s
 	longer.Admission = admitted
-	store.ExtendDeferred(&longer, length)
+	store.Amend(&longer, store.Extension(length))
 	costs, err := svc.Quote(ctx, s, &longer)
 	if err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func (svc *Service) extendDeferred(ctx context.Context, did audit.Event, s *stor
 		}
 		tx.Record(svc.audit.Allowed(did))
 		extended = tx.Change(now, func(s *store.Session) {
-			store.ExtendDeferred(s, length)
+			store.Amend(s, store.Extension(length))
 			s.Costs, s.Admission = costs, admitted
 			tellExtended(s, tx.Now(), length)
 		})

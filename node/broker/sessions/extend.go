@@ -135,14 +135,15 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, ad
 		return nil, errJustChanged()
 	}
 	longer := *s
-	longer.Plan.Duration += by
-	longer.Plan.End = longer.Plan.End.Add(by)
+	store.Amend(&longer, store.Extension(scheduling.SpanOf(length)))
+	longer.Terms.Extended = did.Rule != audit.RuleNode
 	longer.Costs = svc.billing.CostsOf(tx, &longer)
 	if length > svc.Offers.MaxDuration {
 		return nil, problem.New(problem.CodeConflict, "%s runs nothing for longer than %s", svc.Name, text.Duration(svc.Offers.MaxDuration))
 	}
 	longer.Admission = admitted
-	longer.Terms = s.Terms.Extend(s.Spent, store.Quantities(svc.billing.CostsOf(tx, s)), store.Quantities(longer.Costs))
+	longer.Terms = longer.Terms.RaiseLimit(s.Spent, store.Quantities(svc.billing.CostsOf(tx, s)), store.Quantities(longer.Costs))
+	store.Agree(&longer)
 	switch v, no := svc.booking.Judge(tx, &longer, booking.Extension); {
 	case no != nil:
 		svc.offers.NoteDenial(did.Caller, no)

@@ -153,7 +153,7 @@ func underIdentityOf(offer, was *store.Session) *store.Session {
 	s := new(*offer)
 	s.ID, s.Created, s.Part, s.AcceptKey, s.Asked, s.Accepted = was.ID, was.Created, was.Part, was.AcceptKey, was.Asked, was.Accepted
 	s.Options, s.Checkpoint, s.Custody, s.Predecessors = was.Options, was.Checkpoint, was.Custody, was.Predecessors
-	s.Terms, s.Spent, s.Revision = was.Terms, was.Spent, was.Revision
+	s.Terms, s.Spent = was.Terms, was.Spent
 	s.Arrived = cmp.Or(was.Arrived, offer.Created)
 	s.Failures, s.Tries = was.Failures, was.Failures.Tries
 	return s
@@ -183,8 +183,8 @@ func Arrive(s *store.Session, news string, tx *engine.Tx) {
 	s.Trail = []store.Step{{Seq: uint64(s.Custody.Epoch)*store.StepsPerEpoch + 1, At: cmp.Or(s.Created, tx.Now()), Phase: ivoa.SessionAccepted}}
 	store.Fire(s, store.EventAdmit, tx.Now())
 	store.RestoreWaits(s)
-	if s.Revision.News != "" {
-		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessageAttempt, "{change}", "change", s.Revision.News))
+	if s.Terms.News != "" {
+		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessageAttempt, "{change}", "change", s.Terms.News))
 	}
 	m := ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessageMoved, "{move}", "move", news)
 	s.Messages = store.AppendMessage(s.Messages, m)

@@ -129,7 +129,7 @@ func (svc *Service) unplacedRun(tx *engine.Tx, array *store.Session, request *iv
 	run := &store.Session{
 		ID: svc.Mint.New(now), OfferSet: svc.Mint.New(now), Part: store.Part{Of: array.ID, Name: request.Part}, Created: now, Modified: now,
 		Owners: array.Owners, Groups: array.Groups, Kind: array.Kind, Asked: array.Asked, Accepted: array.Accepted, Plan: array.Plan.StartingAt(now),
-		Options: array.Options, Revision: array.Revision, Deferred: &store.Deferred{For: array.Array.For},
+		Options: array.Options, Terms: array.Terms, Deferred: &store.Deferred{For: array.Array.For},
 		Custody: store.Custody{Kept: array.Custody.Kept, Fixed: "it was cancelled before its turn"},
 	}
 	if request.Executable != nil {

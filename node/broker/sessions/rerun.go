@@ -3,6 +3,7 @@ package sessions
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -21,6 +22,8 @@ type Submission struct {
 	Phase    ivoa.SessionPhase `json:"phase"`
 	Proposal string            `json:"proposal,omitempty"`
 	submit.Options
+	// ExtendedTo is the time limit to which a user has extended it, if any. Request has the one before that.
+	ExtendedTo string `json:"extendedTo,omitempty"`
 	// UploadsAt is a node that has had a copy of its uploads.
 	UploadsAt identity.NodeName `json:"uploadsAt,omitempty"`
 }
@@ -51,8 +54,11 @@ func (svc *Service) Submission(ctx context.Context, caller identity.Caller, id i
 	}
 	request.Unparse(req)
 	request.MarkExisting(req, s.Places)
-	request.Resize(req, s.Revision.Change)
+	request.Apply(req, store.Terms{Change: s.Terms.Change}, store.Spent{}, time.Time{})
 	sub := &Submission{Phase: s.Phase, Options: s.Options, Proposal: string(s.Owners.Proposal.ID), UploadsAt: svc.uploadsAt(ctx, s)}
+	if s.Terms.Extended {
+		sub.ExtendedTo = store.Duration(s.Plan.Duration)
+	}
 	sub.Request, err = ivoa.Encode(ivoa.JSON, req)
 	return sub, err
 }

@@ -58,7 +58,7 @@ func (svc *Service) changed(tx *engine.Tx, was, is *store.Session) {
 	case was == nil:
 		delete(*svc.memory.In(tx), is.ID) // of an earlier stay here
 		tx.OnDurable(func() { svc.worker.Add(is.ID) })
-	case was.Revision.Number != is.Revision.Number: // the record must have the change before sites are asked
+	case was.Terms.Number != is.Terms.Number: // the record must have the change before sites are asked
 		svc.stateOf(tx, is).pausedUntil = 0
 		tx.OnDurable(func() { svc.worker.Add(is.ID) })
 	case was.Phase == is.Phase && (store.HoldsDiffer(was, is) || len(was.Array.After) > len(is.Array.After)):

@@ -18,9 +18,8 @@ import (
 type Placer func(ctx context.Context, s *store.Session, here func() error) error
 
 // failIfLate keeps the latest start of a job that a change has taken out of the queue, with the same grace as there.
-// A job that is tried again with more has started in time.
 func (svc *Service) failIfLate(tx *engine.Tx, s *store.Session) {
-	if !s.In(store.StageDeferred) || s.Plan.NotAfter == 0 || s.Spent.Enlarged > 0 {
+	if !s.In(store.StageDeferred) || s.Plan.NotAfter == 0 {
 		return
 	}
 	if left := s.Plan.NotAfter.Sub(tx.Now()).Duration() + svc.Sessions.Lease; left > 0 {

@@ -77,7 +77,7 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 	}
 	switch {
 	case !waits(is) && !waits(was):
-	case was == nil || was.Revision.Number != is.Revision.Number: // the record must have it before sites are asked
+	case was == nil || was.Terms.Number != is.Terms.Number: // the record must have it before sites are asked
 		delete(*svc.memory.In(tx), is.ID)
 		tx.OnDurable(func() { svc.worker.Add(is.ID) })
 	case !waits(is):

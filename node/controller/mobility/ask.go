@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"time"
 
 	"starling/accounting"
 	"starling/api/feature"
@@ -17,7 +16,6 @@ import (
 	"starling/federation/text"
 	"starling/node/broker/booking"
 	"starling/node/broker/offers"
-	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/site"
@@ -45,8 +43,8 @@ func (svc *Service) requestOf(k *site.Kept) (r moveRequest, err error) {
 	}
 	r.how.Options, r.how.Grants, r.how.Currency = s.Options, k.Origin.Grants, s.Terms.Currency()
 	r.how.Admitted = s.Admission // only a job that is here has one
-	if s.Deferred == nil {
-		r.keepTerms(s, svc.Now().Time())
+	if s.Deferred == nil && !s.Terms.LimitsMoney() {
+		r.limit = &s.Terms.Price
 	}
 	r.caller = k.Origin.Subject.Caller()
 	r.caller.Subject.Email = k.Origin.Email
@@ -57,24 +55,6 @@ func (svc *Service) requestOf(k *site.Kept) (r moveRequest, err error) {
 	}
 	r.caller.Trace = s.Accepted
 	return r, nil
-}
-
-// keepTerms asks for the duration and the price with which a session was placed.
-func (r *moveRequest) keepTerms(s *store.Session, now time.Time) {
-	if r.body.Schedule == nil {
-		r.body.Schedule = new(ivoa.RequestSchedule)
-	}
-	if r.body.Schedule.Requested == nil {
-		r.body.Schedule.Requested = new(ivoa.RequestedSchedule)
-	}
-	request.DropPastStart(r.body, now) // a late session still runs, as it would at its own site
-	// It may have been extended, and sites have different defaults. A workflow without a duration gets more as it needs it.
-	if s.Kind != ivoa.KindWorkflow || r.body.Schedule.Requested.Duration != "" {
-		r.body.Schedule.Requested.Duration = store.Duration(s.Plan.Duration)
-	}
-	if !s.Terms.LimitsMoney() {
-		r.limit = &s.Terms.Price
-	}
 }
 
 // ownCaller judges a user by this site's configuration, as if another node asked on her behalf.

@@ -150,7 +150,13 @@ func (r recorded) started(s *store.Session) bool {
 // replanned reports whether the session has been placed, changed or extended, or has saved a checkpoint.
 func (r recorded) replanned(s *store.Session) bool {
 	d := r.kept.Described
-	return s.Deferred != nil && d.Deferred == nil || d.Checkpoint != s.Checkpoint || d.Plan.Duration != s.Plan.Duration || d.Revision.Number != s.Revision.Number
+	return s.Deferred != nil && d.Deferred == nil || d.Checkpoint != s.Checkpoint || d.Plan.Duration != s.Plan.Duration || r.changed(s)
+}
+
+// changed reports whether the session has been changed. Earlier releases don't count extensions, so those may differ in number.
+func (r recorded) changed(s *store.Session) bool {
+	d := r.kept.Described
+	return d.Terms.News != "" && d.Terms.Number != s.Terms.Number
 }
 
 // update makes a session of a restored store agree with the record.
@@ -178,20 +184,15 @@ func (svc *Service) updateInPlace(tx *engine.Tx, s *store.Session, r recorded) {
 		store.Tell(s, tx.Now(), ivoa.LevelWarn, "it starts again: {reason}", "reason", svc.storeLost())
 		s.Attempt.Number = r.attempts
 	}
-	if d := r.kept.Described; store.DeferredOf(s) != nil && d.Revision.Number != s.Revision.Number {
-		s.Revision, s.Sites, s.Plan.Resources = d.Revision, d.Sites, d.Plan.Resources
-	}
-	switch s.Shared = r.kept.Described.Shared; {
-	case !r.replanned(s):
-	case store.DeferredOf(s) != nil && store.DeferredOf(r.kept.Described) != nil:
-		store.ExtendDeferred(s, r.kept.Described.Plan.Duration)
+	isReplanned, isChanged := r.replanned(s), r.changed(s)
+	store.TakeRecorded(s, r.kept.Described)
+	s.Shared = r.kept.Described.Shared
+	switch {
+	case !isReplanned, store.DeferredOf(s) != nil && store.DeferredOf(r.kept.Described) != nil:
 	case s.Deferred != nil: // it is placed again, perhaps at another price
 		tx.Record(accounting.VoidHold{Hold: r.kept.Hold, Time: accounting.Instant(tx.Now())})
 		s.Times.Hold = svc.Mint.New(tx.Now())
-		if length := r.kept.Described.Plan.Duration; length > s.Plan.Duration {
-			store.ExtendDeferred(s, length)
-		}
-	case r.kept.Described.Revision.Number != s.Revision.Number:
+	case isChanged:
 		store.Tell(s, tx.Now(), ivoa.LevelWarn, "its last change is lost: {reason}", "reason", svc.storeLost())
 	default:
 		store.Tell(s, tx.Now(), ivoa.LevelWarn, "its last checkpoint or extension is lost: {reason}", "reason", svc.storeLost())

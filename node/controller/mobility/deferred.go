@@ -49,7 +49,7 @@ func (svc *Service) PlaceDeferred(ctx context.Context, s *store.Session, here fu
 	case len(s.Predecessors) > 0:
 	case !s.Part.During.IsZero():
 		when = "a site could take it"
-	case s.Revision.Number > 0:
+	case s.Terms.News != "":
 		when = "it was changed"
 	default:
 		when = "it was released"

@@ -238,7 +238,7 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 	}
 	if k.FirstPlacement() {
 		news = "was assigned to " + string(in.Name) + ", which made the best offer"
-		if k.Described.Revision.Number > 0 {
+		if k.Described.Terms.News != "" {
 			news += " for the changed job"
 		}
 	}

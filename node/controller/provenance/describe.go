@@ -251,7 +251,7 @@ func repeatable(s *store.Session, req *ivoa.ExecutionRequest) ([]byte, error) {
 		return nil, nil
 	}
 	request.Unparse(req)
-	request.Resize(req, s.Revision.Change)
+	request.Apply(req, store.Terms{Change: s.Terms.Change}, store.Spent{}, time.Time{})
 	request.DropSendings(req)
 	return ivoa.Encode(ivoa.JSON, crate.AllowedRequest(req))
 }

@@ -15,30 +15,26 @@ func (svc *Service) submitted(s *store.Session) (*ivoa.ExecutionRequest, error) 
 	if err == nil {
 		err = svc.RestoreItems(s, request)
 	}
-	if err == nil && s.Revision.Number > 0 && s.Array == nil {
+	if err == nil && s.Terms.Number > 0 && s.Array == nil {
 		asked.Unparse(request)
 		asked.MarkExisting(request, s.Places)
 	}
 	return request, err
 }
 
-// applyRevision gives the request of a single job its changes. The duration is that of its plan, which has any extension too.
-func (svc *Service) applyRevision(s *store.Session, request *ivoa.ExecutionRequest) {
-	c := s.Revision.Change
-	if c.Duration = ""; s.Deferred != nil && s.Deferred.Extended {
-		c.Duration = store.Duration(s.Plan.Duration)
+// applyTerms gives the request of a job or an array its terms.
+func (svc *Service) applyTerms(s *store.Session, request *ivoa.ExecutionRequest) {
+	now := svc.Now()
+	if s.Array != nil && !asked.StartsAtInstant(request) { // a longer interval bounds the start of every run
+		now = s.Created
 	}
-	asked.Resize(request, c)
-	if s.Revision.Number > 0 {
-		asked.DropPastStart(request, svc.Now().Time())
-	}
-	asked.LimitCosts(request, s.Terms.Room(s.Spent))
+	asked.Apply(request, s.Terms, s.Spent, now.Time())
 }
 
 // sample returns the request of a deferred job, or of a run of an array, without the data that don't exist yet.
 func (svc *Service) sample(ctx context.Context, owner identity.Caller, s *store.Session, request *ivoa.ExecutionRequest) (*ivoa.ExecutionRequest, error) {
 	if s.Array != nil {
-		svc.updateArrayRequest(s, request)
+		svc.applyTerms(s, request)
 		return svc.trial(ctx, owner, request, draft{session: s, unfinished: s.Array.After})
 	}
 	svc.dropUnwritten(ctx, owner, request, s.Deferred.After)
