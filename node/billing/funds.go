@@ -314,7 +314,16 @@ func (x Shortage) Message(now scheduling.Instant, level ivoa.Level) ivoa.Message
 	return ivoa.NewMessage(now.Time(), level, store.MessageFunds, x.template, values...)
 }
 
+// Verdict is a shortage as an obstacle.
+func (x Shortage) Verdict(now scheduling.Instant) verdict.Verdict {
+	v, b := verdict.Because(verdict.Funds, x.Message(now, ivoa.LevelError).Text), x.budget
+	b.Held, b.Entrusted = accounting.Total{}, accounting.Total{}
+	uncharged, err := b.Left()
+	v.Occupied = x.template == shortTemplate && err == nil && uncharged.Cmp(accounting.TotalOf(x.asked.Amount)) >= 0
+	return v
+}
+
 // Refusal is a shortage as the reason why an offer can't be accepted.
 func (x Shortage) Refusal(now scheduling.Instant) *problem.Problem {
-	return problem.Obstructed(problem.CodeFunds, verdict.Because(verdict.Funds, x.Message(now, ivoa.LevelError).Text))
+	return problem.Obstructed(problem.CodeFunds, x.Verdict(now))
 }

@@ -16,8 +16,6 @@ type Deferred struct {
 	// ByOperator says that an operator submitted it, so it may be urgent. For has no such role. Both are
 	// for the record and for earlier releases: this site goes by Session.Admission.
 	ByOperator bool `json:"byOperator,omitzero"`
-	// RanOutOf is "memory" or "time" if the job is tried again with more of it. It then fails if no site takes it.
-	RanOutOf string `json:"ranOutOf,omitzero"`
 	// Bid is the offer set of the node that has moved the job here, because this site's offer was the best.
 	Bid identity.UUID `json:"bid,omitzero"`
 }
@@ -82,4 +80,19 @@ func FailUnstarted(s *Session, now scheduling.Instant, template string, pairs ..
 		a.GiveUp(a.Pending())
 	}
 	Fire(s, EventFail, now)
+}
+
+// NotPlacedYet is the message that marks a deferred job.
+func NotPlacedYet(s *Session, now scheduling.Instant) ivoa.Message {
+	template := "it is placed when the jobs before it have ended"
+	switch {
+	case len(s.Deferred.After) > 0:
+	case s.Terms.News != "":
+		template = "it is placed again, since it was changed"
+	case !s.Part.During.IsZero():
+		template = "it is placed when a site can take it"
+	case len(s.Predecessors) == 0:
+		template = "it is placed when it is released"
+	}
+	return ivoa.NewMessage(now.Time(), ivoa.LevelInfo, MessageDeferred, template)
 }

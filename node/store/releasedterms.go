@@ -23,7 +23,8 @@ type releasedRevision struct {
 
 type releasedDeferred struct {
 	Deferred
-	Extended bool `json:"extended,omitzero"` // it asks for the duration of its plan
+	Extended bool   `json:"extended,omitzero"` // it asks for the duration of its plan
+	RanOutOf string `json:"ranOutOf,omitzero"`
 }
 
 type releasedRequeued struct {
@@ -38,7 +39,7 @@ func (r *releasedSession) writeTerms(s *Session) {
 		r.Revision = releasedRevision{Number: s.Terms.Number, Change: s.Terms.Change, Retries: s.Spent.Enlarged, News: s.Terms.News}
 	}
 	if s.Deferred != nil {
-		r.Deferred = &releasedDeferred{*s.Deferred, s.Terms.Duration != 0}
+		r.Deferred = &releasedDeferred{*s.Deferred, s.Terms.Duration != 0, s.Terms.RanOutOf}
 	}
 	r.Requeued = releasedRequeued{s.Spent.Requeues + s.Spent.Enlarged, Amounts(s.Spent.Costs)}
 	if agreed := s.Terms.Price.Value(); agreed > Price(s.Costs).Value {
@@ -60,6 +61,9 @@ func (r *releasedSession) readTerms(s *Session) {
 	s.Terms = Terms{
 		Number: r.Revision.Number, Change: r.Revision.Change, News: r.Revision.News,
 		Extended: len(s.Added) > 0 && s.OpenEnd == nil, Begun: r.Requeued.Count > 0 && s.Times.Timing.Kind == "",
+	}
+	if r.Deferred != nil {
+		s.Terms.RanOutOf = r.Deferred.RanOutOf
 	}
 	Agree(s)
 	KeepSize(s)

@@ -19,6 +19,8 @@ type Terms struct {
 	// Change has all changes, without the sites. News is the message about the last one, which the job repeats at each site.
 	Change wire.Change `json:"change,omitzero"`
 	News   string      `json:"news,omitzero"`
+	// RanOutOf is "memory" or "time" if the last change was the node's, for another attempt. The job then fails if no site takes it.
+	RanOutOf string `json:"ranOutOf,omitzero"`
 	// Duration is the time limit, since sites have different defaults; 0: as the request says. Extended says that a user has raised it.
 	Duration scheduling.Span `json:"duration,omitzero"`
 	Extended bool            `json:"extended,omitzero"`

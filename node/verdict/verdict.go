@@ -123,6 +123,12 @@ func (v Verdict) IsPlaced() bool { return v.Outcome == Placed }
 // Passes reports whether the job waits however long the obstacle lasts.
 func (v Verdict) Passes() bool { return v.Outcome == Later && v.Cause != Unfit }
 
+// MayAwaitSite reports whether work that has no site yet is accepted or changed although it meets the obstacle: a quota, a
+// machine out of service, or funds that only holds take. The jobs that it waits for may be those in its way.
+func (v Verdict) MayAwaitSite() bool {
+	return v.Cause == Quota || v.Fits || v.Cause == Funds && v.Occupied
+}
+
 // severity orders verdicts from Placed to Never.
 func (v Verdict) severity() int {
 	switch {

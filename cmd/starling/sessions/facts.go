@@ -8,9 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
+	"starling/node/verdict"
 )
 
 // facts are what people want to know of a session, gathered from where the
@@ -127,6 +129,17 @@ func startNote(w *ivoa.Waiting, start, now time.Time) string {
 }
 
 func isDeferred(w *ivoa.Waiting) bool { return w != nil && w.Reason == ivoa.ReasonDependency }
+
+// awaited completes "it starts when" for a job that has no site yet.
+func awaited(s *ivoa.Session) string {
+	switch {
+	case s.Waiting != nil && s.Waiting.Verdict != nil:
+		return verdict.Cause(s.Waiting.Verdict.Cause).Ends()
+	case len(client.Predecessors(s)) > 0:
+		return "the jobs before it have ended"
+	}
+	return "a site takes it"
+}
 
 func isHeld(w *ivoa.Waiting) bool { return w != nil && w.Reason == ivoa.ReasonHeld }
 

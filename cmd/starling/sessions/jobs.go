@@ -270,7 +270,7 @@ func printSession(a *cli.App, s *ivoa.Session) error {
 	case isHeld(s.Waiting):
 		row("start", "when it is released")
 	case isDeferred(s.Waiting), client.Single(s) && !over:
-		row("start", "when the jobs before it have ended")
+		row("start", "when "+awaited(s))
 	case !f.start.IsZero() && !over:
 		row("start", display.Instant(f.start, now)+" ("+display.In(f.start, now)+")"+waitingText(s.Waiting))
 	}

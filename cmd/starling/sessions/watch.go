@@ -56,7 +56,7 @@ func statusText(s *ivoa.Session, now time.Time) string {
 	case isHeld(s.Waiting):
 		return status + ": held until it is released"
 	case isDeferred(s.Waiting), client.Single(s) && s.Phase == ivoa.SessionWaiting:
-		return string(s.Phase) + ": starts when the jobs before it have ended"
+		return string(s.Phase) + ": starts when " + awaited(s)
 	case s.Array != nil && !s.Array.Single:
 		return string(s.Phase) + ": " + arrayText(s.Array)
 	case s.Phase == ivoa.SessionPreparing:

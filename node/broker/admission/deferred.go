@@ -12,7 +12,6 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
-	"starling/node/verdict"
 )
 
 // A job that waits for others is deferred: it books nothing until they have ended, and is then placed under its own id.
@@ -74,8 +73,8 @@ func (svc *Service) Runnable(ctx context.Context, owner identity.Caller, s *stor
 }
 
 // Quote returns what a job, or one run of an array, would cost today after a change. The job's own booking and holds don't
-// count against it. The error is a conflict if no site would take it. A job without a booking loses nothing by waiting for a
-// quota or a machine, so it may be changed meanwhile; its costs are then unknown.
+// count against it. The error is a conflict if no site would take it. A job without a booking loses nothing by waiting,
+// so it may be changed meanwhile; its costs are then unknown.
 func (svc *Service) Quote(ctx context.Context, was, s *store.Session) (costs []store.Amount, err error) {
 	request, err := svc.submitted(s)
 	if err != nil {
@@ -104,8 +103,7 @@ func (svc *Service) Quote(ctx context.Context, was, s *store.Session) (costs []s
 		}
 		return "only the price is wanted"
 	})
-	mayWait := (v.Cause == verdict.Quota || v.Fits) && was.In(store.Unplaced)
-	if err == nil && !offered && !mayWait {
+	if err == nil && !offered && !(was.In(store.Unplaced) && v.MayAwaitSite()) {
 		err = problem.New(problem.CodeConflict, "no site would run the job after this change: %s", v.Reason)
 	}
 	return costs, err

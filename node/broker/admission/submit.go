@@ -225,14 +225,14 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 var errNoOffer = errors.New("there is no offer")
 
 // mayWait reports whether a draft is accepted although no site would start it now. A step waits for whatever can pass. A job
-// that waits for others, or is held, isn't refused for a quota that is full today: those may be the jobs that fill it.
+// that waits for others, or is held, isn't refused for what other jobs take today.
 func (d draft) mayWait(q *offers.Inquiry, v verdict.Verdict) bool {
 	s := d.session
 	if !s.Part.During.IsZero() {
 		return v.Passes()
 	}
 	startsLater := len(d.unfinished)+len(s.Array.AfterEach) > 0 || s.Held
-	return startsLater && v.Cause == verdict.Quota && len(q.Objections) == 0
+	return startsLater && v.MayAwaitSite() && len(q.Objections) == 0
 }
 
 // fill accepts a draft, and says whose it is and what one run takes.

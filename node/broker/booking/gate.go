@@ -25,6 +25,8 @@ const (
 	FirstStart
 	// FurtherStart: a retry, a requeue, a release, or the next execution of a series.
 	FurtherStart
+	// Change: it gets another size or time limit, in its place.
+	Change
 	// Extension: it gets more time.
 	Extension
 )

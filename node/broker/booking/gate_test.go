@@ -38,6 +38,7 @@ func TestPromise26WhatBindsAtEachOccasion(t *testing.T) {
 		"a late start within hours":    {FirstStart, timeBound, "rule hours sessions limit"},
 		"a further start":              {FurtherStart, job, "rule hours sessions quota limit"},
 		"that of a job without a user": {FurtherStart, store.Session{}, "quota limit"},
+		"change":                       {Change, job, "rule hours sessions quota limit"},
 		"extend":                       {Extension, job, "rule hours sessions quota"},
 	} {
 		for obstacle, raise := range obstacles {

@@ -68,7 +68,7 @@ func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
 	}
 	if known := svc.state(tx).site.Job(j.ID); known != nil {
 		j.Class, j.Spec, j.Account = known.Class, known.Spec, known.Account
-		if j.Spec.(*spec).checkpoint != (s.Checkpoint != "") || known.Failed != j.Failed {
+		if j.Spec.(*spec).checkpoint != (s.Checkpoint != "") || known.Failed != j.Failed || known.Need != j.Need {
 			j.Class, j.Spec = ClassOf(s), specOf(s)
 		}
 		return j

@@ -26,8 +26,8 @@ type Payment struct {
 	left     []store.Allowance
 }
 
-// Pay works out the hold for the plan that a job is to have: a new one, or for an extension one more. The error is a
-// *billing.Lacking, or says which limit forbids the hold.
+// Pay works out the hold for the plan that a job is to have: a new one, or for an extension one more. A job that has
+// none, or is to drop it, is only weighed. The error is a *billing.Lacking, or says which limit forbids the hold.
 func (svc *Service) Pay(tx *engine.Tx, s, planned *store.Session, f billing.Funds, o Occasion) (p Payment, err error) {
 	p = Payment{svc: svc, occasion: o, funds: f, tariff: planned.Tariff}
 	if o == Extension {
@@ -35,7 +35,8 @@ func (svc *Service) Pay(tx *engine.Tx, s, planned *store.Session, f billing.Fund
 	} else {
 		p.verdict = svc.billing.Weigh(tx, f, planned)
 	}
-	if o == Extension && s.Times.Unpaid && p.verdict.Short == nil { // its next hold is for all of the time
+	// A changed job's new hold may need the money of its old one, so it is placed when the record has that back.
+	if (o == Change || o == Extension && s.Times.Unpaid) && p.verdict.Short == nil {
 		return Payment{}, nil
 	}
 	if o != Acceptance {

@@ -344,20 +344,18 @@ func (a *Attempt) more(tx *engine.Tx, s *store.Session, c despatch.Completion) (
 	}), wire.Change{}
 }
 
-// tryWithMore has a session placed again, so that the sites judge and price its new size.
+// tryWithMore has a session placed again, since it has no slot or turn to keep, and another site may have the larger machine.
 func (svc *Service) tryWithMore(tx *engine.Tx, s *store.Session, more wire.Change) {
 	lacked, admitted := "time", store.AdmissionOf(s).Own() // an operator has allowed only the time that she gave
 	if more.Memory != nil {
 		lacked, admitted = "memory", store.AdmissionOf(s)
 	}
-	tx.Change(s, func(s *store.Session) {
+	s = tx.Change(s, func(s *store.Session) {
 		store.AddAttempt(s, tx.Now())
+		store.Begin(s)
 		s.Tries--
 		s.Spent.Enlarged++
-		store.Begin(s)
-		store.Defer(s, admitted, svc.Mint.New(tx.Now()), tx.Now())
-		store.Revise(s, more, fmt.Sprintf("attempt %d ran out of %s; the next attempt asks for %s", s.Attempt.Number, lacked, more), tx.Now())
-		s.Deferred.RanOutOf = lacked
 	})
-	tx.Record(svc.billing.VoidHold(s, tx.Now())...)
+	news := fmt.Sprintf("attempt %d ran out of %s; the next attempt asks for %s", s.Attempt.Number, lacked, more)
+	svc.booking.Defer(tx, s, admitted, store.Amendment{Change: more, News: news, RanOutOf: lacked})
 }

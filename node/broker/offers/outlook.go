@@ -73,13 +73,13 @@ func (q *Inquiry) shape(e *booking.Executor, size scheduling.Resources) despatch
 
 // BatchRefusal says why the batch system at which a job is booked would never run it for another duration; "" if it
 // would, or doesn't say.
-func (svc *Service) BatchRefusal(ctx context.Context, s *store.Session, duration time.Duration) string {
+func (svc *Service) BatchRefusal(ctx context.Context, s *store.Session) string {
 	var await func(context.Context) despatch.Estimate
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if e := svc.booking.Executors(tx)[s.Plan.Pool]; e != nil && e.Registration.Estimates {
 			await = svc.dispatch.Estimate(e.ID, despatch.Shape{
 				Resources: despatch.Capacity(s.Plan.PerMachine()), Machines: s.Plan.Machines,
-				Attributes: request.Selected(e.Registration, s.Data), Queue: s.Queue, WalltimeSeconds: duration.Seconds(),
+				Attributes: request.Selected(e.Registration, s.Data), Queue: s.Queue, WalltimeSeconds: s.Plan.Duration.Duration().Seconds(),
 			})
 		}
 	})

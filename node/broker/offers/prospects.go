@@ -116,7 +116,10 @@ func (q *Inquiry) search(tx *engine.Tx, caller identity.Caller, set *store.Offer
 	} else {
 		own.reasons = append(own.reasons, closures...)
 	}
-	own.refuse(verdict.Funds, found.unpaid...)
+	for _, lacks := range found.unpaid {
+		own.verdict = own.verdict.Or(lacks.Verdict(now))
+		own.refuse(verdict.Funds, lacks.Message(now, ivoa.LevelError))
+	}
 	for _, no := range found.forbidden {
 		own.reasons, own.verdict = append(own.reasons, no.Message), own.verdict.Or(no.Verdict)
 	}
@@ -192,7 +195,7 @@ type search struct {
 type found struct {
 	sessions  []*store.Session
 	refusals  []scheduling.Refusal
-	unpaid    []ivoa.Message
+	unpaid    []*billing.Shortage
 	forbidden []*booking.Denial
 	denied    *scheduling.Proposal // the best that a rule about times forbids
 }
@@ -243,7 +246,7 @@ func (at search) look(demand scheduling.Demand) (seen found) {
 		s.Plan.Earliest = billing.EarliestAtPrice(svc.Costs(), svc.billing.Work(at.tx, s), s.Plan, now)
 		s.Messages = append(s.Messages, at.remarks(s, e, pool)...)
 		if lacks := at.afford(at.tx, s); lacks != nil {
-			seen.unpaid = append(seen.unpaid, lacks.Message(now, ivoa.LevelError))
+			seen.unpaid = append(seen.unpaid, lacks)
 			continue
 		}
 		seen.sessions = append(seen.sessions, s)

@@ -18,7 +18,6 @@ import (
 	"starling/federation/text"
 	"starling/node/audit"
 	"starling/node/broker/request"
-	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
@@ -61,12 +60,10 @@ func (svc *Service) changeRequest(ctx context.Context, caller identity.Caller, i
 	}
 	did := audit.Event{Caller: caller, Action: toChange.action, Object: audit.Object("session", id), Rule: audit.RuleOwner}
 	caller.Via = nil // what follows are this node's own requests
-	r, err := svc.checkChange(ctx, caller, s, c)
+	a, err := svc.checkChange(caller, s, c)
 	if err == nil {
-		err = svc.dispatch.Withdraw(ctx, s)
-	}
-	if err == nil {
-		s, err = svc.commitChange(ctx, did, s, r)
+		a.did = did
+		s, err = svc.amend(ctx, s, a)
 	}
 	if err == nil && s.Array != nil {
 		err = svc.changeRuns(ctx, caller, s.ID, c)
@@ -75,26 +72,6 @@ func (svc *Service) changeRequest(ctx context.Context, caller identity.Caller, i
 		return nil, svc.withSession(ctx, caller, id, err)
 	}
 	return svc.asDecided(caller, s)
-}
-
-// revision is a change with all that follows from it.
-type revision struct {
-	wire.Change
-	admitted *store.Admission
-	hold     identity.UUID
-	costs    []store.Amount
-	origin   []byte // for the record, if the job becomes free to move
-}
-
-func (r revision) apply(s *store.Session, now scheduling.Instant) {
-	if s.In(store.Waiting) {
-		store.Defer(s, r.admitted, r.hold, now)
-	}
-	store.Revise(s, r.Change, text.Line("it was changed: "+r.String(), maxNews), now)
-	s.Admission, store.DeferredOf(s).For = r.admitted, r.admitted.Subject
-	if s.Costs = r.costs; r.origin != nil {
-		s.Custody.Fixed = ""
-	}
 }
 
 // maxNews bounds the message about a change, in bytes: the record keeps it.
@@ -138,32 +115,17 @@ func admitAgain(caller identity.Caller, s *store.Session) (*store.Admission, err
 	return again, nil
 }
 
-// checkChange asks the sites about a changed copy of the job.
-func (svc *Service) checkChange(ctx context.Context, owner identity.Caller, s *store.Session, c wire.Change) (r revision, err error) {
-	if store.Withdrawable(s) { // as it will be
-		s = new(*s)
-		s.Attempt.Ended, s.Trail = true, slices.Clone(s.Trail)
-		store.Fire(s, store.EventRetry, svc.Now())
+// checkChange returns the amendment for a change that a job's owner asks for.
+func (svc *Service) checkChange(owner identity.Caller, s *store.Session, c wire.Change) (a amendment, err error) {
+	if err := cmp.Or(svc.mayChange(withdrawn(s, svc.Now())), svc.offers.CheckSites(owner, c.Sites)); err != nil {
+		return a, err
 	}
-	if err := cmp.Or(svc.mayChange(s), svc.offers.CheckSites(owner, c.Sites)); err != nil {
-		return r, err
+	a.Amendment = store.Amendment{Change: c, News: text.Line("it was changed: "+c.String(), maxNews)}
+	if a.admitted, err = admitAgain(owner, s); err != nil {
+		return a, err
 	}
-	r = revision{Change: c, hold: svc.Mint.New(svc.Now())}
-	if r.admitted, err = admitAgain(owner, s); err != nil {
-		return r, err
-	}
-	if r.origin, err = svc.originFor(r.admitted.Subject, owner.Subject.Email, s, c.Sites); err != nil {
-		return r, err
-	}
-	changed := *s
-	changed.Trail = slices.Clone(s.Trail)
-	r.apply(&changed, svc.Now())
-	if r.costs, err = svc.Quote(ctx, s, &changed); s.Array != nil {
-		for i := range r.costs {
-			r.costs[i].Value *= float64(s.Array.Total)
-		}
-	}
-	return r, err
+	a.origin, err = svc.originFor(a.admitted.Subject, owner.Subject.Email, s, c.Sites)
+	return a, err
 }
 
 // originFor returns what the record needs to move a job that could so far run only here; nil if it needs nothing. The
@@ -195,29 +157,6 @@ func (svc *Service) originFor(owner store.Subject, email identity.Email, s *stor
 		return nil, problem.New(problem.CodeConflict, "the job can't leave %s: %s; cancel it, and use `starling rerun --site`", svc.Name, fixed)
 	}
 	return origin, nil
-}
-
-// commitChange changes a job unless it has started meanwhile. One that was placed gives up its slot and its holds.
-func (svc *Service) commitChange(ctx context.Context, did audit.Event, checked *store.Session, r revision) (changed *store.Session, err error) {
-	err = svc.decided(ctx, did.Caller, toChange, checked.ID, func(tx *engine.Tx, s *store.Session) error {
-		if err := svc.mayChange(s); err != nil {
-			return err
-		}
-		if s.Terms.Number != checked.Terms.Number || s.Custody != checked.Custody {
-			return errJustChanged()
-		}
-		tx.Record(svc.audit.Allowed(did))
-		changed = tx.Change(s, func(s *store.Session) { r.apply(s, tx.Now()) })
-		if r.origin != nil {
-			svc.Keep(tx, changed, r.origin)
-		}
-		if s.In(store.Waiting) {
-			svc.booking.Release(tx, s)
-			tx.Record(svc.billing.VoidHold(s, tx.Now())...)
-		}
-		return nil
-	})
-	return changed, err
 }
 
 func (svc *Service) changeRuns(ctx context.Context, caller identity.Caller, array identity.UUID, c wire.Change) error {

@@ -3,18 +3,14 @@ package sessions
 import (
 	"context"
 	"slices"
-	"time"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/audit"
 	"starling/node/billing"
 	"starling/node/broker/offers"
 	"starling/node/engine"
-	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
-	"starling/scheduling"
 )
 
 // Place asks this site for a deferred job, and books the best offer under the job's own id. It does nothing if the job
@@ -95,33 +91,4 @@ func (svc *Service) frontDeferred(tx *engine.Tx, s *store.Session, by string) *s
 		s.Front = true
 		store.Tell(s, tx.Now(), ivoa.LevelInfo, "moved to the front of the queue by {user}, if it can run at {node}", "user", by, "node", string(svc.Name))
 	})
-}
-
-// extendDeferred gives a job more time if some site would take it with that time today.
-func (svc *Service) extendDeferred(ctx context.Context, did audit.Event, s *store.Session, admitted *store.Admission, length scheduling.Span) (extended *store.Session, err error) {
-	longer := *s
-	longer.Admission = admitted
-	store.Amend(&longer, store.Extension(length))
-	costs, err := svc.Quote(ctx, s, &longer)
-	if err != nil {
-		return nil, err
-	}
-	err = svc.Engine.Do(ctx, func(tx *engine.Tx) error {
-		now := ownLive(tx, s.ID)
-		if !now.In(store.StageDeferred) || now.Plan.Duration != s.Plan.Duration {
-			return errJustChanged()
-		}
-		tx.Record(svc.audit.Allowed(did))
-		extended = tx.Change(now, func(s *store.Session) {
-			store.Amend(s, store.Extension(length))
-			s.Costs, s.Admission = costs, admitted
-			tellExtended(s, tx.Now(), length)
-		})
-		return nil
-	})
-	return extended, err
-}
-
-func errJustChanged() error {
-	return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: "the job has just been placed or changed; try again"}
 }

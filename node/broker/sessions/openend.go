@@ -122,7 +122,8 @@ func (svc *Service) addPart(ctx context.Context, id identity.UUID, part time.Dur
 					length = min(length, most)
 				}
 			}
-			_, err := lengthen(tx, svc, did, find(tx), store.AdmissionOf(s), length, f)
+			a := amendment{Amendment: store.Extension(scheduling.SpanOf(length)), did: did, admitted: store.AdmissionOf(s)}
+			_, err := svc.commitInPlace(tx, find(tx), a, f)
 			_, askedBatchSystem = errors.AsType[needsConsent](err)
 			return err
 		})
