@@ -119,7 +119,7 @@ func TestARequeueCountsThePriceOfItsOwnTime(t *testing.T) {
 		series := w.submittedWith(alice, asked, offers.Asking{Options: submit.Options{Requeue: true}})
 		w.execute(despatch.Completed)
 		w.requeueAfter(10 * time.Second)
-		assert.Contains(t, w.allMessages(series), "could cost 7, but its maximum is 6.5")
+		assert.Contains(t, w.allMessages(series), "could cost 9, but its maximum is 6.5", "3 for the 30 s that are charged, and 6")
 	})
 }
 
@@ -166,7 +166,7 @@ func TestAJobThatIsDelayedIntoDearHoursKeepsItsCostLimit(t *testing.T) {
 	})
 }
 
-func TestAJobThatWasExtendedBeyondItsCostLimitStartsInDearHoursToo(t *testing.T) {
+func TestAJobThatWasExtendedBeyondItsCostLimitWaitsForThePriceOfItsExtension(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t, func(o *site.Options) { o.Costs = dearMornings(t) })
 		asked := request(1)
@@ -177,6 +177,12 @@ func TestAJobThatWasExtendedBeyondItsCostLimitStartsInDearHoursToo(t *testing.T)
 		w.changedQueue(alice, job, ivoa.QueueHold)
 		time.Sleep(time.Hour)
 		w.changedQueue(alice, job, ivoa.QueueRelease)
+		d, _, err := w.Dispatch.Despatch(t.Context(), builtIn, w.executor, time.Second)
+		require.NoError(t, err)
+		require.True(t, d == nil, "the job has started")
+		assert.Contains(t, w.lastMessage(job), "would be 18, more than 1.8")
+
+		time.Sleep(3 * time.Hour)
 		assert.Equal(t, job.UUID(), w.takeWork().Session.UUID)
 	})
 }

@@ -39,12 +39,13 @@ type binding struct {
 	quotas, costLimit bool
 }
 
-func (o Occasion) binding(s *store.Session) binding {
+// binding takes byTime from the job's tariff.
+func (o Occasion) binding(s *store.Session, byTime bool) binding {
 	switch o {
 	case Acceptance: // the offer has met the rest
 		return binding{rules: true, only: verdict.Quota, quotas: true}
-	case PromisedStart:
-		return binding{}
+	case PromisedStart: // an expression can make it dearer by the second
+		return binding{costLimit: byTime}
 	case FirstStart:
 		if s.TimeBound {
 			return binding{rules: true, costLimit: true}
@@ -85,7 +86,7 @@ func (b binding) apply(c checks) (v verdict.Verdict, no *Denial) {
 // Judge applies the site's rules and quotas, and the cost limit, to a copy of a job with the plan that it is to have. The
 // denial is nil unless a rule is among what stops it. Judge reads no record, so it leaves the funds to Pay.
 func (svc *Service) Judge(tx *engine.Tx, planned *store.Session, o Occasion) (verdict.Verdict, *Denial) {
-	return o.binding(planned).apply(checks{
+	return o.binding(planned, svc.billing.TariffOf(planned).ByTime()).apply(checks{
 		rules:     func(only verdict.Cause) *Denial { return svc.withinRules(tx, planned, only) },
 		quotas:    func() verdict.Verdict { return svc.withinQuotas(tx, planned) },
 		costLimit: func() verdict.Verdict { return svc.withinLimit(tx, planned) },

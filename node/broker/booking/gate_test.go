@@ -45,7 +45,7 @@ func TestPromise26WhatBindsAtEachOccasion(t *testing.T) {
 			free := func() (v verdict.Verdict) { return v }
 			met := checks{rules: func(verdict.Cause) *Denial { return nil }, quotas: free, costLimit: free}
 			raise(&met)
-			v, no := c.occasion.binding(&c.job).apply(met)
+			v, no := c.occasion.binding(&c.job, false).apply(met)
 			assert.Equal(t, slices.Contains(strings.Fields(c.binds), obstacle), !v.IsPlaced(), "%s, %s", name, obstacle)
 			assert.Equal(t, v.Reason == "rule", no != nil, "%s, %s", name, obstacle)
 		}
@@ -53,7 +53,7 @@ func TestPromise26WhatBindsAtEachOccasion(t *testing.T) {
 }
 
 func TestTheWorstObstacleCounts(t *testing.T) {
-	v, no := FurtherStart.binding(&store.Session{Admission: new(store.Admission)}).apply(checks{
+	v, no := FurtherStart.binding(&store.Session{Admission: new(store.Admission)}, false).apply(checks{
 		rules:     func(verdict.Cause) *Denial { return &Denial{Verdict: verdict.Because(verdict.Hours, "later")} },
 		quotas:    func() verdict.Verdict { return verdict.Because(verdict.Quota, "later") },
 		costLimit: func() verdict.Verdict { return verdict.Because(verdict.Unfit, "never cheap enough") },

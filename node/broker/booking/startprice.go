@@ -64,13 +64,10 @@ func (svc *Service) withinLimit(tx *engine.Tx, planned *store.Session) verdict.V
 	if len(excess) == 0 {
 		return verdict.Verdict{}
 	}
-	name, limit := excess[0].Name, "the limit in its request"
-	if len(planned.Spent.Costs) > 0 {
-		limit = "which its earlier attempts have left of " + limit
-	}
-	room, _ := billing.ValueOf(planned.Terms.Room(planned.Spent), name)
-	reason := fmt.Sprintf("the %s would be %.6g, more than %.6g, %s. ",
-		billing.MeasureName(svc.Costs(), store.CostType(name)), room+excess[0].Value(), room, limit)
+	name := excess[0].Name
+	limit, _ := billing.ValueOf(planned.Terms.Room(store.Spent{}), name)
+	reason := fmt.Sprintf("the %s would be %.6g, more than %.6g, the limit in its request. ",
+		billing.MeasureName(svc.Costs(), store.CostType(name)), limit+excess[0].Value(), limit)
 	isAffordable := func(later *store.Session) bool { return len(excessOf(later)) == 0 }
 	if store.Repeats(planned) || svc.anyLaterStart(tx, planned, svc.billing.TariffOf(planned).ByTime(), isAffordable) {
 		return verdict.Because(verdict.Funds, reason+"Wait for a lower price, or submit the job again with a higher limit")
