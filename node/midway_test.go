@@ -54,7 +54,7 @@ func TestPromise7ARunThatMovesToItsCancelledArrayEnds(t *testing.T) {
 		w.takeWork() // the array stays until this run has stopped
 		_, err := w.update(alice, s, ivoa.SessionCancelled)
 		require.NoError(t, err)
-		run := &store.Session{ID: store.NewMint("other", 0).New(w.site.Now()), Part: store.Part{Of: id(t, s), Name: "2"}}
+		run := &store.Session{ID: store.NewMint("other", 0).New(w.site.Now()), Carried: store.Carried{Part: store.Part{Of: id(t, s), Name: "2"}}}
 		arrival := sessions.Arrival{Described: run, Affordable: func([]store.Amount) bool { return true }}
 		require.NoError(t, w.Sessions.Adopt(t.Context(), alice, request(2), offers.Asking{}, arrival))
 		run, err = w.site.SessionOf(run.ID)

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"runtime/debug"
@@ -43,8 +44,17 @@ func (e *Engine) violated(count prometheus.Counter, err error) {
 // checkTransition reports a change that the life cycle doesn't allow. The change is still committed: its transaction
 // has already freed slots or voided holds for it, so leaving it out would strand the job.
 func (e *Engine) checkTransition(was, is *store.Session) {
-	if err := store.CheckTransition(was, is); err != nil {
+	if err := errors.Join(store.CheckTransition(was, is), store.CheckGrowth(was, is)); err != nil {
 		e.violated(e.violations.transitions, fmt.Errorf("job %s: %w", is.ID, err))
+	}
+}
+
+// checkSessions reports the sessions that a transaction leaves with fields that contradict each other.
+func (e *Engine) checkSessions(tx *Tx) {
+	for _, s := range tx.sessions {
+		if err := s.Check(); err != nil {
+			e.violated(e.violations.transitions, fmt.Errorf("job %s: %w", s.ID, err))
+		}
 	}
 }
 

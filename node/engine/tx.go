@@ -176,6 +176,7 @@ func (tx *Tx) hasWrites() bool {
 
 // submit queues what a transaction has changed as one write; nil: nothing has.
 func (e *Engine) submit(tx *Tx) *store.Ticket {
+	e.checkSessions(tx)
 	e.dropInvalid(tx)
 	if !tx.hasWrites() {
 		return nil

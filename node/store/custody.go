@@ -1,6 +1,7 @@
 package store
 
 import (
+	"reflect"
 	"slices"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -68,14 +69,10 @@ func (f SiteFailures) Any() bool { return f.AtSite > 0 }
 // Portable returns the part of a session that other nodes get to know. It holds no secret, and nothing that changes often.
 func Portable(s *Session) *Session {
 	p := &Session{
-		ID: s.ID, Name: s.Name, Kind: s.Kind, Summary: s.Summary, Labels: s.Labels, Part: s.Part, AcceptKey: s.AcceptKey,
-		Asked: s.Asked, Accepted: s.Accepted, Created: s.Created, Options: s.Options, Held: s.Held, HeldByOperator: s.HeldByOperator,
-		Checkpoint: s.Checkpoint, Costs: s.Costs, Custody: s.Custody,
+		ID: s.ID, Carried: s.Carried, Name: s.Name, Kind: s.Kind, Summary: s.Summary, Labels: s.Labels, Costs: s.Costs,
 		Plan: Plan{Resources: s.Plan.Resources, Machines: s.Plan.Machines, Duration: s.Plan.Duration, Simulated: s.Plan.Simulated, Unreserved: true},
 	}
 	p.Notify = WithoutAddresses(s.Notify)
-	p.RerunOf, p.Failures = s.RerunOf, s.Failures
-	p.Terms, p.Spent = s.Terms, s.Spent
 	for _, staging := range s.Staging {
 		if _, sent, _ := ivoa.ParseSent(staging.Location); sent {
 			p.Staging = append(p.Staging, Staging{Location: staging.Location})
@@ -83,7 +80,7 @@ func Portable(s *Session) *Session {
 	}
 	p.Reads, p.Places = ReadsOf(s), s.Places
 	p.Reads = p.Reads[:min(len(p.Reads), maxPortableReads)]
-	if p.Predecessors = s.Predecessors; s.Deferred != nil {
+	if s.Deferred != nil {
 		p.Deferred = new(*s.Deferred)
 	}
 	if s.Array != nil {
@@ -96,9 +93,8 @@ func Portable(s *Session) *Session {
 
 // PortableChanged reports whether other nodes need to hear of a change.
 func PortableChanged(was, is *Session) bool {
-	return HoldsDiffer(was, is) || was.Checkpoint != is.Checkpoint || was.Plan.Duration != is.Plan.Duration || was.Times.Hold != is.Times.Hold ||
-		was.Shared != is.Shared || !was.Spent.Equal(is.Spent) || was.Terms.Number != is.Terms.Number || was.Failures != is.Failures ||
-		!was.Needs.Equal(is.Needs) ||
+	return !reflect.DeepEqual(&was.Carried, &is.Carried) || HoldsDiffer(was, is) ||
+		was.Plan.Duration != is.Plan.Duration || was.Times.Hold != is.Times.Hold || !was.Needs.Equal(is.Needs) ||
 		(was.Deferred == nil) != (is.Deferred == nil) || DeferredOf(is) != nil && len(DeferredOf(was).After) != len(DeferredOf(is).After)
 }
 

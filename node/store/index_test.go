@@ -15,7 +15,7 @@ import (
 
 func TestTheIndexTellsWhatASessionIs(t *testing.T) {
 	code := 3
-	s := &Session{ID: identity.UUID{1}, Phase: ivoa.SessionFailed, Part: Part{Of: identity.UUID{2}}, Kind: "task", Name: "a\x00b", ExitCode: &code, Labels: map[string]string{"run": "7", "user": ""}}
+	s := &Session{ID: identity.UUID{1}, Phase: ivoa.SessionFailed, Carried: Carried{Part: Part{Of: identity.UUID{2}}}, Kind: "task", Name: "a\x00b", ExitCode: &code, Labels: map[string]string{"run": "7", "user": ""}}
 	l := List(s)
 	assert.Equal(t, ivoa.SessionFailed, l.Phase)
 	assert.True(t, l.Part && l.Told)

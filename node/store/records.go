@@ -6,7 +6,6 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/node/verdict"
 	"starling/scheduling"
@@ -80,15 +79,16 @@ type OfferNotice struct {
 
 // Session is one execution: an offer, and what became of it.
 type Session struct {
-	ID       identity.UUID     `json:"id"`
-	OfferSet identity.UUID     `json:"offerSet"`
-	Owners   accounting.Owners `json:"owners"`
-	Name     string            `json:"name,omitzero"`
-	Kind     string            `json:"kind"`              // of the executable
-	Summary  string            `json:"summary,omitzero"`  // the beginning of what that runs, for lists
-	Labels   map[string]string `json:"labels,omitempty"`  // the user's own
-	Data     []string          `json:"data,omitempty"`    // kinds of data to be staged
-	Schemes  []string          `json:"schemes,omitempty"` // URL schemes to stage them from
+	ID       identity.UUID `json:"id"`
+	OfferSet identity.UUID `json:"offerSet"`
+	Carried
+	Owners  accounting.Owners `json:"owners"`
+	Name    string            `json:"name,omitzero"`
+	Kind    string            `json:"kind"`              // of the executable
+	Summary string            `json:"summary,omitzero"`  // the beginning of what that runs, for lists
+	Labels  map[string]string `json:"labels,omitempty"`  // the user's own
+	Data    []string          `json:"data,omitempty"`    // kinds of data to be staged
+	Schemes []string          `json:"schemes,omitempty"` // URL schemes to stage them from
 	// Admission is nil in the jobs of earlier releases: see AdmissionOf.
 	Admission *Admission `json:"admission,omitempty"`
 	// Obstacle is why an accepted job, or the next run of an array, can't be placed at present.
@@ -101,42 +101,28 @@ type Session struct {
 	Queue despatch.Queue `json:"queue,omitzero"`
 	// Phase is what the IVOA's API shows of its Stage. Only an Event changes it.
 	Phase ivoa.SessionPhase `json:"phase"`
-	// Asked and Accepted are the traces of the requests that made the session, and
-	// that accepted it; Span is the part of the latter that this node has recorded.
-	Asked    identity.Trace     `json:"asked,omitzero"`
-	Accepted identity.Trace     `json:"accepted,omitzero"`
+	// Span is the part of the trace Accepted that this node has recorded.
 	Span     identity.Span      `json:"span,omitzero"`
-	Created  scheduling.Instant `json:"created"`
 	Modified scheduling.Instant `json:"modified"`
 	Expires  scheduling.Instant `json:"expires,omitzero"` // of the offer
 	// Arrived is when the job was first placed at this site; 0 means Created. It does not move with the job.
 	Arrived scheduling.Instant `json:"arrived,omitzero"`
 
-	// Part says that this is part of another session; Array, that others are parts of it.
-	Part Part `json:"part,omitzero"`
 	// For is on whose behalf the engine of a workflow asks.
-	For   *Subject `json:"for,omitempty"`
-	Array *Array   `json:"array,omitempty"`
+	For *Subject `json:"for,omitempty"`
+	// Array says that other sessions are parts of this one.
+	Array *Array `json:"array,omitempty"`
 	// Deferred is set until a job with Predecessors, or one that was changed, is placed. An array has its own.
-	Deferred     *Deferred     `json:"deferred,omitempty"`
-	Predecessors []Predecessor `json:"predecessors,omitempty"`
-	// RerunOf is that of its request, which the record doesn't keep.
-	RerunOf string `json:"rerunOf,omitzero"`
+	Deferred *Deferred `json:"deferred,omitempty"`
 	// Remote says that a broker of another make runs it.
 	Remote *Remote `json:"remote,omitempty"`
-
-	submit.Options
 
 	Interactive bool `json:"interactive,omitzero"` // a user connects to it
 	// Wanted is the range of sizes that its request allows, for the site's rules; nil: only that of its plan.
 	Wanted *SizeRange `json:"wanted,omitzero"`
 
 	TimeBound bool `json:"timeBound,omitzero"` // the site's rules allow it at certain times only, so its start is reserved if it can be
-	Held      bool `json:"held,omitzero"`      // it doesn't start until it is released
-	// HeldByOperator says that only an operator can release it.
-	HeldByOperator bool    `json:"heldByOperator,omitzero"`
-	Front          bool    `json:"front,omitzero"` // an operator has moved it to the front of the queue
-	Custody        Custody `json:"custody,omitzero"`
+	Front     bool `json:"front,omitzero"`     // an operator has moved it to the front of the queue
 	// Notify is where its user is notified of its start and end.
 	Notify []NotifyTarget `json:"notify,omitempty"`
 	// Absent is set in a session that was read from the record.
@@ -172,13 +158,6 @@ type Session struct {
 	Metrics     []Amount        `json:"metrics,omitempty"`
 	Components  []identity.UUID `json:"components"` // in the order of package node's walk
 
-	// Checkpoint is the location of the last saved checkpoint, as ivoa.ParseSent reads it: an
-	// archive that the node named there keeps as an upload of the session's user.
-	Checkpoint string `json:"checkpoint,omitzero"`
-
-	Terms Terms `json:"terms"`
-	Spent Spent `json:"spent,omitzero"`
-
 	// Period is the one that an accepted session is charged in.
 	Period accounting.Period `json:"period,omitzero"`
 	// Billing is how its price counts against its payer's limits.
@@ -198,10 +177,9 @@ type Session struct {
 	// RetryFor is on whose behalf it is tried again with more, if its options ask for that.
 	RetryFor *Subject `json:"retryFor,omitempty"`
 
-	AcceptKey string         `json:"acceptKey,omitzero"` // the Idempotency-Key it was accepted with
-	Messages  []ivoa.Message `json:"messages,omitempty"`
-	Trail     []Step         `json:"trail,omitempty"`
-	Waited    []Wait         `json:"waited,omitempty"` // why it began no earlier; see Waits
+	Messages []ivoa.Message `json:"messages,omitempty"`
+	Trail    []Step         `json:"trail,omitempty"`
+	Waited   []Wait         `json:"waited,omitempty"` // why it began no earlier; see Waits
 
 	Attempt   Attempt            `json:"attempt,omitzero"`
 	Fence     uint64             `json:"fence,omitzero"`     // of the newest attempt; never falls
@@ -210,8 +188,6 @@ type Session struct {
 	NotBefore scheduling.Instant `json:"notBefore,omitzero"` // a veto: no despatch before it
 	// Avoid is the executor at which the last attempt failed.
 	Avoid identity.UUID `json:"avoid,omitzero"`
-	// Failures go along when it moves.
-	Failures SiteFailures `json:"failures,omitzero"`
 	// OtherPools are the pools of its machines but the first, while it is booked with several executors.
 	OtherPools []identity.UUID `json:"otherPools,omitempty"`
 	// Rates is the pool by whose name its offer was priced, where it has moved since.

@@ -32,7 +32,7 @@ func TestPromise13OptionsAreReadAndWrittenWhereFormat3HasThem(t *testing.T) {
 func TestAnOriginRestoresOptionsButNeverSharesAgain(t *testing.T) {
 	var origin Origin
 	require.NoError(t, json.Unmarshal([]byte(`{"placement": "cheapest", "shared": true}`), &origin))
-	s := &Session{Options: submit.Options{NoRestart: true}}
+	s := &Session{Carried: Carried{Options: submit.Options{NoRestart: true}}}
 	origin.RestoreOptions(s)
 	assert.Equal(t, submit.Options{Placement: "cheapest", NoRestart: true}, s.Options)
 }

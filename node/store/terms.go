@@ -46,11 +46,6 @@ type Spent struct {
 	Enlarged int `json:"enlarged,omitzero"`
 }
 
-// Equal reports whether two sums are the same.
-func (s Spent) Equal(other Spent) bool {
-	return s.Requeues == other.Requeues && s.Enlarged == other.Enlarged && slices.Equal(s.Costs, other.Costs)
-}
-
 // Room returns what is left of each cost limit.
 func (t Terms) Room(spent Spent) (room []accounting.Quantity) {
 	for _, q := range t.MaxCost {

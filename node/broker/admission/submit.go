@@ -295,8 +295,11 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 	now, timing := svc.Now(), Wanted(request)
 	a := &store.Array{Deferred: store.Deferred{For: store.SubjectOf(caller), ByOperator: caller.Has(identity.RoleOperator)}, Total: 1}
 	d.session = &store.Session{
-		ID: svc.Mint.New(now), Created: now, Asked: caller.Trace, Accepted: caller.Trace, Span: caller.Span, Array: a,
-		Options: how.Options, RerunOf: request.RerunOf, Part: store.Part{Of: caller.Run.Session, During: caller.Run.Attempt},
+		ID: svc.Mint.New(now), Span: caller.Span, Array: a,
+		Carried: store.Carried{
+			Created: now, Asked: caller.Trace, Accepted: caller.Trace, Options: how.Options, RerunOf: request.RerunOf,
+			Part: store.Part{Of: caller.Run.Session, During: caller.Run.Attempt},
+		},
 	}
 	if a.MaxFailures = int(timing.MaxFailures); a.MaxFailures < 0 {
 		return d, wrong("maxFailures", errors.New("it must be a number of runs, or 0 for no limit"))

@@ -21,9 +21,9 @@ func TestWhichJobsAreAcceptedAlthoughNoSiteWouldStartThemNow(t *testing.T) {
 		"an array":            {draft{session: &store.Session{Array: &store.Array{}}}, func(verdict.Cause) bool { return false }},
 		"a job after another": {draft{session: &store.Session{Array: &store.Array{}}, unfinished: []identity.JobID{{Session: other}}}, onlyQuota},
 		"runs after others":   {draft{session: &store.Session{Array: &store.Array{AfterEach: []identity.UUID{other}}}}, onlyQuota},
-		"a held job":          {draft{session: &store.Session{Array: &store.Array{}, Held: true}}, onlyQuota},
+		"a held job":          {draft{session: &store.Session{Array: &store.Array{}, Carried: store.Carried{Held: true}}}, onlyQuota},
 		"a step": {
-			draft{session: &store.Session{Array: &store.Array{}, Part: store.Part{During: other}}},
+			draft{session: &store.Session{Array: &store.Array{}, Carried: store.Carried{Part: store.Part{During: other}}}},
 			func(cause verdict.Cause) bool { return cause != verdict.Unfit && cause != verdict.Invalid },
 		},
 	} {
@@ -52,6 +52,6 @@ func TestAJobIsDeferredOnlyIfItCanGetToASiteThatWouldRunIt(t *testing.T) {
 		"a peer's obstacle, but it is fixed": {fixed, nil, &store.OfferSet{}, verdict.Unfit, false},
 	} {
 		q := &offers.Inquiry{Here: verdict.Because(c.here, "")}
-		assert.Equal(t, c.want, canReach(&store.Session{Custody: c.custody}, q, c.own, c.tried), name)
+		assert.Equal(t, c.want, canReach(&store.Session{Carried: store.Carried{Custody: c.custody}}, q, c.own, c.tried), name)
 	}
 }

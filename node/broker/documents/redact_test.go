@@ -26,7 +26,7 @@ func TestPromise8AColleagueSeesNoSecretOfAnyKindOfJob(t *testing.T) {
 		&ivoa.Workflow{URL: signed, Parameters: ivoa.Raw(`{"key":"SECRET"}`), ParametersText: "key: SECRET", EngineParameters: env()},
 	} {
 		s := &store.Session{
-			Owners: accounting.Owners{User: accounting.Party{ID: "ada"}, Proposal: accounting.Party{ID: "P-7"}}, Options: submit.Options{Shared: true}, Phase: ivoa.SessionRunning,
+			Owners: accounting.Owners{User: accounting.Party{ID: "ada"}, Proposal: accounting.Party{ID: "P-7"}}, Carried: store.Carried{Options: submit.Options{Shared: true}}, Phase: ivoa.SessionRunning,
 			Summary: signed, Messages: []ivoa.Message{{Text: "can't fetch " + signed, Values: map[string]string{"url": signed}}},
 			Attempt: store.Attempt{Ref: identity.UUID{1}}, Connectors: []store.Connector{{}},
 		}

@@ -69,7 +69,7 @@ func TestAStoppedArrayIsAdvisedOnce(t *testing.T) {
 
 func TestAFailedStepLeadsToItsWorkflow(t *testing.T) {
 	workflow := store.FirstID(1000)
-	step := &store.Session{Phase: ivoa.SessionFailed, Part: store.Part{Of: workflow, During: workflow}}
+	step := &store.Session{Phase: ivoa.SessionFailed, Carried: store.Carried{Part: store.Part{Of: workflow, During: workflow}}}
 	answer := Tell(Material{Session: step, Attempts: []accounting.HistoryEntry{{Failure: &accounting.Failure{Code: 3, Message: "boom"}}}}).Answer
 	assert.Contains(t, answer, "`starling explain "+workflow.String())
 	assert.NotContains(t, answer, "rerun")

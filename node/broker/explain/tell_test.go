@@ -22,7 +22,7 @@ func at(seconds scheduling.Span) scheduling.Instant { return noon.Add(1000 * sec
 
 // session went through phases at times, in seconds.
 func session(steps ...any) *store.Session {
-	s := &store.Session{ID: identity.UUID{1}, Created: noon, Owners: accounting.Owners{User: accounting.Party{ID: "alice"}}}
+	s := &store.Session{ID: identity.UUID{1}, Carried: store.Carried{Created: noon}, Owners: accounting.Owners{User: accounting.Party{ID: "alice"}}}
 	for i := 0; i < len(steps); i += 2 {
 		step := store.Step{Seq: uint64(i + 1), At: at(scheduling.Span(steps[i].(int)))}
 		switch what := steps[i+1].(type) {

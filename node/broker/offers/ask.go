@@ -157,9 +157,9 @@ func (svc *Service) taken(tx *engine.Tx, q *Inquiry) bool {
 // offer makes a session of a proposal.
 func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Session {
 	s := &store.Session{
-		ID: q.svc.Mint.New(set.Created), OfferSet: set.ID, Owners: q.Owners, Name: q.Name, Part: q.Part,
+		ID: q.svc.Mint.New(set.Created), OfferSet: set.ID, Owners: q.Owners, Name: q.Name,
 		Kind: q.Kind, Schemes: q.Schemes, Stages: q.LastStaged(), Staging: q.Staging, Actions: request.OwnActions(q.Request.Executable), Steps: request.Steps(q.Request.Executable),
-		Groups: q.Groups, Asked: q.asker.Trace, Created: set.Created, Modified: set.Created, Expires: set.Expires,
+		Groups: q.Groups, Modified: set.Created, Expires: set.Expires,
 		Costs: q.svc.amounts(p.Quote.Costs), Metrics: q.svc.amounts(p.Quote.Metrics), Tariff: q.svc.Costs().Hash(),
 		Plan: store.Plan{
 			Resources: p.Resources,
@@ -171,7 +171,10 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 			Bytes: q.Bytes, Label: string(p.Label),
 			Unreserved: p.Commitment != scheduling.Reservation, Queued: p.Commitment == scheduling.QueuePlace,
 		},
-		Options: q.Options, Interactive: q.interactive(), RerunOf: q.Request.RerunOf, Terms: store.Terms{MaxCost: q.MaxCost},
+		Interactive: q.interactive(),
+		Carried: store.Carried{
+			Created: set.Created, Asked: q.asker.Trace, Part: q.Part, RerunOf: q.Request.RerunOf, Options: q.Options, Terms: store.Terms{MaxCost: q.MaxCost},
+		},
 	}
 	s.Summary = store.Summary(q.Request.Executable)
 	s.Labels = request.Labels(q.Request.Executable)

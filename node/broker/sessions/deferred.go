@@ -59,12 +59,7 @@ func (svc *Service) Place(ctx context.Context, owner identity.Caller, s *store.S
 func (svc *Service) placed(offer, was *store.Session) *store.Session {
 	was = new(*was)
 	store.ClearObstacle(was)
-	s := underIdentityOf(offer, was)
-	store.Resume(s, was)
-	s.OfferSet, s.Span, s.Times.Hold = was.OfferSet, was.Span, was.Times.Hold
-	s.Attempt, s.Fence, s.Tries, s.Grants, s.Ran = was.Attempt, was.Fence, was.Tries, was.Grants, was.Ran
-	s.Waited, s.Notify, s.TokensOf, s.Front = was.Waited, was.Notify, was.TokensOf, was.Front
-	s.RenewTokensBy = was.RenewTokensBy
+	s := store.PlacedAt(offer, was)
 	news := slices.DeleteFunc(slices.Clone(offer.Messages), func(m ivoa.Message) bool {
 		return (m.Kind == store.MessageToken || m.Kind == ivoa.MessageDuplicateResource) &&
 			slices.ContainsFunc(was.Messages, func(old ivoa.Message) bool { return old.Text == m.Text })

@@ -82,15 +82,14 @@ func (svc *Service) adopt(tx *engine.Tx, caller identity.Caller, offer *store.Se
 	if err != nil {
 		return err
 	}
-	was := in.Described
-	s := underIdentityOf(offer, was)
+	s := store.MovedTo(offer, in.Described)
 	s.Times.Hold = svc.Mint.New(now) // its first hold was voided
 	s.Attempt.Number, s.Fence = in.Attempts, uint64(in.Attempts)
 	takePlan(s, paid.plan, caller, now)
 	paid.Apply(s, now)
 	Arrive(s, in.News, tx)
 	takeUnits(s, rates, now)
-	if s.Held, s.HeldByOperator = was.Held, was.HeldByOperator; s.Held {
+	if s.Held {
 		s.Plan.Queued, s.Plan.Unreserved = true, true
 	}
 	if s.Failures.Resume > now && booking.MayQueue(s) {
@@ -146,17 +145,6 @@ func (svc *Service) takeOffer(tx *engine.Tx, offer *store.Session, f billing.Fun
 	}
 	svc.booking.CloseOffers(tx, set, identity.UUID{}, store.EventReject)
 	return takenOffer{paid, plan, shared}, nil
-}
-
-// underIdentityOf returns a copy of an offer that continues an existing session.
-func underIdentityOf(offer, was *store.Session) *store.Session {
-	s := new(*offer)
-	s.ID, s.Created, s.Part, s.AcceptKey, s.Asked, s.Accepted = was.ID, was.Created, was.Part, was.AcceptKey, was.Asked, was.Accepted
-	s.Options, s.Checkpoint, s.Custody, s.Predecessors = was.Options, was.Checkpoint, was.Custody, was.Predecessors
-	s.Terms, s.Spent = was.Terms, was.Spent
-	s.Arrived = cmp.Or(was.Arrived, offer.Created)
-	s.Failures, s.Tries = was.Failures, was.Failures.Tries
-	return s
 }
 
 // bookTaken places the hold of a session that has taken an offer, and books it.

@@ -127,10 +127,13 @@ func (svc *Service) cancelPending(tx *engine.Tx, did audit.Event, array *store.S
 func (svc *Service) unplacedRun(tx *engine.Tx, array *store.Session, request *ivoa.ExecutionRequest) *store.Session {
 	now := tx.Now()
 	run := &store.Session{
-		ID: svc.Mint.New(now), OfferSet: svc.Mint.New(now), Part: store.Part{Of: array.ID, Name: request.Part}, Created: now, Modified: now,
-		Owners: array.Owners, Groups: array.Groups, Kind: array.Kind, Asked: array.Asked, Accepted: array.Accepted, Plan: array.Plan.StartingAt(now),
-		Options: array.Options, Terms: array.Terms, Deferred: &store.Deferred{For: array.Array.For},
-		Custody: store.Custody{Kept: array.Custody.Kept, Fixed: "it was cancelled before its turn"},
+		ID: svc.Mint.New(now), OfferSet: svc.Mint.New(now), Modified: now,
+		Owners: array.Owners, Groups: array.Groups, Kind: array.Kind, Plan: array.Plan.StartingAt(now),
+		Deferred: &store.Deferred{For: array.Array.For},
+		Carried: store.Carried{
+			Created: now, Asked: array.Asked, Accepted: array.Accepted, Part: store.Part{Of: array.ID, Name: request.Part},
+			Options: array.Options, Terms: array.Terms, Custody: store.Custody{Kept: array.Custody.Kept, Fixed: "it was cancelled before its turn"},
+		},
 	}
 	if request.Executable != nil {
 		run.Name, run.Summary = request.Executable.Base().Name(), store.Summary(request.Executable)
