@@ -285,6 +285,7 @@ func TestADrainOfOneExecutorStopsItsSessionsOnly(t *testing.T) {
 		assert.Nil(t, report(goesOn))
 		_, err = w.Dispatch.Complete(t.Context(), robot, ref(t, stopped), completion(stopped, despatch.Abandoned))
 		require.NoError(t, err)
+		synctest.Wait() // until its funds are read
 		again, _ := w.poll(other)
 		require.NotNil(t, again)
 		assert.Equal(t, s.UUID(), again.Session.UUID)
@@ -305,7 +306,7 @@ func TestADelayOfADrainThatMakesNoSenseIsRefused(t *testing.T) {
 	})
 }
 
-func TestAStoppedSessionWhoseLatestStartHasPassedFails(t *testing.T) {
+func TestAStoppedSessionRunsAgainAfterItsLatestStart(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		s := w.submit(alice, scheduling.Normal, request(8, anHour, between(time.Now(), time.Now().Add(time.Second))))
@@ -315,10 +316,11 @@ func TestAStoppedSessionWhoseLatestStartHasPassedFails(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		w.abandon(d, "")
 		w.keepAlive(5 * time.Minute)
-		assert.Equal(t, ivoa.SessionFailed, w.session(s).Phase, w.messages(s))
-		_, charged, held := w.ledger(s)
+		assert.Equal(t, ivoa.SessionWaiting, w.session(s).Phase, w.messages(s))
+		_, charged, _ := w.ledger(s)
 		assert.Zero(t, charged)
-		assert.Empty(t, held)
+		require.NoError(t, w.Maintenance().Resume(t.Context(), operator, ""))
+		assert.Equal(t, s.UUID(), w.takeWork().Session.UUID)
 	})
 }
 

@@ -180,7 +180,7 @@ func TestAJobThatWasExtendedBeyondItsCostLimitWaitsForThePriceOfItsExtension(t *
 		d, _, err := w.Dispatch.Despatch(t.Context(), builtIn, w.executor, time.Second)
 		require.NoError(t, err)
 		require.True(t, d == nil, "the job has started")
-		assert.Contains(t, w.lastMessage(job), "would be 18, more than 1.8")
+		assert.Contains(t, w.lastMessage(job), "would be 12, more than 1.2")
 
 		time.Sleep(3 * time.Hour)
 		assert.Equal(t, job.UUID(), w.takeWork().Session.UUID)
@@ -262,7 +262,7 @@ func TestARequeueInCheapHoursDoesNotReturnToThePriceOfItsOffer(t *testing.T) {
 		d, _, err := w.Dispatch.Despatch(t.Context(), builtIn, w.executor, time.Second)
 		require.NoError(t, err)
 		require.True(t, d == nil, "the job has started")
-		assert.Contains(t, w.lastMessage(job), "would be 11, more than 7")
+		assert.Contains(t, w.lastMessage(job), "would be 9, more than 7", "3 for the 30 s that are charged, and 6")
 
 		time.Sleep(time.Hour + time.Minute)
 		w.execute(despatch.Completed)

@@ -49,7 +49,7 @@ func MovedTo(offer, job *Session) *Session {
 // PlacedAt returns a deferred job of this site, with the placement and the messages of an offer.
 func PlacedAt(offer, job *Session) *Session {
 	s := MovedTo(offer, job)
-	s.Phase, s.Trail, s.Expires = job.Phase, job.Trail, 0
+	resume(s, job)
 	s.OfferSet, s.Span, s.Times.Hold = job.OfferSet, job.Span, job.Times.Hold
 	s.Attempt, s.Fence, s.Tries, s.Grants, s.Ran = job.Attempt, job.Fence, job.Tries, job.Grants, job.Ran
 	s.Waited, s.Notify, s.Front = job.Waited, job.Notify, job.Front

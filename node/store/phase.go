@@ -29,6 +29,9 @@ func MayRequest(from, to ivoa.SessionPhase) bool {
 // ShowAs sets the phase of a copy that is only shown. It is no event, so the engine reports an attempt to store the copy.
 func ShowAs(s *Session, phase ivoa.SessionPhase) { s.Phase = phase }
 
+// resume makes the copy of an offer continue the phase and the trail of the session that takes the offer.
+func resume(offer, s *Session) { offer.Phase, offer.Trail, offer.Expires = s.Phase, s.Trail, 0 }
+
 // walk enters each active phase up to one, since clients expect to see them all.
 func walk(s *Session, to ivoa.SessionPhase, at scheduling.Instant) {
 	for phases := ActivePhases(); Precedes(s.Phase, to); {

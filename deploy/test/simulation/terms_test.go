@@ -1,12 +1,10 @@
 package simulation
 
 import (
-	"encoding/json"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
 )
@@ -31,24 +29,16 @@ func TestAJobWithAStartTimeWaitsForTheResultsThatItReads(t *testing.T) {
 func TestTheSizeOfAChosenOfferIsKeptInAMove(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		f.only(f.a)
-		var set struct {
-			Offers []struct {
-				Meta    struct{ UUID string }
-				Compute struct{ Cores struct{ Min int } }
-			}
-		}
-		require.NoError(t, json.Unmarshal([]byte(f.a.do(alice, "offers -o json --cores 1:2 --site a,b --start now+2m/PT1H -- sim fit 1s")), &set))
-		var id string
-		for _, offer := range set.Offers {
-			if offer.Compute.Cores.Min == 2 {
-				id = offer.Meta.UUID
-			}
-		}
-		f.a.do(alice, "accept %s", id)
-		f.only(f.b)
+		id := f.a.submit(alice, "--pick 1 --cores 1:2 -- sim fit 30s")
+		f.awaitStart("fit")
+		f.b.withOneCore()
+		f.b.do(operator, "resume")
+		f.a.do(operator, "drain --stop")
+		assert.False(t, within(5*time.Minute, func() bool { return len(f.bookings("fit")) > 1 }), "it runs on one core")
+		f.c.do(operator, "resume")
 		f.a.await(alice, id, "COMPLETED")
-		assert.Regexp(t, `^\[b 2/`, f.bookings("fit"))
-	})
+		assert.Equal(t, []string{"a 2/1/1", "c 2/1/1"}, f.bookings("fit"))
+	}, func(c *config.Config) { c.Offers.Max = 3 })
 }
 
 func TestAJobThatStartedOnTimeRunsAgainAfterADrainWithoutACheckpoint(t *testing.T) {

@@ -52,7 +52,7 @@ func (a amendment) length() scheduling.Span {
 // mayStay reports whether a change leaves nothing for offers to choose or to check, beside what amendInPlace does.
 func (svc *Service) mayStay(s *store.Session, c wire.Change) bool {
 	isExact := func(r *ivoa.Range) bool {
-		return r == nil || r.Min != nil && r.Max != nil && *r.Min == *r.Max && *r.Min >= 1 && *r.Min <= request.MaxAmount
+		return r == nil || r.Min != nil && *cmp.Or(r.Max, r.Min) == *r.Min && *r.Min >= 1 && *r.Min <= request.MaxAmount
 	}
 	isResizedGang := (c.Cores != nil || c.Memory != nil) && (s.Plan.Machines > 1 || slices.ContainsFunc(s.Data, request.IsGangKind))
 	if !s.In(store.Waiting) || c.Storage != nil || len(c.Sites) > 0 || !isExact(c.Cores) || !isExact(c.Memory) || isResizedGang {
