@@ -59,7 +59,27 @@ func (s *Site) addBooked(j *Job) {
 	s.jobs[j.ID], booked.Members[j.ID] = m, m
 }
 
+// reclassify moves a booked job to the class of its new version, where it has the same turn.
+func (s *Site) reclassify(m *Member, j *Job) *Member {
+	was := *m
+	s.removeBooked(m)
+	s.addBooked(j)
+	m = s.jobs[j.ID]
+	if !was.Due() {
+		return m
+	}
+	s.MarkDue(j.ID, was.dueSince)
+	m.turn = was.turn
+	for before := m.due.Prev(); before != nil && before.Value.(*Member).turn > m.turn; before = m.due.Prev() {
+		m.Class.due.MoveBefore(m.due, before)
+	}
+	return m
+}
+
 func (s *Site) replaceBooked(m *Member, j *Job, now Instant) {
+	if m.Job.Class != j.Class {
+		m = s.reclassify(m, j)
+	}
 	m.Job = j
 	if m.Due() && (j.Unpaid || s.Pool(j.Pool).DueAt(j) > now) {
 		s.postpone(m)

@@ -24,10 +24,10 @@ func (s *Site) WithoutSlot(yield func(*Job) bool) {
 	}
 }
 
-// Put adds a job or replaces it. A booked job keeps its turn if it stays in its pool and class, and is still due. A job
-// that leaves the stage Running is charged for its run. Put books nothing.
+// Put adds a job or replaces it. A booked job keeps its turn if it stays in its pool and is still due. A job that
+// leaves the stage Running is charged for its run. Put books nothing.
 func (s *Site) Put(j *Job, now Instant) {
-	if m := s.jobs[j.ID]; m != nil && j.Stage == Booked && m.Job.Pool == j.Pool && m.Job.Class == j.Class {
+	if m := s.jobs[j.ID]; m != nil && j.Stage == Booked && m.Job.Pool == j.Pool {
 		s.claim(j, +1, now)
 		s.claim(m.Job, -1, now)
 		s.replaceBooked(m, j, now)

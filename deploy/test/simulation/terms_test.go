@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"starling/api/despatch"
+	"starling/node/config"
 )
 
 func TestARerunSaysThatItLacksAnExtension(t *testing.T) {
@@ -29,7 +30,7 @@ func TestAJobWithAStartTimeWaitsForTheResultsThatItReads(t *testing.T) {
 func TestTheSizeOfAChosenOfferIsKeptInAMove(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		f.only(f.a)
-		id := f.a.submit(alice, "--pick 1 --cores 1:2 -- sim fit 30s")
+		id := f.a.submit(alice, "--pick 2 --cores 1:2 -- sim fit 30s")
 		f.awaitStart("fit")
 		f.b.withOneCore()
 		f.b.do(operator, "resume")
@@ -38,7 +39,7 @@ func TestTheSizeOfAChosenOfferIsKeptInAMove(t *testing.T) {
 		f.c.do(operator, "resume")
 		f.a.await(alice, id, "COMPLETED")
 		assert.Equal(t, []string{"a 2/1/1", "c 2/1/1"}, f.bookings("fit"))
-	}, func(c *config.Config) { c.Offers.Max = 3 })
+	}, func(c *config.Config) { c.Capacity.Cores = 16 })
 }
 
 func TestAJobThatStartedOnTimeRunsAgainAfterADrainWithoutACheckpoint(t *testing.T) {
