@@ -2898,7 +2898,7 @@ components:
         held: {type: string, description: "Those of them that were held one by one."}
         active: {type: string, description: "The indices of the runs that `running` counts. Only in the answer to GET /sessions/{uuid}."}
         givenUp: {type: string, description: "The indices of the runs that failed without being submitted; at most 500 ranges."}
-        replaced: {type: array, items: {type: string}, description: "ARRAY@SITE: the runs of an earlier array that don't count, since their site was lost and they were run again."}
+        replaced: {type: array, items: {type: string}, description: "ARRAY@SITE or ARRAY_INDICES: the runs of an earlier array that don't count, since their results were gone and they were run again."}
     QueueList:
       type: object
       required: [sites]

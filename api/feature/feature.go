@@ -52,5 +52,10 @@ const (
 	Basis Feature = 8 // the record says when each attempt began, and how large it was
 )
 
+// Version 9.
+const (
+	SingleRunsRepeated Feature = 9 // rerun --failed repeats a run whose results are gone without the others of its site
+)
+
 // In reports whether a log of a version has the feature.
 func (f Feature) In(version int) bool { return version >= int(f) }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -81,12 +82,34 @@ type Array struct {
 	Unlisted bool `json:"unlisted,omitzero"`
 	// Earlier are the arrays whose completed runs count as this one's, since it repeats only those that failed.
 	Earlier []string `json:"earlier,omitempty"`
-	// Replaced are the runs of earlier arrays that don't count, since their site was lost and they were run again: see RunsAt.
+	// Replaced are the runs of earlier arrays that don't count, since they were run again: see RunsAt and RunsOf.
 	Replaced []string `json:"replaced,omitempty"`
 }
 
 // RunsAt names the runs of an array at one site.
 func RunsAt(array, site string) string { return array + "@" + site }
+
+// RunsOf names the runs of an array that have some indices.
+func RunsOf(array string, indices Indices) string {
+	indices.AtOnce = 0
+	return array + "_" + indices.String()
+}
+
+// AmongRuns returns a function that reports whether a run of an array is among those that RunsAt and RunsOf have named.
+func AmongRuns(names []string, array string) func(site, index string) bool {
+	var sets []Indices
+	for _, name := range names {
+		text, isOfArray := strings.CutPrefix(name, array+"_")
+		if indices, err := ParseOwnIndices(text); isOfArray && err == nil {
+			sets = append(sets, indices)
+		}
+	}
+	return func(site, index string) bool {
+		number, err := strconv.Atoi(index)
+		hasIndex := func(set Indices) bool { return err == nil && set.Position(number) >= 0 }
+		return slices.Contains(names, RunsAt(array, site)) || slices.ContainsFunc(sets, hasIndex)
+	}
+}
 
 // Bounds of an array.
 const (

@@ -45,6 +45,8 @@ const (
 	MessageNotExtended = "urn:starling:message:not-extended"
 	// MessageResultsDeleted says that its files were deleted. Its output stays.
 	MessageResultsDeleted = "urn:starling:message:results-deleted"
+	// MessageResultsExpired says that its files have outlived their site's retention, and its output with them.
+	MessageResultsExpired = "urn:starling:message:results-expired"
 	// MessageOpenOffer says until when an offer holds its slot. As a warning, it is about another user's offer.
 	MessageOpenOffer = "urn:starling:message:open-offer"
 	// MessageRoom warns that a site is short of room for the results of an offer.
@@ -103,8 +105,13 @@ func (s *Session) Unreachable() string {
 // ResultsLost returns the text of the session's MessageResultsLost, or "".
 func (s *Session) ResultsLost() string { return s.textOf(MessageResultsLost) }
 
-// ResultsGone is ResultsLost, and also says that the results were deleted.
+// ResultsGone is ResultsLost, and also says that the results were deleted or have expired.
 func (s *Session) ResultsGone() string {
+	return cmp.Or(s.ResultsRemoved(), s.textOf(MessageResultsExpired))
+}
+
+// ResultsRemoved is ResultsGone without the expiry.
+func (s *Session) ResultsRemoved() string {
 	return cmp.Or(s.ResultsLost(), s.textOf(MessageResultsDeleted))
 }
 

@@ -32,27 +32,32 @@ func (svc *Service) KeepTariff(tx *engine.Tx) {
 
 // TariffOf returns the tariff under which a job was offered, or else the present one.
 func (svc *Service) TariffOf(s *store.Session) accounting.CostModel {
+	return svc.StoredTariff(s.Tariff)
+}
+
+// StoredTariff returns one that this site has had, or for "" the present one.
+func (svc *Service) StoredTariff(hash accounting.TariffHash) accounting.CostModel {
 	present := svc.Costs()
-	if s.Tariff == "" || s.Tariff == present.Hash() {
+	if hash == "" || hash == present.Hash() {
 		return present
 	}
-	cached, found := svc.tariffs.Load(s.Tariff)
+	cached, found := svc.tariffs.Load(hash)
 	if found {
 		return cached.(accounting.CostModel)
 	}
 	var models *costs.Models
 	err := svc.Store.View(func(disk *store.Tx) error {
-		source, err := disk.Tariff(s.Tariff)
+		source, err := disk.Tariff(hash)
 		if err == nil {
 			models, err = costs.Parse(source)
 		}
 		return err
 	})
 	if err != nil {
-		svc.Log.Error("a job's tariff can't be read, so the present tariff applies", "session", s.ID.String(), "error", err)
+		svc.Log.Error("a job's tariff can't be read, so the present tariff applies", "tariff", string(hash), "error", err)
 		return present
 	}
-	svc.tariffs.Store(s.Tariff, models)
+	svc.tariffs.Store(hash, models)
 	return models
 }
 

@@ -158,7 +158,7 @@ func listRun(l *listing, results Results, run run, part string, sources map[stri
 // workLink is the link to where a run started, if all its results have one.
 func workLink(results Results, run run, start string) (link tree.Entry, is bool) {
 	link = tree.Entry{Path: tree.Join(run.Index, ivoa.WorkLink), Kind: tree.Link, Mode: 0o777, Target: cmp.Or(start, "."), Modified: time.UnixMilli(run.ID.Milliseconds())}
-	return link, (start == "" || has(results, start)) && !has(results, ivoa.WorkLink)
+	return link, (start == "" || has(results, start)) && !has(results, ivoa.WorkLink) && !results.OfArray()
 }
 
 // truePath returns where a part of the results lies, whether its user has written work/ before it or not.

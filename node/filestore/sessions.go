@@ -21,6 +21,8 @@ type Results interface {
 	Open(tree.Entry) (io.ReadSeekCloser, error)
 	// StartDir is the directory of the tree in which the program started; "" is the top.
 	StartDir() (string, error)
+	// OfArray reports whether the job is an array, which has no results but those of its runs.
+	OfArray() bool
 	// Changes opens the list of what the program has changed there.
 	Changes() (Changes, error)
 	// SharedPath returns where an entry lies in the site's shared directory, if it does.

@@ -46,6 +46,8 @@ func TestAPathOfResultsLeadsThroughLinksToDirectories(t *testing.T) {
 
 func (listedResults) StartDir() (string, error) { return "", nil }
 
+func (listedResults) OfArray() bool { return false }
+
 func TestAJobThatNamesALinkAmongResultsGetsItsDirectory(t *testing.T) {
 	results := listedResults{entries: []tree.Entry{
 		{Path: "latest", Kind: tree.Link, Target: "v1"},

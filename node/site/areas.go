@@ -163,6 +163,13 @@ func AttemptDir(session identity.UUID, location string) string {
 	return filepath.Dir(u.Path)
 }
 
+// ListsAttempt reports whether AttemptDirs would list the directory that AttemptDir finds.
+func (n *Node) ListsAttempt(session identity.UUID, location string) bool {
+	dir := AttemptDir(session, location)
+	_, isShared := n.SharedPath(location)
+	return dir != "" && (isShared || slices.Contains(n.Areas, filepath.Dir(dir)))
+}
+
 // AreaAttempt is the directory of an attempt in an area.
 type AreaAttempt struct {
 	Session identity.UUID

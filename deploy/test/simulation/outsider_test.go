@@ -25,6 +25,7 @@ type outsider struct {
 	clockLag time.Duration
 	tick     time.Duration // its times are multiples of that
 	saving   time.Duration // between the program's end and the completion
+	exitCode *int          // nil: it reports none
 	// What has really happened.
 	submitted, began, ended time.Time
 }
@@ -85,7 +86,7 @@ func (o *outsider) workAndReport(d time.Duration) {
 }
 
 func (o *outsider) complete(used ...despatch.Resource) {
-	done := despatch.Completion{Fence: o.attempt.Fence, Key: "end", Time: o.clock(o.ended.Add(o.saving)), Outcome: despatch.Completed, Resources: used}
+	done := despatch.Completion{Fence: o.attempt.Fence, Key: "end", Time: o.clock(o.ended.Add(o.saving)), Outcome: despatch.Completed, Resources: used, ExitCode: o.exitCode}
 	require.NoError(o.site.f.t, o.client.Complete(o.site.f.t.Context(), o.attempt.HistoryRef, done))
 }
 

@@ -33,6 +33,10 @@ func canReach(s *store.Session, q *offers.Inquiry, own []*store.Session, tried *
 
 // deferJob turns the draft of a single job into a deferred one.
 func (svc *Service) deferJob(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tried *store.OfferSet, costs []store.Amount) {
+	prices := " at today's prices"
+	if s.Held && isAlone(s) { // it keeps its price here, as a job that is held later does
+		s.Tariff, prices = svc.Costs().Hash(), ""
+	}
 	s.Deferred, s.Array = &s.Array.Deferred, nil
 	for _, id := range s.Deferred.After {
 		s.Predecessors = append(s.Predecessors, store.Predecessor{ID: id})
@@ -50,7 +54,7 @@ func (svc *Service) deferJob(tx *engine.Tx, s *store.Session, q *offers.Inquiry,
 		template, pairs = template+", probably at {site}", []string{"site", string(best)}
 	}
 	if price := store.Price(s.Costs); price.Type != "" {
-		template, pairs = template+": about {price} {unit} at today's prices", append(pairs, "price", roughly(price.Value), "unit", price.Unit)
+		template, pairs = template+": about {price} {unit}"+prices, append(pairs, "price", roughly(price.Value), "unit", price.Unit)
 	}
 	s.Messages = slices.Insert(s.Messages, 0, ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessageDeferred, template, pairs...))
 }
@@ -69,7 +73,7 @@ func (svc *Service) Runnable(ctx context.Context, owner identity.Caller, s *stor
 		}
 	}
 	request.Schedule.Timing, request.Membership = nil, ivoa.Membership{}
-	return svc.Resolve(ctx, owner, request, judged...)
+	return svc.resolveFor(ctx, owner, s.ID, request, judged)
 }
 
 // Quote returns what a job, or one run of an array, would cost today after a change. The job's own booking and holds don't

@@ -7,18 +7,30 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	asked "starling/node/broker/request"
 	"starling/node/broker/sessions"
 	"starling/node/problem"
 )
 
-// hasLostResults reports whether a job that has completed, or one of its runs, has its results at a lost site, or deleted.
-func (svc *Service) hasLostResults(ctx context.Context, caller identity.Caller, id identity.UUID) bool {
+// whyRepeated returns what says why `rerun --failed` repeats a job of a request that has completed.
+func whyRepeated(request *ivoa.ExecutionRequest) func(*ivoa.Session) string {
+	if live, _ := asked.Live(request); len(live) > 0 { // its changes there outlast its results, and mustn't be made twice
+		return (*ivoa.Session).ResultsLost
+	}
+	if len(asked.Sendings(request)) > 0 { // they were sent to a place where they last
+		return (*ivoa.Session).ResultsRemoved
+	}
+	return (*ivoa.Session).ResultsGone
+}
+
+// lacksResults reports whether the results of a job that has completed, or those of one of its runs, are gone.
+func (svc *Service) lacksResults(ctx context.Context, caller identity.Caller, id identity.UUID, gone func(*ivoa.Session) string) bool {
 	s, err := svc.sessions.Anywhere(ctx, caller, id)
 	if err != nil || s.Array == nil {
 		return err == nil && s.ResultsGone() != ""
 	}
 	runs, err := svc.runsOf(ctx, caller, s, ivoa.SessionCompleted)
-	return err != nil || slices.ContainsFunc(runs, func(run *ivoa.Session) bool { return run.ResultsGone() != "" }) // keepCompleted reports the error
+	return err != nil || slices.ContainsFunc(runs, func(run *ivoa.Session) bool { return gone(run) != "" }) // keepCompleted reports the error
 }
 
 // errResultsLost refuses results as an input. A job that waits for them goes on waiting if their site may return.

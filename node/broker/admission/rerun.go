@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/api/wire"
 	"starling/federation/identity"
@@ -44,7 +46,7 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	switch {
 	case !store.Terminal(sub.Phase):
 		return nil, problem.New(problem.CodeConflict, "job %s is %s: wait until it has ended, or cancel it", id, sub.Phase)
-	case again.Failed && sub.Phase == ivoa.SessionCompleted && !svc.hasLostResults(ctx, caller, id):
+	case again.Failed && sub.Phase == ivoa.SessionCompleted && !svc.lacksResults(ctx, caller, id, whyRepeated(request)):
 		return nil, problem.New(problem.CodeConflict, "job %s has completed, so nothing of it has failed; leave out --failed to rerun the whole job", id)
 	case isWorkflow:
 		return nil, problem.New(problem.CodeConflict, "job %s is a workflow: `starling run --resume %[1]s` continues it", id)
@@ -54,6 +56,7 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 			return svc.sessions.Once(ctx, caller, key, func() (*ivoa.Session, error) { return nil, refusal })
 		}
 	}
+	svc.awaitArraysPredecessors(ctx, caller, request)
 	request.Membership, request.RerunOf = ivoa.Membership{}, cmp.Or(request.RerunOf, id.String())
 	asked.Apply(request, store.Terms{Change: again.Change}, store.Spent{}, svc.Now().Time())
 	if timing := Wanted(request); timing != nil {
@@ -89,6 +92,36 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	return s, err
 }
 
+// awaitArraysPredecessors has the rerun of a run wait for those of its array's predecessors that haven't completed.
+func (svc *Service) awaitArraysPredecessors(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest) {
+	id, err := identity.ParseUUID(request.PartOf)
+	if err != nil || Wanted(request) != nil {
+		return
+	}
+	array, err := svc.sessions.Anywhere(ctx, caller, id)
+	if err != nil || array.Array == nil {
+		return
+	}
+	timing, is := array.Array.Timing.(*ivoa.ArrayTiming)
+	if !is {
+		return
+	}
+	unmet := func(jobs []string, suffix string) (left []string) {
+		for _, text := range jobs {
+			job, _ := identity.ParseJobID(text + suffix) // no session has the zero UUID
+			if s, err := svc.sessions.Job(ctx, caller, job); err == nil && s.Phase != ivoa.SessionCompleted {
+				left = append(left, text+suffix)
+			}
+		}
+		return left
+	}
+	after, afterAny := slices.Concat(unmet(timing.After, ""), unmet(timing.AfterEach, "_"+request.Part)), unmet(timing.AfterAny, "")
+	if len(after)+len(afterAny) > 0 {
+		markDeferred(request)
+		Wanted(request).After, Wanted(request).AfterAny = after, afterAny
+	}
+}
+
 // followReruns has a request wait for the newest rerun of a predecessor that has failed, and read that
 // one's results: the job after a failed one fails too, and both are run again.
 func (svc *Service) followReruns(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest) {
@@ -122,7 +155,7 @@ func (svc *Service) successorOf(ctx context.Context, caller identity.Caller, tex
 		return text
 	}
 	id, err := identity.ParseUUID(s.UUID()) // a run without a session has no rerun
-	if err == nil && store.Terminal(s.Phase) && (s.Phase != ivoa.SessionCompleted || svc.hasLostResults(ctx, caller, id)) {
+	if err == nil && store.Terminal(s.Phase) && (s.Phase != ivoa.SessionCompleted || svc.lacksResults(ctx, caller, id, (*ivoa.Session).ResultsGone)) {
 		if reruns := svc.rerunsOf(ctx, caller, id, s); len(reruns) > 0 {
 			return reruns[0].String()
 		}
@@ -196,7 +229,7 @@ func replace(request *ivoa.ExecutionRequest, r wire.Replacement) error {
 	return nil
 }
 
-// keepCompleted leaves out the runs that have completed in the array that a timing retries, unless their results are lost.
+// keepCompleted leaves out the runs that have completed in the array that a timing retries, unless their results are gone.
 func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, indices ivoa.Indices, a *store.Array) error {
 	timing := Wanted(request)
 	id, err := identity.ParseUUID(timing.Retries)
@@ -217,19 +250,26 @@ func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, r
 	if err != nil {
 		return err
 	}
-	completed := map[string]bool{}
-	a.Replaced = earlier.Array.Replaced
-	gone := (*ivoa.Session).ResultsGone
-	if live, _ := asked.Live(request); len(live) > 0 { // a run's changes there outlast its results, and mustn't be made twice
-		gone = (*ivoa.Session).ResultsLost
-	}
+	completed, repeated := map[string]bool{}, map[string]map[string]bool{} // by index; by array and index
+	a.Replaced = slices.Clone(earlier.Array.Replaced)
+	mustRepeat := whyRepeated(request)
 	for _, run := range runs {
-		if at := ivoa.RunsAt(run.PartOf, run.Row().Site); gone(run) != "" && !slices.Contains(a.Replaced, at) {
+		at := ivoa.RunsAt(run.PartOf, run.Row().Site)
+		switch {
+		case mustRepeat(run) == "", slices.Contains(a.Replaced, at):
+		case run.ResultsLost() != "" || !svc.Enabled(feature.SingleRunsRepeated): // a site that returns has all its runs again
 			a.Replaced = append(a.Replaced, at)
+		case repeated[run.PartOf] == nil:
+			repeated[run.PartOf] = map[string]bool{run.Part: true}
+		default:
+			repeated[run.PartOf][run.Part] = true
 		}
 	}
+	for _, array := range slices.Sorted(maps.Keys(repeated)) {
+		a.Replaced = append(a.Replaced, ivoa.RunsOf(array, indices.Without(func(index int) bool { return !repeated[array][strconv.Itoa(index)] })))
+	}
 	for _, run := range runs {
-		if slices.Contains(a.Replaced, ivoa.RunsAt(run.PartOf, run.Row().Site)) {
+		if repeated[run.PartOf][run.Part] || slices.Contains(a.Replaced, ivoa.RunsAt(run.PartOf, run.Row().Site)) {
 			continue
 		}
 		completed[run.Part] = true

@@ -13,6 +13,7 @@ import (
 	"starling/federation/identity"
 	asked "starling/node/broker/request"
 	"starling/node/broker/sessions"
+	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
 )
@@ -72,6 +73,11 @@ func (ref reference) pointAt(id identity.JobID) {
 // Resolve replaces the results that a request names by their places. All of their sessions must have completed, or
 // have ended if they are among anyhow.
 func (svc *Service) Resolve(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, anyhow ...identity.JobID) error {
+	return svc.resolveFor(ctx, caller, identity.UUID{}, request, anyhow)
+}
+
+// resolveFor also warns an accepted job or array of inputs that are empty.
+func (svc *Service) resolveFor(ctx context.Context, caller identity.Caller, job identity.UUID, request *ivoa.ExecutionRequest, anyhow []identity.JobID) error {
 	refs, err := referencesIn(request)
 	if err != nil {
 		return err
@@ -95,7 +101,12 @@ func (svc *Service) Resolve(ctx context.Context, caller identity.Caller, request
 		case s.Stopping:
 			return problem.New(problem.CodeUnavailable, "%s is still saving its files", called(s))
 		}
-		places, err := svc.placesOf(ctx, caller, s, ref)
+		var places []ivoa.Stored
+		if isArray(s) && s.Array.Completed == 0 && !namesRun(ref) {
+			places, err = svc.placeOfNothing(ctx, job, s)
+		} else {
+			places, err = svc.placesOf(ctx, caller, s, ref)
+		}
 		if err != nil {
 			return err
 		}
@@ -173,6 +184,23 @@ func (svc *Service) placesOf(ctx context.Context, caller identity.Caller, s *ivo
 		places = append(places, ivoa.Selection{Session: g.array, Runs: counts[g], Path: rest}.At(g.node))
 	}
 	return places, nil
+}
+
+// placeOfNothing returns an empty directory for an array of which no run has completed, and warns the job that reads it.
+func (svc *Service) placeOfNothing(ctx context.Context, job identity.UUID, array *ivoa.Session) ([]ivoa.Stored, error) {
+	warning := ivoa.NewMessage(svc.Now().Time(), ivoa.LevelWarn, store.MessageAttempt,
+		"the directory with the results of {array} is empty: none of its runs has completed", "array", called(array))
+	err := svc.Engine.Do(ctx, func(tx *engine.Tx) error {
+		s := tx.Session(job)
+		if s != nil && !slices.ContainsFunc(s.Messages, func(m ivoa.Message) bool { return m.Text == warning.Text }) {
+			tx.Change(s, func(s *store.Session) { s.Messages = store.AppendMessage(s.Messages, warning) })
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return svc.placeOf(ctx, array, ivoa.Selection{})
 }
 
 // hasRun reports whether an array has a run of an index.

@@ -29,7 +29,7 @@ func (svc *Service) PrepareRun(ctx context.Context, array *store.Session, reques
 	if err := RunOf(request, array.ID, index); err != nil {
 		return caller, err
 	}
-	return caller, problem.OfInputs(svc.Resolve(ctx, caller, request, array.Array.AfterAny...))
+	return caller, problem.OfInputs(svc.resolveFor(ctx, caller, array.ID, request, array.Array.AfterAny))
 }
 
 // RunOf turns the request for an array into that for one of its runs.

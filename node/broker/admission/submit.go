@@ -57,7 +57,7 @@ func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request 
 		}
 	}
 	if Wanted(request) != nil {
-		return svc.sessions.Once(ctx, caller, key, func() (*ivoa.Session, error) { return svc.accepted(ctx, caller, request, notices, key, how) })
+		return svc.sessions.Once(ctx, caller, key, func() (*ivoa.Session, error) { return svc.acceptArray(ctx, caller, request, notices, key, how) })
 	}
 	if err := svc.Resolve(ctx, caller, request); err != nil {
 		return nil, err
@@ -76,14 +76,37 @@ func markDeferred(request *ivoa.ExecutionRequest) {
 	request.Schedule.Timing = &ivoa.ArrayTiming{TimingKind: ivoa.TimingKind{Kind: ivoa.KindRunsTiming}}
 }
 
+// acceptArray is accepted, but doesn't let the first run of a rerun stand for all. That run has failed before, perhaps for
+// want of its own input.
+func (svc *Service) acceptArray(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
+	if Wanted(request).Retries == "" {
+		return svc.accepted(ctx, caller, request, notices, key, how, "")
+	}
+	s, refusal := svc.accepted(ctx, caller, ivoa.Clone(request), notices, key, how, "")
+	v := problem.VerdictOf(problem.OfInputs(refusal))
+	if v.Outcome != verdict.Never {
+		return s, refusal
+	}
+	if s, err := svc.accepted(ctx, caller, request, notices, key, how, v.Reason); err == nil {
+		return s, nil
+	}
+	return nil, refusal
+}
+
 // accepted accepts an array if there is an estimate for its first run, which tells what each costs. The runs are asked
-// for one by one, the first at once.
-func (svc *Service) accepted(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
+// for one by one, the first at once. If firstFails says why that run can't start, the estimate is without its own data.
+func (svc *Service) accepted(
+	ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking, firstFails string,
+) (*ivoa.Session, error) {
 	d, err := svc.newArray(ctx, caller, request, how)
 	if err != nil {
 		return nil, err
 	}
 	s := d.session
+	d.firstFails = firstFails
+	if firstFails != "" && s.Array.Total == 1 {
+		return nil, errNoOffer
+	}
 	if err := svc.offers.NotifyOfArray(caller, request, s); err != nil {
 		return nil, err
 	}
@@ -155,8 +178,17 @@ func (svc *Service) trial(ctx context.Context, caller identity.Caller, request *
 	if timing := Wanted(first); a.Unlisted { // any name will do: that file is dropped
 		index, timing.Indices, timing.Each.Items = "1", "1", []string{d.session.ID.String()}
 	}
+	common := commonData(first)
 	if err := RunOf(first, d.session.ID, index); err != nil {
 		return nil, err
+	}
+	if d.firstFails != "" {
+		store.Tell(d.session, svc.Now(), ivoa.LevelWarn, "run {index} will fail again: {reason}", "index", index, "reason", d.firstFails)
+		for _, data := range slices.Clone(first.Data) {
+			if !slices.Contains(common, data) {
+				asked.DropData(first, data)
+			}
+		}
 	}
 	if a.Unlisted {
 		if own, err := dataOf(first, Wanted(request).Each); err == nil {
@@ -168,6 +200,15 @@ func (svc *Service) trial(ctx context.Context, caller identity.Caller, request *
 	}
 	svc.dropUnwritten(ctx, caller, first, d.unfinished)
 	return first, svc.Resolve(ctx, caller, first, a.AfterAny...)
+}
+
+// commonData returns the data that are the same for all runs of an array.
+func commonData(request *ivoa.ExecutionRequest) []ivoa.DataResource {
+	timing := Wanted(request)
+	return slices.DeleteFunc(slices.Clone(request.Data), func(d ivoa.DataResource) bool {
+		isListed := func(in *ivoa.ArrayInput) bool { return in.Data == d.Base().Name() }
+		return varies(d, timing.Each != nil) || slices.ContainsFunc(timing.AllInputs(), isListed)
+	})
 }
 
 // submit makes offers for the first run, and stores the array in the decision that makes them.
@@ -288,6 +329,7 @@ type draft struct {
 	session    *store.Session
 	unfinished []identity.JobID // of the sessions that it waits for
 	datasets   []*ivoa.Found    // over whose files it runs
+	firstFails string           // why its first run can't start; "": it can
 }
 
 // newArray reads what the timing of a request asks for. It writes the files that it finds into the timing.

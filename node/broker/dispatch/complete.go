@@ -197,10 +197,9 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	a.usage = a.finalUsage(s, c)
 	withMembers(s, &c, &command)
 	written := a.Keep(c.Files)
-	if a.overflowed && c.Manifest == nil && achieved(c) {
-		c.Outcome, c.Failure = despatch.Failed, &despatch.Failure{Code: despatch.CodeResults, Message: fmt.Sprintf(
-			"the executor listed more than %d files without sending a manifest, so the remaining files are lost. Put them into an archive, or have the executor upgraded", MaxFiles)}
-		command.Outcome, command.Failure = accounting.Phase(c.Outcome), &accounting.Failure{Code: c.Failure.Code, Message: c.Failure.Message}
+	if f := a.unreportedFailure(c); f != nil {
+		c.Outcome, c.Failure = despatch.Failed, f
+		command.Outcome, command.Failure = accounting.Failed, &accounting.Failure{Code: f.Code, Message: f.Message}
 	}
 	command.Cause = a.statedCause(s, c, command)
 	command.Basis = a.svc.billing.Basis(tx, s, began, until)
@@ -272,6 +271,18 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	tx.Record(charge.Discounts...)
 	a.svc.Counts.Completed(string(c.Outcome), now.Sub(began))
 	return entry
+}
+
+// unreportedFailure returns why an attempt has failed although its executor says that it has completed, or nil.
+func (a *Attempt) unreportedFailure(c despatch.Completion) *despatch.Failure {
+	switch {
+	case a.overflowed && c.Manifest == nil && achieved(c):
+		return &despatch.Failure{Code: despatch.CodeResults, Message: fmt.Sprintf(
+			"the executor listed more than %d files without sending a manifest, so the remaining files are lost. Put them into an archive, or have the executor upgraded", MaxFiles)}
+	case c.Outcome == despatch.Completed && !achieved(c) && a.Stop == nil:
+		return &despatch.Failure{Code: *c.ExitCode, Message: fmt.Sprintf("the program ended with exit status %d", *c.ExitCode)}
+	}
+	return nil
 }
 
 // charge puts an attempt's charges into the command that completes it, unless the attempt is free.

@@ -160,7 +160,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 		ID: q.svc.Mint.New(set.Created), OfferSet: set.ID, Owners: q.Owners, Name: q.Name,
 		Kind: q.Kind, Schemes: q.Schemes, Stages: q.LastStaged(), Staging: q.Staging, Actions: request.OwnActions(q.Request.Executable), Steps: request.Steps(q.Request.Executable),
 		Groups: q.Groups, Modified: set.Created, Expires: set.Expires,
-		Costs: q.svc.amounts(p.Quote.Costs), Metrics: q.svc.amounts(p.Quote.Metrics), Tariff: q.svc.Costs().Hash(),
+		Costs: q.svc.amounts(p.Quote.Costs), Metrics: q.svc.amounts(p.Quote.Metrics), Tariff: q.costs().Hash(),
 		Plan: store.Plan{
 			Resources: p.Resources,
 			Machines:  q.Demand.Machines,

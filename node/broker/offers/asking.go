@@ -39,6 +39,8 @@ type Asking struct {
 	Replaces []identity.UUID
 	// Currency is that of the request's limit on money, if the job has had a site; "": each site takes the limit in its own.
 	Currency accounting.Unit
+	// Tariff is the one of this site's that was agreed for the job; "": the present one applies.
+	Tariff accounting.TariffHash
 	// For is the offer set that another node puts together, and asks for.
 	For identity.UUID
 	// ArrayWorks says that the request is for a run of an array that has others which haven't failed.
@@ -58,7 +60,11 @@ type Asking struct {
 
 // Again returns how to ask for a job that this site has accepted, or for a run of it.
 func Again(s *store.Session, purpose Purpose) Asking {
-	return Asking{Options: s.Options, Purpose: purpose, Admitted: store.AdmissionOf(s), Grants: s.StoreAccess.Grants, Currency: s.Terms.Currency()}
+	how := Asking{Options: s.Options, Purpose: purpose, Admitted: store.AdmissionOf(s), Grants: s.StoreAccess.Grants, Currency: s.Terms.Currency()}
+	if s.Deferred != nil && s.Terms.Number == 0 { // a change takes today's tariff
+		how.Tariff = s.Tariff
+	}
+	return how
 }
 
 // SiteAnswer is what another site says to a question.

@@ -20,9 +20,11 @@ type Terms struct {
 
 type siteMetrics struct{ computePerformance, ioThroughput float64 }
 
+func (q *Inquiry) costs() accounting.CostModel { return q.svc.billing.StoredTariff(q.Tariff) }
+
 func (q *Inquiry) terms() *siteTerms {
 	terms := Terms{
-		Costs: q.svc.Costs(), Bytes: q.Bytes,
+		Costs: q.costs(), Bytes: q.Bytes,
 		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(q.svc.Name), Owners: q.Owners, Priority: string(q.Priority)},
 		site: siteMetrics{q.svc.Site.ComputePerformance, q.svc.Site.IOThroughput},
 	}

@@ -60,7 +60,7 @@ func (q *Inquiry) timeBound(p scheduling.Proposal) bool {
 	if q.decision == nil || !q.svc.Policy().JudgesTimes() {
 		return false
 	}
-	offer := policy.Offer{Size: p.Resources, Price: booking.PricesOf(q.svc.Costs(), p.Quote)}
+	offer := policy.Offer{Size: p.Resources, Price: booking.PricesOf(q.costs(), p.Quote)}
 	for hour := range time.Duration(7 * 24) {
 		offer.Start = p.Start.Earliest.Time().Add(hour * time.Hour)
 		offer.End = offer.Start.Add(p.Available.Length().Duration())

@@ -243,7 +243,7 @@ func (at search) look(demand scheduling.Demand) (seen found) {
 		if svc.Policy().JudgesTimes() && !s.Plan.Queued && !at.mayMoveEarlier(s, p.Quote) {
 			s.Plan.Earliest = max(s.Plan.Earliest, s.Plan.Start)
 		}
-		s.Plan.Earliest = billing.EarliestAtPrice(svc.Costs(), svc.billing.Work(at.tx, s), s.Plan, now)
+		s.Plan.Earliest = billing.EarliestAtPrice(svc.billing.TariffOf(s), svc.billing.Work(at.tx, s), s.Plan, now)
 		s.Messages = append(s.Messages, at.remarks(s, e, pool)...)
 		if lacks := at.afford(at.tx, s); lacks != nil {
 			seen.unpaid = append(seen.unpaid, lacks)

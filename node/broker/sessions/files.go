@@ -42,6 +42,9 @@ func (svc *Service) ListFiles(ctx context.Context, caller identity.Caller, id id
 		return Listing{}, err
 	}
 	defer r.Close()
+	if err := svc.resultsExpired(r.session); err != nil {
+		return Listing{}, err
+	}
 	page := Listing{Attempt: r.ref, Open: !r.ref.IsZero() && !r.ended}
 	for e, err := range r.Entries(after) {
 		if err != nil {

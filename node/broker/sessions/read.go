@@ -32,11 +32,13 @@ func (svc *Service) Session(ctx context.Context, caller identity.Caller, id iden
 	return view, nil
 }
 
-// Current is AsOfNow with today's estimate if the session is queued, and its usage if it runs. It takes the engine's lock.
+// Current is AsOfNow with today's estimate if the session is queued, its usage if it runs, and the expiry of its results.
+// It takes the engine's lock.
 func (svc *Service) Current(s *store.Session) *store.Session {
 	one := []*store.Session{svc.AsOfNow(s)}
 	svc.booking.WithEstimates(one)
 	svc.dispatch.WithUsage(one)
+	svc.noteExpiry(one)
 	return one[0]
 }
 
@@ -229,6 +231,9 @@ func (svc *Service) viewAll(page []*store.Session, requests []*ivoa.ExecutionReq
 	if !filter.Rows || names != nil { // tellPlace needs them
 		svc.booking.WithEstimates(page)
 		svc.dispatch.WithUsage(page)
+	}
+	if !filter.Rows {
+		svc.noteExpiry(page)
 	}
 	var reasons map[identity.UUID]string
 	if names != nil {

@@ -2,6 +2,7 @@ package sessions
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -75,8 +76,8 @@ func (svc *Service) uploadsAt(ctx context.Context, s *store.Session) identity.No
 	return svc.Name
 }
 
-// CompletedRuns returns the runs of an array that have completed at this node, with their indices: the reader's
-// own, or else those that one colleague has shared with her.
+// CompletedRuns returns the runs of an array that have completed at this node and still have their results, with their
+// indices: the reader's own, or else those that one colleague has shared with her.
 func (svc *Service) CompletedRuns(reader identity.Caller, array identity.UUID) (map[identity.UUID]string, error) {
 	runs, owners, oldest := map[identity.UUID]string{}, map[string]bool{}, store.MadeAt(array).Time().Add(-skew)
 	if reader.User == "" { // who stands for everybody
@@ -88,7 +89,7 @@ func (svc *Service) CompletedRuns(reader identity.Caller, array identity.UUID) (
 				return store.MadeAt(l.ID).Time().After(oldest), nil
 			}
 			s, err := tx.Session(l.ID)
-			if s != nil && s.Part.Of == array {
+			if s != nil && s.Part.Of == array && resultsDeleted(s) == nil {
 				runs[s.ID], owners[l.User] = s.Part.Name, true
 			}
 			return store.MadeAt(l.ID).Time().After(oldest), err
@@ -103,6 +104,9 @@ func (svc *Service) CompletedRuns(reader identity.Caller, array identity.UUID) (
 	})
 	if len(owners) > 1 {
 		return nil, problem.New(problem.CodeConflict, "jobs of several users claim to be runs of array %s", array)
+	}
+	for _, id := range svc.expiredAmong(slices.Collect(maps.Keys(runs))) {
+		delete(runs, id)
 	}
 	return runs, err
 }
@@ -137,10 +141,11 @@ func (svc *Service) withEarlierRuns(ctx context.Context, caller identity.Caller,
 			return page, err
 		}
 		var one Stretch
+		isReplaced := ivoa.AmongRuns(replaced, filter.PartOf.String())
 		one.Rest, _ = identity.ParseUUID(page.Cursor) // zero at the end
 		for _, s := range page.Sessions {
 			id, _ := identity.ParseUUID(s.UUID()) // it was listed by that
-			if len(replaced) == 0 || !slices.Contains(replaced, ivoa.RunsAt(filter.PartOf.String(), string(svc.Locate(ctx, id).Node))) {
+			if len(replaced) == 0 || !isReplaced(string(svc.Locate(ctx, id).Node), s.Part) {
 				one.Sessions = append(one.Sessions, listed(id, s))
 			}
 		}

@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,7 +58,7 @@ func (svc *Service) FinalResults(reader identity.Caller, id identity.UUID) (*Res
 	if !store.Terminal(s.Phase) {
 		return nil, problem.New(problem.CodeConflict, "job %s is %s: its results can be read when it has ended", id, s.Phase)
 	}
-	if err := svc.endedElsewhere(s); err != nil {
+	if err := cmp.Or(svc.endedElsewhere(s), svc.resultsExpired(s)); err != nil {
 		return nil, err
 	}
 	if s.In(store.StageAborting) {
@@ -181,6 +182,9 @@ func (r *Results) StartDir() (string, error) {
 	}
 	return strings.Trim(request.Workdir(asked), "/"), nil
 }
+
+// OfArray implements filestore.Results.
+func (r *Results) OfArray() bool { return r.session.Array != nil }
 
 // Totals counts the entries.
 func (r *Results) Totals() (totals tree.Totals, err error) {

@@ -15,6 +15,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // key names an attempt as its disk does: by its ref if it has sent its files, else by its session and number.
@@ -103,6 +104,7 @@ const perTransaction = 1000
 
 // recount brings the counts in line with the disks. It reads the store only for directories that it doesn't know.
 func (svc *Service) recount(ctx context.Context) error {
+	began := svc.Now()
 	svc.Engine.Decide(func(tx *engine.Tx) { svc.state(tx).pass++ })
 	all, unlisted := svc.list()
 	var unread error
@@ -127,6 +129,9 @@ func (svc *Service) recount(ctx context.Context) error {
 	}
 	if unlisted == nil {
 		svc.Engine.Decide(svc.forgetUnseen)
+	}
+	if unlisted == nil && unread == nil {
+		svc.Engine.Decide(func(tx *engine.Tx) { svc.state(tx).listed = began })
 	}
 	return errors.Join(unlisted, unread)
 }
@@ -283,6 +288,24 @@ func (svc *Service) KeptOf(tx *engine.Tx, user string, job identity.UUID) (list 
 		}
 	}
 	return list
+}
+
+// Missing returns those of some jobs that have nothing on the disks. The results of such a job have expired only if it
+// ended before the instant: a later one may not have been counted, or its disk may be missing.
+func (svc *Service) Missing(jobs []identity.UUID) (missing []identity.UUID, endedBefore scheduling.Instant) {
+	if len(jobs) == 0 {
+		return nil, 0
+	}
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		st := svc.state(tx)
+		endedBefore = min(st.listed, tx.Now().Add(-scheduling.SpanOf(svc.shortestRetention())))
+		for _, job := range jobs {
+			if store.MadeAt(job) < endedBefore && !slices.ContainsFunc(st.byJob[job], func(k *Kept) bool { return k.Session == job }) {
+				missing = append(missing, job)
+			}
+		}
+	})
+	return missing, endedBefore
 }
 
 // Remove deletes the results of an attempt, and returns how many bytes that frees. Its logs and its manifest stay.

@@ -19,6 +19,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/worker"
+	"starling/scheduling"
 )
 
 // Service counts.
@@ -49,6 +50,7 @@ type state struct {
 	kept   map[key]*Kept
 	byJob  map[identity.UUID][]*Kept // by session, and by the array or workflow that it is part of
 	pass   int                       // counts the listings of the disks
+	listed scheduling.Instant        // when the last one began that found and read everything
 
 	local references // of the active jobs of this node
 }
