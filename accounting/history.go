@@ -79,6 +79,8 @@ type HistoryEntry struct {
 	Notes   []Note    `json:"notes,omitempty"`
 	// ExitCode is the program's exit status, where it had one and it is known.
 	ExitCode *int `json:"exitCode,omitempty"`
+	// Cause is why the attempt has failed, where its node has stated that. Read it with CauseOf.
+	Cause Cause `json:"cause,omitempty"`
 }
 
 // An Action is one step of the sequence, folded from the reports on it.

@@ -55,10 +55,12 @@ func Causes() []Cause {
 	return []Cause{CauseProgram, CauseMemory, CauseTime, CauseInputs, CauseResults, CauseDisk, CauseExecutor, CauseLost, CauseOther}
 }
 
-// CauseOf classifies an attempt by the failure codes of the despatch protocol. It is "" for one that hasn't failed,
-// as when it was cancelled or preempted.
+// CauseOf returns the cause that was stated for an attempt, or else infers it from what executors of all releases say. It
+// is "" for one that hasn't failed, as when it was cancelled or preempted.
 func CauseOf(h *HistoryEntry) Cause {
 	switch {
+	case h.Cause != "":
+		return h.Cause
 	case h.Superseded, h.Phase == Stalled:
 		return CauseLost
 	case h.Failure == nil && h.Phase == Failed:

@@ -4026,6 +4026,7 @@ components:
             places: {type: array, items: {$ref: "#/components/schemas/File"}}
             unlisted: {type: integer, description: "How many results are not among the completion's files."}
         exitCode: {type: integer}
+        cause: {type: string, description: "Why the program has ended: exit, memory, time or stop. Without it, or with another word, the node infers that."}
         steps: {type: array, description: "The run actions of a task that have ended, in their order.", items: {$ref: "#/components/schemas/ReportedStep"}}
     UsedResource:
       type: object
@@ -4163,6 +4164,7 @@ components:
               unbilled: {$ref: "#/components/schemas/Decimal"}
         failure: {$ref: "#/components/schemas/Failure"}
         exitCode: {$ref: "#/components/schemas/ExitCode"}
+        cause: {type: string, description: "Why it has failed, such as memory or time, where the failure's code doesn't say that."}
         quality: {type: array, items: {$ref: "#/components/schemas/Quality"}}
         notes: {type: array, items: {$ref: "#/components/schemas/Note"}}
     Adjustment:

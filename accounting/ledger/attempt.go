@@ -17,7 +17,6 @@ type attemptHead struct {
 	Epoch    int                `json:"epoch,omitzero"`
 	Eligible accounting.Instant `json:"eligible,omitzero"`
 	Basis    *accounting.Basis  `json:"basis,omitempty"`
-	Cause    accounting.Cause   `json:"cause,omitempty"` // as its node has stated it
 	// Round is that of its period's closings when it ended; see periodRow.
 	Round int `json:"round,omitzero"`
 	// Digest is that of the completion, once there is one.

@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"bytes"
-	"cmp"
 	"maps"
 	"math"
 	"math/bits"
@@ -57,7 +56,7 @@ func (h *attemptHead) service() serviceRow {
 		charges = h.Corrected.Charges
 	}
 	row := serviceRow{Attempts: 1, Energy: amountIn(charges, accounting.Energy, accounting.KilowattHours), Carbon: amountIn(charges, accounting.Carbon, accounting.Kilograms)}
-	if cause := cmp.Or(h.Cause, accounting.CauseOf(&h.HistoryEntry)); cause != "" {
+	if cause := accounting.CauseOf(&h.HistoryEntry); cause != "" {
 		row.Failures = map[accounting.Cause]int64{cause: 1}
 	}
 	if h.Eligible != 0 && h.Phase.Terminal() {

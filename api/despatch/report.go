@@ -190,6 +190,8 @@ type Completion struct {
 	Manifest *Manifest `json:"manifest,omitempty"`
 	// ExitCode is the program's exit status, where it had one.
 	ExitCode *int `json:"exitCode,omitempty"`
+	// Cause is why the program has ended; "": the executor doesn't say.
+	Cause Cause `json:"cause,omitempty"`
 	// Steps are the run actions of a task that have ended, in their order.
 	Steps []Step `json:"steps,omitempty"`
 	// Warnings are for the job's user, who gets the first five if the attempt has completed.
@@ -211,7 +213,7 @@ const CodeKilled = 128 + 9
 // releases say it.
 const OutOfMemory = "GiB of memory; book more"
 
-// IsOutOfMemory reports whether a failure, which may be nil, is one of those.
+// IsOutOfMemory reports whether a failure, which may be nil, is one of those. Completion.Cause doesn't depend on words.
 func (f *Failure) IsOutOfMemory() bool {
 	return f != nil && f.Code == CodeKilled && strings.Contains(f.Message, OutOfMemory)
 }

@@ -126,7 +126,7 @@ func Stopped(cause error) despatch.Completion {
 	}
 	if errors.As(cause, &stop) {
 		done := Failure(CodeCancelled, stop.Error(), false)
-		done.Outcome = despatch.Abandoned
+		done.Outcome, done.Cause = despatch.Abandoned, despatch.CauseStop
 		return done
 	}
 	done := Failure(CodeLost, cause.Error(), true)
@@ -136,8 +136,9 @@ func Stopped(cause error) despatch.Completion {
 
 // Failure is a completion with outcome FAILED.
 func Failure(code int, message string, retry bool) despatch.Completion {
-	return despatch.Completion{
-		Outcome: despatch.Failed,
-		Failure: &despatch.Failure{Code: code, Message: message, Retry: retry},
+	done := despatch.Completion{Outcome: despatch.Failed, Failure: &despatch.Failure{Code: code, Message: message, Retry: retry}}
+	if code == CodeWalltime {
+		done.Cause = despatch.CauseTime
 	}
+	return done
 }

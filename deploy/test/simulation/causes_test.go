@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -55,4 +56,22 @@ func TestPromise5FailuresAreCountedAsBeforeUntilAnUpgradeIsFinalised(t *testing.
 		f.a.despatchToOutsider(alice, outsiderCores, "").giveUp(despatch.Abandoned, 660)
 		assert.Equal(t, map[accounting.Cause]int64{accounting.CauseOther: 1}, f.b.reportedFailures())
 	})
+}
+
+func TestAnExecutorStatesWhyItsProgramHasEnded(t *testing.T) {
+	for cause, flag := range map[despatch.Cause]string{despatch.CauseMemory: "--memory", despatch.CauseTime: "--for"} {
+		t.Run(string(cause), func(t *testing.T) {
+			simulate(t, 1, func(t *testing.T, f *federation) {
+				o := f.a.despatchToOutsider(alice, outsiderCores, "")
+				o.work(time.Second)
+				o.states = func(c *despatch.Completion) {
+					c.Outcome, c.Cause, c.Failure = despatch.Failed, cause, &despatch.Failure{Code: 1, Message: "abgebrochen"}
+				}
+				o.complete()
+				f.settle()
+				assert.Contains(t, oneLine(f.a.do(alice, "explain %s", o.attempt.Session.UUID)), "with a larger "+flag)
+				assert.Contains(t, f.a.do(operator, "history -o json"), fmt.Sprintf(`"cause": %q`, cause))
+			})
+		})
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/config"
 )
@@ -151,7 +152,7 @@ func TestAProgramWithAnExitStatusHasNotCompleted(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		o := f.a.despatchToOutsider(alice, outsiderCores, "")
 		o.work(time.Second)
-		o.exitCode = new(1)
+		o.states = func(c *despatch.Completion) { c.ExitCode = new(1) }
 		o.complete()
 		f.a.refusesWith(alice, "FAILED", "wait %s", o.attempt.Session.UUID)
 		assert.Equal(t, "FAILED", f.a.attempts()[0].Phase)

@@ -23,9 +23,9 @@ type outsider struct {
 	attempt  *despatch.Despatch
 	updates  int
 	clockLag time.Duration
-	tick     time.Duration // its times are multiples of that
-	saving   time.Duration // between the program's end and the completion
-	exitCode *int          // nil: it reports none
+	tick     time.Duration              // its times are multiples of that
+	saving   time.Duration              // between the program's end and the completion
+	states   func(*despatch.Completion) // changes its completion; may be nil
 	// What has really happened.
 	submitted, began, ended time.Time
 }
@@ -86,7 +86,10 @@ func (o *outsider) workAndReport(d time.Duration) {
 }
 
 func (o *outsider) complete(used ...despatch.Resource) {
-	done := despatch.Completion{Fence: o.attempt.Fence, Key: "end", Time: o.clock(o.ended.Add(o.saving)), Outcome: despatch.Completed, Resources: used, ExitCode: o.exitCode}
+	done := despatch.Completion{Fence: o.attempt.Fence, Key: "end", Time: o.clock(o.ended.Add(o.saving)), Outcome: despatch.Completed, Resources: used}
+	if o.states != nil {
+		o.states(&done)
+	}
 	require.NoError(o.site.f.t, o.client.Complete(o.site.f.t.Context(), o.attempt.HistoryRef, done))
 }
 

@@ -201,7 +201,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 		c.Outcome, c.Failure = despatch.Failed, f
 		command.Outcome, command.Failure = accounting.Failed, &accounting.Failure{Code: f.Code, Message: f.Message}
 	}
-	command.Cause = a.statedCause(s, c, command)
+	command.Cause = a.statedCause(s, c)
 	command.Basis = a.svc.billing.Basis(tx, s, began, until)
 	command.Started, command.Time = command.Basis.Start, accounting.Instant(max(began, ended, a.lastReported))
 	if !a.svc.Enabled(feature.Basis) && (a.firstHeard != 0 || len(files) > 0) { // the record has that as the attempt's start
@@ -331,32 +331,6 @@ func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now schedu
 	}
 }
 
-// timedOut reports whether an attempt has failed for its walltime. The node and the executor both
-// watch that, and either may be the first to stop the program.
-func (a *Attempt) timedOut(s *store.Session, c despatch.Completion) bool {
-	return !achieved(c) && (a.stoppedFor(s, c) == despatch.StopWalltime || c.Failure != nil && c.Failure.Code == despatch.CodeWalltime)
-}
-
-// stoppedFor is why the node has stopped an attempt's program; "": it hasn't. A time limit that passes while the results
-// are saved has stopped no program.
-func (a *Attempt) stoppedFor(s *store.Session, c despatch.Completion) string {
-	if a.Stop == nil || a.Stop.Reason == despatch.StopWalltime && (s.Attempt.EndedUnstopped || a.exitedInTime(s, c)) {
-		return ""
-	}
-	return a.Stop.Reason
-}
-
-// exitedInTime reports whether a program had exited by itself before its time was up, though its executor says so only
-// afterwards. The reported start and end are by one clock, which may differ from the node's.
-func (a *Attempt) exitedInTime(s *store.Session, c despatch.Completion) bool {
-	if c.ExitCode == nil || s.Attempt.Running == 0 {
-		return false
-	}
-	const margin = scheduling.Second // the start may be reported a moment late
-	ended, _ := a.endOf(s, c.Time, a.svc.Now())
-	return ended.Add(margin) < min(a.timeUp, s.Attempt.Running.Add(s.Plan.Duration))
-}
-
 // fail ends an execution that has failed, unless its results are sent first.
 func fail(s *store.Session, now scheduling.Instant) {
 	if !store.DeliverFailed(s, now) {
@@ -442,7 +416,7 @@ func (svc *Service) entryOf(tx *engine.Tx, s *store.Session, a *Attempt, c accou
 		Node: accounting.NodeName(svc.Name), Executor: accounting.ExecutorID(a.Executor.String()),
 		Owners: audit.OwnersOf(s), Period: svc.billing.Period(s), Opened: accounting.Instant(s.Attempt.Started), Started: c.Started,
 		Ended: c.Time, Updated: c.Recorded, Resources: c.Resources, Estimate: c.Estimate, Charges: c.Charges,
-		Tariff: c.Tariff, Failure: c.Failure, Quality: c.Quality, ExitCode: c.ExitCode,
+		Tariff: c.Tariff, Failure: c.Failure, Quality: c.Quality, ExitCode: c.ExitCode, Cause: c.Cause,
 	}
 	if e := svc.booking.Executors(tx)[a.Executor]; e != nil {
 		entry.ExecutorName = e.Registration.Name

@@ -314,7 +314,7 @@ func withMembers(s *store.Session, c *despatch.Completion, command *accounting.C
 		}
 	}
 	if m := s.Attempt.FailedMember(); m != nil && !achieved(*c) {
-		c.Outcome, c.Failure, c.ExitCode = despatch.Failed, m.Failure, nil
+		c.Outcome, c.Failure, c.ExitCode, c.Cause = despatch.Failed, m.Failure, nil, m.Cause
 		command.Outcome, command.ExitCode = accounting.Phase(c.Outcome), nil
 		command.Failure = &accounting.Failure{Code: m.Failure.Code, Message: m.Failure.Message}
 	}

@@ -64,7 +64,7 @@ func (a *Attempt) watchStop(tx *engine.Tx, deadline scheduling.Instant) {
 			return
 		}
 		s := tx.Session(a.Session)
-		if a.Stop.Reason == despatch.StopWalltime && (s.Phase == ivoa.SessionReleasing || s.Attempt.EndedUnstopped) {
+		if a.Stop.Reason == despatch.StopWalltime && (s.Phase == ivoa.SessionReleasing || a.endedInTime(s, despatch.Completion{})) {
 			a.lose(tx, "is lost: its program has ended, but its results were not saved in time; a disk may be full")
 			return
 		}

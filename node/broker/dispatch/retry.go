@@ -327,7 +327,7 @@ func (a *Attempt) more(tx *engine.Tx, s *store.Session, c despatch.Completion) (
 		return s, more
 	case a.timedOut(s, c):
 		more.Duration = store.Duration(2 * s.Plan.Duration)
-	case c.Failure.IsOutOfMemory():
+	case a.ranOutOfMemory(s, c):
 		more.Memory = ivoa.Exactly(2 * max(1, s.Plan.PerMachine().Memory))
 	default:
 		return s, more

@@ -16,7 +16,7 @@ func (a *Attempt) steer(tx *engine.Tx, s *store.Session, c despatch.Completion) 
 	case array == 0 || p == nil || s.Attempt.Stop != "" || a.inputUnreachable:
 	case achieved(c) || keepsRunning(s, now):
 		p.RunWorks(tx, array, s.Attempt.Started)
-	case f != nil && (f.VetoSeconds > 0 || f.Probe == despatch.ProbeFailed || f.IsOutOfMemory() || f.Code == despatch.ExitRequeue):
+	case f != nil && (f.VetoSeconds > 0 || f.Probe == despatch.ProbeFailed || a.ranOutOfMemory(s, c) || f.Code == despatch.ExitRequeue):
 		// These have their own remedies.
 	case p.RunFailed(tx, array, s.Attempt.Started):
 		svc := a.svc

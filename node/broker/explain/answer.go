@@ -76,7 +76,7 @@ func (t *teller) site() string {
 // predecessorAdvice is for a job that didn't run because an earlier job failed or was cancelled.
 func predecessorAdvice(s *store.Session) string {
 	for _, m := range s.Messages {
-		if m.Level == ivoa.LevelError && strings.HasPrefix(m.Template, "not run: ") && m.Values["session"] != "" {
+		if m.Level == ivoa.LevelError && m.Values["session"] != "" && m.Values["phase"] != "" {
 			return "`starling explain " + m.Values["session"] + "` says why. Rerun that job first, and then this job."
 		}
 	}
@@ -101,11 +101,18 @@ func cancellation(s *store.Session) string {
 	return "cancelled"
 }
 
-func lastFailure(attempts []accounting.HistoryEntry) *accounting.Failure {
-	if len(attempts) == 0 {
+// A Failure is why an attempt has failed.
+type Failure struct {
+	accounting.Failure
+	Cause accounting.Cause
+}
+
+func lastFailure(attempts []accounting.HistoryEntry) *Failure {
+	if len(attempts) == 0 || attempts[len(attempts)-1].Failure == nil {
 		return nil
 	}
-	return attempts[len(attempts)-1].Failure
+	last := &attempts[len(attempts)-1]
+	return &Failure{*last.Failure, accounting.CauseOf(last)}
 }
 
 func lastText(s *store.Session, level ivoa.Level) string {
@@ -128,7 +135,7 @@ func (t *teller) whyFailed() (finding, advice string) {
 	switch {
 	case failure == nil:
 		advice = predecessorAdvice(t.Session)
-	case failure.Code == despatch.CodeWalltime:
+	case failure.Cause == accounting.CauseTime:
 		advice = remedy(failure, "JOB", again)
 	case failure.Message != "" && (reason == "" || strings.Contains(reason, failure.Message)):
 		finding, advice = "The job failed: "+failure.Message, remedy(failure, "JOB", again)
@@ -147,12 +154,12 @@ func (t *teller) whyFailed() (finding, advice string) {
 const exitNotFound = 127
 
 // remedy says what to do about a failure. logs names the job that has the errors, and again is the command that repeats it.
-func remedy(f *accounting.Failure, logs, again string) string {
+func remedy(f *Failure, logs, again string) string {
 	more := func(flag string) string { return "Use `starling " + again + "` with a larger " + flag + "." }
 	switch {
-	case f.Code == despatch.CodeWalltime:
+	case f.Cause == accounting.CauseTime:
 		return more("--for")
-	case (&despatch.Failure{Code: f.Code, Message: f.Message}).IsOutOfMemory():
+	case f.Cause == accounting.CauseMemory:
 		return more("--memory")
 	case f.Code == despatch.CodeSpace && !f.Retry:
 		return more("--storage")

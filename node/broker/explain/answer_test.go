@@ -63,7 +63,7 @@ func TestAStoppedArrayIsAdvisedOnce(t *testing.T) {
 	s := &store.Session{Phase: ivoa.SessionFailed, Array: &store.Array{Total: 6, Failed: 1}}
 	store.Tell(s, 1, ivoa.LevelWarn, "run {run} has {phase}", "run", "3", "phase", "FAILED")
 	store.Tell(s, 2, ivoa.LevelError, "stopped by --max-failures 1; `starling rerun fit --failed` goes on")
-	answer := Tell(Material{Session: s, RunFailure: &accounting.Failure{Code: 1, Message: "no WCS"}}).Answer
+	answer := Tell(Material{Session: s, RunFailure: &Failure{Failure: accounting.Failure{Code: 1, Message: "no WCS"}}}).Answer
 	assert.Contains(t, answer, "Run 3 failed: no WCS; stopped by --max-failures 1. `starling logs")
 }
 

@@ -49,7 +49,7 @@ type Material struct {
 	// Stranded are the runs of an array that are at unreachable sites.
 	Stranded []Stranded
 	// RunFailure is that of an array's first failed run, if the record has it.
-	RunFailure *accounting.Failure
+	RunFailure *Failure
 	// StartedRuns and QueuedRuns count the active runs of an array.
 	StartedRuns, QueuedRuns int
 }

@@ -88,7 +88,7 @@ func (svc *Service) coresOf(ctx context.Context, attempts []accounting.HistoryEn
 }
 
 // runFailure reads from the record why an array's first failed run has failed, since the run may be at another site.
-func (svc *Service) runFailure(ctx context.Context, caller identity.Caller, array *store.Session) (*accounting.Failure, error) {
+func (svc *Service) runFailure(ctx context.Context, caller identity.Caller, array *store.Session) (*Failure, error) {
 	m, _ := firstFailedRun(array)
 	run, err := identity.ParseUUID(m.Values["session"])
 	if err != nil || m.Values["phase"] != string(ivoa.SessionFailed) {

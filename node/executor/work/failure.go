@@ -31,5 +31,7 @@ func Stopped(ctx context.Context) (*despatch.Completion, error) {
 // OutOfMemory is the failure of a session of which a program was killed since all of it
 // used more memory than is booked.
 func (a *Attempt) OutOfMemory() *despatch.Completion {
-	return Failure(despatch.CodeKilled, false, fmt.Errorf("a program was killed: the job used more than its %d %s", max(1, a.Despatch.Resources.Memory), despatch.OutOfMemory))
+	done := Failure(despatch.CodeKilled, false, fmt.Errorf("a program was killed: the job used more than its %d %s", max(1, a.Despatch.Resources.Memory), despatch.OutOfMemory))
+	done.Cause = despatch.CauseMemory
+	return done
 }
