@@ -85,10 +85,11 @@ type CompleteAttempt struct {
 // AddNote keeps something that changes nothing, such as a report that came
 // after its executor had lost the lease.
 type AddNote struct {
-	Ref  Ref     `json:"ref"`
-	Key  Key     `json:"key"`
-	Time Instant `json:"time"`
-	Text string  `json:"text"`
+	Ref  Ref      `json:"ref"`
+	Key  Key      `json:"key"`
+	Time Instant  `json:"time"`
+	Text string   `json:"text"`
+	Kind NoteKind `json:"kind,omitempty"`
 }
 
 // PlaceHold holds the estimate of an accepted offer on the payer's account. One

@@ -144,8 +144,9 @@ type Quality struct {
 // A Note is something worth knowing that changed nothing: a late report, a
 // limit that was reached.
 type Note struct {
-	Time Instant `json:"time"`
-	Text string  `json:"text"`
+	Time Instant  `json:"time"`
+	Text string   `json:"text"`
+	Kind NoteKind `json:"kind,omitempty"`
 }
 
 // An UpdateType is a kind of report.

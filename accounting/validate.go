@@ -1,6 +1,7 @@
 package accounting
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"unicode/utf8"
@@ -174,6 +175,7 @@ func (c AddNote) Validate() error {
 		validateName(subject, "key", string(c.Key), maxKey),
 		validateTime(subject, "time", c.Time),
 		validateText(subject, "note", c.Text),
+		validateName(subject, "kind", cmp.Or(string(c.Kind), "none"), maxKey),
 	)
 }
 

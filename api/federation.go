@@ -18,6 +18,7 @@ import (
 	"starling/node/broker/booking"
 	"starling/node/cluster"
 	"starling/node/foreign"
+	"starling/node/problem"
 )
 
 // LogStatus answers GET /federation/log.
@@ -101,7 +102,7 @@ func (s *nodeHandlers) govern(v *web.Context, action audit.Action, object string
 		return err
 	}
 	if s.Members == nil {
-		return &web.Fault{Status: http.StatusConflict, Code: "conflict", Detail: "this node belongs to no federation: it was started without --gossip and --raft"}
+		return &web.Fault{Status: http.StatusConflict, Code: "conflict", OfNode: true, Detail: problem.ThisNode + " belongs to no federation: it was started without --gossip and --raft"}
 	}
 	err := do(v.Request().Context())
 	var said *web.Fault // of the request

@@ -16,6 +16,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/broker/sessions"
 	"starling/node/filestore"
+	"starling/node/problem"
 )
 
 // homeList is what a directory has.
@@ -46,7 +47,7 @@ func (s *Server) mayUseStores(v *web.Context) error {
 		return &web.Fault{Status: http.StatusNotFound, Code: "not-found", Field: proxy.NodeParameter,
 			Detail: fmt.Sprintf("%.80q is no node of this federation; `starling nodes` lists them", string(named))}
 	case s.Stores == nil:
-		return &web.Fault{Status: http.StatusNotFound, Code: "not-found", Field: "store", Detail: "this node stores no user files"}
+		return &web.Fault{Status: http.StatusNotFound, Code: "not-found", Field: "store", OfNode: true, Detail: problem.ThisNode + " stores no user files"}
 	}
 	return nil
 }

@@ -4196,6 +4196,7 @@ components:
       properties:
         time: {$ref: "#/components/schemas/Time"}
         text: {type: string}
+        kind: {type: string, description: "results-sent or results-lost, on the note that says whether the job's results have reached their place."}
     HistoryList:
       type: object
       required: [history]

@@ -123,7 +123,7 @@ func applyAddNote(c accounting.AddNote, s *state) (accounting.Result, error) {
 	if s.has(seen) {
 		return accounting.Result{Duplicate: true}, nil
 	}
-	changed, err := s.note(h, seen, accounting.Note{Time: c.Time, Text: c.Text})
+	changed, err := s.note(h, seen, accounting.Note{Time: c.Time, Text: c.Text, Kind: c.Kind})
 	if err != nil || !changed {
 		return accounting.Result{}, err
 	}

@@ -56,7 +56,7 @@ func (h *homes) take(spec homeSpec, n, file int64) error {
 		return problem.New(problem.CodeTooLarge, "the file has %d bytes or more; this node takes files of up to %s (userFiles.largest)", file, largest)
 	}
 	if free, err := h.free(h.dir); n > 0 && err == nil && free < h.reserve()+uint64(n) {
-		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this node has no space for more files at present", RetryAfter: 30 * time.Second}
+		return &problem.Problem{Code: problem.CodeUnavailable, OfNode: true, Detail: problem.ThisNode + " has no space for more files at present", RetryAfter: 30 * time.Second}
 	}
 	if _, fits := h.add(spec, n); fits {
 		return nil

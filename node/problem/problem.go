@@ -44,6 +44,18 @@ type Problem struct {
 	RetryAfter time.Duration  // when to try again; 0: not said
 	// Verdict is what the problem means for an accepted job, if its code doesn't say that; see VerdictOf.
 	Verdict verdict.Verdict
+	// OfNode says that Detail begins with ThisNode. A user who has asked another node gets the node's name in its place.
+	OfNode bool
+}
+
+// ThisNode is what a node calls itself.
+const ThisNode = "this node"
+
+// OfNode returns a problem whose detail says something of this node.
+func OfNode(code Code, format string, values ...any) *Problem {
+	p := New(code, ThisNode+" "+format, values...)
+	p.OfNode = true
+	return p
 }
 
 // Error implements error.
@@ -72,7 +84,8 @@ func Missing(what string, id fmt.Stringer) *Problem {
 func Unavailable(err error) *Problem {
 	return &Problem{
 		Code:       CodeUnavailable,
-		Detail:     fmt.Sprintf("this node can't accept anything at the moment: %v. Accepted jobs are safe. Try again, or tell the site's operator to check the disk of the data directory", err),
+		OfNode:     true,
+		Detail:     fmt.Sprintf(ThisNode+" can't accept anything at the moment: %v. Accepted jobs are safe. Try again, or tell the site's operator to check the disk of the data directory", err),
 		RetryAfter: 5 * time.Second,
 	}
 }

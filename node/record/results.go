@@ -3,7 +3,6 @@ package record
 import (
 	"errors"
 	"strconv"
-	"strings"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
@@ -17,23 +16,18 @@ import (
 // What the record says of results that are sent once a session's attempt has ended: a hold of
 // nothing is pending meanwhile, and a note says how that ended.
 
-const (
-	resultsSent = "its results were sent: "
-	resultsLost = "its results were not sent: "
-)
-
 // ResultsLost records why a session's results are not where they belong.
 func ResultsLost(s *store.Session, now scheduling.Instant, why string) accounting.AddNote {
 	return accounting.AddNote{
 		Ref: accounting.Ref(s.Attempt.Ref.String()), Key: "results", Time: accounting.Instant(now),
-		Text: text.Line(resultsLost+why, accounting.MaxText),
+		Text: text.Line(accounting.ResultsLostText+why, accounting.MaxText), Kind: accounting.NoteResultsLost,
 	}
 }
 
 // ResultsSent records that a session's results are where they belong.
 func ResultsSent(s *store.Session, now scheduling.Instant, files int) accounting.AddNote {
 	note := ResultsLost(s, now, "")
-	note.Text = resultsSent + strconv.Itoa(files) + " files"
+	note.Kind, note.Text = accounting.NoteResultsSent, accounting.ResultsSentText+strconv.Itoa(files)+" files"
 	return note
 }
 
@@ -52,10 +46,10 @@ func EndOf(view accounting.View, who accounting.Caller, execution identity.UUID,
 	}
 	whole, err := ledger.History(view, who, last.HistoryRef)
 	for _, note := range whole.Notes {
-		switch {
-		case strings.HasPrefix(note.Text, resultsSent):
+		switch accounting.KindOf(note) {
+		case accounting.NoteResultsSent:
 			return ivoa.SessionCompleted, nil
-		case strings.HasPrefix(note.Text, resultsLost):
+		case accounting.NoteResultsLost:
 			return ivoa.SessionFailed, nil
 		}
 	}
@@ -66,6 +60,6 @@ func EndOf(view accounting.View, who accounting.Caller, execution identity.UUID,
 // The phase of its end stays.
 func ResultsSentLater(s *store.Session, now scheduling.Instant, files int) accounting.AddNote {
 	note := ResultsLost(s, now, "")
-	note.Key, note.Text = "results-later", "its results were sent later: "+strconv.Itoa(files)+" files"
+	note.Key, note.Kind, note.Text = "results-later", "", "its results were sent later: "+strconv.Itoa(files)+" files"
 	return note
 }

@@ -27,7 +27,7 @@ import (
 
 // Elsewhere is the error of a file that this node doesn't have.
 func Elsewhere() error {
-	return problem.New(problem.CodeNotFound, "this node doesn't have the file; the executor keeps it elsewhere")
+	return problem.OfNode(problem.CodeNotFound, "doesn't have the file; the executor keeps it elsewhere")
 }
 
 // Believed returns a location that an attempt's executor has reported, or "" if its files can't lie there. A separate

@@ -18,6 +18,7 @@ type Member struct {
 	CPU accounting.Amount `json:"cpu,omitzero"`
 	// Failure is set for the first member that has failed, unless the attempt was being stopped by then.
 	Failure *despatch.Failure `json:"failure,omitempty"`
+	Cause   despatch.Cause    `json:"cause,omitempty"` // of that failure
 }
 
 // PerMachine is what the plan has on each of its machines.

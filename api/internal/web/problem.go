@@ -63,6 +63,7 @@ type Fault struct {
 	Retry  time.Duration // when to try again; 0: not said
 	Known  any           // of what the request is about, nevertheless
 	AskAt  string        // as in ProblemDocument
+	OfNode bool          // as in problem.Problem
 }
 
 // Error implements error.
@@ -108,7 +109,7 @@ func (v *Context) faultOf(err error) (f *Fault, internal bool) {
 		return f, false
 	case errors.As(err, &problem):
 		return &Fault{Status: statusOf(problem.Code), Code: string(problem.Code), Detail: problem.Detail,
-			Field: problem.Field, Retry: problem.RetryAfter}, false
+			Field: problem.Field, Retry: problem.RetryAfter, OfNode: problem.OfNode}, false
 	case errors.Is(err, ivoa.ErrTooLarge):
 		return v.tooLarge(v.Service.Bodies.Bytes), false
 	case errors.As(err, &syntax):
@@ -142,7 +143,11 @@ func (v *Context) Problem(err error) ProblemDocument {
 
 // Message is a problem as a message of a document.
 func (v *Context) Message(problem *problem.Problem) ivoa.Message {
-	return ivoa.NewMessage(v.Began, ivoa.LevelError, ProblemPrefix+string(problem.Code), "{detail}", "detail", problem.Detail)
+	m := ivoa.NewMessage(v.Began, ivoa.LevelError, ProblemPrefix+string(problem.Code), "{detail}", "detail", problem.Detail)
+	if problem.Verdict.Cause != "" {
+		m.Values["cause"] = string(problem.Verdict.Cause)
+	}
+	return m
 }
 
 func (v *Context) document(f *Fault) ProblemDocument {
@@ -175,8 +180,8 @@ func (v *Context) Fail(err error) {
 		return
 	}
 	document := v.document(f)
-	if rest, is := strings.CutPrefix(f.Detail, "this node "); is && len(v.Caller.Via) > 0 { // the user has asked another
-		document.Detail = v.Service.NodeName + " " + rest
+	if f.OfNode && len(v.Caller.Via) > 0 { // the user has asked another
+		document.Detail = v.Service.NodeName + strings.TrimPrefix(f.Detail, problem.ThisNode)
 	}
 	if v.Caller.Withheld != "" && (f.Status == http.StatusForbidden || f.Status == http.StatusNotFound) {
 		document.Detail += "; " + v.Caller.Withheld

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"starling/node/problem"
 )
 
 // Streams counts what stays open for long, so that it can be bounded and ended: all,
@@ -37,7 +39,7 @@ func (s *Streams) Enter(user string) error {
 	}
 	if s.total >= s.limit {
 		return &Fault{Status: http.StatusServiceUnavailable, Code: "unavailable", Retry: 10 * time.Second,
-			Detail: "this node can't open more streams at the moment; try again later"}
+			OfNode: true, Detail: problem.ThisNode + " can't open more streams at the moment; try again later"}
 	}
 	s.total++
 	s.ofUser[user]++

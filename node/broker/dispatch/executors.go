@@ -193,7 +193,7 @@ func (svc *Service) register(tx *engine.Tx, caller identity.Caller, builtIn bool
 		return known, false, svc.renew(tx, known, r)
 	}
 	if len(svc.booking.Executors(tx)) >= maxExecutors {
-		return nil, false, problem.New(problem.CodeLimit, "this node has %d executors, which is the maximum", maxExecutors)
+		return nil, false, problem.OfNode(problem.CodeLimit, "has %d executors, which is the maximum", maxExecutors)
 	}
 	now := tx.Now()
 	record := &store.Executor{ID: svc.Mint.New(now), Owner: caller.User, BuiltIn: builtIn, Registration: r, Seen: now}

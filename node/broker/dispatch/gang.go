@@ -255,7 +255,7 @@ func (svc *Service) completeMember(ctx context.Context, caller identity.Caller, 
 		if achieved(c) || m.stop != nil && c.Outcome == despatch.Abandoned {
 			failure = nil
 		} else if c.Failure != nil {
-			*failure = *c.Failure
+			*failure, m.Cause = *c.Failure, c.Cause
 		}
 		m.end(tx, cpu, failure)
 		a := m.attempt

@@ -32,7 +32,7 @@ func (svc *Service) Receive(ctx context.Context, caller identity.Caller, ref ide
 		return none, err
 	}
 	if svc.Uploads == nil || svc.Uploads.Space == 0 {
-		return none, problem.New(problem.CodeTooLarge, "this node doesn't store files from other machines")
+		return none, problem.OfNode(problem.CodeTooLarge, "doesn't store files from other machines")
 	}
 	stillPrints := piece.SHA256 == "" && (piece.Role == despatch.RoleStdout || piece.Role == despatch.RoleStderr)
 	var a *Attempt
@@ -167,8 +167,8 @@ func receiveProblem(err error) error {
 	case errors.Is(err, blob.ErrBusy):
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: err.Error() + "; try again when it has ended", RetryAfter: time.Second}
 	case errors.Is(err, blob.ErrFull):
-		detail := "this node can't store any more files for now: " + err.Error()
-		return &problem.Problem{Code: problem.CodeUnavailable, Detail: detail, RetryAfter: 30 * time.Second}
+		detail := problem.ThisNode + " can't store any more files for now: " + err.Error()
+		return &problem.Problem{Code: problem.CodeUnavailable, Detail: detail, OfNode: true, RetryAfter: 30 * time.Second}
 	case errors.Is(err, blob.ErrTooLarge):
 		return problem.New(problem.CodeTooLarge, "%v; a job's files may take as much space as the job's --storage, or 1 GiB if that is more", err)
 	case errors.Is(err, blob.ErrDiffers):

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
 	"path"
@@ -107,19 +106,14 @@ func (svc *Service) matchStored(ctx context.Context, caller identity.Caller, dir
 
 // SitesWithStores returns the sorted names of this site and of all others that may have users' files, reachable or not.
 func (svc *Service) SitesWithStores() []identity.NodeName {
-	sites := map[identity.NodeName]bool{}
-	if svc.Network != nil {
-		for _, site := range svc.Record.Sites() {
-			sites[identity.NodeName(site)] = true
-		}
-		for _, k := range svc.Network.Known() {
-			if sites[k.Node] = true; k.Slow != nil && !k.Slow.Stores || !svc.IsMember(k.Node) {
-				delete(sites, k.Node)
-			}
+	names := []identity.NodeName{svc.Name}
+	for _, s := range svc.Sites() {
+		if !s.Self && s.IsMember && (s.Slow == nil || s.Slow.Stores) {
+			names = append(names, s.Node)
 		}
 	}
-	sites[svc.Name] = true
-	return slices.Sorted(maps.Keys(sites))
+	slices.Sort(names)
+	return names
 }
 
 // containerOf returns what the names of a dataset's files begin with: a container that a vos:// location names keeps its name.

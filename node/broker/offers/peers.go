@@ -189,7 +189,11 @@ func (q *Inquiry) whomToAsk() (nodes []identity.NodeName, others []left) {
 	if q.svc.Placement.Ask == 0 {
 		return nil, nil
 	}
-	known, others := q.onlySites(q.svc.members())
+	var known []digest.Known
+	for _, s := range q.svc.Sites() {
+		known = append(known, s.Known)
+	}
+	known, others = q.onlySites(known)
 	if q.keeper != (identity.Tag{}) {
 		nodes, rest := q.onlyKeeper(known)
 		return nodes, append(others, rest...)
@@ -213,19 +217,6 @@ func (q *Inquiry) whomToAsk() (nodes []identity.NodeName, others []left) {
 		others = append(others, left{l.Node, l.Reason(), q.svc.causeOfLeft(l), l.Cause == shortlist.Worse || l.Cause == shortlist.NotDrawn})
 	}
 	return nodes, others
-}
-
-// members returns all nodes, also those that have been down for so long that gossip has forgotten them.
-func (svc *Service) members() []digest.Known {
-	all := slices.Clip(svc.Network.Known())
-	sites := svc.Record.Sites()
-	for _, site := range sites {
-		name := identity.NodeName(site)
-		if len(all) < len(sites) && !slices.ContainsFunc(all, func(k digest.Known) bool { return k.Node == name }) {
-			all = append(all, digest.Known{Node: name})
-		}
-	}
-	return all
 }
 
 // onlyKeeper is for a request that wants to use storage again: only its node can do

@@ -21,9 +21,9 @@ func (svc *Service) CheckSites(caller identity.Caller, names []identity.NodeName
 	}
 	there := []identity.NodeName{svc.Name}
 	if svc.AsksOthers(caller) {
-		for _, k := range svc.Network.Known() {
-			if !k.Self {
-				there = append(there, k.Node)
+		for _, s := range svc.Sites() {
+			if !s.Self {
+				there = append(there, s.Node)
 			}
 		}
 	}
@@ -32,7 +32,7 @@ func (svc *Service) CheckSites(caller identity.Caller, names []identity.NodeName
 	}
 	slices.Sort(there)
 	for _, name := range names {
-		if !slices.Contains(there, name) && !svc.IsMember(name) {
+		if !slices.Contains(there, name) {
 			return &problem.Problem{Code: problem.CodeInvalid, Field: "site", Detail: "no site is called " + string(name) + "; there are " + listed(there)}
 		}
 	}
@@ -87,12 +87,12 @@ func (q *Inquiry) putWantedFirst(set *store.OfferSet) {
 	var wanted, others []ivoa.Message
 	for _, m := range set.Messages {
 		switch {
-		case strings.HasSuffix(m.Template, "not asked: the request is for {sites}"):
+		case m.Values["sites"] != "" && !q.mayOffer(identity.NodeName(m.Values["site"])):
 			m.Level = ivoa.LevelInfo
 			others = append(others, m)
 		case m.Kind == messageNotAsked:
 			wanted = append(wanted, ivoa.NewMessage(set.Created.Time(), ivoa.LevelError, m.Kind, strings.Replace(m.Template, "not asked: ", "", 1), pairsOf(m.Values)...))
-		case m.Kind == messageAsked && strings.HasPrefix(m.Template, "{site} is left out"):
+		case m.Kind == messageAsked && m.Level == ivoa.LevelWarn && m.Values["site"] != "": // it has given no answer
 			m.Level = ivoa.LevelError
 			wanted = append(wanted, m)
 		default:

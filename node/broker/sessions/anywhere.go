@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/go-json-experiment/json"
 
@@ -15,6 +16,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // updateTimeout bounds the change of a session at another node, including the wait for a move to end.
@@ -49,9 +51,19 @@ func (svc *Service) tryUpdate(ctx context.Context, caller identity.Caller, id id
 		return is && (fault.Status == http.StatusServiceUnavailable || fault.Status == http.StatusLoopDetected), fmt.Errorf("%s: %w", at.Node, err)
 	}
 	if refused {
-		return false, problem.New(problem.CodeConflict, "%s: %s", at.Node, lastWord(answer))
+		return false, refusalIn(answer, at.Node)
 	}
 	return false, nil
+}
+
+// refusalIn returns why a peer has refused an update, from the session with which it has answered.
+func refusalIn(s *ivoa.Session, node identity.NodeName) error {
+	refusal := problem.New(problem.CodeConflict, "%s: %s", node, lastWord(s))
+	statesHours := func(m ivoa.Message) bool { return m.Values["cause"] == string(verdict.Hours) && m.Text == lastWord(s) }
+	if s.Meta != nil && slices.ContainsFunc(s.Meta.Messages, statesHours) || lastWord(s) == timeBoundRefusal { // release 0.6 states no cause
+		refusal.Verdict = verdict.Because(verdict.Hours, refusal.Detail)
+	}
+	return refusal
 }
 
 // RequestAnywhere returns the request of a session of the caller's, whichever node has it.

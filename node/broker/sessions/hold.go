@@ -16,6 +16,7 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // changesQueue reports whether an update holds a session, releases it, or moves it to the front.
@@ -140,16 +141,14 @@ func (svc *Service) applyChange(tx *engine.Tx, s *store.Session, c queueChange) 
 	return markHolder(tx, svc.booking.Unhold(tx, s, c.user), c), nil
 }
 
-// timeBoundRefusal must keep its words: only they tell an array that a peer's run is still waiting, and will start.
+// timeBoundRefusal must keep its words while release 0.6 is served: its arrays have nothing else to go by.
 const timeBoundRefusal = "the site's rules allow this job only at certain hours, so it can't wait in the queue; cancel it instead"
 
-func isTimeBoundRefusal(err error) bool {
-	return strings.HasSuffix(problem.Reason(err), timeBoundRefusal)
-}
+func isTimeBoundRefusal(err error) bool { return problem.VerdictOf(err).Cause == verdict.Hours }
 
 func (svc *Service) hold(tx *engine.Tx, s *store.Session, c queueChange) (*store.Session, error) {
 	if s.TimeBound && s.In(store.Waiting) {
-		return nil, problem.New(problem.CodeConflict, timeBoundRefusal)
+		return nil, problem.Obstructed(problem.CodeConflict, verdict.Because(verdict.Hours, timeBoundRefusal))
 	}
 	s, err := svc.booking.Hold(tx, s, c.user)
 	if err != nil {

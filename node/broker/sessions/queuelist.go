@@ -65,9 +65,9 @@ func gather[T any](ctx context.Context, svc *Service, caller identity.Caller, fi
 	alive := map[identity.NodeName]bool{svc.Name: true}
 	nodes := []identity.NodeName{svc.Name}
 	if svc.offers.AsksOthers(caller) {
-		for _, k := range svc.Network.Known() {
-			if !k.Self {
-				alive[k.Node], nodes = k.Alive, append(nodes, k.Node)
+		for _, s := range svc.Sites() {
+			if !s.Self {
+				alive[s.Node], nodes = s.Alive, append(nodes, s.Node)
 			}
 		}
 	}

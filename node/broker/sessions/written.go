@@ -142,8 +142,8 @@ func (w written) open(f despatch.File) (content, time.Time, error) {
 	case f.SHA256 == "" && !w.ended:
 		return emptyFile{bytes.NewReader(nil)}, w.session.Modified.Time(), nil // nothing has come yet
 	case w.session.Remote != nil:
-		return nil, time.Time{}, problem.New(problem.CodeGone,
-			"this node doesn't have the file: the broker %s didn't provide it, or it was deleted", w.session.Remote.Broker)
+		return nil, time.Time{}, problem.OfNode(problem.CodeGone,
+			"doesn't have the file: the broker %s didn't provide it, or it was deleted", w.session.Remote.Broker)
 	}
-	return nil, time.Time{}, problem.New(problem.CodeGone, "this node doesn't have the file: the executor didn't send it, or it was deleted")
+	return nil, time.Time{}, problem.OfNode(problem.CodeGone, "doesn't have the file: the executor didn't send it, or it was deleted")
 }

@@ -95,8 +95,8 @@ func (svc *Service) bestBid(ctx context.Context, k *site.Kept, except []identity
 		return slices.Contains(except, node) || len(named) > 0 && !slices.Contains(named, node) || node == svc.Name && r.unknown != nil
 	}
 	r.how.Sites = slices.DeleteFunc(svc.Living(), excluded)
-	someDown := slices.ContainsFunc(svc.Record.Sites(), func(member accounting.NodeName) bool {
-		return !excluded(identity.NodeName(member)) && !slices.Contains(r.how.Sites, identity.NodeName(member))
+	someDown := slices.ContainsFunc(svc.Sites(), func(s site.Site) bool {
+		return s.IsRecorded && !excluded(s.Node) && !slices.Contains(r.how.Sites, s.Node)
 	})
 	defer func() {
 		if someDown && v.Cause == verdict.Unfit {

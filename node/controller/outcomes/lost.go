@@ -9,6 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -46,12 +47,12 @@ func (svc *Service) IsRecorded(ctx context.Context, run identity.UUID) (known bo
 
 // askSite returns nil if the site that made a run's UUID has the run, or may soon be back.
 func (svc *Service) askSite(ctx context.Context, s *store.Session, run identity.UUID, accepted bool) *Loss {
-	sites := svc.Record.Sites()
-	at := slices.IndexFunc(sites, func(site accounting.NodeName) bool { return identity.NodeName(site).Tag() == run.Owner() })
+	sites := svc.Sites()
+	at := slices.IndexFunc(sites, func(known site.Site) bool { return known.IsRecorded && known.Node.Tag() == run.Owner() })
 	if at < 0 {
 		return &Loss{"its site was taken out of the federation", true}
 	}
-	peer, made := svc.Peer(identity.NodeName(sites[at])), store.MadeAt(run)
+	peer, made := sites[at], store.MadeAt(run)
 	if !peer.Alive {
 		if svc.Now().Sub(max(made, scheduling.InstantOf(peer.Since))) < scheduling.SpanOf(svc.Sessions.Takeover) {
 			return nil

@@ -102,7 +102,7 @@ func (svc *Service) OpenArchive(ctx context.Context, caller identity.Caller, per
 	}
 	a := list[i]
 	if a.Directory == "" {
-		return nil, problem.New(problem.CodeNotFound, "this node has not signed that archive, and has no copy; starling archives shows which nodes have")
+		return nil, problem.OfNode(problem.CodeNotFound, "has not signed that archive, and has no copy; starling archives shows which nodes have")
 	}
 	if err := svc.addSignatures(a.Closing); err != nil {
 		return nil, err

@@ -47,7 +47,7 @@ func (svc *Service) SaveCheckpoint(ctx context.Context, caller identity.Caller, 
 	user := string(s.Owners.User.ID)
 	have, err := svc.put(user, piece, body)
 	if errors.Is(err, blob.ErrFull) { // final, since an urgent job may be waiting for the machine
-		return have, problem.New(problem.CodeTooLarge, "this node has no space for more uploads (userFiles.space)")
+		return have, problem.OfNode(problem.CodeTooLarge, "has no space for more uploads (userFiles.space)")
 	}
 	if err != nil || have.Bytes < piece.Bytes {
 		return have, svc.refusal(err)

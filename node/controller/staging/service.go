@@ -66,7 +66,7 @@ type Room struct {
 	Layers bool
 }
 
-var errNoFiles = problem.New(problem.CodeTooLarge, "this node accepts no uploads (userFiles.space is 0)")
+var errNoFiles = problem.OfNode(problem.CodeTooLarge, "accepts no uploads (userFiles.space is 0)")
 
 // RoomFor says how much a user may send, and has sent.
 func (svc *Service) RoomFor(caller identity.Caller) (Room, error) {
@@ -127,7 +127,7 @@ func (svc *Service) refusal(err error) error {
 	case errors.Is(err, blob.ErrTooLarge):
 		return problem.New(problem.CodeTooLarge, "your files here would exceed %s (userFiles.perUser); %s", limits.PerUser, svc.howToFree())
 	case errors.Is(err, blob.ErrFull):
-		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this node has no space for more files at present", RetryAfter: 30 * time.Second}
+		return &problem.Problem{Code: problem.CodeUnavailable, OfNode: true, Detail: problem.ThisNode + " has no space for more files at present", RetryAfter: 30 * time.Second}
 	case errors.Is(err, blob.ErrDiffers):
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: err.Error() + "; it was discarded, so upload it again"}
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
 
 	"starling/api/client"
 	"starling/api/ivoa"
@@ -33,17 +32,18 @@ func (q *Request) askWithFallback(a *cli.App, req client.Request, ask func(clien
 				continue
 			}
 		}
-		if !no && !refusesRequeue(err) || !q.dropScriptsRequeue() {
+		if !no && !isConflict(err) || !q.dropScriptsRequeue() {
 			return err
 		}
 		req.Options, warnings = q.options, append(warnings, notRequeued)
 	}
 }
 
-// refusesRequeue reports whether an error is that of a node whose upgrade isn't finalised.
-func refusesRequeue(err error) bool {
+// isConflict reports whether a node may have refused --requeue, as it does until an upgrade is finalised. If it has had
+// another reason, it gives that again.
+func isConflict(err error) bool {
 	p, is := errors.AsType[*client.Problem](err)
-	return is && p.Status == http.StatusConflict && strings.HasPrefix(p.Detail, "--requeue ")
+	return is && p.Status == http.StatusConflict
 }
 
 // dropScriptsRequeue reports whether there was such an option that only Slurm's own syntax has asked for.
