@@ -69,7 +69,7 @@ func TestAnExecutorStatesWhyItsProgramHasEnded(t *testing.T) {
 				}
 				o.complete()
 				f.settle()
-				assert.Contains(t, oneLine(f.a.do(alice, "explain %s", o.attempt.Session.UUID)), "with a larger "+flag)
+				assert.Contains(t, oneLine(f.a.do(alice, "explain -o json %s", o.attempt.Session.UUID)), "with a larger "+flag)
 				assert.Contains(t, f.a.do(operator, "history -o json"), fmt.Sprintf(`"cause": %q`, cause))
 			})
 		})
