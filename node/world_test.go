@@ -113,7 +113,7 @@ func (w *world) start() {
 	w.options.Store.DB().NoSync = !measured // a crash here loses what is in memory, not what the system has yet to write
 	outbox, err := outbox.NewOutbox(w.options.Store.DB(), outbox.OutboxOptions{})
 	require.NoError(w.t, err)
-	w.log, err = consensus.OpenLocal(consensus.Options{Node: "test", Dir: w.dir, Outbox: outbox, Log: w.options.Logger, NoSync: true})
+	w.log, err = consensus.OpenLocal(consensus.Options{Node: string(w.options.Name), Dir: w.dir, Outbox: outbox, Log: w.options.Logger, NoSync: true})
 	require.NoError(w.t, err)
 	w.options.Outbox, w.options.Record = outbox, w.log
 	if w.alone {

@@ -22,7 +22,7 @@ func TestTheAdviceFitsTheFailureAndTheKindOfJob(t *testing.T) {
 			"larger --storage": {Code: despatch.CodeSpace, Message: "full"},
 		} {
 			answer := Tell(Material{
-				Session: &store.Session{Phase: ivoa.SessionFailed, For: engineFor}, Attempts: []accounting.HistoryEntry{{Failure: &failure}},
+				Session: &store.Session{Phase: ivoa.SessionFailed, For: engineFor}, Attempts: []accounting.HistoryEntry{{Phase: accounting.Failed, Failure: &failure}},
 			}).Answer
 			assert.Contains(t, answer, want)
 			assert.Contains(t, answer, again)
