@@ -64,3 +64,28 @@ func TestPromise6AtACutOffSiteARetryGoesOnAndARequeueWaitsForFunds(t *testing.T)
 		f.c.await(operator, ids["yields"], "COMPLETED")
 	}, perSecond(nil))
 }
+
+func TestPromise4ARetryHoldsWhatWasGivenBackOfItsFailure(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(operator, "allocate user:carol 65 EUR --reason test")
+		id := f.a.submit(carol, "--for 1m --max-cost 60 -- sim fit 55s flaky")
+		f.eventually("the retry", func() bool { return len(f.starts("fit")) == 2 })
+		f.a.refusesWith(carol, "can't pay", "run --detach --for 50s -- sim other 45s")
+		f.a.await(carol, id, "COMPLETED")
+	}, perSecond(nil))
+}
+
+func TestPromise6AChangeAtACutOffSiteKeepsAHoldThatIsEnough(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(operator, "allocate user:carol 130 EUR --reason test") // too little for an allowance beyond the hold
+		id := f.c.submit(carol, "--site c --start now+3m --for 2m -- sim fit 10s")
+		f.settle()
+		f.isolate(f.c)
+		time.Sleep(time.Minute)
+		f.c.do(carol, "change %s --for 1m", id)
+		f.c.await(carol, id, "COMPLETED")
+		f.mendLinks()
+		f.settle()
+		assert.Equal(t, "0", list[budget](f.a, operator, "/budgets?limited=true&consistency=strong", "budgets")[0].Held)
+	}, perSecond(nil))
+}

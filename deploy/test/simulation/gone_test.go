@@ -60,10 +60,17 @@ func TestPromise14ExpiredResultsAreGoneForEveryCommand(t *testing.T) {
 		job := f.b.submit(alice, "--site a -- sim fit 1s")
 		array := f.b.submit(alice, "--site a --array 1-3%%1 -- sim run 1s fail=3")
 		sent := f.b.do(alice, "run --detach --site a --output /output=home@a:out{index}/ --array 1-2%%1 -- sim sent 1s fail=2")
-		f.b.try(alice, "wait %s %s %s", job, array, sent)
+		delivered := f.b.do(alice, "run --detach --site a --output /output=home@a:single/ -- sim delivered 1s")
+		f.b.try(alice, "wait %s %s %s %s", job, array, sent, delivered)
 		f.a.expireResults()
 
-		f.b.refusesWith(alice, "have expired", "files %s", job)
+		listed := oneLine(f.b.do(alice, "files -o json %s", job))
+		assert.Contains(t, listed, "have expired")
+		assert.NotContains(t, listed, "output/result")
+		assert.Contains(t, f.b.try(alice, "files -o json %s", array).out, "have expired", "one run ends no listing")
+		f.b.refusesWith(alice, "have expired", "files %s --download %s", job, f.path("got"))
+		f.b.refusesWith(alice, "nothing of it has failed", "rerun --failed %s", delivered)
+		f.b.refusesWith(alice, "`starling rerun "+delivered+"`", "run --data session:%s -- sim plot 1s", delivered)
 		f.b.refusesWith(alice, "starling rerun "+job, "run --data session:%s -- sim plot 1s", job)
 		assert.Empty(t, f.starts("plot"))
 		f.b.do(alice, "rerun --failed %s", job)
@@ -72,6 +79,17 @@ func TestPromise14ExpiredResultsAreGoneForEveryCommand(t *testing.T) {
 		assert.Equal(t, []string{"1", "2", "3", "1", "2", "3"}, f.indicesOf("run"))
 		f.b.try(alice, "rerun --failed %s", sent)
 		assert.Equal(t, []string{"1", "2", "2"}, f.indicesOf("sent"), "its results are safe in the home")
+	}, keepResultsShortly)
+}
+
+// Nodes of release 0.6 can repeat only all runs of a site.
+func TestPromise13AnExpiryRepeatsNoRunUntilAnUpgradeIsFinalised(t *testing.T) {
+	simulateWithLog(t, 8, 2, func(t *testing.T, f *federation) {
+		array := f.a.submit(alice, "--site a --array 1-3%%1 -- sim run 1s fail=3")
+		f.a.try(alice, "wait %s", array)
+		f.a.expireResults()
+		f.a.try(alice, "rerun --failed %s", array)
+		assert.Equal(t, []string{"1", "2", "3", "3"}, f.indicesOf("run"))
 	}, keepResultsShortly)
 }
 
@@ -128,7 +146,7 @@ func TestTheRerunOfARunWaitsForItsArraysPredecessors(t *testing.T) {
 }
 
 func TestAJobThatIsSubmittedOnHoldKeepsItsPrice(t *testing.T) {
-	simulate(t, 1, func(t *testing.T, f *federation) {
+	simulate(t, 2, func(t *testing.T, f *federation) {
 		price := func(id string) float64 {
 			var job struct{ Costs []struct{ Max float64 } }
 			require.NoError(t, f.a.get(alice, "/sessions/"+id, &job))
@@ -137,24 +155,33 @@ func TestAJobThatIsSubmittedOnHoldKeepsItsPrice(t *testing.T) {
 		timing := fmt.Sprintf(`"requested": {"duration": "PT4M"}, "timing": {"kind": %q}`, ivoa.KindHeldTiming)
 		held := f.a.do(alice, "run --detach -f %s", f.file("held.json", timedRequest("held", "held", timing)))
 		agreed := price(held)
-		f.a.kill()
-		f.a.config.Tariff.Daily = []config.Daily{{From: "00:00", To: "12:00", Factor: "100"}}
-		f.a.start()
+		for s, factor := range map[*site]config.Decimal{f.a: "100", f.b: "60"} {
+			s.kill()
+			s.config.Tariff.Daily = []config.Daily{{From: "00:00", To: "12:00", Factor: factor}}
+			s.start()
+			f.settle()
+		}
 
+		f.a.do(alice, "extend %s 1m", held)
 		f.a.do(alice, "release %s", held)
 		f.a.do(alice, "wait %s", held)
-		assert.InEpsilon(t, agreed, price(held), 0.01)
+		assert.InEpsilon(t, agreed*5/4, price(held), 0.02)
 		assert.Greater(t, price(f.a.submit(alice, "--for 4m -- sim new 1s")), 50*agreed)
 	})
 }
 
 func TestAProgramWithAnExitStatusHasNotCompleted(t *testing.T) {
-	simulate(t, 1, func(t *testing.T, f *federation) {
-		o := f.a.despatchToOutsider(alice, outsiderCores, "")
-		o.work(time.Second)
-		o.states = func(c *despatch.Completion) { c.ExitCode = new(1) }
-		o.complete()
-		f.a.refusesWith(alice, "FAILED", "wait %s", o.attempt.Session.UUID)
-		assert.Equal(t, "FAILED", f.a.attempts()[0].Phase)
-	})
+	for name, saving := range map[string]time.Duration{"at once": 0, "its time is up while it saves": 10*time.Minute + 10*time.Second} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 1, func(t *testing.T, f *federation) {
+				o := f.a.despatchToOutsider(alice, outsiderCores, "")
+				o.workAndReport(time.Second)
+				o.pass(saving)
+				o.states = func(c *despatch.Completion) { c.ExitCode, c.Cause = new(1), despatch.CauseExit }
+				o.complete()
+				f.a.refusesWith(alice, "FAILED", "wait %s", o.attempt.Session.UUID)
+				assert.Equal(t, "FAILED", f.a.attempts()[0].Phase)
+			})
+		})
+	}
 }

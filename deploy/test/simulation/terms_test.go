@@ -52,3 +52,13 @@ func TestAJobThatStartedOnTimeRunsAgainAfterADrainWithoutACheckpoint(t *testing.
 		f.a.await(alice, id, "COMPLETED")
 	})
 }
+
+func TestPromise13TheLatestStartBindsAJobThatWaitsForAnother(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		first := f.a.submit(alice, "--for 20m -- sim first 10m")
+		late := f.a.submit(alice, "--start now+1m/PT3M --data session:%s -- sim late 1s", first)
+		time.Sleep(11 * time.Minute)
+		f.a.await(alice, late, "FAILED")
+		assert.Empty(t, f.starts("late"))
+	})
+}
