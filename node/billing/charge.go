@@ -27,6 +27,8 @@ func (svc *Service) Basis(tx *engine.Tx, s *store.Session, from, until schedulin
 // A Charge is what follows from an attempt's usage, beside the command that completes it.
 type Charge struct {
 	Spent store.Spent
+	// Borne is what the site gives back to keep the cost limit.
+	Borne accounting.Quantity
 	// Notes go before that command, and Discounts after it.
 	Notes, Discounts []accounting.Command
 }
@@ -74,7 +76,7 @@ func (svc *Service) Charge(tx *engine.Tx, s *store.Session, c *accounting.Comple
 	for _, d := range bill.Discounts {
 		author := TariffAuthor
 		if d.Name == costLimit {
-			author = costLimitAuthor
+			author, charge.Borne = costLimitAuthor, d.Off
 		}
 		charge.Discounts = append(charge.Discounts, accounting.Credit{
 			ID: accounting.AdjustmentID(svc.Mint.New(tx.Now()).String()), Ref: c.Ref, Kind: accounting.EntryDiscount,

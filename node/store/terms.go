@@ -148,3 +148,11 @@ func Begin(s *Session) {
 		s.Terms.Begun, s.Plan.NotAfter = true, 0
 	}
 }
+
+// KeptTariff returns the tariff under which a job was submitted on hold, until it is placed or changed; otherwise "".
+func KeptTariff(s *Session) accounting.TariffHash {
+	if s.Deferred == nil || s.Terms.News != "" {
+		return ""
+	}
+	return s.Tariff
+}

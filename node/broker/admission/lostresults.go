@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	asked "starling/node/broker/request"
@@ -13,11 +14,14 @@ import (
 )
 
 // whyRepeated returns what says why `rerun --failed` repeats a job of a request that has completed.
-func whyRepeated(request *ivoa.ExecutionRequest) func(*ivoa.Session) string {
+func (svc *Service) whyRepeated(request *ivoa.ExecutionRequest) func(*ivoa.Session) string {
 	if live, _ := asked.Live(request); len(live) > 0 { // its changes there outlast its results, and mustn't be made twice
 		return (*ivoa.Session).ResultsLost
 	}
 	if len(asked.Sendings(request)) > 0 { // they were sent to a place where they last
+		return (*ivoa.Session).ResultsRemoved
+	}
+	if !svc.Enabled(feature.SingleRunsRepeated) { // one run's expiry would repeat all of its site
 		return (*ivoa.Session).ResultsRemoved
 	}
 	return (*ivoa.Session).ResultsGone
@@ -27,7 +31,7 @@ func whyRepeated(request *ivoa.ExecutionRequest) func(*ivoa.Session) string {
 func (svc *Service) lacksResults(ctx context.Context, caller identity.Caller, id identity.UUID, gone func(*ivoa.Session) string) bool {
 	s, err := svc.sessions.Anywhere(ctx, caller, id)
 	if err != nil || s.Array == nil {
-		return err == nil && s.ResultsGone() != ""
+		return err == nil && cmp.Or(s.ResultsRemoved(), gone(s)) != ""
 	}
 	runs, err := svc.runsOf(ctx, caller, s, ivoa.SessionCompleted)
 	return err != nil || slices.ContainsFunc(runs, func(run *ivoa.Session) bool { return gone(run) != "" }) // keepCompleted reports the error
@@ -39,8 +43,11 @@ func (svc *Service) errResultsLost(s *ivoa.Session, node identity.NodeName) erro
 	if s.ResultsLost() != "" && svc.IsMember(node) && !svc.Peer(node).Alive {
 		code = problem.CodeUnreachable
 	}
-	return problem.New(code, "%s is %s, but %s; `starling rerun %s --failed` makes them again %s",
-		called(s), s.Phase, s.ResultsGone(), cmp.Or(s.PartOf, s.UUID()), sessions.AsNewJob)
+	again := cmp.Or(s.PartOf, s.UUID())
+	if s.ResultsRemoved() != "" { // --failed doesn't repeat every job whose results have only expired
+		again += " --failed"
+	}
+	return problem.New(code, "%s is %s, but %s; `starling rerun %s` makes them again %s", called(s), s.Phase, s.ResultsGone(), again, sessions.AsNewJob)
 }
 
 // redirectUploads points the uploads of a request whose node has left the federation to a node that has a copy.

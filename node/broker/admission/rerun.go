@@ -46,7 +46,7 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	switch {
 	case !store.Terminal(sub.Phase):
 		return nil, problem.New(problem.CodeConflict, "job %s is %s: wait until it has ended, or cancel it", id, sub.Phase)
-	case again.Failed && sub.Phase == ivoa.SessionCompleted && !svc.lacksResults(ctx, caller, id, whyRepeated(request)):
+	case again.Failed && sub.Phase == ivoa.SessionCompleted && !svc.lacksResults(ctx, caller, id, svc.whyRepeated(request)):
 		return nil, problem.New(problem.CodeConflict, "job %s has completed, so nothing of it has failed; leave out --failed to rerun the whole job", id)
 	case isWorkflow:
 		return nil, problem.New(problem.CodeConflict, "job %s is a workflow: `starling run --resume %[1]s` continues it", id)
@@ -252,7 +252,7 @@ func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, r
 	}
 	completed, repeated := map[string]bool{}, map[string]map[string]bool{} // by index; by array and index
 	a.Replaced = slices.Clone(earlier.Array.Replaced)
-	mustRepeat := whyRepeated(request)
+	mustRepeat := svc.whyRepeated(request)
 	for _, run := range runs {
 		at := ivoa.RunsAt(run.PartOf, run.Row().Site)
 		switch {

@@ -25,7 +25,8 @@ func (svc *Service) submitted(s *store.Session) (*ivoa.ExecutionRequest, error) 
 // applyTerms gives the request of a job or an array its terms.
 func (svc *Service) applyTerms(s *store.Session, request *ivoa.ExecutionRequest) {
 	now := svc.Now()
-	if s.Array != nil && !asked.StartsAtInstant(request) { // a longer interval bounds the start of every run
+	// A longer interval bounds the start of every run, and of a job that has had no plan to keep it in.
+	if store.DeferredOf(s) != nil && (s.Array != nil || s.Plan.NotAfter == 0) && !asked.StartsAtInstant(request) {
 		now = s.Created
 	}
 	asked.Apply(request, s.Terms, s.Spent, now.Time())

@@ -76,6 +76,11 @@ func (p Payment) Record(tx *engine.Tx, s *store.Session) {
 	tx.Record(hold)
 }
 
+// KeepsHold reports whether a changed job keeps its hold. It does if that is enough, and its site is cut off and so would get no other.
+func (svc *Service) KeepsHold(tx *engine.Tx, s, changed *store.Session, f billing.Funds) bool {
+	return f.IsCutOff() && !s.Times.Unpaid && svc.billing.HoldLasts(tx, f, changed) && len(svc.billing.WeighAdded(tx, f, s, changed).Estimate) == 0
+}
+
 // DropHold gives back the holds of a job that goes on, so that its next start needs a new one. paid is what that is less
 // by. The holds are voided and not posted, since the record takes a job whose hold is posted for ended.
 func (svc *Service) DropHold(tx *engine.Tx, s *store.Session, paid []accounting.Quantity) *store.Session {

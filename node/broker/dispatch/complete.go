@@ -197,7 +197,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	a.usage = a.finalUsage(s, c)
 	withMembers(s, &c, &command)
 	written := a.Keep(c.Files)
-	if f := a.unreportedFailure(c); f != nil {
+	if f := a.unreportedFailure(s, c); f != nil {
 		c.Outcome, c.Failure = despatch.Failed, f
 		command.Outcome, command.Failure = accounting.Failed, &accounting.Failure{Code: f.Code, Message: f.Message}
 	}
@@ -258,7 +258,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	// A hold that is given back since there is no other try pays for this one: so the
 	// charge is recorded behind that.
 	if again {
-		a.svc.bookRetry(tx, a.settleHold(tx, s, next, command), next, c)
+		a.svc.bookRetry(tx, a.settleHold(tx, s, next, command, charge.Borne), next, c)
 	} else {
 		command.Hold = hold
 		if s.Delivery != nil { // before the charge, so that nobody takes the session for ended
@@ -274,12 +274,13 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 }
 
 // unreportedFailure returns why an attempt has failed although its executor says that it has completed, or nil.
-func (a *Attempt) unreportedFailure(c despatch.Completion) *despatch.Failure {
+func (a *Attempt) unreportedFailure(s *store.Session, c despatch.Completion) *despatch.Failure {
+	isExcused := store.Terminal(s.Phase) || wasPreempted(s) && !s.NoRestart
 	switch {
 	case a.overflowed && c.Manifest == nil && achieved(c):
 		return &despatch.Failure{Code: despatch.CodeResults, Message: fmt.Sprintf(
 			"the executor listed more than %d files without sending a manifest, so the remaining files are lost. Put them into an archive, or have the executor upgraded", MaxFiles)}
-	case c.Outcome == despatch.Completed && !achieved(c) && a.Stop == nil:
+	case c.Outcome == despatch.Completed && !achieved(c) && !isExcused:
 		return &despatch.Failure{Code: *c.ExitCode, Message: fmt.Sprintf("the program ended with exit status %d", *c.ExitCode)}
 	}
 	return nil

@@ -60,11 +60,10 @@ type Asking struct {
 
 // Again returns how to ask for a job that this site has accepted, or for a run of it.
 func Again(s *store.Session, purpose Purpose) Asking {
-	how := Asking{Options: s.Options, Purpose: purpose, Admitted: store.AdmissionOf(s), Grants: s.StoreAccess.Grants, Currency: s.Terms.Currency()}
-	if s.Deferred != nil && s.Terms.Number == 0 { // a change takes today's tariff
-		how.Tariff = s.Tariff
+	return Asking{
+		Options: s.Options, Purpose: purpose, Admitted: store.AdmissionOf(s), Grants: s.StoreAccess.Grants,
+		Currency: s.Terms.Currency(), Tariff: store.KeptTariff(s),
 	}
-	return how
 }
 
 // SiteAnswer is what another site says to a question.

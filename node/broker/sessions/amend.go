@@ -135,6 +135,8 @@ func (svc *Service) commitInPlace(tx *engine.Tx, s *store.Session, a amendment, 
 	if !a.IsExtension {
 		tx.PutOfferSet(set)
 		svc.billing.KeepTariff(tx)
+	}
+	if !a.IsExtension && !svc.booking.KeepsHold(tx, s, amended, f) {
 		s = svc.booking.DropHold(tx, s, nil)
 		amended.Times, amended.Added = s.Times, nil
 		svc.booking.Reconsider(s.ID)

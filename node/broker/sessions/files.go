@@ -42,8 +42,8 @@ func (svc *Service) ListFiles(ctx context.Context, caller identity.Caller, id id
 		return Listing{}, err
 	}
 	defer r.Close()
-	if err := svc.resultsExpired(r.session); err != nil {
-		return Listing{}, err
+	if expired := svc.resultsExpired(r.session); expired != nil { // an error would end the listing of an array's other runs
+		return Listing{Attempt: r.ref, Entries: []tree.Entry{{Path: "…", Kind: tree.Omitted, Reason: problem.Reason(expired)}}}, nil
 	}
 	page := Listing{Attempt: r.ref, Open: !r.ref.IsZero() && !r.ended}
 	for e, err := range r.Entries(after) {

@@ -76,9 +76,9 @@ func orElsewhere(err error, elsewhere verdict.Verdict) error {
 }
 
 // prefersItsSite reports whether a job stays if it can: it is at the front of this queue, its user has chosen this site's
-// offer, or the logs of an earlier attempt are here.
+// offer, or its agreed price or the logs of an earlier attempt are here.
 func prefersItsSite(s *store.Session) bool {
-	return s.Front || !s.Custody.Auto || !s.Attempt.Ref.IsZero()
+	return s.Front || !s.Custody.Auto || store.KeptTariff(s) != "" || !s.Attempt.Ref.IsZero()
 }
 
 // catchUp reports whether this node's commands reach the log, and its record is up to date.
