@@ -389,9 +389,9 @@ func TestPromise7AnExecutorThatEndsLeavesNoWorkThatWasCancelled(t *testing.T) {
 func TestStoppedSaysWhy(t *testing.T) {
 	for cause, want := range map[error]despatch.Completion{
 		&executor.StopError{Stop: despatch.Stop{Reason: despatch.StopCancelled, Message: "by Ursula"}}: {
-			Outcome: despatch.Abandoned, Failure: &despatch.Failure{Code: executor.CodeCancelled, Message: "CANCELLED: by Ursula"}},
+			Outcome: despatch.Abandoned, Cause: despatch.CauseStop, Failure: &despatch.Failure{Code: executor.CodeCancelled, Message: "CANCELLED: by Ursula"}},
 		&executor.StopError{Stop: despatch.Stop{Reason: despatch.StopWalltime}}: {
-			Outcome: despatch.Failed, Failure: &despatch.Failure{Code: executor.CodeWalltime, Message: "WALLTIME"}},
+			Outcome: despatch.Failed, Cause: despatch.CauseTime, Failure: &despatch.Failure{Code: executor.CodeWalltime, Message: "WALLTIME"}},
 		executor.ErrDetached: {
 			Outcome: despatch.Abandoned, Failure: &despatch.Failure{Code: executor.CodeLost, Message: executor.ErrDetached.Error(), Retry: true}},
 	} {
