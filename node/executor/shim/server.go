@@ -29,7 +29,7 @@ type server struct {
 
 	foreground bool // it has one job, and nobody connects: see Run
 	// inherited are the children that a shim in the foreground had before its job, such as the srun that runs the
-	// job's other machines. That would kill them if it got SIGTERM.
+	// job's other machines. They would die with it, before they have written how they ended.
 	inherited []int
 	unfit     func() error // see Run; nil in the background
 	cleanUp   func()       // likewise

@@ -41,6 +41,9 @@ func (s *server) clearStrays(j *job, exit *Exit) {
 func (s *server) straysOf(j *job) []int {
 	var strays []int
 	for _, pid := range s.children() {
+		if slices.Contains(s.inherited, pid) {
+			continue
+		}
 		if owner := s.owner(pid); owner == j || owner == nil && s.alone(j) {
 			strays = append(strays, pid)
 		}
@@ -93,7 +96,7 @@ func (s *server) visit(j *job, visit func(pid, depth int)) {
 	}
 	procs.Descend(pid, 0, visit)
 	for _, stray := range s.straysOf(j) {
-		if stray != pid && !slices.Contains(s.inherited, stray) {
+		if stray != pid {
 			procs.Descend(stray, StrayDepth, visit)
 		}
 	}
