@@ -83,8 +83,8 @@ func (svc *Service) Draw(tx *engine.Tx, f Funds, v Verdict) ([]accounting.Draw, 
 	var missing Lacking
 	now, inherited := tx.Now(), false
 	for _, id := range v.hard {
-		need := amountOf(v.Estimate, id)
-		if need == 0 {
+		need := amountOf(v.Estimate, id) - f.credited[id]
+		if need <= 0 {
 			continue
 		}
 		if f.inherits(id) {

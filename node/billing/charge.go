@@ -76,7 +76,7 @@ func (svc *Service) Charge(tx *engine.Tx, s *store.Session, c *accounting.Comple
 	for _, d := range bill.Discounts {
 		author := TariffAuthor
 		if d.Name == costLimit {
-			author, charge.Borne = costLimitAuthor, d.Off
+			author, charge.Borne = CostLimitAuthor, d.Off
 		}
 		charge.Discounts = append(charge.Discounts, accounting.Credit{
 			ID: accounting.AdjustmentID(svc.Mint.New(tx.Now()).String()), Ref: c.Ref, Kind: accounting.EntryDiscount,
@@ -86,14 +86,14 @@ func (svc *Service) Charge(tx *engine.Tx, s *store.Session, c *accounting.Comple
 	return charge
 }
 
-// TariffAuthor is by whose word the discounts of a tariff are given.
-const TariffAuthor accounting.OwnerID = "tariff"
-
-// The name and the author of the discount that keeps a job within its cost limit.
+// The authors of a tariff's discounts, and of the one that keeps a job within its cost limit.
 const (
-	costLimit                          = "cost limit"
-	costLimitAuthor accounting.OwnerID = "cost-limit"
+	TariffAuthor    accounting.OwnerID = "tariff"
+	CostLimitAuthor accounting.OwnerID = "cost-limit"
 )
+
+// costLimit is the name of the latter.
+const costLimit = "cost limit"
 
 // PriceMessages say what there is to say of the price of an offer beside the
 // price itself: what was taken off it, and what could not be priced.

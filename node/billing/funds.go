@@ -33,6 +33,8 @@ type Funds struct {
 	// inherited are among Budgets. They count the first recordedHolds of Service.inheritedHolds.
 	inherited     []accounting.Budget
 	recordedHolds int64
+	// credited is what CreditHolds has counted as free.
+	credited map[accounting.BudgetID]accounting.Amount
 }
 
 // FundsOf reads what the record says of those who pay.
@@ -72,8 +74,9 @@ func (svc *Service) FundsOf(ctx context.Context, o accounting.Owners) (Funds, er
 }
 
 // CreditHolds gives funds the amounts of some holds of the same user, as they will be once a changed job has given those up.
-// It is for an estimate: no hold is placed with the result.
+// A hold that is placed with the result must follow their voids in the same transaction, since it draws only the difference.
 func (svc *Service) CreditHolds(ctx context.Context, f *Funds, o accounting.Owners, holds []identity.UUID) error {
+	f.credited = map[accounting.BudgetID]accounting.Amount{}
 	return svc.Record.View(ctx, func(view accounting.View) error {
 		for _, id := range store.SortedUUIDs(slices.Clone(holds)) {
 			h, err := ledger.FindHold(view, accounting.Caller{User: o.User.ID}, accounting.HoldID(id.String()))
@@ -85,7 +88,9 @@ func (svc *Service) CreditHolds(ctx context.Context, f *Funds, o accounting.Owne
 			}
 			for i, b := range f.Budgets {
 				if h.State == accounting.Pending && h.Owners.User.ID == o.User.ID && h.Period == b.Period && slices.Contains(h.Owners.Path(), b.Owner) {
-					f.Budgets[i].Held, err = b.Held.Add(-amountOf(h.Estimate, b.BudgetID))
+					amount := amountOf(h.Estimate, b.BudgetID)
+					f.credited[b.BudgetID] += amount
+					f.Budgets[i].Held, err = b.Held.Add(-amount)
 				}
 				if err != nil {
 					return err

@@ -37,12 +37,13 @@ func (svc *Service) price(ctx context.Context, order *accounting.Correct, entry 
 	if err != nil {
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "/resources", Detail: fmt.Sprintf("this can't be charged: %v", err)}
 	}
-	if isRepriced { // the ledger counts the first tariff's discounts as given back
-		order.Charges = changed(tariffDiscounts(entry), nil, bill.Net())
-		return nil
-	}
-	if order.Tariff == entry.Tariff && dependsOnErasedUser(entry, basis, tariff) {
+	if !isRepriced && order.Tariff == entry.Tariff && dependsOnErasedUser(entry, basis, tariff) {
 		return problem.New(problem.CodeConflict, "the price of this attempt depended on its user, who has been erased; give money back with `starling refund`")
+	}
+	if borne := discountsBy(billing.CostLimitAuthor, entry); isRepriced || len(borne) > 0 { // the ledger counts these discounts as given back
+		order.Charges = changed(discountsBy(billing.TariffAuthor, entry), nil, bill.Net())
+		order.Charges = changed(order.Charges, nil, least(borne, changed(entry.Charges, order.Charges, nil))) // the site has borne that part of a fall
+		return nil
 	}
 	// Only the change is priced, so an attempt keeps its figures if it was waived, or its basis is estimated.
 	before, _ := basis.Bill(tariff, entry.Node, entry.Owners, inForce.Resources) // what can't be priced wasn't charged
@@ -73,7 +74,7 @@ func dependsOnErasedUser(entry accounting.HistoryEntry, basis accounting.Basis, 
 		return false
 	}
 	bill, _ := basis.Bill(tariff, entry.Node, entry.Owners, entry.Resources) // what can't be priced wasn't charged
-	paid := changed(entry.Charges, tariffDiscounts(entry), nil)
+	paid := changed(entry.Charges, discountsBy(billing.TariffAuthor, entry), nil)
 	differences := slices.Concat(changed(paid, bill.Net(), nil), changed(bill.Net(), paid, nil))
 	return slices.ContainsFunc(differences, func(q accounting.Quantity) bool { return q.Name == accounting.Monetary })
 }
@@ -95,9 +96,14 @@ func changed(charges, before, after []accounting.Quantity) (sums []accounting.Qu
 	return slices.DeleteFunc(sums, func(q accounting.Quantity) bool { return q.Amount <= 0 })
 }
 
-func tariffDiscounts(entry accounting.HistoryEntry) (amounts []accounting.Quantity) {
+// least returns the smaller amount of each resource that two lists have.
+func least(a, b []accounting.Quantity) []accounting.Quantity {
+	return changed(a, changed(a, b, nil), nil)
+}
+
+func discountsBy(author accounting.OwnerID, entry accounting.HistoryEntry) (amounts []accounting.Quantity) {
 	for _, a := range entry.Adjustments {
-		if a.By == billing.TariffAuthor && a.Kind == accounting.EntryDiscount {
+		if a.By == author && a.Kind == accounting.EntryDiscount {
 			amounts = append(amounts, a.Amounts...)
 		}
 	}

@@ -61,6 +61,21 @@ func TestAChangeTakesTodaysTariffAndANewHold(t *testing.T) {
 	}, perSecond(nil))
 }
 
+func TestPromise4NoOtherJobGetsTheMoneyOfOneThatIsChanged(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(operator, "allocate user:carol 130 EUR --reason test")
+		id := f.a.submit(carol, "--start now+1m/PT1H --for 100s -- sim fit 10s")
+		f.a.do(carol, "hold %s", id)
+		for _, seconds := range []int{125, 60} {
+			f.a.do(carol, "change %s --for %ds", id, seconds)
+			f.a.refusesWith(carol, "can't pay", "run --detach --for %ds -- sim other 1s", 131-seconds)
+		}
+		f.a.await(carol, f.a.submit(carol, "--for 70s -- sim other 1s"), "COMPLETED")
+		f.a.do(carol, "release %s", id)
+		f.a.await(carol, id, "COMPLETED")
+	}, perSecond(nil))
+}
+
 func TestWorkWithoutASiteMayWaitForFundsThatOnlyHoldsTake(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		f.a.do(operator, "allocate proposal:P-1 100 EUR --reason test")

@@ -111,6 +111,21 @@ func TestPromise29ALimitIsALimit(t *testing.T) {
 	}
 }
 
+func TestPromise29ACorrectionCountsWhatTheLimitGaveBackOnce(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id := f.a.submit(alice, "--for 5s --max-cost 5 -- sim fit 1h linger")
+		f.a.await(alice, id, "FAILED")
+		f.settle()
+		ref := f.a.attempts()[0].HistoryRef
+		for _, c := range []struct{ seconds, billed float64 }{{8, 5}, {3, 3}, {20, 10}, {0, 0}} {
+			f.a.do(operator, "correct %s core-seconds=%g --reason test", ref, c.seconds)
+			assert.InDelta(t, c.billed, f.a.billed(id)["EUR"], 0.01, "for %g s", c.seconds)
+		}
+	}, func(c *config.Config) {
+		c.Tariff = config.Tariff{Currency: "EUR", Rates: map[string]config.Rate{"core-seconds": {Price: "1"}}}
+	})
+}
+
 // only drains all sites but one.
 func (f *federation) only(open *site) {
 	for _, s := range f.others(open) {

@@ -42,6 +42,7 @@ func (svc *Service) Amended(tx *engine.Tx, s *store.Session, admitted *store.Adm
 		amended.Plan.Earliest = max(s.Plan.Earliest, s.Plan.Start)
 	}
 	amended.Tariff, amended.Wanted = svc.Costs().Hash(), nil
+	amended.Added, amended.Times.Paid = nil, nil // its new hold is a whole one
 	amended.Costs = svc.billing.CostsOf(tx, amended)
 	amended.Plan.Earliest = billing.EarliestAtPrice(svc.Costs(), svc.billing.Work(tx, amended), amended.Plan, now)
 	amended.Metrics = slices.Clone(s.Metrics)

@@ -21,13 +21,14 @@ type Payment struct {
 	funds    billing.Funds
 	verdict  billing.Verdict
 	tariff   accounting.TariffHash
-	hold     identity.UUID // zero: the one that the job names already
+	hold     identity.UUID        // zero: the one that the job names already
+	voids    []accounting.Command // of the holds that it replaces
 	draws    []accounting.Draw
 	left     []store.Allowance
 }
 
-// Pay works out the hold for the plan that a job is to have: a new one, or for an extension one more. A job that has
-// none, or is to drop it, is only weighed. The error is a *billing.Lacking, or says which limit forbids the hold.
+// Pay works out the hold for the plan that a job is to have: a new one, or for an extension one more. A job that is
+// amended while it has none is only weighed. The error is a *billing.Lacking, or says which limit forbids the hold.
 func (svc *Service) Pay(tx *engine.Tx, s, planned *store.Session, f billing.Funds, o Occasion) (p Payment, err error) {
 	p = Payment{svc: svc, occasion: o, funds: f, tariff: planned.Tariff}
 	if o == Extension {
@@ -35,9 +36,11 @@ func (svc *Service) Pay(tx *engine.Tx, s, planned *store.Session, f billing.Fund
 	} else {
 		p.verdict = svc.billing.Weigh(tx, f, planned)
 	}
-	// A changed job's new hold may need the money of its old one, so it is placed when the record has that back.
-	if (o == Change || o == Extension && s.Times.Unpaid) && p.verdict.Short == nil {
+	if (o == Change || o == Extension) && s.Times.Unpaid && p.verdict.Short == nil {
 		return Payment{}, nil
+	}
+	if o == Change {
+		p.voids = svc.billing.VoidHold(s, tx.Now())
 	}
 	if o != Acceptance {
 		p.hold = svc.Mint.New(tx.Now())
@@ -73,12 +76,7 @@ func (p Payment) Record(tx *engine.Tx, s *store.Session) {
 	}
 	p.svc.billing.KeepAllowances(tx, p.left...)
 	p.svc.billing.KeepTariff(tx)
-	tx.Record(hold)
-}
-
-// KeepsHold reports whether a changed job keeps its hold. It does if that is enough, and its site is cut off and so would get no other.
-func (svc *Service) KeepsHold(tx *engine.Tx, s, changed *store.Session, f billing.Funds) bool {
-	return f.IsCutOff() && !s.Times.Unpaid && svc.billing.HoldLasts(tx, f, changed) && len(svc.billing.WeighAdded(tx, f, s, changed).Estimate) == 0
+	tx.Record(append(p.voids, hold)...)
 }
 
 // DropHold gives back the holds of a job that goes on, so that its next start needs a new one. paid is what that is less

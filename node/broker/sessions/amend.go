@@ -37,7 +37,7 @@ func (svc *Service) amend(ctx context.Context, s *store.Session, a amendment) (*
 	}
 	if svc.mayStay(s, a.Change) {
 		amended, err := svc.amendInPlace(ctx, s, a)
-		if _, isRefused := errors.AsType[*problem.Problem](err); !isRefused {
+		if refusal, isRefused := errors.AsType[*problem.Problem](err); !isRefused || refusal.Code == problem.CodeUnavailable {
 			return amended, err
 		}
 	}
@@ -77,10 +77,14 @@ func (svc *Service) amendInPlace(ctx context.Context, s *store.Session, a amendm
 		permitted = toChange
 	}
 	err = svc.withConsent(ctx, s, func(f billing.Funds) error {
-		if err := svc.creditOwnHolds(ctx, &f, s.ID, a); err != nil {
+		credited, err := svc.creditOwnHolds(ctx, &f, s.ID, a)
+		if err != nil {
 			return err
 		}
 		return svc.decided(ctx, a.did.Caller, permitted, s.ID, func(tx *engine.Tx, found *store.Session) (err error) {
+			if !slices.Equal(credited, a.replacedHolds(found)) {
+				return errJustChanged()
+			}
 			amended, err = svc.commitInPlace(tx, found, a, f)
 			return err
 		})
@@ -88,14 +92,20 @@ func (svc *Service) amendInPlace(ctx context.Context, s *store.Session, a amendm
 	return amended, err
 }
 
-// creditOwnHolds counts the holds that a change gives up as free.
-func (svc *Service) creditOwnHolds(ctx context.Context, f *billing.Funds, id identity.UUID, a amendment) error {
-	var s *store.Session
-	svc.Engine.Decide(func(tx *engine.Tx) { s = tx.Session(id) })
-	if a.IsExtension || s == nil {
+// creditOwnHolds counts the holds that a change replaces as free, and returns them.
+func (svc *Service) creditOwnHolds(ctx context.Context, f *billing.Funds, id identity.UUID, a amendment) (holds []identity.UUID, _ error) {
+	svc.Engine.Decide(func(tx *engine.Tx) { holds = a.replacedHolds(tx.Session(id)) })
+	if len(holds) == 0 {
+		return nil, nil
+	}
+	return holds, svc.billing.CreditHolds(ctx, f, f.Owners, holds)
+}
+
+func (a amendment) replacedHolds(s *store.Session) []identity.UUID {
+	if a.IsExtension || s == nil || s.Times.Unpaid {
 		return nil
 	}
-	return svc.billing.CreditHolds(ctx, f, s.Owners, append([]identity.UUID{store.ExecutionOf(s)}, s.Added...))
+	return append([]identity.UUID{store.ExecutionOf(s)}, s.Added...)
 }
 
 // commitInPlace amends a job if its pool can run it so, the gate lets it pass, and it is queued or fits its slot.
@@ -135,10 +145,6 @@ func (svc *Service) commitInPlace(tx *engine.Tx, s *store.Session, a amendment, 
 	if !a.IsExtension {
 		tx.PutOfferSet(set)
 		svc.billing.KeepTariff(tx)
-	}
-	if !a.IsExtension && !svc.booking.KeepsHold(tx, s, amended, f) {
-		s = svc.booking.DropHold(tx, s, nil)
-		amended.Times, amended.Added = s.Times, nil
 		svc.booking.Reconsider(s.ID)
 	}
 	s = tx.Change(s, func(s *store.Session) {
