@@ -40,6 +40,7 @@ func (sc *scenario) check() {
 		}
 	}
 	sc.checkCapacity()
+	sc.checkCostLimits()
 	sc.checkRules()
 	if !sc.since(sick, time.Time{}) {
 		sc.assertNeverSick()

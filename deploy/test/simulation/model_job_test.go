@@ -16,6 +16,8 @@ type spec struct {
 	cores, machines int
 	atOnce          int
 	maxFailures     int
+	timeLimit       time.Duration
+	maxCost         float64 // of each run; 0: none
 	sites           []string
 	priority        string
 	noRestart       bool
@@ -65,6 +67,7 @@ type job struct {
 	cancels         []order
 	runCancels      []order
 	resized         order // to 2 GiB
+	extensions      int   // that were tried
 	holds           []hold
 	shared          *bool      // nil: unknown
 	sharing         order      // its last change

@@ -94,7 +94,7 @@ func (sc *scenario) mustFail(j *job) bool {
 		}
 	}
 	wasPreempted := slices.ContainsFunc(sc.startsWhere(j.owns), func(s start) bool { return s.end == preempted })
-	return len(j.failing)+len(j.cancels)+len(j.runCancels) > 0 || j.noRestart && wasPreempted
+	return len(j.failing)+len(j.cancels)+len(j.runCancels) > 0 || j.noRestart && wasPreempted || sc.mayHaveMetLimit(j)
 }
 
 // lostOnlyAttempt returns the fault that may have ended an attempt of a job with --no-restart.

@@ -76,6 +76,7 @@ func (sc *scenario) checkLimit() {
 	if b := hard[0]; sc.number(b.Charged).Cmp(sc.number(b.Allocated)) > 0 {
 		sc.violation("hard limit", "%+v", b)
 	}
+	sc.checkOverrun(hard[0])
 }
 
 // checkRecord checks promises 3 to 5: all nodes have one record, which balances, holds nothing, and charges no attempt twice.
@@ -94,7 +95,10 @@ func (sc *scenario) checkRecord() {
 			continue
 		}
 		for _, e := range list[struct{ Kind, HistoryRef string }](sc.a, operator, "/accounts/"+account.ID+"/entries?limit=1000", "entries") {
-			if e.Kind == "charge" && charged[e.HistoryRef] {
+			if e.Kind != "charge" { // such as the discount of a cost limit
+				continue
+			}
+			if charged[e.HistoryRef] {
 				sc.violation("charged twice", "attempt %s", e.HistoryRef)
 			}
 			charged[e.HistoryRef] = true

@@ -252,6 +252,7 @@ func (u *astronomer) submitHeld() {
 
 func (u *astronomer) submitWith(options ...jobOption) *job {
 	s := &submission{job: u.newJob()}
+	s.timeLimit = pick(u.dice, 4*time.Minute, 10*time.Minute)
 	for _, option := range options {
 		if u.chance(option.probability) && (option.workflows || !s.workflow) {
 			option.apply(u, s)
@@ -266,7 +267,7 @@ func (u *astronomer) submitWith(options ...jobOption) *job {
 		defer u.anySite().uploadSlowly(u.user, stepInput)() // as another of her workflows would
 		s.flag("-f %s", u.sc.file(s.tag+"/request.json", workflowRequest(s.name, command)))
 	} else {
-		s.flag("--name %s --for %s --output /output --env TAG=%s -- %s", s.name, pick(u.dice, "4m", "10m"), s.tag, strings.Join(command, " "))
+		s.flag("--name %s --for %s --output /output --env TAG=%s -- %s", s.name, s.timeLimit, s.tag, strings.Join(command, " "))
 	}
 	u.create(s.job, "run --detach "+strings.Join(s.flags, " "))
 	return s.job

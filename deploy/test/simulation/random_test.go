@@ -27,7 +27,7 @@ const (
 	drainTimeout = 30 * time.Minute
 )
 
-// Promise 18, with 1 to 8, 10 and 16: whatever users and operators do, and whatever fails, the model holds.
+// Promise 18, with 1 to 8, 10, 16 and 29: whatever users and operators do, and whatever fails, the model holds.
 func TestRandomFederations(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*runs; seed++ {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
@@ -39,6 +39,7 @@ func TestRandomFederations(t *testing.T) {
 			quota := pick(newDice(seed<<1), 0, 0, 0, 2, 3)
 			blocking := newDice(seed << 3)
 			blocks := blocking.chance(0.5)
+			withTariff := pick(newDice(seed<<4), withCorePrice, withDearMinutes)
 			simulateWithLog(t, version, pick(d, 3, 3, 3, 4, 5), func(_ *testing.T, f *federation) {
 				f.lifetime = lifetime
 				sc := newScenario(f, d, latency)
@@ -47,7 +48,7 @@ func TestRandomFederations(t *testing.T) {
 					sc.blocked = sc.block(blocking)
 				}
 				sc.play()
-			}, withEngine, func(c *config.Config) {
+			}, withEngine, withTariff, func(c *config.Config) {
 				c.Name += "src" // a message that names the site a can't be told from others
 				if logins.chance(0.5) {
 					withShared(c)
@@ -104,6 +105,7 @@ func newScenario(f *federation, d dice, latency time.Duration) *scenario {
 	f.note("a round trip takes %s, a token lasts %s, auth.delegation is %s", f.trips(1), cmp.Or(f.lifetime, longLifetime), f.a.config.Auth.Delegation)
 	f.alias(f.path("")+"/", "")
 	options, actions := some(d, 0.7, jobOptions()), append(some(d, 0.7, userActions()), slices.Repeat([]userAction{(*astronomer).submit}, 6)...)
+	options = append(options, jobOption{0.3, false, (*astronomer).withCostLimit}) // in every run, and after the size
 	pace := pick(d, 10*time.Second, 20*time.Second, 30*time.Second)
 	for _, u := range []user{alice, bob, carol} {
 		f.file(u.User+"-project/script", "sim")
@@ -177,6 +179,7 @@ func (sc *scenario) allocate(coreHours string) {
 func (sc *scenario) drain() {
 	for _, u := range sc.users {
 		u.releaseAll()
+		u.releaseTight()
 	}
 	live := map[string]*site{}
 	within(drainTimeout, func() bool {

@@ -22,6 +22,7 @@ type astronomer struct {
 	deprived  []deprivation
 	reserved  []reservation
 	series    []series
+	tight     []*tightJob
 }
 
 type userAction func(*astronomer)
@@ -34,6 +35,8 @@ func userActions() []userAction {
 		(*astronomer).submitHeld, (*astronomer).sync, (*astronomer).sync, (*astronomer).rerunCrate,
 		(*astronomer).submitChain, (*astronomer).makeMistake, (*astronomer).meddle, (*astronomer).holdMany, (*astronomer).copyLarge,
 		(*astronomer).deleteNeeded, (*astronomer).copyKeeping, (*astronomer).submitSeries,
+		onRecent((*astronomer).extend), onRecent((*astronomer).shorten), (*astronomer).requeueUntilTheLimit, (*astronomer).failAtTheLimit,
+		(*astronomer).outlastTheLimit, (*astronomer).delayIntoDearMinute,
 	}
 }
 
@@ -231,10 +234,9 @@ func (u *astronomer) holdMany() {
 	}
 }
 
-// extendWaiting may be refused. It must change nothing that the model checks.
 func (u *astronomer) extendWaiting() {
 	if j := u.recent(); j != nil && len(j.after) > 0 && len(u.sc.startsWhere(j.after[0].owns)) == 0 {
-		u.anySite().try(u.user, "extend %s 1m", j.id)
+		u.extend(j)
 	}
 }
 
