@@ -88,6 +88,10 @@ var rows = []row{
 	{name: "hold, change and release", federated: true, script: `
 		job=$(submit --start $LATER -- sh -c 'echo $STARLING_CORES'); starling hold $job; starling change $job --cores 3; starling release $job
 		says 'cores 3 ' starling jobs $job; starling cancel $job`},
+	{name: "a cost limit", federated: true, script: `
+		refused 'more than 0.0001' starling run --for 1h --max-cost 0.0001 -- true
+		job=$(submit --for 5s --max-cost 0.00004 -- sh -c 'trap "" TERM; sleep 15'); starling wait $job || true
+		await says 'discount.*cost limit' starling history $job`},
 	{name: "sharing", federated: true, script: `
 		job=$(submit --proposal P-7 -- echo secret); starling wait $job
 		refused 'no (job|session)' as colleague logs $job
