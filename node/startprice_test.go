@@ -146,26 +146,6 @@ func (w *world) requeueAfter(ran time.Duration) {
 	require.NoError(w.t, err)
 }
 
-func TestAJobThatIsDelayedIntoDearHoursKeepsItsCostLimit(t *testing.T) {
-	inTime(t, func(t *testing.T) {
-		w := newWorld(t, func(o *site.Options) { o.Costs = dearMornings(t) })
-		asked := request(1)
-		asked.Costs = []ivoa.CostItem{ivoa.NewFloatCost("monetary", 1)}
-		job := w.accepted(alice, asked)
-		w.changedQueue(alice, job, ivoa.QueueHold)
-		time.Sleep(3 * time.Hour)
-		w.changedQueue(alice, job, ivoa.QueueRelease)
-		d, _, err := w.Dispatch.Despatch(t.Context(), builtIn, w.executor, time.Second)
-		require.NoError(t, err)
-		require.True(t, d == nil, "the job has started")
-		assert.Contains(t, w.lastMessage(job), "would be 6, more than 1")
-
-		time.Sleep(time.Hour)
-		w.execute(despatch.Completed)
-		w.audit()
-	})
-}
-
 func TestAJobThatWasExtendedBeyondItsCostLimitWaitsForThePriceOfItsExtension(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t, func(o *site.Options) { o.Costs = dearMornings(t) })

@@ -55,6 +55,7 @@ const (
 // Version 9.
 const (
 	SingleRunsRepeated Feature = 9 // rerun --failed repeats a run whose results are gone without the others of its site
+	MovingCostLimits   Feature = 9 // a move converts a cost limit, and counts what extensions have added to it
 )
 
 // In reports whether a log of a version has the feature.

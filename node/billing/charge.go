@@ -33,15 +33,19 @@ type Charge struct {
 	Notes, Discounts []accounting.Command
 }
 
+// Estimated returns a usage without the kinds that are a site's own, and that no offer estimates.
+func Estimated(usage []accounting.Quantity) []accounting.Quantity {
+	return slices.DeleteFunc(slices.Clone(usage), func(q accounting.Quantity) bool { return accounting.StandardUnit(q.Name) == "" })
+}
+
 // Bounded returns the part of an attempt's price that a cost limit binds: all that offers price. A low limit would
 // otherwise buy any amount of a site's own usage.
 func (svc *Service) Bounded(s *store.Session, c accounting.CompleteAttempt) []accounting.Quantity {
 	if len(s.Terms.MaxCost) == 0 {
 		return nil
 	}
-	estimated := slices.DeleteFunc(slices.Clone(c.Resources), func(q accounting.Quantity) bool { return accounting.StandardUnit(q.Name) == "" })
 	whole, _ := c.Basis.Price(svc.costsOf(s), accounting.NodeName(svc.Name), s.Owners, c.Resources) // Charge reports the error
-	part, _ := c.Basis.Price(svc.costsOf(s), accounting.NodeName(svc.Name), s.Owners, estimated)
+	part, _ := c.Basis.Price(svc.costsOf(s), accounting.NodeName(svc.Name), s.Owners, Estimated(c.Resources))
 	limited := part.Net()
 	for i, q := range limited {
 		limited[i].Amount = min(q.Amount, amountOf(whole.Net(), accounting.BudgetID{Resource: q.Name, Unit: q.Unit}))

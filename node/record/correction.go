@@ -42,7 +42,13 @@ func (svc *Service) price(ctx context.Context, order *accounting.Correct, entry 
 	}
 	if borne := discountsBy(billing.CostLimitAuthor, entry); isRepriced || len(borne) > 0 { // the ledger counts these discounts as given back
 		order.Charges = changed(discountsBy(billing.TariffAuthor, entry), nil, bill.Net())
-		order.Charges = changed(order.Charges, nil, least(borne, changed(entry.Charges, order.Charges, nil))) // the site has borne that part of a fall
+		limited := func(charges, usage []accounting.Quantity) []accounting.Quantity {
+			whole, _ := basis.Bill(tariff, entry.Node, entry.Owners, usage) // what can't be priced wasn't charged
+			part, _ := basis.Bill(tariff, entry.Node, entry.Owners, billing.Estimated(usage))
+			return changed(charges, whole.Net(), part.Net())
+		}
+		fall := changed(limited(entry.Charges, entry.Resources), limited(order.Charges, order.Resources), nil)
+		order.Charges = changed(order.Charges, nil, least(borne, fall)) // the site has borne that much of it
 		return nil
 	}
 	// Only the change is priced, so an attempt keeps its figures if it was waived, or its basis is estimated.

@@ -60,7 +60,10 @@ func (r *releasedSession) readTerms(s *Session) {
 	s.Spent = Spent{Costs: Quantities(r.Requeued.Costs), Requeues: max(0, r.Requeued.Count-r.Revision.Retries), Enlarged: r.Revision.Retries}
 	s.Terms = Terms{
 		Number: r.Revision.Number, Change: r.Revision.Change, News: r.Revision.News,
-		Extended: len(s.Added) > 0 && s.OpenEnd == nil, Begun: r.Requeued.Count > 0 && s.Times.Timing.Kind == "",
+		Extended: len(s.Added) > 0 && s.OpenEnd == nil,
+	}
+	if r.Requeued.Count > 0 {
+		Begin(s)
 	}
 	if r.Deferred != nil {
 		s.Terms.RanOutOf = r.Deferred.RanOutOf

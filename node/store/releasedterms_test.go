@@ -54,6 +54,11 @@ func TestPromise13AJobOfAnEarlierReleaseGetsItsTerms(t *testing.T) {
 	}
 }
 
+func TestPromise13TheLatestStartDoesNotBindAnEarlierReleasesRetry(t *testing.T) {
+	s := readReleased(t, `"requeued": {"count": 1}, "revision": {"retries": 1}, "deferred": {}, "plan": {"notAfter": 5000}`, "{}")
+	assert.Zero(t, s.Plan.NotAfter)
+}
+
 // An earlier release drops the members that it doesn't know.
 func TestPromise13TermsOutlastAnEarlierRelease(t *testing.T) {
 	s := readReleased(t, costs60+`, "deferred": {}, "plan": {"duration": 5000}`, "{}")

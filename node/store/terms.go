@@ -12,7 +12,7 @@ import (
 
 // Terms are what a job's user has agreed to. They go with the job, and every site goes by them.
 //
-// Its request stays as it came, here and in the record. Whoever asks for the job again applies the terms to that.
+// The record has its request as it came. Whoever asks for the job again applies the terms to that.
 type Terms struct {
 	// Number counts the amendments: changes, extensions and retries with more.
 	Number int `json:"number,omitzero"`

@@ -16,10 +16,11 @@ func NewChange(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "change JOB",
 		Short: "Change the size, run time or site of a waiting job",
-		Long: `Change the resources, time limit or sites of a waiting job. The job keeps its id, but
-Starling chooses the job's site and calculates its price again. The job loses any
-reserved start time. If no site accepts the change, the job stays as it was. For an
-array, the change applies to all runs that haven't started.`,
+		Long: `Change the resources, time limit or sites of a waiting job. The job keeps its id, and
+its price is calculated again. It keeps its reserved start or its turn if its site can
+run the changed job; otherwise Starling chooses a site again. If no site accepts the
+change, the job stays as it was. For an array, the change applies to all runs that
+haven't started.`,
 		Example: `  starling change fit --memory 16 --for 4h
   starling change extract --site uksrc,espsrc`,
 		Args:              cli.One("a job"),

@@ -101,7 +101,7 @@ func TestPromise29ALimitIsALimit(t *testing.T) {
 				id := f.a.submit(alice, "%s -- sim fit %s", c.flags, c.program)
 				f.awaitStart("fit")
 				if c.extension != "" {
-					assert.Contains(t, oneLine(f.a.try(alice, "extend %s %s", id, c.extension).text()), "cost limit, which is raised to 120 EUR")
+					assert.Contains(t, oneLine(f.a.try(alice, "extend %s %s", id, c.extension).text()), "raised the job's cost limit to 120 EUR")
 				}
 				f.a.await(alice, id, c.phase)
 				assert.Len(t, f.starts("fit"), c.starts)
@@ -117,12 +117,12 @@ func TestPromise29ACorrectionCountsWhatTheLimitGaveBackOnce(t *testing.T) {
 		f.a.await(alice, id, "FAILED")
 		f.settle()
 		ref := f.a.attempts()[0].HistoryRef
-		for _, c := range []struct{ seconds, billed float64 }{{8, 5}, {3, 3}, {20, 10}, {0, 0}} {
-			f.a.do(operator, "correct %s core-seconds=%g --reason test", ref, c.seconds)
-			assert.InDelta(t, c.billed, f.a.billed(id)["EUR"], 0.01, "for %g s", c.seconds)
+		for _, c := range []struct{ seconds, dark, billed float64 }{{8, 0, 5}, {3, 0, 3}, {20, 0, 10}, {8, 4, 9}, {0, 0, 0}} {
+			f.a.do(operator, "correct %s core-seconds=%g dark-time=%gs --reason test", ref, c.seconds, c.dark)
+			assert.InDelta(t, c.billed, f.a.billed(id)["EUR"], 0.01, "%+v", c)
 		}
 	}, func(c *config.Config) {
-		c.Tariff = config.Tariff{Currency: "EUR", Rates: map[string]config.Rate{"core-seconds": {Price: "1"}}}
+		c.Tariff = config.Tariff{Currency: "EUR", Rates: map[string]config.Rate{"core-seconds": {Price: "1"}, "dark-time": {Price: "1", Unit: "s"}}}
 	})
 }
 
@@ -172,4 +172,25 @@ func TestAChangedJobMovesOnlyWithinItsNewPrice(t *testing.T) {
 		f.only(f.a)
 		f.a.await(alice, id, "COMPLETED")
 	}, perSecond(map[string]string{"c": "3 EUR"}))
+}
+
+// A node of release 0.6 reads the limit from the request: it would take the job, and then refuse to run it.
+func TestPromise13AMoveMeetsTheSubmittedLimitUntilAnUpgradeIsFinalised(t *testing.T) {
+	simulateWithLog(t, 8, 3, func(t *testing.T, f *federation) {
+		f.a.do(operator, "rates set EUR 100 JPY")
+		f.only(f.a)
+		extended := f.a.submit(alice, "--start now+10m/PT1H --for 1m --max-cost 70 --site a,c -- sim extended 1s")
+		f.a.do(alice, "extend %s 1m", extended)
+		converted := f.a.submit(alice, "--start now+10m/PT1H --for 1m --max-cost 70 --site a,b -- sim converted 1s")
+		f.a.do(operator, "drain")
+		time.Sleep(5 * time.Minute)
+		f.b.try(operator, "resume")
+		f.c.try(operator, "resume")
+		time.Sleep(6 * time.Minute)
+		assert.Empty(t, f.starts("extended"))
+		assert.Empty(t, f.starts("converted"))
+		f.a.do(operator, "nodes finalise")
+		f.a.await(alice, extended, "COMPLETED")
+		f.a.await(alice, converted, "COMPLETED")
+	}, perSecond(map[string]string{"b": "100 JPY"}))
 }

@@ -89,3 +89,15 @@ func TestPromise6AChangeAtACutOffSiteKeepsAHoldThatIsEnough(t *testing.T) {
 		assert.Equal(t, "0", list[budget](f.a, operator, "/budgets?limited=true&consistency=strong", "budgets")[0].Held)
 	}, perSecond(nil))
 }
+
+func TestPromise6AChangeThatACutOffSiteCannotPayLeavesTheJobAsItWas(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(operator, "allocate user:carol 200 EUR --reason test") // too little for an allowance beyond the hold
+		id := f.c.submit(carol, "--site c --start now+3m --for 2m -- sim fit 10s")
+		f.settle()
+		f.isolate(f.c)
+		time.Sleep(time.Minute)
+		f.c.refusesWith(carol, "can't reach the federation's record", "change %s --for 3m", id)
+		f.c.await(carol, id, "COMPLETED")
+	}, perSecond(nil))
+}

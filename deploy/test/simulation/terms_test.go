@@ -15,7 +15,7 @@ func TestARerunSaysThatItLacksAnExtension(t *testing.T) {
 		id := f.a.submit(alice, "--for 1m -- sim fit 90s")
 		f.a.do(alice, "extend %s 1m", id)
 		f.a.await(alice, id, "COMPLETED")
-		assert.Contains(t, oneLine(f.a.try(alice, "rerun --detach %s", id).err), "add --for 2m")
+		assert.Contains(t, oneLine(f.a.try(alice, "rerun --detach %s", id).err), "extended to 2m")
 		assert.NotContains(t, oneLine(f.a.try(alice, "rerun --detach --for 2m %s", id).err), "extended")
 	})
 }

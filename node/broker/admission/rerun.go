@@ -87,7 +87,7 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	s, err := svc.Direct(ctx, caller, request, nil, key, how)
 	if limit, invalid := ivoa.ParseDuration(sub.ExtendedTo); err == nil && invalid == nil && again.Change.Duration == "" {
 		s.AddMessages(ivoa.NewMessage(svc.Now().Time(), ivoa.LevelWarn, ivoa.MessageNotExtended,
-			"the job was extended to {limit}, and its rerun isn't: if it needs that time, extend it too, or cancel it and add --for {limit}", "limit", text.Duration(limit)))
+			"the job was extended to {limit}, and its rerun isn't: if it needs that time, extend it too", "limit", text.Duration(limit)))
 	}
 	return s, err
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"starling/accounting"
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/tracing"
@@ -148,7 +149,7 @@ func (q *Inquiry) parse(ctx context.Context, caller identity.Caller, req *ivoa.E
 // convertLimit states the limit on money of a job that has had a site in each currency for which there is a rate.
 func (q *Inquiry) convertLimit(ctx context.Context) error {
 	i := slices.IndexFunc(q.Constraints.AtMost, func(limit scheduling.Amount) bool { return limit.Type == ivoa.CostMonetary })
-	if q.Currency == "" || i < 0 {
+	if q.Currency == "" || i < 0 || !q.svc.Enabled(feature.MovingCostLimits) {
 		return nil
 	}
 	rates, err := q.svc.billing.ExchangeRates(ctx)

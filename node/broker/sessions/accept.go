@@ -270,7 +270,7 @@ func takeUnits(s *store.Session, rates []accounting.ExchangeRate, now scheduling
 	from, converted := s.Terms.Currency(), false
 	s.Terms, s.Spent, converted = s.Terms.In(s.Spent, store.Quantities(s.Costs), rates)
 	if !converted {
-		store.Tell(s, now, ivoa.LevelWarn, "there is no exchange rate between {from} and {to}, so the cost limit is now the same number of {to}",
+		store.Tell(s, now, ivoa.LevelWarn, "no exchange rate between {from} and {to} is in use, so the cost limit is now the same number of {to}",
 			"from", string(from), "to", string(s.Terms.Currency()))
 	}
 }

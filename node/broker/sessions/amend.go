@@ -37,7 +37,7 @@ func (svc *Service) amend(ctx context.Context, s *store.Session, a amendment) (*
 	}
 	if svc.mayStay(s, a.Change) {
 		amended, err := svc.amendInPlace(ctx, s, a)
-		if refusal, isRefused := errors.AsType[*problem.Problem](err); !isRefused || refusal.Code == problem.CodeUnavailable {
+		if refusal, isRefused := errors.AsType[*problem.Problem](err); !isRefused || refusal.RetryAfter > 0 { // what will pass is worth no slot
 			return amended, err
 		}
 	}

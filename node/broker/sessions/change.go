@@ -169,7 +169,7 @@ func (svc *Service) changeRuns(ctx context.Context, caller identity.Caller, arra
 		return changing.Wait()
 	})
 	if err != nil {
-		return problem.New(problem.CodeConflict, "the array was changed, but not all of its runs that are waiting; try again (%s)", cmp.Or(problem.Reason(err), err.Error()))
+		return problem.New(problem.CodeConflict, "the array was changed, but not all of its runs that are waiting: %s. Remove that cause, and try again", cmp.Or(problem.Reason(err), err.Error()))
 	}
 	return nil
 }

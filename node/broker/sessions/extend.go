@@ -91,7 +91,7 @@ func mayGrow(tx *engine.Tx, s *store.Session, a *dispatch.Attempt, limit schedul
 	case s.In(store.StageRemote):
 		return problem.New(problem.CodeConflict, "the job runs at the broker %s, and the IVOA API can't extend it", s.Remote.Broker)
 	case s.Array != nil || store.Repeats(s):
-		return problem.New(problem.CodeConflict, "a job that is run several times can't be extended")
+		return problem.New(problem.CodeConflict, "a job that is run several times can't be extended; of an array, extend one run, or use starling change --for")
 	case len(s.Added) >= mostAdded:
 		return problem.New(problem.CodeConflict, "the job has been extended %d times, which is the maximum", mostAdded)
 	case !s.In(store.Waiting | store.StageDeferred):
@@ -112,5 +112,5 @@ func tellLimitRaised(s *store.Session, now scheduling.Instant) {
 		limits = append(limits, fmt.Sprintf("%s %s", q.Amount.Format(q.Unit), q.Unit))
 	}
 	s.Messages = store.RestateMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, ivoa.MessageLimitRaised,
-		"an extension has passed the job's cost limit, which is raised to {limit}", "limit", strings.Join(limits, " and ")))
+		"the extension has raised the job's cost limit to {limit}", "limit", strings.Join(limits, " and ")))
 }

@@ -87,7 +87,11 @@ func (svc *Service) bestBid(ctx context.Context, k *site.Kept, except []identity
 	if err != nil {
 		return nil, v, err
 	}
-	if err := svc.admission.Runnable(ctx, r.caller, k.Described, r.body); err != nil {
+	job := *k.Described
+	if !svc.Enabled(feature.MovingCostLimits) { // an older node would take the job, and then refuse it by the limit in its request
+		job.Terms.Extra = nil
+	}
+	if err := svc.admission.Runnable(ctx, r.caller, &job, r.body); err != nil {
 		return nil, problem.VerdictOf(problem.OfInputs(err)), nil
 	}
 	named := r.how.Sites

@@ -175,7 +175,7 @@ func (q *Request) checkOptions(cmd *cobra.Command) (err error) {
 	if q.options.RetryWithMore > 0 && q.options.NoRestart {
 		return cli.Usage("--retry-with-more restarts the program, so it can't be combined with --no-restart; choose one")
 	}
-	if cmd.Flags().Changed("max-cost") && (q.Wish.MaxCost <= 0 || math.IsNaN(q.Wish.MaxCost)) {
+	if cmd.Flags().Changed("max-cost") && (q.Wish.MaxCost <= 0 || math.IsNaN(q.Wish.MaxCost) || math.IsInf(q.Wish.MaxCost, 1)) {
 		return cli.Usage("--max-cost: %v is not a valid cost; leave it out for no limit", q.Wish.MaxCost)
 	}
 	header := submit.Header(q.options)
