@@ -33,13 +33,16 @@ func TestPromise10AChangeKeepsAReservedStart(t *testing.T) {
 }
 
 func TestAChangeKeepsAJobsTurn(t *testing.T) {
-	simulate(t, 1, func(t *testing.T, f *federation) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.occupy(time.Hour)
+		f.c.occupy(time.Hour)
 		f.a.withOneCore()
-		f.a.await(bob, f.a.submit(bob, "--for 1m -- sim first 30s"), "RUNNING")
+		f.a.submit(bob, "--for 1m -- sim first 30s")
+		ends := f.awaitStart("first").began.Add(30 * time.Second)
 		id := f.a.submit(alice, "--for 10m -e SLURM_MEM_PER_NODE=1024 -- sim mine 1s")
-		for range 3 {
-			f.a.submit(alice, "--for 10m -- sim later 9m")
-		}
+		f.a.submit(alice, "--for 10m -- sim later 9m")
+		f.delay(f.b, 800*time.Millisecond) // a job that is placed anew waits for b's answer
+		time.Sleep(time.Until(ends.Add(-2 * time.Second)))
 		f.a.do(alice, "change %s --for 1m --memory 2", id)
 		f.a.await(alice, id, "COMPLETED")
 		assert.Equal(t, "2048", f.awaitStart("mine").env["SLURM_MEM_PER_NODE"])
