@@ -57,7 +57,7 @@ func LAN() Profile {
 		Announce:      time.Second,      // the design's promise for digests
 		Youth:         10 * time.Second, // one comparison
 		RedialFirst:   time.Second,
-		RedialMost:    30 * time.Second, // a site that returns is back within a minute
+		RedialMost:    10 * time.Second, // until then, users are told that a site which is back is unreachable
 		Patience:      15 * time.Second, // all nodes of a site started at once
 		Save:          time.Second,
 	}
@@ -79,7 +79,7 @@ func WAN() Profile {
 		Announce:      time.Second,
 		Youth:         30 * time.Second, // two comparisons
 		RedialFirst:   2 * time.Second,
-		RedialMost:    time.Minute,
+		RedialMost:    20 * time.Second,
 		Patience:      time.Minute,
 		Save:          time.Second,
 	}

@@ -17,7 +17,9 @@ func (sc *scenario) forgotten(j *job) excuse {
 // unknown returns why no node may know a job any more. Only the archive knows one of a closed period, and before an
 // upgrade is finalised, only its site knows one that has ended.
 func (sc *scenario) unknown(j *job) excuse {
-	return cmp.Or(sc.forgotten(j), sc.hit(dataLoss, j.asked, sc.whereabouts(j)...).onlyIf(sc.since(closed|unfinalised, j.asked)))
+	sites := sc.whereabouts(j)
+	gone := cmp.Or(sc.hit(dataLoss, j.asked, sites...), sc.fault(departed, time.Now(), time.Now(), sites...))
+	return cmp.Or(sc.forgotten(j), gone.onlyIf(sc.since(closed|unfinalised, j.asked)))
 }
 
 // whereabouts returns the sites that may have a job, without asking any.

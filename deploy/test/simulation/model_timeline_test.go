@@ -33,6 +33,7 @@ const (
 	slowLeader  // every write of the record takes its links
 	backedUp
 	sharedUnmounted
+	departed // by `leave`, until it returns
 
 	outage = down | unrecorded | noSpace
 )
@@ -42,7 +43,7 @@ func (e effect) String() string {
 	return []string{
 		"was down", "was cut off", "had no space", "lost its disk", "was removed", "lost its power", "was paused", "was sick",
 		"was drained", "had a full batch system", "had a wrong clock", "closed a period", "waited for finalise",
-		"denied all jobs", "led the log over slow links", "was backed up", "lost its shared directory",
+		"denied all jobs", "led the log over slow links", "was backed up", "lost its shared directory", "had left",
 	}[bits.TrailingZeros(uint(e))]
 }
 

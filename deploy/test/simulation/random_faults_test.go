@@ -265,7 +265,7 @@ func (sc *scenario) leaveAndReturn(s *site, meanwhile func()) {
 		others = append(others, other.name)
 	}
 	sent := s.try(operator, "run --detach --site %s --for 1m --data %s -- sim %s 40s", strings.Join(others, ","), sc.file(j.tag+"/table", j.tag), j.tag)
-	defer sc.open(down, s)()
+	defer sc.open(down|departed, s)()
 	s.try(operator, "leave --force")
 	s.stop()
 	if sent.status == 0 {

@@ -167,3 +167,13 @@ func TestAStepWhoseAcceptanceIsUnknownIsNotCalledRefused(t *testing.T) {
 		require.Contains(t, f.history.String(), "so it is unknown whether job")
 	}, withEngine)
 }
+
+// The nodes ask for each other ever more rarely, and this partition ends just after they have.
+func TestSitesMeetSoonAfterALongPartition(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, f *federation) {
+		f.isolate(f.b)
+		time.Sleep(76 * time.Second)
+		f.mendLinks()
+		assert.True(t, within(recoveryTime/2, func() bool { return f.a.knowsAll() && f.b.knowsAll() }))
+	})
+}
