@@ -36,6 +36,8 @@ type Custody struct {
 	Closed string `json:"closed,omitempty"`
 	// Note says why it was closed, or why it can't move.
 	Note string `json:"note,omitempty"`
+	// Stuck is that of the last NoteSession.
+	Stuck Instant `json:"stuck,omitzero"`
 }
 
 // Custodian is the node that has the session, or is about to take it.
@@ -109,6 +111,25 @@ type NoteSession struct {
 	Session SessionID `json:"session"`
 	Epoch   int       `json:"epoch,omitzero"`
 	Note    string    `json:"note"`
+	// Stuck is since when no site has had the session, for a reason with no known end; 0: there is no such reason.
+	Stuck Instant `json:"stuck,omitzero"`
+}
+
+// stuckSince is the version of the commands that have NoteSession.Stuck.
+const stuckSince = 9
+
+func (c NoteSession) needs() int {
+	if c.Stuck != 0 {
+		return stuckSince
+	}
+	return custodySince
+}
+
+func (c NoteSession) without(version int) Command {
+	if version < stuckSince {
+		c.Stuck = 0
+	}
+	return c
 }
 
 // EndSession says that a session has ended at its node.
@@ -232,7 +253,11 @@ func (c CloseSession) Validate() error {
 
 // Validate is described at Command.
 func (c NoteSession) Validate() error {
-	return validateCustody(c.Session, c.Epoch, validateNote(c.Note))
+	problems := []error{validateNote(c.Note)}
+	if c.Stuck != 0 {
+		problems = append(problems, validateTime("session", "stuck", c.Stuck))
+	}
+	return validateCustody(c.Session, c.Epoch, problems...)
 }
 
 // Validate is described at Command.

@@ -134,7 +134,7 @@ func applyMoveSession(c accounting.MoveSession, s *state) (accounting.Result, er
 	if err != nil {
 		return accounting.Result{}, err
 	}
-	is.To, is.OfferSet, is.Note = c.To, c.OfferSet, ""
+	is.To, is.OfferSet, is.Note, is.Stuck = c.To, c.OfferSet, "", 0
 	s.notify(c.To, is)
 	if err := s.relocate(c.Session, func(r *accounting.Relocation) {
 		r.Moves = append(r.Moves, accounting.Move{From: was.Custodian(), To: c.To, Time: c.Time, Reason: c.Reason})
@@ -284,7 +284,7 @@ func applyNoteSession(c accounting.NoteSession, s *state) (accounting.Result, er
 		return late, err
 	}
 	is := *was
-	is.Note = c.Note
+	is.Note, is.Stuck = c.Note, c.Stuck
 	return accounting.Result{}, s.replaceCustody(was, &is)
 }
 

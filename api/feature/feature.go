@@ -56,6 +56,7 @@ const (
 const (
 	SingleRunsRepeated Feature = 9 // rerun --failed repeats a run whose results are gone without the others of its site
 	MovingCostLimits   Feature = 9 // a move converts a cost limit, and counts what extensions have added to it
+	StuckJobs          Feature = 9 // a job that has lost its site can be blocked
 )
 
 // In reports whether a log of a version has the feature.

@@ -181,12 +181,12 @@ func Meet(last *Obstacle, v Verdict, now scheduling.Instant, lapse scheduling.Sp
 			o.Outcome = Never
 		}
 	}
-	o.Blocked = v.mayLastForEver(now) && now.Sub(o.Since) >= lapse
+	o.Blocked = v.MayLastForEver(now) && now.Sub(o.Since) >= lapse
 	return o
 }
 
-// mayLastForEver reports whether nothing is known that will end an obstacle. A job that another waits for has an obstacle of its own.
-func (v Verdict) mayLastForEver(now scheduling.Instant) bool {
+// MayLastForEver reports whether nothing is known that will end an obstacle. A job that another waits for has an obstacle of its own.
+func (v Verdict) MayLastForEver(now scheduling.Instant) bool {
 	return v.Passes() && v.Until <= now && !v.Occupied && !slices.Contains([]Cause{Hours, Dependency, Pending}, v.Cause)
 }
 

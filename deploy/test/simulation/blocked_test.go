@@ -102,3 +102,20 @@ func TestPromise13CommandsWaitForAQuotaThatALongJobHolds(t *testing.T) {
 		typing.Wait()
 	}, withShortLapse, withQuota(config.Quota{Sessions: new(int64(1))}))
 }
+
+func TestPromise13NoCommandWaitsForEverForAJobThatHasLostItsSite(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.c.submit(carol, "--for 1m -- sim fit 30s")
+		at := f.site(f.awaitStart("fit").site)
+		other := f.others(at)[0]
+		other.do(operator, "allocate user:carol 0.001 core-hours --reason test")
+		f.settle()
+		at.loseDisk()
+		time.Sleep(2 * takeover)
+		at.start()
+		end := other.try(carol, "wait %s", id)
+		assert.Regexp(t, `able to start since .* can't pay`, oneLine(end.err))
+		other.do(operator, "allocate user:carol 1 core-hours --reason test")
+		other.do(carol, "wait %s", id)
+	}, withShortLapse)
+}

@@ -109,7 +109,12 @@ func (sc *scenario) runsOn(j *job, s start, at time.Time) excuse {
 func (sc *scenario) checkAtOnce(j *job, s start) {
 	if j.atOnce > 0 {
 		running := sc.startsWhere(func(o start) bool { return j.owns(o) && o.runsAt(s.began) })
-		why := anyExcuse(running, func(o start) excuse { return sc.runsOn(j, o, s.began) })
+		why := anyExcuse(running, func(o start) excuse {
+			id, _ := identity.ParseUUID(o.id)
+			made, at := time.UnixMilli(id.Milliseconds()), sc.issuer(o.id)
+			madeApart := sc.fault(unrecorded, made, made, at) != "" // by the array's first site, while another may have taken it over
+			return cmp.Or(sc.runsOn(j, o, s.began), sc.takenOver(made, s.began, at).onlyIf(madeApart))
+		})
 		sc.judge(j, "too many at once", len(running) > j.atOnce, why, "%v", running)
 	}
 }

@@ -177,3 +177,15 @@ func TestSitesMeetSoonAfterALongPartition(t *testing.T) {
 		assert.True(t, within(recoveryTime/2, func() bool { return f.a.knowsAll() && f.b.knowsAll() }))
 	})
 }
+
+func TestAJobIsNotLostAtASiteThatIsStillRejoining(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(operator, "leave --force")
+		f.a.stop()
+		time.Sleep(time.Minute)
+		f.a.start()
+		first := f.a.submit(alice, "--site a -- sim first 20s")
+		f.eventually("c to find the job", func() bool { return f.c.phase(alice, first) != "" })
+		f.c.await(alice, f.c.submit(alice, "--after %s -- sim second 1s", first), "COMPLETED")
+	})
+}

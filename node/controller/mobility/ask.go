@@ -191,12 +191,13 @@ func (svc *Service) place(ctx context.Context, tried retries, orphans ...orphan)
 	}
 	asking.Wait()
 	for i, o := range orphans {
+		isHomeless := o.To != "" || o.siteRemoved // no site has it, and could return with it
 		switch bid := bids[i]; {
 		case failures[i] != nil:
-		case bid == nil && whyNot[i].Outcome == verdict.Never && (o.To != "" || o.siteRemoved): // no site has it, and could return with it
+		case bid == nil && whyNot[i].Outcome == verdict.Never && isHomeless:
 			failures[i] = svc.record(ctx, svc.failure(o.Kept, whyNot[i].Reason))
 		case bid == nil:
-			failures[i] = svc.note(ctx, o.Kept, whyNot[i].Reason, tried)
+			failures[i] = svc.note(ctx, o.Kept, whyNot[i].Reason, isHomeless && whyNot[i].MayLastForEver(svc.Now()), tried)
 		default:
 			svc.Log.Info("a session is taken over", "session", string(o.Session), "from", o.from, "to", bid.Node)
 			failures[i] = svc.record(ctx, svc.move(o.Kept, bid.Node, bid.Set, o.reason))
@@ -219,12 +220,16 @@ func (svc *Service) failure(k *site.Kept, why string) accounting.CloseSession {
 	return accounting.CloseSession{Session: k.Session, Phase: string(ivoa.SessionFailed), Reason: line(why), Time: accounting.Instant(svc.Now())}
 }
 
-func (svc *Service) note(ctx context.Context, k *site.Kept, why string, tried retries) error {
+func (svc *Service) note(ctx context.Context, k *site.Kept, why string, isStuck bool, tried retries) error {
 	last, now := tried[k.Described.ID], svc.Now()
-	if why = line(why); why == k.Note || k.Note != "" && now.Sub(last.noted) < renoteAfter {
+	note := accounting.NoteSession{Session: k.Session, Epoch: k.Epoch, Note: line(why)}
+	if isStuck && svc.Enabled(feature.StuckJobs) {
+		note.Stuck = cmp.Or(k.Stuck, accounting.Instant(now))
+	}
+	if note.Stuck == k.Stuck && (note.Note == k.Note || k.Note != "" && now.Sub(last.noted) < renoteAfter) {
 		return nil
 	}
 	last.noted = now
 	tried[k.Described.ID] = last
-	return svc.record(ctx, accounting.NoteSession{Session: k.Session, Epoch: k.Epoch, Note: why})
+	return svc.record(ctx, note)
 }

@@ -188,7 +188,7 @@ func (t *takeover) orphanOf(ctx context.Context, id identity.UUID, confirmed map
 	case why != "" && t.isRemoved(node):
 		return nil, t.record(ctx, t.failure(k, reason+", and "+why))
 	case why != "":
-		return nil, t.note(ctx, k, why, t.tried)
+		return nil, t.note(ctx, k, why, false, t.tried)
 	}
 	return &orphan{k, node, reason, t.isRemoved(node)}, nil
 }

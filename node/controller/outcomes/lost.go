@@ -48,7 +48,9 @@ func (svc *Service) IsRecorded(ctx context.Context, run identity.UUID) (known bo
 // askSite returns nil if the site that made a run's UUID has the run, or may soon be back.
 func (svc *Service) askSite(ctx context.Context, s *store.Session, run identity.UUID, accepted bool) *Loss {
 	sites := svc.Sites()
-	at := slices.IndexFunc(sites, func(known site.Site) bool { return known.IsRecorded && known.Node.Tag() == run.Owner() })
+	at := slices.IndexFunc(sites, func(known site.Site) bool {
+		return (known.IsRecorded || known.Alive) && known.Node.Tag() == run.Owner() // a node takes jobs before the log has taken it in
+	})
 	if at < 0 {
 		return &Loss{"its site was taken out of the federation", true}
 	}
