@@ -140,6 +140,9 @@ func (sc *scenario) failureExcuse(j *job) excuse {
 		}),
 		sc.lostOnlyAttempt(j, end),
 		sc.inputSuperseded(j),
+		anyExcuse(j.ancestors(), func(p *job) excuse { // `leave --force` takes a site's results along
+			return anyExcuse(sc.startsWhere(p.yields), func(s start) excuse { return sc.fault(departed, s.began, end, s.site) })
+		}).onlyIf(j.readsOthers()),
 		sc.fault(denying, j.asked, end, sc.routes(j)...).onlyIf(j.grows),
 		sc.hit(dataLoss, j.asked, slices.Concat(j.sites, sc.keepers(j.owner, j.id))...).onlyIf(len(j.sites) == 1),
 	)

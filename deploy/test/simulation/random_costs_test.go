@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"starling/accounting"
@@ -167,10 +166,20 @@ func (sc *scenario) checkCostLimits() {
 	}
 }
 
-// checkOverrun checks that Carol's attempts have used no more than her hard limit, unless one failed at a site that was cut off.
+// checkOverrun checks that Carol's attempts have used no more than her hard limit, unless a fault has hit one. A retry after
+// a failure holds only the rest of the estimate, so it may pass the limit by what the failure has used.
 func (sc *scenario) checkOverrun(b budget) {
-	why := anyExcuse(sc.startsWhere(func(s start) bool { return s.user == carol.User }), func(s start) excuse {
-		return sc.fault(outage, s.began, cmp.Or(s.ended, time.Now()), s.site)
-	})
-	sc.judge(&job{spec: spec{tag: carol.User}}, "hard limit overrun", strings.Trim(b.Overrun, "0.") != "", why, "%+v", b)
+	var why excuse
+	var permitted time.Duration
+	for _, s := range sc.startsWhere(func(s start) bool { return s.user == carol.User }) {
+		why = cmp.Or(why, sc.fault(outage, s.began, cmp.Or(s.ended, time.Now()), s.site))
+		if s.end == failed && slices.Contains(s.command, "flaky") {
+			permitted += s.ended.Sub(s.despatched)
+		}
+		if s.end == stopped { // some microseconds after its time limit
+			permitted += time.Millisecond
+		}
+	}
+	overrun, _ := sc.number(cmp.Or(b.Overrun, "0")).Float64()
+	sc.judge(&job{spec: spec{tag: carol.User}}, "hard limit overrun", overrun > permitted.Seconds(), why, "%+v", b)
 }
