@@ -142,6 +142,7 @@ func TestAShellHasTheUsersTerminal(t *testing.T) {
 			screen.await("$ ", "# ")
 			screen.enter(`echo "$TERM $(stty size) $(tty)"`)
 			screen.await("vt100 24 80 /dev/pts/")
+			screen.await("$ ", "# ") // before a prompt, readline reads the size and writes it back
 			screen.resize(50, 132)
 			screen.enter(`until [ "$(stty size)" = "50 132" ]; do sleep 0.1; done; echo re''sized`)
 			screen.await("resized")
