@@ -16,6 +16,8 @@ type Applicant struct {
 	// MustReserve exempts the request from the queue: the site's rules allow it at certain times only. Several machines
 	// can't be reserved, and are queued all the same.
 	MustReserve bool
+	// Replaces is the job that she is changing, if any. Its place in the queue takes no room.
+	Replaces EntryID
 }
 
 // Commitment is what a site promises with an offer.
@@ -144,7 +146,9 @@ func (o *offering) planAhead() {
 		if j == o.job {
 			break
 		}
-		o.plan(j)
+		if j.ID != o.who.Replaces {
+			o.plan(j)
+		}
 	}
 }
 

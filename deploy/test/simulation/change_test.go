@@ -61,6 +61,18 @@ func TestAJobThatWaitsCanBeChanged(t *testing.T) {
 	})
 }
 
+func TestAQueuedJobIsNotInTheWayOfItsOwnChange(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		var id string
+		for range 2 { // the second is beyond her share, so it has no reservation
+			id = f.a.submit(alice, "--start now+10m --cores %d --for 1h -- sim fit 1s", machineCores)
+		}
+		assert.Contains(t, f.a.do(alice, "jobs %s", id), "estimated")
+		f.a.do(alice, "change %s --site a --for 2h", id)
+		f.a.await(alice, id, "COMPLETED")
+	})
+}
+
 func TestAChangeOutlivesItsSite(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		f.a.occupy(10 * time.Minute)

@@ -71,6 +71,26 @@ func TestPromise10AJobThatIsCancelledOnItsWayBlocksNoSite(t *testing.T) {
 	})
 }
 
+func TestPromise6ASiteWithoutTheRecordKeepsItsWaitingJobs(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		to, from, _ := f.roles()
+		from.occupy(2 * time.Minute)
+		to.do(operator, "drain")
+		id := from.submit(alice, "--site %s,%s -- sim fit 1s", from.name, to.name)
+		f.settle()
+		for _, other := range f.others(from) { // it can still ask them for offers
+			f.cut(other, from)
+		}
+		time.Sleep(30 * time.Second)
+		to.do(operator, "resume")
+		time.Sleep(15 * time.Second)
+		asked := time.Now()
+		to.submit(bob, "--site %s --cores %d --machines 2 -- sim wide 1s", to.name, machineCores)
+		assert.Less(t, f.awaitStart("wide").began.Sub(asked), time.Second, "no offer is held for a move that can't be made")
+		from.await(alice, id, "COMPLETED")
+	})
+}
+
 func TestPromise10TheReservationOfAGangMovesUpWhenTheJobsBeforeItEnd(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		f.a.submit(carol, "--for 5m -- sim first 4m")

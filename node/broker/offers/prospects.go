@@ -215,7 +215,7 @@ func (at search) look(demand scheduling.Demand) (seen found) {
 		limits.Own = nil
 	}
 	who := svc.booking.Applicant(at.tx, booking.AccountPath(at.Owners), at.caller.User)
-	who.Priority, who.Interactive = at.Priority, at.interactive()
+	who.Priority, who.Interactive, who.Replaces = at.Priority, at.interactive(), store.EntryID(at.replaced())
 	scheduler := svc.booking.Scheduler(at.tx)
 	proposals, refusals := scheduler.Offer(who, at.candidates, demand, at.Constraints, limits)
 	who.MustReserve = slices.ContainsFunc(proposals, func(p scheduling.Proposal) bool {

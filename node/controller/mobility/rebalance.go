@@ -110,6 +110,9 @@ func (svc *Service) rebalance(ctx context.Context) (again bool, err error) {
 	if len(keys) == 0 {
 		return false, nil
 	}
+	if svc.Record.Status().Leader == "" { // a job that left now could run nowhere until its move is recorded
+		return true, nil
+	}
 	peers := slices.DeleteFunc(svc.Network.Known(), func(k digest.Known) bool { return k.Self || !k.Alive || !k.Said || k.Fast.Closed })
 	keys = slices.DeleteFunc(keys, func(key groupKey) bool {
 		return !slices.ContainsFunc(peers, func(k digest.Known) bool {
