@@ -115,6 +115,7 @@ func TestPromise13NoCommandWaitsForEverForAJobThatHasLostItsSite(t *testing.T) {
 		at.start()
 		end := other.try(carol, "wait %s", id)
 		assert.Regexp(t, `able to start since .* can't pay`, oneLine(end.err))
+		assert.NotContains(t, oneLine(other.do(carol, "explain %s", id)), "when the site works again")
 		other.do(operator, "allocate user:carol 1 core-hours --reason test")
 		other.do(carol, "wait %s", id)
 	}, withShortLapse)

@@ -87,7 +87,7 @@ func (svc *Service) absent(view accounting.View, id identity.UUID) (*store.Sessi
 		say(ivoa.LevelWarn, store.MessageAbsent, "it can't move to another site: {reason}", "reason", k.Note)
 	}
 	if since := scheduling.Instant(k.Stuck); since != 0 && now.Sub(since) >= scheduling.SpanOf(svc.Node.Sessions.Lapse) {
-		s.Obstacle = &verdict.Obstacle{Verdict: verdict.Because(verdict.SiteDown, k.Note), Since: since, Blocked: true}
+		s.Obstacle = &verdict.Obstacle{Verdict: verdict.Because(verdict.Unfit, k.Note), Since: since, Blocked: true}
 	}
 	last, _, err := ledger.Histories(view, accounting.HistoryFilter{Caller: accounting.Caller{User: k.Owners.User.ID}, Session: k.Session}, "", 1)
 	if len(last) > 0 && (last[0].Phase == accounting.Despatched || last[0].Phase == accounting.Running) {
