@@ -259,6 +259,28 @@ func TestPromise14ACommandReachesARunWhoseAcceptanceIsUnconfirmed(t *testing.T) 
 	}
 }
 
+func TestAnArrayTakesCommandsWhileALostRunWaitsToBeSubmittedAgain(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		leader, lost, other := f.roles()
+		fillsQuota := other.submit(alice, "--site %s -- sim filler 50m", other.name)
+		f.settle()
+		lost.holdOutbox(true)
+		array := leader.submit(alice, "--array 1-1 --site %s,%s -- sim fit 30s", lost.name, other.name)
+		f.awaitStart("fit")
+		lost.loseDisk()
+		leader.remove(lost)
+		leader.awaitExplanation(alice, array, "is lost")
+
+		for _, command := range []string{"hold", "change --memory 2", "release"} {
+			o := leader.try(alice, "%s %s", command, array)
+			assert.Zero(t, o.status, o.err)
+		}
+		other.do(alice, "cancel %s", fillsQuota)
+		leader.await(alice, array, "COMPLETED")
+		assert.EqualValues(t, 2, f.starts("fit")[1].booked.Memory)
+	}, withQuota(config.Quota{Sessions: new(int64(1))}))
+}
+
 func TestAnOperatorsHoldLocksARunThatIsBeingSubmitted(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		id := f.submitToFarSite()

@@ -63,6 +63,11 @@ func (sc *scenario) judge(j *job, check string, violated bool, why excuse, forma
 			if run := regexp.MustCompile(`has FAILED,\s+job\s+([\w-]+)`).FindStringSubmatch(story); run != nil {
 				story += "\n" + sc.a.quietly(j.owner, "explain "+run[1]).text()
 			}
+			for _, arg := range args {
+				if s, isStart := arg.(start); isStart && s.id != j.id { // a run, of which its array says too little
+					story += "\n" + sc.a.quietly(j.owner, "explain "+s.id).text()
+				}
+			}
 			sc.note("%s", story)
 		}
 	}

@@ -273,6 +273,9 @@ func (u *astronomer) cancelHopeless() {
 		isSeries := slices.ContainsFunc(u.series, func(s series) bool { return s.id == d.Meta.UUID })
 		if d.PartOf == "" && !isSeries && !slices.ContainsFunc(u.jobs, func(j *job) bool { return j.id == d.Meta.UUID }) { // nothing is known of its needs
 			u.sc.a.try(u.user, "cancel %s", d.Meta.UUID)
+			for _, j := range u.tight {
+				j.mustComplete = j.mustComplete && j.id != d.Meta.UUID
+			}
 		}
 	}
 	for _, j := range u.accepted() {

@@ -164,7 +164,7 @@ func (svc *Service) changeRuns(ctx context.Context, caller identity.Caller, arra
 		var changing errgroup.Group
 		changing.SetLimit(fanout.CallsAtOnce)
 		for _, run := range runs {
-			changing.Go(func() error { return svc.reviseRun(ctx, caller, run.ID, c) })
+			changing.Go(func() error { return svc.reviseRun(ctx, caller, array, run.ID, c) })
 		}
 		return changing.Wait()
 	})
@@ -192,13 +192,19 @@ func (svc *Service) reachRuns(ctx context.Context, array identity.UUID, passOn f
 }
 
 // reviseRun changes a run at any site, unless it has started.
-func (svc *Service) reviseRun(ctx context.Context, caller identity.Caller, id identity.UUID, c wire.Change) error {
+func (svc *Service) reviseRun(ctx context.Context, caller identity.Caller, array, id identity.UUID, c wire.Change) error {
 	err := svc.UpdateAnywhere(ctx, caller, id, c.Update())
-	if err == nil {
+	if err == nil || svc.isLostRun(ctx, array, id, err) {
 		return nil
 	}
 	if run, unread := svc.Anywhere(ctx, caller, id); unread == nil && run.Phase != ivoa.SessionAccepted && run.Phase != ivoa.SessionWaiting {
 		return nil
 	}
 	return err
+}
+
+// isLostRun reports whether a command has missed a run that is gone with its site. Its replacement is made from the array, which
+// has the command.
+func (svc *Service) isLostRun(ctx context.Context, array, run identity.UUID, missed error) bool {
+	return problem.Is(missed, problem.CodeNotFound) && svc.Submitter.IsLost(ctx, array, run)
 }

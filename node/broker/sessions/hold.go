@@ -100,7 +100,7 @@ func (svc *Service) changeQueueOfRuns(ctx context.Context, caller identity.Calle
 		if isUndone {
 			return nil
 		}
-		return svc.changeRunsElsewhere(ctx, caller, runs, change)
+		return svc.changeRunsElsewhere(ctx, caller, array, runs, change)
 	}
 	var err error
 	done := "held"
@@ -231,7 +231,7 @@ const runsPerTimeout = 256
 
 // changeRunsElsewhere holds or releases the runs of an array that other sites or batch systems have. Each site judges the caller by its own
 // rules. Runs that have started are left alone. The error is that of the first run that it has missed.
-func (svc *Service) changeRunsElsewhere(ctx context.Context, caller identity.Caller, runs []store.Run, change ivoa.QueueChange) error {
+func (svc *Service) changeRunsElsewhere(ctx context.Context, caller identity.Caller, array identity.UUID, runs []store.Run, change ivoa.QueueChange) error {
 	ctx, cancel := context.WithTimeout(ctx, updateTimeout*time.Duration(1+len(runs)/runsPerTimeout))
 	defer cancel()
 	caller.Via = nil // the request is this node's own, and may go to the node through which the caller came
@@ -245,7 +245,8 @@ func (svc *Service) changeRunsElsewhere(ctx context.Context, caller identity.Cal
 		changing.Go(func() {
 			defer func() { <-places }()
 			err := svc.UpdateAnywhere(ctx, caller, run.ID, ivoa.ChangeQueue(change))
-			if !problem.Is(err, problem.CodeConflict) || isTimeBoundRefusal(err) {
+			hasStarted := problem.Is(err, problem.CodeConflict) && !isTimeBoundRefusal(err)
+			if !hasStarted && !svc.isLostRun(ctx, array, run.ID, err) {
 				failures[i] = err
 			}
 		})

@@ -53,6 +53,8 @@ type Submitter interface {
 	// ConfirmRuns waits for the runs that are being submitted, and counts those that sites have accepted. The error names
 	// a run for which that is unknown.
 	ConfirmRuns(ctx context.Context, array identity.UUID) error
+	// IsLost reports whether a run's site will never report it.
+	IsLost(ctx context.Context, array, run identity.UUID) bool
 	// ForgetRuns must precede a change that resets Array.RunRows. It does nothing for other sessions.
 	ForgetRuns(tx *engine.Tx, s *store.Session)
 }

@@ -42,6 +42,17 @@ func (svc *Service) usableKey(ctx context.Context, s *store.Session, key string)
 	}
 }
 
+// IsLost implements sessions.Submitter.
+func (svc *Service) IsLost(ctx context.Context, array, run identity.UUID) bool {
+	var s *store.Session
+	svc.Engine.Decide(func(tx *engine.Tx) { s = arrayOf(tx, array) })
+	if s == nil {
+		return false
+	}
+	lost := svc.outcomes.LossOf(ctx, s, run, true)
+	return lost != nil && lost.Final
+}
+
 // replaceLost makes a run again if it is lost. One that can't be made again waits for its site, like any job that
 // can't move, and fails if the site will never report it.
 func (svc *Service) replaceLost(ctx context.Context, s *store.Session, run store.Run) {
