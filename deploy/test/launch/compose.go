@@ -35,10 +35,28 @@ func (c *Cluster) Down(ctx context.Context) error {
 	if err := c.writeCompose(); err != nil {
 		return err
 	}
+	if err := c.stopInTurn(ctx); err != nil {
+		return err
+	}
 	if err := c.compose(ctx, "down", "--volumes", "--remove-orphans", "--timeout", "5"); err != nil {
 		return err
 	}
 	return RemoveSessions(ctx, c.Dir)
+}
+
+// stopInTurn stops one service after the other. Docker 20.10 can miscount the endpoints of a network that several containers
+// leave at once, and then refuses to remove the network.
+func (c *Cluster) stopInTurn(ctx context.Context) error {
+	services := []string{issuerName}
+	for _, site := range c.Sites {
+		services = append(services, site.Name)
+	}
+	for _, service := range services {
+		if err := c.compose(ctx, "stop", "--timeout", "5", service); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // compose runs docker-compose in the cluster's directory.
