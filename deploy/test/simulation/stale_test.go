@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -179,6 +180,32 @@ func TestAnArrayFailsIfARunWasCancelledWhileItsSiteWasCutOff(t *testing.T) {
 
 		f.a.await(alice, f.a.do(alice, "rerun --detach --failed %s", array), "COMPLETED")
 		assert.Len(t, f.starts("scan"), 3)
+	})
+}
+
+// Promise 18.
+func TestARunThatACutOffSiteSubmittedTooLateWasCancelledWithItsArray(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		array := f.a.submit(alice, "--site a --array 1-9%%1 -- sim scan 20s")
+		f.b.await(alice, array+"_1", "RUNNING")
+		f.settle()
+		f.isolate(f.a)
+		time.Sleep(25 * time.Second)
+		f.b.do(alice, "cancel %s", array)
+		f.a.await(alice, array+"_3", "RUNNING")
+		f.mendLinks()
+		f.a.await(alice, array, "CANCELLED")
+		f.a.awaitQueue()
+		f.settle()
+
+		for _, n := range []*site{f.a, f.b} {
+			assert.Equal(t, "CANCELLED", n.phase(alice, array+"_3"))
+			for _, command := range []string{"hold %s", "cancel %s", "run --detach --after %s -- sim plot 1s"} {
+				late, pending := n.try(alice, command, array+"_3"), n.try(alice, command, array+"_9")
+				assert.Equal(t, pending.status, late.status, command)
+				assert.Equal(t, strings.ReplaceAll(pending.err, "_9", "_3"), late.err, command)
+			}
+		}
 	})
 }
 

@@ -6,6 +6,14 @@ import (
 	"starling/node/store"
 )
 
+// ViewSurplusRun shows a run that was submitted after its array was cancelled. It doesn't count, so it is like a pending one.
+func ViewSurplusRun(array *ivoa.Session, id identity.JobID, site identity.NodeName) *ivoa.Session {
+	before := *array
+	before.Array = new(*array.Array)
+	before.Array.Pending = id.Run
+	return ViewPendingRun(&before, id, site)
+}
+
 // ViewPendingRun shows a run that has no session, from the document of its array at a site. It returns nil for any other run.
 func ViewPendingRun(array *ivoa.Session, id identity.JobID, site identity.NodeName) *ivoa.Session {
 	among := func(text string) bool {

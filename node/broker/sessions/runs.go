@@ -36,7 +36,16 @@ func (svc *Service) FindRun(ctx context.Context, caller identity.Caller, id iden
 		return session, pending, nil
 	}
 	session, err = svc.listRun(ctx, caller, array, id)
+	if problem.Is(err, problem.CodeNotFound) && svc.wasCancelledElsewhere(ctx, id.Session) {
+		return session, documents.ViewSurplusRun(array, id, svc.Locate(ctx, id.Session).Node), nil
+	}
 	return session, nil, err
+}
+
+// wasCancelledElsewhere reports whether an array was cancelled while its site was cut off, and may have gone on submitting.
+func (svc *Service) wasCancelledElsewhere(ctx context.Context, array identity.UUID) bool {
+	ended, err := svc.Ended(ctx, array)
+	return err == nil && ended != nil && ended.Closed == string(ivoa.SessionCancelled)
 }
 
 func checkIndex(array *ivoa.Session, run string) error {
