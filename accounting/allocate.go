@@ -1,5 +1,10 @@
 package accounting
 
+import (
+	"crypto/sha256"
+	"fmt"
+)
+
 // Allocate grants, raises or lowers what an owner may be charged of a resource
 // in a period, and says how strict the limit is from now on. Nothing is edited:
 // what is allocated is the sum of all such commands.
@@ -17,13 +22,64 @@ type Allocate struct {
 	End    Instant  `json:"end"`
 	Limit  Limit    `json:"limit"`  // Soft or Hard
 	Amount Quantity `json:"amount"` // below zero: lowered
-	Reason string   `json:"reason"`
-	By     OwnerID  `json:"by"`
-	Time   Instant  `json:"time"`
+	// Total says that Amount replaces what is allocated. A member's limit is always given so. It has the dates of its
+	// proposal's allocation, and is removed by a total of nothing with NoLimit.
+	Total  bool    `json:"total,omitzero"`
+	Reason string  `json:"reason"`
+	By     OwnerID `json:"by"`
+	Time   Instant `json:"time"`
 }
 
 // Budget names what is allocated.
 func (c Allocate) Budget() BudgetID { return BudgetOf(c.Owner, c.Period, c.Amount) }
+
+func (c Allocate) needs() int {
+	if c.Total {
+		return MembersSince
+	}
+	return versionFor(c.Owner)
+}
+
+// AllocateTable sets the totals of many allocations: all of them, or none.
+type AllocateTable struct {
+	ID     AdjustmentID    `json:"id"`
+	Node   NodeName        `json:"node"`
+	Rows   []AllocationRow `json:"rows"`
+	Reason string          `json:"reason"`
+	By     OwnerID         `json:"by"`
+	Time   Instant         `json:"time"`
+}
+
+// An AllocationRow is what differs between the allocations of a table.
+type AllocationRow struct {
+	Owner  Owner    `json:"owner"`
+	Period Period   `json:"period,omitempty"`
+	Start  Instant  `json:"start,omitzero"`
+	End    Instant  `json:"end,omitzero"`
+	Limit  Limit    `json:"limit,omitempty"`
+	Amount Quantity `json:"amount"`
+}
+
+func (AllocateTable) commandType() string { return "allocate-table" }
+
+// Orders returns an order for each row, with an id that derives from the table's.
+func (c AllocateTable) Orders() []Allocate {
+	orders := make([]Allocate, len(c.Rows))
+	for i, r := range c.Rows {
+		orders[i] = Allocate{
+			ID: DeriveID(fmt.Sprintf("row\x00%s\x00%d", c.ID, i)), Node: c.Node, Owner: r.Owner, Period: r.Period, Start: r.Start, End: r.End,
+			Limit: r.Limit, Amount: r.Amount, Total: true, Reason: c.Reason, By: c.By, Time: c.Time,
+		}
+	}
+	return orders
+}
+
+// DeriveID returns the same id for the same text.
+func DeriveID(text string) AdjustmentID {
+	sum := sha256.Sum256([]byte(text))
+	sum[6], sum[8] = 0x80|sum[6]&0x0f, 0x80|sum[8]&0x3f // version 8 of RFC 9562
+	return AdjustmentID(FormatUUID(sum[:16]))
+}
 
 // EnrolOwner gives an owner a name and a place in the tree. Sessions that name
 // an owner only fill in what is unknown.

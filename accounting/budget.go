@@ -11,6 +11,8 @@ const (
 	Unlimited Limit = "" // nothing was ever allocated
 	Soft      Limit = "soft"
 	Hard      Limit = "hard"
+	// NoLimit is only in the order that removes a member's limit.
+	NoLimit Limit = "none"
 )
 
 // A BudgetID names what one owner may be charged of one resource in one period.
@@ -53,6 +55,9 @@ type Budget struct {
 	// OwnerName is for people to read; it is not part of the row.
 	OwnerName string
 
+	// RunsOut is ledger.RunsOut, for a summary; it is not part of the row.
+	RunsOut Instant
+
 	Pending bool // some of it is not on record yet
 }
 
@@ -89,17 +94,20 @@ func (b Budget) Refuse(asked Quantity) error {
 		Reason: fmt.Sprintf("%s; %s %s more would pass its hard limit", b.Words(), asked.Amount.Format(b.Unit), b.Unit)}
 }
 
-// Path lists the owners whose limits a session must pass: who pays, and whoever
-// she is part of. A user beside a proposal that pays is not limited; a group is
-// a single request, and its limit is what was offered for it.
+// Path lists the owners whose limits a session must pass: who pays, whoever she is part of, and the member who spends a
+// proposal's money. A user's own limit doesn't bind then. A group is a single request, whose limit is what was offered for it.
 func (o Owners) Path() []Owner {
 	path := []Owner{o.Payer()}
-	if o.Proposal.ID != "" {
-		for _, above := range []Owner{{KindProgramme, o.Programme.ID}, {KindTAG, o.TAG.ID}} {
-			if above.ID != "" {
-				path = append(path, above)
-			}
+	if o.Proposal.ID == "" {
+		return path
+	}
+	for _, above := range []Owner{{KindProgramme, o.Programme.ID}, {KindTAG, o.TAG.ID}} {
+		if above.ID != "" {
+			path = append(path, above)
 		}
+	}
+	if o.CountsMember {
+		path = append(path, Member(o.Proposal.ID, o.User.ID))
 	}
 	return path
 }

@@ -6,8 +6,10 @@ import "slices"
 type Caller struct {
 	// User sees the history of her own sessions and her personal accounts.
 	User OwnerID
-	// Proposals whose accounts she may see too: those she is a member of.
+	// Proposals whose accounts she may see too: those she is a member or a manager of.
 	Proposals []OwnerID
+	// Managed are those of them in which she sees the limits of all members.
+	Managed []OwnerID
 	// All is set for operators and for the node itself.
 	All bool
 }
@@ -30,6 +32,9 @@ func (c Caller) SeesAccount(o Owner) bool {
 		return c.User != "" && o.ID == c.User
 	case KindProposal:
 		return slices.Contains(c.Proposals, o.ID)
+	case KindMember:
+		proposal, user, isMember := o.SplitMember()
+		return isMember && (user == c.User || slices.Contains(c.Managed, proposal))
 	}
 	return false
 }

@@ -172,7 +172,10 @@ func (c KeepSession) without(version int) Command {
 	if version < custodySince {
 		return noEffect()
 	}
-	c.Period = ""
+	c.Owners = c.Owners.within(version)
+	if version < OutcomesSince {
+		c.Period = ""
+	}
 	return c
 }
 
@@ -185,6 +188,9 @@ func (c EndSession) without(version int) Command {
 }
 
 func (c KeepSession) needs() int {
+	if c.Owners.CountsMember {
+		return MembersSince
+	}
 	if c.Period != "" {
 		return OutcomesSince
 	}

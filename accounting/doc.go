@@ -21,6 +21,7 @@
 //
 //	EnrolOwner       a proposal is given its place in the tree
 //	Allocate         what it may be charged is granted, raised or lowered
+//	AllocateTable    … for many owners at once
 //	GrantAllowance   a node may spend a part of a hard limit without asking
 //	ReturnAllowance  … and gives back what it doesn't need
 //

@@ -5,6 +5,9 @@ package accounting
 const exitCodesSince = 4
 
 func (c CompleteAttempt) needs() int {
+	if versionForDraws(c.Draws) == MembersSince {
+		return MembersSince
+	}
 	if c.Cause != "" {
 		return causesSince
 	}

@@ -37,6 +37,8 @@ type BudgetFilter struct {
 	Resource Resource
 	Period   Period
 	Limited  bool // only those with a limit
+	// Overlapping also wants the allocations of other periods that count at some time in the semester Period.
+	Overlapping bool
 }
 
 // MarshalJSONTo writes a budget with its amounts as decimals.

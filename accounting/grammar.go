@@ -66,6 +66,7 @@ var ours = grammar{newest: Version, types: map[string]commandType{
 	"expire-audit":       {closingSince, decodeAs[ExpireAudit]},
 	"expire-outcomes":    {OutcomesSince, decodeAs[ExpireOutcomes]},
 	"take-requests":      {OutcomesSince, decodeAs[TakeRequests]},
+	"allocate-table":     {MembersSince, decodeAs[AllocateTable]},
 	"report-silence":     {WitnessesSince, decodeAs[ReportSilence]},
 	"record-removal":     {WitnessesSince, decodeAs[RecordRemoval]},
 }}

@@ -61,6 +61,18 @@ func (d Decimal) Hours() Decimal {
 	return Decimal(strings.TrimSuffix(text, "."))
 }
 
+// Plus adds two exact amounts of one unit. No amount is zero.
+func (d Decimal) Plus(other Decimal) Decimal {
+	sum := new(big.Rat)
+	for _, term := range []Decimal{d, other} {
+		if value, ok := new(big.Rat).SetString(string(term)); ok {
+			sum.Add(sum, value)
+		}
+	}
+	places, _ := sum.FloatPrec()
+	return Decimal(sum.FloatString(places))
+}
+
 // Describe writes an amount of a budget with its unit, for people: "5 EUR", "2 core-hours".
 func (id BudgetID) Describe(amount Total) string {
 	if name := HourName(id.Resource, id.Unit); name != "" {

@@ -15,6 +15,7 @@ const (
 	KindProposal  OwnerKind = "proposal"
 	KindGroup     OwnerKind = "group"
 	KindUser      OwnerKind = "user"
+	KindMember    OwnerKind = "member"
 	KindNode      OwnerKind = "node"
 )
 
@@ -57,7 +58,8 @@ func (o Owner) known() bool {
 	case KindTAG, KindProgramme, KindProposal, KindGroup, KindUser, KindNode:
 		return true
 	}
-	return false
+	_, _, isMember := o.SplitMember()
+	return isMember
 }
 
 // A Party is one owner as a session names it.
@@ -83,6 +85,9 @@ type Owners struct {
 	Proposal  Party `json:"proposal,omitzero"`
 	User      Party `json:"user"`
 	Group     Party `json:"group,omitzero"`
+	// CountsMember says that the session counts against its user's limit within the proposal. Sessions from before
+	// MembersSince don't, since their holds didn't.
+	CountsMember bool `json:"countsMember,omitzero"`
 }
 
 // Payer is who pays: the proposal, or the user's own account where there is
@@ -107,6 +112,8 @@ func (o Owners) Has(owner Owner) bool {
 		return o.User.ID == owner.ID
 	case KindGroup:
 		return o.Group.ID == owner.ID
+	case KindMember:
+		return Member(o.Proposal.ID, o.User.ID) == owner
 	}
 	return false
 }

@@ -75,6 +75,12 @@ func (t Total) Int() *big.Int {
 	return n.Add(n, new(big.Int).SetUint64(t.low))
 }
 
+// Float is the total in its smallest steps, for ratios and estimates.
+func (t Total) Float() float64 {
+	value, _ := t.Int().Float64()
+	return value
+}
+
 // TotalBytes is the stored size of a total.
 const TotalBytes = 16
 

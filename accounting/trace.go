@@ -24,6 +24,9 @@ func (t Trace) validate(subject string) error {
 const namesSince = exitCodesSince
 
 func (c OpenAttempt) needs() int {
+	if c.Owners.CountsMember {
+		return MembersSince
+	}
 	if c.Eligible != 0 {
 		return serviceSince
 	}
@@ -40,6 +43,7 @@ func (c OpenAttempt) needs() int {
 }
 
 func (c OpenAttempt) without(version int) Command {
+	c.Owners = c.Owners.within(version)
 	if version < serviceSince {
 		c.Eligible = 0
 	}

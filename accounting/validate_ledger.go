@@ -5,12 +5,16 @@ import "math"
 // Validate is described at Command.
 func (c Allocate) Validate() error {
 	subject := "allocation " + Clip(string(c.ID))
+	isMember := c.Owner.Kind == KindMember
+	removes := isMember && c.Limit == NoLimit && c.Amount.Amount == 0
 	return firstOf(
 		validateAdjustment(subject, c.ID, c.Reason, c.By, c.Time),
 		validateName(subject, "node", string(c.Node), maxShort),
 		c.Budget().validate(subject),
 		check(c.Amount.Amount != math.MinInt64, subject, "the amount is too small"),
-		check(c.Limit == Soft || c.Limit == Hard, subject, `limit is neither "soft" nor "hard"`),
+		check(c.Limit == Soft || c.Limit == Hard || removes, subject, `limit is neither "soft" nor "hard"`),
+		check(!c.Total || c.Amount.Amount >= 0, subject, "a total can't be negative"),
+		check(!isMember || c.Total && c.Limit != Soft, subject, "a member's limit is hard, and is given as a total"),
 		validateTime(subject, "start of the period", c.Start),
 		validateTime(subject, "end of the period", c.End),
 		check(c.Start < c.End, subject, "the period ends before it starts"),
@@ -18,10 +22,21 @@ func (c Allocate) Validate() error {
 }
 
 // Validate is described at Command.
+func (c AllocateTable) Validate() error {
+	subject := "allocations " + Clip(string(c.ID))
+	problems := []error{validateUUID(subject, "id", string(c.ID)), check(len(c.Rows) > 0, subject, "the table has no rows")}
+	for _, order := range c.Orders() {
+		problems = append(problems, order.Validate(), check(order.Owner.Kind != KindMember, subject, "a table sets no member's limit"))
+	}
+	return firstOf(problems...)
+}
+
+// Validate is described at Command.
 func (c EnrolOwner) Validate() error {
 	subject := "owner " + Clip(c.Owner.String())
 	err := firstOf(
 		c.Owner.validate(subject),
+		check(c.Owner.Kind != KindMember, subject, "a member has her user's name, and no place in the tree"),
 		optionalName(subject, "name", c.Name, maxOwnerName),
 		validateName(subject, "by", string(c.By), maxOwnerName),
 		validateTime(subject, "time", c.Time),
@@ -128,6 +143,9 @@ func (id BudgetID) validate(subject string) error {
 }
 
 func (o Owner) validate(subject string) error {
+	if proposal, user, isMember := o.SplitMember(); isMember {
+		return firstOf(Proposal(proposal).validate(subject), User(user).validate(subject))
+	}
 	return firstOf(
 		check(o.known(), subject, "owner is of no kind that there is: tag, programme, proposal, group, user"),
 		validateName(subject, "owner id", string(o.ID), maxOwnerName),

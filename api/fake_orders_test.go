@@ -53,6 +53,21 @@ func (f *fake) Allocate(_ context.Context, caller identity.Caller, order account
 	return record.AllocationAnswer{Allocate: f.complete(order), Budget: f.budget(), Duplicate: again}, f.enter(caller)
 }
 
+func (f *fake) AllocateTable(_ context.Context, caller identity.Caller, table wire.AllocationTable) (wire.AllocationChanges, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.order = table
+	return wire.AllocationChanges{Changes: []wire.AllocationChange{{After: table.Rows[0]}}, Applied: true}, f.enter(caller)
+}
+
+func (*fake) BudgetSummary(context.Context, identity.Caller, *record.Look, accounting.BudgetFilter) (record.BudgetSummary, error) {
+	return record.BudgetSummary{Answer: "Enough is left."}, nil
+}
+
+func (*fake) BudgetWarnings(context.Context, identity.Caller) []string { return nil }
+
+func (*fake) NoteContact(identity.Caller) {}
+
 func (f *fake) Revoke(_ context.Context, caller identity.Caller, order accounting.RevokeCertificate) error {
 	f.order = order
 	return f.err

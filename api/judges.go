@@ -93,12 +93,16 @@ func (s *recordHandlers) passOn(v *web.Context, err error) error {
 	if !errors.As(err, &elsewhere) {
 		return err
 	}
+	return s.sendOn(v, elsewhere, bodyOf(elsewhere.Order))
+}
+
+func (s *recordHandlers) sendOn(v *web.Context, elsewhere *record.Elsewhere, body any) (err error) {
 	// One hop more is for a site that has learnt of an earlier grant only now.
 	if s.Sites.peers == nil || len(v.Caller.Via) > 1 {
 		return &web.Fault{Status: http.StatusConflict, Code: "conflict", Detail: elsewhere.Error() + "; give it there"}
 	}
 	for _, site := range elsewhere.Sites {
-		status, content, failed := s.Sites.post(v.Request().Context(), v, site, v.Request().URL.Path, bodyOf(elsewhere.Order))
+		status, content, failed := s.Sites.post(v.Request().Context(), v, site, v.Request().URL.Path, body)
 		var fault *web.Fault
 		switch {
 		case failed == nil:
@@ -123,6 +127,9 @@ func bodyOf(order accounting.Command) any {
 	switch c := order.(type) {
 	case accounting.Allocate:
 		body := object{"owner": c.Owner, "period": c.Period, "limit": c.Limit, "amount": c.Amount, "reason": c.Reason}
+		if c.Total { // older sites refuse the member
+			body["total"] = true
+		}
 		for name, at := range map[string]accounting.Instant{"start": c.Start, "end": c.End} {
 			if at != 0 {
 				body[name] = at

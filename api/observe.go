@@ -34,6 +34,7 @@ func (s *Server) receive(next echo.HandlerFunc) echo.HandlerFunc {
 		}
 		v.Caller.Trace, v.Caller.Span = v.Trace, v.Span.ID()
 		s.warnOfExpiry(v)
+		s.warnOfBudgets(v)
 		handle := next
 		if answer := s.resolveRun(v); answer != nil {
 			handle = adapt(answer)

@@ -51,6 +51,10 @@ paths:
         With Accept: text/event-stream come server-sent events: "answer" with a SiteAnswer for each other site, as soon
         as that has answered, and last "offers" with the OfferSet, or "problem" with a Problem. Offers can be accepted
         once the offer set is there.
+
+        The estimate for an array is that for its first run. A message of this answer, though not of the offer set at the
+        Location, then has the number of runs (values.runs). Here and at /direct, a header Starling-Budget-Warning says which
+        allocation of your proposal is nearly used up, or ends soon.
       parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/RetryWithMore"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Crate"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Estimate"}, {$ref: "#/components/parameters/Forwarded"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
@@ -458,7 +462,12 @@ paths:
         An enum-value update of `/queue` changes a waiting session's place. HOLD keeps it from starting, and gives up its
         reservation; RELEASE puts it back into the queue; FRONT (operators) puts it before all but urgent jobs. Only an
         operator releases what an operator has held. For an array, HOLD and RELEASE apply to its waiting and future runs.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+
+        The managers of the proposal that pays may cancel, hold and release. They are answered with a summary of the session.
+        Only managers and operators release what a manager has held.
+      parameters:
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {name: Starling-Reason, in: header, description: "Why the session is cancelled or held, for its owner and the audit trail: at most 200 bytes, percent-encoded.", schema: {type: string}}
       requestBody:
         required: true
         content:
@@ -495,7 +504,7 @@ paths:
           description: Only these phases; may be repeated, or hold several with commas.
           schema: {type: array, items: {$ref: "#/components/schemas/SessionPhase"}}
         - {name: owner, in: query, description: "Whose sessions; for operators and auditors, and with `proposal` for its members.", schema: {type: string}}
-        - {name: proposal, in: query, description: "Only sessions that this proposal pays for: your own, and those that other members have shared.", schema: {type: string}}
+        - {name: proposal, in: query, description: "Only sessions that this proposal pays for: your own, and those that other members have shared. Its managers get a summary of each of the others.", schema: {type: string}}
         - {name: name, in: query, description: "Only sessions of this name.", schema: {type: string}}
         - {name: kind, in: query, description: "Only sessions that run this kind of executable: `process`, `docker-container`.", schema: {type: string}}
         - {name: namePrefix, in: query, description: "Only sessions whose name begins so.", schema: {type: string}}
@@ -1431,6 +1440,7 @@ paths:
         - {name: period, in: query, description: "A semester (2026B), year (2026), quarter (2026Q4) or month (2026-12), or a range of them (2026-04..2027-03); the current semester if absent.", schema: {type: string}}
         - {name: site, in: query, description: Only this site., schema: {type: string}}
         - {name: by, in: query, description: Only this list., schema: {type: string, enum: [site, proposal, user]}}
+        - {name: proposal, in: query, description: "With by=proposal, only this one.", schema: {type: string}}
         - {name: reference, in: query, description: GFLOP/s of a normalised core., schema: {type: number, default: 10}}
         - {$ref: "#/components/parameters/Consistency"}
       responses:
@@ -1478,7 +1488,7 @@ paths:
     get:
       tags: [record]
       operationId: listCharges
-      summary: What was charged, by month, site and proposal
+      summary: What was charged, by month, proposal, and site or user
       description: >-
         Of all attempts that you may see, or that a proposal of yours (owner) has paid for, by the month (UTC) in which they were despatched, the newest first. Everything is in
         one answer; more than 100,000 attempts are refused.
@@ -1486,10 +1496,11 @@ paths:
         - {$ref: "#/components/parameters/OwnerQuery"}
         - {name: since, in: query, description: "Despatched at or after.", schema: {type: string, format: date-time}}
         - {name: until, in: query, description: "Despatched before.", schema: {type: string, format: date-time}}
+        - {name: by, in: query, schema: {type: string, enum: [site, user], default: site}}
         - {$ref: "#/components/parameters/Consistency"}
       responses:
         "200":
-          description: A sum for each month, site and proposal.
+          description: A sum for each month, proposal, and site or user.
           headers:
             Starling-Applied: {$ref: "#/components/headers/Applied"}
             Starling-Age: {$ref: "#/components/headers/Age"}
@@ -1617,7 +1628,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/OwnerQuery"}
         - {name: resource, in: query, schema: {type: string}}
-        - {name: period, in: query, schema: {$ref: "#/components/schemas/Period"}}
+        - {name: period, in: query, description: "Those of this period, and the allocations of others that count at some time in this semester.", schema: {$ref: "#/components/schemas/Period"}}
         - {name: limited, in: query, description: "Only those in which something was allocated.", schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Cursor"}
@@ -1662,6 +1673,10 @@ paths:
         its resource is charged; one that can't be is refused (400), since it would limit nothing. A hard limit can't be set below what
         is charged, held and entrusted to nodes already (409, no-funds). The unit may be core-hours or GPU-hours. The order goes to
         the site that first granted the budget, or to one of the grantors, which judges the caller (403).
+
+        The managers of a proposal may set the limit of the owner member:PROPOSAL/USER, in which a slash or a per cent sign of the
+        proposal is percent-encoded. It is hard, is given as a total, and has the period, the unit and the dates of one of the
+        proposal's allocations. The limit none with a total of 0 removes it.
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
         required: true
@@ -1672,6 +1687,50 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Allocated"}
         "201": {$ref: "#/components/responses/Allocated"}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /allocations/table:
+    post:
+      tags: [ledger]
+      operationId: allocateTable
+      summary: Set many allocations to their totals
+      description: >-
+        For operators and accountants of the site that has granted those that exist. All rows are taken, or none; the field of a
+        refusal is /rows/N, from 0. The same table again changes nothing. It has at most 5,000 rows, of which about 1,200 can
+        change at once.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [rows, reason]
+              properties:
+                rows: {type: array, maxItems: 5000, items: {$ref: "#/components/schemas/AllocationRow"}}
+                reason: {type: string}
+                dryRun: {type: boolean, description: "Only say what would change."}
+            example: {rows: [{owner: "proposal:P-7", period: 2027A, amount: {name: core-hours, amount: "2000"}}], reason: "TAC, 12 December"}
+      responses:
+        "200":
+          description: What has changed, or would.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [changes, unchanged, applied]
+                properties:
+                  changes:
+                    type: array
+                    items:
+                      type: object
+                      required: [row, after]
+                      properties:
+                        row: {type: integer}
+                        before: {description: "Absent for a new allocation.", $ref: "#/components/schemas/AllocationRow"}
+                        after: {$ref: "#/components/schemas/AllocationRow"}
+                  unchanged: {type: integer}
+                  applied: {type: boolean}
+                  unconfirmed: {type: array, items: {type: string}, description: "The sites where the limits may not bind yet."}
+                  messages: {type: array, items: {type: string}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /owners:
     post:
@@ -4113,6 +4172,7 @@ components:
             proposal: {$ref: "#/components/schemas/Party"}
             user: {$ref: "#/components/schemas/Party"}
             group: {$ref: "#/components/schemas/Party"}
+            countsMember: {type: boolean, description: "It counts against its user's limit within the proposal, whether or not she has one."}
         period: {$ref: "#/components/schemas/Period"}
         trace: {$ref: "#/components/schemas/Trace"}
         opened: {$ref: "#/components/schemas/Time"}
@@ -4231,10 +4291,12 @@ components:
           type: array
           items:
             type: object
-            required: [month, node, attempts]
+            required: [month, attempts]
             properties:
               month: {type: string, description: "2026-12"}
-              node: {type: string, description: "Where they ran."}
+              node: {type: string, description: "Where they ran. Absent only with by=user."}
+              user: {type: string, description: "With by=user."}
+              userName: {type: string}
               proposal: {type: string, description: "Which paid; absent: users paid themselves."}
               attempts: {type: integer}
               charges: {type: array, items: {$ref: "#/components/schemas/Amount"}}
@@ -4376,8 +4438,14 @@ components:
       type: object
       required: [budgets]
       properties:
-        answer: {type: string, description: "For people: what is left of the matching allocations, and what to do. Only the first page has it."}
+        answer: {type: string, description: "For people: how much is used of the matching allocations, and until when they last. Only the first page has it."}
         budgets: {type: array, items: {$ref: "#/components/schemas/Budget"}}
+        members:
+          description: >-
+            On the first page, the budgets within proposals, with owners such as member:P-7/ben: your own, and all in the proposals
+            that you manage. Staff get those of the proposal that owner names.
+          type: array
+          items: {$ref: "#/components/schemas/Budget"}
         next: {$ref: "#/components/schemas/Next"}
     FoundData:
       type: object
@@ -4489,9 +4557,23 @@ components:
         period: {$ref: "#/components/schemas/Period"}
         start: {$ref: "#/components/schemas/Time"}
         end: {$ref: "#/components/schemas/Time"}
-        limit: {type: string, enum: [soft, hard]}
+        limit: {type: string, enum: [soft, hard, none]}
         amount: {$ref: "#/components/schemas/Amount"}
+        total: {type: boolean, description: "The amount replaces what is allocated. Lists have the difference that it has made."}
         reason: {type: string}
+    AllocationRow:
+      description: >-
+        What it leaves out stays as it is. A new allocation is hard, and has the dates of its semester. Without a period, a row is
+        about the owner's allocation with the same start or end, or else about the semester of the middle of its dates, or today's.
+      type: object
+      required: [owner, amount]
+      properties:
+        owner: {type: string, description: "kind:id"}
+        period: {type: string}
+        start: {$ref: "#/components/schemas/Time"}
+        end: {$ref: "#/components/schemas/Time"}
+        limit: {type: string, enum: [soft, hard, ""]}
+        amount: {$ref: "#/components/schemas/Amount"}
     Allocation:
       allOf:
         - {$ref: "#/components/schemas/AllocationOrder"}
@@ -4973,5 +5055,6 @@ components:
         groups: {type: array, items: {type: string}, description: As your issuer says.}
         proposal: {type: string, description: "The one that pays for what you ask; none is your personal account."}
         proposals: {type: array, items: {type: string}, description: Those that you can choose to pay.}
+        manages: {type: array, items: {type: string}, description: The proposals of which you are a manager.}
         alternates: {type: array, items: {type: string, format: uri}, description: The nodes at which you may continue with your token when this one is unreachable.}
         links: {type: object, additionalProperties: {type: string, format: uri}}

@@ -315,6 +315,8 @@ var sampled = []struct {
 	{op: "GET /allocations", path: "/allocations", prepare: func(f *fake) { f.next = "c" }},
 	{op: "POST /allocations", path: "/allocations", body: `{"owner": "proposal:P-7", "period": "2026B", "limit": "hard", "amount": {"name": "monetary", "amount": 100, "unit": "EUR"}, "reason": "TAC"}`},
 	{op: "POST /allocations", path: "/allocations", body: `{"ammount": 1}`},
+	{op: "POST /allocations/table", path: "/allocations/table", body: sampleTable},
+	{op: "POST /allocations/table", path: "/allocations/table", body: `{"rowz": 1}`},
 	{op: "POST /owners", path: "/owners", body: `{"owner": "proposal:P-7", "name": "Deep field", "parent": "programme:surveys"}`},
 	{op: "POST /history/{ref}/corrections", path: "/history/" + attemptID.String() + "/corrections", body: `{"reason": "x"}`},
 	{op: "POST /history/{ref}/refunds", path: "/history/" + attemptID.String() + "/refunds", body: `{"reason": "x"}`},

@@ -115,6 +115,7 @@ type indexPage struct {
 	// Proposal pays for what the caller asks; Proposals may.
 	Proposal   string            `json:"proposal,omitempty"`
 	Proposals  []string          `json:"proposals,omitempty"`
+	Manages    []string          `json:"manages,omitempty"`
 	Links      map[string]string `json:"links"`
 	Alternates []string          `json:"alternates,omitempty"`
 }
@@ -140,6 +141,6 @@ func (s *Server) index(v *web.Context) error {
 	return v.AnswerJSON(http.StatusOK, indexPage{
 		Service: "Starling, an IVOA execution broker", Node: string(s.Node), Version: s.Version,
 		User: v.Caller.User, UserName: v.Caller.Subject.FullName, Roles: v.Caller.Roles, Groups: v.Caller.Groups,
-		Proposal: v.Caller.Proposal, Proposals: v.Caller.Proposals, Links: links, Alternates: alternates,
+		Proposal: v.Caller.Proposal, Proposals: v.Caller.Proposals, Manages: v.Caller.Managed, Links: links, Alternates: alternates,
 	})
 }

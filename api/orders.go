@@ -1,18 +1,21 @@
 package api
 
 import (
+	"errors"
 	"net/http"
 
 	"github.com/go-json-experiment/json"
 
 	"starling/accounting"
 	"starling/api/internal/web"
+	"starling/api/wire"
 	"starling/node/record"
 )
 
 type budgetList struct {
 	Answer  string              `json:"answer,omitempty"`
 	Budgets []accounting.Budget `json:"budgets"`
+	Members []accounting.Budget `json:"members,omitempty"`
 	Next    string              `json:"next,omitempty"`
 }
 
@@ -23,7 +26,7 @@ func (s *recordHandlers) Budgets(v *web.Context) error {
 	}
 	q := v.Query("owner", "resource", "period", "limited", "limit", "cursor", web.Consistency)
 	filter := accounting.BudgetFilter{
-		Owner: owner(q), Resource: accounting.Resource(q.Text("resource")), Period: period(q), Limited: q.Flag("limited"),
+		Owner: owner(q), Resource: accounting.Resource(q.Text("resource")), Period: period(q), Limited: q.Flag("limited"), Overlapping: true,
 	}
 	limit, cursor, look := q.Limit(s.Page), accounting.Cursor(q.Text("cursor")), q.Look()
 	if q.Err != nil {
@@ -35,25 +38,14 @@ func (s *recordHandlers) Budgets(v *web.Context) error {
 	}
 	list := budgetList{Budgets: page, Next: v.Next(q, string(next))}
 	if cursor == "" {
-		list.Answer, err = s.whatIsLeft(v, *look, filter, page, next)
+		summary, err := s.Broker.BudgetSummary(v.Request().Context(), v.Caller, new(*look), filter)
 		if err != nil {
 			return err
 		}
+		list.Answer, list.Members = summary.Answer, summary.Members
 	}
 	v.TellLook(look)
 	return v.AnswerJSON(http.StatusOK, list)
-}
-
-// whatIsLeft makes the answer from the first page, or reads further, so that the answer doesn't depend on the page's size.
-func (s *recordHandlers) whatIsLeft(v *web.Context, look record.Look, filter accounting.BudgetFilter, page []accounting.Budget, next accounting.Cursor) (_ string, err error) {
-	if next != "" {
-		filter.Limited = true
-		page, next, err = s.Broker.Budgets(v.Request().Context(), v.Caller, &look, filter, "", accounting.MaxLimit)
-		if err != nil {
-			return "", err
-		}
-	}
-	return record.WhatIsLeft(page, next != "", accounting.At(v.Began))
 }
 
 type allocationList struct {
@@ -96,6 +88,22 @@ func (s *recordHandlers) Allocate(v *web.Context) error {
 		return s.passOn(v, err)
 	}
 	return v.AnswerJSON(made(answer.Duplicate), answer)
+}
+
+// AllocateTable answers POST /allocations/table. It may be repeated.
+func (s *recordHandlers) AllocateTable(v *web.Context) error {
+	var table wire.AllocationTable
+	if _, err := readOrder(v, &table); err != nil {
+		return err
+	}
+	answer, err := s.Broker.AllocateTable(v.Request().Context(), v.Caller, table)
+	if elsewhere, is := errors.AsType[*record.Elsewhere](err); is {
+		return s.sendOn(v, elsewhere, table)
+	}
+	if err != nil {
+		return err
+	}
+	return v.AnswerJSON(http.StatusOK, answer)
 }
 
 // Enrol answers POST /owners, which gives an owner a name and a place in the

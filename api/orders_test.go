@@ -12,6 +12,8 @@ import (
 
 const sampleAllocation = `{"owner": "proposal:P-7", "period": "2026B", "limit": "hard", "amount": {"name": "monetary", "amount": "100", "unit": "EUR"}, "reason": "TAC"}`
 
+const sampleTable = `{"rows": [{"owner": "user:alice", "amount": {"name": "monetary", "amount": "0", "unit": "EUR"}}], "reason": "TAC"}`
+
 func TestAnOrderReachesTheBrokerWithItsKey(t *testing.T) {
 	w := newWorld(t)
 	order := func(path, body string) *http.Response {

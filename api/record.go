@@ -9,6 +9,7 @@ import (
 	"starling/accounting/export"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/record"
 )
@@ -186,6 +187,11 @@ type Ledger interface {
 	Budgets(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.BudgetFilter, cursor accounting.Cursor, limit int) ([]accounting.Budget, accounting.Cursor, error)
 	Allocations(ctx context.Context, caller identity.Caller, how *record.Look, owner accounting.Owner, cursor accounting.Cursor, limit int) ([]accounting.Allocate, accounting.Cursor, error)
 	Allocate(ctx context.Context, caller identity.Caller, order accounting.Allocate, key string) (record.AllocationAnswer, error)
+	AllocateTable(ctx context.Context, caller identity.Caller, table wire.AllocationTable) (wire.AllocationChanges, error)
+	BudgetSummary(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.BudgetFilter) (record.BudgetSummary, error)
+	// BudgetWarnings and NoteContact are about the caller's own proposals.
+	BudgetWarnings(ctx context.Context, caller identity.Caller) []string
+	NoteContact(caller identity.Caller)
 	Pledge(ctx context.Context, caller identity.Caller, order accounting.Pledge) (accounting.Pledge, error)
 	Enrol(ctx context.Context, caller identity.Caller, order accounting.EnrolOwner) (accounting.OwnerRecord, error)
 	Correct(ctx context.Context, caller identity.Caller, order accounting.Correct, key string) (record.CompletionAnswer, error)

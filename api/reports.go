@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,7 +20,7 @@ func (s *recordHandlers) Report(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	q := v.Query("period", "site", "by", "reference", web.Consistency)
+	q := v.Query("period", "site", "by", "proposal", "reference", web.Consistency)
 	filter, look := reportFilter(v, q), q.Look()
 	filter.By, filter.Reference = accounting.Breakdown(strings.ToLower(q.Text("by"))), positive(q, "reference")
 	switch filter.By {
@@ -27,12 +28,19 @@ func (s *recordHandlers) Report(v *web.Context) error {
 	default:
 		q.Wrong("by", "a report is by site, proposal or user")
 	}
+	only := accounting.OwnerID(q.Text("proposal"))
+	if only != "" && filter.By != accounting.ByProposal {
+		q.Wrong("proposal", "it needs by=proposal")
+	}
 	if q.Err != nil {
 		return q.Err
 	}
 	report, err := s.Broker.UsageReport(v.Request().Context(), v.Caller, look, filter)
 	if err != nil {
 		return err
+	}
+	if only != "" {
+		report.Proposals = slices.DeleteFunc(report.Proposals, func(r accounting.OwnerReport) bool { return r.ID != only })
 	}
 	v.TellLook(look)
 	if form == web.JsonType {

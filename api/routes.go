@@ -30,7 +30,7 @@ func (s *Server) routes() []route {
 		{post, "/direct", forUsers, find.Direct},
 		{get, "/offersets/:uuid", forOwnerAndStaff, find.OfferSet},
 		{get, "/sessions/:uuid", forReaders, theSession(s.Broker.Session)},
-		{post, "/sessions/:uuid", forOwnerAndOperators, s.update},
+		{post, "/sessions/:uuid", forOwnerManagersAndOperators, s.update},
 
 		// What users expect beyond it.
 		{post, "/policy/check", forCallers, find.Policy},
@@ -122,7 +122,8 @@ func (s *Server) routes() []route {
 		// What is ordered of the ledger.
 		{get, "/budgets", forCallers, s.records.Budgets},
 		{get, "/allocations", forCallers, s.records.Allocations},
-		{post, "/allocations", forDecidingSite, s.records.Allocate},
+		{post, "/allocations", forDecidingSiteAndManagers, s.records.Allocate},
+		{post, "/allocations/table", forDecidingSite, s.records.AllocateTable},
 		{post, "/owners", forDecidingSite, s.records.Enrol},
 		{post, "/history/:ref/corrections", forDecidingSite, s.records.Correct},
 		{post, "/history/:ref/refunds", forDecidingSite, s.records.Refund},

@@ -38,6 +38,9 @@ var (
 	forItsExecutor = rule{name: "its executor", executors: true}
 	// forDecidingSite is forAccountants at the site that the order is about, which only its body tells.
 	forDecidingSite = rule{name: "deciding site"}
+	// A proposal's managers hold, release and cancel its jobs, and limit its members.
+	forOwnerManagersAndOperators = rule{name: "owner, managers, operators"}
+	forDecidingSiteAndManagers   = rule{name: "deciding site, managers"}
 )
 
 // The rules that ask for a role at the node that answers.

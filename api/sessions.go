@@ -10,6 +10,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/broker/sessions"
@@ -55,6 +56,10 @@ func answerUpdate(v *web.Context, apply func(change ivoa.Update, key string) (*i
 	key, err := v.IdempotencyKey()
 	if err != nil {
 		return err
+	}
+	v.Caller.Reason, err = wire.ReadReason(v.Request().Header)
+	if err != nil {
+		return web.Invalid(wire.ReasonHeader, err.Error())
 	}
 	var change ivoa.Update
 	if _, err := v.Decode(&change); err != nil {
@@ -115,7 +120,7 @@ func (s *Server) sessions(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	if v.Caller.Withheld != "" && filter.Owner == "" {
+	if v.Caller.Withheld != "" && v.Caller.WithheldOnly == nil && filter.Owner == "" || slices.Contains(v.Caller.WithheldOnly, filter.Proposal) {
 		page.Messages = append(page.Messages, ivoa.NewMessage(v.Began, ivoa.LevelWarn, fanout.MessageWithheld, "{reason}", "reason", v.Caller.Withheld, "askAt", s.BaseURL))
 	}
 	list := &ivoa.SessionList{Sessions: page.Sessions, Next: v.Next(q, page.Cursor), Messages: page.Messages}

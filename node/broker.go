@@ -164,7 +164,7 @@ func assemble(node *site.Node) (*Broker, error) {
 	b.renewal = renewal.New(node, b.Dispatch, b.recall)
 	b.brokered = brokered.New(node, b.Billing)
 	b.notify = notify.New(node)
-	b.Stores.Notify = b.notify.Send
+	b.Stores.Notify, b.Record.Notify = b.notify.Send, b.notify.Send
 	b.Explain = explain.New(node, b.booking, b.Record, b.Offers, b.Sessions)
 	b.mobility = mobility.New(node, b.booking, b.Dispatch, b.Offers, b.Sessions, b.admission)
 	b.dependencies.Placer, b.Sessions.Submitter, b.Sessions.Quote = b.mobility.PlaceDeferred, b.arrays, b.admission.Quote

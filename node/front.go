@@ -28,15 +28,12 @@ func (b *Broker) Direct(ctx context.Context, caller identity.Caller, req *ivoa.E
 	return b.admission.Direct(ctx, caller, req, notices, key, how)
 }
 
-// Ask answers a request with offers, once the results of other sessions that it reads are located.
+// Ask answers a request with offers.
 func (b *Broker) Ask(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, how offers.Asking) (*ivoa.OfferSet, error) {
 	if err := checkName(caller, req); err != nil {
 		return nil, err
 	}
-	if err := b.admission.Resolve(ctx, caller, req); err != nil {
-		return nil, err
-	}
-	return b.Sessions.Ask(ctx, caller, req, notices, how)
+	return b.admission.Ask(ctx, caller, req, notices, how)
 }
 
 // maxName bounds the name of a new job, in bytes: every list and the index repeat it.

@@ -16,7 +16,9 @@ const (
 	sweepEvery = time.Minute
 	// sweepHomesEvery is longer: all files are looked at.
 	sweepHomesEvery = 6 * time.Hour
-	sweepBatch      = 200 // offer sets in one write
+	// remindEvery is how late a mail about a budget may be.
+	remindEvery = 10 * time.Minute
+	sweepBatch  = 200 // offer sets in one write
 	// sweepKeysBatch is how many idempotency keys are looked at in one write.
 	sweepKeysBatch = 2000
 )
@@ -26,7 +28,7 @@ func (b *Broker) runSweeper(ctx context.Context) {
 	tick := time.NewTicker(sweepEvery)
 	defer tick.Stop()
 	var swept identity.UUID
-	var homes time.Time // when they were swept
+	var homes, budgets time.Time // when they were looked at
 	for {
 		select {
 		case <-ctx.Done():
@@ -40,6 +42,10 @@ func (b *Broker) runSweeper(ctx context.Context) {
 			if time.Since(homes) > sweepHomesEvery {
 				homes = time.Now()
 				b.sweepHomes(ctx, homes)
+			}
+			if time.Since(budgets) > remindEvery {
+				budgets = time.Now()
+				b.remind(ctx)
 			}
 			b.site.Engine.Decide(func(tx *engine.Tx) { b.booking.Tally(tx).Forget(tx.Now()) })
 		}
@@ -143,6 +149,12 @@ func (b *Broker) tendHomes(ctx context.Context) {
 	}
 	if err := b.Stores.RefreshWarnings(ctx); err != nil && ctx.Err() == nil {
 		b.site.Log.Warn("the warnings about expiry can't be refreshed before the next sweep", "error", err)
+	}
+}
+
+func (b *Broker) remind(ctx context.Context) {
+	if err := b.Record.Remind(ctx); err != nil && ctx.Err() == nil {
+		b.site.Log.Error("warnings about budgets can't be mailed", "error", err)
 	}
 }
 

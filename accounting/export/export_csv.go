@@ -58,6 +58,12 @@ func WriteEntriesCSV(to io.Writer, page []accounting.Entry) error {
 // WriteColumns writes the row that names the columns.
 func WriteColumns(to io.Writer, columns []string) error { return writeCSV(to, [][]string{columns}) }
 
+// WriteRows writes rows as CSV. Cells that anybody may have chosen must have been through Text.
+func WriteRows(to io.Writer, rows [][]string) error { return writeCSV(to, rows) }
+
+// Text makes a cell safe to open in a spreadsheet, and to print.
+func Text(value string) string { return csvText(value) }
+
 func writeCSV(to io.Writer, rows [][]string) error {
 	w := csv.NewWriter(to)
 	w.UseCRLF = true

@@ -119,6 +119,9 @@ func orderOf(c accounting.Command) accounting.Command {
 	case accounting.Allocate:
 		c.Node, c.Time = "", 0
 		return c
+	case accounting.AllocateTable:
+		c.Node, c.Time = "", 0
+		return c
 	case accounting.Correct:
 		c.Charges, c.Tariff, c.Time = nil, "", 0
 		return c

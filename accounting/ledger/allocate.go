@@ -11,35 +11,81 @@ func applyAllocate(c accounting.Allocate, s *state) (accounting.Result, error) {
 	if again, err := s.once(c.ID, c); again || err != nil {
 		return accounting.Result{Duplicate: again}, err
 	}
+	return accounting.Result{}, s.allocate(c)
+}
+
+func applyAllocateTable(c accounting.AllocateTable, s *state) (accounting.Result, error) {
+	if again, err := s.once(c.ID, c); again || err != nil {
+		return accounting.Result{Duplicate: again}, err
+	}
+	for _, order := range c.Orders() {
+		if err := s.allocate(order); err != nil {
+			return accounting.Result{}, err
+		}
+	}
+	return accounting.Result{}, nil
+}
+
+// asDifference turns an order that states a total into the one that is kept: what is allocated is the sum of those.
+func asDifference(c accounting.Allocate, b accounting.Budget) (accounting.Allocate, error) {
+	if !c.Total {
+		return c, nil
+	}
+	difference, err := accounting.TotalOf(c.Amount.Amount).Minus(b.Allocated)
+	c.Amount.Amount, c.Total = difference.Amount(), false
+	if err != nil || accounting.TotalOf(c.Amount.Amount) != difference {
+		return c, accounting.Overflow(b.BudgetID.String(), "the change would not fit")
+	}
+	return c, nil
+}
+
+func (s *state) allocate(c accounting.Allocate) error {
 	b, err := s.budget(c.Budget())
+	if err == nil && c.Owner.Kind == accounting.KindMember {
+		c, err = s.withinAllocation(c)
+	}
+	if err == nil {
+		c, err = asDifference(c, b)
+	}
 	if err != nil {
-		return accounting.Result{}, err
+		return err
 	}
 	before := b
 	b.Limit, b.Start, b.End = c.Limit, c.Start, c.End
+	if c.Limit == accounting.NoLimit {
+		b.Limit = accounting.Unlimited
+	}
 	if b.Allocated, err = b.Allocated.Add(c.Amount.Amount); err != nil {
-		return accounting.Result{}, err
+		return err
 	}
 	if b.Allocated.Cmp(accounting.Total{}) < 0 {
-		return accounting.Result{}, accounting.Conflict(b.BudgetID.String(), "it can't be lowered by %s %s: only %s are allocated",
+		return accounting.Conflict(b.BudgetID.String(), "it can't be lowered by %s %s: only %s are allocated",
 			(-c.Amount.Amount).Format(b.Unit), b.Unit, before.Allocated.Format(b.Unit))
 	}
 	left, err := b.Left()
 	if err != nil {
-		return accounting.Result{}, err
+		return err
 	}
 	if b.Limit == accounting.Hard && left.Cmp(accounting.Total{}) < 0 {
-		return accounting.Result{}, &accounting.Refusal{Subject: b.BudgetID.String(), Kind: accounting.ErrFunds,
+		return &accounting.Refusal{Subject: b.BudgetID.String(), Kind: accounting.ErrFunds,
 			Reason: fmt.Sprintf("a hard limit of %s %s is not possible: %s", b.Allocated.Format(b.Unit), b.Unit, before.Words())}
 	}
 	s.putBudget(b)
+	if c.Owner.Kind == accounting.KindMember {
+		return s.putJSON(allocationKey(c), c)
+	}
+	if before.Limit != accounting.Unlimited && (before.Start != b.Start || before.End != b.End) {
+		if err := s.redateMembers(b); err != nil {
+			return err
+		}
+	}
 	if err := s.post(posting{
 		owner: c.Owner, node: c.Node, period: c.Period, side: accounting.Allocated, sign: 1,
 		row: entryRow{Time: c.Time, Kind: accounting.EntryAllocation, Cause: string(c.ID)},
 	}, []accounting.Quantity{c.Amount}); err != nil {
-		return accounting.Result{}, err
+		return err
 	}
-	return accounting.Result{}, s.putJSON(allocationKey(c), c)
+	return s.putJSON(allocationKey(c), c)
 }
 
 // allocationKey puts an owner's allocations in the order in which they were made.

@@ -69,6 +69,7 @@ func anyCommand(t *rapid.T, id int) Command {
 	n := rapid.IntRange(1, 4).Draw(t, "attempt")
 	of := (n + 1) / 2 // a session has two attempts, and two holds
 	owners := []Owners{ownersOf("ann", "p"), ownersOf("bob", "")}[of-1]
+	owners.CountsMember = n == 2 // so an archive has attempts of one user with and without
 	held := []HoldID{hold(of), HoldID(uuid(1, 0)[:35] + string(rune('5'+of)))}[rapid.IntRange(0, 1).Draw(t, "hold")]
 	amount := rapid.SampledFrom([]string{"0", "1.5", "7"}).Draw(t, "amount")
 	switch rapid.IntRange(0, 8).Draw(t, "kind") {

@@ -12,10 +12,7 @@ import (
 // maxErasedLines bounds the attempts and holds of a user, which one transaction rewrites.
 const maxErasedLines = 100_000
 
-// userKey is the prefix of a user's rows, of those whose keys begin with an owner.
-func userKey(tag byte, user accounting.OwnerID) []byte {
-	return nameKey(tag, string(accounting.KindUser), string(user))
-}
+func userKey(tag byte, user accounting.OwnerID) []byte { return ownerKey(tag, accounting.User(user)) }
 
 func erasureKey(at accounting.Instant) []byte {
 	return binary.BigEndian.AppendUint64([]byte{tagErasure}, uint64(at))
@@ -25,7 +22,7 @@ func erasureKey(at accounting.Instant) []byte {
 func (s *state) knows(user accounting.OwnerID) bool {
 	return slices.ContainsFunc([][]byte{userKey(tagOwner, user), userKey(tagBudget, user), nameKey(tagTrailByUser, string(user))}, func(prefix []byte) bool {
 		return len(s.firstKeys(accounting.Prefix(prefix), 1)) > 0
-	})
+	}) || len(s.membershipsOf(user)) > 0
 }
 
 // erased reports whether the record has nothing of a user, or only an erasure that sites are carrying out.
@@ -142,9 +139,11 @@ func (s *state) erasable(user accounting.OwnerID) (b belongings, err error) {
 			return refuse(unfinished, c.Session, c.Node)
 		}
 	}
-	for _, k := range s.keys(userKey(tagBudget, user)) {
-		if budget, err := budgetAt(k, s.get(k)); err == nil && !budget.Entrusted.IsZero() {
-			return refuse("a site may still spend a part of the user's limit. It gives that back ten minutes after its last use; try again then")
+	for _, owner := range append(s.membershipsOf(user), accounting.User(user)) {
+		for _, k := range s.keys(ownerKey(tagBudget, owner)) {
+			if budget, err := budgetAt(k, s.get(k)); err == nil && !budget.Entrusted.IsZero() {
+				return refuse("a site may still spend a part of the user's limit. It gives that back ten minutes after its last use; try again then")
+			}
 		}
 	}
 	return b, err

@@ -31,8 +31,12 @@ func alicesPast(t *testing.T) []Command {
 		CountLines{}, allocate(t, 1, User("alice"), Hard, "100"), grant(t, 1, User("alice"), "1", "1"),
 		ReturnAllowance{Node: "a", Owner: User("alice"), Period: "2026B", Number: 2, Credited: euros(t, "1")[0], Time: noon},
 		allocate(t, 2, User("alice"), Soft, "-99"),
+		allocate(t, 3, Proposal("P-7"), Hard, "100"), paid(setTotal(t, 4, Member("P-7", "alice"), Hard, "50"), func(c *Allocate) { c.Reason = "private" }),
+		grant(t, 1, Member("P-7", "alice"), "1", "1"),
+		ReturnAllowance{Node: "a", Owner: Member("P-7", "alice"), Period: "2026B", Number: 2, Credited: euros(t, "1")[0], Time: noon},
+		refusalOf(7, "pia", "budget:member:P-7/alice, monetary of 2026B", ""),
 	}
-	for i, o := range []Owners{ownersOf("alice", ""), ownersOf("alice", "P-7"), ownersOf("bob", "P-7"), ownersOf("alice2", "")} {
+	for i, o := range []Owners{ownersOf("alice", ""), asMember("alice", "P-7"), asMember("bob", "P-7"), ownersOf("alice2", "")} {
 		n, text := i+1, "public"
 		if o.User.ID == "alice" {
 			text, o.User.Name = "private", "private name"

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -46,7 +47,14 @@ func (s *state) useApproval(order accounting.Command, removed accounting.NodeNam
 // not change within a version of the commands.
 func describeOrder(order accounting.Command) (string, accounting.Instant) {
 	switch c := order.(type) {
+	case accounting.AllocateTable:
+		rows, _ := accounting.EncodeJSON(c.Rows) // they are valid
+		return fmt.Sprintf("allocate a table of %d rows, with the SHA-256 %x", len(c.Rows), sha256.Sum256(rows)), c.Time
 	case accounting.Allocate:
+		if c.Total {
+			return fmt.Sprintf("set the allocation of %s for %s (%s to %s) to %s, with the limit %q",
+				c.Owner, c.Period, c.Start, c.End, describeAmounts(c.Amount), c.Limit), c.Time
+		}
 		return fmt.Sprintf("allocate %s to %s for %s (%s to %s), as a %s limit", describeAmounts(c.Amount), c.Owner, c.Period, c.Start, c.End, c.Limit), c.Time
 	case accounting.EnrolOwner:
 		if c.Parent.IsZero() {
@@ -82,7 +90,8 @@ func (r renamer) jointOrders() error {
 		if err != nil {
 			return err
 		}
-		if strings.Contains(a.Motion.Order, " "+accounting.User(r.user).String()+" ") {
+		isHerLimit := strings.Contains(a.Motion.Order, " member:") && strings.Contains(a.Motion.Order, "/"+string(r.user)+" ")
+		if isHerLimit || strings.Contains(a.Motion.Order, " "+accounting.User(r.user).String()+" ") {
 			r.delete(k)
 		}
 	}

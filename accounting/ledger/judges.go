@@ -17,6 +17,13 @@ func mayAllocate(c accounting.Allocate, s *state) error {
 	return mayOrder(c, s)
 }
 
+func mayAllocateTable(c accounting.AllocateTable, s *state) error {
+	if err := s.sentBy(c.Node, c); err != nil {
+		return err
+	}
+	return mayOrder(c, s)
+}
+
 func mayOrder[C accounting.Command](c C, s *state) error {
 	members, err := s.sites()
 	if err != nil {
@@ -59,6 +66,8 @@ func (s *state) judges(members []accounting.NodeName, order accounting.Command) 
 	switch c := order.(type) {
 	case accounting.Allocate:
 		site, err = s.grantorFor(c, mayGrant)
+	case accounting.AllocateTable:
+		site, err = s.grantorOfTable(c, members, mayGrant)
 	case accounting.EnrolOwner:
 		site, err = s.grantorAround(c, mayGrant)
 	case accounting.Correct:
@@ -94,6 +103,9 @@ func (s *state) siteOf(ref accounting.Ref) (accounting.NodeName, error) {
 // grantorFor returns the site that has granted a budget. A new one is for the site that limits the same resource at the
 // same time, if there is one: a grant in another currency, or under another period's name, would lift its limit.
 func (s *state) grantorFor(c accounting.Allocate, mayGrant func(accounting.NodeName) bool) (accounting.NodeName, error) {
+	if whole := c.Budget().Allocation(); whole != c.Budget() { // the site that has granted it knows who manages it
+		return s.grantorOf(whole.Owner, mayGrant, func(a accounting.Allocate) bool { return a.Budget() == whole })
+	}
 	budget, err := s.budget(c.Budget())
 	if err != nil {
 		return "", err
@@ -112,6 +124,27 @@ func (s *state) grantorFor(c accounting.Allocate, mayGrant func(accounting.NodeN
 		return "", accounting.Conflict(c.Budget().String(), "with these dates it would overlap what %s has granted", other)
 	}
 	return cmp.Or(own, other), err
+}
+
+// grantorOfTable returns the site that decides a table: no site can take all rows or none if some are another's.
+func (s *state) grantorOfTable(c accounting.AllocateTable, members []accounting.NodeName, mayGrant func(accounting.NodeName) bool) (accounting.NodeName, error) {
+	var judge accounting.NodeName
+	var first accounting.Owner
+	for _, order := range c.Orders() {
+		site, err := s.grantorFor(order, mayGrant)
+		switch {
+		case err != nil:
+			return "", err
+		case site == "" || site == judge:
+		case !slices.Contains(members, site):
+			return "", accounting.Conflict(order.Budget().String(), "it is from %s, which has left; change it by itself, not in a table", site)
+		case judge != "":
+			return "", accounting.Conflict("table", "%s has its allocation from %s, and %s from %s; make a table for each site", first, judge, order.Owner, site)
+		default:
+			judge, first = site, order.Owner
+		}
+	}
+	return judge, nil
 }
 
 // grantorOf returns the site of an owner's first allocation that matches, of those sites that still may grant.

@@ -71,7 +71,7 @@ const (
 	tagPeriod   = '(' // period -> periodRow
 	tagClosing  = ')' // period, part -> closingRow
 	tagCarried  = '<' // account -> total and number of its deleted entries
-	tagArchived = '>' // user, period, TAG, programme, proposal -> archivedRow
+	tagArchived = '>' // user, period, TAG, programme, proposal, "member" or nothing -> archivedRow
 )
 
 const nul = 0
@@ -91,6 +91,11 @@ func nameKey(tag byte, names ...string) []byte {
 		k = append(append(k, name...), nul)
 	}
 	return k
+}
+
+// ownerKey is the prefix of an owner's rows, of those whose keys begin with one.
+func ownerKey(tag byte, owner accounting.Owner) []byte {
+	return nameKey(tag, string(owner.Kind), string(owner.ID))
 }
 
 // timedKey ends every index of attempts and of the audit trail, so that each is in

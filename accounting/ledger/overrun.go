@@ -81,7 +81,7 @@ func (s *state) allocatedBy(id accounting.BudgetID, at accounting.Instant) (bool
 
 // overrun adds up what hard limits have kept from being billed to a budget.
 func overrun(view accounting.View, id accounting.BudgetID) (sum accounting.Total, err error) {
-	if id.Owner.Kind == accounting.KindProgramme || id.Owner.Kind == accounting.KindTAG {
+	if id.Owner.Kind == accounting.KindProgramme || id.Owner.Kind == accounting.KindTAG || id.Owner.Kind == accounting.KindMember {
 		return overrunBelow(view, id)
 	}
 	row := view.Get(key(tagBalance, unbilledAccount(id.Owner, id)))
@@ -98,8 +98,11 @@ func unbilledAccount(payer accounting.Owner, id accounting.BudgetID) accounting.
 
 // overrunBelow goes by the owners of each attempt, since a proposal may have changed its programme.
 func overrunBelow(view accounting.View, id accounting.BudgetID) (sum accounting.Total, err error) {
-	isAnyArchived := false
-	for _, row := range view.Scan(accounting.Prefix(nameKey(tagOwner, string(accounting.KindProposal)))) {
+	isAnyArchived, proposals := false, nameKey(tagOwner, string(accounting.KindProposal))
+	if id.Owner.Kind == accounting.KindMember {
+		proposals = ownerRowKey(id.Allocation().Owner)
+	}
+	for _, row := range view.Scan(accounting.Prefix(proposals)) {
 		proposal, err := optionalRow[accounting.OwnerRecord](row)
 		if err != nil {
 			return sum, err

@@ -13,11 +13,44 @@ import (
 
 // CheckAllocation refuses a limit that has no period or unit in common with another one on the same jobs.
 func CheckAllocation(view accounting.View, c accounting.Allocate) error {
+	return planned{}.check(view, c)
+}
+
+// CheckTable is CheckAllocation for orders that are given together. It returns the index of the first that is refused.
+func CheckTable(view accounting.View, orders []accounting.Allocate) (int, error) {
+	table := planned{}
+	for _, c := range orders {
+		table[c.Owner] = append(table[c.Owner], accounting.Budget{BudgetID: c.Budget(), Limit: c.Limit, Start: c.Start, End: c.End})
+	}
+	for i, c := range orders {
+		if err := table.check(view, c); err != nil {
+			return i, err
+		}
+	}
+	return 0, nil
+}
+
+// planned are limits that aren't on record yet.
+type planned map[accounting.Owner][]accounting.Budget
+
+// over returns the limits of some owners as they will be.
+func (p planned) over(view accounting.View, owners []accounting.Owner) ([]accounting.Budget, error) {
+	limits, err := limitsOfAll(view, owners)
+	limits = slices.DeleteFunc(limits, func(b accounting.Budget) bool {
+		return slices.ContainsFunc(p[b.Owner], func(next accounting.Budget) bool { return next.BudgetID == b.BudgetID })
+	})
+	for _, owner := range owners {
+		limits = append(limits, p[owner]...)
+	}
+	return limits, err
+}
+
+func (p planned) check(view accounting.View, c accounting.Allocate) error {
 	limit, err := FindBudget(view, c.Budget())
 	if err != nil || limit.Start == c.Start && limit.End == c.End {
 		return err
 	}
-	above, below, err := limitsAround(view, c.Owner, c.Owner)
+	above, below, err := p.limitsAround(view, c.Owner, c.Owner)
 	if err != nil {
 		return err
 	}
@@ -42,7 +75,7 @@ func CheckEnrolment(view accounting.View, c accounting.EnrolOwner) error {
 	if err != nil || known.Parent == c.Parent {
 		return err
 	}
-	above, below, err := limitsAround(view, c.Parent, c.Owner)
+	above, below, err := planned{}.limitsAround(view, c.Parent, c.Owner)
 	return cmp.Or(err, checkTogether(below, above, c.Time))
 }
 
@@ -79,7 +112,7 @@ func isUsage(r accounting.Resource) bool {
 }
 
 // limitsAround returns the limits of an owner and its ancestors, and those of another and its descendants.
-func limitsAround(view accounting.View, upper, lower accounting.Owner) (above, below []accounting.Budget, err error) {
+func (p planned) limitsAround(view accounting.View, upper, lower accounting.Owner) (above, below []accounting.Budget, err error) {
 	ancestors, err := withAncestors(view, upper)
 	if err != nil {
 		return nil, nil, err
@@ -88,11 +121,11 @@ func limitsAround(view accounting.View, upper, lower accounting.Owner) (above, b
 	if err != nil {
 		return nil, nil, err
 	}
-	above, err = limitsOfAll(view, ancestors)
+	above, err = p.over(view, ancestors)
 	if err != nil {
 		return nil, nil, err
 	}
-	below, err = limitsOfAll(view, descendants)
+	below, err = p.over(view, descendants)
 	return above, below, err
 }
 

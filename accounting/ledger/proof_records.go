@@ -118,7 +118,9 @@ func (a *auditor) allocation(row []byte) {
 		a.note(err)
 		return
 	}
-	a.take(c.Owner, c.Period, accounting.Allocated, c.Amount)
+	if c.Owner.Kind != accounting.KindMember {
+		a.take(c.Owner, c.Period, accounting.Allocated, c.Amount)
+	}
 	a.subtract(&a.budget(c.Budget()).Allocated, accounting.TotalOf(c.Amount.Amount))
 }
 

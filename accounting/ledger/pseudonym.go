@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"bytes"
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -32,7 +33,7 @@ func (r renamer) all(b belongings) error {
 			return err
 		}
 	}
-	for _, tag := range []byte{tagLine, tagTotals, tagBudget, tagOverdraft} {
+	for _, tag := range []byte{tagLine, tagTotals, tagOverdraft} {
 		for _, k := range r.keys(userKey(tag, r.user)) {
 			to := r.moveRow(k, userKey(tag, r.user), userKey(tag, r.pseudonym))
 			if tag == tagLine {
@@ -41,10 +42,6 @@ func (r renamer) all(b belongings) error {
 			}
 		}
 	}
-	for _, k := range r.keys([]byte{tagAllowance}) {
-		node, _, _ := bytes.Cut(k[1:], []byte{nul})
-		r.moveIfHers(k, nameKey(tagAllowance, string(node), string(accounting.KindUser)))
-	}
 	for _, k := range r.keys(nameKey(tagUsage, string(accounting.KindUser))) {
 		total, err := readUsageKey(k)
 		if err != nil {
@@ -52,7 +49,7 @@ func (r renamer) all(b belongings) error {
 		}
 		r.moveIfHers(k, nameKey(tagUsage, string(total.kind), string(total.month)))
 	}
-	for _, step := range []func() error{r.accounts, r.allocations, r.archived, r.custodies, r.outcomes, r.jointOrders, r.trail, r.mentions} {
+	for _, step := range []func() error{r.accounts, r.limits, r.archived, r.custodies, r.outcomes, r.jointOrders, r.trail, r.mentions} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -185,10 +182,46 @@ func (r renamer) accounts() error {
 	return nil
 }
 
-func (r renamer) allocations() error {
-	from, to := allocationsOf(accounting.User(r.user)), allocationsOf(accounting.User(r.pseudonym))
-	for _, k := range r.keys(from) {
-		if err := editRow(r.state, r.moveRow(k, from, to), func(a *accounting.Allocate) { a.Owner.ID, a.Reason = r.pseudonym, erasedText }); err != nil {
+// limits renames the user's own limits, and those that she has within proposals.
+func (r renamer) limits() error {
+	for _, member := range r.membershipsOf(r.user) {
+		proposal, _, _ := member.SplitMember()
+		renamed := accounting.Member(proposal, r.pseudonym)
+		if err := cmp.Or(r.moveLimits(member, renamed), r.ordersAbout(member, renamed)); err != nil {
+			return err
+		}
+	}
+	return r.moveLimits(accounting.User(r.user), accounting.User(r.pseudonym))
+}
+
+func (r renamer) moveLimits(from, to accounting.Owner) error {
+	for _, k := range r.keys(ownerKey(tagBudget, from)) {
+		r.moveRow(k, ownerKey(tagBudget, from), ownerKey(tagBudget, to))
+	}
+	for _, k := range r.keys([]byte{tagAllowance}) {
+		node, _, _ := bytes.Cut(k[1:], []byte{nul})
+		prefixOf := func(o accounting.Owner) []byte {
+			return nameKey(tagAllowance, string(node), string(o.Kind), string(o.ID))
+		}
+		if bytes.HasPrefix(k, prefixOf(from)) {
+			r.moveRow(k, prefixOf(from), prefixOf(to))
+		}
+	}
+	for _, k := range r.keys(allocationsOf(from)) {
+		moved := r.moveRow(k, allocationsOf(from), allocationsOf(to))
+		if err := editRow(r.state, moved, func(a *accounting.Allocate) { a.Owner, a.Reason = to, erasedText }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ordersAbout renames a member in the audit records of those who have set her limit.
+func (r renamer) ordersAbout(member, renamed accounting.Owner) error {
+	for _, k := range r.keysMentioning(tagTrail, member.ID) {
+		if err := editRow(r.state, k, func(a *accounting.AuditRecord) {
+			a.Object = strings.Replace(a.Object, member.String()+",", renamed.String()+",", 1)
+		}); err != nil {
 			return err
 		}
 	}

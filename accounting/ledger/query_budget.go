@@ -15,13 +15,22 @@ func Budgets(view accounting.View, filter accounting.BudgetFilter, cursor accoun
 		b.Pending = accounting.IsPending(view, k)
 		return b, err
 	}
-	return listByOwner(view, spansOf(filter.Caller, tagBudget, filter.Owner), cursor, limit, read, func(b accounting.Budget) bool { return wantsBudget(filter, b) })
+	spans := spansOf(filter.Caller, tagBudget, filter.Owner)
+	if filter.Caller.All && filter.Owner.IsZero() {
+		spans = withoutMembers(spans[0])
+	}
+	return listByOwner(view, spans, cursor, limit, read, func(b accounting.Budget) bool { return wantsBudget(filter, b) })
 }
 
 func wantsBudget(f accounting.BudgetFilter, b accounting.Budget) bool {
 	return (f.Resource == "" || b.Resource == f.Resource) &&
-		(f.Period == "" || b.Period == f.Period) &&
+		(f.Period == "" || b.Period == f.Period || f.Overlapping && countsIn(b, f.Period)) &&
 		(!f.Limited || b.Limit != accounting.Unlimited)
+}
+
+func countsIn(b accounting.Budget, semester accounting.Period) bool {
+	start, end, known := semester.Semester()
+	return known && b.Limit != accounting.Unlimited && b.Start < accounting.At(end) && accounting.At(start) < b.End
 }
 
 // maxOverdrafts is how many reasons a budget is listed with.
@@ -31,7 +40,11 @@ const maxOverdrafts = 20
 func Explain(view accounting.View, budgets []accounting.Budget) error {
 	for i := range budgets {
 		b := &budgets[i]
-		if known, err := FindOwner(view, b.Owner); err == nil {
+		named := b.Owner
+		if _, user, isMember := named.SplitMember(); isMember {
+			named = accounting.User(user)
+		}
+		if known, err := FindOwner(view, named); err == nil {
 			b.OwnerName = known.Name
 		}
 		left, err := b.Left()

@@ -145,13 +145,18 @@ type archivedRow struct {
 
 func (r *archivedRow) key() []byte {
 	o := r.Owners
-	return nameKey(tagArchived, string(o.User.ID), string(r.Period), string(o.TAG.ID), string(o.Programme.ID), string(o.Proposal.ID))
+	k := nameKey(tagArchived, string(o.User.ID), string(r.Period), string(o.TAG.ID), string(o.Programme.ID), string(o.Proposal.ID))
+	if o.CountsMember {
+		k = append(k, accounting.KindMember...)
+	}
+	return k
 }
 
 func (s *state) noteArchived(h *attemptHead) error {
 	row := archivedRow{Period: h.Period}
 	o := &row.Owners
 	o.User.ID, o.TAG.ID, o.Programme.ID, o.Proposal.ID = h.Owners.User.ID, h.Owners.TAG.ID, h.Owners.Programme.ID, h.Owners.Proposal.ID
+	o.CountsMember = h.Owners.CountsMember
 	if _, err := readRow(s.get(row.key()), &row); err != nil {
 		return err
 	}

@@ -36,6 +36,7 @@ var rules = tableOf(
 	allow(byCustodian, mayCloseSession, applyCloseSession),
 
 	allow(byJudge, mayAllocate, applyAllocate),
+	allow(byJudge, mayAllocateTable, applyAllocateTable),
 	allow(byJudge, mayOrder, applyEnrolOwner),
 	allow(byJudge, mayOrder, applyCorrect),
 	allow(byJudge, mayOrder, applyCredit),

@@ -116,3 +116,18 @@ func withDescendants(view accounting.View, owner accounting.Owner) ([]accounting
 	}
 	return owners, nil
 }
+
+// ProposalsBySpelling returns the proposals that have budgets, by their ids in lower case.
+func ProposalsBySpelling(view accounting.View) (map[string][]accounting.OwnerID, error) {
+	spellings := map[string][]accounting.OwnerID{}
+	for k, row := range view.Scan(accounting.Prefix(nameKey(tagBudget, string(accounting.KindProposal)))) {
+		b, err := budgetAt(k, row)
+		if err != nil {
+			return nil, err
+		}
+		if lower := strings.ToLower(string(b.Owner.ID)); !slices.Contains(spellings[lower], b.Owner.ID) {
+			spellings[lower] = append(spellings[lower], b.Owner.ID)
+		}
+	}
+	return spellings, nil
+}

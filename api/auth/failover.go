@@ -35,6 +35,7 @@ func (b Bearer) peersUser(ctx context.Context, text string, t token) (identity.C
 	if !caller.Has(identity.RoleUser) {
 		return identity.Caller{}, fmt.Errorf("%w: it is for another node, and you are no user here", ErrBadToken)
 	}
-	caller.Roles, caller.Token = []identity.Role{identity.RoleUser}, identity.NewSecret(text)
+	caller.Demote()
+	caller.Token = identity.NewSecret(text)
 	return caller, nil
 }

@@ -25,6 +25,7 @@ type Mapping struct {
 	executors map[string]string        // the names of those that sign their tokens, by their issuers'
 	roles     []config.RoleRule
 	proposals []config.ProposalRule
+	managers  []config.ProposalRule
 	only      bool // whose proposal is the only one pays from it
 	site      string
 	own       string
@@ -52,7 +53,7 @@ type MappingOptions struct {
 // NewMapping returns the mapping that the options describe.
 func NewMapping(o MappingOptions) *Mapping {
 	m := &Mapping{
-		issuers: make(map[string]config.Issuer), proposals: o.Rules.Proposals,
+		issuers: make(map[string]config.Issuer), proposals: o.Rules.Proposals, managers: o.Rules.Managers,
 		only: o.Rules.Payer == "only", site: o.Site, own: o.Own, namespace: o.Namespace, dev: o.Dev, executors: o.Executors,
 	}
 	for _, issuer := range o.Rules.Issuers {
@@ -95,7 +96,7 @@ func (m *Mapping) Caller(s identity.Subject) (identity.Caller, error) {
 	if len(c.Roles) == 0 {
 		return identity.Caller{}, m.noRole(c, issuer)
 	}
-	c.Proposals = m.proposalsOf(c, s)
+	c.Proposals, c.Managed = proposalsBy(m.proposals, c), m.managedBy(c)
 	if m.only && len(c.Proposals) == 1 {
 		c.Proposal = c.Proposals[0]
 	}
@@ -114,7 +115,10 @@ func (m *Mapping) local(s identity.Subject) (identity.Caller, error) {
 	}
 	c := identity.Caller{User: s.Name, Groups: groupsOf(s.Groups, nil), Subject: s, Namespace: m.namespace}
 	c.Roles = m.rolesOf(c, s, true)
-	proposals := m.proposalsOf(c, s)
+	for _, proposal := range m.managedBy(c) {
+		c.Managed = append(c.Managed, m.namespace+proposal)
+	}
+	proposals := proposalsBy(m.proposals, c)
 	if m.only && len(proposals) == 1 {
 		c.Proposal = m.namespace + proposals[0]
 	}
@@ -175,10 +179,13 @@ func (w Withheld) Error() string { return string(w) }
 func (m *Mapping) userOnly(c identity.Caller, reason string) (identity.Caller, error) {
 	if lost := privileges(c); len(lost) > 0 && reason != "" {
 		c.Withheld = fmt.Sprintf("your role %s doesn't count at %s, since %s. Ask its own node", lost[0], cmp.Or(m.site, "that site"), reason)
+		if len(lost) == len(c.Managed) {
+			c.WithheldOnly = c.Managed
+		}
 	}
 	switch {
 	case c.Has(identity.RoleUser):
-		c.Roles = []identity.Role{identity.RoleUser}
+		c.Demote()
 		return c, nil
 	case c.Withheld != "":
 		return identity.Caller{}, Withheld(c.Withheld)
@@ -186,14 +193,22 @@ func (m *Mapping) userOnly(c identity.Caller, reason string) (identity.Caller, e
 	return identity.Caller{}, errors.New("another node's word gives no role but user, which you don't have here")
 }
 
-// Privileges are the roles other than user that the rules give a subject.
-func (m *Mapping) Privileges(s identity.Subject) []identity.Role {
+// Privileges names the roles other than user that the rules give a subject, and each proposal that she manages.
+func (m *Mapping) Privileges(s identity.Subject) []string {
 	c, _ := m.Caller(s) // who is refused has none
 	return privileges(c)
 }
 
-func privileges(c identity.Caller) []identity.Role {
-	return slices.DeleteFunc(slices.Sorted(slices.Values(c.Roles)), func(r identity.Role) bool { return r == identity.RoleUser })
+func privileges(c identity.Caller) (names []string) {
+	for _, role := range slices.Sorted(slices.Values(c.Roles)) {
+		if role != identity.RoleUser {
+			names = append(names, string(role))
+		}
+	}
+	for _, proposal := range slices.Sorted(slices.Values(c.Managed)) {
+		names = append(names, "manager of "+proposal)
+	}
+	return names
 }
 
 // developer is whom a development node takes for the sender of a request without
@@ -245,11 +260,19 @@ func (m *Mapping) rolesOf(c identity.Caller, s identity.Subject, development boo
 	return roles
 }
 
-// proposalsOf are the proposals that somebody may have charged.
-func (m *Mapping) proposalsOf(c identity.Caller, s identity.Subject) []string {
+// managedBy are the proposals that a user manages.
+func (m *Mapping) managedBy(c identity.Caller) []string {
+	if !c.Has(identity.RoleUser) {
+		return nil
+	}
+	return proposalsBy(m.managers, c)
+}
+
+// proposalsBy are the proposals that some rules give somebody.
+func proposalsBy(rules []config.ProposalRule, c identity.Caller) []string {
 	var proposals []string
-	for _, rule := range m.proposals {
-		if rule.Issuer != "" && rule.Issuer != s.Issuer {
+	for _, rule := range rules {
+		if rule.Issuer != "" && rule.Issuer != c.Subject.Issuer {
 			continue
 		}
 		for _, group := range c.Groups {

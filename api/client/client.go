@@ -19,6 +19,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -54,6 +55,8 @@ type Client struct {
 	LoginAt func(node string) func(context.Context) (string, error)
 	// Proposal pays; empty leaves it to the token.
 	Proposal string
+	// Reason says why jobs are cancelled or held.
+	Reason string
 	// Consistency is how the record is read: "strong" or "local"; empty leaves it to
 	// the node.
 	Consistency string
@@ -66,8 +69,8 @@ type Client struct {
 	Window transfer.Window
 	// OnWait, if not nil, is told why an upload waits.
 	OnWait func(reason string)
-	// OnExpiryWarning, if not nil, is told each warning about expiring files that an answer has.
-	OnExpiryWarning func(warning string)
+	// OnWarning, if not nil, is told each warning about expiring files, or about a budget, that an answer has.
+	OnWarning func(warning string)
 	// DescribeKnown, if not nil, returns a suffix for the message of a Problem that has Known.
 	DescribeKnown func(*Known) string
 
@@ -280,9 +283,9 @@ func (c *Client) send(ctx context.Context, node string, what call) (*http.Respon
 		resp.Body.Close()
 		return nil, unreachableAt(node, fmt.Errorf("its proxy answers %d %s", resp.StatusCode, http.StatusText(resp.StatusCode)), true)
 	}
-	if c.OnExpiryWarning != nil {
-		for _, warning := range resp.Header.Values("Starling-Expiry-Warning") {
-			c.OnExpiryWarning(warning)
+	if c.OnWarning != nil {
+		for _, warning := range slices.Concat(resp.Header.Values("Starling-Expiry-Warning"), resp.Header.Values("Starling-Budget-Warning")) {
+			c.OnWarning(warning)
 		}
 	}
 	return resp, nil

@@ -4,12 +4,16 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
+	"time"
 
 	"starling/accounting"
+	"starling/api/wire"
 )
 
 // Budget is what an owner was allocated, and what is left of it.
@@ -35,6 +39,8 @@ type BudgetList struct {
 	// Answer says what is left, and what to do. Older nodes send none.
 	Answer  string   `json:"answer,omitempty"`
 	Budgets []Budget `json:"budgets"`
+	// Members are the limits within proposals that the caller may see.
+	Members []Budget `json:"members,omitempty"`
 	Next    string   `json:"next,omitempty"`
 }
 
@@ -49,12 +55,28 @@ func (c *Client) Budgets(ctx context.Context, filter AccountFilter, all bool) (*
 	list := new(BudgetList)
 	next, err := pages(ctx, c, "/budgets", query, all, func(page *BudgetList) string {
 		list.Answer = cmp.Or(list.Answer, page.Answer)
-		list.Budgets = append(list.Budgets, page.Budgets...)
+		list.Budgets, list.Members = append(list.Budgets, page.Budgets...), append(list.Members, page.Members...)
 		return page.Next
 	})
 	list.Next = next
 	return list, err
 }
+
+// ProposalBudgets lists all budgets of a proposal and of its members, also those without a limit.
+func (c *Client) ProposalBudgets(ctx context.Context, proposal string) (*BudgetList, error) {
+	list := new(BudgetList)
+	query := limited(accounting.MaxLimit)
+	query.Set("owner", accounting.Proposal(accounting.OwnerID(proposal)).String())
+	return list, c.getJSON(ctx, "/budgets", query, list)
+}
+
+// Contains reports whether a budget has a limit at a time.
+func (b Budget) Contains(at time.Time) bool {
+	return b.Limit != accounting.Unlimited && b.Start <= accounting.At(at) && accounting.At(at) < b.End
+}
+
+// Available is what jobs can still spend, in the budget's UnitName. What sites have set aside for the next jobs is part of it.
+func (b Budget) Available() float64 { return b.Value(b.Left) + b.Value(b.Entrusted) }
 
 // Statement is an accounting.Statement as it is read.
 type Statement struct {
@@ -80,6 +102,20 @@ func (c *Client) Statement(ctx context.Context, owner, period string, all bool) 
 	}
 	statement.Next = accounting.Cursor(next)
 	return statement, nil
+}
+
+// EachCharged visits the jobs of a statement, each with the array or workflow that it is a part of.
+func (c *Client) EachCharged(ctx context.Context, owner accounting.Owner, period accounting.Period, visit func(accounting.SessionStatement)) error {
+	query := ofWhom(owner.String(), string(period))
+	query.Set("parents", "true")
+	query.Set("limit", strconv.Itoa(accounting.MaxLimit))
+	_, err := pages(ctx, c, "/statements", query, true, func(page *Statement) string {
+		for _, job := range page.Sessions {
+			visit(job)
+		}
+		return string(page.Next)
+	})
+	return err
 }
 
 // StatementCSV writes a whole statement as CSV.
@@ -124,6 +160,16 @@ type AllocationAnswer struct {
 func (c *Client) Allocate(ctx context.Context, order map[string]any, key string) (*AllocationAnswer, error) {
 	answer := new(AllocationAnswer)
 	return answer, c.order(ctx, "/allocations", order, key, answer)
+}
+
+// AllocateTable sets many allocations to their totals: all of them, or none.
+func (c *Client) AllocateTable(ctx context.Context, table map[string]any) (*wire.AllocationChanges, error) {
+	answer := new(wire.AllocationChanges)
+	err := c.order(ctx, "/allocations/table", table, "", answer)
+	if hasStatus(err, http.StatusNotFound) {
+		return nil, errors.New("the node's release is too old for a table of allocations")
+	}
+	return answer, err
 }
 
 // Enrol gives an owner a name and a place in the tree.

@@ -15,6 +15,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/api/submit"
+	"starling/api/wire"
 	"starling/federation/backoff"
 )
 
@@ -136,9 +137,10 @@ func (c *Client) update(ctx context.Context, id string, update ivoa.Update) (ses
 		return nil, false, err
 	}
 	session = new(ivoa.Session)
-	post := call{method: http.MethodPost, path: sessionPath(id), media: ivoa.JSON.String(), body: body}
+	post := call{method: http.MethodPost, path: sessionPath(id), media: ivoa.JSON.String(), body: body, header: http.Header{}}
+	wire.SetReason(post.header, c.Reason)
 	if update.UpdatePath() != ivoa.SetPhase("").UpdatePath() { // it sets a value, and is repeated while the job is between two sites
-		post.header = http.Header{"Idempotency-Key": {rand.Text()}}
+		post.header.Set("Idempotency-Key", rand.Text())
 	}
 	got, err := c.do(ctx, post)
 	var p *Problem
@@ -281,4 +283,13 @@ func setUnlessEmpty(query url.Values, name, value string) {
 	if value != "" {
 		query.Set(name, value)
 	}
+}
+
+// Payer returns the proposal that pays for one of the caller's jobs; "" if she pays herself.
+func (c *Client) Payer(ctx context.Context, id string) (string, error) {
+	var submission struct {
+		Proposal string `json:"proposal"`
+	}
+	err := c.getJSON(ctx, sessionPath(id)+"/submission", nil, &submission)
+	return submission.Proposal, err
 }

@@ -33,7 +33,7 @@ func (c *Client) findShared(ctx context.Context, text string, s span) (Found, er
 	filter := SessionFilter{Limit: mostAlike, Since: atMillis(s.first.Milliseconds()), Until: atMillis(s.last.Milliseconds() + 1), Phases: Names(Ran)}
 	for _, filter.Parts = range []bool{false, true} {
 		var alike []*ivoa.Session
-		for _, filter.Proposal = range who.Proposals {
+		for _, filter.Proposal = range slices.Compact(slices.Sorted(slices.Values(slices.Concat(who.Proposals, who.Manages)))) {
 			list, err := c.someSessions(ctx, filter)
 			if hasStatus(err, http.StatusBadRequest) { // an older node shares nothing
 				return Found{}, nil

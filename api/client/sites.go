@@ -29,11 +29,13 @@ func (c *Client) Rules(ctx context.Context) (*accounting.Rules, error) {
 	return rules, c.getJSON(ctx, "/federation/rules", c.asWanted(nil), rules)
 }
 
-// Charge is what the attempts of one month, site and proposal were charged.
+// Charge is what the attempts of one month, proposal, and site or user were charged.
 type Charge struct {
 	Month    string                `json:"month"`
-	Node     string                `json:"node"`
+	Node     string                `json:"node,omitempty"`
 	Proposal string                `json:"proposal,omitempty"`
+	User     string                `json:"user,omitempty"`
+	UserName string                `json:"userName,omitempty"`
 	Attempts int                   `json:"attempts"`
 	Charges  []accounting.Quantity `json:"charges,omitempty"`
 }
@@ -43,7 +45,7 @@ type ChargeList struct {
 	Charges []Charge `json:"charges"`
 }
 
-// Charges sums what was charged by month, site and proposal. The query may have owner, since and until.
+// Charges sums what was charged by month, site and proposal. The query may have owner, since, until and by.
 func (c *Client) Charges(ctx context.Context, query url.Values) (*ChargeList, error) {
 	list := new(ChargeList)
 	return list, c.getJSON(ctx, "/charges", c.asWanted(query), list)

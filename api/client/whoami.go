@@ -11,6 +11,7 @@ type Who struct {
 	Groups    []string `json:"groups,omitempty"`
 	Proposal  string   `json:"proposal,omitempty"`  // that pays
 	Proposals []string `json:"proposals,omitempty"` // that may
+	Manages   []string `json:"manages,omitempty"`
 	// Alternates are the nodes at which the caller may continue when this one is unreachable.
 	Alternates []string `json:"alternates,omitempty"`
 }

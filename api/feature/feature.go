@@ -56,6 +56,8 @@ const (
 const (
 	SingleRunsRepeated Feature = 9 // rerun --failed repeats a run whose results are gone without the others of its site
 	MovingCostLimits   Feature = 9 // a move converts a cost limit, and counts what extensions have added to it
+	MemberLimits       Feature = 9 // a member's limit within a proposal
+	AllocationTables   Feature = 9 // allocations that state a total, and many at once
 	StuckJobs          Feature = 9 // a job that has lost its site can be blocked
 )
 

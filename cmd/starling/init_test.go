@@ -80,6 +80,7 @@ func TestInitSaysWhatIsWrongAndWritesNothing(t *testing.T) {
 		"--capacity: capacity.mem: unknown key": {"--url", "https://b.example.org", "--issuer", nobodyThere, "--capacity", "cores=4,mem=8"},
 		`capacity.cores: "four" is not a whole`: {"--url", "https://b.example.org", "--issuer", nobodyThere, "--capacity", "cores=four,memory=8GB"},
 		"must have {proposal} once":             {"--url", "https://b.example.org", "--issuer", nobodyThere, "--proposals", "ska"},
+		`--payer: "only" is neither`:            {"--url", "https://b.example.org", "--issuer", nobodyThere, "--payer", "only"},
 		"is no invitation":                      {"--url", "https://b.example.org", "--join", dir + ".yaml"},
 		"--start: the units read /etc/starling": {"--url", "https://b.example.org", "--issuer", nobodyThere, "--start"},
 	} {
@@ -133,4 +134,31 @@ func TestPromise27AnInvitationFollowsAChangeOfCA(t *testing.T) {
 	got := starling(t, "", append(invite, filepath.Join(dir, "after"))...)
 	assert.Equal(t, 1, got.status)
 	assert.Contains(t, got.err, "--authority")
+}
+
+func TestInitSetsWhoPaysAndAnInvitationPassesItOn(t *testing.T) {
+	initAt := func(flags ...string) (dir string, c config.Config, said string) {
+		dir = filepath.Join(t.TempDir(), "etc")
+		got := starling(t, "", append([]string{"init", "--dir", dir, "--url", "https://b.example.org"}, flags...)...)
+		require.Zero(t, got.status, got.err)
+		return dir, made(t, dir), got.err
+	}
+	first := []string{"--name", "uksrc", "--issuer", nobodyThere, "--proposals", "ska/{proposal}"}
+	_, c, said := initAt(first...)
+	assert.Equal(t, "personal", c.Auth.Payer, "as in earlier releases")
+	assert.False(t, c.Policy.RequireAllocation)
+	assert.Empty(t, c.Auth.Managers)
+	assert.Contains(t, said, "auth.payer")
+
+	dir, c, said := initAt(append(first, "--payer", "proposal", "--personal-use", "allocated", "--managers", "ska/{proposal}/managers")...)
+	assert.Equal(t, "only", c.Auth.Payer)
+	assert.True(t, c.Policy.RequireAllocation)
+	assert.Equal(t, []config.ProposalRule{{Group: "ska/{proposal}/managers"}}, c.Auth.Managers)
+	assert.NotContains(t, said, "auth.payer")
+
+	invitation := filepath.Join(t.TempDir(), "jpsrc.invitation")
+	require.Zero(t, starling(t, "", "invite", "jpsrc", "--config", filepath.Join(dir, "site.yaml"), "--out", invitation).status)
+	_, joins, _ := initAt("--join", invitation)
+	assert.Equal(t, "only", joins.Auth.Payer)
+	assert.Equal(t, c.Auth.Managers, joins.Auth.Managers)
 }

@@ -90,11 +90,11 @@ booked    3600 core-seconds
 
 statement of proposal:P-7 (Deep field) for 2026B, August 2026 to January 2027
 
-BUDGET          LIMIT  ALLOCATED  CHARGED  HELD  LEFT
-monetary (EUR)  hard         100     25.5     3  71.5
+PERIOD  GRANTED  UNIT  USED   %  HELD  LEFT
+2026B       100  EUR   25.5  26     3  71.5
 
 `+lines+`
-job `+nextID+`  COMPLETED  12:00:00 UTC
+job `+nextID+`  COMPLETED  12:00:00 UTC  alice
 `+lines, got.out)
 	for _, format := range []string{"json", "yaml"} {
 		got = starling(t, n.URL, "statement", "--owner", "proposal:P-7", "-o", format)
@@ -119,8 +119,8 @@ func TestAnAllocationSaysWhereTheBudgetStands(t *testing.T) {
 	n := newLedgerNode(t, map[string]string{"POST /allocations": `{"owner": "proposal:P-7", "budget": ` + budgetJSON + `}`})
 	got := starling(t, n.URL, "allocate", "proposal:P-7", "100", "EUR", "--reason", "TAC", "--key", "k1")
 	assert.Equal(t, 0, got.status, got.err)
-	assert.Equal(t, `OWNER         PERIOD  BUDGET          LIMIT  ALLOCATED  CHARGED  HELD  LEFT
-proposal:P-7  2026B   monetary (EUR)  hard         100     25.5     3  71.5
+	assert.Equal(t, `OWNER  PERIOD  GRANTED  UNIT  USED   %  HELD  LEFT
+P-7    2026B       100  EUR   25.5  26     3  71.5
 `, got.out)
 	assert.Equal(t, []string{`/allocations k1 {"amount":{"amount":"100","name":"monetary","unit":"EUR"},"limit":"hard","owner":"proposal:P-7","period":"2026B","reason":"TAC"}`}, n.orders())
 

@@ -55,9 +55,13 @@ func flockNode(t *testing.T, events ...string) *httptest.Server {
 }
 
 func nodesInPipe(t *testing.T, url string, args ...string) string {
+	return inPipe(t, url, append([]string{"nodes"}, args...)...)
+}
+
+func inPipe(t *testing.T, url string, args ...string) string {
 	a, out, _ := testApp(t, url)
 	a.OutWidth = 0
-	require.Zero(t, execute(t.Context(), a, append([]string{"nodes"}, args...)))
+	require.Zero(t, execute(t.Context(), a, args))
 	return out.String()
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 
@@ -76,6 +77,9 @@ func (p *Peers) update(ctx context.Context, caller identity.Caller, node identit
 		return nil, false, err
 	}
 	header := http.Header{}
+	if caller.Reason != "" {
+		header.Set(reasonHeader, url.PathEscape(caller.Reason))
+	}
 	if key != "" {
 		header.Set("Idempotency-Key", key)
 	}

@@ -58,7 +58,7 @@ func (p *Peers) StoredFile(ctx context.Context, f StoredFile) (io.ReadCloser, er
 	return nil, refusedLoan(answer, answer.Header.Get(reasonHeader))
 }
 
-// reasonHeader has why a file isn't lent: who asks for its version gets no body.
+// reasonHeader has why a file isn't lent: who asks for its version gets no body. In a request, it has why a job is stopped.
 const reasonHeader = "Starling-Reason"
 
 // Final is a reason for not lending a file that would be the same at another try.

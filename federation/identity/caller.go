@@ -31,6 +31,8 @@ type Caller struct {
 	Proposal string // the proposal that pays; empty: the user's personal account
 	// Proposals are those that the caller may choose to pay, Proposal among them.
 	Proposals []string
+	// Managed are the proposals that she manages. Like a role other than user, that doesn't rest on a peer's word.
+	Managed []string
 	// Outsider says that she charges Proposal as an operator, and is no member of it.
 	Outsider bool
 	// Namespace begins the names of the caller and of all proposals that she may charge, if only this site's own key
@@ -52,6 +54,10 @@ type Caller struct {
 	PeerToken func(context.Context, NodeName) (Secret, error) `json:"-"`
 	// Withheld tells her of a role that she lacks only because a peer asks for her without proof; "": none.
 	Withheld string
+	// WithheldOnly are the proposals that she would manage, if that is all that is withheld.
+	WithheldOnly []string
+	// Reason is why she cancels or holds a job, for its owner to read.
+	Reason string
 	// Via are the nodes that the request has come through, the first one first.
 	Via []NodeName
 	// Trace is that of the request, for those who look into it later, and Span the part
@@ -91,9 +97,18 @@ func (c Caller) SeesAll() bool {
 // Confine makes the caller the engine of a run, which has nothing of its user's other roles.
 func (c *Caller) Confine(run Run) {
 	if c.Run, c.Subject.Run = run, run; !run.IsZero() && c.Has(RoleUser) {
-		c.Roles = []Role{RoleUser}
+		c.Demote()
 	}
 }
+
+// Demote leaves the caller only the role user.
+func (c *Caller) Demote() { c.Roles, c.Managed = []Role{RoleUser}, nil }
+
+// Manages reports whether the caller is a manager of a proposal.
+func (c Caller) Manages(proposal string) bool { return slices.Contains(c.Managed, proposal) }
+
+// ReadsShared reports whether the caller reads the jobs that are shared with a proposal.
+func (c Caller) ReadsShared(proposal string) bool { return c.IsMember(proposal) || c.Manages(proposal) }
 
 // Charge has a proposal pay for the caller. Whether she may charge it has been checked.
 func (c *Caller) Charge(proposal string) {

@@ -3,6 +3,7 @@ package text
 import (
 	"math"
 	"strconv"
+	"strings"
 )
 
 // Amount says a number to three digits that matter, never as a power of ten:
@@ -19,4 +20,16 @@ func Amount(value float64) string {
 		return "?"
 	}
 	return strconv.FormatFloat(rounded, 'f', -1, 64)
+}
+
+// Grouped is Amount with commas between the thousands: "1,234".
+func Grouped(value float64) string {
+	plain := Amount(value)
+	if strings.Contains(plain, ".") {
+		return plain
+	}
+	for at := len(plain) - 3; at > strings.Count(plain, "-"); at -= 3 {
+		plain = plain[:at] + "," + plain[at:]
+	}
+	return plain
 }

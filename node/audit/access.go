@@ -16,6 +16,8 @@ func RuleOf(caller identity.Caller, owner string, changes bool) string {
 	switch {
 	case caller.User != "" && caller.User == owner:
 		return RuleOwner
+	case changes && len(caller.Managed) > 0 && !caller.Has(identity.RoleOperator):
+		return RuleManager
 	case changes || caller.Has(identity.RoleOperator):
 		return RuleOfRole(identity.RoleOperator)
 	case caller.Has(identity.RoleAuditor):
@@ -80,7 +82,10 @@ func (svc *Service) Permit(ctx context.Context, caller identity.Caller, action A
 // Asker is a caller in the terms of the record, which looks after what is its own.
 func Asker(caller identity.Caller) accounting.Caller {
 	a := accounting.Caller{User: accounting.OwnerID(caller.User), All: caller.SeesAll() || caller.Has(identity.RoleBuiltIn)}
-	for _, p := range append(caller.Proposals[:len(caller.Proposals):len(caller.Proposals)], caller.Proposal) {
+	for _, p := range caller.Managed {
+		a.Managed = append(a.Managed, accounting.OwnerID(p))
+	}
+	for _, p := range slices.Concat(caller.Proposals, caller.Managed, []string{caller.Proposal}) {
 		if id := accounting.OwnerID(p); id != "" && !slices.Contains(a.Proposals, id) {
 			a.Proposals = append(a.Proposals, id)
 		}

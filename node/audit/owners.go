@@ -10,6 +10,7 @@ import (
 	"starling/accounting"
 	"starling/accounting/ledger"
 	"starling/api/despatch"
+	"starling/api/feature"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/problem"
@@ -29,8 +30,9 @@ func Owners(caller identity.Caller) accounting.Owners {
 // Lineage completes owners with what the record knows of them: their names, and
 // the programme and the TAG that a proposal belongs to. What can't be read is
 // left out: it is no reason to refuse anything.
-func Lineage(ctx context.Context, record site.Record, o accounting.Owners) accounting.Owners {
-	_ = record.View(ctx, func(view accounting.View) error {
+func Lineage(ctx context.Context, node *site.Node, o accounting.Owners) accounting.Owners {
+	o.CountsMember = o.Proposal.ID != "" && node.Enabled(feature.MemberLimits)
+	_ = node.Record.View(ctx, func(view accounting.View) error {
 		user, _ := ledger.FindOwner(view, accounting.User(o.User.ID))
 		o.User.Name = cmp.Or(user.Name, o.User.Name) // a name that an accountant has given stays
 		if o.Proposal.ID == "" {

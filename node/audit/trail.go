@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -79,6 +80,9 @@ const RuleOwner = "owner"
 // RuleShared is the rule by which the members of a proposal read what its owner has shared.
 const RuleShared = "shared with the proposal"
 
+// RuleManager is the rule by which a manager acts on her proposal's jobs and members.
+const RuleManager = "manager of the proposal"
+
 // RuleNode is the rule where the node does by itself what the owner might have done.
 const RuleNode = "node, for the owner"
 
@@ -103,7 +107,7 @@ func (svc *Service) audited(d Event, decision accounting.Verdict, now scheduling
 		ID: accounting.AuditID(svc.Mint.New(now).String()), Time: accounting.Instant(now), Node: accounting.NodeName(svc.Name),
 		User: accounting.OwnerID(text.Line(d.Caller.User, 256)), Issuer: text.Line(d.Caller.Subject.Issuer, 256),
 		Action: string(d.Action), Object: text.Line(d.Object, 256), Decision: decision, Rule: text.Line(d.Rule, 256),
-		Reason: text.Line(d.Reason, accounting.MaxAuditReason), Concealed: d.Concealed,
+		Reason: text.Line(cmp.Or(d.Reason, d.Caller.Reason), accounting.MaxAuditReason), Concealed: d.Concealed,
 		Trace: accounting.Trace(d.Caller.Trace), Route: d.Route,
 	}
 	for _, n := range d.Caller.Via[:min(len(d.Caller.Via), 16)] {

@@ -227,6 +227,7 @@ func (svc *Service) weighPeriod(tx *engine.Tx, f Funds, period accounting.Period
 				v.note(svc.currencyShortage(f, budget, q))
 			case budget.Limit == accounting.Hard && budget.Contains(at):
 				outside = &Shortage{budget: budget, asked: q, template: otherPeriodTemplate}
+			case budget.Owner.Kind == accounting.KindMember: // her limit ends with the allocation that it is a part of
 			case budget.Limit == accounting.Hard && outside == nil:
 				outside = &Shortage{budget: budget, asked: q, template: outsideTemplate}
 			}

@@ -20,6 +20,10 @@ type Auth struct {
 	// Which proposals users may have charged. Rules add up. A request names one
 	// by the header Starling-Proposal (--proposal).
 	Proposals []ProposalRule `key:"proposals"`
+	// Which users manage which proposals. A manager lists, holds and cancels the
+	// jobs that her proposal pays for, and gives its members limits. She can
+	// charge it only if auth.proposals says so too.
+	Managers []ProposalRule `key:"managers"`
 	// Who pays for a request that names no proposal: personal, the user's own
 	// account; only, the user's proposal, if there is exactly one.
 	Payer string `key:"payer" oneof:"personal only"`
@@ -119,7 +123,7 @@ type RoleRule struct {
 	Issuer string `key:"issuer" optional:"yes"`
 }
 
-// ProposalRule lets the members of groups charge a proposal.
+// ProposalRule gives the members of groups a proposal, to charge or to manage.
 type ProposalRule struct {
 	// The group. {proposal} in it stands for a part between slashes, or a part
 	// of one: ska/proposals/{proposal}.

@@ -51,14 +51,20 @@ func (k checker) auth(c *Config) {
 		k.role(fmt.Sprintf("auth.roles[%d]", i), rule, known)
 	}
 	for i, rule := range a.Proposals {
-		key := fmt.Sprintf("auth.proposals[%d]", i)
-		k.ofIssuer(key, rule.Issuer, known)
-		k.want(rule.Proposal != "" || rule.Group.Captures(), key+".proposal",
-			"is missing: which proposal may members of %s have charged? Name it, or have %s stand in the group", rule.Group, unit.Placeholder)
-		k.want(rule.Group.Captures() || !strings.Contains(rule.Proposal, unit.Placeholder), key+".group",
-			"has no %s, which the proposal's name is to be made of", unit.Placeholder)
-		k.want(plainName(rule.Proposal, maxRuleArg), key+".proposal", "has more than %d bytes, or characters that don't print", maxRuleArg)
+		k.proposalRule(fmt.Sprintf("auth.proposals[%d]", i), rule, "have charged", known)
 	}
+	for i, rule := range a.Managers {
+		k.proposalRule(fmt.Sprintf("auth.managers[%d]", i), rule, "manage", known)
+	}
+}
+
+func (k checker) proposalRule(key string, rule ProposalRule, verb string, known map[string]bool) {
+	k.ofIssuer(key, rule.Issuer, known)
+	k.want(rule.Proposal != "" || rule.Group.Captures(), key+".proposal",
+		"is missing: which proposal may members of %s %s? Name it, or have %s stand in the group", rule.Group, verb, unit.Placeholder)
+	k.want(rule.Group.Captures() || !strings.Contains(rule.Proposal, unit.Placeholder), key+".group",
+		"has no %s, which the proposal's name is to be made of", unit.Placeholder)
+	k.want(plainName(rule.Proposal, maxRuleArg), key+".proposal", "has more than %d bytes, or characters that don't print", maxRuleArg)
 }
 
 // issuer checks one issuer by itself.

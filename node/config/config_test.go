@@ -407,7 +407,7 @@ func TestTheReferenceReadsBackAsTheDefaults(t *testing.T) {
 	want.Engines, want.Executor.Kubernetes.DataClaims = []Engine{}, []DataClaim{}
 	want.Brokers, want.UserFiles.ExemptHomes = []Broker{}, []string{}
 	want.Auth.Issuers, want.Auth.Roles, want.Auth.Proposals = []Issuer{}, []RoleRule{}, []ProposalRule{}
-	want.Policy.Rules, want.Policy.Quotas = []PolicyRule{}, []Quota{}
+	want.Auth.Managers, want.Policy.Rules, want.Policy.Quotas = []ProposalRule{}, []PolicyRule{}, []Quota{}
 	assert.Equal(t, want, c)
 }
 

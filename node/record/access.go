@@ -29,6 +29,21 @@ func (svc *Service) mayJudge(ctx context.Context, caller identity.Caller, action
 	return did, cmp.Or(err, routed)
 }
 
+// mayAllocate is mayJudge for an allocation. A proposal's managers give its members their limits, and nothing else.
+func (svc *Service) mayAllocate(ctx context.Context, caller identity.Caller, order accounting.Allocate) (audit.Event, error) {
+	did := audit.Event{Caller: caller, Action: audit.ActionAllocate, Object: "budget:" + order.Budget().String(), Rule: audit.RuleManager}
+	proposal, _, isMember := order.Owner.SplitMember()
+	if !isMember || caller.Has(identity.RoleAccountant) || caller.Has(identity.RoleOperator) {
+		return svc.mayJudge(ctx, caller, did.Action, did.Object, order)
+	}
+	routed := svc.route(ctx, order)
+	if _, isElsewhere := errors.AsType[*Elsewhere](routed); isElsewhere || caller.Manages(string(proposal)) {
+		return did, routed
+	}
+	return did, svc.audit.Refuse(did, problem.New(problem.CodeForbidden,
+		"only the managers of %s, accountants and operators may limit its members; %s doesn't know you as one (auth.managers)", proposal, svc.Name))
+}
+
 // mayDispute returns an attempt whose charge the caller may dispute.
 func (svc *Service) mayDispute(ctx context.Context, caller identity.Caller, ref identity.UUID) (accounting.HistoryEntry, audit.Event, error) {
 	did := audit.Event{Caller: caller, Action: audit.ActionDispute, Object: "attempt:" + ref.String(), Rule: audit.RuleOwner}
@@ -57,6 +72,26 @@ func payerOf(caller identity.Caller, owner accounting.Owner) accounting.Caller {
 		return accounting.Everyone()
 	}
 	return asker
+}
+
+// concernsOf are the proposal that pays for a caller, and those that she manages.
+func concernsOf(caller identity.Caller) []string {
+	if caller.Proposal == "" || caller.Outsider || caller.Manages(caller.Proposal) {
+		return caller.Managed
+	}
+	return append([]string{caller.Proposal}, caller.Managed...)
+}
+
+// memberOf is who reads the budgets of one of those proposals.
+func memberOf(proposal, user string) accounting.Caller {
+	return accounting.Caller{User: accounting.OwnerID(user), Proposals: []accounting.OwnerID{accounting.OwnerID(proposal)}}
+}
+
+// limitsForOrder returns an owner's allocations, to complete an order before it is known which site judges it.
+// Nothing of them may reach a caller whom mayJudge refuses.
+func limitsForOrder(view accounting.View, owner accounting.Owner) ([]accounting.Budget, error) {
+	limits, _, err := ledger.Budgets(view, accounting.BudgetFilter{Caller: accounting.Everyone(), Owner: owner, Limited: true}, "", accounting.MaxLimit)
+	return limits, err
 }
 
 // mayOperate is mayOrder for what only operators may order.

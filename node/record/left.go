@@ -2,108 +2,148 @@ package record
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"starling/accounting"
+	"starling/accounting/ledger"
+	"starling/federation/identity"
+	"starling/node/audit"
 )
 
-// maxNamedBudgets is how many allocations the answer names. Operators see those of every owner.
+// maxNamedBudgets is how many allocations the answer names. Staff see those of every owner.
 const maxNamedBudgets = 3
 
-// WhatIsLeft says what is left of some budgets, the scarcest first, and what to do. The command line, the page and
-// Python all show this text. partial says that there are more budgets than the given ones.
-func WhatIsLeft(budgets []accounting.Budget, partial bool, now accounting.Instant) (string, error) {
-	balances, err := balancesOf(budgets, now)
-	if err != nil {
-		return "", err
-	}
-	if len(balances) == 0 {
-		return "No allocation was found. You need an allocation only if a site asks for it; an accountant can then grant it.", nil
-	}
-	var sentences []string
-	for _, b := range balances[:min(len(balances), maxNamedBudgets)] {
-		sentences = append(sentences, b.sentence(now))
-	}
-	switch {
-	case partial:
-		sentences = append(sentences, fmt.Sprintf("Only the first %d allocations were compared; choose an owner to see the others.", len(budgets)))
-	case len(balances) > maxNamedBudgets:
-		sentences = append(sentences, fmt.Sprintf("There are %d allocations in all; choose an owner to see the others.", len(balances)))
-	}
-	return strings.Join(append(sentences, balances[0].advice(now)), " "), nil
+// BudgetSummary is what stands above a list of budgets.
+type BudgetSummary struct {
+	Answer string
+	// Members are the budgets of members: the caller's own, and all in the proposals that she manages.
+	Members []accounting.Budget
 }
 
-// balance is a budget with the amount that is left.
-type balance struct {
-	accounting.Budget
-	left accounting.Total
+// BudgetSummary sums up all budgets that a filter wants, whatever the size of a list's page.
+func (svc *Service) BudgetSummary(ctx context.Context, caller identity.Caller, how *Look, filter accounting.BudgetFilter) (summary BudgetSummary, err error) {
+	filter.Caller = audit.Asker(caller)
+	now := accounting.Instant(svc.Now())
+	err = svc.Look(ctx, how, func(view accounting.View) error {
+		summary.Members, err = ledger.MemberBudgets(view, filter)
+		if err == nil {
+			err = ledger.Explain(view, summary.Members)
+		}
+		if err != nil {
+			return err
+		}
+		filter.Limited = true
+		budgets, next, err := svc.budgetsIn(view, filter, "", accounting.MaxLimit)
+		if err != nil {
+			return err
+		}
+		balances := BalancesOf(append(budgets, ownLimits(summary.Members, filter.Caller.User)...), now)
+		for i, b := range balances[:min(len(balances), maxNamedBudgets)] {
+			if balances[i].RunsOut, err = ledger.RunsOut(view, b, now); err != nil {
+				return err
+			}
+		}
+		summary.Answer = WhatIsLeft(balances, next != "", now)
+		return nil
+	})
+	return summary, err
 }
 
-// balancesOf returns the allocations in force, the scarcest first. An allocation of another time follows them only
+func ownLimits(members []accounting.Budget, user accounting.OwnerID) []accounting.Budget {
+	return slices.DeleteFunc(slices.Clone(members), func(b accounting.Budget) bool {
+		_, member, _ := b.Owner.SplitMember()
+		return member != user
+	})
+}
+
+// BalancesOf returns the allocations in force, the most used first. An allocation of another time follows them only
 // if its owner has none in force for that resource, since it may then be why jobs are refused.
-func balancesOf(budgets []accounting.Budget, now accounting.Instant) ([]balance, error) {
-	var current, others []balance
+func BalancesOf(budgets []accounting.Budget, now accounting.Instant) []accounting.Budget {
+	type limited struct {
+		owner    accounting.Owner
+		resource accounting.Resource
+	}
+	var current, others []accounting.Budget
+	isInForce := map[limited]bool{}
 	for _, b := range budgets {
-		left, err := b.Left()
-		switch {
-		case b.Limit == accounting.Unlimited:
-		case err != nil:
-			return nil, err
-		case b.Contains(now):
-			current = append(current, balance{b, left})
-		default:
-			others = append(others, balance{b, left})
+		if b.Contains(now) {
+			current, isInForce[limited{b.Owner, b.Resource}] = append(current, b), true
 		}
 	}
-	others = slices.DeleteFunc(others, func(b balance) bool {
-		return slices.ContainsFunc(current, func(c balance) bool { return c.Owner == b.Owner && c.Resource == b.Resource })
-	})
-	slices.SortStableFunc(current, func(a, b balance) int { return cmp.Compare(a.partLeft(), b.partLeft()) })
-	slices.SortStableFunc(others, func(a, b balance) int { return cmp.Compare(b.End, a.End) })
-	return append(current, others...), nil
-}
-
-func (b balance) partLeft() float64 {
-	left, _ := b.left.Int().Float64()
-	allocated, _ := b.Allocated.Int().Float64()
-	return left / max(allocated, 1)
-}
-
-func (b balance) sentence(now accounting.Instant) string {
-	allocated := b.Describe(b.Allocated)
-	if b.Resource != accounting.Monetary && accounting.HourName(b.Resource, b.Unit) == "" {
-		allocated += " (" + string(b.Resource) + ")"
+	for _, b := range budgets {
+		if b.Limit != accounting.Unlimited && b.Owner.Kind != accounting.KindMember && !isInForce[limited{b.Owner, b.Resource}] {
+			others = append(others, b)
+		}
 	}
-	text := fmt.Sprintf("%s has %s left of %s for %s", b.Owner, b.Describe(b.left), allocated, b.Period)
+	slices.SortStableFunc(current, func(a, b accounting.Budget) int { return cmp.Compare(partUsed(b), partUsed(a)) })
+	slices.SortStableFunc(others, func(a, b accounting.Budget) int { return cmp.Compare(b.End, a.End) })
+	return append(current, others...)
+}
+
+func partUsed(b accounting.Budget) float64 {
+	if b.Allocated.IsZero() {
+		return 1
+	}
+	return b.Charged.Float() / b.Allocated.Float()
+}
+
+// WhatIsLeft says how much of some balances is used, and what to do if jobs are refused. The command line, the page and
+// Python all show this text. partial says that there are more than the given ones.
+func WhatIsLeft(balances []accounting.Budget, partial bool, now accounting.Instant) string {
+	switch {
+	case len(balances) == 0:
+		return "No allocation was found. You need an allocation only if a site asks for it; an accountant can then grant it."
+	case partial:
+		return fmt.Sprintf("%s. That is the most used of the first %d allocations.", howMuchIsUsed(balances[0], now), len(balances))
+	case len(balances) > maxNamedBudgets:
+		return fmt.Sprintf("%s. That is the most used of %d allocations.", howMuchIsUsed(balances[0], now), len(balances))
+	}
+	var sentences []string
+	for _, b := range balances {
+		sentences = append(sentences, howMuchIsUsed(b, now)+".")
+		if !b.Held.IsZero() {
+			sentences = append(sentences, fmt.Sprintf("Unfinished jobs hold another %s.", b.Round(b.Held.Format(b.Unit))))
+		}
+		sentences = append(sentences, outlook(b, now)...)
+	}
+	return strings.Join(sentences, " ")
+}
+
+// howMuchIsUsed is a sentence without its full stop.
+func howMuchIsUsed(b accounting.Budget, now accounting.Instant) string {
+	used := fmt.Sprintf("%s has used %s of %s %s (%d %%)", b.Owner.Called(b.OwnerName), b.Round(b.Charged.Format(b.Unit)),
+		b.Round(b.Allocated.Format(b.Unit)), b.UnitName(), accounting.Percent(b.Charged.Float(), b.Allocated.Float()))
+	lastDay := accounting.Day(accounting.LastDay(b.End), now.Time())
 	switch {
 	case now < b.Start:
-		text += ", but that allocation starts on " + b.Start.Time().UTC().Format(time.DateOnly)
+		return fmt.Sprintf("%s, from %s until %s", used, accounting.Day(b.Start.Time(), now.Time()), lastDay)
 	case now >= b.End:
-		text += ", but that allocation ended on " + b.End.Time().UTC().Format(time.DateOnly)
+		return used + ", which ended on " + lastDay
 	}
-	text += "."
-	if !b.Held.IsZero() {
-		text += fmt.Sprintf(" Unfinished jobs hold another %s.", b.Describe(b.Held))
-	}
-	if !b.Entrusted.IsZero() {
-		text += fmt.Sprintf(" Sites have set aside another %s for the next jobs.", b.Describe(b.Entrusted))
-	}
-	return text
+	return used + ", until " + lastDay
 }
 
-func (b balance) advice(now accounting.Instant) string {
-	switch {
-	case !b.Contains(now):
-		return "If you have no allocation for today, ask an accountant."
-	case b.partLeft() > 0:
-		return "If you need more, ask an accountant."
-	case b.Limit == accounting.Soft:
-		return fmt.Sprintf("The limit of %s is soft, so jobs still run; ask an accountant for more.", b.Owner)
-	case b.Held.IsZero() && b.Entrusted.IsZero():
-		return fmt.Sprintf("Jobs that need this allocation of %s are refused; ask an accountant for more.", b.Owner)
+// outlook says what will become of an allocation, if that is known.
+func outlook(b accounting.Budget, now accounting.Instant) []string {
+	whom := "an accountant"
+	if b.Owner.Kind == accounting.KindMember {
+		whom = "a manager"
 	}
-	return fmt.Sprintf("New jobs of %s may be refused; wait until jobs and sites return their unused amounts, or ask an accountant for more.", b.Owner)
+	switch isUsedUp := partUsed(b) >= 1; {
+	case now >= b.End && b.Limit == accounting.Hard:
+		return []string{"Jobs that need it are refused; ask " + whom + " for a new allocation."}
+	case !b.Contains(now):
+	case isUsedUp && b.Limit == accounting.Soft:
+		return []string{"The limit is soft, so jobs still run."}
+	case isUsedUp:
+		return []string{"Jobs that need it are refused; ask " + whom + " for more."}
+	case b.RunsOut >= b.End:
+		return []string{"At the present rate it lasts."}
+	case b.RunsOut != 0:
+		return []string{"At the present rate it runs out on " + accounting.Day(b.RunsOut.Time(), now.Time()) + "."}
+	}
+	return nil
 }

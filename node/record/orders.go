@@ -3,13 +3,13 @@ package record
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"strings"
 	"time"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/billing"
@@ -44,15 +44,15 @@ func (svc *Service) Allocate(ctx context.Context, caller identity.Caller, order 
 	var answer AllocationAnswer
 	var invalid error
 	order.Amount, invalid = svc.limited(ctx, order)
-	did, err := svc.mayJudge(ctx, caller, audit.ActionAllocate, "budget:"+order.Budget().String(), order)
-	if err = firstProblem(err, invalid); err != nil {
+	did, err := svc.mayAllocate(ctx, caller, order)
+	if err = firstProblem(err, cmp.Or(svc.requireFor(order), invalid)); err != nil {
 		return answer, err
 	}
 	order.ID, order.Node = svc.orderID(caller, key), accounting.NodeName(svc.Name)
 	order.By, order.Time = accounting.OwnerID(caller.User), accounting.Instant(svc.Now())
 	asked := order
 	if order.Start == 0 || order.End == 0 {
-		start, end, err := svc.spanOf(ctx, order.Budget())
+		start, end, err := svc.spanOf(ctx, order.Budget().Allocation())
 		if err != nil {
 			return answer, err
 		}
@@ -60,12 +60,15 @@ func (svc *Service) Allocate(ctx context.Context, caller identity.Caller, order 
 	}
 	var warnings []string
 	if err := svc.onRecord(ctx, func(view accounting.View) (err error) {
+		if order.Owner.Kind == accounting.KindMember { // her limit has the period, the dates and the unit of an allocation
+			return nil
+		}
 		warnings, err = svc.warnings(view, audit.Asker(caller), order)
 		return cmp.Or(err, ledger.CheckAllocation(view, order))
 	}); err != nil {
 		return answer, err
 	}
-	duplicate, err := svc.order(ctx, did, order, order.ID, key)
+	duplicate, err := svc.order(ctx, did, order, order.ID, adviceFor(key))
 	if problem.Is(err, problem.CodeConflict) { // another site may have granted first, just now
 		order.Start, order.End = asked.Start, asked.End
 		err = cmp.Or(svc.route(ctx, order), err)
@@ -74,10 +77,7 @@ func (svc *Service) Allocate(ctx context.Context, caller identity.Caller, order 
 		return answer, err
 	}
 	answer = AllocationAnswer{Allocate: order, Duplicate: duplicate, Messages: warnings, Unconfirmed: svc.Record.Spread(ctx)}
-	if len(answer.Unconfirmed) > 0 {
-		answer.Messages = append(answer.Messages, fmt.Sprintf("not confirmed by %s (unreachable, or of an older release): the limit binds there once the record arrives",
-			accounting.JoinNames(answer.Unconfirmed)))
-	}
+	answer.Messages = append(answer.Messages, warnOfUnconfirmed(answer.Unconfirmed)...)
 	err = svc.Record.View(ctx, func(view accounting.View) (err error) {
 		answer.Budget, err = ledger.FindBudget(view, order.Budget())
 		if known, unknown := ledger.FindOwner(view, order.Owner); unknown == nil {
@@ -88,21 +88,45 @@ func (svc *Service) Allocate(ctx context.Context, caller identity.Caller, order 
 	return answer, err
 }
 
+func warnOfUnconfirmed(sites []accounting.NodeName) []string {
+	if len(sites) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("not confirmed by %s (unreachable, or of an older release): the limit binds there once the record arrives", accounting.JoinNames(sites))}
+}
+
+// requireFor refuses an allocation that the log can't take yet.
+func (svc *Service) requireFor(order accounting.Allocate) error {
+	switch {
+	case order.Owner.Kind == accounting.KindMember:
+		return svc.Require(feature.MemberLimits, "a member's limit")
+	case order.Total:
+		return svc.Require(feature.AllocationTables, "an allocation that states a total")
+	}
+	return nil
+}
+
 // limited is the amount of an allocation as it is charged. What was allocated in any other way can
 // still be taken back.
 func (svc *Service) limited(ctx context.Context, order accounting.Allocate) (accounting.Quantity, error) {
+	err := svc.onRecord(ctx, func(view accounting.View) (err error) {
+		order.Amount, err = svc.limitedIn(view, order)
+		return err
+	})
+	return order.Amount, err
+}
+
+func (svc *Service) limitedIn(view accounting.View, order accounting.Allocate) (accounting.Quantity, error) {
 	var err error
 	if order.Amount, err = svc.withUnit(order.Amount); err != nil {
 		return order.Amount, err
 	}
-	var there accounting.Budget
 	var rates []accounting.RecordedRate
-	if err := svc.onRecord(ctx, func(view accounting.View) (err error) {
-		if there, err = ledger.FindBudget(view, order.Budget()); err == nil && order.Amount.Name == accounting.Monetary {
-			rates, err = ledger.Rates(view)
-		}
-		return err
-	}); err != nil || order.Amount.Amount <= 0 && there.Limit != accounting.Unlimited {
+	there, err := ledger.FindBudget(view, order.Budget().Allocation())
+	if err == nil && order.Amount.Name == accounting.Monetary {
+		rates, err = ledger.Rates(view)
+	}
+	if err != nil || order.Amount.Amount <= 0 && there.Limit != accounting.Unlimited {
 		return order.Amount, err
 	}
 	var rated []accounting.Unit
@@ -264,15 +288,12 @@ func (svc *Service) orderID(caller identity.Caller, key string) accounting.Adjus
 	if key == "" {
 		return accounting.AdjustmentID(svc.Mint.New(svc.Now()).String())
 	}
-	sum := sha256.Sum256([]byte("order\x00" + caller.User + "\x00" + key))
-	id := identity.UUID(sum[:16])
-	id[6], id[8] = 0x80|id[6]&0x0f, 0x80|id[8]&0x3f // version 8 of RFC 9562
-	return accounting.AdjustmentID(id.String())
+	return accounting.DeriveID("order\x00" + caller.User + "\x00" + key)
 }
 
 // adjust makes an adjustment and answers with the history entry that it is of.
 func (svc *Service) adjust(ctx context.Context, did audit.Event, order accounting.Command, id accounting.AdjustmentID, ref identity.UUID, key string) (CompletionAnswer, error) {
-	duplicate, err := svc.order(ctx, did, order, id, key)
+	duplicate, err := svc.order(ctx, did, order, id, adviceFor(key))
 	if err != nil {
 		return CompletionAnswer{}, err
 	}
@@ -280,9 +301,17 @@ func (svc *Service) adjust(ctx context.Context, did audit.Event, order accountin
 	return CompletionAnswer{HistoryEntry: entry, Duplicate: duplicate}, err
 }
 
+// adviceFor says what to do if it isn't known yet what came of an order with some key.
+func adviceFor(key string) string {
+	if key == "" {
+		return "do not give it again: without an Idempotency-Key it would be done twice"
+	}
+	return "ask again, at any node, with the same Idempotency-Key to learn what came of it"
+}
+
 // order records an adjustment. That it would be refused is found out before it
 // is written; that another has come before it, afterwards.
-func (svc *Service) order(ctx context.Context, did audit.Event, c accounting.Command, id accounting.AdjustmentID, key string) (duplicate bool, err error) {
+func (svc *Service) order(ctx context.Context, did audit.Event, c accounting.Command, id accounting.AdjustmentID, advice string) (duplicate bool, err error) {
 	var result accounting.Result
 	try := func(view accounting.View) (err error) {
 		result, err = ledger.Try(view, c)
@@ -290,10 +319,6 @@ func (svc *Service) order(ctx context.Context, did audit.Event, c accounting.Com
 	}
 	if err := svc.onRecord(ctx, try); err != nil || result.Duplicate {
 		return result.Duplicate, err
-	}
-	advice := "ask again, at any node, with the same Idempotency-Key to learn what came of it"
-	if key == "" {
-		advice = "do not give it again: without an Idempotency-Key it would be done twice"
 	}
 	if err := svc.record(ctx, did, c, advice); err != nil {
 		return false, err

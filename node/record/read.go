@@ -98,14 +98,20 @@ func (svc *Service) Statement(ctx context.Context, caller identity.Caller, how *
 func (svc *Service) Budgets(ctx context.Context, caller identity.Caller, how *Look, filter accounting.BudgetFilter, cursor accounting.Cursor, limit int) (page []accounting.Budget, next accounting.Cursor, err error) {
 	filter.Caller = audit.Asker(caller)
 	err = svc.Look(ctx, how, func(view accounting.View) (err error) {
-		if page, next, err = ledger.Budgets(view, filter, cursor, limit); err != nil {
-			return err
-		}
-		if page, err = svc.billing.WithInherited(view, filter, page, cursor == ""); err != nil {
+		if page, next, err = svc.budgetsIn(view, filter, cursor, limit); err != nil {
 			return err
 		}
 		return ledger.Explain(view, page)
 	})
+	return page, next, err
+}
+
+func (svc *Service) budgetsIn(view accounting.View, filter accounting.BudgetFilter, cursor accounting.Cursor, limit int) ([]accounting.Budget, accounting.Cursor, error) {
+	page, next, err := ledger.Budgets(view, filter, cursor, limit)
+	if err != nil {
+		return nil, "", err
+	}
+	page, err = svc.billing.WithInherited(view, filter, page, cursor == "")
 	return page, next, err
 }
 

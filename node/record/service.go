@@ -5,7 +5,9 @@ package record
 import (
 	"starling/node/audit"
 	"starling/node/billing"
+	"starling/node/engine"
 	"starling/node/site"
+	"starling/node/store"
 )
 
 // Service reads the record.
@@ -13,6 +15,8 @@ type Service struct {
 	*site.Node
 	audit   *audit.Service
 	billing *billing.Service
+	// Notify sends a mail once a transaction is durable.
+	Notify func(*engine.Tx, *store.Notification)
 }
 
 // New returns a service.

@@ -21,9 +21,19 @@ func (svc *Service) warnings(view accounting.View, reader accounting.Caller, ord
 	} else if err != nil {
 		return nil, err
 	}
+	more, err := svc.warnOfLimit(view, reader, order)
+	return append(warnings, more...), err
+}
+
+// warnOfLimit says what a new limit won't count, or can't pay.
+func (svc *Service) warnOfLimit(view accounting.View, reader accounting.Caller, order accounting.Allocate) (warnings []string, err error) {
+	budget, err := ledger.FindBudget(view, order.Budget())
+	if err != nil || budget.Limit != accounting.Unlimited {
+		return nil, err
+	}
 	uncounted, err := svc.uncounted(view, reader, order)
 	if err != nil || order.Amount.Name != accounting.Monetary {
-		return append(warnings, uncounted...), err
+		return uncounted, err
 	}
 	for _, currency := range svc.billing.Currencies() {
 		rate, err := ledger.FindRate(view, currency, order.Amount.Unit)

@@ -30,6 +30,8 @@ type Carried struct {
 	Held bool `json:"held,omitzero"` // it doesn't start until it is released
 	// HeldByOperator says that only an operator can release it.
 	HeldByOperator bool `json:"heldByOperator,omitzero"`
+	// HeldByManager says that the managers of its proposal can, too.
+	HeldByManager bool `json:"heldByManager,omitzero"`
 
 	// Checkpoint is the location of the last saved checkpoint, as ivoa.ParseSent reads it: an
 	// archive that the node named there keeps as an upload of the session's user.

@@ -17,6 +17,8 @@ func (s *Session) Check() error {
 		return errors.New("it is more than one of array, deferred and remote")
 	case s.HeldByOperator && !s.Held:
 		return errors.New("only an operator can release it, but it isn't held")
+	case s.HeldByManager && !s.HeldByOperator:
+		return errors.New("a manager has held it, but its owner can release it")
 	case s.Tries < 0:
 		return errors.New("its number of tries is negative")
 	case s.In(Executing) && s.Times.Unpaid:

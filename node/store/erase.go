@@ -91,9 +91,19 @@ func (tx sessionRows) EraseOfferSet(id identity.UUID) error {
 }
 
 // EraseKeys deletes the rows whose keys name a user: idempotency keys, allowances, admissions to stores,
-// addresses for homes and unsent notifications.
+// addresses for warnings and unsent notifications.
 func (tx *Tx) EraseKeys(user string) error {
 	return errors.Join(tx.Bucket(bucketKeys).DeleteAll([]byte(user+"\x00")), tx.Bucket(bucketAllowances).DeleteAll([]byte("user\x00"+user+"\x00")),
 		tx.Bucket(bucketNotifications).DeleteAll([]byte(user+"\x00")),
-		tx.eraseMeta(admittedPrefix, user), tx.eraseMeta(contactPrefix, user))
+		tx.eraseMeta(admittedPrefix, user), tx.eraseMeta(contactPrefix, user), tx.eraseMeta(budgetContactPrefix, user), tx.eraseMemberAllowances(user))
+}
+
+func (tx *Tx) eraseMemberAllowances(user string) error {
+	all, err := tx.Allowances()
+	for id := range all {
+		if _, member, isMember := id.Owner.SplitMember(); isMember && string(member) == user {
+			err = errors.Join(err, tx.Bucket(bucketAllowances).DeleteAll([]byte(string(id.Owner.Kind)+"\x00"+string(id.Owner.ID)+"\x00")))
+		}
+	}
+	return err
 }

@@ -41,7 +41,7 @@ type Notification struct {
 	Session identity.UUID      `json:"session"`
 	Via     string             `json:"via"`
 	To      string             `json:"to"`
-	Event   string             `json:"event"` // started, completed, failed, cancelled or HomeExpiring
+	Event   string             `json:"event"` // started, completed, failed, cancelled, HomeExpiring or BudgetWarning
 	At      scheduling.Instant `json:"at"`
 
 	Name     string      `json:"name,omitzero"`
@@ -53,6 +53,9 @@ type Notification struct {
 
 // HomeExpiring is the event of a mail about a home. It has no session, and its Reason has a warning on each line.
 const HomeExpiring = "expiring"
+
+// BudgetWarning is the event of a mail about a proposal's allocations, which is like one about a home.
+const BudgetWarning = "budget"
 
 // RunsCounts is how the runs of an array stand.
 type RunsCounts struct {

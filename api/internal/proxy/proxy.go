@@ -42,7 +42,7 @@ const (
 // the client and this node: its token, its cookies, whatever proxies said.
 var passedOn = []string{
 	"Accept", "Content-Type", "Content-Encoding", "Range", "If-Range", "If-Match", "If-None-Match", "If-Modified-Since", "If-Unmodified-Since", "Content-Range",
-	"Last-Event-Id", "Idempotency-Key", web.ProposalHeader,
+	"Last-Event-Id", "Idempotency-Key", web.ProposalHeader, wire.ReasonHeader,
 }
 
 // Proxy passes requests on to the nodes that own what they are about.

@@ -47,20 +47,24 @@ const month = (text) => new Intl.DateTimeFormat(undefined, { month: "long", year
 
 const hourNames = { "core-seconds": "core-hours", "gpu-seconds": "GPU-hours" };
 
-// budget shows the node's figures with all their digits, as the command line does.
+// budget shows round figures, as the command line does. What sites have set aside counts as left.
 function budget(b) {
   const hours = b.unit === "s" && hourNames[b.resource],
-    exact = (value) => (hours ? `${Number((value / 3600).toFixed(6))} ${hours}` : `${value} ${b.unit ?? ""}`);
-  const gone = Number(b.allocated) > 0 ? 1 - b.left / b.allocated : 1,
-    says = `${exact(b.left)} left of ${exact(b.allocated)}`;
+    digits = (value) => (Math.abs(value) < 100 ? { maximumSignificantDigits: 3 } : { maximumFractionDigits: 0 }),
+    figure = (value) => `${value.toLocaleString("en-GB", digits(value))} ${hours || (b.unit ?? "")}`,
+    round = (value) => figure(Number(value) / (hours ? 3600 : 1));
+  const left = Number(b.left) + Number(b.entrusted),
+    gone = Number(b.allocated) > 0 ? 1 - left / b.allocated : 1,
+    says = `${round(left)} left of ${round(b.allocated)}`,
+    lastDay = new Date(Date.parse(b.end) - 1).toISOString().slice(0, 10);
   return el("section", { class: "card" },
     el("div", { class: "row" }, el("h2", {}, b.owner.replace(/^\w+:/, "")),
-      el("span", { class: "soft" }, `${b.resource === "monetary" ? "" : `${hours || b.resource}, `}${b.period}`)),
+      el("span", { class: "soft" }, `${b.resource === "monetary" ? "" : `${hours || b.resource}, `}until ${lastDay}`)
+      ),
     bar(gone, says),
     el("p", { class: gone > 0.9 && "warns" }, says, b.limit === "soft" && " (a soft limit)"),
-    el("p", { class: "soft" }, `${exact(b.charged)} charged`,
-      Number(b.held) > 0 && `, ${exact(b.held)} held for unfinished jobs`,
-      Number(b.entrusted) > 0 && `, ${exact(b.entrusted)} set aside by sites for the next jobs`));
+    el("p", { class: "soft" }, `${round(b.charged)} used`, Number(b.held) > 0 &&
+      `, ${round(b.held)} held for unfinished jobs`));
 }
 
 // addJob counts a job of a statement in its own row, or in the row of its array or workflow.

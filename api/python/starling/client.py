@@ -28,6 +28,7 @@ if TYPE_CHECKING:
 Command = Union[PathLike, Iterable[object], None]
 
 _TOO_OLD = "this node's release is too old for {}: use another node"
+_HOURS = {"core-seconds": "core-hours", "gpu-seconds": "GPU-hours"}
 
 
 class Client:
@@ -160,8 +161,27 @@ class Client:
         return Table(Job(self._node, document) for document in itertools.islice(found, limit))
 
     def budget(self) -> str:
-        """Return a sentence that says what is left of your budgets, as `starling budgets` does."""
+        """Return a sentence that says how much is used of your budgets, as `starling budgets` does."""
         return _answer(self._node.get("/budgets"), "Client.budget")
+
+    def charges(self, proposal: str | None = None, *, by: str = "user") -> list[dict[str, Any]]:
+        """Return what was charged each month, by "user" or by "site": for your own jobs, or for all jobs of a proposal.
+
+        There is a row for each resource, as in `starling charges -o csv`, so `pandas.DataFrame` takes the list.
+        """
+        if by not in ("user", "site"):
+            raise ValueError(f'by: {by!r} is neither "user" nor "site"')
+        owner = None if proposal is None else "proposal:" + proposal
+        rows = []
+        for total in self._node.get("/charges", owner=owner, by=by if by == "user" else None)["charges"]:
+            whose = {"month": total["month"], "proposal": total.get("proposal"), "attempts": total["attempts"]}
+            whose.update({"user": total["user"], "name": total.get("userName")} if by == "user" else {"site": total["node"]})
+            for charge in total.get("charges", []):
+                resource, unit, amount = charge["name"], charge.get("unit"), float(charge["amount"])
+                if resource in _HOURS and unit == "s":
+                    resource, unit, amount = _HOURS[resource], "h", amount / 3600
+                rows.append({**whose, "resource": resource, "unit": unit, "charged": amount})
+        return rows
 
     def health(self) -> str:
         """Return a sentence that says whether your node is well, as `starling health` does."""

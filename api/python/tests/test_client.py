@@ -1,4 +1,5 @@
 import contextlib
+import csv
 import io
 import json
 import os
@@ -7,7 +8,7 @@ from unittest import mock
 
 import starling
 from starling import download
-from support import PROGRAM, TIMEOUT, Case, eventually, write
+from support import PROGRAM, TIMEOUT, Case, command_line, eventually, write
 
 
 class Jobs(Case):
@@ -22,6 +23,19 @@ class Jobs(Case):
         self.assertEqual(("z", 0o750, []), (os.readlink("saved/o/l"), os.stat("saved/o/z").st_mode & 0o777, os.listdir("saved/o/e")))
         self.assertEqual(job.id, self.client.job("<b>").id)
         self.assertIn("<td>&lt;b&gt;</td><td>COMPLETED</td><td>c</td>", job._repr_html_())
+
+    def test_charges_are_the_rows_of_the_csv(self):
+        self.client.run(["sleep", "0.1"]).wait(TIMEOUT)
+
+        def agree():  # other tests' jobs are charged meanwhile
+            rows = list(csv.DictReader(command_line("charges", "--by", "user", "-o", "csv").stdout.splitlines()))
+            got = {(row["month"], row["user"], row["resource"]): row["charged"] for row in self.client.charges()}
+            want = {(row["month"], row["user"], row["resource"]): float(row["charged"]) for row in rows}
+            return any(key[2] == "monetary" for key in want) and got.keys() == want.keys() and all(abs(got[key] - want[key]) < 1e-5 for key in want)
+
+        eventually(agree)
+        self.assertLessEqual({row["site"] for row in self.client.charges(by="site")}, {"a", "b", "c"})
+        self.assertRaisesRegex(ValueError, "neither", self.client.charges, by="month")
 
     def test_a_failure_says_why(self):
         job = self.client.run("echo oops >&2; exit 3")

@@ -124,6 +124,7 @@ var light = []command{
 	{"report", groupRecord, record.NewReport},
 	{"budgets", groupRecord, record.NewBudgets},
 	{"charges", groupRecord, record.NewCharges},
+	{"limit", groupRecord, record.NewLimit},
 	{"dispute", groupRecord, record.NewDispute},
 	{"disputes", groupRecord, record.NewDisputes},
 	{"accounts", groupRecord, record.NewAccounts},

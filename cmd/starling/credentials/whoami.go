@@ -91,6 +91,7 @@ func showWho(a *cli.App, c *client.Client, who *client.Who, token *tokenFacts) {
 	line("groups", strings.Join(who.Groups, ", "))
 	line("paid by", who.Proposal)
 	line("may use", strings.Join(who.Proposals, ", "))
+	line("manages", strings.Join(who.Manages, ", "))
 	if token == nil {
 		line("token", "none is sent")
 		return

@@ -33,10 +33,10 @@ func (t *trust) peers() []string {
 	return peerURLs(t.options.Config, members, "alive", "dead", "left", "unknown")
 }
 
-// alternates are the nodes at which a caller may continue when this one is unreachable. Staff get none: a site that had
-// their token could use their roles here (promise 17).
+// alternates are the nodes at which a caller may continue when this one is unreachable. Staff and managers get none:
+// a site that had their token could use their roles here (promise 17).
 func (t *trust) alternates(caller identity.Caller) []string {
-	isUser := slices.Equal(caller.Roles, []identity.Role{identity.RoleUser})
+	isUser := slices.Equal(caller.Roles, []identity.Role{identity.RoleUser}) && len(caller.Managed) == 0
 	if !t.options.Config.Dev && !(t.now.Load().failover && isUser) {
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"starling/api/client"
+	"starling/cmd/starling/internal/display"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
@@ -71,17 +72,9 @@ func errNoDirectory(from *source, to string) error {
 	if linked, err := os.Stat(to); err == nil && linked.IsDir() {
 		contents := strings.TrimSuffix(from.label, "/") + "/."
 		refusal += fmt.Sprintf("; to copy into the directory that it leads to, type `starling cp -r %s %s`",
-			shellWord(contents), shellWord(tree.Printable(to)))
+			display.ShellWord(contents), display.ShellWord(tree.Printable(to)))
 	}
 	return errors.New(refusal)
-}
-
-// shellWord quotes a word that a shell would split or expand.
-func shellWord(word string) string {
-	if !strings.ContainsAny(word, " !\"#$&'()*;<>?[\\]`{|}~") {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
 // existingIn returns what a directory has at the paths of some entries, or at the name that a single file gets.

@@ -18,6 +18,7 @@ func NewAccounts(a *cli.App) *cobra.Command {
 		Short: "List accounts with their balances",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			filter.Owner = a.OwnerOr(filter.Owner)
 			return a.Read(&how, func(c *client.Client) error {
 				list, err := c.Accounts(cmd.Context(), filter, all)
 				if err != nil {

@@ -10,17 +10,21 @@ import (
 	"starling/accounting"
 	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/when"
 )
 
+// allocation is what the flags of `allocate` say.
+type allocation struct {
+	period, resource, reason, key string
+	start, end, lastDay           time.Time
+	soft, dryRun, yes             bool
+}
+
 func NewAllocate(a *cli.App) *cobra.Command {
-	var period, resource, reason, key string
-	var start, end time.Time
-	var soft bool
+	var o allocation
 	cmd := &cobra.Command{
-		Use:   "allocate OWNER AMOUNT [UNIT] --reason TEXT",
-		Short: "Raise or lower the allocation of a user, proposal or programme",
+		Use:   "allocate (OWNER AMOUNT [UNIT] | TABLE) --reason TEXT",
+		Short: "Raise or lower an allocation, or set many from a table",
 		Long: `Raise or lower the amount that OWNER may be charged in a semester. OWNER is a
 user, a proposal, a programme or a time allocation group. This command is for operators
 and accountants.
@@ -29,136 +33,111 @@ AMOUNT is added to OWNER's allocation; a negative amount lowers the
 allocation. UNIT is a currency, core-hours or GPU-hours. The default unit is the
 node's currency. To allocate another resource, such as energy, use --resource.
 
+TABLE is a CSV file, or - for the standard input, with the columns "proposal" and
+"core-hours", and optionally "first day" and "last day". Its amounts are totals, so
+repeating a table changes nothing. The command shows what would change, and takes all
+rows or none. Flags apply where a row has no value of its own.
+
 The allocation is a hard limit unless you give --soft. Sites refuse jobs that would
 exceed a hard limit. A hard limit can't be lower than the amount already charged plus
-the amounts held for unfinished jobs and set aside by sites (see starling budgets).
+the amounts held for unfinished jobs and set aside by sites.
 The limit of a programme or a time allocation group
 (TAG) applies to all its proposals together (see starling enrol).
 
 An allocation belongs to the site that first granted it. Other nodes forward your change
 to that site, so you must be an accountant or operator of that site.`,
-		Example: `  starling allocate proposal:P-7 100 EUR --reason "TAC, 12 June"
+		Example: `  starling allocate 2027A.csv --reason "TAC, 12 December"
+  starling allocate proposal:P-7 100 EUR --reason "TAC, 12 June"
   starling allocate proposal:P-7 50000 core-hours --reason "TAC, 12 June"
-  starling allocate proposal:P-7 --reason "returned" -- -20
+  starling allocate proposal:P-7 --reason "returned" -- -20 EUR
   starling allocate programme:surveys 500 kWh --resource energy --soft --reason "green plan"`,
 		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) < 2 || len(args) > 3 {
-				return cli.Usage("give an owner and an amount, as in: starling allocate proposal:P-7 100 EUR")
+			if len(args) < 1 || len(args) > 3 || len(args) == 1 && !isTable(args[0]) {
+				return cli.Usage("give an owner and an amount, as in `starling allocate proposal:P-7 100 EUR`, or a CSV file")
 			}
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			owner, err := ownerOf(args[0])
-			if err != nil {
-				return err
+			if !o.lastDay.IsZero() {
+				o.end = o.lastDay.Truncate(24*time.Hour).AddDate(0, 0, 1)
 			}
-			amount := map[string]any{"name": resource, "amount": args[1]}
-			if len(args) == 3 {
-				amount["unit"] = args[2]
+			if len(args) == 1 {
+				return o.allocateTable(a, cmd, args[0])
 			}
-			if _, err := accounting.ParseAmount(args[1], ""); err != nil {
-				return cli.Usage("%q is not an amount, as 100 or -12.5", args[1])
+			if o.dryRun {
+				return cli.Usage("--dry-run is for a table")
 			}
-			limit := accounting.Hard
-			if soft {
-				limit = accounting.Soft
-			}
-			order := map[string]any{
-				"owner": owner.String(), "amount": amount, "limit": limit, "reason": reason,
-				"period": cmp.Or(period, string(accounting.PeriodAt(a.Now()))),
-			}
-			for name, at := range map[string]time.Time{"start": start, "end": end} {
-				if !at.IsZero() {
-					order[name] = at.Format(time.RFC3339)
-				}
-			}
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			answer, err := c.Allocate(cmd.Context(), order, key)
-			if err != nil {
-				return err
-			}
-			for _, m := range answer.Messages {
-				cli.Say(a.Err, "warning: %s", display.Clean(m))
-			}
-			if a.ForPrograms() {
-				return a.WriteDocument(answer)
-			}
-			if answer.Duplicate {
-				cli.Say(a.Err, "this was allocated before, with the same key; nothing has changed")
-			}
-			return printBudgets(a, []client.Budget{answer.Budget}, "")
+			return o.allocate(a, cmd, args)
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&reason, "reason", "", "the reason, which is recorded")
-	f.StringVar(&period, "period", "", "the semester, such as 2026B (default: the current one)")
-	f.StringVar(&resource, "resource", string(accounting.Monetary), "the resource: monetary, core-hours, energy, carbon, …")
-	f.BoolVar(&soft, "soft", false, "allow the limit to be exceeded")
-	f.Var(a.Time(&start, when.Forward), "start", "start of the period, such as 2026-09-01 (default: the semester's start)")
-	f.Var(a.Time(&end, when.Forward), "end", "end of the period (default: the semester's end)")
-	f.StringVar(&key, "key", "", "any text that identifies this change. If you repeat the change with the same key, the change is not applied twice")
+	f.StringVar(&o.reason, "reason", "", "the reason, which is recorded")
+	f.StringVar(&o.period, "period", "", "the semester, such as 2026B (default: the current one; in a table, that of a row's dates)")
+	f.StringVar(&o.resource, "resource", string(accounting.Monetary), "the resource: monetary, core-hours, energy, carbon, …")
+	f.BoolVar(&o.soft, "soft", false, "allow the limit to be exceeded")
+	f.Var(a.Time(&o.start, when.Forward), "start", "start of the period, such as 2026-09-01 (default: the semester's start)")
+	f.Var(a.Time(&o.lastDay, when.Forward), "last-day", "last day of the period, such as 2027-06-30 (default: the semester's last day)")
+	f.Var(a.Time(&o.end, when.Forward), "end", "the moment at which the period ends; a date means the beginning of that day")
+	f.StringVar(&o.key, "key", "", "any text that identifies this change. If you repeat the change with the same key, the change is not applied twice")
+	f.BoolVar(&o.dryRun, "dry-run", false, "only show what a table would change")
+	f.BoolVar(&o.yes, "yes", false, "at a terminal, don't ask before a table is applied")
+	cmd.MarkFlagsMutuallyExclusive("end", "last-day")
 	_ = cmd.MarkFlagRequired("reason")
 	return cmd
 }
 
-func NewEnrol(a *cli.App) *cobra.Command {
-	var name, parent string
-	cmd := &cobra.Command{
-		Use:   "enrol OWNER",
-		Short: "Label a proposal or programme, and set its programme or TAG",
-		Long: `Set the name and the parent of OWNER, such as a proposal or a programme. The parent
-is a programme or a time allocation group (TAG). This command is for operators and
-accountants. A TAG contains programmes, and a
-programme contains proposals. The limit of a TAG or a programme applies to all its
-proposals together.
-
-If you give only --name, OWNER is renamed but not moved. If you give only --in,
-OWNER is moved but not renamed. With neither flag, OWNER is removed from its
-programme or TAG.`,
-		Example: `  starling enrol proposal:P-7 --name "Deep field" --in programme:surveys`,
-		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if name == "" && parent == "" {
-				const effect = "the owner is removed from its programme or TAG"
-				a.WarnIfEmpty(cmd, "in", effect)
-				a.WarnIfEmpty(cmd, "name", effect)
-			}
-			record := accounting.OwnerRecord{Name: name}
-			var err error
-			if record.Owner, err = ownerOf(args[0]); err != nil {
-				return err
-			}
-			if parent != "" {
-				if record.Parent, err = ownerOf(parent); err != nil {
-					return err
-				}
-			}
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			answer, err := c.Enrol(cmd.Context(), record)
-			if err != nil {
-				return err
-			}
-			if a.ForPrograms() {
-				return a.WriteDocument(answer)
-			}
-			text := display.Clean(strings.TrimSpace(answer.Owner.String() + " " + answer.Name))
-			if !answer.Parent.IsZero() {
-				text += ", part of " + display.Clean(answer.Parent.String())
-			}
-			cli.Say(a.Out, "%s", text)
-			return nil
-		},
+func (o allocation) allocate(a *cli.App, cmd *cobra.Command, args []string) error {
+	owner, err := ownerOf(args[0])
+	if err != nil {
+		return err
 	}
-	f := cmd.Flags()
-	f.StringVar(&name, "name", "", "a display name")
-	f.StringVar(&parent, "in", "", "the parent of OWNER: programme:ID or tag:ID")
-	return cmd
+	amount := map[string]any{"name": o.resource, "amount": args[1]}
+	if len(args) == 3 {
+		amount["unit"] = args[2]
+	}
+	if _, err := accounting.ParseAmount(args[1], ""); err != nil {
+		return cli.Usage("%q is not an amount, as 100 or -12.5", args[1])
+	}
+	limit := accounting.Hard
+	if o.soft {
+		limit = accounting.Soft
+	}
+	order := map[string]any{
+		"owner": owner.String(), "amount": amount, "limit": limit, "reason": o.reason,
+		"period": cmp.Or(o.period, string(accounting.PeriodAt(a.Now()))),
+	}
+	for name, at := range map[string]time.Time{"start": o.start, "end": o.end} {
+		if !at.IsZero() {
+			order[name] = at.Format(time.RFC3339)
+		}
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	c.Proposal = "" // nobody pays
+	if err := o.checkSlips(a, cmd, c, owner, args); err != nil {
+		return err
+	}
+	answer, err := c.Allocate(cmd.Context(), order, o.key)
+	if err != nil {
+		return err
+	}
+	if o.lastDay.IsZero() && o.end.Equal(o.end.Truncate(24*time.Hour)) && o.end.Day() != 1 { // the first of a month is rarely meant as a last day
+		cli.Say(a.Err, "warning: it ends when %s begins; --last-day would include that day", o.end.Format(time.DateOnly))
+	}
+	return printAllocation(a, answer)
+}
+
+func printAllocation(a *cli.App, answer *client.AllocationAnswer) error {
+	warn(a, answer.Messages)
+	if a.ForPrograms() {
+		return a.WriteDocument(answer)
+	}
+	if answer.Duplicate {
+		cli.Say(a.Err, "this was allocated before, with the same key; nothing has changed")
+	}
+	return printBudgets(a, []client.Budget{answer.Budget}, "")
 }
 
 // ownerOf reads kind:id; a bare name is a user's.

@@ -2,12 +2,16 @@ package record
 
 import (
 	"cmp"
-	"math"
+	"io"
+	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"starling/accounting"
+	"starling/accounting/export"
 	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
@@ -17,52 +21,52 @@ func NewBudgets(a *cli.App) *cobra.Command {
 	var filter client.AccountFilter
 	var how cli.Reading
 	var all bool
+	var order string
 	cmd := &cobra.Command{
 		Use:   "budgets",
 		Short: "List allocations, and what is left of them",
-		Long: `Show how much is left of your allocations, and of your proposals' allocations.
-Operators, accountants and auditors see all allocations.
+		Long: `Show how much is used of your allocations, and of your proposals' allocations.
+Managers also see the limits of their proposals' members. Operators, accountants and
+auditors see all allocations.
 
-  CHARGED    the cost of the jobs that have run
-  HELD       the estimated cost of unfinished jobs
-  SET ASIDE  what a site reserves for your next jobs, in case that site loses
-             contact with other sites. The site returns this amount after ten
-             minutes without use. In a pipe, the column is called NODES
-  LEFT       the allocation, minus the three amounts above
+  USED      the cost of the jobs that have run
+  HELD      the estimated cost of unfinished jobs
+  LEFT      what is granted, and neither used nor held
+  LAST DAY  the last day, in UTC, on which jobs can start
+
+The table is rounded. JSON, CSV and the table in a pipe have all digits. In JSON and in
+a pipe, "left" leaves out what sites have set aside for your next jobs.
 
 An allocation is either a hard limit or a soft limit. You are never charged more than a
 hard limit. If jobs use more than a hard limit allows, the excess is shown as "overrun".
 Jobs can exceed a soft limit; the list then shows which jobs did so.`,
-		Args: cobra.NoArgs,
+		Example: `  starling budgets --proposal P-7
+  starling budgets --period 2027A --sort use -o csv > 2027A.csv`,
+		Args:        cobra.NoArgs,
+		Annotations: map[string]string{cli.CSV: "yes"},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			filter.Resource = cmp.Or(string(accounting.ResourceOfHours(filter.Resource)), filter.Resource)
+			filter.Owner = a.OwnerOr(filter.Owner)
+			byUse := slices.Contains([]string{"use", "used", "percent"}, strings.ToLower(order))
+			if !byUse && !strings.EqualFold(order, "owner") {
+				return cli.Usage("--sort: %q is neither owner nor use", order)
+			}
 			return a.Read(&how, func(c *client.Client) error {
-				list, err := c.Budgets(cmd.Context(), filter, all)
+				list, err := c.Budgets(cmd.Context(), filter, all || byUse || a.Output == cli.CSV)
 				if err != nil {
 					return err
 				}
-				if a.ForPrograms() {
-					return a.WriteDocument(list)
+				if byUse {
+					slices.SortStableFunc(list.Budgets, func(x, y client.Budget) int { return cmp.Compare(partUsed(y), partUsed(x)) })
 				}
-				if a.OutWidth > 0 && list.Answer != "" {
-					cli.Say(a.Out, "%s", display.Fill(display.Clean(list.Answer), a.OutWidth))
-					if len(list.Budgets) == 0 {
-						return nil
-					}
-					cli.Say(a.Out, "")
-				}
-				if err := printBudgets(a, list.Budgets, cli.Nothing(cmd, "there are no allocations that you may see; starling allocate makes them")); err != nil {
-					return err
-				}
-				explainOverdrafts(a, list.Budgets)
-				a.More(list.Next)
-				return nil
+				return printBudgetList(a, list, cli.Nothing(cmd, "there are no allocations that you may see; starling allocate makes them"))
 			})
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&filter.Owner, "owner", "", "only this owner: proposal:ID, programme:ID, tag:ID or user:NAME")
-	f.StringVar(&filter.Period, "period", "", "only this semester, such as 2026B")
+	f.StringVar(&filter.Period, "period", "", "only the allocations that count in this semester, such as 2026B")
+	f.StringVar(&order, "sort", "owner", "the order: owner, or use, which begins with the allocation that is most nearly used up")
 	f.StringVar(&filter.Resource, "resource", "", "only this resource, such as monetary or core-hours")
 	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on each page of the list")
 	f.BoolVar(&all, "all-pages", false, "list all entries; without this flag, a long list stops after its first page")
@@ -70,29 +74,32 @@ Jobs can exceed a soft limit; the list then shows which jobs did so.`,
 	return cmd
 }
 
-// printBudgets writes one table. If the terminal is too narrow for that table, each owner and period gets a heading
-// and a table of its own, so that no name is cut.
-func printBudgets(a *cli.App, budgets []client.Budget, nothing string) error {
-	var uncut strings.Builder
-	if err := budgetTable(budgets, true).Write(&uncut, math.MaxInt32); err != nil {
+func printBudgetList(a *cli.App, list *client.BudgetList, nothing string) error {
+	switch {
+	case a.Output == cli.CSV:
+		return writeBudgetsCSV(a.Out, list.Budgets)
+	case a.ForPrograms():
+		return a.WriteDocument(list)
+	case a.OutWidth > 0 && list.Answer != "":
+		cli.Say(a.Out, "%s", display.Fill(display.Clean(list.Answer), a.OutWidth))
+		if len(list.Budgets) == 0 {
+			return nil
+		}
+		cli.Say(a.Out, "")
+	}
+	if err := printBudgets(a, slices.Concat(list.Budgets, list.Members), nothing); err != nil {
 		return err
 	}
-	header, _, _ := strings.Cut(uncut.String(), "\n")
-	if a.OutWidth == 0 || len(header) <= a.OutWidth || len(budgets) == 0 {
-		return a.WriteTable(budgetTable(budgets, true), nothing)
-	}
-	for gap := ""; len(budgets) > 0; gap = "\n" {
-		first, n := budgets[0], 1
-		for n < len(budgets) && budgets[n].Owner == first.Owner && budgets[n].Period == first.Period {
-			n++
-		}
-		cli.Say(a.Out, "%s%s", gap, display.Clean(named(first.Owner.String(), first.OwnerName)+", "+string(first.Period)))
-		if err := a.WriteTable(budgetTable(budgets[:n], false), ""); err != nil {
-			return err
-		}
-		budgets = budgets[n:]
-	}
+	explainOverdrafts(a, list.Budgets)
+	a.More(list.Next)
 	return nil
+}
+
+func partUsed(b client.Budget) float64 {
+	if b.Value(b.Allocated) == 0 {
+		return 1
+	}
+	return b.Value(b.Charged) / b.Value(b.Allocated)
 }
 
 // explainOverdrafts says why soft limits are below zero.
@@ -109,44 +116,31 @@ func explainOverdrafts(a *cli.App, budgets []client.Budget) {
 	}
 }
 
-// budgetTable lists budgets, with their owners and periods unless it is clear
-// whose they are.
-func budgetTable(budgets []client.Budget, whose bool) *display.Table {
-	t := display.NewTable(
-		display.Column{Name: "owner", Optional: true},
-		display.Column{Name: "period", Optional: true},
-		display.Column{Name: "budget", Flexible: !whose},
-		display.Column{Name: "limit"},
-		display.Column{Name: "allocated", Right: true},
-		display.Column{Name: "charged", Right: true},
-		display.Column{Name: "held", Right: true},
-		display.Column{Name: "nodes", Right: true, Optional: true, Pipe: true},
-		display.Column{Name: "set aside", Right: true, Optional: true, Terminal: true},
-		display.Column{Name: "left", Right: true},
-	)
+// writeBudgetsCSV writes a table that `allocate` can read again. Columns are only ever added, at the end.
+func writeBudgetsCSV(to io.Writer, budgets []client.Budget) error {
+	rows := [][]string{{"owner", "name", "period", "resource", "unit", "limit", "granted", "used", "held", "left", "percent", "firstDay", "lastDay"}}
 	for _, b := range budgets {
-		owner, period, entrusted := b.Owner.String(), string(b.Period), b.Entrusted
-		if !whose {
-			owner, period = "", ""
+		row := slices.Concat([]string{export.Text(b.Owner.String()), export.Text(b.OwnerName), export.Text(string(b.Period))}, resourceCells(b.BudgetID), []string{string(b.Limit)})
+		for _, amount := range []accounting.Decimal{b.Allocated, b.Charged, b.Held, b.Left.Plus(b.Entrusted)} {
+			row = append(row, amountCell(b.BudgetID, amount))
 		}
-		if entrusted == "0" {
-			entrusted = ""
-		}
-		budget, amount := measure(b.Resource, b.Unit), func(d accounting.Decimal) string { return string(d) }
-		if hours := accounting.HourName(b.Resource, b.Unit); hours != "" {
-			budget, amount = hours, func(d accounting.Decimal) string { return string(d.Hours()) }
-		}
-		t.Add(owner, period, budget, string(b.Limit), amount(b.Allocated), amount(b.Charged), amount(b.Held), amount(entrusted), amount(entrusted), amount(b.Left))
-		var notes []string
-		if whose && b.OwnerName != "" {
-			notes = append(notes, b.OwnerName)
-		}
-		if b.Overrun != "" {
-			notes = append(notes, "overrun: "+amount(b.Overrun)+" more were due, and are unbilled")
-		}
-		if len(notes) > 0 {
-			t.Below(strings.Join(notes, "; "))
-		}
+		rows = append(rows, append(row, strconv.FormatFloat(100*partUsed(b), 'f', 2, 64), b.Start.Time().Format(time.DateOnly), lastDay(b.End)))
 	}
-	return t
+	return export.WriteRows(to, rows)
+}
+
+// resourceCells are the resource and the unit of amountCell.
+func resourceCells(in accounting.BudgetID) []string {
+	if hours := accounting.HourName(in.Resource, in.Unit); hours != "" {
+		return []string{hours, "h"}
+	}
+	return []string{export.Text(string(in.Resource)), export.Text(string(in.Unit))}
+}
+
+// amountCell has all digits of an amount, in the unit in which it is allocated.
+func amountCell(in accounting.BudgetID, amount accounting.Decimal) string {
+	if accounting.HourName(in.Resource, in.Unit) != "" {
+		return string(amount.Hours())
+	}
+	return string(amount)
 }

@@ -42,7 +42,7 @@ given.`,
 			if exported && len(args) > 0 {
 				return cli.Usage("--format: a single attempt is available as table, json or yaml")
 			}
-			filter.Phase = cli.Phase(filter.Phase)
+			filter.Phase, filter.Owner = cli.Phase(filter.Phase), a.OwnerOr(filter.Owner)
 			return a.Read(&how, func(c *client.Client) (err error) {
 				if filter.Session != "" {
 					if filter.Session, err = a.Find(cmd.Context(), c, filter.Session); err != nil {

@@ -3,9 +3,9 @@ package record
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -13,6 +13,7 @@ import (
 	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
+	"starling/federation/text"
 )
 
 // reportFlags are passed to the node as parameters.
@@ -68,6 +69,14 @@ twice.`,
 				default:
 					query.Set(p.parameter, f.Value.String())
 				}
+			}
+			switch by := strings.ToLower(query.Get("by")); {
+			case a.Proposal == "":
+			case !apel && (by == "" || by == "proposal"):
+				query.Set("by", "proposal")
+				query.Set("proposal", a.Proposal)
+			default:
+				cli.Say(a.Err, "warning: this report isn't limited to a proposal; see `starling charges --proposal %s --by user`", display.ShellWord(a.Proposal))
 			}
 			return a.Read(&how, func(c *client.Client) error {
 				switch a.Output {
@@ -133,7 +142,7 @@ func printReport(a *cli.App, r *accounting.Report, allRows bool) error {
 		}
 	}
 	if len(r.Sites)+len(r.Proposals)+len(r.Users) == 0 {
-		cli.Say(a.Err, "nothing was used that you may see")
+		cli.Say(a.Err, "nothing was used that you may see; for the members of a proposal, type `starling charges --by user --proposal NAME`")
 	}
 	return nil
 }
@@ -195,9 +204,5 @@ func figure(n float64) string {
 	case n < 100:
 		return strconv.FormatFloat(n, 'g', 3, 64)
 	}
-	digits := strconv.FormatFloat(math.Round(n), 'f', 0, 64)
-	for i := len(digits) - 3; i > 0; i -= 3 {
-		digits = digits[:i] + "," + digits[i:]
-	}
-	return digits
+	return text.Grouped(n)
 }

@@ -2,6 +2,7 @@ package record
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,14 +30,15 @@ or refunded, another table shows how the amounts add up:
 
 Unbilled is the part that was not charged because of a hard limit.`,
 		Example: `  starling statement
-  starling statement --owner proposal:P-7 --period 2026B --jobs
-  starling statement --owner proposal:P-7 -o csv > P-7.csv`,
+  starling statement --proposal P-7 --period 2026B --jobs
+  starling statement --proposal P-7 -o csv > P-7.csv`,
 		Args:        cobra.NoArgs,
 		Annotations: map[string]string{cli.CSV: "yes"},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if at, err := when.Parse(period, a.Now(), when.Back); err == nil {
 				period = string(accounting.PeriodAt(at))
 			}
+			owner = a.OwnerOr(owner)
 			return a.Read(&how, func(c *client.Client) error {
 				if a.Output == cli.CSV {
 					return c.StatementCSV(cmd.Context(), owner, period, a.Out)
@@ -73,10 +75,15 @@ func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
 	cli.Say(a.Out, "statement of %s for %s%s", display.Clean(name), display.Clean(string(s.Period)), span(s.Period))
 	if len(s.Budgets) > 0 {
 		cli.Say(a.Out, "")
-		if err := a.WriteTable(budgetTable(s.Budgets, false), ""); err != nil {
+		if err := printBudgetTable(a, s.Budgets, false, ""); err != nil {
 			return err
 		}
 		explainOverdrafts(a, s.Budgets)
+		for _, b := range s.Budgets {
+			if b.Period != s.Period {
+				cli.Say(a.Err, "the jobs that are charged to the %s of %s are in the statement for that period", b.UnitName(), b.Period)
+			}
+		}
 	}
 	cli.Say(a.Out, "")
 	nothing := "nothing was booked or charged"
@@ -93,7 +100,11 @@ func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
 		return nil
 	}
 	for _, one := range s.Sessions {
-		cli.Say(a.Out, "\njob %s  %s%s", display.Clean(string(one.Session)), display.Clean(string(one.Phase)), endText(one, a.Now()))
+		user := ""
+		if s.Owner.Kind == accounting.KindProposal {
+			user = "  " + string(one.User)
+		}
+		cli.Say(a.Out, "\njob %s  %s%s%s", display.Clean(string(one.Session)), display.Clean(string(one.Phase)), endText(one, a.Now()), user)
 		if err := printLines(a, one.Lines, "nothing"); err != nil {
 			return err
 		}
@@ -102,29 +113,51 @@ func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
 	return nil
 }
 
-// chargedText says how much money was charged and is held, in each currency.
+// chargedText says how much was charged and is held: of what is allocated in the period, or else of money.
 func chargedText(s *client.Statement) string {
-	lines := s.Totals
-	if len(lines) == 0 { // a programme or a TAG has budgets, and no jobs of its own
-		for _, b := range s.Budgets {
+	var lines []accounting.StatementLine
+	for _, b := range s.Budgets {
+		if b.Period == s.Period && (b.Limit != accounting.Unlimited || b.Resource == accounting.Monetary) { // a programme has no totals
 			lines = append(lines, accounting.StatementLine{Resource: b.Resource, Unit: b.Unit, Charged: b.Charged, Held: b.Held})
 		}
 	}
+	if len(lines) == 0 || s.Owner.Kind == accounting.KindUser { // her totals also have what her proposals have paid
+		lines = slices.DeleteFunc(slices.Clone(s.Totals), func(l accounting.StatementLine) bool {
+			isAllocated := slices.ContainsFunc(lines, func(b accounting.StatementLine) bool { return b.Resource == l.Resource })
+			return !isAllocated && (len(lines) > 0 || l.Resource != accounting.Monetary)
+		})
+	}
 	var charged, held []string
 	for _, l := range lines {
-		if l.Resource != accounting.Monetary {
-			continue
-		}
-		charged = append(charged, string(cmp.Or(l.Charged, "0"))+" "+string(l.Unit))
-		if l.Held != "" && l.Held != "0" {
-			held = append(held, string(l.Held)+" "+string(l.Unit))
+		in := accounting.BudgetID{Resource: l.Resource, Unit: l.Unit}
+		charged = append(charged, in.Round(l.Charged)+" "+in.UnitName())
+		if in.Value(l.Held) != 0 {
+			held = append(held, in.Round(l.Held)+" "+in.UnitName())
 		}
 	}
-	text := "Charged: " + cmp.Or(strings.Join(charged, " and "), "no money") + " in " + string(s.Period) + "."
+	text := "Charged: " + cmp.Or(strings.Join(charged, " and "), "nothing") + " in " + string(s.Period) + "."
 	if len(held) > 0 {
 		text += " Unfinished jobs hold another " + strings.Join(held, " and ") + "."
 	}
 	return text
+}
+
+// rounded returns lines as people read them.
+func rounded(lines []accounting.StatementLine) []accounting.StatementLine {
+	lines = slices.Clone(lines)
+	for i := range lines {
+		l := &lines[i]
+		in := accounting.BudgetID{Resource: l.Resource, Unit: l.Unit}
+		for _, d := range []*accounting.Decimal{&l.Estimated, &l.Held, &l.Used, &l.Charged, &l.Unbilled, &l.Priced, &l.Corrected, &l.Discounted, &l.Refunded} {
+			if *d != "" {
+				*d = accounting.Decimal(in.Round(*d))
+			}
+		}
+		if hours := accounting.HourName(l.Resource, l.Unit); hours != "" {
+			l.Resource, l.Unit = accounting.Resource(hours), ""
+		}
+	}
+	return lines
 }
 
 // splitMeters separates the lines that have a charge or an estimate, money first, from those that only count usage.
@@ -150,7 +183,7 @@ func printLines(a *cli.App, lines []accounting.StatementLine, nothing string) er
 	if a.OutWidth == 0 || len(billed) == 0 {
 		return printTables(a, lines, nothing)
 	}
-	if err := printTables(a, billed, nothing); err != nil || len(meters) == 0 {
+	if err := printTables(a, rounded(billed), nothing); err != nil || len(meters) == 0 {
 		return err
 	}
 	booked, measured := display.Resources(meters)

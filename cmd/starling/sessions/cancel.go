@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -18,6 +19,7 @@ import (
 func NewCancel(a *cli.App) *cobra.Command {
 	var filter client.SessionFilter
 	var all bool
+	var why reason
 	cmd := &cobra.Command{
 		Use:   "cancel (JOB… | --all | [--user USER] [--phase PHASE] [--name NAME])",
 		Short: "Stop jobs and free their resources",
@@ -29,19 +31,20 @@ The exit status is 1 if a job couldn't be cancelled. The status is also 1 if a s
 didn't answer, because that site may have jobs that were not cancelled.`,
 		Example: `  starling cancel fit
   starling cancel --phase waiting
-  starling cancel --user alice --name fit`,
+  starling cancel --user alice --name fit
+  starling cancel --proposal P-7 --user ben --reason "the script loops"`,
 		ValidArgsFunction: completeSessions(a, active...),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			selects, err := checkSelection(cmd, args, &filter, all)
 			if err != nil {
 				return err
 			}
-			c, err := a.Connect()
+			c, err := why.connect(a)
 			if err != nil {
 				return err
 			}
 			if selects {
-				filter.Proposal, c.Proposal = a.Proposal, "" // here it chooses jobs, and nobody pays
+				filter.Proposal = a.Proposal
 				return cancelSelected(a, cmd.Context(), c, filter)
 			}
 			var failed []error
@@ -53,7 +56,8 @@ didn't answer, because that site may have jobs that were not cancelled.`,
 	}
 	f := cmd.Flags()
 	f.BoolVar(&all, "all", false, "cancel all of your jobs that haven't ended")
-	f.StringVar(&filter.Owner, "user", "", "cancel the jobs of this user (for operators)")
+	f.StringVar(&filter.Owner, "user", "", "cancel the jobs of this user (for operators, and with --proposal for its managers)")
+	why.flag(cmd)
 	f.StringSliceVar(&filter.Phases, "phase", nil, "cancel the jobs in these phases, such as waiting or running")
 	f.StringVar(&filter.Name, "name", "", "cancel the jobs with this name")
 	return cmd
@@ -88,6 +92,9 @@ func cancel(a *cli.App, ctx context.Context, c *client.Client, typed string) err
 	if err != nil {
 		return err
 	}
+	if wasDropped(c, session) {
+		cli.Say(a.Err, "warning: %s", droppedReason)
+	}
 	return printPhase(a, session)
 }
 
@@ -97,6 +104,8 @@ type cancellation struct {
 	Failed    []failedCancel `json:"failed"`
 	// Messages name the sites whose sessions couldn't be listed.
 	Messages []ivoa.Message `json:"messages,omitempty"`
+
+	reasonDropped atomic.Bool
 }
 
 type failedCancel struct {
@@ -157,7 +166,13 @@ func (r *cancellation) cancel(ctx context.Context, c *client.Client, filter clie
 		failures := make([]error, len(some))
 		var cancelling sync.WaitGroup
 		for i, id := range some {
-			cancelling.Go(func() { _, failures[i] = c.SetPhase(ctx, id, ivoa.SessionCancelled) })
+			cancelling.Go(func() {
+				session, err := c.SetPhase(ctx, id, ivoa.SessionCancelled)
+				failures[i] = err
+				if err == nil && wasDropped(c, session) {
+					r.reasonDropped.Store(true)
+				}
+			})
 		}
 		cancelling.Wait()
 		for i, err := range failures {
@@ -181,6 +196,9 @@ func (r *cancellation) cancel(ctx context.Context, c *client.Client, filter clie
 const maxFailuresShown = 10
 
 func (r *cancellation) print(a *cli.App) error {
+	if r.reasonDropped.Load() {
+		cli.Say(a.Err, "warning: %s", droppedReason)
+	}
 	if a.ForPrograms() {
 		return a.WriteDocument(r)
 	}

@@ -1,11 +1,15 @@
 package sessions
 
 import (
+	"context"
 	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
+	"starling/api/client"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/submission"
@@ -20,7 +24,7 @@ func NewChange(a *cli.App) *cobra.Command {
 its price is calculated again. It keeps its reserved start or its turn if its site can
 run the changed job; otherwise Starling chooses a site again. If no site accepts the
 change, the job stays as it was. For an array, the change applies to all runs that
-haven't started.`,
+haven't started. The job's payer can't be changed.`,
 		Example: `  starling change fit --memory 16 --for 4h
   starling change extract --site uksrc,espsrc`,
 		Args:              cli.One("a job"),
@@ -30,8 +34,8 @@ haven't started.`,
 			if err != nil {
 				return err
 			}
-			if change.IsZero() {
-				return cli.Usage("specify what to change with --cores, --memory, --storage, --for or --site")
+			if change.IsZero() && a.Proposal == "" {
+				return errNoChange()
 			}
 			c, err := a.Connect()
 			if err != nil {
@@ -39,6 +43,9 @@ haven't started.`,
 			}
 			id, err := findStarted(a, cmd.Context(), c, args[0], active...)
 			if err != nil {
+				return err
+			}
+			if err := checkPayerStays(cmd.Context(), a, c, id, change); err != nil {
 				return err
 			}
 			session, why, err := c.Change(cmd.Context(), id, change)
@@ -59,4 +66,26 @@ haven't started.`,
 	}
 	flags.ChangeFlags(cmd)
 	return cmd
+}
+
+func errNoChange() error {
+	return cli.Usage("specify what to change with --cores, --memory, --storage, --for or --site")
+}
+
+// checkPayerStays refuses a --proposal that doesn't pay for a job.
+func checkPayerStays(ctx context.Context, a *cli.App, c *client.Client, id string, change wire.Change) error {
+	if a.Proposal == "" {
+		return nil
+	}
+	payer, err := c.Payer(ctx, id)
+	switch {
+	case err != nil:
+		return err
+	case payer != a.Proposal:
+		return fmt.Errorf("a job's payer can't be changed, so nothing has changed. To have %s pay, type:\n  starling cancel %s && starling rerun --detach --proposal %s %[2]s",
+			a.Proposal, id, display.ShellWord(a.Proposal))
+	case change.IsZero():
+		return errNoChange()
+	}
+	return nil
 }

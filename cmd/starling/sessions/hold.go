@@ -21,7 +21,8 @@ start time. Holding an array holds all its runs that have not started; runs that
 started continue. To hold a single run, add the run's index: JOB_17 means run 17 of the
 array JOB.
 
-Only an operator can release a job that an operator has held.`,
+Only an operator can release a job that an operator has held. A job that a manager of
+its proposal has held can be released by managers and operators.`,
 	})
 }
 
@@ -53,6 +54,9 @@ func queueCommand(a *cli.App, change ivoa.QueueChange, done string, cmd *cobra.C
 		if err != nil {
 			return fmt.Errorf("%s: %w", typed, err)
 		}
+		if wasDropped(c, session) {
+			cli.Say(a.Err, "warning: %s", droppedReason)
+		}
 		if a.ForPrograms() {
 			return a.WriteIVOA(session)
 		}
@@ -60,8 +64,12 @@ func queueCommand(a *cli.App, change ivoa.QueueChange, done string, cmd *cobra.C
 		return nil
 	}
 	cmd.Args, cmd.ValidArgsFunction = cli.Some("a job"), completeSessions(a, active...)
+	var why reason
+	if change == ivoa.QueueHold {
+		why.flag(cmd)
+	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		c, err := a.Connect()
+		c, err := why.connect(a)
 		if err != nil {
 			return err
 		}

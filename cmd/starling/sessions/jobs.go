@@ -2,6 +2,7 @@ package sessions
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,7 +30,8 @@ JOB is the job's id, the beginning of its id, or its name. All commands
 accept these three forms.
 
 With --proposal, the list shows the jobs that this proposal pays for: your own, and
-those that other members have shared.
+those that other members have shared. The proposal's managers get all its jobs, with
+their sizes and costs.
 
 If a site doesn't answer, that site's jobs are listed with their last known phase, and a
 warning names the site.`,
@@ -115,6 +117,9 @@ warning names the site.`,
 				if err != nil {
 					return err
 				}
+				if slices.Contains(who.Manages, filter.Proposal) {
+					return printManaged(a, cmd, c, filter, all, who.User)
+				}
 				t, add = proposalTable(a.Now(), who.User)
 			}
 			next, messages, err := c.SessionRows(cmd.Context(), filter, all, add)
@@ -126,7 +131,7 @@ warning names the site.`,
 	}
 	f := cmd.Flags()
 	f.StringSliceVar(&filter.Phases, "phase", nil, "only jobs in these phases: "+strings.ToLower(strings.Join(client.Names(client.Ran), ", ")))
-	f.StringVar(&filter.Owner, "user", "", "only jobs of this user (for operators)")
+	f.StringVar(&filter.Owner, "user", "", "only jobs of this user (for operators, and with --proposal for its managers)")
 	f.StringVar(&filter.Name, "name", "", "only jobs with this name")
 	f.Var(a.Time(&filter.Since, when.Back), "since", "only jobs created at or after this time: 2026-12-20, yesterday, 24h")
 	f.Var(a.Time(&filter.Until, when.Back), "until", "only jobs created before this time")

@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"context"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,7 +16,7 @@ import (
 )
 
 func NewOffers(a *cli.App) *cobra.Command {
-	q := &submission.Request{}
+	q := &submission.Request{EstimatesArrays: true}
 	cmd := &cobra.Command{
 		Use:   "offers [-f FILE | [flags] [-- COMMAND…]]",
 		Short: "Show where and when a job can run, and what it costs",
@@ -23,8 +24,12 @@ func NewOffers(a *cli.App) *cobra.Command {
 
 Each offer reserves resources for you until it is accepted, is rejected or expires.
 Other users' jobs may have to wait in the meantime. To see start times and prices
-without reserving anything, add --estimate. If you give no COMMAND, image or file, --estimate is implied.`,
+without reserving anything, add --estimate. If you give no COMMAND, image or file, --estimate is implied.
+
+With --array or --each you get an estimate for one run, the total for all runs, and
+whether your budget covers that.`,
 		Example: `  starling offers --cores 4 --for 8h
+  starling offers --array 1-500 --cores 4 --for 2h
   starling offers -f request.yaml
   starling offers --cores 2:8 --memory 4 --for 30m -- wc -l /input/table.vot`,
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -44,9 +49,7 @@ without reserving anything, add --estimate. If you give no COMMAND, image or fil
 			if a.ForPrograms() {
 				err = a.WriteIVOA(set)
 			} else if set.Result == ivoa.Yes {
-				if err = printOffers(a, set); err == nil {
-					adviseOnOffers(a, set)
-				}
+				err = printYes(cmd.Context(), a, set)
 			} else {
 				printNo(a, set)
 			}
@@ -57,9 +60,21 @@ without reserving anything, add --estimate. If you give no COMMAND, image or fil
 		},
 	}
 	q.Flags(cmd)
+	q.RunsFlags(cmd)
 	verboseFlag(a, cmd, "also show each offer's id, and the reasons for its rank")
 	cmd.Flags().BoolVar(&q.Estimate, "estimate", false, "show only start times and prices, and reserve nothing")
 	return cmd
+}
+
+func printYes(ctx context.Context, a *cli.App, set *ivoa.OfferSet) error {
+	if err := printOffers(a, set); err != nil {
+		return err
+	}
+	if err := printArrayTotal(ctx, a, set); err != nil {
+		return err
+	}
+	adviseOnOffers(a, set)
+	return nil
 }
 
 // isEstimate reports whether the sites hold nothing for an answer.

@@ -24,10 +24,11 @@ func NewSbatch(a *cli.App) *cobra.Command {
 		Short: "Submit a script as Slurm's sbatch does, for existing pipelines",
 		Long: `Submit a script, upload the current directory with the script, and print the job's id
 as sbatch does. Without a script or --wrap, the script is read from the standard input.
-starling sbatch takes the same options as #SBATCH lines, plus --parsable, --version and
---wait. With --wait, starling sbatch waits for the job, and exits with the job's exit
-status. Starling's own flags go into #STARLING lines of the script, or into variables
-such as STARLING_NODE and STARLING_PROPOSAL.
+starling sbatch takes the same options as #SBATCH lines, plus --parsable, --proposal,
+--version and --wait. With --wait, starling sbatch waits for the job, and exits with the
+job's exit status. --account names the payer if it is one of your proposals. Starling's
+other flags go into #STARLING lines of the script, or into variables such as
+STARLING_NODE.
 
 With STARLING_WORKDIR=home@SITE:PATH the job works in that directory at the site, and
 only the script is sent. If your pipeline also calls sbatch in subdirectories, map a
@@ -73,7 +74,7 @@ func submitBatch(a *cli.App, cmd *cobra.Command, args []string) error {
 	// That is what happens anyway.
 	options = slices.DeleteFunc(options, func(d sbatch.Directive) bool { return d.Name == "kill-on-invalid-dep" && d.Value == "yes" })
 	defer q.Close()
-	if command, err = q.AsSbatch(ctx, a, command, options); err != nil {
+	if command, err = q.AsSbatch(ctx, a, cmd, command, options); err != nil {
 		return err
 	}
 	a.In = nil // it is the driver's

@@ -20,6 +20,8 @@ type answers struct {
 	issuer, client      string
 	users, operators    string
 	proposals, proofs   string
+	managers            string
+	payer, personalUse  string
 	certificate, key    string
 	advertise, capacity string
 	shared              string
@@ -76,9 +78,15 @@ func checkShared(text string) error {
 	return nil
 }
 
-func checkProofs(text string) error {
-	if text != "" && text != "on" && text != "off" {
-		return fmt.Errorf("%q is neither on nor off", text)
+func checkProofs(text string) error { return either(text, "on", "off") }
+
+func checkPayer(text string) error { return either(text, "proposal", "personal") }
+
+func checkPersonalUse(text string) error { return either(text, "unlimited", "allocated") }
+
+func either(text, one, other string) error {
+	if text != "" && text != one && text != other {
+		return fmt.Errorf("%q is neither %s nor %s", text, one, other)
 	}
 	return nil
 }
@@ -90,7 +98,8 @@ func (a answers) check() error {
 		check      func(string) error
 	}{
 		{"--name", a.name, checkName}, {"--url", a.url, checkURL}, {"--issuer", a.issuer, checkIssuer}, {"--proposals", a.proposals, checkProposals},
-		{"--proofs", a.proofs, checkProofs}, {"--shared", a.shared, checkShared},
+		{"--proofs", a.proofs, checkProofs}, {"--shared", a.shared, checkShared}, {"--managers", a.managers, checkProposals},
+		{"--payer", a.payer, checkPayer}, {"--personal-use", a.personalUse, checkPersonalUse},
 	} {
 		if err := one.check(one.text); err != nil {
 			return cli.Usage("%s: %v", one.flag, err)

@@ -49,6 +49,9 @@ lasts ten years.`,
 	f.StringVar(&s.users, "users", "", "group whose members may use the site (default: all users of the issuer)")
 	f.StringVar(&s.operators, "operators", "", "group of the site's operators, or user:NAME for a single operator")
 	f.StringVar(&s.proposals, "proposals", "", "groups whose members may charge a proposal, given as a pattern such as ska/proposals/{proposal} (default: as in the invitation)")
+	f.StringVar(&s.managers, "managers", "", "groups whose members manage a proposal, given as a pattern such as ska/proposals/{proposal}/managers (default: as in the invitation)")
+	f.StringVar(&s.payer, "payer", "", "who pays for a job that names no proposal: proposal, if the user has exactly one, or personal (default: as in the invitation, or personal)")
+	f.StringVar(&s.personalUse, "personal-use", "", "unlimited, or allocated: the site runs only jobs that count against an allocation (default unlimited)")
 	f.StringVar(&s.proofs, "proofs", "", "on or off. Proofs let an operator or accountant use that role at one site while logged in at another site. We recommend off, because the cryptographic code has not been audited (default on)")
 	f.StringVar(&s.certificate, "tls-cert", "", "TLS certificate for the URL, PEM (default: a new certificate)")
 	f.StringVar(&s.key, "tls-key", "", "key of the TLS certificate, PEM")
@@ -138,6 +141,7 @@ func questions(s *answers, invited invitation) []question {
 	if len(invited.Proposals) == 0 {
 		list = append(list, question{flag: "proposals", text: "Groups that may charge proposals, as ska/proposals/{proposal} (empty: none)", answer: &s.proposals, optional: true, check: checkProposals})
 	}
+	list = append(list, moneyQuestions(s, invited)...)
 	if !s.proxied {
 		list = append(list, question{flag: "tls-cert", text: "File with the TLS certificate for the URL (empty: make one)", answer: &s.certificate, optional: true, check: exists},
 			question{flag: "tls-key", text: "File with its key", answer: &s.key, check: exists, unless: func() bool { return s.certificate == "" }})
@@ -149,6 +153,21 @@ func questions(s *answers, invited invitation) []question {
 		flag: "shared", text: "Directory for homes and results that the site's machines share, as /lustre/starling (empty: none)",
 		answer: &s.shared, optional: true, check: checkShared,
 	})
+}
+
+// moneyQuestions are about who pays. Where nobody is asked, the answers are those of the invitation and of earlier releases.
+func moneyQuestions(s *answers, invited invitation) []question {
+	lacksProposals := func() bool { return s.proposals == "" && len(invited.Proposals) == 0 }
+	return []question{{
+		flag: "managers", text: "Groups that manage proposals, as ska/proposals/{proposal}/managers (empty: none)",
+		answer: &s.managers, optional: true, check: checkProposals, unless: func() bool { return lacksProposals() || len(invited.Managers) > 0 },
+	}, {
+		flag: "payer", text: "Who pays if a member of one proposal names none, proposal or personal",
+		answer: &s.payer, proposed: "proposal", optional: true, check: checkPayer, unless: func() bool { return lacksProposals() || invited.Payer != "" },
+	}, {
+		flag: "personal-use", text: "Personal use, unlimited or allocated (allocated: only jobs with an allocation run)",
+		answer: &s.personalUse, proposed: "unlimited", optional: true, check: checkPersonalUse,
+	}}
 }
 
 func exists(path string) error {

@@ -23,11 +23,12 @@ type invitation struct {
 	Issuers     []invitedIssuer    `json:"issuers"`
 	Users       []invitedRule      `json:"users"`
 	Proposals   []invitedProposals `json:"proposals,omitempty"`
+	Managers    []invitedProposals `json:"managers,omitempty"`
 	Payer       string             `json:"payer,omitempty"`
 	Failover    bool               `json:"failover,omitempty"`
 }
 
-// invitedProposals is a rule of auth.proposals, with the keys of the configuration.
+// invitedProposals is a rule of auth.proposals or auth.managers, with the keys of the configuration.
 type invitedProposals struct {
 	Group    string `json:"group"`
 	Proposal string `json:"proposal,omitempty"`
@@ -100,6 +101,9 @@ func inviteTo(c config.Config) (i invitation, err error) {
 	}
 	for _, rule := range c.Auth.Proposals {
 		i.Proposals = append(i.Proposals, invitedProposals{string(rule.Group), rule.Proposal, rule.Issuer})
+	}
+	for _, rule := range c.Auth.Managers {
+		i.Managers = append(i.Managers, invitedProposals{string(rule.Group), rule.Proposal, rule.Issuer})
 	}
 	if c.Auth.Payer != "personal" { // older programs refuse an invitation with a key that they don't know
 		i.Payer = c.Auth.Payer

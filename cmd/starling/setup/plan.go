@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -27,6 +28,7 @@ type planned struct {
 	authority  bool      // the CA is new
 	expires    time.Time // the node's certificate
 	proposals  bool      // users can charge some
+	isPersonal bool      // members' jobs go to their own accounts by default, without a limit
 	url        string
 }
 
@@ -46,6 +48,12 @@ func plan(a *cli.App, ctx context.Context, s answers, at place, invited invitati
 	if s.proposals != "" {
 		node.Proposals = []invitedProposals{{Group: s.proposals}}
 	}
+	node.Managers, node.RequireAllocation = invited.Managers, s.personalUse == "allocated"
+	if s.managers != "" {
+		node.Managers = []invitedProposals{{Group: s.managers}}
+	}
+	node.Payer = cmp.Or(map[string]string{"proposal": "only", "personal": "personal"}[s.payer], node.Payer)
+	p.isPersonal = node.Payer != "only" && !node.RequireAllocation
 	p.url, p.proposals = node.URL, len(node.Proposals) > 0
 	if err := p.federation(a, s.name, at, invited); err != nil {
 		return p, err

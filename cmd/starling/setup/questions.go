@@ -7,10 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
-
-	"golang.org/x/term"
 
 	"starling/cmd/starling/internal/cli"
 )
@@ -30,8 +27,8 @@ type question struct {
 // ones. What nobody can guess is missing elsewhere.
 func ask(a *cli.App, ctx context.Context, questions []question) error {
 	var missing []string
-	person := atTerminal(a.In)
-	lines := bufio.NewReader(io.LimitReader(interruptible{ctx, a.In}, 64<<10))
+	person := cli.AtTerminal(a.In)
+	lines := bufio.NewReader(io.LimitReader(cli.Interruptible(ctx, a.In), 64<<10))
 	for _, q := range questions {
 		if *q.answer != "" || q.unless != nil && q.unless() {
 			continue
@@ -84,32 +81,4 @@ func (q question) put(to io.Writer, lines *bufio.Reader) error {
 		*q.answer = line
 		return nil
 	}
-}
-
-// interruptible is a reader that gives up at Ctrl-C. A read from a terminal can't be cancelled, so
-// the last read stays behind until the program exits.
-type interruptible struct {
-	ctx context.Context
-	in  io.Reader
-}
-
-func (r interruptible) Read(p []byte) (int, error) {
-	var n int
-	buffer, done := make([]byte, len(p)), make(chan error, 1)
-	go func() {
-		var err error
-		n, err = r.in.Read(buffer)
-		done <- err
-	}()
-	select {
-	case err := <-done:
-		return copy(p, buffer[:n]), err
-	case <-r.ctx.Done():
-		return 0, r.ctx.Err()
-	}
-}
-
-func atTerminal(in io.Reader) bool {
-	file, real := in.(*os.File)
-	return real && term.IsTerminal(int(file.Fd()))
 }

@@ -34,7 +34,7 @@ func TestCtrlCEndsAQuestion(t *testing.T) {
 	defer keyboard.Close()
 	ctx, interrupt := context.WithCancel(t.Context())
 	interrupt()
-	assert.ErrorIs(t, question{}.put(io.Discard, bufio.NewReader(interruptible{ctx, keyboard})), context.Canceled)
+	assert.ErrorIs(t, question{}.put(io.Discard, bufio.NewReader(cli.Interruptible(ctx, keyboard))), context.Canceled)
 }
 
 // Scripts get the default; a person gets the recommendation.
@@ -46,4 +46,13 @@ func TestProofsOffIsProposedOnlyAtATerminal(t *testing.T) {
 	assert.Empty(t, s.proofs)
 	require.NoError(t, proofs.put(io.Discard, bufio.NewReader(strings.NewReader("no\n\n"))))
 	assert.Equal(t, "off", s.proofs)
+}
+
+func TestAPersonIsProposedThatAMembersOnlyProposalPays(t *testing.T) {
+	s := answers{proposals: "ska/{proposal}"}
+	for _, q := range moneyQuestions(&s, invitation{}) {
+		require.True(t, q.unless == nil || !q.unless(), q.flag)
+		require.NoError(t, q.put(io.Discard, bufio.NewReader(strings.NewReader("\n"))))
+	}
+	assert.Equal(t, answers{proposals: "ska/{proposal}", payer: "proposal", personalUse: "unlimited"}, s)
 }

@@ -20,7 +20,8 @@ type site struct {
 	Proxied                        bool
 	Issuers                        []invitedIssuer // CA is a path here
 	Roles                          []string        // in YAML
-	Proposals                      []invitedProposals
+	Proposals, Managers            []invitedProposals
+	RequireAllocation              bool
 	Payer                          string
 	Failover, NoProofs             bool
 	ExecutorKey                    string

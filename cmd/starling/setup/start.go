@@ -37,6 +37,9 @@ func tell(a *cli.App, ctx context.Context, s answers, at place, made planned, no
 	if !made.proposals {
 		cli.Say(a.Err, "! users can charge no proposal yet: add a rule to auth.proposals")
 	}
+	if made.proposals && made.isPersonal && s.payer == "" {
+		cli.Say(a.Err, "! jobs that name no proposal are charged to no allocation: to charge a member's only proposal, set auth.payer to only")
+	}
 	cli.Say(a.Err, "the node's certificate is valid until %s; `starling keygen node` renews it", made.expires.Format(time.DateOnly))
 	if made.authority {
 		cli.Say(a.Err, "%s is the CA, valid until %s. `starling invite` and renewals need it: keep a copy in a safe place",

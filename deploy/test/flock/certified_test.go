@@ -61,6 +61,7 @@ func newCertified(t *testing.T, size int, edit func(*config.Config)) certified {
 			c.Auth.Roles = append(c.Auth.Roles, config.RoleRule{Role: role, Group: role + "s/" + c.Name})
 		}
 		c.Auth.Proposals, c.Auth.Payer = []config.ProposalRule{{Group: "P-7", Proposal: "P-7"}}, "only"
+		c.Auth.Managers = []config.ProposalRule{{Group: "managers/{proposal}"}}
 		edit(c)
 	}), url}
 }

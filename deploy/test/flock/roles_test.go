@@ -76,3 +76,29 @@ func TestPromise17APeersWordGivesNoRoleButUser(t *testing.T) {
 	// Somebody whom two sites know as their operator still needs one command.
 	sites.order(http.StatusOK, inGroups("both", "operators/a", "operators/b"), b, "/federation/approvals", erase)
 }
+
+func TestPromise17NoSiteMakesItselfAManagerAtAnother(t *testing.T) {
+	t.Parallel()
+	f := newCertified(t, 3, func(c *config.Config) { c.Auth.Proofs = c.Name != "c" })
+	a, b, c := f.nodes[0], f.nodes[1], f.nodes[2]
+	ben, pia, eve := inGroups("ben", "ska", "P-7"), inGroups("pia", "ska", "managers/P-7"), inGroups("eve", "ska", "managers/P-8")
+	require.Equal(t, http.StatusCreated, a.do(operator, "POST", "/allocations", grant("proposal:P-7", "1000", "EUR")).status)
+	job := string(threeSites{f.flock}.run(ben, a).Session)
+	const jobs = "/sessions?proposal=P-7"
+
+	assert.Contains(t, string(b.do(pia, "GET", jobs, nil).body), job)
+	assert.Equal(t, http.StatusCreated, b.do(pia, "POST", "/allocations", limitOf("member:P-7/ann")).status)
+	assert.Equal(t, http.StatusForbidden, b.do(pia, "POST", "/allocations", limitOf("proposal:P-7")).status, "promise 4")
+
+	// Site b has the proof of another proposal's manager, and adds a group to hers.
+	posing, bToA := inGroups(eve.name, pia.groups...), f.link(eve, b, a)
+	for _, refusal := range []answer{bToA.do(posing, "POST", "/allocations", limitOf("member:P-7/ann")), bToA.do(posing, "GET", jobs, nil)} {
+		assert.Equal(t, http.StatusForbidden, refusal.status)
+		assert.Contains(t, string(refusal.body), "doesn't name the groups")
+	}
+
+	// Through a node without proofs she is told what is missing, and only if something is.
+	alsoMember := inGroups(pia.name, "ska", "P-7", "managers/P-7")
+	assert.Contains(t, string(c.do(alsoMember, "GET", jobs, nil).body), "your role manager of P-7 doesn't count at a")
+	assert.NotContains(t, string(c.do(alsoMember, "GET", "/sessions", nil).body), "doesn't count")
+}

@@ -26,6 +26,7 @@ var (
 	jobExecutor = inGroups("its-executor", "executors")
 	callers     = []user{
 		jobOwner, inGroups("member", "ska", "P-7"), inGroups("former-member", "ska"), inGroups("stranger", "ska"),
+		inGroups("manager", "ska", "managers/P-7"), inGroups("other-manager", "ska", "managers/P-8"),
 		inGroups("operator-here", "ska", "operators/a"), inGroups("operator-elsewhere", "ska", "operators/b"),
 		inGroups("accountant", "ska", "accountants/a"), inGroups("auditor", "auditors/a", "auditors/b"),
 		jobExecutor, inGroups("other-executor", "executors"),
@@ -53,11 +54,13 @@ func (r route) admits(t *testing.T, u user, site string) bool {
 	owner, operator, executor := u.name == jobOwner.name, in("operators/"+site), in("executors") && site != ""
 	accountant := operator || in("accountants/"+site)
 	staff := accountant || in("auditors/"+site)
+	manager := in("managers/P-7") && site != ""
 	admitted, known := map[string]bool{
 		"anybody": in("ska") || staff || executor, "any role + executors": in("ska") || staff || executor,
 		"any role": in("ska") || staff, "users": in("ska"),
-		"owner": owner, "owner, operators": owner || operator, "owner, staff": owner || staff, "readers": in("P-7") || staff,
-		"payers, staff": in("P-7") || accountant || staff && r.method == "GET",
+		"owner": owner, "owner, operators": owner || operator, "owner, staff": owner || staff, "readers": in("P-7") || manager || staff,
+		"owner, managers, operators": owner || manager || operator, "deciding site, managers": accountant || manager,
+		"payers, staff": in("P-7") || manager || accountant || staff && r.method == "GET",
 		"staff":         staff, "accountants": accountant, "deciding site": accountant, "operators": operator,
 		"executors": executor, "its executor": executor && u.name == jobExecutor.name,
 	}[r.rule]
@@ -67,7 +70,7 @@ func (r route) admits(t *testing.T, u user, site string) bool {
 
 // passedOn reports whether the site that has the owner's things answers, whichever node is asked.
 func (r route) passedOn() bool {
-	return r.rule == "deciding site" || r.rule == "its executor" || strings.Contains(r.path, ":uuid") || strings.Contains(r.path, ":run")
+	return strings.HasPrefix(r.rule, "deciding site") || r.rule == "its executor" || strings.Contains(r.path, ":uuid") || strings.Contains(r.path, ":run")
 }
 
 // things are the owner's, at site a. Her jobs are shared with her proposal.
@@ -156,12 +159,15 @@ func (th things) request(r route) (path string, body any, headers []string) {
 		return path, nil, headers
 	}
 	credit := object{"reason": "a test", "amounts": list{object{"amount": 1e6}}}
+	row := grant("proposal:P-7", "1000", "EUR")
+	delete(row, "reason")
 	body, listed := object{
 		"/sessions/:uuid": phaseUpdate("CANCELLED"), "/sessions/:uuid/rerun": nil,
 		"/executors/:uuid/despatch": nil, "/executors/:uuid/estimates": object{"estimates": list{}},
 		"/history/:ref/updates":    object{"fence": 1, "updates": list{}},
 		"/history/:ref/completion": object{"fence": 1, "key": "3", "time": time.Now(), "outcome": "FAILED"},
-		"/allocations":             grant("proposal:P-7", "1", "EUR"), "/owners": object{"owner": "proposal:" + rand.Text(), "parent": "programme:surveys"},
+		"/allocations":             limitOf("member:P-7/somebody"), "/allocations/table": object{"reason": "a test", "dryRun": true, "rows": list{row}},
+		"/owners":                   object{"owner": "proposal:" + rand.Text(), "parent": "programme:surveys"},
 		"/history/:ref/corrections": object{"reason": "a test", "resources": list{}},
 		"/history/:ref/refunds":     credit, "/history/:ref/discounts": credit,
 		"/history/:ref/dispute": object{"reason": "a test"}, "/history/:ref/dispute/answer": object{"reason": "a test"},
@@ -170,6 +176,12 @@ func (th things) request(r route) (path string, body any, headers []string) {
 		body = "["
 	}
 	return path, body, headers
+}
+
+func limitOf(member string) object {
+	order := grant(member, "1", "EUR")
+	order["total"] = true
+	return order
 }
 
 // refuses reports whether an answer turns the caller away, or says that one of the things doesn't exist.

@@ -163,7 +163,7 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 		init = append(init, "--proofs", "off")
 	}
 	if first := f.sites[0]; s == first {
-		f.asRoot(t, append(init, "--name", s.name, "--issuer", f.issuer, "--proposals", "proposals/{proposal}")...)
+		f.asRoot(t, append(init, "--name", s.name, "--issuer", f.issuer, "--proposals", "proposals/{proposal}", "--managers", "managers/{proposal}")...)
 	} else {
 		f.asRoot(t, "invite", s.name, "--config", filepath.Join(first.etc, "site.yaml"))
 		f.asRoot(t, append(init, "--join", s.name+".invitation")...)

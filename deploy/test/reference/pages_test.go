@@ -33,7 +33,7 @@ var prerequisites = map[string]string{
 	"starling explain fit":                 "starling run --name fit -- true",
 	"starling files merge":                 "starling run --name merge -- python3 merge.py",
 	"starling send fit":                    "! starling run --name fit --output fit.csv=https://example.org/refused-once -- python3 fit.py",
-	"starling statement --owner":           "starling run --proposal P-7 -- true",
+	"starling statement --proposal":        "starling run --proposal P-7 -- true",
 	"starling dispute counts":              "starling run --name counts --cores 8 -- sleep 1 && await says counts starling history",
 }
 
@@ -53,6 +53,8 @@ func (f *federation) addPages(t *testing.T, tests table) {
 	for _, page := range append(pages, filepath.Join(root, "README.md")) {
 		texts[filepath.Base(page)] = read(t, page)
 	}
+	delete(texts, "proposal.md")
+	tests["a committee and a manager/"+f.sites[1].backend] = f.trySemester
 	for _, page := range skippedPages {
 		require.Contains(t, texts, page)
 		delete(texts, page)

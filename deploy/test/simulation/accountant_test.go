@@ -91,7 +91,9 @@ func (a *accountant) total(isWanted func(*voucher) bool, figure func(*voucher) f
 }
 
 func (a *accountant) charged(of account) float64 {
-	isPaid := func(v *voucher) bool { return v.payer() == of.owner || v.programme == of.owner }
+	isPaid := func(v *voucher) bool {
+		return v.payer() == of.owner || v.programme == of.owner || "member:"+v.user.Proposal+"/"+v.user.User == of.owner
+	}
 	return a.total(isPaid, func(v *voucher) float64 { return v.charged(of.resource) })
 }
 
@@ -122,7 +124,12 @@ func (a *accountant) audit(s *site) {
 
 func (a *accountant) auditBudgets(s *site) {
 	allocated := map[account]float64{}
-	for _, b := range list[struct{ Owner, Resource, Unit, Limit, Allocated, Charged, Held string }](s, operator, "/budgets", "budgets") {
+	type budget struct{ Owner, Resource, Unit, Limit, Allocated, Charged, Held string }
+	budgets := list[budget](s, operator, "/budgets", "budgets")
+	for owner := range a.names {
+		budgets = append(budgets, list[budget](s, operator, "/budgets?owner="+owner, "members")...)
+	}
+	for _, b := range budgets {
 		of := account{b.Owner, b.Resource}
 		if b.Limit == "hard" || b.Limit == "soft" {
 			allocated[of] = a.read(b.Allocated, b.Unit)

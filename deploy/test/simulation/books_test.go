@@ -28,6 +28,8 @@ func openBooks(f *federation) *accountant {
 		f.a.do(operator, "allocate %s 1000 core-hours --reason test", owner)
 		f.a.do(operator, "allocate %s 100 h --resource dark-time --soft --reason test", owner)
 		a.allocate(f.a, owner, 1e6)
+		f.a.do(operator, "limit %s 900 core-hours --proposal %s", u.User, u.Proposal)
+		a.allocated[account{"member:" + u.Proposal + "/" + u.User, coreSeconds}] = 900 * 3600
 		a.names[owner], a.parents[owner] = "First", "programme:g"
 		a.allocated[account{owner, coreSeconds}], a.allocated[account{owner, darkTime}] = 1000*3600, 100*3600
 	}

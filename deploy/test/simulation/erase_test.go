@@ -19,6 +19,8 @@ func TestAnErasedUsersIDIsInNoDatabase(t *testing.T) {
 	dir := t.TempDir()
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		her := user{User: "zq7canary", Proposal: "P-1", Groups: []string{"pulsars"}}
+		f.a.do(operator, "allocate proposal:P-1 10 core-hours --reason test")
+		f.c.do(pia, "limit %s 50%% --reason %[1]s", her.User)
 		f.b.do(her, "cp %s archive@a:%s/table", f.file("table", "1 2 3"), her.User)
 		id := f.a.do(her, "run --detach --share --site b --name %s-fit --data archive@a:%[1]s/table --output /output=home@c:%[1]s/ -- sim fit 30s", her.User)
 		f.a.await(her, id, "RUNNING")
@@ -38,6 +40,7 @@ func TestAnErasedUsersIDIsInNoDatabase(t *testing.T) {
 		f.settle()
 		require.Contains(t, f.a.do(operator, "audit --user bob -o json"), her.User)
 
+		time.Sleep(11 * time.Minute) // sites return what they have set aside of her limit
 		f.a.do(operator, "erase %s --yes", her.User)
 		f.eventually("all sites to have erased her", func() bool { return !strings.Contains(f.a.do(operator, "approvals -o json"), her.User) })
 		time.Sleep(2 * time.Minute) // audit records that count repeats are written again
@@ -48,7 +51,7 @@ func TestAnErasedUsersIDIsInNoDatabase(t *testing.T) {
 			assert.Empty(t, rowsWith(t, filepath.Join(s.backup(), "sessions.db"), her.User), s.name) // with its journal applied
 			assert.NotContains(t, s.do(operator, "audit --limit 1000 -o json"), her.User)
 		}
-	}, func(c *config.Config) {
+	}, withManagers, func(c *config.Config) {
 		c.Stores = []config.Store{{Name: "archive", Directory: dir, Serves: config.StoreServes{Groups: []string{"pulsars"}}}}
 	})
 }

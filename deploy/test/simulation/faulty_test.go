@@ -79,6 +79,9 @@ func (b belongings) lies(liar, name accounting.NodeName) []accounting.Command {
 		accounting.VoidHold{Hold: accounting.HoldID(job), Time: now},
 
 		accounting.Allocate{ID: accounting.AdjustmentID(id), Node: name, Owner: owner, Period: period, Start: now, End: now + 1, Limit: accounting.Soft, Amount: second, Reason: "forged", By: "olga", Time: now},
+		accounting.AllocateTable{ID: accounting.AdjustmentID(id), Node: name, Reason: "forged", By: "olga", Time: now, Rows: []accounting.AllocationRow{
+			{Owner: owner, Period: period, Start: now, End: now + 1, Limit: accounting.Soft, Amount: second},
+		}},
 		accounting.EnrolOwner{Owner: accounting.Proposal("P-9"), Parent: accounting.Owner{Kind: accounting.KindProgramme, ID: "surveys"}, By: "olga", Time: now},
 		accounting.GrantAllowance{Node: b.site, Owner: owner, Period: period, Number: 99, Least: second, Most: second, Time: now},
 		accounting.ReturnAllowance{Node: b.site, Owner: owner, Period: period, Number: 100, Credited: second, Time: now},

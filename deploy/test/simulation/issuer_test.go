@@ -125,6 +125,7 @@ func (s *site) token(u user) string {
 	if s.f.hasKeycloak() {
 		grant.Name = strings.ToUpper(u.User)
 	}
+	grant.Groups = slices.Clone(u.Groups)
 	for _, role := range u.Roles {
 		grant.Groups = append(grant.Groups, string(role))
 	}

@@ -71,7 +71,7 @@ func (sc *scenario) number(decimal string) *big.Rat {
 
 // checkLimit checks promise 4: no hard limit is passed.
 func (sc *scenario) checkLimit() {
-	hard := slices.DeleteFunc(sc.budgets(), func(b budget) bool { return b.Limit != "hard" || b.Owner != "user:carol" })
+	hard := slices.DeleteFunc(sc.carolsBudgets(), func(b budget) bool { return b.Limit != "hard" })
 	require.Len(sc.t, hard, 1)
 	if b := hard[0]; sc.number(b.Charged).Cmp(sc.number(b.Allocated)) > 0 {
 		sc.violation("hard limit", "%+v", b)

@@ -39,6 +39,7 @@ func TestRandomFederations(t *testing.T) {
 			quota := pick(newDice(seed<<1), 0, 0, 0, 2, 3)
 			blocking := newDice(seed << 3)
 			blocks := blocking.chance(0.5)
+			managed := newDice(seed<<5).chance(0.5) && version == accounting.Version
 			withTariff := pick(newDice(seed<<4), withCorePrice, withDearMinutes)
 			simulateWithLog(t, version, pick(d, 3, 3, 3, 4, 5), func(_ *testing.T, f *federation) {
 				f.lifetime = lifetime
@@ -47,8 +48,11 @@ func TestRandomFederations(t *testing.T) {
 				if blocks {
 					sc.blocked = sc.block(blocking)
 				}
+				if managed {
+					sc.manage()
+				}
 				sc.play()
-			}, withEngine, withTariff, func(c *config.Config) {
+			}, withEngine, withManagers, withTariff, func(c *config.Config) {
 				c.Name += "src" // a message that names the site a can't be told from others
 				if logins.chance(0.5) {
 					withShared(c)
@@ -83,6 +87,7 @@ type scenario struct {
 	verdicts
 	noticeTime time.Duration       // until all nodes know that a site is unreachable
 	allocation string              // Carol's core-hours
+	managed    bool                // see mona
 	quota      int                 // of Bob's jobs at each site; 0: none
 	blocked    *job                // nil: none
 	kept       map[string][]string // see keepers
@@ -168,12 +173,6 @@ const scarce = "0.3"
 
 // isPoor reports whether a user's hard limit may refuse or delay her jobs.
 func (sc *scenario) isPoor(u user) bool { return u.User == carol.User && sc.allocation == scarce }
-
-// allocate adds to Carol's hard limit.
-func (sc *scenario) allocate(coreHours string) {
-	sc.a.do(operator, "allocate user:carol %s core-hours --reason test", coreHours)
-	sc.settle()
-}
 
 // drain releases what is held, and waits until no job is left, at a node or in the record.
 func (sc *scenario) drain() {

@@ -126,7 +126,7 @@ func (u *astronomer) lookAt(at *site, j *job) string {
 
 // change types a command that changes a job. While all is well, it may fail only in some phases.
 func (u *astronomer) change(command string, j *job, refusedIn ...string) order {
-	o := u.anySite().try(u.user, "%s %s", command, j.id)
+	o := u.anySite().try(u.typist(command, j), "%s %s", command, j.id)
 	starting := command != "cancel" && strings.Contains(o.err, "is with its executor") // its phase follows with the first report
 	homeless := u.sc.hopeless(j).onlyIf(command != "cancel")                           // no site may take it
 	tooLate := slices.ContainsFunc(refusedIn, func(phase string) bool { return strings.Contains(o.err, "is "+phase) })

@@ -181,6 +181,7 @@ var (
 	linking   = &site{name: "linking", flags: []string{"--set", "sessions.workLinks=true"}}
 	// What a site simulates it was started for.
 	simulating = &site{name: "simulating", flags: []string{"--executors", "process,simulator"}}
+	granting   = &site{name: "granting", flags: []string{"--config", "testdata/granting.yaml"}}
 
 	// A node that isn't root puts its jobs into user namespaces.
 	userSandboxed = &site{name: "user-sandboxed", flags: sandboxed.flags, unprivileged: true}
@@ -220,7 +221,7 @@ func run(m *testing.M) (status int, err error) {
 		return 1, err
 	}
 	defer func() {
-		for _, s := range append(everywhere, linking, simulating, userSandboxed, userBare) {
+		for _, s := range append(everywhere, linking, simulating, granting, userSandboxed, userBare) {
 			err = errors.Join(err, s.close())
 		}
 	}()

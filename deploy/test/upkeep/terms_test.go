@@ -1,13 +1,7 @@
 package upkeep
 
 import (
-	"os"
-	"os/exec"
-	"path/filepath"
-	"regexp"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -26,48 +20,9 @@ const requeueOnce = `cat $STARLING_CHECKPOINT/state && exec echo $STARLING_MEMOR
 
 func TestPromise29AJobKeepsItsTermsThroughTheLastRelease(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	program, released := build(t, dir, lastRelease)
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "site.yaml"), []byte(oneCore), 0o600))
-	f, err := launch.NewFederation(released, dir, 3, "--config", filepath.Join(dir, "site.yaml"))
-	require.NoError(t, err)
+	f := beginMixed(t, oneCore)
 	a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
-	try := func(at *launch.Member, arguments ...string) (string, error) {
-		command := exec.CommandContext(t.Context(), program, arguments...)
-		command.Env = append(os.Environ(), "STARLING_NODE="+at.URL, "XDG_CONFIG_HOME="+filepath.Join(dir, "config"))
-		said, err := command.CombinedOutput()
-		return strings.Join(strings.Fields(string(said)), " "), err
-	}
-	// await repeats a command until it works and prints a phrase.
-	await := func(phrase string, at *launch.Member, arguments ...string) (said string) {
-		t.Helper()
-		for until := time.Now().Add(patience); ; time.Sleep(200 * time.Millisecond) {
-			said, err := try(at, arguments...)
-			if err == nil && strings.Contains(said, phrase) {
-				return said
-			}
-			require.True(t, time.Now().Before(until), "starling %v at %s: %s", arguments, at.Name, said)
-		}
-	}
-	submit := func(at *launch.Member, arguments ...string) string {
-		t.Helper()
-		return regexp.MustCompile(`[0-9a-f-]{36}`).FindString(await("", at, append([]string{"run", "--detach"}, arguments...)...))
-	}
-	install := func(m *launch.Member, program string) {
-		t.Helper()
-		if m.Alive() {
-			require.NoError(t, m.Stop(patience))
-		}
-		m.Program = program
-		require.NoError(t, m.Start())
-		require.NoError(t, m.Ready(t.Context()))
-	}
-	for _, m := range f.Nodes {
-		t.Cleanup(m.Kill)
-		install(m, released)
-	}
-	await("b", a, "offers", "--estimate", "--site", "b", "--", "true")
-	await("c", a, "offers", "--estimate", "--site", "c", "--", "true")
+	program, released, try, await, submit, install := f.program, f.released, f.try, f.await, f.submit, f.install
 	install(a, program)
 
 	blockers := map[*launch.Member]string{}

@@ -115,7 +115,7 @@ func (svc *Service) reconsider(ctx context.Context, id identity.UUID) error {
 			return err
 		}
 		owners.Programme, owners.TAG = accounting.Party{}, accounting.Party{} // its proposal may be in another programme by now
-		owners = audit.Lineage(ctx, svc.Record, owners)
+		owners = audit.Lineage(ctx, svc.Node, owners)
 	}
 	timeout := site.RecordPatience
 	if svc.Record.Status().Leader == "" { // other jobs may not need the record, and must not wait behind this one

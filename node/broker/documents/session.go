@@ -165,6 +165,9 @@ func optionsIn(phase ivoa.SessionPhase) []ivoa.Option {
 // TellUser says first whose a session is, where it isn't the caller's own, and adds an operator's options.
 func TellUser(view *ivoa.Session, s *store.Session, caller identity.Caller) {
 	addOperatorOptions(view, s, caller)
+	if IsOnlyManaged(s, caller) {
+		*view = *viewManaged(view, s)
+	}
 	if user := string(s.Owners.User.ID); anothers(caller, user) {
 		whose := ivoa.NewMessage(s.Created.Time(), ivoa.LevelInfo, store.MessageUser, "it is {label}'s", "user", user, "label", s.Owners.User.Label())
 		view.Meta.Messages = append([]ivoa.Message{whose}, view.Meta.Messages...)

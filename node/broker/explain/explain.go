@@ -66,7 +66,7 @@ func (svc *Service) CheckPolicy(ctx context.Context, caller identity.Caller, who
 		return nil, err
 	}
 	e := Explainer{svc.Name, svc.Policy(), svc.Costs(), svc.Offers, svc.Scheduling().Urgent}
-	owners := audit.Lineage(ctx, svc.Record, audit.Owners(as))
+	owners := audit.Lineage(ctx, svc.Node, audit.Owners(as))
 	var check *wire.PolicyCheck
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		check = e.explain(as, owners, &offers.Inquiry{Parsed: *parsed, Asking: offers.Asking{Options: submit.Options{Priority: priority}}}, at, svc.booking.Tally(tx))

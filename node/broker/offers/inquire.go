@@ -103,7 +103,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	q.checkPriority(caller)
 	q.judge()
 	// 7. Read who pays, and what she has left.
-	q.Owners = audit.Lineage(ctx, svc.Record, audit.Owners(caller))
+	q.Owners = audit.Lineage(ctx, svc.Node, audit.Owners(caller))
 	if err := q.readFunds(ctx); err != nil {
 		return nil, err
 	}

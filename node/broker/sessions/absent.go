@@ -187,7 +187,7 @@ func (svc *Service) recordedSessions(ctx context.Context, caller identity.Caller
 			if err != nil {
 				return err
 			}
-			if s == nil || !scope.has(s) || !filter.mayWant(store.List(s)) || !filter.wants(s) || s.Phase == ivoa.SessionCancelled && ledger.IsSurplus(view, id) {
+			if s == nil || !scope.has(s) || !filter.mayWant(store.List(s)) || !filter.wants(s, caller) || s.Phase == ivoa.SessionCancelled && ledger.IsSurplus(view, id) {
 				continue
 			}
 			request, err := svc.RequestOf(s)

@@ -157,7 +157,7 @@ func (svc *Service) withSession(ctx context.Context, caller identity.Caller, id 
 	if err := svc.Engine.Settle(ctx); err != nil { // what is decided may not be stored yet, and that is what refuses this
 		return err
 	}
-	s, readErr := svc.Session(ctx, caller, id)
+	s, readErr := svc.show(caller, toSeeResult, id)
 	if readErr != nil {
 		return readErr
 	}
@@ -289,6 +289,7 @@ func (svc *Service) reject(tx *engine.Tx, did audit.Event, s *store.Session) *st
 
 // cancelSession ends a session at once for its owner.
 func (svc *Service) cancelSession(tx *engine.Tx, did audit.Event, s *store.Session) *store.Session {
+	s = tellIntervention(tx, did.Caller, s, "cancelled")
 	s = svc.stop(tx, s, func(s *store.Session) { store.Fire(s, store.EventCancel, tx.Now()) }, "cancelled by {user}", "user", did.Caller.User)
 	tx.Record(svc.audit.Allowed(did))
 	return s

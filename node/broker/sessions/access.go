@@ -11,6 +11,7 @@ import (
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/audit"
+	"starling/node/broker/documents"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
@@ -28,6 +29,7 @@ type permission struct {
 	action  audit.Action
 	changes bool // it is for owners and operators alone
 	noted   bool // that those who see everybody's things did it to another's is recorded
+	managed bool // it is also for the managers of the proposal that pays
 }
 
 // What may be wanted. A change is recorded by the write that makes it.
@@ -38,14 +40,16 @@ var (
 	toOpenShell   = permission{word: "open a shell in", action: audit.ActionShell, changes: true}
 	toAccept      = permission{word: "accept", action: audit.ActionAccept, changes: true}
 	toReject      = permission{word: "reject", action: audit.ActionReject, changes: true}
-	toCancel      = permission{word: "cancel", action: audit.ActionCancel, changes: true}
+	toCancel      = permission{word: "cancel", action: audit.ActionCancel, changes: true, managed: true}
 	toExtend      = permission{word: "extend", action: audit.ActionExtend, changes: true}
 	toChange      = permission{word: "change", action: audit.ActionChange, changes: true}
-	toHold        = permission{word: "hold", action: audit.ActionHold, changes: true}
-	toRelease     = permission{word: "release", action: audit.ActionRelease, changes: true}
+	toHold        = permission{word: "hold", action: audit.ActionHold, changes: true, managed: true}
+	toRelease     = permission{word: "release", action: audit.ActionRelease, changes: true, managed: true}
 	toMoveToFront = permission{word: "move", action: audit.ActionFront, changes: true}
 	toShare       = permission{word: "share", action: audit.ActionShare, changes: true}
 	toUnshare     = permission{word: "unshare", action: audit.ActionUnshare, changes: true}
+	// toSeeResult is for the answer to an update, of which a manager gets a summary.
+	toSeeResult = permission{word: "read", action: audit.ActionRead, managed: true}
 	// ToExplain is for the owner and those who see all, as the history is that an explanation rests on.
 	ToExplain = permission{word: "explain", action: audit.ActionRead}
 	toDelete  = permission{word: "delete the results of", action: audit.ActionDelete, changes: true}
@@ -150,8 +154,15 @@ func (svc *Service) mine(caller identity.Caller, p permission, s *store.Session)
 	}
 	owner := string(s.Owners.User.ID)
 	did := audit.Event{Caller: caller, Action: p.action, Object: audit.Object("session", s.ID), Rule: audit.RuleOwner}
+	if isManager(caller, s) && p.managed {
+		return s, nil
+	}
+	if isManager(caller, s) && documents.IsOnlyManaged(s, caller) {
+		return nil, svc.audit.Refuse(did, problem.New(problem.CodeNotFound,
+			"job %s is private; as a manager you can hold, release and cancel it, and list it with `starling jobs --proposal %s`", s.ID, s.Owners.Proposal.ID))
+	}
 	if isColleague(caller, s) {
-		if did.Rule = audit.RuleShared; p != ToRead && p != toOpen {
+		if did.Rule = audit.RuleShared; p != ToRead && p != toOpen && p != toSeeResult {
 			return nil, svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "job %s is shared with you for reading; only its owner, %s, can %s it", s.ID, owner, p.word))
 		}
 		if p.noted {
@@ -169,14 +180,19 @@ func (svc *Service) mine(caller identity.Caller, p permission, s *store.Session)
 	return s, nil
 }
 
+// isManager reports whether the caller manages the proposal that pays for a job.
+func isManager(caller identity.Caller, s *store.Session) bool {
+	return store.Accepted(s) && caller.Manages(string(s.Owners.Proposal.ID))
+}
+
 // isColleague reports whether the caller may read a session only because it is shared with her proposal.
 func isColleague(caller identity.Caller, s *store.Session) bool {
-	return mayHaveColleagues(caller) && caller.User != string(s.Owners.User.ID) && store.Accepted(s) && caller.IsMember(store.SharedWith(s))
+	return mayHaveColleagues(caller) && caller.User != string(s.Owners.User.ID) && store.Accepted(s) && caller.ReadsShared(store.SharedWith(s))
 }
 
 // mayHaveColleagues reports whether sharing can show the caller more than she sees anyway.
 func mayHaveColleagues(caller identity.Caller) bool {
-	return (caller.Proposal != "" || len(caller.Proposals) > 0) && caller.Has(identity.RoleUser) && caller.Run.IsZero() && !caller.SeesAll()
+	return (caller.Proposal != "" || len(caller.Proposals)+len(caller.Managed) > 0) && caller.Has(identity.RoleUser) && caller.Run.IsZero() && !caller.SeesAll()
 }
 
 // listScope is whose sessions a list has.
@@ -188,6 +204,9 @@ type listScope struct {
 
 // scopeOf decides whose sessions a caller gets who lists them by a filter.
 func (svc *Service) scopeOf(caller identity.Caller, filter SessionFilter) (listScope, error) {
+	if caller.Manages(filter.Proposal) { // the filter leaves out all that the proposal doesn't pay for
+		return listScope{owner: filter.Owner, own: true}, nil
+	}
 	if filter.Proposal == "" || caller.SeesAll() {
 		user, err := svc.whose(caller, filter.Owner)
 		return listScope{owner: user, own: true}, err
@@ -303,8 +322,11 @@ func (svc *Service) whose(caller identity.Caller, asked string) (string, error) 
 		return asked, nil
 	}
 	if caller.User == "" || asked != "" && asked != caller.User {
-		return "", svc.audit.Refuse(audit.Event{Caller: caller, Action: audit.ActionList, Object: "sessions:" + asked, Rule: audit.RuleOwner},
-			problem.New(problem.CodeForbidden, "only operators and auditors may list what belongs to others"))
+		refusal := problem.New(problem.CodeForbidden, "only operators and auditors may list what belongs to others")
+		if len(caller.Managed) > 0 {
+			refusal.Detail += "; a manager lists her proposal's jobs with --proposal " + caller.Managed[0]
+		}
+		return "", svc.audit.Refuse(audit.Event{Caller: caller, Action: audit.ActionList, Object: "sessions:" + asked, Rule: audit.RuleOwner}, refusal)
 	}
 	return caller.User, nil
 }
@@ -319,16 +341,17 @@ func (svc *Service) whoseQueue(caller identity.Caller, asked string) (string, er
 
 func isOperator(caller identity.Caller) bool { return caller.Has(identity.RoleOperator) }
 
-// mayChangeQueue refuses a session's owner the changes that are for operators.
-func (svc *Service) mayChangeQueue(did audit.Event, change ivoa.QueueChange, heldByOperator bool) error {
+// mayChangeQueue refuses a session's owner the changes that are for operators, and for managers.
+func (svc *Service) mayChangeQueue(did audit.Event, c queueChange, held lock) error {
 	switch {
-	case isOperator(did.Caller):
-	case change == ivoa.QueueFront:
+	case c.QueueChange == ivoa.QueueFront && c.power < operatorsLock:
 		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "only operators of %s can move a job to the front of its queue", svc.Name))
-	case change == ivoa.QueueRelease && heldByOperator:
-		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "an operator has held the job, so only an operator of %s can release it", svc.Name))
+	case c.QueueChange != ivoa.QueueRelease || c.power >= held:
+		return nil
+	case held == managersLock:
+		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "a manager of its proposal has held the job, so only a manager or an operator can release it"))
 	}
-	return nil
+	return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "an operator has held the job, so only an operator of %s can release it", svc.Name))
 }
 
 // executorNames are those of all executors, for whoever sees everybody's sessions.

@@ -27,7 +27,11 @@ func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *
 	case !store.MayRequest(s.Phase, phase):
 		return nil, svc.withSession(ctx, caller, s.ID, problem.New(problem.CodeConflict, "a job that is %s can't become %s", s.Phase, phase))
 	}
-	c := accounting.CloseSession{Session: accounting.SessionID(s.ID.String()), Phase: string(phase), Reason: text.Line("cancelled by "+caller.User, accounting.MaxNoteBytes)}
+	reason := "cancelled by " + caller.User
+	if caller.Reason != "" {
+		reason += ": " + caller.Reason
+	}
+	c := accounting.CloseSession{Session: accounting.SessionID(s.ID.String()), Phase: string(phase), Reason: text.Line(reason, accounting.MaxNoteBytes)}
 	if cancelled, err := svc.awaitCustodianOrWitness(ctx, caller, s.ID, c); cancelled != nil || err != nil {
 		return cancelled, err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/documents"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -17,7 +18,7 @@ import (
 type SessionFilter struct {
 	Phases []ivoa.SessionPhase
 	Owner  string // a user; only those who see all may name another, or members with Proposal
-	// Proposal wants those that it pays for; its members also get what others have shared.
+	// Proposal wants those that it pays for; its members also get what others have shared, and its managers all.
 	Proposal     string
 	Name         string
 	NamePrefix   string
@@ -81,12 +82,15 @@ func (f *SessionFilter) wantsWhat(l store.Listed) bool {
 }
 
 // wants reports whether a session is wanted that has been read.
-func (f *SessionFilter) wants(s *store.Session) bool {
+func (f *SessionFilter) wants(s *store.Session, caller identity.Caller) bool {
+	if !store.Accepted(s) && documents.IsOnlyManaged(s, caller) {
+		return false
+	}
 	if f.Proposal != "" && (string(s.Owners.Proposal.ID) != f.Proposal || f.Owner != "" && string(s.Owners.User.ID) != f.Owner) {
 		return false
 	}
 	return (f.PartOf.IsZero() || s.Part.Of == f.PartOf) && (f.Part == "" || s.Part.Name == f.Part) &&
-		(len(f.Phases) == 0 || slices.Contains(f.Phases, s.Phase)) && f.wantsWhat(store.List(s))
+		(len(f.Phases) == 0 || slices.Contains(f.Phases, s.Phase)) && f.wantsWhat(documents.ListedFor(s, caller))
 }
 
 // isKind reports whether a kind is the one that is wanted, in full or in short.

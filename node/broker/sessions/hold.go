@@ -29,13 +29,16 @@ var queuePermissions = map[ivoa.QueueChange]permission{ivoa.QueueHold: toHold, i
 // queueChange is such an update, and who makes it.
 type queueChange struct {
 	ivoa.QueueChange
-	user     string
-	operator bool
+	user  string
+	power lock
 }
 
-// locks reports whether only an operator can undo the change, if it is a hold.
-func (c queueChange) locks(s *store.Session) bool {
-	return c.operator && c.user != string(s.Owners.User.ID)
+// lockOn is the lock that the change puts on a session, if it is a hold.
+func (c queueChange) lockOn(s *store.Session) lock {
+	if c.user == string(s.Owners.User.ID) {
+		return noLock
+	}
+	return c.power
 }
 
 // changeQueue applies such an update. The same update again changes nothing, but reaches the runs of an array that the
@@ -45,7 +48,7 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 	if !ok {
 		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/kind", Detail: ivoa.PathQueue + " is changed by a " + ivoa.KindEnumValueUpdate}
 	}
-	change := queueChange{ivoa.QueueChange(u.Value), caller.User, isOperator(caller)}
+	change := queueChange{QueueChange: ivoa.QueueChange(u.Value), user: caller.User}
 	p, known := queuePermissions[change.QueueChange]
 	if !known {
 		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/value", Detail: fmt.Sprintf("%.40q can't be requested; use HOLD, RELEASE or FRONT", u.Value)}
@@ -68,13 +71,19 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 		if !tx.Session(found.ID).In(store.StageOffered | store.Active) {
 			return problem.New(problem.CodeConflict, "the job has ended")
 		}
-		if err := svc.mayChangeQueue(did, change.QueueChange, found.HeldByOperator); err != nil {
+		change.power = powerOver(caller, found)
+		if err := svc.mayChangeQueue(did, change, lockOf(found)); err != nil {
 			return err
 		}
-		if s, err = svc.applyChange(tx, found, change); err == nil && s != found {
-			tx.Record(svc.audit.Allowed(did))
+		s, err = svc.applyChange(tx, found, change)
+		if err != nil || s == found && caller.Reason == "" {
+			return err
 		}
-		return err
+		if change.QueueChange == ivoa.QueueHold {
+			s = tellIntervention(tx, caller, s, "held")
+		}
+		tx.Record(svc.audit.Allowed(did))
+		return nil
 	})
 	if err == nil && s.Array != nil {
 		err = svc.changeQueueOfRuns(ctx, caller, s.ID, change.QueueChange)
@@ -157,13 +166,16 @@ func (svc *Service) hold(tx *engine.Tx, s *store.Session, c queueChange) (*store
 	return markHolder(tx, s, c), nil
 }
 
-// markHolder stores whether an operator has held another user's session.
+// markHolder stores whether an operator or a manager has held another user's session.
 func markHolder(tx *engine.Tx, s *store.Session, c queueChange) *store.Session {
-	locked := s.Held && (s.HeldByOperator || c.locks(s))
-	if locked == s.HeldByOperator {
+	locked := noLock
+	if s.Held {
+		locked = max(lockOf(s), c.lockOn(s))
+	}
+	if locked == lockOf(s) {
 		return s
 	}
-	return tx.Change(s, func(s *store.Session) { s.HeldByOperator = locked })
+	return tx.Change(s, func(s *store.Session) { setLock(s, locked) })
 }
 
 // holdDeferred holds or releases a session that books nothing.
@@ -190,7 +202,7 @@ func (svc *Service) changeArray(tx *engine.Tx, s *store.Session, c queueChange) 
 	s = holdDeferred(tx, s, c, "no run starts")
 	if c.QueueChange == ivoa.QueueRelease && len(s.Array.Held) > 0 {
 		locked := s.Array.HeldByOperator
-		if c.operator {
+		if c.power == operatorsLock {
 			locked = nil
 		}
 		s = setHeldRuns(tx, s, locked, locked)
@@ -209,20 +221,18 @@ func setHeldRuns(tx *engine.Tx, s *store.Session, held, byOperator store.Ranges)
 	})
 }
 
-// changeRun holds or releases a run of this site along with its array. A run that an operator has held stays held
-// unless an operator releases it, and one that can't be held goes on.
+// changeRun holds or releases a run of this site along with its array. A run with a lock stays held unless the
+// caller can undo that, and one that can't be held goes on.
 func (svc *Service) changeRun(tx *engine.Tx, run store.Run, c queueChange) {
-	if s := tx.Session(run.ID); s.In(store.Waiting|store.StageDeferred) && (c.operator || !s.HeldByOperator) {
+	if s := tx.Session(run.ID); s.In(store.Waiting|store.StageDeferred) && c.power >= lockOf(s) {
 		_, _ = svc.applyChange(tx, s, c) // a refusal changes nothing
 	}
 }
 
 // HoldRun holds a run of this site that was accepted just as its array was held.
 func (svc *Service) HoldRun(tx *engine.Tx, array *store.Session, run store.Run) {
-	c := queueChange{QueueChange: ivoa.QueueHold, user: array.Array.For.User}
-	if array.HeldByOperator {
-		c.user, c.operator = "an operator", true
-	}
+	holders := map[lock]string{noLock: array.Array.For.User, managersLock: "a manager", operatorsLock: "an operator"}
+	c := queueChange{QueueChange: ivoa.QueueHold, user: holders[lockOf(array)], power: lockOf(array)}
 	svc.changeRun(tx, run, c)
 }
 
@@ -271,9 +281,11 @@ func (svc *Service) isChangedHere(run store.Run, change ivoa.QueueChange) (chang
 func (svc *Service) RestoreHold(tx *engine.Tx, s, described *store.Session) {
 	c := queueChange{QueueChange: ivoa.QueueRelease, user: "a request from before the restore"}
 	if described.Held {
-		c.QueueChange, c.operator = ivoa.QueueHold, described.HeldByOperator
+		c.QueueChange, c.power = ivoa.QueueHold, lockOf(described)
 	}
-	s = tx.Change(s, func(s *store.Session) { s.HeldByOperator = s.Held && described.HeldByOperator })
+	if s.Held {
+		s = tx.Change(s, func(s *store.Session) { setLock(s, lockOf(described)) })
+	}
 	if a := described.Array; a != nil && s.Array != nil {
 		holdDeferred(tx, setHeldRuns(tx, s, a.Held, a.HeldByOperator), c, "no run starts")
 	} else if _, err := svc.applyChange(tx, s, c); err != nil && described.Held {

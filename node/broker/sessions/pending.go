@@ -21,7 +21,7 @@ const pathRuns = "/runs/"
 // changePending applies such an update, and returns the array.
 func (svc *Service) changePending(ctx context.Context, caller identity.Caller, id identity.UUID, update *ivoa.EnumValueUpdate) (*ivoa.Session, error) {
 	name, path, _ := strings.Cut(strings.TrimPrefix(update.Path, pathRuns), "/")
-	change, p := queueChange{ivoa.QueueChange(update.Value), caller.User, isOperator(caller)}, toCancel
+	change, p := queueChange{QueueChange: ivoa.QueueChange(update.Value), user: caller.User}, toCancel
 	if "/"+path == ivoa.PathQueue && (change.QueueChange == ivoa.QueueHold || change.QueueChange == ivoa.QueueRelease) {
 		p = queuePermissions[change.QueueChange]
 	} else if path != "phase" || update.Value != string(ivoa.SessionCancelled) {
@@ -50,11 +50,12 @@ func (svc *Service) changePending(ctx context.Context, caller identity.Caller, i
 		case p == toCancel:
 			return svc.cancelPending(tx, did, array, position, request)
 		}
+		change.power = powerOver(caller, array)
 		return svc.holdPending(tx, did, array, position, change)
 	}); err != nil {
 		return nil, svc.withSession(ctx, caller, id, err)
 	}
-	return svc.Session(ctx, caller, id)
+	return svc.show(caller, toSeeResult, id)
 }
 
 // positionToChange returns the position of a run, if this node can change it now.
@@ -84,15 +85,21 @@ func errTooScattered() error {
 
 func (svc *Service) holdPending(tx *engine.Tx, did audit.Event, array *store.Session, position int, c queueChange) error {
 	a, hold := *array.Array, c.QueueChange == ivoa.QueueHold
-	locked := a.HeldByOperator.Has(position)
-	if err := svc.mayChangeQueue(did, c.QueueChange, locked); err != nil {
+	locked := noLock
+	if a.HeldByOperator.Has(position) {
+		locked = operatorsLock
+	}
+	if err := svc.mayChangeQueue(did, c, locked); err != nil {
 		return err
+	}
+	if hold && c.lockOn(array) == managersLock { // an array keeps only operators' locks for single runs
+		return problem.New(problem.CodeConflict, "the run hasn't been submitted: cancel it, or hold the whole array with `starling hold %s`", array.ID)
 	}
 	if !hold && array.Held {
 		return problem.New(problem.CodeConflict, "its whole array is held: `starling release %s` releases all runs", array.ID)
 	}
 	a.Held = a.Held.Set(position, position+1, hold)
-	a.HeldByOperator = a.HeldByOperator.Set(position, position+1, hold && (locked || c.locks(array)))
+	a.HeldByOperator = a.HeldByOperator.Set(position, position+1, hold && max(locked, c.lockOn(array)) == operatorsLock)
 	if a.Held.Full() || a.HeldByOperator.Full() {
 		return errTooScattered()
 	}

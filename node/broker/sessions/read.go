@@ -15,8 +15,12 @@ import (
 
 // Session returns a session that the caller may see, as it is stored: nothing
 // is shown that a crash could take back.
-func (svc *Service) Session(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error) {
-	s, err := svc.Stored(caller, ToRead, id)
+func (svc *Service) Session(_ context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error) {
+	return svc.show(caller, ToRead, id)
+}
+
+func (svc *Service) show(caller identity.Caller, p permission, id identity.UUID) (*ivoa.Session, error) {
+	s, err := svc.Stored(caller, p, id)
 	if err != nil {
 		return nil, err
 	}
@@ -186,11 +190,11 @@ func (svc *Service) indexedSessions(ctx context.Context, caller identity.Caller,
 			if err != nil || s == nil {
 				return false, err
 			}
-			if s = svc.AsOfNow(s); !filter.wants(s) {
+			if s = svc.AsOfNow(s); !filter.wants(s, caller) {
 				return true, nil
 			}
 			if filter.Brief {
-				addIndexed(store.List(s))
+				addIndexed(documents.ListedFor(s, caller))
 				return true, nil
 			}
 			request := new(ivoa.ExecutionRequest)
@@ -250,7 +254,7 @@ func (svc *Service) viewAll(page []*store.Session, requests []*ivoa.ExecutionReq
 func viewInList(s *store.Session, request *ivoa.ExecutionRequest, filter SessionFilter, caller identity.Caller) *ivoa.Session {
 	switch {
 	case filter.Brief:
-		return documents.ViewListed(store.List(s))
+		return documents.ViewListed(documents.ListedFor(s, caller))
 	case filter.Rows:
 		return documents.ViewWholeRow(s, request, caller)
 	}

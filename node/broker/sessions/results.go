@@ -47,7 +47,7 @@ func (svc *Service) Results(_ context.Context, caller identity.Caller, id identi
 
 // FinalResults opens the results of a session that has ended, for a reader of the store of sessions.
 func (svc *Service) FinalResults(reader identity.Caller, id identity.UUID) (*Results, error) {
-	reader.Roles = []identity.Role{identity.RoleUser}
+	reader.Demote()
 	s, err := svc.Stored(reader, toOpen, id)
 	if problem.Is(err, problem.CodeNotFound) {
 		return nil, problem.New(problem.CodeNotFound, "%s. To read a colleague's shared job, a job must be paid for by the same proposal", problem.Reason(err))

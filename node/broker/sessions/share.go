@@ -185,7 +185,7 @@ func (svc *Service) InheritSharing(ctx context.Context, caller identity.Caller, 
 // Anybody can submit a session that claims to be a part, so such a list never mixes owners. A node that
 // asks this one has done so already.
 func (svc *Service) scopeToWhole(ctx context.Context, caller identity.Caller, filter SessionFilter) SessionFilter {
-	if filter.PartOf.IsZero() || filter.Owner != "" || !mayHaveColleagues(caller) || len(caller.Via) > 0 {
+	if filter.PartOf.IsZero() || filter.Owner != "" || caller.Manages(filter.Proposal) || !mayHaveColleagues(caller) || len(caller.Via) > 0 {
 		return filter
 	}
 	filter.Owner = caller.User

@@ -73,8 +73,11 @@ func headline(n *store.Notification) string {
 }
 
 func mailOf(n *store.Notification, base string) mail.Message {
-	if n.Event == store.HomeExpiring {
+	switch n.Event {
+	case store.HomeExpiring:
 		return mailOfExpiry(n, base)
+	case store.BudgetWarning:
+		return mailOfBudget(n, base)
 	}
 	var b strings.Builder
 	field := func(name string, value any) { fmt.Fprintf(&b, "%-10s %v\n", name, value) }
@@ -101,4 +104,15 @@ func mailOfExpiry(n *store.Notification, base string) mail.Message {
 	fmt.Fprintf(&b, "The node is %s. You receive this email once a week, because you have used that home.\n", base)
 	subject := "[Starling] Unused files expire at " + n.Site
 	return mail.Message{ID: n.ID, To: n.To, Subject: subject, Body: b.String(), Date: n.At.Time().UTC()}
+}
+
+func mailOfBudget(n *store.Notification, base string) mail.Message {
+	var b strings.Builder
+	for warning := range strings.SplitSeq(n.Reason, "\n") {
+		fmt.Fprintf(&b, "Warning: %s.\n\n", warning)
+	}
+	fmt.Fprintf(&b, "For details, run\n\n    starling budgets --node %s\n\n", base)
+	b.WriteString("You receive this email because you have used that node as a member or a manager of the proposal.\n")
+	first, _, _ := strings.Cut(n.Reason, "\n")
+	return mail.Message{ID: n.ID, To: n.To, Subject: "[Starling] " + first, Body: b.String(), Date: n.At.Time().UTC()}
 }

@@ -5,9 +5,9 @@ import (
 	"sync"
 )
 
-// expiryWarner returns a function that prints each warning once; nil where the warnings would disturb. Programs parse
+// warner returns a function that prints each warning once; nil where the warnings would disturb. Programs parse
 // all that commands such as sbatch print, standard error included.
-func (a *App) expiryWarner() func(warning string) {
+func (a *App) warner() func(warning string) {
 	worksWithFiles := slices.Contains([]string{"ls", "cp", "mv", "rm", "run"}, a.command) && !a.ForPrograms()
 	if a.ErrWidth == 0 && !worksWithFiles {
 		return nil

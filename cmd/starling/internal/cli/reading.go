@@ -36,6 +36,7 @@ func (a *App) Read(r *Reading, do func(*client.Client) error) error {
 		return err
 	}
 	c.Consistency = r.consistency
+	c.Proposal = "" // nobody pays, and a node refuses a proposal that the reader can't charge
 	err = do(c)
 	was := c.Read()
 	var notes []string

@@ -268,3 +268,11 @@ func Some(items []string, most int) string {
 	}
 	return fmt.Sprintf("%s and %d more", Clean(strings.Join(items[:most], ", ")), len(items)-most)
 }
+
+// ShellWord quotes a word that a shell would split or expand.
+func ShellWord(word string) string {
+	if !strings.ContainsAny(word, " !\"#$&'()*;<>?[\\]`{|}~") {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}

@@ -8,13 +8,16 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/request"
 	"starling/cmd/starling/internal/request/sbatch"
 )
 
 // AsSbatch makes the request that of a command line of sbatch, and returns the command for Take. Call Close afterwards.
-func (q *Request) AsSbatch(ctx context.Context, a *cli.App, command []string, options []sbatch.Directive) ([]string, error) {
+func (q *Request) AsSbatch(ctx context.Context, a *cli.App, cmd *cobra.Command, command []string, options []sbatch.Directive) ([]string, error) {
+	takeTypedProposal(a, cmd, options)
 	q.sbatch, q.Wish.Workdir = []sbatch.Directive{}, "."
 	for _, d := range options {
 		switch {

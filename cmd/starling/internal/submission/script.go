@@ -128,6 +128,10 @@ func namesLocalFile(word string) bool {
 func (q *Request) readHead(a *cli.App, cmd *cobra.Command, path, text string) error {
 	q.lines = map[string]string{}
 	set := options{flags: cmd.LocalNonPersistentFlags(), lines: q.lines}
+	payer := cmd.Flag("proposal")
+	if payer != nil {
+		set.flags.AddFlag(payer)
+	}
 	for _, name := range []string{"file", "print-request", "help"} { // of the command line alone
 		set.refused = append(set.refused, set.flags.Lookup(name))
 	}
@@ -142,6 +146,9 @@ func (q *Request) readHead(a *cli.App, cmd *cobra.Command, path, text string) er
 		if err := set.read(line); err != nil {
 			return cli.Usage("%s: %v", set.line, err)
 		}
+	}
+	if q.lines["--proposal"] != "" {
+		a.ChargeTo(payer.Value.String())
 	}
 	q.Wish.Env = slices.Concat(q.Wish.Env[typedVariables:], q.Wish.Env[:typedVariables]) // the last value wins
 	for i, line := range strings.Split(text, "\n") {
@@ -192,12 +199,21 @@ func (q *Request) slurmJob(a *cli.App, cmd *cobra.Command, path, text string) er
 		q.options.Requeue, q.options.NoRestart = job.Requeue, job.NoRestart && q.options.RetryWithMore == 0
 		q.scriptRequeues = job.Requeue
 	}
+	accountPays, err := q.chooseSlurmPayer(cmd.Context(), a, job)
+	if err != nil {
+		return err
+	}
 	var ignored []string
 	for _, d := range job.Ignored {
-		ignored = append(ignored, d.String())
+		if d.Name != "account" || !accountPays {
+			ignored = append(ignored, d.String())
+		}
 	}
 	if len(ignored) > 0 {
 		cli.Say(a.Err, "%s: these #SBATCH options have no effect here: %s", path, strings.Join(ignored, ", "))
+	}
+	if job.Account.Value != "" && !accountPays && a.Proposal == "" {
+		cli.Say(a.Err, "to have a proposal pay, add --proposal NAME; `starling whoami` lists yours")
 	}
 	for _, note := range job.Notes {
 		cli.Say(a.Err, "%s", note)

@@ -32,7 +32,9 @@ import (
 type Request struct {
 	// Estimate has Ask ask only for starts and prices.
 	Estimate bool
-	file     string
+	// EstimatesArrays sets Estimate if the request is for an array, which has no offers.
+	EstimatesArrays bool
+	file            string
 	// parameters is the file with those of a workflow.
 	parameters string
 	// defaultContainer is the image of those of its steps that name none.
@@ -134,12 +136,18 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	_ = cmd.RegisterFlagCompletionFunc("placement", cobra.FixedCompletions(placement.Names(), cobra.ShellCompDirectiveNoFileComp))
 }
 
-// ArrayFlags declares the flags of `run` alone: what they ask for is accepted in one step.
-func (q *Request) ArrayFlags(cmd *cobra.Command) {
+// RunsFlags declares the flags that say how many runs an array has.
+func (q *Request) RunsFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&q.Wish.Array, "array", "", "run your program once for each index, such as 1-50, 0-100:10 or 1,5,9. With 1-50%4, at most four runs are active at a time")
 	f.StringArrayVar(&q.Wish.Each, "each", nil, "run the command once per file: --each '*.fits'\n"+
 		"FILES is a quoted pattern, a directory, a dataset, or @LIST, where LIST is a file that lists the files. In your program's arguments, {file} stands for each run's file. The flag can be repeated")
+}
+
+// ArrayFlags declares the flags of `run` alone: what they ask for is accepted in one step.
+func (q *Request) ArrayFlags(cmd *cobra.Command) {
+	q.RunsFlags(cmd)
+	f := cmd.Flags()
 	f.StringSliceVar(&q.Wish.After, "after", nil, "start this job when the named jobs have completed")
 	f.Var(cli.Positive(&q.Wish.MaxFailures), "max-failures", "stop the array when this many runs have failed")
 	f.StringSliceVar(&q.Wish.AfterAny, "after-any", nil, "start this job when the named jobs have ended, even if they have failed")
@@ -402,6 +410,7 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 	if err != nil || req == nil {
 		return nil, err
 	}
+	q.Estimate = q.Estimate || q.EstimatesArrays && q.Wish.IsArray()
 	req.Estimate = q.Estimate
 	c, err := a.Connect()
 	if err != nil {
@@ -429,6 +438,7 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 	}
 	if len(set.Offers) > 0 {
 		q.tellOfSiteDirectory(a)
+		tellPayer(ctx, a, cmd)
 	}
 	return set, q.checkNotified(a, req, set.Offers...)
 }
@@ -506,6 +516,7 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 	}
 	remember(a, session, q.sources)
 	q.tellOfSiteDirectory(a)
+	tellPayer(ctx, a, cmd)
 	return session, nil
 }
 

@@ -27,6 +27,8 @@ type Result struct {
 	Notes []string
 	// Warnings name what the script may miss here.
 	Warnings []string
+	// Proposal and Account are the directives of these names, if it has them. Account is among Ignored.
+	Proposal, Account Directive
 	// Requeue and NoRestart are the options of submit.Options that it asks for.
 	Requeue, NoRestart bool
 }
@@ -75,6 +77,7 @@ func Apply(script string, w *request.Wish, environ []string, commandLine []Direc
 		}
 		j.directives[d.Name] = d
 	}
+	j.Proposal, j.Account = j.directives["proposal"], j.directives["account"]
 	j.warnOfOverridden(commandLine)
 	j.identity()
 	j.resources()

@@ -103,6 +103,9 @@ func longOption(prefix string) (option, error) {
 	if prefix == "tasks-per-node" { // an undocumented alias that many scripts use
 		prefix = "ntasks-per-node"
 	}
+	if prefix == "proposal" { // ours. It has no short forms, since --prop means --propagate
+		return option{name: prefix, honoured: true}, nil
+	}
 	var found option
 	var names []string
 	for _, o := range options {

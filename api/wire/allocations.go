@@ -1,0 +1,27 @@
+package wire
+
+import "starling/accounting"
+
+// AllocationTable is the body of POST /allocations/table. Each row states a total. What it leaves out stays as it is.
+type AllocationTable struct {
+	Rows   []accounting.AllocationRow `json:"rows"`
+	Reason string                     `json:"reason"`
+	DryRun bool                       `json:"dryRun,omitzero"`
+}
+
+// AllocationChanges is its answer.
+type AllocationChanges struct {
+	Changes   []AllocationChange `json:"changes"`
+	Unchanged int                `json:"unchanged"`
+	// Applied is false for a dry run, and if nothing had to change.
+	Applied     bool                  `json:"applied"`
+	Unconfirmed []accounting.NodeName `json:"unconfirmed,omitempty"`
+	Messages    []string              `json:"messages,omitempty"`
+}
+
+// AllocationChange is a row that differs from the record.
+type AllocationChange struct {
+	Row    int                       `json:"row"`              // from 0
+	Before *accounting.AllocationRow `json:"before,omitempty"` // nil for a new allocation
+	After  accounting.AllocationRow  `json:"after"`
+}

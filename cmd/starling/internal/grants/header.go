@@ -1,0 +1,136 @@
+package grants
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/currency"
+
+	"starling/accounting"
+)
+
+// A column is one that a table has at most once.
+type column int
+
+const (
+	ownerColumn column = iota
+	unitColumn
+	resourceColumn
+	periodColumn
+	startColumn
+	endColumn
+	limitColumn
+)
+
+// columnNames are in lower case, with only their letters. Of two columns for the owner, the earlier name here wins.
+var columnNames = map[column][]string{
+	ownerColumn:    {"owner", "proposalid", "proposalcode", "proposalnumber", "proposalno", "proposal", "projectid", "projectcode", "project", "account", "code", "id"},
+	unitColumn:     {"unit", "units", "currency"},
+	resourceColumn: {"resource"},
+	periodColumn:   {"period", "semester"},
+	startColumn:    {"firstday", "start", "startdate", "starts", "from", "validfrom", "begin", "begindate"},
+	endColumn:      {"lastday", "end", "enddate", "ends", "to", "until", "validto", "validuntil", "expires", "expiry", "expirydate"},
+	limitColumn:    {"limit"},
+}
+
+// amountWords may stand beside a unit in the name of an amount's column. "Requested core-hours" is no such name.
+var amountWords = []string{"amount", "granted", "grant", "allocation", "allocated", "award", "awarded", "approved", "budget", "total", "time", "in", "of"}
+
+type amountColumn struct {
+	index int
+	unit  string // "" if its name has none
+}
+
+// header is what the names of the columns say.
+type header struct {
+	indexOf map[column]int
+	amounts []amountColumn
+	ignored []string
+	width   int
+}
+
+// readHeader also returns an error if two columns say the same.
+func readHeader(names []string) (h header, twice error) {
+	h = header{indexOf: map[column]int{}, width: len(names)}
+	for index, name := range names {
+		if amount, isAmount := amountColumnOf(name); isAmount {
+			if i := slices.IndexFunc(h.amounts, func(other amountColumn) bool { return other.unit == amount || other.unit == "" || amount == "" }); i >= 0 {
+				twice = errTwice(names[h.amounts[i].index], name)
+			}
+			h.amounts = append(h.amounts, amountColumn{index, amount})
+			continue
+		}
+		c, rank := columnOf(name)
+		earlier, isTaken := h.indexOf[c]
+		_, earlierRank := columnOf(names[earlier])
+		switch {
+		case name == "":
+		case rank < 0, isTaken && c == ownerColumn && earlierRank < rank:
+			h.ignored = append(h.ignored, name)
+		case isTaken && c == ownerColumn && rank < earlierRank:
+			h.ignored, h.indexOf[c] = append(h.ignored, names[earlier]), index
+		case isTaken:
+			twice = errTwice(names[earlier], name)
+		default:
+			h.indexOf[c] = index
+		}
+	}
+	return h, twice
+}
+
+func errTwice(first, second string) error {
+	return fmt.Errorf("the columns %.40q and %.40q say the same thing; rename or remove one", first, second)
+}
+
+func wordsOf(name string) []string {
+	return strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.Is(unicode.Sc, r) })
+}
+
+// columnOf returns the place of a name among those of its column, or -1.
+func columnOf(name string) (c column, rank int) {
+	letters := strings.TrimSuffix(strings.ToLower(strings.Join(wordsOf(name), "")), "utc")
+	for c, known := range columnNames {
+		if rank := slices.Index(known, letters); rank >= 0 {
+			return c, rank
+		}
+	}
+	return 0, -1
+}
+
+func amountColumnOf(name string) (unit string, is bool) {
+	words := wordsOf(name)
+	rest := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return slices.Contains(amountWords, strings.ToLower(word)) })
+	unit = canonicalUnit(strings.Join(rest, " "))
+	switch {
+	case len(words) == 0:
+		return "", false
+	case unit == "", unit == hours, accounting.ResourceOfHours(unit) != "":
+		return unit, true
+	}
+	_, unknown := currency.ParseISO(unit)
+	// "PI" and "TAG" are no currencies, but "ALL", "TOP" and "TRY" are: only the usual ones name a column by themselves.
+	return unit, unknown == nil && (len(rest) < len(words) || slices.Contains([]string{"EUR", "USD", "GBP", "JPY", "AUD", "CAD", "CHF", "CNY", "INR", "KRW", "SEK", "ZAR"}, unit))
+}
+
+// hours is the unit that doesn't say of what.
+const hours = "h"
+
+func canonicalUnit(typed string) string {
+	if resource := accounting.ResourceOfHours(typed); resource != "" {
+		return accounting.HourName(resource, accounting.Seconds)
+	}
+	switch strings.ToLower(typed) {
+	case "h", "hour", "hours", "hrs":
+		return hours
+	case "€", "euro", "euros":
+		return "EUR"
+	case "£":
+		return "GBP"
+	}
+	if _, unknown := currency.ParseISO(typed); unknown == nil {
+		return strings.ToUpper(typed)
+	}
+	return typed
+}

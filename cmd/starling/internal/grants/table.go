@@ -1,0 +1,157 @@
+// Package grants reads a committee's table of allocations, as a spreadsheet saves it. What could mean two things is refused.
+package grants
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"starling/accounting"
+)
+
+// Table is what a file says.
+type Table struct {
+	Rows []Row
+	// Notes name what was left out.
+	Notes []string
+}
+
+// Row is one amount for one owner. A line may have several.
+type Row struct {
+	Line                   int
+	Owner                  accounting.Owner
+	Amount, Resource, Unit string
+	Period                 string
+	Start, End             time.Time // End is the first moment after it; zero if the line has none
+	Limit                  accounting.Limit
+}
+
+// Read reads a table. resource is for amounts whose unit the table doesn't tell; it may be "".
+func Read(in io.Reader, resource string) (Table, error) {
+	text, err := readText(in)
+	if err != nil {
+		return Table{}, err
+	}
+	s, err := findSheet(text)
+	if err != nil {
+		return Table{}, err
+	}
+	t := Table{}
+	if len(s.ignored) > 0 {
+		t.Notes = append(t.Notes, "these columns are ignored: "+strings.Join(s.ignored, ", "))
+	}
+	if last := len(s.lines) - 1; last > 0 && s.isSum(s.lines[last]) {
+		t.Notes = append(t.Notes, fmt.Sprintf("line %d is a sum, and is ignored", s.lines[last].number))
+		s.lines = s.lines[:last]
+	}
+	r := reader{sheet: s, resource: resource, numbers: s.numberStyle(), dates: s.dateOrder()}
+	for _, l := range s.lines {
+		rows, err := r.rowsOf(l)
+		if err != nil {
+			return Table{}, fmt.Errorf("line %d: %w", l.number, err)
+		}
+		t.Rows = append(t.Rows, rows...)
+	}
+	if len(t.Rows) == 0 {
+		return Table{}, errors.New("it has no rows below the names of its columns")
+	}
+	return t, nil
+}
+
+func (s sheet) isSum(l line) bool {
+	return slices.Contains([]string{"total", "totals", "sum", "grand total"}, strings.TrimSuffix(strings.ToLower(s.cell(l, ownerColumn)), ":"))
+}
+
+// reader reads the lines of a sheet in the light of all its cells.
+type reader struct {
+	sheet
+	resource string
+	numbers  numberStyle
+	dates    dateOrder
+}
+
+func (r reader) rowsOf(l line) (rows []Row, err error) {
+	row, err := r.termsOf(l)
+	if err != nil {
+		return nil, err
+	}
+	for _, column := range r.amounts {
+		cell := l.at(column.index)
+		if cell == "" || cell == "-" {
+			continue
+		}
+		number, unit := splitUnit(cell)
+		if row.Amount, err = r.numbers.read(number); err != nil {
+			return nil, err
+		}
+		row.Resource, row.Unit, err = resourceOf(cmp.Or(r.cell(l, resourceColumn), r.resource), column.unit, r.cell(l, unitColumn), unit)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", cell, err)
+		}
+		rows = append(rows, row)
+	}
+	if len(rows) == 0 {
+		return nil, fmt.Errorf("%.60q has no amount; write 0, or remove the line", row.Owner.ID)
+	}
+	return rows, nil
+}
+
+// termsOf reads all of a line but its amounts.
+func (r reader) termsOf(l line) (row Row, err error) {
+	row = Row{Line: l.number, Period: r.cell(l, periodColumn), Limit: accounting.Limit(strings.ToLower(r.cell(l, limitColumn)))}
+	if _, _, isSemester := accounting.Period(strings.ToUpper(row.Period)).Semester(); isSemester {
+		row.Period = strings.ToUpper(row.Period)
+	}
+	owner := r.cell(l, ownerColumn)
+	switch {
+	case len(l.cells) > r.width && slices.ContainsFunc(l.cells[r.width:], func(cell string) bool { return cell != "" }):
+		return row, fmt.Errorf("it has more cells than there are columns; put a cell that contains %q in quotes", r.separator)
+	case owner == "":
+		return row, errors.New("it names no proposal")
+	case row.Limit != "" && row.Limit != accounting.Hard && row.Limit != accounting.Soft:
+		return row, fmt.Errorf("the limit %.40q is neither hard nor soft", row.Limit)
+	}
+	row.Owner = ownerOf(owner)
+	if row.Start, _, err = r.dates.read(r.cell(l, startColumn)); err != nil {
+		return row, err
+	}
+	end, isWholeDay, err := r.dates.read(r.cell(l, endColumn))
+	if isWholeDay {
+		end = end.AddDate(0, 0, 1)
+	}
+	row.End = end
+	return row, err
+}
+
+// ownerOf reads KIND:ID. Anything else is a proposal's id, which may have colons.
+func ownerOf(cell string) (owner accounting.Owner) {
+	kind, id, _ := strings.Cut(cell, ":")
+	if owner.UnmarshalText([]byte(strings.ToLower(kind)+":"+strings.TrimSpace(id))) != nil {
+		return accounting.Proposal(accounting.OwnerID(cell))
+	}
+	return owner
+}
+
+// resourceOf returns what an amount is of, from a resource that may be named and the units that stand near the amount.
+func resourceOf(resource string, units ...string) (name, unit string, err error) {
+	for _, typed := range units {
+		switch next := canonicalUnit(typed); {
+		case next == "", next == hours && accounting.ResourceOfHours(unit) != "":
+		case unit == "", unit == hours && accounting.ResourceOfHours(next) != "":
+			unit = next
+		case !strings.EqualFold(next, unit):
+			return "", "", fmt.Errorf("the table gives it both in %s and in %s", unit, next)
+		}
+	}
+	switch {
+	case accounting.ResourceOfHours(unit) != "":
+		return unit, "", nil
+	case resource == "" && (unit == "" || unit == hours):
+		return "", "", errors.New("what is its unit? Name the column core-hours, GPU-hours or EUR, or add --resource core-hours")
+	}
+	return cmp.Or(resource, string(accounting.Monetary)), unit, nil
+}

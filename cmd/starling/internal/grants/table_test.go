@@ -1,0 +1,100 @@
+package grants
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/accounting"
+)
+
+func describe(t Table) (rows []string) {
+	day := func(at time.Time) string { return strings.TrimPrefix(at.Format(time.DateOnly), "0001-01-01") }
+	for _, r := range t.Rows {
+		rows = append(rows, strings.Join(strings.Fields(fmt.Sprint(r.Owner, " ", r.Amount, " ", r.Resource, " ", r.Unit, " ", r.Period, " ", day(r.Start), " ", day(r.End), " ", r.Limit)), " "))
+	}
+	return rows
+}
+
+func utf16LE(ascii string) string {
+	return "\xff\xfe" + strings.Join(strings.Split(ascii, ""), "\x00") + "\x00"
+}
+
+var sameTable = map[string]string{
+	"clean":           "proposal,core-hours,first day,last day\nP-7,2000,2027-02-01,2027-06-30\nP-8,350.5,2027-02-01,2027-06-30\n",
+	"German Excel":    "Zuteilung f\xfcr 2027;;;\r\n;;;\r\nPROPOSAL;Core hours;Start;End\r\nP-7;2.000;01.02.2027;30.06.2027\r\n;;;\r\nP-8;350,5;1.2.27;30.6.27\r\n",
+	"American Excel":  "\ufeffID,Proposal ID,PI,Requested core-hours,Granted (CPU hours),Start date,End date\n1,P-7,\"Lee, A\",9,\"2,000\",2/1/2027,6/30/2027\n2,P-8,Rao,9,350.50,2/1/2027,6/30/2027\n,Total,,18,2350.5,,\n",
+	"British Excel":   "sep=,\nproject,amount,unit,from,until,\n P-7 , 2000 , core-hours ,01/02/2027,30/06/2027,\n'P-8,350.5,Core-Hours,01-Feb-27,30 June 2027,",
+	"Unicode text":    utf16LE("proposal\tamount\tstart\tend\r\nP-7\t2 000 core-hours\t2027-02-01 00:00:00\t2027/6/30\r\nproposal:P-8\t3.505E+02 core hours\t2027-02-01\t2027-06-30\r\n"),
+	"joined, old Mac": "# 2027A\rproposal,core_hours,start,end\rP-7,2000,2027-02-01,2027-06-30\rproposal,core_hours,start,end\rP-8,350.5,2027-02-01,2027-06-30",
+}
+
+func TestATableIsTheSameHoweverItWasSaved(t *testing.T) {
+	for name, text := range sameTable {
+		table, err := Read(strings.NewReader(text), "")
+		require.NoError(t, err, name)
+		assert.Equal(t, []string{"proposal:P-7 2000 core-hours 2027-02-01 2027-07-01", "proposal:P-8 350.5 core-hours 2027-02-01 2027-07-01"}, describe(table), name)
+	}
+}
+
+func TestUnitsAreTakenFromWhereverTheyStand(t *testing.T) {
+	for text, want := range map[string][]string{
+		"proposal,core-hours,GPU-hours\nA,1,2\nB,3,":                                  {"proposal:A 1 core-hours", "proposal:A 2 GPU-hours", "proposal:B 3 core-hours"},
+		"owner,amount,semester,limit\nProgramme:g,€ 5,2027a,Soft":                     {"programme:g 5 monetary EUR 2027A soft"},
+		"proposal,Amount (eur)\nlocal:uk:P,5":                                         {"proposal:local:uk:P 5 monetary EUR"},
+		"owner,resource,unit,granted,used\nuser:u,core-hours,h,5,1\nA,energy,kWh,2,1": {"user:u 5 core-hours h", "proposal:A 2 energy kWh"},
+	} {
+		table, err := Read(strings.NewReader(text), "")
+		require.NoError(t, err, text)
+		assert.Equal(t, want, describe(table))
+	}
+	table, err := Read(strings.NewReader("proposal,hours,PI\nA,5,Lee"), "core-hours")
+	require.NoError(t, err)
+	assert.Equal(t, []string{"proposal:A 5 core-hours h"}, describe(table))
+	assert.Equal(t, []string{"these columns are ignored: PI"}, table.Notes)
+}
+
+func TestPromise14WhatCouldMeanTwoThingsIsRefusedWithItsLine(t *testing.T) {
+	const head = "Title\nproposal;core-hours;end\n\nA;1;\n"
+	for text, want := range map[string]string{
+		head + "B;1.500;":                   "line 5: 1.500 could be 1.500 or 1500",
+		head + "B;1;01/02/2027":             "line 5: in 01/02/2027 the day and the month could be in either order",
+		head + "B;1;31.02.2027":             `line 5: "31.02.2027" is not a date`,
+		head + "B;1;46568":                  `line 5: "46568" is not a date`,
+		head + "B;1;tomorrow":               `line 5: "tomorrow" is not a date`,
+		head + "B;many;":                    `line 5: "many" is not an amount`,
+		head + "B;-5;":                      "line 5: \"-5\" is negative",
+		head + "B;;":                        `line 5: "B" has no amount`,
+		head + ";5;":                        "line 5: it names no proposal",
+		head + "B;5 EUR;":                   "line 5: 5 EUR: the table gives it both in core-hours and in EUR",
+		head + "\"B;5;\nC;6;\n":             "line 5: a quotation mark isn't closed",
+		"proposal,core-hours\nA,2,000":      "line 2: it has more cells than there are columns",
+		"proposal,amount\nA,5":              "line 2: 5: what is its unit?",
+		"proposal,amount,core-hours\nA,5,6": `line 1: the columns "amount" and "core-hours" say the same thing`,
+		"proposal,core-hours\n":             "it has no rows",
+		"P-7,2000\nP-8,300":                 "no line names its columns",
+		"PK\x03\x04":                        "save it as CSV",
+	} {
+		_, err := Read(strings.NewReader(text), "")
+		assert.ErrorContains(t, err, want)
+	}
+}
+
+func FuzzRead(f *testing.F) {
+	for _, text := range sameTable {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		table, _ := Read(strings.NewReader(text), "")
+		for _, r := range table.Rows {
+			amount, err := accounting.ParseAmount(r.Amount, "")
+			require.NoError(t, err)
+			require.GreaterOrEqual(t, amount, accounting.Amount(0))
+			require.NotEmpty(t, r.Owner.ID)
+		}
+	})
+}

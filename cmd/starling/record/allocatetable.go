@@ -1,0 +1,183 @@
+package record
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"starling/accounting"
+	"starling/api/client"
+	"starling/api/wire"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/grants"
+)
+
+// isTable tells a file from an owner whose amount was forgotten.
+func isTable(name string) bool {
+	_, err := os.Stat(name)
+	return name == "-" || err == nil || slices.Contains([]string{".csv", ".tsv", ".txt"}, strings.ToLower(filepath.Ext(name)))
+}
+
+func (o allocation) allocateTable(a *cli.App, cmd *cobra.Command, name string) error {
+	table, err := o.readTable(a, cmd, name)
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	for _, note := range table.Notes {
+		cli.Say(a.Err, "%s: %s", name, note)
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	c.Proposal = "" // nobody pays
+	send := func(dryRun bool) (*wire.AllocationChanges, error) {
+		answer, err := c.AllocateTable(cmd.Context(), map[string]any{"rows": o.rowsOf(table), "reason": o.reason, "dryRun": dryRun})
+		return answer, atLine(err, name, table)
+	}
+	asks := !o.dryRun && !o.yes && !a.ForPrograms() && name != "-" && cli.AtTerminal(a.In)
+	answer, err := send(o.dryRun || asks)
+	if err != nil {
+		return err
+	}
+	if err := printChanges(a, answer); err != nil {
+		return err
+	}
+	if asks && len(answer.Changes) > 0 {
+		if !confirmed(cmd.Context(), a, "Make "+display.Many(len(answer.Changes), "change")+"?") {
+			return errors.New("nothing was allocated")
+		}
+		shown := answer.Messages
+		if answer, err = send(false); err != nil {
+			return err
+		}
+		warn(a, slices.DeleteFunc(answer.Messages, func(m string) bool { return slices.Contains(shown, m) }))
+	}
+	cli.Say(a.Err, "%s", outcome(answer))
+	return nil
+}
+
+func (o allocation) readTable(a *cli.App, cmd *cobra.Command, name string) (grants.Table, error) {
+	in := a.In
+	if name != "-" {
+		file, err := os.Open(name)
+		if err != nil {
+			return grants.Table{}, errors.Unwrap(err)
+		}
+		defer file.Close()
+		in = file
+	}
+	resource := ""
+	if cmd.Flags().Changed("resource") {
+		resource = o.resource
+	}
+	return grants.Read(in, resource)
+}
+
+// rowsOf lets the flags fill in what the rows leave out.
+func (o allocation) rowsOf(table grants.Table) (rows []map[string]any) {
+	for _, r := range table.Rows {
+		amount := map[string]any{"name": r.Resource, "amount": r.Amount}
+		row := map[string]any{"owner": r.Owner.String(), "amount": amount, "period": cmp.Or(r.Period, o.period), "limit": r.Limit}
+		if r.Unit != "" {
+			amount["unit"] = r.Unit
+		}
+		if r.Limit == "" && o.soft {
+			row["limit"] = accounting.Soft
+		}
+		for name, at := range map[string]time.Time{"start": cmp.Or(r.Start, o.start), "end": cmp.Or(r.End, o.end)} {
+			if !at.IsZero() {
+				row[name] = at.Format(time.RFC3339)
+			}
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// atLine names the line of the row that a node has refused.
+func atLine(err error, name string, table grants.Table) error {
+	refused, is := errors.AsType[*client.Problem](err)
+	if !is {
+		return err
+	}
+	place, isRow := strings.CutPrefix(refused.Field, "/rows/")
+	place, _, _ = strings.Cut(place, "/")
+	i, unread := strconv.Atoi(place)
+	if !isRow || unread != nil || i < 0 || i >= len(table.Rows) {
+		return err
+	}
+	return fmt.Errorf("%s: line %d: %s\nnothing was allocated", name, table.Rows[i].Line, refused.Detail)
+}
+
+func warn(a *cli.App, messages []string) {
+	for _, m := range messages {
+		cli.Say(a.Err, "warning: %s", display.Clean(m))
+	}
+}
+
+func printChanges(a *cli.App, answer *wire.AllocationChanges) error {
+	defer warn(a, answer.Messages)
+	if a.ForPrograms() {
+		return a.WriteDocument(answer)
+	}
+	t := display.NewTable(
+		display.Column{Name: "owner"}, display.Column{Name: "period"}, display.Column{Name: "was", Right: true}, display.Column{Name: "granted", Right: true},
+		display.Column{Name: "unit"}, display.Column{Name: "first day"}, display.Column{Name: "last day"},
+	)
+	amount := func(r accounting.AllocationRow) string {
+		return amountCell(accounting.BudgetOf(r.Owner, r.Period, r.Amount), r.Amount.Amount.Format(r.Amount.Unit))
+	}
+	for _, change := range answer.Changes {
+		after, was := change.After, "new"
+		var notes []string
+		if before := change.Before; before != nil {
+			was = amount(*before)
+			if before.Start != after.Start || before.End != after.End {
+				notes = append(notes, "it was from "+before.Start.Time().Format(time.DateOnly)+" to "+lastDay(before.End))
+			}
+			if before.Limit != after.Limit {
+				notes = append(notes, "it was a "+string(before.Limit)+" limit")
+			}
+		}
+		if after.Limit == accounting.Soft {
+			notes = append(notes, "a soft limit")
+		}
+		t.Add(ownerCell(after.Owner), string(after.Period), was, amount(after), accounting.BudgetOf(after.Owner, after.Period, after.Amount).UnitName(),
+			after.Start.Time().Format(time.DateOnly), lastDay(after.End))
+		addNotes(t, notes)
+	}
+	if t.Len() == 0 {
+		return nil
+	}
+	return a.WriteTable(t, "")
+}
+
+func outcome(answer *wire.AllocationChanges) string {
+	changes := display.Many(len(answer.Changes), "change")
+	switch {
+	case len(answer.Changes) == 0:
+		return "nothing to change: the allocations are as the table says"
+	case !answer.Applied:
+		return fmt.Sprintf("%s would be made, and %d unchanged; nothing was allocated", changes, answer.Unchanged)
+	}
+	return fmt.Sprintf("%s made, and %d unchanged", changes, answer.Unchanged)
+}
+
+// confirmed asks a question that needs a yes.
+func confirmed(ctx context.Context, a *cli.App, question string) bool {
+	fmt.Fprintf(a.Err, "%s [y/N] ", question)
+	line, _ := bufio.NewReader(cli.Interruptible(ctx, a.In)).ReadString('\n') // no answer is a no
+	return slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(line)))
+}

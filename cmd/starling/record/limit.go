@@ -1,0 +1,251 @@
+package record
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"starling/accounting"
+	"starling/api/client"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/display"
+)
+
+func NewLimit(a *cli.App) *cobra.Command {
+	var period, reason string
+	cmd := &cobra.Command{
+		Use:   "limit USER (AMOUNT [UNIT] | PERCENT% | none)",
+		Short: "Limit what a member may spend of a proposal's allocation",
+		Long: `Set the most that a member's jobs may cost the proposal. The limit is hard, and binds at
+every site. It includes what the member has used so far, and ends with the allocation.
+This command is for the proposal's managers, and for accountants and operators.
+
+USER is a user's id, or the name of a member who has run a job for the proposal. The
+default for --proposal is the only proposal that you manage.
+
+A percentage is of the allocation as it is now. If the proposal has several, such as
+core-hours and GPU-hours, a percentage or "none" applies to each, and an amount needs
+its unit. "none" removes the limit. starling budgets lists the limits.`,
+		Example: `  starling limit ben 200 core-hours --proposal P-7
+  starling limit ben 10%
+  starling limit ben none`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) < 2 || len(args) > 3 {
+				return cli.Usage("give a user and an amount, as in: starling limit ben 200 core-hours")
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			wanted, err := readShare(args[1:])
+			if err != nil {
+				return err
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			proposal, err := managedProposal(cmd.Context(), c)
+			if err != nil {
+				return err
+			}
+			list, err := c.ProposalBudgets(cmd.Context(), proposal)
+			if err != nil {
+				return err
+			}
+			wholes, err := wanted.choose(proposal, currentAllocations(list.Budgets, accounting.Period(period), a.Now()))
+			if err != nil {
+				return err
+			}
+			user, hasRun, err := findMember(list.Members, args[0])
+			if err != nil {
+				return err
+			}
+			limits, err := setLimits(cmd.Context(), a, c, accounting.Member(accounting.OwnerID(proposal), user), wholes, wanted, reason)
+			if len(limits) > 0 && !hasRun {
+				cli.Say(a.Err, "warning: %s has run no job for %s; the limit binds only if `starling whoami` shows them exactly that id", user, proposal)
+			}
+			return errors.Join(printLimits(a, limits), err)
+		},
+	}
+	cmd.Flags().StringVar(&period, "period", "", "the period of the allocation, such as 2027A (default: the one in force, or else the next)")
+	cmd.Flags().StringVar(&reason, "reason", "set with starling limit", "the reason, which is recorded")
+	return cmd
+}
+
+// A share is a member's part of an allocation, as it was typed.
+type share struct {
+	amount, unit string
+	percent      *big.Rat
+	isNone       bool
+}
+
+func readShare(words []string) (share, error) {
+	typed := strings.Join(words, "")
+	if strings.EqualFold(typed, "none") {
+		return share{isNone: true}, nil
+	}
+	number, isPercent := strings.CutSuffix(typed, "%")
+	if !isPercent {
+		number = words[0]
+	}
+	amount, err := accounting.ParseAmount(number, "")
+	if err != nil || amount < 0 {
+		return share{}, cli.Usage("%q is not a limit; write an amount such as 2000 or 12.5, a percentage such as 10%%, or none", words[0])
+	}
+	if !isPercent {
+		return share{amount: number, unit: strings.Join(words[1:], "")}, nil
+	}
+	percent, _ := new(big.Rat).SetString(string(amount.Format("")))
+	if percent.Cmp(big.NewRat(100, 1)) > 0 {
+		return share{}, cli.Usage("a member's limit is at most 100%% of the allocation")
+	}
+	return share{percent: percent}, nil
+}
+
+// managedProposal returns the proposal that was named, or else the only one that the caller manages.
+func managedProposal(ctx context.Context, c *client.Client) (string, error) {
+	named := c.Proposal
+	c.Proposal = "" // a manager may be unable to charge it
+	if named != "" {
+		return named, nil
+	}
+	who, err := c.Whoami(ctx)
+	switch {
+	case err != nil:
+		return "", err
+	case len(who.Manages) == 0:
+		return "", fmt.Errorf("%s knows you as a manager of no proposal (auth.managers); accountants add --proposal NAME", who.Node)
+	case len(who.Manages) > 1:
+		return "", cli.Usage("add --proposal and one of %s", strings.Join(who.Manages, ", "))
+	}
+	return who.Manages[0], nil
+}
+
+// currentAllocations returns those of a period. Without one it returns those in force, or else those that are to come.
+func currentAllocations(budgets []client.Budget, period accounting.Period, now time.Time) []client.Budget {
+	anyInForce := slices.ContainsFunc(budgets, func(b client.Budget) bool { return b.Contains(now) })
+	return slices.DeleteFunc(slices.Clone(budgets), func(b client.Budget) bool {
+		switch {
+		case b.Limit == accounting.Unlimited:
+			return true
+		case period != "":
+			return b.Period != period
+		case anyInForce:
+			return !b.Contains(now)
+		}
+		return b.End <= accounting.At(now)
+	})
+}
+
+// choose returns the allocations that a share is about.
+func (s share) choose(proposal string, all []client.Budget) ([]client.Budget, error) {
+	if len(all) == 0 {
+		return nil, fmt.Errorf("proposal %s has no such allocation that you may see, so a member can't be given a part", proposal)
+	}
+	if s.amount == "" {
+		return all, nil
+	}
+	isHours := slices.Contains([]string{"hours", "hour", "hrs", "h"}, strings.ToLower(s.unit))
+	chosen := slices.DeleteFunc(slices.Clone(all), func(b client.Budget) bool {
+		isCountedInHours := accounting.HourName(b.Resource, b.Unit) != ""
+		return s.unit != "" && !(isHours && isCountedInHours) && (!isIn(b, s.unit) || isCountedInHours && s.unit == string(b.Unit))
+	})
+	if len(chosen) == 1 {
+		return chosen, nil
+	}
+	var names []string
+	for _, b := range all {
+		names = append(names, b.UnitName()+" for "+string(b.Period))
+	}
+	return nil, cli.Usage("%s has %s; choose one by its unit, or with --period", proposal, strings.Join(names, ", and "))
+}
+
+// of returns a share of an allocation as the amount of an order.
+func (s share) of(whole client.Budget) (map[string]any, error) {
+	amount := map[string]any{"name": whole.Resource, "unit": whole.Unit, "amount": cmp.Or(s.amount, "0")}
+	if s.amount != "" && accounting.HourName(whole.Resource, whole.Unit) != "" {
+		amount["unit"] = whole.UnitName()
+	}
+	if s.percent == nil {
+		return amount, nil
+	}
+	all, err := accounting.NewQuantity(whole.Resource, string(whole.Allocated), whole.Unit)
+	if err != nil {
+		return nil, err
+	}
+	part, err := all.Times(new(big.Rat).Quo(s.percent, big.NewRat(100, 1)))
+	amount["amount"] = part.Format(whole.Unit)
+	return amount, err
+}
+
+// findMember returns the id of the member with an id, a name, or a word of a name. Anything else is taken for an id.
+func findMember(members []client.Budget, typed string) (user accounting.OwnerID, hasRun bool, err error) {
+	typed = strings.TrimPrefix(typed, "user:")
+	var alike []string
+	for _, b := range members {
+		_, id, _ := b.Owner.SplitMember()
+		if string(id) == typed {
+			return id, true, nil
+		}
+		spellings := append(strings.Fields(b.OwnerName), b.OwnerName, string(id))
+		label := accounting.Party{ID: id, Name: b.OwnerName}.Label()
+		if slices.ContainsFunc(spellings, func(s string) bool { return strings.EqualFold(s, typed) }) && !slices.Contains(alike, label) {
+			user, alike = id, append(alike, label)
+		}
+	}
+	switch {
+	case strings.TrimSpace(typed) == "":
+		return "", false, cli.Usage("the user is empty; is a variable unset?")
+	case len(alike) > 1:
+		return "", false, cli.Usage("%s could be %s; give the id", typed, strings.Join(alike, " or "))
+	}
+	return cmp.Or(user, accounting.OwnerID(typed)), user != "", nil
+}
+
+// setLimits returns the limits that it has set, also if a later one is refused.
+func setLimits(ctx context.Context, a *cli.App, c *client.Client, member accounting.Owner, wholes []client.Budget, s share, reason string) (limits []client.Budget, err error) {
+	kind := accounting.Hard
+	if s.isNone {
+		kind = accounting.NoLimit
+	}
+	for _, whole := range wholes {
+		amount, err := s.of(whole)
+		if err != nil {
+			return limits, err
+		}
+		order := map[string]any{"owner": member.String(), "period": whole.Period, "limit": kind, "amount": amount, "total": true, "reason": reason}
+		answer, err := c.Allocate(ctx, order, "")
+		if refused, is := errors.AsType[*client.Problem](err); is && (refused.Field == "/owner" || refused.Field == "/total") {
+			return limits, errors.New("the site that has granted the allocation runs a release that is too old for a member's limit")
+		}
+		if err != nil {
+			return limits, err
+		}
+		warn(a, answer.Messages)
+		limits = append(limits, answer.Budget)
+	}
+	return limits, nil
+}
+
+func printLimits(a *cli.App, limits []client.Budget) error {
+	if a.ForPrograms() && len(limits) > 0 {
+		return a.WriteDocument(map[string]any{"members": limits})
+	}
+	for _, b := range limits {
+		who := display.Clean(b.Owner.Called(b.OwnerName))
+		if b.Limit == accounting.Unlimited {
+			cli.Say(a.Out, "%s has no limit in %s.", who, b.UnitName())
+			continue
+		}
+		cli.Say(a.Out, "%s may use %s %s until %s, and has used %s.", who, b.Round(b.Allocated), b.UnitName(),
+			accounting.Day(accounting.LastDay(b.End), a.Now()), b.Round(b.Charged))
+	}
+	return nil
+}

@@ -1,0 +1,100 @@
+package record
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"starling/accounting"
+	"starling/api/client"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/display"
+)
+
+// checkSlips names a likely slip in `allocate OWNER AMOUNT [UNIT]`. If it is in what was left out, a person at a terminal
+// is stopped, since a hard limit can't be taken back. Scripts may rely on the defaults, and are only warned.
+func (o allocation) checkSlips(a *cli.App, cmd *cobra.Command, c *client.Client, owner accounting.Owner, args []string) error {
+	var slips []string
+	meant, isOmitted := owner, false
+	existing := allocationsOf(cmd.Context(), c, owner)
+	if !strings.Contains(args[0], ":") && len(existing) == 0 {
+		proposal := accounting.Proposal(owner.ID)
+		existing = allocationsOf(cmd.Context(), c, proposal)
+		if len(existing) > 0 {
+			meant, isOmitted = proposal, true
+			slips = append(slips, fmt.Sprintf("%s means the user of that name, not %s", owner.ID, proposal))
+		}
+	}
+	unit := strings.Join(args[2:], "")
+	isVague := slices.Contains([]string{"hours", "hour", "hrs", "h"}, strings.ToLower(unit))
+	switch {
+	case cmd.Flags().Changed("resource"):
+	case isVague: // the node refuses it
+		unit, slips = "core-hours", append(slips, "hours may be core-hours or GPU-hours")
+	case len(existing) > 0 && !slices.ContainsFunc(existing, func(b client.Budget) bool { return isIn(b, unit) }) && !isHoursBeside(existing, unit):
+		isOmitted = isOmitted || unit == ""
+		slips = append(slips, fmt.Sprintf("%s has its allocation in %s, and this adds a second limit in %s", meant, existing[0].UnitName(), cmp.Or(unit, "money")))
+		unit = unitWords(existing[0].BudgetID)
+	}
+	if len(slips) == 0 {
+		return nil
+	}
+	slip := strings.Join(slips, "; ") + ". Did you mean:\n  " + corrected(cmd, meant, args[1], unit)
+	if isOmitted && a.ErrWidth > 0 {
+		return cli.Usage("%s\nIf not, write the owner's kind and the unit.", slip)
+	}
+	fmt.Fprintln(a.Err, "warning: "+slip) // unwrapped, so that the command can be pasted
+	return nil
+}
+
+// allocationsOf returns none if they can't be read: the order itself then says why.
+func allocationsOf(ctx context.Context, c *client.Client, owner accounting.Owner) []client.Budget {
+	list, _ := c.Budgets(ctx, client.AccountFilter{Owner: owner.String()}, true)
+	slices.SortStableFunc(list.Budgets, func(x, y client.Budget) int { return cmp.Compare(y.End, x.End) })
+	return list.Budgets
+}
+
+// isIn reports whether a budget is counted in a unit as it was typed. No unit is money.
+func isIn(b client.Budget, unit string) bool {
+	if hours := accounting.ResourceOfHours(unit); hours != "" {
+		return b.Resource == hours
+	}
+	return unit == "" && b.Resource == accounting.Monetary || strings.EqualFold(unit, string(b.Unit))
+}
+
+// isHoursBeside reports whether GPU-hours are added to core-hours, or the reverse, as committees do.
+func isHoursBeside(existing []client.Budget, unit string) bool {
+	return accounting.ResourceOfHours(unit) != "" && accounting.HourName(existing[0].Resource, existing[0].Unit) != ""
+}
+
+// unitWords is how `allocate` is told a budget's unit.
+func unitWords(in accounting.BudgetID) string {
+	if in.Resource == accounting.Monetary || accounting.HourName(in.Resource, in.Unit) != "" {
+		return display.ShellWord(in.UnitName())
+	}
+	return display.ShellWord(string(in.Unit)) + " --resource " + display.ShellWord(string(in.Resource))
+}
+
+// corrected is the command that was typed, with another owner and unit.
+func corrected(cmd *cobra.Command, owner accounting.Owner, amount, unit string) string {
+	var flags []string
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		switch {
+		case !f.Changed:
+		case f.NoOptDefVal != "":
+			flags = append(flags, "--"+f.Name+"="+f.Value.String())
+		default:
+			flags = append(flags, "--"+f.Name, display.ShellWord(f.Value.String()))
+		}
+	})
+	words := slices.Concat([]string{amount}, strings.Fields(unit), flags)
+	if strings.HasPrefix(amount, "-") {
+		words = slices.Concat(flags, []string{"--", amount}, strings.Fields(unit))
+	}
+	return display.Clean("starling allocate " + display.ShellWord(owner.String()) + " " + strings.Join(words, " "))
+}

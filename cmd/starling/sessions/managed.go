@@ -1,0 +1,112 @@
+package sessions
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"starling/accounting"
+	"starling/api/client"
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/display"
+	"starling/federation/text"
+)
+
+// printManaged lists a proposal's jobs for its manager.
+func printManaged(a *cli.App, cmd *cobra.Command, c *client.Client, filter client.SessionFilter, all bool, self string) error {
+	list, err := c.Sessions(cmd.Context(), filter, all)
+	if err != nil {
+		return err
+	}
+	costs, err := costsOf(cmd.Context(), c, filter.Proposal, list.Sessions, a.Now())
+	if err != nil {
+		return err
+	}
+	t := display.NewTable(
+		display.Column{Name: "id", Short: display.Ids},
+		display.Column{Name: "user", Flexible: true},
+		display.Column{Name: "phase", Paint: display.ColourPhase},
+		display.Column{Name: "site", Optional: true},
+		display.Column{Name: "cores", Right: true},
+		display.Column{Name: "memory", Right: true, Dispensable: true},
+		display.Column{Name: "gpus", Right: true, Optional: true},
+		display.Column{Name: "runs", Optional: true},
+		display.Column{Name: "used", Right: true},
+		display.Column{Name: "held", Right: true, Optional: true},
+	)
+	for _, s := range list.Sessions {
+		f, cost, held := factsOf(s), costs.byJob[s.UUID()], ""
+		if cost.held > 0 {
+			held = text.Grouped(cost.held)
+		}
+		gpus, _, _ := strings.Cut(f.gpus, " ") // without their model
+		t.Add(s.UUID(), cmp.Or(ownerLabel(s), self), string(s.Phase), f.site, f.cores, f.memory, gpus, seriesCell(s.Repeats, s.Array), text.Grouped(cost.charged), held)
+	}
+	if err := a.WriteTable(t, cli.Nothing(cmd, "proposal "+filter.Proposal+" has paid for no job")); err != nil {
+		return err
+	}
+	if t.Len() > 0 && costs.in.Resource != "" {
+		cli.Say(a.Err, "USED and HELD are in %s", costs.in.UnitName())
+	}
+	printMessages(a, warnings(list.Messages))
+	a.More(list.Next)
+	return nil
+}
+
+type jobCost struct{ charged, held float64 }
+
+// jobCosts are what a proposal's jobs have cost in one resource. An array's is the sum of its runs'.
+type jobCosts struct {
+	in    accounting.BudgetID
+	byJob map[string]jobCost
+}
+
+// costsOf reads the statements of the periods in which some jobs may be charged.
+func costsOf(ctx context.Context, c *client.Client, proposal string, jobs []*ivoa.Session, now time.Time) (jobCosts, error) {
+	costs := jobCosts{byJob: map[string]jobCost{}}
+	list, err := c.ProposalBudgets(ctx, proposal)
+	if err != nil || len(jobs) == 0 || len(list.Budgets) == 0 {
+		return costs, err
+	}
+	costs.in = mainBudget(list.Budgets, now).BudgetID
+	oldest := jobs[len(jobs)-1].NeedMeta().Created.Time
+	for _, b := range list.Budgets {
+		_, semesterEnd, _ := b.Period.Semester()
+		if b.Resource != costs.in.Resource || b.Unit != costs.in.Unit || max(b.End, accounting.At(semesterEnd)) <= accounting.At(oldest) {
+			continue
+		}
+		if err := c.EachCharged(ctx, b.Owner, b.Period, costs.add); err != nil {
+			return costs, err
+		}
+	}
+	return costs, nil
+}
+
+// mainBudget prefers an allocation in force, and then core-hours, money and anything else, in that order.
+func mainBudget(budgets []client.Budget, now time.Time) client.Budget {
+	rank := func(b client.Budget) int {
+		rank := slices.Index([]accounting.Resource{accounting.Monetary, accounting.CoreSeconds}, b.Resource)
+		if b.Contains(now) {
+			return rank + 3
+		}
+		return rank
+	}
+	return slices.MaxFunc(budgets, func(x, y client.Budget) int { return cmp.Compare(rank(x), rank(y)) })
+}
+
+func (costs jobCosts) add(job accounting.SessionStatement) {
+	for _, line := range job.Lines {
+		if line.Resource != costs.in.Resource || line.Unit != costs.in.Unit {
+			continue
+		}
+		for _, id := range []accounting.SessionID{job.Session, job.Parent} {
+			sum := costs.byJob[string(id)]
+			costs.byJob[string(id)] = jobCost{sum.charged + costs.in.Value(line.Charged), sum.held + costs.in.Value(line.Held)}
+		}
+	}
+}

@@ -1,0 +1,181 @@
+package simulation
+
+import (
+	"encoding/csv"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/federation/identity"
+	"starling/node/config"
+)
+
+var (
+	// Pia manages the proposal of Alice and Bob, and is no member of it.
+	pia       = user{User: "pia", Groups: []string{"managers/P-1"}}
+	secretary = user{User: "sam", Roles: []identity.Role{identity.RoleUser, identity.RoleAccountant}}
+)
+
+func withManagers(c *config.Config) {
+	c.Auth.Managers = []config.ProposalRule{{Group: "managers/{proposal}"}}
+}
+
+// grantsFile is a committee's spreadsheet for the proposals P-1 to P-n, each with as many core-hours as its number.
+func (f *federation) grantsFile(n int) string {
+	table := "Zuteilung 2026;;;;\r\nProposal;PI;Core-hours;First day;Last day\r\n"
+	for i := 1; i <= n; i++ {
+		table += fmt.Sprintf("P-%d;Müller;%d,0;01.02.2026;30.06.2026\r\n", i, i)
+	}
+	return f.file("grants.csv", table)
+}
+
+func (s *site) csv(u user, line string) (rows []map[string]string) {
+	cells, err := csv.NewReader(strings.NewReader(s.do(u, "%s -o csv", line))).ReadAll()
+	require.NoError(s.f.t, err)
+	for _, cellsOfRow := range cells[1:] {
+		row := map[string]string{}
+		for i, name := range cells[0] {
+			row[name] = cellsOfRow[i]
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// Promises 4 and 29.
+func TestASemesterFromTheCommitteesTableToItsExport(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		books := &accountant{federation: f}
+		enter := func(u user, tag string) {
+			for _, s := range f.starts(tag) {
+				books.enter(&voucher{site: s.site, user: u, cores: s.cores, ran: s.ended.Sub(s.began)})
+			}
+		}
+		file := f.grantsFile(50)
+		assert.Contains(t, f.a.try(secretary, "allocate %s --reason TAC --dry-run", file).err, "50 changes would be made")
+		assert.Empty(t, f.a.csv(secretary, "budgets"))
+		assert.Contains(t, f.a.try(secretary, "allocate %s --reason TAC", file).err, "50 changes made")
+		assert.Contains(t, f.b.try(secretary, "allocate %s --reason TAC", file).err, "nothing to change")
+
+		// Bob gets 1,080 core-seconds. A run holds 80, and takes 60.
+		assert.Contains(t, f.c.do(pia, "limit bob 30%%"), "bob in P-1 may use 0.3 core-hours until 30 June")
+		const runs = "--array 1-40 --cores 2 --for 40s"
+		assert.Regexp(t, `40 runs at .: up to 0.889 core-hours.* P-1 has 1 core-hours left, which covers that. bob in P-1 has 0.3 core-hours left, which doesn't .* 13 runs`,
+			oneLine(f.b.do(bob, "offers %s", runs)))
+		array := f.b.submit(bob, "%s -- sim scan 30s", runs)
+		f.eventually("the array to meet the limit", func() bool { return len(f.starts("scan")) == 17 })
+		f.b.awaitExplanation(bob, array, "member:P-1/bob can't pay")
+		time.Sleep(25 * time.Minute) // sites return what they have set aside
+		sites := map[string]bool{}
+		for _, s := range f.starts("scan") {
+			sites[s.site] = true
+		}
+		assert.Len(t, f.starts("scan"), 17)
+		assert.Len(t, sites, 3)
+		assert.Regexp(t, `warning: bob in P-1 has used .* \(94 %\)`, f.a.try(bob, "run --detach --for 1h -- true").err)
+		f.b.do(bob, "cancel %s", array)
+		enter(bob, "scan")
+
+		runaway := f.a.submit(alice, "--site c --cores 2 --for 10m -- sim loop 1h")
+		f.a.await(alice, runaway, "RUNNING")
+		time.Sleep(time.Minute)
+		assert.Regexp(t, `^ID USER PHASE SITE CORES MEMORY USED HELD \S+ alice RUNNING c 2 1 GiB 0 0.333$`, oneLine(f.b.do(pia, "jobs --proposal P-1 --phase running")))
+		assert.Regexp(t, `bob CANCELLED 2 1 GiB 17/40 0.283$`, oneLine(f.b.do(pia, "jobs --proposal P-1 --user bob")))
+		f.b.do(pia, "cancel %s --reason loops", runaway[:len(runaway)-13])
+		assert.Contains(t, f.a.try(alice, "jobs %s", runaway).text(), "pia, a manager of P-1, has cancelled the job: loops")
+		f.eventually("the program to stop", func() bool { return f.starts("loop")[0].end != "" })
+		f.settle()
+		enter(alice, "loop")
+		assert.Regexp(t, `(?s)"action": "cancel".*"rule": "manager of the proposal".*"reason": "loops"`, f.a.do(operator, "audit --user pia -o json"))
+
+		exported := f.c.csv(secretary, "budgets --period 2026A --sort use")
+		require.Len(t, exported, 50)
+		assert.Equal(t, "proposal:P-1", exported[0]["owner"])
+		for _, row := range exported {
+			granted, used := books.read(row["granted"], row["unit"]), books.charged(account{row["owner"], coreSeconds})
+			assert.Equal(t, "proposal:P-"+row["granted"], row["owner"])
+			assert.InDelta(t, used, books.read(row["used"], row["unit"]), tolerance, row)
+			assert.InDelta(t, granted-used, books.read(row["left"], row["unit"]), tolerance, row)
+			assert.InDelta(t, 100*used/granted, books.read(row["percent"], ""), 0.02, row)
+			assert.Equal(t, []string{"0", "2026-02-01", "2026-06-30"}, []string{row["held"], row["firstDay"], row["lastDay"]})
+		}
+		byUser := map[string]float64{}
+		for _, row := range f.a.csv(pia, "charges --proposal P-1 --by user") {
+			if row["resource"] == "core-hours" {
+				byUser[row["user"]] = books.read(row["charged"], row["unit"])
+			}
+		}
+		assert.InDeltaMapValues(t, map[string]float64{
+			"alice": books.charged(account{"member:P-1/alice", coreSeconds}), "bob": books.charged(account{"member:P-1/bob", coreSeconds}),
+		}, byUser, tolerance)
+		assert.Contains(t, f.a.try(secretary, "allocate %s --reason TAC", f.file("export.csv", f.a.do(secretary, "budgets -o csv"))).err, "nothing to change")
+	}, withManagers)
+}
+
+func TestATableWithABadRowChangesNothing(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(secretary, "allocate %s --reason TAC", f.grantsFile(2))
+		f.a.submit(alice, "--start now+1h --for 30m -- sim fit 1s")
+		f.settle()
+		before := f.a.do(secretary, "budgets -o csv")
+		for row, why := range map[string]string{
+			"P-1,0.1,2026A,":         "line 3: proposal:P-1, core-seconds of 2026A: not enough funds",
+			"P-3,7,,":                "line 3: proposal:P-3, core-seconds of 2026A: invalid: an earlier row has it too",
+			"p-2,5,,":                "line 3: proposal:p-2, core-seconds of 2026A: invalid: the record spells this proposal P-2",
+			"P-4,5,year,":            "line 3: period year: invalid: it is no semester",
+			"P-4,5,2026A,2025-01-01": "line 3: proposal:P-4, core-seconds of 2026A: invalid: its last day is before its first",
+		} {
+			f.b.refusesWith(secretary, why, "allocate %s --reason TAC", f.file("bad.csv", "proposal,core-hours,period,end\nP-3,5,,\n"+row))
+		}
+		f.b.refusesWith(pia, "only accountants and operators", "allocate %s --reason TAC", f.file("mine.csv", "proposal,core-hours\nP-1,99"))
+		assert.Equal(t, before, f.a.do(secretary, "budgets -o csv"))
+
+		longer := f.file("longer.csv", "proposal,core-hours,start,end\nP-2,3,2026-02-01,2027-06-30")
+		assert.Regexp(t, "P-2 2026A 2 3 core-hours 2026-02-01 2027-06-30 it was from 2026-02-01 to 2026-06-30", oneLine(f.b.do(secretary, "allocate %s --reason TAC", longer)))
+		assert.Len(t, f.a.csv(secretary, "budgets --period 2027A"), 1, "it is listed for every semester in which it counts")
+		assert.Contains(t, f.a.try(secretary, "statement --proposal P-2 --period 2026B").err, "2027-06-30")
+	}, withManagers)
+}
+
+func TestATableOfAThousandRowsIsOneCommand(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.refusesWith(secretary, "split the table", "allocate %s --reason TAC", f.grantsFile(3000))
+		f.b.do(secretary, "allocate %s --reason TAC", f.grantsFile(1200))
+		assert.Len(t, f.c.csv(secretary, "budgets"), 1200)
+	})
+}
+
+func TestAMembersLimitEndsWithItsAllocation(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(secretary, "allocate proposal:P-1 10 core-hours --period first --start 2026-03-01 --last-day 2026-03-02 --reason TAC")
+		f.a.do(secretary, "allocate proposal:P-1 10 core-hours --period second --start 2026-03-03 --last-day 2026-06-30 --reason TAC")
+		f.b.do(pia, "limit bob 0")
+		f.c.refusesWith(bob, "member:P-1/bob can't pay", "run --detach -- true")
+		f.c.submit(alice, "-- sim fit 1s")
+		f.c.submit(bob, "--start 2026-03-04 -- sim fit 1s")
+		f.b.do(pia, "limit BOB none")
+		f.c.submit(bob, "-- sim fit 1s")
+	}, withManagers)
+}
+
+func TestPromise13LimitsAndTablesWaitForTheUpgrade(t *testing.T) {
+	simulateWithLog(t, 8, 3, func(t *testing.T, f *federation) {
+		f.a.do(secretary, "allocate proposal:P-1 10 core-hours --reason TAC")
+		earlier := f.b.submit(bob, "--site b -- sim fit 5m")
+		f.b.refusesWith(pia, "new in this version", "limit bob 1")
+		f.b.refusesWith(secretary, "new in this version", "allocate %s --reason TAC", f.grantsFile(1))
+		f.a.do(pia, "cancel %s", f.b.submit(bob, "--site c -- sim loop 1h"))
+
+		f.a.do(operator, "nodes finalise")
+		f.settle()
+		f.b.do(pia, "limit bob 0")
+		f.b.await(bob, earlier, "COMPLETED")
+		f.b.refusesWith(bob, "can't pay", "run --detach -- true")
+		f.settle()
+		assert.Regexp(t, `member:P-1/bob 2026A core-hours hard 0 0 0 0$`, oneLine(f.a.do(pia, "budgets")))
+	}, withManagers)
+}

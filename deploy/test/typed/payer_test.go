@@ -1,0 +1,28 @@
+package typed
+
+import "testing"
+
+// memberOf begins a line that is typed by a member of some proposals.
+func memberOf(groups string) string {
+	return `export STARLING_TOKEN=$(starling token --user dora --groups ` + groups + ` --data "$XDG_CONFIG_HOME"); `
+}
+
+func TestSbatchChargesTheProposalThatItIsGiven(t *testing.T) {
+	paidBy := func(flags, proposal string) line {
+		return line{
+			typed: memberOf("proposals/P-1,proposals/P-2") + `id=$(starling sbatch --parsable ` + flags + ` job.sh) && starling wait $id >&2 && starling history $id -o json`,
+			files: job("#SBATCH --account=P-1\ntrue"), out: with(`"id": "` + proposal + `"`),
+		}
+	}
+	typedAt(t, []*site{granting}, []line{
+		paidBy("", "P-1"), paidBy("-A p-2", "P-2"), paidBy("--proposal P-2", "P-2"), paidBy("--proposal=P-2 -A P-1", "P-2"),
+		{typed: memberOf("proposals/P-1") + `starling sbatch -A physics job.sh`, files: job("true"), err: with("no effect here", "--proposal NAME")},
+	})
+}
+
+func TestAMemberAtATerminalIsToldWhoPays(t *testing.T) {
+	granting.open(t)
+	granting.atTerminal(t, memberOf("proposals/P-1")+"starling run --detach -- true").await("your personal account pays; to charge your proposal, add --proposal P-1")
+	granting.atTerminal(t, memberOf("proposals/P-1")+"STARLING_PROPOSAL=P-1 starling run --detach -- true").await("proposal P-1 pays")
+	typedAt(t, []*site{granting}, []line{{typed: memberOf("proposals/P-1") + "starling run --detach -- true", err: without("pays")}})
+}

@@ -1,0 +1,1 @@
+auth: {proposals: [{group: "proposals/{proposal}"}]}
