@@ -1628,7 +1628,8 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/OwnerQuery"}
         - {name: resource, in: query, schema: {type: string}}
-        - {name: period, in: query, description: "Those of this period, and the allocations of others that count at some time in this semester.", schema: {$ref: "#/components/schemas/Period"}}
+        - {name: period, in: query, schema: {$ref: "#/components/schemas/Period"}}
+        - {name: overlapping, in: query, description: "Also the allocations of other periods that count at some time in that semester.", schema: {type: boolean, default: false}}
         - {name: limited, in: query, description: "Only those in which something was allocated.", schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Cursor"}

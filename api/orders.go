@@ -24,9 +24,9 @@ func (s *recordHandlers) Budgets(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
-	q := v.Query("owner", "resource", "period", "limited", "limit", "cursor", web.Consistency)
+	q := v.Query("owner", "resource", "period", "overlapping", "limited", "limit", "cursor", web.Consistency)
 	filter := accounting.BudgetFilter{
-		Owner: owner(q), Resource: accounting.Resource(q.Text("resource")), Period: period(q), Limited: q.Flag("limited"), Overlapping: true,
+		Owner: owner(q), Resource: accounting.Resource(q.Text("resource")), Period: period(q), Limited: q.Flag("limited"), Overlapping: q.Flag("overlapping"),
 	}
 	limit, cursor, look := q.Limit(s.Page), accounting.Cursor(q.Text("cursor")), q.Look()
 	if q.Err != nil {

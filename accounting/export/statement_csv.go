@@ -34,7 +34,6 @@ func WriteStatementCSV(s *accounting.Statement, to io.Writer, first bool) error 
 				return err
 			}
 			row := statementCells(s, "allocation")
-			row[2] = csvText(string(b.Period)) // it may only overlap the statement's
 			row[7], row[8], row[10], row[16] = csvText(string(b.Resource)), csvText(string(b.Unit)), string(b.Held.Format(b.Unit)), string(b.Charged.Format(b.Unit))
 			row[18], row[19], row[20] = string(b.Limit), string(b.Allocated.Format(b.Unit)), string(left.Format(b.Unit))
 			rows = append(rows, row)

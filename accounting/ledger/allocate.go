@@ -68,7 +68,7 @@ func (s *state) allocate(c accounting.Allocate) error {
 	}
 	if b.Limit == accounting.Hard && left.Cmp(accounting.Total{}) < 0 {
 		return &accounting.Refusal{Subject: b.BudgetID.String(), Kind: accounting.ErrFunds,
-			Reason: fmt.Sprintf("a hard limit of %s %s is not possible: %s", b.Allocated.Format(b.Unit), b.Unit, before.Words())}
+			Reason: fmt.Sprintf("a hard limit of %s is not possible: %s", b.Describe(b.Allocated), before.Words())}
 	}
 	s.putBudget(b)
 	if c.Owner.Kind == accounting.KindMember {

@@ -50,7 +50,7 @@ func MakeStatement(view accounting.View, filter accounting.StatementFilter, curs
 func statementBudgets(view accounting.View, filter accounting.StatementFilter) ([]accounting.Budget, error) {
 	payer := filter.Owner.Kind == accounting.KindUser || filter.Owner.Kind == accounting.KindProposal
 	budgets, _, err := Budgets(view, accounting.BudgetFilter{
-		Caller: filter.Caller, Owner: filter.Owner, Period: filter.Period, Limited: payer, Overlapping: true,
+		Caller: filter.Caller, Owner: filter.Owner, Period: filter.Period, Limited: payer,
 	}, "", accounting.MaxLimit)
 	if err != nil {
 		return nil, err

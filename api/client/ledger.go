@@ -52,12 +52,19 @@ func (c *Client) Budgets(ctx context.Context, filter AccountFilter, all bool) (*
 	setUnlessEmpty(query, "owner", filter.Owner)
 	setUnlessEmpty(query, "period", filter.Period)
 	setUnlessEmpty(query, "resource", filter.Resource)
+	if filter.Overlapping && filter.Period != "" {
+		query.Set("overlapping", "true")
+	}
 	list := new(BudgetList)
 	next, err := pages(ctx, c, "/budgets", query, all, func(page *BudgetList) string {
 		list.Answer = cmp.Or(list.Answer, page.Answer)
 		list.Budgets, list.Members = append(list.Budgets, page.Budgets...), append(list.Members, page.Members...)
 		return page.Next
 	})
+	if filter.Overlapping && RefusesParameter(err, "overlapping") {
+		filter.Overlapping = false
+		return c.Budgets(ctx, filter, all)
+	}
 	list.Next = next
 	return list, err
 }

@@ -177,3 +177,9 @@ func isUnreachable(err error) bool {
 	var u *Unreachable
 	return errors.As(err, &u)
 }
+
+// RefusesParameter reports whether a node has refused a parameter of a query, as earlier releases do with newer ones.
+func RefusesParameter(err error, name string) bool {
+	refusal, is := errors.AsType[*Problem](err)
+	return is && refusal.Status == http.StatusBadRequest && refusal.Field == name
+}

@@ -86,6 +86,8 @@ type AccountList struct {
 type AccountFilter struct {
 	Owner, Period, Resource, Side string
 	Limit                         int
+	// Overlapping also wants the budgets of other periods that count in the semester Period, if the node knows how.
+	Overlapping bool
 }
 
 // Accounts lists accounts, one page of them or all.

@@ -5,40 +5,35 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 )
 
 func TestASlipInAnAllocationGetsTheCorrectedCommand(t *testing.T) {
-	const hours = `{"owner": "proposal:P-7", "period": "2026B", "resource": "core-seconds", "unit": "s", "limit": "hard",
-		"allocated": "3600", "charged": "0", "held": "0", "entrusted": "0", "left": "3600"}`
-	const meant = "starling allocate proposal:P-7 100 core-hours --reason TAC"
-	for _, c := range []struct {
-		typed     string
-		isStopped bool
-	}{{"P-7 100 core-hours", true}, {"proposal:P-7 100", true}, {"P-7 100", true}, {"proposal:P-7 100 EUR", false}} {
-		n := newLedgerNode(t, map[string]string{
-			"GET /budgets?limit=1000&limited=true&owner=proposal%3AP-7": `{"budgets": [` + hours + `]}`,
-			"GET /budgets?limit=1000&limited=true&owner=user%3AP-7":     `{"budgets": []}`,
-			"POST /allocations":                              `{"owner": "proposal:P-7", "budget": ` + hours + `}`,
-		})
-		atTerminal := func(line string) (int, string) {
-			a, _, errs := testApp(t, n.URL)
-			a.ErrWidth = 80
-			status := execute(t.Context(), a, strings.Fields(line)[1:])
-			return status, errs.String()
-		}
-		line := "starling allocate " + c.typed + " --reason TAC"
-		status, said := atTerminal(line)
-		assert.Contains(t, said, meant+"\n", line)
-		assert.Equal(t, c.isStopped, status != 0, line)
-		assert.Equal(t, c.isStopped, len(n.orders()) == 0, line)
+	hours := func(owner, period, end string) string {
+		return `{"owner": "` + owner + `", "period": "` + period + `", "end": "` + end + `T00:00:00Z", "resource": "core-seconds", "unit": "s",
+			"limit": "hard", "allocated": "3600", "charged": "0", "held": "0", "entrusted": "0", "left": "3600"}`
+	}
+	const budgetsOf = "GET /budgets?limit=1000&limited=true&owner="
+	n := newLedgerNode(t, map[string]string{
+		budgetsOf + "proposal%3AP-7": `{"budgets": [` + hours("proposal:P-7", "2026B", "2027-02-01") + `]}`,
+		budgetsOf + "proposal%3AP-8": `{"budgets": [` + hours("proposal:P-8", "2027A", "2027-08-01") + `]}`,
+		"POST /allocations":          `{"owner": "proposal:P-7", "budget": ` + budgetJSON + `}`,
+	})
+	for typed, meant := range map[string]string{
+		"P-7 100 core-hours":          "proposal:P-7 100 core-hours",
+		"P-7 100":                     "proposal:P-7 100 core-hours",
+		"proposal:P-7 100":            "proposal:P-7 100 core-hours",
+		"proposal:P-7 100 EUR":        "proposal:P-7 100 core-hours",
+		"proposal:P-8 100 core-hours": "proposal:P-8 100 core-hours --period 2027A",
+		"proposal:P-9 100 EUR --start 2027-01-01 --last-day 2027-06-30": "proposal:P-9 100 EUR --period 2027A",
+	} {
+		got := starling(t, n.URL, strings.Fields("allocate "+typed+" --reason TAC")...)
+		assert.Zero(t, got.status, "a script is only warned: %s", got.err)
+		_, line, _ := strings.Cut(got.err, "Did you mean:\n  starling ")
+		line, _, _ = strings.Cut(line, "\n")
+		assert.True(t, strings.HasPrefix(line, "allocate "+meant+" --"), "%s: %s", typed, got.err)
 
-		inScript := starling(t, n.URL, strings.Fields(line)[1:]...)
-		assert.Zero(t, inScript.status, line)
-		assert.Contains(t, inScript.err, meant+"\n", line)
-
-		status, said = atTerminal(meant)
-		require.Zero(t, status, said)
-		assert.NotContains(t, said, "Did you mean")
+		got = starling(t, n.URL, strings.Fields(line)...)
+		assert.Zero(t, got.status, got.err)
+		assert.NotContains(t, got.err, "Did you mean", line)
 	}
 }

@@ -227,7 +227,7 @@ func (svc *Service) weighPeriod(tx *engine.Tx, f Funds, period accounting.Period
 				v.note(svc.currencyShortage(f, budget, q))
 			case budget.Limit == accounting.Hard && budget.Contains(at):
 				outside = &Shortage{budget: budget, asked: q, template: otherPeriodTemplate}
-			case budget.Owner.Kind == accounting.KindMember: // her limit ends with the allocation that it is a part of
+			case budget.Owner.Kind == accounting.KindMember && budget.Period != period: // her limit is a part of another allocation
 			case budget.Limit == accounting.Hard && outside == nil:
 				outside = &Shortage{budget: budget, asked: q, template: outsideTemplate}
 			}
@@ -290,6 +290,7 @@ func (v *Verdict) note(x *Shortage) {
 // templates of a shortage, for people.
 const (
 	shortTemplate     = "{account} can't pay {asked}: of {allocated} allocated for {period}, {charged} are charged, {held} held and {entrusted} reserved by nodes, and the limit is hard"
+	memberTemplate    = "{account} can't pay {asked}: the limit is {allocated}, of which {charged} are used, {held} held and {entrusted} set aside by sites. A manager of the proposal can raise it"
 	outsideTemplate   = "{account} can't pay {asked}: its allocation for {period} is valid from {start} to {end}, but the job starts outside that period"
 	overdrawnTemplate = "{account} would be overdrawn by {asked}: of {allocated} allocated for {period}, {charged} are charged and {held} held; the limit is soft"
 
@@ -302,8 +303,14 @@ const (
 
 // Message says what a shortage is.
 func (x Shortage) Message(now scheduling.Instant, level ivoa.Level) ivoa.Message {
-	b := x.budget
-	values := []string{"account", b.Owner.String(), "period", string(b.Period)}
+	b, template, account := x.budget, x.template, x.budget.Owner.String()
+	if b.Owner.Kind == accounting.KindMember {
+		account = b.Owner.Called("")
+		if template == shortTemplate {
+			template = memberTemplate
+		}
+	}
+	values := []string{"account", account, "period", string(b.Period)}
 	switch x.template {
 	case unallocatedTemplate:
 		values = append(values, "site", string(x.site))
@@ -317,7 +324,7 @@ func (x Shortage) Message(now scheduling.Instant, level ivoa.Level) ivoa.Message
 			"allocated", b.Describe(b.Allocated), "charged", b.Describe(b.Charged), "held", b.Describe(b.Held), "entrusted", b.Describe(b.Entrusted),
 			"start", b.Start.String(), "end", b.End.String())
 	}
-	return ivoa.NewMessage(now.Time(), level, store.MessageFunds, x.template, values...)
+	return ivoa.NewMessage(now.Time(), level, store.MessageFunds, template, values...)
 }
 
 // Verdict is a shortage as an obstacle.

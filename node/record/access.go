@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
@@ -40,6 +41,7 @@ func (svc *Service) mayAllocate(ctx context.Context, caller identity.Caller, ord
 	if _, isElsewhere := errors.AsType[*Elsewhere](routed); isElsewhere || caller.Manages(string(proposal)) {
 		return did, routed
 	}
+	did.Object = "budget:" + order.Budget().Allocation().String() // an erasure finds only those members who have a budget
 	return did, svc.audit.Refuse(did, problem.New(problem.CodeForbidden,
 		"only the managers of %s, accountants and operators may limit its members; %s doesn't know you as one (auth.managers)", proposal, svc.Name))
 }
@@ -80,6 +82,11 @@ func concernsOf(caller identity.Caller) []string {
 		return caller.Managed
 	}
 	return append([]string{caller.Proposal}, caller.Managed...)
+}
+
+// proposalsOf are those, and all others of which the caller is a member.
+func proposalsOf(caller identity.Caller) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(concernsOf(caller), caller.Proposals))))
 }
 
 // memberOf is who reads the budgets of one of those proposals.

@@ -36,9 +36,13 @@ func (svc *Service) BudgetSummary(ctx context.Context, caller identity.Caller, h
 			return err
 		}
 		filter.Limited = true
-		budgets, next, err := svc.budgetsIn(view, filter, "", accounting.MaxLimit)
-		if err != nil {
-			return err
+		var budgets, page []accounting.Budget
+		for cursor, more := accounting.Cursor(""), true; more; more = cursor != "" {
+			page, cursor, err = svc.budgetsIn(view, filter, cursor, accounting.MaxLimit)
+			if err != nil {
+				return err
+			}
+			budgets = append(budgets, page...)
 		}
 		balances := BalancesOf(append(budgets, ownLimits(summary.Members, filter.Caller.User)...), now)
 		for i, b := range balances[:min(len(balances), maxNamedBudgets)] {
@@ -46,7 +50,10 @@ func (svc *Service) BudgetSummary(ctx context.Context, caller identity.Caller, h
 				return err
 			}
 		}
-		summary.Answer = WhatIsLeft(balances, next != "", now)
+		summary.Answer = WhatIsLeft(balances, now)
+		if _, _, isSemester := filter.Period.Semester(); len(balances) == 0 && filter.Period != "" && !isSemester {
+			summary.Answer = fmt.Sprintf("No allocation was found for %s. Semesters have names such as %s.", filter.Period, accounting.PeriodAt(now.Time()))
+		}
 		return nil
 	})
 	return summary, err
@@ -91,13 +98,11 @@ func partUsed(b accounting.Budget) float64 {
 }
 
 // WhatIsLeft says how much of some balances is used, and what to do if jobs are refused. The command line, the page and
-// Python all show this text. partial says that there are more than the given ones.
-func WhatIsLeft(balances []accounting.Budget, partial bool, now accounting.Instant) string {
+// Python all show this text.
+func WhatIsLeft(balances []accounting.Budget, now accounting.Instant) string {
 	switch {
 	case len(balances) == 0:
 		return "No allocation was found. You need an allocation only if a site asks for it; an accountant can then grant it."
-	case partial:
-		return fmt.Sprintf("%s. That is the most used of the first %d allocations.", howMuchIsUsed(balances[0], now), len(balances))
 	case len(balances) > maxNamedBudgets:
 		return fmt.Sprintf("%s. That is the most used of %d allocations.", howMuchIsUsed(balances[0], now), len(balances))
 	}

@@ -60,7 +60,7 @@ func TestTheAnswerSaysWhatIsUsedAndUntilWhen(t *testing.T) {
 			budgetOf(9, func(b *accounting.Budget) { b.Limit = accounting.Unlimited }),
 		},
 	} {
-		assert.Equal(t, want, WhatIsLeft(BalancesOf(budgets, december), false, december))
+		assert.Equal(t, want, WhatIsLeft(BalancesOf(budgets, december), december))
 	}
 }
 

@@ -24,7 +24,7 @@ const (
 
 // NoteContact remembers the address of a member or a manager, if this node would mail to it.
 func (svc *Service) NoteContact(caller identity.Caller) {
-	proposals := concernsOf(caller)
+	proposals := proposalsOf(caller)
 	if len(proposals) == 0 || svc.Relay == nil || caller.Subject.Email.Address == "" {
 		return
 	}

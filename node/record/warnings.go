@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
@@ -16,9 +17,10 @@ func (svc *Service) warnings(view accounting.View, reader accounting.Caller, ord
 	if err != nil || budget.Limit != accounting.Unlimited {
 		return nil, err // the first allocation has had them
 	}
-	if _, err := ledger.FindOwner(view, order.Owner); errors.Is(err, accounting.ErrNotFound) {
-		warnings = append(warnings, unseen(view, order.Owner))
-	} else if err != nil {
+	if _, err = ledger.FindOwner(view, order.Owner); errors.Is(err, accounting.ErrNotFound) {
+		warnings, err = unseen(view, order.Owner)
+	}
+	if err != nil {
 		return nil, err
 	}
 	more, err := svc.warnOfLimit(view, reader, order)
@@ -48,13 +50,25 @@ func (svc *Service) warnOfLimit(view accounting.View, reader accounting.Caller, 
 	return append(warnings, uncounted...), nil
 }
 
-// unseen warns of an owner that has no session and no name. People tend to type a user's name for the issuer's id.
-func unseen(view accounting.View, owner accounting.Owner) string {
+// unseen warns of an owner that has no session, no name and no allocation. People tend to type a user's name for the
+// issuer's id, and to leave out the kind of a proposal.
+func unseen(view accounting.View, owner accounting.Owner) ([]string, error) {
+	earlier, err := limitsForOrder(view, owner)
+	if err != nil || len(earlier) > 0 {
+		return nil, err
+	}
 	warning := fmt.Sprintf("nobody has seen %s yet: it has had no job, and isn't enrolled", owner)
 	if named, found := ledger.OwnerNamed(view, owner.Kind, string(owner.ID)); found {
-		return fmt.Sprintf("%s. Did you mean %s (%s)?", warning, named.Owner, named.Name)
+		return []string{fmt.Sprintf("%s. Did you mean %s (%s)?", warning, named.Owner, named.Name)}, nil
 	}
-	return warning + ". Check its spelling"
+	spellings, err := ledger.ProposalsBySpelling(view)
+	switch alike := spellings[strings.ToLower(string(owner.ID))]; {
+	case len(alike) > 0 && accounting.Proposal(alike[0]) != owner:
+		return []string{fmt.Sprintf("%s. Did you mean %s?", warning, accounting.Proposal(alike[0]))}, err
+	case owner.Kind == accounting.KindUser:
+		return []string{fmt.Sprintf("%s. Check its spelling; a proposal is written %s", warning, accounting.Proposal(owner.ID))}, err
+	}
+	return []string{warning + ". Check its spelling"}, err
 }
 
 // uncounted warns of what a payer has used or was charged in the period, and that a new limit doesn't count.

@@ -61,7 +61,7 @@ func waitingCauses() []causeInfo {
 	return []causeInfo{
 		{Quota, "the quota has room", MaxPause},
 		{Hours, "the site's rules allow it", MaxPause},
-		{Funds, "other jobs release their holds, an accountant allocates more, or the price falls", MaxPause},
+		{Funds, "other jobs release their holds, the limit is raised, or the price falls", MaxPause},
 		{Drain, "the maintenance is over", MaxPause},
 		{Closed, "an executor is open for long enough", MaxPause},
 		{Full, "resources are free", MaxPause},

@@ -18,11 +18,11 @@ const totalIn = (totals, unit) => totals.get(unit) ?? 0;
 const moneyText = (totals, unitOfZero = "") => [...totals].sort().map(([unit, value]) => priced({ unit, value }))
   .join(" + ") || `0 ${unitOfZero}`;
 
-// sums adds up what was charged, by one of month, node and proposal.
+// sums adds up what was charged, by one of month, node, user and proposal.
 function sums(charges, by, named) {
   const all = new Map();
   for (const c of charges) {
-    const sum = all.get(c[by] ?? "") ?? { name: named(c[by]), charged: new Map(), attempts: 0 };
+    const sum = all.get(c[by] ?? "") ?? { name: named(c[by], c), charged: new Map(), attempts: 0 };
     addMoney(sum.charged, c.charges, "amount");
     sum.attempts += c.attempts;
     all.set(c[by] ?? "", sum);
@@ -60,7 +60,7 @@ function budget(b) {
   return el("section", { class: "card" },
     el("div", { class: "row" }, el("h2", {}, b.owner.replace(/^\w+:/, "")),
       el("span", { class: "soft" }, `${b.resource === "monetary" ? "" : `${hours || b.resource}, `}until ${lastDay}`)
-      ),
+    ),
     bar(gone, says),
     el("p", { class: gone > 0.9 && "warns" }, says, b.limit === "soft" && " (a soft limit)"),
     el("p", { class: "soft" }, `${round(b.charged)} used`, Number(b.held) > 0 &&
@@ -121,7 +121,8 @@ export async function draw(signal, who) {
   const everybody = who.roles?.some((role) => ["operator", "auditor", "accountant"].includes(role)),
     its = el("div", { class: "stack" });
   const owners = [
-    [`user:${who.user}`, "Mine"], ...(who.proposals ?? []).map((p) => [`proposal:${p}`, p]),
+    [`user:${who.user}`, "Mine"],
+    ...[...new Set([...who.proposals ?? [], ...who.manages ?? []])].map((p) => [`proposal:${p}`, p]),
     ...(everybody ? [
       ["", "Everybody's"]
     ] : [])
@@ -131,9 +132,10 @@ export async function draw(signal, who) {
     chosen = owner;
     const since = new Date(Date.now() - 365 * 86400000).toISOString(),
       whose = owner && `owner=${encodeURIComponent(owner)}`;
-    const [{ charges }, { budgets }, statement] = await Promise.all([
+    const [{ charges }, { budgets }, statement, byUser] = await Promise.all([
       get(`/charges?since=${since}&${whose}`, { signal }), get(`/budgets?limited=true&${whose}`, { signal }),
-      owner ? get(`/statements?limit=1000&parents=true&${whose}`, { signal }) : {}
+      owner ? get(`/statements?limit=1000&parents=true&${whose}`, { signal }) : {},
+      owner.startsWith("proposal:") && get(`/charges?by=user&since=${since}&${whose}`, { signal })
     ]);
     if (owner !== chosen) return; // answers don't come in the order of the choices
     const total = addMoney(new Map(), charges.flatMap((c) => c.charges ?? []), "amount"),
@@ -148,7 +150,8 @@ export async function draw(signal, who) {
       budgets.length > 0 && el("div", { class: "cards" }, budgets.map(budget)),
       el("div", { class: "cards" }, bars("By month", sums(charges, "month", month), unit),
         bars("By site", sums(charges, "node", (n) => n), unit),
-        bars("By proposal", sums(charges, "proposal", (p) => p ?? "personal account"), unit)),
+        byUser ? bars("By member", sums(byUser.charges, "user", (user, c) => c.userName ?? user), unit)
+        : bars("By proposal", sums(charges, "proposal", (p) => p ?? "personal account"), unit)),
       el("div", { class: "row" }, el("h2", {}, statement.period ? `Jobs in ${statement.period}` : "Jobs"),
         act("Download CSV", () => save(`/history?${whose}`, "starling-costs.csv"))),
       owner ? jobs : el("p", { class: "soft" }, "The CSV file lists all jobs."));

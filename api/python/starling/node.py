@@ -127,6 +127,8 @@ class Node:
             try:
                 response = self.transport.open(method, url + path, sent, body, timeout)
                 if response.status < 300 or response.status == 303:
+                    for warning in response.headers.get_all("Starling-Budget-Warning", []):
+                        warn(warning)
                     return response
                 with response:
                     error = _error(response)

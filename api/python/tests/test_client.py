@@ -3,6 +3,7 @@ import csv
 import io
 import json
 import os
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from unittest import mock
 
@@ -36,6 +37,12 @@ class Jobs(Case):
         eventually(agree)
         self.assertLessEqual({row["site"] for row in self.client.charges(by="site")}, {"a", "b", "c"})
         self.assertRaisesRegex(ValueError, "neither", self.client.charges, by="month")
+
+    def test_a_budget_that_ends_soon_is_warned_of(self):
+        tomorrow = (datetime.now(timezone.utc) + timedelta(days=1)).strftime("%Y-%m-%d")
+        command_line("allocate", "proposal:ending", "9", "core-hours", "--period", "short", "--start", "2020-01-01", "--last-day", tomorrow, "--reason", "test")
+        self.client.run(["true"], proposal="ending")
+        self.assertIn("the allocation of ending in core-hours ends on", " ".join(str(w.message) for w in self.warnings))
 
     def test_a_failure_says_why(self):
         job = self.client.run("echo oops >&2; exit 3")

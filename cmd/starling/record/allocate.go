@@ -53,13 +53,16 @@ to that site, so you must be an accountant or operator of that site.`,
   starling allocate programme:surveys 500 kWh --resource energy --soft --reason "green plan"`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) < 1 || len(args) > 3 || len(args) == 1 && !isTable(args[0]) {
-				return cli.Usage("give an owner and an amount, as in `starling allocate proposal:P-7 100 EUR`, or a CSV file")
+				return cli.Usage("give an owner and an amount, as in `starling allocate proposal:P-7 100 EUR`, or a CSV file; the amount 0 changes only the dates")
 			}
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !o.lastDay.IsZero() {
 				o.end = o.lastDay.Truncate(24*time.Hour).AddDate(0, 0, 1)
+			}
+			if o.lastDay.IsZero() && o.end.Equal(o.end.Truncate(24*time.Hour)) && o.end.Day() != 1 { // the first of a month is rarely meant as a last day
+				cli.Say(a.Err, "warning: it ends when %s begins; --last-day would include that day", o.end.Format(time.DateOnly))
 			}
 			if len(args) == 1 {
 				return o.allocateTable(a, cmd, args[0])
@@ -78,9 +81,9 @@ to that site, so you must be an accountant or operator of that site.`,
 	f.Var(a.Time(&o.start, when.Forward), "start", "start of the period, such as 2026-09-01 (default: the semester's start)")
 	f.Var(a.Time(&o.lastDay, when.Forward), "last-day", "last day of the period, such as 2027-06-30 (default: the semester's last day)")
 	f.Var(a.Time(&o.end, when.Forward), "end", "the moment at which the period ends; a date means the beginning of that day")
-	f.StringVar(&o.key, "key", "", "any text that identifies this change. If you repeat the change with the same key, the change is not applied twice")
+	f.StringVar(&o.key, "key", "", "any text that identifies this change. If you repeat the change with the same key, the change is not applied twice. A table needs none")
 	f.BoolVar(&o.dryRun, "dry-run", false, "only show what a table would change")
-	f.BoolVar(&o.yes, "yes", false, "at a terminal, don't ask before a table is applied")
+	f.BoolVar(&o.yes, "yes", false, "at a terminal, don't ask before a table is applied, or after a likely slip")
 	cmd.MarkFlagsMutuallyExclusive("end", "last-day")
 	_ = cmd.MarkFlagRequired("reason")
 	return cmd
@@ -123,10 +126,12 @@ func (o allocation) allocate(a *cli.App, cmd *cobra.Command, args []string) erro
 	if err != nil {
 		return err
 	}
-	if o.lastDay.IsZero() && o.end.Equal(o.end.Truncate(24*time.Hour)) && o.end.Day() != 1 { // the first of a month is rarely meant as a last day
-		cli.Say(a.Err, "warning: it ends when %s begins; --last-day would include that day", o.end.Format(time.DateOnly))
-	}
 	return printAllocation(a, answer)
+}
+
+// asks reports whether a person is there to confirm.
+func (o allocation) asks(a *cli.App) bool {
+	return !o.yes && !a.ForPrograms() && a.ErrWidth > 0 && cli.AtTerminal(a.In)
 }
 
 func printAllocation(a *cli.App, answer *client.AllocationAnswer) error {

@@ -32,7 +32,7 @@ func isTable(name string) bool {
 func (o allocation) allocateTable(a *cli.App, cmd *cobra.Command, name string) error {
 	table, err := o.readTable(a, cmd, name)
 	if err != nil {
-		return fmt.Errorf("%s: %w", name, err)
+		return fmt.Errorf("%s: %w\nnothing was allocated", name, err)
 	}
 	for _, note := range table.Notes {
 		cli.Say(a.Err, "%s: %s", name, note)
@@ -46,7 +46,7 @@ func (o allocation) allocateTable(a *cli.App, cmd *cobra.Command, name string) e
 		answer, err := c.AllocateTable(cmd.Context(), map[string]any{"rows": o.rowsOf(table), "reason": o.reason, "dryRun": dryRun})
 		return answer, atLine(err, name, table)
 	}
-	asks := !o.dryRun && !o.yes && !a.ForPrograms() && name != "-" && cli.AtTerminal(a.In)
+	asks := !o.dryRun && name != "-" && o.asks(a)
 	answer, err := send(o.dryRun || asks)
 	if err != nil {
 		return err

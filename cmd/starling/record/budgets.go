@@ -47,6 +47,7 @@ Jobs can exceed a soft limit; the list then shows which jobs did so.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			filter.Resource = cmp.Or(string(accounting.ResourceOfHours(filter.Resource)), filter.Resource)
 			filter.Owner = a.OwnerOr(filter.Owner)
+			filter.Overlapping = a.Output == cli.CSV || a.OutWidth > 0 && !a.ForPrograms() // the other formats are as released
 			byUse := slices.Contains([]string{"use", "used", "percent"}, strings.ToLower(order))
 			if !byUse && !strings.EqualFold(order, "owner") {
 				return cli.Usage("--sort: %q is neither owner nor use", order)
@@ -65,7 +66,7 @@ Jobs can exceed a soft limit; the list then shows which jobs did so.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&filter.Owner, "owner", "", "only this owner: proposal:ID, programme:ID, tag:ID or user:NAME")
-	f.StringVar(&filter.Period, "period", "", "only the allocations that count in this semester, such as 2026B")
+	f.StringVar(&filter.Period, "period", "", "only this semester, such as 2026B. A terminal and CSV also show the allocations of other periods that count in it")
 	f.StringVar(&order, "sort", "owner", "the order: owner, or use, which begins with the allocation that is most nearly used up")
 	f.StringVar(&filter.Resource, "resource", "", "only this resource, such as monetary or core-hours")
 	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on each page of the list")
@@ -109,9 +110,15 @@ func explainOverdrafts(a *cli.App, budgets []client.Budget) {
 			continue
 		}
 		cli.Say(a.Out, "")
-		cli.Say(a.Out, "%s exceeds its limit in %s (%s %s left), because of these jobs, the newest first:", b.Owner, b.Period, b.Left, b.Unit)
+		amount := func(d accounting.Decimal) string {
+			if a.OutWidth > 0 {
+				return b.Round(d) + " " + b.UnitName()
+			}
+			return string(d) + " " + string(b.Unit)
+		}
+		cli.Say(a.Out, "%s exceeds its limit in %s (%s left), because of these jobs, the newest first:", b.Owner, b.Period, amount(b.Left))
 		for _, o := range b.Overdrafts {
-			cli.Say(a.Out, "  %s  job %s took %s %s: %s", o.Time, o.Session, o.Amount, b.Unit, o.Reason)
+			cli.Say(a.Out, "  %s  job %s took %s: %s", o.Time, o.Session, amount(o.Amount), o.Reason)
 		}
 	}
 }

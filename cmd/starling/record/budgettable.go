@@ -93,7 +93,7 @@ func roundedTable(budgets []client.Budget, whose bool, now time.Time) *display.T
 		if b.Limit == accounting.Soft {
 			notes = append(notes, "a soft limit")
 		}
-		if b.Start.Time().After(now) {
+		if start, _, _ := b.Period.Semester(); b.Start.Time().After(now) && b.Start != accounting.At(start) {
 			notes = append(notes, "from "+b.Start.Time().Format(time.DateOnly))
 		}
 		addNotes(t, notes)

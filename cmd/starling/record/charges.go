@@ -2,6 +2,7 @@ package record
 
 import (
 	"cmp"
+	"errors"
 	"io"
 	"net/url"
 	"slices"
@@ -52,8 +53,14 @@ of a proposal can add --proposal to see the charges for all jobs of the proposal
 			}
 			return a.Read(&how, func(c *client.Client) error {
 				list, err := c.Charges(cmd.Context(), query)
+				if client.RefusesParameter(err, "by") {
+					return errors.New("the node's release is too old for --by user; ask another node")
+				}
 				if err != nil {
 					return err
+				}
+				if query.Has("by") && !query.Has("owner") && len(list.Charges) == 0 {
+					defer cli.Say(a.Err, "to see the members of a proposal, add --proposal NAME")
 				}
 				if a.Output == cli.CSV {
 					return writeChargesCSV(a.Out, list.Charges)

@@ -87,7 +87,11 @@ given.`,
 				if err != nil {
 					return err
 				}
-				if err := a.WriteTable(t, cli.Nothing(cmd, "nothing has run yet, or all of it is archived")); err != nil {
+				nothing := "nothing has run yet, or all of it is archived"
+				if a.Proposal != "" {
+					nothing = "none that you may see; `starling statement --jobs --proposal " + display.ShellWord(a.Proposal) + "` lists the jobs of all members"
+				}
+				if err := a.WriteTable(t, cli.Nothing(cmd, nothing)); err != nil {
 					return err
 				}
 				a.More(next)

@@ -51,7 +51,7 @@ its unit. "none" removes the limit. starling budgets lists the limits.`,
 			if err != nil {
 				return err
 			}
-			proposal, err := managedProposal(cmd.Context(), c)
+			proposal, err := managedProposal(cmd.Context(), c, a.Proposal)
 			if err != nil {
 				return err
 			}
@@ -110,8 +110,7 @@ func readShare(words []string) (share, error) {
 }
 
 // managedProposal returns the proposal that was named, or else the only one that the caller manages.
-func managedProposal(ctx context.Context, c *client.Client) (string, error) {
-	named := c.Proposal
+func managedProposal(ctx context.Context, c *client.Client, named string) (string, error) {
 	c.Proposal = "" // a manager may be unable to charge it
 	if named != "" {
 		return named, nil
@@ -128,20 +127,16 @@ func managedProposal(ctx context.Context, c *client.Client) (string, error) {
 	return who.Manages[0], nil
 }
 
-// currentAllocations returns those of a period. Without one it returns those in force, or else those that are to come.
+// currentAllocations returns those of a period. Without one it returns those in force, or else those that begin next.
 func currentAllocations(budgets []client.Budget, period accounting.Period, now time.Time) []client.Budget {
-	anyInForce := slices.ContainsFunc(budgets, func(b client.Budget) bool { return b.Contains(now) })
-	return slices.DeleteFunc(slices.Clone(budgets), func(b client.Budget) bool {
-		switch {
-		case b.Limit == accounting.Unlimited:
-			return true
-		case period != "":
-			return b.Period != period
-		case anyInForce:
-			return !b.Contains(now)
-		}
-		return b.End <= accounting.At(now)
+	budgets = slices.DeleteFunc(slices.Clone(budgets), func(b client.Budget) bool {
+		return b.Limit == accounting.Unlimited || period != "" && b.Period != period || period == "" && b.End <= accounting.At(now)
 	})
+	if period != "" || len(budgets) == 0 {
+		return budgets
+	}
+	first := slices.MinFunc(budgets, func(x, y client.Budget) int { return cmp.Compare(x.Start, y.Start) })
+	return slices.DeleteFunc(budgets, func(b client.Budget) bool { return b.Start > max(first.Start, accounting.At(now)) })
 }
 
 // choose returns the allocations that a share is about.
@@ -164,7 +159,7 @@ func (s share) choose(proposal string, all []client.Budget) ([]client.Budget, er
 	for _, b := range all {
 		names = append(names, b.UnitName()+" for "+string(b.Period))
 	}
-	return nil, cli.Usage("%s has %s; choose one by its unit, or with --period", proposal, strings.Join(names, ", and "))
+	return nil, cli.Usage("%s has only %s; give such a unit after the amount, and --period if there are several", proposal, strings.Join(names, ", and "))
 }
 
 // of returns a share of an allocation as the amount of an order.

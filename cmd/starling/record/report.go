@@ -2,6 +2,7 @@ package record
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/url"
 	"strconv"
@@ -79,20 +80,13 @@ twice.`,
 				cli.Say(a.Err, "warning: this report isn't limited to a proposal; see `starling charges --proposal %s --by user`", display.ShellWord(a.Proposal))
 			}
 			return a.Read(&how, func(c *client.Client) error {
-				switch a.Output {
-				case cli.APEL:
-					return c.ReportAPEL(cmd.Context(), query, a.Out)
-				case cli.CSV:
-					return c.ReportCSV(cmd.Context(), query, a.Out)
+				err := writeReport(cmd.Context(), a, c, query)
+				if client.RefusesParameter(err, "proposal") {
+					cli.Say(a.Err, "warning: the node's release is too old to limit a report to a proposal")
+					query.Del("proposal")
+					err = writeReport(cmd.Context(), a, c, query)
 				}
-				report, err := c.Report(cmd.Context(), query)
-				if err != nil {
-					return err
-				}
-				if a.ForPrograms() {
-					return a.WriteDocument(report)
-				}
-				return printReport(a, report, query.Has("by"))
+				return err
 			})
 		},
 	}
@@ -105,6 +99,23 @@ twice.`,
 
 // topOwners is how many proposals and users a report lists, unless it is about them alone.
 const topOwners = 10
+
+func writeReport(ctx context.Context, a *cli.App, c *client.Client, query url.Values) error {
+	switch a.Output {
+	case cli.APEL:
+		return c.ReportAPEL(ctx, query, a.Out)
+	case cli.CSV:
+		return c.ReportCSV(ctx, query, a.Out)
+	}
+	report, err := c.Report(ctx, query)
+	if err != nil {
+		return err
+	}
+	if a.ForPrograms() {
+		return a.WriteDocument(report)
+	}
+	return printReport(a, report, query.Has("by"))
+}
 
 func printReport(a *cli.App, r *accounting.Report, allRows bool) error {
 	start, end := r.Start.Time(), r.End.Time()

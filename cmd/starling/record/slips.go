@@ -3,9 +3,11 @@ package record
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -17,7 +19,7 @@ import (
 )
 
 // checkSlips names a likely slip in `allocate OWNER AMOUNT [UNIT]`. If it is in what was left out, a person at a terminal
-// is stopped, since a hard limit can't be taken back. Scripts may rely on the defaults, and are only warned.
+// is asked first, since a hard limit can't be taken back. Scripts may rely on the defaults, and are only warned.
 func (o allocation) checkSlips(a *cli.App, cmd *cobra.Command, c *client.Client, owner accounting.Owner, args []string) error {
 	var slips []string
 	meant, isOmitted := owner, false
@@ -41,15 +43,36 @@ func (o allocation) checkSlips(a *cli.App, cmd *cobra.Command, c *client.Client,
 		slips = append(slips, fmt.Sprintf("%s has its allocation in %s, and this adds a second limit in %s", meant, existing[0].UnitName(), cmp.Or(unit, "money")))
 		unit = unitWords(existing[0].BudgetID)
 	}
+	period, why := o.likelyPeriod(existing, a.Now())
+	if period != "" {
+		slips, isOmitted = append(slips, why), true
+	}
 	if len(slips) == 0 {
 		return nil
 	}
-	slip := strings.Join(slips, "; ") + ". Did you mean:\n  " + corrected(cmd, meant, args[1], unit)
-	if isOmitted && a.ErrWidth > 0 {
-		return cli.Usage("%s\nIf not, write the owner's kind and the unit.", slip)
+	fmt.Fprintf(a.Err, "warning: %s. Did you mean:\n  %s\n", strings.Join(slips, "; "), corrected(cmd, meant, args[1], unit, period)) // unwrapped, for pasting
+	if isOmitted && o.asks(a) && !confirmed(cmd.Context(), a, "Allocate as you have typed it?") {
+		return errors.New("nothing was allocated")
 	}
-	fmt.Fprintln(a.Err, "warning: "+slip) // unwrapped, so that the command can be pasted
 	return nil
+}
+
+// likelyPeriod returns another period than today's, if that seems to be meant.
+func (o allocation) likelyPeriod(existing []client.Budget, now time.Time) (period accounting.Period, why string) {
+	today := accounting.PeriodAt(now)
+	switch {
+	case o.period != "" || slices.ContainsFunc(existing, func(b client.Budget) bool { return b.Period == today }) && o.start.IsZero():
+	case !o.start.IsZero() && !o.end.IsZero():
+		period = accounting.PeriodAt(o.start.Add(o.end.Sub(o.start) / 2))
+		why = fmt.Sprintf("these dates lie mostly in %s, and this allocates for %s", period, today)
+	case len(existing) > 0 && existing[0].End > accounting.At(now):
+		period = existing[0].Period
+		why = fmt.Sprintf("%s has its allocation for %s, and this adds one for %s", existing[0].Owner, period, today)
+	}
+	if period == today {
+		return "", ""
+	}
+	return period, why
 }
 
 // allocationsOf returns none if they can't be read: the order itself then says why.
@@ -80,9 +103,12 @@ func unitWords(in accounting.BudgetID) string {
 	return display.ShellWord(string(in.Unit)) + " --resource " + display.ShellWord(string(in.Resource))
 }
 
-// corrected is the command that was typed, with another owner and unit.
-func corrected(cmd *cobra.Command, owner accounting.Owner, amount, unit string) string {
+// corrected is the command that was typed, with another owner and unit, and perhaps a period.
+func corrected(cmd *cobra.Command, owner accounting.Owner, amount, unit string, period accounting.Period) string {
 	var flags []string
+	if period != "" {
+		flags = []string{"--period", display.ShellWord(string(period))}
+	}
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		switch {
 		case !f.Changed:

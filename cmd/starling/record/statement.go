@@ -50,6 +50,7 @@ Unbilled is the part that was not charged because of a hard limit.`,
 				if a.ForPrograms() {
 					return a.WriteDocument(s)
 				}
+				defer nameOtherAllocations(a, s, allocationsOf(cmd.Context(), c, s.Owner))
 				return printStatement(a, s, sessions || all)
 			})
 		},
@@ -62,6 +63,16 @@ Unbilled is the part that was not charged because of a hard limit.`,
 	cli.FlagAliases(cmd, map[string]string{"sessions": "jobs"})
 	how.Flag(cmd)
 	return cmd
+}
+
+// nameOtherAllocations names those of other periods that count in a statement's semester, or that are still to come if it has none.
+func nameOtherAllocations(a *cli.App, s *client.Statement, all []client.Budget) {
+	start, end, isSemester := s.Period.Semester()
+	for _, b := range all {
+		if isSemester && b.Period != s.Period && b.End > accounting.At(start) && (b.Start < accounting.At(end) || len(s.Budgets) == 0) {
+			cli.Say(a.Err, "%s has %s %s until %s; their use is in the statement with --period %s", b.Owner, b.Round(b.Allocated), b.UnitName(), lastDay(b.End), b.Period)
+		}
+	}
 }
 
 func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
@@ -79,11 +90,6 @@ func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
 			return err
 		}
 		explainOverdrafts(a, s.Budgets)
-		for _, b := range s.Budgets {
-			if b.Period != s.Period {
-				cli.Say(a.Err, "the jobs that are charged to the %s of %s are in the statement for that period", b.UnitName(), b.Period)
-			}
-		}
 	}
 	cli.Say(a.Out, "")
 	nothing := "nothing was booked or charged"
@@ -117,7 +123,7 @@ func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
 func chargedText(s *client.Statement) string {
 	var lines []accounting.StatementLine
 	for _, b := range s.Budgets {
-		if b.Period == s.Period && (b.Limit != accounting.Unlimited || b.Resource == accounting.Monetary) { // a programme has no totals
+		if b.Limit != accounting.Unlimited || b.Resource == accounting.Monetary { // a programme has no totals
 			lines = append(lines, accounting.StatementLine{Resource: b.Resource, Unit: b.Unit, Charged: b.Charged, Held: b.Held})
 		}
 	}

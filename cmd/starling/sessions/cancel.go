@@ -120,6 +120,9 @@ func cancelSelected(a *cli.App, ctx context.Context, c *client.Client, filter cl
 			return err
 		}
 		filter.Owner = who.User
+		if slices.Contains(who.Manages, filter.Proposal) {
+			cli.Say(a.Err, "this selects only your own jobs; for a member's, add --user USER")
+		}
 	}
 	everything := filter.Name == "" && len(filter.Phases) == 0
 	if len(filter.Phases) == 0 {

@@ -82,7 +82,7 @@ func checkPayerStays(ctx context.Context, a *cli.App, c *client.Client, id strin
 	case err != nil:
 		return err
 	case payer != a.Proposal:
-		return fmt.Errorf("a job's payer can't be changed, so nothing has changed. To have %s pay, type:\n  starling cancel %s && starling rerun --detach --proposal %s %[2]s",
+		return fmt.Errorf("a job's payer can't be changed, so nothing has changed. To have %s pay, type:\n  starling cancel %s\n  starling rerun --detach --proposal %s %[2]s",
 			a.Proposal, id, display.ShellWord(a.Proposal))
 	case change.IsZero():
 		return errNoChange()

@@ -45,7 +45,11 @@ func printManaged(a *cli.App, cmd *cobra.Command, c *client.Client, filter clien
 			held = text.Grouped(cost.held)
 		}
 		gpus, _, _ := strings.Cut(f.gpus, " ") // without their model
-		t.Add(s.UUID(), cmp.Or(ownerLabel(s), self), string(s.Phase), f.site, f.cores, f.memory, gpus, seriesCell(s.Repeats, s.Array), text.Grouped(cost.charged), held)
+		phase := string(s.Phase)
+		if s.Waiting != nil && s.Waiting.Reason == ivoa.ReasonHeld {
+			phase = "ON HOLD"
+		}
+		t.Add(s.UUID(), cmp.Or(ownerLabel(s), self), phase, f.site, f.cores, f.memory, gpus, seriesCell(s.Repeats, s.Array), text.Grouped(cost.charged), held)
 	}
 	if err := a.WriteTable(t, cli.Nothing(cmd, "proposal "+filter.Proposal+" has paid for no job")); err != nil {
 		return err

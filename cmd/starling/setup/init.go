@@ -50,7 +50,7 @@ lasts ten years.`,
 	f.StringVar(&s.operators, "operators", "", "group of the site's operators, or user:NAME for a single operator")
 	f.StringVar(&s.proposals, "proposals", "", "groups whose members may charge a proposal, given as a pattern such as ska/proposals/{proposal} (default: as in the invitation)")
 	f.StringVar(&s.managers, "managers", "", "groups whose members manage a proposal, given as a pattern such as ska/proposals/{proposal}/managers (default: as in the invitation)")
-	f.StringVar(&s.payer, "payer", "", "who pays for a job that names no proposal: proposal, if the user has exactly one, or personal (default: as in the invitation, or personal)")
+	f.StringVar(&s.payer, "payer", "", "who pays for a job that names no proposal: proposal, if the user has exactly one, or personal (default: as in the invitation, or personal; a terminal proposes proposal). It sets auth.payer to only or personal")
 	f.StringVar(&s.personalUse, "personal-use", "", "unlimited, or allocated: the site runs only jobs that count against an allocation (default unlimited)")
 	f.StringVar(&s.proofs, "proofs", "", "on or off. Proofs let an operator or accountant use that role at one site while logged in at another site. We recommend off, because the cryptographic code has not been audited (default on)")
 	f.StringVar(&s.certificate, "tls-cert", "", "TLS certificate for the URL, PEM (default: a new certificate)")
@@ -162,8 +162,8 @@ func moneyQuestions(s *answers, invited invitation) []question {
 		flag: "managers", text: "Groups that manage proposals, as ska/proposals/{proposal}/managers (empty: none)",
 		answer: &s.managers, optional: true, check: checkProposals, unless: func() bool { return lacksProposals() || len(invited.Managers) > 0 },
 	}, {
-		flag: "payer", text: "Who pays if a member of one proposal names none, proposal or personal",
-		answer: &s.payer, proposed: "proposal", optional: true, check: checkPayer, unless: func() bool { return lacksProposals() || invited.Payer != "" },
+		flag: "payer", text: "Who pays for the jobs of a user who is in one proposal: proposal or personal",
+		answer: &s.payer, proposed: "proposal", optional: true, check: checkPayer, unless: func() bool { return lacksProposals() || len(invited.Issuers) > 0 },
 	}, {
 		flag: "personal-use", text: "Personal use, unlimited or allocated (allocated: only jobs with an allocation run)",
 		answer: &s.personalUse, proposed: "unlimited", optional: true, check: checkPersonalUse,

@@ -102,6 +102,6 @@ func TestAJobThatWaitsForFundsNamesNoPredecessors(t *testing.T) {
 		f.a.awaitExplanation(alice, id, "can't pay")
 		shown := oneLine(f.a.try(alice, "jobs %s", id).text())
 		assert.NotContains(t, shown, "jobs before it")
-		assert.Contains(t, shown, "an accountant allocates more")
+		assert.Contains(t, shown, "the limit is raised")
 	}, perSecond(nil))
 }

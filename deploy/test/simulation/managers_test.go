@@ -19,6 +19,8 @@ func TestPromise8AManagerReadsNothingThatAnOwnerHasWritten(t *testing.T) {
 		own := f.a.submit(user{User: "alice"}, "--site b -- sim personal 1h")
 		f.a.do(alice, "offers --site c %s -- sim secret 1s", written)
 		f.a.await(alice, running, "RUNNING")
+		f.a.do(alice, "hold %s --reason secret", array)
+		f.a.do(alice, "release %s", array)
 
 		assert.Len(t, f.a.documents(pia, "proposal=P-1"), 2, "neither offers nor personal jobs")
 		assert.Len(t, f.a.documents(pia, "proposal=P-1&partOf="+array), 2)
@@ -69,6 +71,8 @@ func TestOnlyManagersAndOperatorsReleaseWhatAManagerHasHeld(t *testing.T) {
 				id := f.a.submit(bob, "%s -- sim fit 1s", flags)
 				f.b.do(pia, "hold %s --reason wait", id)
 				assert.Contains(t, f.a.try(bob, "jobs %s", id).text(), "pia, a manager of P-1, has held the job: wait")
+				assert.NotContains(t, f.a.do(bob, "explain %s", id), "starling release")
+				assert.Contains(t, f.a.do(pia, "jobs --proposal P-1"), "ON HOLD")
 				f.a.refusesWith(bob, "only a manager or an operator can release it", "release %s", id)
 				f.b.do(pia, "release %s", id)
 
@@ -101,4 +105,18 @@ func TestPromise17ASitesManagerHasNoSayAtAnother(t *testing.T) {
 			withManagers(c)
 		}
 	})
+}
+
+func TestAReasonReachesTheOwnerOfARunThatWasNotSubmitted(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		array := f.a.submit(bob, "--array 1-500%%1 -- sim fit 1h")
+		for command, told := range map[string]string{"hold %s_400": "has held run 400 of the job: why", "cancel %s_401": "has cancelled run 401 of the job: why"} {
+			o := f.a.try(operator, command+" --reason why", array)
+			assert.Zero(t, o.status, o.err)
+			assert.NotContains(t, o.err, "older release")
+			assert.Contains(t, oneLine(f.a.try(bob, "jobs %s", array).text()), told)
+		}
+		assert.Contains(t, oneLine(f.a.try(pia, "jobs %s", array).err), "--part-of "+array)
+		assert.Contains(t, f.a.try(pia, "cancel --proposal P-1 --all").err, "add --user")
+	}, withManagers)
 }

@@ -48,6 +48,8 @@ func TestPromise14NoCommandIgnoresAProposalUnawares(t *testing.T) {
 		assert.Regexp(t, `for +1h`, f.a.do(dora, "jobs %s", id))
 		f.a.do(dora, "change %s --for 2h --proposal P-1", id)
 		assert.Contains(t, f.a.try(dora, "hold %s --proposal P-2", id).err, "--proposal has no effect on `starling hold`")
+		assert.Contains(t, f.a.try(dora, "charges --owner user:dora --proposal P-2").err, "no effect beside --owner")
+		f.a.do(secretary, "enrol proposal:P-1 --name Pulsars --proposal P-1")
 		f.a.do(dora, "cancel %s", id)
 		assert.Equal(t, "P-2", f.a.payerOf(f.a.do(dora, "rerun --detach --proposal P-2 %s", id)))
 

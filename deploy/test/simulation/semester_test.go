@@ -68,7 +68,7 @@ func TestASemesterFromTheCommitteesTableToItsExport(t *testing.T) {
 			oneLine(f.b.do(bob, "offers %s", runs)))
 		array := f.b.submit(bob, "%s -- sim scan 30s", runs)
 		f.eventually("the array to meet the limit", func() bool { return len(f.starts("scan")) == 17 })
-		f.b.awaitExplanation(bob, array, "member:P-1/bob can't pay")
+		f.b.awaitExplanation(bob, array, "bob in P-1 can't pay")
 		time.Sleep(25 * time.Minute) // sites return what they have set aside
 		sites := map[string]bool{}
 		for _, s := range f.starts("scan") {
@@ -138,6 +138,9 @@ func TestATableWithABadRowChangesNothing(t *testing.T) {
 		assert.Regexp(t, "P-2 2026A 2 3 core-hours 2026-02-01 2027-06-30 it was from 2026-02-01 to 2026-06-30", oneLine(f.b.do(secretary, "allocate %s --reason TAC", longer)))
 		assert.Len(t, f.a.csv(secretary, "budgets --period 2027A"), 1, "it is listed for every semester in which it counts")
 		assert.Contains(t, f.a.try(secretary, "statement --proposal P-2 --period 2026B").err, "2027-06-30")
+		for _, released := range []string{"budgets -o json", "statement --proposal P-2 -o json", "statement --proposal P-2 -o csv"} {
+			assert.NotContains(t, f.a.do(secretary, "%s --period 2027A", released), "10800", released)
+		}
 	}, withManagers)
 }
 
@@ -146,6 +149,7 @@ func TestATableOfAThousandRowsIsOneCommand(t *testing.T) {
 		f.b.refusesWith(secretary, "split the table", "allocate %s --reason TAC", f.grantsFile(3000))
 		f.b.do(secretary, "allocate %s --reason TAC", f.grantsFile(1200))
 		assert.Len(t, f.c.csv(secretary, "budgets"), 1200)
+		assert.Contains(t, f.c.do(secretary, "budgets -o json"), "the most used of 1200 allocations")
 	})
 }
 
@@ -154,11 +158,33 @@ func TestAMembersLimitEndsWithItsAllocation(t *testing.T) {
 		f.a.do(secretary, "allocate proposal:P-1 10 core-hours --period first --start 2026-03-01 --last-day 2026-03-02 --reason TAC")
 		f.a.do(secretary, "allocate proposal:P-1 10 core-hours --period second --start 2026-03-03 --last-day 2026-06-30 --reason TAC")
 		f.b.do(pia, "limit bob 0")
-		f.c.refusesWith(bob, "member:P-1/bob can't pay", "run --detach -- true")
+		f.c.refusesWith(bob, "bob in P-1 can't pay", "run --detach -- true")
 		f.c.submit(alice, "-- sim fit 1s")
 		f.c.submit(bob, "--start 2026-03-04 -- sim fit 1s")
 		f.b.do(pia, "limit BOB none")
 		f.c.submit(bob, "-- sim fit 1s")
+	}, withManagers)
+}
+
+// The ledger counts by the period's name, so a job that the node lets through would run unbilled.
+func TestAMembersLimitBindsOutsideTheDatesOfASoftAllocation(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(secretary, "allocate proposal:P-1 10 core-hours --soft --last-day 2026-03-02 --reason TAC")
+		f.a.do(pia, "limit bob 0")
+		f.a.refusesWith(bob, "bob in P-1 can't pay", "run --detach --start 2026-03-04 -- true")
+		f.a.submit(alice, "--start 2026-03-04 -- sim fit 1s")
+	}, withManagers)
+}
+
+func TestAJobFromBeforeTheUpgradeCountsAgainstTheLimitThatItIsJudgedBy(t *testing.T) {
+	simulateWithLog(t, 8, 3, func(t *testing.T, f *federation) {
+		f.a.do(secretary, "allocate proposal:P-1 10 core-hours --reason TAC")
+		job := f.a.submit(bob, "--site a --requeue --for 20s -- sim fit 1h saves")
+		f.a.do(operator, "nodes finalise")
+		f.settle()
+		f.a.do(pia, "limit bob 0.02")
+		f.a.awaitExplanation(bob, job, "can't pay")
+		assert.Regexp(t, `bob in P-1 has used 0.01\d* of 0.02`, f.a.do(bob, "budgets -o json"))
 	}, withManagers)
 }
 

@@ -26,3 +26,19 @@ func TestAMemberAtATerminalIsToldWhoPays(t *testing.T) {
 	granting.atTerminal(t, memberOf("proposals/P-1")+"STARLING_PROPOSAL=P-1 starling run --detach -- true").await("proposal P-1 pays")
 	typedAt(t, []*site{granting}, []line{{typed: memberOf("proposals/P-1") + "starling run --detach -- true", err: without("pays")}})
 }
+
+func TestASlipInAnAllocationIsAskedAboutAtATerminal(t *testing.T) {
+	granting.open(t)
+	sc := granting.atTerminal(t, "starling allocate proposal:slip 7 core-hours --reason TAC; starling allocate proposal:slip 100 --reason TAC; "+
+		"echo money: $(starling budgets --proposal slip -o csv | grep -c monetary)")
+	sc.await("starling allocate proposal:slip 100 core-hours --reason TAC", "[y/N]")
+	sc.enter("")
+	sc.await("nothing was allocated", "money: 0")
+}
+
+func TestPromise14AGlobalFlagWithoutEffectIsNamed(t *testing.T) {
+	granting.open(t)
+	granting.atTerminal(t, "id=$(starling run -q --detach -- true); starling wait $id --timeout 10m; starling logs $id -o json").
+		await("timeout 600 starling wait", "--format has no effect on `starling logs`")
+	typedAt(t, []*site{granting}, []line{{typed: "starling backup copy --node http://127.0.0.1:1", status: 1, err: with("--node has no effect")}})
+}

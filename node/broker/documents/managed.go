@@ -43,7 +43,7 @@ func viewManaged(whole *ivoa.Session, s *store.Session) *ivoa.Session {
 		view.AddMessages(ivoa.NewMessage(s.Created.Time(), ivoa.LevelInfo, store.MessageOffer, "{site}", "site", site))
 	}
 	for _, m := range whole.Meta.Messages {
-		if m.Kind == ivoa.MessageIntervention {
+		if m.Kind == ivoa.MessageIntervention && m.Values["managed"] != "" { // only what managers have written
 			view.AddMessages(m)
 		}
 	}

@@ -25,6 +25,7 @@ const (
 	SharedPool         // others use its batch system too
 	Ongoing            // it still waits
 	AnyEnd             // its predecessor needn't complete
+	ByManager          // its owner can't undo it
 )
 
 // Counted returns the variant that agrees with a number of jobs.
@@ -64,6 +65,7 @@ var wordings = []wording{
 	{scheduling.NoExecutor, Usual, "", "no executor that can run it takes work at present, so its start is unknown"},
 	{scheduling.NoRoom, Usual, "", "it waits for room for its results, so its start is unknown; `starling ls --stores` shows what yours take"},
 	{scheduling.OnHold, Usual, "", "it is held; `starling release {session}` lets it start"}, // also ivoa.ReasonHeld
+	{scheduling.OnHold, ByManager, "", "it is held until a manager of its proposal releases it"},
 
 	{ivoa.ReasonDependency, Usual, "", "it starts when job {session} has completed"},
 	{ivoa.ReasonDependency, AnyEnd, "", "it starts when job {session} has ended"},

@@ -1,6 +1,8 @@
 package documents
 
 import (
+	"cmp"
+
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/store"
@@ -44,7 +46,8 @@ func ViewPendingRun(array *ivoa.Session, id identity.JobID, site identity.NodeNa
 	run.AddMessages(ivoa.NewMessage(array.Meta.Modified.Time, level, store.MessageDeferred, "run {run} of array {array} at {site} "+state,
 		"run", id.Run, "array", array.UUID(), "site", string(site)))
 	for _, m := range array.Meta.Messages {
-		if m.Kind == store.MessageUser || m.Kind == store.MessageAbsent {
+		wasStopped := m.Kind == ivoa.MessageIntervention && cmp.Or(m.Values["run"], id.Run) == id.Run
+		if m.Kind == store.MessageUser || m.Kind == store.MessageAbsent || wasStopped {
 			run.AddMessages(m)
 		}
 	}

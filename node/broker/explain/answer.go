@@ -224,6 +224,8 @@ func (t *teller) whyWaits() (finding, advice string) {
 	const askForLess = "A smaller or shorter job may start sooner: see `starling change --help`."
 	s, now := t.Session, new(Chapter)
 	switch o := store.ObstacleOf(s); {
+	case s.HeldByManager:
+		return "The job is held", "Ask a manager of " + string(s.Owners.Proposal.ID) + " to release it."
 	case s.Held:
 		return "The job is held", "`starling release JOB` lets it start."
 	case o != nil:

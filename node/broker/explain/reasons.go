@@ -240,11 +240,17 @@ func (t *teller) present(c *Chapter) {
 // outlook says where a queued session stands today.
 func (t *teller) outlook() (template string, pairs []string) {
 	o, start := t.Session.Outlook, t.Session.Plan.RunStart()
-	template = documents.Sentence(o.Reason, documents.Counted(o.Ahead))
 	if o.Reason == scheduling.OnHold {
-		return template, []string{"session", t.Session.ID.String()}
+		return t.holdTemplate(), []string{"session", t.Session.ID.String()}
 	}
-	return template, []string{"count", count(o.Ahead), "start", instant(start), "time", span(seconds(start.Sub(t.Now)))}
+	return documents.Sentence(o.Reason, documents.Counted(o.Ahead)), []string{"count", count(o.Ahead), "start", instant(start), "time", span(seconds(start.Sub(t.Now)))}
+}
+
+func (t *teller) holdTemplate() string {
+	if t.Session.HeldByManager {
+		return documents.Sentence(scheduling.OnHold, documents.ByManager)
+	}
+	return documents.Sentence(scheduling.OnHold, documents.Usual)
 }
 
 // agreeing is the template whose words agree with a number.

@@ -177,7 +177,7 @@ func (t *teller) conclude() {
 	case longest == nil:
 		t.out.Summary = "it was never accepted"
 	case t.Session.In(store.Unplaced) && t.Session.Held:
-		t.out.Summary = "it has waited " + span(waited) + ": it is held; `starling release " + t.Session.ID.String() + "` lets it start"
+		t.out.Summary = "it has waited " + span(waited) + ": " + ivoa.NewMessage(t.Now.Time(), ivoa.LevelInfo, kindWait, t.holdTemplate(), "session", t.Session.ID.String()).Text
 	case store.ObstacleOf(t.Session) != nil && t.Session.Phase != ivoa.SessionRunning: // an array's other runs may be at work
 		template, pairs := obstruction(store.ObstacleOf(t.Session))
 		t.out.Summary = "it has waited " + span(waited) + ": " + ivoa.NewMessage(t.Now.Time(), ivoa.LevelInfo, kindWait, template, pairs...).Text

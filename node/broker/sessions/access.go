@@ -158,8 +158,11 @@ func (svc *Service) mine(caller identity.Caller, p permission, s *store.Session)
 		return s, nil
 	}
 	if isManager(caller, s) && documents.IsOnlyManaged(s, caller) {
-		return nil, svc.audit.Refuse(did, problem.New(problem.CodeNotFound,
-			"job %s is private; as a manager you can hold, release and cancel it, and list it with `starling jobs --proposal %s`", s.ID, s.Owners.Proposal.ID))
+		listed := "it with `starling jobs --proposal " + string(s.Owners.Proposal.ID)
+		if s.Array != nil {
+			listed = "its runs with `starling jobs --proposal " + string(s.Owners.Proposal.ID) + " --part-of " + s.ID.String()
+		}
+		return nil, svc.audit.Refuse(did, problem.New(problem.CodeNotFound, "job %s is private; as a manager you can hold, release and cancel it, and list %s`", s.ID, listed))
 	}
 	if isColleague(caller, s) {
 		if did.Rule = audit.RuleShared; p != ToRead && p != toOpen && p != toSeeResult {

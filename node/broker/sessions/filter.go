@@ -83,7 +83,8 @@ func (f *SessionFilter) wantsWhat(l store.Listed) bool {
 
 // wants reports whether a session is wanted that has been read.
 func (f *SessionFilter) wants(s *store.Session, caller identity.Caller) bool {
-	if !store.Accepted(s) && documents.IsOnlyManaged(s, caller) {
+	namesStep := strings.Trim(f.Part, "0123456789") != "" // which its owner has written, unlike a run's index
+	if (!store.Accepted(s) || namesStep) && documents.IsOnlyManaged(s, caller) {
 		return false
 	}
 	if f.Proposal != "" && (string(s.Owners.Proposal.ID) != f.Proposal || f.Owner != "" && string(s.Owners.User.ID) != f.Owner) {

@@ -44,24 +44,24 @@ func powerOver(caller identity.Caller, s *store.Session) lock {
 }
 
 // intervention returns what the owner is told beside the plain fact that a caller has "cancelled" or "held" her job; nil: nothing.
-func intervention(tx *engine.Tx, caller identity.Caller, s *store.Session, done string) *ivoa.Message {
-	template, who := "{by} has "+done+" the job", accounting.Party{ID: accounting.OwnerID(caller.User), Name: caller.Subject.FullName}
+func intervention(tx *engine.Tx, caller identity.Caller, s *store.Session, done string, values ...string) *ivoa.Message {
+	who := accounting.Party{ID: accounting.OwnerID(caller.User), Name: caller.Subject.FullName}
+	template, values := "{by} has "+done+" the job", append(values, "by", who.Label(), "reason", caller.Reason)
 	byManager := caller.User != string(s.Owners.User.ID) && powerOver(caller, s) == managersLock
 	if byManager {
-		template = "{by}, a manager of {proposal}, has " + done + " the job"
+		template, values = "{by}, a manager of {managed}, has "+done+" the job", append(values, "managed", string(s.Owners.Proposal.ID))
 	}
 	if caller.Reason != "" {
 		template += ": {reason}"
 	} else if !byManager {
 		return nil
 	}
-	return new(ivoa.NewMessage(tx.Now().Time(), ivoa.LevelWarn, ivoa.MessageIntervention, template,
-		"by", who.Label(), "proposal", string(s.Owners.Proposal.ID), "reason", caller.Reason))
+	return new(ivoa.NewMessage(tx.Now().Time(), ivoa.LevelWarn, ivoa.MessageIntervention, template, values...))
 }
 
 // tellIntervention adds that to a live session, and to the events of those who follow it.
-func tellIntervention(tx *engine.Tx, caller identity.Caller, s *store.Session, done string) *store.Session {
-	m := intervention(tx, caller, s, done)
+func tellIntervention(tx *engine.Tx, caller identity.Caller, s *store.Session, done string, values ...string) *store.Session {
+	m := intervention(tx, caller, s, done, values...)
 	if m == nil {
 		return s
 	}

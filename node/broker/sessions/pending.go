@@ -48,10 +48,15 @@ func (svc *Service) changePending(ctx context.Context, caller identity.Caller, i
 		case !array.Array.Pending().Has(position):
 			return problem.New(problem.CodeConflict, "run %s was abandoned, or has just been submitted", name)
 		case p == toCancel:
-			return svc.cancelPending(tx, did, array, position, request)
+			err = svc.cancelPending(tx, did, array, position, request)
+		default:
+			change.power = powerOver(caller, array)
+			err = svc.holdPending(tx, did, array, position, change)
 		}
-		change.power = powerOver(caller, array)
-		return svc.holdPending(tx, did, array, position, change)
+		if done := map[permission]string{toCancel: "cancelled", toHold: "held"}[p]; err == nil && done != "" {
+			tellIntervention(tx, caller, tx.Session(id), done+" run {run} of", "run", name)
+		}
+		return err
 	}); err != nil {
 		return nil, svc.withSession(ctx, caller, id, err)
 	}

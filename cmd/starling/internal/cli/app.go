@@ -78,7 +78,7 @@ func (a *App) Flags(root *cobra.Command) {
 	flags.StringVar(&a.Node, "node", "", "URL of the node to ask, or several URLs separated by commas (STARLING_NODE; default: the node where you logged in, or "+defaultNode+")")
 	flags.StringVar(&a.Token, "token", "", "bearer token (STARLING_TOKEN; default: your login)")
 	flags.StringVar(&a.tokenFile, "token-file", "", "file that contains the token, with permissions 0600; you may replace the token in the file while starling runs")
-	flags.StringVar(&a.Proposal, "proposal", "", "the proposal that pays for your jobs (STARLING_PROPOSAL; default: see starling whoami), or whose jobs and costs are listed")
+	flags.StringVar(&a.Proposal, "proposal", "", "the proposal that pays for your jobs (STARLING_PROPOSAL; default: see starling whoami). The flag also selects whose jobs and costs are listed")
 	flags.StringVar(&a.ca, "ca", "", "PEM file of an additional CA to trust, for nodes and login services (STARLING_CA)")
 	flags.DurationVar(&a.Timeout, "timeout", defaultTimeout, "how long to wait for the node to answer; this is not a job's time limit")
 	flags.StringVarP(&a.Output, "format", "o", "", "output format: table, json or yaml; also csv for budgets, charges, statement, report, history and audit, and jsonl for history and audit")

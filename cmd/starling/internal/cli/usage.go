@@ -37,7 +37,7 @@ func (a *App) Begin(cmd *cobra.Command, _ []string) error {
 		return err
 	}
 	a.began, a.command = true, cmd.Name()
-	a.warnOfUnusedProposal(cmd)
+	a.warnOfUnusedFlags(cmd)
 	return nil
 }
 

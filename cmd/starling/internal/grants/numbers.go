@@ -32,7 +32,7 @@ func splitUnit(cell string) (number, unit string) {
 }
 
 // numberStyle says which decimal marks a table is seen to use.
-type numberStyle struct{ point, comma bool }
+type numberStyle struct{ point, comma, partedByCommas bool }
 
 func (s sheet) numberStyle() (style numberStyle) {
 	for _, l := range s.lines {
@@ -43,7 +43,7 @@ func (s sheet) numberStyle() (style numberStyle) {
 			style.comma = style.comma || fitsComma && !fitsPoint
 		}
 	}
-	style.point = style.point || !style.comma && s.separator == ',' // where the comma is the decimal mark, cells are parted otherwise
+	style.partedByCommas = s.separator == ','
 	return style
 }
 
@@ -53,6 +53,9 @@ func (style numberStyle) read(number string) (string, error) {
 	asComma := strings.ReplaceAll(strings.ReplaceAll(number, ".", ""), ",", ".")
 	fitsPoint, fitsComma := withPoint().MatchString(number), withComma().MatchString(number)
 	plain := asPoint
+	if style.partedByCommas && !style.comma && strings.Contains(number, ",") { // where the comma is the decimal mark, cells are seldom parted by it
+		style.point = true
+	}
 	switch {
 	case strings.HasPrefix(number, "-"):
 		return "", fmt.Errorf("%.40q is negative, but the amounts of a table are totals", number)

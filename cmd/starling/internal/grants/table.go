@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"starling/accounting"
 )
@@ -30,6 +31,9 @@ type Row struct {
 	Limit                  accounting.Limit
 }
 
+// maxFaults is how many bad lines are named at once.
+const maxFaults = 5
+
 // Read reads a table. resource is for amounts whose unit the table doesn't tell; it may be "".
 func Read(in io.Reader, resource string) (Table, error) {
 	text, err := readText(in)
@@ -49,12 +53,19 @@ func Read(in io.Reader, resource string) (Table, error) {
 		s.lines = s.lines[:last]
 	}
 	r := reader{sheet: s, resource: resource, numbers: s.numberStyle(), dates: s.dateOrder()}
+	var faults []error
 	for _, l := range s.lines {
 		rows, err := r.rowsOf(l)
 		if err != nil {
-			return Table{}, fmt.Errorf("line %d: %w", l.number, err)
+			faults = append(faults, fmt.Errorf("line %d: %w", l.number, err))
 		}
 		t.Rows = append(t.Rows, rows...)
+	}
+	if len(faults) > maxFaults {
+		faults = append(faults[:maxFaults], fmt.Errorf("%d lines in all can't be read", len(faults)))
+	}
+	if len(faults) > 0 {
+		return Table{}, errors.Join(faults...)
 	}
 	if len(t.Rows) == 0 {
 		return Table{}, errors.New("it has no rows below the names of its columns")
@@ -115,7 +126,9 @@ func (r reader) termsOf(l line) (row Row, err error) {
 	case row.Limit != "" && row.Limit != accounting.Hard && row.Limit != accounting.Soft:
 		return row, fmt.Errorf("the limit %.40q is neither hard nor soft", row.Limit)
 	}
-	row.Owner = ownerOf(owner)
+	if row.Owner = ownerOf(owner); string(row.Owner.ID) == owner && strings.ContainsFunc(owner, unicode.IsSpace) {
+		return row, fmt.Errorf(`%.60q has a space, as a title would. Name the column of ids "proposal id", or write proposal: before this id`, owner)
+	}
 	if row.Start, _, err = r.dates.read(r.cell(l, startColumn)); err != nil {
 		return row, err
 	}
