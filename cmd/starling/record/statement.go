@@ -50,7 +50,9 @@ Unbilled is the part that was not charged because of a hard limit.`,
 				if a.ForPrograms() {
 					return a.WriteDocument(s)
 				}
-				defer nameOtherAllocations(a, s, allocationsOf(cmd.Context(), c, s.Owner))
+				if s.Owner.Kind == accounting.KindProposal {
+					defer nameOtherAllocations(a, s, allocationsOf(cmd.Context(), c, s.Owner))
+				}
 				return printStatement(a, s, sessions || all)
 			})
 		},

@@ -143,6 +143,22 @@ func cancelSelected(a *cli.App, ctx context.Context, c *client.Client, filter cl
 	return err
 }
 
+// selectedIDs lists rows, which is quick. Only whole documents are also fetched from the sites where a manager has to ask herself.
+func selectedIDs(ctx context.Context, c *client.Client, filter client.SessionFilter) (ids []string, missing []ivoa.Message, err error) {
+	if filter.Proposal == "" {
+		_, missing, err = c.SessionRows(ctx, filter, true, func(row ivoa.SessionRow) { ids = append(ids, row.UUID) })
+		return ids, missing, err
+	}
+	list, err := c.Sessions(ctx, filter, true)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, s := range list.Sessions {
+		ids = append(ids, s.UUID())
+	}
+	return ids, list.Messages, nil
+}
+
 // cancelsAtOnce is how many cancels are under way at a time, so that a node commits several in one write.
 const cancelsAtOnce = 8
 
@@ -153,15 +169,11 @@ func (r *cancellation) cancel(ctx context.Context, c *client.Client, filter clie
 	for _, f := range r.Failed {
 		tried[f.UUID] = true
 	}
-	var ids []string
-	_, messages, err := c.SessionRows(ctx, filter, true, func(row ivoa.SessionRow) {
-		if !tried[row.UUID] {
-			ids = append(ids, row.UUID)
-		}
-	})
+	ids, messages, err := selectedIDs(ctx, c, filter)
 	if err != nil {
 		return err
 	}
+	ids = slices.DeleteFunc(ids, func(id string) bool { return tried[id] })
 	if r.Messages == nil {
 		r.Messages = warnings(messages)
 	}

@@ -36,6 +36,18 @@ func TestCostsKeepCurrenciesApart(t *testing.T) {
 	assert.Equal(t, []string{"3 EUR", "", "2 EUR + 12,345 JPY", "1 EUR + 70 JPY"}, shown("td.number"))
 }
 
+func TestAManagerSeesTheUseOfEachMember(t *testing.T) {
+	tab := openFake(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		whose := `"node": "a"`
+		if r.URL.Query().Get("by") == "user" {
+			whose = `"user": "7f3a", "userName": "Ben <b>Okri</b>"`
+		}
+		fmt.Fprintf(w, `{"node": "a", "user": "pia", "manages": ["P-7"], "budgets": [], "charges": [
+			{"month": "2026-12", %s, "attempts": 1, "charges": [{"name": "monetary", "amount": "2", "unit": "EUR"}]}]}`, whose)
+	}), "costs")
+	tab.See(t, until(says(".lead", "2 EUR")), do(`document.querySelector('input[value$="P-7"]').click()`), until(says(".bars dt", "Ben <b>Okri</b>")))
+}
+
 func TestSlowCostsOfAnEarlierChoiceAreNotShown(t *testing.T) {
 	late := make(chan struct{})
 	tab := openFake(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -57,6 +69,6 @@ func TestSlowCostsOfAnEarlierChoiceAreNotShown(t *testing.T) {
 	}`
 	tab.See(t, until(says(".lead", "1 EUR")), browser.Do(countAnswers), until(says(".lead", "3 EUR")))
 	close(late)
-	tab.See(t, until("answers == 6"))
+	tab.See(t, until("answers == 8"))
 	assert.Contains(t, browser.Find[string](t, tab, `document.querySelector(".lead").textContent`), "3 EUR")
 }

@@ -45,14 +45,14 @@ func TestWhatIsLeftHasOneAnswer(t *testing.T) {
 			return err == nil && list.Budgets[0].Held == "0"
 		}, browser.Patience, 50*time.Millisecond)
 		budget = list.Budgets[0]
-		assert.Regexp(t, "^proposal:thrift has "+string(budget.Left)+" EUR left of 50 EUR", list.Answer)
-		assert.Regexp(t, `^\Q`+list.Answer+`\E .* `+string(budget.Left)+"$", atTerminal("budgets"))
+		assert.Regexp(t, "^thrift has used "+budget.Round(budget.Charged)+` of 50 EUR \(0 %\), until `, list.Answer)
+		assert.Regexp(t, `^\Q`+list.Answer+`\E .* 50 EUR `+budget.Round(budget.Charged)+` 0 0 50 \S+$`, atTerminal("budgets"))
 		assert.Equal(t, list.Answer, words("python3", "-B", "-c", "import starling; print(starling.Client().budget())"))
 		tab.See(t, browser.Reload(), until(says(".lead", list.Answer)))
 	}
 	assert.Regexp(t, "^OWNER PERIOD BUDGET LIMIT ALLOCATED CHARGED HELD (NODES )?LEFT ", words(program, "budgets"), "in a pipe")
 	assert.Regexp(t, "^statement of .* core-seconds .* monetary", words(program, "statement"), "in a pipe")
-	assert.Regexp(t, "^Charged: "+string(budget.Charged)+" EUR", atTerminal("statement --owner proposal:thrift"))
+	assert.Regexp(t, "^Charged: "+budget.Round(budget.Charged)+" EUR", atTerminal("statement --owner proposal:thrift"))
 
 	tab.See(t, until(says("td a", "thrift-array")))
 	rows := browser.Find[[][]string](t, tab, `[...document.querySelectorAll("tbody tr")].map(r => [...r.cells].map(c => c.innerText))`)
@@ -69,5 +69,5 @@ func TestWhatIsLeftHasOneAnswer(t *testing.T) {
 	assert.ElementsMatch(t, []string{"thrift-job: completed", "thrift-job: completed", "thrift-array: 3 completed"}, ours)
 	assert.IsNonIncreasing(t, costs)
 	assert.NotEqualValues(t, "0", budget.Charged)
-	tab.See(t, do(`document.querySelector('.choice input[value=""]').click()`), until(says(".card", string(budget.Left)+" EUR left")))
+	tab.See(t, do(`document.querySelector('.choice input[value=""]').click()`), until(says(".card", budget.Round(budget.Charged)+" EUR used")))
 }

@@ -36,6 +36,9 @@ func (f *federation) trySemester(t *testing.T) {
 	assert.Regexp(t, "2 changes would be made.* 2 changes made", typePage(secretary, page, ""))
 	assert.Contains(t, read(t, secretary.dir, "use.csv"), "proposal:P-48,,"+string(semester)+",core-hours,h,hard,450.5,0,0,450.5,0.00,")
 
+	for _, s := range f.sites[:2] { // as shipped, the issuer puts no groups into tokens, so no node can prove them to another
+		f.logIn(t, "ann", s, "managers/P-47")
+	}
 	student, manager := f.logIn(t, "ben", f.sites[1], "proposals/P-47"), f.logIn(t, "ann", f.sites[2], "managers/P-47")
 	student.env = append(student.env, "SITE="+f.sites[1].name)
 	student.do(t, `starling run --proposal P-47 -- sleep 1`)
