@@ -177,7 +177,7 @@ func facadeRules() map[endpoint]rule {
 		{post, wes.Base + "/runs"}:  forUsers,
 		{get, run}:                  forReaders,
 		{get, run + "/status"}:      forReaders,
-		{post, run + "/cancel"}:     forOwnerAndOperators,
+		{post, run + "/cancel"}:     forOwnerManagersAndOperators,
 		{get, run + "/tasks"}:       forReaders,
 		{get, run + "/tasks/:task"}: forReaders,
 
@@ -192,7 +192,7 @@ func facadeRules() map[endpoint]rule {
 		rules[endpoint{get, base + "/tasks"}] = forCallers.andEngines()
 		rules[endpoint{post, base + "/tasks"}] = forUsers.andEngines()
 		rules[endpoint{get, base + proxy.TaskPath}] = forReaders.andEngines()
-		rules[endpoint{post, base + proxy.TaskPath}] = forOwnerAndOperators.andEngines()
+		rules[endpoint{post, base + proxy.TaskPath}] = forOwnerManagersAndOperators.andEngines()
 	}
 	return rules
 }
