@@ -9,7 +9,7 @@ import (
 
 func TestASlipInAnAllocationGetsTheCorrectedCommand(t *testing.T) {
 	hours := func(owner, period, end string) string {
-		return `{"owner": "` + owner + `", "period": "` + period + `", "end": "` + end + `T00:00:00Z", "resource": "core-seconds", "unit": "s",
+		return `{"owner": "` + owner + `", "period": "` + period + `", "start": "2026-08-01T00:00:00Z", "end": "` + end + `T00:00:00Z", "resource": "core-seconds", "unit": "s",
 			"limit": "hard", "allocated": "3600", "charged": "0", "held": "0", "entrusted": "0", "left": "3600"}`
 	}
 	const budgetsOf = "GET /budgets?limit=1000&limited=true&owner="
@@ -36,4 +36,6 @@ func TestASlipInAnAllocationGetsTheCorrectedCommand(t *testing.T) {
 		assert.Zero(t, got.status, got.err)
 		assert.NotContains(t, got.err, "Did you mean", line)
 	}
+	const extension = "allocate proposal:P-7 0 core-hours --start 2026-08-01 --last-day 2027-12-31 --reason TAC"
+	assert.NotContains(t, starling(t, n.URL, strings.Fields(extension)...).err, "Did you mean")
 }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import os
 import sys
 import warnings
@@ -69,3 +70,11 @@ def warn(text: str) -> None:
     while frame.f_back and os.path.dirname(frame.f_code.co_filename) == os.path.dirname(__file__):
         frame, level = frame.f_back, level + 1
     warnings.warn(text, StarlingWarning, stacklevel=level)
+
+
+def warn_without_raising(text: str) -> None:
+    """Log the warning where warnings are errors: an exception would lose a job that has been submitted."""
+    try:
+        warn(text)
+    except StarlingWarning:
+        logging.getLogger("starling").warning(text)

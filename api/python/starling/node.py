@@ -13,7 +13,7 @@ from typing import Any, Iterator
 from urllib.error import URLError
 from urllib.parse import urlencode, urlsplit
 
-from .errors import Error, LoginError, NodeError, Unreachable, warn
+from .errors import Error, LoginError, NodeError, Unreachable, warn, warn_without_raising
 from .failover import Nodes, any_node
 from .login import Tokens
 from .transport import FAILURES, Transport
@@ -128,7 +128,7 @@ class Node:
                 response = self.transport.open(method, url + path, sent, body, timeout)
                 if response.status < 300 or response.status == 303:
                     for warning in response.headers.get_all("Starling-Budget-Warning", []):
-                        warn(warning)
+                        warn_without_raising(warning)
                     return response
                 with response:
                     error = _error(response)

@@ -3,6 +3,7 @@ import csv
 import io
 import json
 import os
+import warnings
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from unittest import mock
@@ -32,7 +33,8 @@ class Jobs(Case):
             rows = list(csv.DictReader(command_line("charges", "--by", "user", "-o", "csv").stdout.splitlines()))
             got = {(row["month"], row["user"], row["resource"]): row["charged"] for row in self.client.charges()}
             want = {(row["month"], row["user"], row["resource"]): float(row["charged"]) for row in rows}
-            return any(key[2] == "monetary" for key in want) and got.keys() == want.keys() and all(abs(got[key] - want[key]) < 1e-5 for key in want)
+            has_money = any(key[2] == "monetary" for key in want)
+            return has_money and got.keys() == want.keys() and all(abs(got[key] - want[key]) < 1e-5 for key in want)
 
         eventually(agree)
         self.assertLessEqual({row["site"] for row in self.client.charges(by="site")}, {"a", "b", "c"})
@@ -40,9 +42,15 @@ class Jobs(Case):
 
     def test_a_budget_that_ends_soon_is_warned_of(self):
         tomorrow = (datetime.now(timezone.utc) + timedelta(days=1)).strftime("%Y-%m-%d")
-        command_line("allocate", "proposal:ending", "9", "core-hours", "--period", "short", "--start", "2020-01-01", "--last-day", tomorrow, "--reason", "test")
-        self.client.run(["true"], proposal="ending")
+        dates = ["--period", "short", "--start", "2020-01-01", "--last-day", tomorrow]
+        command_line("allocate", "proposal:ending", "9", "core-hours", *dates, "--reason", "test")
+        token = command_line("token", "--user", "mia", "--proposal", "ending", "--data", os.path.expanduser("~/a")).stdout.strip()
+        member = starling.Client(token=token)
+        member.run(["true"])
         self.assertIn("the allocation of ending in core-hours ends on", " ".join(str(w.message) for w in self.warnings))
+        warnings.simplefilter("error", starling.StarlingWarning)
+        with self.assertLogs("starling"):
+            member.run(["true"]).wait(TIMEOUT)
 
     def test_a_failure_says_why(self):
         job = self.client.run("echo oops >&2; exit 3")

@@ -60,14 +60,17 @@ func (o allocation) checkSlips(a *cli.App, cmd *cobra.Command, c *client.Client,
 // likelyPeriod returns another period than today's, if that seems to be meant.
 func (o allocation) likelyPeriod(existing []client.Budget, now time.Time) (period accounting.Period, why string) {
 	today := accounting.PeriodAt(now)
-	switch {
-	case o.period != "" || slices.ContainsFunc(existing, func(b client.Budget) bool { return b.Period == today }) && o.start.IsZero():
+	changesTodays := func(b client.Budget) bool {
+		return b.Period == today && (o.start.IsZero() || b.Start == accounting.At(o.start) || b.End == accounting.At(o.end))
+	}
+	switch current := currentAllocations(existing, "", now); {
+	case o.period != "" || slices.ContainsFunc(existing, changesTodays):
 	case !o.start.IsZero() && !o.end.IsZero():
 		period = accounting.PeriodAt(o.start.Add(o.end.Sub(o.start) / 2))
 		why = fmt.Sprintf("these dates lie mostly in %s, and this allocates for %s", period, today)
-	case len(existing) > 0 && existing[0].End > accounting.At(now):
-		period = existing[0].Period
-		why = fmt.Sprintf("%s has its allocation for %s, and this adds one for %s", existing[0].Owner, period, today)
+	case len(current) > 0:
+		period = current[0].Period
+		why = fmt.Sprintf("%s has its allocation for %s, and this adds one for %s", current[0].Owner, period, today)
 	}
 	if period == today {
 		return "", ""

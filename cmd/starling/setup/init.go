@@ -163,7 +163,7 @@ func moneyQuestions(s *answers, invited invitation) []question {
 		answer: &s.managers, optional: true, check: checkProposals, unless: func() bool { return lacksProposals() || len(invited.Managers) > 0 },
 	}, {
 		flag: "payer", text: "Who pays for the jobs of a user who is in one proposal: proposal or personal",
-		answer: &s.payer, proposed: "proposal", optional: true, check: checkPayer, unless: func() bool { return lacksProposals() || len(invited.Issuers) > 0 },
+		answer: &s.payer, proposed: "proposal", optional: true, check: checkPayer, unless: func() bool { return s.proposals == "" || len(invited.Proposals) > 0 || invited.Payer != "" },
 	}, {
 		flag: "personal-use", text: "Personal use, unlimited or allocated (allocated: only jobs with an allocation run)",
 		answer: &s.personalUse, proposed: "unlimited", optional: true, check: checkPersonalUse,

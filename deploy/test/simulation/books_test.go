@@ -28,8 +28,10 @@ func openBooks(f *federation) *accountant {
 		f.a.do(operator, "allocate %s 1000 core-hours --reason test", owner)
 		f.a.do(operator, "allocate %s 100 h --resource dark-time --soft --reason test", owner)
 		a.allocate(f.a, owner, 1e6)
-		f.a.do(operator, "limit %s 900 core-hours --proposal %s", u.User, u.Proposal)
-		a.allocated[account{"member:" + u.Proposal + "/" + u.User, coreSeconds}] = 900 * 3600
+		if f.isFinalised() {
+			f.a.do(operator, "limit %s 900 core-hours --proposal %s", u.User, u.Proposal)
+			a.allocated[account{"member:" + u.Proposal + "/" + u.User, coreSeconds}] = 900 * 3600
+		}
 		a.names[owner], a.parents[owner] = "First", "programme:g"
 		a.allocated[account{owner, coreSeconds}], a.allocated[account{owner, darkTime}] = 1000*3600, 100*3600
 	}
@@ -500,6 +502,7 @@ func TestPromise4ACorrectionIsRefusedIfItsPriceDependsOnAnErasedUser(t *testing.
 		a := openBooks(f)
 		for _, u := range observers() {
 			a.observe(&voucher{site: "a", user: u, cores: 4, ran: time.Second}, "promptly", 800)
+			time.Sleep(11 * time.Minute) // the site returns what it has set aside of her limit
 			f.a.erase(u)
 		}
 		f.a.refusesWith(operator, "starling refund", "correct %s dark-time=0s --reason test", a.vouchers[0].ref)

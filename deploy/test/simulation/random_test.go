@@ -156,9 +156,13 @@ func (sc *scenario) work(until time.Time) {
 	finalise()
 }
 
+func (f *federation) isFinalised() bool {
+	return !strings.Contains(f.a.try(operator, "nodes").text(), "finalise")
+}
+
 // beginUpgrade returns the function that finalises the upgrade, if the log has an older version.
 func (sc *scenario) beginUpgrade() (finalise func()) {
-	if !strings.Contains(sc.a.try(operator, "nodes").text(), "finalise") {
+	if sc.isFinalised() {
 		return func() {}
 	}
 	end := sc.open(unfinalised, sc.a)

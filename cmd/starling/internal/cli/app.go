@@ -47,10 +47,11 @@ type App struct {
 	Output                               string // "" for people, or JSON, YAML, CSV, Lines
 	Verbose                              bool   // set by the commands that have --verbose
 
-	began   bool   // the command line is understood
-	command string // its name
-	client  *client.Client
-	issuer  *http.Client
+	began           bool   // the command line is understood
+	ignoresProposal bool   // the command was given one that it has no use for
+	command         string // its name
+	client          *client.Client
+	issuer          *http.Client
 }
 
 // SystemApp is the world of a real process.
@@ -184,7 +185,9 @@ func (a *App) Connect() (*client.Client, error) {
 	if err := a.addFailover(c); err != nil {
 		return nil, err
 	}
-	c.Proposal = cmp.Or(a.Proposal, a.Getenv("STARLING_PROPOSAL"))
+	if !a.ignoresProposal {
+		c.Proposal = cmp.Or(a.Proposal, a.Getenv("STARLING_PROPOSAL"))
+	}
 	a.client = c
 	return c, nil
 }

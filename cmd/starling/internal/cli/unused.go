@@ -37,7 +37,7 @@ func (a *App) warnOfUnusedFlags(cmd *cobra.Command) {
 		warn("proposal", "; an offer is paid by the proposal that `starling offers` was given")
 	default:
 		warn("proposal", "")
-		a.Proposal = "" // or a node would refuse one that the user can't charge
+		a.ignoresProposal = true // or a node would refuse one that the user can't charge
 	}
 	if isIn(withoutNode) {
 		warn("node", ", which works on this machine's files")
