@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"starling/node/config"
 )
@@ -234,13 +235,26 @@ func (f *federation) submitToFarSite() (id string) {
 	return f.a.submit(alice, "--site b --array 7-7 -- sim fit 1s")
 }
 
+// awaitRunClosely returns within 10 ms after a run of Alice's has reached a phase here.
+func (s *site) awaitRunClosely(phase string) {
+	for began := time.Now(); len(s.documents(alice, "here=true&parts=true&phase="+phase)) == 0; time.Sleep(10 * time.Millisecond) {
+		require.Less(s.f.t, time.Since(began), 5*time.Second, "no run is %s at %s", phase, s.name)
+	}
+	s.f.note("a run is %s at %s", phase, s.name)
+}
+
 func TestPromise14ACommandReachesARunWhoseAcceptanceIsUnconfirmed(t *testing.T) {
 	for command, bookings := range map[string][]string{"hold %s": nil, "change %s --site c": {"c 1/1/1"}} {
-		for lost, cutAfter := range map[string]time.Duration{"request": 900 * time.Millisecond, "answer": 1100 * time.Millisecond} {
+		// The offer is back 200 ms after it is made. Then the request to accept it takes as long, and so does the answer.
+		for lost, cut := range map[string]struct {
+			phase string
+			after time.Duration
+		}{"request": {"OFFERED", 300 * time.Millisecond}, "answer": {"ACCEPTED", 100 * time.Millisecond}} {
 			t.Run(command+", "+lost+" lost", func(t *testing.T) {
 				simulate(t, 3, func(t *testing.T, f *federation) {
 					id := f.submitToFarSite()
-					time.Sleep(cutAfter)
+					f.b.awaitRunClosely(cut.phase)
+					time.Sleep(cut.after)
 					f.cut(f.a, f.b)
 					f.cut(f.b, f.a)
 					time.Sleep(5 * time.Second)
