@@ -2,6 +2,7 @@ package accounting
 
 import (
 	"math/big"
+	"slices"
 	"strings"
 )
 
@@ -18,10 +19,16 @@ func HourName(name Resource, unit Unit) string {
 	return hourNames[name]
 }
 
+// hourWords are the spellings of "hours".
+func hourWords() []string { return []string{"hours", "hour", "hrs", "h"} }
+
+// IsBareHours reports whether a word means hours, and doesn't say of what.
+func IsBareHours(word string) bool { return slices.Contains(hourWords(), strings.ToLower(word)) }
+
 // ResourceOfHours returns the resource that a word such as "core-hours", "GPU hour" or "coreh" means, or "".
 func ResourceOfHours(word string) Resource {
 	word = strings.NewReplacer("-", "", "_", "", " ", "").Replace(strings.ToLower(word))
-	for _, hours := range []string{"hours", "hour", "hrs", "h"} {
+	for _, hours := range hourWords() {
 		switch strings.TrimSuffix(word, hours) {
 		case word:
 		case "core", "cpu":

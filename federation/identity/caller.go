@@ -102,7 +102,10 @@ func (c *Caller) Confine(run Run) {
 }
 
 // Demote leaves the caller only the role user.
-func (c *Caller) Demote() { c.Roles, c.Managed = []Role{RoleUser}, nil }
+func (c *Caller) Demote() {
+	c.Roles = []Role{RoleUser}
+	c.Managed = nil
+}
 
 // Manages reports whether the caller is a manager of a proposal.
 func (c Caller) Manages(proposal string) bool { return slices.Contains(c.Managed, proposal) }

@@ -46,7 +46,8 @@ func (svc *Service) BudgetSummary(ctx context.Context, caller identity.Caller, h
 		}
 		balances := BalancesOf(append(budgets, ownLimits(summary.Members, filter.Caller.User)...), now)
 		for i, b := range balances[:min(len(balances), maxNamedBudgets)] {
-			if balances[i].RunsOut, err = ledger.RunsOut(view, b, now); err != nil {
+			balances[i].RunsOut, err = ledger.RunsOut(view, b, now)
+			if err != nil {
 				return err
 			}
 		}

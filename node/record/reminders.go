@@ -57,8 +57,12 @@ func (svc *Service) noteContact(proposal, user, address string) error {
 // editContact reads a contact again, since requests and Remind both write it. One without an address was erased meanwhile.
 func editContact(tx *store.Tx, of store.BudgetContact, edit func(*store.BudgetContact)) error {
 	c, err := tx.BudgetContact(of.Proposal, of.User)
-	if edit(&c); err != nil || c.To == "" {
+	if err != nil {
 		return err
+	}
+	edit(&c)
+	if c.To == "" {
+		return nil
 	}
 	return tx.PutBudgetContact(c)
 }
@@ -84,16 +88,16 @@ func (svc *Service) remind(ctx context.Context, c store.BudgetContact) error {
 	var keys, news []string
 	for _, a := range alerts {
 		keys = append(keys, a.key)
-		if !slices.Contains(c.Told, a.key) {
+		if !slices.Contains(c.Sent, a.key) {
 			news = append(news, a.text)
 		}
 	}
-	if err != nil || svc.Relay == nil || slices.Equal(keys, c.Told) {
+	if err != nil || svc.Relay == nil || slices.Equal(keys, c.Sent) {
 		return err
 	}
 	return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 		tx.Store(func(disk *store.Tx) error {
-			return editContact(disk, c, func(c *store.BudgetContact) { c.Told = keys })
+			return editContact(disk, c, func(c *store.BudgetContact) { c.Sent = keys })
 		})
 		if len(news) > 0 {
 			svc.Notify(tx, &store.Notification{

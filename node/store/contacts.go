@@ -42,8 +42,8 @@ type BudgetContact struct {
 	To       string `json:"to"`
 	// Seen is about when she last used this node for the proposal.
 	Seen scheduling.Instant `json:"seen"`
-	// Told are the keys of the warnings that she has had, and that still hold.
-	Told []string `json:"told,omitempty"`
+	// Sent are the keys of the warnings that were mailed to her, and that still hold.
+	Sent []string `json:"sent,omitempty"`
 }
 
 const budgetContactPrefix = "budget-contact\x00"

@@ -109,16 +109,11 @@ func (o allocation) allocate(a *cli.App, cmd *cobra.Command, args []string) erro
 		"owner": owner.String(), "amount": amount, "limit": limit, "reason": o.reason,
 		"period": cmp.Or(o.period, string(accounting.PeriodAt(a.Now()))),
 	}
-	for name, at := range map[string]time.Time{"start": o.start, "end": o.end} {
-		if !at.IsZero() {
-			order[name] = at.Format(time.RFC3339)
-		}
-	}
-	c, err := a.Connect()
+	setDates(order, o.start, o.end)
+	c, err := a.ConnectWithoutPayer()
 	if err != nil {
 		return err
 	}
-	c.Proposal = "" // nobody pays
 	if err := o.checkSlips(a, cmd, c, owner, args); err != nil {
 		return err
 	}
@@ -129,8 +124,17 @@ func (o allocation) allocate(a *cli.App, cmd *cobra.Command, args []string) erro
 	return printAllocation(a, answer)
 }
 
-// asks reports whether a person is there to confirm.
-func (o allocation) asks(a *cli.App) bool {
+// setDates adds to an order those of its dates that were given.
+func setDates(order map[string]any, start, end time.Time) {
+	for name, at := range map[string]time.Time{"start": start, "end": end} {
+		if !at.IsZero() {
+			order[name] = at.Format(time.RFC3339)
+		}
+	}
+}
+
+// canConfirm reports whether a person is there to confirm.
+func (o allocation) canConfirm(a *cli.App) bool {
 	return !o.yes && !a.ForPrograms() && a.ErrWidth > 0 && cli.AtTerminal(a.In)
 }
 

@@ -37,24 +37,23 @@ func (o allocation) allocateTable(a *cli.App, cmd *cobra.Command, name string) e
 	for _, note := range table.Notes {
 		cli.Say(a.Err, "%s: %s", name, note)
 	}
-	c, err := a.Connect()
+	c, err := a.ConnectWithoutPayer()
 	if err != nil {
 		return err
 	}
-	c.Proposal = "" // nobody pays
 	send := func(dryRun bool) (*wire.AllocationChanges, error) {
 		answer, err := c.AllocateTable(cmd.Context(), map[string]any{"rows": o.rowsOf(table), "reason": o.reason, "dryRun": dryRun})
 		return answer, atLine(err, name, table)
 	}
-	asks := !o.dryRun && name != "-" && o.asks(a)
-	answer, err := send(o.dryRun || asks)
+	prompts := !o.dryRun && name != "-" && o.canConfirm(a)
+	answer, err := send(o.dryRun || prompts)
 	if err != nil {
 		return err
 	}
 	if err := printChanges(a, answer); err != nil {
 		return err
 	}
-	if asks && len(answer.Changes) > 0 {
+	if prompts && len(answer.Changes) > 0 {
 		if !confirmed(cmd.Context(), a, "Make "+display.Many(len(answer.Changes), "change")+"?") {
 			return errors.New("nothing was allocated")
 		}
@@ -96,11 +95,7 @@ func (o allocation) rowsOf(table grants.Table) (rows []map[string]any) {
 		if r.Limit == "" && o.soft {
 			row["limit"] = accounting.Soft
 		}
-		for name, at := range map[string]time.Time{"start": cmp.Or(r.Start, o.start), "end": cmp.Or(r.End, o.end)} {
-			if !at.IsZero() {
-				row[name] = at.Format(time.RFC3339)
-			}
-		}
+		setDates(row, cmp.Or(r.Start, o.start), cmp.Or(r.End, o.end))
 		rows = append(rows, row)
 	}
 	return rows

@@ -47,7 +47,7 @@ its unit. "none" removes the limit. starling budgets lists the limits.`,
 			if err != nil {
 				return err
 			}
-			c, err := a.Connect()
+			c, err := a.ConnectWithoutPayer()
 			if err != nil {
 				return err
 			}
@@ -111,7 +111,6 @@ func readShare(words []string) (share, error) {
 
 // managedProposal returns the proposal that was named, or else the only one that the caller manages.
 func managedProposal(ctx context.Context, c *client.Client, named string) (string, error) {
-	c.Proposal = "" // a manager may be unable to charge it
 	if named != "" {
 		return named, nil
 	}
@@ -147,7 +146,7 @@ func (s share) choose(proposal string, all []client.Budget) ([]client.Budget, er
 	if s.amount == "" {
 		return all, nil
 	}
-	isHours := slices.Contains([]string{"hours", "hour", "hrs", "h"}, strings.ToLower(s.unit))
+	isHours := accounting.IsBareHours(s.unit)
 	chosen := slices.DeleteFunc(slices.Clone(all), func(b client.Budget) bool {
 		isCountedInHours := accounting.HourName(b.Resource, b.Unit) != ""
 		return s.unit != "" && !(isHours && isCountedInHours) && (!isIn(b, s.unit) || isCountedInHours && s.unit == string(b.Unit))

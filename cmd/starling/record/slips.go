@@ -33,10 +33,9 @@ func (o allocation) checkSlips(a *cli.App, cmd *cobra.Command, c *client.Client,
 		}
 	}
 	unit := strings.Join(args[2:], "")
-	isVague := slices.Contains([]string{"hours", "hour", "hrs", "h"}, strings.ToLower(unit))
 	switch {
 	case cmd.Flags().Changed("resource"):
-	case isVague: // the node refuses it
+	case accounting.IsBareHours(unit): // the node refuses it
 		unit, slips = "core-hours", append(slips, "hours may be core-hours or GPU-hours")
 	case len(existing) > 0 && !slices.ContainsFunc(existing, func(b client.Budget) bool { return isIn(b, unit) }) && !isHoursBeside(existing, unit):
 		isOmitted = isOmitted || unit == ""
@@ -51,7 +50,7 @@ func (o allocation) checkSlips(a *cli.App, cmd *cobra.Command, c *client.Client,
 		return nil
 	}
 	fmt.Fprintf(a.Err, "warning: %s. Did you mean:\n  %s\n", strings.Join(slips, "; "), corrected(cmd, meant, args[1], unit, period)) // unwrapped, for pasting
-	if isOmitted && o.asks(a) && !confirmed(cmd.Context(), a, "Allocate as you have typed it?") {
+	if isOmitted && o.canConfirm(a) && !confirmed(cmd.Context(), a, "Allocate as you have typed it?") {
 		return errors.New("nothing was allocated")
 	}
 	return nil

@@ -62,10 +62,10 @@ func totalsOf(offer *ivoa.Session, runs int) (totals []arrayTotal) {
 	if compute, is := offer.Compute.(*ivoa.SimpleComputeResource); is {
 		f := factsOf(offer)
 		hours := f.length.Hours() * float64(max(1, compute.Machines))
-		add(accounting.CoreSeconds, accounting.Seconds, hours*mostOf(compute.Cores))
+		add(accounting.CoreSeconds, accounting.Seconds, hours*maxOf(compute.Cores))
 		for _, extra := range compute.Extras {
 			if gpus, is := extra.(*ivoa.GPUs); is {
-				add(accounting.GPUSeconds, accounting.Seconds, hours*mostOf(gpus.Count))
+				add(accounting.GPUSeconds, accounting.Seconds, hours*maxOf(gpus.Count))
 			}
 		}
 	}
@@ -74,8 +74,8 @@ func totalsOf(offer *ivoa.Session, runs int) (totals []arrayTotal) {
 	return totals
 }
 
-// mostOf is 1 for a range that is absent.
-func mostOf(r *ivoa.Range) float64 {
+// maxOf is 1 for a range that is absent.
+func maxOf(r *ivoa.Range) float64 {
 	if r == nil {
 		return 1
 	}

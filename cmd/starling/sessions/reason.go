@@ -17,11 +17,11 @@ func (r *reason) flag(cmd *cobra.Command) {
 	cmd.Flags().StringVar((*string)(r), "reason", "", "a reason for the job's owner to read, which is also kept in the audit trail")
 }
 
-// connect returns a client that gives the reason. It names no payer, since a manager may be unable to charge her proposal.
+// connect returns a client that gives the reason.
 func (r reason) connect(a *cli.App) (*client.Client, error) {
-	c, err := a.Connect()
+	c, err := a.ConnectWithoutPayer()
 	if err == nil {
-		c.Reason, c.Proposal = string(r), ""
+		c.Reason = string(r)
 	}
 	return c, err
 }

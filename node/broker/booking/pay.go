@@ -58,7 +58,9 @@ func (p Payment) Apply(s *store.Session, now scheduling.Instant) {
 	default:
 		s.Times.Unpaid, s.Times.Hold = false, cmp.Or(p.hold, s.Times.Hold)
 		s.Period, s.Billing, s.Tariff = p.verdict.Period, p.verdict.Terms, p.tariff
-		s.Owners.Programme, s.Owners.TAG, s.Owners.CountsMember = p.funds.Owners.Programme, p.funds.Owners.TAG, p.funds.Owners.CountsMember
+		s.Owners.Programme = p.funds.Owners.Programme
+		s.Owners.TAG = p.funds.Owners.TAG
+		s.Owners.CountsMember = p.funds.Owners.CountsMember
 	}
 	if p.verdict.Overdrawn != nil {
 		s.Messages = store.RestateMessage(s.Messages, p.verdict.Overdrawn.Message(now, ivoa.LevelWarn))

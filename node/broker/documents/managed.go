@@ -25,9 +25,14 @@ func ListedFor(s *store.Session, caller identity.Caller) store.Listed {
 // viewManaged copies the little that a manager may see, so that a field which is added later stays private.
 func viewManaged(whole *ivoa.Session, s *store.Session) *ivoa.Session {
 	view := ViewListed(store.Listed{ID: s.ID, Phase: whole.Phase})
-	view.Meta.Created, view.Meta.Modified = whole.Meta.Created, whole.Meta.Modified
-	view.PartOf, view.Started, view.Ended = whole.PartOf, whole.Started, whole.Ended
-	view.Priority, view.Costs, view.Waiting = whole.Priority, whole.Costs, whole.Waiting
+	view.Meta.Created = whole.Meta.Created
+	view.Meta.Modified = whole.Meta.Modified
+	view.PartOf = whole.PartOf
+	view.Started = whole.Started
+	view.Ended = whole.Ended
+	view.Priority = whole.Priority
+	view.Costs = whole.Costs
+	view.Waiting = whole.Waiting
 	if a := whole.Array; a != nil {
 		view.Array = &ivoa.Array{Runs: a.Runs, Running: a.Running, Completed: a.Completed, Failed: a.Failed, Single: a.Single, Unlisted: a.Unlisted}
 	}

@@ -289,7 +289,7 @@ func (svc *Service) reject(tx *engine.Tx, did audit.Event, s *store.Session) *st
 
 // cancelSession ends a session at once for its owner.
 func (svc *Service) cancelSession(tx *engine.Tx, did audit.Event, s *store.Session) *store.Session {
-	s = tellIntervention(tx, did.Caller, s, "cancelled")
+	s = addIntervention(tx, did.Caller, s, "cancelled")
 	s = svc.stop(tx, s, func(s *store.Session) { store.Fire(s, store.EventCancel, tx.Now()) }, "cancelled by {user}", "user", did.Caller.User)
 	tx.Record(svc.audit.Allowed(did))
 	return s

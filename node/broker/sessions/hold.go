@@ -80,7 +80,7 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 			return err
 		}
 		if change.QueueChange == ivoa.QueueHold {
-			s = tellIntervention(tx, caller, s, "held")
+			s = addIntervention(tx, caller, s, "held")
 		}
 		tx.Record(svc.audit.Allowed(did))
 		return nil

@@ -59,8 +59,8 @@ func intervention(tx *engine.Tx, caller identity.Caller, s *store.Session, done 
 	return new(ivoa.NewMessage(tx.Now().Time(), ivoa.LevelWarn, ivoa.MessageIntervention, template, values...))
 }
 
-// tellIntervention adds that to a live session, and to the events of those who follow it.
-func tellIntervention(tx *engine.Tx, caller identity.Caller, s *store.Session, done string, values ...string) *store.Session {
+// addIntervention adds that to a live session, and to the events of those who follow it.
+func addIntervention(tx *engine.Tx, caller identity.Caller, s *store.Session, done string, values ...string) *store.Session {
 	m := intervention(tx, caller, s, done, values...)
 	if m == nil {
 		return s

@@ -54,7 +54,7 @@ func (svc *Service) changePending(ctx context.Context, caller identity.Caller, i
 			err = svc.holdPending(tx, did, array, position, change)
 		}
 		if done := map[permission]string{toCancel: "cancelled", toHold: "held"}[p]; err == nil && done != "" {
-			tellIntervention(tx, caller, tx.Session(array.ID), done+" run {run} of", "run", name)
+			addIntervention(tx, caller, tx.Session(array.ID), done+" run {run} of", "run", name)
 		}
 		return err
 	}); err != nil {

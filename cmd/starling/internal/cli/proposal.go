@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"starling/accounting"
+	"starling/api/client"
 )
 
 // ChargeTo has a proposal pay from now on, as a job script may ask.
@@ -24,4 +25,14 @@ func (a *App) OwnerOr(owner string) string {
 		Say(a.Err, "warning: --proposal has no effect beside --owner")
 	}
 	return cmp.Or(owner, proposal)
+}
+
+// ConnectWithoutPayer is for commands that charge nobody. A node refuses a proposal that the caller can't charge, as
+// an accountant or a manager may be unable to.
+func (a *App) ConnectWithoutPayer() (*client.Client, error) {
+	c, err := a.Connect()
+	if err == nil {
+		c.Proposal = ""
+	}
+	return c, err
 }

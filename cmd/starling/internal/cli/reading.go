@@ -31,12 +31,11 @@ func (a *App) Read(r *Reading, do func(*client.Client) error) error {
 	default:
 		return Usage("--consistency: %q is not local or strong", r.consistency)
 	}
-	c, err := a.Connect()
+	c, err := a.ConnectWithoutPayer()
 	if err != nil {
 		return err
 	}
 	c.Consistency = r.consistency
-	c.Proposal = "" // nobody pays, and a node refuses a proposal that the reader can't charge
 	err = do(c)
 	was := c.Read()
 	var notes []string

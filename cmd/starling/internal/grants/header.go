@@ -121,9 +121,10 @@ func canonicalUnit(typed string) string {
 	if resource := accounting.ResourceOfHours(typed); resource != "" {
 		return accounting.HourName(resource, accounting.Seconds)
 	}
-	switch strings.ToLower(typed) {
-	case "h", "hour", "hours", "hrs":
+	if accounting.IsBareHours(typed) {
 		return hours
+	}
+	switch strings.ToLower(typed) {
 	case "€", "euro", "euros":
 		return "EUR"
 	case "£":

@@ -96,7 +96,8 @@ func (r reader) rowsOf(l line) (rows []Row, err error) {
 			continue
 		}
 		number, unit := splitUnit(cell)
-		if row.Amount, err = r.numbers.read(number); err != nil {
+		row.Amount, err = r.numbers.read(number)
+		if err != nil {
 			return nil, err
 		}
 		row.Resource, row.Unit, err = resourceOf(cmp.Or(r.cell(l, resourceColumn), r.resource), column.unit, r.cell(l, unitColumn), unit)
@@ -119,17 +120,19 @@ func (r reader) termsOf(l line) (row Row, err error) {
 	}
 	owner := r.cell(l, ownerColumn)
 	switch {
-	case len(l.cells) > r.width && slices.ContainsFunc(l.cells[r.width:], func(cell string) bool { return cell != "" }):
+	case len(l.cells) > r.width && slices.ContainsFunc(l.cells[r.width:], isFilled):
 		return row, fmt.Errorf("it has more cells than there are columns; put a cell that contains %q in quotes", r.separator)
 	case owner == "":
 		return row, errors.New("it names no proposal")
 	case row.Limit != "" && row.Limit != accounting.Hard && row.Limit != accounting.Soft:
 		return row, fmt.Errorf("the limit %.40q is neither hard nor soft", row.Limit)
 	}
-	if row.Owner = ownerOf(owner); string(row.Owner.ID) == owner && strings.ContainsFunc(owner, unicode.IsSpace) {
+	row.Owner = ownerOf(owner)
+	if string(row.Owner.ID) == owner && strings.ContainsFunc(owner, unicode.IsSpace) {
 		return row, fmt.Errorf(`%.60q has a space, as a title would. Name the column of ids "proposal id", or write proposal: before this id`, owner)
 	}
-	if row.Start, _, err = r.dates.read(r.cell(l, startColumn)); err != nil {
+	row.Start, _, err = r.dates.read(r.cell(l, startColumn))
+	if err != nil {
 		return row, err
 	}
 	end, isWholeDay, err := r.dates.read(r.cell(l, endColumn))

@@ -55,8 +55,8 @@ func (q *Request) chooseSlurmPayer(ctx context.Context, a *cli.App, job sbatch.R
 	return a.Proposal != "", nil
 }
 
-// tellPayer tells a member of a proposal who pays, if she is at a terminal and hasn't typed it.
-func tellPayer(ctx context.Context, a *cli.App, cmd *cobra.Command) {
+// printPayer tells a member of a proposal who pays, if she is at a terminal and hasn't typed it.
+func printPayer(ctx context.Context, a *cli.App, cmd *cobra.Command) {
 	if flag := cmd.Flag("proposal"); a.ErrWidth == 0 || flag == nil || flag.Changed {
 		return
 	}

@@ -438,7 +438,7 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 	}
 	if len(set.Offers) > 0 {
 		q.tellOfSiteDirectory(a)
-		tellPayer(ctx, a, cmd)
+		printPayer(ctx, a, cmd)
 	}
 	return set, q.checkNotified(a, req, set.Offers...)
 }
@@ -516,7 +516,7 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 	}
 	remember(a, session, q.sources)
 	q.tellOfSiteDirectory(a)
-	tellPayer(ctx, a, cmd)
+	printPayer(ctx, a, cmd)
 	return session, nil
 }
 
