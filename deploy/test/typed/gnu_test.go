@@ -43,10 +43,13 @@ func TestPromise25CpMvAndRmDoWhatGNUsDoOrRefuse(t *testing.T) {
 			plant(rt, dir, entries)
 		}
 		c := drawCommand(rt, entries, gnus)
-		before := ours.read(rt)
+		before, links := ours.read(rt), gnus.hardLinks()
 		gnuStatus, _, gnuSaid := bare.types(t, gnus.laptop, c.gnu)
 		if strings.Contains(gnuSaid, "will not create hard link") {
 			rt.Skip("GNU's cp can't copy a directory that it reaches by two paths, and so has no result to compare")
+		}
+		if gnus.hardLinks() > links {
+			rt.Skip("with -u, GNU's cp replaces a target that it should keep by a hard link, if two sources are one file")
 		}
 		status, _, said := bare.types(t, ours.laptop, c.starling)
 		want, got := gnus.read(rt), ours.read(rt)
@@ -204,6 +207,24 @@ func drawCommand(t *rapid.T, entries []planted, gnus machines) twinCommands {
 		starling: fmt.Sprintf("starling cp %s %s %s", flags, a.starling, b.starling),
 		gnu:      fmt.Sprintf("cp -aH --no-preserve=links --remove-destination %s %s %s", flags, a.gnu, b.gnu),
 	}
+}
+
+// hardLinks counts the names of files beyond their first.
+func (m machines) hardLinks() (count int) {
+	var files []fs.FileInfo
+	for _, dir := range []string{m.site, m.laptop} {
+		_ = filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error {
+			if err != nil || !info.Mode().IsRegular() {
+				return nil
+			}
+			if slices.ContainsFunc(files, func(other fs.FileInfo) bool { return os.SameFile(info, other) }) {
+				count++
+			}
+			files = append(files, info)
+			return nil
+		})
+	}
+	return count
 }
 
 // landsOnLink reports whether one of the files that a pattern names has a link at its target.
