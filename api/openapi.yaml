@@ -55,7 +55,7 @@ paths:
         The estimate for an array is that for its first run. A message of this answer, though not of the offer set at the
         Location, then has the number of runs (values.runs). Here and at /direct, a header Starling-Budget-Warning says which
         allocation of your proposal is nearly used up, or ends soon.
-      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/RetryWithMore"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Crate"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Estimate"}, {$ref: "#/components/parameters/Forwarded"}]
+      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/RetryWithMore"}, {$ref: "#/components/parameters/Retries"}, {$ref: "#/components/parameters/RetryOn"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Crate"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Estimate"}, {$ref: "#/components/parameters/Forwarded"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/OfferSetFollowed"}
@@ -74,7 +74,7 @@ paths:
 
         A request with an ArrayTiming makes a session whose runs are sessions of their own.
         It is accepted if its first run could be had now.
-      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/RetryWithMore"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Crate"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
+      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/RetryWithMore"}, {$ref: "#/components/parameters/Retries"}, {$ref: "#/components/parameters/RetryOn"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Crate"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/SessionAnswer"}
@@ -83,6 +83,7 @@ paths:
           headers:
             Location: {$ref: "#/components/headers/Location"}
             Starling-Offer-Set: {$ref: "#/components/headers/ChosenFrom"}
+            Starling-Repeated: {description: "`yes` if an earlier request with this Idempotency-Key has made the session.", schema: {type: string}}
             Starling-Offer-Warnings: {description: "`none` if that offer set is known to have no warnings.", schema: {type: string}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Session"}}
@@ -732,6 +733,8 @@ paths:
                   placement: {type: string}
                   noRestart: {type: boolean}
                   retryWithMore: {type: integer}
+                  retries: {type: integer}
+                  retryOn: {type: array, items: {type: integer}}
                   requeue: {type: boolean}
                   crate: {type: boolean}
                   shared: {type: boolean}
@@ -2375,6 +2378,16 @@ components:
         the path /sharing, to PROPOSAL or NONE, changes that later, also for the runs of an array and the steps of a workflow;
         while there are more of those to change it is answered with the problem pending, and is to be repeated.
       schema: {type: string, enum: [proposal, none], default: none}
+    Retries:
+      name: Starling-Retries
+      in: header
+      description: How often a program that ends with an exit status other than 0 is run again. A maximum cost bounds all these attempts together.
+      schema: {type: integer, minimum: 0, maximum: 10}
+    RetryOn:
+      name: Starling-Retry-On
+      in: header
+      description: The only exit statuses for which Starling-Retries holds, separated by commas.
+      schema: {type: string}
     RetryWithMore:
       name: Starling-Retry-With-More
       in: header
@@ -2729,6 +2742,8 @@ components:
             priority: {type: string, enum: [low, urgent], description: "Absent if it is normal."}
             sharedWith: {type: string, description: "The proposal whose members may read it. They get no values of environment variables, and no queries or passwords of URLs."}
             retryWithMore: {type: integer, description: "How often it is tried again with twice the memory or time that it ran out of."}
+            retries: {type: integer, description: "How often its program is run again if it fails."}
+            retryOn: {type: array, items: {type: integer}, description: "The only exit statuses for which it is."}
             noRestart: {type: boolean, description: "Its program is never started a second time."}
             requeue: {type: boolean, description: "It goes on from its checkpoint after the time limit."}
             crate: {type: boolean, description: "The directories that it sends become RO-Crates."}
@@ -2851,8 +2866,8 @@ components:
       required: [kind]
       properties:
         kind:
-          enum: ["urn:starling:timing:array-1.0", "urn:starling:timing:runs-1.0", "urn:starling:timing:pipeline-1.0", "urn:starling:timing:held-1.0"]
-          description: Use runs with afterAny, each, inputs, retries or placeholders, which nodes that know only array would ignore, and pipeline with afterEach, sources, maxFailures, itemList or ** in a pattern. With held, which takes all members and needs none, nothing starts until the job is released.
+          enum: ["urn:starling:timing:array-1.0", "urn:starling:timing:runs-1.0", "urn:starling:timing:pipeline-1.0", "urn:starling:timing:values-1.0", "urn:starling:timing:held-1.0"]
+          description: Use runs with afterAny, each, inputs, retries or placeholders, which nodes that know only array would ignore, and pipeline with afterEach, sources, maxFailures, itemList or ** in a pattern, and values with values. With held, which takes all members and needs none, nothing starts until the job is released.
         indices:
           type: string
           description: >-
@@ -2884,7 +2899,15 @@ components:
           type: string
           description: >-
             For items that don't fit into a request: the location of an upload at this node that has all of them, as JSON
-            of the form {"each": [ITEM], "inputs": [[ITEM]], "sources": [[ITEM]]}. At most 64 MiB.
+            of the form {"each": [ITEM], "inputs": [[ITEM]], "sources": [[ITEM]], "values": [VALUE]}. At most 64 MiB.
+        values:
+          type: array
+          description: >-
+            A line of text for each run, in the order of `indices`, which default to 1 to their number. A run has its own as
+            STARLING_VALUE, and for {value} in its command, variables and locations. An array that follows by `afterEach` inherits them.
+          maxItems: 100000
+          items: {type: string, minLength: 1}
+        byValue: {type: boolean, description: "Set by the node: there are `values`, which its documents leave out."}
         itemSources: {type: array, items: {type: string}, description: "Set by the node: the data resource of each item of `each`."}
         inherited: {type: boolean, description: "Set by the node: the items of `each` are only names, taken from the first of `afterEach`."}
         inputs: {type: array, items: {$ref: "#/components/schemas/ArrayInput"}}
@@ -2957,6 +2980,7 @@ components:
         pending: {type: string, description: "The indices of the runs that haven't been submitted, as 3,7-50."}
         held: {type: string, description: "Those of them that were held one by one."}
         active: {type: string, description: "The indices of the runs that `running` counts. Only in the answer to GET /sessions/{uuid}."}
+        cancelled: {type: integer, description: "Those among `failed` that were cancelled one by one."}
         givenUp: {type: string, description: "The indices of the runs that failed without being submitted; at most 500 ranges."}
         replaced: {type: array, items: {type: string}, description: "ARRAY@SITE or ARRAY_INDICES: the runs of an earlier array that don't count, since their results were gone and they were run again."}
     QueueList:

@@ -100,6 +100,9 @@ func nameOfferSet(v *web.Context, session *ivoa.Session) {
 	if session.OfferSet != "" {
 		v.Header().Set(fanout.SetHeader, session.OfferSet)
 	}
+	if session.Repeated {
+		v.Header().Set(submit.RepeatedHeader, "yes")
+	}
 	if session.NoOfferWarnings {
 		v.Header().Set(submit.OfferWarningsHeader, "none")
 	}

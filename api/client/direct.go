@@ -1,11 +1,13 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 
 	"starling/api/ivoa"
 	"starling/api/submit"
@@ -22,12 +24,17 @@ func (r *Refused) Error() string { return "nothing can be offered" }
 // asked for again, with a key by which the node knows that it is the same request. The error
 // is a *Refused where the answer is NO.
 func (c *Client) Direct(ctx context.Context, request Request) (*ivoa.Session, error) {
-	return c.accept(ctx, request.post("/direct"))
+	post := request.post("/direct")
+	if request.Key != "" {
+		post.header.Set("Idempotency-Key", url.PathEscape(request.Key))
+		post.node = c.Base // another node would make the job again
+	}
+	return c.accept(ctx, post)
 }
 
 // accept makes a call that has a session accepted in one step.
 func (c *Client) accept(ctx context.Context, what call) (*ivoa.Session, error) {
-	what.header.Set("Idempotency-Key", rand.Text())
+	what.header.Set("Idempotency-Key", cmp.Or(what.header.Get("Idempotency-Key"), rand.Text()))
 	got, err := c.do(ctx, what)
 	if down, is := errors.AsType[*Unreachable](err); is {
 		what.node = down.Base // only that node knows the key
@@ -55,6 +62,7 @@ func (c *Client) accept(ctx context.Context, what call) (*ivoa.Session, error) {
 	}
 	err = decode(got.body, session)
 	session.OfferSet, session.NoOfferWarnings = got.header.Get(offerSetHeader), got.header.Get(submit.OfferWarningsHeader) == "none"
+	session.Repeated = got.header.Get(submit.RepeatedHeader) == "yes"
 	return session, err
 }
 

@@ -29,6 +29,8 @@ type Request struct {
 	Options submit.Options
 	// Estimate asks only for starts and prices. The offers have expired at once, unless the node is too old for that.
 	Estimate bool
+	// Key makes Direct return the job that the same key has made at this node within a day. It may be any text.
+	Key string
 }
 
 // post is the call that sends a request.

@@ -13,7 +13,7 @@ import (
 
 // AllowedOptions returns the options that say how a job runs. Who reads it, where it runs and whom it displaces are left out.
 func AllowedOptions(o submit.Options) submit.Options {
-	allowed := submit.Options{NoRestart: o.NoRestart, Requeue: o.Requeue, RetryWithMore: o.RetryWithMore}
+	allowed := submit.Options{NoRestart: o.NoRestart, Requeue: o.Requeue, RetryWithMore: o.RetryWithMore, Retries: o.Retries, RetryOn: o.RetryOn}
 	if o.Priority == scheduling.Low {
 		allowed.Priority = o.Priority
 	}

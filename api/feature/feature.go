@@ -58,6 +58,8 @@ const (
 	MovingCostLimits   Feature = 9 // a move converts a cost limit, and counts what extensions have added to it
 	MemberLimits       Feature = 9 // a member's limit within a proposal
 	AllocationTables   Feature = 9 // allocations that state a total, and many at once
+	Retries            Feature = 9 // a program that fails is run again
+	ArrayValues        Feature = 9 // an array has a run for each of some values
 	StuckJobs          Feature = 9 // a job that has lost its site can be blocked
 )
 

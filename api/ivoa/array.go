@@ -46,6 +46,13 @@ type ArrayTiming struct {
 	ItemList string `json:"itemList,omitempty"`
 	// MaxFailures stops the array when so many runs have failed; 0: never.
 	MaxFailures int64 `json:"maxFailures,omitzero"`
+
+	// What follows came with KindValuesTiming.
+
+	// Values has a text for each run, in the order of the indices. The runs of an array that follows this one inherit them.
+	Values []string `json:"values,omitempty"`
+	// ByValue is set by the node. It says that there are Values, which documents leave out.
+	ByValue bool `json:"byValue,omitzero"`
 }
 
 // Membership says that a session is part of another one. It is ours.
@@ -67,6 +74,8 @@ type Array struct {
 	Running   int64 `json:"running" wire:"always"`
 	Completed int64 `json:"completed" wire:"always"`
 	Failed    int64 `json:"failed" wire:"always"`
+	// Cancelled are those among Failed that were cancelled one by one, as far as the node knows.
+	Cancelled int64 `json:"cancelled,omitzero"`
 	// Pending are the indices of the runs that haven't been submitted, Held those of them that were held one by one,
 	// and GivenUp those of the runs that failed without being submitted.
 	Pending string `json:"pending,omitempty"`

@@ -9,6 +9,7 @@ type ItemList struct {
 	Inputs      [][]string `json:"inputs,omitempty"`
 	Sources     [][]string `json:"sources,omitempty"`
 	ItemSources []string   `json:"itemSources,omitempty"`
+	Values      []string   `json:"values,omitempty"`
 }
 
 // ItemListName is what an ItemList is called among uploads.
@@ -19,7 +20,7 @@ const MaxItemListBytes = 64 << 20
 
 // Count returns the number of items.
 func (l ItemList) Count() int {
-	n := len(l.Each)
+	n := len(l.Each) + len(l.Values)
 	for _, lists := range [][][]string{l.Inputs, l.Sources} {
 		for _, items := range lists {
 			n += len(items)
@@ -30,7 +31,7 @@ func (l ItemList) Count() int {
 
 // Items returns the items of a timing, without copying them.
 func (t *ArrayTiming) Items() ItemList {
-	l := ItemList{ItemSources: t.ItemSources}
+	l := ItemList{ItemSources: t.ItemSources, Values: t.Values}
 	if t.Each != nil {
 		l.Each = t.Each.Items
 	}
@@ -48,7 +49,10 @@ func (t *ArrayTiming) SetItems(l ItemList) error {
 	if len(l.Inputs) != len(t.Inputs) || len(l.Sources) != len(t.Sources) || t.Each == nil && len(l.Each) > 0 {
 		return errors.New("the list must have the same each, inputs and sources as the timing")
 	}
-	if t.ItemList, t.ItemSources = "", l.ItemSources; t.Each != nil {
+	t.ItemList = ""
+	t.ItemSources = l.ItemSources
+	t.Values = l.Values
+	if t.Each != nil {
 		t.Each.Items = l.Each
 	}
 	for i, items := range l.Inputs {

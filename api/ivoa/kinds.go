@@ -48,6 +48,8 @@ const (
 	KindRunsTiming = "urn:starling:timing:runs-1.0"
 	// KindPipelineTiming is the same for a node which knows only those two.
 	KindPipelineTiming = "urn:starling:timing:pipeline-1.0"
+	// KindValuesTiming is the same for a node which knows only those three.
+	KindValuesTiming = "urn:starling:timing:values-1.0"
 	// KindHeldTiming is an ArrayTiming whose job or array is held from the start.
 	KindHeldTiming = "urn:starling:timing:held-1.0"
 )

@@ -54,6 +54,7 @@ func (t *ArrayTiming) NeedsPipelineKind() bool {
 func (t *ArrayTiming) WithoutItems() *ArrayTiming {
 	short := *t
 	short.Inputs = slices.Clone(t.Inputs)
+	short.Values = nil
 	if t.Each != nil {
 		short.Each = new(*t.Each)
 	}
@@ -101,15 +102,17 @@ type RunValues struct {
 	File string
 	// Name replaces the name of File in {name} and {stem}, if the run has inherited one.
 	Name string
+	// Value is "" if the array has no values.
+	Value string
 }
 
 // placeholder also matches ${name} and {{name}}, so that Fill can tell them from {name}.
 var placeholder = sync.OnceValue(func() *regexp.Regexp {
-	const word = `(?:index(?::[0-9]{1,2}d?)?|file|name|stem)`
+	const word = `(?:index(?::[0-9]{1,2}d?)?|file|name|stem|value)`
 	return regexp.MustCompile(`\{\{` + word + `\}\}|\$?\{` + word + `\}`)
 })
 
-// Fill replaces {index}, {index:03}, {file}, {name} and {stem} in a text. A shell's ${name} stays as it
+// Fill replaces {index}, {index:03}, {file}, {name}, {stem} and {value} in a text. A shell's ${name} stays as it
 // is, and {{name}} becomes {name}. Escape, unless it is nil, is applied to each value.
 func (v RunValues) Fill(text string, escape func(string) string) string {
 	name := cmp.Or(v.Name, v.File)
@@ -117,7 +120,7 @@ func (v RunValues) Fill(text string, escape func(string) string) string {
 		word := strings.Trim(found, "{}")
 		isIndex := strings.HasPrefix(word, "index")
 		switch {
-		case found[0] == '$', !isIndex && name == "", word == "file" && v.File == "":
+		case found[0] == '$', (word == "name" || word == "stem") && name == "", word == "file" && v.File == "", word == "value" && v.Value == "":
 			return found
 		case found[1] == '{':
 			return "{" + word + "}"
@@ -125,7 +128,7 @@ func (v RunValues) Fill(text string, escape func(string) string) string {
 			width, _ := strconv.Atoi(strings.Trim(word, "index:"))
 			return fmt.Sprintf("%0*d", width, v.Index)
 		}
-		value := map[string]string{"file": v.File, "name": path.Base(name), "stem": stem(path.Base(name))}[word]
+		value := map[string]string{"file": v.File, "name": path.Base(name), "stem": stem(path.Base(name)), "value": v.Value}[word]
 		if escape != nil {
 			return escape(value)
 		}

@@ -127,7 +127,7 @@ func (set schemaSet) compareFamily(t *testing.T, at string, n schemaNode, s *Sha
 // ours are the properties that a type has beyond the schema.
 var ours = map[reflect.Type][]string{
 	typeOf[DockerContainer](): {"labels", "stdin", "workdir", "stdout", "stderr", "ignoreFailure", "localFiles"}, typeOf[JupyterNotebook](): {"image", "environment", "idle"}, typeOf[RequestSchedule](): {"timing"},
-	typeOf[SimpleComputeResource](): {"extras", "machines", "launcher", "ranks"}, typeOf[ExecutionRequest](): {"notify", "rerunOf", "synced", "pins", "partOf", "part"}, typeOf[Session](): {"priority", "noRestart", "requeue", "crate", "retryWithMore", "notify", "usage", "sharedWith", "waiting", "after", "rerunOf", "repeats", "started", "ended", "chargedUntil", "stopping", "blocked", "exitCode", "steps", "array", "summary", "partOf", "part"},
+	typeOf[SimpleComputeResource](): {"extras", "machines", "launcher", "ranks"}, typeOf[ExecutionRequest](): {"notify", "rerunOf", "synced", "pins", "partOf", "part"}, typeOf[Session](): {"priority", "noRestart", "requeue", "crate", "retryWithMore", "retries", "retryOn", "notify", "usage", "sharedWith", "waiting", "after", "rerunOf", "repeats", "started", "ended", "chargedUntil", "stopping", "blocked", "exitCode", "steps", "array", "summary", "partOf", "part"},
 	typeOf[OfferSet]():           {"verdict"},
 	typeOf[SimpleDataResource](): {"found", "only"}, typeOf[S3DataResource](): {"found", "only"}, typeOf[RucioDataResource](): {"found", "only"}, typeOf[IvoaDataResource](): {"found", "only", "cutout"}, typeOf[SkaoDataResource](): {"found", "only"},
 }
@@ -235,6 +235,7 @@ func TestWhatWeWriteConformsToTheSchema(t *testing.T) {
 		session.Started, session.Ended, session.Summary, session.Priority, session.Waiting, session.NoRestart = Time{}, Time{}, "", "", nil, false
 		session.Requeue, session.RetryWithMore, session.Crate, session.Stopping = false, 0, false, false
 		session.ChargedUntil = Time{}
+		session.Retries, session.RetryOn = 0, nil
 		session.Blocked = ""
 		session.Notify, session.Usage, session.SharedWith, session.After, session.RerunOf = nil, nil, "", nil, ""
 		standardOnly(session.Compute.(*SimpleComputeResource))
@@ -297,7 +298,7 @@ func TestTheRegistryNamesEachKindOnce(t *testing.T) {
 	}
 	slices.Sort(kinds)
 	assert.Equal(t, slices.Compact(slices.Clone(kinds)), kinds)
-	assert.Len(t, kinds, 37)
+	assert.Len(t, kinds, 38)
 }
 
 // standardOnly removes what only the draft has, and what belongs to a kind of ours.

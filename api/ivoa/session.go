@@ -33,6 +33,9 @@ type Session struct {
 	Priority string `json:"priority,omitempty"`
 	// RetryWithMore is our own: how often it is tried again with twice the memory or time that it ran out of.
 	RetryWithMore int64 `json:"retryWithMore,omitzero"`
+	// Retries is our own: how often a program that fails is run again. RetryOn are the exit statuses for which; none: all.
+	Retries int64   `json:"retries,omitzero"`
+	RetryOn []int64 `json:"retryOn,omitempty"`
 	// NoRestart is our own: its program is never started a second time.
 	NoRestart bool `json:"noRestart,omitzero"`
 	// Requeue is our own: it goes on from its checkpoint after the time limit.
@@ -78,6 +81,8 @@ type Session struct {
 	OfferSet string `wire:"hidden"`
 	// NoOfferWarnings says that this set is known to have no warnings. It is in that header too.
 	NoOfferWarnings bool `wire:"hidden"`
+	// Repeated says that an earlier request with the same idempotency key has made it. It is in a header too.
+	Repeated bool `wire:"hidden"`
 }
 
 // SessionList is a page of sessions. It is ours: the schema has no such list.

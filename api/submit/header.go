@@ -77,3 +77,6 @@ func WithDefaults(o, defaults Options) Options {
 // OfferWarningsHeader is "none" in the answer to a direct request whose offer set has no warnings. A client that shows
 // only those then needn't read the set.
 const OfferWarningsHeader = "Starling-Offer-Warnings"
+
+// RepeatedHeader is "yes" in the answer to a direct request whose idempotency key had made the job before.
+const RepeatedHeader = "Starling-Repeated"

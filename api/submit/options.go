@@ -36,6 +36,10 @@ type Options struct {
 	Requeue bool `json:"requeue,omitzero"`
 	// RetryWithMore is how often a job that runs out of memory or time is tried again with twice as much. NoRestart wins over it.
 	RetryWithMore int `json:"retryWithMore,omitzero"`
+	// Retries is how often a program that fails is run again. RetryOn are the exit statuses for which that holds; none: all.
+	// NoRestart wins over them.
+	Retries int     `json:"retries,omitzero"`
+	RetryOn []int64 `json:"retryOn,omitempty"`
 	// Shared lets the members of the paying proposal read the job.
 	Shared bool `json:"shared,omitzero"`
 	// Crate adds the metadata of an RO-Crate to each directory of results that the job sends.
@@ -50,6 +54,8 @@ const (
 	RestartHeader   = "Starling-Restart"
 	RequeueHeader   = "Starling-Requeue"
 	RetryHeader     = "Starling-Retry-With-More"
+	RetriesHeader   = "Starling-Retries"
+	RetryOnHeader   = "Starling-Retry-On"
 	ShareHeader     = "Starling-Share"
 	CrateHeader     = "Starling-Crate"
 )
@@ -110,6 +116,16 @@ func table() []option {
 		parse:   func(o *Options, text string) (err error) { o.RetryWithMore, err = parseRetries(text); return err },
 		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.RetryWithMore > 0 },
 	}, {
+		flag: "--retries", header: RetriesHeader, feature: feature.Retries,
+		format:  func(o Options) string { return formatSwitch(o.Retries != 0, strconv.Itoa(o.Retries)) },
+		parse:   func(o *Options, text string) (err error) { o.Retries, err = parseRetries(text); return err },
+		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.Retries > 0 },
+	}, {
+		flag: "--retry-on", header: RetryOnHeader, feature: feature.Retries,
+		format:  func(o Options) string { return FormatStatuses(o.RetryOn) },
+		parse:   parseRetryOn,
+		shownBy: func(_ Options, offer *ivoa.Session) bool { return len(offer.RetryOn) > 0 },
+	}, {
 		flag: "--share", header: ShareHeader, feature: feature.Always,
 		format: func(o Options) string { return formatSwitch(o.Shared, "proposal") },
 		parse: func(o *Options, text string) (err error) {
@@ -134,7 +150,7 @@ const (
 	maxName  = 100 // bytes
 )
 
-// maxRetries lets a job grow a thousandfold.
+// maxRetries lets a job grow a thousandfold, or outlast 40 minutes in which its program fails.
 const maxRetries = 10
 
 func parseRetries(text string) (int, error) {
@@ -143,6 +159,35 @@ func parseRetries(text string) (int, error) {
 		return 0, fmt.Errorf("want a number of retries from 0 to %d", maxRetries)
 	}
 	return n, nil
+}
+
+// parseRetryOn reads exit statuses, separated by commas. It comes after Retries in the table.
+func parseRetryOn(o *Options, text string) error {
+	if strings.TrimSpace(text) == "" {
+		return nil
+	}
+	for word := range strings.SplitSeq(text, ",") {
+		status, err := strconv.ParseInt(strings.TrimSpace(word), 10, 64)
+		if err != nil || status < 1 || status > 255 {
+			return errors.New("want exit statuses from 1 to 255, separated by commas")
+		}
+		if !slices.Contains(o.RetryOn, status) {
+			o.RetryOn = append(o.RetryOn, status)
+		}
+	}
+	if o.Retries == 0 {
+		return errors.New("it needs the number of retries: add --retries 3")
+	}
+	return nil
+}
+
+// FormatStatuses writes exit statuses as --retry-on takes them.
+func FormatStatuses(statuses []int64) string {
+	words := make([]string, len(statuses))
+	for i, status := range statuses {
+		words[i] = strconv.FormatInt(status, 10)
+	}
+	return strings.Join(words, ",")
 }
 
 func parsePlacement(text string) (string, error) {

@@ -16,31 +16,59 @@ func TestMistypedFlagsAndCommandsLeadToTheRightOnes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("job.sh", []byte("#!/bin/sh\n#STARLING --time 1h\n"), 0o600))
 	for line, hint := range map[string]string{
-		"run --cpus 2":          "did you mean --cores?",
-		"run --cpsu 2":          "did you mean --cores?",
-		"run --coers 2":         "did you mean --cores?",
-		"run -c4":               "did you mean --cores?",
-		"run --time=1h":         "did you mean --for?",
-		"run --tim 1h":          "did you mean --for?",
-		"run job.sh":            "did you mean --for?",
-		"rerun fit --time 1h":   "did you mean --for?",
-		"run --timeuot 1m":      "did you mean --timeout?",
-		"run --nodes 2":         "did you mean --machines?",
-		"run --gpu 1":           "did you mean --gpus?",
-		"run --account P-7":     "did you mean --proposal?",
-		"offers --disk-size 50": "did you mean --storage?",
-		"run --use-spot":        "did you mean --priority low?",
-		"change fit --nodes 2":  "unknown flag: --nodes",
-		"jobs -A":               "in -A",
-		"ps":                    "this?\n    jobs",
-		"sites":                 "this?\n    nodes",
-		"submit job.sh":         "this?\n    run",
-		"launch --cpus 2":       "this?\n    run",
-		"scancel 7":             "this?\n    cancel",
+		"run --cpus 2":                    "did you mean --cores?\n    starling run --cores 2",
+		"run --cpsu 2":                    "starling run --cores 2",
+		"run --coers 2":                   "starling run --cores 2",
+		"run -c4":                         "starling run --cores 4",
+		"run -cores 4":                    "did you mean --cores?\n    starling run --cores 4",
+		"run --time=1h":                   "starling run --for 1h",
+		"run --tim 30":                    "starling run --for 30m",
+		"rerun fit --time 1h":             "starling rerun fit --for 1h",
+		"run --timeuot 1m":                "starling run --timeout 1m",
+		"run --nodes 2":                   "starling run --machines 2",
+		"run --gpu 1":                     "starling run --gpus 1",
+		"run --gres gpu:2":                "starling run --gpus 2",
+		"run --mem 4000 --ram 4":          "starling run --memory 4000M --memory 4",
+		"run --account P-7":               "starling run --proposal P-7",
+		"offers --disk-size 50":           "starling offers --storage 50",
+		"run --use-spot":                  "starling run --priority low",
+		"run --retry 3 -- ls --cpus":      "starling run --retries 3 -- ls --cpus",
+		"allocate P 1 --until 2027-06-30": "starling allocate P 1 --last-day 2027-06-30",
+		"ps":                              "mean:\n    starling jobs",
+		"rnu ls":                          "mean:\n    starling run ls",
+		"sites":                           "mean:\n    starling nodes",
+		"submit job.sh":                   "starling run job.sh",
+		"launch --cpus 2":                 "starling run --cores 2",
+		"scancel 7":                       "starling cancel 7",
+		"--timeout 5s why fit":            "starling --timeout 5s explain fit",
+		"notebook":                        "starling run --notebook",
+		"squeue -u me":                    "starling jobs --help",
+
+		// These have no line that would do the same.
+		"run job.sh":           "did you mean --for?\n`starling run --help` shows how to use it",
+		"run -p debug":         "did you mean --site?\n`starling run --help` shows how to use it",
+		"logs fit --csv":       "`starling logs --help` shows how to use it",
+		"change fit --nodes 2": "unknown flag: --nodes\n`starling change --help` shows how to use it",
+		"jobs -A":              "in -A\n`starling jobs --help` shows how to use it",
+		"ms":                   "`starling commands` lists all\n`starling --help` shows how to use it",
 	} {
 		got := starling(t, "http://127.0.0.1:1", strings.Fields(line)...)
 		assert.Equal(t, 2, got.status, line)
-		assert.Contains(t, got.err, hint+"\n`starling", line)
+		assert.True(t, strings.HasSuffix(got.err, hint+"\n"), "%s: %s", line, got.err)
+	}
+}
+
+func TestALineIsNotRepeatedIfItMayHaveASecretOrSeveralLines(t *testing.T) {
+	for _, words := range [][]string{
+		{"--token", "hush"}, {"-e", "AWS_SECRET_ACCESS_KEY=hush"}, {"--notify", "https://chat.example.org/hush"}, {"--data", "https://hush@example.org/a"},
+		{"--data", "https://example.org/b?X-Amz-Signature=hush"}, {"fetch", "--password", "hush"}, {"fetch", "--api-key=hush"},
+		{"curl", "-H", "Authorization: Bearer hush"}, {"sh", "-c", "cd x; TOKEN=hush ./y"}, {"python3", "-c", "import os\nhush"},
+	} {
+		for _, begin := range [][]string{{"run", "--cpus", "2"}, {"submit", "--cores", "2"}} {
+			got := starling(t, "http://127.0.0.1:1", append(begin, words...)...)
+			assert.Contains(t, got.err, "starling run --help", words)
+			assert.NotContains(t, got.err, "hush")
+		}
 	}
 }
 

@@ -111,7 +111,7 @@ func TestAStatementAsCSVIsAllOfItsPages(t *testing.T) {
 	got := starling(t, n.URL, "statement", "--owner", "proposal:P-7", "-o", "csv")
 	assert.Equal(t, 0, got.status, got.err)
 	assert.Equal(t, "row,owner\r\ntotal,a\r\nsession,a\r\n", got.out)
-	got = starling(t, n.URL, "sessions", "-o", "csv")
+	got = starling(t, n.URL, "queue", "-o", "csv")
 	assert.Equal(t, 2, got.status)
 }
 

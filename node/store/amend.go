@@ -80,7 +80,7 @@ func TakeRecorded(s, recorded *Session) {
 		s.Plan.Resources, s.Plan.Duration = recorded.Plan.Resources, recorded.Plan.Duration
 		s.Plan = s.Plan.StartingAt(s.Plan.Start)
 	}
-	counts := Spent{Requeues: recorded.Spent.Requeues, Enlarged: recorded.Spent.Enlarged}
+	counts := Spent{Requeues: recorded.Spent.Requeues, Enlarged: recorded.Spent.Enlarged, Retried: recorded.Spent.Retried}
 	s.Spent, _ = s.Terms.Charge(counts, recorded.Spent.Costs, nil)
 }
 

@@ -44,7 +44,8 @@ func CheckGrowth(was, is *Session) error {
 	case is.Fence < was.Fence:
 		return errors.New("its fence has fallen")
 	case is.Times.Done.Count != was.Times.Done.Count: // each execution has a sum of its own
-	case is.Spent.Requeues < was.Spent.Requeues, is.Spent.Enlarged < was.Spent.Enlarged, slices.ContainsFunc(was.Spent.Costs, hasFallen):
+	case is.Spent.Requeues < was.Spent.Requeues, is.Spent.Enlarged < was.Spent.Enlarged, is.Spent.Retried < was.Spent.Retried,
+		slices.ContainsFunc(was.Spent.Costs, hasFallen):
 		return errors.New("the sum of its attempts has fallen")
 	}
 	return nil

@@ -44,6 +44,8 @@ type Spent struct {
 	// Requeues and Enlarged count the attempts that were followed by a requeue, and by one with more memory or time.
 	Requeues int `json:"requeues,omitzero"`
 	Enlarged int `json:"enlarged,omitzero"`
+	// Retried counts those whose program failed, and was run again for the option Retries.
+	Retried int `json:"retried,omitzero"`
 }
 
 // Room returns what is left of each cost limit.

@@ -91,7 +91,7 @@ class Client:
 
         Without a command, or with `estimate`, the sites hold nothing, and no offer can be accepted.
         """
-        only_for_run = (*AFTER_OFFERS, "array", "each", "max_failures", "after", "after_any", "after_each",
+        only_for_run = (*AFTER_OFFERS, "array", "each", "values", "key", "max_failures", "after", "after_any", "after_each",
                         "fresh_workdir", "resume", "notebook", "idle")
         given = self._prepare(options, "Client.offers", only_for_run)
         line = request.command_words(command)

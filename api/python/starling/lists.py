@@ -64,3 +64,12 @@ def _line(name: str) -> bytes:
     if not os.path.lexists(name):  # quotes keep a # and spaces
         name = f"'{name}'" if '"' in name else f'"{name}"'
     return os.fsencode(name) + b"\n"
+
+
+def values_flag(values: list[str], directory: str) -> str:
+    """Return the value of --values for texts that stay exactly as they are. Their file is written into a directory."""
+    if any("\n" in value or "\r" in value for value in values):
+        raise ValueError("values: one has a line break; strip the lines of a file, or give it as '@FILE'")
+    file = Path(directory, "values")
+    file.write_text("".join('"' + value.replace('"', '""') + '"\n' for value in values), encoding="utf-8")
+    return f"@{file}"

@@ -57,6 +57,8 @@ class Options(TypedDict, total=False):
     array: str | Iterable[int]
     max_failures: int
     each: PathLike | Iterable[PathLike]
+    values: str | Iterable[object]
+    key: str
     after: Job | str | Iterable[Job | str]
     after_any: Job | str | Iterable[Job | str]
     after_each: Job | str | Iterable[Job | str]
@@ -68,6 +70,8 @@ class Options(TypedDict, total=False):
     requeue: bool
     crate: bool
     retry_with_more: int
+    retries: int
+    retry_on: int | Iterable[int]
     share: bool
     site: str | Iterable[str]
     proposal: str
@@ -97,16 +101,22 @@ HEADERS = {
     "requeue": ("Starling-Requeue", "yes"),
     "crate": ("Starling-Crate", "yes"),
     "retry_with_more": ("Starling-Retry-With-More", None),
+    "retries": ("Starling-Retries", None),
+    "retry_on": ("Starling-Retry-On", None),
     "share": ("Starling-Share", "proposal"),
     "site": ("Starling-Site", None),
     "proposal": ("Starling-Proposal", None),
 }
 AFTER_OFFERS = ("pick", "detach", "quiet", "verbose", "download", "sync")
-FOR_THE_PROGRAM = ("each", "after_each", "script_only", "stdin", "params", "engine", "resume", "notebook", "idle")
+FOR_THE_PROGRAM = ("each", "values", "key", "after_each", "script_only", "stdin", "params", "engine", "resume", "notebook", "idle")
 
-_REPEATABLE = ("attribute", "data", "output", "env", "notify", "notify_on", "array", "each", "after", "after_any", "after_each", "site")
+_REPEATABLE = ("attribute", "data", "output", "env", "notify", "notify_on", "array", "each", "values", "after", "after_any", "after_each",
+               "site", "retry_on")
 # Taken as absent, an empty value of these would run something else than was meant.
-_NEVER_EMPTY = {"each": "it names no file", "site": "name sites, or leave the keyword out to allow all sites"}
+_NEVER_EMPTY = {
+    "each": "it names no file", "values": "there would be no run", "key": "give any text that identifies the submission",
+    "site": "name sites, or leave the keyword out to allow all sites",
+}
 
 _SYNONYMS = {
     "duration": "for_", "time": "for_", "walltime": "for_", "timeout": "for_", "cpus": "cores",

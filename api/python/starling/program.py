@@ -65,6 +65,8 @@ def _flags(node: Node, options: dict[str, Any], directory: str) -> list[str]:
             value = values.indices(value)
         elif name == "each" and isinstance(value, list):
             value = lists.each_flags(value, directory, lambda place: literally(node, options.get("proposal"), place))
+        elif name == "values" and not isinstance(value, str):
+            value = lists.values_flag(words(value), directory)
         if value is not False:
             flags += [f"--{name.rstrip('_').replace('_', '-')}={text}" for text in words(value)]
     return flags

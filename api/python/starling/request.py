@@ -48,10 +48,9 @@ def script_text(path: str) -> bytes:
 
 
 def headers(options: dict[str, Any]) -> dict[str, str]:
-    sites = ",".join(words(options.get("site")))
     found = {"Prefer": "wait=0"}  # the client waits for catalogues itself
     for keyword, (header, switch) in HEADERS.items():
-        if value := sites if keyword == "site" else options.get(keyword):
+        if value := ",".join(words(options.get(keyword))) if keyword in ("site", "retry_on") else options.get(keyword):
             found[header] = word(switch or value).encode().decode("latin-1")
     return found
 
@@ -79,6 +78,7 @@ def ignored_by_node(session: Document, options: dict[str, Any]) -> str:
         "crate": not session.get("crate"),
         "no_restart": not session.get("noRestart"),
         "retry_with_more": not session.get("retryWithMore"),
+        "retries": not session.get("retries"),
         "notify": not session.get("notify"),
         "share": not session.get("sharedWith"),
         "site": not session["array"].get("sites") if "array" in session else site_of(session) not in sites,

@@ -81,6 +81,16 @@ class Jobs(Case):
         self.assertEqual("CANCELLED", job.wait(0).phase)
         self.assertEqual(["o/saved"], job.files())
 
+    @mock.patch.dict(os.environ, PATH=os.path.dirname(PROGRAM))
+    def test_values_retries_and_a_key(self):
+        values = ['a, "b"', "1..3", "# c", 7]
+        array = self.client.run(["echo", "{value}"], values=values, key="python")
+        self.assertEqual([f"{value}\n" for value in values], [run.logs() for run in array.wait(TIMEOUT, check=True).runs()])
+        with self.assertWarnsRegex(starling.StarlingWarning, "nothing new was submitted"):
+            self.assertEqual(array.id, self.client.run("false", key="python").id)
+        job = self.client.run("true", retries=2, retry_on=[75, 111])
+        self.assertEqual((2, [75, 111]), (job.document["retries"], job.document["retryOn"]))
+
     def test_a_run_is_found_before_and_after_its_turn(self):
         first = self.client.run("sleep 600")
         self.addCleanup(first.cancel)

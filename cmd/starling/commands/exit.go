@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,6 +25,7 @@ const (
 // Execute runs one command line of a program that has these commands, and returns its exit status.
 func Execute(ctx context.Context, a *cli.App, root *cobra.Command, args []string) int {
 	defer a.Close()
+	a.Args = args
 	root.SetArgs(args)
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
@@ -53,15 +55,18 @@ func statusOf(ctx context.Context, a *cli.App, cmd *cobra.Command, err error) in
 	case errors.Is(err, cli.ErrSaid):
 		return ExitFailure
 	}
-	tell(a, suggestCommand(cmd, counted(cmd, err)))
+	said := withCorrection(cmd, a.Args, counted(cmd, err))
+	tell(a, said)
 	if trace, is := client.ForOperator(err); is {
 		fmt.Fprintf(a.Err, "  trace %s: give this to the operator if you need help\n", display.Clean(trace))
 	}
-	if a.Misused(err) {
-		fmt.Fprintf(a.Err, "`%s --help` shows how to use it\n", cmd.CommandPath())
-		return ExitUsage
+	if !a.Misused(err) {
+		return ExitFailure
 	}
-	return ExitFailure
+	if !slices.ContainsFunc(strings.Split(said.Error(), "\n"), display.IsCommandLine) {
+		fmt.Fprintf(a.Err, "`%s --help` shows how to use it\n", cmd.CommandPath())
+	}
+	return ExitUsage
 }
 
 // counted says which arguments a command takes, where Cobra has only counted them.
@@ -86,7 +91,7 @@ func indented(text string, width int) string {
 	var lines []string
 	for line := range strings.SplitSeq(text, "\n") {
 		if strings.TrimSpace(line) != "" {
-			lines = append(lines, display.Fold(display.Clean(strings.ReplaceAll(line, "\t", "  ")), max(0, width-len("starling: ")))...)
+			lines = append(lines, display.FoldText(display.Clean(strings.ReplaceAll(line, "\t", "  ")), max(0, width-len("starling: ")))...)
 		}
 	}
 	return strings.Join(lines, "\n  ")

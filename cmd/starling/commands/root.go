@@ -40,7 +40,7 @@ func newRoot(a *cli.App, commands []command) *cobra.Command {
 a program can run, and what that costs. Accept an offer to run the program.
 
   starling run -- echo hello        run a command at the best site
-  starling run -f request.yaml      run a request from a file
+  starling run --notebook           open a Jupyter notebook there
   starling serve --dev              start a node on this machine, to try it out`,
 		Version:           cli.Version(),
 		SilenceErrors:     true,

@@ -31,13 +31,3 @@ func TestEveryFlagOfAJobHasOneTopic(t *testing.T) {
 	}
 	assert.Equal(t, declared, listed, "update topics.go")
 }
-
-func TestOtherSystemsCommandsLeadToCommandsThatExist(t *testing.T) {
-	root := Tree()
-	for word, ours := range foreignCommands {
-		_, _, err := root.Find([]string{ours})
-		assert.NoError(t, err)
-		_, _, err = root.Find([]string{word})
-		assert.Error(t, err, "%s is a command itself", word)
-	}
-}

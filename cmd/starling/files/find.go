@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"strings"
 
+	"starling/cmd/starling/internal/display"
+
 	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
@@ -38,6 +40,9 @@ func remotePlaces(args []string) ([]place.Place, error) {
 		p, remote, err := place.Parse(typed)
 		if err != nil {
 			return nil, cli.Usage("%s: %v", typed, err)
+		}
+		if !remote && strings.Contains(typed, "@*:") {
+			return nil, cli.Usage("%s: name one site in place of the *; `starling ls %s` shows which have it", typed, display.ShellWord(typed))
 		}
 		if !remote {
 			return nil, cli.Usage("%q names no home or store; write home:%s", typed, tree.Printable(typed))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,6 +16,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/place"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
@@ -26,9 +28,11 @@ func NewLs(a *cli.App) *cobra.Command {
 		Use:   "ls [-l] [-a] [PLACE… | --stores [NODE]]",
 		Short: "List files in a home or a store",
 		Long: `List files in a home or a store. The default is your home. The names of
-directories end with a slash. For the files of a job, see "starling files".` + placesHelp,
+directories end with a slash. With * for the node, as in 'home@*:PATH', ls lists the
+place at every site. For the files of a job, see "starling files".` + placesHelp,
 		Example: `  starling ls
   starling ls -l proposal:catalogues
+  starling ls 'home@*:raw'
   starling ls --stores uksrc`,
 		ValidArgsFunction: CompletePlaces(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -65,20 +69,27 @@ type section struct {
 }
 
 func (l *lister) run(ctx context.Context, args []string) error {
-	places, err := remotePlaces(args)
-	if err != nil {
-		return err
-	}
 	c, err := l.app.Connect()
 	if err != nil {
 		return err
 	}
+	places, patternOf, err := atAllSites(ctx, c, args)
+	if err != nil {
+		return err
+	}
+	foundAt := map[string]bool{} // by the arguments with @*
 	sections := []section{{}}
 	var failed []error
 	var directories []found
 	find := findAll(ctx, l.app, c, places)
-	for _, p := range places {
+	for i, p := range places {
 		all, err := find(p)
+		if pattern := patternOf[i]; pattern != "" {
+			foundAt[pattern] = foundAt[pattern] || len(all) > 0
+			if errors.Is(err, errNoSuchFile) {
+				continue
+			}
+		}
 		failed = append(failed, err)
 		for _, f := range all {
 			if !f.IsDirectory() || l.plain || l.long && f.Link != "" && !p.Directory() {
@@ -86,6 +97,11 @@ func (l *lister) run(ctx context.Context, args []string) error {
 			} else {
 				directories = append(directories, f)
 			}
+		}
+	}
+	for _, typed := range args {
+		if isFound, isPattern := foundAt[typed]; isPattern && !isFound {
+			failed = append(failed, fmt.Errorf("%s: %w at any site", tree.Printable(typed), errNoSuchFile))
 		}
 	}
 	type listing struct {
@@ -107,6 +123,32 @@ func (l *lister) run(ctx context.Context, args []string) error {
 		sections = sections[1:]
 	}
 	return errors.Join(append(failed, l.print(sections, len(sections) > 1 || len(places) > 1))...)
+}
+
+// atAllSites reads the arguments, and turns each STORE@*:PATH into a place at every site. patternOf has that argument for each such place.
+func atAllSites(ctx context.Context, c *client.Client, args []string) (places []place.Place, patternOf []string, err error) {
+	sites := sync.OnceValues(func() (*client.NodeList, error) { return c.Nodes(ctx) })
+	for _, typed := range args {
+		spellings, pattern := []string{typed}, ""
+		if store, path, found := strings.Cut(typed, "@*:"); found && ivoa.IsStoreName(store) {
+			list, err := sites()
+			if err != nil {
+				return nil, nil, err
+			}
+			spellings, pattern = nil, typed
+			for _, n := range list.Nodes {
+				if n.Broker == nil && (n.Member == nil || n.Member.State != "left") {
+					spellings = append(spellings, store+"@"+n.Name+":"+path)
+				}
+			}
+		}
+		more, err := remotePlaces(spellings)
+		if err != nil {
+			return nil, nil, err
+		}
+		places, patternOf = append(places, more...), append(patternOf, slices.Repeat([]string{pattern}, len(more))...)
+	}
+	return places, patternOf, nil
 }
 
 func (l *lister) list(ctx context.Context, c *client.Client, dir found) (files []found, err error) {

@@ -249,8 +249,11 @@ func arrayText(array *ivoa.Array) string {
 	if array.Running > 0 {
 		text += fmt.Sprintf(", %d under way", array.Running)
 	}
-	if array.Failed > 0 {
-		text += fmt.Sprintf(", %d failed", array.Failed)
+	if array.Failed > array.Cancelled {
+		text += fmt.Sprintf(", %d failed", array.Failed-array.Cancelled)
+	}
+	if array.Cancelled > 0 {
+		text += fmt.Sprintf(", %d cancelled", array.Cancelled)
 	}
 	if array.Held != "" {
 		text += ", held: " + display.Some(strings.Split(display.Clean(array.Held), ","), 3)

@@ -20,8 +20,9 @@ func NewCancel(a *cli.App) *cobra.Command {
 	var filter client.SessionFilter
 	var all bool
 	var why reason
+	var pattern string
 	cmd := &cobra.Command{
-		Use:   "cancel (JOB… | --all | [--user USER] [--phase PHASE] [--name NAME])",
+		Use:   "cancel (JOB… | --all | [--user USER] [--phase PHASE] [--name NAME] [--match PATTERN])",
 		Short: "Stop jobs and free their resources",
 		Long: `Stop jobs and free their resources. Either name the jobs, or use flags to select jobs
 at all sites. Flags select only your own jobs unless you give --user. An array or a
@@ -31,11 +32,15 @@ The exit status is 1 if a job couldn't be cancelled. The status is also 1 if a s
 didn't answer, because that site may have jobs that were not cancelled.`,
 		Example: `  starling cancel fit
   starling cancel --phase waiting
+  starling cancel --match 'night1-*'
   starling cancel --user alice --name fit
   starling cancel --proposal P-7 --user ben --reason "the script loops"`,
 		ValidArgsFunction: completeSessions(a, active...),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			selects, err := checkSelection(cmd, args, &filter, all)
+			if err := checkPattern(cmd, pattern); err != nil {
+				return err
+			}
+			selects, err := checkSelection(cmd, args, &filter, all || pattern != "")
 			if err != nil {
 				return err
 			}
@@ -45,7 +50,7 @@ didn't answer, because that site may have jobs that were not cancelled.`,
 			}
 			if selects {
 				filter.Proposal = a.Proposal
-				return cancelSelected(a, cmd.Context(), c, filter)
+				return cancelSelected(a, cmd.Context(), c, filter, pattern)
 			}
 			var failed []error
 			for _, typed := range args {
@@ -60,6 +65,7 @@ didn't answer, because that site may have jobs that were not cancelled.`,
 	why.flag(cmd)
 	f.StringSliceVar(&filter.Phases, "phase", nil, "cancel the jobs in these phases, such as waiting or running")
 	f.StringVar(&filter.Name, "name", "", "cancel the jobs with this name")
+	matchFlag(cmd, &pattern, "cancel")
 	return cmd
 }
 
@@ -86,7 +92,7 @@ func checkSelection(cmd *cobra.Command, args []string, filter *client.SessionFil
 func cancel(a *cli.App, ctx context.Context, c *client.Client, typed string) error {
 	id, err := a.Find(ctx, c, typed, active...)
 	if err != nil {
-		return err
+		return withMatchAdvice(a, typed, err)
 	}
 	session, err := c.SetPhase(ctx, id, ivoa.SessionCancelled)
 	if err != nil {
@@ -113,7 +119,7 @@ type failedCancel struct {
 	Reason string `json:"reason"`
 }
 
-func cancelSelected(a *cli.App, ctx context.Context, c *client.Client, filter client.SessionFilter) error {
+func cancelSelected(a *cli.App, ctx context.Context, c *client.Client, filter client.SessionFilter, pattern string) error {
 	if filter.Owner == "" { // an operator's list would have everybody's
 		who, err := c.Whoami(ctx)
 		if err != nil {
@@ -124,18 +130,21 @@ func cancelSelected(a *cli.App, ctx context.Context, c *client.Client, filter cl
 			cli.Say(a.Err, "this selects only your own jobs; for a member's, add --user USER")
 		}
 	}
-	everything := filter.Name == "" && len(filter.Phases) == 0
+	everything := filter.Name == "" && pattern == "" && len(filter.Phases) == 0
 	if len(filter.Phases) == 0 {
 		filter.Phases = client.Names(active)
 	}
 	result := &cancellation{Cancelled: []string{}, Failed: []failedCancel{}}
-	err := result.cancel(ctx, c, filter)
+	err := result.cancel(ctx, c, filter, pattern)
 	if err == nil && everything { // and the runs of arrays that are at a site where the caller has no say
 		filter.Parts = true
-		err = result.cancel(ctx, c, filter)
+		err = result.cancel(ctx, c, filter, pattern)
 	}
 	if err != nil && len(result.Cancelled) == 0 {
 		return err
+	}
+	if len(result.Cancelled) == 0 && hasWildcards(filter.Name) {
+		defer adviseMatch(a, filter.Name)
 	}
 	if err = errors.Join(err, result.print(a)); err == nil && len(result.Failed)+len(result.Messages) > 0 {
 		return cli.ErrSaid
@@ -144,9 +153,14 @@ func cancelSelected(a *cli.App, ctx context.Context, c *client.Client, filter cl
 }
 
 // selectedIDs lists rows, which is quick. Only whole documents are also fetched from the sites where a manager has to ask herself.
-func selectedIDs(ctx context.Context, c *client.Client, filter client.SessionFilter) (ids []string, missing []ivoa.Message, err error) {
+func selectedIDs(ctx context.Context, c *client.Client, filter client.SessionFilter, pattern string) (ids []string, missing []ivoa.Message, err error) {
+	take := func(row ivoa.SessionRow) {
+		if matches(pattern, row.Name) {
+			ids = append(ids, row.UUID)
+		}
+	}
 	if filter.Proposal == "" {
-		_, missing, err = c.SessionRows(ctx, filter, true, func(row ivoa.SessionRow) { ids = append(ids, row.UUID) })
+		_, missing, err = c.SessionRows(ctx, filter, true, take)
 		return ids, missing, err
 	}
 	list, err := c.Sessions(ctx, filter, true)
@@ -154,7 +168,7 @@ func selectedIDs(ctx context.Context, c *client.Client, filter client.SessionFil
 		return nil, nil, err
 	}
 	for _, s := range list.Sessions {
-		ids = append(ids, s.UUID())
+		take(s.Row())
 	}
 	return ids, list.Messages, nil
 }
@@ -164,12 +178,12 @@ const cancelsAtOnce = 8
 
 // cancel cancels all sessions that a filter lists. The newest go first, so that queued jobs don't start in the place
 // of cancelled ones.
-func (r *cancellation) cancel(ctx context.Context, c *client.Client, filter client.SessionFilter) error {
+func (r *cancellation) cancel(ctx context.Context, c *client.Client, filter client.SessionFilter, pattern string) error {
 	tried := map[string]bool{}
 	for _, f := range r.Failed {
 		tried[f.UUID] = true
 	}
-	ids, messages, err := selectedIDs(ctx, c, filter)
+	ids, messages, err := selectedIDs(ctx, c, filter, pattern)
 	if err != nil {
 		return err
 	}

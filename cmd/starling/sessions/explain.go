@@ -20,7 +20,7 @@ func NewExplain(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "explain JOB",
 		Short: "Say why a job has failed or is waiting",
-		Long: `Say why a job has failed or is waiting, and what you can do. A timeline then shows how
+		Long: `Say why a job has failed or is waiting, and what you can do. With --verbose, or in a pipe, a timeline then shows how
 long the job was in each phase, and why. You can ask any node, even long after the job
 has ended. At a terminal, JOB defaults to your newest job.`,
 		Example: `  starling explain 019a9c1e-6e2b-8000-8000-3f1c0a9b7d21
@@ -47,6 +47,7 @@ has ended. At a terminal, JOB defaults to your newest job.`,
 		},
 	}
 	cmd.Flags().StringVar(&user, "user", "", "look for the name JOB among this user's jobs (for operators). If JOB is an id, you don't need --user")
+	verboseFlag(a, cmd, "also show the jobs ahead of it, and its timeline")
 	return cmd
 }
 
@@ -62,13 +63,18 @@ func findOfUser(ctx context.Context, a *cli.App, c *client.Client, user string, 
 	return a.Find(ctx, c, typed)
 }
 
+// answerText is the node's answer, set for the terminal.
+func answerText(a *cli.App, told *wire.Explanation) string {
+	answer := strings.ReplaceAll(told.Answer, told.Session, display.Ids([]string{told.Session})[0])
+	return strings.Join(display.Fold(display.Clean(display.Local(answer, a.Now())), a.OutWidth), "\n")
+}
+
 // printAnswer writes the node's answer and the jobs in the way, at a terminal.
 func printAnswer(a *cli.App, told *wire.Explanation) error {
 	if a.OutWidth == 0 || told.Answer == "" {
 		return nil
 	}
-	answer := strings.ReplaceAll(told.Answer, told.Session, display.Ids([]string{told.Session})[0])
-	fmt.Fprintln(a.Out, strings.Join(display.Fold(display.Clean(display.Local(answer, a.Now())), a.OutWidth), "\n"))
+	fmt.Fprintln(a.Out, answerText(a, told))
 	defer fmt.Fprintln(a.Out)
 	if len(told.Ahead) == 0 {
 		return nil
@@ -135,6 +141,11 @@ func namePredecessors(ctx context.Context, c *client.Client, told *wire.Explanat
 func printExplanation(a *cli.App, told *wire.Explanation) error {
 	if a.ForPrograms() {
 		return a.WriteDocument(told)
+	}
+	if a.OutWidth > 0 && !a.Verbose && told.Answer != "" {
+		short := display.Ids([]string{told.Session})[0]
+		cli.Say(a.Out, "%s\n`starling explain -v %s` shows the details", answerText(a, told), short)
+		return nil
 	}
 	if err := printAnswer(a, told); err != nil {
 		return err

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"starling/cmd/starling/internal/guess"
+
 	"github.com/spf13/cobra"
 
 	"starling/api/client"
@@ -27,8 +29,9 @@ func NewFiles(a *cli.App) *cobra.Command {
 		Short: "List the files that a job has written, or download them",
 		Example: `  starling files counts
   starling files counts --get counts.txt
+  starling files counts --get '*.txt' -d tables
   starling files counts --all -d results`,
-		Args:              cli.One("a job"),
+		Args:              jobAlone(a),
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if asCrate && !all && into == "" {
@@ -86,7 +89,7 @@ func NewFiles(a *cli.App) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringArrayVar(&get, "get", nil, "download this file or directory; repeat the flag to give more than one")
+	f.StringArrayVar(&get, "get", nil, "download this file or directory; repeat the flag to give more than one. What matches a pattern such as '*.fits', also in the runs of an array, goes into one directory")
 	f.BoolVar(&all, "all", false, "download all files")
 	f.BoolVar(&asCrate, "crate", false, "with --all, also download the record of how the results were made, which makes the directory an RO-Crate")
 	f.BoolVar(&withUploads, "with-uploads", false, "with --crate, add the small files that you uploaded with the job. Take care: those files may contain secrets")
@@ -153,6 +156,9 @@ func downloadSome(a *cli.App, ctx context.Context, results *client.Results, name
 			break
 		}
 	}
+	if slices.ContainsFunc(missing, hasWildcards) {
+		return downloadMatches(a, ctx, results, names, dir)
+	}
 	if len(missing) > 0 {
 		return fmt.Errorf("the job has no file %q; omit --get to list its files", missing[0])
 	}
@@ -165,4 +171,29 @@ func downloadSome(a *cli.App, ctx context.Context, results *client.Results, name
 		}
 		return ""
 	}}).run(ctx, results)
+}
+
+func downloadMatches(a *cli.App, ctx context.Context, results *client.Results, patterns []string, dir string) error {
+	list, err := results.List(ctx)
+	if err != nil {
+		return err
+	}
+	if err := checkMatches(patterns, list, false); err != nil {
+		return err
+	}
+	return (&downloader{app: a, dir: dir, place: placeMatches(patterns)}).run(ctx, results)
+}
+
+// jobAlone corrects `starling files JOB FILE`.
+func jobAlone(a *cli.App) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) < 2 || cmd.Flags().Changed("all") || cmd.Flags().Changed("download") {
+			return cli.One("a job")(cmd, args)
+		}
+		line := guess.LineOf(cmd, a.Args, 0)
+		for _, name := range slices.Backward(args[1:]) {
+			line = line.Replaced(name, "--get", name)
+		}
+		return cli.Usage("%s", line.After("it takes one job; --get downloads a file"))
+	}
 }

@@ -32,11 +32,12 @@ type story struct {
 	saidQueue string // what a log was last told of it
 	lost      error  // why not all of what it printed was copied
 
-	verbose   bool
-	printed   map[string]bool // the messages that were shown
-	early     map[string]bool // the warnings that were shown first, and which events may repeat
-	usage     string          // as last measured
-	nextUsage time.Time       // when it is read again
+	verbose     bool
+	saidFailure bool            // of a run
+	printed     map[string]bool // the messages that were shown
+	early       map[string]bool // the warnings that were shown first, and which events may repeat
+	usage       string          // as last measured
+	nextUsage   time.Time       // when it is read again
 }
 
 // followSession watches a session to its end, showing how it goes. Where it runs, what it
@@ -221,6 +222,12 @@ func (s *story) take(e client.Event, line *display.Progress) {
 func (s *story) sayMessage(e client.Event, line *display.Progress) {
 	if s.printed == nil {
 		s.printed = map[string]bool{}
+	}
+	if runFailed().MatchString(e.Message) && !s.verbose { // the summary has all, with those alike in one line
+		if s.saidFailure {
+			return
+		}
+		s.saidFailure = true
 	}
 	if s.printed[e.Message] = true; s.early[e.Message] {
 		delete(s.early, e.Message) // another time it is news

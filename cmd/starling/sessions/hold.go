@@ -14,7 +14,7 @@ import (
 
 func NewHold(a *cli.App) *cobra.Command {
 	return queueCommand(a, ivoa.QueueHold, "held", &cobra.Command{
-		Use:   "hold JOB…",
+		Use:   "hold (JOB… | --match PATTERN)",
 		Short: "Keep waiting jobs from starting",
 		Long: `Keep waiting jobs from starting until they are released. A held job loses its reserved
 start time. Holding an array holds all its runs that have not started; runs that have
@@ -28,7 +28,7 @@ its proposal has held can be released by managers and operators.`,
 
 func NewRelease(a *cli.App) *cobra.Command {
 	return queueCommand(a, ivoa.QueueRelease, "released", &cobra.Command{
-		Use:   "release JOB…",
+		Use:   "release (JOB… | --match PATTERN)",
 		Short: "Put held jobs back into the queue",
 	})
 }
@@ -47,6 +47,9 @@ operator of the site that has the job.`,
 func queueCommand(a *cli.App, change ivoa.QueueChange, done string, cmd *cobra.Command) *cobra.Command {
 	apply := func(ctx context.Context, c *client.Client, typed string) error {
 		id, err := a.Find(ctx, c, typed, active...)
+		if err != nil && change != ivoa.QueueFront {
+			return withMatchAdvice(a, typed, err)
+		}
 		if err != nil {
 			return err
 		}
@@ -63,7 +66,20 @@ func queueCommand(a *cli.App, change ivoa.QueueChange, done string, cmd *cobra.C
 		cli.Say(a.Out, "%s is %s", session.UUID(), done)
 		return nil
 	}
-	cmd.Args, cmd.ValidArgsFunction = cli.Some("a job"), completeSessions(a, active...)
+	var pattern string
+	if change != ivoa.QueueFront {
+		matchFlag(cmd, &pattern, cmd.Name())
+	}
+	cmd.ValidArgsFunction = completeSessions(a, active...)
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case !cmd.Flags().Changed("match"):
+			return cli.Some("a job")(cmd, args)
+		case len(args) > 0:
+			return cli.Usage("either name jobs or select them with --match, not both; put the pattern in quotes")
+		}
+		return checkPattern(cmd, pattern)
+	}
 	var why reason
 	if change == ivoa.QueueHold {
 		why.flag(cmd)
@@ -73,11 +89,20 @@ func queueCommand(a *cli.App, change ivoa.QueueChange, done string, cmd *cobra.C
 		if err != nil {
 			return err
 		}
-		var failed []error
+		if pattern != "" {
+			args, err = ownMatching(cmd.Context(), a, c, pattern, func(s *ivoa.Session) bool { return canChange(s, change) })
+		}
+		failed := []error{err}
 		for _, typed := range args {
 			failed = append(failed, apply(cmd.Context(), c, typed))
 		}
 		return errors.Join(failed...)
 	}
 	return cmd
+}
+
+// canChange reports whether a job has anything to hold or to release. A pattern passes over the others, such as running jobs.
+func canChange(s *ivoa.Session, change ivoa.QueueChange) bool {
+	waits := s.Phase == ivoa.SessionAccepted || s.Phase == ivoa.SessionWaiting
+	return s.Array != nil || waits && isHeld(s.Waiting) == (change == ivoa.QueueRelease)
 }

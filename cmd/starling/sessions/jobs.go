@@ -19,6 +19,7 @@ import (
 func NewJobs(a *cli.App) *cobra.Command {
 	var filter client.SessionFilter
 	var everything, all, queue bool
+	var pattern string
 	cmd := &cobra.Command{
 		Use:     "jobs [JOB]",
 		Aliases: []string{"sessions"},
@@ -33,26 +34,38 @@ With --proposal, the list shows the jobs that this proposal pays for: your own, 
 those that other members have shared. The proposal's managers get all its jobs, with
 their sizes and costs.
 
+With -o csv, each job has a row with its run time, peak memory, exit status and cost.
+For an array as JOB, the rows are its runs.
+
 If a site doesn't answer, that site's jobs are listed with their last known phase, and a
 warning names the site.`,
 		Args: cli.OneOrNone("a job"),
 		Example: `  starling jobs --phase running,waiting
+  starling jobs --match 'night1-*'
+  starling jobs --part-of fit -o csv > runs.csv
   starling jobs -o json --all-pages`,
+		Annotations:       map[string]string{cli.CSV: "yes"},
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
+			if err := checkPattern(cmd, pattern); err != nil {
+				return err
+			}
+			c, err := a.ConnectWithoutPayer()
 			if err != nil {
 				return err
 			}
-			filter.Proposal, c.Proposal = a.Proposal, "" // here it chooses jobs, and nobody pays
+			filter.Proposal = a.Proposal
 			if len(args) == 1 {
 				id, err := a.Find(cmd.Context(), c, args[0])
 				if err != nil {
-					return err
+					return withMatchAdvice(a, args[0], err)
 				}
 				session, err := c.Session(cmd.Context(), id)
 				if err != nil {
 					return err
+				}
+				if a.Output == cli.CSV {
+					return writeJobCSV(cmd.Context(), a, c, session)
 				}
 				shown := session
 				if a.ForPrograms() {
@@ -77,7 +90,7 @@ warning names the site.`,
 			if queue && len(filter.Phases) == 0 {
 				filter.Phases = client.Names(active)
 			}
-			if len(filter.Phases) == 0 && !everything && !a.ForPrograms() {
+			if len(filter.Phases) == 0 && !everything && (!a.ForPrograms() || a.Output == cli.CSV) {
 				filter.Phases = client.Names(client.Ran)
 			}
 			for i, phase := range filter.Phases {
@@ -86,12 +99,11 @@ warning names the site.`,
 					cli.Say(a.Err, "despatched jobs are among the waiting ones; `starling history --phase despatched` lists only them")
 				}
 			}
-			if a.ForPrograms() {
-				list, err := c.Sessions(cmd.Context(), filter, all)
-				if err != nil {
-					return err
-				}
-				return a.WriteIVOA(list)
+			if hasWildcards(filter.Name) && !a.ForPrograms() {
+				defer adviseMatch(a, filter.Name)
+			}
+			if a.ForPrograms() || pattern != "" {
+				return printWhole(a, cmd, c, filter, all || pattern != "" || a.Output == cli.CSV, pattern)
 			}
 			if queue {
 				list, err := c.SessionsWithPlaces(cmd.Context(), filter, all)
@@ -133,6 +145,7 @@ warning names the site.`,
 	f.StringSliceVar(&filter.Phases, "phase", nil, "only jobs in these phases: "+strings.ToLower(strings.Join(client.Names(client.Ran), ", ")))
 	f.StringVar(&filter.Owner, "user", "", "only jobs of this user (for operators, and with --proposal for its managers)")
 	f.StringVar(&filter.Name, "name", "", "only jobs with this name")
+	matchFlag(cmd, &pattern, "only")
 	f.Var(a.Time(&filter.Since, when.Back), "since", "only jobs created at or after this time: 2026-12-20, yesterday, 24h")
 	f.Var(a.Time(&filter.Until, when.Back), "until", "only jobs created before this time")
 	f.StringVar(&filter.PartOf, "part-of", "", "only the runs of this array, or the steps of this workflow")
@@ -143,6 +156,26 @@ warning names the site.`,
 	f.BoolVar(&all, "all-pages", false, "list all entries; without this flag, a long list stops after its first page")
 	cli.FlagAliases(cmd, map[string]string{"owner": "user"})
 	return cmd
+}
+
+// printWhole lists the jobs whose names match a pattern, if there is one, from their whole documents.
+func printWhole(a *cli.App, cmd *cobra.Command, c *client.Client, filter client.SessionFilter, all bool, pattern string) error {
+	list, err := c.Sessions(cmd.Context(), filter, all)
+	if err != nil {
+		return err
+	}
+	list.Sessions = slices.DeleteFunc(list.Sessions, func(s *ivoa.Session) bool { return !matches(pattern, s.Name()) })
+	switch {
+	case a.Output == cli.CSV:
+		return writeJobsCSV(cmd.Context(), a, c, list)
+	case a.ForPrograms():
+		return a.WriteIVOA(list)
+	}
+	t, add := sessionTable(a.Now())
+	for _, s := range list.Sessions {
+		add(s.Row(), timeCell(s, a.Now()))
+	}
+	return printTable(a, cmd, t, list.Messages, "")
 }
 
 // printTable shows a list of sessions, and says what is missing and whether it goes on.

@@ -11,6 +11,7 @@ import (
 	"starling/api/ivoa"
 	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/submission"
 )
 
@@ -88,6 +89,7 @@ output instead.`,
 			if err != nil {
 				return err
 			}
+			warnOfRepeats(a, args[0], before, session, failed)
 			return r.follow(ctx, a, session)
 		},
 	}
@@ -103,4 +105,16 @@ output instead.`,
 	cmd.MarkFlagsMutuallyExclusive("detach", "download")
 	_ = cmd.MarkFlagDirname("download")
 	return cmd
+}
+
+// warnOfRepeats is for the rerun of a whole array that has partly failed.
+func warnOfRepeats(a *cli.App, typed string, before, rerun *ivoa.Session, onlyFailed bool) {
+	all := before.Array
+	if all == nil || onlyFailed || all.Completed == 0 || all.Completed == all.Runs {
+		return
+	}
+	cli.Say(a.Err, "this also repeats and charges the %s that completed; --failed repeats only the others", display.Many(int(all.Completed), "run"))
+	if meant := a.Line.Replaced(typed, before.UUID(), "--failed"); meant.CanBeShown() {
+		cli.Say(a.Err, "  starling cancel %s; %s", rerun.UUID(), meant)
+	}
 }

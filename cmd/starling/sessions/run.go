@@ -19,7 +19,7 @@ import (
 func NewRun(a *cli.App) *cobra.Command {
 	r := &run{}
 	cmd := &cobra.Command{
-		Use:   "run (-f FILE | [flags] -- COMMAND… | [flags] SCRIPT… | --notebook [flags] [NOTEBOOK])",
+		Use:   "run ([flags] -- COMMAND… | [flags] SCRIPT… | --notebook [flags] [NOTEBOOK] | -f FILE)",
 		Short: "Run a command at the best site, and follow it",
 		Long: `Run a command at the best site, and follow the job until the job ends. If you press
 Ctrl-C, the job keeps running. Starling's own messages go to standard error. The exit
@@ -33,6 +33,8 @@ command line override flags in the script. A workflow (-f) is uploaded together 
 files that the workflow names. The workflow's outputs are printed as JSON.`,
 		Example: `  starling run -- echo hello
   starling run job.sh
+  starling run --workdir . --download results -- python3 main.py
+  starling run --values COSMOS,GOODS-S --retries 2 -- python3 fit.py {value}
   starling run -f request.yaml --download results
   starling run -f workflow.cwl --params in.yaml
   starling run --workdir . --sync calibrate.sh
@@ -83,6 +85,7 @@ files that the workflow names. The workflow's outputs are printed as JSON.`,
 	cmd.MarkFlagsMutuallyExclusive("detach", "download")
 	cmd.MarkFlagsMutuallyExclusive("detach", "sync")
 	cmd.MarkFlagsMutuallyExclusive("file", "sync")
+	cmd.MarkFlagsMutuallyExclusive("key", "pick")
 	_ = cmd.MarkFlagDirname("download")
 	_ = cmd.RegisterFlagCompletionFunc("pick", cobra.FixedCompletions([]string{"earliest", "cheapest", "1", "2"}, cobra.ShellCompDirectiveNoFileComp))
 	return cmd
@@ -173,7 +176,7 @@ func (r *run) show(a *cli.App, set *ivoa.OfferSet) error {
 
 // follow follows the session to its end, or with --detach only says which it is.
 func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) error {
-	if !r.detach || a.ErrWidth > 0 {
+	if (!r.detach || a.ErrWidth > 0) && !(session.Repeated && client.Terminal(session.Phase)) {
 		cli.Say(a.Err, "accepted %s: starts %s%s", session.UUID(), startText(a, session), at(factsOf(session).site))
 	}
 	if r.detach {
@@ -204,7 +207,35 @@ func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) err
 	if err == nil && session.Crate && r.dir != "" {
 		return saveCrate(ctx, a, c, session.UUID(), r.dir)
 	}
+	if r.shows(a) && (err == nil || errors.Is(err, cli.ErrSaid)) {
+		r.printRemedy(ctx, a, c, session, err != nil)
+	}
 	return err
+}
+
+// printRemedy comes last, where the user looks first.
+func (r *run) printRemedy(ctx context.Context, a *cli.App, c *client.Client, job *ivoa.Session, failed bool) {
+	remedy := r.Wish.IndexAdvice()
+	if remedy == "" && failed && len(r.Wish.Command) > 0 {
+		remedy = r.Wish.Remedy(lastErrors(ctx, c, job))
+	}
+	if remedy != "" {
+		cli.Say(a.Err, "%s", remedy)
+	}
+}
+
+// lastErrors returns the end of the standard error of a job, or of one of its failed runs; "" if that can't be read.
+func lastErrors(ctx context.Context, c *client.Client, job *ivoa.Session) string {
+	if job.Array != nil {
+		failed, err := c.Sessions(ctx, client.SessionFilter{PartOf: job.UUID(), Phases: []string{string(ivoa.SessionFailed)}, Limit: 1}, false)
+		if err != nil || len(failed.Sessions) == 0 {
+			return ""
+		}
+		job = failed.Sessions[0]
+	}
+	var end lastPart
+	_ = c.CopyOutput(ctx, job.UUID(), client.Stderr, false, &end) // the job's end has been reported
+	return string(end.kept)
 }
 
 // acceptPicked accepts one of the offers, and gives all back where that fails.

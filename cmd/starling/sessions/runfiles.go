@@ -15,7 +15,7 @@ import (
 	"starling/cmd/starling/internal/display"
 )
 
-// files lists what the runs have written, each file below its run's index, or fetches all.
+// files lists what the runs have written, each file below its run's index, or fetches all or some.
 func (r *runs) files(ctx context.Context, get []string, all bool, dir string) error {
 	switch {
 	case r == nil:
@@ -24,9 +24,24 @@ func (r *runs) files(ctx context.Context, get []string, all bool, dir string) er
 		return r.download(ctx, dir)
 	case len(get) > 0 && r.single:
 		return errors.New("the job has not started, so it has no files")
-	case len(get) > 0:
-		return cli.Usage("--get takes one run at a time: `starling files %s_INDEX --get %s`; or use --all", r.of, get[0])
 	}
+	found, err := r.listFiles(ctx)
+	if err != nil {
+		return err
+	}
+	if len(get) == 0 {
+		return errors.Join(printFiles(r.app, found), r.missing)
+	}
+	if err := checkMatches(get, found, true); err != nil {
+		return errors.Join(err, r.missing, r.unfinished)
+	}
+	return r.downloadEach(ctx, func(a *cli.App, _ *ivoa.Session) *downloader {
+		return &downloader{app: a, dir: dir, place: placeMatches(get)}
+	})
+}
+
+// listFiles has each file below its run's index.
+func (r *runs) listFiles(ctx context.Context) (*client.FileList, error) {
 	type listed struct {
 		*client.FileList
 		err error
@@ -58,15 +73,18 @@ func (r *runs) files(ctx context.Context, get []string, all bool, dir string) er
 		}
 		return nil
 	})
-	if err != nil {
-		return err
-	}
-	return errors.Join(printFiles(r.app, found), r.missing)
+	return found, err
 }
 
-// download fetches what the runs have written, into a directory for each. It fails unless that is
-// all that the array writes.
+// download fetches what the runs have written, into a directory for each.
 func (r *runs) download(ctx context.Context, dir string) error {
+	return r.downloadEach(ctx, func(a *cli.App, run *ivoa.Session) *downloader {
+		return &downloader{app: a, dir: filepath.Join(dir, run.Part)}
+	})
+}
+
+// downloadEach fails unless the runs have written all that the array writes.
+func (r *runs) downloadEach(ctx context.Context, downloaderOf func(*cli.App, *ivoa.Session) *downloader) error {
 	listed := map[string]int{} // two runs of one index would write into one directory
 	for _, run := range r.list {
 		listed[run.Part]++
@@ -82,7 +100,7 @@ func (r *runs) download(ctx context.Context, dir string) error {
 		case early && results.TotalBytes > maxEarlyResults:
 			return errNotEarly
 		}
-		return (&downloader{app: a, dir: filepath.Join(dir, run.Part)}).run(ctx, results)
+		return downloaderOf(a, run).run(ctx, results)
 	}
 	var failed []string
 	err := client.EachJob(ctx, r.client, r.list, []string{wire.PartFiles}, func(ctx context.Context, c *client.Client, run *ivoa.Session) *earlyWork {

@@ -33,12 +33,14 @@ func seriesText(r *ivoa.Repeats, array *ivoa.Array) string {
 
 // seriesCell is what a table has room for of that: "2/10, 1 failed".
 func seriesCell(r *ivoa.Repeats, array *ivoa.Array) string {
-	completed, failed, most := int64(0), int64(0), (*int64)(nil)
+	var completed, failed, cancelled int64
+	var most *int64
 	switch {
 	case array != nil && array.Unlisted:
 		return "0/?"
 	case array != nil && !array.Single:
-		completed, failed, most = array.Completed, array.Failed, &array.Runs
+		completed, failed, most = array.Completed, array.Failed-array.Cancelled, &array.Runs
+		cancelled = array.Cancelled
 	case r != nil:
 		completed, failed, most = r.Completed, r.Failed, r.Most
 	default:
@@ -50,6 +52,9 @@ func seriesCell(r *ivoa.Repeats, array *ivoa.Array) string {
 	}
 	if failed > 0 {
 		text += fmt.Sprintf(", %d failed", failed)
+	}
+	if cancelled > 0 {
+		text += fmt.Sprintf(", %d cancelled", cancelled)
 	}
 	return text
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/accounting"
 	"starling/api/client"
 	"starling/api/cost"
 	"starling/api/ivoa"
@@ -33,7 +34,7 @@ func summarise(a *cli.App, ctx context.Context, end *endReader, told *story, out
 			return lastHasEnded(attempts)
 		})
 		if err == nil {
-			paid = costText(cost.Of(cost.Facts{Job: session, Attempts: attempts, LacksHistory: !recorded}))
+			paid = costText(a, cost.Of(cost.Facts{Job: session, Attempts: attempts, LacksHistory: !recorded}))
 		}
 	}
 	tellEnd(a, session, told, paid)
@@ -41,12 +42,19 @@ func summarise(a *cli.App, ctx context.Context, end *endReader, told *story, out
 		tellLastLines(a, ctx, c, id, display.Ids([]string{id})[0], client.Stderr, client.Stdout)
 	}
 	tellReadOnly(a, session)
-	tellUsage(a, session.Phase, session)
+	tellNotableUsage(a, session.Phase, session)
 	if a.Verbose || end.results == nil {
 		tellResults(a, ctx, c, session, results)
 		return
 	}
 	tellListed(a, id, end.results, results)
+}
+
+// tellNotableUsage leaves out, at a terminal, the usage of programs that were too short to be measured.
+func tellNotableUsage(a *cli.App, phase ivoa.SessionPhase, jobs ...*ivoa.Session) {
+	if a.ErrWidth == 0 || a.Verbose || !usageOf(jobs...).brief {
+		tellUsage(a, phase, jobs...)
+	}
 }
 
 // tellReadOnly gives a hint if any of the jobs has failed by writing to an input.
@@ -65,9 +73,13 @@ func saysReadOnly(m ivoa.Message) bool {
 }
 
 // costText continues the line with the outcome; "" where nothing has a price.
-func costText(spent cost.Cost) string {
+func costText(a *cli.App, spent cost.Cost) string {
 	all, complete := spent.Total, spent.Final
-	switch charged := money(all.Charges); {
+	charged := money(all.Charges)
+	if sums := only(all.Charges, accounting.Monetary); a.ErrWidth > 0 && !a.Verbose && len(sums) == 1 && sums[0].Value() > 0 && sums[0].Value() < 0.01 {
+		charged = "under 0.01 " + string(sums[0].Unit)
+	}
+	switch {
 	case charged == "" && !complete:
 		return ", cost not known yet"
 	case !complete:
@@ -118,14 +130,14 @@ func tellListed(a *cli.App, id string, results *client.Results, to destination) 
 func (r *runs) summarise(ctx context.Context, array *ivoa.Session, told *story, results destination) {
 	a := r.app
 	spent := r.spent(ctx)
-	cli.Say(a.Err, "%s: %s%s", array.Phase, arrayText(array.Array), costText(spent))
-	printMessages(a, told.unsaid(array))
+	cli.Say(a.Err, "%s: %s%s", array.Phase, arrayText(array.Array), costText(a, spent))
+	printMessages(a, r.withFoldedFailures(told.unsaid(array)))
 	for _, warning := range submission.RunWarnings(r.list, "") {
 		printMessages(a, []ivoa.Message{{Level: ivoa.LevelWarn, Text: warning}})
 	}
 	r.tellFailure(ctx, client.Stderr, client.Stdout)
 	tellReadOnly(a, r.list...)
-	tellUsage(a, array.Phase, r.list...)
+	tellNotableUsage(a, array.Phase, r.list...)
 	switch {
 	case len(r.list) == 0:
 	case r.lone():

@@ -70,7 +70,7 @@ func tellWorkflowEnd(a *cli.App, ctx context.Context, c *client.Client, session 
 	cost := ""
 	if !isColleagues(session) {
 		spent, steps := workflowSpent(a, ctx, c, session)
-		if cost = costText(spent); steps > 0 && money(spent.Total.Charges) != "" {
+		if cost = costText(a, spent); steps > 0 && money(spent.Total.Charges) != "" {
 			cost += " with " + display.Many(steps, "step")
 		}
 	}

@@ -26,7 +26,7 @@ func (s loneSite) explains(job, want string) {
 	s.t.Helper()
 	answer := s.inPython(job, "explain")
 	assert.Regexp(s.t, want, answer)
-	for _, command := range []string{"explain ", "jobs "} {
+	for _, command := range []string{"explain -v ", "jobs "} {
 		first, _, _ := strings.Cut(s.screen(command+job), " job "+job)
 		assert.Equal(s.t, answer, first)
 	}
@@ -66,7 +66,7 @@ func TestAllClientsAgreeOnWhyAJobWaits(t *testing.T) {
 	big := s.exits(0, "run", "--detach", "--name", "big", "--cores", "2", "--for", "8h", "--", "sleep", "600")
 	defer s.exits(0, "cancel", big)
 	job := s.exits(0, "run", "--detach", "--name", "wide-field", "--", "true")
-	assert.Regexp(t, `The job waits at lone: .*JOB AHEAD .* big dev `, s.screen("explain --user dev wide-field"))
+	assert.Regexp(t, `The job waits at lone: .*JOB AHEAD .* big dev `, s.screen("explain -v --user dev wide-field"))
 	assert.Contains(t, s.screen("explain"), "the newest job is "+job[:13])
 	s.exits(2, "explain")
 	assert.Regexp(t, `wide-field .* in [78]h`, s.screen("jobs"))

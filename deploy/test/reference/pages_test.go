@@ -30,7 +30,7 @@ var skippedPages = []string{"astronomer.md", "checkpoints.md", "data.md", "imagi
 var prerequisites = map[string]string{
 	"starling hold fit":                    "starling run --detach --name fit --array 1-2 --start $LATER -- sleep 600",
 	"starling run --name plot --after fit": "starling run --name fit -- true",
-	"starling explain fit":                 "starling run --name fit -- true",
+	"starling explain -v fit":              "starling run --name fit -- true",
 	"starling files merge":                 "starling run --name merge -- python3 merge.py",
 	"starling send fit":                    "! starling run --name fit --output fit.csv=https://example.org/refused-once -- python3 fit.py",
 	"starling statement --proposal":        "starling run --proposal P-7 -- true",
@@ -40,7 +40,8 @@ var prerequisites = map[string]string{
 // readersFiles makes the files that the examples name.
 const readersFiles = `
 	for f in job calibrate fit plot extract; do printf '#!/bin/sh\necho 5\n' >$f.sh; chmod +x $f.sh; done
-	for f in merge fit one two; do echo "print(5, file=open('fit.csv', 'w'))" >$f.py; done
+	for f in main merge fit one two; do echo "print(5, file=open('fit.csv', 'w'))" >$f.py; done
+	printf 'COSMOS\nNGC 1275\n' >fields.txt
 	mkdir images; for f in field0{1,2}.{fits,weight}; do echo $f >images/$f; done
 	printf 'name,flux\nM31,3.4\nM33,5.7\nM51,1.2\n' >sources.csv`
 

@@ -121,6 +121,11 @@ var rows = []row{
 		array=$(submit --array 1-2 -- sh -c 'echo no WCS >&2; exit 3'); refused FAILED starling wait $array
 		await says 'Run [12] failed: no WCS' starling explain -o json $array
 		cost() { curl -sH "Authorization: Bearer $(token)" $STARLING_NODE/sessions/$array/cost; }; await says 'The job cost ' cost`},
+	{name: "values, a retry and a key", federated: true, script: `
+		array=$(submit --key $$ --values 'NGC 1275,$(id)' --retries 1 --retry-on 3 -- sh -c 'echo "[$STARLING_VALUE]"; [ {index} = 1 ] || exit 3')
+		[ $(submit --key $$ -- true) = $array ] || fail "the key has made a second job"
+		refused FAILED starling wait $array; says '\[NGC 1275\]' starling logs $array; says '\[.\(id\)\]' starling logs $array
+		says 'retries 1 is used up' starling jobs -o json ${array}_2`},
 	{name: "an estimate", federated: true, script: `
 		says "estimate.* $SITE .*nothing is held" starling offers --estimate --for 5m -- true
 		[ -z "$(starling jobs --phase OFFERED -o json | grep '"phase"')" ] || fail "an offer is open"`},

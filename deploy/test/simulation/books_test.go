@@ -81,6 +81,7 @@ func fates() map[string]fate {
 		"fails":             {words: "fail"},
 		"is tried again":    {words: "flaky"},
 		"is requeued":       {flags: "--requeue", words: "yields"},
+		"is retried":        {flags: "--retries 2", words: "fail-twice"},
 		"gets more memory":  {flags: "--retry-with-more 1", words: "needs=2"},
 		"runs out of time":  {flags: "--for 10s"},
 		"is extended":       {flags: "--for 10s", meanwhile: func(at *site, u user, id string) { at.do(u, "extend %s 1m", id) }},

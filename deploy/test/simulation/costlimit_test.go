@@ -92,6 +92,7 @@ func TestPromise29ALimitIsALimit(t *testing.T) {
 		"a failed attempt":           {flags: "--for 1m --max-cost 60", program: "55s flaky", phase: "COMPLETED", starts: 2, billed: 55},
 		"a failure within the limit": {flags: "--for 1m --max-cost 200", program: "55s flaky", phase: "COMPLETED", starts: 2, billed: 110},
 		"a failure, with --requeue":  {flags: "--for 1m --max-cost 70 --requeue", program: "55s flaky", phase: "COMPLETED", starts: 2, billed: 65},
+		"retries":                    {flags: "--for 1m --max-cost 175 --retries 9", program: "55s fail", phase: "FAILED", starts: 3, billed: 165},
 		"the grace":                  {flags: "--for 5s --max-cost 5", program: "1h linger", phase: "FAILED", starts: 1, billed: 5},
 		"the grace without a limit":  {flags: "--for 5s", program: "1h linger", phase: "FAILED", starts: 1, billed: 15},
 		"an extension":               {flags: "--for 1m --max-cost 70", program: "1h linger", extension: "1m", phase: "FAILED", starts: 1, billed: 120},

@@ -78,6 +78,7 @@ func (m *machine) registration(addr netip.Addr) despatch.Registration {
 // Run implements executor.Backend.
 func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor.Reporter) (despatch.Completion, error) {
 	despatched := time.Now()
+	m.site.f.received.LoadOrStore(d.HistoryRef, despatched)
 	defer m.site.f.endAttempt(m.site.name, despatched)
 	a, err := m.Attempt(d, report)
 	if err != nil {
@@ -263,7 +264,9 @@ func (p *program) wait(ctx context.Context, s start) (end string, at time.Time) 
 		return p.stop(ctx), time.Now()
 	case slices.Contains(p.Command, "yields") && s.checkpoint == "":
 		return yielded, due
-	case err != nil || p.lacksMemory() || slices.Contains(p.Command, "fail") || slices.Contains(p.Command, "fail="+s.index) || p.isFlaky():
+	case err != nil || p.lacksMemory() || slices.Contains(p.Command, "fail") || slices.Contains(p.Command, "fail="+s.index) || p.isFlaky(),
+		slices.Contains(p.Command, "fail-once") && p.attempt.Despatch.Attempt == 1,
+		slices.Contains(p.Command, "fail-twice") && p.attempt.Despatch.Attempt <= 2:
 		return failed, due
 	}
 	return succeeded, due

@@ -95,7 +95,7 @@ func (sc *scenario) checkPhase(j *job) {
 
 // checkMaxFailures checks that no run starts long after the failure that reaches the limit.
 func (sc *scenario) checkMaxFailures(j *job) {
-	if j.maxFailures != 1 || len(j.failing) == 0 || j.grows || slices.ContainsFunc(j.runCancels, func(o order) bool { return o.index == j.failing[0] }) {
+	if j.maxFailures != 1 || len(j.failing) == 0 || j.grows || j.retries || slices.ContainsFunc(j.runCancels, func(o order) bool { return o.index == j.failing[0] }) {
 		return
 	}
 	tries := sc.startsOf(j, j.failing[0])

@@ -22,6 +22,7 @@ type spec struct {
 	priority        string
 	noRestart       bool
 	grows           bool // it needs 2 GiB, and is tried again for that
+	retries         bool // a program that fails is run once more
 	workflow        bool
 	uploads         map[string]string // for all runs
 	each            bool              // each run gets a file that contains its tag and index
@@ -69,6 +70,7 @@ type job struct {
 	resized         order // to 2 GiB
 	extensions      int   // that were tried
 	holds           []hold
+	releaseFailed   bool
 	shared          *bool      // nil: unknown
 	sharing         order      // its last change
 	seen            string     // a terminal phase that a node has shown while all was well

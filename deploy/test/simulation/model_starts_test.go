@@ -207,6 +207,7 @@ func (sc *scenario) checkRestart(j *job, last start, later []start) {
 	case last.end == failed && last.toldToStop: // its node can't tell whether that has failed it
 	case last.end == failed && sc.fault(sharedUnmounted, last.began, last.ended, last.site) != "": // that may have failed it
 	case j.grows && last.end == failed && again && later[0].booked.Memory == 2*last.booked.Memory:
+	case j.retries && last.end == failed: // retries_test.go counts them
 	case last.end == preempted || last.end == yielded:
 		if again && j.machines == 1 {
 			why := cmp.Or(sc.interruption(j, last), superseded, sc.fault(outage, last.ended, later[0].began, last.site))

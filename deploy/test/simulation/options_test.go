@@ -21,7 +21,7 @@ import (
 // everyOption sets each field of submit.Options, also those that are added later.
 func everyOption(t *testing.T) submit.Options {
 	// Only options that don't take true, 2 or "x" need a value here.
-	o := submit.Options{Placement: "greenest", Priority: scheduling.Low, Sites: []identity.NodeName{"a", "b"}}
+	o := submit.Options{Placement: "greenest", Priority: scheduling.Low, Sites: []identity.NodeName{"a", "b"}, RetryOn: []int64{75}}
 	for field, value := range reflect.ValueOf(&o).Elem().Fields() {
 		switch {
 		case !value.IsZero():

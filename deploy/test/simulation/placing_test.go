@@ -70,6 +70,7 @@ func waysToStart() []way {
 		{name: "run", earlier: 1, all: 2, accept: func(c *startCell) { c.id = c.run("--site b --array 1-2%1", untilDue); c.about = c.id + "_2" }},
 		{name: "retry", earlier: 1, all: 2, accept: func(c *startCell) { c.id = c.run("--site b --requeue", untilDue+" flaky") }},
 		{name: "requeue", earlier: 1, all: 2, accept: func(c *startCell) { c.id = c.run("--site b --requeue", untilDue+" yields") }},
+		{name: "retried", earlier: 1, all: 2, accept: func(c *startCell) { c.id = c.run("--site b --retries 1", untilDue+" fail-once") }},
 		{name: "more", earlier: 1, all: 2, accept: func(c *startCell) { c.id = c.run("--site b --retry-with-more 1", untilDue+" needs=2") }},
 		{name: "series", earlier: 1, all: 2, accept: (*startCell).acceptSeries},
 		{name: "step", all: 1, accept: (*startCell).acceptWorkflow, ask: (*startCell).sendStep},

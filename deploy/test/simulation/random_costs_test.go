@@ -50,7 +50,7 @@ func (u *astronomer) withCostLimit(s *submission) {
 // mayHaveMetLimit reports whether a job needed an attempt for which its cost limit need not have had room.
 func (sc *scenario) mayHaveMetLimit(j *job) bool {
 	return j.maxCost > 0 && slices.ContainsFunc(sc.startsWhere(j.owns), func(s start) bool {
-		return s.end == preempted || s.end == yielded || j.grows && s.end == failed
+		return s.end == preempted || s.end == yielded || (j.grows || j.retries) && s.end == failed
 	})
 }
 

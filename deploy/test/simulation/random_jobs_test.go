@@ -71,6 +71,12 @@ func jobOptions() []jobOption {
 			s.failing = s.indices
 			s.arguments = append(s.arguments, pick(u.dice, "bad-setup", "dead-url"))
 		}},
+		{0.5, false, func(_ *astronomer, s *submission) {
+			s.retries = len(s.failing) > 0 && !s.noRestart
+			if s.retries {
+				s.flag("--retries 1")
+			}
+		}},
 		{0.4, false, func(u *astronomer, s *submission) {
 			if s.isArray() {
 				s.maxFailures = 1 + u.IntN(2)
@@ -114,7 +120,7 @@ func (u *astronomer) asArray(s *submission) {
 		s.flag("--array 1-%d%%%d", len(s.indices), s.atOnce)
 		return
 	}
-	s.flag("--array 1-%d", len(s.indices))
+	s.flag(pick(u.dice, "--array 1-%d", "--values 1..%d"), len(s.indices))
 }
 
 // storeParts copies the files of an array to any sites, and reports whether that has worked.
@@ -187,7 +193,7 @@ func (u *astronomer) inSiteDirectory(s *submission) {
 		site = s.after[0].sites[0]
 	}
 	s.atSite, s.sites, s.storedAt = true, []string{site}, append(s.storedAt, site)
-	s.noRestart = !s.grows && !slices.Contains(s.arguments, "yields")
+	s.noRestart = !s.grows && !s.retries && !slices.Contains(s.arguments, "yields")
 	s.flag("--workdir home@%s:project --env APPEND=%s.", site, s.tag)
 	if u.chance(0.4) {
 		s.arguments, s.localFile = append(s.arguments, localFile), ivoa.LocalFilesDir+localFile

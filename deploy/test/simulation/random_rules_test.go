@@ -50,9 +50,11 @@ func (sc *scenario) checkRules() {
 			sc.judge(j, "quota passed", len(beside) > sc.quota, sc.fault(paused, s.began, s.began, s.site), "%v", beside)
 		}
 		id, _ := identity.ParseUUID(s.id)
-		for _, rule := range sc.find(denying, s.despatched, s.despatched) {
+		stored, _ := sc.received.Load(s.attempt)
+		received := stored.(time.Time)
+		for _, rule := range sc.find(denying, received, received) {
 			wasBooked := s.attemptNumber == 1 && time.UnixMilli(id.Milliseconds()).Before(rule.from.Add(maxSkew))
-			if rule.site == s.site && s.despatched.Before(rule.to) && !wasBooked {
+			if rule.site == s.site && received.Before(rule.to) && !wasBooked {
 				sc.violation("rule ignored", "%s", s)
 			}
 		}

@@ -189,6 +189,7 @@ func (sc *scenario) drain() {
 		time.Sleep(10 * time.Second)
 		for _, u := range sc.users {
 			u.cancelHopeless()
+			u.repeatReleases(live)
 		}
 		clear(live)
 		for _, s := range sc.up() {

@@ -254,12 +254,26 @@ func (u *astronomer) releaseAll() {
 		}) {
 			continue
 		}
-		o := u.change("release", j, startedPhases(j)...)
-		for i := range j.holds {
-			h := &j.holds[i]
-			if h.released = o.answered; h.until.IsZero() {
-				h.until = o.typed
-			}
+		u.releaseHolds(j)
+	}
+}
+
+func (u *astronomer) releaseHolds(j *job) {
+	o := u.change("release", j, startedPhases(j)...)
+	j.releaseFailed = !o.ok
+	for i := range j.holds {
+		h := &j.holds[i]
+		if h.released = o.answered; h.until.IsZero() {
+			h.until = o.typed
+		}
+	}
+}
+
+// repeatReleases tries again for the live jobs whose release has failed, as at a lost site before they were taken over.
+func (u *astronomer) repeatReleases(live map[string]*site) {
+	for _, j := range u.jobs {
+		if j.releaseFailed && live[j.id] != nil {
+			u.releaseHolds(j)
 		}
 	}
 }

@@ -63,6 +63,8 @@ type witness struct {
 	all      []start
 	times    []attemptTime
 	failures map[string][]failure // by the job's id
+	// received has when each attempt first reached its executor. One that is restarted goes on with its attempts.
+	received sync.Map
 }
 
 func (w *witness) begin(s start) start {

@@ -94,7 +94,7 @@ func (svc *Service) followedTiming(ctx context.Context, caller identity.Caller, 
 		return nil, problem.New(problem.CodeInvalid, "%s is not an array, so --after-each can't wait for its runs: use --after", called(s))
 	}
 	timing, _ := s.Array.Timing.(*ivoa.ArrayTiming)
-	if timing != nil && timing.Each == nil {
+	if timing != nil && timing.Each == nil && !timing.ByValue {
 		return timing, nil
 	}
 	if s.Row().User != "" {
@@ -144,6 +144,7 @@ func (l *listing) findRuns(ctx context.Context, followed []identity.UUID) error 
 		if err := checkPairs(timing, t, takesAll); err != nil {
 			return problem.New(problem.CodeInvalid, "the runs of this array can't be paired with the runs of array %s: %v", followed[i], err)
 		}
+		inheritValues(timing, t)
 	}
 	return nil
 }
@@ -217,7 +218,7 @@ func (svc *Service) findOwnResult(ctx context.Context, caller identity.Caller, r
 		return err
 	}
 	number, _ := strconv.Atoi(index) // an array names its runs by numbers
-	pattern := ivoa.RunValues{Index: number, Name: FileOfRun(timing, index)}.Fill(patternInRun(ref.Path, timing.Each.Match), ivoa.QuotePattern)
+	pattern := ivoa.RunValues{Index: number, Name: FileOfRun(timing, index), Value: valueOfRun(timing, number)}.Fill(patternInRun(ref.Path, timing.Each.Match), ivoa.QuotePattern)
 	found, err := (&listing{svc: svc, caller: caller}).inRun(ctx, run, pattern)
 	switch {
 	case err != nil:

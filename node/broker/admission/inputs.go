@@ -86,10 +86,10 @@ func checkInputs(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 			}
 		}
 	}
-	if timing.Each == nil {
-		return nil
+	if err := checkValues(request, indices); err != nil {
+		return err
 	}
-	return cmp.Or(checkShell(request.Executable, timing.Each.Items), checkTargets(request, indices))
+	return cmp.Or(checkShell(request.Executable, timing.Items().Each), checkTargets(request, indices))
 }
 
 // shellSyntax finds the characters of a name that a shell doesn't take as they are.
@@ -98,18 +98,29 @@ var shellSyntax = regexp.MustCompile(`[^\pL\pN_.,+=:@%/-]`)
 // checkShell refuses to paste a name into the script of `sh -c` that the shell would read as code.
 func checkShell(executable ivoa.Executable, items []string) error {
 	at := slices.IndexFunc(items, func(item string) bool { return shellSyntax.MatchString(ivoa.ItemName(item)) })
-	if at < 0 {
-		return nil
+	namesFile := func(script string) bool {
+		return ivoa.RunValues{File: "a"}.Fill(script, nil) != ivoa.RunValues{File: "b"}.Fill(script, nil)
 	}
+	if at >= 0 && slices.ContainsFunc(shellScriptsOf(executable), namesFile) {
+		return errMisread("file name", ivoa.ItemName(items[at]), fileVariable)
+	}
+	return nil
+}
+
+func errMisread(what, text, variable string) error {
+	return problem.New(problem.CodeInvalid, `the shell would misread the %s %q: in the script after -c, write "$%s" instead of a placeholder`, what, text, variable)
+}
+
+// shellScriptsOf returns the texts that an executable's commands give to shells.
+func shellScriptsOf(executable ivoa.Executable) (scripts []string) {
 	for _, p := range programsOf(executable) {
 		for i := range p.command {
-			if script := scriptOf(p.command[i:]); (ivoa.RunValues{File: "a"}).Fill(script, nil) != (ivoa.RunValues{File: "b"}).Fill(script, nil) {
-				return &problem.Problem{Code: problem.CodeInvalid, Detail: fmt.Sprintf(
-					`the shell would misread the file name %q: in the script after -c, write "$%s" instead of a placeholder`, ivoa.ItemName(items[at]), fileVariable)}
+			if script := scriptOf(p.command[i:]); script != "" {
+				scripts = append(scripts, script)
 			}
 		}
 	}
-	return nil
+	return scripts
 }
 
 // scriptOf returns the script of a command that is a shell with the option -c; "" for any other.
@@ -135,18 +146,22 @@ func scriptOf(command []string) string {
 	return ""
 }
 
-// checkTargets refuses results that two runs would send to one place, because their files have the same name or stem.
+// checkTargets refuses results that two runs would send to one place, because they have the same value, or their files the
+// same name or stem.
 func checkTargets(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
-	items := Wanted(request).Each.Items
+	timing := Wanted(request)
+	if timing.Each == nil && !timing.ByValue {
+		return nil
+	}
 	for _, f := range asked.Targets(request) {
-		if !varies(f.Data, true) {
+		if !varies(f.Data, timing) {
 			continue
 		}
 		seen := map[string]string{}
-		for n, item := range items {
-			name := ivoa.ItemName(item)
+		for n := range indices.Count {
+			values := valuesOfRun(timing, indices, n)
 			address, _ := addressOf(f.Data)
-			target := ivoa.RunValues{Index: indices.At(n), File: name}.Fill(*address, nil)
+			name, target := cmp.Or(values.File, values.Value), values.Fill(*address, nil)
 			if other, taken := seen[target]; taken {
 				return &problem.Problem{Code: problem.CodeInvalid, Detail: fmt.Sprintf("the runs of %q and %q would both send results to one place: add {index} to its URL", other, name)}
 			}
@@ -154,6 +169,15 @@ func checkTargets(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 		}
 	}
 	return nil
+}
+
+// valuesOfRun returns what the nth run fills into locations. Its file lacks the mount point.
+func valuesOfRun(timing *ivoa.ArrayTiming, indices ivoa.Indices, n int) ivoa.RunValues {
+	values := ivoa.RunValues{Index: indices.At(n), Value: timing.ValueAt(n)}
+	if timing.Each != nil && n < len(timing.Each.Items) {
+		values.File = ivoa.ItemName(timing.Each.Items[n])
+	}
+	return values
 }
 
 // addressOf returns the text that says which data are meant, or nil, and how values are escaped in it.
@@ -182,21 +206,21 @@ func addressOf(d ivoa.DataResource) (address *string, escape func(string) string
 // escapeValue escapes a text for any part of a URL.
 func escapeValue(value string) string { return strings.ReplaceAll(url.QueryEscape(value), "+", "%20") }
 
-func varies(d ivoa.DataResource, overFiles bool) bool {
+func varies(d ivoa.DataResource, timing *ivoa.ArrayTiming) bool {
 	address, _ := addressOf(d)
-	return address != nil && ivoa.Varies(*address, overFiles)
+	return address != nil && timing.Varies(*address)
 }
 
 // HasOwnData reports whether the runs of an array differ in their data.
 func HasOwnData(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming) bool {
-	isNumbered := func(f ivoa.File) bool { return varies(f.Data, false) }
+	isNumbered := func(f ivoa.File) bool { return varies(f.Data, timing) }
 	return len(timing.AllInputs())+len(timing.AfterEach) > 0 || slices.ContainsFunc(request.Files(), isNumbered)
 }
 
 // fillInputs gives a run its own data, and fills in the placeholders of its command. An array whose runs all
 // have the same data keeps its command as it is: earlier releases passed {index} on to programs.
 func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index int) error {
-	if !HasOwnData(request, timing) {
+	if !HasOwnData(request, timing) && !timing.ByValue {
 		return nil
 	}
 	inputs := timing.AllInputs()
@@ -204,7 +228,11 @@ func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index 
 	if err != nil {
 		return wrong("indices", err)
 	}
-	values, n := ivoa.RunValues{Index: index}, indices.Position(index)
+	n := indices.Position(index)
+	values := ivoa.RunValues{Index: index, Value: timing.ValueAt(n)}
+	if timing.ByValue && values.Value == "" {
+		return wrong("values", errors.New("a run has no value"))
+	}
 	if err := keepSource(request, timing, n); err != nil {
 		return err
 	}
@@ -245,6 +273,9 @@ func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index 
 		}
 		if values.File != "" {
 			p.set(fileVariable, values.File)
+		}
+		if values.Value != "" {
+			p.set(ivoa.ValueVariable, values.Value)
 		}
 	}
 	return nil
@@ -347,15 +378,17 @@ func (svc *Service) hasUpload(caller identity.Caller, f ivoa.SentFile) (there bo
 	return there
 }
 
-// FileOfRun is the name of a run's own file, for messages; "" if it has none.
+// FileOfRun is the name of a run's own file, or else its value, for messages; "" if it has neither.
 func FileOfRun(timing *ivoa.ArrayTiming, name string) string {
 	index, err := strconv.Atoi(name)
-	if err != nil || timing == nil || timing.Each == nil {
+	if err != nil || timing == nil || timing.Each == nil && !timing.ByValue {
 		return ""
 	}
 	indices, _ := ivoa.ParseOwnIndices(timing.Indices)
-	if n := indices.Position(index); n >= 0 && n < len(timing.Each.Items) {
-		return ivoa.ItemName(timing.Each.Items[n])
+	n := indices.Position(index)
+	if n < 0 {
+		return ""
 	}
-	return ""
+	values := valuesOfRun(timing, indices, n)
+	return cmp.Or(values.File, values.Value)
 }

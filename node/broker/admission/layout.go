@@ -17,7 +17,7 @@ func tellResultDirectories(s *store.Session, request *ivoa.ExecutionRequest, now
 	}
 	var directories []string
 	for _, result := range task.Results {
-		if !ivoa.Varies(result.Location, Wanted(request).Each != nil) {
+		if !Wanted(request).Varies(result.Location) {
 			directories = append(directories, strings.TrimSuffix(withoutCredentials(result.Location), "/")+"/INDEX/")
 		}
 	}

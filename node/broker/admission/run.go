@@ -46,7 +46,7 @@ func RunOf(request *ivoa.ExecutionRequest, array identity.UUID, index string) er
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "/schedule/timing/indices", Detail: "only processes and containers can be run as an array: " +
 			ivoa.ShortKind(request.Executable.Base().Kind) + " has no environment variables through which to pass the index"}
 	}
-	if err := asked.Apart(request, index, func(d ivoa.DataResource) bool { return varies(d, timing.Each != nil) }); err != nil {
+	if err := asked.Apart(request, index, func(d ivoa.DataResource) bool { return varies(d, timing) }); err != nil {
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "/data", Detail: err.Error()}
 	}
 	pointAtOwnRuns(request, timing, index)

@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,7 +18,7 @@ func FirstRun(request *ivoa.ExecutionRequest) error {
 	if timing == nil {
 		return nil
 	}
-	if err := readSources(request); err != nil {
+	if err := cmp.Or(readValues(timing), readSources(request)); err != nil {
 		return err
 	}
 	hasFiles := timing.Each != nil || len(timing.AfterEach) > 0

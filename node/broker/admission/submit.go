@@ -207,7 +207,7 @@ func commonData(request *ivoa.ExecutionRequest) []ivoa.DataResource {
 	timing := Wanted(request)
 	return slices.DeleteFunc(slices.Clone(request.Data), func(d ivoa.DataResource) bool {
 		isListed := func(in *ivoa.ArrayInput) bool { return in.Data == d.Base().Name() }
-		return varies(d, timing.Each != nil) || slices.ContainsFunc(timing.AllInputs(), isListed)
+		return varies(d, timing) || slices.ContainsFunc(timing.AllInputs(), isListed)
 	})
 }
 
@@ -352,8 +352,13 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 	if err := svc.readItemList(caller, timing); err != nil {
 		return d, err
 	}
-	if err := readSources(request); err != nil {
+	if err := cmp.Or(readValues(timing), readSources(request)); err != nil {
 		return d, err
+	}
+	if timing.ByValue {
+		if err := svc.Require(feature.ArrayValues, "--values"); err != nil {
+			return d, err
+		}
 	}
 	if err := svc.readFollowed(ctx, caller, request, a); err != nil {
 		return d, err

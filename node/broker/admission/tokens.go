@@ -107,15 +107,11 @@ func locationsOfRuns(asked *ivoa.ExecutionRequest, datasets []*ivoa.Found) (loca
 		address, escape := addressOf(asked.Data[i])
 		switch {
 		case written || address == nil:
-		case !varies(asked.Data[i], timing.Each != nil): // the first run was tried without it if it doesn't exist yet
+		case !varies(asked.Data[i], timing): // the first run was tried without it if it doesn't exist yet
 			locations = append(locations, *address)
 		default:
 			for n := range indices.Count {
-				values := ivoa.RunValues{Index: indices.At(n)}
-				if timing.Each != nil && n < len(timing.Each.Items) {
-					values.File = ivoa.ItemName(timing.Each.Items[n])
-				}
-				locations = append(locations, values.Fill(*address, escape))
+				locations = append(locations, valuesOfRun(timing, indices, n).Fill(*address, escape))
 			}
 		}
 	}
@@ -182,7 +178,7 @@ func didOf(d ivoa.DataResource) did {
 func aboveTargets(asked *ivoa.ExecutionRequest) *ivoa.ExecutionRequest {
 	above := ivoa.Clone(asked)
 	for _, f := range request.Targets(above) {
-		if varies(f.Data, Wanted(asked).Each != nil) {
+		if varies(f.Data, Wanted(asked)) {
 			address, _ := addressOf(f.Data)
 			fixed, _, _ := strings.Cut(*address, "{")
 			*cmp.Or(f.Location, address) = fixed[:strings.LastIndexByte(fixed, '/')+1]

@@ -33,13 +33,15 @@ import (
 //	is requeued without a new checkpoint             yes         sessions.attempts, maxRequeues and the job's cost limits
 //	is requeued with one                             no          maxRequeues and the job's cost limits
 //	ran out of memory or time, with RetryWithMore    no          that option
+//	had its program fail, with Retries               no          that option and the job's cost limits
 //
 // No attempt follows one whose token is refused for good, or whose executor never confirmed that it has stopped.
 
 // retry is how a session goes on after a completion. The zero value is that it doesn't.
 type retry struct {
 	awaitsInput bool
-	requeued    string // the reason
+	requeued    string          // the reason, if its user has asked for another attempt of the same size
+	pause       scheduling.Span // before that attempt
 	failed      bool
 	excused     bool
 	more        wire.Change
@@ -56,6 +58,10 @@ func (a *Attempt) decideRetry(tx *engine.Tx, s *store.Session, c despatch.Comple
 	if r.failed = a.mayTryAgain(s, c); !r.again() {
 		s, r.more = a.more(tx, s, c)
 	}
+	if !r.again() {
+		s, r.requeued = a.retryProgram(tx, s, c, charges)
+		r.pause = programPause(s)
+	}
 	return s, r
 }
 
@@ -65,7 +71,7 @@ func (svc *Service) bookRetry(tx *engine.Tx, s *store.Session, r retry, c despat
 	case r.awaitsInput:
 		svc.awaitInput(tx, s, reasonOf(c))
 	case r.requeued != "":
-		svc.tryAgain(tx, s, r.requeued, 0)
+		svc.tryAgain(tx, s, r.requeued, r.pause)
 	case !r.more.IsZero():
 		svc.tryWithMore(tx, s, r.more)
 	case r.excused:
@@ -275,9 +281,8 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 	default:
 		return s, ""
 	}
-	spent, _ := s.Terms.Charge(s.Spent, charges, nil)
-	next := a.svc.billing.CostsAt(tx, s, tx.Now())
-	if obstacle := cmp.Or(a.obstacle(s, c), tooDear(s.Terms, spent, store.Quantities(next))); obstacle != "" {
+	next, overLimit := a.priceOfNext(tx, s, charges)
+	if obstacle := cmp.Or(a.obstacle(s, c), overLimit); obstacle != "" {
 		return tx.Change(s, func(s *store.Session) {
 			store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is not requeued: {reason}", "reason", obstacle)
 		}), ""
@@ -307,6 +312,48 @@ func (a *Attempt) obstacle(s *store.Session, c despatch.Completion) string {
 		return fmt.Sprintf("it has already been requeued %d times; ask for more time", maxRequeues)
 	}
 	return ""
+}
+
+// priceOfNext returns the price of an attempt that follows one with some charges, and why it would pass the cost limit, if so.
+func (a *Attempt) priceOfNext(tx *engine.Tx, s *store.Session, charges []accounting.Quantity) (price []store.Amount, overLimit string) {
+	spent, _ := s.Terms.Charge(s.Spent, charges, nil)
+	price = a.svc.billing.CostsAt(tx, s, tx.Now())
+	return price, tooDear(s.Terms, spent, store.Quantities(price))
+}
+
+// retryProgram is requeue for a session with the option Retries. A workflow's steps have the option, so its engine needs none.
+func (a *Attempt) retryProgram(tx *engine.Tx, s *store.Session, c despatch.Completion, charges []accounting.Quantity) (_ *store.Session, why string) {
+	if s.Retries == 0 || s.NoRestart || store.Terminal(s.Phase) || s.Kind == ivoa.KindWorkflow || achieved(c) {
+		return s, ""
+	}
+	next, obstacle := a.priceOfNext(tx, s, charges)
+	switch cause := a.causeOf(s, c); {
+	case cause == despatch.CauseStop, cause == despatch.CauseExit && (c.ExitCode == nil || *c.ExitCode == 0): // the program hasn't failed
+		return s, ""
+	case cause != despatch.CauseExit:
+		obstacle = "it would run out of memory or time again; --retry-with-more gives it more"
+	case len(s.RetryOn) > 0 && !slices.Contains(s.RetryOn, int64(*c.ExitCode)):
+		obstacle = fmt.Sprintf("--retry-on doesn't name exit status %d", *c.ExitCode)
+	case s.Spent.Retried >= s.Retries:
+		obstacle = fmt.Sprintf("--retries %d is used up", s.Retries)
+	}
+	if obstacle != "" {
+		return tx.Change(s, func(s *store.Session) {
+			store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is not retried: {reason}", "reason", obstacle)
+		}), ""
+	}
+	s = tx.Change(s, func(s *store.Session) {
+		store.Begin(s)
+		s.Costs = next
+		s.Tries--
+		s.Spent.Retried++
+	})
+	return s, fmt.Sprintf("ended with exit status %d, so retry %d of %d follows", *c.ExitCode, s.Spent.Retried, s.Retries)
+}
+
+// programPause doubles with each retry, since a program often fails for a service that is away for a while.
+func programPause(s *store.Session) scheduling.Span {
+	return backoff.Delay(firstPause, mostPause, max(0, s.Spent.Retried-1))
 }
 
 // tooDear says that another attempt at some price could pass the job's cost limit; "" if it can't.

@@ -34,7 +34,7 @@ func viewManaged(whole *ivoa.Session, s *store.Session) *ivoa.Session {
 	view.Costs = whole.Costs
 	view.Waiting = whole.Waiting
 	if a := whole.Array; a != nil {
-		view.Array = &ivoa.Array{Runs: a.Runs, Running: a.Running, Completed: a.Completed, Failed: a.Failed, Single: a.Single, Unlisted: a.Unlisted}
+		view.Array = &ivoa.Array{Runs: a.Runs, Running: a.Running, Completed: a.Completed, Failed: a.Failed, Cancelled: a.Cancelled, Single: a.Single, Unlisted: a.Unlisted}
 	}
 	size := s.Plan.PerMachine()
 	compute := &ivoa.SimpleComputeResource{

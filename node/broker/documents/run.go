@@ -22,7 +22,10 @@ func ViewPendingRun(array *ivoa.Session, id identity.JobID, site identity.NodeNa
 		indices, err := ivoa.ParseOwnIndices(text)
 		return err == nil && store.PositionOf(indices, id.Run) >= 0
 	}
-	run := &ivoa.Session{Priority: array.Priority, NoRestart: array.NoRestart, Requeue: array.Requeue, Crate: array.Crate, RetryWithMore: array.RetryWithMore, SharedWith: array.SharedWith}
+	run := &ivoa.Session{
+		Priority: array.Priority, NoRestart: array.NoRestart, Requeue: array.Requeue, Crate: array.Crate, SharedWith: array.SharedWith,
+		RetryWithMore: array.RetryWithMore, Retries: array.Retries, RetryOn: array.RetryOn,
+	}
 	run.Kind, run.Compute, run.PartOf, run.Part = array.Kind, array.Compute, array.UUID(), id.Run
 	meta := run.NeedMeta()
 	meta.UUID, meta.URL, meta.Created = id.String(), "/sessions/"+id.String(), array.Meta.Created

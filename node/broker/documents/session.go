@@ -75,6 +75,8 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 	view.Crate, view.Stopping = s.Crate, store.StillStopping(s)
 	view.Steps, view.Usage = viewSteps(s.Attempt.Steps), viewUsage(s.Attempt.Usage)
 	view.RetryWithMore = int64(s.RetryWithMore)
+	view.Retries = int64(s.Retries)
+	view.RetryOn = s.RetryOn
 	view.Notify = viewNotify(s)
 	view.SharedWith = store.SharedWith(s)
 	view.Kind = ivoa.KindScheduledSession
@@ -376,7 +378,8 @@ func viewArray(s *store.Session, timing ivoa.Timing) *ivoa.Array {
 		timing = asked.WithoutItems()
 	}
 	view := &ivoa.Array{
-		Timing: timing, Runs: int64(a.Total + a.Kept), Running: int64(a.Active()), Completed: int64(a.Completed + a.Kept), Failed: int64(a.Failed),
+		Cancelled: int64(a.Cancelled),
+		Timing:    timing, Runs: int64(a.Total + a.Kept), Running: int64(a.Active()), Completed: int64(a.Completed + a.Kept), Failed: int64(a.Failed),
 		Single: a.Indices == "" && !a.Unlisted, Unlisted: a.Unlisted, Replaced: a.Replaced,
 	}
 	indices, _ := ivoa.ParseOwnIndices(a.Indices) // none if it has none yet

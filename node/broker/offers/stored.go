@@ -241,7 +241,7 @@ const maxGrantedItems = 10_000
 func placesOfRuns(req *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming) []fanout.Place {
 	places := filestore.PlacesOf(req)
 	for i, p := range places {
-		if ivoa.Varies(p.Location, timing.Each != nil) {
+		if timing.Varies(p.Location) {
 			places[i].Location, _, places[i].Prefix = strings.Cut(strings.ReplaceAll(p.Location, "%7B", "{"), "{")
 		}
 	}

@@ -155,12 +155,12 @@ func (c *collector) addItems(source string, items []runItem, mounted bool) {
 // addForRuns fills in the placeholders of a location for each run, if the runs are known.
 func (c *collector) addForRuns(location string, mounted bool) {
 	at, _, _ := ivoa.ParseStored(location)
-	if len(c.indices) == 0 || len(c.places)+len(c.indices) > maxRunPlaces || !ivoa.Varies(at.Path, true) {
+	if len(c.indices) == 0 || len(c.places)+len(c.indices) > maxRunPlaces || !c.varies(at.Path) {
 		c.add(location, mounted, store.EveryRun)
 		return
 	}
 	for n, index := range c.indices {
-		values := ivoa.RunValues{Index: index}
+		values := ivoa.RunValues{Index: index, Value: c.timing.ValueAt(n)}
 		if each := c.timing.Each; each != nil && len(each.Items) == len(c.indices) {
 			values.Name = ivoa.ItemName(each.Items[n])
 		}
@@ -168,11 +168,14 @@ func (c *collector) addForRuns(location string, mounted bool) {
 	}
 }
 
+// varies is true also for the placeholders of files, which an array may not have listed yet.
+func (c *collector) varies(path string) bool { return ivoa.Varies(path, true) || c.timing.Varies(path) }
+
 // add takes a location in which the runs of an array may fill in placeholders.
 func (c *collector) add(location string, mounted bool, index int) {
 	at, _, _ := ivoa.ParseStored(location)
 	_, isResults := jobOf(location)
-	if isResults || at.Node == "" || c.timing == nil || !ivoa.Varies(at.Path, true) {
+	if isResults || at.Node == "" || c.timing == nil || !c.varies(at.Path) {
 		c.addExactly(location, mounted, index)
 		return
 	}

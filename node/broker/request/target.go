@@ -122,7 +122,7 @@ func CheckTargetURL(location string, several bool) error {
 		return errors.New("it is an uploaded file, which can't be changed")
 	}
 	bucket, _, _ := strings.Cut(strings.TrimPrefix(u.Path, "/"), "/")
-	if strings.HasPrefix(u.Scheme, SchemeS3) && !ivoa.Varies(bucket, true) && s3utils.CheckValidBucketName(bucket) != nil {
+	if strings.HasPrefix(u.Scheme, SchemeS3) && !ivoa.Varies(bucket, true) && !ivoa.NamesValue(bucket) && s3utils.CheckValidBucketName(bucket) != nil {
 		return fmt.Errorf("%.80q is no name of a bucket", bucket)
 	}
 	return isDirectory(u, several)

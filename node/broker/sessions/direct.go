@@ -46,10 +46,15 @@ func wasWithdrawn(err error) bool {
 func (svc *Service) Once(ctx context.Context, caller identity.Caller, key string, make func() (*ivoa.Session, error)) (*ivoa.Session, error) {
 	release := svc.claims.Claim(caller.User, key)
 	defer release()
-	if done, err := svc.madeBefore(ctx, caller, key); done != nil || err != nil {
+	done, err := svc.madeBefore(ctx, caller, key)
+	if err != nil {
 		return done, err
 	}
-	return make()
+	if done == nil {
+		return make()
+	}
+	done.Repeated = true
+	return done, nil
 }
 
 func directly(ctx context.Context, svc *Service, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (made *ivoa.Session, err error) {

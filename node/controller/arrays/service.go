@@ -62,7 +62,7 @@ type state struct {
 
 // label is how messages call a run: by its index, and its file if that is known.
 func (t *state) label(name string) string {
-	if file := admission.FileOfRun(t.timing, name); file != "" {
+	if file := admission.FileOfRun(t.timing, name); file != "" && file != name {
 		return name + " (" + text.Line(file, maxLabel) + ")"
 	}
 	return name

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"starling/cmd/starling/internal/guess"
+
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
@@ -46,6 +48,10 @@ type App struct {
 	Timeout                              time.Duration
 	Output                               string // "" for people, or JSON, YAML, CSV, Lines
 	Verbose                              bool   // set by the commands that have --verbose
+
+	// Args are those of the program, and Line is the same once they are understood.
+	Args []string
+	Line guess.Line
 
 	began           bool   // the command line is understood
 	ignoresProposal bool   // the command was given one that it has no use for
@@ -82,7 +88,7 @@ func (a *App) Flags(root *cobra.Command) {
 	flags.StringVar(&a.Proposal, "proposal", "", "the proposal that pays for your jobs (STARLING_PROPOSAL; default: see starling whoami). The flag also selects whose jobs and costs are listed")
 	flags.StringVar(&a.ca, "ca", "", "PEM file of an additional CA to trust, for nodes and login services (STARLING_CA)")
 	flags.DurationVar(&a.Timeout, "timeout", defaultTimeout, "how long to wait for the node to answer; this is not a job's time limit")
-	flags.StringVarP(&a.Output, "format", "o", "", "output format: table, json or yaml; also csv for budgets, charges, statement, report, history and audit, and jsonl for history and audit")
+	flags.StringVarP(&a.Output, "format", "o", "", "output format: table, json or yaml; also csv for jobs, budgets, charges, statement, report, history and audit, and jsonl for history and audit")
 	_ = root.MarkPersistentFlagFilename("ca", "pem", "crt")
 	root.MarkFlagsMutuallyExclusive("token", "token-file")
 }

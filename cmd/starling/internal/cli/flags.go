@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"starling/cmd/starling/internal/guess"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -90,16 +92,20 @@ func FlagError(err error) error {
 // FlagErrorOf is likewise what is wrong with the flags of a command: of one that it doesn't have,
 // which was meant.
 func FlagErrorOf(cmd *cobra.Command, err error) error {
-	return FlagErrorIn(cmd.Flags(), err)
+	return FlagErrorIn(cmd.Name(), cmd.Flags(), err)
 }
 
 // FlagErrorIn is FlagErrorOf for a set of flags.
-func FlagErrorIn(flags *pflag.FlagSet, err error) error {
+func FlagErrorIn(command string, flags *pflag.FlagSet, err error) error {
 	var unknown *pflag.NotExistError
 	if !errors.As(err, &unknown) {
 		return FlagError(err)
 	}
-	if meant := suggestFlag(flags, unknown.GetSpecifiedName()); meant != "" {
+	typed := unknown.GetSpecifiedName()
+	if letters, _, _ := strings.Cut(unknown.GetSpecifiedShortnames(), "="); flags.Lookup(letters) != nil { // a dash is missing
+		typed = letters
+	}
+	if meant := guess.Flag(command, flags, typed); meant != "" {
 		return fmt.Errorf("%w; did you mean --%s?", err, meant)
 	}
 	return err

@@ -165,7 +165,7 @@ func Say(w io.Writer, format string, args ...any) {
 		width = widthOf(file)
 	}
 	for line := range strings.SplitSeq(fmt.Sprintf(format, args...), "\n") {
-		for _, part := range display.Fold(strings.TrimRight(display.Clean(line), " "), width) {
+		for _, part := range display.FoldText(strings.TrimRight(display.Clean(line), " "), width) {
 			fmt.Fprintln(w, part)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"starling/cmd/starling/internal/guess"
+
 	"github.com/spf13/cobra"
 )
 
@@ -32,11 +34,12 @@ func Usage(format string, args ...any) error { return &usageError{fmt.Sprintf(fo
 
 // Begin marks that the command line is understood and the work begins. Cobra
 // would check the flags a moment later.
-func (a *App) Begin(cmd *cobra.Command, _ []string) error {
+func (a *App) Begin(cmd *cobra.Command, args []string) error {
 	if err := errors.Join(cmd.ValidateRequiredFlags(), CheckFlagGroups(cmd), a.checkFormat(cmd)); err != nil {
 		return err
 	}
 	a.began, a.command = true, cmd.Name()
+	a.Line = guess.LineOf(cmd, a.Args, len(args))
 	a.warnOfUnusedFlags(cmd)
 	return nil
 }

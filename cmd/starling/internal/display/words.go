@@ -211,6 +211,17 @@ func Fold(line string, width int) []string {
 	return lines
 }
 
+// IsCommandLine reports whether a line of a message is a command to type. Such a line is indented.
+func IsCommandLine(line string) bool { return strings.HasPrefix(line, "  starling ") }
+
+// FoldText is Fold, but leaves a command in one piece, so that it can be pasted.
+func FoldText(line string, width int) []string {
+	if IsCommandLine(line) {
+		return []string{line}
+	}
+	return Fold(line, width)
+}
+
 // Cut shortens text to so many characters, the last of which is then "…"; between words, if
 // that loses little.
 func Cut(text string, most int) string {

@@ -2,6 +2,7 @@ package request
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -9,13 +10,13 @@ import (
 )
 
 // IsArray reports whether it asks for runs that have indices.
-func (w Wish) IsArray() bool { return w.Array != "" || len(w.Each)+len(w.AfterEach) > 0 }
+func (w Wish) IsArray() bool { return w.Array != "" || len(w.Each)+len(w.Values)+len(w.AfterEach) > 0 }
 
 // array asks for many runs, or for one that begins after others.
-func (b *builder) array(w Wish, targets []target) {
+func (b *builder) array(w Wish) {
 	t := &b.timing
 	if t.MaxFailures = int64(w.MaxFailures); t.MaxFailures > 0 && !w.IsArray() {
-		b.wrong("--max-failures", errors.New("it applies only to arrays: add --array or --each"))
+		b.wrong("--max-failures", errors.New("it applies only to arrays: add --array, --each or --values"))
 	}
 	if !w.IsArray() && len(w.After)+len(w.AfterAny) == 0 && !w.Hold {
 		return
@@ -23,21 +24,21 @@ func (b *builder) array(w Wish, targets []target) {
 	if w.Start != "" && !w.NotBefore && len(w.After)+len(w.AfterAny)+len(w.AfterEach) > 0 {
 		b.wrong("--start", errors.New("it can't be combined with --after, which starts the job when other jobs have completed"))
 	}
-	ownData := len(t.AllInputs())+len(t.Sources)+len(w.AfterEach) > 0 || slices.ContainsFunc(w.Data, func(data string) bool { return ivoa.Varies(data, false) }) ||
-		slices.ContainsFunc(targets, func(to target) bool { return ivoa.Varies(to.location, false) })
-	warnOfIndex := func(where string, words []string) {
-		if !ownData && w.Array != "" && slices.ContainsFunc(words, func(word string) bool { return ivoa.Varies(word, false) }) {
-			b.hint("{index} in %s is replaced only if --data also contains {index}; the program can read its index from $STARLING_ARRAY_INDEX", where)
-		}
+	if advice := w.IndexAdvice(); advice != "" {
+		b.hint("%s", advice)
 	}
-	warnOfIndex("the command", w.Command)
-	warnOfIndex("--env", w.Env)
+	if !w.fillsPlaceholders() && w.Array != "" && slices.ContainsFunc(w.Env, namesIndex) {
+		b.hint("{index} in --env is replaced only if --data also contains {index}; the program can read its index from $STARLING_ARRAY_INDEX")
+	}
 	t.Kind, t.After, t.AfterAny = ivoa.KindArrayTiming, w.After, w.AfterAny
-	if ownData || len(w.AfterAny) > 0 {
+	if w.fillsPlaceholders() || len(w.AfterAny) > 0 {
 		t.Kind = ivoa.KindRunsTiming
 	}
 	if t.AfterEach = w.AfterEach; t.NeedsPipelineKind() {
 		t.Kind = ivoa.KindPipelineTiming
+	}
+	if len(w.Values) > 0 {
+		t.Kind = ivoa.KindValuesTiming
 	}
 	if w.Hold {
 		t.Kind = ivoa.KindHeldTiming
@@ -51,11 +52,36 @@ func (b *builder) array(w Wish, targets []target) {
 	b.request.Schedule.Timing = t
 }
 
-// indices checks --array. With --each or --after-each it may be only a limit, such as %4.
+// fillsPlaceholders reports whether the node replaces {index} in the command. It doesn't for runs that differ only in their index.
+func (w Wish) fillsPlaceholders() bool {
+	_, targets := splitOutputs(w.Outputs)
+	return len(w.Each)+len(w.Values)+len(w.AfterEach) > 0 || slices.ContainsFunc(w.Data, namesIndex) ||
+		slices.ContainsFunc(targets, func(to target) bool { return namesIndex(to.location) })
+}
+
+func namesIndex(word string) bool { return ivoa.Varies(word, false) }
+
+// values asks for a run for each value that --array picks.
+func (b *builder) values(w Wish) {
+	switch {
+	case len(w.Values) > 0 && len(w.Each) > 0:
+		b.wrong("--values", errors.New("an array has a run for each value or for each file, so leave out --each or --values"))
+	case len(w.Values) > 0 && b.err == nil:
+		var err error
+		b.timing.Values, b.timing.Indices, err = ivoa.ChooseItems(w.Values, b.timing.Indices)
+		if err != nil {
+			b.wrong("--array", fmt.Errorf("it picks among the values, which are numbered from 1 to %d", len(w.Values)))
+		}
+	case len(w.AfterEach) == 0 && w.IsArray() && slices.ContainsFunc(w.Command, ivoa.NamesValue):
+		b.hint("{value} is replaced only with --values")
+	}
+}
+
+// indices checks --array. With --each, --values or --after-each it may be only a limit, such as %4.
 func (b *builder) indices(w Wish) {
 	b.timing.Indices = strings.TrimSpace(w.Array)
 	if typed := w.Array; typed != "" {
-		if len(w.Each)+len(w.AfterEach) > 0 && strings.HasPrefix(b.timing.Indices, "%") {
+		if len(w.Each)+len(w.Values)+len(w.AfterEach) > 0 && strings.HasPrefix(b.timing.Indices, "%") {
 			typed = "1" + b.timing.Indices
 		}
 		_, err := ivoa.ParseIndices(typed)
@@ -92,7 +118,7 @@ func (b *builder) resultsOf(w Wish, flag, named string) (d ivoa.DataResource, jo
 // KeepPlaceholders unescapes the placeholders of a typed path in its location: the node looks for them as they were typed.
 func KeepPlaceholders(location, typed string) string {
 	for _, after := range strings.Split(typed, "{")[1:] {
-		if word, _, closed := strings.Cut(after, "}"); closed && ivoa.Varies("{"+word+"}", true) {
+		if word, _, closed := strings.Cut(after, "}"); closed && (word == "value" || ivoa.Varies("{"+word+"}", true)) {
 			location = strings.ReplaceAll(location, "%7B"+word+"%7D", "{"+word+"}")
 		}
 	}

@@ -13,6 +13,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"starling/cmd/starling/internal/guess"
+
 	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/upload"
@@ -66,6 +68,7 @@ type Wish struct {
 	AfterAny    []string // likewise, which may end in any phase
 	AfterEach   []string // likewise, of arrays that it follows run by run
 	Each        []string // files, each of which gets a run: patterns, directories, datasets, or @LIST
+	Values      []string // texts, each of which gets a run
 	MaxFailures int      // of an array's runs; 0: any number
 	MaxCost     float64  // 0: whatever it costs
 	Now         time.Time
@@ -95,6 +98,10 @@ type Wish struct {
 	FindJob func(typed string) (string, error)
 	// IsArrayJob reports whether that job is an array.
 	IsArrayJob func(typed string) (bool, error)
+	// Line is the command line, for messages that correct it.
+	Line guess.Line
+	// Uploading, if not nil, is given the files that are uploaded only because the command names them.
+	Uploading func(files []string)
 	// Tell, if not nil, hears what is done otherwise than it was typed.
 	Tell func(string)
 	// Warn, if not nil, hears in the place of Tell what the program may miss.
@@ -104,6 +111,7 @@ type Wish struct {
 // Build makes a request of a wish, in YAML. Errors name the flag at fault.
 func (w Wish) Build(ctx context.Context) (client.Request, error) {
 	b := &builder{names: map[string]bool{w.Name: true}, directories: map[string]string{}, tell: w.Tell, warn: w.Warn, script: placeScript(w)}
+	typed := w
 	var targets []target
 	w.Outputs, targets = splitOutputs(w.Outputs)
 	b.checkMounts(w)
@@ -115,6 +123,7 @@ func (w Wish) Build(ctx context.Context) (client.Request, error) {
 	b.compute(w)
 	b.start(w)
 	b.indices(w)
+	b.values(w)
 	b.each(w)
 	for _, data := range w.Data {
 		if !b.ownLocal(w, data) && !b.results(w, data) {
@@ -130,7 +139,7 @@ func (w Wish) Build(ctx context.Context) (client.Request, error) {
 	}
 	b.sizeStorage(w.Storage, first)
 	b.schedule(w)
-	b.array(w, targets)
+	b.array(typed)
 	if w.MaxCost > 0 {
 		most := w.MaxCost
 		cost := &ivoa.FloatCost{Quantity: ivoa.Quantity{Kind: ivoa.KindFloatCost, Type: ivoa.CostMonetary}, Max: &most}

@@ -26,7 +26,7 @@ func (b *builder) each(w Wish) {
 		return
 	}
 	all, err := b.readSources(w)
-	if b.wrong("--each", err); b.err != nil {
+	if b.wrong("--each", w.withValuesAdvice(err)); b.err != nil {
 		return
 	}
 	b.eachInPlace(w, &all)
@@ -75,7 +75,8 @@ func (b *builder) eachRemote(all sources) error {
 // ownLocal adds local files whose names have placeholders, if the text of --data names such.
 func (b *builder) ownLocal(w Wish, text string) bool {
 	template, at := splitMount(text)
-	if !ivoa.Varies(template, true) || exists(template) {
+	byValue := len(w.Values) > 0 && ivoa.NamesValue(template)
+	if !ivoa.Varies(template, true) && !byValue || exists(template) {
 		return false
 	}
 	d, _, _ := catalogued(text)
@@ -88,13 +89,13 @@ func (b *builder) ownLocal(w Wish, text string) bool {
 		b.wrong("--data", fmt.Errorf("%s: {index} needs --array", template))
 	case remote:
 		return false
-	case b.eachFiles == nil && (len(w.Each) > 0 || ivoa.Varies(indexed, true) || w.Array == "" || w.Array[0] == '%'):
+	case b.eachFiles == nil && (len(w.Each) > 0 || ivoa.Varies(indexed, true) || b.timing.Indices == "" || b.timing.Indices[0] == '%'):
 		b.wrong("--data", fmt.Errorf("%s: local files can have placeholders only if the files of --each are local too", template))
 	case b.err == nil:
 		indices, _ := ivoa.ParseIndices(b.timing.Indices)
 		files := make([]string, indices.Count)
 		for n := range files {
-			values := ivoa.RunValues{Index: indices.At(n)}
+			values := ivoa.RunValues{Index: indices.At(n), Value: b.timing.ValueAt(n)}
 			if b.eachFiles != nil {
 				values.File = b.eachFiles[n]
 			}
@@ -144,7 +145,7 @@ func (b *builder) uploadItemList(ctx context.Context, w Wish) error {
 		return fmt.Errorf("write the list of files: %w", err)
 	}
 	b.timing = *b.timing.WithoutItems()
-	if !w.Hold {
+	if !w.Hold && len(w.Values) == 0 {
 		b.timing.Kind = ivoa.KindPipelineTiming
 	}
 	locations, err := w.Send(ctx, []upload.Parcel{upload.InMemory("the list of files", ivoa.ItemListName, list)})

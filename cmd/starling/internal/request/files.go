@@ -101,6 +101,9 @@ func (b *builder) start(w Wish) {
 	} else if named := b.toSend(w); len(named) > 0 {
 		label, flag = strings.Join(named, ", "), "upload the files named in the command"
 		tree, err = upload.Files(named)
+		if unasked := slices.DeleteFunc(slices.Clone(named), func(name string) bool { return name == b.script.name }); w.Uploading != nil && len(unasked) > 0 {
+			w.Uploading(unasked)
+		}
 	}
 	if err != nil {
 		b.wrong(flag, err)

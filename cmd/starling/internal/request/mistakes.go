@@ -32,6 +32,7 @@ func (w *Wish) LikelyMistakes() (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("--data: %s is treated as a catalogue dataset; for your own data\nwrite %s, %[2]s:rw or %[2]s:/PATH:rw,keep", file, name))
 		}
 	}
+	warnings = append(warnings, w.namesakes()...)
 	script := w.shellText()
 	if line := unawaited(script); line > 0 {
 		warnings = append(warnings, fmt.Sprintf("the script has no `wait` after line %d; steps still running in the\nbackground are killed when it ends", line))

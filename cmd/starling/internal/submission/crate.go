@@ -100,6 +100,12 @@ func flagsOf(o submit.Options) (flags []string) {
 	if o.RetryWithMore != 0 {
 		flags = append(flags, fmt.Sprint("--retry-with-more ", o.RetryWithMore))
 	}
+	if o.Retries != 0 {
+		flags = append(flags, fmt.Sprint("--retries ", o.Retries))
+	}
+	if len(o.RetryOn) > 0 {
+		flags = append(flags, "--retry-on "+submit.FormatStatuses(o.RetryOn))
+	}
 	if o.Priority != "" {
 		flags = append(flags, "--priority "+string(o.Priority))
 	}

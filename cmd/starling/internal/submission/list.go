@@ -15,14 +15,11 @@ import (
 // readList returns the entries of a list of files. home replaces a leading ~.
 func readList(name, home string) (lines []request.Line, err error) {
 	name = expandHome(name, home)
-	body, err := os.ReadFile(name)
+	all, err := readLines(name)
 	if err != nil {
 		return nil, err
 	}
-	if body, err = ivoa.UTF8(body); err != nil {
-		return nil, err
-	}
-	for i, line := range strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(body)), "\n") {
+	for i, line := range all {
 		if !isHere(line) { // else the spaces or the # are part of a name
 			if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
 				continue
@@ -37,6 +34,15 @@ func readList(name, home string) (lines []request.Line, err error) {
 		lines = append(lines, request.Line{Number: i + 1, Text: expandHome(entry, home)})
 	}
 	return lines, findBeside(filepath.Dir(name), lines)
+}
+
+// readLines returns the lines of a text file, as any system saves it.
+func readLines(name string) ([]string, error) {
+	body, err := os.ReadFile(name)
+	if err == nil {
+		body, err = ivoa.UTF8(body)
+	}
+	return strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(body)), "\n"), err
 }
 
 var (

@@ -196,7 +196,7 @@ func (q *Request) slurmJob(a *cli.App, cmd *cobra.Command, path, text string) er
 		}
 	}
 	if !cmd.Flags().Changed("requeue") && !cmd.Flags().Changed("no-restart") {
-		q.options.Requeue, q.options.NoRestart = job.Requeue, job.NoRestart && q.options.RetryWithMore == 0
+		q.options.Requeue, q.options.NoRestart = job.Requeue, job.NoRestart && q.options.RetryWithMore+q.options.Retries == 0
 		q.scriptRequeues = job.Requeue
 	}
 	accountPays, err := q.chooseSlurmPayer(cmd.Context(), a, job)
@@ -276,7 +276,7 @@ func (o *options) parse(words []string) error {
 		switch {
 		case slices.Contains(o.refused, f):
 			return fmt.Errorf("--%s has no meaning in a script", f.Name)
-		case slices.Contains(o.typed, f) && (!list || f.Name == "each"): // to try a script on a few files
+		case slices.Contains(o.typed, f) && (!list || f.Name == "each" || f.Name == "values"): // to try a script on a few files
 			return nil
 		case !list: // whose values may be of several lines
 			o.lines["--"+f.Name] = o.line + ": --" + f.Name
@@ -286,7 +286,7 @@ func (o *options) parse(words []string) error {
 	if err == nil && parser.NArg() > 0 {
 		err = fmt.Errorf("%q is no option", parser.Arg(0))
 	}
-	return cli.FlagErrorIn(parser, err)
+	return cli.FlagErrorIn("run", parser, err)
 }
 
 // split takes a line apart as a shell does, but for anything that a shell would work out.

@@ -69,7 +69,7 @@ func (q *Request) findSiteDirectory(ctx context.Context, a *cli.App) error {
 	if err != nil {
 		return err
 	}
-	if ivoa.Varies(location, true) {
+	if ivoa.Varies(location, true) || len(q.values) > 0 && ivoa.NamesValue(location) {
 		return cli.Usage("--workdir can't contain placeholders, since all runs share it: change to a run's directory in the command")
 	}
 	q.site = new(siteDirectory)
@@ -161,7 +161,7 @@ func (q *Request) readSiteScript(ctx context.Context, name string) (string, erro
 
 // restartOnlyIfAsked keeps a program from starting again by itself on files that it has half changed.
 func (q *Request) restartOnlyIfAsked() {
-	if q.site != nil && !q.options.Requeue && q.options.RetryWithMore == 0 {
+	if q.site != nil && !q.options.Requeue && q.options.RetryWithMore+q.options.Retries == 0 {
 		q.options.NoRestart = true
 	}
 }
@@ -208,6 +208,10 @@ func (q *Request) workAtSite(ctx context.Context, a *cli.App) error {
 // tellOfSiteDirectory says how a job that works in a site's directory differs from others.
 func (q *Request) tellOfSiteDirectory(a *cli.App) {
 	if q.site == nil || q.sbatch != nil || a.ForPrograms() {
+		return
+	}
+	if a.ErrWidth > 0 && !a.Verbose {
+		cli.Say(a.Err, "the job works in %s itself, not in a copy", q.Wish.Site.Name)
 		return
 	}
 	restart := "once started, the job is restarted only with --requeue"

@@ -51,8 +51,10 @@ type Request struct {
 	options   submit.Options
 	// scriptRequeues says that options.Requeue comes from #SBATCH or scontrol, and not from a flag.
 	scriptRequeues bool
-	// sites are options.Sites as they were typed.
-	sites []string
+	// sites, retryOn and values are options.Sites, options.RetryOn and Wish.Values as they were typed.
+	sites, retryOn, values []string
+	// key makes a repeated submission return the first job.
+	key string
 	// Input says when the program gets this one's standard input.
 	Input upload.Input
 	stdin bool // --stdin
@@ -96,6 +98,8 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.BoolVar(&q.options.Crate, "crate", false, "add a record of provenance (an RO-Crate) to results that are sent or downloaded")
 	f.BoolVar(&q.options.Shared, "share", false, "let the members of the job's proposal read the job, its logs and its files")
 	f.IntVar(&q.options.RetryWithMore, "retry-with-more", 0, "if the job runs out of memory or time, retry with twice as much memory or time, up to N times (default: 0)")
+	f.IntVar(&q.options.Retries, "retries", 0, "if your program fails, run it again up to N times, after pauses that double from 5 seconds. Each attempt is charged (default: 0)")
+	f.StringSliceVar(&q.retryOn, "retry-on", nil, "with --retries, retry only after these exit statuses: 75,111 (default: all)")
 	f.StringSliceVar(&q.sites, "site", nil, "run the job only at these sites: uksrc,spsrc (default: any site)")
 	f.StringVar(&q.Wish.Name, "name", "", "name of the job, to use in place of its id")
 	f.StringVar(&q.Wish.Image, "image", "", "container image or SIF file (default: no container)")
@@ -142,6 +146,8 @@ func (q *Request) RunsFlags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.Array, "array", "", "run your program once for each index, such as 1-50, 0-100:10 or 1,5,9. With 1-50%4, at most four runs are active at a time")
 	f.StringArrayVar(&q.Wish.Each, "each", nil, "run the command once per file: --each '*.fits'\n"+
 		"FILES is a quoted pattern, a directory, a dataset, or @LIST, where LIST is a file that lists the files. In your program's arguments, {file} stands for each run's file. The flag can be repeated")
+	f.StringArrayVar(&q.values, "values", nil, "run the command once per value: --values COSMOS,GOODS-S\n"+
+		"LIST has texts and ranges such as 1..20, or is @FILE, with a value on each line. In your program's arguments, {value} stands for each run's value")
 }
 
 // ArrayFlags declares the flags of `run` alone: what they ask for is accepted in one step.
@@ -151,6 +157,7 @@ func (q *Request) ArrayFlags(cmd *cobra.Command) {
 	f.StringSliceVar(&q.Wish.After, "after", nil, "start this job when the named jobs have completed")
 	f.Var(cli.Positive(&q.Wish.MaxFailures), "max-failures", "stop the array when this many runs have failed")
 	f.StringSliceVar(&q.Wish.AfterAny, "after-any", nil, "start this job when the named jobs have ended, even if they have failed")
+	f.StringVar(&q.key, "key", "", "any text that identifies this submission. If you repeat it at the same node within 24 hours, you get the first job, and no second one")
 	f.BoolVar(&q.freshWorkdir, "fresh-workdir", false, "start from your local --workdir only. By default, a job submitted with --after also gets the earlier jobs' changes to that directory")
 	f.StringSliceVar(&q.Wish.AfterEach, "after-each", nil, "start run N of this array when run N of each named array has completed")
 }
@@ -168,7 +175,7 @@ func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (clien
 		return client.Request{}, err
 	}
 	req, err := q.document(a, cmd, command)
-	req.Options = q.options
+	req.Options, req.Key = q.options, q.key
 	return req, err
 }
 
@@ -183,11 +190,17 @@ func (q *Request) checkOptions(cmd *cobra.Command) (err error) {
 	if q.options.RetryWithMore > 0 && q.options.NoRestart {
 		return cli.Usage("--retry-with-more restarts the program, so it can't be combined with --no-restart; choose one")
 	}
+	if q.options.Retries > 0 && q.options.NoRestart {
+		return cli.Usage("--retries restarts the program, so it can't be combined with --no-restart; choose one")
+	}
+	if cmd.Flags().Changed("key") && strings.TrimSpace(q.key) == "" {
+		return cli.Usage("--key is empty; is a variable unset?")
+	}
 	if cmd.Flags().Changed("max-cost") && (q.Wish.MaxCost <= 0 || math.IsNaN(q.Wish.MaxCost) || math.IsInf(q.Wish.MaxCost, 1)) {
 		return cli.Usage("--max-cost: %v is not a valid cost; leave it out for no limit", q.Wish.MaxCost)
 	}
 	header := submit.Header(q.options)
-	header[submit.SiteHeader] = q.sites
+	header[submit.SiteHeader], header[submit.RetryOnHeader] = q.sites, q.retryOn
 	if q.options, err = submit.Parse(header); err != nil {
 		return cli.Usage("%s", q.located(err))
 	}
@@ -224,7 +237,18 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		if q.options.Requeue && q.Wish.MaxCost == 0 {
 			cli.Say(a.Err, "the job may be requeued up to 100 times, and each attempt is charged; --max-cost limits the total")
 		}
-		q.Wish.Command, q.Wish.Now = command, a.Now()
+		q.Wish.Command, q.Wish.Now, q.Wish.Line = command, a.Now(), a.Line
+		if err := q.Wish.CheckProgram(); err != nil {
+			return client.Request{}, cli.Usage("%v", err)
+		}
+		values, err := readValues(q.values, a.Getenv("HOME"))
+		if err != nil {
+			return client.Request{}, cli.Usage("%s", q.located(fmt.Errorf("--values: %w", err)))
+		}
+		q.Wish.Values = values
+		if a.ErrWidth > 0 && q.Warnings == nil {
+			q.Wish.Uploading = func(files []string) { cli.Say(a.Err, "uploading your local %s", display.Some(files, maxNamedUploads)) }
+		}
 		q.Wish.Tell = func(what string) { cli.Say(a.Err, "%s", what) }
 		q.Wish.Warn = func(what string) { q.warn(a, "%s", what) }
 		for _, warning := range q.Wish.LikelyMistakes() {
@@ -282,7 +306,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			return client.Request{}, cli.Usage("--%s: %s is not a workflow", name, q.file)
 		}
 	}
-	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "script-only", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "max-failures", "after", "after-any", "after-each", "notebook", "idle", "stdin"} {
+	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "script-only", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "values", "max-failures", "after", "after-any", "after-each", "notebook", "idle", "stdin"} {
 		if cmd.Flags().Changed(name) {
 			return client.Request{}, cli.Usage("--%s can't be combined with -f %s", name, q.file)
 		}
@@ -292,6 +316,9 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 	}
 	return request.Read(q.file, a.In)
 }
+
+// maxNamedUploads is how many files are named that the command has uploaded. A shell may have expanded a pattern to thousands.
+const maxNamedUploads = 10
 
 // warn says that the program may miss something.
 func (q *Request) warn(a *cli.App, format string, args ...any) {
@@ -410,6 +437,9 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 	if err != nil || req == nil {
 		return nil, err
 	}
+	if q.key != "" { // a script may have set it
+		return nil, cli.Usage("--key and --pick can't be used together")
+	}
 	q.Estimate = q.Estimate || q.EstimatesArrays && q.Wish.IsArray()
 	req.Estimate = q.Estimate
 	c, err := a.Connect()
@@ -446,6 +476,8 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 // NamesProgram reports whether the flags say what to run, without a command.
 func (q *Request) NamesProgram() bool { return q.file != "" || q.Wish.Image != "" || q.Wish.Notebook }
 
+var errTooOldForValues = errors.New("this node's release is too old for --values: ask another node")
+
 // heeded reports an error if a node of an earlier release has ignored a part of the request.
 func (q *Request) heeded(a *cli.App, s *ivoa.Session) error {
 	if !s.Requeue && q.dropScriptsRequeue() {
@@ -453,6 +485,11 @@ func (q *Request) heeded(a *cli.App, s *ivoa.Session) error {
 	}
 	if flag := submit.Ignored(q.options, s); flag != "" {
 		return fmt.Errorf("this node's release is too old for %s: ask another node", flag)
+	}
+	if s.Array != nil && len(q.Wish.Values) > 0 { // an older node takes a held array without them
+		if timing, is := s.Array.Timing.(*ivoa.ArrayTiming); is && !timing.ByValue {
+			return errTooOldForValues
+		}
 	}
 	if site := s.Row().Site; len(q.sites) > 0 && (s.Array == nil && !slices.Contains(q.sites, site) || s.Array != nil && len(s.Array.Sites) == 0) {
 		return errors.New("this node's release is too old for --site: ask another node")
@@ -494,6 +531,8 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 		return nil, fmt.Errorf("the node did not answer within %s of the interrupt, so the job may still run: check with `starling jobs`", hearing)
 	case client.Unfit(err):
 		return nil, q.unfit(err)
+	case refusesKind(err, ivoa.KindValuesTiming):
+		return nil, errTooOldForValues
 	case refusesKind(err, ivoa.KindHeldTiming):
 		return nil, errors.New("this node's release is too old for --hold: ask another node")
 	case refusesKind(err, ivoa.KindPipelineTiming) && !a.ForPrograms():
@@ -504,6 +543,9 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 		return nil, errors.New("this node's release is too old for --each over the files of --workdir: ask another node")
 	case err != nil:
 		return nil, err
+	case session.Repeated && q.key != "": // it is an earlier command's, whatever this one has asked for
+		cli.Say(a.Err, "nothing new was submitted: job %s has the key %s", session.UUID(), q.key)
+		return session, nil
 	case ctx.Err() != nil:
 		within, end := context.WithTimeout(context.WithoutCancel(ctx), GivingBack)
 		defer end()
@@ -511,6 +553,9 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 		return nil, errors.Join(ctx.Err(), err)
 	}
 	if err := cmp.Or(q.heeded(a, session), q.checkNotified(a, req, session)); err != nil {
+		if q.key != "" { // an older node doesn't say whether the job is an earlier command's
+			return nil, fmt.Errorf("%w\njob %s has this key, and goes on", err, session.UUID())
+		}
 		_, failed := c.SetPhase(ctx, session.UUID(), ivoa.SessionCancelled)
 		return nil, errors.Join(err, failed)
 	}

@@ -1,0 +1,56 @@
+package guess
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"starling/federation/text"
+)
+
+// Commands returns the lines that may be meant by one with an unknown command, ready to be printed. If its arguments
+// don't fit a command, that command's line asks for its help.
+func Commands(root *cobra.Command, args []string, typed string) (lines []string) {
+	at := slices.Index(args, typed)
+	if at < 0 {
+		return nil
+	}
+	candidates := commandsFor(strings.ToLower(typed))
+	if name := spelledLike(root, typed); candidates == nil && name != "" {
+		candidates = []command{{words: name}}
+	}
+	for i, c := range candidates {
+		meant := slices.Concat(strings.Fields(c.words), args[at+1:])
+		if c.rewrite != nil {
+			meant = c.rewrite(args[at+1:])
+		}
+		line, fits := Flags(root, slices.Concat(args[:at], meant))
+		lacksArguments := at == len(args)-1 && (c.words == "cp" || c.words == "run" || c.words == "exec")
+		switch {
+		case i > 0 && at < len(args)-1: // the arguments are about the first
+		case !fits || lacksArguments || !line.CanBeShown():
+			lines = append(lines, "starling "+meant[0]+" --help")
+		case c.purpose != "" && at == len(args)-1:
+			lines = append(lines, line.String()+"  # "+c.purpose)
+		default:
+			lines = append(lines, line.String())
+		}
+	}
+	return lines
+}
+
+// spelledLike returns the command from which a word differs by one slip of the fingers. Any two letters are one slip from
+// cp, ls, mv or rm.
+func spelledLike(root *cobra.Command, typed string) string {
+	var names []string
+	for _, c := range root.Commands() {
+		if c.IsAvailableCommand() && len(c.Name()) >= minSpelled {
+			names = append(names, c.Name())
+		}
+	}
+	if len(typed) < minSpelled {
+		return ""
+	}
+	return text.NearestWithin(1, typed, names)
+}

@@ -1,0 +1,237 @@
+package request
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/guess"
+	"starling/federation/text"
+)
+
+// Common slips with files and arrays, each with the command line that was meant.
+
+// advise ends a message with a corrected line, or else with the same advice in words. Only some commands take all flags.
+func (w Wish) advise(problem, inWords string, meant guess.Line) string {
+	if !w.Line.Is("run", "exec", "offers") || meant.String() == w.Line.String() || !meant.CanBeShown() {
+		return problem + ": " + inWords
+	}
+	return meant.After(problem + "; you may mean:")
+}
+
+// adviseAgain is advise for a job that is submitted as it was typed. Its key would only return that job.
+func (w Wish) adviseAgain(problem, inWords string, meant guess.Line) string {
+	w.Line = w.Line.Without("--key")
+	return w.advise(problem, inWords, meant.Without("--key"))
+}
+
+// inputNamed returns the job's path of what --data brings under a relative name, and that source; "" if there is none.
+func (w Wish) inputNamed(name string) (inJob, source string) {
+	first, _, _ := strings.Cut(path.Clean(name), "/")
+	for _, data := range w.Data {
+		source, at := splitMount(data)
+		called := path.Base(filepath.ToSlash(source))
+		if d, name, _ := catalogued(data); d != nil {
+			called = name
+		} else if isURL(source) {
+			called = ivoa.ItemName(source)
+		}
+		if called == first && filepath.IsLocal(name) && path.IsAbs(at) && !strings.HasPrefix(source, ivoa.ResultsPrefix) && at != Workdir {
+			return path.Join(at, name), source
+		}
+	}
+	return "", ""
+}
+
+func (w Wish) withPath(name, inJob string) guess.Line {
+	return w.Line.Edited(func(word string) string { return replaceName(word, name, inJob) })
+}
+
+// namesakes warns of each name in the command that means a local file, although --data brings another of that name.
+func (w Wish) namesakes() (warnings []string) {
+	for _, m := range mentions(w.Command) {
+		inJob, source := w.inputNamed(m.name)
+		local := m.name
+		if w.Workdir != "" && w.Site == nil {
+			local = filepath.Join(w.Workdir, m.name)
+		}
+		isSent := w.Workdir != "" || w.Image == "" && !m.loose && isRegular(local)
+		if inJob == "" || m.written || !exists(local) || !isSent || isSameFile(source, local, m.name) {
+			continue
+		}
+		problem := fmt.Sprintf("%s in the command is not the one from --data, but that of the working directory", m.name)
+		if w.Workdir == "" {
+			problem = fmt.Sprintf("%s in the command is your local file, not the one from --data", m.name)
+		}
+		warnings = append(warnings, w.adviseAgain(problem, "that one is "+inJob, w.withPath(m.name, inJob)))
+	}
+	return slices.Compact(warnings)
+}
+
+// isSameFile reports whether a source of --data, or the part of it that a name means, is a local file itself.
+func isSameFile(source, local, name string) bool {
+	_, below, _ := strings.Cut(path.Clean(name), "/")
+	one, err := os.Stat(filepath.Join(source, below))
+	other, otherErr := os.Stat(local)
+	return err == nil && otherErr == nil && os.SameFile(one, other)
+}
+
+var (
+	missingModule = text.Pattern(`No module named '?([\w]+)`)
+	// unwritable matches a local file's name before the error, as tools have it, or after it, as Python has.
+	unwritable  = text.Pattern(ivoa.LocalFilesDir + `([^\s'"’:]+).*Read-only file system|Read-only file system.*` + ivoa.LocalFilesDir + `([^\s'"’:]+)`)
+	missingFile = text.Pattern(`(?im)^.*(?:no such file|not found|does not exist|can(?:not|'t) open).*$`)
+)
+
+// Remedy says what to do about a job that has failed with some output; "" if nothing is known.
+func (w Wish) Remedy(output string) string {
+	if found := unwritable().FindStringSubmatch(output); found != nil && w.Site != nil {
+		name := found[1] + found[2]
+		atSite := path.Join(Workdir, w.Site.Below, name)
+		return w.adviseAgain(name+" in the command is your local file", "that in the site's directory is "+atSite, w.withPath(name, atSite))
+	}
+	if found := missingModule().FindStringSubmatch(output); found != nil && w.Workdir == "" {
+		if module := w.moduleBeside(found[1]); module != "" {
+			return w.adviseWorkdir(module)
+		}
+	}
+	for _, line := range slices.Backward(missingFile().FindAllString(output, -1)) {
+		for _, word := range wordsOf(line) {
+			if remedy := w.remedyFor(strings.TrimPrefix(strings.Trim(word, ":‘’"), Workdir+"/")); remedy != "" {
+				return remedy
+			}
+		}
+	}
+	return ""
+}
+
+func (w Wish) remedyFor(name string) string {
+	if inJob, _ := w.inputNamed(name); inJob != "" {
+		return w.adviseAgain("the job has "+name+" at "+inJob, "use that path", w.withPath(name, inJob))
+	}
+	wasSent := w.Image == "" && slices.Contains(w.Command, name) && isRegular(name) || name == w.Script
+	if w.Workdir == "" && !wasSent && looksLikePath(name) && filepath.IsLocal(name) && exists(name) {
+		return w.adviseWorkdir(name)
+	}
+	return ""
+}
+
+func (w Wish) adviseWorkdir(name string) string {
+	return w.adviseAgain(name+" is here, but wasn't uploaded", "add --workdir .", w.Line.With("--workdir", "."))
+}
+
+// moduleBeside returns the file or the directory of a Python module that lies here, or beside a script of the command.
+func (w Wish) moduleBeside(module string) string {
+	for _, word := range append(slices.Clone(w.Command), ".") {
+		for _, name := range []string{module + ".py", module} {
+			if name = filepath.Join(filepath.Dir(word), name); filepath.IsLocal(name) && exists(name) {
+				return name
+			}
+		}
+	}
+	return ""
+}
+
+var (
+	// ownIndex and slurmIndex match the variables, and plainIndex the placeholder where it isn't one of a shell.
+	ownIndex   = text.Pattern(`\$STARLING_ARRAY_INDEX\b|\$\{STARLING_ARRAY_INDEX\}`)
+	slurmIndex = text.Pattern(`\$SLURM_ARRAY_TASK_ID\b|\$\{SLURM_ARRAY_TASK_ID\}`)
+	plainIndex = text.Pattern(`(^|[^${])\{index\}`)
+)
+
+// IndexAdvice says what to do if the runs of an array get a placeholder for their index literally, or empty; "" if they don't.
+func (w Wish) IndexAdvice() string {
+	if w.Array == "" || w.fillsPlaceholders() {
+		return ""
+	}
+	hasShell := slices.ContainsFunc(w.Command, shellName().MatchString) && w.Script == ""
+	setsSlurm := w.Launcher != nil || slices.ContainsFunc(slices.Concat(w.Command, w.Env), func(word string) bool { return strings.Contains(word, "SLURM_ARRAY_TASK_ID=") })
+	literal := ""
+	meant := func(word string) string {
+		if namesIndex(word) {
+			literal = "{index}"
+		}
+		word = plainIndex().ReplaceAllString(word, "${1}{value}")
+		if !hasShell && ownIndex().MatchString(word) {
+			literal, word = "$STARLING_ARRAY_INDEX", ownIndex().ReplaceAllString(word, "{value}")
+		}
+		if !setsSlurm && slurmIndex().MatchString(word) {
+			literal, word = "$SLURM_ARRAY_TASK_ID", slurmIndex().ReplaceAllString(word, "{value}")
+		}
+		return word
+	}
+	for _, word := range w.Command {
+		meant(word)
+	}
+	if literal == "" {
+		return ""
+	}
+	return w.adviseAgain(literal+" in the command is not replaced by each run's index", "the program can read it from $STARLING_ARRAY_INDEX", w.byValues(meant))
+}
+
+// byValues returns the line with the indices of --array as --values. Those runs count from 1, so other indices stay as they are
+// if anything else names them.
+func (w Wish) byValues(edit func(string) string) guess.Line {
+	indices, err := ivoa.ParseIndices(w.Array)
+	line := w.Line.Edited(edit)
+	if err != nil || w.Line.Without("--array").String() == w.Line.String() {
+		return w.Line
+	}
+	all, _, _ := strings.Cut(indices.String(), "%")
+	namesOwn := func(word string) bool { return namesIndex(word) || strings.Contains(word, "STARLING_ARRAY_INDEX") }
+	edited := make([]string, len(w.Command))
+	for i, word := range w.Command {
+		edited[i] = edit(word)
+	}
+	if all != "1-"+strconv.Itoa(indices.Count) && slices.ContainsFunc(slices.Concat(edited, w.Env), namesOwn) {
+		return w.Line
+	}
+	line = line.Without("--array")
+	if indices.AtOnce > 0 {
+		line = line.With("--array", "%"+strconv.Itoa(indices.AtOnce))
+	}
+	return line.With("--values", strings.NewReplacer("-", "..", ":", "..").Replace(all))
+}
+
+var namePlaceholder = text.Pattern(`\{(?:file|name|stem)\}`)
+
+// withValuesAdvice corrects the error of an --each whose list has names, and no files.
+func (w Wish) withValuesAdvice(err error) error {
+	if err == nil || len(w.Each) != 1 || w.ReadList == nil {
+		return err
+	}
+	list := strings.TrimPrefix(w.Each[0], "@")
+	if smallText(list) == "" { // it may be a cube
+		return err
+	}
+	lines, _ := w.ReadList(list)
+	isFile := func(l Line) bool {
+		return exists(l.Text) || strings.ContainsAny(l.Text, "/:*") || isDataName().MatchString(l.Text)
+	}
+	if len(lines) == 0 || slices.ContainsFunc(lines, isFile) {
+		return err
+	}
+	meant := w.Line.Without("--each").With("--values", "@"+list).Edited(func(word string) string { return namePlaceholder().ReplaceAllString(word, "{value}") })
+	return errors.New(w.advise(fmt.Sprintf("it runs over files, but %s lists names such as %.40q", list, lines[0].Text), "write --values @"+list, meant))
+}
+
+// isDataName matches a name with an extension, as a file has that is missing.
+var isDataName = text.Pattern(`\.[A-Za-z]\w*$`)
+
+// CheckProgram refuses a notebook as the command. A container's entry point may take one.
+func (w Wish) CheckProgram() error {
+	if w.Notebook || w.Image != "" || len(w.Command) != 1 || !strings.EqualFold(filepath.Ext(w.Command[0]), ".ipynb") {
+		return nil
+	}
+	meant := w.Line
+	if w.Line.Is("run") {
+		meant = w.Line.WithoutDashes().With("--notebook")
+	}
+	return errors.New(w.advise(w.Command[0]+" is a notebook, not a program", "`starling run --notebook` opens it", meant))
+}
