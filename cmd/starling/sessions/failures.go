@@ -44,7 +44,7 @@ func (r *runs) withFoldedFailures(messages []ivoa.Message) []ivoa.Message {
 	messages = slices.DeleteFunc(messages, func(m ivoa.Message) bool { return runFailed().MatchString(m.Text) && isListed[m.Values["session"]] })
 	slices.SortStableFunc(reasons, func(x, y string) int { return cmp.Compare(len(indices[y]), len(indices[x])) })
 	for _, reason := range reasons[:min(len(reasons), maxReasons)] {
-		messages = append(messages, ivoa.Message{Level: ivoa.LevelError, Text: runsText(indices[reason], labels) + " failed: " + reason})
+		messages = append(messages, ivoa.Message{Level: ivoa.LevelError, Text: runsText(indices[reason], labels) + " FAILED: " + reason})
 	}
 	if more := len(reasons) - maxReasons; more > 0 {
 		messages = append(messages, ivoa.Message{Level: ivoa.LevelError, Text: "others failed for " + display.Many(more, "more reason") +
@@ -68,21 +68,21 @@ func whyFailed(job *ivoa.Session) string {
 	return "no reason was given"
 }
 
-// runsText names a few runs with their labels, and many by ranges of indices.
+// runsText is a subject with its verb. It names a few runs with their labels, and many by ranges of indices.
 func runsText(indices []int, labels map[string]string) string {
 	const maxLabelled, maxRanges = 3, 8
 	slices.Sort(indices)
 	if len(indices) > maxLabelled {
-		return display.Many(len(indices), "run") + " (" + display.Some(rangesOf(indices), maxRanges) + ")"
+		return display.Many(len(indices), "run") + " (" + display.Some(rangesOf(indices), maxRanges) + ") have"
 	}
 	var names []string
 	for _, index := range indices {
 		names = append(names, cmp.Or(labels[strconv.Itoa(index)], strconv.Itoa(index)))
 	}
 	if len(names) == 1 {
-		return "run " + names[0]
+		return "run " + names[0] + " has"
 	}
-	return "runs " + strings.Join(names, ", ")
+	return "runs " + strings.Join(names, ", ") + " have"
 }
 
 // rangesOf writes ascending numbers as 1-4, 7.

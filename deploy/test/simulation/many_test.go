@@ -27,7 +27,7 @@ func TestARerunOfFailedRunsKeepsTheirValues(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		first := f.a.submit(alice, "--site b --values a,b,c -- sim fit 1s fail=2")
 		said := f.a.try(alice, "watch %s", first).err
-		assert.Contains(t, said, "run 2 (b) failed: exit status 1", "also of another site")
+		assert.Contains(t, said, "run 2 (b) has FAILED: exit status 1", "also of another site")
 		f.c.await(alice, f.c.do(alice, "rerun --detach --failed %s", first), "FAILED")
 		starts := f.starts("fit")
 		require.Len(t, starts, 4)

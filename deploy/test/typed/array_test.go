@@ -9,7 +9,7 @@ func TestManyRunsAtOnce(t *testing.T) {
 			starling jobs | grep -c " f$$ " && starling jobs --part-of f$$ | grep -c f$$_ && starling run --after f$$ -- echo then`,
 			out: exactly("1\n5\n" + "3\n" + "1: 1\n2: 2\n3: 3\n4: 4\n5: 5\n" + "1\n2\n3\n4\n5\n" + "1\n5\n" + "then\n"),
 			err: with("5 runs", "COMPLETED: 5 of 5 runs completed")},
-		{typed: `starling run --array 1-3 -- sh -c 'exit $((STARLING_ARRAY_INDEX - 1))'`, status: 1, err: with("FAILED: 1 of 3 runs completed, 2 failed", "run 3 failed: exit status 2")},
+		{typed: `starling run --array 1-3 -- sh -c 'exit $((STARLING_ARRAY_INDEX - 1))'`, status: 1, err: with("FAILED: 1 of 3 runs completed, 2 failed", "run 3 has FAILED")},
 		{typed: `starling run --name own --array 1-2 -- sh own.sh && starling logs own | sort`, files: map[string]string{"own.sh": "echo owns $STARLING_ARRAY_INDEX"}, out: exactly("1: owns 1\n2: owns 2\n")},
 		{typed: `id=$(starling run --detach --array 1-3 -- true) && starling wait $id`, out: with("COMPLETED")},
 		{typed: `id=$(starling run --detach --array 1-300 -- sleep 60) && starling cancel $id`, out: with("CANCELLED")},

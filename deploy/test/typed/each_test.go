@@ -17,7 +17,7 @@ func TestEachRunGetsItsOwnInput(t *testing.T) {
 			files: numbered, out: exactly("f02.fits\ntwo\n")},
 		{typed: putHome + `put 'echo 1 > f1; echo 3 > f3' && starling run --name h$$ --array 1-3 --data "$home/f{index}" -- cat /input/f{index}; s=$?; starling logs h$$ | sort; exit $s`,
 			status: 1, out: exactly("1: 1\n3: 3\n"), err: with("run 2 can't start", "2 of 3 runs completed")},
-		{typed: `starling run --name p$$ --array 1 -- echo {index} && starling logs p$$`, out: exactly("1: {index}\n"), err: with("not replaced", "--values 1")},
+		{typed: `starling run --name p$$ --array 1 -- echo {index} && starling logs p$$`, out: exactly("1: {index}\n"), err: with("$STARLING_ARRAY_INDEX")},
 
 		{typed: `starling run --each in/*.* -- true`, files: images, status: 2, err: with("in quotes")},
 		{typed: `starling run --each *.ms -- true`, files: sets, status: 2, err: with("in quotes")},

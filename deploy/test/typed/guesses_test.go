@@ -73,7 +73,7 @@ func TestTheAdviceComesAfterTheFoldedFailures(t *testing.T) {
 		return ""
 	}
 	typedAt(t, []*site{sandboxed}, []line{
-		{typed: `starling run --array 1-5 -- test {index} -gt 0`, status: 1, err: all(once("5 runs (1-5) failed: "), once("has FAILED"), endsWithAdvice)},
+		{typed: `starling run --array 1-5 -- test {index} -gt 0`, status: 1, err: all(once("5 runs (1-5) have FAILED: "), once("has FAILED"), endsWithAdvice)},
 	})
 }
 

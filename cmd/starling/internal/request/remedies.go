@@ -172,7 +172,7 @@ func (w Wish) IndexAdvice() string {
 	if literal == "" {
 		return ""
 	}
-	return w.adviseAgain(literal+" in the command is not replaced by each run's index", "the program can read it from $STARLING_ARRAY_INDEX", w.byValues(meant))
+	return w.adviseAgain(literal+" in the command is not replaced by each run's index, which is in $STARLING_ARRAY_INDEX", "read that variable in the program", w.byValues(meant))
 }
 
 // byValues returns the line with the indices of --array as --values. Those runs count from 1, so other indices stay as they are
