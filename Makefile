@@ -130,6 +130,7 @@ test-long:
 	$(MAKE) test
 	$(MAKE) test-released RELEASES="$(OLDER_RELEASES)"
 	$(GO_TEST) -count=1 -tags long ./deploy/test/upkeep -run Older
+	$(GO_TEST) -count=1 -tags long -v ./deploy/test/slurm -run TenThousandFiles
 	STOP_REPEATS=20 $(GO_TEST) -count=1 -p 1 ./node/executor/... -run 'Promise24|TestSuite/Promise24|TestContainers/all/./Promise24'
 	$(GO_TEST) $(SIMULATION) -run TestRandomFederations -seed 3 -runs 10
 	$(MAKE) faults

@@ -27,6 +27,9 @@ type CostModel interface {
 	// Units are the resources that may be charged, each with its unit and an
 	// amount of 0: money first.
 	Units() []Quantity
+	// States reports whether the model says what work of some size takes of one of Units. If it doesn't, that is unknown,
+	// and not 0.
+	States(name Resource, size Footprint) bool
 	// CountedIn is the unit of a resource of the site's own; "": it doesn't say.
 	CountedIn(name Resource) Unit
 	// Knows reports whether prices can depend on how much of a resource was used.

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math/big"
+	"slices"
 	"strings"
 	"time"
 )
@@ -56,6 +57,8 @@ var _ CostModel = (*Tariff)(nil)
 type rate struct {
 	price, energy, carbon *big.Rat
 	unit                  Unit
+	// unstated are those of Energy and Carbon that the rate leaves out.
+	unstated []Resource
 }
 
 // Bounds of a tariff.
@@ -122,6 +125,12 @@ func newRate(c RateConfig) (rate, error) {
 		return rate{}, Invalid("per", "nothing costs something per 0")
 	}
 	var r rate
+	if c.Energy == "" {
+		r.unstated = append(r.unstated, Energy)
+	}
+	if c.Carbon == "" {
+		r.unstated = append(r.unstated, Carbon)
+	}
 	for _, part := range []struct {
 		name, text string
 		to         **big.Rat
@@ -156,6 +165,19 @@ func (t *Tariff) Hash() TariffHash { return t.hash }
 // Units is described at CostModel.
 func (t *Tariff) Units() []Quantity {
 	return []Quantity{{Name: Monetary, Unit: t.currency}, {Name: Energy, Unit: KilowattHours}, {Name: Carbon, Unit: Kilograms}}
+}
+
+// States is described at CostModel. Cores and GPUs take most of the energy, so their rates can't leave it out.
+func (t *Tariff) States(name Resource, size Footprint) bool {
+	stated := name != Energy && name != Carbon
+	for usage, r := range t.rates {
+		isStated := !slices.Contains(r.unstated, name)
+		if !isStated && (usage == CoreSeconds || usage == GPUSeconds && size.GPUs > 0) {
+			return false
+		}
+		stated = stated || isStated
+	}
+	return stated
 }
 
 // CountedIn is described at CostModel.

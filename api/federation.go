@@ -154,6 +154,8 @@ type Status interface {
 	Brokers() []*foreign.Broker // of other makes
 	// Maintenance takes executors, or the whole node, out of service for a time.
 	Maintenance() booking.MaintenanceOrders
+	// DiskUse says who uses the node's disks. Its caller must see all.
+	DiskUse(ctx context.Context) (wire.DiskUse, error)
 	Unfinished() int // sessions that were accepted and have not ended
 	// PrepareToLeave gives back what only this node could spend.
 	PrepareToLeave() error

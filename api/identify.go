@@ -20,7 +20,7 @@ func (s *Server) identify(v *web.Context) error {
 	switch {
 	case errors.Is(err, auth.ErrUnavailable):
 		return &web.Fault{Status: http.StatusServiceUnavailable, Code: "unavailable", Detail: err.Error(), Retry: 30 * time.Second}
-	case errors.Is(err, auth.ErrNoRole), errors.As(err, new(auth.Withheld)):
+	case errors.Is(err, auth.ErrNoRole), errors.As(err, new(auth.Withheld)), errors.As(err, new(auth.Blocked)):
 		v.Challenge("insufficient_scope", err.Error())
 		return &web.Fault{Status: http.StatusForbidden, Code: "forbidden", Detail: err.Error()}
 	case err == nil && !caller.Has(identity.RoleBuiltIn) && caller.User != "":

@@ -29,6 +29,7 @@ type nodeEntry struct {
 type nodeList struct {
 	Nodes   []nodeEntry   `json:"nodes"`
 	Upgrade *wire.Upgrade `json:"upgrade,omitempty"`
+	Outage  string        `json:"outage,omitempty"` // which sites are down
 }
 
 // Nodes answers GET /federation/nodes: how every node is, as this one knows it; as a
@@ -43,6 +44,12 @@ func (s *nodeHandlers) Nodes(v *web.Context) error {
 	}
 	list := s.nodeList(v.Base)
 	list.Upgrade = s.Broker.LogStatus().Upgrade
+	if s.Members == nil {
+		return v.AnswerJSON(http.StatusOK, list)
+	}
+	if down := outage(s.Members.Members()); down != "" {
+		list.Outage = sentence(down)
+	}
 	return v.AnswerJSON(http.StatusOK, list)
 }
 

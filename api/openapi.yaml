@@ -1915,6 +1915,40 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/LogStatus"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
+  /disks:
+    get:
+      tags: [federation]
+      operationId: listDiskUse
+      summary: Say who uses this node's disks (operators, accountants, auditors)
+      responses:
+        "200":
+          description: The free space for results, and what each owner has here, the largest first.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [node, disks, owners]
+                properties:
+                  node: {type: string}
+                  disks:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        name: {type: string, description: "A directory, or `uploads` for the results that executors send to the node."}
+                        freeBytes: {type: integer}
+                  owners:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        owner: {type: string, description: "user:ID or proposal:ID; the name of a directory, if the ledger doesn't know its owner."}
+                        name: {type: string}
+                        resultsBytes: {type: integer}
+                        homeBytes: {type: integer}
+                        uploadsBytes: {type: integer}
+                        counting: {type: boolean, description: "The home hasn't been counted yet, and may have more."}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /federation/revocations:
     get:
       tags: [federation]
@@ -2866,8 +2900,8 @@ components:
       required: [kind]
       properties:
         kind:
-          enum: ["urn:starling:timing:array-1.0", "urn:starling:timing:runs-1.0", "urn:starling:timing:pipeline-1.0", "urn:starling:timing:values-1.0", "urn:starling:timing:held-1.0"]
-          description: Use runs with afterAny, each, inputs, retries or placeholders, which nodes that know only array would ignore, and pipeline with afterEach, sources, maxFailures, itemList or ** in a pattern, and values with values. With held, which takes all members and needs none, nothing starts until the job is released.
+          enum: ["urn:starling:timing:array-1.0", "urn:starling:timing:runs-1.0", "urn:starling:timing:pipeline-1.0", "urn:starling:timing:values-1.0", "urn:starling:timing:groups-1.0", "urn:starling:timing:held-1.0"]
+          description: Use runs with afterAny, each, inputs, retries or placeholders, which nodes that know only array would ignore, and pipeline with afterEach, sources, maxFailures, itemList or ** in a pattern, values with values, and groups with filesPerRun. With held, which takes all members and needs none, nothing starts until the job is released.
         indices:
           type: string
           description: >-
@@ -2907,6 +2941,14 @@ components:
             STARLING_VALUE, and for {value} in its command, variables and locations. An array that follows by `afterEach` inherits them.
           maxItems: 100000
           items: {type: string, minLength: 1}
+        filesPerRun:
+          type: integer
+          minimum: 1
+          maximum: 1000
+          description: >-
+            Each run gets up to so many items of `each` that lie at one site, and `indices` choose among these groups. A run has
+            their paths as STARLING_FILES, one on each line, and for {files} in its command.
+        groupEnds: {type: array, items: {type: integer}, description: "Set by the node: for each run, the position after its last item of `each`."}
         byValue: {type: boolean, description: "Set by the node: there are `values`, which its documents leave out."}
         itemSources: {type: array, items: {type: string}, description: "Set by the node: the data resource of each item of `each`."}
         inherited: {type: boolean, description: "Set by the node: the items of `each` are only names, taken from the first of `afterEach`."}
@@ -3297,6 +3339,11 @@ components:
               description: >-
                 The ports at which the program wants to be reached. For port 8888 it listens where the variables
                 `STARLING_HOST` and `STARLING_PORT_8888` say.
+            requirements:
+              type: string
+              description: >-
+                The Python packages that the site installs for the program, as the text of a requirements.txt that names
+                no other file. Not for the step of a task, nor for several machines.
             stdin: {$ref: "#/components/schemas/Stdin"}
             workdir: {$ref: "#/components/schemas/Workdir"}
             stdout: {$ref: "#/components/schemas/Stdout"}
@@ -3586,6 +3633,7 @@ components:
         capacity: {$ref: "#/components/schemas/Capacity"}
         machines: {type: array, maxItems: 100, items: {$ref: "#/components/schemas/Capacity"}, description: "The sizes of its machines, if the capacity is that of several: one of them has to hold a session. Absent: one session can have all of the capacity."}
         windows: {type: array, items: {$ref: "#/components/schemas/Window"}, description: "When it works; none: always."}
+        noRequirements: {type: string, description: "Why it lacks the kind urn:starling:executable:requirements-1.0, in one line for users who name Python packages."}
         noFabric: {type: string, description: "Why it can never run sessions on several machines, in one line for users who ask for them."}
         fabric:
           type: object
@@ -3819,6 +3867,7 @@ components:
           properties:
             uuid: {$ref: "#/components/schemas/UUID"}
             url: {type: string, format: uri}
+            partOf: {type: string, description: "The UUID of its array or workflow, if it has one."}
         identification:
           type: object
           properties:
@@ -4092,6 +4141,7 @@ components:
           properties:
             inputs: {type: object, additionalProperties: {type: string}, description: "The SHA-256 of what each action has fetched, by its id."}
             images: {type: object, additionalProperties: {type: string}, description: "The digest of the image that each action has run, as sha256:HEX."}
+            packages: {type: array, maxItems: 2000, items: {type: string}, description: "What was installed for the requirements of a process, each as NAME==VERSION."}
             repoDigests: {type: object, additionalProperties: {type: array, maxItems: 16, items: {type: string}}, description: "All digests by which registries know each of these images."}
         warnings: {type: array, items: {type: string}, description: "For the job's user, who gets the first five if the attempt has completed."}
         checkpointError: {type: string, description: "Why the checkpoint of a preempted attempt was not saved. Its user is told."}
@@ -4680,6 +4730,7 @@ components:
       required: [nodes]
       properties:
         upgrade: {$ref: "#/components/schemas/Upgrade"}
+        outage: {type: string, description: "Which sites are down, and what one more loss would do. Absent if none is."}
         nodes:
           type: array
           items:

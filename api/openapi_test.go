@@ -330,6 +330,7 @@ var sampled = []struct {
 	{op: "POST /federation/leave", path: "/federation/leave"},
 	{op: "POST /federation/leave", path: "/federation/leave", alone: true},
 	{op: "DELETE /federation/nodes/{name}", path: "/federation/nodes/jpsrc"},
+	{op: "GET /disks", path: "/disks"},
 	{op: "GET /federation/revocations", path: "/federation/revocations"},
 	{op: "POST /federation/revocations", path: "/federation/revocations", body: `{"node": "jpsrc", "reason": "stolen"}`},
 	{op: "GET /federation/rules", path: "/federation/rules"},

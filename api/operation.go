@@ -59,6 +59,12 @@ func (s *Server) readiness() readiness {
 	fast, slow := s.Broker.Digest()
 	r := readiness{Ready: len(wrong) == 0, Drained: len(wrong) == 0 && fast.Closed, Reasons: wrong, Messages: warnings, Planned: s.Broker.Maintenance().Planned()}
 	r.Answer = healthAnswer(s.Node, r, node.AvailabilityOf(fast, &slow))
+	if s.Federation == nil {
+		return r
+	}
+	if down := outage(s.Federation.Members()); down != "" {
+		r.Answer, r.Messages = sentence(down)+" "+r.Answer, append([]string{down}, r.Messages...)
+	}
 	return r
 }
 

@@ -37,6 +37,8 @@ func (s *Server) audited(v *web.Context, r route) (audit.Action, string) {
 		return action, "period:" + accounting.Clip(order.Period)
 	case "DELETE /archives/:period":
 		return action, "period:" + accounting.Clip(v.Param("period"))
+	case "GET /disks":
+		return action, "disks:" + node
 	case "GET /federation/revocations":
 		return action, "revocations:" + node
 	case "POST /federation/revocations":

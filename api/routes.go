@@ -150,6 +150,7 @@ func (s *Server) routes() []route {
 		{post, "/federation/leave", forOperators(audit.ActionLeave), s.federation.LeaveFederation},
 		{http.MethodDelete, "/federation/nodes/:name", forOperators(audit.ActionExpel), s.federation.RemoveNode},
 
+		{get, "/disks", forStaff, s.federation.Disks},
 		{get, "/maintenance", forCallers, s.federation.Closures},
 		{post, "/maintenance", forOperators(audit.ActionDrain), s.federation.Drain},
 		{http.MethodDelete, "/maintenance", forOperators(audit.ActionDrain), s.federation.Resume},

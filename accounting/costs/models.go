@@ -143,6 +143,11 @@ func (m *Models) Hash() accounting.TariffHash { return m.hash }
 // Units is described at accounting.CostModel.
 func (m *Models) Units() []accounting.Quantity { return slices.Clone(m.units) }
 
+// States is described at accounting.CostModel.
+func (m *Models) States(name accounting.Resource, size accounting.Footprint) bool {
+	return m.rates.States(name, size) || slices.ContainsFunc(m.models, func(one *model) bool { return one.unit.Name == name })
+}
+
 // CountedIn is described at accounting.CostModel.
 func (m *Models) CountedIn(name accounting.Resource) accounting.Unit { return m.rates.CountedIn(name) }
 

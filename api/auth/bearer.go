@@ -37,7 +37,7 @@ type Bearer struct {
 	DistrustReexchanged bool
 }
 
-// Authenticate returns who sent the request. The error is ErrNoToken, ErrNoRole or a Withheld,
+// Authenticate returns who sent the request. The error is ErrNoToken, ErrNoRole, a Blocked or a Withheld,
 // or wraps ErrBadToken or ErrUnavailable.
 func (b Bearer) Authenticate(r *http.Request) (identity.Caller, error) {
 	headers := r.Header["Authorization"]

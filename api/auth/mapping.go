@@ -26,6 +26,7 @@ type Mapping struct {
 	roles     []config.RoleRule
 	proposals []config.ProposalRule
 	managers  []config.ProposalRule
+	blocked   []config.BlockedUser
 	only      bool // whose proposal is the only one pays from it
 	site      string
 	own       string
@@ -53,7 +54,7 @@ type MappingOptions struct {
 // NewMapping returns the mapping that the options describe.
 func NewMapping(o MappingOptions) *Mapping {
 	m := &Mapping{
-		issuers: make(map[string]config.Issuer), proposals: o.Rules.Proposals, managers: o.Rules.Managers,
+		issuers: make(map[string]config.Issuer), proposals: o.Rules.Proposals, managers: o.Rules.Managers, blocked: o.Rules.Blocked,
 		only: o.Rules.Payer == "only", site: o.Site, own: o.Own, namespace: o.Namespace, dev: o.Dev, executors: o.Executors,
 	}
 	for _, issuer := range o.Rules.Issuers {
@@ -68,8 +69,24 @@ func NewMapping(o MappingOptions) *Mapping {
 
 // Caller returns who a subject is at this node. It says nothing of whether the
 // subject was named by who it says: a Verifier, or an assertion, does. The error
-// wraps ErrBadToken, or is ErrNoRole.
+// wraps ErrBadToken, or is ErrNoRole or a Blocked.
 func (m *Mapping) Caller(s identity.Subject) (identity.Caller, error) {
+	c, err := m.byRules(s)
+	for _, b := range m.blocked {
+		if err == nil && (b.User == c.User || b.User == "user:"+c.User) {
+			return identity.Caller{}, Blocked(fmt.Sprintf("the operator of %s has blocked you: %s", cmp.Or(m.site, "this site"), cmp.Or(b.Reason, "ask them why")))
+		}
+	}
+	return c, err
+}
+
+// Blocked is the error of a user whom the node's operator has blocked.
+type Blocked string
+
+// Error implements error.
+func (b Blocked) Error() string { return string(b) }
+
+func (m *Mapping) byRules(s identity.Subject) (identity.Caller, error) {
 	if err := checkSubject(s); err != nil {
 		return identity.Caller{}, fmt.Errorf("%w: %w", ErrBadToken, err)
 	}

@@ -58,3 +58,9 @@ func (c *Client) Revoke(ctx context.Context, r wire.Revocation) (*wire.Exclusion
 	out := new(wire.Exclusion)
 	return out, c.order(ctx, "/federation/revocations", r, "", out)
 }
+
+// Disks says who uses the disks of a node.
+func (c *Client) Disks(ctx context.Context) (*wire.DiskUse, error) {
+	use := new(wire.DiskUse)
+	return use, c.getJSON(ctx, "/disks", nil, use)
+}

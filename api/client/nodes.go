@@ -30,6 +30,8 @@ type Node struct {
 type NodeList struct {
 	Nodes   []Node        `json:"nodes"`
 	Upgrade *wire.Upgrade `json:"upgrade,omitempty"`
+	// Outage says which sites are down, and what one more loss would do.
+	Outage string `json:"outage,omitempty"`
 }
 
 // Nodes lists the nodes of the federation.

@@ -52,19 +52,27 @@ func (p *Problem) Error() string {
 		b.WriteString(" — log in again: `starling login`")
 	case p.Status == http.StatusUnauthorized:
 		b.WriteString(" — log in with `starling login`, or give a token with --token-file or STARLING_TOKEN")
-	case strings.HasPrefix(p.Field, "/") && !strings.Contains(p.Detail, p.Field):
-		fmt.Fprintf(&b, " (at %s)", p.Field)
+	case strings.HasPrefix(p.Field, "/"):
+		b.WriteString(p.Place())
 	case p.Status >= 500 && p.RequestID != "":
 		fmt.Fprintf(&b, " (request %s in the node's log)", p.RequestID)
 	}
 	return b.String()
 }
 
+// Place is the end of Error that says which member of a document is wrong; "" if there is none.
+func (p *Problem) Place() string {
+	if !strings.HasPrefix(p.Field, "/") || strings.Contains(p.Detail, p.Field) {
+		return ""
+	}
+	return " (at " + p.Field + ")"
+}
+
 // ForOperator reports whether an error is one that somebody who runs nodes can look
 // into, and under what trace: all but what the user can put right alone.
 func ForOperator(err error) (trace string, is bool) {
 	var p *Problem
-	if !errors.As(err, &p) || p.Trace == "" || Unfit(err) || NotFound(err) || p.Status == http.StatusUnauthorized {
+	if !errors.As(err, &p) || p.Trace == "" || p.Status < http.StatusInternalServerError {
 		return "", false
 	}
 	return p.Trace, true

@@ -195,8 +195,9 @@ func (e *encoder) addAction(j *Job) {
 }
 
 func (e *encoder) addPrograms(action *entity, j *Job) {
-	var names, lines []string
+	var names, lines, packages []string
 	for _, p := range j.Programs {
+		packages = append(packages, p.Packages...)
 		names, lines = append(names, p.Name), append(lines, commandLine(p.Command))
 		for _, name := range slices.Sorted(maps.Keys(p.Environment)) {
 			action.Environment = append(action.Environment, e.addValue(name, p.Environment[name]))
@@ -205,7 +206,21 @@ func (e *encoder) addPrograms(action *entity, j *Job) {
 			action.ContainerImage = append(action.ContainerImage, e.addImage(p))
 		}
 	}
-	action.Description, action.Instrument = strings.Join(lines, "\n"), refs{e.addNamed("SoftwareApplication", strings.Join(names, ", "))}
+	action.Description, action.Instrument = strings.Join(lines, "\n"), refs{e.addSoftware(strings.Join(names, ", "), packages)}
+}
+
+// addSoftware adds a program with the Python packages that were installed for it.
+func (e *encoder) addSoftware(name string, packages []string) ref {
+	const kind = "SoftwareApplication"
+	if len(packages) == 0 {
+		return e.addNamed(kind, name)
+	}
+	program := &entity{ID: localID("program", name, strings.Join(packages, " ")), Type: kind, Name: name}
+	for _, text := range packages {
+		name, version, _ := strings.Cut(text, "==")
+		program.SoftwareRequirements = append(program.SoftwareRequirements, e.add(&entity{ID: localID("package", text), Type: kind, Name: name, Version: version}))
+	}
+	return e.add(program)
 }
 
 // commandLine quotes a command for a shell.

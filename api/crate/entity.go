@@ -63,6 +63,8 @@ type entity struct {
 	Value              any    `json:"value,omitzero"`
 	UnitText           string `json:"unitText,omitempty"`
 
+	SoftwareRequirements refs `json:"softwareRequirements,omitzero"`
+
 	IsBasedOn refs `json:"isBasedOn,omitzero"`
 	HasPart   refs `json:"hasPart,omitzero"`
 	Mentions  refs `json:"mentions,omitzero"`

@@ -70,6 +70,8 @@ type Program struct {
 	Image       string            `json:"image,omitempty"`
 	Digest      string            `json:"digest,omitempty"`
 	RepoDigests []string          `json:"repoDigests,omitempty"` // all that the image has, if the site has reported them
+	// Packages were installed for its requirements, each as NAME==VERSION.
+	Packages []string `json:"packages,omitempty"`
 	// The parts of Image are parsed by the node, since the parser would slow the start of the client.
 	Registry   string `json:"registry,omitempty"`
 	Repository string `json:"repository,omitempty"`

@@ -71,6 +71,8 @@ type Lease struct {
 type SessionRef struct {
 	UUID string `json:"uuid"`
 	URL  string `json:"url,omitempty"`
+	// PartOf is the UUID of its array or workflow, if it has one.
+	PartOf string `json:"partOf,omitempty"`
 }
 
 // Identification names everybody that an attempt is done for. The group is the

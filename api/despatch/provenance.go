@@ -16,6 +16,8 @@ type Provenance struct {
 	// RepoDigests are all digests by which registries know these images. An image for several architectures has that
 	// of its index and that of its manifest, and engines differ in which they put first.
 	RepoDigests map[string][]string `json:"repoDigests,omitempty"`
+	// Packages are what was installed for the requirements of a process, each as NAME==VERSION.
+	Packages []string `json:"packages,omitempty"`
 }
 
 // maxActionID is in bytes.
@@ -41,7 +43,7 @@ func (p Provenance) Check() error {
 			return fmt.Errorf(`repoDigests must map the ids of actions to at most %d digests: "sha256:" and 64 hexadecimal digits`, MaxRepoDigests)
 		}
 	}
-	return nil
+	return checkPackages(p.Packages)
 }
 
 // IsDigest reports whether a text is the digest of an image.

@@ -59,6 +59,8 @@ type Registration struct {
 	Fabric *Fabric `json:"fabric,omitempty"`
 	// NoFabric says, for users who ask for several machines, why it can never run such sessions.
 	NoFabric string `json:"noFabric,omitempty"`
+	// NoRequirements says, for users who name Python packages, why it lacks KindRequirements.
+	NoRequirements string `json:"noRequirements,omitempty"`
 	// Windows are the times in which it works; none means always.
 	Windows []Window `json:"windows,omitempty"`
 	// Expected is what it expects to have free, where others use its machines too: from

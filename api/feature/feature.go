@@ -60,6 +60,8 @@ const (
 	AllocationTables   Feature = 9 // allocations that state a total, and many at once
 	Retries            Feature = 9 // a program that fails is run again
 	ArrayValues        Feature = 9 // an array has a run for each of some values
+	FileGroups         Feature = 9 // a run of an array has several files
+	Requirements       Feature = 9 // a site installs a job's Python packages
 	StuckJobs          Feature = 9 // a job that has lost its site can be blocked
 )
 

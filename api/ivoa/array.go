@@ -53,6 +53,13 @@ type ArrayTiming struct {
 	Values []string `json:"values,omitempty"`
 	// ByValue is set by the node. It says that there are Values, which documents leave out.
 	ByValue bool `json:"byValue,omitzero"`
+
+	// What follows came with KindGroupsTiming.
+
+	// FilesPerRun gives each run up to so many of the items of Each. Indices then choose among these groups.
+	FilesPerRun int64 `json:"filesPerRun,omitzero"`
+	// GroupEnds is set by the node. For each run it has the position after its last item.
+	GroupEnds []int64 `json:"groupEnds,omitempty"`
 }
 
 // Membership says that a session is part of another one. It is ours.

@@ -51,6 +51,8 @@ type Process struct {
 	// have some, too: where it is to listen for port 8888, STARLING_HOST and
 	// STARLING_PORT_8888 tell.
 	Network *DockerNetwork `json:"network,omitempty"`
+	// Requirements are the Python packages that the site installs for it, as the text of a requirements.txt.
+	Requirements string `json:"requirements,omitempty"`
 	Setting
 }
 

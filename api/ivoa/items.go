@@ -10,6 +10,7 @@ type ItemList struct {
 	Sources     [][]string `json:"sources,omitempty"`
 	ItemSources []string   `json:"itemSources,omitempty"`
 	Values      []string   `json:"values,omitempty"`
+	GroupEnds   []int64    `json:"groupEnds,omitempty"`
 }
 
 // ItemListName is what an ItemList is called among uploads.
@@ -31,7 +32,7 @@ func (l ItemList) Count() int {
 
 // Items returns the items of a timing, without copying them.
 func (t *ArrayTiming) Items() ItemList {
-	l := ItemList{ItemSources: t.ItemSources, Values: t.Values}
+	l := ItemList{ItemSources: t.ItemSources, Values: t.Values, GroupEnds: t.GroupEnds}
 	if t.Each != nil {
 		l.Each = t.Each.Items
 	}
@@ -51,7 +52,7 @@ func (t *ArrayTiming) SetItems(l ItemList) error {
 	}
 	t.ItemList = ""
 	t.ItemSources = l.ItemSources
-	t.Values = l.Values
+	t.Values, t.GroupEnds = l.Values, l.GroupEnds
 	if t.Each != nil {
 		t.Each.Items = l.Each
 	}

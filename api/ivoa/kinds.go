@@ -50,6 +50,8 @@ const (
 	KindPipelineTiming = "urn:starling:timing:pipeline-1.0"
 	// KindValuesTiming is the same for a node which knows only those three.
 	KindValuesTiming = "urn:starling:timing:values-1.0"
+	// KindGroupsTiming is the same for a node which knows only those four.
+	KindGroupsTiming = "urn:starling:timing:groups-1.0"
 	// KindHeldTiming is an ArrayTiming whose job or array is held from the start.
 	KindHeldTiming = "urn:starling:timing:held-1.0"
 )

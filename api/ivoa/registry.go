@@ -52,6 +52,7 @@ func families() []Family {
 			KindMinimumIntervalTiming: typeOf[MinimumIntervalTiming](),
 			KindEphemerisTiming:       typeOf[EphemerisTiming](),
 			KindArrayTiming:           typeOf[ArrayTiming](),
+			KindGroupsTiming:          typeOf[ArrayTiming](),
 			KindValuesTiming:          typeOf[ArrayTiming](),
 			KindHeldTiming:            typeOf[ArrayTiming](),
 			KindPipelineTiming:        typeOf[ArrayTiming](),

@@ -54,7 +54,7 @@ func (t *ArrayTiming) NeedsPipelineKind() bool {
 func (t *ArrayTiming) WithoutItems() *ArrayTiming {
 	short := *t
 	short.Inputs = slices.Clone(t.Inputs)
-	short.Values = nil
+	short.Values, short.GroupEnds = nil, nil
 	if t.Each != nil {
 		short.Each = new(*t.Each)
 	}
@@ -100,6 +100,8 @@ type RunValues struct {
 	Index int
 	// File is the path of the run's file in the session; "" if the array isn't over files.
 	File string
+	// Files take the place of File if the array has FilesPerRun.
+	Files []string
 	// Name replaces the name of File in {name} and {stem}, if the run has inherited one.
 	Name string
 	// Value is "" if the array has no values.
@@ -108,11 +110,11 @@ type RunValues struct {
 
 // placeholder also matches ${name} and {{name}}, so that Fill can tell them from {name}.
 var placeholder = sync.OnceValue(func() *regexp.Regexp {
-	const word = `(?:index(?::[0-9]{1,2}d?)?|file|name|stem|value)`
+	const word = `(?:index(?::[0-9]{1,2}d?)?|files?|name|stem|value)`
 	return regexp.MustCompile(`\{\{` + word + `\}\}|\$?\{` + word + `\}`)
 })
 
-// Fill replaces {index}, {index:03}, {file}, {name}, {stem} and {value} in a text. A shell's ${name} stays as it
+// Fill replaces {index}, {index:03}, {file}, {files}, {name}, {stem} and {value} in a text. A shell's ${name} stays as it
 // is, and {{name}} becomes {name}. Escape, unless it is nil, is applied to each value.
 func (v RunValues) Fill(text string, escape func(string) string) string {
 	name := cmp.Or(v.Name, v.File)
@@ -120,10 +122,12 @@ func (v RunValues) Fill(text string, escape func(string) string) string {
 		word := strings.Trim(found, "{}")
 		isIndex := strings.HasPrefix(word, "index")
 		switch {
-		case found[0] == '$', (word == "name" || word == "stem") && name == "", word == "file" && v.File == "", word == "value" && v.Value == "":
+		case found[0] == '$', (word == "name" || word == "stem") && name == "", word == "file" && v.File == "", word == "files" && len(v.Files) == 0, word == "value" && v.Value == "":
 			return found
 		case found[1] == '{':
 			return "{" + word + "}"
+		case word == "files":
+			return strings.Join(v.Files, " ")
 		case isIndex:
 			width, _ := strconv.Atoi(strings.Trim(word, "index:"))
 			return fmt.Sprintf("%0*d", width, v.Index)

@@ -72,6 +72,8 @@ type Finding struct {
 	Bytes   int64  `json:"bytes,omitzero"`
 	// Exists says that a directory which is to be mounted is there. Older nodes never say so.
 	Exists bool `json:"exists,omitzero"`
+	// IsDirectory says that a file which is Absent is a directory, and can be read as that. Older nodes never say so.
+	IsDirectory bool `json:"isDirectory,omitzero"`
 	// Stamp changes with the names, sizes and times of an input's files. Older nodes give none.
 	Stamp string `json:"stamp,omitzero"`
 	// Mounts is how many it takes to read it in place, at its own node; 0: it is copied.

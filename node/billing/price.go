@@ -98,6 +98,9 @@ func (svc *Service) CostsOf(tx *engine.Tx, s *store.Session) []store.Amount {
 		}
 	}
 	for _, q := range charges {
+		if !svc.costsOf(s).States(q.Name, accounting.Footprint{Resources: s.Plan.Resources}) {
+			continue
+		}
 		cost := store.Amount{Type: store.CostType(q.Name), Value: q.Value(), Unit: string(q.Unit)}
 		i := slices.IndexFunc(costs, func(c store.Amount) bool { return c.Type == cost.Type })
 		if i < 0 {

@@ -56,7 +56,7 @@ func (r *Rates) ask(start time.Time) []digest.Rate {
 			Type: store.CostType(q.Name), Unit: string(q.Unit), Hour: base,
 			CoreHour: more(core), MemoryHour: more(memory), StorageHour: more(storage), GPUHour: more(gpu),
 		}
-		if priced {
+		if priced && costs.States(q.Name, accounting.Footprint{}) {
 			list = append(list, rate)
 		}
 	}

@@ -17,6 +17,9 @@ type Auth struct {
 	// rule gives a role may do nothing. {role: user, user: "*"} lets in everybody
 	// of every issuer.
 	Roles []RoleRule `key:"roles"`
+	// Users whose every request this node refuses, also through other nodes, whatever
+	// their roles. Their accepted jobs go on until they are cancelled.
+	Blocked []BlockedUser `key:"blocked"`
 	// Which proposals users may have charged. Rules add up. A request names one
 	// by the header Starling-Proposal (--proposal).
 	Proposals []ProposalRule `key:"proposals"`
@@ -59,6 +62,14 @@ type Auth struct {
 	// that they have the user's token. Whoever controls a listed node can act as
 	// this site's operator.
 	RolesFrom []string `key:"rolesFrom" example:"[jpsrc]"`
+}
+
+// BlockedUser is a user whom a node refuses.
+type BlockedUser struct {
+	// The user's id, as `starling disks` shows it after user:.
+	User string `key:"user"`
+	// What the user is told.
+	Reason string `key:"reason" optional:"yes"`
 }
 
 // Issuer is one OpenID Connect provider.

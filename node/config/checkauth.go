@@ -50,6 +50,9 @@ func (k checker) auth(c *Config) {
 	for i, rule := range a.Roles {
 		k.role(fmt.Sprintf("auth.roles[%d]", i), rule, known)
 	}
+	for i, b := range a.Blocked {
+		k.want(b.User != "" && b.User != "*", fmt.Sprintf("auth.blocked[%d].user", i), "must be the id of one user")
+	}
 	for i, rule := range a.Proposals {
 		k.proposalRule(fmt.Sprintf("auth.proposals[%d]", i), rule, "have charged", known)
 	}

@@ -308,6 +308,8 @@ type Results struct {
 type Executor struct {
 	// The executor of kind urn:starling:executable:process-1.0.
 	Process Process `key:"process"`
+	// Installing the Python packages that jobs require (--requirements).
+	Python Python `key:"python"`
 	// The executor of containers.
 	Docker Docker `key:"docker"`
 	// Sessions as jobs of a Kubernetes cluster.

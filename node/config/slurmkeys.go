@@ -44,6 +44,9 @@ type Slurm struct {
 	// Whether the machines of the cluster have the workflow engines of this machine, at the same
 	// paths, and bubblewrap. Engines that send steps must also reach the node from there.
 	Workflows bool `key:"workflows"`
+	// Whether the machines of the cluster install users' Python requirements. They need bubblewrap,
+	// the python3 of this machine, and a way to executor.python.index.
+	Python bool `key:"python"`
 	// Where starling is on the machines of the cluster. Default: this program copies itself
 	// into the directory.
 	Program string `key:"program" example:"/shared/bin/starling"`

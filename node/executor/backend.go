@@ -107,14 +107,15 @@ func Grace(cause error, standard time.Duration) time.Duration {
 
 // Codes of failures that are not a program's exit status, which ends at 255.
 const (
-	CodeCancelled   = 601                   // stopped on the node's order
-	CodeWalltime    = despatch.CodeWalltime // the walltime was over
-	CodeStaging     = despatch.CodeStaging  // data could not be staged
-	CodeSpace       = despatch.CodeSpace    // out of disk, or over the booked storage
-	CodeLost        = despatch.CodeLost     // the work vanished: the machine or the executor died
-	CodeUnsupported = 606                   // an action or an executable that this executor doesn't know
-	CodeInternal    = despatch.CodeInternal // the executor itself failed
-	CodeResults     = despatch.CodeResults  // not all results could be kept, or sent to the node
+	CodeCancelled    = 601                       // stopped on the node's order
+	CodeWalltime     = despatch.CodeWalltime     // the walltime was over
+	CodeStaging      = despatch.CodeStaging      // data could not be staged
+	CodeSpace        = despatch.CodeSpace        // out of disk, or over the booked storage
+	CodeLost         = despatch.CodeLost         // the work vanished: the machine or the executor died
+	CodeUnsupported  = 606                       // an action or an executable that this executor doesn't know
+	CodeInternal     = despatch.CodeInternal     // the executor itself failed
+	CodeResults      = despatch.CodeResults      // not all results could be kept, or sent to the node
+	CodeRequirements = despatch.CodeRequirements // the installer has refused the job's Python packages
 )
 
 // Stopped is the completion of an attempt that was stopped, by the cause of its

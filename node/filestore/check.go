@@ -123,7 +123,12 @@ func (svc *Service) measure(ctx context.Context, s Store, at ivoa.Stored) fanout
 	case problem.Is(err, problem.CodeForbidden):
 		return fanout.Finding{Refused: true, Reason: reasonOf(err)}
 	}
-	return fanout.Finding{Absent: isPermanent(err), Reason: reasonOf(err)}
+	f := fanout.Finding{Absent: isPermanent(err), Reason: reasonOf(err)}
+	if f.Absent && !at.Directory() {
+		info, err := s.Stat(ctx, at.Path+"/")
+		f.IsDirectory = err == nil && info.Directory
+	}
+	return f
 }
 
 func isPermanent(err error) bool {

@@ -1,8 +1,10 @@
 package filestore
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -62,6 +64,42 @@ func (svc *Service) summarize(spec homeSpec, home Summary, trash string) (_ []Su
 		return []Summary{home}, nil
 	}
 	return []Summary{home, {Name: trash, Proposal: home.Proposal, ReadOnly: true}}, nil
+}
+
+// HomeSize is what a home takes. Owner is the name of its directory if nobody knows whose it is.
+type HomeSize struct {
+	Owner    string
+	Bytes    int64
+	Counting bool
+}
+
+// HomeSizes lists all homes. Known are owners, as user:ID or proposal:ID, who may have one.
+func (svc *Service) HomeSizes(ctx context.Context, known []string) (sizes []HomeSize, err error) {
+	h := svc.homes
+	if h == nil {
+		return nil, nil
+	}
+	listed, err := onHomes(ctx, h, "list homes", h.list, none{})
+	if err != nil {
+		return nil, err
+	}
+	owners := map[string]string{}
+	for _, home := range listed { // the name of a directory begins with a plain id
+		id, _, _ := strings.Cut(strings.TrimPrefix(home.Name, "proposal."), ".")
+		known = append(known, "user:"+id, "proposal:"+id)
+	}
+	for _, name := range known {
+		owners[nameOfOwner(name)] = name
+	}
+	for _, home := range listed {
+		bytes, err := onHomes(ctx, h, "home used", h.usedIfAny, home.Name)
+		if err != nil {
+			return nil, err
+		}
+		status, _ := onHomes(ctx, h, "home status", h.status, home.Name) // an executor of an older release doesn't say
+		sizes = append(sizes, HomeSize{cmp.Or(owners[home.Name], home.Name), bytes, status.Uncounted})
+	}
+	return sizes, nil
 }
 
 // ResultsSummary is what a user's results take at a node.

@@ -58,7 +58,7 @@ function drawn(all, ready, accept) {
           o.prepares < o.starts && part("data", place(o.prepares), place(o.starts)),
           part("run", place(o.starts), place(o.ends))),
         price("Cost", o.price && priced(o.price), o.price?.value, most("price")),
-        price("CO₂", grams(o.carbon), o.carbon?.value, most("carbon")),
+        price("CO₂", grams(o.carbon) || "unknown", o.carbon?.value, most("carbon")),
         ready ? act("Accept", () => accept(o), {
           class: i ? ""
             : "first",

@@ -91,8 +91,8 @@ class Client:
 
         Without a command, or with `estimate`, the sites hold nothing, and no offer can be accepted.
         """
-        only_for_run = (*AFTER_OFFERS, "array", "each", "values", "key", "max_failures", "after", "after_any", "after_each",
-                        "fresh_workdir", "resume", "notebook", "idle")
+        only_for_run = (*AFTER_OFFERS, "array", "each", "files_per_run", "values", "key", "max_failures", "after", "after_any",
+                        "after_each", "fresh_workdir", "resume", "notebook", "idle")
         given = self._prepare(options, "Client.offers", only_for_run)
         line = request.command_words(command)
         if not line and not given.keys() & {"file", "image"}:

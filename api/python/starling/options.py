@@ -32,6 +32,7 @@ class Options(TypedDict, total=False):
 
     name: str
     image: PathLike
+    requirements: PathLike
     cores: Amount
     memory: Amount
     storage: Amount
@@ -57,6 +58,7 @@ class Options(TypedDict, total=False):
     array: str | Iterable[int]
     max_failures: int
     each: PathLike | Iterable[PathLike]
+    files_per_run: int
     values: str | Iterable[object]
     key: str
     after: Job | str | Iterable[Job | str]
@@ -108,7 +110,8 @@ HEADERS = {
     "proposal": ("Starling-Proposal", None),
 }
 AFTER_OFFERS = ("pick", "detach", "quiet", "verbose", "download", "sync")
-FOR_THE_PROGRAM = ("each", "values", "key", "after_each", "script_only", "stdin", "params", "engine", "resume", "notebook", "idle")
+FOR_THE_PROGRAM = ("each", "files_per_run", "values", "key", "after_each", "requirements", "script_only", "stdin", "params", "engine",
+                   "resume", "notebook", "idle")
 
 _REPEATABLE = ("attribute", "data", "output", "env", "notify", "notify_on", "array", "each", "values", "after", "after_any", "after_each",
                "site", "retry_on")

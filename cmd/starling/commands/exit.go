@@ -45,6 +45,15 @@ func Execute(ctx context.Context, a *cli.App, root *cobra.Command, args []string
 	return status
 }
 
+// withoutPlace leaves out where a document is wrong, unless the user has written that document.
+func withoutPlace(cmd *cobra.Command, err error) error {
+	p, is := errors.AsType[*client.Problem](err)
+	if !is || p.Place() == "" || cmd.Flags().Changed("file") {
+		return err
+	}
+	return errors.New(strings.Replace(err.Error(), p.Place(), "", 1))
+}
+
 // statusOf says what went wrong, unless that has been said, and returns the exit status.
 func statusOf(ctx context.Context, a *cli.App, cmd *cobra.Command, err error) int {
 	switch {
@@ -55,7 +64,7 @@ func statusOf(ctx context.Context, a *cli.App, cmd *cobra.Command, err error) in
 	case errors.Is(err, cli.ErrSaid):
 		return ExitFailure
 	}
-	said := withCorrection(cmd, a.Args, counted(cmd, err))
+	said := withCorrection(cmd, a.Args, withoutPlace(cmd, counted(cmd, err)))
 	tell(a, said)
 	if trace, is := client.ForOperator(err); is {
 		fmt.Fprintf(a.Err, "  trace %s: give this to the operator if you need help\n", display.Clean(trace))

@@ -17,6 +17,7 @@ import (
 	"starling/node/executor"
 	"starling/node/executor/process"
 	"starling/node/executor/simulator"
+	"starling/node/executor/work"
 	"starling/node/notebook"
 )
 
@@ -115,6 +116,7 @@ func newProcess(c config.Config, area string, client *despatch.Client, log *slog
 		Shared:      sharing(backend.Attempts),
 		Engines:     findEngines(c, backend.Trial(), backend.SamePaths()),
 	}
+	registerRequirements(&registration, backend.NoPython)
 	if capacity.GPUs > 0 {
 		registration.Trouble = backend.CheckGPUs(context.Background())
 	}
@@ -129,6 +131,15 @@ func newProcess(c config.Config, area string, client *despatch.Client, log *slog
 	return backend, registration, nil
 }
 
+// registerRequirements adds that an executor installs Python packages, or why it doesn't.
+func registerRequirements(r *despatch.Registration, whyNot error) {
+	if whyNot != nil {
+		r.NoRequirements = whyNot.Error()
+		return
+	}
+	r.Kinds = append(r.Kinds, despatch.KindRequirements)
+}
+
 // processOptions say how programs run, wherever they do.
 func processOptions(c config.Config, log *slog.Logger) process.Options {
 	p := c.Executor.Process
@@ -139,7 +150,8 @@ func processOptions(c config.Config, log *slog.Logger) process.Options {
 	return process.Options{
 		Sandbox: sandbox, Images: p.Images, Grace: c.Sessions.Grace, UnshareNetwork: !p.Network, Retention: p.OutputRetention, Logger: log,
 		Hidden: []string{c.Shared.Directory}, Visible: p.Visible, Environment: p.Environment, FUSE: p.FUSE,
-		Gang: process.GangOptions{Networks: c.Executor.Machines.Networks, Open: !c.Executor.Machines.Private},
+		Python: work.Python{Index: c.Executor.Python.Index, Space: int64(c.Executor.Python.Space)},
+		Gang:   process.GangOptions{Networks: c.Executor.Machines.Networks, Open: !c.Executor.Machines.Private},
 	}
 }
 

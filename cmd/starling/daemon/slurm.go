@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -96,12 +97,17 @@ func openSlurm(c config.Config, area string, log *slog.Logger) (batch.Options, d
 	if len(programs.Networks) > 0 {
 		registerPorts(&registration, programs.Networks, s.Jupyter, c)
 	}
+	programs.Shim = []string{"/proc/self/exe", "shim"}
+	noPython := errors.New("that is turned off for its cluster (executor.slurm.python)")
+	if s.Python {
+		programs.Python.Version, noPython = process.NewTrial(programs).Python(context.Background(), programs)
+	}
+	registerRequirements(&registration, noPython)
 	if s.Workflows {
-		programs.Shim = []string{"/proc/self/exe", "shim"}
 		registration.Engines = findEngines(c, process.NewTrial(programs), c.Executor.Process.Bubblewrap != "never")
 	}
 	if len(programs.Gang.Networks) > 0 { // the survey counts the machines
 		registerGangs(&registration, &despatch.Fabric{}, len(programs.Images) > 0 && s.Containers == "")
 	}
-	return batch.Options{System: system, Home: true, Retention: s.OutputRetention}, registration, nil
+	return batch.Options{System: system, Home: true, Retention: s.OutputRetention, Python: programs.Python}, registration, nil
 }

@@ -32,8 +32,8 @@ func NewHealth(a *cli.App) *cobra.Command {
 
 The exit status is 1 if the node doesn't answer, is stopping, or can't store
 jobs. With --strict, the status is also 1 if the node has a warning, for example
-because no executor is connected or the node is drained. Use --strict for
-monitoring, but not for probes that restart the node.
+because another site is down, no executor is connected or the node is drained. Use
+--strict for monitoring, but not for probes that restart the node.
 
 With --config, starling health checks the node on this machine that uses that
 configuration file. This check doesn't verify the node's certificate, because the check
@@ -214,7 +214,7 @@ func (h health) write(a *cli.App) error {
 		cli.Say(a.Out, "%s", display.Local(p, a.Now()))
 	}
 	for _, m := range h.Messages {
-		if !h.showsAnswer(a) || !strings.Contains(h.Answer, m) {
+		if !h.showsAnswer(a) || !strings.Contains(strings.ToLower(h.Answer), strings.ToLower(m)) {
 			cli.Say(a.Err, "! %s", m)
 		}
 	}

@@ -18,7 +18,8 @@ func NewNodes(a *cli.App) *cobra.Command {
 		Use:   "nodes [NODE]",
 		Short: "List the sites of the federation, and how full they are",
 		Long: `List the sites of the federation, or show one site in detail. Each site has one node.
-The first line of the output shows how full the named site is (by default, your own site).
+The output begins with any site that is down, and with how full the named site is (by
+default, your own site).
 
   STATE    alive, dead or left, or:
            closed: the node is alive, but starts no new jobs at present
@@ -71,6 +72,9 @@ json.`,
 			}
 			if a.ForPrograms() {
 				return a.WriteDocument(list)
+			}
+			if a.OutWidth > 0 && list.Outage != "" {
+				cli.Say(a.Out, "%s", list.Outage)
 			}
 			if own := slices.IndexFunc(list.Nodes, isOwn); own >= 0 && !log {
 				tellLoad(a, list.Nodes[own])

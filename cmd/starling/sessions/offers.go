@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -116,7 +117,7 @@ func offerTable(offers []*ivoa.Session, now time.Time, brief bool) *display.Tabl
 			start += " (est.)"
 		}
 		t.Add(strconv.Itoa(i+1), f.site, start, lengthText(f.length), f.cores, f.memory, f.gpus,
-			f.cost(ivoa.CostMonetary), f.cost(ivoa.CostEnergy), f.cost(ivoa.CostCarbon))
+			f.cost(ivoa.CostMonetary), cmp.Or(f.cost(ivoa.CostEnergy), "unknown"), cmp.Or(f.cost(ivoa.CostCarbon), "unknown"))
 		switch kind := f.startKind(); {
 		case brief:
 		case offer.Phase != ivoa.SessionOffered: // nobody can accept it by its id

@@ -89,6 +89,9 @@ output instead.`,
 			if err != nil {
 				return err
 			}
+			if p, is := before.Executable.(*ivoa.Process); is && p.Requirements != "" {
+				cli.Say(a.Err, "it keeps its requirements as they were: to change them, submit it with `starling run`")
+			}
 			warnOfRepeats(a, args[0], before, session, failed)
 			return r.follow(ctx, a, session)
 		},

@@ -34,6 +34,7 @@ files that the workflow names. The workflow's outputs are printed as JSON.`,
 		Example: `  starling run -- echo hello
   starling run job.sh
   starling run --workdir . --download results -- python3 main.py
+  starling run --requirements requirements.txt -- python3 fit.py
   starling run --values COSMOS,GOODS-S --retries 2 -- python3 fit.py {value}
   starling run -f request.yaml --download results
   starling run -f workflow.cwl --params in.yaml

@@ -46,6 +46,7 @@ func tell(a *cli.App, ctx context.Context, s answers, at place, made planned, no
 			filepath.Join(at.dir, authorityDir), a.Now().Add(certificate.AuthorityLifetime).Format(time.DateOnly))
 	}
 	cli.Say(a.Err, "jobs will run on this machine; to send them to Slurm instead, see configure/slurm.md in the manual")
+	tellFeatures(a, featuresOff(s, hasPython(ctx)))
 	tellPrices(a, at)
 	if s.start {
 		if err := start(a, ctx, at); err != nil {

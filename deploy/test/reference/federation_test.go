@@ -229,6 +229,7 @@ func (f *federation) setUpBackend(t *testing.T, s *site, data string) {
 			"--set=executor.slurm.config=" + f.slurm.Config, "--set=executor.slurm.callsPerMinute=1200",
 			"--set=executor.machines.networks=127.0.0.0/8", "--set=executor.machines.private=false",
 			"--set=executor.slurm.networks=127.0.0.0/8", "--set=executor.process.images=python:3.*", "--set=executor.slurm.workflows=true",
+			"--set=executor.slurm.python=true",
 		},
 	}[s.backend]...)
 	if s.backend == "slurm" && s.shared == "" {
@@ -241,7 +242,8 @@ func (f *federation) setUpBackend(t *testing.T, s *site, data string) {
 	}
 }
 
-// trustInEngines follows docs/configure/workflows.md for a node whose certificate is of no public CA.
+// trustInEngines follows docs/configure/workflows.md for a node whose certificate is of no public CA. The same
+// directory has the site's Python packages.
 func (f *federation) trustInEngines(t *testing.T, s *site) {
 	dir, err := os.MkdirTemp("/var/tmp", "reference") // jobs have a /tmp of their own
 	require.NoError(t, errors.Join(err, os.Chmod(dir, 0o755)))
@@ -249,7 +251,8 @@ func (f *federation) trustInEngines(t *testing.T, s *site) {
 	config := filepath.Join(s.etc, "executor.yaml")
 	write(t, dir+"/ca.pem", read(t, s.etc, "tls.pem"))
 	write(t, config, read(t, config)+"engines: [{name: cwltool-tes, environment: {REQUESTS_CA_BUNDLE: "+dir+"/ca.pem}}]\n")
-	s.executor.Arguments = append(s.executor.Arguments, "--set=executor.process.visible="+dir)
+	s.executor.Arguments = append(s.executor.Arguments, "--set=executor.process.visible="+dir, "--set=executor.python.index="+dir)
+	require.NoError(t, launch.WriteWheel(dir, "astropy", "0.1"))
 }
 
 // unit stands for one of systemd: a user, and its directory. Who isn't root runs it herself.

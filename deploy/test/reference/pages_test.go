@@ -41,6 +41,7 @@ var prerequisites = map[string]string{
 const readersFiles = `
 	for f in job calibrate fit plot extract; do printf '#!/bin/sh\necho 5\n' >$f.sh; chmod +x $f.sh; done
 	for f in main merge fit one two; do echo "print(5, file=open('fit.csv', 'w'))" >$f.py; done
+	echo astropy >requirements.txt
 	printf 'COSMOS\nNGC 1275\n' >fields.txt
 	mkdir images; for f in field0{1,2}.{fits,weight}; do echo $f >images/$f; done
 	printf 'name,flux\nM31,3.4\nM33,5.7\nM51,1.2\n' >sources.csv`

@@ -126,6 +126,14 @@ var rows = []row{
 		[ $(submit --key $$ -- true) = $array ] || fail "the key has made a second job"
 		refused FAILED starling wait $array; says '\[NGC 1275\]' starling logs $array; says '\[.\(id\)\]' starling logs $array
 		says 'retries 1 is used up' starling jobs -o json ${array}_2`},
+	{name: "groups of files, and a directory without its slash", federated: true, script: `
+		mkdir raw; for i in 1 2 3; do echo $i >raw/$i; done; starling cp -r raw home@$SITE:grouped/
+		array=$(submit --each home@$SITE:grouped/raw --files-per-run 2 --data home@$SITE:grouped/raw:/all -- sh -c 'echo $(cat {files}) of $(ls /all/raw | wc -l)')
+		starling wait $array; says '^1: 1 2 of 3 2: 3 of 3 $' starling logs $array`},
+	{name: "Python packages", only: "slurm process", script: `
+		echo astropy >requirements.txt
+		array=$(submit --array 1-2 --requirements requirements.txt -- python -c 'import astropy; print(astropy.version)')
+		starling wait $array; says '^1: 0.1 2: 0.1 $' starling logs $array; says 'astropy==0.1' starling provenance $array`},
 	{name: "an estimate", federated: true, script: `
 		says "estimate.* $SITE .*nothing is held" starling offers --estimate --for 5m -- true
 		[ -z "$(starling jobs --phase OFFERED -o json | grep '"phase"')" ] || fail "an offer is open"`},

@@ -57,3 +57,17 @@ func TestTheCountOfRetriesMovesWithAJob(t *testing.T) {
 		assert.NotEqual(t, starts[0].site, starts[2].site)
 	})
 }
+
+func TestPromise29RetriesEndAtTheCostLimit(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		once := f.a.submit(alice, "--for 11m -- sim once 10m fail")
+		f.a.await(alice, once, "FAILED")
+		f.awaitSameRecord()
+		limit := 2.5 * f.a.billed(once)["EUR"]
+		id := f.a.submit(alice, "--for 11m --retries 9 --max-cost %f -- sim fit 10m fail", limit)
+		f.a.await(alice, id, "FAILED")
+		f.awaitSameRecord()
+		assert.Len(t, f.starts("fit"), 2)
+		assert.LessOrEqual(t, f.a.billed(id)["EUR"], limit)
+	})
+}

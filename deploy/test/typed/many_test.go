@@ -54,3 +54,32 @@ func TestTheRunsOfAnArrayAsATableAndInOneDirectory(t *testing.T) {
 		{typed: ran + `starling files r$$_3 --get '*.fits' && ls`, out: exactly("c3.fits\n")},
 	})
 }
+
+func TestARunGetsAGroupOfFiles(t *testing.T) {
+	five := map[string]string{"in/a": "1\n", "in/b": "2\n", "in/c d": "3\n", "in/e.ms/t": "4\n", "in/f": "5\n"}
+	namesakes := map[string]string{"n1/c.fits": "1\n", "n2/c.fits": "2\n", "n2/d.fits": "3\n"}
+	const stored, logs = `starling cp -r * home:g$$/; `, ` && starling logs g$$`
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: `starling run --name g$$ --each in --files-per-run 2 -- grep -rh . {files}` + logs, files: five, out: exactly("1: 1\n1: 2\n2: 3\n2: 4\n3: 5\n")},
+		{typed: stored + `starling run --name g$$ --each home:g$$/in --files-per-run 2 --array 2 -- sh -c 'echo "$STARLING_FILES"; ls /input'` + logs, files: five,
+			out: exactly("2: /input/c d\n2: /input/e.ms\n2: c d\n2: e.ms\n")},
+		{typed: stored + `starling run --name g$$ --each "home:g$$/n*/*" --files-per-run 9 -- grep . {files}` + logs, files: namesakes,
+			out: exactly("1: /input/1-c.fits:1\n1: /input/2-c.fits:2\n1: /input/d.fits:3\n"), err: with("as in 1-c.fits")},
+		{typed: stored + `starling run --name g$$ --workdir home:g$$ --each "home:g$$/n*/c*" --files-per-run 9 -- grep . {files}` + logs, files: namesakes,
+			out: exactly("1: /work/n1/c.fits:1\n1: /work/n2/c.fits:2\n"), err: without("1-c.fits")},
+		{typed: `mkdir in; for i in $(seq 120); do echo $i >in/$i; done; ` + stored + `starling run --name g$$ --each home:g$$/in --files-per-run 100 -- sh -c 'cat {files} | wc -l'` + logs,
+			out: exactly("1: 100\n2: 20\n")},
+		{typed: `starling run --name g$$ --each 'in/[abf]' --files-per-run 2 -- sh -c 'cat {files}; ! grep -q 5 {files}'; echo 6 >in/f; starling rerun --failed g$$` + logs,
+			files: five, out: with("1: 1\n1: 2\n2: 6\n")},
+		{typed: `starling run --name f$$ --each in --files-per-run 4 -- sh -c 'ls /input | wc -l >n' && starling run --name g$$ --each session:f$$/n -- cat {file}` + logs,
+			files: five, out: exactly("1: 4\n2: 1\n")},
+		{typed: `starling run --name f$$ --values 1..3 -- sh -c 'echo {value} >v{value}' && starling run --name g$$ --each "session:f$$/v*" --files-per-run 2 -- cat {files}` + logs,
+			out: exactly("1: 1\n1: 2\n2: 3\n")},
+		{typed: thenAsAdvised(`starling run -q --name g$$ --each 'in/[ab]' --files-per-run 2 -- cat {file}`) + logs, files: five, out: exactly("1: 1\n1: 2\n")},
+		{typed: `starling offers --each in --files-per-run 2 -- true`, files: five, out: with("3 runs at")},
+		{typed: `starling run --each in --files-per-run 2 -- sh -c 'cat {files}'`, files: five, status: 1, err: with(`"$@"`)},
+		{typed: `starling run --each in --files-per-run 2 -- touch {stem}.out`, files: five, status: 1, err: all(with("use {files} or {index}"), without("(at /", "trace"))},
+		{typed: `starling run --each in --files-per-run 2 --array 4 -- true`, files: five, status: 1, err: all(with("make 3 runs"), without("(at /"))},
+		{typed: `starling run --name g$$ --each in/e.ms -- echo {files} {{files}}` + logs, files: five, out: exactly("1: {files} {{files}}\n")},
+	})
+}

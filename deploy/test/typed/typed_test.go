@@ -146,7 +146,7 @@ func (s *site) types(t *testing.T, dir, text string) (status int, out, err strin
 	shell := exec.CommandContext(ctx, "sh", "-c", text)
 	shell.Dir = dir
 	shell.Env = append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"),
-		"STARLING_NODE="+s.node.URL, "XDG_CONFIG_HOME="+s.node.Data, "XDG_STATE_HOME="+home, "IMAGE="+s.image)
+		"STARLING_NODE="+s.node.URL, "XDG_CONFIG_HOME="+s.node.Data, "XDG_STATE_HOME="+home, "IMAGE="+s.image, "DATA="+s.node.Data)
 	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	shell.Cancel = func() error { return syscall.Kill(-shell.Process.Pid, syscall.SIGKILL) }
 	var printed, errs bytes.Buffer
@@ -182,6 +182,8 @@ var (
 	// What a site simulates it was started for.
 	simulating = &site{name: "simulating", flags: []string{"--executors", "process,simulator"}}
 	granting   = &site{name: "granting", flags: []string{"--config", "testdata/granting.yaml"}}
+	// It installs Python packages from the directory of wheels.
+	installing = &site{name: "installing", flags: []string{"--set", "executor.process.bubblewrap=always", "--set", "executor.process.network=false"}}
 
 	// A node that isn't root puts its jobs into user namespaces.
 	userSandboxed = &site{name: "user-sandboxed", flags: sandboxed.flags, unprivileged: true}
@@ -221,7 +223,7 @@ func run(m *testing.M) (status int, err error) {
 		return 1, err
 	}
 	defer func() {
-		for _, s := range append(everywhere, linking, simulating, granting, userSandboxed, userBare) {
+		for _, s := range append(everywhere, linking, simulating, granting, installing, userSandboxed, userBare) {
 			err = errors.Join(err, s.close())
 		}
 	}()
@@ -249,6 +251,12 @@ func (s *site) start() (err error) {
 		return err
 	}
 	flags := append([]string{"--capacity", "cores=256,memory=256,storage=1000,gpus=0"}, s.flags...)
+	if s == installing {
+		flags = append(flags, "--set", "executor.python.index="+wheels())
+		if err := writeWheels(); err != nil {
+			return err
+		}
+	}
 	if s.node, err = launch.NewNode(program, s.name, dir, flags...); err != nil {
 		return err
 	}

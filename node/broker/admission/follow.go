@@ -137,7 +137,7 @@ func (l *listing) findRuns(ctx context.Context, followed []identity.UUID) error 
 		}
 	case timing.Each != nil:
 		if l.findDatasets(ctx); takesAll {
-			timing.Indices = "1-" + strconv.Itoa(len(timing.Each.Items)) + timing.Indices
+			timing.Indices = "1-" + strconv.Itoa(timing.RunsOf(timing.Each)) + timing.Indices
 		}
 	}
 	for i, t := range before {
@@ -159,7 +159,7 @@ func inheritNames(timing, before *ivoa.ArrayTiming) {
 	theirs, _ := ivoa.ParseIndices(before.Indices)
 	for n := range min(indices.Count, ivoa.MaxItems) {
 		name := strconv.Itoa(indices.At(n))
-		if at := theirs.Position(indices.At(n)); before.Each != nil && at >= 0 && at < len(before.Each.Items) {
+		if at := theirs.Position(indices.At(n)); before.Each != nil && before.FilesPerRun == 0 && at >= 0 && at < len(before.Each.Items) {
 			name = path.Base(ivoa.ItemName(before.Each.Items[at]))
 		}
 		timing.Each.Items = append(timing.Each.Items, name)
@@ -229,5 +229,5 @@ func (svc *Service) findOwnResult(ctx context.Context, caller identity.Caller, r
 		return problem.New(problem.CodeConflict, "%d results of %s match %q, but each run takes only one file: narrow the pattern, or leave out --after-each", len(found), called(run), pattern)
 	}
 	ref.data.Location = found[0]
-	return checkShell(request.Executable, found)
+	return checkShell(request.Executable, found, false)
 }

@@ -67,7 +67,7 @@ func checkInputs(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 		if err != nil && !onlyNames(timing, in) {
 			return err
 		}
-		if len(in.Items) != indices.Count || indices.Count == 0 {
+		if timing.RunsOf(in) != indices.Count || indices.Count == 0 {
 			return wrong("indices", fmt.Errorf("there are %d indices but %d items of %s: give one item for each index", indices.Count, len(in.Items), in.Data))
 		}
 		for n, item := range in.Items {
@@ -89,20 +89,21 @@ func checkInputs(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 	if err := checkValues(request, indices); err != nil {
 		return err
 	}
-	return cmp.Or(checkShell(request.Executable, timing.Items().Each), checkTargets(request, indices))
+	return cmp.Or(checkShell(request.Executable, timing.Items().Each, timing.FilesPerRun > 0), checkTargets(request, indices))
 }
 
 // shellSyntax finds the characters of a name that a shell doesn't take as they are.
 var shellSyntax = regexp.MustCompile(`[^\pL\pN_.,+=:@%/-]`)
 
 // checkShell refuses to paste a name into the script of `sh -c` that the shell would read as code.
-func checkShell(executable ivoa.Executable, items []string) error {
+func checkShell(executable ivoa.Executable, items []string, grouped bool) error {
 	at := slices.IndexFunc(items, func(item string) bool { return shellSyntax.MatchString(ivoa.ItemName(item)) })
-	namesFile := func(script string) bool {
-		return ivoa.RunValues{File: "a"}.Fill(script, nil) != ivoa.RunValues{File: "b"}.Fill(script, nil)
-	}
-	if at >= 0 && slices.ContainsFunc(shellScriptsOf(executable), namesFile) {
+	switch scripts := shellScriptsOf(executable); {
+	case at < 0:
+	case slices.ContainsFunc(scripts, ivoa.NamesOneFile):
 		return errMisread("file name", ivoa.ItemName(items[at]), fileVariable)
+	case grouped && slices.ContainsFunc(scripts, ivoa.NamesFiles):
+		return problem.New(problem.CodeInvalid, `the shell would misread the file name %q: write "$@" in the script after -c, and add the arguments sh {files}`, ivoa.ItemName(items[at]))
 	}
 	return nil
 }
@@ -114,8 +115,8 @@ func errMisread(what, text, variable string) error {
 // shellScriptsOf returns the texts that an executable's commands give to shells.
 func shellScriptsOf(executable ivoa.Executable) (scripts []string) {
 	for _, p := range programsOf(executable) {
-		for i := range p.command {
-			if script := scriptOf(p.command[i:]); script != "" {
+		for i := range *p.command {
+			if script := scriptOf((*p.command)[i:]); script != "" {
 				scripts = append(scripts, script)
 			}
 		}
@@ -174,7 +175,7 @@ func checkTargets(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 // valuesOfRun returns what the nth run fills into locations. Its file lacks the mount point.
 func valuesOfRun(timing *ivoa.ArrayTiming, indices ivoa.Indices, n int) ivoa.RunValues {
 	values := ivoa.RunValues{Index: indices.At(n), Value: timing.ValueAt(n)}
-	if timing.Each != nil && n < len(timing.Each.Items) {
+	if timing.Each != nil && timing.FilesPerRun == 0 && n < len(timing.Each.Items) {
 		values.File = ivoa.ItemName(timing.Each.Items[n])
 	}
 	return values
@@ -233,13 +234,20 @@ func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index 
 	if timing.ByValue && values.Value == "" {
 		return wrong("values", errors.New("a run has no value"))
 	}
-	if err := keepSource(request, timing, n); err != nil {
+	var group []ivoa.DataResource
+	if timing.FilesPerRun > 0 && timing.Each != nil {
+		values.Files, group, err = takeGroup(request, timing, n)
+		inputs = inputs[1:]
+	} else {
+		err = keepSource(request, timing, n)
+	}
+	if err != nil {
 		return err
 	}
 	if timing.Inherited {
 		values.Name = FileOfRun(timing, strconv.Itoa(index))
 	}
-	shared := request.Files()
+	shared := slices.DeleteFunc(request.Files(), func(f ivoa.File) bool { return slices.Contains(group, f.Data) })
 	for _, in := range inputs {
 		d, err := dataOf(request, in)
 		switch {
@@ -265,14 +273,15 @@ func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index 
 		}
 	}
 	for _, p := range programsOf(request.Executable) {
-		for i, word := range p.command {
-			p.command[i] = values.Fill(word, nil)
-		}
+		*p.command = values.FillCommand(*p.command)
 		for name, value := range *p.environment {
 			(*p.environment)[name] = values.Fill(value, nil)
 		}
 		if values.File != "" {
 			p.set(fileVariable, values.File)
+		}
+		if list := strings.Join(values.Files, "\n"); list != "" {
+			p.set(ivoa.FilesVariable, list)
 		}
 		if values.Value != "" {
 			p.set(ivoa.ValueVariable, values.Value)
@@ -344,7 +353,8 @@ func (svc *Service) uploadsOf(caller identity.Caller, timing *ivoa.ArrayTiming, 
 	made, _ := ivoa.ParseOwnIndices(a.Indices)
 	for _, in := range timing.AllInputs() {
 		for n := range made.Count {
-			for location := range strings.FieldsSeq(in.Items[all.Position(made.At(n))]) {
+			from, to := timing.ItemsOfRun(in, all.Position(made.At(n)))
+			for location := range strings.FieldsSeq(strings.Join(in.Items[from:to], " ")) {
 				f, sent, err := ivoa.ParseSent(location)
 				if !sent || err != nil {
 					continue

@@ -73,8 +73,8 @@ type listing struct {
 	directories []string
 }
 
-// file is an item, and the name of the data resource that has it.
-type file struct{ item, source string }
+// file is an item, the name of the data resource that has it, and where it lies.
+type file struct{ item, source, place string }
 
 // list finds the files of an array, and writes them and their indices into the request.
 func (l *listing) list(ctx context.Context) error {
@@ -86,25 +86,36 @@ func (l *listing) list(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		known := len(l.datasets)
 		items, err := l.itemsOf(ctx, d, source)
 		if err != nil {
 			return err
+		}
+		placeOf := func(string) string { return "" }
+		if timing.FilesPerRun > 0 {
+			placeOf = placeFinder(d, cmp.Or(l.datasets[known:]...))
 		}
 		if len(items) == 0 {
 			return problem.New(problem.CodeNotFound, "no file in %s matches %q", source.Data, cmp.Or(source.Match, "*"))
 		}
 		for _, item := range items {
 			if key := keyOfItem(d, item); isUpload(item) || !seen[key] { // two local files may have the same name and content
-				files, seen[key] = append(files, file{item, source.Data}), true
+				files, seen[key] = append(files, file{item, source.Data, placeOf(item)}), true
 			}
 		}
 	}
-	files, indices, err := ivoa.ChooseItems(files, timing.Indices)
+	var err error
+	if timing.FilesPerRun > 0 {
+		files, err = chooseGroups(timing, files)
+	} else {
+		files, timing.Indices, err = ivoa.ChooseItems(files, timing.Indices)
+	}
 	if err != nil {
 		return wrong("indices", err)
 	}
 	l.warnOfDirectories()
-	timing.Indices, timing.ItemSources = indices, nil
+	l.warnOfRenamed(files)
+	timing.ItemSources = nil
 	for _, f := range files {
 		if timing.Each.Items = append(timing.Each.Items, f.item); len(timing.Sources) > 1 {
 			timing.ItemSources = append(timing.ItemSources, f.source)

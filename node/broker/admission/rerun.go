@@ -202,7 +202,11 @@ func replace(request *ivoa.ExecutionRequest, r wire.Replacement) error {
 			}
 		}
 		for _, in := range timing.AllInputs() {
-			replaceItem(in.Items, indices.Position(*r.Run))
+			n := indices.Position(*r.Run)
+			if in == timing.Each && timing.FilesPerRun > 0 { // its client has numbered the files, and not the runs
+				n = slices.Index(in.Items, strings.Join(r.From, " "))
+			}
+			replaceItem(in.Items, n)
 		}
 		if len(timing.Sources) > 0 { // uploads come first
 			replaceItem(timing.Sources[0].Items, *r.Run-1)

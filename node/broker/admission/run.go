@@ -65,7 +65,7 @@ func RunOf(request *ivoa.ExecutionRequest, array identity.UUID, index string) er
 
 // program is what a run may change of a process or a container.
 type program struct {
-	command     []string
+	command     *[]string
 	environment *map[string]string
 }
 
@@ -80,9 +80,9 @@ func (p program) set(name, value string) {
 func programsOf(executable ivoa.Executable) []program {
 	switch e := executable.(type) {
 	case *ivoa.Process:
-		return []program{{e.Command, &e.Environment}}
+		return []program{{&e.Command, &e.Environment}}
 	case *ivoa.DockerContainer:
-		return []program{{e.Command, &e.Environment}}
+		return []program{{&e.Command, &e.Environment}}
 	case *ivoa.Task:
 		all := []program{}
 		for _, step := range e.Steps {

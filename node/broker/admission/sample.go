@@ -18,14 +18,14 @@ func FirstRun(request *ivoa.ExecutionRequest) error {
 	if timing == nil {
 		return nil
 	}
-	if err := cmp.Or(readValues(timing), readSources(request)); err != nil {
+	if err := cmp.Or(readValues(timing), readSources(request), readGroups(request)); err != nil {
 		return err
 	}
 	hasFiles := timing.Each != nil || len(timing.AfterEach) > 0
 	if hasFiles && (timing.Indices == "" || strings.HasPrefix(timing.Indices, "%")) {
 		count := 1
 		if timing.Each != nil {
-			count = max(1, len(timing.Each.Items))
+			count = max(1, timing.RunsOf(timing.Each))
 		}
 		timing.Indices = "1-" + strconv.Itoa(count) + timing.Indices
 	}

@@ -14,7 +14,7 @@ import (
 // night1/a.ms and night2/a.ms. It is no refusal, since the runs may only read that file, or print its name.
 func (l *listing) warnOfEqualNames() {
 	timing := Wanted(l.request)
-	if _, shared := asked.DirectoryAtSite(l.request, asked.Workdir(l.request)); !shared || timing.Each == nil {
+	if _, shared := asked.DirectoryAtSite(l.request, asked.Workdir(l.request)); !shared || timing.Each == nil || timing.FilesPerRun > 0 {
 		return
 	}
 	items := timing.Each.Items
@@ -40,7 +40,7 @@ func (l *listing) warnOfEqualNames() {
 // wordsOf returns the words of some programs' commands and variables, also those within a shell's script.
 func wordsOf(programs []program) (words []string) {
 	for _, p := range programs {
-		for _, text := range slices.Concat(p.command, slices.Sorted(maps.Values(*p.environment))) {
+		for _, text := range slices.Concat(*p.command, slices.Sorted(maps.Values(*p.environment))) {
 			words = append(words, strings.Fields(text)...)
 		}
 	}

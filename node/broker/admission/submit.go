@@ -176,7 +176,7 @@ func (svc *Service) trial(ctx context.Context, caller identity.Caller, request *
 		index = strconv.Itoa(indices.At(0))
 	}
 	if timing := Wanted(first); a.Unlisted { // any name will do: that file is dropped
-		index, timing.Indices, timing.Each.Items = "1", "1", []string{d.session.ID.String()}
+		index, timing.Indices, timing.Each.Items, timing.FilesPerRun = "1", "1", []string{d.session.ID.String()}, 0
 	}
 	common := commonData(first)
 	if err := RunOf(first, d.session.ID, index); err != nil {
@@ -362,6 +362,14 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 	}
 	if err := svc.readFollowed(ctx, caller, request, a); err != nil {
 		return d, err
+	}
+	if err := readGroups(request); err != nil {
+		return d, err
+	}
+	if timing.FilesPerRun > 0 {
+		if err := svc.Require(feature.FileGroups, "--files-per-run"); err != nil {
+			return d, err
+		}
 	}
 	if timing.NeedsPipelineKind() {
 		if err := svc.Require(feature.ArrayRules, "--max-failures, --after-each, or this form of --each (**, a list, several places or an array's results)"); err != nil {

@@ -259,7 +259,7 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 	d := &despatch.Despatch{
 		HistoryRef: s.Attempt.Ref.String(), Fence: s.Fence, Attempt: s.Attempt.Number,
 		Lease:           lease,
-		Session:         despatch.SessionRef{UUID: s.ID.String(), URL: site.SessionPath(s.ID)},
+		Session:         despatch.SessionRef{UUID: s.ID.String(), URL: site.SessionPath(s.ID), PartOf: asked.PartOf},
 		Identification:  audit.Identification(audit.OwnersOf(s)),
 		Resources:       despatch.Capacity(s.Plan.PerMachine()),
 		Attributes:      attributes,

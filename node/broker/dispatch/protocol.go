@@ -55,7 +55,7 @@ var kinds = []string{
 	ivoa.KindTask, ivoa.KindWorkflow,
 	ivoa.KindSimpleData, ivoa.KindRucioData, ivoa.KindIvoaData, ivoa.KindSkaoData,
 	despatch.KindDataToken, despatch.KindKeptStorage, despatch.KindChecksums, despatch.KindListing, despatch.KindPorts, despatch.KindNotebook, despatch.KindSIF,
-	despatch.KindGangProcess, despatch.KindGangContainer, despatch.KindChanges, despatch.KindAlias,
+	despatch.KindGangProcess, despatch.KindGangContainer, despatch.KindChanges, despatch.KindAlias, despatch.KindRequirements,
 }
 
 // checkKinds finds kinds that are misspelt. An executor that has others all the same gets

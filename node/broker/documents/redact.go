@@ -44,7 +44,7 @@ func RedactRequest(req *ivoa.ExecutionRequest) Redactor {
 }
 
 func isOwnVariable(name string) bool {
-	return name == "STARLING_ARRAY_INDEX" || name == "STARLING_FILE" || strings.HasPrefix(name, "SLURM_") && name != "SLURM_JWT"
+	return name == "STARLING_ARRAY_INDEX" || name == "STARLING_FILE" || name == ivoa.FilesVariable || strings.HasPrefix(name, "SLURM_") && name != "SLURM_JWT"
 }
 
 // A Redactor hides credentials in the texts about one session.

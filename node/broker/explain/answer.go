@@ -165,6 +165,10 @@ func remedy(f *Failure, logs, again string) string {
 		return more("--storage")
 	case f.Code == exitNotFound:
 		return "Check the program's name, or give an --image that has the program."
+	case f.Code == despatch.CodeRequirements:
+		return "Correct the file of --requirements, and submit the job again with `starling run`."
+	case strings.Contains(f.Message, "No module named"): // a rerun would lack it again
+		return "Submit the job again with `starling run`: --workdir . uploads your own modules, and --requirements FILE installs packages."
 	case f.Code > despatch.CodeWalltime: // the site's own codes
 		return "`starling " + again + "` tries again."
 	}

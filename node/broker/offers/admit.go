@@ -3,6 +3,8 @@ package offers
 import (
 	"cmp"
 
+	"starling/api/feature"
+	"starling/api/ivoa"
 	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/node/audit"
@@ -34,6 +36,14 @@ func (svc *Service) admit(caller identity.Caller, q *Inquiry) (err error) {
 		return cmp.Or(svc.CheckSites(caller, q.Sites), svc.Engine.Writable())
 	}
 	return cmp.Or(svc.CheckOptions(caller, q.Options), svc.Engine.Writable())
+}
+
+// admitProgram refuses a new job that would run without its packages after a rollback.
+func (svc *Service) admitProgram(req *ivoa.ExecutionRequest, how Asking) error {
+	if p, is := req.Executable.(*ivoa.Process); is && p.Requirements != "" && !how.isAccepted() {
+		return svc.Require(feature.Requirements, "--requirements")
+	}
+	return nil
 }
 
 // CheckOptions checks the options of a new job.

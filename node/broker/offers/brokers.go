@@ -98,6 +98,8 @@ func (q *Inquiry) brokerRequest() (*foreign.Request, error) {
 		return nil, errors.New("the IVOA API doesn't say whether a job ran out of memory or time")
 	case q.Retries > 0:
 		return nil, errors.New("the IVOA API doesn't support retries")
+	case slices.Contains(q.DataKinds, despatch.KindRequirements):
+		return nil, errors.New("the IVOA API can't install Python packages")
 	case q.NoRestart:
 		return nil, errors.New("the IVOA API can't promise that a program starts only once")
 	case q.Lent || slices.Contains(q.DataKinds, despatch.KindDataToken):

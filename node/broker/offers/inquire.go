@@ -2,6 +2,7 @@ package offers
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -75,7 +76,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	q := &Inquiry{svc: svc, Asking: how, set: svc.Mint.New(svc.Now()), asker: caller}
 
 	// 1. Admit the user and her options (admit.go).
-	if err := svc.admit(caller, q); err != nil {
+	if err := cmp.Or(svc.admit(caller, q), svc.admitProgram(req, how)); err != nil {
 		return nil, err
 	}
 	// 2. Replace the names of programs by images, and find the data (software.go, inputs.go).

@@ -52,9 +52,15 @@ func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivo
 		})
 	}
 	all.Wait()
-	room := catalogue.MaxBytesAtOnce
+	room, counted := catalogue.MaxBytesAtOnce, map[*ivoa.FoundFile]bool{}
 	for i, f := range findings {
 		called := cmp.Or(req.Data[i].Base().Name(), strconv.Itoa(i+1))
+		if f.Found != nil && len(f.Found.Files) > 0 { // the files of a run may all be of one dataset, which is kept once
+			if counted[&f.Found.Files[0]] {
+				f.Bytes = 0
+			}
+			counted[&f.Found.Files[0]] = true
+		}
 		if room -= f.Bytes; room < 0 && f.Bytes > 0 {
 			req.Data[i].Place().Found, unlisted[i] = nil, errors.New("the inputs of this request have too many files in total: split them across several jobs")
 		}

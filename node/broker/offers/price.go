@@ -33,7 +33,7 @@ func (q *Inquiry) terms() *siteTerms {
 
 // Quote prices a plan as if it used all that it books for all of its time.
 // What costs nothing is quoted as 0, so that a limit on it can be met; what
-// can't be priced is not quoted, so that none can.
+// can't be priced, or isn't stated, is not quoted, so that none can.
 func (t Terms) Quote(p scheduling.Phases) scheduling.Quote {
 	work := t.Work
 	work.Size = accounting.Footprint{Resources: p.Resources, BytesStaged: t.Bytes}
@@ -42,7 +42,7 @@ func (t Terms) Quote(p scheduling.Phases) scheduling.Quote {
 	var quote scheduling.Quote
 	for _, q := range t.Costs.Units() {
 		value, charged := billing.ValueOf(net, q.Name)
-		if charged || err == nil {
+		if (charged || err == nil) && t.Costs.States(q.Name, work.Size) {
 			quote.Costs = append(quote.Costs, scheduling.Amount{Type: store.CostType(q.Name), Value: value, Unit: string(q.Unit)})
 		}
 	}

@@ -43,7 +43,7 @@ func (at search) roomRemarks(s *store.Session, e *booking.Executor) (list []ivoa
 	}
 	need := at.svc.booking.Space.NeedOf(at.tx, s)
 	o := at.svc.booking.RoomAt(at.tx, e, need)
-	if o.Partial {
+	if isAskedFor := need.Booked > need.Unasked+need.Inputs; o.Partial && (isAskedFor || !at.Estimate) {
 		say(ivoa.LevelWarn, ivoa.MessageRoom, "{site} has less room for results than the job requests: it guarantees {promise}, and you have {left} left there",
 			"promise", text.Bytes(float64(o.Promise)), "left", text.Bytes(float64(max(o.Share-o.Kept, 0))))
 	}

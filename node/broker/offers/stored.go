@@ -112,10 +112,24 @@ func (c storeCheck) requireGrants() {
 	}
 }
 
-// lookUp has each place that a request names in a store judged and measured by its node.
+// lookUp has each place that a request names in a store judged and measured by its node. It adds the slash that the
+// location of a directory lacks.
 func (svc *Service) lookUp(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, how Asking) storeCheck {
 	byStores(svc, req)
-	return svc.checkStores(ctx, caller, fanout.GrantRequest{Measure: true, Accepted: how.isAccepted(), Places: filestore.PlacesOf(req)}, how.Grants)
+	check := func() storeCheck {
+		return svc.checkStores(ctx, caller, fanout.GrantRequest{Measure: true, Accepted: how.isAccepted(), Places: filestore.PlacesOf(req)}, how.Grants)
+	}
+	c, isChanged := check(), false
+	for i, p := range filestore.InputsOf(req) {
+		// A peer compares the data of an offer with its own.
+		if simple, is := req.Data[i].(*ivoa.SimpleDataResource); is && c.findings[p].IsDirectory && len(caller.Via) == 0 {
+			simple.Location, isChanged = ivoa.SplitURL(simple.Location).AsDirectory().String(), true
+		}
+	}
+	if isChanged {
+		return check()
+	}
+	return c
 }
 
 // checkStores asks each node once. A grant that is held already stands in where a node gives no new one.

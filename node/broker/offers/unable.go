@@ -138,6 +138,8 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 		return no("has no executor that runs {program} and forwards ports")
 	case request.IsGangKind(need):
 		return no("can't run a {program} on several machines: {why}", "why", whyNoGang(e.Registration))
+	case need == despatch.KindRequirements:
+		return no("can't install Python packages: {why}", "why", cmp.Or(text.Line(e.Registration.NoRequirements, maxExcuse), "its executor doesn't support that"))
 	case need == despatch.KindAlias:
 		return no("can't make the directory of a {program} available at the absolute path used in the script: write relative paths")
 	case need == despatch.KindChanges:
@@ -147,3 +149,6 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 	}
 	return nil
 }
+
+// maxExcuse bounds an executor's own reason, in bytes.
+const maxExcuse = 300

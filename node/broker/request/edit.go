@@ -5,6 +5,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"starling/api/ivoa"
@@ -54,12 +55,17 @@ func MountPath(req *ivoa.ExecutionRequest, d ivoa.DataResource) string {
 // mounted at the same path as that. They need no volume of their own then.
 func InLiveVolume(req *ivoa.ExecutionRequest, d ivoa.DataResource) (at string, is bool) {
 	live, _ := Live(req)
-	for _, dir := range req.Data {
-		for _, v := range mountsOf(req, dir) {
-			if place, is := live[v.Resource]; is && dir != d && v.Path == MountPath(req, d) {
-				below, inside := ivoa.PathIn(place.Location(), heldLocation(d))
-				return path.Join(v.Path, below), inside
-			}
+	if len(live) == 0 {
+		return "", false
+	}
+	for _, v := range req.Compute.Mounted().Volumes {
+		v, isSimple := v.(*ivoa.SimpleVolumeMount)
+		if !isSimple {
+			continue
+		}
+		if place, is := live[v.Resource]; is && !refersTo(v.Resource, d) && v.Path == MountPath(req, d) {
+			below, inside := ivoa.PathIn(place.Location(), heldLocation(d))
+			return path.Join(v.Path, below), inside
 		}
 	}
 	return "", false
@@ -84,17 +90,50 @@ func Relocate(req *ivoa.ExecutionRequest, d *ivoa.SimpleDataResource, locations 
 	taken, at := takenNames(req), slices.Index(req.Data, ivoa.DataResource(d))
 	for i, location := range locations[1:] {
 		more := &ivoa.SimpleDataResource{Component: ivoa.Component{Kind: d.Kind}, Placement: d.Placement, Location: location}
-		name := nameOf(more, cmp.Or(d.Name(), "data"), taken)
 		req.Data = slices.Insert(req.Data, at+1+i, ivoa.DataResource(more))
-		for _, s := range req.Storage {
-			if holds(s, d) {
-				s.Holds().Data = append(s.Holds().Data, name)
-			}
+		mountLike(req, d, nameOf(more, cmp.Or(d.Name(), "data"), taken))
+	}
+}
+
+// mountLike puts the data of a name into the storage and the volumes that others have.
+func mountLike(req *ivoa.ExecutionRequest, d ivoa.DataResource, name string) {
+	for _, s := range req.Storage {
+		if holds(s, d) {
+			s.Holds().Data = append(s.Holds().Data, name)
 		}
-		for _, v := range mountsOf(req, d) {
-			mounts := req.Compute.Mounted()
-			mounts.Volumes = append(mounts.Volumes, &ivoa.SimpleVolumeMount{Component: ivoa.Component{Kind: v.Kind}, Path: v.Path, Mode: v.Mode, Resource: name})
-		}
+	}
+	for _, v := range mountsOf(req, d) {
+		mounts := req.Compute.Mounted()
+		mounts.Volumes = append(mounts.Volumes, &ivoa.SimpleVolumeMount{Component: ivoa.Component{Kind: v.Kind}, Path: v.Path, Mode: v.Mode, Resource: name})
+	}
+}
+
+// Multiply adds a copy of each of some data resources, in the same storage and at the same path as another.
+func Multiply(req *ivoa.ExecutionRequest, like ivoa.DataResource, originals []ivoa.DataResource) (copies []ivoa.DataResource) {
+	taken := takenNames(req)
+	if live, _ := InLiveVolume(req, like); live == "" {
+		intoStorage(req, like, taken)
+	}
+	for i, original := range originals {
+		d := ivoa.Clone(original)
+		d.Base().Meta, d.Place().Storage = nil, like.Place().Storage
+		req.Data, copies = append(req.Data, d), append(copies, d)
+		mountLike(req, like, nameOf(d, like.Base().Name()+"-"+strconv.Itoa(i+1), taken))
+	}
+	return copies
+}
+
+// intoStorage puts data that are mounted themselves into a new storage at their path. Each piece of data outside of a storage
+// books a whole GiB.
+func intoStorage(req *ivoa.ExecutionRequest, d ivoa.DataResource, taken map[string]bool) {
+	mounts := mountsOf(req, d)
+	if len(mounts) == 0 {
+		return
+	}
+	storage := &ivoa.SimpleStorageResource{Component: ivoa.Component{Kind: ivoa.KindSimpleStorage}, Size: ivoa.Exactly(defaultSize)}
+	req.Storage, d.Place().Storage = append(req.Storage, storage), nameOf(storage, "input", taken)
+	for _, v := range mounts {
+		v.Resource = storage.Name()
 	}
 }
 

@@ -48,6 +48,7 @@ func (j *judge) process(at string, p *ivoa.Process) {
 		j.object(ivoa.MessageMissingRequiredValue, "{path} is missing: name the program to run, and its arguments", "path", at+"/command")
 	}
 	j.strings(at, p.Command, p.Environment)
+	j.requirements(at, p.Requirements)
 	if p.Network != nil && len(p.Network.Ports) > 0 {
 		j.ports(at+"/network/ports", p.Network.Ports)
 		for i, port := range p.Network.Ports {
@@ -57,6 +58,17 @@ func (j *judge) process(at string, p *ivoa.Process) {
 		}
 		j.DataKinds = AddOnce(j.DataKinds, despatch.KindPorts)
 	}
+}
+
+func (j *judge) requirements(at, text string) {
+	if text == "" {
+		return
+	}
+	if at != atExecutable {
+		j.object(ivoa.MessageNotSupported, "{path}: the steps of a task can't have requirements", "path", at+"/requirements")
+	}
+	j.wrong(at+"/requirements", ivoa.CheckRequirements(text))
+	j.DataKinds = AddOnce(j.DataKinds, despatch.KindRequirements)
 }
 
 // strings looks whether a program can be started with a command and an environment.

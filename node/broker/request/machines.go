@@ -69,6 +69,9 @@ func (r *reader) gangProgram() {
 	case nil:
 	case *ivoa.Process:
 		network, r.DataKinds = e.Network, AddOnce(r.DataKinds, despatch.KindGangProcess)
+		if e.Requirements != "" {
+			refuse("have requirements: use an image, or an environment in a directory at the site")
+		}
 	case *ivoa.DockerContainer:
 		network, r.DataKinds = e.Network, AddOnce(r.DataKinds, despatch.KindGangContainer)
 		if e.Entrypoint == "" && len(e.Command) == 0 {

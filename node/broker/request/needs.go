@@ -112,13 +112,17 @@ func (c *collector) itemsByData() map[string][]runItem {
 		if in == c.timing.Each && c.timing.Inherited { // its items are only names
 			continue
 		}
+		run := 0
 		for n, item := range in.Items {
 			source, index := in.Data, store.EveryRun
 			if in == c.timing.Each && n < len(c.timing.ItemSources) {
 				source = c.timing.ItemSources[n]
 			}
-			if len(in.Items) == len(c.indices) {
-				index = c.indices[n]
+			if c.timing.RunsOf(in) == len(c.indices) && run < len(c.indices) {
+				index = c.indices[run]
+			}
+			if _, end := c.timing.ItemsOfRun(in, run); n+1 == end {
+				run++
 			}
 			items[source] = append(items[source], runItem{item, index})
 		}

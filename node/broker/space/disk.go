@@ -200,6 +200,17 @@ func (svc *Service) Usage(tx *engine.Tx, user string, inUse map[site.Disk]bool) 
 	return kept, share
 }
 
+// KeptByUser is what each user's results take on all disks.
+func (svc *Service) KeptByUser(tx *engine.Tx) map[string]int64 {
+	kept := map[string]int64{}
+	for _, d := range svc.state(tx).disks {
+		for user, u := range d.users {
+			kept[user] += u.kept
+		}
+	}
+	return kept
+}
+
 // claim is the room that is promised to a session: to its attempt, or to its next one.
 type claim struct {
 	user    string

@@ -127,7 +127,7 @@ func programsOf(s *store.Session, executable ivoa.Executable, measured despatch.
 		switch e := step.(type) {
 		case *ivoa.Process:
 			p.Command = typedCommand(e.Command, e.LocalFiles)
-			p.Environment = e.Environment
+			p.Environment, p.Packages = e.Environment, measured.Packages
 		case *ivoa.DockerContainer:
 			p.Command = typedCommand(e.Command, e.LocalFiles)
 			if e.Entrypoint != "" {

@@ -42,7 +42,7 @@ func New(o Options) (*Backend, error) {
 	}
 	options := work.Options{
 		Root: o.Root, Shared: o.Attempts, Stager: o.Stager, Home: o.Home, Unbooked: o.Unbooked, Retention: o.Retention, Look: o.Timing.Look, Logger: o.Logger,
-		Elsewhere: true, Secret: secretOf(o, instance),
+		Python: o.Python, Elsewhere: true, Secret: secretOf(o, instance),
 	}
 	if system, is := o.System.(Copier); is {
 		options.Copy = system.Copy

@@ -7,11 +7,14 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/data/transfer"
+	"starling/node/executor/work"
 )
 
 // Options says how a Backend works; each zero value but those of System, Root and Stager
 // means the default.
 type Options struct {
+	// Python says how requirements are installed.
+	Python work.Python
 	System System
 	// Root is the directory of everything, which the system's machines share where jobs work
 	// in their directories. One backend has it at a time.

@@ -102,7 +102,7 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 			return nil, unfitError{err}
 		}
 		env := m.environment(a, e, home, "/tmp")
-		order.Argv, order.Env = m.sandbox.wrap(a, order.Memory, append(gpuAccess(devices), profile...), made, cwd, env, argv)
+		order.Argv, order.Env = m.sandbox.wrap(a, order.Memory, slices.Concat(gpuAccess(devices), profile, a.PackageMounts()), made, cwd, env, argv)
 		order.Shell.Env = append(loaderVariables(env), "PWD="+cwd) // bubblewrap sets it
 		order.Serial = a.Serial()
 		if len(a.Mounts.Live()) > 0 && unix.Access(join.LastPIDFile, unix.W_OK) != nil {
@@ -112,6 +112,8 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 		if !a.InVolume(sharedMemory) {
 			order.Tmpfs = append(order.Tmpfs, sharedMemory)
 		}
+	case a.State.Packages != "":
+		return nil, unfitError{errors.New("this machine has no sandbox, which Python requirements need")}
 	case m.views:
 		order.View, order.Env = true, m.environment(a, e, home, tmp(a))
 		order.Argv = viewOf(a, cwd).Command(m.options.Shim, argv)

@@ -8,6 +8,7 @@ import (
 	"starling/node/data/transfer"
 	"starling/node/executor/container/rootless"
 	"starling/node/executor/gpu"
+	"starling/node/executor/work"
 )
 
 // Sandbox says whether programs run in bubblewrap.
@@ -65,6 +66,8 @@ type Options struct {
 	// Networks are where the machines on which Prepare's programs run have addresses at which
 	// users reach them, as outbound.ParseRange reads them. Without any, nobody reaches them.
 	Networks []string
+	// Python says how requirements are installed. New finds out its Version.
+	Python work.Python
 	// Host is the address of this machine at which programs listen for users: 127.0.0.1.
 	Host string
 	// Gang says how sessions on several machines are connected.

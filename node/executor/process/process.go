@@ -22,6 +22,8 @@ type Backend struct {
 	Options
 	*work.Area
 	machine
+	// NoPython says why it can't install requirements; nil: it can.
+	NoPython   error
 	cgroup     string // in which programs get cgroups of their own; "": they get CPU affinity
 	ports      ports
 	supervisor *supervisor
@@ -50,8 +52,10 @@ func New(o Options) (*Backend, error) {
 	if !machine.Sandboxed() { // programs would see all users' files
 		o.Attempts = ""
 	}
+	var noPython error
+	o.Python.Version, noPython = Trial{sandbox: machine.sandbox, environment: o.Environment}.Python(context.Background(), o)
 	area, err := work.Open(work.Options{
-		Root: o.Root, Shared: o.Attempts, Stager: o.Stager, Home: true, Unbooked: o.Unbooked, Retention: o.Retention, Logger: o.Logger,
+		Python: o.Python, Root: o.Root, Shared: o.Attempts, Stager: o.Stager, Home: true, Unbooked: o.Unbooked, Retention: o.Retention, Logger: o.Logger,
 	})
 	if err != nil {
 		return nil, err
@@ -61,6 +65,7 @@ func New(o Options) (*Backend, error) {
 		Options:    o,
 		Area:       area,
 		machine:    machine,
+		NoPython:   noPython,
 		supervisor: &supervisor{root: area.Root, name: shimName, argv: o.Shim},
 	}
 	if b.cgroup, err = shim.OpenCgroup(); err != nil {

@@ -4,10 +4,18 @@ package process
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"log/slog"
 	"maps"
 	"os/exec"
+	"path/filepath"
 	"slices"
+	"strings"
+	"time"
+
+	"starling/node/executor/shim"
+	"starling/node/executor/work"
 )
 
 // Trial runs a site's own short commands with the files and variables that jobs have, to find out what jobs can use.
@@ -52,4 +60,29 @@ func (t Trial) Command(ctx context.Context, argv []string, own map[string]string
 	command := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	command.Dir, command.Env = "/", variables
 	return command
+}
+
+// Python returns the version of the Python for which jobs can install requirements. The error says why they can't.
+func (t Trial) Python(ctx context.Context, o Options) (version string, err error) {
+	switch {
+	case o.Python.Space == 0:
+		return "", errors.New("that is turned off (executor.python.space)")
+	case t.sandbox == nil:
+		return "", errors.New("its executor doesn't use bubblewrap")
+	case o.UnshareNetwork && !filepath.IsAbs(o.Python.Index):
+		return "", errors.New("its jobs have no network, and it has no directory of wheels (executor.python.index)")
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	out, err := t.Command(ctx, work.CheckPython(), nil).Output()
+	exit, hasExited := errors.AsType[*exec.ExitError](err)
+	switch {
+	case hasExited && exit.ExitCode() == shim.CodeNotFound:
+		return "", errors.New("its jobs find no python3")
+	case hasExited && len(exit.Stderr) > 0:
+		return "", errors.New(strings.TrimSpace(string(exit.Stderr)))
+	case err != nil:
+		return "", fmt.Errorf("its python3 doesn't work: %w", err)
+	}
+	return strings.TrimSpace(string(out)), nil
 }

@@ -44,6 +44,8 @@ type Options struct {
 	Look time.Duration
 	// Retention is how long outputs are kept after the end: 7 days.
 	Retention time.Duration
+	// Python says how requirements are installed.
+	Python Python
 	// Copy, if not nil, has another machine call CopyHere for an attempt, and waits for that.
 	Copy func(ctx context.Context, a *Attempt, bytes int64) error
 	// Tidy, if not nil, is called whenever old attempts are removed, to remove
@@ -68,7 +70,8 @@ type Area struct {
 	sweeper sync.WaitGroup
 	soon    chan struct{} // holds one token when the sweeper is to look again
 
-	sightings map[string]sighting // of the other executors' areas; only the sweeper uses it
+	environments environments
+	sightings    map[string]sighting // of the other executors' areas; only the sweeper uses it
 }
 
 // Open makes the root, if need be, and begins to remove what has been kept long
@@ -93,6 +96,7 @@ func Open(o Options) (*Area, error) {
 	}
 	ctx, end := context.WithCancel(context.Background())
 	a := &Area{Options: o, sightings: map[string]sighting{}, end: end, soon: make(chan struct{}, 1)}
+	a.environments.building, a.environments.failures = map[string]chan struct{}{}, map[installation]failedInstallation{}
 	a.sweeper.Go(func() { a.sweep(ctx) })
 	return a, nil
 }

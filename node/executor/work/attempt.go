@@ -41,6 +41,7 @@ type Attempt struct {
 	manifest      *despatch.Manifest // nil: there are no results
 	buffer        []byte             // for checksums
 	cloned        int64              // bytes of inputs that no action has transferred
+	extraStorage  int64              // GiB beyond the booking, while packages are installed
 	summed        int64              // bytes that were read for checksums
 	preemption    *preemption        // nil: the attempt isn't known to be preempted
 	stopped       bool               // by the node, before it came to saving
@@ -159,6 +160,9 @@ func (a *Attempt) act(ctx context.Context, action despatch.Action, run Run) (*de
 	case action.Kind == despatch.ActionStageData && action.Stage != nil:
 		return a.stage(ctx, action.ID, action.Stage)
 	case action.Kind == despatch.ActionRun && action.Run != nil:
+		if failure, err := a.providePackages(ctx, action, run); failure != nil || err != nil {
+			return failure, err
+		}
 		return a.run(ctx, action, run)
 	case action.Kind == despatch.ActionSave:
 		return a.save(ctx, action.ID)
@@ -208,7 +212,9 @@ func (a *Attempt) Begin(id string, leftovers ...string) error {
 }
 
 // Storage is how many bytes the session may use.
-func (a *Attempt) Storage() int64 { return max(a.Despatch.Resources.Storage, a.Unbooked) << 30 }
+func (a *Attempt) Storage() int64 {
+	return (max(a.Despatch.Resources.Storage, a.Unbooked) + a.extraStorage) << 30
+}
 
 // room is how many of them are left for data.
 func (a *Attempt) room() int64 { return max(1, a.Storage()-a.State.BytesStaged-a.cloned) }

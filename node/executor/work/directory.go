@@ -52,7 +52,11 @@ type State struct {
 	Unpacked []string  `json:"unpacked,omitempty"`
 	Sealed   time.Time `json:"sealed,omitzero"`
 
-	// WaitedSeconds is how long the attempt was idle because of Despatch.RunAfterSeconds.
+	// Packages is the directory of the program's Python environment, and Wheels the one from which that is installed.
+	Packages string `json:"packages,omitempty"`
+	Wheels   string `json:"wheels,omitempty"`
+
+	// WaitedSeconds is how long the attempt was idle: for Despatch.RunAfterSeconds, or for another's installation.
 	WaitedSeconds float64 `json:"waitedSeconds,omitzero"`
 
 	// Action is the run that was started last, and Steps are those of a task that had ended

@@ -39,6 +39,9 @@ func (a *Attempt) Environment(volumes string, defaults map[string]string, own ma
 		"STARLING_STORAGE_GIB": strconv.FormatInt(d.Resources.Storage, 10),
 		"STARLING_GPUS":        strconv.FormatInt(d.Resources.GPUs, 10),
 	})
+	if env := a.VirtualEnv(); env != "" {
+		all["VIRTUAL_ENV"], all["PATH"] = env, env+"/bin:"+all["PATH"]
+	}
 	if d.WalltimeSeconds > 0 {
 		all["STARLING_WALLTIME_SECONDS"] = strconv.FormatInt(int64(d.WalltimeSeconds), 10)
 	}

@@ -42,7 +42,7 @@ func (s *State) noteInput(action, sha256 string) {
 }
 
 func (a *Attempt) provenance() despatch.Provenance {
-	p := despatch.Provenance{Inputs: a.State.Inputs}
+	p := despatch.Provenance{Inputs: a.State.Inputs, Packages: a.installedPackages()}
 	for _, step := range a.Steps {
 		if step.Image == "" {
 			continue

@@ -16,7 +16,7 @@ func Reopen(dir Dir, id string, unbooked int64) (*Attempt, error) {
 		return nil, fmt.Errorf("read the job's saved state: %w", err)
 	}
 	all := state.Despatch.Sequence
-	at := slices.IndexFunc(all, func(action despatch.Action) bool { return action.ID == id && action.Run != nil })
+	at := slices.IndexFunc(all, func(action despatch.Action) bool { return (action.ID == id || id == installID) && action.Run != nil })
 	if at < 0 {
 		return nil, fmt.Errorf("the job has no run %q", id)
 	}

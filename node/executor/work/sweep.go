@@ -69,6 +69,7 @@ func (a *Area) sweepSoon() {
 // sweepOnce removes every attempt that was settled before a time, or died
 // before it had a state.
 func (a *Area) sweepOnce(ctx context.Context, root string, before time.Time) {
+	defer a.sweepEnvironments(ctx, root, before)
 	attempts, err := os.ReadDir(root)
 	if err != nil {
 		a.Logger.Error("outputs that have been kept long enough can't be found", "error", err)
@@ -78,7 +79,7 @@ func (a *Area) sweepOnce(ctx context.Context, root string, before time.Time) {
 		if ctx.Err() != nil {
 			return
 		}
-		isAttempt := attempt.IsDir() && attempt.Name() != storageDir && attempt.Name() != ImagesDir
+		isAttempt := attempt.IsDir() && attempt.Name() != storageDir && attempt.Name() != ImagesDir && attempt.Name() != environmentsDir
 		if !isAttempt || !due(root, attempt, before) {
 			continue
 		}

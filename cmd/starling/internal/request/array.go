@@ -18,6 +18,7 @@ func (b *builder) array(w Wish) {
 	if t.MaxFailures = int64(w.MaxFailures); t.MaxFailures > 0 && !w.IsArray() {
 		b.wrong("--max-failures", errors.New("it applies only to arrays: add --array, --each or --values"))
 	}
+	b.groups(w)
 	if !w.IsArray() && len(w.After)+len(w.AfterAny) == 0 && !w.Hold {
 		return
 	}
@@ -40,6 +41,9 @@ func (b *builder) array(w Wish) {
 	if len(w.Values) > 0 {
 		t.Kind = ivoa.KindValuesTiming
 	}
+	if t.FilesPerRun > 0 {
+		t.Kind = ivoa.KindGroupsTiming
+	}
 	if w.Hold {
 		t.Kind = ivoa.KindHeldTiming
 	}
@@ -50,6 +54,23 @@ func (b *builder) array(w Wish) {
 		b.request.Schedule = &ivoa.RequestSchedule{}
 	}
 	b.request.Schedule.Timing = t
+}
+
+// groups asks for several files in each run.
+func (b *builder) groups(w Wish) {
+	const flag = "--files-per-run"
+	switch b.timing.FilesPerRun = int64(w.FilesPerRun); {
+	case w.FilesPerRun == 0 && len(w.Each) > 0 && slices.ContainsFunc(w.Command, ivoa.NamesFiles):
+		b.hint("{files} is replaced only with %s; each run's one file is {file}", flag)
+	case w.FilesPerRun == 0:
+	case len(w.Each) == 0:
+		b.wrong(flag, errors.New("it groups the files of --each: add --each 'PATTERN'"))
+	case w.FilesPerRun > ivoa.MaxFilesPerRun:
+		b.wrong(flag, fmt.Errorf("a run takes at most %d files", ivoa.MaxFilesPerRun))
+	case slices.Contains(w.Command, "{file}"):
+		meant := w.Line.Edited(func(word string) string { return strings.ReplaceAll(word, "{file}", ivoa.FilesPlaceholder) })
+		b.wrong(flag, errors.New(w.advise("your program gets several files at once", "write {files}", meant)))
+	}
 }
 
 // fillsPlaceholders reports whether the node replaces {index} in the command. It doesn't for runs that differ only in their index.

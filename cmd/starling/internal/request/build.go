@@ -45,12 +45,14 @@ type Wish struct {
 	// Idle is a duration, after which it ends that nobody uses.
 	Notebook bool
 	Idle     string
-	Env      []string // NAME=VALUE
-	Cores    string   // N, or MIN:MAX
-	Memory   string   // likewise, in GiB or another unit: 4, 512M
-	Storage  string   // likewise
-	GPUs     string   // likewise, with a model before it or not: a100:1
-	GPUModel string   // a part of its name; several with commas: any will do
+	// Requirements are the Python packages to install, as the text of a requirements file.
+	Requirements string
+	Env          []string // NAME=VALUE
+	Cores        string   // N, or MIN:MAX
+	Memory       string   // likewise, in GiB or another unit: 4, 512M
+	Storage      string   // likewise
+	GPUs         string   // likewise, with a model before it or not: a100:1
+	GPUModel     string   // a part of its name; several with commas: any will do
 	// Machines is how many machines have all of the above each, and Ranks how many MPI ranks or Dask workers.
 	Machines, Ranks string
 	// MPI and Dask say how the command is started on them. Steps says that it is a job script, which calls srun.
@@ -69,6 +71,7 @@ type Wish struct {
 	AfterEach   []string // likewise, of arrays that it follows run by run
 	Each        []string // files, each of which gets a run: patterns, directories, datasets, or @LIST
 	Values      []string // texts, each of which gets a run
+	FilesPerRun int      // of Each; 0: one, as {file}
 	MaxFailures int      // of an array's runs; 0: any number
 	MaxCost     float64  // 0: whatever it costs
 	Now         time.Time
@@ -228,7 +231,7 @@ func (b *builder) run(w Wish) {
 		b.wrong("nothing to run", errors.New("give a command after --, or a request with -f FILE"))
 	}
 	b.request.Executable = &ivoa.Process{
-		Component: withKind(named, ivoa.KindProcess), Command: b.command(w), Environment: env,
+		Component: withKind(named, ivoa.KindProcess), Command: b.command(w), Environment: env, Requirements: w.Requirements,
 	}
 }
 

@@ -33,7 +33,7 @@ func (b *builder) each(w Wish) {
 	if w.Workdir != "" && w.Site == nil && slices.ContainsFunc(all.local, func(file string) bool { _, inside := Within(w.Workdir, file); return inside }) {
 		b.hint("--workdir sends all of %s to every run, unless %s excludes those files", strings.Join(w.Each, ", "), upload.IgnoreFile)
 	}
-	if len(all.remote) == 0 {
+	if len(all.remote) == 0 && w.FilesPerRun == 0 { // groups are the node's to make
 		b.wrong("--each", b.eachLocal(all))
 		return
 	}
@@ -145,7 +145,7 @@ func (b *builder) uploadItemList(ctx context.Context, w Wish) error {
 		return fmt.Errorf("write the list of files: %w", err)
 	}
 	b.timing = *b.timing.WithoutItems()
-	if !w.Hold && len(w.Values) == 0 {
+	if !w.Hold && len(w.Values)+w.FilesPerRun == 0 {
 		b.timing.Kind = ivoa.KindPipelineTiming
 	}
 	locations, err := w.Send(ctx, []upload.Parcel{upload.InMemory("the list of files", ivoa.ItemListName, list)})

@@ -96,9 +96,9 @@ func (w Wish) Remedy(output string) string {
 		atSite := path.Join(Workdir, w.Site.Below, name)
 		return w.adviseAgain(name+" in the command is your local file", "that in the site's directory is "+atSite, w.withPath(name, atSite))
 	}
-	if found := missingModule().FindStringSubmatch(output); found != nil && w.Workdir == "" {
-		if module := w.moduleBeside(found[1]); module != "" {
-			return w.adviseWorkdir(module)
+	if found := missingModule().FindStringSubmatch(output); found != nil {
+		if remedy := w.remedyForModule(found[1]); remedy != "" {
+			return remedy
 		}
 	}
 	for _, line := range slices.Backward(missingFile().FindAllString(output, -1)) {
@@ -109,6 +109,21 @@ func (w Wish) Remedy(output string) string {
 		}
 	}
 	return ""
+}
+
+func (w Wish) remedyForModule(name string) string {
+	const usual = "requirements.txt"
+	switch own := w.moduleBeside(name); {
+	case own != "" && w.Workdir == "":
+		return w.adviseWorkdir(own)
+	case own != "" || w.Image != "":
+		return ""
+	case w.Requirements != "":
+		return "the job has only the packages of --requirements: add the one with " + name + " to that file"
+	case isRegular(usual):
+		return w.adviseAgain("the site's Python has no "+name, "add --requirements "+usual, w.Line.With("--requirements", usual))
+	}
+	return "the site's Python has no " + name + ": list your packages in " + usual + ", and add --requirements " + usual
 }
 
 func (w Wish) remedyFor(name string) string {

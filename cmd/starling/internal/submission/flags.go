@@ -31,6 +31,8 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringSliceVar(&q.sites, "site", nil, "run the job only at these sites: uksrc,spsrc (default: any site)")
 	f.StringVar(&q.Wish.Name, "name", "", "name of the job, to use in place of its id")
 	f.StringVar(&q.Wish.Image, "image", "", "container image or SIF file (default: no container)")
+	f.StringVar(&q.requirements, "requirements", "", "Python packages to install, as in requirements.txt\n"+
+		"The site installs them with uv or pip, and keeps them for your later jobs. In the job, python3 has only these packages")
 	f.StringVar(&q.Wish.Cores, "cores", "", "CPU cores: 4, or a range such as 2:8 (default: 1)")
 	f.StringVar(&q.Wish.Memory, "memory", "", "memory: 4 (GiB), 512M, or a range 4:8 (default: 1 GiB)")
 	f.StringVar(&q.Wish.Machines, "machines", "", "run the job on N machines at once; --cores, --memory and --gpus are per machine (default: 1)")
@@ -74,6 +76,7 @@ func (q *Request) RunsFlags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.Array, "array", "", "run your program once for each index, such as 1-50, 0-100:10 or 1,5,9. With 1-50%4, at most four runs are active at a time")
 	f.StringArrayVar(&q.Wish.Each, "each", nil, "run the command once per file: --each '*.fits'\n"+
 		"FILES is a quoted pattern, a directory, a dataset, or @LIST, where LIST is a file that lists the files. In your program's arguments, {file} stands for each run's file. The flag can be repeated")
+	f.Var(cli.Positive(&q.Wish.FilesPerRun), "files-per-run", "with --each, give each run up to N files that lie at one site. In your program's arguments, {files} stands for them (default: one file)")
 	f.StringArrayVar(&q.values, "values", nil, "run the command once per value: --values COSMOS,GOODS-S\n"+
 		"LIST has texts and ranges such as 1..20, or is @FILE, with a value on each line. In your program's arguments, {value} stands for each run's value")
 }
@@ -103,6 +106,9 @@ func (q *Request) checkOptions(cmd *cobra.Command) (err error) {
 	}
 	if q.options.Retries > 0 && q.options.NoRestart {
 		return cli.Usage("--retries restarts the program, so it can't be combined with --no-restart; choose one")
+	}
+	if cmd.Flags().Changed("requirements") && q.requirements == "" {
+		return cli.Usage("--requirements is empty; is a variable unset?")
 	}
 	if cmd.Flags().Changed("key") && strings.TrimSpace(q.key) == "" {
 		return cli.Usage("--key is empty; is a variable unset?")

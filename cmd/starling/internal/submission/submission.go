@@ -51,6 +51,8 @@ type Request struct {
 	scriptRequeues bool
 	// sites, retryOn and values are options.Sites, options.RetryOn and Wish.Values as they were typed.
 	sites, retryOn, values []string
+	// requirements is the file that Wish.Requirements are read from.
+	requirements string
 	// key makes a repeated submission return the first job.
 	key string
 	// Input says when the program gets this one's standard input.
@@ -142,6 +144,9 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		}
 		q.Wish.Tell = func(what string) { cli.Say(a.Err, "%s", what) }
 		q.Wish.Warn = func(what string) { q.warn(a, "%s", what) }
+		if err := q.takeRequirements(a.Getenv("HOME")); err != nil {
+			return client.Request{}, cli.Usage("%s", q.located(fmt.Errorf("--requirements: %w", err)))
+		}
 		for _, warning := range q.Wish.LikelyMistakes() {
 			q.Wish.Warn(warning)
 		}
@@ -197,7 +202,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			return client.Request{}, cli.Usage("--%s: %s is not a workflow", name, q.file)
 		}
 	}
-	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "script-only", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "values", "max-failures", "after", "after-any", "after-each", "notebook", "idle", "stdin"} {
+	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "script-only", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "files-per-run", "values", "requirements", "max-failures", "after", "after-any", "after-each", "notebook", "idle", "stdin"} {
 		if cmd.Flags().Changed(name) {
 			return client.Request{}, cli.Usage("--%s can't be combined with -f %s", name, q.file)
 		}
@@ -367,7 +372,7 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 // NamesProgram reports whether the flags say what to run, without a command.
 func (q *Request) NamesProgram() bool { return q.file != "" || q.Wish.Image != "" || q.Wish.Notebook }
 
-var errTooOldForValues = errors.New("this node's release is too old for --values: ask another node")
+var errTooOldForValues = errors.New("this node's release is too old for --values and --files-per-run: ask another node")
 
 // heeded reports an error if a node of an earlier release has ignored a part of the request.
 func (q *Request) heeded(a *cli.App, s *ivoa.Session) error {
@@ -377,10 +382,14 @@ func (q *Request) heeded(a *cli.App, s *ivoa.Session) error {
 	if flag := submit.Ignored(q.options, s); flag != "" {
 		return fmt.Errorf("this node's release is too old for %s: ask another node", flag)
 	}
-	if s.Array != nil && len(q.Wish.Values) > 0 { // an older node takes a held array without them
-		if timing, is := s.Array.Timing.(*ivoa.ArrayTiming); is && !timing.ByValue {
+	if s.Array != nil { // an older node takes a held array without values or groups
+		timing, is := s.Array.Timing.(*ivoa.ArrayTiming)
+		if is && (len(q.Wish.Values) > 0 && !timing.ByValue || q.Wish.FilesPerRun > 0 && timing.FilesPerRun == 0) {
 			return errTooOldForValues
 		}
+	}
+	if p, is := s.Executable.(*ivoa.Process); is && q.Wish.Requirements != "" && p.Requirements == "" {
+		return errors.New("this node's release is too old for --requirements: ask another node")
 	}
 	if site := s.Row().Site; len(q.sites) > 0 && (s.Array == nil && !slices.Contains(q.sites, site) || s.Array != nil && len(s.Array.Sites) == 0) {
 		return errors.New("this node's release is too old for --site: ask another node")
@@ -422,7 +431,7 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 		return nil, fmt.Errorf("the node did not answer within %s of the interrupt, so the job may still run: check with `starling jobs`", hearing)
 	case client.Unfit(err):
 		return nil, q.unfit(err)
-	case refusesKind(err, ivoa.KindValuesTiming):
+	case refusesKind(err, ivoa.KindValuesTiming), refusesKind(err, ivoa.KindGroupsTiming):
 		return nil, errTooOldForValues
 	case refusesKind(err, ivoa.KindHeldTiming):
 		return nil, errors.New("this node's release is too old for --hold: ask another node")

@@ -1,0 +1,169 @@
+package work
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"starling/node/data/tree"
+)
+
+// environmentsDir, beside the directories of attempts, has the Python environments that were built for them. The time of
+// each is that of its last use.
+const environmentsDir = "environments"
+
+// failureMemory is how long the runs of an array fail as their first did, without another try.
+const failureMemory = 10 * time.Minute
+
+// environments coordinates the attempts and the sweeper of an area.
+type environments struct {
+	mu       sync.Mutex
+	building map[string]chan struct{} // by directory; closed when the build ends
+	failures map[installation]failedInstallation
+}
+
+// installation is that of an environment for the runs of an array.
+type installation struct{ dir, array string }
+
+type failedInstallation struct {
+	message string
+	at      time.Time
+}
+
+// use reports whether an environment exists, and renews it.
+func (e *environments) use(dir string) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	now := time.Now()
+	return os.Chtimes(dir, now, now) == nil
+}
+
+// lock gives the right to build an environment, or else a channel that is closed when that right is free.
+func (e *environments) lock(dir string) (unlock func(), busy <-chan struct{}) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if other := e.building[dir]; other != nil {
+		return nil, other
+	}
+	done := make(chan struct{})
+	e.building[dir] = done
+	return func() {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		delete(e.building, dir)
+		close(done)
+	}, nil
+}
+
+// add moves a new environment into its place, unless there is one: a restarted executor may have built it twice. Its files
+// are on the disk before it has its name.
+func (e *environments) add(built, dir string) error {
+	if e.use(dir) {
+		return nil
+	}
+	file, err := os.Open(built)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if err := cmp.Or(unix.Syncfs(int(file.Fd())), file.Chmod(0o755)); err != nil {
+		return err
+	}
+	if err := os.Mkdir(filepath.Dir(dir), 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	now := time.Now()
+	return cmp.Or(os.Chtimes(built, now, now), os.Rename(built, dir))
+}
+
+func (e *environments) noteFailure(of installation, message string, now time.Time) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	maps.DeleteFunc(e.failures, func(_ installation, f failedInstallation) bool { return now.Sub(f.at) > failureMemory })
+	if of.array != "" {
+		e.failures[of] = failedInstallation{message, now}
+	}
+}
+
+// failureOf returns "" unless an installation has failed recently.
+func (e *environments) failureOf(of installation, now time.Time) string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if f := e.failures[of]; now.Sub(f.at) <= failureMemory {
+		return f.message
+	}
+	return ""
+}
+
+// sweepEnvironments removes those that weren't used since a time, and the oldest for which there is no space. It leaves
+// those that an attempt has.
+func (a *Area) sweepEnvironments(ctx context.Context, root string, before time.Time) {
+	entries, _ := os.ReadDir(filepath.Join(root, environmentsDir)) // most areas have none
+	var all []fs.FileInfo
+	for _, entry := range entries {
+		if info, err := entry.Info(); err == nil {
+			all = append(all, info)
+		}
+	}
+	slices.SortFunc(all, func(x, y fs.FileInfo) int { return y.ModTime().Compare(x.ModTime()) })
+	inUse, left := sync.OnceValues(func() (map[string]bool, error) { return environmentsInUse(root) }), a.Python.Space
+	for _, info := range all {
+		dir := filepath.Join(root, environmentsDir, info.Name())
+		size, _ := measure(ctx, dir, allScratch, nil)
+		if left -= size.bytes; left >= 0 && !info.ModTime().Before(before) && filepath.Ext(dir) != removedSuffix {
+			continue
+		}
+		used, err := inUse()
+		if err == nil && ctx.Err() == nil && !used[dir] {
+			err = a.environments.remove(dir, info.ModTime())
+		}
+		if err != nil {
+			a.Logger.Error("an old Python environment can't be removed", "error", err)
+		}
+	}
+}
+
+// removedSuffix marks an environment that is being removed, so that no job takes a part for the whole.
+const removedSuffix = ".removed"
+
+// remove removes an environment, unless it was used since it was listed.
+func (e *environments) remove(dir string, lastUse time.Time) error {
+	e.mu.Lock()
+	info, err := os.Lstat(dir)
+	isIdle := err == nil && info.ModTime().Equal(lastUse)
+	if isIdle && filepath.Ext(dir) != removedSuffix {
+		err = os.Rename(dir, dir+removedSuffix)
+		dir += removedSuffix
+	}
+	e.mu.Unlock()
+	if !isIdle || err != nil {
+		return err
+	}
+	return tree.RemoveAll(dir)
+}
+
+// environmentsInUse returns the directories that the open attempts in a root name.
+func environmentsInUse(root string) (map[string]bool, error) {
+	attempts, err := os.ReadDir(root)
+	used := map[string]bool{}
+	for _, attempt := range attempts {
+		if !attempt.IsDir() {
+			continue
+		}
+		s, unread := Dir(filepath.Join(root, attempt.Name())).load()
+		if errors.As(unread, new(*fs.PathError)) && !errors.Is(unread, fs.ErrNotExist) {
+			return nil, unread
+		}
+		used[s.Packages] = true
+	}
+	return used, err
+}

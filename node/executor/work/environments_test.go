@@ -1,0 +1,117 @@
+package work
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/api/despatch"
+	"starling/node/data/transfer"
+	"starling/node/executor"
+)
+
+func pythonArea(t *testing.T) *Area {
+	stager := transfer.New(transfer.Options{})
+	t.Cleanup(stager.Close)
+	area, err := Open(Options{Root: t.TempDir(), Stager: stager, Python: Python{Version: "3.11", Space: 250}, Logger: slog.New(slog.DiscardHandler)})
+	require.NoError(t, err)
+	area.Close() // the tests sweep
+	return area
+}
+
+func TestEnvironmentsExpireUnlessAJobHasThem(t *testing.T) {
+	area, now := pythonArea(t), time.Now()
+	dir := filepath.Join(area.Root, environmentsDir)
+	for name, age := range map[string]time.Duration{"new": 1, "older": 2, "crowded out": 3, "in use": 100, "unused": 101, "half" + removedSuffix: 0} {
+		require.NoError(t, os.MkdirAll(filepath.Join(dir, name), 0o700))
+		if age > 0 && age < 100 {
+			require.NoError(t, os.WriteFile(filepath.Join(dir, name, "module"), make([]byte, 100), 0o600))
+		}
+		require.NoError(t, os.Chtimes(filepath.Join(dir, name), now, now.Add(-age*time.Hour)))
+	}
+	a, err := area.Attempt(&despatch.Despatch{Session: despatch.SessionRef{UUID: "a"}}, func(despatch.Update) {})
+	require.NoError(t, err)
+	a.State.Packages = filepath.Join(dir, "in use")
+	require.NoError(t, a.Keep())
+
+	area.sweepOnce(t.Context(), area.Root, now.Add(-50*time.Hour))
+	left, err := filepath.Glob(filepath.Join(dir, "*"))
+	require.NoError(t, err)
+	assert.Equal(t, []string{filepath.Join(dir, "in use"), filepath.Join(dir, "new"), filepath.Join(dir, "older")}, left)
+}
+
+// installer stands in for a backend. It ends each run with the status that the test has set for its action.
+type installer struct {
+	area   *Area
+	status map[string]int
+	// detachAt is the action during which the executor ends.
+	detachAt string
+	started  []string
+	reports  []despatch.Update
+}
+
+func (b *installer) perform(t *testing.T, session, array string) (despatch.Completion, error) {
+	d := &despatch.Despatch{Session: despatch.SessionRef{UUID: session, PartOf: array}, Sequence: []despatch.Action{
+		{ID: "run", Kind: despatch.ActionRun, Run: &despatch.Run{Executable: []byte(`{"requirements": "wcs"}`)}},
+	}}
+	d.Identification.User.ID = "alice"
+	a, err := b.area.Attempt(d, func(u despatch.Update) { b.reports = append(b.reports, u) })
+	require.NoError(t, err)
+	return a.Perform(t.Context(), func(_ context.Context, id string, _ *despatch.Run) (*despatch.Completion, error) {
+		if !a.State.Started(id) {
+			require.NoError(t, a.Begin(id))
+			b.started = append(b.started, id)
+		}
+		if a.Report.Started(id); id == b.detachAt {
+			return nil, executor.ErrDetached
+		}
+		status := b.status[id]
+		if a.Ended = (&Ended{ExitCode: &status}); status != 0 {
+			return Failure(status, false, assert.AnError), nil
+		}
+		if id == installID {
+			require.NoError(t, os.WriteFile(a.Dir.Join(buildDir, "packages.txt"), []byte("wcs==2.5\n--index-url==x"), 0o600))
+		}
+		return nil, nil
+	})
+}
+
+func TestARestartedExecutorRunsNeitherInstallationNorProgramTwice(t *testing.T) {
+	for _, action := range []string{installID, "run"} {
+		b := &installer{area: pythonArea(t), detachAt: action}
+		_, err := b.perform(t, "a", "")
+		require.ErrorIs(t, err, executor.ErrDetached)
+		b.detachAt = ""
+		done, err := b.perform(t, "a", "")
+		require.NoError(t, err)
+		assert.Equal(t, despatch.Completed, done.Outcome, action)
+		assert.Equal(t, []string{installID, "run"}, b.started, action)
+		assert.Equal(t, []string{"wcs==2.5"}, done.Provenance.Packages, action)
+		for _, u := range b.reports {
+			assert.Equal(t, "run", u.Action, "the node knows no other")
+		}
+	}
+}
+
+func TestPromise19OnlyAnIndexThatIsAwayLetsAJobBeTriedAgain(t *testing.T) {
+	for status, want := range map[int]struct {
+		code, installations int
+		retry               bool
+	}{1: {despatch.CodeRequirements, 2, false}, exTempFail: {despatch.CodeStaging, 3, true}} {
+		b := &installer{area: pythonArea(t), status: map[string]int{installID: status}}
+		for _, job := range [][2]string{{"a", "array"}, {"b", "array"}, {"c", ""}} {
+			done, err := b.perform(t, job[0], job[1])
+			require.NoError(t, err)
+			assert.Equal(t, want.code, done.Failure.Code)
+			assert.Equal(t, want.retry, done.Failure.Retry)
+			assert.Nil(t, done.ExitCode, "the program hasn't run")
+		}
+		assert.Len(t, b.started, want.installations)
+	}
+}

@@ -1,0 +1,70 @@
+"""Installs a job's requirements into a virtual environment. It runs in the job's sandbox, since packages run code.
+
+Without arguments it prints Python's version, or fails with the reason why it couldn't install anything.
+With DIRECTORY [INDEX] it reads requirements.txt there, and leaves env and packages.txt. Its last line says what has failed.
+"""
+
+import importlib.util
+import os
+import re
+import shutil
+import subprocess
+import sys
+from typing import List, Set
+
+# The exit status of a failure that the network or the index may have caused.
+EX_TEMPFAIL = 75
+UNREACHABLE = re.compile(r"Retrying \(Retry\(total=0|Max retries exceeded|Read timed out|Connection broken|error sending request"
+                         r"|Could not fetch URL|5\d\d Server Error|HTTP error 5\d\d|status server error")
+LIST_PACKAGES = "import importlib.metadata as m\nfor d in m.distributions(): print(d.metadata['Name'], d.version, sep='==')"
+
+
+def check() -> None:
+    if sys.version_info < (3, 8):
+        sys.exit("its python3 is older than 3.8")
+    if not importlib.util.find_spec("venv") or not shutil.which("uv") and not importlib.util.find_spec("ensurepip"):
+        sys.exit("it has neither uv nor Python's venv with pip (on Debian, python3-venv)")
+    print(sys.version.split()[0])
+
+
+def packages(python: str) -> Set[str]:
+    return set(subprocess.check_output([python, "-I", "-c", LIST_PACKAGES], universal_newlines=True).split())
+
+
+def cause(output: str) -> str:
+    """Return pip's last error that isn't mere advice, or all of uv's, which is wrapped over several lines."""
+    if "\u00d7" in output and "ERROR: " not in output and "pip" not in output.split("\u00d7")[-1]:
+        return " ".join(re.sub(r"[\u2500-\u25ff]", " ", output.split("\u00d7", 1)[1]).split())
+    errors = [text for text in re.findall(r"(?mi)^error: (.*)", output) if not text.startswith("ResolutionImpossible")]
+    return str((errors or output.strip().splitlines() or ["no reason was given"])[-1])
+
+
+def run(command: List[str]) -> None:
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8", errors="replace")
+    if done.returncode == 0:
+        return
+    unreachable = UNREACHABLE.search(done.stdout)
+    print(done.stdout.rstrip(), file=sys.stderr)
+    print("the requirements can't be installed:", "a server of packages doesn't answer" if unreachable else cause(done.stdout)[:500], file=sys.stderr)
+    sys.exit(EX_TEMPFAIL if unreachable else 1)
+
+
+def install(directory: str, index: str = "") -> None:
+    os.chdir("/tmp")  # the job's own files must not configure what later jobs get
+    os.environ.update(HOME="/tmp", UV_LINK_MODE="copy", UV_NATIVE_TLS="1", PIP_DISABLE_PIP_VERSION_CHECK="1")
+    env, uv = os.path.join(directory, "env"), shutil.which("uv")
+    python = os.path.join(env, "bin", "python")
+    run([sys.executable, "-I", "-m", "venv", env] + (["--without-pip"] if uv else []))
+    before = packages(python)
+    installer = [uv, "pip", "install", "--python", python, "--compile-bytecode"] if uv else [python, "-I", "-m", "pip", "install", "--no-input"]
+    source = ["--no-index", "--find-links", index] if index.startswith("/") else ["--index-url", index] if index else []
+    run([*installer, "--quiet", "--no-cache-dir", *source, "--requirement", os.path.join(directory, "requirements.txt")])
+    with open(os.path.join(directory, "packages.txt"), "w", encoding="utf-8") as file:
+        file.write("\n".join(sorted(packages(python) - before, key=str.lower)))
+
+
+if __name__ == "__main__":
+    if sys.argv[1:]:
+        install(*sys.argv[1:])
+    else:
+        check()
