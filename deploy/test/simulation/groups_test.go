@@ -34,8 +34,8 @@ func TestPromise25AndPromise16AGroupKeepsItsFiles(t *testing.T) {
 		}
 		id := f.a.submit(alice, "--site b,c --each home@b:raw --files-per-run 2 --array %%1 -- sim fit 1m")
 		f.awaitStart("fit")
+		f.settle()
 		assert.Contains(t, f.b.try(alice, "rm home:raw/part3").err, "needs")
-		f.awaitSameRecord()
 		f.lose(f.a)
 		time.Sleep(pastTakeover(f.b))
 		f.c.await(alice, id, "COMPLETED")

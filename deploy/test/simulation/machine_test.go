@@ -16,6 +16,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/federation/backoff"
 	"starling/node/data/shared"
 	"starling/node/data/transfer"
 	"starling/node/executor"
@@ -45,6 +46,7 @@ const lingerTime = 10 * time.Second
 func newMachine(s *site, p *process, name, dir string, client *despatch.Client) *machine {
 	m, common := &machine{site: s, process: p, name: name}, s.config.Shared.Directory
 	o := work.Options{Root: dir, Home: true, Stager: transfer.New(transfer.Options{Node: client.Fetch, Directories: transfer.Directories{Shared: common}}), Logger: s.f.logger(p)}
+	o.Python = work.Python{Version: "sim", Space: int64(s.config.Executor.Python.Space)}
 	var err error
 	if common != "" {
 		o.Shared, m.shared = filepath.Join(common, shared.Jobs, name), &despatch.Shared{Directory: common}
@@ -66,13 +68,17 @@ func (m *machine) registration(addr netip.Addr) despatch.Registration {
 	if m.shared != nil {
 		inPlace = []string{m.shared.Directory}
 	}
-	return despatch.Registration{
+	r := despatch.Registration{
 		Shared: m.shared, InPlace: inPlace, MountsByName: m.site.config.Executor.Slurm.Containers != "",
 		Name: m.name, Capacity: despatch.Capacity(m.site.config.Capacity), Checkpoints: true, Images: []string{"sim"}, ConfirmsWalltime: m.name == worker,
 		Kinds:   []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindChecksums, despatch.KindListing, despatch.KindChanges, despatch.KindGangProcess, despatch.KindLive},
 		Schemes: []string{despatch.SchemeSent}, MaxWalltimeSeconds: int64(m.site.walltime.Seconds()),
 		Fabric: &despatch.Fabric{Network: m.site.name, Address: addr.String()}, Engines: m.site.engines(),
 	}
+	if r.NoRequirements = "that is turned off"; m.Python.Space > 0 {
+		r.Kinds, r.NoRequirements = append(r.Kinds, despatch.KindRequirements), ""
+	}
+	return r
 }
 
 // Run implements executor.Backend.
@@ -100,6 +106,9 @@ func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor
 		p := &program{machine: m, attempt: a, secrets: r.Secrets, despatched: despatched}
 		if err := p.parse(r.Executable); err != nil || len(p.Command) < 3 {
 			return work.Failure(executor.CodeUnsupported, false, fmt.Errorf("%s is no simulated program", r.Executable)), nil
+		}
+		if p.Command[0] == "python3" {
+			return p.install(ctx, action)
 		}
 		if slices.Contains(p.Command, "dead-url") {
 			return work.Failure(executor.CodeStaging, true, fmt.Errorf("the input of %s is unreachable", d.Session.UUID)), nil
@@ -183,6 +192,26 @@ func (p *program) run(ctx context.Context, action string) (*despatch.Completion,
 		return nil, err
 	}
 	return p.outcome(ctx, s)
+}
+
+// install stands for the installation of a job's requirements, which takes a moment.
+func (p *program) install(ctx context.Context, action string) (*despatch.Completion, error) {
+	a, began := p.attempt, time.Now()
+	if p.process.killed.Load() {
+		return nil, executor.ErrDetached
+	}
+	if !a.State.Started(action) {
+		if err := a.Begin(action); err != nil {
+			return work.Failure(executor.CodeInternal, true, err), nil
+		}
+		p.site.f.note("%s/%s installs the requirements of %s", p.site.name, p.name, a.Despatch.Session.UUID)
+		p.site.installations.Add(1)
+	}
+	if a.Report.Started(action); !backoff.Sleep(ctx, 200*time.Millisecond) {
+		return work.Stopped(ctx)
+	}
+	a.Ended = &work.Ended{Start: began, End: time.Now(), ExitCode: new(0)}
+	return nil, nil
 }
 
 func (p *program) launch(ctx context.Context, action string) error {

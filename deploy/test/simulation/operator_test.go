@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/api/despatch"
 	"starling/api/wire"
 	"starling/node/config"
 )
@@ -94,16 +93,19 @@ func TestCarbonThatATariffOmitsIsUnknown(t *testing.T) {
 func TestOnlyASiteThatCanInstallPackagesGetsAJobWithRequirements(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		requirements := f.file("requirements.txt", "astropy")
-		f.a.reregister(func(r *despatch.Registration) { r.NoRequirements = "it has no python3" })
-		refusal := oneLine(f.a.try(alice, "run --requirements %s -- sim fit 1s", requirements).text())
-		assert.Contains(t, refusal, "a can't install Python packages")
-		assert.Contains(t, refusal, "not asked: it can't install Python packages")
-		f.b.reregister(func(r *despatch.Registration) { r.Kinds = append(r.Kinds, despatch.KindRequirements) })
+		refusal := oneLine(f.a.try(alice, "run --site a,c --requirements %s -- sim fit 1s", requirements).text())
+		assert.Contains(t, refusal, "a can't install Python packages: that is turned off")
+		assert.Contains(t, refusal, "c: it can't install Python packages")
+		f.b.useOnly(worker)
 		first := f.a.submit(alice, "--requirements %s --array 1-3 -- sim fit 1s", requirements)
 		f.c.await(alice, f.c.submit(alice, "--requirements %s --after %s -- sim fit 1s", requirements, first), "COMPLETED")
-		require.Len(t, f.starts("fit"), 4)
-		for _, s := range f.starts("fit") {
-			assert.Equal(t, "b/"+worker, s.site+"/"+s.executor)
+		assert.Len(t, f.starts("fit"), 4)
+		assert.EqualValues(t, 1, f.b.installations.Load())
+		f.a.do(bob, "run --requirements %s -- sim his 1s", requirements)
+		assert.EqualValues(t, 2, f.b.installations.Load(), "promise 8")
+	}, func(c *config.Config) {
+		if c.Name != "b" {
+			c.Executor.Python.Space = 0
 		}
 	})
 }

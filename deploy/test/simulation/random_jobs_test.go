@@ -90,6 +90,11 @@ func jobOptions() []jobOption {
 			}
 		}},
 		{0.7, false, (*astronomer).inSiteDirectory},
+		{0.15, false, func(u *astronomer, s *submission) {
+			if s.machines == 1 {
+				s.flag("--requirements %s", u.sc.file(s.tag+".requirements", pick(u.dice, "astropy", s.tag)))
+			}
+		}},
 	}
 }
 
@@ -112,6 +117,11 @@ func (u *astronomer) asArray(s *submission) {
 			return
 		}
 		dir := u.sc.path(s.tag)
+		if u.chance(0.25) { // the model knows one file for each run
+			s.named = false
+			s.flag("--files-per-run 1 --each %s/part*", dir)
+			return
+		}
 		list := u.sc.file(s.tag+"/list", strings.Join(files, "\n"))
 		s.flag("--env NAME={name} --each %s", pick(u.dice, dir+"/part*", dir+"/**/part*", dir+"/*01 --each "+dir+"/part*", "@"+list))
 		return

@@ -50,6 +50,8 @@ type site struct {
 	wrapsBackend func(*machine) executor.Backend // of its worker; may be nil
 	forwarder    consensus.Forwarder             // calls the logs of other nodes in its name
 	faults
+
+	installations atomic.Int64 // of requirements
 }
 
 // process is one run of a node or of an executor.

@@ -16,6 +16,7 @@ from typing import List, Set
 EX_TEMPFAIL = 75
 UNREACHABLE = re.compile(r"Retrying \(Retry\(total=0|Max retries exceeded|Read timed out|Connection broken|error sending request"
                          r"|Could not fetch URL|5\d\d Server Error|HTTP error 5\d\d|status server error")
+CA_BUNDLES = ("/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt")
 LIST_PACKAGES = "import importlib.metadata as m\nfor d in m.distributions(): print(d.metadata['Name'], d.version, sep='==')"
 
 
@@ -32,11 +33,10 @@ def packages(python: str) -> Set[str]:
 
 
 def cause(output: str) -> str:
-    """Return pip's last error that isn't mere advice, or all of uv's, which is wrapped over several lines."""
-    if "\u00d7" in output and "ERROR: " not in output and "pip" not in output.split("\u00d7")[-1]:
-        return " ".join(re.sub(r"[\u2500-\u25ff]", " ", output.split("\u00d7", 1)[1]).split())
-    errors = [text for text in re.findall(r"(?mi)^error: (.*)", output) if not text.startswith("ResolutionImpossible")]
-    return str((errors or output.strip().splitlines() or ["no reason was given"])[-1])
+    """Return the last error that isn't mere advice. uv continues one on indented lines, and earlier releases of it begin with a cross."""
+    errors = re.findall(r"(?mi)^(?:error:| *\u00d7) (.*(?:\n +\S.*)*)", output)
+    errors = [text for text in errors if not text.startswith("ResolutionImpossible")] or output.strip().splitlines() or ["no reason was given"]
+    return " ".join(re.sub(r"[\u2500-\u25ff]", " ", errors[-1].split("cause: ")[-1]).split())
 
 
 def run(command: List[str]) -> None:
@@ -51,7 +51,9 @@ def run(command: List[str]) -> None:
 
 def install(directory: str, index: str = "") -> None:
     os.chdir("/tmp")  # the job's own files must not configure what later jobs get
-    os.environ.update(HOME="/tmp", UV_LINK_MODE="copy", UV_NATIVE_TLS="1", PIP_DISABLE_PIP_VERSION_CHECK="1")
+    os.environ.update(HOME="/tmp", UV_LINK_MODE="copy", PIP_DISABLE_PIP_VERSION_CHECK="1")
+    for bundle in filter(os.path.isfile, CA_BUNDLES):  # uv would trust only the authorities that it was built with
+        os.environ.setdefault("SSL_CERT_FILE", bundle)
     env, uv = os.path.join(directory, "env"), shutil.which("uv")
     python = os.path.join(env, "bin", "python")
     run([sys.executable, "-I", "-m", "venv", env] + (["--without-pip"] if uv else []))
