@@ -219,7 +219,7 @@ lint:
 	mypy --cache-dir=/dev/null --disable-error-code import --disallow-untyped-defs cmd/starling-sim/internal/bench
 	mypy --cache-dir=/dev/null --disable-error-code import --follow-imports=skip --disallow-untyped-defs node/workflow/driver
 	mypy --cache-dir=/dev/null --disallow-untyped-defs node/workflow/snakemake
-	mypy --cache-dir=/dev/null --disallow-untyped-defs node/executor/work/sitecustomize.py
+	mypy --cache-dir=/dev/null --disallow-untyped-defs node/executor/work/sitecustomize.py node/executor/work/install.py
 	flake8 --max-line-length 140 api/python deploy/examples/catalogue
 	mypy --cache-dir=/dev/null --strict deploy/examples/catalogue
 	mypy --cache-dir=/dev/null --strict --no-warn-unused-ignores --enable-incomplete-feature=Unpack api/python/starling

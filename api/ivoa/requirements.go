@@ -3,6 +3,7 @@ package ivoa
 import (
 	"errors"
 	"fmt"
+	"path"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -53,4 +54,12 @@ func CheckRequirement(line string) error {
 		return fmt.Errorf("%.80q is a path, but sites install only by name or URL: leave it out, and send your own code with --workdir", line)
 	}
 	return nil
+}
+
+// OwnDirectory has what Starling itself mounts in a job, such as the environment for its requirements.
+const OwnDirectory = "/.starling"
+
+// InOwnDirectory reports whether a mount point is that directory, or lies in it.
+func InOwnDirectory(mount string) bool {
+	return strings.HasPrefix(path.Clean(mount)+"/", OwnDirectory+"/")
 }

@@ -7,6 +7,8 @@
         fluxes = list(pool.map(measure, fields))
 """
 
+from typing import TYPE_CHECKING
+
 from .client import Client
 from .errors import Error, Incomplete, JobFailed, LoginError, NodeError, Refused, StarlingWarning, Unreachable
 from .executor import Executor
@@ -20,3 +22,9 @@ __all__ = [
     "Client", "Error", "Executor", "Incomplete", "Job", "JobFailed", "LoginError", "NodeError", "Offer", "Options",
     "Refused", "StarlingWarning", "Table", "Unreachable",
 ]
+
+if not TYPE_CHECKING:  # a type checker would take any name for one that exists
+    def __getattr__(name: str) -> object:
+        owner = "Executor" if name in ("map", "submit") else "Client"
+        hint = f"; use starling.{owner}().{name}" if not name.startswith("_") and hasattr(globals()[owner], name) else ""
+        raise AttributeError(f"module 'starling' has no attribute {name!r}{hint}")

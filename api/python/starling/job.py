@@ -139,6 +139,12 @@ class Job(_Session):
         """The phase now, such as WAITING, RUNNING, COMPLETED, FAILED or CANCELLED."""
         return str(self._current()["phase"])
 
+    if not TYPE_CHECKING:  # a type checker would take any name for one that exists
+        def __getattr__(self, name: str) -> object:
+            if name in ("state", "status"):
+                raise AttributeError(f"a Job has no attribute {name!r}; use phase")
+            return super().__getattribute__(name)
+
     @property
     def exit_code(self) -> int | None:
         return self._current().get("exitCode")

@@ -139,6 +139,8 @@ def checked(options: Mapping[str, Any], caller: str, unsupported: Iterable[str] 
     for name, value in given.items():
         if name in _REPEATABLE and is_collection(value) and not isinstance(value, range):
             given[name] = words(value)  # a generator can be read only once
+        if name == "requirements" and is_collection(value):
+            raise TypeError('requirements is the path of a file with a package on each line, as in requirements="requirements.txt"')
         if name in _NEVER_EMPTY and not "".join(words(given[name])).strip():
             raise ValueError(f"{name}: it is empty; {_NEVER_EMPTY[name]}")
         if isinstance(value, Iterator) and not given[name]:

@@ -26,6 +26,13 @@ class Jobs(Case):
         self.assertEqual(job.id, self.client.job("<b>").id)
         self.assertIn("<td>&lt;b&gt;</td><td>COMPLETED</td><td>c</td>", job._repr_html_())
 
+    def test_wrong_guesses_name_what_is_meant(self):
+        for guess, hint in ((lambda: starling.run, r"starling.Client\(\).run"), (lambda: starling.map, r"starling.Executor\(\).map"),
+                            (lambda: self.client.run(["true"]).state, "use phase"), (lambda: starling.nothing, "'nothing'$")):
+            self.assertRaisesRegex(AttributeError, hint, guess)
+        with self.assertRaisesRegex(TypeError, "path of a file"):
+            starling.Executor(requirements=["six"])
+
     def test_charges_are_the_rows_of_the_csv(self):
         self.client.run(["sleep", "0.1"]).wait(TIMEOUT)
 

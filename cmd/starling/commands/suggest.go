@@ -14,7 +14,14 @@ import (
 // withCorrection adds the corrected line to the error about an unknown command or flag.
 func withCorrection(cmd *cobra.Command, args []string, err error) error {
 	var typed string
-	if _, other := fmt.Sscanf(err.Error(), "unknown command %q", &typed); other == nil && !cmd.HasParent() {
+	_, other := fmt.Sscanf(err.Error(), "unknown command %q", &typed)
+	if other == nil && cmd.HasParent() && !cmd.HasSubCommands() {
+		return strayArgument(cmd, args, typed)
+	}
+	if other == nil && !cmd.HasParent() {
+		if note := guess.Elsewhere(typed); note != "" {
+			return fmt.Errorf("unknown command %q: %s", typed, note)
+		}
 		if lines := guess.Commands(cmd, args, typed); len(lines) > 0 {
 			return fmt.Errorf("unknown command %q; did you mean:\n  %s", typed, strings.Join(lines, "\n  "))
 		}
@@ -26,4 +33,16 @@ func withCorrection(cmd *cobra.Command, args []string, err error) error {
 		}
 	}
 	return err
+}
+
+// strayArgument is the error of a command that takes no arguments. Cobra would speak of an unknown command.
+func strayArgument(cmd *cobra.Command, args []string, typed string) error {
+	message := fmt.Sprintf("%s takes no argument, but got %q", cmd.CommandPath(), typed)
+	if line, fits := guess.Flags(cmd.Root(), args); fits {
+		return errors.New(line.After(message))
+	}
+	if cmd.Name() == "drain" || cmd.Name() == "resume" { // a line without the site's name might stop the wrong site
+		message += "; it acts on the node that you are connected to (--node URL)"
+	}
+	return errors.New(message)
 }

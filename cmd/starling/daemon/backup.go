@@ -48,7 +48,7 @@ func MakeBackup(ctx context.Context, data, to string, record bool) (b Backup, er
 		return b, fmt.Errorf("%s is there already; name a directory that isn't", to)
 	}
 	if _, err := os.Stat(SessionsPath(data)); err != nil {
-		return b, fmt.Errorf("find the node's data (--data): %w", err)
+		return b, fmt.Errorf("%s has no node's data; give the node's data directory with --data DIR: %w", data, err)
 	}
 	part := to + ".part"
 	marker := filepath.Join(part, unfinishedMarker)

@@ -55,6 +55,9 @@ starling wait, run and watch say why and exit with status 1.`,
 				if err := printPhase(a, session); err != nil {
 					return err
 				}
+				if code := session.ExitCode; code != nil && *code != 0 && !a.ForPrograms() {
+					cli.Say(a.Err, "its program ended with exit status %d", *code)
+				}
 				if lost := session.ResultsLost(); lost != "" {
 					cli.Say(a.Err, "! %s", display.Local(lost, a.Now()))
 				}

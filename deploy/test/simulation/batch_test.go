@@ -37,7 +37,7 @@ func (b *batchSystem) admit(p *program) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	d := p.attempt.Despatch
-	if !b.used || p.attempt.State.Run {
+	if !b.used || p.attempt.State.Run && p.attempt.State.Action != "install" {
 		return true
 	}
 	taken := int(d.Resources.Cores)
@@ -257,5 +257,15 @@ func TestAJobCanBeHeldWhileItIsBeingSubmittedToABatchSystem(t *testing.T) {
 		id := f.a.submit(alice, "-- sim fit 1s")
 		f.eventually("the despatch", func() bool { return len(f.a.attempts()) > 0 })
 		f.a.do(alice, "hold %s", id)
+	})
+}
+
+func TestAWaitInTheBatchSystemAfterAnInstallationTakesNoneOfAJobsTime(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.a.submitToFullBatch("--site a --for 1m --requirements " + f.file("requirements.txt", "astropy"))
+		time.Sleep(time.Hour)
+		f.a.fillBatch(false)
+		f.a.await(alice, id, "COMPLETED")
+		require.EqualValues(t, 1, f.a.installations.Load())
 	})
 }

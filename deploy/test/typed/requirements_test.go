@@ -29,6 +29,8 @@ func TestAJobGetsItsPythonPackages(t *testing.T) {
 		{typed: `starling run -q --name p$$ --array 1-4 --requirements same.txt -- python which.py
 			{ starling logs p$$ | cut -d' ' -f2; starling exec --requirements requirements.txt -- python which.py </dev/null; } | tee mine | uniq -c | awk '{print $1}'
 			bobs=$(` + asBob + `starling exec --requirements same.txt -- python which.py </dev/null) && ! grep -x $bobs mine`, files: project, out: exactly("5\n")},
+		{typed: `starling run --requirements same.txt --workdir . -- bash -lc 'python3 fit.py'`, files: project, out: exactly("1.0 2.5\n")},
+		{typed: `starling run --requirements same.txt --data base.txt:/.starling/python/env/x -- true`, files: project, status: 1, err: with("has its packages there")},
 		{typed: `starling run --requirements same.txt -- sh -c 'touch $VIRTUAL_ENV/x'`, files: project, status: 1, err: with("Read-only file system")},
 		{typed: `starling run --requirements same.txt -- python -c 'import casacore'`, files: project, status: 1, err: with("add the one with casacore")},
 		{typed: `starling run --name p$$ --requirements same.txt -- python fit.py && starling provenance p$$ && starling rerun p$$`, files: project,

@@ -96,23 +96,17 @@ func chooseGroups(timing *ivoa.ArrayTiming, files []file) ([]file, error) {
 }
 
 // warnOfRenamed names the first file that takeGroup will rename.
-func (l *listing) warnOfRenamed(files []file) {
+func (l *listing) warnOfRenamed() {
 	if _, inPlace := asked.DirectoryAtSite(l.request, asked.Workdir(l.request)); inPlace {
 		return
 	}
-	from := int64(0)
-	for _, to := range Wanted(l.request).GroupEnds {
-		seen := map[string]bool{}
-		for _, f := range files[from:to] {
-			d, _ := dataNamed(l.request, f.source) // it was listed
-			name := nameInJob(d, f.item)
-			if seen[name] {
-				l.warn("several files of a run are called %s, so each has its number in front there, as in 1-%[1]s", name)
-				return
-			}
-			seen[name] = true
+	timing := Wanted(l.request)
+	for n := range timing.GroupEnds {
+		group, _ := groupOf(l.request, timing, n) // checkGroups reports it
+		if at := slices.IndexFunc(group, func(f groupFile) bool { return f.renamed }); at >= 0 {
+			l.warn("several files of a run are called %s, so each has its number in front there, as in 1-%[1]s", nameInJob(group[at].source, group[at].item))
+			return
 		}
-		from = to
 	}
 }
 
@@ -142,35 +136,99 @@ func placeFinder(d ivoa.DataResource, dataset *ivoa.Found) func(item string) str
 	}
 }
 
-// takeGroup gives the nth run a data resource for each of its files, and returns their paths in the job.
-func takeGroup(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, n int) (paths []string, own []ivoa.DataResource, err error) {
-	first, err := dataOf(request, timing.Each)
+// groupFile is a file of a run's group.
+type groupFile struct {
+	source ivoa.DataResource
+	item   string
+	// name is its path below the mount point.
+	name    string
+	renamed bool
+}
+
+// groupOf returns the files of the nth run. Those with one name, as in night*/cube.fits, get their numbers in front.
+func groupOf(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, n int) (group []groupFile, err error) {
+	source, err := dataOf(request, timing.Each)
 	from, to := timing.ItemsOfRun(timing.Each, n)
 	if err != nil || from == to {
-		return nil, nil, wrong("each", errors.Join(err, errors.New("a run has no files")))
+		return nil, wrong("each", errors.Join(err, errors.New("a run has no files")))
 	}
-	items, sources := timing.Each.Items[from:to], make([]ivoa.DataResource, to-from)
-	names := map[string]int{}
-	for i, item := range items {
-		if sources[i] = first; from+i < len(timing.ItemSources) {
-			if sources[i], err = dataNamed(request, timing.ItemSources[from+i]); err != nil {
-				return nil, nil, err
+	count, taken := map[string]int{}, map[string]bool{}
+	for at := from; at < to; at++ {
+		if at < len(timing.ItemSources) && timing.ItemSources[at] != source.Base().Name() {
+			if source, err = dataNamed(request, timing.ItemSources[at]); err != nil {
+				return nil, err
 			}
 		}
-		names[nameInJob(sources[i], item)]++
+		f := groupFile{source: source, item: timing.Each.Items[at], name: nameInJob(source, timing.Each.Items[at])}
+		group = append(group, f)
+		count[f.name]++
 	}
+	for i, f := range group {
+		if count[f.name] > 1 && (isStored(f.source) || strings.Contains(f.item, "://")) { // a part of a dataset keeps its path
+			f.name, f.renamed = strconv.Itoa(i+1)+"-"+f.name, true
+		}
+		if taken[f.name] {
+			return nil, problem.New(problem.CodeInvalid, "two files of one run would both be called %.200q: give each its own array, or leave out --files-per-run", f.name)
+		}
+		group[i], taken[f.name] = f, true
+	}
+	return group, nil
+}
+
+// checkGroups is checkInputs for the groups.
+func checkGroups(request *ivoa.ExecutionRequest) error {
+	timing := Wanted(request)
+	if timing.Each == nil || timing.FilesPerRun == 0 {
+		return nil
+	}
+	for n := range timing.GroupEnds {
+		group, err := groupOf(request, timing, n)
+		if err != nil {
+			return err
+		}
+		first, _ := dataOf(request, timing.Each) // groupOf has found it
+		length := len(ivoa.FilesVariable) + len(group)*len(asked.MountPath(request, first)+"/\n")
+		for _, f := range group {
+			length += len(f.name)
+		}
+		if length > ivoa.MaxArgumentBytes {
+			return problem.New(problem.CodeInvalid, "the names of a run's files are too long for $%s: use --files-per-run %d",
+				ivoa.FilesVariable, len(group)*ivoa.MaxArgumentBytes/length*9/10)
+		}
+	}
+	return nil
+}
+
+// takeGroup gives the nth run a data resource for each of its files, and returns their paths in the job.
+func takeGroup(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, n int) (paths []string, own []ivoa.DataResource, err error) {
+	group, err := groupOf(request, timing, n)
+	if err != nil {
+		return nil, nil, err
+	}
+	var sources []ivoa.DataResource
+	for _, f := range group {
+		sources = append(sources, f.source)
+	}
+	first, _ := dataOf(request, timing.Each) // groupOf has found it
+	live, _ := asked.Live(request)
+	mount := asked.MountPath(request, first)
 	for i, d := range asked.Multiply(request, first, sources) {
-		name := takeItem(request, d, items[i])
-		if at, is := asked.InLiveVolume(request, d); is {
-			paths = append(paths, at)
-			asked.DropData(request, d)
-			continue
+		f := group[i]
+		if f.renamed && strings.Contains(f.item, "://") {
+			f.item = strings.Join(named(strings.Fields(f.item), f.name), " ")
 		}
-		if simple, is := d.(*ivoa.SimpleDataResource); is && names[name] > 1 && d.Place().Only == "" { // as for night*/cube.fits
-			name = strconv.Itoa(i+1) + "-" + name
-			simple.Location = ivoa.SplitURL(simple.Location).With("name", name).String()
+		takeItem(request, d, f.item)
+		if len(live) > 0 {
+			if at, is := asked.InLiveVolume(request, d); is {
+				paths = append(paths, at)
+				asked.DropData(request, d)
+				continue
+			}
 		}
-		paths, own = append(paths, path.Join(asked.MountPath(request, d), name)), append(own, d)
+		if simple, is := d.(*ivoa.SimpleDataResource); is && f.renamed && !strings.Contains(f.item, "://") {
+			simple.Location = named([]string{simple.Location}, f.name)[0]
+		}
+		paths, own = append(paths, path.Join(mount, f.name)), append(own, d)
 	}
 	for _, source := range slices.Concat(timing.Sources, []ivoa.ArrayInput{*timing.Each}) {
 		if d, err := dataNamed(request, source.Data); err == nil {
@@ -180,9 +238,25 @@ func takeGroup(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, n int) 
 	return paths, own, nil
 }
 
+// named returns the locations of a file, or of a directory's archives, with another name in the job.
+func named(locations []string, name string) (renamed []string) {
+	for _, location := range locations {
+		renamed = append(renamed, ivoa.SplitURL(location).With("name", name).String())
+	}
+	return renamed
+}
+
+func isStored(d ivoa.DataResource) bool {
+	simple, is := d.(*ivoa.SimpleDataResource)
+	if is {
+		_, is, _ = ivoa.ParseStored(simple.Location)
+	}
+	return is
+}
+
 // nameInJob is what takeItem will return.
 func nameInJob(d ivoa.DataResource, item string) string {
-	if simple, is := d.(*ivoa.SimpleDataResource); is && ivoa.HolderOf(simple.Location) != "" {
+	if isStored(d) {
 		return path.Base(ivoa.ItemName(item))
 	}
 	return ivoa.ItemName(item)

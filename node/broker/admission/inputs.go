@@ -86,7 +86,7 @@ func checkInputs(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 			}
 		}
 	}
-	if err := checkValues(request, indices); err != nil {
+	if err := cmp.Or(checkValues(request, indices), checkGroups(request)); err != nil {
 		return err
 	}
 	return cmp.Or(checkShell(request.Executable, timing.Items().Each, timing.FilesPerRun > 0), checkTargets(request, indices))

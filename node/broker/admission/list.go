@@ -114,13 +114,13 @@ func (l *listing) list(ctx context.Context) error {
 		return wrong("indices", err)
 	}
 	l.warnOfDirectories()
-	l.warnOfRenamed(files)
 	timing.ItemSources = nil
 	for _, f := range files {
 		if timing.Each.Items = append(timing.Each.Items, f.item); len(timing.Sources) > 1 {
 			timing.ItemSources = append(timing.ItemSources, f.source)
 		}
 	}
+	l.warnOfRenamed()
 	return nil
 }
 

@@ -196,26 +196,24 @@ func replace(request *ivoa.ExecutionRequest, r wire.Replacement) error {
 	found := false
 	if timing := Wanted(request); r.Run != nil && timing != nil {
 		indices, _ := ivoa.ParseIndices(timing.Indices)
-		replaceItem := func(items []string, n int) {
-			if n >= 0 && n < len(items) && items[n] == strings.Join(r.From, " ") {
-				items[n], found = strings.Join(r.To, " "), true
+		replaceItem := func(items []string) {
+			if at := slices.Index(items, strings.Join(r.From, " ")); at >= 0 {
+				items[at], found = strings.Join(r.To, " "), true
 			}
 		}
 		for _, in := range timing.AllInputs() {
-			n := indices.Position(*r.Run)
-			if in == timing.Each && timing.FilesPerRun > 0 { // its client has numbered the files, and not the runs
-				n = slices.Index(in.Items, strings.Join(r.From, " "))
-			}
-			replaceItem(in.Items, n)
+			from, to := timing.ItemsOfRun(in, indices.Position(*r.Run))
+			replaceItem(in.Items[from:to])
 		}
-		if len(timing.Sources) > 0 { // uploads come first
-			replaceItem(timing.Sources[0].Items, *r.Run-1)
+		if len(timing.Sources) > 0 && *r.Run > 0 && *r.Run <= len(timing.Sources[0].Items) { // uploads come first
+			items, size := timing.Sources[0].Items, int(min(max(1, timing.FilesPerRun), ivoa.MaxFilesPerRun))
+			replaceItem(items[min(len(items), (*r.Run-1)*size):min(len(items), *r.Run*size)])
 		}
 	} else {
 		for i, from := range r.From {
 			at := slices.IndexFunc(request.Data, func(d ivoa.DataResource) bool {
 				simple, is := d.(*ivoa.SimpleDataResource)
-				return is && simple.Location == from
+				return is && (simple.Location == from || simple.Location == named([]string{from}, ivoa.ItemName(simple.Location))[0])
 			})
 			if found = at >= 0; !found {
 				break
@@ -224,7 +222,11 @@ func replace(request *ivoa.ExecutionRequest, r wire.Replacement) error {
 			if i == len(r.From)-1 {
 				to = r.To
 			}
-			asked.Relocate(request, request.Data[at].(*ivoa.SimpleDataResource), to)
+			old := request.Data[at].(*ivoa.SimpleDataResource)
+			if old.Location != from { // it was renamed in its run's group
+				to = named(to, ivoa.ItemName(old.Location))
+			}
+			asked.Relocate(request, old, to)
 		}
 	}
 	if !found {

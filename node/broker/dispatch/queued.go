@@ -32,10 +32,11 @@ const mostReason = 300
 
 // queue notes that a program of a session waits, and why, by what its executor says of an action
 // that hasn't begun.
-func (svc *Service) queue(s *store.Session, u despatch.Update, now scheduling.Instant) {
+func (svc *Service) queue(s *store.Session, u despatch.Update, at scheduling.Instant) {
+	now := afterTrail(s, at)
 	main, _ := request.IsMain(s, u.Action)
 	began := s.Attempt.Queued == 0
-	if !main || u.Progress != nil || store.Terminal(s.Phase) || began && s.Attempt.Running != 0 && !betweenSteps(s) {
+	if !main || u.Progress != nil || store.Terminal(s.Phase) || began && s.Attempt.Running != 0 && !betweenSteps(s) && !afterInstallation(s, at) {
 		return
 	}
 	if began {
@@ -43,8 +44,8 @@ func (svc *Service) queue(s *store.Session, u despatch.Update, now scheduling.In
 	}
 	s.Attempt.Why = strings.TrimSuffix(text.Line(u.Message, mostReason), ".")
 	start := scheduling.Instant(0)
-	if at := scheduling.InstantOf(u.Start); !u.Start.IsZero() && at > now && at < now.Add(furthestStart) {
-		start = at
+	if expected := scheduling.InstantOf(u.Start); !u.Start.IsZero() && expected > now && expected < now.Add(furthestStart) {
+		start = expected
 	}
 	if start != 0 || began {
 		postpone(s, max(start, now))
@@ -70,12 +71,17 @@ func betweenSteps(s *store.Session) bool {
 	return n > 0 && !s.Attempt.Steps[n-1].End.IsZero()
 }
 
+// afterInstallation reports whether what has started before an instant may have been the installer of a job's requirements.
+func afterInstallation(s *store.Session, at scheduling.Instant) bool {
+	return slices.Contains(s.Data, despatch.KindRequirements) && at > s.Attempt.LastStart
+}
+
 // postpone has a session's program begin at an instant, with all of its time.
 func postpone(s *store.Session, at scheduling.Instant) {
 	if s.Attempt.Running == 0 {
 		s.Plan.Start = at.Add(-s.Plan.Preparing)
 		s.Plan.Latest, s.Plan.End = s.Plan.Start, at.Add(s.Plan.Duration).Add(s.Plan.Releasing)
-	} else { // a later step of a task, which has what the others left
+	} else { // a later step of a task, or the program after its installation, which has what the others left
 		s.Plan.End = max(s.Plan.End.Add(at.Sub(s.Attempt.Begins)), at.Add(s.Plan.Releasing))
 	}
 	s.Attempt.Begins = at

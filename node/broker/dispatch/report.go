@@ -303,7 +303,7 @@ func (svc *Service) applyUpdate(tx *engine.Tx, s *store.Session, u despatch.Upda
 		s.Connectors = closeConnector(s.Connectors, u.Connector.Name, now)
 		return engine.Event{Time: now.Time(), Type: engine.EventLog, Message: textOf(u)}, true
 	case despatch.Progressed:
-		svc.queue(s, u, now)
+		svc.queue(s, u, at)
 		s.Progress = u.Progress
 		return engine.Event{Time: now.Time(), Type: engine.EventProgress, Progress: u.Progress, Message: u.Message, Start: u.Start}, true
 	case despatch.LogLine:

@@ -87,6 +87,9 @@ func Relocate(req *ivoa.ExecutionRequest, d *ivoa.SimpleDataResource, locations 
 		return
 	}
 	d.Location = locations[0]
+	if len(locations) == 1 {
+		return
+	}
 	taken, at := takenNames(req), slices.Index(req.Data, ivoa.DataResource(d))
 	for i, location := range locations[1:] {
 		more := &ivoa.SimpleDataResource{Component: ivoa.Component{Kind: d.Kind}, Placement: d.Placement, Location: location}

@@ -26,6 +26,9 @@ func (r *reader) volumes() {
 		if !goodMountPath(simple.Path) {
 			r.object(ivoa.MessageInvalidValue, "{path} is {value}: a volume must be mounted at an absolute path without '..', '.' or '//'", "path", path+"/path", "value", strconv.Quote(simple.Path))
 		}
+		if ivoa.InOwnDirectory(simple.Path) && slices.Contains(r.DataKinds, despatch.KindRequirements) {
+			r.object(ivoa.MessageInvalidValue, "{path} is {value}: a job with requirements has its packages there; choose another path", "path", path+"/path", "value", strconv.Quote(simple.Path))
+		}
 		if simple.Mode == "" {
 			simple.Mode = ivoa.ReadOnly
 		}

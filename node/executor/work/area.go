@@ -70,7 +70,7 @@ type Area struct {
 	sweeper sync.WaitGroup
 	soon    chan struct{} // holds one token when the sweeper is to look again
 
-	environments environments
+	environments *environments
 	sightings    map[string]sighting // of the other executors' areas; only the sweeper uses it
 }
 
@@ -95,8 +95,7 @@ func Open(o Options) (*Area, error) {
 		}
 	}
 	ctx, end := context.WithCancel(context.Background())
-	a := &Area{Options: o, sightings: map[string]sighting{}, end: end, soon: make(chan struct{}, 1)}
-	a.environments.building, a.environments.failures = map[string]chan struct{}{}, map[installation]failedInstallation{}
+	a := &Area{Options: o, environments: newEnvironments(), sightings: map[string]sighting{}, end: end, soon: make(chan struct{}, 1)}
 	a.sweeper.Go(func() { a.sweep(ctx) })
 	return a, nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"starling/api/despatch"
 	"starling/node/data/tree"
 )
 
@@ -27,15 +28,25 @@ const failureMemory = 10 * time.Minute
 // environments coordinates the attempts and the sweeper of an area.
 type environments struct {
 	mu       sync.Mutex
-	building map[string]chan struct{} // by directory; closed when the build ends
-	failures map[installation]failedInstallation
+	building map[installation]chan struct{} // closed when the build ends
+	failures map[arrayInstallation]failedInstallation
+	sizes    map[string]int64 // by directory; only the sweeper uses it
 }
 
-// installation is that of an environment for the runs of an array.
-type installation struct{ dir, array string }
+func newEnvironments() *environments {
+	return &environments{building: map[installation]chan struct{}{}, failures: map[arrayInstallation]failedInstallation{}, sizes: map[string]int64{}}
+}
+
+// installation is that of an environment by jobs of one size.
+type installation struct{ dir, size string }
+
+type arrayInstallation struct {
+	installation
+	array string
+}
 
 type failedInstallation struct {
-	message string
+	failure despatch.Failure
 	at      time.Time
 }
 
@@ -48,18 +59,18 @@ func (e *environments) use(dir string) bool {
 }
 
 // lock gives the right to build an environment, or else a channel that is closed when that right is free.
-func (e *environments) lock(dir string) (unlock func(), busy <-chan struct{}) {
+func (e *environments) lock(of installation) (unlock func(), busy <-chan struct{}) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if other := e.building[dir]; other != nil {
+	if other := e.building[of]; other != nil {
 		return nil, other
 	}
 	done := make(chan struct{})
-	e.building[dir] = done
+	e.building[of] = done
 	return func() {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		delete(e.building, dir)
+		delete(e.building, of)
 		close(done)
 	}, nil
 }
@@ -85,23 +96,33 @@ func (e *environments) add(built, dir string) error {
 	return cmp.Or(os.Chtimes(built, now, now), os.Rename(built, dir))
 }
 
-func (e *environments) noteFailure(of installation, message string, now time.Time) {
+// noteFailure spares the other runs of an array a failure that would repeat itself.
+func (e *environments) noteFailure(of installation, array string, failure despatch.Failure, now time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	maps.DeleteFunc(e.failures, func(_ installation, f failedInstallation) bool { return now.Sub(f.at) > failureMemory })
-	if of.array != "" {
-		e.failures[of] = failedInstallation{message, now}
+	maps.DeleteFunc(e.failures, func(_ arrayInstallation, f failedInstallation) bool { return now.Sub(f.at) > failureMemory })
+	if array != "" && !failure.Retry {
+		e.failures[arrayInstallation{of, array}] = failedInstallation{failure, now}
 	}
 }
 
-// failureOf returns "" unless an installation has failed recently.
-func (e *environments) failureOf(of installation, now time.Time) string {
+// failureOf returns nil unless an installation has failed recently for an array.
+func (e *environments) failureOf(of installation, array string, now time.Time) *despatch.Completion {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if f := e.failures[of]; now.Sub(f.at) <= failureMemory {
-		return f.message
+	if f := e.failures[arrayInstallation{of, array}]; now.Sub(f.at) <= failureMemory {
+		return &despatch.Completion{Outcome: despatch.Failed, Failure: &f.failure}
 	}
-	return ""
+	return nil
+}
+
+// sizeOf measures an environment once, since it never changes.
+func (e *environments) sizeOf(ctx context.Context, dir string) int64 {
+	if _, known := e.sizes[dir]; !known {
+		size, _ := measure(ctx, dir, allScratch, nil)
+		e.sizes[dir] = size.bytes
+	}
+	return e.sizes[dir]
 }
 
 // sweepEnvironments removes those that weren't used since a time, and the oldest for which there is no space. It leaves
@@ -118,12 +139,16 @@ func (a *Area) sweepEnvironments(ctx context.Context, root string, before time.T
 	inUse, left := sync.OnceValues(func() (map[string]bool, error) { return environmentsInUse(root) }), a.Python.Space
 	for _, info := range all {
 		dir := filepath.Join(root, environmentsDir, info.Name())
-		size, _ := measure(ctx, dir, allScratch, nil)
-		if left -= size.bytes; left >= 0 && !info.ModTime().Before(before) && filepath.Ext(dir) != removedSuffix {
+		size := a.environments.sizeOf(ctx, dir)
+		if size <= left && !info.ModTime().Before(before) && filepath.Ext(dir) != removedSuffix {
+			left -= size
 			continue
 		}
 		used, err := inUse()
-		if err == nil && ctx.Err() == nil && !used[dir] {
+		if used[dir] {
+			left -= size
+		} else if err == nil && ctx.Err() == nil {
+			delete(a.environments.sizes, dir)
 			err = a.environments.remove(dir, info.ModTime())
 		}
 		if err != nil {

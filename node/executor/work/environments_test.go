@@ -99,11 +99,11 @@ func TestARestartedExecutorRunsNeitherInstallationNorProgramTwice(t *testing.T) 
 	}
 }
 
-func TestPromise19OnlyAnIndexThatIsAwayLetsAJobBeTriedAgain(t *testing.T) {
+func TestPromise19OnlyAFaultOfTheSiteOrTheIndexLetsAJobBeTriedAgain(t *testing.T) {
 	for status, want := range map[int]struct {
 		code, installations int
 		retry               bool
-	}{1: {despatch.CodeRequirements, 2, false}, exTempFail: {despatch.CodeStaging, 3, true}} {
+	}{exDataErr: {despatch.CodeRequirements, 2, false}, exTempFail: {despatch.CodeStaging, 3, true}, 1: {despatch.CodeInternal, 3, true}} {
 		b := &installer{area: pythonArea(t), status: map[string]int{installID: status}}
 		for _, job := range [][2]string{{"a", "array"}, {"b", "array"}, {"c", ""}} {
 			done, err := b.perform(t, job[0], job[1])
@@ -111,7 +111,19 @@ func TestPromise19OnlyAnIndexThatIsAwayLetsAJobBeTriedAgain(t *testing.T) {
 			assert.Equal(t, want.code, done.Failure.Code)
 			assert.Equal(t, want.retry, done.Failure.Retry)
 			assert.Nil(t, done.ExitCode, "the program hasn't run")
+			assert.True(t, done.Failure.Unstarted)
 		}
 		assert.Len(t, b.started, want.installations)
+		assert.Equal(t, despatch.ActionStarted, b.reports[0].Type, "the node charges for an installation")
 	}
+}
+
+func TestAnEnvironmentCantCrowdOutAllOthers(t *testing.T) {
+	b := &installer{area: pythonArea(t)}
+	b.area.Python.Space = 4 * 10
+	done, err := b.perform(t, "a", "")
+	require.NoError(t, err)
+	require.NotNil(t, done.Failure)
+	assert.Equal(t, despatch.CodeRequirements, done.Failure.Code)
+	assert.Equal(t, []string{installID}, b.started)
 }

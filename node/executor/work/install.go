@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,13 +17,14 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/federation/text"
 	"starling/node/data/shared"
 	"starling/node/data/tree"
 	"starling/node/executor"
 )
 
 // A job's Python requirements are installed by a run of its own before the program's. That run alone can write to the
-// environment. The node knows no such action, and hears of it as a set-up of the program.
+// environment. The node knows no such action, and hears of it as the start of the program, which it charges.
 
 // Python says how an area installs requirements.
 type Python struct {
@@ -33,6 +35,9 @@ type Python struct {
 	// Space is how many bytes all environments may take.
 	Space int64
 }
+
+// largest is how many bytes one environment may take.
+func (p Python) largest() int64 { return p.Space / 4 }
 
 //go:embed install.py
 var installScript string
@@ -45,9 +50,10 @@ const (
 	// buildDir, in an attempt's directory, is where its environment is built.
 	buildDir = "python"
 	// packagesPath is where a sandbox has an environment, and wheelsPath the site's wheels while that is built.
-	packagesPath = "/.starling/python"
-	wheelsPath   = "/.starling/wheels"
-	// exTempFail is the script's exit status if a server didn't answer.
+	packagesPath = ivoa.OwnDirectory + "/python"
+	wheelsPath   = ivoa.OwnDirectory + "/wheels"
+	// The script's exit statuses if the installer has refused the requirements, and if a server didn't answer.
+	exDataErr  = 65
 	exTempFail = 75
 )
 
@@ -68,7 +74,7 @@ func (a *Attempt) PackageMounts() []string {
 		shared.Refresh(filepath.Dir(a.State.Packages), "") // another machine may have built it just now
 		return []string{"--ro-bind", a.State.Packages, packagesPath}
 	case a.State.Wheels != "":
-		return []string{"--bind", a.Dir.Join(buildDir), packagesPath, "--ro-bind-try", a.State.Wheels, wheelsPath}
+		return []string{"--bind", a.Dir.Join(buildDir), packagesPath, "--ro-bind", a.State.Wheels, wheelsPath}
 	}
 	return []string{"--bind", a.Dir.Join(buildDir), packagesPath}
 }
@@ -81,20 +87,25 @@ func (a *Attempt) providePackages(ctx context.Context, action despatch.Action, r
 	if json.Unmarshal(action.Run.Executable, &program) != nil || program.Requirements == "" {
 		return nil, nil // the backend reports an executable that it can't read
 	}
-	if a.State.Run && a.State.Action != installID || len(a.State.Steps) > 0 { // an earlier life has come so far
+	switch {
+	case a.State.Run && a.State.Action != installID || len(a.State.Steps) > 0: // an earlier life has come so far
 		a.Steps = append(a.Steps, a.State.Steps...)
 		return nil, nil
-	}
-	if a.Python.Version == "" {
-		return Failure(executor.CodeUnsupported, true, errors.New("this executor can't install Python packages")), nil
-	}
-	if !a.State.Run {
-		a.State.Packages = a.environmentFor(program.Requirements)
-		if err := a.Keep(); err != nil { // from now on the sweeper leaves it
-			return Failure(executor.CodeInternal, true, err), nil
+	case a.State.Run: // its installer is running, so it must not wait for another
+		if unlock, busy := a.environments.lock(a.installation()); busy == nil {
+			defer unlock()
 		}
+		return a.install(ctx, action, program.Requirements, run)
+	case a.Python.Version == "":
+		return Failure(executor.CodeUnsupported, true, errors.New("this executor can't install Python packages")), nil
+	case slices.ContainsFunc(a.Mounts, func(m Mount) bool { return ivoa.InOwnDirectory("/" + m.Path) }): // packages could leave a link there
+		return Failure(executor.CodeUnsupported, false, fmt.Errorf("a job with requirements can't have a volume in %s", ivoa.OwnDirectory)), nil
 	}
-	if !a.State.Run && a.environments.use(a.State.Packages) {
+	a.State.Packages = a.environmentFor(program.Requirements)
+	if err := a.Keep(); err != nil { // from now on the sweeper leaves it
+		return Failure(executor.CodeInternal, true, err), nil
+	}
+	if a.environments.use(a.State.Packages) {
 		return nil, nil
 	}
 	unlock, locked := a.awaitOtherInstallation(ctx, action.ID)
@@ -102,18 +113,19 @@ func (a *Attempt) providePackages(ctx context.Context, action despatch.Action, r
 		return Stopped(ctx)
 	}
 	defer unlock()
-	if !a.State.Run && a.environments.use(a.State.Packages) {
+	if a.environments.use(a.State.Packages) {
 		return nil, nil
 	}
-	tried := installation{a.State.Packages, a.Despatch.Session.PartOf}
-	if message := a.environments.failureOf(tried, time.Now()); message != "" && !a.State.Run {
-		return Failure(executor.CodeRequirements, false, errors.New(message)), nil
+	if failure := a.environments.failureOf(a.installation(), a.Despatch.Session.PartOf, time.Now()); failure != nil {
+		return failure, nil
 	}
-	failure, err := a.install(ctx, action, program.Requirements, run)
-	if failure != nil && failure.Failure != nil && failure.Failure.Code == executor.CodeRequirements {
-		a.environments.noteFailure(tried, failure.Failure.Message, time.Now())
-	}
-	return failure, err
+	return a.install(ctx, action, program.Requirements, run)
+}
+
+// installation is what decides how the attempt's installation ends. A job with few cores must not hold up a larger one.
+func (a *Attempt) installation() installation {
+	r := a.Despatch.Resources
+	return installation{a.State.Packages, fmt.Sprint(r.Cores, r.Memory, r.Storage, r.GPUs, a.Despatch.WalltimeSeconds)}
 }
 
 // environmentFor returns the directory of an environment. It lies beside the attempt's, since it is moved there.
@@ -127,7 +139,7 @@ func (a *Attempt) environmentFor(requirements string) string {
 func (a *Attempt) awaitOtherInstallation(ctx context.Context, id string) (unlock func(), locked bool) {
 	const remindEvery = 20 * time.Second // the node extends a booking only while it hears of the set-up
 	for {
-		unlock, busy := a.environments.lock(a.State.Packages)
+		unlock, busy := a.environments.lock(a.installation())
 		if busy == nil {
 			return unlock, true
 		}
@@ -166,36 +178,58 @@ func (a *Attempt) install(ctx context.Context, program despatch.Action, requirem
 	if err != nil {
 		return Failure(executor.CodeInternal, true, err), nil
 	}
-	failure, err := a.runAsSetUp(ctx, program.ID, &despatch.Run{Executable: executable, Volumes: program.Run.Volumes, Step: 1}, run)
+	failure, err := a.runInstaller(ctx, program.ID, &despatch.Run{Executable: executable, Volumes: program.Run.Volumes, Step: 1}, run)
 	if err != nil {
 		return nil, err
 	}
 	defer tree.RemoveAll(a.Dir.Join(buildDir))
 	if failure == nil {
-		defer a.sweepSoon()
-		return Failure(executor.CodeInternal, true, a.environments.add(a.Dir.Join(buildDir), a.State.Packages)), nil
+		failure = a.keepBuild(ctx)
+	} else if failure.Outcome == despatch.Failed && failure.Failure != nil {
+		a.explainInstallation(failure.Failure)
 	}
-	switch hasExited := a.Ended != nil && a.Ended.ExitCode != nil && failure.Failure != nil && failure.Failure.Code == *a.Ended.ExitCode; {
-	case failure.Outcome != despatch.Failed || failure.Failure == nil:
-	case hasExited && failure.Failure.Code == exTempFail:
-		failure.Failure.Code, failure.Failure.Retry = executor.CodeStaging, true
-	case hasExited && failure.Failure.Code == 1:
-		failure.Failure.Code = executor.CodeRequirements
-	default:
-		failure.Failure.Message += ", while its Python packages were installed"
+	if failure != nil && failure.Outcome == despatch.Failed && failure.Failure != nil {
+		failure.Failure.Unstarted = true
+		a.environments.noteFailure(a.installation(), a.Despatch.Session.PartOf, *failure.Failure, time.Now())
 	}
 	return failure, nil
 }
 
-// runAsSetUp runs the installation, with room for the largest environment.
-func (a *Attempt) runAsSetUp(ctx context.Context, program string, installer *despatch.Run, run Run) (*despatch.Completion, error) {
+// keepBuild moves the new environment into its place.
+func (a *Attempt) keepBuild(ctx context.Context) *despatch.Completion {
+	if size, _ := measure(ctx, a.Dir.Join(buildDir), allScratch, nil); size.bytes > a.Python.largest() {
+		return Failure(executor.CodeRequirements, false,
+			fmt.Errorf("the requirements can't be installed: they take %s, and this site allows %s", text.Bytes(float64(size.bytes)), text.Bytes(float64(a.Python.largest()))))
+	}
+	defer a.sweepSoon()
+	return Failure(executor.CodeInternal, true, a.environments.add(a.Dir.Join(buildDir), a.State.Packages))
+}
+
+// explainInstallation turns the failure of the installer's run into the job's.
+func (a *Attempt) explainInstallation(f *despatch.Failure) {
+	hasExited := a.Ended != nil && a.Ended.ExitCode != nil && f.Code == *a.Ended.ExitCode
+	switch {
+	case hasExited && f.Code == exDataErr:
+		f.Code = executor.CodeRequirements
+	case hasExited && f.Code == exTempFail:
+		f.Code, f.Retry = executor.CodeStaging, true
+	case hasExited:
+		f.Code, f.Retry, f.Message = executor.CodeInternal, true, "the site's installer of Python packages has failed: "+f.Message
+	default:
+		f.Message += ", while its Python packages were installed"
+	}
+}
+
+// runInstaller runs the installation, with room for the largest environment.
+func (a *Attempt) runInstaller(ctx context.Context, program string, installer *despatch.Run, run Run) (*despatch.Completion, error) {
 	report := a.Report
 	a.Report, a.extraStorage = func(u despatch.Update) {
-		if u.Action = program; u.Type == despatch.ActionStarted {
-			u = despatch.Update{Type: despatch.LogLine, Action: program, Message: "installing the Python packages; your later jobs here will reuse them"}
-		}
+		u.Action = program
 		report(u)
-	}, max(1, a.Python.Space/4>>30)
+		if u.Type == despatch.ActionStarted {
+			report(despatch.Update{Type: despatch.LogLine, Action: program, Message: "installing the Python packages; your later jobs here will reuse them"})
+		}
+	}, a.Python.largest()>>30+1
 	defer func() { a.Report, a.extraStorage = report, 0 }()
 	failure, err := a.run(ctx, despatch.Action{ID: installID, Kind: despatch.ActionRun, Run: installer}, run)
 	if len(a.Steps) > 0 {
@@ -214,8 +248,8 @@ func (a *Attempt) installedPackages() (packages []string) {
 	if info, err := os.Lstat(file); err != nil || !info.Mode().IsRegular() || info.Size() > ivoa.MaxRequirementsBytes {
 		return nil
 	}
-	text, _ := os.ReadFile(file)
-	for _, line := range strings.Fields(string(text)) {
+	list, _ := os.ReadFile(file)
+	for _, line := range strings.Fields(string(list)) {
 		if despatch.IsPackage(line) && len(packages) < despatch.MaxPackages {
 			packages = append(packages, line)
 		}

@@ -12,8 +12,6 @@ import subprocess
 import sys
 from typing import List, Set
 
-# The exit status of a failure that the network or the index may have caused.
-EX_TEMPFAIL = 75
 UNREACHABLE = re.compile(r"Retrying \(Retry\(total=0|Max retries exceeded|Read timed out|Connection broken|error sending request"
                          r"|Could not fetch URL|5\d\d Server Error|HTTP error 5\d\d|status server error")
 CA_BUNDLES = ("/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt")
@@ -46,7 +44,7 @@ def run(command: List[str]) -> None:
     unreachable = UNREACHABLE.search(done.stdout)
     print(done.stdout.rstrip(), file=sys.stderr)
     print("the requirements can't be installed:", "a server of packages doesn't answer" if unreachable else cause(done.stdout)[:500], file=sys.stderr)
-    sys.exit(EX_TEMPFAIL if unreachable else 1)
+    sys.exit(os.EX_TEMPFAIL if unreachable else os.EX_DATAERR)
 
 
 def install(directory: str, index: str = "") -> None:
@@ -56,7 +54,7 @@ def install(directory: str, index: str = "") -> None:
         os.environ.setdefault("SSL_CERT_FILE", bundle)
     env, uv = os.path.join(directory, "env"), shutil.which("uv")
     python = os.path.join(env, "bin", "python")
-    run([sys.executable, "-I", "-m", "venv", env] + (["--without-pip"] if uv else []))
+    subprocess.run([sys.executable, "-I", "-m", "venv", env] + (["--without-pip"] if uv else []), check=True)
     before = packages(python)
     installer = [uv, "pip", "install", "--python", python, "--compile-bytecode"] if uv else [python, "-I", "-m", "pip", "install", "--no-input"]
     source = ["--no-index", "--find-links", index] if index.startswith("/") else ["--index-url", index] if index else []

@@ -83,6 +83,12 @@ func Flags(root *cobra.Command, args []string) (Line, bool) {
 			return nil
 		})
 		unknown, isUnknown := errors.AsType[*pflag.NotExistError](err)
+		if stray := flags.Args(); err == nil && len(stray) == 1 && cmd.ValidateArgs(stray) != nil {
+			if flag := flagOfArgument(cmd.Name(), stray[0]); flag != "" {
+				args = LineOf(cmd, args, 0).Replaced(stray[0], flag, stray[0]).head
+				continue
+			}
+		}
 		if !isUnknown {
 			_, hasCSV := cmd.Annotations["csv"]
 			return LineOf(cmd, args, 0), err == nil && (format != "csv" || hasCSV) && cmd.ValidateArgs(flags.Args()) == nil
@@ -105,6 +111,9 @@ func correctFlag(cmd *cobra.Command, args []string, unknown *pflag.NotExistError
 	at := slices.IndexFunc(args, func(arg string) bool { return arg == prefix || strings.HasPrefix(arg, prefix+"=") })
 	if at < 0 {
 		return nil
+	}
+	if line := rewritten(cmd.Name(), args, at); line != nil {
+		return line
 	}
 	typed, value, hasValue := strings.Cut(strings.TrimLeft(args[at], "-"), "=")
 	if typed != name && flags.Lookup(typed) == nil { // -c4, but not -cores

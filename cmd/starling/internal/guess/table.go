@@ -44,6 +44,7 @@ func commandTable() []commandRow {
 		{"du df", []command{{words: "ls --stores", rewrite: func([]string) []string { return []string{"ls", "--stores"} }}}},
 		{"disk storage", []command{{words: "ls --stores", purpose: "your files"}, {words: "disks", purpose: "everybody's, for operators"}}},
 		{"price estimate quote", []command{{words: "offers"}}},
+		{"maintenance downtime", []command{{words: "drain"}}},
 		{"sacct", []command{{words: "history"}}},
 		{"sprio", []command{{words: "queue"}}},
 		{"sshare", []command{{words: "shares"}}},
@@ -157,9 +158,11 @@ func flagTable() []flagRow {
 		{"dry-run", job("print-request", nil)},
 		{"retry max-retries", job("retries", nil)},
 		{"value for-each foreach sweep", job("values", nil)},
-		{"r pip packages requirement with-requirements deps", job("requirements", nil)},
+		{"r requirement with-requirements", job("requirements", nil)},
+		{"pip packages deps", job("requirements", existing)},
 		{"batch batch-size chunk chunksize chunk-size group group-size per-run files-per-job", job("files-per-run", nil)},
 		{"idempotency-key once", job("key", nil)},
+		{"unique singleton", job("key", unlike)},
 		{"json", []flag{{words: "format json"}}},
 		{"yaml", []flag{{words: "format yaml"}}},
 		{"csv", []flag{{words: "format csv"}}},
@@ -173,6 +176,14 @@ func flagTable() []flagRow {
 }
 
 func unlike(string) string { return "" }
+
+// existing leaves out a value that isn't a file, such as the name of a package.
+func existing(typed string) string {
+	if _, err := os.Stat(typed); err != nil {
+		return ""
+	}
+	return typed
+}
 
 // without takes a prefix off a value. What is left must be plain.
 func without(prefix string) func(string) string {
@@ -200,4 +211,15 @@ func megabytes(typed string) string {
 		return typed + "M"
 	}
 	return typed
+}
+
+// Elsewhere says where something is done for which users expect a command; "" for any other word.
+func Elsewhere(word string) string {
+	switch strings.ToLower(word) {
+	case "member", "members", "add-member", "adduser":
+		return "a proposal's members are a group at your identity provider, so ask its administrator to change it"
+	case "block", "ban", "unblock":
+		return "an operator blocks a user with auth.blocked in the node's configuration"
+	}
+	return ""
 }

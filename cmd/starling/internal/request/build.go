@@ -133,7 +133,7 @@ func (w Wish) Build(ctx context.Context) (client.Request, error) {
 			b.data(data)
 		}
 	}
-	b.checkOverlaps(ctx)
+	b.checkOverlaps(ctx, w.FilesPerRun > 0)
 	b.sendImage(w.Image)
 	b.mountData(w)
 	var first *ivoa.SimpleStorageResource

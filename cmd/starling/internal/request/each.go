@@ -37,7 +37,7 @@ func (b *builder) each(w Wish) {
 		b.wrong("--each", b.eachLocal(all))
 		return
 	}
-	b.wrong("--each", b.eachRemote(all))
+	b.wrong("--each", b.eachRemote(all, max(1, w.FilesPerRun)))
 }
 
 // eachLocal uploads only the files that --array picks.
@@ -46,15 +46,16 @@ func (b *builder) eachLocal(all sources) (err error) {
 		return err
 	}
 	b.timing.Each = new(ivoa.ArrayInput)
-	return b.uploadItems(b.timing.Each, "files", b.eachFiles, b.timing.Indices, all.at)
+	return b.uploadItems(b.timing.Each, "files", b.eachFiles, b.runNumbers(), all.at)
 }
 
-// eachRemote leaves it to the node to list the files. Local ones come first, so that a rerun knows their numbers.
-func (b *builder) eachRemote(all sources) error {
+// eachRemote leaves it to the node to list the files. Local ones come first, so that a rerun knows their runs.
+func (b *builder) eachRemote(all sources, filesPerRun int) error {
 	t := &b.timing
 	if len(all.local) > 0 {
 		t.Sources = make([]ivoa.ArrayInput, 1)
-		if err := b.uploadItems(&t.Sources[0], "files", all.local, fmt.Sprintf("1-%d", len(all.local)), all.at); err != nil {
+		runOfFile := func(n int) int { return n/filesPerRun + 1 }
+		if err := b.uploadItems(&t.Sources[0], "files", all.local, runOfFile, all.at); err != nil {
 			return err
 		}
 	}
@@ -102,13 +103,19 @@ func (b *builder) ownLocal(w Wish, text string) bool {
 			files[n] = values.Fill(strings.TrimPrefix(template, "file://"), nil)
 		}
 		b.timing.Inputs = append(b.timing.Inputs, ivoa.ArrayInput{})
-		b.wrong("--data", b.uploadItems(&b.timing.Inputs[len(b.timing.Inputs)-1], filepath.Base(template), files, b.timing.Indices, at))
+		b.wrong("--data", b.uploadItems(&b.timing.Inputs[len(b.timing.Inputs)-1], filepath.Base(template), files, b.runNumbers(), at))
 	}
 	return true
 }
 
+// runNumbers returns a function from the position of a run to its index.
+func (b *builder) runNumbers() func(n int) int {
+	indices, _ := ivoa.ParseIndices(b.timing.Indices)
+	return indices.At
+}
+
 // uploadItems adds a data resource that is another of some files or directories in each run.
-func (b *builder) uploadItems(in *ivoa.ArrayInput, name string, files []string, numbers, at string) error {
+func (b *builder) uploadItems(in *ivoa.ArrayInput, name string, files []string, runOf func(n int) int, at string) error {
 	if b.ownUploads += len(files); b.ownUploads > maxOwnUploads {
 		return fmt.Errorf("an array can upload at most %d files for individual runs, but this array has %d: copy them to a store, or make several arrays", maxOwnUploads, b.ownUploads)
 	}
@@ -118,14 +125,13 @@ func (b *builder) uploadItems(in *ivoa.ArrayInput, name string, files []string, 
 	if missing := slices.DeleteFunc(slices.Clone(files), exists); len(missing) > 0 {
 		return fmt.Errorf("%d of the runs' files were not found locally: %s", len(missing), display.Some(missing, 5))
 	}
-	indices, _ := ivoa.ParseIndices(numbers)
 	for n, file := range files {
 		parcels, err := b.parcelsOf(file)
 		if err != nil {
 			return err
 		}
 		for _, p := range parcels {
-			p.Source.Run = new(indices.At(n))
+			p.Source.Run = new(runOf(n))
 			b.deliveries = append(b.deliveries, delivery{Parcel: p, to: d, item: &in.Items[n]})
 		}
 	}

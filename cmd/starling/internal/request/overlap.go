@@ -14,7 +14,7 @@ import (
 
 // checkOverlaps refuses a run's own directory if another upload of that name has different versions of its files. Nodes
 // take the two for archives of one directory, and would unpack one over the other.
-func (b *builder) checkOverlaps(ctx context.Context) {
+func (b *builder) checkOverlaps(ctx context.Context, grouped bool) {
 	const allRuns = -1
 	type place struct {
 		path string
@@ -39,7 +39,11 @@ func (b *builder) checkOverlaps(ctx context.Context) {
 	}
 	for at, own := range directories {
 		for i, one := range own {
-			for _, other := range slices.Concat(own[i+1:], directories[place{at.path, allRuns}]) {
+			others := directories[place{at.path, allRuns}]
+			if !grouped || at.run == allRuns { // in a group, nodes rename them
+				others = slices.Concat(own[i+1:], others)
+			}
+			for _, other := range others {
 				if b.err == nil && one.Dir != other.Dir && haveConflict(ctx, one.Dir, other.Dir) {
 					b.wrong("--data", fmt.Errorf("%s and %s would both be %s: add :/path to one of them", one.Label, other.Label, at.path))
 				}

@@ -31,7 +31,7 @@ func readRequirements(name, home string) (string, error) {
 	name = expandHome(name, home)
 	switch extension := filepath.Ext(name); {
 	case extension == ".toml" || extension == ".lock":
-		return "", fmt.Errorf("%s is not in pip's format: `uv export --no-emit-project > requirements.txt` converts it", name)
+		return "", fmt.Errorf("%s is not in pip's format: list its dependencies in a requirements.txt, one on each line; `uv export --no-emit-project` prints them", name)
 	case extension == ".yml" || extension == ".yaml":
 		return "", fmt.Errorf("%s is not in pip's format: list its Python packages in a requirements.txt, one on each line", name)
 	}

@@ -166,12 +166,10 @@ func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa
 
 // checkReplaceable fails if an earlier input has one of a source's locations: nodes would replace that input instead.
 func checkReplaceable(source *upload.Source, earlier []*upload.Source) error {
-	if source.Run != nil { // it is replaced by its index
-		return nil
-	}
 	isShared := func(location string) bool { return slices.Contains(source.Locations, location) }
 	for _, other := range earlier {
-		if other.Run == nil && slices.ContainsFunc(other.Locations, isShared) {
+		isSameRun := other.Run == nil && source.Run == nil || other.Run != nil && source.Run != nil && *other.Run == *source.Run
+		if isSameRun && slices.ContainsFunc(other.Locations, isShared) {
 			return fmt.Errorf("%s has changed, but its earlier upload has the same name and content as %s, so a rerun can't tell the two inputs apart: "+
 				"submit the job again with `starling run`", source.Label, other.Label)
 		}
@@ -192,7 +190,10 @@ func loadSources(a *cli.App, s *ivoa.Session) ([]*upload.Source, error) {
 	}
 	var own []*upload.Source
 	for _, source := range sources {
-		isRead := slices.ContainsFunc(s.Data, func(d ivoa.DataResource) bool { return slices.Contains(source.Locations, locationOf(d)) })
+		isRead := slices.ContainsFunc(s.Data, func(d ivoa.DataResource) bool {
+			isRenamed := source.Run != nil && len(source.Locations) > 0 && sameContent(source.Locations[0], locationOf(d)) // as in a group
+			return isRenamed || slices.Contains(source.Locations, locationOf(d))
+		})
 		if isRead && (source.Run == nil || strconv.Itoa(*source.Run) == s.Part) {
 			source.Run, own = nil, append(own, source)
 		}
