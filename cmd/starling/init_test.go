@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 	"time"
 
@@ -34,6 +35,10 @@ func TestInitMakesANodeAndAnInvitationAnother(t *testing.T) {
 		"--users", "ska", "--operators", "user:olga", "--capacity", "cores=8,memory=16", "--proposals", "ska/proposals/{proposal}")
 	require.Equal(t, 0, got.status, got.err)
 	assert.Contains(t, got.err, "the issuer wasn't checked")
+	assert.Contains(t, got.err, "(--workdir home:DIR): set shared.directory")
+	for _, page := range regexp.MustCompile(`configure/\w+\.md`).FindAllString(got.err, -1) {
+		assert.FileExists(t, filepath.Join("../../docs", page))
+	}
 	assert.Contains(t, got.err, "starling executor --backend process --config "+filepath.Join(first, "executor.yaml"))
 	c := made(t, first)
 	_, err := certificate.LoadPublic(c.TLS.Certificate, c.TLS.Key, "broker.uksrc.example.org", atNoon)

@@ -73,3 +73,14 @@ func TestADirectoryNeedsNoSlash(t *testing.T) {
 		assert.Contains(t, f.a.try(alice, "run --data home@b:other.ms -- sim fit 1s").text(), "there is no")
 	})
 }
+
+func TestGroupsOfUploadsExistWhileTheirArrayWaits(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		for i := range 3 {
+			f.file(fmt.Sprint("raw/part", i), "raw")
+		}
+		first := f.a.submit(alice, "-- sim first 1m")
+		groups := f.a.submit(alice, "--after %s --each %s --files-per-run 2 -- sim fit 1s", first, f.path("raw"))
+		f.a.do(alice, "run --after %s_2 -- sim last 1s", groups)
+	})
+}

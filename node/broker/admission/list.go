@@ -31,6 +31,11 @@ func unlisted(timing *ivoa.ArrayTiming) bool {
 	return timing.Each != nil && len(timing.Each.Items) == 0
 }
 
+// onlyUploads reports whether all files of an array came with it, so that no job can change their list.
+func onlyUploads(timing *ivoa.ArrayTiming) bool {
+	return len(timing.Sources) == 1 && len(timing.Sources[0].Items) > 0 && isUpload(timing.Sources[0].Items[0])
+}
+
 // sourcesOf returns where the files of an array come from.
 func sourcesOf(timing *ivoa.ArrayTiming) []ivoa.ArrayInput {
 	if len(timing.Sources) > 0 || timing.Each == nil || timing.Each.Data == "" {

@@ -385,7 +385,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 		}
 	}
 	l := &listing{svc: svc, caller: caller, request: request}
-	if a.Unlisted = unlisted(timing) && !timing.Inherited && len(d.unfinished) > 0; !a.Unlisted {
+	if a.Unlisted = unlisted(timing) && !timing.Inherited && !onlyUploads(timing) && len(d.unfinished) > 0; !a.Unlisted {
 		err = l.findRuns(ctx, a.AfterEach)
 		a.Unlisted = errors.Is(err, errUnlisted)
 	}
