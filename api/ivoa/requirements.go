@@ -51,7 +51,7 @@ func CheckRequirement(line string) error {
 	case isLocal && hasPrefix("-r", "--requirement", "-c", "--constraint"):
 		return fmt.Errorf("%.80q names another file: put its lines in its place", line)
 	case strings.Contains(line, "file:"), isLocal && (isArchive || hasPrefix(".", "-e", "--editable", "-f", "--find-links") || strings.Contains(words[0], "/") || strings.Contains(line, "@")):
-		return fmt.Errorf("%.80q is a path, but sites install only by name or URL: leave it out, and send your own code with --workdir", line)
+		return fmt.Errorf("%.80q is a path, but sites install only by name or URL: leave it out, and send your own code with --workdir (and --env PYTHONPATH=src if it is in src)", line)
 	}
 	return nil
 }

@@ -405,7 +405,7 @@ func TestTheReferenceReadsBackAsTheDefaults(t *testing.T) {
 	want.Tariff.Models, want.Tariff.Discounts = []Model{}, []Discount{}
 	want.DataTokens, want.StorageElements, want.Bandwidths, want.Stores, want.Catalogues, want.Software = []DataToken{}, []StorageElement{}, []Link{}, []Store{}, []Catalogue{}, []Software{}
 	want.Engines, want.Executor.Kubernetes.DataClaims = []Engine{}, []DataClaim{}
-	want.Brokers, want.UserFiles.ExemptHomes = []Broker{}, []string{}
+	want.Brokers, want.UserFiles.ExemptHomes, want.Auth.Blocked = []Broker{}, []string{}, []BlockedUser{}
 	want.Auth.Issuers, want.Auth.Roles, want.Auth.Proposals = []Issuer{}, []RoleRule{}, []ProposalRule{}
 	want.Auth.Managers, want.Policy.Rules, want.Policy.Quotas = []ProposalRule{}, []PolicyRule{}, []Quota{}
 	assert.Equal(t, want, c)

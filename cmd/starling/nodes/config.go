@@ -53,7 +53,7 @@ account that runs the node: the check also reads the files that the configuratio
 If the node would start but a feature wouldn't work, the check prints a warning.
 
 With --executor, the file is checked as the configuration of starling executor.`,
-		Example: `  sudo -u starling starling config check -f /etc/starling/starling.yaml`,
+		Example: `  sudo -u starling starling config check -f /etc/starling/site.yaml`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			from.serve = !executor

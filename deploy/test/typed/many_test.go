@@ -86,6 +86,8 @@ func TestARunGetsAGroupOfFiles(t *testing.T) {
 		{typed: `starling run --name f$$ --values 1..3 -- sh -c 'echo {value} >v{value}' && starling run --name g$$ --each "session:f$$/v*" --files-per-run 2 -- cat {files}` + logs,
 			out: exactly("1: 1\n1: 2\n2: 3\n")},
 		{typed: thenAsAdvised(`starling run -q --name g$$ --each 'in/[ab]' --files-per-run 2 -- cat {file}`) + logs, files: five, out: exactly("1: 1\n1: 2\n")},
+		{typed: `starling run --values a=1,2 --values b=x,y -- echo {a} {b}`, status: 2, err: with("{a} isn't replaced", "--values @FILE")},
+		{typed: `starling run --each in --files-per-run 2 --data 'cal/{index}' -- true`, files: five, status: 2, err: with("with --files-per-run, local files")},
 		{typed: `starling offers --each in --files-per-run 2 -- true`, files: five, out: with("3 runs at")},
 		{typed: `starling run --each in --files-per-run 2 -- sh -c 'cat {files}'`, files: five, status: 1, err: with(`"$@"`)},
 		{typed: `starling run --each in --files-per-run 2 -- touch {stem}.out`, files: five, status: 1, err: all(with("use {files} or {index}"), without("(at /", "trace"))},

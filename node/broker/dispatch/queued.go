@@ -71,9 +71,9 @@ func betweenSteps(s *store.Session) bool {
 	return n > 0 && !s.Attempt.Steps[n-1].End.IsZero()
 }
 
-// afterInstallation reports whether what has started before an instant may have been the installer of a job's requirements.
+// afterInstallation reports whether a job with requirements has had one start before an instant, which may be its installer's.
 func afterInstallation(s *store.Session, at scheduling.Instant) bool {
-	return slices.Contains(s.Data, despatch.KindRequirements) && at > s.Attempt.LastStart
+	return slices.Contains(s.Data, despatch.KindRequirements) && s.Attempt.LastStart == s.Attempt.Running && at > s.Attempt.LastStart
 }
 
 // postpone has a session's program begin at an instant, with all of its time.

@@ -75,8 +75,8 @@ func (e *environments) lock(of installation) (unlock func(), busy <-chan struct{
 	}, nil
 }
 
-// add moves a new environment into its place, unless there is one: a restarted executor may have built it twice. Its files
-// are on the disk before it has its name.
+// add moves a new environment into its place, unless there is one: jobs of different sizes may have built it twice. Its
+// files are on the disk before it has its name.
 func (e *environments) add(built, dir string) error {
 	if e.use(dir) {
 		return nil
@@ -93,15 +93,18 @@ func (e *environments) add(built, dir string) error {
 		return err
 	}
 	now := time.Now()
-	return cmp.Or(os.Chtimes(built, now, now), os.Rename(built, dir))
+	if err := cmp.Or(os.Chtimes(built, now, now), os.Rename(built, dir)); err != nil && !e.use(dir) {
+		return err
+	}
+	return nil
 }
 
-// noteFailure spares the other runs of an array a failure that would repeat itself.
+// noteFailure spares the other runs of an array a failure.
 func (e *environments) noteFailure(of installation, array string, failure despatch.Failure, now time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	maps.DeleteFunc(e.failures, func(_ arrayInstallation, f failedInstallation) bool { return now.Sub(f.at) > failureMemory })
-	if array != "" && !failure.Retry {
+	if array != "" {
 		e.failures[arrayInstallation{of, array}] = failedInstallation{failure, now}
 	}
 }

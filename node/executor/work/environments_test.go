@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strconv"
+	"sync"
 	"testing"
 	"time"
 
@@ -126,4 +128,17 @@ func TestAnEnvironmentCantCrowdOutAllOthers(t *testing.T) {
 	require.NotNil(t, done.Failure)
 	assert.Equal(t, despatch.CodeRequirements, done.Failure.Code)
 	assert.Equal(t, []string{installID}, b.started)
+}
+
+func TestOneOfTwoBuildsOfAnEnvironmentIsKept(t *testing.T) {
+	area := pythonArea(t)
+	var builds sync.WaitGroup
+	for i := range 8 {
+		built := filepath.Join(area.Root, strconv.Itoa(i))
+		require.NoError(t, os.MkdirAll(filepath.Join(built, "env"), 0o700))
+		builds.Go(func() {
+			assert.NoError(t, area.environments.add(built, filepath.Join(area.Root, environmentsDir, "same")))
+		})
+	}
+	builds.Wait()
 }

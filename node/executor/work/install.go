@@ -123,9 +123,10 @@ func (a *Attempt) providePackages(ctx context.Context, action despatch.Action, r
 }
 
 // installation is what decides how the attempt's installation ends. A job with few cores must not hold up a larger one.
+// The runs of an array differ in their storage alone.
 func (a *Attempt) installation() installation {
 	r := a.Despatch.Resources
-	return installation{a.State.Packages, fmt.Sprint(r.Cores, r.Memory, r.Storage, r.GPUs, a.Despatch.WalltimeSeconds)}
+	return installation{a.State.Packages, fmt.Sprint(r.Cores, r.Memory, r.GPUs, a.Despatch.WalltimeSeconds)}
 }
 
 // environmentFor returns the directory of an environment. It lies beside the attempt's, since it is moved there.
@@ -188,9 +189,14 @@ func (a *Attempt) install(ctx context.Context, program despatch.Action, requirem
 	} else if failure.Outcome == despatch.Failed && failure.Failure != nil {
 		a.explainInstallation(failure.Failure)
 	}
-	if failure != nil && failure.Outcome == despatch.Failed && failure.Failure != nil {
-		failure.Failure.Unstarted = true
-		a.environments.noteFailure(a.installation(), a.Despatch.Session.PartOf, *failure.Failure, time.Now())
+	if failure == nil || failure.Outcome != despatch.Failed || failure.Failure == nil {
+		return failure, nil
+	}
+	f := failure.Failure
+	f.Unstarted = true
+	hadAllItsTime := f.Code == despatch.CodeWalltime && a.Ended != nil && a.Ended.End.Sub(a.Ended.Start).Seconds() >= a.Despatch.WalltimeSeconds
+	if f.Code == executor.CodeRequirements || f.IsOutOfMemory() || hadAllItsTime { // any other may be this run's own
+		a.environments.noteFailure(a.installation(), a.Despatch.Session.PartOf, *f, time.Now())
 	}
 	return failure, nil
 }

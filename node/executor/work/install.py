@@ -13,7 +13,8 @@ import sys
 from typing import List, Set
 
 UNREACHABLE = re.compile(r"Retrying \(Retry\(total=0|Max retries exceeded|Read timed out|Connection broken|error sending request"
-                         r"|Could not fetch URL|5\d\d Server Error|HTTP error 5\d\d|status server error")
+                         r"|Could not fetch URL|5\d\d Server Error|HTTP error 5\d\d|status server error"
+                         r"|Could not resolve host|Failed to connect|429 (Client Error|Too Many)")
 CA_BUNDLES = ("/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt")
 LIST_PACKAGES = "import importlib.metadata as m\nfor d in m.distributions(): print(d.metadata['Name'], d.version, sep='==')"
 

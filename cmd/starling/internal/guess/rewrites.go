@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"starling/federation/text"
 )
 
 // A rewrite corrects a line in which another name for a flag is not enough.
@@ -16,25 +18,41 @@ type rewrite struct {
 
 func rewrites() []rewrite {
 	return []rewrite{
-		{"statement report", "by since until", func(rest []string, flag, value string) []string {
+		{"statement", "by since until", func(rest []string, flag, value string) []string {
 			return append(asCharges(rest), "--"+flag, value)
 		}},
-		{"statement report charges", "month", func(rest []string, _, value string) []string {
+		{"statement charges", "month", func(rest []string, _, value string) []string {
 			month, err := time.Parse("2006-01", value)
 			if err != nil {
 				return nil
 			}
 			return append(asCharges(rest), "--since", month.Format(time.DateOnly), "--until", month.AddDate(0, 1, 0).Format(time.DateOnly))
 		}},
+		{"run offers", "max-parallel parallel max-concurrent concurrency throttle", throttled},
 		{"allocate", "core-hours gpu-hours", allocation},
 	}
 }
 
 func asCharges(line []string) []string {
-	if at := slices.IndexFunc(line, func(word string) bool { return word == "statement" || word == "report" }); at >= 0 {
+	if at := slices.Index(line, "statement"); at >= 0 {
 		line[at] = "charges"
 	}
 	return line
+}
+
+// throttled adds to --array how many runs may be active.
+func throttled(rest []string, _, runs string) []string {
+	at := slices.Index(rest, "--array") + 1
+	switch {
+	case !isNumber(runs):
+		return nil
+	case at > 0 && at < len(rest):
+		rest[at] += "%" + runs
+		return rest
+	case slices.Contains(rest, "--each") || slices.Contains(rest, "--values"):
+		return slices.Insert(rest, max(slices.Index(rest, "run"), slices.Index(rest, "offers"))+1, "--array", "%"+runs)
+	}
+	return nil
 }
 
 // allocation turns `allocate P-7 --core-hours 100` into the owner, the amount and its unit.
@@ -43,13 +61,20 @@ func allocation(rest []string, unit, amount string) []string {
 	if owner == len(rest) || strings.HasPrefix(rest[owner], "-") || strings.HasPrefix(amount, "-") {
 		return nil
 	}
-	if !strings.Contains(rest[owner], ":") {
-		rest[owner] = "proposal:" + rest[owner]
+	rest = slices.Insert(rest, owner+1, amount, strings.Replace(unit, "gpu", "GPU", 1))
+	return append(rest[:owner-1], grant(rest[owner:])...)
+}
+
+// grant returns the line of `allocate` for some arguments, with what users leave out.
+func grant(args []string) []string {
+	line := append([]string{"allocate"}, args...)
+	if len(args) > 1 && !strings.Contains(args[0], ":") && !strings.HasPrefix(args[0], "-") && !strings.HasPrefix(args[1], "-") {
+		line[1] = "proposal:" + args[0]
 	}
-	if !slices.ContainsFunc(rest, func(word string) bool { return strings.HasPrefix(word, "--reason") }) {
-		rest = append(rest, "--reason", "granted")
+	if len(args) > 0 && !slices.ContainsFunc(args, func(word string) bool { return word == "--" || strings.HasPrefix(word, "--reason") }) {
+		line = append(line, "--reason", "granted")
 	}
-	return slices.Insert(rest, owner+1, amount, strings.Replace(unit, "gpu", "GPU", 1))
+	return line
 }
 
 // rewritten returns nil unless a rewrite corrects the flag at a position of a command's line.
@@ -67,10 +92,14 @@ func rewritten(command string, args []string, at int) []string {
 	return nil
 }
 
+var semester = text.Pattern(`^\d{4}[ABab]$`)
+
 // flagOfArgument returns the flag that is meant where a command without arguments has got one; "" if there is none.
 func flagOfArgument(command, argument string) string {
 	isAccount := slices.Contains([]string{"budgets", "statement", "charges"}, command)
 	switch {
+	case command != "charges" && (isAccount || command == "report") && semester().MatchString(argument):
+		return "--period"
 	case isAccount && strings.Contains(argument, ":"):
 		return "--owner"
 	case isAccount:

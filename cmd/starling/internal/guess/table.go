@@ -45,6 +45,8 @@ func commandTable() []commandRow {
 		{"disk storage", []command{{words: "ls --stores", purpose: "your files"}, {words: "disks", purpose: "everybody's, for operators"}}},
 		{"price estimate quote", []command{{words: "offers"}}},
 		{"maintenance downtime", []command{{words: "drain"}}},
+		{"grant", []command{{words: "allocate", rewrite: grant}}},
+		{"check validate", []command{{words: "config check"}}},
 		{"sacct", []command{{words: "history"}}},
 		{"sprio", []command{{words: "queue"}}},
 		{"sshare", []command{{words: "shares"}}},
@@ -170,6 +172,8 @@ func flagTable() []flagRow {
 		{"failed", []flag{{words: "phase failed", only: "jobs history"}}},
 		{"running", []flag{{words: "phase running", only: "jobs cancel"}}},
 		{"waiting pending queued", []flag{{words: "phase waiting", only: "jobs cancel"}}},
+		{"month", []flag{{words: "period", only: "report"}}},
+		{"start", []flag{{words: "from", only: "drain"}}},
 		{"until to", []flag{{words: "last-day"}, {words: "until"}}},
 		{"from", []flag{{words: "start", only: "allocate"}, {words: "since"}}},
 	}
@@ -218,6 +222,8 @@ func Elsewhere(word string) string {
 	switch strings.ToLower(word) {
 	case "member", "members", "add-member", "adduser":
 		return "a proposal's members are a group at your identity provider, so ask its administrator to change it"
+	case "reload":
+		return "`systemctl reload starling` reloads a node's configuration, and so does SIGHUP"
 	case "block", "ban", "unblock":
 		return "an operator blocks a user with auth.blocked in the node's configuration"
 	}

@@ -87,6 +87,8 @@ func (b *builder) values(w Wish) {
 	switch {
 	case len(w.Values) > 0 && len(w.Each) > 0:
 		b.wrong("--values", errors.New("an array has a run for each value or for each file, so leave out --each or --values"))
+	case len(w.Values) > 0 && namedPlaceholder(w) != "":
+		b.wrong("--values", fmt.Errorf("%s isn't replaced: a run has one value, {value}; for combinations, give a line for each with --values @FILE", namedPlaceholder(w)))
 	case len(w.Values) > 0 && b.err == nil:
 		var err error
 		b.timing.Values, b.timing.Indices, err = ivoa.ChooseItems(w.Values, b.timing.Indices)
@@ -96,6 +98,20 @@ func (b *builder) values(w Wish) {
 	case len(w.AfterEach) == 0 && w.IsArray() && slices.ContainsFunc(w.Command, ivoa.NamesValue):
 		b.hint("{value} is replaced only with --values")
 	}
+}
+
+// namedPlaceholder returns {a} if a command has it in place of {value}, and a value begins with a=.
+func namedPlaceholder(w Wish) string {
+	command := strings.Join(w.Command, " ")
+	if ivoa.NamesValue(command) {
+		return ""
+	}
+	for _, value := range w.Values {
+		if name, _, is := strings.Cut(value, "="); is && name != "" && strings.Contains(strings.ReplaceAll(command, "${", ""), "{"+name+"}") {
+			return "{" + name + "}"
+		}
+	}
+	return ""
 }
 
 // indices checks --array. With --each, --values or --after-each it may be only a limit, such as %4.

@@ -90,6 +90,8 @@ func (b *builder) ownLocal(w Wish, text string) bool {
 		b.wrong("--data", fmt.Errorf("%s: {index} needs --array", template))
 	case remote:
 		return false
+	case w.FilesPerRun > 0:
+		b.wrong("--data", fmt.Errorf("%s: with --files-per-run, local files can't have placeholders: copy them to a store with `starling cp`", template))
 	case b.eachFiles == nil && (len(w.Each) > 0 || ivoa.Varies(indexed, true) || b.timing.Indices == "" || b.timing.Indices[0] == '%'):
 		b.wrong("--data", fmt.Errorf("%s: local files can have placeholders only if the files of --each are local too", template))
 	case b.err == nil:
