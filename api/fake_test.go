@@ -686,3 +686,7 @@ func (f *fake) ConnectGranted(ctx context.Context, grant string, id identity.UUI
 	}
 	return f.Connect(ctx, identity.Caller{User: f.holder}, id, name)
 }
+
+func (f *fake) DiskUse(context.Context) (wire.DiskUse, error) {
+	return wire.DiskUse{Node: "uksrc", Disks: []wire.Disk{}, Owners: []wire.OwnerUse{}}, nil
+}

@@ -30,11 +30,11 @@ func TestOffersAreATable(t *testing.T) {
 	assert.Equal(t, 0, got.status, got.err)
 	assert.Equal(t, `
 2 offers, good until 12:05:00 UTC (in 5m)
-#  SITE  STARTS        FOR  CORES  MEMORY        COST
-1  dev   in 12 s       10m      2   4 GiB  0.0312 EUR
+#  SITE  STARTS        FOR  CORES  MEMORY        COST   ENERGY   CARBON
+1  dev   in 12 s       10m      2   4 GiB  0.0312 EUR  unknown  unknown
    019a0000-0000-8000-8000-000000000001
    earliest: it starts at once
-2  dev   22:00:00 UTC  10m      8  16 GiB    0.02 EUR
+2  dev   22:00:00 UTC  10m      8  16 GiB    0.02 EUR  unknown  unknown
    019a0000-0000-8000-8000-000000000002
    cheaper later: prices fall at 22:00
 `[1:], got.out)
@@ -50,7 +50,7 @@ func TestAnOffersWarningStandsBelowIt(t *testing.T) {
 	n.answer.Offers[1].AddMessages(ivoa.NewMessage(noon, ivoa.LevelWarn, "urn:test", "{site} would simulate this", "site", "dev"))
 	got := starling(t, n.URL, "offers", "--", "true")
 	assert.Equal(t, 0, got.status, got.err)
-	assert.Contains(t, got.out, "0.02 EUR\n   ! dev would simulate this\n")
+	assert.Contains(t, got.out, "unknown\n   ! dev would simulate this\n")
 }
 
 func TestANoSaysWhyAndFails(t *testing.T) {
