@@ -55,7 +55,7 @@ starling wait, run and watch say why and exit with status 1.`,
 				if err := printPhase(a, session); err != nil {
 					return err
 				}
-				if code := session.ExitCode; code != nil && *code != 0 && !a.ForPrograms() {
+				if code := session.ExitCode; code != nil && *code != 0 && a.ErrWidth > 0 {
 					cli.Say(a.Err, "its program ended with exit status %d", *code)
 				}
 				if lost := session.ResultsLost(); lost != "" {
