@@ -91,7 +91,7 @@ func FuzzRequests(f *testing.F) {
 			return
 		}
 		d := executortest.Despatch("a", executable)
-		job := &batch.Job{Name: "job-1", Run: d.Sequence[0].Run, Attempt: &work.Attempt{Area: &work.Area{}, Despatch: d, Dir: "/x/a.1"}}
+		job := &batch.Job{Name: "job-1", Run: d.Sequence[0].Run, Attempt: &work.Attempt{Area: &work.Area{}, Despatch: d, State: &work.State{}, Dir: "/x/a.1"}}
 		form, _, err := s.request(job, &about{choices: choices{cores: []int64{2}, memory: []int64{4}}, hosts: []string{skahatest.Host}})
 		if err != nil {
 			return
