@@ -90,7 +90,7 @@ func TestPromise14RunWarnsOfWhatADirectoryAtASiteDoesOtherwise(t *testing.T) {
 	typedAt(t, []*site{sandboxed}, []line{
 		{typed: atSite + `at --each '*.ms' -- cat {file}/vis`,
 			files: set, err: with("copies of your local a.ms", "--each 'home@")},
-		{typed: atSite + `at --each "$d/*/*.ms" -- sh -c 'cp {file}/vis {stem}.cal'`,
+		{typed: atSite + `at --each "$d/*/*.ms" -- sh -c 'cat {file}/vis > {stem}.cal'`, // of two cp at once, one can fail
 			files: set, err: with("n1/a.ms", "n2/a.ms", "a.cal", "{index}")},
 		{typed: atSite + `at --each "$d/*/*.ms" -- cp {file}/vis {stem}-{index}.cal`,
 			files: set, err: without("{index}")},
