@@ -34,8 +34,12 @@ func TestPromise25AndPromise16AGroupKeepsItsFiles(t *testing.T) {
 		}
 		id := f.a.submit(alice, "--site b,c --each home@b:raw --files-per-run 2 --array %%1 -- sim fit 1m")
 		f.awaitStart("fit")
-		f.settle()
+		f.settle() // b learns of the array from the history
 		assert.Contains(t, f.b.try(alice, "rm home:raw/part3").err, "needs")
+		f.eventually("the second run", func() bool { return len(f.starts("fit")) == 2 })
+		f.settle()
+		f.b.do(alice, "rm home:raw/part1")
+		assert.Contains(t, f.b.try(alice, "rm home:raw/part4").err, "needs", "its run isn't submitted yet")
 		f.lose(f.a)
 		time.Sleep(pastTakeover(f.b))
 		f.c.await(alice, id, "COMPLETED")

@@ -60,11 +60,12 @@ func TestTheCountOfRetriesMovesWithAJob(t *testing.T) {
 
 func TestPromise29RetriesEndAtTheCostLimit(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
-		once := f.a.submit(alice, "--for 130s -- sim once 2m fail")
+		once := f.a.submit(alice, "--for 11m -- sim once 10m fail")
 		f.a.await(alice, once, "FAILED")
 		f.awaitSameRecord()
 		limit := 2.5 * f.a.billed(once)["EUR"]
-		id := f.a.submit(alice, "--for 130s --retries 9 --max-cost %f -- sim fit 2m fail", limit)
+		id := f.a.submit(alice, "--for 11m --retries 9 --max-cost %f -- sim fit 10m fail", limit)
+		time.Sleep(10 * time.Minute) // two attempts take longer than await waits
 		f.a.await(alice, id, "FAILED")
 		f.awaitSameRecord()
 		assert.Len(t, f.starts("fit"), 2)

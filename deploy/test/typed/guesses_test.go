@@ -83,3 +83,9 @@ func TestAtATerminalAJobThatWorkedTakesFewLines(t *testing.T) {
 		script -qec "stty cols 80; starling explain brief$$" /dev/null >why; echo lines: $(wc -l <run) $(($(wc -l <why) <= 5))`).
 		await("uploading your local a.sh", "lines: 3 1")
 }
+
+func TestAtATerminalWaitSaysHowAProgramFailed(t *testing.T) {
+	t.Parallel()
+	sandboxed.open(t)
+	sandboxed.atTerminal(t, `starling wait $(starling run -q --detach -- sh -c 'exit 7')`).await("its program ended with exit status 7")
+}

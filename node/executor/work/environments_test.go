@@ -54,15 +54,18 @@ type installer struct {
 	status map[string]int
 	// detachAt is the action during which the executor ends.
 	detachAt string
-	started  []string
-	reports  []despatch.Update
+	// failure, if not nil, ends each installation after so long.
+	failure *despatch.Failure
+	after   time.Duration
+	started []string
+	reports []despatch.Update
 }
 
 func (b *installer) perform(t *testing.T, session, array string) (despatch.Completion, error) {
 	d := &despatch.Despatch{Session: despatch.SessionRef{UUID: session, PartOf: array}, Sequence: []despatch.Action{
 		{ID: "run", Kind: despatch.ActionRun, Run: &despatch.Run{Executable: []byte(`{"requirements": "wcs"}`)}},
 	}}
-	d.Identification.User.ID = "alice"
+	d.Identification.User.ID, d.WalltimeSeconds = "alice", 60
 	a, err := b.area.Attempt(d, func(u despatch.Update) { b.reports = append(b.reports, u) })
 	require.NoError(t, err)
 	return a.Perform(t.Context(), func(_ context.Context, id string, _ *despatch.Run) (*despatch.Completion, error) {
@@ -72,6 +75,10 @@ func (b *installer) perform(t *testing.T, session, array string) (despatch.Compl
 		}
 		if a.Report.Started(id); id == b.detachAt {
 			return nil, executor.ErrDetached
+		}
+		if b.failure != nil {
+			a.Ended = &Ended{Start: time.Now().Add(-b.after), End: time.Now()}
+			return &despatch.Completion{Outcome: despatch.Failed, Failure: new(*b.failure)}, nil
 		}
 		status := b.status[id]
 		if a.Ended = (&Ended{ExitCode: &status}); status != 0 {
@@ -118,6 +125,37 @@ func TestPromise19OnlyAFaultOfTheSiteOrTheIndexLetsAJobBeTriedAgain(t *testing.T
 		assert.Len(t, b.started, want.installations)
 		assert.Equal(t, despatch.ActionStarted, b.reports[0].Type, "the node charges for an installation")
 	}
+}
+
+func TestAnArrayRepeatsOnlyAnInstallationThatMayEndOtherwise(t *testing.T) {
+	for name, c := range map[string]struct {
+		failure       despatch.Failure
+		after         time.Duration
+		installations int
+	}{
+		"out of memory":        {despatch.Failure{Code: despatch.CodeKilled, Message: despatch.OutOfMemory}, time.Second, 1},
+		"killed":               {despatch.Failure{Code: despatch.CodeKilled, Message: "killed"}, time.Second, 2},
+		"out of all its time":  {despatch.Failure{Code: despatch.CodeWalltime}, time.Minute, 1},
+		"out of the time left": {despatch.Failure{Code: despatch.CodeWalltime}, time.Second, 2},
+	} {
+		b := &installer{area: pythonArea(t), failure: &c.failure, after: c.after}
+		for _, run := range []string{"a", "b"} {
+			done, err := b.perform(t, run, "array")
+			require.NoError(t, err)
+			assert.Equal(t, c.failure.Code, done.Failure.Code, name)
+			assert.Contains(t, done.Failure.Message, "while its Python packages were installed", name)
+		}
+		assert.Len(t, b.started, c.installations, name)
+	}
+}
+
+func TestAFailedInstallationIsForgotten(t *testing.T) {
+	e, small, now := newEnvironments(), installation{"env", "small"}, time.Now()
+	e.noteFailure(small, "array", despatch.Failure{Code: despatch.CodeRequirements}, now)
+	assert.NotNil(t, e.failureOf(small, "array", now.Add(failureMemory)))
+	assert.Nil(t, e.failureOf(small, "array", now.Add(failureMemory+time.Second)))
+	assert.Nil(t, e.failureOf(small, "another array", now))
+	assert.Nil(t, e.failureOf(installation{"env", "large"}, "array", now), "more memory may help")
 }
 
 func TestAnEnvironmentCantCrowdOutAllOthers(t *testing.T) {
