@@ -25,14 +25,14 @@ func outage(members []wire.Member) string {
 			answering++
 		}
 	}
-	if len(down) == 0 {
+	subject := "sites " + strings.Join(down, ", ") + " are down"
+	switch {
+	case len(down) == 0:
 		return ""
-	}
-	subject := "site " + down[0] + " is down"
-	if len(down) > maxNamed {
+	case len(down) == 1:
+		subject = "site " + down[0] + " is down"
+	case len(down) > maxNamed:
 		subject = fmt.Sprintf("%d sites are down, such as %s", len(down), strings.Join(down[:maxNamed], ", "))
-	} else if len(down) > 1 {
-		subject = "sites " + strings.Join(down, ", ") + " are down"
 	}
 	switch spare := answering - (voters/2 + 1); {
 	case spare < 0:

@@ -122,7 +122,8 @@ func pinPackages(p *ivoa.Process, runs []*Job) bool {
 			pins = append(pins, strings.Join(run.Programs[0].Packages, "\n")+"\n")
 		}
 	}
-	if pins = slices.Compact(pins); len(pins) != 1 {
+	pins = slices.Compact(pins)
+	if len(pins) != 1 {
 		return false
 	}
 	// Hashes pin all packages already, and pip then refuses a line without one.

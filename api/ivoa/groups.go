@@ -22,7 +22,8 @@ func (t *ArrayTiming) ItemsOfRun(in *ArrayInput, n int) (from, to int) {
 		if n < 0 || n >= len(t.GroupEnds) {
 			return 0, 0
 		}
-		if from, to = 0, int(t.GroupEnds[n]); n > 0 {
+		from, to = 0, int(t.GroupEnds[n])
+		if n > 0 {
 			from = int(t.GroupEnds[n-1])
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -36,21 +37,17 @@ func CheckRequirement(line string) error {
 		return nil
 	}
 	hasPrefix := func(prefixes ...string) bool {
-		for _, prefix := range prefixes {
-			if strings.HasPrefix(line, prefix) {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(line, prefix) })
 	}
 	isLocal := !strings.Contains(line, "://")
 	isArchive := strings.HasSuffix(words[0], ".whl") || strings.HasSuffix(words[0], ".tar.gz") || strings.HasSuffix(words[0], ".zip")
+	isPath := isArchive || hasPrefix(".", "-e", "--editable", "-f", "--find-links") || strings.Contains(words[0], "/") || strings.Contains(line, "@")
 	switch {
 	case strings.Contains(line, "@ file:"):
 		return fmt.Errorf("%.80q names a file of your machine: `pip list --format=freeze` writes versions instead", line)
 	case isLocal && hasPrefix("-r", "--requirement", "-c", "--constraint"):
 		return fmt.Errorf("%.80q names another file: put its lines in its place", line)
-	case strings.Contains(line, "file:"), isLocal && (isArchive || hasPrefix(".", "-e", "--editable", "-f", "--find-links") || strings.Contains(words[0], "/") || strings.Contains(line, "@")):
+	case strings.Contains(line, "file:"), isLocal && isPath:
 		return fmt.Errorf("%.80q is a path, but sites install only by name or URL: leave it out, and send your own code with --workdir (and --env PYTHONPATH=src if it is in src)", line)
 	}
 	return nil

@@ -75,7 +75,8 @@ func (m *machine) registration(addr netip.Addr) despatch.Registration {
 		Schemes: []string{despatch.SchemeSent}, MaxWalltimeSeconds: int64(m.site.walltime.Seconds()),
 		Fabric: &despatch.Fabric{Network: m.site.name, Address: addr.String()}, Engines: m.site.engines(),
 	}
-	if r.NoRequirements = "that is turned off"; m.Python.Space > 0 {
+	r.NoRequirements = "that is turned off"
+	if m.Python.Space > 0 {
 		r.Kinds, r.NoRequirements = append(r.Kinds, despatch.KindRequirements), ""
 	}
 	return r

@@ -31,20 +31,22 @@ func readGroups(request *ivoa.ExecutionRequest) error {
 	}
 	words := wordsOf(programsOf(request.Executable))
 	for _, f := range request.Files() {
-		if address, _ := addressOf(f.Data); address != nil && ivoa.NamesFiles(*address) {
-			return problem.New(problem.CodeInvalid, "{files} can't be part of a location: use {index}")
-		} else if address != nil {
-			words = append(words, *address)
+		address, _ := addressOf(f.Data)
+		if address == nil {
+			continue
 		}
+		if ivoa.NamesFiles(*address) {
+			return problem.New(problem.CodeInvalid, "{files} can't be part of a location: use {index}")
+		}
+		words = append(words, *address)
 	}
 	if slices.ContainsFunc(words, ivoa.NamesOneFile) {
 		return problem.New(problem.CodeInvalid, "with --files-per-run, a run has no {file}, {name} or {stem}: use {files} or {index}")
 	}
 	if len(timing.GroupEnds) == 0 { // the request lists its items itself
-		for end := range len(timing.Each.Items) {
-			if end++; int64(end)%timing.FilesPerRun == 0 || end == len(timing.Each.Items) {
-				timing.GroupEnds = append(timing.GroupEnds, int64(end))
-			}
+		count := int64(len(timing.Each.Items))
+		for from := int64(0); from < count; from += timing.FilesPerRun {
+			timing.GroupEnds = append(timing.GroupEnds, min(from+timing.FilesPerRun, count))
 		}
 	}
 	return checkGroupEnds(timing)

@@ -151,7 +151,8 @@ func (a *Attempt) awaitOtherInstallation(ctx context.Context, id string) (unlock
 		case <-time.After(remindEvery):
 		case <-ctx.Done():
 		}
-		if a.State.WaitedSeconds += time.Since(began).Seconds(); ctx.Err() != nil {
+		a.State.WaitedSeconds += time.Since(began).Seconds()
+		if ctx.Err() != nil {
 			return nil, false
 		}
 	}

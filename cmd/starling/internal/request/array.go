@@ -59,7 +59,8 @@ func (b *builder) array(w Wish) {
 // groups asks for several files in each run.
 func (b *builder) groups(w Wish) {
 	const flag = "--files-per-run"
-	switch b.timing.FilesPerRun = int64(w.FilesPerRun); {
+	b.timing.FilesPerRun = int64(w.FilesPerRun)
+	switch {
 	case w.FilesPerRun == 0 && len(w.Each) > 0 && slices.ContainsFunc(w.Command, ivoa.NamesFiles):
 		b.hint("{files} is replaced only with %s; each run's one file is {file}", flag)
 	case w.FilesPerRun == 0:

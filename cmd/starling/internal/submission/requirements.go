@@ -63,7 +63,8 @@ func (r *requirementsReader) read(name string) error {
 	var whole strings.Builder
 	for i, line := range append(lines, "") {
 		part, goesOn := strings.CutSuffix(strings.TrimRight(pipComment().ReplaceAllString(line, ""), " \t"), `\`)
-		if whole.WriteString(part); goesOn {
+		whole.WriteString(part)
+		if goesOn {
 			continue
 		}
 		if err := r.add(filepath.Dir(name), strings.Join(strings.Fields(whole.String()), " ")); err != nil {
@@ -99,7 +100,8 @@ func (q *Request) takeRequirements(home string) (err error) {
 	case q.Wish.Notebook:
 		return errors.New("a notebook uses the site's Jupyter: install packages in a cell, with %pip install -r " + q.requirements)
 	}
-	if q.Wish.Requirements, err = readRequirements(q.requirements, home); err == nil && q.Wish.Requirements == "" {
+	q.Wish.Requirements, err = readRequirements(q.requirements, home)
+	if err == nil && q.Wish.Requirements == "" {
 		q.Wish.Warn(q.requirements + " names no package, so the job uses the site's Python as it is")
 	}
 	return err
