@@ -52,9 +52,8 @@ func (s *Server) establish(v *web.Context) error {
 		return &web.Fault{Status: http.StatusMisdirectedRequest, Code: "wrong-host", Field: "Host",
 			Detail: "a development node answers only to localhost, loopback addresses and the host of its own --url"}
 	}
-	if err := s.origins.Check(r); err != nil {
-		return &web.Fault{Status: http.StatusForbidden, Code: "cross-site",
-			Detail: "a web page of another site may not do this"}
+	if err := s.checkOrigin(v); err != nil {
+		return err
 	}
 	v.Base = s.baseOf(r)
 	far := s.proxy.AcceptGrants(v)

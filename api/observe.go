@@ -13,7 +13,7 @@ import (
 	"starling/api/internal/web"
 )
 
-// receive is the one middleware: it leads a request past the stations and sees
+// receive leads a request past the stations and sees
 // that it leaves with an answer, whatever happens.
 func (s *Server) receive(next echo.HandlerFunc) echo.HandlerFunc {
 	return func(c echo.Context) error {

@@ -77,6 +77,8 @@ type Options struct {
 	// TrustPages is set.
 	PagesURL   string
 	TrustPages bool
+	// Portals are the origins whose pages may call the API with a token, as browsers write them.
+	Portals []string
 
 	Limits Limits
 	Logger *slog.Logger    // default: slog.Default()

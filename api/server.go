@@ -120,7 +120,7 @@ func (s *Server) newEcho(routes []route) *echo.Echo {
 	e.HideBanner, e.HidePort = true, true
 	e.Logger.SetOutput(io.Discard) // it has nothing to say that receive does not
 	e.IPExtractor = web.ClientAddress(s.TrustedProxies)
-	e.Use(s.receive)
+	e.Use(s.allowPortals(), s.receive)
 	s.rules = map[endpoint]rule{}
 	for _, r := range routes {
 		s.rules[endpoint{r.method, r.path}] = r.rule

@@ -101,6 +101,7 @@ func (k checker) address(c *Config) {
 		return
 	}
 	k.want(baseOfURLs(c.URL), "url", "%q is not the base of URLs, as https://broker.example.org is", c.URL)
+	k.cors(c)
 	pages := strings.Replace(c.Connect.URL, "*", "x", 1)
 	k.want(pages == "" || baseOfURLs(pages), "connect.url", "%q is not the base of URLs, as https://*.pages.example.org is", c.Connect.URL)
 	k.want(pages == "" || hostOf(pages) != hostOf(c.URL), "connect.url", "%q has the host of url; pages of sessions want one of their own", c.Connect.URL)

@@ -24,6 +24,9 @@ type Config struct {
 	// TLS towards clients. Without --dev it is needed, here or in a proxy.
 	TLS TLS `key:"tls"`
 
+	// Other people's web pages that may call the API.
+	CORS CORS `key:"cors"`
+
 	// The directory in which the node keeps everything that must survive.
 	Data string `key:"data"`
 

@@ -388,7 +388,7 @@ func newServer(o Options, broker *node.Broker, shared *record, warnings func() [
 	options := api.Options{
 		Broker: api.BrokerOf(broker), Authenticator: known, Issuers: known.now.Load().issuers, Engines: broker.Dispatch.Engines, Stores: broker.Stores,
 		BaseURL: c.URL, Node: identity.NodeName(c.Name), Version: o.Version, Dev: c.Dev, TrustedProxies: proxies,
-		PagesURL: c.Connect.URL, TrustPages: c.Connect.TrustPages,
+		PagesURL: c.Connect.URL, TrustPages: c.Connect.TrustPages, Portals: c.CORS.AsSent(),
 		Limits: api.Limits{
 			Body: limits, Page: c.Limits.Page, Rates: c.Limits.Rates,
 			Sockets: c.Limits.Sockets, SocketsPerAddress: c.Limits.SocketsPerAddress,

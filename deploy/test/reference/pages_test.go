@@ -57,6 +57,7 @@ func (f *federation) addPages(t *testing.T, tests table) {
 	}
 	delete(texts, "proposal.md")
 	tests["a committee and a manager/"+f.sites[1].backend] = f.trySemester
+	tests["http.md/"+f.sites[0].backend] = f.tryCurl
 	for _, page := range skippedPages {
 		require.Contains(t, texts, page)
 		delete(texts, page)
@@ -68,6 +69,15 @@ func (f *federation) addPages(t *testing.T, tests table) {
 			}
 		}
 	}
+}
+
+// tryCurl goes from upload to download as a portal would. The tokens here may not outlast a job's wait.
+func (f *federation) tryCurl(t *testing.T) {
+	script := "printf 'M51\\nM31\\n' >sources.csv\n"
+	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(read(t, root, "docs/use/http.md"), -1) {
+		script += `[ -z "$job" ] || starling wait $job; TOKEN=$(token)` + "\n" + block[1]
+	}
+	f.astronomer(t, f.sites[0]).do(t, script+`says '^M31 M51' cat sorted.csv`)
 }
 
 // examplesOfHelp returns them as a page would show them.
