@@ -58,7 +58,16 @@ type Budget struct {
 	// RunsOut is ledger.RunsOut, for a summary; it is not part of the row.
 	RunsOut Instant
 
+	// Days are ledger.Days, for a chart; they are not part of the row.
+	Days []DayTotal
+
 	Pending bool // some of it is not on record yet
+}
+
+// DayTotal is what had been charged in all by the end of a day in UTC.
+type DayTotal struct {
+	Day     string  `json:"day"`
+	Charged Decimal `json:"charged"`
 }
 
 // Left is what is neither charged, held nor entrusted to a node. Of a hard

@@ -39,6 +39,8 @@ type BudgetFilter struct {
 	Limited  bool // only those with a limit
 	// Overlapping also wants the allocations of other periods that count at some time in the semester Period.
 	Overlapping bool
+	// Daily also wants each budget's Days and RunsOut.
+	Daily bool
 }
 
 // MarshalJSONTo writes a budget with its amounts as decimals.
@@ -58,7 +60,10 @@ func (b Budget) MarshalJSONTo(to *jsontext.Encoder) error {
 		Pending   bool    `json:"pending,omitzero"`
 
 		Overdrafts []Overdraft `json:"overdrafts,omitempty"`
+		RunsOut    Instant     `json:"runsOut,omitzero"`
+		Days       []DayTotal  `json:"days,omitempty"`
 	}{
+		RunsOut: b.RunsOut, Days: b.Days,
 		BudgetID: b.BudgetID, OwnerName: b.OwnerName, Limit: b.Limit, Start: b.Start, End: b.End,
 		Allocated: b.Allocated.Format(b.Unit), Charged: b.Charged.Format(b.Unit),
 		Held: b.Held.Format(b.Unit), Entrusted: b.Entrusted.Format(b.Unit), Pending: b.Pending, Overdrafts: b.Overdrafts,

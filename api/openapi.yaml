@@ -1634,6 +1634,7 @@ paths:
         - {name: period, in: query, schema: {$ref: "#/components/schemas/Period"}}
         - {name: overlapping, in: query, description: "Also the allocations of other periods that count at some time in that semester.", schema: {type: boolean, default: false}}
         - {name: limited, in: query, description: "Only those in which something was allocated.", schema: {type: boolean, default: false}}
+        - {name: daily, in: query, description: "With an owner: also each budget's days and runsOut.", schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Consistency"}
@@ -1646,6 +1647,7 @@ paths:
             Starling-Pending: {$ref: "#/components/headers/Pending"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/BudgetList"}}
+            text/csv: {schema: {type: string, description: "All pages, as `starling budgets -o csv` prints them."}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /allocations:
     get:
@@ -4490,6 +4492,16 @@ components:
         overrun: {description: "What was due beyond a hard limit, and is unbilled. Absent if there is none.", $ref: "#/components/schemas/Decimal"}
         left: {description: "Where there is a limit.", $ref: "#/components/schemas/Decimal"}
         pending: {type: boolean, description: "Some of it is known to this node and not in the log yet."}
+        runsOut: {description: "With daily: when it is used up at the rate of the last two weeks; its end, if it lasts. Absent without three days of use.", $ref: "#/components/schemas/Time"}
+        days:
+          description: With daily, the days (UTC) on which it was charged, the oldest first. The first includes all earlier charges.
+          type: array
+          items:
+            type: object
+            required: [day, charged]
+            properties:
+              day: {type: string, format: date}
+              charged: {description: "In all, by the end of that day.", $ref: "#/components/schemas/Decimal"}
         overdrafts:
           description: >-
             Why a soft limit is below zero: the newest sessions that took more than was left, still held or charged. Nodes

@@ -1,12 +1,14 @@
 package api
 
 import (
+	"bytes"
 	"errors"
 	"net/http"
 
 	"github.com/go-json-experiment/json"
 
 	"starling/accounting"
+	"starling/accounting/export"
 	"starling/api/internal/web"
 	"starling/api/wire"
 	"starling/node/record"
@@ -21,16 +23,24 @@ type budgetList struct {
 
 // Budgets answers GET /budgets: what was allocated, and what is left of it.
 func (s *recordHandlers) Budgets(v *web.Context) error {
-	if err := v.OnlyJSON(); err != nil {
+	form, err := v.Prefers(web.JsonType, web.CsvType)
+	if err != nil {
 		return err
 	}
-	q := v.Query("owner", "resource", "period", "overlapping", "limited", "limit", "cursor", web.Consistency)
+	q := v.Query("owner", "resource", "period", "overlapping", "limited", "daily", "limit", "cursor", web.Consistency)
 	filter := accounting.BudgetFilter{
 		Owner: owner(q), Resource: accounting.Resource(q.Text("resource")), Period: period(q), Limited: q.Flag("limited"), Overlapping: q.Flag("overlapping"),
+		Daily: q.Flag("daily"),
+	}
+	if filter.Daily && filter.Owner.IsZero() {
+		q.Wrong("daily", "it needs an owner")
 	}
 	limit, cursor, look := q.Limit(s.Page), accounting.Cursor(q.Text("cursor")), q.Look()
 	if q.Err != nil {
 		return q.Err
+	}
+	if form == web.CsvType {
+		return s.budgetsAsCSV(v, look, filter)
 	}
 	page, next, err := s.Broker.Budgets(v.Request().Context(), v.Caller, look, filter, cursor, limit)
 	if err != nil {
@@ -46,6 +56,31 @@ func (s *recordHandlers) Budgets(v *web.Context) error {
 	}
 	v.TellLook(look)
 	return v.AnswerJSON(http.StatusOK, list)
+}
+
+// budgetsAsCSV answers with all pages, as `starling budgets -o csv` prints them.
+func (s *recordHandlers) budgetsAsCSV(v *web.Context, look *record.Look, filter accounting.BudgetFilter) error {
+	var rows []export.BudgetRow
+	for cursor, more := accounting.Cursor(""), true; more; more = cursor != "" {
+		page, next, err := s.Broker.Budgets(v.Request().Context(), v.Caller, look, filter, cursor, accounting.MaxLimit)
+		if err != nil {
+			return err
+		}
+		for _, b := range page {
+			row, err := export.RowOf(b)
+			if err != nil {
+				return err
+			}
+			rows = append(rows, row)
+		}
+		cursor = next
+	}
+	var table bytes.Buffer
+	if err := export.WriteBudgetsCSV(&table, rows); err != nil {
+		return err
+	}
+	v.TellLook(look)
+	return v.Send(http.StatusOK, web.CsvType+"; charset=utf-8", table.Bytes())
 }
 
 type allocationList struct {

@@ -96,3 +96,11 @@ func TestAStatementComesAsCSVForThoseWhoPreferIt(t *testing.T) {
 	assert.NotContains(t, plainText(t, resp), "total", "a later page has sessions only")
 	assert.Equal(t, 5, w.broker.limit)
 }
+
+func TestBudgetsComeAsCSVAndDaysNeedAnOwner(t *testing.T) {
+	w := newWorld(t)
+	table := plainText(t, w.do(call{path: "/budgets?limited=true", header: map[string]string{"Accept": "text/csv"}}))
+	assert.Regexp(t, `^owner,name,period,resource,unit,limit,granted,used,held,left,percent,firstDay,lastDay\r?\n.*,monetary,EUR,hard,100,.*,74.5,`, table)
+	assert.Equal(t, accounting.BudgetFilter{Limited: true}, w.broker.order)
+	assert.Equal(t, "daily", wantProblem(t, w.get("/budgets?daily=true"), http.StatusBadRequest)["field"])
+}

@@ -1,6 +1,8 @@
 package ledger
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"starling/accounting"
@@ -17,12 +19,9 @@ const (
 // RunsOut returns when a payer will have used her allocation up at the present rate, which is at most its end. It is zero
 // if there is too little history to say.
 func RunsOut(view accounting.View, b accounting.Budget, now accounting.Instant) (accounting.Instant, error) {
-	account := accountHead{Owner: b.Owner, Resource: b.Resource, Unit: b.Unit, Period: b.Period, Side: accounting.Charged}
-	newestFirst := accounting.Prefix(key(tagEntry, account.id()))
-	newestFirst.Reverse = true
 	windowStart := accounting.At(now.Time().Add(-rateWindow))
 	since, charged, read := now, 0.0, 0
-	for _, row := range view.Scan(newestFirst) {
+	for _, row := range view.Scan(newestCharges(b)) {
 		entry, err := readEntryRow(row)
 		if err != nil {
 			return 0, err
@@ -40,4 +39,43 @@ func RunsOut(view accounting.View, b accounting.Budget, now accounting.Instant) 
 	}
 	lasts := unused / charged * float64(now-since)
 	return now + accounting.Instant(min(lasts, float64(b.End-now))), nil
+}
+
+func newestCharges(b accounting.Budget) accounting.Range {
+	account := accountHead{Owner: b.Owner, Resource: b.Resource, Unit: b.Unit, Period: b.Period, Side: accounting.Charged}
+	entries := accounting.Prefix(key(tagEntry, account.id()))
+	entries.Reverse = true
+	return entries
+}
+
+// Days returns the days on which a budget was charged, the oldest first. It counts back from the budget's total, so the
+// first day includes the charges that are archived, or too many to read.
+func Days(view accounting.View, b accounting.Budget) ([]accounting.DayTotal, error) {
+	byDay, read := map[string]accounting.Total{}, 0
+	for _, row := range view.Scan(newestCharges(b)) {
+		entry, err := readEntryRow(row)
+		if err != nil {
+			return nil, err
+		}
+		day := entry.Time.Time().UTC().Format(time.DateOnly)
+		byDay[day], err = byDay[day].Add(entry.Amount)
+		if err != nil {
+			return nil, err
+		}
+		read++
+		if read == maxRateEntries {
+			break
+		}
+	}
+	names := slices.Sorted(maps.Keys(byDay))
+	days, total := make([]accounting.DayTotal, len(names)), b.Charged
+	for i, day := range slices.Backward(names) {
+		days[i] = accounting.DayTotal{Day: day, Charged: total.Format(b.Unit)}
+		before, err := total.Minus(byDay[day])
+		if err != nil {
+			return nil, err
+		}
+		total = before
+	}
+	return days, nil
 }

@@ -157,3 +157,21 @@ func TestAnAllocationRunsOutAtTheRateOfTheLastTwoWeeks(t *testing.T) {
 	assert.Equal(t, noon+44*day, runsOut(30))
 	assert.Zero(t, runsOut(50), "nothing is being spent")
 }
+
+func TestTheDaysOfABudgetEndWithItsTotal(t *testing.T) {
+	const day = Instant(24 * time.Hour / time.Millisecond)
+	l := newLedger(t)
+	l.apply(paid(allocate(t, 1, User("u"), Hard, "100"), func(c *Allocate) { c.End = noon + 100*day }))
+	days := func() []DayTotal {
+		all, err := ledger.Days(l.tx, l.budget(User("u")))
+		require.NoError(t, err)
+		return all
+	}
+	assert.Empty(t, days())
+	for n, on := range []Instant{0, 0, 5, 2} { // a site that was cut off reports late
+		l.apply(open(n+1, "u"))
+		l.apply(paid(complete(t, n+1, "1.5"), func(c *CompleteAttempt) { c.Recorded = noon + on*day }))
+	}
+	date := func(on Instant) string { return (noon + on*day).Time().Format(time.DateOnly) }
+	assert.Equal(t, []DayTotal{{Day: date(0), Charged: "3"}, {Day: date(2), Charged: "4.5"}, {Day: date(5), Charged: "6"}}, days())
+}

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"context"
 
 	"starling/accounting"
@@ -101,9 +102,27 @@ func (svc *Service) Budgets(ctx context.Context, caller identity.Caller, how *Lo
 		if page, next, err = svc.budgetsIn(view, filter, cursor, limit); err != nil {
 			return err
 		}
-		return ledger.Explain(view, page)
+		if filter.Daily {
+			err = addDays(view, page, accounting.Instant(svc.Now()))
+		}
+		return cmp.Or(err, ledger.Explain(view, page))
 	})
 	return page, next, err
+}
+
+// addDays gives budgets the course of their use, and its forecast.
+func addDays(view accounting.View, budgets []accounting.Budget, now accounting.Instant) (err error) {
+	for i := range budgets {
+		b := &budgets[i]
+		b.Days, err = ledger.Days(view, *b)
+		if err == nil && b.Contains(now) {
+			b.RunsOut, err = ledger.RunsOut(view, *b, now)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (svc *Service) budgetsIn(view accounting.View, filter accounting.BudgetFilter, cursor accounting.Cursor, limit int) ([]accounting.Budget, accounting.Cursor, error) {

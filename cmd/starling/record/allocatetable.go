@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/accounting"
+	"starling/accounting/export"
 	"starling/api/client"
 	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
@@ -132,7 +133,7 @@ func printChanges(a *cli.App, answer *wire.AllocationChanges) error {
 		display.Column{Name: "unit"}, display.Column{Name: "first day"}, display.Column{Name: "last day"},
 	)
 	amount := func(r accounting.AllocationRow) string {
-		return amountCell(accounting.BudgetOf(r.Owner, r.Period, r.Amount), r.Amount.Amount.Format(r.Amount.Unit))
+		return export.AmountCell(accounting.BudgetOf(r.Owner, r.Period, r.Amount), r.Amount.Amount.Format(r.Amount.Unit))
 	}
 	for _, change := range answer.Changes {
 		after, was := change.After, "new"

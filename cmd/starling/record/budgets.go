@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -123,31 +121,13 @@ func explainOverdrafts(a *cli.App, budgets []client.Budget) {
 	}
 }
 
-// writeBudgetsCSV writes a table that `allocate` can read again. Columns are only ever added, at the end.
 func writeBudgetsCSV(to io.Writer, budgets []client.Budget) error {
-	rows := [][]string{{"owner", "name", "period", "resource", "unit", "limit", "granted", "used", "held", "left", "percent", "firstDay", "lastDay"}}
+	var rows []export.BudgetRow
 	for _, b := range budgets {
-		row := slices.Concat([]string{export.Text(b.Owner.String()), export.Text(b.OwnerName), export.Text(string(b.Period))}, resourceCells(b.BudgetID), []string{string(b.Limit)})
-		for _, amount := range []accounting.Decimal{b.Allocated, b.Charged, b.Held, b.Left.Plus(b.Entrusted)} {
-			row = append(row, amountCell(b.BudgetID, amount))
-		}
-		rows = append(rows, append(row, strconv.FormatFloat(100*partUsed(b), 'f', 2, 64), b.Start.Time().Format(time.DateOnly), lastDay(b.End)))
+		rows = append(rows, export.BudgetRow{
+			BudgetID: b.BudgetID, OwnerName: b.OwnerName, Limit: b.Limit, Start: b.Start, End: b.End,
+			Granted: b.Allocated, Used: b.Charged, Held: b.Held, Left: b.Left.Plus(b.Entrusted),
+		})
 	}
-	return export.WriteRows(to, rows)
-}
-
-// resourceCells are the resource and the unit of amountCell.
-func resourceCells(in accounting.BudgetID) []string {
-	if hours := accounting.HourName(in.Resource, in.Unit); hours != "" {
-		return []string{hours, "h"}
-	}
-	return []string{export.Text(string(in.Resource)), export.Text(string(in.Unit))}
-}
-
-// amountCell has all digits of an amount, in the unit in which it is allocated.
-func amountCell(in accounting.BudgetID, amount accounting.Decimal) string {
-	if accounting.HourName(in.Resource, in.Unit) != "" {
-		return string(amount.Hours())
-	}
-	return string(amount)
+	return export.WriteBudgetsCSV(to, rows)
 }

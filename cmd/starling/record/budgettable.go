@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"starling/accounting"
+	"starling/accounting/export"
 	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
@@ -122,7 +123,7 @@ func exactTable(budgets []client.Budget, whose bool) *display.Table {
 		if entrusted == "0" {
 			entrusted = ""
 		}
-		amount := func(d accounting.Decimal) string { return amountCell(b.BudgetID, d) }
+		amount := func(d accounting.Decimal) string { return export.AmountCell(b.BudgetID, d) }
 		t.Add(owner, period, cmp.Or(accounting.HourName(b.Resource, b.Unit), measure(b.Resource, b.Unit)), string(b.Limit),
 			amount(b.Allocated), amount(b.Charged), amount(b.Held), amount(entrusted), amount(b.Left))
 		addNotes(t, notesOn(b, whose, amount))

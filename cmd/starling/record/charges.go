@@ -125,7 +125,7 @@ func writeChargesCSV(to io.Writer, charges []client.Charge) error {
 		}
 		for _, q := range c.Charges {
 			in := accounting.BudgetID{Resource: q.Name, Unit: q.Unit}
-			rows = append(rows, slices.Concat(whose, resourceCells(in), []string{amountCell(in, q.Amount.Format(q.Unit))}))
+			rows = append(rows, slices.Concat(whose, export.ResourceCells(in), []string{export.AmountCell(in, q.Amount.Format(q.Unit))}))
 		}
 	}
 	return export.WriteRows(to, rows)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/accounting"
 	"starling/federation/identity"
 	"starling/node/config"
 )
@@ -103,6 +104,15 @@ func TestASemesterFromTheCommitteesTableToItsExport(t *testing.T) {
 			assert.InDelta(t, 100*used/granted, books.read(row["percent"], ""), 0.02, row)
 			assert.Equal(t, []string{"0", "2026-02-01", "2026-06-30"}, []string{row["held"], row["firstDay"], row["lastDay"]})
 		}
+		var chart struct {
+			Budgets []struct {
+				Days []accounting.DayTotal `json:"days"`
+			} `json:"budgets"`
+		}
+		require.NoError(t, f.b.get(pia, "/budgets?owner=proposal:P-1&limited=true&daily=true", &chart))
+		require.Len(t, chart.Budgets, 1)
+		require.Len(t, chart.Budgets[0].Days, 1)
+		assert.InDelta(t, books.charged(account{"proposal:P-1", coreSeconds}), books.read(string(chart.Budgets[0].Days[0].Charged), "s"), tolerance)
 		byUser := map[string]float64{}
 		for _, row := range f.a.csv(pia, "charges --proposal P-1 --by user") {
 			if row["resource"] == "core-hours" {

@@ -1,0 +1,76 @@
+package export
+
+import (
+	"io"
+	"slices"
+	"strconv"
+	"time"
+
+	"starling/accounting"
+)
+
+// BudgetRow is a budget as a committee reads it.
+type BudgetRow struct {
+	accounting.BudgetID
+	OwnerName  string
+	Limit      accounting.Limit
+	Start, End accounting.Instant
+	// Left includes what sites have set aside.
+	Granted, Used, Held, Left accounting.Decimal
+}
+
+// RowOf returns the row of a budget.
+func RowOf(b accounting.Budget) (BudgetRow, error) {
+	row := BudgetRow{
+		BudgetID: b.BudgetID, OwnerName: b.OwnerName, Limit: b.Limit, Start: b.Start, End: b.End,
+		Granted: b.Allocated.Format(b.Unit), Used: b.Charged.Format(b.Unit), Held: b.Held.Format(b.Unit),
+	}
+	if b.Limit == accounting.Unlimited {
+		return row, nil
+	}
+	left, err := b.Left()
+	row.Left = left.Format(b.Unit).Plus(b.Entrusted.Format(b.Unit))
+	return row, err
+}
+
+// WriteBudgetsCSV writes a table that `starling allocate` can read again. Columns are only ever added, at the end.
+func WriteBudgetsCSV(to io.Writer, budgets []BudgetRow) error {
+	rows := [][]string{{"owner", "name", "period", "resource", "unit", "limit", "granted", "used", "held", "left", "percent", "firstDay", "lastDay"}}
+	for _, b := range budgets {
+		row := slices.Concat([]string{Text(b.Owner.String()), Text(b.OwnerName), Text(string(b.Period))}, ResourceCells(b.BudgetID), []string{string(b.Limit)})
+		for _, amount := range []accounting.Decimal{b.Granted, b.Used, b.Held, b.Left} {
+			row = append(row, AmountCell(b.BudgetID, amount))
+		}
+		lastDay := ""
+		if b.End != 0 {
+			lastDay = accounting.LastDay(b.End).Format(time.DateOnly)
+		}
+		rows = append(rows, append(row, strconv.FormatFloat(b.percentUsed(), 'f', 2, 64), b.Start.Time().Format(time.DateOnly), lastDay))
+	}
+	return writeCSV(to, rows)
+}
+
+func (b BudgetRow) percentUsed() float64 {
+	granted, _ := strconv.ParseFloat(string(b.Granted), 64) // a Decimal is a number
+	used, _ := strconv.ParseFloat(string(b.Used), 64)
+	if granted == 0 {
+		return 100
+	}
+	return 100 * (used / granted)
+}
+
+// ResourceCells are the resource and the unit of AmountCell.
+func ResourceCells(in accounting.BudgetID) []string {
+	if hours := accounting.HourName(in.Resource, in.Unit); hours != "" {
+		return []string{hours, "h"}
+	}
+	return []string{Text(string(in.Resource)), Text(string(in.Unit))}
+}
+
+// AmountCell has all digits of an amount, in the unit in which it is allocated.
+func AmountCell(in accounting.BudgetID, amount accounting.Decimal) string {
+	if accounting.HourName(in.Resource, in.Unit) != "" {
+		return string(amount.Hours())
+	}
+	return string(amount)
+}
