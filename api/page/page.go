@@ -1,5 +1,5 @@
-// Package page is the page that a node shows to browsers at /: the sites, one's sessions, a new
-// request, and what it cost. It is static, and uses the node's API and nothing else.
+// Package page is the page that a node shows to browsers at /: one's jobs and files, a new
+// request, the sites, and what it all cost. It is static, and uses the node's API and nothing else.
 package page
 
 import (

@@ -11,7 +11,7 @@ import (
 )
 
 // most is how large the whole page may be, before compression, in bytes.
-const most = 220_000
+const most = 300_000
 
 // foreign is a URL of another host, where none is a name.
 var foreign = regexp.MustCompile(`https?://[\w.-]+`)
@@ -37,13 +37,21 @@ func TestTheFirstViewNeedsOneRoundOfFiles(t *testing.T) {
 	require.NoError(t, err)
 	// What the modules of the first view import is asked for at once.
 	imports := regexp.MustCompile(`(?m)^import .* from "\./(.*)";$`)
-	for _, module := range []string{"app.js", "sites.js", "login.js", "charts.js", "dom.js", "api.js"} {
+	modules := regexp.MustCompile(`page/(\w+\.js)`).FindAllStringSubmatch(string(index), -1)
+	for _, first := range []string{"home.js", "sites.js"} {
+		assert.Contains(t, string(index), `href="page/`+first+`"`)
+	}
+	all := 0
+	for _, link := range modules {
+		module := link[1]
 		text, err := static.ReadFile("static/" + module)
 		require.NoError(t, err)
+		all += len(text)
 		for _, found := range imports.FindAllStringSubmatch(string(text), -1) {
 			assert.Contains(t, string(index), `href="page/`+found[1]+`"`, module)
 		}
 	}
+	assert.Less(t, all, most/3, "the other parts are fetched when they are first shown")
 }
 
 func TestWhoGetsThePage(t *testing.T) {

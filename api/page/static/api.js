@@ -32,7 +32,25 @@ export class Lost extends Error {}
 
 const lost = document.getElementById("lost");
 
-async function send(path, { method, body, accept = "application/json", headers, signal } = {}) {
+// fetchWithProgress is fetch that tells how many bytes of the body are sent, as only XMLHttpRequest can.
+const fetchWithProgress = (url, { method, headers, body, signal }, progress) => new Promise((resolve, reject) => {
+  signal.throwIfAborted();
+  const request = new XMLHttpRequest(),
+    abort = () => request.abort();
+  request.open(method, url);
+  for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
+  request.upload.onprogress = ({ loaded }) => progress(loaded);
+  request.onloadend = () => {
+    signal.removeEventListener("abort", abort);
+    if (request.status === 0) return reject(signal.reason ?? new TypeError("The connection broke."));
+    const pairs = [...request.getAllResponseHeaders().matchAll(/^(.+?): (.*)$/gm)].map((line) => line.slice(1));
+    resolve(new Response(request.response, { status: request.status, headers: pairs }));
+  };
+  signal.addEventListener("abort", abort);
+  request.send(body);
+});
+
+async function send(path, { method, body, accept = "application/json", headers, signal, progress } = {}) {
   const how = {
     method,
     signal,
@@ -47,7 +65,8 @@ async function send(path, { method, body, accept = "application/json", headers, 
   };
   for (let again = false;; again = true) {
     try {
-      const answer = await fetch(nodeURL + pathOf(path), how);
+      const url = nodeURL + pathOf(path),
+        answer = await (progress ? fetchWithProgress(url, how, progress) : fetch(url, how));
       lost.hidden = true;
       return answer;
     } catch (wrong) {
@@ -90,6 +109,20 @@ export async function ask(path, how) {
 
 export const get = async (path, how) => (await ask(path, how)).json();
 
+// once is the header that makes the repeat of a request harmless.
+export const once = () => ({ "Idempotency-Key": crypto.getRandomValues(new Uint32Array(4)).join("-") });
+
+// getAll reads all pages of a list, and returns the items of one of its members.
+export async function getAll(path, member, how) {
+  const all = [];
+  for (let next = path; next;) {
+    const page = await get(next, how);
+    all.push(...page[member] ?? []);
+    next = page.next;
+  }
+  return all;
+}
+
 // pathBelow is the path at this node of a URL that a site gave. The token goes nowhere but below base.
 export function pathBelow(base, url) {
   const path = pathOf(url);
@@ -112,9 +145,10 @@ export async function inParallel(items, does, atOnce = smallAtOnce) {
   }));
 }
 
-// update changes a session: its phase, its place in the queue, or how long it may take.
-export const update = (session, path, value) => ask(`/sessions/${session}`, {
+// update changes a session: its phase, its place in the queue, or how long it may take. Its owner reads the reason.
+export const update = (session, path, value, reason) => ask(`/sessions/${session}`, {
   method: "POST",
+  headers: reason ? { "Starling-Reason": encodeURIComponent(reason) } : {},
   body: {
     kind: ["/phase", "/queue"].includes(path) ? "uri:enum-value-update" : "uri:string-value-update",
     path,

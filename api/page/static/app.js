@@ -1,16 +1,18 @@
 // The page: who looks, and which part of it.
 
-import { get, Lost, pause, Refused } from "./api.js";
+import { get, Lost, pause, Refused, rowsType } from "./api.js";
 import { el, say, show } from "./dom.js";
+import { jobPhases } from "./job.js";
 import { login, logout, returned } from "./login.js";
 
 // parts are fetched when they are first shown. Each draws itself until its signal ends it.
 const parts = {
+  home: () => import("./home.js"),
   sites: () => import("./sites.js"),
   run: () => import("./run.js"),
   work: () => import("./work.js"),
   session: () => import("./session.js"),
-  files: () => import("./stores.js"),
+  files: () => import("./files.js"),
   queue: () => import("./queue.js"),
   costs: () => import("./costs.js"),
   report: () => import("./report.js"),
@@ -18,6 +20,7 @@ const parts = {
   help: () => import("./help.js"),
 };
 const names = {
+  home: "Home",
   sites: "Sites",
   run: "Run",
   work: "Jobs",
@@ -32,12 +35,21 @@ const names = {
 let showing = new AbortController(),
   who;
 
+// landing is the first part for a URL that names none: her own jobs, if the user has any.
+async function landing(signal) {
+  const query = new URLSearchParams({ owner: who.user, phase: jobPhases.join(), limit: 1 }),
+    { rows, next } = await get(`/sessions?${query}`, { accept: rowsType, signal }).catch(() => ({}));
+  return rows?.length || next ? "home" : "sites";
+}
+
 async function go() {
   showing.abort();
   showing = new AbortController();
   const { signal } = showing;
   const [name, ...rest] = location.hash.slice(1).split("/");
-  const part = parts[name] ? name : "sites";
+  const part = Object.hasOwn(parts, name) ? name : await landing(signal);
+  if (signal.aborted) return;
+  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
   for (const link of document.querySelectorAll("nav a")) {
     if (link.hash === `#${part === "session" ? "work" : part}`)
       link.setAttribute("aria-current", "page");

@@ -1,29 +1,37 @@
-// What one's work cost: budgets, and sums by month, site and proposal.
+// What a user's or a proposal's work cost: its allocations, and sums by month, site and member.
 
-import { ask, get } from "./api.js";
-import { act, bar, choice, el, fill, saveAs, show, table } from "./dom.js";
-import { amount, at, many, priced } from "./words.js";
+import { allocationsTable } from "./allocations.js";
+import { get } from "./api.js";
+import { allocationCard, measureOf, payersOf, relevant } from "./budgets.js";
+import { act, bar, choice, el, fill, show, table } from "./dom.js";
+import { saveCSV } from "./download.js";
+import { limitsCard, unfinishedJobs } from "./team.js";
+import { amount, at, many, priced, told } from "./words.js";
 
-// addMoney adds one field of the monetary lines to a map that has a total for each currency.
-function addMoney(totals, lines, field) {
+// money is the measure where nothing else is allocated. It can have several currencies.
+const money = { resource: "monetary", per: 1 };
+
+// addUp adds one field of the lines of a measure to a map that has a total for each unit.
+function addUp(totals, lines, field, measure) {
   for (const line of lines ?? []) {
-    if ((line.resource ?? line.name) === "monetary" && Number(line[field]))
-      totals.set(line.unit, (totals.get(line.unit) ?? 0) + Number(line[field]));
+    const unit = measure.unit ?? line.unit;
+    if ((line.resource ?? line.name) === measure.resource && Number(line[field]))
+      totals.set(unit, (totals.get(unit) ?? 0) + line[field] / measure.per);
   }
   return totals;
 }
 
 const totalIn = (totals, unit) => totals.get(unit) ?? 0;
 
-const moneyText = (totals, unitOfZero = "") => [...totals].sort().map(([unit, value]) => priced({ unit, value }))
+const totalText = (totals, unitOfZero = "") => [...totals].sort().map(([unit, value]) => priced({ unit, value }))
   .join(" + ") || `0 ${unitOfZero}`;
 
 // sums adds up what was charged, by one of month, node, user and proposal.
-function sums(charges, by, named) {
+function sums(charges, by, named, measure) {
   const all = new Map();
   for (const c of charges) {
     const sum = all.get(c[by] ?? "") ?? { name: named(c[by], c), charged: new Map(), attempts: 0 };
-    addMoney(sum.charged, c.charges, "amount");
+    addUp(sum.charged, c.charges, "amount", measure);
     sum.attempts += c.attempts;
     all.set(c[by] ?? "", sum);
   }
@@ -37,53 +45,31 @@ const bars = (title, all, unit) => {
     all.length === 0 ? el("p", { class: "soft" }, "Nothing yet.")
     : el("dl", { class: "bars" },
       all.map((s) => el("div", {}, el("dt", {}, s.name),
-        el("dd", {}, unit && bar(most ? totalIn(s.charged, unit) / most : 0, moneyText(s.charged, unit)),
-          ` ${moneyText(s.charged, unit)}`,
+        el("dd", {}, unit && bar(most ? totalIn(s.charged, unit) / most : 0, totalText(s.charged, unit)),
+          ` ${totalText(s.charged, unit)}`,
           el("span", { class: "soft" }, ` ${many(s.attempts, "attempt")}`))))));
 };
 
 const month = (text) => new Intl.DateTimeFormat(undefined, { month: "long", year: "numeric", timeZone: "UTC" })
   .format(Date.parse(`${text}-01`));
 
-const hourNames = { "core-seconds": "core-hours", "gpu-seconds": "GPU-hours" };
-
-// budget shows round figures, as the command line does. What sites have set aside counts as left.
-function budget(b) {
-  const hours = b.unit === "s" && hourNames[b.resource],
-    digits = (value) => (Math.abs(value) < 100 ? { maximumSignificantDigits: 3 } : { maximumFractionDigits: 0 }),
-    figure = (value) => `${value.toLocaleString("en-GB", digits(value))} ${hours || (b.unit ?? "")}`,
-    round = (value) => figure(Number(value) / (hours ? 3600 : 1));
-  const left = Number(b.left) + Number(b.entrusted),
-    gone = Number(b.allocated) > 0 ? 1 - left / b.allocated : 1,
-    says = `${round(left)} left of ${round(b.allocated)}`,
-    lastDay = new Date(Date.parse(b.end) - 1).toISOString().slice(0, 10);
-  return el("section", { class: "card" },
-    el("div", { class: "row" }, el("h2", {}, b.owner.replace(/^\w+:/, "")),
-      el("span", { class: "soft" }, `${b.resource === "monetary" ? "" : `${hours || b.resource}, `}until ${lastDay}`)
-    ),
-    bar(gone, says),
-    el("p", { class: gone > 0.9 && "warns" }, says, b.limit === "soft" && " (a soft limit)"),
-    el("p", { class: "soft" }, `${round(b.charged)} used`, Number(b.held) > 0 &&
-      `, ${round(b.held)} held for unfinished jobs`));
-}
-
 // addJob counts a job of a statement in its own row, or in the row of its array or workflow.
-function addJob(rows, job) {
+function addJob(rows, job, measure) {
   const id = job.parent ?? job.session,
     row = rows.get(id) ?? { id, phases: {}, ended: "", charged: new Map(), held: new Map() },
-    phase = job.phase?.toLowerCase() ?? "active";
+    phase = job.phase === "ABANDONED" ? "stopped" : job.phase?.toLowerCase() ?? "active";
   row.name ||= job.parentName || job.name;
   row.hasParts ||= Boolean(job.parent);
   row.phases[phase] = (row.phases[phase] ?? 0) + 1;
   if (job.ended > row.ended) row.ended = job.ended;
-  addMoney(row.charged, job.lines, "charged");
-  addMoney(row.held, job.lines, "held");
+  addUp(row.charged, job.lines, "charged", measure);
+  addUp(row.held, job.lines, "held", measure);
   rows.set(id, row);
 }
 
 function jobRow(row, unit) {
   const phases = Object.entries(row.phases).map(([phase, n]) => (row.hasParts ? many(n, phase, phase) : phase)),
-    text = (totals) => (unit ? amount(totalIn(totals, unit)) : moneyText(totals));
+    text = (totals) => (unit ? amount(totalIn(totals, unit)) : totalText(totals));
   return [
     el("a", { href: `#session/${row.id}` }, row.name || row.id.slice(0, 13)), phases.join(", "),
     row.phases.active ? "" : at(row.ended), text(row.charged), row.held.size > 0 ? text(row.held) : ""
@@ -97,10 +83,10 @@ const dearerFirst = (a, b) => [...a.keys(), ...b.keys()].sort()
   .reduce((order, unit) => order || totalIn(b, unit) - totalIn(a, unit), 0);
 
 // listJobs reads all pages of a statement, since the most expensive job may be on the last page.
-async function listJobs(into, statement, unit, signal) {
+async function listJobs(into, statement, measure, unit, signal) {
   const rows = new Map();
   for (let page = statement; page && into.isConnected; page = page.next && await get(page.next, { signal }))
-    page.sessions?.forEach((job) => addJob(rows, job));
+    page.sessions?.forEach((job) => addJob(rows, job, measure));
   const sorted = [...rows.values()].reverse()
     .sort((a, b) => dearerFirst(a.charged, b.charged) || dearerFirst(a.held, b.held));
   fill(into,
@@ -112,56 +98,104 @@ async function listJobs(into, statement, unit, signal) {
   );
 }
 
-export async function save(path, name) {
-  saveAs(await (await ask(path, { accept: "text/csv" })).blob(), name);
-  return `Downloaded ${name}.`;
+const dearestFirst = (all) => all.sort((a, b) => dearerFirst(a.charged, b.charged));
+
+// spending shows what an owner was charged: in the unit and the period of an allocation, or else the money of a year.
+async function spending(place, owner, allocation, signal) {
+  const whose = { owner },
+    { budget } = allocation ?? {},
+    measure = budget && budget.resource !== "monetary" ? measureOf(budget) : money,
+    time = budget ? { since: budget.start, until: budget.end } : {
+      since: new Date(Date.now() - 365 * 86400000).toISOString()
+    };
+  const read = (path, query) => get(`${path}?${new URLSearchParams({ ...(owner && whose), ...query })}`, { signal });
+  const [{ charges }, statement, byUser] = await Promise.all([
+    read("/charges", time),
+    owner ? read("/statements", { limit: 1000, parents: true, ...(budget && { period: budget.period }) }) : {},
+    owner.startsWith("proposal:") && read("/charges", { ...time, by: "user" })
+  ]);
+  const total = addUp(new Map(), charges.flatMap((c) => c.charges ?? []), "amount", measure),
+    held = addUp(new Map(), statement.totals, "held", measure),
+    ofStatement = (statement.totals ?? []).filter((line) => line.resource === measure.resource),
+    units = [...new Set([...total.keys(), ...ofStatement.map((line) => measure.unit ?? line.unit)])],
+    unit = measure.unit ?? (units.length === 1 ? units[0] : ""),
+    jobs = el("section", { class: "card" }, el("p", { class: "soft" }, "Adding up the jobs…"));
+  const by = (title, all, key, named) => bars(title, dearestFirst(sums(all, key, named, measure)), unit);
+  fill(place,
+    !budget && el("p", { class: "lead" }, `Charged: ${totalText(total, unit)} in the last twelve months`,
+      held.size > 0 && `, and ${totalText(held)} are held for unfinished jobs`, "."),
+    el("div", { class: "cards" }, bars("By month", sums(charges, "month", month, measure), unit),
+      by("By site", charges, "node", (n) => n),
+      byUser ? by("By member", byUser.charges, "user", (user, c) => c.userName ?? user)
+      : by("By proposal", charges, "proposal", (p) => p ?? "personal account")),
+    el("div", { class: "row" }, el("h2", {}, statement.period ? `Jobs in ${statement.period}` : "Jobs"),
+      act("Download all jobs as CSV", () => saveCSV(`/history?${new URLSearchParams(owner && whose)}`,
+        "starling-costs.csv"))),
+    owner && jobs);
+  await listJobs(jobs, statement, measure, unit, signal);
 }
 
-export async function draw(signal, who) {
-  const everybody = who.roles?.some((role) => ["operator", "auditor", "accountant"].includes(role)),
-    its = el("div", { class: "stack" });
-  const owners = [
-    [`user:${who.user}`, "Mine"],
-    ...[...new Set([...who.proposals ?? [], ...who.manages ?? []])].map((p) => [`proposal:${p}`, p]),
-    ...(everybody ? [
-      ["", "Everybody's"]
-    ] : [])
-  ];
-  let chosen;
-  const read = async (owner) => {
-    chosen = owner;
-    const since = new Date(Date.now() - 365 * 86400000).toISOString(),
-      whose = owner && `owner=${encodeURIComponent(owner)}`;
-    const [{ charges }, { budgets }, statement, byUser] = await Promise.all([
-      get(`/charges?since=${since}&${whose}`, { signal }), get(`/budgets?limited=true&${whose}`, { signal }),
-      owner ? get(`/statements?limit=1000&parents=true&${whose}`, { signal }) : {},
-      owner.startsWith("proposal:") && get(`/charges?by=user&since=${since}&${whose}`, { signal })
-    ]);
-    if (owner !== chosen) return; // answers don't come in the order of the choices
-    const total = addMoney(new Map(), charges.flatMap((c) => c.charges ?? []), "amount"),
-      held = addMoney(new Map(), statement.totals, "held"),
-      ofStatement = (statement.totals ?? []).filter((line) => line.resource === "monetary"),
-      units = [...new Set([...total.keys(), ...ofStatement.map((line) => line.unit)])],
-      unit = units.length === 1 ? units[0] : "",
-      jobs = el("section", { class: "card" }, el("p", { class: "soft" }, "Adding up the jobs…"));
-    fill(its,
-      el("p", { class: "lead" }, `Charged: ${moneyText(total, unit)} in the last twelve months`,
-        held.size > 0 && `, and ${moneyText(held)} are held for unfinished jobs`, "."),
-      budgets.length > 0 && el("div", { class: "cards" }, budgets.map(budget)),
-      el("div", { class: "cards" }, bars("By month", sums(charges, "month", month), unit),
-        bars("By site", sums(charges, "node", (n) => n), unit),
-        byUser ? bars("By member", sums(byUser.charges, "user", (user, c) => c.userName ?? user), unit)
-        : bars("By proposal", sums(charges, "proposal", (p) => p ?? "personal account"), unit)),
-      el("div", { class: "row" }, el("h2", {}, statement.period ? `Jobs in ${statement.period}` : "Jobs"),
-        act("Download CSV", () => save(`/history?${whose}`, "starling-costs.csv"))),
-      owner ? jobs : el("p", { class: "soft" }, "The CSV file lists all jobs."));
-    await listJobs(jobs, statement, unit, signal);
+// showSpending keeps a failure to its own part of the page: there may be too many attempts to add up.
+const showSpending = (place, owner, allocation, signal) => spending(place, owner, allocation, signal).catch((wrong) => {
+  if (!signal.aborted) fill(place, el("p", { class: "bad" }, told(wrong.message)));
+});
+
+async function ofOwner(owner, who, signal) {
+  const proposal = /^proposal:(.*)/s.exec(owner)?.[1],
+    mayManage = who.manages?.includes(proposal) || ["operator", "accountant"].some((role) => who.roles?.includes(
+      role)),
+    read = (query) => get(`/budgets?${new URLSearchParams({ owner, ...query })}`, { signal }),
+    readMembers = async () => proposal && (await read({ limit: 1 })).members, // also those without a limit
+      answers = await Promise.all([read({ limited: true, daily: true }), readMembers()]),
+      allocations = relevant(answers[0].budgets),
+      unfinished = proposal && unfinishedJobs(proposal, who, signal),
+      place = el("div", { class: "stack" });
+  let members = answers[1];
+  const choose = (i) => {
+    const allocation = allocations[i],
+      limits = el("div"),
+      sums = el("div", { class: "stack" }, el("p", { class: "soft" }, "Adding up…"));
+    const showLimits = () => fill(limits, proposal && allocation &&
+      limitsCard(allocation, members ?? [], mayManage, async () => {
+        members = await readMembers();
+        showLimits();
+      }));
+    showLimits();
+    fill(place, allocation && allocationCard(allocation), unfinished, limits, sums);
+    showSpending(sums, owner, allocation, signal);
   };
-  const choose = owners.length > 1 &&
-    choice("Whose costs", owners, owners[0][0],
-      (owner) => read(owner).catch((wrong) => fill(its, el("p", { class: "bad" }, wrong.message))));
-  const { answer, budgets } = await get("/budgets?limited=true", { signal });
-  show(el("div", { class: "row" }, el("h1", {}, "Costs"), choose),
-    el("p", { class: budgets.length > 0 ? "lead" : "soft" }, answer), its);
-  await read(owners[0][0]);
+  const first = Math.max(0, allocations.findIndex((v) => v.start <= Date.now() && Date.now() < v.end));
+  choose(first);
+  return [allocations.length > 1 &&
+    choice("Allocation", allocations.map((v, i) => [i, `${v.unit} in ${v.budget.period}`]), first, choose), place
+  ];
+}
+
+async function ofEverybody(signal) {
+  const sums = el("div", { class: "stack" }),
+    all = await allocationsTable(signal);
+  showSpending(sums, "", undefined, signal);
+  return [all, sums];
+}
+
+// usualOwner is whose costs a user is most likely to want.
+function usualOwner(who) {
+  const [own, ...proposals] = payersOf(who);
+  if (who.roles?.includes("accountant") && !who.roles.includes("operator")) return "all";
+  if (proposals.length === 1) return proposals[0];
+  return who.proposal ? `proposal:${who.proposal}` : own;
+}
+
+export async function draw(signal, who, owner = usualOwner(who)) {
+  const seesAll = who.roles?.some((role) => ["operator", "auditor", "accountant"].includes(role)),
+    labelOf = (o) => ({ all: "All proposals", [`user:${who.user}`]: "Mine" })[o] ?? o.replace(/^proposal:/, ""),
+    owners = [...new Set([...payersOf(who), ...(seesAll ? ["all"] : []), owner])];
+  const content = await (owner === "all" ? ofEverybody(signal) : ofOwner(owner, who, signal));
+  const hadFocus = document.activeElement.name === "Whose costs";
+  signal.throwIfAborted();
+  show(el("div", { class: "row" }, el("h1", {}, "Costs"), owners.length > 1 &&
+    choice("Whose costs", owners.map((o) => [o, labelOf(o)]), owner, (o) => {
+      location.hash = `#costs/${encodeURIComponent(o)}`;
+    })), content);
+  if (hadFocus) document.querySelector("main input:checked").focus();
 }

@@ -115,21 +115,68 @@ export const choice = (name, options, chosen, changed, { labelled } = {}) => el(
 export const facts = (pairs) => el("dl", { class: "facts" },
   pairs.filter(([, value]) => value).map(([name, value]) => el("div", {}, el("dt", {}, name), el("dd", {}, value))));
 
-// confirmed asks a question in a dialog, and resolves to whether the answer was yes.
+export const card = (title, ...content) => el("section", { class: "card" }, el("h2", {}, title), content);
+
+// confirmed asks a question in a dialog, and resolves to whether the answer was yes. The details may have fields.
 export const confirmed = (question, details, yes, no) => new Promise((answer) => {
-  const button = (text, value, attributes) =>
-    el("button", { type: "button", ...attributes, click: () => dialog.close(value) }, text);
+  const submit = (event) => {
+    event.preventDefault();
+    dialog.close("yes");
+  };
+  const form = el("form", { submit }, el("div", {}, details));
+  form.append(el("p", { class: "actions" }, el("button", { class: "first" }, yes),
+    el("button", { type: "button", autofocus: !form.elements.length, click: () => dialog.close("no") }, no)));
   const dialog = el("dialog", {
-      "aria-label": question,
-      close: () => {
-        dialog.remove();
-        answer(dialog.returnValue === "yes");
-      }
-    }, el("h2", {}, question), el("div", {}, details),
-    el("p", { class: "actions" }, button(yes, "yes", { class: "first" }), button(no, "no", { autofocus: true })));
+    "aria-label": question,
+    close: () => {
+      dialog.remove();
+      answer(dialog.returnValue === "yes");
+    }
+  }, el("h2", {}, question), form);
   document.body.append(dialog);
   dialog.showModal();
 });
+
+// prompted asks for a text, and resolves to undefined if none is given. check says what is wrong with one.
+export async function prompted(question, label, { value = "", yes, check, note }) {
+  const input = el("input", {
+    value,
+    required: true,
+    autocomplete: "off",
+    input: () => input.setCustomValidity(check(input.value.trim()))
+  });
+  const details = [el("label", {}, label, input), note && el("p", { class: "soft" }, note)],
+    answer = confirmed(question, details, yes, "Cancel");
+  input.select();
+  return await answer ? input.value.trim() : undefined;
+}
+
+// chooser is a button that asks for files of the user's machine.
+export function chooser(name, attributes, chosen, look) {
+  const input = el("input", {
+    type: "file",
+    class: "hidden",
+    tabindex: -1,
+    "aria-hidden": "true",
+    ...attributes,
+    change: () => {
+      chosen([...input.files]);
+      input.value = ""; // or else choosing the same file after an edit would be no change
+    }
+  });
+  return [el("button", { type: "button", class: look, click: () => input.click() }, name), input];
+}
+
+// onDrop takes what is dropped anywhere on the page, and marks a place meanwhile.
+export function onDrop(place, signal, dropped) {
+  const listener = (event) => {
+    if (!event.dataTransfer.types.includes("Files")) return;
+    event.preventDefault();
+    place.classList.toggle("over", event.type === "dragover");
+    if (event.type === "drop") dropped(event.dataTransfer);
+  };
+  for (const kind of ["dragover", "dragleave", "drop"]) document.addEventListener(kind, listener, { signal });
+}
 
 // saveAs hands a blob to the browser's downloads.
 export function saveAs(blob, name) {

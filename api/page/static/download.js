@@ -46,6 +46,11 @@ export async function saveFile({ name, url, bytes, headers }) {
   return `Downloaded ${name}.`;
 }
 
+export async function saveCSV(path, name) {
+  saveAs(await (await ask(path, { accept: "text/csv" })).blob(), name);
+  return `Downloaded ${name}.`;
+}
+
 // inside reports whether a path stays below its directory. Other sites are not trusted with that.
 const inside = (path) => !/^[/\\]|\0/.test(path) && !path.split(/[/\\]/).includes("..");
 

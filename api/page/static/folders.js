@@ -8,18 +8,19 @@ import { date, size } from "./words.js";
 
 const note = (entry) => el("span", { class: "soft" }, entry.note ?? (entry.bytes >= 0 && size(entry.bytes)));
 const notice = 14 * 24 * 3600e3;
-const expiry = ({ expires }) => expires &&
+export const expiry = ({ expires }) => expires &&
   el("span", { class: new Date(expires) - Date.now() < notice ? "warns" : "soft" }, `expires ${date(expires)}`);
-const download = (entry) => (entry.save || entry.url) &&
+export const downloadButton = (entry) => (entry.save || entry.url) &&
   act("Download", entry.save ?? (() => saveFile(entry)), { class: "link", "aria-label": `Download ${entry.name}` });
 
-// tree returns a function that lists a folder in a place. Open folders stay open when it is called again.
-export function tree(place, preview) {
+// tree returns a function that lists a folder in a place. Open folders stay open when it is called again. control
+// is what stands at the end of an entry's line.
+export function tree(place, preview, control = downloadButton) {
   const opened = new Map();
 
   const file = (entry) => el("li", {}, el("div", {},
-    entry.url ? act(entry.name, () => preview(entry), { class: "link" })
-    : el(entry.href ? "a" : "span", { href: entry.href }, entry.name), note(entry), expiry(entry), download(entry)));
+    entry.url && preview ? act(entry.name, () => preview(entry), { class: "link" })
+    : el(entry.href ? "a" : "span", { href: entry.href }, entry.name), note(entry), expiry(entry), control(entry)));
 
   function folder(entry, path, only) {
     const inside = el("ul"),
@@ -32,7 +33,7 @@ export function tree(place, preview) {
     };
     // A folder with an extension, such as a Measurement Set, is one thing to its user.
     toggle(opened.get(path) ?? (entry.open || only && !entry.name.includes(".")));
-    return el("li", {}, el("div", {}, button, note(entry), expiry(entry), download(entry)), inside);
+    return el("li", {}, el("div", {}, button, note(entry), expiry(entry), control(entry)), inside);
   }
 
   function lines({ entries, next }, path) {

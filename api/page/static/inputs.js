@@ -50,10 +50,26 @@ function described({ location, rucio, skao, ivoa, bucket, object = "", only, met
   return only ? { name: `${entry.name}/${only}` } : entry;
 }
 
+const writtenBy = ({ compute }) => new Set(compute?.volumes?.filter((v) => v.mode === "WRITE").map((v) => v.resource));
+
+// describeInputs names the inputs of one's own request, each with the positions of its parts among the data.
+export function describeInputs(request, who) {
+  const written = writtenBy(request),
+    inputs = new Map();
+  for (const [position, data] of(request.data ?? []).entries()) {
+    if (written.has(data.meta?.name)) continue;
+    const { name, note } = described(data, true, who),
+      key = /^starling:[^#]*\/uploads\/[^#]*\/(#|$)/.test(data.location) ? `${data.storage}/${name}` : position;
+    if (!inputs.has(key)) inputs.set(key, { name, note, resource: data.meta?.name, positions: [] });
+    inputs.get(key).positions.push(position);
+  }
+  return [...inputs.values()];
+}
+
 // inputsOf leaves out the data that a job only writes to, and repeats: one input may come in several parts.
 export function inputsOf(session, who) {
   const { each, sources = [] } = (session.array ?? session.schedule)?.timing ?? {};
-  const written = new Set(session.compute?.volumes?.filter((v) => v.mode === "WRITE").map((v) => v.resource));
+  const written = writtenBy(session);
   const entries = [...session.executable?.attachments ?? [], ...session.data ?? []]
     .filter(({ meta }) => !written.has(meta?.uuid) && !written.has(meta?.name))
     .map((data) => {

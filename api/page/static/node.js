@@ -1,37 +1,52 @@
 // The node, for its operators: is it well, what do its executors do, what was refused.
 
 import { ask, get, nodeURL, pause } from "./api.js";
-import { act, el, fill, renew, say, show, withCode } from "./dom.js";
+import { disks } from "./disks.js";
+import { act, card, el, fill, renew, say, show, table, withCode } from "./dom.js";
 import { at, capital, many, span, told, zone } from "./words.js";
 
-// health is what somebody should look at: errors first.
+const trouble = (m) => [m.trouble, m.clockSkewSeconds &&
+  `its clock is ${span(Math.abs(m.clockSkewSeconds))} ${m.clockSkewSeconds > 0 ? "ahead" : "behind"}`
+].filter(Boolean).join("; ");
+
+// peerOf is what is shown of another node.
+const peerOf = ({ name, member: m }) => ({
+  name,
+  isWell: m.state === "alive" && !m.trouble,
+  state: { dead: "down", alive: m.trouble ? "unreachable" : "up" } [m.state] ?? m.state,
+  since: m.state === "alive" ? "" : at(60000 * Math.round(Date.now() / 60000 - m.sinceSeconds / 60)),
+  votes: ["voter", "leader"].includes(m.role),
+  version: m.version,
+  trouble: trouble(m)
+});
+
+const peersTable = (peers) => table(["Site", "State", "Since", "Votes", "Release", "Problem"], peers.map((p) => [
+  p.name, el("span", { class: `phase ${p.isWell ? "COMPLETED" : "FAILED"}` }, p.state), p.since, p.votes ? "yes" :
+  "no",
+  p.version, p.trouble
+]), "This node has no peers.", "records");
+
+// health is what somebody should look at: errors first, and peers that are down.
 async function health(signal) {
   const ready = await fetch(`${nodeURL}/readyz`, { signal, cache: "no-store" }).then((answer) => answer.json());
-  const { nodes } = await get("/federation/nodes", { signal }), wrong = [];
-  for (const { name, member: m } of nodes) {
-    if (!m || m.self) continue;
-    if (m.state !== "alive")
-      wrong.push(`${name} is ${m.state === "dead" ? "offline" : m.state}, since ${
-        at(new Date(60000 * Math.round(Date.now() / 60000 - m.sinceSeconds / 60)))}.`);
-    else if (m.trouble)
-      wrong.push(`${name} is unreachable: ${m.trouble}`);
-    if (m.clockSkewSeconds)
-      wrong.push(`The clock of ${name} is ${span(Math.abs(m.clockSkewSeconds))} ${
-        m.clockSkewSeconds > 0 ? "ahead" : "behind"}.`);
-  }
+  const { nodes } = await get("/federation/nodes", { signal });
   return {
     well: ready.ready && !ready.messages?.length,
     answer: ready.answer,
     alerts: [
       ...(ready.reasons ?? []).map((text) => ({ text, bad: !ready.drained })),
-      ...(ready.messages ?? []).map((text) => ({ text })), ...wrong.map((text) => ({ text }))
-    ].filter(({ text }) => !ready.answer.includes(text))
+      ...(ready.messages ?? []).map((text) => ({ text }))
+    ].filter(({ text }) => !ready.answer.toLowerCase().includes(text.toLowerCase())),
+    peers: nodes.filter((n) => n.member && !n.member.self).map(peerOf)
+      .sort((a, b) => a.isWell - b.isWell || a.name.localeCompare(b.name))
   };
 }
 
 export async function draw(signal, who) {
   const operates = who.roles.includes("operator"),
     head = el("div"),
+    peers = el("div", { class: "scroll" }),
+    diskUse = el("div", { class: "stack" }, el("p", { class: "soft" }, "Counting…")),
     executors = el("ul", { class: "executors" }),
     closures = el("ul", { class: "closures" }),
     refused = el("ul", { class: "chapters scroll", tabindex: 0, "aria-label": "Denied requests" });
@@ -85,7 +100,8 @@ export async function draw(signal, who) {
       el("input", { name: "reason", maxlength: 500, placeholder: "new disks" })),
     el("button", { class: "first" }, "Schedule maintenance"));
 
-  show(head, el("section", { class: "card" }, el("h2", {}, "Executors"), executors),
+  disks(diskUse, signal);
+  show(head, card("Peers", peers), card("Executors", executors), card("Disks", diskUse),
     el("div", { class: "two wide" },
       el("section", { class: "card" }, el("h2", {}, "Maintenance"), closures,
         operates && el("details", {}, el("summary", {}, "New maintenance window"), form)),
@@ -106,6 +122,7 @@ export async function draw(signal, who) {
         its.alerts.length > 0 &&
         el("ul", { class: "alerts" },
           its.alerts.map((a) => el("li", { class: a.bad ? "bad" : "warns" }, told(a.text))))));
+    renew(peers, [its.peers], () => 0, peersTable);
     const now = new Date().toISOString(),
       isClosed = (name) => closed.some((c) => c.executor === name && !(c.from > now));
     renew(executors, all.map((e) => ({

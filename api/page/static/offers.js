@@ -1,6 +1,6 @@
 // Offers for a request, as they come from the sites: on one time line, with what each costs.
 
-import { ask, events, update } from "./api.js";
+import { ask, events, get, once, update } from "./api.js";
 import { scale } from "./charts.js";
 import { act, bar, el, fill, part, say } from "./dom.js";
 import { amount, at, cost, many, priced, seconds, span, told } from "./words.js";
@@ -22,7 +22,8 @@ function view(offer, site = siteOf(offer)) {
     cores: offer.compute?.cores?.min,
     memory: offer.compute?.memory?.min,
     remarks: (offer.meta.messages ?? []).filter((m) => m.level === "WARN" || m.kind.endsWith(":place")).map((m) => ({
-      text: told(m.message).replace(`${site}: `, "").replace(/^ranked \S+ of \d+ \([\w-]+\): /, ""),
+      text: told(m.message).replace(`${site}: `, "").replace(/^ranked \S+ of \d+ \([\w-]+\): /, "")
+        .replace(/\bthe (first|second)\b(?=,|$)/, (_, rank) => `the ${rank === "first" ? "best" : "next"} offer`),
       warns: m.level === "WARN"
     })),
   };
@@ -48,7 +49,7 @@ function drawn(all, ready, accept) {
       (o, i) => el(
         "li", { class: ready && i === 0 ? "best" : undefined },
         el("div", { class: "where" }, el("h3", {}, o.site), el("span", {},
-            `starts ${when(o, now)}${o.startKind ? `, ${o.startKind}` : ""}`),
+            `starts ${when(o, now)}${o.startKind === "estimated" ? " (an estimate)" : ""}`),
           el("span", { class: "soft" }, `${many(o.cores ?? 0, "core")}, ${o.memory} GiB`)),
         el("div", {
             class: "lane",
@@ -59,7 +60,7 @@ function drawn(all, ready, accept) {
           part("run", place(o.starts), place(o.ends))),
         price("Cost", o.price && priced(o.price), o.price?.value, most("price")),
         price("CO₂", grams(o.carbon) || "unknown", o.carbon?.value, most("carbon")),
-        ready ? act("Accept", () => accept(o), {
+        ready ? accept && act("Accept", () => accept(o), {
           class: i ? ""
             : "first",
           "aria-label": `Accept the offer of ${o.site}`
@@ -86,6 +87,28 @@ async function take(estimate, body, headers) {
   return ["REJECTED", "EXPIRED"].includes(session.phase) ? undefined : session;
 }
 
+// arrayOffers shows what all runs cost. The estimates are for the first run; each goes to the site that is best for it.
+function arrayOffers(estimates, runs, { body, headers }) {
+  const times = (cost) => cost && { ...cost, value: cost.value * (runs || 1) },
+    all = estimates.map((o) => ({ ...o, price: times(o.price), carbon: times(o.carbon) })),
+    totals = [...Map.groupBy(all.filter((o) => o.price), (o) => o.price.unit)].map(([unit, some]) => {
+      const values = some.map((o) => o.price.value);
+      return `${[...new Set([Math.min(...values), Math.max(...values)].map(amount))].join(" to ")} ${unit}`;
+    });
+  const key = once(),
+    submit = async () => {
+      const session = await get("/direct", { method: "POST", body, headers: { ...headers, ...key } });
+      location.hash = `#session/${session.meta.uuid}`;
+      return "Accepted.";
+    };
+  return el("div", { class: "stack" }, el("div", { class: "card row total" },
+    el("div", {}, el("strong", {}, totals.length ? `≈ ${totals.join(" or ")} ${runs ? "in all" : "a run"}` :
+        "No price"),
+      el("p", { class: "soft" },
+        "if all runs use their whole time limit. Each run goes to the site that is best for it.")),
+    act(runs ? `Accept ${many(runs, "run")}` : "Accept all runs", submit, { class: "first" })), drawn(all, true));
+}
+
 // offers asks for estimates, for which the sites hold nothing, and shows them in a place until its signal ends.
 export async function offers(place, wanted, signal) {
   const heard = [],
@@ -93,11 +116,7 @@ export async function offers(place, wanted, signal) {
     list = el("div"),
     others = el("div");
   fill(place, head, list, others);
-  const headers = {
-    ...(wanted.placement && { "Starling-Placement": wanted.placement }),
-    ...(wanted.priority && { "Starling-Priority": wanted.priority }),
-    ...(wanted.proposal && { "Starling-Proposal": wanted.proposal })
-  };
+  const { headers } = wanted;
   let set;
   const answer = await ask("/requests", {
     method: "POST",
@@ -123,6 +142,15 @@ export async function offers(place, wanted, signal) {
     head.textContent = "No site can run this now";
     return fill(list, el("ul", { class: "reasons" }, why));
   }
+  const reasons = why.filter((_, i) => !set.meta.messages[i].values?.runs);
+  fill(others, reasons.length > 0 &&
+    el("details", {}, el("summary", {}, "Why other sites made no offer"), el("ul", { class: "reasons" }, reasons)));
+  const unheld = el("span", { class: "hold" }, "nothing is held until you accept");
+  if (wanted.body.schedule.timing) {
+    const runs = wanted.runs ?? Number(set.meta.messages?.find((m) => m.values?.runs)?.values.runs);
+    fill(head, runs ? many(runs, "run") : "An array", unheld);
+    return fill(list, arrayOffers(set.offers.map((offer) => view(offer)), runs, wanted));
+  }
   const accept = async (estimate) => {
     const buttons = list.querySelectorAll("button");
     let session;
@@ -140,9 +168,6 @@ export async function offers(place, wanted, signal) {
     say(`Accepted: it starts ${when(view(session), Date.now())} at ${estimate.site}.`);
     location.hash = `#session/${session.meta.uuid}`;
   };
-  fill(head, many(set.offers.length, "offer"), el("span", { class: "hold" }, "nothing is held until you accept"));
+  fill(head, many(set.offers.length, "offer"), unheld);
   fill(list, drawn(set.offers.map((offer) => view(offer)), true, accept));
-  fill(others,
-    why.length > 0 &&
-    el("details", {}, el("summary", {}, "Why other sites made no offer"), el("ul", { class: "reasons" }, why)));
 }

@@ -1,8 +1,8 @@
 // What sites pledged and delivered in a period, and who used it.
 
 import { get } from "./api.js";
-import { save } from "./costs.js";
 import { act, bar, el, show, table } from "./dom.js";
+import { saveCSV } from "./download.js";
 import { many, span } from "./words.js";
 
 const figure = (n) => (n > 0 && n < 0.0001 ? `< ${(0.0001).toLocaleString(undefined, { maximumFractionDigits: 4 })}` :
@@ -76,7 +76,8 @@ export async function draw(signal, who, period = "") {
         )),
       service((report.sites ?? []).filter((s) => s.service)),
       owners("Proposal", report.proposals), owners("User", report.users),
-      el("p", {}, act("Download CSV", () => save(`/reports?${query}`, `report-${report.period}.csv`)), " ",
-        everybody && act("Download for APEL", () => save(`/reports/apel?${query}`, `report-${report.period}.apel`)))
+      el("p", {}, act("Download CSV", () => saveCSV(`/reports?${query}`, `report-${report.period}.csv`)), " ",
+        everybody && act("Download for APEL", () => saveCSV(`/reports/apel?${query}`,
+          `report-${report.period}.apel`)))
     ));
 }

@@ -1,10 +1,18 @@
 // "Run again": what will run, and its submission.
 
-import { get } from "./api.js";
+import { get, once } from "./api.js";
 import { confirmed, el, facts } from "./dom.js";
+import { isEditable } from "./draft.js";
 import { inputsOf } from "./inputs.js";
 import { booked, imageOf, isArray, program, timeLimit } from "./job.js";
 import { few, many } from "./words.js";
+
+// runAgain opens the form with a job. One that the form can't show is only repeated.
+export async function runAgain(id, session, who) {
+  const { request } = await get(`/sessions/${id}/submission`);
+  if (!isEditable(request)) return rerun(id, session, who, false);
+  location.hash = `#run/${id}`;
+}
 
 // rerun submits a job again, or only the runs that haven't completed, and shows the new job.
 export async function rerun(id, session, who, failed) {
@@ -24,18 +32,11 @@ export async function rerun(id, session, who, failed) {
       ["Priority", priority],
       ["Paid by", proposal]
     ]),
-    el("p", { class: "soft" }, "It is a new job, at today's prices. ", JSON.stringify(request).includes("/uploads/")
-      && [
-        "It gets the files that you uploaded then. If you have changed them, use ",
-        el("code", {}, `starling rerun ${id}${failed ? " --failed" : ""}`), "."
-      ])
+    el("p", { class: "soft" }, "It is a new job, at today's prices.",
+      JSON.stringify(request).includes("/uploads/") && " It gets the files as you uploaded them then.")
   ];
   if (!await confirmed(question, details, "Run", "Don't run")) return;
-  const headers = {
-      "Idempotency-Key": crypto.getRandomValues(new Uint32Array(4)).join(
-        "-")
-    }, // makes a retry harmless
-    again = await get(`/sessions/${id}/rerun?failed=${failed}`, { method: "POST", headers });
+  const again = await get(`/sessions/${id}/rerun?failed=${failed}`, { method: "POST", headers: once() });
   location.hash = `#session/${again.meta.uuid}`;
   return `Submitted as a new ${isArray(again) ? "array" : "job"}.`;
 }

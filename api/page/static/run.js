@@ -1,11 +1,14 @@
 // A new request: what to run, with what, and the offers of all sites.
 
 import { get } from "./api.js";
-import { choice, el, fill, say, show } from "./dom.js";
+import { choice, el, facts, fill, say, show } from "./dom.js";
+import { draftOf, effective, emptyDraft, isEditable, optionsOf, repeatsUnfinished, requestOf } from "./draft.js";
 import { offers } from "./offers.js";
-import { command, request, yaml } from "./request.js";
-import { send } from "./send.js";
-import { minutesOf, size, span } from "./words.js";
+import { yaml } from "./request.js";
+import { inputs, requirements, runs, uploads } from "./runinputs.js";
+import { duration, slider } from "./slider.js";
+import { commandOf } from "./terminal.js";
+import { few, told } from "./words.js";
 
 const doubled = (most) => Array.from({ length: Math.floor(Math.log2(Math.max(1, most))) + 1 }, (_, i) => 2 ** i);
 const minutes = [5, 10, 15, 30, 60, 120, 240, 480, 720, 1440, 2880, 4320, 10080];
@@ -28,109 +31,47 @@ const priorities = {
   urgent: "Urgent"
 };
 
-// draft is what was filled in, while the page is open.
-let draft = {
-  kind: "program",
-  command: "",
-  cores: 1,
-  memory: 2,
-  gpus: 0,
-  minutes: 60,
-  files: [],
-  data: [],
-  name: "",
-  image: ""
-};
+// drafts are what was filled in while the page is open: for a new job, and for each that is run again.
+const drafts = new Map();
 
-// slider sets a number by dragging along steps, or by typing any value into the field above it.
-function slider(label, name, steps, changed, typing = wholeNumber(steps[0])) {
-  const nearest = () => Math.max(0, steps.findLastIndex((step) => step <= draft[name]));
-  const set = (value) => {
-    draft[name] = value;
-    range.setAttribute("aria-valuetext", typing.write(value));
-    changed();
-  };
-  const typed = el("input", {
-    name,
-    required: true,
-    autocomplete: "off",
-    inputmode: typing.keys,
-    value: typing.write(draft[name]),
-    input: () => {
-      const value = typing.read(typed.value);
-      typed.setCustomValidity(Number.isSafeInteger(value) && value >= typing.min ? "" : typing.help);
-      if (!typed.validity.valid) return;
-      set(value);
-      range.value = nearest();
-    }
-  });
-  const range = el("input", {
-    type: "range",
-    min: 0,
-    max: steps.length - 1,
-    value: nearest(),
-    "aria-label": label,
-    "aria-valuetext": typing.write(draft[name]),
-    input: () => {
-      set(steps[range.value]);
-      typed.value = typing.write(draft[name]);
-      typed.setCustomValidity("");
-    },
-  });
-  return el("div", { class: "slider" }, el("label", {}, label, typed), range);
+async function draftFor(id, who, signal) {
+  if (drafts.has(id)) return drafts.get(id);
+  let draft = emptyDraft();
+  if (id) {
+    const [session, submission] = await Promise.all(["", "/submission"].map((path) =>
+      get(`/sessions/${encodeURIComponent(id)}${path}`, { signal })));
+    if (!isEditable(submission.request)) throw new Error(
+      "This job can be run again only as it is, from its own page.");
+    draft = draftOf(session, submission, who);
+  }
+  drafts.set(id, draft);
+  return draft;
 }
 
-// How the values of sliders are typed.
-const wholeNumber = (min) => ({
-  min,
-  keys: "numeric",
-  read: (text) => (/^\s*\d+\s*$/.test(text) ? Number(text) : NaN),
-  write: String,
-  help: `Type a whole number, ${min} or more.`
-});
-const duration = {
-  min: 1,
-  read: minutesOf,
-  write: (all) => [span(86400 * Math.floor(all / 1440)), span(60 * (all % 1440))].filter((s) => s[0] !== "<").join(
-    " "),
-  help: "Type a time such as 45 min, 1.5 h or 2 d 12 h."
-};
+// Form keeps a draft and its fields alike.
+class Form {
+  #inputs = new Map();
+  #watchers = [];
 
-const options = (name, all, chosen, changed) => choice(name, Object.entries(all), chosen, changed, { labelled: true });
+  constructor(draft, who, nodes, signal) {
+    Object.assign(this, { draft, who, nodes, signal });
+  }
 
-export async function draw(signal, who) {
-  const head = el("div", {}, el("h1", {}, "Run a job"),
-    el("p", { class: "lead" },
-      "Describe your job. Each site offers a start time and a price, and you choose one."));
-  show(head);
-  const { nodes } = await get("/federation/nodes", { signal });
-  const largest = (of) =>
-    Math.max(1, ...nodes.filter((n) => n.alive).map((n) => n.largest?.[of] ?? n.capacity?.[of] ?? 0));
-  const answer = el("section", { class: "answer" }),
-    same = el("section", { class: "card same" }),
-    files = el("ul", { class: "files" }),
-    form = el("form", { class: "ask" });
-  let asking = new AbortController(),
-    sending = 0;
+  // watch calls a function now, and after each change of the draft.
+  watch(redraw) {
+    this.#watchers.push(redraw);
+    redraw();
+  }
 
-  const wish = () => ({ ...draft, image: draft.kind === "program" ? "" : draft.image });
-  const learn = () => {
-    // Accepting an offer would submit the form as it was before this change.
-    asking.abort();
-    fill(answer);
-    const its = wish();
-    if (!its.command) its.command = "python3 fit.py";
-    try {
-      fill(same, el("h2", {}, "The same in a terminal"),
-        el("pre", { tabindex: 0, "aria-label": "The command" }, command(its)),
-        el("details", { open: same.querySelector("details")?.open },
-          el("summary", {}, "As a request file for starling run -f"),
-          el("pre", { tabindex: 0, "aria-label": "The request in YAML" }, yaml(request(its)))));
-    } catch {
-      /* it is said when the sites are asked */
-    }
-  };
-  const field = (label, name, attributes, tag = "input") => {
+  changed = () => this.#watchers.forEach((redraw) => redraw());
+
+  set(name, value) {
+    this.draft[name] = value;
+    if (this.#inputs.has(name)) this.#inputs.get(name).value = value;
+    this.changed();
+  }
+
+  field(label, name, attributes, tag = "input", ...options) {
     const input = el(tag, {
       name,
       autocomplete: "off",
@@ -138,159 +79,130 @@ export async function draw(signal, who) {
       spellcheck: "false",
       ...attributes,
       input: () => {
-        draft[name] = name === "data" ? input.value.split(/[\s,]+/).filter(Boolean) : input.value;
-        learn();
+        this.draft[name] = name === "data" ? input.value.split(/[\s,]+/).filter(Boolean) : input.value;
+        this.changed();
       }
-    });
-    input.value = name === "data" ? draft.data.join(" ") : draft[name] ?? "";
+    }, options);
+    input.value = name === "data" ? this.draft.data.join(" ") : this.draft[name] ?? "";
+    this.#inputs.set(name, input);
     return el("label", {}, label, input);
-  };
+  }
 
-  const listed = () => {
-    fill(files,
-      draft.files.map(
-        (f) => el("li", {}, el("span", {}, f.name),
-          el("span", { class: "soft" }, f.location ? size(f.bytes) : `${Math.round(100 * f.sent)} % uploaded`),
-          el("button", {
-              type: "button",
-              class: "link",
-              "aria-label": `Remove ${f.name}`,
-              click: () => {
-                draft.files = draft.files.filter((other) => other !== f);
-                listed();
-              }
-            },
-            "Remove"))));
-    learn();
-  };
-  const take = (list) => [...list].forEach(async (file) => {
-    const its = { name: file.name, bytes: file.size, sent: 0 };
-    draft.files = [...draft.files.filter((f) => f.name !== file.name), its];
-    sending++;
-    listed();
-    try {
-      its.location = await send(file, (share) => {
-        its.sent = share;
-        listed();
-      });
-      if (!draft.command && /\.(py|sh|R|jl)$/.test(file.name)) {
-        draft.command = `${{ py: "python3", sh: "sh", R: "Rscript", jl: "julia" }[file.name.split(".").at(-1)]} ${
-          /\s/.test(file.name) ? `'${file.name}'` : file.name}`;
-        if (form.elements.command) form.elements.command.value = draft.command;
-      }
-    } catch (wrong) {
-      draft.files = draft.files.filter((f) => f !== its);
-      say(wrong.message);
-    }
-    sending--;
-    listed();
-  });
-  const chooser = el("input", {
-    type: "file",
-    multiple: true,
-    class: "hidden",
-    tabindex: -1,
-    "aria-hidden": "true",
-    change: () => {
-      take(chooser.files);
-      chooser.value = ""; // or else choosing the same file after an edit would be no change
-    }
-  });
-  const drop = el("div", { class: "drop" },
-    el("p", {}, "Drop your files here, or ",
-      el("button", { type: "button", class: "link", click: () => chooser.click() }, "choose them"),
-      ". They are uploaded to the job's working directory."),
-    chooser, files);
-  const over = (event) => {
-    event.preventDefault();
-    drop.classList.toggle("over", event.type === "dragover");
-    if (event.type === "drop") take(event.dataTransfer.files);
-  };
-  for (const kind of ["dragover", "dragleave", "drop"]) document.addEventListener(kind, over, { signal });
+  options(label, name, all) {
+    return choice(label, Object.entries(all), this.draft[name] ?? "", (value) => this.set(name, value), {
+      labelled: true
+    });
+  }
+}
 
-  // Programs by name, where the site knows any.
-  const software = el("datalist", { id: "software" });
-  get("/software", { signal })
-    .then((known) => fill(software,
-        known.software.map(
-          (s) => el("option", { value: s.version ? `${s.name}@${s.version}` : s.name }, s.description))),
-      () => {});
-  const filled = () => {
-    const { kind } = draft;
-    fill(form,
-      el("div", {},
-        options("Type", kinds, kind,
-          (value) => {
-            draft.kind = value;
-            filled();
-            learn();
-          }),
-        kind !== "program" &&
-        field(kind === "notebook" ? "Image with Jupyter (optional)" : "Image",
-          "image", {
-            required: kind === "container",
-            placeholder: "docker.io/library/python:3.13",
-            list: "software"
-          }),
-        software,
-        kind !== "notebook" &&
-        field(
-          "Command", "command", { required: true, rows: 2, placeholder: "python3 fit.py stars.csv" }, "textarea"),
-        drop,
-        field("Inputs, by catalogue name or URL", "data", { placeholder: "testing:obs1/cube.fits" })),
-      el("div", {}, slider("Cores", "cores", doubled(largest("cores")), learn),
-        slider("Memory in GiB", "memory", doubled(largest("memory")), learn),
-        nodes.some((n) => n.capacity?.gpus) &&
-        slider("GPUs", "gpus", [0, ...doubled(largest("gpus"))], learn),
-        slider("Time limit", "minutes", minutes, learn, duration),
-        options("Rank offers by", placements, draft.placement ?? "",
-          (value) => {
-            draft.placement = value;
-            learn();
-          }),
-        options("Priority", priorities, draft.priority ?? "",
-          (value) => {
-            draft.priority = value;
-            learn();
-          }),
-        who.proposals?.length > 0 &&
-        el("label", {}, "Who pays",
-          el("select", {
-              change: (event) => {
-                draft.proposal = event.target.value;
-                learn();
-              }
-            },
-            el("option", { value: "" }, who.proposal ?? "I do"),
-            who.proposals.filter((p) => p !== who.proposal)
-            .map((p) => el("option", { value: p, selected: p === draft.proposal }, p)))),
-        field("Job name (optional)", "name", { maxlength: 100, placeholder: "light curves" }),
-        el("button", { class: "first wide" }, "Show me where and when")));
+// alsoKept names what an earlier job had that the form has no field for.
+const alsoKept = ({ before }) => before && facts([
+  ["Variables, as before", few(Object.keys(before.request.executable.environment ?? {}))],
+  ["Options, as before", optionsOf({ before }).flatMap((option) => option.flag).join(" ")]
+]);
+
+function whatRuns(form) {
+  const { draft, signal } = form, software = el("datalist", { id: "software" }),
+    option = (s) => el("option", { value: s.version ? `${s.name}@${s.version}` : s.name }, s.description);
+  get("/software", { signal }).then((known) => fill(software, known.software.map(option)), () => {});
+  const image = (label, required) =>
+    form.field(label, "image", { required, placeholder: "docker.io/library/python:3.13", list: "software" });
+  const command = form.field("Command", "command", {
+      required: !draft.before,
+      rows: 2,
+      placeholder: "python3 fit.py stars.csv"
+    }, "textarea"),
+    files = [uploads(form), inputs(form)],
+    packages = requirements(form),
+    array = runs(form);
+  const byKind = {
+    program: () => [command, files, packages, array],
+    container: () => [image("Image", true), command, files, array],
+    notebook: () => [image("Image with Jupyter (optional)"), files]
   };
-  form.addEventListener("submit", async (event) => {
+  const place = el("div", { class: "fields" });
+  let shown;
+  form.watch(() => {
+    if (shown !== draft.kind) fill(place, byKind[draft.kind]());
+    shown = draft.kind;
+  });
+  return el("div", {}, !draft.before && form.options("Type", "kind", kinds), place, software, alsoKept(draft));
+}
+
+function howItRuns(form) {
+  const { draft, who, nodes, changed } = form;
+  const largest = (of) =>
+    Math.max(1, ...nodes.filter((n) => n.alive).map((n) => n.largest?.[of] ?? n.capacity?.[of] ?? 0));
+  if (draft.proposal === who.proposal) draft.proposal = "";
+  const payers = [...new Set([...who.proposals ?? [], draft.proposal])].filter((p) => p && p !== who.proposal);
+  return el("div", {}, slider(draft, "Cores", "cores", doubled(largest("cores")), changed),
+    slider(draft, "Memory in GiB", "memory", doubled(largest("memory")), changed),
+    nodes.some((n) => n.capacity?.gpus) && slider(draft, "GPUs", "gpus", [0, ...doubled(largest("gpus"))], changed),
+    slider(draft, "Time limit", "minutes", minutes, changed, duration),
+    form.options("Rank offers by", "placement", placements), form.options("Priority", "priority", priorities),
+    (who.proposal || payers.length > 0) && form.field("Who pays", "proposal", {}, "select",
+      el("option", { value: "" }, who.proposal ?? "I do"), payers.map((p) => el("option", { value: p }, p))),
+    form.field("Job name (optional)", "name", { maxlength: 100, placeholder: "light curves" }),
+    el("button", { class: "first wide" }, "Show me where and when"));
+}
+
+function sameInATerminal(place, draft) {
+  const its = { ...draft, command: draft.command || (draft.before ? "" : "python3 fit.py") };
+  try {
+    const request = yaml(requestOf(its));
+    fill(place, el("h2", {}, "The same in a terminal"),
+      el("pre", { tabindex: 0, "aria-label": "The command" }, commandOf(its)),
+      el("details", { open: place.querySelector("details")?.open },
+        el("summary", {}, draft.before ? "request.yaml" : "As a request file for starling run -f"),
+        el("pre", { tabindex: 0, "aria-label": "The request in YAML" }, request)));
+  } catch (wrong) {
+    fill(place, el("h2", {}, "The same in a terminal"), el("p", { class: "soft" }, wrong.message));
+  }
+}
+
+function checkPayer({ picks, each, runs: mode, proposal }, who) {
+  const other = [...picks, ...(mode === "each" ? each : [])].find((p) =>
+    p.proposal && p.proposal !== (proposal || who.proposal));
+  if (other) throw new Error(`${other.name} is in the home of ${other.proposal}, so that proposal must pay.`);
+}
+
+export async function draw(signal, who, id = "") {
+  const [draft, { nodes }] = await Promise.all([draftFor(id, who, signal), get("/federation/nodes", { signal })]);
+  const form = new Form(draft, who, nodes, signal),
+    answer = el("section", { class: "answer" }),
+    same = el("section", { class: "card same" });
+  let asking = new AbortController();
+  form.watch(() => {
+    asking.abort(); // accepting an offer would submit the form as it was before this change
+    fill(answer);
+    sameInATerminal(same, effective(draft));
+  });
+  const submit = async (event) => {
     event.preventDefault();
-    if (sending) return say("Your files are still uploading.");
+    if (draft.files.some((file) => !file.location)) return say("Your files are still uploading.");
     asking.abort();
     asking = new AbortController();
     try {
       answer.scrollIntoView({ block: "nearest" });
-      const its = wish();
+      const its = effective(draft);
+      checkPayer(its, who);
       await offers(answer, {
-          body: request(its),
-          placement: its.placement,
-          priority: its.priority,
-          proposal: its
-            .proposal
-        },
-        AbortSignal.any([signal, asking.signal]));
+        body: requestOf(its),
+        headers: Object.fromEntries(optionsOf(its).map(({ header, value }) => [header, value])),
+        runs: repeatsUnfinished(its) ? its.before.unfinished : undefined
+      }, AbortSignal.any([signal, asking.signal]));
       answer.scrollIntoView({ block: "nearest", behavior: "smooth" });
     } catch (wrong) {
       if (wrong.name !== "AbortError")
-        fill(answer, el("h2", {}, "The request failed"), el("p", { class: "bad" }, wrong.message));
+        fill(answer, el("h2", {}, "The request failed"), el("p", { class: "bad", role: "alert" }, told(wrong
+          .message)));
     }
-  });
-  filled();
-  listed();
-  show(head, el("section", { class: "card" }, form), answer, same);
-  form.elements.command?.focus({ preventScroll: true });
+  };
+  const fields = el("form", { class: "ask", submit }, whatRuns(form), howItRuns(form));
+  const lead = id ? ["This is ", el("a", { href: `#session/${id}` }, draft.before.fields.name || "the earlier job"),
+    " as you submitted it. Change what you like: it becomes a new job, at today's prices."
+  ] : "Describe your job. Each site offers a start time and a price, and you choose one.";
+  show(el("div", {}, el("h1", {}, id ? "Run again" : "Run a job"), el("p", { class: "lead" }, lead)),
+    el("section", { class: "card" }, fields), answer, same);
+  fields.elements.command?.focus({ preventScroll: true });
 }

@@ -3,7 +3,7 @@
 import { ask, follow, get, pathOf, pause, update } from "./api.js";
 import { counts, grid, progressBar } from "./array.js";
 import { scale } from "./charts.js";
-import { act, bar, confirmed, el, facts, fill, part, renew, saveAs, show, withCode } from "./dom.js";
+import { act, bar, card, confirmed, el, facts, fill, part, renew, saveAs, show, withCode } from "./dom.js";
 import { downloadAll } from "./download.js";
 import { tree } from "./folders.js";
 import { inputsOf } from "./inputs.js";
@@ -22,7 +22,7 @@ import {
 } from "./job.js";
 import { previewPane } from "./preview.js";
 import { changeButton } from "./queue.js";
-import { rerun } from "./rerun.js";
+import { rerun, runAgain } from "./rerun.js";
 import { results } from "./results.js";
 import { Runs } from "./runs.js";
 import { steps } from "./steps.js";
@@ -221,8 +221,8 @@ function actions(its, { job, current, who }) {
     its.extend && act("Add one hour", () => more(current(), 1)),
     its.changes.map((change) => changeButton(id, change)),
     its.cancel && act("Cancel", () => cancel(job, current())),
-    its.own && !its.array && !its.workflow && its.done && !isPending(current()) &&
-    act("Run again", () => rerun(job, current(), who, false)),
+    its.own && !its.workflow && its.done && !isPending(current()) &&
+    act("Run again", () => runAgain(job, current(), who)),
     its.own && its.workflow && its.done && its.phase !== "COMPLETED" &&
     el("span", { class: "soft" }, "To resume it: ", el("code", {}, `starling run --resume ${id}`)));
 }
@@ -266,8 +266,6 @@ function predecessors(session, before = [], signal) {
 
 const links = (jobs = []) => jobs.length > 0 && el("span", { class: "actions" }, jobs.map((job) =>
   el("span", {}, el("a", { href: `#session/${job.id}` }, job.name), " ", job.phase && phase(job.phase))));
-
-const card = (title, ...content) => el("section", { class: "card" }, el("h2", {}, title), content);
 
 function inputsCard(session, who, preview) {
   const place = el("div");

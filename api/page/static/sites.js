@@ -2,7 +2,7 @@
 
 import { follow } from "./api.js";
 import { outlook, ring, scale } from "./charts.js";
-import { bar, cells, el, facts, fill, headings, renew, show, withCode } from "./dom.js";
+import { bar, cells, el, facts, headings, renew, show } from "./dom.js";
 import { amount, at, many, size, span } from "./words.js";
 
 const hours = 24;
@@ -132,7 +132,6 @@ export async function draw(signal, who) {
   let chosen, drawing;
   const flock = el("section", { class: "card flock", "aria-label": "All sites" }),
     one = el("section", { class: "card", "aria-live": "off", "aria-label": "The selected site" }),
-    answer = el("p", { class: "lead" }),
     head = el("p", { class: "lead" });
   const list = el("tbody");
   const choose = (name) => {
@@ -158,10 +157,9 @@ export async function draw(signal, who) {
     if (!nodes.has(chosen)) chosen = nodes.has(who.node) ? who.node : all[0]?.name;
     const away = all.filter((n) => !n.alive),
       sick = all.filter((n) => n.alive && n.sick);
-    fill(answer, withCode(nodes.get(chosen)?.answer ?? ""));
     head.textContent = `${many(all.length, "site")}${
       away.length ? `, ${away.length} of them offline` : ""}${
-      sick.length ? `, ${sick.length} sick` : ""}. Jobs run at any site that has free capacity.`;
+      sick.length ? `, ${sick.length} sick` : ""}.`;
     sites.classList.toggle("no-gpus", !all.some((n) => n.capacity?.gpus));
     const storage = all.some((n) => n.elements.length);
     sites.tHead.rows[0].lastChild.hidden = !storage;
@@ -172,7 +170,7 @@ export async function draw(signal, who) {
       line);
   };
   const put = (n) => nodes.set(n.name, { ...n, heard: Date.now() });
-  show(el("div", {}, el("h1", {}, "Sites"), answer, head), el("div", { class: "sheet tall" }, sites),
+  show(el("div", {}, el("h1", {}, "Sites"), head), el("div", { class: "sheet tall" }, sites),
     el("div", { class: "two wider" }, one, flock));
   await follow("/federation/nodes", signal, (kind, data) => {
     if (kind === "nodes") {

@@ -1,59 +1,48 @@
-// The user's home and the other stores of a site.
+// The user's homes and the other stores of a site, as entries of a tree.
 
 import { get, pathBelow } from "./api.js";
-import { el, show } from "./dom.js";
 import { saveFile } from "./download.js";
-import { tree } from "./folders.js";
-import { previewPane } from "./preview.js";
 import { size } from "./words.js";
 
 // stored is the entry of a file or folder in a store. The url names its site.
-export function stored({ name, url, bytes, link, expires }, headers) {
-  if (link) return { name, expires, note: `→ ${link}` };
+export function stored({ name, url, location, bytes, link, modified, expires }, headers) {
   url = pathBelow("/stores/", url);
-  if (!name.endsWith("/")) return { name, url, bytes, expires, headers };
+  const entry = { name, location, modified, expires, headers, address: url };
+  if (link) return { ...entry, location: undefined, link: location, note: `→ ${link}` };
+  if (!name.endsWith("/")) return { ...entry, url, bytes };
   const list = async (path = `${url}&limit=200`) => {
     const { files, next } = await get(pathBelow("/stores/", path), { headers });
     return { entries: files.map((file) => stored(file, headers)), next: next && (() => list(next)) };
   };
   name = name.slice(0, -1);
-  return {
-    name,
-    bytes: bytes || undefined,
-    expires,
-    list,
-    save: () => saveFile({
-      name: `${name}.tar`,
-      url: `${url}&archive=true`,
-      headers
-    })
-  };
+  const save = () => saveFile({ name: `${name}.tar`, url: `${url}&archive=true`, headers });
+  return { ...entry, name, bytes: bytes || undefined, list, save };
 }
 
-async function listStores(site, signal) {
-  const query = new URLSearchParams({ node: site }),
-    { stores } = await get(`/stores?${query}`, { signal });
-  return {
-    entries: stores.map(({ name, proposal, readOnly, usedBytes = 0, quotaBytes, counting }) => ({
-      name: proposal ? `${name} ${proposal}` : name,
-      note: quotaBytes ? `${counting ? "at least " : ""}${size(usedBytes)} of ${size(quotaBytes)} used`
-        : readOnly && "read-only",
-      open: name === "home",
-      list: stored({ name: "/", url: `/stores/${name}/files/?${query}` }, proposal
-        && { "Starling-Proposal": proposal }).list
-    }))
-  };
+// storesAt lists the stores of a site. A key tells the homes of two proposals apart.
+export async function storesAt(site, signal) {
+  const { stores } = await get(`/stores?${new URLSearchParams({ node: site })}`, { signal });
+  return stores.map((store) => ({
+    ...store,
+    site,
+    key: store.proposal ? `${store.name}:${store.proposal}` : store.name,
+    label: store.proposal ? `${store.name} ${store.proposal}` : store.name,
+    headers: store.proposal && { "Starling-Proposal": store.proposal }
+  }));
 }
 
-export async function draw(signal, who, site = who.node) {
-  const { nodes } = await get("/federation/nodes", { signal }),
-    place = el("section", { class: "card", "aria-label": "Stores" }), { pane, preview } = previewPane();
-  const menu = el("select", { change: () => location.assign(`#files/${menu.value}`) },
-    nodes.filter((n) => !n.broker).map((n) => n.name).sort().map((name) => el("option", { selected: name === site },
-      name)));
-  show(el("div", {}, el("div", { class: "row" }, el("h1", {}, "Files"), el("label", { class: "pager" }, "Site",
-      menu)),
-    el("p", { class: "lead" }, `Your home and the stores at ${site}. To add a file: `,
-      el("code", {}, `starling cp FILE home@${site}:`))), place, pane);
-  await tree(place, preview)(() => listStores(site, signal), `You have no home or store at ${site}.`);
-}
+export const quotaOf = ({ usedBytes = 0, quotaBytes, counting }) =>
+  quotaBytes && `${counting ? "at least " : ""}${size(usedBytes)} of ${size(quotaBytes)} used`;
+
+// urlIn is the URL of an escaped path in a store.
+export const urlIn = ({ name, site }, path) =>
+  pathBelow(`/stores/${name}/files/`, `/stores/${name}/files/${path}?${new URLSearchParams({ node: site })}`);
+
+export const folderIn = (store, path) => stored({
+  name: "/",
+  url: urlIn(store, path),
+  location: `starling://${store.site}/${store.name}/${path}`
+}, store.headers);
+
+// sitesOf are the names of the sites that keep files.
+export const sitesOf = (nodes) => nodes.filter((n) => !n.broker).map((n) => n.name).sort();

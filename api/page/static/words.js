@@ -20,9 +20,22 @@ export function at(time) {
   return `${(then.getFullYear() === now.getFullYear() ? day : full).format(then)}, ${hour}`;
 }
 
-// told is a message with its times as the reader's clock has them.
-export const told = (message = "") => // but not a time in the name of a file
-  message.replace(/(?<![-.]|[^Z]\/)\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z\b(?![-.]\w)/g, at);
+// The node's messages advise commands. The page has buttons or parts of its own for these.
+const ownCommand = /`starling (rerun|run(?! --resume)|logs|explain|release|cancel|budgets|queue|nodes|ls|cp|rm|mv)\b/;
+const larger = { for: "a longer time limit", memory: "more memory" };
+
+// withoutCommands leaves out the sentences and clauses that advise those commands.
+function withoutCommands(message) {
+  const text = message.replace(/Use `starling rerun [^`]*` with a larger --(for|memory)\./g,
+    (_, flag) => `Run it again with ${larger[flag]}.`).replace("give an --image", "give an image");
+  if (!ownCommand.test(text)) return text;
+  const kept = text.split(/(?<=[.;]) /).filter((clause) => !ownCommand.test(clause) || /--storage/.test(clause));
+  return kept.join(" ").replace(/;$/, text.endsWith(".") ? "." : "") || text;
+}
+
+// told is a message as the page tells it: with its times as the reader's clock has them, but not one in a file's name.
+export const told = (message = "") =>
+  withoutCommands(message).replace(/(?<![-.]|[^Z]\/)\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z\b(?![-.]\w)/g, at);
 
 export function span(seconds) {
   if (!isFinite(seconds)) return "";

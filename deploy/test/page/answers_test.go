@@ -30,7 +30,9 @@ func (s loneSite) explains(job, want string) {
 		first, _, _ := strings.Cut(s.screen(command+job), " job "+job)
 		assert.Equal(s.t, answer, first)
 	}
-	s.tab.See(s.t, browser.Go("about:blank"), browser.Go(s.URL+"/#session/"+job), until(says(".lead", strings.ReplaceAll(answer, "`", ""))))
+	finding, _, _ := strings.Cut(answer, " `starling ")
+	s.tab.See(s.t, browser.Go("about:blank"), browser.Go(s.URL+"/#session/"+job), until(says(".lead", finding)))
+	assert.NotContains(s.t, browser.Find[string](s.t, s.tab, `document.querySelector(".head").innerText`), "starling ", "the page has buttons")
 }
 
 func TestAllClientsAgreeOnWhyAJobFailedAndWhatItCost(t *testing.T) {

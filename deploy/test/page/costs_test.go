@@ -32,7 +32,7 @@ func TestCostsKeepCurrenciesApart(t *testing.T) {
 	}
 	assert.Equal(t, []string{"Charged: 5 EUR + 12,345 JPY in the last twelve months, and 1 EUR + 70 JPY are held for unfinished jobs."}, shown(".lead"))
 	const all = "5 EUR + 12,345 JPY 3 attempts"
-	assert.Equal(t, []string{all, "2 EUR 1 attempt", "3 EUR + 12,345 JPY 2 attempts", all}, shown(".bars dd"))
+	assert.Equal(t, []string{all, "3 EUR + 12,345 JPY 2 attempts", "2 EUR 1 attempt", all}, shown(".bars dd"))
 	assert.Equal(t, []string{"3 EUR", "", "2 EUR + 12,345 JPY", "1 EUR + 70 JPY"}, shown("td.number"))
 }
 
@@ -42,33 +42,43 @@ func TestAManagerSeesTheUseOfEachMember(t *testing.T) {
 		if r.URL.Query().Get("by") == "user" {
 			whose = `"user": "7f3a", "userName": "Ben <b>Okri</b>"`
 		}
-		fmt.Fprintf(w, `{"node": "a", "user": "pia", "manages": ["P-7"], "budgets": [], "charges": [
+		fmt.Fprintf(w, `{"node": "a", "user": "pia", "manages": ["P-7"], "rows": [], "budgets": [], "charges": [
 			{"month": "2026-12", %s, "attempts": 1, "charges": [{"name": "monetary", "amount": "2", "unit": "EUR"}]}]}`, whose)
 	}), "costs")
-	tab.See(t, until(says(".lead", "2 EUR")), do(`document.querySelector('input[value$="P-7"]').click()`), until(says(".bars dt", "Ben <b>Okri</b>")))
+	tab.See(t, until(says(".lead", "2 EUR")), until(says(".bars dt", "Ben <b>Okri</b>")))
 }
 
 func TestSlowCostsOfAnEarlierChoiceAreNotShown(t *testing.T) {
-	late := make(chan struct{})
+	asked, late := make(chan struct{}, 2), make(chan struct{})
 	tab := openFake(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		amount := map[string]int{"user:alice": 1, "proposal:slow": 2, "proposal:fast": 3}[r.URL.Query().Get("owner")]
 		if amount == 2 && r.URL.Path == "/charges" {
+			asked <- struct{}{}
 			select {
 			case <-late:
 			case <-r.Context().Done():
 			}
 		}
-		fmt.Fprintf(w, `{"node": "a", "user": "alice", "proposals": ["slow", "fast"], "budgets": [], "charges": [
+		fmt.Fprintf(w, `{"node": "a", "user": "alice", "proposals": ["slow", "fast"], "rows": [], "budgets": [], "charges": [
 			{"month": "2026-12", "node": "a", "attempts": 1, "charges": [{"name": "monetary", "amount": "%d", "unit": "EUR"}]}]}`, amount)
 	}), "costs")
-	const countAnswers = `{
-		const json = Response.prototype.json;
-		window.answers = 0;
-		Response.prototype.json = function() { return json.call(this).finally(() => answers++) };
-		for (const name of ["slow", "fast"]) document.querySelector("input[value$=" + name + "]").click();
+	const countUnanswered = `{
+		const ask = fetch;
+		window.unanswered = 0;
+		window.fetch = async (...request) => {
+			unanswered++;
+			try {
+				const answer = await ask(...request), content = await answer.json();
+				return Object.assign(answer, { json: async () => content });
+			} finally {
+				setTimeout(() => unanswered--); // once the page has used the answer
+			}
+		};
 	}`
-	tab.See(t, until(says(".lead", "1 EUR")), browser.Do(countAnswers), until(says(".lead", "3 EUR")))
+	tab.See(t, until(says(".lead", "1 EUR")), do(countUnanswered), choose("slow"))
+	<-asked
+	tab.See(t, choose("fast"), until(says(".lead", "3 EUR")))
 	close(late)
-	tab.See(t, until("answers == 8"))
+	tab.See(t, until("unanswered == 0"))
 	assert.Contains(t, browser.Find[string](t, tab, `document.querySelector(".lead").textContent`), "3 EUR")
 }

@@ -52,7 +52,7 @@ func TestResultsAreInFoldersBesideTheInputs(t *testing.T) {
 func TestAHomeAtAnotherSiteIsBrowsed(t *testing.T) {
 	starling(t, "cp", "-r", directory(t, map[string]string{"obs #1.ms/notes.txt": "cloudy"})+"/obs #1.ms", "home@b:")
 	tab := open(t, sites.Nodes[0].URL+"/#files/b")
-	tab.See(t, until(says("main", "expires ")), press("obs #1.ms"), press("notes.txt"), until(says(".look pre", "cloudy")))
+	tab.See(t, until(says("main", "expires ")), clickLink(".listing a", "obs #1.ms"), press("notes.txt"), until(says(".look pre", "cloudy")), clickLink(".path a", "home"))
 	assert.Equal(t, "cloudy", download(t, tab, toFile, downloadOf("obs #1.ms"))["notes.txt"])
 }
 

@@ -16,10 +16,10 @@ import (
 	"starling/deploy/test/browser"
 )
 
-// The command line, the page and Python say the same of what is left: after a job, an array and a rerun.
+// The command line, the page and Python give the same facts of what is left: after a job, an array and a rerun.
 func TestWhatIsLeftHasOneAnswer(t *testing.T) {
 	node := sites.Nodes[0].URL
-	tab := open(t, node+"/#costs")
+	tab := open(t, node+"/#costs/proposal:thrift")
 	// words runs a client, and returns its output on one line.
 	words := func(command ...string) string {
 		typed := exec.Command(command[0], command[1:]...)
@@ -48,14 +48,14 @@ func TestWhatIsLeftHasOneAnswer(t *testing.T) {
 		assert.Regexp(t, "^thrift has used "+budget.Round(budget.Charged)+` of 50 EUR \(0 %\), until `, list.Answer)
 		assert.Regexp(t, `^\Q`+list.Answer+`\E .* 50 EUR `+budget.Round(budget.Charged)+` 0 0 50 \S+$`, atTerminal("budgets"))
 		assert.Equal(t, list.Answer, words("python3", "-B", "-c", "import starling; print(starling.Client().budget())"))
-		tab.See(t, browser.Reload(), until(says(".lead", list.Answer)))
+		tab.See(t, browser.Reload(), until(says(".allocation dd", budget.Round(budget.Charged)+" (0\u00a0%)")))
 	}
 	assert.Regexp(t, "^OWNER PERIOD BUDGET LIMIT ALLOCATED CHARGED HELD (NODES )?LEFT ", words(program, "budgets"), "in a pipe")
 	assert.Regexp(t, "^statement of .* core-seconds .* monetary", words(program, "statement"), "in a pipe")
 	assert.Regexp(t, "^Charged: "+budget.Round(budget.Charged)+" EUR", atTerminal("statement --owner proposal:thrift"))
 
 	tab.See(t, until(says("td a", "thrift-array")))
-	rows := browser.Find[[][]string](t, tab, `[...document.querySelectorAll("tbody tr")].map(r => [...r.cells].map(c => c.innerText))`)
+	rows := browser.Find[[][]string](t, tab, `[...document.querySelectorAll("tr:has([data-name=Held])")].map(r => [...r.cells].map(c => c.innerText))`)
 	var ours []string
 	var costs []float64
 	for _, row := range rows {
@@ -69,5 +69,5 @@ func TestWhatIsLeftHasOneAnswer(t *testing.T) {
 	assert.ElementsMatch(t, []string{"thrift-job: completed", "thrift-job: completed", "thrift-array: 3 completed"}, ours)
 	assert.IsNonIncreasing(t, costs)
 	assert.NotEqualValues(t, "0", budget.Charged)
-	tab.See(t, do(`document.querySelector('.choice input[value=""]').click()`), until(says(".card", budget.Round(budget.Charged)+" EUR used")))
+	tab.See(t, do(`document.querySelector('.choice input[value="all"]').click()`), texts(".allocations [data-name=Used]", budget.Round(budget.Charged)))
 }

@@ -60,7 +60,7 @@ func TestAProgramIsRunFromThePage(t *testing.T) {
 	other := open(t, sites.Nodes[1].URL+"/"+hash)
 	other.See(t, until(says("h1", name)), until(says(".out", "out of the page")), until(says(".tree", "stars.csv")),
 		do(`location.hash = "#work"`), until(says(".work a", name)), do(`location.hash = "#costs"`), until(says("td a", name)),
-		press("Download CSV"), until(says("#say", "Downloaded starling-costs.csv")))
+		press("Download all jobs as CSV"), until(says("#say", "Downloaded starling-costs.csv")))
 	for _, tab := range []browser.Tab{tab, other} {
 		assert.False(t, browser.Find[bool](t, tab, `"broken" in window`))
 	}
@@ -76,17 +76,6 @@ func TestASessionIsWatchedExtendedAndCancelled(t *testing.T) {
 	tab.See(t, until(says(".head .phase", "running")), until(says(".out", "begun")), until(`location.hash.endsWith(document.querySelector(".id code").innerText)`),
 		until(says(".facts dd", "1\u00a0core, 1\u00a0GiB")), until(says(".usage", "of 1 GiB")), until(`document.querySelector(".usage svg path")`), press("Add one hour"), until(says("#say", "The time limit is now 2 h 7 min.")),
 		press("Cancel"), until(says(".head .phase", "cancelled")))
-}
-
-func TestRunAgainKeepsWhatTheFormHasNoFieldFor(t *testing.T) {
-	site := sites.Nodes[1].Name
-	first := submit(t, "--site", site, "--placement", "greenest", "--proposal", "again", "--env", "BAND=infrared", "printenv", "BAND")
-	tab := open(t, sites.Nodes[0].URL+"/#session/"+first)
-	tab.See(t, press("Run again"), until(says("dialog pre", "printenv BAND")), until(says("dialog dd", "again")), press("Run"),
-		until(fmt.Sprintf(`![undefined, %q].includes(document.querySelector(".id code")?.innerText)`, first)),
-		until(says(".head .phase", "completed")), until(says(".out", "infrared")),
-		do(`void fetch(location.hash.replace("#session", "/sessions") + "/submission").then(r => r.json()).then(s => window.kept = s)`), until(`"kept" in window`))
-	assert.Equal(t, []string{first, "greenest", "again", site}, browser.Find[[]string](t, tab, `[kept.request.rerunOf, kept.placement, kept.proposal, ...kept.sites]`))
 }
 
 // What the page shows of a request is what it asks with: as a document for starling, and as a command.
@@ -135,12 +124,16 @@ func TestThePageIsUsedByKeyboard(t *testing.T) {
 // Everything that can be operated has a name, for those who hear the page.
 func TestAllControlsHaveNames(t *testing.T) {
 	tab := open(t, sites.Nodes[0].URL+"/")
-	for part, ready := range map[string]string{"sites": ".ring", "run": "form textarea", "work": ".filters", "files": ".tree button", "costs": ".cards", "node": ".executors li"} {
+	for part, ready := range map[string]string{"home": ".jobs", "sites": ".ring", "run": "form textarea", "work": ".filters", "files": ".path", "costs": ".cards", "node": ".executors li"} {
 		tab.See(t, do(fmt.Sprintf(`location.hash = %q`, part)), until(fmt.Sprintf(`document.querySelector(%q)`, ready)))
-		assert.Empty(t, browser.Find[[]any](t, tab, `[...document.querySelectorAll("a, button, input, select, textarea, [role=img], [tabindex='0']")]
-			.filter(e => !e.closest("[hidden], .hidden") && !(e.getAttribute("aria-label") || e.textContent.trim() || e.labels?.[0]?.textContent.trim() || e.alt))
-			.map(e => e.outerHTML)`), part)
+		assert.Empty(t, unnamedControls(t, tab), part)
 	}
+}
+
+func unnamedControls(t *testing.T, tab browser.Tab) []any {
+	return browser.Find[[]any](t, tab, `[...document.querySelectorAll("a, button, input, select, textarea, [role=img], [tabindex='0']")]
+		.filter(e => !e.closest("[hidden], .hidden") && !(e.getAttribute("aria-label") || e.textContent.trim() || e.labels?.[0]?.textContent.trim() || e.alt))
+		.map(e => e.outerHTML)`)
 }
 
 // A site that dies is shown as away, and from when, while one looks; and is there again after it.
@@ -148,7 +141,7 @@ func TestASiteDiesWhileOneLooks(t *testing.T) {
 	a, job := loneSite{sites.Nodes[0].Node, t, open(t, "about:blank")}, submit(t, "--site", "b", "--", "echo", "hello")
 	a.exits(0, "wait", job)
 	a.tab.See(t, browser.Go(a.URL+"/#session/"+job), until(says(".facts dd", "The job cost ")), browser.Go("about:blank"))
-	tab := open(t, sites.Nodes[0].URL+"/")
+	tab := open(t, sites.Nodes[0].URL+"/#sites")
 	tab.See(t, until(says(".sites tr", "b")), until(`document.querySelectorAll(".sites tbody tr").length == 2 && !document.querySelector("tr.away")`))
 	its := open(t, sites.Nodes[1].URL+"/#work")
 	its.See(t, until(says("h1", "My jobs")))

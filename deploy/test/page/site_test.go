@@ -53,19 +53,21 @@ func (s loneSite) exits(want int, arguments ...string) string {
 }
 
 // siteQuestion is how the command line, the page and Python ask the same thing.
-type siteQuestion struct{ command, part, method string }
+type siteQuestion struct{ command, method string }
 
-func isItWell() siteQuestion    { return siteQuestion{"health", "node", "health"} }
-func howFullIsIt() siteQuestion { return siteQuestion{"nodes", "sites", "load"} }
+func isItWell() siteQuestion    { return siteQuestion{"health", "health"} }
+func howFullIsIt() siteQuestion { return siteQuestion{"nodes", "load"} }
 
-// answers waits for an answer on the page, and compares it with the first line at a terminal and with Python's.
-func (s loneSite) answers(q siteQuestion, want string) {
+// answers waits for some facts on a part of the page. Then the first line at a terminal and Python must give an answer.
+func (s loneSite) answers(q siteQuestion, want, part string, facts ...string) {
 	s.t.Helper()
-	s.tab.See(s.t, browser.Go("about:blank"), browser.Go(s.URL+"/#"+q.part), until(says(".lead", strings.ReplaceAll(want, "`", ""))))
-	onPage := browser.Find[string](s.t, s.tab, `document.querySelector(".lead").textContent`)
+	s.tab.See(s.t, browser.Go("about:blank"), browser.Go(s.URL+"/#"+part))
+	for _, fact := range facts {
+		s.tab.See(s.t, until(says(".lead, .sites td", fact)))
+	}
 	screen, _ := s.run("script", "-qc", "stty cols 300; "+program+" "+q.command, "/dev/null")
 	firstLine, _, _ := strings.Cut(screen, "\r\n")
-	assert.Equal(s.t, onPage, strings.ReplaceAll(firstLine, "`", ""))
+	assert.Contains(s.t, strings.ReplaceAll(firstLine, "`", ""), want)
 	inPython, _ := s.run("python3", "-Bc", "import starling; print(starling.Client()."+q.method+"())")
 	assert.Equal(s.t, firstLine, inPython)
 }
@@ -73,8 +75,8 @@ func (s loneSite) answers(q siteQuestion, want string) {
 func TestANodeWithoutExecutorsIsNeitherHealthyNorFull(t *testing.T) {
 	s := startLoneSite(t, "--executors", "")
 	s.answers(isItWell(), "Node lone needs attention: no executor is connected, so nothing can run "+
-		"(starling executors lists the lost ones). Start an executor.")
-	s.answers(howFullIsIt(), "Site lone can't run jobs: no executor is connected.")
+		"(starling executors lists the lost ones). Start an executor.", "node", "Node lone needs attention: no executor is connected")
+	s.answers(howFullIsIt(), "Site lone can't run jobs: no executor is connected.", "sites", "no executor is connected")
 	assert.NotContains(t, browser.Find[string](t, s.tab, `document.querySelector(".sites").innerText`), "full")
 	assert.Equal(t, "the node at "+s.URL+" takes work", s.exits(0, "health"), "scripts read this")
 	s.exits(1, "health", "--strict")
@@ -84,20 +86,20 @@ func TestANodeWithoutExecutorsIsNeitherHealthyNorFull(t *testing.T) {
 func TestAllClientsAgreeOnHealthAndLoad(t *testing.T) {
 	s := startLoneSite(t, "--capacity", "cores=2,memory=4,storage=10")
 	s.exits(0, "run", "--", "true")
-	s.answers(isItWell(), "Node lone is healthy and accepts jobs.")
+	s.answers(isItWell(), "Node lone is healthy and accepts jobs.", "node", "Node lone is healthy and accepts jobs.")
 	s.exits(0, "health", "--strict")
 
 	job := s.exits(0, "run", "--detach", "--cores", "2", "--", "sleep", "600")
-	s.answers(howFullIsIt(), "Site lone is full: 2 of 2 cores are in use, with 1 job running.")
+	s.answers(howFullIsIt(), "Site lone is full: 2 of 2 cores are in use, with 1 job running.", "sites", "2 of 2", "full · 1 running")
 	assert.Regexp(t, `^NODE +STATE +CORES +MEMORY .*\nlone +alive +0/2 `, s.exits(0, "nodes"), "scripts read what is free")
 	s.exits(0, "cancel", job)
 
 	s.exits(0, "offers", "--cores", "2", "--for", "8h", "--", "true")
-	s.answers(howFullIsIt(), "Site lone is idle: 0 of 2 cores are in use.")
+	s.answers(howFullIsIt(), "Site lone is idle: 0 of 2 cores are in use.", "sites", "0 of 2", "0 running")
 	assert.NotContains(t, browser.Find[string](t, s.tab, `document.querySelector(".sites").innerText.toLowerCase()`), "storage")
 
 	s.exits(0, "drain")
-	s.answers(isItWell(), "Node lone is drained")
+	s.answers(isItWell(), "Node lone is drained", "node", "Node lone is drained")
 	s.tab.See(t, clickLink("nav a", "Help"), until(says("main pre", "starling login --node "+s.URL)))
 }
 

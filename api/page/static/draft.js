@@ -1,0 +1,268 @@
+// A draft is what the form of Run holds. Its request is an earlier job's or an empty one, with the fields that differ
+// written into it. So a job that is run again keeps all that the form has no field for.
+
+import { describeInputs } from "./inputs.js";
+import { program, typed } from "./request.js";
+import { decoded, seconds } from "./words.js";
+
+export const emptyDraft = () => ({
+  kind: "program",
+  name: "",
+  image: "",
+  command: "",
+  requirements: "",
+  cores: 1,
+  memory: 2,
+  gpus: 0,
+  minutes: 60,
+  files: [], // uploaded for the working directory
+  data: [], // names and URLs
+  picks: [], // from homes and results
+  kept: [], // the earlier job's inputs
+  runs: "one", // or range, values, each, or same as in the earlier array
+  range: "",
+  values: "",
+  each: []
+});
+
+const kinds = { process: "program", "docker-container": "container", "jupyter-notebook": "notebook" };
+const kindOf = ({ executable }) => Object.entries(kinds).find(([kind]) => executable.kind.includes(kind))?.[1];
+const isGPU = (extra) => extra.kind.includes("gpu");
+const sourcesOf = ({ each, sources = [], inputs = [] } = {}) => [each, ...sources, ...inputs].filter(Boolean);
+
+// isEditable leaves out the jobs that a node repeats by rules of its own: those that follow others, or change a site's
+// directory. Nor can the form show a Slurm script, a series or a list that is too long for a request.
+export function isEditable(request) {
+  const { executable, compute, data = [], schedule: { timing } = {} } = request;
+  const isPlainArray = /:(array|runs|values|pipeline|groups)-/.test(timing?.kind) && timing.indices &&
+    !["after", "afterAny", "afterEach", "itemList"].some((member) => timing[member]);
+  const worksInPlace = compute?.volumes?.some((volume) => volume.mode === "READWRITE" &&
+    data.some((d) => d.meta?.name === volume.resource && /^starling:\/\/[^/]+\/(?!uploads\/)/.test(d.location)));
+  return Boolean(kindOf(request) && (!timing || isPlainArray) && !worksInPlace && executable.command?.[3] !== "sbatch");
+}
+
+function runsOf(timing) {
+  if (!timing) return {};
+  if (sourcesOf(timing).length > 0 || timing.values && timing.indices !== `1-${timing.values.length}`)
+    return { runs: "same" };
+  return timing.values ? { runs: "values", values: `${timing.values.join("\n")}\n` } : {
+    runs: "range",
+    range: timing.indices
+  };
+}
+
+// draftOf fills a draft in from a job, and from how it was submitted.
+export function draftOf(session, { request, placement, priority, proposal, ...options }, who) {
+  const { executable, compute = {}, schedule = {} } = request,
+  ofRuns = new Set(sourcesOf(schedule.timing).map((source) => source.data));
+  const fields = {
+    ...emptyDraft(),
+    ...runsOf(schedule.timing),
+    kind: kindOf(request),
+    name: executable.meta?.name ?? "",
+    image: executable.image?.locations?.[0] ?? "",
+    command: typed(executable.command),
+    requirements: executable.requirements ?? "",
+    cores: compute.cores?.min ?? session.compute?.cores?.min ?? 1,
+    memory: compute.memory?.min ?? session.compute?.memory?.min ?? 1,
+    gpus: compute.extras?.find(isGPU)?.count?.min ?? 0,
+    minutes: Math.ceil(seconds(schedule.requested?.duration ?? session.schedule?.available?.duration) / 60) || 60,
+    kept: describeInputs(request, who).filter((input) => !ofRuns.has(input.resource)),
+    placement,
+    priority: priority === "normal" ? "" : priority,
+    proposal
+  };
+  const { runs = 0, completed = 0 } = session.array ?? {};
+  const before = { id: session.meta.uuid, request, options, fields, runs, unfinished: runs - completed };
+  return { ...structuredClone(fields), before, onlyUnfinished: completed > 0 && completed < runs };
+}
+
+const differs = (draft, ...fields) =>
+  fields.some((field) => JSON.stringify(draft[field]) !== JSON.stringify(draft.before?.fields[field]));
+
+// mayRepeatUnfinished reports whether the earlier array's completed runs can count for the new one.
+export const mayRepeatUnfinished = (draft) => draft.before?.unfinished > 0 &&
+  draft.before.unfinished < draft.before.runs && !differs(draft, "runs", "range", "values", "each");
+
+export const repeatsUnfinished = (draft) => draft.onlyUnfinished && mayRepeatUnfinished(draft);
+
+function emptyRequest({ kind }) {
+  const made = {
+    executable: { kind: Object.keys(kinds).find((key) => kinds[key] === kind) },
+    compute: { kind: "simple-compute-resource" }
+  };
+  workdirOf(made);
+  return made;
+}
+
+function freeName(made, stem) {
+  const taken = new Set([...made.data ?? [], ...made.storage ?? []].map((resource) => resource.meta?.name));
+  let name = stem;
+  for (let n = 2; taken.has(name); n++) name = `${stem}-${n}`;
+  return name;
+}
+
+// storageAt returns the storage that is mounted at a path. If none is, it adds one, which takes in the data mounted there.
+function storageAt(made, path, mode, stem) {
+  const volumes = made.compute.volumes ??= [],
+    volume = volumes.find((v) => v.path === path),
+    found = volume && made.storage?.find((s) => s.meta?.name === volume.resource);
+  if (found) return found;
+  const name = freeName(made, stem),
+    storage = { kind: "simple-storage-resource", meta: { name } };
+  made.storage = [...made.storage ?? [], storage];
+  if (!volume) {
+    volumes.push({ kind: "simple-volume-mount", path, mode, resource: name });
+    return storage;
+  }
+  made.data.find((d) => d.meta?.name === volume.resource).storage = name;
+  volume.resource = name;
+  return storage;
+}
+
+function workdirOf(made) {
+  const path = made.executable.workdir ?? "/work";
+  if (kindOf(made) !== "notebook") made.executable.workdir = path;
+  return storageAt(made, path, "READWRITE", "workdir");
+}
+
+const inputOf = (made) => storageAt(made, "/input", "READONLY", "input");
+
+// addData returns the name of the new data resource.
+function addData(made, stem, storage, source) {
+  const name = freeName(made, stem);
+  made.data = [...made.data ?? [], {
+    kind: "simple-data-resource",
+    meta: { name },
+    storage: storage?.meta.name,
+    ...
+    source
+  }];
+  return name;
+}
+
+function dropData(made, isDropped) {
+  const names = new Set(made.data?.filter(isDropped).map((d) => d.meta?.name));
+  if (names.size === 0) return;
+  made.data = made.data.filter((d, i) => !isDropped(d, i));
+  made.compute.volumes = made.compute.volumes?.filter((volume) => !names.has(volume.resource));
+  for (const storage of made.storage ?? []) storage.data = storage.data?.filter((name) => !names.has(name));
+}
+
+function sourceOf(text) {
+  if (text.includes("://")) return { location: text };
+  if (!text.includes(":"))
+    throw new Error(`“${text}” is neither SCOPE:NAME nor a URL. To upload a file, drop it onto the page.`);
+  const colon = text.indexOf(":");
+  return { kind: "rucio-data-resource", rucio: { scope: text.slice(0, colon), object: text.slice(colon + 1) } };
+}
+
+function writeInputs(made, draft) {
+  const stay = new Set(draft.kept.flatMap((input) => input.positions)),
+    removed = new Set(draft.before?.fields.kept.flatMap((input) => input.positions).filter((i) => !stay.has(i)));
+  dropData(made, (_, i) => removed.has(i));
+  for (const { location } of draft.files) addData(made, "file", workdirOf(made), { location });
+  const gib = Math.ceil(2 * draft.files.reduce((sum, file) => sum + file.bytes, 0) / 2 ** 30);
+  if (gib > 1 && !(workdirOf(made).size?.min >= gib)) workdirOf(made).size = { min: gib }; // which is set aside
+  const notebook = draft.kind === "notebook" && draft.files.find((file) => file.name.endsWith(".ipynb"));
+  if (notebook) made.executable.location = `file:///work/${encodeURIComponent(notebook.name)}`;
+  for (const source of [...draft.data.map(sourceOf), ...draft.picks.map(({ location }) => ({ location }))])
+    addData(made, "data", inputOf(made), source);
+}
+
+// valuesOf reads a value from each line, or else those of a single line with commas.
+export const valuesOf = (text) =>
+  text.split(text.includes("\n") ? "\n" : ",").map((value) => value.trim()).filter(Boolean);
+
+// addSources gives the runs their files. Those of one folder share a data resource, of which only the first is mounted.
+function addSources(made, picks) {
+  const sources = [],
+    byFolder = new Map();
+  const add = (location, members) => {
+    sources.push({
+      data: addData(made, "runs", sources.length ? undefined : inputOf(made), { location }),
+      ...
+      members
+    });
+    return sources.at(-1);
+  };
+  for (const { location, isOpened } of picks) {
+    const [, folder, name] = /^(.*\/)([^/]+\/?)$/.exec(location);
+    if (isOpened) add(location, { match: "*" });
+    else if (byFolder.has(folder)) byFolder.get(folder).items.push(decoded(name));
+    else byFolder.set(folder, add(folder, { items: [decoded(name)] }));
+  }
+  return sources;
+}
+
+function timingOf(made, { runs, range, values, each, command }) {
+  const timing = (kind, members) => ({ kind: `urn:starling:timing:${kind}-1.0`, ...members });
+  if (runs === "range" && /(?<![${])\{index[:}]/.test(command))
+    throw new Error("Write $STARLING_ARRAY_INDEX in place of {index}: that variable has each run's number.");
+  if (runs === "range") return timing("array", { indices: range.replace(/\s/g, "").replace(/–|\.\./g, "-") });
+  if (runs === "values" && valuesOf(values).length === 0) throw new Error("Type a value for each run.");
+  if (runs === "values") return timing("values", { values: valuesOf(values) });
+  if (runs === "each" && each.length === 0) throw new Error("Pick the files that get a run each.");
+  return runs === "each" ? timing("pipeline", { sources: addSources(made, each) }) : undefined;
+}
+
+function writeRuns(made, draft) {
+  const { schedule } = made;
+  if (differs(draft, "runs", "range", "values", "each") && draft.runs !== "same") {
+    const former = new Set(sourcesOf(schedule.timing).map((source) => source.data));
+    dropData(made, (d) => former.has(d.meta?.name));
+    schedule.timing = timingOf(made, draft);
+  }
+  if (!schedule.timing) return;
+  schedule.timing.retries = repeatsUnfinished(draft) ? draft.before.id : undefined;
+  if (schedule.timing.retries) schedule.timing.kind = schedule.timing.kind.replace(":array-", ":runs-");
+}
+
+// effective is a draft without what its kind has no field for.
+export const effective = (draft) => ({
+  ...draft,
+  image: draft.kind === "program" ? "" : draft.image.trim(),
+  requirements: draft.kind === "program" && draft.requirements.trim() ? draft.requirements : "",
+  runs: draft.kind === "notebook" ? "one" : draft.runs
+});
+
+// requestOf is the document that the node is asked with.
+export function requestOf(draft) {
+  const { before, name, image, minutes, gpus } = draft,
+  made = before ? structuredClone(before.request) : emptyRequest(draft);
+  const { executable } = made, compute = made.compute ??= { kind: "simple-compute-resource" },
+    schedule = made.schedule ??= {};
+  if (before) Object.assign(made, { partOf: undefined, part: undefined, rerunOf: made.rerunOf ?? before.id });
+  if (differs(draft, "name")) executable.meta = name ? { ...executable.meta, name } : undefined;
+  if (differs(draft, "image")) executable.image = image ? { locations: [image] } : undefined;
+  if (differs(draft, "command") && draft.kind !== "notebook") executable.command = program(draft.command);
+  if (differs(draft, "requirements")) executable.requirements = draft.requirements || undefined;
+  if (differs(draft, "cores")) compute.cores = { min: draft.cores };
+  if (differs(draft, "memory")) compute.memory = { min: draft.memory };
+  if (differs(draft, "gpus")) {
+    const extras = compute.extras?.filter((extra) => !isGPU(extra)) ?? [];
+    if (gpus) extras.push({ kind: "gpu", ...compute.extras?.find(isGPU), count: { min: gpus } });
+    compute.extras = extras.length ? extras : undefined;
+  }
+  if (differs(draft, "minutes"))
+    schedule.requested = { ...schedule.requested, duration: `PT${minutes % 60 ? `${minutes}M` : `${minutes / 60}H`}` };
+  writeInputs(made, draft);
+  writeRuns(made, draft);
+  return made;
+}
+
+// optionsOf are the options that go beside a request: each with its header and value, and its flag at a terminal.
+export function optionsOf({ placement, priority, proposal, before }) {
+  const { sites, noRestart, retries, retryOn, retryWithMore, requeue, crate, shared } = before?.options ?? {};
+  const valued = (header, flag, value) => value && { header, value: String(value), flag: [flag, String(value)] },
+    plain = (header, value, flag, isSet) => isSet && { header, value, flag: [flag] };
+  return [
+    valued("Starling-Placement", "--placement", placement), valued("Starling-Priority", "--priority", priority),
+    valued("Starling-Proposal", "--proposal", proposal), valued("Starling-Site", "--site", sites?.join()),
+    valued("Starling-Retries", "--retries", retries), valued("Starling-Retry-On", "--retry-on", retryOn?.join()),
+    valued("Starling-Retry-With-More", "--retry-with-more", retryWithMore),
+    plain("Starling-Restart", "no", "--no-restart", noRestart), plain("Starling-Requeue", "yes", "--requeue",
+      requeue),
+    plain("Starling-Crate", "yes", "--crate", crate), plain("Starling-Share", "proposal", "--share", shared)
+  ].filter(Boolean);
+}

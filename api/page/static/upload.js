@@ -1,0 +1,164 @@
+// Uploads into a folder of a store. They go on while other parts of the page are shown.
+
+import { ask, getAll, inParallel, Lost } from "./api.js";
+import { act, bar, confirmed, el, fill } from "./dom.js";
+import { sha256 } from "./send.js";
+import { urlIn } from "./stores.js";
+import { end, entry } from "./tar.js";
+import { decoded, few, many, size, told } from "./words.js";
+
+// Files of up to maxSmall bytes go together in archives, of which a node takes maxArchive bytes.
+const maxSmall = 2 ** 20,
+  maxArchive = 4 * 2 ** 20 - 1024;
+
+// maxLookups is how many names are looked up one by one. For more, the folder is listed.
+const maxLookups = 50;
+
+const escaped = (path) => path.split("/").map(encodeURIComponent).join("/");
+const bytesOf = (items) => items.reduce((sum, { file }) => sum + (file?.size ?? 0), 0);
+
+// existing returns those of some names that a folder has. That of a folder ends with a slash.
+export async function existing({ store, path }, names) {
+  const { headers } = store;
+  if (names.length > maxLookups) {
+    const wanted = new Set(names),
+      all = await getAll(`${urlIn(store, path)}&limit=1000`, "files", { headers });
+    return all.map((file) => file.name).filter((name) => wanted.has(name.replace(/\/$/, "")));
+  }
+  const found = [];
+  await inParallel(names, async (name) => {
+    try {
+      const answer = await ask(`${urlIn(store, path + escaped(name))}&view=stat`, { headers });
+      found.push((await answer.json()).name.endsWith("/") ? `${name}/` : name);
+    } catch (wrong) {
+      if (wrong.status !== 404) throw wrong;
+    }
+  });
+  return found.sort();
+}
+
+// mayReplace asks before an upload changes what is there, and refuses what `starling cp` would.
+async function mayReplace(folder, items) {
+  const tops = new Set(items.map(({ path, file }) => /^[^/]*\/?/.exec(file ? path : `${path}/`)[0])),
+    there = await existing(folder, [...tops].map((name) => name.replace(/\/$/, ""))),
+    clash = there.find((name) => !tops.has(name));
+  if (clash?.endsWith("/")) throw new Error(`Nothing was uploaded: a file can't replace the folder ${clash}.`);
+  if (clash) throw new Error(`Nothing was uploaded: a folder can't replace the file ${clash}.`);
+  const merging = there.some((name) => name.endsWith("/")) && el("p", { class: "soft" },
+    "In a folder, files of the same name are replaced, and the others stay. " +
+    "So that a Measurement Set doesn't become a mixture of old and new, delete the old one first.");
+  return there.length === 0 ||
+    confirmed("Replace what is there?", [el("p", {}, few(there)), merging], "Replace", "Don't upload");
+}
+
+// batches groups the items into requests.
+function batches(items) {
+  const all = [];
+  let open, room = 0;
+  for (const item of items) {
+    if (!item.file || item.file.size > maxSmall || !crypto.subtle) {
+      all.push({ items: [item] });
+      continue;
+    }
+    const takes = item.file.size + 8192; // with its headers, for the longest path
+    if (takes > room) {
+      open = { items: [], isArchive: true };
+      room = maxArchive;
+      all.push(open);
+    }
+    open.items.push(item);
+    room -= takes;
+  }
+  return all;
+}
+
+// read fails for a file that has changed since it was chosen.
+const read = (item, blob) => blob.arrayBuffer().catch(() => {
+  throw new Error(`${item.path} has changed or can't be read: choose it again`);
+});
+
+async function sendBatch({ store, path }, { items, isArchive }, how) {
+  const { headers } = store;
+  if (!isArchive) {
+    const [item] = items, url = urlIn(store, path + escaped(item.path) + (item.file ? "" : "/"));
+    if (item.file) await read(item, item.file.slice(0, 1));
+    return ask(url, { ...how, headers, method: "PUT", body: item.file ?? new Blob() });
+  }
+  const entries = await Promise.all(items.map(async (item) => entry({
+    name: decoded(path) + item.path,
+    content: new Blob([await read(item, item.file)]),
+    modified: new Date(item.file.lastModified).toISOString()
+  })));
+  const body = new Blob([...entries, end()]);
+  return ask(`${urlIn(store, path)}&sha256=${await sha256(await body.arrayBuffer())}`, {
+    headers,
+    method: "POST",
+    body,
+    signal: how.signal
+  });
+}
+
+// transfer sends items, and returns those that haven't arrived, and why.
+async function transfer(folder, items, signal, progress) {
+  const sent = new Map(),
+    left = new Set(items),
+    reasons = new Set();
+  let isHopeless = false;
+  const note = (batch, bytes) => {
+    sent.set(batch, bytes);
+    progress([...sent.values()].reduce((sum, n) => sum + n), items.length - left.size);
+  };
+  await inParallel(batches(items), async (batch) => {
+    if (isHopeless) return;
+    try {
+      await sendBatch(folder, batch, { signal, progress: (bytes) => note(batch, bytes) });
+      for (const item of batch.items) left.delete(item);
+      note(batch, bytesOf(batch.items));
+    } catch (wrong) {
+      isHopeless ||= signal.aborted || wrong instanceof Lost || [401, 403, 507].includes(wrong.status);
+      reasons.add(signal.aborted ? "You stopped it." : told(wrong.message));
+    }
+  }, 4);
+  return { left: [...left], reasons: [...reasons] };
+}
+
+// show uploads items with a line of its own, which stays if some are missing.
+async function show(folder, items, line) {
+  const stop = new AbortController(),
+    total = bytesOf(items),
+    where = `${folder.store.label}@${folder.store.site}:${decoded(folder.path)}`,
+    state = el("p", { class: "gauge" }, `Uploading to ${where}…`),
+    warn = (event) => event.preventDefault(),
+    close = act("Close", () => line.remove());
+  fill(line, el("div", { class: "row" }, state, act("Stop", () => stop.abort())));
+  addEventListener("beforeunload", warn);
+  const { left, reasons } = await transfer(folder, items, stop.signal, (bytes, count) => {
+    const text = `${size(bytes)} of ${size(total)}, ${count.toLocaleString()} of ${many(items.length, "file")}`;
+    fill(state, bar(bytes / total, text), `Uploading to ${where}: ${text}`);
+  });
+  removeEventListener("beforeunload", warn);
+  dispatchEvent(new Event("uploaded"));
+  if (left.length === 0) {
+    const count = many(items.filter((item) => item.file).length, "file");
+    line.classList.add("done");
+    return fill(line,
+      el("div", { class: "row" }, el("p", { role: "status" }, `Uploaded ${count}, ${size(total)}, to ${where}`),
+        close));
+  }
+  fill(line, el("div", { class: "row" },
+      el("p", { class: "bad", role: "alert" }, `The upload to ${where} is incomplete. `,
+        `${many(left.length, "file is", "files are")} missing: ${few(left.map((item) => item.path))}`),
+      el("p", { class: "actions" }, act("Try again", () => show(folder, left, line), { class: "first" }), close)),
+    el("ul", { class: "reasons" }, reasons.slice(0, 5).map((reason) => el("li", {}, reason))));
+}
+
+// upload sends items into a folder, which is a store and an escaped path. Then the window gets the event "uploaded".
+export async function upload(folder, items) {
+  if (items.length === 0) throw new Error("Nothing was uploaded: there are no files in it.");
+  if (!await mayReplace(folder, items)) return;
+  const panel = document.getElementById("uploads"),
+    line = el("div");
+  for (const earlier of panel.querySelectorAll(".done")) earlier.remove();
+  panel.append(line);
+  await show(folder, items, line);
+}
