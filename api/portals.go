@@ -22,7 +22,11 @@ const preflightAge = 2 * time.Hour
 func (s *Server) fromPortal(c echo.Context) bool {
 	r := c.Request()
 	return slices.Contains(s.Portals, r.Header.Get(echo.HeaderOrigin)) && !fromPeer(r) &&
-		!proxy.ForPages(c.Path()) && c.Path() != proxy.ShellPath && !s.connectors.Pages.At(s.HostOf(r))
+		!leadsIntoJob(c.Path()) && !s.connectors.Pages.At(s.HostOf(r))
+}
+
+func leadsIntoJob(route string) bool {
+	return proxy.ForPages(route) || route == proxy.LinkPath || route == proxy.ShellPath
 }
 
 // allowPortals answers their preflight requests, and lets them read the other answers.

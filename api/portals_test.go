@@ -30,7 +30,7 @@ func TestAPortalMayAskForTheAPIAloneAndWithoutCookies(t *testing.T) {
 	for _, stranger := range []string{"null", "http://portal.example.org", portal + ".evil.example", portal + ":8443"} {
 		assert.Empty(t, preflight(w, stranger, "/requests").Header.Get(allowedOrigin), stranger)
 	}
-	for _, ofJob := range []string{on("/connect/notebook/"), on("/connect/notebook/api/kernels"), on("/shell")} {
+	for _, ofJob := range []string{on("/connect/notebook/"), on("/connect/notebook/api/kernels"), on("/links/notebook"), on("/shell")} {
 		assert.Empty(t, preflight(w, portal, ofJob).Header.Get(allowedOrigin), ofJob)
 		assert.Empty(t, w.do(call{path: ofJob, header: map[string]string{"Origin": portal}}).Header.Get(allowedOrigin), ofJob)
 	}

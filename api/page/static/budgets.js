@@ -1,7 +1,7 @@
 // A budget as figures, as a bar, and as a chart over its period.
 
 import { el, facts, part, svg } from "./dom.js";
-import { percent } from "./words.js";
+import { capital, percent } from "./words.js";
 
 const day = 86400000;
 const hourNames = { "core-seconds": "core-hours", "gpu-seconds": "GPU-hours" };
@@ -70,6 +70,7 @@ function forecastOf(v) {
   if (v.end <= Date.now()) return el("span", { class: "warns" }, "It has ended");
   if (v.start > Date.now()) return `Begins ${date.format(v.start)}`;
   if (v.share >= 1) return el("span", { class: "bad" }, "Used up");
+  if (v.days.at(-1)?.time < Date.now() - 14 * day && !v.runsOut) return "No recent use";
   if (!v.runsOut) return "Too early to say";
   return v.runsOut < v.end ? el("span", { class: "warns" }, `Runs out ${date.format(v.runsOut)}`) : "It lasts";
 }
@@ -124,7 +125,7 @@ function chart(v) {
 }
 
 export const allocationCard = (v) => el("section", { class: "card allocation" },
-  el("div", { class: "row" }, el("h2", {}, `${v.unit} in ${v.budget.period}`),
+  el("div", { class: "row" }, el("h2", {}, capital(`${v.unit} in ${v.budget.period}`)),
     v.budget.limit === "soft" && el("span", { class: "soft" }, "a soft limit: jobs can exceed it")),
   facts([
     ["Used", `${figure(v.used)} (${percent(v.share)})`],

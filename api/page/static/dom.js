@@ -1,5 +1,7 @@
 // Elements of the page. What comes from anywhere else becomes text, and never markup.
 
+import { told } from "./words.js";
+
 // real are the children that are there, out of all lists.
 const real = (children) =>
   children.flat(Infinity).filter((c) => c !== undefined && c !== null && c !== false && c !== "");
@@ -67,9 +69,9 @@ export function renew(parent, items, key, draw) {
   let next = parent.firstElementChild;
   for (const item of items) {
     const id = key(item),
-      told = JSON.stringify(item);
+      content = JSON.stringify(item);
     let kept = before.get(id);
-    if (kept?.told !== told) {
+    if (kept?.content !== content) {
       const node = draw(item);
       if (kept) {
         const focused = kept.node.contains(document.activeElement)
@@ -79,7 +81,7 @@ export function renew(parent, items, key, draw) {
         kept.node.replaceWith(node);
         [node, ...node.querySelectorAll(operable)][focused]?.focus();
       }
-      kept = { told, node };
+      kept = { content, node };
     }
     now.set(id, kept);
     if (kept.node === next)
@@ -195,7 +197,7 @@ export const act = (name, does, attributes = {}) => el("button", {
         const said = await does();
         if (typeof said === "string") say(said);
       } catch (wrong) {
-        if (wrong.name !== "AbortError") say(wrong.message); // as when a dialog for saving is closed
+        if (wrong.name !== "AbortError") say(told(wrong.message)); // as when a dialog for saving is closed
       }
       button.disabled = false;
     },

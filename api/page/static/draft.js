@@ -28,6 +28,7 @@ export const emptyDraft = () => ({
 const kinds = { process: "program", "docker-container": "container", "jupyter-notebook": "notebook" };
 const kindOf = ({ executable }) => Object.entries(kinds).find(([kind]) => executable.kind.includes(kind))?.[1];
 const isGPU = (extra) => extra.kind.includes("gpu");
+const workdirName = ({ executable, compute }) => compute?.volumes?.find((v) => v.path === executable.workdir)?.resource;
 const sourcesOf = ({ each, sources = [], inputs = [] } = {}) => [each, ...sources, ...inputs].filter(Boolean);
 
 // isEditable leaves out the jobs that a node repeats by rules of its own: those that follow others, or change a site's
@@ -67,24 +68,41 @@ export function draftOf(session, { request, placement, priority, proposal, ...op
     memory: compute.memory?.min ?? session.compute?.memory?.min ?? 1,
     gpus: compute.extras?.find(isGPU)?.count?.min ?? 0,
     minutes: Math.ceil(seconds(schedule.requested?.duration ?? session.schedule?.available?.duration) / 60) || 60,
-    kept: describeInputs(request, who).filter((input) => !ofRuns.has(input.resource)),
+    kept: describeInputs(request, who).filter((input) => !ofRuns.has(input.resource)).map((input) => ({
+      ...input,
+      isInWorkdir: (request.data[input.positions[0]].storage ?? input.resource) === workdirName(request)
+    })),
     placement,
     priority: priority === "normal" ? "" : priority,
     proposal
   };
   const { runs = 0, completed = 0 } = session.array ?? {};
-  const before = { id: session.meta.uuid, request, options, fields, runs, unfinished: runs - completed };
+  const before = {
+    id: session.meta.uuid,
+    request,
+    options,
+    fields,
+    runs,
+    unfinished: runs - completed,
+    usualPayer: who.proposal
+  };
   return { ...structuredClone(fields), before, onlyUnfinished: completed > 0 && completed < runs };
 }
 
 const differs = (draft, ...fields) =>
   fields.some((field) => JSON.stringify(draft[field]) !== JSON.stringify(draft.before?.fields[field]));
 
+// hasNewPayer reports whether another proposal pays than for the earlier job.
+export const hasNewPayer = ({ proposal, before }) =>
+  Boolean(before) && (proposal || before.usualPayer || "") !== (before.fields.proposal ?? "");
+
+export const hasNewRuns = (draft) => differs(draft, "runs", "range", "values", "each") && draft.runs !== "same";
+
 // mayRepeatUnfinished reports whether the earlier array's completed runs can count for the new one.
 export const mayRepeatUnfinished = (draft) => draft.before?.unfinished > 0 &&
-  draft.before.unfinished < draft.before.runs && !differs(draft, "runs", "range", "values", "each");
+  draft.before.unfinished < draft.before.runs && !hasNewRuns(draft);
 
-export const repeatsUnfinished = (draft) => draft.onlyUnfinished && mayRepeatUnfinished(draft);
+const repeatsUnfinished = (draft) => draft.onlyUnfinished && mayRepeatUnfinished(draft);
 
 function emptyRequest({ kind }) {
   const made = {
@@ -196,10 +214,15 @@ function addSources(made, picks) {
 }
 
 function timingOf(made, { runs, range, values, each, command }) {
-  const timing = (kind, members) => ({ kind: `urn:starling:timing:${kind}-1.0`, ...members });
-  if (runs === "range" && /(?<![${])\{index[:}]/.test(command))
+  const { maxFailures } = made.schedule.timing ?? {},
+    timing = (kind, members) => ({ kind: `urn:starling:timing:${kind}-1.0`, maxFailures, ...members }),
+    hasNumberedData = /(\{|%7B)index/i.test(JSON.stringify(made.data ?? []));
+  if (runs === "range" && !hasNumberedData && /(?<![${])\{index[:}]/.test(command))
     throw new Error("Write $STARLING_ARRAY_INDEX in place of {index}: that variable has each run's number.");
-  if (runs === "range") return timing("array", { indices: range.replace(/\s/g, "").replace(/–|\.\./g, "-") });
+  if (runs === "range") {
+    const oldestKind = maxFailures ? "pipeline" : hasNumberedData ? "runs" : "array";
+    return timing(oldestKind, { indices: range.replace(/\s/g, "").replace(/–|\.\./g, "-") });
+  }
   if (runs === "values" && valuesOf(values).length === 0) throw new Error("Type a value for each run.");
   if (runs === "values") return timing("values", { values: valuesOf(values) });
   if (runs === "each" && each.length === 0) throw new Error("Pick the files that get a run each.");
@@ -208,7 +231,7 @@ function timingOf(made, { runs, range, values, each, command }) {
 
 function writeRuns(made, draft) {
   const { schedule } = made;
-  if (differs(draft, "runs", "range", "values", "each") && draft.runs !== "same") {
+  if (hasNewRuns(draft)) {
     const former = new Set(sourcesOf(schedule.timing).map((source) => source.data));
     dropData(made, (d) => former.has(d.meta?.name));
     schedule.timing = timingOf(made, draft);
@@ -216,6 +239,12 @@ function writeRuns(made, draft) {
   if (!schedule.timing) return;
   schedule.timing.retries = repeatsUnfinished(draft) ? draft.before.id : undefined;
   if (schedule.timing.retries) schedule.timing.kind = schedule.timing.kind.replace(":array-", ":runs-");
+}
+
+// hasPassed reports whether the instant or the interval at which to start is over.
+function hasPassed(start = "") {
+  const [first, last = first] = start.split("/");
+  return (last.startsWith("P") ? Date.parse(first) + 1000 * seconds(last) : Date.parse(last)) < Date.now();
 }
 
 // effective is a draft without what its kind has no field for.
@@ -246,23 +275,34 @@ export function requestOf(draft) {
   }
   if (differs(draft, "minutes"))
     schedule.requested = { ...schedule.requested, duration: `PT${minutes % 60 ? `${minutes}M` : `${minutes / 60}H`}` };
+  if (hasPassed(schedule.requested?.start)) schedule.requested.start = undefined;
   writeInputs(made, draft);
   writeRuns(made, draft);
   return made;
 }
 
-// optionsOf are the options that go beside a request: each with its header and value, and its flag at a terminal.
-export function optionsOf({ placement, priority, proposal, before }) {
-  const { sites, noRestart, retries, retryOn, retryWithMore, requeue, crate, shared } = before?.options ?? {};
-  const valued = (header, flag, value) => value && { header, value: String(value), flag: [flag, String(value)] },
-    plain = (header, value, flag, isSet) => isSet && { header, value, flag: [flag] };
+// An option goes beside a request. It has a header and its value, and a flag at a terminal.
+const valued = (header, flag, value) => value && { header, value: String(value), flag: [flag, String(value)] };
+const plain = (header, value, flag, isSet) => isSet && { header, value, flag: [flag] };
+
+// keptOptions are those of the earlier job that the form has no field for. It was shared with its own payer alone.
+export function keptOptions(draft) {
+  const { sites, noRestart, retries, retryOn, retryWithMore, requeue, crate, shared } = draft.before?.options ?? {};
   return [
-    valued("Starling-Placement", "--placement", placement), valued("Starling-Priority", "--priority", priority),
-    valued("Starling-Proposal", "--proposal", proposal), valued("Starling-Site", "--site", sites?.join()),
-    valued("Starling-Retries", "--retries", retries), valued("Starling-Retry-On", "--retry-on", retryOn?.join()),
+    valued("Starling-Site", "--site", sites?.join()),
+    valued("Starling-Retries", "--retries", retries),
+    valued("Starling-Retry-On", "--retry-on", retryOn?.join()),
     valued("Starling-Retry-With-More", "--retry-with-more", retryWithMore),
-    plain("Starling-Restart", "no", "--no-restart", noRestart), plain("Starling-Requeue", "yes", "--requeue",
-      requeue),
-    plain("Starling-Crate", "yes", "--crate", crate), plain("Starling-Share", "proposal", "--share", shared)
+    plain("Starling-Restart", "no", "--no-restart", noRestart),
+    plain("Starling-Requeue", "yes", "--requeue", requeue),
+    plain("Starling-Crate", "yes", "--crate", crate),
+    plain("Starling-Share", "proposal", "--share", shared && !hasNewPayer(draft))
   ].filter(Boolean);
 }
+
+export const optionsOf = (draft) => [
+  valued("Starling-Placement", "--placement", draft.placement),
+  valued("Starling-Priority", "--priority", draft.priority),
+  valued("Starling-Proposal", "--proposal", draft.proposal),
+  ...keptOptions(draft)
+].filter(Boolean);

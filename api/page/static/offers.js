@@ -147,7 +147,7 @@ export async function offers(place, wanted, signal) {
     el("details", {}, el("summary", {}, "Why other sites made no offer"), el("ul", { class: "reasons" }, reasons)));
   const unheld = el("span", { class: "hold" }, "nothing is held until you accept");
   if (wanted.body.schedule.timing) {
-    const runs = wanted.runs ?? Number(set.meta.messages?.find((m) => m.values?.runs)?.values.runs);
+    const runs = Number(set.meta.messages?.find((m) => m.values?.runs)?.values.runs);
     fill(head, runs ? many(runs, "run") : "An array", unheld);
     return fill(list, arrayOffers(set.offers.map((offer) => view(offer)), runs, wanted));
   }

@@ -28,7 +28,7 @@ const ended = (query) => `/sessions?${new URLSearchParams({ ...query, phase: "CO
 const resultsOf = (row) => ({
   name: row.part ? `run ${row.part}` : row.name || row.summary || row.uuid.slice(0, 13),
   note: `${row.phase === "FAILED" ? "failed, " : ""}${at(row.created)}`,
-  location: `session:${row.uuid}`,
+  location: row.phase === "COMPLETED" && `session:${row.uuid}`, // of a failed job, only single files can be read
   isJob: true,
   list: row.array ? () => listJobs(ended({ partOf: row.uuid }))
     : folderIn({ name: "sessions", site: row.site }, `${row.uuid}/`).list

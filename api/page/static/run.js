@@ -1,10 +1,11 @@
 // A new request: what to run, with what, and the offers of all sites.
 
 import { get } from "./api.js";
-import { choice, el, facts, fill, say, show } from "./dom.js";
-import { draftOf, effective, emptyDraft, isEditable, optionsOf, repeatsUnfinished, requestOf } from "./draft.js";
+import { act, choice, el, facts, fill, say, show } from "./dom.js";
+import { draftOf, effective, emptyDraft, hasNewPayer, isEditable, keptOptions, optionsOf, requestOf } from "./draft.js";
 import { offers } from "./offers.js";
 import { yaml } from "./request.js";
+import { rerun } from "./rerun.js";
 import { inputs, requirements, runs, uploads } from "./runinputs.js";
 import { duration, slider } from "./slider.js";
 import { commandOf } from "./terminal.js";
@@ -96,10 +97,15 @@ class Form {
 }
 
 // alsoKept names what an earlier job had that the form has no field for.
-const alsoKept = ({ before }) => before && facts([
-  ["Variables, as before", few(Object.keys(before.request.executable.environment ?? {}))],
-  ["Options, as before", optionsOf({ before }).flatMap((option) => option.flag).join(" ")]
-]);
+function alsoKept(form) {
+  const { draft } = form, place = el("div"),
+    variables = few(Object.keys(draft.before?.request.executable.environment ?? {}));
+  form.watch(() => fill(place, draft.before && facts([
+    ["Variables, as before", variables],
+    ["Options, as before", keptOptions(draft).flatMap((option) => option.flag).join(" ")]
+  ])));
+  return place;
+}
 
 function whatRuns(form) {
   const { draft, signal } = form, software = el("datalist", { id: "software" }),
@@ -126,7 +132,8 @@ function whatRuns(form) {
     if (shown !== draft.kind) fill(place, byKind[draft.kind]());
     shown = draft.kind;
   });
-  return el("div", {}, !draft.before && form.options("Type", "kind", kinds), place, software, alsoKept(draft));
+  return el("div", {}, !draft.before && form.options("Type", "kind", kinds), place, software, draft.before && alsoKept(
+    form));
 }
 
 function howItRuns(form) {
@@ -160,10 +167,16 @@ function sameInATerminal(place, draft) {
   }
 }
 
-function checkPayer({ picks, each, runs: mode, proposal }, who) {
+// checkPayer refuses what would reach the wrong home: a location in "the proposal's home" is that of whoever pays.
+function checkPayer(draft, { data = [] }, who) {
+  const { picks, each, runs: mode, proposal, before } = draft;
   const other = [...picks, ...(mode === "each" ? each : [])].find((p) =>
     p.proposal && p.proposal !== (proposal || who.proposal));
   if (other) throw new Error(`${other.name} is in the home of ${other.proposal}, so that proposal must pay.`);
+  const earlier = new Set(before?.request.data?.map((d) => d.location)),
+    isInEarlierHome = ({ location }) => earlier.has(location) && /^starling:\/\/[^/]+\/proposal\//.test(location);
+  if (hasNewPayer(draft) && data.some(isInEarlierHome))
+    throw new Error(`The job reads or writes in the home of ${before.fields.proposal}, so that proposal must pay.`);
 }
 
 export async function draw(signal, who, id = "") {
@@ -184,13 +197,11 @@ export async function draw(signal, who, id = "") {
     asking = new AbortController();
     try {
       answer.scrollIntoView({ block: "nearest" });
-      const its = effective(draft);
-      checkPayer(its, who);
-      await offers(answer, {
-        body: requestOf(its),
-        headers: Object.fromEntries(optionsOf(its).map(({ header, value }) => [header, value])),
-        runs: repeatsUnfinished(its) ? its.before.unfinished : undefined
-      }, AbortSignal.any([signal, asking.signal]));
+      const its = effective(draft),
+        body = requestOf(its),
+        headers = Object.fromEntries(optionsOf(its).map(({ header, value }) => [header, value]));
+      checkPayer(its, body, who);
+      await offers(answer, { body, headers }, AbortSignal.any([signal, asking.signal]));
       answer.scrollIntoView({ block: "nearest", behavior: "smooth" });
     } catch (wrong) {
       if (wrong.name !== "AbortError")
@@ -200,7 +211,9 @@ export async function draw(signal, who, id = "") {
   };
   const fields = el("form", { class: "ask", submit }, whatRuns(form), howItRuns(form));
   const lead = id ? ["This is ", el("a", { href: `#session/${id}` }, draft.before.fields.name || "the earlier job"),
-    " as you submitted it. Change what you like: it becomes a new job, at today's prices."
+    " as you submitted it. Change what you like, or ",
+    act("repeat it as it is", async () => rerun(id, await get(`/sessions/${id}`), who, false), { class: "link" }),
+    ". It becomes a new job, at today's prices."
   ] : "Describe your job. Each site offers a start time and a price, and you choose one.";
   show(el("div", {}, el("h1", {}, id ? "Run again" : "Run a job"), el("p", { class: "lead" }, lead)),
     el("section", { class: "card" }, fields), answer, same);

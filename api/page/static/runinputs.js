@@ -1,7 +1,7 @@
 // The parts of the form that say what a job reads: uploads, picked files, and the runs of an array.
 
 import { chooser, choice, el, fill, onDrop, say } from "./dom.js";
-import { mayRepeatUnfinished } from "./draft.js";
+import { hasNewRuns, mayRepeatUnfinished } from "./draft.js";
 import { pick } from "./picker.js";
 import { quoted } from "./request.js";
 import { send } from "./send.js";
@@ -53,13 +53,15 @@ async function takeFile(form, file) {
   const { draft } = form, its = { name: file.name, bytes: file.size, sent: 0 };
   if (draft.kind === "program" && /^requirements.*\.txt$/i.test(file.name)) return takeRequirements(form, file);
   draft.files = [...draft.files.filter((f) => f.name !== file.name), its];
-  draft.kept = draft.kept.filter((input) => input.name !== file.name);
   form.changed();
   try {
     its.location = await send(file, (share) => {
       its.sent = share;
       form.changed();
     });
+    draft.kept = draft.kept.filter((input) => input.name !== file.name || !input.isInWorkdir);
+    if (draft.kept.some((input) => input.name === file.name))
+      say(`The new ${file.name} is in the working directory. The earlier input of that name stays where it was.`);
     const interpreter = interpreters[/\.(py|sh|R|jl)$/.exec(file.name)?.[1]];
     if (!draft.command && interpreter) form.set("command", `${interpreter} ${quoted(file.name)}`);
   } catch (wrong) {
@@ -156,11 +158,15 @@ export function runs(form) {
       checked: draft.onlyUnfinished,
       change: ({ target }) => form.set("onlyUnfinished", target.checked)
     }), `Repeat only the ${many(draft.before?.unfinished ?? 0, "run")} that didn't complete`);
+  const { indices, filesPerRun } = draft.before?.request.schedule?.timing ?? {},
+    hadLimits = draft.before?.fields.runs === "same" && (filesPerRun > 0 || indices.includes("%")),
+    lost = el("p", { class: "soft warns" }, "These runs aren't grouped or limited in number as the earlier ones were.");
   form.watch(() => {
+    lost.hidden = !hadLimits || !hasNewRuns(draft);
     unfinished.hidden = !mayRepeatUnfinished(draft);
   });
   return el("div", { class: "group" }, choice("Runs", options, draft.runs, (value) => {
     fill(chosen, details[value]);
     form.set("runs", value);
-  }, { labelled: true }), chosen, unfinished);
+  }, { labelled: true }), chosen, lost, unfinished);
 }

@@ -13,7 +13,8 @@ const maxJobs = 200;
 export function unfinishedJobs(proposal, who, signal) {
   const place = el("div", {}, el("p", { class: "soft" }, "Loading…")),
     query = new URLSearchParams({ proposal, phase: activePhases.join(), limit: maxJobs }),
-    mayCancelAll = who.manages?.includes(proposal) || who.roles?.includes("operator");
+    mayCancelAll = who.manages?.includes(proposal) || who.roles?.includes("operator"),
+    isStaff = ["operator", "accountant", "auditor"].some((role) => who.roles?.includes(role));
   const cancel = async ({ uuid, user }, name) => {
     const reason = el("input", { maxlength: 200, autocomplete: "off" }),
       details = user ? el("label", {}, `Reason, which ${user} reads (optional)`, reason) : "";
@@ -24,7 +25,7 @@ export function unfinishedJobs(proposal, who, signal) {
   };
   const row = (job) => {
     const name = job.name || job.summary || job.uuid.slice(0, 13),
-      mayRead = !job.user || job.sharedWith || who.roles?.includes("operator");
+      mayRead = !job.user || job.sharedWith || isStaff;
     return [mayRead ? el("a", { href: `#session/${job.uuid}` }, name) : name, job.userName ?? job.user ?? "me",
       phase(job.phase), job.array ? `${job.array.completed} of ${job.array.runs} runs completed` : job.site,
       at(job.created), (mayCancelAll || !job.user) &&
@@ -38,7 +39,8 @@ export function unfinishedJobs(proposal, who, signal) {
         its.messages.map((message) => el("p", { class: "warns" }, `${told(message)}.`)),
         table(["Job", "Member", "Phase", "Where", "Submitted", "Actions"], rows.map(row), "None.", "records"),
         next && el("p", { class: "soft" }, `These are the newest ${rows.length}.`),
-        !mayCancelAll && el("p", { class: "soft" }, "You see your own jobs, and those that colleagues share.")));
+        !mayCancelAll && !isStaff && el("p", { class: "soft" },
+          "You see your own jobs, and those that colleagues share.")));
     }
     (async () => {
       for (; !signal.aborted; await pause(5, signal)) await refresh().catch((wrong) => {

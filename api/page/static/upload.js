@@ -126,7 +126,7 @@ async function transfer(folder, items, signal, progress) {
 async function show(folder, items, line) {
   const stop = new AbortController(),
     total = bytesOf(items),
-    where = `${folder.store.label}@${folder.store.site}:${decoded(folder.path)}`,
+    where = `${folder.store.label}/${decoded(folder.path)} at ${folder.store.site}`,
     state = el("p", { class: "gauge" }, `Uploading to ${where}…`),
     warn = (event) => event.preventDefault(),
     close = act("Close", () => line.remove());
@@ -142,7 +142,7 @@ async function show(folder, items, line) {
     const count = many(items.filter((item) => item.file).length, "file");
     line.classList.add("done");
     return fill(line,
-      el("div", { class: "row" }, el("p", { role: "status" }, `Uploaded ${count}, ${size(total)}, to ${where}`),
+      el("div", { class: "row" }, el("p", { role: "status" }, `Uploaded ${count}, ${size(total)}, to ${where}.`),
         close));
   }
   fill(line, el("div", { class: "row" },

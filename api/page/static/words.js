@@ -20,17 +20,30 @@ export function at(time) {
   return `${(then.getFullYear() === now.getFullYear() ? day : full).format(then)}, ${hour}`;
 }
 
-// The node's messages advise commands. The page has buttons or parts of its own for these.
-const ownCommand = /`starling (rerun|run(?! --resume)|logs|explain|release|cancel|budgets|queue|nodes|ls|cp|rm|mv)\b/;
-const larger = { for: "a longer time limit", memory: "more memory" };
+// The node's messages advise commands and flags. For some, the page has its own way.
+const ownWays = [
+  [/Use `starling rerun [^`]*` with a larger --for\./g, "Run it again with a longer time limit."],
+  [/Use `starling rerun [^`]*` with a larger --memory\./g, "Run it again with more memory."],
+  [/Submit the job again with `starling run`: --workdir.*? installs packages\./g,
+    "Run it again with your own modules uploaded, or with the package listed under Python packages."
+  ],
+  [/Correct the file of --requirements.*?`\./g, "Run it again, and correct its Python packages."],
+  [/: `starling files [^`]*` fetches them/g, ", and you can download them"],
+  [/ with `starling rm`| \(`starling nodes` says why\)/g, ""],
+  [/give an --image/g, "give an image"]
+];
 
-// withoutCommands leaves out the sentences and clauses that advise those commands.
+// For these commands it has buttons or parts.
+const ownCommand =
+  /`starling (rerun|logs|explain|release|cancel|extend|budgets|queue|(nodes|files|ls --stores)(?=`))\b/;
+
+// withoutCommands gives the page's own advice, and leaves out the sentences and clauses that advise those commands.
 function withoutCommands(message) {
-  const text = message.replace(/Use `starling rerun [^`]*` with a larger --(for|memory)\./g,
-    (_, flag) => `Run it again with ${larger[flag]}.`).replace("give an --image", "give an image");
+  const text = ownWays.reduce((all, [advice, own]) => all.replace(advice, own), message);
   if (!ownCommand.test(text)) return text;
-  const kept = text.split(/(?<=[.;]) /).filter((clause) => !ownCommand.test(clause) || /--storage/.test(clause));
-  return kept.join(" ").replace(/;$/, text.endsWith(".") ? "." : "") || text;
+  const kept = text.split(/(?<=[.;]) |(?=: `starling )/).filter((clause) => !ownCommand.test(clause) || /--storage/
+    .test(clause));
+  return kept.join(" ").replaceAll(" : ", ": ").replace(/;$/, text.endsWith(".") ? "." : "") || text;
 }
 
 // told is a message as the page tells it: with its times as the reader's clock has them, but not one in a file's name.

@@ -58,7 +58,7 @@ func TestAStudentWorksAllDayWithoutATerminal(t *testing.T) {
 	tab.See(t, until(says("h1", "Sites")), goTo("Files"), until(says("h1", "Files")),
 		do(`{ const site = document.querySelector("select"); site.value = "b"; site.dispatchEvent(new Event("change")) }`),
 		until(`location.hash == "#files/b/home" && document.querySelector("select").options[1].defaultSelected`),
-		chooseFiles("[webkitdirectory]", laptop+"/night 1"), until(says("#uploads", "Uploaded 3 files, 3 B, to home@b:")),
+		chooseFiles("[webkitdirectory]", laptop+"/night 1"), until(says("#uploads", "Uploaded 3 files, 3 B, to home/ at b")),
 		clickLink(".listing a", "night 1"), until(says(".listing", markup)))
 	assertUsable(t, tab)
 
@@ -97,7 +97,7 @@ func TestAManagerAndAnAccountantWorkWithoutATerminal(t *testing.T) {
 	runaway := o.shell("ben", "starling run --detach --proposal P-7 --site c --name private -- sleep 600")
 
 	tab := o.logIn("pia", "#costs")
-	tab.See(t, until(says(".allocation h2", "core-hours in 20")), until(says(".allocation .facts", "1,000")), until(`document.querySelector(".course path.edge")`),
+	tab.See(t, until(says(".allocation h2", "Core-hours in 20")), until(says(".allocation .facts", "1,000")), until(`document.querySelector(".course path.edge")`),
 		until(says(".bars dt", "ben")), until(says(".bars dd", "core-hours")), until(says("td", markup)))
 	assertUsable(t, tab)
 	assert.NotContains(t, browser.Find[string](t, tab, `document.body.innerText`), "private")
@@ -121,6 +121,29 @@ func TestAManagerAndAnAccountantWorkWithoutATerminal(t *testing.T) {
 	assert.Len(t, rows, 4)
 	assert.Subset(t, rows, strings.Fields(o.shell("sam", "starling budgets -o csv | grep -e ^owner -e P-8 -e P-10")))
 	tab.See(t, click(`.allocations a[href$="P-7"]`), until(says(".allocation .facts", "1,000")))
+}
+
+func TestEachProposalKeepsItsOwnHomeAndItsSharedJobs(t *testing.T) {
+	o := startObservatory(t)
+	o.shell("eva", "echo seven >model; starling cp --proposal P-7 model proposal@b:")
+	tab := o.logIn("eva", "#files/b/proposal:P-9")
+	tab.See(t, chooseFiles("[multiple]", directory(t, map[string]string{"draft": "nine"})+"/draft"), listed("draft"),
+		labelled("Rename draft"), answer("model", "Rename"), listed("model"))
+	assert.Equal(t, "seven\nnine", o.shell("eva", "for p in P-7 P-9; do starling cp --proposal $p proposal@b:model -; done"))
+
+	tab.See(t, goTo("Run"), press("Pick inputs…"), press("Files at b"),
+		until(`[...document.querySelectorAll("dialog button")].filter(b => b.innerText == "proposal P-9").slice(1).some(atB => !atB.click())`),
+		labelled("Pick model"), inDialog("Use these"), until(says("#say", "P-9 now pays")), fill("[name=command]", "cat /input/model"))
+	assert.Equal(t, "nine", o.shell("eva", "starling logs "+submitForm(t, tab, "Accept")))
+
+	writer := o.shell("eva", "job=$(starling run --detach --proposal P-7 --share --output out=proposal@b:model -- touch out); starling wait $job >&2; echo $job")
+	tab.See(t, do(`location.hash = "#run/`+writer+`"`), until(says(".same pre", "--share")), fill("[name=proposal]", "P-9"),
+		press("Show me where and when"), until(says(".answer", "writes in the home of P-7, so that proposal must pay")))
+	assert.NotContains(t, browser.Find[string](t, tab, `document.querySelector("main").innerText`), "--share")
+
+	tab.See(t, do(`location.hash = "#files/b/proposal:P-9"`), labelled("Delete model"), until(says("dialog", "All members of P-9 lose it")),
+		inDialog("Delete"), until(says("main", "This folder is empty")))
+	assert.Equal(t, "model", o.shell("eva", "starling ls --proposal P-7 proposal@b:"))
 }
 
 func TestAnOperatorSeesAPeerThatIsDownAndWhoFillsTheDisk(t *testing.T) {

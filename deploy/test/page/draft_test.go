@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -99,4 +100,57 @@ func TestAJobThatFollowsAnotherIsRepeatedAsItIs(t *testing.T) {
 	starling(t, "wait", second)
 	tab.See(t, browser.Go(sites.Nodes[0].URL+"/#session/"+second), press("Run again"), until(says("dialog pre", "echo second")), inDialog("Run"),
 		until(says("#say", "Submitted as a new job")))
+}
+
+// runAgain opens the form with a job that has ended.
+func runAgain(t *testing.T, job string) browser.Tab {
+	tab := open(t, "about:blank")
+	loneSite{sites.Nodes[0].Node, t, tab}.run(program, "wait", job)
+	tab.See(t, browser.Go(sites.Nodes[0].URL+"/#run/"+job), until(says("h1", "Run again")))
+	return tab
+}
+
+func TestThePriceOfARepeatCountsTheRunsWhoseResultsAreGone(t *testing.T) {
+	open(t, "about:blank")
+	array := submit(t, "--array", "1-3", "--", "sh", "-c", "echo > result; test $STARLING_ARRAY_INDEX != 3")
+	tab := runAgain(t, array)
+	tab.See(t, press("Show me where and when"), until(says(".total", "Accept 1 run")))
+	starling(t, "rm", "-r", "session:"+array+"_1")
+	tab.See(t, press("Show me where and when"), until(says(".total", "Accept 2 runs")))
+}
+
+func TestAnEditedRangeKeepsItsLimitOfFailuresAndItsNumberedFiles(t *testing.T) {
+	open(t, "about:blank")
+	starling(t, "cp", "-r", directory(t, map[string]string{"f1": "one\n", "f2": "two\n", "f3": "three\n"})+"/.", "home@a:numbered/")
+	tab := runAgain(t, submit(t, "--array", "1-2", "--max-failures", "2", "--data", "home@a:numbered/f{index}", "--", "cat", "/input/f{index}"))
+	tab.See(t, choose("A range"), fill("[name=range]", "2-3"))
+	job := submitForm(t, tab, "Accept 2 runs")
+	assert.Contains(t, starling(t, "logs", job), "three")
+	assert.Equal(t, "2", evaluate(t, tab, `return (await (await fetch("/sessions/`+job+`/submission")).json()).request.schedule.timing.maxFailures`))
+}
+
+func TestAJobWhoseStartHasPassedRunsAgainWithAllItsInputs(t *testing.T) {
+	open(t, "about:blank")
+	laptop := directory(t, map[string]string{"old/stars": "old ", "new/stars": "new"})
+	start := time.Now().Add(3 * time.Second).UTC().Truncate(time.Second)
+	tab := runAgain(t, submit(t, "--start", start.Format(time.RFC3339)+"/PT2S", "--data", laptop+"/old/stars", "--", "cat", "/input/stars"))
+	tab.See(t, until(fmt.Sprint("Date.now() > ", start.UnixMilli()+2000)), chooseFiles(".drop input", laptop+"/new/stars"),
+		until(says("#say", "The earlier input of that name stays")), fill("[name=command]", "cat /input/stars stars"))
+	assert.NotContains(t, browser.Find[string](t, tab, `document.querySelector(".same").textContent`), "start:")
+	assert.Equal(t, "old new", starling(t, "logs", submitForm(t, tab, "Accept")))
+}
+
+func TestThePageGivesItsOwnAdviceWhereItHasAWay(t *testing.T) {
+	tab := open(t, sites.Nodes[0].URL+"/#help")
+	for message, want := range map[string]string{
+		"It failed. `starling logs --stderr 1` prints the program's errors, and `starling rerun 1` tries again.": "It failed.",
+		"it is FAILED: `starling rerun 1 --failed` tries again":                                                  "it is FAILED",
+		"it is full: remove what you don't need with `starling rm`, or ask":                                      "it is full: remove what you don't need, or ask",
+		"b is revoked. Afterwards run `starling nodes remove b`":                                                 "b is revoked. Afterwards run `starling nodes remove b`",
+		"no room; `starling rm -r session:JOB` deletes results":                                                  "no room; `starling rm -r session:JOB` deletes results",
+	} {
+		assert.Equal(t, want, evaluate(t, tab, fmt.Sprintf(`return (await import("/page/words.js")).told(%q)`, message)))
+	}
+	job := submit(t, "--", "python3", "-c", "import absent")
+	tab.See(t, browser.Go(sites.Nodes[0].URL+"/#session/"+job), until(says(".lead", "'absent'. Run it again with your own modules uploaded")))
 }

@@ -111,7 +111,8 @@ func TestAFolderOfTenThousandFilesIsQuick(t *testing.T) {
 	assert.Less(t, fetched(t, tab, "sha256="), 30, "promise 23")
 	assert.Len(t, strings.Fields(starling(t, "ls", place+"/many")), 10_000)
 	busy := tab.Busy(t)
-	tab.See(t, clickLink(".listing a", "many"), press("Show more"), until(`document.querySelectorAll(".listing tbody tr").length == 400`))
+	tab.See(t, clickLink(".listing a", "many"), until(says(".listing", "00199")), press("Show more"),
+		until(`document.querySelectorAll(".listing tbody tr").length == 400`))
 	took := tab.Busy(t) - busy
 	t.Logf("%s to show two pages", took)
 	assert.Less(t, took, 20*most)

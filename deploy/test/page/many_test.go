@@ -94,7 +94,7 @@ func TestAPageIsLoadedAgainOfWhichAPartGotLost(t *testing.T) {
 		m.ServeHTTP(w, r)
 	}))
 	defer server.Close()
-	tab := open(t, server.URL+"/")
+	tab := open(t, server.URL+"/#sites")
 	defer tab.See(t, browser.Go("about:blank"))
 	tab.See(t, until(says(".sites tr", "site 7")))
 	assert.Greater(t, lost.Load(), int32(3))
@@ -112,7 +112,7 @@ func TestAViewThatLoadsLateDoesNotReplaceTheNextOne(t *testing.T) {
 		m.ServeHTTP(w, r)
 	}))
 	defer server.Close()
-	tab := open(t, server.URL+"/")
+	tab := open(t, server.URL+"/#sites")
 	defer tab.See(t, browser.Go("about:blank"))
 	tab.See(t, until(says("h1", "Sites")), do(`location.hash = "#costs"`), until(`document.title.startsWith("Costs")`),
 		do(`location.hash = "#work"`), until(says("h1", "My jobs")))
@@ -148,7 +148,7 @@ func TestAThousandSessionsAndAHundredSitesDontStutter(t *testing.T) {
 	m := many{page.New(nil), make(chan int)}
 	server := httptest.NewServer(m)
 	defer server.Close()
-	tab := open(t, server.URL+"/")
+	tab := open(t, server.URL+"/#sites")
 	defer tab.See(t, browser.Go("about:blank")) // or the server would wait for its stream
 	tab.See(t, until(fmt.Sprintf(`document.querySelectorAll(".sites tbody tr").length == %d`, manySites)))
 	busy := tab.Busy(t)

@@ -47,6 +47,7 @@ func people() []development.User {
 	return []development.User{
 		{Name: "ana"}, {Name: "sam"}, {Name: "olga"},
 		{Name: "ben", Groups: []string{"proposals/P-7"}},
+		{Name: "eva", Groups: []string{"proposals/P-7", "proposals/P-9"}},
 		{Name: "pia", Groups: []string{"proposals/P-7", "proposals/P-7/managers"}},
 	}
 }
