@@ -3,10 +3,10 @@
 import { allocationsTable } from "./allocations.js";
 import { get } from "./api.js";
 import { allocationCard, measureOf, payersOf, relevant } from "./budgets.js";
-import { act, bar, choice, el, fill, show, table } from "./dom.js";
+import { act, bar, choice, el, failure, fill, show, table } from "./dom.js";
 import { saveCSV } from "./download.js";
-import { limitsCard, unfinishedJobs } from "./team.js";
-import { amount, at, many, priced, told } from "./words.js";
+import { hasRole, isStaff, limitsCard, unfinishedJobs } from "./team.js";
+import { amount, at, many, priced } from "./words.js";
 
 // money is the measure where nothing else is allocated. It can have several currencies.
 const money = { resource: "monetary", per: 1 };
@@ -137,13 +137,12 @@ async function spending(place, owner, allocation, signal) {
 
 // showSpending keeps a failure to its own part of the page: there may be too many attempts to add up.
 const showSpending = (place, owner, allocation, signal) => spending(place, owner, allocation, signal).catch((wrong) => {
-  if (!signal.aborted) fill(place, el("p", { class: "bad" }, told(wrong.message)));
+  if (!signal.aborted) fill(place, failure(wrong));
 });
 
 async function ofOwner(owner, who, signal) {
   const proposal = /^proposal:(.*)/s.exec(owner)?.[1],
-    mayManage = who.manages?.includes(proposal) || ["operator", "accountant"].some((role) => who.roles?.includes(
-      role)),
+    mayManage = who.manages?.includes(proposal) || hasRole(who, "operator", "accountant"),
     read = (query) => get(`/budgets?${new URLSearchParams({ owner, ...query })}`, { signal }),
     readMembers = async () => proposal && (await read({ limit: 1 })).members, // also those without a limit
       answers = await Promise.all([read({ limited: true, daily: true }), readMembers()]),
@@ -181,13 +180,13 @@ async function ofEverybody(signal) {
 // usualOwner is whose costs a user is most likely to want.
 function usualOwner(who) {
   const [own, ...proposals] = payersOf(who);
-  if (who.roles?.includes("accountant") && !who.roles.includes("operator")) return "all";
+  if (hasRole(who, "accountant") && !hasRole(who, "operator")) return "all";
   if (proposals.length === 1) return proposals[0];
   return who.proposal ? `proposal:${who.proposal}` : own;
 }
 
 export async function draw(signal, who, owner = usualOwner(who)) {
-  const seesAll = who.roles?.some((role) => ["operator", "auditor", "accountant"].includes(role)),
+  const seesAll = isStaff(who),
     labelOf = (o) => ({ all: "All proposals", [`user:${who.user}`]: "Mine" })[o] ?? o.replace(/^proposal:/, ""),
     owners = [...new Set([...payersOf(who), ...(seesAll ? ["all"] : []), owner])];
   const content = await (owner === "all" ? ofEverybody(signal) : ofOwner(owner, who, signal));

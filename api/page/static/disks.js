@@ -1,8 +1,8 @@
 // A node's disks, and who fills them.
 
 import { get, pause } from "./api.js";
-import { bar, el, facts, fill, table } from "./dom.js";
-import { many, size, told } from "./words.js";
+import { bar, el, facts, failure, fill, table } from "./dom.js";
+import { many, size } from "./words.js";
 
 // maxOwners is how many of the largest are listed.
 const maxOwners = 20;
@@ -15,9 +15,8 @@ function drawn({ disks, owners }) {
       `${use.counting ? "at least " : ""}${size(totalOf(use))}`),
     size(use.resultsBytes), size(use.homeBytes), size(use.uploadsBytes)
   ];
-  const free = ({ name, freeBytes }) => [name === "uploads" ? "Free for results that executors send" :
-    `Free for results in ${name}`, size(freeBytes)
-  ];
+  const purpose = (name) => (name === "uploads" ? "results that executors send" : `results in ${name}`),
+    free = ({ name, freeBytes }) => [`Free for ${purpose(name)}`, size(freeBytes)];
   return [
     facts([...disks.map(free), ["Used by all owners", size(owners.reduce((sum, use) => sum + totalOf(use), 0))]]),
     table(["Owner", "In all", "#Results", "#Home", "#Uploads"], owners.slice(0, maxOwners).map(row),
@@ -30,6 +29,5 @@ function drawn({ disks, owners }) {
 // disks keeps a place up to date. The node looks at every home for it, so it is asked seldom.
 export async function disks(place, signal) {
   for (; !signal.aborted; await pause(60, signal))
-    fill(place, await get("/disks", { signal }).then(drawn, (wrong) => el("p", { class: "bad" }, told(wrong
-      .message))));
+    fill(place, await get("/disks", { signal }).then(drawn, failure));
 }

@@ -29,6 +29,8 @@ export const fill = (node, ...children) => node.replaceChildren(...real(children
 // withCode sets the `commands` of a message as code.
 export const withCode = (text) => text.split("`").map((piece, i) => (i % 2 ? el("code", {}, piece) : piece));
 
+export const failure = (error) => el("p", { class: "bad", role: "alert" }, told(error.message));
+
 const main = document.getElementById("main");
 export const show = (...children) => fill(main, ...children);
 

@@ -153,8 +153,7 @@ function addData(made, stem, storage, source) {
     kind: "simple-data-resource",
     meta: { name },
     storage: storage?.meta.name,
-    ...
-    source
+    ...source
   }];
   return name;
 }
@@ -199,8 +198,7 @@ function addSources(made, picks) {
   const add = (location, members) => {
     sources.push({
       data: addData(made, "runs", sources.length ? undefined : inputOf(made), { location }),
-      ...
-      members
+      ...members
     });
     return sources.at(-1);
   };

@@ -1,7 +1,7 @@
 // One folder of a home or another store, at any site.
 
 import { get, pathOf } from "./api.js";
-import { act, bar, cells, choice, chooser, el, fill, headings, onDrop, renew, say, show } from "./dom.js";
+import { act, bar, cells, choice, chooser, el, failure, fill, headings, onDrop, renew, say, show } from "./dom.js";
 import { chosenItems, droppedItems } from "./dropped.js";
 import { makeFolder, remove, rename } from "./filechanges.js";
 import { downloadButton, expiry } from "./folders.js";
@@ -73,8 +73,8 @@ export async function draw(signal, who, site = who.node, key = "home", ...typedN
   const button = (name, change, entry) => !store.readOnly &&
     act(name, changing(() => change(folder, entry)), { class: "link", "aria-label": `${name} ${entry.name}` });
   const nameOf = (entry) => {
-    if (entry.list) return el("a", { class: "folder", href: linkTo(store, [...names, escapedName(entry)]) }, entry
-      .name);
+    if (entry.list)
+      return el("a", { class: "folder", href: linkTo(store, [...names, escapedName(entry)]) }, entry.name);
     return entry.url ? act(entry.name, () => preview(entry), { class: "link" }) : `${entry.name} ${entry.note}`;
   };
   const row = (entry) => el("tr", {}, cells(columns, [
@@ -115,15 +115,15 @@ export async function draw(signal, who, site = who.node, key = "home", ...typedN
       chosen = (files) => send(chosenItems(files)).catch(complain);
   const tools = !store.readOnly && el("p", { class: "actions" },
     chooser("Upload files", { multiple: true }, chosen, "first"),
-    chooser("Upload a folder", { webkitdirectory: true }, chosen), act("New folder", changing(() => makeFolder(
-      folder))));
+    chooser("Upload a folder", { webkitdirectory: true }, chosen),
+    act("New folder", changing(() => makeFolder(folder))));
   const place = el("section", { class: "card folder-view", "aria-label": "The folder's content" },
     el("div", { class: "row" }, breadcrumbs(store, names), tools), sheet, el("p", { class: "actions" }, more, note));
   try {
     await refresh();
   } catch (wrong) {
     if (!(wrong.status > 401)) throw wrong;
-    return show(top, breadcrumbs(store, names), el("p", { class: "bad" }, told(wrong.message)));
+    return show(top, breadcrumbs(store, names), failure(wrong));
   }
   signal.throwIfAborted();
   onDrop(place, signal, (transfer) =>

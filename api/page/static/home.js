@@ -3,7 +3,7 @@
 import { get, inParallel, pause } from "./api.js";
 import { counts, progressBar } from "./array.js";
 import { budgetLine, memberOf, payersOf, relevant } from "./budgets.js";
-import { bar, card, el, fill, renew, show, withCode } from "./dom.js";
+import { bar, card, el, failure, fill, renew, show, withCode } from "./dom.js";
 import { errorOf, isArray, phase, program, status } from "./job.js";
 import { Jobs } from "./joblist.js";
 import { at, percent, told } from "./words.js";
@@ -41,11 +41,8 @@ async function explain(job, signal) {
   const { phase: its } = job.row;
   if (!["FAILED", "WAITING"].includes(its) || its === "FAILED" && job.why?.phase === its) return;
   const { answer } = await get(`/sessions/${job.id}/explanation`, { signal }).catch(() => ({}));
-  job.why = {
-    phase: its,
-    text: answer ? told(answer).replaceAll(job.id, job.id.slice(0, 13)) : errorOf(job
-      .session)
-  };
+  const text = answer ? told(answer).replaceAll(job.id, job.id.slice(0, 13)) : errorOf(job.session);
+  job.why = { phase: its, text };
 }
 
 async function budgetLines(who, signal) {
@@ -96,7 +93,7 @@ export async function draw(signal, who) {
   };
   const readBudgets = () => budgetLines(who, signal).then(
     (lines) => fill(budgets, lines.length ? lines : el("p", { class: "soft" }, "You have no allocation.")),
-    (wrong) => fill(budgets, el("p", { class: "bad" }, told(wrong.message))));
+    (wrong) => fill(budgets, failure(wrong)));
 
   await Promise.all([jobs.refresh(), readBudgets()]);
   redraw();

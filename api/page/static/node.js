@@ -21,9 +21,8 @@ const peerOf = ({ name, member: m }) => ({
 });
 
 const peersTable = (peers) => table(["Site", "State", "Since", "Votes", "Release", "Problem"], peers.map((p) => [
-  p.name, el("span", { class: `phase ${p.isWell ? "COMPLETED" : "FAILED"}` }, p.state), p.since, p.votes ? "yes" :
-  "no",
-  p.version, p.trouble
+  p.name, el("span", { class: `phase ${p.isWell ? "COMPLETED" : "FAILED"}` }, p.state),
+  p.since, p.votes ? "yes" : "no", p.version, p.trouble
 ]), "This node has no peers.", "records");
 
 // health is what somebody should look at: errors first, and peers that are down.

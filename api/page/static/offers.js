@@ -102,8 +102,8 @@ function arrayOffers(estimates, runs, { body, headers }) {
       return "Accepted.";
     };
   return el("div", { class: "stack" }, el("div", { class: "card row total" },
-    el("div", {}, el("strong", {}, totals.length ? `≈ ${totals.join(" or ")} ${runs ? "in all" : "a run"}` :
-        "No price"),
+    el("div", {},
+      el("strong", {}, totals.length ? `≈ ${totals.join(" or ")} ${runs ? "in all" : "a run"}` : "No price"),
       el("p", { class: "soft" },
         "if all runs use their whole time limit. Each run goes to the site that is best for it.")),
     act(runs ? `Accept ${many(runs, "run")}` : "Accept all runs", submit, { class: "first" })), drawn(all, true));

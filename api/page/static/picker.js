@@ -57,8 +57,7 @@ export async function pick(title, who, nodes, withJobs) {
     ...sitesOf(nodes).map((site) => ({
       name: `Files at ${site}`,
       open: site === who.node,
-      list: () => listStores(
-        site)
+      list: () => listStores(site)
     })),
     { name: "Results of my jobs", list: () => listJobs(ended({ owner: who.user })) }
   ];

@@ -1,7 +1,7 @@
 // A new request: what to run, with what, and the offers of all sites.
 
 import { get } from "./api.js";
-import { act, choice, el, facts, fill, say, show } from "./dom.js";
+import { act, choice, el, facts, failure, fill, say, show } from "./dom.js";
 import { draftOf, effective, emptyDraft, hasNewPayer, isEditable, keptOptions, optionsOf, requestOf } from "./draft.js";
 import { offers } from "./offers.js";
 import { yaml } from "./request.js";
@@ -9,7 +9,7 @@ import { rerun } from "./rerun.js";
 import { inputs, requirements, runs, uploads } from "./runinputs.js";
 import { duration, slider } from "./slider.js";
 import { commandOf } from "./terminal.js";
-import { few, told } from "./words.js";
+import { few } from "./words.js";
 
 const doubled = (most) => Array.from({ length: Math.floor(Math.log2(Math.max(1, most))) + 1 }, (_, i) => 2 ** i);
 const minutes = [5, 10, 15, 30, 60, 120, 240, 480, 720, 1440, 2880, 4320, 10080];
@@ -41,8 +41,8 @@ async function draftFor(id, who, signal) {
   if (id) {
     const [session, submission] = await Promise.all(["", "/submission"].map((path) =>
       get(`/sessions/${encodeURIComponent(id)}${path}`, { signal })));
-    if (!isEditable(submission.request)) throw new Error(
-      "This job can be run again only as it is, from its own page.");
+    if (!isEditable(submission.request))
+      throw new Error("This job can be run again only as it is, from its own page.");
     draft = draftOf(session, submission, who);
   }
   drafts.set(id, draft);
@@ -132,8 +132,8 @@ function whatRuns(form) {
     if (shown !== draft.kind) fill(place, byKind[draft.kind]());
     shown = draft.kind;
   });
-  return el("div", {}, !draft.before && form.options("Type", "kind", kinds), place, software, draft.before && alsoKept(
-    form));
+  return el("div", {}, !draft.before && form.options("Type", "kind", kinds), place, software,
+    draft.before && alsoKept(form));
 }
 
 function howItRuns(form) {
@@ -205,8 +205,7 @@ export async function draw(signal, who, id = "") {
       answer.scrollIntoView({ block: "nearest", behavior: "smooth" });
     } catch (wrong) {
       if (wrong.name !== "AbortError")
-        fill(answer, el("h2", {}, "The request failed"), el("p", { class: "bad", role: "alert" }, told(wrong
-          .message)));
+        fill(answer, el("h2", {}, "The request failed"), failure(wrong));
     }
   };
   const fields = el("form", { class: "ask", submit }, whatRuns(form), howItRuns(form));

@@ -6,7 +6,7 @@ import { pick } from "./picker.js";
 import { quoted } from "./request.js";
 import { send } from "./send.js";
 import { typedLocation } from "./terminal.js";
-import { decoded, many, size } from "./words.js";
+import { decoded, many, percent, size } from "./words.js";
 
 // maxShown is how many picked files are listed.
 const maxShown = 50;
@@ -76,8 +76,7 @@ export function uploads(form) {
   const place = el("div", { class: "drop" },
     el("p", {}, "Drop your files here, or ", chooser("choose them", { multiple: true }, take, "link"),
       ". They are uploaded to the job's working directory."),
-    removable(form, "files", (f) => [f.name, soft(f.location ? size(f.bytes) :
-      `${Math.round(100 * f.sent)} % uploaded`)]));
+    removable(form, "files", (f) => [f.name, soft(f.location ? size(f.bytes) : `${percent(f.sent)} uploaded`)]));
   onDrop(place, form.signal, (transfer) => take(transfer.files));
   return place;
 }
@@ -128,8 +127,7 @@ function eachFile(form) {
   });
   return [
     el("p", {}, pickButton(form, "Pick the runs' files…", "each")),
-    removable(form, "each", (p) => [`${nameOf(p).replace(/\/$/, "")}${p.isOpened ? "/*" : ""}`, p.isFolder && toggle(
-      p)]),
+    removable(form, "each", (p) => [nameOf(p).replace(/\/$/, p.isOpened ? "/*" : ""), p.isFolder && toggle(p)]),
     hint("In the command, ", "{file}", " stands for each run's file, and {stem} for its name without the extension.")
   ];
 }

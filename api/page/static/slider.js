@@ -51,7 +51,6 @@ const wholeNumber = (min) => ({
 export const duration = {
   min: 1,
   read: minutesOf,
-  write: (all) => [span(86400 * Math.floor(all / 1440)), span(60 * (all % 1440))].filter((s) => s[0] !== "<").join(
-    " "),
+  write: (all) => [86400 * Math.floor(all / 1440), 60 * (all % 1440)].filter(Boolean).map(span).join(" "),
   help: "Type a time such as 45 min, 1.5 h or 2 d 12 h."
 };

@@ -2,19 +2,21 @@
 
 import { get, once, pause, rowsType, update } from "./api.js";
 import { budgetBar, figure, measureOf, memberOf, usedOf, view } from "./budgets.js";
-import { act, card, confirmed, el, fill, renew, table } from "./dom.js";
+import { act, card, confirmed, el, failure, fill, renew, table } from "./dom.js";
 import { activePhases, phase } from "./job.js";
 import { at, told } from "./words.js";
 
 // maxJobs is how many unfinished jobs are listed.
 const maxJobs = 200;
 
+export const hasRole = (who, ...roles) => roles.some((role) => who.roles?.includes(role));
+export const isStaff = (who) => hasRole(who, "operator", "accountant", "auditor");
+
 // unfinishedJobs returns a card that stays up to date.
 export function unfinishedJobs(proposal, who, signal) {
   const place = el("div", {}, el("p", { class: "soft" }, "Loading…")),
     query = new URLSearchParams({ proposal, phase: activePhases.join(), limit: maxJobs }),
-    mayCancelAll = who.manages?.includes(proposal) || who.roles?.includes("operator"),
-    isStaff = ["operator", "accountant", "auditor"].some((role) => who.roles?.includes(role));
+    mayCancelAll = who.manages?.includes(proposal) || hasRole(who, "operator");
   const cancel = async ({ uuid, user }, name) => {
     const reason = el("input", { maxlength: 200, autocomplete: "off" }),
       details = user ? el("label", {}, `Reason, which ${user} reads (optional)`, reason) : "";
@@ -25,7 +27,7 @@ export function unfinishedJobs(proposal, who, signal) {
   };
   const row = (job) => {
     const name = job.name || job.summary || job.uuid.slice(0, 13),
-      mayRead = !job.user || job.sharedWith || isStaff;
+      mayRead = !job.user || job.sharedWith || isStaff(who);
     return [mayRead ? el("a", { href: `#session/${job.uuid}` }, name) : name, job.userName ?? job.user ?? "me",
       phase(job.phase), job.array ? `${job.array.completed} of ${job.array.runs} runs completed` : job.site,
       at(job.created), (mayCancelAll || !job.user) &&
@@ -33,27 +35,30 @@ export function unfinishedJobs(proposal, who, signal) {
     ];
   };
   async function refresh() {
-      const { rows, next, messages = [] } = await get(`/sessions?${query}`, { accept: rowsType, signal });
-      if (!place.drawn) fill(place);
-      renew(place, [{ rows, messages: messages.map((m) => m.message) }], () => 0, (its) => el("div", {},
-        its.messages.map((message) => el("p", { class: "warns" }, `${told(message)}.`)),
-        table(["Job", "Member", "Phase", "Where", "Submitted", "Actions"], rows.map(row), "None.", "records"),
-        next && el("p", { class: "soft" }, `These are the newest ${rows.length}.`),
-        !mayCancelAll && !isStaff && el("p", { class: "soft" },
-          "You see your own jobs, and those that colleagues share.")));
-    }
-    (async () => {
-      for (; !signal.aborted; await pause(5, signal)) await refresh().catch((wrong) => {
-        place.drawn = undefined;
-        fill(place, el("p", { class: "bad" }, told(wrong.message)));
-      });
-    })();
+    const { rows, next, messages = [] } = await get(`/sessions?${query}`, { accept: rowsType, signal });
+    if (!place.drawn) fill(place);
+    renew(place, [{ rows, messages: messages.map((m) => m.message) }], () => 0, (its) => el("div", {},
+      its.messages.map((message) => el("p", { class: "warns" }, `${told(message)}.`)),
+      table(["Job", "Member", "Phase", "Where", "Submitted", "Actions"], rows.map(row), "None.", "records"),
+      next && el("p", { class: "soft" }, `These are the newest ${rows.length}.`),
+      !mayCancelAll && !isStaff(who) &&
+      el("p", { class: "soft" },
+        "You see your own jobs, and those that colleagues share.")));
+  }
+  const complain = (wrong) => {
+    place.drawn = undefined;
+    fill(place, failure(wrong));
+  };
+  async function keepFresh() {
+    for (; !signal.aborted; await pause(5, signal)) await refresh().catch(complain);
+  }
+  keepFresh();
   return card("Running and waiting jobs", place);
 }
 
 // amountOf reads a number as people type it, with a comma or a space between thousands; NaN if that is unclear.
-const amountOf = (text) => (/^(\d+|[1-9]\d{0,2}([, ]\d{3})+)(\.\d+)?$/.test(text) ? Number(text.replace(/[, ]/g, "")) :
-  NaN);
+const amountOf = (text) =>
+  (/^(\d+|[1-9]\d{0,2}([, ]\d{3})+)(\.\d+)?$/.test(text) ? Number(text.replace(/[, ]/g, "")) : NaN);
 
 // askForLimit sets the limit of a member, who is asked for too if none is given.
 async function askForLimit(whole, member) {
@@ -63,8 +68,8 @@ async function askForLimit(whole, member) {
       inputmode: "decimal",
       autocomplete: "off",
       value: member?.budget.limit === "hard" ? member.granted : "",
-      input: () => amount.setCustomValidity(isNaN(amountOf(amount.value.trim())) ?
-        "Type a number, such as 200 or 12.5." : "")
+      input: () =>
+        amount.setCustomValidity(isNaN(amountOf(amount.value.trim())) ? "Type a number, such as 200 or 12.5." : "")
     });
   const details = el("div", { class: "group" }, !member && el("label", {}, "The member's user ID", user),
     el("label", {}, `Limit in ${whole.unit}`, amount),
@@ -84,8 +89,8 @@ async function setLimit({ budget, id, unit }, user, limit, amount) {
     reason: "set on the page"
   };
   const { messages = [] } = await get("/allocations", { method: "POST", body, headers: once() });
-  return [limit === "none" ? "The limit is removed." : `The limit is ${figure(amount)} ${unit}.`, ...messages].join(
-    " ");
+  const outcome = limit === "none" ? "The limit is removed." : `The limit is ${figure(amount)} ${unit}.`;
+  return [outcome, ...messages].join(" ");
 }
 
 const nameOf = (member) => member.budget.ownerName || memberOf(member.budget).user;

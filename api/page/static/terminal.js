@@ -28,10 +28,8 @@ const line = (words) => ["starling run", ...words.map((word) => quoted(String(wo
 export function commandOf(draft) {
   const options = optionsOf(draft).flatMap((option) => option.flag);
   if (draft.before) return line(["-f", "request.yaml", ...options]);
-  const { minutes } = draft;
-  const flags = ["--cores", draft.cores, "--memory", draft.memory, "--for", minutes % 60 ? `${minutes}m` :
-    `${minutes / 60}h`
-  ];
+  const { cores, memory, minutes } = draft,
+  flags = ["--cores", cores, "--memory", memory, "--for", minutes % 60 ? `${minutes}m` : `${minutes / 60}h`];
   if (draft.gpus) flags.push("--gpus", draft.gpus);
   if (draft.name) flags.push("--name", draft.name);
   if (draft.image) flags.push("--image", draft.image);
