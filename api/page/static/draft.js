@@ -191,6 +191,12 @@ function writeInputs(made, draft) {
 export const valuesOf = (text) =>
   text.split(text.includes("\n") ? "\n" : ",").map((value) => value.trim()).filter(Boolean);
 
+// rangeOf reads the numbers of runs as people type them.
+export function rangeOf(text) {
+  if (/\d[, ]0\d\d\b/.test(text)) throw new Error("Write the numbers of the runs without separators, as in 1-1000.");
+  return text.replace(/–|\.\./g, "-").replace(/(?<=\d)\s+(?=\d)/g, ",").replace(/\s/g, "");
+}
+
 // addSources gives the runs their files. Those of one folder share a data resource, of which only the first is mounted.
 function addSources(made, picks) {
   const sources = [],
@@ -219,7 +225,7 @@ function timingOf(made, { runs, range, values, each, command }) {
     throw new Error("Write $STARLING_ARRAY_INDEX in place of {index}: that variable has each run's number.");
   if (runs === "range") {
     const oldestKind = maxFailures ? "pipeline" : hasNumberedData ? "runs" : "array";
-    return timing(oldestKind, { indices: range.replace(/\s/g, "").replace(/–|\.\./g, "-") });
+    return timing(oldestKind, { indices: rangeOf(range) });
   }
   if (runs === "values" && valuesOf(values).length === 0) throw new Error("Type a value for each run.");
   if (runs === "values") return timing("values", { values: valuesOf(values) });

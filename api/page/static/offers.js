@@ -1,6 +1,7 @@
 // Offers for a request, as they come from the sites: on one time line, with what each costs.
 
 import { ask, events, get, once, update } from "./api.js";
+import { figure, relevant } from "./budgets.js";
 import { scale } from "./charts.js";
 import { act, bar, el, fill, part, say } from "./dom.js";
 import { amount, at, cost, many, priced, seconds, span, told } from "./words.js";
@@ -87,14 +88,26 @@ async function take(estimate, body, headers) {
   return ["REJECTED", "EXPIRED"].includes(session.phase) ? undefined : session;
 }
 
+// warnOfFunds names the hard limits that even the cheapest offer for all runs exceeds.
+async function warnOfFunds(place, owner, all, runs) {
+  const { budgets } = await get(`/budgets?${new URLSearchParams({ owner, limited: true })}`),
+    needs = (o, unit) => (unit === "core-hours" ? runs * o.cores * (o.ends - o.starts) / 3600000
+      : o.price?.unit === unit && o.price.value),
+    short = relevant(budgets).filter((v) => v.budget.limit === "hard" && v.start <= Date.now() &&
+      all.every((o) => needs(o, v.unit) > v.left));
+  fill(place, short.map((v) => `Only ${figure(v.left)} ${v.unit} are left, so some runs may have to wait. `));
+}
+
 // arrayOffers shows what all runs cost. The estimates are for the first run; each goes to the site that is best for it.
-function arrayOffers(estimates, runs, { body, headers }) {
+function arrayOffers(estimates, runs, { body, headers, owner }) {
   const times = (cost) => cost && { ...cost, value: cost.value * (runs || 1) },
     all = estimates.map((o) => ({ ...o, price: times(o.price), carbon: times(o.carbon) })),
     totals = [...Map.groupBy(all.filter((o) => o.price), (o) => o.price.unit)].map(([unit, some]) => {
       const values = some.map((o) => o.price.value);
       return `${[...new Set([Math.min(...values), Math.max(...values)].map(amount))].join(" to ")} ${unit}`;
     });
+  const funds = el("p", { class: "warns", role: "status" });
+  warnOfFunds(funds, owner, all, runs).catch((wrong) => fill(funds, `The budget can't be read: ${wrong.message}`));
   const key = once(),
     submit = async () => {
       const session = await get("/direct", { method: "POST", body, headers: { ...headers, ...key } });
@@ -105,7 +118,7 @@ function arrayOffers(estimates, runs, { body, headers }) {
     el("div", {},
       el("strong", {}, totals.length ? `≈ ${totals.join(" or ")} ${runs ? "in all" : "a run"}` : "No price"),
       el("p", { class: "soft" },
-        "if all runs use their whole time limit. Each run goes to the site that is best for it.")),
+        "if all runs use their whole time limit. Each run goes to the site that is best for it."), funds),
     act(runs ? `Accept ${many(runs, "run")}` : "Accept all runs", submit, { class: "first" })), drawn(all, true));
 }
 

@@ -6,7 +6,7 @@ import { draftOf, effective, emptyDraft, hasNewPayer, isEditable, keptOptions, o
 import { offers } from "./offers.js";
 import { yaml } from "./request.js";
 import { rerun } from "./rerun.js";
-import { inputs, requirements, runs, uploads } from "./runinputs.js";
+import { checkInputs, inputs, requirements, runs, uploads } from "./runinputs.js";
 import { duration, slider } from "./slider.js";
 import { commandOf } from "./terminal.js";
 import { few } from "./words.js";
@@ -201,7 +201,11 @@ export async function draw(signal, who, id = "") {
         body = requestOf(its),
         headers = Object.fromEntries(optionsOf(its).map(({ header, value }) => [header, value]));
       checkPayer(its, body, who);
-      await offers(answer, { body, headers }, AbortSignal.any([signal, asking.signal]));
+      const withdrawn = AbortSignal.any([signal, asking.signal]),
+        payer = its.proposal || who.proposal;
+      await checkInputs(its);
+      withdrawn.throwIfAborted();
+      await offers(answer, { body, headers, owner: payer ? `proposal:${payer}` : `user:${who.user}` }, withdrawn);
       answer.scrollIntoView({ block: "nearest", behavior: "smooth" });
     } catch (wrong) {
       if (wrong.name !== "AbortError")

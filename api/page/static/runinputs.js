@@ -1,12 +1,12 @@
 // The parts of the form that say what a job reads: uploads, picked files, and the runs of an array.
 
 import { chooser, choice, el, fill, onDrop, say } from "./dom.js";
-import { hasNewRuns, mayRepeatUnfinished } from "./draft.js";
+import { hasNewRuns, mayRepeatUnfinished, valuesOf } from "./draft.js";
 import { pick } from "./picker.js";
 import { quoted } from "./request.js";
 import { send } from "./send.js";
 import { typedLocation } from "./terminal.js";
-import { decoded, many, percent, size } from "./words.js";
+import { decoded, few, many, percent, size } from "./words.js";
 
 // maxShown is how many picked files are listed.
 const maxShown = 50;
@@ -50,7 +50,7 @@ async function takeRequirements(form, file) {
 const interpreters = { py: "python3", sh: "sh", R: "Rscript", jl: "julia" };
 
 async function takeFile(form, file) {
-  const { draft } = form, its = { name: file.name, bytes: file.size, sent: 0 };
+  const { draft } = form, its = { name: file.name, bytes: file.size, sent: 0, file };
   if (draft.kind === "program" && /^requirements.*\.txt$/i.test(file.name)) return takeRequirements(form, file);
   draft.files = [...draft.files.filter((f) => f.name !== file.name), its];
   form.changed();
@@ -79,6 +79,15 @@ export function uploads(form) {
     removable(form, "files", (f) => [f.name, soft(f.location ? size(f.bytes) : `${percent(f.sent)} uploaded`)]));
   onDrop(place, form.signal, (transfer) => take(transfer.files));
   return place;
+}
+
+// checkInputs refuses an upload whose file was edited since, which the browser then no longer reads, and namesakes.
+export async function checkInputs({ files, picks }) {
+  for (const { name, file } of files) await file.slice(0, 1).arrayBuffer().catch(() => {
+    throw new Error(`${name} has changed or moved since it was uploaded: choose it again.`);
+  });
+  const [path] = [...Map.groupBy(picks, pathInJob)].find(([, same]) => same.length > 1) ?? [];
+  if (path) throw new Error(`Two inputs would both be ${path}: pick the folder around one of them instead.`);
 }
 
 export function requirements(form) {
@@ -121,7 +130,7 @@ export const inputs = (form) => el("div", { class: "group" },
 const hint = (before, code, after) => el("p", { class: "soft" }, before, el("code", {}, code), after);
 
 function eachFile(form) {
-  const toggle = (p) => link(p.isOpened ? "Make it one run" : "Make a run for each file in it", undefined, () => {
+  const toggle = (p) => link(p.isOpened ? "Make it one run" : "Make a run for each item in it", undefined, () => {
     p.isOpened = !p.isOpened;
     form.changed();
   });
@@ -132,6 +141,31 @@ function eachFile(form) {
   ];
 }
 
+// valuesRead shows how the typed values are split.
+function valuesRead(form) {
+  const place = el("p", { class: "soft" });
+  form.watch(() => {
+    const all = valuesOf(form.draft.values);
+    fill(place, all.length > 0 && `${many(all.length, "value")}: ${few(all.map((value) => `“${value}”`))}`);
+  });
+  return place;
+}
+
+// warningsOf says where the runs may not be what the user means.
+function warningsOf(draft) {
+  const { command, runs: mode, before, onlyUnfinished } = draft;
+  const { indices, filesPerRun } = before?.request.schedule?.timing ?? {};
+  const unreplaced = (pattern, needs, label) => mode !== needs && mode !== "same" && pattern.test(command) &&
+    `${pattern.exec(command)[0]} is replaced only with “${label}”.`;
+  return [
+    unreplaced(/(?<![${])\{value\}/, "values", "For each value"),
+    unreplaced(/(?<![${])\{(file|stem)\}/, "each", "For each file"),
+    before?.fields.runs === "same" && hasNewRuns(draft) && (filesPerRun > 0 || indices.includes("%")) &&
+    "These runs aren't grouped or limited in number as the earlier ones were.",
+    onlyUnfinished && mayRepeatUnfinished(draft) && "The completed runs keep their results, without your changes."
+  ].filter(Boolean);
+}
+
 export function runs(form) {
   const { draft } = form, details = {
     one: [],
@@ -139,7 +173,7 @@ export function runs(form) {
       hint("Each run has its number in ", "$STARLING_ARRAY_INDEX", ".")
     ],
     values: [form.field("Values, one on each line", "values", { required: true, rows: 3 }, "textarea"),
-      hint("In the command, ", "{value}", " stands for each run's value.")
+      hint("In the command, ", "{value}", " stands for each run's value."), valuesRead(form)
     ],
     each: eachFile(form)
   };
@@ -156,15 +190,13 @@ export function runs(form) {
       checked: draft.onlyUnfinished,
       change: ({ target }) => form.set("onlyUnfinished", target.checked)
     }), `Repeat only the ${many(draft.before?.unfinished ?? 0, "run")} that didn't complete`);
-  const { indices, filesPerRun } = draft.before?.request.schedule?.timing ?? {},
-    hadLimits = draft.before?.fields.runs === "same" && (filesPerRun > 0 || indices.includes("%")),
-    lost = el("p", { class: "soft warns" }, "These runs aren't grouped or limited in number as the earlier ones were.");
+  const warnings = el("p", { class: "soft warns", role: "status" });
   form.watch(() => {
-    lost.hidden = !hadLimits || !hasNewRuns(draft);
+    warnings.textContent = warningsOf(draft).join(" ");
     unfinished.hidden = !mayRepeatUnfinished(draft);
   });
   return el("div", { class: "group" }, choice("Runs", options, draft.runs, (value) => {
     fill(chosen, details[value]);
     form.set("runs", value);
-  }, { labelled: true }), chosen, lost, unfinished);
+  }, { labelled: true }), chosen, unfinished, warnings);
 }

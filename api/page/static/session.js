@@ -167,6 +167,7 @@ function summary(session, { why, progress, paid, sites }) {
       ":attempt"))),
     progress: !done && progress,
     array,
+    earlier: session.array?.timing?.retries,
     done,
     pages: pages(session),
     own,
@@ -232,6 +233,8 @@ const heading = (its, context) => el("div", { class: "head" },
   el("p", { class: "lead", role: "status" }, withCode(its.says)),
   its.wrong && el("p", { class: "bad" }, its.wrong),
   its.setback && el("p", { class: "warns" }, its.setback),
+  its.earlier && el("p", { class: "soft" }, "Runs with results in ",
+    el("a", { href: `#session/${its.earlier}` }, "the earlier array"), " were not repeated."),
   its.array ? !its.array.unlisted && el("p", { class: "progress" }, progressBar(its))
   : its.progress && el("p", { class: "progress" }, bar(its.progress.share, `${percent(its.progress.share)} done`),
     el("span", { class: "soft" }, ` ${percent(its.progress.share)}`, its.progress.message &&

@@ -19,7 +19,7 @@ export function slider(draft, label, name, steps, changed, typing = wholeNumber(
     input: () => {
       const value = typing.read(typed.value);
       typed.setCustomValidity(Number.isSafeInteger(value) && value >= typing.min ? "" : typing.help);
-      if (!typed.validity.valid) return;
+      if (!typed.validity.valid) return changed(); // which withdraws the offers
       set(value);
       range.value = nearest();
     }

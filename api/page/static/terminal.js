@@ -1,6 +1,6 @@
 // "The same in a terminal": the command that submits a draft, typed where its files are.
 
-import { optionsOf, valuesOf } from "./draft.js";
+import { optionsOf, rangeOf, valuesOf } from "./draft.js";
 import { program, quoted } from "./request.js";
 import { decoded } from "./words.js";
 
@@ -18,7 +18,7 @@ function patternOf({ location, isOpened }) {
 
 function runFlags({ runs, range, values, each }) {
   const list = valuesOf(values);
-  if (runs === "range") return ["--array", range.replace(/\s/g, "").replace(/–|\.\./g, "-")];
+  if (runs === "range") return ["--array", rangeOf(range)];
   if (runs === "values") return ["--values", list.some((v) => /,|^@|\.\./.test(v)) ? "@values.txt" : list.join()];
   return runs === "each" ? each.flatMap((pick) => ["--each", patternOf(pick)]) : [];
 }

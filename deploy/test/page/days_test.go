@@ -76,9 +76,11 @@ func TestAStudentWorksAllDayWithoutATerminal(t *testing.T) {
 	assertUsable(t, tab)
 	tab.See(t, clickLink(".jobs a", markup), press("Run again"), until(says("h1", "Run again")),
 		until(`document.querySelector("[name=command]").value == "python3 fit.py {file}"`), until(says(".tick", "Repeat only the 1 run")),
+		until(says(".warns", "without your changes")),
 		fill("[name=command]", "python3 fit.py {file} --offset"), press("Show me where and when"), until(says(".total", "in all")))
 	assertUsable(t, tab)
-	tab.See(t, press("Accept 1 run"), until(says(".head .phase", "completed")), until(says(".lead", "3 of 3 runs completed")))
+	tab.See(t, press("Accept 1 run"), until(says(".head .phase", "completed")), until(says(".lead", "3 of 3 runs completed")),
+		until(says(".head", "were not repeated")))
 	var fluxes []string
 	for name, content := range download(t, tab, toFile, press("Download all")) {
 		if strings.HasSuffix(name, "/flux") {

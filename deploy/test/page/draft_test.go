@@ -154,3 +154,18 @@ func TestThePageGivesItsOwnAdviceWhereItHasAWay(t *testing.T) {
 	job := submit(t, "--", "python3", "-c", "import absent")
 	tab.See(t, browser.Go(sites.Nodes[0].URL+"/#session/"+job), until(says(".lead", "'absent'. Run it again with your own modules uploaded")))
 }
+
+func TestTheFormSaysHowItReadsWhatIsTyped(t *testing.T) {
+	s := startLoneSite(t)
+	s.exits(0, "allocate", "user:dev", "2", "core-hours", "--reason", "TAC")
+	script, ask := filepath.Join(directory(t, map[string]string{"fit.py": "print(1)"}), "fit.py"), press("Show me where and when")
+	s.tab.See(t, browser.Go(s.URL+"/#run"), chooseFiles(".drop input", script), until(says(".drop li", "8 B")),
+		fill("[name=command]", "echo {value}"), until(says(".warns", "{value} is replaced only with “For each value”")),
+		choose("For each value"), fill("[name=values]", "a, b\nc"), until(says("form p", "2 values: “a, b”, “c”")),
+		choose("A range"), fill("[name=range]", "1-1,000"), ask, until(says(".answer", "without separators")),
+		fill("[name=range]", "1 2 3"), ask, until(says(".total", "Accept 3 runs")), until(says(".total", "Only 2 core-hours are left")),
+		fill("[name=minutes]", "6,5 h"), until(`!document.querySelector(".total")`), fill("[name=minutes]", "5 min"))
+	require.NoError(t, os.WriteFile(script, []byte("print(1250)"), 0o600))
+	require.NoError(t, os.Chtimes(script, time.Time{}, time.Now().Add(time.Minute)))
+	s.tab.See(t, ask, until(says(".answer", "fit.py has changed or moved since it was uploaded")))
+}
