@@ -107,6 +107,15 @@ func TestPromise17ASitesManagerHasNoSayAtAnother(t *testing.T) {
 	})
 }
 
+func TestCancellingTheLastRunBeforeItsTurnEndsTheArray(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		array := f.a.submit(bob, "--array 1-2 --after %s -- sim fit 1s", f.a.submit(bob, "-- sim first 1h"))
+		f.a.do(bob, "cancel %s_1", array)
+		f.a.do(operator, "cancel %s_2 --reason why", array)
+		assert.Regexp(t, "2 cancelled.*has cancelled run 2 of the job: why", oneLine(f.a.try(bob, "jobs %s", array).text()))
+	})
+}
+
 func TestAReasonReachesTheOwnerOfARunThatWasNotSubmitted(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		array := f.a.submit(bob, "--array 1-500%%1 -- sim fit 1h")

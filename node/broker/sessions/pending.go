@@ -48,13 +48,12 @@ func (svc *Service) changePending(ctx context.Context, caller identity.Caller, i
 		case !array.Array.Pending().Has(position):
 			return problem.New(problem.CodeConflict, "run %s was abandoned, or has just been submitted", name)
 		case p == toCancel:
-			err = svc.cancelPending(tx, did, array, position, request)
-		default:
-			change.power = powerOver(caller, array)
-			err = svc.holdPending(tx, did, array, position, change)
+			return svc.cancelPending(tx, did, array, position, request)
 		}
-		if done := map[permission]string{toCancel: "cancelled", toHold: "held"}[p]; err == nil && done != "" {
-			addIntervention(tx, caller, tx.Session(array.ID), done+" run {run} of", "run", name)
+		change.power = powerOver(caller, array)
+		err := svc.holdPending(tx, did, array, position, change)
+		if err == nil && p == toHold {
+			addIntervention(tx, caller, tx.Session(array.ID), "held run {run} of", "run", name)
 		}
 		return err
 	}); err != nil {
@@ -124,6 +123,7 @@ func (svc *Service) cancelPending(tx *engine.Tx, did audit.Event, array *store.S
 	if a.Submit(position); a.Gaps.Full() || a.Held.Full() || a.HeldByOperator.Full() {
 		return errTooScattered()
 	}
+	array = addIntervention(tx, did.Caller, array, "cancelled run {run} of", "run", request.Part) // it ends with its last run
 	set := &store.OfferSet{ID: run.OfferSet, User: string(run.Owners.User.ID), Offers: []identity.UUID{run.ID}, Request: encoded, Created: now, Expires: now}
 	tx.PutOfferSet(set)
 	if tx.Add(run); run.Custody.Kept {
