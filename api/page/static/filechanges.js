@@ -8,8 +8,8 @@ import { capital } from "./words.js";
 
 const checkName = (name) => (/\/|^\.{0,2}$/.test(name) ? "Type a name without a slash." : "");
 
-// insisting makes a change. If a job needs the files, the node refuses, and the user may insist.
-async function insisting(url, how, verb) {
+// changeOrForce makes a change. If the node refuses because a job needs the files, the user may force it.
+async function changeOrForce(url, how, verb) {
   try {
     return await ask(url, how);
   } catch (wrong) {
@@ -50,7 +50,7 @@ export async function rename(folder, entry) {
     from: (entry.link ?? entry.location).replace(/\/$/, ""),
     to: `starling://${store.site}/${store.name}/${path}${encodeURIComponent(name)}`
   });
-  if (await insisting(`/store-renames?${query}`, { method: "POST", headers: store.headers }, "Rename"))
+  if (await changeOrForce(`/store-renames?${query}`, { method: "POST", headers: store.headers }, "Rename"))
     return `Renamed ${entry.name} to ${name}.`;
 }
 
@@ -58,6 +58,6 @@ export async function remove({ store }, entry) {
   const details = el("p", {}, entry.list && "The folder is deleted with all that is in it. ",
     store.proposal && `All members of ${store.proposal} lose it. `, "This can't be undone.");
   if (!await confirmed(`Delete ${entry.name}?`, details, "Delete", "Keep it")) return;
-  if (await insisting(entry.address, { method: "DELETE", headers: store.headers }, "Delete"))
+  if (await changeOrForce(entry.address, { method: "DELETE", headers: store.headers }, "Delete"))
     return `Deleted ${entry.name}.`;
 }

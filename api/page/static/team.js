@@ -60,7 +60,7 @@ export function unfinishedJobs(proposal, who, signal) {
 const amountOf = (text) =>
   (/^(\d+|[1-9]\d{0,2}([, ]\d{3})+)(\.\d+)?$/.test(text) ? Number(text.replace(/[, ]/g, "")) : NaN);
 
-// askForLimit sets the limit of a member, who is asked for too if none is given.
+// askForLimit opens the dialog that sets a limit. Without a member, the dialog also asks for a user ID.
 async function askForLimit(whole, member) {
   const user = el("input", { required: true, autocomplete: "off" }),
     amount = el("input", {

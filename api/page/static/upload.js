@@ -54,20 +54,20 @@ async function mayReplace(folder, items) {
 // batches groups the items into requests.
 function batches(items) {
   const all = [];
-  let open, room = 0;
+  let open, freeBytes = 0;
   for (const item of items) {
     if (!item.file || item.file.size > maxSmall || !crypto.subtle) {
       all.push({ items: [item] });
       continue;
     }
     const takes = item.file.size + 8192; // with its headers, for the longest path
-    if (takes > room) {
+    if (takes > freeBytes) {
       open = { items: [], isArchive: true };
-      room = maxArchive;
+      freeBytes = maxArchive;
       all.push(open);
     }
     open.items.push(item);
-    room -= takes;
+    freeBytes -= takes;
   }
   return all;
 }
@@ -103,19 +103,19 @@ async function transfer(folder, items, signal, progress) {
   const sent = new Map(),
     left = new Set(items),
     reasons = new Set();
-  let isHopeless = false;
+  let mustStop = false;
   const note = (batch, bytes) => {
     sent.set(batch, bytes);
     progress([...sent.values()].reduce((sum, n) => sum + n), items.length - left.size);
   };
   await inParallel(batches(items), async (batch) => {
-    if (isHopeless) return;
+    if (mustStop) return;
     try {
       await sendBatch(folder, batch, { signal, progress: (bytes) => note(batch, bytes) });
       for (const item of batch.items) left.delete(item);
       note(batch, bytesOf(batch.items));
     } catch (wrong) {
-      isHopeless ||= signal.aborted || wrong instanceof Lost || [401, 403, 507].includes(wrong.status);
+      mustStop ||= signal.aborted || wrong instanceof Lost || [401, 403, 507].includes(wrong.status);
       reasons.add(signal.aborted ? "You stopped it." : told(wrong.message));
     }
   }, 4);
