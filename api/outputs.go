@@ -1,8 +1,6 @@
 package api
 
 import (
-	"encoding/base64"
-	"encoding/hex"
 	"fmt"
 	"io"
 	"net/http"
@@ -16,6 +14,7 @@ import (
 	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/broker/sessions"
+	"starling/node/data/checksum"
 	"starling/node/data/tree"
 )
 
@@ -204,9 +203,9 @@ func serve(v *web.Context, content io.ReadSeeker, file sessions.File, mediaType 
 	h.Set("Content-Type", mediaType)
 	h.Set("Content-Security-Policy", web.SandboxPolicy)
 	modified := file.Modified
-	if sum, err := hex.DecodeString(file.SHA256); err == nil && len(sum) == 32 && !file.Open {
+	if tree.IsChecksum(strings.ToLower(file.SHA256)) && !file.Open {
 		h.Set("ETag", `"`+file.SHA256+`"`)
-		h.Set("Repr-Digest", "sha-256=:"+base64.StdEncoding.EncodeToString(sum)+":")
+		h.Set("Repr-Digest", checksum.ReprDigest(file.SHA256))
 	}
 	if file.Open {
 		modified = time.Time{} // it grows: its time says nothing

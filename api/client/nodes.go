@@ -12,6 +12,7 @@ import (
 
 	"starling/api/wire"
 	"starling/federation/backoff"
+	"starling/federation/outbound"
 )
 
 // Node is one node of the federation, as the one that was asked knows it.
@@ -96,7 +97,7 @@ func (c *Client) FollowNodes(ctx context.Context) iter.Seq2[NodeChange, error] {
 				known = true
 			}
 			var said *Problem
-			if ctx.Err() != nil || !known || errors.As(err, &said) && said.Status < 500 && said.Status != http.StatusTooManyRequests {
+			if ctx.Err() != nil || !known || errors.As(err, &said) && !outbound.Temporary(said.Status) {
 				yield(NodeChange{}, cause(ctx, err))
 				return
 			}

@@ -10,6 +10,7 @@ import (
 
 	"starling/api/submit"
 	"starling/federation/backoff"
+	"starling/federation/outbound"
 	"starling/node/data/transfer"
 )
 
@@ -75,7 +76,7 @@ func isAtLostSite(err error) bool {
 // passing reports whether an error may be gone in a while.
 func passing(err error) bool {
 	var p *Problem
-	return isUnreachable(err) || errors.As(err, &p) && p.Status >= http.StatusInternalServerError
+	return isUnreachable(err) || errors.As(err, &p) && outbound.Temporary(p.Status)
 }
 
 // over reports whether a session has ended: there may be no more to read, and more

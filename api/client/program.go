@@ -22,7 +22,7 @@ func connectorPath(session, connector string) string {
 func (c *Client) Answers(ctx context.Context, session, connector, path string) (bool, error) {
 	_, err := c.do(ctx, call{method: http.MethodGet, path: connectorPath(session, connector) + path})
 	var refused *Problem
-	if errors.As(err, &refused) && refused.Status < 500 && refused.Status != http.StatusNotFound && refused.Status != http.StatusTooManyRequests {
+	if errors.As(err, &refused) && !outbound.Temporary(refused.Status) && refused.Status != http.StatusNotFound {
 		return false, err
 	}
 	return err == nil, ctx.Err()

@@ -242,7 +242,6 @@ func (c *Client) retry() transfer.Retry {
 // downloadRetry also waits for a busy link: the user's other transfers may have her share of it.
 func (c *Client) downloadRetry() transfer.Retry {
 	retry := c.retry()
-	retry.Temporary = func(err error) bool { return passing(err) || hasStatus(err, http.StatusTooManyRequests) }
 	var first, last atomic.Int64 // refusals in a row, in Unix seconds
 	retry.Postponed = func(err error) time.Duration {
 		p, is := errors.AsType[*Problem](err)

@@ -173,7 +173,6 @@ const maxUploadWait = time.Hour
 // uploadRetry also waits for a busy node, which the transport can't do for a body that is streamed.
 func (c *Client) uploadRetry() transfer.Retry {
 	retry := c.retry()
-	retry.Temporary = func(err error) bool { return passing(err) || hasStatus(err, http.StatusTooManyRequests) }
 	var since time.Time
 	retry.Postponed = func(err error) time.Duration {
 		var p *Problem

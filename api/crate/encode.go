@@ -298,13 +298,13 @@ func (e *encoder) selectedResults(in Input) (files refs) {
 	if source == nil {
 		return nil
 	}
-	wanted := strings.TrimPrefix(in.Path, "work/") + "/" // users may leave the working directory out
+	other := ivoa.OtherSpelling(in.Path, ivoa.AnyStart)
 	for _, run := range e.runsOf(source) {
 		if source.Array && (run.Error != "" || run.Site != ivoa.HolderOf(in.Identifier)) { // each site's runs are one input
 			continue
 		}
 		for i, f := range run.Results {
-			if name := f.Name + "/"; in.Path == "" || strings.HasPrefix(name, wanted) || strings.HasPrefix(name, "work/"+wanted) {
+			if name := f.Name + "/"; in.Path == "" || strings.HasPrefix(name, in.Path+"/") || strings.HasPrefix(name, other+"/") {
 				files = append(files, e.results[run.ID][i])
 			}
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"starling/federation/outbound"
 	"starling/federation/tracing"
 )
 
@@ -54,11 +55,7 @@ func (p *Problem) Error() string {
 // understood it and says no. Overload, time-outs and server errors are not
 // refusals; neither is a token that has expired, with a new one.
 func (p *Problem) Refused() bool {
-	switch p.Status {
-	case http.StatusUnauthorized, http.StatusRequestTimeout, http.StatusTooManyRequests:
-		return false
-	}
-	return p.Status >= 400 && p.Status < 500
+	return p.Status/100 == 4 && p.Status != http.StatusUnauthorized && !outbound.Temporary(p.Status)
 }
 
 // Register registers or renews the executor.

@@ -232,7 +232,25 @@ type Selection struct {
 // WorkLink is the link in a whole session's results that leads to where it started, which is work/ only if it had uploads.
 const WorkLink = ".work"
 
-// WorkLinks is a pattern for those links in the selection; "" if it has none.
+// AnyStart stands for the directory in which a job has started, where the caller can't know it.
+const AnyStart = "?"
+
+// OtherSpelling returns what a path among a job's results means if there is nothing at it as typed. The results lie below
+// the directory in which the job has started, which is work/ only if it had uploads, and users may write that or not.
+func OtherSpelling(typed, start string) string {
+	first, rest, _ := strings.Cut(typed, "/")
+	if rest != "" && first == "work" && (start == "" || start == AnyStart) {
+		return rest
+	}
+	if start == AnyStart {
+		start = "work"
+	} else if rest != "" && first == WorkLink {
+		typed = rest
+	}
+	return strings.TrimPrefix(start+"/"+typed, "/")
+}
+
+// WorkLinks is a pattern for each WorkLink in the selection; "" if it has none.
 func (s Selection) WorkLinks() string {
 	switch {
 	case s.Layer || s.Path != "":

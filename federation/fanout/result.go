@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"starling/federation/identity"
+	"starling/federation/outbound"
 	"starling/federation/peer"
 )
 
@@ -73,8 +74,8 @@ func unstored(node identity.NodeName, answer *http.Response) error {
 	if err != nil {
 		return err
 	}
-	after, _ := strconv.ParseUint(answer.Header.Get("Retry-After"), 10, 31)
-	return &Unstored{Node: node, Said: plain(strings.TrimSpace(string(said))), Passing: answer.StatusCode >= 500, After: time.Duration(after) * time.Second}
+	after, _ := outbound.RetryAfter(answer.Header, time.Now())
+	return &Unstored{Node: node, Said: plain(strings.TrimSpace(string(said))), Passing: outbound.Temporary(answer.StatusCode), After: after}
 }
 
 // Taker takes files that other nodes send to this one's stores. An *Unstored says why not.

@@ -289,7 +289,7 @@ func (b *Bucket) failure(at string, err error) error {
 		return problem.New(problem.CodeNotFound, "there is no %s", quoted(at))
 	case refusal != nil:
 		return problem.New(problem.CodeForbidden, "%s can't be reached: %v", b.called(), refusal)
-	case answer.StatusCode >= 500 && answer.StatusCode != 501, answer.StatusCode == 429, answer.StatusCode == 0:
+	case outbound.Temporary(answer.StatusCode), answer.StatusCode == 0:
 		return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: b.called() + " doesn't answer at present" + coded(answer.Code)}
 	case s3.WrongRegion(err) != "" && b.public != "":
 		return problem.New(problem.CodeForbidden, "%s %s: use that region's endpoint", b.called(), s3.WrongRegion(err))

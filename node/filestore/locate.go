@@ -115,7 +115,7 @@ func (l *locator) addRun(results Results, run run, typed string) bool {
 	}
 	if typed != "" {
 		part := truePath(results, start, typed)
-		e, found, err := follow(results, part)
+		e, found, err := tree.Resolve(results, part)
 		return err == nil && found && e.Path == part && l.addResult(results, tree.Join(run.Index, typed), part)
 	}
 	before := len(l.parts)

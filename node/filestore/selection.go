@@ -111,7 +111,7 @@ func listRun(l *listing, results Results, run run, part string, sources map[stri
 	}
 	typed, found := part, part == ""
 	part = truePath(results, start, typed)
-	target, there, err := follow(results, part)
+	target, there, err := tree.Resolve(results, part)
 	if err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func listRun(l *listing, results Results, run run, part string, sources map[stri
 		listed := e
 		if e.Kind == tree.Link && part != "" { // its target, or a link on the way there, may not be selected
 			detour := leaves(tree.Entry{Path: strings.TrimPrefix(e.Path, part+"/"), Kind: tree.Link, Target: e.Target})
-			if target, there, err := follow(results, e.Path); err == nil && there && target.Kind == tree.File &&
+			if target, there, err := tree.Resolve(results, e.Path); err == nil && there && target.Kind == tree.File &&
 				(detour || !tree.Within(target.Path, part)) {
 				l.followed = true
 				e, listed = target, tree.Entry{Path: e.Path, Kind: tree.File, Mode: target.Mode, Modified: target.Modified, Size: target.Size}
@@ -163,10 +163,7 @@ func workLink(results Results, run run, start string) (link tree.Entry, is bool)
 
 // truePath returns where a part of the results lies, whether its user has written work/ before it or not.
 func truePath(results Results, start, typed string) string {
-	other := tree.Join(start, typed)
-	if first, rest, _ := strings.Cut(typed, "/"); rest != "" && (first == ivoa.WorkLink || first == "work" && start == "") {
-		other = tree.Join(start, rest)
-	}
+	other := ivoa.OtherSpelling(typed, start)
 	if typed == "" || has(results, typed) || !has(results, other) {
 		return typed
 	}
@@ -174,8 +171,6 @@ func truePath(results Results, start, typed string) string {
 }
 
 func has(results Results, path string) bool {
-	for e, err := range results.Entries(path) {
-		return err == nil && tree.Within(e.Path, path)
-	}
-	return false
+	_, found, _ := tree.Find(results, path)
+	return found
 }

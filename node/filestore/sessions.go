@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"iter"
 	"path"
 	"strings"
 
@@ -16,8 +15,7 @@ import (
 
 // Results is the tree that a session has written.
 type Results interface {
-	// Entries yields the entries from a path on, in the order of tree.Compare.
-	Entries(from string) iter.Seq2[tree.Entry, error]
+	tree.Listing
 	Open(tree.Entry) (io.ReadSeekCloser, error)
 	// StartDir is the directory of the tree in which the program started; "" is the top.
 	StartDir() (string, error)
@@ -49,7 +47,7 @@ func (s *sessionStore) find(at string) (Results, tree.Entry, error) {
 	if err != nil {
 		return nil, tree.Entry{}, err
 	}
-	e, found, err := follow(results, name)
+	e, found, err := tree.Resolve(results, name)
 	if err == nil && !found {
 		err = problem.New(problem.CodeNotFound, "job %s has no result %s, or it has expired", id, quoted(name))
 	}
@@ -60,31 +58,6 @@ func (s *sessionStore) find(at string) (Results, tree.Entry, error) {
 		return nil, e, errors.Join(err, results.Close())
 	}
 	return results, e, nil
-}
-
-// follow returns the entry at a path; of a link, the one among the results that it leads to.
-func follow(results Results, name string) (e tree.Entry, found bool, err error) {
-	at := func(name string) tree.Entry {
-		for first, unread := range results.Entries(name) {
-			err = errors.Join(err, unread)
-			if unread != nil || !tree.Within(first.Path, name) {
-				break
-			}
-			if first.Path == name {
-				return first
-			}
-			return tree.Entry{Path: name, Kind: tree.Directory} // it is known only by what is in it
-		}
-		return tree.Entry{}
-	}
-	e = at(name)
-	if name != "" && (e.Kind == 0 || e.Kind == tree.Link) {
-		e = tree.Follow(name, at)
-		if e.Kind == tree.Directory { // after "..", Follow knows only its path
-			e = at(e.Path)
-		}
-	}
-	return e, err == nil && e.Kind != 0, err
 }
 
 func resultInfo(at string, e tree.Entry) Info {
@@ -169,7 +142,7 @@ func listResults(l *listing, results Results, top tree.Entry) (map[string]tree.E
 			continue
 		}
 		if leaves(listed) && !l.keepLinks {
-			if target, found, err := follow(results, e.Path); err == nil && found && target.Kind == tree.File {
+			if target, found, err := tree.Resolve(results, e.Path); err == nil && found && target.Kind == tree.File {
 				l.followed = true
 				e, listed = target, tree.Entry{Path: listed.Path, Kind: tree.File, Mode: target.Mode, Modified: target.Modified, Size: target.Size}
 			}

@@ -36,7 +36,7 @@ func TestAPathOfResultsLeadsThroughLinksToDirectories(t *testing.T) {
 		{Path: "v1/a", Kind: tree.File},
 	}}
 	for name, want := range map[string]string{"latest": "v1", "latest/a": "v1/a", "best/a": "v1/a", "loop/a": "", "out/a": ""} {
-		e, found, err := follow(results, name)
+		e, found, err := tree.Resolve(results, name)
 		require.NoError(t, err)
 		if assert.Equal(t, want != "", found, name) && found {
 			assert.Equal(t, want, e.Path)

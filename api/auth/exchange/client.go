@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"starling/federation/identity"
+	"starling/federation/outbound"
 )
 
 // Grant is the grant of token exchange (RFC 8693, section 2.1).
@@ -234,8 +235,8 @@ func (c *Client) post(ctx context.Context, to string, form url.Values) (int, ans
 // IsOutage reports whether a status only says that the issuer is down or busy. A proxy that can't reach the issuer
 // may also answer 404, or redirect to a maintenance page.
 func IsOutage(status int, mayBeFromProxy bool) bool {
-	isUnrouted := status/100 == 3 || status == http.StatusNotFound || status == http.StatusRequestTimeout
-	return status >= http.StatusInternalServerError || status == http.StatusTooManyRequests || isUnrouted && mayBeFromProxy
+	isUnrouted := status/100 == 3 || status == http.StatusNotFound
+	return outbound.Temporary(status) || isUnrouted && mayBeFromProxy
 }
 
 // failed is why there is no answer: the caller has left, or the issuer is silent.

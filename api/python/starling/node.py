@@ -37,7 +37,7 @@ def pauses(longest: float = 2.0) -> Iterator[float]:
 
 
 def is_temporary(error: BaseException) -> bool:
-    return isinstance(error, Unreachable) or isinstance(error, NodeError) and error.status in (429, 502, 503, 504)
+    return isinstance(error, Unreachable) or isinstance(error, NodeError) and error.status in (408, 425, 429, 502, 503, 504)
 
 
 def problems(document: Document) -> list[str]:

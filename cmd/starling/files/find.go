@@ -85,20 +85,12 @@ func find(ctx context.Context, a *cli.App, c *client.Client, typed place.Place) 
 	if !isJob(typed) || !errors.Is(err, errNoSuchFile) {
 		return all, err
 	}
-	all, otherErr := findStored(ctx, c, otherSpelling(p))
+	job, path, _ := strings.Cut(p.Path, "/")
+	all, otherErr := findStored(ctx, c, p.With(job+"/"+ivoa.OtherSpelling(path, ivoa.AnyStart)))
 	if errors.Is(otherErr, errNoSuchFile) {
 		return nil, err
 	}
 	return all, otherErr
-}
-
-// otherSpelling adds or removes work/ in a place among a job's results, which lie there only if it has had uploads.
-func otherSpelling(p place.Place) place.Place {
-	job, path, _ := strings.Cut(p.Path, "/")
-	if rest, has := strings.CutPrefix(path, "work/"); has && rest != "" {
-		return p.With(job + "/" + rest)
-	}
-	return p.With(job + "/work/" + path)
 }
 
 func findStored(ctx context.Context, c *client.Client, p place.Place) ([]found, error) {

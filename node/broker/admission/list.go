@@ -293,7 +293,7 @@ func (l *listing) inResults(ctx context.Context, ref reference, pattern string) 
 	paths, _, err := l.svc.offers.Matching(ctx, l.caller, ref.data, pattern)
 	if len(paths) == 0 && (err == nil || problem.Is(err, problem.CodeNotFound)) {
 		places[0].Path = job.Session + "/"
-		if found, _ := l.match(ctx, places[0], otherSpelling(joinPattern(job.Path, cmp.Or(pattern, "*")))); len(found) > 0 {
+		if found, _ := l.match(ctx, places[0], ivoa.OtherSpelling(joinPattern(job.Path, cmp.Or(pattern, "*")), ivoa.AnyStart)); len(found) > 0 {
 			return found, nil
 		}
 	}
@@ -313,14 +313,6 @@ func joinPattern(dir, pattern string) string {
 		dir += "/"
 	}
 	return ivoa.QuotePattern(dir) + pattern
-}
-
-// otherSpelling adds or removes work/, where a job's results lie only if it has had uploads.
-func otherSpelling(pattern string) string {
-	if rest, found := strings.CutPrefix(pattern, "work/"); found {
-		return rest
-	}
-	return "work/" + pattern
 }
 
 // inRuns returns the matches among the results of all completed runs, in the order of their indices.
@@ -369,7 +361,7 @@ func (l *listing) inRun(ctx context.Context, run *ivoa.Session, pattern string) 
 	case len(found) > 0 || err != nil:
 		return found, err
 	}
-	return l.match(ctx, results, otherSpelling(pattern))
+	return l.match(ctx, results, ivoa.OtherSpelling(pattern, ivoa.AnyStart))
 }
 
 // findDatasets looks up the sources of an array whose files are given, as in a rerun.

@@ -78,7 +78,7 @@ func (l *listing) inRunsBySite(ctx context.Context, runs []*ivoa.Session, patter
 			paths, err := l.matchByRun(ctx, all, pattern)
 			var respelled map[string][]string
 			if err == nil && slices.ContainsFunc(members, func(i int) bool { return len(paths[runs[i].Part]) == 0 }) {
-				respelled, err = l.matchByRun(ctx, all, otherSpelling(pattern))
+				respelled, err = l.matchByRun(ctx, all, ivoa.OtherSpelling(pattern, ivoa.AnyStart))
 			}
 			if err != nil {
 				return

@@ -2,12 +2,12 @@ package offers
 
 import (
 	"errors"
-	"net/http"
 	"strconv"
 	"strings"
 
 	"starling/api/ivoa"
 	"starling/federation/fanout"
+	"starling/federation/outbound"
 	"starling/federation/shortlist"
 	"starling/node/broker/booking"
 	"starling/node/store"
@@ -80,8 +80,7 @@ func causeOfFault(err error) verdict.Cause {
 		return verdict.Unfit
 	case fault.Pending:
 		return verdict.Pending
-	case fault.Kind == fanout.Slow, fault.Kind == fanout.Unreachable, fault.Kind == fanout.Left,
-		fault.Status == http.StatusTooManyRequests, fault.Status >= http.StatusInternalServerError:
+	case fault.Kind == fanout.Slow, fault.Kind == fanout.Unreachable, fault.Kind == fanout.Left, outbound.Temporary(fault.Status):
 		return verdict.SiteDown
 	}
 	return verdict.Unfit

@@ -44,7 +44,7 @@ func (svc *Service) post(ctx context.Context, n *store.Notification) error {
 		return nil
 	case code/100 == 3:
 		return permanent{fmt.Errorf("%w, and redirects aren't followed", status)}
-	case code >= 500 || code == http.StatusRequestTimeout || code == http.StatusTooManyRequests:
+	case outbound.Temporary(code):
 		if wait, said := outbound.RetryAfter(answer.Header, svc.Now().Time()); said {
 			return throttled{status, wait}
 		}

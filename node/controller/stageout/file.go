@@ -2,14 +2,13 @@ package stageout
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
-	"hash"
 	"io"
 	"io/fs"
+	"sync/atomic"
 	"time"
 
+	"starling/node/data/checksum"
 	"starling/node/data/tree"
 	"starling/node/problem"
 )
@@ -26,7 +25,7 @@ func (s source) body(stop context.CancelCauseFunc) (*body, error) {
 	if err != nil {
 		return nil, unreadable(s.Name(), err)
 	}
-	return &body{source: s, content: content, sum: sha256.New(), also: io.Discard, watch: newWatch(stop)}, nil
+	return &body{source: s, content: content, hasher: checksum.NewHasher(), watch: newWatch(stop)}, nil
 }
 
 // watch ends a request whose server takes nothing for too long. The zero value never does.
@@ -73,34 +72,30 @@ func unreadable(name string, err error) error {
 type body struct {
 	source
 	content io.ReadSeekCloser
-	sum     hash.Hash
-	also    io.Writer // sees what is read
-	read    int64
+	hasher  *checksum.Hasher
+	whole   atomic.Bool // all of it has been read, and was right
 	watch   watch
 }
 
 // Read implements io.Reader. The end is given only if the file is the right one: nobody takes
 // what was sent by then for a whole file.
 func (b *body) Read(p []byte) (n int, err error) {
-	if b.read == b.Size {
+	left := b.Size - b.hasher.Bytes()
+	if left == 0 {
 		return 0, io.EOF
 	}
-	if left := b.Size - b.read; int64(len(p)) > left {
-		p = p[:left]
+	n, err = b.content.Read(p[:min(int64(len(p)), left)])
+	b.hasher.Write(p[:n])
+	last := int64(n) == left
+	b.watch.moved(last)
+	if !last && !errors.Is(err, io.EOF) {
+		return n, err
 	}
-	n, err = b.content.Read(p)
-	b.sum.Write(p[:n])
-	_, _ = b.also.Write(p[:n])
-	b.read += int64(n)
-	whole := b.read == b.Size
-	b.watch.moved(whole)
-	if whole && b.SHA256 != "" && hex.EncodeToString(b.sum.Sum(nil)) != b.SHA256 || !whole && errors.Is(err, io.EOF) {
+	if checksum.Of(b.Size, b.SHA256).Verify(b.hasher.Content()) != nil {
 		return 0, problem.New(problem.CodeGone, "the file /%s has changed since the job wrote it", b.Name())
 	}
-	if whole {
-		err = nil
-	}
-	return n, err
+	b.whole.Store(true)
+	return n, nil
 }
 
 // Close implements io.Closer.

@@ -100,9 +100,9 @@ func (p *plan) matching(s request.Sending) iter.Seq2[Parcel, error] {
 		return p.glob(s, fixedPart(name), wanted)
 	}
 	// As with cp, a link that is named itself stands for what it leads to.
-	e, found, err := p.results.resolve(name)
+	e, found, err := tree.Resolve(p.results, name)
 	if err == nil && !found {
-		e, found, err = p.results.find(name)
+		e, found, err = tree.Find(p.results, name)
 	}
 	switch {
 	case err != nil:
@@ -126,7 +126,7 @@ func (p *plan) glob(s request.Sending, fixed string, wanted func(tree.Entry) boo
 		return p.scan(s, of)
 	}
 	dir, base := tree.Split(fixed)
-	e, found, err := p.results.resolve(dir)
+	e, found, err := tree.Resolve(p.results, dir)
 	if err != nil {
 		return failed(err)
 	}
@@ -143,7 +143,7 @@ func (p *plan) behind(s request.Sending, of selection, link tree.Entry, named st
 	if link.Kind != tree.Link || strings.Count(named, "/") >= of.depth {
 		return only()
 	}
-	e, found, err := p.results.resolve(link.Path)
+	e, found, err := tree.Resolve(p.results, link.Path)
 	switch {
 	case err != nil:
 		return failed(err)
@@ -222,7 +222,7 @@ func (p *plan) contentOf(s request.Sending, parcel Parcel, followed []string) it
 	if !s.FromTES || parcel.Kind != tree.Link || slices.Contains(followed, parcel.Path) {
 		return only(parcel)
 	}
-	e, found, err := p.results.resolve(parcel.Path)
+	e, found, err := tree.Resolve(p.results, parcel.Path)
 	switch {
 	case err != nil:
 		return failed(err)

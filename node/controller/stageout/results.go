@@ -5,7 +5,6 @@ import (
 	"io"
 	"iter"
 	"slices"
-	"strings"
 
 	"starling/node/broker/dispatch"
 	"starling/node/data/tree"
@@ -13,8 +12,7 @@ import (
 
 // Results is the tree that a session has written.
 type Results interface {
-	// Entries yields the entries from a path on, in the order of tree.Compare.
-	Entries(from string) iter.Seq2[tree.Entry, error]
+	tree.Listing
 	Open(tree.Entry) (io.ReadSeekCloser, error)
 }
 
@@ -71,51 +69,4 @@ func (r *results) Entries(from string) iter.Seq2[tree.Entry, error] {
 			}
 		}
 	}
-}
-
-// find returns the entry at a path. A directory may be known only by what is in it.
-func (r *results) find(path string) (tree.Entry, bool, error) {
-	for e, err := range r.Entries(path) {
-		if err != nil || e.Path == path {
-			return e, err == nil, err
-		}
-		return tree.Entry{Path: path, Kind: tree.Directory}, tree.Within(e.Path, path), nil
-	}
-	return tree.Entry{}, false, nil
-}
-
-// maxLinks is how many links one path may lead through, as on Linux.
-const maxLinks = 40
-
-// resolve returns what a path leads to, following links as long as they stay among the results.
-func (r *results) resolve(path string) (e tree.Entry, found bool, err error) {
-	if e, found, err = r.find(path); err != nil || found && e.Kind != tree.Link {
-		return e, found, err
-	}
-	dir, names := "", strings.Split(path, "/")
-	for links := 0; len(names) > 0; {
-		name := names[0]
-		if names = names[1:]; name == ".." {
-			dir, _ = tree.Split(dir)
-		}
-		if name == "" || name == "." || name == ".." {
-			continue
-		}
-		if e, found, err = r.find(tree.Join(dir, name)); err != nil || !found {
-			return e, false, err
-		}
-		switch e.Kind {
-		case tree.Directory:
-			dir = e.Path
-		case tree.Link:
-			// The executor has made the targets relative that are among the results.
-			if links++; links > maxLinks || strings.HasPrefix(e.Target, "/") {
-				return e, false, nil
-			}
-			names = append(strings.Split(e.Target, "/"), names...)
-		default:
-			return e, len(names) == 0 || e.Kind == tree.Omitted, nil
-		}
-	}
-	return r.find(dir)
 }

@@ -3,7 +3,6 @@ package stageout
 import (
 	"cmp"
 	"context"
-	"encoding/hex"
 	"errors"
 	"slices"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"starling/federation/identity"
 	"starling/federation/outbound"
 	"starling/node/data/catalogue/rucio"
+	"starling/node/data/checksum"
 	"starling/node/data/tree"
 	"starling/node/problem"
 	"starling/node/site"
@@ -198,7 +198,7 @@ func (b *rucioBatch) put(ctx context.Context, f *rucioFile) error {
 		f.partial = true
 		return err
 	}
-	if sent["adler32"] == nil { // the server answered before it had read all
+	if sent[checksum.Adler32] == "" { // the server answered before it had read all
 		if sent, err = source.checksums(ctx); err != nil {
 			return err
 		}
@@ -267,8 +267,8 @@ func namesOf(files []*rucioFile) []string {
 	return names
 }
 
-func (f *rucioFile) setSums(all sums) {
-	f.Adler32, f.MD5 = hex.EncodeToString(all["adler32"]), hex.EncodeToString(all["md5"])
+func (f *rucioFile) setSums(all checksum.Sums) {
+	f.Adler32, f.MD5 = all[checksum.Adler32], all[checksum.MD5]
 }
 
 func (f *rucioFile) refuse(err error) { f.err = about(f.Entry, err) }

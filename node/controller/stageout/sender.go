@@ -85,7 +85,7 @@ func (it *item) keepsAll() bool { return it.target != nil && it.target.Links }
 
 // follow puts the file that a link leads to in the link's place.
 func (s *sender) follow(it *item) error {
-	e, found, err := s.results.resolve(it.Path)
+	e, found, err := tree.Resolve(s.results, it.Path)
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ import (
 	"starling/federation/identity"
 	"starling/federation/outbound"
 	"starling/federation/peer"
+	"starling/node/data/checksum"
 	"starling/node/problem"
 )
 
@@ -55,7 +56,7 @@ func (w *web) put(ctx context.Context, location string, f source, token identity
 }
 
 // store is put, and returns the checksums of what was sent.
-func (w *web) store(ctx context.Context, location string, f source, token identity.Secret) (sums, error) {
+func (w *web) store(ctx context.Context, location string, f source, token identity.Secret) (checksum.Sums, error) {
 	to, err := url.Parse(location)
 	if err != nil {
 		return nil, errNoURL
@@ -78,7 +79,7 @@ func (w *web) store(ctx context.Context, location string, f source, token identi
 	if err != nil {
 		return nil, err
 	}
-	if err := judge(to.Host, answer, time.Now()); err != nil || to.RawQuery != "" || sent.confirmed(answer.Header) {
+	if err := judge(to.Host, answer, time.Now()); err != nil || to.RawQuery != "" || confirms(answer.Header, sent) {
 		return sent, err // a URL with a signature lets nobody look
 	}
 	return sent, w.look(ctx, location, f, token, sent)
@@ -87,7 +88,7 @@ func (w *web) store(ctx context.Context, location string, f source, token identi
 var errNoURL = problem.New(problem.CodeInvalid, "the location of a result is not a URL")
 
 // upload makes one PUT, and returns its answer and the checksums of what was sent.
-func (w *web) upload(ctx context.Context, to *url.URL, f source, token identity.Secret) (*http.Response, sums, error) {
+func (w *web) upload(ctx context.Context, to *url.URL, f source, token identity.Secret) (*http.Response, checksum.Sums, error) {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var continued atomic.Bool
@@ -122,7 +123,7 @@ func (w *web) upload(ctx context.Context, to *url.URL, f source, token identity.
 	}
 	r.Header.Set("Content-Type", "application/octet-stream")
 	if f.SHA256 != "" {
-		r.Header.Set("Repr-Digest", reprDigest(f.SHA256))
+		r.Header.Set("Repr-Digest", checksum.ReprDigest(f.SHA256))
 	}
 	answer, err := w.do(r, token)
 	if err != nil {
@@ -181,27 +182,26 @@ func authorise(r *http.Request, token identity.Secret) {
 }
 
 // look asks a server what it has kept. Not all tell: some take files that nobody can read there.
-func (w *web) look(ctx context.Context, location string, f source, token identity.Secret, sent sums) error {
+func (w *web) look(ctx context.Context, location string, f source, token identity.Secret, sent checksum.Sums) error {
 	answer, err := w.head(ctx, location, token)
-	if err != nil {
+	if err != nil || answer.StatusCode != http.StatusOK {
 		return nil
 	}
+	kept := checksum.Content{Bytes: f.Size, Sums: checksum.FromHeader(answer.Header)}
 	isFile := answer.Header.Get("Last-Modified") != "" || answer.Header.Get("ETag") != "" // and no page about what was sent
-	switch {
-	case answer.StatusCode != http.StatusOK:
-		return nil
-	case isFile && answer.Header.Get("Content-Encoding") == "" && answer.ContentLength >= 0 && answer.ContentLength != f.Size:
-		return &damaged{fmt.Sprintf("%s received %d bytes, but stored %d", hostOf(location), f.Size, answer.ContentLength)}
-	case sent.contradicted(answer.Header) != "":
-		return &damaged{fmt.Sprintf("%s stored a file that differs from the one sent: its %s checksum differs", hostOf(location), sent.contradicted(answer.Header))}
+	if isFile && answer.Header.Get("Content-Encoding") == "" && answer.ContentLength >= 0 {
+		kept.Bytes = answer.ContentLength
+	}
+	if err := (checksum.Content{Bytes: f.Size, Sums: sent}).Verify(kept); err != nil {
+		return &damaged{fmt.Sprintf("%s stored a file that differs from the one sent: %v", hostOf(location), err)}
 	}
 	return nil
 }
 
 // has reports whether a server says that it has a file with these checksums.
-func (w *web) has(ctx context.Context, location string, token identity.Secret, file sums) bool {
+func (w *web) has(ctx context.Context, location string, token identity.Secret, file checksum.Sums) bool {
 	answer, err := w.head(ctx, location, token)
-	return err == nil && answer.StatusCode == http.StatusOK && file.confirmed(answer.Header)
+	return err == nil && answer.StatusCode == http.StatusOK && confirms(answer.Header, file)
 }
 
 // head asks a server for the size and the checksums of a file.
@@ -257,13 +257,9 @@ func judge(host string, answer *http.Response, now time.Time) error {
 	switch code := answer.StatusCode; {
 	case succeeded(answer):
 		return nil
-	case code == http.StatusNotImplemented, code == http.StatusHTTPVersionNotSupported, code > http.StatusInsufficientStorage && code <= http.StatusNotExtended: // tomorrow, too
-		return problem.New(problem.CodeForbidden, "%s answers %s", host, status(code))
-	case code >= 500, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout, code == http.StatusTooEarly,
-		code == http.StatusLocked:
-		return &problem.Problem{
-			Code: problem.CodeUnavailable, Detail: host + " answers " + status(code), RetryAfter: retryAfter(answer.Header.Get("Retry-After"), now),
-		}
+	case outbound.Temporary(code), code == http.StatusLocked:
+		wait, _ := outbound.RetryAfter(answer.Header, now)
+		return &problem.Problem{Code: problem.CodeUnavailable, Detail: host + " answers " + status(code), RetryAfter: wait}
 	default:
 		return problem.New(problem.CodeForbidden, "%s answers %s", host, status(code))
 	}
@@ -271,17 +267,6 @@ func judge(host string, answer *http.Response, now time.Time) error {
 
 func status(code int) string {
 	return strings.TrimSpace(strconv.Itoa(code) + " " + http.StatusText(code))
-}
-
-// retryAfter reads the header of that name (RFC 9110, section 10.2.3).
-func retryAfter(said string, now time.Time) time.Duration {
-	if seconds, err := strconv.ParseUint(said, 10, 31); err == nil {
-		return time.Duration(seconds) * time.Second
-	}
-	if at, err := http.ParseTime(said); err == nil {
-		return max(0, at.Sub(now))
-	}
-	return 0
 }
 
 // hostOf is the host of a URL, for people.

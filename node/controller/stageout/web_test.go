@@ -128,16 +128,6 @@ func TestABrokenConnectionIsTriedAgain(t *testing.T) {
 	assert.EqualError(t, err, "the disk is away")
 }
 
-func TestRetryAfter(t *testing.T) {
-	now := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
-	for said, want := range map[string]time.Duration{
-		"": 0, "120": 2 * time.Minute, "-1": 0, "soon": 0, "99999999999": 0,
-		"Tue, 01 Dec 2026 12:00:30 GMT": 30 * time.Second, "Tue, 01 Dec 2026 11:00:00 GMT": 0,
-	} {
-		assert.Equal(t, want, retryAfter(said, now), said)
-	}
-}
-
 func TestALockedFileIsSentAgain(t *testing.T) {
 	_, err := puts(t, open, sourceOf("a", "a"), func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusLocked) })
 	assert.True(t, problem.Is(err, problem.CodeUnavailable), err)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"starling/federation/identity"
+	"starling/federation/outbound"
 )
 
 // mayLackDirectory reports whether a server may answer a PUT so because the file's directory is
@@ -66,7 +67,7 @@ func (w *web) mkcol(ctx context.Context, dir *url.URL, token identity.Secret) (*
 	if err != nil || answer.StatusCode != http.StatusConflict && answer.StatusCode != http.StatusNotFound || atTop(dir) {
 		return answer, err
 	}
-	if above, err := w.mkcol(ctx, parentOf(dir), token); err != nil || above.StatusCode >= 500 {
+	if above, err := w.mkcol(ctx, parentOf(dir), token); err != nil || outbound.Temporary(above.StatusCode) {
 		return above, err
 	}
 	return w.ask(ctx, "MKCOL", dir, token)

@@ -1,7 +1,6 @@
 package stageout
 
 import (
-	"encoding/hex"
 	"io"
 	"io/fs"
 	"log"
@@ -129,7 +128,7 @@ func TestARedirectorThatSaysKeepAliveGetsNoBody(t *testing.T) {
 		sent, err := w.store(t.Context(), server.URL+"/a", sourceOf("one", "one"), identity.Secret{})
 		require.NoError(t, err)
 		assert.Zero(t, <-received)
-		assert.Equal(t, "02910143", hex.EncodeToString(sent["adler32"]))
+		assert.Equal(t, "02910143", sent["adler32"])
 	}
 }
 

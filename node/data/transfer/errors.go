@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -99,15 +98,9 @@ const longestPause = 5 * time.Minute
 
 // busy adds to an error the pause that its answer asks for, in seconds or as a date.
 func busy(err error, h http.Header) error {
-	asked := h.Get("Retry-After")
-	seconds, notNumber := strconv.ParseUint(asked, 10, 31)
-	after := time.Duration(seconds) * time.Second
-	if notNumber != nil {
-		at, notDate := http.ParseTime(asked)
-		if notDate != nil {
-			return err
-		}
-		after = time.Until(at)
+	after, said := outbound.RetryAfter(h, time.Now())
+	if !said {
+		return err
 	}
 	return busyError{err, min(after, longestPause)}
 }
@@ -116,14 +109,12 @@ func busy(err error, h http.Header) error {
 func (b Bearer) statusError(status int) error {
 	err := fmt.Errorf("the server answered %d %s", status, http.StatusText(status))
 	switch {
-	case status == http.StatusRequestTimeout, status == http.StatusTooManyRequests, status == http.StatusTooEarly:
+	case outbound.Temporary(status):
 		return err
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
 		return b.refused(err)
 	case status == http.StatusNotFound, status == http.StatusGone:
 		return Permanent(because(err, "check the location"))
-	case status >= 500:
-		return err
 	}
 	return Permanent(err)
 }

@@ -5,10 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/adler32"
 	"io"
 	"maps"
 	"net/http"
+	"slices"
+	"starling/node/data/checksum"
 	"strconv"
 	"strings"
 	"time"
@@ -19,11 +20,11 @@ type fetch struct {
 	*Stager
 	Request
 	part     Part
-	sums     sums
+	hasher   *checksum.Hasher
 	have     int64
-	total    int64             // 0: not known
-	expected map[string]string // checksums, by algorithm
-	version  string            // strong ETag, or Last-Modified, for If-Range
+	total    int64 // 0: not known
+	expected checksum.Sums
+	version  string // strong ETag, or Last-Modified, for If-Range
 	told     time.Time
 	ranges   ranges
 	// askDigest says that a server which names no version is asked for its checksum when the transfer has
@@ -34,14 +35,15 @@ type fetch struct {
 }
 
 func newFetch(s *Stager, r Request, part Part) (*fetch, error) {
-	t := &fetch{Stager: s, Request: r, part: part, total: r.Bytes, expected: map[string]string{}}
+	t := &fetch{Stager: s, Request: r, part: part, total: r.Bytes, expected: checksum.Sums{}, hasher: checksum.NewHasher()}
 	maps.Copy(t.expected, r.Checksums)
 	if r.SHA256 != "" {
-		t.expected["sha256"] = r.SHA256
+		t.expected[checksum.SHA256] = r.SHA256
 	}
-	var err error
-	t.sums, err = newSums(t.expected)
-	return t, err
+	if err := t.hasher.Add(slices.Collect(maps.Keys(t.expected))...); err != nil {
+		return t, Permanent(err)
+	}
+	return t, nil
 }
 
 // run makes requests until the file is whole.
@@ -100,8 +102,8 @@ func (t *fetch) resume(h http.Header) {
 // resumed checks the head of an answer with a part of the file.
 func (t *fetch) resumed(h http.Header) error {
 	span, size, _ := strings.Cut(h.Get("Content-Range"), "/")
-	if sum := adler(h); sum != "" && t.version == "" && len(t.expected) == 0 {
-		t.expected["adler32"] = sum
+	if sum := checksum.FromHeader(h)[checksum.Adler32]; sum != "" && t.version == "" && len(t.expected) == 0 {
+		t.expected[checksum.Adler32] = sum
 	}
 	var err error
 	switch {
@@ -129,7 +131,7 @@ func (t *fetch) resumed(h http.Header) error {
 func (t *fetch) startAnew() {
 	t.ranges.stop()
 	t.version, t.have = "", 0
-	t.sums.reset()
+	t.hasher.Reset()
 }
 
 // once makes one request and takes what it gives.
@@ -186,7 +188,7 @@ func (t *fetch) begin(resp *http.Response) error {
 	case http.StatusOK:
 		t.ranges.stop()
 		t.have, t.total = 0, t.Bytes
-		t.sums.reset()
+		t.hasher.Reset()
 	case http.StatusPartialContent:
 		return t.resumed(resp.Header)
 	case http.StatusRequestedRangeNotSatisfiable:
@@ -200,15 +202,15 @@ func (t *fetch) begin(resp *http.Response) error {
 	default:
 		return busy(t.refusal(resp), resp.Header)
 	}
-	if sum := digest(resp.Header); sum != "" && t.expected["sha256"] == "" {
-		t.expected["sha256"] = sum
+	if sum := checksum.FromHeader(resp.Header)[checksum.SHA256]; sum != "" && t.expected[checksum.SHA256] == "" {
+		t.expected[checksum.SHA256] = sum
 	}
 	t.version, t.maybePage = version(resp.Header), t.mayBeWebPage(resp.Header)
 	if t.askDigest = t.version == "" && len(t.expected) == 0; t.askDigest {
-		t.sums["adler32"] = adler32.New()
+		_ = t.hasher.Add(checksum.Adler32) // it is known
 	}
-	if resp.ContentLength > 0 && t.Bytes > 0 && resp.ContentLength != t.Bytes {
-		return Permanent(fmt.Errorf("it is %d bytes long and should be %d", resp.ContentLength, t.Bytes))
+	if err := t.verifySize(resp.ContentLength); err != nil {
+		return err
 	}
 	if resp.ContentLength > 0 {
 		t.total = resp.ContentLength
@@ -241,13 +243,13 @@ func (t *fetch) take(body *probe, idle *time.Timer) error {
 		if t.Limit > 0 && t.have+int64(n) > t.Limit {
 			return t.tooLarge()
 		}
-		if t.maybePage && t.have == 0 && beginsWebPage(buffer[:n]) {
+		if t.maybePage && t.have == 0 && checksum.BeginsWebPage(buffer[:n]) {
 			return t.errWebPage()
 		}
 		if _, err := t.part.Write(buffer[:n]); err != nil {
 			return Permanent(err)
 		}
-		t.sums.add(buffer[:n])
+		t.hasher.Write(buffer[:n])
 		t.have += int64(n)
 		t.tell()
 		if err == io.EOF {
@@ -270,10 +272,27 @@ func (t *fetch) tooLarge() error {
 	return Permanent(fmt.Errorf("it is larger than the %d bytes of storage that are booked; ask for more", t.Limit))
 }
 
-// verify compares size and checksum with what was announced.
+// verify compares what has arrived with what was announced.
 func (t *fetch) verify() error {
-	if t.Bytes > 0 && t.have != t.Bytes {
-		return Permanent(fmt.Errorf("it is %d bytes long and should be %d", t.have, t.Bytes))
+	if err := (checksum.Content{Bytes: t.Bytes, Sums: t.expected}).Verify(t.hasher.Content()); err != nil {
+		return Permanent(fmt.Errorf("%w: the data or its description has changed", err))
 	}
-	return t.sums.compare(t.expected)
+	return nil
+}
+
+// verifySize refuses a file early, if its server tells its size.
+func (t *fetch) verifySize(bytes int64) error {
+	if err := checksum.Of(t.Bytes, "").Verify(checksum.Of(bytes, "")); bytes > 0 && err != nil {
+		return Permanent(err)
+	}
+	return nil
+}
+
+// version is what If-Range may name: a strong ETag, or else the date of the
+// last change.
+func version(h http.Header) string {
+	if tag := h.Get("ETag"); strings.HasPrefix(tag, `"`) {
+		return tag
+	}
+	return h.Get("Last-Modified")
 }

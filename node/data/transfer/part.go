@@ -3,7 +3,6 @@ package transfer
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"strconv"
@@ -40,7 +39,7 @@ func (s *Stager) Stream(ctx context.Context, r Request, into Part) (Result, erro
 	if err != nil {
 		return Result{}, t.explain(err)
 	}
-	return Result{Bytes: t.have, SHA256: t.sums.of("sha256"), Checked: len(t.expected) > 0}, nil
+	return Result{Bytes: t.have, SHA256: t.hasher.SHA256(), Checked: len(t.expected) > 0}, nil
 }
 
 // Look asks a server whether a request's file would be given, of the size that the request says, if
@@ -97,8 +96,5 @@ func (t *fetch) look(ctx context.Context) (tag string, bytes int64, err error) {
 	default:
 		return "", 0, t.refusal(resp)
 	}
-	if t.Bytes > 0 && bytes > 0 && bytes != t.Bytes {
-		return "", 0, Permanent(fmt.Errorf("it is %d bytes long and should be %d", bytes, t.Bytes))
-	}
-	return version(resp.Header), bytes, nil
+	return version(resp.Header), bytes, t.verifySize(bytes)
 }

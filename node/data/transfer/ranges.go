@@ -186,7 +186,7 @@ func (t *fetch) takeRanges(buffer []byte) error {
 				if err != nil {
 					return Permanent(err)
 				}
-				t.sums.add(piece)
+				t.hasher.Write(piece)
 				t.have += int64(len(piece))
 			}
 		}

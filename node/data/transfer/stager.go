@@ -137,5 +137,5 @@ func (s *Stager) Fetch(ctx context.Context, r Request) (Result, error) {
 	if err := os.Rename(part.Name(), place); err != nil {
 		return Result{}, fmt.Errorf("put %s in its place: %w", name, err)
 	}
-	return Result{Path: place, Bytes: t.have, SHA256: t.sums.of("sha256"), Checked: len(t.expected) > 0}, nil
+	return Result{Path: place, Bytes: t.have, SHA256: t.hasher.SHA256(), Checked: len(t.expected) > 0}, nil
 }

@@ -27,6 +27,7 @@ func TestPromise11EveryChecksumIsCompared(t *testing.T) {
 	got, err := fetchOne(t, whole, Request{Checksums: right})
 	require.NoError(t, err)
 	assert.True(t, got.Checked)
+	names := map[string]string{"adler32": "Adler-32", "md5": "MD5", "sha1": "SHA-1", "sha256": "SHA-256", "sha512": "SHA-512"}
 	for algorithm, value := range right {
 		wrong := map[string]string{algorithm: "0" + value[:len(value)-1]}
 		_, err := fetchOne(t, whole, Request{Checksums: wrong})

@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"bytes"
 	"errors"
 	"net/http"
 	"net/url"
@@ -9,9 +8,8 @@ import (
 	"strings"
 
 	"starling/federation/text"
+	"starling/node/data/checksum"
 )
-
-// Servers answer 200 with a login page, or with the index of a directory, where a job expects data.
 
 // errWebPage refuses a page. Nothing tells whether a job wants the index of a directory or the files in it, so the
 // message has the form that gets the index, unless the URL may hold a secret.
@@ -34,8 +32,7 @@ var (
 // file. A checksum would show that anyway.
 func (t *fetch) mayBeWebPage(h http.Header) bool {
 	u, err := url.Parse(t.URL)
-	if err != nil || t.Here || t.SHA256 != "" || len(t.Checksums) > 0 ||
-		!strings.HasPrefix(strings.ToLower(h.Get("Content-Type")), "text/html") {
+	if err != nil || t.Here || t.SHA256 != "" || len(t.Checksums) > 0 || !checksum.ClaimsWebPage(h) {
 		return false
 	}
 	if htmlExtension().MatchString(path.Ext(u.Path)) { // whatever the job calls it
@@ -47,11 +44,4 @@ func (t *fetch) mayBeWebPage(h http.Header) bool {
 	}
 	isDirectory := len(u.Path) > 1 && strings.HasSuffix(u.Path, "/")
 	return (isDirectory || dataExtension().MatchString(extension)) && !pageExtension().MatchString(extension)
-}
-
-// beginsWebPage looks at the first bytes of a body, since some servers call all their files HTML.
-func beginsWebPage(head []byte) bool {
-	head = bytes.ToLower(bytes.TrimLeft(head, "\ufeff \t\r\n"))
-	return bytes.HasPrefix(head, []byte("<!doctype html")) ||
-		bytes.HasPrefix(head, []byte("<")) && bytes.Contains(head, []byte("<html"))
 }

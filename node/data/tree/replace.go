@@ -3,8 +3,6 @@ package tree
 import (
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -94,37 +92,4 @@ func (r *Root) EntryAt(path string) Entry {
 		return Entry{}
 	}
 	return e
-}
-
-// maxHops is how many links Linux follows in one path.
-const maxHops = 40
-
-// Follow returns what a path of a tree leads to. Its kind is 0 if that is nothing, or lies outside of the tree.
-func Follow(path string, at func(path string) Entry) Entry {
-	reached := Entry{Kind: Directory}
-	names, hops := strings.Split(path, "/"), 0
-	for len(names) > 0 {
-		name := names[0]
-		names = names[1:]
-		switch {
-		case reached.Kind != Directory || name == ".." && reached.Path == "":
-			return Entry{}
-		case name == "" || name == ".":
-			continue
-		case name == "..":
-			reached.Path, _ = Split(reached.Path)
-			continue
-		}
-		next := at(Join(reached.Path, name))
-		if next.Kind != Link {
-			reached = next
-			continue
-		}
-		hops++
-		if hops > maxHops || strings.HasPrefix(next.Target, "/") {
-			return Entry{}
-		}
-		names = slices.Concat(strings.Split(next.Target, "/"), names)
-	}
-	return reached
 }

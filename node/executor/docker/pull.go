@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/moby/moby/client"
 	specs "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"starling/federation/outbound"
 	"starling/node/executor/container"
 )
 
@@ -108,7 +108,7 @@ func (l *layers) note(m jsonstream.Message) (have, total int64, tell bool) {
 // be had, will be so the next time; a registry that doesn't answer may come back.
 func pullError(err error) error {
 	var message *jsonstream.Error
-	if errors.As(err, &message) && message.Code >= 400 && message.Code < 500 && message.Code != http.StatusTooManyRequests {
+	if errors.As(err, &message) && message.Code >= 400 && !outbound.Temporary(message.Code) {
 		return err
 	}
 	text := err.Error()

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"starling/federation/identity"
+	"starling/federation/outbound"
 	"starling/federation/text"
 )
 
@@ -48,7 +49,7 @@ func (r *refusal) full() bool {
 // passing reports whether the same may be answered otherwise later. A token that isn't taken
 // may be a new one then.
 func (r *refusal) passing() bool {
-	return r.full() || r.status >= 500 || r.status == http.StatusUnauthorized || r.status == http.StatusTooManyRequests || r.status == http.StatusRequestTimeout
+	return r.full() || r.status == http.StatusUnauthorized || outbound.Temporary(r.status)
 }
 
 // statusOf is that of a refusal, 0 for any other error.
@@ -88,7 +89,7 @@ func (c *client) ask(ctx context.Context, p purpose, method, to string, token id
 	if answer.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(io.LimitReader(answer.Body, maxReason))
 		refused := &refusal{status: answer.StatusCode, text: plain(string(text))}
-		c.rests.note(p, c.now(), answer.Header.Get("Retry-After"), refused)
+		c.rests.note(p, c.now(), answer.Header, refused)
 		return "", refused
 	}
 	text, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer+1))

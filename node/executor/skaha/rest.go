@@ -2,7 +2,7 @@ package skaha
 
 import (
 	"net/http"
-	"strconv"
+	"starling/federation/outbound"
 	"sync"
 	"time"
 )
@@ -50,10 +50,10 @@ func (r *rests) check(p purpose, now time.Time) error {
 	return nil
 }
 
-// note records the Retry-After of a refusal, which is in seconds.
-func (r *rests) note(p purpose, now time.Time, retryAfter string, why *refusal) {
-	seconds, err := strconv.Atoi(retryAfter)
-	if err != nil || seconds <= 0 || why.status < 500 && why.status != http.StatusTooManyRequests {
+// note records the Retry-After of a refusal.
+func (r *rests) note(p purpose, now time.Time, h http.Header, why *refusal) {
+	wait, _ := outbound.RetryAfter(h, now)
+	if wait == 0 || !outbound.Temporary(why.status) {
 		return
 	}
 	r.mu.Lock()
@@ -61,5 +61,5 @@ func (r *rests) note(p purpose, now time.Time, retryAfter string, why *refusal) 
 	if r.all == nil {
 		r.all = map[purpose]rest{}
 	}
-	r.all[p] = rest{now.Add(time.Duration(min(seconds, int(maxRest.Seconds()))) * time.Second), why}
+	r.all[p] = rest{now.Add(min(wait, maxRest)), why}
 }

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -19,6 +17,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/data/atomicfile"
+	"starling/node/data/checksum"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
@@ -157,15 +156,15 @@ func (a *Attempt) takeFiles(ctx context.Context, l layer, wanted map[string]map[
 		return nil
 	}
 	err := a.readLayer(ctx, l, func(part, attempt, name string, content io.Reader) error {
-		job, sum := l.jobs[attempt], sha256.New()
+		job, hasher := l.jobs[attempt], checksum.NewHasher()
 		e, is := wanted[job][name]
 		if !is || part != despatch.LayerFiles {
 			return nil
 		}
-		if err := dir.Put(e, io.TeeReader(content, sum)); err != nil {
+		if err := dir.Put(e, io.TeeReader(content, hasher)); err != nil {
 			return err
 		}
-		if e.SHA256 != "" && e.SHA256 != hex.EncodeToString(sum.Sum(nil)) {
+		if checksum.Of(e.Size, e.SHA256).Verify(hasher.Content()) != nil {
 			return fmt.Errorf("%.200q is not what %s wrote: its checksum differs", name, job)
 		}
 		delete(wanted[job], name)

@@ -3,7 +3,6 @@ package work
 import (
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -119,7 +118,7 @@ func (a *Attempt) delivered(path string) bool {
 	return slices.ContainsFunc(a.Despatch.Delivered, func(dir string) bool { return tree.Within(path, strings.Trim(dir, "/")) })
 }
 
-// maxLinkRounds bounds the walks for links that lead to other links.
+// maxLinkRounds bounds the walks for links that lead to directories with other links.
 const maxLinkRounds = 8
 
 // findLinked notes what the delivered links of a task lead to, so that it is kept though it is unchanged.
@@ -127,15 +126,22 @@ func (f *finder) findLinked() {
 	if len(f.State.Unpacked) == 0 || len(f.Despatch.Delivered) == 0 || len(f.told()) == 0 {
 		return
 	}
+	root, err := tree.OpenRoot(f.Dir.Work())
+	if err != nil {
+		return // it is reported when the results are listed
+	}
+	defer root.Close()
 	f.linked = map[string]bool{}
-	note := func(n *tree.Node) error {
-		if n.Kind() != tree.Link || n.PathLength() > tree.MaxPath || !f.delivered(n.Path()) {
-			return nil
+	keepingLinks := func(path string) tree.Entry {
+		e := root.EntryAt(path)
+		if e.Kind == tree.Link {
+			e.Target, f.linked[path] = f.portable(e), true
 		}
-		if e, err := n.Entry(); err == nil {
-			if target := f.portable(e); !filepath.IsAbs(target) {
-				f.linked[filepath.Join(filepath.Dir(e.Path), target)] = true
-			}
+		return e
+	}
+	note := func(n *tree.Node) error {
+		if n.Kind() == tree.Link && n.PathLength() <= tree.MaxPath && f.delivered(n.Path()) {
+			f.linked[tree.Follow(n.Path(), keepingLinks).Path] = true
 		}
 		return nil
 	}

@@ -7,7 +7,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 	"starling/cmd/starling/internal/display"
 	"starling/federation/identity"
+	"starling/federation/outbound"
 )
 
 // Want is what a login is for.
@@ -165,17 +165,12 @@ func (i *Issuer) Wait(ctx context.Context, d *Device) (Token, error) {
 			return Token{}, ErrDenied
 		case refusedWith(err, "expired_token"):
 			return Token{}, ErrTooLate
-		case errors.As(err, &lost), errors.As(err, &refused) && again(refused.Status):
+		case errors.As(err, &lost), errors.As(err, &refused) && outbound.Temporary(refused.Status):
 			interval = min(2*interval, maxInterval)
 		default:
 			return Token{}, err
 		}
 	}
-}
-
-// again reports whether the same question may have another answer later.
-func again(status int) bool {
-	return status == http.StatusTooManyRequests || status >= 500
 }
 
 // maxToken bounds a token that an issuer gives, in bytes: nodes read no larger

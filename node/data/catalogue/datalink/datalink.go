@@ -17,6 +17,7 @@ import (
 	"starling/federation/outbound"
 	"starling/node/data/catalogue"
 	"starling/node/data/catalogue/web"
+	"starling/node/data/checksum"
 )
 
 // Options of a Catalogue.
@@ -196,7 +197,7 @@ func (c *Catalogue) isLoginPage(ctx context.Context, file ivoa.FoundFile, size i
 	}
 	defer resp.Body.Close()
 	head, _ := io.ReadAll(io.LimitReader(resp.Body, 512)) // a part of it will do
-	return resp.StatusCode/100 == 2 && strings.HasPrefix(http.DetectContentType(head), "text/html")
+	return resp.StatusCode/100 == 2 && checksum.BeginsWebPage(head)
 }
 
 // send makes a request with the user's token for its URL, if that wants one. A form is posted, and

@@ -15,6 +15,7 @@ import (
 
 	"starling/federation/backoff"
 	"starling/federation/identity"
+	"starling/federation/outbound"
 	"starling/federation/text"
 )
 
@@ -54,7 +55,7 @@ func (r *Refusal) Error() string {
 
 // Passing reports whether the same may be done a little later.
 func (r *Refusal) Passing() bool {
-	return r.Status >= 500 && r.Status != http.StatusNotImplemented || r.Status == http.StatusTooManyRequests || r.Status == http.StatusRequestTimeout ||
+	return outbound.Temporary(r.Status) ||
 		strings.Contains(r.Said, "NodeBusy") || strings.Contains(r.Said, "Node Busy") || strings.Contains(r.Said, "InternalFault") ||
 		strings.Contains(r.Said, "Exception:") // Cavern's jobs name its own failures by their classes
 }

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 
+	"starling/federation/outbound"
 	"starling/federation/text"
 )
 
@@ -41,9 +42,7 @@ func (r *Refusal) Error() string {
 }
 
 // Passing reports whether the same request may well be granted later.
-func (r *Refusal) Passing() bool {
-	return r.Status >= 500 || r.Status == http.StatusTooManyRequests || r.Status == http.StatusRequestTimeout
-}
+func (r *Refusal) Passing() bool { return outbound.Temporary(r.Status) }
 
 // Refused is the refusal that an error is, or an empty one.
 func Refused(err error) Refusal {
