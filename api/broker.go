@@ -77,6 +77,8 @@ type UserFiles interface {
 	RoomFor(caller identity.Caller) (staging.Room, error)
 	// Send takes a piece of a file; an error of the body comes back as it is.
 	Send(caller identity.Caller, piece despatch.Piece, body io.Reader) (despatch.Received, error)
+	SendUnhashed(caller identity.Caller, piece despatch.Piece, sample string, body io.Reader) (wire.UploadReceived, error)
+	NameUpload(caller identity.Caller, provisional string, piece despatch.Piece) (wire.UploadReceived, error)
 	Sent(caller identity.Caller, sha256 string) (*os.File, error)
 	// DeleteUploads deletes the caller's uploads that nothing needs, and DeleteUpload one of them.
 	DeleteUploads(ctx context.Context, caller identity.Caller) (blob.Removal, error)

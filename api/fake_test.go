@@ -427,7 +427,7 @@ func (reader) Close() error { return nil }
 
 func (f *fake) sampleFile(name string) sessions.File {
 	return sessions.File{
-		File:     despatch.File{Name: name, Bytes: int64(len(f.output)), SHA256: checksum(f.output)},
+		File:     despatch.File{Name: name, Bytes: int64(len(f.output)), SHA256: sha256Of(f.output)},
 		Modified: noonUTC, Open: f.open,
 	}
 }
@@ -563,6 +563,14 @@ func (f *fake) Send(caller identity.Caller, piece despatch.Piece, body io.Reader
 	return f.Receive(context.Background(), caller, identity.UUID{}, 0, piece, body)
 }
 
+func (f *fake) SendUnhashed(caller identity.Caller, _ despatch.Piece, _ string, _ io.Reader) (wire.UploadReceived, error) {
+	return wire.UploadReceived{Similar: true}, f.enter(caller)
+}
+
+func (f *fake) NameUpload(caller identity.Caller, _ string, piece despatch.Piece) (wire.UploadReceived, error) {
+	return wire.UploadReceived{Bytes: piece.Bytes}, f.enter(caller)
+}
+
 func (f *fake) DeleteUploads(_ context.Context, caller identity.Caller) (blob.Removal, error) {
 	return blob.Removal{}, f.enter(caller)
 }
@@ -594,7 +602,7 @@ func (f *fake) SaveCheckpoint(_ context.Context, caller identity.Caller, _ ident
 
 func (f *fake) Staged(_ context.Context, caller identity.Caller, _ identity.UUID, action string) (*staging.File, error) {
 	file, err := f.Sent(caller, action)
-	return &staging.File{ReadSeekCloser: file, SHA256: checksum(f.output)}, err
+	return &staging.File{ReadSeekCloser: file, SHA256: sha256Of(f.output)}, err
 }
 
 func (f *fake) Listing(context.Context, identity.Caller, identity.UUID, string) (despatch.Listing, error) {

@@ -167,7 +167,7 @@ func listening(t testing.TB, s *Server) *Listener {
 	return Serve(socket, s, nil)
 }
 
-func checksum(content []byte) string {
+func sha256Of(content []byte) string {
 	sum := sha256.Sum256(content)
 	return hex.EncodeToString(sum[:])
 }

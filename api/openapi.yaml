@@ -195,7 +195,15 @@ paths:
             stat describes the file or directory; if there is none, the problem's field is path. manifest lists it with checksums,
             and pack has its small files, both as those of a session. entries is a manifest without checksums of what a copy to this
             path would meet: all below a path that ends with a slash, and else at most one entry. It always has the heartbeat.
-          schema: {type: string, enum: [stat, entries, manifest, pack]}
+            hashed is a file followed by its SHA-256 in 64 hexadecimal digits. These are dashes if the file has changed meanwhile, or
+            in a range: ask for its manifest then.
+          schema: {type: string, enum: [stat, entries, manifest, pack, hashed]}
+        - name: maxHashed
+          in: query
+          description: Of a manifest with a heartbeat, files of more bytes than this have no checksum, and the node doesn't read them.
+          schema: {type: integer, minimum: 1048576}
+        - {name: bytes, in: query, description: "For hashed: the size in the manifest. A file with another one is refused (409).", schema: {type: integer, minimum: 0}}
+        - {name: modified, in: query, description: "For hashed: the time in the manifest, likewise.", schema: {type: string, format: date-time}}
         - name: heartbeat
           in: query
           description: >-
@@ -248,7 +256,13 @@ paths:
         For a file, it is all of the file from offset on; an empty body asks how much has arrived before. Nothing is written under its name unless
         the checksum is right.
       parameters:
-        - {name: sha256, in: query, required: true, description: "Of the archive, or of the whole file.", schema: {type: string, pattern: "^[0-9a-f]{64}$"}}
+        - name: sha256
+          in: query
+          required: true
+          description: >-
+            Of the archive, or of the whole file. For a file, "follows" says that the body ends with it, as 64 more bytes. A part of
+            such a file, or of one over 32 MiB, resumes with the same bytes and modified.
+          schema: {type: string, pattern: "^([0-9a-f]{64}|follows)$"}
         - {name: bytes, in: query, description: "Of the whole file.", schema: {type: integer, minimum: 1}}
         - {name: offset, in: query, schema: {type: integer, minimum: 0, default: 0}}
         - {name: mode, in: query, description: "The file's permission bits, in octal.", schema: {type: string, default: "644"}}
@@ -308,7 +322,11 @@ paths:
               properties:
                 grant: {type: string, description: "From POST /store-grants at the source's node, with this node as the copier."}
                 bytes: {type: integer, format: int64}
-                sha256: {type: string}
+                sha256:
+                  type: string
+                  description: >-
+                    Or "follows", and the source's node hashes the file while it sends it. A copy that has had to resume then fails
+                    at its end, and the same request with the checksum completes it.
                 mode: {type: integer, description: The permission bits that the file gets.}
                 modified: {type: string, format: date-time}
       parameters:
@@ -316,6 +334,10 @@ paths:
         - {name: to, in: query, required: true, description: "The name that it gets. Missing directories are made.", schema: {type: string}}
         - {name: node, in: query, description: "The node that has the target; the one that is asked, unless it is said.", schema: {type: string}}
         - {$ref: "#/components/parameters/Proposal"}
+        - name: progress
+          in: query
+          description: For a file of another node, lines with the number of bytes that have arrived come before the answer, in the place of spaces.
+          schema: {type: boolean, default: false}
         - {name: contents, in: query, description: "The target directory keeps its own mode and time.", schema: {type: boolean, default: false}}
         - {name: overwrite, in: query, description: "Which files at the target are replaced; all, unless it is said.", schema: {type: string, enum: [none, older]}}
       responses:
@@ -997,6 +1019,17 @@ paths:
       parameters:
         - {name: offset, in: query, description: "Of the piece's first byte in the file.", schema: {type: integer, minimum: 0, default: 0}}
         - {name: bytes, in: query, description: "Of the whole file; the Content-Length unless it is said, so a chunked body needs it.", schema: {type: integer, minimum: 0}}
+        - name: sample
+          in: query
+          description: >-
+            Sends a file before its checksum is known. The path then has a provisional name of 64 hexadecimal digits, and this is the SHA-256
+            of the file's first 64 KiB followed by its last 64 KiB. If you have an upload of that size and sample, nothing is taken, and the
+            answer has similar: compute the checksum, and ask by HEAD.
+          schema: {type: string, pattern: "^[0-9a-f]{64}$"}
+        - name: from
+          in: query
+          description: With bytes and an empty body, verifies all that was sent under this provisional name, and gives it the path's checksum.
+          schema: {type: string, pattern: "^[0-9a-f]{64}$"}
       requestBody:
         required: true
         content:
@@ -4108,6 +4141,7 @@ components:
       properties:
         bytes: {type: integer, minimum: 0, description: "From the beginning of the file, without a gap."}
         files: {type: integer, minimum: 1, description: "Of an archive."}
+        similar: {type: boolean, description: "Of a piece with a sample: it wasn't taken, since the file may be there already."}
     UpdatesAnswer:
       type: object
       required: [accepted, duplicates, lease]

@@ -22,7 +22,7 @@ func TestFilesAreListedWithTheirURLs(t *testing.T) {
 	list := object(t, w.get(on("/files")))["files"].([]any)
 	assert.Equal(t, map[string]any{
 		"name": "maps/m 1.fits", "url": testBase + on("/files/maps/m%201.fits"), "bytes": 6.0,
-		"sha256": checksum([]byte("SIMPLE")), "modified": "2026-11-22T12:00:00.000Z",
+		"sha256": sha256Of([]byte("SIMPLE")), "modified": "2026-11-22T12:00:00.000Z",
 	}, list[0])
 }
 
@@ -37,7 +37,7 @@ func TestFilesAreServedSoThatTheyCanDoNoHarm(t *testing.T) {
 	assert.Contains(t, resp.Header.Get("Content-Security-Policy"), "sandbox;")
 	assert.Equal(t, `attachment; filename="x.html"; filename*=UTF-8''x.html`, resp.Header.Get("Content-Disposition"))
 	sum := sha256.Sum256(w.broker.output)
-	assert.Equal(t, `"`+checksum(w.broker.output)+`"`, resp.Header.Get("ETag"))
+	assert.Equal(t, `"`+sha256Of(w.broker.output)+`"`, resp.Header.Get("ETag"))
 	assert.Equal(t, "sha-256=:"+base64.StdEncoding.EncodeToString(sum[:])+":", resp.Header.Get("Repr-Digest"))
 }
 

@@ -2,10 +2,8 @@ package api
 
 import (
 	"cmp"
-	"io"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/go-json-experiment/json"
 
@@ -76,9 +74,6 @@ func (s *Server) renameStored(v *web.Context) error {
 	return v.NoContent(http.StatusNoContent)
 }
 
-// heartbeatInterval is how often a long request sends a space before its answer, so that no proxy takes it for dead.
-const heartbeatInterval = 5 * time.Second
-
 // copyStored answers POST /store-copies.
 func (s *Server) copyStored(v *web.Context) error {
 	if from, stored, err := ivoa.ParseStored(v.QueryParam("from")); stored && err == nil && from.Node != string(s.Node) && v.Request().ContentLength != 0 {
@@ -93,14 +88,14 @@ func (s *Server) copyStored(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.answerCopy(v, func() (wire.Copied, error) { return filestore.Copy(v.Request().Context(), from, to, options) })
+	return s.answerCopy(v, spaces(), func() (wire.Copied, error) { return filestore.Copy(v.Request().Context(), from, to, options) })
 }
 
 // answerCopy answers with the outcome of a copy, however long that takes.
-func (s *Server) answerCopy(v *web.Context, run func() (wire.Copied, error)) (err error) {
+func (s *Server) answerCopy(v *web.Context, beat heartbeat, run func() (wire.Copied, error)) (err error) {
 	v.LiftWriteDeadline()
 	var done wire.Copied
-	begun := withHeartbeat(v, "application/json", func() { done, err = run() })
+	begun := beat.during(v, "application/json", func() { done, err = run() })
 	v.LimitWrite()
 	switch {
 	case !begun && err != nil:
@@ -115,35 +110,4 @@ func (s *Server) answerCopy(v *web.Context, run func() (wire.Copied, error)) (er
 		done.Error = cmp.Or(done.Error, "the copy has failed; the site's log says why")
 	}
 	return json.MarshalWrite(&web.PatientWriter{Context: v}, done)
-}
-
-// withHeartbeat calls work, and reports whether that took so long that an answer of a media type has begun.
-func withHeartbeat(v *web.Context, media string, work func()) (begun bool) {
-	ended, result := make(chan struct{}), make(chan bool)
-	go func() {
-		out, tick, sent := &web.PatientWriter{Context: v}, time.NewTicker(heartbeatInterval), false
-		defer tick.Stop()
-		for {
-			select {
-			case <-ended:
-				result <- sent
-				return
-			case <-tick.C:
-			}
-			if !sent {
-				v.Header().Set("Content-Type", media)
-				v.Header().Set("X-Accel-Buffering", "no")
-				out.WriteHeader(http.StatusOK)
-			}
-			sent = true
-			_, _ = io.WriteString(out, " ") // a client that has gone ends the request's context
-			_ = out.FlushError()
-		}
-	}()
-	defer func() {
-		close(ended)
-		begun = <-result
-	}()
-	work()
-	return
 }

@@ -35,7 +35,7 @@ func beginManifest(v *web.Context) {
 // serveListed answers with the manifest of what list returns, and sends spaces until that has returned.
 func serveListed(v *web.Context, list func() ([]tree.Entry, error)) (err error) {
 	var entries []tree.Entry
-	begun := withHeartbeat(v, manifestType, func() { entries, err = list() })
+	begun := spaces().during(v, manifestType, func() { entries, err = list() })
 	out := &web.PatientWriter{Context: v}
 	switch reason := problem.Reason(err); {
 	case err != nil && !begun:

@@ -11,6 +11,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/broker/request"
 	"starling/node/broker/sessions"
+	"starling/node/data/tree"
 )
 
 // roomAnswer is how much a user may send to this node.
@@ -45,8 +46,15 @@ func (s *Server) receiveUpload(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
-	q := v.Query("offset", "bytes")
+	q := v.Query("offset", "bytes", "sample", "from")
 	piece := despatch.Piece{SHA256: v.Param("sha256"), Offset: q.Whole("offset"), Bytes: q.Whole("bytes")}
+	sample, from := q.Text("sample"), q.Text("from")
+	if sample != "" && !tree.IsChecksum(sample) {
+		q.Wrong("sample", "want the SHA-256 of the file's first and last 64 KiB, as 64 hexadecimal digits in lower case")
+	}
+	if from != "" && (!tree.IsChecksum(from) || sample != "" || v.Request().ContentLength != 0) {
+		q.Wrong("from", "want the name under which the file was sent, and neither a sample nor a body")
+	}
 	if q.Err != nil {
 		return q.Err
 	}
@@ -55,7 +63,16 @@ func (s *Server) receiveUpload(v *web.Context) error {
 	}
 	v.LiftWriteDeadline()
 	body := v.PatientBody()
-	received, err := s.Broker.Send(v.Caller, piece, body)
+	var received any
+	var err error
+	switch {
+	case from != "":
+		received, err = s.Broker.NameUpload(v.Caller, from, piece)
+	case sample != "":
+		received, err = s.Broker.SendUnhashed(v.Caller, piece, sample, body)
+	default:
+		received, err = s.Broker.Send(v.Caller, piece, body)
+	}
 	s.Received(body.Bytes)
 	if body.Err != nil {
 		return web.Unreadable(body.Err)

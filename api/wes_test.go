@@ -222,7 +222,7 @@ func TestAWorkflowIsAskedForWithAllThatWasSent(t *testing.T) {
 		assert.Contains(t, r.kept, f.SHA256)
 	}
 	assert.Equal(t, []string{"sort.cwl", "data/in.txt", "maps/m 31.csv"}, names)
-	assert.Contains(t, r.kept, checksum([]byte(large)))
+	assert.Contains(t, r.kept, sha256Of([]byte(large)))
 }
 
 func TestTheContainersThatAttachmentsRequireAreAskedFor(t *testing.T) {

@@ -156,7 +156,7 @@ func TestASessionFromAskToStatement(t *testing.T) {
 	require.NoError(t, executor.Complete(ctx, work.HistoryRef, despatch.Completion{
 		Fence: work.Fence, Key: "k9", Time: time.Now(), Outcome: despatch.Completed,
 		Resources: []despatch.Resource{{Name: "core-seconds", Amount: "12.5", Unit: "s"}},
-		Files:     []despatch.File{{Name: "stdout", Role: despatch.RoleStdout, Location: "file://" + stdout, Bytes: int64(len(content)), SHA256: checksum(content)}},
+		Files:     []despatch.File{{Name: "stdout", Role: despatch.RoleStdout, Location: "file://" + stdout, Bytes: int64(len(content)), SHA256: sha256Of(content)}},
 	}))
 
 	// It ends for those who watch.

@@ -1,12 +1,14 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
 
 	"starling/api/ivoa"
 	"starling/api/wire"
+	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
 
@@ -21,21 +23,30 @@ func (c *Client) GrantCopy(ctx context.Context, from ivoa.Stored, copier string)
 	return answer.Grant, err
 }
 
-// Pull is SendLarge for a file that the target's node fetches from another node itself. It has no timeout.
-func (c *Client) Pull(ctx context.Context, from, to ivoa.Stored, e tree.Entry, grant string) error {
-	body, err := json.Marshal(wire.PulledFile{Grant: grant, Bytes: e.Size, SHA256: e.SHA256, Mode: uint32(e.Mode.Perm()), Modified: e.Modified})
+// Pull is SendLarge for a file that the target's node fetches from another node itself. It has no timeout. Without a
+// checksum in the entry it fails if the target's node is older, or if the transfer has had to resume: what has arrived
+// stays for a Pull that has one.
+func (c *Client) Pull(ctx context.Context, from, to ivoa.Stored, e tree.Entry, grant string, position *transfer.Position) error {
+	body, err := json.Marshal(wire.PulledFile{
+		Grant: grant, Bytes: e.Size, SHA256: cmp.Or(e.SHA256, wire.ChecksumFollows), Mode: uint32(e.Mode.Perm()), Modified: e.Modified,
+	})
 	if err != nil {
 		return err
 	}
 	what := call{method: http.MethodPost, path: "/store-copies", query: nodeQuery(to.Node), media: "application/json", body: body}
 	what.query.Set("from", from.Location())
 	what.query.Set("to", to.Location())
+	what.query.Set("progress", "true")
 	retry := c.downloadRetry()
 	retry.Temporary = func(err error) bool { return hasStatus(err, http.StatusTooManyRequests) }
 	return retry.Do(ctx, func() (bool, error) {
 		resp, err := c.open(ctx, what)
+		if refusesParameter(err, "progress") { // an older node
+			what.query.Del("progress")
+			resp, err = c.open(ctx, what)
+		}
 		if err == nil {
-			_, err = c.readCopied(resp)
+			_, err = c.readCopied(resp, position)
 		}
 		return false, err
 	})

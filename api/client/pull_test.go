@@ -22,7 +22,7 @@ func TestAPullWaitsForABusyLinkAndForNothingElse(t *testing.T) {
 			}
 			io.WriteString(w, "{}")
 		})
-		err := c.Pull(t.Context(), ivoa.Stored{Node: "a", Store: "home", Path: "x"}, ivoa.Stored{Node: "b", Store: "home", Path: "x"}, tree.Entry{}, "grant")
+		err := c.Pull(t.Context(), ivoa.Stored{Node: "a", Store: "home", Path: "x"}, ivoa.Stored{Node: "b", Store: "home", Path: "x"}, tree.Entry{}, "grant", nil)
 		if again {
 			require.NoError(t, err)
 		} else {

@@ -156,7 +156,7 @@ func (r *Results) listed(ctx context.Context, yield func(tree.Entry, error) bool
 }
 
 // Download prepares to fetch entries into a directory.
-func (r *Results) Download(into *tree.Writer, progress func(bytes int64)) *transfer.Download {
+func (r *Results) Download(into *tree.Writer, progress transfer.Progress) *transfer.Download {
 	return &transfer.Download{
 		Retry: r.downloadRetry(), Idle: r.idle(), Window: r.Window, Into: into, Progress: progress,
 		File: func(e tree.Entry) transfer.Opener { return r.fileOpener(e.Path) },

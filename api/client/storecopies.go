@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,9 +9,12 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"strconv"
+	"strings"
 
 	"starling/api/ivoa"
 	"starling/api/wire"
+	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
 
@@ -51,13 +55,25 @@ func (c *Client) CopyAtSite(ctx context.Context, from, to ivoa.Stored, contents 
 	if err != nil {
 		return done, err
 	}
-	return c.readCopied(resp)
+	return c.readCopied(resp, nil)
 }
 
-// readCopied waits for the end of a copy.
-func (c *Client) readCopied(resp *http.Response) (done wire.Copied, err error) {
+// readCopied waits for the end of a copy. Numbers before its outcome say how many bytes have arrived.
+func (c *Client) readCopied(resp *http.Response, position *transfer.Position) (done wire.Copied, err error) {
 	defer resp.Body.Close()
-	if err := json.NewDecoder(io.LimitReader(resp.Body, 16<<20)).Decode(&done); err != nil {
+	body, report := bufio.NewReader(resp.Body), position.Jump
+	for {
+		next, err := body.Peek(1)
+		if err != nil || next[0] < '0' || next[0] > '9' {
+			break
+		}
+		line, _ := body.ReadSlice('\n') // an error comes again below
+		if arrived, err := strconv.ParseInt(strings.TrimSpace(string(line)), 10, 64); err == nil && arrived > 0 {
+			report(arrived)
+			report = position.Move // the first may be that of an earlier transfer
+		}
+	}
+	if err := json.NewDecoder(io.LimitReader(body, 16<<20)).Decode(&done); err != nil {
 		return done, c.unreachable(err)
 	}
 	if done.Unavailable {

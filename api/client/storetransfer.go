@@ -5,35 +5,79 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"net/http"
+	"net/url"
 	"strconv"
 	"time"
 
 	"starling/api/ivoa"
 	"starling/api/wire"
+	"starling/node/data/checksum"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
 
-// Manifest lists all that is below a directory of a store, or one file under its name, with checksums.
-// The node reads the files for those, so this has no timeout.
+// Manifest lists all that is below a directory of a store, or one file under its name. Large files have no checksums,
+// unless the node is older: see transfer.Unhashed.
 func (c *Client) Manifest(ctx context.Context, at ivoa.Stored) ([]tree.Entry, error) {
+	maxHashed := transfer.MaxHashedFirst
+	if at.Directory() {
+		maxHashed = tree.MaxPacked
+	}
+	return c.manifest(ctx, at, url.Values{wire.MaxHashed: {strconv.Itoa(maxHashed)}})
+}
+
+// manifest has no timeout, since the node reads files for their checksums.
+func (c *Client) manifest(ctx context.Context, at ivoa.Stored, more url.Values) ([]tree.Entry, error) {
 	what := storeCall(http.MethodGet, at)
 	what.query.Set("view", "manifest")
 	what.query.Set("heartbeat", "true")
-	entries, err := c.readListed(ctx, what)
-	if refusesParameter(err, "heartbeat") { // an older node
-		what.query.Del("heartbeat")
-		return c.readListed(ctx, what)
+	maps.Copy(what.query, more)
+	for {
+		entries, err := c.readListed(ctx, what)
+		switch { // older nodes
+		case refusesParameter(err, wire.MaxHashed) && what.query.Has(wire.MaxHashed):
+			what.query.Del(wire.MaxHashed)
+		case refusesParameter(err, "heartbeat") && what.query.Has("heartbeat"):
+			what.query.Del("heartbeat")
+		default:
+			return entries, err
+		}
 	}
-	return entries, err
+}
+
+// hashedEntry has the node read one file for its checksum.
+func (c *Client) hashedEntry(ctx context.Context, file ivoa.Stored) (tree.Entry, error) {
+	entries, err := c.manifest(ctx, file, nil)
+	switch {
+	case err != nil:
+		return tree.Entry{}, err
+	case len(entries) == 1 && entries[0].Kind == tree.Omitted:
+		return tree.Entry{}, errors.New(entries[0].Reason)
+	case len(entries) != 1 || entries[0].Path != file.Name() || entries[0].SHA256 == "":
+		return tree.Entry{}, tree.ErrChanged
+	}
+	return entries[0], nil
+}
+
+// openHashed opens a file with its trailer.
+func (c *Client) openHashed(file ivoa.Stored, e tree.Entry) transfer.Opener {
+	what := storeCall(http.MethodGet, file)
+	what.query.Set("view", wire.ViewHashed)
+	what.query.Set("bytes", strconv.FormatInt(e.Size, 10))
+	what.query.Set("modified", e.Modified.UTC().Format(time.RFC3339Nano))
+	return func(ctx context.Context, offset int64) (io.ReadCloser, error) {
+		body, err := c.openFrom(ctx, what, offset)
+		if hasStatus(err, http.StatusConflict, http.StatusBadRequest) { // or the store keeps no times, or an older node has come back
+			return nil, tree.ErrChanged
+		}
+		return body, err
+	}
 }
 
 // Existing lists what a copy to a place would meet: all that is below a directory, or else at most one entry. The error
@@ -95,14 +139,19 @@ func (c *Client) StoreDownload(at ivoa.Stored) *transfer.Download {
 	opener := func(what call) transfer.Opener {
 		return func(ctx context.Context, offset int64) (io.ReadCloser, error) { return c.openFrom(ctx, what, offset) }
 	}
+	placeOf := func(e tree.Entry) ivoa.Stored {
+		file := at
+		if at.Directory() {
+			file.Path += e.Path
+		}
+		return file
+	}
 	return &transfer.Download{
-		Retry: c.downloadRetry(), Idle: c.idle(), Window: c.Window,
-		File: func(e tree.Entry) transfer.Opener {
-			file := at
-			if at.Directory() {
-				file.Path += e.Path
-			}
-			return opener(storeCall(http.MethodGet, file))
+		Retry: c.downloadRetry(), Idle: c.idle(), Window: c.Window, Progress: transfer.NoProgress{},
+		File: func(e tree.Entry) transfer.Opener { return opener(storeCall(http.MethodGet, placeOf(e))) },
+		Unhashed: &transfer.Unhashed{
+			WithTrailer: func(e tree.Entry) transfer.Opener { return c.openHashed(placeOf(e), e) },
+			List:        func(ctx context.Context, e tree.Entry) (tree.Entry, error) { return c.hashedEntry(ctx, placeOf(e)) },
 		},
 		Pack: func() transfer.Opener {
 			if !at.Directory() {
@@ -120,8 +169,8 @@ const MaxBatch = 4 << 20
 
 // SendBatch writes the entries of a tar archive below a directory. Their paths are those in the store.
 func (c *Client) SendBatch(ctx context.Context, dir ivoa.Stored, archive []byte) error {
-	what, sum := storeCall(http.MethodPost, dir), sha256.Sum256(archive)
-	what.query.Set("sha256", hex.EncodeToString(sum[:]))
+	what := storeCall(http.MethodPost, dir)
+	what.query.Set("sha256", checksum.OfBytes(archive).Sums[checksum.SHA256])
 	return transfer.Upload{
 		Retry: c.uploadRetry(), Idle: c.idle(), Content: bytes.NewReader(archive), Size: int64(len(archive)),
 		Put: func(ctx context.Context, _ int64, body io.Reader, n int64) (int64, error) {
@@ -134,7 +183,21 @@ func (c *Client) SendBatch(ctx context.Context, dir ivoa.Stored, archive []byte)
 }
 
 // SendLarge writes a file with the mode, time and checksum of an entry. It goes on where an earlier try broke off.
-func (c *Client) SendLarge(ctx context.Context, at ivoa.Stored, e tree.Entry, content io.ReadSeeker, progress func(sent int64)) error {
+func (c *Client) SendLarge(ctx context.Context, at ivoa.Stored, e tree.Entry, content io.ReadSeeker, position *transfer.Position) error {
+	return c.sendLarge(ctx, at, e, transfer.Upload{Content: content, Size: e.Size, Position: position})
+}
+
+// SendUnhashed is SendLarge for a file whose checksum isn't known yet. The error may be ErrOlderNode.
+func (c *Client) SendUnhashed(ctx context.Context, at ivoa.Stored, e tree.Entry, source *transfer.Source, position *transfer.Position) error {
+	e.SHA256 = wire.ChecksumFollows
+	err := c.sendLarge(ctx, at, e, transfer.Upload{Content: source.WithTrailer(), Size: e.Size + transfer.TrailerSize, Position: position})
+	if refusesParameter(err, "sha256") {
+		return ErrOlderNode
+	}
+	return err
+}
+
+func (c *Client) sendLarge(ctx context.Context, at ivoa.Stored, e tree.Entry, u transfer.Upload) error {
 	what := storeCall(http.MethodPost, at)
 	what.query.Set("sha256", e.SHA256)
 	what.query.Set("bytes", strconv.FormatInt(e.Size, 10))
@@ -142,17 +205,20 @@ func (c *Client) SendLarge(ctx context.Context, at ivoa.Stored, e tree.Entry, co
 	if !e.Modified.IsZero() {
 		what.query.Set("modified", e.Modified.UTC().Format(time.RFC3339Nano))
 	}
-	return transfer.Upload{
-		Retry: c.uploadRetry(), Content: content, Size: e.Size, Progress: progress,
-		Idle: c.idle() + time.Duration(e.Size/100e6)*time.Second, // the node may first read a file that it has, at 100 MB/s
-		Put: func(ctx context.Context, offset int64, body io.Reader, n int64) (int64, error) {
-			what.query.Set("offset", strconv.FormatInt(offset, 10))
-			if n == 0 {
-				return c.askReceived(ctx, what)
-			}
-			return c.postBytes(ctx, what, body, n)
-		},
-	}.Send(ctx)
+	u.Retry = c.uploadRetry()
+	u.Idle = c.idle() + time.Duration(e.Size/100e6)*time.Second // the node may first read a file that it has, at 100 MB/s
+	u.Put = func(ctx context.Context, offset int64, body io.Reader, n int64) (int64, error) {
+		what.query.Set("offset", strconv.FormatInt(offset, 10))
+		if n == 0 {
+			return c.askReceived(ctx, what)
+		}
+		have, err := c.postBytes(ctx, what, body, n)
+		if have == e.Size {
+			have = u.Size // with its trailer
+		}
+		return have, err
+	}
+	return u.Send(ctx)
 }
 
 // askReceived asks how much the node has of a large file, which it may have to read first.
@@ -202,11 +268,12 @@ func (c *Client) postBytes(ctx context.Context, what call, body io.Reader, n int
 		return 0, err
 	}
 	defer resp.Body.Close()
-	var received struct {
-		Bytes int64 `json:"bytes"`
-	}
+	var received wire.UploadReceived
 	if err := json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(&received); err != nil {
 		return 0, c.unreachable(err)
+	}
+	if received.Similar {
+		return 0, ErrSimilar
 	}
 	return max(received.Bytes, 0), nil
 }

@@ -29,6 +29,24 @@ type StoredFile struct {
 	// Version is that of which the rest is wanted, from the byte From on.
 	Version string
 	From    int64
+	// Trailer, if not nil, asks for the file's checksum after its content. Earlier releases ignore it.
+	Trailer *Listed
+}
+
+// Listed is the size and the time that a file must still have.
+type Listed struct {
+	Bytes    int64
+	Modified time.Time
+}
+
+// listedIn returns nil if a query asks for no trailer.
+func listedIn(query url.Values) *Listed {
+	bytes, noSize := strconv.ParseInt(query.Get("bytes"), 10, 64)
+	modified, noTime := time.Parse(time.RFC3339Nano, query.Get("modified"))
+	if noSize != nil || noTime != nil {
+		return nil
+	}
+	return &Listed{bytes, modified}
 }
 
 // StoredVersion says which version of a file there is at present, and how many bytes it has.
@@ -111,6 +129,10 @@ func refusedLoan(answer *http.Response, reason string) error {
 
 func (p *Peers) borrow(ctx context.Context, method string, f StoredFile) (*http.Response, error) {
 	query := url.Values{"hold": {f.Hold}, "location": {f.At.Location()}}
+	if f.Trailer != nil {
+		query.Set("bytes", strconv.FormatInt(f.Trailer.Bytes, 10))
+		query.Set("modified", f.Trailer.Modified.UTC().Format(time.RFC3339Nano))
+	}
 	r, err := http.NewRequestWithContext(peer.Lasting(ctx), method, "http://"+f.At.Node+LendPath+"?"+query.Encode(), http.NoBody)
 	if err != nil {
 		return nil, err
@@ -157,7 +179,8 @@ func LendingStored(l StoreLender) http.Handler {
 			http.Error(w, "this is no place in a store", http.StatusBadRequest)
 			return
 		}
-		file, version, err := l.LendStored(r.Context(), sender, StoredFile{Hold: query.Get("hold"), Grant: r.Header.Get(grantHeader), At: at})
+		wanted := StoredFile{Hold: query.Get("hold"), Grant: r.Header.Get(grantHeader), At: at, Trailer: listedIn(query)}
+		file, version, err := l.LendStored(r.Context(), sender, wanted)
 		if err != nil {
 			refuseLoan(w, err)
 			return

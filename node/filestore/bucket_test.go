@@ -3,6 +3,7 @@ package filestore
 import (
 	"errors"
 	"io"
+	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -249,7 +250,7 @@ func TestKeysWithoutAPathAreNotLeftOutSilently(t *testing.T) {
 		s.Objects = map[string]string{"below/d/one": "1", "below/" + key: "2"}
 		_, err := pack(t.Context(), b, "d/", unchanged)
 		assert.ErrorContains(t, err, key)
-		entries, err := Summed(t.Context(), b, "d/")
+		entries, err := Summed(t.Context(), b, "d/", math.MaxInt64)
 		require.NoError(t, err)
 		require.Len(t, entries, 2, key)
 		assert.Equal(t, tree.File, entries[0].Kind)

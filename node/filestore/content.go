@@ -6,10 +6,13 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
+	"os"
 	"time"
 
 	"starling/api/ivoa"
+	"starling/node/data/transfer"
 	"starling/node/data/tree"
+	"starling/node/problem"
 )
 
 // Content is a file of a store, or a directory with all that is in it, as a tar archive.
@@ -66,4 +69,28 @@ func (c *Content) stamp() string {
 func versionOf(info Info) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %d %s %d", info.Name, info.Bytes, info.Modified.UTC().Format(time.RFC3339Nano), info.Inode))
 	return hex.EncodeToString(sum[:])
+}
+
+// WithTrailer has a file's checksum follow its content, if the file is still as it was listed.
+func (c *Content) WithTrailer(ctx context.Context, listed tree.Entry) (io.ReadSeekCloser, error) {
+	changed := watch(c.ReadSeekCloser)
+	if c.Bytes != listed.Size || !tree.SameTime(c.Modified, listed.Modified) || c.Directory {
+		return nil, problem.New(problem.CodeConflict, "%s has changed since it was listed", quoted(c.Name))
+	}
+	trailed, err := transfer.ServeWithTrailer(ctx, c, c.Bytes, changed)
+	return struct {
+		io.ReadSeeker
+		io.Closer
+	}{trailed, c}, err
+}
+
+// watch is tree.Watch for a file of any store. That of a bucket can't be read once it has changed.
+func watch(file io.Reader) (changed func() bool) {
+	switch f := file.(type) {
+	case *os.File:
+		return tree.Watch(f)
+	case resultFile:
+		return watch(f.ReadSeekCloser)
+	}
+	return func() bool { return false }
 }

@@ -12,6 +12,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/api/wire"
+	"starling/node/data/transfer"
 	"starling/node/data/tree"
 	"starling/node/problem"
 )
@@ -154,7 +155,7 @@ func (c *copying) copy(ctx context.Context, e tree.Entry, put putFunc) error {
 	}
 	defer content.Close()
 	if e.SHA256 != "" {
-		sum, err := checksumOf(ctx, content, e.Size)
+		sum, err := transfer.Hash(ctx, content, e.Size, nil)
 		if _, unsought := content.Seek(0, io.SeekStart); err != nil || unsought != nil || sum != e.SHA256 {
 			return cmp.Or(ctx.Err(), c.omit(e, "it is damaged: it no longer has the checksum that it was made with"))
 		}

@@ -57,8 +57,9 @@ func (svc *Service) OpenForCopier(peer identity.NodeName, signed, name string) (
 	return p, nil
 }
 
-// Pull is an Upload whose content comes from a store of another node. It resumes as that does.
-func (svc *Service) Pull(ctx context.Context, from ivoa.Stored, signed string, to Store, u Upload) error {
+// Pull is an Upload whose content comes from a store of another node. It resumes as that does. Progress is told
+// how many bytes the store has.
+func (svc *Service) Pull(ctx context.Context, from ivoa.Stored, signed string, to Store, u Upload, progress func(int64)) error {
 	var g grant // the source's node verifies it
 	if _, _, err := jwt.NewParser().ParseUnverified(signed, &g); err != nil || g.User != u.User {
 		return problem.New(problem.CodeForbidden, "the grant for %s isn't yours", from.Location())
@@ -71,11 +72,15 @@ func (svc *Service) Pull(ctx context.Context, from ivoa.Stored, signed string, t
 		return err
 	}
 	wanted := fanout.StoredFile{Grant: signed, At: from}
+	wantedSize := u.Size
+	if u.SHA256 == "" {
+		wanted.Trailer, wantedSize = &fanout.Listed{Bytes: u.Size, Modified: u.Modified}, u.Size+transfer.TrailerSize
+	}
 	version, size, err := svc.node.Network.StoredVersion(ctx, wanted)
 	if err != nil {
 		return unpulled(from, err)
 	}
-	if size != u.Size {
+	if size != wantedSize {
 		return ErrChecksum
 	}
 	retry := transfer.Retry{Tries: 4, MinBackoff: time.Second, MaxBackoff: 10 * time.Second, Temporary: func(err error) bool {
@@ -86,17 +91,21 @@ func (svc *Service) Pull(ctx context.Context, from ivoa.Stored, signed string, t
 		return svc.node.Network.StoredFile(ctx, wanted)
 	})
 	defer content.Close()
-	return u.Write(ctx, to, offset, pulled{content, from})
+	return u.Write(ctx, to, offset, &pulled{content, from, offset, progress})
 }
 
-// pulled explains the errors of a file that comes from another node.
+// pulled counts the bytes of a file that comes from another node, and explains its errors.
 type pulled struct {
 	io.Reader
-	from ivoa.Stored
+	from     ivoa.Stored
+	at       int64
+	progress func(int64)
 }
 
-func (p pulled) Read(b []byte) (int, error) {
+func (p *pulled) Read(b []byte) (int, error) {
 	n, err := p.Reader.Read(b)
+	p.at += int64(n)
+	p.progress(p.at)
 	if err != nil && err != io.EOF {
 		err = unpulled(p.from, err)
 	}

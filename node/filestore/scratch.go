@@ -1,6 +1,7 @@
 package filestore
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -15,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"starling/node/data/transfer"
 	"starling/node/data/tree"
 	"starling/node/problem"
 )
@@ -99,7 +101,7 @@ func isResumable(part string) bool { return len(part) == hex.EncodedLen(sha256.S
 
 // path is where the part of a transfer is kept.
 func (r Resume) path() string {
-	sum := sha256.Sum256([]byte(r.Transfer + "\x00" + r.SHA256))
+	sum := sha256.Sum256([]byte(r.Transfer + "\x00" + cmp.Or(r.Version, r.SHA256)))
 	return path.Join(scratch, hex.EncodeToString(sum[:]))
 }
 
@@ -123,7 +125,10 @@ func (t *Tree) claim(r Resume) (bytes int64) {
 	return t.Received(r)
 }
 
-var errResumeLater = problem.New(problem.CodeUnavailable, "the transfer of a large file can't resume where it broke")
+var (
+	errResumeLater = problem.New(problem.CodeUnavailable, "the transfer of a large file can't resume where it broke")
+	errUnverified  = problem.New(problem.CodePending, "the file has arrived, but its checksum hasn't")
+)
 
 // resume is fill for a file whose beginning may be there already. Size is that of the rest.
 func (t *Tree) resume(root *os.Root, name string, r Resume, rest io.Reader, size int64) (err error) {
@@ -149,10 +154,13 @@ func (t *Tree) resume(root *os.Root, name string, r Resume, rest io.Reader, size
 	if err := file.Truncate(r.Offset); err != nil {
 		return err
 	}
-	if _, err := io.Copy(&tree.SparseWriter{File: file, Offset: r.Offset}, rest); err != nil {
+	if _, err := io.CopyBuffer(&tree.SparseWriter{File: file, Offset: r.Offset, Flushing: true}, rest, make([]byte, min(size+1, 256<<10))); err != nil {
 		return err
 	}
-	if r.Offset > 0 && !hasChecksum(file, r.SHA256) { // its sender has compared what it sent in one piece
+	if r.Offset > 0 && r.SHA256 == "" {
+		return errUnverified
+	}
+	if r.Offset > 0 && !hasChecksum(context.Background(), file, r.Offset+size, r.SHA256) { // its sender has compared what it sent in one piece
 		_ = root.Remove(r.path())
 		return errResumeLater
 	}
@@ -162,8 +170,7 @@ func (t *Tree) resume(root *os.Root, name string, r Resume, rest io.Reader, size
 	return root.Rename(r.path(), name)
 }
 
-func hasChecksum(content io.Reader, want string) bool {
-	sum := sha256.New()
-	_, err := io.Copy(sum, content)
-	return err == nil && hex.EncodeToString(sum.Sum(nil)) == want
+func hasChecksum(ctx context.Context, file io.ReadSeeker, size int64, want string) bool {
+	sum, err := transfer.Hash(ctx, file, size, nil)
+	return err == nil && sum == want
 }

@@ -5,13 +5,13 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"encoding/hex"
 	"io"
 	"os"
 	"path"
 	"strings"
 
 	"starling/api/ivoa"
+	"starling/node/data/transfer"
 	"starling/node/data/tree"
 	"starling/node/problem"
 )
@@ -85,14 +85,17 @@ func Existing(ctx context.Context, s Store, at string) ([]tree.Entry, error) {
 	return []tree.Entry{e}, nil
 }
 
-// Summed returns the entries of a snapshot with their checksums.
-func Summed(ctx context.Context, s Store, at string) ([]tree.Entry, error) {
+// Summed returns the entries of a snapshot, and the checksums of its files of up to maxBytes.
+func Summed(ctx context.Context, s Store, at string, maxBytes int64) ([]tree.Entry, error) {
 	snapshot, err := OpenSnapshot(ctx, s, at)
 	if err != nil {
 		return nil, err
 	}
 	defer snapshot.Close()
 	for i, e := range snapshot.entries {
+		if e.Size > maxBytes {
+			continue
+		}
 		if snapshot.entries[i], err = snapshot.summed(ctx, e); err != nil {
 			return nil, err
 		}
@@ -139,19 +142,7 @@ func (s *Snapshot) checksum(ctx context.Context, e tree.Entry) (string, error) {
 		return "", err
 	}
 	defer file.Close()
-	return checksumOf(ctx, file, e.Size)
-}
-
-// checksumOf reads so many bytes, unless ctx ends first.
-func checksumOf(ctx context.Context, content io.Reader, size int64) (string, error) {
-	const step = 16 << 20 // bytes
-	sum := sha256.New()
-	for ; size > 0; size -= step {
-		if _, err := io.CopyN(sum, content, min(size, step)); err != nil || ctx.Err() != nil {
-			return "", cmp.Or(err, ctx.Err())
-		}
-	}
-	return hex.EncodeToString(sum.Sum(nil)), nil
+	return transfer.Hash(ctx, file, e.Size, nil)
 }
 
 // Pack returns the small files one after the other, at the offsets that the manifest has while nothing changes.

@@ -101,8 +101,10 @@ type Batch struct {
 type Resume struct {
 	// Transfer names it among all transfers to the store.
 	Transfer string
-	// SHA256 is that of the whole file.
+	// SHA256 is that of the whole file. Without it, a transfer that has resumed keeps its part and is pending.
 	SHA256 string
+	// Version tells the part from those of other files with that name; "": SHA256 does.
+	Version string
 	// Offset is how many bytes the store has already. The archive has the rest.
 	Offset int64
 }

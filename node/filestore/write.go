@@ -93,7 +93,7 @@ func (t *Tree) fill(root *os.Root, name string, body io.Reader, size int64) (err
 		return err
 	}
 	defer file.Close()
-	n, err := io.Copy(&tree.SparseWriter{File: file}, source)
+	n, err := io.Copy(&tree.SparseWriter{File: file, Flushing: true}, source)
 	switch {
 	case err != nil:
 		return err

@@ -5,38 +5,27 @@ from __future__ import annotations
 import hashlib
 import os
 import stat
-import tarfile
-import tempfile
-from typing import IO, Callable, Iterator, NamedTuple, Sequence
+from typing import Callable, Iterator, Sequence
 from urllib.parse import quote
 
-from . import ignore, many
+from . import content, ignore, many
+from .content import Content, Entry as Entry
 from .errors import Error, NodeError, warn
-from .node import Node
+from .node import Document, Node
 
 # The largest files of a tree are uploaded apart, so that they aren't sent again when others change.
 _LARGE = 8 << 20
 _MAX_APART = 15
 # Well below what nodes take of one file.
 _MAX_ARCHIVE = 1 << 30
-_CHUNK = 8 << 20
+# Hashing so many bytes takes less than a round trip to a far site. Larger uploads are hashed while they are sent.
+_MAX_HASHED_FIRST = 32 << 20
 # Uploads of up to so many bytes are sent so many at a time.
 _SMALL, _AT_ONCE = 1 << 20, 64
 _MEDIUM = 32 << 20
 
 # An upload that is yet to be made: what sends it and returns its location, and its size.
 Pending = tuple[Callable[[Node], str], int]
-
-
-class Entry(NamedTuple):
-    path: str  # in the tree
-    source: str  # on this machine
-    info: os.stat_result
-    target: str = ""  # of a link
-
-    @property
-    def size(self) -> int:
-        return self.info.st_size if stat.S_ISREG(self.info.st_mode) else 0
 
 
 def is_local(path: str) -> bool:
@@ -120,55 +109,64 @@ def send_all(node: Node, uploads: Sequence[Pending]) -> list[str]:
 
 def send_archive(node: Node, entries: list[Entry], name: str, label: str) -> str:
     """Upload an archive, and return its location. Its name is "" or ends with a slash."""
-    with tempfile.TemporaryFile() as file:
-        with tarfile.open(fileobj=file, mode="w", format=tarfile.PAX_FORMAT) as archive:
-            for entry in entries:
-                header = tarfile.TarInfo(entry.path)
-                header.mode, header.size, header.linkname = entry.info.st_mode & 0o777, entry.size, entry.target
-                seconds, nanoseconds = divmod(entry.info.st_mtime_ns, 10 ** 9)
-                header.pax_headers = {"mtime": f"{seconds}.{nanoseconds:09}"}
-                if stat.S_ISREG(entry.info.st_mode):
-                    with open(entry.source, "rb") as content:
-                        header.size = os.fstat(content.fileno()).st_size  # it may have been saved again since it was listed
-                        archive.addfile(header, content)
-                else:
-                    header.type = tarfile.SYMTYPE if entry.target else tarfile.DIRTYPE
-                    archive.addfile(header)
-        return _send(node, file, name, label)
+    return _send(node, lambda: content.archive(entries), name, label)
 
 
 def send_file(node: Node, path: str, name: str) -> str:
-    with open(path, "rb") as file:
-        return _send(node, file, name, path)
+    return _send(node, lambda: content.file(path), name, path)
 
 
-def _send(node: Node, file: IO[bytes], name: str, label: str) -> str:
-    room, size = node.get("/uploads"), file.seek(0, os.SEEK_END)
-    if size > room["largestBytes"]:
-        raise Error(f"{label} is {size} bytes, but this node accepts at most {room['largestBytes']} per file; "
+def _send(node: Node, open_content: Callable[[], Content], name: str, label: str) -> str:
+    room, source = node.get("/uploads"), open_content()
+    if source.size > room["largestBytes"]:
+        raise Error(f"{label} is {source.size} bytes, but this node accepts at most {room['largestBytes']} per file; "
                     "put it where sites can fetch it, and name its URL in data")
-    file.seek(0)
-    digest = hashlib.sha256()
-    while chunk := file.read(_CHUNK):
-        digest.update(chunk)
-    path = "/uploads/" + digest.hexdigest()
     try:
-        node.open("HEAD", path).close()
+        sha256 = _send_unhashed(node, source) if source.size > _MAX_HASHED_FIRST else None
+        if sha256 is None:
+            with (open_content() if source.size > _MAX_HASHED_FIRST else source).pinned() as source:
+                sha256 = _send_hashed(node, source)
+    except content.Shrunk:
+        raise Error(f"{label} changed while it was being sent") from None
+    return f"{room['location']}{sha256}/{quote(os.fsencode(name))}#size={source.size}"
+
+
+def _send_hashed(node: Node, source: Content) -> str:
+    sha256 = source.sha256()
+    try:
+        node.open("HEAD", "/uploads/" + sha256).close()
     except NodeError as error:
         if error.status != 404:
             raise
-        _put(node, file, path, size, label)
-    return f"{room['location']}{digest.hexdigest()}/{quote(os.fsencode(name))}#size={size}"
+        offset = 0
+        while (offset := _put(node, f"/uploads/{sha256}?", source, offset).get("bytes", 0)) < source.size:
+            pass  # the offset is further where an earlier upload broke off
+    return sha256
 
 
-def _put(node: Node, file: IO[bytes], path: str, size: int, label: str) -> None:
-    offset = 0
-    while True:
-        file.seek(offset)
-        chunk = file.read(min(_CHUNK, size - offset))
-        if not chunk and size:
-            raise Error(f"{label} changed while it was being sent")
-        answer = node.call("PUT", f"{path}?bytes={size}&offset={offset}", chunk, {"Content-Type": "application/octet-stream"})
-        offset = answer.get("bytes", 0)  # it is further where an earlier upload broke off
-        if offset >= size:
-            return
+def _send_unhashed(node: Node, source: Content) -> str | None:
+    """Hash a file while it is sent. Return None if the node is older or may have it already, or if it has changed."""
+    sample = source.sample()
+    provisional = hashlib.sha256(f"{source.version} {sample}".encode()).hexdigest()
+    path = f"/uploads/{provisional}?sample={sample}&"
+    try:
+        answer = node.call("PUT", f"{path}bytes={source.size}&offset=0", b"")
+        while not answer.get("similar") and answer.get("bytes", 0) < source.size:
+            answer = _put(node, path, source, answer.get("bytes", 0))
+        if answer.get("similar"):
+            return None
+        sha256 = source.sha256()
+        if source.has_changed():
+            node.open("DELETE", "/uploads/" + provisional, only=node.url).close()
+            return None
+        answer = node.call("PUT", f"/uploads/{sha256}?from={provisional}&bytes={source.size}", b"")
+    except NodeError as error:
+        if error.status == 400 and error.document.get("field") in ("sample", "sha256"):
+            return None
+        raise
+    return sha256 if answer.get("bytes") == source.size else None
+
+
+def _put(node: Node, path: str, source: Content, offset: int) -> Document:
+    with source.hashing(offset) as chunk:
+        return node.call("PUT", f"{path}bytes={source.size}&offset={offset}", chunk, {"Content-Type": "application/octet-stream"})

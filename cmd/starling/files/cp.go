@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -126,11 +125,9 @@ type copier struct {
 	failures int
 	kept     atomic.Int64 // files at the target that stay because of overwrite
 
-	line        *display.Progress
-	partOf      *copier // that shows its progress; nil: itself
-	counting    sync.Mutex
-	done, total int64 // bytes of the source that is being copied
-	shown       time.Time
+	line     *display.Progress
+	shared   *display.Transfer // of the files that are copied together with its own; nil: there are none
+	progress *display.Transfer // of the source that is being copied
 }
 
 func (k *copier) run(ctx context.Context, args []string) error {
@@ -276,10 +273,11 @@ func (k *copier) copy(ctx context.Context, from *source, to target) error {
 
 // expect begins the count of a source's bytes.
 func (k *copier) expect(entries []tree.Entry) {
-	k.done, k.total = 0, 0
+	var all tree.Totals
 	for _, e := range entries {
-		k.total += e.Size
+		all.Add(e)
 	}
+	k.progress = cmp.Or(k.shared, display.NewTransfer(k.line, time.Now, "copying", all.Bytes))
 }
 
 // skipExisting drops the entries of a source whose files at the target are to stay.
@@ -331,14 +329,4 @@ func (k *copier) fail(err error) {
 // failEntry reports a file of a directory that isn't copied.
 func (k *copier) failEntry(from *source, e tree.Entry, err error) {
 	k.fail(fmt.Errorf("%s: %w", from.labelOf(e), tree.Cause(err)))
-}
-
-func (k *copier) progress(bytes int64) {
-	k = cmp.Or(k.partOf, k)
-	k.counting.Lock()
-	defer k.counting.Unlock()
-	if k.done += bytes; k.line.Terminal() && time.Since(k.shown) >= display.ProgressInterval {
-		k.shown = time.Now()
-		k.line.Show(display.Transfer("copying", k.done, k.total))
-	}
 }

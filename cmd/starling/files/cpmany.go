@@ -3,6 +3,7 @@ package files
 import (
 	"context"
 	"io"
+	"time"
 
 	"starling/api/client"
 	"starling/cmd/starling/internal/display"
@@ -16,12 +17,13 @@ import (
 func (k *copier) copyAll(ctx context.Context, sources []*source, to target, report func(*source, error) error) error {
 	independent := to.directory && areDistinctFiles(sources, to)
 	goesEarly := func(from *source) bool { return independent && from.bytes <= transfer.WindowShare }
-	together := &copier{line: k.line}
+	var earlyBytes int64
 	for _, from := range sources {
 		if goesEarly(from) {
-			together.total += from.bytes
+			earlyBytes += from.bytes
 		}
 	}
+	together := display.NewTransfer(k.line, time.Now, "copying", earlyBytes)
 	copying, stop := context.WithCancel(ctx) // in an outage, each would use up its tries
 	defer stop()
 	return client.InOrder(ctx, sources, client.JobsAtOnce, func(_ context.Context, from *source) (copied bool) {
@@ -30,7 +32,7 @@ func (k *copier) copyAll(ctx context.Context, sources []*source, to target, repo
 		}
 		own := &copier{
 			app: k.app.WithNotes(io.Discard, 0), client: k.client, overwrite: k.overwrite, written: map[string]bool{},
-			line: display.NewProgress(io.Discard, false, 0), partOf: together,
+			line: display.NewProgress(io.Discard, false, 0), shared: together,
 		}
 		early := *from // copy keeps its state there
 		err := own.copy(copying, &early, to)

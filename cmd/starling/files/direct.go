@@ -2,9 +2,11 @@ package files
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
+	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
 
@@ -22,27 +24,21 @@ type copyGrant struct {
 	at     time.Time
 }
 
-// sendDirectly has the target's node fetch a file from the source's, and reports whether it has. If not, the way through
-// this machine resumes what has arrived, or says what is wrong.
-func (u *uploader) sendDirectly(ctx context.Context, e tree.Entry) bool {
-	d, from := &u.direct, u.from.remote.Stored
-	if u.from.local != "" || from.Node == u.to.Node || d.failed.Load() {
-		return false
+// sendDirectly has the target's node fetch a file from the source's. If that fails, the way through this machine resumes
+// what has arrived, or says what is wrong.
+func (u *uploader) sendDirectly(ctx context.Context, e tree.Entry, position *transfer.Position) error {
+	from := u.from.remote.Stored
+	if from.Node == u.to.Node || u.direct.failed.Load() {
+		return errors.ErrUnsupported
 	}
 	grant, err := u.grant(ctx)
+	if err != nil {
+		return err
+	}
 	if from.Directory() {
 		from.Path += e.Path
 	}
-	if err == nil {
-		u.line.Show("copying " + u.from.labelOf(e) + " to " + u.to.Node)
-		err = u.client.Pull(ctx, from, u.to.With(u.pathOf(e)).Stored, e, grant)
-	}
-	if err != nil {
-		d.failed.Store(true)
-		return false
-	}
-	u.progress(e.Size)
-	return true
+	return u.client.Pull(ctx, from, u.placeOf(e), e, grant, position)
 }
 
 func (u *uploader) grant(ctx context.Context) (signed string, err error) {

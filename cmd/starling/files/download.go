@@ -11,6 +11,7 @@ import (
 
 	"starling/api/client"
 	"starling/cmd/starling/internal/display"
+	"starling/node/data/checksum"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
@@ -102,14 +103,6 @@ func (k *copier) print(ctx context.Context, from *source, to string) error {
 		defer device.Close()
 		out = device
 	}
-	file, err := from.open(ctx, e)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	sum, err := copyAndSum(ctx, out, file, e.Size)
-	if err == nil && sum != e.SHA256 {
-		return tree.ErrChanged
-	}
+	_, err := from.fetcher.Stream(ctx, e, out, checksum.NewHasher())
 	return err
 }

@@ -17,7 +17,6 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/place"
-	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
 
@@ -108,7 +107,7 @@ func (l *lister) run(ctx context.Context, args []string) error {
 		files []found
 		err   error
 	}
-	_ = client.InOrder(ctx, directories, transfer.FilesAtOnce, func(ctx context.Context, dir found) (in listing) {
+	_ = client.InOrder(ctx, directories, listsAtOnce, func(ctx context.Context, dir found) (in listing) {
 		in.files, in.err = l.list(ctx, c, dir)
 		return in
 	}, func(dir found, in listing) error {
@@ -266,3 +265,6 @@ func listStores(ctx context.Context, a *cli.App, args []string) error {
 	}
 	return a.WriteTable(t, "node "+list.Node+" has no homes, and no store for you")
 }
+
+// listsAtOnce is less than the eight transfers that a busy link gives a user.
+const listsAtOnce = 7

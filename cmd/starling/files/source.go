@@ -2,8 +2,6 @@ package files
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +11,7 @@ import (
 
 	"starling/api/client"
 	"starling/cmd/starling/internal/place"
+	"starling/node/data/checksum"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
@@ -130,10 +129,14 @@ func (s *source) close() {
 }
 
 func (s *source) open(ctx context.Context, e tree.Entry) (io.ReadSeekCloser, error) {
-	switch {
-	case s.fetcher != nil:
-		return &remoteFile{ctx: ctx, fetcher: s.fetcher, entry: e}, nil
-	case s.root != nil:
+	if s.fetcher != nil {
+		return s.fetcher.Open(ctx, e), nil
+	}
+	return s.openLocal(e)
+}
+
+func (s *source) openLocal(e tree.Entry) (*os.File, error) {
+	if s.root != nil {
 		return s.root.Open(e.Path)
 	}
 	return os.Open(s.local)
@@ -152,67 +155,8 @@ func (s *source) read(ctx context.Context, e tree.Entry) ([]byte, error) {
 	}
 	defer file.Close()
 	content, err := io.ReadAll(io.LimitReader(file, e.Size+1))
-	if err == nil && (int64(len(content)) != e.Size || e.SHA256 != "" && fmt.Sprintf("%x", sha256.Sum256(content)) != e.SHA256) {
+	if err == nil && (int64(len(content)) != e.Size || e.SHA256 != "" && checksum.Of(e.Size, e.SHA256).Verify(checksum.OfBytes(content)) != nil) {
 		err = tree.ErrChanged
 	}
 	return content, err
-}
-
-// copyAndSum copies a whole file, and returns its checksum.
-func copyAndSum(ctx context.Context, to io.Writer, file io.Reader, size int64) (string, error) {
-	const step = 16 << 20 // bytes, between looks at ctx
-	sum := sha256.New()
-	for left := size + 1; left > 0 && ctx.Err() == nil; {
-		n, err := io.CopyN(io.MultiWriter(to, sum), file, min(left, step))
-		if left -= n; err == io.EOF && left == 1 {
-			return hex.EncodeToString(sum.Sum(nil)), nil
-		}
-		if err == io.EOF {
-			break
-		}
-		if err != nil {
-			return "", err
-		}
-	}
-	if ctx.Err() != nil {
-		return "", ctx.Err()
-	}
-	return "", tree.ErrChanged
-}
-
-// remoteFile reads a file of a store from any offset.
-type remoteFile struct {
-	ctx     context.Context
-	fetcher *transfer.Download
-	entry   tree.Entry
-	offset  int64
-	body    *transfer.Reader // nil: nothing was read since the last seek
-	listed  io.Reader        // the part of body that the entry describes
-}
-
-// Read implements io.Reader.
-func (f *remoteFile) Read(p []byte) (int, error) {
-	if f.body == nil {
-		f.body = transfer.NewReader(f.ctx, f.fetcher.Retry, f.fetcher.Idle, f.offset, f.fetcher.File(f.entry))
-		f.listed = transfer.Listed(f.body, f.entry, f.offset)
-	}
-	return f.listed.Read(p)
-}
-
-// Seek implements io.Seeker, from the start of the file only.
-func (f *remoteFile) Seek(offset int64, whence int) (int64, error) {
-	if whence != io.SeekStart {
-		return 0, errors.ErrUnsupported
-	}
-	f.offset = offset
-	return offset, f.Close()
-}
-
-// Close implements io.Closer.
-func (f *remoteFile) Close() error {
-	if f.body != nil {
-		f.body.Close()
-		f.body = nil
-	}
-	return nil
 }

@@ -162,7 +162,7 @@ func (u *uploader) flush(ctx context.Context, evenEmpty bool) error {
 		return err
 	}
 	for _, e := range batch {
-		u.progress(e.Size)
+		u.progress.Add(e.Size)
 	}
 	return nil
 }
@@ -182,35 +182,6 @@ func (u *uploader) sendLarge(ctx context.Context, files []tree.Entry) error {
 		return err
 	}, func(e tree.Entry, err error) error {
 		return u.note(ctx, u.from, e, cmp.Or(context.Cause(sending), err))
-	})
-}
-
-func (u *uploader) sendFile(ctx context.Context, e tree.Entry) error {
-	ctx, leave, err := u.client.Window.Enter(ctx, e.Size)
-	if err != nil {
-		return err
-	}
-	defer leave()
-	if u.sendDirectly(ctx, e) {
-		return nil
-	}
-	u.opening.Lock()
-	file, err := u.from.open(ctx, e)
-	u.opening.Unlock()
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	if e.SHA256 == "" {
-		if e.SHA256, err = copyAndSum(ctx, io.Discard, file, e.Size); err != nil {
-			return err
-		}
-	}
-	var told int64
-	defer func() { u.progress(e.Size - told) }()
-	return u.client.SendLarge(ctx, u.to.With(u.pathOf(e)).Stored, e, file, func(sent int64) {
-		u.progress(sent - told)
-		told = sent
 	})
 }
 

@@ -89,8 +89,7 @@ type downloader struct {
 
 	line             *display.Progress
 	done             tree.Totals
-	arrived, total   int64 // bytes
-	shown            time.Time
+	progress         *display.Transfer
 	failed           int
 	partial, outside []string // directories that lack unchanged files; links that lead elsewhere
 }
@@ -107,7 +106,8 @@ func (d *downloader) run(ctx context.Context, results *client.Results) error {
 	if err != nil {
 		return fmt.Errorf("save the files: %w", err)
 	}
-	d.line, d.total = display.NewProgress(d.app.Err, d.app.ErrWidth > 0, d.app.ErrWidth), results.TotalBytes
+	d.line = display.NewProgress(d.app.Err, d.app.ErrWidth > 0, d.app.ErrWidth)
+	d.progress = display.NewTransfer(d.line, time.Now, "fetching", results.TotalBytes)
 	fetcher := results.Download(into, d.progress)
 	err = d.fetchAll(ctx, results, fetcher)
 	fetcher.Close()
@@ -158,17 +158,9 @@ func (d *downloader) fetchAll(ctx context.Context, results *client.Results, fetc
 	return cmp.Or(err, unlisted)
 }
 
-func (d *downloader) progress(bytes int64) {
-	d.arrived += bytes
-	if !d.line.Terminal() || time.Since(d.shown) < display.ProgressInterval {
-		return
-	}
-	d.shown = time.Now()
-	d.line.Show(display.Transfer("fetching", d.arrived, d.total) + ", " + display.Many(int(d.done.Files), "file"))
-}
-
 func (d *downloader) fetched(e tree.Entry, path string) {
 	d.done.Add(e)
+	d.progress.Rename("fetching, " + display.Many(int(d.done.Files), "file"))
 	here := display.Clean(filepath.Join(d.dir, tree.Printable(path)))
 	switch {
 	case e.Partial && (len(d.partial) == 0 || !tree.Within(here, d.partial[len(d.partial)-1])):

@@ -1,6 +1,6 @@
 // Package upkeep holds no code, only a test of what operators do to a federation while it is
 // used, as docs/operate says: they upgrade it node by node, exchange keys and
-// certificates, and put back what a backup has.
+// certificates, and put back what a backup has. It also moves files between releases, and against every mishap.
 package upkeep
 
 import (

@@ -1,6 +1,7 @@
 package staging
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/feature"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/broker/dispatch"
@@ -94,18 +96,56 @@ func (svc *Service) Send(caller identity.Caller, piece despatch.Piece, body io.R
 	return have, svc.refusal(err)
 }
 
-// put stores a piece of a user's file. Errors of the store come back as they are.
-func (svc *Service) put(user string, piece despatch.Piece, body io.Reader) (despatch.Received, error) {
-	limits := svc.node.UserFileLimits
-	switch {
-	case !blob.Checksum(piece.SHA256):
-		return despatch.Received{}, &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: "must be 64 lower-case hexadecimal digits"}
-	case piece.Offset < 0 || piece.Bytes < 0 || piece.Offset > piece.Bytes:
-		return despatch.Received{}, &problem.Problem{Code: problem.CodeInvalid, Field: "bytes", Detail: "the total size of the file in bytes is required"}
-	case piece.Bytes > int64(limits.Largest):
-		return despatch.Received{}, problem.New(problem.CodeTooLarge, "the file has %d bytes; this node accepts files of up to %s (userFiles.largest)", piece.Bytes, limits.Largest)
+// SendUnhashed is Send for a file whose checksum isn't known yet. The piece has a provisional name in its place, and
+// NameUpload completes the file. Nothing is taken of one that resembles a whole upload, since it may not have to be sent.
+func (svc *Service) SendUnhashed(caller identity.Caller, piece despatch.Piece, sample string, body io.Reader) (wire.UploadReceived, error) {
+	user, err := svc.sender(caller)
+	if err = cmp.Or(err, svc.checkPiece(piece)); err != nil {
+		return wire.UploadReceived{}, err
 	}
 	file := blob.OfUser(user, piece.SHA256)
+	if svc.node.UserFiles.Received(file) == 0 && svc.node.UserFiles.HasSimilar(file.Attempt, piece.Bytes, sample) {
+		return wire.UploadReceived{Similar: true}, nil
+	}
+	piece.SHA256 = ""
+	have, err := svc.write(file, piece, body)
+	return wire.UploadReceived{Bytes: have.Bytes}, svc.refusal(err)
+}
+
+// NameUpload verifies what was sent under a provisional name, and makes it the upload with the piece's checksum.
+func (svc *Service) NameUpload(caller identity.Caller, provisional string, piece despatch.Piece) (wire.UploadReceived, error) {
+	user, err := svc.sender(caller)
+	if err = cmp.Or(err, svc.checkPiece(piece)); err != nil {
+		return wire.UploadReceived{}, err
+	}
+	file := blob.OfUser(user, piece.SHA256)
+	svc.confirm(file)
+	have, err := svc.node.UserFiles.Rename(blob.OfUser(user, provisional), file, piece.Bytes)
+	return wire.UploadReceived{Bytes: have}, svc.refusal(err)
+}
+
+func (svc *Service) checkPiece(piece despatch.Piece) error {
+	switch largest := svc.node.UserFileLimits.Largest; {
+	case !blob.Checksum(piece.SHA256):
+		return &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: "must be 64 lower-case hexadecimal digits"}
+	case piece.Offset < 0 || piece.Bytes < 0 || piece.Offset > piece.Bytes:
+		return &problem.Problem{Code: problem.CodeInvalid, Field: "bytes", Detail: "the total size of the file in bytes is required"}
+	case piece.Bytes > int64(largest):
+		return problem.New(problem.CodeTooLarge, "the file has %d bytes; this node accepts files of up to %s (userFiles.largest)", piece.Bytes, largest)
+	}
+	return nil
+}
+
+// put stores a piece of a user's file. Errors of the store come back as they are.
+func (svc *Service) put(user string, piece despatch.Piece, body io.Reader) (despatch.Received, error) {
+	if err := svc.checkPiece(piece); err != nil {
+		return despatch.Received{}, err
+	}
+	return svc.write(blob.OfUser(user, piece.SHA256), piece, body)
+}
+
+func (svc *Service) write(file blob.File, piece despatch.Piece, body io.Reader) (despatch.Received, error) {
+	limits := svc.node.UserFileLimits
 	// Files bear the system's time, not the broker's.
 	if err := svc.node.UserFiles.MakeRoom(file, piece.Bytes, int64(limits.PerUser), time.Now().Add(-staleAfter)); err != nil {
 		return despatch.Received{}, err

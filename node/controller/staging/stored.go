@@ -13,6 +13,7 @@ import (
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/data/blob"
+	"starling/node/data/tree"
 	"starling/node/filestore"
 	"starling/node/problem"
 	"starling/node/store"
@@ -158,5 +159,13 @@ func (svc *Service) LendStored(ctx context.Context, peer identity.NodeName, f fa
 	if err != nil {
 		return nil, "", errors.New(cmp.Or(problem.Reason(err), "it can't be read"))
 	}
-	return file, file.Version, nil
+	if f.Trailer == nil {
+		return file, file.Version, nil
+	}
+	trailed, err := file.WithTrailer(ctx, tree.Entry{Size: f.Trailer.Bytes, Modified: f.Trailer.Modified})
+	if err != nil {
+		_ = file.Close() // it was only opened
+		return nil, "", fanout.Final(cmp.Or(problem.Reason(err), "it can't be read"))
+	}
+	return trailed, file.Version, nil
 }

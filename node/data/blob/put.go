@@ -1,15 +1,15 @@
 package blob
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
 	"os"
+	"syscall"
 	"time"
 
 	"starling/federation/identity"
+	"starling/node/data/checksum"
 	"starling/node/data/tree"
 )
 
@@ -62,18 +62,32 @@ func (s *Store) Put(f File, p Piece) (have int64, err error) {
 		return 0, err
 	}
 	defer out.Close()
-	var sum hash.Hash // of a file that comes in one piece, and so needn't be read again
-	if have == 0 && p.Offset == 0 {
-		sum = sha256.New()
-		p.Body = io.TeeReader(p.Body, sum)
+	hasher := s.hasherOf(f, have)
+	have, err = s.write(f, out, have, p, hasher)
+	if hasher != nil {
+		hasher.Content() // which frees its buffers, for as long as the part may lie here
 	}
-	if have, err = s.write(f, out, have, p); err != nil {
+	if err != nil {
 		return have, err
 	}
 	if p.SHA256 == "" && !p.Whole || have < p.Bytes {
 		return have, nil
 	}
-	return have, s.seal(f, out, have, p, sum)
+	return have, s.seal(f, f, out, p)
+}
+
+// hasherOf returns the hasher that has seen all of a part, so that it needn't be read again; nil after a restart.
+func (s *Store) hasherOf(f File, have int64) (h *checksum.Hasher) {
+	s.note(f, func(u *usage) {
+		if have == 0 {
+			u.parts[f.key()] = checksum.NewHasher()
+		}
+		h = u.parts[f.key()]
+	})
+	if h == nil || h.Bytes() != have {
+		return nil
+	}
+	return h
 }
 
 // begin makes sure that one piece of a file is written at a time.
@@ -152,8 +166,8 @@ func (s *Store) countIn(f File) error {
 	return nil
 }
 
-// write appends what is new of a piece to a file.
-func (s *Store) write(f File, out *os.File, have int64, p Piece) (int64, error) {
+// write appends what is new of a piece to a file, and to its hasher unless that is nil.
+func (s *Store) write(f File, out *os.File, have int64, p Piece, hasher *checksum.Hasher) (int64, error) {
 	if p.Offset > have {
 		return have, nil // it would leave a gap
 	}
@@ -166,7 +180,7 @@ func (s *Store) write(f File, out *os.File, have int64, p Piece) (int64, error) 
 	if err := s.Spare(); err != nil {
 		return have, err
 	}
-	buffer, sparse := make([]byte, 64<<10), tree.SparseWriter{File: out, Offset: have}
+	buffer, sparse := make([]byte, 64<<10), tree.SparseWriter{File: out, Offset: have, Flushing: true}
 	for {
 		n, read := p.Body.Read(buffer)
 		if p.Admit != nil && n > 0 {
@@ -179,11 +193,16 @@ func (s *Store) write(f File, out *os.File, have int64, p Piece) (int64, error) 
 		}
 		written, err := sparse.Write(buffer[:n])
 		have += int64(written)
+		if hasher != nil {
+			hasher.Write(buffer[:written])
+		}
 		s.giveBack(f, int64(n-written))
 		if p.Progress != nil {
 			p.Progress(int64(written))
 		}
 		switch {
+		case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT): // others write to the disk too
+			return have, fmt.Errorf("%w: %w", ErrFull, err)
 		case err != nil:
 			return have, err
 		case errors.Is(read, io.EOF):

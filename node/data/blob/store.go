@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"starling/federation/identity"
+	"starling/node/data/checksum"
 	"starling/node/data/tree"
 )
 
@@ -47,19 +48,19 @@ type usage struct {
 	ended bool
 	// parts and sums spare reading the directory for each file. Sums has the checksums of whole
 	// files by their keys, except for those of users, which are called by their checksums.
-	parts map[string]bool
+	parts map[string]*checksum.Hasher // nil for one from before the start
 	sums  map[string]string
 }
 
 func newUsage() *usage {
-	return &usage{busy: map[string]chan struct{}{}, parts: map[string]bool{}, sums: map[string]string{}}
+	return &usage{busy: map[string]chan struct{}{}, parts: map[string]*checksum.Hasher{}, sums: map[string]string{}}
 }
 
 // add notes a file by the two halves of its name on disk.
 func (u *usage) add(key, suffix string) {
 	switch {
 	case suffix == partSuffix:
-		u.parts[key] = true
+		u.parts[key] = nil
 	case key != File{Role: RoleUser, Name: suffix}.key():
 		u.sums[key] = suffix
 	}

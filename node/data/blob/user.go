@@ -2,10 +2,15 @@ package blob
 
 import (
 	"crypto/sha256"
+	"io/fs"
 	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"starling/federation/identity"
+	"starling/node/data/checksum"
 )
 
 // Files that users send are kept in the same way: all of a user's are those of one
@@ -47,4 +52,50 @@ func (s *Store) Touch(f File, sum string) (size int64, found bool) {
 		return 0, false
 	}
 	return info.Size(), true
+}
+
+// Rename completes a user's file that was sent under a provisional name, before its checksum was known. It returns how
+// many bytes there are; the file is whole if those are all.
+func (s *Store) Rename(part, f File, bytes int64) (have int64, err error) {
+	for _, claimed := range slices.Compact([]File{part, f}) {
+		done, err := s.begin(claimed)
+		if err != nil {
+			return 0, err
+		}
+		defer done()
+	}
+	have = s.Received(part)
+	if size, whole := s.Touch(f, f.Name); whole { // another upload was faster
+		if have > 0 {
+			err = s.discard(part, have)
+		}
+		return size, err
+	}
+	if have == 0 || have < bytes {
+		return have, nil
+	}
+	out, err := os.OpenFile(s.partPath(part), os.O_RDWR, 0)
+	if err != nil {
+		return 0, err
+	}
+	defer out.Close()
+	return have, s.seal(part, f, out, Piece{Bytes: bytes, SHA256: f.Name})
+}
+
+// HasSimilar reports whether a user has a whole file with a size and a checksum.Sample.
+func (s *Store) HasSimilar(owner identity.UUID, bytes int64, sample string) bool {
+	files, _ := os.ReadDir(s.dir(owner)) // what can't be read is sent again
+	return slices.ContainsFunc(files, func(entry fs.DirEntry) bool {
+		key, sum, _ := strings.Cut(entry.Name(), ".")
+		if info, err := entry.Info(); err != nil || info.Size() != bytes || key != (File{Role: RoleUser, Name: sum}).key() {
+			return false
+		}
+		file, err := os.Open(filepath.Join(s.dir(owner), entry.Name()))
+		if err != nil {
+			return false
+		}
+		defer file.Close()
+		found, err := checksum.Sample(file, bytes)
+		return err == nil && found == sample
+	})
 }

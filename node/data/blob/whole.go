@@ -5,13 +5,13 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
 	"os"
 	"path/filepath"
 	"time"
 
 	"starling/node/data/atomicfile"
+	"starling/node/data/checksum"
 	"starling/node/data/tree"
 )
 
@@ -37,32 +37,43 @@ func (s *Store) wholePath(f File, sum string) string {
 // Checksum reports whether a text is a SHA-256 in lower-case hexadecimal.
 func Checksum(text string) bool { return tree.IsChecksum(text) }
 
-// seal compares a file with what its sender said of it. One that differs is
-// removed: no part of it can be trusted. Content is its SHA-256, or nil if that must be read.
-func (s *Store) seal(f File, out *os.File, have int64, p Piece, content hash.Hash) error {
-	if content == nil {
-		content = sha256.New()
-		if _, err := io.Copy(content, io.NewSectionReader(out, 0, have)); err != nil {
-			return err
-		}
+// seal compares a part with what its sender said of it, and makes it the whole file f. One that differs is removed:
+// nothing of it can be trusted.
+func (s *Store) seal(part, f File, out *os.File, p Piece) error {
+	arrived, err := s.contentOf(part, out)
+	if err != nil {
+		return err
 	}
-	sum := hex.EncodeToString(content.Sum(nil))
+	sum := arrived.Sums[checksum.SHA256]
 	if p.Whole {
 		p.SHA256 = sum
 	}
-	if sum != p.SHA256 || have != p.Bytes {
-		return errors.Join(fmt.Errorf("%w: it has %d bytes with SHA-256 %s", ErrDiffers, have, sum), s.discard(f, have))
+	if checksum.Of(p.Bytes, p.SHA256).Verify(arrived) != nil || arrived.Bytes != p.Bytes {
+		return errors.Join(fmt.Errorf("%w: it has %d bytes with SHA-256 %s", ErrDiffers, arrived.Bytes, sum), s.discard(part, arrived.Bytes))
 	}
 	if err := out.Sync(); err != nil {
 		return err
 	}
 	// The checksum is noted first, so that a reader who misses the part finds the whole file.
 	s.note(f, func(u *usage) { u.add(f.key(), sum) })
-	if err := os.Rename(s.partPath(f), s.wholePath(f, sum)); err != nil {
+	if err := os.Rename(s.partPath(part), s.wholePath(f, sum)); err != nil {
 		return err
 	}
-	s.note(f, func(u *usage) { u.drop(f.key(), partSuffix) })
+	s.note(f, func(u *usage) { u.drop(part.key(), partSuffix) })
 	return atomicfile.SyncDirectory(s.dir(f.Attempt))
+}
+
+func (s *Store) contentOf(f File, part *os.File) (checksum.Content, error) {
+	info, err := part.Stat()
+	if err != nil {
+		return checksum.Content{}, err
+	}
+	hasher := s.hasherOf(f, info.Size())
+	if hasher == nil {
+		hasher = checksum.NewHasher()
+		_, err = io.Copy(hasher, io.NewSectionReader(part, 0, info.Size()))
+	}
+	return hasher.Content(), err
 }
 
 // note changes what is known of the attempt of a file that has been claimed.

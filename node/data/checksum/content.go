@@ -1,6 +1,8 @@
 package checksum
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"maps"
 	"slices"
@@ -31,6 +33,12 @@ func Of(bytes int64, sha256 string) Content {
 		return Content{bytes, Sums{}}
 	}
 	return Content{bytes, Sums{SHA256: sha256}}
+}
+
+// OfBytes returns the content of a small file.
+func OfBytes(file []byte) Content {
+	sum := sha256.Sum256(file)
+	return Of(int64(len(file)), hex.EncodeToString(sum[:]))
 }
 
 // Verify returns a *Mismatch if what has arrived differs from the announcement, in its size or by an algorithm that both have.

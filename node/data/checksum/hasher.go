@@ -9,19 +9,27 @@ import (
 	"fmt"
 	"hash"
 	"hash/adler32"
-	"sync"
 )
 
-// chunkSize is how many bytes are hashed in the background at a time. That takes a millisecond or two.
-const chunkSize = 512 << 10
+const (
+	// chunkSize is how many bytes are hashed in the background at a time. That takes about a millisecond.
+	chunkSize = 256 << 10
+	// maxQueued chunks wait for that, so that hashing goes on while the writer waits for a core or the disk.
+	maxQueued = 8
+)
 
 // Hasher computes the Content of what is written to it. It hashes on another core, while its caller moves the next
 // bytes. It is not safe for concurrent use.
 type Hasher struct {
-	hashes           map[string]hash.Hash
-	bytes            int64
-	filling, hashing []byte
-	background       sync.WaitGroup
+	hashes  map[string]hash.Hash
+	bytes   int64
+	filling []byte
+	queued  []chunk // the oldest first
+}
+
+type chunk struct {
+	bytes  []byte
+	hashed chan struct{} // closed when it is
 }
 
 // NewHasher returns a Hasher for the SHA-256.
@@ -48,28 +56,49 @@ func (h *Hasher) Write(p []byte) (int, error) {
 		n := min(len(rest), chunkSize-len(h.filling))
 		h.filling, rest = append(h.filling, rest[:n]...), rest[n:]
 		if len(h.filling) == chunkSize {
-			h.background.Wait()
-			h.filling, h.hashing = h.hashing[:0], h.filling
-			h.background.Go(func() { h.hash(h.hashing) })
+			h.enqueue()
 		}
 	}
 	return len(p), nil
 }
 
-func (h *Hasher) hash(chunk []byte) {
+// enqueue has the full buffer hashed after those before it, and takes another.
+func (h *Hasher) enqueue() {
+	before, next := h.queued, chunk{h.filling, make(chan struct{})}
+	h.queued, h.filling = append(h.queued, next), nil
+	go func() {
+		defer close(next.hashed)
+		await(before)
+		h.hash(next.bytes)
+	}()
+	if len(h.queued) < maxQueued {
+		h.filling = make([]byte, 0, chunkSize)
+		return
+	}
+	await(h.queued[:1])
+	h.filling, h.queued = h.queued[0].bytes[:0], h.queued[1:]
+}
+
+func await(chunks []chunk) {
+	if len(chunks) > 0 {
+		<-chunks[len(chunks)-1].hashed
+	}
+}
+
+func (h *Hasher) hash(bytes []byte) {
 	for _, each := range h.hashes {
-		each.Write(chunk)
+		each.Write(bytes)
 	}
 }
 
 // Bytes is how many have been written.
 func (h *Hasher) Bytes() int64 { return h.bytes }
 
-// Content describes all that has been written. More may follow.
+// Content describes all that has been written. More may follow; until then the Hasher takes little memory.
 func (h *Hasher) Content() Content {
-	h.background.Wait()
+	await(h.queued)
 	h.hash(h.filling)
-	h.filling = h.filling[:0]
+	h.filling, h.queued = nil, nil
 	c := Content{h.bytes, Sums{}}
 	for algorithm, each := range h.hashes {
 		c.Sums[algorithm] = hex.EncodeToString(each.Sum(nil))
@@ -82,7 +111,7 @@ func (h *Hasher) SHA256() string { return h.Content().Sums[SHA256] }
 
 // Reset forgets what has been written.
 func (h *Hasher) Reset() {
-	h.background.Wait()
+	await(h.queued)
 	h.bytes, h.filling = 0, h.filling[:0]
 	for _, each := range h.hashes {
 		each.Reset()

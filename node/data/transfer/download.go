@@ -3,18 +3,17 @@ package transfer
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
 	"iter"
 	"os"
-	"sync"
 	"time"
 
+	"starling/node/data/checksum"
 	"starling/node/data/tree"
 )
 
@@ -30,10 +29,10 @@ type Download struct {
 	// File returns the opener of one file, and Pack that of the pack; nil where there is none.
 	File func(tree.Entry) Opener
 	Pack func() Opener
-	// Progress is told of every byte that arrives or is found to be here already. It is called by one goroutine at a time.
-	Progress func(bytes int64)
+	// Unhashed is nil where files without a checksum get none.
+	Unhashed *Unhashed
+	Progress Progress
 
-	telling     sync.Mutex // held while Progress or a report runs
 	packRequest *Reader
 	pack        *bufio.Reader
 	packOffset  int64
@@ -52,13 +51,11 @@ func (d *Download) FetchAll(ctx context.Context, entries iter.Seq2[tree.Entry, s
 	open := 0 // partial files
 	settle := func() {
 		a := queue[0]
-		if queue = queue[1:]; a.partial != nil {
+		if queue = queue[1:]; a.filled != nil {
 			d.commit(a)
 			open--
 		}
 		if err == nil {
-			d.telling.Lock()
-			defer d.telling.Unlock()
 			err = report(a.entry, a.path, a.err)
 		}
 		if err != nil {
@@ -97,8 +94,9 @@ type arrival struct {
 	entry   tree.Entry
 	path    string
 	err     error
-	partial *os.File      // nil: it needs no request of its own
-	filled  chan struct{} // closed when that has ended
+	partial *os.File
+	isThere bool          // the directory has its content already
+	filled  chan struct{} // closed when its own requests have ended; nil: it needs none
 }
 
 func (a *arrival) local() tree.Entry {
@@ -112,14 +110,8 @@ func (a *arrival) ended() bool {
 	case <-a.filled:
 		return true
 	default:
-		return a.partial == nil
+		return a.filled == nil
 	}
-}
-
-func (d *Download) progress(bytes int64) {
-	d.telling.Lock()
-	defer d.telling.Unlock()
-	d.Progress(bytes)
 }
 
 // errAlone says that a file needs a request of its own.
@@ -140,8 +132,9 @@ func (d *Download) put(ctx context.Context, e, local tree.Entry) error {
 	switch {
 	case e.Kind == tree.Directory:
 		return d.Into.Put(local, nil)
-	case d.has(e, path):
-		if d.progress(e.Size); e.Kind == tree.Link {
+	case d.has(ctx, e, path):
+		d.Progress.Skip(e.Size)
+		if e.Kind == tree.Link {
 			return nil
 		}
 		return d.Into.Restore(local)
@@ -150,30 +143,40 @@ func (d *Download) put(ctx context.Context, e, local tree.Entry) error {
 		return d.Into.Put(local, nil)
 	}
 	if content, found := d.FromPack(ctx, e); found {
-		d.progress(e.Size)
+		d.Progress.Add(e.Size)
 		return d.Into.Put(local, bytes.NewReader(content))
 	}
 	return errAlone
 }
 
-// has reports whether what is at a path has an entry's content, or its target.
-func (d *Download) has(e tree.Entry, path string) bool {
-	found, err := d.Into.Lookup(path)
-	if err == nil && e.Kind == tree.Link {
-		here, err := found.Entry()
-		return err == nil && here.Target == e.Target
+// has reports whether what is at a path has the target of a link, or the content of a small file.
+func (d *Download) has(ctx context.Context, e tree.Entry, path string) bool {
+	if e.Kind == tree.Link {
+		return d.Into.EntryAt(path).Target == e.Target
 	}
-	if err != nil || e.SHA256 == "" || found.Stat.Size != e.Size {
+	if !e.Packed() {
 		return false
+	}
+	local := d.openIfAsLarge(e, path)
+	if local == nil {
+		return false
+	}
+	defer local.Close()
+	sum, err := Hash(ctx, local, e.Size, nil)
+	return err == nil && sum == e.SHA256
+}
+
+// openIfAsLarge opens the file at a path if it may be a copy of an entry, and else returns nil.
+func (d *Download) openIfAsLarge(e tree.Entry, path string) *os.File {
+	found, err := d.Into.Lookup(path)
+	if err != nil || !d.canVerify(e) || found.Stat.Size != e.Size {
+		return nil
 	}
 	file, err := found.Open()
 	if err != nil {
-		return false
+		return nil
 	}
-	defer file.Close()
-	sum := sha256.New()
-	_, err = io.CopyBuffer(sum, struct{ io.Reader }{file}, d.scratch())
-	return err == nil && verify(e, sum) == nil
+	return file
 }
 
 func (d *Download) scratch() []byte {
@@ -208,8 +211,7 @@ func (d *Download) FromPack(ctx context.Context, e tree.Entry) (content []byte, 
 		d.Close()
 		return nil, false
 	}
-	sum := sha256.Sum256(content)
-	return content, hex.EncodeToString(sum[:]) == e.SHA256
+	return content, verify(e, checksum.OfBytes(content)) == nil
 }
 
 // begin makes an entry, or reports that it has begun to fetch it in the background. What has arrived stays beside the
@@ -223,78 +225,85 @@ func (d *Download) begin(ctx context.Context, a *arrival) (inBackground bool) {
 	if a.err = err; err != nil {
 		return false
 	}
-	dir, name := tree.Split(a.path)
-	key := sha256.Sum256([]byte(name + "\x00" + e.SHA256))
-	if a.partial, a.err = d.Into.OpenPartial(tree.Join(dir, fmt.Sprintf(".starling-%x.part", key[:8]))); a.err != nil {
-		leave()
-		return false
-	}
+	local := d.openIfAsLarge(e, a.path)
+	a.partial, a.err = d.Into.OpenPartial(partialPath(e, a.path))
 	a.filled = make(chan struct{})
 	go func() {
 		defer close(a.filled)
 		defer leave()
-		resumed, err := d.fill(ctx, e, a.partial, e.SHA256 != "") // without a checksum, a wrong beginning would go unnoticed
-		if resumed && errors.Is(err, errChecksum) {
-			_, err = d.fill(ctx, e, a.partial, false)
-		}
-		a.err = err
+		d.fetch(ctx, a, local)
 	}()
 	return true
 }
 
+// partialPath is another for each version of a file.
+func partialPath(e tree.Entry, path string) string {
+	dir, name := tree.Split(path)
+	version := cmp.Or(e.SHA256, fmt.Sprint(e.Size, e.Modified.UnixNano()))
+	key := sha256.Sum256([]byte(name + "\x00" + version))
+	return tree.Join(dir, fmt.Sprintf(".starling-%x.part", key[:8]))
+}
+
+// fetch fills the partial file of an arrival, unless the local file has its content. That may be nil.
+func (d *Download) fetch(ctx context.Context, a *arrival, local *os.File) {
+	if local != nil {
+		defer local.Close()
+		if a.entry, a.isThere = d.isCopy(ctx, local, a.entry); a.isThere {
+			d.Progress.Skip(a.entry.Size)
+			return
+		}
+	}
+	if a.err != nil {
+		return
+	}
+	hasher := checksum.NewHasher()
+	if d.canVerify(a.entry) { // else a wrong beginning would go unnoticed
+		begun := &Position{Progress: d.Progress}
+		if a.err = hashBeginning(a.partial, a.entry.Size, hasher, begun); a.err != nil {
+			return
+		}
+	}
+	resumed := hasher.Bytes() > 0
+	if a.err = d.fill(ctx, a, hasher); resumed && isMismatch(a.err) {
+		d.Progress.Skip(-hasher.Bytes())
+		hasher.Reset()
+		a.err = d.fill(ctx, a, hasher)
+	}
+}
+
+func hashBeginning(partial *os.File, size int64, hasher *checksum.Hasher, at *Position) error {
+	_, err := io.Copy(hasher, &counted{Reader: io.NewSectionReader(partial, 0, size), moved: at.Jump})
+	return err
+}
+
+// fill completes a partial file, of which the hasher has seen what is to stay.
+func (d *Download) fill(ctx context.Context, a *arrival, hasher *checksum.Hasher) (err error) {
+	if err := a.partial.Truncate(hasher.Bytes()); err != nil {
+		return err
+	}
+	a.entry, err = d.Stream(ctx, a.entry, &tree.SparseWriter{File: a.partial, Offset: hasher.Bytes()}, hasher)
+	return err
+}
+
 // commit waits for a file, and gives it its name if it is whole.
 func (d *Download) commit(a *arrival) {
-	defer a.partial.Close()
 	<-a.filled
-	whole := a.err == nil
-	if whole {
+	isUseful := false // for a later download
+	switch {
+	case a.isThere:
+		a.err = d.Into.Restore(a.local())
+	case a.err == nil:
 		a.err = d.Into.Commit(a.partial, a.local())
+	default:
+		isUseful = d.canVerify(a.entry) && !isMismatch(a.err) && !errors.Is(a.err, tree.ErrChanged)
 	}
-	if info, unknown := a.partial.Stat(); a.err != nil && (whole || unknown != nil || info.Size() == 0 || a.entry.SHA256 == "" || errors.Is(a.err, errChecksum)) {
-		_ = d.Into.RemoveAll(a.partial.Name()) // nothing of it is of use
+	if a.partial == nil {
+		return
 	}
-}
-
-// fill completes a partial file, and reports whether that had a beginning.
-func (d *Download) fill(ctx context.Context, e tree.Entry, partial *os.File, resume bool) (resumed bool, err error) {
-	sum, out, buffer := sha256.New(), &tree.SparseWriter{File: partial}, make([]byte, min(e.Size+1, 1<<20))
-	if resume {
-		if out.Offset, err = io.CopyBuffer(sum, io.NewSectionReader(partial, 0, e.Size), buffer); err != nil {
-			return false, err
-		}
+	defer a.partial.Close()
+	if info, err := a.partial.Stat(); (a.isThere || a.err != nil) && (!isUseful || err != nil || info.Size() == 0) {
+		_ = d.Into.RemoveAll(a.partial.Name())
 	}
-	if err := partial.Truncate(out.Offset); err != nil {
-		return false, err
-	}
-	d.progress(out.Offset)
-	if resumed = out.Offset > 0; !resumed || out.Offset < e.Size {
-		in := NewReader(ctx, d.Retry, d.Idle, out.Offset, d.File(e))
-		defer in.Close()
-		told := int64(0)
-		rest := Listed(in, e, out.Offset)
-		source := &counted{Reader: rest, moved: func(total int64) { d.progress(total - told); told = total }}
-		if _, err := io.CopyBuffer(io.MultiWriter(out, sum), source, buffer); err != nil {
-			return resumed, err
-		}
-	}
-	return resumed, verify(e, sum)
-}
-
-// Listed ends the content of a file, read from an offset on, where its checksum does: a log may have grown since.
-func Listed(content io.Reader, e tree.Entry, offset int64) io.Reader {
-	if e.SHA256 == "" {
-		return content
-	}
-	return io.LimitReader(content, e.Size-offset)
-}
-
-var errChecksum = errors.New("the file was corrupted in transfer, or rewritten meanwhile")
-
-func verify(e tree.Entry, sum hash.Hash) error {
-	if got := hex.EncodeToString(sum.Sum(nil)); e.SHA256 != "" && got != e.SHA256 {
-		return fmt.Errorf("its SHA-256 is %s, the node says %s: %w", got, e.SHA256, errChecksum)
-	}
-	return nil
 }
 
 // Close ends the request for the pack.

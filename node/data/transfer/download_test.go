@@ -47,7 +47,7 @@ func (f *remoteFile) fetch(t *testing.T, dir string, e tree.Entry) error {
 	defer into.Close()
 	d := transfer.Download{
 		Retry: transfer.Retry{Tries: 2, Temporary: func(error) bool { return true }}, Idle: time.Minute, Into: into, Window: transfer.NewWindow(),
-		File: func(tree.Entry) transfer.Opener { return f.open }, Pack: func() transfer.Opener { return nil }, Progress: func(int64) {},
+		File: func(tree.Entry) transfer.Opener { return f.open }, Pack: func() transfer.Opener { return nil }, Progress: transfer.NoProgress{},
 	}
 	defer d.Close()
 	f.asked = nil

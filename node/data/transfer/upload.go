@@ -19,9 +19,8 @@ type Upload struct {
 	// Put sends length bytes from an offset on. An empty piece asks.
 	Put func(ctx context.Context, offset int64, body io.Reader, length int64) (have int64, err error)
 	// Idle is how long a request may stand still.
-	Idle time.Duration
-	// Progress, if not nil, is told how many bytes have been sent.
-	Progress func(sent int64)
+	Idle     time.Duration
+	Position *Position // may be nil
 }
 
 // askAbove is the size from which it is worth a round trip to ask what the node has already.
@@ -56,8 +55,9 @@ func (u Upload) Send(ctx context.Context) error {
 
 func (u Upload) put(ctx context.Context, offset, length int64) (int64, error) {
 	if _, err := u.Content.Seek(offset, io.SeekStart); err != nil {
-		return 0, err
+		return 0, &ReadError{err}
 	}
+	u.Position.Jump(offset)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	idle := time.AfterFunc(u.Idle, func() { cancel(ErrStalled) })
@@ -70,14 +70,12 @@ func (u Upload) put(ctx context.Context, offset, length int64) (int64, error) {
 		if idle.Reset(u.Idle); n == length {
 			idle.Reset(u.Idle + verifying(u.Size))
 		}
-		if u.Progress != nil {
-			u.Progress(offset + n)
-		}
+		u.Position.Move(offset + n)
 	}}
 	copied := make(chan struct{})
 	go func() {
 		defer close(copied)
-		_, err := io.CopyBuffer(feed, source, make([]byte, min(length+1, 256<<10)))
+		_, err := io.CopyBuffer(feed, source, make([]byte, min(length+1, copyBuffer)))
 		feed.CloseWithError(err)
 	}()
 	have, err := u.Put(ctx, offset, body, length)

@@ -9,11 +9,13 @@ import (
 )
 
 const (
-	// FilesAtOnce is how many large files move at a time. With a pack they are the eight transfers that a busy link gives a user.
-	FilesAtOnce = 7
-	// WindowShare is how large each may then be, in bytes. Of larger ones fewer fill a link, and disks prefer it so.
+	// FilesAtOnce is how many large files move at a time. Each waits two or three round trips, and a new connection
+	// is slow for as many more.
+	FilesAtOnce = 24
+	// WindowShare is the size up to which several files move at a time, in bytes. Of larger ones fewer fill a link, and
+	// disks prefer it so.
 	WindowShare = 32 << 20
-	windowBytes = FilesAtOnce * WindowShare
+	windowBytes = 7 * WindowShare
 )
 
 // Window lets several files move at a time, so that their round trips overlap.
@@ -27,7 +29,7 @@ func (w Window) Enter(ctx context.Context, size int64) (_ context.Context, leave
 	if size <= tree.MaxPacked { // it is no more than a call
 		return ctx, func() {}, nil
 	}
-	weight := min(max(size, WindowShare), windowBytes)
+	weight := min(max(size, windowBytes/FilesAtOnce), windowBytes)
 	if err := w.bytes.Acquire(ctx, weight); err != nil {
 		return nil, nil, err
 	}

@@ -20,7 +20,14 @@ type SparseWriter struct {
 	Offset int64 // the end of the file
 	// Expanded says that the file has its final size already, and is a hole from Offset on.
 	Expanded bool
+	// Flushing has the disk write while more arrives, for a file that is synced at its end. The kernel would wait until
+	// gigabytes are in memory.
+	Flushing  bool
+	unflushed int // bytes
 }
+
+// flushEvery is how many bytes are handed to the disk at a time.
+const flushEvery = 8 << 20
 
 // Write implements io.Writer.
 func (w *SparseWriter) Write(p []byte) (written int, err error) {
@@ -39,6 +46,11 @@ func (w *SparseWriter) Write(p []byte) (written int, err error) {
 		if err != nil {
 			break
 		}
+	}
+	w.unflushed += written
+	if w.Flushing && w.unflushed >= flushEvery {
+		beginFlush(w.File, w.Offset-int64(w.unflushed), int64(w.unflushed))
+		w.unflushed = 0
 	}
 	return written, err
 }

@@ -15,3 +15,8 @@ func syncFileSystem(fd int) error { return unix.Syncfs(fd) }
 func revalidate(fd int, name string) {
 	_ = unix.Statx(fd, name, unix.AT_STATX_FORCE_SYNC|unix.AT_EMPTY_PATH|unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS, new(unix.Statx_t))
 }
+
+// beginFlush starts to write a part of a file to the disk, and doesn't wait. The sync that follows reports errors.
+func beginFlush(file *os.File, offset, length int64) {
+	_ = unix.SyncFileRange(int(file.Fd()), offset, length, unix.SYNC_FILE_RANGE_WRITE)
+}

@@ -13,3 +13,5 @@ func reflink(int, *os.File) bool { return false }
 func syncFileSystem(int) error { return unix.Sync() }
 
 func revalidate(int, string) {}
+
+func beginFlush(*os.File, int64, int64) {}

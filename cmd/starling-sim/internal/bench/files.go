@@ -45,6 +45,9 @@ func moves() []move {
 		{"9,000 files down", run + `--name small --data small --output /output -- cp -r input/small output/`, `"$STARLING" files small --download out`, tar},
 		{"1 GB from a URL", "", run + `--data "$URL?$(date +%N)" -- true`, curl},
 		{"1 GB up", "", `date +%N | dd of=large conv=notrunc; ` + run + `--data large -- true`, curl},
+		{"1 GB up by cp", "", `date +%N | dd of=large conv=notrunc; "$STARLING" cp large home:`, curl},
+		{"1 GB down by cp", "", `"$STARLING" cp home:large out/`, curl},
+		{"its first byte", "", `"$STARLING" cp home:large - | head -c 1`, `curl -sf "$URL" | head -c 1`},
 		{"1 GB down", run + `--name large --data large --output /output --storage 2 -- cp input/large output/`, `"$STARLING" files large --download out`, curl},
 	}
 }
@@ -53,6 +56,7 @@ func moves() []move {
 type timedMove struct {
 	name, program    string
 	starling, byHand time.Duration
+	nodeMemory       float64 // the most so far, in bytes
 }
 
 // measureFiles times each program's transfers, in turn with the same by hand.
@@ -97,7 +101,7 @@ func (n *node) timeMoves(ctx context.Context) (all []timedMove, err error) {
 			}
 			took[turn%2] = append(took[turn%2], d)
 		}
-		all = append(all, timedMove{m.name, n.Program, middle(took[0]), middle(took[1])})
+		all = append(all, timedMove{m.name, n.Program, middle(took[0]), middle(took[1]), memory(n.Pid(), "VmHWM")})
 	}
 	return all, nil
 }
@@ -145,9 +149,10 @@ func makeFiles(dir string) error {
 
 func writeMoves(out io.Writer, moves []timedMove) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "\tPROGRAM\tTIME\tBY HAND\tRATIO")
+	fmt.Fprintln(table, "\tPROGRAM\tTIME\tBY HAND\tRATIO\tNODE")
 	for _, m := range moves {
-		fmt.Fprintf(table, "%s\t%s\t%.2f s\t%.2f s\t%.1f\n", m.name, m.program, m.starling.Seconds(), m.byHand.Seconds(), m.starling.Seconds()/m.byHand.Seconds())
+		fmt.Fprintf(table, "%s\t%s\t%.2f s\t%.2f s\t%.1f\t%s\n", m.name, m.program, m.starling.Seconds(), m.byHand.Seconds(),
+			m.starling.Seconds()/m.byHand.Seconds(), mebibytes(m.nodeMemory))
 	}
 	return table.Flush()
 }

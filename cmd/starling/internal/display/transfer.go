@@ -2,14 +2,93 @@ package display
 
 import (
 	"fmt"
+	"sync"
 	"time"
+	"unicode/utf8"
 )
 
-// ProgressInterval is how often the progress of a transfer is shown.
-const ProgressInterval = 100 * time.Millisecond
+const (
+	// progressInterval is how often the progress of a transfer is shown.
+	progressInterval = 100 * time.Millisecond
+	// The rate is that of the last rateWindow, and is shown once there is minRateWindow of it.
+	rateWindow    = 10 * time.Second
+	minRateWindow = 500 * time.Millisecond
+)
 
-// Transfer says how far a transfer is, by its bytes.
-func Transfer(what string, done, total int64) string {
-	total = max(total, done, 1)
-	return fmt.Sprintf("%s  %s, %s of %s", what, Percent(float64(done)/float64(total)), Size(done), Size(total))
+// Transfer shows on a line how far a transfer is, its rate, and the time that is left. It is safe for concurrent use.
+type Transfer struct {
+	line *Progress
+	now  func() time.Time
+
+	mu          sync.Mutex
+	what        string
+	done, total int64 // bytes
+	skipped     int64 // the part of done that didn't have to move
+	shown       time.Time
+	marks       []mark // within rateWindow, the oldest first
+}
+
+// mark is how many bytes had moved at some time.
+type mark struct {
+	at    time.Time
+	moved int64
+}
+
+// NewTransfer begins a transfer of so many bytes.
+func NewTransfer(line *Progress, now func() time.Time, what string, total int64) *Transfer {
+	return &Transfer{line: line, now: now, what: what, total: total, shown: now()}
+}
+
+// Add counts bytes that have moved; a negative number, those that have to move again.
+func (t *Transfer) Add(bytes int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.done += bytes
+	if !t.line.Terminal() || bytes == 0 {
+		return
+	}
+	now := t.now()
+	if len(t.marks) == 0 {
+		t.marks = []mark{{now, t.done - t.skipped}}
+	}
+	if now.Sub(t.shown) >= progressInterval {
+		t.shown = now
+		t.show(now)
+	}
+}
+
+// Skip counts bytes that the receiver has already. They say nothing about the rate.
+func (t *Transfer) Skip(bytes int64) {
+	t.mu.Lock()
+	t.skipped += bytes
+	t.mu.Unlock()
+	t.Add(bytes)
+}
+
+// Rename replaces the words at the beginning of the line.
+func (t *Transfer) Rename(what string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.what = what
+}
+
+func (t *Transfer) show(now time.Time) {
+	for len(t.marks) > 1 && now.Sub(t.marks[1].at) >= rateWindow {
+		t.marks = t.marks[1:]
+	}
+	first, last := t.marks[0], mark{now, t.done - t.skipped}
+	t.marks = append(t.marks, last)
+	total := max(t.total, t.done, 1)
+	figures := fmt.Sprintf("  %s, %s of %s", Percent(float64(t.done)/float64(total)), Size(t.done), Size(total))
+	if span := now.Sub(first.at); span >= minRateWindow && last.moved > first.moved {
+		rate := float64(last.moved-first.moved) / span.Seconds()
+		const longest = 1000 * 24 * 3600 // seconds, well within a time.Duration
+		left := time.Duration(min(float64(total-t.done)/rate+1, longest)) * time.Second
+		figures += fmt.Sprintf(", %s/s, %s left", Size(int64(rate)), Duration(left))
+	}
+	what := t.what
+	if t.line.width > 0 { // a long name gives way to the figures
+		what = Cut(what, t.line.width-1-utf8.RuneCountInString(figures))
+	}
+	t.line.Show(what + figures)
 }

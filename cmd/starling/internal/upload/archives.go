@@ -14,6 +14,8 @@ import (
 
 	"starling/cmd/starling/internal/display"
 	"starling/node/data/tree"
+
+	"golang.org/x/sys/unix"
 )
 
 const (
@@ -75,35 +77,60 @@ func (t *Tree) parcel(entries []tree.Entry, name, label string) Parcel {
 		if err != nil {
 			return nil, err
 		}
-		current := t.withCurrentSizes(entries)
+		before := t.stamps(root, entries)
+		current := slices.Clone(entries)
+		for i, now := range before {
+			// The user may save a script while earlier parcels are sent, and the archive would cut the new text off at the old size.
+			current[i].Size = max(current[i].Size, now.size)
+		}
 		archive, err := tree.NewArchive(current, func(e tree.Entry) (io.ReadSeekCloser, error) { return t.open(root, e) })
 		if err != nil {
 			return nil, errors.Join(err, root.Close())
 		}
-		return openArchive{archive, root, func() []string { return t.grownFiles(current) }}, nil
+		return openArchive{
+			Archive: archive, root: root,
+			grownFiles: func() []string { return t.grownFiles(root, current) },
+			changed:    func() bool { return !slices.Equal(before, t.stamps(root, entries)) },
+		}, nil
 	}}
 }
 
-// withCurrentSizes updates the files that have grown since they were listed. The user may save a script while earlier
-// parcels are sent, and the archive would cut the new text off at the old size.
-func (t *Tree) withCurrentSizes(listed []tree.Entry) []tree.Entry {
-	entries := slices.Clone(listed)
+// stamp changes when a file is written.
+type stamp struct {
+	size              int64 // of the part that is sent
+	modified, changed unix.Timespec
+}
+
+// stamps returns those of some entries as they are now; the zero value for what is no file, or is gone.
+func (t *Tree) stamps(root *tree.Root, entries []tree.Entry) []stamp {
+	all := make([]stamp, len(entries))
 	for i, e := range entries {
 		if e.Kind != tree.File {
 			continue
 		}
-		info, err := os.Stat(cmp.Or(t.sources[e.Path], filepath.Join(t.Dir, e.Path)))
-		if err == nil {
-			entries[i].Size = max(e.Size, info.Size()-t.skipped[e.Path])
+		if stat, err := t.stat(root, e); err == nil {
+			all[i] = stamp{stat.Size - t.skipped[e.Path], stat.Mtim, stat.Ctim}
 		}
 	}
-	return entries
+	return all
 }
 
-func (t *Tree) grownFiles(listed []tree.Entry) (paths []string) {
-	for i, e := range t.withCurrentSizes(listed) {
-		if e.Size > listed[i].Size {
-			paths = append(paths, e.Path)
+func (t *Tree) stat(root *tree.Root, e tree.Entry) (stat unix.Stat_t, err error) {
+	if source, elsewhere := t.sources[e.Path]; elsewhere {
+		err = unix.Stat(source, &stat)
+		return stat, err
+	}
+	n, err := root.Lookup(e.Path)
+	if err != nil {
+		return stat, err
+	}
+	return n.Stat, nil
+}
+
+func (t *Tree) grownFiles(root *tree.Root, listed []tree.Entry) (paths []string) {
+	for i, now := range t.stamps(root, listed) {
+		if now.size > listed[i].Size {
+			paths = append(paths, listed[i].Path)
 		}
 	}
 	return paths
@@ -114,6 +141,8 @@ type openArchive struct {
 	root *tree.Root
 	// grownFiles returns the files that are now longer than their copies in the archive.
 	grownFiles func() []string
+	// changed reports whether a file has been written since the archive was opened.
+	changed func() bool
 }
 
 func (a openArchive) Close() error { return errors.Join(a.Archive.Close(), a.root.Close()) }

@@ -2,22 +2,19 @@ package upload
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strings"
-	"sync"
-	"time"
 
 	"golang.org/x/sync/singleflight"
 
 	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/display"
+	"starling/node/data/transfer"
 )
 
 // A Parcel is one file that is to be sent: as it is, or made of several.
@@ -44,7 +41,7 @@ func (p Parcel) SHA256(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return checksum(ctx, content, size, func(int64) {})
+	return transfer.Hash(ctx, content, size, nil)
 }
 
 // A Sender sends parcels to the user's node.
@@ -144,117 +141,42 @@ func withoutName(location string) string {
 	return prefix + sent.SHA256
 }
 
-// read opens a parcel, and returns its content with the size and the checksum.
-func (s *Sender) read(ctx context.Context, p Parcel, line *display.Progress) (content io.ReadSeekCloser, size int64, sum string, err error) {
+// open opens a parcel, and returns its content with the size.
+func (s *Sender) open(p Parcel) (content io.ReadSeekCloser, size int64, err error) {
 	content, err = p.Open()
 	if err != nil {
-		return nil, 0, "", fmt.Errorf("read %s: %w", p.Label, err)
+		return nil, 0, fmt.Errorf("read %s: %w", p.Label, err)
 	}
 	size, err = content.Seek(0, io.SeekEnd)
 	if err == nil && size > s.room.LargestBytes {
-		_ = content.Close()
-		return nil, 0, "", TooLarge(p.Label, size, s.room.LargestBytes)
+		err = TooLarge(p.Label, size, s.room.LargestBytes)
 	}
-	sum, err = checksum(ctx, content, size, progress(line, "reading "+p.Label, size))
 	if err != nil {
 		_ = content.Close()
-		return nil, 0, "", fmt.Errorf("read %s: %w", p.Label, err)
+		return nil, 0, err
 	}
-	return content, size, sum, nil
+	return content, size, nil
 }
 
 // send sends one parcel, and shows its progress on a line.
 func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel, line *display.Progress, contents *singleflight.Group) (location string, err error) {
 	defer line.Clear()
-	content, size, sum, err := s.read(ctx, p, line)
-	if err == nil && len(p.grownFiles(content, size)) > 0 {
-		// A file that was saved meanwhile may be cut off. There is only one more try, since a log never stops growing.
-		_ = content.Close()
-		content, size, sum, err = s.read(ctx, p, line)
-		if err == nil && s.Warn != nil {
-			line.Clear()
-			s.warnOfGrownFiles(p.grownFiles(content, size))
-		}
+	t := &sending{Sender: s, Parcel: p, client: c, line: line, contents: contents}
+	// A file that was saved meanwhile may be cut off. There is only one more try, since a log never stops growing.
+	if err = t.try(ctx, false); errors.Is(err, errTryAgain) {
+		err = t.try(ctx, true)
 	}
 	if err != nil {
 		return "", err
 	}
-	defer content.Close()
-	if _, err, _ = contents.Do(sum, func() (any, error) { // many files may have the same content
-		if there, err := c.HasUpload(ctx, sum); err != nil || there {
-			return nil, err
-		}
-		if size > worthTelling && s.Tell != nil && !s.Line.Terminal() {
-			s.Tell("sending " + p.Label + ", " + display.Size(size))
-		}
-		if err := c.Upload(ctx, sum, content, size, progress(line, "sending "+p.Label, size)); err != nil {
-			return nil, fmt.Errorf("send %s: %w", p.Label, err)
-		}
-		return nil, nil
-	}); err != nil {
-		return "", err
-	}
-	location = s.room.Location + sum + "/" + ivoa.SentFile{Name: p.Name}.PathName()
-	return fmt.Sprintf("%s#size=%d", location, size), nil
-}
-
-// grownFiles returns the files of a parcel that have grown since its content was read, with some size.
-func (p Parcel) grownFiles(content io.Seeker, size int64) []string {
-	archive, isArchive := content.(openArchive)
-	if isArchive {
-		return archive.grownFiles()
-	}
-	end, err := content.Seek(0, io.SeekEnd)
-	if err == nil && end > size {
-		return []string{p.Label}
-	}
-	return nil
-}
-
-func (s *Sender) warnOfGrownFiles(paths []string) {
-	for _, path := range paths {
-		s.Warn(display.Clean(path) + " keeps changing, so its uploaded copy may be cut off. If the job needs the whole file, submit it again when the file is complete")
-	}
+	location = s.room.Location + t.sum + "/" + ivoa.SentFile{Name: p.Name}.PathName()
+	return fmt.Sprintf("%s#size=%d", location, t.size), nil
 }
 
 // TooLarge says that a file is too large to be sent.
 func TooLarge(label string, size, most int64) error {
 	return fmt.Errorf("%s has %s, but this node accepts at most %s per file. Put it where sites can fetch it, and name its URL with --data",
 		label, display.Size(size), display.Size(most))
-}
-
-// progress returns a function that shows how far something is, once that takes a while.
-func progress(line *display.Progress, what string, size int64) func(done int64) {
-	shown := time.Now()
-	return func(done int64) {
-		if time.Since(shown) >= display.ProgressInterval {
-			shown = time.Now()
-			line.Show(display.Transfer(what, done, size))
-		}
-	}
-}
-
-// checksum reads content for its SHA-256. It hashes one chunk while it reads the next.
-func checksum(ctx context.Context, content io.ReadSeeker, size int64, progress func(int64)) (string, error) {
-	if _, err := content.Seek(0, io.SeekStart); err != nil {
-		return "", err
-	}
-	const chunkSize = 512 << 10
-	hash, buffers := sha256.New(), make([]byte, 2*min(size, chunkSize))
-	var hashing sync.WaitGroup
-	defer hashing.Wait()
-	for done, turn := int64(0), 0; done < size; turn++ {
-		chunk := buffers[turn%2*len(buffers)/2:][:min(chunkSize, size-done)]
-		if _, err := io.ReadFull(content, chunk); err != nil || ctx.Err() != nil {
-			return "", cmp.Or(ctx.Err(), err)
-		}
-		hashing.Wait()
-		hashing.Go(func() { hash.Write(chunk) })
-		done += int64(len(chunk))
-		progress(done)
-	}
-	hashing.Wait()
-	return hex.EncodeToString(hash.Sum(nil)), nil
 }
 
 // File is a file as it is.

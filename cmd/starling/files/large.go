@@ -1,0 +1,109 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"starling/api/client"
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/display"
+	"starling/node/data/transfer"
+	"starling/node/data/tree"
+	"time"
+)
+
+// sendFile sends a file that is too large for a batch.
+func (u *uploader) sendFile(ctx context.Context, e tree.Entry) error {
+	ctx, leave, err := u.client.Window.Enter(ctx, e.Size)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	position := &transfer.Position{Progress: u.progress}
+	defer position.Jump(e.Size)
+	if u.from.local == "" {
+		return u.sendRemote(ctx, e, position)
+	}
+	u.opening.Lock()
+	file, err := u.from.openLocal(e)
+	u.opening.Unlock()
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if e.Size > transfer.MaxHashedFirst && !u.targetResembles(ctx, e, file) {
+		err := u.sendUnhashed(ctx, e, file, position)
+		// A file whose mode or name has changed meanwhile has only to be read again.
+		if !errors.Is(err, client.ErrOlderNode) && (!errors.Is(err, tree.ErrChanged) || !isAsListed(file, e)) {
+			return err
+		}
+	}
+	reading := display.NewTransfer(u.line, time.Now, "reading "+u.from.labelOf(e), e.Size)
+	var report func(int64)
+	if e.Size > transfer.MaxHashedFirst {
+		report = (&transfer.Position{Progress: reading}).Move
+	}
+	if e.SHA256, err = transfer.Hash(ctx, file, e.Size, report); err != nil {
+		return err
+	}
+	if !hasSize(file, e.Size) {
+		return tree.ErrChanged
+	}
+	return u.client.SendLarge(ctx, u.placeOf(e), e, file, position)
+}
+
+func (u *uploader) sendUnhashed(ctx context.Context, e tree.Entry, file *os.File, position *transfer.Position) error {
+	source, err := transfer.NewSource(ctx, file, e.Size, tree.Watch(file))
+	if err != nil {
+		return err
+	}
+	if !hasSize(file, e.Size) {
+		return tree.ErrChanged
+	}
+	source.Progress = position.Jump
+	return u.client.SendUnhashed(ctx, u.placeOf(e), e, source, position)
+}
+
+func hasSize(file *os.File, size int64) bool {
+	info, err := file.Stat()
+	return err == nil && info.Size() == size
+}
+
+func isAsListed(file *os.File, e tree.Entry) bool {
+	info, err := file.Stat()
+	return err == nil && info.Size() == e.Size && info.ModTime().Equal(e.Modified)
+}
+
+// sendRemote sends a file of another site: from there if it can, and else through this machine.
+func (u *uploader) sendRemote(ctx context.Context, e tree.Entry, position *transfer.Position) (err error) {
+	file := u.from.fetcher.Open(ctx, e)
+	defer file.Close()
+	if e.SHA256 == "" && !u.targetResembles(ctx, e, file) && u.sendDirectly(ctx, e, position) == nil {
+		return nil
+	}
+	if e, err = u.from.fetcher.Hashed(ctx, e); err != nil {
+		return err
+	}
+	if u.sendDirectly(ctx, e, position) == nil {
+		return nil
+	}
+	u.direct.failed.Store(true)
+	file = u.from.fetcher.Open(ctx, e)
+	defer file.Close()
+	return u.client.SendLarge(ctx, u.placeOf(e), e, file, position)
+}
+
+// targetResembles reports whether the store may have a file already, so that its checksum is worth waiting for.
+func (u *uploader) targetResembles(ctx context.Context, e tree.Entry, file io.ReadSeeker) bool {
+	if u.filesOnly {
+		return false // it would be sent all the same
+	}
+	there, err := u.client.Stat(ctx, u.placeOf(e))
+	if err != nil || there.Bytes != e.Size {
+		return false
+	}
+	return e.Size <= transfer.MaxHashedFirst || u.client.StoreDownload(u.placeOf(e)).Resembles(ctx, tree.Entry{Size: e.Size}, file)
+}
+
+func (u *uploader) placeOf(e tree.Entry) ivoa.Stored { return u.to.With(u.pathOf(e)).Stored }
