@@ -261,7 +261,7 @@ paths:
           required: true
           description: >-
             Of the archive, or of the whole file. For a file, "follows" says that the body ends with it, as 64 more bytes. A part of
-            such a file, or of one over 32 MiB, resumes with the same bytes and modified.
+            such a file, or of one over 1 MiB, resumes with the same bytes and modified.
           schema: {type: string, pattern: "^([0-9a-f]{64}|follows)$"}
         - {name: bytes, in: query, description: "Of the whole file.", schema: {type: integer, minimum: 1}}
         - {name: offset, in: query, schema: {type: integer, minimum: 0, default: 0}}

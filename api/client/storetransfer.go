@@ -110,7 +110,7 @@ func skipHeartbeat(body *bufio.Reader) error {
 }
 
 func (c *Client) readListed(ctx context.Context, what call) (entries []tree.Entry, err error) {
-	retry := c.retry()
+	retry := c.downloadRetry()
 	retry.Temporary = func(err error) bool { return passing(err) || errors.Is(err, io.ErrUnexpectedEOF) }
 	err = retry.Do(ctx, func() (bool, error) {
 		body, err := c.openFrom(ctx, what, 0)
@@ -184,22 +184,23 @@ func (c *Client) SendBatch(ctx context.Context, dir ivoa.Stored, archive []byte)
 
 // SendLarge writes a file with the mode, time and checksum of an entry. It goes on where an earlier try broke off.
 func (c *Client) SendLarge(ctx context.Context, at ivoa.Stored, e tree.Entry, content io.ReadSeeker, position *transfer.Position) error {
-	return c.sendLarge(ctx, at, e, transfer.Upload{Content: content, Size: e.Size, Position: position})
+	return c.sendLarge(ctx, at, e, transfer.Upload{Content: content, Size: e.Size, Position: position}, func() string { return e.SHA256 })
 }
 
 // SendUnhashed is SendLarge for a file whose checksum isn't known yet. The error may be ErrOlderNode.
 func (c *Client) SendUnhashed(ctx context.Context, at ivoa.Stored, e tree.Entry, source *transfer.Source, position *transfer.Position) error {
 	e.SHA256 = wire.ChecksumFollows
-	err := c.sendLarge(ctx, at, e, transfer.Upload{Content: source.WithTrailer(), Size: e.Size + transfer.TrailerSize, Position: position})
+	u := transfer.Upload{Content: source.WithTrailer(), Size: e.Size + transfer.TrailerSize, Position: position}
+	err := c.sendLarge(ctx, at, e, u, source.Known)
 	if refusesParameter(err, "sha256") {
 		return ErrOlderNode
 	}
 	return err
 }
 
-func (c *Client) sendLarge(ctx context.Context, at ivoa.Stored, e tree.Entry, u transfer.Upload) error {
+// sendLarge asks with the checksum once that is known: the file may be whole although the answer was lost.
+func (c *Client) sendLarge(ctx context.Context, at ivoa.Stored, e tree.Entry, u transfer.Upload, known func() string) error {
 	what := storeCall(http.MethodPost, at)
-	what.query.Set("sha256", e.SHA256)
 	what.query.Set("bytes", strconv.FormatInt(e.Size, 10))
 	what.query.Set("mode", fmt.Sprintf("%o", uint32(e.Mode.Perm())))
 	if !e.Modified.IsZero() {
@@ -207,12 +208,15 @@ func (c *Client) sendLarge(ctx context.Context, at ivoa.Stored, e tree.Entry, u 
 	}
 	u.Retry = c.uploadRetry()
 	u.Idle = c.idle() + time.Duration(e.Size/100e6)*time.Second // the node may first read a file that it has, at 100 MB/s
-	u.Put = func(ctx context.Context, offset int64, body io.Reader, n int64) (int64, error) {
+	u.Put = func(ctx context.Context, offset int64, body io.Reader, n int64) (have int64, err error) {
 		what.query.Set("offset", strconv.FormatInt(offset, 10))
 		if n == 0 {
-			return c.askReceived(ctx, what)
+			what.query.Set("sha256", cmp.Or(known(), e.SHA256))
+			have, err = c.askReceived(ctx, what)
+		} else {
+			what.query.Set("sha256", e.SHA256)
+			have, err = c.postBytes(ctx, what, body, n)
 		}
-		have, err := c.postBytes(ctx, what, body, n)
 		if have == e.Size {
 			have = u.Size // with its trailer
 		}

@@ -1,16 +1,17 @@
 package filestore
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -101,8 +102,39 @@ func isResumable(part string) bool { return len(part) == hex.EncodedLen(sha256.S
 
 // path is where the part of a transfer is kept.
 func (r Resume) path() string {
-	sum := sha256.Sum256([]byte(r.Transfer + "\x00" + cmp.Or(r.Version, r.SHA256)))
-	return path.Join(scratch, hex.EncodeToString(sum[:]))
+	if r.Version == "" {
+		return path.Join(scratch, fmt.Sprintf("%x", sha256.Sum256([]byte(r.Transfer+"\x00"+r.SHA256))))
+	}
+	return path.Join(scratch, r.prefix()+fmt.Sprintf("%.16x", sha256.Sum256([]byte(r.Version))))
+}
+
+// prefix begins the names of the parts of all versions.
+func (r Resume) prefix() string { return fmt.Sprintf("%.16x", sha256.Sum256([]byte(r.Transfer))) }
+
+// removeOtherVersions removes the parts of a file that has changed since, which would take the room of the new one.
+func (t *Tree) removeOtherVersions(r Resume) {
+	root, err := tree.OpenRoot(t.Dir)
+	if err != nil {
+		return
+	}
+	defer root.Close()
+	var freed tally
+	_ = root.Walk(scratch, tree.Visitor{Enter: func(n *tree.Node) error { // the sweep takes what stays
+		if strings.HasPrefix(n.Name, r.prefix()) && n.Name != path.Base(r.path()) && removeUnlessWritten(n) {
+			freed.add(n)
+		}
+		return fs.SkipDir
+	}})
+	t.count(freed.linked - freed.bytes)
+}
+
+func removeUnlessWritten(part *tree.Node) (removed bool) {
+	file, err := part.Open()
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	return unix.Flock(int(file.Fd()), unix.LOCK_SH|unix.LOCK_NB) != unix.EWOULDBLOCK && part.Remove() == nil
 }
 
 // Received is how many bytes of a large file the tree has from transfers that broke.

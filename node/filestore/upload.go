@@ -31,7 +31,7 @@ var ErrChecksum = problem.New(problem.CodeInvalid, "what arrived doesn't have th
 // resume names the part of a large file by the file's size and time, which are known before its checksum is.
 func (u Upload) resume(offset int64) Resume {
 	r := Resume{Transfer: "user\x00" + u.User + "\x00" + u.Path, SHA256: u.SHA256, Offset: offset}
-	if u.SHA256 == "" || u.Size > transfer.MaxHashedFirst && !u.Modified.IsZero() {
+	if u.SHA256 == "" || u.Size > tree.MaxPacked && !u.Modified.IsZero() {
 		r.Version = fmt.Sprint(u.Size, u.Modified.UTC().Format(time.RFC3339Nano))
 	}
 	return r
@@ -58,6 +58,7 @@ func (t *Tree) prepare(ctx context.Context, u Upload) (int64, error) {
 			return errors.Join(root.Chmod(name, u.Mode), root.Chtimes(name, time.Now(), u.modified()))
 		})
 	}
+	t.removeOtherVersions(u.resume(0))
 	if t.Take != nil {
 		more := u.Size - there.Bytes - t.claim(u.resume(0))
 		if err := t.Take(more, u.Size); err != nil {

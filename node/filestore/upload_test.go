@@ -112,3 +112,24 @@ func TestAChecksumMayFollowAnUpload(t *testing.T) {
 		}
 	}
 }
+
+func TestThePartOfAFileThatHasChangedGivesWayToTheNewVersion(t *testing.T) {
+	var used int64
+	s := &Tree{Dir: t.TempDir(), Take: func(bytes, _ int64) error {
+		used += bytes
+		return nil
+	}}
+	first := uploadOf("0123456789")
+	first.SHA256 = ""
+	other, second := first, first
+	other.Path, second.Modified = "other", first.Modified.Add(time.Second)
+	for _, u := range []Upload{first, other} {
+		require.Error(t, u.Write(t.Context(), s, 0, io.MultiReader(strings.NewReader("0123"), iotest.ErrReader(io.ErrClosedPipe))))
+	}
+	have, err := second.Received(t.Context(), s)
+	require.NoError(t, err)
+	assert.Zero(t, have)
+	assert.Zero(t, s.Received(first.resume(0)))
+	assert.EqualValues(t, 4, s.Received(other.resume(0)))
+	assert.EqualValues(t, 4, used)
+}

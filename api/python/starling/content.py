@@ -11,7 +11,7 @@ import tarfile
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
-from typing import IO, Iterator, NamedTuple, Union
+from typing import IO, Callable, ContextManager, Iterator, NamedTuple, Union
 
 _CHUNK = 8 << 20
 # A sample has so many bytes of each end.
@@ -76,23 +76,10 @@ class Content:
     @property
     def version(self) -> str:
         """What tells it from other versions, before it has been read."""
-        return hashlib.sha256(ascii([part for part in self._parts if isinstance(part, _File)]).encode()).hexdigest()
+        return hashlib.sha256(ascii(self._parts).encode()).hexdigest()
 
     def has_changed(self) -> bool:
         return any(isinstance(part, _File) and (not os.path.exists(part.path) or part != _File.at(part.path)) for part in self._parts)
-
-    @contextmanager
-    def pinned(self) -> Iterator[Content]:
-        """Yield content that can be read twice although files are saved meanwhile: the open file, or a copy of the archive."""
-        first = self._parts[0]
-        if isinstance(first, _File):
-            with open(first.path, "rb") as file:
-                yield Content([_OpenFile(file, os.fstat(file.fileno()).st_size)])
-            return
-        with tempfile.TemporaryFile() as copy:
-            for offset in range(0, self.size, _CHUNK):
-                copy.write(self._read(offset, _CHUNK))
-            yield Content([_OpenFile(copy, self.size)])
 
     def sample(self) -> str:
         length = min(self.size, _SAMPLE)
@@ -131,27 +118,60 @@ class Content:
         return b"".join(pieces)
 
 
-def file(path: str) -> Content:
-    return Content([_File.at(path)])
+class Source(NamedTuple):
+    """A file or an archive, in the two ways in which it can be read."""
+
+    unread: Callable[[], Content]
+    """For reading once. It has changed if a file is saved meanwhile."""
+    pinned: Callable[[], ContextManager[Content]]
+    """For reading twice: the open file, or a copy of the archive."""
 
 
-def archive(entries: list[Entry]) -> Content:
-    """Lay out the archive that `tarfile` would write."""
+def file(path: str) -> Source:
+    @contextmanager
+    def pinned() -> Iterator[Content]:
+        with open(path, "rb") as opened:
+            yield Content([_OpenFile(opened, opened.seek(0, os.SEEK_END))])
+
+    return Source(lambda: Content([_File.at(path)]), pinned)
+
+
+def archive(entries: list[Entry]) -> Source:
+    return Source(lambda: _lay_out(entries), lambda: _write(entries))
+
+
+def _header(entry: Entry, size: int = 0) -> tarfile.TarInfo:
+    header = tarfile.TarInfo(entry.path)
+    header.mode, header.size, header.linkname = entry.info.st_mode & 0o777, size, entry.target
+    seconds, nanoseconds = divmod(entry.info.st_mtime_ns, 10 ** 9)
+    header.pax_headers = {"mtime": f"{seconds}.{nanoseconds:09}"}
+    if not stat.S_ISREG(entry.info.st_mode):
+        header.type = tarfile.SYMTYPE if entry.target else tarfile.DIRTYPE
+    return header
+
+
+@contextmanager
+def _write(entries: list[Entry]) -> Iterator[Content]:
+    with tempfile.TemporaryFile() as copy:
+        with tarfile.open(fileobj=copy, mode="w", format=tarfile.PAX_FORMAT) as tar:
+            for entry in entries:
+                if not stat.S_ISREG(entry.info.st_mode):
+                    tar.addfile(_header(entry))
+                    continue
+                with open(entry.source, "rb") as opened:  # it may have been saved again since it was listed
+                    tar.addfile(_header(entry, os.fstat(opened.fileno()).st_size), opened)
+        yield Content([_OpenFile(copy, copy.tell())])
+
+
+def _lay_out(entries: list[Entry]) -> Content:
+    """Return the bytes that `_write` would write."""
     parts: list[_Part] = []
     size = 0
     for entry in entries:
-        header = tarfile.TarInfo(entry.path)
-        header.mode, header.linkname = entry.info.st_mode & 0o777, entry.target
-        seconds, nanoseconds = divmod(entry.info.st_mtime_ns, 10 ** 9)
-        header.pax_headers = {"mtime": f"{seconds}.{nanoseconds:09}"}
-        body: list[_Part] = []
-        if stat.S_ISREG(entry.info.st_mode):
-            now = _File.at(entry.source)  # it may have been saved again since it was listed
-            header.size, body = now.size, [now, bytes(-now.size % tarfile.BLOCKSIZE)]
-        else:
-            header.type = tarfile.SYMTYPE if entry.target else tarfile.DIRTYPE
-        head = header.tobuf(tarfile.PAX_FORMAT, tarfile.ENCODING, "surrogateescape")
-        parts += [head, *body]
-        size += len(head) + header.size + -header.size % tarfile.BLOCKSIZE
+        now = _File.at(entry.source) if stat.S_ISREG(entry.info.st_mode) else None
+        length = now.size if now else 0
+        head, padding = _header(entry, length).tobuf(tarfile.PAX_FORMAT, tarfile.ENCODING, "surrogateescape"), -length % tarfile.BLOCKSIZE
+        parts += [head, now, bytes(padding)] if now else [head]
+        size += len(head) + length + padding
     end = 2 * tarfile.BLOCKSIZE
     return Content([*parts, bytes(end + -(size + end) % tarfile.RECORDSIZE)])

@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import os
 import stat
+from contextlib import suppress
 from typing import Callable, Iterator, Sequence
 from urllib.parse import quote
 
@@ -109,26 +110,29 @@ def send_all(node: Node, uploads: Sequence[Pending]) -> list[str]:
 
 def send_archive(node: Node, entries: list[Entry], name: str, label: str) -> str:
     """Upload an archive, and return its location. Its name is "" or ends with a slash."""
-    return _send(node, lambda: content.archive(entries), name, label)
+    return _send(node, content.archive(entries), name, label)
 
 
 def send_file(node: Node, path: str, name: str) -> str:
-    return _send(node, lambda: content.file(path), name, path)
+    return _send(node, content.file(path), name, path)
 
 
-def _send(node: Node, open_content: Callable[[], Content], name: str, label: str) -> str:
-    room, source = node.get("/uploads"), open_content()
-    if source.size > room["largestBytes"]:
-        raise Error(f"{label} is {source.size} bytes, but this node accepts at most {room['largestBytes']} per file; "
+def _send(node: Node, source: content.Source, name: str, label: str) -> str:
+    room, unread = node.get("/uploads"), source.unread()
+    size = unread.size
+    if size > room["largestBytes"]:
+        raise Error(f"{label} is {size} bytes, but this node accepts at most {room['largestBytes']} per file; "
                     "put it where sites can fetch it, and name its URL in data")
-    try:
-        sha256 = _send_unhashed(node, source) if source.size > _MAX_HASHED_FIRST else None
-        if sha256 is None:
-            with (open_content() if source.size > _MAX_HASHED_FIRST else source).pinned() as source:
-                sha256 = _send_hashed(node, source)
-    except content.Shrunk:
-        raise Error(f"{label} changed while it was being sent") from None
-    return f"{room['location']}{sha256}/{quote(os.fsencode(name))}#size={source.size}"
+    sha256 = _send_unhashed(node, unread) if size > _MAX_HASHED_FIRST else None
+    if sha256 is None:
+        try:
+            with source.pinned() as pinned:
+                sha256, size = _send_hashed(node, pinned), pinned.size
+        except content.Shrunk:
+            raise Error(f"{label} changed while it was being sent") from None
+        if size > _MAX_HASHED_FIRST and source.unread().size > size:
+            warn(f"{label} keeps changing, so its uploaded copy may be cut off. If the job needs all of it, submit it again when it is complete")
+    return f"{room['location']}{sha256}/{quote(os.fsencode(name))}#size={size}"
 
 
 def _send_hashed(node: Node, source: Content) -> str:
@@ -146,25 +150,27 @@ def _send_hashed(node: Node, source: Content) -> str:
 
 def _send_unhashed(node: Node, source: Content) -> str | None:
     """Hash a file while it is sent. Return None if the node is older or may have it already, or if it has changed."""
-    sample = source.sample()
-    provisional = hashlib.sha256(f"{source.version} {sample}".encode()).hexdigest()
-    path = f"/uploads/{provisional}?sample={sample}&"
+    provisional = source.version
     try:
+        path = f"/uploads/{provisional}?sample={source.sample()}&"
         answer = node.call("PUT", f"{path}bytes={source.size}&offset=0", b"")
         while not answer.get("similar") and answer.get("bytes", 0) < source.size:
             answer = _put(node, path, source, answer.get("bytes", 0))
         if answer.get("similar"):
             return None
         sha256 = source.sha256()
-        if source.has_changed():
-            node.open("DELETE", "/uploads/" + provisional, only=node.url).close()
-            return None
-        answer = node.call("PUT", f"/uploads/{sha256}?from={provisional}&bytes={source.size}", b"")
+        if not source.has_changed():
+            answer = node.call("PUT", f"/uploads/{sha256}?from={provisional}&bytes={source.size}", b"")
+            return sha256 if answer.get("bytes") == source.size else None
+    except content.Shrunk:
+        pass
     except NodeError as error:
-        if error.status == 400 and error.document.get("field") in ("sample", "sha256"):
-            return None
-        raise
-    return sha256 if answer.get("bytes") == source.size else None
+        if error.status != 400 or error.document.get("field") not in ("sample", "sha256"):
+            raise
+        return None
+    with suppress(NodeError):  # the part would take the room of the next try
+        node.open("DELETE", "/uploads/" + provisional, only=node.url).close()
+    return None
 
 
 def _put(node: Node, path: str, source: Content, offset: int) -> Document:

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -103,6 +104,18 @@ func (k *copier) print(ctx context.Context, from *source, to string) error {
 		defer device.Close()
 		out = device
 	}
+	if isRegularFile(out) { // the reader of a pipe may be using the terminal
+		from.fetcher.Progress = k.progress
+	}
 	_, err := from.fetcher.Stream(ctx, e, out, checksum.NewHasher())
 	return err
+}
+
+func isRegularFile(w io.Writer) bool {
+	file, isFile := w.(*os.File)
+	if !isFile {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode().IsRegular()
 }

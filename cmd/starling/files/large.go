@@ -21,10 +21,18 @@ func (u *uploader) sendFile(ctx context.Context, e tree.Entry) error {
 	}
 	defer leave()
 	position := &transfer.Position{Progress: u.progress}
-	defer position.Jump(e.Size)
+	send := u.sendLocal
 	if u.from.local == "" {
-		return u.sendRemote(ctx, e, position)
+		send = u.sendRemote
 	}
+	if err := send(ctx, e, position); err != nil {
+		return err
+	}
+	position.Jump(e.Size)
+	return nil
+}
+
+func (u *uploader) sendLocal(ctx context.Context, e tree.Entry, position *transfer.Position) error {
 	u.opening.Lock()
 	file, err := u.from.openLocal(e)
 	u.opening.Unlock()
@@ -39,10 +47,9 @@ func (u *uploader) sendFile(ctx context.Context, e tree.Entry) error {
 			return err
 		}
 	}
-	reading := display.NewTransfer(u.line, time.Now, "reading "+u.from.labelOf(e), e.Size)
 	var report func(int64)
-	if e.Size > transfer.MaxHashedFirst {
-		report = (&transfer.Position{Progress: reading}).Move
+	if e.Size > transfer.MaxHashedFirst && u.from.top.Kind == tree.File { // the files of a directory would fight for the line
+		report = (&transfer.Position{Progress: display.NewTransfer(u.line, time.Now, "comparing "+u.from.label, e.Size)}).Move
 	}
 	if e.SHA256, err = transfer.Hash(ctx, file, e.Size, report); err != nil {
 		return err
@@ -79,7 +86,8 @@ func isAsListed(file *os.File, e tree.Entry) bool {
 func (u *uploader) sendRemote(ctx context.Context, e tree.Entry, position *transfer.Position) (err error) {
 	file := u.from.fetcher.Open(ctx, e)
 	defer file.Close()
-	if e.SHA256 == "" && !u.targetResembles(ctx, e, file) && u.sendDirectly(ctx, e, position) == nil {
+	// A bucket keeps no part, so after one broken connection it would need all of an unhashed file again.
+	if e.SHA256 == "" && !u.filesOnly && !u.targetResembles(ctx, e, file) && u.sendDirectly(ctx, e, position) == nil {
 		return nil
 	}
 	if e, err = u.from.fetcher.Hashed(ctx, e); err != nil {

@@ -160,7 +160,9 @@ func (d *downloader) fetchAll(ctx context.Context, results *client.Results, fetc
 
 func (d *downloader) fetched(e tree.Entry, path string) {
 	d.done.Add(e)
-	d.progress.Rename("fetching, " + display.Many(int(d.done.Files), "file"))
+	if e.Kind == tree.File {
+		d.progress.Rename("fetching, " + display.Many(int(d.done.Files), "file") + " done")
+	}
 	here := display.Clean(filepath.Join(d.dir, tree.Printable(path)))
 	switch {
 	case e.Partial && (len(d.partial) == 0 || !tree.Within(here, d.partial[len(d.partial)-1])):

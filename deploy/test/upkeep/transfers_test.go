@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -89,11 +90,11 @@ type sites struct {
 	urls map[*launch.Member]string
 }
 
-func startSites(t *testing.T, programA, programB string, flags ...string) *sites {
+func startSites(t *testing.T, programA, programB string) *sites {
 	s, dir := &sites{relays: relays{after: cubeSize / 5}, urls: map[*launch.Member]string{}}, t.TempDir()
 	var f launch.Federation
 	for _, program := range []string{programA, programB} {
-		m, err := f.Add(program, dir, append(flags, "--executors", "process")...)
+		m, err := f.Add(program, dir, "--executors", "process")
 		require.NoError(t, err)
 		m.Arguments = append(m.Arguments, "--raft-advertise", s.to(t, m.Raft))
 		s.urls[m] = "http://" + s.to(t, m.Address)
@@ -398,27 +399,50 @@ func absolute(t *testing.T, path string) string {
 	return whole
 }
 
-// Reading half a terabyte for its checksum would take many minutes on any machine.
-func TestAFileOfAnySizeMovesAtOnce(t *testing.T) {
+func TestAFileMovesBeforeItHasBeenRead(t *testing.T) {
 	t.Parallel()
+	const size = 1 << 30
 	today := client{filepath.Join(t.TempDir(), "starling"), absolute(t, "../../..")}
 	require.NoError(t, launch.Build(t.Context(), today.program))
-	s := startSites(t, today.program, today.program, "--set", "userFiles.largest=1TiB", "--set", "userFiles.perUser=8TiB",
-		"--set", "userFiles.space=8TiB")
+	s := startSites(t, today.program, today.program)
 	for _, w := range slices.DeleteFunc(ways(), func(w way) bool { return w.source == "results" }) { // whose checksums are recorded
 		t.Run(w.name, func(t *testing.T) {
 			c := newCell(t, w, s, today, s.b, s.b)
 			c.must(w.prepare)
-			require.NoError(t, os.Truncate(c.sourceFile(), 1<<39))
-			ctx, interrupt := context.WithTimeout(t.Context(), time.Minute)
+			require.NoError(t, os.Truncate(c.sourceFile(), size))
+			ctx, interrupt := context.WithCancel(t.Context())
 			defer interrupt()
+			moved := make(chan struct{})
 			c.passed.Store(0)
 			c.once(func([]byte) bool {
-				interrupt()
+				close(moved)
+				<-ctx.Done()
 				return true
 			})
-			_ = c.command(ctx, w.move).Run()
-			assert.Nil(t, c.interfere.Swap(nil), "nothing has moved: %s", &c.said)
+			before, move := bytesRead(s.b.Pid()), c.command(ctx, w.move)
+			require.NoError(t, move.Start())
+			select {
+			case <-moved:
+				assert.Less(t, bytesRead(s.b.Pid())-before+bytesRead(move.Process.Pid), int64(size/4))
+			case <-time.After(patience):
+				t.Errorf("nothing has moved: %s", &c.said)
+			}
+			interrupt()
+			assert.Error(t, move.Wait())
 		})
 	}
+}
+
+// bytesRead counts what a process and its children have read.
+func bytesRead(pid int) (bytes int64) {
+	counters, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
+	_, _ = fmt.Sscanf(string(counters), "rchar: %d", &bytes)
+	all, _ := filepath.Glob("/proc/[0-9]*/status")
+	for _, name := range all {
+		if status, _ := os.ReadFile(name); strings.Contains(string(status), fmt.Sprintf("\nPPid:\t%d\n", pid)) {
+			child, _ := strconv.Atoi(filepath.Base(filepath.Dir(name)))
+			bytes += bytesRead(child)
+		}
+	}
+	return bytes
 }

@@ -249,7 +249,6 @@ func (d *Download) fetch(ctx context.Context, a *arrival, local *os.File) {
 	if local != nil {
 		defer local.Close()
 		if a.entry, a.isThere = d.isCopy(ctx, local, a.entry); a.isThere {
-			d.Progress.Skip(a.entry.Size)
 			return
 		}
 	}

@@ -104,9 +104,14 @@ func (d *Download) isCopy(ctx context.Context, local *os.File, e tree.Entry) (_ 
 		now, _ := d.Hashed(ctx, e) // the download says what is wrong
 		listed <- now
 	}()
-	sum, err := Hash(ctx, local, e.Size, nil)
+	compared := &Position{Progress: d.Progress}
+	sum, err := Hash(ctx, local, e.Size, compared.Jump)
 	e = <-listed
-	return e, err == nil && sum == e.SHA256
+	if err != nil || sum != e.SHA256 {
+		compared.Jump(0)
+		return e, false
+	}
+	return e, true
 }
 
 // Resembles reports whether a remote file has the same ends as another of its size, and so may have the same content.

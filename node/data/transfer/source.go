@@ -21,6 +21,8 @@ type Source struct {
 	changed func() bool
 	hasher  *checksum.Hasher
 	at      int64
+	checked int64 // the offset at which changed was last called
+	sum     string
 	// Progress, if not nil, is told how far the file has been read for its checksum alone.
 	Progress func(hashed int64)
 }
@@ -43,6 +45,13 @@ func (s *Source) Read(p []byte) (int, error) {
 	s.at += int64(n)
 	if err == io.EOF && s.at < s.size {
 		err = tree.ErrChanged
+	}
+	// A file that is being written should fail early. For an archive each look is a walk, so they get rarer.
+	if s.at >= max(2*s.checked, MaxHashedFirst) {
+		s.checked = s.at
+		if s.changed() {
+			err = tree.ErrChanged
+		}
 	}
 	return n, err
 }
@@ -81,12 +90,16 @@ func (s *Source) SHA256() (string, error) {
 	if s.changed() {
 		return "", tree.ErrChanged
 	}
-	return s.hasher.SHA256(), nil
+	s.sum = s.hasher.SHA256()
+	return s.sum, nil
 }
+
+// Known is what SHA256 has returned; "" before that.
+func (s *Source) Known() string { return s.sum }
 
 // Hash reads the first bytes of a file for their SHA-256. Progress may be nil.
 func Hash(ctx context.Context, file io.ReadSeeker, size int64, progress func(hashed int64)) (string, error) {
-	source, err := NewSource(ctx, file, size, func() bool { return false }) // the receiver would get another checksum
+	source, err := NewSource(ctx, file, size, unchanged) // the receiver would get another checksum
 	if err != nil {
 		return "", err
 	}
@@ -96,3 +109,5 @@ func Hash(ctx context.Context, file io.ReadSeeker, size int64, progress func(has
 
 // copyBuffer is how many bytes of a large file are read at a time.
 const copyBuffer = 256 << 10
+
+func unchanged() bool { return false }

@@ -29,7 +29,7 @@ func (s *Source) WithTrailer() io.ReadSeeker {
 // ServeWithTrailer is for an answer, which may be a range. Its trailer is blank if the file has changed, or if not all
 // of it was read: the client would wait too long for the rest. It can ask for the checksum instead.
 func ServeWithTrailer(ctx context.Context, file io.ReadSeeker, size int64, changed func() bool) (io.ReadSeeker, error) {
-	source, err := NewSource(ctx, file, size, changed)
+	source, err := NewSource(ctx, file, size, unchanged) // a log that grows is sent as it was listed
 	content := &served{ReadSeeker: source, file: file}
 	return &trailed{content: content, size: size, sum: func() (string, error) {
 		if content.isRange || changed() {

@@ -17,8 +17,6 @@ import (
 	"starling/node/data/tree"
 )
 
-func unchanged() bool { return false }
-
 // countingFile counts the bytes that are read of it.
 type countingFile struct {
 	io.ReadSeeker
@@ -89,4 +87,13 @@ func TestSendingReadsEachByteOnceInLittleMemory(t *testing.T) {
 	runtime.ReadMemStats(&after)
 	assert.EqualValues(t, size, file.read)
 	assert.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(size/8))
+}
+
+func TestAFileThatIsBeingWrittenFailsLongBeforeItsEnd(t *testing.T) {
+	file := &countingFile{ReadSeeker: bytes.NewReader(make([]byte, 2*MaxHashedFirst))}
+	source, err := NewSource(t.Context(), file, 2*MaxHashedFirst, func() bool { return true })
+	require.NoError(t, err)
+	_, err = io.Copy(io.Discard, source.WithTrailer())
+	assert.ErrorIs(t, err, tree.ErrChanged)
+	assert.EqualValues(t, MaxHashedFirst, file.read)
 }

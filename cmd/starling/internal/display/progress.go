@@ -15,10 +15,11 @@ type Progress struct {
 	terminal bool
 	width    int
 
-	mu    sync.Mutex
-	shown string
-	said  string // elsewhere: the last line that was written
-	open  bool   // elsewhere: what was passed on last has not ended its line
+	mu      sync.Mutex
+	version int // counts what has been shown or cleared
+	shown   string
+	said    string // elsewhere: the last line that was written
+	open    bool   // elsewhere: what was passed on last has not ended its line
 }
 
 // NewProgress returns a line on w, which is a terminal of some width, or isn't one.
@@ -40,6 +41,29 @@ func (l *Progress) Show(text string) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.version++
+	l.draw(text)
+}
+
+// Version changes whenever the line is shown or cleared.
+func (l *Progress) Version() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.version
+}
+
+// Replace shows a text, unless the line has changed since it had a version.
+func (l *Progress) Replace(version int, text string) (replaced bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.version != version || l.shown == "" {
+		return false
+	}
+	l.draw(text)
+	return true
+}
+
+func (l *Progress) draw(text string) {
 	text = Clean(text)
 	if l.width > 1 {
 		text = Cut(text, l.width-1) // the last column would wrap
@@ -82,6 +106,7 @@ func (l *Progress) Clear() {
 }
 
 func (l *Progress) erase() {
+	l.version++
 	if l.open {
 		io.WriteString(l.out, "\n")
 		l.open = false

@@ -25,6 +25,7 @@ type Transfer struct {
 	done, total int64 // bytes
 	skipped     int64 // the part of done that didn't have to move
 	shown       time.Time
+	refresh     *time.Timer
 	marks       []mark // within rateWindow, the oldest first
 }
 
@@ -39,30 +40,44 @@ func NewTransfer(line *Progress, now func() time.Time, what string, total int64)
 	return &Transfer{line: line, now: now, what: what, total: total, shown: now()}
 }
 
-// Add counts bytes that have moved; a negative number, those that have to move again.
-func (t *Transfer) Add(bytes int64) {
+// Add counts bytes that have moved.
+func (t *Transfer) Add(bytes int64) { t.count(bytes, 0) }
+
+// Skip counts bytes that the receiver has already; a negative number, those that it has lost. They say nothing about the rate.
+func (t *Transfer) Skip(bytes int64) { t.count(bytes, bytes) }
+
+func (t *Transfer) count(bytes, skipped int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.done += bytes
+	t.skipped += skipped
 	if !t.line.Terminal() || bytes == 0 {
 		return
 	}
 	now := t.now()
-	if len(t.marks) == 0 {
+	if len(t.marks) == 0 && skipped == 0 {
 		t.marks = []mark{{now, t.done - t.skipped}}
 	}
 	if now.Sub(t.shown) >= progressInterval {
 		t.shown = now
-		t.show(now)
+		t.line.Show(t.text(now))
+		t.refreshLater()
 	}
 }
 
-// Skip counts bytes that the receiver has already. They say nothing about the rate.
-func (t *Transfer) Skip(bytes int64) {
-	t.mu.Lock()
-	t.skipped += bytes
-	t.mu.Unlock()
-	t.Add(bytes)
+// refreshLater keeps the line true while nothing moves, until it is cleared or shows something else.
+func (t *Transfer) refreshLater() {
+	version := t.line.Version()
+	if t.refresh != nil {
+		t.refresh.Stop()
+	}
+	t.refresh = time.AfterFunc(time.Second, func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if t.line.Replace(version, t.text(t.now())) {
+			t.refreshLater()
+		}
+	})
 }
 
 // Rename replaces the words at the beginning of the line.
@@ -72,23 +87,36 @@ func (t *Transfer) Rename(what string) {
 	t.what = what
 }
 
-func (t *Transfer) show(now time.Time) {
+func (t *Transfer) text(now time.Time) string {
+	total := max(t.total, t.done, 1)
+	figures := fmt.Sprintf("  %s, %s of %s%s", Percent(float64(t.done)/float64(total)), Size(t.done), Size(total), t.forecast(now))
+	if t.line.width == 0 {
+		return t.what + figures
+	}
+	return Cut(t.what, t.line.width-1-utf8.RuneCountInString(figures)) + figures // a long name gives way
+}
+
+func (t *Transfer) forecast(now time.Time) string {
+	if t.done >= t.total {
+		return ", verifying"
+	}
+	if len(t.marks) == 0 {
+		return ""
+	}
 	for len(t.marks) > 1 && now.Sub(t.marks[1].at) >= rateWindow {
 		t.marks = t.marks[1:]
 	}
 	first, last := t.marks[0], mark{now, t.done - t.skipped}
 	t.marks = append(t.marks, last)
-	total := max(t.total, t.done, 1)
-	figures := fmt.Sprintf("  %s, %s of %s", Percent(float64(t.done)/float64(total)), Size(t.done), Size(total))
-	if span := now.Sub(first.at); span >= minRateWindow && last.moved > first.moved {
-		rate := float64(last.moved-first.moved) / span.Seconds()
-		const longest = 1000 * 24 * 3600 // seconds, well within a time.Duration
-		left := time.Duration(min(float64(total-t.done)/rate+1, longest)) * time.Second
-		figures += fmt.Sprintf(", %s/s, %s left", Size(int64(rate)), Duration(left))
+	span := now.Sub(first.at)
+	switch {
+	case span < minRateWindow:
+		return ""
+	case last.moved <= first.moved:
+		return ", waiting"
 	}
-	what := t.what
-	if t.line.width > 0 { // a long name gives way to the figures
-		what = Cut(what, t.line.width-1-utf8.RuneCountInString(figures))
-	}
-	t.line.Show(what + figures)
+	const longest = 1000 * 24 * 3600 // seconds, well within a time.Duration
+	rate := float64(last.moved-first.moved) / span.Seconds()
+	left := time.Duration(min(float64(t.total-t.done)/rate+1, longest)) * time.Second
+	return fmt.Sprintf(", %s/s, %s left", Size(int64(rate)), Duration(left))
 }

@@ -15,6 +15,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/display"
 	"starling/node/data/transfer"
+	"starling/node/data/tree"
 )
 
 // A Parcel is one file that is to be sent: as it is, or made of several.
@@ -163,7 +164,7 @@ func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel, line *dis
 	defer line.Clear()
 	t := &sending{Sender: s, Parcel: p, client: c, line: line, contents: contents}
 	// A file that was saved meanwhile may be cut off. There is only one more try, since a log never stops growing.
-	if err = t.try(ctx, false); errors.Is(err, errTryAgain) {
+	if err = t.try(ctx, false); errors.Is(err, tree.ErrChanged) {
 		err = t.try(ctx, true)
 	}
 	if err != nil {

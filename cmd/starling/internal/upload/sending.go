@@ -29,8 +29,6 @@ type sending struct {
 	announced bool
 }
 
-var errTryAgain = errors.New("it has changed while it was read")
-
 // try sends the parcel as it is now. The last try takes a file that still grows as far as it has been read.
 func (t *sending) try(ctx context.Context, isLast bool) error {
 	content, size, err := t.open(t.Parcel)
@@ -43,8 +41,6 @@ func (t *sending) try(ctx context.Context, isLast bool) error {
 		switch err := t.sendUnhashed(ctx, content); {
 		case err == nil:
 			return nil
-		case errors.Is(err, tree.ErrChanged):
-			return errTryAgain
 		case !errors.Is(err, client.ErrSimilar) && !errors.Is(err, client.ErrOlderNode):
 			return fmt.Errorf("send %s: %w", t.Label, err)
 		}
@@ -55,7 +51,7 @@ func (t *sending) try(ctx context.Context, isLast bool) error {
 	}
 	grown := t.grownFiles(content, size)
 	if len(grown) > 0 && !isLast {
-		return errTryAgain
+		return tree.ErrChanged
 	}
 	if len(grown) > 0 && t.Warn != nil {
 		t.line.Clear()
