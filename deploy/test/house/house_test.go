@@ -23,7 +23,7 @@ const root = "../../.."
 var leaves = []string{
 	"accounting/expression", "api/auth/exchange", "api/despatch", "api/feature", "api/shell", "api/ivoa", "api/ivoa/imagename",
 	"federation/backoff", "federation/identity", "federation/outbound", "federation/secretfile", "federation/text", "federation/tracing",
-	"node/data/atomicfile", "node/data/tree", "node/data/shared", "node/data/transfer",
+	"node/data/atomicfile", "node/data/tree", "node/data/shared", "node/data/transfer", "node/data/checksum",
 }
 
 // rooms says what each room may import beside the leaves. A room is its folder
