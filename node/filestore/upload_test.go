@@ -101,16 +101,19 @@ func TestAChecksumMayFollowAnUpload(t *testing.T) {
 	const text = "0123456789"
 	right, u := uploadOf(text).SHA256, uploadOf(text)
 	u.SHA256 = ""
-	for _, begun := range []int{0, 4} {
-		for trailer, isWhole := range map[string]bool{right: true, uploadOf("other").SHA256: false, strings.Repeat("-", 64): false, right[:9]: false} {
-			s := &Tree{Dir: t.TempDir()}
-			require.Error(t, u.Write(t.Context(), s, 0, io.MultiReader(strings.NewReader(text[:begun]), iotest.ErrReader(io.ErrClosedPipe))))
-			err := u.Write(t.Context(), s, int64(begun), strings.NewReader(text[begun:]+trailer))
-			_, missing := s.Stat(t.Context(), u.Path)
-			assert.Equal(t, isWhole, err == nil, "%d %s: %v", begun, trailer, err)
-			assert.Equal(t, isWhole, missing == nil)
+	bothWays(t, func(t *testing.T, site *sharedSite) {
+		s := home(t, site.Service, alice)
+		for _, begun := range []int{0, 4} {
+			for trailer, isWhole := range map[string]bool{right: true, uploadOf("other").SHA256: false, strings.Repeat("-", 64): false, right[:9]: false} {
+				u.Path += "x"
+				require.Error(t, u.Write(t.Context(), s, 0, io.MultiReader(strings.NewReader(text[:begun]), iotest.ErrReader(io.ErrClosedPipe))))
+				err := u.Write(t.Context(), s, int64(begun), strings.NewReader(text[begun:]+trailer))
+				_, missing := s.Stat(t.Context(), u.Path)
+				assert.Equal(t, isWhole, err == nil, "%d %s: %v", begun, trailer, err)
+				assert.Equal(t, isWhole, missing == nil)
+			}
 		}
-	}
+	})
 }
 
 func TestThePartOfAFileThatHasChangedGivesWayToTheNewVersion(t *testing.T) {

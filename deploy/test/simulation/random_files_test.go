@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"starling/node/data/transfer"
 	"strings"
 	"time"
 
@@ -60,7 +61,11 @@ func (sc *scenario) syncExcuse(j *job, o outcome) excuse {
 
 // copyLarge sends a file that moves in parts to one site, from there to another, and back.
 func (u *astronomer) copyLarge() {
-	began, content := time.Now(), make([]byte, 8<<20+u.IntN(1<<20))
+	size := 8<<20 + u.IntN(1<<20)
+	if size%3 == 0 { // it is hashed while it moves
+		size += transfer.MaxHashedFirst
+	}
+	began, content := time.Now(), make([]byte, size)
 	_, _ = rand.NewChaCha8([32]byte{byte(u.IntN(256))}).Read(content)
 	dir, first, second := u.sc.path(u.User+"-large"), u.anySite().name, u.anySite().name
 	defer os.RemoveAll(dir)
