@@ -46,7 +46,7 @@ func TestEveryExampleRequestIsUnderstoodWhole(t *testing.T) {
 
 // The requests of the astronomers' pages are examples, too. Some show only what they read.
 func TestTheRequestsOfTheAstronomersPagesAreUnderstoodWhole(t *testing.T) {
-	for _, page := range []string{"docs/use/requests.md", "docs/use/data.md"} {
+	for _, page := range []string{"docs/use/requests.md", "docs/reference/catalogues.md"} {
 		text, err := os.ReadFile("../../" + page)
 		require.NoError(t, err)
 		requests := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(text, -1)

@@ -140,3 +140,20 @@ func TestProseIsWrapped(t *testing.T) {
 		}
 	}
 }
+
+// Messages, help texts, alerts and comments name pages too.
+func TestEveryPageThatTheSourceNamesExists(t *testing.T) {
+	texts, files := pages(t)
+	named, looked := regexp.MustCompile(`(docs/[a-z0-9/-]+\.md)(?:#([a-z0-9-]+))?`), 0
+	for _, file := range files {
+		if !slices.Contains([]string{".go", ".py", ".js", ".yaml", ".sh", ".service"}, filepath.Ext(file)) {
+			continue
+		}
+		for _, link := range named.FindAllStringSubmatch(read(t, filepath.Join(root, file)), -1) {
+			looked++
+			page, found := texts[link[1]]
+			assert.True(t, found && (link[2] == "" || slices.Contains(anchors(page), link[2])), "%s names %s", file, link[0])
+		}
+	}
+	assert.Greater(t, looked, 50)
+}

@@ -52,7 +52,7 @@ func (f *federation) addPages(t *testing.T, tests table) {
 	require.NoError(t, err)
 	require.Greater(t, len(pages), 8)
 	texts := map[string]string{"help": f.examplesOfHelp(t)}
-	for _, page := range append(pages, filepath.Join(root, "README.md")) {
+	for _, page := range append(pages, filepath.Join(root, "README.md"), filepath.Join(root, "docs/reference/images.md")) {
 		texts[filepath.Base(page)] = read(t, page)
 	}
 	delete(texts, "proposal.md")

@@ -31,7 +31,7 @@ func newReader(t *testing.T) reader {
 // starts types the manual's command for a client. Its standard output goes to the file "told".
 func (r reader) starts(client string, env ...string) *launch.Process {
 	r.t.Helper()
-	lines := regexp.MustCompile(`(?m)^(    export .*\n)*    `+client+` .*`).FindAllString(read(r.t, usersPage), -1)
+	lines := regexp.MustCompile(`(?m)^(    export .*\n)*    `+client+` .*`).FindAllString(read(r.t, clientsPage), -1)
 	require.Len(r.t, lines, 1, "the manual's commands for %s", client)
 	save(r.t, r.dir, "typed.sh", lines[0])
 	return types(r.t, r.dir, "sh typed.sh >told", append(env, "STARLING_NODE="+r.at.URL, "TOKEN="+r.token)...)

@@ -16,13 +16,16 @@ var (
 	commands   = regexp.MustCompile(`(?m)^    \$ (.*)\n((?:    [^$\n].*\n)*)`)
 )
 
-const usersPage = "../../../docs/use/workflows.md"
+const (
+	usersPage   = "../../../docs/use/workflows.md"
+	clientsPage = "../../../docs/ga4gh.md"
+)
 
-// saveExamples puts the files of the users' page into a directory.
+// saveExamples puts the files of both pages into a directory.
 func saveExamples(t *testing.T, dir string) {
 	t.Helper()
 	save(t, dir, "hubble1929.csv", read(t, "../../examples/hubble/hubble1929.csv"))
-	for _, file := range savedFiles.FindAllStringSubmatch(read(t, usersPage), -1) {
+	for _, file := range savedFiles.FindAllStringSubmatch(read(t, usersPage)+read(t, clientsPage), -1) {
 		save(t, dir, file[1], file[2])
 	}
 }
