@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
 import os
 import stat
 from contextlib import suppress
@@ -131,7 +130,7 @@ def _send(node: Node, source: content.Source, name: str, label: str) -> str:
         except content.Shrunk:
             raise Error(f"{label} changed while it was being sent") from None
         if size > _MAX_HASHED_FIRST and source.unread().size > size:
-            warn(f"{label} keeps changing, so its uploaded copy may be cut off. If the job needs all of it, submit it again when it is complete")
+            warn(f"{label} keeps changing, so its uploaded copy may be cut off. Submit the job again when it is complete")
     return f"{room['location']}{sha256}/{quote(os.fsencode(name))}#size={size}"
 
 

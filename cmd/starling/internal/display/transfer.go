@@ -37,7 +37,13 @@ type mark struct {
 
 // NewTransfer begins a transfer of so many bytes.
 func NewTransfer(line *Progress, now func() time.Time, what string, total int64) *Transfer {
-	return &Transfer{line: line, now: now, what: what, total: total, shown: now()}
+	return &Transfer{line: line, now: now, what: what, total: total}
+}
+
+// Delayed keeps a transfer off the line until it has taken a moment.
+func (t *Transfer) Delayed() *Transfer {
+	t.shown = t.now()
+	return t
 }
 
 // Add counts bytes that have moved.

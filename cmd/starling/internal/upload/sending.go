@@ -45,7 +45,7 @@ func (t *sending) try(ctx context.Context, isLast bool) error {
 			return fmt.Errorf("send %s: %w", t.Label, err)
 		}
 	}
-	read := &transfer.Position{Progress: display.NewTransfer(t.line, time.Now, "reading "+t.Label, size)}
+	read := &transfer.Position{Progress: display.NewTransfer(t.line, time.Now, "reading "+t.Label, size).Delayed()}
 	if t.sum, err = transfer.Hash(ctx, content, size, read.Move); err != nil {
 		return fmt.Errorf("read %s: %w", t.Label, err)
 	}
@@ -106,7 +106,7 @@ func (t *sending) sendHashed(ctx context.Context, content io.ReadSeeker) error {
 
 // sent returns what shows how far the parcel has been sent.
 func (t *sending) sent() *transfer.Position {
-	return &transfer.Position{Progress: announcing{display.NewTransfer(t.line, time.Now, "sending "+t.Label, t.size), t}}
+	return &transfer.Position{Progress: announcing{display.NewTransfer(t.line, time.Now, "sending "+t.Label, t.size).Delayed(), t}}
 }
 
 // announcing says once that a large parcel is being sent, where no line shows it.
