@@ -168,7 +168,7 @@ var rows = []row{
 	{name: "a large file that is hashed while it moves", only: "slurm process", federated: true, script: `
 		head -c 40000000 /dev/urandom >cube; starling cp cube home@$SITE:streamed/; starling cp cube home@$SITE:streamed/
 		starling cp home@$SITE:streamed/cube home:copied; starling cp home:copied - | cmp - cube
-		says "^$(cksum <cube) $" starling run --data cube -- sh -c 'cksum </input/cube'`},
+		says " $(cksum <cube) " starling run --data cube -- sh -c 'cksum </input/cube'`},
 	{name: "a slow upload and download", only: "process", federated: true, script: `
 		head -c 100000000 /dev/zero >large; starling cp large home@$SITE:
 		get() { curl -fsS -H "Authorization: Bearer $(token)" "$STARLING_NODE/home/$1?node=$SITE" "${@:2}"; }
