@@ -38,6 +38,9 @@ case $release in
 	edit $chains 'rm -r config obs.ms' ,+1d       # sync deleted files beside a conflict
 	edit $chains 'echo same > config' ,+1d        # run --sync took the half-written files of a failed run without a word
 	edit $chains 'starling sbatch --wrap true' d  # it was refused, and now runs
+
+	# It types the examples of today's help, with the files that the release's examples named. `make test-reference` types them.
+	edit deploy/test/typed/docs_test.go 'range \[\]string{"run", "offers", ' 's/"run", //'
 	;;
 esac
 
