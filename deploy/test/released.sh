@@ -39,8 +39,8 @@ case $release in
 	edit $chains 'echo same > config' ,+1d        # run --sync took the half-written files of a failed run without a word
 	edit $chains 'starling sbatch --wrap true' d  # it was refused, and now runs
 
-	# It types the examples of today's help, with the files that the release's examples named. `make test-reference` types them.
-	edit deploy/test/typed/docs_test.go 'range \[\]string{"run", "offers", ' 's/"run", //'
+	# It types the examples of today's help, without the files that they name. Today's `make test-reference` has those.
+	edit deploy/test/typed/docs_test.go 'range \[\]string{"run", "offers", ' 's/{"run".*"}/{}/'
 	;;
 esac
 
