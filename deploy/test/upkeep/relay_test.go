@@ -48,6 +48,8 @@ func (r *relays) pass(to, from net.Conn) {
 	defer to.Close()
 	defer from.Close()
 	buffer := make([]byte, 256<<10)
+	// Left alone, the kernel keeps 4 MiB for each connection, which would count as passed.
+	_ = to.(*net.TCPConn).SetWriteBuffer(len(buffer))
 	for {
 		n, err := from.Read(buffer)
 		if r.passed.Add(int64(n)) > r.after && n >= 16<<10 { // and so is part of a file, not of the nodes' log

@@ -88,10 +88,12 @@ type sites struct {
 	relays
 	a, b *launch.Member
 	urls map[*launch.Member]string
+	// cubeSize is that of the files that move between them.
+	cubeSize int64
 }
 
 func startSites(t *testing.T, programA, programB string) *sites {
-	s, dir := &sites{relays: relays{after: cubeSize / 5}, urls: map[*launch.Member]string{}}, t.TempDir()
+	s, dir := &sites{relays: relays{after: cubeSize / 5}, urls: map[*launch.Member]string{}, cubeSize: cubeSize}, t.TempDir()
 	var f launch.Federation
 	for _, program := range []string{programA, programB} {
 		m, err := f.Add(program, dir, "--executors", "process")
@@ -160,7 +162,7 @@ func newCell(t *testing.T, w way, s *sites, by client, here, at *launch.Member) 
 	require.NoError(t, os.Symlink(by.program, filepath.Join(c.dir, "bin/starling")))
 	var seed [32]byte
 	copy(seed[:], c.cube)
-	content := make([]byte, cubeSize)
+	content := make([]byte, s.cubeSize)
 	_, _ = rand.NewChaCha8(seed).Read(content)
 	require.NoError(t, os.WriteFile(filepath.Join(c.dir, "in", c.cube), content, 0o644))
 	c.noteVersion(filepath.Join(c.dir, "in", c.cube))
@@ -367,7 +369,10 @@ func TestWhatHasArrivedIsNotSentAgain(t *testing.T) {
 	today := client{filepath.Join(t.TempDir(), "starling"), absolute(t, "../../..")}
 	require.NoError(t, launch.Build(t.Context(), today.program))
 	s := startSites(t, today.program, today.program)
-	s.after = cubeSize * 3 / 4
+	// A busy machine looks like a distant one, and gets eight connections. Some 20 MiB have then passed the relay, and not
+	// yet arrived. Far more than that must pass before the interruption.
+	s.cubeSize = 2 * cubeSize
+	s.after = s.cubeSize * 3 / 4
 	// A pipe can't keep a part, and Python's downloads keep none.
 	for _, w := range slices.DeleteFunc(ways(), func(w way) bool { return w.name == "cp to a pipe" || w.name == "Python down" }) {
 		t.Run(w.name, func(t *testing.T) {
@@ -386,7 +391,7 @@ func TestWhatHasArrivedIsNotSentAgain(t *testing.T) {
 			require.Error(t, err)
 
 			require.True(t, c.try(t.Context()))
-			assert.Less(t, c.passed.Load(), int64(cubeSize*9/10), "an interrupted transfer resumes")
+			assert.Less(t, c.passed.Load(), s.cubeSize*9/10, "an interrupted transfer resumes")
 			require.True(t, c.try(t.Context()))
 			assert.Less(t, c.passed.Load(), int64(cubeSize*6/10), "a whole file is skipped, after a look at its ends")
 		})
