@@ -24,7 +24,7 @@ func (s *Server) AddUser(t *testing.T, name string, groups ...string) {
 	}
 	s.Admin(t, http.MethodPost, "/users", Members{
 		"username": name, "enabled": true, "groups": groups, "credentials": []Members{{"type": "password", "value": Password}},
-		"firstName": "An", "lastName": "Astronomer", "email": rand.Text() + "@example.org", "emailVerified": true,
+		"firstName": name, "lastName": "Astronomer", "email": rand.Text() + "@example.org", "emailVerified": true,
 	}, nil)
 }
 

@@ -15,7 +15,7 @@ func TestRealKeycloak(t *testing.T) {
 	server.AllowOfflineLogins(t)
 	server.AddUser(t, "alice")
 	fill := `(document.querySelector("#username").value = "alice", document.querySelector("#password").value = "` + keycloak.Password + `")`
-	survivesAReloadAndLogsOut(t, node, server.Issuer, "An Astronomer", "#kc-login", fill, "#kc-logout")
+	survivesAReloadAndLogsOut(t, node, server.Issuer, "alice Astronomer", "#kc-login", fill, "#kc-logout")
 	newTerminal(t, node.URL, server.Certificate, node.Trust).refreshesAndLogsOut(t, server.Issuer+"/protocol/openid-connect/token", func(page string) {
 		_, code, _ := strings.Cut(page, "user_code=")
 		server.Confirm(t, code, "alice")

@@ -58,6 +58,7 @@ type federation struct {
 	trusted       string           // a PEM file, which stands for the public CAs
 	issuer, proxy string           // their URLs
 	keycloak      *keycloak.Server // nil: the issuer imitates INDIGO IAM
+	accounts      sync.Map         // the users that Keycloak has, each with her groups
 	https         *http.Client
 	image         string // of busybox
 	slurm         *slurmtest.Cluster

@@ -80,7 +80,10 @@ func (f *federation) logIn(t *testing.T, name string, at *site, groups ...string
 
 func (f *federation) confirm(t *testing.T, code, name string, groups []string) {
 	if f.keycloak != nil {
-		f.keycloak.AddUser(t, name, groups...)
+		_, known := f.accounts.LoadOrStore(fmt.Sprint(name, groups), true)
+		if !known {
+			f.keycloak.AddUser(t, name, groups...)
+		}
 		f.keycloak.Confirm(t, code, name)
 		return
 	}
