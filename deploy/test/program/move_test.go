@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -146,9 +147,10 @@ func TestPromise10TheWorkOfAKilledSiteGoesOnElsewhere(t *testing.T) {
 	})
 	eventually(t, "a second copy of the upload", func() bool { return b.hasUpload()+c.hasUpload() > 0 })
 	lost := a.name()
-	waited, followed := make(chan said), make(chan said)
+	waited := make(chan said)
 	go func() { waited <- b.starling("wait", running) }()
-	go func() { followed <- c.starling("logs", "--follow", running) }()
+	follower, followed := c.follow(running)
+	eventually(t, "the first line to reach its reader", func() bool { return followed() == "attempt 1\n" })
 	eventually(t, "the readers to be passed on", func() bool { return a.metric("starling_http_streams") >= 2 })
 	a.Kill()
 
@@ -165,7 +167,8 @@ func TestPromise10TheWorkOfAKilledSiteGoesOnElsewhere(t *testing.T) {
 	told := <-waited
 	assert.Zero(t, told.status, told.err)
 	assert.Contains(t, oneLine(told.err), lost+" is unreachable since")
-	assert.Equal(t, "attempt 1\nattempt 2\nsent along\n", (<-followed).out)
+	assert.NoError(t, follower.Wait())
+	assert.Equal(t, "attempt 1\nattempt 2\nsent along\n", followed())
 	assert.Equal(t, "attempt 2\nsent along", b.must("logs", running))
 	assert.NotEqual(t, lost, b.completedOnce(running).Node)
 	assert.Len(t, b.history(running), 2)
@@ -181,6 +184,21 @@ func TestPromise10TheWorkOfAKilledSiteGoesOnElsewhere(t *testing.T) {
 	assert.Regexp(t, `once.*FAILED`, c.must("sessions"))
 	b.settled()
 	unwanted.Open()
+}
+
+// follow starts `starling logs --follow`. printed returns its output so far.
+func (n *Node) follow(id string) (follower *exec.Cmd, printed func() string) {
+	out, err := os.Create(filepath.Join(n.t.TempDir(), "followed"))
+	require.NoError(n.t, err)
+	defer out.Close()
+	follower = exec.CommandContext(n.t.Context(), binary, "logs", "--follow", id)
+	follower.Env, follower.Stdout = append(os.Environ(), n.clientEnv()...), out
+	require.NoError(n.t, follower.Start())
+	return follower, func() string {
+		text, err := os.ReadFile(out.Name())
+		require.NoError(n.t, err)
+		return string(text)
+	}
 }
 
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }

@@ -179,9 +179,12 @@ func (n *Node) starling(args ...string) said {
 // starlingIn does it with something on the standard input.
 func (n *Node) starlingIn(in string, args ...string) said {
 	n.t.Helper()
-	env := []string{"STARLING_NODE=" + n.URL, "STARLING_CA=" + n.Trust, "STARLING_TOKEN=" + n.bearer, "COLUMNS=80", "XDG_CONFIG_HOME=" + filepath.Dir(n.Data),
+	return command(n.t, n.clientEnv(), in, args...)
+}
+
+func (n *Node) clientEnv() []string {
+	return []string{"STARLING_NODE=" + n.URL, "STARLING_CA=" + n.Trust, "STARLING_TOKEN=" + n.bearer, "COLUMNS=80", "XDG_CONFIG_HOME=" + filepath.Dir(n.Data),
 		"XDG_STATE_HOME=" + filepath.Dir(n.Data)}
-	return command(n.t, env, in, args...)
 }
 
 // command runs one command line that no node may be needed for.
