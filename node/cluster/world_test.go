@@ -106,7 +106,7 @@ func (s *site) try() (err error) {
 	s.metrics = prometheus.NewRegistry()
 	opened, err := Open(ctx, Options{
 		Name: identity.NodeName(s.name), URL: "http://" + s.name + ".example", Version: "test", Dir: s.dir, Config: s.config,
-		Outbox: s.outbox, Key: s.key, Metrics: s.metrics, Log: slog.New(slog.NewTextHandler(s.Output(), nil)).With("node", s.name), Now: func() time.Time { return s.now() },
+		Outbox: s.outbox, Key: s.key, Metrics: s.metrics, Log: slog.New(slog.NewTextHandler(s.Output(), nil)).With("node", s.name), Now: s.now,
 		noSync: true, placeEvery: 2 * time.Second,
 	})
 	if err != nil {

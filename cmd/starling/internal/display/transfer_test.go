@@ -18,6 +18,12 @@ func testTransfer(t *testing.T) {
 	line := NewProgress(io.Discard, true, 80)
 	defer line.Clear()
 	transfer := NewTransfer(line, time.Now, "sending "+strings.Repeat("long/", 20), 2<<30)
+	shown := func() string { // a timer redraws the line
+		synctest.Wait()
+		line.mu.Lock()
+		defer line.mu.Unlock()
+		return line.shown
+	}
 	move := func(tenths int, bytes int64) {
 		for range tenths {
 			time.Sleep(100 * time.Millisecond)
@@ -27,15 +33,14 @@ func testTransfer(t *testing.T) {
 	transfer.Skip(1 << 30) // it resumes, and has read that for a minute
 	time.Sleep(time.Minute)
 	move(10, 1<<20)
-	assert.Regexp(t, `^sending.*…  50 %, 1.0 GiB of 2.0 GiB, 10.0 MiB/s, 1m42s left$`, line.shown)
+	assert.Regexp(t, `^sending.*…  50 %, 1.0 GiB of 2.0 GiB, 10.0 MiB/s, 1m42s left$`, shown())
 
 	move(120, 2<<20)
-	assert.Contains(t, line.shown, "20.0 MiB/s", "the rate is that of the last seconds")
+	assert.Contains(t, shown(), "20.0 MiB/s", "the rate is that of the last seconds")
 
 	time.Sleep(15 * time.Second)
-	synctest.Wait()
-	assert.Regexp(t, `, waiting$`, line.shown)
+	assert.Regexp(t, `, waiting$`, shown())
 	line.Clear()
 	time.Sleep(time.Minute)
-	assert.Empty(t, line.shown)
+	assert.Empty(t, shown())
 }
