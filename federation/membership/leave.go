@@ -62,6 +62,7 @@ func (m *Membership) Close() error {
 	switch {
 	case m.list != nil:
 		err = m.list.Shutdown() // and the wire
+		m.listener.close()
 	case m.wire != nil:
 		err = m.wire.Shutdown()
 	}

@@ -17,9 +17,10 @@ type listener struct {
 	metrics *metrics
 	now     func() time.Time
 
-	mu    sync.Mutex
-	since time.Time
-	lines int
+	mu     sync.Mutex
+	since  time.Time
+	lines  int
+	closed bool
 }
 
 const (
@@ -32,6 +33,11 @@ func (l *listener) logger() *log.Logger { return log.New(l, "", 0) }
 // Write takes one line, and never fails.
 func (l *listener) Write(line []byte) (int, error) {
 	size := len(line)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.closed {
+		return size, nil
+	}
 	if bytes.Contains(line, []byte("ecrypt")) && bytes.Contains(line, []byte("[ERR]")) {
 		l.metrics.refuse(ErrKeys)
 	}
@@ -47,10 +53,15 @@ func (l *listener) Write(line []byte) (int, error) {
 	return size, nil
 }
 
-// few reports whether there is room for another line in this minute.
-func (l *listener) few() bool {
+// close drops all further lines: memberlist's probes and timers outlive it, and can't be waited for.
+func (l *listener) close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.closed = true
+}
+
+// few reports whether there is room for another line in this minute. The caller holds mu.
+func (l *listener) few() bool {
 	if now := l.now(); now.Sub(l.since) >= time.Minute || now.Before(l.since) {
 		l.since, l.lines = now, 0
 	}

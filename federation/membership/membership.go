@@ -66,6 +66,7 @@ type Membership struct {
 	wire      *wire
 	transport memberlist.NodeAwareTransport // the wire, wrapped
 	list      *memberlist.Memberlist
+	listener  *listener
 	keyring   *memberlist.Keyring             // nil if gossip is in the clear
 	queue     memberlist.TransmitLimitedQueue // what is passed on until all should know
 	relays    memberlist.TransmitLimitedQueue // what its node has told all members itself
@@ -192,7 +193,8 @@ func (m *Membership) begin(keys [][]byte, advertise string) error {
 	}
 	d := delegates{m}
 	config.Delegate, config.Events, config.Alive, config.Merge, config.Conflict = d, d, d, d, d
-	config.Logger = (&listener{log: m.log, metrics: m.metrics, now: m.now}).logger()
+	m.listener = &listener{log: m.log, metrics: m.metrics, now: m.now}
+	config.Logger = m.listener.logger()
 	m.broadcastSurely(m.tell(nil))
 	if m.list, err = memberlist.Create(config); err != nil {
 		return err
