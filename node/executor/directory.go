@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"starling/api/despatch"
@@ -25,31 +24,31 @@ type Monitored interface {
 // directory is what this machine shares with others: the site's shared directory, the backend's own, or both.
 type directory struct {
 	monitor, own *shared.Monitor // nil: the executor has no such directory
-
-	mu sync.Mutex
-	// When it was last found stalled, and last unavailable in another way.
-	stalled, broken time.Time
 }
 
 func (d *directory) check() shared.Outage {
-	outage := shared.OutageOf(cmp.Or(d.monitor.Check(), d.own.Check()))
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if outage == shared.Stalled {
-		d.stalled = time.Now()
-	} else if outage != "" {
-		d.broken = time.Now()
+	return shared.OutageOf(cmp.Or(d.monitor.Check(), d.own.Check()))
+}
+
+func (d *directory) lastOutages() (stall, loss time.Time) {
+	for _, monitor := range []*shared.Monitor{d.monitor, d.own} {
+		stalled, lost := monitor.LastOutages()
+		if stalled.After(stall) {
+			stall = stalled
+		}
+		if lost.After(loss) {
+			loss = lost
+		}
 	}
-	return outage
+	return stall, loss
 }
 
 // mayHaveCaused reports whether an outage may be why a program has failed. A stall only takes its time.
 func (d *directory) mayHaveCaused(f *despatch.Failure, began, ended time.Time) bool {
 	d.check()
-	d.mu.Lock()
-	defer d.mu.Unlock()
+	stall, loss := d.lastOutages()
 	isRecent := func(outage time.Time) bool { return outage.After(began) && ended.Sub(outage) < shared.RecoveryTime }
-	return isRecent(d.broken) || isRecent(d.stalled) && f.Code == CodeWalltime
+	return isRecent(loss) || isRecent(stall) && f.Code == CodeWalltime
 }
 
 // watchDirectory tells the node of outages until ctx ends.
@@ -132,9 +131,8 @@ func OutageSince(work context.Context, began time.Time) (bool, error) {
 	if waited || !isAttempt {
 		return waited, err
 	}
-	a.directory.mu.Lock()
-	defer a.directory.mu.Unlock()
-	return a.directory.broken.After(began), nil
+	_, loss := a.directory.lastOutages()
+	return loss.After(began), nil
 }
 
 // runBackend has a failure tried again that an outage may have caused.

@@ -62,6 +62,8 @@ type Monitor struct {
 	outage       Outage
 	stalledSince time.Time
 	nextRead     time.Time // during a stall
+	lastStall    time.Time
+	lastLoss     time.Time // of any other outage
 }
 
 // NewMonitor watches the directory that has a marker; for "", the first marker that it finds. read is ReadMarker, unless a
@@ -88,6 +90,28 @@ func (m *Monitor) Check() error {
 	if m == nil {
 		return nil
 	}
+	err := m.findOutage()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if OutageOf(err) == Stalled {
+		m.lastStall = time.Now()
+	} else if err != nil {
+		m.lastLoss = time.Now()
+	}
+	return err
+}
+
+// LastOutages returns when any caller last found the directory stalled, and when unavailable in another way.
+func (m *Monitor) LastOutages() (stall, loss time.Time) {
+	if m == nil {
+		return stall, loss
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.lastStall, m.lastLoss
+}
+
+func (m *Monitor) findOutage() error {
 	if m.isStalled() {
 		return Stalled
 	}

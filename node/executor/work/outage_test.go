@@ -7,6 +7,8 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -43,7 +45,6 @@ func TestPromise28ADownloadIsRepeatedAfterALostMount(t *testing.T) {
 	marker, err := shared.Open(area.Root)
 	require.NoError(t, err)
 	unmount := sync.OnceFunc(func() { assert.NoError(t, os.Rename(area.Root, area.Root+".away")) })
-	mount := sync.OnceFunc(func() { assert.NoError(t, os.Rename(area.Root+".away", area.Root)) })
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		unmount()
 		_, _ = w.Write([]byte("data"))
@@ -57,13 +58,6 @@ func TestPromise28ADownloadIsRepeatedAfterALostMount(t *testing.T) {
 		Registration: despatch.Registration{Shared: &despatch.Shared{Directory: area.Root, Marker: marker}},
 		Backend:      funcBackend{area, func(a *Attempt) { inputs, _ = filepath.Glob(a.Dir.Work() + "/in/*") }},
 		Logger:       slog.New(slog.DiscardHandler),
-		ReadMarker: func(dir string) (string, error) {
-			marker, err := shared.ReadMarker(dir)
-			if err != nil {
-				mount()
-			}
-			return marker, err
-		},
 	})
 	require.NoError(t, err)
 	var running sync.WaitGroup
@@ -73,6 +67,10 @@ func TestPromise28ADownloadIsRepeatedAfterALostMount(t *testing.T) {
 	running.Go(func() { assert.NoError(t, e.Run(ctx)) })
 
 	node.Enqueue(staging(server.URL+"/x.fits", nil))
+	require.True(t, node.Await(ctx, "a", func(a *executortest.Attempt) bool {
+		return slices.ContainsFunc(a.Updates, func(u despatch.Update) bool { return strings.HasPrefix(u.Message, "the job is waiting") })
+	}))
+	require.NoError(t, os.Rename(area.Root+".away", area.Root))
 	require.True(t, node.Await(ctx, "a", func(a *executortest.Attempt) bool { return a.Completion != nil }))
 	require.Nil(t, node.Attempt("a").Completion.Failure)
 	require.Len(t, inputs, 1, "nothing is left of the first download")
