@@ -170,15 +170,10 @@ func (s *Server) writeHome(v *web.Context) error {
 		}
 		return v.AnswerJSON(http.StatusOK, homeFileOf(v, at, filestore.Info{}))
 	}
-	v.LiftWriteDeadline()
-	body := v.PatientBody()
-	info, err := home.Write(ctx, at.Path, body, v.Request().ContentLength)
-	s.Received(body.Bytes)
-	if body.Err != nil {
-		return web.Unreadable(body.Err)
-	}
+	info, err := web.ReceiveBody(v, func(body io.Reader) (filestore.Info, error) {
+		return home.Write(ctx, at.Path, body, v.Request().ContentLength)
+	})
 	if err != nil {
-		v.Discard()
 		return err
 	}
 	return v.AnswerJSON(http.StatusOK, homeFileOf(v, at, info))

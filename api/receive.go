@@ -1,6 +1,7 @@
 package api
 
 import (
+	"io"
 	"net/http"
 	"strings"
 
@@ -23,19 +24,14 @@ func (s *Server) receiveFile(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	v.LiftWriteDeadline()
-	body := v.PatientBody()
 	receive := s.Broker.Receive
 	if piece.Role == despatch.RoleCheckpoint {
 		receive = s.Broker.SaveCheckpoint
 	}
-	received, err := receive(v.Request().Context(), v.Caller, ref, fence, piece, body)
-	s.Received(body.Bytes)
-	if body.Err != nil {
-		return web.Unreadable(body.Err)
-	}
+	received, err := web.ReceiveBody(v, func(body io.Reader) (despatch.Received, error) {
+		return receive(v.Request().Context(), v.Caller, ref, fence, piece, body)
+	})
 	if err != nil {
-		v.Discard()
 		return err
 	}
 	return v.AnswerJSON(http.StatusOK, received)

@@ -37,19 +37,13 @@ func (s *Server) uploadStored(v *web.Context) error {
 	if !at.Directory() && v.Request().ContentLength == 0 {
 		return answerReceived(v, store, at)
 	}
-	body := v.PatientBody()
-	var received int64
-	if at.Directory() {
-		received, err = receiveBatch(v, store, at, body)
-	} else {
-		received, err = receiveLarge(v, store, at, body)
-	}
-	s.Received(body.Bytes)
-	if body.Err != nil {
-		return web.Unreadable(body.Err)
-	}
+	received, err := web.ReceiveBody(v, func(body io.Reader) (int64, error) {
+		if at.Directory() {
+			return receiveBatch(v, store, at, body)
+		}
+		return receiveLarge(v, store, at, body)
+	})
 	if err != nil {
-		v.Discard()
 		return err
 	}
 	return v.AnswerJSON(http.StatusOK, receivedAnswer{received})

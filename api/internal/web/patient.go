@@ -82,6 +82,22 @@ func (v *Context) PatientBody() *PatientReader {
 	return r
 }
 
+// ReceiveBody gives a body of any length to store, and counts its bytes. If the body can't be read, that is the error: store's
+// is only its consequence.
+func ReceiveBody[T any](v *Context, store func(body io.Reader) (T, error)) (T, error) {
+	v.LiftWriteDeadline()
+	body := v.PatientBody()
+	stored, err := store(body)
+	v.Service.Received(body.Bytes)
+	if body.Err != nil {
+		return stored, Unreadable(body.Err)
+	}
+	if err != nil {
+		v.Discard()
+	}
+	return stored, err
+}
+
 func (r *PatientReader) Read(p []byte) (int, error) {
 	if r.atEOF { // net/http now watches the idle connection, and a deadline would cancel the request
 		return 0, io.EOF
