@@ -35,6 +35,7 @@ import (
 	"starling/node/record"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 	"starling/scheduling"
 )
 
@@ -202,16 +203,31 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	b.aside(b.mobility.Run)
 	b.aside(b.notify.Run)
 	b.aside(b.Staging.RunCopier)
-	b.aside(b.Sessions.FindForgotten)
+	b.aside(b.once("forgotten", b.Sessions.FindForgotten))
 	b.aside(b.Staging.Run)
 	b.aside(b.Staging.RemoveCheckpoints)
-	b.aside(func(ctx context.Context) { b.runComparison(ctx, uncompared) })
+	b.aside(b.once("comparison", func(ctx context.Context) { b.runComparison(ctx, uncompared) }))
 	if b.site.Shared.Directory != "" {
 		b.aside(b.watchShared)
 	}
 	if b.site.Network != nil {
 		b.aside(b.Offers.RunNotifier)
 		b.aside(b.Stores.AwaitFinalise)
+	}
+}
+
+// once returns a loop that does a task of the node's start, and tries again if that panics.
+func (b *Broker) once(name string, task func(context.Context)) func(context.Context) {
+	return func(ctx context.Context) {
+		ctx, done := context.WithCancel(ctx)
+		defer done()
+		w := site.NewWorker(b.site, func(ctx context.Context, _ struct{}) error {
+			task(ctx)
+			done()
+			return nil
+		}, worker.Options[struct{}]{Name: name})
+		w.Add(struct{}{})
+		w.Run(ctx)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"starling/node/data/shared"
+	"starling/node/site"
 	"starling/node/worker"
 )
 
@@ -14,7 +15,7 @@ func (b *Broker) Monitor() *shared.Monitor { return b.site.Monitor }
 func (b *Broker) watchShared(ctx context.Context) {
 	var watcher *worker.Worker[struct{}]
 	var logged shared.Outage
-	watcher = worker.New(func(context.Context, struct{}) error {
+	watcher = site.NewWorker(b.site, func(context.Context, struct{}) error {
 		defer watcher.AddAfter(struct{}{}, shared.CheckEvery)
 		_ = b.site.SharedUnreachable() // which notes an outage
 		b.site.Engine.Decide(b.booking.NoteOutages)
@@ -23,7 +24,7 @@ func (b *Broker) watchShared(ctx context.Context) {
 			logged = outage
 		}
 		return nil
-	}, worker.Options[struct{}]{Name: "shared-directory", Metrics: b.site.Metrics})
+	}, worker.Options[struct{}]{Name: "shared-directory"})
 	watcher.Add(struct{}{})
 	watcher.Run(ctx)
 }

@@ -7,7 +7,9 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/engine"
+	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 	"starling/scheduling"
 )
 
@@ -23,33 +25,39 @@ const (
 	sweepKeysBatch = 2000
 )
 
-// runSweeper forgets, now and then, offers that came to nothing long ago.
+// chore is some housekeeping, and how often it is due.
+type chore struct {
+	every time.Duration
+	do    func(context.Context)
+}
+
+// runSweeper does the node's chores, one at a time, until ctx ends.
 func (b *Broker) runSweeper(ctx context.Context) {
-	tick := time.NewTicker(sweepEvery)
-	defer tick.Stop()
 	var swept identity.UUID
-	var homes, budgets time.Time // when they were looked at
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			swept = b.sweep(ctx, swept)
-			b.sweepKeys(ctx)
-			b.sweepUploads(ctx)
-			b.Staging.Sweep(ctx)
-			b.tendHomes(ctx)
-			if time.Since(homes) > sweepHomesEvery {
-				homes = time.Now()
-				b.sweepHomes(ctx, homes)
-			}
-			if time.Since(budgets) > remindEvery {
-				budgets = time.Now()
-				b.remind(ctx)
-			}
-			b.site.Engine.Decide(func(tx *engine.Tx) { b.booking.Tally(tx).Forget(tx.Now()) })
-		}
+	chores := []*chore{
+		{sweepEvery, func(ctx context.Context) { swept = b.sweep(ctx, swept) }},
+		{sweepEvery, b.sweepKeys},
+		{sweepEvery, b.sweepUploads},
+		{sweepEvery, b.Staging.Sweep},
+		{sweepEvery, b.tendHomes},
+		{sweepHomesEvery, func(ctx context.Context) { b.sweepHomes(ctx, time.Now()) }},
+		{remindEvery, b.remind},
+		{sweepEvery, b.forgetTally},
 	}
+	var sweeper *worker.Worker[*chore]
+	sweeper = site.NewWorker(b.site, func(ctx context.Context, c *chore) error {
+		sweeper.AddAfter(c, c.every)
+		c.do(ctx)
+		return nil
+	}, worker.Options[*chore]{Name: "sweeper", MaxCalls: 1})
+	for _, c := range chores {
+		sweeper.AddAfter(c, sweepEvery)
+	}
+	sweeper.Run(ctx)
+}
+
+func (b *Broker) forgetTally(context.Context) {
+	b.site.Engine.Decide(func(tx *engine.Tx) { b.booking.Tally(tx).Forget(tx.Now()) })
 }
 
 // sweep forgets every offer set of which no offer was accepted, once its retention

@@ -24,8 +24,8 @@ type Service struct {
 // New returns a service; Run writes what it gathers.
 func New(node *site.Node) *Service {
 	svc := &Service{Node: node, notes: notes{open: map[noteKey]*noted{}, perUser: map[string]int{}}}
-	svc.notes.writer = worker.New(func(context.Context, struct{}) error { return svc.writeNotes(false) }, worker.Options[struct{}]{
-		Name: "audit", Metrics: node.Metrics, Retry: backoff.Backoff{Min: time.Second, Max: 5 * time.Second},
+	svc.notes.writer = site.NewWorker(node, func(context.Context, struct{}) error { return svc.writeNotes(false) }, worker.Options[struct{}]{
+		Name: "audit", Retry: backoff.Backoff{Min: time.Second, Max: 5 * time.Second},
 	})
 	return svc
 }

@@ -6,8 +6,9 @@ import (
 	"strings"
 
 	"github.com/minio/minio-go/v7"
-	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
+
+	"starling/node/worker"
 )
 
 // maxLookups bounds the concurrent requests of checkPlace. Most paths then cost one round trip.
@@ -19,13 +20,13 @@ func (b *Bucket) checkPlace(ctx context.Context, at string) error {
 	if b.public != "" { // nobody lists it through this node
 		return nil
 	}
-	var lookups errgroup.Group
+	var lookups worker.Group
 	lookups.SetLimit(maxLookups)
 	for i := range len(at) {
 		if at[i] != '/' {
 			continue
 		}
-		lookups.Go(func() error {
+		lookups.Try(func() error {
 			_, err := b.core.StatObject(ctx, b.name, b.prefix+at[:i], minio.StatObjectOptions{})
 			if err == nil {
 				return failure(at, unix.ENOTDIR)
@@ -34,7 +35,7 @@ func (b *Bucket) checkPlace(ctx context.Context, at string) error {
 		})
 	}
 	if !strings.HasSuffix(at, "/") {
-		lookups.Go(func() error {
+		lookups.Try(func() error {
 			isDirectory, err := b.holds(ctx, b.prefix+at+"/")
 			if isDirectory {
 				return failure(at, unix.EISDIR)

@@ -7,14 +7,13 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/broker/request"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 const (
@@ -72,7 +71,7 @@ func (svc *Service) Check(ctx context.Context, caller identity.Caller, r fanout.
 		User: caller.User, UserIssuer: caller.Subject.Issuer, Groups: caller.Groups, Proposals: caller.Proposals, Outsider: caller.Outsider,
 	}
 	a.Findings = make([]fanout.Finding, len(r.Places))
-	var measuring errgroup.Group
+	var measuring worker.Group
 	measuring.SetLimit(parallelChecks)
 	for i, p := range r.Places {
 		s, err := svc.openPlace(caller, p)
@@ -90,13 +89,10 @@ func (svc *Service) Check(ctx context.Context, caller identity.Caller, r fanout.
 			a.Findings[i] = findDirectory(ctx, s, p)
 		}
 		if r.Measure && p.Use == fanout.Read {
-			measuring.Go(func() error {
-				a.Findings[i] = svc.measure(ctx, s, p.At())
-				return nil
-			})
+			measuring.Go(func() { a.Findings[i] = svc.measure(ctx, s, p.At()) })
 		}
 	}
-	_ = measuring.Wait()
+	measuring.Wait()
 	a.Grant, err = svc.sign(g)
 	return a, err
 }

@@ -67,7 +67,7 @@ type homes struct {
 func newHomes(dir string, large bool) *homes {
 	h := &homes{dir: dir, large: large, used: map[string]counted{}, free: config.FreeSpace, rename: tree.Rename, copyTime: maxCopyTime}
 	h.reserve = sync.OnceValue(func() uint64 { return config.DiskReserve(dir) })
-	h.counter = worker.New(h.recount, worker.Options[string]{Name: "homes-count", MaxCalls: maxCounts})
+	h.counter = worker.New(h.recount, worker.Options[string]{MaxCalls: maxCounts})
 	h.turns, h.weighHome, h.partsGiveWay = make(chan none, countsAtOnce), h.weighDirectory, maxPause
 	return h
 }

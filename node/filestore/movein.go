@@ -20,6 +20,7 @@ import (
 	"starling/node/data/tree"
 	"starling/node/owner"
 	"starling/node/problem"
+	"starling/node/site"
 	"starling/node/store"
 	"starling/node/worker"
 )
@@ -92,7 +93,7 @@ func (svc *Service) Run(ctx context.Context) {
 	case h.owner == nil:
 		h.runCounter(ctx)
 	case h.moving.Load():
-		mover := worker.New(svc.moveHomes, worker.Options[none]{Name: "homes-move", Metrics: svc.node.Metrics})
+		mover := site.NewWorker(svc.node, svc.moveHomes, worker.Options[none]{Name: "homes-move"})
 		mover.Add(none{})
 		mover.Run(ctx)
 	}

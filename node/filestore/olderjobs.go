@@ -9,6 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/backoff"
 	"starling/federation/identity"
+	"starling/node/site"
 	"starling/node/store"
 	"starling/node/worker"
 	"starling/scheduling"
@@ -51,13 +52,13 @@ func (svc *Service) grantsSince() (since scheduling.Instant, err error) {
 func (svc *Service) AwaitFinalise(ctx context.Context) {
 	ctx, done := context.WithCancel(ctx)
 	defer done()
-	svc.node.FollowRecord(ctx, worker.New(func(context.Context, struct{}) error {
+	svc.node.FollowRecord(ctx, site.NewWorker(svc.node, func(context.Context, struct{}) error {
 		final, err := svc.noteVersion()
 		if final && err == nil {
 			done()
 		}
 		return err
-	}, worker.Options[struct{}]{Name: "grants", Metrics: svc.node.Metrics, Pause: time.Second, Retry: backoff.Backoff{Min: time.Second, Max: time.Minute}}))
+	}, worker.Options[struct{}]{Name: "grants", Pause: time.Second, Retry: backoff.Backoff{Min: time.Second, Max: time.Minute}}))
 }
 
 func (svc *Service) noteVersion() (final bool, err error) {

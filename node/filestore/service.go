@@ -17,6 +17,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 	"starling/node/workflow"
 )
 
@@ -61,6 +62,7 @@ func New(node *site.Node, trail *audit.Service) (*Service, error) {
 		svc.homes = newHomes(node.Home, node.Shared.Directory != "")
 		svc.homes.limits, svc.homes.quotas, svc.homes.owner = node.UserFileLimits, node.HomeQuotas, node.Owner
 		svc.homes.monitor = node.Monitor
+		svc.homes.counter = site.NewWorker(node, svc.homes.recount, worker.Options[string]{MaxCalls: maxCounts})
 		svc.homes.metrics, svc.homes.ruleOf = newExpiryMetrics(node.Metrics), svc.ruleOf
 		if err := svc.beginMove(); err != nil {
 			return nil, err

@@ -11,11 +11,11 @@ import (
 	"path"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
 	"starling/node/data/tree"
 	"starling/node/problem"
+	"starling/node/worker"
 )
 
 // A feed calls put with entries, and with the content of those that are files.
@@ -210,7 +210,7 @@ func (b *Bucket) Unpack(ctx context.Context, batch Batch, archive io.Reader) err
 }
 
 func (b *Bucket) receive(ctx context.Context, batch Batch, entries feed) error {
-	writing, ctx := errgroup.WithContext(ctx)
+	writing, ctx := worker.WithContext(ctx)
 	writing.SetLimit(parallelObjects)
 	err := readBatch(batch, entries, func(e tree.Entry, content io.Reader) error {
 		switch {
@@ -228,7 +228,7 @@ func (b *Bucket) receive(ctx context.Context, batch Batch, entries feed) error {
 		if err != nil {
 			return err
 		}
-		writing.Go(func() error {
+		writing.Try(func() error {
 			_, err := b.Write(ctx, e.Path, bytes.NewReader(small), e.Size)
 			return err
 		})

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	lru "github.com/hashicorp/golang-lru/v2"
-	"golang.org/x/sync/errgroup"
 
 	"starling/api/auth/exchange"
 	"starling/api/feature"
@@ -19,6 +18,7 @@ import (
 	"starling/node/credentials"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // Accepted work doesn't need its user (promise 21). In her absence a node asks its peers with an assertion. With
@@ -61,7 +61,7 @@ func (n *Node) AcquirePeerTokens(ctx context.Context, caller identity.Caller, jo
 		obstacle = fmt.Errorf("%s passes no refresh token on; submit it at %s", caller.Via[0], n.Name)
 	}
 	tokens := PeerTokens{job, map[identity.NodeName]*refreshToken{}}
-	var exchanges errgroup.Group
+	var exchanges worker.Group
 	exchanges.SetLimit(maxExchanges)
 	for _, k := range n.Network.Known() {
 		if k.Self {
@@ -69,13 +69,10 @@ func (n *Node) AcquirePeerTokens(ctx context.Context, caller identity.Caller, jo
 		}
 		t := &refreshToken{err: obstacle}
 		if tokens.byPeer[k.Node] = t; obstacle == nil {
-			exchanges.Go(func() error {
-				t.sealed, t.first, t.err = n.PeerKeeper.Acquire(ctx, job, caller, k.Node)
-				return nil
-			})
+			exchanges.Go(func() { t.sealed, t.first, t.err = n.PeerKeeper.Acquire(ctx, job, caller, k.Node) })
 		}
 	}
-	_ = exchanges.Wait() // each has its own error
+	exchanges.Wait()
 	return tokens
 }
 

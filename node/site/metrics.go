@@ -26,6 +26,7 @@ type counts struct {
 	FailedRules *prometheus.CounterVec
 	lateness    prometheus.Histogram
 	ran         prometheus.Histogram
+	panics      prometheus.Counter
 }
 
 // newCounts makes the metrics and registers them, if there is a registry. Rules are those
@@ -71,10 +72,13 @@ func newCounts(registry prometheus.Registerer, rules []string) *counts {
 			Name: "starling_attempt_seconds", Help: "How long attempts took from despatch to their end.",
 			Buckets: prometheus.ExponentialBuckets(0.01, 4, 12),
 		}),
+		panics: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "starling_panics_total", Help: "Panics in background work from which the node has recovered.",
+		}),
 	}
 	m.prepare(rules)
 	if registry != nil {
-		registry.MustRegister(m.phases, m.requests, m.answers, m.outcomes, m.reports, m.Unpriced, m.Unnoted, m.Preemptions, m.denials, m.FailedRules, m.lateness, m.ran)
+		registry.MustRegister(m.phases, m.requests, m.answers, m.outcomes, m.reports, m.Unpriced, m.Unnoted, m.Preemptions, m.denials, m.FailedRules, m.lateness, m.ran, m.panics)
 	}
 	return m
 }

@@ -27,6 +27,8 @@ type Options[K comparable] struct {
 	// Retry is the back-off of a key whose call returns an error: by default from a second to a minute. Adding the
 	// key doesn't shorten it. The worker counts errors, and leaves it to the function to report them.
 	Retry backoff.Backoff
+	// OnPanic is told of a call that has panicked, which then counts as failed. Without it, the panic ends the process.
+	OnPanic func(*Panic)
 }
 
 // A Worker calls a function for the keys that are added, in order, and never twice at a time for one key.
@@ -149,8 +151,21 @@ func (w *Worker[K]) takeReady() (ready []*item[K], next <-chan time.Time) {
 	return ready, next
 }
 
+// try calls the function, and turns its panic into an error.
+func (w *Worker[K]) try(ctx context.Context, key K) (err error) {
+	p := Catch(func() { err = w.do(ctx, key) })
+	if p == nil {
+		return err
+	}
+	if w.options.OnPanic == nil {
+		panic(p)
+	}
+	w.options.OnPanic(p)
+	return p
+}
+
 func (w *Worker[K]) call(ctx context.Context, it *item[K]) {
-	err := w.metrics.measure(func() error { return w.do(ctx, it.key) })
+	err := w.metrics.measure(func() error { return w.try(ctx, it.key) })
 
 	w.mu.Lock()
 	defer w.mu.Unlock()

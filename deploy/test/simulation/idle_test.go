@@ -39,6 +39,7 @@ func TestTheReadersOfTheRecordSleepUntilItChanges(t *testing.T) {
 		after["silence"] += 2       // for availability
 		after["results-count"] += 2 // the disks change without the record
 		after["free-space"] += 2
+		after["sweeper"] += 2 * 6 // its chores of every minute
 		assert.Equal(t, after, f.b.workerCalls(t))
 	})
 }

@@ -11,14 +11,13 @@ import (
 	"strconv"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	asked "starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // The files over which an array runs are listed once, and written into its request.
@@ -323,13 +322,13 @@ func (l *listing) inRuns(ctx context.Context, array *ivoa.Session, pattern strin
 	}
 	slices.SortFunc(runs, func(a, b *ivoa.Session) int { return cmp.Or(len(a.Part)-len(b.Part), cmp.Compare(a.Part, b.Part)) })
 	found, known := l.inRunsBySite(ctx, runs, pattern)
-	group, ctx := errgroup.WithContext(ctx)
+	group, ctx := worker.WithContext(ctx)
 	group.SetLimit(maxListings)
 	for i, run := range runs {
 		if known[i] {
 			continue
 		}
-		group.Go(func() (err error) {
+		group.Try(func() (err error) {
 			found[i], err = l.inRun(ctx, run, pattern)
 			return err
 		})

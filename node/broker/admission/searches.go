@@ -9,9 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"golang.org/x/sync/errgroup"
-
 	"starling/api/ivoa"
+	"starling/node/worker"
 )
 
 // Searches of stores may each cost a round trip, so they are made many at a time, or as one.
@@ -40,23 +39,22 @@ type searchOutcome struct {
 func (l *listing) matchAll(ctx context.Context, searches []search, fatal func(error) bool) map[search]searchOutcome {
 	var mu sync.Mutex
 	var failed atomic.Bool
-	var group errgroup.Group
+	var group worker.Group
 	group.SetLimit(maxListings)
 	outcomes := map[search]searchOutcome{}
 	for _, s := range searches {
 		if failed.Load() {
 			break
 		}
-		group.Go(func() error {
+		group.Go(func() {
 			found, err := l.match(ctx, s.dir, s.pattern)
 			failed.CompareAndSwap(false, fatal(err))
 			mu.Lock()
 			defer mu.Unlock()
 			outcomes[s] = searchOutcome{found, err}
-			return nil
 		})
 	}
-	_ = group.Wait() // the outcomes have the errors
+	group.Wait()
 	return outcomes
 }
 
@@ -71,7 +69,7 @@ func (l *listing) inRunsBySite(ctx context.Context, runs []*ivoa.Session, patter
 		}
 	}
 	found, known = make([][]string, len(runs)), make([]bool, len(runs))
-	var searches sync.WaitGroup
+	var searches worker.Group
 	for g, members := range groups {
 		searches.Go(func() {
 			all := ivoa.Selection{Session: g.array, Runs: len(members)}.At(g.node)

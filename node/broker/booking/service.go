@@ -61,11 +61,11 @@ type state struct {
 func New(node *site.Node, billing *billing.Service) *Service {
 	svc := &Service{Node: node, billing: billing, Space: space.New(node)}
 	svc.Space.OnMeasured = svc.measured
-	svc.reconsiderer = worker.New(svc.reconsider, worker.Options[identity.UUID]{
-		Name: "series", Metrics: node.Metrics, MaxCalls: 1, Retry: backoff.Backoff{Min: storePause, Max: storePause},
+	svc.reconsiderer = site.NewWorker(node, svc.reconsider, worker.Options[identity.UUID]{
+		Name: "series", MaxCalls: 1, Retry: backoff.Backoff{Min: storePause, Max: storePause},
 	})
-	svc.reweigher = worker.New(svc.reconsider, worker.Options[identity.UUID]{Name: "holds", Metrics: node.Metrics, MaxCalls: 1})
-	svc.usage = worker.New((&usageReader{Service: svc}).update, worker.Options[struct{}]{Name: "usage", Metrics: node.Metrics, Pause: usagePause})
+	svc.reweigher = site.NewWorker(node, svc.reconsider, worker.Options[identity.UUID]{Name: "holds", MaxCalls: 1})
+	svc.usage = site.NewWorker(node, (&usageReader{Service: svc}).update, worker.Options[struct{}]{Name: "usage", Pause: usagePause})
 	billing.NamePools(svc.PoolName)
 	return svc
 }

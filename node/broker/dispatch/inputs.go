@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/broker/request"
@@ -15,6 +13,7 @@ import (
 	"starling/node/data/catalogue"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/node/worker"
 	"starling/scheduling/bandwidth"
 )
 
@@ -129,10 +128,10 @@ const parallelTokens = 16
 
 // Authorise gives files the tokens that their servers want. The error is a *credentials.Error.
 func Authorise(ctx context.Context, stages []*despatch.Stage, tokens credentials.Tokens, storage *StorageTokens) error {
-	all, ctx := errgroup.WithContext(ctx)
+	all, ctx := worker.WithContext(ctx)
 	all.SetLimit(parallelTokens)
 	for _, stage := range stages {
-		all.Go(func() error { return authoriseFile(ctx, stage, tokens, storage) })
+		all.Try(func() error { return authoriseFile(ctx, stage, tokens, storage) })
 	}
 	return all.Wait()
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"starling/api/despatch"
 	"starling/api/feature"
@@ -22,6 +21,7 @@ import (
 	"starling/node/site"
 	"starling/node/store"
 	"starling/node/verdict"
+	"starling/node/worker"
 	"starling/scheduling"
 )
 
@@ -46,7 +46,7 @@ func (svc *Service) asksBrokers(caller identity.Caller, how Asking) bool {
 func (q *Inquiry) askBrokers(ctx context.Context) {
 	r, unfit := q.brokerRequest()
 	q.brokers = make([]brokerAnswer, len(q.svc.Brokers))
-	var asking sync.WaitGroup
+	var asking worker.Group
 	for i, b := range q.svc.Brokers {
 		a := &q.brokers[i]
 		a.broker = b

@@ -11,6 +11,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 	"starling/scheduling"
 	"starling/scheduling/placement"
 )
@@ -63,7 +64,7 @@ func (svc *Service) Standing(ctx context.Context, caller identity.Caller, set *s
 	}
 	ctx, cancel := context.WithTimeout(ctx, fanout.Patience)
 	defer cancel()
-	var asking sync.WaitGroup
+	var asking worker.Group
 	var mu sync.Mutex
 	live, failed := map[identity.UUID]*ivoa.Session{}, map[source]error{}
 	asked := map[source]bool{}

@@ -18,6 +18,7 @@ import (
 	"starling/node/data/catalogue"
 	"starling/node/problem"
 	"starling/node/verdict"
+	"starling/node/worker"
 )
 
 // MessageCatalogue says what a catalogue of data could not tell.
@@ -34,7 +35,7 @@ func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivo
 	}
 	findings, written := make([]catalogue.Finding, len(req.Data)), request.Written(req)
 	places, unlisted := make(chan struct{}, mostLookedUp), make([]error, len(req.Data))
-	var all sync.WaitGroup
+	var all worker.Group
 	for i, d := range req.Data {
 		if len(caller.Via) == 0 { // else another node has asked already
 			d.Place().Found = nil

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"starling/api/ivoa"
@@ -19,6 +18,7 @@ import (
 	"starling/node/broker/request"
 	"starling/node/store"
 	"starling/node/verdict"
+	"starling/node/worker"
 	"starling/scheduling"
 )
 
@@ -50,7 +50,7 @@ type left struct {
 // what turns out not to be wanted.
 func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *Inquiry) {
 	if q.forBrokers != nil && !q.Hopeless {
-		var brokers sync.WaitGroup
+		var brokers worker.Group
 		defer brokers.Wait()
 		brokers.Go(func() { q.askBrokers(ctx) })
 	}

@@ -8,14 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/outbound"
 	"starling/node/broker/request"
 	"starling/node/data/catalogue/rucio"
 	"starling/node/site"
+	"starling/node/worker"
 )
 
 const (
@@ -36,16 +35,15 @@ func (q *Inquiry) checkRucio(ctx context.Context, caller identity.Caller, sendin
 	defer cancel()
 	sendings = sendings[:min(len(sendings), maxRucioChecks)]
 	errs := make([]error, len(sendings))
-	var calls errgroup.Group
+	var calls worker.Group
 	calls.SetLimit(mostLookedUp)
 	for i, sending := range sendings {
-		calls.Go(func() error {
+		calls.Go(func() {
 			at, _ := site.ParseRucio(sending.Location)
 			errs[i] = q.svc.rucioTakes(ctx, caller, at)
-			return nil
 		})
 	}
-	_ = calls.Wait()
+	calls.Wait()
 	for i, err := range errs {
 		switch {
 		case errors.Is(err, rucio.ErrName):

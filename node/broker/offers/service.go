@@ -39,8 +39,8 @@ func New(node *site.Node, audit *audit.Service, billing *billing.Service, bookin
 		unconfirmed: shortlist.NewUnconfirmed(),
 	}
 	svc.notifier.pending = map[identity.NodeName][]*store.OfferNotice{}
-	svc.notifier.worker = worker.New(svc.deliver, worker.Options[identity.NodeName]{
-		Name: "offer-notices", Metrics: node.Metrics, Retry: backoff.Backoff{Min: tellAgain, Max: TellAgainMax},
+	svc.notifier.worker = site.NewWorker(node, svc.deliver, worker.Options[identity.NodeName]{
+		Name: "offer-notices", Retry: backoff.Backoff{Min: tellAgain, Max: TellAgainMax},
 	})
 	return svc
 }

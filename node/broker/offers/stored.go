@@ -20,6 +20,7 @@ import (
 	"starling/node/problem"
 	"starling/node/store"
 	"starling/node/verdict"
+	"starling/node/worker"
 )
 
 const (
@@ -150,7 +151,7 @@ func (svc *Service) checkStores(ctx context.Context, caller identity.Caller, all
 		byNode[node] = append(byNode[node], p)
 	}
 	var mu sync.Mutex
-	var calls sync.WaitGroup
+	var calls worker.Group
 	room := fanout.MaxGrantBytes // a job that lacks a grant asks for it when it runs
 	for node, places := range byNode {
 		calls.Go(func() {

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
 
 	"starling/api/ivoa"
 	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/broker/request"
 	"starling/node/engine"
+	"starling/node/worker"
 	"starling/scheduling/bandwidth"
 )
 
@@ -18,7 +18,7 @@ import (
 func (svc *Service) Whereabouts(ctx context.Context, caller identity.Caller, names []string, data []ivoa.DataResource) []wire.Whereabouts {
 	all := make([]wire.Whereabouts, len(data))
 	places := make(chan struct{}, mostLookedUp)
-	var asking sync.WaitGroup
+	var asking worker.Group
 	for i, d := range data {
 		places <- struct{}{}
 		asking.Go(func() {

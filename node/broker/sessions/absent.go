@@ -129,7 +129,7 @@ func (svc *Service) absentEvents(ctx context.Context, s *store.Session, after ui
 		close(out)
 		return out
 	}
-	svc.Hub.Readers.Go(func() {
+	svc.RelayEvents(func() {
 		defer close(out)
 		for backoff.SleepOrWake(ctx, absentPoll, svc.Hub.Closed) {
 			select {

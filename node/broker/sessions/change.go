@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/go-json-experiment/json"
-	"golang.org/x/sync/errgroup"
 
 	"starling/api/feature"
 	"starling/api/ivoa"
@@ -21,6 +20,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 	"starling/scheduling"
 )
 
@@ -161,10 +161,10 @@ func (svc *Service) originFor(owner store.Subject, email identity.Email, s *stor
 
 func (svc *Service) changeRuns(ctx context.Context, caller identity.Caller, array identity.UUID, c wire.Change) error {
 	err := svc.reachRuns(ctx, array, func(runs []store.Run) error {
-		var changing errgroup.Group
+		var changing worker.Group
 		changing.SetLimit(fanout.CallsAtOnce)
 		for _, run := range runs {
-			changing.Go(func() error { return svc.reviseRun(ctx, caller, array, run.ID, c) })
+			changing.Try(func() error { return svc.reviseRun(ctx, caller, array, run.ID, c) })
 		}
 		return changing.Wait()
 	})
@@ -177,8 +177,8 @@ func (svc *Service) changeRuns(ctx context.Context, caller identity.Caller, arra
 // reachRuns passes a command on to an array's active runs, and to the runs that it was submitting when the command came.
 func (svc *Service) reachRuns(ctx context.Context, array identity.UUID, passOn func([]store.Run) error) error {
 	first, _ := svc.ActiveRuns(array)
-	var reaching errgroup.Group
-	reaching.Go(func() error { return passOn(first) })
+	var reaching worker.Group
+	reaching.Try(func() error { return passOn(first) })
 	ctx, cancel := context.WithTimeout(ctx, takePatience)
 	defer cancel()
 	unconfirmed := svc.Submitter.ConfirmRuns(ctx, array)

@@ -61,7 +61,7 @@ func (svc *Service) eventsOf(ctx context.Context, caller identity.Caller, s *sto
 	for _, e := range past {
 		out <- e
 	}
-	svc.Hub.Readers.Go(func() {
+	svc.RelayEvents(func() {
 		defer close(out)
 		defer svc.Hub.Leave(s.ID, live)
 		if !store.Terminal(s.Phase) {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
 	"starling/api/ivoa"
@@ -17,6 +16,7 @@ import (
 	"starling/node/problem"
 	"starling/node/store"
 	"starling/node/verdict"
+	"starling/node/worker"
 )
 
 // changesQueue reports whether an update holds a session, releases it, or moves it to the front.
@@ -246,7 +246,7 @@ func (svc *Service) changeRunsElsewhere(ctx context.Context, caller identity.Cal
 	defer cancel()
 	caller.Via = nil // the request is this node's own, and may go to the node through which the caller came
 	failures, places := make([]error, len(runs)), make(chan struct{}, fanout.CallsAtOnce)
-	var changing sync.WaitGroup
+	var changing worker.Group
 	for i, run := range runs {
 		if svc.isChangedHere(run, change) {
 			continue

@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync"
 
 	"starling/accounting"
 	"starling/api/ivoa"
@@ -16,6 +15,7 @@ import (
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/node/verdict"
+	"starling/node/worker"
 	"starling/scheduling"
 )
 
@@ -80,7 +80,7 @@ func gather[T any](ctx context.Context, svc *Service, caller identity.Caller, fi
 	defer cancel()
 	query := fanout.QueueQuery{User: filter.User, Limit: min(cmp.Or(filter.Limit, defaultPage), maxPage)}
 	reports, failures := make([]T, len(nodes)), make([]error, len(nodes))
-	var asking sync.WaitGroup
+	var asking worker.Group
 	for i, node := range nodes {
 		if failures[i] = errUnreachable; alive[node] {
 			asking.Go(func() { reports[i], failures[i] = report(ctx, node, query) })

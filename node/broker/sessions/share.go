@@ -8,8 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
@@ -20,6 +18,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // Each session says for itself whether it is shared, so that its node decides who reads it without asking
@@ -127,13 +126,13 @@ func (svc *Service) shareParts(ctx context.Context, caller identity.Caller, whol
 		if err != nil {
 			return err
 		}
-		var changing errgroup.Group
+		var changing worker.Group
 		changing.SetLimit(fanout.CallsAtOnce)
 		for _, part := range page.Sessions {
 			if (part.SharedWith != "") == shared || part.Phase == ivoa.SessionRejected || part.Phase == ivoa.SessionExpired {
 				continue
 			}
-			changing.Go(func() error {
+			changing.Try(func() error {
 				err := svc.sharePart(ctx, caller, part, shared)
 				if err == nil {
 					changed.Add(1)
@@ -198,7 +197,7 @@ func (svc *Service) scopeToWhole(ctx context.Context, caller identity.Caller, fi
 // sharedEvents passes a session's events on to a colleague without secrets, and ends when she may no longer read it.
 func (svc *Service) sharedEvents(ctx context.Context, caller identity.Caller, s *store.Session, redactor documents.Redactor, in <-chan engine.Event, stop func()) <-chan engine.Event {
 	out := make(chan engine.Event, len(in)+1)
-	svc.Hub.Readers.Go(func() {
+	svc.RelayEvents(func() {
 		defer close(out)
 		defer stop()
 		for e := range in {

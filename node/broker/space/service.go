@@ -72,8 +72,8 @@ func New(node *site.Node) *Service {
 		recorded: newReferences(node.Name), seen: map[identity.UUID]int{},
 		reruns: map[identity.UUID]map[identity.UUID]bool{},
 	}
-	svc.meter = worker.New(svc.measureLater, worker.Options[struct{}]{Name: "free-space", Metrics: node.Metrics, Pause: time.Second})
-	svc.counter = worker.New(svc.count, worker.Options[struct{}]{Name: "results-count", Metrics: node.Metrics})
+	svc.meter = site.NewWorker(node, svc.measureLater, worker.Options[struct{}]{Name: "free-space", Pause: time.Second})
+	svc.counter = site.NewWorker(node, svc.count, worker.Options[struct{}]{Name: "results-count"})
 	return svc
 }
 

@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"strconv"
-	"sync"
 	"sync/atomic"
-
-	"golang.org/x/sync/errgroup"
 
 	"starling/api/ivoa"
 	"starling/federation/fanout"
@@ -17,6 +14,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // An array that is cancelled, or has too many failures, cancels its runs. Those that wait go first, or they would start
@@ -62,7 +60,7 @@ func (svc *Service) cancelRest(ctx context.Context, s *store.Session) {
 			waitingAt[node]++
 		}
 	}
-	var nodes sync.WaitGroup
+	var nodes worker.Group
 	for node, runs := range byNode {
 		nodes.Go(func() {
 			done, answers := svc.cancelAtNode(ctx, s, runs[:waitingAt[node]])
@@ -81,10 +79,10 @@ func (svc *Service) cancelRest(ctx context.Context, s *store.Session) {
 // cancelAtNode cancels runs of one node until that fails to answer, and returns how many it has cancelled.
 func (svc *Service) cancelAtNode(ctx context.Context, s *store.Session, runs []store.Run) (cancelled int, answers bool) {
 	var done atomic.Int64
-	group, ctx := errgroup.WithContext(ctx)
+	group, ctx := worker.WithContext(ctx)
 	group.SetLimit(fanout.CallsAtOnce)
 	for _, run := range runs {
-		group.Go(func() error {
+		group.Try(func() error {
 			if ctx.Err() != nil {
 				return nil
 			}

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
@@ -15,6 +13,7 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // claim excludes the submission of a run and a user's change to it from each other.
@@ -51,10 +50,10 @@ func (svc *Service) ConfirmRuns(ctx context.Context, id identity.UUID) error {
 			names[position] = svc.nameOf(tx, array, position)
 		}
 	})
-	var confirming errgroup.Group
+	var confirming worker.Group
 	confirming.SetLimit(fanout.CallsAtOnce)
 	for position, name := range names {
-		confirming.Go(func() error {
+		confirming.Try(func() error {
 			release, err := svc.claimConfirmed(ctx, array, position, name)
 			if err == nil {
 				release()
@@ -67,17 +66,21 @@ func (svc *Service) ConfirmRuns(ctx context.Context, id identity.UUID) error {
 
 // claimConfirmed claims a run once it is certain whether a site has accepted it.
 func (svc *Service) claimConfirmed(ctx context.Context, array *store.Session, position int, name string) (release func(), err error) {
-	release, err = svc.submitting.ClaimWithin(ctx, "", store.RunKey(array, position))
+	claim, err := svc.submitting.ClaimWithin(ctx, "", store.RunKey(array, position))
 	if err != nil {
 		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: "run " + name + " is still being submitted"}
 	}
+	defer func() {
+		if release == nil { // also after a panic
+			claim()
+		}
+	}()
 	svc.countRecorded(ctx, array.ID, position)
 	if err := svc.countUnconfirmed(ctx, array, position, name); err != nil {
-		release()
 		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second,
 			Detail: "run " + name + " was sent to a site that hasn't confirmed it; try again: " + problem.VerdictOf(err).Reason}
 	}
-	return release, nil
+	return claim, nil
 }
 
 // countUnconfirmed counts a run that a site has accepted, although its answer was lost or this node has crashed since.

@@ -76,8 +76,8 @@ func New(
 	node *site.Node, booking *booking.Service, sessions *sessions.Service, admission *admission.Service, outcomes *outcomes.Service, gate *site.Gate,
 ) *Service {
 	svc := &Service{Node: node, booking: booking, sessions: sessions, admission: admission, outcomes: outcomes, gate: gate}
-	svc.worker = worker.New(svc.reconcile, worker.Options[identity.UUID]{Name: "arrays", Metrics: node.Metrics})
-	svc.watcher = worker.New(svc.watch, worker.Options[struct{}]{Name: "awaited", Metrics: node.Metrics, Pause: time.Second})
+	svc.worker = site.NewWorker(node, svc.reconcile, worker.Options[identity.UUID]{Name: "arrays"})
+	svc.watcher = site.NewWorker(node, svc.watch, worker.Options[struct{}]{Name: "awaited", Pause: time.Second})
 	return svc
 }
 

@@ -2,7 +2,6 @@ package arrays
 
 import (
 	"cmp"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"starling/node/broker/admission"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/node/worker"
 	"starling/scheduling"
 )
 
@@ -83,7 +83,7 @@ func (svc *Service) submitRound(s *store.Session, room int, ready store.Ranges, 
 	}
 	svc.submissions.Add(int64(len(positions)))
 	began := time.Now()
-	var submitting sync.WaitGroup
+	var submitting worker.Group
 	var made atomic.Int64
 	for _, position := range positions {
 		submitting.Go(func() {

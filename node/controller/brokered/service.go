@@ -41,8 +41,8 @@ type key struct {
 // New returns a service.
 func New(node *site.Node, billing *billing.Service) *Service {
 	svc := &Service{Node: node, billing: billing, brokers: map[identity.NodeName]*foreign.Broker{}}
-	svc.worker = worker.New(svc.follow, worker.Options[key]{
-		Name: "brokered", Metrics: node.Metrics, Retry: backoff.Backoff{Min: minPoll, Max: maxPoll},
+	svc.worker = site.NewWorker(node, svc.follow, worker.Options[key]{
+		Name: "brokered", Retry: backoff.Backoff{Min: minPoll, Max: maxPoll},
 		MaxPerGroup: maxCalls, Group: func(k key) string { return string(k.broker) },
 	})
 	for _, b := range node.Brokers {

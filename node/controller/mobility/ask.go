@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 
 	"starling/accounting"
 	"starling/api/feature"
@@ -21,6 +20,7 @@ import (
 	"starling/node/site"
 	"starling/node/store"
 	"starling/node/verdict"
+	"starling/node/worker"
 	"starling/scheduling"
 )
 
@@ -185,7 +185,7 @@ type orphan struct {
 // place finds sites for orphans, all at once, and records their moves in order. Where there is no site, it records why.
 func (svc *Service) place(ctx context.Context, tried retries, orphans ...orphan) error {
 	bids, whyNot, failures := make([]*offers.Bid, len(orphans)), make([]verdict.Verdict, len(orphans)), make([]error, len(orphans))
-	var asking sync.WaitGroup
+	var asking worker.Group
 	for i, o := range orphans {
 		asking.Go(func() { bids[i], whyNot[i], failures[i] = svc.bidFor(ctx, o) })
 	}

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/google/btree"
-	"golang.org/x/sync/errgroup"
 
 	"starling/accounting"
 	"starling/federation/backoff"
@@ -21,6 +20,7 @@ import (
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 	"starling/scheduling"
 	"starling/scheduling/placement"
 )
@@ -161,10 +161,10 @@ func (svc *Service) offerSome(ctx context.Context, key groupKey, limit int, drai
 		}
 		candidates = append(candidates, c)
 	}
-	var offering errgroup.Group
+	var offering worker.Group
 	var moved atomic.Int64
 	for _, c := range candidates {
-		offering.Go(func() error {
+		offering.Try(func() error {
 			gone, err := svc.handOver(ctx, c, drained)
 			if gone {
 				moved.Add(1)

@@ -90,7 +90,7 @@ func (svc *Service) Run(ctx context.Context) {
 
 // newTask returns a worker that repeats a round for as long as that has something to watch.
 func (svc *Service) newTask(name string, pause time.Duration, round func(context.Context) (again bool, err error)) (w *worker.Worker[struct{}]) {
-	w = worker.New(func(ctx context.Context, key struct{}) error {
+	w = site.NewWorker(svc.Node, func(ctx context.Context, key struct{}) error {
 		again, err := round(ctx)
 		if err != nil && ctx.Err() == nil {
 			svc.Log.Warn("sessions can't be moved at present", "task", name, "error", err)
@@ -99,7 +99,7 @@ func (svc *Service) newTask(name string, pause time.Duration, round func(context
 			w.Add(key)
 		}
 		return err
-	}, worker.Options[struct{}]{Name: name, Metrics: svc.Metrics, Pause: pause, Retry: backoff.Backoff{Min: pause, Max: 30 * time.Second}})
+	}, worker.Options[struct{}]{Name: name, Pause: pause, Retry: backoff.Backoff{Min: pause, Max: 30 * time.Second}})
 	return w
 }
 

@@ -3,7 +3,6 @@ package mobility
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"starling/accounting"
@@ -58,7 +57,7 @@ func (svc *Service) reportSilence(ctx context.Context) (again bool, err error) {
 func (svc *Service) silentSites(ctx context.Context, reported []accounting.NodeName) []accounting.NodeName {
 	living := svc.Living()
 	sites := slices.DeleteFunc(svc.Record.Sites(), func(site accounting.NodeName) bool { return slices.Contains(living, identity.NodeName(site)) })
-	var probes sync.WaitGroup
+	var probes worker.Group
 	for i, site := range sites {
 		probes.Go(func() {
 			if !slices.Contains(reported, site) && svc.responds(ctx, identity.NodeName(site)) {

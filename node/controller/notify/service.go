@@ -49,15 +49,15 @@ func New(node *site.Node) *Service {
 	if node.Metrics != nil {
 		node.Metrics.MustRegister(svc.outcomes)
 	}
-	svc.worker = worker.New(svc.deliverNext, worker.Options[destination]{
-		Name: "notify", Metrics: node.Metrics, Retry: backoff.Backoff{Min: firstRetry, Max: lastRetry, Jitter: true},
+	svc.worker = site.NewWorker(node, svc.deliverNext, worker.Options[destination]{
+		Name: "notify", Retry: backoff.Backoff{Min: firstRetry, Max: lastRetry, Jitter: true},
 		MaxPerGroup: maxConnections, Group: func(d destination) string { return d.user },
 	})
-	svc.overflow = worker.New(func(ctx context.Context, n *store.Notification) error {
+	svc.overflow = site.NewWorker(node, func(ctx context.Context, n *store.Notification) error {
 		svc.drop(ctx, n, errTooMany)
 		return nil
 	}, worker.Options[*store.Notification]{MaxCalls: 1})
-	svc.backlog = worker.New(svc.reportBacklog, worker.Options[destination]{MaxCalls: 1})
+	svc.backlog = site.NewWorker(node, svc.reportBacklog, worker.Options[destination]{MaxCalls: 1})
 	for _, n := range svc.stored() {
 		svc.enqueue(n)
 	}

@@ -3,12 +3,12 @@ package provenance
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"starling/api/crate"
 	"starling/federation/identity"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // withArchives is the smallest limit of jobs for which a node also sends lists of archives. Runs are fetched with a
@@ -48,7 +48,7 @@ func (q *search) findArchives(ctx context.Context, room int) map[string]*crate.A
 	all := map[string]*crate.Archive{}
 	q.archives = map[store.ArchiveKey]*crate.Archive{}
 	for batch := range slices.Chunk(wanted, parallelJobs) {
-		var calls sync.WaitGroup
+		var calls worker.Group
 		for _, w := range batch {
 			calls.Go(func() { q.lookUpArchives(ctx, w, room) })
 		}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"sync"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -21,6 +20,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // Bounds of a lineage. It names what they leave out.
@@ -67,7 +67,7 @@ func (q *search) run(ctx context.Context, id identity.UUID) (l crate.Lineage, er
 	for len(queue) > 0 && len(q.found) < q.limit && bytes < maxBytes && len(q.gaps) < maxGaps {
 		batch := queue[:min(len(queue), parallelJobs, q.limit-len(q.found))]
 		queue = queue[len(batch):]
-		var calls sync.WaitGroup
+		var calls worker.Group
 		for _, f := range batch {
 			calls.Go(func() { q.lookUp(ctx, f) })
 		}

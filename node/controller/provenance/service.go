@@ -45,14 +45,14 @@ type Service struct {
 // New returns a service. Run does its work.
 func New(node *site.Node, sessions *sessions.Service) *Service {
 	svc := &Service{Node: node, sessions: sessions}
-	svc.worker = worker.New(svc.keep, worker.Options[identity.UUID]{
-		Name: "provenance", Metrics: node.Metrics, MaxCalls: 4, Retry: backoff.Backoff{Min: 10 * time.Second, Max: time.Hour},
+	svc.worker = site.NewWorker(node, svc.keep, worker.Options[identity.UUID]{
+		Name: "provenance", MaxCalls: 4, Retry: backoff.Backoff{Min: 10 * time.Second, Max: time.Hour},
 	})
-	svc.early = worker.New(svc.copySources, worker.Options[identity.UUID]{
-		Name: "provenance-sources", Metrics: node.Metrics, MaxCalls: 2, Retry: backoff.Backoff{Min: 10 * time.Second, Max: time.Hour},
+	svc.early = site.NewWorker(node, svc.copySources, worker.Options[identity.UUID]{
+		Name: "provenance-sources", MaxCalls: 2, Retry: backoff.Backoff{Min: 10 * time.Second, Max: time.Hour},
 	})
-	svc.lister = worker.New(svc.keepList, worker.Options[store.ArchiveKey]{
-		Name: "provenance-uploads", Metrics: node.Metrics, MaxCalls: 4, Retry: backoff.Backoff{Min: 10 * time.Second, Max: time.Hour},
+	svc.lister = site.NewWorker(node, svc.keepList, worker.Options[store.ArchiveKey]{
+		Name: "provenance-uploads", MaxCalls: 4, Retry: backoff.Backoff{Min: 10 * time.Second, Max: time.Hour},
 		MaxPerGroup: 2, Group: func(k store.ArchiveKey) string { return k.User },
 	})
 	return svc

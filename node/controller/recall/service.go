@@ -25,7 +25,7 @@ type Service struct {
 // New returns a service. Run does its work.
 func New(node *site.Node, b *booking.Service, d *dispatch.Service) *Service {
 	svc := &Service{Node: node, booking: b, dispatch: d}
-	svc.worker = worker.New(svc.look, worker.Options[identity.UUID]{Name: "recall", Metrics: node.Metrics, MaxCalls: maxCalls})
+	svc.worker = site.NewWorker(node, svc.look, worker.Options[identity.UUID]{Name: "recall", MaxCalls: maxCalls})
 	return svc
 }
 

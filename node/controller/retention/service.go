@@ -59,8 +59,8 @@ func New(
 		Node: node, audit: audit, billing: billing, stores: stores, space: space,
 		jobs: map[accounting.Period]*job{}, manifests: map[string]int{},
 	}
-	svc.worker = worker.New(svc.do, worker.Options[task]{
-		Name: "retention", Metrics: node.Metrics, MaxCalls: 1, Retry: backoff.Backoff{Min: retryAfter, Max: retryAfter},
+	svc.worker = site.NewWorker(node, svc.do, worker.Options[task]{
+		Name: "retention", MaxCalls: 1, Retry: backoff.Backoff{Min: retryAfter, Max: retryAfter},
 	})
 	return svc
 }

@@ -52,17 +52,24 @@ func (svc *Service) try(ctx context.Context, k key) error {
 	if s == nil {
 		return nil
 	}
+	defer svc.Engine.Decide(func(tx *engine.Tx) { svc.endRound(tx, id, r) }) // or no round would follow a panic
 	err := svc.send(ctx, s, r)
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		if (*svc.memory.In(tx))[id] != r { // it was cancelled, or is read anew
-			return
-		}
-		delete(*svc.memory.In(tx), id)
-		if s := tx.Session(id); ctx.Err() == nil {
-			svc.settle(tx, s, err)
+		if svc.endRound(tx, id, r) && ctx.Err() == nil {
+			svc.settle(tx, tx.Session(id), err)
 		}
 	})
 	return nil
+}
+
+// endRound reports false if the round has ended before, as when its session was cancelled or is read anew.
+func (svc *Service) endRound(tx *engine.Tx, id identity.UUID, r *round) bool {
+	rounds := *svc.memory.In(tx)
+	if rounds[id] != r {
+		return false
+	}
+	delete(rounds, id)
+	return true
 }
 
 // openPlan returns the plan of a session's delivery. The caller closes its results.

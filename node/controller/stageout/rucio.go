@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"starling/federation/identity"
 	"starling/federation/outbound"
 	"starling/node/data/catalogue/rucio"
@@ -16,6 +14,7 @@ import (
 	"starling/node/data/tree"
 	"starling/node/problem"
 	"starling/node/site"
+	"starling/node/worker"
 )
 
 const (
@@ -159,11 +158,11 @@ func (b *rucioBatch) upload(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	uploads, ctx := errgroup.WithContext(ctx)
+	uploads, ctx := worker.WithContext(ctx)
 	uploads.SetLimit(atOnce)
 	for i, f := range files {
 		f.url = urls[i]
-		uploads.Go(func() error {
+		uploads.Try(func() error {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}

@@ -7,8 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/broker/request"
@@ -17,6 +15,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // sender sends the results of one session in one round.
@@ -98,13 +97,13 @@ func (s *sender) follow(it *item) error {
 
 // sendEach sends items one by one, several at a time. The error is one that passes.
 func (s *sender) sendEach(ctx context.Context, items []*item) error {
-	sending, ctx := errgroup.WithContext(ctx)
+	sending, ctx := worker.WithContext(ctx)
 	sending.SetLimit(atOnce)
 	for _, it := range items {
 		if it.err != nil {
 			continue
 		}
-		sending.Go(func() error {
+		sending.Try(func() error {
 			err := about(it.Entry, s.whole(s.deliver(ctx, it)))
 			if err != nil && passing(err) {
 				return err

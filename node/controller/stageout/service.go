@@ -54,11 +54,11 @@ func New(node *site.Node, billing *billing.Service, booking *booking.Service, di
 	}
 	// One user's servers may be slow, and others must not wait for them.
 	byUser := func(k key) string { return string(k.user) }
-	svc.small = worker.New(svc.trySmall, worker.Options[key]{
-		Name: "stageout-small", Metrics: node.Metrics, MaxCalls: node.Results.SmallAtOnce, MaxPerGroup: max(1, node.Results.SmallAtOnce/3), Group: byUser,
+	svc.small = site.NewWorker(node, svc.trySmall, worker.Options[key]{
+		Name: "stageout-small", MaxCalls: node.Results.SmallAtOnce, MaxPerGroup: max(1, node.Results.SmallAtOnce/3), Group: byUser,
 	})
-	svc.large = worker.New(svc.try, worker.Options[key]{
-		Name: "stageout", Metrics: node.Metrics, MaxCalls: max(1, node.Results.AtOnce), MaxPerGroup: max(1, node.Results.AtOnce/4), Group: byUser,
+	svc.large = site.NewWorker(node, svc.try, worker.Options[key]{
+		Name: "stageout", MaxCalls: max(1, node.Results.AtOnce), MaxPerGroup: max(1, node.Results.AtOnce/4), Group: byUser,
 	})
 	return svc
 }

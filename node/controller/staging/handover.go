@@ -18,6 +18,7 @@ import (
 	"starling/node/data/blob"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 const (
@@ -71,7 +72,7 @@ func (svc *Service) HandOverUploads(ctx context.Context) (stranded int, err erro
 func (svc *Service) awaitPeersRecords(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, handoverCallTimeout)
 	defer cancel()
-	var calls sync.WaitGroup
+	var calls worker.Group
 	for _, node := range svc.node.Living()[1:] {
 		calls.Go(func() { _, _ = svc.node.Network.HandOver(ctx, node, nil) }) // one that is stuck keeps no node from leaving
 	}
@@ -141,7 +142,7 @@ func (svc *Service) countCopies(ctx context.Context, holders map[identity.UUID][
 			byNode[node] = append(byNode[node], id)
 		}
 	}
-	var calls sync.WaitGroup
+	var calls worker.Group
 	var mu sync.Mutex
 	copies := map[identity.UUID]int{}
 	for node, sessions := range byNode {

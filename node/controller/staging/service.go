@@ -45,13 +45,13 @@ type Service struct {
 func New(node *site.Node, record *record.Service, dispatch *dispatch.Service, stores *filestore.Service) *Service {
 	svc := &Service{node: node, record: record, dispatch: dispatch, stores: stores, transfers: transfers{under: map[blob.File]*borrowing{}}, plans: newPlans(),
 		provisional: provisional{waiting: map[blob.File]*int{}}, checkpoints: checkpoints{released: map[blob.File]bool{}}}
-	svc.fetcher = worker.New(svc.runTransfer, worker.Options[transferKey]{
-		Name: "transfers", Metrics: node.Metrics, MaxCalls: maxTransfers,
+	svc.fetcher = site.NewWorker(node, svc.runTransfer, worker.Options[transferKey]{
+		Name: "transfers", MaxCalls: maxTransfers,
 		MaxPerGroup: maxTransfers, Group: func(k transferKey) string { return strconv.FormatBool(k.awaited) },
 	})
-	svc.remover = worker.New(svc.removeReleased, worker.Options[struct{}]{Name: "checkpoints", Metrics: node.Metrics, Pause: removeEvery})
-	svc.copier = worker.New(svc.copyNewest, worker.Options[struct{}]{Name: "copies", Metrics: node.Metrics, Pause: copyPause})
-	svc.replacer = worker.New(svc.replaceLostKeepers, worker.Options[struct{}]{Name: "keepers", Metrics: node.Metrics, Pause: watchKeepersEvery})
+	svc.remover = site.NewWorker(node, svc.removeReleased, worker.Options[struct{}]{Name: "checkpoints", Pause: removeEvery})
+	svc.copier = site.NewWorker(node, svc.copyNewest, worker.Options[struct{}]{Name: "copies", Pause: copyPause})
+	svc.replacer = site.NewWorker(node, svc.replaceLostKeepers, worker.Options[struct{}]{Name: "keepers", Pause: watchKeepersEvery})
 	node.Engine.OnChange(svc.releaseCheckpoint)
 	return svc
 }

@@ -128,12 +128,17 @@ func (svc *Service) runTransfer(ctx context.Context, k transferKey) error {
 	if t == nil {
 		return nil
 	}
+	defer svc.endTransfer(t)
+	t.err = problem.New(problem.CodeUnavailable, "file %q can't be fetched from node %s at present", t.name, t.from) // if it panics
 	t.err = svc.work(ctx, t)
+	return nil
+}
+
+func (svc *Service) endTransfer(t *borrowing) {
 	svc.mu.Lock()
 	defer svc.mu.Unlock()
 	delete(svc.under, t.file)
 	close(t.done)
-	return nil
 }
 
 func (svc *Service) claimTransfer(file blob.File) *borrowing {

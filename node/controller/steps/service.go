@@ -45,7 +45,7 @@ type Service struct {
 // New returns a service. Run does its work.
 func New(node *site.Node, offers *offers.Service, sessions *sessions.Service, admission *admission.Service) *Service {
 	svc := &Service{Node: node, offers: offers, sessions: sessions, admission: admission}
-	svc.worker = worker.New(svc.endOrphans, worker.Options[struct{}]{Name: "steps", Metrics: node.Metrics, Pause: readPause})
+	svc.worker = site.NewWorker(node, svc.endOrphans, worker.Options[struct{}]{Name: "steps", Pause: readPause})
 	return svc
 }
 
