@@ -100,6 +100,9 @@ func New(ctx context.Context, options site.Options) (*Broker, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := b.containStruck(ctx); err != nil {
+		return nil, fmt.Errorf("read the session store: %w", err)
+	}
 	b.site.Engine.Decide(func(tx *engine.Tx) {
 		if err = b.reload(tx); err != nil {
 			return
@@ -256,6 +259,10 @@ func (b *Broker) Locate(ctx context.Context, id identity.UUID) site.Location {
 // changed keeps what follows from the sessions as they change.
 func (b *Broker) changed(tx *engine.Tx, was, is *store.Session) {
 	b.logJob(tx, was, is) // first, since the others may change the job again
+	if b.site.Faults != nil {
+		b.site.Faults.InTransaction(was, is)
+	}
+	b.site.TrackQuarantine(was, is)
 	b.booking.Changed(tx, was, is)
 	b.arrays.Changed(tx, was, is)
 	b.dependencies.Changed(tx, was, is)

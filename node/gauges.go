@@ -74,6 +74,9 @@ func (b *Broker) registerGauges(registry prometheus.Registerer) {
 			}
 			return n
 		}),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "starling_sessions_quarantined", Help: "Sessions whose work has panicked twice, and that wait for an operator.",
+		}, func() float64 { return float64(len(b.site.Quarantined())) }),
 		newResourceGauges(b),
 		executors("alive", func(alive bool) bool { return alive }),
 		executors("lost", func(alive bool) bool { return !alive }),

@@ -25,6 +25,7 @@ import (
 // despatched as soon as it fits.
 func (b *Broker) reload(tx *engine.Tx) error {
 	tx.Reset()
+	b.site.ResetQuarantine()
 	b.booking.Reset(tx)
 	b.Dispatch.Reset(tx)
 	b.Sessions.Reset(tx)

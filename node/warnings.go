@@ -48,6 +48,7 @@ func (b *Broker) Warnings() []string {
 	for _, rule := range b.booking.Failed.List() {
 		list = append(list, fmt.Sprintf("rule %s of the site's policy failed for some requests, which were therefore denied", rule))
 	}
+	list = append(list, b.panicWarnings()...)
 	list = append(list, b.Stores.Warnings()...)
 	b.site.Engine.Decide(func(tx *engine.Tx) { list = append(list, idleness(tx, b.booking)...) })
 	return list

@@ -44,6 +44,8 @@ type Options struct {
 	Metrics prometheus.Registerer // may be nil
 	// Strict makes a broken invariant a panic. Otherwise it is logged and counted.
 	Strict bool
+	// Blame is told for which job a transaction has panicked, or zero, before the process ends. It may be nil.
+	Blame func(identity.UUID)
 }
 
 // Engine runs transactions. It is safe for concurrent use.
@@ -56,9 +58,10 @@ type Engine struct {
 
 	uncommittedSets sync.Map // of *store.OfferSet, by ID
 
-	mu     sync.Mutex                       // guards what follows, and every State
-	live   map[identity.UUID]*store.Session // without those that are paged out
-	timers timerHeap
+	mu       sync.Mutex                       // guards what follows, and every State
+	live     map[identity.UUID]*store.Session // without those that are paged out
+	timers   timerHeap
+	suspects suspects
 	paging
 }
 
@@ -90,6 +93,7 @@ func (e *Engine) Now() scheduling.Instant { return scheduling.InstantOf(e.option
 func (e *Engine) Do(ctx context.Context, run func(*Tx) error) error {
 	var refused error
 	ticket := e.Decide(func(tx *Tx) {
+		e.suspects.onBehalf = jobOf(ctx)
 		if refused = run(tx); refused != nil && tx.hasWrites() {
 			panic(fmt.Errorf("a transaction made changes and then returned an error: %w", refused))
 		}
@@ -141,10 +145,19 @@ func Wait(ctx context.Context, ticket *store.Ticket) error {
 // handlers, but this one leaves the state changed by half, and nothing would be right any
 // more. What is on the disk is right, and is read when the process is started again.
 func (e *Engine) guard() {
-	if reason := recover(); reason != nil {
-		e.options.Log.Error("a transaction has failed: the process ends, and goes on from the disk when it is started again", "reason", reason)
-		e.crash(reason, debug.Stack())
+	reason := recover()
+	if reason == nil {
+		return
 	}
+	culprit, log := e.culprit(), e.options.Log
+	if !culprit.IsZero() {
+		log = log.With("session", culprit.String())
+	}
+	log.Error("a transaction has failed: the process ends, and goes on from the disk when it is started again", "reason", reason)
+	if e.options.Blame != nil {
+		e.options.Blame(culprit)
+	}
+	e.crash(reason, debug.Stack())
 }
 
 // crash ends the process: nobody recovers from a panic in a goroutine of its own.

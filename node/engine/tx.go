@@ -26,6 +26,7 @@ type Tx struct {
 }
 
 func (e *Engine) begin() *Tx {
+	e.suspects = suspects{}
 	e.pageOutDurable()
 	return &Tx{engine: e, now: e.Now()}
 }
@@ -39,10 +40,14 @@ func (tx *Tx) Refresh() { tx.now = tx.engine.Now() }
 // Session returns a live session, nil where there is none. It must not be changed: Change
 // puts a copy in its place, so that what was submitted stays as it was.
 func (tx *Tx) Session(id identity.UUID) *store.Session {
+	s := tx.engine.live[id]
 	if _, out := tx.engine.pagedOut[id]; out {
-		return tx.engine.read(id)
+		s = tx.engine.read(id)
 	}
-	return tx.engine.live[id]
+	if s != nil {
+		tx.engine.suspects.lastRead = s
+	}
+	return s
 }
 
 // Resident returns the sessions that are in memory. They include every live session that isn't
@@ -66,17 +71,21 @@ func (tx *Tx) Live() int { return len(tx.engine.live) + len(tx.engine.pagedOut) 
 
 // Add takes in a new session.
 func (tx *Tx) Add(s *store.Session) {
+	outer := tx.engine.suspects.beginChange(s)
 	tx.engine.checkTransition(nil, s)
 	tx.put(s)
 	tx.insert(s)
+	tx.engine.suspects.endChange(outer)
 }
 
 // Restore takes in a live session as it was read from the store.
 func (tx *Tx) Restore(s *store.Session) {
+	outer := tx.engine.suspects.beginChange(s)
 	tx.insert(s)
 	if store.Dormant(s) {
 		tx.engine.pageOut(s)
 	}
+	tx.engine.suspects.endChange(outer)
 }
 
 func (tx *Tx) insert(s *store.Session) {
@@ -98,6 +107,7 @@ func (tx *Tx) Change(s *store.Session, edit func(*store.Session)) *store.Session
 		}
 		s = current
 	}
+	outer := tx.engine.suspects.beginChange(s)
 	next := *s
 	next.Modified = tx.now
 	edit(&next)
@@ -112,10 +122,12 @@ func (tx *Tx) Change(s *store.Session, edit func(*store.Session)) *store.Session
 	for _, changed := range tx.engine.changed {
 		changed(tx, s, &next) // which may change it again
 	}
+	tx.engine.suspects.endChange(outer)
 	return tx.sessions[tx.at[next.ID]]
 }
 
-// Rewrite is Change for a session that the engine doesn't have, and that isn't live afterwards. It calls no OnChange function.
+// Rewrite is Change for a session that the engine doesn't have: one that isn't live afterwards, or is yet to be restored.
+// It calls no OnChange function.
 func (tx *Tx) Rewrite(s *store.Session, edit func(*store.Session)) *store.Session {
 	next := *s
 	edit(&next)

@@ -44,12 +44,12 @@ func (n *Node) keep(tx *engine.Tx, s *store.Session, origin []byte, leaving iden
 	if s.Array == nil {
 		c.Hold = accounting.HoldID(store.ExecutionOf(s).String())
 	}
-	if !s.Part.Of.IsZero() && s.Part.During.IsZero() {
+	if !store.ArrayOf(s).IsZero() {
 		c.RunOf, c.Run = accounting.SessionID(s.Part.Of.String()), s.Part.Name
 	}
 	described := store.Portable(s)
 	c.State, c.Period = encodeState(described), cmp.Or(s.Period, accounting.PeriodAt(tx.Now().Time()))
-	if described.Custody.Fixed == "" {
+	if fixed := described.Custody.Fixed; fixed == "" || fixed == store.FixedByQuarantine { // it can move again once it is released
 		c.Origin, c.Keepers = origin, n.keepers(s, leaving)
 	}
 	tx.Record(c)

@@ -10,9 +10,11 @@ import (
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
+	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/policy"
 	"starling/node/store"
+	"starling/node/strikes"
 	"starling/scheduling"
 )
 
@@ -29,6 +31,7 @@ type Node struct {
 
 	terms       atomic.Pointer[Terms]
 	lists       Claims
+	quarantined quarantined
 	tokens      accessTokens
 	inSyncUntil atomic.Int64 // a scheduling.Instant
 
@@ -43,15 +46,22 @@ func New(options Options, highWater scheduling.Instant) *Node {
 	if options.Policy == nil {
 		options.Policy = new(policy.Policy)
 	}
+	if options.Strikes == nil {
+		options.Strikes = new(strikes.Book)
+	}
 	node := &Node{
 		Options: options,
-		Engine: engine.New(engine.Options{
-			Store: options.Store, Outbox: options.Outbox, Log: options.Logger, Now: options.Now, Metrics: options.Metrics,
-			Strict: testing.Testing(), // not an option of the node, so that no test can forget it
-		}),
-		Log: options.Logger, Mint: store.NewMint(options.Name, highWater),
+		Log:     options.Logger, Mint: store.NewMint(options.Name, highWater),
 		Counts: newCounts(options.Metrics, options.Policy.Rules()), Hub: engine.NewHub(),
 	}
+	node.Engine = engine.New(engine.Options{
+		Store: options.Store, Outbox: options.Outbox, Log: options.Logger, Now: options.Now, Metrics: options.Metrics, Blame: node.noteExit,
+		Strict: testing.Testing(), // not an option of the node, so that no test can forget it
+	})
+	if options.Faults != nil {
+		node.Engine.OnCrash(options.Faults.Exit)
+	}
+	node.quarantined.jobs = map[identity.UUID]map[any]func(){}
 	node.tokens.last, _ = lru.New[tokenKey, accessToken](maxAccessTokens) // whose only error is a size below 1
 	node.SetTerms(Terms{options.Policy, options.Costs, options.Capacity, options.Scheduling})
 	return node

@@ -32,6 +32,7 @@ import (
 	"starling/node/owner"
 	"starling/node/policy"
 	"starling/node/store"
+	"starling/node/strikes"
 	"starling/node/workflow"
 	"starling/scheduling"
 	"starling/scheduling/bandwidth"
@@ -157,6 +158,11 @@ type Options struct {
 	RunRetention time.Duration
 
 	Archive Archive
+
+	// Strikes counts panics against jobs; nil: only in memory.
+	Strikes *strikes.Book
+	// Faults is nil but in tests.
+	Faults Faults
 
 	Store  *store.Store
 	Outbox engine.Outbox

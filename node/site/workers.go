@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"starling/federation/identity"
 	"starling/node/worker"
 )
 
@@ -16,6 +17,21 @@ func NewWorker[K comparable](n *Node, do func(context.Context, K) error, o worke
 	o.OnPanic = func(p *worker.Panic) { n.reportPanic(p, "worker", o.Name) }
 	return worker.New(do, o)
 }
+
+// NewJobWorker is NewWorker for keys that each belong to a job. Its calls are like those of ForJob, but one that a
+// quarantine has skipped is made when that ends.
+func NewJobWorker[K comparable](n *Node, jobOf func(K) identity.UUID, do func(context.Context, K) error, o worker.Options[K]) (w *worker.Worker[K]) {
+	w = NewWorker(n, func(ctx context.Context, key K) error {
+		if n.quarantined.postpone(jobOf(key), w, func() { w.Add(key) }) {
+			return nil
+		}
+		return n.EvenIfQuarantined(ctx, jobOf(key), func(ctx context.Context) error { return do(ctx, key) })
+	}, o)
+	return w
+}
+
+// ByID is the jobOf of a worker whose keys are the ids of jobs.
+func ByID(id identity.UUID) identity.UUID { return id }
 
 // RelayEvents starts a goroutine that passes events on to a reader. A panic ends only that goroutine.
 func (n *Node) RelayEvents(do func()) {
@@ -29,7 +45,10 @@ func (n *Node) RelayEvents(do func()) {
 func (n *Node) reportPanic(p *worker.Panic, attributes ...any) {
 	n.Counts.panics.Inc()
 	n.Log.Error("background work has panicked; please report this bug", append(attributes, "reason", fmt.Sprint(p.Value), "stack", string(p.Stack))...)
-	if testing.Testing() { // no test may pass over it
+	switch {
+	case n.Faults != nil:
+		n.Faults.Recovered(p)
+	case testing.Testing(): // no test may pass over it
 		panic(p)
 	}
 }

@@ -109,3 +109,11 @@ func (s Subject) Caller() identity.Caller {
 	}
 	return c
 }
+
+// ArrayOf returns the array of which a session is a run, or zero.
+func ArrayOf(s *Session) identity.UUID {
+	if !s.Part.During.IsZero() { // it is a step of a workflow
+		return identity.UUID{}
+	}
+	return s.Part.Of
+}

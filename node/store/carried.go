@@ -32,6 +32,8 @@ type Carried struct {
 	HeldByOperator bool `json:"heldByOperator,omitzero"`
 	// HeldByManager says that the managers of its proposal can, too.
 	HeldByManager bool `json:"heldByManager,omitzero"`
+	// Quarantine counts only while the job is active: see IsQuarantined.
+	Quarantine *Quarantine `json:"quarantine,omitempty"`
 
 	// Checkpoint is the location of the last saved checkpoint, as ivoa.ParseSent reads it: an
 	// archive that the node named there keeps as an upload of the session's user.

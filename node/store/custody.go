@@ -98,9 +98,10 @@ func PortableChanged(was, is *Session) bool {
 		(was.Deferred == nil) != (is.Deferred == nil) || DeferredOf(is) != nil && len(DeferredOf(was).After) != len(DeferredOf(is).After)
 }
 
-// HoldsDiffer reports whether two copies of a session differ in whether it, or any of its pending runs, is held.
+// HoldsDiffer reports whether two copies of a session differ in whether it, or any of its pending runs, is held or quarantined.
 func HoldsDiffer(a, b *Session) bool {
 	return a.Held != b.Held || a.HeldByOperator != b.HeldByOperator || a.HeldByManager != b.HeldByManager ||
+		(a.Quarantine == nil) != (b.Quarantine == nil) ||
 		a.Array != nil && b.Array != nil && !(slices.Equal(a.Array.Held, b.Array.Held) && slices.Equal(a.Array.HeldByOperator, b.Array.HeldByOperator))
 }
 

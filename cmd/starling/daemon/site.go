@@ -40,6 +40,7 @@ import (
 	layout "starling/node/data/shared"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/strikes"
 )
 
 // What a node keeps in its data directory, beside consensus.StateFile and the
@@ -86,6 +87,8 @@ type Options struct {
 	NewBackend func(name string, c config.Config, client *despatch.Client, log *slog.Logger) (*Backend, error)
 	// Drain is for clients' requests in the place of the constant, for tests on busy machines.
 	Drain time.Duration
+	// Faults, if there are any, panic in the work for jobs.
+	Faults site.Faults
 
 	hadPrefix bool // the store has users of the own key under local:SITE:NAME
 }
@@ -356,6 +359,10 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 	if own == nil {
 		home = ""
 	}
+	struck, err := strikes.Open(filepath.Join(data, strikes.FileName), o.Version)
+	if err != nil {
+		o.Log.Warn("earlier panics are forgotten", "error", err)
+	}
 	broker, err := node.New(context.Background(), site.Options{
 		Name: identity.NodeName(c.Name), URL: c.URL,
 		Capacity: terms.Capacity,
@@ -366,7 +373,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 		Results: c.Results, Rucio: rucioTargets(o), Outbound: c.Outbound.Apply(outbound.Options{AllowPrivate: c.Dev, Now: o.Now}),
 		Home: home, FormerHome: formerHome, HomeQuotas: c.Shared, Stores: guardInPlace(c.Stores, data), GrantKey: grantKey, Software: openSoftware(o, tokens, stops), RunRetention: c.Executor.Process.OutputRetention,
 		Data: data, BatchAreas: batchAreas, BatchMonitors: batchMonitors(c, batchAreas), FreeSpace: o.Disk.freeForJobs,
-		Archive: archiveOf(c, data, shared), Relay: relay, Mail: c.Mail,
+		Archive: archiveOf(c, data, shared), Relay: relay, Mail: c.Mail, Strikes: struck, Faults: o.Faults,
 		Store: sessions, Outbox: shared.outbox, Record: shared.log, Logger: o.Log, Tracer: tracer, Metrics: metrics, Now: site.SteadyClock(o.Now),
 	})
 	if err != nil {

@@ -96,6 +96,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has made an invalid change to a job"
           runbook_url: docs/alerts.md#starlinginvalidchange
+      - alert: StarlingJobQuarantined
+        expr: starling_sessions_quarantined > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has quarantined {{ $value }} of its jobs after panics"
+          runbook_url: docs/alerts.md#starlingjobquarantined
       - alert: StarlingUnpriced
         expr: increase(starling_unpriced_attempts_total[1h]) > 0
         labels: {severity: ticket}

@@ -122,6 +122,20 @@ tests:
             exp_annotations:
               summary: "bad has made an invalid change to a job"
               runbook_url: docs/alerts.md#starlinginvalidchange
+  - name: StarlingJobQuarantined
+    interval: 1m
+    input_series:
+      - {series: 'starling_sessions_quarantined{instance="bad"}', values: '0x5 1x20'}
+      - {series: 'starling_sessions_quarantined{instance="good"}', values: '0x25'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: StarlingJobQuarantined}
+      - eval_time: 8m
+        alertname: StarlingJobQuarantined
+        exp_alerts:
+          - exp_labels: {instance: bad, severity: ticket}
+            exp_annotations:
+              summary: "bad has quarantined 1 of its jobs after panics"
+              runbook_url: docs/alerts.md#starlingjobquarantined
   - name: StarlingUnpriced
     interval: 1m
     input_series:

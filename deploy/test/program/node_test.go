@@ -62,6 +62,7 @@ const capacity = "cores=8,memory=16,storage=100,gpus=0"
 // Node is a broker in a process of its own, with a data directory that outlives
 // the process.
 type Node struct {
+	hasPlantedBugs bool
 	*launch.Node
 	t      *testing.T
 	bearer string // what is asked with; a development node needs none
@@ -151,6 +152,9 @@ func (n *Node) checkLogs() {
 	shim, _ := os.ReadFile(filepath.Join(n.Data, "work", "shim.log"))
 	for _, log := range []string{n.Said(), string(shim)} {
 		for _, bad := range []string{"panic", "a request failed", "broke an invariant", "fatal error"} {
+			if bad == "panic" && n.hasPlantedBugs {
+				continue
+			}
 			if at := strings.Index(log, bad); at >= 0 {
 				n.t.Errorf("the log says %q:\n%s", bad, log[at:min(len(log), at+2000)])
 			}

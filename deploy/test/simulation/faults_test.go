@@ -34,6 +34,8 @@ type faults struct {
 	refusesTime                  atomic.Bool   // its batch system gives no job more time than givenSeconds
 	givenSeconds                 atomic.Int64
 	foreign                      atomic.Bool // its executors have no probe, and a failure code of their own
+	bug                          atomic.Pointer[bug]
+	exits                        atomic.Int64 // by panics in transactions
 }
 
 // kill is kill -9 of the node. Its programs and the other executor go on.

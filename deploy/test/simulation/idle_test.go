@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"net/http"
 	"regexp"
 	"strconv"
 	"testing"
@@ -13,12 +12,11 @@ import (
 
 // workerCalls returns how often each of a node's workers has been called.
 func (s *site) workerCalls(t *testing.T) map[string]int {
-	text, err := s.api(s.token(operator)).Expect(t.Context(), http.StatusOK, http.MethodGet, "/metrics", nil)
-	require.NoError(t, err)
 	calls := map[string]int{}
-	for _, m := range regexp.MustCompile(`starling_worker_calls_total\{.*worker="(.*?)".*\} (\d+)`).FindAllStringSubmatch(string(text), -1) {
-		calls[m[1]], err = strconv.Atoi(m[2])
+	for _, m := range regexp.MustCompile(`starling_worker_calls_total\{.*worker="(.*?)".*\} (\d+)`).FindAllStringSubmatch(s.metrics(t), -1) {
+		count, err := strconv.Atoi(m[2])
 		require.NoError(t, err)
+		calls[m[1]] = count
 	}
 	return calls
 }
@@ -39,7 +37,7 @@ func TestTheReadersOfTheRecordSleepUntilItChanges(t *testing.T) {
 		after["silence"] += 2       // for availability
 		after["results-count"] += 2 // the disks change without the record
 		after["free-space"] += 2
-		after["sweeper"] += 2 * 6 // its chores of every minute
+		after["sweeper"] += 8 + 6 // all its chores, and then those of every minute
 		assert.Equal(t, after, f.b.workerCalls(t))
 	})
 }

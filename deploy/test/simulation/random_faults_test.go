@@ -17,6 +17,7 @@ func episodes() []episode {
 		(*scenario).loseMount, (*scenario).runLowOnSpace, (*scenario).replaceDisk, (*scenario).replaceDisk, (*scenario).removeSite,
 		(*scenario).drainSite, (*scenario).fillBatchSystem, (*scenario).runUrgentJob, (*scenario).closePeriod, (*scenario).setFreshLimit,
 		(*scenario).announceExpiry, (*scenario).denyAll, (*scenario).loseSharedDirectory, (*scenario).leaveAndReturn,
+		(*scenario).meetBug, (*scenario).meetBug,
 	}
 }
 

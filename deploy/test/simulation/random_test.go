@@ -90,6 +90,7 @@ type scenario struct {
 	managed    bool                // see mona
 	quota      int                 // of Bob's jobs at each site; 0: none
 	blocked    *job                // nil: none
+	bugs       int                 // see meetBug
 	kept       map[string][]string // see keepers
 	users      []*astronomer
 	backups    map[*site]string

@@ -59,6 +59,8 @@ type process struct {
 	name   string
 	host   *memnet.Host
 	killed atomic.Bool
+	exited atomic.Bool            // by a panic in a transaction
+	back   atomic.Pointer[func()] // see bug.onExit
 	stop   func()
 }
 
@@ -114,7 +116,7 @@ func withLANTiming(c *config.Config) { c.Federation.Heartbeat = consensus.LAN().
 
 func (s *site) openNode(settings config.Config, p *process, backend **machine) (*daemon.Node, error) {
 	return daemon.Open(context.Background(), daemon.Options{
-		Config: settings, Version: "test", Log: s.f.logger(p), Now: s.now, Disk: s.disk(),
+		Config: settings, Version: "test", Log: s.f.logger(p), Now: s.now, Disk: failAfterExit(s.disk(), &p.exited), Faults: panics{s, p},
 		IssuerClient: &http.Client{Transport: pausable{s, p, &http.Transport{DialContext: p.host.DialContext}}, Timeout: 10 * time.Second},
 		Network: cluster.Network{Host: p.host, Timing: quietTiming(settings.Federation), Forward: func(next consensus.Forwarder) consensus.Forwarder {
 			s.forwarder = next
@@ -136,6 +138,10 @@ func (s *site) startNode() {
 	p := &process{name: s.name, host: s.f.network.Host(s.addr)}
 	var backend *machine
 	node, err := s.openNode(s.config, p, &backend)
+	if err != nil && p.exited.Load() {
+		p.stop, s.node = func() {}, p
+		return
+	}
 	require.NoError(s.f.t, err, "start %s", s.name)
 	p.stop = func() {
 		_ = node.Close() // it has been killed, and may complain of that

@@ -48,6 +48,10 @@ func (svc *Service) review(tx *engine.Tx, s *store.Session) *store.Session {
 
 // mayStart reports whether a job may start that has its turn at an executor. If not, it is set aside.
 func (svc *Service) mayStart(tx *engine.Tx, s *store.Session, e *Executor) bool {
+	if store.IsQuarantined(s) { // its turn has come before its hold
+		svc.holdIfQuarantined(tx, s.ID)
+		return false
+	}
 	occasion := PromisedStart
 	switch {
 	case s.Attempt.Number > 0: // the rules may have changed since it was booked

@@ -61,10 +61,10 @@ type state struct {
 func New(node *site.Node, billing *billing.Service) *Service {
 	svc := &Service{Node: node, billing: billing, Space: space.New(node)}
 	svc.Space.OnMeasured = svc.measured
-	svc.reconsiderer = site.NewWorker(node, svc.reconsider, worker.Options[identity.UUID]{
+	svc.reconsiderer = site.NewJobWorker(node, site.ByID, svc.reconsider, worker.Options[identity.UUID]{
 		Name: "series", MaxCalls: 1, Retry: backoff.Backoff{Min: storePause, Max: storePause},
 	})
-	svc.reweigher = site.NewWorker(node, svc.reconsider, worker.Options[identity.UUID]{Name: "holds", MaxCalls: 1})
+	svc.reweigher = site.NewJobWorker(node, site.ByID, svc.reconsider, worker.Options[identity.UUID]{Name: "holds", MaxCalls: 1})
 	svc.usage = site.NewWorker(node, (&usageReader{Service: svc}).update, worker.Options[struct{}]{Name: "usage", Pause: usagePause})
 	billing.NamePools(svc.PoolName)
 	return svc
@@ -159,4 +159,5 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 	svc.trackAside(tx, is)
 	svc.trackRoom(tx, was, is)
 	svc.updateJob(tx, was, is)
+	svc.trackQuarantine(tx, is)
 }

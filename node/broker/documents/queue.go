@@ -46,6 +46,9 @@ func viewObstacle(s *store.Session) *ivoa.Verdict {
 
 // whyBlocked is "" unless a job or an array is blocked.
 func whyBlocked(s *store.Session) string {
+	if store.IsQuarantined(s) && !s.In(store.Executing) { // an attempt goes on, and may complete the job
+		return store.WhyQuarantined(s)
+	}
 	o := store.ObstacleOf(s)
 	if o == nil || !o.Blocked {
 		return ""
@@ -61,7 +64,9 @@ func whyBlocked(s *store.Session) string {
 func queueOptions(s *store.Session, operator bool) []ivoa.Option {
 	var values []string
 	switch {
-	case !s.In(store.Waiting|store.Unplaced) && !store.Withdrawable(s):
+	case store.IsQuarantined(s) && operator:
+		values = append(values, string(ivoa.QueueRelease))
+	case store.IsQuarantined(s), !s.In(store.Waiting|store.Unplaced) && !store.Withdrawable(s):
 	case s.Held && (operator || !s.HeldByOperator):
 		values = append(values, string(ivoa.QueueRelease))
 	case !s.Held && !s.TimeBound:

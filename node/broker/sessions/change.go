@@ -85,6 +85,8 @@ func (svc *Service) mayChange(s *store.Session) error {
 		return problem.New(problem.CodeConflict, "the job has ended; `starling rerun` takes the same options")
 	case s.Absent != nil:
 		return svc.errAbsent(s)
+	case store.IsQuarantined(s):
+		return problem.New(problem.CodeConflict, "%s", store.WhyQuarantined(s))
 	case why != "":
 		return problem.New(problem.CodeConflict, "the job can't be changed, since %s; cancel it, and give the options to `starling rerun`", why)
 	case s.In(store.Executing) && s.Attempt.Running == 0:

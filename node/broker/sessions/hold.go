@@ -72,6 +72,9 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 			return problem.New(problem.CodeConflict, "the job has ended")
 		}
 		change.power = powerOver(caller, found)
+		if store.IsQuarantined(found) && change.QueueChange == ivoa.QueueRelease && change.power < operatorsLock {
+			return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "%s", store.WhyQuarantined(found)))
+		}
 		if err := svc.mayChangeQueue(did, change, lockOf(found)); err != nil {
 			return err
 		}
@@ -131,6 +134,12 @@ func (svc *Service) changeQueueOfRuns(ctx context.Context, caller identity.Calle
 
 // applyChange returns the session itself if there is nothing to change.
 func (svc *Service) applyChange(tx *engine.Tx, s *store.Session, c queueChange) (*store.Session, error) {
+	if c.QueueChange == ivoa.QueueRelease && (s.Quarantine != nil || s.Custody.Fixed == store.FixedByQuarantine) {
+		s = endQuarantine(tx, s, c.user)
+		if !s.Held { // its attempt has gone on
+			return s, nil
+		}
+	}
 	switch {
 	case s.Remote != nil:
 		return nil, problem.New(problem.CodeConflict, "the job is at the broker %s, whose queue can't be changed from here", s.Remote.Broker)
@@ -148,6 +157,13 @@ func (svc *Service) applyChange(tx *engine.Tx, s *store.Session, c queueChange) 
 		return nil, problem.New(problem.CodeConflict, "the job is not held: it is %s", s.Phase)
 	}
 	return markHolder(tx, svc.booking.Unhold(tx, s, c.user), c), nil
+}
+
+func endQuarantine(tx *engine.Tx, s *store.Session, by string) *store.Session {
+	return tx.Change(s, func(s *store.Session) {
+		store.EndQuarantine(s)
+		store.Tell(s, tx.Now(), ivoa.LevelInfo, "{user} has ended its quarantine", "user", by)
+	})
 }
 
 // timeBoundRefusal must keep its words while release 0.6 is served: its arrays have nothing else to go by.
@@ -280,6 +296,17 @@ func (svc *Service) isChangedHere(run store.Run, change ivoa.QueueChange) (chang
 // RestoreHold holds or releases a session as the record describes it. Submitted runs have descriptions of their own.
 func (svc *Service) RestoreHold(tx *engine.Tx, s, described *store.Session) {
 	c := queueChange{QueueChange: ivoa.QueueRelease, user: "a request from before the restore"}
+	if (s.Quarantine == nil) != (described.Quarantine == nil) {
+		s = tx.Change(s, func(s *store.Session) {
+			store.EndQuarantine(s)
+			if q := described.Quarantine; q != nil {
+				store.BeginQuarantine(s, q.Site, q.Since)
+			}
+		})
+	}
+	if store.IsQuarantined(s) { // which has it held
+		return
+	}
 	if described.Held {
 		c.QueueChange, c.power = ivoa.QueueHold, lockOf(described)
 	}

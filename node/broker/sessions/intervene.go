@@ -19,6 +19,8 @@ const (
 
 func lockOf(s *store.Session) lock {
 	switch {
+	case store.IsQuarantined(s):
+		return operatorsLock
 	case s.HeldByManager:
 		return managersLock
 	case s.HeldByOperator:

@@ -66,7 +66,7 @@ type state struct {
 // New returns a service.
 func New(node *site.Node, audit *audit.Service, billing *billing.Service, booking *booking.Service, dispatch *dispatch.Service, offers *offers.Service) *Service {
 	svc := &Service{Node: node, audit: audit, billing: billing, booking: booking, dispatch: dispatch, offers: offers}
-	svc.extender = site.NewWorker(node, svc.goOn, worker.Options[identity.UUID]{Name: "extend"})
+	svc.extender = site.NewJobWorker(node, site.ByID, svc.goOn, worker.Options[identity.UUID]{Name: "extend"})
 	dispatch.OnEnding = svc.extender.Add
 	return svc
 }

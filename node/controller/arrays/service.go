@@ -76,7 +76,7 @@ func New(
 	node *site.Node, booking *booking.Service, sessions *sessions.Service, admission *admission.Service, outcomes *outcomes.Service, gate *site.Gate,
 ) *Service {
 	svc := &Service{Node: node, booking: booking, sessions: sessions, admission: admission, outcomes: outcomes, gate: gate}
-	svc.worker = site.NewWorker(node, svc.reconcile, worker.Options[identity.UUID]{Name: "arrays"})
+	svc.worker = site.NewJobWorker(node, site.ByID, svc.reconcile, worker.Options[identity.UUID]{Name: "arrays"})
 	svc.watcher = site.NewWorker(node, svc.watch, worker.Options[struct{}]{Name: "awaited", Pause: time.Second})
 	return svc
 }

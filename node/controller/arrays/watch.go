@@ -27,7 +27,10 @@ func (svc *Service) watch(ctx context.Context, _ struct{}) error {
 		}
 	})
 	for _, id := range arrays {
-		svc.sweep(ctx, id)
+		_ = svc.ForJob(ctx, id, func(ctx context.Context) error { // the next array must not wait for this one's back-off
+			svc.sweep(ctx, id)
+			return nil
+		})
 	}
 	return nil
 }

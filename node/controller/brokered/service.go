@@ -38,10 +38,12 @@ type key struct {
 	broker  identity.NodeName
 }
 
+func (k key) job() identity.UUID { return k.session }
+
 // New returns a service.
 func New(node *site.Node, billing *billing.Service) *Service {
 	svc := &Service{Node: node, billing: billing, brokers: map[identity.NodeName]*foreign.Broker{}}
-	svc.worker = site.NewWorker(node, svc.follow, worker.Options[key]{
+	svc.worker = site.NewJobWorker(node, key.job, svc.follow, worker.Options[key]{
 		Name: "brokered", Retry: backoff.Backoff{Min: minPoll, Max: maxPoll},
 		MaxPerGroup: maxCalls, Group: func(k key) string { return string(k.broker) },
 	})

@@ -46,7 +46,7 @@ type state struct {
 // New returns a service. It shares the gate with that of arrays, so that an array with predecessors waits there once.
 func New(node *site.Node, sessions *sessions.Service, admission *admission.Service, outcomes *outcomes.Service, gate *site.Gate) *Service {
 	svc := &Service{Node: node, sessions: sessions, admission: admission, outcomes: outcomes, gate: gate}
-	svc.worker = site.NewWorker(node, svc.reconcile, worker.Options[identity.UUID]{Name: "dependencies"})
+	svc.worker = site.NewJobWorker(node, site.ByID, svc.reconcile, worker.Options[identity.UUID]{Name: "dependencies"})
 	svc.watcher = site.NewWorker(node, svc.watch, worker.Options[struct{}]{Name: "predecessors", Pause: time.Second})
 	return svc
 }

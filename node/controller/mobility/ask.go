@@ -187,13 +187,23 @@ func (svc *Service) place(ctx context.Context, tried retries, orphans ...orphan)
 	bids, whyNot, failures := make([]*offers.Bid, len(orphans)), make([]verdict.Verdict, len(orphans)), make([]error, len(orphans))
 	var asking worker.Group
 	for i, o := range orphans {
-		asking.Go(func() { bids[i], whyNot[i], failures[i] = svc.bidFor(ctx, o) })
+		if svc.IsStruckOut(o.Described.ID) {
+			whyNot[i] = verdict.Because(verdict.Invalid, store.WhyFailedByBug(svc.Name))
+			continue
+		}
+		asking.Go(func() {
+			failures[i] = svc.EvenIfQuarantined(ctx, o.Described.ID, func(ctx context.Context) (err error) {
+				bids[i], whyNot[i], err = svc.bidFor(ctx, o)
+				return err
+			})
+		})
 	}
 	asking.Wait()
 	for i, o := range orphans {
 		isHomeless := o.To != "" || o.siteRemoved // no site has it, and could return with it
 		switch bid := bids[i]; {
 		case failures[i] != nil:
+			failures[i] = unlessPanicked(failures[i])
 		case bid == nil && whyNot[i].Outcome == verdict.Never && isHomeless:
 			failures[i] = svc.record(ctx, svc.failure(o.Kept, whyNot[i].Reason))
 		case bid == nil:

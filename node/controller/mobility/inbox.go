@@ -50,7 +50,8 @@ func (in *inbox) read(ctx context.Context) (again bool, err error) {
 			if seen[n] = true; in.cleared[n] || !in.tried.due(n.Session, n.Epoch, in.Now()) {
 				continue
 			}
-			if err := in.act(ctx, n); err != nil {
+			err := in.EvenIfQuarantined(ctx, n.Session, func(ctx context.Context) error { return in.act(ctx, n) })
+			if unlessPanicked(err) != nil {
 				return false, err
 			}
 		}
@@ -210,6 +211,10 @@ func (in *inbox) dropSurplus(tx *engine.Tx, k *site.Kept, s *store.Session, live
 func (in *inbox) take(ctx context.Context, k *site.Kept) (taken bool, err error) {
 	if s, err := in.SessionOf(k.Described.ID); err == nil && !s.Custody.Gone && s.Custody.Epoch == k.Epoch {
 		return true, nil // before a restart
+	}
+	if in.IsStruckOut(k.Described.ID) { // or it would go on to the next site, and end that too
+		in.Log.Error("job failed, since it can't be adopted without a panic", "session", string(k.Session))
+		return false, in.record(ctx, in.failure(k, store.WhyFailedByBug(in.Name)))
 	}
 	switch err = in.adopt(ctx, k); {
 	case err == nil:

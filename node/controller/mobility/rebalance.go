@@ -165,11 +165,13 @@ func (svc *Service) offerSome(ctx context.Context, key groupKey, limit int, drai
 	var moved atomic.Int64
 	for _, c := range candidates {
 		offering.Try(func() error {
-			gone, err := svc.handOver(ctx, c, drained)
-			if gone {
-				moved.Add(1)
-			}
-			return err
+			return unlessPanicked(svc.ForJob(ctx, c.id, func(ctx context.Context) error {
+				gone, err := svc.handOver(ctx, c, drained)
+				if gone {
+					moved.Add(1)
+				}
+				return err
+			}))
 		})
 	}
 	err = offering.Wait()

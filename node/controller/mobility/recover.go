@@ -96,7 +96,8 @@ func (in *inbox) recover(ctx context.Context) error {
 			}
 		})
 		for _, id := range absent {
-			if err := in.recoverOne(ctx, id); err != nil {
+			err := in.EvenIfQuarantined(ctx, id, func(ctx context.Context) error { return in.recoverOne(ctx, id) })
+			if unlessPanicked(err) != nil {
 				return err
 			}
 		}
@@ -131,7 +132,7 @@ func (in *inbox) recoverOne(ctx context.Context, id identity.UUID) error {
 		return in.record(ctx, in.move(k, in.Name, identity.UUID{}, in.storeLost()))
 	case k.Origin == nil:
 		why = "the federation's record doesn't have its request, since " + why
-	case why != noRestart:
+	case why != noRestart && why != store.FixedByQuarantine:
 		why = resultsLost
 	}
 	return in.record(ctx, in.fail(k, why))

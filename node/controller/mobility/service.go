@@ -4,6 +4,7 @@ package mobility
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -101,6 +102,14 @@ func (svc *Service) newTask(name string, pause time.Duration, round func(context
 		return err
 	}, worker.Options[struct{}]{Name: name, Pause: pause, Retry: backoff.Backoff{Min: pause, Max: 30 * time.Second}})
 	return w
+}
+
+// unlessPanicked lets a round go on with the next job after one job's panic.
+func unlessPanicked(err error) error {
+	if errors.Is(err, site.ErrPanicked) {
+		return nil
+	}
+	return err
 }
 
 // record writes commands and waits until they are durable here.

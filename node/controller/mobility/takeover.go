@@ -3,6 +3,7 @@ package mobility
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -154,12 +155,17 @@ func (t *takeover) isTaker(id [16]byte, custodian accounting.NodeName, living []
 func (t *takeover) takeOver(ctx context.Context, ids [][16]byte, confirmed map[identity.NodeName]bool) error {
 	var orphans []orphan
 	for _, id := range ids {
-		o, err := t.orphanOf(ctx, id, confirmed)
-		if err != nil {
+		err := t.EvenIfQuarantined(ctx, id, func(ctx context.Context) error {
+			o, err := t.orphanOf(ctx, id, confirmed)
+			if o != nil {
+				orphans = append(orphans, *o)
+			}
 			return err
-		}
-		if o != nil {
-			orphans = append(orphans, *o)
+		})
+		if errors.Is(err, site.ErrPanicked) {
+			t.tried.due(id, t.tried[id].epoch, t.Now()) // so that it backs off
+		} else if err != nil {
+			return err
 		}
 	}
 	return t.place(ctx, t.tried, orphans...)

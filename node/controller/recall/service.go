@@ -25,7 +25,7 @@ type Service struct {
 // New returns a service. Run does its work.
 func New(node *site.Node, b *booking.Service, d *dispatch.Service) *Service {
 	svc := &Service{Node: node, booking: b, dispatch: d}
-	svc.worker = site.NewWorker(node, svc.look, worker.Options[identity.UUID]{Name: "recall", MaxCalls: maxCalls})
+	svc.worker = site.NewJobWorker(node, site.ByID, svc.look, worker.Options[identity.UUID]{Name: "recall", MaxCalls: maxCalls})
 	return svc
 }
 

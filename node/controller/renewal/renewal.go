@@ -38,7 +38,7 @@ type Service struct {
 // New returns a service. Run does its work.
 func New(node *site.Node, d *dispatch.Service, r *recall.Service) *Service {
 	svc := &Service{Node: node, dispatch: d, recall: r}
-	svc.worker = site.NewWorker(node, svc.renew, worker.Options[identity.UUID]{Name: "renewal", MaxCalls: maxCalls, Pause: pause})
+	svc.worker = site.NewJobWorker(node, site.ByID, svc.renew, worker.Options[identity.UUID]{Name: "renewal", MaxCalls: maxCalls, Pause: pause})
 	return svc
 }
 

@@ -43,6 +43,8 @@ type key struct {
 	user    accounting.OwnerID
 }
 
+func (k key) job() identity.UUID { return k.session }
+
 // round is one try to send what is left of a session's results.
 type round struct{ stop context.CancelFunc }
 
@@ -54,10 +56,10 @@ func New(node *site.Node, billing *billing.Service, booking *booking.Service, di
 	}
 	// One user's servers may be slow, and others must not wait for them.
 	byUser := func(k key) string { return string(k.user) }
-	svc.small = site.NewWorker(node, svc.trySmall, worker.Options[key]{
+	svc.small = site.NewJobWorker(node, key.job, svc.trySmall, worker.Options[key]{
 		Name: "stageout-small", MaxCalls: node.Results.SmallAtOnce, MaxPerGroup: max(1, node.Results.SmallAtOnce/3), Group: byUser,
 	})
-	svc.large = site.NewWorker(node, svc.try, worker.Options[key]{
+	svc.large = site.NewJobWorker(node, key.job, svc.try, worker.Options[key]{
 		Name: "stageout", MaxCalls: max(1, node.Results.AtOnce), MaxPerGroup: max(1, node.Results.AtOnce/4), Group: byUser,
 	})
 	return svc

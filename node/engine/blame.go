@@ -1,0 +1,62 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"starling/federation/identity"
+	"starling/node/store"
+)
+
+// A transaction that panics ends the process, and would do so again after each start. So the engine notes which job a
+// transaction is working on, and says so before the exit.
+
+type jobKey struct{}
+
+// WithJob returns a context whose transactions are for a job, although they may touch only new offers.
+func WithJob(ctx context.Context, id identity.UUID) context.Context {
+	return context.WithValue(ctx, jobKey{}, id)
+}
+
+func jobOf(ctx context.Context) identity.UUID {
+	id, _ := ctx.Value(jobKey{}).(identity.UUID)
+	return id
+}
+
+// suspects are the jobs that the running transaction has worked on.
+type suspects struct {
+	changing *store.Session // whose Add, Change or Restore is under way
+	lastRead *store.Session
+	onBehalf identity.UUID // see WithJob
+	// offers are those that it has made or changed. Whatever it has made of them is lost with it.
+	offers []identity.UUID
+}
+
+// beginChange returns the argument for endChange, which must not be deferred: a panic has to leave the suspect in place.
+func (s *suspects) beginChange(session *store.Session) (outer *store.Session) {
+	if !store.Accepted(session) {
+		s.offers = append(s.offers, session.ID)
+	}
+	outer, s.changing = s.changing, session
+	return outer
+}
+
+func (s *suspects) endChange(outer *store.Session) { s.lastRead, s.changing = s.changing, outer }
+
+// culprit returns the job to blame for a panic of the running transaction, or zero. An offer stands for the job or the
+// array that it was made for, since the next try would make another.
+func (e *Engine) culprit() identity.UUID {
+	s := cmp.Or(e.suspects.changing, e.suspects.lastRead)
+	switch {
+	case s == nil:
+		return e.suspects.onBehalf
+	case store.Accepted(s) && !slices.Contains(e.suspects.offers, s.ID):
+		return s.ID
+	}
+	array := store.ArrayOf(s)
+	if own := e.live[array]; own != nil && own.Owners.User.ID != s.Owners.User.ID { // any request can name an array
+		array = identity.UUID{}
+	}
+	return cmp.Or(e.suspects.onBehalf, array, s.ID)
+}

@@ -1,0 +1,145 @@
+package site
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/store"
+	"starling/node/strikes"
+	"starling/node/worker"
+)
+
+// ErrPanicked says that the work for a job has panicked. That has been logged and counted, and other jobs' work should go on.
+var ErrPanicked = errors.New("the work for the job has panicked")
+
+// ForJob does background work for a job, unless that is quarantined. A panic ends only the work, and is a strike
+// against the job.
+func (n *Node) ForJob(ctx context.Context, id identity.UUID, work func(context.Context) error) error {
+	if n.quarantined.has(id) {
+		return nil
+	}
+	return n.EvenIfQuarantined(ctx, id, work)
+}
+
+// EvenIfQuarantined is ForJob for work that can't wait for a release, such as to stop a job that the record has cancelled.
+func (n *Node) EvenIfQuarantined(ctx context.Context, id identity.UUID, work func(context.Context) error) (err error) {
+	p := worker.Catch(func() {
+		if n.Faults != nil {
+			n.Faults.InWork(id)
+		}
+		err = work(engine.WithJob(ctx, id))
+	})
+	if p == nil {
+		return err
+	}
+	n.reportPanic(p, "session", id.String())
+	if err := n.Strikes.Add(id, n.Now()); err != nil {
+		n.Log.Error("a job's strike can't be stored, and is forgotten at the next start", "session", id.String(), "error", err)
+	}
+	if n.IsStruckOut(id) {
+		n.Engine.Decide(func(tx *engine.Tx) {
+			if s := tx.Session(id); s.In(store.Active) && s.Quarantine == nil {
+				tx.Change(s, func(s *store.Session) { n.BeginQuarantine(tx, s) })
+			}
+		})
+	}
+	return ErrPanicked
+}
+
+// BeginQuarantine is store.BeginQuarantine with a line in the log.
+func (n *Node) BeginQuarantine(tx *engine.Tx, s *store.Session) {
+	store.BeginQuarantine(s, n.Name, tx.Now())
+	n.Log.Error("job quarantined", "session", s.ID.String(), "user", string(s.Owners.User.ID))
+}
+
+// IsStruckOut reports whether a job has the strikes for a quarantine. It may be another site's job.
+func (n *Node) IsStruckOut(id identity.UUID) bool {
+	return n.Strikes.Penalty(id, n.Now()) != strikes.None
+}
+
+// noteExit is called when a transaction has panicked.
+func (n *Node) noteExit(culprit identity.UUID) {
+	if err := n.Strikes.AddExit(culprit, n.Now()); err != nil {
+		n.Log.Error("a job's strike can't be stored, so the next start may fail in the same way", "session", culprit.String(), "error", err)
+	}
+}
+
+// TrackQuarantine is called for every change of a session.
+func (n *Node) TrackQuarantine(was, is *store.Session) {
+	switch {
+	case store.IsQuarantined(is):
+		n.quarantined.add(is.ID)
+	case store.IsQuarantined(was):
+		if is.Quarantine == nil { // it was released
+			n.clearStrikes(is.ID)
+		}
+		n.quarantined.remove(is.ID)
+	}
+}
+
+// clearStrikes writes within a transaction, since the job's work goes on at once, and its next panic must be the first.
+func (n *Node) clearStrikes(id identity.UUID) {
+	if err := n.Strikes.Clear(id); err != nil {
+		n.Log.Error("a released job's strikes can't be deleted, so the next start quarantines it again", "session", id.String(), "error", err)
+	}
+}
+
+// Quarantined lists this node's quarantined jobs, the oldest first.
+func (n *Node) Quarantined() []identity.UUID {
+	n.quarantined.mu.Lock()
+	defer n.quarantined.mu.Unlock()
+	return slices.SortedFunc(maps.Keys(n.quarantined.jobs), store.CompareUUIDs)
+}
+
+// ResetQuarantine forgets all jobs, before they are read anew.
+func (n *Node) ResetQuarantine() {
+	for _, id := range n.Quarantined() {
+		n.quarantined.remove(id)
+	}
+}
+
+// quarantined has the quarantined jobs, so that workers need no transaction to skip them.
+type quarantined struct {
+	mu sync.Mutex
+	// jobs has for each job the skipped work, by its worker.
+	jobs map[identity.UUID]map[any]func()
+}
+
+func (q *quarantined) add(id identity.UUID) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.jobs[id] == nil {
+		q.jobs[id] = map[any]func(){}
+	}
+}
+
+func (q *quarantined) has(id identity.UUID) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.jobs[id] != nil
+}
+
+// postpone reports whether a job is quarantined, and then has resume called when that ends.
+func (q *quarantined) postpone(id identity.UUID, worker any, resume func()) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	skipped := q.jobs[id]
+	if skipped != nil {
+		skipped[worker] = resume
+	}
+	return skipped != nil
+}
+
+func (q *quarantined) remove(id identity.UUID) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, resume := range q.jobs[id] {
+		resume()
+	}
+	delete(q.jobs, id)
+}

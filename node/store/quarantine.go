@@ -1,0 +1,92 @@
+package store
+
+import (
+	"cmp"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/scheduling"
+)
+
+// A job for which the node has panicked twice is quarantined (promise 31). It also gets an operator's hold and a reason not
+// to move, which are all that release 0.7 obeys.
+
+// Quarantine says where and since when a job is quarantined.
+type Quarantine struct {
+	Site  identity.NodeName  `json:"site"`
+	Since scheduling.Instant `json:"since"`
+}
+
+// FixedByQuarantine is the Custody.Fixed of a quarantined job that could move otherwise.
+const FixedByQuarantine = "it is quarantined"
+
+const quarantined = "the job is quarantined, since a bug in Starling stops the work for it at {site}; ask an operator there to release it, or cancel it"
+
+// IsQuarantined is false for a nil session, and for one that has ended.
+func IsQuarantined(s *Session) bool { return s.In(Active) && s.Quarantine != nil }
+
+// WhyQuarantined is what the owner of a quarantined job is told.
+func WhyQuarantined(s *Session) string {
+	return ivoa.NewMessage(s.Quarantine.Since.Time(), ivoa.LevelWarn, MessageAttempt, quarantined, "site", string(s.Quarantine.Site)).Text
+}
+
+// BeginQuarantine marks the caller's own copy of an active job. HoldQuarantined must follow before its next start.
+func BeginQuarantine(s *Session, site identity.NodeName, now scheduling.Instant) {
+	s.Quarantine = &Quarantine{Site: site, Since: now}
+	s.Custody.Fixed = cmp.Or(s.Custody.Fixed, FixedByQuarantine)
+	Tell(s, now, ivoa.LevelWarn, quarantined, "site", string(site))
+}
+
+// EndQuarantine undoes BeginQuarantine, also after an older release has dropped the mark.
+func EndQuarantine(s *Session) {
+	s.Quarantine = nil
+	s.Messages = WithoutMessage(s.Messages, quarantined)
+	if s.Custody.Fixed == FixedByQuarantine {
+		s.Custody.Fixed = ""
+	}
+}
+
+// AwaitsQuarantineHold reports whether a job is quarantined and waits, but lacks an operator's hold.
+func AwaitsQuarantineHold(s *Session) bool {
+	return IsQuarantined(s) && s.In(Waiting|Unplaced) && (!s.HeldByOperator || s.HeldByManager)
+}
+
+// HoldQuarantined holds the caller's own copy of such a job. The caller frees its slot.
+func HoldQuarantined(s *Session, now scheduling.Instant) {
+	s.Held, s.HeldByOperator, s.HeldByManager = true, true, false
+	if s.In(Unplaced) {
+		ClearObstacle(s)
+		return
+	}
+	s.Plan = s.Plan.StartingAt(max(now, s.Plan.Start))
+	s.Plan.Queued, s.Plan.Unreserved, s.OtherPools = true, true, nil
+	Fire(s, EventHold, now)
+}
+
+// WhyFailedByBug is the reason of a job that ends its site's process whenever that works for it.
+func WhyFailedByBug(site identity.NodeName) string {
+	return "a bug in Starling has stopped the work for this job at " + string(site) + " again and again; ask an operator there before you run it again"
+}
+
+// FailByBug ends the caller's own copy of a job, and leaves nothing of it for which the node would work.
+func FailByBug(s *Session, site identity.NodeName, now scheduling.Instant) {
+	s.Messages = WithoutMessage(s.Messages, quarantined)
+	s.Attempt.Ended = !s.Attempt.Ref.IsZero()
+	s.Delivery, s.Bringing = nil, nil
+	if s.Remote != nil {
+		s.Remote = new(*s.Remote)
+		s.Remote.Closed = true
+	}
+	if s.Array != nil {
+		s.Array = new(*s.Array)
+		s.Array.GiveUp(s.Array.Pending())
+		s.Array.Running, s.Array.RunRows = nil, 0
+	}
+	phase := s.Phase
+	if !Terminal(phase) {
+		phase = ivoa.SessionFailed
+		Tell(s, now, ivoa.LevelError, "{reason}", "reason", WhyFailedByBug(site))
+	}
+	s.Modified = now
+	Overrule(s, phase, now)
+}

@@ -1,0 +1,96 @@
+package strikes
+
+import (
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/federation/identity"
+	"starling/scheduling"
+)
+
+const began = scheduling.Instant(1_800_000_000_000)
+
+func jobOf(letter byte) identity.UUID { return identity.UUID{6: 0x70, 8: 0x80, 15: letter} }
+
+// "a" is a panic for the job a, "a!" one that ends the process, and "a?" the release of a. A number lets so many minutes pass.
+func TestWhatStrikesCallFor(t *testing.T) {
+	for claim, tt := range map[string]struct {
+		events     string
+		want       Penalty // for a
+		blamesNode bool
+	}{
+		"one strike calls for nothing":          {events: "a b"},
+		"two quarantine":                        {events: "a a", want: Quarantine},
+		"exits count, too":                      {events: "a! a!", want: Quarantine},
+		"a further panic fails nothing":         {events: "a a a a", want: Quarantine},
+		"a further exit does":                   {events: "a a a!", want: Fail},
+		"nothing undoes a failure":              {events: "a! a! a! a", want: Fail},
+		"strikes add up within a day":           {events: "a 1439 a", want: Quarantine},
+		"a strike lapses after a day":           {events: "a 1440 a"},
+		"a failure lapses with its strikes":     {events: "a a 1000 a! 1000 a", want: Quarantine},
+		"a release clears them":                 {events: "a a a? a"},
+		"an upgrade clears them":                {events: "a a upgrade a"},
+		"a restart doesn't":                     {events: "a restart a restart", want: Quarantine},
+		"the fifth job is blamed":               {events: "b c d e a a", want: Quarantine},
+		"the sixth isn't":                       {events: "b c d e f! a! a!", blamesNode: true},
+		"an hour later it is":                   {events: "b c d e f a 60 a a", want: Quarantine},
+		"a job that was blamed is blamed again": {events: "a b c d e f a", want: Quarantine, blamesNode: true},
+	} {
+		t.Run(claim, func(t *testing.T) {
+			path, program, now := filepath.Join(t.TempDir(), FileName), "1", began
+			open := func() *Book {
+				b, err := Open(path, program)
+				require.NoError(t, err)
+				return b
+			}
+			b := open()
+			for event := range strings.FieldsSeq(tt.events) {
+				minutes, err := strconv.Atoi(event)
+				switch {
+				case err == nil:
+					now = now.Add(scheduling.Span(minutes) * scheduling.Minute)
+				case event == "upgrade":
+					program = "2"
+					b = open()
+				case event == "restart":
+					b = open()
+				case strings.HasSuffix(event, "!"):
+					require.NoError(t, b.AddExit(jobOf(event[0]), now))
+					b = open()
+				case strings.HasSuffix(event, "?"):
+					require.NoError(t, b.Clear(jobOf(event[0])))
+				default:
+					require.NoError(t, b.Add(jobOf(event[0]), now))
+				}
+			}
+			assert.Equal(t, tt.want, b.Penalty(jobOf('a'), now))
+			assert.Equal(t, tt.want != None, len(b.Penalised(now)) == 1)
+			assert.Equal(t, tt.blamesNode, b.BlamesNode(now))
+		})
+	}
+}
+
+func TestPanicsThatFollowFromAnExitDoNotCount(t *testing.T) {
+	b, err := Open(filepath.Join(t.TempDir(), FileName), "1")
+	require.NoError(t, err)
+	require.NoError(t, b.AddExit(identity.UUID{}, began))
+	require.NoError(t, b.Add(jobOf('a'), began))
+	require.NoError(t, b.AddExit(jobOf('a'), began))
+	assert.Empty(t, b.Penalised(began))
+}
+
+func TestStrikesCountWithoutTheirFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), FileName)
+	require.NoError(t, os.Mkdir(path, 0o700))
+	b, err := Open(path, "1")
+	assert.ErrorContains(t, err, path)
+	assert.Error(t, b.Add(jobOf('a'), began))
+	assert.Error(t, b.Add(jobOf('a'), began))
+	assert.Equal(t, Quarantine, b.Penalty(jobOf('a'), began))
+}
