@@ -44,3 +44,13 @@ func (b *Broker) Reload(ctx context.Context, terms site.Terms) error {
 		return nil
 	})
 }
+
+// LogWaits logs anew why jobs wait, for an operator who has just raised the log's level. Nothing else may happen to them for long.
+func (b *Broker) LogWaits() {
+	b.site.ForgetWaits()
+	b.site.Engine.Decide(func(tx *engine.Tx) {
+		b.booking.LogWaits(tx)
+		b.arrays.Wake(tx)
+		b.dependencies.Wake(tx)
+	})
+}

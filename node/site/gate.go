@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"starling/federation/backoff"
+	"starling/federation/identity"
 	"starling/scheduling"
 )
 
@@ -45,6 +46,14 @@ func (g *Gate) Wait(ctx context.Context, n *Node) error {
 		}
 	}
 	return nil
+}
+
+// WaitFor is Wait for the work for one job, and logs that as its cause.
+func (g *Gate) WaitFor(ctx context.Context, n *Node, part Part, job identity.UUID) error {
+	if n.LogsWaits() && !g.Open(n) {
+		n.NotNow(part, job, "the node is catching up with the log")
+	}
+	return g.Wait(ctx, n)
 }
 
 // Open reports whether work may start now.

@@ -32,6 +32,7 @@ type Node struct {
 	terms       atomic.Pointer[Terms]
 	lists       Claims
 	quarantined quarantined
+	loggedWaits *lru.Cache[waitKey, string]
 	tokens      accessTokens
 	inSyncUntil atomic.Int64 // a scheduling.Instant
 
@@ -63,6 +64,7 @@ func New(options Options, highWater scheduling.Instant) *Node {
 	}
 	node.quarantined.jobs = map[identity.UUID]map[any]func(){}
 	node.tokens.last, _ = lru.New[tokenKey, accessToken](maxAccessTokens) // whose only error is a size below 1
+	node.loggedWaits, _ = lru.New[waitKey, string](maxLoggedWaits)
 	node.SetTerms(Terms{options.Policy, options.Costs, options.Capacity, options.Scheduling})
 	return node
 }

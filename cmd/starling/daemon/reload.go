@@ -84,6 +84,10 @@ func (r *reloading) reload(ctx context.Context) {
 		r.Log.Error("the configuration can't be used; the old one still is", "error", err)
 		return
 	}
+	if next.Log.Level != r.now.Log.Level {
+		setLevel(r.LogLevel, next.Log)
+		r.broker.LogWaits()
+	}
 	r.now = next
 	r.trouble.Store(nil)
 	if len(waiting) > 0 {
@@ -103,6 +107,9 @@ func (r *reloading) read() (next config.Config, changed, waiting []string, err e
 	}
 	next = r.now
 	next.Policy, next.Tariff, next.Capacity, next.Scheduling = file.Policy, file.Tariff, file.Capacity, file.Scheduling
+	if r.LogLevel != nil {
+		next.Log.Level = file.Log.Level
+	}
 	next.Auth = file.Auth
 	next.Auth.OwnKey, next.Auth.Delegation, next.Auth.Audience = r.now.Auth.OwnKey, r.now.Auth.Delegation, r.now.Auth.Audience
 	waiting = config.Differences(next, file)

@@ -70,6 +70,8 @@ type Options struct {
 	Config  config.Config
 	Version string // of the program, for others to see
 	Log     *slog.Logger
+	// LogLevel is that of Log, for a reload to set; nil: it can't be changed.
+	LogLevel *slog.LevelVar
 	// Now is the wall clock of the broker, the record, the federation, and of whatever
 	// has an end: tokens, certificates. It must have a monotonic reading, as time.Now
 	// has, by which this node measures. Built-in executors have the machine's clock, as

@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"cmp"
+	"log/slog"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -37,8 +38,8 @@ needs a certificate and gossip keys. If one of these is missing, the node doesn'
 
 The node reads keys and certificates again when their files change. On SIGHUP (systemctl
 reload) the node also reads the configuration again, and applies the keys policy,
-tariff, capacity, auth.issuers, auth.roles and auth.proposals. If the file has a
-mistake, the node applies no change. The log lists any changes that need a restart.`,
+tariff, capacity, log.level, auth.issuers, auth.roles and auth.proposals. If the file has
+a mistake, the node applies no change. The log lists any changes that need a restart.`,
 		Example: `  starling serve --dev
   starling serve --config /etc/starling.yaml --set offers.holdTime=120s
 
@@ -56,7 +57,8 @@ A federation of two on this machine:
 			if err != nil {
 				return err
 			}
-			o := daemon.Options{Config: c, Version: cli.Version(), Log: daemon.NewLogger(a.Err, c.Log)}
+			level := new(slog.LevelVar)
+			o := daemon.Options{Config: c, Version: cli.Version(), Log: daemon.NewAdjustableLogger(a.Err, c.Log, level), LogLevel: level}
 			if cmp.Or(file, a.Getenv("STARLING_CONFIG")) != "" {
 				o.Reload = load
 			}

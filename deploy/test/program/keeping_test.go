@@ -45,6 +45,37 @@ func TestANodeTakesOverItsConfigurationWhileItRuns(t *testing.T) {
 }
 
 // A node that somebody tries out ends with its terminal, and keeps no port.
+func TestAnOperatorRaisesTheLogLevelAndSeesWhyJobsWait(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	waits := func(id, part, cause string) int {
+		return strings.Count(n.Said(), "session="+id+" part="+part+" cause="+cause)
+	}
+	setLevel := func(level string) {
+		before := len(n.Said())
+		require.NoError(t, os.WriteFile(n.Data+".yaml", []byte(prices+"log: {level: "+level+"}\n"), 0o600))
+		require.NoError(t, syscall.Kill(n.Pid(), syscall.SIGHUP))
+		eventually(t, "the reload", func() bool { return strings.Contains(n.Said()[before:], "the configuration was read again") })
+	}
+	later := n.submit("--start 2h", "true")
+	follower := n.submit("--after "+later, "true")
+	array := n.submit("--array 1-2 --after "+later, "true")
+	n.must("hold", array)
+	assert.NotContains(t, n.Said(), "level=DEBUG")
+
+	for times := 1; times <= 2; times++ {
+		setLevel("debug")
+		eventually(t, "the causes", func() bool {
+			return waits(later, "booking", "") == times && waits(follower, "dependencies", "dependency") == times && waits(array, "arrays", "held") == times
+		})
+		setLevel("info")
+	}
+	assert.NotContains(t, n.Said(), "need a restart")
+	before := len(n.Said())
+	n.must("jobs")
+	assert.NotContains(t, n.Said()[before:], "route=/sessions ")
+}
+
 func TestAHangUpEndsANodeThatHasNoFilesToReadAgain(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)

@@ -48,6 +48,7 @@ type site struct {
 	// registers changes what the worker registers when it next starts. May be nil.
 	registers    func(*despatch.Registration)
 	wrapsBackend func(*machine) executor.Backend // of its worker; may be nil
+	alsoLogs     slog.Handler                    // gets the lines of its next node; may be nil
 	forwarder    consensus.Forwarder             // calls the logs of other nodes in its name
 	faults
 
@@ -114,9 +115,16 @@ func quietTiming(f config.Federation) consensus.Timing {
 // withLANTiming is for tests that depend on how soon a leader is replaced, or a follower hears of a commit.
 func withLANTiming(c *config.Config) { c.Federation.Heartbeat = consensus.LAN().Heartbeat }
 
+func (s *site) logger(p *process) *slog.Logger {
+	if s.alsoLogs == nil {
+		return s.f.logger(p)
+	}
+	return slog.New(slog.NewMultiHandler(s.f.logger(p).Handler(), s.alsoLogs))
+}
+
 func (s *site) openNode(settings config.Config, p *process, backend **machine) (*daemon.Node, error) {
 	return daemon.Open(context.Background(), daemon.Options{
-		Config: settings, Version: "test", Log: s.f.logger(p), Now: s.now, Disk: failAfterExit(s.disk(), &p.exited), Faults: panics{s, p},
+		Config: settings, Version: "test", Log: s.logger(p), Now: s.now, Disk: failAfterExit(s.disk(), &p.exited), Faults: panics{s, p},
 		IssuerClient: &http.Client{Transport: pausable{s, p, &http.Transport{DialContext: p.host.DialContext}}, Timeout: 10 * time.Second},
 		Network: cluster.Network{Host: p.host, Timing: quietTiming(settings.Federation), Forward: func(next consensus.Forwarder) consensus.Forwarder {
 			s.forwarder = next

@@ -26,6 +26,7 @@ func (svc *Service) Patrol(tx *engine.Tx) {
 	}
 	svc.vacate(tx, state, "its executor no longer responds")
 	svc.forgetExecutors(tx)
+	svc.LogWaits(tx)
 	tx.OnDurable(func() {}) // a sign of life, where there is no other
 	tx.At(now.Add(svc.PatrolEvery()), svc.Patrol)
 }

@@ -47,6 +47,7 @@ type state struct {
 	open      map[string][]*store.OfferSet         // open offer sets by user, the oldest first
 	kept      map[identity.UUID]*store.Kept        // storage that outlives its session
 	accepted  []identity.UUID                      // since WAITING was last written
+	unlogged  []identity.UUID                      // see trackWait
 	closures  []store.Closure
 	room      roomQueue
 	aside     map[identity.UUID]bool // the jobs that wait for an obstacle, and aren't held
@@ -160,4 +161,5 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 	svc.trackRoom(tx, was, is)
 	svc.updateJob(tx, was, is)
 	svc.trackQuarantine(tx, is)
+	svc.trackWait(tx, is)
 }

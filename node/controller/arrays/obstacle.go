@@ -7,6 +7,7 @@ import (
 	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/node/engine"
+	"starling/node/site"
 	"starling/node/store"
 	"starling/node/verdict"
 	"starling/scheduling"
@@ -79,6 +80,7 @@ func (svc *Service) mayBeOwn(s *store.Session, t *state, cause verdict.Cause) bo
 func (svc *Service) notPlaced(tx *engine.Tx, s *store.Session, position int, v verdict.Verdict) (ended bool) {
 	t, now, name := svc.stateOf(tx, s), tx.Now(), svc.nameOf(tx, s, position)
 	isOwn, o := svc.mayBeOwn(s, t, v.Cause), svc.meet(s, t, s.Obstacle, v, now)
+	svc.NotNow(site.Arrays, s.ID, string(v.Cause))
 	if s.Obstacle == nil || t.putOff.obstacles == nil { // a run was accepted, or the array was held
 		t.putOff.obstacles = map[int]*verdict.Obstacle{}
 	}

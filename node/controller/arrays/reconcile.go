@@ -19,7 +19,7 @@ import (
 
 // reconcile finds out which runs of an array have ended elsewhere, and asks for the next.
 func (svc *Service) reconcile(ctx context.Context, id identity.UUID) error {
-	if err := svc.gate.Wait(ctx, svc.Node); err != nil {
+	if err := svc.gate.WaitFor(ctx, svc.Node, site.Arrays, id); err != nil {
 		return err
 	}
 	if svc.advance(ctx, id) {
@@ -47,12 +47,20 @@ func (svc *Service) advance(ctx context.Context, id identity.UUID) (more bool) {
 		return false
 	}
 	room, step := 0, svc.submitRun
-	svc.Engine.Decide(func(tx *engine.Tx) { room, _ = svc.room(tx, arrayOf(tx, id)) })
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		room, _ = svc.room(tx, arrayOf(tx, id))
+		if svc.LogsWaits() && (room == 0 || len(ready) == 0) {
+			svc.logWait(tx, arrayOf(tx, id))
+		}
+	})
 	if room == 0 || len(ready) == 0 {
 		return false
 	}
 	if len(s.Array.AfterEach) > 0 && !s.Array.Unlisted {
 		ready, step = svc.dueRuns(ctx, s), svc.submitFollower
+	}
+	if len(ready) == 0 {
+		svc.NotNow(site.Arrays, id, awaitsFollowed)
 	}
 	return svc.submitRound(s, room, ready, func(position int) bool { return svc.countRecorded(ctx, id, position) || step(ctx, s, position) })
 }
@@ -111,7 +119,7 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 				svc.sessions.HoldRun(tx, now, made)
 			}
 		case store.Terminal(now.Phase) || now.Held:
-		case errors.Is(err, sessions.ErrWouldWait):
+		case errors.Is(err, sessions.ErrWouldWait): // the window is full, as the next round logs
 			svc.stateOf(tx, now).nextExtra = tx.Now().Add(extraPause)
 			if now.Obstacle != nil {
 				tx.Change(now, store.ClearObstacle)

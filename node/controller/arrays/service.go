@@ -84,6 +84,13 @@ func New(
 // Reset forgets all arrays, before they are read anew.
 func (svc *Service) Reset(tx *engine.Tx) { *svc.memory.In(tx) = map[identity.UUID]*state{} }
 
+// Wake has all arrays looked at again.
+func (svc *Service) Wake(tx *engine.Tx) {
+	for id := range *svc.memory.In(tx) {
+		svc.worker.Add(id)
+	}
+}
+
 // Run reconciles the arrays that are due, until ctx ends.
 func (svc *Service) Run(ctx context.Context) {
 	var watching sync.WaitGroup

@@ -9,6 +9,7 @@ import (
 	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/problem"
+	"starling/node/site"
 	"starling/node/store"
 	"starling/node/verdict"
 	"starling/scheduling"
@@ -31,6 +32,8 @@ func nextLook(s *store.Session, now scheduling.Instant) scheduling.Instant {
 	}
 	return now.Add(min(max(now.Sub(s.Modified)/10, verdict.MinPause), maxLookPause))
 }
+
+const awaitsFollowed = "the runs that it follows"
 
 const maxLookPause = 20 * scheduling.Second
 
@@ -59,6 +62,7 @@ func (svc *Service) submitFollower(ctx context.Context, s *store.Session, positi
 		switch phase := svc.outcomes.OfRun(ctx, s, before, t.turns.ends[array], true); phase {
 		case ivoa.SessionCompleted:
 		case "":
+			svc.NotNow(site.Arrays, s.ID, awaitsFollowed)
 			svc.Engine.Decide(func(tx *engine.Tx) {
 				later := &svc.stateOf(tx, s).putOff
 				later.runs = later.runs.Set(position, position+1, true)

@@ -9,7 +9,9 @@ import (
 	"starling/federation/fanout"
 	"starling/node/broker/admission"
 	"starling/node/engine"
+	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/node/worker"
 	"starling/scheduling"
 )
@@ -36,7 +38,7 @@ func (svc *Service) room(tx *engine.Tx, s *store.Session) (room int, isExtra boo
 		return 0, false
 	}
 	a, t := s.Array, svc.stateOf(tx, s)
-	if s.Held || len(a.After) > 0 || t.pausedUntil > tx.Now() || a.TooManyFailed() {
+	if whyStopped(s, t, tx.Now()) != "" {
 		return 0, false
 	}
 	active := svc.active(tx, s)
@@ -56,6 +58,44 @@ func (svc *Service) room(tx *engine.Tx, s *store.Session) (room int, isExtra boo
 		room = min(room, 1, admission.FormerMaxActive-a.Active(), minWaiting-waiting)
 	}
 	return max(room, 0), isExtra
+}
+
+// whyStopped says why an array submits no run whatever its window is, or is "".
+func whyStopped(s *store.Session, t *state, now scheduling.Instant) string {
+	switch {
+	case s.Held:
+		return "held"
+	case len(s.Array.After) > 0:
+		return string(verdict.Dependency)
+	case s.Array.TooManyFailed():
+		return "too many failures"
+	case t.pausedUntil <= now:
+		return ""
+	case s.Obstacle != nil:
+		return string(s.Obstacle.Cause)
+	}
+	return string(verdict.Pending)
+}
+
+// logWait logs why an array has no room, or no run that is ready.
+func (svc *Service) logWait(tx *engine.Tx, s *store.Session) {
+	if !s.In(store.StageParent) {
+		return
+	}
+	a, t := s.Array, svc.stateOf(tx, s)
+	cause := whyStopped(s, t, tx.Now())
+	switch {
+	case cause != "":
+	case len(a.Pending()) == 0:
+		cause = "all its runs are submitted"
+	case len(a.Ready()) == 0:
+		cause = "its pending runs are held"
+	case a.Active() >= cmp.Or(t.indices.AtOnce, a.Total):
+		cause = "limit of runs at once"
+	default:
+		cause = "enough of its runs are waiting"
+	}
+	svc.NotNow(site.Arrays, s.ID, cause)
 }
 
 // mayAddExtra reports whether an array's window may be full of runs that can't move to an idle site. Extra runs that

@@ -56,6 +56,13 @@ func (svc *Service) Reset(tx *engine.Tx) {
 	*svc.memory.In(tx), *svc.lines.In(tx) = map[identity.UUID]*state{}, map[accounting.OwnerID]*line{}
 }
 
+// Wake has all waiting jobs looked at again.
+func (svc *Service) Wake(tx *engine.Tx) {
+	for id := range *svc.memory.In(tx) {
+		svc.worker.Add(id)
+	}
+}
+
 // Run reconciles the jobs that are due, until ctx ends.
 func (svc *Service) Run(ctx context.Context) {
 	var watching sync.WaitGroup
@@ -101,7 +108,7 @@ func (svc *Service) stateOf(tx *engine.Tx, s *store.Session) *state {
 }
 
 func (svc *Service) reconcile(ctx context.Context, id identity.UUID) error {
-	if err := svc.gate.Wait(ctx, svc.Node); err != nil {
+	if err := svc.gate.WaitFor(ctx, svc.Node, site.Dependencies, id); err != nil {
 		return err
 	}
 	svc.observePredecessors(ctx, id)

@@ -6,7 +6,9 @@ import (
 	"starling/federation/identity"
 	"starling/node/controller/outcomes"
 	"starling/node/engine"
+	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // Jobs sleep while they wait. One watcher looks at all predecessors when the record changes or a job ends here, and
@@ -34,6 +36,19 @@ func (svc *Service) watch(ctx context.Context, _ struct{}) error {
 	return nil
 }
 
+// causeOfWait is for a job that has just been reconciled.
+func causeOfWait(s *store.Session) string {
+	switch {
+	case s.Held:
+		return "held"
+	case len(store.DeferredOf(s).After) > 0:
+		return string(verdict.Dependency)
+	case s.Obstacle != nil:
+		return string(s.Obstacle.Cause)
+	}
+	return string(verdict.Pending)
+}
+
 // scheduleNext asks for the next call that no change would cause: after a pause, or to look at other nodes.
 func (svc *Service) scheduleNext(tx *engine.Tx, id identity.UUID) {
 	s := tx.Session(id)
@@ -42,6 +57,7 @@ func (svc *Service) scheduleNext(tx *engine.Tx, id identity.UUID) {
 		return
 	}
 	t := svc.stateOf(tx, s)
+	svc.NotNow(site.Dependencies, id, causeOfWait(s))
 	if t.pausedUntil != 0 {
 		svc.worker.AddAfter(id, t.pausedUntil.Sub(tx.Now()).Duration())
 	}

@@ -207,6 +207,7 @@ func (svc *Service) place(ctx context.Context, tried retries, orphans ...orphan)
 		case bid == nil && whyNot[i].Outcome == verdict.Never && isHomeless:
 			failures[i] = svc.record(ctx, svc.failure(o.Kept, whyNot[i].Reason))
 		case bid == nil:
+			svc.NotNow(site.Mobility, o.Described.ID, noOffer(whyNot[i]))
 			failures[i] = svc.note(ctx, o.Kept, whyNot[i].Reason, isHomeless && whyNot[i].MayLastForEver(svc.Now()), tried)
 		default:
 			svc.Log.Info("a session is taken over", "session", string(o.Session), "from", o.from, "to", bid.Node)

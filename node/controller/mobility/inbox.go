@@ -220,6 +220,7 @@ func (in *inbox) take(ctx context.Context, k *site.Kept) (taken bool, err error)
 	case err == nil:
 		return true, nil
 	case ctx.Err() != nil || problem.Is(err, problem.CodeUnavailable):
+		in.NotNow(site.Mobility, k.Described.ID, "it was given to this site, which can't take it at present")
 		return false, nil
 	}
 	if v := problem.VerdictOf(err); v.Outcome == verdict.Never { // there may be no other site to say the same

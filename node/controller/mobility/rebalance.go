@@ -111,13 +111,26 @@ func (svc *Service) rebalance(ctx context.Context) (again bool, err error) {
 		return false, nil
 	}
 	if svc.Record.Status().Leader == "" { // a job that left now could run nowhere until its move is recorded
+		for _, key := range keys {
+			svc.logGroup(key, noLeader)
+		}
 		return true, nil
 	}
 	peers := slices.DeleteFunc(svc.Network.Known(), func(k digest.Known) bool { return k.Self || !k.Alive || !k.Said || k.Fast.Closed })
 	keys = slices.DeleteFunc(keys, func(key groupKey) bool {
-		return !slices.ContainsFunc(peers, func(k digest.Known) bool {
-			return key.need.Per(key.machines).Fits(k.Fast.Largest) && (drained || troubled || key.failed || key.auto && key.need.Fits(k.Fast.Free))
-		})
+		mustLeave := drained || troubled || key.failed
+		hasRoom := func(k digest.Known) bool {
+			return key.need.Per(key.machines).Fits(k.Fast.Largest) && (mustLeave || key.need.Fits(k.Fast.Free))
+		}
+		switch {
+		case !mustLeave && !key.auto:
+			svc.logGroup(key, "its user has chosen this site")
+		case !slices.ContainsFunc(peers, hasRoom):
+			svc.logGroup(key, "no other site has room")
+		default:
+			return false
+		}
+		return true
 	})
 	misses, streak, moved, began := map[groupKey]int{}, map[groupKey]int{}, map[groupKey]bool{}, svc.Now()
 	for until := time.Now().Add(maxRound); len(keys) > 0 && time.Now().Before(until); {
@@ -149,6 +162,24 @@ func (svc *Service) rebalance(ctx context.Context) (again bool, err error) {
 		}
 	})
 	return true, nil
+}
+
+// logGroup logs why the oldest sessions of a group stay.
+func (svc *Service) logGroup(key groupKey, cause string) {
+	if !svc.LogsWaits() {
+		return
+	}
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		g, logged := (*svc.waiting.In(tx))[key], 0
+		if g == nil {
+			return
+		}
+		g.sessions.Ascend(func(id identity.UUID) bool {
+			svc.NotNow(site.Mobility, id, cause)
+			logged++
+			return logged < maxLooked
+		})
+	})
 }
 
 // offerSome offers up to so many sessions of a group at once, and counts those that are gone and those that are left.
@@ -213,6 +244,9 @@ func (svc *Service) next(key groupKey, drained bool) (c candidate, found bool) {
 			}
 			atBest := placement.Move{Here: c.here, There: max(now, store.NotBefore(s)).Add(s.Plan.Preparing), Reserved: true}
 			found = c.failing != "" || (key.auto || drained) && s.NotBefore <= now && atBest.Worthwhile(now)
+			if !found {
+				svc.NotNow(site.Mobility, one, "no site could start it much sooner")
+			}
 			looked++
 			return !found && looked < maxLooked
 		})
@@ -241,10 +275,12 @@ func (svc *Service) startHere(tx *engine.Tx, s *store.Session, forecast *schedul
 func (svc *Service) handOver(ctx context.Context, c candidate, drained bool) (gone bool, err error) {
 	k, err := svc.Kept(ctx, c.id)
 	if k == nil || k.Origin == nil || k.Node != accounting.NodeName(svc.Name) || k.To != "" || k.Closed != "" {
+		svc.NotNow(site.Mobility, c.id, "the record doesn't have it at this site")
 		return false, err
 	}
 	except, mustLeave := []identity.NodeName{svc.Name}, drained || c.failing != ""
 	if c.queued != 0 && !mustLeave && svc.Now().Sub(c.queued) < leastStay(len(k.Moves)) {
+		svc.NotNow(site.Mobility, c.id, "it has not been in the batch system for long")
 		return false, nil
 	}
 	for _, move := range k.Moves {
@@ -253,7 +289,7 @@ func (svc *Service) handOver(ctx context.Context, c candidate, drained bool) (go
 		}
 	}
 	f := k.Described.Failures
-	refuse := func(bid offers.Bid) string {
+	whyNot := func(bid offers.Bid) string {
 		bid.Move.Here, bid.Move.Reserved = c.here, bid.Move.Reserved || mustLeave
 		if bid.Sick && (!bid.Trial || c.failing != "" || f.Any()) {
 			return "its executor is sick"
@@ -266,13 +302,20 @@ func (svc *Service) handOver(ctx context.Context, c candidate, drained bool) (go
 		}
 		return ""
 	}
+	refusal := ""
+	refuse := func(bid offers.Bid) string {
+		why := whyNot(bid)
+		refusal = cmp.Or(refusal, why)
+		return why
+	}
 	// A broken site is always idle, so a job returns to where it has failed only if it can't stay, or go anywhere else.
 	failedAt := slices.DeleteFunc([]identity.NodeName{f.Site, f.Before}, func(n identity.NodeName) bool { return f.Tries == 0 || n == "" || n == svc.Name })
-	bid, _, err := svc.bestBid(ctx, k, slices.Concat(except, failedAt), refuse)
+	bid, v, err := svc.bestBid(ctx, k, slices.Concat(except, failedAt), refuse)
 	if bid == nil && err == nil && len(failedAt) > 0 && (mustLeave || c.here >= scheduling.Forever) {
-		bid, _, err = svc.bestBid(ctx, k, except, refuse)
+		bid, v, err = svc.bestBid(ctx, k, except, refuse)
 	}
 	if bid == nil {
+		svc.NotNow(site.Mobility, c.id, cmp.Or(refusal, noOffer(v)))
 		return false, err
 	}
 	if c.queued != 0 { // only now, since it loses its place there. If it isn't given back, letGo declines the bid

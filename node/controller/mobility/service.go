@@ -3,6 +3,7 @@
 package mobility
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -19,6 +20,7 @@ import (
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/node/worker"
 )
 
@@ -67,6 +69,11 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 }
 
 func sessionID(id identity.UUID) accounting.SessionID { return accounting.SessionID(id.String()) }
+
+const noLeader = "the log has no leader"
+
+// noOffer is the cause for the log when other sites have been asked in vain.
+func noOffer(v verdict.Verdict) string { return "no offer: " + string(cmp.Or(v.Cause, "error")) }
 
 // The least time between two rounds of each task.
 const (

@@ -132,7 +132,11 @@ func (t *takeover) takeFrom(ctx context.Context, custodian accounting.NodeName) 
 		after.After = ids[len(ids)-1]
 		living, confirmed := slices.Sorted(slices.Values(t.Living())), map[identity.NodeName]bool{}
 		ids = slices.DeleteFunc(ids, func(id [16]byte) bool {
-			return !t.isTaker(id, custodian, living) || t.Now() < t.tried[id].at
+			if !t.isTaker(id, custodian, living) {
+				t.NotNow(site.Mobility, id, "another site is to take it over")
+				return true
+			}
+			return t.Now() < t.tried[id].at
 		})
 		for some := range slices.Chunk(ids, t.maxMoving()) {
 			if err := t.takeOver(ctx, some, confirmed); err != nil {
@@ -178,7 +182,11 @@ func (t *takeover) orphanOf(ctx context.Context, id identity.UUID, confirmed map
 		return nil, err
 	}
 	node := identity.NodeName(k.Custodian())
-	if !t.lost(node) || t.awaitsArray(ctx, k) || !t.witnessed(ctx, k) || !t.tried.due(id, k.Epoch, t.Now()) {
+	if cause := t.whyNotYet(ctx, k); cause != "" {
+		t.NotNow(site.Mobility, id, cause)
+		return nil, nil
+	}
+	if !t.tried.due(id, k.Epoch, t.Now()) {
 		return nil, nil
 	}
 	if _, known := confirmed[node]; !known {
@@ -189,14 +197,31 @@ func (t *takeover) orphanOf(ctx context.Context, id identity.UUID, confirmed map
 		reason = string(node) + " was taken out of the federation"
 	}
 	switch why, err := t.stays(ctx, k); {
-	case err != nil || !confirmed[node]:
+	case err != nil:
 		return nil, err
+	case !confirmed[node]:
+		t.NotNow(site.Mobility, id, "its site answers, or this one has no majority")
+		return nil, nil
 	case why != "" && t.isRemoved(node):
 		return nil, t.record(ctx, t.failure(k, reason+", and "+why))
 	case why != "":
+		t.NotNow(site.Mobility, id, "it can't leave its lost site")
 		return nil, t.note(ctx, k, why, false, t.tried)
 	}
 	return &orphan{k, node, reason, t.isRemoved(node)}, nil
+}
+
+// whyNotYet is "" if a session may be taken over.
+func (t *takeover) whyNotYet(ctx context.Context, k *site.Kept) string {
+	switch {
+	case !t.lost(identity.NodeName(k.Custodian())):
+		return "its site isn't lost"
+	case t.awaitsArray(ctx, k):
+		return "its array is taken over first"
+	case !t.witnessed(ctx, k):
+		return "no second site has reported its site as silent"
+	}
+	return ""
 }
 
 // awaitsArray reports whether a run's array has yet to be taken from the same node. If that node returned in between, the
