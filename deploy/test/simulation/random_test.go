@@ -21,6 +21,9 @@ var (
 )
 
 const (
+	// releasedLog is the version of the last release's log, from which sites upgrade next. They have upgraded to it from previousLog.
+	releasedLog = 9
+	previousLog = releasedLog - 1
 	// busyTime is how long users work and faults come.
 	busyTime = 6 * time.Minute
 	// drainTimeout is how long the jobs may take to end after that.
@@ -33,7 +36,7 @@ func TestRandomFederations(t *testing.T) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			d := newDice(seed)
 			latency := pick(d, 2*time.Millisecond, 2*time.Millisecond, 25*time.Millisecond, 175*time.Millisecond)
-			version := pick(d, olderLog, accounting.Version, accounting.Version, accounting.Version)
+			version := pick(d, olderLog, previousLog, releasedLog, accounting.Version)
 			logins := newDice(^seed) // of their own, so that a seed keeps its other choices
 			lifetime, exchange := pick(logins, 0, shortLifetime, shortLifetime), logins.chance(0.25)
 			quota := pick(newDice(seed<<1), 0, 0, 0, 2, 3)
