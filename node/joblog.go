@@ -10,8 +10,9 @@ import (
 	"starling/node/store"
 )
 
-// logJob logs that a change has accepted, started, moved or ended a job.
+// logJob logs that a change has accepted, started, moved or ended a job, and every change at debug level.
 func (b *Broker) logJob(tx *engine.Tx, was, is *store.Session) {
+	b.logChange(tx, was, is)
 	restored := !tx.Writes(is.ID)
 	if restored || !store.Accepted(is) || was.In(store.Final) {
 		return

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -32,5 +33,25 @@ func TestBothSitesLogAJobThatMoves(t *testing.T) {
 			events[line[2]] = append(events[line[2]], line[1])
 		}
 		assert.Equal(t, map[string][]string{"a": {"accepted", "moved"}, "b": {"accepted", "started", "ended"}}, events)
+	})
+}
+
+func TestEveryChangeOfAJobIsLoggedWithItsOrigin(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		log, err := os.Create(filepath.Join(t.TempDir(), "log"))
+		require.NoError(t, err)
+		t.Cleanup(func() { log.Close() })
+		logger := slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug}))
+		g := newGrid(t, 3, func(o *site.Options) { o.Logger = logger.With("site", o.Name) })
+		job := g.queuedAtA(func(*ivoa.ExecutionRequest) {})
+		time.Sleep(20 * time.Second)
+
+		text, err := os.ReadFile(log.Name())
+		require.NoError(t, err)
+		changes := strings.Join(regexp.MustCompile(`msg="job changed" site=\w session=`+job.String()+`.*`).FindAllString(string(text), -1), "\n")
+		assert.Regexp(t, `site=a .* stage=new->offered phase=OFFERED .*OfferSet=[0-9a-f-]{36}`, changes)
+		assert.Regexp(t, `site=a .* stage=offered->\w+ phase=OFFERED->ACCEPTED by="node/broker/sessions/\w+\.go:\d+ \w+ < `, changes)
+		assert.Regexp(t, `site=a .* stage=\w+->moved .* < node/controller/mobility/.*Custody.Gone=true`, changes)
+		assert.Regexp(t, `site=b .* phase=\w+->COMPLETED `, changes)
 	})
 }
