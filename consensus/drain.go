@@ -61,6 +61,7 @@ func (l *Local) step() (more bool, err error) {
 		return false, fmt.Errorf("write the state: %w", err)
 	}
 	l.metrics.batch(done, time.Since(began))
+	logCommands(l.log, l.node, done.Commands)
 	for _, r := range done.Rejected {
 		l.log.Error("record refused", "store", r.Store, "sequence", r.Sequence, "reason", r.Reason)
 	}

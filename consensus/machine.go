@@ -124,6 +124,7 @@ func (m *stateMachine) apply(logs []*raft.Log) (answers []any, done statedb.Outc
 	last := logs[len(logs)-1]
 	reached, own := uint64(0), entries.Sequence(0)
 	err = m.State.Update(func(c *statedb.Change) error {
+		c.ListsCommands = m.Log.Enabled(m.Closing, slog.LevelDebug)
 		at := statedb.RaftPosition(c.Tx)
 		for i, log := range logs {
 			if log.Index <= at.Index {
@@ -132,6 +133,7 @@ func (m *stateMachine) apply(logs []*raft.Log) (answers []any, done statedb.Outc
 			if answers[i], err = ApplyLog(c, log, &done); err != nil {
 				return fmt.Errorf("apply entry %d: %w", log.Index, err)
 			}
+			logSkippedGroups(m.Log, log.Index, answers[i])
 		}
 		own, reached = m.Own(c.Tx), max(at.Index, last.Index)
 		if last.Index <= at.Index {
@@ -142,6 +144,7 @@ func (m *stateMachine) apply(logs []*raft.Log) (answers []any, done statedb.Outc
 	if err != nil {
 		return nil, done, err
 	}
+	logCommands(m.Log, "", done.Commands) // before the lines of those who react to them
 	m.Show()
 	m.Advance(own, reached)
 	return answers, done, nil
@@ -176,6 +179,7 @@ func ApplyLog(c *statedb.Change, log *raft.Log, done *statedb.Outcome) (any, err
 		answer[i] = applyResult{Sequence: one.Applied}
 		done.Records += one.Records
 		done.Rejected = append(done.Rejected, one.Rejected...)
+		done.Commands = append(done.Commands, one.Commands...)
 	}
 	return answer, nil
 }

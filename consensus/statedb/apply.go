@@ -1,8 +1,10 @@
 package statedb
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
@@ -15,12 +17,24 @@ type Outcome struct {
 	Index    uint64
 	Records  int // that were new
 	Rejected []Rejection
+	Commands []Command // for the debug log; see Change.ListsCommands
+}
+
+// A Command is a record that was applied or refused.
+type Command struct {
+	Index    uint64
+	Sender   accounting.NodeName // "" if the entry names none
+	Sequence entries.Sequence
+	Encoded  []byte
+	Result   accounting.Result
+	Refusal  error
 }
 
 // Apply takes a batch of one store's records: all of it, durably, or, with an
 // error, none. What was applied before is skipped.
 func (f *File) Apply(store entries.StoreID, batch []entries.Record) (done Outcome, err error) {
 	err = f.Update(func(c *Change) error {
+		c.ListsCommands = f.Log.Enabled(context.Background(), slog.LevelDebug)
 		done, err = ApplyBatch(c, store, batch, ledger.Origin{})
 		return err
 	})
@@ -55,7 +69,10 @@ func ApplyBatch(c *Change, store entries.StoreID, batch []entries.Record, origin
 		done.Applied++
 		done.Index++
 		done.Records++
-		_, err := state.ApplyEncoded(r.Command)
+		result, err := state.ApplyEncoded(r.Command)
+		if c.ListsCommands {
+			done.Commands = append(done.Commands, Command{done.Index, origin.Sender, r.Sequence, r.Command, result, err})
+		}
 		if err == nil {
 			version = max(version, accounting.VersionOf(r.Command))
 			continue

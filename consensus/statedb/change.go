@@ -9,7 +9,10 @@ import (
 // A change is a transaction that writes to the state and keeps its sum. Nothing else may
 // write there.
 type Change struct {
-	Tx     *bbolt.Tx
+	Tx *bbolt.Tx
+	// ListsCommands has ApplyBatch fill Outcome.Commands.
+	ListsCommands bool
+
 	sum    sum
 	record *record
 }
