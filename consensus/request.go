@@ -48,6 +48,18 @@ const (
 // to no federation yet: to be let in.
 func ForNewcomers(request []byte) bool { return len(request) > 0 && request[0] == askJoin }
 
+// KindOf names the kind of a request, for logs.
+func KindOf(request []byte) string {
+	kinds := [...]string{
+		0: "unknown", askSubmit: "submit", askIndex: "index", askJoin: "join", askLeave: "leave", askRelayed: "relayed", askTerm: "term",
+		askSilent: "silent", askApplied: "applied",
+	}
+	if len(request) == 0 || int(request[0]) >= len(kinds) {
+		return kinds[0]
+	}
+	return kinds[request[0]]
+}
+
 // Answer answers a request of another node. from is that node's name, of which the
 // caller has made sure. What this node can't answer as the leader it does not pass
 // on, but for those who ask to join: they may know no leader.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 
 	"github.com/go-json-experiment/json"
@@ -36,6 +37,7 @@ func (p *Peers) HandOver(ctx context.Context, node identity.NodeName, sessions [
 	if err != nil {
 		return nil, err
 	}
+	ctx = peer.About(ctx, slog.Any("sessions", sessions))
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+string(node)+HandoverPath, bytes.NewReader(body))
 	if err != nil {
 		return nil, err

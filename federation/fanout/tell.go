@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 
 	"github.com/go-json-experiment/json"
@@ -41,12 +42,25 @@ const MostNotices = 256
 // mostTold bounds it in bytes: as much as notices that keep everything take.
 const mostTold = MostNotices * (mostOffers + 4) * 40
 
+// noticedSets are notices that a log shows as the ids of their offer sets.
+type noticedSets []OfferNotice
+
+// LogValue implements slog.LogValuer.
+func (notices noticedSets) LogValue() slog.Value {
+	sets := make([]identity.UUID, len(notices))
+	for i, n := range notices {
+		sets[i] = n.Set
+	}
+	return slog.AnyValue(sets)
+}
+
 // Tell tells a node something. It has heard it all if there is no error.
 func (p *Peers) Tell(ctx context.Context, node identity.NodeName, notices []OfferNotice) error {
 	body, err := json.Marshal(notices)
 	if err != nil {
 		return err
 	}
+	ctx = peer.About(ctx, slog.Any("offerSets", noticedSets(notices)))
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+string(node)+TellPath, bytes.NewReader(body))
 	if err != nil {
 		return err

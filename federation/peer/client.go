@@ -65,9 +65,9 @@ type pools struct {
 func (c *caller) RoundTrip(r *http.Request) (*http.Response, error) {
 	kept := c.present()
 	if r.Context().Value(lastingKey{}) != nil {
-		return kept.lasting.RoundTrip(r)
+		return logCall(c.port.log, kept.lasting, r)
 	}
-	return kept.brief.RoundTrip(r)
+	return logCall(c.port.log, kept.brief, r)
 }
 
 // present is what uses the present credentials. Requests under way go on with the

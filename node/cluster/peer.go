@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"strings"
 
@@ -120,6 +121,7 @@ const mostAnswer = 64 << 10
 
 // Forward is described at consensus.Forwarder.
 func (f forwarder) Forward(ctx context.Context, node string, request []byte) ([]byte, error) {
+	ctx = peer.About(ctx, slog.String("kind", consensus.KindOf(request)))
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+node+logPath, bytes.NewReader(request))
 	if err != nil {
 		return nil, err
