@@ -11,6 +11,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"starling/api/internal/web"
+	"starling/federation/identity"
 )
 
 // receive leads a request past the stations and sees
@@ -122,5 +123,24 @@ func (s *Server) logAccess(v *web.Context, took time.Duration) {
 	if v.Owner != "" {
 		attributes = append(attributes, slog.String("to", string(v.Owner)))
 	}
-	s.Log.LogAttrs(ctx, level, "request", attributes...)
+	s.Log.LogAttrs(ctx, level, "request", append(attributes, idAttribute(v))...)
+}
+
+// idAttribute returns the job, attempt or offer set that a request's path names, or the empty attribute, which logs omit.
+func idAttribute(v *web.Context) slog.Attr {
+	var subject slog.Attr
+	switch path := v.Path(); {
+	case within(path, "/sessions/:uuid"):
+		subject = slog.String("session", v.Param("uuid"))
+	case within(path, "/history/:ref"):
+		subject = slog.String("ref", v.Param("ref"))
+	case within(path, "/offersets/:uuid"):
+		subject = slog.String("offerSet", v.Param("uuid"))
+	default:
+		return slog.Attr{}
+	}
+	if _, err := identity.ParseJobID(subject.Value.String()); err != nil { // a client can write anything there
+		return slog.Attr{}
+	}
+	return subject
 }

@@ -37,6 +37,20 @@ func TestTheAccessLogHasOneLineForWhatMatters(t *testing.T) {
 	assert.NotContains(t, log.String(), "ghcr.io")
 }
 
+func TestTheAccessLogNamesTheJobOfARequest(t *testing.T) {
+	w := newWorld(t)
+	id := workerID.String()
+	for path, want := range map[string]string{
+		"/sessions/" + id + "/cost": " session=" + id, "/sessions/" + id + "_3": " session=" + id + "_3",
+		"/history/" + id: " ref=" + id, "/offersets/" + id: " offerSet=" + id,
+	} {
+		w.get(path)
+		assert.Contains(t, w.log.String(), want+" ")
+	}
+	w.get("/sessions/hunter2")
+	assert.NotContains(t, w.log.String(), "hunter2")
+}
+
 func TestStoppingIsNoErrorInTheLog(t *testing.T) {
 	w := newWorld(t)
 	w.broker.err = context.Canceled // as a poll that is held
