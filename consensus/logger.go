@@ -17,7 +17,7 @@ import (
 // raftLogger passes on what raft logs. It calls an error what it will try again
 // and information what is its own business: each is a level lower here. And it
 // says the same of a node that is away several times a second, for as long as it
-// is away: here once in repeatAfter.
+// is away: here once in repeatAfter, and in between at debug level.
 func raftLogger(log *slog.Logger) hclog.Logger {
 	logger := hclog.NewInterceptLogger(&hclog.LoggerOptions{Name: "raft", Level: hclog.Info, Output: io.Discard})
 	logger.RegisterSink(&raftSink{log: log, said: map[string]*saying{}})
@@ -57,7 +57,7 @@ func (s *raftSink) Accept(name string, level hclog.Level, message string, values
 	if to > slog.LevelDebug {
 		unsaid, now := s.now(message, values)
 		if !now {
-			return
+			to = slog.LevelDebug
 		}
 		if unsaid > 0 {
 			values = append(values[:len(values):len(values)], "unsaid", unsaid)

@@ -81,3 +81,13 @@ func TestASnapshotWithNothingNewIsNoWarning(t *testing.T) {
 	logger.Error("failed to take snapshot", "error", io.ErrShortWrite)
 	assert.Contains(t, out.String(), "level=WARN")
 }
+
+func TestAtDebugLevelRaftsRepeatedLinesAreAllWritten(t *testing.T) {
+	var out bytes.Buffer
+	log := raftLogger(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelDebug})))
+	for range 10 {
+		log.Error("failed to heartbeat to", "peer", "b")
+	}
+	assert.Equal(t, 1, bytes.Count(out.Bytes(), []byte("level=WARN")))
+	assert.Equal(t, 9, bytes.Count(out.Bytes(), []byte("level=DEBUG")))
+}

@@ -10,8 +10,8 @@ import (
 )
 
 // A listener takes memberlist's own log lines. What an operator would act on is
-// said by this package in its own words, so that they are for whoever looks
-// closely; strangers can cause most of them, so that they are few.
+// said by this package in its own words, so they have the debug level, but for
+// one warning.
 type listener struct {
 	log     *slog.Logger
 	metrics *metrics
@@ -24,7 +24,7 @@ type listener struct {
 }
 
 const (
-	mostLines = 20 // a minute
+	mostLines = 20 // warnings a minute
 	mostLine  = 300
 )
 
@@ -41,13 +41,12 @@ func (l *listener) Write(line []byte) (int, error) {
 	if bytes.Contains(line, []byte("ecrypt")) && bytes.Contains(line, []byte("[ERR]")) {
 		l.metrics.refuse(ErrKeys)
 	}
-	udp := bytes.Contains(line, []byte("over TCP but UDP probes failed"))
-	if l.few() {
+	level := slog.LevelDebug
+	if bytes.Contains(line, []byte("over TCP but UDP probes failed")) && l.few() {
+		level = slog.LevelWarn // gossip works without UDP, slowly
+	}
+	if l.log.Enabled(context.Background(), level) {
 		line = bytes.TrimSpace(line)
-		level := slog.LevelDebug
-		if udp {
-			level = slog.LevelWarn // gossip works without UDP, slowly
-		}
 		l.log.Log(context.Background(), level, "gossip", "line", string(line[:min(len(line), mostLine)]))
 	}
 	return size, nil
@@ -60,7 +59,7 @@ func (l *listener) close() {
 	l.closed = true
 }
 
-// few reports whether there is room for another line in this minute. The caller holds mu.
+// few reports whether there is room for another warning in this minute. The caller holds mu.
 func (l *listener) few() bool {
 	if now := l.now(); now.Sub(l.since) >= time.Minute || now.Before(l.since) {
 		l.since, l.lines = now, 0

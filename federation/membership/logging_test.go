@@ -31,3 +31,14 @@ func TestWhatMemberlistSaysAfterCloseTouchesNeitherLogNorClock(t *testing.T) {
 	assert.NotContains(t, logged.String(), "a late probe")
 	assert.Equal(t, before, readings.Load())
 }
+
+func TestOnlyMemberlistsWarningsAreRateLimited(t *testing.T) {
+	var logged bytes.Buffer
+	l := &listener{log: slog.New(slog.NewTextHandler(&logged, &slog.HandlerOptions{Level: slog.LevelDebug})), now: time.Now}
+	for range 2 * mostLines {
+		l.logger().Print("[DEBUG] memberlist: Failed UDP ping: b (timeout reached)")
+		l.logger().Print("[WARN] memberlist: Was able to connect to b over TCP but UDP probes failed")
+	}
+	assert.Equal(t, mostLines, bytes.Count(logged.Bytes(), []byte("level=WARN")))
+	assert.Equal(t, 3*mostLines, bytes.Count(logged.Bytes(), []byte("level=DEBUG")))
+}
