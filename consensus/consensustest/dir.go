@@ -10,6 +10,14 @@ import (
 // memoryFiles is where files are kept in memory, on machines that have such a place.
 const memoryFiles = "/dev/shm"
 
+// TempRoot is the parent for temporary directories that no test owns: in memory where there is room, as for Dir.
+func TempRoot() string {
+	if roomy(memoryFiles) {
+		return memoryFiles
+	}
+	return os.TempDir()
+}
+
 // Dir is a new directory for the files of a test: in memory where there is room, since flushes to a busy disk take
 // longer than all else in a test. Benchmarks, which measure the disk, get one there.
 //

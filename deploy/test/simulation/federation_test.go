@@ -1,9 +1,8 @@
 package simulation
 
 import (
-	"fmt"
 	"net/netip"
-	"os"
+	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"time"
 
 	"starling/accounting"
-	"starling/consensus/consensustest"
 	"starling/federation/sockets/memnet"
 	"starling/node/config"
 )
@@ -51,13 +49,12 @@ func simulate(t *testing.T, size int, test func(*testing.T, *federation), edits 
 // simulateWithLog is simulate for a federation whose log has an older version, as it has until an upgrade is finalised.
 func simulateWithLog(t *testing.T, version, size int, test func(*testing.T, *federation), edits ...func(*config.Config)) {
 	t.Parallel()
-	dir := consensustest.Dir(t)
 	var ticks atomic.Int64
-	h := new(history)
-	defer watchForStall(t.Name(), h, &ticks)()
+	h := newHistory(t)
+	defer watchForStall(t.Name(), &ticks)()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, time.March, 2, 0, 0, 0, 0, time.UTC)))
-		f := &federation{t: t, dir: dir, network: memnet.New(), latency: 2 * time.Millisecond, history: h, witness: &witness{failures: map[string][]failure{}}}
+		f := &federation{t: t, dir: filepath.Join(h.root, liveDir), network: memnet.New(), latency: 2 * time.Millisecond, history: h, witness: &witness{failures: map[string][]failure{}}}
 		f.laptop = f.network.Host(netip.MustParseAddr("127.1.0.1"))
 		for i := range size {
 			f.sites = append(f.sites, newSite(f, i, edits))
@@ -74,7 +71,8 @@ func simulateWithLog(t *testing.T, version, size int, test func(*testing.T, *fed
 			}
 		})
 		t.Cleanup(clock.Wait)
-		defer f.shutDown()
+		returned := false
+		defer func() { f.shutDown(returned) }()
 		f.mendLinks()
 		if version < accounting.Version {
 			f.a.foundWithLog(version)
@@ -84,12 +82,13 @@ func simulateWithLog(t *testing.T, version, size int, test func(*testing.T, *fed
 		}
 		f.settle()
 		test(t, f)
+		returned = true
 	})
 }
 
 // watchForStall ends the program with all stacks if the virtual clock stops. It does when a goroutine spins, or waits
 // for a mutex whose holder waits for the network or a timer.
-func watchForStall(test string, h *history, ticks *atomic.Int64) (stop func()) {
+func watchForStall(test string, ticks *atomic.Int64) (stop func()) {
 	done := make(chan struct{})
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
@@ -101,19 +100,19 @@ func watchForStall(test string, h *history, ticks *atomic.Int64) (stop func()) {
 			case <-time.After(stallTimeout):
 			}
 		}
-		fmt.Print(h)
 		debug.SetTraceback("all")
 		panic("the virtual clock of " + test + " has stopped: look for a goroutine that is running, or in sync.Mutex.Lock")
 	})
 	return func() { close(done); watcher.Wait() }
 }
 
-func (f *federation) shutDown() {
+// shutDown ends all processes. A test that hasn't returned has failed, or is in a panic.
+func (f *federation) shutDown(returned bool) {
 	if strings.Contains(f.history.String(), "a timeline refused a booking") {
 		f.t.Error("VIOLATION: a job has no booking, since a timeline refused it")
 	}
-	if f.t.Failed() || os.Getenv("SIMULATION_HISTORY") != "" {
-		fmt.Fprint(f.t.Output(), f.history)
+	if !returned || keepsEvidence(f.t) {
+		f.freezeData()
 	}
 	for _, s := range f.sites {
 		s.stopWorker()

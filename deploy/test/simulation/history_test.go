@@ -1,63 +1,67 @@
 package simulation
 
 import (
-	"bytes"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"strings"
-	"sync"
-	"time"
+	"testing"
+	"testing/synctest"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/deploy/test/simulation/evidence"
 )
 
-// history is what a failed test prints: commands, faults, programs and the nodes' warnings, in the order of time.
+// What a test's directory has beside the files of its evidence.Recorder.
+const (
+	testFile   = "test"       // the test's name
+	outputFile = "output.txt" // what it has printed, and the stacks of a panic
+	liveDir    = "live"       // the directories of the sites and the users, while it runs
+	dataDir    = "data"       // the same, as they were when it failed
+)
+
+// history is the evidence of one test. Its directory is removed if the test passes, and left to TestMain otherwise.
 type history struct {
-	mu      sync.Mutex
-	lines   []string
-	aliases []string // pairs of a text and what is printed in its place
+	*evidence.Recorder
+	root string
 }
+
+func newHistory(t *testing.T) *history {
+	root, err := os.MkdirTemp(os.Getenv(workVariable), "")
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(filepath.Join(root, testFile), []byte(t.Name()), 0o600))
+	require.NoError(t, os.Mkdir(filepath.Join(root, liveDir), 0o700))
+	h := &history{evidence.NewRecorder(root), root}
+	t.Cleanup(func() {
+		assert.NoError(t, h.Close())
+		if !keepsEvidence(t) {
+			assert.NoError(t, os.RemoveAll(root))
+		}
+	})
+	return h
+}
+
+func keepsEvidence(t *testing.T) bool { return t.Failed() || os.Getenv(keepVariable) != "" }
 
 func (h *history) note(format string, args ...any) {
-	line := strings.ReplaceAll(strings.TrimSpace(fmt.Sprintf(format, args...)), "\n", "\n               ")
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.lines = append(h.lines, time.Now().UTC().Format("15:04:05.000 ")+line)
+	h.Note(evidence.History, fmt.Sprintf(format, args...))
 }
 
-// alias has a word printed in place of an id or a path.
-func (h *history) alias(text, word string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.aliases = append(h.aliases, text, word)
-}
-
-func (h *history) String() string {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return strings.NewReplacer(h.aliases...).Replace(strings.Join(h.lines, "\n") + "\n")
-}
+// alias has stories show a word, such as <alice7>, in place of a job's id, or nothing in place of a path.
+func (h *history) alias(text, word string) { h.Name(text, strings.Trim(word, "<>")) }
 
 // logger returns the log of a process, which ends when that is killed.
 func (h *history) logger(p *process) *slog.Logger {
-	return slog.New(slog.NewTextHandler(&logWriter{h, p, map[string]time.Time{}}, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	return h.Logger(p.name, func() bool { return !p.killed.Load() })
 }
 
-type logWriter struct {
-	*history
-	process *process
-	seen    map[string]time.Time
-}
-
-// Write leaves out what every fault causes, and a line that begins like one of the last minute.
-func (w *logWriter) Write(line []byte) (int, error) {
-	_, text, _ := bytes.Cut(line, []byte("msg="))
-	for _, noise := range []string{"request ", `"raft:`, `"memberlist`, `"no backup`} {
-		if bytes.HasPrefix(text, []byte(noise)) {
-			return len(line), nil
-		}
+// freezeData copies the sites' directories at one instant, before their shutdown changes them.
+func (h *history) freezeData() {
+	synctest.Wait()
+	if err := copyTree(filepath.Join(h.root, liveDir), filepath.Join(h.root, dataDir), map[uint64]string{}); err != nil {
+		h.note("the copy of the data is incomplete: %v", err)
 	}
-	if kind := fmt.Sprintf("%.40s", text); !w.process.killed.Load() && time.Since(w.seen[kind]) > time.Minute {
-		w.seen[kind] = time.Now()
-		w.note("log %s: %.300s", w.process.name, text)
-	}
-	return len(line), nil
 }

@@ -187,7 +187,7 @@ func (p *program) run(ctx context.Context, action string) (*despatch.Completion,
 			return nil, executor.ErrDetached
 		}
 		f.finish(s, s.end, s.ended)
-		f.note("%s %s", s, s.end)
+		f.note("%s %s: %s", s, s.end, s.id)
 	}
 	if _, err := executor.AwaitDirectory(ctx); err != nil { // it may write a checkpoint
 		return nil, err

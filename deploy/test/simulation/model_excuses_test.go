@@ -58,7 +58,9 @@ func (sc *scenario) judge(j *job, check string, violated bool, why excuse, forma
 		sc.note("EXCUSED %s: %s, since %s", check, j, why)
 	case violated:
 		sc.violation(check, "%s: %s", j, fmt.Sprintf(format, args...))
-		if j.id != "" {
+		if j.id == "" {
+			sc.alias("", j.String())
+		} else {
 			story := sc.a.quietly(j.owner, "explain "+j.id).text()
 			if run := regexp.MustCompile(`has FAILED,\s+job\s+([\w-]+)`).FindStringSubmatch(story); run != nil {
 				story += "\n" + sc.a.quietly(j.owner, "explain "+run[1]).text()

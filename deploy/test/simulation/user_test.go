@@ -15,6 +15,7 @@ import (
 	"starling/api/auth"
 	"starling/api/client"
 	"starling/cmd/starling/commands"
+	"starling/deploy/test/simulation/evidence"
 	"starling/federation/identity"
 )
 
@@ -42,14 +43,24 @@ type outcome struct {
 
 // try types a command line, without the word starling, at the site's node. Its words are separated by spaces.
 func (s *site) try(u user, format string, args ...any) outcome {
-	line := fmt.Sprintf(format, args...)
-	o := s.quietly(u, line)
-	s.f.note("%s@%s$ starling %s  (exit %d after %s)\n%.900s", u.User, s.name, line, o.status, o.took.Round(time.Millisecond), strings.TrimSpace(o.out+"\n"+o.err))
+	return s.typeAndNote(evidence.History, u, fmt.Sprintf(format, args...))
+}
+
+// quietly is try for a command that only looks, which is noted apart from the history.
+func (s *site) quietly(u user, line string) outcome { return s.typeAndNote(evidence.Checks, u, line) }
+
+// typeAndNote notes an operator's command with the prompt #, by which every job's story finds it.
+func (s *site) typeAndNote(source string, u user, line string) outcome {
+	o, prompt := s.typeLine(u, line), "$"
+	if u.User == operator.User {
+		prompt = "#"
+	}
+	s.f.Note(source, fmt.Sprintf("%s@%s%s starling %s  (exit %d after %s)\n%s",
+		u.User, s.name, prompt, line, o.status, o.took.Round(time.Millisecond), strings.TrimSpace(o.out+"\n"+o.err)))
 	return o
 }
 
-// quietly is try without a line in the history.
-func (s *site) quietly(u user, line string) outcome {
+func (s *site) typeLine(u user, line string) outcome {
 	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
 	var stdout, stderr lockedBuffer
