@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # explore.sh DURATION DIRECTORY tries new seeds: three quarters of the time in the simulation, the rest in all property
-# tests and storms, in turn. It keeps the output of each failure in a new directory below DIRECTORY.
+# tests and storms, in turn. It keeps the output of each failure in a new directory below DIRECTORY, and the simulation's
+# evidence beside it.
 # The time starts when the tests are built. A run that is under way at its end may finish.
 set -euo pipefail
 GO=${GO:-go}
@@ -10,6 +11,8 @@ if ! [[ ${1:-} =~ ^(([0-9]+)h)?(([0-9]+)m)?(([0-9]+)s)?$ && $# = 2 && -n $1 ]]; 
 fi
 duration=$((10#0${BASH_REMATCH[2]} * 3600 + 10#0${BASH_REMATCH[4]} * 60 + 10#0${BASH_REMATCH[6]}))
 kept=$2/$(date +%Y%m%d-%H%M%S)
+export SIMULATION_EVIDENCE=$kept
+[[ $kept = /* ]] || SIMULATION_EVIDENCE=$PWD/$kept # tests run in their packages' directories
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 simulation=./deploy/test/simulation
@@ -41,6 +44,7 @@ try() {
 	mkdir -p "$kept"
 	echo "${settings[*]} go test $package -run '^$test\$' $*" | cat - "$work/output" >"${failures[-1]}"
 	echo "FAIL after $SECONDS s: ${failures[-1]}"
+	grep -a '^EVIDENCE of ' "$work/output" || true
 }
 
 interrupted='' property_runs=0 property_seconds=0 SECONDS=0

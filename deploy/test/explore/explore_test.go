@@ -53,6 +53,16 @@ func TestAFailureIsKeptWithItsSeed(t *testing.T) {
 	assert.Regexp(t, `^RAPID_SEED=\d+ .*go test ./laws -run .*TestLaw.*\nbroken by \d+\n$`, string(text))
 }
 
+func TestTheEvidenceOfAFailureIsKeptBesideItsLog(t *testing.T) {
+	out, dir, err := explore(t, "6s", `mkdir -p "${SIMULATION_EVIDENCE:?}/seed"; echo "EVIDENCE of TestLaw: $SIMULATION_EVIDENCE/seed"; exit 1`)
+	require.Error(t, err, out)
+	logs, _ := filepath.Glob(filepath.Join(dir, "kept/*/TestLaw-*.log"))
+	require.NotEmpty(t, logs, out)
+	evidence := filepath.Join(filepath.Dir(logs[0]), "seed")
+	assert.DirExists(t, evidence)
+	assert.Contains(t, out, "EVIDENCE of TestLaw: "+evidence)
+}
+
 func TestADurationNeedsAUnit(t *testing.T) {
 	out, _, err := explore(t, "10", "true")
 	require.Error(t, err)
