@@ -174,6 +174,7 @@ func assemble(node *site.Node) (*Broker, error) {
 	b.dependencies.Placer, b.Sessions.Submitter, b.Sessions.Quote = b.mobility.PlaceDeferred, b.arrays, b.admission.Quote
 	b.arrays.FetchUpload = b.Staging.FetchUpload
 	node.Engine.OnChange(b.changed)
+	node.Engine.OnRewrite(b.logChange)
 	if node.Metrics != nil {
 		b.registerGauges(node.Metrics)
 	}

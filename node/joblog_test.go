@@ -13,7 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
+	"starling/node/engine"
 	"starling/node/site"
+	"starling/node/store"
 )
 
 func TestBothSitesLogAJobThatMoves(t *testing.T) {
@@ -53,5 +55,20 @@ func TestEveryChangeOfAJobIsLoggedWithItsOrigin(t *testing.T) {
 		assert.Regexp(t, `site=a .* stage=offered->\w+ phase=OFFERED->ACCEPTED by="node/broker/sessions/\w+\.go:\d+ \w+ < `, changes)
 		assert.Regexp(t, `site=a .* stage=\w+->moved .* < node/controller/mobility/.*Custody.Gone=true`, changes)
 		assert.Regexp(t, `site=b .* phase=\w+->COMPLETED `, changes)
+	})
+}
+
+func TestAChangeOfAJobThatTheEngineLacksIsLogged(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		var logged strings.Builder
+		w := newWorld(t, func(o *site.Options) {
+			o.Logger = slog.New(slog.NewTextHandler(&logged, &slog.HandlerOptions{Level: slog.LevelDebug}))
+		})
+		w.site.Engine.Decide(func(tx *engine.Tx) {
+			offer := &store.Session{ID: w.site.Mint.New(tx.Now()), Phase: ivoa.SessionOffered}
+			tx.Rewrite(offer, func(s *store.Session) { store.Fire(s, store.EventExpire, tx.Now()) })
+		})
+		w.stop()
+		assert.Regexp(t, `msg="job changed" .* stage=offered->declined .* by="node/joblog_test.go:`, logged.String())
 	})
 }

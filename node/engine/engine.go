@@ -52,6 +52,7 @@ type Options struct {
 type Engine struct {
 	options    Options
 	changed    []func(tx *Tx, was, is *store.Session)
+	rewritten  func(tx *Tx, was, is *store.Session) // may be nil
 	crash      func(reason any, stack []byte)
 	violations violations
 	wake       chan struct{} // holds one token when the earliest timer has changed
@@ -78,6 +79,9 @@ func New(options Options) *Engine {
 func (e *Engine) OnChange(changed func(tx *Tx, was, is *store.Session)) {
 	e.changed = append(e.changed, changed)
 }
+
+// OnRewrite sets the function that observes Tx.Rewrite. It is called before the first transaction.
+func (e *Engine) OnRewrite(rewritten func(tx *Tx, was, is *store.Session)) { e.rewritten = rewritten }
 
 // OnCrash replaces what happens when a transaction panics, which is that the process ends.
 func (e *Engine) OnCrash(crash func(reason any, stack []byte)) { e.crash = crash }

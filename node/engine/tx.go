@@ -133,6 +133,9 @@ func (tx *Tx) Rewrite(s *store.Session, edit func(*store.Session)) *store.Sessio
 	edit(&next)
 	tx.engine.checkTransition(s, &next)
 	tx.put(&next)
+	if tx.engine.rewritten != nil {
+		tx.engine.rewritten(tx, s, &next)
+	}
 	return &next
 }
 
