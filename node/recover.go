@@ -25,7 +25,6 @@ import (
 // despatched as soon as it fits.
 func (b *Broker) reload(tx *engine.Tx) error {
 	tx.Reset()
-	b.site.ResetQuarantine()
 	b.booking.Reset(tx)
 	b.Dispatch.Reset(tx)
 	b.Sessions.Reset(tx)
@@ -82,6 +81,7 @@ func (b *Broker) reload(tx *engine.Tx) error {
 	if err := b.restoreSessions(tx); err != nil {
 		return err
 	}
+	b.site.PruneQuarantine(tx)
 	b.Offers.RestoreNotices(notices)
 	tx.At(tx.Now().Add(b.booking.PatrolEvery()), b.booking.Patrol)
 	return nil

@@ -96,10 +96,12 @@ func (n *Node) Quarantined() []identity.UUID {
 	return slices.SortedFunc(maps.Keys(n.quarantined.jobs), store.CompareUUIDs)
 }
 
-// ResetQuarantine forgets all jobs, before they are read anew.
-func (n *Node) ResetQuarantine() {
+// PruneQuarantine is called when the sessions have been read anew, and forgets the quarantines that a failed commit has lost.
+func (n *Node) PruneQuarantine(tx *engine.Tx) {
 	for _, id := range n.Quarantined() {
-		n.quarantined.remove(id)
+		if !store.IsQuarantined(tx.Session(id)) {
+			n.quarantined.remove(id)
+		}
 	}
 }
 

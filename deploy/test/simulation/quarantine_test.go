@@ -240,6 +240,23 @@ func TestARunningAttemptGoesOnInQuarantineButNoOtherFollows(t *testing.T) {
 	})
 }
 
+func TestAFullDiskNeitherEndsNorPreventsAQuarantine(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		mend := f.plant("bad", inWorkAt(store.StageDeferred))
+		first := f.a.submit(alice, "--start 1h -- sim first 1s")
+		before := f.a.submit(alice, "--name bad --after %s -- sim before 1s", first)
+		require.Equal(t, "quarantined", f.a.awaitFate(alice, before))
+		during := f.a.submit(alice, "--name bad --after %s -- sim during 1s", first)
+		f.a.fillDisk(true)
+		time.Sleep(time.Minute)
+		f.a.fillDisk(false)
+		assert.Equal(t, "quarantined", f.a.awaitFate(alice, during))
+		assert.Equal(t, "quarantined", f.a.fate(alice, before))
+		assert.Equal(t, 2, strings.Count(f.history.String(), `panicked; please report this bug" session=`+before))
+		mend()
+	})
+}
+
 func TestWhenManyJobsPanicTheFaultIsTheNodes(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		mend := f.plant("bad", inWorkAt(store.StageParent))
