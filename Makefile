@@ -107,8 +107,8 @@ test-reference:
 	$(GO_TEST) -count=1 ./deploy/test/reference $(if $(ROUND_TRIP),-round-trip $(ROUND_TRIP))
 
 # The last release's own tests of the command line and of Python, against today's program.
-RELEASES ?= b27d0271
-OLDER_RELEASES = 6cc69aad 6c0464e4
+RELEASES ?= b1f9e99c
+OLDER_RELEASES = 6cc69aad 6c0464e4 b27d0271
 test-released:
 	for release in $(RELEASES); do \
 		GO="$(GO)" sh deploy/test/released.sh $$release -parallel $(AT_ONCE) -timeout 30m $(TESTFLAGS) || exit; \

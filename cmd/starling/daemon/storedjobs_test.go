@@ -2,6 +2,7 @@ package daemon_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -12,9 +13,10 @@ import (
 
 // testdata/jobs/make.sh says what each job is.
 func TestPromise13StoredJobsOpenAndRun(t *testing.T) {
-	for _, format := range []string{"format4", "format5", "format6"} {
-		t.Run(format, func(t *testing.T) {
-			u := unpack(t, "jobs/"+format)
+	for _, format := range []int{4, 5, 6, 7} {
+		name := fmt.Sprint("format", format)
+		t.Run(name, func(t *testing.T) {
+			u := unpack(t, "jobs/"+name)
 			u.configure(`
 capacity: {cores: 2, memory: 64, storage: 64}
 tariff: {currency: EUR, models: [{name: time, cost: 'usage["total-time"]'}]}
@@ -38,6 +40,12 @@ auth:
 			said, completed := alice.try("wait enlarged")
 			assert.False(t, completed, said)
 			assert.Equal(t, 2, count(alice.names("/history"), "enlarged"), "the attempt before the upgrade counts towards its limit")
+			if format >= 7 {
+				said, completed = alice.try("wait values retried")
+				assert.False(t, completed, said)
+				assert.Contains(t, alice.do("jobs values"), "1 of 2 runs completed, 1 failed", "each run exits with its value")
+				assert.Equal(t, 2, count(alice.names("/history"), "retried"))
+			}
 
 			var money struct {
 				Budgets []struct{ Allocated, Held string }

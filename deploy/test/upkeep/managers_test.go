@@ -1,3 +1,5 @@
+//go:build long
+
 package upkeep
 
 import (
@@ -19,10 +21,10 @@ func (f *mixed) as(user, group string) string {
 	return "--token-file=" + file
 }
 
-func TestPromise13AProposalIsManagedBesideTheLastRelease(t *testing.T) {
+func TestPromise13AProposalIsManagedBesideAnOlderRelease(t *testing.T) {
 	t.Parallel()
 	const released = "auth:\n  proposals: [{group: 'proposals/{proposal}'}]\n  payer: only\n"
-	f := beginMixed(t, released)
+	f := beginMixed(t, release06, released)
 	a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
 	refused := func(why string, arguments ...string) {
 		t.Helper()

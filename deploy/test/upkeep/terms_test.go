@@ -20,7 +20,12 @@ const requeueOnce = `cat $STARLING_CHECKPOINT/state && exec echo $STARLING_MEMOR
 
 func TestPromise29AJobKeepsItsTermsThroughTheLastRelease(t *testing.T) {
 	t.Parallel()
-	f := beginMixed(t, oneCore)
+	keepsItsTerms(t, lastRelease)
+}
+
+// keepsItsTerms moves a job to a node of a release and back, and lets that release rewrite it.
+func keepsItsTerms(t *testing.T, release string) {
+	f := beginMixed(t, release, oneCore)
 	a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
 	program, released, try, await, submit, install := f.program, f.released, f.try, f.await, f.submit, f.install
 	install(a, program)

@@ -21,7 +21,7 @@ import (
 
 // A program written against a release runs against every later one, and so do its nodes beside
 // later ones until all have been upgraded.
-const lastRelease = "b27d0271"
+const lastRelease = "b1f9e99c"
 
 // patience bounds whatever the test waits for, and longest all of it, where that hangs: the
 // machine may have other work.
@@ -56,18 +56,16 @@ func lookAfter(t *testing.T, release string) {
 	t.Run("a backup is put back", f.restore)
 }
 
-func TestPromise13TheLastReleaseIsUpgradedAndCannotGoBack(t *testing.T) {
+// The last release knows today's version of the log, so finalising changes nothing.
+func TestPromise13TheLastReleaseIsUpgradedAndCanStillGoBack(t *testing.T) {
 	t.Parallel()
 	f := upgraded(t, lastRelease)
-	a := f.Nodes[0] // it has that job on record, and so the order to finalise
+	a := f.Nodes[0]
 	require.NoError(t, a.Stop(patience))
 	a.Program = f.released
 	require.NoError(t, a.Start())
-	f.eventually(t, "the release to refuse the data", func() bool { return strings.Contains(a.Said(), `its format is "5"`) })
-	a.Kill()
-	a.Program = f.program
-	require.NoError(t, a.Start())
 	f.together(t)
+	f.recorded(t, f.work(t))
 }
 
 // upgraded returns a federation that was upgraded from a release under load, and has an executor of that release.

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Writes NAME.tar.gz into the current directory: the data of a node with jobs in many stages, as a program leaves them
-# after kill -9. format4 is of commit 6cc69aad, format5 of 6c0464e4, and format6 of b27d0271.
+# after kill -9. format4 is of commit 6cc69aad, format5 of 6c0464e4, format6 of b27d0271, and format7 of b1f9e99c.
 # Usage: make.sh PROGRAM NAME
 set -eu
 out=$PWD starling=$1 work=$(mktemp -d)
@@ -54,6 +54,10 @@ submit extended --for 1s --max-cost 1 -- 2 0
 $starling extend extended 4s
 submit successor --after queued --for 10s -- 0 0
 submit array --array 1-3%1 --for 10s -- 0 0
+if [ "${2#format}" -ge 7 ]; then
+	submit values --values 0,3 --for 10s -- 0 '{value}'
+	submit retried --retries 1 --for 10s -- 0 3
+fi
 
 kill -9 $node
 wait $node || true
