@@ -33,3 +33,11 @@ func TestAnUnsetVariableThatWidensAnotherOrderIsWarnedOf(t *testing.T) {
 		assert.NotEmpty(t, n.calls(), args)
 	}
 }
+
+func TestAnEmptyProposalIsWarnedOfWhereAnotherFlagSelects(t *testing.T) {
+	for _, selection := range [][]string{{"--name", "fit"}, {"--match", "fit*"}, {"--phase", "waiting"}, {"--user", "ben"}} {
+		n := newFakeNode(t)
+		assert.Contains(t, starling(t, n.URL, append([]string{"cancel", "--proposal", ""}, selection...)...).err, "warning: --proposal is empty", selection)
+		assert.NotEmpty(t, n.calls(), selection)
+	}
+}

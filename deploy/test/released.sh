@@ -42,6 +42,9 @@ case $release in
 	# It types the examples of today's help, without the files that they name. Today's `make test-reference` has those.
 	edit deploy/test/typed/docs_test.go 'range \[\]string{"run", "offers", ' 's/{"run".*"}/{}/'
 	;;
+b1f9e99c)
+	edit deploy/test/typed/payer_test.go '\[y/N\]' ',+2c sc.await("money: 1")' # the question kept scripts waiting
+	;;
 esac
 
 # apidiff can't be given another go.mod.

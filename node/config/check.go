@@ -140,7 +140,7 @@ func (k checker) policy(c *Config) {
 	if err != nil {
 		return
 	}
-	if _, err := c.Policy.Compile(c.Name, costs.Units()); err != nil {
+	if _, err := c.CompilePolicy(costs.Units()); err != nil {
 		k.expressions("policy.", err)
 	}
 }

@@ -10,15 +10,27 @@ import (
 	"starling/node/policy"
 )
 
-// Compile makes the policy of a node; prices are what its tariff charges for. The
+// CompilePolicy makes the policy of a node; prices are what its tariff charges for. The
 // error joins one *expression.Error for each thing that is wrong.
-func (p Policy) Compile(site string, prices []accounting.Quantity) (*policy.Policy, error) {
+func (c *Config) CompilePolicy(prices []accounting.Quantity) (*policy.Policy, error) {
+	return c.Policy.compile(c.Name, prices, c.Tariff.optionalPrices())
+}
+
+// optionalPrices are those that rates may leave out. If a model computes one, an offer lacks it because the model has failed.
+func (t Tariff) optionalPrices() []string {
+	return slices.DeleteFunc([]string{string(accounting.Energy), string(accounting.Carbon)}, func(name string) bool {
+		return slices.ContainsFunc(t.Models, func(m Model) bool { return m.Resource == name })
+	})
+}
+
+func (p Policy) compile(site string, prices []accounting.Quantity, optionalPrices []string) (*policy.Policy, error) {
 	c := policy.Config{
 		Site:    site,
 		Serves:  policy.Serves(p.Serves),
 		Images:  policy.Images(p.Images),
 		Suggest: text.DidYouMean,
 
+		OptionalPrices:    optionalPrices,
 		RequireAllocation: p.RequireAllocation,
 	}
 	for _, q := range prices {

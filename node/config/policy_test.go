@@ -36,7 +36,7 @@ func TestAPolicyIsReadAndCompiled(t *testing.T) {
 	assert.InDelta(t, 20, *cap.Price, 0)
 	costs, err := c.Tariff.Costs()
 	require.NoError(t, err)
-	p, err := c.Policy.Compile(c.Name, costs.Units())
+	p, err := c.CompilePolicy(costs.Units())
 	require.NoError(t, err)
 	assert.True(t, p.JudgesTimes())
 }
@@ -96,9 +96,31 @@ policy:
     - {for: group, name: /ska/pulsars, sessions: 1}
 `, nil)
 	require.NoError(t, err)
-	p, err := c.Policy.Compile(c.Name, nil)
+	p, err := c.CompilePolicy(nil)
 	require.NoError(t, err)
 	member := identity.Caller{User: "alice", Groups: []string{"ska/pulsars"}}
 	assert.True(t, p.Decide(policy.Request{Caller: member}).Allowed)
 	assert.Equal(t, member.Groups, p.Counted(member.Groups))
+}
+
+func TestARuleReadsZeroOnlyForAPriceThatATariffMayOmit(t *testing.T) {
+	const modelled = "tariff: {models: [{name: meter, resource: energy, cost: '1.0'}]}\n"
+	for _, tt := range []struct {
+		tariff, denied string
+		allowed        bool
+	}{
+		{"", `offer.price["energy"] != 0.0 || offer.price.carbon != 0.0`, true},
+		{"", `"energy" in offer.price`, true},
+		{"", `offer.price["monetary"] != 0.0`, false},
+		{modelled, `offer.price["energy"] != 0.0`, false}, // the model has failed
+	} {
+		c, err := load(t, tt.tariff+"policy: {rules: [{name: green, then: deny, when: '"+tt.denied+"'}]}", nil)
+		require.NoError(t, err)
+		costs, err := c.Tariff.Costs()
+		require.NoError(t, err)
+		p, err := c.CompilePolicy(costs.Units())
+		require.NoError(t, err)
+		unpriced := policy.Offer{Price: map[string]float64{}}
+		assert.Equal(t, tt.allowed, p.Decide(policy.Request{Caller: identity.Caller{User: "alice"}}).Offer(unpriced).Allowed, tt)
+	}
 }

@@ -18,6 +18,8 @@ type Config struct {
 	RequireAllocation bool
 	// Prices are the resources that offers have a price in: "monetary", "energy".
 	Prices []string
+	// OptionalPrices are those of them that a tariff may leave out. Rules then read 0.
+	OptionalPrices []string
 	// Suggest returns "; did you mean …?" where a name is near to a known one, and
 	// "" otherwise; nil never suggests.
 	Suggest func(name string, known []string) string

@@ -203,6 +203,7 @@ func (v Verdict) Trace() []Step { return slices.Concat(v.before, v.told.trace(v.
 
 // Offer judges an offer of a request that is allowed.
 func (d *Decision) Offer(o Offer) Verdict {
+	o.optionalPrices = d.policy.optionalPrices
 	verdict := Verdict{Allowed: d.Allowed, Rule: d.Rule, Message: d.Message, Max: o.Size, MaxDuration: o.End.Sub(o.Start),
 		policy: d.policy, before: d.before}
 	for i, c := range d.courses {

@@ -19,8 +19,11 @@ type Offer struct {
 	Start, End time.Time // of the work
 	Size       scheduling.Resources
 	// Price is what it would be charged, by the resource. What isn't there has no
-	// price that is known: a rule that asks for it fails, and so denies.
+	// price that is known: a rule that asks for it fails, and so denies,
+	// unless it is one of Config.OptionalPrices.
 	Price map[string]float64
+
+	optionalPrices []string
 }
 
 // A scope is what rules see: the values of all names.
@@ -118,7 +121,7 @@ var offered = map[string]func(*Offer) any{
 	"offer.memory":    func(o *Offer) any { return types.Double(o.Size.Memory) },
 	"offer.storage":   func(o *Offer) any { return types.Double(o.Size.Storage) },
 	"offer.gpus":      func(o *Offer) any { return types.Double(o.Size.GPUs) },
-	varPrice:          func(o *Offer) any { return o.Price },
+	varPrice:          func(o *Offer) any { return newPriceMap(o) },
 }
 
 var weekdays = [7]string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}

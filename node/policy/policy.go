@@ -17,6 +17,7 @@ type Policy struct {
 	rules  []*rule
 	quotas []Quota
 
+	optionalPrices     []string
 	requiresAllocation bool
 }
 
@@ -35,7 +36,7 @@ func (p *Policy) Rules() []string {
 // New compiles a configuration. The error joins one *expression.Error for each
 // rule, image or quota that is wrong.
 func New(c Config) (*Policy, error) {
-	p := &Policy{site: c.Site, serves: c.Serves, images: c.Images, requiresAllocation: c.RequireAllocation}
+	p := &Policy{site: c.Site, serves: c.Serves, images: c.Images, optionalPrices: c.OptionalPrices, requiresAllocation: c.RequireAllocation}
 	if len(c.Rules) > maxRules || len(c.Quotas) > maxRules {
 		return nil, wrong("rules", "more than %d rules or quotas", maxRules)
 	}

@@ -185,9 +185,10 @@ func Meet(last *Obstacle, v Verdict, now scheduling.Instant, lapse scheduling.Sp
 	return o
 }
 
-// MayLastForEver reports whether nothing is known that will end an obstacle. A job that another waits for has an obstacle of its own.
+// MayLastForEver reports whether an obstacle may stay until the job's user does something. A drain or an outage ends
+// without her, however long it takes. A job that another waits for has an obstacle of its own.
 func (v Verdict) MayLastForEver(now scheduling.Instant) bool {
-	return v.Passes() && v.Until <= now && !v.Occupied && !slices.Contains([]Cause{Hours, Dependency, Pending}, v.Cause)
+	return v.Passes() && v.Until <= now && !v.Occupied && slices.Contains([]Cause{Funds, Quota}, v.Cause)
 }
 
 // NextTry is when to try again. The pause grows with the time that the job has waited.

@@ -42,14 +42,14 @@ func TestTheNextTryIsSoonAndNoLaterThanTheObstaclesEnd(t *testing.T) {
 	})
 }
 
-func TestOnlyAnObstacleWithoutAKnownEndBlocksAJob(t *testing.T) {
+func TestOnlyFundsAndQuotasWithoutAKnownEndBlockAJob(t *testing.T) {
 	const began, lapse = scheduling.Instant(1 << 40), scheduling.Hour
 	blocksAfter := func(v Verdict, waited scheduling.Span) bool {
 		first := Meet(nil, v, began, lapse)
 		return Meet(&first, v, began.Add(waited), lapse).Blocked
 	}
-	for cause, blocks := range map[Cause]bool{Funds: true, Quota: true, Drain: true, SiteDown: true, Hours: false, Dependency: false, Pending: false, Unfit: false} {
-		v := Because(cause, "why")
+	for _, cause := range WaitingCauses() {
+		v, blocks := Because(cause, "why"), cause == Funds || cause == Quota
 		assert.False(t, blocksAfter(v, lapse-1), cause)
 		assert.Equal(t, blocks, blocksAfter(v, lapse), cause)
 		v.Until = began.Add(2 * lapse)

@@ -49,7 +49,7 @@ class Refused(Error):
 
 
 class JobFailed(Error):
-    """A job has failed, was cancelled, or is blocked by an obstacle with no known end."""
+    """A job has failed, was cancelled, or is blocked by a lack of funds or a quota."""
 
     def __init__(self, reason: str, job: Job | None = None) -> None:
         super().__init__(reason)

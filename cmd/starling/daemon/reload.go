@@ -155,7 +155,7 @@ func termsOf(c config.Config) (terms site.Terms, err error) {
 	if err != nil {
 		return terms, fmt.Errorf("read the configuration: %w", err)
 	}
-	rules, err := c.Policy.Compile(c.Name, costs.Units())
+	rules, err := c.CompilePolicy(costs.Units())
 	if err != nil {
 		return terms, fmt.Errorf("read the configuration: %w", err)
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"starling/api/client"
 	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
@@ -42,9 +43,14 @@ func (u *uploader) sendLocal(ctx context.Context, e tree.Entry, position *transf
 	defer file.Close()
 	if e.Size > transfer.MaxHashedFirst && !u.targetResembles(ctx, e, file) {
 		err := u.sendUnhashed(ctx, e, file, position)
-		// A file whose mode or name has changed meanwhile has only to be read again.
-		if !errors.Is(err, client.ErrOlderNode) && (!errors.Is(err, tree.ErrChanged) || !isAsListed(file, e)) {
+		// A file whose times, mode or name have changed meanwhile may have only to be read again.
+		if !errors.Is(err, client.ErrOlderNode) && (!errors.Is(err, tree.ErrChanged) || !hasSize(file, e.Size)) {
 			return err
+		}
+		if info, err := file.Stat(); err == nil && !info.ModTime().Equal(e.Modified) {
+			e.Modified = info.ModTime()
+			u.line.Clear()
+			cli.Say(u.app.Err, "warning: %s was touched or rewritten meanwhile, and is read again", u.from.labelOf(e))
 		}
 	}
 	var report func(int64)
@@ -75,11 +81,6 @@ func (u *uploader) sendUnhashed(ctx context.Context, e tree.Entry, file *os.File
 func hasSize(file *os.File, size int64) bool {
 	info, err := file.Stat()
 	return err == nil && info.Size() == size
-}
-
-func isAsListed(file *os.File, e tree.Entry) bool {
-	info, err := file.Stat()
-	return err == nil && info.Size() == e.Size && info.ModTime().Equal(e.Modified)
 }
 
 // sendRemote sends a file of another site: from there if it can, and else through this machine.

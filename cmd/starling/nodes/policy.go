@@ -112,7 +112,7 @@ func (q *checking) offline(a *cli.App, cmd *cobra.Command, request client.Reques
 	if err != nil {
 		return nil, err
 	}
-	rules, err := c.Policy.Compile(c.Name, costs.Units())
+	rules, err := c.CompilePolicy(costs.Units())
 	if err != nil {
 		return nil, err
 	}

@@ -83,7 +83,7 @@ to that site, so you must be an accountant or operator of that site.`,
 	f.Var(a.Time(&o.end, when.Forward), "end", "the moment at which the period ends; a date means the beginning of that day")
 	f.StringVar(&o.key, "key", "", "any text that identifies this change. If you repeat the change with the same key, the change is not applied twice. A table needs none")
 	f.BoolVar(&o.dryRun, "dry-run", false, "only show what a table would change")
-	f.BoolVar(&o.yes, "yes", false, "at a terminal, don't ask before a table is applied, or after a likely slip")
+	f.BoolVar(&o.yes, "yes", false, "at a terminal, don't ask before a table is applied")
 	cmd.MarkFlagsMutuallyExclusive("end", "last-day")
 	_ = cmd.MarkFlagRequired("reason")
 	return cmd
@@ -114,9 +114,7 @@ func (o allocation) allocate(a *cli.App, cmd *cobra.Command, args []string) erro
 	if err != nil {
 		return err
 	}
-	if err := o.checkSlips(a, cmd, c, owner, args); err != nil {
-		return err
-	}
+	o.warnOfSlips(a, cmd, c, owner, args)
 	answer, err := c.Allocate(cmd.Context(), order, o.key)
 	if err != nil {
 		return err

@@ -42,7 +42,14 @@ given.`,
 			if exported && len(args) > 0 {
 				return cli.Usage("--format: a single attempt is available as table, json or yaml")
 			}
-			filter.Phase, filter.Owner = cli.Phase(filter.Phase), a.OwnerOr(filter.Owner)
+			filter.Phase = cli.Phase(filter.Phase)
+			namesJob := len(args) > 0 || filter.Session != "" || filter.Trace != ""
+			switch {
+			case !namesJob:
+				filter.Owner = a.OwnerOr(filter.Owner)
+			case a.Proposal != "": // a wrapper may give it to every command, whoever has paid for this job
+				cli.Say(a.Err, "warning: --proposal has no effect on the history of a given job")
+			}
 			return a.Read(&how, func(c *client.Client) (err error) {
 				if filter.Session != "" {
 					if filter.Session, err = a.Find(cmd.Context(), c, filter.Session); err != nil {

@@ -3,7 +3,6 @@ package record
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,17 +17,17 @@ import (
 	"starling/cmd/starling/internal/display"
 )
 
-// checkSlips names a likely slip in `allocate OWNER AMOUNT [UNIT]`. If it is in what was left out, a person at a terminal
-// is asked first, since a hard limit can't be taken back. Scripts may rely on the defaults, and are only warned.
-func (o allocation) checkSlips(a *cli.App, cmd *cobra.Command, c *client.Client, owner accounting.Owner, args []string) error {
+// warnOfSlips names a likely slip in `allocate OWNER AMOUNT [UNIT]`. It asks nothing: scripts may rely on the defaults,
+// and run at terminals too.
+func (o allocation) warnOfSlips(a *cli.App, cmd *cobra.Command, c *client.Client, owner accounting.Owner, args []string) {
 	var slips []string
-	meant, isOmitted := owner, false
+	meant := owner
 	existing := allocationsOf(cmd.Context(), c, owner)
 	if !strings.Contains(args[0], ":") && len(existing) == 0 {
 		proposal := accounting.Proposal(owner.ID)
 		existing = allocationsOf(cmd.Context(), c, proposal)
 		if len(existing) > 0 {
-			meant, isOmitted = proposal, true
+			meant = proposal
 			slips = append(slips, fmt.Sprintf("%s means the user of that name, not %s", owner.ID, proposal))
 		}
 	}
@@ -38,22 +37,17 @@ func (o allocation) checkSlips(a *cli.App, cmd *cobra.Command, c *client.Client,
 	case accounting.IsBareHours(unit): // the node refuses it
 		unit, slips = "core-hours", append(slips, "hours may be core-hours or GPU-hours")
 	case len(existing) > 0 && !slices.ContainsFunc(existing, func(b client.Budget) bool { return isIn(b, unit) }) && !isHoursBeside(existing, unit):
-		isOmitted = isOmitted || unit == ""
 		slips = append(slips, fmt.Sprintf("%s has its allocation in %s, and this adds a second limit in %s", meant, existing[0].UnitName(), cmp.Or(unit, "money")))
 		unit = unitWords(existing[0].BudgetID)
 	}
 	period, why := o.likelyPeriod(existing, a.Now())
 	if period != "" {
-		slips, isOmitted = append(slips, why), true
+		slips = append(slips, why)
 	}
 	if len(slips) == 0 {
-		return nil
+		return
 	}
 	fmt.Fprintf(a.Err, "warning: %s. Did you mean:\n  %s\n", strings.Join(slips, "; "), corrected(cmd, meant, args[1], unit, period)) // unwrapped, for pasting
-	if isOmitted && o.canConfirm(a) && !confirmed(cmd.Context(), a, "Allocate as you have typed it?") {
-		return errors.New("nothing was allocated")
-	}
-	return nil
 }
 
 // likelyPeriod returns another period than today's, if that seems to be meant.

@@ -44,6 +44,11 @@ didn't answer, because that site may have jobs that were not cancelled.`,
 			if err != nil {
 				return err
 			}
+			if selects {
+				if err := checkProposal(a, cmd, filter, pattern); err != nil {
+					return err
+				}
+			}
 			c, err := why.connect(a)
 			if err != nil {
 				return err
@@ -86,7 +91,17 @@ func checkSelection(cmd *cobra.Command, args []string, filter *client.SessionFil
 	case len(args) > 0:
 		return false, cli.Usage("either name jobs or select them with flags, not both")
 	}
-	return true, cli.RefuseEmpty(cmd, "proposal")
+	return true, nil
+}
+
+// checkProposal refuses an empty --proposal if no other flag narrows the selection. A wrapper may give it to every command.
+func checkProposal(a *cli.App, cmd *cobra.Command, filter client.SessionFilter, pattern string) error {
+	isNarrowed := filter.Owner != "" || filter.Name != "" || len(filter.Phases) > 0 || pattern != ""
+	if !isNarrowed || a.Proposal != "" {
+		return cli.RefuseEmpty(cmd, "proposal")
+	}
+	a.WarnIfEmpty(cmd, "proposal", "jobs are selected whoever pays for them")
+	return nil
 }
 
 func cancel(a *cli.App, ctx context.Context, c *client.Client, typed string) error {

@@ -72,20 +72,25 @@ func errNoChange() error {
 	return cli.Usage("specify what to change with --cores, --memory, --storage, --for or --site")
 }
 
-// checkPayerStays refuses a --proposal that doesn't pay for a job.
+// checkPayerStays says so if --proposal doesn't pay for a job. That is an error only if nothing else is to change: a
+// wrapper may give the flag to every command.
 func checkPayerStays(ctx context.Context, a *cli.App, c *client.Client, id string, change wire.Change) error {
 	if a.Proposal == "" {
 		return nil
 	}
+	advice := fmt.Sprintf("To have %s pay, type:\n  starling cancel %s\n  starling rerun --detach --proposal %s %[2]s", a.Proposal, id, display.ShellWord(a.Proposal))
 	payer, err := c.Payer(ctx, id)
 	switch {
-	case err != nil:
+	case change.IsZero() && err != nil:
 		return err
-	case payer != a.Proposal:
-		return fmt.Errorf("a job's payer can't be changed, so nothing has changed. To have %s pay, type:\n  starling cancel %s\n  starling rerun --detach --proposal %s %[2]s",
-			a.Proposal, id, display.ShellWord(a.Proposal))
-	case change.IsZero():
+	case change.IsZero() && payer == a.Proposal:
 		return errNoChange()
+	case change.IsZero():
+		return errors.New("a job's payer can't be changed, so nothing has changed. " + advice)
+	case err != nil:
+		cli.Say(a.Err, "warning: --proposal has no effect, since a job's payer can't be changed")
+	case payer != a.Proposal:
+		fmt.Fprintf(a.Err, "warning: a job's payer can't be changed. %s\n", advice) // unwrapped, for pasting
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func NewWait(a *cli.App) *cobra.Command {
 jobs completed successfully, and 1 if any job did not. With -o json, the field exitCode
 gives the exit status of each job's program.
 
-A job is blocked if an obstacle with no known end, such as a lack of funds, has kept it
+A job is blocked if a lack of funds or a quota, with no known end, has kept it
 from starting for two hours (the node's sessions.lapse). The job goes on waiting, but
 starling wait, run and watch say why and exit with status 1.`,
 		Example: `  a=$(starling run --detach -- python3 one.py)

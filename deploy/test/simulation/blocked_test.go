@@ -120,3 +120,25 @@ func TestPromise13NoCommandWaitsForEverForAJobThatHasLostItsSite(t *testing.T) {
 		other.do(carol, "wait %s", id)
 	}, withShortLapse)
 }
+
+func TestPromise13CommandsWaitForALongDrain(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		array := f.a.submit(carol, "--for 1m --array 1-3%%1 -- sim run 20s")
+		next := f.a.submit(carol, "--for 1m --after-any %s -- sim next 1s", f.a.submit(carol, "--for 1m -- sim first 20s"))
+		f.awaitStart("run")
+		f.awaitStart("first")
+		f.a.do(operator, "drain")
+
+		var typing sync.WaitGroup
+		for _, id := range []string{array, next} {
+			typing.Go(func() {
+				o := f.a.try(carol, "wait %s", id)
+				assert.Zero(t, o.status, o.err)
+				assert.Greater(t, o.took, 2*shortLapse)
+			})
+		}
+		time.Sleep(3 * shortLapse)
+		f.a.do(operator, "resume")
+		typing.Wait()
+	}, withShortLapse)
+}

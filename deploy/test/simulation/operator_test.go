@@ -109,3 +109,22 @@ func TestOnlyASiteThatCanInstallPackagesGetsAJobWithRequirements(t *testing.T) {
 		}
 	})
 }
+
+func TestPromise13ARuleReadsZeroForEnergyThatATariffOmits(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		setRate := func(rate config.Rate) {
+			f.a.reconfigure(func(c *config.Config) {
+				c.Tariff.Rates = map[string]config.Rate{"core-seconds": rate}
+				c.Policy.Rules = []config.PolicyRule{{Name: "green", When: `offer.price["energy"] + offer.price.carbon > 100.0`, Then: "deny"}}
+			})
+		}
+		setRate(config.Rate{Per: "3600", Price: "0.001"})
+		f.a.do(alice, "policy check -- sim fit 1s")
+		f.a.do(alice, "run --array 1-2 -- sim fit 1s")
+		later := f.a.submit(alice, "--start now+10m -- sim later 1s")
+		assert.NotContains(t, f.a.do(alice, "jobs %s -o json", later), "cost:energy")
+
+		setRate(config.Rate{Per: "3600", Price: "0.001", Energy: "0.01", Carbon: "0.01"})
+		f.a.do(alice, "wait %s", later) // it keeps its tariff
+	})
+}

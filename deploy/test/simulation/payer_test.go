@@ -44,8 +44,11 @@ func TestAScriptNamesItsPayer(t *testing.T) {
 func TestPromise14NoCommandIgnoresAProposalUnawares(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		id := f.a.submit(dora, "--proposal P-1 --start now+1h --for 1h -- sim fit 1s")
-		f.a.refusesWith(dora, "starling rerun --detach --proposal P-2 "+id, "change %s --for 2h --proposal P-2", id)
-		assert.Regexp(t, `for +1h`, f.a.do(dora, "jobs %s", id))
+		f.a.refusesWith(dora, "starling rerun --detach --proposal P-2 "+id, "change %s --proposal P-2", id)
+		changed := f.a.try(dora, "change %s --for 20m --proposal P-2", id)
+		assert.Zero(t, changed.status, changed.err)
+		assert.Contains(t, changed.err, "starling rerun --detach --proposal P-2 "+id)
+		assert.Regexp(t, `for +20 ?m`, f.a.do(dora, "jobs %s", id))
 		f.a.do(dora, "change %s --for 2h --proposal P-1", id)
 		assert.Contains(t, f.a.try(dora, "hold %s --proposal P-2", id).err, "--proposal has no effect on `starling hold`")
 		assert.Contains(t, f.a.try(dora, "charges --owner user:dora --proposal P-2").err, "no effect beside --owner")
@@ -63,5 +66,21 @@ func TestPromise14NoCommandIgnoresAProposalUnawares(t *testing.T) {
 			assert.Contains(t, shown, "P-1", command)
 			assert.NotContains(t, shown, "P-2", command)
 		}
+	}, withProposals)
+}
+
+// A wrapper may give its --proposal to every command.
+func TestPromise13TheHistoryOfANamedJobIsShownWhoeverHasPaid(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		id := f.a.submit(dora, "--proposal P-1 --retries 1 -- sim fit 1s fail")
+		f.a.await(dora, id, "FAILED")
+		f.settle()
+		for _, line := range []string{"history --job %s", "history --job %s -o json", "history --job %s -o csv", "history %s"} {
+			whole := f.a.do(dora, line, id)
+			require.Contains(t, whole, "FAILED", line)
+			assert.Equal(t, whole, f.a.do(dora, line+" --proposal P-2", id), line)
+		}
+		assert.Contains(t, f.a.try(dora, "history --job %s --proposal P-2", id).err, "--proposal has no effect")
+		assert.NotContains(t, f.a.do(dora, "history --proposal P-2"), "FAILED")
 	}, withProposals)
 }

@@ -27,13 +27,11 @@ func TestAMemberAtATerminalIsToldWhoPays(t *testing.T) {
 	typedAt(t, []*site{granting}, []line{{typed: memberOf("proposals/P-1") + "starling run --detach -- true", err: without("pays")}})
 }
 
-func TestASlipInAnAllocationIsAskedAboutAtATerminal(t *testing.T) {
+func TestASlipInAnAllocationKeepsNoScriptWaitingAtATerminal(t *testing.T) {
 	granting.open(t)
 	sc := granting.atTerminal(t, "starling allocate proposal:slip 7 core-hours --reason TAC; starling allocate proposal:slip 100 --reason TAC; "+
 		"echo money: $(starling budgets --proposal slip -o csv | grep -c monetary)")
-	sc.await("starling allocate proposal:slip 100 core-hours --reason TAC", "[y/N]")
-	sc.enter("")
-	sc.await("nothing was allocated", "money: 0")
+	sc.await("starling allocate proposal:slip 100 core-hours --reason TAC", "money: 1")
 }
 
 func TestPromise14AGlobalFlagWithoutEffectIsNamed(t *testing.T) {

@@ -290,6 +290,15 @@ func mishaps() map[string]func(*cell) bool {
 			c.edit(1<<20, cubeSize-1<<20)
 			return c.try(c.t.Context()) || c.source == "results" // those can't be had any more
 		},
+		"a source that is touched": func(c *cell) bool {
+			name, later := c.sourceFile(), time.Now().Add(time.Minute)
+			c.once(func([]byte) bool {
+				assert.NoError(c.t, os.Chtimes(name, later, later))
+				return false
+			})
+			require.True(c.t, c.try(c.t.Context()))
+			return true
+		},
 		"a source that grows": func(c *cell) bool {
 			c.edit(cubeSize)
 			return c.try(c.t.Context())

@@ -171,7 +171,8 @@ func remedy(f *Failure, logs, again string) string {
 	case f.Code == despatch.CodeRequirements:
 		return "Correct the file of --requirements, and submit the job again with `starling run`."
 	case strings.Contains(f.Message, "No module named"): // a rerun would lack it again
-		return "Submit the job again with `starling run`: --workdir . uploads your own modules, and --requirements FILE installs packages."
+		return "Submit the job again with `starling run`: --workdir . uploads your own modules, and --requirements FILE installs packages. " +
+			"If your script has a default for PYTHONPATH, add `--env PYTHONPATH=`."
 	case f.Code > despatch.CodeWalltime: // the site's own codes
 		return "`starling " + again + "` tries again."
 	}

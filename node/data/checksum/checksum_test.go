@@ -45,4 +45,6 @@ func TestChecksumsAreReadFromEachKindOfHeader(t *testing.T) {
 	}
 	assert.Equal(t, Sums{Adler32: "00000a01"}, FromHeader(http.Header{"Digest": {"ADLER32=A01"}}), "some storage leaves the zeros out")
 	assert.Empty(t, FromHeader(http.Header{"X-Amz-Checksum-Sha256": {inBase64 + "-3"}}), "that of an object in parts is none of the file")
+	assert.Empty(t, FromHeader(http.Header{"X-Amz-Checksum-Sha256": {inBase64}, "X-Amz-Checksum-Type": {"COMPOSITE"}}), "also without the number of parts")
+	assert.Equal(t, empty, FromHeader(http.Header{"X-Amz-Checksum-Sha256": {inBase64}, "X-Amz-Checksum-Type": {"FULL_OBJECT"}}))
 }

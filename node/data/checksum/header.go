@@ -27,7 +27,9 @@ func FromHeader(h http.Header) Sums {
 			}
 		}
 	}
-	sums.AddBase64(SHA256, h.Get("X-Amz-Checksum-Sha256"))
+	if !strings.EqualFold(h.Get("X-Amz-Checksum-Type"), "COMPOSITE") { // that is a checksum of the parts' checksums
+		sums.AddBase64(SHA256, h.Get("X-Amz-Checksum-Sha256"))
+	}
 	return sums
 }
 

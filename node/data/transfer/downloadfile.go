@@ -25,6 +25,7 @@ func (d *Download) isUnhashed(e tree.Entry) bool { return e.SHA256 == "" && d.Un
 func (d *Download) canVerify(e tree.Entry) bool { return e.SHA256 != "" || d.Unhashed != nil }
 
 // Hashed returns an entry with its checksum. A file that has grown since it was listed, as a log does, has its new size.
+// One that has another time may only have been touched, which the checksum tells.
 func (d *Download) Hashed(ctx context.Context, e tree.Entry) (tree.Entry, error) {
 	if !d.isUnhashed(e) {
 		return e, nil
@@ -33,7 +34,7 @@ func (d *Download) Hashed(ctx context.Context, e tree.Entry) (tree.Entry, error)
 	if err != nil {
 		return e, err
 	}
-	if now.Size < e.Size || now.Size == e.Size && !tree.SameTime(now.Modified, e.Modified) {
+	if now.Size < e.Size {
 		return e, tree.ErrChanged
 	}
 	now.Path = e.Path
@@ -54,6 +55,7 @@ func (d *Download) Stream(ctx context.Context, e tree.Entry, to io.Writer, hashe
 			return e, err
 		}
 	}
+	listed := e
 	if e, err = d.Hashed(ctx, e); err != nil {
 		return e, err
 	}
@@ -64,7 +66,11 @@ func (d *Download) Stream(ctx context.Context, e tree.Entry, to io.Writer, hashe
 			return e, err
 		}
 	}
-	return e, verify(e, hasher.Content())
+	err = verify(e, hasher.Content())
+	if err != nil && e.Size == listed.Size && !tree.SameTime(e.Modified, listed.Modified) {
+		return e, tree.ErrChanged
+	}
+	return e, err
 }
 
 func (d *Download) copy(to io.Writer, from io.Reader, e tree.Entry) error {

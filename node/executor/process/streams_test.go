@@ -86,3 +86,17 @@ func TestAScriptThatExtendsPythonsPathStillFindsItsModules(t *testing.T) {
 		PYTHONPATH=$PYTHONPATH:lib python3 bin/main.py; python3 bin/main.py || echo missing`))
 	assert.Equal(t, "found\nmissing\n", content(t, done, "stdout"))
 }
+
+// This script would have left no empty entry, but Python can't tell it from the one above.
+func TestTheWorkingDirectoryHidesNoOtherModule(t *testing.T) {
+	done := run(t, newBackend(t, t.TempDir(), sandboxOff), shellLine(`mkdir bin lib; echo 'import config, tempfile' >bin/fit.py
+		echo 'print("lib")' >lib/config.py; echo 'print("wrong")' | tee config.py >random.py
+		PYTHONPATH=${PYTHONPATH:+$PYTHONPATH:}$PWD/lib python3 bin/fit.py; PYTHONPATH=$PWD/lib${PYTHONPATH:+:$PYTHONPATH} python3 bin/fit.py`))
+	assert.Equal(t, "lib\nlib\n", content(t, done, "stdout"), content(t, done, "stderr"))
+}
+
+func TestPythonFindsAScriptsModulesAfterItHasChangedDirectory(t *testing.T) {
+	done := run(t, newBackend(t, t.TempDir(), sandboxOff), shellLine(`mkdir bin out; echo 'import os; os.chdir("out"); import mine, made' >bin/main.py
+		echo 'print("mine")' >mine.py; echo 'print("made")' >out/made.py; PYTHONPATH=$PYTHONPATH:lib python3 bin/main.py`))
+	assert.Equal(t, "mine\nmade\n", content(t, done, "stdout"), content(t, done, "stderr"))
+}

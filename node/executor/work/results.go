@@ -220,18 +220,38 @@ func (a *Attempt) private(name string) bool {
 const Home = "/session"
 
 // portable is the target of a link, made relative where it is an absolute path among the results:
-// that path exists in the session alone.
+// that path exists in the session alone. So does a path that climbs to the session's root.
 func (f *finder) portable(link tree.Entry) string {
-	if !filepath.IsAbs(link.Target) {
+	absolute := fromRoot(link)
+	if absolute == "" {
 		return link.Target
 	}
-	target, rest := f.cutAfterLink(link.Target)
+	target, rest := f.cutAfterLink(absolute)
 	path, known := f.inWork(target)
 	relative, err := filepath.Rel(filepath.Dir(link.Path), path)
 	if !known || !f.holdsResults(path) || err != nil {
 		return link.Target
 	}
 	return relative + rest
+}
+
+// fromRoot returns a link's target as an absolute path, if it is one or begins with more ".." than the link has
+// directories above it; else "". For the program those end at the root, from a volume and from Home.
+func fromRoot(link tree.Entry) string {
+	if filepath.IsAbs(link.Target) {
+		return link.Target
+	}
+	names, depth := strings.Split(link.Target, "/"), strings.Count(link.Path, "/")
+	for len(names) > 0 && slices.Contains([]string{"..", ".", ""}, names[0]) {
+		if names[0] == ".." {
+			depth--
+		}
+		names = names[1:]
+	}
+	if depth >= 0 || len(names) == 0 {
+		return ""
+	}
+	return "/" + strings.Join(names, "/")
 }
 
 // cutAfterLink splits a path before the first ".." that follows a link. Cleaning that part would name another file.

@@ -47,6 +47,19 @@ func TestAnAbsoluteLinkStillLeadsToItsFile(t *testing.T) {
 	}
 }
 
+// In the job, ".." of the root is the root. Among the results it would lead outside.
+func TestALinkThatClimbsAboveTheRootStillLeadsToItsFile(t *testing.T) {
+	for target, want := range map[string]string{
+		"../../output/f": "f", "../../../work/g": "../work/g", "./../../output/f": "f",
+		"../output/f": "../output/f", "../../etc/passwd": "../../etc/passwd", "../..": "../..",
+	} {
+		_, work := runScript(t, "touch output/f work/g; ln -s "+target+" output/up", "/work", "/output")
+		got, err := os.Readlink(filepath.Join(work, "output/up"))
+		require.NoError(t, err)
+		assert.Equal(t, want, got, target)
+	}
+}
+
 func TestAJobFailsThatMovesAVolumeOutOfItsResults(t *testing.T) {
 	done, _ := runScript(t, "echo 1 >data/out/a; mv data done", "/data/out")
 	assert.Contains(t, outcome(done), `"data/out": the program has moved or removed the directory around it`)

@@ -72,10 +72,18 @@ def _flush_by_line():
 
 def _leave_path():
     # type: () -> None
-    """A script that adds to an empty PYTHONPATH leaves an empty entry, so it may rely on the working directory."""
+    """A script that adds to an empty PYTHONPATH may leave an empty entry, and so rely on the working directory.
+
+    Another script may avoid that entry, so the directory comes last, where it hides no module.
+    """
     here = os.path.dirname(__file__)
-    was_extended = os.pathsep in os.environ.get("PYTHONPATH", "")
-    sys.path[:] = ["" if entry == here else entry for entry in sys.path if entry != here or was_extended]
+    sys.path[:] = [entry for entry in sys.path if entry != here]
+    if os.pathsep not in os.environ.get("PYTHONPATH", ""):
+        return
+    try:
+        sys.path += [os.getcwd(), ""]  # the first outlasts a chdir, and the second follows it
+    except OSError:  # the directory has been removed
+        pass
 
 
 if isinstance(getattr(sys.stdout, "buffer", None), io.BufferedWriter) and not sys.stdout.isatty() and _prints_to_log():

@@ -19,7 +19,7 @@ func RefuseEmpty(cmd *cobra.Command, names ...string) error {
 	return nil
 }
 
-// WarnIfEmpty is for an order that can be undone, where scripts may rely on the empty value. It says what the order does then.
+// WarnIfEmpty is for an order that can be undone or stays narrow, where scripts may rely on the empty value. It says what the order does then.
 func (a *App) WarnIfEmpty(cmd *cobra.Command, name, effect string) {
 	if givenEmpty(cmd, name) {
 		Say(a.Err, "warning: --%s is empty, so %s; is a variable unset?", name, effect)

@@ -113,10 +113,15 @@ func (w Wish) Remedy(output string) string {
 
 func (w Wish) remedyForModule(name string) string {
 	const usual = "requirements.txt"
+	unusedDefault := w.remedyForPythonPath()
 	switch own := w.moduleBeside(name); {
 	case own != "" && w.Workdir == "":
 		return w.adviseWorkdir(own)
-	case own != "" || w.Image != "":
+	case own != "":
+		return ""
+	case unusedDefault != "":
+		return unusedDefault
+	case w.Image != "":
 		return ""
 	case w.Requirements != "":
 		return "the job has only the packages of --requirements: add the one with " + name + " to that file"
@@ -124,6 +129,48 @@ func (w Wish) remedyForModule(name string) string {
 		return w.adviseAgain("the site's Python has no "+name, "add --requirements "+usual, w.Line.With("--requirements", usual))
 	}
 	return "the site's Python has no " + name + ": list your packages in " + usual + ", and add --requirements " + usual
+}
+
+var (
+	// defaultIfEmpty and defaultIfUnset match a default for PYTHONPATH, in a shell script or a Makefile.
+	defaultIfEmpty = text.Pattern(`(?m)^[^#\n]*(?:\$\{PYTHONPATH:[-=][^}]|-z "?\$\{?PYTHONPATH\b)`)
+	defaultIfUnset = text.Pattern(`(?m)^[^#\n]*(?:\$\{PYTHONPATH[-=][^}]|\bPYTHONPATH\s*\?=)`)
+)
+
+// remedyForPythonPath is for a job whose own default for that variable isn't used, since executors set it.
+func (w Wish) remedyForPythonPath() string {
+	const problem = "jobs have a PYTHONPATH, so your default for it isn't used"
+	if slices.ContainsFunc(w.Env, func(variable string) bool { return strings.HasPrefix(variable, "PYTHONPATH=") }) {
+		return ""
+	}
+	switch script := w.commandWithScripts(); {
+	case defaultIfUnset().MatchString(script):
+		return problem + ": begin the job's command with `env -u PYTHONPATH`"
+	case defaultIfEmpty().MatchString(script):
+		return w.adviseAgain(problem, "add --env PYTHONPATH=", w.Line.With("--env", "PYTHONPATH="))
+	}
+	return ""
+}
+
+// maxScriptSize is in bytes. A larger file of a command is data.
+const maxScriptSize = 1 << 20
+
+// commandWithScripts returns the command, and the text of the local scripts and the Makefile that it names.
+func (w Wish) commandWithScripts() string {
+	command := strings.Join(w.Command, "\n")
+	texts := []string{command}
+	for _, name := range wordsOf(command) {
+		if name == "make" {
+			name = "Makefile"
+		}
+		for _, file := range slices.Compact([]string{filepath.Clean(name), filepath.Join(w.Workdir, name)}) {
+			if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() && info.Size() <= maxScriptSize {
+				body, _ := os.ReadFile(file) // there is then no advice
+				texts = append(texts, string(body))
+			}
+		}
+	}
+	return strings.Join(texts, "\n")
 }
 
 func (w Wish) remedyFor(name string) string {

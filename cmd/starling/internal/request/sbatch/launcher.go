@@ -115,7 +115,9 @@ func (l launcher) standIns() string {
 		code += install("srun", `[ "$1" = --as ] || { `+mpiDefaults+"; }\n"+srun.Script())
 	}
 	if l.login { // outside the sandbox nothing amends /etc/profile, but bash reads this file after it
-		code += fmt.Sprintf(`printf %%s %s >"$_bin/.path" && export BASH_ENV="${BASH_ENV:-$_bin/.path}" && `, quote(srun.RestorePath))
+		// Every later bash reads it too, and must keep the order that the script has given to PATH.
+		restore := "if shopt -q login_shell; then " + srun.RestorePath + "fi\n"
+		code += fmt.Sprintf(`printf %%s %s >"$_bin/.path" && export BASH_ENV="${BASH_ENV:-$_bin/.path}" && `, quote(restore))
 	}
 	code += fmt.Sprintf(`export %[1]s="$_bin${%[1]s:+:$%[1]s}" && `, srun.PathVariable)
 	return code + `chmod +x "$_bin"/* && PATH=$_bin:$PATH || echo "the job has no srun or scontrol: they need mktemp and a writable /tmp" >&2` + "\n"

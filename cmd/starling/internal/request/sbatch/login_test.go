@@ -28,3 +28,18 @@ func TestALoginShellFindsTheStandIns(t *testing.T) {
 		assert.Regexp(t, "(?m)^"+dir+"/.*/srun\n"+dir+"/.*/scontrol$", string(out), option)
 	}
 }
+
+func TestAChildOfALoginShellKeepsTheScriptsOwnSrun(t *testing.T) {
+	const script = "#!/bin/bash -l\n#SBATCH -n1\nPATH=$HOME:$PATH\nbash -ec 'command -v srun'\n"
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "job.sh"), []byte(script), 0o700))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "srun"), []byte("#!/bin/sh\n"), 0o700))
+	var w request.Wish
+	_, err := Apply(script, &w, nil, nil)
+	require.NoError(t, err)
+	cmd := exec.CommandContext(t.Context(), w.Launcher[0], append(w.Launcher[1:], dir+"/job.sh")...)
+	cmd.Env = append(w.Env, "PATH=/usr/bin:/bin", "TMPDIR="+dir, "HOME="+dir)
+	out, err := cmd.Output()
+	require.NoError(t, err)
+	assert.Contains(t, string(out), dir+"/srun\n")
+}
