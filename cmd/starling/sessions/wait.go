@@ -24,7 +24,8 @@ gives the exit status of each job's program.
 
 A job is blocked if a lack of funds or a quota, with no known end, has kept it
 from starting for two hours (the node's sessions.lapse). The job goes on waiting, but
-starling wait, run and watch say why and exit with status 1.`,
+starling wait, run and watch say why and exit with status 1. So they do for a job that
+its site has quarantined because of a bug in Starling.`,
 		Example: `  a=$(starling run --detach -- python3 one.py)
   b=$(starling run --detach -- python3 two.py)
   starling wait $a $b && starling files $a --all`,
