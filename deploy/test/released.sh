@@ -25,8 +25,9 @@ edit "$(find deploy -path '*/launch/build.go')" '\[\]string{"run"}' 's/"run"/"ru
 # Today's program may have more flags than the release's Python has keywords.
 edit api/python/tests/test_command_line.py 'assertEqual(flags, ' s/assertEqual/assertGreaterEqual/
 
-# Before a prompt, readline reads the terminal's size and writes it back, which can undo a change.
-edit deploy/test/typed/shell_test.go 'screen.resize(50, 132)' 'i screen.await("$ ", "# ")'
+# Before a prompt, readline reads the terminal's size and writes it back, which can undo a change. Later releases wait for that.
+grep -q readline deploy/test/typed/shell_test.go ||
+	edit deploy/test/typed/shell_test.go 'screen.resize(50, 132)' 'i screen.await("$ ", "# ")'
 
 # Lines that expect what is now put right. CHANGELOG.md and docs/operate/upgrade.md name each change.
 chains=deploy/test/typed/chain_test.go
@@ -43,7 +44,7 @@ case $release in
 	edit deploy/test/typed/docs_test.go 'range \[\]string{"run", "offers", ' 's/{"run".*"}/{}/'
 	;;
 b1f9e99c)
-	edit deploy/test/typed/payer_test.go '\[y/N\]' ',+2c sc.await("money: 1")' # the question kept scripts waiting
+	edit deploy/test/typed/payer_test.go '\[y.N\]' ',+2c sc.await("money: 1")' # the question kept scripts waiting
 	;;
 esac
 

@@ -1,6 +1,10 @@
 package typed
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
 
 // memberOf begins a line that is typed by a member of some proposals.
 func memberOf(groups string) string {
@@ -31,7 +35,9 @@ func TestASlipInAnAllocationKeepsNoScriptWaitingAtATerminal(t *testing.T) {
 	granting.open(t)
 	sc := granting.atTerminal(t, "starling allocate proposal:slip 7 core-hours --reason TAC; starling allocate proposal:slip 100 --reason TAC; "+
 		"echo money: $(starling budgets --proposal slip -o csv | grep -c monetary)")
-	sc.await("starling allocate proposal:slip 100 core-hours --reason TAC", "money: 1")
+	sc.await("starling allocate proposal:slip 100 core-hours --reason TAC")
+	sc.await("money: 1", "money: 0", "[y/N]")
+	assert.Contains(t, sc.shown, "money: 1")
 }
 
 func TestPromise14AGlobalFlagWithoutEffectIsNamed(t *testing.T) {
