@@ -20,7 +20,7 @@ func TestWhatAJobTakesOfAQuota(t *testing.T) {
 	const hour = 60 * scheduling.Minute
 	now := scheduling.InstantOf(time.Date(2026, time.March, 2, 12, 0, 0, 0, time.UTC))
 	quota := config.Quota{For: "user", Cores: new(int64(100)), CoreHours: new(100.0), Period: 24 * time.Hour}
-	rules, err := config.Policy{Quotas: []config.Quota{quota}}.Compile("a", nil)
+	rules, err := (&config.Config{Name: "a", Policy: config.Policy{Quotas: []config.Quota{quota}}}).CompilePolicy(nil)
 	require.NoError(t, err)
 	earlier := store.Ran{From: now.Add(-3 * hour), Until: now, CoreTime: 6 * hour}
 
