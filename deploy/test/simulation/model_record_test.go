@@ -1,9 +1,12 @@
 package simulation
 
 import (
+	"cmp"
 	"encoding/json"
 	"math/big"
 	"slices"
+	"strings"
+	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -84,7 +87,7 @@ func (sc *scenario) checkRecord() {
 	sc.awaitSameRecord()
 	for _, b := range sc.budgets() {
 		if sc.number(b.Held).Sign() != 0 {
-			sc.violation("still held", "%+v", b)
+			sc.violation("still held", "%+v: %s", b, strings.Join(sc.pendingHolds(), "; "))
 			break
 		}
 	}
@@ -109,6 +112,27 @@ func (sc *scenario) checkRecord() {
 	}
 }
 
+// pendingHolds names the holds that weren't given back, and their jobs.
+func (sc *scenario) pendingHolds() (pending []string) {
+	for _, account := range list[struct{ ID, Side string }](sc.a, operator, "/accounts?limit=1000", "accounts") {
+		if account.Side != "held" {
+			continue
+		}
+		sums := map[string]*big.Rat{}
+		for _, e := range list[struct{ Hold, Session, Amount string }](sc.a, operator, "/accounts/"+account.ID+"/entries?limit=1000", "entries") {
+			hold := "hold " + e.Hold + " of job " + e.Session
+			sums[hold] = new(big.Rat).Add(cmp.Or(sums[hold], new(big.Rat)), sc.number(e.Amount))
+		}
+		for hold, sum := range sums {
+			if sum.Sign() != 0 {
+				pending = append(pending, hold)
+			}
+		}
+	}
+	slices.Sort(pending)
+	return slices.Compact(pending)
+}
+
 func (f *federation) awaitSameRecord() {
 	f.eventually("all nodes to have the same record", func() bool {
 		sums := map[string]bool{}
@@ -120,4 +144,13 @@ func (f *federation) awaitSameRecord() {
 		}
 		return len(sums) == 1
 	})
+}
+
+func TestAViolationCanNameTheJobThatStillHoldsMoney(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.await(alice, f.a.submit(alice, "-- sim done 1s"), "COMPLETED")
+		waiting := f.a.submit(alice, "--start 1h -- sim later 1s")
+		f.settle()
+		require.Equal(t, []string{"hold " + waiting + " of job " + waiting}, (&scenario{federation: f}).pendingHolds())
+	}, withCorePrice)
 }

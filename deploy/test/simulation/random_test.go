@@ -205,7 +205,7 @@ func (sc *scenario) drain() {
 	})
 	for id, s := range live {
 		s.try(operator, "explain %s", id)
-		sc.violation("never ends", "%s is still %s at %s", id, s.phase(operator, id), s.name)
+		sc.violation("never ends", "%s is still %s, as %s lists it", id, s.phase(operator, id), s.name)
 	}
 	sc.settle()
 }
