@@ -71,6 +71,10 @@ func TestANodeLogsWhyAJobWaitsOnceForEachCause(t *testing.T) {
 		assert.Equal(t, []string{"dependencies: dependency"}, log.of(follower))
 		assert.Equal(t, []string{"arrays: limit of runs at once", "arrays: held"}, log.of(array))
 		assert.Empty(t, log.of(fillers[0]))
+
+		f.a.do(operator, "drain --reason test")
+		time.Sleep(2 * time.Minute)
+		assert.Contains(t, log.of(low), "booking: drained")
 	})
 }
 

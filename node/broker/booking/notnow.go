@@ -5,6 +5,7 @@ import (
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -61,6 +62,7 @@ func (svc *Service) logUnlogged(tx *engine.Tx) {
 
 func (svc *Service) causeOfWait(tx *engine.Tx, j *scheduling.Job, forecast *scheduling.Forecast) string {
 	estimate, isQueued := forecast.Of(j.ID)
+	lacksExecutor := estimate.Reason == scheduling.NoExecutor || svc.state(tx).site.Unschedulable(j.ID)
 	switch {
 	case j.HeldFor != "":
 		return string(j.HeldFor)
@@ -72,10 +74,12 @@ func (svc *Service) causeOfWait(tx *engine.Tx, j *scheduling.Job, forecast *sche
 		return "its data are on their way"
 	case j.BackOff > tx.Now():
 		return "pause before its next attempt"
+	case lacksExecutor && svc.AwaitsResume(tx, tx.Session(identity.UUID(j.ID))):
+		return string(verdict.Drain)
+	case lacksExecutor:
+		return string(scheduling.NoExecutor)
 	case isQueued:
 		return string(estimate.Reason)
-	case svc.state(tx).site.Unschedulable(j.ID):
-		return string(scheduling.NoExecutor)
 	case j.Start > tx.Now():
 		return "booked for later"
 	}
