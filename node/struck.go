@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"starling/accounting"
-	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/record"
 	"starling/node/store"
@@ -17,7 +16,7 @@ import (
 // restored, and is durable by then, since their restoring may be what ends the process.
 func (b *Broker) containStruck(ctx context.Context) error {
 	now := b.site.Now()
-	struck, err := b.readStruck(b.site.Strikes.Penalised(now))
+	struck, err := b.readStruck()
 	if err != nil || len(struck) == 0 {
 		return err
 	}
@@ -26,7 +25,7 @@ func (b *Broker) containStruck(ctx context.Context) error {
 			switch {
 			case s.In(store.StageOffered):
 				tx.Rewrite(s, func(s *store.Session) { store.Fire(s, store.EventExpire, now) })
-			case b.site.Strikes.Penalty(s.ID, now) == strikes.Fail:
+			case b.site.Strikes.Penalty(engine.SuspectOf(s), now) == strikes.Fail:
 				b.failStored(tx, s)
 			case s.In(store.Active) && s.Quarantine == nil || store.AwaitsQuarantineHold(s):
 				b.quarantineStored(tx, s)
@@ -40,18 +39,14 @@ func (b *Broker) containStruck(ctx context.Context) error {
 	return nil
 }
 
-// readStruck returns the live sessions among some jobs, and the open offers that may stand for one of them.
-func (b *Broker) readStruck(ids []identity.UUID) (struck []*store.Session, err error) {
-	if len(ids) == 0 {
+// readStruck returns the live sessions that have a penalty, and the open offers that may stand for one of them.
+func (b *Broker) readStruck() (struck []*store.Session, err error) {
+	if !b.site.Strikes.AnyPenalty(b.site.Now()) {
 		return nil, nil
-	}
-	isStruck := map[identity.UUID]bool{}
-	for _, id := range ids {
-		isStruck[id] = true
 	}
 	err = b.site.Store.View(func(disk *store.Tx) error {
 		return disk.LiveSessions(func(s *store.Session) error {
-			if isStruck[s.ID] || s.In(store.StageOffered) && isStruck[store.ArrayOf(s)] {
+			if b.site.IsStruckOut(engine.SuspectOf(s)) || s.In(store.StageOffered) && b.site.IsStruckOut(strikes.Suspect{Job: store.ArrayOf(s)}) {
 				struck = append(struck, s)
 			}
 			return nil
@@ -90,6 +85,9 @@ func (b *Broker) failStored(tx *engine.Tx, s *store.Session) {
 	}
 	if s.Array != nil {
 		tx.Store(func(disk *store.Tx) error { return disk.DeleteRuns(s.ID) })
+	}
+	if s.Array != nil && s.In(store.StageEnded) {
+		b.arrays.CancelOrphans(s.ID)
 	}
 	failed := tx.Rewrite(s, func(s *store.Session) { store.FailByBug(s, b.site.Name, now) })
 	if s.In(store.Active) && s.Custody.Kept {

@@ -7,6 +7,7 @@ import (
 
 	"starling/federation/identity"
 	"starling/node/store"
+	"starling/node/strikes"
 )
 
 // A transaction that panics ends the process, and would do so again after each start. So the engine notes which job a
@@ -31,6 +32,7 @@ type suspects struct {
 	onBehalf identity.UUID // see WithJob
 	// offers are those that it has made or changed. Whatever it has made of them is lost with it.
 	offers []identity.UUID
+	added  []identity.UUID
 }
 
 // beginChange returns the argument for endChange, which must not be deferred: a panic has to leave the suspect in place.
@@ -46,17 +48,35 @@ func (s *suspects) endChange(outer *store.Session) { s.lastRead, s.changing = s.
 
 // culprit returns the job to blame for a panic of the running transaction, or zero. An offer stands for the job or the
 // array that it was made for, since the next try would make another.
-func (e *Engine) culprit() identity.UUID {
+func (e *Engine) culprit() strikes.Suspect {
 	s := cmp.Or(e.suspects.changing, e.suspects.lastRead)
 	switch {
 	case s == nil:
-		return e.suspects.onBehalf
+		return e.suspect(e.suspects.onBehalf)
 	case store.Accepted(s) && !slices.Contains(e.suspects.offers, s.ID):
-		return s.ID
+		return SuspectOf(s)
+	case !e.suspects.onBehalf.IsZero():
+		return e.suspect(e.suspects.onBehalf)
 	}
 	array := store.ArrayOf(s)
-	if own := e.live[array]; own != nil && own.Owners.User.ID != s.Owners.User.ID { // any request can name an array
-		array = identity.UUID{}
+	if own := e.live[array]; !array.IsZero() && (own == nil || own.Owners.User.ID == s.Owners.User.ID) { // any request can name an array
+		return e.suspect(array)
 	}
-	return cmp.Or(e.suspects.onBehalf, array, s.ID)
+	if slices.Contains(e.suspects.added, s.ID) { // it is lost with the transaction
+		return strikes.Suspect{}
+	}
+	return strikes.Suspect{Job: s.ID}
+}
+
+// suspect doesn't read the store, so it may not know a job's family.
+func (e *Engine) suspect(id identity.UUID) strikes.Suspect {
+	if s := e.live[id]; s != nil {
+		return SuspectOf(s)
+	}
+	return strikes.Suspect{Job: id}
+}
+
+// SuspectOf describes a job to the book of strikes.
+func SuspectOf(s *store.Session) strikes.Suspect {
+	return strikes.Suspect{Job: s.ID, Family: strikes.Family{Parent: s.Part.Of, User: string(s.Owners.User.ID)}}
 }

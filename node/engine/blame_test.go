@@ -9,6 +9,7 @@ import (
 	"starling/accounting"
 	"starling/federation/identity"
 	"starling/node/store"
+	"starling/node/strikes"
 )
 
 func TestWhichJobIsBlamedForAPanic(t *testing.T) {
@@ -39,7 +40,7 @@ func TestWhichJobIsBlamedForAPanic(t *testing.T) {
 			inner := add(tx, other, store.EventAdmit, store.Part{}, "")
 			tx.Change(tx.Session(job), func(*store.Session) { tx.Change(inner, fail) })
 		}},
-		"an offer": {want: offer, run: func(tx *Tx, _ identity.UUID) { add(tx, offer, store.EventOffer, store.Part{}, "") }},
+		"nobody for a new offer": {run: func(tx *Tx, _ identity.UUID) { add(tx, offer, store.EventOffer, store.Part{}, "") }},
 		"the job that an offer was to place": {onBehalf: placed, want: placed, run: func(tx *Tx, _ identity.UUID) {
 			add(tx, offer, store.EventOffer, store.Part{}, "")
 		}},
@@ -50,14 +51,14 @@ func TestWhichJobIsBlamedForAPanic(t *testing.T) {
 			s := add(tx, offer, store.EventOffer, store.Part{Of: array}, "")
 			tx.Change(tx.Change(s, func(s *store.Session) { store.Fire(s, store.EventAccept, tx.Now()) }), fail)
 		}},
-		"not the array of another user": {want: offer, run: func(tx *Tx, job identity.UUID) {
+		"not the array of another user": {run: func(tx *Tx, job identity.UUID) {
 			add(tx, offer, store.EventOffer, store.Part{Of: job}, "mallory")
 		}},
 	} {
 		t.Run(claim, func(t *testing.T) {
 			w := newWorld(t, true, false)
 			var blamed []identity.UUID
-			w.options.Blame = func(id identity.UUID) { blamed = append(blamed, id) }
+			w.options.Blame = func(s strikes.Suspect) { blamed = append(blamed, s.Job) }
 			_ = w.Do(WithJob(context.Background(), tt.onBehalf), func(tx *Tx) error {
 				tt.run(tx, w.id)
 				panic("planted")

@@ -27,6 +27,7 @@ import (
 	"starling/federation/tracing"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/strikes"
 	"starling/scheduling"
 )
 
@@ -45,7 +46,7 @@ type Options struct {
 	// Strict makes a broken invariant a panic. Otherwise it is logged and counted.
 	Strict bool
 	// Blame is told for which job a transaction has panicked, or zero, before the process ends. It may be nil.
-	Blame func(identity.UUID)
+	Blame func(strikes.Suspect)
 }
 
 // Engine runs transactions. It is safe for concurrent use.
@@ -154,8 +155,8 @@ func (e *Engine) guard() {
 		return
 	}
 	culprit, log := e.culprit(), e.options.Log
-	if !culprit.IsZero() {
-		log = log.With("session", culprit.String())
+	if !culprit.Job.IsZero() {
+		log = log.With("session", culprit.Job.String())
 	}
 	log.Error("a transaction has failed: the process ends, and goes on from the disk when it is started again", "reason", reason)
 	if e.options.Blame != nil {

@@ -72,6 +72,7 @@ func (tx *Tx) Live() int { return len(tx.engine.live) + len(tx.engine.pagedOut) 
 // Add takes in a new session.
 func (tx *Tx) Add(s *store.Session) {
 	outer := tx.engine.suspects.beginChange(s)
+	tx.engine.suspects.added = append(tx.engine.suspects.added, s.ID)
 	tx.engine.checkTransition(nil, s)
 	tx.put(s)
 	tx.insert(s)

@@ -38,17 +38,27 @@ func (n *Node) EvenIfQuarantined(ctx context.Context, id identity.UUID, work fun
 		return err
 	}
 	n.reportPanic(p, "session", id.String())
-	if err := n.Strikes.Add(id, n.Now()); err != nil {
+	n.strike(id)
+	return ErrPanicked
+}
+
+func (n *Node) strike(id identity.UUID) {
+	suspect := strikes.Suspect{Job: id}
+	n.Engine.Decide(func(tx *engine.Tx) {
+		if s := tx.Session(id); s != nil {
+			suspect = engine.SuspectOf(s)
+		}
+	})
+	if err := n.Strikes.Add(suspect, n.Now()); err != nil {
 		n.Log.Error("a job's strike can't be stored, and is forgotten at the next start", "session", id.String(), "error", err)
 	}
-	if n.IsStruckOut(id) {
-		n.Engine.Decide(func(tx *engine.Tx) {
-			if s := tx.Session(id); s.In(store.Active) && s.Quarantine == nil {
+	n.Engine.Decide(func(tx *engine.Tx) {
+		for _, id := range []identity.UUID{id, suspect.Family.Parent} {
+			if s := tx.Session(id); s.In(store.Active) && s.Quarantine == nil && n.IsStruckOut(engine.SuspectOf(s)) {
 				tx.Change(s, func(s *store.Session) { n.BeginQuarantine(tx, s) })
 			}
-		})
-	}
-	return ErrPanicked
+		}
+	})
 }
 
 // BeginQuarantine is store.BeginQuarantine with a line in the log.
@@ -58,14 +68,14 @@ func (n *Node) BeginQuarantine(tx *engine.Tx, s *store.Session) {
 }
 
 // IsStruckOut reports whether a job has the strikes for a quarantine. It may be another site's job.
-func (n *Node) IsStruckOut(id identity.UUID) bool {
-	return n.Strikes.Penalty(id, n.Now()) != strikes.None
+func (n *Node) IsStruckOut(s strikes.Suspect) bool {
+	return n.Strikes.Penalty(s, n.Now()) != strikes.None
 }
 
 // noteExit is called when a transaction has panicked.
-func (n *Node) noteExit(culprit identity.UUID) {
+func (n *Node) noteExit(culprit strikes.Suspect) {
 	if err := n.Strikes.AddExit(culprit, n.Now()); err != nil {
-		n.Log.Error("a job's strike can't be stored, so the next start may fail in the same way", "session", culprit.String(), "error", err)
+		n.Log.Error("a job's strike can't be stored, so the next start may fail in the same way", "session", culprit.Job.String(), "error", err)
 	}
 }
 
@@ -76,16 +86,17 @@ func (n *Node) TrackQuarantine(was, is *store.Session) {
 		n.quarantined.add(is.ID)
 	case store.IsQuarantined(was):
 		if is.Quarantine == nil { // it was released
-			n.clearStrikes(is.ID)
+			n.Log.Info("job released from quarantine", "session", is.ID.String())
+			n.clearStrikes(is)
 		}
 		n.quarantined.remove(is.ID)
 	}
 }
 
 // clearStrikes writes within a transaction, since the job's work goes on at once, and its next panic must be the first.
-func (n *Node) clearStrikes(id identity.UUID) {
-	if err := n.Strikes.Clear(id); err != nil {
-		n.Log.Error("a released job's strikes can't be deleted, so the next start quarantines it again", "session", id.String(), "error", err)
+func (n *Node) clearStrikes(s *store.Session) {
+	if err := n.Strikes.Clear(engine.SuspectOf(s)); err != nil {
+		n.Log.Error("a released job's strikes can't be deleted, so the next start quarantines it again", "session", s.ID.String(), "error", err)
 	}
 }
 

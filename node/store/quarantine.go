@@ -15,12 +15,16 @@ import (
 type Quarantine struct {
 	Site  identity.NodeName  `json:"site"`
 	Since scheduling.Instant `json:"since"`
+	// These are the fields of Carried as they would be without the quarantine.
+	Held           bool `json:"held,omitzero"`
+	HeldByOperator bool `json:"heldByOperator,omitzero"`
+	HeldByManager  bool `json:"heldByManager,omitzero"`
 }
 
 // FixedByQuarantine is the Custody.Fixed of a quarantined job that could move otherwise.
 const FixedByQuarantine = "it is quarantined"
 
-const quarantined = "the job is quarantined, since a bug in Starling stops the work for it at {site}; ask an operator there to release it, or cancel it"
+const quarantined = "the job is quarantined because of a bug in Starling, not in your program; ask an operator of {site} to release it, or cancel it"
 
 // IsQuarantined is false for a nil session, and for one that has ended.
 func IsQuarantined(s *Session) bool { return s.In(Active) && s.Quarantine != nil }
@@ -32,13 +36,18 @@ func WhyQuarantined(s *Session) string {
 
 // BeginQuarantine marks the caller's own copy of an active job. HoldQuarantined must follow before its next start.
 func BeginQuarantine(s *Session, site identity.NodeName, now scheduling.Instant) {
-	s.Quarantine = &Quarantine{Site: site, Since: now}
+	s.Quarantine = &Quarantine{Site: site, Since: now, Held: s.Held, HeldByOperator: s.HeldByOperator, HeldByManager: s.HeldByManager}
 	s.Custody.Fixed = cmp.Or(s.Custody.Fixed, FixedByQuarantine)
 	Tell(s, now, ivoa.LevelWarn, quarantined, "site", string(site))
 }
 
-// EndQuarantine undoes BeginQuarantine, also after an older release has dropped the mark.
+// EndQuarantine undoes BeginQuarantine, also after an older release has dropped the mark. It gives a job its earlier hold
+// back, and leaves it to the caller to release one that had none.
 func EndQuarantine(s *Session) {
+	if q := s.Quarantine; q != nil && q.Held && s.Held {
+		s.HeldByOperator = q.HeldByOperator
+		s.HeldByManager = q.HeldByManager
+	}
 	s.Quarantine = nil
 	s.Messages = WithoutMessage(s.Messages, quarantined)
 	if s.Custody.Fixed == FixedByQuarantine {
@@ -68,6 +77,9 @@ func WhyFailedByBug(site identity.NodeName) string {
 	return "a bug in Starling has stopped the work for this job at " + string(site) + " again and again; ask an operator there before you run it again"
 }
 
+// MessageBug is the kind of FailByBug's message.
+const MessageBug = "urn:starling:message:bug"
+
 // FailByBug ends the caller's own copy of a job, and leaves nothing of it for which the node would work.
 func FailByBug(s *Session, site identity.NodeName, now scheduling.Instant) {
 	s.Messages = WithoutMessage(s.Messages, quarantined)
@@ -77,6 +89,10 @@ func FailByBug(s *Session, site identity.NodeName, now scheduling.Instant) {
 		s.Remote = new(*s.Remote)
 		s.Remote.Closed = true
 	}
+	orphans := ""
+	if s.Array != nil && s.Array.Active() > 0 {
+		orphans = ". The runs that it has submitted go on, and are no longer counted"
+	}
 	if s.Array != nil {
 		s.Array = new(*s.Array)
 		s.Array.GiveUp(s.Array.Pending())
@@ -85,7 +101,9 @@ func FailByBug(s *Session, site identity.NodeName, now scheduling.Instant) {
 	phase := s.Phase
 	if !Terminal(phase) {
 		phase = ivoa.SessionFailed
-		Tell(s, now, ivoa.LevelError, "{reason}", "reason", WhyFailedByBug(site))
+		m := ivoa.NewMessage(now.Time(), ivoa.LevelError, MessageBug, "{reason}", "reason", WhyFailedByBug(site)+orphans)
+		s.Messages = AppendMessage(s.Messages, m)
+		Note(s, Step{At: now, Message: m.Text})
 	}
 	s.Modified = now
 	Overrule(s, phase, now)

@@ -3,6 +3,7 @@
 package strikes
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -24,10 +25,26 @@ const (
 	// toQuarantine is two, since one panic may have had another job's cause.
 	toQuarantine = 2
 	lapse        = scheduling.Day
-	// MaxJobs are blamed within blamePeriod. If more have panics, the fault is the node's.
+	// maxEntries bounds the file, which is written for each strike.
+	maxEntries = 100
+	// MaxJobs get a penalty within blamePeriod. If more have panics, the fault is the node's.
 	MaxJobs     = 5
 	blamePeriod = scheduling.Hour
 )
+
+// Suspect is a job that may be to blame.
+type Suspect struct {
+	Job    identity.UUID
+	Family Family
+}
+
+// A Family is the runs of an array, or the steps of a workflow. They are alike, so once two of them have a strike, all share
+// one penalty, and their parent is quarantined.
+type Family struct {
+	Parent identity.UUID `json:"parent,omitzero"` // zero for a job that is no part of another
+	// User is its owner, since any request can name a parent.
+	User string `json:"user,omitzero"`
+}
 
 // Penalty is what a job's strikes call for.
 type Penalty int
@@ -58,7 +75,10 @@ type stored struct {
 
 type job struct {
 	Strikes []scheduling.Instant `json:"strikes"` // the newest ones
-	Fatal   bool                 `json:"fatal,omitzero"`
+	Family  Family               `json:"family,omitzero"`
+	// Fatal says that it has ended the process when it had a penalty, and FatalForAll that its family had one then.
+	Fatal       bool `json:"fatal,omitzero"`
+	FatalForAll bool `json:"fatalForAll,omitzero"`
 }
 
 // Open reads the strikes that the same version of the program has counted: another may have mended their cause. It returns
@@ -84,50 +104,67 @@ func Open(path, program string) (*Book, error) {
 }
 
 // Add counts a panic from which the node has recovered. After an error, the strike is only in memory.
-func (b *Book) Add(id identity.UUID, now scheduling.Instant) error {
+func (b *Book) Add(s Suspect, now scheduling.Instant) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.add(id, now, false)
+	return b.add(s, now, false)
 }
 
-// AddExit counts a panic that ends the process, unless id is zero. Later panics only follow from that one, and don't count.
-func (b *Book) AddExit(id identity.UUID, now scheduling.Instant) error {
+// AddExit counts a panic that ends the process, unless s is zero. Later panics only follow from that one, and don't count.
+func (b *Book) AddExit(s Suspect, now scheduling.Instant) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	err := b.add(id, now, true)
+	err := b.add(s, now, true)
 	b.isClosed = true
 	return err
 }
 
-func (b *Book) add(id identity.UUID, now scheduling.Instant, isExit bool) error {
-	if b.isClosed || id.IsZero() {
+func (b *Book) add(s Suspect, now scheduling.Instant, isExit bool) error {
+	if b.isClosed || s.Job.IsZero() {
 		return nil
 	}
 	if b.stored.Jobs == nil {
 		b.stored.Jobs = map[identity.UUID]*job{}
 	}
 	maps.DeleteFunc(b.stored.Jobs, func(_ identity.UUID, j *job) bool { return j.count(now, lapse) == 0 })
-	j := b.stored.Jobs[id]
-	if j == nil && b.blamedLately(now) >= MaxJobs {
+	j := b.stored.Jobs[s.Job]
+	switch parts := b.partsOf(s.Family, now); {
+	case len(parts) >= toQuarantine: // one of them takes the strike for all, or an array could fill the file
+		j = cmp.Or(j, parts[0])
+		j.FatalForAll = j.FatalForAll || isExit
+	case j.penalty(now) == None && b.isFull(s, now):
 		b.stored.Unblamed = now
 		return b.write()
+	case j == nil:
+		j = &job{Family: s.Family}
+		b.stored.Jobs[s.Job] = j
+	default:
+		j.Fatal = j.penalty(now) == Fail || j.penalty(now) == Quarantine && isExit
 	}
-	if j == nil {
-		j = new(job)
-		b.stored.Jobs[id] = j
-	}
-	j.Fatal = j.penalty(now) == Fail || j.penalty(now) == Quarantine && isExit
 	j.Strikes = append(j.Strikes[max(0, len(j.Strikes)+1-toQuarantine):], now)
 	return b.write()
 }
 
-func (b *Book) blamedLately(now scheduling.Instant) (count int) {
-	for _, j := range b.stored.Jobs {
-		if j.count(now, blamePeriod) > 0 {
-			count++
+// isFull reports whether so many jobs are to blame that the fault is the node's. All parts of a job count as that job.
+func (b *Book) isFull(s Suspect, now scheduling.Instant) bool {
+	penalised := map[identity.UUID]bool{}
+	for id, j := range b.stored.Jobs {
+		if j.count(now, blamePeriod) > 0 && b.penalty(Suspect{id, j.Family}, now) != None {
+			penalised[cmp.Or(j.Family.Parent, id)] = true
 		}
 	}
-	return count
+	isNew := b.stored.Jobs[s.Job] == nil
+	return len(penalised) >= MaxJobs && !penalised[cmp.Or(s.Family.Parent, s.Job)] || isNew && len(b.stored.Jobs) >= maxEntries
+}
+
+// partsOf returns the members of a family that have strikes.
+func (b *Book) partsOf(f Family, now scheduling.Instant) (parts []*job) {
+	for _, j := range b.stored.Jobs {
+		if !f.Parent.IsZero() && j.Family == f && j.count(now, lapse) > 0 {
+			parts = append(parts, j)
+		}
+	}
+	return parts
 }
 
 func (j *job) count(now scheduling.Instant, within scheduling.Span) (count int) {
@@ -149,18 +186,34 @@ func (j *job) penalty(now scheduling.Instant) Penalty {
 	return Quarantine
 }
 
-// Penalty returns what a job's strikes call for.
-func (b *Book) Penalty(id identity.UUID, now scheduling.Instant) Penalty {
+// Penalty returns what a job's strikes call for, and those of its siblings and its parts.
+func (b *Book) Penalty(s Suspect, now scheduling.Instant) Penalty {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.stored.Jobs[id].penalty(now)
+	return b.penalty(s, now)
 }
 
-// Penalised lists the jobs that have a penalty.
-func (b *Book) Penalised(now scheduling.Instant) []identity.UUID {
+func (b *Book) penalty(s Suspect, now scheduling.Instant) Penalty {
+	own, siblings := b.stored.Jobs[s.Job].penalty(now), b.partsOf(s.Family, now)
+	switch {
+	case len(siblings) >= toQuarantine && slices.ContainsFunc(siblings, func(j *job) bool { return j.FatalForAll }):
+		return Fail
+	case len(siblings) >= toQuarantine, len(b.partsOf(Family{s.Job, s.Family.User}, now)) >= toQuarantine:
+		return max(own, Quarantine)
+	}
+	return own
+}
+
+// AnyPenalty reports whether any job has one.
+func (b *Book) AnyPenalty(now scheduling.Instant) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return slices.DeleteFunc(slices.Collect(maps.Keys(b.stored.Jobs)), func(id identity.UUID) bool { return b.stored.Jobs[id].penalty(now) == None })
+	for id, j := range b.stored.Jobs {
+		if b.penalty(Suspect{id, j.Family}, now) != None {
+			return true
+		}
+	}
+	return false
 }
 
 // BlamesNode reports whether too many jobs have had panics lately.
@@ -170,14 +223,20 @@ func (b *Book) BlamesNode(now scheduling.Instant) bool {
 	return b.stored.Unblamed != 0 && now.Sub(b.stored.Unblamed) < blamePeriod
 }
 
-// Clear forgets a job's strikes.
-func (b *Book) Clear(id identity.UUID) error {
+// Clear forgets the strikes of a job, of its siblings and of its parts.
+func (b *Book) Clear(s Suspect) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.isClosed || b.stored.Jobs[id] == nil {
+	if b.isClosed {
 		return nil
 	}
-	delete(b.stored.Jobs, id)
+	before := len(b.stored.Jobs)
+	maps.DeleteFunc(b.stored.Jobs, func(id identity.UUID, j *job) bool {
+		return id == s.Job || j.Family.Parent == s.Job || j.Family == s.Family && !s.Family.Parent.IsZero()
+	})
+	if len(b.stored.Jobs) == before {
+		return nil
+	}
 	return b.write()
 }
 

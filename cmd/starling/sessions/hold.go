@@ -30,6 +30,8 @@ func NewRelease(a *cli.App) *cobra.Command {
 	return queueCommand(a, ivoa.QueueRelease, "released", &cobra.Command{
 		Use:   "release (JOB… | --match PATTERN)",
 		Short: "Put held jobs back into the queue",
+		Long: `Put held jobs back into the queue. An operator also ends a job's quarantine this way. A
+job that was held apart from its quarantine then stays held, until it is released again.`,
 	})
 }
 
@@ -62,6 +64,10 @@ func queueCommand(a *cli.App, change ivoa.QueueChange, done string, cmd *cobra.C
 		}
 		if a.ForPrograms() {
 			return a.WriteIVOA(session)
+		}
+		if change == ivoa.QueueRelease && isHeld(session.Waiting) {
+			cli.Say(a.Out, "%s is out of quarantine, but is still held as it was before", session.UUID())
+			return nil
 		}
 		cli.Say(a.Out, "%s is %s", session.UUID(), done)
 		return nil

@@ -131,8 +131,8 @@ func failAfterExit(disk daemon.Disk, exited *atomic.Bool) daemon.Disk {
 	return disk
 }
 
-// maxExits is how often one job may end a site's process: twice before its quarantine, and once in it.
-const maxExits = 3
+// maxExits is how often an array may end a site's process: three times for one run, and twice for all others together.
+const maxExits = 5
 
 // supervise restarts the nodes that exit, as systemd does, until a condition holds and none has exited for a while.
 func (f *federation) supervise(what string, holds func() bool) {

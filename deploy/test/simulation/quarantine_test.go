@@ -196,7 +196,7 @@ func TestPromise31AnArrayWhoseRunsEndOtherSitesGoesOnWithoutThem(t *testing.T) {
 		}})
 		id := f.a.submit(alice, "--name bad --site b --array 1-2%%1 -- sim bad 1s")
 		f.supervise("b to refuse the array", func() bool {
-			return strings.Contains(oneLine(f.a.quietly(alice, "explain "+id).out), "takes no more runs of this array")
+			return strings.Contains(oneLine(f.a.quietly(alice, "explain "+id).out), "takes no more runs or steps of this job")
 		})
 		assert.EqualValues(t, 2, f.b.exits.Load())
 		f.a.await(bob, f.a.submit(bob, "--site b -- sim other 1s"), "COMPLETED")

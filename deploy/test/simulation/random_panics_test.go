@@ -25,8 +25,10 @@ func (sc *scenario) meetBug(s *site, meanwhile func()) {
 		return
 	}
 	j.id = sent.out
+	before := s.exits.Load()
 	fate := s.awaitFate(erin, j.id)
 	mend()
+	sc.judge(j, "too many exits", s.exits.Load()-before > faulty.exits, "", "%d, not %d", s.exits.Load()-before, faulty.exits)
 	sc.judge(j, "fault not contained", fate != faulty.fate, "", "it is %s, not %s", fate, faulty.fate)
 	meanwhile()
 	if fate == "quarantined" {

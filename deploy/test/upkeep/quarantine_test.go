@@ -25,7 +25,7 @@ func (f *mixed) strikeOut(m *launch.Member, job string) {
 	id, err := identity.ParseUUID(job)
 	require.NoError(f.t, err)
 	for range 2 {
-		require.NoError(f.t, book.Add(id, scheduling.InstantOf(time.Now())))
+		require.NoError(f.t, book.Add(strikes.Suspect{Job: id}, scheduling.InstantOf(time.Now())))
 	}
 	f.install(m, f.program)
 }

@@ -252,6 +252,9 @@ func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, r
 	if earlier.Array == nil || earlier.Array.Runs != int64(indices.Count) || !store.Terminal(earlier.Phase) {
 		return wrong("retries", errors.New(called(earlier)+" is not a finished array with the same number of runs"))
 	}
+	if err := svc.checkNoRunOutlives(ctx, caller, earlier); err != nil {
+		return err
+	}
 	runs, err := svc.runsOf(ctx, caller, earlier, ivoa.SessionCompleted)
 	if err != nil {
 		return err
@@ -292,4 +295,17 @@ func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, r
 	}
 	a.Indices, a.Total, a.Kept = left.String(), left.Count, indices.Count-left.Count
 	return nil
+}
+
+// checkNoRunOutlives refuses to repeat the runs of an array that a bug has failed while they go on. Any other array ends its runs.
+func (svc *Service) checkNoRunOutlives(ctx context.Context, caller identity.Caller, array *ivoa.Session) error {
+	if !slices.ContainsFunc(array.Meta.Messages, func(m ivoa.Message) bool { return m.Kind == store.MessageBug }) {
+		return nil
+	}
+	runs, err := svc.runsOf(ctx, caller, array, ivoa.SessionCompleted, ivoa.SessionAccepted, ivoa.SessionWaiting, ivoa.SessionPreparing,
+		ivoa.SessionAvailable, ivoa.SessionRunning, ivoa.SessionReleasing)
+	if i := slices.IndexFunc(runs, func(run *ivoa.Session) bool { return !store.Terminal(run.Phase) }); i >= 0 {
+		return problem.New(problem.CodeConflict, "run %s of %s hasn't ended; wait for it with `starling wait %s`, or cancel it", runs[i].Part, called(array), runs[i].UUID())
+	}
+	return err
 }

@@ -17,15 +17,16 @@ type Variant int
 
 // The variants.
 const (
-	Usual      Variant = iota
-	NoJob              // {count} is 0
-	OneJob             // {count} is 1
-	MoreJobs           // {count} is a lower bound
-	Requeued           // it has no slot now
-	SharedPool         // others use its batch system too
-	Ongoing            // it still waits
-	AnyEnd             // its predecessor needn't complete
-	ByManager          // its owner can't undo it
+	Usual       Variant = iota
+	NoJob               // {count} is 0
+	OneJob              // {count} is 1
+	MoreJobs            // {count} is a lower bound
+	Requeued            // it has no slot now
+	SharedPool          // others use its batch system too
+	Ongoing             // it still waits
+	AnyEnd              // its predecessor needn't complete
+	ByManager           // its owner can't undo it
+	Quarantined         // only an operator can
 )
 
 // Counted returns the variant that agrees with a number of jobs.
@@ -66,6 +67,7 @@ var wordings = []wording{
 	{scheduling.NoRoom, Usual, "", "it waits for room for its results, so its start is unknown; `starling ls --stores` shows what yours take"},
 	{scheduling.OnHold, Usual, "", "it is held; `starling release {session}` lets it start"}, // also ivoa.ReasonHeld
 	{scheduling.OnHold, ByManager, "", "it is held until a manager of its proposal releases it"},
+	{scheduling.OnHold, Quarantined, "", "it is quarantined because of a bug in Starling, until an operator releases it"},
 
 	{ivoa.ReasonDependency, Usual, "", "it starts when job {session} has completed"},
 	{ivoa.ReasonDependency, AnyEnd, "", "it starts when job {session} has ended"},

@@ -42,6 +42,9 @@ func ViewPendingRun(array *ivoa.Session, id identity.JobID, site identity.NodeNa
 		run.Phase, level, state = ivoa.SessionFailed, ivoa.LevelError, "couldn't start; `starling explain {array}` says why"
 	case among(array.Array.Held) || array.Waiting != nil && array.Waiting.Reason == ivoa.ReasonHeld:
 		run.Phase, run.Waiting, state = ivoa.SessionWaiting, &ivoa.Waiting{Start: ivoa.StartEstimated, Reason: ivoa.ReasonHeld}, "is held"
+		if array.Waiting != nil && array.Waiting.Reason == ivoa.ReasonHeld { // it is then blocked only by a quarantine
+			run.Blocked = array.Blocked
+		}
 	default:
 		run.Phase, run.Waiting = ivoa.SessionWaiting, &ivoa.Waiting{Start: ivoa.StartEstimated, Reason: ivoa.ReasonDependency}
 	}

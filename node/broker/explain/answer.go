@@ -45,7 +45,7 @@ func (t *teller) finding() (finding, advice string) {
 		return t.lastAttempt()
 	case store.IsQuarantined(s) && !s.In(store.Executing):
 		site := string(s.Quarantine.Site)
-		return "The job is quarantined, since a bug in Starling stops the work for it at " + site, "An operator of " + site + " can release it. `starling cancel JOB` stops it."
+		return "The job is quarantined because of a bug in Starling, not in your program", "An operator of " + site + " can release it. `starling cancel JOB` stops it."
 	case s.Array != nil && s.Phase != ivoa.SessionWaiting && store.Accepted(s):
 		return t.ofArray()
 	case s.Phase == ivoa.SessionFailed:

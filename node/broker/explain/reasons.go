@@ -247,6 +247,9 @@ func (t *teller) outlook() (template string, pairs []string) {
 }
 
 func (t *teller) holdTemplate() string {
+	if store.IsQuarantined(t.Session) {
+		return documents.Sentence(scheduling.OnHold, documents.Quarantined)
+	}
 	if t.Session.HeldByManager {
 		return documents.Sentence(scheduling.OnHold, documents.ByManager)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/node/broker/booking"
+	"starling/node/strikes"
 	"starling/node/verdict"
 	"starling/scheduling"
 	"starling/scheduling/placement"
@@ -86,8 +87,9 @@ func (q *Inquiry) checkHealth() {
 	if q.svc.Record.Err() != nil {
 		unwell("{site} takes no new work: it can't write the record of history and accounts. Its operators have been alerted")
 	}
-	if !q.Part.Of.IsZero() && q.Part.During.IsZero() && q.svc.IsStruckOut(q.Part.Of) { // its own site may have had no panic
-		unwell("{site} takes no more runs of this array today, because of a bug in Starling. Its operators can see it in its log")
+	parent := strikes.Suspect{Job: q.Part.Of, Family: strikes.Family{User: q.asker.User}}
+	if !q.Part.Of.IsZero() && q.svc.IsStruckOut(parent) { // its own site may have had no panic
+		unwell("{site} takes no more runs or steps of this job today, because of a bug in Starling. Its operators can see it in its log")
 	}
 	if q.svc.DiskNearlyFull() != nil {
 		unwell("{site} takes no new jobs: its disk is nearly full. Use another site, or try again later")

@@ -66,13 +66,15 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 		}
 	}
 	var s *store.Session
+	endsQuarantine := false
 	err := svc.decided(ctx, caller, p, id, func(tx *engine.Tx, found *store.Session) (err error) {
 		did := audit.Event{Caller: caller, Action: p.action, Object: audit.Object("session", found.ID), Rule: audit.RuleOf(caller, string(found.Owners.User.ID), true)}
 		if !tx.Session(found.ID).In(store.StageOffered | store.Active) {
 			return problem.New(problem.CodeConflict, "the job has ended")
 		}
 		change.power = powerOver(caller, found)
-		if store.IsQuarantined(found) && change.QueueChange == ivoa.QueueRelease && change.power < operatorsLock {
+		endsQuarantine = store.IsQuarantined(found) && change.QueueChange == ivoa.QueueRelease
+		if endsQuarantine && change.power < operatorsLock {
 			return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "%s", store.WhyQuarantined(found)))
 		}
 		if err := svc.mayChangeQueue(did, change, lockOf(found)); err != nil {
@@ -88,7 +90,7 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 		tx.Record(svc.audit.Allowed(did))
 		return nil
 	})
-	if err == nil && s.Array != nil {
+	if err == nil && s.Array != nil && !endsQuarantine {
 		err = svc.changeQueueOfRuns(ctx, caller, s.ID, change.QueueChange)
 	}
 	if err != nil {
@@ -134,13 +136,12 @@ func (svc *Service) changeQueueOfRuns(ctx context.Context, caller identity.Calle
 
 // applyChange returns the session itself if there is nothing to change.
 func (svc *Service) applyChange(tx *engine.Tx, s *store.Session, c queueChange) (*store.Session, error) {
-	if c.QueueChange == ivoa.QueueRelease && (s.Quarantine != nil || s.Custody.Fixed == store.FixedByQuarantine) {
-		s = endQuarantine(tx, s, c.user)
-		if !s.Held { // its attempt has gone on
-			return s, nil
-		}
+	if c.QueueChange == ivoa.QueueHold && store.IsQuarantined(s) && s.In(store.Waiting|store.Unplaced) {
+		s = holdBeyondQuarantine(tx, s, c)
 	}
 	switch {
+	case c.QueueChange == ivoa.QueueRelease && (s.Quarantine != nil || s.Custody.Fixed == store.FixedByQuarantine):
+		return svc.endQuarantine(tx, s, c), nil
 	case s.Remote != nil:
 		return nil, problem.New(problem.CodeConflict, "the job is at the broker %s, whose queue can't be changed from here", s.Remote.Broker)
 	case s.Array != nil:
@@ -157,13 +158,6 @@ func (svc *Service) applyChange(tx *engine.Tx, s *store.Session, c queueChange) 
 		return nil, problem.New(problem.CodeConflict, "the job is not held: it is %s", s.Phase)
 	}
 	return markHolder(tx, svc.booking.Unhold(tx, s, c.user), c), nil
-}
-
-func endQuarantine(tx *engine.Tx, s *store.Session, by string) *store.Session {
-	return tx.Change(s, func(s *store.Session) {
-		store.EndQuarantine(s)
-		store.Tell(s, tx.Now(), ivoa.LevelInfo, "{user} has ended its quarantine", "user", by)
-	})
 }
 
 // timeBoundRefusal must keep its words while release 0.6 is served: its arrays have nothing else to go by.
@@ -240,13 +234,21 @@ func setHeldRuns(tx *engine.Tx, s *store.Session, held, byOperator store.Ranges)
 // changeRun holds or releases a run of this site along with its array. A run with a lock stays held unless the
 // caller can undo that, and one that can't be held goes on.
 func (svc *Service) changeRun(tx *engine.Tx, run store.Run, c queueChange) {
-	if s := tx.Session(run.ID); s.In(store.Waiting|store.StageDeferred) && c.power >= lockOf(s) {
+	s := tx.Session(run.ID)
+	mayChange := s.In(store.Waiting|store.StageDeferred) && c.power >= lockOf(s)
+	if store.IsQuarantined(s) {
+		mayChange = c.QueueChange == ivoa.QueueHold || c.power == operatorsLock
+	}
+	if mayChange {
 		_, _ = svc.applyChange(tx, s, c) // a refusal changes nothing
 	}
 }
 
 // HoldRun holds a run of this site that was accepted just as its array was held.
 func (svc *Service) HoldRun(tx *engine.Tx, array *store.Session, run store.Run) {
+	if store.IsQuarantined(array) && !array.Quarantine.Held { // its runs go on
+		return
+	}
 	holders := map[lock]string{noLock: array.Array.For.User, managersLock: "a manager", operatorsLock: "an operator"}
 	c := queueChange{QueueChange: ivoa.QueueHold, user: holders[lockOf(array)], power: lockOf(array)}
 	svc.changeRun(tx, run, c)
@@ -301,6 +303,7 @@ func (svc *Service) RestoreHold(tx *engine.Tx, s, described *store.Session) {
 			store.EndQuarantine(s)
 			if q := described.Quarantine; q != nil {
 				store.BeginQuarantine(s, q.Site, q.Since)
+				s.Quarantine = q
 			}
 		})
 	}

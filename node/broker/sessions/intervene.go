@@ -18,12 +18,17 @@ const (
 )
 
 func lockOf(s *store.Session) lock {
-	switch {
-	case store.IsQuarantined(s):
+	if store.IsQuarantined(s) {
 		return operatorsLock
-	case s.HeldByManager:
+	}
+	return lockFor(s.HeldByOperator, s.HeldByManager)
+}
+
+func lockFor(byOperator, byManager bool) lock {
+	switch {
+	case byManager:
 		return managersLock
-	case s.HeldByOperator:
+	case byOperator:
 		return operatorsLock
 	}
 	return noLock

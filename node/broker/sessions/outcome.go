@@ -131,7 +131,7 @@ func (svc *Service) copiedOrigin(ctx context.Context, s *store.Session) (*store.
 		return nil, problem.New(problem.CodeGone, lost+", and the copy at %s has expired: %s", s.ID, keeper, advice)
 	case keeper != "":
 		return nil, problem.New(problem.CodeGone, lost+", and the copy is at %s, which %s: %s", s.ID, keeper, svc.stateOf(keeper), advice)
-	case s.Custody.Fixed != "":
+	case s.Custody.Fixed != "" && s.Custody.Fixed != store.FixedByQuarantine:
 		return nil, problem.New(problem.CodeGone, lost+", and has no copy because %s: %s", s.ID, s.Custody.Fixed, advice)
 	}
 	return nil, problem.New(problem.CodeGone, lost+": %s", s.ID, advice)

@@ -99,6 +99,9 @@ func (svc *Service) holdPending(tx *engine.Tx, did audit.Event, array *store.Ses
 	if hold && c.lockOn(array) == managersLock { // an array keeps only operators' locks for single runs
 		return problem.New(problem.CodeConflict, "the run hasn't been submitted: cancel it, or hold the whole array with `starling hold %s`", array.ID)
 	}
+	if !hold && store.IsQuarantined(array) {
+		return problem.New(problem.CodeConflict, "%s", store.WhyQuarantined(array))
+	}
 	if !hold && array.Held {
 		return problem.New(problem.CodeConflict, "its whole array is held: `starling release %s` releases all runs", array.ID)
 	}

@@ -54,6 +54,9 @@ func (svc *Service) runChanged(tx *engine.Tx, was, is *store.Session) {
 
 // changed keeps up with an array itself. A new one is reconciled once it can be read.
 func (svc *Service) changed(tx *engine.Tx, was, is *store.Session) {
+	if is.Quarantine != nil && !was.In(store.Final) && is.In(store.StageEnded) && is.Phase == ivoa.SessionCancelled {
+		tx.OnDurable(func() { svc.CancelOrphans(is.ID) })
+	}
 	switch {
 	case was == nil:
 		delete(*svc.memory.In(tx), is.ID) // of an earlier stay here

@@ -35,6 +35,7 @@ type Service struct {
 	memory     engine.State[map[identity.UUID]*state]
 	worker     *worker.Worker[identity.UUID]
 	watcher    *worker.Worker[struct{}]
+	orphans    *worker.Worker[identity.UUID]
 	gate       *site.Gate
 	submitting site.Claims
 	// submissions counts the runs that all arrays are submitting.
@@ -78,6 +79,7 @@ func New(
 	svc := &Service{Node: node, booking: booking, sessions: sessions, admission: admission, outcomes: outcomes, gate: gate}
 	svc.worker = site.NewJobWorker(node, site.ByID, svc.reconcile, worker.Options[identity.UUID]{Name: "arrays"})
 	svc.watcher = site.NewWorker(node, svc.watch, worker.Options[struct{}]{Name: "awaited", Pause: time.Second})
+	svc.orphans = site.NewWorker(node, svc.cancelOrphans, worker.Options[identity.UUID]{Name: "orphans"})
 	return svc
 }
 
@@ -96,5 +98,6 @@ func (svc *Service) Run(ctx context.Context) {
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	watching.Go(func() { svc.FollowRecord(ctx, svc.watcher) })
+	watching.Go(func() { svc.orphans.Run(ctx) })
 	svc.worker.Run(ctx)
 }

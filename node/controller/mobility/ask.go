@@ -19,6 +19,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/strikes"
 	"starling/node/verdict"
 	"starling/node/worker"
 	"starling/scheduling"
@@ -187,7 +188,7 @@ func (svc *Service) place(ctx context.Context, tried retries, orphans ...orphan)
 	bids, whyNot, failures := make([]*offers.Bid, len(orphans)), make([]verdict.Verdict, len(orphans)), make([]error, len(orphans))
 	var asking worker.Group
 	for i, o := range orphans {
-		if svc.IsStruckOut(o.Described.ID) {
+		if svc.IsStruckOut(strikes.Suspect{Job: o.Described.ID}) {
 			whyNot[i] = verdict.Because(verdict.Invalid, store.WhyFailedByBug(svc.Name))
 			continue
 		}
