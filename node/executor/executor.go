@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"golang.org/x/sync/semaphore"
+
 	"starling/api/despatch"
 	"starling/node/data/shared"
 )
@@ -20,16 +22,16 @@ type Executor struct {
 
 	id         atomic.Pointer[string] // as which the node knows us; nil before it does
 	speaks     *protocol
-	registered chan struct{} // closed when it first does
-	lost       chan struct{} // asks for a registration at once
-	changed    chan struct{} // has a token when there is another to make
-	surveyor   Surveyor      // says what it is; nil: it stays as it is
-	estimator  Estimator     // nil: it estimates no starts
-	estimating atomic.Bool   // the node wants estimates
-	heard      atomic.Int64  // when a poll was last answered, Unix nanoseconds
-	more       chan struct{} // calls for another to ask beside poll
-	taking     sync.RWMutex  // held while work is asked for and taken up; whole for a recount
-	doubtful   atomic.Bool   // whether an answer to that got lost, and perhaps work with it
+	registered chan struct{}       // closed when it first does
+	lost       chan struct{}       // asks for a registration at once
+	changed    chan struct{}       // has a token when there is another to make
+	surveyor   Surveyor            // says what it is; nil: it stays as it is
+	estimator  Estimator           // nil: it estimates no starts
+	estimating atomic.Bool         // the node wants estimates
+	heard      atomic.Int64        // when a poll was last answered, Unix nanoseconds
+	more       chan struct{}       // calls for another to ask beside poll
+	taking     *semaphore.Weighted // each poller holds one while it asks for work and takes it up; a recount holds all
+	doubtful   atomic.Bool         // whether an answer to that got lost, and perhaps work with it
 
 	probes    probes
 	directory directory
@@ -71,6 +73,7 @@ func New(o Options) (*Executor, error) {
 		estimator:  estimator,
 		probes:     probes{backend: prober, lock: make(chan struct{}, 1)},
 		more:       make(chan struct{}),
+		taking:     semaphore.NewWeighted(int64(o.Pollers)),
 		attempts:   map[string]*attempt{},
 		speaks:     speaks,
 	}

@@ -436,6 +436,42 @@ func TestALostAnswerHasTheNodeToldWhatIsHeld(t *testing.T) {
 	assert.Len(t, node.Registrations(), 2, "once is enough")
 }
 
+// Whoever waits for a mutex stops the virtual clock, so the request that holds it would never end.
+func TestARecountCanWaitForAnotherRequestForWorkInVirtualTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := executortest.NewNode()
+		const linger = 10 * time.Second
+		var requests atomic.Int64
+		failing := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if !strings.HasSuffix(r.URL.Path, "/despatch") {
+				node.ServeHTTP(w, r)
+				return
+			}
+			wait, _ := time.ParseDuration(r.URL.Query().Get("wait"))
+			isPoll := wait != linger
+			switch {
+			case isPoll && requests.Add(1) == 2: // while others linger after the first despatch
+				time.Sleep(time.Second)
+				w.WriteHeader(http.StatusBadGateway)
+			case isPoll:
+				time.Sleep(time.Millisecond) // until the others are ready to join
+				fallthrough
+			default:
+				node.ServeHTTP(w, r)
+			}
+		})
+		node.Enqueue(executortest.Despatch("first", nil))
+		work(t, failing, backend(func(ctx context.Context, _ executor.Reporter) (despatch.Completion, error) {
+			<-ctx.Done()
+			return despatch.Completion{Outcome: despatch.Abandoned}, nil
+		}), "", executor.Timing{Linger: linger, MinBackoff: time.Millisecond})
+		time.Sleep(5 * time.Second)
+		assert.Len(t, node.Registrations(), 1, "they may still bring work")
+		time.Sleep(10 * time.Second)
+		assert.Len(t, node.Registrations(), 2)
+	})
+}
+
 func TestReportsBearTheTraceOfTheDespatch(t *testing.T) {
 	const trace = "4bf92f3577b34da6a3ce929d0e0e4736"
 	node := executortest.NewNode()

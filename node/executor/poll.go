@@ -62,8 +62,11 @@ func (e *Executor) take(ctx context.Context, patience time.Duration) (got bool, 
 	case <-e.asking.Done():
 		return false, nil
 	}
-	e.taking.RLock()
-	defer e.taking.RUnlock()
+	if e.taking.Acquire(e.asking, 1) != nil {
+		e.freeSlot()
+		return false, nil
+	}
+	defer e.taking.Release(1)
 	d, err := e.ask(e.asking, patience)
 	if d == nil {
 		e.freeSlot()
@@ -100,8 +103,10 @@ func (e *Executor) recount() error {
 	if !e.doubtful.Load() {
 		return nil
 	}
-	e.taking.Lock()
-	defer e.taking.Unlock()
+	if err := e.taking.Acquire(e.asking, int64(e.Pollers)); err != nil {
+		return err
+	}
+	defer e.taking.Release(int64(e.Pollers))
 	registration := e.registration()
 	registration.Holding = e.holding()
 	answer, err := e.register(e.asking, registration)
