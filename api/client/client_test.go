@@ -48,6 +48,23 @@ func heard(t *testing.T, c *Client) ([]string, error) {
 	return all, nil
 }
 
+// A node cuts the stream of a job that moves on, and a job between two sites has only messages without numbers.
+func TestAStreamThatBreaksBeforeItsFirstPhaseIsTakenUp(t *testing.T) {
+	var calls atomic.Int32
+	c := node(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/event-stream")
+		if calls.Add(1) == 1 {
+			fmt.Fprint(w, "data: {\"type\":\"message\",\"message\":\"it is being assigned\"}\n\n")
+			w.(http.Flusher).Flush()
+			panic(http.ErrAbortHandler)
+		}
+		fmt.Fprint(w, "data: {\"seq\":1,\"type\":\"phase\",\"phase\":\"COMPLETED\"}\n\n")
+	})
+	all, err := heard(t, c)
+	require.NoError(t, err)
+	assert.Equal(t, []string{"it is being assigned", "COMPLETED"}, all)
+}
+
 func TestABrokenStreamIsTakenUpWhereItBroke(t *testing.T) {
 	var calls atomic.Int32
 	c := node(t, func(w http.ResponseWriter, r *http.Request) {

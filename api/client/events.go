@@ -84,6 +84,7 @@ type watcher struct {
 	phase   ivoa.SessionPhase
 	retry   backoff.Backoff
 	polling bool // the broker has no events
+	reached bool // the node has answered, so a broken connection is no wrong address
 	missed  bool // it was said that the node doesn't answer
 	over    bool // nothing more will come
 	stopped bool // the reader wants no more
@@ -127,6 +128,7 @@ func (w *watcher) connect(ctx context.Context) error {
 		return err
 	}
 	defer resp.Body.Close()
+	w.reached = true
 	if resp.StatusCode == http.StatusNoContent { // there is no more to tell
 		w.over = true
 		return nil
@@ -148,6 +150,7 @@ func (w *watcher) look(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	w.reached = true
 	if session.Phase == w.phase {
 		return io.ErrUnexpectedEOF
 	}
@@ -165,7 +168,7 @@ func (w *watcher) recover(ctx context.Context, err error) bool {
 		w.polling = true // or there is no such session: looking will tell
 		return true
 	case hasStatus(err, http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusGone),
-		w.last == 0 && w.phase == "" && isUnreachable(err):
+		!w.reached && isUnreachable(err):
 		w.yield(Event{}, err)
 		return false
 	}
