@@ -132,11 +132,11 @@ func (t *takeover) takeFrom(ctx context.Context, custodian accounting.NodeName) 
 		after.After = ids[len(ids)-1]
 		living, confirmed := slices.Sorted(slices.Values(t.Living())), map[identity.NodeName]bool{}
 		ids = slices.DeleteFunc(ids, func(id [16]byte) bool {
-			if !t.isTaker(id, custodian, living) {
+			isTaker := t.isTaker(id, custodian, living)
+			if !isTaker && custodian != "" { // without one, it is on its way between two sites
 				t.NotNow(site.Mobility, id, "another site is to take it over")
-				return true
 			}
-			return t.Now() < t.tried[id].at
+			return !isTaker || t.Now() < t.tried[id].at
 		})
 		for some := range slices.Chunk(ids, t.maxMoving()) {
 			if err := t.takeOver(ctx, some, confirmed); err != nil {
@@ -215,7 +215,7 @@ func (t *takeover) orphanOf(ctx context.Context, id identity.UUID, confirmed map
 func (t *takeover) whyNotYet(ctx context.Context, k *site.Kept) string {
 	switch {
 	case !t.lost(identity.NodeName(k.Custodian())):
-		return "its site isn't lost"
+		return "the site that has it, or is to get it, isn't lost"
 	case t.awaitsArray(ctx, k):
 		return "its array is taken over first"
 	case !t.witnessed(ctx, k):
