@@ -2,6 +2,7 @@ package store
 
 import (
 	"cmp"
+	"slices"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -36,9 +37,20 @@ func WhyQuarantined(s *Session) string {
 
 // BeginQuarantine marks the caller's own copy of an active job. HoldQuarantined must follow before its next start.
 func BeginQuarantine(s *Session, site identity.NodeName, now scheduling.Instant) {
-	s.Quarantine = &Quarantine{Site: site, Since: now, Held: s.Held, HeldByOperator: s.HeldByOperator, HeldByManager: s.HeldByManager}
+	s.Quarantine = &Quarantine{Site: site, Since: now}
+	if !hasHoldOfDroppedQuarantine(s) {
+		s.Quarantine.Held = s.Held
+		s.Quarantine.HeldByOperator = s.HeldByOperator
+		s.Quarantine.HeldByManager = s.HeldByManager
+	}
 	s.Custody.Fixed = cmp.Or(s.Custody.Fixed, FixedByQuarantine)
 	Tell(s, now, ivoa.LevelWarn, quarantined, "site", string(site))
+}
+
+// hasHoldOfDroppedQuarantine is for a job whose mark an older release has dropped. That release keeps the message.
+func hasHoldOfDroppedQuarantine(s *Session) bool {
+	wasQuarantined := slices.ContainsFunc(s.Messages, func(m ivoa.Message) bool { return m.Template == quarantined })
+	return wasQuarantined && s.HeldByOperator && !s.HeldByManager
 }
 
 // EndQuarantine undoes BeginQuarantine, also after an older release has dropped the mark. It gives a job its earlier hold

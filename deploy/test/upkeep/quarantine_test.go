@@ -30,6 +30,26 @@ func (f *mixed) strikeOut(m *launch.Member, job string) {
 	f.install(m, f.program)
 }
 
+// awaitSpare waits until the others can do without a node: all vote, and the record has all that the node has decided.
+func (f *mixed) awaitSpare(m *launch.Member) {
+	require.Eventually(f.t, func() bool {
+		var log struct{ Outbox struct{ Depth int } }
+		var known struct {
+			Nodes []struct{ Member struct{ Role string } }
+		}
+		if m.Get(f.t.Context(), "/federation/log", &log) != nil || m.Get(f.t.Context(), "/federation/nodes", &known) != nil {
+			return false
+		}
+		voters := 0
+		for _, n := range known.Nodes {
+			if n.Member.Role == "voter" || n.Member.Role == "leader" {
+				voters++
+			}
+		}
+		return log.Outbox.Depth == 0 && voters == len(f.Nodes)
+	}, patience, 100*time.Millisecond)
+}
+
 func TestPromise31TheLastReleaseObeysAQuarantine(t *testing.T) {
 	t.Parallel()
 	f := beginMixed(t, lastRelease, "sessions: {takeover: 10s}\n")
@@ -37,16 +57,18 @@ func TestPromise31TheLastReleaseObeysAQuarantine(t *testing.T) {
 	f.install(a, f.program)
 	first := f.submit(b, "--site", "b", "--start", "now+1h", "--", "true")
 	job := f.submit(a, "--after-any", first, "--array", "1-2", "--", "true")
+	f.awaitSpare(a)
 	f.strikeOut(a, job)
 	f.await("quarantined", b, "explain", job)
 	f.await("", b, "cancel", first)
 
+	f.awaitSpare(a)
 	require.NoError(t, a.Stop(patience))
 	f.await("it is quarantined", b, "explain", job) // the record's note on why no site takes it over
 	f.install(a, f.released)
 	assert.Contains(t, f.await("", a, "jobs", job, "-o", "json"), `"reason": "held"`)
 
 	f.install(a, f.program)
-	f.await("", a, "release", job)
-	f.await("COMPLETED", a, "wait", job)
+	require.Contains(t, f.await("", a, "release", job), "is released")
+	f.await("phase COMPLETED", a, "jobs", job)
 }
