@@ -60,3 +60,18 @@ func TestPromise10ASiteSoonNoticesThatItsDiskHasRoomAgain(t *testing.T) {
 		require.NotContains(t, f.a.try(alice, "run --detach -- sim fit 1s").err, "disk is")
 	})
 }
+
+func TestPromise26AJobWaitsUntilItsSiteHasRoomForItsInputs(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		leader, full, _ := f.roles()
+		full.holdOutbox(true) // so it can't fetch the upload yet
+		id := leader.submit(alice, "--site %s --data %s -- sim fit 1s", full.name, f.file("table", "1 2 3"))
+		full.diskLow.Store(true)
+		full.holdOutbox(false)
+		time.Sleep(10 * time.Minute)
+		require.Empty(t, f.starts("fit"))
+		require.Contains(t, leader.do(alice, "explain %s", id), "no room")
+		full.diskLow.Store(false)
+		leader.await(alice, id, "COMPLETED")
+	})
+}

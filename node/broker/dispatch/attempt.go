@@ -12,6 +12,7 @@ import (
 	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -58,8 +59,8 @@ type Attempt struct {
 	shells []*PendingShell
 	trying []*booking.Executor // the sick ones whose trial it is
 
-	inputUnreachable bool // it has asked for a file at a node that is down
-	membersStopped   bool
+	inputObstacle  verdict.Verdict // why a file that it has asked for can only come later
+	membersStopped bool
 
 	overflowed bool            // it has listed more than MaxFiles
 	results    *store.Results  // of its completion

@@ -79,7 +79,7 @@ func (a *Attempt) judge(tx *engine.Tx, s *store.Session, f *despatch.Failure, ra
 	if cause == "" && ran {
 		a.succeeded(tx, s)
 	}
-	if cause == "" || e == nil || a.inputUnreachable || store.Terminal(s.Phase) {
+	if cause == "" || e == nil || a.lacksInput() || store.Terminal(s.Phase) {
 		return s, false
 	}
 	switch unstarted := !ran && neverRan(s, f, now); {

@@ -13,6 +13,7 @@ import (
 	"starling/node/data/catalogue"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/node/worker"
 	"starling/scheduling/bandwidth"
 )
@@ -168,12 +169,14 @@ func DataTokens(ctx context.Context, svc *Service, s *store.Session) (credential
 	return svc.freshTokens(ctx, s)
 }
 
-// NoteUnreachableInput notes that a session's attempt has asked for a file at a node that is down. A request that an
-// order to stop has cut short shows nothing of that node.
-func (svc *Service) NoteUnreachableInput(s *store.Session) {
+// NoteInputObstacle notes why a file that a session's attempt has asked for can only come later. A request that an
+// order to stop has cut short shows nothing of that.
+func (svc *Service) NoteInputObstacle(s *store.Session, obstacle verdict.Verdict) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if a := svc.state(tx).attempts[s.Attempt.Ref]; a != nil && a.Stop == nil && !a.membersStopped {
-			a.inputUnreachable = true
+			a.inputObstacle = obstacle
 		}
 	})
 }
+
+func (a *Attempt) lacksInput() bool { return !a.inputObstacle.IsPlaced() }

@@ -27,7 +27,7 @@ import (
 //	failed, or was lost with its executor            yes         sessions.attempts
 //	failed or was lost unstarted at a sick executor  no          maxExcused; further ones count
 //	reached no executor                              no          maxUnheard; further ones count
-//	lacked an input whose node is down               no          nothing
+//	lacked an input that can come later              no          nothing
 //	lacked a token that may yet come                 no          maxUnheard
 //	was preempted                                    no          nothing
 //	is requeued without a new checkpoint             yes         sessions.attempts, maxRequeues and the job's cost limits
@@ -39,19 +39,20 @@ import (
 
 // retry is how a session goes on after a completion. The zero value is that it doesn't.
 type retry struct {
-	awaitsInput bool
-	requeued    string          // the reason, if its user has asked for another attempt of the same size
-	pause       scheduling.Span // before that attempt
-	failed      bool
-	excused     bool
-	more        wire.Change
+	awaitsInput   bool
+	inputObstacle verdict.Verdict
+	requeued      string          // the reason, if its user has asked for another attempt of the same size
+	pause         scheduling.Span // before that attempt
+	failed        bool
+	excused       bool
+	more          wire.Change
 }
 
 func (r retry) again() bool { return r.awaitsInput || r.requeued != "" || r.failed || !r.more.IsZero() }
 
 // decideRetry decides that for an attempt with some charges that count towards the cost limit.
 func (a *Attempt) decideRetry(tx *engine.Tx, s *store.Session, c despatch.Completion, charges []accounting.Quantity) (*store.Session, retry) {
-	r := retry{awaitsInput: a.awaitsInput(s, c)}
+	r := retry{awaitsInput: a.awaitsInput(s, c), inputObstacle: a.inputObstacle}
 	s, r.excused = a.judge(tx, s, c.Failure, achieved(c) || c.ExitCode != nil)
 	s = a.steer(tx, s, c)
 	s, r.requeued = a.requeue(tx, s, c, charges)
@@ -69,7 +70,7 @@ func (a *Attempt) decideRetry(tx *engine.Tx, s *store.Session, c despatch.Comple
 func (svc *Service) bookRetry(tx *engine.Tx, s *store.Session, r retry, c despatch.Completion) {
 	switch {
 	case r.awaitsInput:
-		svc.awaitInput(tx, s, reasonOf(c))
+		svc.awaitInput(tx, s, r.inputObstacle, reasonOf(c))
 	case r.requeued != "":
 		svc.tryAgain(tx, s, r.requeued, r.pause)
 	case !r.more.IsZero():
@@ -160,21 +161,20 @@ func leftUntouched(s *store.Session, f *despatch.Failure) bool {
 	return mountsLive && !store.Terminal(s.Phase) && (unstarted || f.Unstarted && len(s.Attempt.Members) == 0)
 }
 
-// awaitsInput reports whether an attempt has failed before its program started, for want of a file at
-// a node that is down. It is then neither counted nor charged: the session waits for that node, without its cores.
+// awaitsInput reports whether an attempt has failed before its program started, for want of a file that
+// can come later. It is then neither counted nor charged: the session waits for that file, without its cores.
 func (a *Attempt) awaitsInput(s *store.Session, c despatch.Completion) bool {
-	return a.inputUnreachable && s.Attempt.Running == 0 && !achieved(c) && c.Failure != nil && c.Failure.Retry &&
+	return a.lacksInput() && s.Attempt.Running == 0 && !achieved(c) && c.Failure != nil && c.Failure.Retry &&
 		(a.Stop == nil || a.Stop.Reason == despatch.StopMachineFailed) && !store.Terminal(s.Phase) && !wasPreempted(s)
 }
 
-// awaitInput sets such a session aside. The pauses grow slowly, so that it starts soon after the node's return.
-func (svc *Service) awaitInput(tx *engine.Tx, s *store.Session, why string) {
+// awaitInput sets such a session aside. The pauses grow slowly, so that it starts soon after the file can come.
+func (svc *Service) awaitInput(tx *engine.Tx, s *store.Session, obstacle verdict.Verdict, why string) {
 	s = tx.Change(s, excuseUnheard)
 	s = svc.tryAgain(tx, s, why+", and is neither counted nor charged", min(firstPause*scheduling.Span(s.Unheard), mostPause))
 	if s.In(store.Waiting) && s.Obstacle == nil {
-		down := verdict.Because(verdict.InputDown, "the node that has one of its inputs isn't responding")
-		down.Until = s.NotBefore
-		svc.booking.SetAside(tx, s, down)
+		obstacle.Until = s.NotBefore
+		svc.booking.SetAside(tx, s, obstacle)
 	}
 }
 

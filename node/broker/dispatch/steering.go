@@ -13,7 +13,7 @@ import (
 func (a *Attempt) steer(tx *engine.Tx, s *store.Session, c despatch.Completion) *store.Session {
 	array, p, now := booking.ArrayKey(s.Owners, s.Part), a.svc.booking.Pools(tx)[s.Plan.Pool], tx.Now()
 	switch f := c.Failure; {
-	case array == 0 || p == nil || s.Attempt.Stop != "" || a.inputUnreachable:
+	case array == 0 || p == nil || s.Attempt.Stop != "" || a.lacksInput():
 	case achieved(c) || keepsRunning(s, now):
 		p.RunWorks(tx, array, s.Attempt.Started)
 	case f != nil && (f.VetoSeconds > 0 || f.Probe == despatch.ProbeFailed || a.ranOutOfMemory(s, c) || f.Code == despatch.ExitRequeue):

@@ -23,6 +23,7 @@ import (
 	"starling/node/record"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/verdict"
 	"starling/node/worker"
 )
 
@@ -219,8 +220,11 @@ func (svc *Service) Staged(ctx context.Context, caller identity.Caller, ref iden
 		return nil, err
 	}
 	file, err := svc.openInput(ctx, s, action)
-	if p, ok := errors.AsType[*problem.Problem](err); ok && p.Code == problem.CodeUnreachable {
-		svc.dispatch.NoteUnreachableInput(s)
+	switch p, is := errors.AsType[*problem.Problem](err); {
+	case is && p.Verdict.Cause == verdict.InputDown:
+		svc.dispatch.NoteInputObstacle(s, p.Verdict)
+	case is && p.Code == problem.CodeUnreachable:
+		svc.dispatch.NoteInputObstacle(s, verdict.Because(verdict.InputDown, "the node that has one of its inputs isn't responding"))
 	}
 	return file, err
 }

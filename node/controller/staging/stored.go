@@ -17,6 +17,7 @@ import (
 	"starling/node/filestore"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // What lies in a store of this node is read there. What lies at another node is brought here
@@ -78,7 +79,7 @@ func (svc *Service) away(at ivoa.Stored, err error) error {
 	if errors.As(err, new(fanout.Final)) {
 		return problem.New(problem.CodeGone, "%s can't be read: %v", at.Location(), err)
 	}
-	return &problem.Problem{Code: svc.codeOf(at.Node, err), Detail: fmt.Sprintf("%s is unavailable at present: %v", at.Location(), err)}
+	return svc.notYet(at.Node, err, fmt.Sprintf("%s is unavailable at present: %v", at.Location(), err))
 }
 
 // awaitRecord waits until the record has this node's sessions, since the node of a file looks them up there.
@@ -89,12 +90,16 @@ func (svc *Service) awaitRecord(ctx context.Context) error {
 	return nil
 }
 
-// codeOf tells a node that is down or out of order, and may return, from other reasons why a file didn't come.
-func (svc *Service) codeOf(node string, err error) problem.Code {
-	if (errors.As(err, new(fanout.NoAnswer)) || errors.As(err, new(fanout.Temporary))) && svc.node.IsMember(identity.NodeName(node)) {
-		return problem.CodeUnreachable
+// notYet says that a file didn't come from a node. It has a verdict if the cause will pass, so that the job waits for that.
+func (svc *Service) notYet(node string, err error, detail string) error {
+	p := &problem.Problem{Code: problem.CodeUnavailable, Detail: detail}
+	switch isAway := errors.As(err, new(fanout.NoAnswer)) || errors.As(err, new(fanout.Temporary)); {
+	case isAway && svc.node.IsMember(identity.NodeName(node)):
+		p.Code = problem.CodeUnreachable
+	case errors.Is(err, blob.ErrFull):
+		p.Verdict = verdict.Because(verdict.InputDown, string(svc.node.Name)+" has no room for one of its inputs")
 	}
-	return problem.CodeUnavailable
+	return p
 }
 
 // openStored opens what is in a store of this node, for one of its sessions.

@@ -168,7 +168,7 @@ func (svc *Service) work(ctx context.Context, t *borrowing) error {
 	}
 	if err != nil {
 		svc.node.Log.InfoContext(ctx, "a user's file can't be had from another node at present", "node", t.from, "file", t.name, "error", err)
-		return &problem.Problem{Code: svc.codeOf(t.from, err), Detail: fmt.Sprintf("file %q can't be fetched from node %s at present: %v", t.name, t.from, err)}
+		return svc.notYet(string(t.from), err, fmt.Sprintf("file %q can't be fetched from node %s at present: %v", t.name, t.from, err))
 	}
 	return nil
 }
