@@ -92,6 +92,21 @@ func TestAStepFollowsACancelledOneThatWasMeantForAnotherSite(t *testing.T) {
 	})
 }
 
+func TestAStepFollowsOneThatNeverStartedAtASiteThatIsLost(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		project := f.inProject()
+		f.b.occupy(time.Hour)
+		solve := f.a.submit(alice, "%s --site b -- sim solve 1s", project)
+		other := f.a.submit(alice, "--site a -- sim other 2m")
+		report := f.a.submit(alice, "%s --site a --after-any %s,%s -- sim report 1s", project, solve, other)
+		f.a.do(alice, "cancel %s", solve)
+		f.settle()
+		f.b.loseDisk()
+		f.b.start()
+		f.a.await(alice, report, "COMPLETED")
+	})
+}
+
 func TestAStepWaitsForALongStepBeforeOneThatIsCancelledLater(t *testing.T) {
 	for name, flags := range map[string]string{"a job": "", "an array": "--array 1"} {
 		t.Run(name, func(t *testing.T) {

@@ -83,6 +83,9 @@ func (svc *Service) placesOfLayer(ctx context.Context, caller identity.Caller, s
 	if _, err := identity.ParseUUID(s.UUID()); err != nil { // a run without a session
 		return nil, nil
 	}
+	if s.Array == nil && s.Phase == ivoa.SessionCancelled && s.Started.IsZero() && s.ResultsLost() != "" { // its site had nothing of it
+		return nil, nil
+	}
 	if s.Array == nil || s.Array.Completed > 0 {
 		if places, err = svc.placesOf(ctx, caller, s, reference{}); err != nil || s.Array == nil || s.Array.Completed == s.Array.Runs {
 			return places, err
