@@ -102,6 +102,21 @@ func TestPromise10TheReservationOfAGangMovesUpWhenTheJobsBeforeItEnd(t *testing.
 	})
 }
 
+func TestPromise10AGangLeavesASiteWhoseClockIsBehind(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.kill()
+		f.a.setClock(-maxSkew)
+		f.a.start()
+		f.settle()
+		f.a.occupy(time.Hour)
+		f.b.submit(carol, "--site b --for 2h -- sim first 2m")
+		f.c.occupy(3 * time.Hour)
+		id := f.a.submit(alice, "--machines 2 --cores 2 -- sim wide 1s")
+		require.Equal(t, f.a, f.siteOf(id))
+		assert.True(t, within(5*time.Minute, func() bool { return len(f.starts("wide")) > 0 }))
+	})
+}
+
 func noWideJobsUntil(timeOfDay string) func(*config.Config) {
 	return withRules(config.PolicyRule{Name: "hours", When: `cores.min >= 2.0 && offer.timeOfDay >= "00:06" && offer.timeOfDay < "` + timeOfDay + `"`, Then: "deny"})
 }

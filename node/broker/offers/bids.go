@@ -75,7 +75,7 @@ func (svc *Service) BestBid(ctx context.Context, caller identity.Caller, req *iv
 		for _, a := range q.Others.answers {
 			for _, s := range a.Offers {
 				id, _ := identity.ParseUUID(s.UUID()) // package fanout has read it
-				consider(a.Node, id, foreignOption(q, a.Node, s, now), s.Waiting != nil && s.Waiting.Start == ivoa.StartReserved, !q.notifiesAll(s), s.Meta.Messages)
+				consider(a.Node, id, byOwnClock(foreignOption(q, a.Node, s, now), s, now), s.Waiting != nil && s.Waiting.Start == ivoa.StartReserved, !q.notifiesAll(s), s.Meta.Messages)
 			}
 			if len(a.Offers) == 0 {
 				reasons = append(reasons, withoutOffers(a, ivoa.LevelError, now.Time()).Text)
@@ -149,4 +149,11 @@ func (q *Inquiry) custodyOf(s *store.Session) store.Custody {
 		c.Fixed = "it is a series, whose progress only " + string(q.svc.Name) + " knows"
 	}
 	return c
+}
+
+// byOwnClock corrects an offer of a site whose clock is ahead of this one, or a start at once would seem to be a later one.
+func byOwnClock(o placement.Option, offer *ivoa.Session, now scheduling.Instant) placement.Option {
+	ahead := max(0, scheduling.InstantOf(offer.Meta.Created.Time).Sub(now))
+	o.Start, o.End = o.Start.Add(-ahead), o.End.Add(-ahead)
+	return o
 }
