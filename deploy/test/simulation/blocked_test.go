@@ -121,6 +121,22 @@ func TestPromise13NoCommandWaitsForEverForAJobThatHasLostItsSite(t *testing.T) {
 	}, withShortLapse)
 }
 
+// Before an upgrade is finalised, only the node at which a site was removed knows that it won't return.
+func TestPromise13AJobOfARemovedSiteStaysBlockedWhicheverSiteTriesToPlaceIt(t *testing.T) {
+	simulateWithLog(t, 5, 3, func(t *testing.T, f *federation) {
+		id := f.c.submit(carol, "--for 1m -- sim fit 30s")
+		at := f.site(f.awaitStart("fit").site)
+		other := f.others(at)[0]
+		other.do(operator, "allocate user:carol 0.001 core-hours --reason test")
+		f.settle()
+		at.loseDisk()
+		time.Sleep(30 * time.Second)
+		other.do(operator, "nodes remove %s", at.name)
+		other.do(operator, "nodes finalise")
+		assert.Regexp(t, `able to start since .* can't pay`, oneLine(other.try(carol, "wait %s", id).err))
+	}, withLongLapse)
+}
+
 func TestPromise13CommandsWaitForALongDrain(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		array := f.a.submit(carol, "--for 1m --array 1-3%%1 -- sim run 20s")

@@ -21,6 +21,7 @@ func (sc *scenario) block(d dice) *job {
 	first := at.submit(dave, "--for 1m -- sim blocker 30s")
 	j.id = at.submit(dave, "--for 1m --after-any %s %s -- sim %s 1s", first, pick(d, "", "--array 1-2"), j.tag)
 	j.answered = time.Now()
+	sc.alias(j.id, "<"+j.tag+">")
 	sc.a.do(operator, "allocate user:dave 0.001 core-hours --reason test")
 	sc.settle()
 	return j

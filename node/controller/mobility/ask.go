@@ -209,7 +209,8 @@ func (svc *Service) place(ctx context.Context, tried retries, orphans ...orphan)
 			failures[i] = svc.record(ctx, svc.failure(o.Kept, whyNot[i].Reason))
 		case bid == nil:
 			svc.NotNow(site.Mobility, o.Described.ID, noOffer(whyNot[i]))
-			failures[i] = svc.note(ctx, o.Kept, whyNot[i].Reason, isHomeless && whyNot[i].MayLastForEver(svc.Now()), tried)
+			isStuck := (isHomeless || o.Stuck != 0) && whyNot[i].MayLastForEver(svc.Now()) // another node may know of a removal
+			failures[i] = svc.note(ctx, o.Kept, whyNot[i].Reason, isStuck, tried)
 		default:
 			svc.Log.Info("a session is taken over", "session", string(o.Session), "from", o.from, "to", bid.Node)
 			failures[i] = svc.record(ctx, svc.move(o.Kept, bid.Node, bid.Set, o.reason))
