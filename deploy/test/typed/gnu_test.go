@@ -48,6 +48,9 @@ func TestPromise25CpMvAndRmDoWhatGNUsDoOrRefuse(t *testing.T) {
 		if strings.Contains(gnuSaid, "will not create hard link") {
 			rt.Skip("GNU's cp can't copy a directory that it reaches by two paths, and so has no result to compare")
 		}
+		if strings.Contains(gnuSaid, "for reading: No such file") {
+			rt.Skip("GNU's cp removes the link at its target first, also if its source is reached by that link")
+		}
 		if gnus.hardLinks() > links {
 			rt.Skip("with -u, GNU's cp replaces a target that it should keep by a hard link, if two sources are one file")
 		}
