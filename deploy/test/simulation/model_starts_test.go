@@ -171,13 +171,20 @@ func (sc *scenario) checkOrders(j *job, s start) {
 	// A run that had been despatched is tried again as it was.
 	if o := j.resized; o.ok && s.despatched.After(due(o)) && !isRetry {
 		wasPreparing := cmp.Or(sc.failedAttempt(s.id, j.asked, s.began), sc.fault(outage, o.typed, due(o), j.storedAt...).onlyIf(s.attemptNumber > 1))
-		sc.judge(j, "change ignored", s.booked.Memory < 2, cmp.Or(missed(o, s.despatched), wasPreparing.onlyIf(j.isArray())), "%s", s)
+		why := cmp.Or(missed(o, s.despatched), wasPreparing.onlyIf(j.isArray()), sc.changeLost(j, o, s))
+		sc.judge(j, "change ignored", s.booked.Memory < 2, why, "%s", s)
 	}
 	for _, h := range j.holds {
 		if h.ok && h.covers(s) && !isRetry { // runs that have started go on
 			sc.judge(j, "started while held", s.despatched.After(due(h.order)) && s.despatched.Before(h.until), missed(h.order, s.despatched), "%s", s)
 		}
 	}
+}
+
+// changeLost returns the loss of a disk that has undone a change, if the job says so.
+func (sc *scenario) changeLost(j *job, o order, s start) excuse {
+	loss := sc.hit(dataLoss, o.typed, sc.route(j, s)...)
+	return loss.onlyIf(loss != "" && strings.Contains(sc.a.quietly(j.owner, "sessions "+j.id).text(), "its last change is lost"))
 }
 
 // interruption returns the fault that may have made a start count for nothing.
@@ -244,13 +251,25 @@ func (sc *scenario) checkWait(j *job, s start) {
 		if to.Add(maxSkew).After(made) { // its array had submitted it
 			why = cmp.Or(why, sc.fault(outage|batchFull, from, to, sc.route(j, s)...), sc.failedAttempt(s.id, from.Add(-time.Minute), to))
 		}
-		if j.isArray() && from.Before(made) { // it may replace a run that was lost with its site
-			why = cmp.Or(why, first(sc.find(dataLoss, time.Time{}, to), func(loss incident) bool {
-				return j.mayRunAt(loss.site) && loss.from.After(j.asked) && made.Sub(loss.from) > takeover-maxSkew && made.Sub(loss.from) < 2*takeover
-			}))
+		if j.isArray() && from.Before(made) {
+			why = cmp.Or(why, sc.replacesLostRun(j, made, from, to))
 		}
 		sc.judge(j, "waited beside an idle site", idle != "", why, "%s, while %s was idle until %s", s, idle, to.UTC().Format(time.TimeOnly))
 	}
+}
+
+// replacesLostRun returns why an array may have waited for a site with one of its runs, before it made that run anew. The
+// new run doesn't know of that site if it has lost its disk, or fell silent before the record had heard of the old one.
+func (sc *scenario) replacesLostRun(j *job, made, from, to time.Time) excuse {
+	givenUp := func(i incident) bool {
+		return j.mayRunAt(i.site) && i.from.After(j.asked) && made.Sub(i.from) > takeover-maxSkew
+	}
+	return cmp.Or(
+		first(sc.find(dataLoss, time.Time{}, to), func(i incident) bool { return givenUp(i) && made.Sub(i.from) < 2*takeover }),
+		first(sc.find(down, from, to), func(i incident) bool {
+			return givenUp(i) && sc.fault(unrecorded, j.asked, i.from.Add(-time.Millisecond), i.site) != ""
+		}),
+	)
 }
 
 // slowOffers returns the fault of a site whose offers an array has waited for, if its runs have kept starting at that pace.

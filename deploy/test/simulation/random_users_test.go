@@ -272,8 +272,21 @@ func (u *astronomer) releaseHolds(j *job) {
 // repeatReleases tries again for the live jobs whose release has failed, as at a lost site before they were taken over.
 func (u *astronomer) repeatReleases(live map[string]*site) {
 	for _, j := range u.jobs {
-		if j.releaseFailed && live[j.id] != nil {
+		switch {
+		case !j.releaseFailed:
+		case live[j.id] != nil:
 			u.releaseHolds(j)
+		case j.isArray() && u.sc.forgotten(j) != "":
+			u.releaseRuns(j)
+		}
+	}
+}
+
+// releaseRuns releases the runs of a lost array by their own ids, as `explain` advises.
+func (u *astronomer) releaseRuns(array *job) {
+	for _, d := range u.sc.a.documents(u.user, "parts=true&phase=ACCEPTED&phase=WAITING") {
+		if d.PartOf == array.id {
+			u.sc.a.try(u.user, "release %s", d.Meta.UUID)
 		}
 	}
 }
