@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"starling/accounting"
+	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/record"
 	"starling/node/store"
@@ -87,7 +88,7 @@ func (b *Broker) failStored(tx *engine.Tx, s *store.Session) {
 		tx.Store(func(disk *store.Tx) error { return disk.DeleteRuns(s.ID) })
 	}
 	if s.Array != nil && s.In(store.StageEnded) {
-		b.arrays.CancelOrphans(s.ID)
+		b.site.CancelOrphans(s.ID)
 	}
 	failed := tx.Rewrite(s, func(s *store.Session) { store.FailByBug(s, b.site.Name, now) })
 	if s.In(store.Active) && s.Custody.Kept {
@@ -109,9 +110,19 @@ func (b *Broker) panicWarnings() (list []string) {
 		return list
 	}
 	var named []string
-	for _, id := range jobs[:min(len(jobs), maxNamed)] {
-		named = append(named, id.String())
-	}
+	b.site.Engine.Decide(func(tx *engine.Tx) {
+		for _, id := range jobs {
+			if len(named) < maxNamed && !isReleasedWithParent(tx, id) {
+				named = append(named, id.String())
+			}
+		}
+	})
 	return append(list, number(len(jobs), "job is", "jobs are")+" quarantined after panics: report the stacks in the node's log; "+
 		"once the bug is mended, run: starling release "+strings.Join(named, " "))
+}
+
+// isReleasedWithParent is true for a job whose own release would come second, and lift a hold that somebody has put on it.
+func isReleasedWithParent(tx *engine.Tx, id identity.UUID) bool {
+	s := tx.Session(id)
+	return s != nil && store.IsQuarantined(tx.Session(s.Part.Of)) && store.IsPartOf(s, tx.Session(s.Part.Of))
 }

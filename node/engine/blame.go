@@ -16,20 +16,20 @@ import (
 type jobKey struct{}
 
 // WithJob returns a context whose transactions are for a job, although they may touch only new offers.
-func WithJob(ctx context.Context, id identity.UUID) context.Context {
-	return context.WithValue(ctx, jobKey{}, id)
+func WithJob(ctx context.Context, job strikes.Suspect) context.Context {
+	return context.WithValue(ctx, jobKey{}, job)
 }
 
-func jobOf(ctx context.Context) identity.UUID {
-	id, _ := ctx.Value(jobKey{}).(identity.UUID)
-	return id
+func jobOf(ctx context.Context) strikes.Suspect {
+	job, _ := ctx.Value(jobKey{}).(strikes.Suspect)
+	return job
 }
 
 // suspects are the jobs that the running transaction has worked on.
 type suspects struct {
 	changing *store.Session // whose Add, Change or Restore is under way
 	lastRead *store.Session
-	onBehalf identity.UUID // see WithJob
+	onBehalf strikes.Suspect // see WithJob
 	// offers are those that it has made or changed. Whatever it has made of them is lost with it.
 	offers []identity.UUID
 	added  []identity.UUID
@@ -55,12 +55,12 @@ func (e *Engine) culprit() strikes.Suspect {
 		return e.suspect(e.suspects.onBehalf)
 	case store.Accepted(s) && !slices.Contains(e.suspects.offers, s.ID):
 		return SuspectOf(s)
-	case !e.suspects.onBehalf.IsZero():
+	case !e.suspects.onBehalf.Job.IsZero():
 		return e.suspect(e.suspects.onBehalf)
 	}
 	array := store.ArrayOf(s)
 	if own := e.live[array]; !array.IsZero() && (own == nil || own.Owners.User.ID == s.Owners.User.ID) { // any request can name an array
-		return e.suspect(array)
+		return e.suspect(strikes.Suspect{Job: array})
 	}
 	if slices.Contains(e.suspects.added, s.ID) { // it is lost with the transaction
 		return strikes.Suspect{}
@@ -68,15 +68,19 @@ func (e *Engine) culprit() strikes.Suspect {
 	return strikes.Suspect{Job: s.ID}
 }
 
-// suspect doesn't read the store, so it may not know a job's family.
-func (e *Engine) suspect(id identity.UUID) strikes.Suspect {
-	if s := e.live[id]; s != nil {
+// suspect adds a job's family if the job is live here. It doesn't read the store.
+func (e *Engine) suspect(job strikes.Suspect) strikes.Suspect {
+	if s := e.live[job.Job]; s != nil {
 		return SuspectOf(s)
 	}
-	return strikes.Suspect{Job: id}
+	return job
 }
 
 // SuspectOf describes a job to the book of strikes.
 func SuspectOf(s *store.Session) strikes.Suspect {
-	return strikes.Suspect{Job: s.ID, Family: strikes.Family{Parent: s.Part.Of, User: string(s.Owners.User.ID)}}
+	suspect := strikes.Suspect{Job: s.ID, Family: strikes.Family{Parent: s.Part.Of, User: string(s.Owners.User.ID)}}
+	if !store.ArrayOf(s).IsZero() {
+		suspect.Run = s.Part.Name
+	}
+	return suspect
 }

@@ -59,7 +59,7 @@ func TestWhichJobIsBlamedForAPanic(t *testing.T) {
 			w := newWorld(t, true, false)
 			var blamed []identity.UUID
 			w.options.Blame = func(s strikes.Suspect) { blamed = append(blamed, s.Job) }
-			_ = w.Do(WithJob(context.Background(), tt.onBehalf), func(tx *Tx) error {
+			_ = w.Do(WithJob(context.Background(), strikes.Suspect{Job: tt.onBehalf}), func(tx *Tx) error {
 				tt.run(tx, w.id)
 				panic("planted")
 			})

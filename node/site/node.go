@@ -28,6 +28,9 @@ type Node struct {
 	Hub    *engine.Hub
 	// LocalNames is nil unless the users of the node's own key have a prefix.
 	LocalNames atomic.Pointer[store.LocalNames]
+	// CancelOrphans is set by the service for arrays. It stops the runs of an ended array without the array's own work,
+	// which a bug may stop (promises 7 and 31).
+	CancelOrphans func(array identity.UUID)
 
 	terms       atomic.Pointer[Terms]
 	lists       Claims

@@ -23,27 +23,41 @@ func (n *Node) ForJob(ctx context.Context, id identity.UUID, work func(context.C
 	if n.quarantined.has(id) {
 		return nil
 	}
-	return n.EvenIfQuarantined(ctx, id, work)
+	return n.contain(ctx, strikes.Suspect{Job: id}, work)
 }
 
-// EvenIfQuarantined is ForJob for work that can't wait for a release, such as to stop a job that the record has cancelled.
-func (n *Node) EvenIfQuarantined(ctx context.Context, id identity.UUID, work func(context.Context) error) (err error) {
+// EvenIfQuarantined is ForJob for work that the record calls for, and that can't wait for a release. The job may be another site's.
+func (n *Node) EvenIfQuarantined(ctx context.Context, id identity.UUID, work func(context.Context) error) error {
+	job := strikes.Suspect{Job: id}
+	err := n.contain(ctx, job, func(ctx context.Context) error {
+		if k, _ := n.Kept(ctx, id); k != nil { // the work meets the same error
+			job = engine.SuspectOf(k.Described)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return n.contain(ctx, job, work)
+}
+
+func (n *Node) contain(ctx context.Context, job strikes.Suspect, work func(context.Context) error) (err error) {
 	p := worker.Catch(func() {
 		if n.Faults != nil {
-			n.Faults.InWork(id)
+			n.Faults.InWork(job.Job)
 		}
-		err = work(engine.WithJob(ctx, id))
+		err = work(engine.WithJob(ctx, job))
 	})
 	if p == nil {
 		return err
 	}
-	n.reportPanic(p, "session", id.String())
-	n.strike(id)
+	n.reportPanic(p, "session", job.Job.String())
+	n.strike(job)
 	return ErrPanicked
 }
 
-func (n *Node) strike(id identity.UUID) {
-	suspect := strikes.Suspect{Job: id}
+func (n *Node) strike(suspect strikes.Suspect) {
+	id := suspect.Job
 	n.Engine.Decide(func(tx *engine.Tx) {
 		if s := tx.Session(id); s != nil {
 			suspect = engine.SuspectOf(s)
@@ -54,8 +68,12 @@ func (n *Node) strike(id identity.UUID) {
 	}
 	n.Engine.Decide(func(tx *engine.Tx) {
 		for _, id := range []identity.UUID{id, suspect.Family.Parent} {
-			if s := tx.Session(id); s.In(store.Active) && s.Quarantine == nil && n.IsStruckOut(engine.SuspectOf(s)) {
+			switch s := tx.Session(id); {
+			case s == nil || !n.IsStruckOut(engine.SuspectOf(s)):
+			case s.In(store.Active) && s.Quarantine == nil:
 				tx.Change(s, func(s *store.Session) { n.BeginQuarantine(tx, s) })
+			case s.In(store.StageEnded) && s.Array != nil:
+				n.CancelOrphans(id)
 			}
 		}
 	})

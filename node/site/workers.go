@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"starling/federation/identity"
+	"starling/node/strikes"
 	"starling/node/worker"
 )
 
@@ -25,7 +26,7 @@ func NewJobWorker[K comparable](n *Node, jobOf func(K) identity.UUID, do func(co
 		if n.quarantined.postpone(jobOf(key), w, func() { w.Add(key) }) {
 			return nil
 		}
-		return n.EvenIfQuarantined(ctx, jobOf(key), func(ctx context.Context) error { return do(ctx, key) })
+		return n.contain(ctx, strikes.Suspect{Job: jobOf(key)}, func(ctx context.Context) error { return do(ctx, key) })
 	}, o)
 	return w
 }

@@ -101,7 +101,7 @@ func PortableChanged(was, is *Session) bool {
 // HoldsDiffer reports whether two copies of a session differ in whether it, or any of its pending runs, is held or quarantined.
 func HoldsDiffer(a, b *Session) bool {
 	return a.Held != b.Held || a.HeldByOperator != b.HeldByOperator || a.HeldByManager != b.HeldByManager ||
-		(a.Quarantine == nil) != (b.Quarantine == nil) ||
+		QuarantinesDiffer(a.Quarantine, b.Quarantine) ||
 		a.Array != nil && b.Array != nil && !(slices.Equal(a.Array.Held, b.Array.Held) && slices.Equal(a.Array.HeldByOperator, b.Array.HeldByOperator))
 }
 

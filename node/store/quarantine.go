@@ -106,9 +106,7 @@ func FailByBug(s *Session, site identity.NodeName, now scheduling.Instant) {
 		orphans = ". The runs that it has submitted go on, and are no longer counted"
 	}
 	if s.Array != nil {
-		s.Array = new(*s.Array)
-		s.Array.GiveUp(s.Array.Pending())
-		s.Array.Running, s.Array.RunRows = nil, 0
+		GiveUpRuns(s)
 	}
 	phase := s.Phase
 	if !Terminal(phase) {
@@ -119,4 +117,21 @@ func FailByBug(s *Session, site identity.NodeName, now scheduling.Instant) {
 	}
 	s.Modified = now
 	Overrule(s, phase, now)
+}
+
+// GiveUpRuns leaves the caller's own copy of an array with no pending and no active runs. The caller deletes their rows.
+func GiveUpRuns(s *Session) {
+	s.Array = new(*s.Array)
+	s.Array.GiveUp(s.Array.Pending())
+	s.Array.Running, s.Array.RunRows = nil, 0
+}
+
+// QuarantinesDiffer compares two marks, each of which may be nil.
+func QuarantinesDiffer(a, b *Quarantine) bool {
+	return (a == nil) != (b == nil) || a != nil && *a != *b
+}
+
+// IsPartOf reports whether a job is a run or a step of another. Any request can name a parent, so the owners must agree.
+func IsPartOf(part, parent *Session) bool {
+	return parent != nil && part.Part.Of == parent.ID && part.Owners.User.ID == parent.Owners.User.ID
 }

@@ -36,6 +36,8 @@ const (
 type Suspect struct {
 	Job    identity.UUID
 	Family Family
+	// Run is its name in its array. A run whose acceptance is lost with the process is made again, with another id.
+	Run string
 }
 
 // A Family is the runs of an array, or the steps of a workflow. They are alike, so once two of them have a strike, all share
@@ -76,6 +78,7 @@ type stored struct {
 type job struct {
 	Strikes []scheduling.Instant `json:"strikes"` // the newest ones
 	Family  Family               `json:"family,omitzero"`
+	Run     string               `json:"run,omitzero"`
 	// Fatal says that it has ended the process when it had a penalty, and FatalForAll that its family had one then.
 	Fatal       bool `json:"fatal,omitzero"`
 	FatalForAll bool `json:"fatalForAll,omitzero"`
@@ -123,10 +126,14 @@ func (b *Book) add(s Suspect, now scheduling.Instant, isExit bool) error {
 	if b.isClosed || s.Job.IsZero() {
 		return nil
 	}
+	if !isExit && b.penalty(s, now) != None { // work that goes on panicking would use up the node's blame for ever
+		return nil
+	}
 	if b.stored.Jobs == nil {
 		b.stored.Jobs = map[identity.UUID]*job{}
 	}
 	maps.DeleteFunc(b.stored.Jobs, func(_ identity.UUID, j *job) bool { return j.count(now, lapse) == 0 })
+	b.inherit(s, now)
 	j := b.stored.Jobs[s.Job]
 	switch parts := b.partsOf(s.Family, now); {
 	case len(parts) >= toQuarantine: // one of them takes the strike for all, or an array could fill the file
@@ -136,7 +143,7 @@ func (b *Book) add(s Suspect, now scheduling.Instant, isExit bool) error {
 		b.stored.Unblamed = now
 		return b.write()
 	case j == nil:
-		j = &job{Family: s.Family}
+		j = &job{Family: s.Family, Run: s.Run}
 		b.stored.Jobs[s.Job] = j
 	default:
 		j.Fatal = j.penalty(now) == Fail || j.penalty(now) == Quarantine && isExit
@@ -145,11 +152,26 @@ func (b *Book) add(s Suspect, now scheduling.Instant, isExit bool) error {
 	return b.write()
 }
 
+// inherit gives a run the single strike that it got under an earlier id. A penalty stays behind, so that a run which is lost
+// at each exit comes to count as two.
+func (b *Book) inherit(s Suspect, now scheduling.Instant) {
+	if s.Run == "" || b.stored.Jobs[s.Job] != nil {
+		return
+	}
+	for id, j := range b.stored.Jobs {
+		if j.Family == s.Family && j.Run == s.Run && j.penalty(now) == None {
+			delete(b.stored.Jobs, id)
+			b.stored.Jobs[s.Job] = j
+			return
+		}
+	}
+}
+
 // isFull reports whether so many jobs are to blame that the fault is the node's. All parts of a job count as that job.
 func (b *Book) isFull(s Suspect, now scheduling.Instant) bool {
 	penalised := map[identity.UUID]bool{}
 	for id, j := range b.stored.Jobs {
-		if j.count(now, blamePeriod) > 0 && b.penalty(Suspect{id, j.Family}, now) != None {
+		if j.count(now, blamePeriod) > 0 && b.penalty(Suspect{Job: id, Family: j.Family}, now) != None {
 			penalised[cmp.Or(j.Family.Parent, id)] = true
 		}
 	}
@@ -209,7 +231,7 @@ func (b *Book) AnyPenalty(now scheduling.Instant) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for id, j := range b.stored.Jobs {
-		if b.penalty(Suspect{id, j.Family}, now) != None {
+		if b.penalty(Suspect{Job: id, Family: j.Family}, now) != None {
 			return true
 		}
 	}

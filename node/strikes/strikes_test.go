@@ -17,10 +17,15 @@ import (
 const began = scheduling.Instant(1_800_000_000_000)
 
 // jobOf returns a job of a small letter. Those of capitals are runs of the array r, or claim to be if they are X or Y.
+// M and N are the run A under earlier ids.
 func jobOf(letter byte) Suspect {
 	s := Suspect{Job: identity.UUID{6: 0x70, 8: 0x80, 15: letter}, Family: Family{User: "alice"}}
 	if letter <= 'Z' {
 		s.Family.Parent = jobOf('r').Job
+	}
+	s.Run = string(letter)
+	if letter == 'M' || letter == 'N' {
+		s.Run = "A"
 	}
 	if letter == 'X' || letter == 'Y' {
 		s.Family.User = "mallory"
@@ -50,10 +55,13 @@ func TestWhatStrikesCallFor(t *testing.T) {
 		"the fifth job is blamed":             {events: "b b c c d d e e a a", want: Quarantine},
 		"the sixth isn't":                     {events: "a b b c c d d e e f f a! a!", blamesNode: true},
 		"an hour later it is":                 {events: "b b c c d d e e f f a 60 a a", want: Quarantine},
+		"further panics use up no blame":      {events: "b b c c d d e e f f 60 b c d e f a a", want: Quarantine},
 		"single strikes use up no blame":      {events: "b c d e f g a a", want: Quarantine},
 		"a job with a penalty can still fail": {events: "a a b b c c d d e e f a!", want: Fail, blamesNode: true},
 		"one bad run spares the others":       {events: "B! B! B!"},
 		"two quarantine all, and their array": {events: "B! C!", run: Quarantine, array: Quarantine},
+		"a run that is made again is one run": {events: "M! A!", run: Quarantine},
+		"but it can't escape for ever":        {events: "M! N! A!", run: Quarantine, array: Quarantine},
 		"a further exit fails all runs":       {events: "B! C! D!", run: Fail, array: Quarantine},
 		"all runs count as one job":           {events: "B B C C D D E E F F a a", want: Quarantine, run: Quarantine, array: Quarantine},
 		"a release of the array clears them":  {events: "B C r?"},

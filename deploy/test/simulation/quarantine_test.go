@@ -205,9 +205,7 @@ func TestPromise31AnArrayWhoseRunsEndOtherSitesGoesOnWithoutThem(t *testing.T) {
 
 func TestPromise31AnArrayGoesOnBesideAQuarantinedRun(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
-		mend := f.plant("bad_2", onEntering(store.Executing))
-		id := f.a.submit(alice, "--name bad --array 1-4%%2 -- sim bad 10s")
-		f.supervise("the other runs", func() bool { return len(f.starts("bad")) == 3 })
+		id, mend := f.arrayWithQuarantinedRun()
 		assert.EqualValues(t, 2, f.a.exits.Load())
 		assert.Contains(t, oneLine(f.a.try(alice, "wait %s", id).err), "the job is quarantined")
 		mend()

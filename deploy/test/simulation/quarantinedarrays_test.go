@@ -132,3 +132,60 @@ func TestNoRunIsRepeatedThatOutlivesItsFailedArray(t *testing.T) {
 		assert.Len(t, f.starts("bad"), 30)
 	})
 }
+
+// restartFor restarts nodes for a while, or until they have exited too often, and returns how often they have.
+func (f *federation) restartFor(d time.Duration) (exits int64) {
+	for began := time.Now(); time.Since(began) < d && exits < 10*maxExits; time.Sleep(time.Second) {
+		exits = 0
+		for _, s := range f.sites {
+			if s.hasExited() {
+				s.kill()
+				s.start()
+			}
+			exits += s.exits.Load()
+		}
+	}
+	return exits
+}
+
+func TestPromise31RunsThatAreTakenOverShareTheirStrikes(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.only(f.a)
+		time.Sleep(15 * time.Second)
+		f.a.do(alice, "run --detach --for 20m --name bad --array 1-12 -- sim bad 10m")
+		time.Sleep(30 * time.Second)
+		f.settle()
+		f.a.powerOff()
+		f.b.do(operator, "resume")
+		f.c.do(operator, "resume")
+		mend := f.plant("bad_", trigger{inTransaction: func(_, _ *store.Session) bool { return true }})
+		assert.LessOrEqual(t, f.restartFor(10*time.Minute), int64(2*maxExits))
+		mend()
+		f.supervise("the nodes", func() bool { return true })
+	})
+}
+
+func TestPromise7ACancelledArrayStopsItsRunsAndEndsThoughItsWorkPanics(t *testing.T) {
+	for name, isQuarantined := range map[string]bool{"from its end on": false, "in quarantine": true} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				id := f.a.submit(alice, "--name bad --site b --array 1-12 -- sim bad 10m")
+				f.eventually("b to be full", func() bool { return len(f.starts("bad")) == 4 })
+				time.Sleep(20 * time.Second)
+				f.plant("bad", trigger{inWork: func(s *store.Session) bool {
+					return s.Array != nil && s.Live() && (isQuarantined || s.In(store.StageEnded))
+				}})
+				if isQuarantined {
+					f.a.do(alice, "hold %s", id) // which gives it work
+					f.a.do(alice, "release %s", id)
+					require.Equal(t, "quarantined", f.a.awaitFate(alice, id))
+				}
+				f.a.do(alice, "cancel %s", id)
+				time.Sleep(time.Hour)
+				assert.Len(t, f.starts("bad"), 4)
+				assert.Less(t, f.a.try(alice, "wait %s", id).took, time.Minute)
+				assert.NotContains(t, f.a.do(alice, "jobs %s", id), "is quarantined")
+			})
+		})
+	}
+}

@@ -136,9 +136,14 @@ func (svc *Service) changeQueueOfRuns(ctx context.Context, caller identity.Calle
 
 // applyChange returns the session itself if there is nothing to change.
 func (svc *Service) applyChange(tx *engine.Tx, s *store.Session, c queueChange) (*store.Session, error) {
-	if c.QueueChange == ivoa.QueueHold && store.IsQuarantined(s) && s.In(store.Waiting|store.Unplaced) {
+	s, err := svc.applyByKind(tx, s, c)
+	if err == nil && c.QueueChange == ivoa.QueueHold && store.IsQuarantined(s) && s.In(store.Waiting|store.Unplaced) {
 		s = holdBeyondQuarantine(tx, s, c)
 	}
+	return s, err
+}
+
+func (svc *Service) applyByKind(tx *engine.Tx, s *store.Session, c queueChange) (*store.Session, error) {
 	switch {
 	case c.QueueChange == ivoa.QueueRelease && (s.Quarantine != nil || s.Custody.Fixed == store.FixedByQuarantine):
 		return svc.endQuarantine(tx, s, c), nil
@@ -239,6 +244,9 @@ func (svc *Service) changeRun(tx *engine.Tx, run store.Run, c queueChange) {
 	if store.IsQuarantined(s) {
 		mayChange = c.QueueChange == ivoa.QueueHold || c.power == operatorsLock
 	}
+	if store.IsQuarantined(s) && c.QueueChange == ivoa.QueueRelease {
+		s = liftHoldBeyondQuarantine(tx, s, c)
+	}
 	if mayChange {
 		_, _ = svc.applyChange(tx, s, c) // a refusal changes nothing
 	}
@@ -298,13 +306,14 @@ func (svc *Service) isChangedHere(run store.Run, change ivoa.QueueChange) (chang
 // RestoreHold holds or releases a session as the record describes it. Submitted runs have descriptions of their own.
 func (svc *Service) RestoreHold(tx *engine.Tx, s, described *store.Session) {
 	c := queueChange{QueueChange: ivoa.QueueRelease, user: "a request from before the restore"}
-	if (s.Quarantine == nil) != (described.Quarantine == nil) {
+	if q := described.Quarantine; store.QuarantinesDiffer(s.Quarantine, q) {
 		s = tx.Change(s, func(s *store.Session) {
-			store.EndQuarantine(s)
-			if q := described.Quarantine; q != nil {
+			if q == nil {
+				store.EndQuarantine(s)
+			} else if s.Quarantine == nil {
 				store.BeginQuarantine(s, q.Site, q.Since)
-				s.Quarantine = q
 			}
+			s.Quarantine = q
 		})
 	}
 	if store.IsQuarantined(s) { // which has it held

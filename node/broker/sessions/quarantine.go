@@ -2,12 +2,13 @@ package sessions
 
 import (
 	"cmp"
+
 	"starling/api/ivoa"
 	"starling/node/engine"
 	"starling/node/store"
 )
 
-// endQuarantine lifts the hold that a quarantine has put on a job, and no other. For an array it does so for its runs at this site, too.
+// endQuarantine lifts the hold that a quarantine has put on a job, and no other. It does so for its runs or steps at this site, too.
 func (svc *Service) endQuarantine(tx *engine.Tx, s *store.Session, c queueChange) *store.Session {
 	staysHeld := s.Quarantine != nil && s.Quarantine.Held
 	s = tx.Change(s, func(s *store.Session) {
@@ -21,10 +22,9 @@ func (svc *Service) endQuarantine(tx *engine.Tx, s *store.Session, c queueChange
 	default:
 		markHolder(tx, svc.booking.Unhold(tx, s, c.user), c)
 	}
-	runs, _ := svc.Submitter.ActiveRuns(tx, s.ID)
-	for _, run := range runs {
-		if own := tx.Session(run.ID); store.IsQuarantined(own) {
-			svc.endQuarantine(tx, own, c)
+	for _, id := range svc.Quarantined() {
+		if part := tx.Session(id); store.IsQuarantined(part) && store.IsPartOf(part, s) {
+			svc.endQuarantine(tx, part, c)
 		}
 	}
 	return cmp.Or(tx.Session(s.ID), s)
@@ -41,4 +41,13 @@ func holdBeyondQuarantine(tx *engine.Tx, s *store.Session, c queueChange) *store
 		return s
 	}
 	return tx.Change(s, func(s *store.Session) { s.Quarantine = &q })
+}
+
+// liftHoldBeyondQuarantine undoes holdBeyondQuarantine, if the caller has the power.
+func liftHoldBeyondQuarantine(tx *engine.Tx, s *store.Session, c queueChange) *store.Session {
+	q := s.Quarantine
+	if !q.Held || c.power < lockFor(q.HeldByOperator, q.HeldByManager) {
+		return s
+	}
+	return tx.Change(s, func(s *store.Session) { s.Quarantine = &store.Quarantine{Site: q.Site, Since: q.Since} })
 }

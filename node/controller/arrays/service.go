@@ -80,6 +80,7 @@ func New(
 	svc.worker = site.NewJobWorker(node, site.ByID, svc.reconcile, worker.Options[identity.UUID]{Name: "arrays"})
 	svc.watcher = site.NewWorker(node, svc.watch, worker.Options[struct{}]{Name: "awaited", Pause: time.Second})
 	svc.orphans = site.NewWorker(node, svc.cancelOrphans, worker.Options[identity.UUID]{Name: "orphans"})
+	node.CancelOrphans = svc.orphans.Add
 	return svc
 }
 

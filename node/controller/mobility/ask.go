@@ -19,7 +19,6 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
-	"starling/node/strikes"
 	"starling/node/verdict"
 	"starling/node/worker"
 	"starling/scheduling"
@@ -188,7 +187,7 @@ func (svc *Service) place(ctx context.Context, tried retries, orphans ...orphan)
 	bids, whyNot, failures := make([]*offers.Bid, len(orphans)), make([]verdict.Verdict, len(orphans)), make([]error, len(orphans))
 	var asking worker.Group
 	for i, o := range orphans {
-		if svc.IsStruckOut(strikes.Suspect{Job: o.Described.ID}) {
+		if svc.IsStruckOut(engine.SuspectOf(o.Described)) {
 			whyNot[i] = verdict.Because(verdict.Invalid, store.WhyFailedByBug(svc.Name))
 			continue
 		}

@@ -15,7 +15,6 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
-	"starling/node/strikes"
 	"starling/node/verdict"
 )
 
@@ -213,7 +212,7 @@ func (in *inbox) take(ctx context.Context, k *site.Kept) (taken bool, err error)
 	if s, err := in.SessionOf(k.Described.ID); err == nil && !s.Custody.Gone && s.Custody.Epoch == k.Epoch {
 		return true, nil // before a restart
 	}
-	if in.IsStruckOut(strikes.Suspect{Job: k.Described.ID}) { // or it would go on to the next site, and end that too
+	if in.IsStruckOut(engine.SuspectOf(k.Described)) { // or it would go on to the next site, and end that too
 		in.Log.Error("job failed, since it can't be adopted without a panic", "session", string(k.Session))
 		return false, in.record(ctx, in.failure(k, store.WhyFailedByBug(in.Name)))
 	}
