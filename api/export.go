@@ -113,10 +113,7 @@ func (w *exportWriter) write(encode func(*bytes.Buffer) error, look *record.Look
 	}
 	if !w.Response().Committed {
 		w.TellLook(look)
-		h := w.Header()
-		h.Set("Content-Type", form+"; charset=utf-8")
-		h.Set("X-Accel-Buffering", "no")
-		w.to.WriteHeader(http.StatusOK)
+		w.to.BeginStream(form + "; charset=utf-8")
 	}
 	if w.Request().Method == http.MethodHead {
 		return nil

@@ -122,10 +122,9 @@ func (f *follower) copyRest(content io.ReadSeeker) error {
 
 func (f *follower) begin() {
 	h := f.Header()
-	h.Set("Content-Type", web.PlainText)
 	h.Set(submit.SiteHeader, string(f.site)) // a client that resumes at another site reads another attempt
 	h.Set("Content-Security-Policy", web.SandboxPolicy)
-	f.to.WriteHeader(http.StatusOK)
+	f.to.BeginStream(web.PlainText)
 	_ = f.to.FlushError()
 }
 

@@ -38,3 +38,9 @@ func TestFollowedOutputIsWholeAcrossARestart(t *testing.T) {
 	w.broker.phase = ivoa.SessionCompleted
 	assert.Equal(t, "first\nsaved\nthe second attempt\n", plainText(t, w.get(on("/stdout?follow=true"))))
 }
+
+func TestNginxIsToldNotToHoldFollowedOutputBack(t *testing.T) {
+	w := newWorld(t)
+	w.broker.phase = ivoa.SessionCompleted
+	assert.Equal(t, "no", w.get(on("/stdout?follow=true")).Header.Get("X-Accel-Buffering"))
+}

@@ -2,7 +2,6 @@ package api
 
 import (
 	"io"
-	"net/http"
 	"starling/api/internal/web"
 	"time"
 )
@@ -30,9 +29,7 @@ func (h heartbeat) during(v *web.Context, media string, work func()) (begun bool
 			case <-tick.C:
 			}
 			if !sent {
-				v.Header().Set("Content-Type", media)
-				v.Header().Set("X-Accel-Buffering", "no")
-				out.WriteHeader(http.StatusOK)
+				out.BeginStream(media)
 			}
 			sent = true
 			_, _ = io.WriteString(out, h.text()) // a client that has gone ends the request's context

@@ -28,8 +28,7 @@ func serveManifest(v *web.Context, snapshot *filestore.Snapshot) error {
 const manifestType = "application/octet-stream"
 
 func beginManifest(v *web.Context) {
-	v.Header().Set("Content-Type", manifestType)
-	(&web.PatientWriter{Context: v}).WriteHeader(http.StatusOK)
+	(&web.PatientWriter{Context: v}).BeginStream(manifestType)
 }
 
 // serveListed answers with the manifest of what list returns, and sends spaces until that has returned.

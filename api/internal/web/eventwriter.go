@@ -2,7 +2,6 @@ package web
 
 import (
 	"bytes"
-	"net/http"
 
 	"github.com/go-json-experiment/json"
 )
@@ -18,10 +17,8 @@ type EventWriter struct {
 }
 
 func (w *EventWriter) Begin() {
-	h := w.Header()
-	h.Set("Content-Type", EventStream)
-	h.Set("X-Accel-Buffering", "no") // asks nginx to pass it on as it comes
-	w.Response().WriteHeader(http.StatusOK)
+	out := PatientWriter{Context: w.Context}
+	out.BeginStream(EventStream)
 	w.line.WriteString("retry: 2000\n\n")
 }
 

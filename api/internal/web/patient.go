@@ -47,6 +47,13 @@ func (w *PatientWriter) FlushError() error {
 	return err
 }
 
+// BeginStream sends the header of an answer whose parts must reach the client as they are flushed.
+func (w *PatientWriter) BeginStream(media string) {
+	w.Header().Set("Content-Type", media)
+	w.Header().Set("X-Accel-Buffering", "no") // for nginx
+	w.WriteHeader(http.StatusOK)
+}
+
 func (w *PatientWriter) extend() {
 	if now := time.Now(); now.Sub(w.extended) > time.Second {
 		w.extended = now
