@@ -37,9 +37,9 @@ func (s *Server) register(v *web.Context) error {
 	var withheld string
 	if !v.IsPrivate() {
 		if slices.ContainsFunc(registration.Kinds, func(kind string) bool { _, is := despatch.RunTokenOf(kind); return is }) {
-			return web.Invalid("/kinds", "an executor that runs programs as their users gets tokens, and this connection isn't encrypted; use the node's https URL")
+			return web.Invalid("/kinds", "an executor that runs programs as their users gets tokens, and "+whyNotPrivate(v))
 		}
-		withheld = withoutTokens(&registration)
+		withheld = withoutTokens(&registration, whyNotPrivate(v))
 	}
 	answer, created, err := s.Broker.Register(v.Request().Context(), v.Caller, registration)
 	if err != nil {
@@ -275,10 +275,18 @@ func patience(v *web.Context, wait time.Duration) (_ context.Context, done func(
 
 // withoutTokens takes back what an executor registers that it can't be trusted
 // with over the line it has chosen, and says so.
-func withoutTokens(r *despatch.Registration) (message string) {
+func withoutTokens(r *despatch.Registration, why string) (message string) {
 	if !slices.Contains(r.Kinds, despatch.KindDataToken) {
 		return ""
 	}
 	r.Kinds = slices.DeleteFunc(slices.Clone(r.Kinds), func(kind string) bool { return kind == despatch.KindDataToken })
-	return "you get no work whose data need a token: this connection isn't encrypted. Use the node's https URL"
+	return "you get no work whose data need a token: " + why
+}
+
+func whyNotPrivate(v *web.Context) string {
+	const advice = "this connection isn't encrypted. Use the node's https URL"
+	if v.Service.FromProxy(v.Request()) {
+		return advice + ". If you do, its proxy must send X-Forwarded-Proto: https (starling health --proxy)"
+	}
+	return advice
 }

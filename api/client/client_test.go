@@ -219,10 +219,13 @@ func TestProblemsSayWhatIsWrongWhereAndWhatToDo(t *testing.T) {
 		body   string
 	}{
 		"the sender can't be established — log in with `starling login`, or give a token with --token-file or STARLING_TOKEN": {401, `{"title":"Unauthorized","detail":"the sender can't be established"}`},
-		"want a number (at /compute/cores/min)":                {400, `{"title":"Bad Request","detail":"want a number","field":"/compute/cores/min"}`},
-		"something went wrong (request r-1 in the node's log)": {500, `{"title":"Internal","detail":"something went wrong","requestId":"r-1"}`},
-		"the node answered 502 Bad Gateway":                    {502, `<html>nginx</html>`},
-		"the node answered 404 Not Found":                      {404, ``},
+		"want a number (at /compute/cores/min)":                                   {400, `{"title":"Bad Request","detail":"want a number","field":"/compute/cores/min"}`},
+		"something went wrong (request r-1 in the node's log)":                    {500, `{"title":"Internal","detail":"something went wrong","requestId":"r-1"}`},
+		"the proxy in front of the node answered 502 Bad Gateway":                 {502, `<html>nginx</html>`},
+		"the proxy in front of the node answered 499: it has cut the request off": {499, `Client Closed Request`},
+		"the proxy in front of the node answered 413 Request Entity Too Large; the site's operator must lift its limit on uploads (starling health --proxy)": {413, `<html>nginx</html>`},
+		"the file is too large":           {413, `{"title":"Request Entity Too Large","detail":"the file is too large"}`},
+		"the node answered 404 Not Found": {404, ``},
 	} {
 		c := node(t, func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(tt.status)

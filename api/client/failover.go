@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"starling/federation/outbound"
 )
 
 // Failover says where a client continues when its own node is unreachable.
@@ -163,8 +165,7 @@ func (c *Client) probe(ctx context.Context, node string) error {
 	return nil
 }
 
-// fromGateway reports whether a proxy has answered in place of a node that is down. A node's own errors are JSON.
+// fromGateway reports whether a proxy has answered in place of a node that is down.
 func fromGateway(resp *http.Response) bool {
-	return resp.StatusCode >= http.StatusBadGateway && resp.StatusCode <= http.StatusGatewayTimeout &&
-		!strings.Contains(resp.Header.Get("Content-Type"), "json")
+	return resp.StatusCode >= http.StatusBadGateway && resp.StatusCode <= http.StatusGatewayTimeout && outbound.FromProxy(resp)
 }

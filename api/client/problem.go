@@ -34,6 +34,8 @@ type Problem struct {
 	offerSet string // that of a NO to a direct request
 	// stale says that a token was sent, which is no good (RFC 6750 section 3.1).
 	stale bool
+	// fromProxy says that the node never got the request, or that its answer was lost.
+	fromProxy bool
 	// retryAfter is the pause that the node asks for; 0: it names none.
 	retryAfter time.Duration
 }
@@ -82,6 +84,9 @@ func (p *Problem) said() string {
 	if p.Detail != "" {
 		return p.Detail + p.known
 	}
+	if p.fromProxy {
+		return outbound.ProxyFailure(p.Status)
+	}
 	return fmt.Sprintf("the node answered %d %s", p.Status, p.Title)
 }
 
@@ -95,12 +100,18 @@ func (c *Client) problemOf(resp *http.Response, body []byte) *Problem {
 		p.Detail = "this node speaks TLS: use https:// in its URL"
 	}
 	p.Status, p.body, p.offerSet = resp.StatusCode, body, resp.Header.Get(offerSetHeader)
+	p.fromProxy = fromProxy(resp)
 	p.retryAfter, _ = outbound.RetryAfter(resp.Header, time.Now())
 	p.stale = strings.Contains(resp.Header.Get("WWW-Authenticate"), `error="invalid_token"`)
 	if p.Known != nil && c.DescribeKnown != nil {
 		p.known = c.DescribeKnown(p.Known)
 	}
 	return p
+}
+
+// fromProxy reports whether an error is that of a proxy. Others that aren't a node's, such as 404, may come from any server.
+func fromProxy(resp *http.Response) bool {
+	return outbound.FromProxy(resp) && (outbound.Temporary(resp.StatusCode) || resp.StatusCode == http.StatusRequestEntityTooLarge)
 }
 
 // hasStatus reports whether an error is a Problem of one of these statuses.

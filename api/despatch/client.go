@@ -44,10 +44,15 @@ type Problem struct {
 	Status int    `json:"status"`
 	Title  string `json:"title"`
 	Detail string `json:"detail"`
+	// FromProxy says that a proxy has answered in the node's place, so the status says nothing about the attempt.
+	FromProxy bool `json:"-"`
 }
 
 // Error implements error.
 func (p *Problem) Error() string {
+	if p.FromProxy && p.Detail == "" {
+		return outbound.ProxyFailure(p.Status)
+	}
 	return fmt.Sprintf("the node answered %d %s: %s", p.Status, p.Title, p.Detail)
 }
 
@@ -222,6 +227,7 @@ func problemOf(resp *http.Response, body []byte) *Problem {
 		p.Title = http.StatusText(resp.StatusCode)
 	}
 	p.Status = resp.StatusCode
+	p.FromProxy = outbound.FromProxy(resp)
 	return p
 }
 

@@ -49,7 +49,7 @@ func SendCheckpoint(work context.Context, archive io.ReadSeeker) error {
 		return ErrDetached
 	case ctx.Err() != nil:
 		return fmt.Errorf("it did not reach the node within %.0f minutes", checkpointTimeout.Minutes())
-	case errors.As(err, &refusal):
+	case errors.As(err, &refusal) && !refusal.FromProxy:
 		return fmt.Errorf("the node refused it: %s", refusal.Detail)
 	}
 	return err

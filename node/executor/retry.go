@@ -49,6 +49,9 @@ func judge(err error) verdict {
 	}
 	switch problem.Status {
 	case http.StatusNotFound, http.StatusConflict, http.StatusGone:
+		if problem.FromProxy { // Traefik answers 404 while the node restarts
+			return again
+		}
 		return refused
 	case http.StatusUnauthorized, http.StatusForbidden:
 		return again

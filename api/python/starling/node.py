@@ -37,7 +37,7 @@ def pauses(longest: float = 2.0) -> Iterator[float]:
 
 
 def is_temporary(error: BaseException) -> bool:
-    return isinstance(error, Unreachable) or isinstance(error, NodeError) and error.status in (408, 425, 429, 502, 503, 504)
+    return isinstance(error, Unreachable) or isinstance(error, NodeError) and error.status in (408, 425, 429, 499, 502, 503, 504)
 
 
 def problems(document: Document) -> list[str]:
@@ -134,7 +134,7 @@ class Node:
                     error = _error(response)
             except FAILURES as failure:
                 raise _unreachable(url, failure) from failure
-            if self.nodes.fail_over and response.status in (502, 503, 504) and "json" not in response.headers.get("Content-Type", ""):
+            if self.nodes.fail_over and response.status in (502, 503, 504) and _from_proxy(response):
                 raise Unreachable(f"no answer from the node at {url}: its proxy returned HTTP {response.status}", url)
             delay = response.headers.get("Retry-After", "")
             if not is_temporary(error) or not delay.isdecimal() or time.monotonic() + int(delay) > deadline:
@@ -236,13 +236,25 @@ def _broken_off(error: Unreachable) -> bool:
     return isinstance(reason, (ConnectionResetError, BrokenPipeError, http.client.IncompleteRead))
 
 
+def _from_proxy(response: http.client.HTTPResponse) -> bool:
+    """Say whether a proxy has answered in the node's place. A node's own errors are JSON."""
+    return response.status in (408, 413, 499, 502, 503, 504) and "json" not in response.headers.get("Content-Type", "")
+
+
+def _describe_status(response: http.client.HTTPResponse) -> str:
+    if not _from_proxy(response):
+        return f"the node answered {response.status} {response.reason}"
+    advice = "; the site's operator must lift its limit on uploads (starling health --proxy)" if response.status == 413 else ""
+    return f"the proxy in front of the node answered {response.status} {response.reason}{advice}"
+
+
 def _error(response: http.client.HTTPResponse) -> Error:
     body = response.read()
     try:
         document = dict(json.loads(body))
     except (ValueError, TypeError):
         document = {"detail": "this node speaks TLS: use https:// in its URL"} if b"HTTP request to an HTTPS server" in body else {}
-    reason = document.get("detail") or "; ".join(problems(document)) or f"the node answered {response.status} {response.reason}"
+    reason = document.get("detail") or "; ".join(problems(document)) or _describe_status(response)
     if response.status == 401:
         return LoginError(f"{reason}; log in with `starling login`, or set STARLING_TOKEN")
     field = document.get("field", "")

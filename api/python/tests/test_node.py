@@ -50,6 +50,10 @@ class Node(unittest.TestCase):
             self.assertEqual({"bytes": 1}, node.call("PUT", "/uploads/abc", b"x"))
         sleep.assert_called_once_with(600)
 
+    def test_a_proxys_refusal_is_called_the_proxys(self):
+        node, _ = self.serve(b"HTTP/1.1 413 Request Entity Too Large\r\nContent-Type: text/html\r\n\r\n<html>")
+        self.assertRaisesRegex(starling.NodeError, "the proxy .* 413 .* limit on uploads", node.call, "PUT", "/uploads/abc", b"x")
+
     def test_a_token_follows_no_redirect(self):
         node, requests = self.serve(b"HTTP/1.1 302 Found\r\nLocation: /elsewhere\r\n\r\n")
         self.assertRaisesRegex(starling.NodeError, "302", node.get, "/")
