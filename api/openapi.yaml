@@ -4007,6 +4007,7 @@ components:
           items: {$ref: "#/components/schemas/ReportedUpdate"}
         walltimeSeconds: {type: number, minimum: 0, description: "For how long the executor lets the work run, as far as it knows. If the node knows better, it answers at once."}
         usage: {$ref: "#/components/schemas/ReportedUsage"}
+        unsent: {type: string, description: "Why results can't reach the node at present. While reports have it, the job waits for them, also past its time limit."}
     ReportedUsage:
       description: What the program has really used so far. It replaces what was reported before. Nothing is charged by it.
       type: object

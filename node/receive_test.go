@@ -165,6 +165,40 @@ func TestSavingMayTakeLongerThanTheSession(t *testing.T) {
 	})
 }
 
+func TestPromise26AJobWaitsForResultsThatCannotBeSent(t *testing.T) {
+	for _, cancelled := range []bool{false, true} {
+		inTime(t, func(t *testing.T) {
+			w, s, d := remote(t, time.Hour)
+			report := func(kind, action, unsent string) despatch.UpdatesAnswer {
+				answer, err := w.Dispatch.Report(t.Context(), robot, ref(t, d), despatch.Updates{Fence: d.Fence, Unsent: unsent, Updates: []despatch.Update{
+					{Key: kind + time.Now().String(), Type: kind, Action: action, Time: time.Now()},
+				}}, 0)
+				require.NoError(t, err, "the attempt was given up")
+				return answer
+			}
+			report(despatch.ActionStarted, "run", "")
+			report(despatch.ActionCompleted, "run", "")
+			const reason = "the proxy answered 413"
+			for end := time.Now().Add(5 * time.Hour); time.Now().Before(end); time.Sleep(20 * time.Second) {
+				report(despatch.Heartbeat, "", reason)
+			}
+			assert.Equal(t, ivoa.SessionReleasing, w.session(s).Phase)
+			assert.Contains(t, w.allMessages(s), "its results wait at the executor: "+reason)
+			assert.Contains(t, w.Warnings(), "1 job can't send its results: "+reason)
+			if cancelled {
+				_, err := w.update(alice, s, ivoa.SessionCancelled)
+				require.NoError(t, err)
+				assert.Equal(t, despatch.StopCancelled, report(despatch.Heartbeat, "", reason).Stop.Reason)
+				return
+			}
+			_, err := w.Dispatch.Complete(t.Context(), robot, ref(t, d), completion(d, despatch.Completed))
+			require.NoError(t, err)
+			assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
+			assert.NotContains(t, strings.Join(w.Warnings(), " "), reason)
+		})
+	}
+}
+
 // trickle is a line that takes a minute for each byte.
 type trickle struct{ io.Reader }
 

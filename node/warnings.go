@@ -50,7 +50,12 @@ func (b *Broker) Warnings() []string {
 	}
 	list = append(list, b.panicWarnings()...)
 	list = append(list, b.Stores.Warnings()...)
-	b.site.Engine.Decide(func(tx *engine.Tx) { list = append(list, idleness(tx, b.booking)...) })
+	b.site.Engine.Decide(func(tx *engine.Tx) {
+		list = append(list, idleness(tx, b.booking)...)
+		if reasons := b.Dispatch.Unsent(tx); len(reasons) > 0 {
+			list = append(list, number(len(reasons), "job can't send its results", "jobs can't send their results")+": "+reasons[0])
+		}
+	})
 	return list
 }
 

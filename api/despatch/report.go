@@ -18,6 +18,9 @@ type Updates struct {
 	WalltimeSeconds float64 `json:"walltimeSeconds,omitzero"`
 	// Usage is what the program has used so far; nil says nothing.
 	Usage *Usage `json:"usage,omitempty"`
+	// Unsent says why results can't reach the node at present, such as a proxy that refuses them. For as long as
+	// reports have it, the job waits for them, also past its time limit.
+	Unsent string `json:"unsent,omitempty"`
 }
 
 // The types of update.

@@ -31,6 +31,7 @@ type attempt struct {
 	shells shells
 
 	measured measured
+	refused  refusedFiles
 
 	completion *despatch.Completion // known from an earlier life
 	bare       bool                 // it has been reduced to what must be on the record

@@ -141,6 +141,7 @@ type tooMuch struct{ http.Handler }
 
 func (n tooMuch) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodPut {
+		w.Header().Set("Content-Type", "application/problem+json")
 		w.WriteHeader(http.StatusRequestEntityTooLarge)
 		return
 	}

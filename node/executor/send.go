@@ -84,7 +84,7 @@ func (a *attempt) update(ctx context.Context, updates []despatch.Update, wait ti
 	if len(updates) == 0 {
 		updates = []despatch.Update{a.outbox.heartbeat()}
 	}
-	report := despatch.Updates{Fence: a.despatch.Fence, Updates: updates, WalltimeSeconds: a.time.seconds, Usage: a.measured.next()}
+	report := despatch.Updates{Fence: a.despatch.Fence, Updates: updates, WalltimeSeconds: a.time.seconds, Usage: a.measured.next(), Unsent: a.refused.why()}
 	answer, err := a.Client.Update(ctx, a.despatch.HistoryRef, report, wait)
 	if err != nil && context.Cause(ctx) == errInterrupted {
 		err = errInterrupted
@@ -131,6 +131,9 @@ func ConfirmWanted(work context.Context) bool {
 
 // obey stops the work if the node says so.
 func (a *attempt) obey(order *despatch.Stop) {
+	if order != nil && order.Reason == despatch.StopCancelled {
+		a.refused.cancelled.Store(true)
+	}
 	if order != nil && a.work.Err() == nil {
 		a.log.Info("stopped by the node", "reason", order.Reason)
 		a.stop(&StopError{*order})

@@ -66,6 +66,7 @@ type Attempt struct {
 	results    *store.Results  // of its completion
 	listed     []despatch.File // likewise
 	stalled    bool            // its user was told that its files lack room
+	unsent     string          // why its results can't reach the node, by its last report
 	funds      billing.Funds   // set with a completion after which another attempt may follow
 	usage      *despatch.Usage // as last reported; never changed in place
 

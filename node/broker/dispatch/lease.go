@@ -55,7 +55,7 @@ func (a *Attempt) watchStop(tx *engine.Tx, deadline scheduling.Instant) {
 		if a == nil {
 			return
 		}
-		if a.arrived.Load() != arrived || a.isExcused(tx) {
+		if a.arrived.Load() != arrived || a.isExcused(tx) || a.awaitsResults() {
 			a.watchStop(tx, tx.Now())
 			return
 		}
@@ -271,11 +271,11 @@ func (a *Attempt) Warn(tx *engine.Tx, s *store.Session, why string) {
 	})
 }
 
-// keepBooked extends the booking of an attempt that is being stopped, unless it only waits for room for its results.
+// keepBooked extends the booking of an attempt that is being stopped, unless it only waits to send its results.
 func (a *Attempt) keepBooked(tx *engine.Tx) {
 	now := tx.Now()
 	s := tx.Session(a.Session)
-	if a.stalled && canVacate(s) {
+	if (a.stalled || a.unsent != "") && canVacate(s) {
 		a.vacate(tx, s)
 	} else if s.Attempt.Vacated == 0 && s.Plan.End.Sub(now) < 2*booking.TidyEvery {
 		end := now.Add(4 * booking.TidyEvery)

@@ -58,6 +58,7 @@ func (svc *Service) Report(ctx context.Context, caller identity.Caller, ref iden
 		fresh, digests, duplicates := a.sift(report.Updates)
 		answer.Accepted, answer.Duplicates = len(report.Updates)-duplicates, duplicates
 		a.take(tx, fresh, digests)
+		a.noteUnsent(tx, report.Unsent)
 		if report.Usage != nil && (a.usage == nil || report.Usage.Seconds >= a.usage.Seconds) {
 			a.usage = report.Usage
 		}
