@@ -67,7 +67,7 @@ type Client struct {
 	Trace identity.Trace
 	// Window bounds the large files that it moves at a time.
 	Window transfer.Window
-	// OnWait, if not nil, is told why an upload waits.
+	// OnWait, if not nil, is told why a transfer waits.
 	OnWait func(reason string)
 	// OnWarning, if not nil, is told each warning about expiring files, or about a budget, that an answer has.
 	OnWarning func(warning string)
@@ -77,6 +77,7 @@ type Client struct {
 	http      *http.Client
 	transport *http.Transport // of http
 	copy      *notedCopy
+	outage    *outage
 	failover  *failover // nil: there is only Base
 
 	bundled map[string]bundledJob // by their ids; see EachJob
@@ -99,6 +100,7 @@ func New(base string, timeout time.Duration) (*Client, error) {
 		Window:    transfer.NewWindow(),
 		transport: transport,
 		copy:      new(notedCopy),
+		outage:    new(outage),
 		http: &http.Client{
 			Transport: outbound.Patient{Next: newThrifty(transport), Longest: busyPatience},
 			// An answer of 303 carries the document itself; there is no need to
@@ -278,6 +280,9 @@ func (c *Client) send(ctx context.Context, node string, what call) (*http.Respon
 	resp, err := c.http.Do(req.WithContext(httptrace.WithClientTrace(ctx, trace)))
 	if err != nil {
 		return nil, unreachableAt(node, err, connected.Load())
+	}
+	if !fromProxy(resp) {
+		c.outage.end()
 	}
 	if c.failover != nil && fromGateway(resp) {
 		resp.Body.Close()

@@ -36,7 +36,7 @@ func (p Plain) Do(ctx context.Context, method, path string, header http.Header, 
 		what.header.Set("Authorization", "Bearer "+p.Token)
 	}
 	maps.Copy(what.header, header)
-	resp, answer, err := (&Client{Base: p.Base, Timeout: p.Timeout, http: p.HTTP}).exchange(ctx, what)
+	resp, answer, err := (&Client{Base: p.Base, Timeout: p.Timeout, http: p.HTTP, outage: new(outage)}).exchange(ctx, what)
 	if err != nil {
 		return Response{}, err
 	}

@@ -84,7 +84,7 @@ func (c *Client) Results(ctx context.Context, id, attempt string) (*Results, err
 // readPage reads a page of the list, again where the connection breaks.
 func (r *Results) readPage(ctx context.Context, path string, query url.Values, into *Results) error {
 	retry := r.retry()
-	retry.Tries, retry.Temporary = 3, isUnreachable
+	retry.Tries, retry.Temporary = 3, isOutage
 	return retry.Do(ctx, func() (bool, error) { return false, r.getJSON(ctx, path, query, into) })
 }
 
@@ -236,7 +236,10 @@ func (c *Client) openFrom(ctx context.Context, what call, offset int64) (io.Read
 const transferTries = 7
 
 func (c *Client) retry() transfer.Retry {
-	return transfer.Retry{Temporary: passing, Tries: transferTries, MinBackoff: firstPause, MaxBackoff: lastPause}
+	return transfer.Retry{
+		Temporary: func(err error) bool { return passing(err) || isOutage(err) }, Postponed: c.awaitNetwork,
+		Tries: transferTries, MinBackoff: firstPause, MaxBackoff: lastPause,
+	}
 }
 
 // downloadRetry also waits for a busy link: the user's other transfers may have her share of it.
@@ -246,7 +249,7 @@ func (c *Client) downloadRetry() transfer.Retry {
 	retry.Postponed = func(err error) time.Duration {
 		p, is := errors.AsType[*Problem](err)
 		if !is || p.Status != http.StatusTooManyRequests {
-			return 0
+			return c.awaitNetwork(err)
 		}
 		if now := time.Now().Unix(); now-last.Swap(now) > int64((p.retryAfter + c.idle()).Seconds()) {
 			first.Store(now)

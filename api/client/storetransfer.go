@@ -111,7 +111,7 @@ func skipHeartbeat(body *bufio.Reader) error {
 
 func (c *Client) readListed(ctx context.Context, what call) (entries []tree.Entry, err error) {
 	retry := c.downloadRetry()
-	retry.Temporary = func(err error) bool { return passing(err) || errors.Is(err, io.ErrUnexpectedEOF) }
+	retry.Temporary = func(err error) bool { return passing(err) || isOutage(err) || errors.Is(err, io.ErrUnexpectedEOF) }
 	err = retry.Do(ctx, func() (bool, error) {
 		body, err := c.openFrom(ctx, what, 0)
 		if err != nil {
@@ -247,7 +247,7 @@ func (c *Client) uploadRetry() transfer.Retry {
 	retry.Postponed = func(err error) time.Duration {
 		var p *Problem
 		if !errors.As(err, &p) || p.retryAfter == 0 || p.Known != nil || p.Status == http.StatusBadGateway { // a site may be lost for good
-			return 0
+			return c.awaitNetwork(err)
 		}
 		if since.IsZero() {
 			if since = time.Now(); c.OnWait != nil && p.Status != http.StatusTooManyRequests {

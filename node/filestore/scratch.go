@@ -159,6 +159,7 @@ func (t *Tree) claim(r Resume) (bytes int64) {
 
 var (
 	errResumeLater = problem.New(problem.CodeUnavailable, "the transfer of a large file can't resume where it broke")
+	errPartInUse   = &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 2 * time.Second, Detail: "an earlier request is still writing this file"}
 	errUnverified  = problem.New(problem.CodePending, "the file has arrived, but its checksum hasn't")
 )
 
@@ -180,7 +181,10 @@ func (t *Tree) resume(root *os.Root, name string, r Resume, rest io.Reader, size
 	}
 	defer file.Close()
 	// The request that broke may not have noticed yet. Not every file system has locks.
-	if unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB) == unix.EWOULDBLOCK || t.Received(r) < r.Offset {
+	if unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB) == unix.EWOULDBLOCK {
+		return errPartInUse
+	}
+	if t.Received(r) < r.Offset {
 		return errResumeLater
 	}
 	if err := file.Truncate(r.Offset); err != nil {

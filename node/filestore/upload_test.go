@@ -48,6 +48,23 @@ func TestAnUploadResumesWhereItBroke(t *testing.T) {
 	}
 }
 
+// After a loss of the network, the node waits half a minute for the request that broke.
+func TestAnUploadIsToldToWaitForTheRequestThatBroke(t *testing.T) {
+	s, u := &Tree{Dir: t.TempDir()}, uploadOf("0123456789")
+	body, line := io.Pipe()
+	ended := make(chan error)
+	go func() { ended <- u.Write(t.Context(), s, 0, body) }()
+	_, err := line.Write([]byte("0123"))
+	require.NoError(t, err)
+	require.Eventually(t, func() bool { return s.Received(u.resume(0)) == 4 }, time.Minute, time.Millisecond)
+	var busy *problem.Problem
+	if assert.ErrorAs(t, u.Write(t.Context(), s, 4, strings.NewReader("456789")), &busy) {
+		assert.Positive(t, busy.RetryAfter)
+	}
+	line.CloseWithError(io.ErrUnexpectedEOF)
+	assert.Error(t, <-ended)
+}
+
 func TestPromise14AnUploadWithAWrongChecksumLeavesWhatWasThere(t *testing.T) {
 	bucket, _ := newBucket(t)
 	text := strings.Repeat("x", tree.MaxPacked+1)

@@ -135,7 +135,8 @@ class _Login:
             grant = self._grant(login)
         except (*FAILURES, ValueError) as error:
             if expired:
-                raise LoginError(f"the issuer {login['issuer']} can't refresh the login at present: {error}") from None
+                cause = error if isinstance(error, OSError) else None  # transfers wait for the network
+                raise LoginError(f"the issuer {login['issuer']} can't refresh the login at present: {error}") from cause
             return
         now = datetime.now(timezone.utc)
         login.update(access_token=grant["access_token"], since=now.isoformat())

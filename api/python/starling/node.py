@@ -16,6 +16,7 @@ from urllib.parse import urlencode, urlsplit
 from .errors import Error, LoginError, NodeError, Unreachable, warn, warn_without_raising
 from .failover import Nodes, any_node
 from .login import Tokens
+from .outage import Outage
 from .transport import FAILURES, Transport
 
 Document = dict[str, Any]
@@ -40,6 +41,30 @@ def is_temporary(error: BaseException) -> bool:
     return isinstance(error, Unreachable) or isinstance(error, NodeError) and error.status in (408, 425, 429, 499, 502, 503, 504)
 
 
+def _is_outage(error: Error) -> bool:
+    """Say whether a request has found no way to the node, or to the issuer that renews its token."""
+    if isinstance(error, NodeError):
+        return is_temporary(error) and not error.document
+    return isinstance(error, Unreachable) or isinstance(error.__cause__, OSError)
+
+
+class _Retry:
+    """Counts and paces the tries of one transfer."""
+
+    def __init__(self, outage: Outage) -> None:
+        self._outage, self._delays = outage, pauses()
+        self.tries = TRIES
+
+    def wait(self, error: Error) -> None:
+        """Pause before the next try, or raise the error."""
+        is_outage = _is_outage(error)
+        if not (is_outage and self._outage.excuses_failure()):
+            self.tries -= 1
+        if not self.tries or not (is_outage or is_temporary(error)):
+            raise error
+        time.sleep(next(self._delays))
+
+
 def problems(document: Document) -> list[str]:
     """Return the errors and warnings among a document's messages."""
     messages = document.get("meta", document).get("messages", [])
@@ -57,6 +82,7 @@ class Node:
         """The node in use."""
         self._choosing = threading.Lock()
         self._probed = float("-inf")
+        self._outage = Outage()
 
     def token(self, url: str) -> str:
         """Return a node's own token, or else that for the user's own node."""
@@ -126,6 +152,8 @@ class Node:
             sent = {"Accept": "*/*", **({"Authorization": "Bearer " + token} if token else {}), **(headers or {})}
             try:
                 response = self.transport.open(method, url + path, sent, body, timeout)
+                if not _from_proxy(response):
+                    self._outage.end()
                 if response.status < 300 or response.status == 303:
                     for warning in response.headers.get_all("Starling-Budget-Warning", []):
                         warn_without_raising(warning)
@@ -166,6 +194,21 @@ class Node:
                     only = error.url  # no other knows its key
             time.sleep(next(delays))
 
+    def upload(self, path: str, offset: int, chunk: bytes) -> Document:
+        """Send a part of a file, and return how much the node has. After a break, that may end within the part."""
+        path, headers = f"{path}&offset={offset}", {"Content-Type": "application/octet-stream"}
+        retry, has_failed = _Retry(self._outage), False
+        while True:
+            try:
+                if has_failed:
+                    answer = self.call("PUT", path, b"", headers)
+                    if answer.get("bytes", 0) != offset or answer.get("similar"):
+                        return answer
+                return self.call("PUT", path, chunk, headers)
+            except Error as error:
+                retry.wait(error)
+                has_failed = True
+
     def get(self, path: str, **query: Any) -> Document:
         text = urlencode({name: value for name, value in query.items() if value is not None})
         return self.call("GET", path + ("?" + text if text else ""))
@@ -186,7 +229,7 @@ class Node:
 
     def stream(self, path: str, offset: int = 0, end: int | None = None) -> Iterator[bytes]:
         """Yield the content of a file, or a range of it. A transfer that breaks off goes on where it stopped."""
-        tries, delays, last = TRIES, pauses(), "" if end is None else end - 1
+        retry, last = _Retry(self._outage), "" if end is None else end - 1
         while True:
             try:
                 with self.open("GET", path, headers={"Range": f"bytes={offset}-{last}"} if offset or end else {}) as response:
@@ -194,18 +237,15 @@ class Node:
                     while chunk := self._read(response, 1 << 20):
                         chunk, skip = chunk[skip:], max(0, skip - len(chunk))
                         if chunk := chunk[:None if end is None else end - offset]:
-                            offset, tries = offset + len(chunk), TRIES
+                            offset, retry.tries = offset + len(chunk), TRIES
                             yield chunk
                         if offset == end:
                             return
                     if response.length:  # http.client doesn't report this of partial reads
                         raise _unreachable(self._node_of(response), ConnectionResetError("the answer was cut short"))
                     return
-            except (Unreachable, NodeError) as error:
-                tries -= 1
-                if not tries or not is_temporary(error):
-                    raise
-            time.sleep(next(delays))
+            except Error as error:
+                retry.wait(error)
 
     def _node_of(self, response: http.client.HTTPResponse) -> str:
         """Return the node that has answered. Another thread may have switched since."""

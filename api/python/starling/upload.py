@@ -174,4 +174,4 @@ def _send_unhashed(node: Node, source: Content) -> str | None:
 
 def _put(node: Node, path: str, source: Content, offset: int) -> Document:
     with source.hashing(offset) as chunk:
-        return node.call("PUT", f"{path}bytes={source.size}&offset={offset}", chunk, {"Content-Type": "application/octet-stream"})
+        return node.upload(f"{path}bytes={source.size}", offset, chunk)

@@ -50,6 +50,42 @@ class Node(unittest.TestCase):
             self.assertEqual({"bytes": 1}, node.call("PUT", "/uploads/abc", b"x"))
         sleep.assert_called_once_with(600)
 
+    def lose_network(self, node, seconds):
+        """Let requests after the first fail for some time, which passes at once."""
+        now, calls, real = [0], [], node.transport.open
+
+        def flaky(*arguments):
+            calls.append(arguments)
+            if len(calls) > 1 and now[0] < seconds:
+                raise OSError("Network is unreachable")
+            return real(*arguments)
+
+        def sleep(pause):
+            now[0] += pause
+
+        clock = mock.patch("time.sleep", sleep), mock.patch("time.monotonic", lambda: now[0])
+        for patch in *clock, mock.patch.object(node.transport, "open", flaky):
+            patch.start()
+            self.addCleanup(patch.stop)
+
+    def test_a_download_survives_ten_minutes_without_a_network(self):
+        node, _ = self.serve(b"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nab",
+                             b"HTTP/1.1 206 Partial Content\r\nContent-Length: 2\r\n\r\ncd")
+        self.lose_network(node, 600)
+        with self.assertWarnsRegex(Warning, "lost its connection"):
+            self.assertEqual(b"abcd", b"".join(node.stream("/file")))
+
+    def test_a_download_gives_up_after_a_longer_outage(self):
+        node, _ = self.serve(b"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nab")
+        self.lose_network(node, 720)
+        with self.assertWarnsRegex(Warning, "lost its connection"), self.assertRaises(starling.Unreachable):
+            b"".join(node.stream("/file"))
+
+    def test_an_upload_that_a_proxy_cuts_off_goes_on_from_what_has_arrived(self):
+        node, requests = self.serve(b"HTTP/1.1 499 Client Closed Request\r\n\r\n", b'HTTP/1.1 200 OK\r\n\r\n{"bytes": 3}')
+        self.assertEqual({"bytes": 3}, node.upload("/uploads/abc?bytes=5", 0, b"abcde"))
+        self.assertEqual(["5", "0"], [request["Content-Length"] for request in requests])
+
     def test_a_proxys_refusal_is_called_the_proxys(self):
         node, _ = self.serve(b"HTTP/1.1 413 Request Entity Too Large\r\nContent-Type: text/html\r\n\r\n<html>")
         self.assertRaisesRegex(starling.NodeError, "the proxy .* 413 .* limit on uploads", node.call, "PUT", "/uploads/abc", b"x")
