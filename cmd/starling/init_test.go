@@ -1,9 +1,11 @@
 package main
 
 import (
+	"crypto/x509"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/federation/certificate"
+	"starling/federation/certificate/certificatetest"
 	"starling/node/config"
 )
 
@@ -70,6 +73,23 @@ func TestInitMakesANodeAndAnInvitationAnother(t *testing.T) {
 	assert.False(t, joins.Auth.Proofs)
 	assert.True(t, joins.TLS.Proxied)
 	assert.NotEqual(t, c.Auth.Executors, joins.Auth.Executors)
+}
+
+func TestInitWritesTheShippedConfigurationOfNginxWithTheSitesNames(t *testing.T) {
+	dir := t.TempDir()
+	certificate, key := certificatetest.Server(t, t.TempDir(), func(c *x509.Certificate) {
+		c.NotBefore, c.NotAfter = atNoon().Add(-time.Hour), atNoon().AddDate(1, 0, 0)
+	})
+	got := starling(t, "", "init", "--dir", dir, "--name", "a", "--url", "localhost:8443", "--issuer", nobodyThere, "--proxied", "--tls-cert", certificate, "--tls-key", key)
+	require.Zero(t, got.status, got.err)
+	assert.Contains(t, got.err, "ln -s "+dir+"/nginx.conf /etc/nginx/conf.d/starling.conf")
+	shipped, err := os.ReadFile("../../deploy/proxy/nginx.conf")
+	require.NoError(t, err)
+	written, err := os.ReadFile(dir + "/nginx.conf")
+	require.NoError(t, err)
+	names := strings.NewReplacer("broker.example.org", "localhost", "443", "8443", "/etc/starling/tls.pem", certificate, "/etc/starling/tls.key", key)
+	assert.Equal(t, names.Replace(string(shipped)), string(written))
+	assert.NoFileExists(t, dir+"/tls.key", "only the proxy needs it")
 }
 
 func TestInitSaysWhatIsWrongAndWritesNothing(t *testing.T) {

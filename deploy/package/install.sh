@@ -16,8 +16,8 @@ cp "$share/zsh/site-functions/_starling" "$share/zsh/vendor-completions/" # wher
 "$runnable" completion fish >"$share/fish/vendor_completions.d/starling.fish"
 "$runnable" config >"$share/doc/starling/configuration.yaml"
 # The manual, and the files that it leads to, where it looks for them.
-tar -c --exclude='*.go' README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE docs deploy/prometheus/prometheus.yaml deploy/prometheus/rules \
-	deploy/systemd/starling-process.conf deploy/grafana deploy/keycloak deploy/cluster/one.yaml deploy/kubernetes deploy/examples | tar -x --no-same-owner -C "$share/doc/starling"
+tar -c --dereference --exclude='*.go' README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE docs deploy/prometheus/prometheus.yaml deploy/prometheus/rules \
+	deploy/systemd/starling-process.conf deploy/grafana deploy/keycloak deploy/proxy deploy/cluster/one.yaml deploy/kubernetes deploy/examples | tar -x --no-same-owner -C "$share/doc/starling"
 for unit in starling starling-executor; do
 	sed "s|/usr/local/bin/starling|$prefix/bin/starling|" "deploy/systemd/$unit.service" >"$root$prefix/lib/systemd/system/$unit.service"
 done

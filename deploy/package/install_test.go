@@ -38,7 +38,7 @@ func TestWhatIsInstalledNeedsNothingOfTheRepository(t *testing.T) {
 		assert.NotZero(t, info.Size(), file)
 	}
 	// An operator has the manual without the repository, and all that it leads to.
-	for _, page := range []string{"install.md", "configure.md", "configure/executors.md", "operate.md", "operate/monitor.md", "operate/upgrade.md", "alerts.md", "README.md"} {
+	for _, page := range []string{"install.md", "configure.md", "configure/executors.md", "configure/proxy.md", "operate.md", "operate/monitor.md", "operate/upgrade.md", "alerts.md", "README.md"} {
 		text, err := os.ReadFile(filepath.Join(at, "share/doc/starling/docs", page))
 		require.NoError(t, err)
 		for _, link := range regexp.MustCompile(`\]\(([^)#:]+)[^):]*\)`).FindAllSubmatch(text, -1) {

@@ -105,9 +105,6 @@ func (a answers) check() error {
 			return cli.Usage("%s: %v", one.flag, err)
 		}
 	}
-	if a.proxied && a.certificate != "" {
-		return cli.Usage("--proxied and --tls-cert exclude each other: the proxy has the certificate")
-	}
 	_, err := a.resources()
 	return err
 }

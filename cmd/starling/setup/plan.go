@@ -149,29 +149,29 @@ func (p *planned) federation(a *cli.App, name string, at place, invited invitati
 	return nil
 }
 
-// tls adds the certificate that clients see.
+// tls adds the certificate that clients see, or the proxy that has it.
 func (p *planned) tls(a *cli.App, s answers, at place) error {
-	if s.proxied {
-		return nil
-	}
 	u, err := publicURL(s.url)
 	if err != nil {
 		return err
 	}
-	var pair certificate.Pair
-	if s.certificate == "" {
-		p.selfSigned = true
-		pair, err = selfSigned(u.Hostname(), a.Now())
-	} else {
+	if s.certificate != "" {
 		if s.key == "" {
 			return cli.Usage("--tls-key is missing: the file with the key of %s", s.certificate)
 		}
 		if _, err = certificate.LoadPublic(s.certificate, s.key, u.Hostname(), a.Now); err != nil {
 			return err
 		}
-		if pair.Certificate, err = os.ReadFile(s.certificate); err == nil {
-			pair.Key, err = os.ReadFile(s.key)
-		}
+	}
+	if s.proxied {
+		return p.nginx(s, at)
+	}
+	var pair certificate.Pair
+	if s.certificate == "" {
+		p.selfSigned = true
+		pair, err = selfSigned(u.Hostname(), a.Now())
+	} else if pair.Certificate, err = os.ReadFile(s.certificate); err == nil {
+		pair.Key, err = os.ReadFile(s.key)
 	}
 	p.add(at.path("tls.pem"), pair.Certificate, false, "")
 	p.add(at.path("tls.key"), pair.Key, true, nodeUser)

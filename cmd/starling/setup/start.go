@@ -67,6 +67,9 @@ func tell(a *cli.App, ctx context.Context, s answers, at place, made planned, no
 		suggest(a, "to start its executor, which runs the jobs", fmt.Sprintf("starling executor --backend process --config %s --token-file %s --node %s",
 			at.path("executor.yaml"), at.path("executor.key"), node))
 	}
+	if s.proxied {
+		tellProxy(a, s, at)
+	}
 	trust := ""
 	if made.trusted != "" {
 		trust = " --ca " + filepath.Base(made.trusted)
