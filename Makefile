@@ -93,7 +93,7 @@ test-slow: test-simulation test-processes test-race
 # tests come first.
 BROWSER = ./deploy/test/notebook ./deploy/test/page
 INTEROP_LAUNCHERS = ./deploy/test/workflows ./deploy/test/slurm ./deploy/test/python ./deploy/test/machines ./deploy/test/dachs \
-	./deploy/test/tutorial ./deploy/test/xrootd ./deploy/test/squid ./deploy/kubernetes ./deploy/package ./deploy/prometheus ./deploy/systemd
+	./deploy/test/tutorial ./deploy/test/xrootd ./deploy/test/squid ./deploy/test/proxies ./deploy/kubernetes ./deploy/package ./deploy/prometheus ./deploy/systemd
 INTEROP_IN_PROCESS = ./node/executor/docker ./node/executor/slurm/... ./node/executor/kubernetes ./node/executor/skaha \
 	./node/executor/shim/join ./federation/mail ./deploy/examples
 INTEROP = $(BROWSER) $(INTEROP_LAUNCHERS) $(INTEROP_IN_PROCESS) ./deploy/test/reference

@@ -2346,6 +2346,43 @@ paths:
           description: All metrics of the node.
           content: {text/plain: {schema: {type: string}}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
+  /proxy-check:
+    get:
+      tags: [operation]
+      operationId: checkStream
+      summary: Try whether a proxy passes on streams and WebSockets
+      description: With Upgrade, the first line comes over a WebSocket.
+      security: [{}]
+      responses:
+        "200":
+          description: Two lines, two seconds apart.
+          content: {text/plain: {schema: {type: string}}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+    patch:
+      tags: [operation]
+      operationId: checkUpload
+      summary: Try what a proxy does to an upload
+      description: The node drops the body. It doesn't read one of more than 16 MiB.
+      security: [{}]
+      requestBody:
+        content:
+          application/octet-stream: {schema: {type: string, format: binary}}
+      responses:
+        "200":
+          description: How the request has arrived.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  trusted: {type: boolean, description: "It came from one of the node's proxies."}
+                  tls: {type: boolean, description: "The node itself has decrypted it."}
+                  private: {type: boolean, description: "The node would send tokens in its answer."}
+                  forwardedFor: {type: boolean, description: "X-Forwarded-For ends with another address than 192.0.2.77."}
+                  host: {type: string}
+                  bytes: {type: integer}
+                  seconds: {type: number, description: "From its header to the end of its body."}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /openapi.yaml:
     get:
       tags: [operation]

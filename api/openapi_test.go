@@ -349,6 +349,8 @@ var sampled = []struct {
 	{op: "GET /readyz", path: "/readyz", prepare: func(f *fake) { f.wrong = []string{"the disk is full"} }},
 	{op: "GET /readyz", path: "/readyz", prepare: func(f *fake) { f.warned = []string{"the outbox grows"} }},
 	{op: "GET /readyz", path: "/readyz", prepare: func(f *fake) { f.planned = []string{"kth takes no new work from then on"} }},
+	{op: "GET /proxy-check", path: "/proxy-check"},
+	{op: "PATCH /proxy-check", path: "/proxy-check", body: "text"},
 	{op: "GET /metrics", path: "/metrics"},
 	{op: "GET /openapi.yaml", path: "/openapi.yaml"},
 	{op: "GET /", path: "/"},

@@ -8,6 +8,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/tes"
 	"starling/api/wes"
+	"starling/api/wire"
 	"starling/federation/fanout"
 	"starling/node/audit"
 )
@@ -161,6 +162,8 @@ func (s *Server) routes() []route {
 		{get, capabilitiesPath, forAnybody, s.capabilities},
 		{get, healthPath, forAnybody, s.healthy},
 		{get, readyPath, forAnybody, s.ready},
+		{get, wire.ProxyCheckPath, forAnybody, s.checkStream},
+		{http.MethodPatch, wire.ProxyCheckPath, forAnybody, s.checkUpload},
 		{get, metricsPath, forStaff, s.showMetrics},
 		{get, documentPath, forAnybody, s.document},
 		{get, web.ResourcePath, forAnybody, s.resource},

@@ -61,7 +61,8 @@ var people = passports{
 
 // openForAll are the operations that anybody may have, without a token.
 var openForAll = []string{
-	"GET /availability", "GET /capabilities", "GET /healthz", "GET /readyz", "GET /openapi.yaml",
+	"GET /availability", "GET /capabilities", "GET /healthz", "GET /readyz", "GET /openapi.yaml", "GET /openapi.json",
+	"GET /proxy-check", "PATCH /proxy-check",
 	"GET /.well-known/oauth-protected-resource",
 	"GET /sessions/{uuid}/links/{connector}/{secret}", // the secret is the token
 }
@@ -69,6 +70,7 @@ var openForAll = []string{
 // sent is what is sent to each operation that takes a body; what comes to another's
 // thing by it would do something.
 var sent = map[string]string{
+	"PATCH /proxy-check":                                  "text",
 	"POST /policy/check":                                  sampleRequest,
 	"POST /software":                                      `{"image": "images.example.org/m"}`,
 	"POST /maintenance":                                   `{"reason": "m"}`,

@@ -25,6 +25,9 @@ func TestHealthIsWhatTheNodeSaysOfItself(t *testing.T) {
 	n := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		assert.Equal(t, "/readyz", r.URL.Path)
 		assert.Empty(t, r.Header.Get("Authorization"))
+		if strings.HasPrefix(body, "{") {
+			w.Header().Set("Content-Type", "application/json")
+		}
 		w.WriteHeader(status)
 		_, _ = io.WriteString(w, body)
 	}))
@@ -37,7 +40,7 @@ func TestHealthIsWhatTheNodeSaysOfItself(t *testing.T) {
 		{200, `{"ready":true,"reasons":[],"messages":["the outbox grows"]}`, 0, "takes work", "! the outbox grows"},
 		{200, `{"ready":true,"reasons":[],"planned":["a takes no new work from 2026-12-24T18:00:00.000Z"]}`, 0, "takes work\na takes no new work from 24 Dec 18:00 UTC\n", ""},
 		{503, `{"ready":false,"reasons":["the disk is full","it is stopping"]}`, 1, "", "takes no work: the disk is full; it is stopping"},
-		{502, `<html>`, 1, "", "its /readyz answers 502 Bad Gateway"},
+		{502, `<html>`, 1, "", "the proxy in front of the node answered 502 Bad Gateway"},
 		{200, `<html>`, 1, "", "is not a node that takes work"},
 	} {
 		status, body = c.status, c.body

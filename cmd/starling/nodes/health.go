@@ -18,13 +18,14 @@ import (
 	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
+	"starling/federation/outbound"
 	"starling/node/config"
 )
 
 // NewHealth returns the command that Docker, systemd and Kubernetes ask.
 func NewHealth(a *cli.App) *cobra.Command {
 	var file string
-	var exchange, strict bool
+	var exchange, proxy, strict bool
 	cmd := &cobra.Command{
 		Use:   "health",
 		Short: "Check whether a node is healthy",
@@ -39,12 +40,18 @@ With --config, starling health checks the node on this machine that uses that
 configuration file. This check doesn't verify the node's certificate, because the check
 sends nothing secret.
 
+With --proxy, starling health also tries what a proxy in front of the node must do: it
+sends a large upload, a stream and a WebSocket to the node's public URL, and checks the
+forwarded scheme and address. It names each setting that is missing, and then exits
+with status 1.
+
 With --exchange, starling health also exchanges your token for a new token at the
 issuer, as the node would. The check fails if the new token lacks any of your groups.
 starling health also tries to get and refresh the tokens that jobs need for other sites
 and for storage. You must be logged in at the node, have access to that storage, and be
 able to read the node's client secret.`,
 		Example: `  starling health --config /etc/starling/site.yaml
+  starling health --config /etc/starling/site.yaml --proxy
   starling health --strict --node https://broker.example.org`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -58,8 +65,16 @@ able to read the node's client secret.`,
 			defer ask.client.CloseIdleConnections()
 			ctx, cancel := context.WithTimeout(cmd.Context(), min(a.Timeout, healthTimeout))
 			defer cancel()
-			if err := tellHealth(a, ctx, ask, strict); err != nil || !exchange {
+			if err := tellHealth(a, ctx, ask, strict); err != nil {
 				return err
+			}
+			if proxy {
+				if err := tryPublicURL(a, cmd, file); err != nil {
+					return err
+				}
+			}
+			if !exchange {
+				return nil
 			}
 			c, err := loadConfig(a, cmd.Flags(), settings{file: file})
 			if err != nil {
@@ -70,6 +85,7 @@ able to read the node's client secret.`,
 	}
 	cmd.Flags().StringVar(&file, "config", "", "configuration file of a node on this machine (STARLING_CONFIG)")
 	cmd.Flags().BoolVar(&exchange, "exchange", false, "also try the token exchanges and refreshes that jobs need")
+	cmd.Flags().BoolVar(&proxy, "proxy", false, "also try the proxy in front of the node")
 	cmd.Flags().BoolVar(&strict, "strict", false, "exit with status 1 if the node has any warning")
 	_ = cmd.MarkFlagFilename("config", "yaml", "yml")
 	return cmd
@@ -85,35 +101,56 @@ type healthQuestion struct {
 }
 
 func readHealthFlags(a *cli.App, cmd *cobra.Command, file string) (healthQuestion, error) {
-	transport := &http.Transport{DialContext: client.WithLocalhost((&net.Dialer{}).DialContext)}
-	q := healthQuestion{client: &http.Client{
-		Transport:     transport,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}}
 	if healthByURL(a, file) {
-		authorities, err := a.Authorities()
-		if err != nil {
-			return q, err
-		}
-		transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: authorities}
-		u, err := url.Parse(a.NodeURL())
-		if err != nil || u.Host == "" {
-			return q, cli.Usage("--node: %q is not the URL of a node; write it as http://127.0.0.1:7733", a.NodeURL())
-		}
-		q.url = strings.TrimRight(a.NodeURL(), "/")
-		return q, nil
+		return questionAt(a, a.NodeURL())
 	}
 	c, err := loadConfig(a, cmd.Flags(), settings{file: file})
 	if err != nil {
-		return q, err
+		return healthQuestion{}, err
 	}
 	scheme, address, err := listens(c)
 	if err != nil {
-		return q, err
+		return healthQuestion{}, err
 	}
-	transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true} //nolint:gosec // see Long
-	q.url = scheme + "://" + address
-	return q, nil
+	return newQuestion(scheme+"://"+address, &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true}), nil //nolint:gosec // see Long
+}
+
+// questionAt is for a URL whose certificate is verified.
+func questionAt(a *cli.App, node string) (healthQuestion, error) {
+	authorities, err := a.Authorities()
+	if err != nil {
+		return healthQuestion{}, err
+	}
+	u, err := url.Parse(node)
+	if err != nil || u.Host == "" {
+		return healthQuestion{}, cli.Usage("--node: %q is not the URL of a node; write it as http://127.0.0.1:7733", node)
+	}
+	return newQuestion(strings.TrimRight(node, "/"), &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: authorities}), nil
+}
+
+func newQuestion(node string, private *tls.Config) healthQuestion {
+	return healthQuestion{url: node, client: &http.Client{
+		Transport:     &http.Transport{DialContext: client.WithLocalhost((&net.Dialer{}).DialContext), TLSClientConfig: private},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}}
+}
+
+// tryPublicURL tries the proxy at the URL that users have.
+func tryPublicURL(a *cli.App, cmd *cobra.Command, file string) error {
+	node := a.NodeURL()
+	if !healthByURL(a, file) {
+		c, err := loadConfig(a, cmd.Flags(), settings{file: file})
+		if err != nil {
+			return err
+		}
+		node = c.URL
+	}
+	ask, err := questionAt(a, node)
+	if err != nil {
+		return err
+	}
+	defer ask.client.CloseIdleConnections()
+	return tryProxy(a, cmd.Context(), ask)
 }
 
 // healthByURL reports whether a URL says which node is asked, rather than the
@@ -171,6 +208,9 @@ func tellHealth(a *cli.App, ctx context.Context, ask healthQuestion, strict bool
 		return fmt.Errorf("the node doesn't answer: %w", err)
 	}
 	defer answer.Body.Close()
+	if answer.StatusCode >= http.StatusBadGateway && outbound.FromProxy(answer) {
+		return fmt.Errorf("the node at %s doesn't answer: %s", ask.url, outbound.ProxyFailure(answer.StatusCode))
+	}
 	text, err := io.ReadAll(io.LimitReader(answer.Body, maxReadiness))
 	if err != nil {
 		return fmt.Errorf("the answer of the node at %s is incomplete: %w", ask.url, err)
