@@ -2,6 +2,7 @@
 //
 // `starling init` and `starling invite` make the sites. They speak TLS, and their issuer's tokens last a minute. Each has
 // a separate executor, for Slurm, processes or Docker. Nodes and executors run as two users, neither of them root.
+// The site for processes is behind nginx, which its executor and the users who ask it pass through.
 // Astronomers use `starling login`, and ask another node than the one that runs their jobs.
 //
 // federation_test.go is the fixture, and table_test.go runs the rows of rows_test.go side by side at each site. A feature

@@ -2,6 +2,7 @@ package reference
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -25,6 +26,7 @@ import (
 	"starling/deploy/test/gluster"
 	"starling/deploy/test/keycloak"
 	"starling/deploy/test/launch"
+	"starling/deploy/test/proxies"
 	"starling/federation/certificate"
 	"starling/federation/certificate/certificatetest"
 	"starling/node/executor/slurm/slurmtest"
@@ -78,6 +80,7 @@ type site struct {
 	etc                string
 	shared             string // the directory of its machines; "": it has none
 	node, executor     *launch.Process
+	proxied            bool // it is behind nginx
 }
 
 // start installs a federation whose nodes have that auth.delegation. With auto, its sites have shared directories.
@@ -96,7 +99,7 @@ func start(t *testing.T, delegation string, c cluster, issuer *keycloak.Server) 
 	f := &federation{
 		dir: dir, program: filepath.Join(dir, "bin", "starling"), trusted: filepath.Join(dir, "trusted.pem"),
 		logins: make(chan struct{}, maxLogins), keycloak: issuer,
-		sites: []*site{{name: "uksrc", backend: "slurm"}, {name: "spsrc", backend: "process"}, {name: "jpsrc", backend: "docker"}},
+		sites: []*site{{name: "uksrc", backend: "slurm"}, {name: "spsrc", backend: "process", proxied: true}, {name: "jpsrc", backend: "docker"}},
 	}
 	f.running, f.stopUsers = context.WithCancel(t.Context())
 	require.NoError(t, launch.Install(t.Context(), f.program))
@@ -163,15 +166,21 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 	if delegation == "exchange" {
 		init = append(init, "--proofs", "off")
 	}
+	if s.proxied {
+		init = append(init, "--proxied")
+	}
 	if first := f.sites[0]; s == first {
 		f.asRoot(t, append(init, "--name", s.name, "--issuer", f.issuer, "--proposals", "proposals/{proposal}", "--managers", "managers/{proposal}")...)
 	} else {
 		f.asRoot(t, "invite", s.name, "--config", filepath.Join(first.etc, "site.yaml"))
 		f.asRoot(t, append(init, "--join", s.name+".invitation")...)
 	}
+	if s.proxied {
+		f.startNginx(t, s)
+	}
 	f.trust(t, filepath.Join(s.etc, "tls.pem"))
 
-	config, edits := filepath.Join(s.etc, "site.yaml"), []string{"0.0.0.0", s.host}
+	config, edits := filepath.Join(s.etc, "site.yaml"), []string{"0.0.0.0", s.host, "127.0.0.1:7733", s.host + ":7733"}
 	lapse := "2h"
 	if delegation == "exchange" {
 		lapse = "2m" // the least, for the row of a blocked job. The other federations have outages that are longer
@@ -218,6 +227,12 @@ func (f *federation) install(t *testing.T, s *site, delegation string) {
 		f.clients["node"].Host(s.node)
 		f.clients["executor"].Host(s.executor)
 	}
+}
+
+// startNginx follows docs/configure/proxy.md. The file is as `starling init` has written it, but for the site's own address on loopback.
+func (f *federation) startNginx(t *testing.T, s *site) {
+	certificatetest.Server(t, s.etc, func(c *x509.Certificate) { c.DNSNames, c.IPAddresses = nil, []net.IP{net.ParseIP(s.host)} })
+	f.run(t, proxies.Nginx(t, s.etc+"-nginx", read(t, s.etc, "nginx.conf"), s.host+":8443", s.host+":7733"))
 }
 
 func (f *federation) setUpBackend(t *testing.T, s *site, data string) {

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // row is a feature, as a script of an astronomer. It can use the functions of the prelude.
@@ -93,6 +95,10 @@ func (f *federation) tryRows(t *testing.T, delegation, byHand string, slots chan
 			f.logIn(t, "tester", s).do(t, "said=$(starling health --config "+s.etc+"/site.yaml --exchange 2>&1); says 'jpsrc.* can be refreshed' echo $said")
 		})
 	}
+	t.Run("proxy", func(t *testing.T) {
+		assert.Contains(t, f.asRoot(t, "health", "--proxy", "--config", f.sites[1].etc+"/site.yaml"), "passes on uploads")
+		assert.Contains(t, f.asRoot(t, "health", "--proxy", "--config", f.sites[0].etc+"/site.yaml"), "sees no proxy")
+	})
 	t.Run("a node that leaves", f.leave)
 }
 
