@@ -263,6 +263,12 @@ paths:
             Of the archive, or of the whole file. For a file, "follows" says that the body ends with it, as 64 more bytes. A part of
             such a file, or of one over 1 MiB, resumes with the same bytes and modified.
           schema: {type: string, pattern: "^([0-9a-f]{64}|follows)$"}
+        - name: blockBytes
+          in: query
+          description: >-
+            For browsers, which hash only what they have in memory: the file is cut into blocks of this size, and sha256 is that of the
+            blocks' SHA-256s, 32 bytes each.
+          schema: {type: integer, minimum: 1048576}
         - {name: bytes, in: query, description: "Of the whole file.", schema: {type: integer, minimum: 1}}
         - {name: offset, in: query, schema: {type: integer, minimum: 0, default: 0}}
         - {name: mode, in: query, description: "The file's permission bits, in octal.", schema: {type: string, default: "644"}}

@@ -26,6 +26,9 @@ import (
 // maxBatch bounds an archive of small files, in bytes: it is verified in memory before any of it is written.
 const maxBatch = 4 << 20
 
+// minBlock bounds the memory for the checksums of a file's blocks, in bytes.
+const minBlock = 1 << 20
+
 // uploadStored answers POST /stores/{store}/files/{path}: an archive for a directory, or the rest of a large file.
 func (s *Server) uploadStored(v *web.Context) error {
 	at, store, err := s.openHome(v, filestore.ToWrite)
@@ -130,7 +133,7 @@ func receiveLarge(v *web.Context, store filestore.Store, at ivoa.Stored, body io
 }
 
 func largeParameters() []string {
-	return []string{proxy.NodeParameter, "sha256", "bytes", "offset", "mode", "modified"}
+	return []string{proxy.NodeParameter, "sha256", "blockBytes", "bytes", "offset", "mode", "modified"}
 }
 
 // largeUpload reads a query that describes a large file, and notes there what is wrong with it.
@@ -139,6 +142,10 @@ func largeUpload(v *web.Context, q *web.Query, at ivoa.Stored) (u filestore.Uplo
 	bodySize := u.Size + transfer.TrailerSize
 	if q.Text("sha256") != wire.ChecksumFollows {
 		u.SHA256, bodySize = checksumIn(q), u.Size
+	}
+	u.BlockSize = q.Whole("blockBytes")
+	if u.BlockSize != 0 && (u.BlockSize < minBlock || u.SHA256 == "") {
+		q.Wrong("blockBytes", "want at least 1 MiB, and the checksum in sha256")
 	}
 	if text := q.Text("mode"); text != "" {
 		mode, err := strconv.ParseUint(text, 8, 9)

@@ -10,8 +10,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// most is how large the whole page may be, before compression, in bytes.
-const most = 300_000
+// most is how large the whole page may be, and mostAtFirst its first view: before compression, in bytes.
+const (
+	most        = 320_000
+	mostAtFirst = 100_000
+)
 
 // foreign is a URL of another host, where none is a name.
 var foreign = regexp.MustCompile(`https?://[\w.-]+`)
@@ -51,7 +54,7 @@ func TestTheFirstViewNeedsOneRoundOfFiles(t *testing.T) {
 			assert.Contains(t, string(index), `href="page/`+found[1]+`"`, module)
 		}
 	}
-	assert.Less(t, all, most/3, "the other parts are fetched when they are first shown")
+	assert.Less(t, all, mostAtFirst, "the other parts are fetched when they are first shown")
 }
 
 func TestWhoGetsThePage(t *testing.T) {

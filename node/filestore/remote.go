@@ -119,7 +119,7 @@ func serveWriting(s *owner.Server, h *homes) {
 		return t.Received(a.Resume), nil
 	})
 	serveTree(s, h, "prepare", func(ctx context.Context, t *Tree, a treeArgs, _ *owner.Conn) (int64, error) {
-		return t.prepare(ctx, Upload{a.Other, a.Entry})
+		return t.prepare(ctx, Upload{User: a.Other, Entry: a.Entry, BlockSize: a.Number})
 	})
 	serveTree(s, h, "make directory", func(ctx context.Context, t *Tree, a treeArgs, _ *owner.Conn) (none, error) {
 		return none{}, t.MakeDirectory(ctx, a.Path)
@@ -206,7 +206,7 @@ func (t *remoteTree) Received(r Resume) int64 {
 }
 
 func (t *remoteTree) prepare(ctx context.Context, u Upload) (int64, error) {
-	return callTree[int64](ctx, t, "prepare", treeArgs{Other: u.User, Entry: u.Entry}, nil)
+	return callTree[int64](ctx, t, "prepare", treeArgs{Other: u.User, Entry: u.Entry, Number: u.BlockSize}, nil)
 }
 
 // MakeDirectory implements Store.

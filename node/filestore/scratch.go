@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"starling/node/data/transfer"
+	"starling/node/data/checksum"
 	"starling/node/data/tree"
 	"starling/node/problem"
 )
@@ -196,7 +196,7 @@ func (t *Tree) resume(root *os.Root, name string, r Resume, rest io.Reader, size
 	if r.Offset > 0 && r.SHA256 == "" {
 		return errUnverified
 	}
-	if r.Offset > 0 && !hasChecksum(context.Background(), file, r.Offset+size, r.SHA256) { // its sender has compared what it sent in one piece
+	if r.Offset > 0 && !r.describes(context.Background(), file, r.Offset+size) { // its sender has compared what it sent in one piece
 		_ = root.Remove(r.path())
 		return errResumeLater
 	}
@@ -206,7 +206,13 @@ func (t *Tree) resume(root *os.Root, name string, r Resume, rest io.Reader, size
 	return root.Rename(r.path(), name)
 }
 
-func hasChecksum(ctx context.Context, file io.ReadSeeker, size int64, want string) bool {
-	sum, err := transfer.Hash(ctx, file, size, nil)
-	return err == nil && sum == want
+// describes reports whether a file has the transfer's checksum.
+func (r Resume) describes(ctx context.Context, file io.ReadSeeker, size int64) bool {
+	const step = 16 << 20 // bytes between two looks at the context
+	hasher := checksum.NewBlockHasher(r.BlockSize)
+	_, err := file.Seek(0, io.SeekStart)
+	for err == nil && ctx.Err() == nil && hasher.Bytes() < size {
+		_, err = io.CopyN(hasher, file, min(step, size-hasher.Bytes()))
+	}
+	return hasher.SHA256() == r.SHA256 && hasher.Bytes() == size
 }

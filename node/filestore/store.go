@@ -103,6 +103,8 @@ type Resume struct {
 	Transfer string
 	// SHA256 is that of the whole file. Without it, a transfer that has resumed keeps its part and is pending.
 	SHA256 string
+	// BlockSize, if not 0, says that SHA256 is that of checksum.NewBlockHasher.
+	BlockSize int64
 	// Version tells the part from those of other files with that name; "": SHA256 does.
 	Version string
 	// Offset is how many bytes the store has already. The archive has the rest.

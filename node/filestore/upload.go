@@ -23,6 +23,8 @@ type Upload struct {
 	// Entry has the file's path in the store, its size, its mode and its time, which is zero for the present. Without a
 	// checksum there, its content has a trailer (transfer.TrailerSize).
 	tree.Entry
+	// BlockSize, if not 0, says that the checksum is that of checksum.NewBlockHasher.
+	BlockSize int64
 }
 
 // ErrChecksum is the error of an upload whose content is not what its sender announced.
@@ -30,7 +32,7 @@ var ErrChecksum = problem.New(problem.CodeInvalid, "what arrived doesn't have th
 
 // resume names the part of a large file by the file's size and time, which are known before its checksum is.
 func (u Upload) resume(offset int64) Resume {
-	r := Resume{Transfer: "user\x00" + u.User + "\x00" + u.Path, SHA256: u.SHA256, Offset: offset}
+	r := Resume{Transfer: "user\x00" + u.User + "\x00" + u.Path, SHA256: u.SHA256, BlockSize: u.BlockSize, Offset: offset}
 	if u.SHA256 == "" || u.Size > tree.MaxPacked && !u.Modified.IsZero() {
 		r.Version = fmt.Sprint(u.Size, u.Modified.UTC().Format(time.RFC3339Nano))
 	}
@@ -75,14 +77,14 @@ func (u Upload) isIn(ctx context.Context, t *Tree) bool {
 		return false
 	}
 	defer file.Close()
-	return hasChecksum(ctx, file, u.Size, u.SHA256)
+	return u.resume(0).describes(ctx, file, u.Size)
 }
 
 // Write takes the file from an offset to its end. It gets its name only if its checksum is right.
 func (u Upload) Write(ctx context.Context, s Store, offset int64, rest io.Reader) error {
 	r := u.resume(offset)
 	if offset == 0 {
-		return u.unpack(ctx, s, r, &verified{body: rest, announced: u.Entry, hasher: checksum.NewHasher()})
+		return u.unpack(ctx, s, r, &verified{body: rest, announced: u.Entry, hasher: checksum.NewBlockHasher(u.BlockSize)})
 	}
 	// A file that has resumed is verified as a whole, on disk.
 	err := u.unpack(ctx, s, r, rest)

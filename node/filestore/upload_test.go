@@ -48,6 +48,21 @@ func TestAnUploadResumesWhereItBroke(t *testing.T) {
 	}
 }
 
+func TestAnUploadWithTheChecksumOfItsBlocksIsVerifiedAlsoIfItResumes(t *testing.T) {
+	first, second := sha256.Sum256([]byte("012345")), sha256.Sum256([]byte("6789"))
+	u := uploadOf("0123456789")
+	u.BlockSize, u.SHA256 = 6, fmt.Sprintf("%x", sha256.Sum256(append(first[:], second[:]...)))
+	for text, isRight := range map[string]bool{"0123456789": true, "0x23456789": false} {
+		for _, offset := range []int64{0, 4} {
+			s := &Tree{Dir: t.TempDir()}
+			require.Error(t, u.Write(t.Context(), s, 0, io.MultiReader(strings.NewReader(text[:offset]), iotest.ErrReader(io.ErrClosedPipe))))
+			assert.Equal(t, isRight, u.Write(t.Context(), s, offset, strings.NewReader(text[offset:])) == nil, "%s from %d", text, offset)
+			_, err := s.Stat(t.Context(), u.Path)
+			assert.Equal(t, isRight, err == nil, "%s from %d", text, offset)
+		}
+	}
+}
+
 // After a loss of the network, the node waits half a minute for the request that broke.
 func TestAnUploadIsToldToWaitForTheRequestThatBroke(t *testing.T) {
 	s, u := &Tree{Dir: t.TempDir()}, uploadOf("0123456789")

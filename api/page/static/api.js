@@ -19,9 +19,15 @@ export function pathOf(link) {
   return pathname.slice(hasPrefix ? prefix.length : 0) + search;
 }
 
+// A node's own errors are JSON.
+const isFromProxy = ({ status, headers }) => [408, 413, 499, 502, 503, 504].includes(status) &&
+  !headers.get("Content-Type")?.includes("json");
+
 export class Refused extends Error {
-  constructor(answer, detail) {
+  constructor(answer, detail, field) {
     super(detail);
+    this.field = field;
+    this.fromProxy = isFromProxy(answer);
     this.status = answer.status;
     this.range = answer.headers.get("Content-Range");
   }
@@ -71,7 +77,7 @@ async function send(path, { method, body, accept = "application/json", headers, 
       return answer;
     } catch (wrong) {
       if (wrong.name === "AbortError") throw wrong;
-      if (again) {
+      if (again || progress) { // an upload first asks what has arrived
         lost.hidden = false;
         throw new Lost("The server is not responding.");
       }
@@ -82,10 +88,10 @@ async function send(path, { method, body, accept = "application/json", headers, 
 }
 
 // How often a request is repeated. An upload may wait for another of the same file: some ten seconds a try.
-function maxRetries(answer, { method, headers } = {}) {
+function maxRetries(answer, { method, headers, body } = {}) {
   if (answer.status === 429 && answer.headers.has("RateLimit")) return 5;
   if (answer.status !== 503 || !answer.headers.has("Retry-After")) return 0;
-  if (method === "PUT") return 360;
+  if (method === "PUT" || body instanceof Blob) return 360;
   return headers?.["Idempotency-Key"] ? 5 : 0;
 }
 
@@ -97,14 +103,17 @@ export async function ask(path, how) {
     answer = await send(path, how);
   }
   if (answer.ok) return answer;
-  let detail = `The server returned ${answer.status} ${answer.statusText}.`;
+  const server = isFromProxy(answer) ? "The proxy in front of the server" : "The server";
+  let detail = `${server} returned ${`${answer.status} ${answer.statusText}`.trim()}.`,
+    field;
   try {
     const said = await answer.json();
+    field = said.field;
     detail = said.detail ?? said.meta?.messages?.at(-1)?.message ?? detail;
   } catch {
     /* its status says enough */
   }
-  throw new Refused(answer, detail);
+  throw new Refused(answer, detail, field);
 }
 
 export const get = async (path, how) => (await ask(path, how)).json();

@@ -3,6 +3,7 @@
 
 import { ask, get, inParallel, smallAtOnce, Lost, pathBelow, pathOf } from "./api.js";
 import { act, bar, el, fill, saveAs } from "./dom.js";
+import { chunksOf, waitingText } from "./resume.js";
 import { Runs } from "./runs.js";
 import { end, entry } from "./tar.js";
 import { decoded, many, over, size, told } from "./words.js";
@@ -34,16 +35,59 @@ async function destination(name) {
   };
 }
 
-// saveFile downloads one file. A large one goes straight to disk where the browser allows that.
-export async function saveFile({ name, url, bytes, headers }) {
-  const content = () => ask(url, { accept: "*/*", headers });
-  if (!(bytes <= maxBuffered) && window.showSaveFilePicker) {
-    const file = await showSaveFilePicker({ suggestedName: name });
-    await (await content()).body.pipeTo(await file.createWritable());
-    return `Downloaded ${file.name}.`;
+// blobOf collects chunks, a few at a time: browsers keep large blobs on disk.
+async function blobOf(chunks, progress) {
+  const blobs = [];
+  let recent = [];
+  for await (const chunk of chunks) {
+    progress(chunk.length);
+    if (recent.push(chunk) < 64) continue;
+    blobs.push(new Blob(recent));
+    recent = [];
   }
-  saveAs(await (await content()).blob(), name);
-  return `Downloaded ${name}.`;
+  return new Blob([...blobs, ...recent]);
+}
+
+async function writeTo(file, chunks, progress) {
+  const writable = await file.createWritable();
+  try {
+    for await (const chunk of chunks) {
+      await writable.write(chunk);
+      progress(chunk.length);
+    }
+  } catch (wrong) {
+    await writable.abort().catch(() => {}); // it may have failed already
+    throw wrong;
+  }
+  await writable.close();
+}
+
+// saveFile downloads one file, with a line that shows its progress. A large one goes straight to disk where the browser
+// allows that.
+export async function saveFile({ name, url, bytes, headers }) {
+  const file = !(bytes <= maxBuffered) && await window.showSaveFilePicker?.({ suggestedName: name }),
+    stop = new AbortController(),
+    state = el("p", { class: "gauge" }, `Downloading ${name}…`),
+    line = el("div", {}, el("div", { class: "row" }, state, act("Stop", () => stop.abort())));
+  let arrived = 0;
+  const show = (remark) => {
+    const text = bytes ? `${size(arrived)} of ${size(bytes)}` : size(arrived);
+    fill(state, bytes > 0 && bar(arrived / bytes, text), `Downloading ${name}: ${text}`, remark && `. ${remark}`);
+  };
+  const progress = (more) => {
+    arrived += more;
+    show();
+  };
+  const chunks = chunksOf(url, { headers, signal: stop.signal, waiting: () => show(waitingText) });
+  document.getElementById("downloads").append(line);
+  try {
+    if (file) await writeTo(file, chunks, progress);
+    else saveAs(await blobOf(chunks, progress), name);
+  } finally {
+    stop.abort();
+    line.remove();
+  }
+  return `Downloaded ${file?.name ?? name}.`;
 }
 
 export async function saveCSV(path, name) {
@@ -108,9 +152,9 @@ class Archive {
     });
   }
 
-  // fetch returns a file's entry. Browsers keep a large blob on disk.
-  fetch = (file) => this.attempt(file.name, async () => {
-    const content = await (await ask(own(file.id, file.url), { accept: "*/*", signal: this.signal })).blob();
+  // fetch returns a file's entry.
+  fetch = (file, progress, waiting) => this.attempt(file.name, async () => {
+    const content = await blobOf(chunksOf(own(file.id, file.url), { signal: this.signal, waiting }), progress);
     if (content.size !== file.bytes) throw new Error(`received ${content.size} of ${file.bytes} bytes`);
     return this.entry({ ...file, content });
   });
@@ -138,13 +182,17 @@ async function write(session, archive, to, progress) {
   if (total > to.max)
     throw new Error(`The files have ${size(total)}, and this browser can download ${size(to.max)} at most. ` +
       `Use Chrome or Edge, or “starling files ${session.meta.uuid} --download DIR”.`);
+  let arrived = 0;
+  const show = (more, remark) => {
+    arrived += more;
+    progress(arrived / total, `${size(arrived)} of ${size(total)}${remark ? `. ${remark}` : ""}`);
+  };
   const add = async (file) => {
-    const blob = await archive.fetch(file);
+    const blob = await archive.fetch(file, show, () => show(0, waitingText));
     if (!blob) return;
     await to.writer.write(blob);
     written.files++;
     written.bytes += file.bytes;
-    progress(written.bytes / total, `${size(written.bytes)} of ${size(total)}`);
   };
   const small = 2 ** 20; // each file is in memory until it is written
   const atOnce = Math.min(smallAtOnce, 8); // the transfers that a user still gets when a link between nodes is busy

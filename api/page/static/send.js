@@ -1,6 +1,7 @@
 // Files that are dropped onto the page: they are sent to the node, from where any site gets them.
 
-import { ask, get } from "./api.js";
+import { get } from "./api.js";
+import { sendRest } from "./resume.js";
 import { size } from "./words.js";
 
 const most = 2 ** 30; // a browser computes a checksum of what it has in memory
@@ -22,12 +23,11 @@ export async function send(file, progress) {
       `${file.name} can't be read. If it is a folder, upload it under Files, and pick it as an input.`);
   });
   const sum = await sha256(content);
-  let at = 0;
-  do {
-    const part = new Blob([content.slice(at, at + piece)]);
-    const answer = await ask(`/uploads/${sum}?offset=${at}&bytes=${file.size}`, { method: "PUT", body: part });
-    at = (await answer.json()).bytes;
-    progress(file.size ? at / file.size : 1);
-  } while (at < file.size);
+  await sendRest(file.size, async (at, { isQuestion }) => {
+    const body = new Blob(isQuestion ? [] : [content.slice(at, at + piece)]),
+      { bytes } = await get(`/uploads/${sum}?offset=${at}&bytes=${file.size}`, { method: "PUT", body });
+    progress(file.size ? bytes / file.size : 1);
+    return bytes;
+  });
   return `${room.location}${sum}/${encodeURIComponent(file.name)}#size=${file.size}`;
 }

@@ -1,15 +1,19 @@
 // Uploads into a folder of a store. They go on while other parts of the page are shown.
 
-import { ask, getAll, inParallel, Lost } from "./api.js";
+import { ask, get, getAll, inParallel, Lost } from "./api.js";
 import { act, bar, confirmed, el, fill } from "./dom.js";
+import { persist, sendRest, waitingText } from "./resume.js";
 import { sha256 } from "./send.js";
 import { urlIn } from "./stores.js";
 import { end, entry } from "./tar.js";
-import { decoded, few, many, size, told } from "./words.js";
+import { decoded, few, many, percent, size, told } from "./words.js";
 
 // Files of up to maxSmall bytes go together in archives, of which a node takes maxArchive bytes.
 const maxSmall = 2 ** 20,
   maxArchive = 4 * 2 ** 20 - 1024;
+
+// A browser hashes only what it has in memory, so a large file's checksum is made of those of its blocks.
+const blockBytes = 16 * 2 ** 20;
 
 // maxLookups is how many names are looked up one by one. For more, the folder is listed.
 const maxLookups = 50;
@@ -77,25 +81,61 @@ const read = (item, blob) => blob.arrayBuffer().catch(() => {
   throw new Error(`${item.path} has changed or can't be read: choose it again`);
 });
 
+async function checksumOf(item, { signal, checking }) {
+  const sums = [];
+  for (let at = 0; at < item.file.size; at += blockBytes) {
+    signal.throwIfAborted();
+    checking(at / item.file.size);
+    sums.push(await crypto.subtle.digest("SHA-256", await read(item, item.file.slice(at, at + blockBytes))));
+  }
+  return sha256(await new Blob(sums).arrayBuffer());
+}
+
+// sendLarge goes on from what the store has of a file, as `starling cp` does.
+async function sendLarge(url, item, how) {
+  const { file } = item;
+  const modified = new Date(file.lastModified).toISOString(),
+    query = new URLSearchParams({ sha256: await checksumOf(item, how), blockBytes, bytes: file.size, modified });
+  await sendRest(file.size, async (offset, { isQuestion }) => {
+    await read(item, file.slice(0, 1));
+    const answer = await get(`${url}&${query}&offset=${offset}${isQuestion ? "&heartbeat=true" : ""}`, {
+      ...how,
+      method: "POST",
+      body: isQuestion ? new Blob() : file.slice(offset),
+      progress: isQuestion ? undefined : (bytes) => how.progress(offset + bytes)
+    });
+    return answer.bytes;
+  }, how);
+}
+
+async function sendAlone(url, item, how) {
+  if (item.file && crypto.subtle) {
+    try {
+      return await sendLarge(url, item, how);
+    } catch (wrong) {
+      if (wrong.field !== "blockBytes") throw wrong; // else the site has yet to be upgraded
+    }
+  }
+  return persist(async () => {
+    if (item.file) await read(item, item.file.slice(0, 1));
+    return ask(url, { ...how, method: "PUT", body: item.file ?? new Blob() });
+  }, how);
+}
+
 async function sendBatch({ store, path }, { items, isArchive }, how) {
   const { headers } = store;
   if (!isArchive) {
-    const [item] = items, url = urlIn(store, path + escaped(item.path) + (item.file ? "" : "/"));
-    if (item.file) await read(item, item.file.slice(0, 1));
-    return ask(url, { ...how, headers, method: "PUT", body: item.file ?? new Blob() });
+    const [item] = items;
+    return sendAlone(urlIn(store, path + escaped(item.path) + (item.file ? "" : "/")), item, { ...how, headers });
   }
   const entries = await Promise.all(items.map(async (item) => entry({
     name: decoded(path) + item.path,
     content: new Blob([await read(item, item.file)]),
     modified: new Date(item.file.lastModified).toISOString()
   })));
-  const body = new Blob([...entries, end()]);
-  return ask(`${urlIn(store, path)}&sha256=${await sha256(await body.arrayBuffer())}`, {
-    headers,
-    method: "POST",
-    body,
-    signal: how.signal
-  });
+  const body = new Blob([...entries, end()]),
+    url = `${urlIn(store, path)}&sha256=${await sha256(await body.arrayBuffer())}`;
+  return persist(() => ask(url, { headers, method: "POST", body, signal: how.signal }), how);
 }
 
 // transfer sends items, and returns those that haven't arrived, and why.
@@ -104,14 +144,20 @@ async function transfer(folder, items, signal, progress) {
     left = new Set(items),
     reasons = new Set();
   let mustStop = false;
-  const note = (batch, bytes) => {
-    sent.set(batch, bytes);
-    progress([...sent.values()].reduce((sum, n) => sum + n), items.length - left.size);
+  const note = (batch, bytes, remark) => {
+    sent.set(batch, bytes ?? sent.get(batch) ?? 0);
+    progress([...sent.values()].reduce((sum, n) => sum + n), items.length - left.size, remark);
   };
   await inParallel(batches(items), async (batch) => {
     if (mustStop) return;
     try {
-      await sendBatch(folder, batch, { signal, progress: (bytes) => note(batch, bytes) });
+      await sendBatch(folder, batch, {
+        signal,
+        progress: (bytes) => note(batch, bytes),
+        checking: (share) => note(batch, 0,
+          `Reading ${batch.items[0].path} for its checksum: ${percent(share)}`),
+        waiting: () => note(batch, undefined, waitingText)
+      });
       for (const item of batch.items) left.delete(item);
       note(batch, bytesOf(batch.items));
     } catch (wrong) {
@@ -132,9 +178,9 @@ async function show(folder, items, line) {
     close = act("Close", () => line.remove());
   fill(line, el("div", { class: "row" }, state, act("Stop", () => stop.abort())));
   addEventListener("beforeunload", warn);
-  const { left, reasons } = await transfer(folder, items, stop.signal, (bytes, count) => {
+  const { left, reasons } = await transfer(folder, items, stop.signal, (bytes, count, remark) => {
     const text = `${size(bytes)} of ${size(total)}, ${count.toLocaleString()} of ${many(items.length, "file")}`;
-    fill(state, bar(bytes / total, text), `Uploading to ${where}: ${text}`);
+    fill(state, bar(bytes / total, text), `Uploading to ${where}: ${text}`, remark && `. ${remark}`);
   });
   removeEventListener("beforeunload", warn);
   dispatchEvent(new Event("uploaded"));
