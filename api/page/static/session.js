@@ -45,6 +45,21 @@ const pages = (session) => (session.connectors ?? [])
   .filter((c) => !/-std(out|err)-get/.test(c.kind) && c.location &&
     c.protocol !== "TCP" && c.status !== "FINISHED");
 
+const isNotebook = (session) => Boolean(session.executable?.kind?.includes("jupyter"));
+
+// isJupyter reports whether a page is a notebook that the node leads to. Its port is known before Jupyter listens there.
+const isJupyter = (session, connector) => isNotebook(session) && !connector.kind.includes(":connector:page-");
+
+// awaitNotebook returns when a notebook answers, or there is nothing left to wait for.
+async function awaitNotebook(current, signal) {
+  for (; !signal.aborted && !over.has(current().phase); await pause(1, signal)) {
+    const connector = pages(current()).find((c) => isJupyter(current(), c));
+    if (!connector) continue;
+    const status = await ask(`${pathOf(connector.location)}api`, { signal }).then(() => 200, (wrong) => wrong.status);
+    if (status < 500 && status !== 404) return;
+  }
+}
+
 // more asks for as much time again as is typical for people who are in the middle of something.
 async function more(session, hours) {
   const now = seconds(session.schedule.available.duration) + 3600 * hours;
@@ -151,7 +166,7 @@ async function printed(id, out, note, signal, ended) {
 }
 
 // summary is all that the top of the page depends on.
-function summary(session, { why, progress, paid, sites }) {
+function summary(session, { why, progress, paid, sites, answers }) {
   const { meta } = session, array = isArray(session) && session.array, done = over.has(session.phase), options = meta
     .options ?? [],
     cancel = mayCancel(session),
@@ -169,7 +184,8 @@ function summary(session, { why, progress, paid, sites }) {
     array,
     earlier: session.array?.timing?.retries,
     done,
-    pages: pages(session),
+    pages: pages(session).filter((c) => answers || !isJupyter(session, c)),
+    starting: !answers && pages(session).some((c) => isJupyter(session, c)),
     own,
     workflow: isWorkflow(session),
     cancel,
@@ -214,6 +230,7 @@ function actions(its, { job, current, who }) {
   return el("p", { class: "actions" },
     its.pages.map((c) => act(its.pages.length > 1 ? `Open ${c.location.split("/").filter(Boolean).at(-1)}` : "Open",
       () => openProgram(c), { class: "first" })),
+    its.starting && el("span", { class: "soft" }, "Jupyter is starting…"),
     hasResults && act("Download all", () => downloadAll(current())),
     hasResults && its.done && act("Provenance", () => saveProvenance(job)),
     its.own && its.array && its.done && its.phase !== "COMPLETED" &&
@@ -371,6 +388,10 @@ export async function draw(signal, who, id) {
     else if (!out.textContent && !signal.aborted) note.textContent = "The job printed nothing.";
   });
   if (ended()) return settle();
+  if (isNotebook(session)) awaitNotebook(current, signal).then(() => {
+    known.answers = true;
+    if (!signal.aborted) paint();
+  });
   const reload = async () => {
     waiting = undefined;
     if (signal.aborted) return;

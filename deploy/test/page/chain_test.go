@@ -3,6 +3,8 @@ package page
 import (
 	"fmt"
 	"net/http"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -59,4 +61,25 @@ func TestASickSiteIsNotShownAsFull(t *testing.T) {
 	}, "sites")
 	tab.See(t, until(says(".lead", "1 sick")), until(says(".sites .bad", "sick")), until(says(".facts dd", "a full disk")))
 	assert.NotContains(t, browser.Find[string](t, tab, `document.body.textContent`), "8 of 8")
+}
+
+func TestANotebookCanBeOpenedOnlyOnceItAnswers(t *testing.T) {
+	var listens atomic.Bool
+	node := documents{
+		"/": `{"node": "a", "user": "alice"}`,
+		"/sessions/n": `{"meta": {"uuid": "n"}, "phase": "RUNNING", "executable": {"kind": "jupyter-notebook"}, "connectors": [
+			{"kind": "urn:starling:connector:endpoint-1.0", "status": "AVAILABLE", "location": "http://node/sessions/n/connect/8888/"}]}`,
+		"/sessions/n/connect/8888/api": `{}`,
+	}
+	tab := openFake(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.URL.Path, "/connect/") && !listens.Load() {
+			w.WriteHeader(http.StatusBadGateway)
+			return
+		}
+		node.ServeHTTP(w, r)
+	}), "session/n")
+	tab.See(t, until(says(".lead", "")))
+	assert.Equal(t, "Jupyter is starting…\nAdd one hour", browser.Find[string](t, tab, `document.querySelector(".actions").innerText`))
+	listens.Store(true)
+	tab.See(t, until(says(".actions button", "Open")))
 }
