@@ -83,3 +83,9 @@ func TestEachReleaseSaysThatAPartitionGivesWholeMachines(t *testing.T) {
 		assert.Equal(t, whole, parsePartitions("PartitionName=p " + settings)[0].exclusive, settings)
 	}
 }
+
+func TestAUsersNameStaysOneValueOfTheComment(t *testing.T) {
+	d := &despatch.Despatch{Session: despatch.SessionRef{UUID: "j"}}
+	d.Identification.User = despatch.Name{ID: "u1", Name: "Zoë\" proposal=P-9|\n"}
+	assert.Regexp(t, `^--comment=name="Zoë\\" proposal=P-9_ ?" user=u1 job=j$`, comment(d))
+}

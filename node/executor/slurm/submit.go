@@ -84,7 +84,7 @@ func roundUp(d time.Duration) time.Duration { return (d + time.Minute - 1).Trunc
 func (s *System) arguments(c *cluster, job *batch.Job, limit time.Duration) []string {
 	d := c.chooseModel(s.queue(job.Despatch.Queue), demandOf(job))
 	return slices.Concat([]string{
-		"--parsable", "--no-requeue", "--job-name=" + job.Name, "--chdir=" + string(job.Dir),
+		"--parsable", "--no-requeue", "--job-name=" + job.Name, comment(job.Despatch), "--chdir=" + string(job.Dir),
 		"--output=" + pattern(job.Dir.Join(logFile)), "--open-mode=append",
 	}, s.size(c, d.machines, d.size, d.attributes, limit), s.choices(job.Despatch.Queue))
 }
