@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -29,4 +30,12 @@ func TestAnOperatorGetsFromSlurmsIDToAJobAndItsOwner(t *testing.T) {
 	id := strings.TrimSpace(s.Run("squeue", "--noheader", "--format=%i"))
 	assert.Regexp(t, id+` .*user=\S+ proposal=P-7 job=`+job, s.follow("squeue --format", id))
 	assert.Contains(t, s.follow("starling explain $(squeue", id), "imaging")
+}
+
+func TestHealthSaysThatAllMachinesAreDrained(t *testing.T) {
+	s := start(t)
+	s.Run("scontrol", "update", "NodeName=ALL", "State=DRAIN", "Reason=test")
+	require.NoError(t, s.executor.Stop(time.Minute)) // spares the wait for its next survey
+	s.startExecutor()
+	assert.Contains(t, s.says("health"), "drained or down")
 }

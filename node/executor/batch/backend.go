@@ -23,8 +23,8 @@ type Backend struct {
 	monitor *shared.Monitor // of Root; nil without WatchRoot
 	poller  *poller
 	lines   lines
-	room    Room // as it is registered
-	away    bool // it is registered that the system doesn't answer
+	room    Room   // as it is registered
+	trouble string // that is registered since the system couldn't say what it has
 	end     context.CancelFunc
 	tasks   sync.WaitGroup
 }

@@ -18,6 +18,12 @@ var (
 	ErrBusy = fmt.Errorf("%w yet", ErrNotTaken)
 )
 
+// Unusable is an error of System.Room for a system that answers, but can run no job. Its text is for the node's operators.
+type Unusable string
+
+// Error implements error.
+func (u Unusable) Error() string { return string(u) }
+
 // Refusal is an error of System.Submit that wraps ErrRefused and says how the attempt ends.
 type Refusal struct{ despatch.Completion }
 

@@ -2,12 +2,14 @@ package batch
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
 
 	"starling/api/despatch"
 	"starling/federation/backoff"
+	"starling/federation/text"
 )
 
 // Register puts what the system has for this executor into its first registration. It returns
@@ -16,8 +18,9 @@ func (b *Backend) Register(ctx context.Context, r *despatch.Registration) error 
 	_, r.Estimates = b.System.(Estimator)
 	r.EnforcesWalltime = b.keepsTime()
 	room, err := b.ask(ctx)
-	if b.away = err != nil; b.away {
-		r.Trouble = troubled
+	b.trouble = troubleOf(err)
+	if err != nil {
+		r.Trouble = b.trouble
 		return err
 	}
 	b.room = room
@@ -66,8 +69,22 @@ func (r Room) register(in *despatch.Registration) {
 	in.Capacity, in.Machines, in.Expected, in.Attributes, in.Images = r.Capacity, r.Machines, r.Expected, r.Attributes, r.Images
 }
 
-// troubled is what the node's operators hear while the system doesn't answer.
+// troubleOf is what the node's operators are told of an error of System.Room; "" for none.
+func troubleOf(err error) string {
+	if err == nil {
+		return ""
+	}
+	if unusable, is := errors.AsType[Unusable](err); is {
+		return text.Line(string(unusable), maxTrouble)
+	}
+	return troubled
+}
+
+// troubled is what they hear while the system doesn't answer.
 const troubled = "the batch system isn't responding, so jobs have to wait; see the executor's log for details"
+
+// maxTrouble is how many bytes of it a node shows.
+const maxTrouble = 200
 
 // Survey implements executor.Surveyor. While the system doesn't answer, what it had stays
 // registered: what is submitted waits.
@@ -82,17 +99,17 @@ func (b *Backend) Survey(ctx context.Context, amend func(change func(*despatch.R
 			if away.Retries() == 0 {
 				b.Logger.Warn("the batch system doesn't say what it has; it is asked again", "error", err)
 			}
-			if !b.away {
-				b.away = true
-				amend(func(r *despatch.Registration) { r.Trouble = troubled })
+			if trouble := troubleOf(err); trouble != b.trouble {
+				b.trouble = trouble
+				amend(func(r *despatch.Registration) { r.Trouble = trouble })
 			}
 			pause = away.Next()
 			continue
 		}
 		away.Reset()
 		pause = b.Timing.Survey
-		if b.away || !room.like(b.room) {
-			b.away, b.room = false, room
+		if b.trouble != "" || !room.like(b.room) {
+			b.trouble, b.room = "", room
 			amend(room.register)
 		}
 	}

@@ -25,7 +25,7 @@ func (s *System) Room(ctx context.Context) (room batch.Room, err error) {
 		return room, err
 	}
 	if len(c.machines) == 0 {
-		return room, fmt.Errorf("the partition %q has no machines that can run jobs at present", s.Partition)
+		return room, batch.Unusable(withoutMachines(c))
 	}
 	var models []string
 	for _, m := range c.machines {
@@ -55,6 +55,13 @@ func (s *System) Room(ctx context.Context) (room batch.Room, err error) {
 		room.Expected = c.expected(time.Now(), room.Capacity)
 	}
 	return room, nil
+}
+
+func withoutMachines(c *cluster) string {
+	if len(c.away) > 0 {
+		return "all of its machines in Slurm are drained or down, so jobs have to wait; sinfo --list-reasons says why"
+	}
+	return "its partition in Slurm has no machines that can run jobs; see executor.slurm.partition, and sinfo --all"
 }
 
 // promises reports whether starts can be promised. The node can't plan for jobs that take more
@@ -147,7 +154,7 @@ func (s *System) askPartitions(ctx context.Context, c *cluster) error {
 		c.partitions = c.partitions[i : i+1]
 	}
 	if len(c.partitions) == 0 {
-		return fmt.Errorf("the cluster has no partition %q (executor.slurm.partition); sinfo --all lists the existing partitions", s.Partition)
+		return batch.Unusable(fmt.Sprintf("the cluster has no partition %q (executor.slurm.partition); sinfo --all lists the existing partitions", s.Partition))
 	}
 	c.exclusive = c.linear || slices.Contains(s.Arguments, "--exclusive") || !slices.ContainsFunc(c.partitions, func(p partition) bool { return !p.exclusive })
 	return nil
@@ -183,7 +190,7 @@ func (s *System) askReservations(ctx context.Context, c *cluster) error {
 		}
 	}
 	if wanted != "" && c.reservation.name == "" {
-		return fmt.Errorf("the cluster has no reservation %q (executor.slurm.reservation); it may have ended", wanted)
+		return batch.Unusable(fmt.Sprintf("the cluster has no reservation %q (executor.slurm.reservation); it may have ended", wanted))
 	}
 	slices.SortFunc(c.others, func(a, b reservation) int { return a.start.Compare(b.start) })
 	all := c.machines
