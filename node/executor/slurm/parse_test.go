@@ -77,6 +77,7 @@ func TestAJobThatIsExpeditedWaits(t *testing.T) {
 func TestEachReleaseSaysThatAPartitionGivesWholeMachines(t *testing.T) {
 	for settings, whole := range map[string]bool{
 		"ExclusiveUser=NO OverSubscribe=EXCLUSIVE": true, "ExclusiveUser=YES OverSubscribe=NO": false, // until 25.11
+		"ExclusiveUser=NO ExclusiveTopo=YES OverSubscribe=NO": true, "ExclusiveUser=NO ExclusiveTopo=NO OverSubscribe=NO": false, // 24.05 to 25.11
 		"Exclusive=NODE OverSubscribe=NO": true, "Exclusive=TOPO OverSubscribe=NO": true,
 		"Exclusive=USER OverSubscribe=NO": false, "Exclusive=NO OverSubscribe=NO": false,
 	} {

@@ -37,7 +37,7 @@ func parsePartitions(text string) (all []partition) {
 			all = append(all, partition{
 				name: f["PartitionName"], isDefault: f["Default"] == "YES", maxTime: duration(f["MaxTime"]), qos: f["QoS"],
 				maxMemory: number(f["MaxMemPerNode"]) >> 10,
-				exclusive: f["OverSubscribe"] == "EXCLUSIVE" || f["Exclusive"] == "NODE" || f["Exclusive"] == "TOPO", // which implies NODE
+				exclusive: f["OverSubscribe"] == "EXCLUSIVE" || f["Exclusive"] == "NODE" || f["Exclusive"] == "TOPO" || f["ExclusiveTopo"] == "YES", // a topology block is whole machines
 			})
 		}
 	}
