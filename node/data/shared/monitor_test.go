@@ -49,7 +49,7 @@ func TestATrialSaysWhatIsMissing(t *testing.T) {
 	require.NoError(t, os.Mkdir(filepath.Join(dir, Jobs), 0o700))
 	assert.Empty(t, Try(dir))
 	assert.Empty(t, missingOptions("nfs4", map[string]string{"hard": "", "acdirmax": "1", "acregmax": "1"}))
-	assert.Regexp(t, "nomtime", missingOptions("gpfs", map[string]string{"rw": "", "nomtime": ""}))
+	assert.True(t, delaysTimes("gpfs"))
 	assert.Empty(t, missingOptions("gpfs", map[string]string{"rw": ""}))
 	assert.Regexp(t, "actimeo=1.*nocto.*hard", missingOptions("nfs4", map[string]string{"soft": "", "nocto": ""}))
 }

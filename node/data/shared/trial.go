@@ -24,19 +24,17 @@ func Try(dir string) string {
 	return strings.Join(lacks, "; ")
 }
 
-// DelaysTimes reports whether a directory's mount shows late that another machine has changed a file.
-func DelaysTimes(dir string) bool { return delaysTimes(mountOf(dir)) }
-
-func delaysTimes(kind string, options map[string]string) bool {
-	_, found := options["nomtime"]
-	return kind == "gpfs" && found
+// DelaysTimes reports whether a directory's file system may show late that another machine has changed a file.
+func DelaysTimes(dir string) bool {
+	kind, _ := mountOf(dir)
+	return delaysTimes(kind)
 }
+
+// delaysTimes can't tell a GPFS with exact times from another: the kernel doesn't list nomtime.
+func delaysTimes(kind string) bool { return kind == "gpfs" }
 
 // missingOptions judges those of a mount. The kernel doesn't list the defaults.
 func missingOptions(kind string, options map[string]string) (lacks []string) {
-	if delaysTimes(kind, options) {
-		return []string{"mount it without nomtime, or the files that a job has changed look unchanged on other machines"}
-	}
 	if !strings.HasPrefix(kind, "nfs") {
 		return nil
 	}
