@@ -35,7 +35,10 @@ func (h inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 // imitating is a world like that of tokened, with `starling issuer`. It also returns alice with her login.
 func imitating(t *testing.T, o issuer.Options) (*world, identity.Caller) {
 	o.Dir, o.URL, o.Now = consensustest.Dir(t), iamURL, time.Now
-	o.Clients = []issuer.Client{{ID: "node", Secret: "secret"}, {ID: "storm"}}
+	if o.Clients == nil {
+		o.Clients = []issuer.Client{{ID: "node", Secret: "secret"}}
+	}
+	o.Clients = append(o.Clients, issuer.Client{ID: "storm"})
 	server, err := issuer.New(o)
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, server.Close()) })
@@ -82,6 +85,16 @@ func TestPromise21AJobIsToldOfTheEndOfIAMsRefreshToken(t *testing.T) {
 		}
 		time.Sleep(90 * time.Minute)
 		assert.Equal(t, 1, strings.Count(toldTo(w.session(late)), "can't be renewed any more"))
+	})
+}
+
+func TestPromise21AJobOutlastsIAMsRefreshTokenIfThatIsReplaced(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w, caller := imitating(t, issuer.Options{Imitate: issuer.IAM, SessionMax: time.Hour, Clients: []issuer.Client{{ID: "node", Secret: "secret", Rotates: true}}})
+		late := w.accepted(caller, readingIn(5*time.Hour, "PT1H"))
+		time.Sleep(5 * time.Hour)
+		assert.NotContains(t, toldTo(w.session(late)), "can't be renewed")
+		assert.NotEmpty(t, w.takeWork().Sequence[0].Stage.Authorization)
 	})
 }
 

@@ -15,6 +15,8 @@ type Client struct {
 	Secret string
 	// Scopes are those that it is registered with; nil: all that the issuer has.
 	Scopes []string
+	// Rotates is a client of IAM with "Reuse refresh token" turned off.
+	Rotates bool
 }
 
 func (c Client) allowed() []string {

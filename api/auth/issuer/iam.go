@@ -96,7 +96,7 @@ func storedToken(token string) string {
 	return claims.ID
 }
 
-// refreshAsIAM neither replaces the refresh token nor moves its end, as for a client with "Reuse refresh token".
+// refreshAsIAM replaces the refresh token by one with a whole new lifetime, if the client rotates them. Otherwise its end stays.
 func (s *Server) refreshAsIAM(c Client, form url.Values) (*tokenAnswer, error) {
 	token := form.Get("refresh_token")
 	grant, found := s.store.find(storedToken(token))
@@ -112,6 +112,16 @@ func (s *Server) refreshAsIAM(c Client, form url.Values) (*tokenAnswer, error) {
 	scope := words(form.Get("scope"))
 	if uncovered(grant.Scope, scope) != "" {
 		return nil, invalid("invalid_scope", "Up-scoping is not allowed.")
+	}
+	if c.Rotates {
+		next, err := s.iamRefreshToken(grant)
+		if err != nil {
+			return nil, err
+		}
+		if err := s.store.end(storedToken(token), c.ID); err != nil {
+			return nil, err
+		}
+		token = next
 	}
 	if len(scope) > 0 {
 		grant.Scope = scope

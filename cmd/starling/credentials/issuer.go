@@ -184,7 +184,7 @@ func clientsOf(flags []string) ([]issuer.Client, error) {
 		if at := strings.LastIndex(text, ":"); (id == "https" || id == "http") && strings.HasPrefix(file, "//") && at > len(id) {
 			id, file = text[:at], text[at+1:] // Keycloak knows a node by its URL
 		}
-		client := issuer.Client{ID: id}
+		client := issuer.Client{ID: id, Rotates: confidential} // as the manual sets up a node's client
 		if confidential {
 			secret, err := issuer.ReadSecret(file)
 			if err != nil {
