@@ -46,6 +46,9 @@ func TestSbatchNamesWhatItLeavesOut(t *testing.T) {
 func TestSbatchRefusesDriversThatNeedSlurmsIds(t *testing.T) {
 	const worker = "python3 -m distributed.cli.dask_worker tcp://127.0.0.1:1 --nthreads 1 --name "
 	typedAt(t, []*site{bare}, []line{
+		{typed: `starling sbatch job.sh`, files: job(`# properties = {"type": "single", "rule": "a"}` + "\ntrue"), out: with("Submitted"), err: with("Snakemake", "-f Snakefile")},
+		{typed: `starling sbatch job.sh`, files: job(`export JOBNAME="parsl.htex.block-0.17"`), out: with("Submitted"), err: with("Parsl", "starling cancel")},
+		{typed: `printf '#!/bin/sh\n\n#SBATCH --%-19s 1\n\ntrue\n' cpus-per-task | starling sbatch`, out: with("Submitted"), err: with("simple-slurm", "starling cancel")},
 		{typed: `starling sbatch job.sh`, files: job("srun --unbuffered python3 -u -m submitit.core._submit logs"), status: 2, err: with("submitit", "starling.Executor")},
 		{typed: `starling sbatch --hold job.sh`, files: job(worker + "SLURMCluster-0"), status: 2, err: with("dask-jobqueue", "--dask")},
 		{typed: `id=$(starling sbatch --parsable --hold job.sh) && starling cancel $id`, files: job(worker + "mine")},

@@ -20,6 +20,7 @@ var (
 
 // commands looks for calls of Slurm's programs. The launcher has stand-ins for some.
 func (j *job) commands() {
+	j.warnOfDriver()
 	var missing []string
 	continued, here := "", !j.wish.Steps // several machines have their own srun, and settings for MPI
 	j.launcher.srun = here
@@ -61,6 +62,27 @@ func (j *job) checkDriver(n int, line string) {
 		j.refuse(Directive{Written: "submitit", Line: n}, why, "Python's starling.Executor")
 	case strings.Contains(line, " -m distributed.cli.dask_worker ") && strings.Contains(line, " --name SLURMCluster-"):
 		j.refuse(Directive{Written: "dask-jobqueue", Line: n}, why, "starling run --dask")
+	}
+}
+
+var (
+	snakemakeScript = text.Pattern(`(?m)^# properties = \{"type": `)
+	parslScript     = text.Pattern(`(?m)^export JOBNAME="parsl\.`)
+	// simpleSlurmScript has directives whose values all begin in the 31st column.
+	simpleSlurmScript = text.Pattern(`^#!.*\n\n(?:#SBATCH --[a-z][a-z -]{18} \S.*\n)+(?:[^#]|$)`)
+)
+
+// warnOfDriver names the drivers that can submit a job, but not follow it.
+func (j *job) warnOfDriver() {
+	const runsOn = "The job runs on, and is charged, unless you stop it with `starling cancel`"
+	switch {
+	case !j.bySbatch:
+	case snakemakeScript().MatchString(j.script):
+		j.warn("comes from Snakemake, which will wait for ever for files that stay at the site: use `starling run -f Snakefile` instead")
+	case parslScript().MatchString(j.script):
+		j.warn("comes from Parsl, which can neither follow nor cancel it: use Python's starling.Executor instead. " + runsOn)
+	case simpleSlurmScript().MatchString(j.script):
+		j.warn("seems to come from simple-slurm, which fails on a job id that is no number: use Python's starling.Client instead. " + runsOn)
 	}
 }
 
