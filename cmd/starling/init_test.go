@@ -106,6 +106,7 @@ func TestInitSaysWhatIsWrongAndWritesNothing(t *testing.T) {
 		`capacity.cores: "four" is not a whole`: {"--url", "https://b.example.org", "--issuer", nobodyThere, "--capacity", "cores=four,memory=8GB"},
 		"must have {proposal} once":             {"--url", "https://b.example.org", "--issuer", nobodyThere, "--proposals", "ska"},
 		`--payer: "only" is neither`:            {"--url", "https://b.example.org", "--issuer", nobodyThere, "--payer", "only"},
+		"missing: --shared":                     {"--url", "https://b.example.org", "--issuer", nobodyThere, "--slurm"},
 		"is no invitation":                      {"--url", "https://b.example.org", "--join", dir + ".yaml"},
 		"--start: the units read /etc/starling": {"--url", "https://b.example.org", "--issuer", nobodyThere, "--start"},
 	} {

@@ -24,7 +24,7 @@ type answers struct {
 	payer, personalUse  string
 	certificate, key    string
 	advertise, capacity string
-	shared              string
+	shared, slurm       string
 	proxied, start      bool
 }
 
@@ -80,6 +80,8 @@ func checkShared(text string) error {
 
 func checkProofs(text string) error { return either(text, "on", "off") }
 
+func checkSlurm(text string) error { return either(text, "yes", "no") }
+
 func checkPayer(text string) error { return either(text, "proposal", "personal") }
 
 func checkPersonalUse(text string) error { return either(text, "unlimited", "allocated") }
@@ -99,7 +101,7 @@ func (a answers) check() error {
 	}{
 		{"--name", a.name, checkName}, {"--url", a.url, checkURL}, {"--issuer", a.issuer, checkIssuer}, {"--proposals", a.proposals, checkProposals},
 		{"--proofs", a.proofs, checkProofs}, {"--shared", a.shared, checkShared}, {"--managers", a.managers, checkProposals},
-		{"--payer", a.payer, checkPayer}, {"--personal-use", a.personalUse, checkPersonalUse},
+		{"--payer", a.payer, checkPayer}, {"--personal-use", a.personalUse, checkPersonalUse}, {"--slurm", a.slurm, checkSlurm},
 	} {
 		if err := one.check(one.text); err != nil {
 			return cli.Usage("%s: %v", one.flag, err)
@@ -108,6 +110,16 @@ func (a answers) check() error {
 	_, err := a.resources()
 	return err
 }
+
+// backend is that of the site's executor.
+func (a answers) backend() string {
+	if a.hasSlurm() {
+		return "slurm"
+	}
+	return "process"
+}
+
+func (a answers) hasSlurm() bool { return a.slurm == "yes" }
 
 // resources is the capacity, read as `starling executor` will read it: a mistake would keep it from
 // starting, when everything else is written.

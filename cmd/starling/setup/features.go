@@ -18,9 +18,26 @@ type feature struct {
 
 // featuresOff lists what the configuration that `init` writes leaves off. hasPython says whether this machine can install
 // users' packages.
-func featuresOff(s answers, hasPython bool) (off []feature) {
+func featuresOff(s answers, hasPython bool) []feature {
+	return append(programFeaturesOff(s, hasPython),
+		feature{"several machines (--machines)", "set executor.machines.networks", "machines"},
+		feature{"datasets by name (--data SCOPE:NAME)", "set catalogues", "data"},
+		feature{"mail (--notify)", "set mail", "mail"},
+	)
+}
+
+// programFeaturesOff are those that depend on where programs run.
+func programFeaturesOff(s answers, hasPython bool) (off []feature) {
 	if s.shared == "" {
 		off = append(off, feature{"jobs that work in a home (--workdir home:DIR)", "set shared.directory", "shared"})
+	}
+	if s.hasSlurm() {
+		return append(off,
+			feature{"Python packages (--requirements)", "set executor.slurm.python", "python"},
+			feature{"containers (--image)", "set executor.slurm.containers", "slurm"},
+			feature{"notebooks (--notebook)", "set executor.slurm.networks and jupyter, and connect.networks", "slurm"},
+			feature{"workflows (-f FILE.cwl)", "install an engine, and set executor.slurm.workflows", "slurm"},
+		)
 	}
 	if !hasPython {
 		off = append(off, feature{"Python packages (--requirements)", "install python3-venv or uv", "python"})
@@ -29,9 +46,6 @@ func featuresOff(s answers, hasPython bool) (off []feature) {
 		feature{"containers (--image)", "start an executor for Docker, Slurm or Kubernetes", "executors"},
 		feature{"notebooks (--notebook)", "install Jupyter, and set executor.process.address and connect.networks", "notebooks"},
 		feature{"workflows (-f FILE.cwl)", "install an engine, such as cwltool", "workflows"},
-		feature{"several machines (--machines)", "set executor.machines.networks", "machines"},
-		feature{"datasets by name (--data SCOPE:NAME)", "set catalogues", "data"},
-		feature{"mail (--notify)", "set mail", "mail"},
 	)
 }
 

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/url"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 
@@ -59,6 +60,8 @@ lasts ten years.`,
 	f.StringVar(&s.advertise, "advertise", "", "host by which other nodes reach this node (default: the URL's host)")
 	f.StringVar(&s.capacity, "capacity", "", "resources for jobs: cores=8,memory=16,storage=100,gpus=0 (GiB; default: the whole machine)")
 	f.StringVar(&s.shared, "shared", "", "directory for homes and results, on a file system that the site's machines share (default: none)")
+	f.StringVar(&s.slurm, "slurm", "", "send jobs to the Slurm cluster that this machine can submit to; needs --shared (default: jobs run on this machine)")
+	f.Lookup("slurm").NoOptDefVal = "yes"
 	f.StringVar(&join, "join", "", "invitation file, made by starling invite at a site of the federation")
 	f.StringVar(&dir, "dir", usualDir, "directory for the configuration and the keys")
 	f.StringVar(&data, "data", usualData, "data directory of the node")
@@ -146,13 +149,29 @@ func questions(s *answers, invited invitation) []question {
 		list = append(list, question{flag: "tls-cert", text: "File with the TLS certificate for the URL (empty: make one)", answer: &s.certificate, optional: true, check: exists},
 			question{flag: "tls-key", text: "File with its key", answer: &s.key, check: exists, unless: func() bool { return s.certificate == "" }})
 	}
-	return append(list, question{
+	list = append(list, question{
 		flag: "proofs", text: "Accept roles through other nodes by Starling's own, unaudited proofs, on or off (off: operators log in at each site)",
 		answer: &s.proofs, proposed: "off", optional: true, check: checkProofs,
-	}, question{
-		flag: "shared", text: "Directory for homes and results that the site's machines share, as /lustre/starling (empty: none)",
-		answer: &s.shared, optional: true, check: checkShared,
 	})
+	return append(list, machineQuestions(s)...)
+}
+
+// machineQuestions are about where jobs run.
+func machineQuestions(s *answers) []question {
+	proposed := "no"
+	if _, err := exec.LookPath("sbatch"); err == nil {
+		proposed = "yes"
+	}
+	return []question{{
+		flag: "slurm", text: "Send jobs to a Slurm cluster, yes or no (no: they run on this machine)",
+		answer: &s.slurm, proposed: proposed, optional: true, check: checkSlurm,
+	}, {
+		flag: "shared", text: "Directory for homes and results that the site's machines share, as /lustre/starling (empty: none)",
+		answer: &s.shared, optional: true, check: checkShared, unless: func() bool { return s.hasSlurm() },
+	}, {
+		flag: "shared", text: "Directory for jobs, homes and results that the cluster's machines have too, as /lustre/starling",
+		answer: &s.shared, check: checkShared, unless: func() bool { return !s.hasSlurm() },
+	}}
 }
 
 // moneyQuestions are about who pays. Where nobody is asked, the answers are those of the invitation and of earlier releases.

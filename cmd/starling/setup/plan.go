@@ -190,6 +190,9 @@ func (p *planned) executor(s answers, at place, node *site) error {
 	}
 	node.ExecutorKey = key.Public().String()
 	settings := "# What starling-executor gives to jobs on this machine; memory and storage in GiB.\nexecutor: {process: {bubblewrap: always}}\n"
+	if s.hasSlurm() {
+		settings = slurmSettings
+	}
 	if s.capacity != "" {
 		given, err := s.resources()
 		if err != nil {
@@ -200,6 +203,9 @@ func (p *planned) executor(s answers, at place, node *site) error {
 	}
 	settings += p.shared(s.shared, at, node)
 	environment := "STARLING_NODE=" + node.URL + "\nTOKEN_FILE=" + at.path("executor.key") + "\n"
+	if s.hasSlurm() {
+		environment += "BACKEND=slurm\n"
+	}
 	if p.trusted != "" {
 		environment += "STARLING_CA=" + p.trusted + "\n"
 	}

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -41,7 +42,7 @@ func TestCtrlCEndsAQuestion(t *testing.T) {
 func TestProofsOffIsProposedOnlyAtATerminal(t *testing.T) {
 	var s answers
 	all := questions(&s, invitation{})
-	proofs := all[len(all)-2]
+	proofs := all[slices.IndexFunc(all, func(q question) bool { return q.flag == "proofs" })]
 	require.NoError(t, ask(&cli.App{In: strings.NewReader("")}, t.Context(), []question{proofs}))
 	assert.Empty(t, s.proofs)
 	require.NoError(t, proofs.put(io.Discard, bufio.NewReader(strings.NewReader("no\n\n"))))
@@ -55,4 +56,15 @@ func TestAPersonIsProposedThatAMembersOnlyProposalPays(t *testing.T) {
 		require.NoError(t, q.put(io.Discard, bufio.NewReader(strings.NewReader("\n"))))
 	}
 	assert.Equal(t, answers{proposals: "ska/{proposal}", payer: "proposal", personalUse: "unlimited"}, s)
+}
+
+func TestASiteWithSlurmIsAskedForItsDirectoryUntilItNamesOne(t *testing.T) {
+	var s answers
+	typed := bufio.NewReader(strings.NewReader("yes\n\n/lustre/starling\n"))
+	for _, q := range machineQuestions(&s) {
+		if q.unless == nil || !q.unless() {
+			require.NoError(t, q.put(io.Discard, typed))
+		}
+	}
+	assert.Equal(t, answers{slurm: "yes", shared: "/lustre/starling"}, s)
 }

@@ -45,7 +45,11 @@ func tell(a *cli.App, ctx context.Context, s answers, at place, made planned, no
 		cli.Say(a.Err, "%s is the CA, valid until %s. `starling invite` and renewals need it: keep a copy in a safe place",
 			filepath.Join(at.dir, authorityDir), a.Now().Add(certificate.AuthorityLifetime).Format(time.DateOnly))
 	}
-	cli.Say(a.Err, "jobs will run on this machine; to send them to Slurm instead, see configure/slurm.md in the manual")
+	if s.hasSlurm() {
+		tellSlurm(a, s, at)
+	} else {
+		cli.Say(a.Err, "jobs will run on this machine; to send them to Slurm instead, see configure/slurm.md in the manual")
+	}
 	tellFeatures(a, featuresOff(s, hasPython(ctx)))
 	tellPrices(a, at)
 	if s.start {
@@ -64,8 +68,8 @@ func tell(a *cli.App, ctx context.Context, s answers, at place, made planned, no
 		if made.trusted != "" {
 			node += " --ca " + made.trusted
 		}
-		suggest(a, "to start its executor, which runs the jobs", fmt.Sprintf("starling executor --backend process --config %s --token-file %s --node %s",
-			at.path("executor.yaml"), at.path("executor.key"), node))
+		suggest(a, "to start its executor, which runs the jobs", fmt.Sprintf("starling executor --backend %s --config %s --token-file %s --node %s",
+			s.backend(), at.path("executor.yaml"), at.path("executor.key"), node))
 	}
 	if s.proxied {
 		tellProxy(a, s, at)

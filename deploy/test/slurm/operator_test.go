@@ -1,6 +1,7 @@
 package slurm
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"strings"
@@ -10,7 +11,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/deploy/test/launch"
 	"starling/deploy/test/manual"
+	"starling/node/executor/slurm/slurmtest"
 )
 
 // follow types a command of the manual, for Slurm's job of an id.
@@ -38,4 +41,27 @@ func TestHealthSaysThatAllMachinesAreDrained(t *testing.T) {
 	require.NoError(t, s.executor.Stop(time.Minute)) // spares the wait for its next survey
 	s.startExecutor()
 	assert.Contains(t, s.says("health"), "drained or down")
+}
+
+func TestTheExecutorThatInitConfiguresRunsJobsInSlurm(t *testing.T) {
+	home := t.TempDir()
+	program, etc, shared := home+"/starling", home+"/etc", home+"/shared"
+	require.NoError(t, errors.Join(launch.Build(t.Context(), program), os.Mkdir(shared, 0o700)))
+	node, err := launch.NewNode(program, "jodrell", home+"/node", "--executors", "", "--set", "shared.directory="+shared)
+	require.NoError(t, err)
+	s := &site{Cluster: slurmtest.Start(t), t: t, node: node}
+	said := s.says("init", "--dir", etc, "--name", "jodrell", "--url", "localhost", "--issuer", "https://127.0.0.1:1/", "--slurm", "--shared", shared)
+	require.Contains(t, said, "with the same uid")
+	environment, err := os.ReadFile(etc + "/executor.env")
+	require.NoError(t, err)
+	s.executor = &launch.Process{ // as its unit starts it
+		Program: "sh", Log: home + "/executor.log", Env: append(strings.Fields(string(environment)), "SLURM_CONF="+s.Config),
+		Arguments: []string{"-c", `exec "$0" executor --backend $BACKEND "$@"`, program, "--config", etc + "/executor.yaml", "--data", home + "/executor", "--node", node.URL},
+	}
+	require.NoError(t, errors.Join(node.Start(), node.Ready(t.Context())))
+	defer func() { assert.NoError(t, errors.Join(s.executor.Stop(time.Minute), node.Stop(time.Minute))) }()
+	s.startExecutor()
+	s.Await("the site makes offers", func() bool { return s.command("offers", "--", "true").Run() == nil })
+	s.completesAtFirstTry(s.submit("--for 10m", "true"))
+	assert.Contains(t, s.Run("squeue", "--states=all", "--format=%T"), "COMPLET")
 }
