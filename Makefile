@@ -215,7 +215,7 @@ lint:
 	@for file in $(SCRIPTS); do \
 		$(BEAUTIFY) $$file | cmp -s - $$file || { echo "make format would change $$file"; exit 1; }; \
 	done
-	flake8 --max-line-length 140 node/workflow/driver node/workflow/snakemake federation/mail/testdata node/executor/process/testdata node/executor/work deploy/test/workflows/python cmd/starling-sim
+	flake8 --max-line-length 140 node/workflow/driver node/workflow/snakemake federation/mail/testdata node/executor/process/testdata node/executor/work deploy/test/workflows/python deploy/test/portals cmd/starling-sim
 	mypy --cache-dir=/dev/null --disable-error-code import --disallow-untyped-defs cmd/starling-sim/internal/bench
 	mypy --cache-dir=/dev/null --disable-error-code import --follow-imports=skip --disallow-untyped-defs node/workflow/driver
 	mypy --cache-dir=/dev/null --disallow-untyped-defs node/workflow/snakemake

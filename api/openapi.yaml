@@ -95,7 +95,7 @@ paths:
             can't be read is answered with a problem document.
           headers: {Starling-Offer-Set: {$ref: "#/components/headers/ChosenFrom"}}
           content:
-            application/json: {schema: {$ref: "#/components/schemas/Session"}}
+            application/json: {schema: {$ref: "#/components/schemas/Refusal"}}
             application/yaml: {schema: {$ref: "#/components/schemas/Session"}}
             application/xml: {schema: {$ref: "#/components/schemas/Session"}}
             application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}
@@ -220,7 +220,7 @@ paths:
             ETag: {description: "Another one, once the file has changed.", schema: {type: string}}
             Content-Disposition: {description: "The name to save it under.", schema: {type: string}}
           content:
-            application/octet-stream: {schema: {type: string}}
+            application/octet-stream: {schema: {type: string, format: binary}}
             application/json:
               schema:
                 allOf:
@@ -715,7 +715,7 @@ paths:
         "400":
           description: A session that has FAILED and says why there is no offer, as at POST /direct; or a problem.
           content:
-            application/json: {schema: {$ref: "#/components/schemas/Session"}}
+            application/json: {schema: {$ref: "#/components/schemas/Refusal"}}
             application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/provenance:
@@ -1078,7 +1078,7 @@ paths:
             ETag: {description: "Another one, once the file has changed.", schema: {type: string}}
             Content-Disposition: {description: "The name to save it under.", schema: {type: string}}
           content:
-            application/octet-stream: {schema: {type: string}}
+            application/octet-stream: {schema: {type: string, format: binary}}
             application/json: {schema: {$ref: "#/components/schemas/HomeList"}}
         "206": {$ref: "#/components/responses/Bytes"}
         "304": {description: It is still what you have.}
@@ -2399,6 +2399,16 @@ paths:
         "200":
           description: What you are reading.
           content: {application/yaml: {schema: {type: object}}}
+  /openapi.json:
+    get:
+      tags: [operation]
+      operationId: getDocumentAsJSON
+      summary: This document, in JSON
+      security: [{}]
+      responses:
+        "200":
+          description: What you are reading.
+          content: {application/json: {schema: {type: object, additionalProperties: true}}}
   /:
     get:
       tags: [operation]
@@ -2595,10 +2605,10 @@ components:
     OfferSetFollowed:
       description: What a client reads that follows the Location of the 303, as most do by themselves; or the events.
       content:
-        text/event-stream: {schema: {$ref: "#/components/schemas/SiteAnswer"}}
         application/json: {schema: {$ref: "#/components/schemas/OfferSet"}}
         application/yaml: {schema: {$ref: "#/components/schemas/OfferSet"}}
         application/xml: {schema: {$ref: "#/components/schemas/OfferSet"}}
+        text/event-stream: {schema: {$ref: "#/components/schemas/SiteAnswer"}}
     OfferSetAt:
       description: The offers, or NO and why. The node answers this and never 200.
       headers: {Location: {$ref: "#/components/headers/Location"}}
@@ -2625,7 +2635,7 @@ components:
         ETag: {description: "The SHA-256 of a file that is finished.", schema: {type: string}}
         Repr-Digest: {description: "The same as RFC 9530 writes it.", schema: {type: string}}
         Content-Disposition: {description: "The name to save it under.", schema: {type: string}}
-      content: {application/octet-stream: {schema: {type: string}}}
+      content: {application/octet-stream: {schema: {type: string, format: binary}}}
 
   schemas:
     Problem:
@@ -2884,10 +2894,17 @@ components:
             exitCode: {$ref: "#/components/schemas/ExitCode"}
             usage: {$ref: "#/components/schemas/Usage"}
             steps: {type: array, items: {$ref: "#/components/schemas/TaskStep"}}
-            array: {$ref: "#/components/schemas/Array"}
+            array: {$ref: "#/components/schemas/ArrayState"}
             summary: {type: string, description: "The beginning of what it runs; only in lists that are asked for with `rows`."}
             partOf: {$ref: "#/components/schemas/PartOf"}
             part: {$ref: "#/components/schemas/Part"}
+    Refusal:
+      description: >-
+        The two shapes of a 400 for a submission: a session in phase FAILED for a NO, and a problem for a request that can't
+        be read. Generated clients read all answers of a status by one schema.
+      oneOf:
+        - {$ref: "#/components/schemas/Session"}
+        - {$ref: "#/components/schemas/Problem"}
     TaskStep:
       description: How far a step of a task has come, in the session's last attempt. Steps that have not begun are absent.
       type: object
@@ -2919,25 +2936,39 @@ components:
         When, within `requested.start`, an execution may begin, and how often it is repeated. This is our own extension
         of the standard's schedule: a broker that doesn't know it runs the request once. Every repeat has an attempt, a
         history entry, a hold and charges of its own.
-      anyOf:
+      oneOf:
         - {$ref: "#/components/schemas/FlexibleTiming"}
         - {$ref: "#/components/schemas/FixedTiming"}
         - {$ref: "#/components/schemas/MonitorTiming"}
         - {$ref: "#/components/schemas/MinimumIntervalTiming"}
         - {$ref: "#/components/schemas/EphemerisTiming"}
         - {$ref: "#/components/schemas/ArrayTiming"}
+      discriminator:
+        propertyName: kind
+        mapping:
+          "urn:starling:timing:flexible-1.0": "#/components/schemas/FlexibleTiming"
+          "urn:starling:timing:fixed-1.0": "#/components/schemas/FixedTiming"
+          "urn:starling:timing:monitor-1.0": "#/components/schemas/MonitorTiming"
+          "urn:starling:timing:minimum-interval-1.0": "#/components/schemas/MinimumIntervalTiming"
+          "urn:starling:timing:ephemeris-1.0": "#/components/schemas/EphemerisTiming"
+          "urn:starling:timing:array-1.0": "#/components/schemas/ArrayTiming"
+          "urn:starling:timing:runs-1.0": "#/components/schemas/ArrayTiming"
+          "urn:starling:timing:pipeline-1.0": "#/components/schemas/ArrayTiming"
+          "urn:starling:timing:values-1.0": "#/components/schemas/ArrayTiming"
+          "urn:starling:timing:groups-1.0": "#/components/schemas/ArrayTiming"
+          "urn:starling:timing:held-1.0": "#/components/schemas/ArrayTiming"
     FlexibleTiming:
       description: Once, at any time of `requested.start`.
       type: object
       required: [kind]
       properties:
-        kind: {const: "urn:starling:timing:flexible-1.0"}
+        kind: {type: string, enum: ["urn:starling:timing:flexible-1.0"]}
     FixedTiming:
       description: Once, at an instant, or as much earlier or later as the slack allows.
       type: object
       required: [kind, at]
       properties:
-        kind: {const: "urn:starling:timing:fixed-1.0"}
+        kind: {type: string, enum: ["urn:starling:timing:fixed-1.0"]}
         at: {$ref: "#/components/schemas/Time"}
         slack: {type: string, description: "ISO 8601; none if it is absent: PT5M"}
     MonitorTiming:
@@ -2947,7 +2978,7 @@ components:
       type: object
       required: [kind, period, window]
       properties:
-        kind: {const: "urn:starling:timing:monitor-1.0"}
+        kind: {type: string, enum: ["urn:starling:timing:monitor-1.0"]}
         period: {type: string, description: "From one window's beginning to the next one's, ISO 8601: PT1H"}
         window: {type: string, description: "How long each is, at most the period, ISO 8601: PT10M"}
         maximum: {$ref: "#/components/schemas/MaximumOfRepeats"}
@@ -2956,7 +2987,7 @@ components:
       type: object
       required: [kind, interval]
       properties:
-        kind: {const: "urn:starling:timing:minimum-interval-1.0"}
+        kind: {type: string, enum: ["urn:starling:timing:minimum-interval-1.0"]}
         interval: {type: string, description: "ISO 8601: P1D"}
         maximum: {$ref: "#/components/schemas/MaximumOfRepeats"}
     EphemerisTiming:
@@ -2964,7 +2995,7 @@ components:
       type: object
       required: [kind, epoch, cycle, phase, window]
       properties:
-        kind: {const: "urn:starling:timing:ephemeris-1.0"}
+        kind: {type: string, enum: ["urn:starling:timing:ephemeris-1.0"]}
         epoch: {allOf: [{$ref: "#/components/schemas/Time"}], description: Any instant of phase 0.}
         cycle: {type: string, description: "ISO 8601: P2DT20H49M"}
         phase: {type: number, minimum: 0, exclusiveMaximum: 1, description: "The middle of the window, as a part of the cycle."}
@@ -2978,6 +3009,7 @@ components:
       required: [kind]
       properties:
         kind:
+          type: string
           enum: ["urn:starling:timing:array-1.0", "urn:starling:timing:runs-1.0", "urn:starling:timing:pipeline-1.0", "urn:starling:timing:values-1.0", "urn:starling:timing:groups-1.0", "urn:starling:timing:held-1.0"]
           description: Use runs with afterAny, each, inputs, retries or placeholders, which nodes that know only array would ignore, and pipeline with afterEach, sources, maxFailures, itemList or ** in a pattern, values with values, and groups with filesPerRun. With held, which takes all members and needs none, nothing starts until the job is released.
         indices:
@@ -3083,7 +3115,7 @@ components:
         window: {type: string, description: "The ISO 8601 interval in which the execution may begin."}
     PartOf: {type: string, format: uuid, description: "The session that this is a part of: of an array's run, the array. It ends with the whole where that is cancelled, if the broker has made it."}
     Part: {type: string, description: "Which part it is: of an array's run, the index."}
-    Array:
+    ArrayState:
       description: How far the runs of an array have come. Absent from others.
       type: object
       required: [timing, runs, running, completed, failed]
@@ -3318,7 +3350,7 @@ components:
         location: {type: string, format: uri}
     Executable:
       description: What is run. Other kinds are answered NO.
-      anyOf:
+      oneOf:
         - {$ref: "#/components/schemas/Container"}
         - {$ref: "#/components/schemas/Located"}
         - {$ref: "#/components/schemas/Notebook"}
@@ -3326,13 +3358,23 @@ components:
         - {$ref: "#/components/schemas/Sequence"}
         - {$ref: "#/components/schemas/Task"}
         - {$ref: "#/components/schemas/Workflow"}
+      discriminator:
+        propertyName: kind
+        mapping:
+          "https://www.purl.org/ivoa.net/Calycopis-openapi/schema/v1.0/kinds/executable/docker-container.yaml": "#/components/schemas/Container"
+          "https://www.purl.org/ivoa.net/Calycopis-openapi/schema/v1.0/kinds/executable/singularity-container.yaml": "#/components/schemas/Located"
+          "https://www.purl.org/ivoa.net/Calycopis-openapi/schema/v1.0/kinds/executable/jupyter-notebook.yaml": "#/components/schemas/Notebook"
+          "urn:starling:executable:process-1.0": "#/components/schemas/Process"
+          "urn:starling:executable:sequence-1.0": "#/components/schemas/Sequence"
+          "urn:starling:executable:task-1.0": "#/components/schemas/Task"
+          "urn:starling:executable:workflow-1.0": "#/components/schemas/Workflow"
     Container:
       description: A Docker or OCI image.
       allOf:
         - {$ref: "#/components/schemas/Living"}
         - type: object
           properties:
-            kind: {const: "https://www.purl.org/ivoa.net/Calycopis-openapi/schema/v1.0/kinds/executable/docker-container.yaml"}
+            kind: {type: string, enum: ["https://www.purl.org/ivoa.net/Calycopis-openapi/schema/v1.0/kinds/executable/docker-container.yaml"]}
             image:
               type: object
               properties:
@@ -3371,6 +3413,7 @@ components:
         - type: object
           properties:
             kind:
+              type: string
               enum:
                 - https://www.purl.org/ivoa.net/Calycopis-openapi/schema/v1.0/kinds/executable/singularity-container.yaml
             location: {type: string}
@@ -3383,6 +3426,7 @@ components:
         - type: object
           properties:
             kind:
+              type: string
               enum:
                 - https://www.purl.org/ivoa.net/Calycopis-openapi/schema/v1.0/kinds/executable/jupyter-notebook.yaml
             location:
@@ -3409,7 +3453,7 @@ components:
         - {$ref: "#/components/schemas/Living"}
         - type: object
           properties:
-            kind: {const: "urn:starling:executable:process-1.0"}
+            kind: {type: string, enum: ["urn:starling:executable:process-1.0"]}
             command: {type: array, items: {type: string}}
             environment: {type: object, additionalProperties: {type: string}}
             network:
@@ -3464,16 +3508,21 @@ components:
         - {$ref: "#/components/schemas/Living"}
         - type: object
           properties:
-            kind: {const: "urn:starling:executable:task-1.0"}
+            kind: {type: string, enum: ["urn:starling:executable:task-1.0"]}
             steps:
               description: The first that fails ends the task, unless it has `ignoreFailure`.
               type: array
               minItems: 1
               maxItems: 100
               items:
-                anyOf:
+                oneOf:
                   - {$ref: "#/components/schemas/Container"}
                   - {$ref: "#/components/schemas/Process"}
+                discriminator:
+                  propertyName: kind
+                  mapping:
+                    "https://www.purl.org/ivoa.net/Calycopis-openapi/schema/v1.0/kinds/executable/docker-container.yaml": "#/components/schemas/Container"
+                    "urn:starling:executable:process-1.0": "#/components/schemas/Process"
             results:
               description: >-
                 What is sent once the steps have ended well. The session is RELEASING until then.
@@ -3499,7 +3548,7 @@ components:
         - {$ref: "#/components/schemas/Living"}
         - type: object
           properties:
-            kind: {const: "urn:starling:executable:workflow-1.0"}
+            kind: {type: string, enum: ["urn:starling:executable:workflow-1.0"]}
             engine: {type: string, description: "The name of one that the site has; absent: one that takes the type."}
             type: {type: string, description: "The workflow's language: CWL, SMK."}
             typeVersion: {type: string}
@@ -3532,7 +3581,7 @@ components:
         - {$ref: "#/components/schemas/Living"}
         - type: object
           properties:
-            kind: {const: "urn:starling:executable:sequence-1.0"}
+            kind: {type: string, enum: ["urn:starling:executable:sequence-1.0"]}
             actions:
               description: >-
                 Each becomes an action of the despatch's sequence, as it stands, under its own `kind` if it has one

@@ -98,7 +98,7 @@ func (d openAPIDocument) check(at string, schema jsonObject, value any, whole bo
 	for _, part := range asList(schema["allOf"]) {
 		wrong = append(wrong, d.check(at, part.(jsonObject), value, false)...)
 	}
-	if choices := asList(schema["anyOf"]); choices != nil {
+	if choices := append(asList(schema["anyOf"]), asList(schema["oneOf"])...); choices != nil {
 		var reasons []string
 		for _, choice := range choices {
 			reason := d.check(at, choice.(jsonObject), value, true)
@@ -353,6 +353,7 @@ var sampled = []struct {
 	{op: "PATCH /proxy-check", path: "/proxy-check", body: "text"},
 	{op: "GET /metrics", path: "/metrics"},
 	{op: "GET /openapi.yaml", path: "/openapi.yaml"},
+	{op: "GET /openapi.json", path: "/openapi.json"},
 	{op: "GET /", path: "/"},
 	{op: "GET /sessions/{uuid}/events", path: on("/events"), prepare: func(f *fake) { f.list = []engine.Event{{Seq: 1, Time: noonUTC, Type: "log", Message: "x"}} }},
 	{op: "GET /sessions/{uuid}/events", path: on("/events"), prepare: func(f *fake) { f.phase = ivoa.SessionCompleted }},

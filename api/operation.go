@@ -108,6 +108,15 @@ func (s *Server) document(v *web.Context) error {
 	return v.Send(http.StatusOK, "application/yaml", openAPI)
 }
 
+// documentAsJSON answers GET /openapi.json, where many tools look.
+func (s *Server) documentAsJSON(v *web.Context) error {
+	document, err := s.openAPIAsJSON()
+	if err != nil {
+		return err
+	}
+	return v.Send(http.StatusOK, web.JsonType, document)
+}
+
 // indexPage is what GET / answers: what this is, whom the node takes the caller
 // for, and where things are.
 type indexPage struct {

@@ -166,6 +166,7 @@ func (s *Server) routes() []route {
 		{http.MethodPatch, wire.ProxyCheckPath, forAnybody, s.checkUpload},
 		{get, metricsPath, forStaff, s.showMetrics},
 		{get, documentPath, forAnybody, s.document},
+		{get, "/openapi.json", forAnybody, s.documentAsJSON},
 		{get, web.ResourcePath, forAnybody, s.resource},
 		{get, "/", forCallers.andExecutors(), s.index},
 	}

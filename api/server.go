@@ -5,9 +5,11 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"sync"
 	"sync/atomic"
 
 	"github.com/labstack/echo/v4"
+	"sigs.k8s.io/yaml"
 
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
@@ -34,7 +36,9 @@ type Server struct {
 	throttle   throttle
 	ids        *web.RequestIDs
 	vosi       vosi
-	private    bool // clients reach the node over TLS
+	// openAPIAsJSON is converted when it is first asked for, which takes a tenth of a second.
+	openAPIAsJSON func() ([]byte, error)
+	private       bool // clients reach the node over TLS
 }
 
 // New returns a server that is ready to handle requests.
@@ -54,6 +58,7 @@ func New(o Options) (*Server, error) {
 
 		throttle: newThrottle(o.Limits.Rates),
 	}
+	s.openAPIAsJSON = sync.OnceValues(func() ([]byte, error) { return yaml.YAMLToJSON(openAPI) })
 	var err error
 	if s.metrics, err = newMetrics(o.Registerer, s.Streams); err != nil {
 		return nil, fmt.Errorf("register the metrics of the API: %w", err)

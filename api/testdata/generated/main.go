@@ -25,7 +25,7 @@ func main() {
 	me := want(registered.JSON201, registered.Body).Uuid
 
 	var executable Executable
-	check(executable.FromSequence(Sequence{Kind: ptr(kind), Actions: &[]map[string]any{{"target": "M31"}}}))
+	check(executable.FromSequence(Sequence{Kind: kind, Actions: &[]map[string]any{{"target": "M31"}}}))
 	asked := must(user.AskWithResponse(ctx, nil, ExecutionRequest{Executable: &executable}))
 	offers := want(want(asked.JSON200, asked.Body).Offers, asked.Body)
 	session := *want((*offers)[0].Meta, asked.Body).Uuid
