@@ -46,13 +46,13 @@ func TestEveryExampleRequestIsUnderstoodWhole(t *testing.T) {
 
 // The requests of the astronomers' pages are examples, too. Some show only what they read.
 func TestTheRequestsOfTheAstronomersPagesAreUnderstoodWhole(t *testing.T) {
-	for _, page := range []string{"docs/use/requests.md", "docs/reference/catalogues.md"} {
+	for _, page := range []string{"docs/use/requests.md", "docs/reference/catalogues.md", "docs/reference/several-machines.md"} {
 		text, err := os.ReadFile("../../" + page)
 		require.NoError(t, err)
 		requests := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(text, -1)
 		require.NotEmpty(t, requests, "%s has no request", page)
 		for _, request := range requests {
-			if bytes.HasPrefix(request[1], []byte("data:")) {
+			if bytes.HasPrefix(request[1], []byte("data:")) || bytes.HasPrefix(request[1], []byte("compute:")) {
 				request[1] = append([]byte("executable: {kind: process, command: [wc]}\n"), request[1]...)
 			}
 			understoodWhole(t, page, request[1])
@@ -74,7 +74,7 @@ func sitesManual(t *testing.T, others ...string) []string {
 // Whatever the manual for sites shows in YAML is a part of a configuration, but for the files of others.
 func TestEveryExampleOfTheSitesManualLoads(t *testing.T) {
 	loaded := 0
-	for _, page := range sitesManual(t, "executor.md") {
+	for _, page := range sitesManual(t, "executor.md", "accounting.md", "archive.md", "brokers.md", "trust.md") {
 		text, err := os.ReadFile("../../docs/" + page)
 		require.NoError(t, err)
 		for _, example := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(text, -1) {

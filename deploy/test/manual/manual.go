@@ -2,6 +2,7 @@
 package manual
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,7 +15,7 @@ func Command(page, begins string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	found := regexp.MustCompile("(?m)(?:^ +|^ *\\$ |`)(" + regexp.QuoteMeta(begins) + "[^`#\n]*)").FindSubmatch(text)
+	found := regexp.MustCompile("(?m)(?:^ *|^ *\\$ |`)(" + regexp.QuoteMeta(begins) + "[^`#\n]*)").FindSubmatch(bytes.ReplaceAll(text, []byte("\\\n"), nil))
 	if found == nil {
 		return "", fmt.Errorf("%s has no command %q", page, begins)
 	}
