@@ -73,6 +73,7 @@ func TestPromise25ThePageAsksBeforeItReplacesOrDeletes(t *testing.T) {
 	reader := submit(t, "--site", "b", "--start", "tomorrow 22:00", "--data", place+"/raw/a", "--", "true")
 	defer starling(t, "cancel", reader)
 	tab.See(t, labelled("Rename raw"), answer("cooked", "Rename"), until(says("dialog", reader+" needs")), inDialog("Keep it"),
+		until(`!document.querySelector("dialog")`), // or the closed one would pass for the next
 		labelled("Delete raw"), inDialog("Delete"), until(says("dialog", reader+" needs")))
 	assert.NotContains(t, browser.Find[string](t, tab, `document.querySelector("dialog").innerText`), "--even")
 	assert.Equal(t, "1", starling(t, "cp", place+"/raw/a", "-"))
