@@ -268,6 +268,7 @@ func TestPromise3ACompletionThatIsRefusedIsSentWithoutItsFiles(t *testing.T) {
 	picky := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		if strings.HasSuffix(r.URL.Path, "/completion") && bytes.Contains(body, []byte(`"files"`)) {
+			w.Header().Set("Content-Type", "application/problem+json")
 			w.WriteHeader(http.StatusBadRequest)
 			return
 		}

@@ -180,7 +180,7 @@ func (t *proxyTrial) limit(ctx context.Context) ([]proxyFault, error) {
 }
 
 func limitsUploads() []proxyFault {
-	return []proxyFault{{"the proxy limits the size of uploads and of jobs' results", "client_max_body_size 0", "LimitRequestBody 0"}}
+	return []proxyFault{{"the proxy limits the size of uploads and of jobs' results", "client_max_body_size 0", "LimitRequestBody 0, and with ModSecurity SecRequestBodyAccess Off"}}
 }
 
 // upload sends a body of unknown length, as the streams of a large file are.

@@ -1,1 +1,1 @@
-from_conda traefik==3
+from_conda traefik==3.7.1
