@@ -114,7 +114,7 @@ func (s *site) use(proxy *launch.Process) {
 	s.do(`await starling offers -- true; starling run --data cube --output /output --download got -- cp input/cube output/; cmp got/output/cube cube`)
 	s.do(`job=$(starling run --detach -- sh -c 'echo begun; exec sleep 600'); starling logs --follow $job >followed &
 		await grep begun followed; [ "$(starling shell $job -- echo inside </dev/null)" = inside ]; starling cancel $job; wait`)
-	s.do(`curl -sk -H 'X-Forwarded-For: 198.51.100.9' $STARLING_NODE/no-such-path`)
+	s.do(`curl -s --cacert $STARLING_CA -H 'X-Forwarded-For: 198.51.100.9' $STARLING_NODE/no-such-path`)
 	assert.NotContains(s.t, s.node.Said(), "198.51.100.9", "a client has chosen its address in the log")
 	assert.NotContains(s.t, s.executor.Said(), "need a token")
 }
