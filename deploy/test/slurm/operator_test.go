@@ -29,10 +29,10 @@ func (s *site) follow(begins, id string) string {
 
 func TestAnOperatorGetsFromSlurmsIDToAJobAndItsOwner(t *testing.T) {
 	s := start(t)
-	job := s.startJob("--name imaging --proposal P-7", "sleep 900")
+	job := s.startJob("--proposal P-7", "sleep 900")
 	id := strings.TrimSpace(s.Run("squeue", "--noheader", "--format=%i"))
 	assert.Regexp(t, id+` .*user=\S+ proposal=P-7 job=`+job, s.follow("squeue --format", id))
-	assert.Contains(t, s.follow("starling explain $(squeue", id), "imaging")
+	assert.Contains(t, s.follow("starling explain $(squeue", id), job+" at jodrell: RUNNING")
 }
 
 func TestHealthSaysThatAllMachinesAreDrained(t *testing.T) {
