@@ -67,7 +67,7 @@ func (c *Client) awaitNetwork(err error) time.Duration {
 	}
 	pause, tell := c.outage.pause(time.Now())
 	if tell && c.OnWait != nil {
-		c.OnWait("the transfer has lost its connection")
+		c.OnWait("the connection is lost, and has ten minutes to return")
 	}
 	return pause
 }

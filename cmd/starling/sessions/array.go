@@ -23,7 +23,7 @@ import (
 // after others it shows what that has printed.
 func watchArray(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, tail bool, results destination) error {
 	id := session.UUID()
-	told, err := followSession(a, ctx, c, session, display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth), nil)
+	told, err := followSession(a, ctx, c, session, a.NewProgress(), nil)
 	if errors.Is(err, context.Canceled) {
 		cli.Say(a.Err, "the runs go on\n`starling watch %s` follows them\n`starling cancel %[1]s` stops them", shortID(a, id))
 	}

@@ -106,7 +106,7 @@ func (d *downloader) run(ctx context.Context, results *client.Results) error {
 	if err != nil {
 		return fmt.Errorf("save the files: %w", err)
 	}
-	d.line = display.NewProgress(d.app.Err, d.app.ErrWidth > 0, d.app.ErrWidth)
+	d.line = d.app.NewProgress()
 	d.progress = display.NewTransfer(d.line, time.Now, "fetching", results.TotalBytes)
 	fetcher := results.Download(into, d.progress)
 	err = d.fetchAll(ctx, results, fetcher)

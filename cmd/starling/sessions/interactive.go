@@ -159,7 +159,7 @@ func commandOf(session *ivoa.Session) []string {
 // awaitStart returns when a job runs, with the name of its site.
 func awaitStart(ctx context.Context, a *cli.App, c *client.Client, id string) (site string, err error) {
 	short := display.Ids([]string{id})[0]
-	line := display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth)
+	line := a.NewProgress()
 	defer line.Clear()
 	line.Show(fmt.Sprintf("job %s is waiting to start; Ctrl-C cancels it", short))
 	for event, err := range c.Watch(ctx, id) {

@@ -94,7 +94,7 @@ func watchToEnd(a *cli.App, ctx context.Context, c *client.Client, session *ivoa
 		return watchWorkflow(a, ctx, c, session, results.dir)
 	}
 	id := session.UUID()
-	line := display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth)
+	line := a.NewProgress()
 	if isNotebook(session) { // whose server prints nothing for its user
 		tail = false
 		defer showNotebook(ctx, c, id, line.Say)()

@@ -49,7 +49,7 @@ func watchWorkflow(a *cli.App, ctx context.Context, c *client.Client, session *i
 
 // followWorkflow reports on a run and its steps, and returns it when it has ended.
 func followWorkflow(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session) (*ivoa.Session, *story, error) {
-	id, line := session.UUID(), display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth)
+	id, line := session.UUID(), a.NewProgress()
 	steps := newSteps(a, c, id, line)
 	within, stop := context.WithCancel(ctx)
 	done := make(chan struct{})

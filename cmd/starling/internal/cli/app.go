@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/guess"
 
 	"github.com/spf13/cobra"
@@ -58,6 +59,22 @@ type App struct {
 	command         string // its name
 	client          *client.Client
 	issuer          *http.Client
+	progress        *atomic.Pointer[display.Progress] // see newestProgress
+}
+
+// NewProgress returns a line of progress on standard error.
+func (a *App) NewProgress() *display.Progress {
+	line := display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth)
+	a.newestProgress().Store(line)
+	return line
+}
+
+// newestProgress has the line through which transfers say why they wait.
+func (a *App) newestProgress() *atomic.Pointer[display.Progress] {
+	if a.progress == nil {
+		a.progress = new(atomic.Pointer[display.Progress])
+	}
+	return a.progress
 }
 
 // SystemApp is the world of a real process.
@@ -165,8 +182,14 @@ func (a *App) Connect() (*client.Client, error) {
 		return nil, Usage("--node: %v", err)
 	}
 	var waitsFor atomic.Value // many uploads may wait for the same reason
+	progress := a.newestProgress()
 	c.OnWait = func(reason string) {
-		if waitsFor.Swap(reason) != reason {
+		if waitsFor.Swap(reason) == reason {
+			return
+		}
+		if line := progress.Load(); line != nil && line.Terminal() {
+			line.Say("starling: " + reason + "; waiting")
+		} else {
 			Say(a.Err, "starling: %s; waiting", reason)
 		}
 	}

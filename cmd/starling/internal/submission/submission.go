@@ -224,7 +224,7 @@ func (q *Request) warn(a *cli.App, format string, args ...any) {
 func newSender(a *cli.App) *upload.Sender {
 	say := func(what string) { cli.Say(a.Err, "%s", what) }
 	return &upload.Sender{
-		Connect: a.Connect, Tell: say, Warn: say, Line: display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth),
+		Connect: a.Connect, Tell: say, Warn: say, Line: a.NewProgress(),
 	}
 }
 
