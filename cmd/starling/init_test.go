@@ -90,6 +90,22 @@ func TestInitWritesTheShippedConfigurationOfNginxWithTheSitesNames(t *testing.T)
 	names := strings.NewReplacer("broker.example.org", "localhost", "443", "8443", "/etc/starling/tls.pem", certificate, "/etc/starling/tls.key", key)
 	assert.Equal(t, names.Replace(string(shipped)), string(written))
 	assert.NoFileExists(t, dir+"/tls.key", "only the proxy needs it")
+
+	environment, err := os.ReadFile(dir + "/executor.env")
+	require.NoError(t, err)
+	assert.Contains(t, string(environment), "OPTIONS=--lease=10m\n", "jobs must outlast a proxy that is down for a while")
+	assert.Contains(t, got.err, "--lease=10m")
+}
+
+func TestInitWarnsOfWhatWillKeepASiteFromStarting(t *testing.T) {
+	for warning, flags := range map[string][]string{
+		"! /no/such/place isn't a directory": {"--url", "localhost", "--shared", "/no/such/place"},
+		"! the node itself listens on port":  {"--url", "localhost:7733", "--proxied"},
+	} {
+		got := starling(t, "", append([]string{"init", "--dir", t.TempDir(), "--name", "a", "--issuer", nobodyThere}, flags...)...)
+		assert.Zero(t, got.status, got.err)
+		assert.Contains(t, got.err, warning)
+	}
 }
 
 func TestInitSaysWhatIsWrongAndWritesNothing(t *testing.T) {

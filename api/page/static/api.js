@@ -106,6 +106,7 @@ export async function ask(path, how) {
   const server = isFromProxy(answer) ? "The proxy in front of the server" : "The server";
   let detail = `${server} returned ${`${answer.status} ${answer.statusText}`.trim()}.`,
     field;
+  if (isFromProxy(answer) && answer.status === 413) detail += " The site's operator must lift its limit on uploads.";
   try {
     const said = await answer.json();
     field = said.field;

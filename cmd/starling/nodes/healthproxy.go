@@ -146,12 +146,12 @@ func (t *proxyTrial) headers(ctx context.Context) (faults []proxyFault, err erro
 		return nil, fmt.Errorf("it must allow the method PATCH, but answers %d", status)
 	}
 	isHTTPS := t.url.Scheme == "https"
-	t.proxied = seen.Trusted || seen.ForwardedFor || t.server != "" || isHTTPS && !seen.TLS
+	t.proxied = seen.ForwardedFor || t.server != "" || isHTTPS && !seen.TLS
 	if !t.proxied {
 		return nil, nil
 	}
 	if !seen.Trusted {
-		faults = append(faults, proxyFault{what: "the node doesn't know this proxy: add its address to proxies in the node's configuration, and restart the node"})
+		faults = append(faults, proxyFault{what: "the node doesn't know this proxy: add its address (from= in the node's log) to proxies, and restart the node"})
 	}
 	if seen.Trusted && isHTTPS && !seen.Private {
 		faults = append(faults, proxyFault{"the proxy doesn't say that it has used TLS, so executors get no jobs whose data need a token",

@@ -12,6 +12,10 @@ import (
 
 const nginxFile = "nginx.conf"
 
+// proxiedLease lets the jobs of the site's own executor outlast a proxy that is down. That executor can't go around the
+// proxy: the node would take it for the proxy, and for one that hasn't used TLS.
+const proxiedLease = "--lease=10m"
+
 // nginxExample is also deploy/proxy/nginx.conf.
 //
 //go:embed nginx.conf
@@ -41,6 +45,9 @@ func (p *planned) nginx(s answers, at place) error {
 
 // tellProxy says how nginx gets its configuration.
 func tellProxy(a *cli.App, s answers, at place) {
+	if u, err := publicURL(s.url); err == nil && u.Port() == "7733" {
+		cli.Say(a.Err, "! the node itself listens on port 7733 of 127.0.0.1: give the proxy's listen lines another address")
+	}
 	if s.certificate == "" {
 		cli.Say(a.Err, "%s needs the URL's certificate and its key: put them beside it as tls.pem and tls.key", at.path(nginxFile))
 	}

@@ -206,6 +206,9 @@ func (p *planned) executor(s answers, at place, node *site) error {
 	if s.hasSlurm() {
 		environment += "BACKEND=slurm\n"
 	}
+	if s.proxied {
+		environment += "OPTIONS=" + proxiedLease + "\n"
+	}
 	if p.trusted != "" {
 		environment += "STARLING_CA=" + p.trusted + "\n"
 	}

@@ -50,6 +50,9 @@ func tell(a *cli.App, ctx context.Context, s answers, at place, made planned, no
 	} else {
 		cli.Say(a.Err, "jobs will run on this machine; to send them to Slurm instead, see configure/slurm.md in the manual")
 	}
+	if info, err := os.Stat(s.shared); s.shared != "" && (err != nil || !info.IsDir()) {
+		cli.Say(a.Err, "! %s isn't a directory: make it, with the executor's user as its owner, before you start the site", s.shared)
+	}
 	tellFeatures(a, featuresOff(s, hasPython(ctx)))
 	tellPrices(a, at)
 	if s.start {
@@ -67,6 +70,9 @@ func tell(a *cli.App, ctx context.Context, s answers, at place, made planned, no
 		node := made.url
 		if made.trusted != "" {
 			node += " --ca " + made.trusted
+		}
+		if s.proxied {
+			node += " " + proxiedLease
 		}
 		suggest(a, "to start its executor, which runs the jobs", fmt.Sprintf("starling executor --backend %s --config %s --token-file %s --node %s",
 			s.backend(), at.path("executor.yaml"), at.path("executor.key"), node))

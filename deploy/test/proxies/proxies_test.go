@@ -108,6 +108,7 @@ func (s *site) do(script string) string {
 func (s *site) use(proxy *launch.Process) {
 	s.putInFront(proxy)
 	assert.Contains(s.t, s.do("await starling health; starling health --proxy"), "passes on uploads, streams, WebSockets and who is asking")
+	assert.Contains(s.t, s.do("starling health --proxy --node http://"+s.node.Address), "sees no proxy")
 	s.run(s.executor)
 	s.do(`head -c 20000000 /dev/urandom >cube
 		for name in cube 'a b#c?d%2Fe;f é'; do starling cp cube "home:$name"; starling cp "home:$name" - | cmp - cube; done`)
