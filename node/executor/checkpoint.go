@@ -37,7 +37,7 @@ func SendCheckpoint(work context.Context, archive io.ReadSeeker) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(Life(work), checkpointTimeout)
+	ctx, cancel := a.checkpointContext(work)
 	defer cancel()
 	sender := errand{courier: &courier{client: a.Client, timing: a.Timing}, despatch: a.despatch}
 	err = sender.send(ctx, despatch.File{Name: "checkpoint.tar", Role: despatch.RoleCheckpoint, Bytes: size, SHA256: hex.EncodeToString(sum.Sum(nil))}, archive)
@@ -53,4 +53,21 @@ func SendCheckpoint(work context.Context, archive io.ReadSeeker) error {
 		return fmt.Errorf("the node refused it: %s", refusal.Detail)
 	}
 	return err
+}
+
+// checkpointContext lets a checkpoint wait for a proxy as a result does, unless another job may be waiting for the machine.
+func (a *attempt) checkpointContext(work context.Context) (context.Context, context.CancelFunc) {
+	if Preempted(work) {
+		return context.WithTimeout(context.WithValue(Life(work), attemptKey{}, nil), checkpointTimeout)
+	}
+	ctx, cancel := context.WithCancel(context.WithValue(Life(work), attemptKey{}, a))
+	timeout := time.AfterFunc(checkpointTimeout, func() {
+		if !a.refused.hasWaited() {
+			cancel()
+		}
+	})
+	return ctx, func() {
+		timeout.Stop()
+		cancel()
+	}
 }

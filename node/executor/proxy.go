@@ -34,6 +34,12 @@ func (r *refusedFiles) why() string {
 	return r.reason
 }
 
+func (r *refusedFiles) hasWaited() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.reason != ""
+}
+
 // add reports whether the reason is new.
 func (r *refusedFiles) add(reason string) (isNew bool) {
 	r.mu.Lock()

@@ -29,11 +29,9 @@ func (e *errand) sendFile(ctx context.Context, f despatch.File) error {
 // send sends a file until it is there whole. The error is why the node doesn't take it.
 func (e *errand) send(ctx context.Context, f despatch.File, content io.ReadSeeker) error {
 	upload := e.upload(f, content)
-	if f.Role != despatch.RoleCheckpoint { // for which an urgent job may be waiting
-		waits, done := awaitProxy(ctx)
-		defer done()
-		upload.Temporary = func(err error) bool { return waits(err) || judge(err) == again }
-	}
+	waits, done := awaitProxy(ctx)
+	defer done()
+	upload.Temporary = func(err error) bool { return waits(err) || judge(err) == again }
 	err := upload.Send(ctx)
 	if p := new(despatch.Problem); errors.As(err, &p) && p.Status == http.StatusBadRequest {
 		// The node has thrown it away. It may have been damaged on the way, but not twice.
@@ -71,6 +69,7 @@ func (e *errand) sendGrowing(ctx context.Context, f despatch.File) error {
 		}
 		more := e.upload(f, in)
 		more.From = sent
+		more.Temporary = func(err error) bool { return isProxyRefusal(err) || judge(err) == again }
 		if err := more.Send(ctx); err != nil {
 			return err
 		}

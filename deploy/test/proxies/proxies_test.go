@@ -46,6 +46,7 @@ func newSite(t *testing.T) *site {
 	require.NoError(t, s.node.Ready(t.Context()))
 	s.executor = &launch.Process{Program: program, Log: s.dir + "/executor.log", Env: s.environment(), Arguments: []string{
 		"executor", "--backend", "process", "--data", s.dir + "/executor", "--set", "executor.process.bubblewrap=never",
+		"--capacity", "cores=4",
 	}}
 	return s
 }
@@ -185,9 +186,15 @@ func TestPromise26AResultThatNginxRefusesArrivesWhenItsLimitIsLifted(t *testing.
 			await says 'results wait at the executor: the proxy' starling explain $name
 		done
 		says "2 jobs can't send their results" starling health
-		starling cancel cancelled; await says "1 job can't send its results" starling health`)
+		starling cancel cancelled; await says "1 job can't send its results" starling health
+		starling run --detach --name loud -- sh -c 'head -c 3000000 /dev/zero; echo later; exec sleep 600'
+		starling run --detach --name saved --for 5s --requeue -- \
+			sh -c 'test -s $STARLING_CHECKPOINT/s && exit; head -c 5000000 /dev/urandom >$STARLING_CHECKPOINT/s; exec sleep 600'
+		await says 'results wait at the executor: the proxy' starling explain saved`)
 
 	require.NoError(t, proxy.Stop(time.Minute))
 	s.putInFront(Nginx(t, s.dir+"/nginx", s.shipped("nginx.conf"), s.public, s.node.Address))
 	assert.Regexp(t, " 5000000$", s.do("starling wait kept; starling files kept --download got; wc -c <got/output/cube"))
+	s.do(`hasAll() { [ $(starling logs loud | wc -c) = 3000006 ]; }; await hasAll; starling cancel loud`)
+	assert.NotContains(t, s.do("starling wait saved; starling explain saved"), "attempt 3", "its first checkpoint was lost")
 }
