@@ -14,13 +14,20 @@ const isOutage = (wrong) => wrong instanceof Lost || [408, 499].includes(wrong.s
 // persist repeats a step until it succeeds. The step calls its argument when it has got further. waiting is called
 // before each pause.
 export async function persist(step, { signal, waiting } = {}) {
-  let since;
+  let since, isExtended;
   for (;;) {
+    const began = Date.now();
     try {
       return await step(() => {
         since = undefined;
+        isExtended = false;
       });
     } catch (wrong) {
+      if (since && !isExtended && Date.now() - began >
+        60e3) { // it was probably sending, which only the next step can tell
+        since = undefined;
+        isExtended = true;
+      }
       since ??= Date.now();
       if (!isOutage(wrong) || Date.now() - since > maxOutage) throw wrong;
     }
@@ -44,16 +51,19 @@ export function sendRest(size, put, how) {
   }, how);
 }
 
+// A proxy that compresses an answer marks its ETag as weak.
+const versionOf = (answer) => answer.headers.get("ETag")?.replace(/^W\//, "");
+
 // chunksOf yields the content at a URL. If the node names its version, it goes on where a connection has broken.
 export async function* chunksOf(url, { headers, signal, waiting }) {
   const open = (more) => ask(url, { accept: "*/*", headers: { ...headers, ...more }, signal }),
     first = await persist(() => open(), { signal, waiting }),
-    version = first.headers.get("ETag");
+    version = versionOf(first);
   let reader = first.body.getReader(),
     offset = 0;
   const reopen = async () => {
     const answer = await open({ Range: `bytes=${offset}-` });
-    if (answer.status === 206 && answer.headers.get("ETag") === version) return answer.body.getReader();
+    if (answer.status === 206 && versionOf(answer) === version) return answer.body.getReader();
     await answer.body.cancel();
     throw new Error("The file has changed during its download.");
   };

@@ -95,11 +95,12 @@ func TestPromise14ABrokenUploadIsToldAndRepeated(t *testing.T) {
 	tab.See(t, do(`{
 		const open = XMLHttpRequest.prototype.open;
 		const now = Date.now;
-		window.pass = (minutes) => { Date.now = () => now() + minutes * 60e3 };
+		let later = 0;
+		window.hurry = () => { Date.now = () => now() + (later += 6 * 60e3) };
 		window.mend = () => { XMLHttpRequest.prototype.open = open };
 		XMLHttpRequest.prototype.open = function(method) { open.call(this, method, "http://127.0.0.1:1/") }; // which the page's policy forbids
 	}`), chooseFiles("[webkitdirectory]", laptop+"/obs.ms"), until(says("#uploads", "connection is lost")), until(says("#uploads", "1 of 2 files")),
-		do(`pass(12)`), until(says("#uploads [role=alert]", "1 file is missing: obs.ms/large")))
+		do(`hurry()`), until(says("#uploads [role=alert]", "1 file is missing: obs.ms/large")))
 	assert.Equal(t, "small", starling(t, "ls", place+"/obs.ms"))
 	tab.See(t, do(`mend()`), press("Try again"), until(says("#uploads", "Uploaded 1 file, 2 MiB")))
 	assert.Len(t, starling(t, "cp", place+"/obs.ms/large", "-"), 2<<20)

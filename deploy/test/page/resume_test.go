@@ -118,6 +118,17 @@ func TestAnUploadResumesAfterCutsAndTenMinutesWithoutANetwork(t *testing.T) {
 	assert.Contains(t, starling(t, "ls", "-o", "json", place+"/cube"), "2001-09-09")
 }
 
+func TestTheTimeOfAnUploadAfterABlipIsNoOutage(t *testing.T) {
+	tab, _, _, cube := openOverBadLine(t)
+	tab.See(t, do(`{
+		const plain = fetch, now = Date.now, send = XMLHttpRequest.prototype.send;
+		let blips = 2;
+		window.fetch = (url, how) => String(url).includes("heartbeat=true") && blips-- > 0 ? Promise.reject(new TypeError("offline")) : plain(url, how);
+		XMLHttpRequest.prototype.send = function (body) { Date.now = () => now() + 720e3; return send.call(this, body) };
+	}`), chooseFiles("[multiple]", cube), until(`/Uploaded|missing/.test(document.querySelector("#uploads").innerText)`))
+	assert.Contains(t, browser.Find[string](t, tab, `document.querySelector("#uploads").innerText`), "Uploaded 1 file, 40 MiB")
+}
+
 func TestPromise14AnUploadThatIsDamagedOnItsWayGetsNoName(t *testing.T) {
 	tab, l, place, cube := openOverBadLine(t)
 	l.flips.Store(true)
