@@ -67,6 +67,8 @@ type Client struct {
 	Trace identity.Trace
 	// Window bounds the large files that it moves at a time.
 	Window transfer.Window
+	// IsTransfer has look-ups wait for a lost network as the files do, once the node has answered.
+	IsTransfer bool
 	// OnWait, if not nil, is told why a transfer waits.
 	OnWait func(reason string)
 	// OnWarning, if not nil, is told each warning about expiring files, or about a budget, that an answer has.
@@ -93,6 +95,7 @@ func New(base string, timeout time.Duration) (*Client, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.DialContext = WithLocalhost(transport.DialContext)
 	transport.MaxIdleConnsPerHost = CallsAtOnce
+	transport.HTTP2 = Pings()
 	c := &Client{
 		Base:      strings.TrimRight(base, "/"),
 		Timeout:   timeout,
@@ -197,6 +200,14 @@ func (c *Client) exchangeAt(ctx context.Context, node string, what call) (*http.
 // read makes a call and decodes its answer, which is JSON.
 func (c *Client) read(ctx context.Context, what call, into any) error {
 	got, err := c.do(ctx, what)
+	if c.IsTransfer && what.method == http.MethodGet && isOutage(err) && c.outage.followsAnswer() {
+		retry := c.retry()
+		retry.Temporary = isOutage
+		err = retry.Do(ctx, func() (_ bool, err error) {
+			got, err = c.do(ctx, what)
+			return false, err
+		})
+	}
 	if err != nil {
 		return err
 	}

@@ -34,18 +34,12 @@ type failover struct {
 	current  atomic.Pointer[string] // nil before the first call
 }
 
-const (
-	// probeTimeout is how long a node may take to answer GET / before the next is tried.
-	probeTimeout = 5 * time.Second
-	// pingAfter is how long a connection may be silent before it is pinged, and how long the answer may take.
-	// A machine that loses power doesn't close its streams.
-	pingAfter = 15 * time.Second
-)
+// probeTimeout is how long a node may take to answer GET / before the next is tried.
+const probeTimeout = 5 * time.Second
 
 // FailOver turns failover on. Call it before the first request.
 func (c *Client) FailOver(f Failover) {
 	c.failover = &failover{Failover: f, choosing: make(chan struct{}, 1)}
-	c.transport.HTTP2 = &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingAfter}
 }
 
 // OwnNode returns a client that asks only the node at Base.

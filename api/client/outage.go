@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/http"
 	"sync"
 	"time"
 
@@ -16,6 +17,13 @@ const (
 	// quietOutage is how long they wait without a word.
 	quietOutage = 5 * time.Second
 )
+
+// Pings returns the settings by which a client gives up a dead connection of HTTP/2. Neither a machine that loses power nor
+// a network that a laptop has left closes it, and all requests would go on using it.
+func Pings() *http.HTTP2Config {
+	const after = 15 * time.Second
+	return &http.HTTP2Config{SendPingTimeout: after, PingTimeout: after}
+}
 
 // outage is a time without any answer of a node. All transfers of a client share it, so a thousand files wait no longer than one.
 type outage struct {
@@ -32,6 +40,12 @@ func (o *outage) end() {
 	o.answered = true
 	o.since = time.Time{}
 	o.told = false
+}
+
+func (o *outage) followsAnswer() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.answered
 }
 
 // pause notes a failure, and returns how long to wait before the next try; 0 if the failure counts as a try. The first one

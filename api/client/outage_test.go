@@ -138,3 +138,28 @@ func TestATransferGivesUp(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyTheLookUpsOfATransferWaitForTheNetwork(t *testing.T) {
+	for _, isTransfer := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			l := &badLine{file: []byte("{}"), perRequest: 100}
+			c, _ := clientOn(t, l, false)
+			c.IsTransfer = isTransfer
+			lookUp := func() error { return c.getJSON(t.Context(), "/stores", nil, new(any)) }
+			began := time.Now()
+			l.downUntil = began.Add(time.Second)
+			require.Error(t, lookUp(), "the node has never answered")
+			assert.Equal(t, began, time.Now())
+			l.downUntil = began
+			require.NoError(t, lookUp())
+			l.downUntil = began.Add(10 * time.Minute)
+			assert.Equal(t, isTransfer, lookUp() == nil)
+		})
+	}
+}
+
+func TestEveryClientFindsOutThatAConnectionIsDead(t *testing.T) {
+	c, _ := clientOn(t, new(badLine), false)
+	require.NotNil(t, c.transport.HTTP2)
+	assert.Less(t, c.transport.HTTP2.SendPingTimeout+c.transport.HTTP2.PingTimeout, time.Minute)
+}

@@ -66,7 +66,7 @@ class Results:
     def __init__(self, node: Node, job_id: str, attempt: str, early: dict[str, bytes]) -> None:
         """`early` has the manifest and the pack, if they have been read already."""
         def stream(name: str) -> Iterator[bytes]:
-            return iter([early[name]]) if name in early else node.stream(f"{self._base}/{name}{self._query}")
+            return iter([early[name]]) if name in early else node.stream(f"{self._base}/{name}{self._query}", has_begun=True)
 
         self._node, self._base, self._query = node, f"/sessions/{job_id}", f"?attempt={attempt}"
         self._pack = stream("pack")
@@ -98,7 +98,7 @@ class Results:
         self._expected, self._coming = deque((e, start) for e in large for start in range(0, e.size, _RANGE)), None
 
     def _stream(self, entry: Result, start: int = 0, end: int | None = None) -> Iterator[bytes]:
-        return self._node.stream(f"{self._base}/files/{quote(os.fsencode(entry.path))}{self._query}", start, end)
+        return self._node.stream(f"{self._base}/files/{quote(os.fsencode(entry.path))}{self._query}", start, end, has_begun=True)
 
     def _read_range(self, wanted: tuple[Result, int]) -> list[bytes]:
         entry, start = wanted

@@ -9,7 +9,7 @@ import ssl
 import threading
 import time
 from pathlib import Path
-from typing import Any, Iterator
+from typing import Any, Callable, Iterator, TypeVar
 from urllib.error import URLError
 from urllib.parse import urlencode, urlsplit
 
@@ -20,6 +20,7 @@ from .outage import Outage
 from .transport import FAILURES, Transport
 
 Document = dict[str, Any]
+T = TypeVar("T")
 
 # How often in a row a transfer or a request may break off.
 TRIES = 6
@@ -51,14 +52,15 @@ def _is_outage(error: Error) -> bool:
 class _Retry:
     """Counts and paces the tries of one transfer."""
 
-    def __init__(self, outage: Outage) -> None:
+    def __init__(self, outage: Outage, has_begun: bool = True) -> None:
         self._outage, self._delays = outage, pauses()
+        self.has_begun = has_begun
         self.tries = TRIES
 
     def wait(self, error: Error) -> None:
         """Pause before the next try, or raise the error."""
         is_outage = _is_outage(error)
-        if not (is_outage and self._outage.excuses_failure()):
+        if not (is_outage and self.has_begun and self._outage.excuses_failure()):
             self.tries -= 1
         if not self.tries or not (is_outage or is_temporary(error)):
             raise error
@@ -194,6 +196,20 @@ class Node:
                     only = error.url  # no other knows its key
             time.sleep(next(delays))
 
+    def persist(self, request: Callable[[], T]) -> T:
+        """Make a request of a transfer that has begun, and repeat it while the network is lost."""
+        retry = _Retry(self._outage)
+        while True:
+            try:
+                return request()
+            except Error as error:
+                if not _is_outage(error):
+                    raise
+                retry.wait(error)
+
+    def has_just_answered(self) -> bool:
+        return self._outage.follows_recent_answer()
+
     def upload(self, path: str, offset: int, chunk: bytes) -> Document:
         """Send a part of a file, and return how much the node has. After a break, that may end within the part."""
         path, headers = f"{path}&offset={offset}", {"Content-Type": "application/octet-stream"}
@@ -227,9 +243,12 @@ class Node:
                 warn(problem)
             yield from page["sessions"]
 
-    def stream(self, path: str, offset: int = 0, end: int | None = None) -> Iterator[bytes]:
-        """Yield the content of a file, or a range of it. A transfer that breaks off goes on where it stopped."""
-        retry, last = _Retry(self._outage), "" if end is None else end - 1
+    def stream(self, path: str, offset: int = 0, end: int | None = None, has_begun: bool = False) -> Iterator[bytes]:
+        """Yield the content of a file, or a range of it. A transfer that breaks off goes on where it stopped.
+
+        It waits for a lost network from its first byte on, or at once if it is part of a transfer that has begun.
+        """
+        retry, last = _Retry(self._outage, has_begun), "" if end is None else end - 1
         while True:
             try:
                 with self.open("GET", path, headers={"Range": f"bytes={offset}-{last}"} if offset or end else {}) as response:
@@ -238,6 +257,7 @@ class Node:
                         chunk, skip = chunk[skip:], max(0, skip - len(chunk))
                         if chunk := chunk[:None if end is None else end - offset]:
                             offset, retry.tries = offset + len(chunk), TRIES
+                            retry.has_begun = True
                             yield chunk
                         if offset == end:
                             return

@@ -18,16 +18,20 @@ class Outage:
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._answered = False
+        self._answered: float | None = None
         self._since: float | None = None
         self._told = False
 
     def end(self) -> None:
         """Note an answer of a node."""
         with self._lock:
-            self._answered = True
+            self._answered = time.monotonic()
             self._since = None
             self._told = False
+
+    def follows_recent_answer(self) -> bool:
+        with self._lock:
+            return self._answered is not None and time.monotonic() - self._answered < QUIET_OUTAGE
 
     def excuses_failure(self) -> bool:
         """Note a failure. The first after an answer isn't excused, or a request that always breaks would be repeated for ever."""
@@ -36,7 +40,7 @@ class Outage:
                 self._since = time.monotonic()
                 return False
             lasted = time.monotonic() - self._since
-            if not self._answered or lasted > MAX_OUTAGE:
+            if self._answered is None or lasted > MAX_OUTAGE:
                 return False
             if lasted > QUIET_OUTAGE and not self._told:
                 self._told = True

@@ -117,7 +117,9 @@ def send_file(node: Node, path: str, name: str) -> str:
 
 
 def _send(node: Node, source: content.Source, name: str, label: str) -> str:
-    room, unread = node.get("/uploads"), source.unread()
+    follows_another = node.has_just_answered()
+    room = node.persist(lambda: node.get("/uploads")) if follows_another else node.get("/uploads")
+    unread = source.unread()
     size = unread.size
     if size > room["largestBytes"]:
         raise Error(f"{label} is {size} bytes, but this node accepts at most {room['largestBytes']} per file; "
@@ -137,7 +139,7 @@ def _send(node: Node, source: content.Source, name: str, label: str) -> str:
 def _send_hashed(node: Node, source: Content) -> str:
     sha256 = source.sha256()
     try:
-        node.open("HEAD", "/uploads/" + sha256).close()
+        node.persist(lambda: node.open("HEAD", "/uploads/" + sha256)).close()
     except NodeError as error:
         if error.status != 404:
             raise
@@ -152,14 +154,14 @@ def _send_unhashed(node: Node, source: Content) -> str | None:
     provisional = source.version
     try:
         path = f"/uploads/{provisional}?sample={source.sample()}&"
-        answer = node.call("PUT", f"{path}bytes={source.size}&offset=0", b"")
+        answer = node.persist(lambda: node.call("PUT", f"{path}bytes={source.size}&offset=0", b""))
         while not answer.get("similar") and answer.get("bytes", 0) < source.size:
             answer = _put(node, path, source, answer.get("bytes", 0))
         if answer.get("similar"):
             return None
         sha256 = source.sha256()
         if not source.has_changed():
-            answer = node.call("PUT", f"/uploads/{sha256}?from={provisional}&bytes={source.size}", b"")
+            answer = node.persist(lambda: node.call("PUT", f"/uploads/{sha256}?from={provisional}&bytes={source.size}", b""))
             return sha256 if answer.get("bytes") == source.size else None
     except content.Shrunk:
         pass

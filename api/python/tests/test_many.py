@@ -104,7 +104,7 @@ class Many(unittest.TestCase):
         manifest = "".join(f"f 644 - {len(c)} {hashlib.sha256(c).hexdigest()} 0 {name}\n" for name, c in contents.items())
         first_seven = threading.Barrier(7, timeout=30)
 
-        def stream(path, start, end):
+        def stream(path, start, end, has_begun):
             name = urlsplit(path).path[-1]
             if name != "c":
                 first_seven.wait()

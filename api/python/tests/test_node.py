@@ -19,7 +19,7 @@ class Node(unittest.TestCase):
                 requests.append(self.headers)
                 self.wfile.write(left.pop(0))
 
-            do_POST = do_PUT = do_GET
+            do_HEAD = do_POST = do_PUT = do_GET
 
         server = HTTPServer(("127.0.0.1", 0), Handler)
         threading.Thread(target=server.serve_forever, args=[0.01]).start()
@@ -74,6 +74,22 @@ class Node(unittest.TestCase):
         self.lose_network(node, 600)
         with self.assertWarnsRegex(Warning, "lost its connection"):
             self.assertEqual(b"abcd", b"".join(node.stream("/file")))
+
+    def test_the_output_of_a_job_is_not_waited_for_at_a_node_that_has_gone(self):
+        node, _ = self.serve(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nab", b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\ncd")
+        self.lose_network(node, 600)
+        self.assertEqual(b"ab", b"".join(node.stream("/stdout")))
+        with self.assertRaises(starling.Unreachable):
+            b"".join(node.stream("/stdout"))
+        with self.assertWarnsRegex(Warning, "lost its connection"):
+            self.assertEqual(b"cd", b"".join(node.stream("/next-file", has_begun=True)))
+
+    def test_an_upload_waits_for_the_network_between_its_requests(self):
+        room = b'HTTP/1.1 200 OK\r\n\r\n{"largestBytes": 99999999, "location": "here/"}'
+        node, _ = self.serve(room, b"HTTP/1.1 200 OK\r\n\r\n")
+        self.lose_network(node, 600)
+        with self.assertWarnsRegex(Warning, "lost its connection"):
+            self.assertRegex(starling.upload.send_file(node, __file__, "name"), "^here/")
 
     def test_a_download_gives_up_after_a_longer_outage(self):
         node, _ = self.serve(b"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nab")

@@ -138,6 +138,7 @@ func (k *copier) run(ctx context.Context, args []string) error {
 	if k.client, err = k.app.Connect(); err != nil {
 		return err
 	}
+	k.client.IsTransfer = true
 	k.line = k.app.NewProgress()
 	defer k.line.Clear()
 	to, err := k.findTarget(ctx, all[len(all)-1])

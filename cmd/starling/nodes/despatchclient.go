@@ -35,6 +35,7 @@ func despatchClient(a *cli.App, log *slog.Logger) (*despatch.Client, error) {
 	if authorities != nil {
 		transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: authorities}
 	}
+	transport.HTTP2 = client.Pings()
 	transport.MaxIdleConnsPerHost = 32 // each attempt holds a request, and sends files
 	transport.DialContext = client.WithLocalhost((&net.Dialer{Timeout: 10 * time.Second, KeepAlive: 15 * time.Second}).DialContext)
 	find := func() (tokenSource, error) {
