@@ -34,6 +34,7 @@ type federation struct {
 	network *memnet.Network
 	latency time.Duration // between two sites, one way
 	laptop  *memnet.Host  // of all users; no cut affects it
+	ctrlC   time.Duration // after which users interrupt a command; 0: commandTimeout
 	sites   []*site
 	a, b, c *site // the first three
 	tokens

@@ -157,23 +157,36 @@ func TestPromise23ManyFilesAreListedRenamedAndRemovedTogether(t *testing.T) {
 	})
 }
 
+// copyManyIntoOutage copies many files to a node that dies meanwhile, and doesn't return.
+func (f *federation) copyManyIntoOutage() outcome {
+	for i := range 28 {
+		f.file(fmt.Sprint("in/", i), strings.Repeat("x", 1<<20))
+	}
+	f.moveLaptopAway(f.a)
+	var outage sync.WaitGroup
+	defer outage.Wait()
+	outage.Go(func() {
+		time.Sleep(2 * time.Second)
+		f.a.kill()
+	})
+	names, _ := filepath.Glob(f.path("in/*"))
+	return f.a.try(alice, "cp %s home:", strings.Join(names, " "))
+}
+
 func TestACopyOfManyFilesReportsAnOutageAsSoonAsThatOfOne(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
-		for i := range 28 {
-			f.file(fmt.Sprint("in/", i), strings.Repeat("x", 1<<20))
-		}
-		f.moveLaptopAway(f.a)
-		var outage sync.WaitGroup
-		defer outage.Wait()
-		outage.Go(func() {
-			time.Sleep(2 * time.Second)
-			f.a.kill()
-		})
-		names, _ := filepath.Glob(f.path("in/*"))
-		o := f.a.try(alice, "cp %s home:", strings.Join(names, " "))
+		f.ctrlC = 35 * time.Second
+		assert.Equal(t, 1, strings.Count(f.copyManyIntoOutage().err, "the connection is lost"))
+	})
+}
+
+func TestACopyOfManyFilesGivesUpAsSoonAsThatOfOne(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.ctrlC = time.Hour
+		o := f.copyManyIntoOutage()
 		assert.Contains(t, o.err, "run the same command again to resume it")
-		t.Log(o.took)
-		assert.Less(t, o.took, 35*time.Second)
+		assert.Greater(t, o.took, 10*time.Minute)
+		assert.Less(t, o.took, 12*time.Minute)
 	})
 }
 

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -61,7 +62,7 @@ func (s *site) typeAndNote(source string, u user, line string) outcome {
 }
 
 func (s *site) typeLine(u user, line string) outcome {
-	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(s.f.ctrlC, commandTimeout))
 	defer cancel()
 	var stdout, stderr lockedBuffer
 	began, words := time.Now(), strings.Fields(line)
