@@ -760,6 +760,7 @@ paths:
                   priority: {type: string}
                   placement: {type: string}
                   noRestart: {type: boolean}
+                  neverSubmitted: {type: boolean, description: "It is a run that was cancelled before its array had submitted it."}
                   retryWithMore: {type: integer}
                   retries: {type: integer}
                   retryOn: {type: array, items: {type: integer}}
@@ -2864,6 +2865,13 @@ components:
             priority: {type: string, enum: [low, urgent], description: "Absent if it is normal."}
             sharedWith: {type: string, description: "The proposal whose members may read it. They get no values of environment variables, and no queries or passwords of URLs."}
             retryWithMore: {type: integer, description: "How often it is tried again with twice the memory or time that it ran out of."}
+            maxCost:
+              description: Its limit on money for all attempts together, with what extensions have added. That of an array is for each run.
+              type: object
+              required: [value]
+              properties:
+                value: {type: number}
+                unit: {type: string, description: "Absent until a site has taken the job, whose currency then counts."}
             retries: {type: integer, description: "How often its program is run again if it fails."}
             retryOn: {type: array, items: {type: integer}, description: "The only exit statuses for which it is."}
             noRestart: {type: boolean, description: "Its program is never started a second time."}
@@ -3132,6 +3140,7 @@ components:
         pending: {type: string, description: "The indices of the runs that haven't been submitted, as 3,7-50."}
         held: {type: string, description: "Those of them that were held one by one."}
         active: {type: string, description: "The indices of the runs that `running` counts. Only in the answer to GET /sessions/{uuid}."}
+        stalled: {type: string, description: "The cause, such as `funds`, if no run of a RUNNING array can start or is running. Only in the answer to GET /sessions/{uuid}."}
         cancelled: {type: integer, description: "Those among `failed` that were cancelled one by one."}
         givenUp: {type: string, description: "The indices of the runs that failed without being submitted; at most 500 ranges."}
         replaced: {type: array, items: {type: string}, description: "ARRAY@SITE or ARRAY_INDICES: the runs of an earlier array that don't count, since their results were gone and they were run again."}
@@ -3297,6 +3306,8 @@ components:
         storage: {$ref: "#/components/schemas/Range"}
         duration: {type: string, description: "As PT2H."}
         sites: {type: array, items: {type: string}}
+        maxCost: {type: number, description: "A new limit on money, in the currency of the job's `maxCost`. In a rerun it is as in a request."}
+        maxCostAsRequested: {type: boolean, description: "`maxCost` is in the currency of the site that first took the job, as in a request."}
     Update:
       description: A change that is asked for; usually of /phase to ACCEPTED, REJECTED or CANCELLED, or of /schedule/available/duration.
       type: object

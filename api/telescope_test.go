@@ -392,7 +392,7 @@ func (o *observatory) isClouded() {
 	// Whoever watched was told of it all, and nothing is held any more.
 	_, events := o.call("alice", "GET", path+"/events", "")
 	assert.Contains(t, events, "attempt 1 ABANDONED: cloud (code 660); next try at 2000-01-01T0")
-	assert.Contains(t, events, "attempt 2 is lost: the executor sent no report before its lease expired; next try at ")
+	assert.Contains(t, events, "attempt 2 is lost: the executor sent no report before its lease expired; it is back in the queue") // the veto has cost its reserved start
 	status, body = o.call("alice", "GET", "/accounts?side=held", "")
 	require.Equal(t, http.StatusOK, status)
 	for line := range strings.SplitSeq(body, `"balance":`) {

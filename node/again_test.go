@@ -138,7 +138,7 @@ func TestWhoWatchesHearsOfAFailedAttemptAndOfTheNext(t *testing.T) {
 		w.register()
 		w.takeWork()
 		time.Sleep(2 * time.Minute)
-		assert.Contains(t, w.texts(s)[1], "attempt 2 is lost: the executor sent no report before its lease expired; next try at ")
+		assert.Contains(t, w.texts(s)[1], "attempt 2 is lost: the executor sent no report before its lease expired; it is back in the queue") // the veto has cost its reserved start
 	})
 }
 

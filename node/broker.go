@@ -157,7 +157,7 @@ func assemble(node *site.Node) (*Broker, error) {
 	b.Stores.Runs, b.Stores.ResultsOf = b.Sessions.CompletedRuns, b.booking.ResultsOf
 	b.Stores.UsersOfStore = b.booking.Space.UsersOfStore
 	b.Stores.RunsNeed = b.Sessions.RunsNeed
-	b.admission = admission.New(node, b.Audit, b.Dispatch, b.Offers, b.Sessions)
+	b.admission = admission.New(node, b.Audit, b.Billing, b.Dispatch, b.Offers, b.Sessions)
 	ends, gate := outcomes.New(node, b.Sessions), new(site.Gate)
 	b.arrays = arrays.New(node, b.booking, b.Sessions, b.admission, ends, gate)
 	b.dependencies = dependencies.New(node, b.Sessions, b.admission, ends, gate)

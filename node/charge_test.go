@@ -100,7 +100,7 @@ func TestANoForTheCostSaysItInWords(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t, priced(t, pricing.Config{Models: []pricing.ModelConfig{{Name: "flat", Cost: `4.0`}}}))
 		for kind, want := range map[string]string{
-			ivoa.CostMonetary:  "test: the cost (EUR) would be 4, more than 1",
+			ivoa.CostMonetary:  "test: the cost (EUR) would be 4, more than 1 (what --max-cost leaves)",
 			"urn:example:gold": "test: this site quotes no gold, which the request limits to 1",
 		} {
 			set := w.ask(alice, request(1, func(r *ivoa.ExecutionRequest) {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -8,10 +9,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/accounting"
 	"starling/api/ivoa"
+	"starling/consensus"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
+	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
 )
@@ -47,6 +51,10 @@ func TestPromise18ARunThatIsSubmittedDuringAChangeGetsIt(t *testing.T) {
 	})
 }
 
+func generousTerms() store.Terms {
+	return store.Terms{Price: store.NewQuantity(accounting.Monetary, 1000, "EUR")}
+}
+
 func TestPromise7ARunThatMovesToItsCancelledArrayEnds(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -54,8 +62,8 @@ func TestPromise7ARunThatMovesToItsCancelledArrayEnds(t *testing.T) {
 		w.takeWork() // the array stays until this run has stopped
 		_, err := w.update(alice, s, ivoa.SessionCancelled)
 		require.NoError(t, err)
-		run := &store.Session{ID: store.NewMint("other", 0).New(w.site.Now()), Carried: store.Carried{Part: store.Part{Of: id(t, s), Name: "2"}}}
-		arrival := sessions.Arrival{Described: run, Affordable: func([]store.Amount) bool { return true }}
+		run := &store.Session{ID: store.NewMint("other", 0).New(w.site.Now()), Carried: store.Carried{Part: store.Part{Of: id(t, s), Name: "2"}, Terms: generousTerms()}}
+		arrival := sessions.Arrival{Described: run}
 		require.NoError(t, w.Sessions.Adopt(t.Context(), alice, request(2), offers.Asking{}, arrival))
 		run, err = w.site.SessionOf(run.ID)
 		require.NoError(t, err)
@@ -63,17 +71,33 @@ func TestPromise7ARunThatMovesToItsCancelledArrayEnds(t *testing.T) {
 	})
 }
 
+// hooked is a record that calls the function which a context has under beforeViewKey, before it is read.
+type hooked struct{ *consensus.Local }
+
+type beforeViewKey struct{}
+
+func (h hooked) View(ctx context.Context, read func(accounting.View) error) error {
+	if before, has := ctx.Value(beforeViewKey{}).(func()); has {
+		before()
+	}
+	return h.Local.View(ctx, read)
+}
+
 // One user's offers share their room, since she accepts only one.
 func TestPromise10AJobThatArrivesKeepsItsStartBesideItsOwnersNewerOffer(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
-		job, newer := &store.Session{ID: store.NewMint("other", 0).New(w.site.Now())}, (*ivoa.Session)(nil)
-		arrival := sessions.Arrival{Described: job, Affordable: func([]store.Amount) bool {
-			time.Sleep(10 * time.Millisecond) // what has passed of the first offer isn't held again
-			newer = w.offer(alice, request(7))
-			return true
-		}}
-		require.NoError(t, w.Sessions.Adopt(t.Context(), alice, request(2, w.startingWithin(10*time.Second)), offers.Asking{}, arrival))
+		job, newer := &store.Session{ID: store.NewMint("other", 0).New(w.site.Now()), Carried: store.Carried{Terms: generousTerms()}}, (*ivoa.Session)(nil)
+		ctx := context.WithValue(t.Context(), beforeViewKey{}, func() { // the funds are read between the offer and its acceptance
+			isOffered := false
+			w.site.Engine.Decide(func(tx *engine.Tx) { isOffered = len(w.booking.OpenSets(tx)) > 0 })
+			if isOffered && newer == nil {
+				time.Sleep(10 * time.Millisecond) // what has passed of the first offer isn't held again
+				newer = w.offer(alice, request(7))
+			}
+		})
+		require.NoError(t, w.Sessions.Adopt(ctx, alice, request(2, w.startingWithin(10*time.Second)), offers.Asking{}, sessions.Arrival{Described: job}))
+		require.NotNil(t, newer)
 		assert.Equal(t, job.ID.String(), w.takeWork().Session.UUID)
 		_, err := w.update(alice, newer, ivoa.SessionAccepted)
 		assert.NoError(t, err, "the newer offer starts later")

@@ -115,7 +115,7 @@ func (w *world) start() {
 	require.NoError(w.t, err)
 	w.log, err = consensus.OpenLocal(consensus.Options{Node: string(w.options.Name), Dir: w.dir, Outbox: outbox, Log: w.options.Logger, NoSync: true})
 	require.NoError(w.t, err)
-	w.options.Outbox, w.options.Record = outbox, w.log
+	w.options.Outbox, w.options.Record = outbox, hooked{w.log}
 	if w.alone {
 		w.options.Record = cutOff{w.log}
 	} else if w.stuck != nil {

@@ -32,7 +32,7 @@ func (d *draft) take(line *Timeline, slot Slot, sign int64) {
 
 // takeFor takes a job's tentative slot in one pool.
 func (d *draft) takeFor(j *Job, p *Pool, slot Slot) {
-	if j.Failed && j.BackOff > d.now { // or a few jobs that keep failing would keep a site idle
+	if j.BackOff > d.now && !j.AwaitsData { // or a few jobs that keep failing would keep a site idle
 		return
 	}
 	d.take(p.Timeline, slot, +1)

@@ -21,6 +21,12 @@ func newProber(candidates []Candidate, index int, d Demand, c Constraints, limit
 	if start := candidate.Outlook.Start; start > limits.Now { // however long a batch system's queue is, a job can join it
 		limits.Horizon += start.Sub(limits.Now)
 	}
+	for _, w := range candidate.Timeline.windows { // an offer is held for less time rather than lose the last start before a closure
+		if last := w.End.Add(-d.Total()); last >= max(limits.Now, w.Start, d.Start.Earliest.Add(-d.Preparing)) {
+			limits.HeldUntil = min(limits.HeldUntil, last)
+			break
+		}
+	}
 	return prober{
 		Timeline: candidate.Timeline, terms: candidate.Terms, maxDuration: candidate.MaxDuration, outlook: candidate.Outlook,
 		demand: d, constraints: c, limits: limits, index: index,

@@ -12,7 +12,7 @@ const (
 	// The present rate is that of rateWindow, which evens out weekends. Less history than minRateWindow says too little.
 	rateWindow    = 14 * 24 * time.Hour
 	minRateWindow = 3 * 24 * time.Hour
-	// maxRateEntries bounds the charges that are read, to some tens of milliseconds. The window is shorter then.
+	// maxRateEntries bounds the charges that are read, to some tens of milliseconds. The window is shorter then, also than minRateWindow.
 	maxRateEntries = 200_000
 )
 
@@ -34,7 +34,8 @@ func RunsOut(view accounting.View, b accounting.Budget, now accounting.Instant) 
 		read++
 	}
 	unused := b.Allocated.Float() - b.Charged.Float()
-	if now.Time().Sub(since.Time()) < minRateWindow || charged <= 0 || unused <= 0 {
+	isTooShort := now.Time().Sub(since.Time()) < minRateWindow && read < maxRateEntries
+	if isTooShort || charged <= 0 || unused <= 0 {
 		return 0, nil
 	}
 	lasts := unused / charged * float64(now-since)

@@ -272,7 +272,12 @@ func (e *encoder) addInput(in Input) ref {
 	if in.Mounted {
 		input.Description = "The job worked in this directory at the site. Its contents were not verified, and other jobs may have changed them."
 	}
-	if in.Job != "" {
+	if a := in.Superseded; a != nil {
+		input.IsBasedOn = refs{e.add(&entity{
+			ID: id + "-attempt", Type: "Action", Name: "Superseded attempt of job " + in.Job, Description: a.Outcome,
+			StartTime: timestamp(a.Started), EndTime: timestamp(a.Ended), Location: refs{e.addNamed("Place", a.Site)},
+		})}
+	} else if in.Job != "" {
 		input.IsBasedOn = refs{{jobPrefix + in.Job}}
 	}
 	selected := e.selectedResults(in)
@@ -295,7 +300,7 @@ func (e *encoder) addInput(in Input) ref {
 // selectedResults returns the results of earlier jobs that an input consists of.
 func (e *encoder) selectedResults(in Input) (files refs) {
 	source := e.jobs[in.Job]
-	if source == nil {
+	if source == nil || in.Superseded != nil {
 		return nil
 	}
 	other := ivoa.OtherSpelling(in.Path, ivoa.AnyStart)

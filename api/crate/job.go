@@ -111,6 +111,8 @@ type Input struct {
 	// Job is the job whose results it is, and Path selects some of them.
 	Job  string `json:"job,omitempty"`
 	Path string `json:"path,omitempty"`
+	// Superseded is the attempt of that job which it has read, if the job's present results are another's.
+	Superseded *Attempt `json:"superseded,omitempty"`
 }
 
 // Sources returns the ids of the jobs that a job's results directly derive from.

@@ -90,6 +90,8 @@ type Array struct {
 	GivenUp string `json:"givenUp,omitempty"`
 	// Active are the indices of the runs that Running counts. Lists leave them out.
 	Active string `json:"active,omitempty"`
+	// Stalled is the cause of the obstacle for which all remaining runs of a RUNNING array wait. Lists leave it out.
+	Stalled string `json:"stalled,omitempty"`
 	// Sites are those that may run them; none: all.
 	Sites []string `json:"sites,omitempty"`
 	// Single says that this is one job which waits for others. Its run has no index.

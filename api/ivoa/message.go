@@ -43,6 +43,10 @@ const (
 	MessageLimitRaised = "urn:starling:message:limit-raised"
 	// MessageNotExtended warns that a rerun lacks the extension of the job that it repeats.
 	MessageNotExtended = "urn:starling:message:not-extended"
+	// MessageUncovered warns, only in the answer to its submission, that a budget wouldn't pay for all runs of an array.
+	MessageUncovered = "urn:starling:message:uncovered"
+	// MessageSuperseded warns that a job has read the results of an attempt that no longer counts.
+	MessageSuperseded = "urn:starling:message:superseded"
 	// MessageResultsDeleted says that its files were deleted. Its output stays.
 	MessageResultsDeleted = "urn:starling:message:results-deleted"
 	// MessageResultsExpired says that its files have outlived their site's retention, and its output with them.

@@ -127,7 +127,7 @@ func (set schemaSet) compareFamily(t *testing.T, at string, n schemaNode, s *Sha
 // ours are the properties that a type has beyond the schema.
 var ours = map[reflect.Type][]string{
 	typeOf[DockerContainer](): {"labels", "stdin", "workdir", "stdout", "stderr", "ignoreFailure", "localFiles"}, typeOf[JupyterNotebook](): {"image", "environment", "idle"}, typeOf[RequestSchedule](): {"timing"},
-	typeOf[SimpleComputeResource](): {"extras", "machines", "launcher", "ranks"}, typeOf[ExecutionRequest](): {"notify", "rerunOf", "synced", "pins", "partOf", "part"}, typeOf[Session](): {"priority", "noRestart", "requeue", "crate", "retryWithMore", "retries", "retryOn", "notify", "usage", "sharedWith", "waiting", "after", "rerunOf", "repeats", "started", "ended", "chargedUntil", "stopping", "blocked", "exitCode", "steps", "array", "summary", "partOf", "part"},
+	typeOf[SimpleComputeResource](): {"extras", "machines", "launcher", "ranks"}, typeOf[ExecutionRequest](): {"notify", "rerunOf", "synced", "pins", "partOf", "part"}, typeOf[Session](): {"priority", "noRestart", "requeue", "crate", "retryWithMore", "maxCost", "retries", "retryOn", "notify", "usage", "sharedWith", "waiting", "after", "rerunOf", "repeats", "started", "ended", "chargedUntil", "stopping", "blocked", "exitCode", "steps", "array", "summary", "partOf", "part"},
 	typeOf[OfferSet]():           {"verdict"},
 	typeOf[SimpleDataResource](): {"found", "only"}, typeOf[S3DataResource](): {"found", "only"}, typeOf[RucioDataResource](): {"found", "only"}, typeOf[IvoaDataResource](): {"found", "only", "cutout"}, typeOf[SkaoDataResource](): {"found", "only"},
 }
@@ -233,7 +233,7 @@ func TestWhatWeWriteConformsToTheSchema(t *testing.T) {
 		add("AbstractExecutionSession", &session, false)
 		session.Repeats, session.ExitCode, session.Steps, session.Array, session.Membership = nil, nil, nil, nil, Membership{}
 		session.Started, session.Ended, session.Summary, session.Priority, session.Waiting, session.NoRestart = Time{}, Time{}, "", "", nil, false
-		session.Requeue, session.RetryWithMore, session.Crate, session.Stopping = false, 0, false, false
+		session.Requeue, session.RetryWithMore, session.Crate, session.Stopping, session.MaxCost = false, 0, false, false, nil
 		session.ChargedUntil = Time{}
 		session.Retries, session.RetryOn = 0, nil
 		session.Blocked = ""

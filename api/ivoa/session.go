@@ -38,6 +38,8 @@ type Session struct {
 	RetryOn []int64 `json:"retryOn,omitempty"`
 	// NoRestart is our own: its program is never started a second time.
 	NoRestart bool `json:"noRestart,omitzero"`
+	// MaxCost is our own: the limit on money, with what extensions have added. That of an array is for each run.
+	MaxCost *MaxCost `json:"maxCost,omitempty"`
 	// Requeue is our own: it goes on from its checkpoint after the time limit.
 	Requeue bool `json:"requeue,omitzero"`
 	// Crate is our own: the directories that it sends get the metadata of an RO-Crate.
@@ -92,4 +94,10 @@ type SessionList struct {
 	Next string `json:"next,omitempty"`
 	// Messages name the sites whose sessions are missing, and why.
 	Messages []Message `json:"messages,omitempty" xml:"messages>message"`
+}
+
+// MaxCost is a job's limit on money. It is ours.
+type MaxCost struct {
+	Value float64 `json:"value" wire:"always"`
+	Unit  string  `json:"unit,omitempty"`
 }

@@ -37,3 +37,6 @@ const ReasonHeld = "held"
 
 // ReasonDependency is that of a job which is placed when the jobs before it have ended.
 const ReasonDependency = "dependency"
+
+// ReasonNoExecutor is the Waiting.Reason of a session whose start is unknown, since no executor that can run it takes work.
+const ReasonNoExecutor = "no executor"

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"starling/api/ivoa"
@@ -24,11 +25,15 @@ type Change struct {
 	Storage  *ivoa.Range         `json:"storage,omitempty"`
 	Duration string              `json:"duration,omitempty"` // ISO 8601
 	Sites    []identity.NodeName `json:"sites,omitempty"`
+	// MaxCost is in the currency of the job's present limit. If AsRequested, it is in that of the site that first took the job, as
+	// in a request.
+	MaxCost     float64 `json:"maxCost,omitzero"`
+	AsRequested bool    `json:"maxCostAsRequested,omitzero"`
 }
 
 // IsZero reports whether it changes nothing.
 func (c Change) IsZero() bool {
-	return c.Cores == nil && c.Memory == nil && c.Storage == nil && c.Duration == "" && len(c.Sites) == 0
+	return c.Cores == nil && c.Memory == nil && c.Storage == nil && c.Duration == "" && len(c.Sites) == 0 && c.MaxCost == 0
 }
 
 // Update returns the update that asks for the change.
@@ -47,6 +52,9 @@ func (c Change) Check() error {
 			return errors.New("an amount needs a min or a max")
 		}
 	}
+	if c.MaxCost < 0 {
+		return errors.New("a cost limit can't be negative")
+	}
 	if len(c.Sites) > maxSites {
 		return fmt.Errorf("name at most %d sites", maxSites)
 	}
@@ -56,11 +64,11 @@ func (c Change) Check() error {
 	return nil
 }
 
-// Over returns the sizes and the duration of this change on top of an earlier one. Sites are an option of the job.
+// Over returns the sizes, the duration and the cost limit of this change on top of an earlier one. Sites are an option of the job.
 func (c Change) Over(earlier Change) Change {
 	return Change{
 		Cores: cmp.Or(c.Cores, earlier.Cores), Memory: cmp.Or(c.Memory, earlier.Memory), Storage: cmp.Or(c.Storage, earlier.Storage),
-		Duration: cmp.Or(c.Duration, earlier.Duration),
+		Duration: cmp.Or(c.Duration, earlier.Duration), MaxCost: cmp.Or(c.MaxCost, earlier.MaxCost),
 	}
 }
 
@@ -84,6 +92,9 @@ func (c Change) String() string {
 	}
 	for _, site := range c.Sites {
 		parts = append(parts, "site "+string(site))
+	}
+	if c.MaxCost > 0 { // last, so that a currency can follow
+		parts = append(parts, "cost limit "+strconv.FormatFloat(c.MaxCost, 'f', -1, 64))
 	}
 	return strings.Join(parts, ", ")
 }

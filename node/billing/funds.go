@@ -158,7 +158,7 @@ func (svc *Service) Weigh(tx *engine.Tx, f Funds, s *store.Session) Verdict {
 		if v.Short == nil && v.Overdrawn == nil {
 			return v
 		}
-		if best == nil || best.Short != nil && v.Short == nil {
+		if best == nil || best.Short != nil && (v.Short == nil || v.Short.isMembers() && !best.Short.isMembers()) {
 			best = &v
 		}
 	}
@@ -301,16 +301,26 @@ const (
 	unallocatedTemplate = "{site} runs no work without an allocation, and {account} has none for this job in {period}. Name a proposal that has an allocation (--proposal), or ask an accountant"
 )
 
+// isMembers reports whether a member has reached her own limit. Her proposal may have enough, so that says more than
+// an allocation of another period that is used up.
+func (x Shortage) isMembers() bool {
+	return x.budget.Owner.Kind == accounting.KindMember && x.template == shortTemplate
+}
+
+func accountName(b accounting.Budget) string {
+	if b.Owner.Kind == accounting.KindMember {
+		return b.Owner.Called("")
+	}
+	return b.Owner.String()
+}
+
 // Message says what a shortage is.
 func (x Shortage) Message(now scheduling.Instant, level ivoa.Level) ivoa.Message {
-	b, template, account := x.budget, x.template, x.budget.Owner.String()
-	if b.Owner.Kind == accounting.KindMember {
-		account = b.Owner.Called("")
-		if template == shortTemplate {
-			template = memberTemplate
-		}
+	b, template := x.budget, x.template
+	if x.isMembers() {
+		template = memberTemplate
 	}
-	values := []string{"account", account, "period", string(b.Period)}
+	values := []string{"account", accountName(b), "period", string(b.Period)}
 	switch x.template {
 	case unallocatedTemplate:
 		values = append(values, "site", string(x.site))

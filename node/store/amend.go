@@ -13,7 +13,9 @@ import (
 
 // An Amendment is a change of a job's terms.
 type Amendment struct {
+	// Change has the cost limit as a request would, for reruns. Limit is the same in the job's present currency.
 	Change wire.Change
+	Limit  float64
 	// IsExtension says that only the time limit rises. A rerun keeps a change, but no extension.
 	IsExtension bool
 	News        string // of a change
@@ -27,9 +29,13 @@ func Amend(s *Session, a Amendment, now scheduling.Instant) {
 	terms.Number++
 	if !a.IsExtension {
 		terms.Change, terms.News, terms.RanOutOf = c.Over(terms.Change), a.News, a.RanOutOf
+		terms.Outgrown = false
 	}
 	if len(c.Sites) > 0 {
 		s.Sites = c.Sites
+	}
+	if c.MaxCost > 0 {
+		terms.setLimit(a.Limit)
 	}
 	least := func(r *ivoa.Range) int64 { return *cmp.Or(r.Min, new(int64(1))) * machines }
 	if c.Cores != nil {
@@ -55,6 +61,16 @@ func Amend(s *Session, a Amendment, now scheduling.Instant) {
 	Tell(s, now, ivoa.LevelInfo, "{change}", "change", a.News)
 }
 
+// RaiseLimit is Amend for a higher cost limit and nothing else. A job that has a tariff, or awaits more, stays so.
+func RaiseLimit(s *Session, a Amendment, now scheduling.Instant) {
+	was, keepsTariff := s.Terms, KeptTariff(s) != ""
+	Amend(s, a, now)
+	s.Terms.RanOutOf, s.Terms.Outgrown = was.RanOutOf, was.Outgrown
+	if keepsTariff {
+		s.Terms.News = was.News
+	}
+}
+
 // askAnew forgets what the sites have said of an unplaced job's earlier terms.
 func askAnew(s *Session, now scheduling.Instant) {
 	EditDeferred(s).Bid = identity.UUID{}
@@ -71,12 +87,14 @@ func Extension(limit scheduling.Span) Amendment {
 }
 
 // TakeRecorded gives the caller's own copy of a job, from a backup, what the record knows of its attempts and of the
-// amendments of an unplaced one. The limit itself never changes at a site.
+// amendments of an unplaced one. Only a change alters the limit itself at a site.
 func TakeRecorded(s, recorded *Session) {
 	if DeferredOf(s) != nil {
 		limit := s.Terms.MaxCost
 		s.Terms, s.Sites = recorded.Terms, recorded.Sites
-		s.Terms.MaxCost = limit
+		if s.Terms.Change.MaxCost == 0 {
+			s.Terms.MaxCost = limit
+		}
 		s.Plan.Resources, s.Plan.Duration = recorded.Plan.Resources, recorded.Plan.Duration
 		s.Plan = s.Plan.StartingAt(s.Plan.Start)
 	}

@@ -70,6 +70,29 @@ type Run struct {
 	Start scheduling.Instant `json:"start,omitzero"`
 	// Queued says that its start there was only estimated, and that it hasn't been seen to begin.
 	Queued bool `json:"queued,omitzero"`
+	// Retries says that it is queued there again, after an attempt.
+	Retries bool `json:"retries,omitzero"`
+}
+
+// Progress is how far a run at another site has got. The zero value is unknown.
+type Progress int
+
+// The kinds of progress.
+const (
+	NotBegun Progress = iota + 1
+	Begun
+	BetweenAttempts
+)
+
+// Progress returns what the array knows of a run at another site.
+func (r Run) Progress(now scheduling.Instant) Progress {
+	switch {
+	case r.Retries:
+		return BetweenAttempts
+	case r.Waits(now):
+		return NotBegun
+	}
+	return Begun
 }
 
 // Waits reports whether a run at another site is yet to start.

@@ -87,6 +87,8 @@ func NotPlacedYet(s *Session, now scheduling.Instant) ivoa.Message {
 	template := "it is placed when the jobs before it have ended"
 	switch {
 	case len(s.Deferred.After) > 0:
+	case AwaitsMore(s):
+		template = "it is placed again, with more " + s.Terms.RanOutOf
 	case s.Terms.News != "":
 		template = "it is placed again, since it was changed"
 	case !s.Part.During.IsZero():

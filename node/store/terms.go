@@ -21,6 +21,8 @@ type Terms struct {
 	News   string      `json:"news,omitzero"`
 	// RanOutOf is "memory" or "time" if the last change was the node's, for another attempt. The job then fails if no site takes it.
 	RanOutOf string `json:"ranOutOf,omitzero"`
+	// Outgrown says that its site can't give it that much, so Price doesn't bind.
+	Outgrown bool `json:"outgrown,omitzero"`
 	// Duration is the time limit, since sites have different defaults; 0: as the request says. Extended says that a user has raised it.
 	Duration scheduling.Span `json:"duration,omitzero"`
 	Extended bool            `json:"extended,omitzero"`
@@ -97,8 +99,19 @@ func (t Terms) RaiseLimit(spent Spent, was, is []accounting.Quantity) Terms {
 	return t
 }
 
+// setLimit replaces the limit on money, and what extensions have added to it.
+func (t *Terms) setLimit(value float64) {
+	limit := NewQuantity(accounting.Monetary, value, t.Currency())
+	isMoney := func(q accounting.Quantity) bool { return q.Name == accounting.Monetary }
+	t.MaxCost = append(slices.DeleteFunc(slices.Clone(t.MaxCost), isMoney), limit)
+	t.Extra = slices.DeleteFunc(slices.Clone(t.Extra), isMoney)
+}
+
 // Currency returns that of the limit on money; "" if there is no such limit, or no site has taken the job yet.
 func (t Terms) Currency() accounting.Unit { return money(t.MaxCost).Unit }
+
+// Limit returns the limit on money, without what extensions have added.
+func (t Terms) Limit() float64 { return money(t.MaxCost).Value() }
 
 // LimitsMoney reports whether there is a limit on money.
 func (t Terms) LimitsMoney() bool { return money(t.MaxCost).Name != "" }
@@ -129,9 +142,36 @@ func (t Terms) In(spent Spent, price []accounting.Quantity, rates []accounting.E
 	return next, spent, rate >= 0 || from == "" || to == "" || from == to
 }
 
+// Affordable reports whether a job may cost so much at another site. One that hasn't been placed has agreed to no price,
+// unless the node has enlarged it and its site can run it so. A limit on money replaces the agreed price.
+func Affordable(s *Session, costs []Amount) bool {
+	return s.Terms.LimitsMoney() || s.Deferred != nil && !AwaitsMore(s) || HasOutgrown(s) || !s.Terms.IsDearer(costs)
+}
+
+// IsDearer reports whether costs may be above the agreed price. Two currencies can't be compared.
+func (t Terms) IsDearer(costs []Amount) bool {
+	price := Price(costs)
+	return price.Value != 0 && (price.Unit != string(t.Price.Unit) || price.Value > t.Price.Value())
+}
+
+// AwaitsItsPrice reports whether a job that awaits more has been waiting for a site that can give it that at its price.
+func AwaitsItsPrice(s *Session) bool {
+	return AwaitsMore(s) && s.Obstacle != nil && !s.Terms.Outgrown && !s.Terms.LimitsMoney()
+}
+
+// HasOutgrown reports whether a job awaits more than its site has.
+func HasOutgrown(s *Session) bool { return AwaitsMore(s) && s.Terms.Outgrown }
+
+// AwaitsMore reports whether a job waits for a site with more of what it ran out of.
+func AwaitsMore(s *Session) bool { return s.Deferred != nil && s.Terms.RanOutOf != "" }
+
+// AgreePrice makes a job's costs its price.
+func AgreePrice(s *Session) { s.Terms.Price = money(Quantities(s.Costs)) }
+
 // Agree makes the price and the time limit of a job's plan its terms. A workflow without a limit gets time as it needs it.
 func Agree(s *Session) {
-	s.Terms.Price, s.Terms.Duration = money(Quantities(s.Costs)), s.Plan.Duration
+	AgreePrice(s)
+	s.Terms.Duration = s.Plan.Duration
 	if s.Kind == ivoa.KindWorkflow && s.OpenEnd != nil {
 		s.Terms.Duration = 0
 	}
@@ -151,9 +191,10 @@ func Begin(s *Session) {
 	}
 }
 
-// KeptTariff returns the tariff under which a job was submitted on hold, until it is placed or changed; otherwise "".
+// KeptTariff returns this site's tariff for a job that was submitted on hold or awaits more, until it is placed or its user
+// changes it; otherwise "".
 func KeptTariff(s *Session) accounting.TariffHash {
-	if s.Deferred == nil || s.Terms.News != "" {
+	if s.Deferred == nil || s.Terms.News != "" && !AwaitsMore(s) {
 		return ""
 	}
 	return s.Tariff

@@ -19,6 +19,9 @@ type Policy interface {
 // Default is the name of the policy where nobody says which.
 const Default = "balanced"
 
+// Cheapest is the name of the policy that goes by the price alone.
+const Cheapest = "cheapest"
+
 // The weights of the balanced policy add up to 1. Users of batch systems value the time until they have their results
 // above all (Lee and Snavely, Precise and Realistic Utility Functions for User-Centric Performance Analysis of
 // Schedulers, 2007), so time weighs more than all else together. Half the price is worth waiting 1.26 times as long, no
@@ -37,7 +40,7 @@ func policies() []Policy {
 			return timeWeight*l.Time + costWeight*l.Cost + transferWeight*l.Transfer
 		}},
 		policy{"fastest", "the earliest end of the work", func(l Losses) float64 { return l.Time }},
-		policy{"cheapest", "the lowest cost", func(l Losses) float64 { return l.Cost }},
+		policy{Cheapest, "the lowest cost", func(l Losses) float64 { return l.Cost }},
 		policy{"greenest", "the least carbon, or the least energy where no site reports carbon", func(l Losses) float64 { return l.Carbon }},
 		policy{"data-local", "the fewest bytes that come from other sites", func(l Losses) float64 { return l.Moved }},
 	}

@@ -115,7 +115,7 @@ class Client:
     def rerun(self, job: Job | str, *, failed: bool = False, **options: Unpack[Change]) -> Job:
         """Run a job again with all its options, or with `failed` the runs of an array that have not completed.
 
-        cores, memory, storage, for_ and site replace what it asked for.
+        cores, memory, storage, for_, site and max_cost replace what it asked for.
         Files that the program `starling` uploaded for it are uploaded again if they have changed. Others stay as they were.
         """
         given = request.checked_change(options, "Client.rerun")

@@ -219,10 +219,10 @@ class Job(_Session):
                 raise
 
     def change(self, **options: Unpack[Change]) -> Job:
-        """Give a job that waits other cores, memory, storage, for_ or site. If no site would take that, raise NodeError."""
+        """Give a job that waits other cores, memory, storage, for_, site or max_cost. If no site would take that, raise NodeError."""
         change = request.change(request.checked_change(options, "Job.change"))
         if not change:
-            raise ValueError("specify what to change: cores, memory, storage, for_ or site")
+            raise ValueError("specify what to change: cores, memory, storage, for_, site or max_cost")
         update = {"kind": "uri:string-value-update", "path": "/request", "value": json.dumps(change)}
         try:
             self.document = self._node.call("POST", f"/sessions/{self.id}", update, {"Idempotency-Key": secrets.token_hex(16)})

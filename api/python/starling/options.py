@@ -25,6 +25,7 @@ class Change(TypedDict, total=False):
     storage: Amount
     for_: timedelta | str
     site: str | Iterable[str]
+    max_cost: float
 
 
 class Options(TypedDict, total=False):

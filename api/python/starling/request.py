@@ -66,6 +66,7 @@ def change(options: dict[str, Any]) -> Document:
         **{name: values.amount(name, options[name], units) for name, units in sizes.items() if name in options},
         "duration": "for_" in options and values.iso_duration(values.duration("for_", options["for_"])),
         "sites": [name.strip() for text in words(options.get("site")) for name in text.split(",")],
+        "maxCost": "max_cost" in options and _costs(options)[0]["max"],
     })
 
 

@@ -150,6 +150,16 @@ class Jobs(Case):
         self.assertRaises(starling.NodeError, job.change, cores=1)
         self.assertEqual("2 4 600\n", self.client.rerun(job, memory=4, for_="10m").wait(TIMEOUT, check=True).logs())
 
+    @mock.patch.dict(os.environ, PATH="")
+    def test_a_change_and_a_rerun_take_a_cost_limit(self) -> None:
+        job = self.client.run("true", start="now+2h", max_cost=5)
+        self.assertRaises(ValueError, job.change, max_cost=0)
+        self.assertEqual(7, job.change(max_cost=7).document["maxCost"]["value"])
+        job.cancel()
+        again = self.client.rerun(job.wait(TIMEOUT), max_cost=9)
+        self.addCleanup(again.cancel)
+        self.assertEqual(9, again.document["maxCost"]["value"])
+
     def test_a_job_is_found_by_the_beginning_of_its_id(self) -> None:
         array = self.client.run("true", array=[7]).wait(TIMEOUT)
         run, job = array.runs()[0], self.client.run("true")

@@ -246,7 +246,9 @@ func arrayText(array *ivoa.Array) string {
 		return "its files have not been listed"
 	}
 	text := fmt.Sprintf("%d of %s completed", array.Completed, display.Many(int(array.Runs), "run"))
-	if array.Running > 0 {
+	if array.Stalled != "" {
+		text = "stalled (" + display.Clean(array.Stalled) + "): " + text
+	} else if array.Running > 0 {
 		text += fmt.Sprintf(", %d under way", array.Running)
 	}
 	if array.Failed > array.Cancelled {

@@ -20,7 +20,7 @@ func NewChange(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "change JOB",
 		Short: "Change the size, run time or site of a waiting job",
-		Long: `Change the resources, time limit or sites of a waiting job. The job keeps its id, and
+		Long: `Change the resources, time limit, sites or cost limit of a waiting job. It keeps its id, and
 its price is calculated again. It keeps its reserved start or its turn if its site can
 run the changed job; otherwise Starling chooses a site again. If no site accepts the
 change, the job stays as it was. For an array, the change applies to all runs that
@@ -58,6 +58,8 @@ haven't started. The job's payer can't be changed.`,
 				return a.WriteIVOA(session)
 			case session.Array != nil:
 				cli.Say(a.Out, "%s is changed, for the runs that haven't started: %s", session.UUID(), change)
+			case change.MaxCost > 0 && session.MaxCost != nil && session.MaxCost.Unit != "":
+				cli.Say(a.Out, "%s is changed: %s %s", session.UUID(), change, display.Clean(session.MaxCost.Unit))
 			default:
 				cli.Say(a.Out, "%s is changed: %s", session.UUID(), change)
 			}
@@ -69,7 +71,7 @@ haven't started. The job's payer can't be changed.`,
 }
 
 func errNoChange() error {
-	return cli.Usage("specify what to change with --cores, --memory, --storage, --for or --site")
+	return cli.Usage("specify what to change with --cores, --memory, --storage, --for, --site or --max-cost")
 }
 
 // checkPayerStays says so if --proposal doesn't pay for a job. That is an error only if nothing else is to change: a

@@ -96,7 +96,8 @@ func printAnswer(a *cli.App, told *wire.Explanation) error {
 
 // leadWithAnswer does that for a job that has failed or waits. A colleague gets no explanation, and reads the job's messages.
 func leadWithAnswer(ctx context.Context, a *cli.App, c *client.Client, job *ivoa.Session) error {
-	if a.OutWidth == 0 || a.ForPrograms() || isColleagues(job) || job.Phase != ivoa.SessionFailed && job.Phase != ivoa.SessionWaiting {
+	isStalled := job.Array != nil && job.Array.Stalled != ""
+	if a.OutWidth == 0 || a.ForPrograms() || isColleagues(job) || job.Phase != ivoa.SessionFailed && job.Phase != ivoa.SessionWaiting && !isStalled {
 		return nil
 	}
 	told, err := c.Explanation(ctx, job.UUID())

@@ -58,7 +58,7 @@ another user's job. The cost of the extra time is reserved from your budget.`,
 				cli.Say(a.Err, "warning: %s", display.Clean(raised))
 			}
 			f := factsOf(session)
-			if isDeferred(session.Waiting) || isHeld(session.Waiting) { // it has no start yet
+			if isDeferred(session.Waiting) || isHeld(session.Waiting) || isParked(session.Waiting) { // it has no start yet
 				cli.Say(a.Out, "%s can run for %s", session.UUID(), display.Duration(f.length))
 				return nil
 			}

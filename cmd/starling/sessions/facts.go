@@ -143,6 +143,8 @@ func awaited(s *ivoa.Session) string {
 
 func isHeld(w *ivoa.Waiting) bool { return w != nil && w.Reason == ivoa.ReasonHeld }
 
+func isParked(w *ivoa.Waiting) bool { return w != nil && w.Reason == ivoa.ReasonNoExecutor }
+
 func rangeText(r *ivoa.Range, unit string) string {
 	switch {
 	case r == nil || r.Min == nil && r.Max == nil:

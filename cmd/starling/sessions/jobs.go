@@ -3,6 +3,7 @@ package sessions
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -218,7 +219,7 @@ func sessionTable(now time.Time) (t *display.Table, add func(row ivoa.SessionRow
 func timeCell(s *ivoa.Session, now time.Time) string {
 	start := factsOf(s).start
 	switch {
-	case s.Array != nil, isHeld(s.Waiting), isDeferred(s.Waiting):
+	case s.Array != nil, isHeld(s.Waiting), isDeferred(s.Waiting), isParked(s.Waiting):
 	case s.Waiting != nil && start.After(now):
 		return display.In(start, now)
 	case s.Waiting == nil && !s.Started.IsZero():
@@ -281,6 +282,21 @@ func waitingText(w *ivoa.Waiting) (text string) {
 	return text
 }
 
+// limitText has all digits, since its user has typed them.
+func limitText(s *ivoa.Session) string {
+	if s.MaxCost == nil {
+		return ""
+	}
+	text := strings.TrimSpace(strconv.FormatFloat(s.MaxCost.Value, 'f', -1, 64) + " " + display.Clean(s.MaxCost.Unit))
+	if s.Array != nil && !s.Array.Single {
+		text += " for each run"
+	}
+	if s.MaxCost.Unit == "" {
+		text += ", in the currency of the site that takes it"
+	}
+	return text + " (--max-cost)"
+}
+
 // printSession shows one session in words.
 func printSession(a *cli.App, s *ivoa.Session) error {
 	if a.ForPrograms() {
@@ -307,6 +323,8 @@ func printSession(a *cli.App, s *ivoa.Session) error {
 	switch {
 	case isHeld(s.Waiting):
 		row("start", "when it is released")
+	case isParked(s.Waiting):
+		row("start", "when an executor that can run it takes work")
 	case isDeferred(s.Waiting), client.Single(s) && !over:
 		row("start", "when "+awaited(s))
 	case !f.start.IsZero() && !over:
@@ -325,6 +343,7 @@ func printSession(a *cli.App, s *ivoa.Session) error {
 	if !over || a.OutWidth == 0 {
 		row("cost", cost)
 	}
+	row("limit", limitText(s))
 	row("notify", notifyText(s.Notify))
 	messages := messagesOf(&s.Component)
 	if over {

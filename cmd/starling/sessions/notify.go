@@ -22,7 +22,7 @@ func notifyText(targets []ivoa.NotifyStatus) string {
 // inputs that replace each other, and work at other sites in the user's absence.
 func askWarnings(s *ivoa.Session) (found []ivoa.Message) {
 	for _, m := range messagesOf(&s.Component) {
-		if m.Kind == ivoa.MessageNotification || m.Kind == ivoa.MessageRoom || m.Kind == ivoa.MessageDuplicateResource ||
+		if m.Kind == ivoa.MessageNotification || m.Kind == ivoa.MessageRoom || m.Kind == ivoa.MessageDuplicateResource || m.Kind == ivoa.MessageUncovered ||
 			(m.Kind == ivoa.MessageDelegation || m.Kind == ivoa.MessageOpenOffer || m.Kind == ivoa.MessageNotExtended) && m.Level == ivoa.LevelWarn {
 			found = append(found, m)
 		}

@@ -26,7 +26,7 @@ func NewRerun(a *cli.App) *cobra.Command {
 		Long: `Repeat a job that has ended, and follow the new job as starling run does. The new job
 has a new id, but keeps the original job's name, options and proposal. If you have
 changed local files that the job used, those files are uploaded again. --memory,
---cores, --for, --storage and --site replace the original values.
+--cores, --for, --storage, --site and --max-cost replace the original values.
 
 A rerun does not read a script's #STARLING or #SBATCH lines again. A rerun also keeps
 the original dependencies, even if you have since rerun the jobs that it depends on.
@@ -63,8 +63,8 @@ output instead.`,
 				return err
 			}
 			if path, is := cratePath(args[0]); is {
-				if failed || !(wire.Change{Cores: change.Cores, Memory: change.Memory, Storage: change.Storage, Duration: change.Duration}).IsZero() {
-					return cli.Usage("a crate is always rerun with its original settings: omit --failed, --cores, --memory, --storage and --for")
+				if failed || !(wire.Change{Cores: change.Cores, Memory: change.Memory, Storage: change.Storage, Duration: change.Duration, MaxCost: change.MaxCost}).IsZero() {
+					return cli.Usage("a crate is always rerun with its original settings: omit --failed, --cores, --memory, --storage, --for and --max-cost")
 				}
 				return r.rerunCrate(ctx, a, c, path, secrets, change.Sites)
 			}

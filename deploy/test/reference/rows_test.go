@@ -92,6 +92,10 @@ var rows = []row{
 		refused 'more than 0.0001' starling run --for 1h --max-cost 0.0001 -- true
 		job=$(submit --for 5s --max-cost 0.00004 -- sh -c 'trap "" TERM; sleep 15'); starling wait $job || true
 		await says 'discount.*cost limit' starling history $job`},
+	{name: "a cost limit that is raised", federated: true, script: `
+		job=$(submit --start $LATER --for 1m --max-cost 0.01 -- true)
+		refused 'max-cost' starling change $job --for 10h; starling change $job --for 10h --max-cost 5
+		says 'limit 5 ' starling jobs $job; starling cancel $job`},
 	{name: "sharing", federated: true, script: `
 		job=$(submit --proposal P-7 -- echo secret); starling wait $job
 		refused 'no (job|session)' as colleague logs $job

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -117,13 +118,13 @@ func TestPromise26ARestartForgetsNoAttemptOfARetryWithMore(t *testing.T) {
 	}, withOneCoreHour)
 }
 
-func (f *federation) submitEdited(u user, job string, edit func(request map[string]any)) string {
+func (f *federation) submitEdited(u user, job string, edit func(request map[string]any), options ...string) string {
 	var request map[string]any
 	require.NoError(f.t, json.Unmarshal([]byte(f.a.do(u, "run --print-request -o json %s", job)), &request))
 	edit(request)
 	encoded, err := json.Marshal(request)
 	require.NoError(f.t, err)
-	return f.a.do(u, "run --detach -f %s", f.file("request.json", string(encoded)))
+	return f.a.do(u, "run --detach %s -f %s", strings.Join(options, " "), f.file("request.json", string(encoded)))
 }
 
 func TestPromise26ASeriesDoesNotCountTheSendingOfItsResultsAsCoreTime(t *testing.T) {

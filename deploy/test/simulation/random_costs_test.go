@@ -72,13 +72,16 @@ func (u *astronomer) shorten(j *job) {
 // A tightJob uses up its time limit or its cost limit, as the model's other jobs never do.
 type tightJob struct {
 	*job
-	mustComplete, awaitsPrice bool
+	mustComplete, awaitsPrice, keepsPrice bool
 }
 
 func (u *astronomer) submitTight(maxCost float64, flags, program string) *tightJob {
 	j := &tightJob{job: u.newJob()}
 	j.name, j.tag, j.maxCost = "tight", fmt.Sprintf("%s-tight%d", u.User, len(u.tight)+1), maxCost
-	u.create(j.job, fmt.Sprintf("run --detach --name %s --max-cost %g %s -- sim %s %s", j.name, maxCost, flags, j.tag, program))
+	if maxCost > 0 {
+		flags += fmt.Sprintf(" --max-cost %g", maxCost)
+	}
+	u.create(j.job, fmt.Sprintf("run --detach --name %s %s -- sim %s %s", j.name, flags, j.tag, program))
 	u.jobs, u.tight = u.jobs[:len(u.jobs)-1], append(u.tight, j)
 	return j
 }
@@ -120,6 +123,9 @@ func (u *astronomer) releaseTight() {
 		if j.awaitsPrice && j.id != "" {
 			u.sc.a.quietly(u.user, "release "+j.id)
 		}
+		if j.keepsPrice && j.id != "" && u.sc.hit(removed, time.Time{}, u.sc.siteNames()...) != "" { // the other sites may be dearer
+			u.sc.a.quietly(u.user, "cancel "+j.id)
+		}
 	}
 }
 
@@ -138,10 +144,15 @@ func (sc *scenario) checkTight(j *tightJob) {
 	}
 }
 
+func (sc *scenario) strongHistory() []accounting.HistoryEntry {
+	return list[accounting.HistoryEntry](sc.a, operator, "/history?limit=1000&consistency=strong", "history")
+}
+
 // checkCostLimits checks the bill of each job or run that has a limit.
 func (sc *scenario) checkCostLimits() {
 	billed := map[string]float64{}
-	for _, entry := range list[accounting.HistoryEntry](sc.a, operator, "/history?limit=1000&consistency=strong", "history") {
+	history := sc.strongHistory()
+	for _, entry := range history {
 		for _, q := range entry.Billed() {
 			if q.Name == accounting.Monetary {
 				billed[string(entry.Session)] += q.Value()
@@ -152,6 +163,9 @@ func (sc *scenario) checkCostLimits() {
 		jobs := u.accepted()
 		for _, j := range u.tight {
 			sc.checkTight(j)
+			if j.keepsPrice && j.id != "" {
+				sc.checkAcceptedPrices(j, history)
+			}
 			jobs = append(jobs, j.job)
 		}
 		for _, j := range jobs {

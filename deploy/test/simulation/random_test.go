@@ -55,7 +55,7 @@ func TestRandomFederations(t *testing.T) {
 					sc.manage()
 				}
 				sc.play()
-			}, withEngine, withManagers, withTariff, func(c *config.Config) {
+			}, withEngine, withManagers, withTariff, withUnequalPrices, func(c *config.Config) {
 				c.Name += "src" // a message that names the site a can't be told from others
 				if logins.chance(0.5) {
 					withShared(c)
@@ -138,6 +138,7 @@ func (sc *scenario) play() {
 	sc.allocate("100")
 	sc.checkBlocked(sc.blocked)
 	sc.drain()
+	sc.checkWaits()
 	sc.check()
 }
 

@@ -36,7 +36,7 @@ func userActions() []userAction {
 		(*astronomer).submitChain, (*astronomer).makeMistake, (*astronomer).meddle, (*astronomer).holdMany, (*astronomer).copyLarge,
 		(*astronomer).deleteNeeded, (*astronomer).copyKeeping, (*astronomer).submitSeries,
 		onRecent((*astronomer).extend), onRecent((*astronomer).shorten), (*astronomer).requeueUntilTheLimit, (*astronomer).failAtTheLimit,
-		(*astronomer).outlastTheLimit, (*astronomer).delayIntoDearMinute,
+		(*astronomer).outlastTheLimit, (*astronomer).delayIntoDearMinute, (*astronomer).pauseForLong, (*astronomer).growAtItsPrice,
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // A job that waits for others is deferred: it books nothing until they have ended, and is then placed under its own id.
@@ -33,9 +34,8 @@ func canReach(s *store.Session, q *offers.Inquiry, own []*store.Session, tried *
 
 // deferJob turns the draft of a single job into a deferred one.
 func (svc *Service) deferJob(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tried *store.OfferSet, costs []store.Amount) {
-	prices := " at today's prices"
 	if s.Held && isAlone(s) { // it keeps its price here, as a job that is held later does
-		s.Tariff, prices = svc.Costs().Hash(), ""
+		s.Tariff = svc.Costs().Hash()
 	}
 	s.Deferred, s.Array = &s.Array.Deferred, nil
 	for _, id := range s.Deferred.After {
@@ -52,9 +52,6 @@ func (svc *Service) deferJob(tx *engine.Tx, s *store.Session, q *offers.Inquiry,
 			best = s.Sites[0]
 		}
 		template, pairs = template+", probably at {site}", []string{"site", string(best)}
-	}
-	if price := store.Price(s.Costs); price.Type != "" {
-		template, pairs = template+": about {price} {unit}"+prices, append(pairs, "price", roughly(price.Value), "unit", price.Unit)
 	}
 	s.Messages = slices.Insert(s.Messages, 0, ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessageDeferred, template, pairs...))
 }
@@ -79,17 +76,25 @@ func (svc *Service) Runnable(ctx context.Context, owner identity.Caller, s *stor
 // Quote returns what a job, or one run of an array, would cost today after a change. The job's own booking and holds don't
 // count against it. The error is a conflict if no site would take it. A job without a booking loses nothing by waiting,
 // so it may be changed meanwhile; its costs are then unknown.
-func (svc *Service) Quote(ctx context.Context, was, s *store.Session) (costs []store.Amount, err error) {
-	request, err := svc.submitted(s)
-	if err != nil {
-		return nil, err
+func (svc *Service) Quote(ctx context.Context, was, s *store.Session) ([]store.Amount, error) {
+	costs, v, err := svc.quote(ctx, was, s, true)
+	if s.Array != nil && problem.VerdictOf(problem.OfInputs(err)).And(v).Outcome == verdict.Never { // that may concern only one run
+		costs, v, err = svc.quote(ctx, was, s, false)
 	}
+	if err == nil && !v.IsPlaced() && !(was.In(store.Unplaced) && v.MayAwaitSite()) {
+		err = problem.New(problem.CodeConflict, "no site would run the job after this change: %s", v.Reason)
+	}
+	return costs, err
+}
+
+func (svc *Service) quote(ctx context.Context, was, s *store.Session, withOwnData bool) (costs []store.Amount, v verdict.Verdict, err error) {
 	owner, err := svc.ownerOf(ctx, s)
 	if err != nil {
-		return nil, err
+		return nil, v, err
 	}
-	if request, err = svc.sample(ctx, owner, s, request); err != nil {
-		return nil, err
+	request, err := svc.sample(ctx, owner, s, withOwnData)
+	if err != nil {
+		return nil, v, err
 	}
 	request.Notify = nil
 	how := offers.Again(s, offers.ToPlace)
@@ -101,16 +106,16 @@ func (svc *Service) Quote(ctx context.Context, was, s *store.Session) (costs []s
 		how.Sites = []identity.NodeName{svc.Name}
 	}
 	offered := false
-	_, v, err := svc.offers.BestBid(ctx, owner, request, how, func(bid offers.Bid) string {
+	_, v, err = svc.offers.BestBid(ctx, owner, request, how, func(bid offers.Bid) string {
 		if !offered {
 			offered, costs = true, bid.Costs
 		}
 		return "only the price is wanted"
 	})
-	if err == nil && !offered && !(was.In(store.Unplaced) && v.MayAwaitSite()) {
-		err = problem.New(problem.CodeConflict, "no site would run the job after this change: %s", v.Reason)
+	if offered {
+		v = verdict.Verdict{}
 	}
-	return costs, err
+	return costs, v, err
 }
 
 // PlaceHere books a deferred job at this site.

@@ -89,7 +89,7 @@ func checkInputs(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 	if err := cmp.Or(checkValues(request, indices), checkGroups(request)); err != nil {
 		return err
 	}
-	return cmp.Or(checkShell(request.Executable, timing.Items().Each, timing.FilesPerRun > 0), checkTargets(request, indices))
+	return cmp.Or(checkShell(request.Executable, timing.Items().Each, timing.FilesPerRun > 0), checkLocations(request, indices), checkTargets(request, indices))
 }
 
 // shellSyntax finds the characters of a name that a shell doesn't take as they are.
@@ -145,6 +145,27 @@ func scriptOf(command []string) string {
 		}
 	}
 	return ""
+}
+
+// checkLocations refuses a value or a file's name that makes no valid location for its run.
+func checkLocations(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
+	timing := Wanted(request)
+	if timing.Each == nil && !timing.ByValue {
+		return nil
+	}
+	for _, f := range request.Files() {
+		simple, is := f.Data.(*ivoa.SimpleDataResource)
+		if !is || !timing.Varies(simple.Location) {
+			continue
+		}
+		for n := range indices.Count {
+			values := valuesOfRun(timing, indices, n)
+			if _, _, err := ivoa.ParseStored(values.Fill(simple.Location, escapeValue)); err != nil {
+				return problem.New(problem.CodeInvalid, "run %d (%.200q) would have an invalid location: %v", values.Index, cmp.Or(values.File, values.Value), err)
+			}
+		}
+	}
+	return nil
 }
 
 // checkTargets refuses results that two runs would send to one place, because they have the same value, or their files the

@@ -56,6 +56,12 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 			return svc.sessions.Once(ctx, caller, key, func() (*ivoa.Session, error) { return nil, refusal })
 		}
 	}
+	if sub.NeverSubmitted {
+		var err error
+		if request, err = svc.asFollower(ctx, caller, request); err != nil {
+			return nil, err
+		}
+	}
 	svc.awaitArraysPredecessors(ctx, caller, request)
 	request.Membership, request.RerunOf = ivoa.Membership{}, cmp.Or(request.RerunOf, id.String())
 	asked.Apply(request, store.Terms{Change: again.Change}, store.Spent{}, svc.Now().Time())
@@ -90,6 +96,33 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 			"the job was extended to {limit}, and its rerun isn't: if it needs that time, extend it too", "limit", text.Duration(limit)))
 	}
 	return s, err
+}
+
+// asFollower makes an array of one from a run whose file is yet to be found among the results of the run that it follows,
+// since only an array looks for that. Any other run stays as it is.
+func (svc *Service) asFollower(ctx context.Context, caller identity.Caller, run *ivoa.ExecutionRequest) (*ivoa.ExecutionRequest, error) {
+	refs, _ := referencesIn(run) // Direct reports it
+	id, err := identity.ParseUUID(run.PartOf)
+	if len(refs) == 0 || err != nil {
+		return run, nil
+	}
+	array, err := svc.sessions.RequestAnywhere(ctx, caller, id)
+	if err != nil {
+		return nil, err
+	}
+	timing := Wanted(array)
+	if timing == nil || !timing.Inherited {
+		return run, nil
+	}
+	if ref, is := referenceNamed(array, timing.Each.Data); !is || ref.Path+timing.Each.Match == "" {
+		return run, nil
+	}
+	if index, _ := strconv.Atoi(run.Part); timing.ByValue {
+		timing.Values = []string{valueOfRun(timing, index)}
+	}
+	timing.Indices, timing.Each.Items = run.Part, nil
+	array.Notify, array.RerunOf = nil, ""
+	return array, nil
 }
 
 // awaitArraysPredecessors has the rerun of a run wait for those of its array's predecessors that haven't completed.

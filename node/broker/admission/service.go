@@ -5,6 +5,7 @@ package admission
 
 import (
 	"starling/node/audit"
+	"starling/node/billing"
 	"starling/node/broker/dispatch"
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
@@ -15,12 +16,13 @@ import (
 type Service struct {
 	*site.Node
 	audit    *audit.Service
+	billing  *billing.Service
 	dispatch *dispatch.Service
 	offers   *offers.Service
 	sessions *sessions.Service
 }
 
 // New returns a service.
-func New(node *site.Node, audit *audit.Service, dispatch *dispatch.Service, offers *offers.Service, sessions *sessions.Service) *Service {
-	return &Service{Node: node, audit: audit, dispatch: dispatch, offers: offers, sessions: sessions}
+func New(node *site.Node, audit *audit.Service, billing *billing.Service, dispatch *dispatch.Service, offers *offers.Service, sessions *sessions.Service) *Service {
+	return &Service{Node: node, audit: audit, billing: billing, dispatch: dispatch, offers: offers, sessions: sessions}
 }

@@ -47,6 +47,11 @@ func Wanted(request *ivoa.ExecutionRequest) *ivoa.ArrayTiming {
 // Direct accepts a request in one step: as an array if it asks for one, as a deferred job if it waits for others or
 // for their results, and otherwise as a plain session.
 func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
+	return svc.sessions.Once(ctx, caller, key, func() (*ivoa.Session, error) { return svc.direct(ctx, caller, request, notices, key, how) })
+}
+
+// direct looks at the request only after the key: what a repeated request reads may be gone by now.
+func (svc *Service) direct(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
 	if request.Schedule == nil || request.Schedule.Timing == nil {
 		wait, err := svc.mustWait(ctx, caller, request)
 		if err != nil {
@@ -57,12 +62,12 @@ func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request 
 		}
 	}
 	if Wanted(request) != nil {
-		return svc.sessions.Once(ctx, caller, key, func() (*ivoa.Session, error) { return svc.acceptArray(ctx, caller, request, notices, key, how) })
+		return svc.acceptArray(ctx, caller, request, notices, key, how)
 	}
 	if err := svc.Resolve(ctx, caller, request); err != nil {
 		return nil, err
 	}
-	return svc.sessions.Direct(ctx, caller, request, notices, key, how)
+	return svc.sessions.AcceptBest(ctx, caller, request, notices, key, how)
 }
 
 // DeferStep accepts a workflow's step that has met an obstacle, as a job that is placed when that has gone.
@@ -169,11 +174,11 @@ func (svc *Service) accepted(
 	return svc.submit(ctx, caller, q, d, stored, key, origin, tokens, peerTokens)
 }
 
-// trial returns the request of an array's first run, without the data that don't exist yet.
+// trial returns the request of one run of an array, without the data that don't exist yet.
 func (svc *Service) trial(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, d draft) (*ivoa.ExecutionRequest, error) {
 	first, a, index := ivoa.Clone(request), d.session.Array, ""
 	if indices, err := ivoa.ParseOwnIndices(a.Indices); err == nil {
-		index = strconv.Itoa(indices.At(0))
+		index = strconv.Itoa(indices.At(d.position))
 	}
 	if timing := Wanted(first); a.Unlisted { // any name will do: that file is dropped
 		index, timing.Indices, timing.Each.Items, timing.FilesPerRun = "1", "1", []string{d.session.ID.String()}, 0
@@ -184,6 +189,8 @@ func (svc *Service) trial(ctx context.Context, caller identity.Caller, request *
 	}
 	if d.firstFails != "" {
 		store.Tell(d.session, svc.Now(), ivoa.LevelWarn, "run {index} will fail again: {reason}", "index", index, "reason", d.firstFails)
+	}
+	if d.firstFails != "" || d.lacksOwnData {
 		for _, data := range slices.Clone(first.Data) {
 			if !slices.Contains(common, data) {
 				asked.DropData(first, data)
@@ -215,6 +222,7 @@ func commonData(request *ivoa.ExecutionRequest) []ivoa.DataResource {
 func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offers.Inquiry, d draft, stored packed, key string, origin, tokens []byte, peerTokens site.PeerTokens) (*ivoa.Session, error) {
 	s := d.session
 	var refusal error
+	var uncovered []ivoa.Message // only the answer has it, since the budget changes
 	tried, _, err := svc.offers.Answer(ctx, caller, q, func(tx *engine.Tx, tried *store.OfferSet, sessions []*store.Session) {
 		reaches := canReach(s, q, sessions, tried)
 		switch {
@@ -230,10 +238,11 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 		if svc.mayDefer(s.Array) && reaches {
 			svc.deferJob(tx, s, q, tried, q.CostsOfBest(tried, sessions))
 		} else {
-			priceRuns(tx, s, q.CostsOfBest(tried, sessions))
+			s.Costs = costsOfAll(s, q.CostsOfBest(tried, sessions))
 			if q.BestWaits { // an array starts with its first run
 				s.Plan = s.Plan.StartingAt(q.BestStart)
 			}
+			uncovered = svc.billing.Uncovered(tx, q.Funds, s)
 		}
 		s.OfferSet, s.AcceptKey = svc.Mint.New(s.Created), key
 		stored.save(tx, s)
@@ -260,7 +269,9 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 	if err != nil {
 		return nil, err
 	}
-	return documents.ViewSession(s, request), nil
+	view := documents.ViewSession(s, request)
+	view.AddMessages(uncovered...)
+	return view, nil
 }
 
 var errNoOffer = errors.New("there is no offer")
@@ -294,34 +305,13 @@ func fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry) {
 	}
 }
 
-// priceRuns says what the runs of an array cost.
-func priceRuns(tx *engine.Tx, s *store.Session, each []store.Amount) {
-	template, pairs := "{runs} runs, each charged separately", []string{"runs", strconv.Itoa(s.Array.Total)}
-	costs := ": about {price} {unit} for one run, {total} {unit} for all"
-	switch a := s.Array; {
-	case a.Unlisted:
-		template, pairs, costs = "one run per file, once the jobs that it depends on have ended", nil, ": about {price} {unit} for one"
-	case a.Kept > 0:
-		template, pairs = "{runs} of {all} runs are repeated; the others have completed", append(pairs, "all", strconv.Itoa(a.Total+a.Kept))
-	case a.Total == 1:
-		template, pairs, costs = "one run, submitted when it can start", nil, ": about {price} {unit} at today's prices"
-	}
+// costsOfAll returns what the runs of an array cost together.
+func costsOfAll(s *store.Session, each []store.Amount) (all []store.Amount) {
 	for _, c := range each {
-		all := c.Value * float64(s.Array.Total)
-		if c.Type == ivoa.CostMonetary {
-			template += costs
-			pairs = append(pairs, "price", roughly(c.Value), "total", roughly(all), "unit", c.Unit)
-		}
-		c.Value = all
-		s.Costs = append(s.Costs, c)
+		c.Value *= float64(s.Array.Total)
+		all = append(all, c)
 	}
-	s.Messages = slices.Insert(s.Messages, 0, ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessageRepeats, template, pairs...))
-}
-
-// roughly writes a price with three significant digits, and no exponent.
-func roughly(price float64) string {
-	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(price, 'g', 3, 64), 64)
-	return strconv.FormatFloat(rounded, 'f', -1, 64)
+	return all
 }
 
 // draft is an array that hasn't been accepted yet.
@@ -330,6 +320,9 @@ type draft struct {
 	unfinished []identity.JobID // of the sessions that it waits for
 	datasets   []*ivoa.Found    // over whose files it runs
 	firstFails string           // why its first run can't start; "": it can
+	// position is that of the run which stands for the others in an estimate. lacksOwnData leaves out that run's own data.
+	position     int
+	lacksOwnData bool
 }
 
 // newArray reads what the timing of a request asks for. It writes the files that it finds into the timing.

@@ -32,11 +32,20 @@ func (svc *Service) applyTerms(s *store.Session, request *ivoa.ExecutionRequest)
 	asked.Apply(request, s.Terms, s.Spent, now.Time())
 }
 
-// sample returns the request of a deferred job, or of a run of an array, without the data that don't exist yet.
-func (svc *Service) sample(ctx context.Context, owner identity.Caller, s *store.Session, request *ivoa.ExecutionRequest) (*ivoa.ExecutionRequest, error) {
+// sample returns the request of a deferred job, or of an array's next run, without the data that don't exist yet. The inputs
+// of earlier runs may be gone.
+func (svc *Service) sample(ctx context.Context, owner identity.Caller, s *store.Session, withOwnData bool) (*ivoa.ExecutionRequest, error) {
+	request, err := svc.submitted(s)
+	if err != nil {
+		return nil, err
+	}
 	if s.Array != nil {
+		d := draft{session: s, unfinished: s.Array.After, lacksOwnData: true}
+		if next := s.Array.Pending().First(1); len(next) > 0 {
+			d.position, d.lacksOwnData = next[0], !withOwnData
+		}
 		svc.applyTerms(s, request)
-		return svc.trial(ctx, owner, request, draft{session: s, unfinished: s.Array.After})
+		return svc.trial(ctx, owner, request, d)
 	}
 	svc.dropUnwritten(ctx, owner, request, s.Deferred.After)
 	return request, svc.Runnable(ctx, owner, s, request)

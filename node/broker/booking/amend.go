@@ -1,10 +1,13 @@
 package booking
 
 import (
+	"fmt"
 	"slices"
 	"sort"
+	"strconv"
 
 	"starling/api/ivoa"
+	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/billing"
 	"starling/node/engine"
@@ -19,10 +22,50 @@ func (svc *Service) Defer(tx *engine.Tx, s *store.Session, admitted *store.Admis
 	deferred := tx.Change(s, func(s *store.Session) {
 		store.Defer(s, admitted, svc.Mint.New(tx.Now()), tx.Now())
 		store.Amend(s, a, tx.Now())
+		if !s.Attempt.Ref.IsZero() { // clients look for that attempt's files at the first site that a message names
+			s.Messages = store.RestateMessage(s.Messages, ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessageAttempt,
+				"attempt {attempt} was at {site}", "attempt", strconv.Itoa(s.Attempt.Number), "site", string(svc.Name)))
+		}
 	})
 	svc.Release(tx, s)
 	tx.Record(svc.billing.VoidHold(s, tx.Now())...)
 	return deferred
+}
+
+// DeferForMore is Defer for the node's own amendment, to which no user has agreed. So the job keeps its tariff, which gives
+// the most that it may cost at another site.
+func (svc *Service) DeferForMore(tx *engine.Tx, s *store.Session, admitted *store.Admission, a store.Amendment) {
+	rates := svc.billing.Work(tx, s).Pool
+	tx.Change(svc.Defer(tx, s, admitted, a), func(deferred *store.Session) {
+		deferred.Rates = &rates
+		svc.Reprice(tx, s, deferred)
+	})
+}
+
+// Reprice gives the caller's own copy of a job that awaits more the price of its amended terms.
+func (svc *Service) Reprice(tx *engine.Tx, was, s *store.Session) {
+	if store.KeptTariff(s) != "" {
+		s.Costs = svc.billing.CostsAt(tx, s, tx.Now())
+	} else { // it was taken over, so only an extension has amended it
+		s.Costs = slices.Clone(was.Costs)
+		for i := range s.Costs {
+			s.Costs[i].Value *= float64(s.Plan.Duration) / float64(max(1, was.Plan.Duration))
+		}
+	}
+	store.AgreePrice(s)
+}
+
+// TooDear says why a job doesn't take a site's offer; "": it may.
+func TooDear(s *store.Session, site identity.NodeName, costs []store.Amount) string {
+	if store.Affordable(s, costs) {
+		return ""
+	}
+	price, agreed := store.Price(costs), s.Terms.Price
+	why := fmt.Sprintf("%s costs %s %s, but the accepted price is %s %s", site, PriceOf(price.Value), price.Unit, PriceOf(agreed.Value()), agreed.Unit)
+	if store.AwaitsMore(s) {
+		why += fmt.Sprintf(" (`starling change %s --site %s` pays that)", s.ID, site)
+	}
+	return why
 }
 
 // Amended returns a copy of a job of this site with new terms, and their price. A change takes today's tariff.
@@ -30,6 +73,9 @@ func (svc *Service) Amended(tx *engine.Tx, s *store.Session, admitted *store.Adm
 	amended, now := new(*s), tx.Now()
 	amended.Admission, amended.Trail = admitted, slices.Clone(s.Trail)
 	store.Amend(amended, a, now)
+	amended.Messages = slices.DeleteFunc(slices.Clone(amended.Messages), func(m ivoa.Message) bool { // they are about the old price
+		return m.Kind == store.MessagePrice && (!a.IsExtension || m.Level == ivoa.LevelInfo) || m.Kind == store.MessageFunds && !a.IsExtension || m.Kind == ivoa.MessageExchange
+	})
 	if a.IsExtension {
 		amended.Costs = svc.billing.CostsOf(tx, amended)
 		amended.Terms = amended.Terms.RaiseLimit(s.Spent, store.Quantities(svc.billing.CostsOf(tx, s)), store.Quantities(amended.Costs))
@@ -51,9 +97,6 @@ func (svc *Service) Amended(tx *engine.Tx, s *store.Session, admitted *store.Adm
 			amended.Metrics[i].Value = svc.Site.ComputePerformance * float64(amended.Plan.Cores)
 		}
 	}
-	amended.Messages = slices.DeleteFunc(slices.Clone(amended.Messages), func(m ivoa.Message) bool { // they are about the old price
-		return m.Kind == store.MessagePrice || m.Kind == store.MessageFunds || m.Kind == ivoa.MessageExchange
-	})
 	store.Agree(amended)
 	return amended
 }
@@ -99,18 +142,15 @@ func (svc *Service) keepsQueue(tx *engine.Tx, s *store.Session) bool {
 
 // Refit gives a job's slot the size and the length of its new terms, at the same start. The error says that they don't fit.
 func (svc *Service) Refit(tx *engine.Tx, s, amended *store.Session, o Occasion) error {
-	if o == Extension {
-		most, fits := lengthen(tx, svc.state(tx).pools[s.Plan.Pool], s, amended.Plan.Duration-s.Plan.Duration)
-		if fits {
-			return nil
-		}
-		return problem.New(problem.CodeConflict, "that much time isn't free: the job can run until %s, for %s in all",
-			ivoa.FormatInstant(s.Plan.RunEnd().Add(most+late(tx, s)).Time()), text.Duration((s.Plan.Duration + most).Duration()))
-	}
-	if s.Plan.Queued {
+	hasSlot := store.InProgress(s) || svc.WaitOf(tx, s).HasSlot
+	switch {
+	case o == Extension && hasSlot:
+		return svc.lengthen(tx, s, amended.Plan.Duration-s.Plan.Duration)
+	case o == Extension:
+		return svc.fitsBeforeClosure(tx, s, amended.Plan.Duration-s.Plan.Duration)
+	case s.Plan.Queued:
 		return nil
-	}
-	if svc.Scheduler(tx).Unschedulable(store.EntryID(s.ID)) {
+	case !hasSlot:
 		return problem.New(problem.CodeConflict, "the job has no slot")
 	}
 	svc.Unbook(tx, s)
@@ -139,24 +179,51 @@ func late(tx *engine.Tx, s *store.Session) scheduling.Span {
 	return max(0, tx.Now().Sub(s.Plan.Start))
 }
 
-// lengthen books more time behind a session, if nobody has booked or holds it.
-// Otherwise it returns how much there is, in whole minutes.
-func lengthen(tx *engine.Tx, p *Pool, s *store.Session, by scheduling.Span) (most scheduling.Span, fits bool) {
+// lengthen books more time behind a job, if nobody has booked or holds it.
+func (svc *Service) lengthen(tx *engine.Tx, s *store.Session, by scheduling.Span) error {
+	p, delay := svc.state(tx).pools[s.Plan.Pool], late(tx, s)
 	booked, found := p.Timeline.Booking(store.EntryID(s.ID))
-	if s.Plan.Queued {
-		return by, true
+	isFree := func(more scheduling.Span) bool {
+		behind := booked.Slot.End.From(delay + more)
+		return found && !slices.ContainsFunc(svc.PoolsOf(tx, s), func(p *Pool) bool { return !booked.Slot.Resources.Fits(p.Timeline.Spare(behind, 0)) })
 	}
-	if !found {
-		return 0, false
+	if isFree(by) && p.Extend(tx, s, tx.Now(), booked.Slot.End.Add(by)) {
+		return nil
 	}
-	end, delay := booked.Slot.End, late(tx, s)
-	free := func(more scheduling.Span) bool {
-		behind := end.From(delay + more)
-		return !slices.ContainsFunc(p.svc.PoolsOf(tx, s), func(p *Pool) bool { return !booked.Slot.Resources.Fits(p.Timeline.Spare(behind, 0)) })
+	most := mostMinutes(by, isFree)
+	return problem.New(problem.CodeConflict, "that much time isn't free: the job can run until %s, for %s in all",
+		ivoa.FormatInstant(s.Plan.RunEnd().Add(most+delay).Time()), text.Duration((s.Plan.Duration + most).Duration()))
+}
+
+// fitsBeforeClosure refuses more time for a job without a slot only if that would put its start behind a closure.
+func (svc *Service) fitsBeforeClosure(tx *engine.Tx, s *store.Session, by scheduling.Span) error {
+	j, now := svc.jobOf(tx, s), tx.Now()
+	turn, _ := svc.state(tx).site.Forecast(now).Of(j.ID) // no timeline has the queued jobs ahead
+	earliest := func(more scheduling.Span) (scheduling.PoolID, scheduling.Slot, bool) {
+		q := scheduling.Query{Need: j.PerMachine(), Duration: j.Duration + more, NotBefore: max(now, j.NotBefore, turn.Start), NotAfter: scheduling.Forever.Add(-2 * (j.Duration + more))}
+		return svc.state(tx).site.Earliest(q, func(id scheduling.PoolID) bool { return svc.pool(tx, id).CanRun(j, now) })
 	}
-	if free(by) {
-		return by, p.Extend(tx, s, tx.Now(), end.Add(by))
+	pool, slot, found := earliest(0)
+	closes := scheduling.Forever
+	for _, c := range svc.Closures(tx) {
+		if found && c.From >= slot.End && svc.concerns(c, svc.pool(tx, pool)) {
+			closes = min(closes, c.From)
+		}
 	}
-	minutes := sort.Search(int(by/scheduling.Minute), func(i int) bool { return !free(scheduling.Span(i+1) * scheduling.Minute) })
-	return scheduling.Span(minutes) * scheduling.Minute, false
+	fits := func(more scheduling.Span) bool {
+		_, slot, found := earliest(more)
+		return found && slot.Start < closes
+	}
+	if closes == scheduling.Forever || fits(by) {
+		return nil
+	}
+	most := mostMinutes(by, fits)
+	return problem.New(problem.CodeConflict, "the job would no longer fit before the maintenance at %s: it can run for %s in all, %s more",
+		ivoa.FormatInstant(closes.Time()), text.Duration((s.Plan.Duration + most).Duration()), text.Duration(most.Duration()))
+}
+
+// mostMinutes returns the most whole minutes up to a limit that fit.
+func mostMinutes(limit scheduling.Span, fits func(scheduling.Span) bool) scheduling.Span {
+	minutes := sort.Search(int(limit/scheduling.Minute), func(i int) bool { return !fits(scheduling.Span(i+1) * scheduling.Minute) })
+	return scheduling.Span(minutes) * scheduling.Minute
 }

@@ -119,16 +119,6 @@ func (svc *Service) awaitedClosure(tx *engine.Tx, j *scheduling.Job) (store.Clos
 	return store.Closure{}, false
 }
 
-// AwaitsResume reports whether an executor that a waiting job could use is drained.
-func (svc *Service) AwaitsResume(tx *engine.Tx, s *store.Session) bool {
-	j := svc.state(tx).site.Job(store.EntryID(s.ID))
-	if j == nil || svc.pool(tx, j.Pool) == nil {
-		return false
-	}
-	_, closed := svc.awaitedClosure(tx, j)
-	return closed
-}
-
 // NodeClosed reports whether the whole node takes no new work at present.
 func (svc *Service) NodeClosed(tx *engine.Tx) bool {
 	return slices.ContainsFunc(svc.state(tx).closures, func(c store.Closure) bool { return c.Executor.IsZero() && c.Covers(tx.Now()) })

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
@@ -82,18 +81,6 @@ func (svc *Service) keepTrialFree(tx *engine.Tx, e *Executor) {
 	}
 	for _, j := range e.Pool.Booked.DueJobs(func(j *scheduling.Job) bool { return j.Failed && e.CanRun(j) }) {
 		svc.postpone(tx, j, until)
-	}
-}
-
-// MayQueue reports whether a session can wait in the queue instead of a slot of its own.
-func MayQueue(s *store.Session) bool {
-	return !s.TimeBound && s.Plan.NotAfter == 0 && s.Times.Timing.Kind == ""
-}
-
-// postpone puts a booked job back into the queue, if it can wait there.
-func (svc *Service) postpone(tx *engine.Tx, j *scheduling.Job, until scheduling.Instant) {
-	if s := tx.Session(identity.UUID(j.ID)); s.In(store.StageBooked) && MayQueue(s) {
-		svc.Place(tx, tx.Change(s, func(s *store.Session) { s.NotBefore, s.Plan.Unreserved = until, true }), until)
 	}
 }
 

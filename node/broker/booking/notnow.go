@@ -5,7 +5,6 @@ import (
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
-	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -53,34 +52,24 @@ func (svc *Service) logUnlogged(tx *engine.Tx) {
 	state := svc.state(tx)
 	forecast := state.site.Forecast(tx.Now())
 	for _, id := range state.unlogged {
-		if j := state.site.Job(store.EntryID(id)); j != nil && j.Stage != scheduling.Running {
-			svc.NotNow(site.Booking, id, svc.causeOfWait(tx, j, forecast))
+		if s := tx.Session(id); s.In(store.Waiting) {
+			svc.NotNow(site.Booking, id, svc.causeOfWait(tx, Forecasted(s, forecast)))
 		}
 	}
 	state.unlogged = nil
 }
 
-func (svc *Service) causeOfWait(tx *engine.Tx, j *scheduling.Job, forecast *scheduling.Forecast) string {
-	estimate, isQueued := forecast.Of(j.ID)
-	lacksExecutor := estimate.Reason == scheduling.NoExecutor || svc.state(tx).site.Unschedulable(j.ID)
-	switch {
-	case j.HeldFor != "":
-		return string(j.HeldFor)
-	case j.Stage == scheduling.Held:
-		return string(scheduling.OnHold)
-	case j.Unpaid:
+func (svc *Service) causeOfWait(tx *engine.Tx, s *store.Session) string {
+	switch w := svc.WaitOf(tx, s); {
+	case w.Cause >= Parked && s.Times.AwaitsFunds():
 		return "its funds are being checked"
-	case j.AwaitsData:
+	case w.Cause == AwaitsData:
 		return "its data are on their way"
-	case j.BackOff > tx.Now():
+	case w.Cause == Paused:
 		return "pause before its next attempt"
-	case lacksExecutor && svc.AwaitsResume(tx, tx.Session(identity.UUID(j.ID))):
-		return string(verdict.Drain)
-	case lacksExecutor:
-		return string(scheduling.NoExecutor)
-	case isQueued:
-		return string(estimate.Reason)
-	case j.Start > tx.Now():
+	case w.Cause != AwaitsTurn || !w.HasSlot:
+		return w.Reason
+	case s.Plan.Start > tx.Now():
 		return "booked for later"
 	}
 	return "due, but no executor has taken it"

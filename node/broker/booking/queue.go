@@ -2,6 +2,7 @@ package booking
 
 import (
 	"cmp"
+	"slices"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -137,23 +138,21 @@ func mustWait(s *store.Session, verb string) error {
 // changes it.
 func (svc *Service) Scheduler(tx *engine.Tx) *scheduling.Site { return svc.state(tx).site }
 
-// WithEstimates replaces the queued sessions of a list by copies with today's estimates. The stored ones have the
+// WithEstimates replaces the sessions of a list that have no slot by copies with today's estimates. The stored ones have the
 // estimate of their offer: writing each new one would cost a write per queued session. It takes the engine's lock.
 func (svc *Service) WithEstimates(sessions []*store.Session) {
-	var queued []int
-	for i, s := range sessions {
-		if s.Plan.Queued && s.In(store.Waiting) {
-			queued = append(queued, i)
-		}
-	}
-	if len(queued) == 0 {
+	if !slices.ContainsFunc(sessions, func(s *store.Session) bool { return s.In(store.Waiting) }) {
 		return
 	}
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		forecast := svc.state(tx).site.Forecast(tx.Now())
-		for _, i := range queued {
-			if e, found := forecast.Of(store.EntryID(sessions[i].ID)); found {
-				sessions[i] = WithEstimate(sessions[i], e)
+		for i, s := range sessions {
+			switch {
+			case !s.In(store.Waiting):
+			case s.Plan.Queued:
+				sessions[i] = Forecasted(s, forecast)
+			case svc.WaitOf(tx, s).Cause == Parked:
+				sessions[i] = WithEstimate(s, scheduling.Estimate{Reason: scheduling.NoExecutor})
 			}
 		}
 	})

@@ -89,7 +89,7 @@ func (svc *Service) ContinueSeries(tx *engine.Tx, s *store.Session, veto schedul
 func (svc *Service) skipWindow(tx *engine.Tx, s *store.Session) *store.Session {
 	now := tx.Now()
 	tx.Record(svc.billing.VoidHold(s, now)...)
-	if s.Tries > 0 {
+	if s.Tries+s.Spent.Retried+s.Spent.Requeues > 0 { // attempts that follow by an option are no tries
 		s = tx.Change(s, func(s *store.Session) { countExecution(s, ivoa.SessionFailed, now) })
 		return svc.ContinueSeries(tx, s, max(0, s.NotBefore.Sub(now)))
 	}
@@ -234,6 +234,7 @@ func (svc *Service) endSeries(tx *engine.Tx, s *store.Session, so news, why stri
 	return tx.Change(s, func(s *store.Session) {
 		store.Tell(s, now, ivoa.LevelWarn, so.template, so.pairs...)
 		store.Fire(s, lastEvent(s), now)
+		svc.LeaveStorage(tx, s)
 	})
 }
 

@@ -2,6 +2,7 @@ package booking
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"starling/accounting"
@@ -68,9 +69,13 @@ func (svc *Service) withinLimit(tx *engine.Tx, planned *store.Session) verdict.V
 	limit, _ := billing.ValueOf(planned.Terms.Room(store.Spent{}), name)
 	reason := fmt.Sprintf("the %s would be %.6g, more than %.6g, the limit in its request. ",
 		billing.MeasureName(svc.Costs(), store.CostType(name)), limit+excess[0].Value(), limit)
+	remedy := "submit the job again with a higher limit"
+	if name == accounting.Monetary && store.WhyUnchangeable(planned) == "" {
+		remedy = fmt.Sprintf("go on with a higher limit: give --max-cost %g to `starling change`, or to `starling rerun` once the job has ended", math.Ceil((limit+excess[0].Value())*1e3)/1e3)
+	}
 	isAffordable := func(later *store.Session) bool { return len(excessOf(later)) == 0 }
 	if store.Repeats(planned) || svc.anyLaterStart(tx, planned, svc.billing.TariffOf(planned).ByTime(), isAffordable) {
-		return verdict.Because(verdict.Funds, reason+"Wait for a lower price, or submit the job again with a higher limit")
+		return verdict.Because(verdict.Funds, reason+"Wait for a lower price, or "+remedy)
 	}
-	return verdict.Because(verdict.Unfit, reason+"No start within a week is cheap enough, so submit the job again with a higher limit")
+	return verdict.Because(verdict.Unfit, reason+"No start within a week is cheap enough, so "+remedy)
 }

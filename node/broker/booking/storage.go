@@ -16,9 +16,9 @@ import (
 // is as the executor was told: from now on it has its time. Where nobody heard that
 // the work began, new storage was never made; but what was there before may have
 // been written to.
-func (svc *Service) LeaveStorage(tx *engine.Tx, s *store.Session, executor identity.UUID) {
+func (svc *Service) LeaveStorage(tx *engine.Tx, s *store.Session) {
 	now := tx.Now()
-	if s.Plan.Simulated || !store.Terminal(s.Phase) {
+	if s.Plan.Simulated || !store.Terminal(s.Phase) || s.Attempt.Ref.IsZero() {
 		return
 	}
 	s.Storage = slices.Clone(s.Storage)
@@ -30,7 +30,7 @@ func (svc *Service) LeaveStorage(tx *engine.Tx, s *store.Session, executor ident
 		if st.Until = st.Lasts(now); st.Until == 0 {
 			continue
 		}
-		k := &store.Kept{Storage: *st, User: string(s.Owners.User.ID), Session: s.ID, Executor: executor}
+		k := &store.Kept{Storage: *st, User: string(s.Owners.User.ID), Session: s.ID, Executor: s.Attempt.Executor}
 		svc.KeepStorage(tx, k)
 		tx.Store(func(disk *store.Tx) error { return disk.PutKept(k) })
 	}

@@ -35,5 +35,6 @@ func (svc *Service) abandon(tx *engine.Tx, s *store.Session, template string, pa
 	return tx.Change(s, func(s *store.Session) {
 		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelError, store.MessageAttempt, template, pairs...))
 		store.Fire(s, lastEvent(s), now)
+		svc.LeaveStorage(tx, s)
 	})
 }

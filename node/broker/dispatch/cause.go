@@ -1,6 +1,8 @@
 package dispatch
 
 import (
+	"cmp"
+
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/node/store"
@@ -30,6 +32,18 @@ func (a *Attempt) causeOf(s *store.Session, c despatch.Completion) despatch.Caus
 		return despatch.CauseStop
 	}
 	return despatch.CauseExit
+}
+
+// maxExitStatus is below the codes that executors give their own failures.
+const maxExitStatus = 255
+
+// programEnd is causeOf with the exit status, on the machine that has failed first.
+func (a *Attempt) programEnd(s *store.Session, c despatch.Completion) (_ despatch.Cause, status *int) {
+	m := s.Attempt.FailedMember()
+	if m != nil && !m.Failure.Retry && m.Failure.Code <= maxExitStatus && cmp.Or(m.Cause, despatch.CauseExit) == despatch.CauseExit {
+		return despatch.CauseExit, &m.Failure.Code
+	}
+	return a.causeOf(s, c), c.ExitCode
 }
 
 // causeByCode is what the record reads from a failure.

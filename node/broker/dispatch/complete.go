@@ -238,7 +238,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 			if s.Delivery != nil {
 				s.Attempt.Vacated = cmp.Or(s.Attempt.Vacated, now)
 			}
-			a.svc.booking.LeaveStorage(tx, s, a.Executor)
+			a.svc.booking.LeaveStorage(tx, s)
 		}
 	})
 	a.Finish(tx, s)

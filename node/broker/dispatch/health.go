@@ -101,8 +101,6 @@ func (a *Attempt) judge(tx *engine.Tx, s *store.Session, f *despatch.Failure, ra
 		s.Failures.Attempt, s.Failures.Tries = s.Attempt.Number, s.Tries
 		// A probe fetches nothing, and needs little room.
 		s.Failures.Own = f.Probe == despatch.ProbePassed && f.Code != despatch.CodeStaging && f.Code != despatch.CodeSpace
-		// A slot behind the pause would keep its cores from all others. A job whose machine is lost keeps its turn.
-		s.Plan.Unreserved = s.Plan.Unreserved || booking.MayQueue(s) && f.Code != despatch.CodeLost
 	})
 	return s, excused
 }

@@ -120,7 +120,7 @@ func (a *Attempt) stall(tx *engine.Tx, why string, again bool, veto scheduling.S
 	a.keepSamples(tx)
 	tx.Store(func(disk *store.Tx) error { return disk.DeleteUpdates(a.Ref) })
 	if again {
-		a.svc.tryAgain(tx, s, why, veto)
+		a.svc.tryAgain(tx, s, why, booking.Delayed, veto)
 		return
 	}
 	tx.Record(voided...)

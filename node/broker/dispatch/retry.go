@@ -14,6 +14,7 @@ import (
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/billing"
+	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/node/verdict"
@@ -72,14 +73,25 @@ func (svc *Service) bookRetry(tx *engine.Tx, s *store.Session, r retry, c despat
 	case r.awaitsInput:
 		svc.awaitInput(tx, s, r.inputObstacle, reasonOf(c))
 	case r.requeued != "":
-		svc.tryAgain(tx, s, r.requeued, r.pause)
+		svc.tryAgain(tx, s, r.requeued, booking.Delayed, r.pause)
 	case !r.more.IsZero():
 		svc.tryWithMore(tx, s, r.more)
 	case r.excused:
-		svc.tryAgain(tx, s, reasonOf(c)+"; this is the site's fault and isn't counted against the job's attempts", svc.excusedPause(tx, s))
+		svc.tryAgain(tx, s, reasonOf(c)+"; this is the site's fault and isn't counted against the job's attempts", setbackOf(s, c), svc.excusedPause(tx, s))
 	default:
-		svc.tryAgain(tx, s, reasonOf(c), veto(s, c))
+		svc.tryAgain(tx, s, reasonOf(c), setbackOf(s, c), veto(s, c))
 	}
+}
+
+// setbackOf is that of an attempt which its executor has given up.
+func setbackOf(s *store.Session, c despatch.Completion) booking.Setback {
+	switch {
+	case c.Failure != nil && c.Failure.Code == despatch.CodeLost:
+		return booking.Interrupted
+	case s.Failures.Attempt == s.Attempt.Number:
+		return booking.FailedBySite
+	}
+	return booking.Delayed
 }
 
 // countAttempt counts an attempt as it begins. An excuse takes that back.
@@ -171,7 +183,7 @@ func (a *Attempt) awaitsInput(s *store.Session, c despatch.Completion) bool {
 // awaitInput sets such a session aside. The pauses grow slowly, so that it starts soon after the file can come.
 func (svc *Service) awaitInput(tx *engine.Tx, s *store.Session, obstacle verdict.Verdict, why string) {
 	s = tx.Change(s, excuseUnheard)
-	s = svc.tryAgain(tx, s, why+", and is neither counted nor charged", min(firstPause*scheduling.Span(s.Unheard), mostPause))
+	s = svc.tryAgain(tx, s, why+", and is neither counted nor charged", booking.Delayed, min(firstPause*scheduling.Span(s.Unheard), mostPause))
 	if s.In(store.Waiting) && s.Obstacle == nil {
 		obstacle.Until = s.NotBefore
 		svc.booking.SetAside(tx, s, obstacle)
@@ -216,17 +228,17 @@ func (svc *Service) excusedPause(tx *engine.Tx, s *store.Session) scheduling.Spa
 
 // tryAgain books a session anew, after a veto, and tells those who watch it why,
 // and when it is tried next. One that can't begin as late as that has failed.
-func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto scheduling.Span) *store.Session {
+func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, setback booking.Setback, veto scheduling.Span) *store.Session {
 	now := tx.Now()
 	preempted := wasPreempted(s)
 	if preempted {
-		why, veto = "was "+preemptionOf(s)+", and is neither counted nor charged", 0
+		why, setback, veto = "was "+preemptionOf(s)+", and is neither counted nor charged", booking.Interrupted, 0
 	}
 	if preempted && s.Attempt.Withdrawn {
 		veto = withdrawnPause
 	}
 	s = tx.Change(s, func(s *store.Session) {
-		s.NotBefore = now.Add(veto)
+		booking.Pause(s, setback, now.Add(veto), now)
 		if preempted && s.Attempt.Running != 0 {
 			store.Begin(s)
 		}
@@ -327,13 +339,16 @@ func (a *Attempt) retryProgram(tx *engine.Tx, s *store.Session, c despatch.Compl
 		return s, ""
 	}
 	next, obstacle := a.priceOfNext(tx, s, charges)
-	switch cause := a.causeOf(s, c); {
-	case cause == despatch.CauseStop, cause == despatch.CauseExit && (c.ExitCode == nil || *c.ExitCode == 0): // the program hasn't failed
+	cause, status := a.programEnd(s, c)
+	switch {
+	case cause == despatch.CauseStop, cause == despatch.CauseExit && (status == nil || *status == 0): // the program hasn't failed
+		return s, ""
+	case cause != despatch.CauseExit && s.RetryWithMore > 0: // more has said why it gets no more
 		return s, ""
 	case cause != despatch.CauseExit:
 		obstacle = "it would run out of memory or time again; --retry-with-more gives it more"
-	case len(s.RetryOn) > 0 && !slices.Contains(s.RetryOn, int64(*c.ExitCode)):
-		obstacle = fmt.Sprintf("--retry-on doesn't name exit status %d", *c.ExitCode)
+	case len(s.RetryOn) > 0 && !slices.Contains(s.RetryOn, int64(*status)):
+		obstacle = fmt.Sprintf("--retry-on doesn't name exit status %d", *status)
 	case s.Spent.Retried >= s.Retries:
 		obstacle = fmt.Sprintf("--retries %d is used up", s.Retries)
 	}
@@ -348,7 +363,7 @@ func (a *Attempt) retryProgram(tx *engine.Tx, s *store.Session, c despatch.Compl
 		s.Tries--
 		s.Spent.Retried++
 	})
-	return s, fmt.Sprintf("ended with exit status %d, so retry %d of %d follows", *c.ExitCode, s.Spent.Retried, s.Retries)
+	return s, fmt.Sprintf("ended with exit status %d, so retry %d of %d follows", *status, s.Spent.Retried, s.Retries)
 }
 
 // programPause doubles with each retry, since a program often fails for a service that is away for a while.
@@ -363,7 +378,11 @@ func tooDear(terms store.Terms, spent store.Spent, price []accounting.Quantity) 
 		return ""
 	}
 	maximum, _ := billing.ValueOf(terms.Room(store.Spent{}), excess[0].Name)
-	return fmt.Sprintf("with another attempt the job could cost %.4g, but its maximum is %.4g", maximum+excess[0].Value(), maximum)
+	why := fmt.Sprintf("with another attempt the job could cost %.4g, but its maximum is %.4g", maximum+excess[0].Value(), maximum)
+	if excess[0].Name == accounting.Monetary {
+		why += " (--max-cost)"
+	}
+	return why
 }
 
 // more returns twice the memory or time that a session with the option RetryWithMore ran out of; zero if it isn't tried
@@ -404,5 +423,5 @@ func (svc *Service) tryWithMore(tx *engine.Tx, s *store.Session, more wire.Chang
 		s.Spent.Enlarged++
 	})
 	news := fmt.Sprintf("attempt %d ran out of %s; the next attempt asks for %s", s.Attempt.Number, lacked, more)
-	svc.booking.Defer(tx, s, admitted, store.Amendment{Change: more, News: news, RanOutOf: lacked})
+	svc.booking.DeferForMore(tx, s, admitted, store.Amendment{Change: more, News: news, RanOutOf: lacked})
 }

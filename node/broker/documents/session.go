@@ -74,6 +74,7 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 	view.Blocked = whyBlocked(s)
 	view.Crate, view.Stopping = s.Crate, store.StillStopping(s)
 	view.Steps, view.Usage = viewSteps(s.Attempt.Steps), viewUsage(s.Attempt.Usage)
+	view.MaxCost = maxCost(s)
 	view.RetryWithMore = int64(s.RetryWithMore)
 	view.Retries = int64(s.Retries)
 	view.RetryOn = s.RetryOn
@@ -87,7 +88,7 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 	meta := view.NeedMeta()
 	meta.UUID, meta.Name, meta.URL = s.ID.String(), s.Name, site.SessionPath(s.ID)
 	meta.Created, meta.Modified = store.Instant(s.Created), store.Instant(s.Modified)
-	meta.Messages = s.Messages
+	meta.Messages = messagesOf(s)
 	meta.Options = optionsIn(s.Phase)
 	if s.In(store.Waiting|store.StageDeferred) && !store.Repeats(s) {
 		meta.Options = append(meta.Options, &ivoa.StringValueOption{Target: ivoa.Target{Kind: ivoa.KindStringValueOption, Path: ivoa.PathDuration}})
@@ -110,11 +111,14 @@ func waiting(s *store.Session) *ivoa.Waiting {
 		return nil
 	}
 	w := &ivoa.Waiting{Start: ivoa.StartReserved, Verdict: viewObstacle(s)}
-	if s.Plan.Unreserved || slices.ContainsFunc(s.Messages, func(m ivoa.Message) bool { return m.Kind == store.MessageExpected }) {
+	if s.Plan.Unreserved || s.Outlook != nil || slices.ContainsFunc(s.Messages, func(m ivoa.Message) bool { return m.Kind == store.MessageExpected }) {
 		w.Start = ivoa.StartEstimated
 	}
 	if s.Outlook != nil {
-		w.Ahead, w.Reason = new(int64(s.Outlook.Ahead)), string(s.Outlook.Reason)
+		w.Reason = string(s.Outlook.Reason)
+	}
+	if s.Outlook != nil && s.Plan.Queued {
+		w.Ahead = new(int64(s.Outlook.Ahead))
 	}
 	return w
 }
@@ -302,6 +306,15 @@ func costs(amounts []store.Amount) []ivoa.CostItem {
 		items = append(items, cost)
 	}
 	return items
+}
+
+// maxCost is a job's limit on money, with what extensions have added; nil if it has none.
+func maxCost(s *store.Session) *ivoa.MaxCost {
+	limit := store.Price(store.Amounts(s.Terms.Room(store.Spent{})))
+	if limit.Type == "" {
+		return nil
+	}
+	return &ivoa.MaxCost{Value: limit.Value, Unit: limit.Unit}
 }
 
 func metrics(amounts []store.Amount) []ivoa.MetricItem {

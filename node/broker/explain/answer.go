@@ -10,6 +10,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/booking"
 	"starling/node/store"
 	"starling/node/verdict"
 	"starling/scheduling"
@@ -221,7 +222,12 @@ func (t *teller) ofArray() (finding, advice string) {
 		}
 		finding, advice = finding+"; "+reason, cmp.Or(advice, predecessorAdvice(s))
 	}
-	if o := store.ObstacleOf(s); o != nil && !store.Terminal(s.Phase) {
+	switch o := t.RunWaits.Obstacle; {
+	case s.Held && !store.Terminal(s.Phase) && !store.IsQuarantined(s):
+		finding = "The array is held. " + finding
+	case t.isStalled():
+		finding = "The array is stalled: " + strings.TrimSuffix(o.Reason, ".") + ". " + finding
+	case o != nil:
 		finding += ". The next run waits: " + o.Reason
 	}
 	return finding, advice
@@ -270,7 +276,7 @@ func (t *teller) whyWaits() (finding, advice string) {
 		return "The job is about to start", ""
 	}
 	t.present(now)
-	if t.Present.Parked {
+	if w := t.Present.Wait; w.Cause == booking.Parked || w.Reason == string(verdict.Drain) {
 		return "The job waits at " + string(t.Node) + ": " + now.Reasons[0].Text, "`starling change JOB --site SITE` moves the job to another site."
 	}
 	if s.Outlook != nil && (s.Outlook.Reason == scheduling.NoCapacity || s.Outlook.Reason == scheduling.BehindOthers || s.Outlook.Reason == scheduling.CoresKept) {

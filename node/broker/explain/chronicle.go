@@ -5,6 +5,8 @@ import (
 	"starling/api/ivoa"
 	"starling/api/wire"
 	"starling/federation/identity"
+	"starling/node/broker/booking"
+	"starling/node/broker/sessions"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -46,12 +48,15 @@ type Material struct {
 	Cores map[accounting.Ref]int64
 	// Present is how a session that waits stands now; nil: it doesn't wait, or nobody knows.
 	Present *Present
+	// Superseded has a warning for each job of which it has read results that no longer count.
+	Superseded []ivoa.Message
 	// Stranded are the runs of an array that are at unreachable sites.
 	Stranded []Stranded
 	// RunFailure is that of an array's first failed run, if the record has it.
 	RunFailure *Failure
 	// StartedRuns and QueuedRuns count the active runs of an array.
 	StartedRuns, QueuedRuns int
+	RunWaits                sessions.RunWaits
 }
 
 // Present is for whom a session waits, of all executors that might run it.
@@ -61,7 +66,7 @@ type Present struct {
 	Unable int  // never can
 	Closed bool // they don't work now
 	Sick   int  // could run it, and get only trial jobs
-	Parked bool // it has no slot, and so no start
+	Wait   booking.Wait
 }
 
 // The kinds of reasons.

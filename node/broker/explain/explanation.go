@@ -10,6 +10,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/audit"
+	"starling/node/broker/booking"
 	"starling/node/broker/sessions"
 	"starling/node/engine"
 	"starling/node/problem"
@@ -29,11 +30,12 @@ func (svc *Service) Explanation(ctx context.Context, caller identity.Caller, id 
 	switch {
 	case err == nil:
 		m.ID, m.Session = s.ID, svc.sessions.Current(s)
-		if err := svc.kept(&m); err != nil {
+		if err := svc.kept(ctx, caller, &m); err != nil {
 			return nil, err
 		}
 		runs, queued := svc.sessions.ActiveRuns(s.ID)
 		m.StartedRuns, m.QueuedRuns = len(runs)-queued, queued
+		m.RunWaits = svc.sessions.WaitsOfRuns(s.ID)
 		svc.findFirstRun(&m, runs)
 		if m.Stranded, err = svc.stranded(ctx, s, runs); err != nil {
 			return nil, err
@@ -65,7 +67,7 @@ func (svc *Service) Explanation(ctx context.Context, caller identity.Caller, id 
 		return nil, err
 	}
 	told := Tell(m)
-	if m.Present != nil && !m.Present.Parked {
+	if m.Present != nil && m.Present.Wait.Cause != booking.Parked {
 		told.Ahead = svc.ahead(caller, m.Session)
 	}
 	return &told, nil
@@ -99,7 +101,7 @@ func (svc *Service) runFailure(ctx context.Context, caller identity.Caller, arra
 }
 
 // kept gathers what the node keeps of a session beside itself.
-func (svc *Service) kept(m *Material) error {
+func (svc *Service) kept(ctx context.Context, caller identity.Caller, m *Material) error {
 	if err := svc.Store.View(func(tx *store.Tx) (err error) {
 		if m.Set, err = tx.OfferSet(m.Session.OfferSet); err != nil {
 			return err
@@ -113,19 +115,20 @@ func (svc *Service) kept(m *Material) error {
 		for _, d := range asked.Data {
 			m.Inputs = append(m.Inputs, d.Base().Name())
 		}
+		m.Superseded = svc.sessions.SupersededInputs(ctx, caller, m.Session, asked)
 	}
-	m.Present = svc.present(m.Session.ID)
+	m.Present = svc.present(m.Session)
 	return nil
 }
 
 // present counts for whom a session waits that waits to be despatched.
-func (svc *Service) present(id identity.UUID) (present *Present) {
+func (svc *Service) present(shown *store.Session) (present *Present) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		s := tx.Session(id)
+		s := tx.Session(shown.ID)
 		if !s.In(store.Waiting) {
 			return
 		}
-		present = &Present{Parked: svc.booking.Scheduler(tx).Unschedulable(store.EntryID(id))}
+		present = &Present{Wait: svc.booking.WaitOf(tx, shown)}
 		closed := 0
 		for _, e := range svc.booking.Executors(tx) { // it isn't bound to the one where it is booked
 			switch {

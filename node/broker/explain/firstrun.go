@@ -26,7 +26,8 @@ func (svc *Service) findFirstRun(m *Material, runs []store.Run) {
 		return err
 	})
 	if m.FirstRun.Session != nil {
-		m.FirstRun.Session, m.FirstRun.Present = svc.sessions.Current(m.FirstRun.Session), svc.present(first.ID)
+		m.FirstRun.Session = svc.sessions.Current(m.FirstRun.Session)
+		m.FirstRun.Present = svc.present(m.FirstRun.Session)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/ivoa"
+	"starling/node/broker/booking"
 	"starling/node/broker/documents"
 	"starling/node/store"
 	"starling/node/verdict"
@@ -204,17 +205,24 @@ func because(w store.Wait) (template string, pairs []string) {
 func (t *teller) present(c *Chapter) {
 	s, p := t.Session, t.Present
 	start := s.Plan.RunStart()
+	isParked := p.Wait.Cause == booking.Parked
 	switch {
-	case s.Outlook != nil:
+	case p.Wait.Cause == booking.Paused && s.Attempt.Number > 0:
+		t.add(c, t.Now, kindWait, "it pauses before its next attempt; the estimated start is {start}, in {time}",
+			"start", instant(start), "time", span(seconds(start.Sub(t.Now))))
+	case p.Wait.Cause == booking.AwaitsTurn && p.Wait.Until != 0:
+		t.add(c, t.Now, kindWait, "its executor is drained until {until}; the estimated start is {start}, in {time}",
+			"until", instant(p.Wait.Until), "start", instant(start), "time", span(seconds(start.Sub(t.Now))))
+	case s.Outlook != nil && s.Plan.Queued:
 		template, pairs := t.outlook()
 		t.add(c, t.Now, kindWait, template, pairs...)
 	case s.Times.Unpaid:
 		t.add(c, t.Now, kindWait, documents.Sentence(store.Unpaid, documents.Ongoing))
-	case s.Plan.Start > t.Now && !p.Parked:
+	case s.Plan.Start > t.Now && !isParked:
 		t.add(c, t.Now, kindEvent, "it is expected to start at {start}, in {time}", "start", instant(start), "time", span(seconds(start.Sub(t.Now))))
 	default:
 		template, pairs := "it has been due since {due}; ", []string{"due", instant(s.Plan.Start)}
-		if p.Parked {
+		if isParked {
 			template = "its start is unknown; "
 		}
 		switch {

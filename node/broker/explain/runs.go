@@ -3,7 +3,9 @@ package explain
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
+	"strings"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -71,9 +73,21 @@ func (t *teller) countRuns() {
 	a := t.Session.Array
 	pending := a.Pending().Count()
 	t.out.Summary += "; runs: " + count(t.StartedRuns) + " running, " + count(t.QueuedRuns+pending) + " waiting"
+	var causes []string
+	for _, cause := range slices.Sorted(maps.Keys(t.RunWaits.Counts)) {
+		causes = append(causes, cause+": "+count(t.RunWaits.Counts[cause]))
+	}
+	if len(causes) > 0 && !t.Session.Held { // else that is the cause for all
+		t.out.Summary += " (" + strings.Join(causes, ", ") + ")"
+	}
 	if indices, _ := ivoa.ParseOwnIndices(a.Indices); indices.AtOnce > 0 && pending > 0 {
 		t.out.Summary += ", at most " + count(indices.AtOnce) + " at a time"
 	}
+}
+
+// isStalled reports whether the session is an array that has begun, and of which no run can go on.
+func (t *teller) isStalled() bool {
+	return t.RunWaits.Stalled && t.Session.Phase == ivoa.SessionRunning
 }
 
 // maxHeldText bounds the list of held runs in a summary.

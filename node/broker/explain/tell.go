@@ -36,6 +36,9 @@ func Tell(m Material) Explanation {
 	t.strandedRuns()
 	t.heldRuns()
 	t.followedArrays()
+	for _, warning := range m.Superseded {
+		e.Summary += "; " + warning.Text
+	}
 	e.Answer = t.answer(strings.Split(strings.TrimPrefix(e.Summary, wait), "; "))
 	return e
 }
@@ -176,6 +179,9 @@ func (t *teller) conclude() {
 		t.out.Summary = "how long it waited is not on record"
 	case longest == nil:
 		t.out.Summary = "it was never accepted"
+	case t.isStalled():
+		template, pairs := obstruction(t.RunWaits.Obstacle)
+		t.out.Summary = strings.Replace(ivoa.NewMessage(t.Now.Time(), ivoa.LevelInfo, kindWait, template, pairs...).Text, "it waits", "it is stalled", 1)
 	case t.Session.In(store.Unplaced) && t.Session.Held:
 		t.out.Summary = "it has waited " + span(waited) + ": " + ivoa.NewMessage(t.Now.Time(), ivoa.LevelInfo, kindWait, t.holdTemplate(), "session", t.Session.ID.String()).Text
 	case store.ObstacleOf(t.Session) != nil && t.Session.Phase != ivoa.SessionRunning: // an array's other runs may be at work

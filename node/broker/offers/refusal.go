@@ -48,5 +48,9 @@ func (svc *Service) refusal(r scheduling.Refusal, now scheduling.Instant) ivoa.M
 		}
 		pairs = append(pairs, name, value)
 	}
-	return ivoa.NewMessage(now.Time(), ivoa.LevelError, refusalKinds[r.Code], "{site}: "+r.Reason.Template, pairs...)
+	template := "{site}: " + r.Reason.Template
+	if r.Code == scheduling.CodeCost && r.Reason.Values["type"] == ivoa.CostMonetary {
+		template += " (what --max-cost leaves)"
+	}
+	return ivoa.NewMessage(now.Time(), ivoa.LevelError, refusalKinds[r.Code], template, pairs...)
 }

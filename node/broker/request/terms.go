@@ -1,6 +1,7 @@
 package request
 
 import (
+	"slices"
 	"time"
 
 	"starling/accounting"
@@ -22,10 +23,22 @@ func Apply(req *ivoa.ExecutionRequest, terms store.Terms, spent store.Spent, now
 		c.Memory = ivoa.Exactly(terms.Size.Memory)
 	}
 	resize(req, c)
+	if c.MaxCost > 0 {
+		setMaxCost(req, c.MaxCost)
+	}
 	limitCosts(req, terms.Room(spent))
 	if req.Schedule != nil && req.Schedule.Requested != nil && (terms.Begun || hasPassed(req.Schedule.Requested.Start, now)) {
 		req.Schedule.Requested.Start = ""
 	}
+}
+
+// setMaxCost replaces a request's limits on money.
+func setMaxCost(req *ivoa.ExecutionRequest, most float64) {
+	req.Costs = slices.DeleteFunc(req.Costs, func(cost ivoa.CostItem) bool {
+		limit, is := cost.(*ivoa.FloatCost)
+		return is && limit.Type == ivoa.CostMonetary
+	})
+	req.Costs = append(req.Costs, &ivoa.FloatCost{Quantity: ivoa.Quantity{Kind: ivoa.KindFloatCost, Type: ivoa.CostMonetary}, Max: &most})
 }
 
 // limitCosts gives a request the room that is left of its cost limits.

@@ -157,7 +157,7 @@ func (svc *Service) withSession(ctx context.Context, caller identity.Caller, id 
 	if err := svc.Engine.Settle(ctx); err != nil { // what is decided may not be stored yet, and that is what refuses this
 		return err
 	}
-	s, readErr := svc.show(caller, toSeeResult, id)
+	s, readErr := svc.show(ctx, caller, toSeeResult, id)
 	if readErr != nil {
 		return readErr
 	}
@@ -306,9 +306,9 @@ func (svc *Service) stop(tx *engine.Tx, s *store.Session, end func(*store.Sessio
 			s.Attempt.Stop = despatch.StopCancelled
 		}
 		end(s)
-		if s.Delivery != nil {
-			s.Delivery = nil
-			svc.booking.LeaveStorage(tx, s, s.Attempt.Executor)
+		s.Delivery = nil
+		if running == nil { // else the attempt's end does that
+			svc.booking.LeaveStorage(tx, s)
 		}
 	})
 	switch {

@@ -35,6 +35,9 @@ func (svc *Service) amend(ctx context.Context, s *store.Session, a amendment) (*
 	if a.IsExtension && (!s.In(store.StageDeferred) || s.Absent != nil || a.length() <= s.Plan.Duration) {
 		return svc.amendInPlace(ctx, s, a)
 	}
+	if a.onlyRaisesLimit(s) {
+		return svc.raiseLimit(ctx, s, a)
+	}
 	if svc.mayStay(s, a.Change) {
 		amended, err := svc.amendInPlace(ctx, s, a)
 		if refusal, isRefused := errors.AsType[*problem.Problem](err); !isRefused || refusal.RetryAfter > 0 { // what will pass is worth no slot
@@ -223,6 +226,7 @@ func (svc *Service) amendUnplaced(ctx context.Context, checked *store.Session, a
 			return errJustChanged()
 		}
 		tx.Record(svc.audit.Allowed(a.did))
+		was := s
 		s = tx.Change(s, func(s *store.Session) {
 			s.Costs = costs
 			if a.origin != nil {
@@ -232,7 +236,12 @@ func (svc *Service) amendUnplaced(ctx context.Context, checked *store.Session, a
 		if s.In(store.Waiting) {
 			amended = svc.booking.Defer(tx, s, a.admitted, a.Amendment)
 		} else {
-			amended = tx.Change(s, func(s *store.Session) { a.applyUnplaced(s, tx.Now()) })
+			amended = tx.Change(s, func(s *store.Session) {
+				a.applyUnplaced(s, tx.Now())
+				if store.AwaitsMore(s) {
+					svc.booking.Reprice(tx, was, s)
+				}
+			})
 		}
 		if a.origin != nil {
 			svc.Keep(tx, amended, a.origin)

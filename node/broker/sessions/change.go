@@ -34,7 +34,7 @@ func changeOf(update ivoa.Update) (c wire.Change, err error) {
 		return c, &problem.Problem{Code: problem.CodeInvalid, Field: "/kind", Detail: wire.PathChange + " is changed by a " + ivoa.KindStringValueUpdate}
 	}
 	if json.Unmarshal([]byte(u.Value), &c, json.RejectUnknownMembers(true)) != nil || c.IsZero() {
-		err = errors.New(`the body must be JSON with cores, memory, storage, duration or sites, such as {"memory": {"min": 8, "max": 8}}`)
+		err = errors.New(`the body must be JSON with cores, memory, storage, duration, sites or maxCost, such as {"memory": {"min": 8, "max": 8}}`)
 	} else {
 		err = c.Check()
 	}
@@ -66,6 +66,7 @@ func (svc *Service) changeRequest(ctx context.Context, caller identity.Caller, i
 		s, err = svc.amend(ctx, s, a)
 	}
 	if err == nil && s.Array != nil {
+		c.AsRequested = c.MaxCost > 0
 		err = svc.changeRuns(ctx, caller, s.ID, c)
 	}
 	if err != nil {
@@ -122,7 +123,11 @@ func (svc *Service) checkChange(owner identity.Caller, s *store.Session, c wire.
 	if err := cmp.Or(svc.mayChange(withdrawn(s, svc.Now())), svc.offers.CheckSites(owner, c.Sites)); err != nil {
 		return a, err
 	}
-	a.Amendment = store.Amendment{Change: c, News: text.Line("it was changed: "+c.String(), maxNews)}
+	a.Change, a.Limit, err = svc.convertLimit(s, c)
+	if err != nil {
+		return a, err
+	}
+	a.News = text.Line("it was changed: "+describe(a.Amendment, s.Terms.Currency()), maxNews)
 	if a.admitted, err = admitAgain(owner, s); err != nil {
 		return a, err
 	}

@@ -20,14 +20,17 @@ import (
 // key, the same caller's same key again, at this node, is answered with the session
 // that the first made; where that was offered and never accepted, it is tried again. Where the answer is NO the error is a *problem.Problem that carries it.
 func (svc *Service) Direct(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
-	return svc.Once(ctx, caller, key, func() (*ivoa.Session, error) {
-		for round := 1; round < maxRounds && svc.Network != nil; round++ {
-			if s, err := directly(ctx, svc, caller, ivoa.Clone(req), notices, key, how); !wasWithdrawn(err) {
-				return s, err
-			}
+	return svc.Once(ctx, caller, key, func() (*ivoa.Session, error) { return svc.AcceptBest(ctx, caller, req, notices, key, how) })
+}
+
+// AcceptBest is Direct within Once.
+func (svc *Service) AcceptBest(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
+	for round := 1; round < maxRounds && svc.Network != nil; round++ {
+		if s, err := directly(ctx, svc, caller, ivoa.Clone(req), notices, key, how); !wasWithdrawn(err) {
+			return s, err
 		}
-		return directly(ctx, svc, caller, req, notices, key, how)
-	})
+	}
+	return directly(ctx, svc, caller, req, notices, key, how)
 }
 
 // ErrWouldWait is the error of a direct request that was to start at once, and has only later offers.

@@ -51,7 +51,7 @@ func extend(ctx context.Context, svc *Service, caller identity.Caller, id identi
 	if err != nil {
 		return nil, svc.withSession(ctx, caller, id, err)
 	}
-	return svc.asDecided(caller, extended)
+	return svc.asDecided(caller, svc.Current(extended))
 }
 
 // needsConsent is the error of commitInPlace for a limit to which the job's batch system has yet to agree.

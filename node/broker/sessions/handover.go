@@ -46,8 +46,6 @@ type Arrival struct {
 	Replaces identity.UUID
 	// Submitted is store.OfferSet.Submitted.
 	Submitted []byte
-	// Affordable reports whether the session may cost so much.
-	Affordable func([]store.Amount) bool
 }
 
 // Adopt asks this site for a session that has moved here, and accepts the best offer under the session's own UUID.
@@ -61,7 +59,7 @@ func (svc *Service) Adopt(ctx context.Context, caller identity.Caller, req *ivoa
 	if len(offered) == 0 {
 		return &problem.Problem{Code: problem.CodeRefused, Detail: offers.FirstError(set.Messages), Verdict: set.Verdict}
 	}
-	best := slices.IndexFunc(offered, func(s *store.Session) bool { return in.Affordable(s.Costs) && !store.WantsToken(s) })
+	best := slices.IndexFunc(offered, func(s *store.Session) bool { return store.Affordable(in.Described, s.Costs) && !store.WantsToken(s) })
 	if best < 0 {
 		return problem.New(problem.CodeRefused, "%s costs more than the accepted price, or needs a token", svc.Name)
 	}
@@ -92,9 +90,7 @@ func (svc *Service) adopt(tx *engine.Tx, caller identity.Caller, offer *store.Se
 	if s.Held {
 		s.Plan.Queued, s.Plan.Unreserved = true, true
 	}
-	if s.Failures.Resume > now && booking.MayQueue(s) {
-		s.NotBefore, s.Plan.Queued, s.Plan.Unreserved = s.Failures.Resume, true, true
-	}
+	booking.ResumePause(s, now)
 	set.Offers = append(slices.Clone(set.Offers), s.ID) // so that the request stays
 	set.Submitted = in.Submitted
 	tx.PutOfferSet(&set)

@@ -59,7 +59,7 @@ func (svc *Service) changePending(ctx context.Context, caller identity.Caller, i
 	}); err != nil {
 		return nil, svc.withSession(ctx, caller, id, err)
 	}
-	return svc.show(caller, toSeeResult, id)
+	return svc.show(ctx, caller, toSeeResult, id)
 }
 
 // positionToChange returns the position of a run, if this node can change it now.
@@ -138,6 +138,9 @@ func (svc *Service) cancelPending(tx *engine.Tx, did audit.Event, array *store.S
 	return nil
 }
 
+// cancelledBeforeTurn marks such a run, also in the record and in earlier releases.
+const cancelledBeforeTurn = "it was cancelled before its turn"
+
 // unplacedRun returns an accepted session for a run, which books nothing.
 func (svc *Service) unplacedRun(tx *engine.Tx, array *store.Session, request *ivoa.ExecutionRequest) *store.Session {
 	now := tx.Now()
@@ -147,7 +150,7 @@ func (svc *Service) unplacedRun(tx *engine.Tx, array *store.Session, request *iv
 		Deferred: &store.Deferred{For: array.Array.For},
 		Carried: store.Carried{
 			Created: now, Asked: array.Asked, Accepted: array.Accepted, Part: store.Part{Of: array.ID, Name: request.Part},
-			Options: array.Options, Terms: array.Terms, Custody: store.Custody{Kept: array.Custody.Kept, Fixed: "it was cancelled before its turn"},
+			Options: array.Options, Terms: array.Terms, Custody: store.Custody{Kept: array.Custody.Kept, Fixed: cancelledBeforeTurn},
 		},
 	}
 	if request.Executable != nil {

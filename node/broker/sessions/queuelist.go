@@ -14,7 +14,6 @@ import (
 	"starling/node/broker/documents"
 	"starling/node/engine"
 	"starling/node/store"
-	"starling/node/verdict"
 	"starling/node/worker"
 	"starling/scheduling"
 )
@@ -129,12 +128,13 @@ func (svc *Service) ownQueue(tx *engine.Tx, user string, limit int) ivoa.SiteQue
 	var booked []*store.Session
 	for _, p := range svc.booking.Pools(tx) {
 		for _, m := range p.Booked.Members {
-			if scheduler.Unschedulable(m.Job.ID) {
-				queue.Queued++
-			} else {
+			s := tx.Session(identity.UUID(m.Job.ID))
+			if svc.booking.WaitOf(tx, s).HasSlot {
 				queue.Reserved++
+			} else {
+				queue.Queued++
 			}
-			if s := tx.Session(identity.UUID(m.Job.ID)); s != nil && (user == "" || string(s.Owners.User.ID) == user) {
+			if s != nil && (user == "" || string(s.Owners.User.ID) == user) {
 				booked = append(booked, s)
 			}
 		}
@@ -143,9 +143,10 @@ func (svc *Service) ownQueue(tx *engine.Tx, user string, limit int) ivoa.SiteQue
 		return cmp.Or(cmp.Compare(a.Plan.Start, b.Plan.Start), store.CompareUUIDs(a.ID, b.ID))
 	})
 	for _, s := range booked[:min(len(booked), limit)] {
-		job := documents.ViewWaiting(s, bookedReason(s, tx.Now()))
-		if scheduler.Unschedulable(store.EntryID(s.ID)) {
-			job.Start, job.Reserved, job.Reason = ivoa.Time{}, false, svc.whyWaiting(tx, s, scheduling.NoExecutor)
+		wait := svc.booking.WaitOf(tx, s)
+		job := documents.ViewWaiting(s, wait.Reason)
+		if !wait.HasSlot {
+			job.Start, job.Reserved = ivoa.Time{}, false
 		}
 		queue.Jobs = append(queue.Jobs, job)
 	}
@@ -159,27 +160,16 @@ func (svc *Service) ownQueue(tx *engine.Tx, user string, limit int) ivoa.SiteQue
 	}
 	for _, e := range first {
 		if s := tx.Session(identity.UUID(e.Job.ID)); s != nil { // read from the store, if it is paged out
-			queue.Jobs = append(queue.Jobs, documents.ViewWaiting(booking.WithEstimate(s, e), svc.whyWaiting(tx, s, e.Reason)))
+			s = booking.WithEstimate(s, e)
+			queue.Jobs = append(queue.Jobs, documents.ViewWaiting(s, svc.booking.WaitOf(tx, s).Reason))
 		}
 	}
 	slices.SortFunc(unplaced, func(a, b *store.Session) int { return store.CompareUUIDs(a.ID, b.ID) })
 	for _, s := range unplaced[:min(len(unplaced), limit-len(queue.Jobs))] {
-		reason := string(scheduling.OnHold)
-		if !s.Held {
-			reason = string(s.Obstacle.Cause)
-		}
-		queue.Jobs = append(queue.Jobs, documents.ViewWaiting(s, reason))
+		queue.Jobs = append(queue.Jobs, documents.ViewWaiting(s, svc.booking.WaitOf(tx, s).Reason))
 	}
 	queue.More = len(booked) + total + len(unplaced) - len(queue.Jobs)
 	return queue
-}
-
-// whyWaiting is the scheduler's reason, which doesn't tell a drained executor from a missing one.
-func (svc *Service) whyWaiting(tx *engine.Tx, s *store.Session, reason scheduling.PendingReason) string {
-	if reason == scheduling.NoExecutor && svc.booking.AwaitsResume(tx, s) {
-		return string(verdict.Drain)
-	}
-	return string(reason)
 }
 
 // accountOf is the name of a user's accounts in the tree of shares.

@@ -15,11 +15,11 @@ import (
 
 // Session returns a session that the caller may see, as it is stored: nothing
 // is shown that a crash could take back.
-func (svc *Service) Session(_ context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error) {
-	return svc.show(caller, ToRead, id)
+func (svc *Service) Session(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error) {
+	return svc.show(ctx, caller, ToRead, id)
 }
 
-func (svc *Service) show(caller identity.Caller, p permission, id identity.UUID) (*ivoa.Session, error) {
+func (svc *Service) show(ctx context.Context, caller identity.Caller, p permission, id identity.UUID) (*ivoa.Session, error) {
 	s, err := svc.Stored(caller, p, id)
 	if err != nil {
 		return nil, err
@@ -29,8 +29,12 @@ func (svc *Service) show(caller identity.Caller, p permission, id identity.UUID)
 		return nil, err
 	}
 	view := documents.ViewSession(svc.Current(s), request)
+	view.AddMessages(svc.SupersededInputs(ctx, caller, s, request)...)
 	if view.Array != nil {
 		view.Array.Active = svc.activeIndices(s)
+		if waits := svc.WaitsOfRuns(s.ID); waits.Stalled && s.Phase == ivoa.SessionRunning {
+			view.Array.Stalled = string(waits.Obstacle.Cause)
+		}
 	}
 	documents.TellUser(view, s, caller)
 	return view, nil

@@ -25,6 +25,8 @@ type Submission struct {
 	submit.Options
 	// ExtendedTo is the time limit to which a user has extended it, if any. Request has the one before that.
 	ExtendedTo string `json:"extendedTo,omitempty"`
+	// NeverSubmitted says that it is a run which was cancelled before its turn, so nothing has been looked up for it.
+	NeverSubmitted bool `json:"neverSubmitted,omitzero"`
 	// UploadsAt is a node that has had a copy of its uploads.
 	UploadsAt identity.NodeName `json:"uploadsAt,omitempty"`
 }
@@ -57,6 +59,7 @@ func (svc *Service) Submission(ctx context.Context, caller identity.Caller, id i
 	request.MarkExisting(req, s.Places)
 	request.Apply(req, store.Terms{Change: s.Terms.Change}, store.Spent{}, time.Time{})
 	sub := &Submission{Phase: s.Phase, Options: s.Options, Proposal: string(s.Owners.Proposal.ID), UploadsAt: svc.uploadsAt(ctx, s)}
+	sub.NeverSubmitted = s.Custody.Fixed == cancelledBeforeTurn
 	if s.Terms.Extended {
 		sub.ExtendedTo = store.Duration(s.Plan.Duration)
 	}

@@ -15,6 +15,7 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/verdict"
 )
 
 // The node that is asked resolves the id of a run: to the run's session, or else to what its array says of it.
@@ -183,6 +184,21 @@ func (svc *Service) UpdateRun(ctx context.Context, caller identity.Caller, id id
 func (svc *Service) ActiveRuns(array identity.UUID) (runs []store.Run, waiting int) {
 	svc.Engine.Decide(func(tx *engine.Tx) { runs, waiting = svc.Submitter.ActiveRuns(tx, array) })
 	return runs, waiting
+}
+
+// RunWaits sums up why an array's runs wait, where it isn't for their turn.
+type RunWaits struct {
+	Counts map[string]int // by cause
+	// Obstacle is that of the oldest run which has one, or else that of the pending runs.
+	Obstacle *verdict.Obstacle
+	// Stalled says that no run goes on until an obstacle has passed.
+	Stalled bool
+}
+
+// WaitsOfRuns is that of the Submitter, outside of a transaction.
+func (svc *Service) WaitsOfRuns(array identity.UUID) (waits RunWaits) {
+	svc.Engine.Decide(func(tx *engine.Tx) { waits = svc.Submitter.WaitsOfRuns(tx, array) })
+	return waits
 }
 
 // activeIndices returns ivoa.Array.Active.

@@ -50,6 +50,8 @@ type Submitter interface {
 	AddRun(tx *engine.Tx, array *store.Session, position int, run store.Run)
 	// ActiveRuns returns the runs that were accepted and haven't ended, and how many of them wait. Those come first.
 	ActiveRuns(tx *engine.Tx, array identity.UUID) (runs []store.Run, waiting int)
+	// WaitsOfRuns says what the runs at this site wait for.
+	WaitsOfRuns(tx *engine.Tx, array identity.UUID) RunWaits
 	// ConfirmRuns waits for the runs that are being submitted, and counts those that sites have accepted. The error names
 	// a run for which that is unknown.
 	ConfirmRuns(ctx context.Context, array identity.UUID) error

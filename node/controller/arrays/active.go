@@ -8,9 +8,9 @@ import (
 	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/node/store"
-	"starling/node/verdict"
 	"starling/scheduling"
 )
 
@@ -18,10 +18,14 @@ import (
 type activeRuns struct {
 	all     runSet
 	waiting runSet // not running
-	aside   runSet // waiting for something of their own
+	aside   runSet // held, or waiting for an input of their own
+	pausing runSet // before their next attempt
+	fresh   runSet // probably begun at another site, which is yet to be heard
 	extra   runSet // submitted beyond the window
 	remote  runSet // not live at this node
 	news    runSet // remote, and to be looked up at the next reconciliation
+	// waits has the waiting runs at this site.
+	waits map[identity.UUID]booking.Wait
 }
 
 type runSet map[identity.UUID]store.Run
@@ -44,14 +48,6 @@ func (set runSet) list() []store.Run { return slices.Collect(maps.Values(set)) }
 // isRunning is false while a run waits in a batch system, or to send its results, so that an array floods neither queue.
 func isRunning(s *store.Session) bool {
 	return store.InProgress(s) && s.Attempt.Queued == 0 || s.In(store.StageRemote) && s.Phase == ivoa.SessionRunning
-}
-
-// waitsOnItsOwn reports whether a run waits for something that the array's other runs don't: its release, its input, or
-// the end of a long veto. The short pause after a failure doesn't count, or an array whose runs all fail would flood the queue.
-func (t *state) waitsOnItsOwn(s *store.Session, now scheduling.Instant) bool {
-	mayHaveOwnInput := t.timing == nil || t.hasOwnData // which is learnt when the next run is submitted
-	isVetoed := s.Attempt.Number > 0 && s.NotBefore > now.Add(scheduling.Minute)
-	return s.Held || isVetoed || mayHaveOwnInput && s.Obstacle != nil && s.Obstacle.Cause == verdict.InputDown
 }
 
 // noteClosed notes whether a site takes no work at present.
@@ -79,7 +75,7 @@ func (svc *Service) stuckHere(tx *engine.Tx, t *state, active *activeRuns) (coun
 		return 0
 	}
 	for id, run := range active.waiting {
-		if !active.remote.has(id) && !active.aside.has(id) && t.isStuck(run, svc.Name) {
+		if !active.remote.has(id) && !active.aside.has(id) && !active.pausing.has(id) && t.isStuck(run, svc.Name) {
 			count++
 		}
 	}
@@ -87,14 +83,27 @@ func (svc *Service) stuckHere(tx *engine.Tx, t *state, active *activeRuns) (coun
 }
 
 // track enters a run, or brings its entries up to date.
-func (r *activeRuns) track(tx *engine.Tx, t *state, run store.Run) {
-	own := tx.Session(run.ID)
+func (svc *Service) track(tx *engine.Tx, array *store.Session, run store.Run) {
+	t := svc.stateOf(tx, array)
+	r, own := t.runs, tx.Session(run.ID)
 	here := own != nil && !own.Custody.Gone
 	r.all[run.ID] = run
 	r.waiting.keepIf(here && !isRunning(own) || !here && run.Waits(tx.Now()), run)
-	r.aside.keepIf(r.waiting.has(run.ID) && (here && t.waitsOnItsOwn(own, tx.Now()) || !here && r.aside.has(run.ID)), run)
+	var wait booking.Wait
+	if here {
+		wait = svc.booking.WaitOf(tx, own)
+	}
+	staysAside := !here && r.waiting.has(run.ID) && r.aside.has(run.ID)
+	svc.noteWait(tx, array.ID, t, run, wait)
+	if staysAside {
+		r.aside[run.ID] = run
+	}
+	if !here && run.Retries && !staysAside { // the record doesn't say when its pause ends
+		r.pausing[run.ID] = run
+	}
 	r.remote.keepIf(!here, run)
 	r.news.keepIf(!here && r.news.has(run.ID), run)
+	svc.noteFresh(tx, array, r, run)
 }
 
 // active returns the index of a live array. If the store can't be read, it is failed: nothing that is decided without
@@ -113,9 +122,9 @@ func (svc *Service) active(tx *engine.Tx, s *store.Session) *activeRuns {
 			svc.Store.Fail(err)
 		}
 	}
-	t.runs = &activeRuns{runSet{}, runSet{}, runSet{}, runSet{}, runSet{}, runSet{}}
+	t.runs = &activeRuns{runSet{}, runSet{}, runSet{}, runSet{}, runSet{}, runSet{}, runSet{}, runSet{}, map[identity.UUID]booking.Wait{}}
 	for _, run := range slices.Concat(rows, s.Array.Running) {
-		t.runs.track(tx, t, run)
+		svc.track(tx, s, run)
 	}
 	return t.runs
 }
@@ -165,7 +174,7 @@ func (svc *Service) putRun(tx *engine.Tx, s *store.Session, run store.Run) {
 	if runs.all.has(run.ID) {
 		svc.dropRun(tx, s, run.ID)
 	}
-	runs.track(tx, svc.stateOf(tx, s), run)
+	svc.track(tx, s, run)
 	if !svc.Enabled(feature.PendingRuns) {
 		s.Array.Running = append(s.Array.Running, run)
 		return
@@ -176,9 +185,10 @@ func (svc *Service) putRun(tx *engine.Tx, s *store.Session, run store.Run) {
 
 func (svc *Service) dropRun(tx *engine.Tx, s *store.Session, id identity.UUID) {
 	runs, a := svc.active(tx, s), s.Array
-	for _, set := range []runSet{runs.all, runs.waiting, runs.aside, runs.extra, runs.remote, runs.news} {
+	for _, set := range []runSet{runs.all, runs.waiting, runs.aside, runs.pausing, runs.fresh, runs.extra, runs.remote, runs.news} {
 		delete(set, id)
 	}
+	delete(runs.waits, id)
 	if i := slices.IndexFunc(a.Running, func(run store.Run) bool { return run.ID == id }); i >= 0 {
 		a.Running = slices.Delete(a.Running, i, i+1)
 		return

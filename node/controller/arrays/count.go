@@ -38,7 +38,9 @@ func (svc *Service) runChanged(tx *engine.Tx, was, is *store.Session) {
 		}
 		return
 	}
-	svc.active(tx, s).track(tx, svc.stateOf(tx, s), run)
+	active := svc.active(tx, s)
+	outside := active.outside(s.Array)
+	svc.track(tx, s, run)
 	switch {
 	case was == nil:
 	case is.Custody.Gone: // it goes on at another node
@@ -47,7 +49,7 @@ func (svc *Service) runChanged(tx *engine.Tx, was, is *store.Session) {
 		svc.ended(tx, s.ID, is.ID, is.Phase, whyFailed(is))
 	case !isRunning(was) && isRunning(is):
 		svc.running(tx, s, is)
-	case svc.stateOf(tx, s).waitsOnItsOwn(is, tx.Now()) && !svc.stateOf(tx, s).waitsOnItsOwn(was, tx.Now()): // another can wait in its place
+	case active.outside(s.Array) > outside: // another can wait in its place
 		svc.worker.Add(s.ID)
 	}
 }

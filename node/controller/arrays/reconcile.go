@@ -165,7 +165,8 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 	svc.sessions.InheritSharing(ctx, caller, s.ID, made)
 	run = store.Run{Name: name, Made: svc.Now(), Start: offers.StartOf(made)}
 	run.Queued = run.Start > run.Made.Add(scheduling.Soon) && made.Waiting != nil && made.Waiting.Start == ivoa.StartEstimated
-	if s.Phase == ivoa.SessionWaiting && run.Start > run.Made { // the array starts when a run is seen to begin
+	mayGetNews := svc.Record.Status().Leader != ""
+	if mayGetNews && needsConfirming(s, run) || s.Phase == ivoa.SessionWaiting && run.Start > run.Made { // the array starts when a run is seen to begin
 		run.Queued = true
 	}
 	run.ID, err = identity.ParseUUID(made.UUID())
@@ -202,15 +203,15 @@ func (svc *Service) observe(ctx context.Context, id identity.UUID) (s *store.Ses
 	if len(runs) == 0 {
 		return s
 	}
-	ends, begun := svc.outcomes.OfRuns(ctx, s, runs)
+	ends, progress := svc.outcomes.OfRuns(ctx, s, runs)
 	maps.DeleteFunc(ends, func(run identity.UUID, phase ivoa.SessionPhase) bool {
 		return phase != ivoa.SessionCompleted && !svc.outcomes.RunHasStopped(ctx, run)
 	})
 	for some := range slices.Chunk(runs, maxCounted) {
 		svc.Engine.Decide(func(tx *engine.Tx) {
 			for _, run := range some {
-				if begun[run.ID] {
-					svc.begunElsewhere(tx, id, run.ID)
+				if progress[run.ID] != 0 {
+					svc.begunElsewhere(tx, id, run.ID, progress[run.ID])
 				}
 				if phase, over := ends[run.ID]; over {
 					svc.ended(tx, id, run.ID, phase, "")
@@ -225,14 +226,15 @@ func (svc *Service) observe(ctx context.Context, id identity.UUID) (s *store.Ses
 // maxCounted bounds the runs that one transaction counts.
 const maxCounted = 256
 
-// begunElsewhere notes that a run at another site has begun, whenever it was expected to.
-func (svc *Service) begunElsewhere(tx *engine.Tx, array, id identity.UUID) {
+// begunElsewhere notes that a run at another site has begun, whenever it was expected to, or waits for another attempt.
+func (svc *Service) begunElsewhere(tx *engine.Tx, array, id identity.UUID, progress store.Progress) {
 	s, run := svc.findRun(tx, array, id)
 	if !s.In(store.StageParent) {
 		return
 	}
 	change(tx, s, func(s *store.Session, _ *store.Array) {
-		run.Start, run.Queued = tx.Now(), false
+		run.Start, run.Retries = tx.Now(), progress == store.BetweenAttempts
+		run.Queued = run.Retries
 		svc.putRun(tx, s, run)
 		start(s, tx.Now())
 	})

@@ -45,7 +45,7 @@ func (svc *Service) sweep(ctx context.Context, id identity.UUID) {
 	svc.Engine.Decide(func(tx *engine.Tx) { runs = svc.runsToSweep(tx, arrayOf(tx, id)) })
 	svc.noteStuckRuns(ctx, id, runs)
 	runs = slices.DeleteFunc(runs, func(run store.Run) bool {
-		return !svc.outcomes.HasNews(ctx, outcomes.Awaited{ID: run.ID, Start: run.Waits(svc.Now())})
+		return !svc.outcomes.HasNews(ctx, outcomes.Awaited{ID: run.ID, Seen: run.Progress(svc.Now())})
 	})
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for _, run := range runs {
@@ -91,6 +91,7 @@ func (svc *Service) noteStuckRuns(ctx context.Context, array identity.UUID, runs
 			run, isActive := active.all[id]
 			if isAside := isHeld || t.isStuck(run, sites[id]); isActive && active.aside.has(id) != isAside {
 				active.aside.keepIf(isAside, run)
+				svc.track(tx, s, run)
 				svc.worker.Add(array)
 			}
 		}

@@ -42,7 +42,7 @@ func (svc *Service) room(tx *engine.Tx, s *store.Session) (room int, isExtra boo
 		return 0, false
 	}
 	active := svc.active(tx, s)
-	started, waiting := a.Active()-len(active.waiting), max(0, len(active.waiting)-len(active.aside)-svc.stuckHere(tx, t, active))
+	started, waiting := a.Active()-len(active.waiting), max(0, len(active.waiting)-active.outside(a)-svc.stuckHere(tx, t, active))
 	room = max(minWaiting, started+started/2) - waiting
 	if room <= 0 && t.nextExtra <= tx.Now() && svc.mayAddExtra(s, active) {
 		room, isExtra = 1, true

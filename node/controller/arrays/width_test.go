@@ -61,7 +61,7 @@ func TestHowManyRunsAnArraySubmits(t *testing.T) {
 			active := svc.active(tx, s)
 			for _, run := range s.Array.Running[c.running-c.released : c.running+c.held] {
 				active.aside.keepIf(true, run)
-				active.track(tx, new(state), run)
+				svc.track(tx, s, run)
 			}
 			room, _ := svc.room(tx, s)
 			assert.Equal(t, c.want, room, name)

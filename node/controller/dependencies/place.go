@@ -74,7 +74,7 @@ func (svc *Service) notPlaced(tx *engine.Tx, s *store.Session, v verdict.Verdict
 		switch {
 		case v.Outcome == verdict.Never:
 			store.FailUnstarted(s, now, "the job can't start: {reason}", "reason", v.Reason)
-		case s.Terms.RanOutOf != "" && !v.Passes():
+		case s.Terms.RanOutOf != "" && !v.Passes() && !store.AwaitsItsPrice(s):
 			store.FailUnstarted(s, now, "the job ran out of {resource}, and no site will accept it with more {resource}: {reason}", "resource", s.Terms.RanOutOf, "reason", v.Reason)
 		case o.Outcome == verdict.Never:
 			store.FailUnstarted(s, now, "the job couldn't start for {time}, and is given up: {reason}", "time", svc.Sessions.Lapse.String(), "reason", v.Reason)

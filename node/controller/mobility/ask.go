@@ -29,8 +29,6 @@ type moveRequest struct {
 	caller identity.Caller
 	body   *ivoa.ExecutionRequest
 	how    offers.Asking
-	// limit is the most that it may cost; nil if the request has a limit of its own, which every offer keeps.
-	limit *accounting.Quantity
 	// unknown is why this site doesn't take the user; nil if it does.
 	unknown error
 }
@@ -43,9 +41,6 @@ func (svc *Service) requestOf(k *site.Kept) (r moveRequest, err error) {
 	}
 	r.how.Options, r.how.Grants, r.how.Currency = s.Options, k.Origin.Grants, s.Terms.Currency()
 	r.how.Admitted = s.Admission // only a job that is here has one
-	if s.Deferred == nil && !s.Terms.LimitsMoney() {
-		r.limit = &s.Terms.Price
-	}
 	r.caller = k.Origin.Subject.Caller()
 	r.caller.Subject.Email = k.Origin.Email
 	if own, err := svc.ownCaller(r.caller); err != nil {
@@ -73,12 +68,6 @@ func (svc *Service) ownCaller(asked identity.Caller) (identity.Caller, error) {
 	}
 	caller.Charge(asked.Proposal)
 	return caller, nil
-}
-
-// affordable reports whether the session may cost so much. Prices in two currencies can't be compared.
-func (r moveRequest) affordable(costs []store.Amount) bool {
-	price := store.Price(costs)
-	return r.limit == nil || price.Value == 0 || price.Unit == string(r.limit.Unit) && price.Value <= r.limit.Value()
 }
 
 // bestBid asks the living sites that a session may run at, except some.
@@ -114,8 +103,8 @@ func (svc *Service) bestBid(ctx context.Context, k *site.Kept, except []identity
 		r.how.ArrayWorks = svc.booking.Scheduler(tx).HasLastingRun(booking.ArrayKey(k.Owners, k.Described.Part), tx.Now())
 	})
 	best, v, err = svc.offers.BestBid(ctx, r.caller, r.body, r.how, func(bid offers.Bid) string {
-		if price := store.Price(bid.Costs); !r.affordable(bid.Costs) {
-			return fmt.Sprintf("%s costs %s %s, but the accepted price is %s %s", bid.Node, booking.PriceOf(price.Value), price.Unit, booking.PriceOf(r.limit.Value()), r.limit.Unit)
+		if why := booking.TooDear(k.Described, bid.Node, bid.Costs); why != "" {
+			return why
 		}
 		return refuse(bid)
 	})

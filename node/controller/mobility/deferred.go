@@ -12,6 +12,7 @@ import (
 	"starling/node/site"
 	"starling/node/store"
 	"starling/node/verdict"
+	"starling/scheduling/placement"
 )
 
 // PlaceDeferred implements dependencies.Placer. The job moves while it is still deferred, and its new node places it.
@@ -37,6 +38,9 @@ func (svc *Service) PlaceDeferred(ctx context.Context, s *store.Session, here fu
 		return orElsewhere(here(), verdict.Because(verdict.SiteDown, "it can't move to another site until a majority of the sites can be reached"))
 	}
 	k.Described.Admission = store.AdmissionOf(s)
+	if store.HasOutgrown(s) {
+		k.Described.Placement = placement.Cheapest
+	}
 	bid, v, err := svc.firstBid(ctx, k)
 	switch {
 	case err != nil || bid != nil && bid.Node == svc.Name:
@@ -78,7 +82,7 @@ func orElsewhere(err error, elsewhere verdict.Verdict) error {
 // prefersItsSite reports whether a job stays if it can: it is at the front of this queue, its user has chosen this site's
 // offer, or its agreed price or the logs of an earlier attempt are here.
 func prefersItsSite(s *store.Session) bool {
-	return s.Front || !s.Custody.Auto || store.KeptTariff(s) != "" || !s.Attempt.Ref.IsZero()
+	return !store.HasOutgrown(s) && (s.Front || !s.Custody.Auto || store.KeptTariff(s) != "" || !s.Attempt.Ref.IsZero())
 }
 
 // catchUp reports whether this node's commands reach the log, and its record is up to date.

@@ -267,7 +267,7 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 	if err := in.admission.Runnable(ctx, r.caller, k.Described, r.body); err != nil {
 		return err
 	}
-	arrival := sessions.Arrival{Described: k.Described, News: news, Affordable: r.affordable, Submitted: k.Origin.Request}
+	arrival := sessions.Arrival{Described: k.Described, News: news, Submitted: k.Origin.Request}
 	arrival.Replaces, _ = identity.ParseUUID(k.OfferSet) // zero if there is none
 	if err := in.Record.View(ctx, func(view accounting.View) error {
 		arrival.Attempts, err = attemptsOf(view, k)

@@ -16,6 +16,7 @@ import (
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/federation/text"
+	"starling/node/broker/booking"
 	"starling/node/broker/offers"
 	"starling/node/engine"
 	"starling/node/site"
@@ -260,12 +261,13 @@ func (svc *Service) next(key groupKey, drained bool) (c candidate, found bool) {
 // startHere returns when a session's program is expected to start here: never, if no executor takes it at present, or it is
 // set aside.
 func (svc *Service) startHere(tx *engine.Tx, s *store.Session, forecast *scheduling.Forecast) scheduling.Instant {
-	scheduler, id := svc.booking.Scheduler(tx), store.EntryID(s.ID)
-	e, queued := forecast.Of(id)
-	switch {
-	case queued && e.Reason != scheduling.NoExecutor && e.Job.HeldFor == "":
-		return e.Start.Add(s.Plan.Preparing)
-	case queued || scheduler.Unschedulable(id) || s.Plan.Start <= tx.Now() && !svc.booking.Pools(tx)[s.Plan.Pool].CanRun(scheduler.Job(id), tx.Now()):
+	s = booking.Forecasted(s, forecast)
+	switch w := svc.booking.WaitOf(tx, s); {
+	case w.Cause == booking.Held: // no site would start it sooner
+		return tx.Now()
+	case w.Cause == booking.Obstructed, w.Cause == booking.AwaitsRoom, w.Cause == booking.Parked:
+		return scheduling.Forever
+	case w.HasSlot && s.Plan.Start <= tx.Now() && !svc.booking.Pools(tx)[s.Plan.Pool].CanRun(svc.booking.Scheduler(tx).Job(store.EntryID(s.ID)), tx.Now()):
 		return scheduling.Forever
 	}
 	return s.Plan.RunStart()

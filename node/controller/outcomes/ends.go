@@ -21,8 +21,8 @@ import (
 // maxAsked bounds the runs for which one reconciliation asks their nodes.
 const maxAsked = 8
 
-// OfRuns returns the phases in which runs of an array have ended, and which of the queued ones have begun.
-func (svc *Service) OfRuns(ctx context.Context, array *store.Session, runs []store.Run) (ends map[identity.UUID]ivoa.SessionPhase, begun map[identity.UUID]bool) {
+// OfRuns returns the phases in which runs of an array have ended, and the progress of others if that has changed.
+func (svc *Service) OfRuns(ctx context.Context, array *store.Session, runs []store.Run) (ends map[identity.UUID]ivoa.SessionPhase, progress map[identity.UUID]store.Progress) {
 	return svc.ends(ctx, array, runs, array.Custody.Kept && svc.Enabled(feature.Outcomes))
 }
 
@@ -39,8 +39,8 @@ func (svc *Service) OfPredecessors(ctx context.Context, s *store.Session, jobs [
 
 // ends prefers the record, which needs nobody's token. A session that its node shows as an offer was forgotten in a
 // restore; if it is replaceable, it counts as lost and not as ended.
-func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run, replaceable bool) (ends map[identity.UUID]ivoa.SessionPhase, begun map[identity.UUID]bool) {
-	ends, begun = map[identity.UUID]ivoa.SessionPhase{}, map[identity.UUID]bool{}
+func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run, replaceable bool) (ends map[identity.UUID]ivoa.SessionPhase, progress map[identity.UUID]store.Progress) {
+	ends, progress = map[identity.UUID]ivoa.SessionPhase{}, map[identity.UUID]store.Progress{}
 	var others, silent []store.Run
 	for _, run := range runs {
 		own, err := svc.SessionOf(run.ID)
@@ -61,8 +61,8 @@ func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run
 			if phase != "" {
 				ends[run.ID] = phase
 			}
-			if phase == "" && run.Waits(svc.Now()) {
-				begun[run.ID], err = hasBegun(view, run.ID)
+			if phase == "" {
+				progress[run.ID], err = newProgress(view, run.ID, run.Progress(svc.Now()))
 				if err != nil {
 					return err
 				}
@@ -82,22 +82,38 @@ func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run
 		case IsOffer(there.Phase) && replaceable:
 		case store.Terminal(there.Phase):
 			ends[run.ID] = there.Phase
-		case there.Waiting == nil:
-			begun[run.ID] = run.Queued
+		case there.Waiting == nil && run.Queued:
+			progress[run.ID] = store.Begun
 		}
 	}
-	return ends, begun
+	return ends, progress
 }
 
-// hasBegun reports whether the record has the start of a session's program. An attempt alone doesn't say that: it may
-// wait in a batch system for days.
-func hasBegun(view accounting.View, id identity.UUID) (bool, error) {
-	last, err := lastAttempt(view, id)
-	if err != nil || len(last) == 0 {
-		return false, err
+// newProgress returns a live session's progress by the record, or zero if that is unknown or has been seen. An attempt alone
+// doesn't say that its program has begun: it may wait in a batch system for days.
+func newProgress(view accounting.View, id identity.UUID, seen store.Progress) (store.Progress, error) {
+	attempts, err := lastAttempt(view, id)
+	if err != nil || len(attempts) == 0 {
+		return 0, err
 	}
-	whole, err := ledger.History(view, accounting.Everyone(), last[0].HistoryRef)
-	return slices.ContainsFunc(whole.Actions, func(a accounting.Action) bool { return request.NamesMain(a.ID) }), err
+	last, progress := attempts[0], store.BetweenAttempts
+	hasFailed := last.Ended != 0 && last.Phase != accounting.Phase(ivoa.SessionCompleted)
+	if !hasFailed {
+		if last.Attempt == 1 && seen == store.Begun {
+			return 0, nil
+		}
+		whole, err := ledger.History(view, accounting.Everyone(), last.HistoryRef)
+		switch {
+		case slices.ContainsFunc(whole.Actions, func(a accounting.Action) bool { return request.NamesMain(a.ID) }):
+			progress = store.Begun
+		case err != nil || last.Attempt == 1:
+			return 0, err
+		}
+	}
+	if progress == seen {
+		return 0, nil
+	}
+	return progress, nil
 }
 
 // lastAttempt returns the newest attempt of a session that the record has, or none.

@@ -5,13 +5,15 @@ import (
 
 	"starling/accounting"
 	"starling/federation/identity"
+	"starling/node/store"
 )
 
-// Awaited is a session whose end is waited for, or its start too.
+// Awaited is a session whose end is waited for, or its progress too.
 type Awaited struct {
-	ID    identity.UUID
-	Run   string // of that array; "": the session itself
-	Start bool
+	ID  identity.UUID
+	Run string // of that array; "": the session itself
+	// Seen is the progress that is known already; zero: only the end is news.
+	Seen store.Progress
 }
 
 // HasNews is false only if the record says that the wait goes on. What it doesn't know is therefore polled: each
@@ -26,10 +28,11 @@ func (svc *Service) HasNews(ctx context.Context, a Awaited) (news bool) {
 	}
 	err := svc.Record.View(ctx, func(view accounting.View) error {
 		phase, known, err := recorded(view, a.ID)
-		if news = phase != "" || !known; news || !a.Start || err != nil {
+		if news = phase != "" || !known; news || a.Seen == 0 || err != nil {
 			return err
 		}
-		news, err = hasBegun(view, a.ID)
+		progress, err := newProgress(view, a.ID, a.Seen)
+		news = progress != 0
 		return err
 	})
 	return news || err != nil

@@ -80,7 +80,7 @@ func (q *search) run(ctx context.Context, id identity.UUID) (l crate.Lineage, er
 				continue
 			}
 			text, _ := json.Marshal(f.Job, jsontext.AllowInvalidUTF8(true)) // only its size matters
-			q.found, l.Jobs, bytes = append(q.found, f), append(l.Jobs, f.Job), bytes+len(text)
+			q.found, l.Jobs, bytes = append(q.found, f), append(l.Jobs, q.withSuperseded(ctx, f.Job)), bytes+len(text)
 			for _, text := range f.Job.Sources() {
 				if source, err := identity.ParseUUID(text); err == nil && !seen[source] {
 					seen[source], queue = true, append(queue, &lookup{id: source, from: f.from})
@@ -95,6 +95,25 @@ func (q *search) run(ctx context.Context, id identity.UUID) (l crate.Lineage, er
 		l.Archives = q.findArchives(ctx, maxBytes-bytes)
 	}
 	return l, nil
+}
+
+// withSuperseded marks the inputs that a job has read from attempts which no longer count. That may become known only after
+// its description was stored.
+func (q *search) withSuperseded(ctx context.Context, j *crate.Job) *crate.Job {
+	for i, in := range j.Inputs {
+		if in.Job == "" || in.Superseded != nil || j.Started.IsZero() {
+			continue
+		}
+		if old := q.sessions.Superseded(ctx, q.caller, in.Identifier, j.Started); old != nil {
+			j = new(*j)
+			j.Inputs = slices.Clone(j.Inputs)
+			j.Inputs[i].Superseded = &crate.Attempt{Site: old.Site, Started: old.Started, Ended: old.Ended, Outcome: "superseded"}
+			if !slices.Contains(j.Gaps, old.String()) {
+				j.Gaps = append(slices.Clip(j.Gaps), old.String())
+			}
+		}
+	}
+	return j
 }
 
 func (q *search) noteGap(f *lookup) {

@@ -61,7 +61,7 @@ func (svc *Service) end(tx *engine.Tx, s *store.Session, why string) {
 		if missing > 0 && store.Terminal(s.Phase) {
 			s.Unsent = d
 		}
-		svc.booking.LeaveStorage(tx, s, s.Attempt.Executor)
+		svc.booking.LeaveStorage(tx, s)
 	})
 	svc.booking.ContinueSeries(tx, s, 0)
 }

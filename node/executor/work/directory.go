@@ -194,6 +194,7 @@ func (d Dir) load() (*State, error) {
 // outlives the session must not be, and only the state tells that there is some.
 func (d Dir) save(s *State) error {
 	if s.durable || slices.ContainsFunc(s.Despatch.Storage, despatch.Storage.Kept) {
+		s.saved = true
 		return d.replace(stateFile, s, true)
 	}
 	if s.saved {

@@ -44,8 +44,10 @@ func (a *Attempt) stage(ctx context.Context, id string, s *despatch.Stage) (*des
 	if _, unusable := bearerOf(s.Authorization); unusable != nil {
 		return unusable, nil
 	}
-	if err := a.Keep(); err != nil {
-		return Failure(executor.CodeInternal, true, err), nil
+	if !a.State.saved { // once is enough, since the executor's next life fetches all inputs anew
+		if err := a.Keep(); err != nil {
+			return Failure(executor.CodeInternal, true, err), nil
+		}
 	}
 	in := &inputs{Attempt: a, action: id, dataset: s.Files > 0, began: time.Now()}
 	var err error

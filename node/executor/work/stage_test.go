@@ -2,11 +2,15 @@ package work
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -97,4 +101,29 @@ func TestHowMuchWasFetchedIsReported(t *testing.T) {
 	require.NoError(t, err)
 	assert.EqualValues(t, 4, fetched["stage-1"])
 	assert.Zero(t, fetched["run"])
+}
+
+// The state has the whole despatch, so writing it for each input would take time in the square of their number.
+func TestTheStateIsWrittenOnceForAllInputs(t *testing.T) {
+	var attempt atomic.Pointer[Attempt]
+	var states sync.Map
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		state, err := os.ReadFile(attempt.Load().Dir.Join(stateFile))
+		assert.NoError(t, err)
+		states.Store(string(state), true)
+		_, _ = w.Write([]byte("data"))
+	}))
+	defer server.Close()
+	d := executortest.Despatch("a", nil)
+	for _, name := range []string{"x", "y", "z"} {
+		stage := &despatch.Stage{Location: server.URL + "/" + name, Path: "/in"}
+		d.Sequence = slices.Insert(d.Sequence, 0, despatch.Action{ID: "stage-" + name, Kind: despatch.ActionStageData, Stage: stage})
+	}
+	a, err := newArea(t, func(o *Options) { o.Stager = transfer.New(transfer.Options{AllowPrivate: true}) }).Attempt(d, func(despatch.Update) {})
+	require.NoError(t, err)
+	attempt.Store(a)
+	_, err = a.Perform(t.Context(), func(context.Context, string, *despatch.Run) (*despatch.Completion, error) { return nil, a.Begin("run") })
+	require.NoError(t, err)
+	assert.Len(t, a.State.Staged, 3)
+	assert.Len(t, maps.Collect(states.Range), 1)
 }

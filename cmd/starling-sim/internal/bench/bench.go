@@ -78,6 +78,11 @@ func Run(ctx context.Context, o Options) (r Report, err error) {
 			return r, fmt.Errorf("measure %s: %w", shortKind, err)
 		}
 	}
+	if o.begins(retriesKind) {
+		if r.retries, err = o.measureRetries(ctx); err != nil {
+			return r, fmt.Errorf("measure %s: %w", retriesKind, err)
+		}
+	}
 	if o.begins(filesKind) {
 		if r.moves, err = o.measureFiles(ctx); err != nil {
 			return r, err

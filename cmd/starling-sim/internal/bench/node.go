@@ -209,12 +209,21 @@ func (n *node) listAttempts(ctx context.Context) error { return n.run(ctx, "hist
 
 // run runs a command of the program that is measured.
 func (n *node) run(ctx context.Context, args ...string) error {
+	_, err := n.output(ctx, args...)
+	return err
+}
+
+// output is run, and returns the command's standard output.
+func (n *node) output(ctx context.Context, args ...string) (string, error) {
 	command := exec.CommandContext(ctx, n.Program, args...)
 	command.Env = append(os.Environ(), "STARLING_NODE="+n.URL, "STARLING_TOKEN="+n.token)
-	if said, err := command.CombinedOutput(); err != nil {
-		return fmt.Errorf("starling %s: %w: %.500s", strings.Join(args, " "), err, said)
+	var said strings.Builder
+	command.Stderr = &said
+	out, err := command.Output()
+	if err != nil {
+		return "", fmt.Errorf("starling %s: %w: %.500s", strings.Join(args, " "), err, said.String())
 	}
-	return nil
+	return string(out), nil
 }
 
 // session asks, accepts, and runs what is due.

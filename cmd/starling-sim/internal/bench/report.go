@@ -15,6 +15,7 @@ type Report struct {
 	kinds    []string
 	samples  [][]sample // by kind and program
 	short    []shortRow
+	retries  []retriesRow
 	moves    []timedMove
 	distance []timedFar
 	copies   []copies
@@ -33,6 +34,12 @@ func (r Report) Write(out io.Writer) error {
 	if len(r.short) > 0 {
 		fmt.Fprintln(out)
 		if err := writeShortJobs(out, r.short); err != nil {
+			return err
+		}
+	}
+	if len(r.retries) > 0 {
+		fmt.Fprintln(out)
+		if err := writeRetries(out, r.retries); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,7 @@
 package submission
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,7 +15,7 @@ import (
 func (q *Request) ChangeFlags(cmd *cobra.Command) {
 	all := new(cobra.Command)
 	q.Flags(all)
-	for _, name := range []string{"cores", "memory", "storage", "for", "site"} {
+	for _, name := range []string{"cores", "memory", "storage", "for", "site", "max-cost"} {
 		f := all.Flags().Lookup(name)
 		f.Usage, _, _ = strings.Cut(f.Usage, " (default") // the job keeps its own value
 		cmd.Flags().AddFlag(f)
@@ -28,7 +29,8 @@ func (q *Request) Change(a *cli.App, cmd *cobra.Command) (wire.Change, error) {
 	if err != nil {
 		return c, cli.Usage("%v", err)
 	}
-	err = cli.CheckSites(cmd, q.sites)
+	c.MaxCost = q.Wish.MaxCost
+	err = cmp.Or(q.checkMaxCost(cmd, "to keep the job's limit"), cli.CheckSites(cmd, q.sites))
 	for _, site := range q.sites {
 		c.Sites = append(c.Sites, identity.NodeName(site))
 	}

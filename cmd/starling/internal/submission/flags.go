@@ -113,13 +113,20 @@ func (q *Request) checkOptions(cmd *cobra.Command) (err error) {
 	if cmd.Flags().Changed("key") && strings.TrimSpace(q.key) == "" {
 		return cli.Usage("--key is empty; is a variable unset?")
 	}
-	if cmd.Flags().Changed("max-cost") && (q.Wish.MaxCost <= 0 || math.IsNaN(q.Wish.MaxCost) || math.IsInf(q.Wish.MaxCost, 1)) {
-		return cli.Usage("--max-cost: %v is not a valid cost; leave it out for no limit", q.Wish.MaxCost)
+	if err := q.checkMaxCost(cmd, "for no limit"); err != nil {
+		return err
 	}
 	header := submit.Header(q.options)
 	header[submit.SiteHeader], header[submit.RetryOnHeader] = q.sites, q.retryOn
 	if q.options, err = submit.Parse(header); err != nil {
 		return cli.Usage("%s", q.located(err))
+	}
+	return nil
+}
+
+func (q *Request) checkMaxCost(cmd *cobra.Command, without string) error {
+	if cmd.Flags().Changed("max-cost") && (q.Wish.MaxCost <= 0 || math.IsNaN(q.Wish.MaxCost) || math.IsInf(q.Wish.MaxCost, 1)) {
+		return cli.Usage("--max-cost: %v is not a valid cost; leave it out %s", q.Wish.MaxCost, without)
 	}
 	return nil
 }
