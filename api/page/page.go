@@ -3,11 +3,13 @@
 package page
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"embed"
 	"encoding/base64"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"mime"
@@ -15,6 +17,9 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"time"
+
+	"starling/api/submit"
 )
 
 //go:embed static
@@ -23,11 +28,15 @@ var static embed.FS
 // prefix is below which path the parts of the page lie.
 const prefix = "/page/"
 
+// optionsPath describes the options of a job, so that the page can pass on those that it has no field for.
+const optionsPath = prefix + "options.json"
+
 // Page serves the page.
 type Page struct {
 	policy  string
 	version string // by which browsers know that they have a file already
 	files   http.Handler
+	options []byte // at optionsPath
 }
 
 // New makes the page of a node whose users log in at these issuers.
@@ -47,13 +56,20 @@ func New(issuers []string) *Page {
 		}
 	}
 	files, _ := fs.Sub(static, "static")
+	options, _ := json.Marshal(submit.Describe()) // it has only strings
 	all := sha256.New()
+	all.Write(options)
 	_ = fs.WalkDir(files, ".", func(path string, _ fs.DirEntry, _ error) error {
 		text, _ := fs.ReadFile(files, path) // none, of a directory
 		_, err := all.Write(text)
 		return err
 	})
-	return &Page{strings.Join(append(policy, connect), "; "), fmt.Sprintf("%q", hex.EncodeToString(all.Sum(nil)[:16])), http.StripPrefix(strings.TrimSuffix(prefix, "/"), http.FileServerFS(files))}
+	return &Page{
+		policy:  strings.Join(append(policy, connect), "; "),
+		version: fmt.Sprintf("%q", hex.EncodeToString(all.Sum(nil)[:16])),
+		files:   http.StripPrefix(strings.TrimSuffix(prefix, "/"), http.FileServerFS(files)),
+		options: options,
+	}
 }
 
 // Serves reports whether a request is for the page. Programs that ask for / get JSON.
@@ -93,6 +109,10 @@ func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Vary", "Accept")
 	if r.URL.Path == prefix { // the page's links are relative to the root, whose path at a proxy isn't known here
 		h.Set("Refresh", "0; url=../")
+	}
+	if r.URL.Path == optionsPath {
+		http.ServeContent(w, r, optionsPath, time.Time{}, bytes.NewReader(p.options))
+		return
 	}
 	if r.URL.Path == "/" {
 		r = r.Clone(r.Context())

@@ -40,6 +40,37 @@ func Header(o Options) http.Header {
 	return header
 }
 
+// Flags returns the arguments of `starling run` for the options that are set.
+func Flags(o Options) (arguments []string) {
+	for _, row := range table() {
+		switch text := row.format(o); {
+		case text == "":
+		case row.on != "":
+			arguments = append(arguments, row.flag)
+		default:
+			arguments = append(arguments, row.flag, text)
+		}
+	}
+	return arguments
+}
+
+// A Description tells a client in another language how to pass an option of a submission on.
+type Description struct {
+	Member string `json:"member"`
+	Header string `json:"header"`
+	Flag   string `json:"flag"`
+	// On is the header's value for a switch. The value of any other option is the member's, with commas in a list.
+	On string `json:"on,omitempty"`
+}
+
+// Describe describes all options.
+func Describe() (all []Description) {
+	for _, row := range table() {
+		all = append(all, Description{Member: row.member, Header: row.header, Flag: row.flag, On: row.on})
+	}
+	return all
+}
+
 // Ignored returns the flag of an option that the node of an offer is too old for, or "".
 func Ignored(o Options, offer *ivoa.Session) string {
 	for _, row := range table() {

@@ -66,6 +66,10 @@ const EstimateHeader = "Starling-Estimate"
 // option describes one field of Options.
 type option struct {
 	flag, header string
+	// member is the field's name in JSON.
+	member string
+	// on is the header's value for a switch that is set. Other options have none.
+	on string
 	// feature is what all nodes must have, or a rollback, a takeover or a rerun would drop the option.
 	feature feature.Feature
 	// format returns the value of the header, or "" for the default. parse is its inverse, and checks the value.
@@ -79,15 +83,15 @@ type option struct {
 // table has a row for each field of Options.
 func table() []option {
 	return []option{{
-		flag: "--placement", header: PlacementHeader, feature: feature.Always,
+		flag: "--placement", header: PlacementHeader, member: "placement", feature: feature.Always,
 		format: func(o Options) string { return o.Placement },
 		parse:  func(o *Options, text string) (err error) { o.Placement, err = parsePlacement(text); return err },
 	}, {
-		flag: "--site", header: SiteHeader, feature: feature.Always,
+		flag: "--site", header: SiteHeader, member: "sites", feature: feature.Always,
 		format: func(o Options) string { return formatSites(o.Sites) },
 		parse:  func(o *Options, text string) (err error) { o.Sites, err = ParseSites(text); return err },
 	}, {
-		flag: "--priority", header: PriorityHeader, feature: feature.Always,
+		flag: "--priority", header: PriorityHeader, member: "priority", feature: feature.Always,
 		format: func(o Options) string { return string(o.Priority) },
 		parse: func(o *Options, text string) (err error) {
 			o.Priority, err = scheduling.ParsePriority(text)
@@ -95,7 +99,7 @@ func table() []option {
 		},
 		shownBy: func(o Options, offer *ivoa.Session) bool { return offer.Priority == string(o.Priority) },
 	}, {
-		flag: "--no-restart", header: RestartHeader, feature: feature.Always,
+		flag: "--no-restart", header: RestartHeader, member: "noRestart", on: "no", feature: feature.Always,
 		format: func(o Options) string { return formatSwitch(o.NoRestart, "no") },
 		parse: func(o *Options, text string) (err error) {
 			o.NoRestart, err = parseSwitch(text, "no", "yes")
@@ -103,7 +107,7 @@ func table() []option {
 		},
 		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.NoRestart },
 	}, {
-		flag: "--requeue", header: RequeueHeader, feature: feature.Requeue,
+		flag: "--requeue", header: RequeueHeader, member: "requeue", on: "yes", feature: feature.Requeue,
 		format: func(o Options) string { return formatSwitch(o.Requeue, "yes") },
 		parse: func(o *Options, text string) (err error) {
 			o.Requeue, err = parseSwitch(text, "yes", "no")
@@ -111,22 +115,22 @@ func table() []option {
 		},
 		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.Requeue },
 	}, {
-		flag: "--retry-with-more", header: RetryHeader, feature: feature.RetryWithMore,
+		flag: "--retry-with-more", header: RetryHeader, member: "retryWithMore", feature: feature.RetryWithMore,
 		format:  func(o Options) string { return formatSwitch(o.RetryWithMore != 0, strconv.Itoa(o.RetryWithMore)) },
 		parse:   func(o *Options, text string) (err error) { o.RetryWithMore, err = parseRetries(text); return err },
 		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.RetryWithMore > 0 },
 	}, {
-		flag: "--retries", header: RetriesHeader, feature: feature.Retries,
+		flag: "--retries", header: RetriesHeader, member: "retries", feature: feature.Retries,
 		format:  func(o Options) string { return formatSwitch(o.Retries != 0, strconv.Itoa(o.Retries)) },
 		parse:   func(o *Options, text string) (err error) { o.Retries, err = parseRetries(text); return err },
 		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.Retries > 0 },
 	}, {
-		flag: "--retry-on", header: RetryOnHeader, feature: feature.Retries,
+		flag: "--retry-on", header: RetryOnHeader, member: "retryOn", feature: feature.Retries,
 		format:  func(o Options) string { return FormatStatuses(o.RetryOn) },
 		parse:   parseRetryOn,
 		shownBy: func(_ Options, offer *ivoa.Session) bool { return len(offer.RetryOn) > 0 },
 	}, {
-		flag: "--share", header: ShareHeader, feature: feature.Always,
+		flag: "--share", header: ShareHeader, member: "shared", on: "proposal", feature: feature.Always,
 		format: func(o Options) string { return formatSwitch(o.Shared, "proposal") },
 		parse: func(o *Options, text string) (err error) {
 			o.Shared, err = parseSwitch(text, "proposal", "none")
@@ -134,7 +138,7 @@ func table() []option {
 		},
 		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.SharedWith != "" },
 	}, {
-		flag: "--crate", header: CrateHeader, feature: feature.Crate,
+		flag: "--crate", header: CrateHeader, member: "crate", on: "yes", feature: feature.Crate,
 		format: func(o Options) string { return formatSwitch(o.Crate, "yes") },
 		parse: func(o *Options, text string) (err error) {
 			o.Crate, err = parseSwitch(text, "yes", "no")

@@ -56,3 +56,16 @@ func TestAnOptionThatIsSetWinsOverItsDefault(t *testing.T) {
 	got := WithDefaults(Options{Priority: scheduling.Low}, Options{Priority: scheduling.Urgent, NoRestart: true})
 	assert.Equal(t, Options{Priority: scheduling.Low, NoRestart: true}, got)
 }
+
+func TestEveryOptionIsDescribed(t *testing.T) {
+	var members, described []string
+	for field := range reflect.TypeFor[Options]().Fields() {
+		member, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		members = append(members, member)
+	}
+	for _, d := range Describe() {
+		described = append(described, d.Member)
+	}
+	assert.ElementsMatch(t, members, described)
+	assert.Equal(t, []string{"--site", "a,b", "--no-restart", "--retries", "2"}, Flags(Options{Sites: []identity.NodeName{"a", "b"}, NoRestart: true, Retries: 2}))
+}

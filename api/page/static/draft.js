@@ -2,7 +2,8 @@
 // written into it. So a job that is run again keeps all that the form has no field for.
 
 import { describeInputs } from "./inputs.js";
-import { program, typed } from "./request.js";
+import { optionsIn } from "./options.js";
+import { isForShell, program, typed } from "./request.js";
 import { decoded, seconds } from "./words.js";
 
 export const emptyDraft = () => ({
@@ -268,7 +269,8 @@ export function requestOf(draft) {
   if (before) Object.assign(made, { partOf: undefined, part: undefined, rerunOf: made.rerunOf ?? before.id });
   if (differs(draft, "name")) executable.meta = name ? { ...executable.meta, name } : undefined;
   if (differs(draft, "image")) executable.image = image ? { locations: [image] } : undefined;
-  if (differs(draft, "command") && draft.kind !== "notebook") executable.command = program(draft.command);
+  if (differs(draft, "command") && draft.kind !== "notebook")
+    executable.command = isForShell(executable.command) ? ["sh", "-c", draft.command] : program(draft.command);
   if (differs(draft, "requirements")) executable.requirements = draft.requirements || undefined;
   if (differs(draft, "cores")) compute.cores = { min: draft.cores };
   if (differs(draft, "memory")) compute.memory = { min: draft.memory };
@@ -285,28 +287,11 @@ export function requestOf(draft) {
   return made;
 }
 
-// An option goes beside a request. It has a header and its value, and a flag at a terminal.
-const valued = (header, flag, value) => value && { header, value: String(value), flag: [flag, String(value)] };
-const plain = (header, value, flag, isSet) => isSet && { header, value, flag: [flag] };
+const payer = { member: "proposal", header: "Starling-Proposal", flag: "--proposal" };
 
-// keptOptions are those of the earlier job that the form has no field for. It was shared with its own payer alone.
-export function keptOptions(draft) {
-  const { sites, noRestart, retries, retryOn, retryWithMore, requeue, crate, shared } = draft.before?.options ?? {};
-  return [
-    valued("Starling-Site", "--site", sites?.join()),
-    valued("Starling-Retries", "--retries", retries),
-    valued("Starling-Retry-On", "--retry-on", retryOn?.join()),
-    valued("Starling-Retry-With-More", "--retry-with-more", retryWithMore),
-    plain("Starling-Restart", "no", "--no-restart", noRestart),
-    plain("Starling-Requeue", "yes", "--requeue", requeue),
-    plain("Starling-Crate", "yes", "--crate", crate),
-    plain("Starling-Share", "proposal", "--share", shared && !hasNewPayer(draft))
-  ].filter(Boolean);
+// optionsOf lays the form's fields over the earlier job's options. That job was shared with its own payer alone.
+export function optionsOf(draft) {
+  const { placement, priority, proposal, before, optionTable } = draft,
+  shared = before?.options.shared && !hasNewPayer(draft);
+  return optionsIn([...optionTable, payer], { ...before?.options, placement, priority, proposal, shared });
 }
-
-export const optionsOf = (draft) => [
-  valued("Starling-Placement", "--placement", draft.placement),
-  valued("Starling-Priority", "--priority", draft.priority),
-  valued("Starling-Proposal", "--proposal", draft.proposal),
-  ...keptOptions(draft)
-].filter(Boolean);

@@ -38,11 +38,11 @@ const withoutLiterals = (line) => line.replace(/("(?:\\.|[^"\\])*")|'[^']*'/g, "
 export const program = (line) =>
   (/[|&;<>$`*?~#\n]|^\s*\w+=/.test(withoutLiterals(line)) ? ["sh", "-c", line] : words(line));
 
+export const isForShell = (command) => command?.length === 3 && command[0] === "sh" && command[1] === "-c";
+
 // typed is the line of a command.
-export const typed = (command) => (Array.isArray(command)
-  ? (command.length === 3 && command[0] === "sh" && command[1] === "-c" ? command[2]
-    : command.map(quoted).join(" "))
-  : command ?? "");
+export const typed = (command) =>
+  (Array.isArray(command) ? (isForShell(command) ? command[2] : command.map(quoted).join(" ")) : command ?? "");
 
 const plain = /^(?!(?:true|false|null|yes|no|on|off|y|n)$)[A-Za-z_/][\w ./+@-]*(?:[:=]+[\w./+@-]+)*$/i;
 const scalar = (value) =>

@@ -2,7 +2,7 @@
 
 import { get } from "./api.js";
 import { act, choice, el, facts, failure, fill, say, show } from "./dom.js";
-import { draftOf, effective, emptyDraft, hasNewPayer, isEditable, keptOptions, optionsOf, requestOf } from "./draft.js";
+import { draftOf, effective, emptyDraft, hasNewPayer, isEditable, optionsOf, requestOf } from "./draft.js";
 import { offers } from "./offers.js";
 import { yaml } from "./request.js";
 import { rerun } from "./rerun.js";
@@ -45,9 +45,14 @@ async function draftFor(id, who, signal) {
       throw new Error("This job can be run again only as it is, from its own page.");
     draft = draftOf(session, submission, who);
   }
+  draft.optionTable = await get("/page/options.json", { signal });
   drafts.set(id, draft);
   return draft;
 }
+
+// namesIn splits at spaces and commas. Within a URL, a comma separates only if another URL follows.
+const namesIn = (text) => text.split(/\s+|,(?=\s|$|[a-z][\w+.-]*:\/\/)/i)
+  .flatMap((word) => (/^[^,]*:\/\//.test(word) ? word : word.split(","))).filter(Boolean);
 
 // Form keeps a draft and its fields alike.
 class Form {
@@ -80,7 +85,7 @@ class Form {
       spellcheck: "false",
       ...attributes,
       input: () => {
-        this.draft[name] = name === "data" ? input.value.split(/[\s,]+/).filter(Boolean) : input.value;
+        this.draft[name] = name === "data" ? namesIn(input.value) : input.value;
         this.changed();
       }
     }, options);
@@ -99,10 +104,11 @@ class Form {
 // alsoKept names what an earlier job had that the form has no field for.
 function alsoKept(form) {
   const { draft } = form, place = el("div"),
+    hasNoField = ({ member }) => !(member in draft.before.fields),
     variables = few(Object.keys(draft.before?.request.executable.environment ?? {}));
   form.watch(() => fill(place, draft.before && facts([
     ["Variables, as before", variables],
-    ["Options, as before", keptOptions(draft).flatMap((option) => option.flag).join(" ")]
+    ["Options, as before", optionsOf(draft).filter(hasNoField).flatMap(({ flag }) => flag).join(" ")]
   ])));
   return place;
 }

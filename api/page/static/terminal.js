@@ -16,10 +16,13 @@ function patternOf({ location, isOpened }) {
   return isOpened ? `${place}*` : place.replace(/([\p{L}\p{N}])([^\p{L}\p{N}/]*)\/?$/u, "[$1]$2");
 }
 
+// typedValue quotes a value that --values would take for several, a range or a file.
+const typedValue = (value) => (/[,"]|^[@#]|\.\./.test(value) ? `"${value.replaceAll('"', '""')}"` : value);
+
 function runFlags({ runs, range, values, each }) {
   const list = valuesOf(values);
   if (runs === "range") return ["--array", rangeOf(range)];
-  if (runs === "values") return ["--values", list.some((v) => /,|^@|\.\./.test(v)) ? "@values.txt" : list.join()];
+  if (runs === "values") return ["--values", list.map(typedValue).join()];
   return runs === "each" ? each.flatMap((pick) => ["--each", patternOf(pick)]) : [];
 }
 

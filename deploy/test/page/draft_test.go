@@ -1,10 +1,12 @@
 package page
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
@@ -13,6 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	submitted "starling/api/submit"
 	"starling/deploy/test/browser"
 )
 
@@ -47,6 +50,8 @@ func TestTheFormAndItsCommandMakeTheSameRuns(t *testing.T) {
 	}{
 		"a range": {"echo $STARLING_ARRAY_INDEX", "Accept 2 runs", []string{"4", "5"}, []browser.Action{choose("A range"), fill("[name=range]", "4 - 5")}},
 		"values":  {"echo {value}", "Accept 2 runs", []string{"NGC 1275", "M31"}, []browser.Action{choose("For each value"), fill("[name=values]", "NGC 1275\n\n M31 \n")}},
+		"values with signs": {"echo {value}", "Accept 4 runs", []string{`"M 31"`, "10,41", "@home", "1..3"}, []browser.Action{
+			choose("For each value"), fill("[name=values]", "\"M 31\"\n10,41\n@home\n1..3")}},
 		"files": {`test -e "$STARLING_FILE" -a -e /input/model && basename "$STARLING_FILE"`, "Accept 3 runs", []string{"x [1].fits", "z.ms", "result.txt"}, []browser.Action{
 			choose("For each file"), press("Pick the runs' files…"), press("picked"), labelled("Pick x [1].fits"), labelled("Pick z.ms"),
 			press("Results of my jobs"), press("earlier"), labelled("Pick result.txt"), inDialog("Use these"), until(`!document.querySelector("dialog")`),
@@ -168,4 +173,49 @@ func TestTheFormSaysHowItReadsWhatIsTyped(t *testing.T) {
 	require.NoError(t, os.WriteFile(script, []byte("print(1250)"), 0o600))
 	require.NoError(t, os.Chtimes(script, time.Time{}, time.Now().Add(time.Minute)))
 	s.tab.See(t, ask, until(says(".answer", "fit.py has changed or moved since it was uploaded")))
+}
+
+func TestEveryOptionSurvivesRunAgain(t *testing.T) {
+	open(t, "about:blank")
+	optionsOf := func(tab browser.Tab, job string) (o submitted.Options) {
+		text := evaluate(t, tab, `return (await fetch("/sessions/`+job+`/submission")).text()`)
+		require.NoError(t, json.Unmarshal([]byte(text), &o))
+		return o
+	}
+	missing := map[string]bool{}
+	for field := range reflect.TypeFor[submitted.Options]().Fields() {
+		missing[field.Name] = true
+	}
+	for _, flags := range []string{ // they contradict each other
+		"--no-restart --placement cheapest", // only a job at another site than was asked has the default policy by name
+		"--placement greenest --site a,b --priority low --requeue --retry-with-more 1 --retries 2 --retry-on 75,76 --share --crate",
+	} {
+		first := submit(t, append(strings.Fields(flags), "--proposal", "again", "--", "true")...)
+		tab := runAgain(t, first)
+		want := optionsOf(tab, first)
+		tab.See(t, fill("[name=command]", "echo again"))
+		for _, job := range []string{typeTheSame(t, tab), submitForm(t, tab, "Accept")} {
+			assert.Equal(t, want, optionsOf(tab, job))
+		}
+		for field, value := range reflect.ValueOf(want).Fields() {
+			if !value.IsZero() {
+				delete(missing, field.Name)
+			}
+		}
+	}
+	assert.Empty(t, missing, "give these options to a job above")
+}
+
+func TestAnEditedCommandKeepsItsShell(t *testing.T) {
+	open(t, "about:blank")
+	tab := runAgain(t, submit(t, "--", "sh", "-c", "exit 0"))
+	tab.See(t, fill("[name=command]", "type cd"))
+	assert.Contains(t, starling(t, "logs", submitForm(t, tab, "Accept")), "builtin")
+}
+
+func TestTheFormKeepsTheCommasOfAURL(t *testing.T) {
+	tab := open(t, sites.Nodes[0].URL+"/#run")
+	tab.See(t, until(`document.querySelector("[name=data]")`), fill("[name=data]", "https://a.test/cut?pos=10.5,41.2, s:one,s:two https://a.test/x,https://a.test/y"))
+	assert.Contains(t, browser.Find[string](t, tab, `document.querySelector(".same pre").textContent`),
+		"--data 'https://a.test/cut?pos=10.5,41.2' --data s:one --data s:two --data https://a.test/x --data https://a.test/y ")
 }

@@ -27,10 +27,10 @@ func RerunCrate(ctx context.Context, a *cli.App, c *client.Client, s *crate.Summ
 		return nil, err
 	}
 	options := s.Options
-	options.Sites = sites
-	if flags := flagsOf(options); len(flags) > 0 {
+	if flags := submit.Flags(options); len(flags) > 0 {
 		cli.Say(a.Err, "options of the original job: %s", strings.Join(flags, " "))
 	}
+	options.Sites = sites
 	within, end := outlasting(ctx, hearing)
 	defer end()
 	var session *ivoa.Session
@@ -87,27 +87,4 @@ func originalRequest(ctx context.Context, c *client.Client, s *crate.Summary) []
 	}
 	original, _ := c.SubmittedRequest(ctx, s.Job)
 	return original
-}
-
-// flagsOf writes the options that a crate may have.
-func flagsOf(o submit.Options) (flags []string) {
-	if o.Requeue {
-		flags = append(flags, "--requeue")
-	}
-	if o.NoRestart {
-		flags = append(flags, "--no-restart")
-	}
-	if o.RetryWithMore != 0 {
-		flags = append(flags, fmt.Sprint("--retry-with-more ", o.RetryWithMore))
-	}
-	if o.Retries != 0 {
-		flags = append(flags, fmt.Sprint("--retries ", o.Retries))
-	}
-	if len(o.RetryOn) > 0 {
-		flags = append(flags, "--retry-on "+submit.FormatStatuses(o.RetryOn))
-	}
-	if o.Priority != "" {
-		flags = append(flags, "--priority "+string(o.Priority))
-	}
-	return flags
 }
