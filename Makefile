@@ -202,6 +202,8 @@ docs: build
 
 # The page's JavaScript is formatted by Debian's jsbeautifier.
 SCRIPTS = $(wildcard api/page/static/*.js)
+# tsc checks the scripts that begin with @ts-check, which is --checkJs for one file. Every new script must: see api/page/page_test.go.
+TYPED_SCRIPTS = $(shell grep -l '^// @ts-check' $(SCRIPTS))
 BEAUTIFY = js-beautify-py -s 2 -w 120 -b collapse,preserve-inline -O preserve-newline -n
 format:
 	gofmt -w $$(git ls-files '*.go')
@@ -215,6 +217,8 @@ lint:
 	@for file in $(SCRIPTS); do \
 		$(BEAUTIFY) $$file | cmp -s - $$file || { echo "make format would change $$file"; exit 1; }; \
 	done
+	@command -v tsc >/dev/null || { echo "tsc is missing: apt-get install node-typescript"; exit 1; }
+	tsc --allowJs --strict --noEmit --target es2022 --moduleResolution node $(TYPED_SCRIPTS)
 	flake8 --max-line-length 140 node/workflow/driver node/workflow/snakemake federation/mail/testdata node/executor/process/testdata node/executor/work deploy/test/workflows/python deploy/test/portals cmd/starling-sim
 	mypy --cache-dir=/dev/null --disable-error-code import --disallow-untyped-defs cmd/starling-sim/internal/bench
 	mypy --cache-dir=/dev/null --disable-error-code import --follow-imports=skip --disallow-untyped-defs node/workflow/driver

@@ -3,7 +3,10 @@ package page
 import (
 	"io/fs"
 	"net/http/httptest"
+	"path"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -55,6 +58,22 @@ func TestTheFirstViewNeedsOneRoundOfFiles(t *testing.T) {
 		}
 	}
 	assert.Less(t, all, mostAtFirst, "the other parts are fetched when they are first shown")
+}
+
+// untyped are the scripts that are older than the check of types. Add none.
+const untyped = `allocations api app array budgets charts costs disks dom download draft dropped failures filechanges files fits folders help home
+	inputs job joblist login node offers picker preview queue report request rerun results resume run runinputs runs send session
+	sites slider steps stores tar team terminal upload usage words work`
+
+func TestNewScriptsHaveTheirTypesChecked(t *testing.T) {
+	files, err := fs.Glob(static, "static/*.js")
+	require.NoError(t, err)
+	for _, file := range files {
+		text, err := static.ReadFile(file)
+		require.NoError(t, err)
+		isOld := slices.Contains(strings.Fields(untyped), strings.TrimSuffix(path.Base(file), ".js"))
+		assert.True(t, isOld || strings.HasPrefix(string(text), "// @ts-check\n"), "begin %s with // @ts-check", file)
+	}
 }
 
 func TestWhoGetsThePage(t *testing.T) {
