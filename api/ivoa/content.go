@@ -112,6 +112,8 @@ func (c *Content) add(name, value string) error {
 	return nil
 }
 
+var checksumAlgorithms = [...]string{"adler32", "md5", "sha1", "sha256", "sha512"}
+
 // checksumDigits are the algorithms of checksums that are compared, with how many
 // hexadecimal digits each has.
 var checksumDigits = map[string]int{"adler32": 8, "md5": 32, "sha1": 40, "sha256": 64, "sha512": 128}

@@ -214,6 +214,13 @@ func ParseResultsOf(location string) (r ResultsOf, is bool, err error) {
 	return ResultsOf{session, strings.TrimSuffix(at, "/"), content.Name}, true, CheckStoredPath(at)
 }
 
+// parseResults reads JOB/PATH.
+func parseResults(text string) (Stored, error) {
+	job, escaped, _ := strings.Cut(text, "/")
+	path, err := parsePath(escaped)
+	return Stored{Store: job, Path: strings.TrimSuffix(path, "/")}, err
+}
+
 // Selection is a directory of the store StoreSessions that has results at the paths to which `starling files`
 // downloads them. With Run and Runs unset, those are the results of one session.
 type Selection struct {

@@ -60,3 +60,22 @@ func ParseSent(location string) (f SentFile, sent bool, err error) {
 	}
 	return SentFile{Node: parts[0], SHA256: parts[2], Name: name}, true, nil
 }
+
+func isAmongUploads(afterScheme string) bool {
+	_, rest, _ := strings.Cut(afterScheme, "/")
+	store, _, _ := strings.Cut(rest, "/")
+	return store == storeSent
+}
+
+// parseUpload reads NODE/uploads/SHA256/NAME.
+func parseUpload(text string) (Stored, error) {
+	parts := strings.SplitN(text, "/", 4)
+	if len(parts) != 4 || parts[0] == "" || len(parts[2]) != 64 || strings.Trim(parts[2], "0123456789abcdef") != "" {
+		return Stored{}, errSent
+	}
+	name, err := url.PathUnescape(parts[3])
+	if err != nil || len(name) > maxStoredName || name != "" && !IsFileName(strings.TrimSuffix(name, "/")) {
+		return Stored{}, errSent
+	}
+	return Stored{Node: parts[0], Store: storeSent, Path: parts[2] + "/" + name}, nil
+}

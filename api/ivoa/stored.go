@@ -85,6 +85,31 @@ func ParseStored(location string) (s Stored, stored bool, err error) {
 	return Stored{Node: parts[0], Store: parts[1], Path: path}, true, nil
 }
 
+// parseStored reads NODE/STORE/PATH.
+func parseStored(text string) (Stored, error) {
+	parts := strings.SplitN(text, "/", 3)
+	node := strings.ToLower(parts[0]) // as in any URL
+	if len(parts) != 3 || !isLabel(node) || !isLabel(parts[1]) {
+		return Stored{}, errStored
+	}
+	if strings.Contains(parts[2], "?") {
+		return Stored{}, errors.New("a ? in a file's name is written %3F")
+	}
+	path, err := parsePath(parts[2])
+	if err != nil {
+		return Stored{}, err
+	}
+	return Stored{Node: node, Store: parts[1], Path: path}, nil
+}
+
+func parsePath(escaped string) (string, error) {
+	path, err := url.PathUnescape(escaped)
+	if err != nil {
+		return "", errors.New("a % in a file's name is written %25")
+	}
+	return path, CheckStoredPath(path)
+}
+
 // PathIn returns the path of one location below another, which is a directory of a store, and whether it lies there.
 func PathIn(directory, location string) (path string, inside bool) {
 	dir, _, _ := ParseStored(directory)
