@@ -175,7 +175,7 @@ func sampleSession(phase ivoa.SessionPhase) *ivoa.Session {
 	storage.Kind = ivoa.KindSimpleStorage
 	storage.Data = []string{attemptID.String()}
 	s.Storage = []ivoa.StorageResource{storage}
-	data := &ivoa.SimpleDataResource{Location: "https://example.org/table.vot"}
+	data := &ivoa.SimpleDataResource{Location: ivoa.ParseLocation("https://example.org/table.vot")}
 	data.Kind = ivoa.KindSimpleData
 	data.Meta = &ivoa.Metadata{UUID: attemptID.String(), Name: "table"}
 	data.Storage = workerID.String()

@@ -31,12 +31,12 @@ type homeFile struct {
 	Name string `json:"name"`
 	URL  string `json:"url"`
 	// Location is what sessions at every site know it by.
-	Location string `json:"location"`
-	Bytes    int64  `json:"bytes"`
-	Modified string `json:"modified,omitempty"`
-	Expires  string `json:"expires,omitempty"` // at the earliest
-	Mode     string `json:"mode,omitempty"`    // permission bits, in octal
-	Link     string `json:"link,omitempty"`    // the target of a symbolic link
+	Location ivoa.Location `json:"location"`
+	Bytes    int64         `json:"bytes"`
+	Modified string        `json:"modified,omitempty"`
+	Expires  string        `json:"expires,omitempty"` // at the earliest
+	Mode     string        `json:"mode,omitempty"`    // permission bits, in octal
+	Link     string        `json:"link,omitempty"`    // the target of a symbolic link
 }
 
 // mayUseStores says why this node doesn't answer a request about its homes and stores.

@@ -113,7 +113,8 @@ func TestFilesInHomesHaveNamesOfAnyBytes(t *testing.T) {
 		var page homeList
 		require.NoError(t, json.Unmarshal([]byte(plainText(t, jodrell.get(next))), &page))
 		for _, f := range page.Files {
-			at, _, err := ivoa.ParseStored(f.Location)
+			at, _ := f.Location.Stored()
+			err := f.Location.Err()
 			require.NoError(t, err)
 			assert.Equal(t, at.Name(), plainText(t, jodrell.get(strings.TrimPrefix(f.URL, jodrell.server.BaseURL))))
 			found++

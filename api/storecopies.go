@@ -16,11 +16,17 @@ import (
 	"starling/node/problem"
 )
 
+// placeIn returns the place in a store that a parameter of the query names. It is zero if that names none.
+func placeIn(v *web.Context, parameter string) ivoa.Stored {
+	at, _ := ivoa.ParseLocation(v.QueryParam(parameter)).Stored()
+	return at
+}
+
 // openPlaces opens the source and the target that a query names, which must both be at this node.
 func (s *Server) openPlaces(v *web.Context, q *web.Query, source filestore.Access) (from, to filestore.Place, err error) {
 	place := func(name string) ivoa.Stored {
-		at, stored, err := ivoa.ParseStored(v.QueryParam(name))
-		if !stored || err != nil || at.Node != string(s.Node) {
+		at := placeIn(v, name)
+		if at.Node != string(s.Node) {
 			q.Wrong(name, "want a place at this node: starling://"+string(s.Node)+"/STORE/PATH")
 		}
 		return at
@@ -49,12 +55,11 @@ func (s *Server) renameStored(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	source, _, _ := ivoa.ParseStored(v.QueryParam("from")) // openPlaces has checked it
+	source := placeIn(v, "from") // openPlaces has checked it
 	if err := s.checkUnneeded(v, source); err != nil {
 		return err
 	}
 	if replaced, err := filestore.Describe(v.Request().Context(), to.Store, to.Path); err == nil {
-		target, _, _ := ivoa.ParseStored(v.QueryParam("to"))
 		if s.Stores.IsTrash(source.Store) {
 			return problem.New(problem.CodeConflict, "the target exists, and is newer than what has expired: take that back under another name")
 		}
@@ -63,7 +68,7 @@ func (s *Server) renameStored(v *web.Context) error {
 			return err
 		}
 		if replaced.Directory || moved.Directory || moved.Link != "" { // else a job finds a new version, as after cp
-			if err := s.checkUnneeded(v, target); err != nil {
+			if err := s.checkUnneeded(v, placeIn(v, "to")); err != nil {
 				return err
 			}
 		}
@@ -76,7 +81,7 @@ func (s *Server) renameStored(v *web.Context) error {
 
 // copyStored answers POST /store-copies.
 func (s *Server) copyStored(v *web.Context) error {
-	if from, stored, err := ivoa.ParseStored(v.QueryParam("from")); stored && err == nil && from.Node != string(s.Node) && v.Request().ContentLength != 0 {
+	if from := placeIn(v, "from"); from.Node != "" && from.Node != string(s.Node) && v.Request().ContentLength != 0 {
 		return s.pullStored(v, from)
 	}
 	q := v.Query(proxy.NodeParameter, "from", "to", "contents", "overwrite")

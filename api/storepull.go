@@ -19,8 +19,8 @@ import (
 // pullStored answers POST /store-copies with a body: it fetches one file from a store of another node.
 func (s *Server) pullStored(v *web.Context, from ivoa.Stored) error {
 	q := v.Query(proxy.NodeParameter, "from", "to", "progress")
-	to, stored, err := ivoa.ParseStored(v.QueryParam("to"))
-	if !stored || err != nil || to.Node != string(s.Node) || to.Directory() || from.Directory() {
+	to := placeIn(v, "to")
+	if to.Node != string(s.Node) || to.Directory() || from.Directory() {
 		q.Wrong("to", "want a file's name at this node, and a file as the source: starling://"+string(s.Node)+"/STORE/PATH")
 	}
 	withProgress := q.Flag("progress")

@@ -246,10 +246,10 @@ func TestPromise14ATasksURLsAndNamesArriveAsTheyWere(t *testing.T) {
 	require.Equal(t, http.StatusOK, resp.StatusCode)
 	var locations []string
 	for _, d := range w.broker.asked.Data {
-		locations = append(locations, d.(*ivoa.SimpleDataResource).Location)
+		locations = append(locations, d.(*ivoa.SimpleDataResource).Location.Unredacted())
 	}
 	for _, result := range w.broker.asked.Executable.(*ivoa.Task).Results {
-		locations = append(locations, result.Location)
+		locations = append(locations, result.Location.Unredacted())
 	}
 	assert.Equal(t, []string{
 		"https://h/a", "https://h/b?sig=S#name=R%26D.txt", "https://h/set/?sig=S",

@@ -42,7 +42,7 @@ func (r *runs) run(s *ivoa.Session, err error) (*ivoa.Session, error) {
 	if s == nil {
 		return nil, err
 	}
-	w := &ivoa.Workflow{Type: cmp.Or(r.language, "CWL"), TypeVersion: "v1.2", URL: "sort.cwl", Parameters: ivoa.Raw(`{"n":1}`), Labels: map[string]string{"project": "P-7"}}
+	w := &ivoa.Workflow{Type: cmp.Or(r.language, "CWL"), TypeVersion: "v1.2", URL: ivoa.ParseLocation("sort.cwl"), Parameters: ivoa.Raw(`{"n":1}`), Labels: map[string]string{"project": "P-7"}}
 	s.Executable, s.Started = w, ivoa.At(noonUTC)
 	if r.task {
 		step := &ivoa.Process{Command: []string{"sort", "in"}}
@@ -216,8 +216,8 @@ func TestAWorkflowIsAskedForWithAllThatWasSent(t *testing.T) {
 	var names []string
 	for _, a := range asked.Attachments {
 		names = append(names, a.Name)
-		f, sent, err := ivoa.ParseSent(a.Location)
-		require.True(t, sent && err == nil, a.Location)
+		f, sent := a.Location.Upload()
+		require.True(t, sent, a.Location)
 		assert.Equal(t, filepath.Base(a.Name), f.Name)
 		assert.Contains(t, r.kept, f.SHA256)
 	}
@@ -260,7 +260,7 @@ func TestAWorkflowMayBeAskedForInOtherForms(t *testing.T) {
 		answer := w.do(call{method: http.MethodPost, path: wes.Base + "/runs", body: body, header: map[string]string{"Content-Type": kind}})
 		require.Equal(t, 200, answer.StatusCode, plainText(t, answer))
 		asked := r.asked.Executable.(*ivoa.Workflow)
-		assert.Equal(t, "https://example.org/a.cwl", asked.URL)
+		assert.Equal(t, "https://example.org/a.cwl", asked.URL.Unredacted())
 		assert.JSONEq(t, `{"a": 1}`, string(asked.Parameters))
 		assert.Empty(t, asked.EngineParameters)
 	}
@@ -391,6 +391,6 @@ func TestTheURLOfAWorkflowMayBeSpeltLikeItsAttachment(t *testing.T) {
 		w, r := newRuns(t)
 		answer := w.do(form(part{"workflow_type", "", "cwl"}, part{"workflow_url", "", typed}, part{"workflow_attachment", "./m.cwl", "{}"}))
 		require.Contains(t, plainText(t, answer), "run_id", typed)
-		assert.Equal(t, want, r.asked.Executable.(*ivoa.Workflow).URL)
+		assert.Equal(t, want, r.asked.Executable.(*ivoa.Workflow).URL.Unredacted())
 	}
 }

@@ -135,7 +135,7 @@ func (w *world) lendTokens(kinds []string) {
 func reading(locations ...string) *ivoa.ExecutionRequest {
 	return request(1, func(r *ivoa.ExecutionRequest) {
 		for _, l := range locations {
-			d := &ivoa.SimpleDataResource{Location: l}
+			d := &ivoa.SimpleDataResource{Location: ivoa.ParseLocation(l)}
 			d.Kind = ivoa.KindSimpleData
 			r.Data = append(r.Data, d)
 		}

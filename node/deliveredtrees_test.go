@@ -36,7 +36,7 @@ import (
 // the session, and the directory on disk.
 func (w *world) writesTree(location string, fill func(dir string)) (*ivoa.Session, string) {
 	t := w.t
-	s := w.accepted(alice, request(1, sending(ivoa.TaskResult{Path: "/out/run", Location: location})))
+	s := w.accepted(alice, request(1, sending(ivoa.TaskResult{Path: "/out/run", Location: ivoa.ParseLocation(location)})))
 	d := w.takeWork()
 	work := filepath.Join(w.options.Areas[0], d.HistoryRef)
 	t.Cleanup(func() {
@@ -185,7 +185,7 @@ func TestAnInputThatIsGoneAtAnotherNodeFailsAtOnce(t *testing.T) {
 	f := withHomes(t, "a", "b")
 	a, b := f.worlds["a"], f.worlds["b"]
 	a.keeps(alice, "x", "text")
-	b.acceptedHere(alice, request(1, reads(homeAt("a", "x").Location(), ivoa.ReadOnly)))
+	b.acceptedHere(alice, request(1, reads(homeAt("a", "x").Location().Unredacted(), ivoa.ReadOnly)))
 	f.mu.Lock()
 	f.lie("a", func(w http.ResponseWriter, r *http.Request) bool {
 		if strings.HasSuffix(r.URL.Path, fanout.GrantRoute) {

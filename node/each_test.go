@@ -84,7 +84,7 @@ func TestAJobGetsTheResultsOfAnotherSiteAfterItsOwnersLoginHasEnded(t *testing.T
 		require.NoError(t, err)
 		leaving := alice
 		leaving.Subject.Expires = time.Now().Add(2 * time.Second)
-		a.submitted(leaving, request(1, reads(ivoa.ResultsOf{Session: first.UUID(), Name: "fit"}.Location(), ivoa.ReadOnly)))
+		a.submitted(leaving, request(1, reads(ivoa.ResultsOf{Session: first.UUID(), Name: "fit"}.Location().Unredacted(), ivoa.ReadOnly)))
 		time.Sleep(3 * time.Second)
 		assert.Len(t, b.work(all(despatch.Completed)), 2)
 		assert.Equal(t, "/shared/fit", a.takeWork().Sequence[0].Stage.Path)

@@ -41,7 +41,7 @@ func (w *world) said(r *ivoa.ExecutionRequest) string {
 }
 
 func flow(language string) *ivoa.ExecutionRequest {
-	return request(1, runs(&ivoa.Workflow{Type: language, URL: "https://example.org/flow"}))
+	return request(1, runs(&ivoa.Workflow{Type: language, URL: ivoa.ParseLocation("https://example.org/flow")}))
 }
 
 func TestAWorkflowGoesToTheExecutorThatHasItsEngine(t *testing.T) {

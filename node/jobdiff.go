@@ -122,10 +122,11 @@ func isList(v reflect.Value) bool {
 	return v.Kind() == reflect.Slice && v.Type().Elem().Kind() != reflect.Uint8
 }
 
-// printsItself reports whether a struct is one value, which holds no text of a user's.
+// printsItself reports whether a struct is one value.
 func printsItself(v reflect.Value) bool {
 	t := v.Type()
-	return t == reflect.TypeFor[time.Time]() || t == reflect.TypeFor[ivoa.Time]() || t == reflect.TypeFor[identity.JobID]()
+	return t == reflect.TypeFor[time.Time]() || t == reflect.TypeFor[ivoa.Time]() || t == reflect.TypeFor[identity.JobID]() ||
+		t == reflect.TypeFor[ivoa.Location]()
 }
 
 func showValue(v reflect.Value, field string) string {
@@ -138,6 +139,8 @@ func showValue(v reflect.Value, field string) string {
 		return "{" + strings.Join(showFields(v), " ") + "}"
 	case v.IsZero() && kind != reflect.Bool:
 		return "0"
+	case v.Type() == reflect.TypeFor[ivoa.Location]():
+		return hiddenValue
 	case kind == reflect.String && isPublicText(v.Type(), field):
 		return v.String()
 	case kind == reflect.Struct, kind == reflect.Bool, v.CanInt(), v.CanUint(), v.CanFloat(), v.Type() == reflect.TypeFor[identity.UUID]():

@@ -178,7 +178,7 @@ func TestOpenEndIsForTasksAndWorkflowsOfWhichNobodySaidMore(t *testing.T) {
 	}{
 		"task":         {request(1, sending(), lasting("")), true},
 		"no schedule":  {request(1, sending(), func(r *ivoa.ExecutionRequest) { r.Schedule = nil }), true},
-		"workflow":     {request(1, runs(&ivoa.Workflow{Type: "SH", URL: "https://example.org/flow.sh"}), lasting("")), true},
+		"workflow":     {request(1, runs(&ivoa.Workflow{Type: "SH", URL: ivoa.ParseLocation("https://example.org/flow.sh")}), lasting("")), true},
 		"task for 2h":  {request(1, sending(), lasting("PT2H")), false},
 		"limited cost": {request(1, sending(), lasting(""), cheap), false},
 		"process":      {request(1, lasting("")), false},

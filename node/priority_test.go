@@ -147,7 +147,7 @@ func (w *world) runsWorkflows() {
 }
 
 func aWorkflow() *ivoa.ExecutionRequest {
-	return request(1, runs(&ivoa.Workflow{Type: "SH", URL: "https://example.org/flow.sh"}), lasting("PT1H"))
+	return request(1, runs(&ivoa.Workflow{Type: "SH", URL: ivoa.ParseLocation("https://example.org/flow.sh")}), lasting("PT1H"))
 }
 
 // engineCaller starts the workflow that is due, and returns who its engine is.

@@ -107,8 +107,8 @@ func TestResultsAreStoredBeforeASessionIsCompleted(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newSender(t)
 		s := w.accepted(alice, request(1, sending(
-			ivoa.TaskResult{Path: "/out/a.csv", Location: "starling://test/home/table.csv"},
-			ivoa.TaskResult{Path: "/out/dir/", Location: "starling://test/home/run 7/"},
+			ivoa.TaskResult{Path: "/out/a.csv", Location: ivoa.ParseLocation("starling://test/home/table.csv")},
+			ivoa.TaskResult{Path: "/out/dir/", Location: ivoa.ParseLocation("starling://test/home/run 7/")},
 		)))
 		w.writes(w.takeWork(), "out/a.csv", "out/dir/b", "out/dir/deep/c", "out/stray")
 		synctest.Wait()
@@ -126,7 +126,7 @@ func TestResultsAreStoredBeforeASessionIsCompleted(t *testing.T) {
 func TestAResultThatWasNotWrittenFailsTheSessionByName(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newSender(t)
-		s := w.accepted(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a.csv", Location: "starling://test/home/table.csv"})))
+		s := w.accepted(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a.csv", Location: ivoa.ParseLocation("starling://test/home/table.csv")})))
 		w.writes(w.takeWork(), "out/b.csv")
 		synctest.Wait()
 		require.Equal(t, ivoa.SessionFailed, w.session(s).Phase)
@@ -183,7 +183,7 @@ func TestPromise2ResultsArriveAfterACrash(t *testing.T) {
 	}
 	there := newReceiver(t, stuck)
 	w := newSender(t)
-	s := w.accepted(alice, request(8, sending(ivoa.TaskResult{Path: "/out/*.csv", Prefix: "/out", Location: there.URL + "/run/?signature=secret"}), func(r *ivoa.ExecutionRequest) {
+	s := w.accepted(alice, request(8, sending(ivoa.TaskResult{Path: "/out/*.csv", Prefix: "/out", Location: ivoa.ParseLocation(there.URL + "/run/?signature=secret")}), func(r *ivoa.ExecutionRequest) {
 		r.Executable.(*ivoa.Task).Origin = ivoa.Raw(`{"outputs":[{"url":"https://x/?signature=secret"}]}`)
 	}))
 	w.writes(w.takeWork(), "out/a.csv", "out/b.csv")
@@ -244,7 +244,7 @@ func TestPromise7ACancelEndsTheSendingOfResults(t *testing.T) {
 		ended <- struct{}{}
 	})
 	w := newSender(t)
-	s := w.accepted(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: there.URL + "/a"})))
+	s := w.accepted(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: ivoa.ParseLocation(there.URL + "/a")})))
 	w.writes(w.takeWork(), "out/a")
 	<-reached
 	_, err := w.update(alice, w.session(s), ivoa.SessionCancelled)
@@ -275,7 +275,7 @@ func refuses(t *testing.T, refusal int) {
 		w.WriteHeader(refusal)
 	})
 	w := newSender(t)
-	s := w.accepted(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: there.URL + "/a?signature=secret"})))
+	s := w.accepted(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: ivoa.ParseLocation(there.URL + "/a?signature=secret")})))
 	w.writes(w.takeWork(), "out/a")
 	w.until(s, ivoa.SessionFailed)
 	assert.Equal(t, 2, tries)
@@ -307,7 +307,7 @@ func (unreachable) SendResult(context.Context, identity.NodeName, fanout.Result,
 func TestResultsAreGivenUpAfterATime(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newSender(t, func(o *site.Options) { o.Network, o.Placement = unreachable{}, config.Default(true).Placement })
-		s := w.accepted(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: "starling://b/home/a"})))
+		s := w.accepted(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: ivoa.ParseLocation("starling://b/home/a")})))
 		w.writes(w.takeWork(), "out/a")
 		time.Sleep(30 * time.Minute)
 		synctest.Wait()
@@ -325,7 +325,7 @@ func TestResultsAreGivenUpAfterATime(t *testing.T) {
 func TestPromise2ResultsAfterARestore(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newSender(t, func(o *site.Options) { o.Network, o.Placement = unreachable{}, config.Default(true).Placement })
-		there := ivoa.TaskResult{Path: "/out/a", Location: "starling://b/home/a"}
+		there := ivoa.TaskResult{Path: "/out/a", Location: ivoa.ParseLocation("starling://b/home/a")}
 		ran, sending1, cancelled := w.accepted(alice, request(1, sending(there))), w.accepted(alice, request(1, sending(there))), w.accepted(alice, request(1, sending(there)))
 		first := w.takeWork()
 		require.Equal(t, ran.UUID(), first.Session.UUID)
@@ -370,7 +370,7 @@ func TestAPlaceThatTakesNoResultsIsRefusedAtTheAsk(t *testing.T) {
 			"https://u:p@example.org/a": "password",
 			"starling://test/home/../a": "no . or ..",
 		} {
-			set := w.ask(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: location})))
+			set := w.ask(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: ivoa.ParseLocation(location)})))
 			assert.Equal(t, ivoa.No, set.Result, location)
 			said := ""
 			for _, m := range set.Meta.Messages {
@@ -392,11 +392,11 @@ func TestAUserWhoseServersHangHoldsUpNobodyElse(t *testing.T) {
 	there := newReceiver(t, nil)
 	w := newSender(t)
 	for range w.options.Results.AtOnce {
-		w.accepted(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: hangs.URL + "/a"})))
+		w.accepted(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: ivoa.ParseLocation(hangs.URL + "/a")})))
 		w.writes(w.takeWork(), "out/a")
 	}
 	<-reached
-	s := w.accepted(bob, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: there.URL + "/a"})))
+	s := w.accepted(bob, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: ivoa.ParseLocation(there.URL + "/a")})))
 	w.writes(w.takeWork(), "out/a")
 	require.Eventually(t, func() bool {
 		now, err := w.Sessions.Session(context.Background(), bob, id(t, s))
@@ -505,7 +505,7 @@ func TestResultsThatArriveLaterAreNotSaidToWait(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		later := awhile{until: time.Now().Add(20 * time.Minute)}
 		w := newSender(t, func(o *site.Options) { o.Network, o.Placement = later, config.Default(true).Placement })
-		s := w.accepted(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: "starling://b/home/a"})))
+		s := w.accepted(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: ivoa.ParseLocation("starling://b/home/a")})))
 		w.writes(w.takeWork(), "out/a")
 		time.Sleep(15 * time.Minute)
 		synctest.Wait()
@@ -522,7 +522,7 @@ func TestResultsThatArriveLaterAreNotSaidToWait(t *testing.T) {
 func TestAStoreWhoseNodeDoesNotAnswerGetsAWarning(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newSender(t, func(o *site.Options) { o.Network, o.Placement = unreachable{}, config.Default(true).Placement })
-		set := w.ask(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: "starling://b/shared/a"})))
+		set := w.ask(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: ivoa.ParseLocation("starling://b/shared/a")})))
 		require.NotEmpty(t, set.Offers)
 		assert.Contains(t, fmt.Sprint(set.Meta.Messages), "b could not confirm that you may write to its store shared (nobody answers)")
 	})

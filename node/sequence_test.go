@@ -34,7 +34,7 @@ func TestAUsersOwnActionsAreHandedOverVerbatim(t *testing.T) {
 		e := w.lend(func(r *despatch.Registration) { r.Kinds = append(r.Kinds, ivoa.KindSequence) })
 		actions := []string{`{"kind":"slew","to":{"ra":10.684710,"dec":4.12690e1}}`, `{"seconds":0.50,"n":90071992547409931}`}
 		asked := sequence(actions...)
-		data := &ivoa.SimpleDataResource{Location: "http://127.0.0.1/x"}
+		data := &ivoa.SimpleDataResource{Location: ivoa.ParseLocation("http://127.0.0.1/x")}
 		data.Kind = ivoa.KindSimpleData
 		asked.Data = append(asked.Data, data)
 		s := w.accepted(alice, asked)

@@ -49,7 +49,7 @@ func (w *world) engineLasting(caller identity.Caller, duration string) (*ivoa.Se
 		Protocol: despatch.Protocol, Engines: []despatch.Engine{shEngine()},
 	})
 	require.NoError(w.t, err)
-	run := w.submitted(caller, request(1, runs(&ivoa.Workflow{Type: "SH", URL: "https://example.org/flow.sh"}), lasting(duration)))
+	run := w.submitted(caller, request(1, runs(&ivoa.Workflow{Type: "SH", URL: ivoa.ParseLocation("https://example.org/flow.sh")}), lasting(duration)))
 	d := w.takeWork()
 	_, err = w.report(d, despatch.ActionStarted, "run")
 	require.NoError(w.t, err)
@@ -128,7 +128,7 @@ func TestASiteLimitsItsEngines(t *testing.T) {
 			require.NoError(t, err)
 		})
 		_, d, asks := w.engine(alice)
-		another := request(1, runs(&ivoa.Workflow{Type: "SH", URL: "https://example.org/flow.sh"}))
+		another := request(1, runs(&ivoa.Workflow{Type: "SH", URL: ivoa.ParseLocation("https://example.org/flow.sh")}))
 		assert.True(t, says(w.ask(bob, another).Meta.Messages, booking.MessageQuota, "workflows may have 1 sessions here at a time"))
 		w.submitted(asks, request(1))
 		w.finish(d)

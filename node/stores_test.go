@@ -56,7 +56,7 @@ func (w *world) keeps(caller identity.Caller, path, text string) {
 // reads has a session read what is at a location, mounted at /shared.
 func reads(location string, mode ivoa.VolumeMode) func(*ivoa.ExecutionRequest) {
 	return func(req *ivoa.ExecutionRequest) {
-		d := &ivoa.SimpleDataResource{Location: location}
+		d := &ivoa.SimpleDataResource{Location: ivoa.ParseLocation(location)}
 		d.Kind = ivoa.KindSimpleData
 		d.NeedMeta().Name = "it"
 		req.Data = append(req.Data, d)
@@ -103,7 +103,7 @@ func TestTheNodeThatHasAStoredFileMakesTheBestOffer(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		f := withHomes(t, "a", "b")
 		f.worlds["a"].keeps(alice, "x", "hers")
-		best := f.worlds["b"].offer(alice, request(1, reads(homeAt("a", "x").Location(), ivoa.ReadOnly)))
+		best := f.worlds["b"].offer(alice, request(1, reads(homeAt("a", "x").Location().Unredacted(), ivoa.ReadOnly)))
 		assert.Same(t, f.worlds["a"], f.ownerOf(best))
 	})
 }
@@ -115,7 +115,7 @@ func TestASessionReadsWhatIsInAStoreOfAnyNode(t *testing.T) {
 		a.keeps(alice, "my data/x.csv", "hers")
 		for _, w := range []*world{a, b} {
 			for path, want := range map[string]string{"my data/x.csv": "hers", "my data/": "x.csv"} {
-				w.acceptedHere(alice, request(1, reads(homeAt("a", path).Location(), ivoa.ReadOnly)))
+				w.acceptedHere(alice, request(1, reads(homeAt("a", path).Location().Unredacted(), ivoa.ReadOnly)))
 				d := w.takeWork()
 				stage := d.Sequence[0].Stage
 				require.NotNil(t, stage)
@@ -141,15 +141,15 @@ func TestWhatIsInAStoreIsLookedUpAtTheAsk(t *testing.T) {
 			ask := func(caller identity.Caller, location string) string {
 				set := f.worlds[name].ask(caller, request(1, reads(location, ivoa.ReadOnly)))
 				if len(set.Offers) > 0 {
-					return set.Offers[0].Data[0].(*ivoa.SimpleDataResource).Location
+					return set.Offers[0].Data[0].(*ivoa.SimpleDataResource).Location.Unredacted()
 				}
 				return said(set)
 			}
 			location := homeAt("a", "x.csv").Location()
-			assert.Equal(t, location+"#about=4", ask(alice, location))
-			assert.Contains(t, ask(bob, location), "there is no ", "it is another's")
-			assert.Contains(t, ask(alice, homeAt("a", "y.csv").Location()), "y.csv")
-			assert.Contains(t, ask(alice, homeAt("elsewhere", "x.csv").Location()), "there is no node elsewhere in this federation")
+			assert.Equal(t, location.Unredacted()+"#about=4", ask(alice, location.Unredacted()))
+			assert.Contains(t, ask(bob, location.Unredacted()), "there is no ", "it is another's")
+			assert.Contains(t, ask(alice, homeAt("a", "y.csv").Location().Unredacted()), "y.csv")
+			assert.Contains(t, ask(alice, homeAt("elsewhere", "x.csv").Location().Unredacted()), "there is no node elsewhere in this federation")
 			assert.Contains(t, ask(alice, "starling://a/other/x.csv"), "other")
 			assert.Contains(t, ask(alice, "starling://a/home/../x"), "no . or ..")
 		}
@@ -167,7 +167,7 @@ func TestStoresOfANodeThatHasNoneAreRefusedAtTheAsk(t *testing.T) {
 		f.worlds["new"].runTasks()
 		at := homeAt("old", "x.csv").Location()
 		for what, edit := range map[string]func(*ivoa.ExecutionRequest){
-			"data": reads(at, ivoa.ReadOnly), "results": sending(ivoa.TaskResult{Path: "/out/a", Location: at}),
+			"data": reads(at.Unredacted(), ivoa.ReadOnly), "results": sending(ivoa.TaskResult{Path: "/out/a", Location: at}),
 		} {
 			set := f.worlds["new"].ask(alice, request(1, edit))
 			assert.Equal(t, ivoa.No, set.Result, what)
@@ -182,7 +182,7 @@ func TestADirectoryIsMountedLiveAtItsNode(t *testing.T) {
 		f := withHomes(t, "a", "b")
 		a, b := f.worlds["a"], f.worlds["b"]
 		location := homeAt("a", "runs/7/").Location()
-		set := b.ask(alice, request(1, reads(location, ivoa.ReadWrite)))
+		set := b.ask(alice, request(1, reads(location.Unredacted(), ivoa.ReadWrite)))
 		require.NotEmpty(t, set.Offers, said(set))
 		for _, offer := range set.Offers {
 			id, err := identity.ParseUUID(offer.UUID())
@@ -190,12 +190,12 @@ func TestADirectoryIsMountedLiveAtItsNode(t *testing.T) {
 			assert.Equal(t, identity.NodeName("a").Tag(), id.Owner())
 		}
 
-		a.accepted(alice, request(1, reads(location, ivoa.ReadWrite)))
+		a.accepted(alice, request(1, reads(location.Unredacted(), ivoa.ReadWrite)))
 		d := a.takeWork()
 		require.NotNil(t, d.Sequence[0].Run, "nothing is staged")
 		live := d.Sequence[0].Run.Volumes[0].Live
 		require.NotNil(t, live)
-		assert.Equal(t, location, live.Location)
+		assert.Equal(t, location.Unredacted(), live.Location)
 		require.NoError(t, os.WriteFile(filepath.Join(live.Root, live.Path, "out"), []byte("written"), 0o600))
 		home, err := a.Stores.Open(alice, homeAt("a", ""), filestore.ToRead)
 		require.NoError(t, err)
@@ -228,7 +228,7 @@ func TestAStoredFileIsBroughtOnceForEachVersion(t *testing.T) {
 				a.keeps(alice, "x", text)
 			}
 			require.NoError(t, os.Chtimes(filepath.Join(a.options.Home, onlyIn(t, a.options.Home), "x"), time.Time{}, time.Unix(int64(len(text)), 0)))
-			b.acceptedHere(alice, request(1, reads(location, ivoa.ReadOnly)))
+			b.acceptedHere(alice, request(1, reads(location.Unredacted(), ivoa.ReadOnly)))
 			d := b.takeWork()
 			ref, err := identity.ParseUUID(d.HistoryRef)
 			require.NoError(t, err)

@@ -129,7 +129,7 @@ func (s *storm) randomRequest() *ivoa.ExecutionRequest {
 			r.Schedule.Timing = s.randomTiming()
 		}
 		if s.random.IntN(4) == 0 {
-			d := &ivoa.SimpleDataResource{Location: "http://127.0.0.1/x"}
+			d := &ivoa.SimpleDataResource{Location: ivoa.ParseLocation("http://127.0.0.1/x")}
 			d.Kind = ivoa.KindSimpleData
 			r.Data = append(r.Data, d)
 		}

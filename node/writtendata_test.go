@@ -28,7 +28,9 @@ func writing(mode ivoa.VolumeMode, data ...ivoa.DataResource) func(*ivoa.Executi
 	}
 }
 
-func target(location string) ivoa.DataResource { return &ivoa.SimpleDataResource{Location: location} }
+func target(location string) ivoa.DataResource {
+	return &ivoa.SimpleDataResource{Location: ivoa.ParseLocation(location)}
+}
 
 func TestDataThatASessionWritesAreSent(t *testing.T) {
 	there := newReceiver(t, nil)

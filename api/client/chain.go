@@ -17,7 +17,7 @@ func (c *Client) Layers(ctx context.Context, id string) (jobs []string, err erro
 	var submission struct {
 		Request struct {
 			Data []struct {
-				Location string `json:"location"`
+				Location ivoa.Location `json:"location"`
 			} `json:"data"`
 		} `json:"request"`
 	}
@@ -26,7 +26,7 @@ func (c *Client) Layers(ctx context.Context, id string) (jobs []string, err erro
 		err = c.getJSON(ctx, sessionPath(id)+"/submission", url.Values{"copy": {"true"}}, &submission)
 	}
 	for _, d := range submission.Request.Data {
-		if job, is := ivoa.LayerOf(&ivoa.SimpleDataResource{Location: d.Location}); is {
+		if job, is := d.Location.Layer(); is {
 			jobs = append(jobs, job)
 		}
 	}

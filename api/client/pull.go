@@ -14,7 +14,7 @@ import (
 
 // GrantCopy asks the node of a place for a grant, with which another node can read there for an hour.
 func (c *Client) GrantCopy(ctx context.Context, from ivoa.Stored, copier string) (string, error) {
-	body, err := json.Marshal(map[string]any{"owner": "", "copier": copier, "places": []map[string]string{{"location": from.Location(), "use": "read"}}})
+	body, err := json.Marshal(map[string]any{"owner": "", "copier": copier, "places": []map[string]string{{"location": from.Location().Unredacted(), "use": "read"}}})
 	if err != nil {
 		return "", err
 	}
@@ -34,8 +34,8 @@ func (c *Client) Pull(ctx context.Context, from, to ivoa.Stored, e tree.Entry, g
 		return err
 	}
 	what := call{method: http.MethodPost, path: "/store-copies", query: nodeQuery(to.Node), media: "application/json", body: body}
-	what.query.Set("from", from.Location())
-	what.query.Set("to", to.Location())
+	what.query.Set("from", from.Location().Unredacted())
+	what.query.Set("to", to.Location().Unredacted())
 	what.query.Set("progress", "true")
 	retry := c.downloadRetry()
 	retry.Temporary = func(err error) bool { return hasStatus(err, http.StatusTooManyRequests) }

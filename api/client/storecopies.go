@@ -30,8 +30,8 @@ func refusesParameter(err error, name string) bool {
 // openBetween has no timeout, since a copy may take hours.
 func (c *Client) openBetween(ctx context.Context, path string, from, to ivoa.Stored, more url.Values) (*http.Response, error) {
 	what := call{method: http.MethodPost, path: path, query: nodeQuery(from.Node)}
-	what.query.Set("from", from.Location())
-	what.query.Set("to", to.Location())
+	what.query.Set("from", from.Location().Unredacted())
+	what.query.Set("to", to.Location().Unredacted())
 	maps.Copy(what.query, more)
 	resp, err := c.open(ctx, what)
 	if refusesParameter(err, "overwrite") {

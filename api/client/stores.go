@@ -41,12 +41,12 @@ func (c *Client) Stores(ctx context.Context, node string) (*StoreList, error) {
 
 // StoredFile is a file, a directory or a link in a store.
 type StoredFile struct {
-	Name     string    `json:"name"` // that of a directory ends with a slash
-	URL      string    `json:"url"`
-	Location string    `json:"location"`
-	Bytes    int64     `json:"bytes"`
-	Mode     string    `json:"mode,omitempty"` // octal
-	Modified time.Time `json:"modified,omitzero"`
+	Name     string        `json:"name"` // that of a directory ends with a slash
+	URL      string        `json:"url"`
+	Location ivoa.Location `json:"location"`
+	Bytes    int64         `json:"bytes"`
+	Mode     string        `json:"mode,omitempty"` // octal
+	Modified time.Time     `json:"modified,omitzero"`
 	// Expires is the earliest time at which it leaves its home, or is deleted from the trash.
 	Expires time.Time `json:"expires,omitzero"`
 	// Link is the target of a link. The other fields describe what it leads to.
@@ -56,11 +56,11 @@ type StoredFile struct {
 }
 
 // IsDirectory reports whether it is a directory, or a link to one.
-func (f StoredFile) IsDirectory() bool { return strings.HasSuffix(f.Location, "/") }
+func (f StoredFile) IsDirectory() bool { return f.Location.IsDirectory() }
 
 // Place is where it is, with the very bytes of its name.
 func (f StoredFile) Place() ivoa.Stored {
-	at, _, _ := ivoa.ParseStored(f.Location)
+	at, _ := f.Location.Stored()
 	return at
 }
 

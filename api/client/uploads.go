@@ -8,16 +8,17 @@ import (
 	"net/url"
 	"strconv"
 
+	"starling/api/ivoa"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
 
 // Uploads is how much the user may send to the node for her sessions.
 type Uploads struct {
-	Location     string `json:"location"` // what that of every file begins with
-	LargestBytes int64  `json:"largestBytes"`
-	SpaceBytes   int64  `json:"spaceBytes"`
-	UsedBytes    int64  `json:"usedBytes"`
+	Location     ivoa.Location `json:"location"` // what that of every file begins with
+	LargestBytes int64         `json:"largestBytes"`
+	SpaceBytes   int64         `json:"spaceBytes"`
+	UsedBytes    int64         `json:"usedBytes"`
 	// Layers says that a job can inherit the working directory of others.
 	Layers bool `json:"layers,omitempty"`
 }

@@ -43,14 +43,9 @@ func AllowedRequest(r *ivoa.ExecutionRequest) *ivoa.ExecutionRequest {
 }
 
 func isFromJob(d ivoa.DataResource) bool {
-	simple, is := d.(*ivoa.SimpleDataResource)
-	if !is {
-		return false
-	}
-	_, layer := ivoa.LayerOf(d)
-	_, results, _ := ivoa.ParseResultsOf(simple.Location)
-	at, _, _ := ivoa.ParseStored(simple.Location)
-	return layer || results || at.Store == ivoa.StoreSessions
+	location := ivoa.LocationOf(d)
+	at, _ := location.Stored()
+	return location.Kind() == ivoa.OfWorkdir || location.Kind() == ivoa.OfJob || at.Store == ivoa.StoreSessions
 }
 
 // Repeatable reports whether a crate can run this kind of program.
@@ -87,7 +82,6 @@ func mayBeStore(r *ivoa.ExecutionRequest, resource string) bool {
 		if !is || resource != simple.Name() && resource != simple.UUID() {
 			return false
 		}
-		_, stored, _ := ivoa.ParseStored(simple.Location)
-		return stored || r.Schedule != nil && r.Schedule.Timing != nil
+		return simple.Location.Kind() == ivoa.InStore || r.Schedule != nil && r.Schedule.Timing != nil
 	})
 }

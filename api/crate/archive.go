@@ -49,8 +49,8 @@ func (p *Path) UnmarshalText(text []byte) error {
 func (m Member) Size() int { return 160 + len(m.Path) + len(m.Target) }
 
 // ArchiveAt returns the SHA-256 of the uploaded archive at a location, or "" if it has something else.
-func ArchiveAt(location string) string {
-	if f, uploaded, err := ivoa.ParseSent(location); uploaded && err == nil && f.Directory() {
+func ArchiveAt(location ivoa.Location) string {
+	if f, uploaded := location.Upload(); uploaded && f.Directory() {
 		return f.SHA256
 	}
 	return ""

@@ -90,7 +90,7 @@ func TestTheIDOfAResultIsItsPathAsAURI(t *testing.T) {
 func withUpload() Lineage {
 	l, sum, at := sample("out"), strings.Repeat("a", 64), FileTime{time.Unix(1800, 123456789).UTC()}
 	for _, name := range []string{"", "again/"} {
-		l.Jobs[0].Inputs = append(l.Jobs[0].Inputs, Input{File: File{Identifier: "starling://a/uploads/" + sum + "/" + name}, Directory: true})
+		l.Jobs[0].Inputs = append(l.Jobs[0].Inputs, Input{File: File{Identifier: ivoa.ParseLocation("starling://a/uploads/" + sum + "/" + name)}, Directory: true})
 	}
 	l.Archives = map[string]*Archive{sum: {Members: []Member{
 		{Path: "a b", Mode: 0o750, Modified: at},
@@ -148,7 +148,7 @@ func TestEveryWayOutOfAJobIsFound(t *testing.T) {
 	} {
 		resource, mode, _ := strings.Cut(mount, " ")
 		r := new(ivoa.ExecutionRequest)
-		r.Data = []ivoa.DataResource{&ivoa.SimpleDataResource{Component: ivoa.Component{Meta: &ivoa.Metadata{Name: "home"}}, Location: "starling://a/home/"}}
+		r.Data = []ivoa.DataResource{&ivoa.SimpleDataResource{Component: ivoa.Component{Meta: &ivoa.Metadata{Name: "home"}}, Location: ivoa.ParseLocation("starling://a/home/")}}
 		r.Compute = new(ivoa.SimpleComputeResource)
 		r.Compute.Mounted().Volumes = []ivoa.VolumeMount{&ivoa.SimpleVolumeMount{Path: "/out", Resource: resource, Mode: ivoa.VolumeMode(mode)}}
 		assert.Equal(t, want, Exported(r), mount)
@@ -159,7 +159,7 @@ func TestEveryWayOutOfAJobIsFound(t *testing.T) {
 
 func TestWritableDataOfAnArrayAreAWayOutSinceEachRunMayGetAStore(t *testing.T) {
 	r := new(ivoa.ExecutionRequest)
-	r.Data = []ivoa.DataResource{&ivoa.SimpleDataResource{Component: ivoa.Component{Meta: &ivoa.Metadata{Name: "set"}}, Location: "https://example.org/set"}}
+	r.Data = []ivoa.DataResource{&ivoa.SimpleDataResource{Component: ivoa.Component{Meta: &ivoa.Metadata{Name: "set"}}, Location: ivoa.ParseLocation("https://example.org/set")}}
 	r.Compute = new(ivoa.SimpleComputeResource)
 	r.Compute.Mounted().Volumes = []ivoa.VolumeMount{&ivoa.SimpleVolumeMount{Path: "/set", Resource: "set", Mode: ivoa.ReadWrite}}
 	assert.Empty(t, Exported(r))

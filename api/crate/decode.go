@@ -93,7 +93,7 @@ func Decode(metadata []byte) (*Summary, error) {
 	s.Options, s.Links, s.Printed = AllowedOptions(s.Options), nodes.outputs(linksID), nodes.outputs(printedID)
 	for _, n := range nodes {
 		location, _ := n.Identifier.(string)
-		if sum := ArchiveAt(location); sum != "" && n.IsBasedOn == nil {
+		if sum := ArchiveAt(ivoa.ParseLocation(location)); sum != "" && n.IsBasedOn == nil {
 			archive, err := nodes.archive(n, sum)
 			if err != nil {
 				return nil, err

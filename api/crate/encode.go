@@ -149,7 +149,7 @@ func escape(name string) string {
 }
 
 func plainFile(id string, f File) *entity {
-	file := &entity{ID: id, Type: "File", Name: f.Name, Identifier: f.Identifier, SHA256: f.SHA256, EncodingFormat: mediaType(f.Name)}
+	file := &entity{ID: id, Type: "File", Name: f.Name, Identifier: f.Identifier.Unredacted(), SHA256: f.SHA256, EncodingFormat: mediaType(f.Name)}
 	if f.Bytes > 0 {
 		file.ContentSize = strconv.FormatInt(f.Bytes, 10)
 	}
@@ -264,7 +264,7 @@ func (e *encoder) addAttempts(action *entity, attempts []Attempt) {
 }
 
 func (e *encoder) addInput(in Input) ref {
-	id := localID("input", in.Name, in.Identifier, in.SHA256, in.Listing)
+	id := localID("input", in.Name, in.Identifier.Unredacted(), in.SHA256, in.Listing)
 	if e.added[id] {
 		return ref{id}
 	}
@@ -305,7 +305,7 @@ func (e *encoder) selectedResults(in Input) (files refs) {
 	}
 	other := ivoa.OtherSpelling(in.Path, ivoa.AnyStart)
 	for _, run := range e.runsOf(source) {
-		if source.Array && (run.Error != "" || run.Site != ivoa.HolderOf(in.Identifier)) { // each site's runs are one input
+		if source.Array && (run.Error != "" || run.Site != in.Identifier.Site()) { // each site's runs are one input
 			continue
 		}
 		for i, f := range run.Results {

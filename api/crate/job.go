@@ -92,8 +92,8 @@ type Attempt struct {
 type File struct {
 	Name string `json:"name"`
 	// Identifier is an input's location or its name in a catalogue, and where a result was sent.
-	Identifier string `json:"identifier,omitempty"`
-	Bytes      int64  `json:"bytes,omitzero"`
+	Identifier ivoa.Location `json:"identifier,omitzero"`
+	Bytes      int64         `json:"bytes,omitzero"`
 	// SHA256 was computed by the executor, and Checksums are what a catalogue or the request says.
 	SHA256    string          `json:"sha256,omitempty"`
 	Checksums []ivoa.Checksum `json:"checksums,omitempty"`

@@ -143,7 +143,7 @@ func pinInputs(request *ivoa.ExecutionRequest, runs []*Job, array bool) (unpinne
 			if array {
 				pin.Run = run.Run
 			}
-			if _, uploaded, err := ivoa.ParseSent(in.Identifier); uploaded && err == nil || in.Job != "" { // neither can change
+			if _, uploaded := in.Identifier.Upload(); uploaded || in.Job != "" { // neither can change
 				continue
 			}
 			if in.SHA256 == "" {

@@ -22,12 +22,15 @@ func Inspect(w *ivoa.Workflow, main, parameters Part, load Loader) (ignored []st
 	case len(n.hinted) > 0:
 		w.Containers = ivoa.ContainersHinted
 	}
-	w.Needs = ivoa.WorkflowNeeds{Features: unique(n.features), HintedImages: unique(n.hinted), Data: unique(n.data)}
+	w.Needs = ivoa.WorkflowNeeds{Features: unique(n.features), HintedImages: unique(n.hinted)}
+	for _, text := range unique(n.data) {
+		w.Needs.Data = append(w.Needs.Data, ivoa.ParseLocation(text))
+	}
 	// Engines take versions in development by an option, which they check themselves.
 	if version := shortName(load.member(main, "cwlVersion").text()); !strings.Contains(version, "dev") {
 		w.TypeVersion = cmp.Or(w.TypeVersion, strings.TrimPrefix(version, "cwl:"))
 	}
-	_, fragment, _ := strings.Cut(w.URL, "#")
+	_, fragment, _ := strings.Cut(w.URL.Unredacted(), "#")
 	for _, process := range load.entries(load.member(main, "$graph"), "id") {
 		if shortName(process.name) == cmp.Or(fragment, "main") {
 			main = process.Part

@@ -62,7 +62,7 @@ func TestTheNeedsOfStepsAndParametersAreNoted(t *testing.T) {
 		`{"msin": [{"class": "Directory", "path": "starling://a/s/1.ms"}], "text": "starling://a/s/x"}`)
 	require.NoError(t, err)
 	assert.Equal(t, ivoa.Workflow{TypeVersion: "v1.2", Containers: ivoa.ContainersHinted, Needs: ivoa.WorkflowNeeds{
-		Features: []string{InplaceUpdate}, HintedImages: []string{"dp3"}, Data: []string{"starling://a/s/1.ms/"},
+		Features: []string{InplaceUpdate}, HintedImages: []string{"dp3"}, Data: []ivoa.Location{ivoa.ParseLocation("starling://a/s/1.ms/")},
 	}}, w)
 }
 

@@ -43,7 +43,7 @@ type ArrayTiming struct {
 	Sources     []ArrayInput `json:"sources,omitempty"`
 	ItemSources []string     `json:"itemSources,omitempty"`
 	// ItemList is the location of an upload that has all items instead: an ItemList as JSON.
-	ItemList string `json:"itemList,omitempty"`
+	ItemList Location `json:"itemList,omitzero"`
 	// MaxFailures stops the array when so many runs have failed; 0: never.
 	MaxFailures int64 `json:"maxFailures,omitzero"`
 

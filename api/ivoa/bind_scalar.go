@@ -32,7 +32,7 @@ func (b *binder) scalar(s *Shape, n *Node, v reflect.Value) error {
 func (b *binder) text(n *Node, v reflect.Value) error {
 	switch n.Form {
 	case TextForm, NumberForm, BoolForm:
-		v.SetString(n.Text)
+		setText(v, n.Text)
 		return nil
 	}
 	return b.want(TextForm, n)

@@ -48,9 +48,9 @@ func cloneInto(to, from reflect.Value) {
 	}
 }
 
-// cloneStruct copies field by field, but instants whole: they have no parts to share.
+// cloneStruct copies field by field, but instants and locations whole: they have no parts to share.
 func cloneStruct(to, from reflect.Value) {
-	if from.Type() == typeOf[Time]() {
+	if from.Type() == typeOf[Time]() || from.Type() == typeOf[Location]() {
 		to.Set(from)
 		return
 	}

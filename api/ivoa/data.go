@@ -33,7 +33,15 @@ type SimpleDataResource struct {
 	Component
 	Lifecycle
 	Placement
-	Location string `json:"location,omitempty"`
+	Location Location `json:"location,omitzero"`
+}
+
+// LocationOf returns the location of simple data. Other kinds have none.
+func LocationOf(d DataResource) Location {
+	if simple, is := d.(*SimpleDataResource); is {
+		return simple.Location
+	}
+	return Location{}
 }
 
 // S3DataResource is an object, or a whole bucket where Object is empty.

@@ -17,7 +17,7 @@ type Found struct {
 	Files []FoundFile `json:"files,omitempty" xml:"files>file"`
 	// List and Groups stand for Files where those are too many for a request. List is the location of
 	// an upload that has them all, and each group sums up those that lie in the same places.
-	List   string      `json:"list,omitempty"`
+	List   Location    `json:"list,omitzero"`
 	Groups []FoundFile `json:"groups,omitempty" xml:"groups>group"`
 }
 
@@ -26,7 +26,7 @@ func (f *Found) Parts() []FoundFile {
 	switch {
 	case f == nil:
 		return nil
-	case f.List != "":
+	case !f.List.IsZero():
 		return f.Groups
 	}
 	return f.Files
@@ -68,6 +68,9 @@ type FoundCopy struct {
 	// Area is the storage area for which its catalogue hands out tokens, as SRCNet's does.
 	Area string `json:"area,omitempty"`
 }
+
+// At parses the URL. It is kept as text, since a dataset may have a million copies.
+func (c FoundCopy) At() Location { return ParseLocation(c.Location) }
 
 // InVOSpace reports whether a location is that of a node in a VOSpace.
 func InVOSpace(location string) bool {

@@ -57,7 +57,7 @@ func (a *arbitrary) value(s *Shape, v reflect.Value) {
 		n := a.node(3)
 		v.SetBytes(AppendNode(nil, &n))
 	case TextForm:
-		v.SetString(a.text())
+		setText(v, a.text())
 	case BoolForm:
 		v.SetBool(a.upTo(1) == 1)
 	case IntForm:

@@ -50,7 +50,7 @@ func (t *ArrayTiming) SetItems(l ItemList) error {
 	if len(l.Inputs) != len(t.Inputs) || len(l.Sources) != len(t.Sources) || t.Each == nil && len(l.Each) > 0 {
 		return errors.New("the list must have the same each, inputs and sources as the timing")
 	}
-	t.ItemList = ""
+	t.ItemList = Location{}
 	t.ItemSources = l.ItemSources
 	t.Values, t.GroupEnds = l.Values, l.GroupEnds
 	if t.Each != nil {

@@ -2,7 +2,6 @@ package ivoa
 
 import (
 	"slices"
-	"strings"
 )
 
 // File is something that a job reads or writes.
@@ -10,7 +9,7 @@ type File struct {
 	// Data is one of the request's data resources, or a simple one for a location that the executable has.
 	Data DataResource
 	// Location points to the executable's own member; nil: the file is among the request's data.
-	Location *string
+	Location *Location
 	// Result says that it is the result of a task.
 	Result bool
 }
@@ -22,7 +21,7 @@ func (c *Components) Files() []File {
 	for _, d := range c.Data {
 		files = append(files, File{Data: d})
 	}
-	add := func(location *string, result bool) {
+	add := func(location *Location, result bool) {
 		d := &SimpleDataResource{Location: *location}
 		d.Kind = KindSimpleData
 		files = append(files, File{d, location, result})
@@ -33,7 +32,7 @@ func (c *Components) Files() []File {
 			add(&e.Results[i].Location, true)
 		}
 	case *Workflow:
-		if strings.Contains(e.URL, "://") {
+		if e.URL.IsURL() {
 			add(&e.URL, false)
 		}
 		for i := range e.Attachments {

@@ -37,7 +37,7 @@ func (w *jsonWriter) value(s *Shape, v reflect.Value) {
 	case RawForm:
 		w.raw(v.Bytes())
 	case TextForm:
-		w.text(v.String())
+		w.text(textIn(v))
 	case BoolForm:
 		w.out = strconv.AppendBool(w.out, v.Bool())
 	case IntForm:

@@ -1,7 +1,5 @@
 package ivoa
 
-import "strings"
-
 // LayerPrefix begins the location of a layer: what a job, or all runs of an array, have changed in their working directory.
 //
 //	workdir:JOB
@@ -16,17 +14,7 @@ const ChangesSuffix = ".changes"
 const layerSuffix = ".layer"
 
 // LayerOf returns the job whose layer a data resource is, in either form.
-func LayerOf(d DataResource) (job string, is bool) {
-	simple, is := d.(*SimpleDataResource)
-	if !is {
-		return "", false
-	}
-	if at, _, _ := ParseStored(simple.Location); at.IsSelection() {
-		s, _ := ParseSelection(at.Path)
-		return s.Session, s.Layer
-	}
-	return strings.CutPrefix(simple.Location, LayerPrefix)
-}
+func LayerOf(d DataResource) (job string, is bool) { return LocationOf(d).Layer() }
 
 // WorkAtSite is the advice for users whom copies and layers serve badly, as they do above LargeWorkdir bytes.
 const (

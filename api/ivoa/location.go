@@ -2,7 +2,8 @@ package ivoa
 
 import (
 	"errors"
-	"log/slog"
+	"net/url"
+	"path"
 	"strings"
 )
 
@@ -12,7 +13,7 @@ import (
 // An invalid location is still a Location, and carries its error. A request with one is answered with NO and the reason,
 // and a stored job opens whatever an earlier release has accepted.
 //
-// These are the kinds and their uses. TestKindsOfLocation holds the table to the code.
+// These are the kinds, and what a job may do with each. TestEveryKindOfLocationInEveryUse has the answers of all methods.
 //
 //	kind       written as                           Site  input  mounted  result  secrets  who replaces it
 //	External   https://HOST/PATH?QUERY, vos://, …   no    yes    no       yes     yes      nobody
@@ -87,8 +88,14 @@ func (l Location) Kind() LocationKind { return l.kind }
 // IsZero reports whether there is no location.
 func (l Location) IsZero() bool { return l.text == "" }
 
+// IsURL reports whether the text has a ://, and so is no path or name.
+func (l Location) IsURL() bool { return strings.Contains(l.text, "://") }
+
 // Site is the node that holds an upload or a place in a store. It is "" for other kinds, and for an invalid location.
 func (l Location) Site() string { return l.place.Node }
+
+// IsHeld reports whether it has the scheme of uploads and stores, valid or not.
+func (l Location) IsHeld() bool { return l.kind == Upload || l.kind == InStore }
 
 // Stored returns the place of a valid location of the kind InStore.
 func (l Location) Stored() (Stored, bool) {
@@ -107,6 +114,13 @@ func (l Location) Upload() (SentFile, bool) {
 	return SentFile{Node: l.place.Node, SHA256: sum, Name: name}, true
 }
 
+// Selection returns the results that a location in the store StoreSessions selects.
+func (l Location) Selection() (Selection, bool) {
+	at, _ := l.Stored()
+	s, is := ParseSelection(at.Path)
+	return s, is && at.Store == StoreSessions
+}
+
 // Results returns what a location of the kind OfJob names. That of an invalid one may be incomplete.
 func (l Location) Results() (ResultsOf, bool) {
 	if l.kind != OfJob {
@@ -117,8 +131,7 @@ func (l Location) Results() (ResultsOf, bool) {
 
 // Layer returns the job whose changes to its working directory a location names, before or after admission has replaced it.
 func (l Location) Layer() (job string, is bool) {
-	if at, _ := l.Stored(); at.IsSelection() {
-		s, _ := ParseSelection(at.Path)
+	if s, is := l.Selection(); is {
 		return s.Session, s.Layer
 	}
 	if l.kind != OfWorkdir {
@@ -128,32 +141,24 @@ func (l Location) Layer() (job string, is bool) {
 }
 
 // PathIn returns the path below a directory of a store, and whether the location lies there.
-func (l Location) PathIn(dir Stored) (path string, inside bool) {
+func (l Location) PathIn(dir Stored) (below string, inside bool) {
 	at, stored := l.Stored()
-	path, inside = strings.CutPrefix(at.Path, dir.Path)
-	return path, stored && inside && dir.Directory() && dir.Node == at.Node && dir.Store == at.Store
+	below, inside = strings.CutPrefix(at.Path, dir.Path)
+	return below, stored && inside && dir.Directory() && dir.Node == at.Node && dir.Store == at.Store
 }
 
 // Unredacted returns the text as it was written. Its password or query may be a credential: use it to fetch, to send or
 // to store, and String for messages.
 func (l Location) Unredacted() string { return l.text }
 
-// Redacted returns the location without a user, a password and a query.
+// Redacted returns the location without a user, a password and a query. It keeps its options.
 func (l Location) Redacted() Location {
 	u := SplitURL(l.text)
-	u.Query = ""
-	if scheme, rest, is := strings.Cut(u.Base, "://"); is {
-		authority, _, _ := strings.Cut(rest, "/")
-		u.Base = scheme + "://" + rest[strings.LastIndexByte(authority, '@')+1:]
-	}
-	return ParseLocation(u.String())
+	return ParseLocation(u.Redacted() + u.Fragment)
 }
 
 // String is for messages. It leaves out the options too, since some services put a token after the #.
-func (l Location) String() string { return l.Redacted().Address().text }
-
-// LogValue keeps secrets out of the log, which would otherwise prefer MarshalText to String.
-func (l Location) LogValue() slog.Value { return slog.StringValue(l.String()) }
+func (l Location) String() string { return SplitURL(l.text).Redacted() }
 
 // MarshalText returns the whole text.
 func (l Location) MarshalText() ([]byte, error) { return []byte(l.text), nil }
@@ -172,6 +177,33 @@ func (l Location) Address() Location {
 		l.place.Store = strings.TrimPrefix(l.text, LayerPrefix)
 	}
 	return l
+}
+
+// FileName is what the file is called in a job: the option name, or else the end of the path.
+func (l Location) FileName() string {
+	u, err := url.Parse(l.Address().text)
+	if err != nil || l.Name() != "" {
+		return l.Name()
+	}
+	return path.Base(u.Path)
+}
+
+// IsDirectory reports whether the address ends with a slash.
+func (l Location) IsDirectory() bool { return strings.HasSuffix(l.Address().text, "/") }
+
+// AsDirectory ends the path with a slash.
+func (l Location) AsDirectory() Location {
+	return ParseLocation(SplitURL(l.text).AsDirectory().String())
+}
+
+// Below returns a file in a directory, as URL.Below does.
+func (l Location) Below(name string) Location {
+	return ParseLocation(SplitURL(l.text).Below(name).String())
+}
+
+// Replace replaces the first occurrence of a text, and keeps all other bytes: escaping them again would hide placeholders.
+func (l Location) Replace(old, new string) Location {
+	return ParseLocation(strings.Replace(l.text, old, new, 1))
 }
 
 // Rewrite returns the location whose text a function has changed, as by filling in placeholders.

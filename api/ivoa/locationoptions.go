@@ -31,6 +31,9 @@ const existedMark = "existed"
 // OptionsErr says what is wrong with the options. The other options and the address are good all the same.
 func (l Location) OptionsErr() error { return errorOf(l.options.invalid) }
 
+// HasOptions reports whether the location has a #.
+func (l Location) HasOptions() bool { return strings.Contains(l.text, "#") }
+
 // Name is the option name: what the file is called in the job. Without it, the file is called as the location ends.
 func (l Location) Name() string { return l.options.name }
 
@@ -60,6 +63,26 @@ func (l Location) Checksums() (all map[string]string) {
 // WithName sets the name of the file in the job.
 func (l Location) WithName(name string) Location { return l.with("name=" + escapeOption(name)) }
 
+// WithBytes sets the size that the file must have.
+func (l Location) WithBytes(bytes int64) Location {
+	return l.with("size=" + strconv.FormatInt(bytes, 10))
+}
+
+// WithSHA256 sets that checksum. It comes first, so that a measured size stays last.
+func (l Location) WithSHA256(sum string) Location {
+	address, fragment, _ := strings.Cut(l.text, "#")
+	return ParseLocation(strings.TrimSuffix(address+"#sha256="+sum+"&"+fragment, "&"))
+}
+
+// WithoutAbout undoes WithAbout. A size that other options follow is the user's own, and stays.
+func (l Location) WithoutAbout() Location {
+	option := "about=" + strconv.FormatInt(l.About(), 10)
+	if l.About() == 0 || !strings.HasSuffix(l.text, "#"+option) && !strings.HasSuffix(l.text, "&"+option) {
+		return l
+	}
+	return ParseLocation(l.text[:len(l.text)-len(option)-1])
+}
+
 // WithAbout notes a measured size.
 func (l Location) WithAbout(bytes int64) Location {
 	return l.with("about=" + strconv.FormatInt(bytes, 10))
@@ -84,7 +107,7 @@ func (l Location) WithOptionsOf(other Location) Location {
 }
 
 func (l Location) with(option string) Location {
-	if strings.Contains(l.text, "#") {
+	if l.HasOptions() {
 		return ParseLocation(l.text + "&" + option)
 	}
 	return ParseLocation(l.text + "#" + option)

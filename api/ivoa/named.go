@@ -35,7 +35,7 @@ func DataNamed(text string) (DataResource, error) {
 		bucket, key, _ := strings.Cut(strings.TrimPrefix(u.Path, "/"), "/")
 		return &S3DataResource{Component: Component{Kind: KindS3Data}, Endpoint: u.Scheme + "://" + u.Host, Bucket: bucket, Object: key}, nil
 	case isURL && scheme != "" && rest != "":
-		return &SimpleDataResource{Component: Component{Kind: KindSimpleData}, Location: text}, nil
+		return &SimpleDataResource{Component: Component{Kind: KindSimpleData}, Location: ParseLocation(text)}, nil
 	case !isURL && scopeAndName().MatchString(text):
 		scope, name, _ := strings.Cut(text, ":")
 		return &RucioDataResource{Component: Component{Kind: KindRucioData}, Rucio: &Rucio{Scope: scope, Object: name}}, nil

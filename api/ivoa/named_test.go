@@ -14,7 +14,7 @@ func TestDataAreNamedAsPeopleWriteThem(t *testing.T) {
 		"IVO://ska.example/obs?1":      &IvoaDataResource{Component: Component{Kind: KindIvoaData}, Ivoa: &Ivoa{Ivoid: "IVO://ska.example/obs?1"}},
 		"ivo://ska.example/obs?1#pos=CIRCLE 180 +1 0.1&BAND=0.2%200.22": &IvoaDataResource{Component: Component{Kind: KindIvoaData}, Ivoa: &Ivoa{Ivoid: "ivo://ska.example/obs?1"}, Cutout: &Cutout{Pos: "CIRCLE 180 +1 0.1", Band: "0.2 0.22"}},
 		"ivo://ska.example/obs#2":    &IvoaDataResource{Component: Component{Kind: KindIvoaData}, Ivoa: &Ivoa{Ivoid: "ivo://ska.example/obs#2"}},
-		"https://example.org/a.fits": &SimpleDataResource{Component: Component{Kind: KindSimpleData}, Location: "https://example.org/a.fits"},
+		"https://example.org/a.fits": &SimpleDataResource{Component: Component{Kind: KindSimpleData}, Location: ParseLocation("https://example.org/a.fits")},
 	} {
 		d, err := DataNamed(text)
 		require.NoError(t, err, text)

@@ -30,7 +30,7 @@ func (f *Found) Fingerprint() string {
 		return ""
 	}
 	lines := []string{fmt.Sprint(f.Count())}
-	if f.List != "" {
+	if !f.List.IsZero() {
 		lines = append(lines, fmt.Sprint(f.Bytes(), " bytes"))
 	}
 	for _, file := range f.Files {

@@ -84,6 +84,10 @@ func scribble(v reflect.Value) {
 			v.SetMapIndex(key, reflect.ValueOf("scribbled"))
 		}
 	case reflect.Struct:
+		if v.Type() == typeOf[Location]() {
+			setText(v, "scribbled")
+			return
+		}
 		if v.Type() == typeOf[Time]() {
 			return
 		}
@@ -127,7 +131,7 @@ func full(s *Shape, name string) reflect.Value {
 	case MapForm:
 		v.Set(reflect.ValueOf(map[string]string{"NAME": "value"}))
 	case TextForm:
-		v.SetString(sensible(name))
+		setText(v, sensible(name))
 	case BoolForm:
 		v.SetBool(true)
 	case IntForm:

@@ -2,7 +2,6 @@ package ivoa
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"net/url"
 	"path"
@@ -61,7 +60,7 @@ func (t *ArrayTiming) WithoutItems() *ArrayTiming {
 	for _, in := range short.AllInputs() {
 		in.Items = nil
 	}
-	short.Sources, short.ItemSources, short.ItemList = slices.Clone(t.Sources), nil, ""
+	short.Sources, short.ItemSources, short.ItemList = slices.Clone(t.Sources), nil, Location{}
 	for i := range short.Sources {
 		short.Sources[i].Items = nil
 	}
@@ -140,6 +139,11 @@ func (v RunValues) Fill(text string, escape func(string) string) string {
 	})
 }
 
+// FillLocation is Fill for a location.
+func (v RunValues) FillLocation(l Location, escape func(string) string) Location {
+	return ParseLocation(v.Fill(l.text, escape))
+}
+
 // stem is a name without its extension, and without that of its compression: m31 for m31.fits.fz.
 func stem(name string) string {
 	bare := name
@@ -158,17 +162,32 @@ func Varies(text string, overFiles bool) bool {
 	return one.Fill(text, nil) != other.Fill(text, nil)
 }
 
+// ItemLocations returns the locations of an item of an ArrayInput. An item that is a path has none.
+func ItemLocations(item string) (locations []Location) {
+	if !strings.Contains(item, "://") {
+		return nil
+	}
+	for text := range strings.FieldsSeq(item) {
+		locations = append(locations, ParseLocation(text))
+	}
+	return locations
+}
+
+// ItemAt is the inverse of ItemLocations.
+func ItemAt(locations ...Location) string {
+	texts := make([]string, len(locations))
+	for i, location := range locations {
+		texts[i] = location.text
+	}
+	return strings.Join(texts, " ")
+}
+
 // ItemName is what an item of an ArrayInput is called below the path at which its data are mounted.
 func ItemName(item string) string {
-	if !strings.Contains(item, "://") {
-		return strings.TrimSuffix(item, "/")
+	if locations := ItemLocations(item); locations != nil {
+		return locations[0].FileName()
 	}
-	first, _, _ := strings.Cut(item, " ")
-	content, _ := ParseContent(first)
-	if u, err := url.Parse(content.Location); err == nil && content.Name == "" {
-		return path.Base(u.Path)
-	}
-	return content.Name
+	return strings.TrimSuffix(item, "/")
 }
 
 // ResultsPrefix begins the locations of other sessions' results.
@@ -186,32 +205,15 @@ type ResultsOf struct {
 }
 
 // Location writes the location.
-func (r ResultsOf) Location() string {
-	location := ResultsPrefix + r.Session
+func (r ResultsOf) Location() Location {
+	text := ResultsPrefix + r.Session
 	if r.Path != "" {
-		location += "/" + (&url.URL{Path: r.Path}).EscapedPath()
+		text += "/" + (&url.URL{Path: r.Path}).EscapedPath()
 	}
 	if r.Name != "" {
-		location = URL{Base: location}.With("name", r.Name).String()
+		return ParseLocation(text).WithName(r.Name)
 	}
-	return location
-}
-
-// ParseResultsOf reads a location; is says whether it has that scheme.
-func ParseResultsOf(location string) (r ResultsOf, is bool, err error) {
-	if !strings.HasPrefix(location, ResultsPrefix) {
-		return r, false, nil
-	}
-	content, err := ParseContent(location)
-	if err != nil {
-		return r, true, err
-	}
-	session, escaped, _ := strings.Cut(strings.TrimPrefix(content.Location, ResultsPrefix), "/")
-	at, err := url.PathUnescape(escaped)
-	if err != nil {
-		return r, true, errors.New("a % in a file's name is written %25")
-	}
-	return ResultsOf{session, strings.TrimSuffix(at, "/"), content.Name}, true, CheckStoredPath(at)
+	return ParseLocation(text)
 }
 
 // parseResults reads JOB/PATH.

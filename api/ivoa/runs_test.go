@@ -49,12 +49,13 @@ func FuzzParseResultsOf(f *testing.F) {
 	f.Add("session:01a2b349-edd6-8000-8000-ca978112ca1b/work/a%20b%23%3F&c#name=a%26b")
 	f.Add("session:x/../y")
 	f.Fuzz(func(t *testing.T, location string) {
-		r, is, err := ParseResultsOf(location)
-		if !is || err != nil {
+		l := ParseLocation(location)
+		r, is := l.Results()
+		if !is || l.Err() != nil || l.OptionsErr() != nil {
 			return
 		}
-		again, _, err := ParseResultsOf(r.Location())
-		require.NoError(t, err)
+		again, _ := r.Location().Results()
+		require.NoError(t, r.Location().Err())
 		require.Equal(t, r, again)
 		want := Selection{Session: "id", Runs: 2, Path: r.Path}
 		got, _ := ParseSelection(want.At("a").Path)

@@ -27,8 +27,8 @@ type SentFile struct {
 func (f SentFile) Directory() bool { return f.Name == "" || strings.HasSuffix(f.Name, "/") }
 
 // Location writes the file's location.
-func (f SentFile) Location() string {
-	return SchemeSent + "://" + f.Node + "/uploads/" + f.SHA256 + "/" + f.PathName()
+func (f SentFile) Location() Location {
+	return ParseLocation(SchemeSent + "://" + f.Node + "/uploads/" + f.SHA256 + "/" + f.PathName())
 }
 
 // PathName is the file's name as a location has it.
@@ -41,25 +41,6 @@ func (f SentFile) PathName() string {
 }
 
 var errSent = errors.New("want starling://NODE/uploads/SHA256/NAME, as `starling run` makes it of a file that it has sent")
-
-// ParseSent reads a location; sent is false where it is of another scheme.
-func ParseSent(location string) (f SentFile, sent bool, err error) {
-	plain, _, _ := strings.Cut(location, "#")
-	scheme, rest, _ := strings.Cut(plain, "://")
-	if !strings.EqualFold(scheme, SchemeSent) {
-		return SentFile{}, false, nil
-	}
-	parts := strings.SplitN(rest, "/", 4)
-	if len(parts) != 4 || parts[0] == "" || parts[1] != "uploads" || len(parts[2]) != 64 || strings.Trim(parts[2], "0123456789abcdef") != "" {
-		return SentFile{}, true, errSent
-	}
-	name, err := url.PathUnescape(parts[3])
-	plainName := strings.TrimSuffix(name, "/")
-	if err != nil || len(name) > 255 || strings.ContainsAny(plainName, "/\x00") || plainName == "." || plainName == ".." || name == "/" {
-		return SentFile{}, true, errSent
-	}
-	return SentFile{Node: parts[0], SHA256: parts[2], Name: name}, true, nil
-}
 
 func isAmongUploads(afterScheme string) bool {
 	_, rest, _ := strings.Cut(afterScheme, "/")

@@ -13,21 +13,18 @@ func TestALocationOfASentFileSaysWhatItIs(t *testing.T) {
 	for _, f := range []SentFile{
 		{"jodrell", sum, "fit.py"}, {"jodrell", sum, "my catalogue/"}, {"jodrell", sum, ""}, {"jodrell", sum, "50%#?é"},
 	} {
-		got, sent, err := ParseSent(f.Location() + "#size=5")
-		require.NoError(t, err, f.Location())
-		assert.True(t, sent)
+		got, valid := f.Location().WithBytes(5).Upload()
+		require.True(t, valid, f.Location())
 		assert.Equal(t, f, got)
 	}
 	assert.True(t, SentFile{Name: "a/"}.Directory())
 	assert.False(t, SentFile{Name: "a"}.Directory())
 
-	_, sent, err := ParseSent("https://h/uploads/" + sum + "/a")
-	require.NoError(t, err)
-	assert.False(t, sent)
+	assert.Equal(t, External, ParseLocation("https://h/uploads/"+sum+"/a").Kind())
 	for _, bad := range []string{"starling://", "starling://n/uploads/ab/x", "starling://n/files/" + sum + "/x", "starling:///uploads/" + sum + "/x",
 		"starling://n/uploads/" + sum + "/..", "starling://n/uploads/" + sum + "/a%2Fb", "starling://n/uploads/" + sum + "//", "starling://n/uploads/" + sum} {
-		_, sent, err := ParseSent(bad)
-		assert.True(t, sent, bad)
-		require.Error(t, err, bad)
+		_, valid := ParseLocation(bad).Upload()
+		assert.True(t, ParseLocation(bad).IsHeld(), bad)
+		assert.False(t, valid, bad)
 	}
 }

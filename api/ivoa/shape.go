@@ -69,6 +69,23 @@ func (f *Field) in(v reflect.Value) reflect.Value {
 	return v
 }
 
+// textIn returns a value of TextForm, which is a string or a Location.
+func textIn(v reflect.Value) string {
+	if v.Kind() == reflect.String {
+		return v.String()
+	}
+	location, _ := reflect.TypeAssert[Location](v)
+	return location.text
+}
+
+func setText(v reflect.Value, text string) {
+	if v.Kind() == reflect.String {
+		v.SetString(text)
+		return
+	}
+	*v.Addr().Interface().(*Location) = ParseLocation(text)
+}
+
 // add returns the shape of a type, building it where it is new.
 func (c *Codec) add(typ reflect.Type) *Shape {
 	if s, ok := c.shapes[typ]; ok {
@@ -83,6 +100,8 @@ func (c *Codec) build(typ reflect.Type) *Shape {
 	switch {
 	case typ == reflect.TypeFor[Raw]():
 		return &Shape{Form: RawForm, Typ: typ}
+	case typ == reflect.TypeFor[Location]():
+		return &Shape{Form: TextForm, Typ: typ}
 	case typ == reflect.TypeFor[Time]():
 		return &Shape{Form: TimeForm, Typ: typ}
 	}

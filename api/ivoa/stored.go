@@ -49,41 +49,11 @@ func (s Stored) Name() string {
 }
 
 // Location writes the place as a location.
-func (s Stored) Location() string {
-	return SchemeSent + "://" + s.Node + "/" + s.Store + "/" + EscapePath(s.Path)
+func (s Stored) Location() Location {
+	return ParseLocation(SchemeSent + "://" + s.Node + "/" + s.Store + "/" + EscapePath(s.Path))
 }
 
 var errStored = errors.New("want starling://NODE/STORE/PATH, as starling://NODE/home/table.csv; a directory ends with a slash")
-
-// ParseStored reads a location. What follows a # is left out: see ParseContent. Stored is
-// false for a location of another scheme, and for that of a file that was sent (see
-// ParseSent).
-func ParseStored(location string) (s Stored, stored bool, err error) {
-	plain, _, _ := strings.Cut(location, "#")
-	scheme, rest, _ := strings.Cut(plain, "://")
-	if !strings.EqualFold(scheme, SchemeSent) {
-		return Stored{}, false, nil
-	}
-	parts := strings.SplitN(rest, "/", 3)
-	parts[0] = strings.ToLower(parts[0]) // as in any URL
-	if len(parts) > 1 && parts[1] == storeSent {
-		return Stored{}, false, nil
-	}
-	if len(parts) != 3 || !isLabel(parts[0]) || !isLabel(parts[1]) {
-		return Stored{}, true, errStored
-	}
-	if strings.Contains(parts[2], "?") {
-		return Stored{}, true, errors.New("a ? in a file's name is written %3F")
-	}
-	path, err := url.PathUnescape(parts[2])
-	if err != nil {
-		return Stored{}, true, errors.New("a % in a file's name is written %25")
-	}
-	if err := CheckStoredPath(path); err != nil {
-		return Stored{}, true, err
-	}
-	return Stored{Node: parts[0], Store: parts[1], Path: path}, true, nil
-}
 
 // parseStored reads NODE/STORE/PATH.
 func parseStored(text string) (Stored, error) {
@@ -110,14 +80,6 @@ func parsePath(escaped string) (string, error) {
 	return path, CheckStoredPath(path)
 }
 
-// PathIn returns the path of one location below another, which is a directory of a store, and whether it lies there.
-func PathIn(directory, location string) (path string, inside bool) {
-	dir, _, _ := ParseStored(directory)
-	at, _, _ := ParseStored(location)
-	path, inside = strings.CutPrefix(at.Path, dir.Path)
-	return path, inside && dir.Directory() && dir.Node != "" && dir.Node == at.Node && dir.Store == at.Store
-}
-
 // CheckStoredPath says why no file of a store can have a path.
 func CheckStoredPath(path string) error {
 	if len(path) > maxStoredPath {
@@ -139,22 +101,15 @@ func CheckStoredPath(path string) error {
 	return nil
 }
 
+// IsFileName reports whether a file can be called so in any directory.
+func IsFileName(name string) bool {
+	return name != "" && len(name) <= maxStoredName && !strings.ContainsAny(name, "/\x00") && name != "." && name != ".."
+}
+
 // IsStoreName reports whether a store can have a name: lower-case letters, digits and
 // hyphens.
 func IsStoreName(name string) bool { return isLabel(name) && name != storeSent }
 
 func isLabel(text string) bool {
 	return text != "" && len(text) <= 63 && strings.Trim(text, "abcdefghijklmnopqrstuvwxyz0123456789-") == "" && text[0] != '-' && text[len(text)-1] != '-'
-}
-
-// HolderOf is the node that has what is at a location, be it in a store or sent there; "" for
-// a location of another kind.
-func HolderOf(location string) string {
-	if f, sent, err := ParseSent(location); sent && err == nil {
-		return f.Node
-	}
-	if s, stored, err := ParseStored(location); stored && err == nil {
-		return s.Node
-	}
-	return ""
 }

@@ -12,25 +12,23 @@ func TestALocationInAStoreSaysWhereItIs(t *testing.T) {
 	for _, s := range []Stored{
 		{"jodrell", "home", ""}, {"jodrell", "home", "a/b c.txt"}, {"jodrell", "shared", "run 7/"}, {"j", "home", "50%#?é\xff\n"},
 	} {
-		got, stored, err := ParseStored(s.Location() + "#size=5")
-		require.NoError(t, err, s.Location())
-		assert.True(t, stored)
+		got, valid := s.Location().WithBytes(5).Stored()
+		require.True(t, valid, s.Location())
 		assert.Equal(t, s, got)
 	}
 	assert.True(t, Stored{}.Directory())
 	assert.True(t, Stored{Path: "a/"}.Directory())
 	assert.Equal(t, "b", Stored{Path: "a/b/"}.Name())
 	for _, other := range []string{"https://h/home/a", "starling://n/uploads/" + strings.Repeat("0a", 32) + "/a"} {
-		_, stored, err := ParseStored(other)
-		require.NoError(t, err)
+		_, stored := ParseLocation(other).Stored()
+		require.NoError(t, ParseLocation(other).Err())
 		assert.False(t, stored)
 	}
 	for _, bad := range []string{"starling://", "starling://n", "starling://n/home", "starling:///home/a", "starling://n/Home/a", "starling://n:80/home/a",
 		"starling://n/home/..", "starling://n/home/a/%2E%2E/b", "starling://n/home//a", "starling://n/home/a//", "starling://n/home/%00", "starling://n/home/%", "starling://n/home/a?b",
 		"starling://n/home/" + strings.Repeat("x", 256), "starling://n/home/" + strings.Repeat("x/", 2000)} {
-		_, stored, err := ParseStored(bad)
-		assert.True(t, stored, bad)
-		require.Error(t, err, bad)
+		assert.Equal(t, InStore, ParseLocation(bad).Kind(), bad)
+		require.Error(t, ParseLocation(bad).Err(), bad)
 	}
 }
 
@@ -39,12 +37,11 @@ func FuzzParseStored(f *testing.F) {
 	f.Add("starling://jodrell/home/a/b%20c#size=5")
 	f.Add("STARLING://j/s/%2F")
 	f.Fuzz(func(t *testing.T, location string) {
-		s, stored, err := ParseStored(location)
-		if !stored || err != nil {
+		s, stored := ParseLocation(location).Stored()
+		if !stored {
 			return
 		}
-		again, stored, err := ParseStored(s.Location())
-		require.NoError(t, err)
+		again, stored := s.Location().Stored()
 		require.True(t, stored)
 		require.Equal(t, s, again)
 	})

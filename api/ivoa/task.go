@@ -35,7 +35,7 @@ type TaskResult struct {
 	// Prefix is cut off the paths that wildcards match, before they are put after Location.
 	Prefix string `json:"prefix,omitempty"`
 	// Location is a URL. That of a directory, or of several files, ends with a slash.
-	Location string `json:"location,omitempty"`
+	Location Location `json:"location,omitzero"`
 }
 
 // TaskStep is how far a step of a task has come, in the session's last attempt.
@@ -67,7 +67,7 @@ type Workflow struct {
 	Type        string `json:"type,omitempty"`
 	TypeVersion string `json:"typeVersion,omitempty"`
 	// URL is that of the workflow, or the name of an attachment.
-	URL string `json:"url,omitempty"`
+	URL Location `json:"url,omitzero"`
 	// Parameters are the workflow's own, any JSON value.
 	Parameters Raw `json:"parameters,omitempty"`
 	// ParametersText is the file, in YAML or JSON, that Parameters were made from. Engines that
@@ -94,7 +94,7 @@ type WorkflowNeeds struct {
 	// HintedImages are those of the containers among the hints.
 	HintedImages []string `json:"hintedImages,omitempty" xml:"hintedImages>image"`
 	// Data are the locations of inputs in the sites' stores. That of a directory ends with a slash.
-	Data []string `json:"data,omitempty" xml:"data>location"`
+	Data []Location `json:"data,omitempty" xml:"data>location"`
 }
 
 // UnchangedFile lists the uploads among the results of a workflow that has failed, separated by NUL.
@@ -124,7 +124,7 @@ type Attachment struct {
 	// Name is a relative path: "tools/sort.cwl".
 	Name string `json:"name,omitempty"`
 	// Location is the URL of its content.
-	Location string `json:"location,omitempty"`
+	Location Location `json:"location,omitzero"`
 }
 
 // LabelSRCNetJob is the label of a Task that has its job_id in SRCNet's jobs API.

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// URL is a location in the parts of RFC 3986, to be edited. Unlike url.URL it keeps every byte that isn't edited:
+// URL is a URL in the parts of RFC 3986, to be edited. Unlike url.URL it keeps every byte that isn't edited:
 // a signature covers the URL as it was written, and placeholders such as {index} must stay unescaped.
 type URL struct {
 	Base     string // scheme, host and path
@@ -13,7 +13,7 @@ type URL struct {
 	Fragment string // with its #; "": none
 }
 
-// SplitURL takes a location apart.
+// SplitURL takes a URL apart.
 func SplitURL(location string) URL {
 	u := URL{Base: location}
 	if at := strings.IndexByte(u.Base, '#'); at >= 0 {
@@ -28,6 +28,21 @@ func SplitURL(location string) URL {
 // String joins the parts.
 func (u URL) String() string { return u.Base + u.Query + u.Fragment }
 
+// Redacted returns the scheme, the host and the path. A user, a password, a query or a fragment may be a credential.
+func (u URL) Redacted() string {
+	scheme, rest, hasHost := strings.Cut(u.Base, "://")
+	if !hasHost {
+		return u.Base
+	}
+	authority, _, _ := strings.Cut(rest, "/")
+	if at := strings.LastIndexByte(u.String(), '@'); at >= 0 {
+		if _, err := url.Parse("//" + authority); err != nil { // its password has an unescaped /, ? or #
+			return scheme + "://" + SplitURL(u.String()[at+1:]).Base
+		}
+	}
+	return scheme + "://" + rest[strings.LastIndexByte(authority, '@')+1:]
+}
+
 // AsDirectory ends the path with a slash.
 func (u URL) AsDirectory() URL {
 	u.Base = strings.TrimSuffix(u.Base, "/") + "/"
@@ -37,16 +52,6 @@ func (u URL) AsDirectory() URL {
 // Below is the URL of a file in a directory. The file's path is not escaped yet; that of a directory ends with a slash.
 func (u URL) Below(path string) URL {
 	u.Base = strings.TrimRight(u.Base, "/") + "/" + EscapePath(path)
-	return u
-}
-
-// With adds an option to the fragment, such as a name or a checksum: see ParseContent.
-func (u URL) With(option, value string) URL {
-	separator := "&"
-	if u.Fragment == "" {
-		separator = "#"
-	}
-	u.Fragment += separator + option + "=" + strings.ReplaceAll(url.PathEscape(value), "&", "%26")
 	return u
 }
 

@@ -15,10 +15,10 @@ func TestAnEditedURLKeepsItsQueryAndItsName(t *testing.T) {
 		name := rapid.StringMatching(`[a&#?%=:+ é]{1,8}`).Draw(t, "name")
 		require.Equal(t, location, SplitURL(location).String())
 
-		content, err := ParseContent(SplitURL(location).Below(name).AsDirectory().With("name", name).String())
-		require.NoError(t, err)
-		require.Equal(t, name, content.Name)
+		edited := ParseLocation(location).Below(name).AsDirectory().WithName(name)
+		require.NoError(t, edited.OptionsErr())
+		require.Equal(t, name, edited.Name())
 		want := URL{Base: "https://h/a b/{index}/" + EscapePath(name) + "/", Query: query}
-		require.Equal(t, want, SplitURL(content.Location))
+		require.Equal(t, want, SplitURL(edited.Address().Unredacted()))
 	})
 }

@@ -17,10 +17,10 @@ const (
 )
 
 // locator translates an area in a store into its location there, and leaves other URLs as they are.
-type locator func(area string) (string, error)
+type locator func(area ivoa.Location) (ivoa.Location, error)
 
 func (h *Handlers) locator(caller identity.Caller) locator {
-	return func(area string) (string, error) {
+	return func(area ivoa.Location) (ivoa.Location, error) {
 		if h.Stores == nil {
 			return area, nil
 		}
@@ -36,7 +36,7 @@ func addAreas(r *ivoa.ExecutionRequest, o options, locate locator) error {
 			return err
 		}
 		// A directory that is read appears under its name in its volume.
-		data.Location += "#name=" + path.Base(inputDirectory)
+		data.Location = data.Location.WithName(path.Base(inputDirectory))
 		r.Data = append(r.Data, data)
 		mount(r, atInput, path.Dir(inputDirectory), ivoa.ReadOnly)
 	}
@@ -71,17 +71,17 @@ func areaData(parameter, area string, locate locator) (*ivoa.SimpleDataResource,
 	if !strings.HasPrefix(area, "/") && strings.ContainsAny(area, "?#") {
 		return nil, invalid(parameter, "the URL of a directory has neither ? nor #")
 	}
-	location, err := locate(strings.TrimSuffix(area, "/") + "/")
+	location, err := locate(ivoa.ParseLocation(strings.TrimSuffix(area, "/") + "/"))
 	if wrong := new(problem.Problem); errors.As(err, &wrong) {
 		return nil, invalid(parameter, "%s", wrong.Detail)
 	}
 	if err != nil {
 		return nil, err
 	}
-	switch scheme, _, _ := strings.Cut(location, "://"); {
+	switch scheme, _, _ := strings.Cut(location.Unredacted(), "://"); {
 	case scheme == ivoa.SchemeSent:
 	case parameter == atOutput && (scheme == "dav" || scheme == "davs"):
-		location = "http" + strings.TrimPrefix(location, "dav")
+		location = location.Replace("dav", "http")
 	default:
 		return nil, invalid(parameter, "this directory is in no store of this node; ask its operator for one, or name it as starling://NODE/STORE/PATH")
 	}

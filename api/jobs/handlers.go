@@ -36,7 +36,7 @@ type Broker interface {
 
 // Stores translates a path or URL that a client knows into a location that every node knows.
 type Stores interface {
-	Find(caller identity.Caller, url string) (string, error)
+	Find(caller identity.Caller, url ivoa.Location) (ivoa.Location, error)
 }
 
 const base = "/v1/jobs"

@@ -24,7 +24,7 @@ func translate(body string) (*ivoa.ExecutionRequest, []string, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	request, err := s.request("nonce", func(area string) (string, error) { return area, nil })
+	request, err := s.request("nonce", func(area ivoa.Location) (ivoa.Location, error) { return area, nil })
 	return request, warnings, err
 }
 
@@ -151,7 +151,7 @@ func TestStorageIsNamedOnlyIfItWasAskedFor(t *testing.T) {
 
 func TestASlashAtTheEndMakesNoOtherWorkArea(t *testing.T) {
 	s := submission{Type: typePy, Options: map[string]any{"--cmd": "true", "--input": "/data/obs/", "--output": "/data/obs"}}
-	request, err := s.request("", func(area string) (string, error) { return "starling://a" + area, nil })
+	request, err := s.request("", func(area ivoa.Location) (ivoa.Location, error) { return area.Replace("/", "starling://a/"), nil })
 	require.NoError(t, err)
 	for _, volume := range request.Compute.Mounted().Volumes {
 		assert.Equal(t, ivoa.ReadWrite, volume.(*ivoa.SimpleVolumeMount).Mode)

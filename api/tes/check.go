@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"starling/api/internal/web"
+	"starling/api/ivoa"
 )
 
 // check looks for members of a task that nothing can be made of. What images, programs and
@@ -37,7 +38,7 @@ func (t *Task) check() error {
 
 // checkSize refuses a task that has more than limit bytes without the content of its inputs.
 func (t *Task) checkSize(limit int) error {
-	kept, err := t.keep(make([]string, len(t.Inputs)))
+	kept, err := t.keep(make([]ivoa.Location, len(t.Inputs)))
 	if err != nil || len(kept) <= limit {
 		return err
 	}
@@ -82,7 +83,7 @@ func (c *checker) executor(at string, e Executor) {
 
 func (c *checker) input(at string, in Input) {
 	c.fileType(at, in.Type)
-	if in.URL == "" && in.Content == nil {
+	if in.URL.IsZero() && in.Content == nil {
 		c.wrong(at+"/url", "say where the input is, or send its content")
 	}
 	if in.Content != nil && in.Type == Directory {
@@ -94,7 +95,7 @@ func (c *checker) input(at string, in Input) {
 
 func (c *checker) output(at string, out Output) {
 	c.fileType(at, out.Type)
-	if out.URL == "" {
+	if out.URL.IsZero() {
 		c.wrong(at+"/url", "say where the output is to be sent")
 	}
 	c.path(at+"/path", out.Path, out.Type == Directory)

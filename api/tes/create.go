@@ -161,7 +161,7 @@ func reasonFor(err error) string {
 // find brings what a task sends along to this node, and finds out where everything else is.
 func (h *Handlers) find(v *web.Context, task *Task, inputs *staging.Inputs, mayMount bool) (found places, err error) {
 	for i, in := range task.Inputs {
-		var location string
+		var location ivoa.Location
 		if in.Content != nil {
 			location, err = h.send(v, inputs, path.Base(in.Path), *in.Content)
 		} else {
@@ -170,7 +170,7 @@ func (h *Handlers) find(v *web.Context, task *Task, inputs *staging.Inputs, mayM
 				task.Inputs[i].Type = Directory
 			}
 			if task.Inputs[i].Type == Directory {
-				location = ivoa.SplitURL(location).AsDirectory().String()
+				location = location.AsDirectory()
 			}
 		}
 		if err != nil {
@@ -195,7 +195,7 @@ func (h *Handlers) find(v *web.Context, task *Task, inputs *staging.Inputs, mayM
 	return found, nil
 }
 
-func (h *Handlers) locate(v *web.Context, member, url string) (string, error) {
+func (h *Handlers) locate(v *web.Context, member string, url ivoa.Location) (ivoa.Location, error) {
 	if h.Stores == nil {
 		return url, nil
 	}
@@ -204,13 +204,13 @@ func (h *Handlers) locate(v *web.Context, member, url string) (string, error) {
 	if errors.As(err, &wrong) && wrong.Field == "" {
 		named := *wrong
 		named.Field = member + "/url"
-		return "", &named
+		return location, &named
 	}
 	return location, err
 }
 
 // send keeps the content of an input with the user's files, where nodes find it.
-func (h *Handlers) send(v *web.Context, inputs *staging.Inputs, name, content string) (string, error) {
+func (h *Handlers) send(v *web.Context, inputs *staging.Inputs, name, content string) (ivoa.Location, error) {
 	sum := sha256.Sum256([]byte(content))
 	f := ivoa.SentFile{Node: string(h.Node), SHA256: hex.EncodeToString(sum[:]), Name: name}
 	size := int64(len(content))

@@ -13,7 +13,7 @@ import (
 
 // keep writes a task as its session keeps it: sent are the locations of its inputs, of which
 // those that came with their content have no URL.
-func (t *Task) keep(sent []string) (ivoa.Raw, error) {
+func (t *Task) keep(sent []ivoa.Location) (ivoa.Raw, error) {
 	kept := *t
 	kept.Inputs = make([]Input, len(t.Inputs))
 	for i, in := range t.Inputs {

@@ -51,7 +51,7 @@ type Broker interface {
 // Stores are the places at a node where users' files lie by name.
 type Stores interface {
 	// Find translates a URL that a client knows into a location that every node knows.
-	Find(caller identity.Caller, url string) (string, error)
+	Find(caller identity.Caller, url ivoa.Location) (ivoa.Location, error)
 	// Prefixes are the beginnings of the URLs that can be translated.
 	Prefixes(caller identity.Caller) []string
 	// Open returns the store in which a place of this node is, for who may do there what she wants.

@@ -29,9 +29,9 @@ func (h *Handlers) outputs(v *web.Context, session *ivoa.Session, program *ivoa.
 		if err != nil || sent.Result >= len(asked.Outputs) || sent.Kind == tree.Directory {
 			continue
 		}
-		url := urlOf(asked.Outputs[sent.Result].URL, program.Results[sent.Result].Location, sent.Location)
+		url := urlOf(asked.Outputs[sent.Result].URL.Unredacted(), program.Results[sent.Result].Location, sent.Location)
 		if sent.Left {
-			url = ivoa.Stored{Node: string(h.Node), Store: ivoa.StoreSessions, Path: session.UUID() + "/" + sent.Path}.Location()
+			url = ivoa.Stored{Node: string(h.Node), Store: ivoa.StoreSessions, Path: session.UUID() + "/" + sent.Path}.Location().Unredacted()
 		}
 		logs = append(logs, OutputFileLog{URL: url, Path: sent.Written(), Size: sent.Size})
 	}
@@ -40,8 +40,8 @@ func (h *Handlers) outputs(v *web.Context, session *ivoa.Session, program *ivoa.
 
 // urlOf is the URL by which a client knows a file of an output, that was sent to a location
 // below another.
-func urlOf(output, above, location string) string {
-	escaped, found := strings.CutPrefix(ivoa.SplitURL(location).Base, ivoa.SplitURL(above).Base)
+func urlOf(output string, above, location ivoa.Location) string {
+	escaped, found := strings.CutPrefix(location.String(), above.String())
 	name, err := url.PathUnescape(strings.TrimPrefix(escaped, "/"))
 	switch {
 	case !found || err != nil || name == "":

@@ -26,7 +26,7 @@ func (o Output) several() bool { return o.result().Wildcard() >= 0 }
 // dropEmptyContent has inputs use their URLs: the standard ignores a URL only if the content is not empty.
 func (t *Task) dropEmptyContent() {
 	for i, in := range t.Inputs {
-		if in.URL != "" && in.Content != nil && *in.Content == "" {
+		if !in.URL.IsZero() && in.Content != nil && *in.Content == "" {
 			t.Inputs[i].Content = nil
 		}
 	}
@@ -39,8 +39,9 @@ func (t *Task) addPrefixes() {
 			continue
 		}
 		prefix, _ := path.Split(out.Path[:strings.Index(out.Path, "{")])
-		if url, found := strings.CutSuffix(out.URL, "/"+out.Path[len(prefix):]); found {
-			t.Outputs[i].PathPrefix, t.Outputs[i].URL = prefix, url+"/"
+		if pattern := out.Path[len(prefix):]; strings.HasSuffix(out.URL.Unredacted(), "/"+pattern) {
+			t.Outputs[i].PathPrefix = prefix
+			t.Outputs[i].URL = out.URL.Rewrite(func(url string) string { return strings.TrimSuffix(url, pattern) })
 		}
 	}
 }
@@ -113,7 +114,7 @@ func (t *Task) readOnlyDirectories(found places) (all []string) {
 		dir := above(in.Path)
 		overlaps := func(other string) bool { return within(other, dir) || within(dir, other) }
 		nested := func(other Input) bool { return above(other.Path) != dir && overlaps(above(other.Path)) }
-		if _, stored, _ := ivoa.ParseStored(in.URL); stored && !hides(dir) && !slices.Contains(all, dir) &&
+		if in.URL.Kind() == ivoa.InStore && !hides(dir) && !slices.Contains(all, dir) &&
 			!slices.ContainsFunc(written, overlaps) && !slices.ContainsFunc(t.Inputs, nested) {
 			all = append(all, dir)
 		}

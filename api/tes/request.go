@@ -2,7 +2,6 @@ package tes
 
 import (
 	"math"
-	"net/url"
 	"path"
 	"slices"
 	"strings"
@@ -75,22 +74,20 @@ func (t *Task) request(found places) (r *ivoa.ExecutionRequest, err error) {
 	return r, nil
 }
 
-// named says in a location what its file is called in the session, where that isn't how the
-// location ends, or begins with a dot: such a name is kept only if it is asked for.
-func named(location, file string) string {
+// named gives a location the name of a file in the job, unless it ends with that name. A name that begins with a dot is
+// always given, since executors would sanitise it.
+func named(location ivoa.Location, file string) ivoa.Location {
 	name := path.Base(file)
-	at := ivoa.SplitURL(location)
-	u, err := url.Parse(at.Base)
-	if err == nil && path.Base(u.Path) == name && !strings.HasPrefix(name, ".") {
+	if location.Address().FileName() == name && !strings.HasPrefix(name, ".") {
 		return location
 	}
-	return at.With("name", name).String()
+	return location.WithName(name)
 }
 
 // places are the locations of a task's inputs and outputs. Live is what is mounted itself for an
 // input, and not copied; nil: nothing is.
 type places struct {
-	inputs, outputs []string
+	inputs, outputs []ivoa.Location
 	live            []*shared
 	readOnly        []string // the directories whose inputs can be read in place
 }
@@ -113,7 +110,7 @@ func volume(resource, dir string) *ivoa.SimpleVolumeMount {
 }
 
 // program is what a task runs, and what is sent home then.
-func (t *Task) program(outputs []string) *ivoa.Task {
+func (t *Task) program(outputs []ivoa.Location) *ivoa.Task {
 	task := &ivoa.Task{Labels: t.Tags}
 	task.Kind = ivoa.KindTask
 	if t.Name != "" || t.Description != "" {
@@ -133,10 +130,10 @@ func (t *Task) program(outputs []string) *ivoa.Task {
 		switch {
 		case out.several():
 			result.Prefix = out.PathPrefix
-			result.Location = ivoa.SplitURL(result.Location).AsDirectory().String()
+			result.Location = result.Location.AsDirectory()
 		case out.Type == Directory:
 			result.Path = path.Clean(out.Path) + "/"
-			result.Location = ivoa.SplitURL(result.Location).AsDirectory().String()
+			result.Location = result.Location.AsDirectory()
 		}
 		task.Results = append(task.Results, result)
 	}

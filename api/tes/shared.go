@@ -18,26 +18,26 @@ type shared struct {
 
 // mount says what is mounted for an input that is a directory; nil: it is copied. A store has
 // to permit it. What the task sends home itself is no such place.
-func (h *Handlers) mount(v *web.Context, task *Task, in Input, location string) *shared {
+func (h *Handlers) mount(v *web.Context, task *Task, in Input, location ivoa.Location) *shared {
 	writes := func(out Output) bool { return out.directory() == in.directory() || above(out.Path) == in.directory() }
-	at, stored, err := ivoa.ParseStored(location)
-	if !stored || err != nil || h.Stores == nil || slices.ContainsFunc(task.Outputs, writes) {
+	at, stored := location.Stored()
+	if !stored || h.Stores == nil || slices.ContainsFunc(task.Outputs, writes) {
 		return nil
 	}
-	if _, err = h.Stores.Open(v.Caller, at, filestore.ToMount); err != nil {
+	if _, err := h.Stores.Open(v.Caller, at, filestore.ToMount); err != nil {
 		return nil
 	}
 	itself := &shared{at, in.directory()}
-	if all := itself.surroundings(); "file://"+itself.path == strings.TrimSuffix(in.URL, "/") && !hides(all.path) && !task.uses(all.path, itself.path) {
+	if all := itself.surroundings(); "file://"+itself.path == strings.TrimSuffix(in.URL.Unredacted(), "/") && !hides(all.path) && !task.uses(all.path, itself.path) {
 		return all
 	}
 	return itself
 }
 
 // isDirectory reports whether a location is that of a directory in a store of this node.
-func (h *Handlers) isDirectory(v *web.Context, location string) bool {
-	at, stored, err := ivoa.ParseStored(location)
-	if !stored || err != nil || h.Stores == nil {
+func (h *Handlers) isDirectory(v *web.Context, location ivoa.Location) bool {
+	at, stored := location.Stored()
+	if !stored || h.Stores == nil {
 		return false
 	}
 	store, err := h.Stores.Open(v.Caller, at, filestore.ToRead)

@@ -40,12 +40,12 @@ func (h *Handlers) showListed(v *web.Context, session *ivoa.Session, shown view)
 // in the FULL view with its content, as long as that is kept. A file that was sent before, and
 // for which there is no room, keeps its URL.
 func (h *Handlers) showContent(v *web.Context, in *Input, shown view, room *int64) {
-	f, sent, err := ivoa.ParseSent(in.URL)
-	if !sent || err != nil {
+	f, uploaded := in.URL.Upload()
+	if !uploaded {
 		return
 	}
 	location := in.URL
-	in.URL = ""
+	in.URL = ivoa.Location{}
 	if shown != full {
 		return
 	}

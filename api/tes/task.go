@@ -1,6 +1,10 @@
 package tes
 
-import "time"
+import (
+	"time"
+
+	"starling/api/ivoa"
+)
 
 // The documents of the standard. Clients fail on members that it doesn't have, and on empty
 // times, so that whatever is absent is left out.
@@ -47,23 +51,23 @@ const (
 
 // Input is a file or directory that a task reads.
 type Input struct {
-	Name        string   `json:"name,omitempty"`
-	Description string   `json:"description,omitempty"`
-	URL         string   `json:"url,omitempty"`
-	Path        string   `json:"path"`
-	Type        FileType `json:"type,omitempty"`
-	Content     *string  `json:"content,omitzero"`
-	Streamable  bool     `json:"streamable,omitempty"`
+	Name        string        `json:"name,omitempty"`
+	Description string        `json:"description,omitempty"`
+	URL         ivoa.Location `json:"url,omitzero"`
+	Path        string        `json:"path"`
+	Type        FileType      `json:"type,omitempty"`
+	Content     *string       `json:"content,omitzero"`
+	Streamable  bool          `json:"streamable,omitempty"`
 }
 
 // Output is a file, several files or a directory that a task makes.
 type Output struct {
-	Name        string   `json:"name,omitempty"`
-	Description string   `json:"description,omitempty"`
-	URL         string   `json:"url"`
-	Path        string   `json:"path"`
-	PathPrefix  string   `json:"path_prefix,omitempty"`
-	Type        FileType `json:"type,omitempty"`
+	Name        string        `json:"name,omitempty"`
+	Description string        `json:"description,omitempty"`
+	URL         ivoa.Location `json:"url"`
+	Path        string        `json:"path"`
+	PathPrefix  string        `json:"path_prefix,omitempty"`
+	Type        FileType      `json:"type,omitempty"`
 }
 
 // Executor is a program in a container.

@@ -96,7 +96,7 @@ func TestEveryDirectoryIsAVolume(t *testing.T) {
 		"outputs": [{"path": "/tmp/out.csv", "url": "https://h/o"}, {"path": "/out/x/*.fits", "path_prefix": "/out/x", "url": "https://h/fits"}],
 		"volumes": ["/vol/a/"], "resources": {"disk_gb": 2.1, "ram_gb": 3, "cpu_cores": 2},
 		"executors": [{"image": "a", "command": ["b", "c"], "stdout": "/logs/out", "workdir": "/app"}]}`)
-	request, err := task.request(places{inputs: []string{"starling://n/uploads/1/Snakefile", "https://h/a", "starling://n/shared/store/"}, outputs: []string{"https://h/o", "https://h/fits"}, live: []*shared{nil, nil, {ivoa.Stored{Node: "n", Store: "shared", Path: "store/"}, "/store"}}})
+	request, err := task.request(places{inputs: locations("starling://n/uploads/1/Snakefile", "https://h/a", "starling://n/shared/store/"), outputs: locations("https://h/o", "https://h/fits"), live: []*shared{nil, nil, {ivoa.Stored{Node: "n", Store: "shared", Path: "store/"}, "/store"}}})
 	require.NoError(t, err)
 	volumes := map[string]string{}
 	for _, v := range request.Compute.Mounted().Volumes {
@@ -111,17 +111,17 @@ func TestEveryDirectoryIsAVolume(t *testing.T) {
 	program := request.Executable.(*ivoa.Task)
 	assert.Equal(t, "b", program.Steps[0].(*ivoa.DockerContainer).Entrypoint)
 	assert.Equal(t, []string{"c"}, program.Steps[0].(*ivoa.DockerContainer).Command)
-	assert.Equal(t, []ivoa.TaskResult{{Path: "/tmp/out.csv", Location: "https://h/o"}, {Path: "/out/x/*.fits", Prefix: "/out/x", Location: "https://h/fits/"}}, program.Results)
+	assert.Equal(t, []ivoa.TaskResult{{Path: "/tmp/out.csv", Location: ivoa.ParseLocation("https://h/o")}, {Path: "/out/x/*.fits", Prefix: "/out/x", Location: ivoa.ParseLocation("https://h/fits/")}}, program.Results)
 }
 
 // What a client has sent is what it reads, but for the content of inputs, which is kept once.
 func TestATaskIsKeptAsItWasSent(t *testing.T) {
 	task := parsed(t, `{"name": "n", "description": "d", "tags": {"a": "b"}, "volumes": ["/v"], "inputs": [{"name": "i", "path": "/d/x", "content": "text"}, {"path": "/d/y", "url": "file:///y"}], `+echoTask+`}`)
-	kept, err := task.keep([]string{"starling://n/uploads/1/x", "starling://n/home/y"})
+	kept, err := task.keep(locations("starling://n/uploads/1/x", "starling://n/home/y"))
 	require.NoError(t, err)
 	again, err := documentOf(&ivoa.Task{Origin: kept})
 	require.NoError(t, err)
-	task.Inputs[0].Content, task.Inputs[0].URL = nil, "starling://n/uploads/1/x"
+	task.Inputs[0].Content, task.Inputs[0].URL = nil, ivoa.ParseLocation("starling://n/uploads/1/x")
 	assert.Equal(t, task, again)
 }
 
@@ -169,7 +169,7 @@ func FuzzTask(f *testing.F) {
 		if _, err := task.wishes(noon); err != nil {
 			return
 		}
-		found := places{inputs: make([]string, len(task.Inputs)), outputs: make([]string, len(task.Outputs)), live: make([]*shared, len(task.Inputs))}
+		found := places{inputs: make([]ivoa.Location, len(task.Inputs)), outputs: make([]ivoa.Location, len(task.Outputs)), live: make([]*shared, len(task.Inputs))}
 		for i := range found.live {
 			found.live[i] = &shared{path: task.Inputs[i].directory()}
 		}
@@ -200,7 +200,7 @@ func TestInputsAtTheSitesAreReadOnlyWhereATaskWritesNothing(t *testing.T) {
 		{"path": "/in/b/obs.ms", "url": "starling://n/home/obs.ms/", "type": "DIRECTORY"},
 		{"path": "/in/c/table", "url": "https://h/table"}, {"path": "/out/model", "url": "starling://n/home/model"}],
 		"outputs": [{"path": "/out/image", "url": "https://h/image"}], "executors": [{"image": "x", "command": ["x"]}]}`)
-	found := places{outputs: []string{"https://h/image"}, live: make([]*shared, len(task.Inputs))}
+	found := places{outputs: locations("https://h/image"), live: make([]*shared, len(task.Inputs))}
 	for _, in := range task.Inputs {
 		found.inputs = append(found.inputs, in.URL)
 	}
@@ -222,7 +222,7 @@ func TestTheLogNamesAnOutputsFileAsTheNextTaskCanReadIt(t *testing.T) {
 		{"https://h/d?sig=S", "https://h/d/?sig=S", "https://h/d/e/a%20b?sig=S", "https://h/d/e/a%20b?sig=S"},
 		{"https://h/f?sig=S", "https://h/f?sig=S", "https://h/f?sig=S", "https://h/f?sig=S"},
 	} {
-		assert.Equal(t, c.want, urlOf(c.output, c.above, c.location))
+		assert.Equal(t, c.want, urlOf(c.output, ivoa.ParseLocation(c.above), ivoa.ParseLocation(c.location)))
 	}
 }
 
@@ -234,3 +234,5 @@ func TestStorageIsNamedOnlyIfItWasAskedFor(t *testing.T) {
 		assert.Equal(t, want, request.Storage[0].(*ivoa.SimpleStorageResource).Size, resources)
 	}
 }
+
+func locations(texts ...string) []ivoa.Location { return ivoa.ItemLocations(strings.Join(texts, " ")) }

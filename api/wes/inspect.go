@@ -23,7 +23,7 @@ func (h *Handlers) inspect(v *web.Context, w *ivoa.Workflow) error {
 	f := attached{loaded: map[string]cwl.Part{}, unread: map[string]string{}, left: ivoa.DefaultLimits()}
 	f.open = func(sha256 string) (io.ReadCloser, error) { return h.Broker.Sent(v.Caller, sha256) }
 	for _, a := range w.Attachments {
-		if sent, is, err := ivoa.ParseSent(a.Location); is && err == nil {
+		if sent, is := a.Location.Upload(); is {
 			f.unread[a.Name] = sent.SHA256
 		}
 	}
@@ -31,7 +31,7 @@ func (h *Handlers) inspect(v *web.Context, w *ivoa.Workflow) error {
 	decoder := json.NewDecoder(bytes.NewReader(w.Parameters))
 	decoder.UseNumber()
 	_ = decoder.Decode(&parameters.Value) // there may be none
-	if _, err := cwl.Inspect(w, f.load(w.URL, ""), parameters, f.load); err != nil {
+	if _, err := cwl.Inspect(w, f.load(w.URL.Unredacted(), ""), parameters, f.load); err != nil {
 		return web.Invalid("workflow_params", err.Error())
 	}
 	return nil

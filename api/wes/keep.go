@@ -23,28 +23,28 @@ const inMemory = 1 << 20
 
 // keep has the node keep a file that came with a workflow, for its sender, and returns its
 // location.
-func (h *Handlers) keep(v *web.Context, inputs *staging.Inputs, name string, body io.Reader) (string, error) {
+func (h *Handlers) keep(v *web.Context, inputs *staging.Inputs, name string, body io.Reader) (location ivoa.Location, err error) {
 	room, err := h.Broker.RoomFor(v.Caller)
 	if err != nil {
-		return "", err
+		return location, err
 	}
 	hash := sha256.New()
 	content, size, done, err := hold(io.TeeReader(io.LimitReader(body, room.Largest+1), hash))
 	if err != nil {
-		return "", err
+		return location, err
 	}
 	defer done()
 	if size > room.Largest {
-		return "", &web.Fault{Status: http.StatusRequestEntityTooLarge, Code: "too-large", Field: memberAttachment,
+		return location, &web.Fault{Status: http.StatusRequestEntityTooLarge, Code: "too-large", Field: memberAttachment,
 			Detail: fmt.Sprintf("%s has more than %d bytes, which is what this node takes of one file; put it where sites can fetch it, and give its URL", web.Clip(name), room.Largest)}
 	}
 	sum := hex.EncodeToString(hash.Sum(nil))
 	inputs.Add(sum)
 	if _, err := h.Broker.Send(v.Caller, despatch.Piece{SHA256: sum, Bytes: size}, content); err != nil {
-		return "", err
+		return location, err
 	}
 	sent := ivoa.SentFile{Node: string(room.Node), SHA256: sum, Name: path.Base(name)}
-	return fmt.Sprintf("%s#size=%d", sent.Location(), size), nil
+	return sent.Location().WithBytes(size), nil
 }
 
 // hold reads all of a body, and gives it back from its beginning. The caller calls done.

@@ -71,7 +71,7 @@ func (h *Handlers) checkEngine(r RunRequest) error {
 // workflow is what a request asks for as an executable.
 func (r *RunRequest) workflow(attachments []ivoa.Attachment) *ivoa.Workflow {
 	w := &ivoa.Workflow{
-		Engine: r.Engine, Type: r.Type, TypeVersion: r.TypeVersion, URL: r.URL, Labels: r.Tags,
+		Engine: r.Engine, Type: r.Type, TypeVersion: r.TypeVersion, URL: ivoa.ParseLocation(r.URL), Labels: r.Tags,
 		Parameters: ivoa.Raw(r.Params), EngineParameters: r.EngineParameters, Attachments: attachments,
 	}
 	w.Kind = ivoa.KindWorkflow
@@ -83,7 +83,7 @@ func (r *RunRequest) workflow(attachments []ivoa.Attachment) *ivoa.Workflow {
 // requestOf is what was asked for, as it was.
 func requestOf(w *ivoa.Workflow) RunRequest {
 	return RunRequest{
-		Engine: w.Engine, Type: w.Type, TypeVersion: w.TypeVersion, URL: w.URL, Tags: w.Labels,
+		Engine: w.Engine, Type: w.Type, TypeVersion: w.TypeVersion, URL: w.URL.Unredacted(), Tags: w.Labels,
 		Params: []byte(w.Parameters), EngineParameters: w.EngineParameters,
 	}
 }

@@ -1,5 +1,7 @@
 package wire
 
+import "starling/api/ivoa"
+
 // Rerun is how a rerun differs from the job that it repeats.
 type Rerun struct {
 	Uploads []Replacement `json:"uploads,omitempty"`
@@ -10,7 +12,7 @@ type Rerun struct {
 
 // Replacement is a file or a directory that was uploaded again for a rerun, by the locations of its parts.
 type Replacement struct {
-	Run  *int     `json:"run,omitempty"` // the index of the run that alone reads it; nil: all do
-	From []string `json:"from"`
-	To   []string `json:"to"`
+	Run  *int            `json:"run,omitempty"` // the index of the run that alone reads it; nil: all do
+	From []ivoa.Location `json:"from"`
+	To   []ivoa.Location `json:"to"`
 }

@@ -15,7 +15,7 @@ func TestRunOfAWorkflowTellsOfItsSteps(t *testing.T) {
 	n := newFakeNode(t).offering()
 	n.phases, n.outputs = wholeLife, `{"count": 3}`
 	n.files = []client.File{{Name: "counts.txt", Bytes: 1200}}
-	n.sessions[firstID].Executable = &ivoa.Workflow{Type: "CWL", URL: "https://example.org/a.cwl"}
+	n.sessions[firstID].Executable = &ivoa.Workflow{Type: "CWL", URL: ivoa.ParseLocation("https://example.org/a.cwl")}
 	step := offer(nextID, "the only offer", 0, time.Minute, 1, 1, 0)
 	step.Phase, step.Started, step.Ended = ivoa.SessionFailed, ivoa.At(noon), ivoa.At(noon.Add(4*time.Second))
 	step.Meta.Name = "sort"
@@ -49,7 +49,7 @@ func TestFlagsOfWorkflowsAndCommandsAreKeptApart(t *testing.T) {
 func TestAFailedWorkflowIsHeadedByItsFailedStep(t *testing.T) {
 	n := newFakeNode(t).offering()
 	n.phases, n.outputs = []ivoa.SessionPhase{ivoa.SessionRunning, ivoa.SessionFailed}, `{}`
-	n.sessions[firstID].Executable = &ivoa.Workflow{Type: "SMK", URL: "https://example.org/Snakefile"}
+	n.sessions[firstID].Executable = &ivoa.Workflow{Type: "SMK", URL: ivoa.ParseLocation("https://example.org/Snakefile")}
 	step := offer(nextID, "the only offer", 0, time.Minute, 1, 1, 0)
 	step.Phase, step.Meta.Name = ivoa.SessionFailed, "sort"
 	step.Meta.Messages = []ivoa.Message{{Level: ivoa.LevelError, Text: "no such table"}}

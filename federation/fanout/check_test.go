@@ -107,12 +107,14 @@ func TestLiesLeaveANodeOut(t *testing.T) {
 		"another program":   {first(func(o *ivoa.Session) { o.Executable.(*ivoa.Process).Command[0] = "rm" }), "another executable", Wrong},
 		"other environment": {first(func(o *ivoa.Session) { o.Executable.(*ivoa.Process).Environment["A"] = "2" }), "another executable", Wrong},
 		"no data":           {first(func(o *ivoa.Session) { o.Data = nil }), "other data", Wrong},
-		"other data":        {first(func(o *ivoa.Session) { o.Data[0].(*ivoa.SimpleDataResource).Location = "https://evil.example/table" }), "other data", Wrong},
-		"no compute":        {first(func(o *ivoa.Session) { o.Compute = nil }), "no compute resource", Wrong},
-		"unsaid cores":      {first(func(o *ivoa.Session) { cores(o).Cores = nil }), "how many cores", Wrong},
-		"a range of cores":  {first(func(o *ivoa.Session) { cores(o).Cores.Min = &two }), "how many cores", Wrong},
-		"too few cores":     {first(func(o *ivoa.Session) { cores(o).Cores = ivoa.Exactly(1) }), "1 cores, where 2 to 8", Wrong},
-		"too much memory":   {first(func(o *ivoa.Session) { cores(o).Memory = ivoa.Exactly(5) }), "5 GiB of memory, where 4 to 4", Wrong},
+		"other data": {first(func(o *ivoa.Session) {
+			o.Data[0].(*ivoa.SimpleDataResource).Location = ivoa.ParseLocation("https://evil.example/table")
+		}), "other data", Wrong},
+		"no compute":       {first(func(o *ivoa.Session) { o.Compute = nil }), "no compute resource", Wrong},
+		"unsaid cores":     {first(func(o *ivoa.Session) { cores(o).Cores = nil }), "how many cores", Wrong},
+		"a range of cores": {first(func(o *ivoa.Session) { cores(o).Cores.Min = &two }), "how many cores", Wrong},
+		"too few cores":    {first(func(o *ivoa.Session) { cores(o).Cores = ivoa.Exactly(1) }), "1 cores, where 2 to 8", Wrong},
+		"too much memory":  {first(func(o *ivoa.Session) { cores(o).Memory = ivoa.Exactly(5) }), "5 GiB of memory, where 4 to 4", Wrong},
 
 		"no GPUs":       {first(func(o *ivoa.Session) { cores(o).Extras = nil }), "too old for requests of GPUs", Refused},
 		"too many GPUs": {first(func(o *ivoa.Session) { gpus(o).Count = ivoa.Exactly(2) }), "2 GPUs, where 1 to 1", Wrong},

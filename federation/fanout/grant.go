@@ -29,15 +29,15 @@ const (
 
 // Place is a file or directory in a store that a job names.
 type Place struct {
-	Location string `json:"location"`
-	Use      Use    `json:"use"`
+	Location ivoa.Location `json:"location"`
+	Use      Use           `json:"use"`
 	// Prefix says that the location ends at a placeholder, which each run of an array fills in.
 	Prefix bool `json:"prefix,omitzero"`
 }
 
-// At parses the location. It is zero if that is in no store.
+// At is zero if the location is in no store.
 func (p Place) At() ivoa.Stored {
-	at, _, _ := ivoa.ParseStored(p.Location)
+	at, _ := p.Location.Stored()
 	return at
 }
 

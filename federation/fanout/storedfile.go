@@ -128,7 +128,7 @@ func refusedLoan(answer *http.Response, reason string) error {
 }
 
 func (p *Peers) borrow(ctx context.Context, method string, f StoredFile) (*http.Response, error) {
-	query := url.Values{"hold": {f.Hold}, "location": {f.At.Location()}}
+	query := url.Values{"hold": {f.Hold}, "location": {f.At.Location().Unredacted()}}
 	if f.Trailer != nil {
 		query.Set("bytes", strconv.FormatInt(f.Trailer.Bytes, 10))
 		query.Set("modified", f.Trailer.Modified.UTC().Format(time.RFC3339Nano))
@@ -174,8 +174,8 @@ func LendingStored(l StoreLender) http.Handler {
 			return
 		}
 		query := r.URL.Query()
-		at, stored, err := ivoa.ParseStored(query.Get("location"))
-		if !stored || err != nil {
+		at, stored := ivoa.ParseLocation(query.Get("location")).Stored()
+		if !stored {
 			http.Error(w, "this is no place in a store", http.StatusBadRequest)
 			return
 		}

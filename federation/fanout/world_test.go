@@ -31,7 +31,7 @@ func asked() Wanted {
 	process := &ivoa.Process{Command: []string{"wc", "-l", "/input/table"}, Environment: map[string]string{"A": "1", "B": "2"}}
 	process.Kind = ivoa.KindProcess
 	process.NeedMeta().Name = "count"
-	data := &ivoa.SimpleDataResource{Location: "https://archive.example/table"}
+	data := &ivoa.SimpleDataResource{Location: ivoa.ParseLocation("https://archive.example/table")}
 	data.Kind = ivoa.KindSimpleData
 	return Wanted{
 		Executable: process, Data: []ivoa.DataResource{data},

@@ -9,7 +9,6 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
-	"starling/node/broker/request"
 	"starling/node/data/shared"
 	"starling/node/data/tree"
 	"starling/node/problem"
@@ -35,14 +34,14 @@ func (svc *Service) Mount(ctx context.Context, session *store.Session, at ivoa.S
 		}
 	}
 	live, err := d.mount(ctx, at.Path, session.Kind == ivoa.KindProcess)
-	live.Location = at.Location()
+	live.Location = at.Location().Unredacted()
 	return live, err
 }
 
 // findDirectory looks for a directory that a request mounts. Mount reports any other error.
 func findDirectory(ctx context.Context, s Store, p fanout.Place) fanout.Finding {
 	_, err := s.Stat(ctx, p.At().Path)
-	if problem.Is(err, problem.CodeNotFound) && request.Existed(p.Location) {
+	if problem.Is(err, problem.CodeNotFound) && p.Location.Existed() {
 		return fanout.Finding{Absent: true, Reason: vanished(p.At())}
 	}
 	return fanout.Finding{Exists: err == nil}

@@ -14,7 +14,7 @@ import (
 func (svc *Service) CheckUnneeded(ctx context.Context, caller identity.Caller, at ivoa.Stored) error {
 	builtIn := svc.configured(at.Store) == nil
 	proposal, _ := chosenProposal(caller) // she could open its home, if that is the store
-	location := at.Location()
+	location := at.Location().Unredacted()
 	namesIt := func(job store.Dependent) bool {
 		switch {
 		case builtIn && at.Store == ivoa.StoreHome && job.User != caller.User:

@@ -130,13 +130,13 @@ func (p *PeerStore) at(path string) ivoa.Stored {
 
 func (p *PeerStore) allow(path string) {
 	event := p.event
-	event.Reason = p.at(path).Location()
+	event.Reason = p.at(path).Location().String()
 	p.svc.audit.Note(event, accounting.Allowed)
 }
 
 func (p *PeerStore) refuse(path string, err error) error {
 	if event := p.event; isPermanent(err) || errors.Is(err, fanout.ErrNoGrant) {
-		event.Reason = p.at(path).Location() + ": " + cmp.Or(problem.Reason(err), err.Error())
+		event.Reason = p.at(path).Location().String() + ": " + cmp.Or(problem.Reason(err), err.Error())
 		p.svc.audit.Note(event, accounting.Denied)
 	}
 	return err

@@ -53,7 +53,7 @@ func newGranting(t *testing.T) *granting {
 }
 
 func inHome(use fanout.Use, path string) fanout.Place {
-	return fanout.Place{Location: "starling://jodrell/home/" + path, Use: use}
+	return fanout.Place{Location: ivoa.ParseLocation("starling://jodrell/home/" + path), Use: use}
 }
 
 func (g *granting) grant(r fanout.GrantRequest, places ...fanout.Place) string {

@@ -20,7 +20,8 @@ const schemeBucket = "s3+"
 
 // OfBucket is the place of a bucket's object in a store of this node, which has the key for it, by
 // the object's location: s3://BUCKET/KEY, or that with the endpoint.
-func (svc *Service) OfBucket(location string) (at ivoa.Stored, found bool) {
+func (svc *Service) OfBucket(object ivoa.Location) (at ivoa.Stored, found bool) {
+	location := object.Unredacted()
 	if scheme, _, _ := strings.Cut(location, ":"); scheme != "s3" && !strings.HasPrefix(scheme, schemeBucket) {
 		return at, false
 	}

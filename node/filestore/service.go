@@ -115,11 +115,11 @@ func (svc *Service) noHomes() error {
 // Find translates a URL that a client knows into the location of what is there: of a file in
 // one of this node's stores. Any other URL stays as it is, but for those of files, which could
 // only be this machine's: the error then says which there are.
-func (svc *Service) Find(caller identity.Caller, location string) (string, error) {
-	plain, said, _ := strings.Cut(location, "#")
-	literal := strings.HasPrefix(location, "/") // a plain path, in which # and % mean themselves
+func (svc *Service) Find(caller identity.Caller, location ivoa.Location) (ivoa.Location, error) {
+	plain := location.Address().Unredacted()
+	literal := strings.HasPrefix(plain, "/") // a plain path, in which # and % mean themselves
 	if literal {
-		plain, said = "file://"+location, ""
+		plain = "file://" + location.Unredacted()
 	}
 	scheme, _, _ := strings.Cut(plain, ":")
 	for prefix, at := range svc.prefixes(caller) {
@@ -132,16 +132,16 @@ func (svc *Service) Find(caller identity.Caller, location string) (string, error
 			unescaped = path // a file's name as people type it: 50%.csv
 		}
 		if err := ivoa.CheckStoredPath(unescaped); err != nil {
-			return "", &problem.Problem{Code: problem.CodeInvalid, Detail: err.Error()}
+			return ivoa.Location{}, &problem.Problem{Code: problem.CodeInvalid, Detail: err.Error()}
 		}
 		at.Path += unescaped
-		if said != "" {
-			said = "#" + said
+		if literal {
+			return at.Location(), nil
 		}
-		return at.Location() + said, nil
+		return at.Location().WithOptionsOf(location), nil
 	}
 	if strings.EqualFold(scheme, "file") {
-		return "", problem.New(problem.CodeInvalid, "%.200q is in no store of this node; yours are %s", location, strings.Join(svc.Prefixes(caller), ", "))
+		return ivoa.Location{}, problem.New(problem.CodeInvalid, "%.200q is in no store of this node; yours are %s", location.Unredacted(), strings.Join(svc.Prefixes(caller), ", "))
 	}
 	return location, nil
 }

@@ -123,15 +123,15 @@ func TestAStoreIsForWhomItsConfigurationSays(t *testing.T) {
 		dir + "/a%20#1":                           "starling://jodrell/shared/a%2520%231",
 		"s3://bucket/key":                         "s3://bucket/key",
 	} {
-		found, err := svc.Find(bob, known)
+		found, err := svc.Find(bob, ivoa.ParseLocation(known))
 		require.NoError(t, err)
-		assert.Equal(t, want, found)
+		assert.Equal(t, want, found.Unredacted())
 	}
 	for _, bad := range []string{"file:///etc/passwd", "file://" + dir + "/../x", "/etc/passwd", "file:/etc/passwd"} {
-		_, err := svc.Find(bob, bad)
+		_, err := svc.Find(bob, ivoa.ParseLocation(bad))
 		assert.Equal(t, problem.CodeInvalid, codeOf(t, err), bad)
 	}
-	_, err = svc.Find(alice, "file://"+dir+"/x")
+	_, err = svc.Find(alice, ivoa.ParseLocation("file://"+dir+"/x"))
 	assert.Equal(t, problem.CodeInvalid, codeOf(t, err))
 }
 

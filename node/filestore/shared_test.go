@@ -174,7 +174,7 @@ func TestPromise22AHomeAboveItsQuotaTakesNoNewWork(t *testing.T) {
 	bothWays(t, func(t *testing.T, s *sharedSite) {
 		refusals := func() (reasons []string) {
 			const at = "starling://jodrell/home/obs/"
-			a, err := s.Check(ctx, bob, fanout.GrantRequest{Measure: true, Places: []fanout.Place{{Location: at, Use: fanout.Mount}, {Location: at, Use: fanout.Write}, {Location: at, Use: fanout.Read}}})
+			a, err := s.Check(ctx, bob, fanout.GrantRequest{Measure: true, Places: []fanout.Place{{Location: ivoa.ParseLocation(at), Use: fanout.Mount}, {Location: ivoa.ParseLocation(at), Use: fanout.Write}, {Location: ivoa.ParseLocation(at), Use: fanout.Read}}})
 			require.NoError(t, err)
 			for _, f := range a.Findings {
 				reasons = append(reasons, f.Reason)

@@ -128,9 +128,9 @@ func reduceData(d ivoa.DataResource) (ivoa.DataResource, error) {
 	d.Place().Found = nil
 	if simple, is := d.(*ivoa.SimpleDataResource); is {
 		switch {
-		case isLocal(simple.Location):
+		case isLocal(simple.Location.Unredacted()):
 			return nil, errors.New("are files within this federation, and the IVOA API has no uploads")
-		case strings.Contains(simple.Location, "#"):
+		case simple.Location.HasOptions():
 			return nil, errors.New("have a checksum or an option after #, which the IVOA API would ignore")
 		}
 	}

@@ -87,9 +87,9 @@ func inputsOf(disk *store.Tx, id identity.UUID) string {
 	if s == nil {
 		return ""
 	}
-	texts := []string{s.Checkpoint}
+	texts := []string{s.Checkpoint.Unredacted()}
 	for _, st := range s.Staging {
-		texts = append(texts, st.Location)
+		texts = append(texts, st.Location.Unredacted())
 	}
 	if set, _ := disk.OfferSet(s.OfferSet); set != nil {
 		texts = append(texts, string(set.Request))

@@ -410,7 +410,7 @@ func FuzzDecide(f *testing.F) {
 	f.Fuzz(func(t *testing.T, user, group, proposal, image, digest, data string, least, most, seconds int64) {
 		docker := &ivoa.DockerContainer{Image: &ivoa.DockerImage{Locations: []string{image}, Digest: digest}, Command: []string{user}}
 		docker.Kind = ivoa.KindDockerContainer
-		simple := &ivoa.SimpleDataResource{Location: data}
+		simple := &ivoa.SimpleDataResource{Location: ivoa.ParseLocation(data)}
 		simple.Kind = ivoa.KindSimpleData
 		r := Request{
 			Caller: identity.Caller{User: user, Groups: []string{group}, Proposal: proposal},

@@ -135,9 +135,7 @@ func describeData(d ivoa.DataResource) []Data {
 	var places []string
 	switch x := d.(type) {
 	case *ivoa.SimpleDataResource:
-		places = []string{x.Location}
-		content, _ := ivoa.ParseContent(x.Location)
-		bytes = max(content.Bytes, content.About)
+		places, bytes = []string{x.Location.Unredacted()}, max(x.Location.Bytes(), x.Location.About())
 	case *ivoa.S3DataResource:
 		places = []string{strings.TrimRight(x.Endpoint, "/") + "/" + x.Bucket + "/" + x.Object}
 	case *ivoa.RucioDataResource:

@@ -32,7 +32,7 @@ func amount[T int64 | float64](v T) *T { return &v }
 func container(locations ...string) Request {
 	docker := &ivoa.DockerContainer{Image: &ivoa.DockerImage{Locations: locations}, Entrypoint: "/bin/sh", Command: []string{"-c", "true"}}
 	docker.Kind = ivoa.KindDockerContainer
-	data := &ivoa.SimpleDataResource{Location: "https://Data.SKAO.int./a.fits"}
+	data := &ivoa.SimpleDataResource{Location: ivoa.ParseLocation("https://Data.SKAO.int./a.fits")}
 	data.Kind = ivoa.KindSimpleData
 	r := Request{
 		Caller: identity.Caller{

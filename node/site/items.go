@@ -26,9 +26,9 @@ func CheckItemList(list []byte) error {
 }
 
 // ReadItemList reads one from a user's uploads at this node. The error has CodeGone if it isn't here.
-func (n *Node) ReadItemList(user, location string) (*store.Items, error) {
-	f, sent, err := ivoa.ParseSent(location)
-	if !sent || err != nil {
+func (n *Node) ReadItemList(user string, location ivoa.Location) (*store.Items, error) {
+	f, uploaded := location.Upload()
+	if !uploaded {
 		return nil, problem.New(problem.CodeInvalid, "%.200q is not the location of an upload", location)
 	}
 	missing := problem.New(problem.CodeGone, "the list of the array's files is not at %s: submit the array again", n.Name)

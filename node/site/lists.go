@@ -36,7 +36,7 @@ func (n *Node) Shorten(user string, found *ivoa.Found) (*ivoa.Found, error) {
 }
 
 // KeepList stores a list of files as an upload of a user's. It returns the location even if that fails.
-func (n *Node) KeepList(user, name string, list []byte) (location string, err error) {
+func (n *Node) KeepList(user, name string, list []byte) (location ivoa.Location, err error) {
 	digest := sha256.Sum256(list)
 	sum := hex.EncodeToString(digest[:])
 	location = ivoa.SentFile{Node: string(n.Name), SHA256: sum, Name: name}.Location()

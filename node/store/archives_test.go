@@ -10,6 +10,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"starling/api/crate"
+	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/scheduling"
 )
@@ -24,7 +25,7 @@ func TestAListOfFilesGoesWithItsUserOrItsLastJob(t *testing.T) {
 		for user, used := range map[string]scheduling.Instant{"old": 1, "source": 1, "lagging": now.Add(-scheduling.Day / 2), "erased": now, "erased not": now} {
 			require.NoError(t, tx.PutArchive(ArchiveKey{user, "a", sum}, new(crate.Archive), used))
 		}
-		job := &crate.Job{User: "source", Site: "a", Inputs: []crate.Input{{File: crate.File{Identifier: "starling://b/uploads/" + sum + "/"}}}}
+		job := &crate.Job{User: "source", Site: "a", Inputs: []crate.Input{{File: crate.File{Identifier: ivoa.ParseLocation("starling://b/uploads/" + sum + "/")}}}}
 		require.NoError(t, tx.PutProvenance("colleague", identity.UUID{1}, Provenance{Job: job}))
 
 		require.NoError(t, tx.DeleteProvenance(append(tx.UnusedArchives(now), tx.ProvenanceOf("erased")...)))

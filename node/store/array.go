@@ -1,6 +1,7 @@
 package store
 
 import (
+	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/scheduling"
 )
@@ -23,7 +24,7 @@ type Array struct {
 	// Unlisted says that its files are found when After is empty. Until then it counts as one run.
 	Unlisted bool `json:"unlisted,omitzero"`
 	// ItemList is the location of its Items, if they are too many for its stored request.
-	ItemList string `json:"itemList,omitzero"`
+	ItemList ivoa.Location `json:"itemList,omitzero"`
 	// AfterEach are the arrays that it follows run by run.
 	AfterEach []identity.UUID `json:"afterEach,omitempty"`
 	// Earlier are the arrays whose completed runs count as this one's, and Kept is how many those are.

@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 
+	"starling/api/ivoa"
 	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/scheduling"
@@ -35,11 +36,11 @@ type Carried struct {
 	// Quarantine counts only while the job is active: see IsQuarantined.
 	Quarantine *Quarantine `json:"quarantine,omitempty"`
 
-	// Checkpoint is the location of the last saved checkpoint, as ivoa.ParseSent reads it: an
+	// Checkpoint is the location of the last saved checkpoint: an
 	// archive that the node named there keeps as an upload of the session's user.
-	Checkpoint string       `json:"checkpoint,omitzero"`
-	Failures   SiteFailures `json:"failures,omitzero"`
-	Custody    Custody      `json:"custody,omitzero"`
+	Checkpoint ivoa.Location `json:"checkpoint,omitzero"`
+	Failures   SiteFailures  `json:"failures,omitzero"`
+	Custody    Custody       `json:"custody,omitzero"`
 }
 
 // MovedTo returns a job that has come from another site, with the placement of an offer.

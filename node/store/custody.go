@@ -74,7 +74,7 @@ func Portable(s *Session) *Session {
 	}
 	p.Notify = WithoutAddresses(s.Notify)
 	for _, staging := range s.Staging {
-		if _, sent, _ := ivoa.ParseSent(staging.Location); sent {
+		if staging.Location.IsHeld() {
 			p.Staging = append(p.Staging, Staging{Location: staging.Location})
 		}
 	}
@@ -107,8 +107,8 @@ func HoldsDiffer(a, b *Session) bool {
 
 // SentFiles lists the uploads that a session needs: its inputs and its checkpoint.
 func SentFiles(s *Session) (files []ivoa.SentFile) {
-	add := func(location string) {
-		if f, sent, err := ivoa.ParseSent(location); sent && err == nil {
+	add := func(location ivoa.Location) {
+		if f, uploaded := location.Upload(); uploaded {
 			files = append(files, f)
 		}
 	}

@@ -16,7 +16,7 @@ type Items struct {
 }
 
 // HasItemList reports whether a session is an array that has Items.
-func HasItemList(s *Session) bool { return s.Array != nil && s.Array.ItemList != "" }
+func HasItemList(s *Session) bool { return s.Array != nil && !s.Array.ItemList.IsZero() }
 
 // PutItems stores encoded Items. They are deleted with the offer set.
 func (tx sessionRows) PutItems(set identity.UUID, items jsontext.Value) error {

@@ -72,13 +72,13 @@ func (p Place) At() ivoa.Stored {
 	if p.Prefix {
 		location = location[:strings.LastIndexByte(location, '/')+1]
 	}
-	at, _, _ := ivoa.ParseStored(location)
+	at, _ := ivoa.ParseLocation(location).Stored() // the node has written it
 	return at
 }
 
 // Existed reports whether some places say that of a directory.
 func Existed(places []Place, dir ivoa.Stored) bool {
-	return slices.ContainsFunc(places, func(p Place) bool { return p.Existed && p.Location == dir.Location() })
+	return slices.ContainsFunc(places, func(p Place) bool { return p.Existed && p.Location == dir.Location().Unredacted() })
 }
 
 // ReadsOf lists all jobs whose results a session needs: those that it reads, the arrays whose runs it keeps as a rerun,
@@ -122,10 +122,7 @@ func MayLackNeeds(s *Session) bool {
 	if !s.In(Active|StageOffered) || len(s.Places) > 0 {
 		return false
 	}
-	inStore := func(data Staging) bool {
-		_, stored, _ := ivoa.ParseStored(data.Location)
-		return stored
-	}
+	inStore := func(data Staging) bool { return data.Location.Kind() == ivoa.InStore }
 	return DeferredOf(s) != nil ||
 		len(s.Reads) == 0 && (s.Kind == ivoa.KindWorkflow || slices.ContainsFunc(s.Staging, inStore))
 }

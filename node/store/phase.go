@@ -46,7 +46,7 @@ func enter(s *Session, phase ivoa.SessionPhase, at scheduling.Instant) {
 		s.Expires = 0
 	}
 	if Terminal(phase) {
-		s.Checkpoint = ""
+		s.Checkpoint = ivoa.Location{}
 	}
 	Note(s, Step{At: at, Phase: phase})
 }

@@ -329,8 +329,8 @@ type Staging struct {
 	Host   bool   `json:"host,omitzero"` // it is a host
 	Local  bool   `json:"local,omitzero"`
 	// Location is its URL, where the request doesn't say so itself.
-	Location string `json:"location,omitzero"`
-	Bytes    int64  `json:"bytes,omitzero"` // as the request says; 0: it doesn't
+	Location ivoa.Location `json:"location,omitzero"`
+	Bytes    int64         `json:"bytes,omitzero"` // as the request says; 0: it doesn't
 	// Files are the chosen copies of each file of data that have several, by their places in
 	// what a catalogue has found.
 	// A large dataset has one for each group of files, and its Location is that of their list.

@@ -70,9 +70,9 @@ func Dormant(s *Session) bool {
 	if !s.In(Waiting) || !s.Plan.Queued || s.Phase != ivoa.SessionWaiting {
 		return false
 	}
-	uploaded := func(st Staging) bool { _, sent, _ := ivoa.ParseSent(st.Location); return sent }
+	uploaded := func(st Staging) bool { return st.Location.IsHeld() }
 	kept := func(st Storage) bool { return st.Existing || st.Lasts(0) > 0 }
-	return !slices.ContainsFunc(s.Staging, uploaded) && s.Checkpoint == "" && len(s.Bringing) == 0 && !slices.ContainsFunc(s.Storage, kept) &&
+	return !slices.ContainsFunc(s.Staging, uploaded) && s.Checkpoint.IsZero() && len(s.Bringing) == 0 && !slices.ContainsFunc(s.Storage, kept) &&
 		s.Times.Hold.IsZero() && !s.Times.AwaitsFunds() && s.Obstacle == nil
 }
 

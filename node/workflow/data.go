@@ -40,7 +40,7 @@ func StepData(req *ivoa.ExecutionRequest) *ivoa.ExecutionRequest {
 // MaxImages bounds the images that one workflow names.
 const MaxImages = 1000
 
-func mount(req *ivoa.ExecutionRequest, locations []string) {
+func mount(req *ivoa.ExecutionRequest, locations []ivoa.Location) {
 	if req.Compute == nil {
 		req.Compute = &ivoa.SimpleComputeResource{Component: ivoa.Component{Kind: ivoa.KindSimpleCompute}}
 	}
@@ -52,7 +52,7 @@ func mount(req *ivoa.ExecutionRequest, locations []string) {
 		d := &ivoa.SimpleDataResource{Location: location}
 		d.Kind, d.Storage, d.NeedMeta().Name = ivoa.KindSimpleData, ivoa.StoredData, fmt.Sprintf("%s-%d", ivoa.StoredData, i+1)
 		// Neighbours stay neighbours. The driver computes the same path, in locations.py.
-		parent, _ := path.Split(strings.TrimSuffix(location, "/"))
+		parent, _ := path.Split(strings.TrimSuffix(location.Unredacted(), "/"))
 		sum := sha256.Sum256([]byte(parent))
 		v := &ivoa.SimpleVolumeMount{Path: fmt.Sprintf("/%s/%x", ivoa.StoredData, sum[:8]), Mode: ivoa.ReadOnly, Resource: d.Name()}
 		v.Kind = ivoa.KindSimpleVolume

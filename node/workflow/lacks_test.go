@@ -29,7 +29,7 @@ func TestPromise11WhatAnEngineCannotDoIsRefused(t *testing.T) {
 
 func TestDataComeToTheEngineOnceIfNoSiteRunsTheHintedImage(t *testing.T) {
 	for _, runs := range []bool{true, false} {
-		w := &ivoa.Workflow{Type: "CWL", Needs: ivoa.WorkflowNeeds{HintedImages: []string{"dp3"}, Data: []string{"starling://a/s/1.ms/"}}}
+		w := &ivoa.Workflow{Type: "CWL", Needs: ivoa.WorkflowNeeds{HintedImages: []string{"dp3"}, Data: []ivoa.Location{ivoa.ParseLocation("starling://a/s/1.ms/")}}}
 		req := &ivoa.ExecutionRequest{Components: ivoa.Components{Executable: w}}
 		PlaceData(req, func(string) bool { return runs })
 		PlaceData(req, func(string) bool { return !runs }) // at a peer

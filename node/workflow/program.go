@@ -134,8 +134,8 @@ type Start struct {
 // Program is the process that runs a workflow. Secrets are variables of its environment that
 // nobody may read: those with the token.
 func (e *Start) Program(w *ivoa.Workflow) (p *ivoa.Process, secrets map[string]string) {
-	file := w.URL
-	if !isWeb(w.URL) || e.Fetches() {
+	file := w.URL.Unredacted()
+	if !isWeb(file) || e.Fetches() {
 		file = path.Join(e.directory(), FileOf(w))
 	}
 	original, isYAML := parametersFile, w.ParametersText != "" && !isJSON(w.ParametersText)
@@ -197,14 +197,14 @@ func isWeb(url string) bool {
 }
 
 // Remote reports whether a workflow is at a URL, and not among its attachments.
-func Remote(w *ivoa.Workflow) bool { return strings.Contains(w.URL, "://") }
+func Remote(w *ivoa.Workflow) bool { return w.URL.IsURL() }
 
 // FileOf is the name of a workflow's file in its engine's directory.
 func FileOf(w *ivoa.Workflow) string {
 	if !Remote(w) {
-		return w.URL
+		return w.URL.Unredacted()
 	}
-	return path.Base(ivoa.SplitURL(w.URL).Base)
+	return path.Base(w.URL.String())
 }
 
 // settingsOf are a run's parameters as words of a command: NAME=VALUE, in Python's way.

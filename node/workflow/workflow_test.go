@@ -85,7 +85,7 @@ func TestTheFirstEngineThatFitsRunsAWorkflow(t *testing.T) {
 func TestTheTokenIsInSecretsAlone(t *testing.T) {
 	for _, e := range Known() {
 		start := &Start{Engine: e, TES: "http://node", Token: "t0ken", Cores: 2}
-		program, secrets := start.Program(&ivoa.Workflow{URL: "a/wf", Parameters: ivoa.Raw(`{"x": 1}`), EngineParameters: map[string]string{"retries": "3", "-v": "", "-k": "a b"}})
+		program, secrets := start.Program(&ivoa.Workflow{URL: ivoa.ParseLocation("a/wf"), Parameters: ivoa.Raw(`{"x": 1}`), EngineParameters: map[string]string{"retries": "3", "-v": "", "-k": "a b"}})
 		all := strings.Join(program.Command, "\n")
 		assert.NotContains(t, all, "t0ken")
 		assert.Contains(t, all, "\n"+e.directory()+"/a/wf")
@@ -101,7 +101,7 @@ func TestTheTokenIsInSecretsAlone(t *testing.T) {
 // The program is a shell's: run it, with an engine that fails.
 func TestAnExitCodeIsExplained(t *testing.T) {
 	e := Engine{Name: "x", Command: []string{"sh", "-c", "exit 33", "{workflow}"}, Exits: map[string]string{"33": "it can't; that's $all"}}
-	program, _ := (&Start{Engine: e}).Program(&ivoa.Workflow{URL: "wf"})
+	program, _ := (&Start{Engine: e}).Program(&ivoa.Workflow{URL: ivoa.ParseLocation("wf")})
 	script := strings.ReplaceAll(program.Command[2], Results, t.TempDir())
 	c := exec.Command("sh", append([]string{"-c", script}, program.Command[3:]...)...)
 	said, err := c.CombinedOutput()
@@ -110,14 +110,14 @@ func TestAnExitCodeIsExplained(t *testing.T) {
 }
 
 func TestAWorkflowOnTheWebIsReadThereOrFetched(t *testing.T) {
-	remote := &ivoa.Workflow{URL: "https://example.org/flows/Snakefile?x#y"}
+	remote := &ivoa.Workflow{URL: ivoa.ParseLocation("https://example.org/flows/Snakefile?x#y")}
 	for _, e := range Known() {
 		program, _ := (&Start{Engine: e}).Program(remote)
 		if e.Fetches() {
 			assert.Contains(t, program.Command, e.directory()+"/Snakefile")
 			continue
 		}
-		assert.Contains(t, program.Command, remote.URL)
+		assert.Contains(t, program.Command, remote.URL.Unredacted())
 	}
 }
 

@@ -164,6 +164,9 @@ func wanted(err *json.SemanticError) string {
 	if _, unreadable := errors.AsType[*time.ParseError](err.Err); unreadable {
 		return "want a time, as 2026-12-01T12:00:00Z is"
 	}
+	if err.GoType == reflect.TypeFor[ivoa.Location]() {
+		return "want a text, in quotes"
+	}
 	if err.Err != nil {
 		return err.Err.Error()
 	}

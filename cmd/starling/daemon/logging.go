@@ -4,6 +4,7 @@ import (
 	"io"
 	"log/slog"
 
+	"starling/api/ivoa"
 	"starling/federation/tracing"
 	"starling/node/config"
 )
@@ -17,12 +18,23 @@ func NewLogger(w io.Writer, c config.Log) *slog.Logger {
 // NewAdjustableLogger is NewLogger with the level in a variable, which it sets.
 func NewAdjustableLogger(w io.Writer, c config.Log, level *slog.LevelVar) *slog.Logger {
 	setLevel(level, c)
-	options := &slog.HandlerOptions{Level: level}
+	options := &slog.HandlerOptions{Level: level, ReplaceAttr: redactLocation}
 	var lines slog.Handler = slog.NewTextHandler(w, options)
 	if c.Format == "json" {
 		lines = slog.NewJSONHandler(w, options)
 	}
 	return slog.New(tracing.Handler(seldom{lines, &tally{total: lines}}))
+}
+
+// redactLocation is needed since slog prefers MarshalText, which has a location's secrets, to String.
+func redactLocation(_ []string, attr slog.Attr) slog.Attr {
+	if attr.Value.Kind() != slog.KindAny {
+		return attr
+	}
+	if location, is := attr.Value.Any().(ivoa.Location); is {
+		return slog.String(attr.Key, location.String())
+	}
+	return attr
 }
 
 func setLevel(level *slog.LevelVar, c config.Log) {

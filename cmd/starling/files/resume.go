@@ -125,7 +125,7 @@ func (k *copier) markOf(from *source, to target) string {
 	if dir == "" {
 		return ""
 	}
-	ends := []string{from.remote.Location(), to.at.Location(), k.client.Proposal}
+	ends := []string{from.remote.Location().Unredacted(), to.at.Location().Unredacted(), k.client.Proposal}
 	if from.local != "" {
 		ends[0], _ = filepath.Abs(from.local)
 	}

@@ -61,7 +61,7 @@ func (p *program) sendSteps(ctx context.Context, engine start) {
 		return
 	}
 	stored := "" // an argument that names a file in a store is an input of each step
-	if last := p.Command[len(p.Command)-1]; ivoa.HolderOf(last) != "" {
+	if last := p.Command[len(p.Command)-1]; ivoa.ParseLocation(last).Site() != "" {
 		stored = fmt.Sprintf(`, {"path": "/input/table", "url": %q}`, last)
 	}
 	for _, duration := range []string{"3s", "70s"} {

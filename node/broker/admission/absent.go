@@ -25,7 +25,7 @@ func (svc *Service) checkLookUps(ctx context.Context, caller identity.Caller, re
 	}
 	for _, d := range request.Data {
 		if simple, is := d.(*ivoa.SimpleDataResource); is && a.Unlisted && listsLater(Wanted(request), simple) {
-			if peer := identity.NodeName(ivoa.HolderOf(simple.Location)); tokens.Missing(peer) != nil {
+			if peer := identity.NodeName(simple.Location.Site()); tokens.Missing(peer) != nil {
 				return problem.New(problem.CodeConflict, "the files at %s can't be listed in your absence: %v", peer, tokens.Missing(peer))
 			}
 		}

@@ -150,7 +150,11 @@ func (svc *Service) dropUnwritten(ctx context.Context, caller identity.Caller, f
 	if len(unfinished) == 0 {
 		return
 	}
-	asked.UnmarkExisting(first) // they may make its directory again
+	for _, d := range first.Data {
+		if simple, is := d.(*ivoa.SimpleDataResource); is {
+			simple.Location = simple.Location.WithExisted(false) // they may make its directory again
+		}
+	}
 	for _, d := range layersIn(first) {
 		asked.DropData(first, d)
 	}

@@ -228,6 +228,6 @@ func (svc *Service) findOwnResult(ctx context.Context, caller identity.Caller, r
 	case len(found) > 1:
 		return problem.New(problem.CodeConflict, "%d results of %s match %q, but each run takes only one file: narrow the pattern, or leave out --after-each", len(found), called(run), pattern)
 	}
-	ref.data.Location = found[0]
-	return checkShell(request.Executable, found, false)
+	ref.data.Location = found[0].Location()
+	return checkShell(request.Executable, itemsAt(found), false)
 }

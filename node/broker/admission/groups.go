@@ -31,14 +31,11 @@ func readGroups(request *ivoa.ExecutionRequest) error {
 	}
 	words := wordsOf(programsOf(request.Executable))
 	for _, f := range request.Files() {
-		address, _ := addressOf(f.Data)
-		if address == nil {
-			continue
-		}
-		if ivoa.NamesFiles(*address) {
+		address := addressOf(f.Data)
+		if ivoa.NamesFiles(address) {
 			return problem.New(problem.CodeInvalid, "{files} can't be part of a location: use {index}")
 		}
-		words = append(words, *address)
+		words = append(words, address)
 	}
 	if slices.ContainsFunc(words, ivoa.NamesOneFile) {
 		return problem.New(problem.CodeInvalid, "with --files-per-run, a run has no {file}, {name} or {stem}: use {files} or {index}")
@@ -128,8 +125,8 @@ func placeFinder(d ivoa.DataResource, dataset *ivoa.Found) func(item string) str
 	}
 	return func(item string) string {
 		location, _, _ := strings.Cut(item, " ")
-		if address, _ := addressOf(d); !strings.Contains(item, "://") && address != nil {
-			location = *address
+		if !strings.Contains(item, "://") {
+			location = addressOf(d)
 		}
 		if place, known := elements[ivoa.ItemName(item)]; known {
 			return place
@@ -216,8 +213,9 @@ func takeGroup(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, n int) 
 	mount := asked.MountPath(request, first)
 	for i, d := range asked.Multiply(request, first, sources) {
 		f := group[i]
-		if f.renamed && strings.Contains(f.item, "://") {
-			f.item = strings.Join(named(strings.Fields(f.item), f.name), " ")
+		locations := ivoa.ItemLocations(f.item)
+		if f.renamed && locations != nil {
+			f.item = ivoa.ItemAt(named(locations, f.name)...)
 		}
 		takeItem(request, d, f.item)
 		if len(live) > 0 {
@@ -227,8 +225,8 @@ func takeGroup(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, n int) 
 				continue
 			}
 		}
-		if simple, is := d.(*ivoa.SimpleDataResource); is && f.renamed && !strings.Contains(f.item, "://") {
-			simple.Location = named([]string{simple.Location}, f.name)[0]
+		if simple, is := d.(*ivoa.SimpleDataResource); is && f.renamed && locations == nil {
+			simple.Location = simple.Location.WithName(f.name)
 		}
 		paths, own = append(paths, path.Join(mount, f.name)), append(own, d)
 	}
@@ -241,20 +239,14 @@ func takeGroup(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, n int) 
 }
 
 // named returns the locations of a file, or of a directory's archives, with another name in the job.
-func named(locations []string, name string) (renamed []string) {
+func named(locations []ivoa.Location, name string) (renamed []ivoa.Location) {
 	for _, location := range locations {
-		renamed = append(renamed, ivoa.SplitURL(location).With("name", name).String())
+		renamed = append(renamed, location.WithName(name))
 	}
 	return renamed
 }
 
-func isStored(d ivoa.DataResource) bool {
-	simple, is := d.(*ivoa.SimpleDataResource)
-	if is {
-		_, is, _ = ivoa.ParseStored(simple.Location)
-	}
-	return is
-}
+func isStored(d ivoa.DataResource) bool { return ivoa.LocationOf(d).Kind() == ivoa.InStore }
 
 // nameInJob is what takeItem will return.
 func nameInJob(d ivoa.DataResource, item string) string {

@@ -154,13 +154,13 @@ func checkLocations(request *ivoa.ExecutionRequest, indices ivoa.Indices) error 
 		return nil
 	}
 	for _, f := range request.Files() {
-		simple, is := f.Data.(*ivoa.SimpleDataResource)
-		if !is || !timing.Varies(simple.Location) {
+		location := ivoa.LocationOf(f.Data)
+		if location.Kind() != ivoa.InStore || !varies(f.Data, timing) {
 			continue
 		}
 		for n := range indices.Count {
 			values := valuesOfRun(timing, indices, n)
-			if _, _, err := ivoa.ParseStored(values.Fill(simple.Location, escapeValue)); err != nil {
+			if err := values.FillLocation(location, escapeValue).Err(); err != nil {
 				return problem.New(problem.CodeInvalid, "run %d (%.200q) would have an invalid location: %v", values.Index, cmp.Or(values.File, values.Value), err)
 			}
 		}
@@ -182,8 +182,7 @@ func checkTargets(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 		seen := map[string]string{}
 		for n := range indices.Count {
 			values := valuesOfRun(timing, indices, n)
-			address, _ := addressOf(f.Data)
-			name, target := cmp.Or(values.File, values.Value), values.Fill(*address, nil)
+			name, target := cmp.Or(values.File, values.Value), values.Fill(addressOf(f.Data), nil)
 			if other, taken := seen[target]; taken {
 				return &problem.Problem{Code: problem.CodeInvalid, Detail: fmt.Sprintf("the runs of %q and %q would both send results to one place: add {index} to its URL", other, name)}
 			}
@@ -202,36 +201,48 @@ func valuesOfRun(timing *ivoa.ArrayTiming, indices ivoa.Indices, n int) ivoa.Run
 	return values
 }
 
-// addressOf returns the text that says which data are meant, or nil, and how values are escaped in it.
-func addressOf(d ivoa.DataResource) (address *string, escape func(string) string) {
+// addressOf returns the text that says which data are meant, or "". It may hold a credential.
+func addressOf(d ivoa.DataResource) string {
+	if name := objectNameOf(d); name != nil {
+		return *name
+	}
+	return ivoa.LocationOf(d).Unredacted()
+}
+
+// rewriteAddress changes that text. The function is told how to escape values for it; nil: not at all.
+func rewriteAddress(f ivoa.File, change func(address string, escape func(string) string) string) {
+	if name := objectNameOf(f.Data); name != nil {
+		*name = change(*name, nil)
+	} else if simple, is := f.Data.(*ivoa.SimpleDataResource); is {
+		*cmp.Or(f.Location, &simple.Location) = simple.Location.Rewrite(func(url string) string { return change(url, escapeValue) })
+	}
+}
+
+// objectNameOf returns the name of data in a bucket or a catalogue, or nil.
+func objectNameOf(d ivoa.DataResource) *string {
 	switch d := d.(type) {
-	case *ivoa.SimpleDataResource:
-		return &d.Location, escapeValue
 	case *ivoa.S3DataResource:
-		return &d.Object, nil
+		return &d.Object
 	case *ivoa.RucioDataResource:
 		if d.Rucio != nil {
-			return &d.Rucio.Object, nil
+			return &d.Rucio.Object
 		}
 	case *ivoa.SkaoDataResource:
 		if d.Skao != nil {
-			return &d.Skao.ObjectName, nil
+			return &d.Skao.ObjectName
 		}
 	case *ivoa.IvoaDataResource:
 		if d.Ivoa != nil {
-			return &d.Ivoa.Ivoid, nil
+			return &d.Ivoa.Ivoid
 		}
 	}
-	return nil, nil
+	return nil
 }
 
 // escapeValue escapes a text for any part of a URL.
 func escapeValue(value string) string { return strings.ReplaceAll(url.QueryEscape(value), "+", "%20") }
 
-func varies(d ivoa.DataResource, timing *ivoa.ArrayTiming) bool {
-	address, _ := addressOf(d)
-	return address != nil && timing.Varies(*address)
-}
+func varies(d ivoa.DataResource, timing *ivoa.ArrayTiming) bool { return timing.Varies(addressOf(d)) }
 
 // HasOwnData reports whether the runs of an array differ in their data.
 func HasOwnData(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming) bool {
@@ -289,9 +300,7 @@ func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index 
 		shared = slices.DeleteFunc(shared, func(other ivoa.File) bool { return other.Data == d })
 	}
 	for _, f := range shared {
-		if address, escape := addressOf(f.Data); address != nil {
-			*cmp.Or(f.Location, address) = values.Fill(*address, escape)
-		}
+		rewriteAddress(f, values.Fill)
 	}
 	for _, p := range programsOf(request.Executable) {
 		*p.command = values.FillCommand(*p.command)
@@ -335,31 +344,24 @@ func keepSource(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, n int)
 
 // nameOfResult returns the name below the mount point of a job's results, or of one of them.
 func nameOfResult(d ivoa.DataResource) string {
-	simple, is := d.(*ivoa.SimpleDataResource)
-	if !is {
-		return ""
+	location := ivoa.LocationOf(d)
+	if location.Kind() == ivoa.OfJob || location.IsZero() {
+		return location.Name()
 	}
-	if all, is, _ := ivoa.ParseResultsOf(simple.Location); is {
-		return all.Name
-	}
-	return ivoa.ItemName(simple.Location)
+	return location.FileName()
 }
 
 // takeItem narrows a data resource to one item, and returns its path below the mount point.
 func takeItem(request *ivoa.ExecutionRequest, d ivoa.DataResource, item string) string {
 	name := ivoa.ItemName(item)
 	if simple, is := d.(*ivoa.SimpleDataResource); is {
-		if strings.Contains(item, "://") {
-			asked.Relocate(request, simple, strings.Fields(item))
+		if locations := ivoa.ItemLocations(item); locations != nil {
+			asked.Relocate(request, simple, locations)
 			return name
 		}
-		if at, stored, _ := ivoa.ParseStored(simple.Location); stored {
-			existed := asked.Existed(simple.Location)
+		if at, _ := simple.Location.Stored(); isStored(d) {
 			at = below(at, item)
-			simple.Location = at.Location()
-			if existed && at.Directory() { // it was listed there
-				simple.Location = asked.MarkExisted(simple.Location)
-			}
+			simple.Location = at.Location().WithExisted(simple.Location.Existed() && at.Directory()) // it was listed there
 			return at.Name()
 		}
 	}
@@ -375,11 +377,7 @@ func (svc *Service) uploadsOf(caller identity.Caller, timing *ivoa.ArrayTiming, 
 	for _, in := range timing.AllInputs() {
 		for n := range made.Count {
 			from, to := timing.ItemsOfRun(in, all.Position(made.At(n)))
-			for location := range strings.FieldsSeq(strings.Join(in.Items[from:to], " ")) {
-				f, sent, err := ivoa.ParseSent(location)
-				if !sent || err != nil {
-					continue
-				}
+			for _, f := range uploadsIn(in.Items[from:to]...) {
 				if identity.NodeName(f.Node) == svc.Name && !svc.hasUpload(caller, f) {
 					return nil, problem.New(problem.CodeConflict, "the file %q of run %d is not at %s, or has expired: upload it again", f.Name, made.At(n), f.Node)
 				}
@@ -393,9 +391,18 @@ func (svc *Service) uploadsOf(caller identity.Caller, timing *ivoa.ArrayTiming, 
 // uploadsOfSources is uploadsOf for an array whose files aren't listed yet.
 func uploadsOfSources(timing *ivoa.ArrayTiming) (uploads []store.Staging) {
 	for _, source := range timing.Sources {
-		for location := range strings.FieldsSeq(strings.Join(source.Items, " ")) {
-			if f, sent, err := ivoa.ParseSent(location); sent && err == nil {
-				uploads = append(uploads, store.Staging{Location: f.Location()})
+		for _, f := range uploadsIn(source.Items...) {
+			uploads = append(uploads, store.Staging{Location: f.Location()})
+		}
+	}
+	return uploads
+}
+
+func uploadsIn(items ...string) (uploads []ivoa.SentFile) {
+	for _, item := range items {
+		for _, location := range ivoa.ItemLocations(item) {
+			if f, uploaded := location.Upload(); uploaded {
+				uploads = append(uploads, f)
 			}
 		}
 	}

@@ -25,7 +25,7 @@ const (
 
 // readItemList gives a new request the items that its user has uploaded for it.
 func (svc *Service) readItemList(caller identity.Caller, timing *ivoa.ArrayTiming) error {
-	if timing.ItemList == "" {
+	if timing.ItemList.IsZero() {
 		return nil
 	}
 	if timing.Items().Count() > 0 {
@@ -47,7 +47,7 @@ type packed struct {
 	uploads []store.Staging // that its session must name
 	// Only a large array has the others.
 	items    []byte
-	location string
+	location ivoa.Location
 	uncopied error // why other nodes can't get the items
 }
 
@@ -59,8 +59,8 @@ func (svc *Service) pack(user string, request *ivoa.ExecutionRequest, uploads []
 	timing, size := Wanted(request), 0
 	items := store.Items{ItemList: timing.Items(), Uploads: map[string][]string{}}
 	for _, upload := range uploads {
-		f, _, _ := ivoa.ParseSent(upload.Location)
-		items.Uploads[f.Node], size = append(items.Uploads[f.Node], f.SHA256), size+len(upload.Location)
+		f, _ := upload.Location.Upload()
+		items.Uploads[f.Node], size = append(items.Uploads[f.Node], f.SHA256), size+len(upload.Location.Unredacted())
 	}
 	if len(items.Each) > formerMaxItems {
 		if err := svc.Require(feature.LargeArrays, "an array over this many files"); err != nil {

@@ -3,7 +3,6 @@ package admission
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"starling/api/feature"
 	"starling/api/ivoa"
@@ -19,7 +18,7 @@ import (
 // layersIn returns the layers of a request that have no places yet.
 func layersIn(request *ivoa.ExecutionRequest) (all []*ivoa.SimpleDataResource) {
 	for _, d := range request.Data {
-		if simple, is := d.(*ivoa.SimpleDataResource); is && strings.HasPrefix(simple.Location, ivoa.LayerPrefix) {
+		if simple, is := d.(*ivoa.SimpleDataResource); is && simple.Location.Kind() == ivoa.OfWorkdir {
 			all = append(all, simple)
 		}
 	}
@@ -27,7 +26,7 @@ func layersIn(request *ivoa.ExecutionRequest) (all []*ivoa.SimpleDataResource) {
 }
 
 func hasLayerOf(request *ivoa.ExecutionRequest, job string) bool {
-	return slices.ContainsFunc(layersIn(request), func(d *ivoa.SimpleDataResource) bool { return d.Location == ivoa.LayerPrefix+job })
+	return slices.ContainsFunc(layersIn(request), func(d *ivoa.SimpleDataResource) bool { return d.Location.Unredacted() == ivoa.LayerPrefix+job })
 }
 
 // maxLayers bounds the look-ups for one request.
@@ -48,7 +47,7 @@ func (svc *Service) resolveLayers(ctx context.Context, caller identity.Caller, r
 		if err != nil {
 			return err
 		}
-		var locations []string
+		var locations []ivoa.Location
 		for _, at := range places {
 			selection, _ := ivoa.ParseSelection(at.Path)
 			selection.Layer = true

@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"net/url"
 	"strings"
 
 	"starling/api/ivoa"
@@ -17,19 +16,11 @@ func tellResultDirectories(s *store.Session, request *ivoa.ExecutionRequest, now
 	}
 	var directories []string
 	for _, result := range task.Results {
-		if !Wanted(request).Varies(result.Location) {
-			directories = append(directories, strings.TrimSuffix(withoutCredentials(result.Location), "/")+"/INDEX/")
+		if !Wanted(request).Varies(result.Location.Unredacted()) {
+			directories = append(directories, strings.TrimSuffix(result.Location.String(), "/")+"/INDEX/")
 		}
 	}
 	if len(directories) > 0 {
 		store.Tell(s, now, ivoa.LevelWarn, "each run sends its results to a subdirectory of its own: {directories}", "directories", firstOf(directories))
 	}
-}
-
-func withoutCredentials(location string) string {
-	u, err := url.Parse(location)
-	if err != nil {
-		return "URL"
-	}
-	return (&url.URL{Scheme: u.Scheme, Opaque: u.Opaque, Host: u.Host, Path: u.Path}).String()
 }

@@ -128,25 +128,29 @@ func (l *listing) list(ctx context.Context) error {
 	return nil
 }
 
-func isUpload(item string) bool {
-	first, _, _ := strings.Cut(item, " ")
-	_, sent, err := ivoa.ParseSent(first)
-	return sent && err == nil
+func isUpload(item string) bool { return len(uploadsIn(item)) > 0 }
+
+// itemsAt returns an item for each place.
+func itemsAt(places []ivoa.Stored) (items []string) {
+	for _, at := range places {
+		items = append(items, ivoa.ItemAt(at.Location()))
+	}
+	return items
 }
 
 // keyOfItem is the same for a file that several sources have.
 func keyOfItem(d ivoa.DataResource, item string) string {
-	address, _ := addressOf(d)
-	if strings.Contains(item, "://") || address == nil {
+	address := addressOf(d)
+	if strings.Contains(item, "://") {
 		return item
 	}
-	if dir, stored, _ := ivoa.ParseStored(*address); stored {
-		return below(dir, item).Location()
+	if dir, stored := ivoa.LocationOf(d).Stored(); stored {
+		return ivoa.ItemAt(below(dir, item).Location())
 	}
 	if s3, is := d.(*ivoa.S3DataResource); is {
-		return fmt.Sprintln(s3.Endpoint, s3.Bucket, *address, item)
+		return fmt.Sprintln(s3.Endpoint, s3.Bucket, address, item)
 	}
-	return fmt.Sprintln(didOf(d).scope, *address, item)
+	return fmt.Sprintln(didOf(d).scope, address, item)
 }
 
 // below returns the place of a path in a directory.
@@ -167,8 +171,8 @@ func (l *listing) itemsOf(ctx context.Context, d ivoa.DataResource, source ivoa.
 		l.noteDirectory(ref, source.Match, items)
 		return items, err
 	}
-	if simple, is := d.(*ivoa.SimpleDataResource); is && strings.HasPrefix(simple.Location, ivoa.AllSitesPrefix) {
-		return l.atAllSites(ctx, simple.Location, source.Match)
+	if location := ivoa.LocationOf(d); strings.HasPrefix(location.Unredacted(), ivoa.AllSitesPrefix) {
+		return l.atAllSites(ctx, location, source.Match)
 	}
 	paths, dataset, err := l.svc.offers.Matching(ctx, l.caller, d, source.Match)
 	if dataset != nil {
@@ -177,11 +181,11 @@ func (l *listing) itemsOf(ctx context.Context, d ivoa.DataResource, source ivoa.
 	return paths, err
 }
 
-// match returns the locations of the matches in a directory of a store.
-func (l *listing) match(ctx context.Context, dir ivoa.Stored, pattern string) ([]string, error) {
-	found, _, err := l.svc.offers.Matching(ctx, l.caller, &ivoa.SimpleDataResource{Location: dir.Location()}, pattern)
-	for i, name := range found {
-		found[i] = below(dir, name).Location()
+// match returns the matches in a directory of a store.
+func (l *listing) match(ctx context.Context, dir ivoa.Stored, pattern string) (found []ivoa.Stored, err error) {
+	names, _, err := l.svc.offers.Matching(ctx, l.caller, &ivoa.SimpleDataResource{Location: dir.Location()}, pattern)
+	for _, name := range names {
+		found = append(found, below(dir, name))
 	}
 	return found, err
 }
@@ -193,20 +197,26 @@ func (l *listing) lookUp(ctx context.Context, items []string) ([]string, error) 
 	}
 	items = slices.Clone(items)
 	var searches []search
-	listed, exists := map[search]bool{}, map[string]bool{}
-	for _, item := range items { // one search for all files of a directory
-		if at, stored, err := ivoa.ParseStored(item); stored && err == nil && !strings.Contains(item, "#") && !listed[searchFor(at)] {
+	places, listed, exists := map[int]ivoa.Stored{}, map[search]bool{}, map[ivoa.Stored]bool{}
+	for i, item := range items {
+		location := ivoa.ParseLocation(item)
+		if location.Kind() == ivoa.InStore && location.Err() != nil {
+			return nil, wrong("sources", fmt.Errorf("%.200q: %w", item, location.Err()))
+		}
+		at, stored := location.Stored()
+		if !stored || location.HasOptions() {
+			continue
+		}
+		places[i] = at
+		if !listed[searchFor(at)] { // one search for all files of a directory
 			searches, listed[searchFor(at)] = append(searches, searchFor(at)), true
 		}
 	}
 	outcomes := l.matchAll(ctx, searches, func(err error) bool { return err != nil })
 	clear(listed)
 	for i, item := range items {
-		at, stored, err := ivoa.ParseStored(item)
-		if err != nil {
-			return nil, wrong("sources", fmt.Errorf("%.200q: %w", item, err))
-		}
-		if !stored || strings.Contains(item, "#") {
+		at, stored := places[i]
+		if !stored {
 			continue
 		}
 		if s := searchFor(at); !listed[s] {
@@ -214,14 +224,15 @@ func (l *listing) lookUp(ctx context.Context, items []string) ([]string, error) 
 			if listed[s] = true; err != nil {
 				return nil, err
 			}
-			for _, location := range entries {
-				exists[location] = true
+			for _, entry := range entries {
+				exists[entry] = true
 			}
 		}
-		if items[i] = at.Location(); !exists[items[i]] {
-			items[i] += "/"
+		if !exists[at] {
+			at.Path += "/"
 		}
-		if !exists[items[i]] {
+		items[i] = ivoa.ItemAt(at.Location())
+		if !exists[at] {
 			return nil, problem.New(problem.CodeNotFound, "%s is in the list of files, but doesn't exist", item)
 		}
 	}
@@ -230,14 +241,15 @@ func (l *listing) lookUp(ctx context.Context, items []string) ([]string, error) 
 
 // atAllSites returns the matches in one directory of every site, sorted by their paths. It fails if a site doesn't
 // answer, or refuses the user.
-func (l *listing) atAllSites(ctx context.Context, location, pattern string) (items []string, err error) {
+func (l *listing) atAllSites(ctx context.Context, location ivoa.Location, pattern string) (items []string, err error) {
 	byPath := map[string][]string{}
 	sites := l.svc.offers.SitesWithStores()
 	searches := make([]search, len(sites))
 	for i, site := range sites {
-		dir, _, err := ivoa.ParseStored(strings.Replace(location, "*", string(site), 1))
-		if err != nil {
-			return nil, wrong("each", err)
+		own := location.Replace("*", string(site))
+		dir, valid := own.Stored()
+		if !valid {
+			return nil, wrong("each", own.Err())
 		}
 		searches[i] = search{dir, pattern}
 	}
@@ -251,9 +263,8 @@ func (l *listing) atAllSites(ctx context.Context, location, pattern string) (ite
 		default:
 			return nil, err
 		}
-		for _, item := range found {
-			at, _, _ := ivoa.ParseStored(item)
-			byPath[at.Path] = append(byPath[at.Path], item)
+		for _, at := range found {
+			byPath[at.Path] = append(byPath[at.Path], ivoa.ItemAt(at.Location()))
 		}
 	}
 	var repeated []string
@@ -276,11 +287,11 @@ func (l *listing) inResults(ctx context.Context, ref reference, pattern string) 
 		return nil, err
 	}
 	if isArray(s) && !namesRun(ref) {
-		items, err := l.inRuns(ctx, s, patternInRun(ref.Path, pattern))
-		if len(items) > 0 {
-			ref.data.Location = items[0]
+		found, err := l.inRuns(ctx, s, patternInRun(ref.Path, pattern))
+		if len(found) > 0 {
+			ref.data.Location = found[0].Location()
 		}
-		return items, err
+		return itemsAt(found), err
 	}
 	places, err := l.svc.placesOf(ctx, l.caller, s, ref)
 	if err != nil {
@@ -293,7 +304,7 @@ func (l *listing) inResults(ctx context.Context, ref reference, pattern string) 
 	if len(paths) == 0 && (err == nil || problem.Is(err, problem.CodeNotFound)) {
 		places[0].Path = job.Session + "/"
 		if found, _ := l.match(ctx, places[0], ivoa.OtherSpelling(joinPattern(job.Path, cmp.Or(pattern, "*")), ivoa.AnyStart)); len(found) > 0 {
-			return found, nil
+			return itemsAt(found), nil
 		}
 	}
 	return paths, err
@@ -315,7 +326,7 @@ func joinPattern(dir, pattern string) string {
 }
 
 // inRuns returns the matches among the results of all completed runs, in the order of their indices.
-func (l *listing) inRuns(ctx context.Context, array *ivoa.Session, pattern string) ([]string, error) {
+func (l *listing) inRuns(ctx context.Context, array *ivoa.Session, pattern string) ([]ivoa.Stored, error) {
 	runs, err := l.svc.runsOf(ctx, l.caller, array, ivoa.SessionCompleted)
 	if err != nil {
 		return nil, err
@@ -348,7 +359,7 @@ func (l *listing) inRuns(ctx context.Context, array *ivoa.Session, pattern strin
 	return slices.Concat(found...), nil
 }
 
-func (l *listing) inRun(ctx context.Context, run *ivoa.Session, pattern string) ([]string, error) {
+func (l *listing) inRun(ctx context.Context, run *ivoa.Session, pattern string) ([]ivoa.Stored, error) {
 	node, err := l.svc.holderOf(ctx, run)
 	if err != nil {
 		return nil, err

@@ -57,7 +57,7 @@ func (svc *Service) redirectUploads(request *ivoa.ExecutionRequest, to identity.
 		if !is || to == "" {
 			continue
 		}
-		if f, sent, err := ivoa.ParseSent(simple.Location); sent && err == nil && !svc.IsMember(identity.NodeName(f.Node)) {
+		if f, uploaded := simple.Location.Upload(); uploaded && !svc.IsMember(identity.NodeName(f.Node)) {
 			f.Node = string(to)
 			simple.Location = f.Location()
 		}

@@ -171,12 +171,11 @@ func (svc *Service) followReruns(ctx context.Context, caller identity.Caller, re
 	for _, d := range layersIn(request) {
 		job, _ := ivoa.LayerOf(d)
 		job = strings.TrimSuffix(job, "_{index}")
-		d.Location = strings.Replace(d.Location, job, svc.successorOf(ctx, caller, job), 1)
+		d.Location = d.Location.Replace(job, svc.successorOf(ctx, caller, job))
 	}
 	refs, _ := referencesIn(request) // Direct reports it
 	for _, ref := range refs {
-		// Only the id changes: encoding the location again would escape placeholders such as {index}.
-		ref.data.Location = strings.Replace(ref.data.Location, ref.Session, svc.successorOf(ctx, caller, ref.Session), 1)
+		ref.data.Location = ref.data.Location.Replace(ref.Session, svc.successorOf(ctx, caller, ref.Session))
 	}
 }
 
@@ -219,7 +218,7 @@ func (svc *Service) rerunsOf(ctx context.Context, caller identity.Caller, id ide
 // replace puts a new upload in the place of an old one.
 func replace(request *ivoa.ExecutionRequest, r wire.Replacement) error {
 	for _, location := range slices.Concat(r.From, r.To) {
-		if _, sent, err := ivoa.ParseSent(location); !sent || err != nil || strings.Contains(location, " ") {
+		if _, uploaded := location.Upload(); !uploaded || strings.Contains(location.Unredacted(), " ") {
 			return fmt.Errorf("%.200q is not the location of an upload", location)
 		}
 	}
@@ -230,8 +229,8 @@ func replace(request *ivoa.ExecutionRequest, r wire.Replacement) error {
 	if timing := Wanted(request); r.Run != nil && timing != nil {
 		indices, _ := ivoa.ParseIndices(timing.Indices)
 		replaceItem := func(items []string) {
-			if at := slices.Index(items, strings.Join(r.From, " ")); at >= 0 {
-				items[at], found = strings.Join(r.To, " "), true
+			if at := slices.Index(items, ivoa.ItemAt(r.From...)); at >= 0 {
+				items[at], found = ivoa.ItemAt(r.To...), true
 			}
 		}
 		for _, in := range timing.AllInputs() {
@@ -245,19 +244,19 @@ func replace(request *ivoa.ExecutionRequest, r wire.Replacement) error {
 	} else {
 		for i, from := range r.From {
 			at := slices.IndexFunc(request.Data, func(d ivoa.DataResource) bool {
-				simple, is := d.(*ivoa.SimpleDataResource)
-				return is && (simple.Location == from || simple.Location == named([]string{from}, ivoa.ItemName(simple.Location))[0])
+				own := ivoa.LocationOf(d)
+				return own == from || own == from.WithName(own.FileName())
 			})
 			if found = at >= 0; !found {
 				break
 			}
-			var to []string // the last old part takes all new ones, once the others are gone
+			var to []ivoa.Location // the last old part takes all new ones, once the others are gone
 			if i == len(r.From)-1 {
 				to = r.To
 			}
 			old := request.Data[at].(*ivoa.SimpleDataResource)
 			if old.Location != from { // it was renamed in its run's group
-				to = named(to, ivoa.ItemName(old.Location))
+				to = named(to, old.Location.FileName())
 			}
 			asked.Relocate(request, old, to)
 		}

@@ -32,18 +32,16 @@ type reference struct {
 // referencesIn returns those of a request.
 func referencesIn(request *ivoa.ExecutionRequest) (all []reference, err error) {
 	for i, d := range request.Data {
-		simple, ok := d.(*ivoa.SimpleDataResource)
-		if !ok || !strings.HasPrefix(simple.Location, ivoa.ResultsPrefix) {
+		location := ivoa.LocationOf(d)
+		results, is := location.Results()
+		if !is {
 			continue
 		}
-		ref := reference{data: simple}
-		if ref.ResultsOf, _, err = ivoa.ParseResultsOf(simple.Location); err == nil {
-			ref.id, err = identity.ParseJobID(ref.Session)
-		}
-		if err != nil {
+		id, badID := identity.ParseJobID(results.Session)
+		if err := cmp.Or(location.OptionsErr(), location.Err(), badID); err != nil {
 			return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/data/" + strconv.Itoa(i) + "/location", Detail: "the location must be session:UUID or session:UUID/PATH: " + err.Error()}
 		}
-		all = append(all, ref)
+		all = append(all, reference{ResultsOf: results, id: id, data: d.(*ivoa.SimpleDataResource)})
 	}
 	return all, nil
 }
@@ -61,11 +59,9 @@ func referenceNamed(request *ivoa.ExecutionRequest, name string) (reference, boo
 
 // pointAt has the data name another job's results, which appear in the same directory.
 func (ref reference) pointAt(id identity.JobID) {
-	location := strings.Replace(ref.data.Location, ref.Session, id.String(), 1) // encoding it again would escape placeholders
+	location := ref.data.Location.Replace(ref.Session, id.String())
 	if ref.Name == "" {
-		u := ivoa.SplitURL(location)
-		u.Fragment = ""
-		location = u.With("name", ref.Session).String()
+		location = location.Address().WithName(ref.Session)
 	}
 	ref.data.Location = location
 }
@@ -110,10 +106,9 @@ func (svc *Service) resolveFor(ctx context.Context, caller identity.Caller, job 
 		if err != nil {
 			return err
 		}
-		var locations []string
+		var locations []ivoa.Location
 		for _, at := range places {
-			named := ivoa.URL{Base: at.Location()}.With("name", cmp.Or(ref.Name, ref.Session))
-			locations = append(locations, named.String())
+			locations = append(locations, at.Location().WithName(cmp.Or(ref.Name, ref.Session)))
 		}
 		asked.Relocate(request, ref.data, locations)
 	}

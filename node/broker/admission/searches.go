@@ -31,7 +31,7 @@ func searchFor(at ivoa.Stored) search {
 }
 
 type searchOutcome struct {
-	found []string
+	found []ivoa.Stored
 	err   error
 }
 
@@ -60,7 +60,7 @@ func (l *listing) matchAll(ctx context.Context, searches []search, fatal func(er
 
 // inRunsBySite is inRun for many runs, with one search of each site for all that it has. It leaves the runs of a site
 // unknown if that fails, as it does at an older node. Their own searches then meet any error that matters.
-func (l *listing) inRunsBySite(ctx context.Context, runs []*ivoa.Session, pattern string) (found [][]string, known []bool) {
+func (l *listing) inRunsBySite(ctx context.Context, runs []*ivoa.Session, pattern string) (found [][]ivoa.Stored, known []bool) {
 	type group struct{ node, array string }
 	groups := map[group][]int{}
 	for i, run := range runs {
@@ -68,7 +68,7 @@ func (l *listing) inRunsBySite(ctx context.Context, runs []*ivoa.Session, patter
 			groups[group{node, run.PartOf}] = append(groups[group{node, run.PartOf}], i)
 		}
 	}
-	found, known = make([][]string, len(runs)), make([]bool, len(runs))
+	found, known = make([][]ivoa.Stored, len(runs)), make([]bool, len(runs))
 	var searches worker.Group
 	for g, members := range groups {
 		searches.Go(func() {
@@ -87,7 +87,7 @@ func (l *listing) inRunsBySite(ctx context.Context, runs []*ivoa.Session, patter
 					own = respelled[runs[i].Part]
 				}
 				for _, name := range own {
-					found[i] = append(found[i], ivoa.Stored{Node: g.node, Store: ivoa.StoreSessions, Path: runs[i].UUID() + "/" + name}.Location())
+					found[i] = append(found[i], ivoa.Stored{Node: g.node, Store: ivoa.StoreSessions, Path: runs[i].UUID() + "/" + name})
 				}
 			}
 		})

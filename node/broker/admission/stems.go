@@ -49,8 +49,10 @@ func wordsOf(programs []program) (words []string) {
 
 // shownItem names an item by its path, without the query that a URL may have.
 func shownItem(item string) string {
-	if at, stored, err := ivoa.ParseStored(item); stored && err == nil {
-		return strings.TrimSuffix(at.Path, "/")
+	for _, location := range ivoa.ItemLocations(item) {
+		if at, stored := location.Stored(); stored {
+			return strings.TrimSuffix(at.Path, "/")
+		}
 	}
 	return ivoa.ItemName(item)
 }

@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -71,8 +70,8 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *stor
 func (svc *Service) cataloguesOf(asked *ivoa.ExecutionRequest) []string {
 	services := svc.Catalogues.Services(asked.Data)
 	for i, written := range request.Written(asked) {
-		if address, _ := addressOf(asked.Data[i]); !written && address != nil && ivoa.InVOSpace(*address) {
-			services = append(services, svc.ServiceOf(*address))
+		if address := addressOf(asked.Data[i]); !written && ivoa.InVOSpace(address) {
+			services = append(services, svc.ServiceOf(address))
 		}
 	}
 	return services
@@ -104,18 +103,24 @@ func locationsOfRuns(asked *ivoa.ExecutionRequest, datasets []*ivoa.Found) (loca
 	}
 	indices, _ := ivoa.ParseIndices(timing.Indices) // none if it has none yet
 	for i, written := range request.Written(asked) {
-		address, escape := addressOf(asked.Data[i])
+		address, escape := addressOf(asked.Data[i]), escapeValue
+		if objectNameOf(asked.Data[i]) != nil {
+			escape = nil
+		}
 		switch {
-		case written || address == nil:
+		case written:
 		case !varies(asked.Data[i], timing): // the first run was tried without it if it doesn't exist yet
-			locations = append(locations, *address)
+			locations = append(locations, address)
 		default:
 			for n := range indices.Count {
-				locations = append(locations, valuesOfRun(timing, indices, n).Fill(*address, escape))
+				locations = append(locations, valuesOfRun(timing, indices, n).Fill(address, escape))
 			}
 		}
 	}
-	return slices.DeleteFunc(locations, func(l string) bool { return !strings.Contains(l, "://") || ivoa.HolderOf(l) != "" })
+	return slices.DeleteFunc(locations, func(l string) bool {
+		at := ivoa.ItemLocations(l)
+		return at == nil || at[0].Site() != ""
+	})
 }
 
 // copiesOf returns the locations of the files of a dataset that are among items, or lie below one.
@@ -179,9 +184,10 @@ func aboveTargets(asked *ivoa.ExecutionRequest) *ivoa.ExecutionRequest {
 	above := ivoa.Clone(asked)
 	for _, f := range request.Targets(above) {
 		if varies(f.Data, Wanted(asked)) {
-			address, _ := addressOf(f.Data)
-			fixed, _, _ := strings.Cut(*address, "{")
-			*cmp.Or(f.Location, address) = fixed[:strings.LastIndexByte(fixed, '/')+1]
+			rewriteAddress(f, func(address string, _ func(string) string) string {
+				fixed, _, _ := strings.Cut(address, "{")
+				return fixed[:strings.LastIndexByte(fixed, '/')+1]
+			})
 		}
 	}
 	return above

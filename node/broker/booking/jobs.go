@@ -17,7 +17,7 @@ import (
 // ClassOf is the same for sessions that ask the same of an executor.
 func ClassOf(s *store.Session) string {
 	r := s.Plan.Resources
-	return fmt.Sprintf("%t %t %t %t %d %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, s.Checkpoint != "", s.NoRestart, s.Failures.Any(), r.Cores, r.Memory, r.Storage, r.GPUs, s.Plan.Machines, s.Pinned, s.Kind,
+	return fmt.Sprintf("%t %t %t %t %d %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, !s.Checkpoint.IsZero(), s.NoRestart, s.Failures.Any(), r.Cores, r.Memory, r.Storage, r.GPUs, s.Plan.Machines, s.Pinned, s.Kind,
 		strings.Join(s.Data, " "), strings.Join(s.Schemes, " "))
 }
 
@@ -34,7 +34,7 @@ type spec struct {
 }
 
 func specOf(s *store.Session) *spec {
-	return &spec{s.Plan.Simulated, s.Checkpoint != "", s.NoRestart, s.Pinned, s.Kind, s.Data, s.Schemes, ""}
+	return &spec{s.Plan.Simulated, !s.Checkpoint.IsZero(), s.NoRestart, s.Pinned, s.Kind, s.Data, s.Schemes, ""}
 }
 
 // jobOf describes a session that waits or runs to the scheduler.
@@ -68,7 +68,7 @@ func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
 	}
 	if known := svc.state(tx).site.Job(j.ID); known != nil {
 		j.Class, j.Spec, j.Account = known.Class, known.Spec, known.Account
-		if j.Spec.(*spec).checkpoint != (s.Checkpoint != "") || known.Failed != j.Failed || known.Need != j.Need {
+		if j.Spec.(*spec).checkpoint != !s.Checkpoint.IsZero() || known.Failed != j.Failed || known.Need != j.Need {
 			j.Class, j.Spec = ClassOf(s), specOf(s)
 		}
 		return j

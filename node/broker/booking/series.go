@@ -31,7 +31,7 @@ func EndExecution(s *store.Session, outcome ivoa.SessionPhase, now scheduling.In
 
 // CloseExecution counts an execution that has ended, and returns the session's next phase.
 func CloseExecution(s *store.Session, outcome ivoa.SessionPhase, now scheduling.Instant) ivoa.SessionPhase {
-	s.Checkpoint, s.Times.Paid = "", nil
+	s.Checkpoint, s.Times.Paid = ivoa.Location{}, nil
 	if !store.Repeats(s) {
 		return outcome
 	}

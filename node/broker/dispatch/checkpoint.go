@@ -25,8 +25,7 @@ func (svc *Service) checkpointOf(s *store.Session) *despatch.Checkpoint {
 	if svc.UserFiles != nil {
 		c.MaxBytes = int64(svc.UserFileLimits.Largest)
 	}
-	if s.Checkpoint != "" {
-		saved, _, _ := ivoa.ParseSent(s.Checkpoint) // if that fails, so does the executor's request for it
+	if saved, has := s.Checkpoint.Upload(); has {
 		c.Restore = &despatch.Stage{
 			Kind: ivoa.KindSimpleData, SHA256: saved.SHA256, Here: true, Unpack: true,
 			Location: request.StagedPath(s.Attempt.Ref, CheckpointAction) + "/checkpoint.tar",
@@ -79,7 +78,7 @@ func warnOfCheckpoint(s *store.Session, why string, now scheduling.Instant) {
 		return
 	}
 	instead := "the next attempt starts without a checkpoint"
-	if s.Checkpoint != "" {
+	if !s.Checkpoint.IsZero() {
 		instead = "the next attempt gets the previous checkpoint"
 	}
 	store.Tell(s, now, ivoa.LevelWarn, "the checkpoint was not saved: {reason}; "+instead, "reason", text.Line(why, 1000))

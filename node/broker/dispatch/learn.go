@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"starling/api/despatch"
-	"starling/api/ivoa"
 	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/store"
@@ -36,7 +35,7 @@ func (a *Attempt) learn(tx *engine.Tx, s *store.Session, u despatch.Update, at s
 		return nil
 	}
 	staging := s.Staging[n-1]
-	if holder := ivoa.HolderOf(staging.Location); holder != "" && holder != string(a.svc.Name) {
+	if holder := staging.Location.Site(); holder != "" && holder != string(a.svc.Name) {
 		return nil // the file may have been here before: see LearnTransfer
 	}
 	bytes := staged(staging.Bytes, u.Bytes)

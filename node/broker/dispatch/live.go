@@ -21,8 +21,9 @@ func (svc *Service) mount(ctx context.Context, s *store.Session, sequence []desp
 			if v.Live == nil {
 				continue
 			}
-			at, _, err := ivoa.ParseStored(v.Live.Location)
-			if err == nil {
+			location := ivoa.ParseLocation(v.Live.Location)
+			err := location.Err()
+			if at, _ := location.Stored(); err == nil {
 				*v.Live, err = svc.stores.Mount(ctx, s, at)
 			}
 			if err != nil {

@@ -168,7 +168,7 @@ func (a *Attempt) mayTryAgain(s *store.Session, c despatch.Completion) bool {
 // mounts live. Such a job may be tried again despite NoRestart, which it has by default. The node can't be certain of an
 // attempt that is lost, that a batch system has had, or that has other machines, unless its only executor says so.
 func leftUntouched(s *store.Session, f *despatch.Failure) bool {
-	mountsLive := slices.ContainsFunc(s.Staging, func(data store.Staging) bool { return data.Live && data.Location != "" })
+	mountsLive := slices.ContainsFunc(s.Staging, func(data store.Staging) bool { return data.Live && !data.Location.IsZero() })
 	unstarted := s.Attempt.Running == 0 && s.Attempt.Queued == 0 && s.Plan.Machines <= 1 && f.Code != despatch.CodeLost
 	return mountsLive && !store.Terminal(s.Phase) && (unstarted || f.Unstarted && len(s.Attempt.Members) == 0)
 }

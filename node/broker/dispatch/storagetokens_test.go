@@ -35,7 +35,7 @@ func TestACataloguesTokensGoOnlyToItsCopies(t *testing.T) {
 	finder := catalogue.NewFinder(catalogue.Options{Catalogues: []catalogue.Named{{Name: "srcnet", Catalogue: h, URL: service}}})
 	defer finder.Close()
 	d := new(ivoa.RucioDataResource)
-	d.Found = &ivoa.Found{List: "list", Groups: []ivoa.FoundFile{{Copies: []ivoa.FoundCopy{{Area: "1", Location: "https://far.example/ska"}, {Area: "2", Location: "https://own.example/ska"}}}}}
+	d.Found = &ivoa.Found{List: ivoa.ParseLocation("list"), Groups: []ivoa.FoundFile{{Copies: []ivoa.FoundCopy{{Area: "1", Location: "https://far.example/ska"}, {Area: "2", Location: "https://own.example/ska"}}}}}
 	keeper := &credentials.Keeper{Options: credentials.Options{Sources: []credentials.Source{{URL: service}, {URL: "https://own.example"}}}}
 	storage := NewStorageTokens(keeper, finder, []ivoa.DataResource{d})
 	assert.Equal(t, []string{service}, storage.Services())

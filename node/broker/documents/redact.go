@@ -28,16 +28,15 @@ func RedactRequest(req *ivoa.ExecutionRequest) Redactor {
 	names := map[*ivoa.SimpleDataResource]string{}
 	for _, d := range req.Data {
 		if simple, is := d.(*ivoa.SimpleDataResource); is {
-			content, _ := ivoa.ParseContent(simple.Location)
-			names[simple] = content.Name
+			names[simple] = simple.Location.Name()
 		}
 	}
 	r := NewRedactor(&req.Components)
 	r.showsOwnVariables, req.Notify = true, nil
 	r.value(reflect.ValueOf(req), "")
 	for d, name := range names {
-		if at := ivoa.SplitURL(d.Location); name != "" && at.Fragment == "" {
-			d.Location = at.With("name", r.Text(name)).String()
+		if name != "" && !d.Location.HasOptions() {
+			d.Location = d.Location.WithName(r.Text(name))
 		}
 	}
 	return r
@@ -65,7 +64,7 @@ func NewRedactor(job *ivoa.Components) Redactor {
 		if !is {
 			continue
 		}
-		u := ivoa.SplitURL(simple.Location)
+		u := ivoa.SplitURL(simple.Location.Unredacted())
 		url := u.Base + u.Query
 		if hasSecretQuery(u) {
 			pairs = append(pairs, url, u.Base+"?"+ivoa.Hidden)
@@ -111,6 +110,9 @@ func (r Redactor) value(v reflect.Value, field string) {
 	case v.Type() == reflect.TypeFor[ivoa.Time]():
 	case v.Type() == reflect.TypeFor[ivoa.Raw](), field == "ParametersText": // free-form, so anything may be in it
 		v.SetZero()
+	case v.Type() == reflect.TypeFor[ivoa.Location]():
+		location, _ := reflect.TypeAssert[ivoa.Location](v)
+		v.Set(reflect.ValueOf(location.Rewrite(redactLocation)))
 	case v.Kind() == reflect.String:
 		v.SetString(r.field(field, v.String()))
 	case v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface:

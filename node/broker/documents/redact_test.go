@@ -21,9 +21,9 @@ func TestPromise8AColleagueSeesNoSecretOfAnyKindOfJob(t *testing.T) {
 		&ivoa.JupyterNotebook{Location: signed, Environment: env()},
 		&ivoa.Task{
 			Steps:   []ivoa.Executable{&ivoa.DockerContainer{Environment: env()}},
-			Results: []ivoa.TaskResult{{Location: signed}}, Labels: map[string]string{"from": signed}, Origin: ivoa.Raw(`"SECRET"`),
+			Results: []ivoa.TaskResult{{Location: ivoa.ParseLocation(signed)}}, Labels: map[string]string{"from": signed}, Origin: ivoa.Raw(`"SECRET"`),
 		},
-		&ivoa.Workflow{URL: signed, Parameters: ivoa.Raw(`{"key":"SECRET"}`), ParametersText: "key: SECRET", EngineParameters: env()},
+		&ivoa.Workflow{URL: ivoa.ParseLocation(signed), Parameters: ivoa.Raw(`{"key":"SECRET"}`), ParametersText: "key: SECRET", EngineParameters: env()},
 	} {
 		s := &store.Session{
 			Owners: accounting.Owners{User: accounting.Party{ID: "ada"}, Proposal: accounting.Party{ID: "P-7"}}, Carried: store.Carried{Options: submit.Options{Shared: true}}, Phase: ivoa.SessionRunning,
@@ -31,7 +31,7 @@ func TestPromise8AColleagueSeesNoSecretOfAnyKindOfJob(t *testing.T) {
 			Attempt: store.Attempt{Ref: identity.UUID{1}}, Connectors: []store.Connector{{}},
 		}
 		s.Connectors[0].URL = "https://example.org/desktop/SECRET"
-		request := &ivoa.ExecutionRequest{Components: ivoa.Components{Executable: executable, Data: []ivoa.DataResource{&ivoa.SimpleDataResource{Location: signed}}}}
+		request := &ivoa.ExecutionRequest{Components: ivoa.Components{Executable: executable, Data: []ivoa.DataResource{&ivoa.SimpleDataResource{Location: ivoa.ParseLocation(signed)}}}}
 		shown := func(user string) string {
 			view := ViewSession(s, ivoa.Clone(request))
 			TellUser(view, s, identity.Caller{User: user})
@@ -60,9 +60,9 @@ func TestPromise8NoCharacterOfAURLRevealsItsSignature(t *testing.T) {
 		req := &ivoa.ExecutionRequest{Components: ivoa.Components{
 			Executable: &ivoa.Task{
 				Steps:   []ivoa.Executable{&ivoa.Process{Command: []string{"curl", signed}}},
-				Results: []ivoa.TaskResult{{Location: signed}},
+				Results: []ivoa.TaskResult{{Location: ivoa.ParseLocation(signed)}},
 			},
-			Data: []ivoa.DataResource{&ivoa.SimpleDataResource{Location: signed}},
+			Data: []ivoa.DataResource{&ivoa.SimpleDataResource{Location: ivoa.ParseLocation(signed)}},
 		}}
 		message := RedactRequest(req).Text("can't fetch " + signed + " today")
 		shown, err := ivoa.Encode(ivoa.JSON, req)

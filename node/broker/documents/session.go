@@ -200,7 +200,7 @@ func hideSignatures(view *ivoa.Session) {
 	hidePages(view)
 	for _, d := range view.Data {
 		if simple, ok := d.(*ivoa.SimpleDataResource); ok && writes(view, simple) {
-			simple.Location = withoutSignature(simple.Location)
+			simple.Location = simple.Location.Redacted()
 		}
 	}
 	task, ok := view.Executable.(*ivoa.Task)
@@ -209,14 +209,8 @@ func hideSignatures(view *ivoa.Session) {
 	}
 	task.Origin = nil
 	for i, result := range task.Results {
-		task.Results[i].Location = withoutSignature(result.Location)
+		task.Results[i].Location = result.Location.Redacted()
 	}
-}
-
-func withoutSignature(location string) string {
-	u := ivoa.SplitURL(location)
-	u.Query = ""
-	return u.String()
 }
 
 // writes reports whether a session sends what it writes to where data are.

@@ -39,6 +39,9 @@ func sizeOf(v reflect.Value) (size int) {
 		if v.Type() == reflect.TypeFor[ivoa.Time]() {
 			return textOverhead + len(time.RFC3339)
 		}
+		if location, is := reflect.TypeAssert[ivoa.Location](v); is {
+			return textSize(location.Unredacted())
+		}
 		for i := range v.NumField() {
 			size += sizeOf(v.Field(i))
 		}

@@ -19,7 +19,7 @@ import (
 func (svc *Service) MarkDirectories(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) {
 	var places []store.Place
 	for p, f := range svc.findDirectories(ctx, caller, req) {
-		places = append(places, store.Place{Location: p.At().Location(), Existed: f.Exists})
+		places = append(places, store.Place{Location: p.At().Location().Unredacted(), Existed: f.Exists})
 	}
 	request.MarkExisting(req, places)
 }
@@ -29,7 +29,7 @@ func (svc *Service) findDirectories(ctx context.Context, caller identity.Caller,
 	byNode := map[identity.NodeName][]fanout.Place{}
 	for _, p := range filestore.InputsOf(req) {
 		node := identity.NodeName(p.At().Node)
-		wanted := p.Use == fanout.Mount && !request.Existed(p.Location)
+		wanted := p.Use == fanout.Mount && !p.Location.Existed()
 		if wanted && (node == svc.Name || svc.known(node) == nil) {
 			byNode[node] = append(byNode[node], p)
 		}
@@ -50,7 +50,7 @@ func (c storeCheck) needsOf(req *ivoa.ExecutionRequest) store.Needs {
 	needs := request.NeedsOf(req)
 	for p, f := range c.findings {
 		for i := range needs.Places {
-			if f.Exists && needs.Places[i].Mounted && needs.Places[i].Location == p.At().Location() {
+			if f.Exists && needs.Places[i].Mounted && needs.Places[i].Location == p.At().Location().Unredacted() {
 				needs.Places[i].Existed = true
 			}
 		}

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -48,13 +46,13 @@ func (svc *Service) Absent(ctx context.Context, caller identity.Caller, req *ivo
 // Matching returns the sorted paths within a directory of a store, or a dataset, that match a pattern. Those of
 // directories end with a slash. Of a dataset it also returns what its catalogue knows.
 func (svc *Service) Matching(ctx context.Context, caller identity.Caller, d ivoa.DataResource, pattern string) ([]string, *ivoa.Found, error) {
-	if simple, is := d.(*ivoa.SimpleDataResource); is {
-		if dir, stored, err := ivoa.ParseStored(simple.Location); err != nil {
-			return nil, nil, problem.New(problem.CodeInvalid, "%v", err)
-		} else if stored {
-			paths, err := svc.matchStored(ctx, caller, dir, pattern)
-			return paths, nil, err
+	if location := ivoa.LocationOf(d); location.Kind() == ivoa.InStore {
+		dir, valid := location.Stored()
+		if !valid {
+			return nil, nil, problem.New(problem.CodeInvalid, "%v", location.Err())
 		}
+		paths, err := svc.matchStored(ctx, caller, dir, pattern)
+		return paths, nil, err
 	}
 	unlistable := problem.New(problem.CodeInvalid, "%s is neither a directory in a store nor a dataset in one of this node's catalogues; for numbered files, use {index} in an array", d.Base().Name())
 	if !svc.Catalogues.Knows(d) {
@@ -118,13 +116,10 @@ func (svc *Service) SitesWithStores() []identity.NodeName {
 
 // containerOf returns what the names of a dataset's files begin with: a container that a vos:// location names keeps its name.
 func containerOf(d ivoa.DataResource) string {
-	simple, is := d.(*ivoa.SimpleDataResource)
-	if !is || !ivoa.InVOSpace(simple.Location) {
-		return ""
+	if location := ivoa.LocationOf(d); ivoa.InVOSpace(location.Unredacted()) {
+		return location.FileName() + "/"
 	}
-	content, _ := ivoa.ParseContent(simple.Location) // the catalogue has read it
-	at, _ := url.Parse(content.Location)
-	return cmp.Or(content.Name, path.Base(at.Path)) + "/"
+	return ""
 }
 
 // matchFound is filestore.Match for the files of a dataset, whose names may begin with dir. The empty pattern matches all files.

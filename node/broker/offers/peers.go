@@ -242,7 +242,7 @@ func (svc *Service) keeperOf(req *ivoa.ExecutionRequest) identity.Tag {
 	}
 	_, live := request.Live(req)
 	if i := slices.Index(live, true); i >= 0 {
-		return identity.NodeName(ivoa.HolderOf(req.Data[i].(*ivoa.SimpleDataResource).Location)).Tag()
+		return identity.NodeName(ivoa.LocationOf(req.Data[i]).Site()).Tag()
 	}
 	for _, id := range request.StorageIDs(req) {
 		if _, known := svc.Network.Owner(id.Owner()); known || id.Owner() == svc.Name.Tag() {

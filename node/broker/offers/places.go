@@ -31,7 +31,7 @@ func (q *Inquiry) needPlaces(ctx context.Context, caller identity.Caller, stores
 			q.objectTo(sending, err.Error())
 			continue
 		}
-		if _, is := site.ParseRucio(sending.Location); is {
+		if _, is := site.ParseRucio(sending.Location.Unredacted()); is {
 			forRucio = append(forRucio, sending)
 		}
 		place := fanout.Place{Location: sending.Location, Use: fanout.Write}
@@ -69,14 +69,15 @@ func (q *Inquiry) aboutPlace(sending request.Sending, reason string) ivoa.Messag
 }
 
 // takes says why a location takes no results of a caller's, as far as this node knows.
-func (svc *Service) takes(caller identity.Caller, location string) error {
-	at, stored, err := ivoa.ParseStored(location)
+func (svc *Service) takes(caller identity.Caller, location ivoa.Location) error {
+	if location.Kind() != ivoa.InStore {
+		return svc.named(caller, location)
+	}
+	err := location.Err()
 	if err != nil {
 		return err
 	}
-	if !stored {
-		return svc.named(caller, location)
-	}
+	at, _ := location.Stored()
 	if identity.NodeName(at.Node) != svc.Name {
 		err = svc.reachable(caller, at)
 	} else {
@@ -89,8 +90,8 @@ func (svc *Service) takes(caller identity.Caller, location string) error {
 }
 
 // named judges a place that isn't named as one of a node.
-func (svc *Service) named(caller identity.Caller, location string) error {
-	u, err := url.Parse(location)
+func (svc *Service) named(caller identity.Caller, location ivoa.Location) error {
+	u, err := url.Parse(location.Unredacted())
 	if err != nil {
 		return err
 	}
@@ -101,7 +102,7 @@ func (svc *Service) named(caller identity.Caller, location string) error {
 		}
 		return nil
 	}
-	if at, is := site.ParseRucio(location); is {
+	if at, is := site.ParseRucio(location.Unredacted()); is {
 		if svc.RucioAt(at.Host) == nil { // other sites may
 			named := ""
 			if u.Host != "" {
@@ -126,16 +127,11 @@ func (svc *Service) named(caller identity.Caller, location string) error {
 // byStores names places in buckets as the stores of this node that they are: so that every node can
 // send results there.
 func byStores(svc *Service, req *ivoa.ExecutionRequest) {
-	there := func(location string) string {
-		plain, said, has := strings.Cut(location, "#")
-		at, found := svc.stores.OfBucket(plain)
-		if !found {
-			return location
+	there := func(location ivoa.Location) ivoa.Location {
+		if at, found := svc.stores.OfBucket(location.Address()); found {
+			return at.Location().WithOptionsOf(location)
 		}
-		if plain = at.Location(); has {
-			plain += "#" + said
-		}
-		return plain
+		return location
 	}
 	if task, ok := req.Executable.(*ivoa.Task); ok {
 		for i := range task.Results {

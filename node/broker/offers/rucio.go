@@ -39,7 +39,7 @@ func (q *Inquiry) checkRucio(ctx context.Context, caller identity.Caller, sendin
 	calls.SetLimit(mostLookedUp)
 	for i, sending := range sendings {
 		calls.Go(func() {
-			at, _ := site.ParseRucio(sending.Location)
+			at, _ := site.ParseRucio(sending.Location.Unredacted())
 			errs[i] = q.svc.rucioTakes(ctx, caller, at)
 		})
 	}

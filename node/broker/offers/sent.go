@@ -26,8 +26,8 @@ func (q *Inquiry) needSent(ctx context.Context, caller identity.Caller) {
 			template, "file", f.Name, "sha256", f.SHA256, "node", f.Node))
 	}
 	for _, s := range q.Staging {
-		f, sent, err := ivoa.ParseSent(s.Location)
-		if !sent || err != nil {
+		f, uploaded := s.Location.Upload()
+		if !uploaded {
 			continue
 		}
 		if node := identity.NodeName(f.Node); node != q.svc.Name {

@@ -124,7 +124,7 @@ func (svc *Service) lookUp(ctx context.Context, caller identity.Caller, req *ivo
 	for i, p := range filestore.InputsOf(req) {
 		// A peer compares the data of an offer with its own.
 		if simple, is := req.Data[i].(*ivoa.SimpleDataResource); is && c.findings[p].IsDirectory && len(caller.Via) == 0 {
-			simple.Location, isChanged = ivoa.SplitURL(simple.Location).AsDirectory().String(), true
+			simple.Location, isChanged = simple.Location.AsDirectory(), true
 		}
 	}
 	if isChanged {
@@ -218,7 +218,7 @@ func (svc *Service) applyToInputs(caller identity.Caller, req *ivoa.ExecutionReq
 				absentValue, strconv.FormatBool(f.Absent), refusedValue, strconv.FormatBool(f.Refused))})
 		}
 		if simple, is := req.Data[i].(*ivoa.SimpleDataResource); is && f.Bytes > 0 && len(caller.Via) == 0 { // else it has been said
-			simple.Location = about(simple.Location, f.Bytes)
+			simple.Location = simple.Location.WithAbout(f.Bytes)
 		}
 	}
 	return missing
@@ -243,7 +243,7 @@ func (q *Inquiry) GrantsForRuns(ctx context.Context, caller identity.Caller, job
 	stores := q.svc.checkStores(ctx, caller, fanout.GrantRequest{Job: job, Runs: true, Places: places}, nil)
 	for _, p := range places {
 		if f := stores.findings[p]; f.Refused {
-			q.objectTo(request.Sending{At: "/data", Called: p.Location}, f.Reason)
+			q.objectTo(request.Sending{At: "/data", Called: p.Location.String()}, f.Reason)
 			break
 		}
 	}
@@ -253,24 +253,26 @@ func (q *Inquiry) GrantsForRuns(ctx context.Context, caller identity.Caller, job
 // maxGrantedItems is more than fit into a grant. Each run asks for a grant of its own anyway.
 const maxGrantedItems = 10_000
 
+func beforePlaceholders(location string) string {
+	fixed, _, _ := strings.Cut(strings.ReplaceAll(location, "%7B", "{"), "{")
+	return fixed
+}
+
 func placesOfRuns(req *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming) []fanout.Place {
 	places := filestore.PlacesOf(req)
 	for i, p := range places {
-		if timing.Varies(p.Location) {
-			places[i].Location, _, places[i].Prefix = strings.Cut(strings.ReplaceAll(p.Location, "%7B", "{"), "{")
+		if timing.Varies(p.Location.Unredacted()) {
+			places[i].Location, places[i].Prefix = p.Location.Rewrite(beforePlaceholders), true
 		}
 	}
 	for _, in := range timing.AllInputs() {
 		for _, item := range in.Items[:min(len(in.Items), maxGrantedItems)] {
-			places = append(places, fanout.Place{Location: item, Use: fanout.Read})
+			for _, location := range ivoa.ItemLocations(item) {
+				places = append(places, fanout.Place{Location: location, Use: fanout.Read})
+			}
 		}
 	}
 	return slices.DeleteFunc(places, func(p fanout.Place) bool { return p.At().Node == "" })
-}
-
-// about adds to a location how many bytes are there.
-func about(location string, bytes int64) string {
-	return ivoa.SplitURL(location).With("about", strconv.FormatInt(bytes, 10)).String()
 }
 
 // reachable says why a caller's job can't use a place at another node, as far as this node knows. A node

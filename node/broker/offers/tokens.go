@@ -82,7 +82,7 @@ func NeedsToRead(node *site.Node, req *ivoa.ExecutionRequest, staging []store.St
 func NeedsToSend(node *site.Node, req *ivoa.ExecutionRequest) ([]credentials.Need, error) {
 	var services []string
 	for _, s := range request.Sendings(req) {
-		services = append(services, node.ServicesOf(s.Location)...)
+		services = append(services, node.ServicesOf(s.Location.Unredacted())...)
 	}
 	return node.Credentials.NeedsToWrite(services)
 }
@@ -102,16 +102,15 @@ func Locations(req *ivoa.ExecutionRequest, staging []store.Staging) []string {
 	written := request.Written(req)
 	for i, d := range req.Data {
 		if simple, ok := d.(*ivoa.SimpleDataResource); ok && !written[i] {
-			content, _ := ivoa.ParseContent(simple.Location)
-			all = append(all, content.Location)
+			all = append(all, simple.Location.Address().Unredacted())
 		}
 	}
 	for i, s := range staging {
 		if s.Within != "" {
 			all = append(all, s.Within)
 		}
-		if s.Location != "" {
-			all = append(all, s.Location)
+		if !s.Location.IsZero() {
+			all = append(all, s.Location.Unredacted())
 		}
 		if i < len(req.Data) { // what comes with a workflow has no files
 			all = append(all, request.FileLocations(req.Data[i], s)...)

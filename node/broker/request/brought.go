@@ -147,6 +147,6 @@ func Arrived(d ivoa.DataResource, s store.Staging, found ivoa.Found) (store.Stag
 		s.Files = choices
 		return s, true
 	}
-	s.Location = found.Files[0].Copies[choices[0]].Location
+	s.Location = found.Files[0].Copies[choices[0]].At()
 	return s, true
 }

@@ -16,7 +16,7 @@ import (
 func (r *reader) andCached(found []copied, stage despatch.Stage) []copied {
 	found = slices.DeleteFunc(found, func(c copied) bool { return c.source == bandwidth.Cache })
 	for _, c := range found {
-		stage.Location = c.location
+		stage.Location = c.location.Unredacted()
 		if r.cache.Has(cache.WantOf(stage)) {
 			return append(found, copied{source: bandwidth.Cache, location: c.location, place: c.place})
 		}

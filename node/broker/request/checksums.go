@@ -12,8 +12,7 @@ func checksumsOf(d ivoa.DataResource) (sha256 string, others map[string]string) 
 	var all map[string]string
 	switch d := d.(type) {
 	case *ivoa.SimpleDataResource:
-		content, _ := ivoa.ParseContent(d.Location)
-		all = content.Checksums
+		all = d.Location.Checksums()
 	case *ivoa.SkaoDataResource:
 		if sum, err := checksumOf(d); err == nil && sum.Value != "" {
 			all = map[string]string{sum.Type: sum.Value}

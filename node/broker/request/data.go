@@ -19,12 +19,13 @@ import (
 // Where the data of a request are to be had, in the words of package transfer.
 
 // copied is one place where a piece of data is to be had: its storage element, or
-// the host of its URL, and that URL, "" where nobody but who knows the data lake can
+// the host of its URL, and that URL, zero where nobody but who knows the data lake can
 // tell.
 type copied struct {
-	source, location string
-	host             bool // source is a host
-	place            int  // among the copies of its file that a catalogue has found
+	source   string
+	location ivoa.Location
+	host     bool // source is a host
+	place    int  // among the copies of its file that a catalogue has found
 }
 
 // Items are data as they are known at every site.
@@ -45,7 +46,7 @@ func itemsOf(data []ivoa.DataResource) []bandwidth.Item {
 // fetchable are the copies that count at this site: those of which there is a URL,
 // if any, since that is what most executors need.
 func fetchable(copies []copied) []copied {
-	located := slices.DeleteFunc(slices.Clone(copies), func(c copied) bool { return c.location == "" })
+	located := slices.DeleteFunc(slices.Clone(copies), func(c copied) bool { return c.location.IsZero() })
 	if len(located) > 0 {
 		return located
 	}
@@ -76,27 +77,26 @@ func copiesOf(d ivoa.DataResource, elements []config.StorageElement) []copied {
 	}
 	switch d := d.(type) {
 	case *ivoa.SimpleDataResource:
-		content, _ := ivoa.ParseContent(d.Location)
-		return atHost(content.Location, content.Location)
+		return atHost(d.Location.Address().Unredacted(), d.Location.Address())
 	case *ivoa.S3DataResource:
-		return atHost(d.Endpoint, "")
+		return atHost(d.Endpoint, ivoa.Location{})
 	case *ivoa.RucioDataResource: // it says where its replicas are, which this node doesn't ask
 		if d.Rucio != nil {
-			return atHost(d.Rucio.Endpoint, "")
+			return atHost(d.Rucio.Endpoint, ivoa.Location{})
 		}
 	case *ivoa.IvoaDataResource:
-		return atHost(AccessURL(d.Ivoa), "")
+		return atHost(AccessURL(d.Ivoa), ivoa.Location{})
 	case *ivoa.SkaoDataResource:
 		if d.Skao != nil && len(d.Skao.Replicas) > 0 {
 			return replicasOf(d.Skao, elements)
 		}
-		return atHost(AccessURL(d.Ivoa), "")
+		return atHost(AccessURL(d.Ivoa), ivoa.Location{})
 	}
 	return nil
 }
 
 // atHost is a copy at the host of a URL, or at a bare host.
-func atHost(at, location string) []copied {
+func atHost(at string, location ivoa.Location) []copied {
 	host := URLHost(at)
 	if host == "" {
 		return nil
@@ -106,18 +106,17 @@ func atHost(at, location string) []copied {
 
 // replicasOf finds the replicas of an object of the data lake.
 func replicasOf(s *ivoa.Skao, elements []config.StorageElement) []copied {
-	var all []copied
+	var file ivoa.FoundFile
 	for _, r := range s.Replicas {
-		c := copied{source: r.RSEName, location: r.DataURL}
+		c := ivoa.FoundCopy{Element: r.RSEName, Location: r.DataURL}
 		if u, err := url.Parse(r.DataURL); err != nil || u.Scheme == "" || u.Host == "" {
-			c.location = locate(s, c.source, elements)
+			c.Location = locate(s, c.Element, elements)
 		}
-		if c.source == "" {
-			c.source, c.host = URLHost(c.location), true
-		}
-		if c.source != "" {
-			all = append(all, c)
-		}
+		file.Copies = append(file.Copies, c)
+	}
+	all := copiesOfFile(file)
+	for i := range all {
+		all[i].place = 0 // no catalogue has found them
 	}
 	return all
 }
@@ -224,41 +223,38 @@ func (r *reader) stageSingle(d ivoa.DataResource, f bandwidth.Fetch, copies []co
 	}
 	// A request may call any URL a replica of the site's own element. What comes
 	// from elsewhere teaches nothing about that.
-	if host := URLHost(s.Location); f.Local && f.Source != bandwidth.Cache && s.Location != "" && r.model.Local(host) != f.Source {
+	if host := URLHost(s.Location.Unredacted()); f.Local && f.Source != bandwidth.Cache && !s.Location.IsZero() && r.model.Local(host) != f.Source {
 		s.Source, s.Host = host, true
 	}
-	if sent := heldLocation(d); sent != "" {
+	if sent := heldLocation(d); !sent.IsZero() {
 		r.Staging = append(r.Staging, store.Staging{Source: s.Source, Host: s.Host, Bytes: s.Bytes, Location: sent})
 	} else {
 		r.Staging = append(r.Staging, s)
 	}
-	r.DataKinds = AddOnce(r.DataKinds, stagingNeeds(kind, s.Location))
+	r.DataKinds = AddOnce(r.DataKinds, stagingNeeds(kind, s.Location.Unredacted()))
 	if isLayer(d) {
 		r.DataKinds = AddOnce(r.DataKinds, despatch.KindChanges)
 	}
-	if isSimple {
-		if content, _ := ivoa.ParseContent(simple.Location); nameOfItsOwn(content) != "" {
-			r.DataKinds = AddOnce(r.DataKinds, despatch.KindTask)
-		}
+	if isSimple && nameOfItsOwn(simple.Location) != "" {
+		r.DataKinds = AddOnce(r.DataKinds, despatch.KindTask)
 	}
 	if _, others := checksumsOf(d); len(others) > 0 {
 		r.DataKinds = AddOnce(r.DataKinds, comparingNeeds(kind))
 	}
-	if !slices.ContainsFunc(copiesOf(d, nil), func(c copied) bool { return c.location != "" }) {
+	if !slices.ContainsFunc(copiesOf(d, nil), func(c copied) bool { return !c.location.IsZero() }) {
 		r.unlocated = AddOnce(r.unlocated, kind)
 	}
 }
 
-// nameOfItsOwn is what data are called in a session; "" where executors call them so by
-// themselves, as their URL ends. They change an unusual name unless they are told it, as they
-// are of a user's own files.
-func nameOfItsOwn(c ivoa.Content) string {
-	u, err := url.Parse(c.Location)
+// nameOfItsOwn is the name that an executor must be told for a file, or "" if the end of the URL will do. Executors
+// sanitise a name that they take from a URL, but a user's own files must keep theirs.
+func nameOfItsOwn(location ivoa.Location) string {
+	u, err := url.Parse(location.Address().Unredacted())
 	if err != nil {
-		return c.Name
+		return location.Name()
 	}
-	name, last := c.Name, path.Base(u.Path)
-	if name == "" && ivoa.HolderOf(c.Location) != "" && !strings.HasSuffix(u.Path, "/") && ivoa.IsFileName(last) && utf8.ValidString(last) {
+	name, last := location.Name(), path.Base(u.Path)
+	if name == "" && location.Site() != "" && !strings.HasSuffix(u.Path, "/") && ivoa.IsFileName(last) && utf8.ValidString(last) {
 		name = last
 	}
 	if name == last && files.Sanitise(name) == name {

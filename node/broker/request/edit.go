@@ -3,7 +3,6 @@ package request
 import (
 	"cmp"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -64,7 +63,7 @@ func InLiveVolume(req *ivoa.ExecutionRequest, d ivoa.DataResource) (at string, i
 			continue
 		}
 		if place, is := live[v.Resource]; is && !refersTo(v.Resource, d) && v.Path == MountPath(req, d) {
-			below, inside := ivoa.PathIn(place.Location(), heldLocation(d))
+			below, inside := ivoa.LocationOf(d).PathIn(place)
 			return path.Join(v.Path, below), inside
 		}
 	}
@@ -81,7 +80,7 @@ func takenNames(req *ivoa.ExecutionRequest) map[string]bool {
 
 // Relocate gives a data resource the first of some locations, and adds one for each of the others, in the
 // same storage and at the same path. Without locations it is removed.
-func Relocate(req *ivoa.ExecutionRequest, d *ivoa.SimpleDataResource, locations []string) {
+func Relocate(req *ivoa.ExecutionRequest, d *ivoa.SimpleDataResource, locations []ivoa.Location) {
 	if len(locations) == 0 {
 		DropData(req, d)
 		return
@@ -152,9 +151,6 @@ func DropData(req *ivoa.ExecutionRequest, d ivoa.DataResource) {
 	}
 }
 
-// measured is what a node has added to a location.
-var measured = regexp.MustCompile(`[#&]about=[0-9]+$`)
-
 // Unparse makes a stored request fit to be submitted again: references become names, and what
 // was looked up is forgotten.
 func Unparse(req *ivoa.ExecutionRequest) {
@@ -179,7 +175,7 @@ func Unparse(req *ivoa.ExecutionRequest) {
 			rename(&c.Place().Storage)
 			c.Place().Found = nil
 			if simple, is := c.(*ivoa.SimpleDataResource); is {
-				simple.Location = measured.ReplaceAllString(simple.Location, "")
+				simple.Location = simple.Location.WithoutAbout()
 			}
 		}
 	}

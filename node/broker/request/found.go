@@ -32,7 +32,7 @@ func checkFound(d ivoa.DataResource) error {
 	if found == nil {
 		return nil
 	}
-	if _, sent, err := ivoa.ParseSent(found.List); found.List != "" && (!sent || err != nil || len(found.Files) > 0) {
+	if _, uploaded := found.List.Upload(); !found.List.IsZero() && (!uploaded || len(found.Files) > 0) {
 		return errors.New("the dataset's file list isn't stored at any node")
 	}
 	if len(found.Parts()) == 0 || len(found.Parts()) > catalogue.MaxInline {
@@ -56,7 +56,7 @@ func copiesOfFile(f ivoa.FoundFile) []copied {
 		if c.Tape { // it can't be fetched before it has been read from there
 			continue
 		}
-		at := copied{source: c.Element, location: c.Location, place: i}
+		at := copied{source: c.Element, location: c.At(), place: i}
 		if at.source == "" {
 			at.source, at.host = URLHost(c.Location), true
 		}
@@ -108,7 +108,7 @@ func (q *Parsed) stageFiles(s *store.Staging, kind string, copies [][]copied, ch
 		}
 		c := copies[i][choice]
 		s.Files, s.Host = append(s.Files, c.place), c.host && !s.Local
-		q.DataKinds = AddOnce(q.DataKinds, stagingNeeds(kind, c.location))
+		q.DataKinds = AddOnce(q.DataKinds, stagingNeeds(kind, c.location.Unredacted()))
 	}
 	q.DataKinds = AddOnce(q.DataKinds, despatch.KindTask) // whose executors take names and places of files
 }
@@ -144,7 +144,7 @@ func Staged(s *store.Session, action string) (n int, last bool) {
 
 // noteList records that the files of data are in a list, which only some executors read.
 func (q *Parsed) noteList(s *store.Staging, found *ivoa.Found) {
-	if found.List != "" {
+	if !found.List.IsZero() {
 		s.Location, s.Count = found.List, found.Count()
 		q.DataKinds = AddOnce(q.DataKinds, despatch.KindListing)
 	}

@@ -36,10 +36,10 @@ func DirectoriesOf(n *site.Node) Directories {
 }
 
 // Find returns where the file or directory of a location lies; nil if not on the site's file system.
-func (d Directories) Find(location string) *despatch.InPlace {
-	if at, stored, err := ivoa.ParseStored(location); stored {
+func (d Directories) Find(location ivoa.Location) *despatch.InPlace {
+	if at, stored := location.Stored(); stored {
 		i := slices.IndexFunc(d.Stores, func(s config.Store) bool { return s.Name == at.Store && s.InPlace })
-		if err != nil || i < 0 || identity.NodeName(at.Node).Tag() != d.Node {
+		if i < 0 || identity.NodeName(at.Node).Tag() != d.Node {
 			return nil
 		}
 		return &despatch.InPlace{Root: d.Stores[i].Directory, Path: cmp.Or(strings.TrimSuffix(at.Path, "/"), ".")}
@@ -50,7 +50,7 @@ func (d Directories) Find(location string) *despatch.InPlace {
 		if e.Directory == "" || len(e.URL) <= len(best.URL) {
 			continue
 		}
-		if below, is := pathBelow(e.URL, location); is {
+		if below, is := pathBelow(e.URL, location.Unredacted()); is {
 			best, path = e, below
 		}
 	}
@@ -167,7 +167,7 @@ func (r *reader) localParts(i int, d ivoa.DataResource, bringTo string) (all []l
 	var there []copied
 	for _, e := range r.directories.Elements {
 		if e.Name == bringTo {
-			there = []copied{{source: e.Name, location: e.URL}}
+			there = []copied{{source: e.Name, location: ivoa.FoundCopy{Location: e.URL}.At()}}
 		}
 	}
 	or := func(copies []copied) []copied {
@@ -207,11 +207,11 @@ func (r *reader) mayMount(i int, d ivoa.DataResource) bool {
 			}
 		}
 	}
-	if !strings.HasSuffix(heldLocation(d), "/") {
+	if !heldLocation(d).IsDirectory() {
 		return true
 	}
 	for k, other := range r.Request.Data { // directories of one name are merged, and a mount would hide the other
-		if k != i && strings.HasSuffix(heldLocation(other), "/") && !areApart(d, other) && r.directoryOf(k) == r.directoryOf(i) {
+		if k != i && heldLocation(other).IsDirectory() && !areApart(d, other) && r.directoryOf(k) == r.directoryOf(i) {
 			return false
 		}
 	}
@@ -223,16 +223,11 @@ func (r *reader) mayMount(i int, d ivoa.DataResource) bool {
 
 // areApart reports whether two inputs are results of jobs, and neither has the other. Those are mounted part by part.
 func areApart(one, other ivoa.DataResource) bool {
-	var parts []ivoa.Selection
-	for _, d := range []ivoa.DataResource{one, other} {
-		at, _, _ := ivoa.ParseStored(heldLocation(d))
-		if !at.IsSelection() {
-			return false
-		}
-		part, _ := ivoa.ParseSelection(at.Path)
-		parts = append(parts, part)
+	a, isResults := ivoa.LocationOf(one).Selection()
+	b, alsoResults := ivoa.LocationOf(other).Selection()
+	if !isResults || !alsoResults {
+		return false
 	}
-	a, b := parts[0], parts[1]
 	if a.Runs > 0 && b.Runs > 0 && a.Path == b.Path { // the runs of one array at two sites, or those that a rerun has kept
 		return true
 	}
@@ -254,14 +249,9 @@ func (r *reader) directoryOf(i int) string {
 	if v == nil || !is {
 		return ""
 	}
-	content, _ := ivoa.ParseContent(simple.Location)
-	name := ""
-	if at, stored, _ := ivoa.ParseStored(simple.Location); stored {
-		name = at.Name()
-	} else if sent, is, _ := ivoa.ParseSent(content.Location); is {
-		name = sent.Name
-	}
-	return path.Join(v.Path, cmp.Or(content.Name, name))
+	at, _ := simple.Location.Stored()
+	upload, _ := simple.Location.Upload()
+	return path.Join(v.Path, cmp.Or(simple.Location.Name(), at.Name(), upload.Name))
 }
 
 // volumeAt is the last volume of the component at a place. Volumes still refer to components by name.

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"starling/api/despatch"
+	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/config"
 )
@@ -37,6 +38,6 @@ func TestPromise8OnlyAPlainPathBelowAnElementLiesInItsDirectory(t *testing.T) {
 		"starling://here/copied/a":                nil,
 		"":                                        nil,
 	} {
-		assert.Equal(t, want, d.Find(location), location)
+		assert.Equal(t, want, d.Find(ivoa.ParseLocation(location)), location)
 	}
 }

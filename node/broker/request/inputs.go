@@ -119,24 +119,26 @@ func ListOf(s *store.Session, action string) (list ivoa.SentFile, listed bool) {
 	if n == 0 || len(s.Staging[n-1].Files) == 0 {
 		return list, false
 	}
-	list, listed, _ = ivoa.ParseSent(s.Staging[n-1].Location)
-	return list, listed
+	return s.Staging[n-1].Location.Upload()
 }
 
 // single is the input of data that are one file, or a directory of a store.
 func (in *Inputs) single(action string, d ivoa.DataResource, s store.Staging) Input {
-	input := Input{ID: action, Stage: *in.stages[action]}
+	input, location := Input{ID: action, Stage: *in.stages[action]}, sourceOf(d, s)
+	if input.Here { // a replica may name a store too, but only simple data are checked for a mount
+		location = heldLocation(d)
+	}
 	if !input.Here && (!s.Local || s.Source == bandwidth.Cache) {
 		input.Source = cmp.Or(s.Source, "elsewhere")
 	}
 	if len(s.InPlace) > 0 {
-		input.InPlace, input.Source = in.directories.Find(cmp.Or(heldLocation(d), input.Location)), ""
+		input.InPlace, input.Source = in.directories.Find(location), ""
 	}
 	if in.copies[input.Data] {
-		input.InPlace = in.directories.Find(cmp.Or(heldLocation(d), input.Location))
+		input.InPlace = in.directories.Find(location)
 	}
 	if input.Size = dataBytes(d); input.InPlace == nil && in.session.Attempt.Shared && (len(s.InPlace) > 0 || in.copies[input.Data] && input.Size >= MinShared) {
-		input.Shared, _, _ = ivoa.ParseStored(heldLocation(d))
+		input.Shared, _ = ivoa.LocationOf(d).Stored()
 	}
 	if _, simple := d.(*ivoa.SimpleDataResource); !simple {
 		input.Replicas = replicas(copiesOf(d, in.directories.Elements), input.Location)
@@ -147,15 +149,16 @@ func (in *Inputs) single(action string, d ivoa.DataResource, s store.Staging) In
 // file is the input of one file of a dataset.
 func (in *Inputs) file(whole despatch.Stage, id string, f catalogue.Listed, s store.Staging) Input {
 	input := Input{ID: id, Stage: fileStage(whole, f.FoundFile)}
+	var chosen ivoa.FoundCopy
 	if f.Group < len(s.Files) && s.Files[f.Group] >= 0 && s.Files[f.Group] < len(f.Copies) {
-		chosen := f.Copies[s.Files[f.Group]]
+		chosen = f.Copies[s.Files[f.Group]]
 		input.Location, input.Source = chosen.Location, cmp.Or(chosen.Element, URLHost(chosen.Location))
 	}
 	if _, mounted := slices.BinarySearch(s.InPlace, f.Group); mounted {
-		input.InPlace, input.Source = in.directories.Find(input.Location), ""
+		input.InPlace, input.Source = in.directories.Find(chosen.At()), ""
 	}
 	if in.copies[whole.Data] {
-		input.InPlace = in.directories.Find(input.Location)
+		input.InPlace = in.directories.Find(chosen.At())
 	}
 	if whole.Path != "" {
 		input.Path = path.Join(whole.Path, path.Dir(f.Name))
@@ -170,8 +173,9 @@ const maxReplicas = 5
 // replicas are the copies beside the chosen one that any executor can fetch.
 func replicas(copies []copied, chosen string) (others []despatch.Replica) {
 	for _, c := range copies {
-		if web := strings.HasPrefix(c.location, "https://") || strings.HasPrefix(c.location, "http://"); web && c.location != chosen && len(others) < maxReplicas {
-			others = append(others, despatch.Replica{Location: c.location})
+		url := c.location.Unredacted()
+		if web := strings.HasPrefix(url, "https://") || strings.HasPrefix(url, "http://"); web && url != chosen && len(others) < maxReplicas {
+			others = append(others, despatch.Replica{Location: url})
 		}
 	}
 	return others
@@ -185,7 +189,7 @@ func ReplicaLocations(req *ivoa.ExecutionRequest) (all []string) {
 			copies = append(copies, copiesOfFile(f)...)
 		}
 		for _, c := range copies {
-			all = append(all, c.location)
+			all = append(all, c.location.Unredacted())
 		}
 	}
 	return all

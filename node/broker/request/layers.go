@@ -19,8 +19,8 @@ func isLayer(d ivoa.DataResource) bool {
 
 // isWorkdirUpload reports whether data are an archive that is unpacked into its volume itself.
 func isWorkdirUpload(d ivoa.DataResource) bool {
-	f, sent, err := ivoa.ParseSent(heldLocation(d))
-	return sent && err == nil && f.Name == ""
+	f, uploaded := ivoa.LocationOf(d).Upload()
+	return uploaded && f.Name == ""
 }
 
 // Tracked is the directory that later sessions may inherit from a session: the one in which it starts, if that was
@@ -42,7 +42,7 @@ func Joins(req *ivoa.ExecutionRequest) bool {
 	for _, d := range req.Data {
 		if job, is := ivoa.LayerOf(d); is {
 			earlier[job] = true
-		} else if at, _, _ := ivoa.ParseStored(heldLocation(d)); at.Store == ivoa.StoreSessions {
+		} else if at, _ := ivoa.LocationOf(d).Stored(); at.Store == ivoa.StoreSessions {
 			read[at.Path[:strings.IndexAny(at.Path+"/", "./")]] = true
 		}
 	}
@@ -54,7 +54,7 @@ func Joins(req *ivoa.ExecutionRequest) bool {
 // fetched it. Otherwise the node with the upload would draw each step away from its predecessor's results.
 func (r *reader) keepChain(items []bandwidth.Item) {
 	own := slices.IndexFunc(r.Request.Data, func(d ivoa.DataResource) bool {
-		return isLayer(d) && identity.NodeName(ivoa.HolderOf(heldLocation(d))).Tag() == r.ours
+		return isLayer(d) && identity.NodeName(ivoa.LocationOf(d).Site()).Tag() == r.ours
 	})
 	for i, d := range r.Request.Data {
 		if own >= 0 && isWorkdirUpload(d) {

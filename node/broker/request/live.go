@@ -22,12 +22,8 @@ func Live(req *ivoa.ExecutionRequest) (live map[string]ivoa.Stored, of []bool) {
 	}
 	first := len(documents.Walk(&req.Components)) - len(req.Data)
 	for i, d := range req.Data {
-		simple, ok := d.(*ivoa.SimpleDataResource)
-		if !ok {
-			continue
-		}
-		at, stored, err := ivoa.ParseStored(simple.Location)
-		if !stored || err != nil || !at.Directory() {
+		at, stored := ivoa.LocationOf(d).Stored()
+		if !stored || !at.Directory() {
 			continue
 		}
 		for _, name := range []string{documents.PlaceRef(first + i), d.Base().Name(), d.Base().UUID()} {
@@ -39,20 +35,31 @@ func Live(req *ivoa.ExecutionRequest) (live map[string]ivoa.Stored, of []bool) {
 	return live, of
 }
 
+// MarkExisting marks the live directories of a request that existed according to some places.
+func MarkExisting(req *ivoa.ExecutionRequest, places []store.Place) {
+	_, live := Live(req)
+	for i, d := range req.Data {
+		if at, _ := ivoa.LocationOf(d).Stored(); live[i] && store.Existed(places, at) {
+			simple := d.(*ivoa.SimpleDataResource)
+			simple.Location = simple.Location.WithExisted(true)
+		}
+	}
+}
+
 // WorksInPlace reports whether a job has a live directory.
 func WorksInPlace(job *ivoa.Session) bool {
 	live, _ := Live(&ivoa.ExecutionRequest{Components: job.Components})
 	return len(live) > 0
 }
 
-// mountLive says what is to be done for data that are mounted live, in the place of staging.
-func (r *reader) mountLive(at string) store.Staging {
-	stored, _, _ := ivoa.ParseStored(at)
+// mountLive returns the staging of a directory that is mounted itself, and objects if that lies at another site.
+func (r *reader) mountLive(at ivoa.Location) store.Staging {
+	stored, _ := at.Stored()
 	if r.needLive(stored.Store); stored.Path != "" {
 		r.needDescriptors()
 	}
-	if node := ivoa.HolderOf(at); r.ours != (identity.Tag{}) && identity.NodeName(node).Tag() != r.ours {
-		r.objectHere(ivoa.MessageNotSupported, "the job changes {location} in place, so it can run only at {node}", "location", at, "node", node)
+	if r.ours != (identity.Tag{}) && identity.NodeName(at.Site()).Tag() != r.ours {
+		r.objectHere(ivoa.MessageNotSupported, "the job changes {location} in place, so it can run only at {node}", "location", at.String(), "node", at.Site())
 	}
 	return store.Staging{Location: at, Live: true}
 }

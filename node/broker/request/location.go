@@ -6,24 +6,20 @@ import (
 	"starling/api/ivoa"
 )
 
-// location checks the place of simple data, and what is said of them there.
-func (j *judge) location(path, location string) {
-	if location == "" {
+// location checks the location of an input, and its options.
+func (j *judge) location(path string, location ivoa.Location) {
+	if location.IsZero() {
 		j.object(ivoa.MessageMissingRequiredValue, "{path} is missing", "path", path)
 		return
 	}
-	u, err := CheckURL(location)
+	u, err := CheckURL(location.Unredacted())
 	if err != nil {
 		j.wrong(path, err)
 		return
 	}
 	j.Schemes = AddOnce(j.Schemes, strings.ToLower(u.Scheme))
-	if _, stored, unread := ivoa.ParseStored(location); stored {
-		err = unread
-	} else {
-		_, _, err = ivoa.ParseSent(location)
+	if location.IsHeld() {
+		j.wrong(path, location.Err())
 	}
-	j.wrong(path, err)
-	_, err = ivoa.ParseContent(location)
-	j.wrong(path, err)
+	j.wrong(path, location.OptionsErr())
 }

@@ -64,21 +64,18 @@ func (c *collector) collect(req *ivoa.ExecutionRequest) {
 		}
 	}
 	for _, d := range workflow.StepData(req).Data {
-		c.add(d.(*ivoa.SimpleDataResource).Location, false, store.EveryRun)
+		c.add(ivoa.LocationOf(d), false, store.EveryRun)
 	}
 }
 
 // jobOf returns the job whose results or changes a location names. For a run that is named by its index, that is its
 // array.
-func jobOf(location string) (job identity.UUID, is bool) {
-	name := ""
-	if at, _, _ := ivoa.ParseStored(location); at.Store == ivoa.StoreSessions {
+func jobOf(location ivoa.Location) (job identity.UUID, is bool) {
+	name, _ := location.Layer()
+	if at, _ := location.Stored(); at.Store == ivoa.StoreSessions {
 		name = at.Path
-	}
-	for _, prefix := range []string{ivoa.ResultsPrefix, ivoa.LayerPrefix} {
-		if rest, found := strings.CutPrefix(location, prefix); found {
-			name = rest
-		}
+	} else if results, is := location.Results(); is {
+		name = results.Session
 	}
 	if end := strings.IndexAny(name, "_./#"); end >= 0 {
 		name = name[:end]
@@ -138,15 +135,15 @@ func (c *collector) itemsByData() map[string][]runItem {
 	return items
 }
 
-func (c *collector) addItems(source string, items []runItem, mounted bool) {
-	dir, _, _ := ivoa.ParseStored(source)
+func (c *collector) addItems(source ivoa.Location, items []runItem, mounted bool) {
+	dir, stored := source.Stored()
 	for _, item := range items {
-		switch {
-		case strings.Contains(item.text, "://"):
-			for location := range strings.FieldsSeq(item.text) {
+		switch locations := ivoa.ItemLocations(item.text); {
+		case locations != nil:
+			for _, location := range locations {
 				c.addExactly(location, mounted, item.index)
 			}
-		case dir.Node != "":
+		case stored:
 			at := dir
 			at.Path = strings.TrimPrefix(strings.TrimSuffix(dir.Path, "/")+"/"+item.text, "/")
 			c.addExactly(at.Location(), mounted, item.index)
@@ -157,8 +154,8 @@ func (c *collector) addItems(source string, items []runItem, mounted bool) {
 }
 
 // addForRuns fills in the placeholders of a location for each run, if the runs are known.
-func (c *collector) addForRuns(location string, mounted bool) {
-	at, _, _ := ivoa.ParseStored(location)
+func (c *collector) addForRuns(location ivoa.Location, mounted bool) {
+	at, _ := location.Stored()
 	if len(c.indices) == 0 || len(c.places)+len(c.indices) > maxRunPlaces || !c.varies(at.Path) {
 		c.add(location, mounted, store.EveryRun)
 		return
@@ -168,7 +165,7 @@ func (c *collector) addForRuns(location string, mounted bool) {
 		if each := c.timing.Each; each != nil && len(each.Items) == len(c.indices) {
 			values.Name = ivoa.ItemName(each.Items[n])
 		}
-		c.add(values.Fill(location, url.PathEscape), mounted, index)
+		c.add(values.FillLocation(location, url.PathEscape), mounted, index)
 	}
 }
 
@@ -176,22 +173,22 @@ func (c *collector) addForRuns(location string, mounted bool) {
 func (c *collector) varies(path string) bool { return ivoa.Varies(path, true) || c.timing.Varies(path) }
 
 // add takes a location in which the runs of an array may fill in placeholders.
-func (c *collector) add(location string, mounted bool, index int) {
-	at, _, _ := ivoa.ParseStored(location)
+func (c *collector) add(location ivoa.Location, mounted bool, index int) {
+	at, _ := location.Stored()
 	_, isResults := jobOf(location)
 	if isResults || at.Node == "" || c.timing == nil || !c.varies(at.Path) {
 		c.addExactly(location, mounted, index)
 		return
 	}
 	at.Path, _, _ = strings.Cut(at.Path, "{")
-	c.places = append(c.places, store.RunPlace{Place: store.Place{Location: at.Location(), Prefix: true}, Index: index})
+	c.places = append(c.places, store.RunPlace{Place: store.Place{Location: at.Location().Unredacted(), Prefix: true}, Index: index})
 }
 
-func (c *collector) addExactly(location string, mounted bool, index int) {
+func (c *collector) addExactly(location ivoa.Location, mounted bool, index int) {
 	if job, is := jobOf(location); is {
 		c.jobs = append(c.jobs, job)
-	} else if at, _, _ := ivoa.ParseStored(location); at.Node != "" {
-		place := store.Place{Location: at.Location(), Mounted: mounted, Existed: mounted && Existed(location)}
+	} else if at, stored := location.Stored(); stored {
+		place := store.Place{Location: at.Location().Unredacted(), Mounted: mounted, Existed: mounted && location.Existed()}
 		c.places = append(c.places, store.RunPlace{Place: place, Index: index})
 	}
 }

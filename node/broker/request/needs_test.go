@@ -17,7 +17,7 @@ import (
 func requestReading(locations ...string) *ivoa.ExecutionRequest {
 	req := new(ivoa.ExecutionRequest)
 	for _, location := range locations {
-		req.Data = append(req.Data, &ivoa.SimpleDataResource{Location: location})
+		req.Data = append(req.Data, &ivoa.SimpleDataResource{Location: ivoa.ParseLocation(location)})
 	}
 	return req
 }
@@ -45,7 +45,7 @@ func TestManyPlacesAreSummarisedWithoutLosingOne(t *testing.T) {
 		paths := rapid.SliceOfN(rapid.StringMatching(`([ab é]{1,3}/){0,3}[ab%]{1,40}/?`), 1, 300).Draw(t, "paths")
 		var locations []string
 		for _, path := range paths {
-			locations = append(locations, ivoa.Stored{Node: "a", Store: "home", Path: path}.Location())
+			locations = append(locations, ivoa.Stored{Node: "a", Store: "home", Path: path}.Location().Unredacted())
 		}
 		places := NeedsOf(requestReading(locations...)).Places
 		isNeeded := func(location string) bool {

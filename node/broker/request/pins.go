@@ -3,7 +3,6 @@ package request
 import (
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"starling/api/ivoa"
@@ -42,7 +41,7 @@ func applyPin(inputs []ivoa.DataResource, pin ivoa.Pin, stampOf func(ivoa.DataRe
 		}
 		return nil
 	}
-	if _, stored, _ := ivoa.ParseStored(heldLocation(d)); pin.SHA256 == "" && stored {
+	if _, stored := ivoa.LocationOf(d).Stored(); pin.SHA256 == "" && stored {
 		return errors.New("its files can't be compared at present: their site is down, slow to list them, or running an earlier release")
 	}
 	if pin.SHA256 == "" {
@@ -65,8 +64,7 @@ func applyPin(inputs []ivoa.DataResource, pin ivoa.Pin, stampOf func(ivoa.DataRe
 		d.Place().Found = found
 	}
 	if simple, is := d.(*ivoa.SimpleDataResource); is {
-		location, fragment, _ := strings.Cut(simple.Location, "#")
-		simple.Location = strings.TrimSuffix(location+"#sha256="+sum.Value+"&"+fragment, "&")
+		simple.Location = simple.Location.WithSHA256(sum.Value)
 	}
 	return nil
 }

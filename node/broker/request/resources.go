@@ -36,8 +36,8 @@ func dataSize(d ivoa.DataResource) int64 {
 func dataBytes(d ivoa.DataResource) int64 {
 	switch d := d.(type) {
 	case *ivoa.SimpleDataResource:
-		if content, _ := ivoa.ParseContent(d.Location); content.Bytes > 0 || content.About > 0 {
-			return max(content.Bytes, content.About)
+		if bytes := max(d.Location.Bytes(), d.Location.About()); bytes > 0 {
+			return bytes
 		}
 	case *ivoa.SkaoDataResource:
 		if d.Skao != nil && d.Skao.DataSize != nil {
@@ -139,7 +139,7 @@ func (r *reader) data() {
 		}
 		switch d := d.(type) {
 		case *ivoa.SimpleDataResource:
-			if d.Found == nil || !ivoa.InVOSpace(d.Location) { // else executors get the URLs of its files
+			if d.Found == nil || !ivoa.InVOSpace(d.Location.Unredacted()) { // else executors get the URLs of its files
 				r.location(path+"/location", d.Location)
 			}
 		case *ivoa.SkaoDataResource:

@@ -4,7 +4,6 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"starling/api/despatch"
@@ -114,7 +113,7 @@ func (r *reader) heldBy(w *wanted, inPlace map[int][]local) holding {
 			h.changeable = true
 			r.Room.Copies += max(min(dataBytes(d), MaxAmount*1024), 0)
 		}
-		if _, sent, _ := ivoa.ParseSent(heldLocation(d)); !sent {
+		if heldLocation(d).IsZero() {
 			h.uploadsOnly = false
 		}
 		bytes, files := max(min(dataBytes(d), MaxAmount*1024), 0), max(d.Place().Found.Count(), 1)
@@ -139,7 +138,7 @@ func wholeGiB(bytes int64) int64 { return (bytes + Gib - 1) / Gib }
 
 // checkLimits objects to a file that no executor of the request would fetch to its end.
 func (r *reader) checkLimits(i int, d ivoa.DataResource, inPlace []local) {
-	if len(r.takers) == 0 || strings.HasSuffix(heldLocation(d), "/") { // a directory has no limit but its storage
+	if len(r.takers) == 0 || heldLocation(d).IsDirectory() { // a directory has no limit but its storage
 		return
 	}
 	parts, largest := filesOf(d), int64(0)

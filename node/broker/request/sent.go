@@ -8,18 +8,24 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/store"
 	"starling/scheduling/bandwidth"
 )
 
-// heldLocation is the location of data that a node has, since their user has sent them or
-// they lie in a store; "" of others.
-func heldLocation(d ivoa.DataResource) string {
-	simple, ok := d.(*ivoa.SimpleDataResource)
-	if !ok || ivoa.HolderOf(simple.Location) == "" {
-		return ""
+// heldLocation is the address of data in a store or among the uploads. It is zero for other data.
+func heldLocation(d ivoa.DataResource) ivoa.Location {
+	if location := ivoa.LocationOf(d); location.Site() != "" {
+		return location.Address()
 	}
-	content, _ := ivoa.ParseContent(simple.Location)
-	return content.Location
+	return ivoa.Location{}
+}
+
+// sourceOf is the address from which data are staged.
+func sourceOf(d ivoa.DataResource, s store.Staging) ivoa.Location {
+	if simple, is := d.(*ivoa.SimpleDataResource); is {
+		return simple.Location.Address()
+	}
+	return s.Location
 }
 
 // sentHere leaves data out of the estimate that all lie at this node already: nothing has to
@@ -30,7 +36,7 @@ func sentHere(r *reader) {
 		if needsNoTransfer(r, i) {
 			continue
 		}
-		if len(s.Files) > 0 || identity.NodeName(ivoa.HolderOf(s.Location)).Tag() != r.ours {
+		if len(s.Files) > 0 || identity.NodeName(s.Location.Site()).Tag() != r.ours {
 			return
 		}
 	}
@@ -45,21 +51,20 @@ func StagedPath(ref identity.UUID, action string) string {
 	return "/history/" + ref.String() + "/data/" + action
 }
 
-// fromHere has an executor fetch what the user has sent, or has in a store, from its own
-// node, which has it or gets it.
-func fromHere(stage *despatch.Stage, ref identity.UUID, action string) {
-	f, sent, err := ivoa.ParseSent(stage.Location)
-	if at, stored, unread := ivoa.ParseStored(stage.Location); stored {
-		f, sent, err = ivoa.SentFile{Name: at.Name(), SHA256: stage.SHA256}, true, unread
+// fromHere has an executor fetch an upload, or a file in a store, from its own node. It leaves other stages as they are.
+func fromHere(stage *despatch.Stage, source ivoa.Location, ref identity.UUID, action string) {
+	if source.Site() == "" {
+		return
+	}
+	f, _ := source.Upload()
+	if at, stored := source.Stored(); stored {
+		f = ivoa.SentFile{Name: at.Name(), SHA256: stage.SHA256}
 		if at.Directory() {
 			f.Name += "/"
 		}
-		if results, _ := ivoa.ParseSelection(at.Path); at.IsSelection() {
-			stage.WorkLinks = results.WorkLinks()
-		}
 	}
-	if !sent || err != nil {
-		return
+	if results, is := source.Selection(); is {
+		stage.WorkLinks = results.WorkLinks()
 	}
 	name := strings.TrimSuffix(f.Name, "/")
 	if f.Directory() && stage.File != "" {

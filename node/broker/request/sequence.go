@@ -130,7 +130,7 @@ func volumesOf(s *store.Session, request *ivoa.ExecutionRequest) (volumes []desp
 				volume.Storage = id
 			}
 			if at, itself := live[v.Resource]; itself {
-				volume.Live = &despatch.Live{Location: at.Location()}
+				volume.Live = &despatch.Live{Location: at.Location().Unredacted()}
 			}
 			volumes = append(volumes, volume)
 		}
@@ -142,8 +142,7 @@ func volumesOf(s *store.Session, request *ivoa.ExecutionRequest) (volumes []desp
 func wholeOf(d ivoa.DataResource) despatch.Stage {
 	stage := despatch.Stage{Bytes: dataBytes(d)}
 	if simple, ok := d.(*ivoa.SimpleDataResource); ok {
-		content, _ := ivoa.ParseContent(simple.Location)
-		stage.Location, stage.Bytes, stage.File = content.Location, content.Bytes, nameOfItsOwn(content)
+		stage.Location, stage.Bytes, stage.File = simple.Location.Address().Unredacted(), simple.Location.Bytes(), nameOfItsOwn(simple.Location)
 	}
 	stage.SHA256, stage.Checksums = checksumsOf(d)
 	return stage
@@ -164,9 +163,11 @@ func stagingOf(s *store.Session, request *ivoa.ExecutionRequest, mounts map[stri
 		whole := wholeOf(d)
 		stage := &whole
 		stage.Data, stage.Name, stage.Kind = s.Components[i].String(), d.Base().Name(), d.Base().Kind
-		if _, simple := d.(*ivoa.SimpleDataResource); !simple && n <= len(s.Staging) {
-			stage.Location = s.Staging[n-1].Location
+		source := ivoa.LocationOf(d).Address()
+		if n <= len(s.Staging) {
+			source = sourceOf(d, s.Staging[n-1])
 		}
+		stage.Location = source.Unredacted()
 		// Data are mounted themselves, or lie in storage that is.
 		mount := mounts[documents.PlaceRef(i)]
 		if mount == nil {
@@ -177,11 +178,11 @@ func stagingOf(s *store.Session, request *ivoa.ExecutionRequest, mounts map[stri
 		}
 		if len(filesOf(d)) > 0 && n <= len(s.Staging) {
 			*stage = fileStage(*stage, ivoa.FoundFile{Size: d.Place().Found.Bytes()})
-			stage.Files = d.Place().Found.Count()
+			stage.Files, source = d.Place().Found.Count(), ivoa.Location{}
 		}
 		id := StagePrefix + strconv.Itoa(n)
 		stage.Layer = isLayer(d)
-		fromHere(stage, s.Attempt.Ref, id)
+		fromHere(stage, source, s.Attempt.Ref, id)
 		staging = append(staging, despatch.Action{ID: id, Kind: despatch.ActionStageData, Stage: stage})
 	}
 	return staging

@@ -16,7 +16,7 @@ const ByDescriptor = "urn:starling:data:by-descriptor"
 
 // sharedMounts returns how many mounts a piece of data takes in the shared directory; 0 if it is copied.
 func (r *reader) sharedMounts(d ivoa.DataResource) int {
-	at, _, _ := ivoa.ParseStored(heldLocation(d))
+	at, _ := ivoa.LocationOf(d).Stored()
 	mounts := r.directories.Mounts[at]
 	replaceable := at.Store != ivoa.StoreSessions && at.Directory() && at.Path != ""
 	if mounts == 0 || !slices.ContainsFunc(r.takers, func(e despatch.Registration) bool {

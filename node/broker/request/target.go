@@ -23,14 +23,18 @@ const (
 // TargetURL is where data are written: as a URL, which ends with a slash if a whole directory goes
 // there; and for a single file what that is called in the session. A Rucio dataset is named in the
 // query, since its files are called as their session calls them.
-func TargetURL(d ivoa.DataResource) (location, name string, err error) {
+func TargetURL(d ivoa.DataResource) (location ivoa.Location, name string, err error) {
+	text, name, err := targetText(d)
+	return ivoa.ParseLocation(text), name, err
+}
+
+func targetText(d ivoa.DataResource) (location, name string, err error) {
 	switch d := d.(type) {
 	case *ivoa.SimpleDataResource:
-		content, err := ivoa.ParseContent(d.Location)
-		if err != nil {
+		if err := d.Location.OptionsErr(); err != nil {
 			return "", "", err
 		}
-		return targetOf(content.Location, content.Name)
+		return targetOf(d.Location.Address().Unredacted(), d.Location.Name())
 	case *ivoa.S3DataResource:
 		endpoint, err := url.Parse(d.Endpoint)
 		switch {
@@ -107,18 +111,18 @@ func rucioTarget(host, scope, name string, kind ivoa.ObjectType) (string, string
 var destinations = []string{"http", "https", "s3", ivoa.SchemeSent, SchemeVOSpace, SchemeRucio, SchemeS3 + "http", SchemeS3 + "https"}
 
 // CheckTargetURL judges where a result is sent.
-func CheckTargetURL(location string, several bool) error {
-	if location == "" {
+func CheckTargetURL(location ivoa.Location, several bool) error {
+	if location.IsZero() {
 		return errors.New("it is missing: say where the result is to be sent")
 	}
-	u, err := CheckURL(location)
+	u, err := CheckURL(location.Unredacted())
 	if err != nil {
 		return err
 	}
 	if !slices.Contains(destinations, strings.ToLower(u.Scheme)) {
 		return fmt.Errorf("results can't be sent to %s URLs, only to %s", u.Scheme, strings.Join(destinations, ", "))
 	}
-	if _, sent, err := ivoa.ParseSent(location); sent && err == nil {
+	if _, uploaded := location.Upload(); uploaded {
 		return errors.New("it is an uploaded file, which can't be changed")
 	}
 	bucket, _, _ := strings.Cut(strings.TrimPrefix(u.Path, "/"), "/")

@@ -59,12 +59,12 @@ func (r *reader) volumes() {
 // checkMounts objects to volumes that wouldn't have their data. Data are staged into one volume or sent from one, never both.
 func (r *reader) checkMounts() {
 	live, isLive := Live(r.Request)
-	mounts, liveAt := map[string][]*ivoa.SimpleVolumeMount{}, map[string]string{}
+	mounts, liveAt := map[string][]*ivoa.SimpleVolumeMount{}, map[string]ivoa.Stored{}
 	for _, v := range writtenLast(r.Request.Compute.Mounted().Volumes) {
 		if v, simple := v.(*ivoa.SimpleVolumeMount); simple {
 			mounts[v.Resource] = append(mounts[v.Resource], v)
 			if dir, is := live[v.Resource]; is {
-				liveAt[path.Clean(v.Path)] = dir.Location()
+				liveAt[path.Clean(v.Path)] = dir
 			}
 		}
 	}
@@ -80,7 +80,7 @@ func (r *reader) checkMounts() {
 		if len(own) == 0 {
 			used, unused = mountPoints(mounts[storage])
 		}
-		_, inLive := ivoa.PathIn(liveAt[used], heldLocation(d))
+		_, inLive := ivoa.LocationOf(d).PathIn(liveAt[used])
 		switch {
 		case r.written[i] && isRead:
 			r.object(ivoa.MessageInvalidValue, "{path} is mounted as both an input and a destination (WRITE), so it would be replaced without being read: "+
@@ -89,7 +89,7 @@ func (r *reader) checkMounts() {
 			r.object(ivoa.MessageInvalidValue, "{path} is changed in place (READWRITE), so it can't also be a copy: "+
 				"add a second data resource for the copy", "path", at)
 		case isLive[i]:
-		case liveAt[used] != "" && !inLive:
+		case liveAt[used].Node != "" && !inLive:
 			r.object(ivoa.MessageDuplicateResource, "{path} can't share {value} with a directory that is changed in place: mount it at another path",
 				"path", at, "value", used)
 		case unused != "" && len(own) > 0:
@@ -147,8 +147,8 @@ func (r *reader) shared(one, other *ivoa.SimpleVolumeMount) bool {
 	if d, ok := r.at(other.Resource).(*ivoa.SimpleDataResource); ok && one.Mode == ivoa.ReadWrite && other.Mode == ivoa.ReadOnly {
 		live, _ := Live(r.Request)
 		_, intoLive := live[one.Resource]
-		at, stored, err := ivoa.ParseStored(d.Location)
-		return stored && err == nil && at.Directory() && !intoLive
+		at, stored := d.Location.Stored()
+		return stored && at.Directory() && !intoLive
 	}
 	_, first := r.at(one.Resource).(ivoa.DataResource)
 	_, second := r.at(other.Resource).(ivoa.DataResource)
@@ -192,24 +192,26 @@ func (r *reader) files() {
 }
 
 // stagedInput is a data resource: what messages call it, and its location if a node holds it.
-type stagedInput struct{ called, held string }
+type stagedInput struct {
+	called string
+	held   ivoa.Location
+}
 
 // inParts reports whether it may be one of several archives that are unpacked in one place. A large directory is sent
 // so, and so are an array's results.
 func (in stagedInput) inParts() bool {
-	sent, isSent, err := ivoa.ParseSent(in.held)
-	stored, _, _ := ivoa.ParseStored(in.held)
-	return isSent && err == nil && sent.Directory() || stored.IsSelection()
+	upload, uploaded := in.held.Upload()
+	_, isResults := in.held.Selection()
+	return uploaded && upload.Directory() || isResults
 }
 
-func (in stagedInput) isDirectory() bool { return in.inParts() || strings.HasSuffix(in.held, "/") }
+func (in stagedInput) isDirectory() bool { return in.inParts() || in.held.IsDirectory() }
 
 // checkNamesakes judges two inputs that have the same path in the job.
 func (r *reader) checkNamesakes(first, second stagedInput, at string) {
-	_, stored, _ := ivoa.ParseStored(first.held)
 	values := []string{"first", first.called, "second", second.called, "file", at}
 	switch {
-	case first.inParts() && second.inParts(), stored && first.held == second.held:
+	case first.inParts() && second.inParts(), first.held.Kind() == ivoa.InStore && first.held == second.held:
 	case first.isDirectory() && second.isDirectory(): // no objection, since their files may have different names
 		r.remark(ivoa.MessageDuplicateResource, "{first} and {second} are both the directory {file}, "+
 			"so files of the same name replace each other: mount one of them at another path", values...)
@@ -225,7 +227,7 @@ func (p *Parsed) MountWarnings() []ivoa.Message {
 }
 
 // fileNames are the names under which data are staged; none where only their executor knows.
-func fileNames(d ivoa.DataResource, location string) (names []string) {
+func fileNames(d ivoa.DataResource, location ivoa.Location) (names []string) {
 	for _, f := range filesOf(d) { // of a large dataset only some: its executor finds the other clashes
 		names = append(names, strings.TrimPrefix(path.Clean("/"+f.Name), "/"))
 	}
@@ -236,14 +238,14 @@ func fileNames(d ivoa.DataResource, location string) (names []string) {
 }
 
 // fileName is the name under which data are staged; "" where only their executor knows.
-func fileName(d ivoa.DataResource, location string) string {
+func fileName(d ivoa.DataResource, location ivoa.Location) string {
 	if simple, ok := d.(*ivoa.SimpleDataResource); ok {
-		if content, _ := ivoa.ParseContent(simple.Location); content.Name != "" {
-			return content.Name
+		if name := simple.Location.Name(); name != "" {
+			return name
 		}
 		location = simple.Location
 	}
-	u, err := url.Parse(location)
+	u, err := url.Parse(location.Unredacted())
 	if err != nil || u.Path == "" {
 		return ""
 	}

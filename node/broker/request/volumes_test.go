@@ -27,7 +27,7 @@ func parseVolumes(t *testing.T, data, volumes string) *Parsed {
 	req.Executable, req.Compute = &ivoa.Process{Command: []string{"true"}}, compute
 	req.Storage = append(req.Storage, &ivoa.SimpleStorageResource{Component: named(ivoa.KindSimpleStorage, "disk")})
 	for name := range strings.FieldsSeq(data) {
-		d := &ivoa.SimpleDataResource{Component: named(ivoa.KindSimpleData, name), Location: "starling://jodrell/home/" + name}
+		d := &ivoa.SimpleDataResource{Component: named(ivoa.KindSimpleData, name), Location: ivoa.ParseLocation("starling://jodrell/home/" + name)}
 		d.Storage = "disk"
 		req.Data = append(req.Data, d)
 	}

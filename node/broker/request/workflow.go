@@ -27,7 +27,8 @@ const MaxAttachments = 1000
 func (r *reader) workflow(w *ivoa.Workflow) {
 	const at = "/executable"
 	before := len(r.Objections)
-	r.need(at+"/url", w.URL)
+	url := w.URL.Unredacted()
+	r.need(at+"/url", url)
 	if w.Engine == "" {
 		r.need(at+"/type", w.Type)
 	}
@@ -52,13 +53,13 @@ func (r *reader) workflow(w *ivoa.Workflow) {
 	}
 	r.attachments(w)
 	if workflow.Remote(w) {
-		_, err := CheckURL(w.URL)
+		_, err := CheckURL(url)
 		r.wrong(at+"/url", err)
-	} else if w.URL != "" && !slices.ContainsFunc(w.Attachments, func(a ivoa.Attachment) bool {
-		rest, found := strings.CutPrefix(w.URL, a.Name)
-		return found && (rest == "" || rest[0] == '#') || a.Name == wholeDirectory && filepath.IsLocal(w.URL) // # begins a part of a document
+	} else if url != "" && !slices.ContainsFunc(w.Attachments, func(a ivoa.Attachment) bool {
+		rest, found := strings.CutPrefix(url, a.Name)
+		return found && (rest == "" || rest[0] == '#') || a.Name == wholeDirectory && filepath.IsLocal(url) // # begins a part of a document
 	}) {
-		r.object(ivoa.MessageInvalidValue, "{path} is {value}, which is neither a URL nor the name of an attachment", "path", at+"/url", "value", fmt.Sprintf("%.100q", w.URL))
+		r.object(ivoa.MessageInvalidValue, "{path} is {value}, which is neither a URL nor the name of an attachment", "path", at+"/url", "value", fmt.Sprintf("%.100q", url))
 	}
 	if len(r.Objections) > before || !r.known {
 		return
@@ -133,7 +134,7 @@ func checkAttachment(a ivoa.Attachment) error {
 	if !directory {
 		return workflow.CheckName(name)
 	}
-	if f, sent, _ := ivoa.ParseSent(a.Location); !sent || !f.Directory() {
+	if f, uploaded := a.Location.Upload(); !uploaded || !f.Directory() {
 		return errors.New("it ends with a slash, but its location is not a directory that was uploaded to a node")
 	}
 	if name == "." {
@@ -169,36 +170,35 @@ func beside(w *ivoa.Workflow, e workflow.Engine) (files []besideFile) {
 }
 
 // unpackedAs gives a directory that was sent another name; . puts its content into the volume itself.
-func unpackedAs(location, name string) string {
-	f, _, _ := ivoa.ParseSent(location)
-	if f.Name = name + "/"; name == "." {
+func unpackedAs(location ivoa.Location, name string) ivoa.Location {
+	f, _ := location.Upload()
+	f.Name = name + "/"
+	if name == "." {
 		f.Name = ""
 	}
-	return f.Location() + ivoa.SplitURL(location).Fragment
+	return f.Location().WithOptionsOf(location)
 }
 
-// called gives data another name than their location ends with.
-func called(location, name string) string {
-	if f, sent, err := ivoa.ParseSent(location); sent && err == nil {
+// called gives a file another name than its location ends with.
+func called(location ivoa.Location, name string) ivoa.Location {
+	if f, uploaded := location.Upload(); uploaded {
 		f.Name = name
-		location = f.Location() + ivoa.SplitURL(location).Fragment // which says how large it is
-		if !strings.HasPrefix(name, ".") {                         // such a name is kept only if it is asked for
+		location = f.Location().WithOptionsOf(location)
+		if !strings.HasPrefix(name, ".") { // such a name is kept only if it is asked for
 			return location
 		}
 	}
-	return ivoa.SplitURL(location).With("name", name).String()
+	return location.WithName(name)
 }
 
 // runOf adds to the sequence of a workflow what lies beside it, and the program of its engine.
 func runOf(s *store.Session, w *ivoa.Workflow, engine *workflow.Start, sequence []despatch.Action, volumes []despatch.Volume) ([]despatch.Action, error) {
 	files := beside(w, engine.Engine)
 	for i, f := range files {
-		location := f.data.(*ivoa.SimpleDataResource).Location
-		content, _ := ivoa.ParseContent(location)
 		id := StagePrefix + strconv.Itoa(len(s.Staging)-len(files)+i+1)
-		stage := &despatch.Stage{Name: f.data.Base().Name(), Kind: f.data.Base().Kind, Location: content.Location, Bytes: content.Bytes, Path: f.path, Mode: despatch.ReadOnly, File: nameOfItsOwn(content)}
-		stage.SHA256, stage.Checksums = checksumsOf(f.data)
-		fromHere(stage, s.Attempt.Ref, id)
+		stage := new(wholeOf(f.data))
+		stage.Name, stage.Kind, stage.Path, stage.Mode = f.data.Base().Name(), f.data.Base().Kind, f.path, despatch.ReadOnly
+		fromHere(stage, ivoa.LocationOf(f.data), s.Attempt.Ref, id)
 		sequence = append(sequence, despatch.Action{ID: id, Kind: despatch.ActionStageData, Stage: stage})
 		if !slices.ContainsFunc(volumes, func(v despatch.Volume) bool { return v.Path == f.path }) {
 			volumes = append(volumes, despatch.Volume{Path: f.path, Mode: despatch.ReadOnly})
@@ -206,7 +206,7 @@ func runOf(s *store.Session, w *ivoa.Workflow, engine *workflow.Start, sequence 
 	}
 	volumes = append(volumes, despatch.Volume{Path: workflow.Results, Mode: despatch.ReadWrite})
 	if engine.SendsSteps() {
-		live := &despatch.Live{Location: workflow.SharedAt(engine.Node, s.ID).Location()}
+		live := &despatch.Live{Location: workflow.SharedAt(engine.Node, s.ID).Location().Unredacted()}
 		volumes = append(volumes, despatch.Volume{Path: workflow.Shared, Mode: despatch.ReadWrite, Live: live})
 	}
 	program, secrets := engine.Program(w)

@@ -258,7 +258,7 @@ func Apart(req *ivoa.ExecutionRequest, index string, own func(ivoa.DataResource)
 		}
 		switch d := req.Data[i].(type) {
 		case *ivoa.SimpleDataResource:
-			d.Location = inDirectory(d.Location, index)
+			d.Location = d.Location.Below(index + "/")
 		case *ivoa.S3DataResource:
 			d.Object += index + "/"
 		case *ivoa.RucioDataResource:
@@ -292,7 +292,7 @@ func resultsApart(task *ivoa.Task, index string, own func(ivoa.DataResource) boo
 		if !strings.HasSuffix(result.Path, "/") && result.Wildcard() < 0 {
 			return errOnePlace(path.Base(result.Path))
 		}
-		task.Results[i].Location = inDirectory(result.Location, index)
+		task.Results[i].Location = result.Location.Below(index + "/")
 	}
 	return nil
 }

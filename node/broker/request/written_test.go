@@ -9,7 +9,9 @@ import (
 )
 
 func TestWhereDataAreWritten(t *testing.T) {
-	simple := func(location string) ivoa.DataResource { return &ivoa.SimpleDataResource{Location: location} }
+	simple := func(location string) ivoa.DataResource {
+		return &ivoa.SimpleDataResource{Location: ivoa.ParseLocation(location)}
+	}
 	rucio := func(r ivoa.Rucio) ivoa.DataResource { return &ivoa.RucioDataResource{Rucio: &r} }
 	for _, tt := range []struct {
 		data           ivoa.DataResource
@@ -37,7 +39,7 @@ func TestWhereDataAreWritten(t *testing.T) {
 			continue
 		}
 		assert.NoError(t, err)
-		assert.Equal(t, tt.location, location)
+		assert.Equal(t, tt.location, location.Unredacted())
 		assert.Equal(t, tt.name, name)
 	}
 }
@@ -50,7 +52,7 @@ func TestRunsOfAnArrayDontMeet(t *testing.T) {
 		return &ivoa.ExecutionRequest{Components: ivoa.Components{Compute: compute, Data: []ivoa.DataResource{d}}}
 	}
 	for want, d := range map[string]ivoa.DataResource{
-		"https://x/d/7/?sig=1":                    &ivoa.SimpleDataResource{Location: "https://x/d/?sig=1"},
+		"https://x/d/7/?sig=1":                    &ivoa.SimpleDataResource{Location: ivoa.ParseLocation("https://x/d/?sig=1")},
 		"s3+https://s3.example.org/b/run/7/":      &ivoa.S3DataResource{Endpoint: "https://s3.example.org", Bucket: "b", Object: "run/"},
 		"rucio:///testing/run/7/?dataset=run%2F7": &ivoa.RucioDataResource{Rucio: &ivoa.Rucio{Scope: "testing", Object: "run", Type: ivoa.ObjectDataset}},
 		"rucio:///testing/set/7/?dataset=set%2F7": &ivoa.RucioDataResource{Rucio: &ivoa.Rucio{Scope: "testing", Object: "set/"}},
@@ -61,7 +63,7 @@ func TestRunsOfAnArrayDontMeet(t *testing.T) {
 		assert.NoError(t, Apart(r, "7", func(ivoa.DataResource) bool { return false }))
 		location, _, err := TargetURL(r.Data[0])
 		assert.NoError(t, err)
-		assert.Equal(t, want, location)
+		assert.Equal(t, want, location.Unredacted())
 	}
-	assert.ErrorContains(t, Apart(request(&ivoa.SimpleDataResource{Location: "https://x/fit.csv"}), "7", func(ivoa.DataResource) bool { return false }), "all runs would send fit.csv to the same place")
+	assert.ErrorContains(t, Apart(request(&ivoa.SimpleDataResource{Location: ivoa.ParseLocation("https://x/fit.csv")}), "7", func(ivoa.DataResource) bool { return false }), "all runs would send fit.csv to the same place")
 }

@@ -24,7 +24,7 @@ func (svc *Service) ended(view accounting.View, id identity.UUID) (*store.Sessio
 		return nil, err
 	}
 	s, node, end := e.Described, identity.NodeName(e.Node), max(scheduling.Instant(e.Time), e.Described.Created)
-	s.Absent, s.Held, s.Checkpoint, s.Plan = &store.Absence{Node: node, EndedAt: node}, false, "", s.Plan.StartingAt(s.Created)
+	s.Absent, s.Held, s.Checkpoint, s.Plan = &store.Absence{Node: node, EndedAt: node}, false, ivoa.Location{}, s.Plan.StartingAt(s.Created)
 	store.Note(s, store.Step{At: s.Created, Phase: ivoa.SessionAccepted})
 	s.Trail[0].Seq = uint64(e.Epoch)*store.StepsPerEpoch + store.StepsPerEpoch/2 // after all that a reader had from its node
 	say := func(level ivoa.Level, kind, template string, pairs ...string) {

@@ -28,19 +28,18 @@ func (in SupersededInput) String() string {
 
 // Superseded returns the superseded attempt that an input's location has led to at some time, or nil. The location names
 // the site, and the history has that site's attempts, as far as the caller may see them.
-func (svc *Service) Superseded(ctx context.Context, caller identity.Caller, location string, read time.Time) (found *SupersededInput) {
-	at, _, _ := ivoa.ParseStored(location)
-	selection, isValid := ivoa.ParseSelection(at.Path)
-	if !at.IsSelection() || !isValid {
+func (svc *Service) Superseded(ctx context.Context, caller identity.Caller, location ivoa.Location, read time.Time) (found *SupersededInput) {
+	selection, isResults := location.Selection()
+	if !isResults {
 		return nil
 	}
 	filter := accounting.HistoryFilter{
-		Caller: audit.Asker(caller), Session: accounting.SessionID(selection.Session), Node: accounting.NodeName(at.Node), Until: accounting.At(read) + 1,
+		Caller: audit.Asker(caller), Session: accounting.SessionID(selection.Session), Node: accounting.NodeName(location.Site()), Until: accounting.At(read) + 1,
 	}
 	_ = svc.Record.View(ctx, func(view accounting.View) error { // without the record, nothing is known to be superseded
 		last, _, err := ledger.Histories(view, filter, "", 1)
 		if len(last) > 0 && last[0].Superseded {
-			found = &SupersededInput{Job: selection.Session, Site: at.Node, Started: last[0].Opened.Time(), Ended: max(last[0].Ended, last[0].Opened).Time()}
+			found = &SupersededInput{Job: selection.Session, Site: location.Site(), Started: last[0].Opened.Time(), Ended: max(last[0].Ended, last[0].Opened).Time()}
 		}
 		return err
 	})
@@ -54,11 +53,7 @@ func (svc *Service) SupersededInputs(ctx context.Context, caller identity.Caller
 	}
 	told := map[string]bool{}
 	for _, d := range request.Data {
-		simple, is := d.(*ivoa.SimpleDataResource)
-		if !is {
-			continue
-		}
-		if in := svc.Superseded(ctx, caller, simple.Location, s.Attempt.Running.Time()); in != nil && !told[in.Job] {
+		if in := svc.Superseded(ctx, caller, ivoa.LocationOf(d), s.Attempt.Running.Time()); in != nil && !told[in.Job] {
 			told[in.Job] = true
 			warnings = append(warnings, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelWarn, ivoa.MessageSuperseded, "{reason}", "reason", in.String(), "session", in.Job))
 		}

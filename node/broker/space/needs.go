@@ -24,7 +24,7 @@ func (svc *Service) Changed(tx *engine.Tx, s *store.Session) {
 	}
 	d := store.DependentOf(s)
 	if s.Kind == ivoa.KindWorkflow { // its request can't name a directory that has its id in the name
-		own := store.Place{Location: workflow.SharedAt(svc.Name, s.ID).Location(), Mounted: true}
+		own := store.Place{Location: workflow.SharedAt(svc.Name, s.ID).Location().Unredacted(), Mounted: true}
 		d.Places = append(slices.Clip(d.Places), own)
 	}
 	svc.state(tx).local.put(d)

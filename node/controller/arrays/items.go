@@ -51,7 +51,7 @@ func (svc *Service) itemsOf(ctx context.Context, s *store.Session) (ivoa.ItemLis
 	}
 	items, err := svc.ItemsOf(s)
 	if problem.Is(err, problem.CodeGone) { // the array was taken over
-		list, _, _ := ivoa.ParseSent(s.Array.ItemList)
+		list, _ := s.Array.ItemList.Upload()
 		if err = svc.FetchUpload(ctx, s, list); err == nil {
 			items, err = svc.ItemsOf(s)
 		}

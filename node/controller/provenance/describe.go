@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"path"
 	"strings"
 	"time"
@@ -139,7 +138,7 @@ func programsOf(s *store.Session, executable ivoa.Executable, measured despatch.
 		case *ivoa.SingularityContainer:
 			p.Image = e.Location
 		case *ivoa.Workflow:
-			p.Command = []string{cmp.Or(e.Engine, e.Type), e.URL}
+			p.Command = []string{cmp.Or(e.Engine, e.Type), e.URL.Unredacted()}
 		}
 		if image != nil && len(image.Locations) > 0 {
 			p.Image, p.Digest = image.Locations[0], image.Digest
@@ -230,18 +229,20 @@ func addResults(j *crate.Job, results *sessions.Results, sendings []request.Send
 	return nil
 }
 
-// sentTo returns where a result was sent by its own name or its directory's, or "".
-func sentTo(sendings []request.Sending, e tree.Entry) string {
+// sentTo returns where a result was sent by its own name or its directory's, if it was.
+func sentTo(sendings []request.Sending, e tree.Entry) ivoa.Location {
 	for _, s := range sendings {
 		rest, below := strings.CutPrefix("/"+e.Path, s.Path)
 		if !below || rest != "" && !strings.HasSuffix(s.Path, "/") || s.LeaveAbove > 0 && e.Size > s.LeaveAbove {
 			continue
 		}
-		if to, err := url.Parse(s.Location); err == nil {
-			return (&url.URL{Scheme: to.Scheme, Host: to.Host, Path: path.Join(to.Path, rest)}).String()
+		to := s.Location.Redacted().Address()
+		if rest != "" {
+			to = to.Below(rest)
 		}
+		return to
 	}
-	return ""
+	return ivoa.Location{}
 }
 
 // repeatable turns a job's request into one that runs it again, at once and by itself. That sends no results, since they

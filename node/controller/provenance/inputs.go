@@ -30,10 +30,10 @@ func addInputs(j *crate.Job, req *ivoa.ExecutionRequest, staging []store.Staging
 		if i < len(staging) {
 			in.Listing = staging[i].Stamp
 		}
-		in.Name, in.SHA256 = cmp.Or(in.Name, in.Identifier, d.Base().Name()), measured.Inputs[request.StagePrefix+strconv.Itoa(i+1)]
+		in.Name, in.SHA256 = cmp.Or(in.Name, in.Identifier.Unredacted(), d.Base().Name()), measured.Inputs[request.StagePrefix+strconv.Itoa(i+1)]
 		if found := d.Place().Found; found != nil {
 			addFound(&in, found)
-			if found.List != "" {
+			if !found.List.IsZero() {
 				j.Gaps = append(j.Gaps, fmt.Sprintf("there are %d files in input %s, which is too many to list", found.Count(), in.Name))
 			}
 		}
@@ -42,24 +42,28 @@ func addInputs(j *crate.Job, req *ivoa.ExecutionRequest, staging []store.Staging
 }
 
 func inputOf(d ivoa.DataResource) (in crate.Input) {
+	identifier := ""
 	switch d := d.(type) {
 	case *ivoa.SimpleDataResource:
 		return inputAt(d.Location)
 	case *ivoa.S3DataResource:
-		in.Identifier = cmp.Or(strings.TrimSuffix(d.Endpoint, "/"), "s3:/") + "/" + d.Bucket + "/" + d.Object
+		identifier = cmp.Or(strings.TrimSuffix(d.Endpoint, "/"), "s3:/") + "/" + d.Bucket + "/" + d.Object
 	case *ivoa.RucioDataResource:
 		if d.Rucio != nil {
-			in.Identifier = d.Rucio.Scope + ":" + d.Rucio.Object
+			identifier = d.Rucio.Scope + ":" + d.Rucio.Object
 		}
 	case *ivoa.IvoaDataResource:
-		in.Identifier = identifierOf(d.Ivoa)
+		identifier = identifierOf(d.Ivoa)
 	case *ivoa.SkaoDataResource:
-		if in.Identifier = identifierOf(d.Ivoa); d.Skao != nil {
-			if in.Identifier = d.Skao.Namespace + ":" + d.Skao.ObjectName; d.Skao.Checksum != nil {
-				in.Checksums = []ivoa.Checksum{*d.Skao.Checksum}
-			}
+		identifier = identifierOf(d.Ivoa)
+		if d.Skao != nil {
+			identifier = d.Skao.Namespace + ":" + d.Skao.ObjectName
+		}
+		if d.Skao != nil && d.Skao.Checksum != nil {
+			in.Checksums = []ivoa.Checksum{*d.Skao.Checksum}
 		}
 	}
+	in.Identifier = ivoa.ParseLocation(identifier)
 	return in
 }
 
@@ -71,25 +75,23 @@ func identifierOf(d *ivoa.Ivoa) string {
 	return cmp.Or(d.Ivoid, core.ObsPublisherDID, link.ID, link.AccessURL, core.AccessURL)
 }
 
-func inputAt(location string) (in crate.Input) {
-	content, _ := ivoa.ParseContent(location) // the request was checked
-	in.Name, in.Identifier, in.Bytes = content.Name, content.Location, content.Bytes
-	if in.Directory = strings.HasSuffix(content.Location, "/"); !in.Directory {
-		in.Bytes = cmp.Or(in.Bytes, content.About)
+func inputAt(location ivoa.Location) (in crate.Input) {
+	in.Name, in.Identifier, in.Bytes, in.Directory = location.Name(), location.Address(), location.Bytes(), location.IsDirectory()
+	if !in.Directory {
+		in.Bytes = cmp.Or(in.Bytes, location.About())
 	}
-	for _, algorithm := range slices.Sorted(maps.Keys(content.Checksums)) {
-		in.Checksums = append(in.Checksums, ivoa.Checksum{Type: algorithm, Value: content.Checksums[algorithm]})
+	checksums := location.Checksums()
+	for _, algorithm := range slices.Sorted(maps.Keys(checksums)) {
+		in.Checksums = append(in.Checksums, ivoa.Checksum{Type: algorithm, Value: checksums[algorithm]})
 	}
-	plain := ivoa.SplitURL(location).Base
-	if upload, is, err := ivoa.ParseSent(plain); is && err == nil {
+	if upload, is := location.Upload(); is {
 		in.Name = cmp.Or(in.Name, upload.Name, "the working directory")
 	} else if in.Name == "" {
-		in.Name, _ = url.PathUnescape(path.Base(plain))
+		in.Name, _ = url.PathUnescape(path.Base(location.String()))
 	}
-	at, _, _ := ivoa.ParseStored(location)
-	if selection, _ := ivoa.ParseSelection(at.Path); at.IsSelection() {
+	if selection, is := location.Selection(); is {
 		in.Job, in.Path = selection.Session, selection.Path
-	} else if at.Store == ivoa.StoreSessions {
+	} else if at, _ := location.Stored(); at.Store == ivoa.StoreSessions {
 		in.Job, in.Path, _ = strings.Cut(strings.TrimSuffix(at.Path, "/"), "/")
 	}
 	return in

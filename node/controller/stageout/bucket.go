@@ -23,12 +23,12 @@ type buckets struct {
 func (s *sender) toBucket(ctx context.Context, location string, f source) error {
 	u, err := url.Parse(strings.TrimPrefix(location, request.SchemeS3))
 	if err != nil || u.Scheme == "s3" {
-		return problem.New(problem.CodeNotFound, "%s: this site has no store in that bucket", shown(location))
+		return problem.New(problem.CodeNotFound, "%s: this site has no store in that bucket", location)
 	}
 	name, key, _ := strings.Cut(strings.TrimPrefix(u.Path, "/"), "/")
 	bucket, err := s.buckets.in(s.Service, u.Scheme+"://"+u.Host, name)
 	if err != nil {
-		return problem.New(problem.CodeInvalid, "%s: %v", shown(location), err)
+		return problem.New(problem.CodeInvalid, "%s: %v", location, err)
 	}
 	if f.Kind == tree.Directory {
 		return bucket.MakeDirectory(ctx, key)

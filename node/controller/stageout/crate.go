@@ -28,8 +28,8 @@ func (svc *Service) addCrates(ctx context.Context, s *store.Session, r *round, p
 	if !final && s.Delivery.Failures < crateRetries {
 		return problem.New(problem.CodeUnavailable, "the crate is incomplete: %s", gaps[0])
 	}
-	var targets []string
-	sent := map[string][]string{} // the directories that go to each target
+	var targets []ivoa.Location
+	sent := map[ivoa.Location][]string{} // the directories that go to each target
 	for _, to := range p.sendings {
 		if strings.HasSuffix(to.Path, "/") && (to.Literal || to.Wildcard() < 0) {
 			if sent[to.Location] = append(sent[to.Location], to.Path); len(sent[to.Location]) == 1 {
@@ -45,7 +45,7 @@ func (svc *Service) addCrates(ctx context.Context, s *store.Session, r *round, p
 		}
 		e := tree.Entry{Path: crate.FileName, Kind: tree.File, Mode: 0o644, Size: int64(len(text)), SHA256: fmt.Sprintf("%x", sha256.Sum256(text))}
 		p.results.crates[e.SHA256] = text
-		p.crates = append(p.crates, Parcel{Entry: e, Location: within(target, crate.FileName), root: target})
+		p.crates = append(p.crates, Parcel{Entry: e, Location: target.Below(crate.FileName), root: target})
 	}
 	if s.Delivery.Files == 0 && (len(gaps) > 0 || len(targets) == 0) {
 		svc.during(s.ID, r, func(s *store.Session, _ *store.Delivery) {

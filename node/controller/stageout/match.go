@@ -17,9 +17,9 @@ import (
 // if it is empty: the others travel with what is in them.
 type Parcel struct {
 	tree.Entry
-	Location string
-	// root is the location of the directory that the request names; "" for a single file.
-	root string
+	Location ivoa.Location
+	// root is the location of the directory that the request names; zero for a single file.
+	root ivoa.Location
 	// above are the directories that are sent with it, the innermost first.
 	above *directory
 	// link is the path of the link in whose place this file is sent; "": none.
@@ -229,7 +229,7 @@ func (p *plan) contentOf(s request.Sending, parcel Parcel, followed []string) it
 	case !found, e.Kind == tree.Directory && tree.Within(parcel.Path, e.Path):
 		return only(parcel)
 	case e.Kind == tree.Directory:
-		s.Location = within(parcel.Location, "")
+		s.Location = parcel.Location.Below("")
 		return p.scan(s, whole(e.Path, cmp.Or(parcel.alias, parcel.Path), append(slices.Clip(followed), parcel.Path)...))
 	}
 	parcel.link, parcel.Entry = parcel.Path, e
@@ -237,17 +237,17 @@ func (p *plan) contentOf(s request.Sending, parcel Parcel, followed []string) it
 }
 
 // locate returns where an entry is sent.
-func (of selection) locate(s request.Sending, e tree.Entry) (string, error) {
+func (of selection) locate(s request.Sending, e tree.Entry) (ivoa.Location, error) {
 	name, below := strings.CutPrefix(e.Path, of.prefix)
 	switch name = strings.TrimLeft(name, "/"); {
 	case e.Kind == tree.Directory && (name == "" || e.Path+"/" == of.prefix):
 		return s.Location, nil
 	case !below:
-		return "", unsendable("%q isn't below the prefix %q of the results %q", "/"+e.Path, s.Prefix, s.Path)
+		return ivoa.Location{}, unsendable("%q isn't below the prefix %q of the results %q", "/"+e.Path, s.Prefix, s.Path)
 	case name == "":
-		return "", unsendable("%q has no name left once the prefix is removed", "/"+e.Path)
+		return ivoa.Location{}, unsendable("%q has no name left once the prefix is removed", "/"+e.Path)
 	}
-	return within(s.Location, name), nil
+	return s.Location.Below(name), nil
 }
 
 func (p *plan) isVolume(name string) bool {
@@ -266,10 +266,3 @@ func fixedPart(wildcards string) string {
 	directory, _ := tree.Split(wildcards[:strings.IndexAny(wildcards, special)])
 	return directory
 }
-
-// within is the location of a file in a directory. A query, such as a signature, stays behind
-// the path.
-func within(directory, name string) string { return ivoa.SplitURL(directory).Below(name).String() }
-
-// shown is a location as everybody may read it: without its query, which may be a signature.
-func shown(location string) string { return ivoa.SplitURL(location).Base }

@@ -57,7 +57,7 @@ func (p *plan) parcels() iter.Seq2[Parcel, error] {
 		seed := maphash.MakeSeed()
 		sent := map[[16]byte]uint64{} // hashes of paths by those of locations: there may be millions
 		for parcel, err := range p.all() {
-			sum, path := sha256.Sum256([]byte(parcel.Location)), maphash.String(seed, parcel.Path)
+			sum, path := sha256.Sum256([]byte(parcel.Location.Unredacted())), maphash.String(seed, parcel.Path)
 			if parcel.Kind == tree.Directory {
 				path = 0 // two directories may well be merged
 			}
@@ -86,10 +86,10 @@ func (p *plan) collision(second Parcel) error {
 			return err
 		}
 		if first.Location == second.Location {
-			return unsendable("two results would be sent to %s: /%s and /%s", shown(second.Location), first.Name(), second.Name())
+			return unsendable("two results would be sent to %s: /%s and /%s", second.Location, first.Name(), second.Name())
 		}
 	}
-	return unsendable("two results would be sent to %s", shown(second.Location))
+	return unsendable("two results would be sent to %s", second.Location)
 }
 
 // all yields the parcels of each sending. The error names a result that wasn't written.
@@ -99,7 +99,7 @@ func (p *plan) all() iter.Seq2[Parcel, error] {
 		for _, s := range p.sendings {
 			found := false
 			for parcel, err := range p.ordered(s) {
-				if err == nil && parcel.root != "" && p.results.incomplete != "" {
+				if err == nil && !parcel.root.IsZero() && p.results.incomplete != "" {
 					err = unsendable("the files of %q can't be listed: %s", s.Path, p.results.incomplete)
 				}
 				if found = true; err == nil && parcel.stays(s.LeaveAbove) {

@@ -62,7 +62,7 @@ func said(p *plan) string {
 		if err != nil {
 			return reasonOf(err)
 		}
-		lines = append(lines, parcel.Path+" > "+parcel.Location)
+		lines = append(lines, parcel.Path+" > "+parcel.Location.Unredacted())
 	}
 	return strings.Join(lines, "\n")
 }
@@ -84,29 +84,29 @@ func TestWhichFilesAreSentWhere(t *testing.T) {
 		result ivoa.TaskResult
 		want   string
 	}{
-		{ivoa.TaskResult{Path: "/out/a.fits", Location: "https://x/y?sig=1"}, "out/a.fits > https://x/y?sig=1"},
-		{ivoa.TaskResult{Path: "/out/*.fits", Prefix: "/out", Location: "https://x/d/"}, "out/a.fits > https://x/d/a.fits\nout/b.fits > https://x/d/b.fits"},
-		{ivoa.TaskResult{Path: "/out/*.fits", Prefix: "/out/", Location: "https://x/d/"}, "out/a.fits > https://x/d/a.fits\nout/b.fits > https://x/d/b.fits"},
-		{ivoa.TaskResult{Path: "/out/*.fits", Location: "https://x/d/"}, "out/a.fits > https://x/d/out/a.fits\nout/b.fits > https://x/d/out/b.fits"},
-		{ivoa.TaskResult{Path: "/out/*/?.fits", Prefix: "/out", Location: "https://x/d/?sig=1"}, "out/sub/c.fits > https://x/d/sub/c.fits?sig=1"},
-		{ivoa.TaskResult{Path: "/out/[!b].fits", Prefix: "/out", Location: "https://x/d/"}, "out/a.fits > https://x/d/a.fits"},
-		{ivoa.TaskResult{Path: "/out/[[:alpha:]].fits", Prefix: "/out", Location: "https://x/d/"}, "out/a.fits > https://x/d/a.fits\nout/b.fits > https://x/d/b.fits"},
-		{ivoa.TaskResult{Path: `/out/1\[x].txt`, Prefix: "/out", Location: "https://x/d/"}, "out/1[x].txt > https://x/d/1%5Bx%5D.txt"},
-		{ivoa.TaskResult{Path: "/out/sub/", Location: "starling://a/home/r/"}, "out/sub/c.fits > starling://a/home/r/c.fits\nout/sub/deep/d 1.txt > starling://a/home/r/deep/d%201.txt"},
-		{ivoa.TaskResult{Path: "/out/sub*/", Prefix: "/out", Location: "https://x/d/"},
+		{ivoa.TaskResult{Path: "/out/a.fits", Location: ivoa.ParseLocation("https://x/y?sig=1")}, "out/a.fits > https://x/y?sig=1"},
+		{ivoa.TaskResult{Path: "/out/*.fits", Prefix: "/out", Location: ivoa.ParseLocation("https://x/d/")}, "out/a.fits > https://x/d/a.fits\nout/b.fits > https://x/d/b.fits"},
+		{ivoa.TaskResult{Path: "/out/*.fits", Prefix: "/out/", Location: ivoa.ParseLocation("https://x/d/")}, "out/a.fits > https://x/d/a.fits\nout/b.fits > https://x/d/b.fits"},
+		{ivoa.TaskResult{Path: "/out/*.fits", Location: ivoa.ParseLocation("https://x/d/")}, "out/a.fits > https://x/d/out/a.fits\nout/b.fits > https://x/d/out/b.fits"},
+		{ivoa.TaskResult{Path: "/out/*/?.fits", Prefix: "/out", Location: ivoa.ParseLocation("https://x/d/?sig=1")}, "out/sub/c.fits > https://x/d/sub/c.fits?sig=1"},
+		{ivoa.TaskResult{Path: "/out/[!b].fits", Prefix: "/out", Location: ivoa.ParseLocation("https://x/d/")}, "out/a.fits > https://x/d/a.fits"},
+		{ivoa.TaskResult{Path: "/out/[[:alpha:]].fits", Prefix: "/out", Location: ivoa.ParseLocation("https://x/d/")}, "out/a.fits > https://x/d/a.fits\nout/b.fits > https://x/d/b.fits"},
+		{ivoa.TaskResult{Path: `/out/1\[x].txt`, Prefix: "/out", Location: ivoa.ParseLocation("https://x/d/")}, "out/1[x].txt > https://x/d/1%5Bx%5D.txt"},
+		{ivoa.TaskResult{Path: "/out/sub/", Location: ivoa.ParseLocation("starling://a/home/r/")}, "out/sub/c.fits > starling://a/home/r/c.fits\nout/sub/deep/d 1.txt > starling://a/home/r/deep/d%201.txt"},
+		{ivoa.TaskResult{Path: "/out/sub*/", Prefix: "/out", Location: ivoa.ParseLocation("https://x/d/")},
 			"out/sub/c.fits > https://x/d/sub/c.fits\nout/sub/deep/d 1.txt > https://x/d/sub/deep/d%201.txt\nout/sub2/e.txt > https://x/d/sub2/e.txt"},
-		{ivoa.TaskResult{Path: "/out/*.csv", Prefix: "/out", Location: "https://x/d/"}, `the result "/out/*.csv" was not written; the job wrote: /out/.hidden.fits, /out/1[x].txt, /out/a.fits, /out/b.fits, /out/sub/c.fits and 3 more`},
-		{ivoa.TaskResult{Path: "/out/su/", Location: "https://x/d/"}, `the result "/out/su/" was not written; the job wrote: /out/.hidden.fits, /out/1[x].txt, /out/a.fits, /out/b.fits, /out/sub/c.fits and 3 more`},
-		{ivoa.TaskResult{Path: "/out/*", Prefix: "/out/a.fits", Location: "https://x/d/"}, `"/out/1[x].txt" isn't below the prefix "/out/a.fits" of the results "/out/*"`},
+		{ivoa.TaskResult{Path: "/out/*.csv", Prefix: "/out", Location: ivoa.ParseLocation("https://x/d/")}, `the result "/out/*.csv" was not written; the job wrote: /out/.hidden.fits, /out/1[x].txt, /out/a.fits, /out/b.fits, /out/sub/c.fits and 3 more`},
+		{ivoa.TaskResult{Path: "/out/su/", Location: ivoa.ParseLocation("https://x/d/")}, `the result "/out/su/" was not written; the job wrote: /out/.hidden.fits, /out/1[x].txt, /out/a.fits, /out/b.fits, /out/sub/c.fits and 3 more`},
+		{ivoa.TaskResult{Path: "/out/*", Prefix: "/out/a.fits", Location: ivoa.ParseLocation("https://x/d/")}, `"/out/1[x].txt" isn't below the prefix "/out/a.fits" of the results "/out/*"`},
 	} {
 		assert.Equal(t, tt.want, sent(t, tt.result, files...), "%+v", tt.result)
 	}
-	assert.Equal(t, `the result "/out/a" was not written, nor any other file`, sent(t, ivoa.TaskResult{Path: "/out/a", Location: "https://x/a"}))
-	assert.Empty(t, sent(t, ivoa.TaskResult{Path: "/out/", Location: "https://x/d/"}), "a volume may be empty")
+	assert.Equal(t, `the result "/out/a" was not written, nor any other file`, sent(t, ivoa.TaskResult{Path: "/out/a", Location: ivoa.ParseLocation("https://x/a")}))
+	assert.Empty(t, sent(t, ivoa.TaskResult{Path: "/out/", Location: ivoa.ParseLocation("https://x/d/")}), "a volume may be empty")
 }
 
 func TestTwoFilesNeverMeetAtOnePlace(t *testing.T) {
-	a, b := ivoa.TaskResult{Path: "/out/a", Location: "https://x/y?sig=secret"}, ivoa.TaskResult{Path: "/out/b", Location: "https://x/y?sig=secret"}
+	a, b := ivoa.TaskResult{Path: "/out/a", Location: ivoa.ParseLocation("https://x/y?sig=secret")}, ivoa.TaskResult{Path: "/out/b", Location: ivoa.ParseLocation("https://x/y?sig=secret")}
 	assert.Equal(t, "out/a > https://x/y?sig=secret", said(planOf(t, written("out/a", "out/b"), a, a)))
 	assert.Equal(t, "two results would be sent to https://x/y: /out/a and /out/b", said(planOf(t, written("out/a", "out/b"), a, b)))
 }
@@ -124,14 +124,14 @@ func TestDirectoriesAndLinksAreMatchedToo(t *testing.T) {
 		"/out/loop":  "out/loop > to",
 		"/out/far":   "out/far > to",
 	} {
-		assert.Equal(t, want, sent(t, ivoa.TaskResult{Path: path, Prefix: "/out", Location: "to"}, names...), path)
+		assert.Equal(t, want, sent(t, ivoa.TaskResult{Path: path, Prefix: "/out", Location: ivoa.ParseLocation("to")}, names...), path)
 	}
 }
 
 // Places in the order of the last release are on disk.
 func TestADeliveryThatAnOlderReleaseBeganKeepsItsOrder(t *testing.T) {
 	p := planOf(t, written("out/a/b", "out/a-b", "out/a0"),
-		ivoa.TaskResult{Path: "/out/", Location: "x"}, ivoa.TaskResult{Path: "/out/a*", Prefix: "/out", Location: "y"})
+		ivoa.TaskResult{Path: "/out/", Location: ivoa.ParseLocation("x")}, ivoa.TaskResult{Path: "/out/a*", Prefix: "/out", Location: ivoa.ParseLocation("y")})
 	p.legacy = true
 	assert.Equal(t, "out/a-b > x/a-b\nout/a/b > x/a/b\nout/a0 > x/a0\nout/a-b > y/a-b\nout/a0 > y/a0", said(p))
 }
@@ -145,7 +145,7 @@ func TestADirectoryIsRefusedIfNotAllResultsAreKnown(t *testing.T) {
 	expired := append(written("out/a"), tree.Entry{Path: unlisted, Kind: tree.Omitted, Reason: "it has expired"})
 	for _, results := range []fakeResults{full, expired} {
 		for at, refused := range map[string]bool{"/out/": true, "/out": true, "/out/*": true, "/out/a": false} {
-			got := said(planOf(t, results, ivoa.TaskResult{Path: at, Location: "https://x/d"}))
+			got := said(planOf(t, results, ivoa.TaskResult{Path: at, Location: ivoa.ParseLocation("https://x/d")}))
 			assert.Equal(t, refused, strings.HasPrefix(got, "the files of"), at)
 		}
 	}
@@ -153,7 +153,7 @@ func TestADirectoryIsRefusedIfNotAllResultsAreKnown(t *testing.T) {
 
 func TestLinksOfATaskOfTESStandForTheirContent(t *testing.T) {
 	p := planOf(t, written("out/", "out/a/", "out/a/b -> ../b", "out/a/f -> ../b/x", "out/a/gone -> /etc/x", "out/b/", "out/b/a -> ../a", "out/b/x"),
-		ivoa.TaskResult{Path: "/out/a/", Location: "to"}, ivoa.TaskResult{Path: "/out/*.fits", Location: "to"})
+		ivoa.TaskResult{Path: "/out/a/", Location: ivoa.ParseLocation("to")}, ivoa.TaskResult{Path: "/out/*.fits", Location: ivoa.ParseLocation("to")})
 	p.sendings[0].FromTES, p.sendings[1].FromTES = true, true
 	assert.Equal(t, strings.Join([]string{
 		"out/a/b > to/b/a/b", "out/b/x > to/b/a/f", "out/a/gone > to/b/a/gone", "out/b/x > to/b/x", "out/b/x > to/f", "out/a/gone > to/gone",
@@ -172,12 +172,12 @@ func TestPromise14FilesBehindALinkedDirectoryHaveTheLinksPath(t *testing.T) {
 		"/out/[b].ms/x": {"/out/b.ms/x > to/b.ms/x"},
 		"/out/*.fits":   nil,
 	} {
-		p := planOf(t, of, ivoa.TaskResult{Path: path, Prefix: "/out", Location: "to"})
+		p := planOf(t, of, ivoa.TaskResult{Path: path, Prefix: "/out", Location: ivoa.ParseLocation("to")})
 		p.sendings[0].FromTES = true
 		var got []string
 		for parcel, err := range p.parcels() {
 			require.NoError(t, err, path)
-			got = append(got, parcel.Written()+" > "+parcel.Location)
+			got = append(got, parcel.Written()+" > "+parcel.Location.Unredacted())
 		}
 		assert.Equal(t, want, got, path)
 	}

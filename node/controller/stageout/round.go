@@ -129,12 +129,12 @@ func (svc *Service) send(ctx context.Context, s *store.Session, r *round) error 
 // survey reads a plan to its end, so that nothing is sent of one that is wrong. It returns how many
 // parcels there are, and for which places.
 func survey(ctx context.Context, p *plan) (count int, places []string, err error) {
-	root := ""
+	var root ivoa.Location
 	for parcel, err := range p.parcels() {
 		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return 0, nil, err
 		}
-		if count++; parcel.root != "" && parcel.root == root {
+		if count++; !parcel.root.IsZero() && parcel.root == root {
 			continue
 		}
 		root = parcel.root

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/outbound"
 	"starling/node/data/catalogue/rucio"
@@ -26,15 +27,15 @@ const (
 
 // aimAtRucio notes where in Rucio an item goes.
 func (s *sender) aimAtRucio(it *item) error {
-	file, is := site.ParseRucio(it.Location)
+	file, is := site.ParseRucio(it.Location.Unredacted())
 	if !is {
 		return nil
 	}
 	if s.RucioAt(file.Host) == nil {
 		return problem.New(problem.CodeNotFound, "this site doesn't send results to Rucio at %s", file.Host)
 	}
-	if it.root != "" {
-		directory, _ := site.ParseRucio(within(it.root, ""))
+	if !it.root.IsZero() {
+		directory, _ := site.ParseRucio(it.root.Below("").Unredacted())
 		file.Dataset = directory.Dataset
 	}
 	it.rucio, it.path = file.RucioGroup, file.Name
@@ -179,7 +180,7 @@ func (b *rucioBatch) upload(ctx context.Context) error {
 
 // put uploads one file.
 func (b *rucioBatch) put(ctx context.Context, f *rucioFile) error {
-	ctx, cancel := b.patiently(ctx, f.url)
+	ctx, cancel := b.patiently(ctx, hostOf(f.url))
 	defer cancel()
 	token, err := b.tokens.to(ctx, f.url)
 	if err != nil {
@@ -245,7 +246,7 @@ func (b *rucioBatch) removeUnregistered(ctx context.Context) {
 		}
 		if err != nil { // the others would fare no better
 			b.Log.WarnContext(site.ThreadOf(b.session), "files that Rucio doesn't know may be left on the storage element",
-				"session", b.session.ID.String(), "files", len(files)-i, "first", shown(f.url), "error", reasonOf(err))
+				"session", b.session.ID.String(), "files", len(files)-i, "first", ivoa.SplitURL(f.url).Redacted(), "error", reasonOf(err))
 			return
 		}
 	}

@@ -135,31 +135,31 @@ func about(e tree.Entry, err error) error {
 }
 
 // patiently bounds the time that a target may take for one request.
-func (s *sender) patiently(ctx context.Context, location string) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, s.Results.Patience, problem.New(problem.CodeUnavailable, "%s didn't accept a file within %s", placeOf(location), s.Results.Patience))
+func (s *sender) patiently(ctx context.Context, place string) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, s.Results.Patience, problem.New(problem.CodeUnavailable, "%s didn't accept a file within %s", place, s.Results.Patience))
 }
 
 // deliver sends one file or empty directory to a target that takes no archives.
 func (s *sender) deliver(ctx context.Context, it *item) error {
-	ctx, cancel := s.patiently(ctx, it.Location)
+	ctx, cancel := s.patiently(ctx, placeOf(it.Location))
 	defer cancel()
-	f := source{it.Entry, s.results.Open}
-	switch scheme, _, _ := strings.Cut(strings.ToLower(it.Location), "://"); {
+	f, url := source{it.Entry, s.results.Open}, it.Location.Unredacted()
+	switch scheme, _, _ := strings.Cut(strings.ToLower(url), "://"); {
 	case it.target != nil:
 		return s.sendFile(ctx, it, f)
 	case scheme == "s3" || strings.HasPrefix(scheme, request.SchemeS3):
-		return s.toBucket(ctx, it.Location, f)
+		return s.toBucket(ctx, url, f)
 	case scheme == request.SchemeVOSpace:
-		return s.toSpace(ctx, it.Location, f)
+		return s.toSpace(ctx, url, f)
 	}
-	token, err := s.tokens.to(ctx, it.Location)
+	token, err := s.tokens.to(ctx, url)
 	if err != nil {
 		return err
 	}
 	if it.Kind == tree.Directory {
-		return s.web.putDirectory(ctx, it.Location, token)
+		return s.web.putDirectory(ctx, url, token)
 	}
-	return s.web.put(ctx, it.Location, f, token)
+	return s.web.put(ctx, url, f, token)
 }
 
 // whole judges a file that was sent, and has not arrived whole.
@@ -175,11 +175,11 @@ func (s *sender) whole(err error) error {
 }
 
 // placeOf names where a file is sent: a host, or a store of a node.
-func placeOf(location string) string {
-	if at, stored, err := ivoa.ParseStored(location); stored && err == nil {
+func placeOf(location ivoa.Location) string {
+	if at, stored := location.Stored(); stored {
 		return at.Node + "/" + at.Store
 	}
-	return hostOf(location)
+	return hostOf(location.String())
 }
 
 // tokens are those with which a session's results are sent, renewed when they end.

@@ -3,7 +3,6 @@ package stageout
 import (
 	"context"
 
-	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/data/tree"
 	"starling/node/engine"
@@ -34,7 +33,7 @@ func (svc *Service) isSmall(s *store.Session) bool {
 	defer written.Close()
 	count, bytes := 0, int64(0)
 	for parcel, err := range p.parcels() {
-		at, stored, _ := ivoa.ParseStored(parcel.Location)
+		at, stored := parcel.Location.Stored()
 		count, bytes = count+1, bytes+parcel.Size
 		if err != nil || !stored || identity.NodeName(at.Node) == svc.Name || count > maxArchived || bytes > smallBytes {
 			return false

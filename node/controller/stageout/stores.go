@@ -32,10 +32,11 @@ type target struct {
 }
 
 // stored returns the place in a store that a location names, if it does.
-func (s *sender) stored(location string) (at ivoa.Stored, stored bool, err error) {
-	if at, stored, err = ivoa.ParseStored(location); err != nil {
-		return at, stored, problem.New(problem.CodeInvalid, "%.300s: %v", shown(location), err)
+func (s *sender) stored(location ivoa.Location) (at ivoa.Stored, stored bool, err error) {
+	if err := location.Err(); err != nil {
+		return at, true, problem.New(problem.CodeInvalid, "%.300s: %v", location, err)
 	}
+	at, stored = location.Stored()
 	if !stored {
 		at, stored = s.stores.OfBucket(location)
 	}
@@ -53,13 +54,13 @@ func (s *sender) aim(ctx context.Context, it *item) error {
 	}
 	it.path = strings.TrimSuffix(at.Path, "/")
 	it.dir, _ = tree.Split(it.path)
-	if it.root != "" {
+	if !it.root.IsZero() {
 		if root, _, err := s.stored(it.root); err == nil && root.Store == at.Store {
 			it.dir = strings.TrimSuffix(root.Path, "/")
 		}
 	}
 	if it.Kind == tree.File && at.Directory() {
-		return problem.New(problem.CodeInvalid, "%s names a directory; a file's name has no slash at its end", shown(it.Location))
+		return problem.New(problem.CodeInvalid, "%s names a directory; a file's name has no slash at its end", it.Location)
 	}
 	return it.target.refusal
 }
@@ -128,7 +129,7 @@ func (s *sender) sendArchive(ctx context.Context, items []*item) error {
 		return nil
 	}
 	first := items[0]
-	ctx, cancel := s.patiently(ctx, first.Location)
+	ctx, cancel := s.patiently(ctx, placeOf(first.Location))
 	defer cancel()
 	t, b := first.target, s.batchFor(first.target, first.dir)
 	if t.local == nil && t.Links && first.Size >= minResumed && first.SHA256 != "" {

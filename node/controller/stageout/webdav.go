@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/outbound"
 )
@@ -29,7 +30,7 @@ func parentOf(u *url.URL) *url.URL {
 
 // putDirectory makes an empty directory.
 func (w *web) putDirectory(ctx context.Context, location string, token identity.Secret) error {
-	dir, err := url.Parse(within(location, ""))
+	dir, err := url.Parse(ivoa.SplitURL(location).AsDirectory().String())
 	if err != nil {
 		return errNoURL
 	}

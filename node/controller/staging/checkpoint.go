@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"starling/api/despatch"
-	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/broker/dispatch"
 	"starling/node/data/blob"
@@ -63,18 +62,9 @@ func (svc *Service) SaveCheckpoint(ctx context.Context, caller identity.Caller, 
 	return have, dispatch.SetCheckpoint(ctx, svc.dispatch, caller, ref, fence, piece)
 }
 
-// checkpointFile is a session's checkpoint, if it has one.
-func checkpointFile(s *store.Session) (f ivoa.SentFile, found bool) {
-	if s.Checkpoint == "" {
-		return f, false
-	}
-	f, sent, err := ivoa.ParseSent(s.Checkpoint)
-	return f, sent && err == nil
-}
-
 // openCheckpoint opens a session's checkpoint, after fetching it from another node if need be.
 func (svc *Service) openCheckpoint(ctx context.Context, s *store.Session) (*File, error) {
-	f, found := checkpointFile(s)
+	f, found := s.Checkpoint.Upload()
 	if !found {
 		return nil, problem.New(problem.CodeNotFound, "this job has no checkpoint")
 	}
@@ -93,7 +83,7 @@ func (svc *Service) releaseCheckpoint(tx *engine.Tx, was, is *store.Session) {
 	if is.Custody.Gone { // its new site fetches the archive from here
 		return
 	}
-	f, found := checkpointFile(was)
+	f, found := was.Checkpoint.Upload()
 	if !found {
 		return
 	}

@@ -237,11 +237,11 @@ func (svc *Service) openInput(ctx context.Context, s *store.Session, action stri
 		if action != actionOf(i) || staging.Live || len(staging.Files) > 0 {
 			continue
 		}
-		if at, stored, err := ivoa.ParseStored(staging.Location); stored && err == nil {
+		if at, stored := staging.Location.Stored(); stored {
 			return svc.stored(ctx, s, at)
 		}
-		f, sent, err := ivoa.ParseSent(staging.Location)
-		if !sent || err != nil {
+		f, uploaded := staging.Location.Upload()
+		if !uploaded {
 			break
 		}
 		return svc.openSent(ctx, s, f)

@@ -52,7 +52,7 @@ func (svc *Service) stored(ctx context.Context, s *store.Session, at ivoa.Stored
 		if err != nil {
 			return nil, svc.away(at, err)
 		}
-		kept := blob.File{Attempt: blob.Owner(string(s.Owners.User.ID)), Role: roleStored, Name: at.Location() + "\x00" + version}
+		kept := blob.File{Attempt: blob.Owner(string(s.Owners.User.ID)), Role: roleStored, Name: at.Location().Unredacted() + "\x00" + version}
 		file, err := svc.node.UserFiles.Whole(kept)
 		if err != nil {
 			return nil, err

@@ -59,11 +59,9 @@ type borrowing struct {
 func sentFiles(s *store.Session) []ivoa.SentFile {
 	files := make([]ivoa.SentFile, len(s.Staging))
 	for i, staging := range s.Staging {
-		if f, sent, err := ivoa.ParseSent(staging.Location); sent && err == nil {
-			files[i] = f
-		}
+		files[i], _ = staging.Location.Upload()
 	}
-	if f, found := checkpointFile(s); found {
+	if f, found := s.Checkpoint.Upload(); found {
 		files = append(files, f)
 	}
 	return files

@@ -143,7 +143,7 @@ func (f *Finder) Find(ctx context.Context, who string, d ivoa.DataResource, as T
 // Optional reports whether data can be fetched without a look-up, which only adds their size.
 func Optional(d ivoa.DataResource) bool {
 	simple, is := d.(*ivoa.SimpleDataResource)
-	return is && !ivoa.InVOSpace(simple.Location)
+	return is && !ivoa.InVOSpace(simple.Location.Unredacted())
 }
 
 // LookUp asks one catalogue, and again where its list breaks off. It takes as long as ctx lets it.

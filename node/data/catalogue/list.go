@@ -52,7 +52,7 @@ func CheckFile(f ivoa.FoundFile) error {
 		return fmt.Errorf("a catalogue has a group of %d files", f.Count)
 	}
 	for _, c := range f.Copies {
-		if ivoa.HolderOf(c.Location) != "" {
+		if c.At().Site() != "" {
 			return errors.New("a catalogue has a file at a node: what users have sent there is in no catalogue")
 		}
 	}

@@ -28,7 +28,7 @@ func TestAListAndItsGroupsDescribeTheSameFiles(t *testing.T) {
 		}
 		list, groups, err := List(files)
 		require.NoError(t, err)
-		assert.Equal(t, (&ivoa.Found{Files: files}).Bytes(), (&ivoa.Found{List: "l", Groups: groups}).Bytes())
+		assert.Equal(t, (&ivoa.Found{Files: files}).Bytes(), (&ivoa.Found{List: ivoa.ParseLocation("l"), Groups: groups}).Bytes())
 		counts, offset := make([]int, len(groups)), int64(0)
 		for range files {
 			lines, err := NewListReader(bytes.NewReader(list), offset)

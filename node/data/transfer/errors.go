@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/api/ivoa"
 	"starling/federation/outbound"
 )
 
@@ -79,7 +80,7 @@ func (t *fetch) explain(err error) error {
 	if errors.As(err, &unknown) && unknown.IsNotFound {
 		err = fmt.Errorf("there is no host %s; check the location", unknown.Name)
 	}
-	return &Error{URL: redact(t.URL), Cause: err}
+	return &Error{URL: ivoa.SplitURL(t.URL).Redacted(), Cause: err}
 }
 
 // because adds to an error what to do.

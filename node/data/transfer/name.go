@@ -45,15 +45,3 @@ func Sanitise(name string) string {
 	}
 	return name
 }
-
-// redact names a URL without what may be secret in it: credentials, query and
-// fragment.
-func redact(text string) string {
-	u, err := url.Parse(text)
-	if err != nil {
-		return "the data's location"
-	}
-	u.User, u.RawQuery, u.Fragment, u.RawFragment = nil, "", "", ""
-	u.ForceQuery = false
-	return u.String()
-}

@@ -7,6 +7,7 @@ import (
 	"path"
 	"strings"
 
+	"starling/api/ivoa"
 	"starling/federation/text"
 	"starling/node/data/checksum"
 )
@@ -15,7 +16,7 @@ import (
 // message has the form that gets the index, unless the URL may hold a secret.
 func (t *fetch) errWebPage() error {
 	advice := "add #name=page.html if you want the page"
-	if strings.HasSuffix(t.URL, "/") && redact(t.URL) == t.URL && !strings.Contains(t.URL, "'") {
+	if strings.HasSuffix(t.URL, "/") && ivoa.SplitURL(t.URL).Redacted() == t.URL && !strings.Contains(t.URL, "'") {
 		advice = "write --data '" + t.URL + "#name=index.html' to get the page as index.html"
 	}
 	return Permanent(errors.New("the server sent a web page, such as a login page or the index of a directory; " +

@@ -62,10 +62,12 @@ func parseURL(typed string) (p Place, remote bool, err error) {
 	if p.Contents = strings.HasSuffix(typed, "/."); p.Contents {
 		typed = strings.TrimSuffix(typed, ".")
 	}
-	if p.Stored, remote, err = ivoa.ParseStored(typed); !remote {
-		err = errors.New("this is not a place in a home or a store; write home:PATH, proposal:PATH or STORE@NODE:PATH")
+	location := ivoa.ParseLocation(typed)
+	if location.Kind() != ivoa.InStore {
+		return p, true, errors.New("this is not a place in a home or a store; write home:PATH, proposal:PATH or STORE@NODE:PATH")
 	}
-	return p, true, err
+	p.Stored, _ = location.Stored()
+	return p, true, location.Err()
 }
 
 // String is the short spelling, for messages.

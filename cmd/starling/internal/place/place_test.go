@@ -5,8 +5,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"starling/api/ivoa"
 )
 
 func TestPlacesAreReadAsPeopleTypeThem(t *testing.T) {
@@ -50,7 +48,8 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		p.Node = "uksrc"
-		again, _, err := ivoa.ParseStored(p.Location())
+		again, _ := p.Location().Stored()
+		err = p.Location().Err()
 		require.NoError(t, err)
 		require.Equal(t, p.Stored, again)
 	})

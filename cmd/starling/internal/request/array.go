@@ -149,8 +149,8 @@ func (b *builder) resultsOf(w Wish, flag, named string) (d ivoa.DataResource, jo
 	id, err := w.FindJob(job)
 	b.wrong(flag, err)
 	b.wrong(flag, ivoa.CheckStoredPath(part))
-	location := KeepPlaceholders(ivoa.ResultsOf{Session: id, Path: strings.TrimSuffix(part, "/"), Name: job}.Location(), part)
-	return simpleData(location), job
+	results := ivoa.ResultsOf{Session: id, Path: strings.TrimSuffix(part, "/"), Name: job}
+	return simpleData(KeepPlaceholders(results.Location().Unredacted(), part)), job
 }
 
 // KeepPlaceholders unescapes the placeholders of a typed path in its location: the node looks for them as they were typed.

@@ -94,7 +94,7 @@ type Wish struct {
 	// Sync, if not nil, receives what is sent of Workdir, so that results can be written back there.
 	Sync *upload.Tree
 	// Send sends what is here to the node, and returns its location.
-	Send func(context.Context, []upload.Parcel) (locations []string, err error)
+	Send func(context.Context, []upload.Parcel) (locations []ivoa.Location, err error)
 	// ReadList reads a list of files.
 	ReadList func(name string) ([]Line, error)
 	// FindJob returns the UUID of the job that a user means.
@@ -301,11 +301,10 @@ func (b *builder) data(text string) {
 		b.wrong("--data", fmt.Errorf("%q is not URL[#sha256=…][:/path]", text))
 		return
 	}
-	name := b.unique(path.Base(ivoa.SplitURL(location).Base)) // the query may be a credential
-	b.request.Data = append(b.request.Data, &ivoa.SimpleDataResource{
-		Component: ivoa.Component{Kind: ivoa.KindSimpleData, Meta: &ivoa.Metadata{Name: name}}, Location: location,
-	})
-	b.read(name, at)
+	d := simpleData(location)
+	d.NeedMeta().Name = b.unique(path.Base(d.Location.String()))
+	b.request.Data = append(b.request.Data, d)
+	b.read(d.Name(), at)
 }
 
 // catalogued reads data that a catalogue knows, SCOPE:NAME or ivo://…; nil: they are others. A file

@@ -60,7 +60,7 @@ func (b *builder) deliver(ctx context.Context, w Wish) {
 	}
 	for i, d := range b.deliveries {
 		if d.item != nil {
-			*d.item = strings.TrimSpace(*d.item + " " + locations[i])
+			*d.item = strings.TrimSpace(*d.item + " " + ivoa.ItemAt(locations[i]))
 			continue
 		}
 		d.to.Location = locations[i]
@@ -137,8 +137,8 @@ func (b *builder) start(w Wish) {
 	b.bringScript(w, storage.Name())
 	b.request.Synced = w.Synced
 	for _, job := range w.Layers {
-		d := &ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData, Meta: &ivoa.Metadata{Name: b.unique("inherited")}}, Location: ivoa.LayerPrefix + job}
-		d.Storage = storage.Name()
+		d := simpleData(ivoa.LayerPrefix + job)
+		d.NeedMeta().Name, d.Storage = b.unique("inherited"), storage.Name()
 		b.request.Data = append(b.request.Data, d)
 	}
 	storage.Size = ivoa.Exactly(1 + 2*bytes>>30) // as much again may be written
@@ -321,10 +321,5 @@ func (b *builder) sizeOf(d ivoa.DataResource) int64 {
 			return max(here.Bytes, 1)
 		}
 	}
-	if simple, is := d.(*ivoa.SimpleDataResource); is {
-		if content, err := ivoa.ParseContent(simple.Location); err == nil && content.Bytes > 0 {
-			return content.Bytes
-		}
-	}
-	return 1 << 30
+	return cmp.Or(ivoa.LocationOf(d).Bytes(), 1<<30)
 }

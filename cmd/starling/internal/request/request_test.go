@@ -39,8 +39,8 @@ func TestAWishBecomesARequest(t *testing.T) {
 	assert.InDelta(t, 2.5, *r.Costs[0].(*ivoa.FloatCost).Max, 0)
 
 	require.Len(t, r.Data, 2)
-	assert.Equal(t, "http://h/a.dat#sha256=ab", r.Data[0].(*ivoa.SimpleDataResource).Location)
-	assert.Equal(t, "https://h:80/x/a.dat", r.Data[1].(*ivoa.SimpleDataResource).Location)
+	assert.Equal(t, "http://h/a.dat#sha256=ab", r.Data[0].(*ivoa.SimpleDataResource).Location.Unredacted())
+	assert.Equal(t, "https://h:80/x/a.dat", r.Data[1].(*ivoa.SimpleDataResource).Location.Unredacted())
 	var mounts []string
 	for _, v := range compute.Volumes {
 		v := v.(*ivoa.SimpleVolumeMount)

@@ -17,8 +17,9 @@ import (
 
 // SiteDirectory is a directory of a home or a store that is mounted itself as the job's working directory.
 type SiteDirectory struct {
-	// Name is how messages call it, and Location is its URL, with a slash at the end.
-	Name, Location string
+	// Name is how messages call it.
+	Name string
+	At   ivoa.Stored
 	// Below is its subdirectory that stands for the one where the command was typed; "": itself.
 	Below string
 	// Has reports which of some paths it has. They are relative to where the command was typed.
@@ -141,7 +142,7 @@ func (b *builder) startAtSite(w Wish) {
 	if w.Sync != nil {
 		b.wrong("--sync", fmt.Errorf("the job changes %s itself, not a copy, so there is nothing to sync; download it with `starling cp -r %[1]s .`", w.Site.Name))
 	}
-	dir := simpleData(w.Site.Location)
+	dir := simpleData(w.Site.At.Location().Unredacted())
 	dir.NeedMeta().Name = b.unique("workdir")
 	b.request.Data = append(b.request.Data, dir)
 	b.mount(dir.Name(), Workdir, ivoa.ReadWrite)
@@ -205,14 +206,14 @@ func (b *builder) eachInPlace(w Wish, all *sources) {
 	}
 	inside, outside := false, len(all.local) > 0
 	for _, source := range all.remote {
-		locations := source.Items
-		if simple, is := source.data.(*ivoa.SimpleDataResource); !is {
-			outside = true
-		} else if locations == nil {
-			locations = []string{simple.Location}
+		_, isSimple := source.data.(*ivoa.SimpleDataResource)
+		outside = outside || !isSimple
+		locations := ivoa.ItemLocations(strings.Join(source.Items, " "))
+		if isSimple && source.Items == nil {
+			locations = append(locations, ivoa.LocationOf(source.data))
 		}
 		for _, location := range locations {
-			_, is := ivoa.PathIn(w.Site.Location, location)
+			_, is := location.PathIn(w.Site.At)
 			inside, outside = inside || is, outside || !is
 		}
 	}

@@ -34,8 +34,9 @@ type remoteSource struct {
 	ivoa.ArrayInput
 }
 
+// simpleData takes a location as it was typed. The node checks it.
 func simpleData(location string) *ivoa.SimpleDataResource {
-	return &ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData}, Location: location}
+	return &ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData}, Location: ivoa.ParseLocation(location)}
 }
 
 // readSources reads all --each. A local file counts once, however often it is named.

@@ -79,6 +79,6 @@ func TestStorageFlagMustHoldTheUploadedFiles(t *testing.T) {
 	}
 }
 
-func pretendToSend(_ context.Context, parcels []upload.Parcel) ([]string, error) {
-	return slices.Repeat([]string{"https://example.org/sent"}, len(parcels)), nil
+func pretendToSend(_ context.Context, parcels []upload.Parcel) ([]ivoa.Location, error) {
+	return slices.Repeat([]ivoa.Location{ivoa.ParseLocation("https://example.org/sent")}, len(parcels)), nil
 }

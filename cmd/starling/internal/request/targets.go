@@ -48,11 +48,11 @@ func (b *builder) send(at, storage string, to target) {
 		b.wrong("--output", fmt.Errorf("%s has no URL after the =", at))
 		return
 	}
+	d := simpleData(to.location)
 	if to.name != "" && to.name != path.Base(u.Path) {
-		to.location = ivoa.SplitURL(to.location).With("name", to.name).String()
+		d.Location = d.Location.WithName(to.name)
 	}
-	d := &ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData, Meta: &ivoa.Metadata{Name: b.unique("results")}}, Location: to.location}
-	d.Storage = storage
+	d.NeedMeta().Name, d.Storage = b.unique("results"), storage
 	b.request.Data = append(b.request.Data, d)
 	b.mount(d.Name(), at, ivoa.WriteOnly)
 }

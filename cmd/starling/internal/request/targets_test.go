@@ -28,7 +28,7 @@ func TestOutputsAreSentToURLs(t *testing.T) {
 		require.Len(t, r.Data, 1, typed)
 		volumes := r.Compute.Mounted().Volumes
 		last := volumes[len(volumes)-1].(*ivoa.SimpleVolumeMount)
-		assert.Equal(t, want, [2]string{r.Data[0].(*ivoa.SimpleDataResource).Location, last.Path}, typed)
+		assert.Equal(t, want, [2]string{r.Data[0].(*ivoa.SimpleDataResource).Location.Unredacted(), last.Path}, typed)
 		assert.Equal(t, ivoa.WriteOnly, last.Mode)
 		assert.Equal(t, r.Data[0].Base().Name(), last.Resource)
 		at := slices.IndexFunc(volumes, func(v ivoa.VolumeMount) bool { return v.(*ivoa.SimpleVolumeMount).Path == last.Path })

@@ -39,9 +39,10 @@ func (u crateUpload) label() string { return cmp.Or(u.Name, "the working directo
 // uploadsIn returns the uploads of a request, each once.
 func uploadsIn(request []byte, archives map[string]*crate.Archive) (uploads []crateUpload, err error) {
 	for _, location := range slices.Compact(slices.Sorted(slices.Values(uploadLocation().FindAllString(string(request), -1)))) {
-		f, _, err := ivoa.ParseSent(location)
-		if err != nil {
-			return nil, fmt.Errorf("the crate names the upload %.200q: %w", location, err)
+		at := ivoa.ParseLocation(location)
+		f, valid := at.Upload()
+		if !valid {
+			return nil, fmt.Errorf("the crate names the upload %.200q: %w", location, at.Err())
 		}
 		u := crateUpload{SentFile: f, location: location}
 		if f.Directory() {
@@ -50,8 +51,8 @@ func uploadsIn(request []byte, archives map[string]*crate.Archive) (uploads []cr
 				return nil, err
 			}
 			u.unlisted = archive.Unlisted
-		} else if content, _ := ivoa.ParseContent(location); strings.Contains(location, "#") {
-			u.entries = []tree.Entry{{Kind: tree.File, Mode: 0o644, SHA256: f.SHA256, Size: content.Bytes}}
+		} else if at.HasOptions() {
+			u.entries = []tree.Entry{{Kind: tree.File, Mode: 0o644, SHA256: f.SHA256, Size: at.Bytes()}}
 		} else {
 			u.entries = []tree.Entry{{Kind: tree.File, Mode: 0o644, SHA256: f.SHA256, Size: -1}}
 		}
@@ -125,7 +126,7 @@ func restoreUploads(ctx context.Context, a *cli.App, c *client.Client, request [
 		if at.err != nil {
 			return at.err
 		} else if at.there {
-			moved[u.location] = room.Location + u.location[strings.Index(u.location, u.SHA256):]
+			moved[u.location] = room.Location.Unredacted() + u.location[strings.Index(u.location, u.SHA256):]
 		} else if p, found := r.rebuild(ctx, u); found {
 			parcels[u.location] = p
 		} else {
@@ -148,9 +149,10 @@ func restoreUploads(ctx context.Context, a *cli.App, c *client.Client, request [
 		return nil, err
 	}
 	for i, location := range former {
-		if moved[location] = sent[i]; !strings.Contains(location, "#") { // another fragment may follow
-			moved[location], _, _ = strings.Cut(sent[i], "#")
+		if !strings.Contains(location, "#") { // other options may follow
+			sent[i] = sent[i].Address()
 		}
+		moved[location] = sent[i].Unredacted()
 	}
 	return []byte(uploadLocation().ReplaceAllStringFunc(string(request), func(location string) string { return cmp.Or(moved[location], location) })), nil
 }
@@ -160,7 +162,7 @@ func arePeers(ctx context.Context, c *client.Client, names map[string]bool, own 
 	list, err := c.Nodes(ctx) // without it, the node decides
 	for name := range names {
 		known := err != nil || slices.ContainsFunc(list.Nodes, func(n client.Node) bool { return n.Name == name })
-		if !known || strings.Contains(own.Location, "://"+name+"/") {
+		if !known || strings.Contains(own.Location.Unredacted(), "://"+name+"/") {
 			return false
 		}
 	}

@@ -61,29 +61,39 @@ type expander struct {
 	own string // the name of the user's own node, if that has answered
 }
 
+// location returns the URL of a short place, for the text of a flag.
 func (e *expander) location(ctx context.Context, flag, short string) (string, error) {
+	p, err := e.place(ctx, flag, short)
+	if err != nil {
+		return "", err
+	}
+	scheme, rest, _ := strings.Cut(p.Location().Unredacted(), "://")
+	return scheme + "://" + strings.ReplaceAll(request.KeepPlaceholders(rest, short), ":/", "%3A/"), nil // nothing may look like a mount path
+}
+
+// place completes a short place with the user's own node.
+func (e *expander) place(ctx context.Context, flag, short string) (place.Place, error) {
 	p, _, err := place.Parse(short)
 	if err != nil {
-		return "", cli.Usage("%s %s: %v", flag, short, err)
+		return p, cli.Usage("%s %s: %v", flag, short, err)
 	}
 	if e.who == nil || p.Node == "" && e.own == "" {
 		c, err := e.app.Connect()
 		if err != nil {
-			return "", err
+			return p, err
 		}
 		if e.who, err = c.Whoami(ctx); err != nil {
-			return "", err
+			return p, err
 		}
 		if c.Current() == c.Base {
 			e.own = e.who.Node
 		} else if p.Node == "" {
-			return "", fmt.Errorf("%s %s is at your own node, which is unreachable; for another site, write %s@SITE:PATH", flag, short, p.Store)
+			return p, fmt.Errorf("%s %s is at your own node, which is unreachable; for another site, write %s@SITE:PATH", flag, short, p.Store)
 		}
 	}
 	if p.Store == ivoa.StoreProposal && e.who.Proposal == "" {
-		return "", cli.Usage("%s %s: a job uses the home of the proposal that pays for it; add --proposal NAME", flag, short)
+		return p, cli.Usage("%s %s: a job uses the home of the proposal that pays for it; add --proposal NAME", flag, short)
 	}
 	p.Node = cmp.Or(p.Node, e.own)
-	scheme, rest, _ := strings.Cut(p.Location(), "://")
-	return scheme + "://" + strings.ReplaceAll(request.KeepPlaceholders(rest, short), ":/", "%3A/"), nil // nothing may look like a mount path
+	return p, nil
 }

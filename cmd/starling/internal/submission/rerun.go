@@ -166,7 +166,7 @@ func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa
 
 // checkReplaceable fails if an earlier input has one of a source's locations: nodes would replace that input instead.
 func checkReplaceable(source *upload.Source, earlier []*upload.Source) error {
-	isShared := func(location string) bool { return slices.Contains(source.Locations, location) }
+	isShared := func(location ivoa.Location) bool { return slices.Contains(source.Locations, location) }
 	for _, other := range earlier {
 		isSameRun := other.Run == nil && source.Run == nil || other.Run != nil && source.Run != nil && *other.Run == *source.Run
 		if isSameRun && slices.ContainsFunc(other.Locations, isShared) {
@@ -191,8 +191,8 @@ func loadSources(a *cli.App, s *ivoa.Session) ([]*upload.Source, error) {
 	var own []*upload.Source
 	for _, source := range sources {
 		isRead := slices.ContainsFunc(s.Data, func(d ivoa.DataResource) bool {
-			isRenamed := source.Run != nil && len(source.Locations) > 0 && sameContent(source.Locations[0], locationOf(d)) // as in a group
-			return isRenamed || slices.Contains(source.Locations, locationOf(d))
+			isRenamed := source.Run != nil && len(source.Locations) > 0 && sameContent(source.Locations[0], ivoa.LocationOf(d)) // as in a group
+			return isRenamed || slices.Contains(source.Locations, ivoa.LocationOf(d))
 		})
 		if isRead && (source.Run == nil || strconv.Itoa(*source.Run) == s.Part) {
 			source.Run, own = nil, append(own, source)
@@ -202,9 +202,9 @@ func loadSources(a *cli.App, s *ivoa.Session) ([]*upload.Source, error) {
 }
 
 // sameContent reports whether two uploads are the same, at whichever nodes.
-func sameContent(one, other string) bool {
-	a, _, _ := ivoa.ParseSent(one)
-	b, _, _ := ivoa.ParseSent(other)
+func sameContent(one, other ivoa.Location) bool {
+	a, _ := one.Upload()
+	b, _ := other.Upload()
 	return a.SHA256 == b.SHA256
 }
 
@@ -214,8 +214,7 @@ func hasUploads(s *ivoa.Session) bool {
 		if !is {
 			return false
 		}
-		_, sent, err := ivoa.ParseSent(simple.Location)    // places in stores have the same scheme
-		return sent && err == nil || simple.Location == "" // each run has its own
+		return simple.Location.Kind() == ivoa.Upload || simple.Location.IsZero() // each run has its own
 	})
 }
 

@@ -159,23 +159,14 @@ func jobsNamedBy(req *ivoa.ExecutionRequest) (ids []string) {
 		}
 	}
 	for _, d := range req.Data {
-		location := locationOf(d)
-		at, _, _ := ivoa.ParseStored(location)
-		if job, is := ivoa.LayerOf(d); is {
+		location := ivoa.LocationOf(d)
+		if job, is := location.Layer(); is {
 			ids = append(ids, job)
-		} else if results, is, err := ivoa.ParseResultsOf(location); is && err == nil {
+		} else if results, is := location.Results(); is {
 			ids = append(ids, results.Session)
-		} else if selection, _ := ivoa.ParseSelection(at.Path); at.IsSelection() {
+		} else if selection, is := location.Selection(); is {
 			ids = append(ids, selection.Session)
 		}
 	}
 	return ids
-}
-
-// locationOf is "" for data of a catalogue.
-func locationOf(d ivoa.DataResource) string {
-	if simple, is := d.(*ivoa.SimpleDataResource); is {
-		return simple.Location
-	}
-	return ""
 }

@@ -39,7 +39,7 @@ func (s Secrets) fill(request, original []byte) ([]byte, error) {
 	hidden = f.value("", hidden, whole)
 	for _, typed := range slices.Concat(s.Variables, s.URLs) {
 		if !f.used[typed] {
-			name, _, _ := strings.Cut(withoutCredentials(typed), "=")
+			name, _, _ := strings.Cut(ivoa.SplitURL(typed).Redacted(), "=")
 			return nil, cli.Usage("the crate has no hidden value for %s; use -e NAME=VALUE or --url URL only for hidden values", name)
 		}
 	}
@@ -105,7 +105,7 @@ func (f *filler) text(name, v string, original any) string {
 		hidden := u.Base + u.Query
 		found := ""
 		for _, typed := range f.URLs {
-			if withoutCredentials(typed) == withoutCredentials(hidden) && (found == "" || f.used[found]) {
+			if sameFile(ivoa.SplitURL(typed), u) && (found == "" || f.used[found]) {
 				found = typed
 			}
 		}
@@ -121,10 +121,12 @@ func (f *filler) text(name, v string, original any) string {
 	return v
 }
 
-func withoutCredentials(location string) string {
-	u, err := url.Parse(location)
-	if err != nil || u.Host == "" {
-		return ivoa.SplitURL(location).Base
+// sameFile reports whether two URLs differ only in their secrets, and in what they escape.
+func sameFile(a, b ivoa.URL) bool {
+	one, err := url.Parse(a.Redacted())
+	other, otherErr := url.Parse(b.Redacted())
+	if err != nil || otherErr != nil {
+		return a.Redacted() == b.Redacted()
 	}
-	return u.Scheme + "://" + u.Host + u.Path
+	return one.Scheme == other.Scheme && one.Host == other.Host && one.Path == other.Path
 }

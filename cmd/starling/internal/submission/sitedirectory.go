@@ -65,25 +65,24 @@ func (q *Request) findSiteDirectory(ctx context.Context, a *cli.App) error {
 	if info, err := os.Stat(w.Workdir); err == nil && info.IsDir() || !namesPlace(w.Workdir) {
 		return nil
 	}
-	location, err := (&expander{app: a}).location(ctx, "--workdir", w.Workdir)
+	dir, err := (&expander{app: a}).place(ctx, "--workdir", w.Workdir)
 	if err != nil {
 		return err
 	}
-	if ivoa.Varies(location, true) || len(q.values) > 0 && ivoa.NamesValue(location) {
+	if ivoa.Varies(w.Workdir, true) || len(q.values) > 0 && ivoa.NamesValue(w.Workdir) {
 		return cli.Usage("--workdir can't contain placeholders, since all runs share it: change to a run's directory in the command")
 	}
 	q.site = new(siteDirectory)
 	if q.site.client, err = a.Connect(); err != nil {
 		return err
 	}
-	q.site.at, _, _ = ivoa.ParseStored(location)
-	dir := place.Place{Stored: q.site.at}.AsDirectory()
+	dir = place.Place{Stored: dir.Stored}.AsDirectory()
 	w.Workdir, w.Chdir, q.site.at = cmp.Or(q.counterpart, "."), "", dir.Stored
 	if below, _ := request.Within(w.Workdir, "."); q.counterpart != "" && below != "." {
 		w.Chdir, q.site.below = below, below
 	}
 	w.Site = &request.SiteDirectory{
-		Name: dir.String(), Location: dir.Location(), Below: q.site.below,
+		Name: dir.String(), At: dir.Stored, Below: q.site.below,
 		Has: func(names ...string) (map[string]bool, error) { return q.site.has(ctx, names) },
 	}
 	return nil
@@ -232,7 +231,7 @@ func SiteDirectoryOf(s *ivoa.Session) string {
 			continue
 		}
 		for _, d := range s.Data {
-			if at, stored, _ := ivoa.ParseStored(locationOf(d)); stored && (v.Resource == d.Base().UUID() || v.Resource == d.Base().Name()) {
+			if at, stored := ivoa.LocationOf(d).Stored(); stored && (v.Resource == d.Base().UUID() || v.Resource == d.Base().Name()) {
 				return place.Place{Stored: at}.String()
 			}
 		}

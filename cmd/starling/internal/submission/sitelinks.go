@@ -54,9 +54,9 @@ func (q *Request) directoriesInUse() []ivoa.Stored {
 		if wildcard := strings.IndexAny(location, "*?["); wildcard >= 0 {
 			location, _ = path.Split(location[:wildcard])
 		}
-		location = strings.TrimSuffix(location, "/") + "/"
-		dir, _, _ := ivoa.ParseStored(location)
-		if _, inside := ivoa.PathIn(q.site.at.Location(), location); inside && !slices.Contains(all, dir) {
+		searched := ivoa.ParseLocation(strings.TrimSuffix(location, "/") + "/")
+		dir, _ := searched.Stored()
+		if _, inside := searched.PathIn(q.site.at); inside && !slices.Contains(all, dir) {
 			all = append(all, dir)
 		}
 	}

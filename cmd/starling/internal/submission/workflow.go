@@ -61,9 +61,9 @@ func (q *Request) workflow(a *cli.App, cmd *cobra.Command) (client.Request, erro
 		Send: sender.Send, Warn: func(what string) { q.warn(a, "%s", what) },
 	}
 	if q.Print {
-		source.Send = func(_ context.Context, parcels []upload.Parcel) (locations []string, _ error) {
+		source.Send = func(_ context.Context, parcels []upload.Parcel) (locations []ivoa.Location, _ error) {
 			for _, p := range parcels {
-				locations = append(locations, "file:"+p.Label)
+				locations = append(locations, ivoa.ParseLocation("file:"+p.Label))
 			}
 			return locations, nil
 		}

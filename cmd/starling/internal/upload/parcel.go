@@ -65,7 +65,7 @@ type Sender struct {
 // upload is a parcel that was sent.
 type upload struct {
 	Parcel
-	returned, location string // where Send said that it is, and where it is now
+	returned, location ivoa.Location // where Send said that it is, and where it is now
 }
 
 // worthTelling is from how many bytes on it is said that something is sent.
@@ -73,7 +73,7 @@ const worthTelling = 20 << 20
 
 // Send sends the parcels that the node lacks, small ones many at a time, and returns the locations of all. The error is
 // that of the first that fails.
-func (s *Sender) Send(ctx context.Context, parcels []Parcel) (locations []string, err error) {
+func (s *Sender) Send(ctx context.Context, parcels []Parcel) (locations []ivoa.Location, err error) {
 	if len(parcels) == 0 {
 		return nil, nil
 	}
@@ -129,16 +129,16 @@ func (s *Sender) Relocate() *strings.Replacer {
 	moved := strings.NewReplacer(pairs...)
 	for _, source := range s.Sent {
 		for i, location := range source.Locations {
-			source.Locations[i] = moved.Replace(location)
+			source.Locations[i] = location.Rewrite(moved.Replace)
 		}
 	}
 	return moved
 }
 
 // withoutName is a location up to its checksum, which no encoding of a request escapes.
-func withoutName(location string) string {
-	sent, _, _ := ivoa.ParseSent(location)
-	prefix, _, _ := strings.Cut(location, sent.SHA256)
+func withoutName(location ivoa.Location) string {
+	sent, _ := location.Upload()
+	prefix, _, _ := strings.Cut(location.Unredacted(), sent.SHA256)
 	return prefix + sent.SHA256
 }
 
@@ -160,7 +160,7 @@ func (s *Sender) open(p Parcel) (content io.ReadSeekCloser, size int64, err erro
 }
 
 // send sends one parcel, and shows its progress on a line.
-func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel, line *display.Progress, contents *singleflight.Group) (location string, err error) {
+func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel, line *display.Progress, contents *singleflight.Group) (location ivoa.Location, err error) {
 	defer line.Clear()
 	t := &sending{Sender: s, Parcel: p, client: c, line: line, contents: contents}
 	// A file that was saved meanwhile may be cut off. There is only one more try, since a log never stops growing.
@@ -168,10 +168,9 @@ func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel, line *dis
 		err = t.try(ctx, true)
 	}
 	if err != nil {
-		return "", err
+		return location, err
 	}
-	location = s.room.Location + t.sum + "/" + ivoa.SentFile{Name: p.Name}.PathName()
-	return fmt.Sprintf("%s#size=%d", location, t.size), nil
+	return s.room.Location.Below(t.sum + "/" + p.Name).WithBytes(t.size), nil
 }
 
 // TooLarge says that a file is too large to be sent.

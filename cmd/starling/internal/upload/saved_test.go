@@ -59,7 +59,7 @@ func TestAFileThatIsSavedWhileItsArchiveIsReadIsSentWhole(t *testing.T) {
 		sender.Warn = func(what string) { told += what }
 		locations, err := sender.Send(t.Context(), []Parcel{edited})
 		require.NoError(t, err)
-		return locations[0]
+		return locations[0].Unredacted()
 	}
 
 	location := sendWhileSaving(func() string { return "gain=1250\n" })

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/data/atomicfile"
 )
@@ -33,8 +34,8 @@ type Source struct {
 	// Interpreter is likewise a hash of its #! line.
 	Interpreter string `json:"interpreter,omitempty"`
 	// Run is the index of the run that alone reads it; nil: all do.
-	Run       *int     `json:"run,omitempty"`
-	Locations []string `json:"locations"`
+	Run       *int            `json:"run,omitempty"`
+	Locations []ivoa.Location `json:"locations"`
 }
 
 // Absolute is filepath.Abs, but follows links before a "..", as the system does when it opens the path.

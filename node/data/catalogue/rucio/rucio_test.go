@@ -129,7 +129,7 @@ func TestWhatItKnows(t *testing.T) {
 			&ivoa.RucioDataResource{Rucio: &ivoa.Rucio{Endpoint: "https://other.example.org", Scope: "s", Object: "o"}},
 			&ivoa.SkaoDataResource{Skao: &ivoa.Skao{Namespace: "testing", ObjectName: "a", Replicas: []ivoa.SkaoReplica{{RSEName: "CAM"}}}},
 			&ivoa.SkaoDataResource{},
-			&ivoa.SimpleDataResource{Location: "https://rucio.example.org/x"},
+			&ivoa.SimpleDataResource{Location: ivoa.ParseLocation("https://rucio.example.org/x")},
 			nil,
 		},
 	} {

@@ -31,28 +31,30 @@ type Catalogue struct{ Options }
 func New(o Options) *Catalogue { return &Catalogue{o} }
 
 // Knows implements catalogue.Catalogue.
-func (c *Catalogue) Knows(d ivoa.DataResource) bool { return ivoa.InVOSpace(locationOf(d)) }
+func (c *Catalogue) Knows(d ivoa.DataResource) bool {
+	return ivoa.InVOSpace(locationOf(d).Unredacted())
+}
 
-func locationOf(d ivoa.DataResource) string {
+func locationOf(d ivoa.DataResource) ivoa.Location {
 	switch d := d.(type) {
 	case *ivoa.SimpleDataResource:
 		return d.Location
 	case *ivoa.IvoaDataResource:
 		if d.Ivoa != nil && d.Cutout == nil {
-			return d.Ivoa.Ivoid
+			return ivoa.ParseLocation(d.Ivoa.Ivoid)
 		}
 	}
-	return ""
+	return ivoa.Location{}
 }
 
 // Find implements catalogue.Catalogue. A location may say what its file or directory is called in the
 // session, and which size and checksums a file must have, as that of any simple data.
 func (c *Catalogue) Find(ctx context.Context, d ivoa.DataResource, as catalogue.Tokens) ([]ivoa.FoundFile, error) {
-	content, err := ivoa.ParseContent(locationOf(d))
-	if err != nil {
+	location := locationOf(d)
+	if err := location.OptionsErr(); err != nil {
 		return nil, catalogue.Unknown("%s", err)
 	}
-	authority, at, valid := split(content.Location)
+	authority, at, valid := split(location.Address().Unredacted())
 	if !valid {
 		return nil, catalogue.Unknown("their location is no node of a VOSpace, as vos://example.org~vospace/home/ada/cube.fits is")
 	}
@@ -70,19 +72,19 @@ func (c *Catalogue) Find(ctx context.Context, d ivoa.DataResource, as catalogue.
 		return nil, err
 	}
 	if file := &w.files[0]; file.Name == "" {
-		file.Name, file.Size = cmp.Or(content.Name, path.Base(at)), cmp.Or(content.Bytes, file.Size)
-		for algorithm, value := range content.Checksums {
+		file.Name, file.Size = cmp.Or(location.Name(), path.Base(at)), cmp.Or(location.Bytes(), file.Size)
+		for algorithm, value := range location.Checksums() {
 			file.Checksums = slices.DeleteFunc(file.Checksums, func(c ivoa.Checksum) bool { return c.Type == algorithm })
 			file.Checksums = append(file.Checksums, ivoa.Checksum{Type: algorithm, Value: value})
 		}
 		return w.files, nil
 	}
-	if len(content.Checksums) > 0 {
+	if len(location.Checksums()) > 0 {
 		return nil, catalogue.Unknown("%.200q is a container, which has no checksum", at)
 	}
 	if _, simple := d.(*ivoa.SimpleDataResource); simple { // a directory that a URL names keeps its name
 		for i := range w.files {
-			w.files[i].Name = path.Join(cmp.Or(content.Name, strings.Trim(path.Base(at), "/")), w.files[i].Name)
+			w.files[i].Name = path.Join(cmp.Or(location.Name(), strings.Trim(path.Base(at), "/")), w.files[i].Name)
 		}
 	}
 	return w.files, nil

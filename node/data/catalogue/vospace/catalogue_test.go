@@ -59,7 +59,9 @@ func read(t *testing.T, c *Catalogue, d ivoa.DataResource) map[string]string {
 	return all
 }
 
-func at(location string) ivoa.DataResource { return &ivoa.SimpleDataResource{Location: location} }
+func at(location string) ivoa.DataResource {
+	return &ivoa.SimpleDataResource{Location: ivoa.ParseLocation(location)}
+}
 
 func TestFilesAndContainersAreReadInEveryWayThatAServiceMayHave(t *testing.T) {
 	for _, way := range []string{"files", "synctrans", "nodes"} {

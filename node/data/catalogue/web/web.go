@@ -31,11 +31,10 @@ func New(o Options) *Catalogue { return &Catalogue{o} }
 // Knows implements catalogue.Catalogue. Nobody is asked for a size that the request says.
 func (c *Catalogue) Knows(d ivoa.DataResource) bool {
 	simple, ok := d.(*ivoa.SimpleDataResource)
-	if !ok || !Serves(simple.Location) {
+	if !ok || !Serves(simple.Location.Unredacted()) {
 		return false
 	}
-	content, _ := ivoa.ParseContent(simple.Location)
-	_, known := (ivoa.FoundFile{Size: content.Bytes, Checksums: []ivoa.Checksum{{Type: "sha256", Value: content.Checksums["sha256"]}}}).Bytes()
+	_, known := (ivoa.FoundFile{Size: simple.Location.Bytes(), Checksums: []ivoa.Checksum{{Type: "sha256", Value: simple.Location.Checksums()["sha256"]}}}).Bytes()
 	return !known
 }
 
@@ -51,8 +50,7 @@ func (c *Catalogue) Find(ctx context.Context, d ivoa.DataResource, as catalogue.
 	if !ok {
 		return nil, catalogue.ErrUnknown
 	}
-	content, _ := ivoa.ParseContent(simple.Location)
-	file, err := c.Look(ctx, content.Location, as)
+	file, err := c.Look(ctx, simple.Location.Address().Unredacted(), as)
 	if err != nil {
 		return nil, err
 	}

@@ -31,7 +31,7 @@ func look(t *testing.T, o outbound.Options, handler http.HandlerFunc, as catalog
 	o.Redirects = 3
 	client := outbound.New(o)
 	t.Cleanup(client.CloseIdleConnections)
-	return New(Options{HTTP: client}).Find(t.Context(), &ivoa.SimpleDataResource{Location: server.URL + "/dir/na%C3%AFve%20file.fits?signature=s3cr3t#name=x"}, as)
+	return New(Options{HTTP: client}).Find(t.Context(), &ivoa.SimpleDataResource{Location: ivoa.ParseLocation(server.URL + "/dir/na%C3%AFve%20file.fits?signature=s3cr3t#name=x")}, as)
 }
 
 var open = outbound.Options{AllowPrivate: true}
@@ -124,7 +124,7 @@ func TestNobodyIsAskedForWhatARequestSays(t *testing.T) {
 		"https://a.example/x": true, "HTTP://a.example/x#md5=77346c7abc48d9ec9dc6f7afa6414219": true, "https://a.example/x#about=5": true,
 		"https://a.example/x#size=5": false, "https://a.example/x#size=0": false, "starling://a/home/x": false, "s3://a/x": false, "file:///x": false, "": false,
 	} {
-		assert.Equal(t, want, c.Knows(&ivoa.SimpleDataResource{Location: location}), location)
+		assert.Equal(t, want, c.Knows(&ivoa.SimpleDataResource{Location: ivoa.ParseLocation(location)}), location)
 	}
 	assert.False(t, c.Knows(&ivoa.S3DataResource{}))
 }

@@ -78,7 +78,7 @@ func bundled(t *testing.T, s Source) (*ivoa.Workflow, map[string]string) {
 	})
 	w, err := s.Read(t.Context())
 	require.NoError(t, err)
-	require.Equal(t, []ivoa.Attachment{{Name: "./", Location: "starling://a/"}}, w.Attachments)
+	require.Equal(t, []ivoa.Attachment{{Name: "./", Location: ivoa.ParseLocation("starling://a/")}}, w.Attachments)
 	return w, found
 }
 
@@ -108,7 +108,7 @@ func TestAWorkdirGoesWholeWithWhatIsNamedOutsideOfIt(t *testing.T) {
 	require.NoError(t, os.Symlink("real", "w/near"))
 	require.NoError(t, os.Symlink("../far", "w/far"))
 	w, found := bundled(t, Source{File: "w/a.cwl", Parameters: "w/in.yaml", Workdir: "w"})
-	assert.Equal(t, "w/a.cwl", w.URL)
+	assert.Equal(t, "w/a.cwl", w.URL.Unredacted())
 	delete(found, "w/in.yaml")
 	assert.Equal(t, map[string]string{
 		"w": "", "w/a.cwl": "{}", "w/computed.txt": "c", "w/real": "", "w/real/b": "b", "w/near": "real", "w/far/x": "x", "z": "z",

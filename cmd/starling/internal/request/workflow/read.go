@@ -24,7 +24,7 @@ type Source struct {
 	// Earlier is the run that is resumed; nil: none. Without a File, it is repeated as it was.
 	Earlier *Earlier
 	// Send sends what is here to the node, and returns its location.
-	Send func(context.Context, []upload.Parcel) (locations []string, err error)
+	Send func(context.Context, []upload.Parcel) (locations []ivoa.Location, err error)
 	// Warn is told what is left out of a directory, or ignored.
 	Warn func(string)
 }
@@ -34,7 +34,7 @@ func (s Source) Read(ctx context.Context) (*ivoa.Workflow, error) {
 	if s.File == "" {
 		return s.again(ctx)
 	}
-	w := &ivoa.Workflow{Type: cmp.Or(s.Language, Language(s.File)), URL: s.File}
+	w := &ivoa.Workflow{Type: cmp.Or(s.Language, Language(s.File)), URL: ivoa.ParseLocation(s.File)}
 	w.Kind = ivoa.KindWorkflow
 	w.NeedMeta().Name = filepath.Base(s.File)
 	cwd, err := filepath.Abs(".")
@@ -74,10 +74,7 @@ func (s Source) Read(ctx context.Context) (*ivoa.Workflow, error) {
 		return filepath.ToSlash(relative)
 	}
 	if local {
-		_, part, found := strings.Cut(s.File, "#")
-		if w.URL = below(file); found {
-			w.URL += "#" + part
-		}
+		w.URL = w.URL.Rewrite(func(string) string { return below(file) + ivoa.SplitURL(s.File).Fragment })
 	}
 	if values != nil {
 		if w.ParametersText, w.Parameters, err = values.relocate(below); err != nil {

@@ -23,14 +23,14 @@ func place(t *testing.T, contents map[string]string) {
 	}
 }
 
-func oneByOne(send func(upload.Parcel) (string, error)) func(context.Context, []upload.Parcel) ([]string, error) {
-	return func(_ context.Context, parcels []upload.Parcel) (locations []string, err error) {
+func oneByOne(send func(upload.Parcel) (string, error)) func(context.Context, []upload.Parcel) ([]ivoa.Location, error) {
+	return func(_ context.Context, parcels []upload.Parcel) (locations []ivoa.Location, err error) {
 		for _, p := range parcels {
 			location, err := send(p)
 			if err != nil {
 				return nil, err
 			}
-			locations = append(locations, location)
+			locations = append(locations, ivoa.ParseLocation(location))
 		}
 		return locations, nil
 	}
@@ -68,7 +68,7 @@ steps:
 	assert.Equal(t, []string{
 		"data/m 31.csv", "data/maps/a", "data/maps/b/c", "flows/main.cwl", "flows/readme.txt", "flows/types.yaml", "tools/lines.txt", "tools/sort.cwl",
 	}, names)
-	assert.Equal(t, "flows/main.cwl#main", w.URL)
+	assert.Equal(t, "flows/main.cwl#main", w.URL.Unredacted())
 	assert.Equal(t, CWL, w.Type)
 	assert.JSONEq(t, `{"table": {"class": "File", "path": "data/m 31.csv"}, "more": [{"class": "Directory", "location": "data/maps"}],
 		"far": {"class": "File", "location": "https://example.org/m"}, "n": "yes", "path": "x"}`, string(w.Parameters))
@@ -114,7 +114,7 @@ rule sort:
 	w, names, err := readHere(t, "Snakefile", "more.yaml")
 	require.NoError(t, err)
 	assert.Equal(t, []string{"Snakefile", "config.yaml", "data/a.csv", "data/b.csv", "data/c.txt", "rules/plot.py", "rules/plot.smk"}, names)
-	assert.Equal(t, "Snakefile", w.URL)
+	assert.Equal(t, "Snakefile", w.URL.Unredacted())
 	assert.Equal(t, SMK, w.Type)
 }
 
@@ -160,6 +160,6 @@ func TestAWorkflowMayBeAtAURL(t *testing.T) {
 	w, names, err := readHere(t, "https://example.org/flows/sort.cwl", "in.yaml")
 	require.NoError(t, err)
 	assert.Equal(t, []string{"a.csv"}, names)
-	assert.Equal(t, "https://example.org/flows/sort.cwl", w.URL)
+	assert.Equal(t, "https://example.org/flows/sort.cwl", w.URL.Unredacted())
 	assert.JSONEq(t, `{"f": {"class": "File", "path": "a.csv"}}`, string(w.Parameters))
 }

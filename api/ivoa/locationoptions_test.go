@@ -10,9 +10,21 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// content is what the options of a location say.
+type content struct {
+	Location, Name string
+	Checksums      map[string]string
+	Bytes          int64
+}
+
+func contentOf(text string) (content, error) {
+	l := ParseLocation(text)
+	return content{l.Address().Unredacted(), l.Name(), l.Checksums(), l.Bytes()}, l.OptionsErr()
+}
+
 func TestALocationSaysWhatIsThere(t *testing.T) {
 	sum := strings.Repeat("aB", 32)
-	for location, want := range map[string]Content{
+	for location, want := range map[string]content{
 		"https://h/x?y":                     {Location: "https://h/x?y"},
 		"https://h/x#sha256=" + sum:         {Location: "https://h/x", Checksums: map[string]string{"sha256": strings.ToLower(sum)}},
 		"https://h/x#size=42":               {Location: "https://h/x", Bytes: 42},
@@ -27,7 +39,7 @@ func TestALocationSaysWhatIsThere(t *testing.T) {
 		"https://h/x#size=0":                    {Location: "https://h/x", Checksums: map[string]string{"sha256": emptySHA256}},
 		"https://h/x#name=table%202.csv&size=3": {Location: "https://h/x", Name: "table 2.csv", Bytes: 3},
 	} {
-		got, err := ParseContent(location)
+		got, err := contentOf(location)
 		assert.NoError(t, err, location)
 		assert.Equal(t, want, got, location)
 	}
@@ -46,7 +58,7 @@ func TestALocationSaysWhatIsThere(t *testing.T) {
 		"https://h/x#name=..":                "the name of a file, without slashes",
 		"https://h/x#name=":                  "the name of a file, without slashes",
 	} {
-		got, err := ParseContent(location)
+		got, err := contentOf(location)
 		assert.ErrorContains(t, err, why, location)
 		assert.Equal(t, "https://h/x", got.Location)
 	}
@@ -59,7 +71,7 @@ func FuzzParseContent(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, location string) {
-		c, err := ParseContent(location)
+		c, err := contentOf(location)
 		if strings.Contains(c.Location, "#") || err != nil {
 			require.Error(t, err)
 			return
@@ -74,7 +86,7 @@ func FuzzParseContent(f *testing.F) {
 		if c.Name != "" {
 			again += "&name=" + url.PathEscape(c.Name)
 		}
-		got, err := ParseContent(again)
+		got, err := contentOf(again)
 		require.NoError(t, err)
 		require.Equal(t, c, got)
 	})
@@ -83,7 +95,7 @@ func FuzzParseContent(f *testing.F) {
 func TestAChecksumIsNotTakenForAPlaceInTheFile(t *testing.T) {
 	sum := strings.Repeat("a", 32)
 	for _, before := range []string{"checksum=md5:", "hdu=1#md5=", "hdu=1;MD5=", "md5%3D"} {
-		content, err := ParseContent("https://h/x#" + before + sum)
+		content, err := contentOf("https://h/x#" + before + sum)
 		require.NoError(t, err)
 		assert.Equal(t, map[string]string{"md5": sum}, content.Checksums, before)
 	}
