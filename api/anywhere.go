@@ -108,5 +108,6 @@ func faultIn(answer *http.Response, content []byte) error {
 	if answer.Header.Get("Content-Type") != web.ProblemType || json.Unmarshal(content, &doc) != nil {
 		return &web.Fault{Status: answer.StatusCode, Code: string(problem.CodeConflict), Detail: fmt.Sprintf("this can't be done now: %s", answer.Status)}
 	}
-	return &web.Fault{Status: doc.Status, Code: strings.TrimPrefix(doc.Type, web.ProblemPrefix), Detail: doc.Detail, Field: doc.Field, Known: doc.Known, AskAt: doc.AskAt}
+	return &web.Fault{Status: doc.Status, Code: strings.TrimPrefix(doc.Type, web.ProblemPrefix), Detail: doc.Detail, Field: doc.Field,
+		Remedy: doc.Remedy, Known: doc.Known, AskAt: doc.AskAt}
 }

@@ -10,6 +10,7 @@ import (
 
 	"starling/api/auth"
 	"starling/api/internal/web"
+	"starling/api/ivoa"
 	"starling/federation/identity"
 )
 
@@ -36,7 +37,11 @@ func (s *Server) identify(v *web.Context) error {
 		code = "invalid_token"
 	}
 	v.Challenge(code, detail)
-	return &web.Fault{Status: http.StatusUnauthorized, Code: "unauthorized", Detail: detail, Field: "Authorization"}
+	fault := &web.Fault{Status: http.StatusUnauthorized, Code: "unauthorized", Detail: detail, Field: "Authorization"}
+	if errors.Is(err, auth.ErrAudience) {
+		fault.Remedy.Kind = ivoa.RemedyOtherToken
+	}
+	return fault
 }
 
 // settle finds out whose a request is to answer, now that it is known who asks, and

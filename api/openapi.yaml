@@ -2650,6 +2650,7 @@ components:
         detail: {type: string, description: "What is wrong and what to do."}
         instance: {type: string, description: "The path that was asked for."}
         field: {type: string, description: "The parameter, header or JSON pointer at fault."}
+        remedy: {$ref: "#/components/schemas/Remedy"}
         requestId: {type: string}
         trace: {$ref: "#/components/schemas/Trace"}
         known: {$ref: "#/components/schemas/Known"}
@@ -2705,6 +2706,14 @@ components:
               seconds: {type: number, description: "The end of the interval, since the program started."}
               cores: {type: number, description: "How many cores were busy, on average."}
               memoryBytes: {type: integer, format: int64, description: "The most memory within the interval."}
+    Remedy:
+      description: Advice as data, for a client that words it in its own way. For a kind that you don't know, show the sentence as it is.
+      type: object
+      required: [kind]
+      properties:
+        kind: {type: string, description: "rerun, resubmit, release, cancel, extend, download, free-space, inspect, force or other-token. More may come."}
+        values: {type: object, additionalProperties: {type: string}}
+        advice: {type: string, description: "The part of the sentence that words it for a terminal."}
     Explanation:
       description: What became of a session, and why.
       type: object
@@ -2715,6 +2724,7 @@ components:
         node: {type: string, description: "Whose session it is."}
         phase: {type: string, description: "The session's; or that of its last attempt, where nothing else is known."}
         answer: {type: string, description: "Why the session has failed or waits, and what to do; else what it does."}
+        remedies: {type: array, items: {$ref: "#/components/schemas/Remedy"}, description: "The advice in the answer."}
         ahead:
           description: Up to five sessions that have its machines before it, among those that the caller may see.
           type: array

@@ -57,7 +57,8 @@ func (s *Server) pendingRun(v *web.Context, id identity.JobID, run *ivoa.Session
 			return s.Runs.UpdateRun(v.Request().Context(), v.Caller, id, change)
 		})
 	case path == "/rerun" && over(run.Phase):
-		return problem.New(problem.CodeConflict, "run %s has never started, and can be repeated only with its array: `starling rerun %s --failed`", id.Run, id.Session)
+		return problem.New(problem.CodeConflict, "run %s has never started, and can be repeated only with its array", id.Run).
+			Advise(ivoa.RemedyRerun, ": `starling rerun {job} --failed`", "job", id.Session.String())
 	case !web.SafeMethod(method):
 	case path == "":
 		media, err := v.Negotiate()

@@ -24,6 +24,8 @@ import (
 var (
 	// ErrBadToken says that a token was sent and is not to be believed.
 	ErrBadToken = errors.New("the token is not valid")
+	// ErrAudience is the ErrBadToken of a token that is meant for somebody else.
+	ErrAudience = fmt.Errorf("%w", ErrBadToken)
 	// ErrUnavailable says that nobody can tell now: the keys of its issuer have
 	// never been seen.
 	ErrUnavailable = errors.New("the token can't be checked now")
@@ -159,7 +161,7 @@ func (v *Verifier) check(ctx context.Context, t token, validator func(issuer) *j
 		return identity.Subject{}, err
 	}
 	if err := validator(of).Validate(t.claims); err != nil {
-		return identity.Subject{}, fmt.Errorf("%w: %s", ErrBadToken, reason(err, t.claims.Audience, of.Audiences))
+		return identity.Subject{}, claimsError(err, t.claims.Audience, of.Audiences)
 	}
 	subject, err := t.claims.subject(of.Trusted)
 	if err != nil {
@@ -261,14 +263,14 @@ func (t token) verify(ctx context.Context, keys Keys) error {
 	return nil
 }
 
-// reason says what is wrong with the claims of a token that its issuer has signed. Of the token it
+// claimsError says what is wrong with the claims of a token that its issuer has signed. Of the token it
 // repeats only the audience, which an operator needs to know to put that right.
-func reason(err error, named, audiences []string) string {
+func claimsError(err error, named, audiences []string) error {
 	wrongAudience := "it is for another audience than " + strings.Join(audiences, " or ")
 	if len(named) > 0 {
 		wrongAudience += ": its aud is " + text.Line(strings.Join(named, ", "), 200)
 	} else if errors.Is(err, jwt.ErrTokenRequiredClaimMissing) {
-		return "a required claim is missing: its audience (aud) must be " + strings.Join(audiences, " or ")
+		return fmt.Errorf("%w: a required claim is missing: its audience (aud) must be %s", ErrAudience, strings.Join(audiences, " or "))
 	}
 	for _, known := range []struct {
 		is   error
@@ -280,9 +282,13 @@ func reason(err error, named, audiences []string) string {
 		{jwt.ErrTokenInvalidAudience, wrongAudience},
 		{jwt.ErrTokenRequiredClaimMissing, "a required claim is missing"},
 	} {
-		if errors.Is(err, known.is) {
-			return known.text
+		switch {
+		case !errors.Is(err, known.is):
+		case known.text == wrongAudience:
+			return fmt.Errorf("%w: %s", ErrAudience, known.text)
+		default:
+			return fmt.Errorf("%w: %s", ErrBadToken, known.text)
 		}
 	}
-	return "its claims are not acceptable"
+	return fmt.Errorf("%w: its claims are not acceptable", ErrBadToken)
 }

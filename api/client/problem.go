@@ -12,19 +12,21 @@ import (
 	"syscall"
 	"time"
 
+	"starling/api/ivoa"
 	"starling/federation/outbound"
 )
 
 // Problem is an error that the node answered (RFC 9457).
 type Problem struct {
-	Type      string `json:"type"`
-	Status    int    `json:"status"`
-	Title     string `json:"title"`
-	Detail    string `json:"detail"`
-	Field     string `json:"field"`
-	RequestID string `json:"requestId"`
-	Trace     string `json:"trace"`
-	Known     *Known `json:"known"`
+	Type      string      `json:"type"`
+	Status    int         `json:"status"`
+	Title     string      `json:"title"`
+	Detail    string      `json:"detail"`
+	Field     string      `json:"field"`
+	Remedy    ivoa.Remedy `json:"remedy"`
+	RequestID string      `json:"requestId"`
+	Trace     string      `json:"trace"`
+	Known     *Known      `json:"known"`
 	// AskAt is the URL of the node of a site that has withheld a role.
 	AskAt string `json:"askAt"`
 
@@ -47,7 +49,7 @@ func (p *Problem) Error() string {
 	switch {
 	case p.advice != "":
 		b.WriteString(p.advice)
-	case p.Status == http.StatusUnauthorized && strings.Contains(p.Detail, "audience"): // a new login would get the same
+	case p.Remedy.Kind == ivoa.RemedyOtherToken:
 		b.WriteString(" — use a token for this node. If `starling login` got this one, tell the site's operator: " +
 			"the issuer must put the node's URL into aud, or the node must accept this audience (auth.audience)")
 	case p.Status == http.StatusUnauthorized && p.stale:

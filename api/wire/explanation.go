@@ -13,8 +13,10 @@ type Explanation struct {
 	Node    identity.NodeName `json:"node"` // whose session it is
 	Phase   string            `json:"phase"`
 	// Answer says why it has failed or waits, and what to do. Earlier releases give none.
-	Answer string     `json:"answer,omitempty"`
-	Ahead  []JobAhead `json:"ahead,omitempty"`
+	Answer string `json:"answer,omitempty"`
+	// Remedies are the advice in Answer as data.
+	Remedies []ivoa.Remedy `json:"remedies,omitempty"`
+	Ahead    []JobAhead    `json:"ahead,omitempty"`
 	// Summary is how long it waited in all, and for what most.
 	Summary string `json:"summary"`
 	// WaitedSeconds are those from its acceptance, or the end of an attempt that came to

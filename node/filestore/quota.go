@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/api/ivoa"
 	"starling/federation/text"
 	"starling/node/config"
 	"starling/node/problem"
@@ -95,8 +96,10 @@ func (h *homes) overQuota(spec homeSpec, used, unfinished int64) error {
 		left += " (unfinished uploads take " + text.Bytes(float64(unfinished)) + " until they have rested for five minutes)"
 	}
 	if h.large && used > int64(spec.Quota) {
-		return problem.New(problem.CodeTooLarge, "%s here has %s, more than its quota of %s (%s), and takes nothing new: remove what you don't need with `starling rm`%s, or ask the site's operator for more",
-			spec.Called, config.Size(used), spec.Quota, spec.Key, left)
+		full := problem.New(problem.CodeTooLarge, "%s here has %s, more than its quota of %s (%s), and takes nothing new", spec.Called, config.Size(used), spec.Quota, spec.Key).
+			Advise(ivoa.RemedyFreeSpace, ": remove what you don't need with `starling rm`")
+		full.Detail += left + ", or ask the site's operator for more"
+		return full
 	}
 	return problem.New(problem.CodeTooLarge, "%s here would have more than %s (%s): it has %d bytes already; remove what you don't need%s", spec.Called, spec.Quota, spec.Key, used, left)
 }

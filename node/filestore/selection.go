@@ -150,7 +150,8 @@ func listRun(l *listing, results Results, run run, part string, sources map[stri
 		}
 	}
 	if !found {
-		return problem.New(problem.CodeNotFound, "%s has no result %s; `starling files` lists its results", called, quoted(part))
+		return problem.New(problem.CodeNotFound, "%s has no result %s", called, quoted(part)).
+			Advise(ivoa.RemedyInspect, "; `starling files` lists its results", "what", "results")
 	}
 	return nil
 }

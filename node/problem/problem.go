@@ -37,7 +37,8 @@ const (
 type Problem struct {
 	Code   Code
 	Detail string
-	Field  string // the path of the offending field, if there is one
+	Field  string      // the path of the offending field, if there is one
+	Remedy ivoa.Remedy // zero if it names none
 
 	Session    *ivoa.Session  // as it stands, where an update of it conflicts
 	Offers     *ivoa.OfferSet // the NO, where a direct request is refused
@@ -69,6 +70,13 @@ func (p *Problem) Error() string {
 // New returns a problem with a formatted detail.
 func New(code Code, format string, values ...any) *Problem {
 	return &Problem{Code: code, Detail: fmt.Sprintf(format, values...)}
+}
+
+// Advise appends advice to the detail, and names it as the remedy. Its arguments are those of ivoa.NewRemedy.
+func (p *Problem) Advise(kind, advice string, pairs ...string) *Problem {
+	p.Remedy = ivoa.NewRemedy(kind, advice, pairs...)
+	p.Detail += p.Remedy.Advice
+	return p
 }
 
 // Missing says that there is no such thing, or that it isn't the caller's: which of the

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"starling/api/ivoa"
 	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/node/problem"
@@ -60,14 +61,14 @@ func ErrNeeded(caller identity.Caller, what string, jobs []store.Dependent) erro
 	}
 	visible := slices.DeleteFunc(slices.Clone(jobs), func(job store.Dependent) bool { return !job.IsVisibleTo(caller) })
 	if len(visible) == 0 {
-		return problem.New(problem.CodeConflict,
-			"a job of another user needs %s; wait until that job has ended, or add --even-if-needed", what)
+		return problem.New(problem.CodeConflict, "a job of another user needs %s", what).
+			Advise(ivoa.RemedyForce, "; wait until that job has ended, or add --even-if-needed")
 	}
 	oldest := slices.MinFunc(visible, func(a, b store.Dependent) int { return store.CompareUUIDs(a.ID, b.ID) })
 	if oldest.Stopping {
-		return problem.New(problem.CodeConflict,
-			"job %s needs %s until its program has stopped; try again in a moment, or add --even-if-needed", oldest.ID, what)
+		return problem.New(problem.CodeConflict, "job %s needs %s until its program has stopped", oldest.ID, what).
+			Advise(ivoa.RemedyForce, "; try again in a moment, or add --even-if-needed", "job", oldest.ID.String())
 	}
-	return problem.New(problem.CodeConflict,
-		"job %s needs %s; wait until the job has ended, cancel it, or add --even-if-needed", oldest.ID, what)
+	return problem.New(problem.CodeConflict, "job %s needs %s", oldest.ID, what).
+		Advise(ivoa.RemedyForce, "; wait until the job has ended, cancel it, or add --even-if-needed", "job", oldest.ID.String())
 }

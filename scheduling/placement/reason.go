@@ -8,9 +8,12 @@ import (
 	"starling/scheduling"
 )
 
+// RankTemplate begins the reason of an option that is one of several.
+const RankTemplate = "ranked {nth} of {options} ({policy}): "
+
 // reason says why an option has its place: in what it differs from the first, or the first from the second.
 func (m *measures) reason(p Policy, order []standing, place int) scheduling.Reason {
-	r := scheduling.Reason{Template: "ranked {nth} of {options} ({policy}): ", Values: map[string]string{
+	r := scheduling.Reason{Template: RankTemplate, Values: map[string]string{
 		"rank": strconv.Itoa(place + 1), "nth": nth(place + 1), "options": strconv.Itoa(len(order)), "policy": p.Name(),
 	}}
 	if len(order) == 1 {
@@ -21,6 +24,7 @@ func (m *measures) reason(p Policy, order []standing, place int) scheduling.Reas
 	if place == 0 {
 		d.other, d.name = order[1].Option, "the second"
 	}
+	r.Values["other"] = d.name
 	d.time(m)
 	d.cost(m.cost, "cost", "costs {cost} more", "costs {cost} less", "quotes no cost")
 	if p.Score(Losses{Carbon: 1}) > p.Score(Losses{}) {

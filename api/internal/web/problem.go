@@ -26,13 +26,14 @@ const ProblemType = "application/problem+json"
 // ProblemDocument is an error as RFC 9457 has it, with members of ours: the field at
 // fault, the request's id, and what is known nevertheless.
 type ProblemDocument struct {
-	Type      string `json:"type"`
-	Title     string `json:"title"`
-	Status    int    `json:"status"`
-	Detail    string `json:"detail,omitempty"`
-	Instance  string `json:"instance,omitempty"`
-	Field     string `json:"field,omitempty"`
-	RequestID string `json:"requestId,omitempty"`
+	Type      string      `json:"type"`
+	Title     string      `json:"title"`
+	Status    int         `json:"status"`
+	Detail    string      `json:"detail,omitempty"`
+	Instance  string      `json:"instance,omitempty"`
+	Field     string      `json:"field,omitempty"`
+	RequestID string      `json:"requestId,omitempty"`
+	Remedy    ivoa.Remedy `json:"remedy,omitzero"`
 	// Trace is that of the request, through whatever nodes.
 	Trace identity.Trace `json:"trace,omitempty"`
 	// Known is what this node knows of something whose owner can't be reached.
@@ -60,6 +61,7 @@ type Fault struct {
 	Code   string
 	Detail string
 	Field  string
+	Remedy ivoa.Remedy
 	Retry  time.Duration // when to try again; 0: not said
 	Known  any           // of what the request is about, nevertheless
 	AskAt  string        // as in ProblemDocument
@@ -109,7 +111,7 @@ func (v *Context) faultOf(err error) (f *Fault, internal bool) {
 		return f, false
 	case errors.As(err, &problem):
 		return &Fault{Status: statusOf(problem.Code), Code: string(problem.Code), Detail: problem.Detail,
-			Field: problem.Field, Retry: problem.RetryAfter, OfNode: problem.OfNode}, false
+			Field: problem.Field, Remedy: problem.Remedy, Retry: problem.RetryAfter, OfNode: problem.OfNode}, false
 	case errors.Is(err, ivoa.ErrTooLarge):
 		return v.tooLarge(v.Service.Bodies.Bytes), false
 	case errors.As(err, &syntax):
@@ -143,7 +145,11 @@ func (v *Context) Problem(err error) ProblemDocument {
 
 // Message is a problem as a message of a document.
 func (v *Context) Message(problem *problem.Problem) ivoa.Message {
-	m := ivoa.NewMessage(v.Began, ivoa.LevelError, ProblemPrefix+string(problem.Code), "{detail}", "detail", problem.Detail)
+	pairs := []string{"detail", problem.Detail}
+	if r := problem.Remedy; r.Kind != "" {
+		pairs = ivoa.WithRemedy(r.Kind, r.Advice, pairs...)
+	}
+	m := ivoa.NewMessage(v.Began, ivoa.LevelError, ProblemPrefix+string(problem.Code), "{detail}", pairs...)
 	if problem.Verdict.Cause != "" {
 		m.Values["cause"] = string(problem.Verdict.Cause)
 	}
@@ -158,6 +164,7 @@ func (v *Context) document(f *Fault) ProblemDocument {
 		Detail:    f.Detail,
 		Instance:  v.Request().URL.EscapedPath(),
 		Field:     f.Field,
+		Remedy:    f.Remedy,
 		RequestID: v.ID,
 		Trace:     v.Trace,
 		Known:     f.Known,

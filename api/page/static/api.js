@@ -1,5 +1,7 @@
 // Requests to the node. The token stays in this page's memory.
 
+import { textOf, withOwnAdvice } from "./advice.js";
+
 let token = "",
   renew;
 // use has requests bear a token; again is asked for the next one when the node takes it no more.
@@ -24,8 +26,9 @@ const isFromProxy = ({ status, headers }) => [408, 413, 499, 502, 503, 504].incl
   !headers.get("Content-Type")?.includes("json");
 
 export class Refused extends Error {
-  constructor(answer, detail, field) {
-    super(detail);
+  constructor(answer, detail, { field, remedy } = {}) {
+    super(withOwnAdvice(detail, [remedy]));
+    this.remedy = remedy;
     this.field = field;
     this.fromProxy = isFromProxy(answer);
     this.status = answer.status;
@@ -105,16 +108,15 @@ export async function ask(path, how) {
   if (answer.ok) return answer;
   const server = isFromProxy(answer) ? "The proxy in front of the server" : "The server";
   let detail = `${server} returned ${`${answer.status} ${answer.statusText}`.trim()}.`,
-    field;
+    said = {};
   if (isFromProxy(answer) && answer.status === 413) detail += " The site's operator must lift its limit on uploads.";
   try {
-    const said = await answer.json();
-    field = said.field;
-    detail = said.detail ?? said.meta?.messages?.at(-1)?.message ?? detail;
+    said = await answer.json() ?? {};
+    detail = said.detail ?? (textOf(said.meta?.messages?.at(-1) ?? {}) || detail);
   } catch {
     /* its status says enough */
   }
-  throw new Refused(answer, detail, field);
+  throw new Refused(answer, detail, said);
 }
 
 export const get = async (path, how) => (await ask(path, how)).json();

@@ -13,9 +13,8 @@ async function changeOrForce(url, how, verb) {
   try {
     return await ask(url, how);
   } catch (wrong) {
-    if (wrong.status !== 409 || !wrong.message.includes("--even-if-needed")) throw wrong;
-    const need = capital(wrong.message.replace(/; [^;]*--even-if-needed.*/, ""));
-    const details = `${need}. That job fails if its input is missing.`;
+    if (wrong.remedy?.kind !== "force") throw wrong;
+    const details = `${capital(wrong.message)}. That job fails if its input is missing.`;
     if (!await confirmed("A job needs this", details, `${verb} anyway`, "Keep it")) return undefined;
     return ask(`${url}&evenIfNeeded=true`, how);
   }

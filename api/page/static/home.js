@@ -1,5 +1,6 @@
 // The first page of a user who has jobs: what runs, what has failed and why, and what is left of her budgets.
 
+import { withOwnAdvice } from "./advice.js";
 import { get, inParallel, pause } from "./api.js";
 import { counts, progressBar } from "./array.js";
 import { budgetLine, memberOf, payersOf, relevant } from "./budgets.js";
@@ -40,8 +41,9 @@ const line = (job) => el("li", {},
 async function explain(job, signal) {
   const { phase: its } = job.row;
   if (!["FAILED", "WAITING"].includes(its) || its === "FAILED" && job.why?.phase === its) return;
-  const { answer } = await get(`/sessions/${job.id}/explanation`, { signal }).catch(() => ({}));
-  const text = answer ? told(answer).replaceAll(job.id, job.id.slice(0, 13)) : errorOf(job.session);
+  const { answer, remedies } = await get(`/sessions/${job.id}/explanation`, { signal }).catch(() => ({}));
+  const text = answer ? told(withOwnAdvice(answer, remedies)).replaceAll(job.id, job.id.slice(0, 13))
+    : errorOf(job.session);
   job.why = { phase: its, text };
 }
 

@@ -1,5 +1,6 @@
 // Offers for a request, as they come from the sites: on one time line, with what each costs.
 
+import { textOf } from "./advice.js";
 import { ask, events, get, once, update } from "./api.js";
 import { figure, relevant } from "./budgets.js";
 import { scale } from "./charts.js";
@@ -23,11 +24,17 @@ function view(offer, site = siteOf(offer)) {
     cores: offer.compute?.cores?.min,
     memory: offer.compute?.memory?.min,
     remarks: (offer.meta.messages ?? []).filter((m) => m.level === "WARN" || m.kind.endsWith(":place")).map((m) => ({
-      text: told(m.message).replace(`${site}: `, "").replace(/^ranked \S+ of \d+ \([\w-]+\): /, "")
-        .replace(/\bthe (first|second)\b(?=,|$)/, (_, rank) => `the ${rank === "first" ? "best" : "next"} offer`),
+      text: told(remarkOf(m, site)),
       warns: m.level === "WARN"
     })),
   };
+}
+
+// remarkOf leaves out an offer's site and rank, which the table shows.
+function remarkOf(message, site) {
+  const { comparison, other, rank } = message.values ?? {};
+  if (!comparison) return textOf(message).replace(`${site}: `, "");
+  return comparison.replace(other, rank === "1" ? "the next offer" : "the best offer");
 }
 
 const when = (offer, now) =>
@@ -150,7 +157,7 @@ export async function offers(place, wanted, signal) {
   });
   if (!set) throw new Error("The connection was interrupted. Try again.");
   const why = (set.meta.messages ?? []).map((m) => el("li", { class: m.level === "WARN" ? "warns" : undefined }, told(
-    m.message)));
+    textOf(m))));
   if (set.result !== "YES") {
     head.textContent = "No site can run this now";
     return fill(list, el("ul", { class: "reasons" }, why));

@@ -1,5 +1,6 @@
 // One job: its status, what it booked and uses, its output and files, and why it waited.
 
+import { withOwnAdvice } from "./advice.js";
 import { ask, follow, get, pathOf, pause, update } from "./api.js";
 import { counts, grid, progressBar } from "./array.js";
 import { scale } from "./charts.js";
@@ -74,7 +75,7 @@ const glosses = { PREPARING: ": copying inputs", RELEASING: ": storing results" 
 
 // answerOf is the node's answer to why a job has failed or waits. A colleague gets none.
 const answerOf = ({ phase: its, meta }, why) => ["FAILED", "WAITING"].includes(its) && why?.phase === its &&
-  told(why.answer).replaceAll(meta.uuid, meta.uuid.slice(0, 13));
+  told(withOwnAdvice(why.answer ?? "", why.remedies)).replaceAll(meta.uuid, meta.uuid.slice(0, 13));
 
 // sentence gives a job's status in one line.
 function sentence(session) {

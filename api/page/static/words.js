@@ -1,5 +1,7 @@
 // Times, sizes and amounts, as people read them: in their own zone and language.
 
+import { textOf } from "./advice.js";
+
 const clock = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 const day = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
 const full = new Intl.DateTimeFormat(undefined, { dateStyle: "medium" });
@@ -20,35 +22,9 @@ export function at(time) {
   return `${(then.getFullYear() === now.getFullYear() ? day : full).format(then)}, ${hour}`;
 }
 
-// The node's messages advise commands and flags. For some, the page has its own way.
-const ownWays = [
-  [/Use `starling rerun [^`]*` with a larger --for\./g, "Run it again with a longer time limit."],
-  [/Use `starling rerun [^`]*` with a larger --memory\./g, "Run it again with more memory."],
-  [/Submit the job again with `starling run`: --workdir.*? installs packages\./g,
-    "Run it again with your own modules uploaded, or with the package listed under Python packages."
-  ],
-  [/Correct the file of --requirements.*?`\./g, "Run it again, and correct its Python packages."],
-  [/: `starling files [^`]*` fetches them/g, ", and you can download them"],
-  [/ with `starling rm`| \(`starling nodes` says why\)/g, ""],
-  [/give an --image/g, "give an image"]
-];
-
-// For these commands it has buttons or parts.
-const ownCommand =
-  /`starling (rerun|logs|explain|release|cancel|extend|budgets|queue|(nodes|files|ls --stores)(?=`))\b/;
-
-// withoutCommands gives the page's own advice, and leaves out the sentences and clauses that advise those commands.
-function withoutCommands(message) {
-  const text = ownWays.reduce((all, [advice, own]) => all.replace(advice, own), message);
-  if (!ownCommand.test(text)) return text;
-  const kept = text.split(/(?<=[.;]) |(?=: `starling )/).filter((clause) => !ownCommand.test(clause) || /--storage/
-    .test(clause));
-  return kept.join(" ").replaceAll(" : ", ": ").replace(/;$/, text.endsWith(".") ? "." : "") || text;
-}
-
 // told is a message as the page tells it: with its times as the reader's clock has them, but not one in a file's name.
 export const told = (message = "") =>
-  withoutCommands(message).replace(/(?<![-.]|[^Z]\/)\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z\b(?![-.]\w)/g, at);
+  message.replace(/(?<![-.]|[^Z]\/)\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z\b(?![-.]\w)/g, at);
 
 export function span(seconds) {
   if (!isFinite(seconds)) return "";
@@ -85,7 +61,9 @@ export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 export const many = (count, one, more = `${one}s`) => `${count.toLocaleString()} ${count === 1 ? one : more}`;
 
 // worded is a message of the node as a sentence. A name at its start keeps its case.
-export function worded({ message = "", values = {} } = {}) {
+export function worded(said = {}) {
+  const message = textOf(said),
+    values = said.values ?? {};
   const [, word] = /^([a-z]+):? /.exec(message) ?? [];
   return told(word && !Object.values(values).includes(word) ? capital(message) : message);
 }

@@ -9,9 +9,11 @@ import shutil
 import subprocess
 import tempfile
 from datetime import datetime, timezone
+from pathlib import Path
 from typing import Any
 
 from . import lists, login, values
+from .advice import with_own_advice
 from .errors import Error, Refused, warn
 from .mentions import is_installed
 from .node import Document, Node, problems
@@ -90,9 +92,11 @@ def call(node: Node, ca: str | None, arguments: list[str], command: list[str], o
     stdin = None if options.get("stdin") else subprocess.DEVNULL
     with tempfile.TemporaryDirectory() as directory:
         line = [program, *arguments, "--format=json", *_flags(node, options, directory), *dashes, *command]
+        remedies = Path(directory, "remedies.json")
+        environment["STARLING_REMEDIES"] = str(remedies)
         done = subprocess.run(line, env=environment, stdin=stdin, capture_output=True, text=True, errors="replace")
-    said = re.sub(rf"(the list |@)?{re.escape(directory)}/\.\d+", "the list", done.stderr).replace("; -r ", "; recursive=True ")
-    said = said.replace("--even-if-needed", "even_if_needed=True")
+        said = with_own_advice(done.stderr, json.loads(remedies.read_bytes()) if remedies.exists() else [])
+    said = re.sub(rf"(the list |@)?{re.escape(directory)}/\.\d+", "the list", said)
     document: Document = json.loads(done.stdout or "{}")
     if document.get("result") == "NO":
         raise Refused(problems(document))

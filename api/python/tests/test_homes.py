@@ -1,6 +1,7 @@
 import os
 from unittest import mock
 
+import starling
 from support import PROGRAM, TIMEOUT, Case, write
 
 
@@ -18,3 +19,14 @@ class Homes(Case):
         self.client.cp("alike", "home:", recursive=True)
         job = self.client.run('cat "$STARLING_FILE"', each=self.client.ls("home:alike"))
         self.assertEqual("1: plain\n2: brackets\n", job.wait(TIMEOUT).logs())
+
+    def test_advice_names_keywords_and_leaves_the_names_of_files_alone(self):
+        name = "a --even-if-needed; -r b"
+        write({name: ""})
+        self.client.cp(name, "home:needed/")
+        job = self.client.run("true", data=["home:needed"], start="+5h")
+        self.addCleanup(job.cancel)
+        with self.assertRaises(starling.Error) as refusal:
+            self.client.rm("home:needed/" + name)
+        self.assertIn(name, str(refusal.exception))
+        self.assertTrue(str(refusal.exception).endswith("or add even_if_needed=True"), refusal.exception)

@@ -65,7 +65,7 @@ func statusOf(ctx context.Context, a *cli.App, cmd *cobra.Command, err error) in
 		return ExitFailure
 	}
 	said := withCorrection(cmd, a.Args, withoutPlace(cmd, counted(cmd, err)))
-	tell(a, said)
+	tell(a, errors.Join(said, a.SaveRemedies(err)))
 	if trace, is := client.ForOperator(err); is {
 		fmt.Fprintf(a.Err, "  trace %s: give this to the operator if you need help\n", display.Clean(trace))
 	}

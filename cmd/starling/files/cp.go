@@ -233,7 +233,7 @@ func (k *copier) findTarget(ctx context.Context, o operand) (target, error) {
 func (k *copier) copy(ctx context.Context, from *source, to target) error {
 	directory := from.top.Kind == tree.Directory
 	if directory && (!k.recursive || to.stream) {
-		return errors.New("it is a directory; -r copies it into another directory")
+		return cli.Advise("it is a directory", ivoa.RemedyRecursive, "; -r copies it into another directory")
 	}
 	name := ""
 	if to.directory {

@@ -60,7 +60,7 @@ func failedAt(p place.Place, err error) error {
 	case is && refused.Field == client.ProposalHeader:
 		return fmt.Errorf("%s: you are not a member of this proposal; `starling whoami` lists yours", name)
 	case is && refused.Status < http.StatusInternalServerError && !isBusy(err):
-		return fmt.Errorf("%s: %v", name, err)
+		return cli.Advised{Text: name + ": " + err.Error(), Remedy: refused.Remedy}
 	}
 	return fmt.Errorf("%s: %w", name, err)
 }

@@ -87,7 +87,7 @@ func removeAll(
 			switch matched := at.Bare() != p.Bare(); {
 			case matched && earlier.holders(f.Place()) > 0: // it will be gone
 			case at.Directory() && !recursive:
-				failed = append(failed, fmt.Errorf("%s is a directory; -r removes it and its contents", at))
+				failed = append(failed, cli.Advise(at.String()+" is a directory", ivoa.RemedyRecursive, "; -r removes it and its contents"))
 			default:
 				earlier.add(f.Place())
 				files, touched = append(files, at), append(touched, f.Place())

@@ -30,7 +30,7 @@ func removeResults(
 		job, _, _ := strings.Cut(name, "/")
 		return fmt.Errorf("%s: results are read-only; `starling rm -r session:%s` deletes all of them", p, job)
 	case !recursive:
-		return fmt.Errorf("%s is a directory; -r deletes all results of the job", p)
+		return cli.Advise(p.String()+" is a directory", ivoa.RemedyRecursive, "; -r deletes all results of the job")
 	}
 	job, err := c.Find(ctx, name)
 	if err != nil || job.ID == "" {

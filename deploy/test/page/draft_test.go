@@ -147,15 +147,19 @@ func TestAJobWhoseStartHasPassedRunsAgainWithAllItsInputs(t *testing.T) {
 
 func TestThePageGivesItsOwnAdviceWhereItHasAWay(t *testing.T) {
 	tab := open(t, sites.Nodes[0].URL+"/#help")
-	for message, want := range map[string]string{
-		"It failed. `starling logs --stderr 1` prints the program's errors, and `starling rerun 1` tries again.": "It failed.",
-		"it is FAILED: `starling rerun 1 --failed` tries again":                                                  "it is FAILED",
-		"it is full: remove what you don't need with `starling rm`, or ask":                                      "it is full: remove what you don't need, or ask",
-		"b is revoked. Afterwards run `starling nodes remove b`":                                                 "b is revoked. Afterwards run `starling nodes remove b`",
-		"no room; `starling rm -r session:JOB` deletes results":                                                  "no room; `starling rm -r session:JOB` deletes results",
+	for remedy, want := range map[string]string{
+		`{kind: "rerun", advice: "Any $& words."}`:                            "It failed.",
+		`{kind: "rerun", advice: "Any $& words.", values: {more: "memory"}}`:  "It failed. Run it again with more memory.",
+		`{kind: "rerun", advice: "Any $& words.", values: {more: "storage"}}`: "It failed. Any $& words.",
+		`{kind: "constructor", advice: "Any $& words."}`:                      "It failed. Any $& words.",
+		`{kind: "rerun"}`: "It failed. Any $& words.",
+		`undefined`:       "It failed. Any $& words.",
 	} {
-		assert.Equal(t, want, evaluate(t, tab, fmt.Sprintf(`return (await import("/page/words.js")).told(%q)`, message)))
+		assert.Equal(t, want, evaluate(t, tab, `return (await import("/page/advice.js")).withOwnAdvice("It failed. Any $& words.", [`+remedy+`])`), remedy)
 	}
+	failed := submit(t, "--", "false")
+	tab.See(t, browser.Go(sites.Nodes[0].URL+"/#session/"+failed), until(says(".lead", "exit status 1")))
+	assert.NotContains(t, browser.Find[string](t, tab, `document.querySelector(".lead").innerText`), "starling")
 	job := submit(t, "--", "python3", "-c", "import absent")
 	tab.See(t, browser.Go(sites.Nodes[0].URL+"/#session/"+job), until(says(".lead", "'absent'. Run it again with your own modules uploaded")))
 }

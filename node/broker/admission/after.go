@@ -122,7 +122,9 @@ func (svc *Service) mayWaitFor(ctx context.Context, caller identity.Caller, id i
 		return nil, wrong("after", errors.New(called(before)+" was not accepted, so nothing can start after it"))
 	case ivoa.SessionFailed, ivoa.SessionCancelled:
 		if !anyhow {
-			return nil, wrong("after", errors.New(unsuccessful(before)))
+			refusal := unsuccessful(before)
+			refusal.Code, refusal.Field = problem.CodeInvalid, "/schedule/timing/after"
+			return nil, refusal
 		}
 	}
 	if _, elsewhere := svc.PeerWith(id.Session); elsewhere && before.Repeats != nil {

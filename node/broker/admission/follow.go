@@ -106,7 +106,7 @@ func (svc *Service) followedTiming(ctx context.Context, caller identity.Caller, 
 	}
 	switch timing = Wanted(request); {
 	case timing == nil || unlisted(timing) && store.Terminal(s.Phase):
-		return nil, problem.New(problem.CodeConflict, "%s", unsuccessful(s))
+		return nil, unsuccessful(s)
 	case unlisted(timing):
 		return nil, errUnlisted
 	}
@@ -224,7 +224,8 @@ func (svc *Service) findOwnResult(ctx context.Context, caller identity.Caller, r
 	case err != nil:
 		return err
 	case len(found) == 0:
-		return problem.New(problem.CodeNotFound, "%s has no result %q; `starling files` lists its results", called(run), pattern)
+		return problem.New(problem.CodeNotFound, "%s has no result %q", called(run), pattern).
+			Advise(ivoa.RemedyInspect, "; `starling files` lists its results", "what", "results")
 	case len(found) > 1:
 		return problem.New(problem.CodeConflict, "%d results of %s match %q, but each run takes only one file: narrow the pattern, or leave out --after-each", len(found), called(run), pattern)
 	}

@@ -47,7 +47,8 @@ func (svc *Service) errResultsLost(s *ivoa.Session, node identity.NodeName) erro
 	if s.ResultsRemoved() != "" { // --failed doesn't repeat every job whose results have only expired
 		again += " --failed"
 	}
-	return problem.New(code, "%s is %s, but %s; `starling rerun %s` makes them again %s", called(s), s.Phase, s.ResultsGone(), again, sessions.AsNewJob)
+	return problem.New(code, "%s is %s, but %s", called(s), s.Phase, s.ResultsGone()).
+		Advise(ivoa.RemedyRerun, "; `starling rerun "+again+"` makes them again "+sessions.AsNewJob, "job", cmp.Or(s.PartOf, s.UUID()))
 }
 
 // redirectUploads points the uploads of a request whose node has left the federation to a node that has a copy.

@@ -93,7 +93,7 @@ func (svc *Service) resolveFor(ctx context.Context, caller identity.Caller, job 
 		case !store.Terminal(s.Phase):
 			return problem.New(problem.CodeConflict, "%s has not ended, so sites can't make offers for a job that reads its results yet: `starling run` without --pick (POST /direct) waits for it", called(s))
 		case s.Phase != ivoa.SessionCompleted && !slices.Contains(anyhow, ref.id):
-			return problem.New(problem.CodeConflict, "%s", unsuccessful(s))
+			return unsuccessful(s)
 		case s.Stopping:
 			return problem.New(problem.CodeUnavailable, "%s is still saving its files", called(s))
 		}
@@ -125,7 +125,7 @@ func called(s *ivoa.Session) string {
 
 // unsuccessful says that a session has not completed, and what a job after it can do. The advice has ids, since
 // the name may mean a newer job.
-func unsuccessful(s *ivoa.Session) string {
+func unsuccessful(s *ivoa.Session) *problem.Problem {
 	again, how := s.UUID(), ""
 	if s.Array != nil && !s.Array.Single {
 		how = fmt.Sprintf(", with %d of %d runs completed", s.Array.Completed, s.Array.Runs)
@@ -133,7 +133,8 @@ func unsuccessful(s *ivoa.Session) string {
 	if id, _ := identity.ParseJobID(s.UUID()); id.Run != "" { // it has no session to rerun
 		again = s.PartOf
 	}
-	return fmt.Sprintf("%s is %s%s: `starling rerun %s --failed` tries again, and --after-any starts your job despite the failure", called(s), s.Phase, how, again)
+	return problem.New(problem.CodeConflict, "%s is %s%s", called(s), s.Phase, how).
+		Advise(ivoa.RemedyRerun, ": `starling rerun {job} --failed` tries again, and --after-any starts your job despite the failure", "job", again)
 }
 
 // placesOf returns where the results of a session that has ended lie: for an array, one place at each site.

@@ -265,7 +265,8 @@ func (a *Attempt) Warn(tx *engine.Tx, s *store.Session, why string) {
 		if why != "" {
 			text, values = text+", since it can't be given more time: {reason}", append(values, "reason", why)
 		} else if lengthens(s) && !store.Repeats(s) {
-			text, values = text+". `starling extend {session} 1h` gives it an hour more", append(values, "session", s.ID.String())
+			const advice = ". `starling extend {session} 1h` gives it an hour more"
+			text, values = text+advice, ivoa.WithRemedy(ivoa.RemedyExtend, advice, append(values, "session", s.ID.String())...)
 		}
 		store.Retell(s, tx.Now(), ivoa.LevelInfo, text, values...)
 	})

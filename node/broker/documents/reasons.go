@@ -1,6 +1,8 @@
 package documents
 
 import (
+	"strings"
+
 	"starling/api/ivoa"
 	"starling/node/store"
 	"starling/scheduling"
@@ -64,8 +66,8 @@ var wordings = []wording{
 	{scheduling.TooEarly, Usual, "", "it waits for its earliest allowed start" + estimate},
 	{scheduling.CoresKept, Usual, "", "the free cores are kept for short jobs" + estimate},
 	{scheduling.NoExecutor, Usual, "", "no executor that can run it takes work at present, so its start is unknown"},
-	{scheduling.NoRoom, Usual, "", "it waits for room for its results, so its start is unknown; `starling ls --stores` shows what yours take"},
-	{scheduling.OnHold, Usual, "", "it is held; `starling release {session}` lets it start"}, // also ivoa.ReasonHeld
+	{scheduling.NoRoom, Usual, "", "it waits for room for its results, so its start is unknown" + adviseRoom},
+	{scheduling.OnHold, Usual, "", "it is held" + adviseRelease}, // also ivoa.ReasonHeld
 	{scheduling.OnHold, ByManager, "", "it is held until a manager of its proposal releases it"},
 	{scheduling.OnHold, Quarantined, "", "it is quarantined because of a bug in Starling, until an operator releases it"},
 
@@ -95,6 +97,29 @@ var wordings = []wording{
 	{store.Queued, Usual, "in a queue", "it waited in the queue of a batch system for {time}"},
 	{store.Queued, Ongoing, "", "it has waited in the queue of a batch system for {time}"},
 	{store.After, Usual, "resources", "it had to wait for job {session}, which ended {time} later"},
+}
+
+// The advice that the sentences about a job that waits may have.
+const (
+	adviseRoom    = "; `starling ls --stores` shows what yours take"
+	adviseRelease = "; `starling release {session}` lets it start"
+	adviseExplain = "; `starling explain {array}` says why"
+	AdviseSites   = " (`starling nodes` says why)"
+)
+
+// WithRemedyOf adds to the pairs for such a sentence the remedy that its template advises.
+func WithRemedyOf(template string, pairs []string) []string {
+	switch {
+	case strings.Contains(template, adviseRoom):
+		return ivoa.WithRemedy(ivoa.RemedyFreeSpace, adviseRoom, pairs...)
+	case strings.Contains(template, adviseRelease):
+		return ivoa.WithRemedy(ivoa.RemedyRelease, adviseRelease, pairs...)
+	case strings.Contains(template, adviseExplain):
+		return ivoa.WithRemedy(ivoa.RemedyInspect, adviseExplain, append(pairs, "what", "explanation")...)
+	case strings.Contains(template, AdviseSites):
+		return ivoa.WithRemedy(ivoa.RemedyInspect, AdviseSites, append(pairs, "what", "sites")...)
+	}
+	return pairs
 }
 
 func wordingOf(reason any, variant Variant) (found wording) {

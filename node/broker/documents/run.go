@@ -39,7 +39,7 @@ func ViewPendingRun(array *ivoa.Session, id identity.JobID, site identity.NodeNa
 	case pending && array.Phase == ivoa.SessionCancelled:
 		run.Phase, state = ivoa.SessionCancelled, "was cancelled with the array"
 	case !pending || store.Terminal(array.Phase):
-		run.Phase, level, state = ivoa.SessionFailed, ivoa.LevelError, "couldn't start; `starling explain {array}` says why"
+		run.Phase, level, state = ivoa.SessionFailed, ivoa.LevelError, "couldn't start"+adviseExplain
 	case among(array.Array.Held) || array.Waiting != nil && array.Waiting.Reason == ivoa.ReasonHeld:
 		run.Phase, run.Waiting, state = ivoa.SessionWaiting, &ivoa.Waiting{Start: ivoa.StartEstimated, Reason: ivoa.ReasonHeld}, "is held"
 		if array.Waiting != nil && array.Waiting.Reason == ivoa.ReasonHeld { // it is then blocked only by a quarantine
@@ -50,7 +50,7 @@ func ViewPendingRun(array *ivoa.Session, id identity.JobID, site identity.NodeNa
 	}
 	meta.Options = optionsIn(run.Phase)
 	run.AddMessages(ivoa.NewMessage(array.Meta.Modified.Time, level, store.MessageDeferred, "run {run} of array {array} at {site} "+state,
-		"run", id.Run, "array", array.UUID(), "site", string(site)))
+		WithRemedyOf(state, []string{"run", id.Run, "array", array.UUID(), "site", string(site)})...))
 	for _, m := range array.Meta.Messages {
 		wasStopped := m.Kind == ivoa.MessageIntervention && cmp.Or(m.Values["run"], id.Run) == id.Run
 		if m.Kind == store.MessageUser || m.Kind == store.MessageAbsent || wasStopped {

@@ -35,10 +35,10 @@ func (t *teller) answer(remarks []string) string {
 	if len(remarks) > 0 {
 		finding += ". Note: " + strings.Join(remarks, "; ")
 	}
-	return strings.TrimSpace(finding + ". " + strings.ReplaceAll(advice, "JOB", t.ID.String()))
+	return strings.TrimSpace(finding + ". " + advice)
 }
 
-// finding returns a sentence without its full stop, and advice in which JOB stands for the job's id.
+// finding returns a sentence without its full stop, and advice.
 func (t *teller) finding() (finding, advice string) {
 	s := t.Session
 	switch {
@@ -46,7 +46,8 @@ func (t *teller) finding() (finding, advice string) {
 		return t.lastAttempt()
 	case store.IsQuarantined(s) && !s.In(store.Executing):
 		site := string(s.Quarantine.Site)
-		return "The job is quarantined because of a bug in Starling, not in your program", "An operator of " + site + " can release it. `starling cancel JOB` stops it."
+		return "The job is quarantined because of a bug in Starling, not in your program", "An operator of " + site + " can release it. " +
+			t.advise(ivoa.RemedyCancel, "`starling cancel {job}` stops it.", "job", t.ID.String())
 	case s.Array != nil && s.Phase != ivoa.SessionWaiting && store.Accepted(s):
 		return t.ofArray()
 	case s.Phase == ivoa.SessionFailed:
@@ -60,7 +61,7 @@ func (t *teller) finding() (finding, advice string) {
 	case s.Absent != nil:
 		return "The job's site doesn't answer for it", ""
 	case s.Phase == ivoa.SessionWaiting, s.Phase == ivoa.SessionAccepted, s.Attempt.Queued != 0:
-		return t.whyWaits()
+		return t.whyWaits(t.ID.String())
 	case s.Phase == ivoa.SessionPreparing:
 		return "The job's inputs are being copied to " + t.site(), ""
 	case s.Phase == ivoa.SessionReleasing:
@@ -78,10 +79,10 @@ func (t *teller) site() string {
 }
 
 // predecessorAdvice is for a job that didn't run because an earlier job failed or was cancelled.
-func predecessorAdvice(s *store.Session) string {
-	for _, m := range s.Messages {
+func (t *teller) predecessorAdvice() string {
+	for _, m := range t.Session.Messages {
 		if m.Level == ivoa.LevelError && m.Values["session"] != "" && m.Values["phase"] != "" {
-			return "`starling explain " + m.Values["session"] + "` says why. Rerun that job first, and then this job."
+			return t.advise(ivoa.RemedyInspect, "`starling explain {job}` says why.", "what", "explanation", "job", m.Values["session"]) + " Rerun that job first, and then this job."
 		}
 	}
 	return ""
@@ -119,9 +120,10 @@ func lastFailure(attempts []accounting.HistoryEntry) *Failure {
 	return &Failure{*last.Failure, accounting.CauseOf(last)}
 }
 
-func lastText(s *store.Session, level ivoa.Level) string {
-	for _, m := range slices.Backward(s.Messages) {
+func (t *teller) lastText(level ivoa.Level) string {
+	for _, m := range slices.Backward(t.Session.Messages) {
 		if m.Level == level {
+			t.noteRemedyOf(m)
 			return m.Text
 		}
 	}
@@ -130,54 +132,29 @@ func lastText(s *store.Session, level ivoa.Level) string {
 
 // whyFailed prefers the job's own last error, since a job can fail before its first attempt or after its last.
 func (t *teller) whyFailed() (finding, advice string) {
-	reason, failure := lastText(t.Session, ivoa.LevelError), lastFailure(t.Attempts)
-	finding = "The job failed: " + cmp.Or(reason, lastText(t.Session, ivoa.LevelWarn), "the cause is not on record")
-	again := "rerun JOB"
+	reason, failure := t.lastText(ivoa.LevelError), lastFailure(t.Attempts)
+	finding = "The job failed: " + cmp.Or(reason, t.lastText(ivoa.LevelWarn), "the cause is not on record")
+	again := "rerun {job}"
 	if t.Session.For != nil { // a workflow
-		again = "run --resume JOB"
+		again = "run --resume {job}"
 	}
 	switch {
 	case failure == nil:
-		advice = predecessorAdvice(t.Session)
+		advice = t.predecessorAdvice()
 	case failure.Cause == accounting.CauseTime:
-		advice = remedy(failure, "JOB", again)
+		advice = t.adviseOn(failure, "{job}", again)
 	case failure.Message != "" && (reason == "" || strings.Contains(reason, failure.Message)):
-		finding, advice = "The job failed: "+failure.Message, remedy(failure, "JOB", again)
+		finding, advice = "The job failed: "+failure.Message, t.adviseOn(failure, "{job}", again)
 		status := fmt.Sprint("exit status ", failure.Code)
 		if code := t.Session.ExitCode; code != nil && int(*code) == failure.Code && !strings.Contains(failure.Message, status) {
 			finding = "The job failed with " + status + ": " + failure.Message
 		}
 	}
 	if part := t.Session.Part; failure != nil && !part.During.IsZero() { // a step can't run again without its workflow
-		advice = "`starling logs --stderr JOB` prints this step's errors, and `starling explain " + part.Of.String() + "` covers its workflow."
+		advice = t.advise(ivoa.RemedyInspect, "`starling logs --stderr {job}` prints this step's errors, and `starling explain {workflow}` covers its workflow.",
+			"what", "logs", "job", t.ID.String(), "workflow", part.Of.String())
 	}
 	return finding, advice
-}
-
-// exitNotFound is a shell's status for a program that doesn't exist.
-const exitNotFound = 127
-
-// remedy says what to do about a failure. logs names the job that has the errors, and again is the command that repeats it.
-func remedy(f *Failure, logs, again string) string {
-	more := func(flag string) string { return "Use `starling " + again + "` with a larger " + flag + "." }
-	switch {
-	case f.Cause == accounting.CauseTime:
-		return more("--for")
-	case f.Cause == accounting.CauseMemory:
-		return more("--memory")
-	case f.Code == despatch.CodeSpace && !f.Retry:
-		return more("--storage")
-	case f.Code == exitNotFound:
-		return "Check the program's name, or give an --image that has the program."
-	case f.Code == despatch.CodeRequirements:
-		return "Correct the file of --requirements, and submit the job again with `starling run`."
-	case strings.Contains(f.Message, "No module named"): // a rerun would lack it again
-		return "Submit the job again with `starling run`: --workdir . uploads your own modules, and --requirements FILE installs packages. " +
-			"If your script has a default for PYTHONPATH, add `--env PYTHONPATH=`."
-	case f.Code > despatch.CodeWalltime: // the site's own codes
-		return "`starling " + again + "` tries again."
-	}
-	return "`starling logs --stderr " + logs + "` prints the program's errors, and `starling " + again + "` tries again."
 }
 
 // firstFailedRun returns the earliest message that an array still has about a run that didn't complete.
@@ -209,18 +186,18 @@ func (t *teller) ofArray() (finding, advice string) {
 	if m, found := firstFailedRun(s); found && t.RunFailure != nil {
 		index, _, _ := strings.Cut(m.Values["run"], " ") // the name of its file may follow
 		finding += ". Run " + m.Values["run"] + " failed: " + strings.TrimPrefix(t.RunFailure.Message, despatch.StopWalltime+": ")
-		advice = remedy(t.RunFailure, strings.TrimSuffix("JOB_"+index, "_"), "rerun JOB --failed")
+		advice = t.adviseOn(t.RunFailure, strings.TrimSuffix("{job}_"+index, "_"), "rerun {job} --failed")
 		if !store.Terminal(s.Phase) {
 			advice += " A rerun is possible when the array has ended."
 		}
 	} else if found {
 		finding += ": " + m.Text
 	}
-	if reason := lastText(s, ivoa.LevelError); reason != "" {
+	if reason := t.lastText(ivoa.LevelError); reason != "" {
 		if advice != "" {
 			reason, _, _ = strings.Cut(reason, "; `starling rerun ")
 		}
-		finding, advice = finding+"; "+reason, cmp.Or(advice, predecessorAdvice(s))
+		finding, advice = finding+"; "+reason, cmp.Or(advice, t.predecessorAdvice())
 	}
 	switch o := t.RunWaits.Obstacle; {
 	case s.Held && !store.Terminal(s.Phase) && !store.IsQuarantined(s):
@@ -233,20 +210,20 @@ func (t *teller) ofArray() (finding, advice string) {
 	return finding, advice
 }
 
-// whyWaits gives the cause of the moment, where the summary gives the cause that took longest.
-func (t *teller) whyWaits() (finding, advice string) {
+// whyWaits gives the cause of the moment, where the summary gives the cause that took longest. Its advice calls the job by the given id.
+func (t *teller) whyWaits(job string) (finding, advice string) {
 	const askForLess = "A smaller or shorter job may start sooner: see `starling change --help`."
 	s, now := t.Session, new(Chapter)
 	switch o := store.ObstacleOf(s); {
 	case s.HeldByManager:
 		return "The job is held", "Ask a manager of " + string(s.Owners.Proposal.ID) + " to release it."
 	case s.Held:
-		return "The job is held", "`starling release JOB` lets it start."
+		return "The job is held", t.advise(ivoa.RemedyRelease, "`starling release {job}` lets it start.", "job", job)
 	case o != nil:
 		t.obstructed(now)
 		_, reason, _ := strings.Cut(now.Reasons[0].Text, ": ")
 		if o.Cause == verdict.Funds {
-			advice = "`starling budgets` shows what is left."
+			advice = t.advise(ivoa.RemedyInspect, "`starling budgets` shows what is left.", "what", "budgets")
 		}
 		return "The job waits: " + reason, advice
 	case store.DeferredOf(s) != nil && len(store.DeferredOf(s).After) > 0:
@@ -267,7 +244,7 @@ func (t *teller) whyWaits() (finding, advice string) {
 	case t.FirstRun != nil:
 		return t.whyFirstRunWaits()
 	case s.Array != nil:
-		return "The array's runs have not started", "`starling queue` shows what the runs wait for."
+		return "The array's runs have not started", t.advise(ivoa.RemedyInspect, "`starling queue` shows what the runs wait for.", "what", "queue")
 	case s.Remote != nil:
 		return "The job waits at the broker " + string(s.Remote.Broker) + ", which gives no reason", ""
 	case store.Repeats(s) && s.Times.Window.Earliest > t.Now:
@@ -277,7 +254,7 @@ func (t *teller) whyWaits() (finding, advice string) {
 	}
 	t.present(now)
 	if w := t.Present.Wait; w.Cause == booking.Parked || w.Reason == string(verdict.Drain) {
-		return "The job waits at " + string(t.Node) + ": " + now.Reasons[0].Text, "`starling change JOB --site SITE` moves the job to another site."
+		return "The job waits at " + string(t.Node) + ": " + now.Reasons[0].Text, "`starling change " + job + " --site SITE` moves the job to another site."
 	}
 	if s.Outlook != nil && (s.Outlook.Reason == scheduling.NoCapacity || s.Outlook.Reason == scheduling.BehindOthers || s.Outlook.Reason == scheduling.CoresKept) {
 		advice = askForLess

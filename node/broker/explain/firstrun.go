@@ -38,11 +38,13 @@ func (t *teller) whyFirstRunWaits() (finding, advice string) {
 		if t.FirstIndex == "" {
 			run = t.FirstRun.ID.String()
 		}
-		return "The array's first run waits at its site", "`starling explain " + run + "` says why."
+		return "The array's first run waits at its site", t.advise(ivoa.RemedyInspect, "`starling explain {job}` says why.", "what", "explanation", "job", run)
 	}
-	finding, advice = (&teller{Material: *t.FirstRun, out: new(Explanation)}).whyWaits()
-	if t.FirstRun.Session.Held {
-		advice = strings.ReplaceAll(advice, "JOB", run)
+	if !t.FirstRun.Session.Held { // a change is made to the whole array
+		run = t.ID.String()
 	}
+	ofRun := &teller{Material: *t.FirstRun, out: new(Explanation)}
+	finding, advice = ofRun.whyWaits(run)
+	t.remedies = append(t.remedies, ofRun.remedies...)
 	return strings.Replace(finding, "The job", "The array's first run", 1), advice
 }

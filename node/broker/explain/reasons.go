@@ -81,7 +81,9 @@ func said(template, why string, pairs ...string) (string, []string) {
 
 // add adds a reason to a chapter.
 func (t *teller) add(c *Chapter, at scheduling.Instant, kind, template string, pairs ...string) {
-	c.Reasons = append(c.Reasons, ivoa.NewMessage(at.Time(), ivoa.LevelInfo, kind, template, pairs...))
+	m := ivoa.NewMessage(at.Time(), ivoa.LevelInfo, kind, template, documents.WithRemedyOf(template, pairs)...)
+	c.Reasons = append(c.Reasons, m)
+	t.noteRemedyOf(m)
 }
 
 // offered says who asked, what was offered, and why not elsewhere.
@@ -231,7 +233,7 @@ func (t *teller) present(c *Chapter) {
 		case p.Able > 0:
 			template += agreeing(p.Able, "{able} executor can run it, but has not asked for work", "{able} executors can run it, but none has asked for work")
 		case p.Sick > 0:
-			template += "its executors are sick (`starling nodes` says why)"
+			template += "its executors are sick" + documents.AdviseSites
 		default:
 			template += "no executor that can run it is connected"
 		}

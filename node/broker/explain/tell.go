@@ -40,13 +40,15 @@ func Tell(m Material) Explanation {
 		e.Summary += "; " + warning.Text
 	}
 	e.Answer = t.answer(strings.Split(strings.TrimPrefix(e.Summary, wait), "; "))
+	e.Remedies = t.remediesIn(e.Answer)
 	return e
 }
 
 // teller gathers an explanation.
 type teller struct {
 	Material
-	out *Explanation
+	remedies []ivoa.Remedy // that the answer may have
+	out      *Explanation
 	// queue is how long the session was in the queues of batch systems, and why the longest time.
 	queue struct {
 		seconds, longest float64

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 
 	"starling/api/ivoa"
 	"starling/federation/fanout"
@@ -172,7 +173,11 @@ func foreignOption(q *Inquiry, node identity.NodeName, s *ivoa.Session, now sche
 // placeMessage says why an offer is where it is among all.
 func placeMessage(at identity.NodeName, now scheduling.Instant, place int, r placement.Ranked) ivoa.Message {
 	values := pairsOf(r.Reason.Values, "site", string(at), "rank", strconv.Itoa(place+1))
-	return ivoa.NewMessage(now.Time(), ivoa.LevelInfo, MessagePlace, "{site}: "+r.Reason.Template, values...)
+	m := ivoa.NewMessage(now.Time(), ivoa.LevelInfo, MessagePlace, "{site}: "+r.Reason.Template, values...)
+	if comparison, compares := strings.CutPrefix(r.Reason.Template, placement.RankTemplate); compares { // for clients that show the rank otherwise
+		m.Values["comparison"] = ivoa.NewMessage(now.Time(), "", "", comparison, values...).Text
+	}
+	return m
 }
 
 // pairsOf appends a reason's values to names and values that come first.

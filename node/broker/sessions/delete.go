@@ -185,9 +185,7 @@ func rerunFor(s *store.Session) string {
 func resultsDeleted(s *store.Session) error {
 	for _, m := range s.Messages {
 		if m.Kind == ivoa.MessageResultsDeleted {
-			return problem.New(problem.CodeGone,
-				"the results of job %s were deleted by %s at %s; `starling rerun %s` recreates them %s",
-				s.ID, m.Values["user"], m.Values["time"], rerunFor(s), AsNewJob)
+			return resultsGone(s, "were deleted by "+m.Values["user"]+" at "+m.Values["time"])
 		}
 	}
 	return nil

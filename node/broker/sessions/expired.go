@@ -37,7 +37,12 @@ func (svc *Service) resultsExpired(s *store.Session) error {
 	if !mayExpire(s) || len(svc.expiredAmong([]identity.UUID{s.ID})) == 0 {
 		return nil
 	}
-	return problem.New(problem.CodeGone, "the results of job %s have expired; `starling rerun %s` recreates them %s", s.ID, rerunFor(s), AsNewJob)
+	return resultsGone(s, "have expired")
+}
+
+func resultsGone(s *store.Session, how string) error {
+	return problem.New(problem.CodeGone, "the results of job %s %s", s.ID, how).
+		Advise(ivoa.RemedyRerun, "; `starling rerun "+rerunFor(s)+"` recreates them "+AsNewJob, "job", s.ID.String())
 }
 
 func mayExpire(s *store.Session) bool {

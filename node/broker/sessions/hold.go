@@ -126,7 +126,7 @@ func (svc *Service) changeQueueOfRuns(ctx context.Context, caller identity.Calle
 	}
 	if isTimeBoundRefusal(err) {
 		return problem.New(problem.CodeConflict, "the array is held, but some of its runs will still start, because their site "+
-			"allows them only at certain hours; `starling queue` lists them, and you can cancel them")
+			"allows them only at certain hours").Advise(ivoa.RemedyInspect, "; `starling queue` lists them, and you can cancel them", "what", "queue")
 	}
 	if err != nil {
 		return problem.New(problem.CodeConflict, "the array is %s, but some of its runs at other sites are not; try again (%v)", done, err)

@@ -81,9 +81,8 @@ func (svc *Service) checkRerunDeleted(ctx context.Context, caller identity.Calle
 	if isDeleted := completedLeft <= 0 && (deleted > 0 || runs == 0); err != nil || isDeleted {
 		return err
 	}
-	return problem.New(problem.CodeConflict,
-		"job %s needs these results, since it is a rerun that kept the completed runs; "+
-			"delete its results first, with `starling rm -r session:%[1]s`, or add --even-if-needed", r.ID)
+	return problem.New(problem.CodeConflict, "job %s needs these results, since it is a rerun that kept the completed runs", r.ID).
+		Advise(ivoa.RemedyForce, "; delete its results first, with `starling rm -r session:{job}`, or add --even-if-needed", "job", r.ID.String(), "until", "deleted")
 }
 
 // askSites looks for the owner's readers that the record doesn't have: the newest, and all before an upgrade is

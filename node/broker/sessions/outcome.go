@@ -81,7 +81,7 @@ func (svc *Service) whereResultsAre(node identity.NodeName) string {
 }
 
 // errLost refuses what needs the node at which a session has ended.
-func (svc *Service) errLost(node identity.NodeName, format string, values ...any) error {
+func (svc *Service) errLost(node identity.NodeName, format string, values ...any) *problem.Problem {
 	if svc.mayReturn(node) {
 		return problem.New(problem.CodeUnreachable, format, values...)
 	}
@@ -90,13 +90,14 @@ func (svc *Service) errLost(node identity.NodeName, format string, values ...any
 
 // resultsLost refuses to read the results of a session whose end only the record knows; nil for any other.
 func (svc *Service) resultsLost(s *store.Session) error {
-	const lost = "the results of job %s %s; `starling rerun %[1]s` recreates them"
+	const lost = "the results of job %s %s"
+	const advice = "; `starling rerun {job}` recreates them"
 	if s.Absent != nil && s.Absent.EndedAt != "" {
-		return svc.errLost(s.Absent.EndedAt, lost, s.ID, svc.whereResultsAre(s.Absent.EndedAt))
+		return svc.errLost(s.Absent.EndedAt, lost, s.ID, svc.whereResultsAre(s.Absent.EndedAt)).Advise(ivoa.RemedyRerun, advice, "job", s.ID.String())
 	}
 	for _, m := range s.Messages {
 		if m.Kind == ivoa.MessageResultsLost {
-			return problem.New(problem.CodeGone, lost, s.ID, m.Values["reason"])
+			return problem.New(problem.CodeGone, lost, s.ID, m.Values["reason"]).Advise(ivoa.RemedyRerun, advice, "job", s.ID.String())
 		}
 	}
 	return nil

@@ -103,7 +103,8 @@ func (svc *Service) holdPending(tx *engine.Tx, did audit.Event, array *store.Ses
 		return problem.New(problem.CodeConflict, "%s", store.WhyQuarantined(array))
 	}
 	if !hold && array.Held {
-		return problem.New(problem.CodeConflict, "its whole array is held: `starling release %s` releases all runs", array.ID)
+		return problem.New(problem.CodeConflict, "its whole array is held").
+			Advise(ivoa.RemedyRelease, ": `starling release {job}` releases all runs", "job", array.ID.String())
 	}
 	a.Held = a.Held.Set(position, position+1, hold)
 	a.HeldByOperator = a.HeldByOperator.Set(position, position+1, hold && max(locked, c.lockOn(array)) == operatorsLock)

@@ -102,7 +102,8 @@ func errNoRun(array *ivoa.Session, id identity.JobID, missing string) error {
 	case allAnswered && a.Pending == "" && a.Runs > a.Running+a.Completed+a.Failed:
 		return problem.New(problem.CodeConflict, "array %s hasn't submitted run %s yet, and its node must be upgraded to show or change a run before that", id.Session, id.Run)
 	}
-	return problem.New(problem.CodeUnavailable, "no reachable site has job %s%s; `starling explain %s` shows its array", id, missing, id.Session)
+	return problem.New(problem.CodeUnavailable, "no reachable site has job %s%s", id, missing).
+		Advise(ivoa.RemedyInspect, "; `starling explain {job}` shows its array", "what", "explanation", "job", id.Session.String())
 }
 
 // Job is Anywhere for either form of id.

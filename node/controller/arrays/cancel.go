@@ -29,8 +29,9 @@ func (svc *Service) stopIfFailing(tx *engine.Tx, s *store.Session) {
 		return
 	}
 	change(tx, s, func(s *store.Session, a *store.Array) {
-		store.Tell(s, tx.Now(), ivoa.LevelError, "stopped by --max-failures {limit}, with {left} of its runs unfinished; `starling rerun {array} --failed` runs the rest",
-			"limit", strconv.Itoa(a.MaxFailures), "left", strconv.Itoa(a.Total-a.Completed-a.Failed), "array", s.ID.String())
+		const advice = "; `starling rerun {array} --failed` runs the rest"
+		store.Tell(s, tx.Now(), ivoa.LevelError, "stopped by --max-failures {limit}, with {left} of its runs unfinished"+advice, ivoa.WithRemedy(ivoa.RemedyRerun, advice,
+			"limit", strconv.Itoa(a.MaxFailures), "left", strconv.Itoa(a.Total-a.Completed-a.Failed), "array", s.ID.String())...)
 		store.Fire(s, store.EventFail, tx.Now())
 	})
 }

@@ -44,7 +44,7 @@ func (svc *Service) end(tx *engine.Tx, s *store.Session, why string) {
 		switch {
 		case d.Files == 0 && why != "":
 			store.Tell(s, now, ivoa.LevelError, but+"their results were not sent: {reason}. "+
-				"They are kept here: `starling files {session} --all -d DIR` fetches them", "reason", why, "session", s.ID.String())
+				"They are kept here"+adviseFetching, ivoa.WithRemedy(ivoa.RemedyDownload, adviseFetching, "reason", why, "session", s.ID.String())...)
 		case missing > 0:
 			store.Tell(s, now, ivoa.LevelError, but+notSent, pairs(s, d, why)...)
 		case why != "" && d.Lost.Count == 0:
@@ -72,14 +72,18 @@ func Arrived(s *ivoa.Session) bool {
 		slices.ContainsFunc(s.Meta.Messages, func(m ivoa.Message) bool { return m.Kind == store.MessageResults && m.Level == ivoa.LevelInfo })
 }
 
-const notSent = "{missing} of {files} files were not sent: {reason}. They are kept here: " +
-	"`starling send {session}` sends them again, and `starling files {session} --all -d DIR` fetches them"
+const (
+	adviseFetching = ": `starling files {session} --all -d DIR` fetches them"
+	adviseSending  = ": `starling send {session}` sends them again, and `starling files {session} --all -d DIR` fetches them"
+	adviseKept     = ". `starling files {session} --all -d DIR` fetches everything that the site has"
 
-const leftOut = "some results were left out, because the target can't hold them or the site couldn't keep them: {names}. " +
-	"`starling files {session} --all -d DIR` fetches everything that the site has; a home or a directory store can hold links and empty directories"
+	notSent = "{missing} of {files} files were not sent: {reason}. They are kept here" + adviseSending
+	leftOut = "some results were left out, because the target can't hold them or the site couldn't keep them: {names}" +
+		adviseKept + "; a home or a directory store can hold links and empty directories"
+)
 
 func lostPairs(s *store.Session, d *store.Delivery) []string {
-	return []string{"names", listed(d.Lost.First, d.Lost.Count), "session", s.ID.String()}
+	return ivoa.WithRemedy(ivoa.RemedyInspect, adviseKept, "what", "results", "names", listed(d.Lost.First, d.Lost.Count), "session", s.ID.String())
 }
 
 // tellChanges says what has arrived in another form than it was written.
@@ -93,7 +97,8 @@ func tellChanges(s *store.Session, now scheduling.Instant, d *store.Delivery) {
 }
 
 func pairs(s *store.Session, d *store.Delivery, why string) []string {
-	return []string{"missing", strconv.Itoa(d.Missing()), "files", strconv.Itoa(d.Files), "reason", why, "session", s.ID.String()}
+	return ivoa.WithRemedy(ivoa.RemedyDownload, adviseSending,
+		"missing", strconv.Itoa(d.Missing()), "files", strconv.Itoa(d.Files), "reason", why, "session", s.ID.String())
 }
 
 // endAgain ends a delivery that was asked for when the session had ended. It stays as it is.

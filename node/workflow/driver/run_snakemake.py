@@ -18,7 +18,7 @@ from types import SimpleNamespace
 from typing import Any, AsyncIterator, Callable, Dict, List, Set, Tuple
 
 from placeholders import PARAMETERS, Placeholders
-from service import Refused, Service
+from service import NoSite, Refused, Service
 from step_files import ABSENT, RESERVED, TOP, flagged, inputs_of, inside, logs_of, members, outputs_of, pack, pack_sources, paths, walk
 
 DRIVER = os.path.abspath(sys.path.pop(0))  # its modules must not hide the workflow's own
@@ -68,9 +68,9 @@ class Client:
             try:
                 return self.service.create(task)
             except Refused as error:
-                reason = str(error)
+                reason, has_no_site = str(error), isinstance(error, NoSite)
             # As on one machine, threads are a maximum. The reason may be that of one site only.
-            if task["resources"]["cpu_cores"] > 1 and reason.startswith("no site runs"):
+            if task["resources"]["cpu_cores"] > 1 and has_no_site:
                 task["resources"]["cpu_cores"] //= 2
                 continue
             self.failures[task["name"]] = "step %s was refused: %s" % (task["name"], reason)

@@ -21,6 +21,10 @@ class Refused(Exception):
     """The node's reason."""
 
 
+class NoSite(Refused):
+    """No site runs the task."""
+
+
 class Conflict(Refused):
     """The offer for a task was withdrawn before it was accepted, as when another step took the cores."""
 
@@ -56,7 +60,7 @@ class Service:
             if answer.status_code == 429:  # the node is there, and a step may have to wait for long
                 deadline = time.monotonic() + MAX_OUTAGE
             if answer.status_code not in (429, 502, 503, 504) or time.monotonic() > deadline:
-                raise (Conflict if answer.status_code == 409 else Refused)(reason(answer))
+                raise refusal(answer)
             if (delay := answer.headers.get("Retry-After", "")).isdecimal():
                 time.sleep(min(int(delay), 60))
 
@@ -93,9 +97,12 @@ class Service:
                 raise Refused(f"{to.tell()} bytes came instead of {size}")
 
 
-def reason(answer: Any) -> str:
+def refusal(answer: Any) -> Refused:
     try:
         problem = answer.json()
-        return str(problem.get("detail") or problem["msg"])
+        reason = str(problem.get("detail") or problem["msg"])
     except (ValueError, KeyError):
-        return f"the node answers {answer.status_code} {answer.reason}"
+        problem, reason = {}, f"the node answers {answer.status_code} {answer.reason}"
+    if answer.status_code == 409:
+        return Conflict(reason)
+    return NoSite(reason) if problem.get("type") == "urn:starling:problem:refused" else Refused(reason)

@@ -13,7 +13,7 @@ from cwltool.pathmapper import MapperEnt, PathMapper
 from images import NO_IMAGE, image_of
 from locations import is_remote
 from placeholders import PARAMETERS
-from service import Refused
+from service import NoSite
 from steps import Step
 
 log = logging.getLogger("cwltool")
@@ -69,9 +69,9 @@ class TaskStep(Step):
         while True:
             try:
                 return str(self.within.service.create(task))
-            except Refused as reason:
+            except NoSite:
                 cores = task["resources"]["cpu_cores"]
-                if not is_hint or cores < 2 or not str(reason).startswith("no site runs"):
+                if not is_hint or cores < 2:
                     raise
                 log.warning("[job %s] is refused with the %d cores of its hint, and asks for %d", self.name, cores, cores // 2)
                 task["resources"]["cpu_cores"] = cores // 2
