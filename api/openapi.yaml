@@ -3689,6 +3689,7 @@ components:
         phase: {$ref: "#/components/schemas/SessionPhase"}
         message: {type: string}
         warning: {type: boolean, description: "The message says that the session's site is lost, or why it can't move."}
+        runFailed: {type: boolean, description: "The message reports that a run of the array has failed."}
         progress: {type: number, minimum: 0, maximum: 1}
         start: {allOf: [{$ref: "#/components/schemas/Time"}], description: "When what waits in the queue of a batch system is expected to begin; the message says what for."}
     FileList:

@@ -17,14 +17,15 @@ import (
 
 // Event is something that happened to a session.
 type Event struct {
-	Seq      uint64            `json:"seq"`
-	Time     time.Time         `json:"time"`
-	Type     string            `json:"type"`
-	Phase    ivoa.SessionPhase `json:"phase"`
-	Message  string            `json:"message"`
-	Warning  bool              `json:"warning,omitzero"`
-	Progress *float64          `json:"progress"`
-	Start    time.Time         `json:"start"` // when what waits is expected to begin
+	Seq       uint64            `json:"seq"`
+	Time      time.Time         `json:"time"`
+	Type      string            `json:"type"`
+	Phase     ivoa.SessionPhase `json:"phase"`
+	Message   string            `json:"message"`
+	Warning   bool              `json:"warning,omitzero"`
+	RunFailed bool              `json:"runFailed,omitzero"` // the message reports that of one of an array's runs
+	Progress  *float64          `json:"progress"`
+	Start     time.Time         `json:"start"` // when what waits is expected to begin
 }
 
 // The types of events.

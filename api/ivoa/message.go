@@ -97,6 +97,14 @@ func NewMessage(at time.Time, level Level, kind, template string, pairs ...strin
 	return m
 }
 
+// FailedRun returns the run that an array's message reports as failed: its index, which its file or value may follow.
+func (m Message) FailedRun() string {
+	if m.Values["phase"] != string(SessionFailed) {
+		return ""
+	}
+	return m.Values["run"]
+}
+
 // Unreachable returns the warning that the session's phase is only the last that is known, or "".
 func (s *Session) Unreachable() string {
 	if s.Meta == nil {

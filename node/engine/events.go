@@ -19,18 +19,19 @@ const (
 
 // Event is something that happened to a session.
 type Event struct {
-	Seq      uint64            `json:"seq,omitempty"` // 0 of passing events
-	Time     time.Time         `json:"time"`
-	Type     string            `json:"type"`
-	Phase    ivoa.SessionPhase `json:"phase,omitempty"`
-	Message  string            `json:"message,omitempty"`
-	Warning  bool              `json:"warning,omitzero"` // its site is lost, so nothing more may come for long
-	Progress *float64          `json:"progress,omitempty"`
-	Start    time.Time         `json:"start,omitzero"` // when what waits is expected to begin
+	Seq       uint64            `json:"seq,omitempty"` // 0 of passing events
+	Time      time.Time         `json:"time"`
+	Type      string            `json:"type"`
+	Phase     ivoa.SessionPhase `json:"phase,omitempty"`
+	Message   string            `json:"message,omitempty"`
+	Warning   bool              `json:"warning,omitzero"` // its site is lost, so nothing more may come for long
+	RunFailed bool              `json:"runFailed,omitzero"`
+	Progress  *float64          `json:"progress,omitempty"`
+	Start     time.Time         `json:"start,omitzero"` // when what waits is expected to begin
 }
 
 func EventOf(step store.Step) Event {
-	e := Event{Seq: step.Seq, Time: step.At.Time(), Type: EventPhase, Phase: step.Phase, Message: step.Message}
+	e := Event{Seq: step.Seq, Time: step.At.Time(), Type: EventPhase, Phase: step.Phase, Message: step.Message, RunFailed: step.RunFailed}
 	if step.Phase == "" {
 		e.Type = EventMessage
 	}

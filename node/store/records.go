@@ -364,6 +364,8 @@ type Step struct {
 	At      scheduling.Instant `json:"at"`
 	Phase   ivoa.SessionPhase  `json:"phase,omitzero"`
 	Message string             `json:"message,omitzero"`
+	// RunFailed says that the message reports the failure of one of an array's runs.
+	RunFailed bool `json:"runFailed,omitzero"`
 }
 
 // Attempt is the despatch that a session is under, or was last.

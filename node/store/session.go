@@ -20,7 +20,7 @@ func AttemptMessage(s *Session, level ivoa.Level, why string, now scheduling.Ins
 func Tell(s *Session, now scheduling.Instant, level ivoa.Level, template string, pairs ...string) {
 	m := ivoa.NewMessage(now.Time(), level, MessageAttempt, template, pairs...)
 	s.Messages = AppendMessage(s.Messages, m)
-	Note(s, Step{At: now, Message: m.Text})
+	Note(s, Step{At: now, Message: m.Text, RunFailed: m.FailedRun() != ""})
 }
 
 // Retell tells something in place of what was told with earlier values.

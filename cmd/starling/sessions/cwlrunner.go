@@ -59,6 +59,8 @@ site has. Ctrl-C cancels the run.`,
 	return cmd
 }
 
+// cwlNo goes by the words of the refusal, since released nodes have no other sign of a requirement that no site meets, and
+// scripts rely on the exit status.
 func cwlNo(a *cli.App, set *ivoa.OfferSet) error {
 	printNo(a.WithTables(a.Err, a.ErrWidth), set)
 	for _, m := range messagesOf(&set.Component) {

@@ -8,11 +8,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/display"
-	"starling/federation/text"
 )
-
-// runFailed matches an array's message about one run. Events have only its text.
-var runFailed = text.Pattern(`(?s)^run \d+ (?:\(.*\) )?has FAILED, job `)
 
 // maxReasons is how many different failures an array's summary has.
 const maxReasons = 5
@@ -41,7 +37,7 @@ func (r *runs) withFoldedFailures(messages []ivoa.Message) []ivoa.Message {
 		}
 		indices[reason], isListed[run.UUID()] = append(indices[reason], index), true
 	}
-	messages = slices.DeleteFunc(messages, func(m ivoa.Message) bool { return runFailed().MatchString(m.Text) && isListed[m.Values["session"]] })
+	messages = slices.DeleteFunc(messages, func(m ivoa.Message) bool { return m.FailedRun() != "" && isListed[m.Values["session"]] })
 	slices.SortStableFunc(reasons, func(x, y string) int { return cmp.Compare(len(indices[y]), len(indices[x])) })
 	for _, reason := range reasons[:min(len(reasons), maxReasons)] {
 		messages = append(messages, ivoa.Message{Level: ivoa.LevelError, Text: runsText(indices[reason], labels) + " FAILED: " + reason})
@@ -53,15 +49,17 @@ func (r *runs) withFoldedFailures(messages []ivoa.Message) []ivoa.Message {
 	return messages
 }
 
-var attemptPrefix = text.Pattern(`^attempt \d+ (?:FAILED: )?`)
-
 // whyFailed is a job's last error, without the number of its attempt.
 func whyFailed(job *ivoa.Session) string {
 	messages := warnings(messagesOf(&job.Component))
 	for _, level := range []ivoa.Level{ivoa.LevelError, ivoa.LevelWarn} {
 		for _, m := range slices.Backward(messages) {
-			if m.Level == level {
-				return attemptPrefix().ReplaceAllString(m.Text, "")
+			switch {
+			case m.Level != level:
+			case m.Values["attempt"] != "" && m.Values["reason"] != "":
+				return strings.TrimPrefix(m.Values["reason"], string(ivoa.SessionFailed)+": ")
+			default:
+				return m.Text
 			}
 		}
 	}

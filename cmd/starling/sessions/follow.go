@@ -223,7 +223,7 @@ func (s *story) sayMessage(e client.Event, line *display.Progress) {
 	if s.printed == nil {
 		s.printed = map[string]bool{}
 	}
-	if runFailed().MatchString(e.Message) && !s.verbose { // the summary has all, with those alike in one line
+	if e.RunFailed && !s.verbose { // the summary has all, with those alike in one line
 		if s.saidFailure {
 			return
 		}
