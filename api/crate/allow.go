@@ -78,10 +78,8 @@ func Exported(r *ivoa.ExecutionRequest) (paths []string) {
 // mayBeStore errs towards yes: "#3" names a resource by its position, and an array can give each run another location.
 func mayBeStore(r *ivoa.ExecutionRequest, resource string) bool {
 	return strings.HasPrefix(resource, "#") || slices.ContainsFunc(r.Data, func(d ivoa.DataResource) bool {
-		simple, is := d.(*ivoa.SimpleDataResource)
-		if !is || resource != simple.Name() && resource != simple.UUID() {
-			return false
-		}
-		return simple.Location.Kind() == ivoa.InStore || r.Schedule != nil && r.Schedule.Timing != nil
+		location, isNamed := ivoa.LocationOf(d), resource == d.Base().Name() || resource == d.Base().UUID()
+		_, isSimple := d.(*ivoa.SimpleDataResource)
+		return isSimple && isNamed && (location.Kind() == ivoa.InStore || r.Schedule != nil && r.Schedule.Timing != nil)
 	})
 }

@@ -290,9 +290,3 @@ func ParseSelection(at string) (s Selection, is bool) {
 	runs, err := wholeNumber(parts[2])
 	return Selection{Session: parts[0], Run: parts[1], Runs: runs, Layer: layer, Path: strings.TrimSuffix(rest, "/")}, err == nil
 }
-
-// IsSelection reports whether a place is that of a Selection.
-func (s Stored) IsSelection() bool {
-	_, is := ParseSelection(s.Path)
-	return is && s.Store == StoreSessions
-}

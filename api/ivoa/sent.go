@@ -28,16 +28,7 @@ func (f SentFile) Directory() bool { return f.Name == "" || strings.HasSuffix(f.
 
 // Location writes the file's location.
 func (f SentFile) Location() Location {
-	return ParseLocation(SchemeSent + "://" + f.Node + "/uploads/" + f.SHA256 + "/" + f.PathName())
-}
-
-// PathName is the file's name as a location has it.
-func (f SentFile) PathName() string {
-	name, slash := strings.CutSuffix(f.Name, "/")
-	if slash {
-		return url.PathEscape(name) + "/"
-	}
-	return url.PathEscape(name)
+	return ParseLocation(SchemeSent + "://" + f.Node + "/uploads/" + f.SHA256 + "/" + EscapePath(f.Name))
 }
 
 var errSent = errors.New("want starling://NODE/uploads/SHA256/NAME, as `starling run` makes it of a file that it has sent")

@@ -155,7 +155,7 @@ func checkLocations(request *ivoa.ExecutionRequest, indices ivoa.Indices) error 
 	}
 	for _, f := range request.Files() {
 		location := ivoa.LocationOf(f.Data)
-		if location.Kind() != ivoa.InStore || !varies(f.Data, timing) {
+		if !isStored(f.Data) || !varies(f.Data, timing) {
 			continue
 		}
 		for n := range indices.Count {

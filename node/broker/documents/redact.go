@@ -60,17 +60,17 @@ const secretPrefix = 8
 func NewRedactor(job *ivoa.Components) Redactor {
 	var pairs []string
 	for _, f := range job.Files() {
-		simple, is := f.Data.(*ivoa.SimpleDataResource)
-		if !is {
+		location := ivoa.LocationOf(f.Data)
+		if location.IsZero() {
 			continue
 		}
-		u := ivoa.SplitURL(simple.Location.Unredacted())
+		u := ivoa.SplitURL(location.Unredacted())
 		url := u.Base + u.Query
 		if hasSecretQuery(u) {
 			pairs = append(pairs, url, u.Base+"?"+ivoa.Hidden)
 		}
 		end := path.Base(url)
-		if strings.HasSuffix(strings.TrimRight(redactLocation(url), "/"), end) || !strings.Contains(simple.Name(), end) {
+		if strings.HasSuffix(strings.TrimRight(redactLocation(url), "/"), end) || !strings.Contains(f.Data.Base().Name(), end) {
 			continue
 		}
 		if at := strings.Index(end, "?"); at >= 0 && !strings.Contains(end[:at], "@") {

@@ -214,7 +214,7 @@ func (r *reader) stageDataset(d ivoa.DataResource, f bandwidth.Fetch, copies [][
 // stageSingle says how data come that are one file, or a directory of a store.
 func (r *reader) stageSingle(d ivoa.DataResource, f bandwidth.Fetch, copies []copied) {
 	s, kind := store.Staging{Source: f.Source, Bytes: max(dataBytes(d), 0), Local: f.Local}, d.Base().Kind
-	simple, isSimple := d.(*ivoa.SimpleDataResource)
+	_, isSimple := d.(*ivoa.SimpleDataResource)
 	if f.Choice >= 0 {
 		s.Host = copies[f.Choice].host && !f.Local
 	}
@@ -235,7 +235,7 @@ func (r *reader) stageSingle(d ivoa.DataResource, f bandwidth.Fetch, copies []co
 	if isLayer(d) {
 		r.DataKinds = AddOnce(r.DataKinds, despatch.KindChanges)
 	}
-	if isSimple && nameOfItsOwn(simple.Location) != "" {
+	if nameOfItsOwn(ivoa.LocationOf(d)) != "" {
 		r.DataKinds = AddOnce(r.DataKinds, despatch.KindTask)
 	}
 	if _, others := checksumsOf(d); len(others) > 0 {

@@ -245,13 +245,13 @@ func (r *reader) volumeOf(i int) *ivoa.SimpleVolumeMount {
 // directoryOf is where a program finds an input that is a directory; "" if it has no volume.
 func (r *reader) directoryOf(i int) string {
 	v := r.volumeOf(i)
-	simple, is := r.Request.Data[i].(*ivoa.SimpleDataResource)
-	if v == nil || !is {
+	if v == nil {
 		return ""
 	}
-	at, _ := simple.Location.Stored()
-	upload, _ := simple.Location.Upload()
-	return path.Join(v.Path, cmp.Or(simple.Location.Name(), at.Name(), upload.Name))
+	location := ivoa.LocationOf(r.Request.Data[i])
+	at, _ := location.Stored()
+	upload, _ := location.Upload()
+	return path.Join(v.Path, cmp.Or(location.Name(), at.Name(), upload.Name))
 }
 
 // volumeAt is the last volume of the component at a place. Volumes still refer to components by name.

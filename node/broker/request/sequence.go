@@ -141,8 +141,8 @@ func volumesOf(s *store.Session, request *ivoa.ExecutionRequest) (volumes []desp
 // wholeOf says of a piece of data what to expect.
 func wholeOf(d ivoa.DataResource) despatch.Stage {
 	stage := despatch.Stage{Bytes: dataBytes(d)}
-	if simple, ok := d.(*ivoa.SimpleDataResource); ok {
-		stage.Location, stage.Bytes, stage.File = simple.Location.Address().Unredacted(), simple.Location.Bytes(), nameOfItsOwn(simple.Location)
+	if location := ivoa.LocationOf(d); !location.IsZero() {
+		stage.Location, stage.Bytes, stage.File = location.Address().Unredacted(), location.Bytes(), nameOfItsOwn(location)
 	}
 	stage.SHA256, stage.Checksums = checksumsOf(d)
 	return stage

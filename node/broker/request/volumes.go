@@ -1,8 +1,8 @@
 package request
 
 import (
+	"cmp"
 	"fmt"
-	"net/url"
 	"path"
 	"slices"
 	"strconv"
@@ -238,18 +238,12 @@ func fileNames(d ivoa.DataResource, location ivoa.Location) (names []string) {
 }
 
 // fileName is the name under which data are staged; "" where only their executor knows.
-func fileName(d ivoa.DataResource, location ivoa.Location) string {
-	if simple, ok := d.(*ivoa.SimpleDataResource); ok {
-		if name := simple.Location.Name(); name != "" {
-			return name
-		}
-		location = simple.Location
+func fileName(d ivoa.DataResource, staged ivoa.Location) string {
+	location := cmp.Or(ivoa.LocationOf(d), staged.Address())
+	if name := location.FileName(); name != "." { // as a URL without a path has it
+		return name
 	}
-	u, err := url.Parse(location.Unredacted())
-	if err != nil || u.Path == "" {
-		return ""
-	}
-	return path.Base(u.Path)
+	return ""
 }
 
 // goodMountPath takes one way of writing a path, so that two of them tell whether one

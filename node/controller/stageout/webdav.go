@@ -30,7 +30,7 @@ func parentOf(u *url.URL) *url.URL {
 
 // putDirectory makes an empty directory.
 func (w *web) putDirectory(ctx context.Context, location string, token identity.Secret) error {
-	dir, err := url.Parse(ivoa.SplitURL(location).AsDirectory().String())
+	dir, err := url.Parse(ivoa.SplitURL(location).Below("").String())
 	if err != nil {
 		return errNoURL
 	}

@@ -211,10 +211,7 @@ func sameContent(one, other ivoa.Location) bool {
 func hasUploads(s *ivoa.Session) bool {
 	return slices.ContainsFunc(s.Data, func(d ivoa.DataResource) bool {
 		simple, is := d.(*ivoa.SimpleDataResource)
-		if !is {
-			return false
-		}
-		return simple.Location.Kind() == ivoa.Upload || simple.Location.IsZero() // each run has its own
+		return is && (simple.Location.Kind() == ivoa.Upload || simple.Location.IsZero()) // each run has its own
 	})
 }
 

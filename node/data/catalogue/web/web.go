@@ -30,12 +30,9 @@ func New(o Options) *Catalogue { return &Catalogue{o} }
 
 // Knows implements catalogue.Catalogue. Nobody is asked for a size that the request says.
 func (c *Catalogue) Knows(d ivoa.DataResource) bool {
-	simple, ok := d.(*ivoa.SimpleDataResource)
-	if !ok || !Serves(simple.Location.Unredacted()) {
-		return false
-	}
-	_, known := (ivoa.FoundFile{Size: simple.Location.Bytes(), Checksums: []ivoa.Checksum{{Type: "sha256", Value: simple.Location.Checksums()["sha256"]}}}).Bytes()
-	return !known
+	location := ivoa.LocationOf(d)
+	_, known := (ivoa.FoundFile{Size: location.Bytes(), Checksums: []ivoa.Checksum{{Type: "sha256", Value: location.Checksums()["sha256"]}}}).Bytes()
+	return !known && Serves(location.Unredacted())
 }
 
 // Serves reports whether a location is one of a web server.
