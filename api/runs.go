@@ -58,7 +58,7 @@ func (s *Server) pendingRun(v *web.Context, id identity.JobID, run *ivoa.Session
 		})
 	case path == "/rerun" && over(run.Phase):
 		return problem.New(problem.CodeConflict, "run %s has never started, and can be repeated only with its array", id.Run).
-			Advise(ivoa.RemedyRerun, ": `starling rerun {job} --failed`", "job", id.Session.String())
+			Advise(ivoa.RemedyRerun, ": `starling rerun {job} --failed`", "job", id.Session.String(), "runs", "failed")
 	case !web.SafeMethod(method):
 	case path == "":
 		media, err := v.Negotiate()

@@ -23,7 +23,7 @@ type Event struct {
 	Phase     ivoa.SessionPhase `json:"phase"`
 	Message   string            `json:"message"`
 	Warning   bool              `json:"warning,omitzero"`
-	RunFailed bool              `json:"runFailed,omitzero"` // the message reports that of one of an array's runs
+	RunFailed bool              `json:"runFailed,omitzero"` // the message reports that a run of the array has failed
 	Progress  *float64          `json:"progress"`
 	Start     time.Time         `json:"start"` // when what waits is expected to begin
 }

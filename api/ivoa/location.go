@@ -26,8 +26,8 @@ import (
 type Location struct {
 	text string
 	kind LocationKind
-	// place is set for a valid location in a store or among the uploads. That of an upload has the path SHA256/NAME.
-	// For a job's results and its working directory, Store is the job.
+	// place holds the parsed address. An upload has the path SHA256/NAME. The kinds OfJob and OfWorkdir have no node, and
+	// keep the job's id in the field Store.
 	place   Stored
 	invalid string // the error, as a text so that locations can be compared
 	options locationOptions

@@ -49,7 +49,9 @@ func TestEveryKindOfLocationInEveryUse(t *testing.T) {
 		{"main.cwl", External, "", ""},
 		{"https://h/d/", External, "directory=true", ""},
 		{"https://u:SECRET@h/a@b?SECRET", External, "", "https://h/a@b"},
-		{"https://u:SECRET/?@h/a?SECRET", External, "", "https://h/a"},
+		{"https://u:SECRET/?@h/a?SECRET", External, "", "https://(hidden)"},
+		{"https://h{value}:80/a?user=u@h&SECRET", External, "", "https://h{value}:80/a"},
+		{"https://[::1]/a@b?user=u@h&SECRET", External, "", "https://[::1]/a@b"},
 		{"vos://h~v/{index}", External, "", ""},
 		{uploads + "/a%20b", Upload, "site=a upload=a b", ""},
 		{uploads + "/", Upload, "site=a upload= directory=true", ""},
@@ -114,7 +116,9 @@ func FuzzParseLocation(f *testing.F) {
 		l := ParseLocation(text)
 		require.Equal(t, text, l.Unredacted())
 		require.Equal(t, ParseLocation(l.Address().Unredacted()), l.Address())
-		require.NotContains(t, l.String(), "?")
+		if !strings.Contains(text, "SECRET") {
+			require.NotContains(t, ParseLocation(text+"?user=a@SECRET").String(), "SECRET")
+		}
 		require.True(t, l.WithExisted(true).Existed())
 		require.False(t, l.WithExisted(false).Existed())
 	})

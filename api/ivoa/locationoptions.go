@@ -14,7 +14,7 @@ import (
 //	sha256=…  a checksum, also of another algorithm
 //	size=…    the size in bytes, which the file must have
 //	name=…    the name of the file in the job
-//	about=…   the size that a node has measured, which binds nobody
+//	about=…   the size that a node has measured, for estimates only
 //	existed   a node's mark on a mounted directory that was there at the submission, and must not be made anew
 //
 // As part of the request, they reach runs, reruns and other sites. A node ignores an option that it doesn't know.
@@ -43,7 +43,7 @@ func (l Location) Bytes() int64 { return l.options.bytes }
 // About is the size that a node has measured; 0: none has.
 func (l Location) About() int64 { return l.options.about }
 
-// Existed reports whether a node has marked the directory so.
+// Existed reports whether the directory was there when its job was submitted.
 func (l Location) Existed() bool { return l.options.existed }
 
 // Checksums returns a new map by algorithm, as NewChecksum writes both; nil if there are none.
@@ -165,6 +165,14 @@ func (o *locationOptions) readSize(value string) error {
 }
 
 func (o *locationOptions) readName(escaped string) error {
+	escaped, after, hasMore := strings.Cut(escaped, "#")
+	algorithm, value, _ := strings.Cut(after, "=")
+	if _, err := NewChecksum(algorithm, value); err == nil { // a second # was typed for a &
+		return errors.Join(o.readName(escaped), o.addChecksum(algorithm, value))
+	}
+	if hasMore {
+		escaped += "#" + after
+	}
 	name, err := url.PathUnescape(escaped)
 	if err != nil || !IsFileName(name) {
 		return errors.New("what follows #name= must be the name of a file, without slashes")

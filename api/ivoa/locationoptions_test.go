@@ -94,7 +94,7 @@ func FuzzParseContent(f *testing.F) {
 
 func TestAChecksumIsNotTakenForAPlaceInTheFile(t *testing.T) {
 	sum := strings.Repeat("a", 32)
-	for _, before := range []string{"checksum=md5:", "hdu=1#md5=", "hdu=1;MD5=", "md5%3D"} {
+	for _, before := range []string{"checksum=md5:", "hdu=1#md5=", "name=a.csv#md5=", "hdu=1;MD5=", "md5%3D"} {
 		content, err := contentOf("https://h/x#" + before + sum)
 		require.NoError(t, err)
 		assert.Equal(t, map[string]string{"md5": sum}, content.Checksums, before)

@@ -2,7 +2,6 @@ package ivoa
 
 import (
 	"maps"
-	"slices"
 	"time"
 )
 
@@ -17,7 +16,7 @@ type Remedy struct {
 
 // The kinds of remedy. A client shows the sentence as it is for a kind that it doesn't know.
 const (
-	RemedyRerun      = "rerun"    // values: job; more is time, memory or storage
+	RemedyRerun      = "rerun"    // values: job; more is time, memory or storage; runs is "failed" for only those
 	RemedyResubmit   = "resubmit" // values: with is image, requirements or modules
 	RemedyRelease    = "release"
 	RemedyCancel     = "cancel"
@@ -44,7 +43,18 @@ const (
 
 // WithRemedy adds a remedy to the pairs for NewMessage. The advice is a part of the message's template.
 func WithRemedy(kind, advice string, pairs ...string) []string {
-	return append(slices.Clip(pairs), valueRemedy, kind, valueAdvice, NewRemedy(kind, advice, pairs...).Advice)
+	return NewRemedy(kind, advice, pairs...).Pairs()
+}
+
+// Pairs returns the remedy as pairs for NewMessage, for a message that quotes its sentence. The zero remedy has none.
+func (r Remedy) Pairs() (pairs []string) {
+	if r.Kind == "" {
+		return nil
+	}
+	for name, value := range r.Values {
+		pairs = append(pairs, name, value)
+	}
+	return append(pairs, valueRemedy, r.Kind, valueAdvice, r.Advice)
 }
 
 // Remedy returns the remedy that a message names.

@@ -35,10 +35,9 @@ func (u URL) Redacted() string {
 		return u.Base
 	}
 	authority, _, _ := strings.Cut(rest, "/")
-	if at := strings.LastIndexByte(u.String(), '@'); at >= 0 {
-		if _, err := url.Parse("//" + authority); err != nil { // its password has an unescaped /, ? or #
-			return scheme + "://" + SplitURL(u.String()[at+1:]).Base
-		}
+	_, port, _ := strings.Cut(authority[strings.LastIndexAny(authority, "@]")+1:], ":")
+	if digits(port) != len(port) && strings.Contains(u.String()[len(scheme+"://"+authority):], "@") {
+		return scheme + "://" + Hidden // the "port" may be the start of a password with an unescaped /, ? or #
 	}
 	return scheme + "://" + rest[strings.LastIndexByte(authority, '@')+1:]
 }

@@ -145,10 +145,7 @@ func (v *Context) Problem(err error) ProblemDocument {
 
 // Message is a problem as a message of a document.
 func (v *Context) Message(problem *problem.Problem) ivoa.Message {
-	pairs := []string{"detail", problem.Detail}
-	if r := problem.Remedy; r.Kind != "" {
-		pairs = ivoa.WithRemedy(r.Kind, r.Advice, pairs...)
-	}
+	pairs := append(problem.Remedy.Pairs(), "detail", problem.Detail)
 	m := ivoa.NewMessage(v.Began, ivoa.LevelError, ProblemPrefix+string(problem.Code), "{detail}", pairs...)
 	if problem.Verdict.Cause != "" {
 		m.Values["cause"] = string(problem.Verdict.Cause)

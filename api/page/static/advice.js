@@ -3,7 +3,7 @@
 
 /** @typedef {{kind?: string, advice?: string, values?: Record<string, string>}} Remedy */
 
-// By kind, and by the value that says more. The advice is left out where the page has a button or a part for it.
+// The key is the kind, followed by the value `more` or `with`. The advice is left out where the page has a button or a part for it.
 const ownAdvice = new Map([
   ["rerun", ""],
   ["rerun time", "Run it again with a longer time limit."],

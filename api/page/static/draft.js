@@ -289,7 +289,7 @@ export function requestOf(draft) {
 
 const payer = { member: "proposal", header: "Starling-Proposal", flag: "--proposal" };
 
-// optionsOf lays the form's fields over the earlier job's options. That job was shared with its own payer alone.
+// optionsOf lays the form's fields over the earlier job's options. A job with another payer is no longer shared.
 export function optionsOf(draft) {
   const { placement, priority, proposal, before, optionTable } = draft,
   shared = before?.options.shared && !hasNewPayer(draft);

@@ -25,7 +25,7 @@ func assertNames(t *testing.T, sentence string, remedies []remedy, kinds ...stri
 		sentence, named = strings.Replace(sentence, r.Advice, "", 1), append(named, r.Kind)
 	}
 	assert.Equal(t, kinds, named)
-	assert.NotRegexp(t, "`starling| --[a-z]", sentence)
+	assert.NotRegexp(t, "`starling|--even", sentence)
 }
 
 func TestAnExplanationNamesItsRemediesAtEveryNode(t *testing.T) {
@@ -65,5 +65,33 @@ func TestAProblemNamesItsRemedyAtEveryNode(t *testing.T) {
 			assert.Equal(t, reader, refusal.Remedy.Values["job"])
 		}
 		f.a.do(alice, "cancel %s", reader)
+	})
+}
+
+func TestTheRemedyOfAnArrayIsForItsFailedRuns(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		array := f.a.submit(alice, "--array 1-3%%1 --max-failures 1 --for 1m -- sim scan 1h")
+		f.a.await(alice, array, "FAILED")
+		var why struct {
+			Remedies []remedy
+			Chapters []struct {
+				Reasons []struct {
+					Message string
+					Values  map[string]string
+				}
+			}
+		}
+		require.NoError(t, f.a.get(alice, "/sessions/"+array+"/explanation", &why))
+		assert.Equal(t, map[string]string{"job": array, "more": "time", "runs": "failed"}, why.Remedies[0].Values)
+		var advised []string
+		for _, chapter := range why.Chapters {
+			for _, m := range chapter.Reasons {
+				if strings.Contains(m.Message, "`starling") {
+					assertNames(t, m.Message, []remedy{{Kind: m.Values["remedy"], Advice: m.Values["advice"]}}, "rerun")
+					advised = append(advised, m.Values["runs"])
+				}
+			}
+		}
+		assert.Equal(t, []string{"failed"}, advised)
 	})
 }

@@ -43,12 +43,9 @@ func (svc *Service) errResultsLost(s *ivoa.Session, node identity.NodeName) erro
 	if s.ResultsLost() != "" && svc.IsMember(node) && !svc.Peer(node).Alive {
 		code = problem.CodeUnreachable
 	}
-	again := cmp.Or(s.PartOf, s.UUID())
-	if s.ResultsRemoved() != "" { // --failed doesn't repeat every job whose results have only expired
-		again += " --failed"
-	}
-	return problem.New(code, "%s is %s, but %s", called(s), s.Phase, s.ResultsGone()).
-		Advise(ivoa.RemedyRerun, "; `starling rerun "+again+"` makes them again "+sessions.AsNewJob, "job", cmp.Or(s.PartOf, s.UUID()))
+	refusal := problem.New(code, "%s is %s, but %s", called(s), s.Phase, s.ResultsGone())
+	onlyFailed := s.ResultsRemoved() != "" // --failed doesn't repeat every job whose results have only expired
+	return sessions.AdviseRerun(refusal, cmp.Or(s.PartOf, s.UUID()), onlyFailed, "makes them again")
 }
 
 // redirectUploads points the uploads of a request whose node has left the federation to a node that has a copy.

@@ -134,7 +134,7 @@ func unsuccessful(s *ivoa.Session) *problem.Problem {
 		again = s.PartOf
 	}
 	return problem.New(problem.CodeConflict, "%s is %s%s", called(s), s.Phase, how).
-		Advise(ivoa.RemedyRerun, ": `starling rerun {job} --failed` tries again, and --after-any starts your job despite the failure", "job", again)
+		Advise(ivoa.RemedyRerun, ": `starling rerun {job} --failed` tries again, and --after-any starts your job despite the failure", "job", again, "runs", "failed")
 }
 
 // placesOf returns where the results of a session that has ended lie: for an array, one place at each site.

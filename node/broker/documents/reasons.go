@@ -107,7 +107,7 @@ const (
 	AdviseSites   = " (`starling nodes` says why)"
 )
 
-// WithRemedyOf adds to the pairs for such a sentence the remedy that its template advises.
+// WithRemedyOf adds a remedy to a message's pairs if its template has one of these pieces of advice.
 func WithRemedyOf(template string, pairs []string) []string {
 	switch {
 	case strings.Contains(template, adviseRoom):

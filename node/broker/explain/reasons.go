@@ -347,14 +347,17 @@ func (t *teller) events(c *Chapter, last bool) {
 		t.failure(c, last)
 		return
 	}
-	told := map[string]bool{}
+	told, remedies := map[string]bool{}, map[string]ivoa.Remedy{}
+	for _, m := range t.Session.Messages { // the trail has only their texts
+		remedies[m.Text], _ = m.Remedy()
+	}
 	for _, step := range t.Session.Trail {
 		if step.Message == "" {
 			continue
 		}
 		told[step.Message] = true
 		if step.At >= scheduling.Instant(c.From) && (step.At < t.end(c) || last) {
-			t.add(c, step.At, kindEvent, "{event}", "event", step.Message)
+			t.add(c, step.At, kindEvent, "{event}", append(remedies[step.Message].Pairs(), "event", step.Message)...)
 		}
 	}
 	if !last || !store.Terminal(t.Session.Phase) {

@@ -16,7 +16,7 @@ func (t *teller) advise(kind, advice string, pairs ...string) string {
 	return r.Advice
 }
 
-// noteRemedyOf is for a message that the answer may quote.
+// noteRemedyOf notes a message's remedy, in case the answer quotes the message.
 func (t *teller) noteRemedyOf(m ivoa.Message) {
 	if r, has := m.Remedy(); has {
 		t.remedies = append(t.remedies, r)
@@ -39,9 +39,12 @@ const exitNotFound = 127
 
 // adviseOn says what to do about a failure. logs names the job that has the errors, and again is the command that repeats it.
 func (t *teller) adviseOn(f *Failure, logs, again string) string {
-	job := t.ID.String()
+	rerun := []string{"job", t.ID.String()}
+	if t.Session.Array != nil {
+		rerun = append(rerun, "runs", "failed")
+	}
 	more := func(what, flag string) string {
-		return t.advise(ivoa.RemedyRerun, "Use `starling "+again+"` with a larger "+flag+".", "job", job, "more", what)
+		return t.advise(ivoa.RemedyRerun, "Use `starling "+again+"` with a larger "+flag+".", append(rerun, "more", what)...)
 	}
 	switch {
 	case f.Cause == accounting.CauseTime:
@@ -58,7 +61,7 @@ func (t *teller) adviseOn(f *Failure, logs, again string) string {
 		return t.advise(ivoa.RemedyResubmit, "Submit the job again with `starling run`: --workdir . uploads your own modules, and --requirements FILE installs packages. "+
 			"If your script has a default for PYTHONPATH, add `--env PYTHONPATH=`.", "with", "modules")
 	case f.Code > despatch.CodeWalltime: // the site's own codes
-		return t.advise(ivoa.RemedyRerun, "`starling "+again+"` tries again.", "job", job)
+		return t.advise(ivoa.RemedyRerun, "`starling "+again+"` tries again.", rerun...)
 	}
-	return t.advise(ivoa.RemedyRerun, "`starling logs --stderr "+logs+"` prints the program's errors, and `starling "+again+"` tries again.", "job", job)
+	return t.advise(ivoa.RemedyRerun, "`starling logs --stderr "+logs+"` prints the program's errors, and `starling "+again+"` tries again.", rerun...)
 }

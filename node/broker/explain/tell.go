@@ -47,7 +47,7 @@ func Tell(m Material) Explanation {
 // teller gathers an explanation.
 type teller struct {
 	Material
-	remedies []ivoa.Remedy // that the answer may have
+	remedies []ivoa.Remedy // of all advice so far, of which the answer uses some
 	out      *Explanation
 	// queue is how long the session was in the queues of batch systems, and why the longest time.
 	queue struct {

@@ -125,7 +125,7 @@ func ListOf(s *store.Session, action string) (list ivoa.SentFile, listed bool) {
 // single is the input of data that are one file, or a directory of a store.
 func (in *Inputs) single(action string, d ivoa.DataResource, s store.Staging) Input {
 	input, location := Input{ID: action, Stage: *in.stages[action]}, sourceOf(d, s)
-	if input.Here { // a replica may name a store too, but only simple data are checked for a mount
+	if input.Here { // a replica in a store must not be mounted: access is checked only for simple data
 		location = heldLocation(d)
 	}
 	if !input.Here && (!s.Local || s.Source == bandwidth.Cache) {

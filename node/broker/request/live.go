@@ -35,7 +35,7 @@ func Live(req *ivoa.ExecutionRequest) (live map[string]ivoa.Stored, of []bool) {
 	return live, of
 }
 
-// MarkExisting marks the live directories of a request that existed according to some places.
+// MarkExisting copies the mark Existed from places to the live directories of a request.
 func MarkExisting(req *ivoa.ExecutionRequest, places []store.Place) {
 	_, live := Live(req)
 	for i, d := range req.Data {

@@ -173,12 +173,13 @@ func (svc *Service) markDeleted(tx *engine.Tx, d *deletion) error {
 // AsNewJob follows the advice to rerun a job whose results are gone. The jobs after it still name the old one.
 const AsNewJob = "as a new job. If it is part of a chain, then rerun each later step in order, and continue from the last new job"
 
-// rerunFor returns the arguments of the rerun that makes the results of a session again.
-func rerunFor(s *store.Session) string {
-	if s.Part.Of.IsZero() || !s.Part.During.IsZero() {
-		return s.ID.String()
+// AdviseRerun ends a problem with the rerun that has some effect, such as "recreates them".
+func AdviseRerun(p *problem.Problem, job string, onlyFailed bool, effect string) error {
+	command, pairs := "starling rerun {job}", []string{"job", job}
+	if onlyFailed {
+		command, pairs = command+" --failed", append(pairs, "runs", "failed")
 	}
-	return s.Part.Of.String() + " --failed"
+	return p.Advise(ivoa.RemedyRerun, "; `"+command+"` "+effect+" "+AsNewJob, pairs...)
 }
 
 // resultsDeleted refuses to read results that were deleted; nil for any others.

@@ -41,8 +41,11 @@ func (svc *Service) resultsExpired(s *store.Session) error {
 }
 
 func resultsGone(s *store.Session, how string) error {
-	return problem.New(problem.CodeGone, "the results of job %s %s", s.ID, how).
-		Advise(ivoa.RemedyRerun, "; `starling rerun "+rerunFor(s)+"` recreates them "+AsNewJob, "job", s.ID.String())
+	job, isRun := s.ID, !s.Part.Of.IsZero() && s.Part.During.IsZero()
+	if isRun {
+		job = s.Part.Of
+	}
+	return AdviseRerun(problem.New(problem.CodeGone, "the results of job %s %s", s.ID, how), job.String(), isRun, "recreates them")
 }
 
 func mayExpire(s *store.Session) bool {

@@ -31,7 +31,7 @@ func (svc *Service) stopIfFailing(tx *engine.Tx, s *store.Session) {
 	change(tx, s, func(s *store.Session, a *store.Array) {
 		const advice = "; `starling rerun {array} --failed` runs the rest"
 		store.Tell(s, tx.Now(), ivoa.LevelError, "stopped by --max-failures {limit}, with {left} of its runs unfinished"+advice, ivoa.WithRemedy(ivoa.RemedyRerun, advice,
-			"limit", strconv.Itoa(a.MaxFailures), "left", strconv.Itoa(a.Total-a.Completed-a.Failed), "array", s.ID.String())...)
+			"limit", strconv.Itoa(a.MaxFailures), "left", strconv.Itoa(a.Total-a.Completed-a.Failed), "array", s.ID.String(), "runs", "failed")...)
 		store.Fire(s, store.EventFail, tx.Now())
 	})
 }

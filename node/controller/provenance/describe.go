@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"path"
 	"strings"
 	"time"
@@ -236,11 +237,9 @@ func sentTo(sendings []request.Sending, e tree.Entry) ivoa.Location {
 		if !below || rest != "" && !strings.HasSuffix(s.Path, "/") || s.LeaveAbove > 0 && e.Size > s.LeaveAbove {
 			continue
 		}
-		to := s.Location.Redacted().Address()
-		if rest != "" {
-			to = to.Below(rest)
+		if to, err := url.Parse(s.Location.String()); err == nil {
+			return ivoa.ParseLocation((&url.URL{Scheme: to.Scheme, Host: to.Host, Path: path.Join(to.Path, rest)}).String())
 		}
-		return to
 	}
 	return ivoa.Location{}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"starling/api/ivoa"
 	"starling/node/broker/request"
 	"starling/node/data/tree"
 	"starling/node/filestore"
@@ -20,8 +21,8 @@ type buckets struct {
 
 // toBucket writes a file or an empty directory to a bucket that is no store of this site, as anybody
 // may who has no key.
-func (s *sender) toBucket(ctx context.Context, location string, f source) error {
-	u, err := url.Parse(strings.TrimPrefix(location, request.SchemeS3))
+func (s *sender) toBucket(ctx context.Context, location ivoa.Location, f source) error {
+	u, err := url.Parse(strings.TrimPrefix(location.Unredacted(), request.SchemeS3))
 	if err != nil || u.Scheme == "s3" {
 		return problem.New(problem.CodeNotFound, "%s: this site has no store in that bucket", location)
 	}

@@ -148,7 +148,7 @@ func (s *sender) deliver(ctx context.Context, it *item) error {
 	case it.target != nil:
 		return s.sendFile(ctx, it, f)
 	case scheme == "s3" || strings.HasPrefix(scheme, request.SchemeS3):
-		return s.toBucket(ctx, url, f)
+		return s.toBucket(ctx, it.Location, f)
 	case scheme == request.SchemeVOSpace:
 		return s.toSpace(ctx, url, f)
 	}
