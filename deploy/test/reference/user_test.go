@@ -35,8 +35,10 @@ submit() { starling run --detach "$@"; }
 # LATER is a start with room for the other rows' jobs, which may fill Slurm with limits of an hour.
 LATER=now+1h/P7D
 fail() { echo "FAULT: $*" >&2; exit 1; }
+# Other users run their rows at the same time, so any submission may warn of an open offer of theirs.
+unwarned() { sed "s/! another user's open offer holds [^!]* that offer is accepted //"; }
 # says PATTERN COMMAND... wants a command to print something, whatever its status and however its lines are broken.
-says() { pattern=$1; shift; said=$("$@" 2>&1 | tr -s ' \n' '  ') || { echo "$said" >&2; false; }; echo "$said" | grep -Eq -- "$pattern" || fail "no '$pattern' from $*: $said"; }
+says() { pattern=$1; shift; said=$("$@" 2>&1 | tr -s ' \n' '  ' | unwarned) || { echo "$said" >&2; false; }; echo "$said" | grep -Eq -- "$pattern" || fail "no '$pattern' from $*: $said"; }
 refused() { pattern=$1; shift; if said=$("$@" 2>&1); then fail "$* has succeeded: $said"; fi; says "$pattern" echo "$said"; }
 # await repeats a command for three minutes, beyond the $SLEEPS seconds of the job.
 await() { deadline=$(($(date +%s) + ${SLEEPS:-0} + 180)); until ("$@") >/dev/null 2>&1; do [ $(date +%s) -lt $deadline ] || { "$@"; return; }; sleep 1; done; }
