@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"starling/api/ivoa"
+
 	"github.com/stretchr/testify/assert"
 )
 
@@ -27,6 +29,8 @@ func fill(v reflect.Value) {
 	case !v.CanSet():
 	case v.Type() == reflect.TypeFor[time.Time]():
 		v.Set(reflect.ValueOf(time.Unix(1, 0)))
+	case v.Type() == reflect.TypeFor[ivoa.Location]():
+		v.Set(reflect.ValueOf(ivoa.ParseLocation("starling://a/home/x")))
 	case v.CanInt():
 		v.SetInt(1)
 	case v.CanUint():
