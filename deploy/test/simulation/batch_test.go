@@ -248,16 +248,20 @@ func TestABatchSystemIsNotAskedForTimeThatTheSiteRefuses(t *testing.T) {
 	})
 }
 
-func TestAJobCanBeHeldWhileItIsBeingSubmittedToABatchSystem(t *testing.T) {
-	simulate(t, 1, func(t *testing.T, f *federation) {
-		f.a.reregister(func(r *despatch.Registration) { r.Elsewhere = true })
-		f.a.useOnly(worker)
-		f.a.batch.submitTime = 2 * time.Second
-		f.a.fillBatch(true)
-		id := f.a.submit(alice, "-- sim fit 1s")
-		f.eventually("the despatch", func() bool { return len(f.a.attempts()) > 0 })
-		f.a.do(alice, "hold %s", id)
-	})
+func TestAJobCanBeHeldOrChangedWhileItIsBeingSubmittedToABatchSystem(t *testing.T) {
+	for _, command := range []string{"hold", "change --memory 2"} {
+		t.Run(command, func(t *testing.T) {
+			simulate(t, 1, func(t *testing.T, f *federation) {
+				f.a.reregister(func(r *despatch.Registration) { r.Elsewhere = true })
+				f.a.useOnly(worker)
+				f.a.batch.submitTime = 2 * time.Second
+				f.a.fillBatch(true)
+				id := f.a.submit(alice, "-- sim fit 1s")
+				f.eventually("the despatch", func() bool { return len(f.a.attempts()) > 0 })
+				f.a.do(alice, "%s %s", command, id)
+			})
+		})
+	}
 }
 
 func TestAWaitInTheBatchSystemAfterAnInstallationTakesNoneOfAJobsTime(t *testing.T) {

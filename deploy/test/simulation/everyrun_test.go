@@ -29,6 +29,21 @@ func TestAnArrayIsChangedWhateverHasBecomeOfItsFirstRunsInput(t *testing.T) {
 	}
 }
 
+func TestAChangeOfAnArrayLeavesOutTheRunsThatAreStarting(t *testing.T) {
+	for _, site := range []string{"a", "b"} {
+		for after := time.Duration(0); after <= 400*time.Millisecond; after += 50 * time.Millisecond {
+			t.Run(fmt.Sprint(site, " ", after), func(t *testing.T) {
+				simulate(t, 3, func(t *testing.T, f *federation) {
+					id := f.a.submit(alice, "--site %s --array 1-6 -- sim scan 1m", site)
+					time.Sleep(after)
+					f.a.do(alice, "change %s --memory 2", id)
+					f.a.await(alice, id, "COMPLETED")
+				})
+			})
+		}
+	}
+}
+
 func TestPromise11TheTargetOfEveryRunIsCheckedAtTheAsk(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		for _, value := range []string{"n2/", "..", "a//b"} {

@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/api/ivoa"
 	"starling/federation/backoff"
+	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
@@ -20,6 +22,7 @@ const (
 	withdrawTimeout = 8 * time.Second
 	// withdrawnPause is how long the job then waits here at least, so that whoever took it back can act.
 	withdrawnPause = 5 * scheduling.Second
+	pollInterval   = 100 * time.Millisecond
 )
 
 // Withdraw takes a session back if it is [store.Withdrawable], and waits until its attempt has ended. Any other is left alone.
@@ -35,19 +38,39 @@ func (svc *Service) Withdraw(ctx context.Context, job *store.Session) error {
 		if !leaving {
 			return nil
 		}
-		if !backoff.Sleep(ctx, 100*time.Millisecond) {
+		if !backoff.Sleep(ctx, pollInterval) {
 			return problem.New(problem.CodeUnavailable, "the job is waiting in a batch system, which hasn't released it yet; try again")
 		}
 	}
 }
 
+// AwaitFirstReport waits while a job is with an executor that hasn't said yet whether it starts the job or queues it in a
+// batch system. It reports whether it has waited.
+func (svc *Service) AwaitFirstReport(ctx context.Context, job identity.UUID) (waited bool) {
+	for {
+		var unreported bool
+		svc.Engine.Decide(func(tx *engine.Tx) {
+			s := tx.Session(job)
+			unreported = isJustDespatched(s, tx.Now()) && store.Precedes(s.Phase, ivoa.SessionPreparing)
+		})
+		if !unreported || !backoff.Sleep(ctx, pollInterval) {
+			return waited
+		}
+		waited = true
+	}
+}
+
+func isJustDespatched(s *store.Session, now scheduling.Instant) bool {
+	return s.In(store.StageRunning) && s.Attempt.Queued == 0 && s.Attempt.Running == 0 && now.Sub(s.Attempt.Started) < scheduling.SpanOf(withdrawTimeout/2)
+}
+
 // isBeingSubmitted reports whether a batch system has just been given a session, and hasn't said yet whether it waits there.
 func (svc *Service) isBeingSubmitted(tx *engine.Tx, s *store.Session) bool {
-	if !s.In(store.StageRunning) || s.Attempt.Queued != 0 || s.Attempt.Running != 0 {
+	if !isJustDespatched(s, tx.Now()) {
 		return false
 	}
 	e := svc.booking.Executors(tx)[s.Attempt.Executor]
-	return e != nil && e.Registration.Elsewhere && tx.Now().Sub(s.Attempt.Started) < scheduling.SpanOf(withdrawTimeout/2)
+	return e != nil && e.Registration.Elsewhere
 }
 
 // withdraw orders the stop of a session that is [store.Withdrawable], and returns it as it is then.

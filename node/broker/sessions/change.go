@@ -54,6 +54,15 @@ func (svc *Service) changeRequest(ctx context.Context, caller identity.Caller, i
 	if err := svc.Engine.Writable(); err != nil {
 		return nil, err
 	}
+	changed, err := svc.tryChange(ctx, caller, id, c)
+	// A job that was just despatched is still shown as WAITING, so its array would count a refusal as a missed run.
+	if problem.Is(err, problem.CodeConflict) && svc.dispatch.AwaitFirstReport(ctx, id) {
+		return svc.tryChange(ctx, caller, id, c)
+	}
+	return changed, err
+}
+
+func (svc *Service) tryChange(ctx context.Context, caller identity.Caller, id identity.UUID, c wire.Change) (*ivoa.Session, error) {
 	s, err := svc.latest(caller, toChange, id)
 	if err != nil {
 		return nil, err
