@@ -273,21 +273,17 @@ func claimsError(err error, named, audiences []string) error {
 		return fmt.Errorf("%w: a required claim is missing: its audience (aud) must be %s", ErrAudience, strings.Join(audiences, " or "))
 	}
 	for _, known := range []struct {
-		is   error
-		text string
+		cause, kind error
+		text        string
 	}{
-		{jwt.ErrTokenExpired, "it has expired"},
-		{jwt.ErrTokenUsedBeforeIssued, "it was issued in the future; compare the clocks"},
-		{jwt.ErrTokenNotValidYet, "it is not valid yet"},
-		{jwt.ErrTokenInvalidAudience, wrongAudience},
-		{jwt.ErrTokenRequiredClaimMissing, "a required claim is missing"},
+		{jwt.ErrTokenExpired, ErrBadToken, "it has expired"},
+		{jwt.ErrTokenUsedBeforeIssued, ErrBadToken, "it was issued in the future; compare the clocks"},
+		{jwt.ErrTokenNotValidYet, ErrBadToken, "it is not valid yet"},
+		{jwt.ErrTokenInvalidAudience, ErrAudience, wrongAudience},
+		{jwt.ErrTokenRequiredClaimMissing, ErrBadToken, "a required claim is missing"},
 	} {
-		switch {
-		case !errors.Is(err, known.is):
-		case known.text == wrongAudience:
-			return fmt.Errorf("%w: %s", ErrAudience, known.text)
-		default:
-			return fmt.Errorf("%w: %s", ErrBadToken, known.text)
+		if errors.Is(err, known.cause) {
+			return fmt.Errorf("%w: %s", known.kind, known.text)
 		}
 	}
 	return fmt.Errorf("%w: its claims are not acceptable", ErrBadToken)

@@ -36,8 +36,8 @@ type Carried struct {
 	// Quarantine counts only while the job is active: see IsQuarantined.
 	Quarantine *Quarantine `json:"quarantine,omitempty"`
 
-	// Checkpoint is the location of the last saved checkpoint: an
-	// archive that the node named there keeps as an upload of the session's user.
+	// Checkpoint is the location of the last saved checkpoint: an archive that the node named there
+	// keeps as an upload of the session's user.
 	Checkpoint ivoa.Location `json:"checkpoint,omitzero"`
 	Failures   SiteFailures  `json:"failures,omitzero"`
 	Custody    Custody       `json:"custody,omitzero"`
