@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -151,6 +152,7 @@ func TestTokensThatAreNotToBeBelieved(t *testing.T) {
 	} {
 		_, err := verifier.Verify(t.Context(), token)
 		assert.ErrorIs(t, err, ErrBadToken, name)
+		assert.Equal(t, strings.HasSuffix(name, "audience"), errors.Is(err, ErrAudience), name)
 		if err != nil && len(token) > 40 {
 			assert.NotContains(t, err.Error(), token[len(token)-40:], name)
 		}

@@ -52,6 +52,9 @@ func TestAProgramIsRunFromThePage(t *testing.T) {
 	ask(t, tab, name, `echo out of "the page"; printf 'name,flux\nM 31,7.5\n' > stars.csv`)
 	assert.Equal(t, []any{"a", "b"}, browser.Find[[]any](t, tab, `[...document.querySelectorAll(".offers h3")].map(e => e.innerText).sort()`), "an offer of each site")
 	assert.Equal(t, 2.0, browser.Find[float64](t, tab, `document.querySelectorAll(".offers .lane i.run").length`), "on one time line")
+	remarks := browser.Find[string](t, tab, `document.querySelector(".offers").innerText`)
+	assert.Regexp(t, `(?s)the next offer.*the best offer`, remarks)
+	assert.NotContains(t, remarks, "ranked")
 	accept(t, tab)
 	tab.See(t, until(says("h1", name)), until(says(".head .phase", "completed")), until(says(".out", "out of the page")),
 		press("stars.csv"), until(says(".look td", "M 31")))
