@@ -3,6 +3,7 @@ package program
 import (
 	"fmt"
 	"net"
+	"strings"
 	"testing"
 	"time"
 
@@ -38,5 +39,18 @@ func TestPromise2KilledInTheMiddleOfAnArrayEachIndexRunsOnce(t *testing.T) {
 	n.await(of.Meta.UUID, "COMPLETED")
 	for i := range runs {
 		assert.Equal(t, 1, g.count(fmt.Sprintf("run %d", i+1)), "run %d", i+1)
+	}
+}
+
+// The store lags behind the node's decisions here, which it doesn't in the simulation.
+func TestAnArrayIsChangedWhileItsRunsStart(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	for range 12 {
+		id := strings.TrimSpace(n.starling("run", "--detach", "--array", "1-16", "--", "true").out)
+		changed := n.starling("change", id, "--memory", "2")
+		assert.NotContains(t, changed.err, "not all of its runs")
+		n.starling("cancel", id)
+		n.await(id, "CANCELLED", "COMPLETED")
 	}
 }

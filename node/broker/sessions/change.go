@@ -54,15 +54,18 @@ func (svc *Service) changeRequest(ctx context.Context, caller identity.Caller, i
 	if err := svc.Engine.Writable(); err != nil {
 		return nil, err
 	}
-	changed, err := svc.tryChange(ctx, caller, id, c)
+	s, err := svc.tryChange(ctx, caller, id, c)
 	// A job that was just despatched is still shown as WAITING, so its array would count a refusal as a missed run.
 	if problem.Is(err, problem.CodeConflict) && svc.dispatch.AwaitFirstReport(ctx, id) {
-		return svc.tryChange(ctx, caller, id, c)
+		s, err = svc.tryChange(ctx, caller, id, c)
 	}
-	return changed, err
+	if err != nil { // only now, since it waits until the report is stored
+		return nil, svc.withSession(ctx, caller, id, err)
+	}
+	return svc.asDecided(caller, s)
 }
 
-func (svc *Service) tryChange(ctx context.Context, caller identity.Caller, id identity.UUID, c wire.Change) (*ivoa.Session, error) {
+func (svc *Service) tryChange(ctx context.Context, caller identity.Caller, id identity.UUID, c wire.Change) (*store.Session, error) {
 	s, err := svc.latest(caller, toChange, id)
 	if err != nil {
 		return nil, err
@@ -78,10 +81,7 @@ func (svc *Service) tryChange(ctx context.Context, caller identity.Caller, id id
 		c.AsRequested = c.MaxCost > 0
 		err = svc.changeRuns(ctx, caller, s.ID, c)
 	}
-	if err != nil {
-		return nil, svc.withSession(ctx, caller, id, err)
-	}
-	return svc.asDecided(caller, s)
+	return s, err
 }
 
 // maxNews bounds the message about a change, in bytes: the record keeps it.
