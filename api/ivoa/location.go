@@ -154,7 +154,10 @@ func (l Location) Unredacted() string { return l.text }
 // Redacted returns the location without a user, a password and a query. It keeps its options.
 func (l Location) Redacted() Location {
 	u := SplitURL(l.text)
-	return ParseLocation(u.Redacted() + u.Fragment)
+	if u.mayHaveUnescapedPassword() { // the fragment may be a part of it
+		u.Fragment = ""
+	}
+	return ParseLocation(l.String() + u.Fragment)
 }
 
 // String is for messages. It leaves out the options too, since some services put a token after the #.

@@ -50,6 +50,7 @@ func TestEveryKindOfLocationInEveryUse(t *testing.T) {
 		{"https://h/d/", External, "directory=true", ""},
 		{"https://u:SECRET@h/a@b?SECRET", External, "", "https://h/a@b"},
 		{"https://u:SECRET/?@h/a?SECRET", External, "", "https://(hidden)"},
+		{"https://u:SEC]RET/x@h/a", External, "", "https://(hidden)"},
 		{"https://h{value}:80/a?user=u@h&SECRET", External, "", "https://h{value}:80/a"},
 		{"https://[::1]/a@b?user=u@h&SECRET", External, "", "https://[::1]/a@b"},
 		{"vos://h~v/{index}", External, "", ""},
@@ -71,6 +72,7 @@ func TestEveryKindOfLocationInEveryUse(t *testing.T) {
 		assert.Equal(t, plain.WithName("SECRET&").WithBytes(3), marked.WithoutAbout().WithExisted(false))
 		assert.Equal(t, plain, marked.Address())
 		assert.Equal(t, tt.text, plain.Unredacted())
+		assert.NotContains(t, plain.Redacted().Unredacted(), "SECRET")
 		assert.Equal(t, tt.uses, usesOf(plain), tt.text)
 		if tt.shown == "" {
 			tt.shown = tt.text
@@ -82,6 +84,10 @@ func TestEveryKindOfLocationInEveryUse(t *testing.T) {
 			assertHidesSecrets(t, l)
 		}
 	}
+}
+
+func TestAPasswordWithAHashIsNotKeptAsAnOption(t *testing.T) {
+	assert.Equal(t, "https://(hidden)", ParseLocation("https://u:ab#SECRET@h/a").Redacted().Unredacted())
 }
 
 func assertKeptWhole(t *testing.T, l Location) {

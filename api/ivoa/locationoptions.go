@@ -145,8 +145,8 @@ func (o *locationOptions) read(part string) error {
 		o.about = max(about, 0)
 		return nil
 	case strings.EqualFold(name, "name"):
-		return o.readName(value)
-	case slices.Contains(checksumAlgorithms[:], plainAlgorithm(name)), isHexadecimal(name, 32), isHexadecimal(value, 8):
+		return o.readNameAndMore(value)
+	case isAlgorithm(name), isHexadecimal(name, 32), isHexadecimal(value, 8):
 		return o.addChecksum(name, value)
 	}
 	return o.readUnknown(part)
@@ -164,15 +164,30 @@ func (o *locationOptions) readSize(value string) error {
 	return nil
 }
 
+// readNameAndMore takes a # for a & where an option follows it. Any other # is a part of the name.
+func (o *locationOptions) readNameAndMore(text string) error {
+	parts := strings.Split(text, "#")
+	end := 1
+	for end < len(parts) && !isCheckedOption(parts[end]) {
+		end++
+	}
+	wrong := []error{o.readName(strings.Join(parts[:end], "#"))}
+	for _, option := range parts[end:] {
+		wrong = append(wrong, o.read(option))
+	}
+	return errors.Join(wrong...)
+}
+
+func isCheckedOption(part string) bool {
+	i := strings.IndexAny(part, "=:")
+	return i >= 0 && (strings.EqualFold(part[:i], "size") || isAlgorithm(part[:i]))
+}
+
+func isAlgorithm(name string) bool {
+	return slices.Contains(checksumAlgorithms[:], plainAlgorithm(name))
+}
+
 func (o *locationOptions) readName(escaped string) error {
-	escaped, after, hasMore := strings.Cut(escaped, "#")
-	algorithm, value, _ := strings.Cut(after, "=")
-	if _, err := NewChecksum(algorithm, value); err == nil { // a second # was typed for a &
-		return errors.Join(o.readName(escaped), o.addChecksum(algorithm, value))
-	}
-	if hasMore {
-		escaped += "#" + after
-	}
 	name, err := url.PathUnescape(escaped)
 	if err != nil || !IsFileName(name) {
 		return errors.New("what follows #name= must be the name of a file, without slashes")

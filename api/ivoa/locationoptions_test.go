@@ -53,6 +53,7 @@ func TestALocationSaysWhatIsThere(t *testing.T) {
 		"https://h/x#size=-1":                "a number of bytes",
 		"https://h/x#size=1GiB":              "a number of bytes",
 		"https://h/x#size=1e3&sha256=" + sum: "a number of bytes",
+		"https://h/x#name=a#sha256=abc":      "64 hexadecimal digits",
 		"https://h/x#name=a/b":               "the name of a file, without slashes",
 		"https://h/x#name=a%2Fb":             "the name of a file, without slashes",
 		"https://h/x#name=..":                "the name of a file, without slashes",
@@ -98,5 +99,14 @@ func TestAChecksumIsNotTakenForAPlaceInTheFile(t *testing.T) {
 		content, err := contentOf("https://h/x#" + before + sum)
 		require.NoError(t, err)
 		assert.Equal(t, map[string]string{"md5": sum}, content.Checksums, before)
+	}
+}
+
+func TestANameEndsWhereAnotherOptionFollowsASecondHash(t *testing.T) {
+	sum := strings.Repeat("a", 32)
+	for _, options := range []string{"#md5=" + sum + "#size=6", "#size=6#MD5:" + sum, "#md5=" + sum + "&size=6"} {
+		l := ParseLocation("https://h/x#name=a#b=1" + options)
+		require.NoError(t, l.OptionsErr())
+		assert.Equal(t, []any{"a#b=1", int64(6), map[string]string{"md5": sum}}, []any{l.Name(), l.Bytes(), l.Checksums()}, options)
 	}
 }

@@ -34,12 +34,23 @@ func (u URL) Redacted() string {
 	if !hasHost {
 		return u.Base
 	}
-	authority, _, _ := strings.Cut(rest, "/")
-	_, port, _ := strings.Cut(authority[strings.LastIndexAny(authority, "@]")+1:], ":")
-	if digits(port) != len(port) && strings.Contains(u.String()[len(scheme+"://"+authority):], "@") {
-		return scheme + "://" + Hidden // the "port" may be the start of a password with an unescaped /, ? or #
+	if u.mayHaveUnescapedPassword() {
+		return scheme + "://" + Hidden
 	}
+	authority, _, _ := strings.Cut(rest, "/")
 	return scheme + "://" + rest[strings.LastIndexByte(authority, '@')+1:]
+}
+
+// mayHaveUnescapedPassword reports whether the "port" is no number and an @ follows, as when a password has a /, ? or #.
+func (u URL) mayHaveUnescapedPassword() bool {
+	scheme, rest, hasHost := strings.Cut(u.Base, "://")
+	authority, _, _ := strings.Cut(rest, "/")
+	host := authority[strings.LastIndexByte(authority, '@')+1:]
+	if strings.HasPrefix(host, "[") { // IPv6
+		_, host, _ = strings.Cut(host, "]")
+	}
+	_, port, _ := strings.Cut(host, ":")
+	return hasHost && digits(port) != len(port) && strings.Contains(u.String()[len(scheme+"://"+authority):], "@")
 }
 
 // AsDirectory ends the path with a slash.
