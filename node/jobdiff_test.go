@@ -47,6 +47,8 @@ func TestADiffShowsNoFreeText(t *testing.T) {
 	fill = func(v reflect.Value, field string) {
 		switch {
 		case !v.CanSet():
+		case v.Type() == reflect.TypeFor[ivoa.Location]():
+			v.Set(reflect.ValueOf(ivoa.ParseLocation("https://h/" + secret)))
 		case v.Kind() == reflect.String && !isPublicText(v.Type(), field):
 			v.SetString(secret)
 		case v.Kind() == reflect.Pointer:

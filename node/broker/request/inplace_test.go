@@ -9,6 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/config"
+	"starling/node/store"
 )
 
 func TestPromise8OnlyAPlainPathBelowAnElementLiesInItsDirectory(t *testing.T) {
@@ -40,4 +41,16 @@ func TestPromise8OnlyAPlainPathBelowAnElementLiesInItsDirectory(t *testing.T) {
 	} {
 		assert.Equal(t, want, d.Find(ivoa.ParseLocation(location)), location)
 	}
+}
+
+func TestPromise8AReplicaInAStoreIsNotMounted(t *testing.T) {
+	at := ivoa.ParseLocation("starling://here/survey/private")
+	in := Inputs{
+		session:     &store.Session{},
+		directories: Directories{Node: identity.NodeName("here").Tag(), Stores: []config.Store{{Name: "survey", Directory: "/survey", InPlace: true}}},
+		stages:      map[string]*despatch.Stage{"stage": {Here: true}},
+	}
+	staging := store.Staging{Location: at, InPlace: []int{0}}
+	assert.NotNil(t, in.single("stage", &ivoa.SimpleDataResource{Location: at}, staging).InPlace)
+	assert.Nil(t, in.single("stage", &ivoa.SkaoDataResource{}, staging).InPlace, "nobody has checked the user's access to it")
 }
