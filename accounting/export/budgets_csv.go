@@ -35,7 +35,7 @@ func RowOf(b accounting.Budget) (BudgetRow, error) {
 
 // WriteBudgetsCSV writes a table that `starling allocate` can read again. Columns are only ever added, at the end.
 func WriteBudgetsCSV(to io.Writer, budgets []BudgetRow) error {
-	rows := [][]string{{"owner", "name", "period", "resource", "unit", "limit", "granted", "used", "held", "left", "percent", "firstDay", "lastDay"}}
+	rows := [][]string{{"owner", "name", "period", "resource", "unit", "limit", "granted", "used", "held", "left", "percent", "firstDay", "lastDay", "startsAt", "endsAt"}}
 	for _, b := range budgets {
 		row := slices.Concat([]string{Text(b.Owner.String()), Text(b.OwnerName), Text(string(b.Period))}, ResourceCells(b.BudgetID), []string{string(b.Limit)})
 		for _, amount := range []accounting.Decimal{b.Granted, b.Used, b.Held, b.Left} {
@@ -45,9 +45,17 @@ func WriteBudgetsCSV(to io.Writer, budgets []BudgetRow) error {
 		if b.End != 0 {
 			lastDay = accounting.LastDay(b.End).Format(time.DateOnly)
 		}
-		rows = append(rows, append(row, strconv.FormatFloat(b.percentUsed(), 'f', 2, 64), b.Start.Time().Format(time.DateOnly), lastDay))
+		rows = append(rows, append(row, strconv.FormatFloat(b.percentUsed(), 'f', 2, 64), b.Start.Time().Format(time.DateOnly), lastDay,
+			instantCell(b.Start), instantCell(b.End)))
 	}
 	return writeCSV(to, rows)
+}
+
+func instantCell(at accounting.Instant) string {
+	if at == 0 {
+		return ""
+	}
+	return at.String()
 }
 
 func (b BudgetRow) percentUsed() float64 {

@@ -38,6 +38,7 @@ func (o allocation) allocateTable(a *cli.App, cmd *cobra.Command, name string) e
 	for _, note := range table.Notes {
 		cli.Say(a.Err, "%s: %s", name, note)
 	}
+	o.warnOfTitle(a, table)
 	c, err := a.ConnectWithoutPayer()
 	if err != nil {
 		return err
@@ -82,7 +83,18 @@ func (o allocation) readTable(a *cli.App, cmd *cobra.Command, name string) (gran
 	if cmd.Flags().Changed("resource") {
 		resource = o.resource
 	}
-	return grants.Read(in, resource)
+	return grants.Read(in, grants.Options{Resource: resource, Today: a.Now()})
+}
+
+// warnOfTitle says so if rows go to today's semester, though the table's title names another.
+func (o allocation) warnOfTitle(a *cli.App, table grants.Table) {
+	today := accounting.PeriodAt(a.Now())
+	isUndated := func(r grants.Row) bool {
+		return cmp.Or(r.Period, o.period) == "" && cmp.Or(r.Start, r.End, o.start, o.end).IsZero()
+	}
+	if table.TitlePeriod != "" && table.TitlePeriod != today && slices.ContainsFunc(table.Rows, isUndated) {
+		cli.Say(a.Err, "warning: the title names %s, but rows without dates are for %s; add --period %[1]s", table.TitlePeriod, today)
+	}
 }
 
 // rowsOf lets the flags fill in what the rows leave out.

@@ -2,6 +2,7 @@ package grants
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,22 +17,44 @@ var (
 	// namedMonth is Excel's 30-Jun-27.
 	namedMonth = text.Pattern(`^([0-9]{1,2})[- ]([A-Za-z]{3,})[- ]([0-9]{4}|[0-9]{2})$`)
 	yearFirst  = text.Pattern(`^([0-9]{4})[/.-]([0-9]{1,2})[/.-]([0-9]{1,2})([ T].*)?$`)
+	shortYear  = text.Pattern(`^([0-9]{1,2})[/. -]([0-9]{1,2}|[A-Za-z]{3,})[/. -]([0-9]{2})(?: .*)?$`)
 	hasYear    = text.Pattern(`\b[0-9]{4}\b.*[0-9A-Za-z]|[A-Za-z].*\b[0-9]{4}\b`)
 )
 
 // dateOrder says in which orders a table is seen to write days and months.
-type dateOrder struct{ dayFirst, monthFirst bool }
+type dateOrder struct {
+	dayFirst, monthFirst bool
+	// mayBeYearFirst says that all dates with a year of two digits lie nearer to today when they are read year first.
+	mayBeYearFirst bool
+}
 
-func (s sheet) dateOrder() (order dateOrder) {
+func (s sheet) dateOrder(today time.Time) (order dateOrder) {
+	var cells []string
 	for _, l := range s.lines {
-		for _, cell := range []string{s.cell(l, startColumn), s.cell(l, endColumn)} {
-			if parts := numericDate().FindStringSubmatch(cell); parts != nil {
-				order.dayFirst = order.dayFirst || atoi(parts[1]) > 12
-				order.monthFirst = order.monthFirst || atoi(parts[3]) > 12
-			}
+		cells = append(cells, s.cell(l, startColumn), s.cell(l, endColumn))
+	}
+	for _, cell := range cells {
+		if parts := numericDate().FindStringSubmatch(cell); parts != nil {
+			order.dayFirst = order.dayFirst || atoi(parts[1]) > 12
+			order.monthFirst = order.monthFirst || atoi(parts[3]) > 12
 		}
 	}
+	order.mayBeYearFirst = !slices.ContainsFunc(cells, func(cell string) bool {
+		return shortYear().MatchString(cell) && !order.isNearerYearFirst(cell, today)
+	})
 	return order
+}
+
+func (order dateOrder) isNearerYearFirst(cell string, today time.Time) bool {
+	parts := shortYear().FindStringSubmatch(cell)
+	usual, _, unread := order.read(cell)
+	for _, layout := range []string{"2006 1 02", "2006 Jan 02", "2006 January 02"} {
+		other, err := time.Parse(layout, "20"+strings.Join(parts[1:], " "))
+		if err == nil {
+			return unread == nil && other.Sub(today).Abs() < usual.Sub(today).Abs()
+		}
+	}
+	return false
 }
 
 // atoi is for what a pattern has found to be a few digits.
@@ -51,6 +74,9 @@ func fullYear(digits string) int {
 func (order dateOrder) read(cell string) (at time.Time, isWholeDay bool, err error) {
 	if cell == "" {
 		return at, false, nil
+	}
+	if order.mayBeYearFirst && shortYear().MatchString(cell) {
+		return at, false, fmt.Errorf("%s could begin with the year; write it as 2027-06-30", cell)
 	}
 	plain, err := order.rewrite(cell)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/text/currency"
 
 	"starling/accounting"
+	"starling/federation/text"
 )
 
 // A column is one that a table has at most once.
@@ -22,6 +23,9 @@ const (
 	startColumn
 	endColumn
 	limitColumn
+	// An export has these beside its days.
+	exactStartColumn
+	exactEndColumn
 )
 
 // columnNames are in lower case, with only their letters. Of two columns for the owner, the earlier name here wins.
@@ -33,6 +37,9 @@ var columnNames = map[column][]string{
 	startColumn:    {"firstday", "start", "startdate", "starts", "from", "validfrom", "begin", "begindate"},
 	endColumn:      {"lastday", "end", "enddate", "ends", "to", "until", "validto", "validuntil", "expires", "expiry", "expirydate"},
 	limitColumn:    {"limit"},
+
+	exactStartColumn: {"startsat"},
+	exactEndColumn:   {"endsat"},
 }
 
 // amountWords may stand beside a unit in the name of an amount's column. "Requested core-hours" is no such name.
@@ -48,16 +55,19 @@ type header struct {
 	indexOf map[column]int
 	amounts []amountColumn
 	ignored []string
-	width   int
+	names   []string
 }
 
-// readHeader also returns an error if two columns say the same.
-func readHeader(names []string) (h header, twice error) {
-	h = header{indexOf: map[column]int{}, width: len(names)}
+// readHeader returns a header even if it is ambiguous, so that the caller can tell it from a title.
+func readHeader(names []string) (h header, ambiguous error) {
+	h = header{indexOf: map[column]int{}, names: names}
 	for index, name := range names {
 		if amount, isAmount := amountColumnOf(name); isAmount {
 			if i := slices.IndexFunc(h.amounts, func(other amountColumn) bool { return other.unit == amount || other.unit == "" || amount == "" }); i >= 0 {
-				twice = errTwice(names[h.amounts[i].index], name)
+				ambiguous = errTwice(names[h.amounts[i].index], name)
+			}
+			if mayHaveScale(name) {
+				ambiguous = fmt.Errorf("the column %.40q may have a scale; write its amounts in full, and remove the digits from its name", name)
 			}
 			h.amounts = append(h.amounts, amountColumn{index, amount})
 			continue
@@ -72,12 +82,22 @@ func readHeader(names []string) (h header, twice error) {
 		case isTaken && c == ownerColumn && rank < earlierRank:
 			h.ignored, h.indexOf[c] = append(h.ignored, names[earlier]), index
 		case isTaken:
-			twice = errTwice(names[earlier], name)
+			ambiguous = errTwice(names[earlier], name)
 		default:
 			h.indexOf[c] = index
 		}
 	}
-	return h, twice
+	return h, ambiguous
+}
+
+var (
+	years  = text.Pattern(`\b(?:19|20)[0-9]{2}(?:[-/–](?:[0-9]{2}){1,2})?\b`)
+	digits = text.Pattern(`[0-9]`)
+)
+
+// mayHaveScale reports whether a column's name has digits other than a year's, or a footnote's single one.
+func mayHaveScale(name string) bool {
+	return len(digits().FindAllString(years().ReplaceAllString(name, ""), 2)) > 1
 }
 
 func errTwice(first, second string) error {
@@ -88,9 +108,11 @@ func wordsOf(name string) []string {
 	return strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.Is(unicode.Sc, r) })
 }
 
+func lettersOf(name string) string { return strings.ToLower(strings.Join(wordsOf(name), "")) }
+
 // columnOf returns the place of a name among those of its column, or -1.
 func columnOf(name string) (c column, rank int) {
-	letters := strings.TrimSuffix(strings.ToLower(strings.Join(wordsOf(name), "")), "utc")
+	letters := strings.TrimSuffix(lettersOf(name), "utc")
 	for c, known := range columnNames {
 		if rank := slices.Index(known, letters); rank >= 0 {
 			return c, rank

@@ -62,7 +62,7 @@ func (style numberStyle) read(number string) (string, error) {
 	case !fitsPoint && !fitsComma:
 		return "", fmt.Errorf("%.40q is not an amount, as 2000 or 12.5", number)
 	case fitsPoint && fitsComma && asPoint != asComma && style.point == style.comma:
-		return "", fmt.Errorf("%s could be %s or %s; write it without a mark between the thousands, or with two or four decimals", number, asPoint, asComma)
+		return "", fmt.Errorf("%s could be %s or %s; write it without a mark between the thousands, or with two or four decimals", number, shortest(asPoint), shortest(asComma))
 	case !fitsPoint || fitsComma && style.comma:
 		plain = asComma
 	}
@@ -71,4 +71,12 @@ func (style numberStyle) read(number string) (string, error) {
 		return "", fmt.Errorf("%.40q is not an amount, as 2000 or 12.5", number)
 	}
 	return string(amount.Format("")), nil
+}
+
+// shortest removes the zeros that end a number's decimals.
+func shortest(number string) string {
+	if !strings.Contains(number, ".") {
+		return number
+	}
+	return strings.TrimSuffix(strings.TrimRight(number, "0"), ".")
 }

@@ -2,6 +2,7 @@ package grants
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -12,7 +13,9 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 
+	"starling/accounting"
 	"starling/api/ivoa"
+	"starling/federation/text"
 )
 
 const (
@@ -55,8 +58,8 @@ func (l line) at(index int) string {
 // A sheet is the lines below the names of the columns.
 type sheet struct {
 	header
-	separator rune
-	lines     []line
+	separator     rune // 0 in a workbook
+	titles, lines []line
 }
 
 func (s sheet) cell(l line, c column) string {
@@ -67,29 +70,92 @@ func (s sheet) cell(l line, c column) string {
 	return l.at(index)
 }
 
-// findSheet tries each separator, and takes the first with which a line names an owner's column and an amount's.
+var errNoHeader = errors.New(`no line names its columns; begin it with a line such as "proposal,core-hours,first day,last day"`)
+
+// findSheet tries each separator, and takes the first with which the text has a header.
 func findSheet(text string) (sheet, error) {
 	for _, separator := range ",;\t|" {
-		lines, err := split(text, separator)
-		for i, l := range lines[:min(len(lines), maxTitleLines)] {
-			h, twice := readHeader(l.cells)
-			if _, hasOwner := h.indexOf[ownerColumn]; !hasOwner || len(h.amounts) == 0 {
-				continue
-			}
-			if twice != nil {
-				return sheet{}, fmt.Errorf("line %d: %w", l.number, twice)
-			}
-			isRepeated := func(other line) bool { return slices.Equal(other.cells, l.cells) } // tables that were joined
-			return sheet{h, separator, slices.DeleteFunc(lines[i+1:], isRepeated)}, err
+		lines, unread := split(text, separator)
+		s, err := sheetOf(lines)
+		if !errors.Is(err, errNoHeader) {
+			s.separator = separator
+			return s, cmp.Or(err, unread)
 		}
 	}
-	return sheet{}, errors.New(`no line names its columns; begin it with a line such as "proposal,core-hours,first day,last day"`)
+	return sheet{}, errNoHeader
+}
+
+// sheetOf takes the first line that names an owner's column and an amount's for the header.
+func sheetOf(lines []line) (sheet, error) {
+	for i, l := range lines[:min(len(lines), maxTitleLines)] {
+		h, ambiguous := readHeader(l.cells)
+		if _, hasOwner := h.indexOf[ownerColumn]; !hasOwner || len(h.amounts) == 0 {
+			continue
+		}
+		isRepeated := func(other line) bool { return slices.Equal(other.cells, l.cells) } // tables that were joined
+		s := sheet{header: h, titles: lines[:i], lines: slices.DeleteFunc(lines[i+1:], isRepeated)}
+		if err := cmp.Or(ambiguous, s.chooseOwnerColumn()); err != nil {
+			return sheet{}, fmt.Errorf("line %d: %w", l.number, err)
+		}
+		return s, nil
+	}
+	return sheet{}, errNoHeader
+}
+
+// chooseOwnerColumn decides between a column "Owner", which may have the investigator, and one such as "Proposal".
+func (s *sheet) chooseOwnerColumn() error {
+	owner := s.indexOf[ownerColumn]
+	hasKind := func(l line) bool { return string(ownerOf(l.at(owner)).ID) != l.at(owner) }
+	if lettersOf(s.names[owner]) != "owner" || slices.ContainsFunc(s.lines, hasKind) {
+		return nil
+	}
+	for other, name := range s.names {
+		c, rank := columnOf(name)
+		switch isProposal := rank >= 0 && c == ownerColumn && strings.HasPrefix(lettersOf(name), "pro"); {
+		case !isProposal || !s.mayHoldIDs(other):
+		case s.mayHoldIDs(owner):
+			return fmt.Errorf("the columns %.40q and %.40q could both hold the ids; rename the one that doesn't", name, s.names[owner])
+		default:
+			s.ignored[slices.Index(s.ignored, name)], s.indexOf[ownerColumn] = s.names[owner], other
+			return nil
+		}
+	}
+	return nil
+}
+
+// mayHoldIDs reports whether a column has one word in each line but the sums.
+func (s sheet) mayHoldIDs(index int) bool {
+	return !slices.ContainsFunc(s.lines, func(l line) bool {
+		return len(strings.Fields(l.at(index))) != 1 && !slices.ContainsFunc(l.cells, isSumWord)
+	})
+}
+
+var semester = text.Pattern(`(?i)\b[0-9]{4}[AB]\b`)
+
+// titlePeriod returns the semester that the titles name, unless they name several.
+func (s sheet) titlePeriod() accounting.Period {
+	var named []string
+	for _, l := range s.titles {
+		named = append(named, semester().FindAllString(strings.ToUpper(strings.Join(l.cells, " ")), -1)...)
+	}
+	if len(slices.Compact(named)) != 1 {
+		return ""
+	}
+	return accounting.Period(named[0])
 }
 
 // split returns the lines that have anything but a comment. With an error, it returns those before that.
 func split(text string, separator rune) (lines []line, err error) {
+	lines, err = splitWith(text, separator, false)
+	if err != nil {
+		return splitWith(text, separator, true)
+	}
+	return lines, nil
+}
+
+func splitWith(text string, separator rune, lazyQuotes bool) (lines []line, err error) {
 	r := csv.NewReader(strings.NewReader(text))
-	r.Comma, r.FieldsPerRecord, r.LazyQuotes, r.TrimLeadingSpace = separator, -1, true, separator != '\t'
+	r.Comma, r.FieldsPerRecord, r.LazyQuotes, r.TrimLeadingSpace = separator, -1, lazyQuotes, separator != '\t'
 	for {
 		cells, err := r.Read()
 		if errors.Is(err, io.EOF) {
@@ -100,16 +166,20 @@ func split(text string, separator rune) (lines []line, err error) {
 		}
 		number, _ := r.FieldPos(0)
 		for i, cell := range cells {
-			if swallowsLines(cell, separator) {
+			if lazyQuotes && swallowsLines(cell, separator) {
 				return lines, fmt.Errorf("line %d: a quotation mark isn't closed", number)
 			}
 			cells[i] = clean(cell)
 		}
-		isComment := strings.HasPrefix(cells[0], "#") && !slices.ContainsFunc(cells[1:], isFilled)
-		if slices.ContainsFunc(cells, isFilled) && !isComment {
-			lines = append(lines, line{number, cells})
+		if hasContent(cells) {
+			lines = append(lines, line{number: number, cells: cells})
 		}
 	}
+}
+
+// hasContent is false for an empty line and for a comment.
+func hasContent(cells []string) bool {
+	return len(cells) > 0 && (isFilled(cells[0]) && !strings.HasPrefix(cells[0], "#") || slices.ContainsFunc(cells[1:], isFilled))
 }
 
 // swallowsLines reports whether a cell has taken in the rest of the file, or rows up to the next quotation mark.

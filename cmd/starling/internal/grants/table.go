@@ -19,6 +19,8 @@ type Table struct {
 	Rows []Row
 	// Notes name what was left out.
 	Notes []string
+	// TitlePeriod is the semester that a line above the columns names, if one does.
+	TitlePeriod accounting.Period
 }
 
 // Row is one amount for one owner. A line may have several.
@@ -34,8 +36,16 @@ type Row struct {
 // maxFaults is how many bad lines are named at once.
 const maxFaults = 5
 
-// Read reads a table. resource is for amounts whose unit the table doesn't tell; it may be "".
-func Read(in io.Reader, resource string) (Table, error) {
+// Options are what a table is read with.
+type Options struct {
+	// Resource is for amounts whose unit the table doesn't tell; it may be "".
+	Resource string
+	// Today tells which reading of a short year is likely.
+	Today time.Time
+}
+
+// Read reads a table from CSV.
+func Read(in io.Reader, o Options) (Table, error) {
 	text, err := readText(in)
 	if err != nil {
 		return Table{}, err
@@ -44,15 +54,18 @@ func Read(in io.Reader, resource string) (Table, error) {
 	if err != nil {
 		return Table{}, err
 	}
-	t := Table{}
+	return s.table(o)
+}
+
+func (s sheet) table(o Options) (Table, error) {
+	t := Table{TitlePeriod: s.titlePeriod()}
 	if len(s.ignored) > 0 {
 		t.Notes = append(t.Notes, "these columns are ignored: "+strings.Join(s.ignored, ", "))
 	}
-	if last := len(s.lines) - 1; last > 0 && s.isSum(s.lines[last]) {
-		t.Notes = append(t.Notes, fmt.Sprintf("line %d is a sum, and is ignored", s.lines[last].number))
-		s.lines = s.lines[:last]
+	for _, number := range s.removeSums() {
+		t.Notes = append(t.Notes, fmt.Sprintf("line %d is a sum, and is ignored", number))
 	}
-	r := reader{sheet: s, resource: resource, numbers: s.numberStyle(), dates: s.dateOrder()}
+	r := reader{sheet: s, resource: o.Resource, numbers: s.numberStyle(), dates: s.dateOrder(o.Today)}
 	var faults []error
 	for _, l := range s.lines {
 		rows, err := r.rowsOf(l)
@@ -73,8 +86,29 @@ func Read(in io.Reader, resource string) (Table, error) {
 	return t, nil
 }
 
-func (s sheet) isSum(l line) bool {
-	return slices.Contains([]string{"total", "totals", "sum", "grand total"}, strings.TrimSuffix(strings.ToLower(s.cell(l, ownerColumn)), ":"))
+// removeSums takes out the sums, and what is said to remain just below one. It returns the numbers of those lines.
+func (s *sheet) removeSums() (numbers []int) {
+	var grants []line
+	isSum := false
+	for _, l := range s.lines {
+		owner := s.cell(l, ownerColumn)
+		isSum = isSumWord(owner) || isSum && isOneOf(owner, "remaining", "remainder", "balance", "available", "unallocated", "left")
+		if isSum {
+			numbers = append(numbers, l.number)
+		} else {
+			grants = append(grants, l)
+		}
+	}
+	s.lines = grants
+	return numbers
+}
+
+func isSumWord(cell string) bool {
+	return isOneOf(cell, "total", "totals", "sum", "grand total", "subtotal", "sub-total", "sub total")
+}
+
+func isOneOf(cell string, words ...string) bool {
+	return slices.Contains(words, strings.TrimSuffix(strings.ToLower(cell), ":"))
 }
 
 // reader reads the lines of a sheet in the light of all its cells.
@@ -120,7 +154,7 @@ func (r reader) termsOf(l line) (row Row, err error) {
 	}
 	owner := r.cell(l, ownerColumn)
 	switch {
-	case len(l.cells) > r.width && slices.ContainsFunc(l.cells[r.width:], isFilled):
+	case len(l.cells) > len(r.names) && slices.ContainsFunc(l.cells[len(r.names):], isFilled):
 		return row, fmt.Errorf("it has more cells than there are columns; put a cell that contains %q in quotes", r.separator)
 	case owner == "":
 		return row, errors.New("it names no proposal")
@@ -139,8 +173,22 @@ func (r reader) termsOf(l line) (row Row, err error) {
 	if isWholeDay {
 		end = end.AddDate(0, 0, 1)
 	}
-	row.End = end
+	row.Start, row.End = r.exactly(l, row.Start, end)
 	return row, err
+}
+
+// exactly returns the times of an export, unless the days beside them were edited.
+func (r reader) exactly(l line, start, end time.Time) (time.Time, time.Time) {
+	const day = 24 * time.Hour
+	exact, err := time.Parse(time.RFC3339, r.cell(l, exactStartColumn))
+	if err == nil && exact.Truncate(day).Equal(start) {
+		start = exact
+	}
+	exact, err = time.Parse(time.RFC3339, r.cell(l, exactEndColumn))
+	if err == nil && exact.Truncate(day).Add(day).Equal(end) && !exact.Equal(exact.Truncate(day)) {
+		end = exact
+	}
+	return start, end
 }
 
 // ownerOf reads KIND:ID. Anything else is a proposal's id, which may have colons.

@@ -20,6 +20,8 @@ func describe(t Table) (rows []string) {
 	return rows
 }
 
+var today = Options{Today: time.Date(2027, 1, 5, 0, 0, 0, 0, time.UTC)}
+
 func utf16LE(ascii string) string {
 	return "\xff\xfe" + strings.Join(strings.Split(ascii, ""), "\x00") + "\x00"
 }
@@ -35,7 +37,7 @@ var sameTable = map[string]string{
 
 func TestATableIsTheSameHoweverItWasSaved(t *testing.T) {
 	for name, text := range sameTable {
-		table, err := Read(strings.NewReader(text), "")
+		table, err := Read(strings.NewReader(text), today)
 		require.NoError(t, err, name)
 		assert.Equal(t, []string{"proposal:P-7 2000 core-hours 2027-02-01 2027-07-01", "proposal:P-8 350.5 core-hours 2027-02-01 2027-07-01"}, describe(table), name)
 	}
@@ -48,11 +50,11 @@ func TestUnitsAreTakenFromWhereverTheyStand(t *testing.T) {
 		"proposal,Amount (eur)\nlocal:uk:P,5":                                         {"proposal:local:uk:P 5 monetary EUR"},
 		"owner,resource,unit,granted,used\nuser:u,core-hours,h,5,1\nA,energy,kWh,2,1": {"user:u 5 core-hours h", "proposal:A 2 energy kWh"},
 	} {
-		table, err := Read(strings.NewReader(text), "")
+		table, err := Read(strings.NewReader(text), today)
 		require.NoError(t, err, text)
 		assert.Equal(t, want, describe(table))
 	}
-	table, err := Read(strings.NewReader("proposal,hours,PI\nA,5,Lee"), "core-hours")
+	table, err := Read(strings.NewReader("proposal,hours,PI\nA,5,Lee"), Options{Resource: "core-hours"})
 	require.NoError(t, err)
 	assert.Equal(t, []string{"proposal:A 5 core-hours h"}, describe(table))
 	assert.Equal(t, []string{"these columns are ignored: PI"}, table.Notes)
@@ -61,7 +63,7 @@ func TestUnitsAreTakenFromWhereverTheyStand(t *testing.T) {
 func TestPromise14WhatCouldMeanTwoThingsIsRefusedWithItsLine(t *testing.T) {
 	const head = "Title\nproposal;core-hours;end\n\nA;1;\n"
 	for text, want := range map[string]string{
-		head + "B;1.500;":                          "line 5: 1.500 could be 1.500 or 1500",
+		head + "B;1.500;":                          "line 5: 1.500 could be 1.5 or 1500",
 		head + "B;1;01/02/2027":                    "line 5: in 01/02/2027 the day and the month could be in either order",
 		head + "B;1;31.02.2027":                    `line 5: "31.02.2027" is not a date`,
 		head + "B;1;46568":                         `line 5: "46568" is not a date`,
@@ -78,12 +80,60 @@ func TestPromise14WhatCouldMeanTwoThingsIsRefusedWithItsLine(t *testing.T) {
 		"proposal,core-hours\nA,2,000":             "line 2: it has more cells than there are columns",
 		"proposal,amount\nA,5":                     "line 2: 5: what is its unit?",
 		"proposal,amount,core-hours\nA,5,6":        `line 1: the columns "amount" and "core-hours" say the same thing`,
+		"Proposal,Owner,core-hours\nP-7,alee,5":    `line 1: the columns "Proposal" and "Owner" could both hold the ids`,
+		"Proposal,EUR ('000)\nP-7,2":               `line 1: the column "EUR ('000)" may have a scale`,
+		"Proposal,Core-hours (10^6)\nP-7,2":        "may have a scale",
+		"Proposal,Core-hours (1000)\nP-7,2":        "may have a scale",
+		head + "B;1;27-02-01\nC;1;27-07-31":        "line 5: 27-02-01 could begin with the year",
+		head + "B;1;27-Jul-31":                     "line 5: 27-Jul-31 could begin with the year",
 		"proposal,core-hours\n":                    "it has no rows",
 		"P-7,2000\nP-8,300":                        "no line names its columns",
 		"PK\x03\x04":                               "save it as CSV",
 	} {
-		_, err := Read(strings.NewReader(text), "")
+		_, err := Read(strings.NewReader(text), today)
 		assert.ErrorContains(t, err, want)
+	}
+}
+
+func TestWhatOnlyLooksDoubtfulIsRead(t *testing.T) {
+	for text, want := range map[string]string{
+		"Proposal,Owner,core-hours\nP-7,Ann Lee,5":                        "proposal:P-7 5 core-hours",
+		"Proposal,Owner,core-hours\nDeep field,P-7,5":                     "proposal:P-7 5 core-hours",
+		"Proposal,Owner,core-hours\nP-7,user:ann,5":                       "user:ann 5 core-hours",
+		"Proposal,Owner,core-hours\n,P-7,5":                               "proposal:P-7 5 core-hours",
+		"Proposal,Core-hours 2027/28 (1)\nP-7,5":                          "proposal:P-7 5 core-hours",
+		"Proposal,Title,Core-hours\nP-7,\"Deep\nfield, \"\"north\"\"\",5": "proposal:P-7 5 core-hours",
+		"Proposal,Core-hours,End\nP-7,5,27.02.27":                         "proposal:P-7 5 core-hours 2027-02-28",
+		"Proposal,Core-hours,Start,End\nP-7,5,27.02.25,13.07.27":          "proposal:P-7 5 core-hours 2025-02-27 2027-07-14",
+	} {
+		table, err := Read(strings.NewReader(text), today)
+		require.NoError(t, err, text)
+		assert.Equal(t, []string{want}, describe(table), text)
+	}
+}
+
+func TestSumsAreLeftOutWhereverTheyStand(t *testing.T) {
+	table, err := Read(strings.NewReader("Proposal,Core-hours\nA,5\nSubtotal,5\nB,1\nTotal:,6\nRemaining,4\nC,2\nBalance,3"), today)
+	require.NoError(t, err)
+	assert.Equal(t, []string{"proposal:A 5 core-hours", "proposal:B 1 core-hours", "proposal:C 2 core-hours", "proposal:Balance 3 core-hours"}, describe(table))
+	assert.Equal(t, []string{"line 3 is a sum, and is ignored", "line 5 is a sum, and is ignored", "line 6 is a sum, and is ignored"}, table.Notes)
+}
+
+func TestATitleNamesItsSemester(t *testing.T) {
+	table, err := Read(strings.NewReader("Time allocation 2027a\nProposal,Core-hours\nA,5"), today)
+	require.NoError(t, err)
+	assert.EqualValues(t, "2027A", table.TitlePeriod)
+}
+
+func TestAnExportKeepsItsTimesOfDayUnlessItsDaysAreEdited(t *testing.T) {
+	const head, times = "owner,core-hours,firstDay,lastDay,startsAt,endsAt\nA,5,", ",2027-02-01T06:00:00Z,2027-06-30T12:00:00Z"
+	for days, want := range map[string]string{
+		"2027-02-01,2027-06-30": "Feb  1 06:00:00, Jun 30 12:00:00",
+		"2027-02-02,2027-07-01": "Feb  2 00:00:00, Jul  2 00:00:00",
+	} {
+		table, err := Read(strings.NewReader(head+days+times), today)
+		require.NoError(t, err)
+		assert.Equal(t, want, table.Rows[0].Start.Format(time.Stamp)+", "+table.Rows[0].End.Format(time.Stamp))
 	}
 }
 
@@ -92,7 +142,7 @@ func FuzzRead(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		table, _ := Read(strings.NewReader(text), "")
+		table, _ := Read(strings.NewReader(text), today)
 		for _, r := range table.Rows {
 			amount, err := accounting.ParseAmount(r.Amount, "")
 			require.NoError(t, err)
