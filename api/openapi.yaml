@@ -1773,6 +1773,7 @@ paths:
                         row: {type: integer}
                         before: {description: "Absent for a new allocation.", $ref: "#/components/schemas/AllocationRow"}
                         after: {$ref: "#/components/schemas/AllocationRow"}
+                        beside: {type: string, description: "The period of the owner's grant that stays, where a row without a period adds a second one."}
                   unchanged: {type: integer}
                   applied: {type: boolean}
                   unconfirmed: {type: array, items: {type: string}, description: "The sites where the limits may not bind yet."}

@@ -24,4 +24,6 @@ type AllocationChange struct {
 	Row    int                       `json:"row"`              // from 0
 	Before *accounting.AllocationRow `json:"before,omitempty"` // nil for a new allocation
 	After  accounting.AllocationRow  `json:"after"`
+	// Beside is the period of the owner's grant that stays, where a row without a period adds a second one.
+	Beside accounting.Period `json:"beside,omitempty"`
 }

@@ -29,12 +29,14 @@ func (svc *Service) AllocateTable(ctx context.Context, caller identity.Caller, t
 	}
 	svc.refresh(ctx)
 	rows, invalid := svc.completeRows(ctx, table.Rows)
-	order.Rows = rows
+	for _, r := range rows {
+		order.Rows = append(order.Rows, r.AllocationRow)
+	}
 	did, err := svc.mayJudge(ctx, caller, audit.ActionAllocate, fmt.Sprintf("budgets:a table of %d rows", len(table.Rows)), order)
 	if err = firstProblem(err, cmp.Or(svc.Require(feature.AllocationTables, "a table of allocations"), invalid)); err != nil {
 		return answer, err
 	}
-	if err := svc.onRecord(ctx, func(view accounting.View) error { return svc.compare(view, audit.Asker(caller), order, &answer) }); err != nil {
+	if err := svc.onRecord(ctx, func(view accounting.View) error { return svc.compare(view, audit.Asker(caller), order, rows, &answer) }); err != nil {
 		return answer, err
 	}
 	order.Rows = nil
@@ -67,68 +69,8 @@ func atRow(i int, err error) error {
 	return &problem.Problem{Code: refusal.Code, Detail: refusal.Detail, Field: fmt.Sprintf("/rows/%d", i)}
 }
 
-// completeRows puts the amounts into the units that are charged, and fills in periods, dates and kinds of limits.
-func (svc *Service) completeRows(ctx context.Context, given []accounting.AllocationRow) (rows []accounting.AllocationRow, err error) {
-	if len(given) == 0 || len(given) > maxTableRows {
-		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/rows", Detail: fmt.Sprintf("a table has 1 to %d rows, not %d", maxTableRows, len(given))}
-	}
-	today := accounting.PeriodAt(svc.Now().Time())
-	rows = slices.Clone(given)
-	err = svc.onRecord(ctx, func(view accounting.View) error {
-		for i := range rows {
-			r := &rows[i]
-			r.Amount, err = svc.limitedIn(view, accounting.Allocate{Owner: r.Owner, Period: r.Period, Amount: r.Amount})
-			if err == nil {
-				err = completeRow(view, r, today)
-			}
-			if err != nil {
-				return atRow(i, err)
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	return rows, nil
-}
-
-func completeRow(view accounting.View, r *accounting.AllocationRow, today accounting.Period) error {
-	if r.Owner.IsZero() {
-		return accounting.Invalid("row", "it has no owner")
-	}
-	limits, err := limitsForOrder(view, r.Owner)
-	if err != nil {
-		return err
-	}
-	r.Period = cmp.Or(r.Period, periodFor(*r, limits), today)
-	known, err := ledger.FindBudget(view, accounting.BudgetOf(r.Owner, r.Period, r.Amount))
-	start, end, _ := r.Period.Semester()
-	r.Start, r.End = cmp.Or(r.Start, known.Start, accounting.At(start)), cmp.Or(r.End, known.End, accounting.At(end))
-	r.Limit = cmp.Or(r.Limit, known.Limit, accounting.Hard)
-	if err == nil && (r.Start == 0 || r.End == 0) {
-		return accounting.Invalid("period "+string(r.Period), "it is no semester such as 2026B, so give its first and last days")
-	}
-	return err
-}
-
-// periodFor returns the period that a row's dates mean: that of the owner's allocation with a date in common, so that a
-// table can change the other date, or else the semester of their middle. It is "" without dates.
-func periodFor(r accounting.AllocationRow, limits []accounting.Budget) accounting.Period {
-	if r.Start == 0 && r.End == 0 {
-		return ""
-	}
-	for _, b := range limits {
-		if b.Start == r.Start || b.End == r.End {
-			return b.Period
-		}
-	}
-	first, last := cmp.Or(r.Start, r.End-1), cmp.Or(r.End, r.Start+1)-1
-	return accounting.PeriodAt((first + (last-first)/2).Time())
-}
-
 // compare enters into an answer what a table would change, or refuses its first bad row.
-func (svc *Service) compare(view accounting.View, asker accounting.Caller, table accounting.AllocateTable, answer *wire.AllocationChanges) error {
+func (svc *Service) compare(view accounting.View, asker accounting.Caller, table accounting.AllocateTable, rows []tableRow, answer *wire.AllocationChanges) error {
 	spellings, err := ledger.ProposalsBySpelling(view)
 	if err != nil {
 		return err
@@ -143,7 +85,7 @@ func (svc *Service) compare(view accounting.View, asker accounting.Caller, table
 			return atRow(i, err)
 		}
 		isSeen[order.Budget()] = true
-		change := wire.AllocationChange{Row: i, After: table.Rows[i]}
+		change := wire.AllocationChange{Row: i, After: table.Rows[i], Beside: rows[i].beside}
 		if known.Limit != accounting.Unlimited {
 			change.Before = &accounting.AllocationRow{
 				Owner: known.Owner, Period: known.Period, Start: known.Start, End: known.End, Limit: known.Limit, Amount: billing.QuantityOf(known.BudgetID, known.Allocated.Amount()),
@@ -157,6 +99,9 @@ func (svc *Service) compare(view accounting.View, asker accounting.Caller, table
 		warnings, err := svc.warnOfLimit(view, asker, order)
 		if err != nil {
 			return err
+		}
+		if change.Beside != "" {
+			warnings = append(warnings, fmt.Sprintf("this adds a grant for %s beside that for %s. %s", order.Period, change.Beside, choiceBetween(change.Beside, order.Period)))
 		}
 		for _, warning := range warnings {
 			answer.Messages = append(answer.Messages, order.Owner.String()+": "+warning)

@@ -56,7 +56,7 @@ func (o allocation) allocateTable(a *cli.App, cmd *cobra.Command, name string) e
 		return err
 	}
 	if prompts && len(answer.Changes) > 0 {
-		if !confirmed(cmd.Context(), a, "Make "+display.Many(len(answer.Changes), "change")+"?") {
+		if !confirmed(cmd.Context(), a, question(answer.Changes)) {
 			return errors.New("nothing was allocated")
 		}
 		shown := answer.Messages
@@ -170,6 +170,15 @@ func printChanges(a *cli.App, answer *wire.AllocationChanges) error {
 		return nil
 	}
 	return a.WriteTable(t, "")
+}
+
+func question(changes []wire.AllocationChange) string {
+	made := "Make " + display.Many(len(changes), "change")
+	second := len(slices.DeleteFunc(slices.Clone(changes), func(c wire.AllocationChange) bool { return c.Beside == "" }))
+	if second == 0 {
+		return made + "?"
+	}
+	return made + ", and add " + display.Many(second, "second grant") + "?"
 }
 
 func outcome(answer *wire.AllocationChanges) string {
