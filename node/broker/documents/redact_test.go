@@ -93,3 +93,14 @@ func TestOnlyTheCredentialsOfAScriptsURLsAreHidden(t *testing.T) {
 		assert.Equal(t, want, RedactURLs(script))
 	}
 }
+
+func TestPromise8StaffSeeNoSignatureWithWhichResultsAreSent(t *testing.T) {
+	target := &ivoa.SimpleDataResource{Location: ivoa.ParseLocation("https://example.org/out/?signature=SECRET#name=a")}
+	target.Storage = "results"
+	compute := &ivoa.SimpleComputeResource{}
+	compute.Volumes = []ivoa.VolumeMount{&ivoa.SimpleVolumeMount{Resource: "results", Mode: ivoa.WriteOnly}}
+	view := &ivoa.Session{Components: ivoa.Components{Compute: compute, Data: []ivoa.DataResource{target}}}
+	view.NeedMeta()
+	TellUser(view, &store.Session{Owners: accounting.Owners{User: accounting.Party{ID: "ada"}}}, identity.Caller{User: "olga", Roles: []identity.Role{identity.RoleOperator}})
+	assert.Equal(t, "https://example.org/out/#name=a", target.Location.Unredacted())
+}
