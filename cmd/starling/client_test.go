@@ -38,6 +38,7 @@ func TestTheSmallProgramStartsTheWholeOne(t *testing.T) {
 
 	require.NoError(t, os.WriteFile(whole, echo, 0o755))
 	assert.Equal(t, "serve --dev\n", run("serve", "--dev"))
+	assert.Equal(t, "allocate A.XLSX\n", run("allocate", "A.XLSX"))
 	assert.Equal(t, "--node http://127.0.0.1:1 nodes\n", run("--node", "http://127.0.0.1:1", "nodes"))
 }
 
@@ -48,7 +49,7 @@ func TestTheSmallProgramTakesNoHeavyPackages(t *testing.T) {
 	deps := strings.Fields(string(out))
 	require.Contains(t, deps, "starling/cmd/starling/sessions")
 	for _, dep := range deps {
-		for _, heavy := range []string{"cel.dev/", "google.golang.org/protobuf", "github.com/prometheus", "github.com/hashicorp", "github.com/minio", "github.com/distribution", "github.com/go-jose", "k8s.io/"} {
+		for _, heavy := range []string{"cel.dev/", "google.golang.org/protobuf", "github.com/prometheus", "github.com/hashicorp", "github.com/minio", "github.com/distribution", "github.com/go-jose", "k8s.io/", "github.com/xuri"} {
 			assert.False(t, strings.HasPrefix(dep, heavy), dep)
 		}
 	}

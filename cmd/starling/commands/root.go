@@ -2,10 +2,13 @@
 package commands
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
 
 	"starling/cmd/starling/files"
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/grants"
 	"starling/cmd/starling/record"
 	"starling/cmd/starling/sessions"
 )
@@ -14,7 +17,8 @@ import (
 func Light(a *cli.App, args []string) *cobra.Command {
 	root := newRoot(a, typed(args))
 	root.CompletionOptions.DisableDefaultCmd = true // the whole program has it
-	if cmd, _, err := root.Find(args); err != nil || cmd == root {
+	cmd, _, err := root.Find(args)
+	if err != nil || cmd == root || cmd.Name() == "allocate" && slices.ContainsFunc(args, grants.IsWorkbook) {
 		return nil
 	}
 	return root

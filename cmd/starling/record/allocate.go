@@ -10,14 +10,15 @@ import (
 	"starling/accounting"
 	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/grants"
 	"starling/cmd/starling/internal/when"
 )
 
 // allocation is what the flags of `allocate` say.
 type allocation struct {
-	period, resource, reason, key string
-	start, end, lastDay           time.Time
-	soft, dryRun, yes             bool
+	period, resource, reason, key, sheet string
+	start, end, lastDay                  time.Time
+	soft, dryRun, yes                    bool
 }
 
 func NewAllocate(a *cli.App) *cobra.Command {
@@ -33,10 +34,10 @@ AMOUNT is added to OWNER's allocation; a negative amount lowers the
 allocation. UNIT is a currency, core-hours or GPU-hours. The default unit is the
 node's currency. To allocate another resource, such as energy, use --resource.
 
-TABLE is a CSV file, or - for the standard input, with the columns "proposal" and
-"core-hours", and optionally "first day" and "last day". Its amounts are totals, so
-repeating a table changes nothing. The command shows what would change, and takes all
-rows or none. Flags apply where a row has no value of its own.
+TABLE is an .xlsx or CSV file, or - for CSV on the standard input, with the columns
+"proposal" and "core-hours", and optionally "first day" and "last day". Its amounts are
+totals, so repeating a table changes nothing. The command shows what would change, and
+takes all rows or none. Flags apply where a row has no value of its own.
 
 The allocation is a hard limit unless you give --soft. Sites refuse jobs that would
 exceed a hard limit. A hard limit can't be lower than the amount already charged plus
@@ -53,7 +54,7 @@ to that site, so you must be an accountant or operator of that site.`,
   starling allocate programme:surveys 500 kWh --resource energy --soft --reason "green plan"`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) < 1 || len(args) > 3 || len(args) == 1 && !isTable(args[0]) {
-				return cli.Usage("give an owner and an amount, as in `starling allocate proposal:P-7 100 EUR`, or a CSV file; the amount 0 changes only the dates")
+				return cli.Usage("give an owner and an amount, as in `starling allocate proposal:P-7 100 EUR`, or an .xlsx or CSV file; the amount 0 changes only the dates")
 			}
 			return nil
 		},
@@ -63,6 +64,9 @@ to that site, so you must be an accountant or operator of that site.`,
 			}
 			if o.lastDay.IsZero() && o.end.Equal(o.end.Truncate(24*time.Hour)) && o.end.Day() != 1 { // the first of a month is rarely meant as a last day
 				cli.Say(a.Err, "warning: it ends when %s begins; --last-day would include that day", o.end.Format(time.DateOnly))
+			}
+			if o.sheet != "" && !grants.IsWorkbook(args[0]) {
+				return cli.Usage("--sheet is for an .xlsx file")
 			}
 			if len(args) == 1 {
 				return o.allocateTable(a, cmd, args[0])
@@ -82,6 +86,7 @@ to that site, so you must be an accountant or operator of that site.`,
 	f.Var(a.Time(&o.lastDay, when.Forward), "last-day", "last day of the period, such as 2027-06-30 (default: the semester's last day)")
 	f.Var(a.Time(&o.end, when.Forward), "end", "the moment at which the period ends; a date means the beginning of that day")
 	f.StringVar(&o.key, "key", "", "any text that identifies this change. If you repeat the change with the same key, the change is not applied twice. A table needs none")
+	f.StringVar(&o.sheet, "sheet", "", "the sheet of an .xlsx file, if several are filled")
 	f.BoolVar(&o.dryRun, "dry-run", false, "only show what a table would change")
 	f.BoolVar(&o.yes, "yes", false, "at a terminal, don't ask before a table is applied")
 	cmd.MarkFlagsMutuallyExclusive("end", "last-day")

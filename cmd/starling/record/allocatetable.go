@@ -27,7 +27,7 @@ import (
 // isTable tells a file from an owner whose amount was forgotten.
 func isTable(name string) bool {
 	_, err := os.Stat(name)
-	return name == "-" || err == nil || slices.Contains([]string{".csv", ".tsv", ".txt"}, strings.ToLower(filepath.Ext(name)))
+	return name == "-" || err == nil || slices.Contains([]string{".csv", ".tsv", ".txt", ".xlsx"}, strings.ToLower(filepath.Ext(name)))
 }
 
 func (o allocation) allocateTable(a *cli.App, cmd *cobra.Command, name string) error {
@@ -79,11 +79,14 @@ func (o allocation) readTable(a *cli.App, cmd *cobra.Command, name string) (gran
 		defer file.Close()
 		in = file
 	}
-	resource := ""
+	options := grants.Options{Today: a.Now()}
 	if cmd.Flags().Changed("resource") {
-		resource = o.resource
+		options.Resource = o.resource
 	}
-	return grants.Read(in, grants.Options{Resource: resource, Today: a.Now()})
+	if grants.IsWorkbook(name) {
+		return grants.ReadWorkbook(in, o.sheet, options)
+	}
+	return grants.Read(in, options)
 }
 
 // warnOfTitle says so if rows go to today's semester, though the table's title names another.

@@ -3,8 +3,11 @@ package simulation
 import (
 	"cmp"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/xuri/excelize/v2"
 )
 
 // grantsOf lists a proposal's grants as "PERIOD AMOUNT FIRST-DAY LAST-DAY".
@@ -68,4 +71,22 @@ func TestARowMeansOneGrant(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAWorkbookIsAllocatedByItsSheet(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		book := excelize.NewFile()
+		_, err := book.NewSheet("Granted")
+		require.NoError(t, err)
+		for sheet, hours := range map[string]float64{"Sheet1": 9, "Granted": 1.234} {
+			require.NoError(t, book.SetSheetRow(sheet, "A1", &[]any{"Proposal", "Core-hours", "Last day"}))
+			require.NoError(t, book.SetSheetRow(sheet, "A2", &[]any{"P", hours, time.Date(2026, 6, 5, 0, 0, 0, 0, time.UTC)}))
+		}
+		saved, err := book.WriteToBuffer()
+		require.NoError(t, err)
+		f.file("grants.xlsx", saved.String())
+		f.a.refusesWith(secretary, "add --sheet", "allocate %s --reason TAC", f.path("grants.xlsx"))
+		f.a.do(secretary, "allocate %s --reason TAC --sheet granted", f.path("grants.xlsx"))
+		assert.Equal(t, []string{"2026A 1.234 2026-02-01 2026-06-05"}, f.a.grantsOf("P"))
+	})
 }

@@ -37,6 +37,9 @@ type numberStyle struct{ point, comma, partedByCommas bool }
 func (s sheet) numberStyle() (style numberStyle) {
 	for _, l := range s.lines {
 		for _, column := range s.amounts {
+			if l.numbers[column.index] != "" {
+				continue
+			}
 			number, _ := splitUnit(l.at(column.index))
 			fitsPoint, fitsComma := withPoint().MatchString(number), withComma().MatchString(number)
 			style.point = style.point || fitsPoint && !fitsComma

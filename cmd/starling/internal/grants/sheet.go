@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 	"unicode"
@@ -25,16 +26,25 @@ const (
 	maxTitleLines = 30
 )
 
+func readLimited(in io.Reader) ([]byte, error) {
+	body, err := io.ReadAll(io.LimitReader(in, maxBytes+1))
+	if len(body) > maxBytes {
+		return nil, fmt.Errorf("it has more than %d MiB; split it", maxBytes>>20)
+	}
+	return body, err
+}
+
+// IsWorkbook reports whether a file's name is one for ReadWorkbook.
+func IsWorkbook(name string) bool { return strings.EqualFold(filepath.Ext(name), ".xlsx") }
+
 // readText decodes a file. What is no Unicode is in the encoding of Excel's plain "CSV".
 func readText(in io.Reader) (string, error) {
-	body, err := io.ReadAll(io.LimitReader(in, maxBytes+1))
+	body, err := readLimited(in)
 	switch {
 	case err != nil:
 		return "", err
-	case len(body) > maxBytes:
-		return "", fmt.Errorf("it has more than %d MiB; split it", maxBytes>>20)
 	case bytes.HasPrefix(body, []byte("PK\x03\x04")), bytes.HasPrefix(body, []byte("\xd0\xcf\x11\xe0")):
-		return "", errors.New("it is in a spreadsheet's own format; save it as CSV")
+		return "", errors.New("it is in a spreadsheet's own format; save it as CSV, or give the name of an .xlsx file")
 	}
 	text, err := ivoa.UTF8(body)
 	if err != nil {
@@ -46,6 +56,8 @@ func readText(in io.Reader) (string, error) {
 type line struct {
 	number int
 	cells  []string
+	// numbers are the values of a workbook's numeric cells, by their columns.
+	numbers map[int]string
 }
 
 func (l line) at(index int) string {
@@ -190,9 +202,11 @@ func swallowsLines(cell string, separator rune) bool {
 
 func isFilled(cell string) bool { return cell != "" }
 
+func isInvisible(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
+
 // clean takes off what spreadsheets put around a cell to keep it text, and what can't be seen.
 func clean(cell string) string {
-	cell = strings.TrimFunc(cell, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
+	cell = strings.TrimFunc(cell, isInvisible)
 	if inner, isFormula := strings.CutPrefix(cell, `="`); isFormula {
 		return strings.TrimSuffix(inner, `"`)
 	}

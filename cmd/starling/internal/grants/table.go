@@ -126,11 +126,16 @@ func (r reader) rowsOf(l line) (rows []Row, err error) {
 	}
 	for _, column := range r.amounts {
 		cell := l.at(column.index)
-		if cell == "" || cell == "-" {
-			continue
-		}
 		number, unit := splitUnit(cell)
-		row.Amount, err = r.numbers.read(number)
+		switch typed := l.numbers[column.index]; {
+		case typed != "":
+			row.Amount, err = numberStyle{point: true}.read(typed)
+			unit = ""
+		case cell == "" || cell == "-":
+			continue
+		default:
+			row.Amount, err = r.numbers.read(number)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -153,8 +158,10 @@ func (r reader) termsOf(l line) (row Row, err error) {
 		row.Period = strings.ToUpper(row.Period)
 	}
 	owner := r.cell(l, ownerColumn)
-	switch {
-	case len(l.cells) > len(r.names) && slices.ContainsFunc(l.cells[len(r.names):], isFilled):
+	switch hasMore := len(l.cells) > len(r.names) && slices.ContainsFunc(l.cells[len(r.names):], isFilled); {
+	case hasMore && r.separator == 0:
+		return row, errors.New("it has more cells than there are columns; give each column a name")
+	case hasMore:
 		return row, fmt.Errorf("it has more cells than there are columns; put a cell that contains %q in quotes", r.separator)
 	case owner == "":
 		return row, errors.New("it names no proposal")

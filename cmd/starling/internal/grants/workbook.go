@@ -1,0 +1,230 @@
+//go:build !client
+
+package grants
+
+import (
+	"archive/zip"
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/xuri/excelize/v2"
+
+	"starling/federation/text"
+)
+
+const (
+	maxUnpackedBytes = 32 << 20
+	// maxColumns keeps a stray cell far to the right from costing memory for all cells before it.
+	maxColumns = 1000
+	// excelDigits is the precision with which spreadsheets show and compare numbers.
+	excelDigits = 15
+)
+
+var errNoWorkbook = errors.New("it can't be read as a workbook; save it as .xlsx without a password, or as CSV")
+
+// ReadWorkbook reads a table from a sheet of an .xlsx file. Without a name, only one sheet may be filled.
+func ReadWorkbook(in io.Reader, name string, o Options) (Table, error) {
+	w, err := openWorkbook(in)
+	if err != nil {
+		return Table{}, err
+	}
+	defer w.Close()
+	w.sheet, err = w.choose(name)
+	if err != nil {
+		return Table{}, err
+	}
+	lines, err := w.lines()
+	if err != nil {
+		return Table{}, err
+	}
+	s, err := sheetOf(lines)
+	if err != nil {
+		return Table{}, err
+	}
+	t, err := s.table(o)
+	for _, l := range s.lines {
+		if visible, _ := w.GetRowVisible(w.sheet, l.number); !visible {
+			t.Notes = append(t.Notes, fmt.Sprintf("line %d is hidden, and is read too", l.number))
+		}
+	}
+	return t, err
+}
+
+type workbook struct {
+	*excelize.File
+	sheet    string
+	from1904 bool
+}
+
+func openWorkbook(in io.Reader) (w workbook, err error) {
+	body, err := readLimited(in)
+	if err != nil {
+		return w, err
+	}
+	archive, err := zip.NewReader(bytes.NewReader(body), int64(len(body)))
+	if err != nil {
+		return w, errNoWorkbook
+	}
+	room := uint64(maxUnpackedBytes)
+	for _, part := range archive.File {
+		if part.UncompressedSize64 > room {
+			return w, fmt.Errorf("it has more than %d MiB when it is unpacked; save the sheet as CSV", maxUnpackedBytes>>20)
+		}
+		room -= part.UncompressedSize64
+	}
+	w.File, err = excelize.OpenReader(bytes.NewReader(body), excelize.Options{UnzipSizeLimit: maxUnpackedBytes, UnzipXMLSizeLimit: maxUnpackedBytes})
+	if err != nil || w.SheetCount == 0 {
+		return w, errNoWorkbook
+	}
+	properties, err := w.GetWorkbookProps()
+	w.from1904 = properties.Date1904 != nil && *properties.Date1904
+	return w, err
+}
+
+// choose returns the sheet with a name, or else the only one that is filled.
+func (w workbook) choose(name string) (string, error) {
+	all := w.GetSheetList()
+	if name != "" {
+		if !slices.ContainsFunc(all, func(sheet string) bool { return strings.EqualFold(sheet, name) }) {
+			return "", fmt.Errorf("it has no sheet %.40q; there are %s", name, quoted(all))
+		}
+		return name, nil
+	}
+	switch filled := slices.DeleteFunc(all, w.isEmpty); len(filled) {
+	case 0:
+		return "", errNoHeader
+	case 1:
+		return filled[0], nil
+	default:
+		return "", fmt.Errorf("it has several filled sheets; add --sheet and one of %s", quoted(filled))
+	}
+}
+
+func quoted(names []string) string {
+	var all []string
+	for _, name := range names {
+		all = append(all, strconv.Quote(name))
+	}
+	return strings.Join(all, ", ")
+}
+
+// isEmpty is also true for a sheet that is only a chart.
+func (w workbook) isEmpty(sheet string) bool {
+	rows, err := w.Rows(sheet)
+	if err != nil {
+		return true
+	}
+	defer rows.Close()
+	for rows.Next() {
+		cells, err := rows.Columns()
+		if err != nil || slices.ContainsFunc(cells, isFilled) {
+			return false
+		}
+	}
+	return rows.Error() == nil
+}
+
+// lines returns the rows that have content.
+func (w workbook) lines() (lines []line, err error) {
+	rows, err := w.Rows(w.sheet)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	for number := 1; rows.Next(); number++ {
+		cells, err := rows.Columns()
+		if err != nil {
+			return nil, err
+		}
+		if len(cells) > maxColumns {
+			return nil, fmt.Errorf("line %d has more than %s columns; remove those that are unused", number, text.Grouped(maxColumns))
+		}
+		l, err := w.typed(line{number: number, cells: cells, numbers: map[int]string{}})
+		if err != nil {
+			return nil, err
+		}
+		if hasContent(l.cells) {
+			lines = append(lines, l)
+		}
+	}
+	return lines, cmp.Or(rows.Error(), w.markMerged(lines))
+}
+
+// typed adds to a line of texts, as the sheet shows them, what the types of its cells say.
+func (w workbook) typed(l line) (line, error) {
+	for i, shown := range l.cells {
+		at, _ := excelize.CoordinatesToCellName(i+1, l.number) // the sheet has it
+		l.cells[i] = strings.TrimFunc(shown, isInvisible)
+		kind, err := w.GetCellType(w.sheet, at)
+		if err != nil {
+			return l, err
+		}
+		if kind != excelize.CellTypeUnset && kind != excelize.CellTypeNumber {
+			continue
+		}
+		raw, _ := w.GetCellValue(w.sheet, at, excelize.Options{RawCellValue: true}) // it fails as GetCellType does
+		value, err := strconv.ParseFloat(raw, 64)
+		switch formula, _ := w.GetCellFormula(w.sheet, at); {
+		case raw == "" && formula != "": // no spreadsheet has computed it, so it mustn't pass for an empty cell
+			l.cells[i] = "=" + formula
+		case err != nil, shown == "", strings.Contains(shown, "%"):
+		case w.isDate(at):
+			l.cells[i] = w.dateOf(value, shown)
+		default:
+			value, _ = strconv.ParseFloat(strconv.FormatFloat(value, 'g', excelDigits, 64), 64)
+			l.numbers[i] = strconv.FormatFloat(value, 'f', -1, 64)
+		}
+	}
+	return l, nil
+}
+
+// literals are the parts of a number format that are shown as they are, or that name a colour or a language.
+var literals = text.Pattern(`"[^"]*"|\[[^\]]*\]|[\\_*].`)
+
+func (w workbook) isDate(at string) bool {
+	id, _ := w.GetCellStyle(w.sheet, at) // without one, it has the default
+	style, err := w.GetStyle(id)
+	switch {
+	case err != nil:
+		return false
+	case style.CustomNumFmt != nil:
+		return strings.ContainsAny(literals().ReplaceAllString(*style.CustomNumFmt, ""), "dDyY")
+	}
+	f := style.NumFmt // the built-in formats of ECMA-376, 18.8.30
+	return 14 <= f && f <= 17 || f == 22 || 27 <= f && f <= 31 || f == 36 || 50 <= f && f <= 58
+}
+
+func (w workbook) dateOf(serial float64, shown string) string {
+	at, err := excelize.ExcelDateToTime(serial, w.from1904)
+	switch at = at.Round(time.Second); {
+	case err != nil:
+		return shown
+	case at.Equal(at.Truncate(24 * time.Hour)):
+		return at.Format(time.DateOnly)
+	}
+	return at.Format(time.RFC3339)
+}
+
+// markMerged fills the cells that one above covers. They look filled, so they mustn't pass for empty ones.
+func (w workbook) markMerged(lines []line) error {
+	merged, err := w.GetMergeCells(w.sheet, true)
+	for _, m := range merged {
+		column, top, _ := excelize.CellNameToCoordinates(m.GetStartAxis()) // GetMergeCells has parsed both
+		_, bottom, _ := excelize.CellNameToCoordinates(m.GetEndAxis())
+		i, _ := slices.BinarySearchFunc(lines, top+1, func(l line, number int) int { return cmp.Compare(l.number, number) })
+		for ; i < len(lines) && lines[i].number <= bottom && column <= maxColumns; i++ {
+			l := &lines[i]
+			l.cells = append(l.cells, make([]string, max(0, column-len(l.cells)))...)
+			l.cells[column-1] = "(merged with the cell above)"
+			delete(l.numbers, column-1)
+		}
+	}
+	return err
+}
