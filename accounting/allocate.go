@@ -3,6 +3,7 @@ package accounting
 import (
 	"crypto/sha256"
 	"fmt"
+	"slices"
 )
 
 // Allocate grants, raises or lowers what an owner may be charged of a resource
@@ -24,7 +25,9 @@ type Allocate struct {
 	Amount Quantity `json:"amount"` // below zero: lowered
 	// Total says that Amount replaces what is allocated. A member's limit is always given so. It has the dates of its
 	// proposal's allocation, and is removed by a total of nothing with NoLimit.
-	Total  bool    `json:"total,omitzero"`
+	Total bool `json:"total,omitzero"`
+	// State is kept if the order has none, except that raising a withdrawn grant opens it.
+	State  State   `json:"state,omitempty"`
 	Reason string  `json:"reason"`
 	By     OwnerID `json:"by"`
 	Time   Instant `json:"time"`
@@ -34,6 +37,9 @@ type Allocate struct {
 func (c Allocate) Budget() BudgetID { return BudgetOf(c.Owner, c.Period, c.Amount) }
 
 func (c Allocate) needs() int {
+	if c.State != "" {
+		return StatesSince
+	}
 	if c.Total {
 		return MembersSince
 	}
@@ -58,9 +64,17 @@ type AllocationRow struct {
 	End    Instant  `json:"end,omitzero"`
 	Limit  Limit    `json:"limit,omitempty"`
 	Amount Quantity `json:"amount"`
+	State  State    `json:"state,omitempty"`
 }
 
 func (AllocateTable) commandType() string { return "allocate-table" }
+
+func (c AllocateTable) needs() int {
+	if slices.ContainsFunc(c.Rows, func(r AllocationRow) bool { return r.State != "" }) {
+		return StatesSince
+	}
+	return MembersSince
+}
 
 // Orders returns an order for each row, with an id that derives from the table's.
 func (c AllocateTable) Orders() []Allocate {
@@ -68,7 +82,7 @@ func (c AllocateTable) Orders() []Allocate {
 	for i, r := range c.Rows {
 		orders[i] = Allocate{
 			ID: DeriveID(fmt.Sprintf("row\x00%s\x00%d", c.ID, i)), Node: c.Node, Owner: r.Owner, Period: r.Period, Start: r.Start, End: r.End,
-			Limit: r.Limit, Amount: r.Amount, Total: true, Reason: c.Reason, By: c.By, Time: c.Time,
+			Limit: r.Limit, Amount: r.Amount, Total: true, State: r.State, Reason: c.Reason, By: c.By, Time: c.Time,
 		}
 	}
 	return orders

@@ -39,6 +39,7 @@ func (id BudgetID) String() string {
 type Budget struct {
 	BudgetID
 	Limit      Limit
+	State      State
 	Start, End Instant // of the period, as it was last allocated
 
 	Allocated Total

@@ -49,6 +49,7 @@ func (b Budget) MarshalJSONTo(to *jsontext.Encoder) error {
 		BudgetID
 		OwnerName string  `json:"ownerName,omitempty"`
 		Limit     Limit   `json:"limit,omitempty"`
+		State     State   `json:"state,omitempty"`
 		Start     Instant `json:"start,omitzero"`
 		End       Instant `json:"end,omitzero"`
 		Allocated Decimal `json:"allocated"`
@@ -64,7 +65,7 @@ func (b Budget) MarshalJSONTo(to *jsontext.Encoder) error {
 		Days       []DayTotal  `json:"days,omitempty"`
 	}{
 		RunsOut: b.RunsOut, Days: b.Days,
-		BudgetID: b.BudgetID, OwnerName: b.OwnerName, Limit: b.Limit, Start: b.Start, End: b.End,
+		BudgetID: b.BudgetID, OwnerName: b.OwnerName, Limit: b.Limit, State: b.State, Start: b.Start, End: b.End,
 		Allocated: b.Allocated.Format(b.Unit), Charged: b.Charged.Format(b.Unit),
 		Held: b.Held.Format(b.Unit), Entrusted: b.Entrusted.Format(b.Unit), Pending: b.Pending, Overdrafts: b.Overdrafts,
 	}

@@ -13,7 +13,7 @@ import (
 // the earlier ones, too, and writes each command as of the earliest version that can
 // say it, so that nodes with older programs take part for as long as they can. A new
 // type, or a new field, is a new version. So is a release: finalising it shuts older programs out.
-const Version = 9
+const Version = 10
 
 // A grammar is what a program knows of commands.
 type grammar struct {

@@ -1,7 +1,6 @@
 package accounting
 
 import (
-	"math"
 	"strconv"
 	"time"
 
@@ -34,18 +33,6 @@ func (id BudgetID) Value(exact Decimal) float64 {
 
 // Round writes that number with about three digits: "412", "2,000", "0.12".
 func (id BudgetID) Round(exact Decimal) string { return text.Grouped(id.Value(exact)) }
-
-// Percent says how much of a whole is used. It is 100 or more only if all is.
-func Percent(used, whole float64) int {
-	if whole <= 0 {
-		return 100
-	}
-	percent := math.Round(100 * used / whole)
-	if used < whole {
-		percent = min(percent, 99)
-	}
-	return int(min(percent, math.MaxInt32))
-}
 
 // LastDay returns the last day, in UTC, of a time that ends at an instant.
 func LastDay(end Instant) time.Time { return (end - 1).Time().UTC().Truncate(24 * time.Hour) }

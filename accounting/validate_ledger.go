@@ -1,6 +1,9 @@
 package accounting
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // Validate is described at Command.
 func (c Allocate) Validate() error {
@@ -15,6 +18,9 @@ func (c Allocate) Validate() error {
 		check(c.Limit == Soft || c.Limit == Hard || removes, subject, `limit is neither "soft" nor "hard"`),
 		check(!c.Total || c.Amount.Amount >= 0, subject, "a total can't be negative"),
 		check(!isMember || c.Total && c.Limit != Soft, subject, "a member's limit is hard, and is given as a total"),
+		check(slices.Contains([]State{"", Open, Stopped, Withdrawn}, c.State), subject, `state is not "open", "stopped" or "withdrawn"`),
+		check(c.State != Withdrawn || c.Total && c.Limit == Hard && c.Amount.Amount == 0, subject, "only a hard total of 0 withdraws a grant"),
+		check(!isMember || c.State == "" || c.State == Withdrawn, subject, "a member is stopped by a limit of 0, and resumed by another"),
 		validateTime(subject, "start of the period", c.Start),
 		validateTime(subject, "end of the period", c.End),
 		check(c.Start < c.End, subject, "the period ends before it starts"),

@@ -130,6 +130,9 @@ func bodyOf(order accounting.Command) any {
 		if c.Total { // older sites refuse the member
 			body["total"] = true
 		}
+		if c.State != "" {
+			body["state"] = c.State
+		}
 		for name, at := range map[string]accounting.Instant{"start": c.Start, "end": c.End} {
 			if at != 0 {
 				body[name] = at

@@ -4633,6 +4633,7 @@ components:
         resource: {type: string}
         unit: {type: string}
         limit: {type: string, enum: [soft, hard]}
+        state: {type: string, enum: [stopped, withdrawn], description: "Absent while it is open. Nothing of a withdrawn one can be spent: its allocated is what was in use then."}
         start: {$ref: "#/components/schemas/Time"}
         end: {$ref: "#/components/schemas/Time"}
         allocated: {$ref: "#/components/schemas/Decimal"}
@@ -4797,11 +4798,13 @@ components:
         limit: {type: string, enum: [soft, hard, none]}
         amount: {$ref: "#/components/schemas/Amount"}
         total: {type: boolean, description: "The amount replaces what is allocated. Lists have the difference that it has made."}
+        state: {$ref: "#/components/schemas/GrantState"}
         reason: {type: string}
     AllocationRow:
       description: >-
         What it leaves out stays as it is. A new allocation is hard, and has the dates of its semester. Without a period, a row is
-        about the owner's allocation with the same start or end, or else about the semester of the middle of its dates, or today's.
+        about the owner's allocation with the same start and end, or else with one of them, or else about the semester of the
+        middle of its dates, or today's.
       type: object
       required: [owner, amount]
       properties:
@@ -4811,6 +4814,13 @@ components:
         end: {$ref: "#/components/schemas/Time"}
         limit: {type: string, enum: [soft, hard, ""]}
         amount: {$ref: "#/components/schemas/Amount"}
+        state: {$ref: "#/components/schemas/GrantState"}
+    GrantState:
+      description: >-
+        An order without one keeps it, except that raising a withdrawn grant opens it. A stopped grant refuses all new jobs of its
+        owner. The node sets `withdrawn` for a hard total of 0 if the grant is partly used.
+      type: string
+      enum: [open, stopped, withdrawn]
     Allocation:
       allOf:
         - {$ref: "#/components/schemas/AllocationOrder"}

@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"io"
 	"slices"
 	"strconv"
@@ -14,6 +15,7 @@ type BudgetRow struct {
 	accounting.BudgetID
 	OwnerName  string
 	Limit      accounting.Limit
+	State      accounting.State
 	Start, End accounting.Instant
 	// Left includes what sites have set aside.
 	Granted, Used, Held, Left accounting.Decimal
@@ -22,7 +24,7 @@ type BudgetRow struct {
 // RowOf returns the row of a budget.
 func RowOf(b accounting.Budget) (BudgetRow, error) {
 	row := BudgetRow{
-		BudgetID: b.BudgetID, OwnerName: b.OwnerName, Limit: b.Limit, Start: b.Start, End: b.End,
+		BudgetID: b.BudgetID, OwnerName: b.OwnerName, Limit: b.Limit, State: b.State, Start: b.Start, End: b.End,
 		Granted: b.Allocated.Format(b.Unit), Used: b.Charged.Format(b.Unit), Held: b.Held.Format(b.Unit),
 	}
 	if b.Limit == accounting.Unlimited {
@@ -35,9 +37,12 @@ func RowOf(b accounting.Budget) (BudgetRow, error) {
 
 // WriteBudgetsCSV writes a table that `starling allocate` can read again. Columns are only ever added, at the end.
 func WriteBudgetsCSV(to io.Writer, budgets []BudgetRow) error {
-	rows := [][]string{{"owner", "name", "period", "resource", "unit", "limit", "granted", "used", "held", "left", "percent", "firstDay", "lastDay", "startsAt", "endsAt"}}
+	rows := [][]string{{"owner", "name", "period", "resource", "unit", "limit", "granted", "used", "held", "left", "percent", "firstDay", "lastDay", "startsAt", "endsAt", "state"}}
 	for _, b := range budgets {
 		row := slices.Concat([]string{Text(b.Owner.String()), Text(b.OwnerName), Text(string(b.Period))}, ResourceCells(b.BudgetID), []string{string(b.Limit)})
+		if b.State == accounting.Withdrawn { // its amount is only what was in use then
+			b.Granted, b.Left = "0", "0"
+		}
 		for _, amount := range []accounting.Decimal{b.Granted, b.Used, b.Held, b.Left} {
 			row = append(row, AmountCell(b.BudgetID, amount))
 		}
@@ -45,8 +50,8 @@ func WriteBudgetsCSV(to io.Writer, budgets []BudgetRow) error {
 		if b.End != 0 {
 			lastDay = accounting.LastDay(b.End).Format(time.DateOnly)
 		}
-		rows = append(rows, append(row, strconv.FormatFloat(b.percentUsed(), 'f', 2, 64), b.Start.Time().Format(time.DateOnly), lastDay,
-			instantCell(b.Start), instantCell(b.End)))
+		rows = append(rows, append(row, b.percentCell(), b.Start.Time().Format(time.DateOnly), lastDay,
+			instantCell(b.Start), instantCell(b.End), string(cmp.Or(b.State, accounting.Open))))
 	}
 	return writeCSV(to, rows)
 }
@@ -58,13 +63,12 @@ func instantCell(at accounting.Instant) string {
 	return at.String()
 }
 
-func (b BudgetRow) percentUsed() float64 {
-	granted, _ := strconv.ParseFloat(string(b.Granted), 64) // a Decimal is a number
-	used, _ := strconv.ParseFloat(string(b.Used), 64)
-	if granted == 0 {
-		return 100
+func (b BudgetRow) percentCell() string {
+	part, has := accounting.PartUsed(b.Value(b.Used), b.Value(b.Granted), b.State)
+	if !has {
+		return ""
 	}
-	return 100 * (used / granted)
+	return strconv.FormatFloat(100*part, 'f', 2, 64)
 }
 
 // ResourceCells are the resource and the unit of AmountCell.

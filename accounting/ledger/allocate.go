@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -26,17 +27,32 @@ func applyAllocateTable(c accounting.AllocateTable, s *state) (accounting.Result
 	return accounting.Result{}, nil
 }
 
-// asDifference turns an order that states a total into the one that is kept: what is allocated is the sum of those.
+// asDifference turns an order into the one that is kept: what is allocated is the sum of those.
 func asDifference(c accounting.Allocate, b accounting.Budget) (accounting.Allocate, error) {
-	if !c.Total {
-		return c, nil
+	var replaced accounting.Total
+	var err error
+	switch wasWithdrawn := b.State == accounting.Withdrawn; {
+	case wasWithdrawn && c.State == accounting.Withdrawn:
+	case c.State == accounting.Withdrawn, wasWithdrawn && !c.Total && c.Amount.Amount > 0: // what jobs have given back is gone too
+		replaced, err = b.Left()
+	case c.Total:
+		replaced = b.Allocated
 	}
-	difference, err := accounting.TotalOf(c.Amount.Amount).Minus(b.Allocated)
+	difference, overflow := accounting.TotalOf(c.Amount.Amount).Minus(replaced)
 	c.Amount.Amount, c.Total = difference.Amount(), false
-	if err != nil || accounting.TotalOf(c.Amount.Amount) != difference {
+	if cmp.Or(err, overflow) != nil || accounting.TotalOf(c.Amount.Amount) != difference {
 		return c, accounting.Overflow(b.BudgetID.String(), "the change would not fit")
 	}
 	return c, nil
+}
+
+// stateAfter returns the state in which an order, as it was given, leaves a budget.
+func stateAfter(c accounting.Allocate, was accounting.State) accounting.State {
+	isRaised := c.Amount.Amount > 0 || c.Limit == accounting.NoLimit
+	if c.State == accounting.Open || c.State == "" && was == accounting.Withdrawn && isRaised {
+		return ""
+	}
+	return cmp.Or(c.State, was)
 }
 
 func (s *state) allocate(c accounting.Allocate) error {
@@ -44,6 +60,7 @@ func (s *state) allocate(c accounting.Allocate) error {
 	if err == nil && c.Owner.Kind == accounting.KindMember {
 		c, err = s.withinAllocation(c)
 	}
+	state := stateAfter(c, b.State)
 	if err == nil {
 		c, err = asDifference(c, b)
 	}
@@ -51,7 +68,7 @@ func (s *state) allocate(c accounting.Allocate) error {
 		return err
 	}
 	before := b
-	b.Limit, b.Start, b.End = c.Limit, c.Start, c.End
+	b.Limit, b.State, b.Start, b.End = c.Limit, state, c.Start, c.End
 	if c.Limit == accounting.NoLimit {
 		b.Limit = accounting.Unlimited
 	}
@@ -68,7 +85,7 @@ func (s *state) allocate(c accounting.Allocate) error {
 	}
 	if b.Limit == accounting.Hard && left.Cmp(accounting.Total{}) < 0 {
 		return &accounting.Refusal{Subject: b.BudgetID.String(), Kind: accounting.ErrFunds,
-			Reason: fmt.Sprintf("a hard limit of %s is not possible: %s", b.Describe(b.Allocated), before.Words())}
+			Reason: fmt.Sprintf("a hard limit of %s is not possible: %s; a total of 0 withdraws it", b.Describe(b.Allocated), before.Words())}
 	}
 	s.putBudget(b)
 	if c.Owner.Kind == accounting.KindMember {

@@ -3,12 +3,16 @@ package ledger
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"starling/accounting"
 )
 
 // limits give each limit its byte. They are only ever added to.
 var limits = [...]accounting.Limit{accounting.Unlimited, accounting.Soft, accounting.Hard}
+
+// states do the same.
+var states = [...]accounting.State{accounting.Stopped, accounting.Withdrawn}
 
 func budgetKey(id accounting.BudgetID) []byte { return budgetKeyOf(id, tagBudget) }
 
@@ -20,17 +24,23 @@ func budgetKeyOf(id accounting.BudgetID, tag byte) []byte {
 // written with every entry:
 //
 //	form 1 · limit 1 · start 8 · end 8 · allocated 16 · charged 16 · held 16 · entrusted 16
+//
+// Only a budget that isn't open has the second form, in which a byte for its state follows.
 const (
-	budgetForm  = 1
-	budgetBytes = 2 + 8 + 8 + 4*accounting.TotalBytes
+	budgetForm          = 1
+	budgetFormWithState = 2
+	budgetBytes         = 2 + 8 + 8 + 4*accounting.TotalBytes
 )
 
 func budgetRow(b accounting.Budget) []byte {
-	row := append(make([]byte, 0, budgetBytes), budgetForm, limitByte(b))
+	row := append(make([]byte, 0, budgetBytes+1), budgetForm, limitByte(b))
 	row = binary.BigEndian.AppendUint64(row, uint64(b.Start))
 	row = binary.BigEndian.AppendUint64(row, uint64(b.End))
 	for _, t := range []accounting.Total{b.Allocated, b.Charged, b.Held, b.Entrusted} {
 		row = t.Append(row)
+	}
+	if b.State != "" {
+		row[0], row = budgetFormWithState, append(row, byte(slices.Index(states[:], b.State)))
 	}
 	return row
 }
@@ -50,10 +60,14 @@ func readBudget(id accounting.BudgetID, row []byte) (accounting.Budget, error) {
 	if row == nil {
 		return b, nil
 	}
-	if len(row) != budgetBytes || row[0] != budgetForm || int(row[1]) >= len(limits) {
+	hasState := len(row) == budgetBytes+1 && row[0] == budgetFormWithState && int(row[budgetBytes]) < len(states)
+	if !hasState && (len(row) != budgetBytes || row[0] != budgetForm) || int(row[1]) >= len(limits) {
 		return b, fmt.Errorf("%w: budget %s of %d bytes", accounting.ErrCorrupt, id, len(row))
 	}
 	b.Limit = limits[row[1]]
+	if hasState {
+		b.State = states[row[budgetBytes]]
+	}
 	b.Start = accounting.Instant(binary.BigEndian.Uint64(row[2:]))
 	b.End = accounting.Instant(binary.BigEndian.Uint64(row[10:]))
 	for i, t := range []*accounting.Total{&b.Allocated, &b.Charged, &b.Held, &b.Entrusted} {

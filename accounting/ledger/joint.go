@@ -51,6 +51,10 @@ func describeOrder(order accounting.Command) (string, accounting.Instant) {
 		rows, _ := accounting.EncodeJSON(c.Rows) // they are valid
 		return fmt.Sprintf("allocate a table of %d rows, with the SHA-256 %x", len(c.Rows), sha256.Sum256(rows)), c.Time
 	case accounting.Allocate:
+		if c.State != "" {
+			return fmt.Sprintf("make the allocation of %s for %s (%s to %s) %s, with %s and the limit %q (a total: %t)",
+				c.Owner, c.Period, c.Start, c.End, c.State, describeAmounts(c.Amount), c.Limit, c.Total), c.Time
+		}
 		if c.Total {
 			return fmt.Sprintf("set the allocation of %s for %s (%s to %s) to %s, with the limit %q",
 				c.Owner, c.Period, c.Start, c.End, describeAmounts(c.Amount), c.Limit), c.Time

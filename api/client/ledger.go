@@ -21,6 +21,7 @@ type Budget struct {
 	accounting.BudgetID
 	OwnerName string             `json:"ownerName,omitempty"`
 	Limit     accounting.Limit   `json:"limit,omitempty"`
+	State     accounting.State   `json:"state,omitempty"`
 	Start     accounting.Instant `json:"start,omitzero"`
 	End       accounting.Instant `json:"end,omitzero"`
 	Allocated accounting.Decimal `json:"allocated"`
@@ -83,7 +84,17 @@ func (b Budget) Contains(at time.Time) bool {
 }
 
 // Available is what jobs can still spend, in the budget's UnitName. What sites have set aside for the next jobs is part of it.
-func (b Budget) Available() float64 { return b.Value(b.Left) + b.Value(b.Entrusted) }
+func (b Budget) Available() float64 {
+	if b.State == accounting.Withdrawn {
+		return 0
+	}
+	return b.Value(b.Left) + b.Value(b.Entrusted)
+}
+
+// PartUsed is accounting.PartUsed for the budget.
+func (b Budget) PartUsed() (part float64, has bool) {
+	return accounting.PartUsed(b.Value(b.Charged), b.Value(b.Allocated), b.State)
+}
 
 // Statement is an accounting.Statement as it is read.
 type Statement struct {

@@ -65,5 +65,10 @@ const (
 	StuckJobs          Feature = 9 // a job that has lost its site can be blocked
 )
 
+// Version 10.
+const (
+	GrantStates Feature = 10 // a grant can be stopped, and withdrawn when it is used
+)
+
 // In reports whether a log of a version has the feature.
 func (f Feature) In(version int) bool { return version >= int(f) }

@@ -199,7 +199,7 @@ func (svc *Service) weighSession(tx *engine.Tx, f Funds, period accounting.Perio
 	v.Terms, v.Overdrawn = terms, cmp.Or(v.Overdrawn, svc.uncounted(f, period, s, v.Estimate))
 	free := !slices.ContainsFunc(v.Estimate, func(q accounting.Quantity) bool { return q.Name == accounting.Monetary })
 	v.allocated = v.allocated || free && slices.ContainsFunc(f.Budgets, func(b accounting.Budget) bool {
-		return b.Resource == accounting.Monetary && b.Period == period && b.Contains(at) && !b.Allocated.IsZero()
+		return b.Resource == accounting.Monetary && b.Period == period && b.Contains(at) && b.GrantsAnything()
 	})
 	if svc.Policy().RequiresAllocation() && !v.allocated {
 		none := accounting.Budget{BudgetID: accounting.BudgetID{Owner: s.Owners.Payer(), Period: period}}
@@ -210,11 +210,19 @@ func (svc *Service) weighSession(tx *engine.Tx, f Funds, period accounting.Perio
 
 func (svc *Service) weighPeriod(tx *engine.Tx, f Funds, period accounting.Period, estimate []accounting.Quantity, at accounting.Instant) Verdict {
 	v := Verdict{Period: period, Estimate: estimate}
+	for _, budget := range f.Budgets {
+		if budget.State == accounting.Stopped && at < budget.End {
+			v.Short = cmp.Or(v.Short, &Shortage{budget: budget, template: stoppedTemplate})
+		}
+	}
 	for _, q := range estimate {
 		covered := map[accounting.Owner]bool{}
 		for _, budget := range f.Budgets {
 			if budget.Resource == q.Name && budget.Unit == q.Unit && budget.Period == period && budget.Contains(at) {
-				covered[budget.Owner], v.allocated = true, v.allocated || !budget.Allocated.IsZero()
+				covered[budget.Owner], v.allocated = true, v.allocated || budget.GrantsAnything()
+				if budget.State == accounting.Withdrawn && q.Amount > 0 {
+					v.note(&Shortage{budget: budget, asked: q, template: withdrawnTemplate})
+				}
 				svc.weighBudget(tx, &v, f, budget, q)
 			}
 		}
@@ -289,10 +297,13 @@ func (v *Verdict) note(x *Shortage) {
 
 // templates of a shortage, for people.
 const (
-	shortTemplate     = "{account} can't pay {asked}: of {allocated} allocated for {period}, {charged} are charged, {held} held and {entrusted} reserved by nodes, and the limit is hard"
-	memberTemplate    = "{account} can't pay {asked}: the limit is {allocated}, of which {charged} are used, {held} held and {entrusted} set aside by sites. A manager of the proposal can raise it"
-	outsideTemplate   = "{account} can't pay {asked}: its allocation for {period} is valid from {start} to {end}, but the job starts outside that period"
-	overdrawnTemplate = "{account} would be overdrawn by {asked}: of {allocated} allocated for {period}, {charged} are charged and {held} held; the limit is soft"
+	shortTemplate         = "{account} can't pay {asked}: of {allocated} allocated for {period}, {charged} are charged, {held} held and {entrusted} reserved by nodes, and the limit is hard"
+	memberTemplate        = "{account} can't pay {asked}: the limit is {allocated}, of which {charged} are used, {held} held and {entrusted} set aside by sites. A manager of the proposal can raise it"
+	stoppedTemplate       = "{account} can't pay: its grant for {period} is stopped. An accountant can resume it"
+	withdrawnTemplate     = "{account} can't pay {asked}: its grant for {period} is withdrawn"
+	stoppedMemberTemplate = "{account} can't pay {asked}: the limit is 0. A manager of the proposal can raise it"
+	outsideTemplate       = "{account} can't pay {asked}: its allocation for {period} is valid from {start} to {end}, but the job starts outside that period"
+	overdrawnTemplate     = "{account} would be overdrawn by {asked}: of {allocated} allocated for {period}, {charged} are charged and {held} held; the limit is soft"
 
 	otherPeriodTemplate = "{account} can't pay {asked}: its allocation is for {period}, but another limit that applies to the job is for a different period. An accountant must allocate both for the same period"
 	uncountedTemplate   = "this job doesn't count against {account}: its limit ({resource}) is for {period}, but the job is charged in another period"
@@ -304,7 +315,7 @@ const (
 // isMembers reports whether a member has reached her own limit. Her proposal may have enough, so that says more than
 // an allocation of another period that is used up.
 func (x Shortage) isMembers() bool {
-	return x.budget.Owner.Kind == accounting.KindMember && x.template == shortTemplate
+	return x.budget.Owner.Kind == accounting.KindMember && (x.template == shortTemplate || x.template == withdrawnTemplate)
 }
 
 func accountName(b accounting.Budget) string {
@@ -317,11 +328,15 @@ func accountName(b accounting.Budget) string {
 // Message says what a shortage is.
 func (x Shortage) Message(now scheduling.Instant, level ivoa.Level) ivoa.Message {
 	b, template := x.budget, x.template
-	if x.isMembers() {
+	switch {
+	case x.isMembers() && b.GrantsAnything():
 		template = memberTemplate
+	case x.isMembers():
+		template = stoppedMemberTemplate
 	}
 	values := []string{"account", accountName(b), "period", string(b.Period)}
 	switch x.template {
+	case stoppedTemplate:
 	case unallocatedTemplate:
 		values = append(values, "site", string(x.site))
 	case uncountedTemplate:

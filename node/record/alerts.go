@@ -27,11 +27,12 @@ type alert struct{ key, text string }
 // alertsOf returns the warnings about the budgets of a proposal and its member.
 func alertsOf(budgets []accounting.Budget, now accounting.Instant) (alerts []alert) {
 	for _, b := range budgets {
-		if !b.Contains(now) {
+		part, hasPart := b.PartUsed()
+		if !b.Contains(now) || !hasPart {
 			continue
 		}
 		// Hard limits refuse the job that would reach them, so the last half per cent counts as used.
-		if percent := math.Round(100 * partUsed(b)); percent >= warnAtPercent {
+		if percent := math.Round(100 * part); percent >= warnAtPercent {
 			alerts = append(alerts, alert{fmt.Sprint(b.Owner.Kind, b.Period, b.Resource, b.Unit, percent >= 100), howMuchIsUsed(b, now)})
 		}
 		isRenewed := slices.ContainsFunc(budgets, func(next accounting.Budget) bool {

@@ -86,16 +86,11 @@ func BalancesOf(budgets []accounting.Budget, now accounting.Instant) []accountin
 			others = append(others, b)
 		}
 	}
-	slices.SortStableFunc(current, func(a, b accounting.Budget) int { return cmp.Compare(partUsed(b), partUsed(a)) })
+	slices.SortStableFunc(current, func(a, b accounting.Budget) int {
+		return cmp.Compare(accounting.Rank(b.PartUsed()), accounting.Rank(a.PartUsed()))
+	})
 	slices.SortStableFunc(others, func(a, b accounting.Budget) int { return cmp.Compare(b.End, a.End) })
 	return append(current, others...)
-}
-
-func partUsed(b accounting.Budget) float64 {
-	if b.Allocated.IsZero() {
-		return 1
-	}
-	return b.Charged.Float() / b.Allocated.Float()
 }
 
 // WhatIsLeft says how much of some balances is used, and what to do if jobs are refused. The command line, the page and
@@ -120,8 +115,20 @@ func WhatIsLeft(balances []accounting.Budget, now accounting.Instant) string {
 
 // howMuchIsUsed is a sentence without its full stop.
 func howMuchIsUsed(b accounting.Budget, now accounting.Instant) string {
-	used := fmt.Sprintf("%s has used %s of %s %s (%d %%)", b.Owner.Called(b.OwnerName), b.Round(b.Charged.Format(b.Unit)),
-		b.Round(b.Allocated.Format(b.Unit)), b.UnitName(), accounting.Percent(b.Charged.Float(), b.Allocated.Float()))
+	who, charged := b.Owner.Called(b.OwnerName), b.Round(b.Charged.Format(b.Unit))
+	part, hasPart := b.PartUsed()
+	used := fmt.Sprintf("%s has used %s of %s %s (%d %%)", who, charged, b.Round(b.Allocated.Format(b.Unit)), b.UnitName(), accounting.Percent(part))
+	switch {
+	case hasPart:
+	case b.Owner.Kind == accounting.KindMember:
+		return fmt.Sprintf("%s has used %s %s, and may use no more", who, charged, b.UnitName())
+	case b.State == accounting.Withdrawn:
+		return fmt.Sprintf("%s has used %s %s of a grant that is withdrawn", who, charged, b.UnitName())
+	case b.Charged.IsZero():
+		used = fmt.Sprintf("%s is granted no %s", who, b.UnitName())
+	default:
+		used = fmt.Sprintf("%s has used %s %s, and is granted none", who, charged, b.UnitName())
+	}
 	lastDay := accounting.Day(accounting.LastDay(b.End), now.Time())
 	switch {
 	case now < b.Start:
@@ -138,7 +145,10 @@ func outlook(b accounting.Budget, now accounting.Instant) []string {
 	if b.Owner.Kind == accounting.KindMember {
 		whom = "a manager"
 	}
-	switch isUsedUp := partUsed(b) >= 1; {
+	part, hasPart := b.PartUsed()
+	switch isUsedUp := part >= 1 || !hasPart; {
+	case b.State == accounting.Stopped && now < b.End:
+		return []string{"It is stopped, so jobs are refused; an accountant can resume it."}
 	case now >= b.End && b.Limit == accounting.Hard:
 		return []string{"Jobs that need it are refused; ask " + whom + " for a new allocation."}
 	case !b.Contains(now):

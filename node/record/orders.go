@@ -60,8 +60,9 @@ func (svc *Service) Allocate(ctx context.Context, caller identity.Caller, order 
 	}
 	var warnings []string
 	if err := svc.onRecord(ctx, func(view accounting.View) (err error) {
-		if order.Owner.Kind == accounting.KindMember { // her limit has the period, the dates and the unit of an allocation
-			return nil
+		order.State, err = svc.stateFor(view, order)
+		if err != nil || order.Owner.Kind == accounting.KindMember { // her limit has the period, the dates and the unit of an allocation
+			return err
 		}
 		warnings, err = svc.warnings(view, audit.Asker(caller), order)
 		return cmp.Or(err, ledger.CheckAllocation(view, order))
@@ -70,7 +71,7 @@ func (svc *Service) Allocate(ctx context.Context, caller identity.Caller, order 
 	}
 	duplicate, err := svc.order(ctx, did, order, order.ID, adviceFor(key))
 	if problem.Is(err, problem.CodeConflict) { // another site may have granted first, just now
-		order.Start, order.End = asked.Start, asked.End
+		order.Start, order.End, order.State = asked.Start, asked.End, asked.State
 		err = cmp.Or(svc.route(ctx, order), err)
 	}
 	if err != nil {
@@ -85,6 +86,7 @@ func (svc *Service) Allocate(ctx context.Context, caller identity.Caller, order 
 		}
 		return err
 	})
+	answer.Messages = append(answer.Messages, warnOfHolds(answer.Budget)...)
 	return answer, err
 }
 

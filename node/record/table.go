@@ -89,9 +89,13 @@ func (svc *Service) compare(view accounting.View, asker accounting.Caller, table
 		if known.Limit != accounting.Unlimited {
 			change.Before = &accounting.AllocationRow{
 				Owner: known.Owner, Period: known.Period, Start: known.Start, End: known.End, Limit: known.Limit, Amount: billing.QuantityOf(known.BudgetID, known.Allocated.Amount()),
+				State: known.State,
+			}
+			if known.State == accounting.Withdrawn { // its amount is only what was in use then
+				change.Before.Amount.Amount = 0
 			}
 		}
-		if change.Before != nil && *change.Before == change.After {
+		if change.Before != nil && isUnchanged(*change.Before, change.After) {
 			answer.Unchanged++
 			continue
 		}
@@ -99,6 +103,10 @@ func (svc *Service) compare(view accounting.View, asker accounting.Caller, table
 		warnings, err := svc.warnOfLimit(view, asker, order)
 		if err != nil {
 			return err
+		}
+		if order.State != "" {
+			known.State = order.State
+			answer.Messages = append(answer.Messages, warnOfHolds(known)...)
 		}
 		if change.Beside != "" {
 			warnings = append(warnings, fmt.Sprintf("this adds a grant for %s beside that for %s. %s", order.Period, change.Beside, choiceBetween(change.Beside, order.Period)))
@@ -111,6 +119,16 @@ func (svc *Service) compare(view accounting.View, asker accounting.Caller, table
 		return atRow(i, err)
 	}
 	return nil
+}
+
+func isUnchanged(before, after accounting.AllocationRow) bool {
+	switch after.State {
+	case "":
+		after.State = before.State
+	case accounting.Open:
+		after.State = ""
+	}
+	return before == after
 }
 
 func checkRow(view accounting.View, order accounting.Allocate, spellings map[string][]accounting.OwnerID, isRepeated bool) error {

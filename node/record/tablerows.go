@@ -80,6 +80,9 @@ func (svc *Service) completeRow(view accounting.View, given accounting.Allocatio
 	if err == nil && (r.Start == 0 || r.End == 0) {
 		return r, accounting.Invalid("period "+string(r.Period), "it is no semester such as 2026B, so give its first and last days")
 	}
+	if err == nil {
+		r.State, err = svc.stateFor(view, accounting.Allocate{Owner: r.Owner, Period: r.Period, Limit: r.Limit, Amount: r.Amount, Total: true, State: r.State})
+	}
 	return r, err
 }
 

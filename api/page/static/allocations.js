@@ -1,10 +1,9 @@
 // The allocations of all proposals in one table, for accountants.
 
 import { getAll } from "./api.js";
-import { budgetBar, figure, view } from "./budgets.js";
+import { budgetBar, figure, shareOf, view } from "./budgets.js";
 import { act, cells, el, fill } from "./dom.js";
 import { saveCSV } from "./download.js";
-import { percent } from "./words.js";
 
 // pageSize is by how many rows the table grows.
 const pageSize = 200;
@@ -19,7 +18,7 @@ const columns = {
   "#Granted": (v) => v.granted,
   "#Used": (v) => v.used,
   "#Left": (v) => v.left,
-  "Share used": (v) => v.share,
+  "Share used": (v) => v.share ?? -1,
   "Last day": (v) => v.end
 };
 
@@ -27,7 +26,7 @@ const row = (v) => el("tr", {}, cells(Object.keys(columns), [
   [el("a", { href: `#costs/${encodeURIComponent(v.budget.owner)}` }, v.budget.owner.replace(/^proposal:/, "")),
     v.budget.ownerName && el("span", { class: "soft program" }, v.budget.ownerName)
   ], v.budget.period, v.unit, figure(v.granted), figure(v.used), figure(v.left),
-  el("span", { class: "gauge" }, budgetBar(v), percent(v.share)), v.lastDay
+  el("span", { class: "gauge" }, budgetBar(v), shareOf(v)), v.lastDay
 ]));
 
 export async function allocationsTable(signal) {

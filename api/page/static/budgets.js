@@ -23,7 +23,8 @@ export function measureOf({ resource, unit }) {
 
 // view has a budget's amounts as numbers in its unit. What sites have set aside counts as left.
 export function view(b) {
-  const { unit, per } = measureOf(b), [granted, used, held] = [b.allocated, b.charged, b.held].map((n) => n / per),
+  const { unit, per } = measureOf(b), isWithdrawn = b.state === "withdrawn",
+    [granted, used, held] = [isWithdrawn ? 0 : b.allocated, b.charged, b.held].map((n) => n / per),
     id = b.owner.replace(/^\w+:/, ""),
     end = Date.parse(b.end);
   return {
@@ -34,8 +35,8 @@ export function view(b) {
     granted,
     used,
     held,
-    left: (Number(b.left) + Number(b.entrusted)) / per,
-    share: granted > 0 ? used / granted : 1,
+    left: isWithdrawn ? 0 : (Number(b.left) + Number(b.entrusted)) / per,
+    share: granted > 0 ? used / granted : undefined,
     start: Date.parse(b.start),
     end,
     lastDay: end ? date.format(end - 1) : "",
@@ -52,8 +53,13 @@ export function memberOf({ owner }) {
 
 export const usedOf = (v) => `${figure(v.used)} of ${figure(v.granted)} ${v.unit}`;
 
+// shareOf says how much is used, and the state of a grant that isn't open. A grant of nothing has no share.
+export const shareOf = (v) => [v.share !== undefined && percent(v.share), v.budget.state].filter(Boolean).join(", ") ||
+  "nothing granted";
+
 // budgetBar shows what is used, and behind it what unfinished jobs hold.
 export function budgetBar(v) {
+  if (v.share === undefined) return undefined;
   const says = `${usedOf(v)} used${v.held ? `, ${figure(v.held)} held` : ""}`,
     used = Math.min(100, 100 * v.share);
   return el("span", { class: "bar stacked", role: "img", "aria-label": says, title: says },
@@ -62,12 +68,14 @@ export function budgetBar(v) {
 
 // budgetLine is a bar with its title and figures.
 export const budgetLine = (v, title) => el("div", { class: "budget" },
-  el("div", { class: "row" }, title, el("strong", {}, percent(v.share))), budgetBar(v),
+  el("div", { class: "row" }, title, el("strong", {}, shareOf(v))), budgetBar(v),
   el("div", { class: "row soft" }, el("span", {}, usedOf(v)),
     el("span", {}, v.start > Date.now() ? `from ${date.format(v.start)}` : `until ${v.lastDay}`)));
 
 function forecastOf(v) {
   if (v.end <= Date.now()) return el("span", { class: "warns" }, "It has ended");
+  if (v.budget.state) return el("span", { class: "bad" }, `${capital(v.budget.state)}: new jobs are refused`);
+  if (v.share === undefined) return "Nothing is granted";
   if (v.start > Date.now()) return `Begins ${date.format(v.start)}`;
   if (v.share >= 1) return el("span", { class: "bad" }, "Used up");
   if (v.days.at(-1)?.time < Date.now() - 14 * day && !v.runsOut) return "No recent use";
@@ -128,7 +136,7 @@ export const allocationCard = (v) => el("section", { class: "card allocation" },
   el("div", { class: "row" }, el("h2", {}, capital(`${v.unit} in ${v.budget.period}`)),
     v.budget.limit === "soft" && el("span", { class: "soft" }, "a soft limit: jobs can exceed it")),
   facts([
-    ["Used", `${figure(v.used)} (${percent(v.share)})`],
+    ["Used", `${figure(v.used)} (${shareOf(v)})`],
     ["Held for unfinished jobs", v.held > 0 && figure(v.held)],
     ["Left", figure(v.left)],
     ["Granted", figure(v.granted)],

@@ -2,6 +2,7 @@ package record
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,13 +19,13 @@ import (
 type allocation struct {
 	period, resource, reason, key, sheet string
 	start, end, lastDay                  time.Time
-	soft, dryRun, yes                    bool
+	soft, dryRun, yes, stop, resume      bool
 }
 
 func NewAllocate(a *cli.App) *cobra.Command {
 	var o allocation
 	cmd := &cobra.Command{
-		Use:   "allocate (OWNER AMOUNT [UNIT] | TABLE) --reason TEXT",
+		Use:   "allocate (OWNER AMOUNT [UNIT] | OWNER --stop | TABLE) --reason TEXT",
 		Short: "Raise or lower an allocation, or set many from a table",
 		Long: `Raise or lower the amount that OWNER may be charged in a semester. OWNER is a
 user, a proposal, a programme or a time allocation group. This command is for operators
@@ -45,6 +46,9 @@ the amounts held for unfinished jobs and set aside by sites.
 The limit of a programme or a time allocation group
 (TAG) applies to all its proposals together (see starling enrol).
 
+--stop makes all sites refuse OWNER's new jobs, and keeps the amounts. Jobs that were
+accepted still run. --resume undoes it. A total of 0 in a table withdraws a grant.
+
 An allocation belongs to the site that first granted it. Other nodes forward your change
 to that site, so you must be an accountant or operator of that site.`,
 		Example: `  starling allocate 2027A.csv --reason "TAC, 12 December"
@@ -53,12 +57,21 @@ to that site, so you must be an accountant or operator of that site.`,
   starling allocate proposal:P-7 --reason "returned" -- -20 EUR
   starling allocate programme:surveys 500 kWh --resource energy --soft --reason "green plan"`,
 		Args: func(_ *cobra.Command, args []string) error {
+			if o.state() != "" {
+				if len(args) != 1 {
+					return cli.Usage("--stop and --resume take only an owner, as in `starling allocate proposal:P-7 --stop --reason TEXT`")
+				}
+				return nil
+			}
 			if len(args) < 1 || len(args) > 3 || len(args) == 1 && !isTable(args[0]) {
 				return cli.Usage("give an owner and an amount, as in `starling allocate proposal:P-7 100 EUR`, or an .xlsx or CSV file; the amount 0 changes only the dates")
 			}
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if o.state() != "" {
+				return o.setState(cmd.Context(), a, args[0])
+			}
 			if !o.lastDay.IsZero() {
 				o.end = o.lastDay.Truncate(24*time.Hour).AddDate(0, 0, 1)
 			}
@@ -89,7 +102,12 @@ to that site, so you must be an accountant or operator of that site.`,
 	f.StringVar(&o.sheet, "sheet", "", "the sheet of an .xlsx file, if several are filled")
 	f.BoolVar(&o.dryRun, "dry-run", false, "only show what a table would change")
 	f.BoolVar(&o.yes, "yes", false, "at a terminal, don't ask before a table is applied")
+	f.BoolVar(&o.stop, "stop", false, "refuse all new jobs of OWNER until its grants end, or are resumed")
+	f.BoolVar(&o.resume, "resume", false, "undo --stop")
 	cmd.MarkFlagsMutuallyExclusive("end", "last-day")
+	for _, other := range []string{"resource", "soft", "start", "end", "last-day", "key", "sheet", "dry-run"} {
+		cmd.MarkFlagsMutuallyExclusive("stop", "resume", other)
+	}
 	_ = cmd.MarkFlagRequired("reason")
 	return cmd
 }
@@ -103,28 +121,36 @@ func (o allocation) allocate(a *cli.App, cmd *cobra.Command, args []string) erro
 	if len(args) == 3 {
 		amount["unit"] = args[2]
 	}
-	if _, err := accounting.ParseAmount(args[1], ""); err != nil {
+	number, err := accounting.ParseAmount(args[1], "")
+	if err != nil {
 		return cli.Usage("%q is not an amount, as 100 or -12.5", args[1])
 	}
-	limit := accounting.Hard
-	if o.soft {
-		limit = accounting.Soft
-	}
-	order := map[string]any{
-		"owner": owner.String(), "amount": amount, "limit": limit, "reason": o.reason,
-		"period": cmp.Or(o.period, string(accounting.PeriodAt(a.Now()))),
-	}
-	setDates(order, o.start, o.end)
 	c, err := a.ConnectWithoutPayer()
 	if err != nil {
 		return err
 	}
+	period := cmp.Or(accounting.Period(o.period), accounting.PeriodAt(a.Now()))
+	limit := accounting.Hard
+	onlyRedates := number == 0 && !cmd.Flags().Changed("soft") && !cmp.Or(o.start, o.end).IsZero()
+	if o.soft || onlyRedates && o.isSoft(allocationsOf(cmd.Context(), c, owner), period, strings.Join(args[2:], "")) {
+		limit = accounting.Soft
+	}
+	order := map[string]any{"owner": owner.String(), "amount": amount, "limit": limit, "reason": o.reason, "period": period}
+	setDates(order, o.start, o.end)
 	o.warnOfSlips(a, cmd, c, owner, args)
 	answer, err := c.Allocate(cmd.Context(), order, o.key)
 	if err != nil {
 		return err
 	}
 	return printAllocation(a, answer)
+}
+
+// isSoft reports whether the grant that an order is about has a soft limit.
+func (o allocation) isSoft(grants []client.Budget, period accounting.Period, unit string) bool {
+	resource := cmp.Or(accounting.ResourceOfHours(unit), accounting.ResourceOfHours(o.resource), accounting.Resource(o.resource))
+	return slices.ContainsFunc(grants, func(b client.Budget) bool {
+		return b.Period == period && b.Resource == resource && b.Limit == accounting.Soft && (resource != accounting.Monetary || isIn(b, unit))
+	})
 }
 
 // setDates adds to an order those of its dates that were given.

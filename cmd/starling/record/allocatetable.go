@@ -162,6 +162,11 @@ func printChanges(a *cli.App, answer *wire.AllocationChanges) error {
 				notes = append(notes, "it was a "+string(before.Limit)+" limit")
 			}
 		}
+		if after.State == accounting.Withdrawn {
+			notes = append(notes, "withdrawn: what is used stays charged")
+		} else if change.Before != nil && change.Before.State == accounting.Stopped {
+			notes = append(notes, "it stays stopped")
+		}
 		if after.Limit == accounting.Soft {
 			notes = append(notes, "a soft limit")
 		}

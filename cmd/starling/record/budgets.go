@@ -56,7 +56,9 @@ Jobs can exceed a soft limit; the list then shows which jobs did so.`,
 					return err
 				}
 				if byUse {
-					slices.SortStableFunc(list.Budgets, func(x, y client.Budget) int { return cmp.Compare(partUsed(y), partUsed(x)) })
+					slices.SortStableFunc(list.Budgets, func(x, y client.Budget) int {
+						return cmp.Compare(accounting.Rank(y.PartUsed()), accounting.Rank(x.PartUsed()))
+					})
 				}
 				return printBudgetList(a, list, cli.Nothing(cmd, "there are no allocations that you may see; starling allocate makes them"))
 			})
@@ -94,13 +96,6 @@ func printBudgetList(a *cli.App, list *client.BudgetList, nothing string) error 
 	return nil
 }
 
-func partUsed(b client.Budget) float64 {
-	if b.Value(b.Allocated) == 0 {
-		return 1
-	}
-	return b.Value(b.Charged) / b.Value(b.Allocated)
-}
-
 // explainOverdrafts says why soft limits are below zero.
 func explainOverdrafts(a *cli.App, budgets []client.Budget) {
 	for _, b := range budgets {
@@ -125,7 +120,7 @@ func writeBudgetsCSV(to io.Writer, budgets []client.Budget) error {
 	var rows []export.BudgetRow
 	for _, b := range budgets {
 		rows = append(rows, export.BudgetRow{
-			BudgetID: b.BudgetID, OwnerName: b.OwnerName, Limit: b.Limit, Start: b.Start, End: b.End,
+			BudgetID: b.BudgetID, OwnerName: b.OwnerName, Limit: b.Limit, State: b.State, Start: b.Start, End: b.End,
 			Granted: b.Allocated, Used: b.Charged, Held: b.Held, Left: b.Left.Plus(b.Entrusted),
 		})
 	}

@@ -87,7 +87,12 @@ func roundedTable(budgets []client.Budget, whose bool, now time.Time) *display.T
 		}
 		if b.Limit != accounting.Unlimited {
 			granted, left = b.Round(b.Allocated), text.Grouped(b.Available())
-			percent = fmt.Sprint(accounting.Percent(b.Value(b.Charged), b.Value(b.Allocated)))
+		}
+		if b.State == accounting.Withdrawn { // its amount is only what was in use then
+			granted = "0"
+		}
+		if part, has := b.PartUsed(); has {
+			percent = fmt.Sprint(accounting.Percent(part))
 		}
 		t.Add(owner, string(b.Period), granted, b.UnitName(), b.Round(b.Charged), percent, b.Round(b.Held), left, lastDay(b.End))
 		notes := notesOn(b, whose, b.Round)
@@ -134,6 +139,9 @@ func exactTable(budgets []client.Budget, whose bool) *display.Table {
 func notesOn(b client.Budget, whose bool, amount func(accounting.Decimal) string) (notes []string) {
 	if whose && b.OwnerName != "" {
 		notes = append(notes, b.OwnerName)
+	}
+	if b.State != "" {
+		notes = append(notes, string(b.State))
 	}
 	if b.Overrun != "" {
 		notes = append(notes, "overrun: "+amount(b.Overrun)+" more were due, and are unbilled")

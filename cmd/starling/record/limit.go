@@ -31,8 +31,9 @@ USER is a user's id, or the name of a member who has run a job for the proposal.
 default for --proposal is the only proposal that you manage.
 
 A percentage is of the allocation as it is now. If the proposal has several, such as
-core-hours and GPU-hours, a percentage or "none" applies to each, and an amount needs
-its unit. "none" removes the limit. starling budgets lists the limits.`,
+core-hours and GPU-hours, a percentage, 0 or "none" applies to each, and another amount
+needs its unit. 0 stops a member, whatever they have used. "none" removes the limit.
+starling budgets lists the limits.`,
 		Example: `  starling limit ben 200 core-hours --proposal P-7
   starling limit ben 10%
   starling limit ben none`,
@@ -143,7 +144,7 @@ func (s share) choose(proposal string, all []client.Budget) ([]client.Budget, er
 	if len(all) == 0 {
 		return nil, fmt.Errorf("proposal %s has no such allocation that you may see, so a member can't be given a part", proposal)
 	}
-	if s.amount == "" {
+	if amount, _ := accounting.ParseAmount(s.amount, ""); amount == 0 && s.unit == "" { // also a percentage, and none
 		return all, nil
 	}
 	isHours := accounting.IsBareHours(s.unit)
@@ -216,11 +217,8 @@ func setLimits(ctx context.Context, a *cli.App, c *client.Client, member account
 		}
 		order := map[string]any{"owner": member.String(), "period": whole.Period, "limit": kind, "amount": amount, "total": true, "reason": reason}
 		answer, err := c.Allocate(ctx, order, "")
-		if refused, is := errors.AsType[*client.Problem](err); is && (refused.Field == "/owner" || refused.Field == "/total") {
-			return limits, errors.New("the site that has granted the allocation runs a release that is too old for a member's limit")
-		}
 		if err != nil {
-			return limits, err
+			return limits, explainOldSite(err, "a member's limit", "/owner", "/total")
 		}
 		warn(a, answer.Messages)
 		limits = append(limits, answer.Budget)
@@ -236,6 +234,10 @@ func printLimits(a *cli.App, limits []client.Budget) error {
 		who := display.Clean(b.Owner.Called(b.OwnerName))
 		if b.Limit == accounting.Unlimited {
 			cli.Say(a.Out, "%s has no limit in %s.", who, b.UnitName())
+			continue
+		}
+		if _, has := b.PartUsed(); !has {
+			cli.Say(a.Out, "%s may use no more %s, and has used %s.", who, b.UnitName(), b.Round(b.Charged))
 			continue
 		}
 		cli.Say(a.Out, "%s may use %s %s until %s, and has used %s.", who, b.Round(b.Allocated), b.UnitName(),
