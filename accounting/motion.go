@@ -23,6 +23,8 @@ type Motion struct {
 	Rate *ExchangeRate `json:"rate,omitempty"`
 	// Grantors names the sites that may allocate.
 	Grantors *Grantors `json:"grantors,omitempty"`
+	// RequireGrants says whether every site refuses the jobs of proposals and their members that no grant pays for.
+	RequireGrants *bool `json:"requireGrants,omitzero"`
 	// Revoke makes all nodes refuse a certificate.
 	Revoke *Certificate `json:"revoke,omitempty"`
 	// Reinstate takes back all revocations of a node's certificates.
@@ -70,6 +72,8 @@ func (m Motion) Subject() string {
 	switch {
 	case m.Rate != nil:
 		return "rate:" + string(min(m.Rate.Base, m.Rate.Quote)) + "/" + string(max(m.Rate.Base, m.Rate.Quote))
+	case m.RequireGrants != nil:
+		return "federation:require-grants"
 	case m.Revoke != nil:
 		return "certificate:" + string(m.Revoke.Fingerprint)
 	case m.Reinstate != "":
@@ -93,6 +97,10 @@ func (m Motion) String() string {
 		return fmt.Sprintf("revoke certificate %.16s of %s", m.Revoke.Fingerprint, m.Revoke.Node)
 	case m.Grantors != nil:
 		return fmt.Sprintf("let %s allocate", m.Grantors)
+	case m.RequireGrants != nil && *m.RequireGrants:
+		return "require grants"
+	case m.RequireGrants != nil:
+		return "require grants no longer"
 	case m.Erase != "":
 		return "erase " + string(m.Erase)
 	case m.Order != "":
@@ -119,6 +127,9 @@ func (m Motion) Validate() error {
 		}
 		problems = append(problems, err)
 	}
+	if m.RequireGrants != nil {
+		problems = append(problems, nil)
+	}
 	if m.Revoke != nil {
 		problems = append(problems, firstOf(m.Revoke.Fingerprint.validate(subject), validateName(subject, "node", string(m.Revoke.Node), maxShort)))
 	}
@@ -131,7 +142,7 @@ func (m Motion) Validate() error {
 	if m.Order != "" {
 		problems = append(problems, validateText(subject, "order", m.Order))
 	}
-	return firstOf(check(len(problems) == 1, subject, "it must have exactly one of rate, grantors, revoke, reinstate and erase"), firstOf(problems...))
+	return firstOf(check(len(problems) == 1, subject, "it must have exactly one of rate, grantors, requireGrants, revoke, reinstate and erase"), firstOf(problems...))
 }
 
 // Approve is one site's vote for a motion. The motion passes with the approval of a second site.
@@ -155,6 +166,9 @@ const ApprovalLifetime Instant = 7 * 24 * 3600 * 1000
 func (Approve) commandType() string { return "approve" }
 
 func (c Approve) needs() int {
+	if c.Motion.RequireGrants != nil {
+		return StatesSince
+	}
 	if c.Motion.Order != "" {
 		return WitnessesSince
 	}
@@ -180,10 +194,11 @@ func (c Approve) Validate() error {
 
 // Rules are what the sites have agreed on, and what waits for a second site.
 type Rules struct {
-	Rates    []RecordedRate `json:"rates"`
-	Grantors []NodeName     `json:"grantors"` // none: every site may allocate
-	Pending  []Approve      `json:"pending"`
-	Erasures []Erasure      `json:"erasures,omitempty"` // that sites are carrying out
+	Rates         []RecordedRate `json:"rates"`
+	Grantors      []NodeName     `json:"grantors"` // none: every site may allocate
+	RequireGrants bool           `json:"requireGrants,omitzero"`
+	Pending       []Approve      `json:"pending"`
+	Erasures      []Erasure      `json:"erasures,omitempty"` // that sites are carrying out
 }
 
 // A RecordedRate is an exchange rate that is in force.

@@ -5033,6 +5033,7 @@ components:
           type: object
           properties:
             sites: {type: array, items: {type: string}, description: "The sites that may allocate; none: all."}
+        requireGrants: {type: boolean, description: "Whether every site refuses the jobs of proposals and their members that no grant pays for."}
         revoke:
           type: object
           description: Clients order this with POST /federation/revocations.
@@ -5063,6 +5064,7 @@ components:
                   time: {$ref: "#/components/schemas/Time"}
                   sites: {type: array, items: {type: string}, description: That approved it.}
         grantors: {type: array, items: {type: string}, description: "The sites that may allocate; none: all."}
+        requireGrants: {type: boolean}
         erasures:
           type: array
           description: Users who are erased from the record, while some sites still have their sessions and files; for those who see everything.

@@ -44,12 +44,13 @@ const (
 	tagObserved    = '{' // node -> observedRow
 	tagOutage      = '}' // node, start -> outageRow
 
-	tagRate     = '$' // currency, currency -> RecordedRate
-	tagGrantors = '#' // nothing -> Grantors
-	tagApproval = '!' // subject, node -> Approve
-	tagTariff   = '%' // node, hash -> its source
-	tagErasure  = '~' // time -> Erasure
-	tagDispute  = '?' // ref -> Dispute
+	tagRate           = '$' // currency, currency -> RecordedRate
+	tagGrantors       = '#' // nothing -> Grantors
+	tagGrantsRequired = '^' // nothing -> nothing; present while grants are required
+	tagApproval       = '!' // subject, node -> Approve
+	tagTariff         = '%' // node, hash -> its source
+	tagErasure        = '~' // time -> Erasure
+	tagDispute        = '?' // ref -> Dispute
 
 	tagCustody     = 'C' // session -> Custody
 	tagOrigin      = 'O' // session -> its request

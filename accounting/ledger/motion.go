@@ -62,6 +62,12 @@ func (s *state) enact(c accounting.Approve, sites []accounting.NodeName) error {
 		return s.erase(c)
 	case m.Grantors != nil:
 		return s.putJSON(grantorsKey, m.Grantors)
+	case m.RequireGrants != nil && *m.RequireGrants:
+		s.put([]byte{tagGrantsRequired}, present)
+		return nil
+	case m.RequireGrants != nil:
+		s.delete([]byte{tagGrantsRequired})
+		return nil
 	case m.Revoke != nil:
 		return s.putJSON(revocationKey(m.Revoke.Fingerprint), accounting.RevokeCertificate{
 			Fingerprint: m.Revoke.Fingerprint, Node: m.Revoke.Node, Reason: c.Reason, By: c.By, Time: c.Time,
@@ -83,6 +89,8 @@ func (s *state) inEffect(m accounting.Motion) (bool, error) {
 	case m.Grantors != nil:
 		grantors, err := s.grantors()
 		return grantors.String() == m.Grantors.String(), err
+	case m.RequireGrants != nil:
+		return s.has([]byte{tagGrantsRequired}) == *m.RequireGrants, nil
 	case m.Erase != "":
 		return s.erased(m.Erase)
 	case m.Revoke != nil:
@@ -116,6 +124,11 @@ func InEffect(view accounting.View, m accounting.Motion) (bool, error) {
 	return (&state{under: view}).inEffect(m)
 }
 
+// GrantsRequired reports whether the sites have agreed on Motion.RequireGrants.
+func GrantsRequired(view accounting.View) bool {
+	return (&state{under: view}).has([]byte{tagGrantsRequired})
+}
+
 // FindRate returns the exchange rate between two currencies, or nil.
 func FindRate(view accounting.View, a, b accounting.Unit) (*accounting.RecordedRate, error) {
 	return optionalRow[accounting.RecordedRate](view.Get(rateKey(a, b)))
@@ -136,7 +149,7 @@ func Rates(view accounting.View) (rates []accounting.RecordedRate, err error) {
 // Rules returns what the sites have agreed on, and the approvals that haven't lapsed.
 func Rules(view accounting.View, now accounting.Instant) (accounting.Rules, error) {
 	grantors, err := (&state{under: view}).grantors()
-	rules := accounting.Rules{Grantors: grantors.Sites}
+	rules := accounting.Rules{Grantors: grantors.Sites, RequireGrants: GrantsRequired(view)}
 	if err != nil {
 		return rules, err
 	}

@@ -67,7 +67,8 @@ const (
 
 // Version 10.
 const (
-	GrantStates Feature = 10 // a grant can be stopped, and withdrawn when it is used
+	GrantStates    Feature = 10 // a grant can be stopped, and withdrawn when it is used
+	RequiredGrants Feature = 10 // the sites can agree that a proposal's jobs need a grant
 )
 
 // In reports whether a log of a version has the feature.

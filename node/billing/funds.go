@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"starling/accounting"
@@ -23,10 +24,15 @@ import (
 // the hard ones. It is read before a decision, without the lock; what the node
 // has spent since then is in its own count of its allowances.
 type Funds struct {
-	Owners     accounting.Owners
-	Budgets    []accounting.Budget
-	allowances map[accounting.BudgetID]accounting.Allowance
-	rates      []accounting.RecordedRate
+	Owners  accounting.Owners
+	Budgets []accounting.Budget
+	// NeedsGrant says that a job which counts against no allocation is refused.
+	NeedsGrant bool
+	// grantsRequired is the federation's rule, and proposals are those that the user could name instead of paying herself.
+	grantsRequired bool
+	proposals      []string
+	allowances     map[accounting.BudgetID]accounting.Allowance
+	rates          []accounting.RecordedRate
 	// apart is since when others may have spent what this node doesn't know of; 0 if
 	// it hears them.
 	apart scheduling.Instant
@@ -40,10 +46,13 @@ type Funds struct {
 // FundsOf reads what the record says of those who pay.
 func (svc *Service) FundsOf(ctx context.Context, o accounting.Owners) (Funds, error) {
 	f := Funds{Owners: o, allowances: map[accounting.BudgetID]accounting.Allowance{}, apart: svc.apart(), recordedHolds: svc.recordedHolds.Load()}
+	f.NeedsGrant = svc.Policy().RequiresAllocation()
 	if o.User.ID == "" {
 		return f, nil
 	}
 	err := svc.Record.View(ctx, func(view accounting.View) (err error) {
+		f.grantsRequired = ledger.GrantsRequired(view)
+		f.NeedsGrant = f.NeedsGrant || f.grantsRequired && o.Proposal.ID != ""
 		if f.inherited, err = svc.InheritedLimits(view, o.Payer()); err != nil {
 			return err
 		}
@@ -71,6 +80,14 @@ func (svc *Service) FundsOf(ctx context.Context, o accounting.Owners) (Funds, er
 		return err
 	})
 	return f, err
+}
+
+// NoteProposals tells the funds of a personal job which proposals its user is in. Where grants are required, such a user
+// can't avoid them by naming none.
+func (f *Funds) NoteProposals(proposals []string) {
+	if f.grantsRequired && f.Owners.Proposal.ID == "" && len(proposals) > 0 {
+		f.NeedsGrant, f.proposals = true, proposals
+	}
 }
 
 // CreditHolds gives funds the amounts of some holds of the same user, as they will be once a changed job has given those up.
@@ -137,11 +154,12 @@ type Verdict struct {
 
 // A shortage is a budget that has too little.
 type Shortage struct {
-	budget   accounting.Budget
-	asked    accounting.Quantity
-	template string
-	site     identity.NodeName
-	limits   string // where they are in different currencies
+	budget    accounting.Budget
+	asked     accounting.Quantity
+	template  string
+	site      identity.NodeName
+	proposals []string // that could pay instead
+	limits    string   // where they are in different currencies
 }
 
 // Weigh chooses the period in which a session is charged,
@@ -201,11 +219,21 @@ func (svc *Service) weighSession(tx *engine.Tx, f Funds, period accounting.Perio
 	v.allocated = v.allocated || free && slices.ContainsFunc(f.Budgets, func(b accounting.Budget) bool {
 		return b.Resource == accounting.Monetary && b.Period == period && b.Contains(at) && b.GrantsAnything()
 	})
-	if svc.Policy().RequiresAllocation() && !v.allocated {
-		none := accounting.Budget{BudgetID: accounting.BudgetID{Owner: s.Owners.Payer(), Period: period}}
-		v.note(&Shortage{budget: none, site: svc.Name, template: unallocatedTemplate})
+	if f.NeedsGrant && !v.allocated {
+		v.note(svc.withoutGrant(f, accounting.BudgetID{Owner: s.Owners.Payer(), Period: period}))
 	}
 	return v
+}
+
+func (svc *Service) withoutGrant(f Funds, missing accounting.BudgetID) *Shortage {
+	x := &Shortage{budget: accounting.Budget{BudgetID: missing}, site: svc.Name, template: unallocatedTemplate, proposals: f.proposals}
+	switch {
+	case len(f.proposals) > 0:
+		x.template = noPersonalGrantTemplate
+	case f.grantsRequired && missing.Owner.Kind == accounting.KindProposal:
+		x.template = noGrantTemplate
+	}
+	return x
 }
 
 func (svc *Service) weighPeriod(tx *engine.Tx, f Funds, period accounting.Period, estimate []accounting.Quantity, at accounting.Instant) Verdict {
@@ -305,11 +333,13 @@ const (
 	outsideTemplate       = "{account} can't pay {asked}: its allocation for {period} is valid from {start} to {end}, but the job starts outside that period"
 	overdrawnTemplate     = "{account} would be overdrawn by {asked}: of {allocated} allocated for {period}, {charged} are charged and {held} held; the limit is soft"
 
-	otherPeriodTemplate = "{account} can't pay {asked}: its allocation is for {period}, but another limit that applies to the job is for a different period. An accountant must allocate both for the same period"
-	uncountedTemplate   = "this job doesn't count against {account}: its limit ({resource}) is for {period}, but the job is charged in another period"
-	noRateTemplate      = "{site} charges in {currency}, and the limit of {account} is in {unit}: there is no exchange rate between them. An accountant can record one with starling rates set"
-	currenciesTemplate  = "{site} can charge in only one currency, but the limits for {period} are in several ({limits}). An accountant must allocate them in the same one"
-	unallocatedTemplate = "{site} runs no work without an allocation, and {account} has none for this job in {period}. Name a proposal that has an allocation (--proposal), or ask an accountant"
+	otherPeriodTemplate     = "{account} can't pay {asked}: its allocation is for {period}, but another limit that applies to the job is for a different period. An accountant must allocate both for the same period"
+	uncountedTemplate       = "this job doesn't count against {account}: its limit ({resource}) is for {period}, but the job is charged in another period"
+	noRateTemplate          = "{site} charges in {currency}, and the limit of {account} is in {unit}: there is no exchange rate between them. An accountant can record one with starling rates set"
+	currenciesTemplate      = "{site} can charge in only one currency, but the limits for {period} are in several ({limits}). An accountant must allocate them in the same one"
+	noGrantTemplate         = "{account} has no grant for this job in {period}, and the federation requires one. Check the proposal's id, or ask an accountant"
+	noPersonalGrantTemplate = "{account} has no grant for this job in {period}, and members of proposals need one; add --proposal and one of {proposals}"
+	unallocatedTemplate     = "{site} runs no work without an allocation, and {account} has none for this job in {period}. Name a proposal that has an allocation (--proposal), or ask an accountant"
 )
 
 // isMembers reports whether a member has reached her own limit. Her proposal may have enough, so that says more than
@@ -336,7 +366,9 @@ func (x Shortage) Message(now scheduling.Instant, level ivoa.Level) ivoa.Message
 	}
 	values := []string{"account", accountName(b), "period", string(b.Period)}
 	switch x.template {
-	case stoppedTemplate:
+	case stoppedTemplate, noGrantTemplate:
+	case noPersonalGrantTemplate:
+		values = append(values, "proposals", strings.Join(x.proposals, ", "))
 	case unallocatedTemplate:
 		values = append(values, "site", string(x.site))
 	case uncountedTemplate:

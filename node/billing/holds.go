@@ -73,7 +73,7 @@ func (svc *Service) WeighAdded(tx *engine.Tx, f Funds, s, longer *store.Session)
 func (svc *Service) HoldLasts(tx *engine.Tx, f Funds, planned *store.Session) bool {
 	period, at := svc.Period(planned), accounting.Instant(planned.Plan.RunStart())
 	periods := f.periods(at)
-	if len(periods) == 0 && !svc.Policy().RequiresAllocation() {
+	if len(periods) == 0 && !f.NeedsGrant {
 		periods = []accounting.Period{accounting.PeriodAt(at.Time())}
 	}
 	nothingMore := svc.payable(tx, planned, planned.Billing)

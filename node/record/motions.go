@@ -42,6 +42,11 @@ func (svc *Service) Approve(ctx context.Context, caller identity.Caller, p Propo
 	if err := svc.Require(feature.Approvals, "an approval by two sites"); err != nil {
 		return Decision{}, err
 	}
+	if motion.RequireGrants != nil {
+		if err := svc.Require(feature.RequiredGrants, "requiring grants"); err != nil {
+			return Decision{}, err
+		}
+	}
 	decision, err := svc.Decision(ctx, motion)
 	if err == nil && motion.Erase != "" {
 		origin := svc.AsSender()

@@ -118,6 +118,7 @@ func (svc *Service) compare(view accounting.View, asker accounting.Caller, table
 	if i, err := ledger.CheckTable(view, orders); err != nil {
 		return atRow(i, err)
 	}
+	answer.Messages = append(answer.Messages, warnOfUnseen(view, rows)...)
 	return nil
 }
 

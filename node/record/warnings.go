@@ -71,6 +71,33 @@ func unseen(view accounting.View, owner accounting.Owner) ([]string, error) {
 	return []string{warning + ". Check its spelling"}, err
 }
 
+// maxUnseen is how many ids a table's warning lists.
+const maxUnseen = 30
+
+// warnOfUnseen is unseen for a table. A mistyped id can't be told from a new one, so it only lists them.
+func warnOfUnseen(view accounting.View, rows []tableRow) []string {
+	var ids []string
+	isListed := map[accounting.Owner]bool{}
+	for _, r := range rows {
+		_, unknown := ledger.FindOwner(view, r.Owner)
+		if unknown != nil && len(r.grants) == 0 && !isListed[r.Owner] {
+			ids, isListed[r.Owner] = append(ids, strings.TrimPrefix(r.Owner.String(), string(accounting.KindProposal)+":")), true
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	list := strings.Join(ids[:min(len(ids), maxUnseen)], ", ")
+	if len(ids) > maxUnseen {
+		list += fmt.Sprintf(" and %d more", len(ids)-maxUnseen)
+	}
+	warning := "no job or enrolment has named " + list + " yet; check the spelling"
+	if !ledger.GrantsRequired(view) {
+		warning += ". A proposal without a grant has no limit, until two sites run: starling grantors require on"
+	}
+	return []string{warning}
+}
+
 // uncounted warns of what a payer has used or was charged in the period, and that a new limit doesn't count.
 func (svc *Service) uncounted(view accounting.View, reader accounting.Caller, order accounting.Allocate) (warnings []string, err error) {
 	filter := accounting.AccountFilter{Caller: reader, Owner: order.Owner, Period: order.Period, Resource: order.Amount.Name, Side: accounting.Charged}

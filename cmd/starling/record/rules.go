@@ -20,7 +20,7 @@ command exits with status 1, because the second approval is still missing. If yo
 accountant or operator at two sites, you need to run the command only once.`
 
 // showRules makes a command that prints a part of the federation's rules.
-func showRules(a *cli.App, cmd *cobra.Command, name string, part func(*accounting.Rules) any, show func(*accounting.Rules) error) *cobra.Command {
+func showRules(a *cli.App, cmd *cobra.Command, document func(*accounting.Rules) map[string]any, show func(*accounting.Rules) error) *cobra.Command {
 	var how cli.Reading
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -30,7 +30,7 @@ func showRules(a *cli.App, cmd *cobra.Command, name string, part func(*accountin
 				return err
 			}
 			if a.ForPrograms() {
-				return a.WriteDocument(map[string]any{name: part(rules)})
+				return a.WriteDocument(document(rules))
 			}
 			return show(rules)
 		})
@@ -46,7 +46,7 @@ func NewRates(a *cli.App) *cobra.Command {
 		Long: `List the federation's exchange rates. For example, if your allocation is in EUR
 and a site charges in JPY, the site converts its price at the rate in force when
 you accept the offer. If there is no such rate, the site makes you no offer.`,
-	}, "rates", func(r *accounting.Rules) any { return r.Rates }, func(r *accounting.Rules) error {
+	}, func(r *accounting.Rules) map[string]any { return map[string]any{"rates": r.Rates} }, func(r *accounting.Rules) error {
 		t := display.NewTable(display.Column{Name: "rate"}, display.Column{Name: "since"}, display.Column{Name: "approved by", Flexible: true})
 		for _, rate := range r.Rates {
 			t.Add(rate.String(), display.Instant(rate.Time.Time(), a.Now()), accounting.JoinNames(rate.Sites))
@@ -90,8 +90,13 @@ func NewGrantors(a *cli.App) *cobra.Command {
 		Long: `Show the sites whose accountants and operators may use starling allocate and starling
 enrol. Until the federation names such sites with "starling grantors set", every site
 may use both commands.`,
-	}, "grantors", func(r *accounting.Rules) any { return r.Grantors }, func(r *accounting.Rules) error {
+	}, func(r *accounting.Rules) map[string]any {
+		return map[string]any{"grantors": r.Grantors, "requireGrants": r.RequireGrants}
+	}, func(r *accounting.Rules) error {
 		cli.Say(a.Out, "%s may allocate", display.Clean(accounting.Grantors{Sites: r.Grantors}.String()))
+		if r.RequireGrants {
+			cli.Say(a.Out, "%s", grantsRule(true))
+		}
 		return nil
 	})
 	var all bool
@@ -118,8 +123,37 @@ may use both commands.`,
 		},
 	}
 	set.Flags().BoolVar(&all, "all", false, "let every site allocate")
-	cmd.AddCommand(set)
+	cmd.AddCommand(set, newRequireGrants(a))
 	return cmd
+}
+
+func newRequireGrants(a *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "require (on | off)",
+		Short: "Refuse the jobs of proposals that have no grant",
+		Long: `With "on", every site refuses a proposal's job that counts against no allocation. A user
+who is in a proposal must name one, or have an allocation of their own. Other users
+stay each site's matter (policy.requireAllocation). With "off", which is the default,
+a proposal without an allocation has no limit.` + twoSites,
+		Example: "  starling grantors require on",
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) != 1 || !strings.EqualFold(args[0], "on") && !strings.EqualFold(args[0], "off") {
+				return cli.Usage("give on or off")
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			on := strings.EqualFold(args[0], "on")
+			return a.Approve(cmd.Context(), accounting.Motion{RequireGrants: &on}, "", grantsRule(on))
+		},
+	}
+}
+
+func grantsRule(required bool) string {
+	if required {
+		return "the jobs of proposals and of their members need a grant"
+	}
+	return "a proposal without a grant has no limit"
 }
 
 func NewApprovals(a *cli.App) *cobra.Command {
@@ -128,13 +162,13 @@ func NewApprovals(a *cli.App) *cobra.Command {
 		Short: "List the changes that are waiting for a second site's approval",
 		Long: `List the changes that one site has approved in the last seven days, and that still need
 the approval of a second site. Two sites must approve each of these changes: changing an
-exchange rate, naming the sites that may allocate (grantors), revoking or reinstating a
-node, erasing a user, and changing the charges or allocations of a site that was
-removed.
+exchange rate, naming the sites that may allocate (grantors), requiring grants, revoking
+or reinstating a node, erasing a user, and changing the charges or allocations of a site
+that was removed.
 
 Each entry shows a command. To approve the change, run that command at your own
 node. The list also shows erasures that some sites haven't finished.`,
-	}, "pending", func(r *accounting.Rules) any { return r.Pending }, func(r *accounting.Rules) error {
+	}, func(r *accounting.Rules) map[string]any { return map[string]any{"pending": r.Pending} }, func(r *accounting.Rules) error {
 		if len(r.Pending) == 0 {
 			cli.Say(a.Err, "no order that you may see waits for a second site")
 		}
@@ -168,6 +202,10 @@ func commandOf(m accounting.Motion) string {
 		return "grantors set --all"
 	case m.Grantors != nil:
 		return "grantors set " + strings.ReplaceAll(m.Grantors.String(), ",", "")
+	case m.RequireGrants != nil && *m.RequireGrants:
+		return "grantors require on"
+	case m.RequireGrants != nil:
+		return "grantors require off"
 	case m.Revoke != nil:
 		return fmt.Sprintf("nodes revoke %s --fingerprint %s", m.Revoke.Node, m.Revoke.Fingerprint)
 	case m.Erase != "": // an id is anybody's text, and this is pasted into a shell

@@ -167,7 +167,9 @@ func (q *Inquiry) convertLimit(ctx context.Context) error {
 }
 
 func (q *Inquiry) readFunds(ctx context.Context) (err error) {
-	if q.Funds, err = q.svc.billing.FundsOf(ctx, q.Owners); err != nil || len(q.Replaces) == 0 {
+	q.Funds, err = q.svc.billing.FundsOf(ctx, q.Owners)
+	q.Funds.NoteProposals(q.asker.Proposals)
+	if err != nil || len(q.Replaces) == 0 {
 		return err
 	}
 	return q.svc.billing.CreditHolds(ctx, &q.Funds, q.Owners, q.Replaces[1:])

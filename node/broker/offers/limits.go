@@ -79,7 +79,7 @@ func RoomIn(tally *policy.Tally, q *Inquiry, offers int, now scheduling.Instant)
 // afford says what forbids to offer a session, nil if nothing does, and warns of
 // a soft limit that it would overdraw.
 func (q *Inquiry) afford(tx *engine.Tx, s *store.Session) *billing.Shortage {
-	if len(q.Funds.Budgets) == 0 && !q.svc.Policy().RequiresAllocation() {
+	if len(q.Funds.Budgets) == 0 && !q.Funds.NeedsGrant {
 		return nil
 	}
 	v := q.svc.billing.Weigh(tx, q.Funds, s)
