@@ -98,9 +98,18 @@ func DeriveID(text string) AdjustmentID {
 // EnrolOwner gives an owner a name and a place in the tree. Sessions that name
 // an owner only fill in what is unknown.
 type EnrolOwner struct {
-	Owner  Owner   `json:"owner"`
-	Name   string  `json:"name,omitempty"`
-	Parent Owner   `json:"parent,omitzero"`
-	By     OwnerID `json:"by"`
-	Time   Instant `json:"time"`
+	Owner  Owner  `json:"owner"`
+	Name   string `json:"name,omitempty"`
+	Parent Owner  `json:"parent,omitzero"`
+	// Investigator replaces that label of a proposal, or clears it if it is empty. Without it, the label stays.
+	Investigator *string `json:"investigator,omitzero"`
+	By           OwnerID `json:"by"`
+	Time         Instant `json:"time"`
+}
+
+func (c EnrolOwner) needs() int {
+	if c.Investigator != nil {
+		return StatesSince
+	}
+	return 1
 }

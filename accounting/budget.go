@@ -53,8 +53,8 @@ type Budget struct {
 	// Overdrafts say why a soft limit is below zero; they are not part of the row.
 	Overdrafts []Overdraft
 
-	// OwnerName is for people to read; it is not part of the row.
-	OwnerName string
+	// OwnerName and Investigator are for people to read; they are not part of the row.
+	OwnerName, Investigator string
 
 	// RunsOut is ledger.RunsOut, for a summary; it is not part of the row.
 	RunsOut Instant

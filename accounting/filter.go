@@ -47,25 +47,27 @@ type BudgetFilter struct {
 func (b Budget) MarshalJSONTo(to *jsontext.Encoder) error {
 	wire := struct {
 		BudgetID
-		OwnerName string  `json:"ownerName,omitempty"`
-		Limit     Limit   `json:"limit,omitempty"`
-		State     State   `json:"state,omitempty"`
-		Start     Instant `json:"start,omitzero"`
-		End       Instant `json:"end,omitzero"`
-		Allocated Decimal `json:"allocated"`
-		Charged   Decimal `json:"charged"`
-		Held      Decimal `json:"held"`
-		Entrusted Decimal `json:"entrusted"`
-		Left      Decimal `json:"left,omitempty"`
-		Overrun   Decimal `json:"overrun,omitempty"`
-		Pending   bool    `json:"pending,omitzero"`
+		OwnerName    string  `json:"ownerName,omitempty"`
+		Investigator string  `json:"investigator,omitempty"`
+		Limit        Limit   `json:"limit,omitempty"`
+		State        State   `json:"state,omitempty"`
+		Start        Instant `json:"start,omitzero"`
+		End          Instant `json:"end,omitzero"`
+		Allocated    Decimal `json:"allocated"`
+		Charged      Decimal `json:"charged"`
+		Held         Decimal `json:"held"`
+		Entrusted    Decimal `json:"entrusted"`
+		Left         Decimal `json:"left,omitempty"`
+		Overrun      Decimal `json:"overrun,omitempty"`
+		Pending      bool    `json:"pending,omitzero"`
 
 		Overdrafts []Overdraft `json:"overdrafts,omitempty"`
 		RunsOut    Instant     `json:"runsOut,omitzero"`
 		Days       []DayTotal  `json:"days,omitempty"`
 	}{
 		RunsOut: b.RunsOut, Days: b.Days,
-		BudgetID: b.BudgetID, OwnerName: b.OwnerName, Limit: b.Limit, State: b.State, Start: b.Start, End: b.End,
+		BudgetID: b.BudgetID, OwnerName: b.OwnerName, Investigator: b.Investigator,
+		Limit: b.Limit, State: b.State, Start: b.Start, End: b.End,
 		Allocated: b.Allocated.Format(b.Unit), Charged: b.Charged.Format(b.Unit),
 		Held: b.Held.Format(b.Unit), Entrusted: b.Entrusted.Format(b.Unit), Pending: b.Pending, Overdrafts: b.Overdrafts,
 	}

@@ -142,4 +142,6 @@ type OwnerRecord struct {
 	Owner  Owner  `json:"owner"`
 	Name   string `json:"name,omitempty"`
 	Parent Owner  `json:"parent,omitzero"`
+	// Investigator is a label of a proposal. It gives no rights.
+	Investigator string `json:"investigator,omitempty"`
 }

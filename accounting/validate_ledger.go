@@ -47,6 +47,10 @@ func (c EnrolOwner) Validate() error {
 		validateName(subject, "by", string(c.By), maxOwnerName),
 		validateTime(subject, "time", c.Time),
 	)
+	if c.Investigator != nil {
+		err = firstOf(err, check(c.Owner.Kind == KindProposal, subject, "only a proposal has an investigator"),
+			optionalName(subject, "investigator", *c.Investigator, maxOwnerName))
+	}
 	if err != nil || c.Parent.IsZero() {
 		return err
 	}

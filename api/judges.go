@@ -14,6 +14,7 @@ import (
 	"starling/accounting"
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/federation/tracing"
@@ -140,7 +141,7 @@ func bodyOf(order accounting.Command) any {
 		}
 		return body
 	case accounting.EnrolOwner:
-		return accounting.OwnerRecord{Owner: c.Owner, Name: c.Name, Parent: c.Parent}
+		return wire.Enrolment{Owner: c.Owner, Name: c.Name, Parent: c.Parent, Investigator: c.Investigator}
 	case accounting.Correct:
 		return object{"resources": c.Resources, "tariff": c.Tariff, "reason": c.Reason}
 	case accounting.Credit:

@@ -1754,6 +1754,10 @@ paths:
                 rows: {type: array, maxItems: 5000, items: {$ref: "#/components/schemas/AllocationRow"}}
                 reason: {type: string}
                 dryRun: {type: boolean, description: "Only say what would change."}
+                labels:
+                  description: The names and investigators that the owners of some rows are to get. An empty one stays as it is.
+                  type: array
+                  items: {type: object, required: [row], properties: {row: {type: integer}, title: {type: string}, investigator: {type: string}}}
             example: {rows: [{owner: "proposal:P-7", period: 2027A, amount: {name: core-hours, amount: "2000"}}], reason: "TAC, 12 December"}
       responses:
         "200":
@@ -1775,6 +1779,7 @@ paths:
                         after: {$ref: "#/components/schemas/AllocationRow"}
                         beside: {type: string, description: "The period of the owner's grant that stays, where a row without a period adds a second one."}
                   unchanged: {type: integer}
+                  labelled: {type: integer, description: "How many owners get other labels."}
                   applied: {type: boolean}
                   unconfirmed: {type: array, items: {type: string}, description: "The sites where the limits may not bind yet."}
                   messages: {type: array, items: {type: string}}
@@ -4628,6 +4633,7 @@ components:
       required: [owner, period, resource, allocated, charged, held, entrusted]
       properties:
         ownerName: {type: string}
+        investigator: {type: string}
         owner: {type: string, description: "kind:id"}
         period: {$ref: "#/components/schemas/Period"}
         resource: {type: string}
@@ -4854,6 +4860,7 @@ components:
         owner: {type: string, description: "kind:id"}
         name: {type: string}
         parent: {type: string, description: "kind:id"}
+        investigator: {type: string, description: "A label of a proposal. An order without it keeps it, and an empty one clears it."}
     Statement:
       description: In a line with adjustments, priced + corrected - discounted - refunded = charged + unbilled.
       type: object

@@ -100,7 +100,7 @@ func TestAStatementComesAsCSVForThoseWhoPreferIt(t *testing.T) {
 func TestBudgetsComeAsCSVAndDaysNeedAnOwner(t *testing.T) {
 	w := newWorld(t)
 	table := plainText(t, w.do(call{path: "/budgets?limited=true", header: map[string]string{"Accept": "text/csv"}}))
-	assert.Regexp(t, `^owner,name,period,resource,unit,limit,granted,used,held,left,percent,firstDay,lastDay,startsAt,endsAt,state\r?\n.*,monetary,EUR,hard,100,.*,74.5,`, table)
+	assert.Regexp(t, `^owner,name,period,resource,unit,limit,granted,used,held,left,percent,firstDay,lastDay,startsAt,endsAt,state,investigator\r?\n.*,monetary,EUR,hard,100,.*,74.5,`, table)
 	assert.Equal(t, accounting.BudgetFilter{Limited: true}, w.broker.order)
 	assert.Equal(t, "daily", wantProblem(t, w.get("/budgets?daily=true"), http.StatusBadRequest)["field"])
 }

@@ -13,10 +13,10 @@ import (
 // BudgetRow is a budget as a committee reads it.
 type BudgetRow struct {
 	accounting.BudgetID
-	OwnerName  string
-	Limit      accounting.Limit
-	State      accounting.State
-	Start, End accounting.Instant
+	OwnerName, Investigator string
+	Limit                   accounting.Limit
+	State                   accounting.State
+	Start, End              accounting.Instant
 	// Left includes what sites have set aside.
 	Granted, Used, Held, Left accounting.Decimal
 }
@@ -24,7 +24,7 @@ type BudgetRow struct {
 // RowOf returns the row of a budget.
 func RowOf(b accounting.Budget) (BudgetRow, error) {
 	row := BudgetRow{
-		BudgetID: b.BudgetID, OwnerName: b.OwnerName, Limit: b.Limit, State: b.State, Start: b.Start, End: b.End,
+		BudgetID: b.BudgetID, OwnerName: b.OwnerName, Investigator: b.Investigator, Limit: b.Limit, State: b.State, Start: b.Start, End: b.End,
 		Granted: b.Allocated.Format(b.Unit), Used: b.Charged.Format(b.Unit), Held: b.Held.Format(b.Unit),
 	}
 	if b.Limit == accounting.Unlimited {
@@ -37,7 +37,7 @@ func RowOf(b accounting.Budget) (BudgetRow, error) {
 
 // WriteBudgetsCSV writes a table that `starling allocate` can read again. Columns are only ever added, at the end.
 func WriteBudgetsCSV(to io.Writer, budgets []BudgetRow) error {
-	rows := [][]string{{"owner", "name", "period", "resource", "unit", "limit", "granted", "used", "held", "left", "percent", "firstDay", "lastDay", "startsAt", "endsAt", "state"}}
+	rows := [][]string{{"owner", "name", "period", "resource", "unit", "limit", "granted", "used", "held", "left", "percent", "firstDay", "lastDay", "startsAt", "endsAt", "state", "investigator"}}
 	for _, b := range budgets {
 		row := slices.Concat([]string{Text(b.Owner.String()), Text(b.OwnerName), Text(string(b.Period))}, ResourceCells(b.BudgetID), []string{string(b.Limit)})
 		if b.State == accounting.Withdrawn { // its amount is only what was in use then
@@ -51,7 +51,7 @@ func WriteBudgetsCSV(to io.Writer, budgets []BudgetRow) error {
 			lastDay = accounting.LastDay(b.End).Format(time.DateOnly)
 		}
 		rows = append(rows, append(row, b.percentCell(), b.Start.Time().Format(time.DateOnly), lastDay,
-			instantCell(b.Start), instantCell(b.End), string(cmp.Or(b.State, accounting.Open))))
+			instantCell(b.Start), instantCell(b.End), string(cmp.Or(b.State, accounting.Open)), Text(b.Investigator)))
 	}
 	return writeCSV(to, rows)
 }

@@ -120,7 +120,7 @@ func applyEnrolOwner(c accounting.EnrolOwner, s *state) (accounting.Result, erro
 	if err != nil {
 		return accounting.Result{}, err
 	}
-	r := accounting.OwnerRecord{Owner: c.Owner, Name: c.Name, Parent: c.Parent}
+	r := accounting.OwnerRecord{Owner: c.Owner, Name: c.Name, Parent: c.Parent, Investigator: *cmp.Or(c.Investigator, &known.Investigator)}
 	if known == r {
 		return accounting.Result{Duplicate: true}, nil
 	}

@@ -61,6 +61,9 @@ func describeOrder(order accounting.Command) (string, accounting.Instant) {
 		}
 		return fmt.Sprintf("allocate %s to %s for %s (%s to %s), as a %s limit", describeAmounts(c.Amount), c.Owner, c.Period, c.Start, c.End, c.Limit), c.Time
 	case accounting.EnrolOwner:
+		if c.Investigator != nil { // an erasure wouldn't find the name here
+			return fmt.Sprintf("enrol %s as %q in %q, with the investigator of SHA-256 %x", c.Owner, c.Name, c.Parent, sha256.Sum256([]byte(*c.Investigator))), c.Time
+		}
 		if c.Parent.IsZero() {
 			return fmt.Sprintf("enrol %s as %q, without a parent", c.Owner, c.Name), c.Time
 		}

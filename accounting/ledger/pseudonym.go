@@ -49,13 +49,36 @@ func (r renamer) all(b belongings) error {
 		}
 		r.moveIfHers(k, nameKey(tagUsage, string(total.kind), string(total.month)))
 	}
-	for _, step := range []func() error{r.accounts, r.limits, r.archived, r.custodies, r.outcomes, r.jointOrders, r.trail, r.mentions} {
+	for _, step := range []func() error{r.accounts, r.limits, r.archived, r.custodies, r.outcomes, r.jointOrders, r.trail, r.mentions, r.investigators} {
 		if err := step(); err != nil {
 			return err
 		}
 	}
 	r.delete(ownerRowKey(accounting.User(r.user)))
 	return r.remember(accounting.OwnerRecord{Owner: accounting.User(r.pseudonym)})
+}
+
+// investigators clears the labels that are the user's id or name.
+func (r renamer) investigators() error {
+	user, err := r.owner(accounting.User(r.user))
+	if err != nil {
+		return err
+	}
+	for _, k := range r.keys(nameKey(tagOwner, string(accounting.KindProposal))) {
+		proposal, err := optionalRow[accounting.OwnerRecord](r.get(k))
+		if err != nil {
+			return err
+		}
+		label := proposal.Investigator
+		if label == "" || !strings.EqualFold(label, user.Name) && !strings.EqualFold(label, string(r.user)) {
+			continue
+		}
+		proposal.Investigator = ""
+		if err := r.putJSON(k, proposal); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // moveRow gives a row another prefix, and returns its new key.

@@ -45,7 +45,7 @@ func Explain(view accounting.View, budgets []accounting.Budget) error {
 			named = accounting.User(user)
 		}
 		if known, err := FindOwner(view, named); err == nil {
-			b.OwnerName = known.Name
+			b.OwnerName, b.Investigator = known.Name, known.Investigator
 		}
 		left, err := b.Left()
 		if err == nil && b.Limit != accounting.Unlimited {

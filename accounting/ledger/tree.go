@@ -40,6 +40,7 @@ func (s *state) remember(r accounting.OwnerRecord) error {
 	if r.Parent.IsZero() || isKept || s.origin.Sender != "" { // in a federation, only EnrolOwner moves an owner
 		r.Parent = known.Parent
 	}
+	r.Investigator = known.Investigator
 	if known == r {
 		return nil
 	}

@@ -19,18 +19,19 @@ import (
 // Budget is what an owner was allocated, and what is left of it.
 type Budget struct {
 	accounting.BudgetID
-	OwnerName string             `json:"ownerName,omitempty"`
-	Limit     accounting.Limit   `json:"limit,omitempty"`
-	State     accounting.State   `json:"state,omitempty"`
-	Start     accounting.Instant `json:"start,omitzero"`
-	End       accounting.Instant `json:"end,omitzero"`
-	Allocated accounting.Decimal `json:"allocated"`
-	Charged   accounting.Decimal `json:"charged"`
-	Held      accounting.Decimal `json:"held"`
-	Entrusted accounting.Decimal `json:"entrusted"`
-	Left      accounting.Decimal `json:"left,omitempty"`
-	Overrun   accounting.Decimal `json:"overrun,omitempty"`
-	Pending   bool               `json:"pending,omitzero"`
+	OwnerName    string             `json:"ownerName,omitempty"`
+	Investigator string             `json:"investigator,omitempty"`
+	Limit        accounting.Limit   `json:"limit,omitempty"`
+	State        accounting.State   `json:"state,omitempty"`
+	Start        accounting.Instant `json:"start,omitzero"`
+	End          accounting.Instant `json:"end,omitzero"`
+	Allocated    accounting.Decimal `json:"allocated"`
+	Charged      accounting.Decimal `json:"charged"`
+	Held         accounting.Decimal `json:"held"`
+	Entrusted    accounting.Decimal `json:"entrusted"`
+	Left         accounting.Decimal `json:"left,omitempty"`
+	Overrun      accounting.Decimal `json:"overrun,omitempty"`
+	Pending      bool               `json:"pending,omitzero"`
 
 	Overdrafts []accounting.Overdraft `json:"overdrafts,omitempty"`
 }
@@ -191,7 +192,7 @@ func (c *Client) AllocateTable(ctx context.Context, table map[string]any) (*wire
 }
 
 // Enrol gives an owner a name and a place in the tree.
-func (c *Client) Enrol(ctx context.Context, order accounting.OwnerRecord) (*accounting.OwnerRecord, error) {
+func (c *Client) Enrol(ctx context.Context, order wire.Enrolment) (*accounting.OwnerRecord, error) {
 	answer := new(accounting.OwnerRecord)
 	return answer, c.order(ctx, "/owners", order, "", answer)
 }

@@ -69,6 +69,7 @@ const (
 const (
 	GrantStates    Feature = 10 // a grant can be stopped, and withdrawn when it is used
 	RequiredGrants Feature = 10 // the sites can agree that a proposal's jobs need a grant
+	Investigators  Feature = 10 // a proposal is labelled with its investigator
 )
 
 // In reports whether a log of a version has the feature.

@@ -7,12 +7,30 @@ type AllocationTable struct {
 	Rows   []accounting.AllocationRow `json:"rows"`
 	Reason string                     `json:"reason"`
 	DryRun bool                       `json:"dryRun,omitzero"`
+	Labels []RowLabel                 `json:"labels,omitempty"`
+}
+
+// RowLabel has the labels that the owner of a row is to get. An empty one stays as it is.
+type RowLabel struct {
+	Row          int    `json:"row"` // from 0
+	Title        string `json:"title,omitempty"`
+	Investigator string `json:"investigator,omitempty"`
+}
+
+// Enrolment is the body of POST /owners: the client's part of an accounting.EnrolOwner.
+type Enrolment struct {
+	Owner        accounting.Owner `json:"owner"`
+	Name         string           `json:"name,omitempty"`
+	Parent       accounting.Owner `json:"parent,omitzero"`
+	Investigator *string          `json:"investigator,omitzero"`
 }
 
 // AllocationChanges is its answer.
 type AllocationChanges struct {
 	Changes   []AllocationChange `json:"changes"`
 	Unchanged int                `json:"unchanged"`
+	// Labelled is how many owners get other labels.
+	Labelled int `json:"labelled,omitzero"`
 	// Applied is false for a dry run, and if nothing had to change.
 	Applied     bool                  `json:"applied"`
 	Unconfirmed []accounting.NodeName `json:"unconfirmed,omitempty"`

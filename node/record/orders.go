@@ -210,11 +210,14 @@ func (svc *Service) Enrol(ctx context.Context, caller identity.Caller, order acc
 	}); err != nil && !problem.Is(err, problem.CodeNotFound) {
 		return none, err
 	}
-	if order.Name != "" || !order.Parent.IsZero() { // before it is passed on, since a site of an older release keeps nothing
+	if order.Name != "" || !order.Parent.IsZero() || order.Investigator != nil { // before it is passed on, since a site of an older release keeps nothing
 		order.Name, order.Parent = cmp.Or(order.Name, known.Name), cmp.Or(order.Parent, known.Parent)
 	}
 	order.By, order.Time = accounting.OwnerID(caller.User), accounting.Instant(svc.Now())
 	did, err := svc.mayJudge(ctx, caller, audit.ActionEnrol, order.Owner.String(), order)
+	if err == nil && order.Investigator != nil {
+		err = svc.Require(feature.Investigators, "a proposal's investigator")
+	}
 	if err != nil {
 		return none, err
 	}
@@ -226,7 +229,7 @@ func (svc *Service) Enrol(ctx context.Context, caller identity.Caller, order acc
 		return none, err
 	}
 	svc.Record.Spread(ctx) // the limits of its new parent bind from now on
-	return accounting.OwnerRecord{Owner: order.Owner, Name: order.Name, Parent: order.Parent}, nil
+	return accounting.OwnerRecord{Owner: order.Owner, Name: order.Name, Parent: order.Parent, Investigator: *cmp.Or(order.Investigator, &known.Investigator)}, nil
 }
 
 // Revoke records that a node's certificate is good for nothing any more. The nodes'

@@ -21,6 +21,8 @@ import (
 // maxTableRows bounds a table. Those that change must also fit into one command of the log.
 const maxTableRows = 5000
 
+const repeatTheTable = "repeat the table to see what came of it"
+
 // AllocateTable sets many allocations to the totals of a table: all of them, or none.
 func (svc *Service) AllocateTable(ctx context.Context, caller identity.Caller, table wire.AllocationTable) (wire.AllocationChanges, error) {
 	answer := wire.AllocationChanges{Changes: []wire.AllocationChange{}}
@@ -36,23 +38,30 @@ func (svc *Service) AllocateTable(ctx context.Context, caller identity.Caller, t
 	if err = firstProblem(err, cmp.Or(svc.Require(feature.AllocationTables, "a table of allocations"), invalid)); err != nil {
 		return answer, err
 	}
-	if err := svc.onRecord(ctx, func(view accounting.View) error { return svc.compare(view, audit.Asker(caller), order, rows, &answer) }); err != nil {
+	var enrolments []accounting.EnrolOwner
+	if err := svc.onRecord(ctx, func(view accounting.View) (err error) {
+		enrolments, err = svc.enrolmentsFor(view, order, table.Labels)
+		return cmp.Or(svc.compare(view, audit.Asker(caller), order, rows, &answer), err)
+	}); err != nil {
 		return answer, err
 	}
-	order.Rows = nil
+	order.Rows, answer.Labelled = nil, len(enrolments)
 	for _, change := range answer.Changes {
 		order.Rows = append(order.Rows, change.After)
 	}
-	if len(order.Rows) == 0 {
-		return answer, nil
-	}
-	if _, err := accounting.Encode(order); err != nil { // its rows are valid
+	if _, err := accounting.Encode(order); err != nil && len(order.Rows) > 0 { // its rows are valid
 		return answer, problem.New(problem.CodeInvalid, "%d changes are too many to be made at once; split the table into parts of 1,000 rows or fewer", len(order.Rows))
 	}
-	if table.DryRun {
+	if table.DryRun || len(order.Rows)+len(enrolments) == 0 {
 		return answer, nil
 	}
-	if _, err := svc.order(ctx, did, order, order.ID, "repeat the table to see what came of it"); err != nil {
+	if len(order.Rows) > 0 {
+		_, err = svc.order(ctx, did, order, order.ID, repeatTheTable)
+	}
+	if err == nil && len(enrolments) > 0 {
+		err = svc.enrolAll(ctx, did, enrolments)
+	}
+	if err != nil {
 		return answer, err
 	}
 	answer.Applied, answer.Unconfirmed = true, svc.Record.Spread(ctx)

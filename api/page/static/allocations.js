@@ -24,7 +24,8 @@ const columns = {
 
 const row = (v) => el("tr", {}, cells(Object.keys(columns), [
   [el("a", { href: `#costs/${encodeURIComponent(v.budget.owner)}` }, v.budget.owner.replace(/^proposal:/, "")),
-    v.budget.ownerName && el("span", { class: "soft program" }, v.budget.ownerName)
+    ...[v.budget.ownerName, v.budget.investigator && `Investigator: ${v.budget.investigator}`].filter(Boolean)
+    .map((label) => el("span", { class: "soft program" }, label))
   ], v.budget.period, v.unit, figure(v.granted), figure(v.used), figure(v.left),
   el("span", { class: "gauge" }, budgetBar(v), shareOf(v)), v.lastDay
 ]));

@@ -17,9 +17,9 @@ import (
 
 // allocation is what the flags of `allocate` say.
 type allocation struct {
-	period, resource, reason, key, sheet string
-	start, end, lastDay                  time.Time
-	soft, dryRun, yes, stop, resume      bool
+	period, resource, reason, key, sheet    string
+	start, end, lastDay                     time.Time
+	soft, dryRun, yes, stop, resume, labels bool
 }
 
 func NewAllocate(a *cli.App) *cobra.Command {
@@ -87,6 +87,9 @@ to that site, so you must be an accountant or operator of that site.`,
 			if o.dryRun {
 				return cli.Usage("--dry-run is for a table")
 			}
+			if o.labels {
+				return cli.Usage("--labels is for a table; starling enrol labels one proposal")
+			}
 			return o.allocate(a, cmd, args)
 		},
 	}
@@ -101,11 +104,12 @@ to that site, so you must be an accountant or operator of that site.`,
 	f.StringVar(&o.key, "key", "", "any text that identifies this change. If you repeat the change with the same key, the change is not applied twice. A table needs none")
 	f.StringVar(&o.sheet, "sheet", "", "the sheet of an .xlsx file, if several are filled")
 	f.BoolVar(&o.dryRun, "dry-run", false, "only show what a table would change")
+	f.BoolVar(&o.labels, "labels", false, `also record a table's columns "title" and "PI" or "investigator"`)
 	f.BoolVar(&o.yes, "yes", false, "at a terminal, don't ask before a table is applied")
 	f.BoolVar(&o.stop, "stop", false, "refuse all new jobs of OWNER until its grants end, or are resumed")
 	f.BoolVar(&o.resume, "resume", false, "undo --stop")
 	cmd.MarkFlagsMutuallyExclusive("end", "last-day")
-	for _, other := range []string{"resource", "soft", "start", "end", "last-day", "key", "sheet", "dry-run"} {
+	for _, other := range []string{"resource", "soft", "start", "end", "last-day", "key", "sheet", "dry-run", "labels"} {
 		cmd.MarkFlagsMutuallyExclusive("stop", "resume", other)
 	}
 	_ = cmd.MarkFlagRequired("reason")

@@ -44,8 +44,12 @@ func (o allocation) allocateTable(a *cli.App, cmd *cobra.Command, name string) e
 		return err
 	}
 	send := func(dryRun bool) (*wire.AllocationChanges, error) {
-		answer, err := c.AllocateTable(cmd.Context(), map[string]any{"rows": o.rowsOf(table), "reason": o.reason, "dryRun": dryRun})
-		return answer, atLine(err, name, table)
+		order := map[string]any{"rows": o.rowsOf(table), "reason": o.reason, "dryRun": dryRun}
+		if o.labels {
+			order["labels"] = labelsOf(table)
+		}
+		answer, err := c.AllocateTable(cmd.Context(), order)
+		return answer, explainOldSite(atLine(err, name, table), "--labels", "/labels")
 	}
 	prompts := !o.dryRun && name != "-" && o.canConfirm(a)
 	answer, err := send(o.dryRun || prompts)
@@ -55,8 +59,8 @@ func (o allocation) allocateTable(a *cli.App, cmd *cobra.Command, name string) e
 	if err := printChanges(a, answer); err != nil {
 		return err
 	}
-	if prompts && len(answer.Changes) > 0 {
-		if !confirmed(cmd.Context(), a, question(answer.Changes)) {
+	if prompts && len(answer.Changes)+answer.Labelled > 0 {
+		if !confirmed(cmd.Context(), a, question(answer)) {
 			return errors.New("nothing was allocated")
 		}
 		shown := answer.Messages
@@ -79,7 +83,7 @@ func (o allocation) readTable(a *cli.App, cmd *cobra.Command, name string) (gran
 		defer file.Close()
 		in = file
 	}
-	options := grants.Options{Today: a.Now()}
+	options := grants.Options{Today: a.Now(), Labels: o.labels}
 	if cmd.Flags().Changed("resource") {
 		options.Resource = o.resource
 	}
@@ -115,6 +119,13 @@ func (o allocation) rowsOf(table grants.Table) (rows []map[string]any) {
 		rows = append(rows, row)
 	}
 	return rows
+}
+
+func labelsOf(table grants.Table) (labels []wire.RowLabel) {
+	for i, r := range table.Rows {
+		labels = append(labels, wire.RowLabel{Row: i, Title: r.Title, Investigator: r.Investigator})
+	}
+	return labels
 }
 
 // atLine names the line of the row that a node has refused.
@@ -180,24 +191,31 @@ func printChanges(a *cli.App, answer *wire.AllocationChanges) error {
 	return a.WriteTable(t, "")
 }
 
-func question(changes []wire.AllocationChange) string {
-	made := "Make " + display.Many(len(changes), "change")
-	second := len(slices.DeleteFunc(slices.Clone(changes), func(c wire.AllocationChange) bool { return c.Beside == "" }))
-	if second == 0 {
-		return made + "?"
+func question(answer *wire.AllocationChanges) string {
+	asked := "Make " + display.Many(len(answer.Changes), "change")
+	second := len(slices.DeleteFunc(slices.Clone(answer.Changes), func(c wire.AllocationChange) bool { return c.Beside == "" }))
+	if second > 0 {
+		asked += ", and add " + display.Many(second, "second grant")
 	}
-	return made + ", and add " + display.Many(second, "second grant") + "?"
+	if answer.Labelled > 0 {
+		asked += ", and label " + display.Many(answer.Labelled, "proposal")
+	}
+	return asked + "?"
 }
 
 func outcome(answer *wire.AllocationChanges) string {
-	changes := display.Many(len(answer.Changes), "change")
-	switch {
-	case len(answer.Changes) == 0:
+	if len(answer.Changes)+answer.Labelled == 0 {
 		return "nothing to change: the allocations are as the table says"
-	case !answer.Applied:
-		return fmt.Sprintf("%s would be made, and %d unchanged; nothing was allocated", changes, answer.Unchanged)
 	}
-	return fmt.Sprintf("%s made, and %d unchanged", changes, answer.Unchanged)
+	verb, end := "", ""
+	if !answer.Applied {
+		verb, end = "would be ", "; nothing was allocated"
+	}
+	said := fmt.Sprintf("%s %smade, and %d unchanged", display.Many(len(answer.Changes), "change"), verb, answer.Unchanged)
+	if answer.Labelled > 0 {
+		said += fmt.Sprintf("; %s %slabelled", display.Many(answer.Labelled, "proposal"), verb)
+	}
+	return said + end
 }
 
 // confirmed asks a question that needs a yes.

@@ -120,7 +120,7 @@ func writeBudgetsCSV(to io.Writer, budgets []client.Budget) error {
 	var rows []export.BudgetRow
 	for _, b := range budgets {
 		rows = append(rows, export.BudgetRow{
-			BudgetID: b.BudgetID, OwnerName: b.OwnerName, Limit: b.Limit, State: b.State, Start: b.Start, End: b.End,
+			BudgetID: b.BudgetID, OwnerName: b.OwnerName, Investigator: b.Investigator, Limit: b.Limit, State: b.State, Start: b.Start, End: b.End,
 			Granted: b.Allocated, Used: b.Charged, Held: b.Held, Left: b.Left.Plus(b.Entrusted),
 		})
 	}

@@ -140,6 +140,9 @@ func notesOn(b client.Budget, whose bool, amount func(accounting.Decimal) string
 	if whose && b.OwnerName != "" {
 		notes = append(notes, b.OwnerName)
 	}
+	if b.Investigator != "" {
+		notes = append(notes, "investigator: "+b.Investigator)
+	}
 	if b.State != "" {
 		notes = append(notes, string(b.State))
 	}

@@ -80,7 +80,7 @@ func (o allocation) errNoGrant(ctx context.Context, c *client.Client, owner acco
 func explainOldSite(err error, what string, fields ...string) error {
 	refused, is := errors.AsType[*client.Problem](err)
 	if is && slices.Contains(fields, refused.Field) {
-		return errors.New("the site that has granted the allocation runs a release that is too old for " + what)
+		return errors.New("the site that decides this order runs a release that is too old for " + what)
 	}
 	return err
 }

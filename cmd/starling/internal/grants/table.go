@@ -31,6 +31,7 @@ type Row struct {
 	Period                 string
 	Start, End             time.Time // End is the first moment after it; zero if the line has none
 	Limit                  accounting.Limit
+	Title, Investigator    string
 }
 
 // maxFaults is how many bad lines are named at once.
@@ -42,6 +43,8 @@ type Options struct {
 	Resource string
 	// Today tells which reading of a short year is likely.
 	Today time.Time
+	// Labels says that titles and investigators are wanted.
+	Labels bool
 }
 
 // Read reads a table from CSV.
@@ -59,13 +62,16 @@ func Read(in io.Reader, o Options) (Table, error) {
 
 func (s sheet) table(o Options) (Table, error) {
 	t := Table{TitlePeriod: s.titlePeriod()}
-	if len(s.ignored) > 0 {
-		t.Notes = append(t.Notes, "these columns are ignored: "+strings.Join(s.ignored, ", "))
+	if o.Labels && !s.labelColumns().exist() {
+		return Table{}, errNoLabels
+	}
+	if note := s.noteOnIgnored(o.Labels); note != "" {
+		t.Notes = append(t.Notes, note)
 	}
 	for _, number := range s.removeSums() {
 		t.Notes = append(t.Notes, fmt.Sprintf("line %d is a sum, and is ignored", number))
 	}
-	r := reader{sheet: s, resource: o.Resource, numbers: s.numberStyle(), dates: s.dateOrder(o.Today)}
+	r := reader{sheet: s, resource: o.Resource, labels: s.labelColumns(), numbers: s.numberStyle(), dates: s.dateOrder(o.Today)}
 	var faults []error
 	for _, l := range s.lines {
 		rows, err := r.rowsOf(l)
@@ -115,6 +121,7 @@ func isOneOf(cell string, words ...string) bool {
 type reader struct {
 	sheet
 	resource string
+	labels   labelColumns
 	numbers  numberStyle
 	dates    dateOrder
 }
@@ -168,7 +175,7 @@ func (r reader) termsOf(l line) (row Row, err error) {
 	case row.Limit != "" && row.Limit != accounting.Hard && row.Limit != accounting.Soft:
 		return row, fmt.Errorf("the limit %.40q is neither hard nor soft", row.Limit)
 	}
-	row.Owner = ownerOf(owner)
+	row.Owner, row.Title, row.Investigator = ownerOf(owner), labelIn(l, r.labels.title), labelIn(l, r.labels.investigator)
 	if string(row.Owner.ID) == owner && strings.ContainsFunc(owner, unicode.IsSpace) {
 		return row, fmt.Errorf(`%.60q has a space, as a title would. Name the column of ids "proposal id", or write proposal: before this id`, owner)
 	}

@@ -57,7 +57,7 @@ func TestUnitsAreTakenFromWhereverTheyStand(t *testing.T) {
 	table, err := Read(strings.NewReader("proposal,hours,PI\nA,5,Lee"), Options{Resource: "core-hours"})
 	require.NoError(t, err)
 	assert.Equal(t, []string{"proposal:A 5 core-hours h"}, describe(table))
-	assert.Equal(t, []string{"these columns are ignored: PI"}, table.Notes)
+	assert.Equal(t, []string{"these columns are ignored: PI; --labels records titles and investigators"}, table.Notes)
 }
 
 func TestPromise14WhatCouldMeanTwoThingsIsRefusedWithItsLine(t *testing.T) {
