@@ -32,6 +32,8 @@ type Mapping struct {
 	own       string
 	namespace string
 	dev       bool
+
+	managersThroughPeers bool
 }
 
 // MappingOptions are what a Mapping is made of.
@@ -56,6 +58,7 @@ func NewMapping(o MappingOptions) *Mapping {
 	m := &Mapping{
 		issuers: make(map[string]config.Issuer), proposals: o.Rules.Proposals, managers: o.Rules.Managers, blocked: o.Rules.Blocked,
 		only: o.Rules.Payer == "only", site: o.Site, own: o.Own, namespace: o.Namespace, dev: o.Dev, executors: o.Executors,
+		managersThroughPeers: o.Rules.ManagersThroughPeers && o.Rules.Delegation != "exchange",
 	}
 	for _, issuer := range o.Rules.Issuers {
 		m.issuers[issuer.URL] = issuer
@@ -173,7 +176,7 @@ func (m *Mapping) noRole(c identity.Caller, issuer config.Issuer) error {
 
 // Delegated is the caller on whose behalf another node asks. This node's own issuer and its
 // executors never are: nobody else takes their tokens, and whoever says so has made that up.
-// A subject that isn't verified gets no role but user.
+// A subject that isn't verified gets no role but user, and manages nothing unless the site allows that.
 func (m *Mapping) Delegated(s identity.Subject) (identity.Caller, error) {
 	if _, executor := m.executors[s.Issuer]; executor || !m.dev && m.own != "" && s.Issuer == m.own {
 		return identity.Caller{}, fmt.Errorf("%w: users of this node's own issuer ask here themselves", ErrBadToken)
@@ -183,7 +186,16 @@ func (m *Mapping) Delegated(s identity.Subject) (identity.Caller, error) {
 	if err != nil || s.Verified || m.dev { // in development anybody has any role
 		return c, err
 	}
-	return m.userOnly(c, s.Unproven)
+	if !m.managersThroughPeers {
+		return m.userOnly(c, s.Unproven)
+	}
+	managed := c.Managed
+	c.Managed = nil
+	c, err = m.userOnly(c, s.Unproven)
+	if err == nil {
+		c.Managed = managed
+	}
+	return c, err
 }
 
 // Withheld is the error of a caller whose only roles don't count through another node.

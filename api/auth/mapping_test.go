@@ -278,3 +278,25 @@ func FuzzEntitlement(f *testing.F) {
 		assert.LessOrEqual(t, strings.Count("/"+group, "/role="), 1) // "skrole=a" is a group like others
 	})
 }
+
+func TestPromise8APeersWordMakesAManagerOnlyWhereTheSiteSaysSo(t *testing.T) {
+	for _, c := range []struct {
+		throughPeers bool
+		delegation   string
+		run          identity.Run
+		manages      bool
+	}{
+		{false, "auto", identity.Run{}, false},
+		{true, "auto", identity.Run{}, true},
+		{true, "exchange", identity.Run{}, false},
+		{true, "auto", identity.Run{Session: identity.UUID{1}}, false},
+	} {
+		r := rules()
+		r.Managers, r.ManagersThroughPeers, r.Delegation = []config.ProposalRule{{Group: "managers/{proposal}"}}, c.throughPeers, c.delegation
+		r.Roles = append(r.Roles, config.RoleRule{Role: "accountant", Group: "managers/P-1"})
+		caller, err := NewMapping(MappingOptions{Rules: r}).Delegated(identity.Subject{Issuer: iamURL, Name: "pia", Groups: []string{"managers/P-1"}, Run: c.run})
+		require.NoError(t, err)
+		assert.Equal(t, []identity.Role{identity.RoleUser}, caller.Roles)
+		assert.Equal(t, c.manages, caller.Manages("P-1"), c)
+	}
+}

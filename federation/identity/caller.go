@@ -31,7 +31,7 @@ type Caller struct {
 	Proposal string // the proposal that pays; empty: the user's personal account
 	// Proposals are those that the caller may choose to pay, Proposal among them.
 	Proposals []string
-	// Managed are the proposals that she manages. Like a role other than user, that doesn't rest on a peer's word.
+	// Managed are the proposals that she manages. Like a role other than user, that rests on a peer's word only if the site allows it.
 	Managed []string
 	// Outsider says that she charges Proposal as an operator, and is no member of it.
 	Outsider bool

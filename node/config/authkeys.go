@@ -27,6 +27,11 @@ type Auth struct {
 	// jobs that her proposal pays for, and gives its members limits. She can
 	// charge it only if auth.proposals says so too.
 	Managers []ProposalRule `key:"managers"`
+	// Whether another node's word is enough to make its user a manager here, so
+	// that she works from her own site without proofs. A node that lies could then
+	// set members' limits and hold jobs, but change no grant. It has no effect with
+	// auth.delegation: exchange.
+	ManagersThroughPeers bool `key:"managersThroughPeers"`
 	// Who pays for a request that names no proposal: personal, the user's own
 	// account; only, the user's proposal, if there is exactly one.
 	Payer string `key:"payer" oneof:"personal only"`

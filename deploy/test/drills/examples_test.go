@@ -46,6 +46,7 @@ func examples() []example {
 		{"configure/policy.md", "starling policy check -f request.yaml --as alice --config", "YES"},
 		{"configure/stores.md", "starling audit --action stage-in", ""},
 		{"reference/http-options.md", "curl -H 'Content-Type: application/json'", "held"},
+		{"accounting.md", "starling grantors require on", "need a grant"},
 	}
 }
 
