@@ -61,6 +61,8 @@ type workbook struct {
 	*excelize.File
 	sheet    string
 	from1904 bool
+	// isUncomputed says that a library has written the file, and has left its formulas to a spreadsheet.
+	isUncomputed bool
 }
 
 func openWorkbook(in io.Reader) (w workbook, err error) {
@@ -85,7 +87,9 @@ func openWorkbook(in io.Reader) (w workbook, err error) {
 	}
 	properties, err := w.GetWorkbookProps()
 	w.from1904 = properties.Date1904 != nil && *properties.Date1904
-	return w, err
+	calculation, unread := w.GetCalcProps()
+	w.isUncomputed = calculation.FullCalcOnLoad != nil && *calculation.FullCalcOnLoad
+	return w, cmp.Or(err, unread)
 }
 
 // choose returns the sheet with a name, or else the only one that is filled.
@@ -172,7 +176,7 @@ func (w workbook) typed(l line) (line, error) {
 		raw, _ := w.GetCellValue(w.sheet, at, excelize.Options{RawCellValue: true}) // it fails as GetCellType does
 		value, err := strconv.ParseFloat(raw, 64)
 		switch formula, _ := w.GetCellFormula(w.sheet, at); {
-		case raw == "" && formula != "": // no spreadsheet has computed it, so it mustn't pass for an empty cell
+		case formula != "" && (raw == "" || raw == "0" && w.isUncomputed): // it mustn't pass for an empty cell, or withdraw a grant
 			l.cells[i] = "=" + formula
 		case err != nil, shown == "", strings.Contains(shown, "%"):
 		case w.isDate(at):

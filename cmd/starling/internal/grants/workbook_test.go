@@ -84,10 +84,11 @@ func TestPromise14ACellOfAWorkbookThatSaysTooLittleIsRefused(t *testing.T) {
 	}
 }
 
-// Libraries such as openpyxl write formulas without their values.
+// openpyxl writes a formula without a value, and XlsxWriter with 0. Both ask the spreadsheet to compute it.
 func TestAFormulaWithoutAValueIsNoEmptyCell(t *testing.T) {
 	read := func(formula string) (Table, error) {
 		w := newWorkbook(t)
+		require.NoError(t, w.SetCalcProps(&excelize.CalcPropsOptions{FullCalcOnLoad: new(true)}))
 		w.Sheet.Clear()
 		w.Pkg.Store("xl/worksheets/sheet1.xml", []byte(`<worksheet xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"><sheetData>
 			<row r="1"><c r="A1" t="str"><v>ID</v></c><c r="B1" t="str"><v>EUR</v></c><c r="C1" t="str"><v>GPU-hours</v></c></row>
@@ -95,6 +96,8 @@ func TestAFormulaWithoutAValueIsNoEmptyCell(t *testing.T) {
 		return w.read("")
 	}
 	_, err := read(`<c r="C2"><f>B2*2</f><v></v></c>`)
+	assert.ErrorContains(t, err, `line 2: "=B2*2" is not an amount`)
+	_, err = read(`<c r="C2"><f>B2*2</f><v>0</v></c>`)
 	assert.ErrorContains(t, err, `line 2: "=B2*2" is not an amount`)
 	table, err := read(`<c r="C2" t="str"><f>IF(B2=2,"",1)</f><v></v></c>`)
 	require.NoError(t, err)
