@@ -54,7 +54,7 @@ var (
 	formatKey      = []byte("format")   // -> format
 	format         = []byte("1")
 	packedFormat   = []byte("2") // with PackedBucket
-	finalFormat    = []byte("5") // as 2, and closed to the programs before the log's version: see formatFor
+	finalFormat    = []byte("6") // as 2, and closed to the programs before the log's version: see formatFor
 )
 
 // checkFormat refuses a file of a later program.

@@ -24,8 +24,10 @@ func UseNewestVersion(c *Change) error { return useVersion(c, accounting.Version
 // starts, and would run jobs by rules that it doesn't know until it met a newer command.
 func formatFor(version int) []byte {
 	switch {
-	case version >= 9:
+	case version >= 10:
 		return finalFormat
+	case version == 9:
+		return []byte("5")
 	case version == 8:
 		return []byte("4")
 	case version == 7:

@@ -33,15 +33,17 @@ func TestFinalisingRaisesTheFormat(t *testing.T) {
 	assert.Equal(t, "3", formatOf(t, f))
 	finalise(3, 8)
 	assert.Equal(t, "4", formatOf(t, f))
-	finalise(4, accounting.Version)
+	finalise(4, 9)
 	assert.Equal(t, "5", formatOf(t, f))
+	finalise(5, accounting.Version)
+	assert.Equal(t, "6", formatOf(t, f))
 	require.NoError(t, f.Pack(t.Context()))
-	assert.Equal(t, "5", formatOf(t, f))
+	assert.Equal(t, "6", formatOf(t, f))
 }
 
 func TestANewFederationHasTheNewestFormat(t *testing.T) {
 	f := openState(t, consensustest.Dir(t))
 	defer f.Close()
 	require.NoError(t, f.Update(UseNewestVersion))
-	assert.Equal(t, "5", formatOf(t, f))
+	assert.Equal(t, "6", formatOf(t, f))
 }

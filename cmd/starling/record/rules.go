@@ -144,7 +144,8 @@ a proposal without an allocation has no limit.` + twoSites,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			on := strings.EqualFold(args[0], "on")
-			return a.Approve(cmd.Context(), accounting.Motion{RequireGrants: &on}, "", grantsRule(on))
+			err := a.Approve(cmd.Context(), accounting.Motion{RequireGrants: &on}, "", grantsRule(on))
+			return explainOldSite(err, "requiring grants", "/requireGrants")
 		},
 	}
 }

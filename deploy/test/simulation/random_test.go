@@ -42,7 +42,7 @@ func TestRandomFederations(t *testing.T) {
 			quota := pick(newDice(seed<<1), 0, 0, 0, 2, 3)
 			blocking := newDice(seed << 3)
 			blocks := blocking.chance(0.5)
-			managed := newDice(seed<<5).chance(0.5) && version == accounting.Version
+			managed := newDice(seed<<5).chance(0.5) && version >= releasedLog
 			withTariff := pick(newDice(seed<<4), withCorePrice, withDearMinutes)
 			simulateWithLog(t, version, pick(d, 3, 3, 3, 4, 5), func(_ *testing.T, f *federation) {
 				f.lifetime = lifetime

@@ -13,14 +13,6 @@ import (
 	"starling/deploy/test/launch"
 )
 
-// as returns the flag with which a member of a group types at the first node.
-func (f *mixed) as(user, group string) string {
-	file := filepath.Join(f.dir, user+".token")
-	token := f.await("", f.Nodes[0], "token", "--user", user, "--groups", group, "--data", f.Nodes[0].Data)
-	require.NoError(f.t, os.WriteFile(file, []byte(token), 0o600))
-	return "--token-file=" + file
-}
-
 func TestPromise13AProposalIsManagedBesideAnOlderRelease(t *testing.T) {
 	t.Parallel()
 	const released = "auth:\n  proposals: [{group: 'proposals/{proposal}'}]\n  payer: only\n"

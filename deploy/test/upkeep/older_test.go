@@ -3,10 +3,7 @@
 package upkeep
 
 import (
-	"strings"
 	"testing"
-
-	"github.com/stretchr/testify/require"
 )
 
 const (
@@ -32,16 +29,7 @@ func TestPromise13AnOlderReleaseIsUpgraded(t *testing.T) {
 
 func TestPromise13AnOlderReleaseIsUpgradedAndCannotGoBack(t *testing.T) {
 	t.Parallel()
-	f := upgraded(t, release06)
-	a := f.Nodes[0] // it has that job on record, and so the order to finalise
-	require.NoError(t, a.Stop(patience))
-	a.Program = f.released
-	require.NoError(t, a.Start())
-	f.eventually(t, "the release to refuse the data", func() bool { return strings.Contains(a.Said(), `its format is "5"`) })
-	a.Kill()
-	a.Program = f.program
-	require.NoError(t, a.Start())
-	f.together(t)
+	cannotGoBack(t, release06)
 }
 
 func TestPromise29AJobKeepsItsTermsThroughAnOlderRelease(t *testing.T) {

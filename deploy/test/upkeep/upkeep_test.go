@@ -56,16 +56,22 @@ func lookAfter(t *testing.T, release string) {
 	t.Run("a backup is put back", f.restore)
 }
 
-// The last release knows today's version of the log, so finalising changes nothing.
-func TestPromise13TheLastReleaseIsUpgradedAndCanStillGoBack(t *testing.T) {
+func TestPromise13TheLastReleaseIsUpgradedAndCannotGoBack(t *testing.T) {
 	t.Parallel()
-	f := upgraded(t, lastRelease)
-	a := f.Nodes[0]
+	cannotGoBack(t, lastRelease)
+}
+
+func cannotGoBack(t *testing.T, release string) {
+	f := upgraded(t, release)
+	a := f.Nodes[0] // it has that job on record, and so the order to finalise
 	require.NoError(t, a.Stop(patience))
 	a.Program = f.released
 	require.NoError(t, a.Start())
+	f.eventually(t, "the release to refuse the data", func() bool { return strings.Contains(a.Said(), `its format is "6"`) })
+	a.Kill()
+	a.Program = f.program
+	require.NoError(t, a.Start())
 	f.together(t)
-	f.recorded(t, f.work(t))
 }
 
 // upgraded returns a federation that was upgraded from a release under load, and has an executor of that release.
