@@ -56,6 +56,9 @@ type Budget struct {
 	// OwnerName and Investigator are for people to read; they are not part of the row.
 	OwnerName, Investigator string
 
+	// Unseen says that nobody has run a job under a member's id; it is not part of the row.
+	Unseen bool
+
 	// RunsOut is ledger.RunsOut, for a summary; it is not part of the row.
 	RunsOut Instant
 

@@ -49,6 +49,7 @@ func (b Budget) MarshalJSONTo(to *jsontext.Encoder) error {
 		BudgetID
 		OwnerName    string  `json:"ownerName,omitempty"`
 		Investigator string  `json:"investigator,omitempty"`
+		Unseen       bool    `json:"unseen,omitzero"`
 		Limit        Limit   `json:"limit,omitempty"`
 		State        State   `json:"state,omitempty"`
 		Start        Instant `json:"start,omitzero"`
@@ -66,7 +67,7 @@ func (b Budget) MarshalJSONTo(to *jsontext.Encoder) error {
 		Days       []DayTotal  `json:"days,omitempty"`
 	}{
 		RunsOut: b.RunsOut, Days: b.Days,
-		BudgetID: b.BudgetID, OwnerName: b.OwnerName, Investigator: b.Investigator,
+		BudgetID: b.BudgetID, OwnerName: b.OwnerName, Investigator: b.Investigator, Unseen: b.Unseen,
 		Limit: b.Limit, State: b.State, Start: b.Start, End: b.End,
 		Allocated: b.Allocated.Format(b.Unit), Charged: b.Charged.Format(b.Unit),
 		Held: b.Held.Format(b.Unit), Entrusted: b.Entrusted.Format(b.Unit), Pending: b.Pending, Overdrafts: b.Overdrafts,

@@ -64,6 +64,12 @@ func (*fake) BudgetSummary(context.Context, identity.Caller, *record.Look, accou
 	return record.BudgetSummary{Answer: "Enough is left."}, nil
 }
 
+func (f *fake) Member(_ context.Context, caller identity.Caller, _ *record.Look, _ accounting.OwnerID, typed string) (accounting.NamedMember, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return accounting.NamedMember{Party: accounting.Party{ID: accounting.OwnerID(typed)}, Unseen: true}, f.enter(caller)
+}
+
 func (*fake) BudgetWarnings(context.Context, identity.Caller) []string { return nil }
 
 func (*fake) NoteContact(identity.Caller) {}

@@ -1674,6 +1674,12 @@ paths:
         - {name: period, in: query, schema: {$ref: "#/components/schemas/Period"}}
         - {name: overlapping, in: query, description: "Also the allocations of other periods that count at some time in that semester.", schema: {type: boolean, default: false}}
         - {name: limited, in: query, description: "Only those in which something was allocated.", schema: {type: boolean, default: false}}
+        - name: member
+          in: query
+          description: >-
+            With owner=proposal:ID, asks only whom this id, name or word of a name means. A name is looked for among the members who
+            have run and whom you may see; 409 if it could mean several. Anything else is an id, as ID is in user:ID.
+          schema: {type: string}
         - {name: daily, in: query, description: "With an owner: also each budget's days and runsOut.", schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Cursor"}
@@ -3251,6 +3257,15 @@ components:
               site: {type: string}
               simulated: {type: boolean, description: "Nothing really runs."}
               user: {type: string, description: "Its owner, unless that is the caller."}
+              userName: {type: string, description: "For people to read; in lists by `proposal`."}
+              size:
+                description: Of each machine; in lists by `proposal`.
+                type: object
+                properties:
+                  cores: {type: integer}
+                  memoryGiB: {type: integer}
+                  gpus: {type: integer}
+                  machines: {type: integer, description: "Absent for one."}
               sharedWith: {type: string, description: "As a Session has it; only in lists by `proposal` or `partOf`."}
               partOf: {type: string, description: "The array of a run. This and the next four are given in lists with `partOf`."}
               part: {type: string, description: "Its index."}
@@ -4634,6 +4649,7 @@ components:
       properties:
         ownerName: {type: string}
         investigator: {type: string}
+        unseen: {type: boolean, description: "Of a member: nobody has run a job under this id, so the limit waits for a first one."}
         owner: {type: string, description: "kind:id"}
         period: {$ref: "#/components/schemas/Period"}
         resource: {type: string}
@@ -4690,6 +4706,14 @@ components:
             that you manage. Staff get those of the proposal that owner names.
           type: array
           items: {$ref: "#/components/schemas/Budget"}
+        member:
+          description: The answer to the parameter member.
+          type: object
+          required: [id]
+          properties:
+            id: {type: string}
+            name: {type: string}
+            unseen: {type: boolean, description: "For managers and staff: nobody has run a job under this id."}
         next: {$ref: "#/components/schemas/Next"}
     FoundData:
       type: object

@@ -311,6 +311,7 @@ var sampled = []struct {
 	{op: "GET /accounts", path: "/accounts", prepare: func(f *fake) { f.next = "c" }},
 	{op: "GET /accounts/{id}/entries", path: "/accounts/0123456789abcdef0123456789abcdef/entries", prepare: func(f *fake) { f.next = "c" }},
 	{op: "GET /statements", path: "/statements", prepare: func(f *fake) { f.next = "c" }},
+	{op: "GET /budgets", path: "/budgets?owner=proposal:P-7&member=ben"},
 	{op: "GET /budgets", path: "/budgets", prepare: func(f *fake) { f.next = "c" }},
 	{op: "GET /allocations", path: "/allocations", prepare: func(f *fake) { f.next = "c" }},
 	{op: "POST /allocations", path: "/allocations", body: `{"owner": "proposal:P-7", "period": "2026B", "limit": "hard", "amount": {"name": "monetary", "amount": 100, "unit": "EUR"}, "reason": "TAC"}`},

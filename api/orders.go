@@ -15,10 +15,11 @@ import (
 )
 
 type budgetList struct {
-	Answer  string              `json:"answer,omitempty"`
-	Budgets []accounting.Budget `json:"budgets"`
-	Members []accounting.Budget `json:"members,omitempty"`
-	Next    string              `json:"next,omitempty"`
+	Answer  string                 `json:"answer,omitempty"`
+	Budgets []accounting.Budget    `json:"budgets"`
+	Members []accounting.Budget    `json:"members,omitempty"`
+	Member  accounting.NamedMember `json:"member,omitzero"`
+	Next    string                 `json:"next,omitempty"`
 }
 
 // Budgets answers GET /budgets: what was allocated, and what is left of it.
@@ -27,7 +28,7 @@ func (s *recordHandlers) Budgets(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	q := v.Query("owner", "resource", "period", "overlapping", "limited", "daily", "limit", "cursor", web.Consistency)
+	q := v.Query("owner", "resource", "period", "overlapping", "limited", "daily", "member", "limit", "cursor", web.Consistency)
 	filter := accounting.BudgetFilter{
 		Owner: owner(q), Resource: accounting.Resource(q.Text("resource")), Period: period(q), Limited: q.Flag("limited"), Overlapping: q.Flag("overlapping"),
 		Daily: q.Flag("daily"),
@@ -35,9 +36,16 @@ func (s *recordHandlers) Budgets(v *web.Context) error {
 	if filter.Daily && filter.Owner.IsZero() {
 		q.Wrong("daily", "it needs an owner")
 	}
+	member := q.Text("member")
+	if member != "" && (filter.Owner.Kind != accounting.KindProposal || form != web.JsonType) {
+		q.Wrong("member", "it needs owner=proposal:ID, and is answered in JSON")
+	}
 	limit, cursor, look := q.Limit(s.Page), accounting.Cursor(q.Text("cursor")), q.Look()
 	if q.Err != nil {
 		return q.Err
+	}
+	if member != "" {
+		return s.member(v, look, filter.Owner.ID, member)
 	}
 	if form == web.CsvType {
 		return s.budgetsAsCSV(v, look, filter)
@@ -56,6 +64,15 @@ func (s *recordHandlers) Budgets(v *web.Context) error {
 	}
 	v.TellLook(look)
 	return v.AnswerJSON(http.StatusOK, list)
+}
+
+func (s *recordHandlers) member(v *web.Context, look *record.Look, proposal accounting.OwnerID, typed string) error {
+	member, err := s.Broker.Member(v.Request().Context(), v.Caller, look, proposal, typed)
+	if err != nil {
+		return err
+	}
+	v.TellLook(look)
+	return v.AnswerJSON(http.StatusOK, budgetList{Budgets: []accounting.Budget{}, Member: member})
 }
 
 // budgetsAsCSV answers with all pages, as `starling budgets -o csv` prints them.

@@ -189,6 +189,7 @@ type Ledger interface {
 	Allocate(ctx context.Context, caller identity.Caller, order accounting.Allocate, key string) (record.AllocationAnswer, error)
 	AllocateTable(ctx context.Context, caller identity.Caller, table wire.AllocationTable) (wire.AllocationChanges, error)
 	BudgetSummary(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.BudgetFilter) (record.BudgetSummary, error)
+	Member(ctx context.Context, caller identity.Caller, how *record.Look, proposal accounting.OwnerID, typed string) (accounting.NamedMember, error)
 	// BudgetWarnings and NoteContact are about the caller's own proposals.
 	BudgetWarnings(ctx context.Context, caller identity.Caller) []string
 	NoteContact(caller identity.Caller)

@@ -82,6 +82,24 @@ func MemberBudgets(view accounting.View, filter accounting.BudgetFilter) (budget
 	return budgets, nil
 }
 
+// HasRun reports whether a job or an enrolment has named a user. A budget proves nothing: a manager can make one for any id.
+func HasRun(view accounting.View, user accounting.OwnerID) bool {
+	return view.Get(ownerRowKey(accounting.User(user))) != nil
+}
+
+// MembersWhoRan lists the members of a proposal who have run and whom the caller may see, once for each of their budgets.
+func MembersWhoRan(view accounting.View, caller accounting.Caller, proposal accounting.OwnerID) (members []accounting.Party, err error) {
+	budgets, err := MemberBudgets(view, accounting.BudgetFilter{Caller: caller, Owner: accounting.Proposal(proposal)})
+	for _, b := range budgets {
+		Label(view, &b)
+		if !b.Unseen {
+			_, user, _ := b.Owner.SplitMember()
+			members = append(members, accounting.Party{ID: user, Name: b.OwnerName})
+		}
+	}
+	return members, err
+}
+
 // withoutMembers cuts the members' budgets out of the span of all budgets. Older clients can't read their owners.
 func withoutMembers(all accounting.Range) []accounting.Range {
 	members := accounting.Prefix(nameKey(tagBudget, string(accounting.KindMember)))

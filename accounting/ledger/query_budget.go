@@ -36,17 +36,22 @@ func countsIn(b accounting.Budget, semester accounting.Period) bool {
 // maxOverdrafts is how many reasons a budget is listed with.
 const maxOverdrafts = 20
 
+// Label adds to a budget what is known of its owner.
+func Label(view accounting.View, b *accounting.Budget) {
+	named := b.Owner
+	if _, user, isMember := named.SplitMember(); isMember {
+		named, b.Unseen = accounting.User(user), !HasRun(view, user)
+	}
+	if known, err := FindOwner(view, named); err == nil {
+		b.OwnerName, b.Investigator = known.Name, known.Investigator
+	}
+}
+
 // Explain adds to budgets their owners' names and their overruns, and to those that are below zero why they are.
 func Explain(view accounting.View, budgets []accounting.Budget) error {
 	for i := range budgets {
 		b := &budgets[i]
-		named := b.Owner
-		if _, user, isMember := named.SplitMember(); isMember {
-			named = accounting.User(user)
-		}
-		if known, err := FindOwner(view, named); err == nil {
-			b.OwnerName, b.Investigator = known.Name, known.Investigator
-		}
+		Label(view, b)
 		left, err := b.Left()
 		if err == nil && b.Limit != accounting.Unlimited {
 			b.Overrun, err = overrun(view, b.BudgetID)

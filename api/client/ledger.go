@@ -21,6 +21,7 @@ type Budget struct {
 	accounting.BudgetID
 	OwnerName    string             `json:"ownerName,omitempty"`
 	Investigator string             `json:"investigator,omitempty"`
+	Unseen       bool               `json:"unseen,omitzero"`
 	Limit        accounting.Limit   `json:"limit,omitempty"`
 	State        accounting.State   `json:"state,omitempty"`
 	Start        accounting.Instant `json:"start,omitzero"`

@@ -14,6 +14,9 @@ type SessionRow struct {
 	Site      string       `json:"site,omitempty"`
 	Simulated bool         `json:"simulated,omitempty"` // nothing really runs
 	User      string       `json:"user,omitempty"`      // its owner, unless that is the caller
+	// UserName and Size are set in lists of a proposal.
+	UserName string  `json:"userName,omitempty"`
+	Size     RowSize `json:"size,omitzero"`
 	// SharedWith is set in lists of a proposal and of parts.
 	SharedWith string `json:"sharedWith,omitempty"`
 	// Of the runs of an array: the array, the index, and how each went.
@@ -26,6 +29,30 @@ type SessionRow struct {
 	// for is left out.
 	Repeats *Repeats `json:"repeats,omitempty"`
 	Array   *Array   `json:"array,omitempty"`
+}
+
+// RowSize is what a session has booked on each of its machines.
+type RowSize struct {
+	Cores     int64 `json:"cores"`
+	MemoryGiB int64 `json:"memoryGiB"`
+	GPUs      int64 `json:"gpus,omitzero"`
+	Machines  int32 `json:"machines,omitzero"`
+}
+
+func (c *SimpleComputeResource) rowSize() RowSize {
+	least := func(r *Range) int64 {
+		if r == nil || r.Min == nil {
+			return 0
+		}
+		return *r.Min
+	}
+	size := RowSize{Cores: least(c.Cores), MemoryGiB: least(c.Memory), Machines: c.Machines}
+	for _, extra := range c.Extras {
+		if gpus, are := extra.(*GPUs); are {
+			size.GPUs = least(gpus.Count)
+		}
+	}
+	return size
 }
 
 // SessionRows is a page of them.
@@ -54,6 +81,9 @@ func (s *Session) Row() SessionRow {
 		array.Timing, array.Pending, array.Held, array.GivenUp = nil, "", "", ""
 		row.Array = &array
 	}
+	if compute, is := s.Compute.(*SimpleComputeResource); is {
+		row.Size = compute.rowSize()
+	}
 	if s.Meta == nil {
 		return row
 	}
@@ -66,7 +96,7 @@ func (s *Session) Row() SessionRow {
 		case MessageSimulated:
 			row.Simulated = true
 		case MessageUser:
-			row.User = m.Values["user"]
+			row.User, row.UserName = m.Values["user"], m.Values["userName"]
 		}
 	}
 	return row

@@ -81,11 +81,12 @@ func (svc *Service) Allocate(ctx context.Context, caller identity.Caller, order 
 	answer.Messages = append(answer.Messages, warnOfUnconfirmed(answer.Unconfirmed)...)
 	err = svc.Record.View(ctx, func(view accounting.View) (err error) {
 		answer.Budget, err = ledger.FindBudget(view, order.Budget())
-		if known, unknown := ledger.FindOwner(view, order.Owner); unknown == nil {
-			answer.Budget.OwnerName = known.Name
-		}
+		ledger.Label(view, &answer.Budget)
 		return err
 	})
+	if _, user, _ := order.Owner.SplitMember(); answer.Budget.Unseen {
+		answer.Messages = append(answer.Messages, accounting.UnseenWarning(user, order.By))
+	}
 	answer.Messages = append(answer.Messages, warnOfHolds(answer.Budget)...)
 	return answer, err
 }

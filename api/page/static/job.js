@@ -80,9 +80,12 @@ export function status({ phase: its, array, waiting }) {
 export function booked({ compute }) {
   if (!compute?.cores?.min) return "";
   const gpus = compute.extras?.find((x) => x.kind.includes("gpu"))?.count?.min;
-  return [compute.machines > 1 ? `${compute.machines} machines × ${many(compute.cores.min, "core")}`
-    : many(compute.cores.min, "core"),
-    compute.memory?.min && size(2 ** 30 * compute.memory.min), gpus && many(gpus, "GPU")
+  return sizeText({ cores: compute.cores.min, memoryGiB: compute.memory?.min, gpus, machines: compute.machines });
+}
+
+export function sizeText({ cores, memoryGiB, gpus, machines }) {
+  return [machines > 1 ? `${machines} machines × ${many(cores, "core")}` : many(cores, "core"),
+    memoryGiB && size(2 ** 30 * memoryGiB), gpus && many(gpus, "GPU")
   ].filter(Boolean).map((text) => text.replace(/(\d) /g, "$1\u00a0")).join(", ");
 }
 

@@ -143,6 +143,9 @@ func notesOn(b client.Budget, whose bool, amount func(accounting.Decimal) string
 	if b.Investigator != "" {
 		notes = append(notes, "investigator: "+b.Investigator)
 	}
+	if b.Unseen {
+		notes = append(notes, waitsForJob)
+	}
 	if b.State != "" {
 		notes = append(notes, string(b.State))
 	}

@@ -27,8 +27,9 @@ func NewLimit(a *cli.App) *cobra.Command {
 every site. It includes what the member has used so far, and ends with the allocation.
 This command is for the proposal's managers, and for accountants and operators.
 
-USER is a user's id, or the name of a member who has run a job for the proposal. The
-default for --proposal is the only proposal that you manage.
+USER is a user's id, or the name of a member who has run a job for the proposal, or a
+word of that name. user:ID is always an id. The default for --proposal is the only
+proposal that you manage.
 
 A percentage is of the allocation as it is now. If the proposal has several, such as
 core-hours and GPU-hours, a percentage, 0 or "none" applies to each, and another amount
@@ -64,13 +65,13 @@ starling budgets lists the limits.`,
 			if err != nil {
 				return err
 			}
-			user, hasRun, err := findMember(list.Members, args[0])
+			member, err := cli.Member(cmd.Context(), c, proposal, args[0])
 			if err != nil {
 				return err
 			}
-			limits, err := setLimits(cmd.Context(), a, c, accounting.Member(accounting.OwnerID(proposal), user), wholes, wanted, reason)
-			if len(limits) > 0 && !hasRun {
-				cli.Say(a.Err, "warning: %s has run no job for %s; the limit binds only if `starling whoami` shows them exactly that id", user, proposal)
+			limits, err := setLimits(cmd.Context(), a, c, accounting.Member(accounting.OwnerID(proposal), member.ID), wholes, wanted, reason)
+			for i := range limits {
+				limits[i].Unseen = member.Unseen // the site that has judged may be of an older release
 			}
 			return errors.Join(printLimits(a, limits), err)
 		},
@@ -180,36 +181,14 @@ func (s share) of(whole client.Budget) (map[string]any, error) {
 	return amount, err
 }
 
-// findMember returns the id of the member with an id, a name, or a word of a name. Anything else is taken for an id.
-func findMember(members []client.Budget, typed string) (user accounting.OwnerID, hasRun bool, err error) {
-	typed = strings.TrimPrefix(typed, "user:")
-	var alike []string
-	for _, b := range members {
-		_, id, _ := b.Owner.SplitMember()
-		if string(id) == typed {
-			return id, true, nil
-		}
-		spellings := append(strings.Fields(b.OwnerName), b.OwnerName, string(id))
-		label := accounting.Party{ID: id, Name: b.OwnerName}.Label()
-		if slices.ContainsFunc(spellings, func(s string) bool { return strings.EqualFold(s, typed) }) && !slices.Contains(alike, label) {
-			user, alike = id, append(alike, label)
-		}
-	}
-	switch {
-	case strings.TrimSpace(typed) == "":
-		return "", false, cli.Usage("the user is empty; is a variable unset?")
-	case len(alike) > 1:
-		return "", false, cli.Usage("%s could be %s; give the id", typed, strings.Join(alike, " or "))
-	}
-	return cmp.Or(user, accounting.OwnerID(typed)), user != "", nil
-}
-
 // setLimits returns the limits that it has set, also if a later one is refused.
 func setLimits(ctx context.Context, a *cli.App, c *client.Client, member accounting.Owner, wholes []client.Budget, s share, reason string) (limits []client.Budget, err error) {
 	kind := accounting.Hard
 	if s.isNone {
 		kind = accounting.NoLimit
 	}
+	var warnings []string
+	defer func() { warn(a, warnings) }()
 	for _, whole := range wholes {
 		amount, err := s.of(whole)
 		if err != nil {
@@ -220,11 +199,14 @@ func setLimits(ctx context.Context, a *cli.App, c *client.Client, member account
 		if err != nil {
 			return limits, explainOldSite(err, "a member's limit", "/owner", "/total")
 		}
-		warn(a, answer.Messages)
+		warnings = append(warnings, slices.DeleteFunc(answer.Messages, func(m string) bool { return slices.Contains(warnings, m) })...)
 		limits = append(limits, answer.Budget)
 	}
 	return limits, nil
 }
+
+// waitsForJob is said of a limit on an id under which nobody has run.
+const waitsForJob = "waits for a first job under this id"
 
 func printLimits(a *cli.App, limits []client.Budget) error {
 	if a.ForPrograms() && len(limits) > 0 {
@@ -234,6 +216,10 @@ func printLimits(a *cli.App, limits []client.Budget) error {
 		who := display.Clean(b.Owner.Called(b.OwnerName))
 		if b.Limit == accounting.Unlimited {
 			cli.Say(a.Out, "%s has no limit in %s.", who, b.UnitName())
+			continue
+		}
+		if b.Unseen {
+			cli.Say(a.Out, "%s: the limit of %s %s %s.", who, b.Round(b.Allocated), b.UnitName(), waitsForJob)
 			continue
 		}
 		if _, has := b.PartUsed(); !has {

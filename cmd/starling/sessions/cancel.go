@@ -135,6 +135,10 @@ type failedCancel struct {
 }
 
 func cancelSelected(a *cli.App, ctx context.Context, c *client.Client, filter client.SessionFilter, pattern string) error {
+	member, err := resolveMember(ctx, c, &filter)
+	if err != nil {
+		return err
+	}
 	if filter.Owner == "" { // an operator's list would have everybody's
 		who, err := c.Whoami(ctx)
 		if err != nil {
@@ -150,13 +154,16 @@ func cancelSelected(a *cli.App, ctx context.Context, c *client.Client, filter cl
 		filter.Phases = client.Names(active)
 	}
 	result := &cancellation{Cancelled: []string{}, Failed: []failedCancel{}}
-	err := result.cancel(ctx, c, filter, pattern)
+	err = result.cancel(ctx, c, filter, pattern)
 	if err == nil && everything { // and the runs of arrays that are at a site where the caller has no say
 		filter.Parts = true
 		err = result.cancel(ctx, c, filter, pattern)
 	}
 	if err != nil && len(result.Cancelled) == 0 {
 		return err
+	}
+	if member.Unseen && len(result.Cancelled)+len(result.Failed)+len(result.Messages) == 0 {
+		return errors.Join(result.print(a), cli.Unseen(ctx, c, member))
 	}
 	if len(result.Cancelled) == 0 && hasWildcards(filter.Name) {
 		defer adviseMatch(a, filter.Name)

@@ -82,6 +82,13 @@ warning names the site.`,
 				}
 				return tellDetails(a.WithNotes(a.Out, a.OutWidth), cmd.Context(), c, session) // this is what was asked for
 			}
+			member, err := resolveMember(cmd.Context(), c, &filter)
+			if err != nil {
+				return err
+			}
+			if member.Unseen {
+				cli.Say(a.Err, "warning: %v", cli.Unseen(cmd.Context(), c, member))
+			}
 			if filter.PartOf != "" {
 				if filter.PartOf, err = a.Find(cmd.Context(), c, filter.PartOf); err != nil {
 					return err

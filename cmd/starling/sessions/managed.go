@@ -17,6 +17,16 @@ import (
 	"starling/federation/text"
 )
 
+// resolveMember replaces a name by the member's id, in a filter for one user's jobs within a proposal.
+func resolveMember(ctx context.Context, c *client.Client, filter *client.SessionFilter) (member accounting.NamedMember, err error) {
+	if filter.Proposal == "" || filter.Owner == "" {
+		return member, nil
+	}
+	member, err = cli.Member(ctx, c, filter.Proposal, filter.Owner)
+	filter.Owner = string(member.ID)
+	return member, err
+}
+
 // printManaged lists a proposal's jobs for its manager.
 func printManaged(a *cli.App, cmd *cobra.Command, c *client.Client, filter client.SessionFilter, all bool, self string) error {
 	list, err := c.Sessions(cmd.Context(), filter, all)

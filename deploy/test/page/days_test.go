@@ -100,7 +100,7 @@ func TestAManagerAndAnAccountantWorkWithoutATerminal(t *testing.T) {
 
 	tab := o.logIn("pia", "#costs")
 	tab.See(t, until(says(".allocation h2", "Core-hours in 20")), until(says(".allocation .facts", "1,000")), until(`document.querySelector(".course path.edge")`),
-		until(says(".bars dt", "ben")), until(says(".bars dd", "core-hours")), until(says("td", markup)))
+		until(says(".bars dt", "ben")), until(says(".bars dd", "core-hours")), until(says("td", markup)), until(says("td", "1\u00a0core, 1\u00a0GiB")))
 	assertUsable(t, tab)
 	assert.NotContains(t, browser.Find[string](t, tab, `document.body.innerText`), "private")
 	tab.See(t, labelled("Cancel "+runaway[:13]), answer("it uses all our time", "Cancel job"), until(says("#say", "Cancelled")))

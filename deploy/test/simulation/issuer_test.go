@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/http"
@@ -34,6 +35,7 @@ const (
 type tokens struct {
 	lifetime time.Duration     // 0: they outlast the test
 	keys     *issuer.Directory // of the federation's issuer; nil: each node signs for its own users
+	names    map[string]string // by users' ids, at Keycloak
 	// noRefresh gives new tokens the scope for which nodes get no refresh tokens: with offline_access at Keycloak, else without.
 	noRefresh           atomic.Bool
 	revoked             atomic.Bool // the issuer takes no refresh token any more
@@ -123,7 +125,7 @@ func (s *site) token(u user) string {
 		grant.Scope = append(grant.Scope, "offline_access")
 	}
 	if s.f.hasKeycloak() {
-		grant.Name = strings.ToUpper(u.User)
+		grant.Name = cmp.Or(s.f.names[u.User], strings.ToUpper(u.User))
 	}
 	grant.Groups = slices.Clone(u.Groups)
 	for _, role := range u.Roles {

@@ -36,14 +36,7 @@ func viewManaged(whole *ivoa.Session, s *store.Session) *ivoa.Session {
 	if a := whole.Array; a != nil {
 		view.Array = &ivoa.Array{Runs: a.Runs, Running: a.Running, Completed: a.Completed, Failed: a.Failed, Cancelled: a.Cancelled, Single: a.Single, Unlisted: a.Unlisted}
 	}
-	size := s.Plan.PerMachine()
-	compute := &ivoa.SimpleComputeResource{
-		Component: ivoa.Component{Kind: ivoa.KindSimpleCompute}, Cores: ivoa.Exactly(size.Cores), Memory: ivoa.Exactly(size.Memory), Machines: int32(s.Plan.Machines),
-	}
-	if size.GPUs > 0 {
-		compute.Extras = []ivoa.Extra{&ivoa.GPUs{ExtraKind: ivoa.ExtraKind{Kind: ivoa.KindGPUs}, Count: ivoa.Exactly(size.GPUs)}}
-	}
-	view.Compute = compute
+	view.Compute = viewSize(s)
 	if site := whole.Row().Site; site != "" {
 		view.AddMessages(ivoa.NewMessage(s.Created.Time(), ivoa.LevelInfo, store.MessageOffer, "{site}", "site", site))
 	}

@@ -35,7 +35,7 @@ func TestPromise8AColleagueSeesNoSecretOfAnyKindOfJob(t *testing.T) {
 		shown := func(user string) string {
 			view := ViewSession(s, ivoa.Clone(request))
 			TellUser(view, s, identity.Caller{User: user})
-			text, err := ivoa.Encode(ivoa.JSON, &ivoa.SessionList{Sessions: []*ivoa.Session{view, ViewWholeRow(s, request, identity.Caller{User: user})}})
+			text, err := ivoa.Encode(ivoa.JSON, &ivoa.SessionList{Sessions: []*ivoa.Session{view, ViewWholeRow(s, request, identity.Caller{User: user}, true)}})
 			require.NoError(t, err)
 			return string(text)
 		}

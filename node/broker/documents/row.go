@@ -52,7 +52,7 @@ func RowNeedsRequest(s *store.Session, caller identity.Caller) bool {
 }
 
 // ViewWholeRow is that of a session of which the index doesn't say enough.
-func ViewWholeRow(s *store.Session, request *ivoa.ExecutionRequest, caller identity.Caller) *ivoa.Session {
+func ViewWholeRow(s *store.Session, request *ivoa.ExecutionRequest, caller identity.Caller, withSize bool) *ivoa.Session {
 	whole := ViewSession(s, ivoa.Clone(request))
 	TellUser(whole, s, caller)
 	row := &ivoa.Session{Component: whole.Component, Phase: whole.Phase, ExitCode: whole.ExitCode, Repeats: whole.Repeats, Array: whole.Array, Summary: s.Summary}
@@ -64,11 +64,23 @@ func ViewWholeRow(s *store.Session, request *ivoa.ExecutionRequest, caller ident
 		row.Membership, row.Started, row.Ended = whole.Membership, whole.Started, whole.Ended
 	}
 	if RowHasPlace(s.Phase, caller) {
-		size := s.Plan.PerMachine()
-		row.Schedule, row.Compute = whole.Schedule, &ivoa.SimpleComputeResource{
-			Component: ivoa.Component{Kind: ivoa.KindSimpleCompute}, Cores: ivoa.Exactly(size.Cores), Memory: ivoa.Exactly(size.Memory), Machines: int32(s.Plan.Machines),
-		}
+		row.Schedule, withSize = whole.Schedule, true
+	}
+	if withSize {
+		row.Compute = viewSize(s)
 	}
 	row.Meta.Options = nil
 	return row
+}
+
+// viewSize is what a session has booked, and nothing that its owner has written.
+func viewSize(s *store.Session) *ivoa.SimpleComputeResource {
+	size := s.Plan.PerMachine()
+	compute := &ivoa.SimpleComputeResource{
+		Component: ivoa.Component{Kind: ivoa.KindSimpleCompute}, Cores: ivoa.Exactly(size.Cores), Memory: ivoa.Exactly(size.Memory), Machines: int32(s.Plan.Machines),
+	}
+	if size.GPUs > 0 {
+		compute.Extras = []ivoa.Extra{&ivoa.GPUs{ExtraKind: ivoa.ExtraKind{Kind: ivoa.KindGPUs}, Count: ivoa.Exactly(size.GPUs)}}
+	}
+	return compute
 }

@@ -176,6 +176,9 @@ func TellUser(view *ivoa.Session, s *store.Session, caller identity.Caller) {
 	}
 	if user := string(s.Owners.User.ID); anothers(caller, user) {
 		whose := ivoa.NewMessage(s.Created.Time(), ivoa.LevelInfo, store.MessageUser, "it is {label}'s", "user", user, "label", s.Owners.User.Label())
+		if name := s.Owners.User.Name; name != "" {
+			whose.Values["userName"] = name
+		}
 		view.Meta.Messages = append([]ivoa.Message{whose}, view.Meta.Messages...)
 		hideSignatures(view)
 		if !caller.SeesAll() {

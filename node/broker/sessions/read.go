@@ -260,7 +260,7 @@ func viewInList(s *store.Session, request *ivoa.ExecutionRequest, filter Session
 	case filter.Brief:
 		return documents.ViewListed(documents.ListedFor(s, caller))
 	case filter.Rows:
-		return documents.ViewWholeRow(s, request, caller)
+		return documents.ViewWholeRow(s, request, caller, filter.Proposal != "")
 	}
 	view := documents.ViewSession(s, ivoa.Clone(request))
 	documents.TellUser(view, s, caller)
