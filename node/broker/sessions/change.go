@@ -56,13 +56,18 @@ func (svc *Service) changeRequest(ctx context.Context, caller identity.Caller, i
 	}
 	s, err := svc.tryChange(ctx, caller, id, c)
 	// A job that was just despatched is still shown as WAITING, so its array would count a refusal as a missed run.
-	if problem.Is(err, problem.CodeConflict) && svc.dispatch.AwaitFirstReport(ctx, id) {
+	if problem.Is(err, problem.CodeConflict) && svc.awaitFirstReport(ctx, caller, id) {
 		s, err = svc.tryChange(ctx, caller, id, c)
 	}
 	if err != nil { // only now, since it waits until the report is stored
 		return nil, svc.withSession(ctx, caller, id, err)
 	}
 	return svc.asDecided(caller, s)
+}
+
+func (svc *Service) awaitFirstReport(ctx context.Context, caller identity.Caller, id identity.UUID) (waited bool) {
+	s, err := svc.latest(caller, toChange, id)
+	return err == nil && svc.dispatch.AwaitFirstReport(ctx, s.ID)
 }
 
 func (svc *Service) tryChange(ctx context.Context, caller identity.Caller, id identity.UUID, c wire.Change) (*store.Session, error) {
