@@ -33,7 +33,7 @@ func (s *Server) exchangeAsKeycloak(c Client, form url.Values) (*tokenAnswer, er
 	if before.Client != c.ID && !slices.Contains(before.Audience, c.ID) {
 		return nil, refuse(http.StatusForbidden, "access_denied", "the token isn't for this client")
 	}
-	grant := Grant{User: before.User, Groups: before.Groups, Audience: form["audience"], Scope: words(form.Get("scope")), Client: c.ID}
+	grant := Grant{User: before.User, Name: before.Name, Groups: before.Groups, Audience: form["audience"], Scope: words(form.Get("scope")), Client: c.ID}
 	if err := checkNodeScopes(grant.Scope); err != nil {
 		return nil, err
 	}

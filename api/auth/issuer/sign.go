@@ -98,6 +98,7 @@ func (s *state) claims(grant Grant, now time.Time, lifetime time.Duration) (jwt.
 // issued is what the issuer reads of an access token of its own.
 type issued struct {
 	jwt.RegisteredClaims
+	Name       string   `json:"preferred_username"`
 	Client     string   `json:"client_id"`
 	Scope      string   `json:"scope"`
 	Groups     []string `json:"groups"`
@@ -112,7 +113,7 @@ func (i *issued) grant() Grant {
 		return *i.Grant
 	}
 	return Grant{
-		User: i.Subject, Groups: append(i.Groups, i.WLCGGroups...), Audience: i.Audience, Scope: words(i.Scope), Client: cmp.Or(i.Client, i.Party),
+		User: i.Subject, Name: i.Name, Groups: append(i.Groups, i.WLCGGroups...), Audience: i.Audience, Scope: words(i.Scope), Client: cmp.Or(i.Client, i.Party),
 	}
 }
 

@@ -51,7 +51,9 @@ func TestAManagerNamesAMemberInTheSameWayEverywhere(t *testing.T) {
 		f.b.await(benOke, okes, "RUNNING")
 		f.settle()
 		for _, line := range []string{"limit ben 1", "jobs --proposal P-1 --user ben", "cancel --proposal P-1 --user ben"} {
-			f.a.refusesWith(pia, "ben could be Ben Ng (7f3a) or Ben Oke (c41d); give the id", "%s", line)
+			refused := f.a.try(pia, "%s", line)
+			assert.Equal(t, 2, refused.status, line)
+			assert.Contains(t, oneLine(refused.err), "ben could be Ben Ng (7f3a) or Ben Oke (c41d); give the id", line)
 		}
 		assert.Regexp(t, `HELD \S+ Ben Ng \(7f3a\) RUNNING b 2 1 GiB 0 \S+$`, oneLine(f.a.do(pia, "jobs --proposal P-1 --user NG")))
 
