@@ -11,7 +11,7 @@ import (
 	"starling/cmd/starling/internal/guess"
 )
 
-// withCorrection adds the corrected line to the error about an unknown command or flag.
+// withCorrection adds the corrected line to the error about an unknown command or flag, or a missing reason.
 func withCorrection(cmd *cobra.Command, args []string, err error) error {
 	var typed string
 	_, other := fmt.Sscanf(err.Error(), "unknown command %q", &typed)
@@ -27,10 +27,19 @@ func withCorrection(cmd *cobra.Command, args []string, err error) error {
 		}
 		return fmt.Errorf("unknown command %q; `starling commands` lists all", typed)
 	}
-	if _, is := errors.AsType[*pflag.NotExistError](err); is && cmd.HasParent() {
+	unknown, isUnknown := errors.AsType[*pflag.NotExistError](err)
+	if isUnknown && cmd.HasParent() {
 		if line, fits := guess.Flags(cmd.Root(), args); fits {
 			return errors.New(line.After(err.Error()))
 		}
+		advice := guess.Instead(cmd.Name(), unknown.GetSpecifiedName())
+		if advice != "" {
+			return fmt.Errorf("unknown flag --%s: %s", unknown.GetSpecifiedName(), advice)
+		}
+	}
+	if err.Error() == `required flag(s) "reason" not set` {
+		line, _ := guess.Flags(cmd.Root(), args)
+		return errors.New(strings.TrimSuffix(line.After("--reason TEXT is required, for the record:"), ":"))
 	}
 	return err
 }

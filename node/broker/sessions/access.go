@@ -162,7 +162,8 @@ func (svc *Service) mine(caller identity.Caller, p permission, s *store.Session)
 		if s.Array != nil {
 			listed = "its runs with `starling jobs --proposal " + string(s.Owners.Proposal.ID) + " --part-of " + s.ID.String()
 		}
-		return nil, svc.audit.Refuse(did, problem.New(problem.CodeNotFound, "job %s is private; as a manager you can hold, release and cancel it, and list %s`", s.ID, listed))
+		return nil, svc.audit.Refuse(did, problem.New(problem.CodeNotFound, "job %s is private; as a manager you can hold, release and cancel it, and list %s`. "+
+			"To read it, ask its owner to type `starling share %[1]s`", s.ID, listed))
 	}
 	if isColleague(caller, s) {
 		if did.Rule = audit.RuleShared; p != ToRead && p != toOpen && p != toSeeResult {

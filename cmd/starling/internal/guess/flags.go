@@ -75,11 +75,12 @@ func Flags(root *cobra.Command, args []string) (Line, bool) {
 			break
 		}
 		cmd.InitDefaultHelpFlag() // it also adds the flags of all commands
-		flags, format := cmd.Flags(), ""
+		flags, format, lacksReason := cmd.Flags(), "", needsReason(cmd)
 		err = flags.ParseAll(rest, func(f *pflag.Flag, value string) error {
 			if f.Name == "format" {
 				format = value
 			}
+			lacksReason = lacksReason && f.Name != "reason"
 			return nil
 		})
 		unknown, isUnknown := errors.AsType[*pflag.NotExistError](err)
@@ -91,7 +92,11 @@ func Flags(root *cobra.Command, args []string) (Line, bool) {
 		}
 		if !isUnknown {
 			_, hasCSV := cmd.Annotations["csv"]
-			return LineOf(cmd, args, 0), err == nil && (format != "csv" || hasCSV) && cmd.ValidateArgs(flags.Args()) == nil
+			line := LineOf(cmd, args, 0)
+			if lacksReason {
+				line = line.With("--reason", "TEXT")
+			}
+			return line, err == nil && (format != "csv" || hasCSV) && cmd.ValidateArgs(flags.Args()) == nil
 		}
 		args = correctFlag(cmd, args, unknown)
 		if args == nil {
@@ -99,6 +104,11 @@ func Flags(root *cobra.Command, args []string) (Line, bool) {
 		}
 	}
 	return Line{}, false
+}
+
+func needsReason(cmd *cobra.Command) bool {
+	reason := cmd.Flags().Lookup("reason")
+	return reason != nil && reason.Annotations[cobra.BashCompOneRequiredFlag] != nil
 }
 
 // correctFlag replaces one flag, and returns nil if it can't.

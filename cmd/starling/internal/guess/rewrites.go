@@ -1,6 +1,7 @@
 package guess
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -28,6 +29,7 @@ func rewrites() []rewrite {
 			}
 			return append(asCharges(rest), "--since", month.Format(time.DateOnly), "--until", month.AddDate(0, 1, 0).Format(time.DateOnly))
 		}},
+		{"report", dateFlags, wholeMonths},
 		{"run offers", "max-parallel parallel max-concurrent concurrency throttle", throttled},
 		{"allocate", "core-hours gpu-hours", allocation},
 	}
@@ -38,6 +40,35 @@ func asCharges(line []string) []string {
 		line[at] = "charges"
 	}
 	return line
+}
+
+// dateFlags are what users give `report` in the place of --period.
+const dateFlags = "from since to until"
+
+// wholeMonths turns two dates into a period. The second is a month's last day, or the day after it.
+func wholeMonths(rest []string, flag, value string) []string {
+	dates := map[string]string{flag: value}
+	for at, word := range rest {
+		other, date, hasValue := strings.Cut(strings.TrimPrefix(word, "--"), "=")
+		if !slices.Contains(strings.Fields(dateFlags), other) {
+			continue
+		}
+		end := at + 1
+		if !hasValue && end < len(rest) {
+			date, end = rest[end], end+1
+		}
+		dates[other], rest = date, slices.Delete(rest, at, end)
+		break
+	}
+	first, badFirst := time.Parse(time.DateOnly, cmp.Or(dates["from"], dates["since"]))
+	last, badLast := time.Parse(time.DateOnly, cmp.Or(dates["to"], dates["until"]))
+	if last.Day() == 1 {
+		last = last.AddDate(0, 0, -1)
+	}
+	if badFirst != nil || badLast != nil || first.Day() != 1 || last.AddDate(0, 0, 1).Day() != 1 {
+		return nil
+	}
+	return slices.Insert(rest, slices.Index(rest, "report")+1, "--period", first.Format("2006-01")+".."+last.Format("2006-01"))
 }
 
 // throttled adds to --array how many runs may be active.
@@ -104,6 +135,8 @@ func flagOfArgument(command, argument string) string {
 		return "--owner"
 	case isAccount:
 		return "--proposal"
+	case command == "login" && strings.Contains(argument, "://"):
+		return "--node"
 	case command == "check":
 		return "-f"
 	}

@@ -41,7 +41,10 @@ func commandTable() []commandRow {
 		{"cost costs cost-report usage", []command{{words: "statement"}}},
 		{"balance budget allocations allocation", []command{{words: "budgets"}}},
 		{"quota", []command{{words: "budgets", purpose: "computing time"}, {words: "ls --stores", purpose: "disk space"}}},
-		{"du df", []command{{words: "ls --stores", rewrite: func([]string) []string { return []string{"ls", "--stores"} }}}},
+		{"du df", []command{
+			{words: "ls --stores", purpose: "your files", rewrite: func([]string) []string { return []string{"ls", "--stores"} }},
+			{words: "disks", purpose: "everybody's, for operators"},
+		}},
 		{"disk storage", []command{{words: "ls --stores", purpose: "your files"}, {words: "disks", purpose: "everybody's, for operators"}}},
 		{"price estimate quote", []command{{words: "offers"}}},
 		{"maintenance downtime", []command{{words: "drain"}}},
@@ -165,6 +168,7 @@ func flagTable() []flagRow {
 		{"batch batch-size chunk chunksize chunk-size group group-size per-run files-per-job", job("files-per-run", nil)},
 		{"idempotency-key once", job("key", nil)},
 		{"unique singleton", job("key", unlike)},
+		{"all", []flag{{words: "all-pages"}}},
 		{"json", []flag{{words: "format json"}}},
 		{"yaml", []flag{{words: "format yaml"}}},
 		{"csv", []flag{{words: "format csv"}}},
@@ -222,10 +226,20 @@ func Elsewhere(word string) string {
 	switch strings.ToLower(word) {
 	case "member", "members", "add-member", "adduser":
 		return "a proposal's members are a group at your identity provider, so ask its administrator to change it"
+	case "proposal", "proposals", "project":
+		return "a proposal is a group at your identity provider, and needs no adding; `starling allocate` gives it a grant"
 	case "reload":
 		return "`systemctl reload starling` reloads a node's configuration, and so does SIGHUP"
 	case "block", "ban", "unblock":
 		return "an operator blocks a user with auth.blocked in the node's configuration"
+	}
+	return ""
+}
+
+// Instead says what to use in the place of a flag for which there is no corrected line; "" if nothing is known.
+func Instead(command, flag string) string {
+	if command == "report" && slices.Contains(strings.Fields(dateFlags), flag) {
+		return "a report is of whole months, as in --period 2027-01..2027-06; starling charges takes any days"
 	}
 	return ""
 }
