@@ -61,6 +61,7 @@ const (
 	MessageQueue     = "urn:starling:message:queue"    // which executor has one, and why it waits
 	MessageExchange  = "urn:starling:message:exchange" // what an offer costs in the currency of its payer's limit
 	MessageResults   = "urn:starling:message:results"  // how it ended that they were sent once more
+	MessageFunds     = "urn:starling:message:funds"    // what a limit means for a job
 	// MessageRuns says, on the estimate for the first run of an array, how many runs there are.
 	MessageRuns = "urn:starling:message:array-runs"
 	// MessageIntervention says who else has cancelled or held a job, and why.

@@ -326,11 +326,11 @@ func (v *Verdict) note(x *Shortage) {
 // templates of a shortage, for people.
 const (
 	shortTemplate         = "{account} can't pay {asked}: of {allocated} allocated for {period}, {charged} are charged, {held} held and {entrusted} reserved by nodes, and the limit is hard"
-	memberTemplate        = "{account} can't pay {asked}: the limit is {allocated}, of which {charged} are used, {held} held and {entrusted} set aside by sites. A manager of the proposal can raise it"
+	memberTemplate        = "{account} can't pay {asked}: the limit is {allocated}, of which {used} are used and {reserved} reserved for jobs. A manager of the proposal can raise it"
 	stoppedTemplate       = "{account} can't pay: its grant for {period} is stopped. An accountant can resume it"
 	withdrawnTemplate     = "{account} can't pay {asked}: its grant for {period} is withdrawn"
 	stoppedMemberTemplate = "{account} can't pay {asked}: the limit is 0. A manager of the proposal can raise it"
-	outsideTemplate       = "{account} can't pay {asked}: its allocation for {period} is valid from {start} to {end}, but the job starts outside that period"
+	outsideTemplate       = "{account} can't pay {asked}: its allocation for {period} is valid from {firstDay} to {lastDay}, but the job starts outside that period"
 	overdrawnTemplate     = "{account} would be overdrawn by {asked}: of {allocated} allocated for {period}, {charged} are charged and {held} held; the limit is soft"
 
 	otherPeriodTemplate     = "{account} can't pay {asked}: its allocation is for {period}, but another limit that applies to the job is for a different period. An accountant must allocate both for the same period"
@@ -381,7 +381,22 @@ func (x Shortage) Message(now scheduling.Instant, level ivoa.Level) ivoa.Message
 			"allocated", b.Describe(b.Allocated), "charged", b.Describe(b.Charged), "held", b.Describe(b.Held), "entrusted", b.Describe(b.Entrusted),
 			"start", b.Start.String(), "end", b.End.String())
 	}
+	switch template {
+	case memberTemplate:
+		values = append(values, "used", b.Round(b.Charged.Format(b.Unit)), "reserved", b.Round(b.Held.Format(b.Unit).Plus(b.Entrusted.Format(b.Unit))))
+	case outsideTemplate:
+		values = append(values, "firstDay", dayOrInstant(b.Start, b.Start.Time()), "lastDay", dayOrInstant(b.End, accounting.LastDay(b.End)))
+	}
 	return ivoa.NewMessage(now.Time(), level, store.MessageFunds, template, values...)
+}
+
+// dayOrInstant writes a grant's bound as its day, unless it has a time of day.
+func dayOrInstant(bound accounting.Instant, day time.Time) string {
+	at := bound.Time()
+	if !at.Equal(at.Truncate(24 * time.Hour)) {
+		return bound.String()
+	}
+	return day.UTC().Format("2 January 2006")
 }
 
 // Verdict is a shortage as an obstacle.

@@ -58,4 +58,4 @@ const (
 )
 
 // MessageFunds is the kind of what is said about money.
-const MessageFunds = "urn:starling:message:funds"
+const MessageFunds = ivoa.MessageFunds

@@ -180,7 +180,17 @@ func (f *facts) cost(costType string) string {
 
 // printMessages writes what a broker has to say, one line a message.
 func printMessages(a *cli.App, messages []ivoa.Message) {
+	shortages := map[string]bool{} // every site has the same limits, and says the same of them
 	for _, m := range messages {
+		if m.Values["kind"] == ivoa.MessageFunds && m.Values["more"] == "" {
+			if shortages[m.Values["reason"]] {
+				continue
+			}
+			shortages[m.Values["reason"]] = true
+		}
+		if m.Kind == ivoa.MessageFunds {
+			shortages[m.Text] = true
+		}
 		mark := "  "
 		switch m.Level {
 		case ivoa.LevelWarn:

@@ -143,3 +143,15 @@ func TestPromise13StopsWaitForTheUpgrade(t *testing.T) {
 		f.b.do(secretary, "allocate proposal:P-1 --stop --reason test")
 	}, withManagers)
 }
+
+func TestARefusalForMoneyIsSaidOnceInRoundFiguresAndDays(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(secretary, "allocate proposal:P-1 10 core-hours --last-day 2026-03-02 --reason TAC")
+		f.a.do(pia, "limit bob 1")
+		f.b.await(bob, f.b.submit(bob, "--for 1m -- sim fit 25s"), "COMPLETED")
+		time.Sleep(25 * time.Minute) // sites return what they have set aside
+		assert.Equal(t, "NO: nothing can be offered, because ✗ bob in P-1 can't pay 2 core-hours: the limit is 1 core-hours, of which 0.00694 are used "+
+			"and 0 reserved for jobs. A manager of the proposal can raise it", oneLine(f.b.try(bob, "offers --for 2h").err))
+		assert.Contains(t, oneLine(f.b.try(alice, "offers --start 2026-03-04").err), "is valid from 1 February 2026 to 2 March 2026, but")
+	}, withManagers)
+}
