@@ -63,6 +63,25 @@ func Of(f Facts) Cost {
 	return c
 }
 
+// Stated is Of for a reader who has only the job's parts of its proposal's statements.
+func Stated(job *ivoa.Session, parts []accounting.SessionStatement) (attempts int, charged []Money, isFinal bool) {
+	var sum []accounting.Quantity
+	isFinal = hasEnded(job)
+	for _, part := range parts {
+		attempts += part.Attempts
+		isFinal = isFinal && (part.Attempts == 0 || part.Ended != 0)
+		for _, line := range part.Lines {
+			isFinal = isFinal && cmp.Or(line.Held, "0") == "0"
+			if line.Charged == "" {
+				continue
+			}
+			q, err := accounting.NewQuantity(line.Resource, string(line.Charged), line.Unit)
+			sum, isFinal = plus(sum, []accounting.Quantity{q}), isFinal && err == nil
+		}
+	}
+	return attempts, moneyOf(sum), isFinal && (attempts > 0 || job.Started.IsZero())
+}
+
 func (f Facts) hasAllParts() bool {
 	array := f.Job.Array
 	switch {

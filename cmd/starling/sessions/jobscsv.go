@@ -38,12 +38,20 @@ func writeJobsCSV(ctx context.Context, a *cli.App, c *client.Client, list *ivoa.
 	if err != nil {
 		return err
 	}
+	stated, err := othersCosts(ctx, c, a.Proposal, slices.DeleteFunc(slices.Clone(list.Sessions), func(s *ivoa.Session) bool { return attempts[s.UUID()] != nil }))
+	if err != nil {
+		return err
+	}
 	rows := [][]string{strings.Fields("id name partOf index user site phase exitStatus created started ended seconds cores memoryGiB cpuSeconds peakMemoryBytes attempts cost currency")}
 	for _, s := range list.Sessions {
 		row := s.Row()
+		costs := costCells(s, attempts[row.UUID])
+		if parts := stated[row.UUID]; parts != nil && attempts[row.UUID] == nil {
+			costs = statedCells(s, parts)
+		}
 		rows = append(rows, slices.Concat(
 			[]string{row.UUID, export.Text(row.Name), export.Text(s.PartOf), export.Text(s.Part), export.Text(row.User), export.Text(row.Site), export.Text(string(s.Phase)), numberCell(s.ExitCode)},
-			timeCells(s), usageCells(s), costCells(s, attempts[row.UUID])))
+			timeCells(s), usageCells(s), costs))
 	}
 	if err := export.WriteRows(a.Out, rows); err != nil {
 		return err
@@ -60,8 +68,7 @@ func attemptsByJob(ctx context.Context, c *client.Client, jobs []*ivoa.Session) 
 	if len(jobs) == 0 {
 		return nil, nil
 	}
-	oldest := slices.MinFunc(jobs, func(x, y *ivoa.Session) int { return x.NeedMeta().Created.Compare(y.NeedMeta().Created.Time) })
-	history, err := c.History(ctx, client.HistoryFilter{Since: oldest.Meta.Created.Add(-time.Minute), Limit: 1000}, true) // sites' clocks differ
+	history, err := c.History(ctx, client.HistoryFilter{Since: firstCreated(jobs).Add(-time.Minute), Limit: 1000}, true) // sites' clocks differ
 	if err != nil {
 		return nil, err
 	}
@@ -70,6 +77,22 @@ func attemptsByJob(ctx context.Context, c *client.Client, jobs []*ivoa.Session) 
 		byJob[string(attempt.Session)] = append(byJob[string(attempt.Session)], attempt)
 	}
 	return byJob, nil
+}
+
+// othersCosts finds jobs in their proposal's statements, since the history has only the reader's own. A job can be in
+// those of several periods.
+func othersCosts(ctx context.Context, c *client.Client, proposal string, jobs []*ivoa.Session) (map[string][]accounting.SessionStatement, error) {
+	if proposal == "" || len(jobs) == 0 {
+		return nil, nil
+	}
+	list, err := c.ProposalBudgets(ctx, proposal)
+	if err != nil {
+		return nil, err
+	}
+	byJob := map[string][]accounting.SessionStatement{}
+	return byJob, eachCharged(ctx, c, list.Budgets, jobs, func(job accounting.SessionStatement) {
+		byJob[string(job.Session)] = append(byJob[string(job.Session)], job)
+	})
 }
 
 func numberCell[N int64 | float64](n *N) string {
@@ -110,12 +133,25 @@ func costCells(s *ivoa.Session, attempts []accounting.HistoryEntry) []string {
 	if s.Array != nil || !spent.Final {
 		return make([]string, 3)
 	}
-	if len(spent.Charged) == 0 {
-		return []string{strconv.Itoa(len(attempts)), "0", ""}
+	return moneyCells(len(attempts), spent.Charged)
+}
+
+// statedCells are costCells from statements.
+func statedCells(s *ivoa.Session, parts []accounting.SessionStatement) []string {
+	attempts, charged, isFinal := cost.Stated(s, parts)
+	if s.Array != nil || !isFinal {
+		return make([]string, 3)
+	}
+	return moneyCells(attempts, charged)
+}
+
+func moneyCells(attempts int, charged []cost.Money) []string {
+	if len(charged) == 0 {
+		return []string{strconv.Itoa(attempts), "0", ""}
 	}
 	var amounts, currencies []string
-	for _, m := range spent.Charged {
+	for _, m := range charged {
 		amounts, currencies = append(amounts, m.Amount), append(currencies, m.Unit)
 	}
-	return []string{strconv.Itoa(len(attempts)), strings.Join(amounts, " + "), export.Text(strings.Join(currencies, " + "))}
+	return []string{strconv.Itoa(attempts), strings.Join(amounts, " + "), export.Text(strings.Join(currencies, " + "))}
 }

@@ -50,7 +50,11 @@ func printManaged(a *cli.App, cmd *cobra.Command, c *client.Client, filter clien
 		display.Column{Name: "held", Right: true, Optional: true},
 	)
 	for _, s := range list.Sessions {
-		f, cost, held := factsOf(s), costs.byJob[s.UUID()], ""
+		cost, isListed := costs.byJob[s.UUID()]
+		f, used, held := factsOf(s), text.Grouped(cost.charged), ""
+		if !isListed && !s.Started.IsZero() { // it is archived, or not on record yet
+			used = "?"
+		}
 		if cost.held > 0 {
 			held = text.Grouped(cost.held)
 		}
@@ -59,7 +63,7 @@ func printManaged(a *cli.App, cmd *cobra.Command, c *client.Client, filter clien
 		if s.Waiting != nil && s.Waiting.Reason == ivoa.ReasonHeld {
 			phase = "ON HOLD"
 		}
-		t.Add(s.UUID(), cmp.Or(ownerLabel(s), self), phase, f.site, f.cores, f.memory, gpus, seriesCell(s.Repeats, s.Array), text.Grouped(cost.charged), held)
+		t.Add(s.UUID(), cmp.Or(ownerLabel(s), self), phase, f.site, f.cores, f.memory, gpus, seriesCell(s.Repeats, s.Array), used, held)
 	}
 	if err := a.WriteTable(t, cli.Nothing(cmd, "proposal "+filter.Proposal+" has paid for no job")); err != nil {
 		return err
@@ -80,7 +84,7 @@ type jobCosts struct {
 	byJob map[string]jobCost
 }
 
-// costsOf reads the statements of the periods in which some jobs may be charged.
+// costsOf takes the costs of some jobs from their proposal's statements.
 func costsOf(ctx context.Context, c *client.Client, proposal string, jobs []*ivoa.Session, now time.Time) (jobCosts, error) {
 	costs := jobCosts{byJob: map[string]jobCost{}}
 	list, err := c.ProposalBudgets(ctx, proposal)
@@ -88,17 +92,27 @@ func costsOf(ctx context.Context, c *client.Client, proposal string, jobs []*ivo
 		return costs, err
 	}
 	costs.in = mainBudget(list.Budgets, now).BudgetID
-	oldest := jobs[len(jobs)-1].NeedMeta().Created.Time
-	for _, b := range list.Budgets {
+	return costs, eachCharged(ctx, c, list.Budgets, jobs, costs.add)
+}
+
+// eachCharged reads a proposal's statements of the periods in which some jobs may be charged.
+func eachCharged(ctx context.Context, c *client.Client, budgets []client.Budget, jobs []*ivoa.Session, visit func(accounting.SessionStatement)) error {
+	oldest, isRead := accounting.At(firstCreated(jobs)), map[accounting.Period]bool{}
+	for _, b := range budgets {
 		_, semesterEnd, _ := b.Period.Semester()
-		if b.Resource != costs.in.Resource || b.Unit != costs.in.Unit || max(b.End, accounting.At(semesterEnd)) <= accounting.At(oldest) {
+		if isRead[b.Period] || max(b.End, accounting.At(semesterEnd)) <= oldest {
 			continue
 		}
-		if err := c.EachCharged(ctx, b.Owner, b.Period, costs.add); err != nil {
-			return costs, err
+		isRead[b.Period] = true
+		if err := c.EachCharged(ctx, b.Owner, b.Period, visit); err != nil {
+			return err
 		}
 	}
-	return costs, nil
+	return nil
+}
+
+func firstCreated(jobs []*ivoa.Session) time.Time {
+	return slices.MinFunc(jobs, func(x, y *ivoa.Session) int { return x.NeedMeta().Created.Compare(y.NeedMeta().Created.Time) }).NeedMeta().Created.Time
 }
 
 // mainBudget prefers an allocation in force, and then core-hours, money and anything else, in that order.
@@ -114,13 +128,13 @@ func mainBudget(budgets []client.Budget, now time.Time) client.Budget {
 }
 
 func (costs jobCosts) add(job accounting.SessionStatement) {
-	for _, line := range job.Lines {
-		if line.Resource != costs.in.Resource || line.Unit != costs.in.Unit {
-			continue
+	for _, id := range []accounting.SessionID{job.Session, job.Parent} {
+		sum := costs.byJob[string(id)]
+		for _, line := range job.Lines {
+			if line.Resource == costs.in.Resource && line.Unit == costs.in.Unit {
+				sum = jobCost{sum.charged + costs.in.Value(line.Charged), sum.held + costs.in.Value(line.Held)}
+			}
 		}
-		for _, id := range []accounting.SessionID{job.Session, job.Parent} {
-			sum := costs.byJob[string(id)]
-			costs.byJob[string(id)] = jobCost{sum.charged + costs.in.Value(line.Charged), sum.held + costs.in.Value(line.Held)}
-		}
+		costs.byJob[string(id)] = sum
 	}
 }
