@@ -65,6 +65,9 @@ type Budget struct {
 	// Days are ledger.Days, for a chart; they are not part of the row.
 	Days []DayTotal
 
+	// Use breaks the charges down, for the final report; it is not part of the row.
+	Use *BudgetUse
+
 	Pending bool // some of it is not on record yet
 }
 

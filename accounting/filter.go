@@ -41,6 +41,8 @@ type BudgetFilter struct {
 	Overlapping bool
 	// Daily also wants each budget's Days and RunsOut.
 	Daily bool
+	// BySite also wants each budget's Use.
+	BySite bool
 }
 
 // MarshalJSONTo writes a budget with its amounts as decimals.
@@ -65,8 +67,9 @@ func (b Budget) MarshalJSONTo(to *jsontext.Encoder) error {
 		Overdrafts []Overdraft `json:"overdrafts,omitempty"`
 		RunsOut    Instant     `json:"runsOut,omitzero"`
 		Days       []DayTotal  `json:"days,omitempty"`
+		Use        *BudgetUse  `json:"use,omitempty"`
 	}{
-		RunsOut: b.RunsOut, Days: b.Days,
+		RunsOut: b.RunsOut, Days: b.Days, Use: b.Use,
 		BudgetID: b.BudgetID, OwnerName: b.OwnerName, Investigator: b.Investigator, Unseen: b.Unseen,
 		Limit: b.Limit, State: b.State, Start: b.Start, End: b.End,
 		Allocated: b.Allocated.Format(b.Unit), Charged: b.Charged.Format(b.Unit),

@@ -26,6 +26,7 @@ type ReportFilter struct {
 	Now       Instant
 	Site      NodeName  // "": all
 	By        Breakdown // "": site, proposal and user
+	Proposal  OwnerID   // "": all; only with ByProposal
 	Reference float64   // GFLOP/s
 	// Speeds are what the federation's sites state now, 0 for those that state none. The speed in a pledge wins.
 	Speeds map[NodeName]float64
@@ -75,6 +76,8 @@ type Report struct {
 	Proposals []OwnerReport `json:"proposals,omitempty"`
 	Users     []OwnerReport `json:"users,omitempty"`
 	Months    []MonthReport `json:"months,omitempty"`
+	// Warnings name the grants of the period's name that reach beyond its dates, and so beyond these figures.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Capacity is an amount of what sites pledge.

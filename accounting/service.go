@@ -21,7 +21,18 @@ type ServiceReport struct {
 	Availability *float64 `json:"availability,omitempty"`
 	EnergyKWh    float64  `json:"energyKWh"`
 	CarbonKg     float64  `json:"carbonKg"`
+	// Unknown are the figures that are 0 only because the site's tariff doesn't state them.
+	Unknown []Figure `json:"unknown,omitempty"`
 }
+
+// A Figure is a member of a ServiceReport.
+type Figure string
+
+// The figures that can be unknown.
+const (
+	FigureEnergy Figure = "energyKWh"
+	FigureCarbon Figure = "carbonKg"
+)
 
 // Waits says how long jobs took to start. The percentiles are upper bounds, from a histogram.
 type Waits struct {

@@ -79,7 +79,7 @@ func (s *recordHandlers) Entries(v *web.Context) error {
 }
 
 // Statement answers GET /statements: what one owner used and was charged in one
-// period, the caller and the current semester where nothing else is asked. As
+// period, the caller and the present period where nothing else is asked. As
 // CSV a page is as long as may be, and Link says where it goes on.
 func (s *recordHandlers) Statement(v *web.Context) error {
 	form, err := v.Prefers(web.JsonType, web.CsvType)
@@ -91,9 +91,6 @@ func (s *recordHandlers) Statement(v *web.Context) error {
 	filter := accounting.StatementFilter{Owner: owner(q), Period: period(q), Parents: q.Flag("parents")}
 	if filter.Owner.IsZero() {
 		filter.Owner = accounting.User(accounting.OwnerID(v.Caller.User))
-	}
-	if filter.Period == "" {
-		filter.Period = accounting.PeriodAt(v.Began)
 	}
 	limit, cursor, look := q.Limit(s.Page), accounting.Cursor(q.Text("cursor")), q.Look()
 	if asCSV && q.Text("limit") == "" {

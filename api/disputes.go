@@ -12,7 +12,7 @@ import (
 
 // Disputer shows payers their charges, and keeps their objections.
 type Disputer interface {
-	Paid(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error)
+	Use(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.UseFilter) (accounting.Use, error)
 	Dispute(ctx context.Context, caller identity.Caller, ref identity.UUID, reason string) (accounting.Dispute, error)
 	AnswerDispute(ctx context.Context, caller identity.Caller, ref identity.UUID, reason string) (accounting.Dispute, error)
 	Disputes(ctx context.Context, caller identity.Caller, how *record.Look, answered bool, cursor accounting.Cursor, limit int) ([]accounting.Dispute, accounting.Cursor, error)

@@ -243,10 +243,10 @@ func TestRecordListsPassTheirFilters(t *testing.T) {
 	assert.Equal(t, 7, w.broker.limit)
 }
 
-func TestStatementIsTheCallersOwnForThisSemester(t *testing.T) {
+func TestStatementIsTheCallersOwnUnlessAnotherIsNamed(t *testing.T) {
 	w := newWorld(t, func(o *Options) { o.Now = func() time.Time { return noonUTC } })
 	w.get("/statements")
-	assert.Equal(t, accounting.StatementFilter{Owner: accounting.User("alice"), Period: "2026B"}, w.broker.owner)
+	assert.Equal(t, accounting.StatementFilter{Owner: accounting.User("alice")}, w.broker.owner, "the node chooses the period")
 	w.get("/statements?owner=proposal:p1&period=2025A")
 	assert.Equal(t, accounting.StatementFilter{Owner: accounting.Proposal("p1"), Period: "2025A"}, w.broker.owner)
 	w.get("/statements?owner=bob")

@@ -34,8 +34,15 @@ func (f *fake) Rules(_ context.Context, caller identity.Caller, how *record.Look
 	}, f.enter(caller)
 }
 
-func (f *fake) Paid(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error) {
-	return f.History(ctx, caller, how, filter, cursor, limit)
+func (f *fake) Use(_ context.Context, caller identity.Caller, _ *record.Look, _ accounting.UseFilter) (accounting.Use, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	cost, _ := accounting.NewQuantity(accounting.Monetary, "2", "EUR")
+	return accounting.Use{
+		Charges:  []accounting.Charge{{ChargeKey: accounting.ChargeKey{Month: "2026-12", Node: "kth"}, Attempts: 1, Charges: []accounting.Quantity{cost}}},
+		Archived: []accounting.ArchivedCharge{{Period: "2026A", Charges: []accounting.Quantity{cost}}},
+		Closed:   []accounting.Period{"2025B"},
+	}, f.enter(caller)
 }
 
 func (f *fake) Dispute(_ context.Context, caller identity.Caller, ref identity.UUID, reason string) (accounting.Dispute, error) {

@@ -1537,6 +1537,7 @@ paths:
         one answer; more than 100,000 attempts are refused.
       parameters:
         - {$ref: "#/components/parameters/OwnerQuery"}
+        - {name: period, in: query, description: "Charged in this period.", schema: {$ref: "#/components/schemas/Period"}}
         - {name: since, in: query, description: "Despatched at or after.", schema: {type: string, format: date-time}}
         - {name: until, in: query, description: "Despatched before.", schema: {type: string, format: date-time}}
         - {name: by, in: query, schema: {type: string, enum: [site, user], default: site}}
@@ -1674,6 +1675,7 @@ paths:
         - {name: period, in: query, schema: {$ref: "#/components/schemas/Period"}}
         - {name: overlapping, in: query, description: "Also the allocations of other periods that count at some time in that semester.", schema: {type: boolean, default: false}}
         - {name: limited, in: query, description: "Only those in which something was allocated.", schema: {type: boolean, default: false}}
+        - {name: by, in: query, description: "Also each budget's use. As CSV, the table of `starling budgets --by site`.", schema: {type: string, enum: [site]}}
         - name: member
           in: query
           description: >-
@@ -4547,6 +4549,19 @@ components:
               proposal: {type: string, description: "Which paid; absent: users paid themselves."}
               attempts: {type: integer}
               charges: {type: array, items: {$ref: "#/components/schemas/Amount"}}
+        archived:
+          description: For a proposal, programme or TAG without dates, what closings have removed. With it, a period's rows add up to its budgets' charges.
+          type: array
+          items:
+            type: object
+            required: [period, charges]
+            properties:
+              period: {$ref: "#/components/schemas/Period"}
+              charges: {type: array, items: {$ref: "#/components/schemas/Amount"}}
+        closed:
+          description: For other questions, the closed periods whose archived attempts may be missing.
+          type: array
+          items: {$ref: "#/components/schemas/Period"}
     Verdict: {type: string, enum: [allowed, denied]}
     AuditRecord:
       description: One decision on somebody's behalf, or as many of the same as were put into one.
@@ -4675,6 +4690,13 @@ components:
             properties:
               day: {type: string, format: date}
               charged: {description: "In all, by the end of that day.", $ref: "#/components/schemas/Decimal"}
+        use:
+          description: With by=site, what each site has charged, and what was charged for attempts that are archived.
+          type: object
+          required: [sites]
+          properties:
+            sites: {type: object, additionalProperties: {$ref: "#/components/schemas/Decimal"}}
+            archived: {$ref: "#/components/schemas/Decimal"}
         overdrafts:
           description: >-
             Why a soft limit is below zero: the newest sessions that took more than was left, still held or charged. Nodes
@@ -5226,6 +5248,8 @@ components:
                   failures: {type: object, additionalProperties: {type: integer}, description: "By cause: program, memory, time, inputs, results, disk, executor, lost, other."}
                   energyKWh: {type: number}
                   carbonKg: {type: number}
+                  unknown: {description: "The figures that are 0 only because the site's tariff doesn't state them.", type: array, items: {type: string, enum: [energyKWh, carbonKg]}}
+        warnings: {description: "The used grants of the period's name that reach beyond its dates.", type: array, items: {type: string}}
         proposals: {type: array, items: {$ref: "#/components/schemas/OwnerUse"}}
         users: {type: array, items: {$ref: "#/components/schemas/OwnerUse"}}
     OwnerUse:

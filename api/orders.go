@@ -28,10 +28,13 @@ func (s *recordHandlers) Budgets(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	q := v.Query("owner", "resource", "period", "overlapping", "limited", "daily", "member", "limit", "cursor", web.Consistency)
+	q := v.Query("owner", "resource", "period", "overlapping", "limited", "daily", "by", "member", "limit", "cursor", web.Consistency)
 	filter := accounting.BudgetFilter{
 		Owner: owner(q), Resource: accounting.Resource(q.Text("resource")), Period: period(q), Limited: q.Flag("limited"), Overlapping: q.Flag("overlapping"),
-		Daily: q.Flag("daily"),
+		Daily: q.Flag("daily"), BySite: q.Text("by") == "site",
+	}
+	if q.Text("by") != "" && !filter.BySite {
+		q.Wrong("by", "want site")
 	}
 	if filter.Daily && filter.Owner.IsZero() {
 		q.Wrong("daily", "it needs an owner")
@@ -92,8 +95,12 @@ func (s *recordHandlers) budgetsAsCSV(v *web.Context, look *record.Look, filter 
 		}
 		cursor = next
 	}
+	write := export.WriteBudgetsCSV
+	if filter.BySite {
+		write = export.WriteUseCSV
+	}
 	var table bytes.Buffer
-	if err := export.WriteBudgetsCSV(&table, rows); err != nil {
+	if err := write(&table, rows); err != nil {
 		return err
 	}
 	v.TellLook(look)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -28,8 +27,8 @@ func (s *recordHandlers) Report(v *web.Context) error {
 	default:
 		q.Wrong("by", "a report is by site, proposal or user")
 	}
-	only := accounting.OwnerID(q.Text("proposal"))
-	if only != "" && filter.By != accounting.ByProposal {
+	filter.Proposal = accounting.OwnerID(q.Text("proposal"))
+	if filter.Proposal != "" && filter.By != accounting.ByProposal {
 		q.Wrong("proposal", "it needs by=proposal")
 	}
 	if q.Err != nil {
@@ -38,9 +37,6 @@ func (s *recordHandlers) Report(v *web.Context) error {
 	report, err := s.Broker.UsageReport(v.Request().Context(), v.Caller, look, filter)
 	if err != nil {
 		return err
-	}
-	if only != "" {
-		report.Proposals = slices.DeleteFunc(report.Proposals, func(r accounting.OwnerReport) bool { return r.ID != only })
 	}
 	v.TellLook(look)
 	if form == web.JsonType {

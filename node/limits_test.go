@@ -176,9 +176,9 @@ func TestAProposalsMembersSeeAndDisputeWhatItPaid(t *testing.T) {
 	ref, err := identity.ParseUUID(string(w.completeNext()))
 	require.NoError(t, err)
 	paid := func(caller identity.Caller) int {
-		page, _, err := w.Record.Paid(ctx, caller, nil, accounting.HistoryFilter{Owner: accounting.Proposal("P-7")}, "", 0)
+		use, err := w.Record.Use(ctx, caller, nil, accounting.UseFilter{Owner: accounting.Proposal("P-7")})
 		require.NoError(t, err)
-		return len(page)
+		return len(use.Charges)
 	}
 	member, stranger := onProposal("bob", "P-7"), onProposal("carol", "P-8")
 	assert.Equal(t, 1, paid(member))

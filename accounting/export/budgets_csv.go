@@ -19,13 +19,22 @@ type BudgetRow struct {
 	Start, End              accounting.Instant
 	// Left includes what sites have set aside.
 	Granted, Used, Held, Left accounting.Decimal
+	Use                       *accounting.BudgetUse
+}
+
+// shown gives a withdrawn grant nothing: its amount is only what was in use then.
+func (b BudgetRow) shown() BudgetRow {
+	if b.State == accounting.Withdrawn {
+		b.Granted, b.Left = "0", "0"
+	}
+	return b
 }
 
 // RowOf returns the row of a budget.
 func RowOf(b accounting.Budget) (BudgetRow, error) {
 	row := BudgetRow{
 		BudgetID: b.BudgetID, OwnerName: b.OwnerName, Investigator: b.Investigator, Limit: b.Limit, State: b.State, Start: b.Start, End: b.End,
-		Granted: b.Allocated.Format(b.Unit), Used: b.Charged.Format(b.Unit), Held: b.Held.Format(b.Unit),
+		Granted: b.Allocated.Format(b.Unit), Used: b.Charged.Format(b.Unit), Held: b.Held.Format(b.Unit), Use: b.Use,
 	}
 	if b.Limit == accounting.Unlimited {
 		return row, nil
@@ -40,9 +49,7 @@ func WriteBudgetsCSV(to io.Writer, budgets []BudgetRow) error {
 	rows := [][]string{{"owner", "name", "period", "resource", "unit", "limit", "granted", "used", "held", "left", "percent", "firstDay", "lastDay", "startsAt", "endsAt", "state", "investigator"}}
 	for _, b := range budgets {
 		row := slices.Concat([]string{Text(b.Owner.String()), Text(b.OwnerName), Text(string(b.Period))}, ResourceCells(b.BudgetID), []string{string(b.Limit)})
-		if b.State == accounting.Withdrawn { // its amount is only what was in use then
-			b.Granted, b.Left = "0", "0"
-		}
+		b = b.shown()
 		for _, amount := range []accounting.Decimal{b.Granted, b.Used, b.Held, b.Left} {
 			row = append(row, AmountCell(b.BudgetID, amount))
 		}

@@ -4,6 +4,7 @@ import (
 	"encoding/csv"
 	"io"
 	"strconv"
+	"strings"
 
 	"starling/accounting"
 )
@@ -20,6 +21,7 @@ func WriteReportCSV(to io.Writer, r accounting.Report) error {
 	for _, cause := range accounting.Causes() {
 		columns = append(columns, "failed_"+string(cause))
 	}
+	columns = append(columns, "unknown")
 	rows := [][]string{columns}
 	begin := func(by accounting.Breakdown, id, name string, attempts int64, used accounting.Capacity) []string {
 		return append([]string{string(by), string(r.Period), csvText(id), csvText(name), strconv.FormatInt(attempts, 10)}, capacityCells(used)...)
@@ -69,7 +71,11 @@ func serviceCells(s *accounting.ServiceReport) []string {
 	for _, cause := range accounting.Causes() {
 		cells = append(cells, strconv.FormatInt(s.Failures[cause], 10))
 	}
-	return cells
+	var unknown []string
+	for _, figure := range s.Unknown {
+		unknown = append(unknown, map[accounting.Figure]string{accounting.FigureEnergy: "energy_kwh", accounting.FigureCarbon: "carbon_kg"}[figure])
+	}
+	return append(cells, strings.Join(unknown, " "))
 }
 
 func capacityCells(c accounting.Capacity) []string {

@@ -1,7 +1,9 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"starling/accounting"
 )
@@ -44,6 +46,24 @@ func MakeStatement(view accounting.View, filter accounting.StatementFilter, curs
 		return accounting.Statement{}, accounting.Invalid("statement", "nothing is known of a period %q; semesters are written like 2026A (from February) and 2026B (from August)", string(filter.Period))
 	}
 	return statement, nil
+}
+
+// PresentPeriod is the period of a statement that names none: today's semester, unless only another period has a grant
+// in force. A user keeps a semester that has jobs, since her proposals may have paid for them.
+func PresentPeriod(view accounting.View, filter accounting.StatementFilter, now accounting.Instant) (accounting.Period, error) {
+	semester := accounting.PeriodAt(now.Time())
+	grants, _, err := Budgets(view, accounting.BudgetFilter{Caller: filter.Caller, Owner: filter.Owner, Limited: true}, "", accounting.MaxLimit)
+	grants = slices.DeleteFunc(grants, func(b accounting.Budget) bool { return !b.Contains(now) })
+	if len(grants) == 0 || slices.ContainsFunc(grants, func(b accounting.Budget) bool { return b.Period == semester }) {
+		return semester, err
+	}
+	if filter.Owner.Kind == accounting.KindUser {
+		used, err := statementTotals(view, line{period: semester}.prefix(filter.Owner))
+		if err != nil || len(used.tally) > 0 {
+			return semester, err
+		}
+	}
+	return slices.MaxFunc(grants, func(a, b accounting.Budget) int { return cmp.Compare(a.Start, b.Start) }).Period, nil
 }
 
 // statementBudgets are those of the period that a statement shows.

@@ -35,6 +35,7 @@ type Budget struct {
 	Pending      bool               `json:"pending,omitzero"`
 
 	Overdrafts []accounting.Overdraft `json:"overdrafts,omitempty"`
+	Use        *accounting.BudgetUse  `json:"use,omitempty"`
 }
 
 // BudgetList is a page of budgets.
@@ -55,6 +56,9 @@ func (c *Client) Budgets(ctx context.Context, filter AccountFilter, all bool) (*
 	setUnlessEmpty(query, "owner", filter.Owner)
 	setUnlessEmpty(query, "period", filter.Period)
 	setUnlessEmpty(query, "resource", filter.Resource)
+	if filter.BySite {
+		query.Set("by", "site")
+	}
 	if filter.Overlapping && filter.Period != "" {
 		query.Set("overlapping", "true")
 	}

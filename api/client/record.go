@@ -88,6 +88,8 @@ type AccountFilter struct {
 	Limit                         int
 	// Overlapping also wants the budgets of other periods that count in the semester Period, if the node knows how.
 	Overlapping bool
+	// BySite, for budgets, also wants their charges at each site.
+	BySite bool
 }
 
 // Accounts lists accounts, one page of them or all.

@@ -29,25 +29,9 @@ func (c *Client) Rules(ctx context.Context) (*accounting.Rules, error) {
 	return rules, c.getJSON(ctx, "/federation/rules", c.asWanted(nil), rules)
 }
 
-// Charge is what the attempts of one month, proposal, and site or user were charged.
-type Charge struct {
-	Month    string                `json:"month"`
-	Node     string                `json:"node,omitempty"`
-	Proposal string                `json:"proposal,omitempty"`
-	User     string                `json:"user,omitempty"`
-	UserName string                `json:"userName,omitempty"`
-	Attempts int                   `json:"attempts"`
-	Charges  []accounting.Quantity `json:"charges,omitempty"`
-}
-
-// ChargeList lists charges, the newest month first.
-type ChargeList struct {
-	Charges []Charge `json:"charges"`
-}
-
 // Charges sums what was charged by month, site and proposal. The query may have owner, since, until and by.
-func (c *Client) Charges(ctx context.Context, query url.Values) (*ChargeList, error) {
-	list := new(ChargeList)
+func (c *Client) Charges(ctx context.Context, query url.Values) (*accounting.Use, error) {
+	list := new(accounting.Use)
 	return list, c.getJSON(ctx, "/charges", c.asWanted(query), list)
 }
 

@@ -1,6 +1,10 @@
 package main
 
 import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -20,4 +24,59 @@ func TestBudgetsBeginWithTheAnswerAndCutNoOwner(t *testing.T) {
 	assert.Equal(t, "OWNER PERIOD BUDGET LIMIT ALLOCATED CHARGED HELD NODES LEFT "+
 		"proposal:the-deep-field-survey-of-the-southern-sky 2026B monetary (EUR) hard 50 0.007312 2.510001 6.295 41.187687",
 		strings.Join(strings.Fields(inPipe(t, n.URL, "budgets")), " "), "scripts get the released columns, with all digits")
+}
+
+func TestAProposalsBudgetsShowEachMemberAndWhereToGoOn(t *testing.T) {
+	const in = `"period": "2026B", "resource": "core-seconds", "unit": "s", "entrusted": "0"`
+	const grant = `{"owner": "proposal:P-7", ` + in + `, "limit": "hard", "allocated": "36000", "charged": "10800", "held": "3600", "left": "21600"}`
+	const limited = `{"owner": "member:P-7/7f3a", "ownerName": "Ben Ng", ` + in + `, "limit": "hard", "allocated": "18000", "charged": "3600", "held": "3600", "left": "10800"},
+		{"owner": "member:P-7/tom", "unseen": true, ` + in + `, "limit": "hard", "allocated": "3600", "charged": "0", "held": "0", "left": "3600"}`
+	n := newLedgerNode(t, map[string]string{
+		"GET /budgets?limited=true&owner=proposal%3AP-7": `{"answer": "Enough is left.", "budgets": [` + grant + `], "members": [` + limited + `]}`,
+		"GET /budgets?limit=1000&owner=proposal%3AP-7": `{"budgets": [` + grant + `], "members": [` + limited + `,
+			{"owner": "member:P-7/c41d", "ownerName": "Ann Lee", ` + in + `, "allocated": "0", "charged": "7200", "held": "0"},
+			{"owner": "member:P-7/c41d", "period": "2026B", "resource": "energy", "unit": "kWh", "allocated": "0", "charged": "1", "held": "0", "entrusted": "0"}]}`,
+	})
+	got := starling(t, n.URL, "budgets", "--proposal", "P-7")
+	assert.Equal(t, `Enough is left.
+
+OWNER  PERIOD  GRANTED  UNIT        USED   %  HELD  LEFT
+P-7    2026B        10  core-hours     3  30     1     6
+
+MEMBER          PERIOD  UNIT        USED  HELD  LIMIT
+Ann Lee (c41d)  2026B   core-hours     2     0   none
+Ben Ng (7f3a)   2026B   core-hours     1     1      5
+tom             2026B   core-hours     0     0      1
+   waits for a first job under this id
+
+By site:   starling budgets --proposal P-7 --by site
+By month:  starling charges --proposal P-7 --by user
+Jobs:      starling jobs --proposal P-7
+`, got.out, got.err)
+	assert.NotContains(t, inPipe(t, n.URL, "budgets", "--proposal", "P-7"), "c41d", "scripts get the released rows")
+}
+
+func TestANameIsFoundAmongTheMembersThatAnOlderNodeLists(t *testing.T) {
+	var ordered string
+	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch body, _ := io.ReadAll(r.Body); {
+		case r.URL.Query().Has("member"):
+			w.Header().Set("Content-Type", "application/problem+json")
+			w.WriteHeader(http.StatusBadRequest)
+			fmt.Fprint(w, `{"status": 400, "field": "member", "detail": "no such parameter"}`)
+		case r.Method == http.MethodPost:
+			ordered = string(body)
+			fmt.Fprint(w, `{"budget": `+strings.Replace(budgetJSON, "proposal:P-7", "member:P-7/x", 1)+`}`)
+		default:
+			fmt.Fprint(w, `{"budgets": [`+budgetJSON+`], "members": [
+				{"owner": "member:P-7/ben", "allocated": "1", "charged": "0", "held": "0"},
+				{"owner": "member:P-7/7f3a", "ownerName": "Ben Ng", "charged": "1", "held": "0"}]}`)
+		}
+	}))
+	defer older.Close()
+	for typed, id := range map[string]string{"ben": "7f3a", "tom": "tom"} {
+		got := starling(t, older.URL, "limit", typed, "1", "--proposal", "P-7", "--period", "2026B")
+		assert.Contains(t, ordered, `"member:P-7/`+id+`"`, got.err)
+		assert.Equal(t, typed == id, strings.Contains(got.out, "waits for a first job"), got.out)
+	}
 }

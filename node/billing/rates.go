@@ -41,9 +41,14 @@ func (r *Rates) ask(start time.Time) []digest.Rate {
 	if changes := costs.Changes(start.Add(time.Millisecond), start.Add(time.Hour)); len(changes) > 0 {
 		start = changes[0].Add(-time.Hour)
 	}
-	bare := r.hour(costs, start, scheduling.Resources{})
-	core, memory := r.hour(costs, start, scheduling.Resources{Cores: 1}), r.hour(costs, start, scheduling.Resources{Memory: 1})
-	storage, gpu := r.hour(costs, start, scheduling.Resources{Storage: 1}), r.hour(costs, start, scheduling.Resources{GPUs: 1})
+	isWhole := true
+	hour := func(size scheduling.Resources) []accounting.Quantity {
+		bill, err := Estimate(costs, accounting.Work{Site: accounting.NodeName(r.Site), Size: accounting.Footprint{Resources: size}}, start, time.Hour)
+		isWhole = isWhole && err == nil // what can't be priced is left out
+		return bill.Net()
+	}
+	bare, core, memory := hour(scheduling.Resources{}), hour(scheduling.Resources{Cores: 1}), hour(scheduling.Resources{Memory: 1})
+	storage, gpu := hour(scheduling.Resources{Storage: 1}), hour(scheduling.Resources{GPUs: 1})
 	var list []digest.Rate
 	for _, q := range costs.Units() {
 		base, priced := ValueOf(bare, q.Name)
@@ -56,15 +61,10 @@ func (r *Rates) ask(start time.Time) []digest.Rate {
 			Type: store.CostType(q.Name), Unit: string(q.Unit), Hour: base,
 			CoreHour: more(core), MemoryHour: more(memory), StorageHour: more(storage), GPUHour: more(gpu),
 		}
-		if priced && costs.States(q.Name, accounting.Footprint{}) {
+		isStatedZero := isWhole && (q.Name == accounting.Energy || q.Name == accounting.Carbon) // without a rate, these are unknown
+		if (priced || isStatedZero) && costs.States(q.Name, accounting.Footprint{}) {
 			list = append(list, rate)
 		}
 	}
 	return list
-}
-
-// hour is what an hour of some resources is charged.
-func (r *Rates) hour(costs accounting.CostModel, start time.Time, size scheduling.Resources) []accounting.Quantity {
-	bill, _ := Estimate(costs, accounting.Work{Site: accounting.NodeName(r.Site), Size: accounting.Footprint{Resources: size}}, start, time.Hour) // what can't be priced is left out
-	return bill.Net()
 }

@@ -67,15 +67,6 @@ func (svc *Service) mayDispute(ctx context.Context, caller identity.Caller, ref 
 	return entry, did, err
 }
 
-// payerOf is who reads the attempts of an owner for their sums: a proposal's members get all that it has paid for.
-func payerOf(caller identity.Caller, owner accounting.Owner) accounting.Caller {
-	asker := audit.Asker(caller)
-	if owner.Kind == accounting.KindProposal && asker.SeesAccount(owner) {
-		return accounting.Everyone()
-	}
-	return asker
-}
-
 // concernsOf are the proposal that pays for a caller, and those that she manages.
 func concernsOf(caller identity.Caller) []string {
 	if caller.Proposal == "" || caller.Outsider || caller.Manages(caller.Proposal) {

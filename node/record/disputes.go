@@ -65,17 +65,6 @@ func (svc *Service) remark(ctx context.Context, did audit.Event, ref accounting.
 	return dispute, err
 }
 
-// Paid is History for sums: the members of a proposal get all attempts that it has paid for. The caller must show no more
-// of them than the proposal's account does.
-func (svc *Service) Paid(ctx context.Context, caller identity.Caller, how *Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) (page []accounting.HistoryEntry, next accounting.Cursor, err error) {
-	filter.Caller = payerOf(caller, filter.Owner)
-	err = svc.Look(ctx, how, func(view accounting.View) (err error) {
-		page, next, err = ledger.Histories(view, filter, cursor, limit)
-		return err
-	})
-	return page, next, err
-}
-
 // Disputes lists the open disputes that a caller may see, or all of them, and the cursor of the rest.
 func (svc *Service) Disputes(ctx context.Context, caller identity.Caller, how *Look, answered bool, cursor accounting.Cursor, limit int) (page []accounting.Dispute, next accounting.Cursor, err error) {
 	err = svc.Look(ctx, how, func(view accounting.View) (err error) {

@@ -79,10 +79,13 @@ func (svc *Service) Statement(ctx context.Context, caller identity.Caller, how *
 	if filter.Owner.IsZero() {
 		filter.Owner = accounting.User(accounting.OwnerID(caller.User))
 	}
-	if filter.Period == "" {
-		filter.Period = accounting.PeriodAt(svc.Now().Time())
-	}
 	err = svc.Look(ctx, how, func(view accounting.View) (err error) {
+		if filter.Period == "" {
+			filter.Period, err = ledger.PresentPeriod(view, filter, accounting.Instant(svc.Now()))
+		}
+		if err != nil {
+			return err
+		}
 		statement, err = ledger.MakeStatement(view, filter, cursor, limit)
 		return err
 	})
@@ -107,6 +110,9 @@ func (svc *Service) Budgets(ctx context.Context, caller identity.Caller, how *Lo
 		}
 		return cmp.Or(err, ledger.Explain(view, page))
 	})
+	if err == nil && filter.BySite {
+		err = svc.addUse(ctx, how, filter.Caller, page)
+	}
 	return page, next, err
 }
 

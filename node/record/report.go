@@ -5,13 +5,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
 	"starling/api/feature"
+	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/problem"
+	"starling/node/store"
 )
 
 // UsageReport says what sites pledged and delivered in a period, and which of the proposals and users that the
@@ -28,9 +31,94 @@ func (svc *Service) UsageReport(ctx context.Context, caller identity.Caller, how
 			return err
 		}
 		report, err = ledger.MakeReport(view, filter)
+		if err == nil && (filter.By == "" || filter.By == accounting.ByProposal) {
+			report.Warnings, err = grantsBeyond(view, filter, report)
+		}
 		return err
 	})
+	if filter.Proposal != "" {
+		report.Proposals = slices.DeleteFunc(report.Proposals, func(r accounting.OwnerReport) bool { return r.ID != filter.Proposal })
+	}
+	for _, site := range report.Sites {
+		svc.markUnknown(site)
+	}
 	return report, err
+}
+
+// maxNamedGrants is how many grants a report warns of by name.
+const maxNamedGrants = 10
+
+// grantsBeyond describes the grants of a report's period that reach beyond its dates. A report goes by the calendar, and a
+// grant's use by the period's name.
+func grantsBeyond(view accounting.View, filter accounting.ReportFilter, report accounting.Report) (warnings []string, err error) {
+	wanted, found := accounting.BudgetFilter{Caller: filter.Caller, Period: filter.Period, Limited: true}, 0
+	if filter.Proposal != "" {
+		wanted.Owner = accounting.Proposal(filter.Proposal)
+	}
+	for cursor, more := accounting.Cursor(""), true; more; more = cursor != "" {
+		var page []accounting.Budget
+		page, cursor, err = ledger.Budgets(view, wanted, cursor, accounting.MaxLimit)
+		if err != nil {
+			return nil, err
+		}
+		for _, b := range page {
+			if b.Owner.Kind != accounting.KindProposal || report.Start <= b.Start && b.End <= report.End || b.Charged == (accounting.Total{}) {
+				continue
+			}
+			found++
+			if found <= maxNamedGrants {
+				warnings = append(warnings, describeGrant(b))
+			}
+		}
+	}
+	if found > maxNamedGrants {
+		warnings = append(warnings, fmt.Sprintf("%d more grants reach beyond these dates", found-maxNamedGrants))
+	}
+	if found > 0 {
+		warnings = append(warnings, fmt.Sprintf("a report goes by the calendar; `starling budgets --period %s` has each grant's whole use", filter.Period))
+	}
+	return warnings, nil
+}
+
+func describeGrant(b accounting.Budget) string {
+	granted := b.Round(b.Allocated.Format(b.Unit))
+	if b.State == accounting.Withdrawn {
+		granted = "0"
+	}
+	return fmt.Sprintf("%s has used %s of %s %s, from %s to %s", b.Owner.ID, b.Round(b.Charged.Format(b.Unit)), granted, b.UnitName(),
+		b.Start.Time().UTC().Format(time.DateOnly), accounting.LastDay(b.End).Format(time.DateOnly))
+}
+
+// markUnknown names the figures of a site that are 0 although it has run jobs, unless its tariff is known to state them.
+func (svc *Service) markUnknown(site accounting.SiteReport) {
+	service := site.Service
+	if service == nil || service.Attempts == 0 {
+		return
+	}
+	rates := svc.ratesOf(site.Site)
+	states := func(name accounting.Resource) bool {
+		return slices.ContainsFunc(rates, func(r digest.Rate) bool { return r.Type == store.CostType(name) })
+	}
+	if service.EnergyKWh == 0 && !states(accounting.Energy) {
+		service.Unknown = append(service.Unknown, accounting.FigureEnergy)
+	}
+	if service.CarbonKg == 0 && !states(accounting.Carbon) {
+		service.Unknown = append(service.Unknown, accounting.FigureCarbon)
+	}
+}
+
+func (svc *Service) ratesOf(site accounting.NodeName) []digest.Rate {
+	if site == accounting.NodeName(svc.Name) {
+		return svc.billing.RatesAt(svc.Now().Time())
+	}
+	if svc.Network != nil {
+		for _, k := range svc.Network.Known() {
+			if accounting.NodeName(k.Node) == site && k.Slow != nil {
+				return k.Slow.Rates
+			}
+		}
+	}
+	return nil
 }
 
 // knownSite refuses a site that is neither a member nor in the period's report: it is probably misspelt.

@@ -32,7 +32,7 @@ function sums(charges, by, named, measure) {
   for (const c of charges) {
     const sum = all.get(c[by] ?? "") ?? { name: named(c[by], c), charged: new Map(), attempts: 0 };
     addUp(sum.charged, c.charges, "amount", measure);
-    sum.attempts += c.attempts;
+    sum.attempts += c.attempts ?? 0;
     all.set(c[by] ?? "", sum);
   }
   return [...all.values()];
@@ -47,7 +47,7 @@ const bars = (title, all, unit) => {
       all.map((s) => el("div", {}, el("dt", {}, s.name),
         el("dd", {}, unit && bar(most ? totalIn(s.charged, unit) / most : 0, totalText(s.charged, unit)),
           ` ${totalText(s.charged, unit)}`,
-          el("span", { class: "soft" }, ` ${many(s.attempts, "attempt")}`))))));
+          s.attempts > 0 && el("span", { class: "soft" }, ` ${many(s.attempts, "attempt")}`))))));
 };
 
 const month = (text) => new Intl.DateTimeFormat(undefined, { month: "long", year: "numeric", timeZone: "UTC" })
@@ -91,7 +91,9 @@ async function listJobs(into, statement, measure, unit, signal) {
     .sort((a, b) => dearerFirst(a.charged, b.charged) || dearerFirst(a.held, b.held));
   fill(into,
     table(["Job", "Last attempt", "Ended", unit ? `#Charged (${unit})` : "#Charged", "#Held"],
-      sorted.slice(0, maxRows).map((row) => jobRow(row, unit)), "None yet.", "records"),
+      sorted.slice(0, maxRows).map((row) => jobRow(row, unit)), statement.archived ? "" : "None yet.", "records"),
+    statement.archived > 0 &&
+    el("p", { class: "soft" }, `Archived, and no longer listed: ${many(statement.archived, "attempt")}.`),
     sorted.length > maxRows &&
     el("p", { class: "soft" },
       `These are the ${unit ? `${maxRows} most expensive` : `first ${maxRows}`} jobs. The CSV file lists all jobs.`)
@@ -105,14 +107,13 @@ async function spending(place, owner, allocation, signal) {
   const whose = { owner },
     { budget } = allocation ?? {},
     measure = budget && budget.resource !== "monetary" ? measureOf(budget) : money,
-    time = budget ? { since: budget.start, until: budget.end } : {
-      since: new Date(Date.now() - 365 * 86400000).toISOString()
-    };
+    time = budget ? { period: budget.period } : { since: new Date(Date.now() - 365 * 86400000).toISOString() },
+    isProposal = owner.startsWith("proposal:");
   const read = (path, query) => get(`${path}?${new URLSearchParams({ ...(owner && whose), ...query })}`, { signal });
-  const [{ charges }, statement, byUser] = await Promise.all([
+  const [{ charges, archived = [], closed = [] }, statement, byUser] = await Promise.all([
     read("/charges", time),
     owner ? read("/statements", { limit: 1000, parents: true, ...(budget && { period: budget.period }) }) : {},
-    owner.startsWith("proposal:") && read("/charges", { ...time, by: "user" })
+    isProposal && read("/charges", { ...time, by: "user" })
   ]);
   const total = addUp(new Map(), charges.flatMap((c) => c.charges ?? []), "amount", measure),
     held = addUp(new Map(), statement.totals, "held", measure),
@@ -120,17 +121,21 @@ async function spending(place, owner, allocation, signal) {
     units = [...new Set([...total.keys(), ...ofStatement.map((line) => measure.unit ?? line.unit)])],
     unit = measure.unit ?? (units.length === 1 ? units[0] : ""),
     jobs = el("section", { class: "card" }, el("p", { class: "soft" }, "Adding up the jobs…"));
-  const by = (title, all, key, named) => bars(title, dearestFirst(sums(all, key, named, measure)), unit);
+  const removed = sums(archived, "period", () => "Archived", measure),
+    by = (title, all, key, named) => bars(title, [...dearestFirst(sums(all, key, named, measure)), ...removed], unit),
+    // The history has only the reader's own jobs.
+    file = isProposal ? `/statements?${new URLSearchParams({ owner, period: statement.period ?? time.period })}` :
+    `/history?${new URLSearchParams(owner && whose)}`;
   fill(place,
     !budget && el("p", { class: "lead" }, `Charged: ${totalText(total, unit)} in the last twelve months`,
       held.size > 0 && `, and ${totalText(held)} are held for unfinished jobs`, "."),
-    el("div", { class: "cards" }, bars("By month", sums(charges, "month", month, measure), unit),
+    closed.length > 0 && el("p", { class: "warns" }, `These sums lack the archived jobs of ${closed.join(", ")}.`),
+    el("div", { class: "cards" }, bars("By month", [...sums(charges, "month", month, measure), ...removed], unit),
       by("By site", charges, "node", (n) => n),
       byUser ? by("By member", byUser.charges, "user", (user, c) => c.userName ?? user)
       : by("By proposal", charges, "proposal", (p) => p ?? "personal account")),
     el("div", { class: "row" }, el("h2", {}, statement.period ? `Jobs in ${statement.period}` : "Jobs"),
-      act("Download all jobs as CSV", () => saveCSV(`/history?${new URLSearchParams(owner && whose)}`,
-        "starling-costs.csv"))),
+      act("Download all jobs as CSV", () => saveCSV(file, "starling-costs.csv"))),
     owner && jobs);
   await listJobs(jobs, statement, measure, unit, signal);
 }

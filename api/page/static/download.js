@@ -90,8 +90,15 @@ export async function saveFile({ name, url, bytes, headers }) {
   return `Downloaded ${file?.name ?? name}.`;
 }
 
+// saveCSV saves all pages of a table. Without a byte order mark, Excel would garble what isn't ASCII.
 export async function saveCSV(path, name) {
-  saveAs(await (await ask(path, { accept: "text/csv" })).blob(), name);
+  const parts = name.endsWith(".csv") ? ["\ufeff"] : [];
+  for (let next = path; next;) {
+    const answer = await ask(next, { accept: "text/csv" });
+    parts.push(await answer.blob());
+    next = /<([^>]*)>; rel="next"/.exec(answer.headers.get("Link"))?.[1];
+  }
+  saveAs(new Blob(parts, { type: name.endsWith(".csv") ? "text/csv" : "text/plain" }), name);
   return `Downloaded ${name}.`;
 }
 

@@ -1,7 +1,7 @@
 // What sites pledged and delivered in a period, and who used it.
 
 import { get } from "./api.js";
-import { act, bar, el, show, table } from "./dom.js";
+import { act, bar, el, show, table, withCode } from "./dom.js";
 import { saveCSV } from "./download.js";
 import { many, span } from "./words.js";
 
@@ -32,10 +32,11 @@ const service = (sites) => sites.length > 0 && el("section", { class: "card" }, 
   table(["Site", "#Availability", "#Median wait", "#95 % start within", "Failures by cause", "#Energy, kWh",
       "#CO₂, kg"
     ],
-    sites.map(({ site, service: { availability, waits, failures = {}, energyKWh, carbonKg } }) => [
+    sites.map(({ site, service: { availability, waits, failures = {}, energyKWh, carbonKg, unknown = [] } }) => [
       site, availability >= 0 && percent(availability), span(waits?.medianSeconds), span(waits?.p95Seconds),
       Object.entries(failures).map(([cause, count]) => `${cause} ${count.toLocaleString()}`).join(", ") || "none",
-      figure(energyKWh), figure(carbonKg)
+      unknown.includes("energyKWh") ? "unknown" : figure(energyKWh),
+      unknown.includes("carbonKg") ? "unknown" : figure(carbonKg)
     ]), "", "records"));
 
 // shown is how many proposals and users are listed. The file has all.
@@ -67,6 +68,7 @@ export async function draw(signal, who, period = "") {
       new Intl.DateTimeFormat(undefined, { dateStyle: "long", timeZone: "UTC" }).formatRange(start, end - 1),
       " (UTC)",
       passed > 0 && passed < 1 && `; ${percent(passed)} of it has passed`, "."),
+    (report.warnings ?? []).map((warning) => el("p", { class: "warns" }, withCode(warning))),
     el("div", { class: "stack" },
       el("section", { class: "card" }, el("h2", {}, "Pledged and delivered"),
         table(["Site", "Resource", "#Pledged", "#Delivered", "Utilisation", "#Normalised"],

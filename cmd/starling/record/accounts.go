@@ -16,6 +16,7 @@ func NewAccounts(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "accounts",
 		Short: "List accounts with their balances",
+		Long:  "List the ledger's accounts with their balances." + beginWithBudgets,
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			filter.Owner = a.OwnerOr(filter.Owner)
@@ -27,7 +28,7 @@ func NewAccounts(a *cli.App) *cobra.Command {
 				if a.ForPrograms() {
 					return a.WriteDocument(list)
 				}
-				if err := a.WriteTable(accountTable(list.Accounts), cli.Nothing(cmd, "there are no accounts yet, because nothing has run")); err != nil {
+				if err := a.WriteTable(accountTable(list.Accounts), cli.Nothing(cmd, "there are no accounts yet, because nothing has run")+seeBudgets); err != nil {
 					return err
 				}
 				a.More(list.Next)

@@ -2,6 +2,7 @@ package record
 
 import (
 	"cmp"
+	"errors"
 	"io"
 	"slices"
 	"strings"
@@ -19,7 +20,7 @@ func NewBudgets(a *cli.App) *cobra.Command {
 	var filter client.AccountFilter
 	var how cli.Reading
 	var all bool
-	var order string
+	var order, by string
 	cmd := &cobra.Command{
 		Use:   "budgets",
 		Short: "List allocations, and what is left of them",
@@ -39,7 +40,8 @@ An allocation is either a hard limit or a soft limit. You are never charged more
 hard limit. If jobs use more than a hard limit allows, the excess is shown as "overrun".
 Jobs can exceed a soft limit; the list then shows which jobs did so.`,
 		Example: `  starling budgets --proposal P-7
-  starling budgets --period 2027A --sort use -o csv > 2027A.csv`,
+  starling budgets --period 2027A --sort use -o csv > 2027A.csv
+  starling budgets --period 2027A --by site -o csv > final.csv`,
 		Args:        cobra.NoArgs,
 		Annotations: map[string]string{cli.CSV: "yes"},
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -50,8 +52,15 @@ Jobs can exceed a soft limit; the list then shows which jobs did so.`,
 			if !byUse && !strings.EqualFold(order, "owner") {
 				return cli.Usage("--sort: %q is neither owner nor use", order)
 			}
+			filter.BySite = strings.EqualFold(by, "site")
+			if by != "" && !filter.BySite {
+				return cli.Usage("--by takes only site; `starling budgets --proposal NAME` lists a proposal's members")
+			}
 			return a.Read(&how, func(c *client.Client) error {
 				list, err := c.Budgets(cmd.Context(), filter, all || byUse || a.Output == cli.CSV)
+				if client.RefusesParameter(err, "by") {
+					return errors.New("the node's release is too old for --by site; ask another node")
+				}
 				if err != nil {
 					return err
 				}
@@ -59,6 +68,13 @@ Jobs can exceed a soft limit; the list then shows which jobs did so.`,
 					slices.SortStableFunc(list.Budgets, func(x, y client.Budget) int {
 						return cmp.Compare(accounting.Rank(y.PartUsed()), accounting.Rank(x.PartUsed()))
 					})
+				}
+				if a.Output == cli.CSV {
+					return writeBudgetsCSV(a.Out, list.Budgets, filter.BySite)
+				}
+				proposal, isProposal := strings.CutPrefix(filter.Owner, "proposal:")
+				if isProposal && a.OutWidth > 0 && !a.ForPrograms() {
+					return printProposal(cmd.Context(), a, c, proposal, list)
 				}
 				return printBudgetList(a, list, cli.Nothing(cmd, "there are no allocations that you may see; starling allocate makes them"))
 			})
@@ -68,6 +84,7 @@ Jobs can exceed a soft limit; the list then shows which jobs did so.`,
 	f.StringVar(&filter.Owner, "owner", "", "only this owner: proposal:ID, programme:ID, tag:ID or user:NAME")
 	f.StringVar(&filter.Period, "period", "", "only this semester, such as 2026B. A terminal and CSV also show the allocations of other periods that count in it")
 	f.StringVar(&order, "sort", "owner", "the order: owner, or use, which begins with the allocation that is most nearly used up")
+	f.StringVar(&by, "by", "", "site: also show what each site has charged, and what is archived")
 	f.StringVar(&filter.Resource, "resource", "", "only this resource, such as monetary or core-hours")
 	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on each page of the list")
 	f.BoolVar(&all, "all-pages", false, "list all entries; without this flag, a long list stops after its first page")
@@ -77,8 +94,6 @@ Jobs can exceed a soft limit; the list then shows which jobs did so.`,
 
 func printBudgetList(a *cli.App, list *client.BudgetList, nothing string) error {
 	switch {
-	case a.Output == cli.CSV:
-		return writeBudgetsCSV(a.Out, list.Budgets)
 	case a.ForPrograms():
 		return a.WriteDocument(list)
 	case a.OutWidth > 0 && list.Answer != "":
@@ -116,13 +131,16 @@ func explainOverdrafts(a *cli.App, budgets []client.Budget) {
 	}
 }
 
-func writeBudgetsCSV(to io.Writer, budgets []client.Budget) error {
+func writeBudgetsCSV(to io.Writer, budgets []client.Budget, bySite bool) error {
 	var rows []export.BudgetRow
 	for _, b := range budgets {
 		rows = append(rows, export.BudgetRow{
 			BudgetID: b.BudgetID, OwnerName: b.OwnerName, Investigator: b.Investigator, Limit: b.Limit, State: b.State, Start: b.Start, End: b.End,
-			Granted: b.Allocated, Used: b.Charged, Held: b.Held, Left: b.Left.Plus(b.Entrusted),
+			Granted: b.Allocated, Used: b.Charged, Held: b.Held, Left: b.Left.Plus(b.Entrusted), Use: b.Use,
 		})
+	}
+	if bySite {
+		return export.WriteUseCSV(to, rows)
 	}
 	return export.WriteBudgetsCSV(to, rows)
 }

@@ -3,7 +3,9 @@ package record
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -152,7 +154,21 @@ func notesOn(b client.Budget, whose bool, amount func(accounting.Decimal) string
 	if b.Overrun != "" {
 		notes = append(notes, "overrun: "+amount(b.Overrun)+" more were due, and are unbilled")
 	}
+	if b.Use != nil {
+		notes = append(notes, "by site: "+useText(b.Use, amount))
+	}
 	return notes
+}
+
+func useText(use *accounting.BudgetUse, amount func(accounting.Decimal) string) string {
+	var parts []string
+	for _, site := range slices.Sorted(maps.Keys(use.Sites)) {
+		parts = append(parts, string(site)+" "+amount(use.Sites[site]))
+	}
+	if use.Archived != "" {
+		parts = append(parts, "archived "+amount(use.Archived))
+	}
+	return cmp.Or(strings.Join(parts, ", "), "nothing yet")
 }
 
 func addNotes(t *display.Table, notes []string) {

@@ -29,7 +29,7 @@ func NewCharges(a *cli.App) *cobra.Command {
 		Short: "Show the charges of each month, by site or by user",
 		Long: `Show how much each site has charged for your jobs, by month and proposal. Members
 of a proposal can add --proposal to see the charges for all jobs of the proposal, and
---by user to see who has used how much. To object to a charge, use starling dispute.`,
+--by user to see who has used how much. To object to a charge, use starling dispute.` + beginWithBudgets,
 		Example: `  starling charges --proposal P-7 --since 2026-08-01
   starling charges --proposal P-7 --by user -o csv > use.csv`,
 		Annotations: map[string]string{cli.CSV: "yes"},
@@ -62,13 +62,14 @@ of a proposal can add --proposal to see the charges for all jobs of the proposal
 				if query.Has("by") && !query.Has("owner") && len(list.Charges) == 0 {
 					defer cli.Say(a.Err, "to see the members of a proposal, add --proposal NAME")
 				}
+				defer warnOfArchived(a, list)
 				if a.Output == cli.CSV {
 					return writeChargesCSV(a.Out, list.Charges)
 				}
 				if a.ForPrograms() {
 					return a.WriteDocument(list)
 				}
-				return a.WriteTable(chargeTable(list.Charges, a.OutWidth > 0), cli.Nothing(cmd, "nothing was charged that you may see"))
+				return a.WriteTable(chargeTable(list.Charges, a.OutWidth > 0), cli.Nothing(cmd, "nothing was charged that you may see")+seeBudgets)
 			})
 		},
 	}
@@ -81,7 +82,17 @@ of a proposal can add --proposal to see the charges for all jobs of the proposal
 	return cmd
 }
 
-func chargeTable(charges []client.Charge, forPeople bool) *display.Table {
+// warnOfArchived adds no row, since scripts read each row's month.
+func warnOfArchived(a *cli.App, use *accounting.Use) {
+	for _, archived := range use.Archived {
+		cli.Say(a.Err, "warning: these rows lack what is archived of %s: %s", archived.Period, cmp.Or(roundedCharges(archived.Charges), allotted(archived.Charges)))
+	}
+	for _, period := range use.Closed {
+		cli.Say(a.Err, "warning: these rows lack the archived jobs of %s; `starling statement --period %[1]s` includes them", period)
+	}
+}
+
+func chargeTable(charges []accounting.Charge, forPeople bool) *display.Table {
 	t := display.NewTable(
 		display.Column{Name: "month"},
 		display.Column{Name: "site", Optional: true},
@@ -95,7 +106,7 @@ func chargeTable(charges []client.Charge, forPeople bool) *display.Table {
 		if forPeople {
 			charged = cmp.Or(roundedCharges(c.Charges), charged)
 		}
-		t.Add(c.Month, c.Node, accounting.Party{ID: accounting.OwnerID(c.User), Name: c.UserName}.Label(), c.Proposal, strconv.Itoa(c.Attempts), charged)
+		t.Add(c.Month, string(c.Node), accounting.Party{ID: c.User, Name: c.UserName}.Label(), string(c.Proposal), strconv.Itoa(c.Attempts), charged)
 	}
 	return t
 }
@@ -116,10 +127,10 @@ func roundedCharges(charges []accounting.Quantity) string {
 }
 
 // writeChargesCSV writes a row for each resource of each sum.
-func writeChargesCSV(to io.Writer, charges []client.Charge) error {
+func writeChargesCSV(to io.Writer, charges []accounting.Charge) error {
 	rows := [][]string{{"month", "site", "proposal", "user", "name", "attempts", "resource", "unit", "charged"}}
 	for _, c := range charges {
-		whose := []string{c.Month, export.Text(c.Node), export.Text(c.Proposal), export.Text(c.User), export.Text(c.UserName), strconv.Itoa(c.Attempts)}
+		whose := []string{c.Month, export.Text(string(c.Node)), export.Text(string(c.Proposal)), export.Text(string(c.User)), export.Text(c.UserName), strconv.Itoa(c.Attempts)}
 		if len(c.Charges) == 0 {
 			rows = append(rows, append(whose, "", "", "0"))
 		}

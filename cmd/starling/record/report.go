@@ -51,7 +51,7 @@ their own usage, and their proposals' usage.
 
 -o csv combines all tables into one. -o apel writes APEL summary records. If you send a
 month's records to APEL again with a different --hepscore or --vo, APEL counts the month
-twice.`,
+twice.` + beginWithBudgets,
 		Example: `  starling report
   starling report --period 2026Q4
   starling report --period 2026 --by proposal -o csv > 2026.csv
@@ -101,20 +101,25 @@ twice.`,
 const topOwners = 10
 
 func writeReport(ctx context.Context, a *cli.App, c *client.Client, query url.Values) error {
-	switch a.Output {
-	case cli.APEL:
+	if a.Output == cli.APEL {
 		return c.ReportAPEL(ctx, query, a.Out)
-	case cli.CSV:
-		return c.ReportCSV(ctx, query, a.Out)
 	}
 	report, err := c.Report(ctx, query)
 	if err != nil {
 		return err
 	}
-	if a.ForPrograms() {
-		return a.WriteDocument(report)
+	switch {
+	case a.Output == cli.CSV:
+		err = c.ReportCSV(ctx, query, a.Out)
+	case a.ForPrograms():
+		err = a.WriteDocument(report)
+	default:
+		err = printReport(a, report, query.Has("by"))
 	}
-	return printReport(a, report, query.Has("by"))
+	for _, warning := range report.Warnings {
+		cli.Say(a.Err, "warning: %s", display.Clean(warning))
+	}
+	return err
 }
 
 func printReport(a *cli.App, r *accounting.Report, allRows bool) error {
@@ -153,7 +158,7 @@ func printReport(a *cli.App, r *accounting.Report, allRows bool) error {
 		}
 	}
 	if len(r.Sites)+len(r.Proposals)+len(r.Users) == 0 {
-		cli.Say(a.Err, "nothing was used that you may see; for the members of a proposal, type `starling charges --by user --proposal NAME`")
+		cli.Say(a.Err, "nothing was used in these dates that you may see"+seeBudgets)
 	}
 	return nil
 }

@@ -50,7 +50,13 @@ func serviceTable(sites []accounting.SiteReport) *display.Table {
 		if w := s.Service.Waits; w != nil {
 			mean, median, p95 = wait(w.MeanSeconds), wait(w.MedianSeconds), wait(w.P95Seconds)
 		}
-		t.Add(string(s.Site), available, mean, median, p95, figure(s.Service.EnergyKWh), figure(s.Service.CarbonKg))
+		known := func(name accounting.Figure, value float64) string {
+			if slices.Contains(s.Service.Unknown, name) {
+				return "unknown"
+			}
+			return figure(value)
+		}
+		t.Add(string(s.Site), available, mean, median, p95, known(accounting.FigureEnergy, s.Service.EnergyKWh), known(accounting.FigureCarbon, s.Service.CarbonKg))
 	}
 	return t
 }

@@ -28,7 +28,7 @@ or refunded, another table shows how the amounts add up:
 
   priced + corrected - discounted - refunded = charged + unbilled
 
-Unbilled is the part that was not charged because of a hard limit.`,
+Unbilled is the part that was not charged because of a hard limit.` + beginWithBudgets,
 		Example: `  starling statement
   starling statement --proposal P-7 --period 2026B --jobs
   starling statement --proposal P-7 -o csv > P-7.csv`,
@@ -59,7 +59,7 @@ Unbilled is the part that was not charged because of a hard limit.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&owner, "owner", "", "the owner: user:NAME, proposal:ID, programme:ID or tag:ID (default: you)")
-	f.StringVar(&period, "period", "", "the semester, such as 2026B, or a date in the semester (default: today)")
+	f.StringVar(&period, "period", "", "the semester, such as 2026B, or a date in the semester (default: today's, or that of the allocation in force)")
 	f.BoolVar(&sessions, "jobs", false, "also show each job")
 	f.BoolVar(&all, "all-pages", false, "list all jobs, not only the first page")
 	cli.FlagAliases(cmd, map[string]string{"sessions": "jobs"})
@@ -103,6 +103,13 @@ func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
 	}
 	if s.Archived > 0 {
 		cli.Say(a.Out, "\narchived attempts, which are in these totals and no longer listed: %d", s.Archived)
+	}
+	switch {
+	case a.OutWidth == 0:
+	case s.Owner.Kind == accounting.KindProposal:
+		cli.Say(a.Err, "for each member's use, see `starling budgets --proposal %s`; by month, `starling charges --proposal %[1]s --by user`", display.ShellWord(string(s.Owner.ID)))
+	case len(s.Totals) == 0:
+		cli.Say(a.Err, "this is the statement of %s"+seeBudgets, s.Owner)
 	}
 	if !sessions {
 		return nil
