@@ -90,11 +90,12 @@ func (a *accountant) total(isWanted func(*voucher) bool, figure func(*voucher) f
 	return sum
 }
 
+func (v *voucher) countsFor(owner string) bool {
+	return v.payer() == owner || v.programme == owner || "member:"+v.user.Proposal+"/"+v.user.User == owner
+}
+
 func (a *accountant) charged(of account) float64 {
-	isPaid := func(v *voucher) bool {
-		return v.payer() == of.owner || v.programme == of.owner || "member:"+v.user.Proposal+"/"+v.user.User == of.owner
-	}
-	return a.total(isPaid, func(v *voucher) float64 { return v.charged(of.resource) })
+	return a.total(func(v *voucher) bool { return v.countsFor(of.owner) }, func(v *voucher) float64 { return v.charged(of.resource) })
 }
 
 // read returns an amount in euros or seconds.
@@ -114,6 +115,7 @@ func (a *accountant) read(amount, unit string) float64 {
 func (a *accountant) audit(s *site) {
 	a.settle()
 	a.auditBudgets(s)
+	a.auditFinalReport(s)
 	a.auditStatements(s)
 	a.auditReport(s)
 	a.auditAPEL(s)
@@ -138,6 +140,21 @@ func (a *accountant) auditBudgets(s *site) {
 		assert.Zero(a.t, a.read(b.Held, b.Unit), "the holds of %v", of)
 	}
 	assert.Equal(a.t, a.allocated, allocated)
+}
+
+// auditFinalReport compares each grant's charges at each site, and returns how many grants there are.
+func (a *accountant) auditFinalReport(s *site) int {
+	rows := s.csv(operator, "budgets --by site")
+	for _, row := range rows {
+		resource := strings.Replace(row["resource"], "core-hours", coreSeconds, 1)
+		for _, there := range a.sites {
+			ranThere := func(v *voucher) bool { return v.countsFor(row["owner"]) && v.site == there.name }
+			want := a.total(ranThere, func(v *voucher) float64 { return v.charged(resource) })
+			assert.InDelta(a.t, want, a.read(row[there.name], row["unit"]), tolerance, "at %s in %v", there.name, row)
+		}
+		assert.InDelta(a.t, a.charged(account{row["owner"], resource}), a.read(row["used"], row["unit"]), tolerance, row)
+	}
+	return len(rows)
 }
 
 func (a *accountant) auditStatements(s *site) {

@@ -49,7 +49,7 @@ type tokens struct {
 func withExchange(c *config.Config) {
 	c.Auth.Delegation, c.Auth.Audience, c.Auth.Payer = "exchange", []string{c.URL}, "only"
 	c.Auth.Issuers = []config.Issuer{{URL: issuerURL, Exchange: config.Exchange{ClientID: c.Name}}}
-	c.Auth.Roles = []config.RoleRule{{Role: "user", User: "*"}, {Role: "operator", Group: "operator"}}
+	c.Auth.Roles = []config.RoleRule{{Role: "user", User: "*"}, {Role: "operator", Group: "operator"}, {Role: "accountant", Group: "accountant"}}
 	c.Auth.Proposals = []config.ProposalRule{{Group: "proposals/{proposal}"}}
 }
 

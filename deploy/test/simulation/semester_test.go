@@ -63,7 +63,7 @@ func TestASemesterFromTheCommitteesTableToItsExport(t *testing.T) {
 		assert.Contains(t, f.b.try(secretary, "allocate %s --reason TAC", file).err, "nothing to change")
 
 		// Bob gets 1,080 core-seconds. A run holds 80, and takes 60.
-		assert.Contains(t, f.c.do(pia, "limit bob 30%%"), "bob in P-1 may use 0.3 core-hours until 30 June")
+		assert.Contains(t, f.c.do(pia, "limit bob 30%%"), "bob in P-1: the limit of 0.3 core-hours waits for a first job")
 		const runs = "--array 1-40 --cores 2 --for 40s"
 		assert.Regexp(t, `40 runs at .: up to 0.889 core-hours.* P-1 has 1 core-hours left, which covers that. bob in P-1 has 0.3 core-hours left, which doesn't .* 13 runs`,
 			oneLine(f.b.do(bob, "offers %s", runs)))
@@ -214,4 +214,63 @@ func TestPromise13LimitsAndTablesWaitForTheUpgrade(t *testing.T) {
 		f.settle()
 		assert.Regexp(t, `member:P-1/bob 2026A core-hours hard 0 0 0 0$`, oneLine(f.a.do(pia, "budgets")))
 	}, withManagers)
+}
+
+// Promise 29. The sites have the settings of `init --proofs off`, and the manager is logged in at one of them.
+func TestASemesterWithAmendedGrantsEndsInARightFinalReport(t *testing.T) {
+	t.Run("tokens with names", func(t *testing.T) { amendGrants(t, "ben", withKeycloak) })
+	t.Run("tokens with ids alone", func(t *testing.T) { amendGrants(t, benNg.User, func(*config.Config) {}) })
+}
+
+func amendGrants(t *testing.T, student string, withLogins func(*config.Config)) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.names = map[string]string{benNg.User: "Ben Ng"}
+		books := &accountant{federation: f}
+		work := func(u user, at *site) {
+			tag := fmt.Sprint("fit", len(books.vouchers))
+			f.b.await(u, f.b.submit(u, "--site %s --cores 2 --for 5m -- sim %s 2m", at.name, tag), "COMPLETED")
+			ran := f.starts(tag)[0]
+			books.enter(&voucher{site: ran.site, user: u, cores: ran.cores, ran: ran.ended.Sub(ran.began)})
+			f.settle()
+		}
+		enter := func(rows string) string {
+			file := f.file("grants.csv", "Proposal,Title,PI,Core-hours,First day,Last day\n"+rows)
+			answer := f.a.try(secretary, "allocate %s --labels --reason TAC", file)
+			require.Zero(t, answer.status, answer.err)
+			f.settle()
+			return oneLine(answer.err)
+		}
+		f.a.do(operator, "grantors require on")
+		f.b.do(operator, "grantors require on")
+		eleventh, second := user{User: "9b02", Proposal: "P-11"}, user{User: "e5d7", Proposal: "P-2"}
+		assert.Contains(t, enter("P-1,Deep field,Pia,10,2026-02-01,2026-07-31\nP-2,Pulsars,Raj,5,2026-01-01,2026-06-30\nP-011,Maps,Li,5,2026-02-01,2026-07-31"), "P-011")
+		f.c.refusesWith(eleventh, "proposal:P-11 has no grant", "run --detach -- true")
+
+		assert.Contains(t, f.c.do(pia, "limit 7f3a 0.1"), "waits for a first job under this id")
+		f.b.refusesWith(benNg, "can't pay", "run --detach --for 1h -- true")
+		assert.Contains(t, f.c.do(pia, "limit 7f3a 1"), "waits for a first job under this id")
+		work(benNg, f.a)
+		work(benNg, f.b)
+		work(alice, f.c)
+		work(second, f.b)
+		assert.Contains(t, f.c.do(pia, "limit %s 0", student), benNg.User)
+		f.a.refusesWith(benNg, "the limit is 0", "run --detach -- true")
+
+		// The secretary extends one grant, withdraws a used one, and corrects the id.
+		enter("P-1,Deep field,Pia,10,2026-02-01,2026-12-31\nP-2,Pulsars,Raj,0,2026-01-01,2026-06-30\nP-011,,,0,2026-02-01,2026-07-31\nP-11,Maps,Li,5,2026-02-01,2026-07-31")
+		f.c.refusesWith(second, "is withdrawn", "run --detach -- true")
+		work(eleventh, f.c)
+		work(alice, f.a)
+
+		assert.Equal(t, 4, books.auditFinalReport(f.b))
+		var grants []string
+		for _, row := range f.c.csv(secretary, "budgets --by site") {
+			grants = append(grants, strings.Join([]string{row["owner"], row["name"], row["investigator"], row["period"], row["granted"]}, ","))
+		}
+		assert.Equal(t, []string{
+			"proposal:P-011,Maps,Li,2026A,0", "proposal:P-1,Deep field,Pia,2026A,10", "proposal:P-11,Maps,Li,2026A,5", "proposal:P-2,Pulsars,Raj,2026A,0",
+		}, grants)
+		assert.Len(t, f.c.csv(pia, "jobs --proposal P-1"), 4)
+		assert.Contains(t, oneLine(f.a.try(secretary, "report").err), "P-2 has used 0.0667 of 0 core-hours, from 2026-01-01 to 2026-06-30")
+	}, withLogins, withManagers, func(c *config.Config) { c.Auth.Proofs, c.Auth.ManagersThroughPeers = false, true })
 }
