@@ -151,6 +151,11 @@ func (a *accountant) orders(d dice, at *site, v *voucher) map[string]func() {
 		"raise":            func() { a.allocate(at, pick(d, owner, "programme:g"), 100) },
 		"lower":            func() { a.allocate(at, pick(d, owner, "programme:g"), -100) },
 		"allocate nothing": func() { a.allocate(at, owner, 0) },
+		"stop and resume": func() {
+			at.do(operator, "allocate %s --stop --reason test", owner)
+			at.do(operator, "allocate %s --resume --reason test", owner)
+		},
+		"label": func() { at.do(operator, "enrol %s --investigator Ann", owner) },
 		"rename": func() {
 			a.names[owner] += "x"
 			at.do(operator, "enrol %s --name %s", owner, a.names[owner])

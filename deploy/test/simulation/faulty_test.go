@@ -55,6 +55,8 @@ func (b belongings) lies(liar, name accounting.NodeName) []accounting.Command {
 	job, hash := b.running.Session, strings.Repeat("ab", 32)
 	second := accounting.Quantity{Name: accounting.CoreSeconds, Unit: accounting.Seconds, Amount: 1e6}
 	amounts, remark := []accounting.Quantity{second}, accounting.Remark{Reason: "forged", By: "olga", Time: now}
+	first, after, _ := period.Semester()
+	start, end, nothing := accounting.At(first), accounting.At(after), accounting.Quantity{Name: second.Name, Unit: second.Unit}
 	b.audit.Node, b.audit.Count, b.audit.Until = name, 1000, now
 	return []accounting.Command{
 		accounting.ReportSilence{Node: liar, Silent: []accounting.NodeName{b.site}},
@@ -83,6 +85,11 @@ func (b belongings) lies(liar, name accounting.NodeName) []accounting.Command {
 			{Owner: owner, Period: period, Start: now, End: now + 1, Limit: accounting.Soft, Amount: second},
 		}},
 		accounting.EnrolOwner{Owner: accounting.Proposal("P-9"), Parent: accounting.Owner{Kind: accounting.KindProgramme, ID: "surveys"}, By: "olga", Time: now},
+		accounting.Allocate{ID: accounting.AdjustmentID(id), Node: name, Owner: owner, Period: period, Start: start, End: end, Limit: accounting.Hard, Amount: nothing, State: accounting.Stopped, Reason: "forged", By: "olga", Time: now},
+		accounting.AllocateTable{ID: accounting.AdjustmentID(id), Node: name, Reason: "forged", By: "olga", Time: now, Rows: []accounting.AllocationRow{
+			{Owner: owner, Period: period, Start: start, End: end, Limit: accounting.Hard, Amount: nothing, State: accounting.Withdrawn},
+		}},
+		accounting.Approve{Motion: accounting.Motion{RequireGrants: new(true)}, Node: name, Alone: true, By: "olga", Time: now},
 		accounting.GrantAllowance{Node: b.site, Owner: owner, Period: period, Number: 99, Least: second, Most: second, Time: now},
 		accounting.ReturnAllowance{Node: b.site, Owner: owner, Period: period, Number: 100, Credited: second, Time: now},
 		accounting.Correct{ID: accounting.AdjustmentID(id), Ref: b.ended.HistoryRef, Reason: "forged", By: "olga", Time: now},

@@ -49,7 +49,7 @@ func TestRandomFederations(t *testing.T) {
 				sc := newScenario(f, d, latency)
 				sc.quota = quota
 				if blocks {
-					sc.blocked = sc.block(blocking)
+					sc.blocked = sc.block(blocking, version >= accounting.StatesSince)
 				}
 				if managed {
 					sc.manage()
@@ -93,6 +93,7 @@ type scenario struct {
 	managed    bool                // see mona
 	quota      int                 // of Bob's jobs at each site; 0: none
 	blocked    *job                // nil: none
+	stopped    bool                // its owner's grant is stopped, and not too small
 	bugs       int                 // see meetBug
 	kept       map[string][]string // see keepers
 	users      []*astronomer
