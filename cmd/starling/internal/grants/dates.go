@@ -39,9 +39,11 @@ func (s sheet) dateOrder(today time.Time) (order dateOrder) {
 			order.monthFirst = order.monthFirst || atoi(parts[3]) > 12
 		}
 	}
-	order.mayBeYearFirst = !slices.ContainsFunc(cells, func(cell string) bool {
-		return shortYear().MatchString(cell) && !order.isNearerYearFirst(cell, today)
+	telling := slices.DeleteFunc(cells, func(cell string) bool {
+		parts := shortYear().FindStringSubmatch(cell)
+		return parts == nil || parts[1] == parts[3] // that is the same date either way
 	})
+	order.mayBeYearFirst = len(telling) > 0 && !slices.ContainsFunc(telling, func(cell string) bool { return !order.isNearerYearFirst(cell, today) })
 	return order
 }
 

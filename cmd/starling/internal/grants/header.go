@@ -91,7 +91,7 @@ func readHeader(names []string) (h header, ambiguous error) {
 }
 
 var (
-	years  = text.Pattern(`\b(?:19|20)[0-9]{2}(?:[-/–](?:[0-9]{2}){1,2})?\b`)
+	years  = text.Pattern(`\b(?:19|20)[0-9]{2}(?:[-/–](?:[0-9]{2}){1,2})?\b|\b[2-9][0-9]/[2-9][0-9]\b`)
 	digits = text.Pattern(`[0-9]`)
 )
 

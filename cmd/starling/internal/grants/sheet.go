@@ -135,11 +135,23 @@ func (s *sheet) chooseOwnerColumn() error {
 	return nil
 }
 
-// mayHoldIDs reports whether a column has one word in each line but the sums.
+// mayHoldIDs reports whether a column has one word in each line but the sums, or a word with a digit in half of them.
 func (s sheet) mayHoldIDs(index int) bool {
-	return !slices.ContainsFunc(s.lines, func(l line) bool {
-		return len(strings.Fields(l.at(index))) != 1 && !slices.ContainsFunc(l.cells, isSumWord)
-	})
+	var rows, words, numbered int
+	for _, l := range s.lines {
+		if slices.ContainsFunc(l.cells, isSumWord) {
+			continue
+		}
+		rows++
+		if len(strings.Fields(l.at(index))) != 1 {
+			continue
+		}
+		words++
+		if digits().MatchString(l.at(index)) {
+			numbered++
+		}
+	}
+	return words == rows || 2*numbered >= rows
 }
 
 var semester = text.Pattern(`(?i)\b[0-9]{4}[AB]\b`)

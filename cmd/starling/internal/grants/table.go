@@ -137,7 +137,9 @@ func (r reader) rowsOf(l line) (rows []Row, err error) {
 		switch typed := l.numbers[column.index]; {
 		case typed != "":
 			row.Amount, err = numberStyle{point: true}.read(typed)
-			unit = ""
+			if !accounting.IsCurrency(accounting.Unit(unit)) && !strings.ContainsFunc(unit, isCurrencySign) { // a format may show any word
+				unit = ""
+			}
 		case cell == "" || cell == "-":
 			continue
 		default:
@@ -233,3 +235,5 @@ func resourceOf(resource string, units ...string) (name, unit string, err error)
 	}
 	return cmp.Or(resource, string(accounting.Monetary)), unit, nil
 }
+
+func isCurrencySign(r rune) bool { return r == '€' || r == '£' }

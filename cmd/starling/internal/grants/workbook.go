@@ -179,8 +179,10 @@ func (w workbook) typed(l line) (line, error) {
 		case formula != "" && (raw == "" || raw == "0" && w.isUncomputed): // it mustn't pass for an empty cell, or withdraw a grant
 			l.cells[i] = "=" + formula
 		case err != nil, shown == "", strings.Contains(shown, "%"):
-		case w.isDate(at):
+		case w.formatOf(at) == dateFormat:
 			l.cells[i] = w.dateOf(value, shown)
+		case w.formatOf(at) == durationFormat: // its value counts days, and [h] shows hours that pass for a number
+			l.cells[i] = shown + " (formatted as a time)"
 		default:
 			value, _ = strconv.ParseFloat(strconv.FormatFloat(value, 'g', excelDigits, 64), 64)
 			l.numbers[i] = strconv.FormatFloat(value, 'f', -1, 64)
@@ -192,17 +194,35 @@ func (w workbook) typed(l line) (line, error) {
 // literals are the parts of a number format that are shown as they are, or that name a colour or a language.
 var literals = text.Pattern(`"[^"]*"|\[[^\]]*\]|[\\_*].`)
 
-func (w workbook) isDate(at string) bool {
+// elapsed is the part of a number format that shows all hours, minutes or seconds of a duration.
+var elapsed = text.Pattern(`(?i)\[(?:h+|m+|s+)\]`)
+
+type formatKind int
+
+const (
+	numberFormat formatKind = iota
+	dateFormat
+	durationFormat
+)
+
+func (w workbook) formatOf(at string) formatKind {
 	id, _ := w.GetCellStyle(w.sheet, at) // without one, it has the default
 	style, err := w.GetStyle(id)
-	switch {
-	case err != nil:
-		return false
-	case style.CustomNumFmt != nil:
-		return strings.ContainsAny(literals().ReplaceAllString(*style.CustomNumFmt, ""), "dDyY")
+	if err != nil {
+		return numberFormat
 	}
+	var code string
 	f := style.NumFmt // the built-in formats of ECMA-376, 18.8.30
-	return 14 <= f && f <= 17 || f == 22 || 27 <= f && f <= 31 || f == 36 || 50 <= f && f <= 58
+	if style.CustomNumFmt != nil {
+		f, code = 0, literals().ReplaceAllString(elapsed().ReplaceAllString(*style.CustomNumFmt, "h"), "")
+	}
+	switch {
+	case strings.ContainsAny(code, "dDyY"), 14 <= f && f <= 17, f == 22, 27 <= f && f <= 31, f == 36, 50 <= f && f <= 58:
+		return dateFormat
+	case strings.ContainsAny(code, "hHsS"), 18 <= f && f <= 21, 32 <= f && f <= 35, 45 <= f && f <= 47:
+		return durationFormat
+	}
+	return numberFormat
 }
 
 func (w workbook) dateOf(serial float64, shown string) string {

@@ -74,6 +74,8 @@ func TestPromise14ACellOfAWorkbookThatSaysTooLittleIsRefused(t *testing.T) {
 		`line 3: "2027-06-05" is not an amount`:                func(w testWorkbook) error { return w.SetCellValue(firstSheet, "B3", date(6, 5)) },
 		`line 3: "-5" is negative`:                             func(w testWorkbook) error { return w.SetCellValue(firstSheet, "B3", -5) },
 		"line 3: 200%: the table gives it both":                func(w testWorkbook) error { w.format("B3", "0%"); return nil },
+		"48:00":                                                func(w testWorkbook) error { w.format("B3", "[h]:mm"); return nil },
+		"2 USD: the table gives it both":                       func(w testWorkbook) error { w.format("B3", `0 "USD"`); return nil },
 		"line 3: it has more cells than there are columns":     func(w testWorkbook) error { return w.SetCellValue(firstSheet, "F3", 5) },
 		"line 3 has more than 1,000 columns":                   func(w testWorkbook) error { return w.SetCellValue(firstSheet, "XFD3", 5) },
 	} {
