@@ -56,7 +56,7 @@ const month = (text) => new Intl.DateTimeFormat(undefined, { month: "long", year
 // addJob counts a job of a statement in its own row, or in the row of its array or workflow.
 function addJob(rows, job, measure) {
   const id = job.parent ?? job.session,
-    row = rows.get(id) ?? { id, phases: {}, ended: "", charged: new Map(), held: new Map() },
+    row = rows.get(id) ?? { id, user: job.user, phases: {}, ended: "", charged: new Map(), held: new Map() },
     phase = job.phase === "ABANDONED" ? "stopped" : job.phase?.toLowerCase() ?? "active";
   row.name ||= job.parentName || job.name;
   row.hasParts ||= Boolean(job.parent);
@@ -67,11 +67,14 @@ function addJob(rows, job, measure) {
   rows.set(id, row);
 }
 
-function jobRow(row, unit) {
+// jobRow names the member, in place of a link, where the reader may not open the job.
+function jobRow(row, unit, otherMember) {
   const phases = Object.entries(row.phases).map(([phase, n]) => (row.hasParts ? many(n, phase, phase) : phase)),
-    text = (totals) => (unit ? amount(totalIn(totals, unit)) : totalText(totals));
+    text = (totals) => (unit ? amount(totalIn(totals, unit)) : totalText(totals)),
+    name = row.name || row.id.slice(0, 13),
+    member = otherMember(row.user);
   return [
-    el("a", { href: `#session/${row.id}` }, row.name || row.id.slice(0, 13)), phases.join(", "),
+    member ? `${name}, of ${member}` : el("a", { href: `#session/${row.id}` }, name), phases.join(", "),
     row.phases.active ? "" : at(row.ended), text(row.charged), row.held.size > 0 ? text(row.held) : ""
   ];
 }
@@ -83,7 +86,7 @@ const dearerFirst = (a, b) => [...a.keys(), ...b.keys()].sort()
   .reduce((order, unit) => order || totalIn(b, unit) - totalIn(a, unit), 0);
 
 // listJobs reads all pages of a statement, since the most expensive job may be on the last page.
-async function listJobs(into, statement, measure, unit, signal) {
+async function listJobs(into, statement, measure, unit, otherMember, signal) {
   const rows = new Map();
   for (let page = statement; page && into.isConnected; page = page.next && await get(page.next, { signal }))
     page.sessions?.forEach((job) => addJob(rows, job, measure));
@@ -91,7 +94,8 @@ async function listJobs(into, statement, measure, unit, signal) {
     .sort((a, b) => dearerFirst(a.charged, b.charged) || dearerFirst(a.held, b.held));
   fill(into,
     table(["Job", "Last attempt", "Ended", unit ? `#Charged (${unit})` : "#Charged", "#Held"],
-      sorted.slice(0, maxRows).map((row) => jobRow(row, unit)), statement.archived ? "" : "None yet.", "records"),
+      sorted.slice(0, maxRows).map((row) => jobRow(row, unit, otherMember)), statement.archived ? "" : "None yet.",
+      "records"),
     statement.archived > 0 &&
     el("p", { class: "soft" }, `Archived, and no longer listed: ${many(statement.archived, "attempt")}.`),
     sorted.length > maxRows &&
@@ -103,7 +107,7 @@ async function listJobs(into, statement, measure, unit, signal) {
 const dearestFirst = (all) => all.sort((a, b) => dearerFirst(a.charged, b.charged));
 
 // spending shows what an owner was charged: in the unit and the period of an allocation, or else the money of a year.
-async function spending(place, owner, allocation, signal) {
+async function spending(place, owner, allocation, who, signal) {
   const whose = { owner },
     { budget } = allocation ?? {},
     measure = budget && budget.resource !== "monetary" ? measureOf(budget) : money,
@@ -134,16 +138,19 @@ async function spending(place, owner, allocation, signal) {
       by("By site", charges, "node", (n) => n),
       byUser ? by("By member", byUser.charges, "user", (user, c) => c.userName ?? user)
       : by("By proposal", charges, "proposal", (p) => p ?? "personal account")),
-    el("div", { class: "row" }, el("h2", {}, statement.period ? `Jobs in ${statement.period}` : "Jobs"),
+    el("div", { class: "row" }, owner && el("h2", {}, statement.period ? `Jobs in ${statement.period}` : "Jobs"),
       act("Download all jobs as CSV", () => saveCSV(file, "starling-costs.csv"))),
     owner && jobs);
-  await listJobs(jobs, statement, measure, unit, signal);
+  const names = new Map((byUser?.charges ?? []).map((c) => [c.user, c.userName])),
+    otherMember = (user) => isProposal && !isStaff(who) && user !== who.user && (names.get(user) ?? user);
+  await listJobs(jobs, statement, measure, unit, otherMember, signal);
 }
 
 // showSpending keeps a failure to its own part of the page: there may be too many attempts to add up.
-const showSpending = (place, owner, allocation, signal) => spending(place, owner, allocation, signal).catch((wrong) => {
-  if (!signal.aborted) fill(place, failure(wrong));
-});
+const showSpending = (place, owner, allocation, who, signal) => spending(place, owner, allocation, who, signal)
+  .catch((wrong) => {
+    if (!signal.aborted) fill(place, failure(wrong));
+  });
 
 async function ofOwner(owner, who, signal) {
   const proposal = /^proposal:(.*)/s.exec(owner)?.[1],
@@ -166,7 +173,7 @@ async function ofOwner(owner, who, signal) {
       }));
     showLimits();
     fill(place, allocation && allocationCard(allocation), unfinished, limits, sums);
-    showSpending(sums, owner, allocation, signal);
+    showSpending(sums, owner, allocation, who, signal);
   };
   const first = Math.max(0, allocations.findIndex((v) => v.start <= Date.now() && Date.now() < v.end));
   choose(first);
@@ -175,10 +182,10 @@ async function ofOwner(owner, who, signal) {
   ];
 }
 
-async function ofEverybody(signal) {
+async function ofEverybody(who, signal) {
   const sums = el("div", { class: "stack" }),
     all = await allocationsTable(signal);
-  showSpending(sums, "", undefined, signal);
+  showSpending(sums, "", undefined, who, signal);
   return [all, sums];
 }
 
@@ -194,7 +201,7 @@ export async function draw(signal, who, owner = usualOwner(who)) {
   const seesAll = isStaff(who),
     labelOf = (o) => ({ all: "All proposals", [`user:${who.user}`]: "Mine" })[o] ?? o.replace(/^proposal:/, ""),
     owners = [...new Set([...payersOf(who), ...(seesAll ? ["all"] : []), owner])];
-  const content = await (owner === "all" ? ofEverybody(signal) : ofOwner(owner, who, signal));
+  const content = await (owner === "all" ? ofEverybody(who, signal) : ofOwner(owner, who, signal));
   const hadFocus = document.activeElement.name === "Whose costs";
   signal.throwIfAborted();
   show(el("div", { class: "row" }, el("h1", {}, "Costs"), owners.length > 1 &&

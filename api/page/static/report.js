@@ -78,6 +78,8 @@ export async function draw(signal, who, period = "") {
         )),
       service((report.sites ?? []).filter((s) => s.service)),
       owners("Proposal", report.proposals), owners("User", report.users),
+      !everybody && el("p", { class: "soft" },
+        "Of the users, you see only yourself. Costs has a proposal's members."),
       el("p", {}, act("Download CSV", () => saveCSV(`/reports?${query}`, `report-${report.period}.csv`)), " ",
         everybody && act("Download for APEL", () => saveCSV(`/reports/apel?${query}`,
           `report-${report.period}.apel`)))
