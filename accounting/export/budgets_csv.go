@@ -53,15 +53,22 @@ func WriteBudgetsCSV(to io.Writer, budgets []BudgetRow) error {
 		for _, amount := range []accounting.Decimal{b.Granted, b.Used, b.Held, b.Left} {
 			row = append(row, AmountCell(b.BudgetID, amount))
 		}
-		lastDay := ""
-		if b.End != 0 {
-			lastDay = accounting.LastDay(b.End).Format(time.DateOnly)
-		}
-		rows = append(rows, append(row, b.percentCell(), b.Start.Time().Format(time.DateOnly), lastDay,
-			instantCell(b.Start), instantCell(b.End), string(cmp.Or(b.State, accounting.Open)), Text(b.Investigator)))
+		rows = append(rows, append(row, b.percentCell(), b.firstDay(), b.lastDay(),
+			instantCell(b.Start), instantCell(b.End), b.stateCell(), Text(b.Investigator)))
 	}
 	return writeCSV(to, rows)
 }
+
+func (b BudgetRow) firstDay() string { return b.Start.Time().Format(time.DateOnly) }
+
+func (b BudgetRow) lastDay() string {
+	if b.End == 0 {
+		return ""
+	}
+	return accounting.LastDay(b.End).Format(time.DateOnly)
+}
+
+func (b BudgetRow) stateCell() string { return string(cmp.Or(b.State, accounting.Open)) }
 
 func instantCell(at accounting.Instant) string {
 	if at == 0 {

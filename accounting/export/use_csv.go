@@ -23,7 +23,7 @@ func WriteUseCSV(to io.Writer, budgets []BudgetRow) error {
 	for _, site := range sites {
 		columns = append(columns, Text(string(site)))
 	}
-	rows := [][]string{append(columns, "archived")}
+	rows := [][]string{append(columns, "archived", "firstDay", "lastDay", "state")}
 	for _, b := range budgets {
 		b = b.shown()
 		row := slices.Concat([]string{Text(b.Owner.String()), Text(b.OwnerName), Text(b.Investigator), Text(string(b.Period))},
@@ -35,7 +35,7 @@ func WriteUseCSV(to io.Writer, budgets []BudgetRow) error {
 			}
 			parts[len(sites)] = AmountCell(b.BudgetID, cmp.Or(b.Use.Archived, "0"))
 		}
-		rows = append(rows, append(row, parts...))
+		rows = append(rows, slices.Concat(row, parts, []string{b.firstDay(), b.lastDay(), b.stateCell()}))
 	}
 	return writeCSV(to, rows)
 }

@@ -33,6 +33,8 @@ func asDifference(c accounting.Allocate, b accounting.Budget) (accounting.Alloca
 	var err error
 	switch wasWithdrawn := b.State == accounting.Withdrawn; {
 	case wasWithdrawn && c.State == accounting.Withdrawn:
+	case wasWithdrawn && !c.Total && c.Amount.Amount > 0 && (!b.Held.IsZero() || !b.Entrusted.IsZero()): // those would come back on top
+		return c, accounting.Conflict(b.BudgetID.String(), "it is withdrawn, but jobs or sites still reserve some of it; give its total in a table, or add to it ten minutes after its last job")
 	case c.State == accounting.Withdrawn, wasWithdrawn && !c.Total && c.Amount.Amount > 0: // what jobs have given back is gone too
 		replaced, err = b.Left()
 	case c.Total:
@@ -53,6 +55,17 @@ func stateAfter(c accounting.Allocate, was accounting.State) accounting.State {
 		return ""
 	}
 	return cmp.Or(c.State, was)
+}
+
+// tooLow refuses a hard limit that would leave less than nothing.
+func tooLow(before, after accounting.Budget, left accounting.Total) error {
+	reason := fmt.Sprintf("a hard limit of %s is not possible: %s; a total of 0 in a table withdraws it", after.Describe(after.Allocated), before.Words())
+	lowest, err := after.Allocated.Minus(left)
+	if err == nil && after.Owner.Kind == accounting.KindMember {
+		reason = fmt.Sprintf("the limit can't be below the %s that are used, or reserved for jobs. Sites return what they don't need ten minutes "+
+			"after the last submission, and the limit 0 stops the member", after.Describe(lowest))
+	}
+	return &accounting.Refusal{Subject: after.BudgetID.String(), Kind: accounting.ErrFunds, Reason: reason}
 }
 
 func (s *state) allocate(c accounting.Allocate) error {
@@ -84,8 +97,7 @@ func (s *state) allocate(c accounting.Allocate) error {
 		return err
 	}
 	if b.Limit == accounting.Hard && left.Cmp(accounting.Total{}) < 0 {
-		return &accounting.Refusal{Subject: b.BudgetID.String(), Kind: accounting.ErrFunds,
-			Reason: fmt.Sprintf("a hard limit of %s is not possible: %s; a total of 0 withdraws it", b.Describe(b.Allocated), before.Words())}
+		return tooLow(before, b, left)
 	}
 	s.putBudget(b)
 	if c.Owner.Kind == accounting.KindMember {

@@ -33,6 +33,7 @@ func TestPromise4AGrantsStateChangesNoMoneyThatJobsHold(t *testing.T) {
 	l.refused(inState(setTotal(t, 5, p, Hard, "1"), Withdrawn), ErrInvalid)
 	l.apply(inState(setTotal(t, 5, p, Hard, "0"), Withdrawn))
 	expect("3", Withdrawn)
+	l.refused(allocate(t, 6, p, Hard, "1"), ErrConflict) // the hold would come back on top of it
 	l.apply(VoidHold{Hold: placeFor(t, 1, "p", "3").Hold, Time: noon})
 	l.apply(inState(setTotal(t, 6, p, Hard, "0"), Withdrawn))
 	l.apply(allocate(t, 7, p, Hard, "0"))

@@ -183,7 +183,7 @@ func TestAReportAsCSVAndForAPEL(t *testing.T) {
 	l.deliver(2, work{site: "a", user: "=alice", proposal: "P%%7", cores: 4, hours: 1, ended: noon + 120_000})
 	l.apply(pledge(t, "a", "2026B", CoreSeconds, "48"))
 
-	noService := strings.Repeat(",", 15)
+	noService := strings.Repeat(",", 16)
 	var out strings.Builder
 	require.NoError(t, export.WriteReportCSV(&out, l.report(ReportFilter{})))
 	assert.Equal(t, []string{

@@ -40,7 +40,7 @@ func TestAReportHasWaitsFailuresAndCarbon(t *testing.T) {
 	}, service())
 	var out strings.Builder
 	require.NoError(t, export.WriteReportCSV(&out, l.report(ReportFilter{})))
-	assert.Contains(t, out.String(), ",,304,10,1024,8,2,1,0,1,0,0,0,0,1,0\r\n")
+	assert.Contains(t, out.String(), ",,304,10,1024,8,2,1,0,1,0,0,0,0,1,0,\r\n")
 
 	l.apply(updates(5, Update{Key: "back", Type: Heartbeat}))
 	assert.NotContains(t, service().Failures, CauseLost)

@@ -80,3 +80,23 @@ func TestANameIsFoundAmongTheMembersThatAnOlderNodeLists(t *testing.T) {
 		assert.Equal(t, typed == id, strings.Contains(got.out, "waits for a first job"), got.out)
 	}
 }
+
+func TestAProposalWithoutAGrantShowsItsUse(t *testing.T) {
+	const used = `"period": "2026B", "resource": "core-seconds", "unit": "s", "charged": "7200", "held": "0"}`
+	n := newLedgerNode(t, map[string]string{
+		"GET /budgets?limited=true&owner=proposal%3AP-7": `{"answer": "No allocation was found.", "budgets": []}`,
+		"GET /budgets?limit=1000&owner=proposal%3AP-7":   `{"budgets": [{"owner": "proposal:P-7", ` + used + `], "members": [{"owner": "member:P-7/ann", ` + used + `]}`,
+	})
+	got := starling(t, n.URL, "budgets", "--proposal", "P-7")
+	assert.Regexp(t, `P-7 2026B core-hours 2 0 MEMBER .* ann 2026B core-hours 2 0 none By month`, strings.Join(strings.Fields(got.out), " "))
+}
+
+func TestBudgetsFitATerminalWhateverTheOwnersLength(t *testing.T) {
+	for length := range 30 {
+		n := newLedgerNode(t, map[string]string{"GET /budgets?limited=true": `{"budgets": [{"owner": "proposal:P` + strings.Repeat("7", length) + `", "period": "2026B",
+			"end": "2027-02-01T00:00:00Z", "resource": "core-seconds", "unit": "s", "limit": "hard", "allocated": "7200000", "charged": "3600", "held": "0", "left": "7196400"}]}`})
+		for line := range strings.Lines(starling(t, n.URL, "budgets").out) {
+			assert.LessOrEqual(t, len(line), 80+len("\n"), line)
+		}
+	}
+}

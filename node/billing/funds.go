@@ -249,7 +249,7 @@ func (svc *Service) weighPeriod(tx *engine.Tx, f Funds, period accounting.Period
 			if budget.Resource == q.Name && budget.Unit == q.Unit && budget.Period == period && budget.Contains(at) {
 				covered[budget.Owner], v.allocated = true, v.allocated || budget.GrantsAnything()
 				if budget.State == accounting.Withdrawn && q.Amount > 0 {
-					v.note(&Shortage{budget: budget, asked: q, template: withdrawnTemplate})
+					v.Short = cmp.Or(v.Short, &Shortage{budget: budget, asked: q, template: withdrawnTemplate})
 				}
 				svc.weighBudget(tx, &v, f, budget, q)
 			}

@@ -52,6 +52,9 @@ func (svc *Service) BudgetSummary(ctx context.Context, caller identity.Caller, h
 			}
 		}
 		summary.Answer = WhatIsLeft(balances, now)
+		if len(balances) == 0 && ledger.GrantsRequired(view) {
+			summary.Answer = "No allocation was found, and a proposal needs one. Check its id, in which case matters, or ask an accountant."
+		}
 		if _, _, isSemester := filter.Period.Semester(); len(balances) == 0 && filter.Period != "" && !isSemester {
 			summary.Answer = fmt.Sprintf("No allocation was found for %s. Semesters have names such as %s.", filter.Period, accounting.PeriodAt(now.Time()))
 		}

@@ -75,7 +75,7 @@ func grantsBeyond(view accounting.View, filter accounting.ReportFilter, report a
 		warnings = append(warnings, fmt.Sprintf("%d more grants reach beyond these dates", found-maxNamedGrants))
 	}
 	if found > 0 {
-		warnings = append(warnings, fmt.Sprintf("a report goes by the calendar; `starling budgets --period %s` has each grant's whole use", filter.Period))
+		warnings = slices.Insert(warnings, 0, fmt.Sprintf("a report goes by the calendar, and some grants have other dates; see `starling budgets --period %s`", filter.Period))
 	}
 	return warnings, nil
 }
@@ -85,8 +85,8 @@ func describeGrant(b accounting.Budget) string {
 	if b.State == accounting.Withdrawn {
 		granted = "0"
 	}
-	return fmt.Sprintf("%s has used %s of %s %s, from %s to %s", b.Owner.ID, b.Round(b.Charged.Format(b.Unit)), granted, b.UnitName(),
-		b.Start.Time().UTC().Format(time.DateOnly), accounting.LastDay(b.End).Format(time.DateOnly))
+	return fmt.Sprintf("the grant of %s is from %s to %s, and has used %s of %s %s", b.Owner.ID, b.Start.Time().UTC().Format(time.DateOnly),
+		accounting.LastDay(b.End).Format(time.DateOnly), b.Round(b.Charged.Format(b.Unit)), granted, b.UnitName())
 }
 
 // markUnknown names the figures of a site that are 0 although it has run jobs, unless its tariff is known to state them.

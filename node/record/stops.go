@@ -23,6 +23,19 @@ func (svc *Service) stateFor(view accounting.View, order accounting.Allocate) (a
 	return accounting.Withdrawn, svc.Require(feature.GrantStates, "a total of 0 for what is partly used")
 }
 
+// warnOfState says where a table's total does less, or more, than it seems to.
+func warnOfState(known accounting.Budget, order accounting.Allocate) []string {
+	switch isZero := order.Amount.Amount == 0; {
+	case known.State == accounting.Withdrawn && !isZero:
+		return []string{"this opens a withdrawn grant again"}
+	case known.State != accounting.Withdrawn && known.GrantsAnything() && isZero && order.Limit == accounting.Soft:
+		return []string{`a soft limit of 0 doesn't withdraw the grant, and jobs go on; write hard in a column "limit"`}
+	case known.State == accounting.Stopped && order.State == accounting.Withdrawn:
+		return []string{"withdrawing this grant ends its stop: a later total opens it"}
+	}
+	return nil
+}
+
 // warnOfHolds says what jobs may still spend of a grant that takes no new ones.
 func warnOfHolds(b accounting.Budget) []string {
 	if b.State == "" || b.State == accounting.Open || b.Held.IsZero() {

@@ -113,6 +113,7 @@ func (svc *Service) compare(view accounting.View, asker accounting.Caller, table
 		if err != nil {
 			return err
 		}
+		warnings = append(warnings, warnOfState(known, order)...)
 		if order.State != "" {
 			known.State = order.State
 			answer.Messages = append(answer.Messages, warnOfHolds(known)...)

@@ -121,10 +121,6 @@ func (o allocation) allocate(a *cli.App, cmd *cobra.Command, args []string) erro
 	if err != nil {
 		return err
 	}
-	amount := map[string]any{"name": o.resource, "amount": args[1]}
-	if len(args) == 3 {
-		amount["unit"] = args[2]
-	}
 	number, err := accounting.ParseAmount(args[1], "")
 	if err != nil {
 		return cli.Usage("%q is not an amount, as 100 or -12.5", args[1])
@@ -134,10 +130,23 @@ func (o allocation) allocate(a *cli.App, cmd *cobra.Command, args []string) erro
 		return err
 	}
 	period := cmp.Or(accounting.Period(o.period), accounting.PeriodAt(a.Now()))
+	var existing []client.Budget // of the period, for the amount 0
+	if number == 0 {
+		existing = slices.DeleteFunc(allocationsOf(cmd.Context(), c, owner), func(b client.Budget) bool { return b.Period != period })
+	}
+	redates := number == 0 && !cmp.Or(o.start, o.end).IsZero()
+	if redates && len(args) == 2 && !cmd.Flags().Changed("resource") && len(existing) > 0 && !slices.ContainsFunc(existing, o.isMeant("")) {
+		o.resource, args = string(existing[0].Resource), append(args, string(existing[0].Unit)) // a new limit of 0 in money would refuse all jobs
+	}
+	unit := strings.Join(args[2:], "")
+	meant := slices.IndexFunc(existing, o.isMeant(unit))
 	limit := accounting.Hard
-	onlyRedates := number == 0 && !cmd.Flags().Changed("soft") && !cmp.Or(o.start, o.end).IsZero()
-	if o.soft || onlyRedates && o.isSoft(allocationsOf(cmd.Context(), c, owner), period, strings.Join(args[2:], "")) {
+	if o.soft || redates && !cmd.Flags().Changed("soft") && meant >= 0 && existing[meant].Limit == accounting.Soft {
 		limit = accounting.Soft
+	}
+	amount := map[string]any{"name": o.resource, "amount": args[1]}
+	if len(args) == 3 {
+		amount["unit"] = unit
 	}
 	order := map[string]any{"owner": owner.String(), "amount": amount, "limit": limit, "reason": o.reason, "period": period}
 	setDates(order, o.start, o.end)
@@ -146,15 +155,21 @@ func (o allocation) allocate(a *cli.App, cmd *cobra.Command, args []string) erro
 	if err != nil {
 		return err
 	}
+	switch {
+	case redates:
+		warnOfOtherDates(a, cmd, answer.Budget, existing)
+	case meant >= 0 && existing[meant].Limit == limit:
+		cli.Say(a.Err, "adding 0 doesn't withdraw a grant: give it the total 0 in a table, or use --stop")
+	}
 	return printAllocation(a, answer)
 }
 
-// isSoft reports whether the grant that an order is about has a soft limit.
-func (o allocation) isSoft(grants []client.Budget, period accounting.Period, unit string) bool {
+// isMeant returns the test of whether an order in some unit is about a grant.
+func (o allocation) isMeant(unit string) func(client.Budget) bool {
 	resource := cmp.Or(accounting.ResourceOfHours(unit), accounting.ResourceOfHours(o.resource), accounting.Resource(o.resource))
-	return slices.ContainsFunc(grants, func(b client.Budget) bool {
-		return b.Period == period && b.Resource == resource && b.Limit == accounting.Soft && (resource != accounting.Monetary || isIn(b, unit))
-	})
+	return func(b client.Budget) bool {
+		return b.Resource == resource && (resource != accounting.Monetary || isIn(b, unit))
+	}
 }
 
 // setDates adds to an order those of its dates that were given.

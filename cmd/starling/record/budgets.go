@@ -74,7 +74,7 @@ Jobs can exceed a soft limit; the list then shows which jobs did so.`,
 				}
 				proposal, isProposal := strings.CutPrefix(filter.Owner, "proposal:")
 				if isProposal && a.OutWidth > 0 && !a.ForPrograms() {
-					return printProposal(cmd.Context(), a, c, proposal, list)
+					return printProposal(cmd.Context(), a, c, proposal, filter, list)
 				}
 				return printBudgetList(a, list, cli.Nothing(cmd, "there are no allocations that you may see; starling allocate makes them"))
 			})

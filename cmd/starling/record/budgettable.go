@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"starling/accounting"
 	"starling/accounting/export"
@@ -24,8 +25,10 @@ func printBudgets(a *cli.App, budgets []client.Budget, nothing string) error {
 	if err := roundedTable(budgets, true, a.Now()).Write(&uncut, math.MaxInt32); err != nil {
 		return err
 	}
-	header, _, _ := strings.Cut(uncut.String(), "\n")
-	if a.OutWidth == 0 || len(header) <= a.OutWidth || len(budgets) == 0 {
+	isTooWide := func(line string) bool {
+		return !strings.HasPrefix(line, " ") && utf8.RuneCountInString(line) > a.OutWidth
+	} // notes are wrapped
+	if a.OutWidth == 0 || !slices.ContainsFunc(strings.Split(uncut.String(), "\n"), isTooWide) || len(budgets) == 0 {
 		return printBudgetTable(a, budgets, true, nothing)
 	}
 	for gap := ""; len(budgets) > 0; gap = "\n" {
@@ -148,7 +151,10 @@ func notesOn(b client.Budget, whose bool, amount func(accounting.Decimal) string
 	if b.Unseen {
 		notes = append(notes, waitsForJob)
 	}
-	if b.State != "" {
+	switch {
+	case b.State == accounting.Withdrawn && b.Owner.Kind == accounting.KindMember: // as `limit` calls it
+		notes = append(notes, string(accounting.Stopped))
+	case b.State != "":
 		notes = append(notes, string(b.State))
 	}
 	if b.Overrun != "" {

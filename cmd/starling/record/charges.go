@@ -59,7 +59,8 @@ of a proposal can add --proposal to see the charges for all jobs of the proposal
 				if err != nil {
 					return err
 				}
-				if query.Has("by") && !query.Has("owner") && len(list.Charges) == 0 {
+				hasSeveral := slices.ContainsFunc(list.Charges, func(c accounting.Charge) bool { return c.User != list.Charges[0].User })
+				if query.Has("by") && !query.Has("owner") && !hasSeveral {
 					defer cli.Say(a.Err, "to see the members of a proposal, add --proposal NAME")
 				}
 				defer warnOfArchived(a, list)

@@ -69,6 +69,12 @@ starling budgets lists the limits.`,
 			if err != nil {
 				return err
 			}
+			if wanted.isNone {
+				member.ID, err = limitToRemove(list.Members, args[0], member)
+			}
+			if err != nil {
+				return err
+			}
 			limits, err := setLimits(cmd.Context(), a, c, accounting.Member(accounting.OwnerID(proposal), member.ID), wholes, wanted, reason)
 			for i := range limits {
 				limits[i].Unseen = member.Unseen // the site that has judged may be of an older release
@@ -79,6 +85,25 @@ starling budgets lists the limits.`,
 	cmd.Flags().StringVar(&period, "period", "", "the period of the allocation, such as 2027A (default: the one in force, or else the next)")
 	cmd.Flags().StringVar(&reason, "reason", "set with starling limit", "the reason, which is recorded")
 	return cmd
+}
+
+// limitToRemove returns whose limit `none` means. A limit that waits for a first job isn't among the members who have run.
+func limitToRemove(budgets []client.Budget, typed string, member accounting.NamedMember) (accounting.OwnerID, error) {
+	var alike []accounting.OwnerID
+	for _, b := range budgets {
+		_, id, _ := b.Owner.SplitMember()
+		if b.Limit != accounting.Unlimited && strings.EqualFold(string(id), typed) && !slices.Contains(alike, id) {
+			alike = append(alike, id)
+		}
+	}
+	switch {
+	case string(member.ID) != typed && slices.Contains(alike, accounting.OwnerID(typed)):
+		return "", cli.Usage("%s could be %s, or the id %[1]s, which has a limit; write user:%[3]s or user:%[1]s",
+			typed, accounting.Party{ID: member.ID, Name: member.Name}.Label(), member.ID)
+	case member.Unseen && len(alike) == 1:
+		return alike[0], nil
+	}
+	return member.ID, nil
 }
 
 // A share is a member's part of an allocation, as it was typed.
@@ -142,6 +167,9 @@ func currentAllocations(budgets []client.Budget, period accounting.Period, now t
 
 // choose returns the allocations that a share is about.
 func (s share) choose(proposal string, all []client.Budget) ([]client.Budget, error) {
+	if s.percent != nil { // a withdrawn grant's amount is only what was in use then
+		all = slices.DeleteFunc(all, func(b client.Budget) bool { return b.State == accounting.Withdrawn })
+	}
 	if len(all) == 0 {
 		return nil, fmt.Errorf("proposal %s has no such allocation that you may see, so a member can't be given a part", proposal)
 	}

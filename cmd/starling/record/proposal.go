@@ -20,10 +20,16 @@ const (
 )
 
 // printProposal shows a proposal's grants, what each member has used of them, and the commands for more.
-func printProposal(ctx context.Context, a *cli.App, c *client.Client, proposal string, list *client.BudgetList) error {
+func printProposal(ctx context.Context, a *cli.App, c *client.Client, proposal string, filter client.AccountFilter, list *client.BudgetList) error {
 	whole, err := c.ProposalBudgets(ctx, proposal)
 	if err != nil {
 		return err
+	}
+	hasGrants := len(list.Budgets) > 0
+	if !hasGrants && filter.Resource == "" { // its use counts all the same
+		list.Budgets = slices.DeleteFunc(slices.Clone(whole.Budgets), func(b client.Budget) bool {
+			return b.Resource != accounting.CoreSeconds || filter.Period != "" && string(b.Period) != filter.Period
+		})
 	}
 	list.Members = nil // they get a table of their own
 	if err := printBudgetList(a, list, "the proposal has no allocation that you may see"); err != nil {
@@ -41,7 +47,7 @@ func printProposal(ctx context.Context, a *cli.App, c *client.Client, proposal s
 	}
 	cli.Say(a.Out, "")
 	name := display.Clean(display.ShellWord(proposal))
-	if len(list.Budgets) > 0 && list.Budgets[0].Use == nil {
+	if hasGrants && !filter.BySite {
 		cli.Say(a.Out, "By site:   starling budgets --proposal %s --by site", name)
 	}
 	cli.Say(a.Out, "By month:  starling charges --proposal %s --by user", name)

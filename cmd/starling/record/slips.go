@@ -33,7 +33,7 @@ func (o allocation) warnOfSlips(a *cli.App, cmd *cobra.Command, c *client.Client
 	}
 	unit := strings.Join(args[2:], "")
 	switch {
-	case cmd.Flags().Changed("resource"):
+	case cmd.Flags().Changed("resource"), o.resource != string(accounting.Monetary):
 	case accounting.IsBareHours(unit): // the node refuses it
 		unit, slips = "core-hours", append(slips, "hours may be core-hours or GPU-hours")
 	case len(existing) > 0 && !slices.ContainsFunc(existing, func(b client.Budget) bool { return isIn(b, unit) }) && !isHoursBeside(existing, unit):
@@ -48,6 +48,15 @@ func (o allocation) warnOfSlips(a *cli.App, cmd *cobra.Command, c *client.Client
 		return
 	}
 	fmt.Fprintf(a.Err, "warning: %s. Did you mean:\n  %s\n", strings.Join(slips, "; "), corrected(cmd, meant, args[1], unit, period)) // unwrapped, for pasting
+}
+
+// warnOfOtherDates names the grants of a period that an order for new dates has left as they were.
+func warnOfOtherDates(a *cli.App, cmd *cobra.Command, changed client.Budget, grants []client.Budget) {
+	for _, b := range grants {
+		if b.BudgetID != changed.BudgetID && (b.Start != changed.Start || b.End != changed.End) && !cmd.Flags().Changed("resource") && !cmd.Flags().Changed("key") {
+			fmt.Fprintf(a.Err, "its %s keep their dates. To change those too:\n  %s\n", b.UnitName(), corrected(cmd, b.Owner, "0", unitWords(b.BudgetID), ""))
+		}
+	}
 }
 
 // likelyPeriod returns another period than today's, if that seems to be meant.

@@ -15,6 +15,7 @@ import (
 	"starling/api/cost"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/display"
 )
 
 // writeJobCSV writes a row for each run of an array, or for one job.
@@ -55,6 +56,9 @@ func writeJobsCSV(ctx context.Context, a *cli.App, c *client.Client, list *ivoa.
 	}
 	if err := export.WriteRows(a.Out, rows); err != nil {
 		return err
+	}
+	if a.Proposal != "" && slices.ContainsFunc(list.Sessions, func(s *ivoa.Session) bool { return s.Array != nil }) {
+		cli.Say(a.Err, "an array's row has no cost; add --part-of ARRAY for its runs, or see `starling statement --proposal %s -o csv`", display.ShellWord(a.Proposal))
 	}
 	if silent := warnings(list.Messages); len(silent) > 0 {
 		printMessages(a, silent)

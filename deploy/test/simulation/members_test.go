@@ -35,6 +35,7 @@ func TestALimitForANameThatNobodyHasRunUnderIsNotTakenForAMembers(t *testing.T) 
 		assert.Contains(t, f.b.do(pia, "limit ben 0.1 core-hours"), "Ben Ng (7f3a) in P-1 may use 0.1 core-hours")
 		f.c.refusesWith(benNg, "can't pay", "run --detach --for 1h -- true")
 		assert.Regexp(t, `member:P-1/ben 2026A core-hours hard 1 0 0 1 waits for a first job under this id`, oneLine(f.a.do(pia, "budgets")))
+		assert.Contains(t, oneLine(f.b.try(pia, "limit ben none").err), "ben could be Ben Ng (7f3a), or the id ben, which has a limit; write user:7f3a or user:ben")
 		assert.Contains(t, f.b.do(pia, "limit user:ben none"), "ben in P-1 has no limit")
 		f.c.refusesWith(benNg, "can't pay", "run --detach --for 1h -- true")
 

@@ -245,6 +245,7 @@ func amendGrants(t *testing.T, student string, withLogins func(*config.Config)) 
 		eleventh, second := user{User: "9b02", Proposal: "P-11"}, user{User: "e5d7", Proposal: "P-2"}
 		assert.Contains(t, enter("P-1,Deep field,Pia,10,2026-02-01,2026-07-31\nP-2,Pulsars,Raj,5,2026-01-01,2026-06-30\nP-011,Maps,Li,5,2026-02-01,2026-07-31"), "P-011")
 		f.c.refusesWith(eleventh, "proposal:P-11 has no grant", "run --detach -- true")
+		assert.Contains(t, f.c.do(eleventh, "budgets -o json"), "a proposal needs one")
 
 		assert.Contains(t, f.c.do(pia, "limit 7f3a 0.1"), "waits for a first job under this id")
 		f.b.refusesWith(benNg, "can't pay", "run --detach --for 1h -- true")
@@ -265,12 +266,13 @@ func amendGrants(t *testing.T, student string, withLogins func(*config.Config)) 
 		assert.Equal(t, 4, books.auditFinalReport(f.b))
 		var grants []string
 		for _, row := range f.c.csv(secretary, "budgets --by site") {
-			grants = append(grants, strings.Join([]string{row["owner"], row["name"], row["investigator"], row["period"], row["granted"]}, ","))
+			grants = append(grants, strings.Join([]string{row["owner"], row["name"], row["investigator"], row["period"], row["granted"], row["state"], row["lastDay"]}, ","))
 		}
 		assert.Equal(t, []string{
-			"proposal:P-011,Maps,Li,2026A,0", "proposal:P-1,Deep field,Pia,2026A,10", "proposal:P-11,Maps,Li,2026A,5", "proposal:P-2,Pulsars,Raj,2026A,0",
+			"proposal:P-011,Maps,Li,2026A,0,open,2026-07-31", "proposal:P-1,Deep field,Pia,2026A,10,open,2026-12-31",
+			"proposal:P-11,Maps,Li,2026A,5,open,2026-07-31", "proposal:P-2,Pulsars,Raj,2026A,0,withdrawn,2026-06-30",
 		}, grants)
 		assert.Len(t, f.c.csv(pia, "jobs --proposal P-1"), 4)
-		assert.Contains(t, oneLine(f.a.try(secretary, "report").err), "P-2 has used 0.0667 of 0 core-hours, from 2026-01-01 to 2026-06-30")
+		assert.Contains(t, oneLine(f.a.try(secretary, "report").err), "the grant of P-2 is from 2026-01-01 to 2026-06-30, and has used 0.0667 of 0 core-hours")
 	}, withLogins, withManagers, func(c *config.Config) { c.Auth.Proofs, c.Auth.ManagersThroughPeers = false, true })
 }

@@ -67,7 +67,7 @@ func TestATotalOfZeroWithdrawsAGrantThatIsUsed(t *testing.T) {
 		job := f.b.submit(alice, "--site b --for 1h -- sim fit 6m")
 		f.awaitStart("fit")
 		f.settle()
-		f.b.refusesWith(secretary, "a total of 0 withdraws it", "allocate %s --reason TAC", table("0.5"))
+		f.b.refusesWith(secretary, "a total of 0 in a table withdraws it", "allocate %s --reason TAC", table("0.5"))
 		assert.Contains(t, f.b.do(secretary, "allocate %s --reason TAC", table("0")), "withdrawn")
 		assert.Contains(t, f.c.try(secretary, "allocate %s --reason TAC", table("0")).err, "nothing to change")
 		f.b.await(alice, job, "COMPLETED")
@@ -83,8 +83,12 @@ func TestATotalOfZeroWithdrawsAGrantThatIsUsed(t *testing.T) {
 		assert.Contains(t, f.a.try(secretary, "allocate %s --reason TAC", f.file("export.csv", f.a.do(secretary, "budgets -o csv"))).err, "nothing to change")
 		f.a.refusesWith(secretary, "no grant that is in force or to come", "allocate proposal:P-1 --resume --reason test")
 
-		f.a.do(secretary, "allocate %s --reason TAC", table("2"))
+		f.a.refusesWith(secretary, "no such allocation", "limit bob 50%% --proposal P-1")
+		f.a.do(secretary, "allocate proposal:P-1 0 core-hours --soft --reason test")
+		f.a.refusesWith(alice, "is withdrawn", "run --detach --for 1m -- true")
+		assert.Contains(t, f.a.try(secretary, "allocate %s --reason TAC", table("2")).err, "opens a withdrawn grant again")
 		f.b.await(alice, f.b.submit(alice, "--for 1m -- sim fit 1s"), "COMPLETED")
+		assert.Contains(t, oneLine(f.a.try(secretary, "allocate %s --reason TAC", table("0")).err), "a soft limit of 0 doesn't withdraw the grant")
 	})
 }
 
@@ -153,5 +157,28 @@ func TestARefusalForMoneyIsSaidOnceInRoundFiguresAndDays(t *testing.T) {
 		assert.Equal(t, "NO: nothing can be offered, because ✗ bob in P-1 can't pay 2 core-hours: the limit is 1 core-hours, of which 0.00694 are used "+
 			"and 0 reserved for jobs. A manager of the proposal can raise it", oneLine(f.b.try(bob, "offers --for 2h").err))
 		assert.Contains(t, oneLine(f.b.try(alice, "offers --start 2026-03-04").err), "is valid from 1 February 2026 to 2 March 2026, but")
+	}, withManagers)
+}
+
+func TestTheAmountZeroExtendsAGrantAndSaysWhatItLeaves(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(secretary, "allocate %s --reason TAC", f.file("grants.csv", "proposal,core-hours,GPU-hours\nP-1,10,1"))
+		said := oneLine(f.a.try(secretary, "allocate proposal:P-1 0 --last-day 2026-09-30 --reason late").err)
+		assert.Contains(t, said, "its GPU-hours keep their dates. To change those too: starling allocate proposal:P-1 0 GPU-hours --last-day 2026-09-30")
+		var lastDays []string
+		for _, row := range f.a.csv(secretary, "budgets") {
+			lastDays = append(lastDays, row["resource"]+" "+row["lastDay"])
+		}
+		assert.Equal(t, []string{"core-hours 2026-09-30", "GPU-hours 2026-07-31"}, lastDays)
+		assert.Contains(t, oneLine(f.a.try(secretary, "allocate proposal:P-1 0 core-hours --reason withdrawn").err), "adding 0 doesn't withdraw a grant")
+	})
+}
+
+func TestALimitThatIsTooLowNamesTheLowest(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(secretary, "allocate proposal:P-1 10 core-hours --reason TAC")
+		f.a.submit(bob, "--start now+1h --for 2h -- true")
+		f.settle()
+		f.a.refusesWith(pia, "the limit can't be below the 2 core-hours that are used, or reserved for jobs", "limit bob 1")
 	}, withManagers)
 }

@@ -50,7 +50,7 @@ func TestTheFinalReportAddsUpAfterARefundAndAClosing(t *testing.T) {
 		assertSeconds(secretary, map[string]map[string]float64{"proposal:P-1": team, "programme:surveys": team, "user:alice": {"used": 180, "c": 180}})
 		assertSeconds(bob, map[string]map[string]float64{"proposal:P-1": team})
 		assertSeconds(carol, nil)
-		assert.Regexp(t, `^owner,name,investigator,period,resource,unit,granted,used,a,b,archived\s+proposal:P-1,,'=Ann,2026A,core-hours,h,10,`,
+		assert.Regexp(t, `^owner,name,investigator,period,resource,unit,granted,used,a,b,archived,firstDay,lastDay,state\s+proposal:P-1,,'=Ann,2026A,core-hours,h,10,`,
 			f.a.do(pia, "budgets --by site -o csv"))
 		assert.Contains(t, oneLine(f.a.do(pia, "budgets --by site")), "by site: a 0.1")
 
@@ -105,7 +105,7 @@ func TestAGrantThatBeginsBeforeItsSemesterIsFoundByEveryReport(t *testing.T) {
 		assert.Contains(t, f.a.do(secretary, "statement --proposal P-2"), "statement of proposal:P-2 for 2026A")
 		for _, format := range []string{"table", "csv", "json"} {
 			said := oneLine(f.a.try(secretary, "report --period 2026B -o %s", format).err)
-			assert.Contains(t, said, "P-1 has used 0.1 of 10 core-hours, from 2026-03-01 to 2026-12-31", format)
+			assert.Contains(t, said, "the grant of P-1 is from 2026-03-01 to 2026-12-31, and has used 0.1 of 10 core-hours", format)
 			assert.NotContains(t, said, "P-2", format)
 		}
 	}, withManagers)
@@ -123,6 +123,9 @@ func TestAManagersTableOfJobsHasHerTeamsCosts(t *testing.T) {
 			assert.Empty(t, team[0][column], "it is still running")
 			assert.Equal(t, own[column], team[1][column])
 		}
+		f.a.submit(bob, "--array 1-2 -- sim fit 1s")
+		assert.Contains(t, oneLine(f.a.try(pia, "jobs --proposal P-1 -o csv").err), "an array's row has no cost")
+		assert.Contains(t, oneLine(f.a.try(alice, "charges --by user").err), "to see the members of a proposal")
 	}, withManagers)
 }
 
