@@ -49,7 +49,7 @@ AT_ONCE = $$((2 * $$(getconf _NPROCESSORS_ONLN)))
 GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 30m $(TESTFLAGS)
 # The packages of LAUNCHERS and INTEROP_LAUNCHERS test programs that they start. The race detector would see only their own code,
 # and a result that Go has cached in another checkout would be of another program.
-LAUNCHERS = ./deploy/test/drills ./deploy/test/program ./deploy/test/typed ./deploy/test/upkeep
+LAUNCHERS = ./deploy/test/drills ./deploy/test/program ./deploy/test/typed ./deploy/test/software ./deploy/test/upkeep
 PROCESSES = $(LAUNCHERS) ./deploy/test/faults ./node/executor/process ./node/executor/shim/procs
 SIMULATION = ./deploy/test/simulation
 # $(call all_but,PACKAGES,FIRST) lists all other packages, beginning with FIRST.
@@ -219,11 +219,11 @@ lint:
 	done
 	@command -v tsc >/dev/null || { echo "tsc is missing: apt-get install node-typescript"; exit 1; }
 	tsc --allowJs --strict --noEmit --target es2022 --moduleResolution node $(TYPED_SCRIPTS)
-	flake8 --max-line-length 140 node/workflow/driver node/workflow/snakemake federation/mail/testdata node/executor/process/testdata node/executor/work deploy/test/workflows/python deploy/test/portals cmd/starling-sim
+	flake8 --max-line-length 140 node/workflow/driver node/workflow/snakemake federation/mail/testdata node/executor/process/testdata node/executor/work node/executor/installer deploy/test/workflows/python deploy/test/portals cmd/starling-sim
 	mypy --cache-dir=/dev/null --disable-error-code import --disallow-untyped-defs cmd/starling-sim/internal/bench
 	mypy --cache-dir=/dev/null --disable-error-code import --follow-imports=skip --disallow-untyped-defs node/workflow/driver
 	mypy --cache-dir=/dev/null --disallow-untyped-defs node/workflow/snakemake
-	mypy --cache-dir=/dev/null --disallow-untyped-defs node/executor/work/sitecustomize.py node/executor/work/install.py
+	mypy --cache-dir=/dev/null --disallow-untyped-defs node/executor/work/sitecustomize.py node/executor/installer/script
 	flake8 --max-line-length 140 api/python deploy/examples/catalogue
 	mypy --cache-dir=/dev/null --strict deploy/examples/catalogue
 	mypy --cache-dir=/dev/null --strict --no-warn-unused-ignores --enable-incomplete-feature=Unpack api/python/starling

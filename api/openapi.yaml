@@ -3509,7 +3509,19 @@ components:
               type: string
               description: >-
                 The Python packages that the site installs for the program, as the text of a requirements.txt that names
-                no other file. Not for the step of a task, nor for several machines.
+                no other file, unless there is an `installation`. Not for the step of a task, nor for several machines.
+            installation:
+              type: object
+              description: >-
+                What the site needs if the requirements aren't a plain list for pip. They may then name the data that are mounted
+                in `/.requirements/files`, such as wheels, and the directories of source code in `/.requirements/projects`.
+              required: [installer]
+              properties:
+                installer: {type: string, enum: [pip, uv, conda], description: "uv installs the uv.lock and pyproject.toml in `/.requirements/files`."}
+                constraints: {type: string, description: "The text of a constraints file for pip."}
+                channels: {type: array, items: {type: string}, description: "Of conda. The site must allow all of them."}
+                packages: {type: array, items: {type: string}, description: "Of conda, such as python=3.12. The requirements are installed after them."}
+                reinstall: {type: boolean, description: "Builds the environment anew; for an array, once at each site."}
             stdin: {$ref: "#/components/schemas/Stdin"}
             workdir: {$ref: "#/components/schemas/Workdir"}
             stdout: {$ref: "#/components/schemas/Stdout"}
@@ -3806,6 +3818,9 @@ components:
         machines: {type: array, maxItems: 100, items: {$ref: "#/components/schemas/Capacity"}, description: "The sizes of its machines, if the capacity is that of several: one of them has to hold a session. Absent: one session can have all of the capacity."}
         windows: {type: array, items: {$ref: "#/components/schemas/Window"}, description: "When it works; none: always."}
         noRequirements: {type: string, description: "Why it lacks the kind urn:starling:executable:requirements-1.0, in one line for users who name Python packages."}
+        installerFault: {type: boolean, description: "Makes noRequirements a warning for the site's operators."}
+        noUV: {type: string, description: "Why it lacks the kind urn:starling:executable:uv-lock-1.0."}
+        noConda: {type: string, description: "Why it lacks the kind urn:starling:executable:conda-environment-1.0."}
         noFabric: {type: string, description: "Why it can never run sessions on several machines, in one line for users who ask for them."}
         fabric:
           type: object
@@ -4182,6 +4197,10 @@ components:
         connector: {$ref: "#/components/schemas/Endpoint"}
         step: {$ref: "#/components/schemas/ReportedStep"}
         machine: {type: object, properties: {name: {type: string}, size: {$ref: "#/components/schemas/Capacity"}}, description: "Where a program has started, if the executor has several machines."}
+        packages:
+          type: string
+          enum: [installing, ready, reused, warning]
+          description: Makes a log line a message of the job about its requirements. `installing` holds until the next such line.
         consent:
           description: Makes a log line the reply to `proposedSeconds`. The message of a refusal says why.
           type: object
@@ -4316,6 +4335,17 @@ components:
             inputs: {type: object, additionalProperties: {type: string}, description: "The SHA-256 of what each action has fetched, by its id."}
             images: {type: object, additionalProperties: {type: string}, description: "The digest of the image that each action has run, as sha256:HEX."}
             packages: {type: array, maxItems: 2000, items: {type: string}, description: "What was installed for the requirements of a process, each as NAME==VERSION."}
+            origins:
+              type: object
+              description: Which code some of the packages have, by the texts in `packages`.
+              additionalProperties:
+                type: object
+                properties:
+                  url: {type: string, description: "Without a password. Absent for a package from an index or a channel."}
+                  revision: {type: string, description: "The branch or tag that was asked for."}
+                  commit: {type: string}
+                  sha256: {type: string}
+                  build: {type: string, description: "Of a conda package."}
             repoDigests: {type: object, additionalProperties: {type: array, maxItems: 16, items: {type: string}}, description: "All digests by which registries know each of these images."}
         warnings: {type: array, items: {type: string}, description: "For the job's user, who gets the first five if the attempt has completed."}
         checkpointError: {type: string, description: "Why the checkpoint of a preempted attempt was not saved. Its user is told."}

@@ -78,6 +78,9 @@ func idleness(tx *engine.Tx, pools *booking.Service) (list []string) {
 		if directory := e.Registration.Shared; directory != nil && directory.Lacks != "" {
 			list = append(list, fmt.Sprintf("the shared directory at executor %s: %s", text.Line(e.Registration.Name, maxTrouble), directory.Lacks))
 		}
+		if e.Registration.InstallerFault {
+			list = append(list, fmt.Sprintf("executor %s can't install Python packages: %s", text.Line(e.Registration.Name, maxTrouble), text.Line(e.Registration.NoRequirements, maxTrouble)))
+		}
 		if trouble := text.Line(e.Registration.Trouble, maxTrouble); trouble != "" {
 			list = append(list, fmt.Sprintf("executor %s: %s", text.Line(e.Registration.Name, maxTrouble), trouble))
 		}

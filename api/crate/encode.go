@@ -195,9 +195,10 @@ func (e *encoder) addAction(j *Job) {
 }
 
 func (e *encoder) addPrograms(action *entity, j *Job) {
-	var names, lines, packages []string
+	var names, lines []string
+	var packages refs
 	for _, p := range j.Programs {
-		packages = append(packages, p.Packages...)
+		packages = append(packages, e.addPackages(p)...)
 		names, lines = append(names, p.Name), append(lines, commandLine(p.Command))
 		for _, name := range slices.Sorted(maps.Keys(p.Environment)) {
 			action.Environment = append(action.Environment, e.addValue(name, p.Environment[name]))
@@ -207,20 +208,6 @@ func (e *encoder) addPrograms(action *entity, j *Job) {
 		}
 	}
 	action.Description, action.Instrument = strings.Join(lines, "\n"), refs{e.addSoftware(strings.Join(names, ", "), packages)}
-}
-
-// addSoftware adds a program with the Python packages that were installed for it.
-func (e *encoder) addSoftware(name string, packages []string) ref {
-	const kind = "SoftwareApplication"
-	if len(packages) == 0 {
-		return e.addNamed(kind, name)
-	}
-	program := &entity{ID: localID("program", name, strings.Join(packages, " ")), Type: kind, Name: name}
-	for _, text := range packages {
-		name, version, _ := strings.Cut(text, "==")
-		program.SoftwareRequirements = append(program.SoftwareRequirements, e.add(&entity{ID: localID("package", text), Type: kind, Name: name, Version: version}))
-	}
-	return e.add(program)
 }
 
 // commandLine quotes a command for a shell.

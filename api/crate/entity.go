@@ -63,7 +63,8 @@ type entity struct {
 	Value              any    `json:"value,omitzero"`
 	UnitText           string `json:"unitText,omitempty"`
 
-	SoftwareRequirements refs `json:"softwareRequirements,omitzero"`
+	SoftwareRequirements refs   `json:"softwareRequirements,omitzero"`
+	DownloadURL          string `json:"downloadUrl,omitempty"`
 
 	IsBasedOn refs `json:"isBasedOn,omitzero"`
 	HasPart   refs `json:"hasPart,omitzero"`

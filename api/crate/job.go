@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/api/submit"
 )
@@ -71,7 +72,8 @@ type Program struct {
 	Digest      string            `json:"digest,omitempty"`
 	RepoDigests []string          `json:"repoDigests,omitempty"` // all that the image has, if the site has reported them
 	// Packages were installed for its requirements, each as NAME==VERSION.
-	Packages []string `json:"packages,omitempty"`
+	Packages []string                   `json:"packages,omitempty"`
+	Origins  map[string]despatch.Origin `json:"origins,omitempty"` // of some of them
 	// The parts of Image are parsed by the node, since the parser would slow the start of the client.
 	Registry   string `json:"registry,omitempty"`
 	Repository string `json:"repository,omitempty"`

@@ -99,8 +99,8 @@ func (e *encoder) pinImages(request *ivoa.ExecutionRequest, runs []*Job) (unpinn
 		digests = slices.Compact(digests)
 		container, _ := program.(*ivoa.DockerContainer)
 		switch process, isProcess := program.(*ivoa.Process); {
-		case isProcess && process.Requirements != "" && pinPackages(process, runs):
-			unpinned = append(unpinned, "the site's Python and other software; only the packages' versions are pinned")
+		case isProcess && process.Installs() && haveSamePackages(runs):
+			unpinned = append(unpinned, pinPackages(process, firstWithPackages(runs))...)
 		case isProcess:
 			unpinned = append(unpinned, "the site's installed software, since the job has no image")
 		case len(digests) > 1:
@@ -112,25 +112,6 @@ func (e *encoder) pinImages(request *ivoa.ExecutionRequest, runs []*Job) (unpinn
 		}
 	}
 	return unpinned
-}
-
-// pinPackages adds the installed versions to the requirements, and reports whether all runs had the same.
-func pinPackages(p *ivoa.Process, runs []*Job) bool {
-	var pins []string
-	for _, run := range runs {
-		if len(run.Programs) > 0 && len(run.Programs[0].Packages) > 0 {
-			pins = append(pins, strings.Join(run.Programs[0].Packages, "\n")+"\n")
-		}
-	}
-	pins = slices.Compact(pins)
-	if len(pins) != 1 {
-		return false
-	}
-	// Hashes pin all packages already, and pip then refuses a line without one.
-	if !strings.Contains(p.Requirements, "--hash") && !strings.HasSuffix(p.Requirements, pins[0]) {
-		p.Requirements = strings.TrimSuffix(p.Requirements, "\n") + "\n" + pins[0]
-	}
-	return true
 }
 
 func hasDigest(location string) bool { return strings.Contains(location, "@sha256:") }

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Provenance is what only the executor knows about how results were made. All maps are by the id of an action.
+// Provenance is what only the executor knows about how results were made. The first three maps are by the id of an action.
 type Provenance struct {
 	// Inputs are the SHA-256 of what was fetched: a file, or the archive of a directory.
 	Inputs map[string]string `json:"inputs,omitempty"`
@@ -18,6 +18,8 @@ type Provenance struct {
 	RepoDigests map[string][]string `json:"repoDigests,omitempty"`
 	// Packages are what was installed for the requirements of a process, each as NAME==VERSION.
 	Packages []string `json:"packages,omitempty"`
+	// Origins say more of some of the Packages, by these texts.
+	Origins map[string]Origin `json:"origins,omitempty"`
 }
 
 // maxActionID is in bytes.
@@ -43,7 +45,7 @@ func (p Provenance) Check() error {
 			return fmt.Errorf(`repoDigests must map the ids of actions to at most %d digests: "sha256:" and 64 hexadecimal digits`, MaxRepoDigests)
 		}
 	}
-	return checkPackages(p.Packages)
+	return checkPackages(p.Packages, p.Origins)
 }
 
 // IsDigest reports whether a text is the digest of an image.

@@ -61,6 +61,11 @@ type Registration struct {
 	NoFabric string `json:"noFabric,omitempty"`
 	// NoRequirements says, for users who name Python packages, why it lacks KindRequirements.
 	NoRequirements string `json:"noRequirements,omitempty"`
+	// InstallerFault says that this is a fault for its operators to mend, and no choice of theirs.
+	InstallerFault bool `json:"installerFault,omitzero"`
+	// NoUV and NoConda say likewise why it lacks KindUV and KindConda.
+	NoUV    string `json:"noUV,omitempty"`
+	NoConda string `json:"noConda,omitempty"`
 	// Windows are the times in which it works; none means always.
 	Windows []Window `json:"windows,omitempty"`
 	// Expected is what it expects to have free, where others use its machines too: from

@@ -59,6 +59,8 @@ type Update struct {
 	Step *Step `json:"step,omitempty"`
 	// Consent makes a log line the reply to UpdatesAnswer.ProposedSeconds. The Message of a refusal says why.
 	Consent *Consent `json:"consent,omitempty"`
+	// Packages makes a log line a message for the user about the job's requirements: see PackagesInstalling.
+	Packages string `json:"packages,omitempty"`
 	// Machine is where a program has started, if the executor has several.
 	Machine Machine `json:"machine,omitzero"`
 }

@@ -52,7 +52,8 @@ type Process struct {
 	// STARLING_PORT_8888 tell.
 	Network *DockerNetwork `json:"network,omitempty"`
 	// Requirements are the Python packages that the site installs for it, as the text of a requirements.txt.
-	Requirements string `json:"requirements,omitempty"`
+	Requirements string        `json:"requirements,omitempty"`
+	Installation *Installation `json:"installation,omitempty"`
 	Setting
 }
 

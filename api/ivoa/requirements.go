@@ -14,44 +14,67 @@ import (
 const MaxRequirementsBytes = 512 << 10
 
 // CheckRequirements says why no site would install from the text of a requirements file.
-func CheckRequirements(text string) error {
+func CheckRequirements(text string, hasUploads bool) error {
 	if len(text) > MaxRequirementsBytes {
 		return fmt.Errorf("the requirements have more than %d KiB", MaxRequirementsBytes>>10)
 	}
+	if !utf8.ValidString(text) || strings.ContainsFunc(text, func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }) {
+		return errors.New("the requirements are not UTF-8 text")
+	}
 	for line := range strings.Lines(text) {
-		if err := CheckRequirement(strings.TrimSpace(line)); err != nil {
-			return err
+		line = WithoutComment(line)
+		if !NamesFile(line) || hasUploads && strings.Contains(line, RequiredUploads+"/") {
+			continue
 		}
+		return fmt.Errorf("%.80q names a file, which the site doesn't have: `starling run --requirements FILE` uploads it", line)
 	}
 	return nil
 }
 
-// CheckRequirement refuses a line that names a file. A site keeps what it has installed by the text alone, so it would miss
-// that file's changes. All other mistakes are left to pip.
-func CheckRequirement(line string) error {
-	if !utf8.ValidString(line) || strings.ContainsFunc(line, func(r rune) bool { return unicode.IsControl(r) && r != '\t' }) {
-		return errors.New("the requirements are not UTF-8 text")
+// WithoutComment returns what pip reads of a line.
+func WithoutComment(line string) string {
+	for i := range len(line) {
+		if line[i] == '#' && (i == 0 || line[i-1] == ' ' || line[i-1] == '\t') {
+			return strings.TrimSpace(line[:i])
+		}
 	}
-	words := strings.Fields(line)
-	if len(words) == 0 || line[0] == '#' {
-		return nil
-	}
-	hasPrefix := func(prefixes ...string) bool {
-		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(line, prefix) })
-	}
-	isLocal := !strings.Contains(line, "://")
-	isArchive := strings.HasSuffix(words[0], ".whl") || strings.HasSuffix(words[0], ".tar.gz") || strings.HasSuffix(words[0], ".zip")
-	isPath := isArchive || hasPrefix(".", "-e", "--editable", "-f", "--find-links") || strings.Contains(words[0], "/") || strings.Contains(line, "@")
-	switch {
-	case strings.Contains(line, "@ file:"):
-		return fmt.Errorf("%.80q names a file of your machine: `pip list --format=freeze` writes versions instead", line)
-	case isLocal && hasPrefix("-r", "--requirement", "-c", "--constraint"):
-		return fmt.Errorf("%.80q names another file: put its lines in its place", line)
-	case strings.Contains(line, "file:"), isLocal && isPath:
-		return fmt.Errorf("%.80q is a path, but sites install only by name or URL: leave it out, and send your own code with --workdir (and --env PYTHONPATH=src if it is in src)", line)
-	}
-	return nil
+	return strings.TrimSpace(line)
 }
+
+// NamesFile reports whether a line of a requirements file has a path. A site would miss the changes of a file that isn't
+// uploaded. All other mistakes are left to pip.
+func NamesFile(line string) bool {
+	words := strings.Fields(line)
+	if len(words) == 0 {
+		return false
+	}
+	hasPrefix := slices.ContainsFunc([]string{".", "-e", "--editable", "-f", "--find-links", "-r", "--requirement", "-c", "--constraint"},
+		func(prefix string) bool { return strings.HasPrefix(line, prefix) })
+	isArchive := strings.HasSuffix(words[0], ".whl") || strings.HasSuffix(words[0], ".tar.gz") || strings.HasSuffix(words[0], ".zip")
+	isPath := isArchive || hasPrefix || strings.Contains(words[0], "/") || strings.Contains(line, "@")
+	return strings.Contains(line, "file:") || isPath && !strings.Contains(line, "://")
+}
+
+// VariablesIn returns the names that requirements have as ${NAME}, which pip replaces.
+func VariablesIn(requirements string) (names []string) {
+	for _, part := range strings.Split(requirements, "${")[1:] {
+		name, _, isClosed := strings.Cut(part, "}")
+		if isClosed && name != "" && strings.Trim(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") == "" {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// The kinds of a job's messages about its packages. It has the first only while they are being installed.
+const (
+	MessageInstalling = "urn:starling:message:installing"
+	MessagePackages   = "urn:starling:message:packages"
+)
+
+// IsInstalling reports whether a message says that its job's packages are being installed.
+func (m Message) IsInstalling() bool { return m.Kind == MessageInstalling }
 
 // OwnDirectory has what Starling itself mounts in a job, such as the environment for its requirements.
 const OwnDirectory = "/.starling"

@@ -135,8 +135,8 @@ func (l Left) Reason() scheduling.Reason {
 		if lacks == despatch.KindGangProcess || lacks == despatch.KindGangContainer {
 			return because("it runs no jobs on several machines, or none of this kind")
 		}
-		if lacks == despatch.KindRequirements {
-			return because("it can't install Python packages; ask its own node for the reason")
+		if despatch.IsInstallerKind(lacks) {
+			return because("it can't install {what}; ask its own node for the reason", "what", despatch.InstalledBy(lacks))
 		}
 		if lacks == despatch.KindChanges {
 			return because("it can't pass on a directory or copy a writable input: --fresh-workdir starts from your own files, and an input without :rw needs no copy")

@@ -51,7 +51,7 @@ func Default(dev bool) Config {
 		Results: Results{AtOnce: 16, Patience: 48 * time.Hour},
 		Executor: Executor{
 			Process:    Process{Bubblewrap: "auto", OutputRetention: 7 * 24 * time.Hour, Network: true},
-			Python:     Python{Space: 40 * GiB},
+			Python:     Python{Channels: []string{"conda-forge"}, Space: 40 * GiB},
 			Docker:     Docker{Pull: true, Network: "open", Connectors: true, Processes: 4096, OutputRetention: 7 * 24 * time.Hour, ImageRetention: 7 * 24 * time.Hour},
 			Kubernetes: Kubernetes{GPU: "nvidia.com/gpu", GPULabel: "nvidia.com/gpu.product", Pulling: 10 * time.Minute, OutputRetention: 7 * 24 * time.Hour},
 			Skaha:      Skaha{OutputRetention: 7 * 24 * time.Hour},

@@ -34,6 +34,7 @@ class Options(TypedDict, total=False):
     name: str
     image: PathLike
     requirements: PathLike
+    reinstall: bool
     cores: Amount
     memory: Amount
     storage: Amount
@@ -111,8 +112,8 @@ HEADERS = {
     "proposal": ("Starling-Proposal", None),
 }
 AFTER_OFFERS = ("pick", "detach", "quiet", "verbose", "download", "sync")
-FOR_THE_PROGRAM = ("each", "files_per_run", "values", "key", "after_each", "requirements", "script_only", "stdin", "params", "engine",
-                   "resume", "notebook", "idle")
+FOR_THE_PROGRAM = ("each", "files_per_run", "values", "key", "after_each", "requirements", "reinstall", "script_only", "stdin", "params",
+                   "engine", "resume", "notebook", "idle")
 
 _REPEATABLE = ("attribute", "data", "output", "env", "notify", "notify_on", "array", "each", "values", "after", "after_any", "after_each",
                "site", "retry_on")

@@ -27,7 +27,7 @@ var topics = []topic{
 	{"Policy check", "groups=NAMES issuer=URL at=TIME"},
 	{"More resources", "storage=SIZE gpu-model=MODEL attribute=KEY=VALUE"},
 	{"Site, start and cost", "site=NAMES start=TIME priority=LEVEL max-cost=AMOUNT placement=RULE pick=OFFER"},
-	{"Input and results", "env=NAME=VALUE stdin script-only requirements=FILE output=DIR sync crate share"},
+	{"Input and results", "env=NAME=VALUE stdin script-only requirements=FILE reinstall output=DIR sync crate share"},
 	{"Arrays and dependencies", "array=INDICES values=LIST files-per-run=N max-failures=N after=JOBS after-any=JOBS after-each=ARRAYS fresh-workdir"},
 	{"Several machines", "machines=N mpi dask ranks=N"},
 	{"Restarts", "retries=N retry-on=STATUSES retry-with-more=N requeue no-restart key=TEXT"},

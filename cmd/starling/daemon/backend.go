@@ -116,7 +116,7 @@ func newProcess(c config.Config, area string, client *despatch.Client, log *slog
 		Shared:      sharing(backend.Attempts),
 		Engines:     findEngines(c, backend.Trial(), backend.SamePaths()),
 	}
-	registerRequirements(&registration, backend.NoPython)
+	backend.Area.Python.Register(&registration, backend.NoPython)
 	if capacity.GPUs > 0 {
 		registration.Trouble = backend.CheckGPUs(context.Background())
 	}
@@ -131,15 +131,6 @@ func newProcess(c config.Config, area string, client *despatch.Client, log *slog
 	return backend, registration, nil
 }
 
-// registerRequirements adds that an executor installs Python packages, or why it doesn't.
-func registerRequirements(r *despatch.Registration, whyNot error) {
-	if whyNot != nil {
-		r.NoRequirements = whyNot.Error()
-		return
-	}
-	r.Kinds = append(r.Kinds, despatch.KindRequirements)
-}
-
 // processOptions say how programs run, wherever they do.
 func processOptions(c config.Config, log *slog.Logger) process.Options {
 	p := c.Executor.Process
@@ -150,7 +141,7 @@ func processOptions(c config.Config, log *slog.Logger) process.Options {
 	return process.Options{
 		Sandbox: sandbox, Images: p.Images, Grace: c.Sessions.Grace, UnshareNetwork: !p.Network, Retention: p.OutputRetention, Logger: log,
 		Hidden: []string{c.Shared.Directory}, Visible: p.Visible, Environment: p.Environment, FUSE: p.FUSE,
-		Python: work.Python{Index: c.Executor.Python.Index, Space: int64(c.Executor.Python.Space)},
+		Python: work.Python{Index: c.Executor.Python.Index, Channels: c.Executor.Python.Channels, Space: int64(c.Executor.Python.Space)},
 		Gang:   process.GangOptions{Networks: c.Executor.Machines.Networks, Open: !c.Executor.Machines.Private},
 	}
 }

@@ -100,9 +100,9 @@ func openSlurm(c config.Config, area string, log *slog.Logger) (batch.Options, d
 	programs.Shim = []string{"/proc/self/exe", "shim"}
 	noPython := errors.New("that is turned off for its cluster (executor.slurm.python)")
 	if s.Python {
-		programs.Python.Version, noPython = process.NewTrial(programs).Python(context.Background(), programs)
+		programs.Python.Abilities, noPython = process.NewTrial(programs).Python(context.Background(), programs)
 	}
-	registerRequirements(&registration, noPython)
+	programs.Python.Register(&registration, noPython)
 	if s.Workflows {
 		registration.Engines = findEngines(c, process.NewTrial(programs), c.Executor.Process.Bubblewrap != "never")
 	}

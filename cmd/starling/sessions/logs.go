@@ -97,7 +97,11 @@ func (l logs) print(ctx context.Context, a *cli.App, c *client.Client, typed str
 		fmt.Fprintln(a.Err)
 	}
 	switch {
-	case err != nil || l.stderr || a.OutWidth == 0:
+	case err != nil || l.stderr:
+	case array == nil && !out.hasText && isInstalling(ctx, c, found.ID):
+		cli.Say(a.Err, "the job's packages are being installed:")
+		return c.CopyOutput(ctx, found.ID, client.Stderr, false, a.Err)
+	case a.OutWidth == 0:
 	case array != nil && !out.hasText && array.job.Array.Failed == 0:
 		cli.Say(a.Err, "the runs have no standard output; try `starling logs --stderr %s` or `starling explain %[1]s`", array.of)
 	case array != nil:
@@ -108,6 +112,11 @@ func (l logs) print(ctx context.Context, a *cli.App, c *client.Client, typed str
 		}
 	}
 	return err
+}
+
+func isInstalling(ctx context.Context, c *client.Client, id string) bool {
+	job, err := c.Session(ctx, id)
+	return err == nil && slices.ContainsFunc(messagesOf(&job.Component), ivoa.Message.IsInstalling)
 }
 
 func hasFailed(ctx context.Context, c *client.Client, id string) bool {

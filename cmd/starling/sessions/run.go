@@ -234,6 +234,11 @@ func lastErrors(ctx context.Context, c *client.Client, job *ivoa.Session) string
 		}
 		job = failed.Sessions[0]
 	}
+	if p, is := job.Executable.(*ivoa.Process); is && p.Installs() {
+		if ended, err := c.Session(ctx, job.UUID()); err != nil || ended.ExitCode == nil { // the errors are the installer's
+			return ""
+		}
+	}
 	var end lastPart
 	_ = c.CopyOutput(ctx, job.UUID(), client.Stderr, false, &end) // the job's end has been reported
 	return string(end.kept)

@@ -135,6 +135,7 @@ func (r *runs) summarise(ctx context.Context, array *ivoa.Session, told *story, 
 	for _, warning := range submission.RunWarnings(r.list, "") {
 		printMessages(a, []ivoa.Message{{Level: ivoa.LevelWarn, Text: warning}})
 	}
+	printMessages(a, r.packageMessages())
 	r.tellFailure(ctx, client.Stderr, client.Stdout)
 	tellReadOnly(a, r.list...)
 	tellNotableUsage(a, array.Phase, r.list...)
@@ -185,6 +186,7 @@ func tellDetails(a *cli.App, ctx context.Context, c *client.Client, session *ivo
 	if all == nil {
 		return err
 	}
+	printMessages(a, all.packageMessages())
 	tellUsage(a, session.Phase, all.list...)
 	if ended {
 		spent := all.spent(ctx)

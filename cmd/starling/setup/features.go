@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"starling/cmd/starling/internal/cli"
+	"starling/node/executor/installer"
 	"starling/node/executor/process"
-	"starling/node/executor/work"
 )
 
 // A feature is something in the users' manual that a new site lacks.
@@ -59,5 +59,6 @@ func tellFeatures(a *cli.App, off []feature) {
 
 // hasPython tries the check of executors, with the programs that jobs find.
 func hasPython(ctx context.Context) bool {
-	return process.NewTrial(process.Options{Sandbox: process.SandboxOff}).Command(ctx, work.CheckPython(), nil).Run() == nil
+	_, err := process.NewTrial(process.Options{Sandbox: process.SandboxOff}).Installers(ctx, installer.Order{})
+	return err == nil
 }

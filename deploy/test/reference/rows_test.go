@@ -137,7 +137,10 @@ var rows = []row{
 	{name: "Python packages", only: "slurm process", script: `
 		echo astropy >requirements.txt
 		array=$(submit --array 1-2 --requirements requirements.txt -- python -c 'import astropy; print(astropy.version)')
-		starling wait $array; says '^1: 0.1 2: 0.1 $' starling logs $array; says 'astropy==0.1' starling provenance $array`},
+		starling wait $array; says '^1: 0.1 2: 0.1 $' starling logs $array; says 'astropy==0.1' starling provenance $array
+		mkdir own; echo "import setuptools; setuptools.setup(name='own', version='1', py_modules=['own'], install_requires=['astropy'])" >own/setup.py
+		echo 'import astropy; print("own", astropy.version)' >own/own.py; echo '-e own' >requirements.txt
+		job=$(submit --reinstall --requirements requirements.txt -- python -c 'import own'); starling wait $job; says '^own 0.1' starling logs $job`},
 	{name: "an estimate", federated: true, script: `
 		says "estimate.* $SITE .*nothing is held" starling offers --estimate --for 5m -- true
 		[ -z "$(starling jobs --phase OFFERED -o json | grep '"phase"')" ] || fail "an offer is open"`},

@@ -20,6 +20,7 @@ import (
 	"starling/node/data/shared"
 	"starling/node/data/transfer"
 	"starling/node/executor"
+	"starling/node/executor/installer"
 	"starling/node/executor/work"
 )
 
@@ -46,7 +47,7 @@ const lingerTime = 10 * time.Second
 func newMachine(s *site, p *process, name, dir string, client *despatch.Client) *machine {
 	m, common := &machine{site: s, process: p, name: name}, s.config.Shared.Directory
 	o := work.Options{Root: dir, Home: true, Stager: transfer.New(transfer.Options{Node: client.Fetch, Directories: transfer.Directories{Shared: common}}), Logger: s.f.logger(p)}
-	o.Python = work.Python{Version: "sim", Space: int64(s.config.Executor.Python.Space)}
+	o.Python = work.Python{Abilities: installer.Abilities{Version: "sim", NoUV: "it has none"}, Channels: []string{"conda-forge"}, Space: int64(s.config.Executor.Python.Space)}
 	var err error
 	if common != "" {
 		o.Shared, m.shared = filepath.Join(common, shared.Jobs, name), &despatch.Shared{Directory: common}
@@ -75,9 +76,10 @@ func (m *machine) registration(addr netip.Addr) despatch.Registration {
 		Schemes: []string{despatch.SchemeSent}, MaxWalltimeSeconds: int64(m.site.walltime.Seconds()),
 		Fabric: &despatch.Fabric{Network: m.site.name, Address: addr.String()}, Engines: m.site.engines(),
 	}
-	r.NoRequirements = "that is turned off"
 	if m.Python.Space > 0 {
-		r.Kinds, r.NoRequirements = append(r.Kinds, despatch.KindRequirements), ""
+		m.Python.Register(&r, nil)
+	} else {
+		m.Python.Register(&r, errors.New("that is turned off"))
 	}
 	return r
 }
@@ -202,7 +204,7 @@ func (p *program) install(ctx context.Context, action string) (*despatch.Complet
 		return nil, executor.ErrDetached
 	}
 	if !a.State.Started(action) {
-		if err := a.Begin(action); err != nil {
+		if err := errors.Join(a.Begin(action), p.writeManifest()); err != nil {
 			return work.Failure(executor.CodeInternal, true, err), nil
 		}
 		p.site.f.note("%s/%s installs the requirements of %s", p.site.name, p.name, a.Despatch.Session.UUID)

@@ -92,7 +92,7 @@ func jobOptions() []jobOption {
 		{0.7, false, (*astronomer).inSiteDirectory},
 		{0.15, false, func(u *astronomer, s *submission) {
 			if s.machines == 1 {
-				s.flag("--requirements %s", u.sc.file(s.tag+".requirements", pick(u.dice, "astropy", s.tag)))
+				s.flag("--requirements %s", u.sc.file(s.tag+".requirements", pick(u.dice, "astropy", s.tag, branch)))
 			}
 		}},
 	}

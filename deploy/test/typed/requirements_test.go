@@ -41,6 +41,8 @@ func TestAJobGetsItsPythonPackages(t *testing.T) {
 
 func TestAFailedInstallationIsShownOnce(t *testing.T) {
 	typedAt(t, []*site{installing}, []line{
+		{typed: `starling run --requirements r.txt -- true`, files: map[string]string{"r.txt": "wcs\n./own\n", "own/setup.py": "import wcs"}, status: 1,
+			err: all(with("own imports wcs while it is built"), without("add the one with"))},
 		{typed: `starling run --name b$$ --array 1-6 --retries 2 --requirements r.txt -- true; starling logs --stderr b$$; starling explain -o json b$$; starling jobs b$$ -o csv | cut -d, -f17 | uniq`,
 			files: map[string]string{"r.txt": "fitter==9\n"}, err: once("6 runs (1-6) have FAILED: the requirements can't be installed: No matching distribution"),
 			out: all(once("ERROR: Could not find a version that satisfies the requirement fitter==9 (from versions: 1.0)"), with("Correct the file", "attempts\n1\n"))},
@@ -51,7 +53,7 @@ func TestPromise11RequirementsThatNoSiteWouldInstallAreRefused(t *testing.T) {
 	files := map[string]string{"r.txt": "wcs\n", "own.txt": "wcs\n\n-e .\n", "none.txt": "# later\n"}
 	typedAt(t, []*site{bare}, []line{
 		{typed: `starling run --requirements r.txt -- true`, files: files, status: 1, err: with("can't install Python packages: its executor doesn't use bubblewrap")},
-		{typed: `starling run --requirements own.txt -- true`, files: files, status: 2, err: with("own.txt:3", "--workdir")},
+		{typed: `starling run --requirements own.txt -- true`, files: files, status: 2, err: with("own.txt:3", "neither pyproject.toml nor setup.py", "--workdir")},
 		{typed: `starling run --requirements astropy -- true`, status: 2, err: with("no file astropy")},
 		{typed: `starling run --requirements r.txt --image python -- true`, files: files, status: 2, err: with("leave out --image")},
 		{typed: `starling run --requirements r.txt --machines 2 -- true`, files: files, status: 1, err: with("can't have requirements")},

@@ -184,6 +184,8 @@ var (
 	granting   = &site{name: "granting", flags: []string{"--config", "testdata/granting.yaml"}}
 	// It installs Python packages from the directory of wheels.
 	installing = &site{name: "installing", flags: []string{"--set", "executor.process.bubblewrap=always", "--set", "executor.process.network=false"}}
+	// Its jobs also reach the test's servers.
+	connected = &site{name: "connected", flags: sandboxed.flags}
 
 	// A node that isn't root puts its jobs into user namespaces.
 	userSandboxed = &site{name: "user-sandboxed", flags: sandboxed.flags, unprivileged: true}
@@ -219,11 +221,11 @@ func run(m *testing.M) (status int, err error) {
 	if err := os.Mkdir(filepath.Dir(program), 0o755); err != nil {
 		return 1, err
 	}
-	if err := launch.Install(context.Background(), program); err != nil {
+	if err := errors.Join(launch.Install(context.Background(), program), writeWheels()); err != nil {
 		return 1, err
 	}
 	defer func() {
-		for _, s := range append(everywhere, linking, simulating, granting, installing, userSandboxed, userBare) {
+		for _, s := range append(everywhere, linking, simulating, granting, installing, connected, userSandboxed, userBare) {
 			err = errors.Join(err, s.close())
 		}
 	}()
@@ -251,11 +253,8 @@ func (s *site) start() (err error) {
 		return err
 	}
 	flags := append([]string{"--capacity", "cores=256,memory=256,storage=1000,gpus=0"}, s.flags...)
-	if s == installing {
+	if s == installing || s == connected {
 		flags = append(flags, "--set", "executor.python.index="+wheels())
-		if err := writeWheels(); err != nil {
-			return err
-		}
 	}
 	if s.node, err = launch.NewNode(program, s.name, dir, flags...); err != nil {
 		return err

@@ -224,6 +224,8 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	command.Draws = a.svc.billing.DrawExcess(tx, s, command.Charges, held(billing.Unspent(s, command.Estimate), again))
 	s = tx.Change(s, func(s *store.Session) {
 		dequeue(s, now)
+		endInstallation(s)
+		notePackageSet(s, c.Provenance, now)
 		s.Attempt.Ended, s.Attempt.Steps, s.Attempt.Usage = true, stepsOf(s, c), a.totalUsage()
 		s.ExitCode, s.Attempt.ChargedUntil = c.ExitCode, until
 		s.Spent = charge.Spent
@@ -327,7 +329,7 @@ func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now schedu
 		}
 		booking.EndExecution(s, ivoa.SessionCompleted, now)
 	default:
-		passWarningsOn(s, adviceOnLocalFiles(c.Failure), now)
+		passWarningsOn(s, append(adviceOnLocalFiles(c.Failure), c.Warnings...), now)
 		fail(s, now)
 	}
 }

@@ -101,6 +101,7 @@ func (a *Attempt) stall(tx *engine.Tx, why string, again bool, veto scheduling.S
 	voided := a.svc.billing.VoidHold(s, now)
 	s = tx.Change(s, func(s *store.Session) {
 		dequeue(s, now)
+		endInstallation(s)
 		s.Attempt.Ended, s.Attempt.Usage, s.Attempt.ChargedUntil = true, a.totalUsage(), s.Attempt.Running
 		if again {
 			store.Fire(s, store.EventRetry, now)

@@ -270,8 +270,10 @@ func (a *Attempt) take(tx *engine.Tx, fresh []despatch.Update, digests []uint64)
 // go into the history, and into rows of their own.
 func changesSession(u despatch.Update) bool {
 	switch u.Type {
-	case despatch.ExposureTaken, despatch.FileSeen, despatch.LogLine:
+	case despatch.ExposureTaken, despatch.FileSeen:
 		return false
+	case despatch.LogLine:
+		return u.Packages != ""
 	}
 	return true
 }
@@ -308,6 +310,10 @@ func (svc *Service) applyUpdate(tx *engine.Tx, s *store.Session, u despatch.Upda
 		s.Progress = u.Progress
 		return engine.Event{Time: now.Time(), Type: engine.EventProgress, Progress: u.Progress, Message: u.Message, Start: u.Start}, true
 	case despatch.LogLine:
+		if u.Packages != "" {
+			svc.notePackages(tx, s, u, now)
+			break
+		}
 		return engine.Event{Time: now.Time(), Type: engine.EventLog, Message: u.Message}, true
 	}
 	return engine.Event{}, false

@@ -64,6 +64,9 @@ func (t *teller) finding() (finding, advice string) {
 		return t.whyWaits(t.ID.String())
 	case s.Phase == ivoa.SessionPreparing:
 		return "The job's inputs are being copied to " + t.site(), ""
+	case slices.ContainsFunc(s.Messages, ivoa.Message.IsInstalling):
+		return "The job's packages are being installed at " + t.site(),
+			t.advise(ivoa.RemedyInspect, "`starling logs --stderr {job}` shows how far that is.", "what", "logs", "job", t.ID.String())
 	case s.Phase == ivoa.SessionReleasing:
 		return "The program has ended, and its results are being stored", ""
 	}

@@ -40,7 +40,11 @@ func (svc *Service) admit(caller identity.Caller, q *Inquiry) (err error) {
 
 // admitProgram refuses a new job that would run without its packages after a rollback.
 func (svc *Service) admitProgram(req *ivoa.ExecutionRequest, how Asking) error {
-	if p, is := req.Executable.(*ivoa.Process); is && p.Requirements != "" && !how.isAccepted() {
+	switch p, is := req.Executable.(*ivoa.Process); {
+	case !is || how.isAccepted():
+	case p.Installation != nil:
+		return svc.Require(feature.Installations, "--reinstall, or --requirements with paths, constraints, uv.lock or environment.yml")
+	case p.Requirements != "":
 		return svc.Require(feature.Requirements, "--requirements")
 	}
 	return nil

@@ -161,6 +161,10 @@ func newFeature(e ivoa.Executable) string {
 		if len(e.Needs.Data)+len(e.Needs.Features) > 0 {
 			return "this workflow's data or requirements"
 		}
+	case *ivoa.Process:
+		if e.Installation != nil {
+			return "these requirements"
+		}
 	case *ivoa.Task:
 		if slices.ContainsFunc(e.Results, func(r ivoa.TaskResult) bool { return r.ExtendedGlob }) {
 			return "** and {a,b} in outputs"

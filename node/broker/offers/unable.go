@@ -138,8 +138,8 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 		return no("has no executor that runs {program} and forwards ports")
 	case request.IsGangKind(need):
 		return no("can't run a {program} on several machines: {why}", "why", whyNoGang(e.Registration))
-	case need == despatch.KindRequirements:
-		return no("can't install Python packages: {why}", "why", cmp.Or(text.Line(e.Registration.NoRequirements, maxExcuse), "its executor doesn't support that"))
+	case despatch.IsInstallerKind(need):
+		return no("can't install {what}: {why}", "what", despatch.InstalledBy(need), "why", whyNoInstaller(e.Registration, need))
 	case need == despatch.KindAlias:
 		return no("can't make the directory of a {program} available at the absolute path used in the script: write relative paths")
 	case need == despatch.KindChanges:
@@ -148,6 +148,21 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 		return no("has no executor that runs {program} and can redirect its output to files or rename its inputs")
 	}
 	return nil
+}
+
+// whyNoInstaller says why an executor lacks a kind of despatch.IsInstallerKind.
+func whyNoInstaller(r despatch.Registration, kind string) string {
+	var channels []string
+	for _, has := range r.Kinds {
+		if channel, is := strings.CutPrefix(has, despatch.KindChannel); is {
+			channels = append(channels, channel)
+		}
+	}
+	why := map[string]string{despatch.KindRequirements: r.NoRequirements, despatch.KindUV: r.NoUV, despatch.KindConda: r.NoConda}[kind]
+	if strings.HasPrefix(kind, despatch.KindChannel) && channels != nil {
+		why = "it allows only " + strings.Join(channels, ", ") + "; change the channels in your file"
+	}
+	return cmp.Or(text.Line(why, maxExcuse), "its executor doesn't support that")
 }
 
 // maxExcuse bounds an executor's own reason, in bytes.

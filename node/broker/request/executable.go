@@ -48,7 +48,7 @@ func (j *judge) process(at string, p *ivoa.Process) {
 		j.object(ivoa.MessageMissingRequiredValue, "{path} is missing: name the program to run, and its arguments", "path", at+"/command")
 	}
 	j.strings(at, p.Command, p.Environment)
-	j.requirements(at, p.Requirements)
+	j.requirements(at, p)
 	if p.Network != nil && len(p.Network.Ports) > 0 {
 		j.ports(at+"/network/ports", p.Network.Ports)
 		for i, port := range p.Network.Ports {
@@ -60,15 +60,32 @@ func (j *judge) process(at string, p *ivoa.Process) {
 	}
 }
 
-func (j *judge) requirements(at, text string) {
-	if text == "" {
+func (j *judge) requirements(at string, p *ivoa.Process) {
+	if !p.Installs() {
 		return
 	}
 	if at != atExecutable {
 		j.object(ivoa.MessageNotSupported, "{path}: the steps of a task can't have requirements", "path", at+"/requirements")
 	}
-	j.wrong(at+"/requirements", ivoa.CheckRequirements(text))
+	j.wrong(at+"/requirements", ivoa.CheckRequirements(p.Requirements, p.Installation != nil))
 	j.DataKinds = AddOnce(j.DataKinds, despatch.KindRequirements)
+	if p.Installation == nil {
+		return
+	}
+	if err := p.Installation.Check(); err != nil {
+		j.wrong(at+"/installation", err)
+		return
+	}
+	j.DataKinds = AddOnce(j.DataKinds, despatch.KindInstallation)
+	switch p.Installation.Installer {
+	case ivoa.InstallerUV:
+		j.DataKinds = AddOnce(j.DataKinds, despatch.KindUV)
+	case ivoa.InstallerConda:
+		j.DataKinds = AddOnce(j.DataKinds, despatch.KindConda)
+	}
+	for _, channel := range p.Installation.Channels {
+		j.DataKinds = AddOnce(j.DataKinds, despatch.KindChannel+channel)
+	}
 }
 
 // strings looks whether a program can be started with a command and an environment.

@@ -69,7 +69,7 @@ func (r *reader) gangProgram() {
 	case nil:
 	case *ivoa.Process:
 		network, r.DataKinds = e.Network, AddOnce(r.DataKinds, despatch.KindGangProcess)
-		if e.Requirements != "" {
+		if e.Installs() {
 			refuse("have requirements: use an image, or an environment in a directory at the site")
 		}
 	case *ivoa.DockerContainer:

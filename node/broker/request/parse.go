@@ -295,7 +295,7 @@ func AddOnce(list []string, item string) []string {
 // them, which nobody runs.
 func IsData(kind string) bool {
 	_, token := despatch.RunTokenOf(kind)
-	return token || IsGangKind(kind) || strings.HasPrefix(kind, ivoa.Schema+"/data/") || slices.Contains([]string{despatch.KindDataToken, despatch.KindKeptStorage, despatch.KindChecksums, despatch.KindListing, despatch.KindChanges, despatch.KindAlias, despatch.KindRequirements, despatch.KindLive, despatch.KindSIF, despatch.KindPorts, despatch.KindPorts + LocatedAt + despatch.KindNotebook}, kind)
+	return token || IsGangKind(kind) || despatch.IsInstallerKind(kind) || strings.HasPrefix(kind, ivoa.Schema+"/data/") || slices.Contains([]string{despatch.KindDataToken, despatch.KindKeptStorage, despatch.KindChecksums, despatch.KindListing, despatch.KindChanges, despatch.KindAlias, despatch.KindLive, despatch.KindSIF, despatch.KindPorts, despatch.KindPorts + LocatedAt + despatch.KindNotebook}, kind)
 }
 
 // releasing is how long it takes to see that work has stopped, to list its files

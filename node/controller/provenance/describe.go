@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"path"
 	"strings"
@@ -127,7 +128,7 @@ func programsOf(s *store.Session, executable ivoa.Executable, measured despatch.
 		switch e := step.(type) {
 		case *ivoa.Process:
 			p.Command = typedCommand(e.Command, e.LocalFiles)
-			p.Environment, p.Packages = e.Environment, measured.Packages
+			p.Environment, p.Packages, p.Origins = e.Environment, measured.Packages, originsOf(measured)
 		case *ivoa.DockerContainer:
 			p.Command = typedCommand(e.Command, e.LocalFiles)
 			if e.Entrypoint != "" {
@@ -254,4 +255,14 @@ func repeatable(s *store.Session, req *ivoa.ExecutionRequest) ([]byte, error) {
 	request.Apply(req, store.Terms{Change: s.Terms.Change}, store.Spent{}, time.Time{})
 	request.DropSendings(req)
 	return ivoa.Encode(ivoa.JSON, crate.AllowedRequest(req))
+}
+
+// originsOf hides the queries of URLs, as the crate's request does.
+func originsOf(measured despatch.Provenance) map[string]despatch.Origin {
+	origins := maps.Clone(measured.Origins)
+	for name, origin := range origins {
+		origin.URL = documents.RedactURLs(origin.URL)
+		origins[name] = origin
+	}
+	return origins
 }

@@ -101,6 +101,7 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 		if err != nil {
 			return nil, unfitError{err}
 		}
+		a.WarnOfOtherPlatform()
 		env := m.environment(a, e, home, "/tmp")
 		order.Argv, order.Env = m.sandbox.wrap(a, order.Memory, slices.Concat(gpuAccess(devices), profile, a.PackageMounts()), made, cwd, env, argv)
 		order.Shell.Env = append(loaderVariables(env), "PWD="+cwd) // bubblewrap sets it

@@ -53,7 +53,7 @@ func New(o Options) (*Backend, error) {
 		o.Attempts = ""
 	}
 	var noPython error
-	o.Python.Version, noPython = Trial{sandbox: machine.sandbox, environment: o.Environment}.Python(context.Background(), o)
+	o.Python.Abilities, noPython = Trial{sandbox: machine.sandbox, environment: o.Environment}.Python(context.Background(), o)
 	area, err := work.Open(work.Options{
 		Python: o.Python, Root: o.Root, Shared: o.Attempts, Stager: o.Stager, Home: true, Unbooked: o.Unbooked, Retention: o.Retention, Logger: o.Logger,
 	})

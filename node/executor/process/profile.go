@@ -18,8 +18,8 @@ const systemProfile = "/etc/profile"
 // Otherwise it would find those of the machine's Slurm. The same holds for the python of its requirements. Other jobs need none.
 func amendProfile(a *work.Attempt, argv []string) ([]string, error) {
 	amendment := ""
-	if env := a.VirtualEnv(); env != "" {
-		amendment = "PATH=" + env + "/bin:$PATH\n"
+	if programs := a.PackagePrograms(); programs != "" {
+		amendment = "PATH=" + programs + "$PATH\n"
 	}
 	if a.Despatch.Gang != nil || slices.Contains(argv, ivoa.ScriptLauncher) {
 		amendment += srun.RestorePath

@@ -8,14 +8,17 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
+	"starling/node/executor/installer"
 	"starling/node/executor/shim"
-	"starling/node/executor/work"
 )
 
 // Trial runs a site's own short commands with the files and variables that jobs have, to find out what jobs can use.
@@ -23,6 +26,7 @@ type Trial struct {
 	sandbox     *sandbox
 	environment map[string]string
 	devices     []string // of GPUs
+	shown       []string // more directories
 }
 
 // Trial returns the trial of this backend's sandbox.
@@ -53,6 +57,9 @@ func (t Trial) Command(ctx context.Context, argv []string, own map[string]string
 		}
 		variables = append(variables, name+"="+value)
 	}
+	for _, dir := range t.shown {
+		options = append(options, "--ro-bind-try", dir, dir)
+	}
 	argv = append([]string{"/bin/sh", "-c", `exec "$@"`, "sh"}, argv...) // the shell searches the job's PATH
 	if t.sandbox != nil {
 		argv = t.sandbox.with(0, nil, nil, slices.Concat(gpuAccess(t.devices), t.sandbox.inScratch, options, []string{"--dir", "/tmp", "--"}, argv)...)
@@ -62,27 +69,56 @@ func (t Trial) Command(ctx context.Context, argv []string, own map[string]string
 	return command
 }
 
-// Python returns the version of the Python for which jobs can install requirements. The error says why they can't.
-func (t Trial) Python(ctx context.Context, o Options) (version string, err error) {
+// Python returns what jobs can install. The error says why they can install nothing.
+func (t Trial) Python(ctx context.Context, o Options) (installer.Abilities, error) {
 	switch {
 	case o.Python.Space == 0:
-		return "", errors.New("that is turned off (executor.python.space)")
+		return installer.Abilities{}, errors.New("that is turned off (executor.python.space)")
 	case t.sandbox == nil:
-		return "", errors.New("its executor doesn't use bubblewrap")
+		return installer.Abilities{}, errors.New("its executor doesn't use bubblewrap")
 	case o.UnshareNetwork && !filepath.IsAbs(o.Python.Index):
-		return "", errors.New("its jobs have no network, and it has no directory of wheels (executor.python.index)")
+		return installer.Abilities{}, errors.New("its jobs have no network, and it has no directory of wheels (executor.python.index)")
 	}
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	can, err := t.Installers(ctx, installer.Order{Index: o.Python.Index, Check: true})
+	switch {
+	case can.Fault != "":
+		return installer.Abilities{Fault: can.Fault}, errors.New(can.Fault)
+	case o.UnshareNetwork:
+		can.NoUV, can.NoConda = "its jobs have no network", "its jobs have no network"
+	case len(o.Python.Channels) == 0:
+		can.NoConda = "it allows no channel (executor.python.channels)"
+	}
+	return can, err
+}
+
+// Installers runs the installer's check.
+func (t Trial) Installers(ctx context.Context, order installer.Order) (can installer.Abilities, err error) {
+	dir, err := os.MkdirTemp("", "starling-installer-")
+	if err != nil {
+		return can, err
+	}
+	defer os.RemoveAll(dir)
+	script := filepath.Join(dir, "script")
+	if err := errors.Join(os.Chmod(dir, 0o755), order.Write(script)); err != nil {
+		return can, err
+	}
+	if t.shown = []string{script}; filepath.IsAbs(order.Index) {
+		t.shown = append(t.shown, order.Index)
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
-	out, err := t.Command(ctx, work.CheckPython(), nil).Output()
+	out, err := t.Command(ctx, installer.CheckCommand(script), nil).Output()
 	exit, hasExited := errors.AsType[*exec.ExitError](err)
 	switch {
 	case hasExited && exit.ExitCode() == shim.CodeNotFound:
-		return "", errors.New("its jobs find no python3")
+		return can, errors.New("its jobs find no python3")
 	case hasExited && len(exit.Stderr) > 0:
-		return "", errors.New(strings.TrimSpace(string(exit.Stderr)))
-	case err != nil:
-		return "", fmt.Errorf("its python3 doesn't work: %w", err)
+		return can, errors.New(strings.TrimSpace(string(exit.Stderr)))
+	case err == nil:
+		err = json.Unmarshal(out, &can)
 	}
-	return strings.TrimSpace(string(out)), nil
+	if err != nil {
+		return installer.Abilities{}, fmt.Errorf("its python3 doesn't work: %w", err)
+	}
+	return can, nil
 }

@@ -52,9 +52,15 @@ type State struct {
 	Unpacked []string  `json:"unpacked,omitempty"`
 	Sealed   time.Time `json:"sealed,omitzero"`
 
-	// Packages is the directory of the program's Python environment, and Wheels the one from which that is installed.
+	// Packages is the directory of the program's environment, and Project that of its user's own packages. The installer
+	// also gets Wheels, and the Previous environment, which it may find to be still good.
 	Packages string `json:"packages,omitempty"`
+	Project  string `json:"project,omitempty"`
 	Wheels   string `json:"wheels,omitempty"`
+	Previous string `json:"previous,omitempty"`
+	// Variables and Platform are those of the environment's manifest.
+	Variables map[string]string `json:"variables,omitempty"`
+	Platform  string            `json:"platform,omitempty"`
 
 	// WaitedSeconds is how long the attempt was idle: for Despatch.RunAfterSeconds, or for another's installation.
 	WaitedSeconds float64 `json:"waitedSeconds,omitzero"`

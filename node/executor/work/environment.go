@@ -28,6 +28,9 @@ func (a *Attempt) Environment(volumes string, defaults map[string]string, own ma
 		"LANG":            "C.UTF-8", "USER": user, "LOGNAME": user, "TMPDIR": "/tmp",
 	}
 	maps.Copy(all, defaults)
+	if a.hasPackages() {
+		maps.Copy(all, a.State.Variables)
+	}
 	for name, value := range own {
 		all[name] = string(value)
 	}
@@ -39,8 +42,11 @@ func (a *Attempt) Environment(volumes string, defaults map[string]string, own ma
 		"STARLING_STORAGE_GIB": strconv.FormatInt(d.Resources.Storage, 10),
 		"STARLING_GPUS":        strconv.FormatInt(d.Resources.GPUs, 10),
 	})
-	if env := a.VirtualEnv(); env != "" {
-		all["VIRTUAL_ENV"], all["PATH"] = env, env+"/bin:"+all["PATH"]
+	if a.hasPackages() {
+		all["PATH"] = a.PackagePrograms() + all["PATH"]
+		if a.State.Variables["CONDA_PREFIX"] == "" {
+			all["VIRTUAL_ENV"] = packagesPath + "/env"
+		}
 	}
 	if d.WalltimeSeconds > 0 {
 		all["STARLING_WALLTIME_SECONDS"] = strconv.FormatInt(int64(d.WalltimeSeconds), 10)

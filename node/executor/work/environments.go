@@ -30,15 +30,18 @@ type environments struct {
 	mu       sync.Mutex
 	building map[installation]chan struct{} // closed when the build ends
 	failures map[arrayInstallation]failedInstallation
+	chosen   map[choice]chosenBuild
 	sizes    map[string]int64 // by directory; only the sweeper uses it
 }
 
 func newEnvironments() *environments {
-	return &environments{building: map[installation]chan struct{}{}, failures: map[arrayInstallation]failedInstallation{}, sizes: map[string]int64{}}
+	return &environments{
+		building: map[installation]chan struct{}{}, failures: map[arrayInstallation]failedInstallation{}, chosen: map[choice]chosenBuild{}, sizes: map[string]int64{},
+	}
 }
 
 // installation is that of an environment by jobs of one size.
-type installation struct{ dir, size string }
+type installation struct{ key, size string }
 
 type arrayInstallation struct {
 	installation
@@ -191,7 +194,7 @@ func environmentsInUse(root string) (map[string]bool, error) {
 		if errors.As(unread, new(*fs.PathError)) && !errors.Is(unread, fs.ErrNotExist) {
 			return nil, unread
 		}
-		used[s.Packages] = true
+		used[s.Packages], used[s.Previous], used[s.Project] = true, true, true
 	}
 	return used, err
 }

@@ -16,12 +16,13 @@ import (
 	"starling/api/despatch"
 	"starling/node/data/transfer"
 	"starling/node/executor"
+	"starling/node/executor/installer"
 )
 
 func pythonArea(t *testing.T) *Area {
 	stager := transfer.New(transfer.Options{})
 	t.Cleanup(stager.Close)
-	area, err := Open(Options{Root: t.TempDir(), Stager: stager, Python: Python{Version: "3.11", Space: 250}, Logger: slog.New(slog.DiscardHandler)})
+	area, err := Open(Options{Root: t.TempDir(), Stager: stager, Python: Python{Abilities: installer.Abilities{Version: "3.11"}, Space: 250}, Logger: slog.New(slog.DiscardHandler)})
 	require.NoError(t, err)
 	area.Close() // the tests sweep
 	return area
@@ -48,8 +49,8 @@ func TestEnvironmentsExpireUnlessAJobHasThem(t *testing.T) {
 	assert.Equal(t, []string{filepath.Join(dir, "in use"), filepath.Join(dir, "new"), filepath.Join(dir, "older")}, left)
 }
 
-// installer stands in for a backend. It ends each run with the status that the test has set for its action.
-type installer struct {
+// backend stands in for a real one. It ends each run with the status that the test has set for its action.
+type backend struct {
 	area   *Area
 	status map[string]int
 	// detachAt is the action during which the executor ends.
@@ -61,7 +62,7 @@ type installer struct {
 	reports []despatch.Update
 }
 
-func (b *installer) perform(t *testing.T, session, array string) (despatch.Completion, error) {
+func (b *backend) perform(t *testing.T, session, array string) (despatch.Completion, error) {
 	d := &despatch.Despatch{Session: despatch.SessionRef{UUID: session, PartOf: array}, Sequence: []despatch.Action{
 		{ID: "run", Kind: despatch.ActionRun, Run: &despatch.Run{Executable: []byte(`{"requirements": "wcs"}`)}},
 	}}
@@ -93,7 +94,7 @@ func (b *installer) perform(t *testing.T, session, array string) (despatch.Compl
 
 func TestARestartedExecutorRunsNeitherInstallationNorProgramTwice(t *testing.T) {
 	for _, action := range []string{installID, "run"} {
-		b := &installer{area: pythonArea(t), detachAt: action}
+		b := &backend{area: pythonArea(t), detachAt: action}
 		_, err := b.perform(t, "a", "")
 		require.ErrorIs(t, err, executor.ErrDetached)
 		b.detachAt = ""
@@ -112,8 +113,8 @@ func TestPromise19OnlyAFaultOfTheSiteOrTheIndexLetsAJobBeTriedAgain(t *testing.T
 	for status, want := range map[int]struct {
 		code, installations int
 		retry               bool
-	}{exDataErr: {despatch.CodeRequirements, 2, false}, exTempFail: {despatch.CodeStaging, 3, true}, 1: {despatch.CodeInternal, 3, true}} {
-		b := &installer{area: pythonArea(t), status: map[string]int{installID: status}}
+	}{installer.StatusRefused: {despatch.CodeRequirements, 2, false}, installer.StatusUnreachable: {despatch.CodeStaging, 3, true}, 1: {despatch.CodeInternal, 3, true}} {
+		b := &backend{area: pythonArea(t), status: map[string]int{installID: status}}
 		for _, job := range [][2]string{{"a", "array"}, {"b", "array"}, {"c", ""}} {
 			done, err := b.perform(t, job[0], job[1])
 			require.NoError(t, err)
@@ -138,7 +139,7 @@ func TestAnArrayRepeatsOnlyAnInstallationThatMayEndOtherwise(t *testing.T) {
 		"out of all its time":  {despatch.Failure{Code: despatch.CodeWalltime}, time.Minute, 1},
 		"out of the time left": {despatch.Failure{Code: despatch.CodeWalltime}, time.Second, 2},
 	} {
-		b := &installer{area: pythonArea(t), failure: &c.failure, after: c.after}
+		b := &backend{area: pythonArea(t), failure: &c.failure, after: c.after}
 		for _, run := range []string{"a", "b"} {
 			done, err := b.perform(t, run, "array")
 			require.NoError(t, err)
@@ -159,7 +160,7 @@ func TestAFailedInstallationIsForgotten(t *testing.T) {
 }
 
 func TestAnEnvironmentCantCrowdOutAllOthers(t *testing.T) {
-	b := &installer{area: pythonArea(t)}
+	b := &backend{area: pythonArea(t)}
 	b.area.Python.Space = 4 * 10
 	done, err := b.perform(t, "a", "")
 	require.NoError(t, err)
@@ -179,4 +180,24 @@ func TestOneOfTwoBuildsOfAnEnvironmentIsKept(t *testing.T) {
 		})
 	}
 	builds.Wait()
+}
+
+func TestAnEnvironmentIsNotReusedOnAnotherPlatform(t *testing.T) {
+	b := &backend{area: pythonArea(t)}
+	for i, platform := range []string{"x86_64 glibc 2.36", "x86_64 glibc 2.36", "x86_64 glibc 2.28", "aarch64 glibc 2.28"} {
+		b.area.Python.Platform = platform
+		_, err := b.perform(t, strconv.Itoa(i), "")
+		require.NoError(t, err)
+	}
+	assert.Equal(t, []string{installID, "run", "run", installID, "run", installID, "run"}, b.started)
+}
+
+func TestAJobIsToldIfItsMachineIsUnlikeTheInstallers(t *testing.T) {
+	for platform, warnings := range map[string]int{installer.Platform(): 0, "sparc glibc 2.3": 1} {
+		a, err := pythonArea(t).Attempt(&despatch.Despatch{Session: despatch.SessionRef{UUID: "a"}}, func(despatch.Update) {})
+		require.NoError(t, err)
+		a.State.Packages, a.State.Platform = "environment", platform
+		a.WarnOfOtherPlatform()
+		assert.Len(t, a.warnings(), warnings)
+	}
 }

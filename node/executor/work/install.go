@@ -3,14 +3,11 @@ package work
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	_ "embed"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -21,126 +18,201 @@ import (
 	"starling/node/data/shared"
 	"starling/node/data/tree"
 	"starling/node/executor"
+	"starling/node/executor/installer"
 )
 
-// A job's Python requirements are installed by a run of its own before the program's. That run alone can write to the
+// A job's requirements are installed by a run of its own before the program's. That run alone can write to the
 // environment. The node knows no such action, and hears of it as the start of the program, which it charges.
 
 // Python says how an area installs requirements.
 type Python struct {
-	// Version is that of the python3 which jobs find; "": nothing can be installed.
-	Version string
+	// Abilities are those of the machine. Without a Version, nothing can be installed.
+	installer.Abilities
 	// Index is the URL of a package index, or a directory of wheels; "": the installer's own.
 	Index string
+	// Channels are conda's that users may name.
+	Channels []string
 	// Space is how many bytes all environments may take.
 	Space int64
+}
+
+// Register adds what an executor installs to its registration. whyNot is nil unless it installs nothing.
+func (p Python) Register(r *despatch.Registration, whyNot error) {
+	if whyNot != nil {
+		r.NoRequirements, r.InstallerFault = whyNot.Error(), p.Fault != ""
+		return
+	}
+	r.Kinds, r.NoUV, r.NoConda = append(r.Kinds, despatch.KindRequirements, despatch.KindInstallation), p.NoUV, p.NoConda
+	if p.NoUV == "" {
+		r.Kinds = append(r.Kinds, despatch.KindUV)
+	}
+	if p.NoConda == "" {
+		r.Kinds = append(r.Kinds, despatch.KindConda)
+		for _, channel := range p.Channels {
+			r.Kinds = append(r.Kinds, despatch.KindChannel+channel)
+		}
+	}
 }
 
 // largest is how many bytes one environment may take.
 func (p Python) largest() int64 { return p.Space / 4 }
 
-//go:embed install.py
-var installScript string
-
-// CheckPython is the command that prints Python.Version, or fails with the reason why nothing can be installed.
-func CheckPython() []string { return []string{"python3", "-I", "-c", installScript} }
-
 const (
 	installID = "install"
-	// buildDir, in an attempt's directory, is where its environment is built.
-	buildDir = "python"
-	// packagesPath is where a sandbox has an environment, and wheelsPath the site's wheels while that is built.
+	// In an attempt's directory: where its environment and its user's own projects are built, and the installer's script.
+	buildDir, projectDir, scriptDir = "python", "project", "installer"
+	// Where a sandbox has them. Only the installer's has the last three.
 	packagesPath = ivoa.OwnDirectory + "/python"
+	projectPath  = ivoa.OwnDirectory + "/project"
+	scriptPath   = ivoa.OwnDirectory + "/installer"
+	previousPath = ivoa.OwnDirectory + "/previous"
 	wheelsPath   = ivoa.OwnDirectory + "/wheels"
-	// The script's exit statuses if the installer has refused the requirements, and if a server didn't answer.
-	exDataErr  = 65
-	exTempFail = 75
 )
 
-// VirtualEnv is the environment of a program with requirements, as its sandbox has it; "" for any other.
-func (a *Attempt) VirtualEnv() string {
-	if a.State.Packages == "" || a.State.Action == installID {
+// hasPackages reports whether the present run is a program with requirements.
+func (a *Attempt) hasPackages() bool { return a.State.Packages != "" && a.State.Action != installID }
+
+// PackagePrograms goes before the PATH of a program with requirements; "" for any other.
+func (a *Attempt) PackagePrograms() string {
+	switch {
+	case !a.hasPackages():
 		return ""
+	case a.State.Project != "":
+		return packagesPath + "/env/bin:" + projectPath + "/bin:"
 	}
-	return packagesPath + "/env"
+	return packagesPath + "/env/bin:"
 }
 
 // PackageMounts are the options of bubblewrap that the present run needs for its requirements.
-func (a *Attempt) PackageMounts() []string {
-	switch {
-	case a.State.Packages == "":
+func (a *Attempt) PackageMounts() (options []string) {
+	s := a.State
+	if s.Packages == "" {
 		return nil
-	case a.State.Action != installID:
-		shared.Refresh(filepath.Dir(a.State.Packages), "") // another machine may have built it just now
-		return []string{"--ro-bind", a.State.Packages, packagesPath}
-	case a.State.Wheels != "":
-		return []string{"--bind", a.Dir.Join(buildDir), packagesPath, "--ro-bind", a.State.Wheels, wheelsPath}
 	}
-	return []string{"--bind", a.Dir.Join(buildDir), packagesPath}
+	mount := func(option, from, at string) {
+		if from != "" {
+			options = append(options, option, from, at)
+		}
+	}
+	shared.Refresh(filepath.Dir(s.Packages), "") // another machine may have built it just now
+	if a.hasPackages() {
+		mount("--ro-bind", s.Packages, packagesPath)
+		mount("--ro-bind", s.Project, projectPath)
+		return options
+	}
+	mount("--bind", a.Dir.Join(buildDir), packagesPath)
+	mount("--bind-try", a.Dir.Join(projectDir), projectPath)
+	mount("--ro-bind-try", a.Dir.Join(scriptDir), scriptPath)
+	mount("--ro-bind", s.Previous, previousPath)
+	mount("--ro-bind", s.Wheels, wheelsPath)
+	return options
+}
+
+// WarnOfOtherPlatform is called on the machine that runs the program, which on a cluster needn't be like the installer's.
+func (a *Attempt) WarnOfOtherPlatform() {
+	if !a.hasPackages() || a.State.Platform == "" {
+		return
+	}
+	if here := installer.Platform(); here != "" && here != a.State.Platform {
+		a.warn(fmt.Sprintf("the packages were installed on a machine with %s, and the job ran on one with %s; if they fail, tell the site's operators", a.State.Platform, here))
+	}
 }
 
 // providePackages makes sure that the environment exists which a run requires, if any.
 func (a *Attempt) providePackages(ctx context.Context, action despatch.Action, run Run) (*despatch.Completion, error) {
-	var program struct {
-		Requirements string `json:"requirements"`
-	}
-	if json.Unmarshal(action.Run.Executable, &program) != nil || program.Requirements == "" {
-		return nil, nil // the backend reports an executable that it can't read
-	}
+	r, hasRequirements := a.requirementsOf(action.Run)
 	switch {
+	case !hasRequirements:
+		return nil, nil
 	case a.State.Run && a.State.Action != installID || len(a.State.Steps) > 0: // an earlier life has come so far
 		a.Steps = append(a.Steps, a.State.Steps...)
 		return nil, nil
 	case a.State.Run: // its installer is running, so it must not wait for another
-		if unlock, busy := a.environments.lock(a.installation()); busy == nil {
+		if unlock, busy := a.environments.lock(a.installation(r)); busy == nil {
 			defer unlock()
 		}
-		return a.install(ctx, action, program.Requirements, run)
+		return a.install(ctx, action, r, run)
 	case a.Python.Version == "":
 		return Failure(executor.CodeUnsupported, true, errors.New("this executor can't install Python packages")), nil
 	case slices.ContainsFunc(a.Mounts, func(m Mount) bool { return ivoa.InOwnDirectory("/" + m.Path) }): // packages could leave a link there
 		return Failure(executor.CodeUnsupported, false, fmt.Errorf("a job with requirements can't have a volume in %s", ivoa.OwnDirectory)), nil
 	}
-	a.State.Packages = a.environmentFor(program.Requirements)
-	if err := a.Keep(); err != nil { // from now on the sweeper leaves it
+	if isReady, err := a.reuse(action.ID, r); isReady || err != nil {
 		return Failure(executor.CodeInternal, true, err), nil
 	}
-	if a.environments.use(a.State.Packages) {
-		return nil, nil
-	}
-	unlock, locked := a.awaitOtherInstallation(ctx, action.ID)
+	unlock, locked := a.awaitOtherInstallation(ctx, action.ID, r)
 	if !locked {
 		return Stopped(ctx)
 	}
 	defer unlock()
-	if a.environments.use(a.State.Packages) {
-		return nil, nil
+	if isReady, err := a.reuse(action.ID, r); isReady || err != nil {
+		return Failure(executor.CodeInternal, true, err), nil
 	}
-	if failure := a.environments.failureOf(a.installation(), a.Despatch.Session.PartOf, time.Now()); failure != nil {
+	if failure := a.environments.failureOf(a.installation(r), a.Despatch.Session.PartOf, time.Now()); failure != nil {
 		return failure, nil
 	}
-	return a.install(ctx, action, program.Requirements, run)
+	return a.install(ctx, action, r, run)
 }
 
 // installation is what decides how the attempt's installation ends. A job with few cores must not hold up a larger one.
 // The runs of an array differ in their storage alone.
-func (a *Attempt) installation() installation {
-	r := a.Despatch.Resources
-	return installation{a.State.Packages, fmt.Sprint(r.Cores, r.Memory, r.GPUs, a.Despatch.WalltimeSeconds)}
+func (a *Attempt) installation(r *requirements) installation {
+	size := a.Despatch.Resources
+	return installation{r.key, fmt.Sprint(size.Cores, size.Memory, size.GPUs, a.Despatch.WalltimeSeconds)}
 }
 
-// environmentFor returns the directory of an environment. It lies beside the attempt's, since it is moved there.
-func (a *Attempt) environmentFor(requirements string) string {
-	owner := cmp.Or(a.Despatch.Identification.User.ID, a.Despatch.Session.UUID)
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", owner, a.Python.Version, a.Python.Index, requirements))
-	return filepath.Join(filepath.Dir(string(a.Dir)), environmentsDir, fmt.Sprintf("%x", sum))
+// reuse gives the attempt the environment that is there, if the installer needn't even look at it. Otherwise it leaves
+// in the state which one the installer is to check.
+func (a *Attempt) reuse(action string, r *requirements) (isReady bool, err error) {
+	previous, isChosen := a.environments.find(r.key, r.submission)
+	if r.reinstall && !isChosen {
+		previous = ""
+	}
+	s := a.State
+	s.Packages, s.Previous, s.Project = newBuild(r.key, r.submission, time.Now()), previous, r.projectFor(previous)
+	if err := a.Keep(); err != nil { // from now on the sweeper leaves them
+		return false, err
+	}
+	if previous == "" || !a.environments.use(previous) {
+		s.Previous = ""
+		return false, nil
+	}
+	manifest := installer.ReadManifest(previous)
+	r.Check = !isChosen && len(manifest.Moving) > 0
+	if r.Check || s.Project != "" && !a.environments.use(s.Project) {
+		return false, nil
+	}
+	s.Packages = previous
+	return true, a.takePackages(action, r, manifest)
+}
+
+// takePackages settles on the environment in the state, and tells the user what she should know of it.
+func (a *Attempt) takePackages(action string, r *requirements, manifest installer.Manifest) error {
+	a.environments.choose(r.key, r.submission, a.State.Packages, a.Despatch.Session.PartOf != "")
+	a.State.Previous, a.State.Variables, a.State.Platform = "", manifest.Variables, manifest.Platform
+	for _, warning := range manifest.Warnings[:min(len(manifest.Warnings), maxPackageWarnings)] {
+		a.reportPackages(action, despatch.PackagesWarning, warning)
+	}
+	if built, _ := parseBuild(a.State.Packages); manifest.Unpinned && built.submission != r.submission {
+		age := text.Duration(max(time.Second, time.Since(built.at).Round(time.Second)))
+		a.reportPackages(action, despatch.PackagesReused, "its packages were installed "+age+" ago; --reinstall gets newer versions")
+	} else if a.State.Run {
+		a.reportPackages(action, despatch.PackagesReady, "its packages are ready")
+	}
+	return a.Keep()
+}
+
+const maxPackageWarnings, maxPackageMessage = 3, 500
+
+func (a *Attempt) reportPackages(action, state, message string) {
+	a.Report(despatch.Update{Type: despatch.LogLine, Action: action, Packages: state, Message: text.Line(message, maxPackageMessage)})
 }
 
 // awaitOtherInstallation takes the right to build the attempt's environment. It returns false if ctx ends before.
-func (a *Attempt) awaitOtherInstallation(ctx context.Context, id string) (unlock func(), locked bool) {
+func (a *Attempt) awaitOtherInstallation(ctx context.Context, id string, r *requirements) (unlock func(), locked bool) {
 	const remindEvery = 20 * time.Second // the node extends a booking only while it hears of the set-up
 	for {
-		unlock, busy := a.environments.lock(a.installation())
+		unlock, busy := a.environments.lock(a.installation(r))
 		if busy == nil {
 			return unlock, true
 		}
@@ -167,15 +239,35 @@ func (a *Attempt) reportSetUp(id, reason string) {
 	a.Report.Progress(id, 0, reason)
 }
 
-// install builds the environment, and gives it to the area.
-func (a *Attempt) install(ctx context.Context, program despatch.Action, requirements string, run Run) (*despatch.Completion, error) {
-	command := append(CheckPython(), packagesPath, a.Python.Index)
+// writeOrder prepares the installer's directories.
+func (a *Attempt) writeOrder(r *requirements) error {
+	order := r.Order
+	order.Index, order.Uploads, order.Environment = a.Python.Index, ivoa.RequiredUploads, packagesPath
 	if filepath.IsAbs(a.Python.Index) {
-		a.State.Wheels, command[len(command)-1] = a.Python.Index, wheelsPath
+		a.State.Wheels, order.Index = a.Python.Index, wheelsPath
 	}
-	executable, err := json.Marshal(map[string]any{"kind": ivoa.KindProcess, "command": command})
+	if a.State.Previous != "" {
+		order.Previous = previousPath
+	}
+	a.removeBuilds() // of an earlier life
+	err := os.Mkdir(a.Dir.Join(buildDir), 0o755)
+	if r.projects != "" {
+		order.Project, err = projectPath, errors.Join(err, os.Mkdir(a.Dir.Join(projectDir), 0o755))
+	}
+	return errors.Join(err, order.Write(a.Dir.Join(scriptDir)))
+}
+
+func (a *Attempt) removeBuilds() {
+	for _, dir := range []string{buildDir, projectDir, scriptDir} {
+		tree.RemoveAll(a.Dir.Join(dir))
+	}
+}
+
+// install runs the installer, and gives what it has built to the area.
+func (a *Attempt) install(ctx context.Context, program despatch.Action, r *requirements, run Run) (*despatch.Completion, error) {
+	executable, err := json.Marshal(map[string]any{"kind": ivoa.KindProcess, "command": installer.Command(scriptPath), "environment": r.variables})
 	if err == nil && !a.State.Run {
-		err = errors.Join(os.MkdirAll(a.Dir.Join(buildDir), 0o755), os.WriteFile(a.Dir.Join(buildDir, "requirements.txt"), []byte(requirements), 0o644))
+		err = a.writeOrder(r)
 	}
 	if err != nil {
 		return Failure(executor.CodeInternal, true, err), nil
@@ -184,9 +276,9 @@ func (a *Attempt) install(ctx context.Context, program despatch.Action, requirem
 	if err != nil {
 		return nil, err
 	}
-	defer tree.RemoveAll(a.Dir.Join(buildDir))
+	defer a.removeBuilds()
 	if failure == nil {
-		failure = a.keepBuild(ctx)
+		failure = a.keepBuilds(ctx, program.ID, r)
 	} else if failure.Outcome == despatch.Failed && failure.Failure != nil {
 		a.explainInstallation(failure.Failure)
 	}
@@ -197,28 +289,52 @@ func (a *Attempt) install(ctx context.Context, program despatch.Action, requirem
 	f.Unstarted = true
 	hadAllItsTime := f.Code == despatch.CodeWalltime && a.Ended != nil && a.Ended.End.Sub(a.Ended.Start).Seconds() >= a.Despatch.WalltimeSeconds
 	if f.Code == executor.CodeRequirements || f.IsOutOfMemory() || hadAllItsTime { // any other may be this run's own
-		a.environments.noteFailure(a.installation(), a.Despatch.Session.PartOf, *f, time.Now())
+		a.environments.noteFailure(a.installation(r), a.Despatch.Session.PartOf, *f, time.Now())
 	}
 	return failure, nil
 }
 
-// keepBuild moves the new environment into its place.
-func (a *Attempt) keepBuild(ctx context.Context) *despatch.Completion {
-	if size, _ := measure(ctx, a.Dir.Join(buildDir), allScratch, nil); size.bytes > a.Python.largest() {
+// keepBuilds moves what the installer has built into its places.
+func (a *Attempt) keepBuilds(ctx context.Context, action string, r *requirements) *despatch.Completion {
+	s, result := a.State, installer.ReadManifest(a.Dir.Join(buildDir))
+	builds := map[string]string{}
+	if result.Reused {
+		s.Packages = cmp.Or(s.Previous, s.Packages) // an earlier life may have come so far
+	} else {
+		builds[buildDir], result.Warnings = s.Packages, nil
+	}
+	if s.Project = r.projectFor(s.Packages); s.Project != "" {
+		builds[projectDir] = s.Project
+	}
+	var bytes int64
+	for dir := range builds {
+		size, _ := measure(ctx, a.Dir.Join(dir), allScratch, nil)
+		bytes += size.bytes
+	}
+	if bytes > a.Python.largest() {
 		return Failure(executor.CodeRequirements, false,
-			fmt.Errorf("the requirements can't be installed: they take %s, and this site allows %s", text.Bytes(float64(size.bytes)), text.Bytes(float64(a.Python.largest()))))
+			fmt.Errorf("the requirements can't be installed: they take %s, and this site allows %s", text.Bytes(float64(bytes)), text.Bytes(float64(a.Python.largest()))))
 	}
 	defer a.sweepSoon()
-	return Failure(executor.CodeInternal, true, a.environments.add(a.Dir.Join(buildDir), a.State.Packages))
+	err := a.Keep() // or the sweeper might take them
+	for dir, place := range builds {
+		err = cmp.Or(err, a.environments.add(a.Dir.Join(dir), place))
+	}
+	if err == nil {
+		manifest := installer.ReadManifest(s.Packages)
+		manifest.Warnings = append(result.Warnings, manifest.Warnings...)
+		err = a.takePackages(action, r, manifest)
+	}
+	return Failure(executor.CodeInternal, true, err)
 }
 
 // explainInstallation turns the failure of the installer's run into the job's.
 func (a *Attempt) explainInstallation(f *despatch.Failure) {
 	hasExited := a.Ended != nil && a.Ended.ExitCode != nil && f.Code == *a.Ended.ExitCode
 	switch {
-	case hasExited && f.Code == exDataErr:
+	case hasExited && f.Code == installer.StatusRefused:
 		f.Code = executor.CodeRequirements
-	case hasExited && f.Code == exTempFail:
+	case hasExited && f.Code == installer.StatusUnreachable:
 		f.Code, f.Retry = executor.CodeStaging, true
 	case hasExited:
 		f.Code, f.Retry, f.Message = executor.CodeInternal, true, "the site's installer of Python packages has failed: "+f.Message
@@ -228,17 +344,20 @@ func (a *Attempt) explainInstallation(f *despatch.Failure) {
 }
 
 // runInstaller runs the installation, with room for the largest environment.
-func (a *Attempt) runInstaller(ctx context.Context, program string, installer *despatch.Run, run Run) (*despatch.Completion, error) {
-	report := a.Report
+func (a *Attempt) runInstaller(ctx context.Context, program string, installation *despatch.Run, run Run) (*despatch.Completion, error) {
+	report, doing := a.Report, "installing its packages; your later jobs at this site will reuse them"
+	if a.State.Previous != "" {
+		doing = "checking its packages, and installing what has changed"
+	}
 	a.Report, a.extraStorage = func(u despatch.Update) {
 		u.Action = program
 		report(u)
 		if u.Type == despatch.ActionStarted {
-			report(despatch.Update{Type: despatch.LogLine, Action: program, Message: "installing the Python packages; your later jobs here will reuse them"})
+			a.reportPackages(program, despatch.PackagesInstalling, doing)
 		}
 	}, a.Python.largest()>>30+1
 	defer func() { a.Report, a.extraStorage = report, 0 }()
-	failure, err := a.run(ctx, despatch.Action{ID: installID, Kind: despatch.ActionRun, Run: installer}, run)
+	failure, err := a.run(ctx, despatch.Action{ID: installID, Kind: despatch.ActionRun, Run: installation}, run)
 	if len(a.Steps) > 0 {
 		step := &a.Steps[0] // the job's status and usage are its program's
 		step.ExitCode, step.MaxRSS, step.Usage = nil, 0, nil
@@ -246,20 +365,13 @@ func (a *Attempt) runInstaller(ctx context.Context, program string, installer *d
 	return failure, err
 }
 
-// installedPackages lists what the program's environment has. The file is the work of the packages themselves.
-func (a *Attempt) installedPackages() (packages []string) {
-	if a.VirtualEnv() == "" || !a.State.Run {
-		return nil
+// describePackages adds what the program's environment has to its provenance.
+func (a *Attempt) describePackages(p *despatch.Provenance) {
+	if !a.hasPackages() || !a.State.Run {
+		return
 	}
-	file := filepath.Join(a.State.Packages, "packages.txt")
-	if info, err := os.Lstat(file); err != nil || !info.Mode().IsRegular() || info.Size() > ivoa.MaxRequirementsBytes {
-		return nil
+	installer.Describe(p, installer.ReadManifest(a.State.Packages).Packages)
+	if a.State.Project != "" {
+		installer.Describe(p, installer.ReadManifest(a.State.Project).Packages)
 	}
-	list, _ := os.ReadFile(file)
-	for _, line := range strings.Fields(string(list)) {
-		if despatch.IsPackage(line) && len(packages) < despatch.MaxPackages {
-			packages = append(packages, line)
-		}
-	}
-	return packages
 }

@@ -42,7 +42,8 @@ func (s *State) noteInput(action, sha256 string) {
 }
 
 func (a *Attempt) provenance() despatch.Provenance {
-	p := despatch.Provenance{Inputs: a.State.Inputs, Packages: a.installedPackages()}
+	p := despatch.Provenance{Inputs: a.State.Inputs}
+	a.describePackages(&p)
 	for _, step := range a.Steps {
 		if step.Image == "" {
 			continue

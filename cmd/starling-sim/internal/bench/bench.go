@@ -83,6 +83,11 @@ func Run(ctx context.Context, o Options) (r Report, err error) {
 			return r, fmt.Errorf("measure %s: %w", retriesKind, err)
 		}
 	}
+	if o.begins(requirementsKind) {
+		if r.packages, err = o.measureRequirements(ctx); err != nil {
+			return r, fmt.Errorf("measure %s: %w", requirementsKind, err)
+		}
+	}
 	if o.begins(filesKind) {
 		if r.moves, err = o.measureFiles(ctx); err != nil {
 			return r, err

@@ -53,5 +53,5 @@ func Kinds() (names []string) {
 	for _, kind := range kinds {
 		names = append(names, kind.name)
 	}
-	return append(names, shortKind, retriesKind, filesKind, copiesKind, distanceKind, queueKind, scaleKind)
+	return append(names, shortKind, retriesKind, requirementsKind, filesKind, copiesKind, distanceKind, queueKind, scaleKind)
 }

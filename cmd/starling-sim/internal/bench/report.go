@@ -16,6 +16,7 @@ type Report struct {
 	samples  [][]sample // by kind and program
 	short    []shortRow
 	retries  []retriesRow
+	packages []requirementsRow
 	moves    []timedMove
 	distance []timedFar
 	copies   []copies
@@ -40,6 +41,12 @@ func (r Report) Write(out io.Writer) error {
 	if len(r.retries) > 0 {
 		fmt.Fprintln(out)
 		if err := writeRetries(out, r.retries); err != nil {
+			return err
+		}
+	}
+	if len(r.packages) > 0 {
+		fmt.Fprintln(out)
+		if err := writeRequirements(out, r.packages); err != nil {
 			return err
 		}
 	}

@@ -17,6 +17,7 @@ import (
 
 	"starling/api/client"
 	"starling/api/ivoa"
+	"starling/cmd/starling/internal/requirements"
 	"starling/cmd/starling/internal/upload"
 	"starling/cmd/starling/internal/when"
 )
@@ -45,14 +46,14 @@ type Wish struct {
 	// Idle is a duration, after which it ends that nobody uses.
 	Notebook bool
 	Idle     string
-	// Requirements are the Python packages to install, as the text of a requirements file.
-	Requirements string
-	Env          []string // NAME=VALUE
-	Cores        string   // N, or MIN:MAX
-	Memory       string   // likewise, in GiB or another unit: 4, 512M
-	Storage      string   // likewise
-	GPUs         string   // likewise, with a model before it or not: a100:1
-	GPUModel     string   // a part of its name; several with commas: any will do
+	// Software is what the site is to install.
+	Software requirements.Software
+	Env      []string // NAME=VALUE
+	Cores    string   // N, or MIN:MAX
+	Memory   string   // likewise, in GiB or another unit: 4, 512M
+	Storage  string   // likewise
+	GPUs     string   // likewise, with a model before it or not: a100:1
+	GPUModel string   // a part of its name; several with commas: any will do
 	// Machines is how many machines have all of the above each, and Ranks how many MPI ranks or Dask workers.
 	Machines, Ranks string
 	// MPI and Dask say how the command is started on them. Steps says that it is a job script, which calls srun.
@@ -135,6 +136,7 @@ func (w Wish) Build(ctx context.Context) (client.Request, error) {
 	}
 	b.checkOverlaps(ctx, w.FilesPerRun > 0)
 	b.sendImage(w.Image)
+	b.sendSoftware(w)
 	b.mountData(w)
 	var first *ivoa.SimpleStorageResource
 	for i, out := range w.Outputs {
@@ -231,7 +233,8 @@ func (b *builder) run(w Wish) {
 		b.wrong("nothing to run", errors.New("give a command after --, or a request with -f FILE"))
 	}
 	b.request.Executable = &ivoa.Process{
-		Component: withKind(named, ivoa.KindProcess), Command: b.command(w), Environment: env, Requirements: w.Requirements,
+		Component: withKind(named, ivoa.KindProcess), Command: b.command(w), Environment: env,
+		Requirements: w.Software.Requirements, Installation: w.Software.Installation,
 	}
 }
 

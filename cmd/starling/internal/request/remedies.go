@@ -123,7 +123,7 @@ func (w Wish) remedyForModule(name string) string {
 		return unusedDefault
 	case w.Image != "":
 		return ""
-	case w.Requirements != "":
+	case !w.Software.IsEmpty():
 		return "the job has only the packages of --requirements: add the one with " + name + " to that file"
 	case isRegular(usual):
 		return w.adviseAgain("the site's Python has no "+name, "add --requirements "+usual, w.Line.With("--requirements", usual))

@@ -31,8 +31,9 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringSliceVar(&q.sites, "site", nil, "run the job only at these sites: uksrc,spsrc (default: any site)")
 	f.StringVar(&q.Wish.Name, "name", "", "name of the job, to use in place of its id")
 	f.StringVar(&q.Wish.Image, "image", "", "container image or SIF file (default: no container)")
-	f.StringVar(&q.requirements, "requirements", "", "Python packages to install, as in requirements.txt\n"+
-		"The site installs them with uv or pip, and keeps them for your later jobs. In the job, python3 has only these packages")
+	f.StringVar(&q.requirements, "requirements", "", "packages to install, as in requirements.txt or environment.yml\n"+
+		"The file can also be pyproject.toml or uv.lock. The site keeps the packages for your later jobs. In the job, python3 has only these packages")
+	f.BoolVar(&q.reinstall, "reinstall", false, "install the packages of --requirements anew, to get their newest versions")
 	f.StringVar(&q.Wish.Cores, "cores", "", "CPU cores: 4, or a range such as 2:8 (default: 1)")
 	f.StringVar(&q.Wish.Memory, "memory", "", "memory: 4 (GiB), 512M, or a range 4:8 (default: 1 GiB)")
 	f.StringVar(&q.Wish.Machines, "machines", "", "run the job on N machines at once; --cores, --memory and --gpus are per machine (default: 1)")
@@ -109,6 +110,9 @@ func (q *Request) checkOptions(cmd *cobra.Command) (err error) {
 	}
 	if cmd.Flags().Changed("requirements") && q.requirements == "" {
 		return cli.Usage("--requirements is empty; is a variable unset?")
+	}
+	if q.reinstall && q.requirements == "" {
+		return cli.Usage("--reinstall needs --requirements FILE")
 	}
 	if cmd.Flags().Changed("key") && strings.TrimSpace(q.key) == "" {
 		return cli.Usage("--key is empty; is a variable unset?")

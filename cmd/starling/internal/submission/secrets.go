@@ -87,6 +87,9 @@ func (f *filler) text(name, v string, original any) string {
 	if !strings.Contains(v, ivoa.Hidden) {
 		return v
 	}
+	if whole, known := original.(string); known && (name == "requirements" || name == "constraints") { // whose pins must stay
+		v = withUsersOf(whole, v)
+	}
 	var missing []string
 	if v == ivoa.Hidden && name != "" {
 		for _, typed := range f.Variables {
@@ -119,6 +122,21 @@ func (f *filler) text(name, v string, original any) string {
 	}
 	f.missing = append(f.missing, missing...)
 	return v
+}
+
+// userAndHost matches the beginning of a URL that has a user.
+var userAndHost = text.Pattern(`://[^\s/?#]*@[^\s/?#]*`)
+
+// withUsersOf gives the URLs of a text the users and passwords that those of its original have, one by one.
+func withUsersOf(original, hidden string) string {
+	users := userAndHost().FindAllString(original, -1)
+	if len(users) != len(userAndHost().FindAllString(hidden, -1)) {
+		return hidden
+	}
+	return userAndHost().ReplaceAllStringFunc(hidden, func(string) (user string) {
+		user, users = users[0], users[1:]
+		return user
+	})
 }
 
 // sameFile reports whether two URLs differ only in their secrets, and in what they escape.

@@ -51,8 +51,9 @@ type Request struct {
 	scriptRequeues bool
 	// sites, retryOn and values are options.Sites, options.RetryOn and Wish.Values as they were typed.
 	sites, retryOn, values []string
-	// requirements is the file that Wish.Requirements are read from.
+	// requirements is the file that Wish.Software is read from.
 	requirements string
+	reinstall    bool
 	// key makes a repeated submission return the first job.
 	key string
 	// Input says when the program gets this one's standard input.
@@ -388,8 +389,8 @@ func (q *Request) heeded(a *cli.App, s *ivoa.Session) error {
 			return errTooOldForValues
 		}
 	}
-	if p, is := s.Executable.(*ivoa.Process); is && q.Wish.Requirements != "" && p.Requirements == "" {
-		return errors.New("this node's release is too old for --requirements: ask another node")
+	if q.dropsSoftware(s) {
+		return errors.New("this node's release is too old for these --requirements, or for --reinstall: ask another node")
 	}
 	if site := s.Row().Site; len(q.sites) > 0 && (s.Array == nil && !slices.Contains(q.sites, site) || s.Array != nil && len(s.Array.Sites) == 0) {
 		return errors.New("this node's release is too old for --site: ask another node")

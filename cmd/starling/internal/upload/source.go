@@ -24,6 +24,8 @@ type Source struct {
 	File  string            `json:"file,omitempty"`
 	Dir   string            `json:"dir,omitempty"`
 	Files map[string]string `json:"files,omitempty"`
+	// Project says that Dir was read by that function.
+	Project bool `json:"project,omitempty"`
 	// Marked are scripts that were sent without their byte order mark.
 	Marked []string `json:"marked,omitempty"`
 	// Omitted are the parts of Dir that were not sent, since the jobs before have deleted them.
@@ -65,7 +67,7 @@ func absolute(path string) string {
 
 // source describes the tree.
 func (t *Tree) source(name, label string) *Source {
-	s := &Source{Name: name, Label: label, Dir: t.Dir, Omitted: t.omitted}
+	s := &Source{Name: name, Label: label, Dir: t.Dir, Project: t.isProject, Omitted: t.omitted}
 	if t.Dir == "" {
 		s.Files = map[string]string{}
 		for path, file := range t.sources {
@@ -109,7 +111,7 @@ func (s *Source) Parcels() ([]Parcel, error) {
 
 func (s *Source) tree() (*Tree, error) {
 	if s.Dir != "" {
-		return Directory(s.Dir)
+		return scanDirectory(s.Dir, s.Project)
 	}
 	return Renamed(s.Files)
 }

@@ -26,9 +26,10 @@ type Tree struct {
 	changed []time.Time  // of each entry
 	// sources are the files that don't lie at their paths below Dir, and skipped how many bytes at
 	// the beginning of a file aren't sent.
-	sources map[string]string
-	skipped map[string]int64
-	omitted []Leftover
+	sources   map[string]string
+	skipped   map[string]int64
+	omitted   []Leftover
+	isProject bool
 }
 
 func newTree(dir string) *Tree {
@@ -36,7 +37,12 @@ func newTree(dir string) *Tree {
 }
 
 // Directory finds all that lies in a directory, but for what an IgnoreFile names.
-func Directory(dir string) (*Tree, error) {
+func Directory(dir string) (*Tree, error) { return scanDirectory(dir, false) }
+
+// Project is Directory without virtual environments, which work only where they were made.
+func Project(dir string) (*Tree, error) { return scanDirectory(dir, true) }
+
+func scanDirectory(dir string, isProject bool) (*Tree, error) {
 	top, err := Absolute(dir)
 	if err == nil {
 		top, err = filepath.EvalSymlinks(top)
@@ -45,6 +51,7 @@ func Directory(dir string) (*Tree, error) {
 		return nil, err
 	}
 	s := &scan{Tree: newTree(top)}
+	s.isProject = isProject
 	if err := s.readRules(""); err != nil {
 		return nil, err
 	}
@@ -82,6 +89,9 @@ func (s *scan) enter(n *tree.Node) error {
 	case s.rules.ignore(e.Path, e.Kind == tree.Directory):
 		s.ignored = append(s.ignored, e.Path)
 		return fs.SkipDir
+	case s.isProject && e.Kind == tree.Directory && isEnvironment(filepath.Join(s.Dir, e.Path)):
+		s.LeftOut = append(s.LeftOut, e.Path+" with the project, since the site builds its own environment")
+		return fs.SkipDir
 	case len(s.entries) == tree.MaxEntries:
 		return fmt.Errorf("%s has more than %d files: name a smaller directory, or leave some out with %s", s.Dir, tree.MaxEntries, IgnoreFile)
 	case len(e.Path) > tree.MaxPath:
@@ -96,6 +106,13 @@ func (s *scan) enter(n *tree.Node) error {
 	}
 	s.entries, s.changed = append(s.entries, e), append(s.changed, n.Changed())
 	return err
+}
+
+func isEnvironment(dir string) bool {
+	return slices.ContainsFunc([]string{"pyvenv.cfg", "conda-meta"}, func(mark string) bool {
+		_, err := os.Lstat(filepath.Join(dir, mark))
+		return err == nil
+	})
 }
 
 func (s *scan) leave(n *tree.Node) error {

@@ -1,0 +1,43 @@
+"""What the executor wants installed, and where. installer.go has the same fields."""
+
+import json
+import os
+import re
+from dataclasses import dataclass, field
+from typing import List
+from urllib.parse import quote
+
+VARIABLE = re.compile(r"\$\{([A-Z0-9_]+)\}")  # as pip has it
+SHORTEST_SECRET = 4  # hiding "1" would garble every line
+
+
+@dataclass
+class Order:
+    installer: str = "pip"
+    requirements: str = ""
+    constraints: str = ""
+    channels: List[str] = field(default_factory=list)
+    packages: List[str] = field(default_factory=list)
+    index: str = ""
+    uploads: str = ""
+    environment: str = ""
+    project: str = ""
+    previous: str = ""
+    check: bool = False
+
+    def hide_secrets(self, text: str) -> str:
+        """Put the names of the variables back in the place of their values."""
+        names = set(VARIABLE.findall(self.requirements + self.constraints))
+        for value, name in sorted(((os.environ.get(name, ""), name) for name in names), key=lambda pair: -len(pair[0])):
+            if len(value) >= SHORTEST_SECRET:
+                text = re.sub(re.escape(value) + "|" + re.escape(quote(value, safe="")), "${" + name + "}", text)
+        return text
+
+
+def expand(text: str) -> str:
+    return VARIABLE.sub(lambda found: os.environ.get(found[1]) or found[0], text)
+
+
+def read_order() -> Order:
+    with open(os.path.join(os.path.dirname(__file__), "order.json"), encoding="utf-8") as file:
+        return Order(**json.load(file))
