@@ -146,7 +146,11 @@ func (w *referenceWriter) value(name string, value reflect.Value, depth int) {
 			w.line(depth+1, n.String()+": "+flow(value.MapIndex(n)))
 		}
 	case reflect.Slice:
-		w.line(depth, name+": []")
+		var items []string
+		for i := range value.Len() {
+			items = append(items, scalarText(value.Index(i)))
+		}
+		w.line(depth, name+": ["+strings.Join(items, ", ")+"]")
 	default:
 		w.line(depth, name+": "+scalarText(value))
 	}

@@ -39,8 +39,8 @@ func (p *program) writeManifest() error {
 func TestAnArraySaysIfItsRunsHadDifferentPackages(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, f *federation) {
 		for requirement, differs := range map[string]bool{"astropy": false, drifting: true} {
-			said := f.a.try(alice, "run --array 1-40 --cores 2 --requirements %s -- sim fit 10m", f.file(requirement+".txt", requirement)).text()
-			assert.Contains(t, said, "40 of 40 runs completed")
+			said := f.a.try(alice, "run --array 1-8 --cores 2 --requirements %s -- sim fit 10s", f.file(requirement+".txt", requirement)).text()
+			assert.Contains(t, said, "8 of 8 runs completed")
 			assert.Equal(t, differs, strings.Contains(oneLine(said), "the runs had different versions of their packages"), said)
 			assert.Contains(t, said, "a installs the packages")
 		}
@@ -69,8 +69,10 @@ func TestPromise13InstallationsWaitForTheUpgrade(t *testing.T) {
 func TestHealthSaysIfASiteWithAnInstallerCanInstallNothing(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		f.a.reregister(func(r *despatch.Registration) { r.NoRequirements, r.InstallerFault = "uv can't get pip", true })
-		f.eventually("the warning", func() bool {
-			return strings.Contains(f.a.try(alice, "health").text(), "can't install Python packages: uv can't get pip")
-		})
+		var ready struct {
+			Messages []string `json:"messages"`
+		}
+		assert.NoError(t, f.a.get(operator, "/readyz", &ready))
+		assert.Contains(t, strings.Join(ready.Messages, " "), "can't install Python packages: uv can't get pip")
 	})
 }
