@@ -3521,6 +3521,7 @@ components:
                 constraints: {type: string, description: "The text of a constraints file for pip."}
                 channels: {type: array, items: {type: string}, description: "Of conda. The site must allow all of them."}
                 packages: {type: array, items: {type: string}, description: "Of conda, such as python=3.12. The requirements are installed after them."}
+                paths: {type: object, additionalProperties: {type: string}, description: "Of uv: where the uploads are that the lock has by their paths."}
                 reinstall: {type: boolean, description: "Builds the environment anew; for an array, once at each site."}
             stdin: {$ref: "#/components/schemas/Stdin"}
             workdir: {$ref: "#/components/schemas/Workdir"}

@@ -94,7 +94,10 @@ func pinURL(p *ivoa.Process, o despatch.Origin) (found bool) {
 	named := regexp.MustCompile(`(?m)([/@]` + regexp.QuoteMeta(address) + `)(@[^#\s]*)?(#\S*)?(\s|$)`)
 	pin := func(line string) string {
 		parts := named.FindStringSubmatch(line)
-		url, fragment, end := parts[1], parts[3], parts[4]
+		url, revision, fragment, end := parts[1], strings.TrimPrefix(parts[2], "@"), parts[3], parts[4]
+		if revision != o.Revision && revision != o.Commit { // of another package in that repository
+			return line
+		}
 		switch found = true; {
 		case o.Commit != "":
 			return url + "@" + o.Commit + fragment + end

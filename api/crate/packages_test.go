@@ -18,7 +18,7 @@ func TestPromise20RequirementsArePinnedToWhatWasInstalled(t *testing.T) {
 	}{
 		{"a", "a", despatch.Origin{SHA256: sum}},
 		{"a @ git+https://h/a.git", "a @ git+https://h/a.git@c0ffee", despatch.Origin{URL: "git+https://h/a.git", Commit: "c0ffee"}},
-		{"-e git+ssh://(hidden)@h/a@v1#egg=a", "-e git+ssh://(hidden)@h/a@c0ffee#egg=a", despatch.Origin{URL: "git+ssh://(hidden)@h/a", Commit: "c0ffee"}},
+		{"-e git+ssh://(hidden)@h/a@v1#egg=a", "-e git+ssh://(hidden)@h/a@c0ffee#egg=a", despatch.Origin{URL: "git+ssh://(hidden)@h/a", Revision: "v1", Commit: "c0ffee"}},
 		{"https://h/a.zip#subdirectory=b ; os_name", "https://h/a.zip#sha256=" + sum + "&subdirectory=b ; os_name", despatch.Origin{URL: "https://h/a.zip", SHA256: sum}},
 	} {
 		p := &ivoa.Process{Requirements: c.line + "\n"}
@@ -28,6 +28,11 @@ func TestPromise20RequirementsArePinnedToWhatWasInstalled(t *testing.T) {
 			assert.Equal(t, c.want+"\na==1\n", p.Requirements)
 		}
 	}
+	two := &ivoa.Process{Requirements: "git+https://h/a@v1#subdirectory=a\ngit+https://h/a@main#subdirectory=b\n"}
+	pinPackages(two, Program{Packages: []string{"a==1", "b==1"}, Origins: map[string]despatch.Origin{
+		"a==1": {URL: "git+https://h/a", Revision: "v1", Commit: "aaa"}, "b==1": {URL: "git+https://h/a", Revision: "main", Commit: "bbb"},
+	}})
+	assert.Equal(t, "git+https://h/a@aaa#subdirectory=a\ngit+https://h/a@bbb#subdirectory=b\na==1\nb==1\n", two.Requirements)
 	indirect := Program{Packages: []string{"b==1"}, Origins: map[string]despatch.Origin{"b==1": {URL: "git+https://h/a", Commit: "c0ffee"}}}
 	assert.Contains(t, pinPackages(&ivoa.Process{Requirements: "git+https://h/another\n"}, indirect)[1], "the code of b==1")
 }

@@ -17,6 +17,8 @@ type Installation struct {
 	// Channels and Packages are conda's. The requirements are installed after them.
 	Channels []string `json:"channels,omitempty"`
 	Packages []string `json:"packages,omitempty"`
+	// Paths are uv's. They say where the uploads are that the lock has by their paths.
+	Paths map[string]string `json:"paths,omitempty"`
 	// Reinstall builds the environment anew: once at each site, if the job is an array.
 	Reinstall bool `json:"reinstall,omitzero"`
 }
@@ -24,7 +26,7 @@ type Installation struct {
 // The installers.
 const (
 	InstallerPip = "pip"
-	// InstallerUV installs the uv.lock in RequiredFiles. The requirements then name the packages that it has by their paths.
+	// InstallerUV installs the uv.lock in RequiredFiles.
 	InstallerUV    = "uv"
 	InstallerConda = "conda"
 )
@@ -55,6 +57,8 @@ func (i *Installation) Check() error {
 		return fmt.Errorf("the installer is %.40q, and must be pip, uv or conda", i.Installer)
 	case i.Installer != InstallerConda && len(i.Channels)+len(i.Packages) > 0:
 		return errors.New("channels and packages are only for the installer conda")
+	case i.Installer != InstallerUV && len(i.Paths) > 0:
+		return errors.New("paths are only for the installer uv")
 	case i.Installer == InstallerConda && (len(i.Channels) == 0 || len(i.Channels) > maxChannels):
 		return fmt.Errorf("conda needs 1 to %d channels", maxChannels)
 	case len(i.Packages) > maxCondaPackages:

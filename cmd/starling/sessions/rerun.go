@@ -89,7 +89,7 @@ output instead.`,
 			if err != nil {
 				return err
 			}
-			if p, is := before.Executable.(*ivoa.Process); is && p.Installs() {
+			if p, is := before.Executable.(*ivoa.Process); is && p.Installs() && (p.Installation == nil || p.Installation.Installer != ivoa.InstallerUV) { // a lock is uploaded again
 				cli.Say(a.Err, "it keeps its requirements as they were: to change them, submit it with `starling run`")
 			}
 			warnOfRepeats(a, args[0], before, session, failed)

@@ -60,7 +60,13 @@ func tellNotableUsage(a *cli.App, phase ivoa.SessionPhase, jobs ...*ivoa.Session
 // tellReadOnly gives a hint if any of the jobs has failed by writing to an input.
 func tellReadOnly(a *cli.App, jobs ...*ivoa.Session) {
 	for _, job := range jobs {
-		if job.Phase == ivoa.SessionFailed && len(job.Data) > 0 && slices.ContainsFunc(job.NeedMeta().Messages, saysReadOnly) {
+		messages := job.NeedMeta().Messages
+		switch i := slices.IndexFunc(messages, saysReadOnly); {
+		case job.Phase != ivoa.SessionFailed || i < 0:
+		case strings.Contains(messages[i].Text, ivoa.OwnDirectory+"/"):
+			point(a, "hint", "the packages and your own project are read-only: write to the working directory")
+			return
+		case len(job.Data) > 0:
 			point(a, "hint", "to change a copy of an input, add :rw, as in --data obs.ms:rw")
 			return
 		}

@@ -128,3 +128,28 @@ func TestASiteWithoutPipTakesItFromItsWheelsOrSaysSo(t *testing.T) {
 	assert.Equal(t, []string{"fieldlib==0.5"}, b.provenance().Packages, "the file's index wins over the site's directory")
 	assert.Len(t, b.provenance().Origins["fieldlib==0.5"].SHA256, 64)
 }
+
+func TestAProjectIsInstalledAsIfItWereInTheEnvironment(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, debianWheels)
+	private := "git+" + strings.Replace(w.url, "://", "://ann:secret@", 1) + "/private/.git@main"
+	setup := func(name, more string) map[string]string {
+		return map[string]string{"setup.py": "from setuptools import setup; setup(name='" + name + "', py_modules=[], " + more + ")", "cal.dat": "42"}
+	}
+	w.shell(t, "ln -s calib private")
+	w.write(t, "projects/lib", setup("lib", "version='1', data_files=[('share/lib', ['cal.dat'])]"))
+	w.write(t, "projects/app", setup("app", "version='1', install_requires=['lib<2', 'calib @ "+private+"']"))
+	order := installer.Order{Requirements: "$DIR/projects/lib\n$DIR/projects/app", Check: true}
+	first := site{}.install(t, w, order)
+	require.Empty(t, first.failure, first.output)
+	assert.Equal(t, "42", first.python(t, "-c", "import sys; print(open(sys.prefix + '/share/lib/cal.dat').read())"))
+
+	order.Previous, order.HasProject = first.environment, true
+	again := site{}.install(t, w, order)
+	assert.Empty(t, again.output, "nothing is built")
+	assert.Equal(t, installer.Manifest{Reused: true, Warnings: []string{}}, installer.ReadManifest(again.environment), "the private repository was checked")
+
+	order.HasProject = false
+	w.write(t, "projects/lib", setup("lib", "version='2', data_files=[('share/lib', ['cal.dat'])]"))
+	assert.Contains(t, site{}.install(t, w, order).failure, refused, "as at a site that has no environment yet")
+}

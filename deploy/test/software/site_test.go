@@ -29,7 +29,14 @@ type world struct{ dir, url string }
 // newWorld gives its indexes the pip and setuptools in a directory of wheels.
 func newWorld(t *testing.T, wheels string) world {
 	w := world{dir: t.TempDir()}
-	server := httptest.NewServer(http.FileServer(http.Dir(w.dir)))
+	server := httptest.NewServer(http.HandlerFunc(func(answer http.ResponseWriter, r *http.Request) {
+		if _, _, hasLogin := r.BasicAuth(); strings.HasPrefix(r.URL.Path, "/private/") && !hasLogin {
+			answer.Header().Set("WWW-Authenticate", "Basic")
+			answer.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		http.FileServer(http.Dir(w.dir)).ServeHTTP(answer, r)
+	}))
 	t.Cleanup(server.Close)
 	w.url = server.URL
 	for index, version := range map[string]string{"site": "1.0", "main": "2.0", "old": "0.5", "next": "3.0rc1"} {

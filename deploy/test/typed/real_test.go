@@ -48,9 +48,35 @@ func TestRealProjectsAreInstalledByPipAndUV(t *testing.T) {
 	const twice = ` -- fit && sed -i s/first/edited/ src/fit/__init__.py && starling rerun p$$`
 	typedAt(t, []*site{siteWith(t, "uv", uv)}, []line{
 		{typed: `starling run --name p$$ --requirements pyproject.toml` + twice, files: files, out: with("first 1.", "edited 1."), err: once("Collecting six")},
-		{typed: uv + `/bin/uv lock -q --python /usr/bin/python3 --upgrade-package six==1.15.0 && starling run --name p$$ --requirements uv.lock` + twice,
-			files: files, out: exactly("first 1.15.0\nedited 1.15.0\n"), err: once("+ six==1.15.0")},
+		{typed: uv + `/bin/uv lock -q --python /usr/bin/python3 --upgrade-package six==1.15.0 && starling run --name p$$ --requirements uv.lock` + twice + ` &&
+			starling run --workdir . --requirements uv.lock -- uv run fit && ! starling run --requirements uv.lock -- python -c 'import idna'`,
+			files: files, out: exactly("first 1.15.0\nedited 1.15.0\nedited 1.15.0\n"), err: all(once("+ six==1.15.0"), with("`uv add`"))},
 	})
+}
+
+func TestRealUVInstallsOnlyTheLocalPackagesThatItWouldByHand(t *testing.T) {
+	uv := upstream.Directory(t, "uv")
+	files := map[string]string{"pyproject.toml": `[project]
+name = "app"
+version = "1"
+requires-python = ">=3.9"
+dependencies = ["core", "wcs", "fitter; sys_platform == 'darwin'"]
+optional-dependencies = {more = ["plug"]}
+[tool.uv]
+find-links = ["found"]
+workspace = {members = ["core", "plug"]}
+sources = {core = {workspace = true}, plug = {workspace = true}, fitter = {path = "w/fitter-1.0-py3-none-any.whl"}}
+`}
+	for _, name := range []string{"core", "plug"} {
+		files[name+"/pyproject.toml"] = "[project]\nname = '" + name + "'\nversion = '1'\n[build-system]\nrequires = ['setuptools']\nbuild-backend = 'setuptools.build_meta'\n"
+		files[name+"/"+name+".py"] = ""
+	}
+	const list = `python -I -c 'import importlib.metadata as m; print(*sorted({d.name for d in m.distributions()}))'`
+	typedAt(t, []*site{siteWith(t, "uv", uv)}, []line{{
+		typed: `mkdir w found && cp ` + wheels() + `/fitter* w && cp ` + wheels() + `/wcs* found && ` + uv + `/bin/uv run -q --python /usr/bin/python3 ` + list +
+			` && starling run --requirements uv.lock -- ` + list,
+		files: files, out: exactly("core wcs\ncore wcs\n"),
+	}})
 }
 
 func TestRealCondaBringsCompiledTools(t *testing.T) {

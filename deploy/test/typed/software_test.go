@@ -81,6 +81,9 @@ func TestPromise20ARerunOfACrateGetsItsCommit(t *testing.T) {
 	}, {
 		files: map[string]string{"r.txt": "calib @ git+" + private + "@main\n"},
 		typed: `starling run --requirements r.txt --print-request -- true`, err: with("add --env TOKEN="),
+	}, {
+		files: map[string]string{"r.txt": "calib @ git+" + private + "@main\n"},
+		typed: `starling run --env TOKEN=wrong --requirements r.txt -- true`, status: 1, err: with("can't be installed: Authentication failed"),
 	}})
 }
 
@@ -105,6 +108,11 @@ func TestWhatARequirementsFileNamesGoesAlong(t *testing.T) {
 		{typed: `cp ` + wheels() + `/wcs-2.5* "my wheels" && starling run --requirements r.txt -- python -m pip freeze --exclude wcs && echo wcs==1 >pins.txt && starling run --requirements r.txt -- true`,
 			files:  map[string]string{"r.txt": "-c pins.txt\nfitter\n./my wheels/wcs-2.5-py3-none-any.whl\n", "pins.txt": "fitter<2\nunused==1\n", "my wheels/README": ""},
 			status: 1, out: exactly("fitter==1.0\n"), err: with("can't be installed")},
+		{typed: `starling run --workdir . --requirements r.txt -- python -I -c 'import calib; open(calib.__file__ + ".log", "w")'`, status: 1,
+			files: ownProject(".", map[string]string{"r.txt": "-e .\n", ".venv/pyvenv.cfg": ""}),
+			err:   all(with("--workdir uploads .venv", "your own project are read-only"), without(":rw"))},
+		{typed: `starling run --requirements pyproject.toml -- python -c 'import phot'`, status: 1, err: with("phot is your own", "[build-system]"),
+			files: map[string]string{"pyproject.toml": "[project]\nname = 'app'\ndependencies = ['fitter']\n", "src/phot/__init__.py": ""}},
 		{typed: `starling run --requirements pyproject.toml -- python -c 'import wcs; print(wcs.version)'`,
 			files: map[string]string{"pyproject.toml": "[project]\nname = 'app'\ndependencies = ['fitter']\n"}, out: exactly("2.5\n")},
 	})

@@ -79,6 +79,9 @@ func (j *judge) requirements(at string, p *ivoa.Process) {
 	j.DataKinds = AddOnce(j.DataKinds, despatch.KindInstallation)
 	switch p.Installation.Installer {
 	case ivoa.InstallerUV:
+		if p.Requirements != "" {
+			j.object(ivoa.MessageNotSupported, "{path}: uv installs only what its lock has", "path", at+"/requirements")
+		}
 		j.DataKinds = AddOnce(j.DataKinds, despatch.KindUV)
 	case ivoa.InstallerConda:
 		j.DataKinds = AddOnce(j.DataKinds, despatch.KindConda)

@@ -26,11 +26,12 @@ const (
 // An Order says what to install. Its paths are those of the sandbox.
 type Order struct {
 	// These are as in ivoa.Process and ivoa.Installation.
-	Installer    string   `json:"installer,omitempty"`
-	Requirements string   `json:"requirements,omitempty"`
-	Constraints  string   `json:"constraints,omitempty"`
-	Channels     []string `json:"channels,omitempty"`
-	Packages     []string `json:"packages,omitempty"`
+	Installer    string            `json:"installer,omitempty"`
+	Requirements string            `json:"requirements,omitempty"`
+	Constraints  string            `json:"constraints,omitempty"`
+	Channels     []string          `json:"channels,omitempty"`
+	Packages     []string          `json:"packages,omitempty"`
+	Paths        map[string]string `json:"paths,omitempty"`
 
 	// Index is the URL of a package index, or a directory of wheels; "": pip's own.
 	Index string `json:"index,omitempty"`
@@ -41,6 +42,8 @@ type Order struct {
 	Project     string `json:"project,omitempty"`
 	// Previous is an environment that is reused unless something has changed; "": there is none.
 	Previous string `json:"previous,omitempty"`
+	// HasProject says that the projects are installed for Previous already, as they are now.
+	HasProject bool `json:"has_project,omitzero"`
 	// Check lets the script ask servers: whether the sources of Previous have moved, or with CheckCommand, whether uv gets pip.
 	Check bool `json:"check,omitzero"`
 }

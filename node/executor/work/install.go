@@ -178,8 +178,8 @@ func (a *Attempt) reuse(action string, r *requirements) (isReady bool, err error
 		return false, nil
 	}
 	manifest := installer.ReadManifest(previous)
-	r.Check = !isChosen && len(manifest.Moving) > 0
-	if r.Check || s.Project != "" && !a.environments.use(s.Project) {
+	r.Check, r.HasProject = !isChosen && len(manifest.Moving) > 0, s.Project != "" && a.environments.use(s.Project)
+	if r.Check || s.Project != "" && !r.HasProject {
 		return false, nil
 	}
 	s.Packages = previous

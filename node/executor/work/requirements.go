@@ -48,7 +48,9 @@ func (a *Attempt) requirementsOf(run *despatch.Run) (*requirements, bool) {
 	}
 	how, session := cmp.Or(program.Installation, &ivoa.Installation{Installer: ivoa.InstallerPip}), a.Despatch.Session
 	r := &requirements{
-		Order:     installer.Order{Installer: how.Installer, Requirements: program.Requirements, Constraints: how.Constraints, Channels: how.Channels, Packages: how.Packages},
+		Order: installer.Order{
+			Installer: how.Installer, Requirements: program.Requirements, Constraints: how.Constraints, Channels: how.Channels, Packages: how.Packages, Paths: how.Paths,
+		},
 		variables: map[string]Text{}, reinstall: how.Reinstall, submission: hashOf(cmp.Or(session.PartOf, session.UUID))[:16],
 	}
 	for _, name := range ivoa.VariablesIn(r.Requirements + r.Constraints) {
@@ -61,7 +63,7 @@ func (a *Attempt) requirementsOf(run *despatch.Run) (*requirements, bool) {
 		files, r.projects = a.contentOf(ivoa.RequiredFiles, r.submission), a.contentOf(ivoa.RequiredProjects, r.submission)
 	}
 	owner := cmp.Or(a.Despatch.Identification.User.ID, session.UUID)
-	key := hashOf(owner, a.Python.Version, a.Python.Platform, a.Python.Index, r.Installer, r.Requirements, r.Constraints, r.Channels, r.Packages, r.variables, files)
+	key := hashOf(owner, a.Python.Version, a.Python.Platform, a.Python.Index, r.Installer, r.Requirements, r.Constraints, r.Channels, r.Packages, r.Paths, r.variables, files)
 	r.key = filepath.Join(filepath.Dir(string(a.Dir)), environmentsDir, key)
 	return r, true
 }

@@ -124,6 +124,7 @@ func (b *builder) start(w Wish) {
 		}
 		tree.Omit(w.Leftovers)
 		b.describe(tree, label)
+		b.warnOfOwnEnvironment(w, tree)
 		if w.Sync != nil {
 			*w.Sync = *tree
 		}

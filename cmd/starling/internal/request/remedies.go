@@ -124,7 +124,7 @@ func (w Wish) remedyForModule(name string) string {
 	case w.Image != "":
 		return ""
 	case !w.Software.IsEmpty():
-		return "the job has only the packages of --requirements: add the one with " + name + " to that file"
+		return w.adviseOnSoftware(name)
 	case isRegular(usual):
 		return w.adviseAgain("the site's Python has no "+name, "add --requirements "+usual, w.Line.With("--requirements", usual))
 	}

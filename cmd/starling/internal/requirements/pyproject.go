@@ -34,9 +34,16 @@ func (r *reader) readPyproject(file string) error {
 		return err
 	}
 	r.base = filepath.Dir(file)
+	// pip would take other packages of the same names from the site's index.
+	for _, key := range keys.Keys() {
+		switch key[:min(len(key), 3)].String() {
+		case "tool.uv.sources", "tool.uv.index", "tool.uv.index-url", "tool.uv.extra-index-url", "tool.uv.find-links":
+			return fmt.Errorf("%s has %s, which pip ignores: run `uv lock`, and give uv.lock", file, key)
+		case "tool.poetry.source", "tool.pdm.source":
+			return fmt.Errorf("%s has %s, which pip ignores: export a requirements.txt, and give that", file, key)
+		}
+	}
 	switch {
-	case keys.IsDefined("tool", "uv", "sources"): // pip would take other packages of these names from the index
-		return fmt.Errorf("%s has [tool.uv.sources], which pip ignores: run `uv lock`, and give uv.lock", file)
 	case keys.IsDefined("build-system") || exists(r.base, "setup.py") || slices.Contains(content.Project.Dynamic, "dependencies"):
 		return r.addLine(r.base, ".", &r.requirements)
 	case !keys.IsDefined("project"):
@@ -54,7 +61,7 @@ func (r *reader) readPyproject(file string) error {
 func (r *reader) readUVLock(file string) error {
 	var lock struct {
 		Package []struct {
-			Source struct{ Editable, Directory, Path string }
+			Source struct{ Editable, Directory, Path, Registry string }
 		}
 	}
 	dir := filepath.Dir(file)
@@ -66,19 +73,28 @@ func (r *reader) readUVLock(file string) error {
 		return fmt.Errorf("uv needs the pyproject.toml beside %s, and there is none", file)
 	}
 	r.Uploads = []Upload{{file, ivoa.RequiredFiles, "uv.lock"}, {filepath.Join(dir, "pyproject.toml"), ivoa.RequiredFiles, "pyproject.toml"}}
+	var paths []string
 	for _, p := range lock.Package {
-		local := cmp.Or(p.Source.Editable, p.Source.Directory, p.Source.Path)
-		if local == "" {
-			continue
+		if found := p.Source.Registry; found != "" && !strings.Contains(found, "://") { // uv looks for it beside the lock
+			atSite, err := r.upload(from(dir, found), true)
+			if err != nil || atSite != ivoa.RequiredFiles+"/"+filepath.Clean(found) {
+				return fmt.Errorf("%s has wheels from %s: put that directory directly in the project, and run `uv lock`", file, found)
+			}
 		}
+		if local := cmp.Or(p.Source.Editable, p.Source.Directory, p.Source.Path); local != "" {
+			paths = append(paths, local)
+		}
+	}
+	slices.Sort(paths) // a workspace before its members, which are uploaded with it
+	for _, local := range paths {
 		atSite, err := r.upload(from(dir, local), false)
 		if err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}
-		if p.Source.Editable != "" {
-			atSite = "-e " + atSite
+		if r.Installation.Paths == nil {
+			r.Installation.Paths = map[string]string{}
 		}
-		r.requirements.text.WriteString(atSite + "\n")
+		r.Installation.Paths[local] = atSite
 	}
 	return nil
 }

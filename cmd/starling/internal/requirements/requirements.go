@@ -50,7 +50,7 @@ func formats() []format {
 		{func(name string) bool { return name == "uv.lock" }, (*reader).readUVLock},
 		{func(name string) bool { return name == "pyproject.toml" }, (*reader).readPyproject},
 		{hasExtension(".yml", ".yaml"), (*reader).readEnvironment},
-		{hasExtension(".toml", ".lock"), func(_ *reader, file string) error {
+		{hasExtension(".toml", ".lock", ".py"), func(_ *reader, file string) error {
 			return fmt.Errorf("%s has no format that sites install: give a requirements.txt, pyproject.toml, uv.lock or environment.yml", file)
 		}},
 		{func(string) bool { return true }, func(r *reader, file string) error { return r.readPip(file, &r.requirements) }},

@@ -39,6 +39,9 @@ func (r *reader) upload(local string, hasWheels bool) (atSite string, err error)
 		if u.Dir = ivoa.RequiredProjects; !exists(local, "pyproject.toml") && !exists(local, "setup.py") {
 			return "", fmt.Errorf("%s has neither pyproject.toml nor setup.py, so it can't be installed: leave it out, and send it with --workdir", local)
 		}
+		if inner := r.withinProject(whole); inner != "" {
+			return inner, nil
+		}
 	}
 	for {
 		taken := slices.IndexFunc(r.Uploads, func(other Upload) bool { return other.Dir == u.Dir && other.Name == u.Name })
@@ -56,6 +59,20 @@ func (r *reader) upload(local string, hasWheels bool) (atSite string, err error)
 	}
 	r.NeedInstallation()
 	return path.Join(u.Dir, u.Name), nil
+}
+
+// withinProject returns where a site finds a directory that goes along with a project, whose files it may read; "" if none has it.
+func (r *reader) withinProject(dir string) string {
+	resolved, _ := filepath.EvalSymlinks(dir)
+	for _, u := range r.Uploads {
+		outer, _ := filepath.Abs(u.Local)
+		outer, _ = filepath.EvalSymlinks(outer)
+		below, err := filepath.Rel(outer, resolved)
+		if u.Dir == ivoa.RequiredProjects && err == nil && filepath.IsLocal(below) && !awkward().MatchString(strings.ReplaceAll(below, "/", "")) {
+			return path.Join(u.Dir, u.Name, below)
+		}
+	}
+	return ""
 }
 
 func exists(dir, name string) bool {

@@ -90,7 +90,7 @@ func (s *scan) enter(n *tree.Node) error {
 		s.ignored = append(s.ignored, e.Path)
 		return fs.SkipDir
 	case s.isProject && e.Kind == tree.Directory && isEnvironment(filepath.Join(s.Dir, e.Path)):
-		s.LeftOut = append(s.LeftOut, e.Path+" with the project, since the site builds its own environment")
+		s.LeftOut = append(s.LeftOut, e.Path+" for the installation, since the site builds its own environment")
 		return fs.SkipDir
 	case len(s.entries) == tree.MaxEntries:
 		return fmt.Errorf("%s has more than %d files: name a smaller directory, or leave some out with %s", s.Dir, tree.MaxEntries, IgnoreFile)

@@ -52,6 +52,7 @@ def last_error(output: str) -> str:
     """Return the last error that isn't mere advice. uv continues one on indented lines, and earlier releases of it begin with a cross."""
     errors = re.findall(r"(?mi)^(?:error(?::| +libmamba)| *\u00d7) (.*(?:\n +\S.*)*)", output)
     errors = [text for text in errors if not text.startswith("ResolutionImpossible")]
+    errors = re.findall(r"(?m)^ *fatal: (.*)", output) or errors  # pip says only that git has failed
     errors = errors or re.findall(r"(?m)^critical libmamba (.*)", output) or output.strip().splitlines() or ["no reason was given"]
     return " ".join(re.sub(r"[\u2500-\u25ff]", " ", errors[-1].split("cause: ")[-1]).split())
 

@@ -10,6 +10,7 @@ import sys
 import sysconfig
 import tempfile
 from typing import Dict, List, Tuple, Type
+from urllib.parse import unquote
 
 from commands import Failure, Unreachable, run
 from listing import Package, canonical, python_packages, read_json, reported_origins, site_directories
@@ -34,7 +35,7 @@ def bundled_wheels(index: str) -> List[str]:
 
 
 def write(text: str) -> str:
-    with tempfile.NamedTemporaryFile("w", encoding="utf-8", prefix="requirements-", suffix=".txt", delete=False) as file:
+    with open(os.path.join(tempfile.mkdtemp(prefix=""), "requirements.txt"), "w", encoding="utf-8") as file:
         file.write(text)
     return file.name
 
@@ -51,7 +52,10 @@ class Pip:
         self.warnings: List[str] = []
         self.sources: List[Package] = []  # that the requirements name, and that no package is known to come from
         self.copies = os.path.join(order.project, "src")
-        self.requirements = order.requirements.replace(order.uploads + "/projects/", self.copies + "/")
+        self.requirements = self.in_copies(order.requirements)
+
+    def in_copies(self, text: str) -> str:
+        return text.replace(self.order.uploads + "/projects/", self.copies + "/")
 
     def run(self, *command: str, quiet: bool = False) -> None:
         run(list(command), self.order.hide_secrets, quiet)
@@ -141,7 +145,7 @@ class Pip:
 
 
 class UV(Pip):
-    """Installs what uv.lock lists. The requirements name only what it has by their paths."""
+    """Installs what uv.lock lists."""
 
     resolves = False
 
@@ -149,17 +153,34 @@ class UV(Pip):
         os.environ.update(UV_PROJECT_ENVIRONMENT=self.env, UV_PYTHON_INSTALL_DIR=os.path.join(self.order.environment, "pythons"))
         self.run("uv", "sync", "--frozen", "--no-install-local", "--no-cache", "--compile-bytecode",
                  "--project", self.order.uploads + "/files")
-        archives = [line for line in self.requirements.splitlines() if not self.is_project(line)]
-        if archives:
-            self.uv_install("--no-deps", *archives)
+        self.install_local([line for line in self.local_packages() if not self.is_project(line)])
         return python_packages(self.env)
+
+    def variables(self) -> Dict[str, str]:
+        return {"UV_PROJECT_ENVIRONMENT": self.env, "UV_NO_SYNC": "1"}  # for a command that begins with `uv run`
 
     def is_pinned(self, package: Package) -> bool:
         return True
 
+    def local_packages(self) -> List[str]:
+        """Return the requirements that uv would install from paths, with their markers, and with the paths of their uploads."""
+        exported = write("")
+        self.run("uv", "export", "--frozen", "--no-hashes", "--no-cache", "--python", self.python, "--output-file", exported,
+                 "--project", self.order.uploads + "/files", quiet=True)
+        with open(exported, encoding="utf-8") as file:
+            local = re.findall(r"(?m)^(-e )?(?:\S+ @ )?(file://)?([./].*?)( ;.*)?$", file.read())
+        uploads = {os.path.normpath(path): self.in_copies(upload) for path, upload in self.order.paths.items()}
+        try:
+            return [option + uploads[os.path.normpath(unquote(path) if scheme else path)] + rest for option, scheme, path, rest in local]
+        except KeyError as path:
+            raise Failure(f"uv.lock has the path {path}, which wasn't uploaded") from None
+
+    def install_local(self, lines: List[str], *options: str) -> None:
+        if lines:
+            self.uv_install("--no-deps", "--no-sources", *options, "-r", write("\n".join(lines)))
+
     def install_projects(self) -> None:
-        projects = "\n".join(filter(self.is_project, self.requirements.splitlines()))
-        self.uv_install("--no-deps", "--no-sources", "--prefix", self.order.project, "-r", write(projects))
+        self.install_local([line for line in self.local_packages() if self.is_project(line)], "--prefix", self.order.project)
 
     def uninstall(self, names: List[str]) -> None:
         pass  # install has left them out

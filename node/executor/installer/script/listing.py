@@ -67,5 +67,15 @@ def python_packages(prefix: str) -> List[Package]:
     return list(found.values())
 
 
-def dependencies(prefix: str) -> Dict[str, List[str]]:
-    return {canonical(d.metadata["Name"]): sorted(d.requires or []) for d in distributions(prefix)}
+def dependencies(*prefixes: str) -> List[str]:
+    return sorted({line for prefix in prefixes for d in distributions(prefix) for line in d.requires or []})
+
+
+def data_paths(prefix: str) -> List[str]:
+    """Return the files that packages have put beside their modules, relative to the prefix."""
+    paths = []
+    for directory, below, files in os.walk(prefix):
+        if directory == prefix:
+            below[:] = [name for name in below if name not in ("bin", "lib", "lib64", "src")]
+        paths += [os.path.relpath(os.path.join(directory, name), prefix) for name in files]
+    return sorted(paths)

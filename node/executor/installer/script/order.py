@@ -4,7 +4,7 @@ import json
 import os
 import re
 from dataclasses import dataclass, field
-from typing import List
+from typing import Dict, List
 from urllib.parse import quote
 
 VARIABLE = re.compile(r"\$\{([A-Z0-9_]+)\}")  # as pip has it
@@ -18,12 +18,16 @@ class Order:
     constraints: str = ""
     channels: List[str] = field(default_factory=list)
     packages: List[str] = field(default_factory=list)
+    paths: Dict[str, str] = field(default_factory=dict)
     index: str = ""
     uploads: str = ""
     environment: str = ""
     project: str = ""
     previous: str = ""
+    has_project: bool = False
     check: bool = False
+    # indirect are the dependencies that installed packages have. They are found here, and no part of order.json.
+    indirect: str = ""
 
     def hide_secrets(self, text: str) -> str:
         """Put the names of the variables back in the place of their values."""

@@ -30,9 +30,9 @@ def lines_of(order: Order) -> str:
 
 
 def with_password(url: str, order: Order) -> str:
-    """Return a recorded URL with the user and the password that the requirements have for it."""
+    """Return a recorded URL with the user and the password that the requirements, or a package, have for it."""
     url = expand(url)
-    for named in re.findall(r"[\w+]+://\S+", lines_of(order)):
+    for named in re.findall(r"[\w+]+://\S+", lines_of(order) + "\n" + order.indirect):
         user = USER.search(named)
         if user and USER.sub("", named, count=1).startswith(url):
             return url.replace("://", "://" + user[0], 1)
@@ -72,7 +72,7 @@ def sha256_at(url: str) -> str:
 def can_move(source: Package, order: Order) -> bool:
     url, revision = source.get("url", ""), source.get("revision", "")
     if "commit" in source or url.startswith("git+"):
-        return not (re.fullmatch("[0-9a-f]{7,}", revision) and source.get("commit", revision).startswith(revision))
+        return not (re.fullmatch("[0-9a-f]{4,}", revision) and source.get("commit", revision).startswith(revision))
     return url.startswith("http") and ("sha256" not in source or source["sha256"] not in lines_of(order))
 
 
