@@ -94,7 +94,10 @@ func (a *Attempt) PackageMounts() (options []string) {
 			options = append(options, option, from, at)
 		}
 	}
-	shared.Refresh(filepath.Dir(s.Packages), "") // another machine may have built it just now
+	// Another machine may have built it just now. Before that the directory may be missing, which this machine would remember.
+	if a.hasPackages() || s.Previous != "" {
+		shared.Refresh(filepath.Dir(s.Packages), "")
+	}
 	if a.hasPackages() {
 		mount("--ro-bind", s.Packages, packagesPath)
 		mount("--ro-bind", s.Project, projectPath)
