@@ -3514,10 +3514,10 @@ components:
               type: object
               description: >-
                 What the site needs if the requirements aren't a plain list for pip. They may then name the data that are mounted
-                in `/.requirements/files`, such as wheels, and the directories of source code in `/.requirements/projects`.
+                in `/starling-requirements/files`, such as wheels, and the directories of source code in `/starling-requirements/projects`.
               required: [installer]
               properties:
-                installer: {type: string, enum: [pip, uv, conda], description: "uv installs the uv.lock and pyproject.toml in `/.requirements/files`."}
+                installer: {type: string, enum: [pip, uv, conda], description: "uv installs the uv.lock and pyproject.toml in `/starling-requirements/files`."}
                 constraints: {type: string, description: "The text of a constraints file for pip."}
                 channels: {type: array, items: {type: string}, description: "Of conda. The site must allow all of them."}
                 packages: {type: array, items: {type: string}, description: "Of conda, such as python=3.12. The requirements are installed after them."}

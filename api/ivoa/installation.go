@@ -33,7 +33,7 @@ const (
 
 // With an Installation, requirements can name the data that are mounted at these paths.
 const (
-	RequiredUploads = "/.requirements"
+	RequiredUploads = "/starling-requirements"
 	// RequiredFiles has wheels and the like. Other content makes another environment.
 	RequiredFiles = RequiredUploads + "/files"
 	// RequiredProjects has directories of source code. With other content they alone are installed again.

@@ -45,8 +45,7 @@ class Executor(concurrent.futures.Executor):
     ) -> None:
         if max_workers is not None and max_workers < 1:
             raise ValueError("max_workers must be greater than 0")
-        unsupported = {*AFTER_OFFERS, *FOR_THE_PROGRAM, "file", "array", "after", "machines", "mpi", "ranks"}
-        unsupported -= {"requirements", "reinstall"}
+        unsupported = {*AFTER_OFFERS, *FOR_THE_PROGRAM, "file", "array", "after", "machines", "mpi", "ranks"} - {"requirements"}
         self._options = checked(options, "Executor", unsupported)
         self._client, self._max_workers, self._python = client or Client(), max_workers, python
         self.jobs: list[Job] = []

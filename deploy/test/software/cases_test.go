@@ -1,10 +1,12 @@
 package software
 
 import (
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -152,4 +154,17 @@ func TestAProjectIsInstalledAsIfItWereInTheEnvironment(t *testing.T) {
 	order.HasProject = false
 	w.write(t, "projects/lib", setup("lib", "version='2', data_files=[('share/lib', ['cal.dat'])]"))
 	assert.Contains(t, site{}.install(t, w, order).failure, refused, "as at a site that has no environment yet")
+}
+
+func TestASilentServerTakesNoMoreThanThePatienceOfACheck(t *testing.T) {
+	t.Parallel()
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer silent.Close()
+	w, url := newWorld(t, debianWheels), "http://"+silent.Addr().String()
+	w.write(t, "previous", map[string]string{"manifest.json": `{"projects": {}, "moving": [{"name": "a", "url": "git+` + url + `/a", "commit": "0"}, {"name": "b", "url": "` + url + `/b"}]}`})
+	began := time.Now()
+	b := site{}.install(t, w, installer.Order{Previous: filepath.Join(w.dir, "previous"), Check: true, PatienceSeconds: 1})
+	assert.Len(t, installer.ReadManifest(b.environment).Warnings, 2, b.output)
+	assert.Less(t, time.Since(began), 20*time.Second)
 }

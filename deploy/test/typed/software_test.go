@@ -139,3 +139,14 @@ func TestPromise11ASiteSaysWhichInstallerItLacks(t *testing.T) {
 			status: 1, err: with("can't install from uv.lock: its jobs")},
 	})
 }
+
+func TestASignedURLStaysOutOfTheLogAndLosesNoPin(t *testing.T) {
+	dir, url := serveFiles(t)
+	require.NoError(t, launch.WriteWheel(dir, "signed", "1"))
+	typedAt(t, []*site{connected}, []line{{
+		files: ownProject("calib", map[string]string{"r.txt": url + "/signed-1-py3-none-any.whl?signature=" + secretToken + "\ncalib @ git+" + url + "/calib.git@main\n"}),
+		typed: withRepository(dir+"/calib.git") + `commit first; starling run --name u$$ --requirements r.txt -- python -c 'import calib, signed; print(calib.GAIN)' &&
+			starling provenance u$$ >crate.json && commit second && starling rerun crate.json && grep -c 'calib.git@[0-9a-f]\{40\}' crate.json`,
+		out: exactly("first\nfirst\n1\n"), err: all(with("Successfully installed"), without(secretToken)),
+	}})
+}

@@ -100,6 +100,8 @@ func (r Redactor) field(name, value string) string {
 		return ivoa.Hidden
 	case "Name", "Text", "Template", "Values":
 		return r.Text(value)
+	case "Requirements", "Constraints": // their first line may be a URL
+		return RedactURLs(value)
 	}
 	return redactLocation(value)
 }

@@ -46,6 +46,8 @@ type Order struct {
 	HasProject bool `json:"has_project,omitzero"`
 	// Check lets the script ask servers: whether the sources of Previous have moved, or with CheckCommand, whether uv gets pip.
 	Check bool `json:"check,omitzero"`
+	// PatienceSeconds is how long a check waits for all silent servers together; 0: as long as an installation waits for each.
+	PatienceSeconds float64 `json:"patience_seconds,omitzero"`
 }
 
 // Write puts the script and the order into a directory that doesn't exist yet.

@@ -2,12 +2,13 @@ package work
 
 import (
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
+
+	"starling/node/data/atomicfile"
 )
 
 // An environment never changes, since jobs may be using it. When a branch has moved, or a user asks for it, the same
@@ -33,38 +34,21 @@ func parseBuild(dir string) (b build, ok bool) {
 	return build{filepath.Join(filepath.Dir(dir), parts[0]), time.UnixMilli(milliseconds), parts[2]}, err == nil
 }
 
-// A choice is that of an array for a key: all its runs at this executor get the same build.
-type choice struct{ key, submission string }
+// choiceFile has the name of the build that all runs of an array get at this executor. It expires like an environment.
+func choiceFile(key, submission string) string { return key + "-" + submission }
 
-type chosenBuild struct {
-	dir     string
-	lastUse time.Time
+// chooseBuild notes which build a run of an array has.
+func chooseBuild(key, submission, dir string) {
+	_ = atomicfile.WriteUnsynced(choiceFile(key, submission), []byte(filepath.Base(dir)), 0o600) // without it, the next run checks again
 }
 
-// choiceMemory is how long after its latest run an array's choice is remembered.
-const choiceMemory = 7 * 24 * time.Hour
-
-// choose notes which build a job has, if other runs may follow.
-func (e *environments) choose(key, submission, dir string, isArray bool) {
-	if !isArray {
-		return
-	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	now := time.Now()
-	if _, known := e.chosen[choice{key, submission}]; !known {
-		maps.DeleteFunc(e.chosen, func(_ choice, c chosenBuild) bool { return now.Sub(c.lastUse) > choiceMemory })
-	}
-	e.chosen[choice{key, submission}] = chosenBuild{dir, now}
-}
-
-// find returns the build that a submission has chosen or made, or else the newest for its key; "" if there is none.
-func (e *environments) find(key, submission string) (dir string, isChosen bool) {
-	e.mu.Lock()
-	chosen := e.chosen[choice{key, submission}].dir
-	e.mu.Unlock()
-	if _, err := os.Lstat(chosen); err == nil {
-		return chosen, true
+// findBuild returns the build that a submission has chosen or made, or else the newest for its key; "" if there is none.
+func findBuild(key, submission string) (dir string, isChosen bool) {
+	if name, _ := os.ReadFile(choiceFile(key, submission)); len(name) > 0 {
+		chosen := filepath.Join(filepath.Dir(key), string(name))
+		if _, err := os.Lstat(chosen); err == nil {
+			return chosen, true
+		}
 	}
 	entries, _ := os.ReadDir(filepath.Dir(key)) // most areas have none
 	var newest time.Time

@@ -30,14 +30,11 @@ type environments struct {
 	mu       sync.Mutex
 	building map[installation]chan struct{} // closed when the build ends
 	failures map[arrayInstallation]failedInstallation
-	chosen   map[choice]chosenBuild
 	sizes    map[string]int64 // by directory; only the sweeper uses it
 }
 
 func newEnvironments() *environments {
-	return &environments{
-		building: map[installation]chan struct{}{}, failures: map[arrayInstallation]failedInstallation{}, chosen: map[choice]chosenBuild{}, sizes: map[string]int64{},
-	}
+	return &environments{building: map[installation]chan struct{}{}, failures: map[arrayInstallation]failedInstallation{}, sizes: map[string]int64{}}
 }
 
 // installation is that of an environment by jobs of one size.

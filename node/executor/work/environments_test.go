@@ -38,6 +38,8 @@ func TestEnvironmentsExpireUnlessAJobHasThem(t *testing.T) {
 		}
 		require.NoError(t, os.Chtimes(filepath.Join(dir, name), now, now.Add(-age*time.Hour)))
 	}
+	chooseBuild(filepath.Join(dir, "key"), "old array", "unused")
+	require.NoError(t, os.Chtimes(choiceFile(filepath.Join(dir, "key"), "old array"), now, now.Add(-100*time.Hour)))
 	a, err := area.Attempt(&despatch.Despatch{Session: despatch.SessionRef{UUID: "a"}}, func(despatch.Update) {})
 	require.NoError(t, err)
 	a.State.Packages = filepath.Join(dir, "in use")
@@ -199,5 +201,17 @@ func TestAJobIsToldIfItsMachineIsUnlikeTheInstallers(t *testing.T) {
 		a.State.Packages, a.State.Platform = "environment", platform
 		a.WarnOfOtherPlatform()
 		assert.Len(t, a.warnings(), warnings)
+	}
+}
+
+func TestAnArrayKeepsItsBuildThroughARestart(t *testing.T) {
+	key, now := filepath.Join(t.TempDir(), "key"), time.Now()
+	older, newer := newBuild(key, "earlier", now.Add(-time.Hour)), newBuild(key, "later", now)
+	require.NoError(t, os.Mkdir(older, 0o700))
+	chooseBuild(key, "array", older)
+	require.NoError(t, os.Mkdir(newer, 0o700))
+	for submission, want := range map[string]string{"array": older, "another": newer} {
+		got, _ := findBuild(key, submission)
+		assert.Equal(t, want, got, submission)
 	}
 }

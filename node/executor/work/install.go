@@ -167,7 +167,7 @@ func (a *Attempt) installation(r *requirements) installation {
 // reuse gives the attempt the environment that is there, if the installer needn't even look at it. Otherwise it leaves
 // in the state which one the installer is to check.
 func (a *Attempt) reuse(action string, r *requirements) (isReady bool, err error) {
-	previous, isChosen := a.environments.find(r.key, r.submission)
+	previous, isChosen := findBuild(r.key, r.submission)
 	if r.reinstall && !isChosen {
 		previous = ""
 	}
@@ -191,7 +191,9 @@ func (a *Attempt) reuse(action string, r *requirements) (isReady bool, err error
 
 // takePackages settles on the environment in the state, and tells the user what she should know of it.
 func (a *Attempt) takePackages(action string, r *requirements, manifest installer.Manifest) error {
-	a.environments.choose(r.key, r.submission, a.State.Packages, a.Despatch.Session.PartOf != "")
+	if a.Despatch.Session.PartOf != "" {
+		chooseBuild(r.key, r.submission, a.State.Packages)
+	}
 	a.State.Previous, a.State.Variables, a.State.Platform = "", manifest.Variables, manifest.Platform
 	for _, warning := range manifest.Warnings[:min(len(manifest.Warnings), maxPackageWarnings)] {
 		a.reportPackages(action, despatch.PackagesWarning, warning)
@@ -250,7 +252,8 @@ func (a *Attempt) writeOrder(r *requirements) error {
 		a.State.Wheels, order.Index = a.Python.Index, wheelsPath
 	}
 	if a.State.Previous != "" {
-		order.Previous = previousPath
+		const mostPatience = 20
+		order.Previous, order.PatienceSeconds = previousPath, min(mostPatience, a.Despatch.WalltimeSeconds/4) // it is the program's time
 	}
 	a.removeBuilds() // of an earlier life
 	err := os.Mkdir(a.Dir.Join(buildDir), 0o755)

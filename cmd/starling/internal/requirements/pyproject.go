@@ -81,7 +81,7 @@ func (r *reader) readUVLock(file string) error {
 				return fmt.Errorf("%s has wheels from %s: put that directory directly in the project, and run `uv lock`", file, found)
 			}
 		}
-		if local := cmp.Or(p.Source.Editable, p.Source.Directory, p.Source.Path); local != "" {
+		if local := cmp.Or(p.Source.Editable, p.Source.Directory, p.Source.Path); local != "" && exists(from(dir, local), "") { // uv may not need it
 			paths = append(paths, local)
 		}
 	}

@@ -45,19 +45,19 @@ func TestRequirementsAreTakenAsPeopleSaveThem(t *testing.T) {
 
 func TestANodeTakesRequirementsWithTheirComments(t *testing.T) {
 	assert.NoError(t, ivoa.CheckRequirements("astropy  # ask @ann, or see file:notes\n", false))
-	assert.ErrorContains(t, ivoa.CheckRequirements("-e /.requirements/projects/a\n", false), "names a file")
+	assert.ErrorContains(t, ivoa.CheckRequirements("-e /starling-requirements/projects/a\n", false), "names a file")
 }
 
 func TestPathsBecomeThoseOfUploads(t *testing.T) {
 	for line, want := range map[string]string{
-		"-e .":                              "-e /.requirements/projects/my_project",
-		".[test]; os_name != 'nt'":          "/.requirements/projects/my_project[test]; os_name != 'nt'",
-		"lib/\n--editable=./lib\nother/lib": "/.requirements/projects/lib\n--editable=/.requirements/projects/lib\n/.requirements/projects/_lib",
-		"a @ file:lib":                      "a @ file:///.requirements/projects/lib",
-		"-e file:lib#egg=a":                 "-e file:///.requirements/projects/lib#egg=a",
-		".\n./lib":                          "/.requirements/projects/my_project\n/.requirements/projects/my_project/lib",
-		"-f wheels":                         "-f /.requirements/files/wheels",
-		"wheels/a-1-py3-none-any.whl --hash=sha256:00": "/.requirements/files/a-1-py3-none-any.whl --hash=sha256:00",
+		"-e .":                              "-e /starling-requirements/projects/my_project",
+		".[test]; os_name != 'nt'":          "/starling-requirements/projects/my_project[test]; os_name != 'nt'",
+		"lib/\n--editable=./lib\nother/lib": "/starling-requirements/projects/lib\n--editable=/starling-requirements/projects/lib\n/starling-requirements/projects/_lib",
+		"a @ file:lib":                      "a @ file:///starling-requirements/projects/lib",
+		"-e file:lib#egg=a":                 "-e file:///starling-requirements/projects/lib#egg=a",
+		".\n./lib":                          "/starling-requirements/projects/my_project\n/starling-requirements/projects/lib",
+		"-f wheels":                         "-f /starling-requirements/files/wheels",
+		"wheels/a-1-py3-none-any.whl --hash=sha256:00": "/starling-requirements/files/a-1-py3-none-any.whl --hash=sha256:00",
 	} {
 		got, err := read(t, "r.txt", line)
 		require.NoError(t, err, line)
@@ -74,9 +74,9 @@ func TestEachFormatIsRead(t *testing.T) {
 	}{
 		{"r.txt", "-c pins.txt\nscipy", "scipy\n", &ivoa.Installation{Installer: "pip", Constraints: "numpy<3\n"}, 0},
 		{"pyproject.toml", "[project]\r\ndependencies = ['a>1', 'b']", "a>1\nb\n", nil, 0},
-		{"pyproject.toml", "[build-system]\nrequires = []", "/.requirements/projects/my_project\n", &ivoa.Installation{Installer: "pip"}, 1},
+		{"pyproject.toml", "[build-system]\nrequires = []", "/starling-requirements/projects/my_project\n", &ivoa.Installation{Installer: "pip"}, 1},
 		{"uv.lock", "[[package]]\nsource = {editable = 'lib'}\n[[package]]\nsource = {virtual = '.'}\n[[package]]\nsource = {registry = 'https://example.org'}",
-			"", &ivoa.Installation{Installer: "uv", Paths: map[string]string{"lib": "/.requirements/projects/lib"}}, 3},
+			"", &ivoa.Installation{Installer: "uv", Paths: map[string]string{"lib": "/starling-requirements/projects/lib"}}, 3},
 		{"env.YAML", "\ufeffname: x\nchannels: [https://conda.anaconda.org/conda-forge/, nodefaults]\ndependencies:\n- python=3.10\n- bioconda::a\n- pip:\n  - -r file:pins.txt\n  - b",
 			"numpy<3\nb\n", &ivoa.Installation{Installer: "conda", Channels: []string{"conda-forge", "bioconda"}, Packages: []string{"python=3.10", "bioconda::a"}}, 0},
 	} {

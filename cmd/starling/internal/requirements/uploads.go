@@ -39,7 +39,7 @@ func (r *reader) upload(local string, hasWheels bool) (atSite string, err error)
 		if u.Dir = ivoa.RequiredProjects; !exists(local, "pyproject.toml") && !exists(local, "setup.py") {
 			return "", fmt.Errorf("%s has neither pyproject.toml nor setup.py, so it can't be installed: leave it out, and send it with --workdir", local)
 		}
-		if inner := r.withinProject(whole); inner != "" {
+		if inner := r.withinProject(whole); inner != "" && r.NeedInstallation().Installer == ivoa.InstallerUV {
 			return inner, nil
 		}
 	}
@@ -61,7 +61,7 @@ func (r *reader) upload(local string, hasWheels bool) (atSite string, err error)
 	return path.Join(u.Dir, u.Name), nil
 }
 
-// withinProject returns where a site finds a directory that goes along with a project, whose files it may read; "" if none has it.
+// withinProject returns where a site finds a member of a workspace, which goes along with the project whose files it may read; "" if none has it.
 func (r *reader) withinProject(dir string) string {
 	resolved, _ := filepath.EvalSymlinks(dir)
 	for _, u := range r.Uploads {

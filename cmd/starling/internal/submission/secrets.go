@@ -88,7 +88,7 @@ func (f *filler) text(name, v string, original any) string {
 		return v
 	}
 	if whole, known := original.(string); known && (name == "requirements" || name == "constraints") { // whose pins must stay
-		v = withUsersOf(whole, v)
+		v, original = withSecretsOf(whole, v), nil
 	}
 	var missing []string
 	if v == ivoa.Hidden && name != "" {
@@ -124,18 +124,31 @@ func (f *filler) text(name, v string, original any) string {
 	return v
 }
 
-// userAndHost matches the beginning of a URL that has a user.
-var userAndHost = text.Pattern(`://[^\s/?#]*@[^\s/?#]*`)
+var (
+	anyURL  = text.Pattern(`://\S+`)
+	urlUser = text.Pattern(`^://[^/?#]*@`)
+)
 
-// withUsersOf gives the URLs of a text the users and passwords that those of its original have, one by one.
-func withUsersOf(original, hidden string) string {
-	users := userAndHost().FindAllString(original, -1)
-	if len(users) != len(userAndHost().FindAllString(hidden, -1)) {
-		return hidden
+// withSecretsOf gives the URLs of pinned requirements the logins and queries that those of the original have, one by one.
+func withSecretsOf(original, pinned string) string {
+	urls := anyURL().FindAllString(original, -1)
+	if len(urls) != len(anyURL().FindAllString(pinned, -1)) {
+		return pinned
 	}
-	return userAndHost().ReplaceAllStringFunc(hidden, func(string) (user string) {
-		user, users = users[0], users[1:]
-		return user
+	return anyURL().ReplaceAllStringFunc(pinned, func(hidden string) string {
+		whole := urls[0]
+		urls = urls[1:]
+		address, pin, hasQuery := strings.Cut(urlUser().ReplaceAllLiteralString(hidden, urlUser().FindString(whole)), "?"+ivoa.Hidden)
+		_, query, _ := strings.Cut(whole, "?")
+		switch {
+		case !hasQuery:
+			return address
+		case pin == "" || strings.Contains(query, "sha256="):
+			return address + "?" + query
+		case strings.Contains(query, "#"):
+			return address + "?" + query + "&" + pin[1:]
+		}
+		return address + "?" + query + pin
 	})
 }
 

@@ -173,7 +173,7 @@ class UV(Pip):
         try:
             return [option + uploads[os.path.normpath(unquote(path) if scheme else path)] + rest for option, scheme, path, rest in local]
         except KeyError as path:
-            raise Failure(f"uv.lock has the path {path}, which wasn't uploaded") from None
+            raise Failure(f"uv.lock has the path {path}, which is missing on your machine") from None
 
     def install_local(self, lines: List[str], *options: str) -> None:
         if lines:

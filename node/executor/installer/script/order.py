@@ -26,10 +26,18 @@ class Order:
     previous: str = ""
     has_project: bool = False
     check: bool = False
+    patience_seconds: float = 0
     # indirect are the dependencies that installed packages have. They are found here, and no part of order.json.
     indirect: str = ""
 
     def hide_secrets(self, text: str) -> str:
+        """Return a text for the job's log, which colleagues may read. The query of a URL may be a signature."""
+        for query in re.findall(r"://[^\s?]*\?([^\s#]+)", expand(self.requirements + "\n" + self.constraints)):
+            text = text.replace("?" + query, "?(hidden)")  # some messages have only the path of a URL
+        text = re.sub(r"(://[^\s?]*\?)(?!\(hidden\))[^\s'\"]+", r"\1(hidden)", re.sub(r"://[^\s/?#]*@", "://(hidden)@", text))
+        return self.hide_variables(text)
+
+    def hide_variables(self, text: str) -> str:
         """Put the names of the variables back in the place of their values."""
         names = set(VARIABLE.findall(self.requirements + self.constraints))
         for value, name in sorted(((os.environ.get(name, ""), name) for name in names), key=lambda pair: -len(pair[0])):

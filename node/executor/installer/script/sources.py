@@ -39,11 +39,11 @@ def with_password(url: str, order: Order) -> str:
     return url
 
 
-def commit_at(url: str, revision: str) -> str:
+def commit_at(url: str, revision: str, timeout: float = TIMEOUT_SECONDS) -> str:
     names = ["refs/heads/" + revision, "refs/tags/" + revision + "^{}", "refs/tags/" + revision, revision] if revision else ["HEAD"]
     try:
         listed = subprocess.run(["git", "ls-remote", "--", url, *names], stdin=subprocess.DEVNULL, capture_output=True,
-                                encoding="utf-8", errors="replace", timeout=TIMEOUT_SECONDS, check=True).stdout
+                                encoding="utf-8", errors="replace", timeout=timeout, check=True).stdout
     except (OSError, subprocess.SubprocessError) as error:
         raise Unknown("git can't read its repository") from error
     commits = dict(line.split("\t")[::-1] for line in listed.splitlines())
@@ -53,7 +53,7 @@ def commit_at(url: str, revision: str) -> str:
     raise Unknown("its repository no longer has " + (revision or "a default branch"))
 
 
-def sha256_at(url: str) -> str:
+def sha256_at(url: str, timeout: float = TIMEOUT_SECONDS) -> str:
     parts, digest = urlsplit(url), hashlib.sha256()
     request = urllib.request.Request(USER.sub("", url, count=1), headers={"User-Agent": "starling"})
     if parts.username:
@@ -61,7 +61,7 @@ def sha256_at(url: str) -> str:
         request.add_unredirected_header("Authorization", "Basic " + base64.b64encode(login.encode()).decode())
     try:
         trust = ssl.create_default_context(cafile=os.environ.get("PIP_CERT"))
-        with urllib.request.urlopen(request, timeout=TIMEOUT_SECONDS, context=trust) as answer:
+        with urllib.request.urlopen(request, timeout=timeout, context=trust) as answer:
             for block in iter(lambda: answer.read(1 << 20), b""):
                 digest.update(block)
     except (OSError, http.client.HTTPException) as error:
@@ -76,13 +76,13 @@ def can_move(source: Package, order: Order) -> bool:
     return url.startswith("http") and ("sha256" not in source or source["sha256"] not in lines_of(order))
 
 
-def has_moved(source: Package, order: Order) -> bool:
+def has_moved(source: Package, order: Order, timeout: float) -> bool:
     url = with_password(source["url"], order)
     if url.startswith("git+"):
-        return commit_at(url[len("git+"):], expand(source.get("revision", ""))) != source.get("commit")
+        return commit_at(url[len("git+"):], expand(source.get("revision", "")), timeout) != source.get("commit")
     if "commit" in source:
         raise Unknown("only git's repositories are checked")
-    return sha256_at(url) != source.get("sha256")
+    return sha256_at(url, timeout) != source.get("sha256")
 
 
 def resolved(source: Package, order: Order) -> Package:
