@@ -87,6 +87,8 @@ function sentence(session) {
   if (session.waiting?.reason === "dependency" || (session.array && !over.has(its)))
     return "The job starts when the jobs before it have ended.";
   const until = started && new Date(Date.parse(started) + 1000 * seconds(session.schedule?.available?.duration));
+  if (its === "RUNNING" && session.meta.messages?.some(({ kind }) => kind === "urn:starling:message:installing"))
+    return `Its packages are being installed at ${site}.`;
   if (its === "RUNNING" && started)
     return `Running at ${site} since ${at(started)}. Its time limit ends at ${at(until)}.`;
   if (over.has(its)) return `${capital(its.toLowerCase())}${ended ? ` at ${at(ended)}` : ""}.`;

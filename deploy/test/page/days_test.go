@@ -156,3 +156,12 @@ func TestAnOperatorSeesAPeerThatIsDownAndWhoFillsTheDisk(t *testing.T) {
 	tab.See(t, texts("[data-name=State]", "down,up"), until(says(".lead", "Site c is down")), until(says("tr", "user:ben")), texts("[data-name=Home]", "3 MiB"))
 	assertUsable(t, tab)
 }
+
+func TestThePageSaysThatPackagesAreBeingInstalled(t *testing.T) {
+	o := startObservatory(t)
+	job := o.shell("ana", `mkdir slow && echo 'import time; time.sleep(600)' >slow/setup.py && echo ./slow >slow.txt && starling run --detach --requirements slow.txt -- true`)
+	tab := o.logIn("ana", "#session/"+job)
+	tab.See(t, until(says(".lead", "Its packages are being installed")))
+	assertUsable(t, tab)
+	o.shell("ana", "starling cancel "+job)
+}
