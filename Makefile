@@ -4,7 +4,7 @@ GO ?= go
 # The commit stands in the programs where git tells which it is.
 STAMP := $(shell git status >/dev/null 2>&1 && echo -buildvcs=true || echo -buildvcs=false)
 
-.PHONY: all build install dist module test test-simulation test-processes test-race test-slow test-interop test-reference test-released test-real test-long demo demo-sites cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz docs format lint clean
+.PHONY: all build install dist module test test-simulation test-processes test-software test-race test-slow test-interop test-reference test-released test-real test-long demo demo-sites cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz docs format lint clean
 
 all: build
 
@@ -49,7 +49,8 @@ AT_ONCE = $$((2 * $$(getconf _NPROCESSORS_ONLN)))
 GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 30m $(TESTFLAGS)
 # The packages of LAUNCHERS and INTEROP_LAUNCHERS test programs that they start. The race detector would see only their own code,
 # and a result that Go has cached in another checkout would be of another program.
-LAUNCHERS = ./deploy/test/drills ./deploy/test/program ./deploy/test/typed ./deploy/test/software ./deploy/test/upkeep
+SOFTWARE = ./deploy/test/software
+LAUNCHERS = ./deploy/test/drills ./deploy/test/program ./deploy/test/typed ./deploy/test/upkeep
 PROCESSES = $(LAUNCHERS) ./deploy/test/faults ./node/executor/process ./node/executor/shim/procs
 SIMULATION = ./deploy/test/simulation
 # $(call all_but,PACKAGES,FIRST) lists all other packages, beginning with FIRST.
@@ -60,7 +61,7 @@ test test-simulation test-processes test-race test-interop: export RAPID_SEED ?=
 # The tests to run after every change. Go reports packages in the order of the list, so a long one must not come first.
 # ONCE=1 leaves out the packages of `make test-race`, for those who run both.
 test:
-	@$(GO_TEST) $(call all_but,$(PROCESSES) $(INTEROP) $(SIMULATION) $(if $(ONCE),$(RACED)))
+	@$(GO_TEST) $(call all_but,$(PROCESSES) $(SOFTWARE) $(INTEROP) $(SIMULATION) $(if $(ONCE),$(RACED)))
 
 # Whole federations in virtual time.
 test-simulation:
@@ -68,8 +69,14 @@ test-simulation:
 
 # The program in real processes, with signals and full disks.
 test-processes:
-	$(GO_TEST) -count=1 $(LAUNCHERS)
+	$(GO_TEST) -count=1 -skip '$(INSTALLING)' $(LAUNCHERS)
 	$(RACE) $(filter-out $(LAUNCHERS),$(PROCESSES))
+
+# Jobs that install packages. They compute for seconds at the lowest priority, so other tests beside them would starve them.
+INSTALLING = ^Test(Promise[0-9]+)?Installing
+test-software:
+	$(GO_TEST) -count=1 $(SOFTWARE)
+	$(GO_TEST) -count=1 -run '$(INSTALLING)' ./deploy/test/typed
 
 # The packages of `make test` that have goroutines or locks, and two random federations, with the race detector. It makes them
 # ten times as slow, so they try fewer seeds. A program with the detector would also wait a second at its end.
@@ -79,13 +86,13 @@ LONGEST = ./deploy/test/flock ./node ./node/executor/... ./consensus
 PURE = ./accounting/... ./scheduling/... ./federation/digest ./federation/shortlist ./api/ivoa/...
 CONCURRENCY = ^\s*go [a-zA-Z]|"sync(/atomic)?"|/errgroup"
 SEQUENTIAL = $$($(GO) list -f '{{.ImportPath}} {{.Dir}}' ./... | while read -r name dir; do grep -qE '$(CONCURRENCY)' "$$dir"/*.go || echo $$name; done)
-RACED = $(call all_but,$(PURE) $(SEQUENTIAL) $(PROCESSES) $(INTEROP) $(SIMULATION),$(LONGEST))
+RACED = $(call all_but,$(PURE) $(SEQUENTIAL) $(PROCESSES) $(SOFTWARE) $(INTEROP) $(SIMULATION),$(LONGEST))
 test-race: export STORM_COUNT ?= 1
 test-race:
 	$(RACE) $(RACED)
 	$(RACE) -run TestRandomFederations $(SIMULATION)
 
-test-slow: test-simulation test-processes test-race
+test-slow: test-simulation test-processes test-software test-race
 
 # What is tested with others' programs: batch systems, containers, workflow engines, notebooks,
 # a browser, and the tools that read what sites are given. `.ci/run` installs them. A browser gives

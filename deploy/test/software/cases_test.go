@@ -45,7 +45,7 @@ func installsTheSame(t *testing.T, s site, w world) {
 		}
 		p := b.provenance()
 		assert.Equal(t, want, strings.Join(p.Packages, " "), b.output)
-		listed := b.python(t, "-m", "pip", "list", "--format=freeze", "--disable-pip-version-check", "--exclude", "pip", "--exclude", "setuptools")
+		listed := b.python(t, "/mnt/python/env/bin/pip", "list", "--format=freeze", "--disable-pip-version-check", "--exclude", "pip", "--exclude", "setuptools")
 		assert.Equal(t, p.Packages, strings.Fields(listed), "the provenance has what pip lists in the job")
 		b.python(t, "-c", "import pkg_resources, "+strings.NewReplacer("legacy", "os", " ", ",").Replace(namesOf(p.Packages)))
 		if strings.Contains(requirements, "git+") {

@@ -57,7 +57,7 @@ func withRepository(path string) string {
 		git init -q -b main calib && mkdir -p "$(dirname ` + path + `)" && ln -s "$PWD/calib/.git" ` + path + "\n"
 }
 
-func TestABranchIsLookedAtAgain(t *testing.T) {
+func TestInstallingLooksAtABranchAgain(t *testing.T) {
 	dir, url := serveFiles(t)
 	const job = `starling exec --requirements r.txt` + printsGain + "\n"
 	typedAt(t, []*site{connected}, []line{{
@@ -68,7 +68,7 @@ func TestABranchIsLookedAtAgain(t *testing.T) {
 	}})
 }
 
-func TestPromise20ARerunOfACrateGetsItsCommit(t *testing.T) {
+func TestPromise20InstallingForACrateGetsItsCommit(t *testing.T) {
 	dir, url := serveFiles(t)
 	private := strings.Replace(url, "://", "://ann:${TOKEN}@", 1) + "/private/calib.git"
 	typedAt(t, []*site{connected}, []line{{
@@ -87,7 +87,7 @@ func TestPromise20ARerunOfACrateGetsItsCommit(t *testing.T) {
 	}})
 }
 
-func TestAReplacedWheelIsInstalledAgain(t *testing.T) {
+func TestInstallingNoticesAReplacedWheel(t *testing.T) {
 	dir, url := serveFiles(t)
 	require.NoError(t, launch.WriteWheel(dir, "lens", "1.0"))
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "new"), 0o755))
@@ -100,7 +100,7 @@ func TestAReplacedWheelIsInstalledAgain(t *testing.T) {
 	})
 }
 
-func TestWhatARequirementsFileNamesGoesAlong(t *testing.T) {
+func TestInstallingTakesAlongWhatAFileNames(t *testing.T) {
 	const job = `starling exec --requirements r.txt` + printsGain + "\n"
 	typedAt(t, []*site{installing}, []line{
 		{typed: `{ ` + job + `echo "GAIN = 'edited'" >calib.py; ` + job + `}` + builds,
@@ -118,7 +118,7 @@ func TestWhatARequirementsFileNamesGoesAlong(t *testing.T) {
 	})
 }
 
-func TestAJobSaysWhenItsPackagesAreInstalled(t *testing.T) {
+func TestInstallingIsAnnouncedAndCanBeRepeated(t *testing.T) {
 	const inode = ` --requirements r.txt -- python -c 'import os, sys; print("-", os.stat(sys.prefix).st_ino)'` + "\n"
 	typedAt(t, []*site{installing}, []line{
 		{typed: `{ starling run` + inode + `starling run` + inode + `starling run -q --name i$$ --reinstall --array 1-3` + inode + `starling logs i$$ | cut -d' ' -f2-
@@ -140,7 +140,7 @@ func TestPromise11ASiteSaysWhichInstallerItLacks(t *testing.T) {
 	})
 }
 
-func TestASignedURLStaysOutOfTheLogAndLosesNoPin(t *testing.T) {
+func TestInstallingFromASignedURLShowsNoSecretAndLosesNoPin(t *testing.T) {
 	dir, url := serveFiles(t)
 	require.NoError(t, launch.WriteWheel(dir, "signed", "1"))
 	typedAt(t, []*site{connected}, []line{{

@@ -9,6 +9,7 @@ import subprocess
 import sys
 import sysconfig
 import tempfile
+import zipfile
 from typing import Dict, List, Tuple, Type
 from urllib.parse import unquote
 
@@ -78,11 +79,21 @@ class Pip:
         subprocess.run([sys.executable, "-I", "-m", "venv", "--without-pip", self.env], check=True)
         wheels = bundled_wheels(self.order.index)
         if wheels:
-            self.run(self.python, "-I", wheels[0] + "/pip", "--isolated", "install", "--no-index", "--no-compile", *wheels, quiet=True)
+            self.unpack_pip(wheels)
             return
         self.uv_install("--quiet", "pip", "setuptools<81")  # with pkg_resources, as at other sites
         with open(os.path.join(self.env, "pip.conf"), "w", encoding="utf-8") as file:  # PyPI's pip, too, brings its own authorities
             file.write(f"[global]\ncert = {os.environ.get('SSL_CERT_FILE', '')}\n")
+
+    def unpack_pip(self, wheels: List[str]) -> None:
+        """These wheels need only be unpacked. pip would take seconds to install itself, since it would compile its modules twice."""
+        for wheel in wheels:
+            with zipfile.ZipFile(wheel) as archive:
+                archive.extractall(site_directories(self.env)[0])
+        for name in ("pip", "pip3", "pip{}.{}".format(*sys.version_info)):
+            with open(os.path.join(self.env, "bin", name), "w", encoding="utf-8") as script:
+                script.write(f"#!{self.python}\nimport runpy\nrunpy.run_module('pip', run_name='__main__')\n")
+                os.fchmod(script.fileno(), 0o755)
 
     def uv_install(self, *arguments: str) -> None:
         index = self.order.index
