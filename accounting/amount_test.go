@@ -137,7 +137,7 @@ func TestQuantitiesAreReadFromStringsAndNumbers(t *testing.T) {
 		`{"name":"x","amount":"","unit":"s"}`, `{"name":"x","amount":null}`, `{"name":"x","amount":1,"more":2}`, `[]`,
 	} {
 		var q Quantity
-		assert.Error(t, json.Unmarshal([]byte(text), &q), text)
+		assert.Error(t, DecodeJSON([]byte(text), &q), text)
 	}
 }
 

@@ -1,8 +1,8 @@
 package accounting
 
 import (
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 )
 
 // A BillLine is what became of one attempt's charge for one resource.
@@ -86,9 +86,3 @@ func (l *BillLine) UnmarshalJSONFrom(from *jsontext.Decoder) error {
 	*l = read
 	return nil
 }
-
-// MarshalJSON is for the first version of Go's JSON library.
-func (l BillLine) MarshalJSON() ([]byte, error) { return EncodeJSON(l) }
-
-// UnmarshalJSON is for the first version of Go's JSON library.
-func (l *BillLine) UnmarshalJSON(data []byte) error { return DecodeJSON(data, l) }

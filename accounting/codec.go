@@ -1,8 +1,8 @@
 package accounting
 
 import (
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 )
 
 // The record is JSON, by the second version of Go's library: strict about

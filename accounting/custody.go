@@ -2,8 +2,7 @@ package accounting
 
 import (
 	"cmp"
-
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
 )
 
 // custodySince is the version of the commands that let sessions move between nodes.

@@ -1,8 +1,7 @@
 package accounting
 
 import (
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
 )
 
 // A HistoryFilter says which attempts are wanted. Empty fields want any.
@@ -85,8 +84,9 @@ func (b Budget) MarshalJSONTo(to *jsontext.Encoder) error {
 	if !b.Overrun.IsZero() {
 		wire.Overrun = b.Overrun.Format(b.Unit)
 	}
-	return json.MarshalEncode(to, wire)
+	text, err := EncodeJSON(wire) // not with the caller's options: those of encoding/json would leave out other members
+	if err != nil {
+		return err
+	}
+	return to.WriteValue(text)
 }
-
-// MarshalJSON is for the first version of Go's JSON library.
-func (b Budget) MarshalJSON() ([]byte, error) { return EncodeJSON(b) }

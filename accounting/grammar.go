@@ -2,11 +2,10 @@ package accounting
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"fmt"
 	"maps"
 	"slices"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // Version is the newest version of the commands that this program knows. It knows

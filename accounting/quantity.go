@@ -1,10 +1,9 @@
 package accounting
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"math/big"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // A Resource is what is counted: "core-seconds", "dark-time", "monetary".
@@ -99,12 +98,6 @@ func (q *Quantity) UnmarshalJSONFrom(from *jsontext.Decoder) error {
 	*q = read
 	return nil
 }
-
-// MarshalJSON is for the first version of Go's JSON library.
-func (q Quantity) MarshalJSON() ([]byte, error) { return EncodeJSON(q) }
-
-// UnmarshalJSON is for the first version of Go's JSON library.
-func (q *Quantity) UnmarshalJSON(data []byte) error { return DecodeJSON(data, q) }
 
 // Bounds of a list of quantities in a command.
 const (

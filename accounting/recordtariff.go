@@ -1,6 +1,6 @@
 package accounting
 
-import "github.com/go-json-experiment/json/jsontext"
+import "encoding/json/jsontext"
 
 // RecordTariff keeps a site's prices, so that a correction is priced as the attempt was, whatever the site charges by then.
 type RecordTariff struct {

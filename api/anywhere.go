@@ -3,13 +3,12 @@ package api
 import (
 	"bytes"
 	"context"
+	"encoding/json/v2"
 	"fmt"
 	"io"
 	"net/http"
 	"strconv"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"

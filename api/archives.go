@@ -2,12 +2,11 @@ package api
 
 import (
 	"context"
+	"encoding/json/v2"
 	"net/http"
 	"os"
 	"strconv"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/accounting"
 	"starling/accounting/archive"

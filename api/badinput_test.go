@@ -118,10 +118,10 @@ func TestEncodedBodiesAreRefused(t *testing.T) {
 
 func TestBadPathsAndQueriesAreRefused(t *testing.T) {
 	for path, status := range map[string]int{
-		"/sessions/x":                                  400,
-		"/sessions/" + strings.Repeat("a", 3000):       400,
-		"/sessions/":                                   404,
-		"/offersets/01938f5e-0000-8000-8000-01234567":  400,
+		"/sessions/x":                            400,
+		"/sessions/" + strings.Repeat("a", 3000): 400,
+		"/sessions/":                             404,
+		"/offersets/01938f5e-0000-8000-8000-01234567": 400,
 		"/history/x":                                   400,
 		"/accounts/x/entries":                          400,
 		"/sessions?limit=0":                            400,

@@ -1,10 +1,9 @@
 package api
 
 import (
+	"encoding/json/v2"
 	"sync"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/internal/web"
 )

@@ -3,13 +3,12 @@ package api
 import (
 	"bytes"
 	"context"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/accounting"
 	"starling/api/internal/proxy"

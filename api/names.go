@@ -2,9 +2,8 @@ package api
 
 import (
 	"context"
+	"encoding/json/v2"
 	"net/http"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/internal/web"
 	"starling/api/wire"

@@ -2,10 +2,9 @@ package api
 
 import (
 	"bytes"
+	"encoding/json/v2"
 	"errors"
 	"net/http"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/accounting"
 	"starling/accounting/export"

@@ -2,10 +2,9 @@ package api
 
 import (
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"net/http"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"

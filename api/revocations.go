@@ -2,10 +2,9 @@ package api
 
 import (
 	"context"
+	"encoding/json/v2"
 	"fmt"
 	"net/http"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/accounting"
 	"starling/api/internal/web"

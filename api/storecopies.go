@@ -2,10 +2,9 @@ package api
 
 import (
 	"cmp"
+	"encoding/json/v2"
 	"net/http"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"

@@ -1,10 +1,10 @@
 package node
 
 import (
+	"encoding/json/v2"
 	"testing"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 

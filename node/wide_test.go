@@ -1,11 +1,11 @@
 package node
 
 import (
+	"encoding/json/v2"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 

@@ -1,9 +1,8 @@
 package costs
 
 import (
+	"encoding/json/v2"
 	"fmt"
-
-	"github.com/go-json-experiment/json"
 )
 
 // Source returns the configuration as JSON, for the record.

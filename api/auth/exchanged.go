@@ -1,10 +1,9 @@
 package auth
 
 import (
+	"encoding/json/jsontext"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // exchanged reports whether a token names an actor (RFC 8693), or was issued to a node's client. Keycloak names no

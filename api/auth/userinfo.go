@@ -3,11 +3,10 @@ package auth
 import (
 	"cmp"
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/auth/oidc"
 	"starling/federation/identity"

@@ -2,13 +2,13 @@ package crate
 
 import (
 	"bytes"
+	"encoding/json/v2"
 	"fmt"
 	"net/url"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 

@@ -1,12 +1,11 @@
 package crate
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"path"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // The ids by which Decode finds its way.

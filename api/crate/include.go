@@ -1,11 +1,10 @@
 package crate
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"slices"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // Include adds copies of a job's uploads to a crate's metadata. Their names are paths in the crate's directory.

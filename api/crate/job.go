@@ -4,10 +4,9 @@
 package crate
 
 import (
+	"encoding/json/jsontext"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/despatch"
 	"starling/api/ivoa"

@@ -1,12 +1,12 @@
 package despatch
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
 
-	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 

@@ -1,9 +1,8 @@
 package despatch
 
 import (
+	"encoding/json/jsontext"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/federation/identity"
 )

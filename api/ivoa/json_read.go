@@ -2,11 +2,10 @@ package ivoa
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"errors"
 	"io"
 	"slices"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // readJSON reads a body as one JSON value: strict UTF-8, no name twice. Words are texts

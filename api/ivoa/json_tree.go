@@ -1,11 +1,10 @@
 package ivoa
 
 import (
+	"encoding/json/jsontext"
 	"math"
 	"strconv"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // Unlimited is for what this program wrote itself.

@@ -1,11 +1,11 @@
 package jobs
 
 import (
+	"encoding/json/v2"
 	"net/http"
 	"strings"
 	"testing"
 
-	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 

@@ -3,12 +3,11 @@ package jobs
 import (
 	"cmp"
 	"context"
+	"encoding/json/jsontext"
 	"maps"
 	"net/http"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/accounting"
 	"starling/api/internal/web"

@@ -3,13 +3,12 @@ package shell
 import (
 	"context"
 	"encoding/binary"
+	"encoding/json/v2"
 	"fmt"
 	"io"
 	"net"
 	"sync"
 	"time"
-
-	"github.com/go-json-experiment/json"
 )
 
 // A frame is one byte for its type, four for the length of its payload (big-endian), and the payload.

@@ -2,13 +2,12 @@ package shell
 
 import (
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"sync"
-
-	"github.com/go-json-experiment/json"
 )
 
 // ErrLost says that the connection ended before the command did.

@@ -2,13 +2,12 @@ package shell
 
 import (
 	"context"
+	"encoding/json/v2"
 	"fmt"
 	"io"
 	"net"
 	"strings"
 	"sync"
-
-	"github.com/go-json-experiment/json"
 )
 
 // Serve runs the one command that the client at conn asks for. It returns, and closes conn, when

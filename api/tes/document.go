@@ -1,9 +1,8 @@
 package tes
 
 import (
+	"encoding/json/v2"
 	"fmt"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/ivoa"
 )

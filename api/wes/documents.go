@@ -1,9 +1,8 @@
 package wes
 
 import (
+	"encoding/json/jsontext"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/cost"
 	"starling/api/ivoa"

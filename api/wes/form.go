@@ -1,6 +1,7 @@
 package wes
 
 import (
+	"encoding/json/jsontext"
 	"errors"
 	"io"
 	"mime"
@@ -9,8 +10,6 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"

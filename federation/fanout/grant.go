@@ -3,12 +3,11 @@ package fanout
 import (
 	"cmp"
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"net/http"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"

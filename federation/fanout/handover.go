@@ -3,12 +3,11 @@ package fanout
 import (
 	"bytes"
 	"context"
+	"encoding/json/v2"
 	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/federation/identity"
 	"starling/federation/peer"

@@ -2,11 +2,10 @@ package fanout
 
 import (
 	"context"
+	"encoding/json/v2"
 	"net/http"
 	"net/url"
 	"strconv"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"

@@ -3,13 +3,12 @@ package fanout
 import (
 	"bytes"
 	"context"
+	"encoding/json/v2"
 	"net/http"
 	"net/url"
 	"strconv"
 	"sync"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"

@@ -3,13 +3,12 @@ package fanout
 import (
 	"bytes"
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/federation/identity"
 	"starling/federation/peer"

@@ -3,13 +3,12 @@ package credentials
 import (
 	"cmp"
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/auth/exchange"
 	"starling/api/ivoa"

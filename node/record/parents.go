@@ -3,8 +3,7 @@ package record
 import (
 	"cmp"
 	"context"
-
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 
 	"starling/accounting"
 	"starling/accounting/ledger"

@@ -3,12 +3,12 @@ package site
 import (
 	"cmp"
 	"context"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"fmt"
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/accounting"
 	"starling/accounting/ledger"

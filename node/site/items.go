@@ -2,11 +2,10 @@ package site
 
 import (
 	"bytes"
+	"encoding/json/v2"
 	"errors"
 	"io"
 	"io/fs"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/ivoa"
 	"starling/node/data/blob"

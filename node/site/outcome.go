@@ -2,9 +2,8 @@ package site
 
 import (
 	"context"
+	"encoding/json/v2"
 	"fmt"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/accounting"
 	"starling/accounting/ledger"

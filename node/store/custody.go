@@ -1,10 +1,9 @@
 package store
 
 import (
+	"encoding/json/jsontext"
 	"reflect"
 	"slices"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/ivoa"
 	"starling/api/submit"

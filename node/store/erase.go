@@ -2,9 +2,8 @@ package store
 
 import (
 	"bytes"
+	"encoding/json/v2"
 	"errors"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/consensus/boltfile"
 	"starling/federation/identity"

@@ -1,7 +1,7 @@
 package store
 
 import (
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"

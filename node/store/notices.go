@@ -2,8 +2,7 @@ package store
 
 import (
 	"bytes"
-
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 
 	"starling/consensus/boltfile"
 )

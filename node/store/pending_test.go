@@ -1,11 +1,11 @@
 package store
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"slices"
 	"testing"
 
-	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"

@@ -2,9 +2,8 @@ package store
 
 import (
 	"cmp"
+	"encoding/json/v2"
 	"slices"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/accounting"
 	"starling/api/ivoa"

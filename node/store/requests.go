@@ -3,8 +3,7 @@ package store
 import (
 	"bytes"
 	"encoding/binary"
-
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
 
 	"starling/federation/identity"
 	"starling/scheduling"

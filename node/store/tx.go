@@ -3,12 +3,12 @@ package store
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"strings"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 	"go.etcd.io/bbolt"
 
 	"starling/accounting"

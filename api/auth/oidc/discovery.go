@@ -2,6 +2,7 @@ package oidc
 
 import (
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -9,8 +10,6 @@ import (
 	"net/netip"
 	"net/url"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 )
 
 // wellKnown is where an issuer's document stands, below its URL.

@@ -2,13 +2,13 @@ package proxy
 
 import (
 	"crypto/sha256"
+	"encoding/json/v2"
 	"net/http"
 	"net/http/httputil"
 	"path"
 	"slices"
 	"strings"
 
-	"github.com/go-json-experiment/json"
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"starling/api/internal/web"

@@ -1,12 +1,11 @@
 package proxy
 
 import (
+	"encoding/json/v2"
 	"net/http"
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/internal/web"
 	"starling/federation/fanout"

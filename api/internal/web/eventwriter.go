@@ -2,8 +2,7 @@ package web
 
 import (
 	"bytes"
-
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 )
 
 const EventStream = "text/event-stream"

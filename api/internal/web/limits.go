@@ -3,9 +3,8 @@ package web
 import (
 	"bytes"
 	"cmp"
+	"encoding/json/jsontext"
 	"fmt"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/ivoa"
 )

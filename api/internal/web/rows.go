@@ -1,11 +1,10 @@
 package web
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"net/http"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/ivoa"
 )

@@ -79,5 +79,5 @@ func inheritedHelp(cmd *cobra.Command, width int) string {
 			ofParent.AddFlag(f)
 		}
 	})
-	return "Global Flags: --node, --proposal, -o json and more; see `starling commands`\n" + ofParent.FlagUsagesWrapped(width)
+	return "Global Flags: --node, --proposal, -o json and more; see `starling commands`\n" + flagUsages(&ofParent, width)
 }

@@ -55,7 +55,7 @@ func manualPage(cmd *cobra.Command, name string) string {
 	verbatim(cmd.UseLine())
 	for _, part := range []struct{ name, text string }{
 		{"DESCRIPTION", cmd.Long}, {"EXAMPLES", cmd.Example}, {"OPTIONS", strings.TrimPrefix(flagHelp(cmd, manualWidth), "Flags:\n")},
-		{"OPTIONS OF ALL COMMANDS", cmd.InheritedFlags().FlagUsages()},
+		{"OPTIONS OF ALL COMMANDS", flagUsages(cmd.InheritedFlags(), 0)},
 	} {
 		if part.text != "" {
 			fmt.Fprintf(&page, ".SH %s\n", part.name)

@@ -42,7 +42,7 @@ func commandsPage(root *cobra.Command) string {
 		fmt.Fprintf(&index, "| %s | %s |\n", strings.TrimSuffix(group.Title, ":"), strings.Join(links, ", "))
 	}
 	return fmt.Sprintf("# Commands\n\n`starling help COMMAND` prints the same text.\n\n| for | commands |\n|---|---|\n%s\nAll commands take these flags:\n\n```\n%s```\n%s",
-		&index, root.PersistentFlags().FlagUsagesWrapped(referenceWidth), &sections)
+		&index, flagUsages(root.PersistentFlags(), referenceWidth), &sections)
 }
 
 // describeCommand puts its help into a code block, where no character is markup.

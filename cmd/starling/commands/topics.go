@@ -46,7 +46,7 @@ func flagHelp(cmd *cobra.Command, width int) string {
 		return ""
 	}
 	if !hasTopics(cmd) {
-		return "Flags:\n" + flags.FlagUsagesWrapped(width)
+		return "Flags:\n" + flagUsages(flags, width)
 	}
 	var sections []string
 	for _, t := range topics {

@@ -1,11 +1,11 @@
 // The tools that make packages, apart from the program's own modules.
 module starling/deploy/package/tools
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/goreleaser/nfpm/v2/cmd/nfpm
 
-require helm.sh/helm/v4 v4.3.2
+require helm.sh/helm/v4 v4.3.3
 
 require (
 	dario.cat/mergo v1.0.2 // indirect

@@ -1,12 +1,12 @@
 package simulation
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"os"
 	"strings"
 	"testing"
 
-	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/assert"
 
 	"starling/api/despatch"

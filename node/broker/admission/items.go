@@ -1,9 +1,8 @@
 package admission
 
 import (
+	"encoding/json/v2"
 	"errors"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/accounting"
 	"starling/api/feature"

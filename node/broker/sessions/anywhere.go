@@ -2,12 +2,11 @@ package sessions
 
 import (
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"net/http"
 	"slices"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/ivoa"
 	"starling/federation/backoff"

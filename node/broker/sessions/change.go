@@ -3,11 +3,10 @@ package sessions
 import (
 	"cmp"
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/feature"
 	"starling/api/ivoa"

@@ -3,9 +3,8 @@ package sessions
 import (
 	"cmp"
 	"context"
+	"encoding/json/v2"
 	"fmt"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/accounting"
 	"starling/accounting/ledger"

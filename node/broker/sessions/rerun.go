@@ -2,11 +2,10 @@ package sessions
 
 import (
 	"context"
+	"encoding/json/jsontext"
 	"maps"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/ivoa"
 	"starling/api/submit"

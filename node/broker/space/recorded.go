@@ -2,11 +2,10 @@ package space
 
 import (
 	"context"
+	"encoding/json/v2"
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/accounting"
 	"starling/accounting/ledger"

@@ -2,8 +2,7 @@ package arrays
 
 import (
 	"context"
-
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 
 	"starling/api/ivoa"
 	"starling/node/broker/admission"

@@ -1,11 +1,10 @@
 package notify
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/federation/mail"
 	"starling/node/site"

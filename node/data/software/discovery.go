@@ -2,13 +2,12 @@ package software
 
 import (
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"io"
 	"net/http"
 	"net/url"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/wire"
 	"starling/federation/identity"

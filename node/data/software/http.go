@@ -2,6 +2,7 @@ package software
 
 import (
 	"context"
+	"encoding/json/v2"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -9,8 +10,6 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/federation/identity"
 	"starling/federation/text"

@@ -1,12 +1,11 @@
 package container
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"strings"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/ivoa"
 	"starling/node/executor/work"

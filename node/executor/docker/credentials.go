@@ -3,13 +3,13 @@ package docker
 import (
 	"bytes"
 	"encoding/base64"
+	"encoding/json/v2"
 	"fmt"
 	"os"
 	"path"
 	"strings"
 
 	"github.com/distribution/reference"
-	"github.com/go-json-experiment/json"
 	"github.com/moby/moby/api/pkg/authconfig"
 	registrytypes "github.com/moby/moby/api/types/registry"
 )

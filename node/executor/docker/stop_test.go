@@ -3,11 +3,11 @@ package docker
 import (
 	"archive/tar"
 	"bytes"
+	"encoding/json/jsontext"
 	"io"
 	"os"
 	"testing"
 
-	"github.com/go-json-experiment/json/jsontext"
 	"github.com/moby/moby/client"
 	"github.com/stretchr/testify/require"
 

@@ -1,10 +1,9 @@
 package docker
 
 import (
+	"encoding/json/jsontext"
 	"fmt"
 	"testing"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/node/executor/executortest"
 )

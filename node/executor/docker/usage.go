@@ -2,10 +2,10 @@ package docker
 
 import (
 	"context"
+	"encoding/json/v2"
 	"io"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	containertypes "github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 

@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"compress/gzip"
+	"encoding/json/v2"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -11,7 +12,6 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/go-json-experiment/json"
 	"github.com/opencontainers/go-digest"
 	"github.com/stretchr/testify/require"
 )

@@ -2,14 +2,13 @@ package executortest
 
 import (
 	"context"
+	"encoding/json/v2"
 	"maps"
 	"net/http"
 	"slices"
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/despatch"
 )

@@ -1,12 +1,11 @@
 package executortest
 
 import (
+	"encoding/json/v2"
 	"net/http"
 	"reflect"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/despatch"
 )

@@ -3,6 +3,7 @@ package executortest
 import (
 	"cmp"
 	"context"
+	"encoding/json/jsontext"
 	"net/url"
 	"os"
 	"slices"
@@ -13,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 

@@ -4,14 +4,13 @@ package installer
 
 import (
 	"embed"
+	"encoding/json/v2"
 	"errors"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 )
 
 //go:embed script/*.py

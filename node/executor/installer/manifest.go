@@ -1,13 +1,12 @@
 package installer
 
 import (
+	"encoding/json/v2"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/despatch"
 )

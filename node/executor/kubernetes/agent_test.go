@@ -2,11 +2,11 @@ package kubernetes
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"os"
 	"strings"
 	"testing"
 
-	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 

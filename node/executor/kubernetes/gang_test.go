@@ -2,13 +2,13 @@ package kubernetes
 
 import (
 	"context"
+	"encoding/json/v2"
 	"os"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 

@@ -1,11 +1,11 @@
 package kubernetes
 
 import (
+	"encoding/json/v2"
 	"os"
 	"testing"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 

@@ -1,11 +1,11 @@
 package kubernetes
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"testing"
 	"time"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 

@@ -3,12 +3,11 @@
 package meter
 
 import (
+	"encoding/json/v2"
 	"math"
 	"os"
 	"path/filepath"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/despatch"
 )

@@ -4,6 +4,7 @@ package process
 
 import (
 	"context"
+	"encoding/json/jsontext"
 	"fmt"
 	"maps"
 	"net"
@@ -13,8 +14,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/despatch"
 	"starling/federation/outbound"

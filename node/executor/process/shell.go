@@ -4,13 +4,12 @@ package process
 
 import (
 	"context"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/shell"
 	"starling/node/executor/shim"

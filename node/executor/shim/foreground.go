@@ -4,6 +4,7 @@ package shim
 
 import (
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,8 +13,6 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/node/data/shared"
 	"starling/node/executor/shim/procs"

@@ -4,6 +4,7 @@ package shim
 
 import (
 	"cmp"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -16,7 +17,6 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/go-json-experiment/json"
 	"golang.org/x/sys/unix"
 )
 

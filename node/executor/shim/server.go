@@ -4,13 +4,12 @@ package shim
 
 import (
 	"bufio"
+	"encoding/json/v2"
 	"fmt"
 	"net"
 	"os"
 	"sync"
 	"time"
-
-	"github.com/go-json-experiment/json"
 )
 
 // maxRequest bounds a request's line: the largest is a job with its whole

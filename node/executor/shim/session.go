@@ -3,14 +3,14 @@
 package shim
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"os"
 	"slices"
 	"strconv"
 	"syscall"
 	"time"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 	"golang.org/x/sys/unix"
 
 	"starling/node/executor/shim/procs"

@@ -1,12 +1,11 @@
 package simulator
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"math"
 	"strconv"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // maxPause bounds what a command can ask for, in seconds: ten years.

@@ -2,13 +2,12 @@ package skaha
 
 import (
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/ivoa/imagename"
 )

@@ -1,12 +1,12 @@
 package skaha
 
 import (
+	"encoding/json/v2"
 	"io"
 	"net/http"
 	"testing"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 

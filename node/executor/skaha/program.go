@@ -1,13 +1,12 @@
 package skaha
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/ivoa"
 	"starling/api/ivoa/imagename"

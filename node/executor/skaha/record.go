@@ -1,11 +1,10 @@
 package skaha
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/node/executor/batch"
 	"starling/node/executor/work"

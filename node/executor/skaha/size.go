@@ -1,11 +1,10 @@
 package skaha
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/despatch"
 )

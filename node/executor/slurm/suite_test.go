@@ -3,13 +3,13 @@
 package slurm
 
 import (
+	"encoding/json/jsontext"
 	"log/slog"
 	"os"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 

@@ -1,9 +1,8 @@
 package work
 
 import (
+	"encoding/json/v2"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/despatch"
 	"starling/api/ivoa"

@@ -3,10 +3,10 @@ package work
 import (
 	"bytes"
 	"context"
+	"encoding/json/v2"
 	"fmt"
 	"sync"
 
-	"github.com/go-json-experiment/json"
 	"golang.org/x/sync/errgroup"
 
 	"starling/api/despatch"

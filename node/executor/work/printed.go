@@ -1,14 +1,13 @@
 package work
 
 import (
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/despatch"
 )

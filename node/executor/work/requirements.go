@@ -3,13 +3,12 @@ package work
 import (
 	"cmp"
 	"crypto/sha256"
+	"encoding/json/v2"
 	"fmt"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/despatch"
 	"starling/api/ivoa"

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -13,8 +14,6 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/deploy/test/launch"
 )

@@ -79,7 +79,7 @@ func FlagError(err error) error {
 	case "bool":
 		wanted = "it must be true or false"
 	case "int":
-		if !errors.As(err, new(*strconv.NumError)) { // it has words of its own
+		if invalid.Unwrap().Error() != "must be an integer" { // not pflag's words, but the flag's own
 			return err
 		}
 		wanted = "it must be a whole number"

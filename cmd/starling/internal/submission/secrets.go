@@ -1,13 +1,12 @@
 package submission
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"maps"
 	"net/url"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"

@@ -1,6 +1,7 @@
 package upload
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -11,6 +12,7 @@ import (
 	"golang.org/x/text/transform"
 	"mvdan.cc/sh/v3/pattern"
 
+	"starling/federation/text"
 	"starling/node/data/tree"
 )
 
@@ -83,6 +85,8 @@ func parseRules(file, dir string) (all rules, err error) {
 // glob has a regular expression for each name of a path; nil stands for **.
 type glob []*regexp.Regexp
 
+var hasOpenBracket = text.Pattern(`^(?:[^\\]|\\.)*\[[^\]]*$`)
+
 func compileGlob(text string) (g glob, err error) {
 	for name := range strings.SplitSeq(text, "/") {
 		if name == "**" {
@@ -90,6 +94,9 @@ func compileGlob(text string) (g glob, err error) {
 				g = append(g, nil)
 			}
 			continue
+		}
+		if hasOpenBracket().MatchString(name) { // a shell takes it literally, and what she meant to keep back would be sent
+			return nil, errors.New("its [ has no ]")
 		}
 		expression, err := pattern.Regexp(name, pattern.EntireString)
 		if err != nil {

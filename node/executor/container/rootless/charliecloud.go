@@ -5,6 +5,7 @@ package rootless
 import (
 	"cmp"
 	"crypto/rand"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,7 +17,6 @@ import (
 	"starling/node/executor/container"
 	"starling/node/executor/work"
 
-	"github.com/go-json-experiment/json"
 	"golang.org/x/sys/unix"
 )
 

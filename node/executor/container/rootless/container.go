@@ -3,6 +3,7 @@
 package rootless
 
 import (
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"os"
@@ -11,7 +12,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/go-json-experiment/json"
 	"golang.org/x/sys/unix"
 
 	"starling/node/executor/gpu"

@@ -3,13 +3,12 @@
 package rootless
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"io/fs"
 	"os"
 	"regexp"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"starling/node/executor/container"
 	"starling/node/executor/work"
@@ -21,8 +20,8 @@ const runscript = "/.singularity.d/runscript"
 // sifMetadata joins the two JSON objects of a SIF: the configuration of the Docker image that it was made of, and
 // Apptainer's own. Either may be missing.
 type sifMetadata struct {
-	container.Config `json:",inline"`
-	Data             struct {
+	container.Config
+	Data struct {
 		Attributes struct {
 			Runscript   string            `json:"runscript"`
 			Environment map[string]string `json:"environment"` // scripts, by their paths

@@ -2,6 +2,7 @@ package kube
 
 import (
 	"context"
+	"encoding/json/v2"
 	"fmt"
 	"io"
 	"net"
@@ -11,7 +12,6 @@ import (
 	"sync"
 
 	"github.com/coder/websocket"
-	"github.com/go-json-experiment/json"
 )
 
 // In this protocol, the first byte of each message names its channel.

@@ -1,9 +1,8 @@
 package kube
 
 import (
+	"encoding/json/jsontext"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // Job runs a pod until that has ended.

@@ -3,12 +3,11 @@ package skahatest
 import (
 	"cmp"
 	"context"
+	"encoding/json/v2"
 	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 )
 
 // say answers with one line.

@@ -1,7 +1,7 @@
 package workflow
 
 import (
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 
 	"starling/api/ivoa"
 )
