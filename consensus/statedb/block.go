@@ -43,6 +43,7 @@ func encodeBlock(rows []row) []byte {
 		previous = r.key
 	}
 	head := appendField(binary.BigEndian.AppendUint64(nil, sum), rows[0].key)
+	//lint:ignore SA1019 S2 is the stored format, which the last release must be able to read
 	return append(head, s2.EncodeBetter(nil, plain)...)
 }
 

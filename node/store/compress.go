@@ -29,6 +29,7 @@ const maxRecordBytes = 1 << 30
 func (s *Store) Compress() { s.compresses.Store(true) }
 
 func compress(text []byte) []byte {
+	//lint:ignore SA1019 S2 is the stored format, which the last release must be able to read
 	return append([]byte{compressedMark}, dictionary.EncodeBetter(nil, text)...)
 }
 
