@@ -36,6 +36,16 @@ func (f *federation) moveAway(one, other netip.Addr) {
 	f.network.Delay(other, one, slowDelay)
 }
 
+// moveSitesAway also restarts them, since a node remembers a peer that it has found near.
+func (f *federation) moveSitesAway(one, other *site) {
+	f.moveAway(one.addr, other.addr)
+	for _, s := range []*site{one, other} {
+		s.kill()
+		s.start()
+		f.settle()
+	}
+}
+
 func (f *federation) moveLaptopAway(from *site) {
 	f.moveAway(netip.MustParseAddr("127.1.0.1"), from.addr)
 }
@@ -70,7 +80,7 @@ func TestPromise23AFarLaptopMovesALargeFileInParts(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		cube := f.largeFile("cube")
 		f.moveLaptopAway(f.a)
-		f.moveAway(f.a.addr, f.b.addr)
+		f.moveSitesAway(f.a, f.b)
 		for _, home := range []string{"home", "home@b"} {
 			f.a.inParts("cp %s %s:", cube, home)
 			f.a.inParts("cp %s:cube %s", home, f.path(home))
@@ -84,7 +94,7 @@ func TestPromise23InputsAndResultsMoveBetweenFarSitesInParts(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		cube := f.largeFile("cube")
 		f.a.do(alice, "cp %s home:cubes/", cube)
-		f.moveAway(f.a.addr, f.b.addr)
+		f.moveSitesAway(f.a, f.b)
 		f.b.inParts("run --site b --data starling://a/home/cubes/cube -- sim file 1s")
 		f.b.inParts("run --site b --data starling://a/home/cubes/ -- sim directory 1s")
 		f.b.inParts("run --site b --output /output=starling://a/home/out/ -- sim image 1s writes=%d", largeKiB)
@@ -93,7 +103,7 @@ func TestPromise23InputsAndResultsMoveBetweenFarSitesInParts(t *testing.T) {
 		f.a.inParts("files %s --all -d %s", id, f.path("results"))
 		f.a.do(alice, "cp home:out/image %s", f.path("image"))
 		requireSameFile(t, f.path("image"), f.path("results/output/image"))
-		f.moveAway(f.c.addr, f.b.addr)
+		f.moveSitesAway(f.c, f.b)
 		f.a.inParts("run --site b --data %s -- sim upload 1s", cube)
 	})
 }
@@ -131,7 +141,7 @@ func TestPromise23OffersKnowHowLongALinkTakesOnceItWasUsed(t *testing.T) {
 		for _, name := range []string{"first/cube", "second"} {
 			f.a.do(alice, "cp %s home:%s", f.largeFile("cube"), name)
 		}
-		f.moveAway(f.a.addr, f.b.addr)
+		f.moveSitesAway(f.a, f.b)
 		f.network.Window(slowWindow / 8)
 		for range 3 { // all but the first find the directory at b, which says nothing about the link
 			f.b.do(alice, "run --site b --data starling://a/home/first/ -- sim first 1s")
