@@ -27,6 +27,8 @@ echo force-unsafe-io >"$work/own/etc/dpkg/dpkg.cfg.d/test" # these machines live
 	find /etc/ssl/certs /etc/alternatives
 	find /usr/bin /usr/sbin -lname '/etc/alternatives/*'
 } | grep -Ev '^/(\.$|usr/share/(doc|man|locale|info|lintian)/|var/lib/dpkg/(info/|status)|etc/(machine-id|passwd|group|resolv.conf|hostname|hosts)$)' | sort -u >"$work/files"
+# A compiler that is newer than Debian's may have pointed the link of a library at its own, which no package has.
+grep -E '^/usr/lib/.*\.so\.[0-9]+$' "$work/files" | xargs realpath -m | sort -u -o "$work/files" - "$work/files"
 tar -C / -c --no-recursion --ignore-failed-read -T "$work/files" -f "$work/base.tar" 2>/dev/null
 (cd "$work/own" && find . -type f -printf '%P\n' | tar -rf "$work/base.tar" -T -)
 cat "$work/base.tar"
