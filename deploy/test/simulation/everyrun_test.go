@@ -84,3 +84,16 @@ func TestAnArraysPriceIsWordedWhenItIsShown(t *testing.T) {
 		assert.Contains(t, oneLine(f.a.try(alice, "jobs %s", next).text()), "about 120 EUR at today's prices")
 	}, perSecond(nil))
 }
+
+func TestTheRerunOfACancelledFollowerLeavesItsArrayItsName(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		first := f.a.submit(alice, "--array 1-2 -- sim first 1m")
+		second := f.a.submit(alice, "--name E --after-each %s --each session:%[1]s/output/result -- sim second 1s", first)
+		f.a.do(alice, "cancel %s_2", second)
+		f.a.await(alice, second+"_1", "COMPLETED")
+		rerun := f.a.do(alice, "rerun --detach %s_2", second)
+		f.a.await(alice, rerun, "COMPLETED")
+		assert.Contains(t, f.a.do(alice, "jobs %s -o json", rerun), `"E_2"`)
+		assert.NotContains(t, f.a.try(alice, "jobs E").out, rerun)
+	})
+}

@@ -122,6 +122,7 @@ func (svc *Service) asFollower(ctx context.Context, caller identity.Caller, run 
 	}
 	timing.Indices, timing.Each.Items = run.Part, nil
 	array.Notify, array.RerunOf = nil, ""
+	nameAfterRun(array, run.Part) // with the array's own name, session:NAME would mean this one run
 	return array, nil
 }
 

@@ -57,10 +57,15 @@ func RunOf(request *ivoa.ExecutionRequest, array identity.UUID, index string) er
 	for _, p := range programs {
 		p.set(indexVariable, index)
 	}
+	nameAfterRun(request, index)
+	return nil
+}
+
+// nameAfterRun turns an array's name, if it has one, into that of a run.
+func nameAfterRun(request *ivoa.ExecutionRequest, index string) {
 	if meta := request.Executable.Base().Meta; meta != nil && meta.Name != "" {
 		meta.Name += "_" + index
 	}
-	return nil
 }
 
 // program is what a run may change of a process or a container.
