@@ -97,3 +97,18 @@ func TestTheRerunOfACancelledFollowerLeavesItsArrayItsName(t *testing.T) {
 		assert.NotContains(t, f.a.try(alice, "jobs E").out, rerun)
 	})
 }
+
+func TestEveryURLOfAListIsCheckedAsTheFirstIs(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		for later, want := range map[string]string{
+			"https://ann:SECRET@data.example/b":        "must not contain a user name or password",
+			"https://data.example/b?k=SECRET#size=big": "size",
+			"https://data.example/?k=SECRET":           "https://data.example/",
+		} {
+			o := f.a.try(alice, "run --detach --each @%s -- sim scan 1s", f.file("list", "https://data.example/a\n"+later+"\n"))
+			assert.NotZero(t, o.status, later)
+			assert.Contains(t, oneLine(o.err), want)
+			assert.NotContains(t, o.text(), "SECRET")
+		}
+	})
+}

@@ -76,11 +76,16 @@ func checkInputs(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 					return err
 				}
 			}
+			for _, location := range ivoa.ItemLocations(item) {
+				if err := asked.CheckLocation(location); err != nil {
+					return wrong("each", fmt.Errorf("%.200q: %w", location, err))
+				}
+			}
 			_, simple := d.(*ivoa.SimpleDataResource)
 			isLocation := strings.Contains(item, "://")
 			switch name := ivoa.ItemName(item); {
 			case isLocation && (!simple || !ivoa.IsFileName(name)) || name == "" || ivoa.CheckStoredPath(name) != nil:
-				return wrong("each", fmt.Errorf("%.200q is neither a path within %s nor the location of a file that can replace it", item, in.Data))
+				return wrong("each", fmt.Errorf("%.200q is neither a path within %s nor the location of a file that can replace it", redactedItem(item), in.Data))
 			case !utf8.ValidString(name):
 				return problem.New(problem.CodeInvalid, "the file name %.200q is not UTF-8, so it can't be passed to a run: rename the file", name)
 			}
@@ -90,6 +95,14 @@ func checkInputs(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 		return err
 	}
 	return cmp.Or(checkShell(request.Executable, timing.Items().Each, timing.FilesPerRun > 0), checkLocations(request, indices), checkTargets(request, indices))
+}
+
+// redactedItem is an item for messages: a URL's query may be a credential.
+func redactedItem(item string) string {
+	if locations := ivoa.ItemLocations(item); locations != nil {
+		return locations[0].String()
+	}
+	return item
 }
 
 // shellSyntax finds the characters of a name that a shell doesn't take as they are.

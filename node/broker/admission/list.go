@@ -201,7 +201,7 @@ func (l *listing) lookUp(ctx context.Context, items []string) ([]string, error) 
 	for i, item := range items {
 		location := ivoa.ParseLocation(item)
 		if location.Kind() == ivoa.InStore && location.Err() != nil {
-			return nil, wrong("sources", fmt.Errorf("%.200q: %w", item, location.Err()))
+			return nil, wrong("sources", fmt.Errorf("%.200q: %w", location, location.Err()))
 		}
 		at, stored := location.Stored()
 		if !stored || location.HasOptions() {

@@ -6,7 +6,18 @@ import (
 	"starling/api/ivoa"
 )
 
-// location checks the location of an input, and its options.
+// CheckLocation says what is wrong with the location of an input, or with its options.
+func CheckLocation(location ivoa.Location) error {
+	if _, err := CheckURL(location.Unredacted()); err != nil {
+		return err
+	}
+	if location.IsHeld() && location.Err() != nil {
+		return location.Err()
+	}
+	return location.OptionsErr()
+}
+
+// location is CheckLocation for a request: it objects to each fault, and notes the scheme.
 func (j *judge) location(path string, location ivoa.Location) {
 	if location.IsZero() {
 		j.object(ivoa.MessageMissingRequiredValue, "{path} is missing", "path", path)
