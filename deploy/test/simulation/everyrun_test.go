@@ -112,3 +112,10 @@ func TestEveryURLOfAListIsCheckedAsTheFirstIs(t *testing.T) {
 		}
 	})
 }
+
+func TestAPendingRunShowsItsCostLimit(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		array := f.a.submit(alice, "--array 1-6%%1 --for 2m --max-cost 5 -- sim scan 1m")
+		assert.Contains(t, f.a.do(alice, "jobs %s_6", array), "(--max-cost)")
+	})
+}

@@ -24,7 +24,7 @@ func ViewPendingRun(array *ivoa.Session, id identity.JobID, site identity.NodeNa
 	}
 	run := &ivoa.Session{
 		Priority: array.Priority, NoRestart: array.NoRestart, Requeue: array.Requeue, Crate: array.Crate, SharedWith: array.SharedWith,
-		RetryWithMore: array.RetryWithMore, Retries: array.Retries, RetryOn: array.RetryOn,
+		RetryWithMore: array.RetryWithMore, Retries: array.Retries, RetryOn: array.RetryOn, MaxCost: array.MaxCost,
 	}
 	run.Kind, run.Compute, run.PartOf, run.Part = array.Kind, array.Compute, array.UUID(), id.Run
 	meta := run.NeedMeta()
