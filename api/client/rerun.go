@@ -27,6 +27,9 @@ func (c *Client) Rerun(ctx context.Context, id string, failed bool, with wire.Re
 	if problem, is := errors.AsType[*Problem](err); is && problem.Field == "/change" && with.Change.Check() == nil {
 		return nil, errors.New("this node's release is too old to rerun a job with changes: ask another node")
 	}
+	if problem, is := errors.AsType[*Problem](err); is && problem.Field == "/change/maxCost" && with.Change.Check() == nil {
+		return nil, errors.New("this node's release is too old to rerun a job with --max-cost: ask another node")
+	}
 	return session, err
 }
 
@@ -35,6 +38,9 @@ func (c *Client) Change(ctx context.Context, id string, change wire.Change) (ses
 	session, why, err = c.updateOrWhy(ctx, id, change.Update())
 	if problem, is := errors.AsType[*Problem](err); is && problem.Field == "/path" {
 		return nil, "", errors.New("the job's node runs a release that can't change jobs: cancel the job, and submit it again")
+	}
+	if problem, is := errors.AsType[*Problem](err); is && problem.Field == "/value" && change.MaxCost > 0 && change.Check() == nil {
+		return nil, "", errors.New("the job's node runs a release that is too old to change --max-cost: cancel the job, and submit it again")
 	}
 	return session, why, err
 }

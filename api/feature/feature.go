@@ -71,6 +71,7 @@ const (
 	RequiredGrants Feature = 10 // the sites can agree that a proposal's jobs need a grant
 	Investigators  Feature = 10 // a proposal is labelled with its investigator
 	Installations  Feature = 10 // requirements with files, constraints, uv or conda, and --reinstall
+	NewCostLimits  Feature = 10 // change --max-cost
 )
 
 // In reports whether a log of a version has the feature.

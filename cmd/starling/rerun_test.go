@@ -43,3 +43,19 @@ func TestRunSaysThatANodeIsTooOldForRunsWithTheirOwnData(t *testing.T) {
 	assert.Equal(t, 1, got.status)
 	assert.Contains(t, got.err, "too old for --each")
 }
+
+func TestANodeThatIsTooOldForACostLimitIsCalledSo(t *testing.T) {
+	for command, field := range map[string]string{"rerun": "/change/maxCost", "change": "/value"} {
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodGet {
+				io.WriteString(w, `{"kind": "urn:test", "meta": {"uuid": "`+firstID+`"}, "phase": "FAILED"}`)
+				return
+			}
+			w.Header().Set("Content-Type", "application/problem+json")
+			w.WriteHeader(http.StatusBadRequest)
+			io.WriteString(w, `{"status": 400, "detail": "unknown", "field": "`+field+`"}`)
+		}))
+		t.Cleanup(node.Close)
+		assert.Contains(t, starling(t, node.URL, command, firstID, "--max-cost", "5").err, "too old", command)
+	}
+}

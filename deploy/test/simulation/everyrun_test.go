@@ -119,3 +119,14 @@ func TestAPendingRunShowsItsCostLimit(t *testing.T) {
 		assert.Contains(t, f.a.do(alice, "jobs %s_6", array), "(--max-cost)")
 	})
 }
+
+func TestPromise13ChangingACostLimitWaitsForTheUpgrade(t *testing.T) {
+	simulateWithLog(t, releasedLog, 3, func(t *testing.T, f *federation) {
+		array := f.a.submit(alice, "--array 1-2 --start now+1h/PT1H --for 1m --max-cost 5 -- sim scan 1s")
+		f.a.refusesWith(alice, "new in this version", "change %s --max-cost 7", array)
+		f.a.do(alice, "change %s --memory 2", array)
+		f.a.do(operator, "nodes finalise")
+		f.settle()
+		f.a.do(alice, "change %s --max-cost 7", array)
+	})
+}

@@ -136,6 +136,11 @@ func (svc *Service) checkChange(owner identity.Caller, s *store.Session, c wire.
 	if err := cmp.Or(svc.mayChange(withdrawn(s, svc.Now())), svc.offers.CheckSites(owner, c.Sites)); err != nil {
 		return a, err
 	}
+	if c.MaxCost > 0 { // an older site would refuse it for its runs, after the array has changed
+		if err := svc.Require(feature.NewCostLimits, "changing --max-cost"); err != nil {
+			return a, err
+		}
+	}
 	a.Change, a.Limit, err = svc.convertLimit(s, c)
 	if err != nil {
 		return a, err
