@@ -56,3 +56,22 @@ func TestPromise17OneSiteCannotRequireGrants(t *testing.T) {
 		f.c.submit(alice, "-- sim fit 1s")
 	})
 }
+
+func TestPersonalJobsThatWereAcceptedBeforeGrantsWereRequiredRunAtOtherSites(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		first := f.a.submit(dora, "--site a --for 10m -- sim first 5m")
+		kinds := []string{"--after " + first, "--array 1-6%1"}
+		var accepted []string
+		for _, kind := range kinds {
+			accepted = append(accepted, f.a.submit(dora, "--site b %s --for 2m -- sim fit 1m", kind))
+		}
+		f.requireGrants("on")
+		for _, kind := range append(kinds, "") {
+			f.a.refusesWith(dora, "add --proposal", "run --detach --site b %s -- true", kind)
+		}
+		for _, id := range accepted {
+			f.a.await(dora, id, "COMPLETED")
+		}
+		f.a.refusesWith(dora, "add --proposal", "rerun --detach %s", accepted[1])
+	}, withProposals)
+}

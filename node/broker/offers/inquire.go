@@ -168,7 +168,9 @@ func (q *Inquiry) convertLimit(ctx context.Context) error {
 
 func (q *Inquiry) readFunds(ctx context.Context) (err error) {
 	q.Funds, err = q.svc.billing.FundsOf(ctx, q.Owners)
-	q.Funds.NoteProposals(q.asker.Proposals)
+	if !q.isAccepted() { // a personal job that was accepted before grants were required can't get another payer
+		q.Funds.NoteProposals(q.asker.Proposals)
+	}
 	if err != nil || len(q.Replaces) == 0 {
 		return err
 	}
