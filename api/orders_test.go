@@ -88,10 +88,10 @@ func TestAStatementComesAsCSVForThoseWhoPreferIt(t *testing.T) {
 	resp := get("/statements?period=2026B&owner=%3Dalice", "text/csv")
 	assert.Equal(t, `</statements?cursor=more&owner=%3Dalice&period=2026B>; rel="next"`, resp.Header.Get("Link"))
 	assert.Equal(t, 1000, w.broker.limit)
-	assert.Equal(t, "row,owner,period,session,user,phase,ended,resource,unit,estimated,held,used,priced,corrected,discounted,refunded,charged,unbilled,limit,allocated,left,name\r\n"+
-		"allocation,user:=alice,2026B,,,,,monetary,EUR,,0,,,,,,25.5,,hard,100,74.5,\r\n"+
-		"total,user:=alice,2026B,,,,,core-seconds,s,20,1,12.5,,,,,0,,,,,\r\n"+
-		"session,user:=alice,2026B,"+sessionID.String()+",alice,COMPLETED,2026-11-22T12:00:00.000Z,core-seconds,s,20,1,12.5,,,,,0,,,,,\r\n", plainText(t, resp))
+	assert.Equal(t, "row,owner,period,session,user,phase,ended,resource,unit,estimated,held,used,priced,corrected,discounted,refunded,charged,unbilled,limit,allocated,left,name,state\r\n"+
+		"allocation,user:=alice,2026B,,,,,monetary,EUR,,0,,,,,,25.5,,hard,100,74.5,,open\r\n"+
+		"total,user:=alice,2026B,,,,,core-seconds,s,20,1,12.5,,,,,0,,,,,,\r\n"+
+		"session,user:=alice,2026B,"+sessionID.String()+",alice,COMPLETED,2026-11-22T12:00:00.000Z,core-seconds,s,20,1,12.5,,,,,0,,,,,,\r\n", plainText(t, resp))
 	resp = get("/statements?cursor=more&limit=5", "text/csv")
 	assert.NotContains(t, plainText(t, resp), "total", "a later page has sessions only")
 	assert.Equal(t, 5, w.broker.limit)

@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"encoding/csv"
 	"io"
 	"strconv"
@@ -15,7 +16,7 @@ import (
 var csvColumns = []string{
 	"row", "owner", "period", "session", "user", "phase", "ended", "resource", "unit",
 	"estimated", "held", "used", "priced", "corrected", "discounted", "refunded", "charged", "unbilled",
-	"limit", "allocated", "left", "name",
+	"limit", "allocated", "left", "name", "state",
 }
 
 // WriteStatementCSV writes a statement as CSV (RFC 4180). The first of its pages, whole,
@@ -36,6 +37,10 @@ func WriteStatementCSV(s *accounting.Statement, to io.Writer, first bool) error 
 			row := statementCells(s, "allocation")
 			row[7], row[8], row[10], row[16] = csvText(string(b.Resource)), csvText(string(b.Unit)), string(b.Held.Format(b.Unit)), string(b.Charged.Format(b.Unit))
 			row[18], row[19], row[20] = string(b.Limit), string(b.Allocated.Format(b.Unit)), string(left.Format(b.Unit))
+			if b.State == accounting.Withdrawn { // its amount is only what was in use then
+				row[19], row[20] = "0", "0"
+			}
+			row[22] = string(cmp.Or(b.State, accounting.Open))
 			rows = append(rows, row)
 		}
 		for _, l := range s.Totals {

@@ -73,6 +73,14 @@ func ownerCell(o accounting.Owner) string {
 	return o.Called("")
 }
 
+// asShown gives a withdrawn grant nothing: its amount is only what was in use then.
+func asShown(b client.Budget) client.Budget {
+	if b.State == accounting.Withdrawn {
+		b.Allocated, b.Entrusted, b.Left = "0", "0", "0"
+	}
+	return b
+}
+
 func roundedTable(budgets []client.Budget, whose bool, now time.Time) *display.Table {
 	t := display.NewTable(
 		display.Column{Name: "owner", Optional: true},
@@ -91,10 +99,7 @@ func roundedTable(budgets []client.Budget, whose bool, now time.Time) *display.T
 			owner = ownerCell(b.Owner)
 		}
 		if b.Limit != accounting.Unlimited {
-			granted, left = b.Round(b.Allocated), text.Grouped(b.Available())
-		}
-		if b.State == accounting.Withdrawn { // its amount is only what was in use then
-			granted = "0"
+			granted, left = b.Round(asShown(b).Allocated), text.Grouped(b.Available())
 		}
 		if part, has := b.PartUsed(); has {
 			percent = fmt.Sprint(accounting.Percent(part))
@@ -126,6 +131,7 @@ func exactTable(budgets []client.Budget, whose bool) *display.Table {
 		display.Column{Name: "left", Right: true},
 	)
 	for _, b := range budgets {
+		b = asShown(b)
 		owner, period, entrusted := b.Owner.String(), string(b.Period), b.Entrusted
 		if !whose {
 			owner, period = "", ""

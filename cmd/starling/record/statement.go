@@ -72,7 +72,7 @@ func nameOtherAllocations(a *cli.App, s *client.Statement, all []client.Budget) 
 	start, end, isSemester := s.Period.Semester()
 	for _, b := range all {
 		if isSemester && b.Period != s.Period && b.End > accounting.At(start) && (b.Start < accounting.At(end) || len(s.Budgets) == 0) {
-			cli.Say(a.Err, "%s has %s %s until %s; their use is in the statement with --period %s", b.Owner, b.Round(b.Allocated), b.UnitName(), lastDay(b.End), b.Period)
+			cli.Say(a.Err, "%s has %s %s until %s; their use is in the statement with --period %s", b.Owner, b.Round(asShown(b).Allocated), b.UnitName(), lastDay(b.End), b.Period)
 		}
 	}
 }
@@ -85,7 +85,7 @@ func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
 	if s.Name != string(s.Owner.ID) {
 		name = named(name, s.Name)
 	}
-	cli.Say(a.Out, "statement of %s for %s%s", display.Clean(name), display.Clean(string(s.Period)), span(s.Period))
+	cli.Say(a.Out, "statement of %s for %s%s", display.Clean(name), display.Clean(string(s.Period)), span(s))
 	if len(s.Budgets) > 0 {
 		cli.Say(a.Out, "")
 		if err := printBudgetTable(a, s.Budgets, false, ""); err != nil {
@@ -221,13 +221,22 @@ func printTables(a *cli.App, lines []accounting.StatementLine, nothing string) e
 	return a.WriteTable(adjusted, "")
 }
 
-// span says from when to when a semester is, "" for other periods.
-func span(period accounting.Period) string {
-	start, end, known := period.Semester()
+// span names the months of a semester's grants, or without any those of the semester; "" for other periods.
+func span(s *client.Statement) string {
+	start, end, known := s.Period.Semester()
 	if !known {
 		return ""
 	}
-	return ", " + start.Format("January 2006") + " to " + end.AddDate(0, 0, -1).Format("January 2006")
+	var bounds []accounting.Instant
+	for _, b := range s.Budgets {
+		if b.Limit != accounting.Unlimited && b.Start != 0 && b.End != 0 {
+			bounds = append(bounds, b.Start, b.End)
+		}
+	}
+	if len(bounds) > 0 {
+		start, end = slices.Min(bounds).Time(), slices.Max(bounds).Time()
+	}
+	return ", " + start.Format("January 2006") + " to " + accounting.LastDay(accounting.At(end)).Format("January 2006")
 }
 
 func endText(s accounting.SessionStatement, now time.Time) string {

@@ -40,7 +40,7 @@ func (o allocation) setState(ctx context.Context, a *cli.App, typed string) erro
 	}
 	grants := slices.DeleteFunc(list.Budgets, func(b client.Budget) bool { return b.End <= accounting.At(a.Now()) || b.State == accounting.Withdrawn })
 	if len(grants) == 0 {
-		return o.errNoGrant(ctx, c, owner)
+		return o.errNoGrant(ctx, c, owner, accounting.At(a.Now()))
 	}
 	var changed []client.Budget
 	var warnings []string
@@ -64,7 +64,12 @@ func (o allocation) setState(ctx context.Context, a *cli.App, typed string) erro
 	return errors.Join(err, printBudgets(a, changed, ""))
 }
 
-func (o allocation) errNoGrant(ctx context.Context, c *client.Client, owner accounting.Owner) error {
+func (o allocation) errNoGrant(ctx context.Context, c *client.Client, owner accounting.Owner, now accounting.Instant) error {
+	unended := slices.DeleteFunc(allocationsOf(ctx, c, owner), func(b client.Budget) bool { return b.End <= now })
+	other := slices.IndexFunc(unended, func(b client.Budget) bool { return b.State != accounting.Withdrawn })
+	if other >= 0 && o.period != "" {
+		return fmt.Errorf("%s has no grant for %s that is in force or to come; it has one for %s: give that --period, or none", owner, o.period, unended[other].Period)
+	}
 	proposal := accounting.Proposal(owner.ID)
 	advice := "to refuse its jobs, grant it nothing: starling allocate " + display.ShellWord(owner.String()) + " 0 core-hours --reason " + display.ShellWord(o.reason)
 	switch {
@@ -72,6 +77,8 @@ func (o allocation) errNoGrant(ctx context.Context, c *client.Client, owner acco
 		advice = "the proposal of that name is written " + proposal.String()
 	case o.resume:
 		advice = "a withdrawn one opens when you raise it"
+	case len(unended) > 0:
+		advice = "its grant for " + string(unended[0].Period) + " is withdrawn, so nothing more can be spent of it"
 	}
 	return fmt.Errorf("%s has no grant that is in force or to come, as far as you may see; %s", owner, advice)
 }

@@ -78,6 +78,11 @@ func TestATotalOfZeroWithdrawsAGrantThatIsUsed(t *testing.T) {
 		assert.NotContains(t, refused.err, "%")
 		grant := f.a.grantOfP1()
 		assert.Equal(t, []string{"withdrawn", "0", "0.1", "0", ""}, []string{grant["state"], grant["granted"], grant["used"], grant["left"], grant["percent"]})
+		stated := f.a.csv(secretary, "statement --proposal P-1")[0]
+		assert.Equal(t, []string{"0", "0", "withdrawn"}, []string{stated["allocated"], stated["left"], stated["state"]})
+		for _, command := range []string{"budgets", "statement"} {
+			assert.Regexp(t, `hard +0 +0.1 +0 +0\n`, f.a.do(secretary, "%s --proposal P-1", command))
+		}
 		assert.Equal(t, "proposal:P-2", f.a.csv(secretary, "budgets --sort use")[0]["owner"])
 		assert.Regexp(t, `"P-2 has used 0 of 1 core-hours .* P-1 has used 0.1 core-hours of a grant that is withdrawn`, f.a.do(secretary, "budgets -o json"))
 		assert.Contains(t, f.a.try(secretary, "allocate %s --reason TAC", f.file("export.csv", f.a.do(secretary, "budgets -o csv"))).err, "nothing to change")
@@ -181,4 +186,21 @@ func TestALimitThatIsTooLowNamesTheLowest(t *testing.T) {
 		f.settle()
 		f.a.refusesWith(pia, "the limit can't be below the 2 core-hours that are used, or reserved for jobs", "limit bob 1")
 	}, withManagers)
+}
+
+func TestAStopThatFindsNoGrantSaysWhatThereIs(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(secretary, "allocate proposal:P-1 10 core-hours --reason TAC")
+		f.a.refusesWith(secretary, "it has one for 2026A", "allocate proposal:P-1 --stop --period 2028A --reason test")
+		f.a.await(alice, f.a.submit(alice, "--for 2m -- sim fit 1m"), "COMPLETED")
+		f.a.do(secretary, "allocate %s --reason TAC", f.file("grants.csv", "proposal,core-hours\nP-1,0"))
+		f.a.refusesWith(secretary, "its grant for 2026A is withdrawn", "allocate proposal:P-1 --stop --reason test")
+	})
+}
+
+func TestAStatementIsHeadedWithTheMonthsOfItsGrant(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(secretary, "allocate %s --reason TAC", f.file("grants.csv", "proposal,core-hours,start,end\nP-1,5,2026-01-01,2026-06-30"))
+		assert.Contains(t, f.a.do(secretary, "statement --proposal P-1"), "for 2026A, January 2026 to June 2026")
+	})
 }
