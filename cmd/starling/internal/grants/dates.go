@@ -24,7 +24,8 @@ var (
 // dateOrder says in which orders a table is seen to write days and months.
 type dateOrder struct {
 	dayFirst, monthFirst bool
-	// mayBeYearFirst says that all dates with a year of two digits lie nearer to today when they are read year first.
+	// mayBeYearFirst says that all dates with a year of two digits lie nearer to today when they are read year first,
+	// or that one is likely only then.
 	mayBeYearFirst bool
 }
 
@@ -43,20 +44,33 @@ func (s sheet) dateOrder(today time.Time) (order dateOrder) {
 		parts := shortYear().FindStringSubmatch(cell)
 		return parts == nil || parts[1] == parts[3] // that is the same date either way
 	})
-	order.mayBeYearFirst = len(telling) > 0 && !slices.ContainsFunc(telling, func(cell string) bool { return !order.isNearerYearFirst(cell, today) })
+	allAreNearer, oneIsUnlikely := len(telling) > 0, false
+	for _, cell := range telling {
+		usual, other, hasBoth := order.bothReadings(cell)
+		allAreNearer = allAreNearer && hasBoth && other.Sub(today).Abs() < usual.Sub(today).Abs()
+		oneIsUnlikely = oneIsUnlikely || hasBoth && today.Sub(usual) > longAgo && other.Sub(today).Abs() < near
+	}
+	order.mayBeYearFirst = allAreNearer || oneIsUnlikely
 	return order
 }
 
-func (order dateOrder) isNearerYearFirst(cell string, today time.Time) bool {
+// Grants last a few years at most, so their dates are near, and hardly ever long ago.
+const (
+	near    = 5 * 365 * 24 * time.Hour
+	longAgo = 2 * near
+)
+
+// bothReadings reads a date with a year of two digits as usual, and year first.
+func (order dateOrder) bothReadings(cell string) (usual, other time.Time, hasBoth bool) {
 	parts := shortYear().FindStringSubmatch(cell)
 	usual, _, unread := order.read(cell)
 	for _, layout := range []string{"2006 1 02", "2006 Jan 02", "2006 January 02"} {
 		other, err := time.Parse(layout, "20"+strings.Join(parts[1:], " "))
 		if err == nil {
-			return unread == nil && other.Sub(today).Abs() < usual.Sub(today).Abs()
+			return usual, other, unread == nil
 		}
 	}
-	return false
+	return usual, other, false
 }
 
 // atoi is for what a pattern has found to be a few digits.

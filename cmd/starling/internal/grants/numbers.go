@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"golang.org/x/text/currency"
+
 	"starling/accounting"
 	"starling/federation/text"
 )
@@ -29,6 +31,23 @@ func splitUnit(cell string) (number, unit string) {
 		number = strings.NewReplacer("'", "", "’", "", " ", "", "\u00a0", "", "\u202f", "").Replace(number)
 	}
 	return number, strings.TrimSpace(parts[1] + parts[3])
+}
+
+// shownNumber is a number in any of a spreadsheet's formats.
+var shownNumber = text.Pattern(`[0-9][0-9.,/'’\s\x{a0}\x{202f}]*(?:[eE][-+]?[0-9]+)?`)
+
+// unitOfFormat returns all that a workbook's cell shows beside its number. A sign that several currencies share, as $ or kr,
+// stands for the expected unit if that is one of them.
+func unitOfFormat(cell, expected string) string {
+	if at := shownNumber().FindStringIndex(cell); at != nil {
+		cell = cell[:at[0]] + " " + cell[at[1]:]
+	}
+	unit := strings.TrimFunc(cell, func(r rune) bool { return isInvisible(r) || strings.ContainsRune("+-.,()", r) })
+	known, err := currency.ParseISO(expected)
+	if err == nil && (unit == fmt.Sprint(currency.NarrowSymbol(known)) || unit == fmt.Sprint(currency.Symbol(known))) {
+		return expected
+	}
+	return unit
 }
 
 // numberStyle says which decimal marks a table is seen to use.

@@ -9,6 +9,7 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -121,10 +122,13 @@ func (s *sheet) chooseOwnerColumn() error {
 	if lettersOf(s.names[owner]) != "owner" || slices.ContainsFunc(s.lines, hasKind) {
 		return nil
 	}
-	for other, name := range s.names {
-		c, rank := columnOf(name)
-		switch isProposal := rank >= 0 && c == ownerColumn && strings.HasPrefix(lettersOf(name), "pro"); {
-		case !isProposal || !s.mayHoldIDs(other):
+	for _, known := range columnNames[ownerColumn] {
+		other := slices.IndexFunc(s.names, func(name string) bool { return lettersOf(name) == known })
+		if other < 0 || other == owner {
+			continue
+		}
+		switch name := s.names[other]; {
+		case !s.mayHoldIDs(other), !strings.HasPrefix(known, "pro") && s.countsRows(other):
 		case s.mayHoldIDs(owner):
 			return fmt.Errorf("the columns %.40q and %.40q could both hold the ids; rename the one that doesn't", name, s.names[owner])
 		default:
@@ -133,6 +137,16 @@ func (s *sheet) chooseOwnerColumn() error {
 		}
 	}
 	return nil
+}
+
+// countsRows reports whether a column begins with 1, 2 and 3, as one called "ID" often does.
+func (s sheet) countsRows(index int) bool {
+	for i, l := range s.lines[:min(len(s.lines), 3)] {
+		if l.at(index) != strconv.Itoa(i+1) && !slices.ContainsFunc(l.cells, isSumWord) {
+			return false
+		}
+	}
+	return true
 }
 
 // mayHoldIDs reports whether a column has one word in each line but the sums, or a word with a digit in half of them.

@@ -71,6 +71,7 @@ func (s sheet) table(o Options) (Table, error) {
 	for _, number := range s.removeSums() {
 		t.Notes = append(t.Notes, fmt.Sprintf("line %d is a sum, and is ignored", number))
 	}
+	t.Notes = slices.Concat(t.Notes, s.notesOnQuotes(), s.notesOnEmptyAmounts())
 	r := reader{sheet: s, resource: o.Resource, labels: s.labelColumns(), numbers: s.numberStyle(), dates: s.dateOrder(o.Today)}
 	var faults []error
 	for _, l := range s.lines {
@@ -91,6 +92,38 @@ func (s sheet) table(o Options) (Table, error) {
 	}
 	return t, nil
 }
+
+// notesOnQuotes names the cells that may begin and end with ditto marks, which CSV takes for quotes.
+func (s sheet) notesOnQuotes() (notes []string) {
+	holdsRows := func(cell string) bool {
+		_, below, _ := strings.Cut(cell, "\n")
+		return s.separator != 0 && strings.ContainsRune(below, s.separator)
+	}
+	for _, l := range s.lines {
+		if len(notes) < maxFaults && slices.ContainsFunc(l.cells, holdsRows) {
+			notes = append(notes, fmt.Sprintf("line %d has a cell in quotes that may have taken in the rows below it", l.number))
+		}
+	}
+	return notes
+}
+
+// notesOnEmptyAmounts warns that an empty cell isn't 0, which is what a committee may mean by it.
+func (s sheet) notesOnEmptyAmounts() (notes []string) {
+	for _, column := range s.amounts {
+		empty := slices.DeleteFunc(slices.Clone(s.lines), func(l line) bool { return l.numbers[column.index] != "" || !isBlank(l.at(column.index)) })
+		if len(empty) == 0 {
+			continue
+		}
+		where := fmt.Sprint("line ", empty[0].number)
+		if len(empty) > 1 {
+			where += fmt.Sprintf(" and %d more", len(empty)-1)
+		}
+		notes = append(notes, fmt.Sprintf("%.40q is empty in %s, which sets no limit; write 0 to allow none", s.names[column.index], where))
+	}
+	return notes
+}
+
+func isBlank(amount string) bool { return amount == "" || amount == "-" }
 
 // removeSums takes out the sums, and what is said to remain just below one. It returns the numbers of those lines.
 func (s *sheet) removeSums() (numbers []int) {
@@ -137,10 +170,8 @@ func (r reader) rowsOf(l line) (rows []Row, err error) {
 		switch typed := l.numbers[column.index]; {
 		case typed != "":
 			row.Amount, err = numberStyle{point: true}.read(typed)
-			if !accounting.IsCurrency(accounting.Unit(unit)) && !strings.ContainsFunc(unit, isCurrencySign) { // a format may show any word
-				unit = ""
-			}
-		case cell == "" || cell == "-":
+			unit = unitOfFormat(cell, cmp.Or(column.unit, r.cell(l, unitColumn)))
+		case isBlank(cell):
 			continue
 		default:
 			row.Amount, err = r.numbers.read(number)
@@ -235,5 +266,3 @@ func resourceOf(resource string, units ...string) (name, unit string, err error)
 	}
 	return cmp.Or(resource, string(accounting.Monetary)), unit, nil
 }
-
-func isCurrencySign(r rune) bool { return r == '€' || r == '£' }

@@ -88,6 +88,8 @@ func TestPromise14WhatCouldMeanTwoThingsIsRefusedWithItsLine(t *testing.T) {
 		head + "B;1;27-07-27\nC;1;27-07-31":                     "could begin with the year",
 		"Proposal,Owner,core-hours\nX-1,ann,5\nX-2 (new),ben,6": "could both hold the ids",
 		head + "B;1;27-Jul-31":                                  "line 5: 27-Jul-31 could begin with the year",
+		"Account,Owner,Core-hours\nX-1,alee,5":                  `the columns "Account" and "Owner" could both hold the ids`,
+		"ID,Core-hours,Start,End\nX-1,5,27-02-01,28-02-27":      "27-02-01 could begin with the year",
 		"proposal,core-hours\n":                                 "it has no rows",
 		"P-7,2000\nP-8,300":                                     "no line names its columns",
 		"PK\x03\x04":                                            "save it as CSV",
@@ -102,6 +104,8 @@ func TestWhatOnlyLooksDoubtfulIsRead(t *testing.T) {
 		"Proposal,Owner,core-hours\nP-7,Ann Lee,5":                        "proposal:P-7 5 core-hours",
 		"Proposal,Owner,core-hours\nDeep field,P-7,5":                     "proposal:P-7 5 core-hours",
 		"Proposal,Owner,core-hours\nP-7,user:ann,5":                       "user:ann 5 core-hours",
+		"ID,Owner,core-hours\n1,P-7,5":                                    "proposal:P-7 5 core-hours",
+		"Code,Proposal,Owner,core-hours\nx9,P-7,Ann Lee,5":                "proposal:P-7 5 core-hours",
 		"Proposal,core-hours 26/27\nP-7,5":                                "proposal:P-7 5 core-hours",
 		"Proposal,Owner,core-hours\n,P-7,5":                               "proposal:P-7 5 core-hours",
 		"Proposal,Core-hours 2027/28 (1)\nP-7,5":                          "proposal:P-7 5 core-hours",
@@ -120,6 +124,17 @@ func TestSumsAreLeftOutWhereverTheyStand(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, []string{"proposal:A 5 core-hours", "proposal:B 1 core-hours", "proposal:C 2 core-hours", "proposal:Balance 3 core-hours"}, describe(table))
 	assert.Equal(t, []string{"line 3 is a sum, and is ignored", "line 5 is a sum, and is ignored", "line 6 is a sum, and is ignored"}, table.Notes)
+}
+
+func TestLikelySlipsGetANote(t *testing.T) {
+	for text, want := range map[string]string{
+		"Proposal,PI,Core-hours\nX-1,Lee,100\nX-2,\",200\nX-3,\",300": "line 3 has a cell in quotes that may have taken in the rows below it",
+		"Proposal,Core-hours,GPU-hours\nA,1,\nB,1,2\nC,1,-":           `"GPU-hours" is empty in line 2 and 1 more, which sets no limit; write 0 to allow none`,
+	} {
+		table, err := Read(strings.NewReader(text), today)
+		require.NoError(t, err)
+		assert.Contains(t, table.Notes, want)
+	}
 }
 
 func TestATitleNamesItsSemester(t *testing.T) {

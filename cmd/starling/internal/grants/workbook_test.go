@@ -54,7 +54,7 @@ func TestAWorkbooksNumbersAndDatesAreNotGuessedFromText(t *testing.T) {
 		require.NoError(t, w.SetSheetRow(firstSheet, "A6", &[]any{"P-9", "2,000.5"}))
 		require.NoError(t, w.SetRowVisible(firstSheet, 6, false))
 		w.format("A4", "0000")
-		w.format("B5", `#,##0 "days"`)
+		w.format("B5", `#,##0 "core-hours"`)
 		w.format("C4", "dd/mm/yy")
 		w.format("D4", "[$-409]mmm\\-yy")
 		table, err := w.read("")
