@@ -14,7 +14,7 @@ import (
 )
 
 // enrolmentsFor returns the orders that give a table's owners its labels, where those differ from the record's. An empty
-// label changes nothing.
+// label changes nothing, and users get none.
 func (svc *Service) enrolmentsFor(view accounting.View, table accounting.AllocateTable, labels []wire.RowLabel) (orders []accounting.EnrolOwner, err error) {
 	if len(labels) == 0 {
 		return nil, nil
@@ -29,6 +29,9 @@ func (svc *Service) enrolmentsFor(view accounting.View, table accounting.Allocat
 			return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/labels", Detail: "a label names a row that the table doesn't have"}
 		}
 		owner := table.Rows[l.Row].Owner
+		if owner.Kind == accounting.KindUser { // the title of her project isn't her name
+			continue
+		}
 		earlier, isRepeated := given[owner]
 		l.Title, l.Investigator = cmp.Or(l.Title, earlier.Title), cmp.Or(l.Investigator, earlier.Investigator)
 		if l.Title != cmp.Or(earlier.Title, l.Title) || l.Investigator != cmp.Or(earlier.Investigator, l.Investigator) {

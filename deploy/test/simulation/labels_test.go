@@ -70,3 +70,11 @@ func TestPromise13InvestigatorsWaitForTheUpgrade(t *testing.T) {
 		assert.Empty(t, f.a.csv(secretary, "budgets"))
 	})
 }
+
+func TestATableDoesNotRenameAUser(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(operator, "enrol user:carol --name Müller")
+		f.a.do(secretary, "allocate %s --reason TAC --labels", f.file("grants.csv", "owner,title,core-hours\nuser:carol,Pulsars,1"))
+		assert.Equal(t, "Müller", f.a.csv(secretary, "budgets")[0]["name"])
+	})
+}
