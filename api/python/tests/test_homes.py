@@ -14,6 +14,10 @@ class Homes(Case):
             listed = self.client.ls("home:brackets/" + place)
             self.assertEqual(["brackets/night[1]/" + wanted], [name.partition(":")[2] for name in listed])
 
+    def test_the_advice_for_a_directory_names_the_keyword(self):
+        write({"plain/a.fits": ""})
+        self.assertRaisesRegex(starling.Error, "is a directory; recursive=True", self.client.cp, "plain", "home:")
+
     def test_each_listed_file_gets_a_run_even_if_its_name_looks_like_a_pattern(self):
         write({"alike/im1.fits": "plain", "alike/im[1].fits": "brackets"})
         self.client.cp("alike", "home:", recursive=True)

@@ -62,6 +62,9 @@ func statusOf(ctx context.Context, a *cli.App, cmd *cobra.Command, err error) in
 	case errors.Is(err, context.Canceled) && ctx.Err() != nil:
 		return ExitInterrupted
 	case errors.Is(err, cli.ErrSaid):
+		if unsaved := a.SaveRemedies(err); unsaved != nil {
+			tell(a, unsaved)
+		}
 		return ExitFailure
 	}
 	said := withCorrection(cmd, a.Args, withoutPlace(cmd, counted(cmd, err)))

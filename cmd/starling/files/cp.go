@@ -123,6 +123,7 @@ type copier struct {
 
 	written  map[string]bool // the targets of files that were named
 	failures int
+	said     []error      // the failures that were printed, for their remedies
 	kept     atomic.Int64 // files at the target that stay because of overwrite
 
 	line     *display.Progress
@@ -194,10 +195,11 @@ func (k *copier) copyAndReport(ctx context.Context, sources []*source, to target
 		cli.Say(k.app.Err, "kept %s that already existed at the target", display.Many(kept, "file"))
 	}
 	if k.failures > maxSaid {
-		return fmt.Errorf("%d more files were not copied", k.failures-maxSaid)
+		k.line.Clear()
+		cli.Say(k.app.Err, "starling: %d more files were not copied", k.failures-maxSaid)
 	}
 	if k.failures > 0 {
-		return cli.ErrSaid
+		return errors.Join(append(k.said, cli.ErrSaid)...)
 	}
 	return nil
 }
@@ -324,6 +326,7 @@ func (k *copier) fail(err error) {
 	if k.failures++; k.failures <= maxSaid {
 		k.line.Clear()
 		cli.Say(k.app.Err, "starling: %v", err)
+		k.said = append(k.said, err)
 	}
 }
 
