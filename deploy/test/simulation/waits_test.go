@@ -69,6 +69,7 @@ func TestAllCommandsAgreeOnWhyAJobWaits(t *testing.T) {
 				}
 				assert.Contains(t, f.a.do(operator, "jobs --all-users"), c.queue)
 				assert.Contains(t, oneLine(f.a.do(alice, "explain %s", id)), c.explain)
+				assert.NotContains(t, oneLine(f.a.do(alice, "explain %s", id)), "earliest allowed start")
 				extended := f.a.try(alice, "extend %s 1h", id)
 				assert.Equal(t, c.extended.status, extended.status)
 				assert.Regexp(t, c.extended.pattern, oneLine(extended.text()))

@@ -209,9 +209,9 @@ func (t *teller) present(c *Chapter) {
 	start := s.Plan.RunStart()
 	isParked := p.Wait.Cause == booking.Parked
 	switch {
-	case p.Wait.Cause == booking.Paused && s.Attempt.Number > 0:
-		t.add(c, t.Now, kindWait, "it pauses before its next attempt; the estimated start is {start}, in {time}",
-			"start", instant(start), "time", span(seconds(start.Sub(t.Now))))
+	case t.isPausing():
+		template, pairs := t.pause()
+		t.add(c, t.Now, kindWait, template, pairs...)
 	case p.Wait.Cause == booking.AwaitsTurn && p.Wait.Until != 0:
 		t.add(c, t.Now, kindWait, "its executor is drained until {until}; the estimated start is {start}, in {time}",
 			"until", instant(p.Wait.Until), "start", instant(start), "time", span(seconds(start.Sub(t.Now))))
@@ -245,6 +245,17 @@ func (t *teller) present(c *Chapter) {
 		}
 		t.add(c, t.Now, kindWait, template, append(pairs, "able", count(p.Able), "away", count(p.Away), "unable", count(p.Unable))...)
 	}
+}
+
+// isPausing reports whether the session waits out the pause before a retry.
+func (t *teller) isPausing() bool {
+	return t.Present != nil && t.Present.Wait.Cause == booking.Paused && t.Session.Attempt.Number > 0
+}
+
+func (t *teller) pause() (template string, pairs []string) {
+	start := t.Session.Plan.RunStart()
+	return "it pauses before its next attempt; the estimated start is {start}, in {time}",
+		[]string{"start", instant(start), "time", span(seconds(start.Sub(t.Now)))}
 }
 
 // outlook says where a queued session stands today.

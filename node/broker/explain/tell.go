@@ -195,6 +195,9 @@ func (t *teller) conclude() {
 			finding += " (" + strings.TrimSuffix(advice, ".") + ")"
 		}
 		t.out.Summary = "it has waited " + span(waited) + ": " + strings.Replace(finding, "The array's", "its", 1)
+	case t.isPausing():
+		template, pairs := t.pause()
+		t.out.Summary = "it has waited " + span(waited) + ": " + ivoa.NewMessage(t.Now.Time(), ivoa.LevelInfo, kindWait, template, pairs...).Text
 	case t.Present != nil && t.Session.Outlook != nil:
 		template, pairs := t.outlook()
 		t.out.Summary = "it has waited " + span(waited) + ": " + ivoa.NewMessage(t.Now.Time(), ivoa.LevelInfo, kindWait, template, pairs...).Text
