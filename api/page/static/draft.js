@@ -121,6 +121,18 @@ function freeName(made, stem) {
   return name;
 }
 
+// moveData puts data into another storage. The one that it leaves unused goes, or its room would be booked for nothing.
+function moveData(made, name, to) {
+  const data = made.data.find((d) => d.meta?.name === name),
+    from = made.storage.find((s) => s.data?.includes(name) || data.storage && s.meta?.name === data.storage);
+  data.storage = to;
+  if (!from) return;
+  from.data = from.data?.filter((held) => held !== name);
+  const isUsed = from.data?.length > 0 || made.data.some((d) => d.storage === from.meta?.name) ||
+    made.compute.volumes.some((volume) => volume.resource === from.meta?.name);
+  if (!isUsed) made.storage = made.storage.filter((s) => s !== from);
+}
+
 // storageAt returns the storage that is mounted at a path. If none is, it adds one, which takes in the data mounted there.
 function storageAt(made, path, mode, stem) {
   const volumes = made.compute.volumes ??= [],
@@ -134,7 +146,7 @@ function storageAt(made, path, mode, stem) {
     volumes.push({ kind: "simple-volume-mount", path, mode, resource: name });
     return storage;
   }
-  made.data.find((d) => d.meta?.name === volume.resource).storage = name;
+  moveData(made, volume.resource, name);
   volume.resource = name;
   return storage;
 }

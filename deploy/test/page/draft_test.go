@@ -145,6 +145,14 @@ func TestAJobWhoseStartHasPassedRunsAgainWithAllItsInputs(t *testing.T) {
 	assert.Equal(t, "old new", starling(t, "logs", submitForm(t, tab, "Accept")))
 }
 
+func TestAnInputIsAddedToAJobThatHadOne(t *testing.T) {
+	open(t, "about:blank")
+	starling(t, "cp", "-r", directory(t, map[string]string{"one": "1", "two": "2"})+"/.", "home@a:added/")
+	tab := runAgain(t, submit(t, "--data", "home@a:added/one", "--", "sh", "-c", "cat /input/*"))
+	tab.See(t, press("Pick inputs…"), press("added"), labelled("Pick two"), inDialog("Use these"), until(says(".files", "/input/two")))
+	assert.Equal(t, "12", starling(t, "logs", submitForm(t, tab, "Accept")))
+}
+
 func TestThePageGivesItsOwnAdviceWhereItHasAWay(t *testing.T) {
 	tab := open(t, sites.Nodes[0].URL+"/#help")
 	for remedy, want := range map[string]string{
