@@ -5,7 +5,7 @@ import { get, inParallel, pause } from "./api.js";
 import { counts, progressBar } from "./array.js";
 import { budgetLine, memberOf, payersOf, relevant } from "./budgets.js";
 import { bar, card, el, failure, fill, renew, show, withCode } from "./dom.js";
-import { errorOf, isArray, phase, program, status } from "./job.js";
+import { errorOf, isArray, isStalled, phase, program, status } from "./job.js";
 import { Jobs } from "./joblist.js";
 import { at, percent, told } from "./words.js";
 
@@ -25,7 +25,7 @@ function view({ id, row, session, site, share, why }) {
     array,
     share: row.phase === "RUNNING" && share,
     details: [site, at(row.created)].filter(Boolean).join(", "),
-    why: why?.phase === row.phase && why.text
+    why: why?.phase === row.phase && (row.phase !== "RUNNING" || isStalled(session)) && why.text
   };
 }
 
@@ -37,10 +37,11 @@ const line = (job) => el("li", {},
   job.why ? el("p", {}, withCode(job.why)) : job.array && el("p", {}, counts(job)),
   el("p", { class: "soft" }, job.details));
 
-// explain reads why a job has failed or waits. The reason for a wait changes.
+// explain reads why a job has failed, waits or is stalled. The reason for a wait changes.
 async function explain(job, signal) {
   const { phase: its } = job.row;
-  if (!["FAILED", "WAITING"].includes(its) || its === "FAILED" && job.why?.phase === its) return;
+  if (!["FAILED", "WAITING"].includes(its) && !isStalled(job.session)) return;
+  if (its === "FAILED" && job.why?.phase === its) return;
   const { answer, remedies } = await get(`/sessions/${job.id}/explanation`, { signal }).catch(() => ({}));
   const text = answer ? told(withOwnAdvice(answer, remedies)).replaceAll(job.id, job.id.slice(0, 13))
     : errorOf(job.session);

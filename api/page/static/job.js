@@ -31,6 +31,7 @@ export const siteOf = (session) => (session.meta.messages ?? []).map((m) => m.va
 export const isSingle = ({ array }) => Boolean(array) &&
   Boolean(array.single ?? (array.timing && !array.timing.indices && !array.timing.each));
 export const isArray = (session) => Boolean(session.array) && !isSingle(session);
+export const isStalled = (session) => session?.phase === "RUNNING" && Boolean(session.array?.stalled);
 export const isWorkflow = (session) => Boolean(session.executable?.kind?.includes(":workflow-"));
 
 export const seesAll = (who) => who.roles?.some((role) => role === "operator" || role === "auditor");
@@ -103,6 +104,10 @@ export function estimate(session) {
   const scope = session.array?.unlisted ? " a run" : isWorkflow(session) ? " + steps" : "";
   return price && `${session.array ? "≈" : "≤"} ${price}${scope}`;
 }
+
+// costLimit has all digits, since its user has typed them.
+export const costLimit = (session) => session.maxCost &&
+  [session.maxCost.value, session.maxCost.unit, isArray(session) && "for each run"].filter(Boolean).join(" ");
 
 // charges is what the node says that a job has cost, with its runs or steps.
 export async function charges(session, who, signal) {

@@ -9,7 +9,7 @@ import { rerun } from "./rerun.js";
 import { checkInputs, inputs, requirements, runs, uploads } from "./runinputs.js";
 import { duration, slider } from "./slider.js";
 import { commandOf } from "./terminal.js";
-import { few } from "./words.js";
+import { cost, few } from "./words.js";
 
 const doubled = (most) => Array.from({ length: Math.floor(Math.log2(Math.max(1, most))) + 1 }, (_, i) => 2 ** i);
 const minutes = [5, 10, 15, 30, 60, 120, 240, 480, 720, 1440, 2880, 4320, 10080];
@@ -105,10 +105,12 @@ class Form {
 function alsoKept(form) {
   const { draft } = form, place = el("div"),
     hasNoField = ({ member }) => !(member in draft.before.fields),
-    variables = few(Object.keys(draft.before?.request.executable.environment ?? {}));
+    variables = few(Object.keys(draft.before?.request.executable.environment ?? {})),
+    limit = cost(draft.before?.request.costs, "monetary"),
+    limitFlag = limit ? ["--max-cost", limit.value] : [];
   form.watch(() => fill(place, draft.before && facts([
     ["Variables, as before", variables],
-    ["Options, as before", optionsOf(draft).filter(hasNoField).flatMap(({ flag }) => flag).join(" ")]
+    ["Options, as before", optionsOf(draft).filter(hasNoField).flatMap(({ flag }) => flag).concat(limitFlag).join(" ")]
   ])));
   return place;
 }

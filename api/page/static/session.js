@@ -8,8 +8,10 @@ import { act, bar, card, confirmed, el, facts, fill, part, renew, saveAs, show, 
 import { downloadAll } from "./download.js";
 import { tree } from "./folders.js";
 import { inputsOf } from "./inputs.js";
-import { booked, charges, elapsed, errorOf, estimate, imageOf, isArray, isWorkflow, mayAudit } from "./job.js";
+import { booked, charges, costLimit, elapsed, errorOf, estimate, imageOf, isArray, isStalled } from "./job.js";
 import {
+  isWorkflow,
+  mayAudit,
   mayCancel,
   ownerLabel,
   ownerOf,
@@ -73,9 +75,12 @@ const isPending = ({ meta }) => meta.uuid.includes("_");
 
 const glosses = { PREPARING: ": copying inputs", RELEASING: ": storing results" };
 
-// answerOf is the node's answer to why a job has failed or waits. A colleague gets none.
-const answerOf = ({ phase: its, meta }, why) => ["FAILED", "WAITING"].includes(its) && why?.phase === its &&
-  told(withOwnAdvice(why.answer ?? "", why.remedies)).replaceAll(meta.uuid, meta.uuid.slice(0, 13));
+// answerOf is the node's answer to why a job has failed, waits or is stalled. A colleague gets none.
+function answerOf(session, why) {
+  const { phase: its, meta } = session;
+  return (["FAILED", "WAITING"].includes(its) || isStalled(session)) && why?.phase === its &&
+    told(withOwnAdvice(why.answer ?? "", why.remedies)).replaceAll(meta.uuid, meta.uuid.slice(0, 13));
+}
 
 // sentence gives a job's status in one line.
 function sentence(session) {
@@ -200,6 +205,7 @@ function summary(session, { why, progress, paid, sites, answers }) {
       [array ? "Sites" : "Site", array ? sites?.join(", ") : siteOf(session)],
       [array ? "Size of each run" : "Size", booked(session)],
       ["Time limit", timeLimit(session.schedule?.available)],
+      ["Cost limit", costLimit(session)],
       ["Image", imageOf(session)],
       ["Priority", session.priority],
       ["Submitted", at(meta.created)],

@@ -153,6 +153,12 @@ func TestAnInputIsAddedToAJobThatHadOne(t *testing.T) {
 	assert.Equal(t, "12", starling(t, "logs", submitForm(t, tab, "Accept")))
 }
 
+func TestAJobAndItsFormShowItsCostLimit(t *testing.T) {
+	open(t, "about:blank")
+	job := submit(t, "--max-cost", "12.3456", "--", "true")
+	runAgain(t, job).See(t, until(says("form dd", "--max-cost 12.3456")), browser.Go(sites.Nodes[0].URL+"/#session/"+job), until(says("dd", "12.3456 ")))
+}
+
 func TestThePageGivesItsOwnAdviceWhereItHasAWay(t *testing.T) {
 	tab := open(t, sites.Nodes[0].URL+"/#help")
 	for remedy, want := range map[string]string{
