@@ -106,8 +106,10 @@ export function estimate(session) {
 }
 
 // costLimit has all digits, since its user has typed them.
-export const costLimit = (session) => session.maxCost &&
-  [session.maxCost.value, session.maxCost.unit, isArray(session) && "for each run"].filter(Boolean).join(" ");
+export function costLimit(session) {
+  const { value, unit } = session.maxCost ?? {};
+  return value && [value, unit, isArray(session) && "for each run"].filter(Boolean).join(" ");
+}
 
 // charges is what the node says that a job has cost, with its runs or steps.
 export async function charges(session, who, signal) {

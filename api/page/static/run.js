@@ -107,10 +107,11 @@ function alsoKept(form) {
     hasNoField = ({ member }) => !(member in draft.before.fields),
     variables = few(Object.keys(draft.before?.request.executable.environment ?? {})),
     limit = cost(draft.before?.request.costs, "monetary"),
-    limitFlag = limit ? ["--max-cost", limit.value] : [];
+    limitFlag = limit ? ["--max-cost", limit.value] : [],
+    flags = () => optionsOf(draft).filter(hasNoField).flatMap(({ flag }) => flag).concat(limitFlag);
   form.watch(() => fill(place, draft.before && facts([
     ["Variables, as before", variables],
-    ["Options, as before", optionsOf(draft).filter(hasNoField).flatMap(({ flag }) => flag).concat(limitFlag).join(" ")]
+    ["Options, as before", flags().join(" ")]
   ])));
   return place;
 }
