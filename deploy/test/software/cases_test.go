@@ -66,9 +66,9 @@ func namesOf(packages []string) string {
 // noticesChanges has a site check a tag, a wheel, a list at a URL, and a project's dependencies.
 func noticesChanges(t *testing.T, s site, w world) {
 	w.write(t, "projects/own", launch.Project("own"))
-	w.write(t, ".", map[string]string{"more.txt": ""})
+	w.write(t, ".", map[string]string{"données.txt": ""})
 	require.NoError(t, launch.WriteWheel(w.dir, "lens", "1"))
-	order := installer.Order{Requirements: "calib @ git+$URL/calib/.git@v1\n$URL/lens-1-py3-none-any.whl\n-r $URL/more.txt\n$DIR/projects/own", Check: true}
+	order := installer.Order{Requirements: "calib @ git+$URL/calib/.git@v1\n$URL/lens-1-py3-none-any.whl\n-r $URL/données.txt\n$DIR/projects/own", Check: true}
 	for _, step := range []struct {
 		change   string
 		isReused bool
@@ -77,7 +77,7 @@ func noticesChanges(t *testing.T, s site, w world) {
 		{"echo 'GAIN = 2' >projects/own/own.py", true},
 		{"cd calib; git -c user.name=a -c user.email=a@example.org commit -q --allow-empty -m next; git tag -f v1; git update-server-info", false},
 		{"echo fieldlib >projects/own/needs.txt", false},
-		{"echo 'fieldlib<2' >more.txt", false},
+		{"echo 'fieldlib<2' >données.txt", false},
 	} {
 		w.shell(t, step.change)
 		b := s.install(t, w, order)

@@ -81,7 +81,8 @@ class Pip:
         if wheels:
             self.unpack_pip(wheels)
             return
-        self.uv_install("--quiet", "pip", "setuptools<81")  # with pkg_resources, as at other sites
+        setuptools = ["setuptools<81"] if sys.version_info < (3, 12) else []  # with pkg_resources, where venv would install that
+        self.uv_install("--quiet", "pip", *setuptools)
         with open(os.path.join(self.env, "pip.conf"), "w", encoding="utf-8") as file:  # PyPI's pip, too, brings its own authorities
             file.write(f"[global]\ncert = {os.environ.get('SSL_CERT_FILE', '')}\n")
 

@@ -7,10 +7,11 @@ import http.client
 import os
 import re
 import ssl
+import string
 import subprocess
 import urllib.request
 from typing import List
-from urllib.parse import unquote, urlsplit
+from urllib.parse import quote, unquote, urlsplit
 
 from listing import Package
 from order import Order, expand
@@ -55,7 +56,8 @@ def commit_at(url: str, revision: str, timeout: float = TIMEOUT_SECONDS) -> str:
 
 def sha256_at(url: str, timeout: float = TIMEOUT_SECONDS) -> str:
     parts, digest = urlsplit(url), hashlib.sha256()
-    request = urllib.request.Request(USER.sub("", url, count=1), headers={"User-Agent": "starling"})
+    escaped = parts._replace(path=quote(parts.path, string.punctuation), query=quote(parts.query, string.punctuation))  # as pip does
+    request = urllib.request.Request(USER.sub("", escaped.geturl(), count=1), headers={"User-Agent": "starling"})
     if parts.username:
         login = unquote(parts.username + ":" + (parts.password or ""))
         request.add_unredirected_header("Authorization", "Basic " + base64.b64encode(login.encode()).decode())
@@ -64,7 +66,7 @@ def sha256_at(url: str, timeout: float = TIMEOUT_SECONDS) -> str:
         with urllib.request.urlopen(request, timeout=timeout, context=trust) as answer:
             for block in iter(lambda: answer.read(1 << 20), b""):
                 digest.update(block)
-    except (OSError, http.client.HTTPException) as error:
+    except (OSError, ValueError, http.client.HTTPException) as error:
         raise Unknown("its server doesn't send it") from error
     return digest.hexdigest()
 
