@@ -45,6 +45,8 @@ case $release in
 	;;
 b1f9e99c)
 	edit deploy/test/typed/payer_test.go '\[y.N\]' ',+2c sc.await("money: 1")' # the question kept scripts waiting
+	guesses=deploy/test/typed/guesses_test.go
+	edit $guesses 'echo .SLURM_ARRAY_TASK_ID' d # it was empty, and is now set
 	;;
 esac
 

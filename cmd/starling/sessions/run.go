@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -216,7 +217,7 @@ func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) err
 
 // printRemedy comes last, where the user looks first.
 func (r *run) printRemedy(ctx context.Context, a *cli.App, c *client.Client, job *ivoa.Session, failed bool) {
-	remedy := r.Wish.IndexAdvice()
+	remedy := cmp.Or(r.Wish.IndexAdvice(), r.Wish.BracesAdvice())
 	if remedy == "" && failed && len(r.Wish.Command) > 0 {
 		remedy = r.Wish.Remedy(lastErrors(ctx, c, job))
 	}

@@ -56,7 +56,7 @@ func TestPromise30ASlipWithFilesGetsALineThatWorks(t *testing.T) {
 		{typed: thenAsAdvised(`starling run --print-request a.ipynb`), files: map[string]string{"a.ipynb": "{}"}, out: with("jupyter-notebook")},
 		{typed: thenAsAdvised(`starling run -q --name i$$ --array 0-20:10%2 -- sh fit.sh {index}`) + ` && starling logs i$$`, files: project,
 			out: exactly("1: fit 0\n2: fit 10\n3: fit 20\n")},
-		{typed: thenAsAdvised(`starling run -q --name i$$ --array 4,7 -- sh -c 'echo $SLURM_ARRAY_TASK_ID'`) + ` && starling logs i$$`, out: exactly("1: 4\n2: 7\n")},
+		{typed: thenAsAdvised(`starling run -q --name i$$ --array 4,7 -- echo '$SLURM_ARRAY_TASK_ID'`) + ` && starling logs i$$`, out: exactly("1: 4\n2: 7\n")},
 		{typed: `starling run --array 5-6 -- echo f{index:03}`, err: all(with("not replaced"), without("--values"))},
 		{typed: thenAsAdvised(`starling run --key k$$ -- sh src/main.sh`), files: project, out: exactly("set\n")},
 		{typed: `starling run --array 1-2 -- sh -c 'echo $STARLING_ARRAY_INDEX'`, err: without("not replaced")},

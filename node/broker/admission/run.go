@@ -12,8 +12,12 @@ import (
 	"starling/node/store"
 )
 
-// indexVariable tells a run which of its array it is.
-const indexVariable = "STARLING_ARRAY_INDEX"
+// indexVariable tells a run which of its array it is. Programs that were written for a cluster read slurmIndexVariable, and
+// often take 0 without it.
+const (
+	indexVariable      = "STARLING_ARRAY_INDEX"
+	slurmIndexVariable = "SLURM_ARRAY_TASK_ID"
+)
 
 // PrepareRun turns an array's request into one that sites make offers for: a run's, with the changes since, and with the
 // results that it reads. It returns the caller on whose behalf that is asked.
@@ -56,6 +60,9 @@ func RunOf(request *ivoa.ExecutionRequest, array identity.UUID, index string) er
 	}
 	for _, p := range programs {
 		p.set(indexVariable, index)
+		if _, isOwn := (*p.environment)[slurmIndexVariable]; !isOwn {
+			p.set(slurmIndexVariable, index)
+		}
 	}
 	nameAfterRun(request, index)
 	return nil

@@ -66,6 +66,19 @@ func (l Line) Edited(edit func(word string) string) Line {
 	return l
 }
 
+// EditedValues changes the values of a flag.
+func (l Line) EditedValues(flag string, edit func(value string) string) Line {
+	l.head = slices.Clone(l.head)
+	for i, word := range l.head {
+		if value, isJoined := strings.CutPrefix(word, flag+"="); isJoined {
+			l.head[i] = flag + "=" + edit(value)
+		} else if i > 0 && l.head[i-1] == flag {
+			l.head[i] = edit(word)
+		}
+	}
+	return l
+}
+
 // Replaced puts some words, or none, in the place of the last argument with some text that is no flag's value.
 func (l Line) Replaced(argument string, by ...string) Line {
 	l.head, l.tail = slices.Concat(l.head, l.tail), nil

@@ -10,16 +10,32 @@ import (
 	"starling/federation/text"
 )
 
+func looksLikeFile(name string) bool {
+	fileTypes := []string{".fits", ".txt", ".csv", ".cat", ".png", ".pdf", ".json", ".log", ".out", ".h5", ".npy"}
+	return isRegular(name) || !exists(name) && slices.Contains(fileTypes, strings.ToLower(path.Ext(name)))
+}
+
 // LikelyMistakes returns warnings for inputs, outputs and scripts that are valid, but rarely meant.
 func (w *Wish) LikelyMistakes() (warnings []string) {
-	fileTypes := []string{".fits", ".txt", ".csv", ".cat", ".png", ".pdf", ".json", ".log", ".out", ".h5", ".npy"}
 	for _, out := range w.Outputs {
 		if strings.Contains(out, "=") && !outputTo().MatchString(out) {
 			warnings = append(warnings, fmt.Sprintf("--output: %s is treated as one directory name; to send results,\nwrite a URL, home:PATH or STORE@SITE:PATH after the =", out))
 		}
-		if !outputTo().MatchString(out) && (isRegular(out) || !exists(out) && slices.Contains(fileTypes, strings.ToLower(path.Ext(out)))) {
+		if name, _, _ := strings.Cut(out, "="); outputTo().MatchString(out) && strings.HasSuffix(out, "/") && looksLikeFile(name) {
+			meant := w.Line.EditedValues("--output", func(typed string) string {
+				if !strings.HasPrefix(typed, name+"=") {
+					return typed
+				}
+				return typed + path.Base(name)
+			})
+			warnings = append(warnings, w.AdviseAgain("--output: "+name+" will be a directory, since its destination is one", "end the destination with the file's name", meant))
+		}
+		if !outputTo().MatchString(out) && looksLikeFile(out) {
 			warnings = append(warnings, fmt.Sprintf("--output: %s will be a directory; without --output, the files that the\nprogram writes in its working directory are kept", out))
 		}
+	}
+	if advice := w.BracesAdvice(); advice != "" {
+		warnings = append(warnings, advice)
 	}
 	for _, input := range w.Data {
 		file, at := splitMount(input)

@@ -7,7 +7,6 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"starling/api/ivoa"
@@ -25,8 +24,8 @@ func (w Wish) advise(problem, inWords string, meant guess.Line) string {
 	return meant.After(problem + "; you may mean:")
 }
 
-// adviseAgain is advise for a job that is submitted as it was typed. Its key would only return that job.
-func (w Wish) adviseAgain(problem, inWords string, meant guess.Line) string {
+// AdviseAgain is advise for a job that is submitted as it was typed. Its key would only return that job.
+func (w Wish) AdviseAgain(problem, inWords string, meant guess.Line) string {
 	w.Line = w.Line.Without("--key")
 	return w.advise(problem, inWords, meant.Without("--key"))
 }
@@ -69,7 +68,7 @@ func (w Wish) namesakes() (warnings []string) {
 		if w.Workdir == "" {
 			problem = fmt.Sprintf("%s in the command is your local file, not the one from --data", m.name)
 		}
-		warnings = append(warnings, w.adviseAgain(problem, "that one is "+inJob, w.withPath(m.name, inJob)))
+		warnings = append(warnings, w.AdviseAgain(problem, "that one is "+inJob, w.withPath(m.name, inJob)))
 	}
 	return slices.Compact(warnings)
 }
@@ -94,7 +93,7 @@ func (w Wish) Remedy(output string) string {
 	if found := unwritable().FindStringSubmatch(output); found != nil && w.Site != nil {
 		name := found[1] + found[2]
 		atSite := path.Join(Workdir, w.Site.Below, name)
-		return w.adviseAgain(name+" in the command is your local file", "that in the site's directory is "+atSite, w.withPath(name, atSite))
+		return w.AdviseAgain(name+" in the command is your local file", "that in the site's directory is "+atSite, w.withPath(name, atSite))
 	}
 	if found := missingModule().FindStringSubmatch(output); found != nil {
 		if remedy := w.remedyForModule(found[1]); remedy != "" {
@@ -126,7 +125,7 @@ func (w Wish) remedyForModule(name string) string {
 	case !w.Software.IsEmpty():
 		return w.adviseOnSoftware(name)
 	case isRegular(usual):
-		return w.adviseAgain("the site's Python has no "+name, "add --requirements "+usual, w.Line.With("--requirements", usual))
+		return w.AdviseAgain("the site's Python has no "+name, "add --requirements "+usual, w.Line.With("--requirements", usual))
 	}
 	return "the site's Python has no " + name + ": list your packages in " + usual + ", and add --requirements " + usual
 }
@@ -147,7 +146,7 @@ func (w Wish) remedyForPythonPath() string {
 	case defaultIfUnset().MatchString(script):
 		return problem + ": begin the job's command with `env -u PYTHONPATH`"
 	case defaultIfEmpty().MatchString(script):
-		return w.adviseAgain(problem, "add --env PYTHONPATH=", w.Line.With("--env", "PYTHONPATH="))
+		return w.AdviseAgain(problem, "add --env PYTHONPATH=", w.Line.With("--env", "PYTHONPATH="))
 	}
 	return ""
 }
@@ -175,7 +174,7 @@ func (w Wish) commandWithScripts() string {
 
 func (w Wish) remedyFor(name string) string {
 	if inJob, _ := w.inputNamed(name); inJob != "" {
-		return w.adviseAgain("the job has "+name+" at "+inJob, "use that path", w.withPath(name, inJob))
+		return w.AdviseAgain("the job has "+name+" at "+inJob, "use that path", w.withPath(name, inJob))
 	}
 	wasSent := w.Image == "" && slices.Contains(w.Command, name) && isRegular(name) || name == w.Script
 	if w.Workdir == "" && !wasSent && looksLikePath(name) && filepath.IsLocal(name) && exists(name) {
@@ -185,7 +184,7 @@ func (w Wish) remedyFor(name string) string {
 }
 
 func (w Wish) adviseWorkdir(name string) string {
-	return w.adviseAgain(name+" is here, but wasn't uploaded", "add --workdir .", w.Line.With("--workdir", "."))
+	return w.AdviseAgain(name+" is here, but wasn't uploaded", "add --workdir .", w.Line.With("--workdir", "."))
 }
 
 // moduleBeside returns the file or the directory of a Python module that lies here, or beside a script of the command.
@@ -199,92 +198,6 @@ func (w Wish) moduleBeside(module string) string {
 	}
 	return ""
 }
-
-var (
-	// ownIndex and slurmIndex match the variables, and plainIndex the placeholder where it isn't one of a shell.
-	ownIndex   = text.Pattern(`\$STARLING_ARRAY_INDEX\b|\$\{STARLING_ARRAY_INDEX\}`)
-	slurmIndex = text.Pattern(`\$SLURM_ARRAY_TASK_ID\b|\$\{SLURM_ARRAY_TASK_ID\}`)
-	plainIndex = text.Pattern(`(^|[^${])\{index\}`)
-)
-
-// IndexAdvice says what to do if the runs of an array get a placeholder for their index literally, or empty; "" if they don't.
-func (w Wish) IndexAdvice() string {
-	if w.Array == "" || w.fillsPlaceholders() {
-		return ""
-	}
-	hasShell := slices.ContainsFunc(w.Command, shellName().MatchString) && w.Script == ""
-	setsSlurm := w.Launcher != nil || slices.ContainsFunc(slices.Concat(w.Command, w.Env), func(word string) bool { return strings.Contains(word, "SLURM_ARRAY_TASK_ID=") })
-	literal := ""
-	meant := func(word string) string {
-		if namesIndex(word) {
-			literal = "{index}"
-		}
-		word = plainIndex().ReplaceAllString(word, "${1}{value}")
-		if !hasShell && ownIndex().MatchString(word) {
-			literal, word = "$STARLING_ARRAY_INDEX", ownIndex().ReplaceAllString(word, "{value}")
-		}
-		if !setsSlurm && slurmIndex().MatchString(word) {
-			literal, word = "$SLURM_ARRAY_TASK_ID", slurmIndex().ReplaceAllString(word, "{value}")
-		}
-		return word
-	}
-	for _, word := range w.Command {
-		meant(word)
-	}
-	if literal == "" {
-		return ""
-	}
-	return w.adviseAgain(literal+" in the command is not replaced by each run's index, which is in $STARLING_ARRAY_INDEX", "read that variable in the program", w.byValues(meant))
-}
-
-// byValues returns the line with the indices of --array as --values. Those runs count from 1, so other indices stay as they are
-// if anything else names them.
-func (w Wish) byValues(edit func(string) string) guess.Line {
-	indices, err := ivoa.ParseIndices(w.Array)
-	line := w.Line.Edited(edit)
-	if err != nil || w.Line.Without("--array").String() == w.Line.String() {
-		return w.Line
-	}
-	all, _, _ := strings.Cut(indices.String(), "%")
-	namesOwn := func(word string) bool { return namesIndex(word) || strings.Contains(word, "STARLING_ARRAY_INDEX") }
-	edited := make([]string, len(w.Command))
-	for i, word := range w.Command {
-		edited[i] = edit(word)
-	}
-	if all != "1-"+strconv.Itoa(indices.Count) && slices.ContainsFunc(slices.Concat(edited, w.Env), namesOwn) {
-		return w.Line
-	}
-	line = line.Without("--array")
-	if indices.AtOnce > 0 {
-		line = line.With("--array", "%"+strconv.Itoa(indices.AtOnce))
-	}
-	return line.With("--values", strings.NewReplacer("-", "..", ":", "..").Replace(all))
-}
-
-var namePlaceholder = text.Pattern(`\{(?:file|name|stem)\}`)
-
-// withValuesAdvice corrects the error of an --each whose list has names, and no files.
-func (w Wish) withValuesAdvice(err error) error {
-	if err == nil || len(w.Each) != 1 || w.ReadList == nil {
-		return err
-	}
-	list := strings.TrimPrefix(w.Each[0], "@")
-	if smallText(list) == "" { // it may be a cube
-		return err
-	}
-	lines, _ := w.ReadList(list)
-	isFile := func(l Line) bool {
-		return exists(l.Text) || strings.ContainsAny(l.Text, "/:*") || isDataName().MatchString(l.Text)
-	}
-	if len(lines) == 0 || slices.ContainsFunc(lines, isFile) {
-		return err
-	}
-	meant := w.Line.Without("--each").With("--values", "@"+list).Edited(func(word string) string { return namePlaceholder().ReplaceAllString(word, "{value}") })
-	return errors.New(w.advise(fmt.Sprintf("it runs over files, but %s lists names such as %.40q", list, lines[0].Text), "write --values @"+list, meant))
-}
-
-// isDataName matches a name with an extension, as a file has that is missing.
-var isDataName = text.Pattern(`\.[A-Za-z]\w*$`)
 
 // CheckProgram refuses a notebook as the command. A container's entry point may take one.
 func (w Wish) CheckProgram() error {

@@ -145,6 +145,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		}
 		q.Wish.Tell = func(what string) { cli.Say(a.Err, "%s", what) }
 		q.Wish.Warn = func(what string) { q.warn(a, "%s", what) }
+		q.warnOfValues(a.Getenv("HOME"))
 		if err := q.takeRequirements(a.Getenv("HOME")); err != nil {
 			return client.Request{}, cli.Usage("%s", q.located(fmt.Errorf("--requirements: %w", err)))
 		}

@@ -67,7 +67,7 @@ var (
 	// listItem matches the first item of a list, and the comma after it.
 	listItem = text.Pattern(`^\s*("(?:[^"]|"")*"|[^,]*?)\s*(,|$)`)
 	// valueRange matches FIRST..LAST and FIRST..LAST..STEP, as in a shell.
-	valueRange = text.Pattern(`^([0-9]{1,9})\.\.([0-9]{1,9})(?:\.\.([0-9]{1,9}))?$`)
+	valueRange = text.Pattern(`^([0-9]{1,18})\.\.([0-9]{1,18})(?:\.\.([0-9]{1,18}))?$`)
 	otherRange = text.Pattern(`^-?[0-9][0-9.]*\.\.-?[0-9.]+$`)
 )
 
@@ -100,7 +100,7 @@ func splitValues(list string) (values []string, err error) {
 
 // appendRange keeps the width of a first number with leading zeros, as in 001..120.
 func appendRange(values []string, firstText, lastText, stepText string) ([]string, error) {
-	first, _ := strconv.Atoi(firstText) // the pattern has found them to be a few digits
+	first, _ := strconv.Atoi(firstText) // the pattern has found them to be at most 18 digits
 	last, _ := strconv.Atoi(lastText)
 	step, _ := strconv.Atoi(cmp.Or(stepText, "1"))
 	if last < first || step == 0 {
