@@ -536,6 +536,7 @@ paths:
         - {name: proposal, in: query, description: "Only sessions that this proposal pays for: your own, and those that other members have shared. Its managers get a summary of each of the others.", schema: {type: string}}
         - {name: name, in: query, description: "Only sessions of this name.", schema: {type: string}}
         - {name: kind, in: query, description: "Only sessions that run this kind of executable: `process`, `docker-container`.", schema: {type: string}}
+        - {name: key, in: query, description: "Only the job that you have submitted at this node with this Idempotency-Key. The other filters don't apply then.", schema: {type: string}}
         - {name: namePrefix, in: query, description: "Only sessions whose name begins so.", schema: {type: string}}
         - {name: label, in: query, description: "Only tasks with this label: `name=value`, or `name=` for any value, each escaped as in a URL; may be repeated.", schema: {type: array, items: {type: string}}}
         - {name: since, in: query, description: "Created at or after.", schema: {type: string, format: date-time}}

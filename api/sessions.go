@@ -93,7 +93,7 @@ func (s *Server) sessions(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	q := v.Query("phase", "owner", "proposal", "name", "namePrefix", "kind", "label", "since", "until", "partOf", "part", "parts", "here", "brief", "rows", "limit", "cursor")
+	q := v.Query("phase", "owner", "proposal", "name", "namePrefix", "kind", "label", "since", "until", "partOf", "part", "parts", "here", "brief", "rows", "key", "limit", "cursor")
 	filter := sessions.SessionFilter{
 		Phases: phases(q),
 		Owner:  q.Text("owner"),
@@ -111,6 +111,7 @@ func (s *Server) sessions(v *web.Context) error {
 
 		NamePrefix: q.Text("namePrefix"),
 		Proposal:   q.Text("proposal"),
+		Key:        q.Text("key"),
 	}
 	limit, cursor := q.Limit(s.Limits.Page), q.Text("cursor")
 	if q.Err != nil {

@@ -32,6 +32,17 @@ func (c *Client) Direct(ctx context.Context, request Request) (*ivoa.Session, er
 	return c.accept(ctx, post)
 }
 
+// Submitted returns the job that a submission with a key would repeat; nil if there is none, or if the node doesn't tell.
+// The submission itself then meets any error that matters.
+func (c *Client) Submitted(ctx context.Context, key string) *ivoa.Session {
+	var list ivoa.SessionList
+	if err := c.get(ctx, "/sessions", url.Values{"key": {url.PathEscape(key)}}, &list); err != nil || len(list.Sessions) != 1 {
+		return nil
+	}
+	list.Sessions[0].Repeated, list.Sessions[0].NoOfferWarnings = true, true
+	return list.Sessions[0]
+}
+
 // accept makes a call that has a session accepted in one step.
 func (c *Client) accept(ctx context.Context, what call) (*ivoa.Session, error) {
 	what.header.Set("Idempotency-Key", cmp.Or(what.header.Get("Idempotency-Key"), rand.Text()))

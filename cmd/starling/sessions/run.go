@@ -198,7 +198,9 @@ func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) err
 		return err
 	}
 	results := destination{dir: r.dir}
-	if r.Wish.Sync != nil {
+	if r.sync && session.Repeated { // the directory is no longer what the job has got
+		results.sync = &workdir{name: r.Wish.Workdir, inherited: true}
+	} else if r.Wish.Sync != nil {
 		chain, err := submission.NewChain(a)
 		if err != nil {
 			return err

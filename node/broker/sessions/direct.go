@@ -128,20 +128,42 @@ func (svc *Service) Remember(tx *engine.Tx, caller identity.Caller, key string, 
 	}
 }
 
+// sessionOfKey returns the zero id for a key that the caller hasn't used.
+func (svc *Service) sessionOfKey(caller identity.Caller, key string) (id identity.UUID, err error) {
+	if len(key) > maxKey {
+		return id, problem.New(problem.CodeInvalid, "an Idempotency-Key must be at most %d bytes long", maxKey)
+	}
+	err = svc.Store.View(func(tx *store.Tx) error {
+		id = tx.Key(caller.User, key)
+		return nil
+	})
+	return id, err
+}
+
+// withKey lists the job that a repeated submission would return. Unlike madeBefore, it accepts no offer that was left open.
+func (svc *Service) withKey(ctx context.Context, caller identity.Caller, key string) (SessionPage, error) {
+	id, err := svc.sessionOfKey(caller, key)
+	if err != nil || id.IsZero() {
+		return SessionPage{}, err
+	}
+	made, err := svc.Anywhere(ctx, caller, id)
+	switch {
+	case problem.Is(err, problem.CodeNotFound):
+		return SessionPage{}, nil
+	case err != nil, slices.Contains([]ivoa.SessionPhase{ivoa.SessionOffered, ivoa.SessionExpired, ivoa.SessionRejected}, made.Phase):
+		return SessionPage{}, err
+	}
+	return SessionPage{Sessions: []*ivoa.Session{made}}, nil
+}
+
 // madeBefore finds the session that an idempotency key has made before; nil where there
 // is none, or none that was ever accepted.
 func (svc *Service) madeBefore(ctx context.Context, caller identity.Caller, key string) (*ivoa.Session, error) {
 	if key == "" {
 		return nil, nil
 	}
-	if len(key) > maxKey {
-		return nil, problem.New(problem.CodeInvalid, "an Idempotency-Key must be at most %d bytes long", maxKey)
-	}
-	var id identity.UUID
-	if err := svc.Store.View(func(tx *store.Tx) error {
-		id = tx.Key(caller.User, key)
-		return nil
-	}); err != nil || id.IsZero() {
+	id, err := svc.sessionOfKey(caller, key)
+	if err != nil || id.IsZero() {
 		return nil, err
 	}
 	if at := svc.Locate(ctx, id); at.Node != svc.Name && !at.Lost {

@@ -30,6 +30,8 @@ type SessionFilter struct {
 	PartOf identity.UUID
 	Part   string
 	Parts  bool
+	// Key wants only the job that the caller has submitted at this node with an Idempotency-Key.
+	Key string
 	// Here leaves out what other nodes have.
 	Here bool
 	// Brief wants no more of each than what tells it from others, and how far it has come.

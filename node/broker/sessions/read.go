@@ -100,6 +100,9 @@ const (
 // from a cursor that an earlier page gave; "" is the newest. Other nodes are asked as
 // for offers; each lists what the caller may see there.
 func (svc *Service) Sessions(ctx context.Context, caller identity.Caller, filter SessionFilter, cursor string, limit int) (SessionPage, error) {
+	if filter.Key != "" {
+		return svc.withKey(ctx, caller, filter.Key)
+	}
 	filter = svc.scopeToWhole(ctx, caller, filter)
 	if earlier, replaced := svc.earlierArrays(ctx, caller, filter); len(earlier) > 0 {
 		return svc.withEarlierRuns(ctx, caller, filter, earlier, replaced, cursor, limit)

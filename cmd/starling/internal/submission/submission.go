@@ -285,18 +285,36 @@ func forgotten(command []string, meant bool) error {
 	return nil
 }
 
-// prepare reads or builds the request. With --print-request it prints it, and returns nil.
-func (q *Request) prepare(a *cli.App, cmd *cobra.Command, command []string) (*client.Request, error) {
+// readFlags takes the flags that a job script sets, and returns the command that runs it.
+func (q *Request) readFlags(a *cli.App, cmd *cobra.Command, command []string) ([]string, error) {
 	if err := q.checkQuoted(cmd, command); err != nil {
 		return nil, err
 	}
 	command, err := q.script(a, cmd, command)
-	if err != nil {
-		return nil, err
-	}
-	if q.FlagsRead != nil {
+	if err == nil && q.FlagsRead != nil {
 		q.FlagsRead()
 	}
+	return command, err
+}
+
+// repeated returns the job that has the key already, or nil.
+func (q *Request) repeated(ctx context.Context, a *cli.App) *ivoa.Session {
+	if strings.TrimSpace(q.key) == "" || q.Print {
+		return nil
+	}
+	c, err := a.Connect()
+	if err != nil { // the submission reports it
+		return nil
+	}
+	return c.Submitted(ctx, q.key)
+}
+
+func (q *Request) tellRepeated(a *cli.App, session *ivoa.Session) {
+	cli.Say(a.Err, "nothing new was submitted: job %s has the key %s", session.UUID(), q.key)
+}
+
+// prepare reads or builds the request. With --print-request it prints it, and returns nil.
+func (q *Request) prepare(a *cli.App, cmd *cobra.Command, command []string) (*client.Request, error) {
 	q.warnOfTimeout(a)
 	req, err := q.Build(a, cmd, command)
 	if err != nil {
@@ -331,6 +349,10 @@ func (q *Request) unfit(err error) error {
 
 // Ask sends the request. With --print-request it prints it, and returns nil.
 func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, command []string) (*ivoa.OfferSet, error) {
+	command, err := q.readFlags(a, cmd, command)
+	if err != nil {
+		return nil, err
+	}
 	req, err := q.prepare(a, cmd, command)
 	if err != nil || req == nil {
 		return nil, err
@@ -409,6 +431,14 @@ func (q *Request) heeded(a *cli.App, s *ivoa.Session) error {
 // the room that other people's open offers leave. With --print-request it prints the request,
 // and returns nil. What is accepted while Ctrl-C is pressed is cancelled.
 func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, command []string) (*ivoa.Session, error) {
+	command, err := q.readFlags(a, cmd, command)
+	if earlier := q.repeated(ctx, a); earlier != nil { // its script and its inputs may be gone by now
+		q.tellRepeated(a, earlier)
+		return earlier, nil
+	}
+	if err != nil {
+		return nil, err
+	}
 	req, err := q.prepare(a, cmd, command)
 	if err != nil || req == nil {
 		return nil, err
@@ -446,7 +476,7 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 	case err != nil:
 		return nil, err
 	case session.Repeated && q.key != "": // it is an earlier command's, whatever this one has asked for
-		cli.Say(a.Err, "nothing new was submitted: job %s has the key %s", session.UUID(), q.key)
+		q.tellRepeated(a, session)
 		return session, nil
 	case ctx.Err() != nil:
 		within, end := context.WithTimeout(context.WithoutCancel(ctx), GivingBack)
