@@ -20,6 +20,8 @@ type streams struct {
 	restarts func(why string)
 	// completes, if not nil, is called when the job has completed. Its output may still be on its way.
 	completes func()
+	// redirected is out, if that is to hold one attempt.
+	redirected *redirected
 }
 
 // besideLine are our own standard output and standard error, on which line is shown too.
@@ -42,7 +44,6 @@ type copying struct {
 	id     string
 	to     *streams // nil: nothing is copied
 
-	cancel context.CancelFunc
 	copies []*outputCopy
 	ended  atomic.Bool // the job has
 }
@@ -50,8 +51,9 @@ type copying struct {
 // outputCopy is the copy of one output.
 type outputCopy struct {
 	moving
-	done chan struct{}
-	err  error // once it is done
+	cancel context.CancelFunc
+	done   chan struct{}
+	err    error // once it is done
 }
 
 // consider begins to copy as soon as there can be something to copy.
@@ -62,16 +64,24 @@ func (c *copying) consider(ctx context.Context, phase ivoa.SessionPhase) {
 	}
 	runs := phase == ivoa.SessionRunning || phase == ivoa.SessionReleasing ||
 		phase == ivoa.SessionCompleted || phase == ivoa.SessionFailed
-	if c.to == nil || !runs || c.copies != nil {
+	if c.to == nil {
 		return
 	}
-	ctx, c.cancel = context.WithCancel(ctx)
-	c.begin(ctx, client.Stdout, c.to.out)
-	c.begin(ctx, client.Stderr, c.to.err)
+	waits := c.to.redirected != nil && c.to.redirected.waits
+	if runs && c.copies == nil {
+		if !waits {
+			c.begin(ctx, client.Stdout, c.to.out)
+		}
+		c.begin(ctx, client.Stderr, c.to.err)
+	}
+	if waits && client.Terminal(phase) && len(c.copies) == 1 {
+		c.begin(ctx, client.Stdout, c.to.out)
+	}
 }
 
 func (c *copying) begin(ctx context.Context, output string, to io.WriteCloser) {
 	o := &outputCopy{moving: moving{to: to}, done: make(chan struct{})}
+	ctx, o.cancel = context.WithCancel(ctx)
 	c.copies = append(c.copies, o)
 	go func() {
 		defer close(o.done)
@@ -110,10 +120,9 @@ func (o *outputCopy) finish(patience time.Duration) error {
 }
 
 func (c *copying) stop() {
-	if c.copies == nil {
-		return
+	for _, o := range c.copies {
+		o.cancel()
 	}
-	c.cancel()
 	for _, o := range c.copies {
 		<-o.done
 	}

@@ -110,6 +110,7 @@ func inPlace(ctx context.Context, a *cli.App, session *ivoa.Session) error {
 	end := &lastPart{}
 	to := &streams{out: unclosed{read{a.Out, stop}}, err: unclosed{read{io.MultiWriter(a.Err, end), stop}}}
 	to.restarts = func(why string) { cli.Say(a.Err, "starling: %s", display.Local(why, a.Now())) }
+	to.keepOneAttempt(a, session)
 	told, err := followSession(a, whole, c, session, display.NewProgress(io.Discard, false, 0), to)
 	if !forget() {
 		return interrupted(context.Cause(wanted), <-cancelled)
@@ -120,7 +121,11 @@ func inPlace(ctx context.Context, a *cli.App, session *ivoa.Session) error {
 	if session, err = c.Session(whole, id); err != nil {
 		return err
 	}
-	return outcome(session, string(end.kept))
+	err = outcome(session, string(end.kept))
+	if err == nil && told.isMixed {
+		return fmt.Errorf("job %s: %w", id, errSeveralAttempts)
+	}
+	return err
 }
 
 // read is a writer that somebody reads from; where that ends, it says so.

@@ -31,6 +31,8 @@ type story struct {
 	lookEvery time.Duration
 	saidQueue string // what a log was last told of it
 	lost      error  // why not all of what it printed was copied
+	// isMixed says that a redirected output has several attempts of a job that hasRestarted.
+	hasRestarted, isMixed bool
 
 	verbose     bool
 	saidFailure bool            // of a run
@@ -78,12 +80,14 @@ func followSession(a *cli.App, ctx context.Context, c *client.Client, session *i
 		case next, open := <-events:
 			if !open {
 				told.lost = copied.finish(a.Timeout)
+				told.isMixed = told.hasRestarted && told.lost == nil && to != nil && to.redirected.isMixed(ctx, c, session.UUID())
 				return told, ctx.Err()
 			}
 			if next.err != nil {
 				return told, next.err
 			}
 			told.take(next.event, line)
+			told.hasRestarted = told.hasRestarted || told.waitsAgain()
 			if next.event.Warning && line.Silent() {
 				cli.Say(a.Err, "starling: %s", display.Local(next.event.Message, a.Now()))
 			} else if next.event.Type == client.EventMessage && told.waitsAgain() && to != nil && to.restarts != nil {

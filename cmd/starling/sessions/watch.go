@@ -107,6 +107,7 @@ func watchToEnd(a *cli.App, ctx context.Context, c *client.Client, session *ivoa
 	if tail {
 		to = besideLine(a, line)
 		to.completes = func() { end.begin(reading) }
+		to.keepOneAttempt(a, session)
 	}
 	told, err := followSession(a, ctx, c, session, line, to)
 	if errors.Is(err, context.Canceled) {
@@ -123,6 +124,9 @@ func watchToEnd(a *cli.App, ctx context.Context, c *client.Client, session *ivoa
 		err = a.WriteIVOA(session)
 	} else {
 		summarise(a, ctx, end, told, tail, results)
+	}
+	if told.isMixed { // a log is no worse for it, and scripts go by the job's own status
+		cli.Say(a.Err, "warning: %v", errSeveralAttempts)
 	}
 	lost := tellLost(a, id, told.lost)
 	if err == nil {
