@@ -57,6 +57,9 @@ didn't answer, because that site may have jobs that were not cancelled.`,
 				filter.Proposal = a.Proposal
 				return cancelSelected(a, cmd.Context(), c, filter, pattern)
 			}
+			if err := checkJobsToStop(cmd.Context(), a, c, args); err != nil {
+				return err
+			}
 			var failed []error
 			for _, typed := range args {
 				failed = append(failed, cancel(a, cmd.Context(), c, typed))

@@ -95,6 +95,13 @@ func queueCommand(a *cli.App, change ivoa.QueueChange, done string, cmd *cobra.C
 		if err != nil {
 			return err
 		}
+		check := checkJobs
+		if change == ivoa.QueueHold {
+			check = checkJobsToStop
+		}
+		if err := check(cmd.Context(), a, c, args); err != nil {
+			return err
+		}
 		if pattern != "" {
 			args, err = ownMatching(cmd.Context(), a, c, pattern, func(s *ivoa.Session) bool { return canChange(s, change) })
 		}

@@ -50,6 +50,13 @@ func sharingCommand(a *cli.App, shared bool, cmd *cobra.Command) *cobra.Command 
 		if err != nil {
 			return err
 		}
+		check := checkJobsToStop
+		if shared {
+			check = checkJobs
+		}
+		if err := check(cmd.Context(), a, c, args); err != nil {
+			return fmt.Errorf("%w; a job is shared with its whole proposal, or with nobody", err)
+		}
 		var failed []error
 		for _, typed := range args {
 			failed = append(failed, setShared(cmd.Context(), a, c, typed, shared))
