@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
@@ -410,5 +411,5 @@ func starlingUntil(t *testing.T, node string, interrupt func(cancel func(), errs
 
 // execute runs one command line of the whole program and returns its exit status.
 func execute(ctx context.Context, a *cli.App, args []string) int {
-	return commands.Execute(ctx, a, commands.Whole(a), args)
+	return commands.Execute(ctx, a, func() *cobra.Command { return commands.Whole(a) }, args)
 }

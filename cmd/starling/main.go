@@ -28,12 +28,12 @@ import (
 )
 
 // run runs the command line of this process, and ends it.
-func run(a *cli.App, root *cobra.Command) {
+func run(a *cli.App, newRoot func() *cobra.Command) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	// A second Ctrl-C ends the program at once. What comes within a second is the first one again: timeout(1)
 	// signals a program and then its group, and that must not keep it from cancelling its session.
 	context.AfterFunc(ctx, func() { time.AfterFunc(time.Second, stop) })
-	os.Exit(commands.Execute(ctx, a, root, arguments(os.Args)))
+	os.Exit(commands.Execute(ctx, a, newRoot, arguments(os.Args)))
 }
 
 // arguments are those of a command line. A program called cwl-runner or sbatch is that command.

@@ -5,6 +5,8 @@ package main
 import (
 	"os"
 
+	"github.com/spf13/cobra"
+
 	"starling/cmd/starling/commands"
 	"starling/cmd/starling/internal/cli"
 	"starling/node/executor/process"
@@ -18,5 +20,5 @@ func main() {
 		os.Exit(process.Main(os.Args[2:]))
 	}
 	a := cli.SystemApp()
-	run(a, commands.Whole(a))
+	run(a, func() *cobra.Command { return commands.Whole(a) })
 }

@@ -47,6 +47,11 @@ b1f9e99c)
 	edit deploy/test/typed/payer_test.go '\[y.N\]' ',+2c sc.await("money: 1")' # the question kept scripts waiting
 	guesses=deploy/test/typed/guesses_test.go
 	edit $guesses 'echo .SLURM_ARRAY_TASK_ID' d # it was empty, and is now set
+
+	# These guesses were refused with the right line, and are now taken.
+	for guess in status why jobs download balance; do
+		edit $guesses "thenAsAdvised(.starling $guess" "s/thenAsAdvised(\\(.starling $guess\\)/(\\1/"
+	done
 	;;
 esac
 

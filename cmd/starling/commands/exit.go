@@ -22,15 +22,16 @@ const (
 	ExitInterrupted = 130 // Ctrl-C, as shells have it
 )
 
-// Execute runs one command line of a program that has these commands, and returns its exit status.
-func Execute(ctx context.Context, a *cli.App, root *cobra.Command, args []string) int {
+// Execute runs one command line of a program that has the commands of newRoot, and returns its exit status.
+func Execute(ctx context.Context, a *cli.App, newRoot func() *cobra.Command, args []string) int {
 	defer a.Close()
-	a.Args = args
-	root.SetArgs(args)
-	root.SetIn(a.In)
-	root.SetOut(a.Out)
-	root.SetErr(a.Err)
-	cmd, err := root.ExecuteContextC(ctx)
+	cmd, err := execute(ctx, a, newRoot(), args)
+	if line, isCertain := meantInstead(a, cmd, newRoot, err); isCertain {
+		if a.ErrWidth > 0 && line.CanBeShown() {
+			cli.Say(a.Err, "%s", line.After("taken as:"))
+		}
+		cmd, err = execute(ctx, a, newRoot(), line.Args())
+	}
 	var ended cli.Ended
 	if errors.As(err, &ended) {
 		if err != ended { // there is more to say
@@ -43,6 +44,15 @@ func Execute(ctx context.Context, a *cli.App, root *cobra.Command, args []string
 		return own
 	}
 	return status
+}
+
+func execute(ctx context.Context, a *cli.App, root *cobra.Command, args []string) (*cobra.Command, error) {
+	a.Args = args
+	root.SetArgs(args)
+	root.SetIn(a.In)
+	root.SetOut(a.Out)
+	root.SetErr(a.Err)
+	return root.ExecuteContextC(ctx)
 }
 
 // withoutPlace leaves out where a document is wrong, unless the user has written that document.

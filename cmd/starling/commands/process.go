@@ -33,11 +33,12 @@ func (p Process) Run(ctx context.Context, args ...string) int {
 		return all
 	}
 	a.ConfigDir = func() (string, error) { return p.Env["HOME"], nil }
-	root := Light(a, args)
-	if root == nil {
-		root = Whole(a)
-	}
-	return Execute(ctx, a, root, args)
+	return Execute(ctx, a, func() *cobra.Command {
+		if root := Light(a, args); root != nil {
+			return root
+		}
+		return Whole(a)
+	}, args)
 }
 
 // Tree returns all commands, to be inspected.

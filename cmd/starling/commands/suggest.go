@@ -3,13 +3,29 @@ package commands
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/guess"
 )
+
+// meantInstead returns the line in our spelling, for one that couldn't be parsed and whose meaning is certain.
+func meantInstead(a *cli.App, cmd *cobra.Command, newRoot func() *cobra.Command, err error) (guess.Line, bool) {
+	if err == nil || a.HasBegun() {
+		return guess.Line{}, false
+	}
+	var typed string
+	_, other := fmt.Sscanf(err.Error(), "unknown command %q", &typed)
+	if other == nil && !cmd.HasParent() {
+		return guess.Command(newRoot(), a.Args, typed)
+	}
+	line, fits := guess.Flags(newRoot(), a.Args)
+	return line, fits && line.IsCertain && !slices.Equal(line.Args(), a.Args)
+}
 
 // withCorrection adds the corrected line to the error about an unknown command or flag, or a missing reason.
 func withCorrection(cmd *cobra.Command, args []string, err error) error {

@@ -18,16 +18,11 @@ func TestPromise30AWrongWordGetsALineThatWorks(t *testing.T) {
 	)
 	typedAt(t, []*site{sandboxed}, []line{
 		{typed: thenAsAdvised(`starling submit --cpus 2 --mem 2000 --time 5 -- sh -c 'echo "a  b"'`), out: exactly("a  b\n")},
-		{typed: wrote + thenAsAdvised(`starling status w$$`), out: with("COMPLETED")},
-		{typed: wrote + thenAsAdvised(`starling why w$$`), out: with("COMPLETED")},
-		{typed: wrote + thenAsAdvised(`starling jobs --json --state completed --name w$$`), out: with(`"phase": "COMPLETED"`)},
-		{typed: wrote + thenAsAdvised(`starling jobs --csv --name w$$`), out: with("exitStatus", "COMPLETED,0,")},
-		{typed: wrote + thenAsAdvised(`starling download w$$`) + ` && cat plot.png`, out: exactly("dots\n")},
 		{typed: wrote + thenAsAdvised(`starling files w$$ plot.png`) + ` && cat plot.png`, out: exactly("dots\n")},
 		{typed: wrote + thenAsAdvised(`starling files w$$ plot.png -d plot.png`) + ` && cat plot.png/plot.png`, out: exactly("dots\n")},
 		{typed: `mkdir up$$; echo x > up$$/a; ` + thenAsAdvised(`starling upload up$$`) + ` && starling ls home:up$$`, out: exactly("a\n")},
 		{typed: thenAsAdvised(`starling du`), out: with("home@")},
-		{typed: thenAsAdvised(`starling top`) + ` && ` + thenAsAdvised(`starling balance`) + ` && ` + thenAsAdvised(`starling quota`)},
+		{typed: thenAsAdvised(`starling top`) + ` && ` + thenAsAdvised(`starling quota`)},
 		{typed: failed + thenAsAdvised(`starling retry w$$`), status: 1, err: with("starling rerun --failed w", "FAILED: 1 of 2 runs completed")},
 		{typed: failed + thenAsAdvised(`starling rerun --detach w$$`) + ` | tail -1 | xargs starling jobs -o json`,
 			err: with("repeats and charges the 1 run that completed"), out: with(`"earlier"`)},

@@ -51,6 +51,9 @@ func (a *App) Misused(err error) bool {
 	return !a.began || errors.As(err, &usage)
 }
 
+// HasBegun is false as long as a command line has only been parsed.
+func (a *App) HasBegun() bool { return a.began }
+
 // CheckFlagGroups is cobra's check, with plain words for flags that exclude each other.
 func CheckFlagGroups(cmd *cobra.Command) error {
 	err := cmd.ValidateFlagGroups()

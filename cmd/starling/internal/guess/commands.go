@@ -16,15 +16,12 @@ func Commands(root *cobra.Command, args []string, typed string) (lines []string)
 	if at < 0 {
 		return nil
 	}
-	candidates := commandsFor(strings.ToLower(typed))
+	candidates, _ := commandsFor(strings.ToLower(typed))
 	if name := spelledLike(root, typed); candidates == nil && name != "" {
 		candidates = []command{{words: name}}
 	}
 	for i, c := range candidates {
-		meant := slices.Concat(strings.Fields(c.words), args[at+1:])
-		if c.rewrite != nil {
-			meant = c.rewrite(args[at+1:])
-		}
+		meant := c.line(args[at+1:])
 		line, fits := Flags(root, slices.Concat(args[:at], meant))
 		lacksArguments := at == len(args)-1 && (c.words == "cp" || c.words == "run" || c.words == "exec")
 		switch {
@@ -40,12 +37,31 @@ func Commands(root *cobra.Command, args []string, typed string) (lines []string)
 	return lines
 }
 
+// line returns the command with the arguments that were typed after its word.
+func (c command) line(args []string) []string {
+	if c.rewrite != nil {
+		return c.rewrite(args)
+	}
+	return slices.Concat(strings.Fields(c.words), args)
+}
+
+// Command returns the line that is certainly meant by one with an unknown command, if there is one.
+func Command(root *cobra.Command, args []string, typed string) (Line, bool) {
+	at := slices.Index(args, typed)
+	candidates, isTaken := commandsFor(typed)
+	if at < 0 || !isTaken || len(candidates) > 1 && at == len(args)-1 { // arguments are about the first
+		return Line{}, false
+	}
+	line, fits := Flags(root, slices.Concat(args[:at], candidates[0].line(args[at+1:])))
+	return line, fits && line.IsCertain && !line.Is("cp") // which replaces files
+}
+
 // spelledLike returns the command from which a word differs by one slip of the fingers. Any two letters are one slip from
 // cp, ls, mv or rm.
 func spelledLike(root *cobra.Command, typed string) string {
 	var names []string
 	for _, c := range root.Commands() {
-		if c.IsAvailableCommand() && len(c.Name()) >= minSpelled {
+		if c.IsAvailableCommand() && len(c.Name()) >= minSpelled && !areOpposites(typed, c.Name()) {
 			names = append(names, c.Name())
 		}
 	}

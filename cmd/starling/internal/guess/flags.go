@@ -1,6 +1,7 @@
 package guess
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -31,26 +32,38 @@ func flagFor(command string, flags *pflag.FlagSet, typed string) flag {
 		}
 	})
 	fits := func(f flag) bool {
-		isWanted := f.only == "" || f.only == "job" && flags.Lookup("cores") != nil || slices.Contains(strings.Fields(f.only), command)
+		isWanted := f.only == "" || f.only == "job" && flags.Lookup("cores") != nil || among(f.only, command)
 		return isWanted && flags.Lookup(f.name()) != nil
 	}
 	isListed := false
 	for _, row := range flagTable() {
-		names := strings.Fields(row.typed)
+		names := strings.Fields(row.taken + " " + row.asked)
 		isListed = isListed || slices.Contains(names, typed)
 		if i := slices.IndexFunc(row.meant, fits); i >= 0 {
 			for _, name := range names {
-				add(name, row.meant[i])
+				meant := row.meant[i]
+				meant.isTaken = name == typed && among(row.taken, name)
+				add(name, meant)
 			}
 		}
 	}
 	if meant, is := meanings[typed]; is || isListed || len(typed) < minSpelled { // a word of the table is no misspelling
 		return meant
 	}
-	if name := completion(known, typed); name != "" {
-		return meanings[name]
+	known = slices.DeleteFunc(known, func(name string) bool { return areOpposites(typed, name) || areOpposites(typed, meanings[name].name()) })
+	return meanings[cmp.Or(completion(known, typed), text.Nearest(typed, known))]
+}
+
+// areOpposites reports whether one word is alike to another only without its negation, as --no-share is to --share.
+func areOpposites(a, b string) bool {
+	negates := func(word, other string) bool {
+		return slices.ContainsFunc([]string{"no-", "no", "un"}, func(prefix string) bool {
+			rest, has := strings.CutPrefix(word, prefix)
+			isAlike := strings.HasPrefix(other, rest) && rest != "" || text.Nearest(other, []string{word, rest}) == rest
+			return has && (rest == other || isAlike && !strings.HasPrefix(other, prefix[:1])) // --nodse is a slip of --nodes
+		})
 	}
-	return meanings[text.Nearest(typed, known)]
+	return negates(a, b) || negates(b, a)
 }
 
 // minSpelled is the length from which a word says enough to be compared by its spelling.
@@ -68,37 +81,34 @@ func completion(names []string, begun string) (shortest string) {
 }
 
 // Flags corrects all unknown flags of a line for a command. It reports false unless the result is a line that the command takes.
+// It sets the flags, so the commands can't be run afterwards.
 func Flags(root *cobra.Command, args []string) (Line, bool) {
+	isCertain := true
 	for range len(args) + 1 {
 		cmd, rest, err := root.Find(args)
 		if err != nil {
 			break
 		}
 		cmd.InitDefaultHelpFlag() // it also adds the flags of all commands
-		flags, format, lacksReason := cmd.Flags(), "", needsReason(cmd)
-		err = flags.ParseAll(rest, func(f *pflag.Flag, value string) error {
-			if f.Name == "format" {
-				format = value
-			}
-			lacksReason = lacksReason && f.Name != "reason"
-			return nil
-		})
+		flags := cmd.Flags()
+		err = flags.Parse(rest)
 		unknown, isUnknown := errors.AsType[*pflag.NotExistError](err)
 		if stray := flags.Args(); err == nil && len(stray) == 1 && cmd.ValidateArgs(stray) != nil {
 			if flag := flagOfArgument(cmd.Name(), stray[0]); flag != "" {
 				args = LineOf(cmd, args, 0).Replaced(stray[0], flag, stray[0]).head
+				isCertain = isCertain && (flag == "--node" || flag == "--period")
 				continue
 			}
 		}
 		if !isUnknown {
-			_, hasCSV := cmd.Annotations["csv"]
-			line := LineOf(cmd, args, 0)
-			if lacksReason {
-				line = line.With("--reason", "TEXT")
-			}
-			return line, err == nil && (format != "csv" || hasCSV) && cmd.ValidateArgs(flags.Args()) == nil
+			missing := missingFlags(flags)
+			line := LineOf(cmd, args, 0).With(missing...)
+			line.IsCertain = isCertain && missing == nil
+			return line, err == nil && takesFormat(cmd) && cmd.ValidateArgs(flags.Args()) == nil && cmd.ValidateFlagGroups() == nil
 		}
-		args = correctFlag(cmd, args, unknown)
+		var isTaken bool
+		args, isTaken = correctFlag(cmd, args, unknown)
+		isCertain = isCertain && isTaken
 		if args == nil {
 			break
 		}
@@ -106,13 +116,28 @@ func Flags(root *cobra.Command, args []string) (Line, bool) {
 	return Line{}, false
 }
 
-func needsReason(cmd *cobra.Command) bool {
-	reason := cmd.Flags().Lookup("reason")
-	return reason != nil && reason.Annotations[cobra.BashCompOneRequiredFlag] != nil
+func takesFormat(cmd *cobra.Command) bool {
+	_, hasCSV := cmd.Annotations["csv"]
+	format := cmd.Flags().Lookup("format")
+	return hasCSV || format == nil || format.Value.String() != "csv"
 }
 
-// correctFlag replaces one flag, and returns nil if it can't.
-func correctFlag(cmd *cobra.Command, args []string, unknown *pflag.NotExistError) []string {
+// missingFlags returns the required flags that a line lacks, each with a word in the place of its value.
+func missingFlags(flags *pflag.FlagSet) (words []string) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		switch {
+		case f.Changed || f.Annotations[cobra.BashCompOneRequiredFlag] == nil:
+		case f.Name == "reason":
+			words = append(words, "--reason", "TEXT")
+		default:
+			words = append(words, "--"+f.Name, strings.ToUpper(f.Name))
+		}
+	})
+	return words
+}
+
+// correctFlag replaces one flag, and returns nil if it can't. isTaken says that the user needn't be asked.
+func correctFlag(cmd *cobra.Command, args []string, unknown *pflag.NotExistError) (corrected []string, isTaken bool) {
 	flags, name := cmd.Flags(), unknown.GetSpecifiedName()
 	prefix := "--" + name
 	if letters := unknown.GetSpecifiedShortnames(); letters != "" {
@@ -120,32 +145,37 @@ func correctFlag(cmd *cobra.Command, args []string, unknown *pflag.NotExistError
 	}
 	at := slices.IndexFunc(args, func(arg string) bool { return arg == prefix || strings.HasPrefix(arg, prefix+"=") })
 	if at < 0 {
-		return nil
+		return nil, false
 	}
 	if line := rewritten(cmd.Name(), args, at); line != nil {
-		return line
+		return line, false
 	}
 	typed, value, hasValue := strings.Cut(strings.TrimLeft(args[at], "-"), "=")
+	isJoined := false
 	if typed != name && flags.Lookup(typed) == nil { // -c4, but not -cores
 		typed, value, hasValue = name, strings.TrimPrefix(args[at][len("-c"):], "="), true
+		isJoined = true
 	}
 	meant := flagFor(cmd.Name(), flags, typed)
 	if meant.words == "" {
-		return nil
+		return nil, false
 	}
 	words, end := strings.Fields("--"+meant.words), at+1
 	takesValue := len(words) == 1 && flags.Lookup(meant.name()).NoOptDefVal == ""
 	if takesValue && !hasValue && end < len(args) {
 		value, hasValue, end = args[end], true, end+1
 	}
+	isTaken = meant.isTaken && !isDoubtful(cmd.Name(), meant, value) && (!isJoined || startsWithDigit(value)) // -time is no -t
 	if meant.value != nil {
 		value = meant.value(value)
 	}
 	switch {
 	case takesValue != hasValue, takesValue && (value == "" || value == "--"):
-		return nil
+		return nil, false
 	case takesValue:
 		words = append(words, value)
 	}
-	return slices.Concat(args[:at], words, args[end:])
+	return slices.Concat(args[:at], words, args[end:]), isTaken
 }
+
+func startsWithDigit(word string) bool { return word != "" && isNumber(word[:1]) }

@@ -20,6 +20,8 @@ type Line struct {
 	head, tail []string
 	command    string
 	flags      *pflag.FlagSet
+	// IsCertain says that a corrected line means just what was typed.
+	IsCertain bool
 }
 
 // LineOf returns the line of a command with some arguments, of which the last few are a job's command.
@@ -27,6 +29,9 @@ func LineOf(cmd *cobra.Command, args []string, tail int) Line {
 	cut := max(0, len(args)-tail)
 	return Line{head: args[:cut], tail: args[cut:], command: cmd.Name(), flags: cmd.Flags()}
 }
+
+// Args returns the line's words, without the program's name.
+func (l Line) Args() []string { return slices.Concat(l.head, l.tail) }
 
 // Is reports whether the line is of one of some commands.
 func (l Line) Is(commands ...string) bool { return slices.Contains(commands, l.command) }
@@ -121,7 +126,7 @@ func (l Line) CanBeShown() bool {
 // String quotes the line for a shell.
 func (l Line) String() string {
 	words := []string{"starling"}
-	for _, word := range slices.Concat(l.head, l.tail) {
+	for _, word := range l.Args() {
 		words = append(words, cmp.Or(display.ShellWord(word), "''"))
 	}
 	return strings.Join(words, " ")

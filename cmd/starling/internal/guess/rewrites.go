@@ -108,9 +108,27 @@ func grant(args []string) []string {
 	return line
 }
 
+// asInteractive returns the line of `exec` for a guess at a new job with a terminal, or nil.
+func asInteractive(command, flag string, args []string, at int) []string {
+	line := slices.Clone(args)
+	switch {
+	case command == "run" && among("pty tty interactive", flag):
+		line[at] = "--tty"
+	case command == "shell" && among("cores memory gpus for site image storage", flag):
+		line = append(line, "--", "bash")
+	default:
+		return nil
+	}
+	line[slices.Index(line, command)] = "exec"
+	return line
+}
+
 // rewritten returns nil unless a rewrite corrects the flag at a position of a command's line.
 func rewritten(command string, args []string, at int) []string {
 	flag, value, hasValue := strings.Cut(strings.TrimPrefix(args[at], "--"), "=")
+	if line := asInteractive(command, flag, args, at); line != nil {
+		return line
+	}
 	end := at + 1
 	if !hasValue && end < len(args) {
 		value, end = args[end], end+1

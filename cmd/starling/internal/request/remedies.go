@@ -1,7 +1,6 @@
 package request
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path"
@@ -10,6 +9,7 @@ import (
 	"strings"
 
 	"starling/api/ivoa"
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/guess"
 	"starling/federation/text"
 )
@@ -208,5 +208,6 @@ func (w Wish) CheckProgram() error {
 	if w.Line.Is("run") {
 		meant = w.Line.WithoutDashes().With("--notebook")
 	}
-	return errors.New(w.advise(w.Command[0]+" is a notebook, not a program", "`starling run --notebook` opens it", meant))
+	return fmt.Errorf("%s\nto run all its cells instead, give the command: jupyter nbconvert --to notebook --execute --output-dir . %s",
+		w.advise(w.Command[0]+" is a notebook, not a program", "`starling run --notebook` opens it", meant), display.ShellWord(w.Command[0]))
 }

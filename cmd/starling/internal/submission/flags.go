@@ -2,6 +2,7 @@ package submission
 
 import (
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -61,7 +62,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 		"with --workdir home@SITE:PATH, upload only the job script. File names in the command then refer to the site's files")
 	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory whose files are kept as results, such as /output. "+
 		"To also send a directory or a file somewhere, add the destination: /output=home:results/ or /output=URL")
-	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "set an environment variable for the job")
+	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "set an environment variable for the job; NAME alone passes on the value that it has here")
 	f.BoolVar(&q.stdin, "stdin", false, "send your standard input to the job's program. Without this flag, starling run normally doesn't send input that comes from a pipe")
 	f.Float64Var(&q.Wish.MaxCost, "max-cost", 0, "the most that the job may cost (default: no limit)")
 	q.notifyFlags(cmd)
@@ -124,6 +125,22 @@ func (q *Request) checkOptions(cmd *cobra.Command) (err error) {
 	header[submit.SiteHeader], header[submit.RetryOnHeader] = q.sites, q.retryOn
 	if q.options, err = submit.Parse(header); err != nil {
 		return cli.Usage("%s", q.located(err))
+	}
+	return nil
+}
+
+// passVariables gives each --env NAME the value that it has here.
+func (q *Request) passVariables(a *cli.App) error {
+	for i, name := range q.Wish.Env {
+		if name == "" || strings.Contains(name, "=") {
+			continue
+		}
+		all := a.Environ()
+		at := slices.IndexFunc(all, func(variable string) bool { return strings.HasPrefix(variable, name+"=") })
+		if at < 0 {
+			return cli.Usage("--env: %q is not NAME=VALUE, and no variable of that name is exported here", name)
+		}
+		q.Wish.Env[i] = all[at]
 	}
 	return nil
 }

@@ -135,6 +135,9 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		if err := q.Wish.CheckProgram(); err != nil {
 			return client.Request{}, cli.Usage("%v", err)
 		}
+		if err := q.passVariables(a); err != nil {
+			return client.Request{}, err
+		}
 		values, err := readValues(q.values, a.Getenv("HOME"))
 		if err != nil {
 			return client.Request{}, cli.Usage("%s", q.located(fmt.Errorf("--values: %w", err)))
@@ -172,6 +175,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		if q.Wish.Stdin == nil && !q.Wish.Notebook && isUnreadPipe(a.In) {
 			q.warn(a, "the standard input is a pipe, and is not sent: --stdin sends it to the program; < /dev/null silences this message")
 		}
+		q.warnOfIdleShell(a)
 		q.Wish.FindJob = func(typed string) (string, error) { return findJob(a, cmd.Context(), typed) }
 		q.Wish.IsArrayJob = func(typed string) (bool, error) { return isArray(a, cmd.Context(), typed) }
 		built, err := q.Wish.Build(cmd.Context())

@@ -22,6 +22,14 @@ func (q *Request) warnOfTurns(a *cli.App) {
 	}
 }
 
+// warnOfIdleShell is for `run -- bash`, which completes at once.
+func (q *Request) warnOfIdleShell(a *cli.App) {
+	w := q.Wish
+	if w.Stdin == nil && w.Line.Is("run") && len(w.Command) == 1 && slices.Contains([]string{"bash", "sh", "zsh", "python", "python3", "ipython"}, w.Command[0]) {
+		q.warn(a, "%s gets no input, and ends at once; for a terminal, use `starling exec -- %[1]s`", w.Command[0])
+	}
+}
+
 // warnOfUnchanged is for a job that reads the results of another with :rw inputs. Building the request reports errors.
 func (q *Request) warnOfUnchanged(ctx context.Context, a *cli.App) {
 	seen := map[string]bool{}

@@ -14,6 +14,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/request"
+	"starling/cmd/starling/internal/when"
 	"starling/federation/text"
 )
 
@@ -178,7 +179,7 @@ func (j *job) timeLimit() {
 	if !has || j.wish.For != "" {
 		return
 	}
-	limit, ok := Minutes(d.Value)
+	limit, ok := when.SlurmMinutes(d.Value)
 	switch {
 	case !ok: // --for reads more forms, as 2h, and explains what it can't read
 		j.set("--for", &j.wish.For, cmp.Or(d.Value, "none"), d)
@@ -187,30 +188,6 @@ func (j *job) timeLimit() {
 	default:
 		j.set("--for", &j.wish.For, fmt.Sprintf("%dm", limit), d)
 	}
-}
-
-// Minutes reads a time limit, rounded up to whole minutes as in Slurm; 0 is no limit. The forms
-// are M, M:S, H:M:S, D-H, D-H:M and D-H:M:S.
-func Minutes(value string) (minutes int64, ok bool) {
-	if slices.Contains([]string{"-1", "infinite", "unlimited"}, strings.ToLower(value)) {
-		return 0, true
-	}
-	days, clock, hasDays := strings.Cut(value, "-")
-	parts, units := strings.Split(days, ":"), []int64{60, 1}
-	if hasDays {
-		parts, units = append([]string{days}, strings.Split(clock, ":")...), []int64{86400, 3600, 60, 1}
-	} else if len(parts) > 2 {
-		units = []int64{3600, 60, 1}
-	}
-	var seconds int64
-	for i, part := range parts {
-		n, err := strconv.ParseUint(part, 10, 31)
-		if err != nil || i == len(units) {
-			return 0, false
-		}
-		seconds += int64(n) * units[i]
-	}
-	return (seconds + 59) / 60, true
 }
 
 var arrayStep = text.Pattern(`:([0-9]+)`)
