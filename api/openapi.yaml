@@ -78,6 +78,10 @@ paths:
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/SessionAnswer"}
+        "204":
+          description: The array has `unlessExists`, and nothing is new. No job was made.
+          headers:
+            Starling-Left-Out: {description: "As in `done=12, unfinished=3`.", schema: {type: string}}
         "303":
           description: The session, accepted. A client that follows the Location reads the same as 200.
           headers:
@@ -2989,6 +2993,7 @@ components:
           "urn:starling:timing:pipeline-1.0": "#/components/schemas/ArrayTiming"
           "urn:starling:timing:values-1.0": "#/components/schemas/ArrayTiming"
           "urn:starling:timing:groups-1.0": "#/components/schemas/ArrayTiming"
+          "urn:starling:timing:products-1.0": "#/components/schemas/ArrayTiming"
           "urn:starling:timing:held-1.0": "#/components/schemas/ArrayTiming"
     FlexibleTiming:
       description: Once, at any time of `requested.start`.
@@ -3043,8 +3048,8 @@ components:
       properties:
         kind:
           type: string
-          enum: ["urn:starling:timing:array-1.0", "urn:starling:timing:runs-1.0", "urn:starling:timing:pipeline-1.0", "urn:starling:timing:values-1.0", "urn:starling:timing:groups-1.0", "urn:starling:timing:held-1.0"]
-          description: Use runs with afterAny, each, inputs, retries or placeholders, which nodes that know only array would ignore, and pipeline with afterEach, sources, maxFailures, itemList or ** in a pattern, values with values, and groups with filesPerRun. With held, which takes all members and needs none, nothing starts until the job is released.
+          enum: ["urn:starling:timing:array-1.0", "urn:starling:timing:runs-1.0", "urn:starling:timing:pipeline-1.0", "urn:starling:timing:values-1.0", "urn:starling:timing:groups-1.0", "urn:starling:timing:products-1.0", "urn:starling:timing:held-1.0"]
+          description: Use runs with afterAny, each, inputs, retries or placeholders, which nodes that know only array would ignore, and pipeline with afterEach, sources, maxFailures, itemList or ** in a pattern, values with values, groups with filesPerRun, and products with unlessExists or columns. With held, which takes all members and needs none, nothing starts until the job is released.
         indices:
           type: string
           description: >-
@@ -3084,6 +3089,11 @@ components:
             STARLING_VALUE, and for {value} in its command, variables and locations. An array that follows by `afterEach` inherits them.
           maxItems: 100000
           items: {type: string, minLength: 1}
+        unlessExists:
+          type: string
+          description: >-
+            The place of each file's or value's product in a store, such as starling://uksrc/home/products/{stem}.fits. Those whose
+            product exists get no run, nor do those that an unfinished array of the same name has. The others are numbered from 1.
         filesPerRun:
           type: integer
           minimum: 1

@@ -83,6 +83,10 @@ func answerDirect(v *web.Context, media ivoa.Media, session *ivoa.Session, err e
 		nameOfferSet(v, no)
 		return v.Answer(http.StatusBadRequest, media, no)
 	}
+	if refusal != nil && refusal.LeftOut != nil {
+		v.Header().Set(ivoa.LeftOutHeader, refusal.LeftOut.Header())
+		return v.NoContent(http.StatusNoContent)
+	}
 	if err != nil {
 		return err
 	}

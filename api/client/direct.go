@@ -71,6 +71,9 @@ func (c *Client) accept(ctx context.Context, what call) (*ivoa.Session, error) {
 	case err != nil:
 		return nil, err
 	}
+	if leftOut, isAll := ivoa.ParseLeftOut(got.header.Get(ivoa.LeftOutHeader)); isAll {
+		return nil, leftOut
+	}
 	err = decode(got.body, session)
 	session.OfferSet, session.NoOfferWarnings = got.header.Get(offerSetHeader), got.header.Get(submit.OfferWarningsHeader) == "none"
 	session.Repeated = got.header.Get(submit.RepeatedHeader) == "yes"

@@ -33,6 +33,7 @@ func AllowedRequest(r *ivoa.ExecutionRequest) *ivoa.ExecutionRequest {
 	if timing, is := r.Schedule.Timing.(*ivoa.ArrayTiming); is {
 		own := *timing
 		own.After, own.Retries = nil, ""
+		own.UnlessExists = ivoa.Location{}
 		// Otherwise these say which results, names or indices the runs get.
 		if own.Indices != "" && !own.Inherited && !slices.ContainsFunc(r.Data, isFromJob) {
 			own.AfterAny, own.AfterEach = nil, nil

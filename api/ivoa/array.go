@@ -60,6 +60,12 @@ type ArrayTiming struct {
 	FilesPerRun int64 `json:"filesPerRun,omitzero"`
 	// GroupEnds is set by the node. For each run it has the position after its last item.
 	GroupEnds []int64 `json:"groupEnds,omitempty"`
+
+	// What follows came with KindProductsTiming.
+
+	// UnlessExists is the place in a store, with placeholders, of each file's or value's product. The node leaves out those
+	// whose product exists, and those that an unfinished array of the same name has. It numbers the others from 1.
+	UnlessExists Location `json:"unlessExists,omitzero"`
 }
 
 // Membership says that a session is part of another one. It is ours.

@@ -52,6 +52,8 @@ const (
 	KindValuesTiming = "urn:starling:timing:values-1.0"
 	// KindGroupsTiming is the same for a node which knows only those four.
 	KindGroupsTiming = "urn:starling:timing:groups-1.0"
+	// KindProductsTiming is the same for a node which knows only those five.
+	KindProductsTiming = "urn:starling:timing:products-1.0"
 	// KindHeldTiming is an ArrayTiming whose job or array is held from the start.
 	KindHeldTiming = "urn:starling:timing:held-1.0"
 )

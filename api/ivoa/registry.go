@@ -54,6 +54,7 @@ func families() []Family {
 			KindArrayTiming:           typeOf[ArrayTiming](),
 			KindGroupsTiming:          typeOf[ArrayTiming](),
 			KindValuesTiming:          typeOf[ArrayTiming](),
+			KindProductsTiming:        typeOf[ArrayTiming](),
 			KindHeldTiming:            typeOf[ArrayTiming](),
 			KindPipelineTiming:        typeOf[ArrayTiming](),
 			KindRunsTiming:            typeOf[ArrayTiming](),

@@ -298,7 +298,7 @@ func TestTheRegistryNamesEachKindOnce(t *testing.T) {
 	}
 	slices.Sort(kinds)
 	assert.Equal(t, slices.Compact(slices.Clone(kinds)), kinds)
-	assert.Len(t, kinds, 39)
+	assert.Len(t, kinds, 40)
 }
 
 // standardOnly removes what only the draft has, and what belongs to a kind of ours.

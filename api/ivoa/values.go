@@ -37,6 +37,11 @@ func (t *ArrayTiming) Varies(text string) bool {
 	return Varies(text, t.Each != nil) || t.ByValue && NamesValue(text)
 }
 
+// RunAt returns what the nth run, from 0, fills in for its index and its value.
+func (t *ArrayTiming) RunAt(n, index int) RunValues {
+	return RunValues{Index: index, Value: t.ValueAt(n)}
+}
+
 // ValueAt returns the value of the nth run, from 0; "" if it has none.
 func (t *ArrayTiming) ValueAt(n int) string {
 	if n < 0 || n >= len(t.Values) {

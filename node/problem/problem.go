@@ -35,10 +35,12 @@ const (
 
 // Problem is an error that a client may see.
 type Problem struct {
-	Code   Code
-	Detail string
-	Field  string      // the path of the offending field, if there is one
-	Remedy ivoa.Remedy // zero if it names none
+	// LeftOut is set if an array was asked for, and nothing is new.
+	LeftOut *ivoa.LeftOut
+	Code    Code
+	Detail  string
+	Field   string      // the path of the offending field, if there is one
+	Remedy  ivoa.Remedy // zero if it names none
 
 	Session    *ivoa.Session  // as it stands, where an update of it conflicts
 	Offers     *ivoa.OfferSet // the NO, where a direct request is refused

@@ -82,7 +82,7 @@ func submitBatch(a *cli.App, cmd *cobra.Command, args []string) error {
 	if no, is := errors.AsType[*client.Refused](err); is {
 		return runNo(a, no.Offers)
 	}
-	if err != nil {
+	if err != nil || session == nil {
 		return err
 	}
 	if printMessages(a, askWarnings(session)); parsable {

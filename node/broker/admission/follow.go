@@ -218,7 +218,10 @@ func (svc *Service) findOwnResult(ctx context.Context, caller identity.Caller, r
 		return err
 	}
 	number, _ := strconv.Atoi(index) // an array names its runs by numbers
-	pattern := ivoa.RunValues{Index: number, Name: FileOfRun(timing, index), Value: valueOfRun(timing, number)}.Fill(patternInRun(ref.Path, timing.Each.Match), ivoa.QuotePattern)
+	indices, _ := ivoa.ParseOwnIndices(timing.Indices)
+	values := timing.RunAt(indices.Position(number), number)
+	values.Name = FileOfRun(timing, index)
+	pattern := values.Fill(patternInRun(ref.Path, timing.Each.Match), ivoa.QuotePattern)
 	found, err := (&listing{svc: svc, caller: caller}).inRun(ctx, run, pattern)
 	switch {
 	case err != nil:

@@ -207,7 +207,7 @@ func checkTargets(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 
 // valuesOfRun returns what the nth run fills into locations. Its file lacks the mount point.
 func valuesOfRun(timing *ivoa.ArrayTiming, indices ivoa.Indices, n int) ivoa.RunValues {
-	values := ivoa.RunValues{Index: indices.At(n), Value: timing.ValueAt(n)}
+	values := timing.RunAt(n, indices.At(n))
 	if timing.Each != nil && timing.FilesPerRun == 0 && n < len(timing.Each.Items) {
 		values.File = ivoa.ItemName(timing.Each.Items[n])
 	}
@@ -275,7 +275,7 @@ func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index 
 		return wrong("indices", err)
 	}
 	n := indices.Position(index)
-	values := ivoa.RunValues{Index: index, Value: timing.ValueAt(n)}
+	values := timing.RunAt(n, index)
 	if timing.ByValue && values.Value == "" {
 		return wrong("values", errors.New("a run has no value"))
 	}

@@ -75,6 +75,7 @@ type listing struct {
 	warnings []string
 	// directories are those that were named exactly, and get a run each.
 	directories []string
+	leftOut     ivoa.LeftOut
 }
 
 // file is an item, the name of the data resource that has it, and where it lies.
@@ -108,7 +109,10 @@ func (l *listing) list(ctx context.Context) error {
 			}
 		}
 	}
-	var err error
+	files, err := l.newFiles(ctx, files)
+	if err != nil {
+		return err
+	}
 	if timing.FilesPerRun > 0 {
 		files, err = chooseGroups(timing, files)
 	} else {
@@ -389,6 +393,9 @@ func (l *listing) warn(format string, args ...any) {
 
 // tell gives an array the warnings of its listing.
 func (l *listing) tell(s *store.Session) {
+	if l.leftOut != (ivoa.LeftOut{}) {
+		s.Messages = append(s.Messages, l.leftOut.Message(l.svc.Now().Time()))
+	}
 	for _, warning := range l.warnings {
 		store.Tell(s, l.svc.Now(), ivoa.LevelWarn, "{reason}", "reason", warning)
 	}

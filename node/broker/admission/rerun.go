@@ -234,8 +234,13 @@ func replace(request *ivoa.ExecutionRequest, r wire.Replacement) error {
 				items[at], found = ivoa.ItemAt(r.To...), true
 			}
 		}
+		wasRenumbered := !timing.UnlessExists.IsZero()
+		found = wasRenumbered // its run may have been left out
 		for _, in := range timing.AllInputs() {
 			from, to := timing.ItemsOfRun(in, indices.Position(*r.Run))
+			if wasRenumbered {
+				from, to = 0, len(in.Items)
+			}
 			replaceItem(in.Items[from:to])
 		}
 		if len(timing.Sources) > 0 && *r.Run > 0 && *r.Run <= len(timing.Sources[0].Items) { // uploads come first

@@ -20,6 +20,8 @@ type Service struct {
 	dispatch *dispatch.Service
 	offers   *offers.Service
 	sessions *sessions.Service
+	// names are those of the arrays that are leaving out what is done. Two at once would each miss the other.
+	names site.Claims
 }
 
 // New returns a service.

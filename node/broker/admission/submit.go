@@ -84,6 +84,9 @@ func markDeferred(request *ivoa.ExecutionRequest) {
 // acceptArray is accepted, but doesn't let the first run of a rerun stand for all. That run has failed before, perhaps for
 // want of its own input.
 func (svc *Service) acceptArray(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
+	if leavesOut(request) {
+		defer svc.names.Claim(caller.User, nameOf(request))()
+	}
 	if Wanted(request).Retries == "" {
 		return svc.accepted(ctx, caller, request, notices, key, how, "")
 	}
@@ -142,9 +145,7 @@ func (svc *Service) accepted(
 	}
 	s.Admission = q.Admitted
 	s.StoreAccess.Grants = q.GrantsForRuns(ctx, caller, s.ID, request, Wanted(request))
-	if request.Executable != nil {
-		s.Name = request.Executable.Base().Name()
-	}
+	s.Name = nameOf(request)
 	for range documents.Walk(&request.Components) {
 		s.Components = append(s.Components, svc.Mint.New(s.Created))
 	}
@@ -172,6 +173,13 @@ func (svc *Service) accepted(
 	svc.askOthers(ctx, caller, q, peerTokens)
 	s.Messages = slices.Concat(s.Messages, peerTokens.Warning(svc.Now().Time(), svc.Name, s), svc.NoTakeover(svc.Now().Time()))
 	return svc.submit(ctx, caller, q, d, stored, key, origin, tokens, peerTokens)
+}
+
+func nameOf(request *ivoa.ExecutionRequest) string {
+	if request.Executable == nil {
+		return ""
+	}
+	return request.Executable.Base().Name()
 }
 
 // trial returns the request of one run of an array, without the data that don't exist yet.
@@ -378,7 +386,11 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 		}
 	}
 	l := &listing{svc: svc, caller: caller, request: request}
-	if a.Unlisted = unlisted(timing) && !timing.Inherited && !onlyUploads(timing) && len(d.unfinished) > 0; !a.Unlisted {
+	a.Unlisted = unlisted(timing) && !timing.Inherited && !onlyUploads(timing) && len(d.unfinished) > 0
+	if err := l.leaveOutGiven(ctx, a); err != nil {
+		return d, err
+	}
+	if !a.Unlisted {
 		err = l.findRuns(ctx, a.AfterEach)
 		a.Unlisted = errors.Is(err, errUnlisted)
 	}

@@ -161,7 +161,7 @@ func (c *collector) addForRuns(location ivoa.Location, mounted bool) {
 		return
 	}
 	for n, index := range c.indices {
-		values := ivoa.RunValues{Index: index, Value: c.timing.ValueAt(n)}
+		values := c.timing.RunAt(n, index)
 		if each := c.timing.Each; each != nil && len(each.Items) == len(c.indices) {
 			values.Name = ivoa.ItemName(each.Items[n])
 		}

@@ -19,6 +19,10 @@ func (b *builder) array(w Wish) {
 		b.wrong("--max-failures", errors.New("it applies only to arrays: add --array, --each or --values"))
 	}
 	b.groups(w)
+	t.UnlessExists = ivoa.ParseLocation(w.UnlessExists)
+	if w.UnlessExists != "" && !w.IsArray() {
+		b.wrong("--unless-exists", errors.New("it leaves out files or values: add --each or --values"))
+	}
 	if !w.IsArray() && len(w.After)+len(w.AfterAny) == 0 && !w.Hold {
 		return
 	}
@@ -43,6 +47,9 @@ func (b *builder) array(w Wish) {
 	}
 	if t.FilesPerRun > 0 {
 		t.Kind = ivoa.KindGroupsTiming
+	}
+	if w.UnlessExists != "" {
+		t.Kind = ivoa.KindProductsTiming
 	}
 	if w.Hold {
 		t.Kind = ivoa.KindHeldTiming

@@ -59,24 +59,26 @@ type Wish struct {
 	// MPI and Dask say how the command is started on them. Steps says that it is a job script, which calls srun.
 	MPI, Dask, Steps bool
 	// Attributes are what else the machine must have, NAME=VALUE.
-	Attributes  []string
-	For         string   // a duration, as when.Duration reads it
-	Start       string   // as when.Interval reads it
-	Data        []string // URL[#sha256=…][:/path], or a file or directory here
-	Outputs     []string // paths that can be written and are kept; PATH=URL is sent there, too
-	Workdir     string   // a directory here in which it is to start; "": none
-	Marked      string   // a script here that is sent without the ByteOrderMark at its beginning; "": none
-	Array       string   // indices, as ivoa.ParseIndices reads them
-	After       []string // UUIDs of sessions
-	AfterAny    []string // likewise, which may end in any phase
-	AfterEach   []string // likewise, of arrays that it follows run by run
-	Each        []string // files, each of which gets a run: patterns, directories, datasets, or @LIST
-	Values      []string // texts, each of which gets a run
-	FilesPerRun int      // of Each; 0: one, as {file}
-	MaxFailures int      // of an array's runs; 0: any number
-	MaxCost     float64  // 0: whatever it costs
-	Now         time.Time
-	Stdin       io.Reader // what it is to read; nil: nothing
+	Attributes []string
+	For        string   // a duration, as when.Duration reads it
+	Start      string   // as when.Interval reads it
+	Data       []string // URL[#sha256=…][:/path], or a file or directory here
+	Outputs    []string // paths that can be written and are kept; PATH=URL is sent there, too
+	Workdir    string   // a directory here in which it is to start; "": none
+	Marked     string   // a script here that is sent without the ByteOrderMark at its beginning; "": none
+	Array      string   // indices, as ivoa.ParseIndices reads them
+	After      []string // UUIDs of sessions
+	AfterAny   []string // likewise, which may end in any phase
+	AfterEach  []string // likewise, of arrays that it follows run by run
+	Each       []string // files, each of which gets a run: patterns, directories, datasets, or @LIST
+	Values     []string // texts, each of which gets a run
+	// UnlessExists is the location of each run's product.
+	UnlessExists string
+	FilesPerRun  int     // of Each; 0: one, as {file}
+	MaxFailures  int     // of an array's runs; 0: any number
+	MaxCost      float64 // 0: whatever it costs
+	Now          time.Time
+	Stdin        io.Reader // what it is to read; nil: nothing
 	// Hold keeps it from starting until it is released. NotBefore says that Start is only the earliest time.
 	Hold, NotBefore bool
 	// Notify are mailto: addresses and URLs, and NotifyOn their events. SlurmMail is what a script's --mail-type asks for.

@@ -97,7 +97,7 @@ func (b *builder) ownLocal(w Wish, text string) bool {
 		indices, _ := ivoa.ParseIndices(b.timing.Indices)
 		files := make([]string, indices.Count)
 		for n := range files {
-			values := ivoa.RunValues{Index: indices.At(n), Value: b.timing.ValueAt(n)}
+			values := b.timing.RunAt(n, indices.At(n))
 			if b.eachFiles != nil {
 				values.File = b.eachFiles[n]
 			}
@@ -152,7 +152,7 @@ func (b *builder) uploadItemList(ctx context.Context, w Wish) error {
 		return fmt.Errorf("write the list of files: %w", err)
 	}
 	b.timing = *b.timing.WithoutItems()
-	if !w.Hold && len(w.Values)+w.FilesPerRun == 0 {
+	if b.timing.Kind == ivoa.KindArrayTiming || b.timing.Kind == ivoa.KindRunsTiming {
 		b.timing.Kind = ivoa.KindPipelineTiming
 	}
 	locations, err := w.Send(ctx, []upload.Parcel{upload.InMemory("the list of files", ivoa.ItemListName, list)})

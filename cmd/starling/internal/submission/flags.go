@@ -9,6 +9,7 @@ import (
 
 	"starling/api/submit"
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/place"
 	"starling/scheduling/placement"
 )
 
@@ -75,6 +76,8 @@ func (q *Request) Flags(cmd *cobra.Command) {
 // RunsFlags declares the flags that say how many runs an array has.
 func (q *Request) RunsFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
+	f.StringVar(&q.Wish.UnlessExists, "unless-exists", "", "leave out each file or value whose product exists: 'home:products/{stem}.fits'\n"+
+		"Also leave out those that an unfinished array of the same --name has. If nothing is new, nothing is submitted, and the exit status is 0")
 	f.StringVar(&q.Wish.Array, "array", "", "run your program once for each index, such as 1-50, 0-100:10 or 1,5,9. With 1-50%4, at most four runs are active at a time")
 	f.StringArrayVar(&q.Wish.Each, "each", nil, "run the command once per file: --each '*.fits'\n"+
 		"FILES is a quoted pattern, a directory, a dataset, or @LIST, where LIST is a file that lists the files. In your program's arguments, {file} stands for each run's file. The flag can be repeated")
@@ -111,6 +114,9 @@ func (q *Request) checkOptions(cmd *cobra.Command) (err error) {
 	}
 	if cmd.Flags().Changed("requirements") && q.requirements == "" {
 		return cli.Usage("--requirements is empty; is a variable unset?")
+	}
+	if cmd.Flags().Changed("unless-exists") && !place.IsShort(q.Wish.UnlessExists) && !strings.Contains(q.Wish.UnlessExists, "://") {
+		return cli.Usage("--unless-exists takes a place in a home or a store, such as 'home:products/{stem}.fits'; the node can't see your local files")
 	}
 	if q.reinstall && q.requirements == "" {
 		return cli.Usage("--reinstall needs --requirements FILE")

@@ -31,6 +31,13 @@ func (q *Request) expandPlaces(ctx context.Context, a *cli.App) error {
 	if err := q.expandEach(ctx, &e); err != nil {
 		return err
 	}
+	if place.IsShort(q.Wish.UnlessExists) {
+		location, err := e.location(ctx, "--unless-exists", q.Wish.UnlessExists)
+		if err != nil {
+			return err
+		}
+		q.Wish.UnlessExists = location
+	}
 	for i, typed := range q.Wish.Outputs {
 		if place.IsShort(typed) {
 			return cli.Usage("--output: specify which directory or file to send there, as in --output results=%s", typed)

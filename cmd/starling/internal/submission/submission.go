@@ -208,7 +208,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			return client.Request{}, cli.Usage("--%s: %s is not a workflow", name, q.file)
 		}
 	}
-	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "script-only", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "files-per-run", "values", "requirements", "max-failures", "after", "after-any", "after-each", "notebook", "idle", "stdin"} {
+	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "script-only", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "files-per-run", "values", "unless-exists", "requirements", "max-failures", "after", "after-any", "after-each", "notebook", "idle", "stdin"} {
 		if cmd.Flags().Changed(name) {
 			return client.Request{}, cli.Usage("--%s can't be combined with -f %s", name, q.file)
 		}
@@ -400,7 +400,10 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 // NamesProgram reports whether the flags say what to run, without a command.
 func (q *Request) NamesProgram() bool { return q.file != "" || q.Wish.Image != "" || q.Wish.Notebook }
 
-var errTooOldForValues = errors.New("this node's release is too old for --values and --files-per-run: ask another node")
+var (
+	errTooOldForValues   = errors.New("this node's release is too old for --values and --files-per-run: ask another node")
+	errTooOldForProducts = errors.New("this node's release is too old for --unless-exists and --table: ask another node")
+)
 
 // heeded reports an error if a node of an earlier release has ignored a part of the request.
 func (q *Request) heeded(a *cli.App, s *ivoa.Session) error {
@@ -414,6 +417,9 @@ func (q *Request) heeded(a *cli.App, s *ivoa.Session) error {
 		timing, is := s.Array.Timing.(*ivoa.ArrayTiming)
 		if is && (len(q.Wish.Values) > 0 && !timing.ByValue || q.Wish.FilesPerRun > 0 && timing.FilesPerRun == 0) {
 			return errTooOldForValues
+		}
+		if is && q.Wish.UnlessExists != "" && timing.UnlessExists.IsZero() {
+			return errTooOldForProducts
 		}
 	}
 	if q.dropsSoftware(s) {
@@ -433,7 +439,7 @@ func (q *Request) heeded(a *cli.App, s *ivoa.Session) error {
 
 // Take sends the request, and has the best offer accepted in the same step: so it needs none of
 // the room that other people's open offers leave. With --print-request it prints the request,
-// and returns nil. What is accepted while Ctrl-C is pressed is cancelled.
+// and returns nil, as it does if nothing is new. What is accepted while Ctrl-C is pressed is cancelled.
 func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, command []string) (*ivoa.Session, error) {
 	command, err := q.readFlags(a, cmd, command)
 	if earlier := q.repeated(ctx, a); earlier != nil { // its script and its inputs may be gone by now
@@ -462,13 +468,18 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 		_, no = errors.AsType[*client.Refused](err)
 		return no && ctx.Err() == nil, err
 	})
-	switch {
+	switch _, isNothingNew := errors.AsType[ivoa.LeftOut](err); {
+	case isNothingNew:
+		cli.Say(a.Err, "%v", err)
+		return nil, nil
 	case within.Err() != nil && err != nil:
 		return nil, fmt.Errorf("the node did not answer within %s of the interrupt, so the job may still run: check with `starling jobs`", hearing)
 	case client.Unfit(err):
 		return nil, q.unfit(err)
 	case refusesKind(err, ivoa.KindValuesTiming), refusesKind(err, ivoa.KindGroupsTiming):
 		return nil, errTooOldForValues
+	case refusesKind(err, ivoa.KindProductsTiming):
+		return nil, errTooOldForProducts
 	case refusesKind(err, ivoa.KindHeldTiming):
 		return nil, errors.New("this node's release is too old for --hold: ask another node")
 	case refusesKind(err, ivoa.KindPipelineTiming) && !a.ForPrograms():
@@ -496,9 +507,18 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 		return nil, errors.Join(err, failed)
 	}
 	remember(a, session, q.sources)
+	tellLeftOut(a, session)
 	q.tellOfSiteDirectory(a)
 	printPayer(ctx, a, cmd)
 	return session, nil
+}
+
+func tellLeftOut(a *cli.App, array *ivoa.Session) {
+	for _, m := range array.NeedMeta().Messages {
+		if m.Kind == ivoa.MessageLeftOut {
+			cli.Say(a.Err, "%s", m.Text)
+		}
+	}
 }
 
 // refusesKind reports whether an error is the NO of a node that doesn't know a kind.

@@ -1,0 +1,167 @@
+package simulation
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+const nightly = "run --detach --name nightly --output /output/result=home@a:products/{stem}.fits --unless-exists home@a:products/{stem}.fits "
+
+// observe puts files into the directory raw of Alice's home at a site.
+func (f *federation) observe(at *site, names ...string) {
+	for _, name := range names {
+		at.do(alice, "cp %s home:raw/%s.ms", f.file(name+".ms", name), name)
+	}
+}
+
+// processed counts the starts of some programs by their files or values.
+func (f *federation) processed(tags ...string) map[string]int {
+	counts := map[string]int{}
+	for _, tag := range tags {
+		for _, s := range f.starts(tag) {
+			counts[s.env["STARLING_VALUE"]+strings.TrimSuffix(path.Base("/"+s.env["STARLING_FILE"]), "/")]++
+		}
+	}
+	return counts
+}
+
+func TestFiveNightsProcessEachGoodObservationOnce(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		night := func(at *site, program string) outcome {
+			return at.try(alice, "%s --for 3h --each home@*:raw/*.ms -- sim night %s", nightly, program)
+		}
+		f.observe(f.a, "bad", "n1a")
+		f.observe(f.b, "n1b")
+		first := night(f.a, "1m fail=1")
+		f.a.await(alice, first.out, "FAILED")
+
+		f.observe(f.c, "n2")
+		second := night(f.a, "30m fail=1")
+		assert.Contains(t, second.err, "left out: 2 whose product exists")
+		f.awaitStarts("night", 5)
+
+		f.observe(f.b, "n3")
+		overlapping := night(f.b, "1m")
+		assert.Contains(t, overlapping.err, "left out: 2 whose product exists, and 2 that an unfinished array has")
+		f.a.await(alice, overlapping.out, "COMPLETED")
+		f.a.await(alice, second.out, "FAILED")
+
+		f.observe(f.c, "n4")
+		f.c.kill()
+		assert.Equal(t, 1, night(f.a, "1m").status, "a site is down")
+		f.c.start()
+		f.settle()
+
+		fifth := night(f.a, "1m fail=1")
+		f.a.await(alice, fifth.out, "FAILED")
+		assert.Equal(t, map[string]int{"bad.ms": 3, "n1a.ms": 1, "n1b.ms": 1, "n2.ms": 1, "n3.ms": 1, "n4.ms": 1}, f.processed("night"))
+
+		f.a.do(alice, "rm home:raw/bad.ms")
+		nothing := night(f.a, "1m")
+		assert.Zero(t, nothing.status, nothing.err)
+		assert.Empty(t, nothing.out)
+		assert.Contains(t, nothing.err, "nothing is new")
+	})
+}
+
+func TestPromise28ASilentSiteIsNotTakenForAMissingProductOrArray(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		const line = "run --detach --name n --for 3h --site a --values x,y --unless-exists home@%s:done/{value} -- sim v 1h"
+		f.b.do(alice, line, "a")
+		f.settle()
+		f.c.kill()
+		assert.Equal(t, 1, f.a.try(alice, line, "c").status, "the products' site is down")
+		assert.Contains(t, f.a.try(alice, line, "a").err, "nothing is new", "a site that has neither doesn't matter")
+		f.c.start()
+		f.settle()
+		f.b.kill()
+		o := f.a.try(alice, line, "a")
+		assert.Empty(t, o.out, "the array's site is down: %s", o.err)
+		f.b.start()
+	})
+}
+
+func TestWhatAFailedRunHasLeftIsNoProduct(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		const line = "run --detach --name n --values x,y --unless-exists home:done/{value}/ -- sim v 1m %s"
+		id := f.a.do(alice, line, "fail=1")
+		for _, value := range []string{"x", "y"} {
+			f.a.do(alice, "cp %s home:done/%s/part", f.file("part", "half"), value)
+		}
+		f.a.await(alice, id, "FAILED")
+		f.a.await(alice, f.a.do(alice, line, ""), "COMPLETED")
+		assert.Empty(t, f.a.do(alice, line, ""))
+		assert.Equal(t, map[string]int{"x": 2, "y": 1}, f.processed("v"))
+	})
+}
+
+func TestOnlyNewFilesAreRunWhereverTheyComeFrom(t *testing.T) {
+	for name, runs := range map[string]string{
+		"a store": "--each home:raw/*.ms", "local files": "--each LAPTOP/*.ms --data LAPTOP/{stem}.ms:/more", "groups": "--each home:raw/*.ms --files-per-run 2",
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 1, func(t *testing.T, f *federation) {
+				f.observe(f.a, "p", "q", "r")
+				f.a.do(alice, "cp %s home:products/q.fits", f.path("q.ms"))
+				line := "run --detach --name n --unless-exists home:products/{stem}.fits --array %%1 " + strings.ReplaceAll(runs, "LAPTOP", f.path("")) + " -- sim new 1m"
+				id := f.a.do(alice, line)
+				assert.Empty(t, f.a.do(alice, line), "they are in an unfinished array")
+				f.a.await(alice, id, "COMPLETED")
+				var inputs []string
+				for _, s := range f.starts("new") {
+					inputs = slices.AppendSeq(inputs, maps.Keys(s.inputs))
+				}
+				assert.ElementsMatch(t, []string{"p.ms", "r.ms"}, inputs)
+
+				f.a.do(alice, "cp %s home:products/p.fits", f.path("p.ms"))
+				before := len(f.starts("new"))
+				f.a.await(alice, f.a.do(alice, "rerun --detach %s", id), "COMPLETED")
+				assert.Len(t, f.starts("new"), 2*before, "a rerun repeats what the array had")
+			})
+		})
+	}
+}
+
+func TestTwoSubmissionsAtOnceShareNoFile(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.observe(f.b, "p")
+		done := make(chan outcome)
+		for range 2 {
+			go func() { done <- f.a.try(alice, "%s --each home@b:raw/*.ms -- sim twice 1m", nightly) }()
+		}
+		one, other := <-done, <-done
+		require.Zero(t, one.status+other.status, one.err+other.err)
+		time.Sleep(5 * time.Minute)
+		assert.Len(t, f.starts("twice"), 1)
+	})
+}
+
+func TestPromise11AProductThatNamesNoRunIsRefused(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		earlier := f.a.submit(alice, "--values a,b -- sim earlier 1h")
+		for flags, want := range map[string]string{
+			"--values a,b --unless-exists home:done":                          "{value}",
+			"--values a,b --unless-exists home:{stem}":                        "{value}",
+			"--values a,b --unless-exists home:{value}-{index}":               "{index}",
+			"--values a,b --unless-exists home:{value}*":                      "wildcard",
+			"--values a,b --unless-exists done/{value}":                       "home:",
+			"--values a,b --unless-exists https://example.org/{value}":        "home",
+			"--values a,b --unless-exists nostore@a:{value}":                  "nostore",
+			"--array 1-2 --unless-exists home:{index}":                        "--values",
+			"--unless-exists home:x":                                          "--each",
+			fmt.Sprint("--unless-exists home:{value} --after-each ", earlier): "--after-each",
+		} {
+			o := f.a.try(alice, "run --detach --name n %s -- sim refused 1s", flags)
+			assert.NotZero(t, o.status, flags)
+			assert.Contains(t, o.err, want, flags)
+		}
+	})
+}

@@ -1,0 +1,160 @@
+package admission
+
+import (
+	"context"
+	"strconv"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/broker/sessions"
+	"starling/node/problem"
+	"starling/node/store"
+)
+
+// That a product exists doesn't say that it is whole: a directory arrives file by file, and a program that works at the site
+// writes in place. So the runs that were to make it count too.
+
+// runState is what has become of the newest run for a product.
+type runState int
+
+const (
+	runHasCompleted runState = iota + 1
+	runHasFailed
+	runIsUnfinished
+)
+
+// recentArrays is how many ended arrays of a name are looked at. A run that has failed is in the next array again.
+const recentArrays = 30
+
+// earlierRuns returns the state of each product that the user's arrays of the same name have had a run for.
+func (l *listing) earlierRuns(ctx context.Context, template ivoa.Location) (map[ivoa.Stored]runState, error) {
+	name := nameOf(l.request)
+	if name == "" {
+		l.warn("without --name, files that an unfinished array still has are run again")
+		return nil, nil
+	}
+	active := []ivoa.SessionPhase{ivoa.SessionAccepted, ivoa.SessionWaiting, ivoa.SessionPreparing, ivoa.SessionRunning, ivoa.SessionReleasing}
+	unfinished, missing, err := l.listJobs(ctx, sessions.SessionFilter{Name: name, Phases: active}, 0)
+	if err != nil {
+		return nil, err
+	}
+	if missing != "" {
+		l.warn("an unfinished array of this name may have been missed: %s", missing)
+	}
+	recent, _, err := l.listJobs(ctx, sessions.SessionFilter{Name: name}, recentArrays)
+	if err != nil {
+		return nil, err
+	}
+	for len(recent) > 0 && recent[len(recent)-1].Phase == ivoa.SessionCompleted { // it can only undo an older failure
+		recent = recent[:len(recent)-1]
+	}
+	states := map[ivoa.Stored]runState{}
+	for _, array := range unfinished {
+		if err := l.noteRuns(ctx, array, template, states); err != nil {
+			return nil, problem.New(problem.CodeUnavailable, "--unless-exists can't tell what the unfinished array %s has: %s", array.UUID(), problem.Reason(err))
+		}
+	}
+	for _, array := range recent {
+		if !store.Terminal(array.Phase) {
+			continue
+		}
+		if err := l.noteRuns(ctx, array, template, states); err != nil {
+			l.warn("what the failed runs of array %s have left may count as products: %s", array.UUID(), problem.Reason(err))
+		}
+	}
+	return states, nil
+}
+
+// listJobs returns the caller's newest jobs of a filter; all, if limit is 0. missing says which site's may be incomplete.
+func (l *listing) listJobs(ctx context.Context, filter sessions.SessionFilter, limit int) (jobs []*ivoa.Session, missing string, err error) {
+	filter.Owner = l.caller.User
+	for cursor, more := "", true; more; more = cursor != "" && (limit == 0 || len(jobs) < limit) {
+		size := runsPage
+		if limit > 0 {
+			size = limit - len(jobs)
+		}
+		page, err := l.svc.sessions.Sessions(ctx, l.caller, filter, cursor, size)
+		if err != nil {
+			return nil, "", err
+		}
+		for _, m := range page.Messages {
+			if m.Level == ivoa.LevelWarn {
+				missing = m.Text
+			}
+		}
+		jobs, cursor = append(jobs, page.Sessions...), page.Cursor
+	}
+	return jobs, missing, nil
+}
+
+// noteRuns adds the states of an array's products, where no newer array has said any.
+func (l *listing) noteRuns(ctx context.Context, listed *ivoa.Session, template ivoa.Location, states map[ivoa.Stored]runState) error {
+	id, err := identity.ParseUUID(listed.UUID())
+	if err != nil || listed.Array == nil || listed.Array.Single {
+		return err
+	}
+	request, err := l.svc.sessions.RequestAnywhere(ctx, l.caller, id)
+	if err != nil {
+		return err
+	}
+	timing := Wanted(request)
+	if timing == nil || timing.Each == nil && !timing.ByValue || store.Terminal(listed.Phase) && timing.UnlessExists.IsZero() {
+		return nil
+	}
+	indices, err := ivoa.ParseOwnIndices(timing.Indices)
+	if err != nil {
+		return err
+	}
+	byIndex, err := l.statesOfRuns(ctx, id, listed)
+	if err != nil {
+		return err
+	}
+	for n := range indices.Count {
+		from, to := n, n+1
+		if timing.Each != nil {
+			from, to = timing.ItemsOfRun(timing.Each, n)
+		}
+		state := max(runHasCompleted, byIndex[indices.At(n)])
+		for _, run := range ownValues(timing, from, to) {
+			product, invalid := productOf(template, run)
+			if invalid == nil && (states[product] == 0 || state == runIsUnfinished) {
+				states[product] = state
+			}
+		}
+	}
+	return nil
+}
+
+// statesOfRuns returns those of an array's runs that haven't completed, by their indices.
+func (l *listing) statesOfRuns(ctx context.Context, id identity.UUID, array *ivoa.Session) (states map[int]runState, err error) {
+	if array.Phase == ivoa.SessionCompleted {
+		return nil, nil
+	}
+	array, err = l.svc.sessions.Anywhere(ctx, l.caller, id) // lists leave out the active runs
+	if err != nil {
+		return nil, err
+	}
+	states = map[int]runState{}
+	note := func(list string, state runState) int {
+		indices, _ := ivoa.ParseOwnIndices(list) // none, if it is empty
+		for n := range indices.Count {
+			states[indices.At(n)] = state
+		}
+		return indices.Count
+	}
+	note(array.Array.GivenUp, runHasFailed)
+	switch a := array.Array; {
+	case store.Terminal(array.Phase):
+		note(a.Pending, runHasFailed)
+	case note(a.Pending, runIsUnfinished)+note(a.Active, runIsUnfinished) < int(a.Runs-a.Completed-a.Failed): // as the record has it, or it has just moved on
+		if timing, is := a.Timing.(*ivoa.ArrayTiming); is {
+			note(timing.Indices, runIsUnfinished)
+		}
+	}
+	failed, _, err := l.listJobs(ctx, sessions.SessionFilter{PartOf: id, Phases: []ivoa.SessionPhase{ivoa.SessionFailed, ivoa.SessionCancelled}}, 0)
+	for _, run := range failed {
+		index, _ := strconv.Atoi(run.Part) // an array names its runs by numbers
+		states[index] = runHasFailed
+	}
+	return states, err
+}

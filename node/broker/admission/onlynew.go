@@ -1,0 +1,200 @@
+package admission
+
+import (
+	"context"
+	"errors"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"starling/api/feature"
+	"starling/api/ivoa"
+	"starling/node/problem"
+	"starling/node/store"
+)
+
+// An array with ivoa.ArrayTiming.UnlessExists follows make's rule: it has no run for a file or a value whose product exists.
+
+// leavesOut is false for a rerun, which repeats the runs that its array had.
+func leavesOut(request *ivoa.ExecutionRequest) bool {
+	return !Wanted(request).UnlessExists.IsZero() && request.RerunOf == "" && Wanted(request).Retries == ""
+}
+
+// checkProduct refuses a product that wouldn't be the same for the same file in every array.
+func checkProduct(timing *ivoa.ArrayTiming, a *store.Array) error {
+	template := timing.UnlessExists.Unredacted()
+	at, isStored := timing.UnlessExists.Stored()
+	switch {
+	case len(timing.AfterEach) > 0 || a.Unlisted:
+		return errors.New("--unless-exists needs all files now, so it can't go with --after-each, or with files that are listed after other jobs")
+	case timing.Each == nil && !timing.ByValue:
+		return errors.New("--unless-exists leaves out files or values: add --each or --values")
+	case !isStored || timing.UnlessExists.HasOptions():
+		return errors.New("--unless-exists takes a place in a home or a store, such as home:products/{stem}.fits")
+	case ivoa.RunValues{Index: 1, File: "a/x"}.Fill(template, nil) != ivoa.RunValues{Index: 2, File: "b/x"}.Fill(template, nil):
+		return errors.New("--unless-exists can't have {index} or {file}, which differ from one array to the next: write {stem}, {name} or {value}")
+	case !timing.Varies(template) || timing.Each == nil && ivoa.NamesOneFile(template) || !timing.ByValue && ivoa.NamesValue(template):
+		return errors.New("--unless-exists must name each run's own product: write {stem} or {name} with --each, and {value} with --values")
+	case strings.ContainsAny(at.Path, "*?"):
+		return errors.New("--unless-exists names one product, and takes no wildcard")
+	case timing.Each != nil && !unlisted(timing) && timing.FilesPerRun > 0:
+		return errors.New("with filesPerRun, give the files as sources")
+	}
+	return nil
+}
+
+// leaveOutGiven checks the product, and leaves out of the values and files that the request itself lists. Others are left
+// out by newFiles.
+func (l *listing) leaveOutGiven(ctx context.Context, a *store.Array) error {
+	timing := Wanted(l.request)
+	if !leavesOut(l.request) {
+		return nil
+	}
+	if err := checkProduct(timing, a); err != nil {
+		return wrong("unlessExists", err)
+	}
+	if err := l.svc.Require(feature.Products, "--unless-exists"); err != nil || unlisted(timing) {
+		return err
+	}
+	runs := ownValues(timing, 0, len(timing.Values)+len(timing.Items().Each))
+	isNew, err := l.findNew(ctx, runs)
+	if err != nil {
+		return err
+	}
+	timing.Values = keep(timing.Values, isNew)
+	for _, in := range timing.AllInputs() {
+		in.Items = keep(in.Items, isNew)
+	}
+	atOnce := ""
+	if at := strings.IndexByte(timing.Indices, '%'); at >= 0 {
+		atOnce = timing.Indices[at:]
+	}
+	timing.Indices = "1-" + strconv.Itoa(len(keep(runs, isNew))) + atOnce
+	return nil
+}
+
+// newFiles returns those of the files that a listing has found which get a run.
+func (l *listing) newFiles(ctx context.Context, files []file) ([]file, error) {
+	if !leavesOut(l.request) {
+		return files, nil
+	}
+	runs := make([]ivoa.RunValues, len(files))
+	for i, f := range files {
+		runs[i].File = ivoa.ItemName(f.item)
+	}
+	isNew, err := l.findNew(ctx, runs)
+	return keep(files, isNew), err
+}
+
+// keep leaves a list of another length as it is, for checkInputs to refuse.
+func keep[T any](list []T, isKept []bool) (kept []T) {
+	if len(list) != len(isKept) {
+		return list
+	}
+	for i, element := range list {
+		if isKept[i] {
+			kept = append(kept, element)
+		}
+	}
+	return kept
+}
+
+// ownValues returns what a product is named by, for a range of an array's files or values.
+func ownValues(timing *ivoa.ArrayTiming, from, to int) (runs []ivoa.RunValues) {
+	for n := from; n < to; n++ {
+		values := timing.RunAt(n, 0)
+		if timing.Each != nil && n < len(timing.Each.Items) {
+			values.File = ivoa.ItemName(timing.Each.Items[n])
+		}
+		runs = append(runs, values)
+	}
+	return runs
+}
+
+// productOf returns a place without a slash at its end, since a file and a directory count alike.
+func productOf(template ivoa.Location, run ivoa.RunValues) (ivoa.Stored, error) {
+	location := run.FillLocation(template, escapeValue)
+	at, _ := location.Stored()
+	at.Path = strings.TrimSuffix(at.Path, "/")
+	return at, location.Err()
+}
+
+// findNew reports for each file or value whether it gets a run. The error says that none does, or that this can't be known.
+func (l *listing) findNew(ctx context.Context, runs []ivoa.RunValues) (isNew []bool, err error) {
+	template := Wanted(l.request).UnlessExists
+	products := make([]ivoa.Stored, len(runs))
+	for i, run := range runs {
+		products[i], err = productOf(template, run)
+		if err != nil {
+			return nil, problem.New(problem.CodeInvalid, "--unless-exists is no valid place for %.200q: %v", run.File+run.Value, err)
+		}
+	}
+	// In this order, a run that ends meanwhile is found in its array, or by its product.
+	earlier, err := l.earlierRuns(ctx, template)
+	if err != nil {
+		return nil, err
+	}
+	exists, err := l.existing(ctx, template, products)
+	if err != nil {
+		return nil, err
+	}
+	isNew = make([]bool, len(runs))
+	for i, product := range products {
+		switch {
+		case earlier[product] == runIsUnfinished:
+			l.leftOut.Unfinished++
+		case exists[product] && earlier[product] != runHasFailed:
+			l.leftOut.Done++
+		default:
+			isNew[i] = true
+		}
+	}
+	if !slices.Contains(isNew, true) {
+		return nil, &problem.Problem{Code: problem.CodeConflict, Detail: l.leftOut.Error(), LeftOut: &l.leftOut}
+	}
+	return isNew, nil
+}
+
+// existing finds the products with a few searches, however many there are. These begin at the top of the store, so that a
+// directory that is missing is no error, and a store that is missing is one.
+func (l *listing) existing(ctx context.Context, template ivoa.Location, products []ivoa.Stored) (map[ivoa.Stored]bool, error) {
+	at, _ := template.Stored()
+	fixed, top := strings.Split(at.Path, "/"), ivoa.Stored{Node: at.Node, Store: at.Store}
+	var searches []search
+	for _, product := range products {
+		if s := (search{top, patternFor(product.Path, fixed)}); !slices.Contains(searches, s) {
+			searches = append(searches, s)
+		}
+	}
+	exists := map[ivoa.Stored]bool{}
+	for _, outcome := range l.matchAll(ctx, searches, func(err error) bool { return err != nil }) {
+		if refused, is := errors.AsType[*problem.Problem](outcome.err); is {
+			return nil, problem.New(refused.Code, "--unless-exists can't tell which products exist: %s", problem.Reason(outcome.err))
+		}
+		if outcome.err != nil {
+			return nil, outcome.err
+		}
+		for _, found := range outcome.found {
+			found.Path = strings.Trim(found.Path, "/")
+			exists[found] = true
+		}
+	}
+	return exists, nil
+}
+
+// patternFor matches a path, and all others that have the same fixed names at the same depths.
+func patternFor(product string, fixed []string) string {
+	names := strings.Split(product, "/")
+	for i, name := range names {
+		switch {
+		case i < len(fixed) && name == fixed[i]:
+			names[i] = ivoa.QuotePattern(name)
+		case strings.HasPrefix(name, "."):
+			names[i] = ".*"
+		default:
+			names[i] = "*"
+		}
+	}
+	return path.Join(names...)
+}
