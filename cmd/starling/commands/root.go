@@ -8,7 +8,7 @@ import (
 
 	"starling/cmd/starling/files"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/grants"
+	"starling/cmd/starling/internal/spreadsheet"
 	"starling/cmd/starling/record"
 	"starling/cmd/starling/sessions"
 )
@@ -18,7 +18,7 @@ func Light(a *cli.App, args []string) *cobra.Command {
 	root := newRoot(a, typed(args))
 	root.CompletionOptions.DisableDefaultCmd = true // the whole program has it
 	cmd, _, err := root.Find(args)
-	if err != nil || cmd == root || cmd.Name() == "allocate" && slices.ContainsFunc(args, grants.IsWorkbook) {
+	if err != nil || cmd == root || cmd.Name() == "allocate" && slices.ContainsFunc(args, spreadsheet.IsWorkbook) {
 		return nil
 	}
 	return root

@@ -11,7 +11,7 @@ import (
 	"starling/accounting"
 	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/grants"
+	"starling/cmd/starling/internal/spreadsheet"
 	"starling/cmd/starling/internal/when"
 )
 
@@ -78,7 +78,7 @@ to that site, so you must be an accountant or operator of that site.`,
 			if o.lastDay.IsZero() && o.end.Equal(o.end.Truncate(24*time.Hour)) && o.end.Day() != 1 { // the first of a month is rarely meant as a last day
 				cli.Say(a.Err, "warning: it ends when %s begins; --last-day would include that day", o.end.Format(time.DateOnly))
 			}
-			if o.sheet != "" && !grants.IsWorkbook(args[0]) {
+			if o.sheet != "" && !spreadsheet.IsWorkbook(args[0]) {
 				return cli.Usage("--sheet is for an .xlsx file")
 			}
 			if len(args) == 1 {

@@ -22,6 +22,7 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/grants"
+	"starling/cmd/starling/internal/spreadsheet"
 )
 
 // isTable tells a file from an owner whose amount was forgotten.
@@ -87,7 +88,7 @@ func (o allocation) readTable(a *cli.App, cmd *cobra.Command, name string) (gran
 	if cmd.Flags().Changed("resource") {
 		options.Resource = o.resource
 	}
-	if grants.IsWorkbook(name) {
+	if spreadsheet.IsWorkbook(name) {
 		return grants.ReadWorkbook(in, o.sheet, options)
 	}
 	return grants.Read(in, options)

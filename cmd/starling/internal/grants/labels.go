@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 	"strings"
+
+	"starling/cmd/starling/internal/spreadsheet"
 )
 
 // labelColumns are the places of a title and an investigator; -1 where the table has none.
@@ -21,11 +23,11 @@ func (c labelColumns) exist() bool { return c.title >= 0 || c.investigator >= 0 
 var errNoLabels = errors.New(`it has no column "title", "PI" or "investigator" for --labels`)
 
 // labelIn returns a cell as one line.
-func labelIn(l line, index int) string {
+func labelIn(l spreadsheet.Line, index int) string {
 	if index < 0 {
 		return ""
 	}
-	return strings.Join(strings.Fields(l.at(index)), " ")
+	return strings.Join(strings.Fields(l.At(index)), " ")
 }
 
 // noteOnIgnored names the columns that aren't read, or is "".

@@ -7,6 +7,7 @@ import (
 	"golang.org/x/text/currency"
 
 	"starling/accounting"
+	"starling/cmd/starling/internal/spreadsheet"
 	"starling/federation/text"
 )
 
@@ -42,7 +43,7 @@ func unitOfFormat(cell, expected string) string {
 	if at := shownNumber().FindStringIndex(cell); at != nil {
 		cell = cell[:at[0]] + " " + cell[at[1]:]
 	}
-	unit := strings.TrimFunc(cell, func(r rune) bool { return isInvisible(r) || strings.ContainsRune("+-.,()", r) })
+	unit := strings.TrimFunc(cell, func(r rune) bool { return spreadsheet.IsInvisible(r) || strings.ContainsRune("+-.,()", r) })
 	known, err := currency.ParseISO(expected)
 	if err == nil && (unit == fmt.Sprint(currency.NarrowSymbol(known)) || unit == fmt.Sprint(currency.Symbol(known))) {
 		return expected
@@ -56,10 +57,10 @@ type numberStyle struct{ point, comma, partedByCommas bool }
 func (s sheet) numberStyle() (style numberStyle) {
 	for _, l := range s.lines {
 		for _, column := range s.amounts {
-			if l.numbers[column.index] != "" {
+			if l.Numbers[column.index] != "" {
 				continue
 			}
-			number, _ := splitUnit(l.at(column.index))
+			number, _ := splitUnit(l.At(column.index))
 			fitsPoint, fitsComma := withPoint().MatchString(number), withComma().MatchString(number)
 			style.point = style.point || fitsPoint && !fitsComma
 			style.comma = style.comma || fitsComma && !fitsPoint

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"starling/accounting"
+	"starling/cmd/starling/internal/spreadsheet"
 )
 
 // Table is what a file says.
@@ -49,7 +50,7 @@ type Options struct {
 
 // Read reads a table from CSV.
 func Read(in io.Reader, o Options) (Table, error) {
-	text, err := readText(in)
+	text, err := spreadsheet.ReadText(in)
 	if err != nil {
 		return Table{}, err
 	}
@@ -58,6 +59,25 @@ func Read(in io.Reader, o Options) (Table, error) {
 		return Table{}, err
 	}
 	return s.table(o)
+}
+
+// ReadWorkbook reads a table from a sheet of an .xlsx file. Without a name, only one sheet may be filled.
+func ReadWorkbook(in io.Reader, name string, o Options) (Table, error) {
+	lines, hidden, err := spreadsheet.ReadWorkbook(in, name)
+	if err != nil {
+		return Table{}, err
+	}
+	s, err := sheetOf(lines)
+	if err != nil {
+		return Table{}, err
+	}
+	t, err := s.table(o)
+	for _, l := range s.lines {
+		if _, isHidden := slices.BinarySearch(hidden, l.Number); isHidden {
+			t.Notes = append(t.Notes, fmt.Sprintf("line %d is hidden, and is read too", l.Number))
+		}
+	}
+	return t, err
 }
 
 func (s sheet) table(o Options) (Table, error) {
@@ -77,7 +97,7 @@ func (s sheet) table(o Options) (Table, error) {
 	for _, l := range s.lines {
 		rows, err := r.rowsOf(l)
 		if err != nil {
-			faults = append(faults, fmt.Errorf("line %d: %w", l.number, err))
+			faults = append(faults, fmt.Errorf("line %d: %w", l.Number, err))
 		}
 		t.Rows = append(t.Rows, rows...)
 	}
@@ -100,8 +120,8 @@ func (s sheet) notesOnQuotes() (notes []string) {
 		return s.separator != 0 && strings.ContainsRune(below, s.separator)
 	}
 	for _, l := range s.lines {
-		if len(notes) < maxFaults && slices.ContainsFunc(l.cells, holdsRows) {
-			notes = append(notes, fmt.Sprintf("line %d has a cell in quotes that may have taken in the rows below it", l.number))
+		if len(notes) < maxFaults && slices.ContainsFunc(l.Cells, holdsRows) {
+			notes = append(notes, fmt.Sprintf("line %d has a cell in quotes that may have taken in the rows below it", l.Number))
 		}
 	}
 	return notes
@@ -110,11 +130,11 @@ func (s sheet) notesOnQuotes() (notes []string) {
 // notesOnEmptyAmounts warns that an empty cell isn't 0, which is what a committee may mean by it.
 func (s sheet) notesOnEmptyAmounts() (notes []string) {
 	for _, column := range s.amounts {
-		empty := slices.DeleteFunc(slices.Clone(s.lines), func(l line) bool { return l.numbers[column.index] != "" || !isBlank(l.at(column.index)) })
+		empty := slices.DeleteFunc(slices.Clone(s.lines), func(l spreadsheet.Line) bool { return l.Numbers[column.index] != "" || !isBlank(l.At(column.index)) })
 		if len(empty) == 0 {
 			continue
 		}
-		where := fmt.Sprint("line ", empty[0].number)
+		where := fmt.Sprint("line ", empty[0].Number)
 		if len(empty) > 1 {
 			where += fmt.Sprintf(" and %d more", len(empty)-1)
 		}
@@ -127,13 +147,13 @@ func isBlank(amount string) bool { return amount == "" || amount == "-" }
 
 // removeSums takes out the sums, and what is said to remain just below one. It returns the numbers of those lines.
 func (s *sheet) removeSums() (numbers []int) {
-	var grants []line
+	var grants []spreadsheet.Line
 	isSum := false
 	for _, l := range s.lines {
 		owner := s.cell(l, ownerColumn)
 		isSum = isSumWord(owner) || isSum && isOneOf(owner, "remaining", "remainder", "balance", "available", "unallocated", "left")
 		if isSum {
-			numbers = append(numbers, l.number)
+			numbers = append(numbers, l.Number)
 		} else {
 			grants = append(grants, l)
 		}
@@ -159,15 +179,15 @@ type reader struct {
 	dates    dateOrder
 }
 
-func (r reader) rowsOf(l line) (rows []Row, err error) {
+func (r reader) rowsOf(l spreadsheet.Line) (rows []Row, err error) {
 	row, err := r.termsOf(l)
 	if err != nil {
 		return nil, err
 	}
 	for _, column := range r.amounts {
-		cell := l.at(column.index)
+		cell := l.At(column.index)
 		number, unit := splitUnit(cell)
-		switch typed := l.numbers[column.index]; {
+		switch typed := l.Numbers[column.index]; {
 		case typed != "":
 			row.Amount, err = numberStyle{point: true}.read(typed)
 			unit = unitOfFormat(cell, cmp.Or(column.unit, r.cell(l, unitColumn)))
@@ -192,13 +212,13 @@ func (r reader) rowsOf(l line) (rows []Row, err error) {
 }
 
 // termsOf reads all of a line but its amounts.
-func (r reader) termsOf(l line) (row Row, err error) {
-	row = Row{Line: l.number, Period: r.cell(l, periodColumn), Limit: accounting.Limit(strings.ToLower(r.cell(l, limitColumn)))}
+func (r reader) termsOf(l spreadsheet.Line) (row Row, err error) {
+	row = Row{Line: l.Number, Period: r.cell(l, periodColumn), Limit: accounting.Limit(strings.ToLower(r.cell(l, limitColumn)))}
 	if _, _, isSemester := accounting.Period(strings.ToUpper(row.Period)).Semester(); isSemester {
 		row.Period = strings.ToUpper(row.Period)
 	}
 	owner := r.cell(l, ownerColumn)
-	switch hasMore := len(l.cells) > len(r.names) && slices.ContainsFunc(l.cells[len(r.names):], isFilled); {
+	switch hasMore := len(l.Cells) > len(r.names) && slices.ContainsFunc(l.Cells[len(r.names):], isFilled); {
 	case hasMore && r.separator == 0:
 		return row, errors.New("it has more cells than there are columns; give each column a name")
 	case hasMore:
@@ -225,7 +245,7 @@ func (r reader) termsOf(l line) (row Row, err error) {
 }
 
 // exactly returns the times of an export, unless the days beside them were edited.
-func (r reader) exactly(l line, start, end time.Time) (time.Time, time.Time) {
+func (r reader) exactly(l spreadsheet.Line, start, end time.Time) (time.Time, time.Time) {
 	const day = 24 * time.Hour
 	exact, err := time.Parse(time.RFC3339, r.cell(l, exactStartColumn))
 	if err == nil && exact.Truncate(day).Equal(start) {

@@ -11,6 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/xuri/excelize/v2"
+
+	"starling/cmd/starling/internal/spreadsheet"
 )
 
 const firstSheet = "Sheet1"
@@ -132,13 +134,13 @@ func TestAWorkbookWithSeveralFilledSheetsNeedsAName(t *testing.T) {
 }
 
 func TestAWorkbookHasLimits(t *testing.T) {
-	_, err := ReadWorkbook(bytes.NewReader(make([]byte, maxBytes+1)), "", today)
+	_, err := ReadWorkbook(bytes.NewReader(make([]byte, spreadsheet.MaxBytes+1)), "", today)
 	assert.ErrorContains(t, err, "more than 8 MiB")
 	_, err = ReadWorkbook(strings.NewReader("proposal,core-hours\nA,5"), "", today)
 	assert.ErrorContains(t, err, "save it as .xlsx without a password, or as CSV")
 
 	w := newWorkbook(t, []any{"Proposal", "Core-hours"}, []any{"A", 1})
-	w.Pkg.Store("xl/media/padding", make([]byte, maxUnpackedBytes))
+	w.Pkg.Store("xl/media/padding", make([]byte, spreadsheet.MaxUnpackedBytes))
 	_, err = w.read("")
 	assert.ErrorContains(t, err, "more than 32 MiB when it is unpacked")
 }

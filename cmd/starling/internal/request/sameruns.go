@@ -17,7 +17,7 @@ import (
 var (
 	// indexVariable matches both variables, and plainIndex the placeholder where it isn't one of a shell.
 	indexVariable = text.Pattern(`\$(?:STARLING_ARRAY_INDEX|SLURM_ARRAY_TASK_ID)\b|\$\{(?:STARLING_ARRAY_INDEX|SLURM_ARRAY_TASK_ID)\}`)
-	plainIndex = text.Pattern(`(^|[^${])\{index\}`)
+	plainIndex    = text.Pattern(`(^|[^${])\{index\}`)
 )
 
 // IndexAdvice says what to do if the runs of an array get a placeholder for their index literally, or empty; "" if they don't.
@@ -86,7 +86,9 @@ func (w Wish) byValues(edit func(string) string) guess.Line {
 		return w.Line
 	}
 	all, _, _ := strings.Cut(indices.String(), "%")
-	namesOwn := func(word string) bool { return namesIndex(word) || strings.Contains(word, "STARLING_ARRAY_INDEX") || strings.Contains(word, "SLURM_ARRAY_TASK_ID") }
+	namesOwn := func(word string) bool {
+		return namesIndex(word) || strings.Contains(word, "STARLING_ARRAY_INDEX") || strings.Contains(word, "SLURM_ARRAY_TASK_ID")
+	}
 	edited := make([]string, len(w.Command))
 	for i, word := range w.Command {
 		edited[i] = edit(word)

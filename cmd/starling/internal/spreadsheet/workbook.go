@@ -1,6 +1,6 @@
 //go:build !client
 
-package grants
+package spreadsheet
 
 import (
 	"archive/zip"
@@ -20,7 +20,8 @@ import (
 )
 
 const (
-	maxUnpackedBytes = 32 << 20
+	// MaxUnpackedBytes bounds the parts of a workbook together.
+	MaxUnpackedBytes = 32 << 20
 	// maxColumns keeps a stray cell far to the right from costing memory for all cells before it.
 	maxColumns = 1000
 	// excelDigits is the precision with which spreadsheets show and compare numbers.
@@ -29,32 +30,25 @@ const (
 
 var errNoWorkbook = errors.New("it can't be read as a workbook; save it as .xlsx without a password, or as CSV")
 
-// ReadWorkbook reads a table from a sheet of an .xlsx file. Without a name, only one sheet may be filled.
-func ReadWorkbook(in io.Reader, name string, o Options) (Table, error) {
+// ReadWorkbook reads a sheet of an .xlsx file, and also returns the numbers of the lines that are hidden. Without a name, only
+// one sheet may be filled.
+func ReadWorkbook(in io.Reader, name string) (lines []Line, hidden []int, err error) {
 	w, err := openWorkbook(in)
 	if err != nil {
-		return Table{}, err
+		return nil, nil, err
 	}
 	defer w.Close()
 	w.sheet, err = w.choose(name)
-	if err != nil {
-		return Table{}, err
+	if err != nil || w.sheet == "" {
+		return nil, nil, err
 	}
-	lines, err := w.lines()
-	if err != nil {
-		return Table{}, err
-	}
-	s, err := sheetOf(lines)
-	if err != nil {
-		return Table{}, err
-	}
-	t, err := s.table(o)
-	for _, l := range s.lines {
-		if visible, _ := w.GetRowVisible(w.sheet, l.number); !visible {
-			t.Notes = append(t.Notes, fmt.Sprintf("line %d is hidden, and is read too", l.number))
+	lines, err = w.lines()
+	for _, l := range lines {
+		if visible, _ := w.GetRowVisible(w.sheet, l.Number); !visible {
+			hidden = append(hidden, l.Number)
 		}
 	}
-	return t, err
+	return lines, hidden, err
 }
 
 type workbook struct {
@@ -74,14 +68,14 @@ func openWorkbook(in io.Reader) (w workbook, err error) {
 	if err != nil {
 		return w, errNoWorkbook
 	}
-	room := uint64(maxUnpackedBytes)
+	room := uint64(MaxUnpackedBytes)
 	for _, part := range archive.File {
 		if part.UncompressedSize64 > room {
-			return w, fmt.Errorf("it has more than %d MiB when it is unpacked; save the sheet as CSV", maxUnpackedBytes>>20)
+			return w, fmt.Errorf("it has more than %d MiB when it is unpacked; save the sheet as CSV", MaxUnpackedBytes>>20)
 		}
 		room -= part.UncompressedSize64
 	}
-	w.File, err = excelize.OpenReader(bytes.NewReader(body), excelize.Options{UnzipSizeLimit: maxUnpackedBytes, UnzipXMLSizeLimit: maxUnpackedBytes})
+	w.File, err = excelize.OpenReader(bytes.NewReader(body), excelize.Options{UnzipSizeLimit: MaxUnpackedBytes, UnzipXMLSizeLimit: MaxUnpackedBytes})
 	if err != nil || w.SheetCount == 0 {
 		return w, errNoWorkbook
 	}
@@ -92,7 +86,7 @@ func openWorkbook(in io.Reader) (w workbook, err error) {
 	return w, cmp.Or(err, unread)
 }
 
-// choose returns the sheet with a name, or else the only one that is filled.
+// choose returns the sheet with a name, or else the only one that is filled; "" if none is.
 func (w workbook) choose(name string) (string, error) {
 	all := w.GetSheetList()
 	if name != "" {
@@ -103,7 +97,7 @@ func (w workbook) choose(name string) (string, error) {
 	}
 	switch filled := slices.DeleteFunc(all, w.isEmpty); len(filled) {
 	case 0:
-		return "", errNoHeader
+		return "", nil
 	case 1:
 		return filled[0], nil
 	default:
@@ -136,7 +130,7 @@ func (w workbook) isEmpty(sheet string) bool {
 }
 
 // lines returns the rows that have content.
-func (w workbook) lines() (lines []line, err error) {
+func (w workbook) lines() (lines []Line, err error) {
 	rows, err := w.Rows(w.sheet)
 	if err != nil {
 		return nil, err
@@ -150,11 +144,11 @@ func (w workbook) lines() (lines []line, err error) {
 		if len(cells) > maxColumns {
 			return nil, fmt.Errorf("line %d has more than %s columns; remove those that are unused", number, text.Grouped(maxColumns))
 		}
-		l, err := w.typed(line{number: number, cells: cells, numbers: map[int]string{}})
+		l, err := w.typed(Line{Number: number, Cells: cells, Numbers: map[int]string{}})
 		if err != nil {
 			return nil, err
 		}
-		if hasContent(l.cells) {
+		if HasContent(l.Cells) {
 			lines = append(lines, l)
 		}
 	}
@@ -162,10 +156,10 @@ func (w workbook) lines() (lines []line, err error) {
 }
 
 // typed adds to a line of texts, as the sheet shows them, what the types of its cells say.
-func (w workbook) typed(l line) (line, error) {
-	for i, shown := range l.cells {
-		at, _ := excelize.CoordinatesToCellName(i+1, l.number) // the sheet has it
-		l.cells[i] = strings.TrimFunc(shown, isInvisible)
+func (w workbook) typed(l Line) (Line, error) {
+	for i, shown := range l.Cells {
+		at, _ := excelize.CoordinatesToCellName(i+1, l.Number) // the sheet has it
+		l.Cells[i] = strings.TrimFunc(shown, IsInvisible)
 		kind, err := w.GetCellType(w.sheet, at)
 		if err != nil {
 			return l, err
@@ -177,15 +171,15 @@ func (w workbook) typed(l line) (line, error) {
 		value, err := strconv.ParseFloat(raw, 64)
 		switch formula, _ := w.GetCellFormula(w.sheet, at); {
 		case formula != "" && (raw == "" || raw == "0" && w.isUncomputed): // it mustn't pass for an empty cell, or withdraw a grant
-			l.cells[i] = "=" + formula
+			l.Cells[i], l.Unclear = "="+formula, append(l.Unclear, i)
 		case err != nil, shown == "", strings.Contains(shown, "%"):
 		case w.formatOf(at) == dateFormat:
-			l.cells[i] = w.dateOf(value, shown)
+			l.Cells[i] = w.dateOf(value, shown)
 		case w.formatOf(at) == durationFormat: // its value counts days, and [h] shows hours that pass for a number
-			l.cells[i] = shown + " (formatted as a time)"
+			l.Cells[i], l.Unclear = shown+" (formatted as a time)", append(l.Unclear, i)
 		default:
 			value, _ = strconv.ParseFloat(strconv.FormatFloat(value, 'g', excelDigits, 64), 64)
-			l.numbers[i] = strconv.FormatFloat(value, 'f', -1, 64)
+			l.Numbers[i] = strconv.FormatFloat(value, 'f', -1, 64)
 		}
 	}
 	return l, nil
@@ -237,17 +231,17 @@ func (w workbook) dateOf(serial float64, shown string) string {
 }
 
 // markMerged fills the cells that one above covers. They look filled, so they mustn't pass for empty ones.
-func (w workbook) markMerged(lines []line) error {
+func (w workbook) markMerged(lines []Line) error {
 	merged, err := w.GetMergeCells(w.sheet, true)
 	for _, m := range merged {
 		column, top, _ := excelize.CellNameToCoordinates(m.GetStartAxis()) // GetMergeCells has parsed both
 		_, bottom, _ := excelize.CellNameToCoordinates(m.GetEndAxis())
-		i, _ := slices.BinarySearchFunc(lines, top+1, func(l line, number int) int { return cmp.Compare(l.number, number) })
-		for ; i < len(lines) && lines[i].number <= bottom && column <= maxColumns; i++ {
+		i, _ := slices.BinarySearchFunc(lines, top+1, func(l Line, number int) int { return cmp.Compare(l.Number, number) })
+		for ; i < len(lines) && lines[i].Number <= bottom && column <= maxColumns; i++ {
 			l := &lines[i]
-			l.cells = append(l.cells, make([]string, max(0, column-len(l.cells)))...)
-			l.cells[column-1] = "(merged with the cell above)"
-			delete(l.numbers, column-1)
+			l.Cells = append(l.Cells, make([]string, max(0, column-len(l.Cells)))...)
+			l.Cells[column-1], l.Unclear = "(merged with the cell above)", append(l.Unclear, column-1)
+			delete(l.Numbers, column-1)
 		}
 	}
 	return err

@@ -1,6 +1,6 @@
 //go:build client
 
-package grants
+package spreadsheet
 
 import (
 	"errors"
@@ -8,6 +8,6 @@ import (
 )
 
 // ReadWorkbook is left to the whole program, since its library would slow the start of every command.
-func ReadWorkbook(io.Reader, string, Options) (Table, error) {
-	return Table{}, errors.New("only the program starling-node reads a workbook")
+func ReadWorkbook(io.Reader, string) ([]Line, []int, error) {
+	return nil, nil, errors.New("only the program starling-node reads a workbook")
 }
