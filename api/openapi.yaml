@@ -3094,6 +3094,11 @@ components:
           description: >-
             The place of each file's or value's product in a store, such as starling://uksrc/home/products/{stem}.fits. Those whose
             product exists get no run, nor do those that an unfinished array of the same name has. The others are numbered from 1.
+        columns:
+          type: array
+          maxItems: 200
+          items: {type: string}
+          description: "Make each of the values a row of a table, with tabs between its cells. {COLUMN} then stands for a run's cell."
         filesPerRun:
           type: integer
           minimum: 1

@@ -71,6 +71,7 @@ const (
 	RequiredGrants Feature = 10 // the sites can agree that a proposal's jobs need a grant
 	Investigators  Feature = 10 // a proposal is labelled with its investigator
 	Products       Feature = 10 // an array leaves out the files and values whose products exist
+	Tables         Feature = 10 // an array has a run for each row of a table
 	Installations  Feature = 10 // requirements with files, constraints, uv or conda, and --reinstall
 	NewCostLimits  Feature = 10 // change --max-cost
 )

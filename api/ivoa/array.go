@@ -66,6 +66,8 @@ type ArrayTiming struct {
 	// UnlessExists is the place in a store, with placeholders, of each file's or value's product. The node leaves out those
 	// whose product exists, and those that an unfinished array of the same name has. It numbers the others from 1.
 	UnlessExists Location `json:"unlessExists,omitzero"`
+	// Columns make each of the Values a row of a table, with tabs between its cells. {COLUMN} then stands for a run's cell.
+	Columns []string `json:"columns,omitempty"`
 }
 
 // Membership says that a session is part of another one. It is ours.

@@ -105,11 +105,15 @@ type RunValues struct {
 	Name string
 	// Value is "" if the array has no values.
 	Value string
+	// Row has the cells of the value by their columns, if the array has a table. These hide other placeholders of the same names.
+	Row map[string]string
 }
+
+const indexWord = `index(?::[0-9]{1,2}d?)?`
 
 // placeholder also matches ${name} and {{name}}, so that Fill can tell them from {name}.
 var placeholder = sync.OnceValue(func() *regexp.Regexp {
-	const word = `(?:index(?::[0-9]{1,2}d?)?|files?|name|stem|value)`
+	const word = `(?:` + indexWord + `|files?|name|stem|value)`
 	return regexp.MustCompile(`\{\{` + word + `\}\}|\$?\{` + word + `\}`)
 })
 
@@ -117,10 +121,24 @@ var placeholder = sync.OnceValue(func() *regexp.Regexp {
 // is, and {{name}} becomes {name}. Escape, unless it is nil, is applied to each value.
 func (v RunValues) Fill(text string, escape func(string) string) string {
 	name := cmp.Or(v.Name, v.File)
-	return placeholder().ReplaceAllStringFunc(text, func(found string) string {
+	pattern := placeholder()
+	if v.Row != nil {
+		pattern = rowPlaceholder()
+	}
+	if escape == nil {
+		escape = func(value string) string { return value }
+	}
+	return pattern.ReplaceAllStringFunc(text, func(found string) string {
 		word := strings.Trim(found, "{}")
 		isIndex := strings.HasPrefix(word, "index")
+		cell, isColumn := v.Row[word]
 		switch {
+		case v.Row != nil && strings.HasPrefix(found, "{{"):
+			return "{" + word + "}"
+		case isColumn:
+			return escape(cell)
+		case v.Row != nil && !placeholder().MatchString(found):
+			return found
 		case found[0] == '$', (word == "name" || word == "stem") && name == "", word == "file" && v.File == "", word == "files" && len(v.Files) == 0, word == "value" && v.Value == "":
 			return found
 		case found[1] == '{':
@@ -131,11 +149,7 @@ func (v RunValues) Fill(text string, escape func(string) string) string {
 			width, _ := strconv.Atoi(strings.Trim(word, "index:"))
 			return fmt.Sprintf("%0*d", width, v.Index)
 		}
-		value := map[string]string{"file": v.File, "name": path.Base(name), "stem": stem(path.Base(name)), "value": v.Value}[word]
-		if escape != nil {
-			return escape(value)
-		}
-		return value
+		return escape(map[string]string{"file": v.File, "name": path.Base(name), "stem": stem(path.Base(name)), "value": v.Value}[word])
 	})
 }
 

@@ -34,12 +34,12 @@ func NamesValue(text string) bool {
 
 // Varies reports whether a text has a placeholder that the runs of this array fill in.
 func (t *ArrayTiming) Varies(text string) bool {
-	return Varies(text, t.Each != nil) || t.ByValue && NamesValue(text)
+	return Varies(text, t.Each != nil) || t.ByValue && NamesValue(text) || t.NamesColumn(text)
 }
 
-// RunAt returns what the nth run, from 0, fills in for its index and its value.
+// RunAt returns what the nth run, from 0, fills in for its index, its value and its row.
 func (t *ArrayTiming) RunAt(n, index int) RunValues {
-	return RunValues{Index: index, Value: t.ValueAt(n)}
+	return RunValues{Index: index, Value: t.ValueAt(n), Row: rowOf(t.Columns, t.ValueAt(n))}
 }
 
 // ValueAt returns the value of the nth run, from 0; "" if it has none.

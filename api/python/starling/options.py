@@ -61,6 +61,8 @@ class Options(TypedDict, total=False):
     max_failures: int
     each: PathLike | Iterable[PathLike]
     files_per_run: int
+    table: PathLike
+    unless_exists: str
     values: str | Iterable[object]
     key: str
     after: Job | str | Iterable[Job | str]
@@ -112,8 +114,8 @@ HEADERS = {
     "proposal": ("Starling-Proposal", None),
 }
 AFTER_OFFERS = ("pick", "detach", "quiet", "verbose", "download", "sync")
-FOR_THE_PROGRAM = ("each", "files_per_run", "values", "key", "after_each", "requirements", "reinstall", "script_only", "stdin", "params",
-                   "engine", "resume", "notebook", "idle")
+FOR_THE_PROGRAM = ("each", "files_per_run", "values", "table", "unless_exists", "key", "after_each", "requirements", "reinstall",
+                   "script_only", "stdin", "params", "engine", "resume", "notebook", "idle")
 
 _REPEATABLE = ("attribute", "data", "output", "env", "notify", "notify_on", "array", "each", "values", "after", "after_any", "after_each",
                "site", "retry_on")

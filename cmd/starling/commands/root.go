@@ -18,10 +18,15 @@ func Light(a *cli.App, args []string) *cobra.Command {
 	root := newRoot(a, typed(args))
 	root.CompletionOptions.DisableDefaultCmd = true // the whole program has it
 	cmd, _, err := root.Find(args)
-	if err != nil || cmd == root || cmd.Name() == "allocate" && slices.ContainsFunc(args, spreadsheet.IsWorkbook) {
+	if err != nil || cmd == root || readsWorkbook(cmd, args) {
 		return nil
 	}
 	return root
+}
+
+// readsWorkbook may also be true for a job's own argument, which only costs time.
+func readsWorkbook(cmd *cobra.Command, args []string) bool {
+	return (cmd.Name() == "allocate" || cmd.Flags().Lookup("table") != nil) && slices.ContainsFunc(args, spreadsheet.IsWorkbook)
 }
 
 // typed is the command that a command line begins with; all, where it begins with something else.

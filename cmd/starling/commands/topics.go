@@ -28,7 +28,7 @@ var topics = []topic{
 	{"More resources", "storage=SIZE gpu-model=MODEL attribute=KEY=VALUE"},
 	{"Site, start and cost", "site=NAMES start=TIME priority=LEVEL max-cost=AMOUNT placement=RULE pick=OFFER"},
 	{"Input and results", "env=NAME=VALUE stdin script-only requirements=FILE reinstall output=DIR sync crate share"},
-	{"Arrays and dependencies", "array=INDICES values=LIST files-per-run=N unless-exists=PRODUCT max-failures=N after=JOBS after-any=JOBS after-each=ARRAYS fresh-workdir"},
+	{"Arrays and dependencies", "array=INDICES values=LIST table=FILE files-per-run=N unless-exists=PRODUCT max-failures=N after=JOBS after-any=JOBS after-each=ARRAYS fresh-workdir"},
 	{"Several machines", "machines=N mpi dask ranks=N"},
 	{"Restarts", "retries=N retry-on=STATUSES retry-with-more=N requeue no-restart key=TEXT"},
 	{"Request files and workflows", "file=FILE params=FILE engine=NAME resume=JOB print-request"},

@@ -25,6 +25,9 @@ func leavesOut(request *ivoa.ExecutionRequest) bool {
 func checkProduct(timing *ivoa.ArrayTiming, a *store.Array) error {
 	template := timing.UnlessExists.Unredacted()
 	at, isStored := timing.UnlessExists.Stored()
+	for _, column := range timing.Columns { // which may be called as any other placeholder
+		template = strings.ReplaceAll(template, "{"+column+"}", "{value}")
+	}
 	switch {
 	case len(timing.AfterEach) > 0 || a.Unlisted:
 		return errors.New("--unless-exists needs all files now, so it can't go with --after-each, or with files that are listed after other jobs")

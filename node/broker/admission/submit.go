@@ -361,6 +361,11 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 			return d, err
 		}
 	}
+	if len(timing.Columns) > 0 {
+		if err := cmp.Or(svc.Require(feature.Tables, "--table"), checkPlaceholders(request)); err != nil {
+			return d, err
+		}
+	}
 	if err := svc.readFollowed(ctx, caller, request, a); err != nil {
 		return d, err
 	}

@@ -14,6 +14,8 @@ import (
 func readValues(timing *ivoa.ArrayTiming) error {
 	timing.ByValue = len(timing.Values) > 0
 	switch {
+	case !timing.ByValue && len(timing.Columns) > 0:
+		return wrong("columns", errors.New("give the table's rows as values"))
 	case !timing.ByValue:
 		return nil
 	case (timing.Each != nil || len(timing.Sources) > 0) && len(timing.AfterEach) == 0:
@@ -34,7 +36,7 @@ func inheritValues(timing, before *ivoa.ArrayTiming) {
 	}
 	indices, _ := ivoa.ParseIndices(timing.Indices) // checkPairs has checked them
 	theirs, _ := ivoa.ParseIndices(before.Indices)
-	timing.ByValue = true
+	timing.ByValue, timing.Columns = true, before.Columns
 	for n := range min(indices.Count, ivoa.MaxItems) {
 		timing.Values = append(timing.Values, before.ValueAt(theirs.Position(indices.At(n))))
 	}
@@ -63,5 +65,5 @@ func checkValues(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 	if at >= 0 && slices.ContainsFunc(shellScriptsOf(request.Executable), ivoa.NamesValue) {
 		return errMisread("value", timing.Values[at], ivoa.ValueVariable)
 	}
-	return nil
+	return checkTable(request)
 }

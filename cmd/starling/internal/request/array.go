@@ -48,7 +48,7 @@ func (b *builder) array(w Wish) {
 	if t.FilesPerRun > 0 {
 		t.Kind = ivoa.KindGroupsTiming
 	}
-	if w.UnlessExists != "" {
+	if w.UnlessExists != "" || len(w.Columns) > 0 {
 		t.Kind = ivoa.KindProductsTiming
 	}
 	if w.Hold {
@@ -95,10 +95,11 @@ func (b *builder) values(w Wish) {
 	switch {
 	case len(w.Values) > 0 && len(w.Each) > 0:
 		b.wrong("--values", errors.New("an array has a run for each value or for each file, so leave out --each or --values"))
-	case len(w.Values) > 0 && namedPlaceholder(w) != "":
-		b.wrong("--values", fmt.Errorf("%s isn't replaced: a run has one value, {value}; for combinations, give a line for each with --values @FILE", namedPlaceholder(w)))
+	case len(w.Values) > 0 && len(w.Columns) == 0 && namedPlaceholder(w) != "":
+		b.wrong("--values", fmt.Errorf("%s isn't replaced: a run has one value, {value}; for several, use --table FILE", namedPlaceholder(w)))
 	case len(w.Values) > 0 && b.err == nil:
 		var err error
+		b.timing.Columns = w.Columns
 		b.timing.Values, b.timing.Indices, err = ivoa.ChooseItems(w.Values, b.timing.Indices)
 		if err != nil {
 			b.wrong("--array", fmt.Errorf("it picks among the values, which are numbered from 1 to %d", len(w.Values)))
@@ -163,8 +164,8 @@ func (b *builder) resultsOf(w Wish, flag, named string) (d ivoa.DataResource, jo
 // KeepPlaceholders unescapes the placeholders of a typed path in its location: the node looks for them as they were typed.
 func KeepPlaceholders(location, typed string) string {
 	for _, after := range strings.Split(typed, "{")[1:] {
-		if word, _, closed := strings.Cut(after, "}"); closed && (word == "value" || ivoa.Varies("{"+word+"}", true)) {
-			location = strings.ReplaceAll(location, "%7B"+word+"%7D", "{"+word+"}")
+		if word, _, closed := strings.Cut(after, "}"); closed && slices.Contains(ivoa.Placeholders("{"+word+"}"), word) {
+			location = strings.ReplaceAll(location, "%7B"+ivoa.EscapePath(word)+"%7D", "{"+word+"}")
 		}
 	}
 	return location

@@ -72,6 +72,8 @@ type Wish struct {
 	AfterEach  []string // likewise, of arrays that it follows run by run
 	Each       []string // files, each of which gets a run: patterns, directories, datasets, or @LIST
 	Values     []string // texts, each of which gets a run
+	// Columns make the Values the rows of a table.
+	Columns []string
 	// UnlessExists is the location of each run's product.
 	UnlessExists string
 	FilesPerRun  int     // of Each; 0: one, as {file}

@@ -75,14 +75,16 @@ func (b *builder) eachRemote(all sources, filesPerRun int) error {
 // ownLocal adds local files whose names have placeholders, if the text of --data names such.
 func (b *builder) ownLocal(w Wish, text string) bool {
 	template, at := splitMount(text)
-	byValue := len(w.Values) > 0 && ivoa.NamesValue(template)
+	byValue := len(w.Values) > 0 && ivoa.NamesValue(template) || b.timing.NamesColumn(template)
 	if !ivoa.Varies(template, true) && !byValue || exists(template) {
 		return false
 	}
 	d, _, _ := catalogued(text)
 	remote := d != nil || strings.HasPrefix(text, ivoa.ResultsPrefix) || isURL(text)
-	indexed := ivoa.RunValues{}.Fill(template, nil)
+	indexed := ivoa.RunValues{Row: b.timing.RunAt(0, 0).Row}.Fill(template, nil)
 	switch {
+	case remote && len(w.Columns)+len(w.AfterEach) > 0:
+		return false
 	case len(w.Each)+len(w.AfterEach) == 0 && ivoa.Varies(indexed, true):
 		b.wrong("--data", fmt.Errorf("%s: {file}, {name} and {stem} need --each", template))
 	case !w.IsArray():

@@ -56,7 +56,7 @@ var (
 // BracesAdvice says what to write for the {} of xargs and GNU parallel, if the runs of an array would all get that text.
 func (w Wish) BracesAdvice() string {
 	command := strings.Join(w.Command, " ")
-	if !w.IsArray() || !strings.Contains(command, "{}") || namesItsRun().MatchString(command) || usesBraces().MatchString(command) {
+	if !w.IsArray() || len(w.Columns) > 0 || !strings.Contains(command, "{}") || namesItsRun().MatchString(command) || usesBraces().MatchString(command) {
 		return ""
 	}
 	const problem = "{} in the command is not replaced, so all runs get that text"

@@ -23,6 +23,9 @@ const MaxBytes = 8 << 20
 // Separators are those that CSV is saved with, the most common first.
 const Separators = ",;\t|"
 
+// ErrSeveralSheets is for a workbook that is read without the name of a sheet.
+var ErrSeveralSheets = errors.New("it has several filled sheets")
+
 func readLimited(in io.Reader) ([]byte, error) {
 	body, err := io.ReadAll(io.LimitReader(in, MaxBytes+1))
 	if len(body) > MaxBytes {

@@ -101,7 +101,7 @@ func (w workbook) choose(name string) (string, error) {
 	case 1:
 		return filled[0], nil
 	default:
-		return "", fmt.Errorf("it has several filled sheets; add --sheet and one of %s", quoted(filled))
+		return "", fmt.Errorf("%w; add --sheet and one of %s", ErrSeveralSheets, quoted(filled))
 	}
 }
 

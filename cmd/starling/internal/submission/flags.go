@@ -82,6 +82,8 @@ func (q *Request) RunsFlags(cmd *cobra.Command) {
 	f.StringArrayVar(&q.Wish.Each, "each", nil, "run the command once per file: --each '*.fits'\n"+
 		"FILES is a quoted pattern, a directory, a dataset, or @LIST, where LIST is a file that lists the files. In your program's arguments, {file} stands for each run's file. The flag can be repeated")
 	f.Var(cli.Positive(&q.Wish.FilesPerRun), "files-per-run", "with --each, give each run up to N files that lie at one site. In your program's arguments, {files} stands for them (default: one file)")
+	f.StringVar(&q.table, "table", "", "run the command once per row of a CSV or .xlsx file: --table targets.csv\n"+
+		"The first line names the columns. In your program's arguments, {COLUMN} stands for each run's cell")
 	f.StringArrayVar(&q.values, "values", nil, "run the command once per value: --values COSMOS,GOODS-S\n"+
 		"LIST has texts and ranges such as 1..20, or is @FILE, with a value on each line. In your program's arguments, {value} stands for each run's value")
 }

@@ -51,6 +51,8 @@ type Request struct {
 	scriptRequeues bool
 	// sites, retryOn and values are options.Sites, options.RetryOn and Wish.Values as they were typed.
 	sites, retryOn, values []string
+	// table is the file that Wish.Values and Wish.Columns are read from.
+	table string
 	// requirements is the file that Wish.Software is read from.
 	requirements string
 	reinstall    bool
@@ -149,6 +151,9 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		q.Wish.Tell = func(what string) { cli.Say(a.Err, "%s", what) }
 		q.Wish.Warn = func(what string) { q.warn(a, "%s", what) }
 		q.warnOfValues(a.Getenv("HOME"))
+		if err := q.takeTable(cmd, a.Getenv("HOME")); err != nil {
+			return client.Request{}, cli.Usage("%s", q.located(fmt.Errorf("--table: %w", err)))
+		}
 		if err := q.takeRequirements(a.Getenv("HOME")); err != nil {
 			return client.Request{}, cli.Usage("%s", q.located(fmt.Errorf("--requirements: %w", err)))
 		}
@@ -208,7 +213,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			return client.Request{}, cli.Usage("--%s: %s is not a workflow", name, q.file)
 		}
 	}
-	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "script-only", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "files-per-run", "values", "unless-exists", "requirements", "max-failures", "after", "after-any", "after-each", "notebook", "idle", "stdin"} {
+	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "script-only", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "files-per-run", "values", "table", "unless-exists", "requirements", "max-failures", "after", "after-any", "after-each", "notebook", "idle", "stdin"} {
 		if cmd.Flags().Changed(name) {
 			return client.Request{}, cli.Usage("--%s can't be combined with -f %s", name, q.file)
 		}
@@ -418,7 +423,7 @@ func (q *Request) heeded(a *cli.App, s *ivoa.Session) error {
 		if is && (len(q.Wish.Values) > 0 && !timing.ByValue || q.Wish.FilesPerRun > 0 && timing.FilesPerRun == 0) {
 			return errTooOldForValues
 		}
-		if is && q.Wish.UnlessExists != "" && timing.UnlessExists.IsZero() {
+		if is && (q.Wish.UnlessExists != "" && timing.UnlessExists.IsZero() || len(timing.Columns) < len(q.Wish.Columns)) {
 			return errTooOldForProducts
 		}
 	}
