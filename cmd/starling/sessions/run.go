@@ -1,7 +1,6 @@
 package sessions
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -219,7 +218,7 @@ func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) err
 
 // printRemedy comes last, where the user looks first.
 func (r *run) printRemedy(ctx context.Context, a *cli.App, c *client.Client, job *ivoa.Session, failed bool) {
-	remedy := cmp.Or(r.Wish.IndexAdvice(), r.Wish.BracesAdvice())
+	remedy := r.Wish.SameRunsAdvice()
 	if remedy == "" && failed && len(r.Wish.Command) > 0 {
 		remedy = r.Wish.Remedy(lastErrors(ctx, c, job))
 	}

@@ -29,7 +29,7 @@ func (b *builder) array(w Wish) {
 	if w.Start != "" && !w.NotBefore && len(w.After)+len(w.AfterAny)+len(w.AfterEach) > 0 {
 		b.wrong("--start", errors.New("it can't be combined with --after, which starts the job when other jobs have completed"))
 	}
-	if advice := w.IndexAdvice(); advice != "" {
+	if advice := w.SameRunsAdvice(); advice != "" && b.err == nil { // an error may have a line of its own
 		b.hint("%s", advice)
 	}
 	if !w.fillsPlaceholders() && w.Array != "" && slices.ContainsFunc(w.Env, namesIndex) {

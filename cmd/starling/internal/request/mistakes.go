@@ -34,9 +34,6 @@ func (w *Wish) LikelyMistakes() (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("--output: %s will be a directory; without --output, the files that the\nprogram writes in its working directory are kept", out))
 		}
 	}
-	if advice := w.BracesAdvice(); advice != "" {
-		warnings = append(warnings, advice)
-	}
 	for _, input := range w.Data {
 		file, at := splitMount(input)
 		name, suffix, _ := strings.Cut(file, ":")

@@ -1,6 +1,7 @@
 package request
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,8 +21,11 @@ var (
 	plainIndex    = text.Pattern(`(^|[^${])\{index\}`)
 )
 
-// IndexAdvice says what to do if the runs of an array get a placeholder for their index literally, or empty; "" if they don't.
-func (w Wish) IndexAdvice() string {
+// SameRunsAdvice says what to do if the runs of an array all get a text that was meant as a placeholder; "" if they don't.
+func (w Wish) SameRunsAdvice() string { return cmp.Or(w.indexAdvice(), w.bracesAdvice()) }
+
+// indexAdvice says what to do if the runs of an array get a placeholder for their index literally, or empty; "" if they don't.
+func (w Wish) indexAdvice() string {
 	if w.Array == "" || w.fillsPlaceholders() {
 		return ""
 	}
@@ -53,8 +57,8 @@ var (
 	usesBraces = text.Pattern(`\b(?:find|xargs|parallel)\b|\.format\(`)
 )
 
-// BracesAdvice says what to write for the {} of xargs and GNU parallel, if the runs of an array would all get that text.
-func (w Wish) BracesAdvice() string {
+// bracesAdvice says what to write for the {} of xargs and GNU parallel, if the runs of an array would all get that text.
+func (w Wish) bracesAdvice() string {
 	command := strings.Join(w.Command, " ")
 	if !w.IsArray() || len(w.Columns) > 0 || !strings.Contains(command, "{}") || namesItsRun().MatchString(command) || usesBraces().MatchString(command) {
 		return ""
