@@ -43,6 +43,7 @@ const readersFiles = `
 	for f in main merge fit one two; do echo "print(5, file=open('fit.csv', 'w'))" >$f.py; done
 	echo astropy >requirements.txt
 	printf 'COSMOS\nNGC 1275\n' >fields.txt
+	printf 'name,ra,dec\nNGC 1275,49.95,+41:30:42\n' >targets.csv
 	mkdir images; for f in field0{1,2}.{fits,weight}; do echo $f >images/$f; done
 	printf 'name,flux\nM31,3.4\nM33,5.7\nM51,1.2\n' >sources.csv`
 

@@ -130,6 +130,11 @@ var rows = []row{
 		[ $(submit --key $$ -- true) = $array ] || fail "the key has made a second job"
 		refused FAILED starling wait $array; says '\[NGC 1275\]' starling logs $array; says '\[.\(id\)\]' starling logs $array
 		says 'retries 1 is used up' starling jobs -o json ${array}_2`},
+	{name: "rows of a table, and only those that are new", federated: true, script: `
+		printf 'name,ra\nNGC 1275,049.95\n' >t.csv
+		night() { submit --name n$$ --table t.csv --unless-exists "home:p$$/{name}" --output "ra=home:p$$/{name}" -- sh -c 'echo {ra} >ra'; }
+		starling wait $(night); says '^049.95$' starling cp "home:p$$/NGC 1275" -
+		[ -z "$(night)" ] || fail "a row with a product has got a run"`},
 	{name: "groups of files, and a directory without its slash", federated: true, script: `
 		mkdir raw; for i in 1 2 3; do echo $i >raw/$i; done; starling cp -r raw home@$SITE:grouped/
 		array=$(submit --each home@$SITE:grouped/raw --files-per-run 2 --data home@$SITE:grouped/raw:/all -- sh -c 'echo $(cat {files}) of $(ls /all/raw | wc -l)')

@@ -44,7 +44,7 @@ func TestFiveNightsProcessEachGoodObservationOnce(t *testing.T) {
 		f.a.await(alice, first.out, "FAILED")
 
 		f.observe(f.c, "n2")
-		second := night(f.a, "30m fail=1")
+		second := night(f.a, "4m fail=1")
 		assert.Contains(t, second.err, "left out: 2 whose product exists")
 		f.awaitStarts("night", 5)
 
@@ -164,4 +164,23 @@ func TestPromise11AProductThatNamesNoRunIsRefused(t *testing.T) {
 			assert.Contains(t, o.err, want, flags)
 		}
 	})
+}
+
+// checkOnlyNew submits overlapping rows at two sites, as a random run has left them.
+func (sc *scenario) checkOnlyNew() {
+	const line = "run --detach --name rows --table %s --unless-exists home@%s:done/{id} -- sim only-new 1m"
+	erin, home := user{User: "erin"}, pick(sc.dice, sc.up()...)
+	var arrays []string
+	for _, table := range []string{"id,ra\nx,1\ny,2", "id,ra\ny,2\nz,3"} {
+		o := pick(sc.dice, sc.up()...).try(erin, line, sc.file("rows.csv", table), home.name)
+		if strings.Contains(o.err, "finalise") { // the run has the log of an earlier release
+			return
+		}
+		require.Zero(sc.t, o.status, o.err)
+		arrays = append(arrays, o.out)
+	}
+	for _, id := range arrays {
+		home.await(erin, id, "COMPLETED")
+	}
+	assert.Equal(sc.t, map[string]int{"x\t1": 1, "y\t2": 1, "z\t3": 1}, sc.processed("only-new"))
 }

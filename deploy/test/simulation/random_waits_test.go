@@ -46,11 +46,12 @@ func (sc *scenario) checkAcceptedPrices(j *tightJob, history []accounting.Histor
 	}
 }
 
-// checkWaits provokes both faults on the sites as the run has left them. Chance alone seldom fills every site with pausing
+// checkWaits provokes both faults, and an overlap of two arrays, on the sites as the run has left them. Chance alone seldom fills every site with pausing
 // jobs, or drains a site during the one attempt that matters.
 func (sc *scenario) checkWaits() {
 	sc.checkPause()
 	sc.checkKeptPrice()
+	sc.checkOnlyNew()
 	sc.drain()
 }
 
