@@ -84,10 +84,28 @@ func readTable(in io.Reader, isWorkbook bool) (t table, err error) {
 	if len(hidden) > 0 {
 		t.notes = append(t.notes, fmt.Sprintf("hidden lines, such as line %d, get runs too", hidden[0]))
 	}
-	if at := slices.IndexFunc(lines, func(l spreadsheet.Line) bool { return strings.HasPrefix(l.At(0), "#") }); at >= 0 {
-		t.notes = append(t.notes, fmt.Sprintf("line %d begins with #, but has several cells, and gets a run", lines[at].Number))
-	}
+	t.noteOddLines(lines)
 	return t, ivoa.CheckColumns(t.columns)
+}
+
+var sumWord = text.Pattern(`(?i)^(?:(?:sub|grand )?totals?|sum):?$`)
+
+// noteOddLines names the lines that people add to a table for its readers. Any text is a valid cell, so these get runs.
+func (t *table) noteOddLines(lines []spreadsheet.Line) {
+	note := func(what string, is func(spreadsheet.Line) bool) {
+		if at := slices.IndexFunc(lines, is); at >= 0 {
+			t.notes = append(t.notes, fmt.Sprintf("line %d looks like %s, but gets a run", lines[at].Number, what))
+		}
+	}
+	note("a comment", func(l spreadsheet.Line) bool { return strings.HasPrefix(l.At(0), "#") })
+	note("a sum", func(l spreadsheet.Line) bool { return sumWord().MatchString(l.At(0)) })
+	note("units or a second heading", func(l spreadsheet.Line) bool {
+		return l.Number == lines[0].Number && len(lines) > 2 && !hasDigits(l) && !slices.ContainsFunc(lines[1:], func(other spreadsheet.Line) bool { return !hasDigits(other) })
+	})
+}
+
+func hasDigits(l spreadsheet.Line) bool {
+	return strings.ContainsFunc(strings.Join(l.Cells, ""), unicode.IsDigit)
 }
 
 // readSeparated takes the separator that divides the first line most often.

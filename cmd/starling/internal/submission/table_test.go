@@ -28,6 +28,16 @@ func TestATableIsTakenAsPeopleSaveIt(t *testing.T) {
 	assert.Equal(t, []string{"10.6,41.2"}, got.rows)
 }
 
+func TestALineForATablesReadersGetsAWarning(t *testing.T) {
+	for saved, want := range map[string]string{
+		"name,ra\n-,deg\na,1\nb,2\n": "line 2 looks like units", "name,ra\na,1\nTotal,1\n": "line 3 looks like a sum", "name,ra\n#a,1\n": "line 2 looks like a comment",
+	} {
+		got, err := readTable(strings.NewReader(saved), false)
+		require.NoError(t, err, saved)
+		assert.Contains(t, strings.Join(got.notes, ""), want)
+	}
+}
+
 func TestATableThatCouldMeanTwoThingsIsRefused(t *testing.T) {
 	for saved, want := range map[string]string{"": "names the columns", "a,b\n": "each run", "a,a\n1,2\n": "two columns", "a,b\n1\n": "line 2", "a,b\n1,2,3\n": "line 2"} {
 		_, err := readTable(strings.NewReader(saved), false)
