@@ -65,6 +65,7 @@ changes were not applied.`,
 			}
 			y := newSyncer(a, c)
 			y.failed, y.dryRun = failed, dryRun
+			y.printsChanges = a.ForPrograms()
 			return y.syncChain(cmd.Context(), jobs...)
 		},
 	}
@@ -121,6 +122,9 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 		return y.printPlan(ctx)
 	}
 	update, err := y.write(ctx, strings.Join(ids, " "))
+	if update != nil && y.printsChanges { // also after a conflict
+		err = errors.Join(err, y.writeDocument(update))
+	}
 	if err != nil {
 		return fmt.Errorf("%s is not up to date: %w", y.dir, err)
 	}

@@ -2,6 +2,7 @@ package sessions
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -45,7 +46,12 @@ status is 1 because the record is incomplete.`,
 			if err != nil {
 				return err
 			}
-			if _, err := a.Out.Write(metadata); err != nil {
+			if a.Output == cli.YAML {
+				err = a.WriteDocument(json.RawMessage(metadata))
+			} else {
+				_, err = a.Out.Write(metadata)
+			}
+			if err != nil {
 				return err
 			}
 			return tellGaps(a, summary)

@@ -26,7 +26,9 @@ type syncer struct {
 	client         *client.Client
 	dir            string
 	failed, dryRun bool // the flags
-	synced         func(job string) bool
+	// printsChanges is for `sync -o`. With `run --sync`, the document on standard output is the job's.
+	printsChanges bool
+	synced        func(job string) bool
 
 	merge      tree.Merge
 	results    map[string]*client.Results // by what the merge calls their jobs
@@ -41,10 +43,24 @@ func newSyncer(a *cli.App, c *client.Client) *syncer {
 	}
 }
 
-// plannedChange is a line of --dry-run.
+// plannedChange is a line of --dry-run, or an entry of the document of -o.
 type plannedChange struct {
 	Action tree.Action `json:"action"`
 	Path   string      `json:"path"`
+}
+
+func changesOf(update *tree.Update) []plannedChange {
+	plan := []plannedChange{}
+	for _, c := range update.Changes {
+		if c.Action != tree.Touch {
+			plan = append(plan, plannedChange{c.Action, tree.Printable(c.Path)})
+		}
+	}
+	return plan
+}
+
+func (y *syncer) writeDocument(update *tree.Update) error {
+	return y.app.WriteDocument(map[string]any{"directory": tree.Printable(y.dir), "changes": changesOf(update)})
 }
 
 func (y *syncer) printPlan(ctx context.Context) error {
@@ -57,16 +73,10 @@ func (y *syncer) printPlan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	plan := []plannedChange{}
-	for _, c := range update.Changes {
-		if c.Action != tree.Touch {
-			plan = append(plan, plannedChange{c.Action, tree.Printable(c.Path)})
-		}
-	}
 	if y.app.ForPrograms() {
-		return errors.Join(y.app.WriteDocument(map[string]any{"directory": tree.Printable(y.dir), "changes": plan}), update.Conflicts())
+		return errors.Join(y.writeDocument(update), update.Conflicts())
 	}
-	for _, c := range plan {
+	for _, c := range changesOf(update) {
 		fmt.Fprintf(y.app.Out, "%-9s %s\n", c.Action, display.Clean(c.Path))
 	}
 	cli.Say(y.app.Err, "a sync would make %s in %s", display.Many(len(update.Paths(tree.Create, tree.Replace, tree.Delete)), "change"), y.dir)

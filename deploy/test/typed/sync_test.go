@@ -70,3 +70,11 @@ func TestAScriptCanAskForASync(t *testing.T) {
 		{typed: `starling run --print-request --detach job.sh`, files: files, err: with("ignored with --detach")},
 	})
 }
+
+func TestPromise14SyncAndProvenanceHeedTheFormat(t *testing.T) {
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: steps + `last 'touch new' --name s$$; starling sync s$$ -o json; ls`, out: with(`"action": "create"`, `"path": "new"`, "}\nnew\n")},
+		{typed: steps + `last 'touch new' --sync -o json --after $(step 'touch old')`, out: without(`"changes"`)},
+		{typed: `starling run --name p$$ -- true; starling provenance p$$ -o yaml`, out: all(with("'@graph':\n"), without(`"@graph"`))},
+	})
+}
