@@ -45,6 +45,7 @@ case $release in
 	;;
 b1f9e99c)
 	edit deploy/test/typed/payer_test.go '\[y.N\]' ',+2c sc.await("money: 1")' # the question kept scripts waiting
+	edit deploy/test/typed/sitedirectory_test.go '1-2 -- cp in.csv out.csv' d # it failed, since the old out.csv was uploaded
 	guesses=deploy/test/typed/guesses_test.go
 	edit $guesses 'echo .SLURM_ARRAY_TASK_ID' d # it was empty, and is now set
 

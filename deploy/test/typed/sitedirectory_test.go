@@ -75,7 +75,7 @@ func TestPromise22WhoseFileACommandNamesIsDecidedAtTheStart(t *testing.T) {
 		{typed: atSite + `at --name p$$ -- cat x >&2; starling provenance p$$`, files: set, out: with("cat x")},
 		{typed: atSite + `at -- sed -i s/a/b/ fit.py`,
 			files: set, status: 1, err: all(with("--script-only"), without(":rw"))},
-		{typed: atSite + `at --array 1-2 -- cp in.csv out.csv`, files: set, status: 1, err: once("--script-only")},
+		{typed: atSite + `at --array 1-2 -- sed -i s/a/b/ fit.py`, files: set, status: 1, err: once("--script-only")},
 		{typed: atSite + `at --script-only -- sed -i s/a/b/ fit.py; printf '#!/bin/sh\ncp "$@"' > job.sh
 			at --script-only job.sh in.csv out.csv; starling cp $d/fit.py -; starling cp $d/out.csv -`,
 			files: set, out: exactly("b\nsite\n"), err: without("your local")},
@@ -97,5 +97,14 @@ func TestPromise14RunWarnsOfWhatADirectoryAtASiteDoesOtherwise(t *testing.T) {
 		{typed: linked + atSite + `starling run --workdir $d/w --each "$d/w/sets/*.ms" -- cat {file}/vis`,
 			files: set, status: 1, err: with("raw.ms, sets/b.ms", "will be broken", "--workdir home@")},
 		{typed: linked + atSite + `at -- cat w/raw.ms/vis`, files: set, out: exactly("1\n"), err: without("nowhere")},
+	})
+}
+
+func TestAnOldLocalFileIsNotTakenForTheTargetOfACopy(t *testing.T) {
+	set := map[string]string{"site/in.csv": "site\n", "out.csv": "old\n"}
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: atSite + `at -- cp in.csv out.csv && starling cp $d/out.csv -`, files: set, out: exactly("site\n"), err: without("out.csv")},
+		{typed: atSite + `at --script-only -- mv -f in.csv out.csv && starling cp $d/out.csv -`, files: set, out: exactly("site\n"), err: without("not uploaded")},
+		{typed: atSite + `at -- cp -vt . out.csv >&2 && starling cp $d/out.csv -`, files: set, out: exactly("old\n")},
 	})
 }

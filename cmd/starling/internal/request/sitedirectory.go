@@ -100,10 +100,31 @@ func localMentions(w Wish) []mention {
 	for _, name := range w.Reads { // the launcher opens these in the directory
 		all = append(all, mention{name: name, loose: true})
 	}
+	target := copyTarget(w.Command)
 	return slices.DeleteFunc(all, func(m mention) bool {
+		if m.word == target && isRegular(m.name) { // an old result, whose upload would be read-only
+			return true
+		}
 		isBelow := filepath.IsLocal(m.name) && filepath.Clean(m.name) != "."
 		return m.written || m.name == w.Script || !isBelow || !exists(m.name) || m.loose && !looksLikePath(m.name)
 	})
+}
+
+// copyTarget returns the index of the word that a cp or mv writes to, or -1.
+func copyTarget(command []string) int {
+	if len(command) < 3 || !slices.Contains([]string{"cp", "mv"}, path.Base(command[0])) {
+		return -1
+	}
+	target := -1
+	for i, word := range command {
+		switch isLong := strings.HasPrefix(word, "--"); {
+		case !strings.HasPrefix(word, "-"):
+			target = i
+		case strings.HasPrefix(word, "--t"), !isLong && strings.Contains(word, "t"): // with --target-directory, all files are read
+			return -1
+		}
+	}
+	return target
 }
 
 // uploadsThatGiveWay tells the node which of the local files are no scripts; nil if all are.
