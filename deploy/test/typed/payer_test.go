@@ -46,3 +46,17 @@ func TestPromise14AGlobalFlagWithoutEffectIsNamed(t *testing.T) {
 		await("timeout 600 starling wait", "--format has no effect on `starling logs`")
 	typedAt(t, []*site{granting}, []line{{typed: "starling backup copy --node http://127.0.0.1:1", status: 1, err: with("--node has no effect")}})
 }
+
+func TestAScriptNamesTheProposalInWhoseHomeItWorks(t *testing.T) {
+	member := memberOf("proposals/P-1,proposals/P-2")
+	const written = ` >&2 && starling ls --proposal P-2 proposal:w$$`
+	typedAt(t, []*site{granting}, []line{
+		{typed: member + `starling run --workdir proposal:w$$ job.sh` + written, files: job("#SBATCH --account=p-2\ntouch made"), out: with("made")},
+		{typed: member + `starling run --workdir proposal:w$$ job.sh` + written, files: job("#STARLING --proposal P-2\ntouch made"), out: with("made")},
+		{typed: member + `starling cp job.sh --proposal P-2 proposal:w$$/ && rm job.sh && STARLING_WORKDIR=proposal:w$$ starling sbatch -W -A P-2 job.sh` + written,
+			files: job("touch made"), out: with("made")},
+		{typed: member + `starling run --print-request --workdir proposal:w job.sh`, files: job("#SBATCH --account=P-2\ntrue"), out: with("/proposal/w/")},
+		{typed: member + `starling run --workdir proposal:w job.sh`, files: job("true"), status: 2, err: with("add --proposal NAME")},
+		{typed: member + `STARLING_WORKDIR=proposal:w starling sbatch there.sh`, status: 2, err: with("add --proposal NAME")},
+	})
+}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/request/sbatch"
@@ -34,7 +35,7 @@ func (q *Request) chooseSlurmPayer(ctx context.Context, a *cli.App, job sbatch.R
 	if named == "" && job.Account.Line > 0 {
 		named = a.Getenv("STARLING_PROPOSAL")
 	}
-	if account == "" || named != "" || q.Print {
+	if account == "" || named != "" || q.Print && q.site == nil {
 		return account != "" && strings.EqualFold(named, account), nil
 	}
 	c, err := a.Connect()
@@ -53,6 +54,21 @@ func (q *Request) chooseSlurmPayer(ctx context.Context, a *cli.App, job sbatch.R
 		a.ChargeTo(alike[0])
 	}
 	return a.Proposal != "", nil
+}
+
+// takeTypedAccount applies the --account of sbatch's command line before a script is fetched from a proposal's home.
+func (q *Request) takeTypedAccount(ctx context.Context, a *cli.App) error {
+	if q.site == nil || q.site.at.Store != ivoa.StoreProposal {
+		return nil
+	}
+	var typed sbatch.Result
+	for _, d := range q.sbatch {
+		if d.Name == "account" {
+			typed.Account = d
+		}
+	}
+	_, err := q.chooseSlurmPayer(ctx, a, typed)
+	return err
 }
 
 // printPayer tells a member of a proposal who pays, if she is at a terminal and hasn't typed it.

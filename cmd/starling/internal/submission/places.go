@@ -74,6 +74,9 @@ func (e *expander) location(ctx context.Context, flag, short string) (string, er
 	if err != nil {
 		return "", err
 	}
+	if p.Store == ivoa.StoreProposal && e.who.Proposal == "" {
+		return "", errNoPayer(flag, short)
+	}
 	scheme, rest, _ := strings.Cut(p.Location().Unredacted(), "://")
 	return scheme + "://" + strings.ReplaceAll(request.KeepPlaceholders(rest, short), ":/", "%3A/"), nil // nothing may look like a mount path
 }
@@ -98,9 +101,10 @@ func (e *expander) place(ctx context.Context, flag, short string) (place.Place, 
 			return p, fmt.Errorf("%s %s is at your own node, which is unreachable; for another site, write %s@SITE:PATH", flag, short, p.Store)
 		}
 	}
-	if p.Store == ivoa.StoreProposal && e.who.Proposal == "" {
-		return p, cli.Usage("%s %s: a job uses the home of the proposal that pays for it; add --proposal NAME", flag, short)
-	}
 	p.Node = cmp.Or(p.Node, e.own)
 	return p, nil
+}
+
+func errNoPayer(flag, short string) error {
+	return cli.Usage("%s %s: a job uses the home of the proposal that pays for it; add --proposal NAME", flag, short)
 }

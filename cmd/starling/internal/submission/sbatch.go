@@ -51,6 +51,9 @@ func (q *Request) AsSbatch(ctx context.Context, a *cli.App, cmd *cobra.Command, 
 	}
 	text, err := readScript(command[0])
 	if errors.Is(err, fs.ErrNotExist) {
+		if err := q.takeTypedAccount(ctx, a); err != nil {
+			return nil, err
+		}
 		if atSite, failed := q.readSiteScript(ctx, command[0]); atSite != "" || failed != nil {
 			text, err = atSite, failed
 		}

@@ -30,6 +30,7 @@ const workdirVariable = "STARLING_WORKDIR"
 type siteDirectory struct {
 	client *client.Client
 	at     ivoa.Stored
+	typed  string
 	// below is its subdirectory that stands for the current directory.
 	below string
 }
@@ -72,7 +73,7 @@ func (q *Request) findSiteDirectory(ctx context.Context, a *cli.App) error {
 	if ivoa.Varies(w.Workdir, true) || len(q.values) > 0 && ivoa.NamesValue(w.Workdir) {
 		return cli.Usage("--workdir can't contain placeholders, since all runs share it: change to a run's directory in the command")
 	}
-	q.site = new(siteDirectory)
+	q.site = &siteDirectory{typed: w.Workdir}
 	if q.site.client, err = a.Connect(); err != nil {
 		return err
 	}
@@ -86,6 +87,18 @@ func (q *Request) findSiteDirectory(ctx context.Context, a *cli.App) error {
 		Has: func(names ...string) (map[string]bool, error) { return q.site.has(ctx, names) },
 	}
 	return nil
+}
+
+// checkPayer refuses a proposal's home if no proposal pays. Call it late, since a job script may name the payer.
+func (d *siteDirectory) checkPayer(ctx context.Context) error {
+	if d == nil || d.at.Store != ivoa.StoreProposal {
+		return nil
+	}
+	who, err := d.client.Whoami(ctx)
+	if err == nil && who.Proposal == "" {
+		return errNoPayer("--workdir", d.typed)
+	}
+	return err
 }
 
 // parallelStats is how many names are looked up at a time: a shell may have expanded a pattern to thousands.
@@ -138,6 +151,9 @@ func (d *siteDirectory) file(name string) ivoa.Stored {
 func (q *Request) readSiteScript(ctx context.Context, name string) (string, error) {
 	if q.site == nil || !filepath.IsLocal(name) {
 		return "", nil
+	}
+	if err := q.site.checkPayer(ctx); err != nil {
+		return "", err
 	}
 	at := q.site.file(name)
 	f, err := q.site.client.Stat(ctx, at)

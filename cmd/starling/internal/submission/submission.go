@@ -94,6 +94,9 @@ func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (clien
 	if err := q.findSiteDirectory(cmd.Context(), a); err != nil {
 		return client.Request{}, err
 	}
+	if err := q.site.checkPayer(cmd.Context()); err != nil {
+		return client.Request{}, err
+	}
 	q.Wish.CutWritable()
 	if err := q.expandPlaces(cmd.Context(), a); err != nil {
 		return client.Request{}, err
