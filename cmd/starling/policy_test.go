@@ -80,3 +80,14 @@ func TestANodeIsAskedAboutItsPolicy(t *testing.T) {
 	assert.Contains(t, r.out, "user bob  sessions     3      1      3  over\n")
 	assert.NotContains(t, r.out, "\x1b")
 }
+
+func TestAScriptIsCheckedWithItsOptions(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, head := range []string{"#STARLING --for 3h --detach", "#SBATCH --time=3:00:00 --account=physics", "#SBATCH --time=3:00:00 --array=1-4"} {
+		require.NoError(t, os.WriteFile("job.sh", []byte("#!/bin/sh\n"+head+"\ntrue\n"), 0o755))
+		got := checked(t, "--as", "alice", "job.sh")
+		assert.Equal(t, 1, got.status, got.err)
+		assert.Contains(t, got.out, "alice may not run for 3 hours", head)
+		assert.Zero(t, checked(t, "--as", "alice", "--for", "1h", "job.sh").status, "the command line wins")
+	}
+}

@@ -64,7 +64,7 @@ func listFlags(set *pflag.FlagSet, names string, width int, details bool) string
 	for entry := range strings.FieldsSeq(names) {
 		name, value, _ := strings.Cut(entry, "=")
 		f := set.Lookup(name)
-		if f == nil {
+		if f == nil || f.Hidden {
 			continue
 		}
 		short := ""

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"starling/api/client"
 	"starling/api/ivoa"
@@ -39,7 +40,7 @@ type checking struct {
 func newPolicyCheck(a *cli.App) *cobra.Command {
 	q := &checking{}
 	cmd := &cobra.Command{
-		Use:   "check (-f FILE | [flags] -- COMMAND…)",
+		Use:   "check (-f FILE | [flags] SCRIPT | [flags] -- COMMAND…)",
 		Short: "Explain how the policy judges a request, rule by rule",
 		Long: `Explain how a site's policy judges a request, rule by rule. No offers are made.
 The exit status is 1 if the policy denies the request.
@@ -67,6 +68,7 @@ quota is already used.`,
 			return err
 		},
 	}
+	scriptFlags(&q.Request, cmd)
 	q.Flags(cmd)
 	f := cmd.Flags()
 	f.StringVar(&q.config, "config", "", "check the policy in this configuration file, without a node")
@@ -78,8 +80,27 @@ quota is already used.`,
 	return cmd
 }
 
+// scriptFlags declares the further flags of `run` that a script may set, and keeps them out of the help.
+func scriptFlags(q *submission.Request, cmd *cobra.Command) {
+	q.ArrayFlags(cmd)
+	f := cmd.Flags()
+	// These say what `run` does on this machine, so no policy sees them.
+	f.Bool("detach", false, "")
+	f.Bool("sync", false, "")
+	f.BoolP("quiet", "q", false, "")
+	f.String("download", "", "")
+	f.String("pick", "", "")
+	f.VisitAll(func(flag *pflag.Flag) { flag.Hidden = true })
+}
+
 // check has a node decide or, with --config, decides here.
 func (q *checking) check(ctx context.Context, a *cli.App, cmd *cobra.Command, command []string) (*wire.PolicyCheck, error) {
+	q.Offline = q.config != ""
+	q.ForOther = q.whom.User != ""
+	command, err := q.ReadFlags(a, cmd, command)
+	if err != nil {
+		return nil, err
+	}
 	req, err := q.Build(a, cmd, command)
 	if err != nil {
 		return nil, err

@@ -35,7 +35,7 @@ func (q *Request) chooseSlurmPayer(ctx context.Context, a *cli.App, job sbatch.R
 	if named == "" && job.Account.Line > 0 {
 		named = a.Getenv("STARLING_PROPOSAL")
 	}
-	if account == "" || named != "" || q.Print && q.site == nil {
+	if account == "" || named != "" || q.Offline || q.ForOther || q.Print && q.site == nil {
 		return account != "" && strings.EqualFold(named, account), nil
 	}
 	c, err := a.Connect()

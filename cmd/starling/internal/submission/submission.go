@@ -32,7 +32,10 @@ type Request struct {
 	Estimate bool
 	// EstimatesArrays sets Estimate if the request is for an array, which has no offers.
 	EstimatesArrays bool
-	file            string
+	// Offline and ForOther say that the request is only judged: without a node, or for another user. Whether a script's
+	// --account is one of the user's proposals is then unknown.
+	Offline, ForOther bool
+	file              string
 	// parameters is the file with those of a workflow.
 	parameters string
 	// defaultContainer is the image of those of its steps that name none.
@@ -177,6 +180,9 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		sender := newSender(a)
 		sender.Warn = q.Wish.Warn
 		q.Wish.Send, q.Wish.Stdin = sender.Send, q.Input.Of(a.In, command)
+		if q.Offline {
+			q.Wish.Send = pretendToSend
+		}
 		if q.stdin {
 			q.Wish.Stdin = a.In
 		}
@@ -242,6 +248,14 @@ func newSender(a *cli.App) *upload.Sender {
 	}
 }
 
+// pretendToSend makes up the locations of uploads, since a policy doesn't look into files.
+func pretendToSend(_ context.Context, parcels []upload.Parcel) (locations []ivoa.Location, _ error) {
+	for i, p := range parcels {
+		locations = append(locations, ivoa.SentFile{Node: "offline", SHA256: fmt.Sprintf("%064x", i), Name: p.Name}.Location())
+	}
+	return locations, nil
+}
+
 // findAfter finds the sessions that --after, --after-any and --after-each name.
 func (q *Request) findAfter(a *cli.App, ctx context.Context) (err error) {
 	for flag, jobs := range map[string][]string{"--after": q.Wish.After, "--after-any": q.Wish.AfterAny, "--after-each": q.Wish.AfterEach} {
@@ -297,8 +311,8 @@ func forgotten(command []string, meant bool) error {
 	return nil
 }
 
-// readFlags takes the flags that a job script sets, and returns the command that runs it.
-func (q *Request) readFlags(a *cli.App, cmd *cobra.Command, command []string) ([]string, error) {
+// ReadFlags takes the flags that a job script sets, and returns the command that runs it.
+func (q *Request) ReadFlags(a *cli.App, cmd *cobra.Command, command []string) ([]string, error) {
 	if err := q.checkQuoted(cmd, command); err != nil {
 		return nil, err
 	}
@@ -361,7 +375,7 @@ func (q *Request) unfit(err error) error {
 
 // Ask sends the request. With --print-request it prints it, and returns nil.
 func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, command []string) (*ivoa.OfferSet, error) {
-	command, err := q.readFlags(a, cmd, command)
+	command, err := q.ReadFlags(a, cmd, command)
 	if err != nil {
 		return nil, err
 	}
@@ -449,7 +463,7 @@ func (q *Request) heeded(a *cli.App, s *ivoa.Session) error {
 // the room that other people's open offers leave. With --print-request it prints the request,
 // and returns nil, as it does if nothing is new. What is accepted while Ctrl-C is pressed is cancelled.
 func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, command []string) (*ivoa.Session, error) {
-	command, err := q.readFlags(a, cmd, command)
+	command, err := q.ReadFlags(a, cmd, command)
 	if earlier := q.repeated(ctx, a); earlier != nil { // its script and its inputs may be gone by now
 		q.tellRepeated(a, earlier)
 		return earlier, nil
