@@ -204,3 +204,24 @@ func TestInitSetsWhoPaysAndAnInvitationPassesItOn(t *testing.T) {
 	assert.Equal(t, "only", joins.Auth.Payer)
 	assert.Equal(t, c.Auth.Managers, joins.Auth.Managers)
 }
+
+func TestInitTakesAURLWithAPathBehindAProxy(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "a")
+	at := func(url string, flags ...string) result {
+		return starling(t, "", append([]string{"init", "--dir", dir, "--name", "a", "--issuer", nobodyThere, "--url", url}, flags...)...)
+	}
+	assert.Contains(t, at("https://example.org/src/starling").err, "add --proxied")
+	for _, path := range []string{"/a;b", "/a/../b", "/a%2Fb", "/a//b", "/$host"} {
+		assert.Equal(t, 2, at("https://example.org"+path, "--proxied").status, path)
+	}
+	require.NoDirExists(t, dir)
+
+	got := at("https://example.org/src/v1.0/", "--proxied")
+	require.Zero(t, got.status, got.err)
+	assert.Equal(t, "https://example.org/src/v1.0", made(t, dir).URL)
+	proxy, err := os.ReadFile(filepath.Join(dir, "nginx.conf"))
+	require.NoError(t, err)
+	for _, want := range []string{"location /src/v1.0/ {", `"~^/src/v1\.0(/.*)$" $1;`, "proxy_pass http://starling$starling_uri;"} {
+		assert.Contains(t, string(proxy), want)
+	}
+}

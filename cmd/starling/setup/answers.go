@@ -10,6 +10,7 @@ import (
 
 	"starling/cmd/starling/internal/cli"
 	"starling/federation/identity"
+	"starling/federation/text"
 	"starling/node/config"
 	"starling/node/config/unit"
 )
@@ -34,6 +35,9 @@ const (
 	raftPort   = "7735"
 )
 
+// plainPath matches the paths that need no escapes in the configuration of a proxy.
+var plainPath = text.Pattern(`^(?:/\w[\w.-]*)*/*$`)
+
 // publicURL reads the URL of a node, as people type it: a host alone will do.
 func publicURL(text string) (*url.URL, error) {
 	if !strings.Contains(text, "://") {
@@ -41,12 +45,14 @@ func publicURL(text string) (*url.URL, error) {
 	}
 	u, err := url.Parse(text)
 	switch {
-	case err != nil || u.Host == "" || u.Scheme != "https" || strings.Trim(u.Path, "/")+u.RawQuery+u.Fragment != "" || u.User != nil:
+	case err != nil || u.Host == "" || u.Scheme != "https" || u.RawQuery+u.Fragment != "" || u.User != nil:
 		return nil, fmt.Errorf("%q is not the URL of a node; write it as https://broker.example.org", text)
 	case net.ParseIP(u.Hostname()) != nil && net.ParseIP(u.Hostname()).IsUnspecified():
 		return nil, fmt.Errorf("%s is no address by which anybody could reach the node", u.Hostname())
+	case !plainPath().MatchString(u.EscapedPath()):
+		return nil, fmt.Errorf("the path of %q may have only names of letters, digits, and - _ . within them, as https://example.org/starling has", text)
 	}
-	u.Path = ""
+	u.Path = strings.TrimRight(u.Path, "/")
 	return u, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	_ "embed"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -38,9 +39,23 @@ func (p *planned) nginx(s answers, at place) error {
 	text := strings.NewReplacer(
 		"broker.example.org", u.Hostname(), "443 ssl", cmp.Or(u.Port(), "443")+" ssl",
 		`"/etc/starling/tls.pem"`, strconv.Quote(certificate), `"/etc/starling/tls.key"`, strconv.Quote(key),
-	).Replace(nginxExample)
+	).Replace(nginxBelow(u.Path))
 	p.add(at.path(nginxFile), []byte(text), false, "")
 	return nil
+}
+
+// nginxBelow returns the example for a node below a path, which the proxy takes off. A path in proxy_pass would do that
+// too, but nginx would then decode the names of files.
+func nginxBelow(path string) string {
+	if path == "" {
+		return nginxExample
+	}
+	return strings.NewReplacer(
+		"upstream starling {", "map $request_uri $starling_uri {\n    \"~^"+regexp.QuoteMeta(path)+"(/.*)$\" $1;\n}\n\nupstream starling {",
+		"location / {", "location "+path+"/ {",
+		"# Without a path, so that", "# The request's own bytes after "+path+", so that",
+		"proxy_pass http://starling;", "proxy_pass http://starling$starling_uri;",
+	).Replace(nginxExample)
 }
 
 // tellProxy says how nginx gets its configuration.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"text/template"
 
+	"starling/cmd/starling/internal/cli"
 	"starling/node/config"
 )
 
@@ -92,6 +93,9 @@ func (s *site) addresses(a answers) error {
 	u, err := publicURL(a.url)
 	if err != nil {
 		return err
+	}
+	if u.Path != "" && !a.proxied {
+		return cli.Usage("--url: a node below the path %s needs a proxy in front of it; add --proxied", u.Path)
 	}
 	port := u.Port()
 	if port == "" {
