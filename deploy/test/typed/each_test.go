@@ -96,3 +96,14 @@ func TestRerun(t *testing.T) {
 		{typed: `id=$(starling run --detach -- sleep 60); starling rerun $id; s=$?; starling cancel $id; exit $s`, status: 1, err: with("wait until it has ended")},
 	})
 }
+
+func TestEachWarnsOfTheFilesOfAMeasurementSet(t *testing.T) {
+	set := map[string]string{"x.ms/table.dat": "1\n", "x.ms/table.f0": "2\n", "x2.ms/table.dat": "3\n"}
+	const advised = ` --detach -- echo {name} 2> said >&2; grep -q 'Measurement Set' said &&
+		id=$(eval "$(grep '^  starling run' said)") && starling wait $id >&2 && starling logs $id`
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: `starling cp -r x.ms x2.ms home:m$$/; starling run --each home:m$$/x.ms` + advised, files: set, out: all(once("x.ms"), without("table", "x2"))},
+		{typed: `starling run --each x.ms/:/sky` + advised, files: set, out: all(once("x.ms"), without("table", "x2"))},
+		{typed: `starling run --each '*.ms' --each 'x.ms/*' -- echo {name}`, files: set, err: without("Measurement Set")},
+	})
+}
