@@ -335,3 +335,21 @@ func TestALoginChoosesTheNodeAndFailsOverToItsAlternatesWithTLS(t *testing.T) {
 	require.Zero(t, p.run("logout").status)
 	assert.NotEqual(t, p.node.URL, p.NodeURL())
 }
+
+func TestLoginRemembersTheCAForItsNodeUntilLogout(t *testing.T) {
+	p := newPortal(t)
+	ca := p.env["STARLING_CA"]
+	delete(p.env, "STARLING_CA")
+	got := p.login("yes", "--ca", ca)
+	require.Zero(t, got.status, got.err)
+	require.NoError(t, os.Remove(ca))
+
+	p.advance(2 * time.Hour) // so that the issuer is asked, too
+	got = p.run("whoami")
+	require.Zero(t, got.status, got.err)
+	assert.Contains(t, p.run("whoami", "--node", p.other.URL).err, "a CA that this machine doesn't know")
+	p.App.Close()
+	require.Zero(t, p.login("yes").status, "a new login keeps it")
+	assert.Contains(t, p.run("logout").err, "and revoked")
+	assert.Contains(t, p.run("whoami").err, "a CA that this machine doesn't know")
+}

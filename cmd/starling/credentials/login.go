@@ -30,7 +30,8 @@ func NewLogin(a *cli.App) *cobra.Command {
 code. Open the address in any browser, enter the code and confirm.
 
 The login is stored in your configuration directory, in starling/logins (mode
-0600), and renews itself. Other commands then use this node without --node.
+0600), and renews itself. Other commands then use this node without --node,
+and trust the CA that you gave with --ca.
 If the node is unreachable, commands switch to one of its failover nodes, unless
 STARLING_FAILOVER is off.`,
 		Example: `  starling login --node https://broker.example.org
@@ -75,11 +76,18 @@ func logIn(a *cli.App, ctx context.Context, f loginFlags) error {
 	if err != nil {
 		return err
 	}
+	authorities, err := a.Authorities()
+	if err != nil {
+		return err
+	}
+	if authorities != nil {
+		c.Trust(authorities)
+	}
 	offer, resource, err := findOffer(ctx, issuers, c.Base, f)
 	if errors.Is(err, login.ErrNoIssuers) && f.issuer == "" {
 		if who, refused := c.Whoami(ctx); refused == nil && who.User != "" {
 			cli.Say(a.Err, "you need no login at %s: it already knows you as %s", display.Clean(cmp.Or(who.Node, origin)), display.Clean(who.User))
-			return logins.SetDefault(login.NewDefault(c.Base, who.Alternates))
+			return errors.Join(rememberCA(a, logins, origin), logins.SetDefault(login.NewDefault(c.Base, who.Alternates)))
 		}
 	}
 	if err != nil {
@@ -109,6 +117,9 @@ func logIn(a *cli.App, ctx context.Context, f loginFlags) error {
 	}); err != nil {
 		return err
 	}
+	if err := rememberCA(a, logins, origin); err != nil {
+		return err
+	}
 	// Whether it is any good, the node says.
 	found, err := a.Connect()
 	if err != nil {
@@ -130,6 +141,15 @@ func logIn(a *cli.App, ctx context.Context, f loginFlags) error {
 		cli.Say(a.Err, "the login expires at %s: this issuer doesn't renew logins", display.Instant(token.Expires, a.Now()))
 	}
 	return nil
+}
+
+// rememberCA also takes that of STARLING_CA, which cron won't set. If none is given, an earlier login's stays.
+func rememberCA(a *cli.App, logins login.Store, origin string) error {
+	certificates, err := a.CA()
+	if err != nil || len(certificates) == 0 {
+		return err
+	}
+	return logins.KeepCA(origin, certificates)
 }
 
 // findOffer finds where to log in, and for which resource: what the node says, or

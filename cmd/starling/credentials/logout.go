@@ -27,7 +27,7 @@ unfinished jobs. If a job needs you to log in again, the job's messages tell you
 	}
 }
 
-func logOut(a *cli.App, ctx context.Context) error {
+func logOut(a *cli.App, ctx context.Context) (err error) {
 	origin, err := login.Origin(a.NodeURL())
 	if err != nil {
 		return cli.Usage("--node: %v", err)
@@ -39,6 +39,7 @@ func logOut(a *cli.App, ctx context.Context) error {
 	if err := logins.ForgetDefault(origin); err != nil {
 		return err
 	}
+	defer func() { err = errors.Join(err, logins.ForgetCA(origin)) }() // revoking still needs it
 	kept, err := logins.Find(origin)
 	if errors.Is(err, login.ErrNone) {
 		if a.ForPrograms() {

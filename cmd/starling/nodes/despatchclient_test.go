@@ -36,7 +36,7 @@ func readAgain(t *testing.T, refusal int) {
 	defer node.Close()
 	path := filepath.Join(t.TempDir(), "token")
 	require.NoError(t, os.WriteFile(path, []byte("old\n"), 0o600))
-	a, cmd := &cli.App{Getenv: func(string) string { return "" }}, &cobra.Command{}
+	a, cmd := &cli.App{Getenv: func(string) string { return "" }, ConfigDir: func() (string, error) { return t.TempDir(), nil }}, &cobra.Command{}
 	a.Flags(cmd)
 	require.NoError(t, cmd.ParseFlags([]string{"--node", node.URL, "--token-file", path}))
 	client, err := despatchClient(a, slog.New(slog.DiscardHandler))

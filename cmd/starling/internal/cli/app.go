@@ -103,7 +103,7 @@ func (a *App) Flags(root *cobra.Command) {
 	flags.StringVar(&a.Token, "token", "", "bearer token (STARLING_TOKEN; default: your login)")
 	flags.StringVar(&a.tokenFile, "token-file", "", "file that contains the token, with permissions 0600; you may replace the token in the file while starling runs")
 	flags.StringVar(&a.Proposal, "proposal", "", "the proposal that pays for your jobs (STARLING_PROPOSAL; default: see starling whoami). The flag also selects whose jobs and costs are listed")
-	flags.StringVar(&a.ca, "ca", "", "PEM file of an additional CA to trust, for nodes and login services (STARLING_CA)")
+	flags.StringVar(&a.ca, "ca", "", "PEM file of an additional CA to trust, for nodes and login services (STARLING_CA; default: the one that you logged in with)")
 	flags.DurationVar(&a.Timeout, "timeout", defaultTimeout, "how long to wait for the node to answer; this is not a job's time limit")
 	flags.StringVarP(&a.Output, "format", "o", "", "output format: table, json or yaml; also csv for jobs, budgets, charges, statement, report, history and audit, and jsonl for history and audit")
 	_ = root.MarkPersistentFlagFilename("ca", "pem", "crt")
@@ -221,10 +221,13 @@ func (a *App) Connect() (*client.Client, error) {
 	return c, nil
 }
 
-// Authorities are the CAs to be believed of nodes and issuers: the machine's and that of --ca;
-// nil for the machine's alone.
+// Authorities are the CAs to be believed of nodes and issuers: the machine's, and that of --ca or else of the node's
+// login; nil for the machine's alone.
 func (a *App) Authorities() (*x509.CertPool, error) {
 	path := cmp.Or(a.ca, a.Getenv("STARLING_CA"))
+	if path == "" {
+		path = a.loginCA()
+	}
 	if path == "" {
 		return nil, nil
 	}
@@ -233,6 +236,19 @@ func (a *App) Authorities() (*x509.CertPool, error) {
 		return nil, Usage("--ca: %v", err)
 	}
 	return pool, nil
+}
+
+// loginCA is the file of the CA that the login for the user's own node has remembered, or "".
+func (a *App) loginCA() string {
+	origin, err := login.Origin(a.NodeURL())
+	if err != nil { // Connect reports it
+		return ""
+	}
+	logins, err := a.Logins()
+	if err != nil { // without a home directory, nobody has logged in
+		return ""
+	}
+	return logins.CA(origin)
 }
 
 // CA is the further CA of --ca, in PEM; nothing where there is none.
