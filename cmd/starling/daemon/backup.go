@@ -50,6 +50,9 @@ func MakeBackup(ctx context.Context, data, to string, record bool) (b Backup, er
 	if _, err := os.Stat(SessionsPath(data)); err != nil {
 		return b, fmt.Errorf("%s has no node's data; give the node's data directory with --data DIR: %w", data, err)
 	}
+	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil { // the node's account must reach a backup that root has made
+		return b, err
+	}
 	part := to + ".part"
 	marker := filepath.Join(part, unfinishedMarker)
 	if _, err := os.Lstat(marker); err == nil {

@@ -129,3 +129,15 @@ func TestABackupDeletesOnlyItsOwnPartialCopy(t *testing.T) {
 	assert.NoDirExists(t, backup+"/thesis")
 	assert.NoFileExists(t, backup+"/.unfinished-backup")
 }
+
+func TestABackupMakesTheDirectoriesAboveIt(t *testing.T) {
+	data, backup := t.TempDir(), filepath.Join(t.TempDir(), "backups", "starling", "monday")
+	db, err := bbolt.Open(SessionsPath(data), 0o600, nil)
+	require.NoError(t, err)
+	require.NoError(t, db.Close())
+	_, err = MakeBackup(t.Context(), data, backup, false)
+	require.NoError(t, err)
+	info, err := os.Stat(backup)
+	require.NoError(t, err)
+	assert.Equal(t, os.FileMode(0o700), info.Mode().Perm(), "it has users' secrets")
+}
