@@ -6,6 +6,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/space"
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
@@ -173,7 +174,7 @@ func (b *Broker) sweepHomes(ctx context.Context, now time.Time) {
 		return found
 	}
 	if err := b.Stores.Sweep(ctx, now, live); err != nil && ctx.Err() == nil {
-		b.site.Log.Error("old files in users' homes can't be removed", "error", err)
+		b.site.Log.Log(ctx, space.LevelOf(err), "old files in users' homes can't be removed", "error", err)
 	}
 }
 

@@ -8,6 +8,7 @@ package space
 
 import (
 	"context"
+	"log/slog"
 	"maps"
 	"slices"
 	"sync"
@@ -136,11 +137,11 @@ func (svc *Service) count(ctx context.Context, _ struct{}) error {
 	}
 	logged := svc.incomplete.Swap(unreachable) && unreachable
 	if err != nil && ctx.Err() == nil && !logged {
-		svc.Log.Error("the results on the disks can't be counted", "error", err)
+		svc.Log.Log(ctx, LevelOf(err), "the results on the disks can't be counted", "error", err)
 	}
 	svc.MeasureSoon()
 	if err := svc.keepNeeded(ctx); err != nil && ctx.Err() == nil && !logged {
-		svc.Log.Error("results that jobs need may expire", "error", err)
+		svc.Log.Log(ctx, LevelOf(err), "results that jobs need may expire", "error", err)
 	}
 	select {
 	case <-svc.counted:
@@ -148,6 +149,15 @@ func (svc *Service) count(ctx context.Context, _ struct{}) error {
 		close(svc.counted)
 	}
 	return nil
+}
+
+// LevelOf is the log level for a chore that has failed on a disk. The shared directory is out of reach at every start at
+// which the executor comes second. The chore is repeated, and /readyz reports an outage that lasts.
+func LevelOf(err error) slog.Level {
+	if problem.Is(err, problem.CodeUnavailable) {
+		return slog.LevelWarn
+	}
+	return slog.LevelError
 }
 
 // shortestRetention is how soon results may expire, as far as this node knows. No configuration has less than a minute.
