@@ -2,6 +2,7 @@ package offers
 
 import (
 	"slices"
+	"strconv"
 
 	"starling/api/ivoa"
 	"starling/federation/text"
@@ -43,9 +44,9 @@ func (at search) roomRemarks(s *store.Session, e *booking.Executor) (list []ivoa
 	}
 	need := at.svc.booking.Space.NeedOf(at.tx, s)
 	o := at.svc.booking.RoomAt(at.tx, e, need)
-	if isAskedFor := need.Booked > need.Unasked+need.Inputs; o.Partial && (isAskedFor || !at.Estimate) {
-		say(ivoa.LevelWarn, ivoa.MessageRoom, "{site} has less room for results than the job requests: it guarantees {promise}, and you have {left} left there",
-			"promise", text.Bytes(float64(o.Promise)), "left", text.Bytes(float64(max(o.Share-o.Kept, 0))))
+	if o.Partial && (askedFor(need) > 0 || !at.Estimate) {
+		template, pairs := lackOfRoom(need, o)
+		say(ivoa.LevelWarn, ivoa.MessageRoom, template, pairs...)
 	}
 	if o.Fits() {
 		return list
@@ -59,4 +60,17 @@ func (at search) roomRemarks(s *store.Session, e *booking.Executor) (list []ivoa
 	}
 	say(ivoa.LevelInfo, store.MessageExpected, "the start at {site} is an estimate, since the site is low on space for results")
 	return list
+}
+
+// askedFor is the storage in GiB that a job's user has chosen herself.
+func askedFor(need space.Need) int64 { return need.Booked - need.Unasked - need.Inputs }
+
+// lackOfRoom words the warning for a job that is promised only a part of its storage.
+func lackOfRoom(need space.Need, o space.Outlook) (template string, pairs []string) {
+	const room = ": it guarantees {promise}, and you have {left} left there"
+	pairs = []string{"promise", text.Bytes(float64(o.Promise)), "left", text.Bytes(float64(max(o.Share-o.Kept, 0)))}
+	if asked := askedFor(need); asked > 0 {
+		return "{site} has less room for results than the job requests ({size} GiB of --storage)" + room, append(pairs, "size", strconv.FormatInt(asked, 10))
+	}
+	return "{site} may lack room for the job's {size} GiB of inputs" + room + "; choose another site with --site", append(pairs, "size", strconv.FormatInt(need.Inputs, 10))
 }
