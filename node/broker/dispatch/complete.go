@@ -234,7 +234,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 			store.Fire(s, store.EventRetry, now)
 		} else {
 			if c.Failure != nil {
-				s.Messages = store.AppendMessage(s.Messages, store.AttemptMessage(s, levelOf(s, c), reasonOf(c), now))
+				s.Messages = store.AppendMessage(s.Messages, lastMessage(s, c, now))
 			}
 			a.endSession(s, c, now)
 			if s.Delivery != nil {
@@ -339,6 +339,20 @@ func fail(s *store.Session, now scheduling.Instant) {
 	if !store.DeliverFailed(s, now) {
 		booking.EndExecution(s, ivoa.SessionFailed, now)
 	}
+}
+
+// lastMessage tells of the failure of a job's last attempt. An attempt that was stopped by a cancel hasn't failed, and the
+// owner needs a warning only of somebody else's cancel.
+func lastMessage(s *store.Session, c despatch.Completion, now scheduling.Instant) ivoa.Message {
+	_, by, found := strings.Cut(c.Failure.Message, "cancelled by ")
+	if s.Phase != ivoa.SessionCancelled || c.Failure.Code != codeStopped || !found {
+		return store.AttemptMessage(s, levelOf(s, c), reasonOf(c), now)
+	}
+	level := ivoa.LevelWarn
+	if by == string(s.Owners.User.ID) {
+		level = ivoa.LevelInfo
+	}
+	return store.AttemptMessage(s, level, "was cancelled by "+by, now)
 }
 
 // reasonOf says in a line why an attempt didn't come to its end.
