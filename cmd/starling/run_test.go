@@ -259,3 +259,14 @@ func TestOffersThatAnOlderNodeHoldsForAnEstimateAreRejected(t *testing.T) {
 		assert.Equal(t, ivoa.SessionRejected, n.sessions[id].Phase)
 	}
 }
+
+func TestATerminalIsToldInWordsWhatAJobHasOccupied(t *testing.T) {
+	n := newFakeNode(t).offering()
+	n.phases = wholeLife
+	n.history = strings.Replace(attempt, `"resources": [`, `"resources": [{"name": "memory-gib-seconds", "amount": "5400", "unit": "s"}, `, 1)
+	a, _, errs := testApp(t, n.URL)
+	a.ErrWidth = 80
+	require.Zero(t, execute(t.Context(), a, []string{"run", "--verbose", "--", "true"}), errs.String())
+	assert.Regexp(t, `occupied +(6 core-seconds, )?1.5 GiB-hours of memory`, errs.String())
+	assert.NotContains(t, errs.String(), "gib-seconds")
+}

@@ -98,7 +98,11 @@ func tellAttempt(a *cli.App, h *accounting.HistoryEntry) {
 func tellResources(a *cli.App, h *accounting.HistoryEntry) {
 	point(a, "footprint", footprint(h.Billed()))
 	booked, measured := display.Resources(h.Resources)
-	point(a, "booked", booked)
+	if a.ErrWidth > 0 {
+		point(a, "occupied", display.Occupied(h.Resources))
+	} else { // scripts read the record's names
+		point(a, "booked", booked)
+	}
 	point(a, "measured", measured)
 }
 
