@@ -34,3 +34,16 @@ func TestACancelOfOnesOwnIsNoWarning(t *testing.T) {
 		})
 	}
 }
+
+func TestAJobThatRanOutOfMemoryIsToldTheFlag(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		s := w.accepted(alice, request(1))
+		d := w.takeWork()
+		killed := completion(d, despatch.Failed)
+		killed.Failure = &despatch.Failure{Code: despatch.CodeKilled, Message: "the job used more than its 1 " + despatch.OutOfMemory}
+		_, err := w.complete(d, killed)
+		require.NoError(t, err)
+		assert.True(t, says(w.session(s).Meta.Messages, store.MessageAttempt, "book more with --memory"))
+	})
+}

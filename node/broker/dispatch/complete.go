@@ -363,7 +363,11 @@ func reasonOf(c despatch.Completion) string {
 	if strings.HasSuffix(c.Failure.Message, fmt.Sprintf("exit status %d", c.Failure.Code)) {
 		return fmt.Sprintf("%s: %s", c.Outcome, c.Failure.Message)
 	}
-	return fmt.Sprintf("%s: %s (code %d)", c.Outcome, c.Failure.Message, c.Failure.Code)
+	message := c.Failure.Message
+	if strings.HasSuffix(message, despatch.OutOfMemory) { // added here, so that it holds for executors of all releases
+		message += " with --memory"
+	}
+	return fmt.Sprintf("%s: %s (code %d)", c.Outcome, message, c.Failure.Code)
 }
 
 // levelOf is the log level of a final failure, which is expected where the session was
