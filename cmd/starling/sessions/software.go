@@ -42,7 +42,7 @@ whose name or description contains that text.`,
 				nothing = "no software has " + strconv.Quote(search) + " in its name or description"
 			}
 			if len(list.Messages) > 0 {
-				nothing = "nothing was found, but not all services answered"
+				nothing = "no software was found" // the messages say why
 			}
 			if err := a.WriteTable(softwareTable(list.Software), nothing); err != nil {
 				return err

@@ -150,3 +150,9 @@ func TestInstallingFromASignedURLShowsNoSecretAndLosesNoPin(t *testing.T) {
 		out: exactly("first\nfirst\n1\n"), err: all(with("Successfully installed"), without(secretToken)),
 	}})
 }
+
+func TestANodeWithoutACatalogueOfSoftwareSaysWhatToType(t *testing.T) {
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: `starling software`, out: exactly(""), err: all(with("has no catalogue of software", "--image"), without("answered"))},
+	})
+}

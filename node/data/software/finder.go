@@ -100,6 +100,9 @@ func (l *Late) Error() string {
 // ErrNoService says that nobody can be asked.
 var ErrNoService = errors.New("no such service is asked for software here; the node's operator can name it (software)")
 
+// errNoCatalogue is for users, who can do without one.
+var errNoCatalogue = errors.New("this node has no catalogue of software; name an image in full, as in --image docker.io/library/python:3")
+
 // errSlow says that a service is still busy with a question.
 var errSlow = errors.New("it hasn't answered yet; ask again in a moment")
 
@@ -107,7 +110,7 @@ var errSlow = errors.New("it hasn't answered yet; ask again in a moment")
 // Notes say what is missing, and why.
 func (f *Finder) Search(ctx context.Context, caller identity.Caller, text string) (found []wire.Program, notes []error) {
 	if f == nil {
-		return nil, []error{ErrNoService}
+		return nil, []error{errNoCatalogue}
 	}
 	lists, errs := make([][]wire.Program, len(f.Services)), make([]error, 2*len(f.Services))
 	var all sync.WaitGroup
