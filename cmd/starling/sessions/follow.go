@@ -3,6 +3,7 @@ package sessions
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -222,10 +223,16 @@ func (s *story) take(e client.Event, line *display.Progress) {
 	}
 }
 
+// beingAssigned begins the messages of the moment before "was assigned to SITE". Events have no kind to tell them by.
+const beingAssigned = "it is being assigned to "
+
 // sayMessage shows a message, unless it was among the first warnings.
 func (s *story) sayMessage(e client.Event, line *display.Progress) {
 	if s.printed == nil {
 		s.printed = map[string]bool{}
+	}
+	if strings.HasPrefix(e.Message, beingAssigned) && !s.verbose {
+		return
 	}
 	if e.RunFailed && !s.verbose { // the summary has all, with those alike in one line
 		if s.saidFailure {

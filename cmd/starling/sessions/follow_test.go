@@ -78,3 +78,15 @@ func TestAWaitIsToldToThoseWhoComeLater(t *testing.T) {
 	assert.Equal(t, "starling: queued: others come first\n", log.String())
 	assert.Contains(t, s.line(time.Now()), "others come first")
 }
+
+func TestAJobThatFollowsAnotherIsAssignedInOneLine(t *testing.T) {
+	for verbose, lines := range map[bool]int{false: 1, true: 3} {
+		var said strings.Builder
+		told, line := &story{verbose: verbose}, display.NewProgress(&said, false, 0)
+		for _, text := range []string{"it is being assigned to a site", "it is being assigned to spsrc", "was assigned to spsrc, which made the best offer"} {
+			told.take(client.Event{Type: client.EventMessage, Message: text}, line)
+		}
+		assert.Equal(t, lines, strings.Count(said.String(), "\n"), said.String())
+		assert.Contains(t, said.String(), "was assigned to spsrc")
+	}
+}
