@@ -307,12 +307,13 @@ func TestExecutorsAreATable(t *testing.T) {
 	assert.Equal(t, `
 NAME   CAPACITY           RUNNING           SEEN  WORKS
 lab-7  16c 64G 500G 2gpu        3        3 s ago  always
-   runs process, docker-container; stages simple-data
+   runs programs, containers
    gpu-model: NVIDIA A100
    others use its machines too: starts are expected, not promised
 night  1c 1G 1G                 0  10m ago, lost  from 18:00:00 UTC
-   simulates sequence
+   simulates observing sequences
 `[1:], got.out)
+	assert.Contains(t, inPipe(t, n.URL, "executors"), "runs process, docker-container; stages simple-data\n")
 	assert.Contains(t, starling(t, n.URL, "executors", "-o", "json").out, `"lastSeen": "2026-12-01T11:59:57Z"`)
 }
 
@@ -329,12 +330,12 @@ func TestExecutorsSayWhenTheyAreDrained(t *testing.T) {
 	assert.Equal(t, `
 NAME        CAPACITY     RUNNING     SEEN  WORKS
 vm-process  8c 16G 100G        0  3 s ago  drained
-   runs process
+   runs programs
    executor vm-process takes no new work
    the node takes no new work from 24 Dec 18:00 UTC until 27 Dec 08:00 UTC: new
    disks
 lab-7       8c 16G 100G        0  3 s ago  until 24 Dec 18:00 UTC
-   runs process
+   runs programs
    the node takes no new work from 24 Dec 18:00 UTC until 27 Dec 08:00 UTC: new
    disks
 `[1:], got.out)

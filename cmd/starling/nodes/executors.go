@@ -42,7 +42,7 @@ func NewExecutors(a *cli.App) *cobra.Command {
 				}
 				nothing = noExecutors(who.Roles)
 			}
-			return a.WriteTable(executorTable(list.Executors, a.Now()), nothing)
+			return a.WriteTable(executorTable(list.Executors, a.Now(), a.OutWidth > 0), nothing)
 		},
 	}
 }
@@ -59,7 +59,7 @@ func noExecutors(roles []string) string {
 	return "no executors that you may see: only operators see all"
 }
 
-func executorTable(executors []wire.Executor, now time.Time) *display.Table {
+func executorTable(executors []wire.Executor, now time.Time, atTerminal bool) *display.Table {
 	t := display.NewTable(
 		display.Column{Name: "name", Flexible: true},
 		display.Column{Name: "capacity"},
@@ -72,7 +72,11 @@ func executorTable(executors []wire.Executor, now time.Time) *display.Table {
 		if e.Sick != "" {
 			t.Below("sick, gets only trial jobs: " + display.Clean(e.Sick))
 		}
-		t.Below(kindsText(e.Kinds, e.Simulated))
+		if atTerminal {
+			t.Below(kindsInWords(e))
+		} else {
+			t.Below(kindsText(e.Kinds, e.Simulated))
+		}
 		if len(e.Machines) > 0 {
 			t.Below("a job gets at most " + machinesText(e.Machines))
 		}
@@ -91,6 +95,25 @@ func executorTable(executors []wire.Executor, now time.Time) *display.Table {
 		}
 	}
 	return t
+}
+
+// kindsInWords leaves out the kinds that are features of the protocol. A pipe and -o json have them.
+func kindsInWords(e wire.Executor) string {
+	runs := runnableInWords(&wire.Availability{Kinds: e.Kinds})
+	if runs == "" { // an executor of another make may have only kinds of its own
+		return kindsText(e.Kinds, e.Simulated)
+	}
+	text := "runs " + runs
+	if e.Simulated {
+		text = "simulates " + runs
+	}
+	if slices.Contains(e.Kinds, despatch.KindKeptStorage) {
+		text += "; keeps storage"
+	}
+	if slices.Contains(e.Kinds, despatch.KindGangProcess) || slices.Contains(e.Kinds, despatch.KindGangContainer) {
+		text += "; takes jobs on several machines"
+	}
+	return text
 }
 
 // kindsText says what is run or simulated by whoever takes these kinds, what data it
