@@ -70,6 +70,7 @@ func TestNodesShowWhatTheyHaveFree(t *testing.T) {
 	got := starling(t, n.URL, "nodes")
 	require.Equal(t, 0, got.status, got.err)
 	assert.Regexp(t, `^NODE +STATE +CORES USED +GIB USED +GPUS USED .*\na +alive +52/64 +208/256 +3/4 `, got.out)
+	assert.NotRegexp(t, "ROLE|leader|voter|replica", got.out)
 	assert.Equal(t, `NODE  STATE    CORES  MEMORY  GPUS  QUEUE  RUN  ROLE        HEARD
 a     alive    12/64  48/256   1/4      3    5  leader        now
 b     alive      8/8   16/16            0    0  voter    12 s ago

@@ -33,8 +33,9 @@ default, your own site).
            CORES, MEMORY and GPUS, and show the free amount and the total.
   QUEUE    the number of waiting jobs
   RUN      the number of running jobs
-  ROLE     the node's part in the replicated log: leader, voter, replica (has no
-           vote), joining or gone. A site that doesn't run Starling is a broker.
+  ROLE     joining, gone, or broker for a site that doesn't run Starling. With --log
+           or in a pipe, also the node's part in the replicated log: leader, voter or
+           replica (has no vote).
   HEARD    the age of this information. Nodes report every 15 seconds.
 
 With --log, the table shows the replicated log. APPLIED is the last entry that the node

@@ -28,7 +28,8 @@ var availabilityView = nodeView{
 		{Name: "gpus", Right: true, Pipe: true, Optional: true},
 		{Name: "cores used", Right: true, Terminal: true}, {Name: "GiB used", Right: true, Terminal: true},
 		{Name: "gpus used", Right: true, Terminal: true, Optional: true},
-		{Name: "queue", Right: true}, {Name: "run", Right: true}, {Name: "role"}, {Name: "heard", Right: true},
+		{Name: "queue", Right: true}, {Name: "run", Right: true},
+		{Name: "role", Pipe: true}, {Name: "role", Terminal: true, Optional: true}, {Name: "heard", Right: true},
 	},
 	cells: func(n client.Node) []string {
 		free, used, jobs := make([]string, 3), make([]string, 3), make([]string, 2)
@@ -40,7 +41,7 @@ var availabilityView = nodeView{
 			inUse := scheduling.Resources(n.Capacity).Sub(scheduling.Resources(n.Free))
 			used = fractions(despatch.Capacity(inUse), n.Capacity)
 		}
-		return slices.Concat([]string{n.Name, stateText(n)}, free, used, jobs, []string{roleText(n), heardText(n)})
+		return slices.Concat([]string{n.Name, stateText(n)}, free, used, jobs, []string{roleText(n), unusualRole(n), heardText(n)})
 	},
 	passing: []string{"heard"},
 }
@@ -135,6 +136,15 @@ func roleText(n client.Node) string {
 		return "alone"
 	}
 	return n.Member.Role
+}
+
+// unusualRole is empty for an ordinary member, whose part in the log means nothing for users' jobs.
+func unusualRole(n client.Node) string {
+	role := roleText(n)
+	if slices.Contains([]string{"leader", "voter", "replica", "alone"}, role) {
+		return ""
+	}
+	return role
 }
 
 // heardText says how long ago the node said what stands in its row.
