@@ -42,3 +42,18 @@ func TestDataAreNamedAsCataloguesDo(t *testing.T) {
 	require.Equal(t, 2, got.status)
 	assert.Contains(t, got.err, `"table.csv": data are named by a URL, as ivo://authority/path, or as SCOPE:NAME`)
 }
+
+func TestAPatternForACatalogueIsToldWhatToType(t *testing.T) {
+	n := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		_, _ = io.WriteString(w, `{"data": [{"name": "`+r.URL.Query().Get("name")+`", "problem": "there are no such data"}]}`)
+	}))
+	t.Cleanup(n.Close)
+	got := starling(t, n.URL, "data", "sky:*")
+	assert.Equal(t, 1, got.status)
+	assert.Contains(t, got.err, "`starling data sky:NAME`")
+	assert.Contains(t, got.err, "`rucio did list 'sky:*'`")
+	for _, name := range []string{"sky:gone", "https://example.org/*"} {
+		assert.NotContains(t, starling(t, n.URL, "data", name).err, "rucio")
+	}
+}

@@ -59,10 +59,18 @@ func failedAt(p place.Place, err error) error {
 	switch {
 	case is && refused.Field == client.ProposalHeader:
 		return fmt.Errorf("%s: you are not a member of this proposal; `starling whoami` lists yours", name)
+	case is && refused.Status == http.StatusNotFound && !client.NoSuchFile(err) && mayBeScope(p):
+		return cli.Advised{Remedy: refused.Remedy, Text: fmt.Sprintf("%s: %v; `starling ls --stores` lists yours\n"+
+			"a catalogue can't be listed, but `starling data %s:NAME` finds a dataset by its name", name, err, p.Store)}
 	case is && refused.Status < http.StatusInternalServerError && !isBusy(err):
 		return cli.Advised{Text: name + ": " + err.Error(), Remedy: refused.Remedy}
 	}
 	return fmt.Errorf("%s: %w", name, err)
+}
+
+// mayBeScope reports whether a place is spelled as a catalogue's SCOPE:NAME is.
+func mayBeScope(p place.Place) bool {
+	return p.Node == "" && !isJob(p) && !place.IsShort(p.String()) && !strings.HasSuffix(p.Store, "trash")
 }
 
 // found is something that exists in a store.

@@ -3,8 +3,10 @@ package sessions
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -60,11 +62,23 @@ To use the data in a job, submit the job with starling run --data NAME.`,
 				}
 			}
 			if missing > 0 {
-				return errors.New("no data were found for " + display.Many(missing, "name"))
+				return errors.New("no data were found for " + display.Many(missing, "name") + adviceOnPatterns(found.Data))
 			}
 			return nil
 		},
 	}
+}
+
+// adviceOnPatterns continues the error for a SCOPE:NAME with a wildcard, which a catalogue takes literally.
+func adviceOnPatterns(all []wire.Whereabouts) string {
+	for _, w := range all {
+		named, _ := ivoa.DataNamed(w.Name)
+		if d, is := named.(*ivoa.RucioDataResource); is && w.Files == 0 && strings.Contains(d.Rucio.Object, "*") {
+			return fmt.Sprintf("\nStarling can't search a catalogue: give a whole name, as in `starling data %s:NAME`\nRucio's own client lists names: `rucio did list %s`",
+				d.Rucio.Scope, display.ShellWord(w.Name))
+		}
+	}
+	return ""
 }
 
 // findData asks until all look-ups have ended.

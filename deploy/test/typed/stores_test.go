@@ -74,3 +74,10 @@ func TestEverySubmissionWarnsOfTwoDirectoriesWithOneName(t *testing.T) {
 	}
 	typedAt(t, []*site{sandboxed}, lines)
 }
+
+func TestLsOfACataloguesScopeSaysWhatToType(t *testing.T) {
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: `starling ls sky:`, status: 1, err: with("has no store sky", "starling ls --stores", "starling data sky:NAME")},
+		{typed: `starling ls home:nothing$$ session:nothing$$ sky@nowhere:`, status: 1, err: without("starling data")},
+	})
+}
