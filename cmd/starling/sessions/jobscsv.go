@@ -57,14 +57,23 @@ func writeJobsCSV(ctx context.Context, a *cli.App, c *client.Client, list *ivoa.
 	if err := export.WriteRows(a.Out, rows); err != nil {
 		return err
 	}
-	if a.Proposal != "" && slices.ContainsFunc(list.Sessions, func(s *ivoa.Session) bool { return s.Array != nil }) {
-		cli.Say(a.Err, "an array's row has no cost; add --part-of ARRAY for its runs, or see `starling statement --proposal %s -o csv`", display.ShellWord(a.Proposal))
-	}
+	adviseOnArrays(a, list.Sessions)
 	if silent := warnings(list.Messages); len(silent) > 0 {
 		printMessages(a, silent)
 		return errors.New("the table may lack jobs of those sites")
 	}
 	return nil
+}
+
+// adviseOnArrays says where the costs are that the row of an array lacks.
+func adviseOnArrays(a *cli.App, jobs []*ivoa.Session) {
+	switch first := slices.IndexFunc(jobs, func(s *ivoa.Session) bool { return s.Array != nil }); {
+	case first < 0:
+	case a.Proposal != "":
+		cli.Say(a.Err, "an array's row has no cost; add --part-of ARRAY for its runs, or see `starling statement --proposal %s -o csv`", display.ShellWord(a.Proposal))
+	default:
+		cli.Say(a.Err, "an array's row has no cost; name the array for its runs and their costs, as in `starling jobs %s -o csv`", jobs[first].UUID())
+	}
 }
 
 // attemptsByJob reads the history from the time of the oldest job on.

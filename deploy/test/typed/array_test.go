@@ -24,3 +24,11 @@ schedule: {timing: {kind: array, indices: "1-2"}}
 `}, err: with("POST /direct", "COMPLETED: 2 of 2 runs completed")},
 	})
 }
+
+func TestATableWithAnArraySaysHowToGetItsRuns(t *testing.T) {
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: `starling run -q --name fit$$ --array 1-2 -- true; starling jobs --name fit$$ -o csv 2> said | wc -l
+			grep -q 'has no cost' said && $(grep -o 'starling jobs .* -o csv' said) | wc -l`, out: exactly("2\n3\n")},
+		{typed: `starling run -q --name one$$ -- true; starling jobs --name one$$ -o csv`, err: without("array")},
+	})
+}
