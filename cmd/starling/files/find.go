@@ -113,7 +113,7 @@ func findStored(ctx context.Context, c *client.Client, p place.Place) ([]found, 
 		return nil, failedAt(p, err)
 	}
 	matches, err := match(ctx, c, p)
-	if len(matches) == 0 && (err == nil || client.NoSuchFile(err)) {
+	if len(matches) == 0 && (err == nil || client.NotFound(err)) { // the store exists, so the pattern's directory is missing
 		err = nothingAt(p)
 	}
 	if err != nil {

@@ -51,6 +51,7 @@ func TestLsListsAPlaceAtAllSites(t *testing.T) {
 		f.c.do(alice, "cp %s home:raw/", f.file("two", "2"))
 		assert.Equal(t, "home@a:raw/ one home@c:raw/ two", oneLine(f.b.do(alice, "ls home@*:raw")))
 		assert.Contains(t, f.b.try(alice, "ls home@*:cooked").err, "at any site")
+		assert.Equal(t, "home@a:raw/one home@c:raw/two", oneLine(f.b.do(alice, "ls -d home@*:raw/*")))
 		f.c.kill()
 		partial := f.b.try(alice, "ls home@*:raw")
 		assert.Equal(t, 1, partial.status, "promise 14")

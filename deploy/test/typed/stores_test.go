@@ -81,3 +81,9 @@ func TestLsOfACataloguesScopeSaysWhatToType(t *testing.T) {
 		{typed: `starling ls home:nothing$$ session:nothing$$ sky@nowhere:`, status: 1, err: without("starling data")},
 	})
 }
+
+func TestAPatternInAMissingDirectoryMatchesNothing(t *testing.T) {
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: `starling ls -d "home@*:night$$/*.ms"`, status: 1, err: all(with("at any site"), once("night"))},
+	})
+}
