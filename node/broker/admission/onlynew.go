@@ -10,8 +10,11 @@ import (
 
 	"starling/api/feature"
 	"starling/api/ivoa"
+	asked "starling/node/broker/request"
+	"starling/node/data/tree"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // An array with ivoa.ArrayTiming.UnlessExists follows make's rule: it has no run for a file or a value whose product exists.
@@ -200,4 +203,29 @@ func patternFor(product string, fixed []string) string {
 		}
 	}
 	return path.Join(names...)
+}
+
+// warnOfUnsentProduct notices an array that sends its results to the store of its products, but to other places there. Each
+// later array would do all its work again.
+func warnOfUnsentProduct(s *store.Session, array, firstRun *ivoa.ExecutionRequest, now scheduling.Instant) {
+	if !leavesOut(array) {
+		return
+	}
+	product, _ := productOf(Wanted(array).UnlessExists, ownValues(Wanted(array), 0, 1)[0]) // findNew has checked it
+	elsewhere := ""
+	for _, target := range asked.Targets(firstRun) {
+		at, isStored := ivoa.LocationOf(target.Data).Stored()
+		if !isStored || at.Node != product.Node || at.Store != product.Store {
+			continue
+		}
+		sent := strings.TrimSuffix(at.Path, "/")
+		if sent == "" || tree.Within(product.Path, sent) || tree.Within(sent, product.Path) {
+			return
+		}
+		elsewhere = at.Path
+	}
+	if elsewhere != "" {
+		store.Tell(s, now, ivoa.LevelWarn, "the first run doesn't send its product {product}, but its results to {target}; unless another job makes the products, "+
+			"give --output the same place as --unless-exists", "product", product.Path, "target", elsewhere)
+	}
 }

@@ -134,6 +134,7 @@ func (svc *Service) accepted(
 		return nil, err
 	}
 	tellResultDirectories(s, request, svc.Now())
+	warnOfUnsentProduct(s, request, first, svc.Now())
 	first.RerunOf = request.RerunOf // so that it is checked
 	if svc.mayDefer(s.Array) {      // the site that runs it notifies
 		first.Notify = request.Notify
