@@ -17,6 +17,8 @@ func TestAnArrayHasARunForEachRow(t *testing.T) {
 		{typed: run + `--data {name}.txt --output out=home:r$$/{name}/ -- sh -c 'echo {RA_deg} | cat - /input/{name}.txt > out/x' &&
 			starling run -q --name f$$ --after-each r$$ --data home:r$$/{name}/x -- sh -c 'echo {name} $(cat /input/x)' && starling logs f$$`, files: plain, out: exactly("1: m31 10,68 M\n")},
 		{typed: run + `-- echo {ra} && starling rerun -q r$$` + logs, files: targets, out: exactly("1: 040.6700\n2: 1e3\n")},
+		{typed: run + `-- echo {name} '{RA (deg)}'`, files: plain, status: 2, err: with("write {RA_deg}")},
+		{typed: thenAsAdvised(`starling run -q --name r$$ --each t.csv -- echo {name} {ra}`) + logs, files: table("name,ra\nm31,10\n"), out: exactly("1: m31 10\n")},
 		{typed: run + `-- echo {a}`, files: table("a,b\n1,2\n3,4,5\n"), status: 2, err: with("line 3")},
 		{typed: run + `--values 1,2 -- echo {ra}`, files: targets, status: 2, err: with("--values")},
 	})

@@ -10,6 +10,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/guess"
+	"starling/cmd/starling/internal/spreadsheet"
 	"starling/federation/text"
 )
 
@@ -124,6 +125,9 @@ func (w Wish) withValuesAdvice(err error) error {
 	}
 	if len(lines) == 0 || slices.ContainsFunc(lines, isFile) {
 		return err
+	}
+	if strings.ContainsAny(lines[0].Text, spreadsheet.Separators) {
+		return errors.New(w.advise("it runs over files, but "+list+" is a table", "write --table "+list, w.Line.Without("--each").With("--table", list)))
 	}
 	meant := w.Line.Without("--each").With("--values", "@"+list).Edited(func(word string) string { return namePlaceholder().ReplaceAllString(word, "{value}") })
 	return errors.New(w.advise(fmt.Sprintf("it runs over files, but %s lists names such as %.40q", list, lines[0].Text), "write --values @"+list, meant))

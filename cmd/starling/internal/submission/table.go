@@ -41,6 +41,12 @@ func (q *Request) takeTable(cmd *cobra.Command, home string) error {
 	for _, note := range t.notes {
 		w.Warn(q.table + ": " + note)
 	}
+	typed := strings.Join(slices.Concat(w.Line.Args(), w.Command), " ")
+	for i, heading := range t.headings {
+		if heading != t.columns[i] && heading != "" && strings.Contains(typed, "{"+heading+"}") {
+			return fmt.Errorf("{%s} isn't replaced, since a placeholder has only letters, digits and _; write {%s}", heading, t.columns[i])
+		}
+	}
 	w.Columns, w.Values = t.columns, t.rows
 	all := strings.Join(slices.Concat(w.Command, w.Data, w.Env), " ")
 	if len(ivoa.Placeholders(all)) == 0 && !strings.Contains(all, ivoa.ValueVariable) {
@@ -50,7 +56,7 @@ func (q *Request) takeTable(cmd *cobra.Command, home string) error {
 }
 
 // A table has its rows as the values of an array.
-type table struct{ columns, rows, notes []string }
+type table struct{ headings, columns, rows, notes []string }
 
 func readTable(in io.Reader, isWorkbook bool) (t table, err error) {
 	var lines []spreadsheet.Line
@@ -149,7 +155,9 @@ func (t *table) takeColumns(header spreadsheet.Line, lines []spreadsheet.Line) (
 			t.notes = append(t.notes, fmt.Sprintf("the column %s is left out, since line %d has %.60q there; make that one line of plain text", name, lines[unfit].Number, lines[unfit].At(i)))
 			continue
 		}
-		t.columns, kept = append(t.columns, name), append(kept, i)
+		t.headings = append(t.headings, heading)
+		t.columns = append(t.columns, name)
+		kept = append(kept, i)
 	}
 	return kept
 }
