@@ -5380,6 +5380,7 @@ components:
               scopes: {type: array, items: {type: string}, description: To ask for.}
               authorization_endpoint: {type: string, format: uri, description: "Where browsers log in (authorization code with PKCE); absent while the issuer hasn't said."}
               token_endpoint: {type: string, format: uri}
+              revocation_endpoint: {type: string, format: uri, description: Where browsers revoke their tokens (RFC 7009).}
               end_session_endpoint: {type: string, format: uri, description: Where browsers log out.}
     Readiness:
       type: object

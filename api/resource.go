@@ -15,9 +15,9 @@ type Issuer struct {
 	// empty: they can't.
 	ClientID string
 	Scopes   []string
-	// Endpoints are where browsers log in, get tokens and log out; "" while the issuer hasn't said. Nil:
+	// Endpoints are where browsers log in, get tokens, revoke them and log out; "" while the issuer hasn't said. Nil:
 	// nobody asks it.
-	Endpoints func(context.Context) (authorization, token, endSession string)
+	Endpoints func(context.Context) (authorization, token, revocation, endSession string)
 }
 
 // resource is that document, with a member of ours.
@@ -37,6 +37,7 @@ type login struct {
 	// Not every issuer tells pages of other sites where its endpoints are, as the node's is.
 	Authorization string `json:"authorization_endpoint,omitempty"`
 	Token         string `json:"token_endpoint,omitempty"`
+	Revocation    string `json:"revocation_endpoint,omitempty"`
 	EndSession    string `json:"end_session_endpoint,omitempty"`
 }
 
@@ -54,7 +55,7 @@ func (s *Server) resource(v *web.Context) error {
 		offer := login{Issuer: issuer.URL, ClientID: issuer.ClientID, Scopes: issuer.Scopes}
 		if issuer.Endpoints != nil {
 			ctx, cancel := context.WithTimeout(v.Request().Context(), endpointsPatience)
-			offer.Authorization, offer.Token, offer.EndSession = issuer.Endpoints(ctx)
+			offer.Authorization, offer.Token, offer.Revocation, offer.EndSession = issuer.Endpoints(ctx)
 			cancel()
 		}
 		answer.Login = append(answer.Login, offer)

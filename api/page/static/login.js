@@ -3,6 +3,7 @@
 
 import { get, nodeURL, use } from "./api.js";
 import { act, el, show } from "./dom.js";
+import { revocationTimeout, revoke } from "./revoke.js";
 
 const encoded = (bytes) =>
   btoa(String.fromCharCode(...new Uint8Array(bytes))).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
@@ -11,7 +12,7 @@ const back = () => `${nodeURL}/`;
 const host = (issuer) => new URL(issuer).host;
 
 // What a tab keeps: "login" while its user is at the issuer, and "issuer" once she was let in, so
-// that a page that is loaded again asks there without a word.
+// that a page that is loaded again asks there without a word. "unrevoked" is a warning that outlasts a logout.
 const keep = (name, value) =>
   (value === undefined ? sessionStorage.removeItem(name) : sessionStorage.setItem(name, JSON.stringify(value)));
 const kept = (name) => JSON.parse(sessionStorage.getItem(name) ?? "null");
@@ -61,6 +62,7 @@ async function begin(offer, resource, silently, scopes = scopesAt(offer)) {
 let ended, renewal; // what ends the login, and the next refresh
 let endsAt = Infinity; // when a token ends that can't be refreshed
 let trouble; // why the last refresh has failed
+let tokens, isLeaving; // the newest tokens, and whether they are being revoked
 
 async function grant(login, form) {
   const post = () => fetch(login.offer.token_endpoint, {
@@ -89,9 +91,12 @@ async function grant(login, form) {
     throw wrong;
   }
   const refresh = said.refresh_token ?? form.refresh_token; // which is good again where there is no other
+  tokens = { access: said.access_token, refresh };
+  if (isLeaving) return;
   const again = refresh && (() => once(login, refresh));
   use(said.access_token, again);
   keep("issuer", login.offer.issuer);
+  keep("unrevoked");
   ended = () => leave(login.offer);
   endsAt = !again && said.expires_in ? Date.now() + 1000 * said.expires_in : Infinity;
   trouble = undefined;
@@ -157,8 +162,18 @@ export async function returned() {
     said.get("error_description") ?? said.get("error") ?? "no reason given"}`);
 }
 
-// leave ends the browser's session at the issuer. Without an ID token, the issuer asks its user first.
-function leave(offer) {
+// leave revokes the tokens, and ends the browser's session at the issuer. Without an ID token, the issuer asks its
+// user first.
+async function leave(offer) {
+  isLeaving = true;
+  clearTimeout(renewal);
+  document.getElementById("who").replaceChildren("Logging out…");
+  keep("unrevoked", `You are logged out here, but ${host(offer.issuer)} did not revoke your login. ` +
+    "To end it, revoke it in your account there.");
+  // A refresh that is under way may replace the refresh token.
+  await Promise.race([refreshing, new Promise((later) => setTimeout(later, revocationTimeout))]);
+  if (await revoke(offer, tokens)) keep("unrevoked");
+  isLeaving = false;
   if (!offer.end_session_endpoint) return location.reload();
   const to = new URL(offer.end_session_endpoint);
   to.searchParams.set("client_id", offer.client_id);
@@ -183,6 +198,7 @@ export const logout = () => (ended ? [el("button", {
 // was typed.
 export async function login(then, wrong) {
   const site = await get("/.well-known/oauth-protected-resource").catch(() => ({}));
+  if (isLeaving) return;
   const offers = site.starling_login ?? [],
     again = offers.find((offer) => offer.issuer === kept("issuer"));
   document.getElementById("who").replaceChildren();
@@ -194,6 +210,7 @@ export async function login(then, wrong) {
   show(el("section", { class: "card narrow" },
     el("h1", {}, `Welcome${site.resource_name ? ` to ${site.resource_name}` : ""}`),
     el("p", {}, "Run your programs where the data are, at any site of the federation."),
+    kept("unrevoked") && el("p", { class: "warns", role: "alert" }, kept("unrevoked")),
     ended &&
     el("p", { class: "bad", role: "alert" }, trouble ?? `The server rejected this login: ${wrong.message}`),
     offers.map((offer) => act(
@@ -203,7 +220,11 @@ export async function login(then, wrong) {
           submit: (event) => {
             event.preventDefault();
             use(typed.value.trim());
-            ended = () => location.reload();
+            ended = () => {
+              keep("unrevoked",
+                "You are logged out here. The token that you typed stays valid until it expires.");
+              location.reload();
+            };
             then();
           },
         },

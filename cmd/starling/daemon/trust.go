@@ -143,9 +143,9 @@ func (t *trust) follow(c config.Config) error {
 		})
 		next.issuers = append(next.issuers, api.Issuer{
 			URL: issuer.URL, ClientID: issuer.Login.ClientID, Scopes: issuer.Login.Scopes,
-			Endpoints: func(ctx context.Context) (authorization, token, endSession string) {
+			Endpoints: func(ctx context.Context) (authorization, token, revocation, endSession string) {
 				at, _ := provider.Endpoints(ctx) // it has none until it answers
-				return at.Authorization, at.Token, at.EndSession
+				return at.Authorization, at.Token, at.Revocation, at.EndSession
 			},
 		})
 	}

@@ -72,6 +72,8 @@ type issuer struct {
 	codes     map[string]url.Values // what was asked for
 	refresh   string                // the token that is good
 	refreshed int
+	revoked   []string // the kinds of the tokens
+	refuses   bool     // to revoke
 }
 
 // lifetime is that of tokens: short, so that pages have to refresh them.
@@ -91,6 +93,7 @@ func newIssuer(t *testing.T, d dialect) *issuer {
 	mux.HandleFunc("GET "+d.keys, i.certificates)
 	mux.HandleFunc("GET "+d.authorize, i.login)
 	mux.HandleFunc("POST "+d.token, i.give)
+	mux.HandleFunc("POST /revoke", i.revoke)
 	if d.logout != "" {
 		mux.HandleFunc("GET "+d.logout, i.logOut)
 	}
@@ -115,6 +118,7 @@ func (i *issuer) answer(w http.ResponseWriter, status int, document any) {
 func (i *issuer) discover(w http.ResponseWriter, _ *http.Request) {
 	document := map[string]string{
 		"issuer": i.url, "authorization_endpoint": i.server.URL + i.authorize, "token_endpoint": i.server.URL + i.token, "jwks_uri": i.server.URL + i.keys,
+		"revocation_endpoint": i.server.URL + "/revoke",
 	}
 	if i.logout != "" {
 		document["end_session_endpoint"] = i.server.URL + i.logout
@@ -214,6 +218,21 @@ func (i *issuer) give(w http.ResponseWriter, r *http.Request) {
 	signed, err := token.SignedString(i.key)
 	assert.NoError(i.t, err)
 	i.answer(w, 200, map[string]any{"access_token": signed, "token_type": "Bearer", "expires_in": int(lifetime.Seconds()), "refresh_token": i.refresh, "scope": "openid"})
+}
+
+func (i *issuer) revoke(w http.ResponseWriter, r *http.Request) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	w.Header().Set("Access-Control-Allow-Origin", i.origin(r))
+	assert.Equal(i.t, "starling", r.FormValue("client_id"))
+	if i.refuses {
+		i.answer(w, 503, map[string]string{"error": "temporarily_unavailable"})
+		return
+	}
+	i.revoked = append(i.revoked, r.FormValue("token_type_hint"))
+	if r.FormValue("token") == i.refresh {
+		i.refresh = ""
+	}
 }
 
 // end ends the user's session at the institute, and her refresh token.

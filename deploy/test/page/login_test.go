@@ -94,7 +94,22 @@ func survivesAReloadAndLogsOut(t *testing.T, node *launch.Node, issuer, name, lo
 	in, asked := press("Log in at "+strings.Split(issuer, "/")[2]), until(`document.querySelector("`+logIn+`")`)
 	open(t, node.URL+"/").See(t, in, asked, do(cmp.Or(fill, "true")), click(chromedp.CSS(logIn)), until(says("#who", name+" (")),
 		browser.Reload(), until(says("#who", name+" (")),
-		press("Log out"), click(chromedp.CSS(logOut)), until(says("h1", "Welcome to jodrell")), in, asked)
+		press("Log out"), // an issuer needn't ask if the revocation has ended its session
+		until(`document.querySelector("`+logOut+`")?.click() || `+says("h1", "Welcome to jodrell")), in, asked)
+}
+
+func TestLogOutRevokesTheTokensOrSaysThatItCouldNot(t *testing.T) {
+	i := newIssuer(t, dialects["INDIGO IAM"])
+	tab := open(t, believing(t, i.url, i.authority).URL+"/")
+	in, isIn, isOut := press("Log in at "+i.server.Listener.Addr().String()), until(says("#who", "alice")), until(says("h1", "Welcome"))
+	tab.See(t, in, click("#yes"), isIn, press("Log out"), isOut)
+	assert.NotContains(t, browser.Find[string](t, tab, `document.body.innerText`), "revoke")
+	i.mu.Lock()
+	assert.ElementsMatch(t, []string{"refresh_token", "access_token"}, i.revoked)
+	assert.Empty(t, i.refresh)
+	i.refuses = true
+	i.mu.Unlock()
+	tab.See(t, in, isIn, press("Log out"), isOut, until(says("[role=alert]", "did not revoke your login")))
 }
 
 // The issuer for development has a page to log in at, too.
