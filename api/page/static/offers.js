@@ -3,6 +3,7 @@
 import { textOf } from "./advice.js";
 import { ask, events, get, once, update } from "./api.js";
 import { figure, relevant } from "./budgets.js";
+import { showBudgetWarnings } from "./budgetwarnings.js";
 import { scale } from "./charts.js";
 import { act, bar, el, fill, part, say } from "./dom.js";
 import { amount, at, cost, many, priced, seconds, span, told } from "./words.js";
@@ -145,6 +146,7 @@ export async function offers(place, wanted, signal) {
     headers: { ...headers, "Starling-Estimate": "yes" },
     signal
   });
+  showBudgetWarnings(answer);
   await events(answer, (kind, data) => {
     if (kind === "problem") throw new Error(data.detail);
     if (kind === "offers")

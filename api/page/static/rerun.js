@@ -1,6 +1,7 @@
 // "Run again": what will run, and its submission.
 
 import { get, once } from "./api.js";
+import { fetchBudgetWarnings } from "./budgetwarnings.js";
 import { confirmed, el, facts } from "./dom.js";
 import { isEditable } from "./draft.js";
 import { inputsOf } from "./inputs.js";
@@ -37,6 +38,7 @@ export async function rerun(id, session, who, failed) {
   ];
   if (!await confirmed(question, details, "Run", "Don't run")) return;
   const again = await get(`/sessions/${id}/rerun?failed=${failed}`, { method: "POST", headers: once() });
+  if (proposal) fetchBudgetWarnings(proposal);
   location.hash = `#session/${again.meta.uuid}`;
   return `Submitted as a new ${isArray(again) ? "array" : "job"}.`;
 }

@@ -1,0 +1,40 @@
+// @ts-check
+// The node's warnings that a budget runs out, which come with its answer to a submission.
+
+import { ask } from "./api.js";
+import { act, el, fill } from "./dom.js";
+
+// A browser joins the lines of a header by commas, which the warnings have too. So they are told apart by how they begin.
+const between = /, (?=the allocation of |more allocations |[^,]* ha(?:s|ve) used )/;
+
+/** @param {string} warning */
+const sentence = (warning) =>
+  `${warning.replace(/: see `.*|\.$/, "").replace(/^(?:the|more|your?) /, (w) => w[0].toUpperCase() + w.slice(1))}.`;
+
+/**
+ * showBudgetWarnings shows those of an answer above every part of the page, until they are closed or replaced.
+ * @param {Response} answer
+ */
+export function showBudgetWarnings(answer) {
+  const place = /** @type {HTMLElement} */ (document.getElementById("budget")),
+    bytes = Uint8Array.from(answer.headers.get("Starling-Budget-Warning") ?? "", (c) => c.charCodeAt(0)),
+    warnings = new TextDecoder().decode(bytes).split(between).filter(Boolean);
+  const close = act("Close", () => {
+    place.hidden = true;
+  });
+  place.hidden = warnings.length === 0;
+  fill(place, !place.hidden && el("div", { class: "row" },
+    el("div", {}, warnings.map((warning) => el("p", { class: "warns" }, sentence(warning)))),
+    el("p", { class: "actions" }, el("a", { href: "#costs" }, "Costs"), close)));
+}
+
+/**
+ * fetchBudgetWarnings is for a submission that is answered by a redirection, whose headers a browser hides. The answer
+ * to any estimate has the same warnings.
+ * @param {string} proposal
+ */
+export async function fetchBudgetWarnings(proposal) {
+  const body = { executable: { kind: "process", command: ["true"] } },
+    headers = { "Starling-Estimate": "yes", "Starling-Proposal": proposal };
+  await ask("/requests", { method: "POST", body, headers }).then(showBudgetWarnings, () => {}); // the job is accepted
+}
