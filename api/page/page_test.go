@@ -15,7 +15,7 @@ import (
 
 // most is how large the whole page may be, and mostAtFirst its first view: before compression, in bytes.
 const (
-	most        = 320_000
+	most        = 330_000
 	mostAtFirst = 100_000
 )
 

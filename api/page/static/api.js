@@ -26,10 +26,11 @@ const isFromProxy = ({ status, headers }) => [408, 413, 499, 502, 503, 504].incl
   !headers.get("Content-Type")?.includes("json");
 
 export class Refused extends Error {
-  constructor(answer, detail, { field, remedy } = {}) {
+  constructor(answer, detail, { field, remedy, type } = {}) {
     super(withOwnAdvice(detail, [remedy]));
     this.remedy = remedy;
     this.field = field;
+    this.type = type;
     this.fromProxy = isFromProxy(answer);
     this.status = answer.status;
     this.range = answer.headers.get("Content-Range");
@@ -157,12 +158,12 @@ export async function inParallel(items, does, atOnce = smallAtOnce) {
   }));
 }
 
-// update changes a session: its phase, its place in the queue, or how long it may take. Its owner reads the reason.
+// update changes a session: its phase, its place in the queue, its sharing or its time limit. Its owner reads the reason.
 export const update = (session, path, value, reason) => ask(`/sessions/${session}`, {
   method: "POST",
   headers: reason ? { "Starling-Reason": encodeURIComponent(reason) } : {},
   body: {
-    kind: ["/phase", "/queue"].includes(path) ? "uri:enum-value-update" : "uri:string-value-update",
+    kind: ["/phase", "/queue", "/sharing"].includes(path) ? "uri:enum-value-update" : "uri:string-value-update",
     path,
     value
   }

@@ -28,6 +28,7 @@ import { changeButton } from "./queue.js";
 import { rerun, runAgain } from "./rerun.js";
 import { results } from "./results.js";
 import { Runs } from "./runs.js";
+import { sharingButton } from "./sharing.js";
 import { steps } from "./steps.js";
 import { usage } from "./usage.js";
 import { at, capital, few, over, percent, seconds, size, span, told, worded } from "./words.js";
@@ -195,6 +196,7 @@ function summary(session, { why, progress, paid, sites, answers }) {
     pages: pages(session).filter((c) => answers || !isJupyter(session, c)),
     starting: !answers && pages(session).some((c) => isJupyter(session, c)),
     own,
+    shared: Boolean(session.sharedWith),
     workflow: isWorkflow(session),
     cancel,
     extend: !done && !session.array && !isPending(session) && (own || cancel), // a colleague can only read a job
@@ -250,6 +252,7 @@ function actions(its, { job, current, who }) {
     its.cancel && act("Cancel", () => cancel(job, current())),
     its.own && !its.workflow && its.done && !isPending(current()) &&
     act("Run again", () => runAgain(job, current(), who)),
+    its.own && !isPending(current()) && sharingButton(job, its.shared),
     its.own && its.workflow && its.done && its.phase !== "COMPLETED" &&
     el("span", { class: "soft" }, "To resume it: ", el("code", {}, `starling run --resume ${id}`)));
 }
