@@ -4,6 +4,7 @@ import { withOwnAdvice } from "./advice.js";
 import { ask, follow, get, pathOf, pause, update } from "./api.js";
 import { counts, grid, progressBar } from "./array.js";
 import { scale } from "./charts.js";
+import { areResultsDeleted, deleteResults } from "./deletion.js";
 import { act, bar, card, confirmed, el, facts, fill, part, renew, saveAs, show, withCode } from "./dom.js";
 import { downloadAll } from "./download.js";
 import { tree } from "./folders.js";
@@ -196,6 +197,7 @@ function summary(session, { why, progress, paid, sites, answers }) {
     pages: pages(session).filter((c) => answers || !isJupyter(session, c)),
     starting: !answers && pages(session).some((c) => isJupyter(session, c)),
     own,
+    deleted: areResultsDeleted(session),
     shared: Boolean(session.sharedWith),
     workflow: isWorkflow(session),
     cancel,
@@ -242,7 +244,7 @@ function actions(its, { job, current, who }) {
     its.pages.map((c) => act(its.pages.length > 1 ? `Open ${c.location.split("/").filter(Boolean).at(-1)}` : "Open",
       () => openProgram(c), { class: "first" })),
     its.starting && el("span", { class: "soft" }, "Jupyter is starting…"),
-    hasResults && act("Download all", () => downloadAll(current())),
+    hasResults && !its.deleted && act("Download all", () => downloadAll(current())),
     hasResults && its.done && act("Provenance", () => saveProvenance(job)),
     its.own && its.array && its.done && its.phase !== "COMPLETED" &&
     act(its.phase === "FAILED" ? "Rerun failed" : "Rerun unfinished", () => rerun(id, current(), who,
@@ -253,6 +255,7 @@ function actions(its, { job, current, who }) {
     its.own && !its.workflow && its.done && !isPending(current()) &&
     act("Run again", () => runAgain(job, current(), who)),
     its.own && !isPending(current()) && sharingButton(job, its.shared),
+    its.own && its.done && hasResults && !its.deleted && act("Delete results", () => deleteResults(job)),
     its.own && its.workflow && its.done && its.phase !== "COMPLETED" &&
     el("span", { class: "soft" }, "To resume it: ", el("code", {}, `starling run --resume ${id}`)));
 }
