@@ -3,6 +3,7 @@
 
 import { describeInputs } from "./inputs.js";
 import { optionsIn } from "./options.js";
+import { productLocation, productOf, typedProduct } from "./products.js";
 import { isForShell, program, typed } from "./request.js";
 import { decoded, seconds } from "./words.js";
 
@@ -23,6 +24,7 @@ export const emptyDraft = () => ({
   runs: "one", // or range, values, each, or same as in the earlier array
   range: "",
   values: "",
+  unlessExists: "",
   each: []
 });
 
@@ -33,11 +35,11 @@ const workdirName = ({ executable, compute }) => compute?.volumes?.find((v) => v
 const sourcesOf = ({ each, sources = [], inputs = [] } = {}) => [each, ...sources, ...inputs].filter(Boolean);
 
 // isEditable leaves out the jobs that a node repeats by rules of its own: those that follow others, or change a site's
-// directory. Nor can the form show a Slurm script, a series or a list that is too long for a request.
+// directory. Nor can the form show a Slurm script, a series, a table or a list that is too long for a request.
 export function isEditable(request) {
   const { executable, compute, data = [], schedule: { timing } = {} } = request;
-  const isPlainArray = /:(array|runs|values|pipeline|groups)-/.test(timing?.kind) && timing.indices &&
-    !["after", "afterAny", "afterEach", "itemList"].some((member) => timing[member]);
+  const isPlainArray = /:(array|runs|values|pipeline|groups|products)-/.test(timing?.kind) && timing.indices &&
+    !["after", "afterAny", "afterEach", "itemList", "columns"].some((member) => timing[member]);
   const worksInPlace = compute?.volumes?.some((volume) => volume.mode === "READWRITE" &&
     data.some((d) => d.meta?.name === volume.resource && /^starling:\/\/[^/]+\/(?!uploads\/)/.test(d.location)));
   return Boolean(kindOf(request) && (!timing || isPlainArray) && !worksInPlace && executable.command?.[3] !== "sbatch");
@@ -60,6 +62,7 @@ export function draftOf(session, { request, placement, priority, proposal, ...op
   const fields = {
     ...emptyDraft(),
     ...runsOf(schedule.timing),
+    unlessExists: typedProduct(schedule.timing?.unlessExists),
     kind: kindOf(request),
     name: executable.meta?.name ?? "",
     image: executable.image?.locations?.[0] ?? "",
@@ -97,13 +100,14 @@ const differs = (draft, ...fields) =>
 export const hasNewPayer = ({ proposal, before }) =>
   Boolean(before) && (proposal || before.usualPayer || "") !== (before.fields.proposal ?? "");
 
-export const hasNewRuns = (draft) => differs(draft, "runs", "range", "values", "each") && draft.runs !== "same";
+export const hasNewRuns = (draft) => draft.runs !== "same" &&
+  differs(draft, "runs", "range", "values", "each", "unlessExists");
 
 // mayRepeatUnfinished reports whether the earlier array's completed runs can count for the new one.
 export const mayRepeatUnfinished = (draft) => draft.before?.unfinished > 0 &&
   draft.before.unfinished < draft.before.runs && !hasNewRuns(draft);
 
-const repeatsUnfinished = (draft) => draft.onlyUnfinished && mayRepeatUnfinished(draft);
+export const repeatsUnfinished = (draft) => draft.onlyUnfinished && mayRepeatUnfinished(draft);
 
 function emptyRequest({ kind }) {
   const made = {
@@ -256,6 +260,10 @@ function writeRuns(made, draft) {
   if (!schedule.timing) return;
   schedule.timing.retries = repeatsUnfinished(draft) ? draft.before.id : undefined;
   if (schedule.timing.retries) schedule.timing.kind = schedule.timing.kind.replace(":array-", ":runs-");
+  if (schedule.timing.retries || !productOf(draft)) return;
+  schedule.timing.kind = "urn:starling:timing:products-1.0";
+  schedule.timing.unlessExists = productLocation(productOf(draft), draft.ownSite);
+  made.rerunOf = undefined; // the node leaves nothing out of a rerun
 }
 
 // hasPassed reports whether the instant or the interval at which to start is over.

@@ -6,6 +6,7 @@ import { figure, relevant } from "./budgets.js";
 import { showBudgetWarnings } from "./budgetwarnings.js";
 import { scale } from "./charts.js";
 import { act, bar, el, fill, part, say } from "./dom.js";
+import { nothingNewIn } from "./products.js";
 import { amount, at, cost, many, priced, seconds, span, told } from "./words.js";
 
 const siteOf = (offer) => offer.meta.messages?.map((m) => m.values?.site).find(Boolean) ?? "";
@@ -107,7 +108,7 @@ async function warnOfFunds(place, owner, all, runs) {
 }
 
 // arrayOffers shows what all runs cost. The estimates are for the first run; each goes to the site that is best for it.
-function arrayOffers(estimates, runs, { body, headers, owner }) {
+function arrayOffers(place, estimates, runs, { body, headers, owner }) {
   const times = (cost) => cost && { ...cost, value: cost.value * (runs || 1) },
     all = estimates.map((o) => ({ ...o, price: times(o.price), carbon: times(o.carbon) })),
     totals = [...Map.groupBy(all.filter((o) => o.price), (o) => o.price.unit)].map(([unit, some]) => {
@@ -118,7 +119,9 @@ function arrayOffers(estimates, runs, { body, headers, owner }) {
   warnOfFunds(funds, owner, all, runs).catch((wrong) => fill(funds, `The budget can't be read: ${wrong.message}`));
   const key = once(),
     submit = async () => {
-      const session = await get("/direct", { method: "POST", body, headers: { ...headers, ...key } });
+      const answer = await ask("/direct", { method: "POST", body, headers: { ...headers, ...key } });
+      if (answer.status === 204) return fill(place, nothingNewIn(answer));
+      const session = await answer.json();
       location.hash = `#session/${session.meta.uuid}`;
       return "Accepted.";
     };
@@ -171,7 +174,7 @@ export async function offers(place, wanted, signal) {
   if (wanted.body.schedule.timing) {
     const runs = Number(set.meta.messages?.find((m) => m.values?.runs)?.values.runs);
     fill(head, runs ? many(runs, "run") : "An array", unheld);
-    return fill(list, arrayOffers(set.offers.map((offer) => view(offer)), runs, wanted));
+    return fill(list, arrayOffers(place, set.offers.map((offer) => view(offer)), runs, wanted));
   }
   const accept = async (estimate) => {
     const buttons = list.querySelectorAll("button");

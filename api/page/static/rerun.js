@@ -6,6 +6,7 @@ import { confirmed, el, facts } from "./dom.js";
 import { isEditable } from "./draft.js";
 import { inputsOf } from "./inputs.js";
 import { booked, imageOf, isArray, program, timeLimit } from "./job.js";
+import { repeatsAll } from "./products.js";
 import { few, many } from "./words.js";
 
 // runAgain opens the form with a job. One that the form can't show is only repeated.
@@ -19,6 +20,7 @@ export async function runAgain(id, session, who) {
 export async function rerun(id, session, who, failed) {
   const { request, sites, proposal, priority } = await get(`/sessions/${id}/submission`), { array } = session,
     inputs = inputsOf({ ...request, meta: {} }, who);
+  const { columns = [], unlessExists } = request.schedule?.timing ?? {};
   const question = failed && !array.unlisted ? `Repeat ${many(array.runs - array.completed, "run")}?`
     : `Run ${session.meta.name || "this job"} again?`;
   const details = [
@@ -26,6 +28,7 @@ export async function rerun(id, session, who, failed) {
     facts([
       ["Image", imageOf(request)],
       ["Inputs", few(inputs.map((input) => input.name))],
+      ["Columns of its table", few(columns)],
       ["Variables", few(Object.keys(request.executable?.environment ?? {}))],
       [isArray(session) ? "Size of each run" : "Size", booked(request) || booked(session)],
       ["Time limit", timeLimit(request.schedule?.requested) || "the site's default"],
@@ -33,7 +36,7 @@ export async function rerun(id, session, who, failed) {
       ["Priority", priority],
       ["Paid by", proposal]
     ]),
-    el("p", { class: "soft" }, "It is a new job, at today's prices.",
+    el("p", { class: "soft" }, "It is a new job, at today's prices.", unlessExists && ` ${repeatsAll}`,
       JSON.stringify(request).includes("/uploads/") && " It gets the files as you uploaded them then.")
   ];
   if (!await confirmed(question, details, "Run", "Don't run")) return;

@@ -4,6 +4,7 @@ import { get } from "./api.js";
 import { act, choice, el, facts, failure, fill, say, show } from "./dom.js";
 import { draftOf, effective, emptyDraft, hasNewPayer, isEditable, optionsOf, requestOf } from "./draft.js";
 import { offers } from "./offers.js";
+import { inFormsWords, nothingNewIn } from "./products.js";
 import { yaml } from "./request.js";
 import { rerun } from "./rerun.js";
 import { checkInputs, inputs, requirements, runs, uploads } from "./runinputs.js";
@@ -45,6 +46,7 @@ async function draftFor(id, who, signal) {
       throw new Error("This job can be run again only as it is, from its own page.");
     draft = draftOf(session, submission, who);
   }
+  draft.ownSite = who.node;
   draft.optionTable = await get("/page/options.json", { signal });
   drafts.set(id, draft);
   return draft;
@@ -217,8 +219,9 @@ export async function draw(signal, who, id = "") {
       await offers(answer, { body, headers, owner: payer ? `proposal:${payer}` : `user:${who.user}` }, withdrawn);
       answer.scrollIntoView({ block: "nearest", behavior: "smooth" });
     } catch (wrong) {
-      if (wrong.name !== "AbortError")
-        fill(answer, el("h2", {}, "The request failed"), failure(wrong));
+      if (wrong.name === "AbortError") return;
+      const message = wrong.message.includes("--unless-exists") ? inFormsWords(wrong.message) : wrong.message;
+      fill(answer, nothingNewIn(wrong) ?? [el("h2", {}, "The request failed"), failure({ message })]);
     }
   };
   const fields = el("form", { class: "ask", submit }, whatRuns(form), howItRuns(form));

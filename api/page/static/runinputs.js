@@ -1,8 +1,9 @@
 // The parts of the form that say what a job reads: uploads, picked files, and the runs of an array.
 
 import { chooser, choice, el, fill, onDrop, say } from "./dom.js";
-import { hasNewRuns, mayRepeatUnfinished, valuesOf } from "./draft.js";
+import { hasNewRuns, mayRepeatUnfinished, repeatsUnfinished, valuesOf } from "./draft.js";
 import { pick } from "./picker.js";
+import { productLabel, repeatsAll } from "./products.js";
 import { quoted } from "./request.js";
 import { send } from "./send.js";
 import { typedLocation } from "./terminal.js";
@@ -154,7 +155,7 @@ function valuesRead(form) {
 // warningsOf says where the runs may not be what the user means.
 function warningsOf(draft) {
   const { command, runs: mode, before, onlyUnfinished } = draft;
-  const { indices, filesPerRun } = before?.request.schedule?.timing ?? {};
+  const { indices, filesPerRun, unlessExists } = before?.request.schedule?.timing ?? {};
   const unreplaced = (pattern, needs, label) => mode !== needs && mode !== "same" && pattern.test(command) &&
     `${pattern.exec(command)[0]} is replaced only with “${label}”.`;
   return [
@@ -162,20 +163,27 @@ function warningsOf(draft) {
     unreplaced(/(?<![${])\{(file|stem)\}/, "each", "For each file"),
     before?.fields.runs === "same" && hasNewRuns(draft) && (filesPerRun > 0 || indices.includes("%")) &&
     "These runs aren't grouped or limited in number as the earlier ones were.",
+    unlessExists && (mode === "same" || repeatsUnfinished(draft)) && repeatsAll,
     onlyUnfinished && mayRepeatUnfinished(draft) && "The completed runs keep their results, without your changes."
   ].filter(Boolean);
 }
 
+const productField = (form) => [
+  form.field(`${productLabel} (optional)`, "unlessExists", { placeholder: "home:products/{stem}.fits" }),
+  el("p", { class: "soft" }, "Name each run's product with {stem} for a file, or {value} for a value.")
+];
+
 export function runs(form) {
+  const product = productField(form);
   const { draft } = form, details = {
     one: [],
     range: [form.field("Numbers of the runs", "range", { required: true, placeholder: "1-20" }),
       hint("Each run has its number in ", "$STARLING_ARRAY_INDEX", ".")
     ],
     values: [form.field("Values, one on each line", "values", { required: true, rows: 3 }, "textarea"),
-      hint("In the command, ", "{value}", " stands for each run's value."), valuesRead(form)
+      hint("In the command, ", "{value}", " stands for each run's value."), valuesRead(form), product
     ],
-    each: eachFile(form)
+    each: [eachFile(form), product]
   };
   const options = [
     ["one", "One"],

@@ -25,6 +25,7 @@ import {
   underWay
 } from "./job.js";
 import { previewPane } from "./preview.js";
+import { leftOutOf } from "./products.js";
 import { changeButton } from "./queue.js";
 import { rerun, runAgain } from "./rerun.js";
 import { results } from "./results.js";
@@ -192,6 +193,7 @@ function summary(session, { why, progress, paid, sites, answers }) {
       ":attempt"))),
     progress: !done && progress,
     array,
+    leftOut: array && leftOutOf(session),
     earlier: session.array?.timing?.retries,
     done,
     pages: pages(session).filter((c) => answers || !isJupyter(session, c)),
@@ -265,6 +267,7 @@ const heading = (its, context) => el("div", { class: "head" },
   el("p", { class: "lead", role: "status" }, withCode(its.says)),
   its.wrong && el("p", { class: "bad" }, its.wrong),
   its.setback && el("p", { class: "warns" }, its.setback),
+  its.leftOut && el("p", { class: "soft" }, its.leftOut),
   its.earlier && el("p", { class: "soft" }, "Runs with results in ",
     el("a", { href: `#session/${its.earlier}` }, "the earlier array"), " were not repeated."),
   its.array ? !its.array.unlisted && el("p", { class: "progress" }, progressBar(its))

@@ -1,6 +1,7 @@
 // "The same in a terminal": the command that submits a draft, typed where its files are.
 
 import { optionsOf, rangeOf, valuesOf } from "./draft.js";
+import { productOf } from "./products.js";
 import { program, quoted } from "./request.js";
 import { decoded } from "./words.js";
 
@@ -38,6 +39,7 @@ export function commandOf(draft) {
   if (draft.image) flags.push("--image", draft.image);
   if (draft.requirements) flags.push("--requirements", "requirements.txt");
   flags.push(...options, ...runFlags(draft));
+  if (productOf(draft)) flags.push("--unless-exists", productOf(draft));
   for (const input of [...draft.data, ...draft.picks.map((pick) => typedLocation(pick.location))])
     flags.push("--data", input);
   if (draft.kind !== "notebook") return line([...flags, "--workdir", ".", "--", ...program(draft.command)]);
