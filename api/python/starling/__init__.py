@@ -10,7 +10,7 @@
 from typing import TYPE_CHECKING
 
 from .client import Client
-from .errors import Error, Incomplete, JobFailed, LoginError, NodeError, Refused, StarlingWarning, Unreachable
+from .errors import Error, Incomplete, JobFailed, LoginError, NodeError, NothingNew, Refused, StarlingWarning, Unreachable
 from .executor import Executor
 from .job import Job, Offer
 from .options import Options
@@ -19,7 +19,7 @@ from .tables import Table
 __version__ = "0.1.0"
 
 __all__ = [
-    "Client", "Error", "Executor", "Incomplete", "Job", "JobFailed", "LoginError", "NodeError", "Offer", "Options",
+    "Client", "Error", "Executor", "Incomplete", "Job", "JobFailed", "LoginError", "NodeError", "NothingNew", "Offer", "Options",
     "Refused", "StarlingWarning", "Table", "Unreachable",
 ]
 

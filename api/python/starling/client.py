@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Iterable, Union
 
 from . import download, ids, kinds, login, places, program, request
-from .errors import Error, JobFailed, NodeError, Refused, Unreachable, warn
+from .errors import Error, JobFailed, NodeError, NothingNew, Refused, Unreachable, warn
 from .failover import Nodes
 from .job import ACCEPTED, Job, Offer
 from .node import Document, Node, pauses, problems
@@ -58,7 +58,7 @@ class Client:
         """Run a command at the best site. The keywords are the options of `starling run`: see starling.Options.
 
         It returns when the job is accepted; with `download`, `sync` or `detach=False`, when it has ended.
-        It raises Refused if the answer is NO.
+        It raises Refused if the answer is NO, and NothingNew if `unless_exists` leaves out every file or value.
         """
         given = self._prepare(options, "Client.run")
         then = {name: given.pop(name) for name in AFTER_OFFERS if name in given}
@@ -92,7 +92,7 @@ class Client:
         Without a command, or with `estimate`, the sites hold nothing, and no offer can be accepted.
         """
         only_for_run = (*AFTER_OFFERS, "array", "each", "files_per_run", "values", "key", "max_failures", "after", "after_any",
-                        "after_each", "fresh_workdir", "resume", "notebook", "idle")
+                        "after_each", "table", "unless_exists", "fresh_workdir", "resume", "notebook", "idle")
         given = self._prepare(options, "Client.offers", only_for_run)
         line = request.command_words(command)
         if not line and not given.keys() & {"file", "image"}:
@@ -255,6 +255,8 @@ class Client:
                  'or share a directory at a site with workdir="home@SITE:PATH"')
         if pick is None:
             document, sent = self._submit("/direct", line, options)
+            if not document:  # a request in a file can have unlessExists
+                raise NothingNew("nothing is new")
             if ignored := request.ignored_by_node(document, options):
                 Job(self._node, document).cancel()
                 raise Error(_TOO_OLD.format(ignored))

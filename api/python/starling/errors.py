@@ -48,6 +48,10 @@ class Refused(Error):
         return "\n  ".join(["no site can run this job:", *self.reasons])
 
 
+class NothingNew(Error):
+    """`unless_exists` has left out every file or value, so there is no job. Nothing has failed."""
+
+
 class JobFailed(Error):
     """A job has failed, was cancelled, or is blocked by a lack of funds or a quota."""
 

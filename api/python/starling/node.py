@@ -184,7 +184,7 @@ class Node:
         while True:
             try:
                 with self.open(method, path, data, headers, only) as response:
-                    return dict(json.loads(self._read(response)))
+                    return {} if response.status == 204 else dict(json.loads(self._read(response)))
             except json.JSONDecodeError:
                 raise Error(f"{self.url} doesn't answer with JSON; is it a Starling node?") from None
             except Unreachable as error:

@@ -123,6 +123,7 @@ _REPEATABLE = ("attribute", "data", "output", "env", "notify", "notify_on", "arr
 _NEVER_EMPTY = {
     "each": "it names no file", "values": "there would be no run", "key": "give any text that identifies the submission",
     "site": "name sites, or leave the keyword out to allow all sites",
+    "table": "it names no file", "unless_exists": "name each run's product, or leave the keyword out to run all",
 }
 
 _SYNONYMS = {

@@ -14,7 +14,7 @@ from typing import Any
 
 from . import lists, login, values
 from .advice import with_own_advice
-from .errors import Error, Refused, warn
+from .errors import Error, NothingNew, Refused, warn
 from .mentions import is_installed
 from .node import Document, Node, problems
 from .options import FOR_THE_PROGRAM, word, words
@@ -102,7 +102,10 @@ def call(node: Node, ca: str | None, arguments: list[str], command: list[str], o
         raise Refused(problems(document))
     if done.returncode:
         raise Error(said.strip())
-    for text in said.splitlines():
-        if not text.endswith(f"; continuing at {node.url}"):  # that was said
-            warn(text)
+    lines = [text for text in said.splitlines() if not text.endswith(f"; continuing at {node.url}")]  # that was said
+    nothing_new = lines.pop() if arguments[0] == "run" and not document and lines else ""
+    for text in lines:
+        warn(text)
+    if nothing_new:
+        raise NothingNew(nothing_new)
     return document
