@@ -8,6 +8,7 @@ import { areResultsDeleted, deleteResults } from "./deletion.js";
 import { act, bar, card, confirmed, el, facts, fill, part, renew, saveAs, show, withCode } from "./dom.js";
 import { downloadAll } from "./download.js";
 import { tree } from "./folders.js";
+import { adviceOnInputs } from "./inputpaths.js";
 import { inputsOf } from "./inputs.js";
 import { booked, charges, costLimit, elapsed, errorOf, estimate, imageOf, isArray, isStalled } from "./job.js";
 import {
@@ -177,7 +178,7 @@ async function printed(id, out, note, signal, ended) {
 }
 
 // summary is all that the top of the page depends on.
-function summary(session, { why, progress, paid, sites, answers }) {
+function summary(session, { why, progress, paid, sites, answers, advice }) {
   const { meta } = session, array = isArray(session) && session.array, done = over.has(session.phase), options = meta
     .options ?? [],
     cancel = mayCancel(session),
@@ -189,6 +190,7 @@ function summary(session, { why, progress, paid, sites, answers }) {
     status: status(session),
     says: answerOf(session, why) || sentence(session),
     wrong: !answerOf(session, why) && session.phase === "FAILED" && errorOf(session),
+    advice,
     setback: session.phase === "WAITING" && worded(meta.messages?.findLast((m) => m.level === "WARN" && m.kind.endsWith(
       ":attempt"))),
     progress: !done && progress,
@@ -266,6 +268,7 @@ const heading = (its, context) => el("div", { class: "head" },
   el("div", { class: "row" }, el("h1", {}, its.name), phase(its.phase, its.status)),
   el("p", { class: "lead", role: "status" }, withCode(its.says)),
   its.wrong && el("p", { class: "bad" }, its.wrong),
+  its.advice && el("p", { class: "warns" }, its.advice),
   its.setback && el("p", { class: "warns" }, its.setback),
   its.leftOut && el("p", { class: "soft" }, its.leftOut),
   its.earlier && el("p", { class: "soft" }, "Runs with results in ",
@@ -401,9 +404,12 @@ export async function draw(signal, who, id) {
   if (stepped) steps(stepped, current, signal);
   results(written, preview, current, signal);
   usage(used, id, signal, ended);
-  printed(id, out, note, signal, ended).then((failure) => {
+  printed(id, out, note, signal, ended).then(async (failure) => {
     if (failure) note.textContent = `The output can't be read: ${failure.message}`;
     else if (!out.textContent && !signal.aborted) note.textContent = "The job printed nothing.";
+    if (session.phase !== "FAILED" || ownerOf(session)) return;
+    known.advice = await adviceOnInputs(id, out.textContent);
+    paint();
   });
   if (ended()) return settle();
   if (isNotebook(session)) awaitNotebook(current, signal).then(() => {
