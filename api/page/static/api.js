@@ -42,6 +42,9 @@ export class Lost extends Error {}
 
 const lost = document.getElementById("lost");
 
+// maxSilence is how long an upload may stand still, in milliseconds. A browser itself waits many minutes.
+const maxSilence = 30e3;
+
 // fetchWithProgress is fetch that tells how many bytes of the body are sent, as only XMLHttpRequest can.
 const fetchWithProgress = (url, { method, headers, body, signal }, progress) => new Promise((resolve, reject) => {
   signal.throwIfAborted();
@@ -49,8 +52,15 @@ const fetchWithProgress = (url, { method, headers, body, signal }, progress) => 
     abort = () => request.abort();
   request.open(method, url);
   for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
-  request.upload.onprogress = ({ loaded }) => progress(loaded);
+  let silence = body.size > 0 && setTimeout(abort, maxSilence);
+  request.upload.onprogress = ({ loaded, total }) => {
+    clearTimeout(silence);
+    if (loaded < total) silence = setTimeout(abort,
+      maxSilence); // after that, the node may take long to verify the file
+    progress(loaded);
+  };
   request.onloadend = () => {
+    clearTimeout(silence);
     signal.removeEventListener("abort", abort);
     if (request.status === 0) return reject(signal.reason ?? new TypeError("The connection broke."));
     const pairs = [...request.getAllResponseHeaders().matchAll(/^(.+?): (.*)$/gm)].map((line) => line.slice(1));

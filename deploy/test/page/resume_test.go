@@ -30,6 +30,7 @@ type badLine struct {
 	down     atomic.Bool // nothing passes
 	goesDown atomic.Bool // at the next cut
 	flips    atomic.Bool // one bit of the next upload
+	stalls   atomic.Bool // the next upload gets neither an answer nor an error
 	passed   atomic.Int64
 }
 
@@ -66,6 +67,10 @@ func newBadLine(t *testing.T) *badLine {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if l.down.Load() {
 			panic(http.ErrAbortHandler)
+		}
+		if r.ContentLength > 1<<20 && l.stalls.Swap(false) {
+			<-t.Context().Done()
+			return
 		}
 		r.Body = cut(r.Body)
 		forward.ServeHTTP(w, r)
@@ -116,6 +121,13 @@ func TestAnUploadResumesAfterCutsAndTenMinutesWithoutANetwork(t *testing.T) {
 	starling(t, "cp", place+"/cube", back)
 	assertSameFile(t, cube, back)
 	assert.Contains(t, starling(t, "ls", "-o", "json", place+"/cube"), "2001-09-09")
+}
+
+func TestAnUploadResumesIfItsConnectionGoesSilent(t *testing.T) {
+	tab, l, _, cube := openOverBadLine(t)
+	l.stalls.Store(true)
+	tab.See(t, do(`{ const plain = setTimeout; window.setTimeout = (does, ms) => plain(does, ms == 30e3 ? 3e3 : ms) }`),
+		chooseFiles("[multiple]", cube), until(says("#uploads", "Uploaded 1 file, 40 MiB")))
 }
 
 func TestTheTimeOfAnUploadAfterABlipIsNoOutage(t *testing.T) {
