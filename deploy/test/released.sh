@@ -49,8 +49,8 @@ b1f9e99c)
 	guesses=deploy/test/typed/guesses_test.go
 	edit $guesses 'echo .SLURM_ARRAY_TASK_ID' d # it was empty, and is now set
 
-	# These guesses were refused with the right line, and are now taken.
-	for guess in status why jobs download balance; do
+	# These guesses failed with the right line, and now work.
+	for guess in status why jobs download balance 'run --workdir home:o'; do
 		edit $guesses "thenAsAdvised(.starling $guess" "s/thenAsAdvised(\\(.starling $guess\\)/(\\1/"
 	done
 	;;

@@ -111,9 +111,9 @@ func TestOnlyNewFilesAreRunWhereverTheyComeFrom(t *testing.T) {
 			simulate(t, 1, func(t *testing.T, f *federation) {
 				f.observe(f.a, "p", "q", "r")
 				f.a.do(alice, "cp %s home:products/q.fits", f.path("q.ms"))
-				line := "run --detach --name n --unless-exists home:products/{stem}.fits --array %%1 " + strings.ReplaceAll(runs, "LAPTOP", f.path("")) + " -- sim new 1m"
-				id := f.a.do(alice, line)
-				assert.Empty(t, f.a.do(alice, line), "they are in an unfinished array")
+				line := "run --detach --name n --unless-exists home:products/{stem}.fits --array %1 " + strings.ReplaceAll(runs, "LAPTOP", f.path("")) + " -- sim new 1m"
+				id := f.a.do(alice, "%s", line)
+				assert.Empty(t, f.a.do(alice, "%s", line), "they are in an unfinished array")
 				f.a.await(alice, id, "COMPLETED")
 				var inputs []string
 				for _, s := range f.starts("new") {

@@ -43,7 +43,7 @@ func TestPromise30ASlipWithFilesGetsALineThatWorks(t *testing.T) {
 			out: exactly("stored\n")},
 		{typed: stored + thenAsAdvised(`starling run --data home:g$$/cube.fits -- cat cube.fits`), out: exactly("stored\n")},
 		{typed: `starling run --data cube.fits -- cat cube.fits`, files: map[string]string{"cube.fits": "one\n"}, out: exactly("one\n"), err: without("you may mean")},
-		{typed: thenAsAdvised(`starling run --workdir home:o$$ -- cp in.csv out.csv`) + ` && starling cp home:o$$/out.csv -`,
+		{typed: `starling run --workdir home:o$$ -- cp in.csv out.csv && starling cp home:o$$/out.csv -`,
 			files: map[string]string{"in.csv": "new\n", "out.csv": "old\n"}, out: exactly("new\n")},
 		{typed: thenAsAdvised(`starling run -- sh src/main.sh`), files: project, out: exactly("set\n")},
 		{typed: thenAsAdvised(`starling run -- python3 src/main.py`), files: python, out: exactly("helped\n")},

@@ -96,7 +96,7 @@ func (b *builder) values(w Wish) {
 	case len(w.Values) > 0 && len(w.Each) > 0:
 		b.wrong("--values", errors.New("an array has a run for each value or for each file, so leave out --each or --values"))
 	case len(w.Values) > 0 && len(w.Columns) == 0 && namedPlaceholder(w) != "":
-		b.wrong("--values", fmt.Errorf("%s isn't replaced: a run has one value, {value}; for several, use --table FILE", namedPlaceholder(w)))
+		b.wrong("--values", fmt.Errorf("%s isn't replaced: a run has one value, {value}; for several, use --table FILE, or whole lines with --values @FILE", namedPlaceholder(w)))
 	case len(w.Values) > 0 && b.err == nil:
 		var err error
 		b.timing.Columns = w.Columns
