@@ -139,6 +139,54 @@ func TestAnArrayWarnsIfItsResultsMissItsProducts(t *testing.T) {
 	})
 }
 
+func TestAnArrayWarnsIfALaterOneWouldReplaceItsResults(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		for place, replaces := range map[string]bool{"logs/": true, "log-{index}/": true, "logs/{value}/": false} {
+			o := f.a.try(alice, "run --detach --values %q --output /output=home:%s --unless-exists home:logs/{value} -- sim v 1h", strings.Trim(place, "{}/"), place)
+			require.Zero(t, o.status, o.err)
+			assert.Equal(t, replaces, strings.Contains(o.err, "numbers its runs from 1"), "%s: %s", place, o.err)
+		}
+	})
+}
+
+func TestAProductBelongsToOneFileOrRow(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.observe(f.a, "obs")
+		f.a.do(alice, "cp %s home:raw/obs.gz", f.path("obs.ms"))
+		f.a.do(alice, "cp %s home:done/obs", f.path("obs.ms"))
+		for flags, want := range map[string]string{
+			"--each home:raw/* --unless-exists home:done/{stem}":                             "same product, done/obs",
+			"--unless-exists home:done/{id} --table " + f.file("rows.csv", "id,ra\nq,1\n,2"): "is empty",
+		} {
+			o := f.a.try(alice, "run --detach --name n %s -- sim refused 1s", flags)
+			assert.NotZero(t, o.status, flags)
+			assert.Contains(t, o.err, want, flags)
+		}
+	})
+}
+
+func TestAnEarlierRunCountsForItsOwnProduct(t *testing.T) {
+	const out, log = " --unless-exists home:{value}.out", " --unless-exists home:{value}.log"
+	for name, earlier := range map[string][]string{
+		"another product": {"--name n" + out, "--name n" + log}, "no product": {"--name n"}, "no name": {out},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 1, func(t *testing.T, f *federation) {
+				failed := f.a.submit(alice, "--values x %s -- sim v 1m fail=1", earlier[0])
+				f.a.await(alice, failed, "FAILED")
+				f.a.do(alice, "cp %s home:x.out", f.file("part", "half"))
+				for _, flags := range earlier[1:] {
+					f.a.await(alice, f.a.submit(alice, "--values x %s -- sim v 1m", flags), "COMPLETED")
+				}
+				again := strings.TrimSuffix(earlier[0], out) + out
+				assert.NotEmpty(t, f.a.do(alice, "run --detach --values x %s -- sim v 1h", again), "the product may be incomplete")
+				assert.Empty(t, f.a.do(alice, "run --detach --values x %s -- sim v 1h", again), "it is in an unfinished array")
+				assert.NotEmpty(t, f.a.do(alice, "run --detach --values x %s.2 -- sim v 1h", again), "that array makes another product")
+			})
+		})
+	}
+}
+
 func TestTwoSubmissionsAtOnceShareNoFile(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		f.observe(f.b, "p")

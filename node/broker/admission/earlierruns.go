@@ -2,6 +2,7 @@ package admission
 
 import (
 	"context"
+	"slices"
 	"strconv"
 
 	"starling/api/ivoa"
@@ -26,13 +27,10 @@ const (
 // recentArrays is how many ended arrays of a name are looked at. A run that has failed is in the next array again.
 const recentArrays = 30
 
-// earlierRuns returns the state of each product that the user's arrays of the same name have had a run for.
+// earlierRuns returns the state of each product that the user's arrays of the same name have had a run for. Having no
+// name counts as one.
 func (l *listing) earlierRuns(ctx context.Context, template ivoa.Location) (map[ivoa.Stored]runState, error) {
 	name := nameOf(l.request)
-	if name == "" {
-		l.warn("without --name, files that an unfinished array still has are run again")
-		return nil, nil
-	}
 	active := []ivoa.SessionPhase{ivoa.SessionAccepted, ivoa.SessionWaiting, ivoa.SessionPreparing, ivoa.SessionRunning, ivoa.SessionReleasing}
 	unfinished, missing, err := l.listJobs(ctx, sessions.SessionFilter{Name: name, Phases: active}, 0)
 	if err != nil {
@@ -45,6 +43,8 @@ func (l *listing) earlierRuns(ctx context.Context, template ivoa.Location) (map[
 	if err != nil {
 		return nil, err
 	}
+	isOther := func(job *ivoa.Session) bool { return job.Array == nil || name == "" && job.Name() != "" }
+	unfinished, recent = slices.DeleteFunc(unfinished, isOther), slices.DeleteFunc(recent, isOther)
 	for len(recent) > 0 && recent[len(recent)-1].Phase == ivoa.SessionCompleted { // it can only undo an older failure
 		recent = recent[:len(recent)-1]
 	}
@@ -87,10 +87,11 @@ func (l *listing) listJobs(ctx context.Context, filter sessions.SessionFilter, l
 	return jobs, missing, nil
 }
 
-// noteRuns adds the states of an array's products, where no newer array has said any.
+// noteRuns adds the states of an array's products, where no newer array has said any. template is for an array that
+// names no products itself.
 func (l *listing) noteRuns(ctx context.Context, listed *ivoa.Session, template ivoa.Location, states map[ivoa.Stored]runState) error {
 	id, err := identity.ParseUUID(listed.UUID())
-	if err != nil || listed.Array == nil || listed.Array.Single {
+	if err != nil || listed.Array.Single {
 		return err
 	}
 	request, err := l.svc.sessions.RequestAnywhere(ctx, l.caller, id)
@@ -98,7 +99,12 @@ func (l *listing) noteRuns(ctx context.Context, listed *ivoa.Session, template i
 		return err
 	}
 	timing := Wanted(request)
-	if timing == nil || timing.Each == nil && !timing.ByValue || store.Terminal(listed.Phase) && timing.UnlessExists.IsZero() {
+	if timing == nil || timing.Each == nil && !timing.ByValue {
+		return nil
+	}
+	if !timing.UnlessExists.IsZero() {
+		template = timing.UnlessExists
+	} else if listed.Name() == "" { // nothing says that it is the same work
 		return nil
 	}
 	indices, err := ivoa.ParseOwnIndices(timing.Indices)

@@ -24,13 +24,19 @@ func leavesOut(request *ivoa.ExecutionRequest) bool {
 	return !Wanted(request).UnlessExists.IsZero() && request.RerunOf == "" && Wanted(request).Retries == ""
 }
 
-// checkProduct refuses a product that wouldn't be the same for the same file in every array.
-func checkProduct(timing *ivoa.ArrayTiming, a *store.Array) error {
-	template := timing.UnlessExists.Unredacted()
-	at, isStored := timing.UnlessExists.Stored()
-	for _, column := range timing.Columns { // which may be called as any other placeholder
+// withColumnsAsValue has {value} for each column, which may be called as any other placeholder.
+func withColumnsAsValue(place ivoa.Location, timing *ivoa.ArrayTiming) string {
+	template := place.Unredacted()
+	for _, column := range timing.Columns {
 		template = strings.ReplaceAll(template, "{"+column+"}", "{value}")
 	}
+	return template
+}
+
+// checkProduct refuses a product that wouldn't be the same for the same file in every array.
+func checkProduct(timing *ivoa.ArrayTiming, a *store.Array) error {
+	template := withColumnsAsValue(timing.UnlessExists, timing)
+	at, isStored := timing.UnlessExists.Stored()
 	switch {
 	case len(timing.AfterEach) > 0 || a.Unlisted:
 		return errors.New("--unless-exists needs all files now, so it can't go with --after-each, or with files that are listed after other jobs")
@@ -123,18 +129,39 @@ func productOf(template ivoa.Location, run ivoa.RunValues) (ivoa.Stored, error) 
 	location := run.FillLocation(template, escapeValue)
 	at, _ := location.Stored()
 	at.Path = strings.TrimSuffix(at.Path, "/")
+	if unfilled, _ := template.Stored(); location.Err() == nil && depthOf(at.Path) < depthOf(unfilled.Path) {
+		return at, errors.New("a name in its path is empty")
+	}
 	return at, location.Err()
+}
+
+func depthOf(path string) int {
+	return len(strings.FieldsFunc(path, func(r rune) bool { return r == '/' }))
+}
+
+// productsOf refuses runs that share a product, since that of one would count for the other too.
+func productsOf(template ivoa.Location, runs []ivoa.RunValues) ([]ivoa.Stored, error) {
+	products, maker := make([]ivoa.Stored, len(runs)), map[ivoa.Stored]string{}
+	for i, run := range runs {
+		product, err := productOf(template, run)
+		if err != nil {
+			return nil, problem.New(problem.CodeInvalid, "--unless-exists is no valid place for %.200q: %v", run.File+run.Value, err)
+		}
+		if other, isTaken := maker[product]; isTaken {
+			return nil, problem.New(problem.CodeInvalid, "--unless-exists gives %.200q and %.200q the same product, %s; rename one, or leave it out",
+				other, run.File+run.Value, product.Path)
+		}
+		products[i], maker[product] = product, run.File+run.Value
+	}
+	return products, nil
 }
 
 // findNew reports for each file or value whether it gets a run. The error says that none does, or that this can't be known.
 func (l *listing) findNew(ctx context.Context, runs []ivoa.RunValues) (isNew []bool, err error) {
 	template := Wanted(l.request).UnlessExists
-	products := make([]ivoa.Stored, len(runs))
-	for i, run := range runs {
-		products[i], err = productOf(template, run)
-		if err != nil {
-			return nil, problem.New(problem.CodeInvalid, "--unless-exists is no valid place for %.200q: %v", run.File+run.Value, err)
-		}
+	products, err := productsOf(template, runs)
+	if err != nil {
+		return nil, err
 	}
 	// In this order, a run that ends meanwhile is found in its array, or by its product.
 	earlier, err := l.earlierRuns(ctx, template)
@@ -227,5 +254,19 @@ func warnOfUnsentProduct(s *store.Session, array, firstRun *ivoa.ExecutionReques
 	if elsewhere != "" {
 		store.Tell(s, now, ivoa.LevelWarn, "the first run doesn't send its product {product}, but its results to {target}; unless another job makes the products, "+
 			"give --output the same place as --unless-exists", "product", product.Path, "target", elsewhere)
+	}
+}
+
+// warnOfNumberedResults notices a destination that only the index tells apart, since the next array has the same indices.
+func warnOfNumberedResults(s *store.Session, array *ivoa.ExecutionRequest, now scheduling.Instant) {
+	if !leavesOut(array) {
+		return
+	}
+	for _, target := range asked.Targets(array) {
+		location := ivoa.LocationOf(target.Data)
+		if place := withColumnsAsValue(location, Wanted(array)); !ivoa.NamesOneFile(place) && !ivoa.NamesValue(place) {
+			store.Tell(s, now, ivoa.LevelWarn, "each array numbers its runs from 1, so the next one replaces what this one sends to {target}; "+
+				"put a run's stem, value or column into that place", "target", location.String())
+		}
 	}
 }

@@ -135,6 +135,7 @@ func (svc *Service) accepted(
 	}
 	tellResultDirectories(s, request, svc.Now())
 	warnOfUnsentProduct(s, request, first, svc.Now())
+	warnOfNumberedResults(s, request, svc.Now())
 	first.RerunOf = request.RerunOf // so that it is checked
 	if svc.mayDefer(s.Array) {      // the site that runs it notifies
 		first.Notify = request.Notify
