@@ -12,6 +12,7 @@ func TestAnArrayHasARunForEachRow(t *testing.T) {
 		{typed: run + `-- sh -c 'echo "$1"' sh {name}` + logs, files: targets, out: exactly("1: NGC 1068\n2: a,$(b) {ra}\n")},
 		{typed: run + `-- sh -c 'echo {ra} {{print}}'` + logs, files: targets, out: exactly("1: 040.6700 {print}\n2: 1e3 {print}\n")},
 		{typed: run + `-- sh -c 'echo {name}'`, files: targets, status: 1, err: with("misread", "NGC 1068", `"$1"`)},
+		{typed: run + `--env DEC={Dec} -- true`, files: targets, status: 1, err: with("{Dec}", "name, ra, dec")},
 		{typed: run + `-- echo {Dec}`, files: targets, status: 1, err: with("{Dec}", "name, ra, dec")},
 		{typed: run + `--array 2 -- echo {index} {ra}` + logs, files: targets, out: exactly("2: 2 1e3\n")},
 		{typed: run + `--data {name}.txt --output out=home:r$$/{name}/ -- sh -c 'echo {RA_deg} | cat - /input/{name}.txt > out/x' &&

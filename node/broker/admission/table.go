@@ -2,6 +2,7 @@ package admission
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -23,7 +24,7 @@ func checkPlaceholders(request *ivoa.ExecutionRequest) error {
 	}
 	texts := []string{timing.UnlessExists.Unredacted()}
 	for _, p := range programsOf(request.Executable) {
-		texts = append(texts, *p.command...)
+		texts = slices.AppendSeq(append(texts, *p.command...), maps.Values(*p.environment))
 	}
 	for _, f := range request.Files() {
 		texts = append(texts, addressOf(f.Data))
