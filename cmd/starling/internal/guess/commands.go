@@ -53,7 +53,8 @@ func Command(root *cobra.Command, args []string, typed string) (Line, bool) {
 		return Line{}, false
 	}
 	line, fits := Flags(root, slices.Concat(args[:at], candidates[0].line(args[at+1:])))
-	return line, fits && line.IsCertain && !line.Is("cp") // which replaces files
+	replacesFiles := line.Is("cp") || slices.Contains(line.Args(), "--get")
+	return line, fits && line.IsCertain && !replacesFiles
 }
 
 // spelledLike returns the command from which a word differs by one slip of the fingers. Any two letters are one slip from
