@@ -81,9 +81,13 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 		return err
 	}
 	var ids []string
+	isOriginal := true
 	for _, s := range last {
 		ids = append(ids, s.UUID())
 		dir, err := chain.Workdir(ctx, s)
+		if y.asked != "" && !isSameDirectory(dir, y.asked) && submission.SiteDirectoryOf(s) == "" {
+			dir, isOriginal = y.asked, false
+		}
 		switch y.dir = cmp.Or(y.dir, dir); {
 		case err != nil:
 			return err
@@ -102,7 +106,7 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 	if err := checkExists(y.dir, ids[0]); err != nil {
 		return err
 	}
-	if !chain.AllSynced(chain.Jobs) { // else she wants it once more
+	if isOriginal && !chain.AllSynced(chain.Jobs) { // else she wants it once more
 		y.synced = chain.Synced
 	}
 	y.addLeftovers(chain)
@@ -129,6 +133,9 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 		return fmt.Errorf("%s is not up to date: %w", y.dir, err)
 	}
 	cli.Say(y.app.Err, "%s now has the changes of %s", y.dir, display.Many(len(y.results), "job"))
+	if !isOriginal {
+		return nil
+	}
 	kept := map[string][]upload.Leftover{}
 	for _, c := range update.Kept {
 		if l, err := upload.NewLeftover(y.dir, c.Entry); err == nil { // else it is gone
@@ -136,6 +143,12 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 		}
 	}
 	return chain.MarkSynced(kept)
+}
+
+func isSameDirectory(one, other string) bool {
+	a, errOne := os.Stat(one)
+	b, errOther := os.Stat(other)
+	return errOne == nil && errOther == nil && os.SameFile(a, b)
 }
 
 // addLeftovers adds the deletions that an earlier `run --sync` has left undone. They come before all other changes.

@@ -110,7 +110,7 @@ func inPlace(ctx context.Context, a *cli.App, session *ivoa.Session) error {
 	end := &lastPart{}
 	to := &streams{out: unclosed{read{a.Out, stop}}, err: unclosed{read{io.MultiWriter(a.Err, end), stop}}}
 	to.restarts = func(why string) { cli.Say(a.Err, "starling: %s", display.Local(why, a.Now())) }
-	to.keepOneAttempt(a, session)
+	to.keepOneAttempt(a, session, isRegularFile(a.Out)) // a pipe's reader may wait for a line, and then end the job
 	told, err := followSession(a, whole, c, session, display.NewProgress(io.Discard, false, 0), to)
 	if !forget() {
 		return interrupted(context.Cause(wanted), <-cancelled)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"hash"
 	"io"
+	"os"
 	"slices"
 
 	"starling/api/client"
@@ -28,11 +29,20 @@ type redirected struct {
 }
 
 // keepOneAttempt makes the streams mind a job's attempts, unless a person reads them. Those of a job that is requeued belong together.
-func (to *streams) keepOneAttempt(a *cli.App, job *ivoa.Session) {
+func (to *streams) keepOneAttempt(a *cli.App, job *ivoa.Session, mayWait bool) {
 	if a.OutWidth == 0 && !job.Requeue && job.Repeats == nil {
-		to.redirected = &redirected{Writer: to.out, sum: sha256.New(), isEmpty: true, waits: job.Retries+job.RetryWithMore > 0}
+		to.redirected = &redirected{Writer: to.out, sum: sha256.New(), isEmpty: true, waits: mayWait && job.Retries+job.RetryWithMore > 0}
 		to.out = unclosed{to.redirected}
 	}
+}
+
+func isRegularFile(w io.Writer) bool {
+	file, is := w.(*os.File)
+	if !is {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode().IsRegular()
 }
 
 func (r *redirected) Write(p []byte) (int, error) {

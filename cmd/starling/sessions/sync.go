@@ -51,6 +51,7 @@ func (w *workdir) writeBack(a *cli.App, ctx context.Context, c *client.Client, s
 	y := newSyncer(a, c)
 	y.merge.DeleteNothing = true
 	if w.inherited {
+		y.asked = w.name
 		return y.syncChain(ctx, session)
 	}
 	if err := checkExists(w.name, session.UUID()); err != nil {

@@ -26,6 +26,8 @@ type syncer struct {
 	client         *client.Client
 	dir            string
 	failed, dryRun bool // the flags
+	// asked is the directory that `run --sync` has named. With a repeated key, the job may have come from another.
+	asked string
 	// printsChanges is for `sync -o`. With `run --sync`, the document on standard output is the job's.
 	printsChanges bool
 	synced        func(job string) bool

@@ -107,7 +107,7 @@ func watchToEnd(a *cli.App, ctx context.Context, c *client.Client, session *ivoa
 	if tail {
 		to = besideLine(a, line)
 		to.completes = func() { end.begin(reading) }
-		to.keepOneAttempt(a, session)
+		to.keepOneAttempt(a, session, true)
 	}
 	told, err := followSession(a, ctx, c, session, line, to)
 	if errors.Is(err, context.Canceled) {

@@ -35,6 +35,8 @@ func TestARepeatedKeyReadsAndReplacesNothing(t *testing.T) {
 	const reads = `starling run --detach --key k$$ --data in.txt -- true`
 	typedAt(t, []*site{sandboxed}, []line{
 		{typed: report + ` && echo final > report.txt && ` + report + `; cat report.txt`, out: exactly("final\n"), err: with("nothing new was submitted")},
+		{typed: `mkdir a b && cd a && ` + report + ` && cd ../b && ` + report + ` && cat report.txt`, out: exactly("draft\n")},
+		{typed: `mkdir a b && cd a && ` + report + ` && cd ../b && rm -r ../a && XDG_STATE_HOME=$PWD/../state ` + report + ` && cat report.txt`, out: exactly("draft\n")},
 		{typed: report + ` && ` + report + ` && cat report.txt`, out: exactly("draft\n")},
 		{typed: `a=$(` + reads + `) && rm in.txt && b=$(` + reads + `) && test $a = $b`, files: map[string]string{"in.txt": "x"}},
 	})
@@ -43,7 +45,9 @@ func TestARepeatedKeyReadsAndReplacesNothing(t *testing.T) {
 func TestPromise14ARedirectedOutputHoldsOneAttempt(t *testing.T) {
 	const flaky = ` --retries 1 -- sh -c 'echo id,flux; [ $STARLING_ATTEMPT -gt 1 ] || exit 75; echo 2,3.5' </dev/null`
 	typedAt(t, []*site{sandboxed}, []line{
-		{typed: `starling exec` + flaky, out: exactly("id,flux\n2,3.5\n")},
+		{typed: `starling exec` + flaky + ` >f && cat f`, out: exactly("id,flux\n2,3.5\n")},
+		{typed: `starling exec --retries 1 -- sh -c 'while echo more; do sleep 0.1; done' </dev/null | head -1`, out: exactly("more\n")},
+		{typed: `starling exec` + flaky, status: 125, err: with("several attempts")},
 		{typed: `starling run` + flaky, out: exactly("id,flux\n2,3.5\n")},
 		{typed: `starling exec --retries 1 --retry-on 75 -- sh -c 'echo begun; exit 3' </dev/null`, status: 3, out: exactly("begun\n")},
 	})
@@ -69,6 +73,7 @@ func TestAWordWhoseMeaningIsCertainIsTaken(t *testing.T) {
 		{typed: wrote + `starling jobs --json --state completed --name t$$`, out: with(`"phase": "COMPLETED"`)},
 		{typed: wrote + `starling jobs --csv --name t$$ && starling jobs --running && starling jobs --failed`, out: with("COMPLETED,0,")},
 		{typed: wrote + `starling download t$$ >/dev/null && cat plot.png`, out: exactly("dots\n")},
+		{typed: wrote + `echo mine >plot.png; starling download t$$ plot.png; cat plot.png`, out: exactly("mine\n"), err: with("--get plot.png")},
 		{typed: `starling notebook --print-request`, out: with("jupyter-notebook")},
 		{typed: `starling run --mem 2000 --time 30:00 -c2 -- sh -c 'echo $STARLING_MEMORY_GIB $STARLING_WALLTIME_SECONDS $STARLING_CORES --mem'`, out: exactly("2 1800 2 --mem\n")},
 		{typed: `export TOKEN='a b'; starling exec --env TOKEN -- printenv TOKEN </dev/null`, out: exactly("a b\n")},
