@@ -73,7 +73,7 @@ const (
 	Products       Feature = 10 // an array leaves out the files and values whose products exist
 	Tables         Feature = 10 // an array has a run for each row of a table
 	Installations  Feature = 10 // requirements with files, constraints, uv or conda, and --reinstall
-	NewCostLimits  Feature = 10 // change --max-cost
+	NewCostLimits  Feature = 10 // change --max-cost of an array
 )
 
 // In reports whether a log of a version has the feature.

@@ -136,8 +136,8 @@ func (svc *Service) checkChange(owner identity.Caller, s *store.Session, c wire.
 	if err := cmp.Or(svc.mayChange(withdrawn(s, svc.Now())), svc.offers.CheckSites(owner, c.Sites)); err != nil {
 		return a, err
 	}
-	if c.MaxCost > 0 { // an older site would refuse it for its runs, after the array has changed
-		if err := svc.Require(feature.NewCostLimits, "changing --max-cost"); err != nil {
+	if c.MaxCost > 0 && s.Array != nil { // an older site would refuse it for its runs, after the array has changed
+		if err := svc.Require(feature.NewCostLimits, "changing the --max-cost of an array"); err != nil {
 			return a, err
 		}
 	}
