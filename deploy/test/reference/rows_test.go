@@ -133,7 +133,7 @@ var rows = []row{
 	{name: "rows of a table, and only those that are new", federated: true, script: `
 		printf 'name,ra\nNGC 1275,049.95\n' >t.csv
 		night() { submit --name n$$ --table t.csv --unless-exists "home:p$$/{name}" --output "ra=home:p$$/{name}" -- sh -c 'echo {ra} >ra'; }
-		starling wait $(night); says '^049.95$' starling cp "home:p$$/NGC 1275" -
+		starling wait $(night); says '^049.95 $' starling cp "home:p$$/NGC 1275" -
 		[ -z "$(night)" ] || fail "a row with a product has got a run"`},
 	{name: "groups of files, and a directory without its slash", federated: true, script: `
 		mkdir raw; for i in 1 2 3; do echo $i >raw/$i; done; starling cp -r raw home@$SITE:grouped/
