@@ -81,7 +81,7 @@ paths:
         "204":
           description: The array has `unlessExists`, and nothing is new. No job was made.
           headers:
-            Starling-Left-Out: {description: "As in `done=12, unfinished=3`.", schema: {type: string}}
+            Starling-Left-Out: {description: "As in `done=12, unfinished=3`. The 409 of `POST /requests` for such an array has it too.", schema: {type: string}}
         "303":
           description: The session, accepted. A client that follows the Location reads the same as 200.
           headers:

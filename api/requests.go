@@ -31,7 +31,11 @@ func (h discoveryHandlers) Ask(v *web.Context) error {
 		return err
 	}
 	ask := func(request *ivoa.ExecutionRequest) (*ivoa.OfferSet, error) {
-		return h.Broker.Ask(v.Request().Context(), v.Caller, request, notices, how)
+		offers, err := h.Broker.Ask(v.Request().Context(), v.Caller, request, notices, how)
+		if refusal, is := errors.AsType[*problem.Problem](err); is && refusal.LeftOut != nil {
+			v.Header().Set(ivoa.LeftOutHeader, refusal.LeftOut.Header())
+		}
+		return offers, err
 	}
 	if live {
 		out := offerEvents{out: web.EventWriter{Context: v}}

@@ -33,6 +33,7 @@ export class Refused extends Error {
     this.type = type;
     this.fromProxy = isFromProxy(answer);
     this.status = answer.status;
+    this.headers = answer.headers;
     this.range = answer.headers.get("Content-Range");
   }
 }

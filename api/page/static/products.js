@@ -32,29 +32,20 @@ export const typedProduct = (location = "") =>
     `${store}@${site}:${decoded(path)}`);
 
 /**
- * inFormsWords replaces the flags in a sentence of the node about products.
- * @param {string} text
- */
-export const inFormsWords = (text) => text.replace("--unless-exists", `“${productLabel}”`)
-  .replace("with --each", "for files").replace("with --values", "for values").replace("--name", "a job name");
-
-/**
  * leftOutOf says what an array has no runs for, and what the node couldn't check.
- * @param {{meta: {messages?: {kind?: string, message: string}[]}}} array
+ * @param {{meta: {messages?: {kind?: string, level: string, message: string, values?: {run?: string}}[]}, array: {timing?: {unlessExists?: string}}}} job
  */
-export const leftOutOf = ({ meta: { messages = [] } }) => messages
-  .filter(({ kind, message }) => kind === "urn:starling:message:left-out" || message.includes("an unfinished array"))
-  .map(({ message }) => `${capital(inFormsWords(message))}.`).join(" ");
+export const leftOutOf = ({ meta: { messages = [] }, array }) => messages
+  .filter(({ kind, level, values }) => kind === "urn:starling:message:left-out" ||
+    level === "WARN" && !values?.run && array.timing?.unlessExists)
+  .map(({ message }) => `${capital(message)}.`).join(" ");
 
 /**
- * nothingNewIn returns what to show if the node has left everything out, which is no failure. It says so by refusing an
- * estimate, or in a header of its answer to a submission.
- * @param {Error | Response} answer
+ * nothingNewIn returns what to show if the node has left everything out, which is no failure.
+ * @param {{headers?: Headers}} answer to a submission, or the refusal of an estimate
  */
-export function nothingNewIn(answer) {
-  const counts = answer instanceof Error ?
-    /^nothing is new; \D*(\d+)\D*(\d*)/.exec(answer.message) :
-    /done=(\d+), unfinished=(\d+)/.exec(answer.headers.get("Starling-Left-Out") ?? "");
+export function nothingNewIn({ headers }) {
+  const counts = /done=(\d+), unfinished=(\d+)/.exec(headers?.get("Starling-Left-Out") ?? "");
   return counts && [el("h2", { role: "status" }, "Nothing is new"),
     el("p", {}, `No job was submitted. Left out: ${counts[1]} whose product exists`,
       Number(counts[2]) > 0 && `, and ${counts[2]} that an unfinished array has`, ".")

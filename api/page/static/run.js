@@ -4,7 +4,7 @@ import { get } from "./api.js";
 import { act, choice, el, facts, failure, fill, say, show } from "./dom.js";
 import { draftOf, effective, emptyDraft, hasNewPayer, isEditable, optionsOf, requestOf } from "./draft.js";
 import { offers } from "./offers.js";
-import { inFormsWords, nothingNewIn } from "./products.js";
+import { nothingNewIn } from "./products.js";
 import { yaml } from "./request.js";
 import { rerun } from "./rerun.js";
 import { checkInputs, inputs, requirements, runs, uploads } from "./runinputs.js";
@@ -220,8 +220,7 @@ export async function draw(signal, who, id = "") {
       answer.scrollIntoView({ block: "nearest", behavior: "smooth" });
     } catch (wrong) {
       if (wrong.name === "AbortError") return;
-      const message = wrong.message.includes("--unless-exists") ? inFormsWords(wrong.message) : wrong.message;
-      fill(answer, nothingNewIn(wrong) ?? [el("h2", {}, "The request failed"), failure({ message })]);
+      fill(answer, nothingNewIn(wrong) ?? [el("h2", {}, "The request failed"), failure(wrong)]);
     }
   };
   const fields = el("form", { class: "ask", submit }, whatRuns(form), howItRuns(form));
