@@ -133,7 +133,7 @@ func TestOnlyNewFilesAreRunWhereverTheyComeFrom(t *testing.T) {
 func TestAnArrayWarnsIfItsResultsMissItsProducts(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		for output, misses := range map[string]bool{"/output=home:p/": true, "/output=home:p/{value}/": false, "/output/result=home:p/{value}/result": false} {
-			o := f.a.try(alice, "run --detach --values x,y --output %s --unless-exists home:p/{value}/result -- sim v 1h", output)
+			o := f.a.try(alice, "run --detach --name n%d --values x,y --output %s --unless-exists home:p/{value}/result -- sim v 1h", len(output), output)
 			assert.Equal(t, misses, strings.Contains(o.err, "doesn't send its product"), "%s: %s", output, o.err)
 		}
 	})
