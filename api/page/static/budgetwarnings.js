@@ -29,12 +29,16 @@ export function showBudgetWarnings(answer) {
 }
 
 /**
- * fetchBudgetWarnings is for a submission that is answered by a redirection, whose headers a browser hides. The answer
- * to any estimate has the same warnings.
+ * fetchBudgetWarnings is for a submission that is answered by a redirection, whose headers a browser hides. The stream
+ * of any estimate has the same warnings.
  * @param {string} proposal
  */
 export async function fetchBudgetWarnings(proposal) {
   const body = { executable: { kind: "process", command: ["true"] } },
     headers = { "Starling-Estimate": "yes", "Starling-Proposal": proposal };
-  await ask("/requests", { method: "POST", body, headers }).then(showBudgetWarnings, () => {}); // the job is accepted
+  const answer = await ask("/requests", { method: "POST", body, headers, accept: "text/event-stream" })
+    .catch(() => {}); // the job is accepted
+  if (!answer) return;
+  showBudgetWarnings(answer);
+  await answer.body?.cancel();
 }

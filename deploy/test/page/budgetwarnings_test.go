@@ -19,7 +19,8 @@ func TestThePagePassesOnTheWarningsOfABudget(t *testing.T) {
 	ask(t, tab, "late", "true")
 	tab.See(t, warns)
 	submitForm(t, tab, "Accept")
-	tab.See(t, press("Close"), until(`document.querySelector("#budget").hidden`), press("Run again"), press("repeat it as it is"), inDialog("Run"), warns)
+	tab.See(t, press("Close"), until(`document.querySelector("#budget").hidden`), press("Run again"), press("repeat it as it is"), inDialog("Run"),
+		until(`!document.querySelector("#budget").hidden`), warns)
 
 	// A browser joins the lines of a header by commas, and reads their bytes as Latin-1.
 	evaluate(t, tab, `(await import("/page/budgetwarnings.js")).showBudgetWarnings({headers: new Headers([

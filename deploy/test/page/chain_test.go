@@ -79,7 +79,7 @@ func TestANotebookCanBeOpenedOnlyOnceItAnswers(t *testing.T) {
 		node.ServeHTTP(w, r)
 	}), "session/n")
 	tab.See(t, until(says(".lead", "")))
-	assert.Equal(t, "Jupyter is starting…\nAdd one hour", browser.Find[string](t, tab, `document.querySelector(".actions").innerText`))
+	assert.Equal(t, "Jupyter is starting…\nAdd one hour\nShare", browser.Find[string](t, tab, `document.querySelector(".actions").innerText`))
 	listens.Store(true)
 	tab.See(t, until(says(".actions button", "Open")))
 }
