@@ -17,8 +17,6 @@ type Member struct {
 	Name   string
 	Gossip string // its addresses for other nodes
 	Raft   string
-
-	between reserved // its ports for other nodes
 }
 
 // NewFederation makes so many nodes called a, b, c, …, each with its data in a
@@ -42,8 +40,9 @@ func (f *Federation) Add(program, dir string, flags ...string) (*Member, error) 
 // AddNamed makes one more node, with a name of its own.
 func (f *Federation) AddNamed(name, program, dir string, flags ...string) (*Member, error) {
 	m := &Member{Name: name}
+	var between reserved
 	for _, address := range []*string{&m.Gossip, &m.Raft} {
-		port, err := m.between.take()
+		port, err := between.take()
 		if err != nil {
 			return nil, err
 		}
@@ -59,6 +58,7 @@ func (f *Federation) AddNamed(name, program, dir string, flags ...string) (*Memb
 	if err != nil {
 		return nil, fmt.Errorf("make node %s: %w", name, err)
 	}
+	node.ports = append(node.ports, between...)
 	m.Node = node
 	f.Nodes = append(f.Nodes, m)
 	return m, nil

@@ -1,7 +1,11 @@
 package launch
 
 import (
+	"net"
+	"runtime"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -25,4 +29,17 @@ func TestAPortIsSomebodysWhileNobodyListensThere(t *testing.T) {
 	for _, mark := range append(one, other...) {
 		require.NoError(t, mark.Close())
 	}
+}
+
+// The collector closes a listener that nothing refers to, and tests keep a member's node without the member.
+func TestANodeKeepsItsPortsForOtherNodesReserved(t *testing.T) {
+	member, err := new(Federation).Add("starling", t.TempDir())
+	require.NoError(t, err)
+	node, mark := member.Node, strings.Replace(member.Raft, "127.0.0.1", "127.0.0.2", 1)
+	assert.Never(t, func() bool {
+		runtime.GC()
+		listener, err := net.Listen("tcp", mark)
+		return err == nil && listener.Close() == nil
+	}, 200*time.Millisecond, 10*time.Millisecond)
+	runtime.KeepAlive(node)
 }
