@@ -106,7 +106,10 @@ func TestTheCommandsOfTheSitesManualAreThere(t *testing.T) {
 			command, _, _ := strings.Cut(line[1], " -- ")
 			command, _, _ = strings.Cut(command, "  #")
 			command, _, _ = strings.Cut(command, " > ")
-			said, err := exec.CommandContext(t.Context(), "sh", "-c", program+strings.TrimPrefix(strings.TrimSuffix(strings.TrimSpace(command), "&"), "starling")+" --help").CombinedOutput()
+			// After a script's name, --help would be an argument of the script.
+			words := regexp.MustCompile(`^starling((?: [a-z][a-z-]*)+) (.*)`).FindStringSubmatch(strings.TrimSuffix(strings.TrimSpace(command), "&") + " ")
+			require.NotNil(t, words, "%s: %s", page, command)
+			said, err := exec.CommandContext(t.Context(), "sh", "-c", program+words[1]+" --help "+words[2]).CombinedOutput()
 			assert.NoError(t, err, "%s: %s\n%s", page, command, said)
 			typed++
 		}
