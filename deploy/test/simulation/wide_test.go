@@ -40,6 +40,20 @@ func TestPromise10AnArrayIsAsWideAsTheFederation(t *testing.T) {
 	}, func(c *config.Config) { c.Capacity = config.Capacity{Cores: cores, Memory: 1000, Storage: 1000} })
 }
 
+func TestPromise7NoRunStartsThatWasStillGettingOffersAtTheCancel(t *testing.T) {
+	const latency = 400 * time.Millisecond
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.delay(f.b, latency)
+		f.delay(f.c, latency)
+		id := f.a.submit(alice, "--array 1-4%%1 -- sim late 5s")
+		time.Sleep(time.Until(f.awaitStart("late").began.Add(5*time.Second + latency)))
+		f.a.do(alice, "cancel %s", id)
+		f.a.await(alice, id, "CANCELLED")
+		time.Sleep(time.Minute)
+		assert.Equal(t, []string{"1"}, f.indicesStarted("late"))
+	})
+}
+
 func TestMaxFailuresStopsAnArray(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		id := f.a.submit(alice, "--array 1-1000 --max-failures 3 -- sim bad 20s fail")

@@ -43,6 +43,8 @@ type Asking struct {
 	Tariff accounting.TariffHash
 	// For is the offer set that another node puts together, and asks for.
 	For identity.UUID
+	// Array is the array at this node that submits the request as a run. No offer is accepted once it has ended.
+	Array identity.UUID
 	// ArrayWorks says that the request is for a run of an array that has others which haven't failed.
 	ArrayWorks bool
 	// OnlyAtOnce says that the best offer is accepted only if the job needn't wait.

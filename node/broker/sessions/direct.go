@@ -36,6 +36,10 @@ func (svc *Service) AcceptBest(ctx context.Context, caller identity.Caller, req 
 // ErrWouldWait is the error of a direct request that was to start at once, and has only later offers.
 var ErrWouldWait = errors.New("no site would start the job at once")
 
+var errArrayEnded = errors.New("the run's array has ended")
+
+func hasEnded(s *store.Session) bool { return s == nil || store.Terminal(s.Phase) }
+
 // maxRounds is how often a direct request asks for offers. Another job of the same user can displace a peer's offer
 // before it is accepted.
 const maxRounds = 4
@@ -71,6 +75,10 @@ func directly(ctx context.Context, svc *Service, caller identity.Caller, req *iv
 	var refused error
 	set, _, err := svc.offers.Answer(ctx, caller, q, func(tx *engine.Tx, set *store.OfferSet, sessions []*store.Session) {
 		if !set.Yes() {
+			return
+		}
+		if !how.Array.IsZero() && hasEnded(tx.Session(how.Array)) { // while the other sites were asked
+			refused = errArrayEnded
 			return
 		}
 		if how.OnlyAtOnce && q.BestWaits {

@@ -156,6 +156,7 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 		return run, err
 	}
 	how := offers.Again(s, offers.ToStart)
+	how.Array = s.ID
 	how.OnlyAtOnce = onlyAtOnce
 	how.ArrayWorks = s.Array.Failed > 0 && (s.Array.Completed > 0 || svc.hasLastingRun(s.ID))
 	made, err := svc.sessions.Direct(ctx, caller, request, nil, key, how)
