@@ -187,6 +187,52 @@ func TestAnEarlierRunCountsForItsOwnProduct(t *testing.T) {
 	}
 }
 
+func TestAFileIsNotNewWhileALaterStageWorksOnIt(t *testing.T) {
+	const first = "run --detach --name first --values %s --unless-exists home@a:products/{value} -- sim first 1s"
+	const makesProduct = " --for 2h --output /output/result=home@a:products/{value} -- sim last 1h"
+	for name, laterStages := range map[string][]string{
+		"the second stage": {"--after-each first" + makesProduct},
+		"the third stage":  {"--name second --after-each first -- sim second 1s", "--after-each second" + makesProduct},
+		"an array":         {"--after first --values x,y" + makesProduct},
+		"a single job":     {"--after first --for 2h -- sim last 1h"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				f.a.do(alice, first, "x,y")
+				var last string
+				for _, stage := range laterStages {
+					last = f.b.submit(alice, "%s", stage)
+				}
+				f.awaitStart("last")
+				time.Sleep(time.Minute)
+				next := f.c.try(alice, first, "x,y,z")
+				assert.Contains(t, next.err, "2 that an unfinished array has")
+				f.c.await(alice, next.out, "COMPLETED")
+				assert.Equal(t, map[string]int{"x": 1, "y": 1, "z": 1}, f.processed("first"))
+
+				f.b.do(alice, "cancel %s", last)
+				f.b.await(alice, last, "CANCELLED")
+				f.a.await(alice, f.a.do(alice, first, "x,y"), "COMPLETED")
+				assert.Equal(t, map[string]int{"x": 2, "y": 2, "z": 1}, f.processed("first"), "nothing makes their products any more")
+			})
+		})
+	}
+}
+
+func TestAFileIsNewAgainOnceItsLaterStageHasFailed(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		const first = "run --detach --name first --values x,y --unless-exists home:products/{value} -- sim first 1s"
+		f.a.do(alice, first)
+		last := f.a.submit(alice, "--after-each first --for 2h -- sim last 1h")
+		f.awaitStarts("last", 2)
+		f.a.do(alice, "cancel %s_2", last)
+		f.a.await(alice, last+"_2", "CANCELLED")
+		time.Sleep(time.Minute)
+		f.a.await(alice, f.a.do(alice, first), "COMPLETED")
+		assert.Equal(t, map[string]int{"x": 1, "y": 2}, f.processed("first"))
+	})
+}
+
 func TestTwoSubmissionsAtOnceShareNoFile(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		f.observe(f.b, "p")

@@ -32,7 +32,7 @@ const recentArrays = 30
 func (l *listing) earlierRuns(ctx context.Context, template ivoa.Location) (map[ivoa.Stored]runState, error) {
 	name := nameOf(l.request)
 	active := []ivoa.SessionPhase{ivoa.SessionAccepted, ivoa.SessionWaiting, ivoa.SessionPreparing, ivoa.SessionRunning, ivoa.SessionReleasing}
-	unfinished, missing, err := l.listJobs(ctx, sessions.SessionFilter{Name: name, Phases: active}, 0)
+	allUnfinished, missing, err := l.listJobs(ctx, sessions.SessionFilter{Phases: active}, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -43,26 +43,43 @@ func (l *listing) earlierRuns(ctx context.Context, template ivoa.Location) (map[
 	if err != nil {
 		return nil, err
 	}
-	isOther := func(job *ivoa.Session) bool { return job.Array == nil || name == "" && job.Name() != "" }
-	unfinished, recent = slices.DeleteFunc(unfinished, isOther), slices.DeleteFunc(recent, isOther)
-	for len(recent) > 0 && recent[len(recent)-1].Phase == ivoa.SessionCompleted { // it can only undo an older failure
+	isOther := func(job *ivoa.Session) bool { return job.Array == nil || job.Name() != name }
+	unfinished := slices.DeleteFunc(slices.Clone(allUnfinished), isOther)
+	recent = slices.DeleteFunc(recent, isOther)
+	followed, err := l.laterStages(ctx, slices.Concat(unfinished, recent), allUnfinished)
+	if err != nil {
+		return nil, err
+	}
+	addsNothing := func(array *ivoa.Session) bool { // it could only undo an older failure
+		return array.Phase == ivoa.SessionCompleted && followed[array.UUID()] == nil
+	}
+	for len(recent) > 0 && addsNothing(recent[len(recent)-1]) {
 		recent = recent[:len(recent)-1]
 	}
 	states := map[ivoa.Stored]runState{}
 	for _, array := range unfinished {
-		if err := l.noteRuns(ctx, array, template, states); err != nil {
-			return nil, problem.New(problem.CodeUnavailable, "--unless-exists can't tell what the unfinished array %s has: %s", array.UUID(), problem.Reason(err))
+		if err := l.noteRuns(ctx, array, template, followed[array.UUID()], states); err != nil {
+			return nil, errUnknownRuns(array, err)
 		}
 	}
 	for _, array := range recent {
 		if !store.Terminal(array.Phase) {
 			continue
 		}
-		if err := l.noteRuns(ctx, array, template, states); err != nil {
+		err := l.noteRuns(ctx, array, template, followed[array.UUID()], states)
+		switch {
+		case err == nil:
+		case followed[array.UUID()] != nil:
+			return nil, errUnknownRuns(array, err)
+		default:
 			l.warn("what the failed runs of array %s have left may count as products: %s", array.UUID(), problem.Reason(err))
 		}
 	}
 	return states, nil
+}
+
+func errUnknownRuns(array *ivoa.Session, cause error) error {
+	return problem.New(problem.CodeUnavailable, "--unless-exists can't tell what the unfinished array %s has: %s", array.UUID(), problem.Reason(cause))
 }
 
 // listJobs returns the caller's newest jobs of a filter; all, if limit is 0. missing says which site's may be incomplete.
@@ -89,7 +106,7 @@ func (l *listing) listJobs(ctx context.Context, filter sessions.SessionFilter, l
 
 // noteRuns adds the states of an array's products, where no newer array has said any. template is for an array that
 // names no products itself.
-func (l *listing) noteRuns(ctx context.Context, listed *ivoa.Session, template ivoa.Location, states map[ivoa.Stored]runState) error {
+func (l *listing) noteRuns(ctx context.Context, listed *ivoa.Session, template ivoa.Location, followed *followedRuns, states map[ivoa.Stored]runState) error {
 	id, err := identity.ParseUUID(listed.UUID())
 	if err != nil || listed.Array.Single {
 		return err
@@ -111,7 +128,7 @@ func (l *listing) noteRuns(ctx context.Context, listed *ivoa.Session, template i
 	if err != nil {
 		return err
 	}
-	byIndex, err := l.statesOfRuns(ctx, id, listed)
+	byIndex, err := l.statesOfRuns(ctx, listed)
 	if err != nil {
 		return err
 	}
@@ -121,6 +138,9 @@ func (l *listing) noteRuns(ctx context.Context, listed *ivoa.Session, template i
 			from, to = timing.ItemsOfRun(timing.Each, n)
 		}
 		state := max(runHasCompleted, byIndex[indices.At(n)])
+		if state == runHasCompleted && followed.has(indices.At(n)) {
+			state = runIsUnfinished
+		}
 		for _, run := range ownValues(timing, from, to) {
 			product, invalid := productOf(template, run)
 			if invalid == nil && (states[product] == 0 || state == runIsUnfinished) {
@@ -132,9 +152,13 @@ func (l *listing) noteRuns(ctx context.Context, listed *ivoa.Session, template i
 }
 
 // statesOfRuns returns those of an array's runs that haven't completed, by their indices.
-func (l *listing) statesOfRuns(ctx context.Context, id identity.UUID, array *ivoa.Session) (states map[int]runState, err error) {
+func (l *listing) statesOfRuns(ctx context.Context, array *ivoa.Session) (states map[int]runState, err error) {
 	if array.Phase == ivoa.SessionCompleted {
 		return nil, nil
+	}
+	id, err := identity.ParseUUID(array.UUID())
+	if err != nil {
+		return nil, err
 	}
 	array, err = l.svc.sessions.Anywhere(ctx, l.caller, id) // lists leave out the active runs
 	if err != nil {
@@ -153,9 +177,7 @@ func (l *listing) statesOfRuns(ctx context.Context, id identity.UUID, array *ivo
 	case store.Terminal(array.Phase):
 		note(a.Pending, runHasFailed)
 	case note(a.Pending, runIsUnfinished)+note(a.Active, runIsUnfinished) < int(a.Runs-a.Completed-a.Failed): // as the record has it, or it has just moved on
-		if timing, is := a.Timing.(*ivoa.ArrayTiming); is {
-			note(timing.Indices, runIsUnfinished)
-		}
+		note(timingOf(array).Indices, runIsUnfinished)
 	}
 	failed, _, err := l.listJobs(ctx, sessions.SessionFilter{PartOf: id, Phases: []ivoa.SessionPhase{ivoa.SessionFailed, ivoa.SessionCancelled}}, 0)
 	for _, run := range failed {
