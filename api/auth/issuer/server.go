@@ -157,8 +157,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, refuse(http.StatusMisdirectedRequest, "invalid_request", "this is the issuer %s, and not what was asked for", s.URL))
 		return
 	}
-	if page, err := url.Parse(r.Header.Get("Origin")); err == nil && r.URL.Path == tokenPath && here(page) {
-		w.Header().Set("Access-Control-Allow-Origin", r.Header.Get("Origin")) // a page gets its user's token
+	isForPages := r.URL.Path == tokenPath || r.URL.Path == revokePath // to log in and out
+	if page, err := url.Parse(r.Header.Get("Origin")); err == nil && isForPages && here(page) {
+		w.Header().Set("Access-Control-Allow-Origin", r.Header.Get("Origin"))
 	} else if err := s.origins.Check(r); err != nil {
 		s.fail(w, r, refuse(http.StatusForbidden, "invalid_request", "the request comes from a page of another site"))
 		return

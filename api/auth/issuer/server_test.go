@@ -230,6 +230,19 @@ func TestTheAdministratorHasATokenForAnyName(t *testing.T) {
 	assert.Equal(t, "unauthorized_client", w.postAs("kth", secret, "/token", "grant_type", GrantName, "user", "bob").Error)
 }
 
+func TestAPageOfThisMachineMayRevokeItsLogin(t *testing.T) {
+	w := newWorld(t)
+	login := w.login("alice", "")
+	for origin, status := range map[string]int{"http://127.0.0.1:7733": http.StatusOK, "https://other.example.org": http.StatusForbidden} {
+		r := w.request("/revoke", form("client_id", PublicClient, "token", login.Refresh))
+		r.Header.Set("Origin", origin)
+		got := w.do(r)
+		assert.Equal(t, status, got.status, origin)
+		assert.Equal(t, status == http.StatusOK, got.header.Get("Access-Control-Allow-Origin") == origin, origin)
+	}
+	assert.Equal(t, "invalid_grant", w.post("/token", "grant_type", "refresh_token", "refresh_token", login.Refresh).Error)
+}
+
 func TestARevokedTokenCountsNoMore(t *testing.T) {
 	w := newWorld(t)
 	login := w.login("alice", "", "scope", "offline_access")
