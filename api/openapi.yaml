@@ -54,7 +54,8 @@ paths:
 
         The estimate for an array is that for its first run. A message of this answer, though not of the offer set at the
         Location, then has the number of runs (values.runs). Here and at /direct, a header Starling-Budget-Warning says which
-        allocation of your proposal is nearly used up, or ends soon.
+        allocation of your proposal is nearly used up, or ends soon. For browsers, which join the lines of a header,
+        Starling-Budget-Warnings has them as percent-encoded JSON: {"warnings": [...], "more": true if some are left out}.
       parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/RetryWithMore"}, {$ref: "#/components/parameters/Retries"}, {$ref: "#/components/parameters/RetryOn"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Crate"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Estimate"}, {$ref: "#/components/parameters/Forwarded"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:

@@ -17,8 +17,6 @@ const (
 	warnAtPercent = 80
 	// warnBeforeEnd leaves time to use the rest, or to ask for an extension.
 	warnBeforeEnd = 14 * 24 * time.Hour
-	// maxAlerts bounds the warnings of an answer, which are headers.
-	maxAlerts = 4
 )
 
 // An alert is a warning about an allocation. Its key stays the same while only its figures change.
@@ -71,9 +69,6 @@ func (svc *Service) BudgetWarnings(ctx context.Context, caller identity.Caller) 
 		for _, a := range alerts {
 			warnings = append(warnings, a.text)
 		}
-	}
-	if len(warnings) > maxAlerts {
-		return append(warnings[:maxAlerts-1], "more allocations are nearly used up, or end soon: see `starling budgets`")
 	}
 	return warnings
 }

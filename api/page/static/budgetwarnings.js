@@ -4,12 +4,18 @@
 import { ask } from "./api.js";
 import { act, el, fill } from "./dom.js";
 
-// A browser joins the lines of a header by commas, which the warnings have too. So they are told apart by how they begin.
-const between = /, (?=the allocation of |more allocations |[^,]* ha(?:s|ve) used )/;
-
 /** @param {string} warning */
-const sentence = (warning) =>
-  `${warning.replace(/: see `.*|\.$/, "").replace(/^(?:the|more|your?) /, (w) => w[0].toUpperCase() + w.slice(1))}.`;
+const sentence = (warning) => `${warning.replace(/^(?:the|your?) /, (w) => w[0].toUpperCase() + w.slice(1))}.`;
+
+/**
+ * @param {Response} answer
+ * @returns {string[]}
+ */
+function warningsOf(answer) {
+  const { warnings = [], more } = JSON.parse(decodeURIComponent(answer.headers.get("Starling-Budget-Warnings") ??
+  "{}"));
+  return [...warnings.map(sentence), ...more ? ["More allocations are nearly used up, or end soon."] : []];
+}
 
 /**
  * showBudgetWarnings shows those of an answer above every part of the page, until they are closed or replaced.
@@ -17,14 +23,13 @@ const sentence = (warning) =>
  */
 export function showBudgetWarnings(answer) {
   const place = /** @type {HTMLElement} */ (document.getElementById("budget")),
-    bytes = Uint8Array.from(answer.headers.get("Starling-Budget-Warning") ?? "", (c) => c.charCodeAt(0)),
-    warnings = new TextDecoder().decode(bytes).split(between).filter(Boolean);
+    warnings = warningsOf(answer);
   const close = act("Close", () => {
     place.hidden = true;
   });
   place.hidden = warnings.length === 0;
   fill(place, !place.hidden && el("div", { class: "row" },
-    el("div", {}, warnings.map((warning) => el("p", { class: "warns" }, sentence(warning)))),
+    el("div", {}, warnings.map((warning) => el("p", { class: "warns" }, warning))),
     el("p", { class: "actions" }, el("a", { href: "#costs" }, "Costs"), close)));
 }
 

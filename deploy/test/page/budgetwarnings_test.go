@@ -22,10 +22,9 @@ func TestThePagePassesOnTheWarningsOfABudget(t *testing.T) {
 	tab.See(t, press("Close"), until(`document.querySelector("#budget").hidden`), press("Run again"), press("repeat it as it is"), inDialog("Run"),
 		until(`!document.querySelector("#budget").hidden`), warns)
 
-	// A browser joins the lines of a header by commas, and reads their bytes as Latin-1.
-	evaluate(t, tab, `(await import("/page/budgetwarnings.js")).showBudgetWarnings({headers: new Headers([
-		"P-7 has used 900 of 1,000 EUR (90 %), until 31 Jul", "the allocation of M\xc3\xbcller in EUR ends on 9 Jan",
-		"more allocations are nearly used up, or end soon: see \x60starling budgets\x60"].map(w => ["Starling-Budget-Warning", w]))}); return ""`)
+	evaluate(t, tab, `(await import("/page/budgetwarnings.js")).showBudgetWarnings({headers: new Headers({"Starling-Budget-Warnings": `+
+		`encodeURIComponent(JSON.stringify({more: true, warnings: [
+			"P-7 has used 900 of 1,000 EUR (90 %), until 31 Jul", "the allocation of Müller in EUR ends on 9 Jan"]}))})}); return ""`)
 	assert.Equal(t, []string{"P-7 has used 900 of 1,000 EUR (90 %), until 31 Jul.", "The allocation of Müller in EUR ends on 9 Jan.",
 		"More allocations are nearly used up, or end soon."}, browser.Find[[]string](t, tab, `[...document.querySelectorAll("#budget .warns")].map(e => e.innerText)`))
 }
