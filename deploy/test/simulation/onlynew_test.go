@@ -135,6 +135,7 @@ func TestAnArrayWarnsIfItsResultsMissItsProducts(t *testing.T) {
 		for output, misses := range map[string]bool{"/output=home:p/": true, "/output=home:p/{value}/": false, "/output/result=home:p/{value}/result": false} {
 			o := f.a.try(alice, "run --detach --name n%d --values x,y --output %s --unless-exists home:p/{value}/result -- sim v 1h", len(output), output)
 			assert.Equal(t, misses, strings.Contains(o.err, "doesn't send its product"), "%s: %s", output, o.err)
+			assert.Equal(t, misses, strings.Contains(o.err, "--output FILE=PRODUCT"), "a directory that is sent there would make the product a directory")
 		}
 	})
 }

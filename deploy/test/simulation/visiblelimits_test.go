@@ -148,3 +148,10 @@ func TestAnArrayWarnsIfTheBudgetWontCoverAllRuns(t *testing.T) {
 		})
 	}
 }
+
+func TestRunSaysThatACostLimitIsThatOfEachRun(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		assert.Contains(t, f.a.try(alice, "run --detach --array 1-3 --max-cost 100 -- sim many 1s").err, "--max-cost: each run may cost 100")
+		assert.NotContains(t, f.a.try(alice, "run --detach --max-cost 100 -- sim one 1s").err, "each run")
+	})
+}

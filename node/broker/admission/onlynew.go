@@ -253,7 +253,7 @@ func warnOfUnsentProduct(s *store.Session, array, firstRun *ivoa.ExecutionReques
 	}
 	if elsewhere != "" {
 		store.Tell(s, now, ivoa.LevelWarn, "the first run doesn't send its product {product}, but its results to {target}; unless another job makes the products, "+
-			"give --output the same place as --unless-exists", "product", product.Path, "target", elsewhere)
+			"send the program's file there with --output FILE=PRODUCT", "product", product.Path, "target", elsewhere)
 	}
 }
 

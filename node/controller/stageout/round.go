@@ -179,7 +179,11 @@ func change(tx *engine.Tx, s *store.Session, edit func(*store.Session, *store.De
 func (svc *Service) announce(id identity.UUID, r *round, count int, places []string) {
 	svc.during(id, r, func(s *store.Session, d *store.Delivery) {
 		if d.Files, d.Trees = count, true; count > 0 {
-			store.Tell(s, svc.Now(), ivoa.LevelInfo, "sending results to {places}: {files} files", "places", named(places), "files", strconv.Itoa(count))
+			template := "sending results to {places}: {files} files"
+			if count == 1 {
+				template = strings.TrimSuffix(template, "s")
+			}
+			store.Tell(s, svc.Now(), ivoa.LevelInfo, template, "places", named(places), "files", strconv.Itoa(count))
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"starling/api/ivoa"
@@ -22,6 +23,9 @@ func (b *builder) array(w Wish) {
 	t.UnlessExists = ivoa.ParseLocation(w.UnlessExists)
 	if w.UnlessExists != "" && !w.IsArray() {
 		b.wrong("--unless-exists", errors.New("it leaves out files or values: add --each or --values"))
+	}
+	if w.MaxCost > 0 && w.IsArray() {
+		b.told("--max-cost")(fmt.Sprintf("each run may cost %s; only a budget limits the whole array", strconv.FormatFloat(w.MaxCost, 'f', -1, 64)))
 	}
 	if !w.IsArray() && len(w.After)+len(w.AfterAny) == 0 && !w.Hold {
 		return

@@ -65,7 +65,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 		"To also send a directory or a file somewhere, add the destination: /output=home:results/ or /output=URL")
 	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "set an environment variable for the job; NAME alone passes on the value that it has here")
 	f.BoolVar(&q.stdin, "stdin", false, "send your standard input to the job's program. Without this flag, starling run normally doesn't send input that comes from a pipe")
-	f.Float64Var(&q.Wish.MaxCost, "max-cost", 0, "the most that the job may cost (default: no limit)")
+	f.Float64Var(&q.Wish.MaxCost, "max-cost", 0, "the most that the job, or each run of an array, may cost (default: no limit)")
 	q.notifyFlags(cmd)
 	_ = cmd.MarkFlagFilename("file", "yaml", "yml", "json", "xml", "cwl", "smk")
 	_ = cmd.MarkFlagFilename("params", "yaml", "yml", "json")
