@@ -21,6 +21,8 @@ func TestAnArrayHasARunForEachRow(t *testing.T) {
 		{typed: run + `-- echo {name} '{RA (deg)}'`, files: plain, status: 2, err: with("write {RA_deg}")},
 		{typed: thenAsAdvised(`starling run -q --name r$$ --each t.csv -- echo {name} {ra}`) + logs, files: table("name,ra\nm31,10\n"), out: exactly("1: m31 10\n")},
 		{typed: run + `-- echo {a}`, files: table("a,b\n1,2\n3,4,5\n"), status: 2, err: with("line 3")},
+		{typed: run + `--workdir home:t/{files} -- true`, files: table("files\nx\n"), status: 2, err: with("--workdir can't contain placeholders")},
+		{typed: run + `--workdir home:t/{ra} -- true`, files: targets, status: 2, err: with("--workdir can't contain placeholders")},
 		{typed: run + `--values 1,2 -- echo {ra}`, files: targets, status: 2, err: with("--values")},
 	})
 }

@@ -70,7 +70,8 @@ func (q *Request) findSiteDirectory(ctx context.Context, a *cli.App) error {
 	if err != nil {
 		return err
 	}
-	if ivoa.Varies(w.Workdir, true) || len(q.values) > 0 && ivoa.NamesValue(w.Workdir) {
+	namesColumn := q.table != "" && len(ivoa.Placeholders(w.Workdir)) > 0
+	if ivoa.Varies(w.Workdir, true) || len(q.values) > 0 && ivoa.NamesValue(w.Workdir) || namesColumn {
 		return cli.Usage("--workdir can't contain placeholders, since all runs share it: change to a run's directory in the command")
 	}
 	q.site = &siteDirectory{typed: w.Workdir}
