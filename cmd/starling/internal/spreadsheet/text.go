@@ -57,8 +57,10 @@ func ReadText(in io.Reader) (string, error) {
 type Line struct {
 	Number int
 	Cells  []string
-	// Numbers are the values of a workbook's numeric cells, by their columns.
+	// Numbers are the values of a workbook's numeric cells, by their columns, with as many digits as Excel shows.
 	Numbers map[int]string
+	// Exact has them with all digits that are stored, and percentages too.
+	Exact map[int]string
 	// Unclear are the columns of a workbook's cells that don't have what they show. Their text says why.
 	Unclear []int
 }

@@ -144,7 +144,7 @@ func (w workbook) lines() (lines []Line, err error) {
 		if len(cells) > maxColumns {
 			return nil, fmt.Errorf("line %d has more than %s columns; remove those that are unused", number, text.Grouped(maxColumns))
 		}
-		l, err := w.typed(Line{Number: number, Cells: cells, Numbers: map[int]string{}})
+		l, err := w.typed(Line{Number: number, Cells: cells, Numbers: map[int]string{}, Exact: map[int]string{}})
 		if err != nil {
 			return nil, err
 		}
@@ -172,17 +172,28 @@ func (w workbook) typed(l Line) (Line, error) {
 		switch formula, _ := w.GetCellFormula(w.sheet, at); {
 		case formula != "" && (raw == "" || raw == "0" && w.isUncomputed): // it mustn't pass for an empty cell, or withdraw a grant
 			l.Cells[i], l.Unclear = "="+formula, append(l.Unclear, i)
-		case err != nil, shown == "", strings.Contains(shown, "%"):
+		case err != nil, shown == "":
+		case strings.Contains(shown, "%"):
+			l.Exact[i] = withAllDigits(raw, value)
 		case w.formatOf(at) == dateFormat:
 			l.Cells[i] = w.dateOf(value, shown)
 		case w.formatOf(at) == durationFormat: // its value counts days, and [h] shows hours that pass for a number
 			l.Cells[i], l.Unclear = shown+" (formatted as a time)", append(l.Unclear, i)
 		default:
+			l.Exact[i] = withAllDigits(raw, value)
 			value, _ = strconv.ParseFloat(strconv.FormatFloat(value, 'g', excelDigits, 64), 64)
 			l.Numbers[i] = strconv.FormatFloat(value, 'f', -1, 64)
 		}
 	}
 	return l, nil
+}
+
+// withAllDigits keeps a whole number as it is stored, since an id may have more digits than a float.
+func withAllDigits(stored string, value float64) string {
+	if strings.Trim(stored, "-0123456789") == "" {
+		return stored
+	}
+	return strconv.FormatFloat(value, 'f', -1, 64)
 }
 
 // literals are the parts of a number format that are shown as they are, or that name a colour or a language.
@@ -242,6 +253,7 @@ func (w workbook) markMerged(lines []Line) error {
 			l.Cells = append(l.Cells, make([]string, max(0, column-len(l.Cells)))...)
 			l.Cells[column-1], l.Unclear = "(merged with the cell above)", append(l.Unclear, column-1)
 			delete(l.Numbers, column-1)
+			delete(l.Exact, column-1)
 		}
 	}
 	return err

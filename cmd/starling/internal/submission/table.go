@@ -178,7 +178,7 @@ func (t *table) takeRow(l spreadsheet.Line, kept []int, width int, isWorkbook bo
 
 // cellOf returns a workbook's number as it is shown, such as 007, unless that is rounded or has other signs.
 func cellOf(l spreadsheet.Line, i int) string {
-	exact, isNumber := l.Numbers[i]
+	exact, isNumber := l.Exact[i]
 	shown, err := strconv.ParseFloat(l.At(i), 64)
 	if !isNumber || err == nil && strconv.FormatFloat(shown, 'f', -1, 64) == exact {
 		return l.At(i)

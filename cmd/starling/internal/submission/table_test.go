@@ -48,9 +48,10 @@ func TestATableThatCouldMeanTwoThingsIsRefused(t *testing.T) {
 func TestAWorkbooksNumbersKeepTheirDigits(t *testing.T) {
 	book := excelize.NewFile()
 	defer book.Close()
-	require.NoError(t, book.SetSheetRow("Sheet1", "A1", &[]any{"id", "ra", "time", "note"}))
-	require.NoError(t, book.SetSheetRow("Sheet1", "A2", &[]any{7, 10.684708, 0.0297}))
-	for cell, format := range map[string]string{"A2": "000", "B2": "0.00", "C2": "hh:mm:ss"} {
+	require.NoError(t, book.SetSheetRow("Sheet1", "A1", &[]any{"id", "ra", "time", "part", "count", "day", "note"}))
+	require.NoError(t, book.SetSheetRow("Sheet1", "A2", &[]any{7, 10.684708, 0.0297, 0.12345, 1234567890123456}))
+	require.NoError(t, book.SetCellDefault("Sheet1", "F2", "2460000.123456789")) // as Python's libraries write it
+	for cell, format := range map[string]string{"A2": "000", "B2": "0.00", "C2": "hh:mm:ss", "D2": "0%"} {
 		style, err := book.NewStyle(&excelize.Style{CustomNumFmt: &format})
 		require.NoError(t, err)
 		require.NoError(t, book.SetCellStyle("Sheet1", cell, cell, style))
@@ -59,8 +60,8 @@ func TestAWorkbooksNumbersKeepTheirDigits(t *testing.T) {
 	require.NoError(t, err)
 	got, err := readTable(saved, true)
 	require.NoError(t, err)
-	assert.Equal(t, []string{"id", "ra", "note"}, got.columns)
-	assert.Equal(t, []string{"007\t10.684708\t"}, got.rows)
+	assert.Equal(t, []string{"id", "ra", "part", "count", "day", "note"}, got.columns)
+	assert.Equal(t, []string{"007\t10.684708\t0.12345\t1234567890123456\t2460000.123456789\t"}, got.rows)
 	assert.Contains(t, strings.Join(got.notes, ""), "the column time is left out")
 }
 
