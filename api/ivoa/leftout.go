@@ -1,6 +1,7 @@
 package ivoa
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -9,6 +10,9 @@ import (
 
 // LeftOut counts the files or values that an array with ArrayTiming.UnlessExists has no run for.
 type LeftOut struct{ Done, Unfinished int }
+
+// ErrChoosesAndLeavesOut refuses indices beside ArrayTiming.UnlessExists.
+var ErrChoosesAndLeavesOut = errors.New("--unless-exists numbers the runs anew, so --array takes only a limit such as %4")
 
 // MessageLeftOut is the kind of the array's message with those counts.
 const MessageLeftOut = "urn:starling:message:left-out"

@@ -1,8 +1,10 @@
 package simulation
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
+	"net/http"
 	"path"
 	"slices"
 	"strings"
@@ -192,10 +194,12 @@ func TestAFileIsNotNewWhileALaterStageWorksOnIt(t *testing.T) {
 	const first = "run --detach --name first --values %s --unless-exists home@a:products/{value} -- sim first 1s"
 	const makesProduct = " --for 2h --output /output/result=home@a:products/{value} -- sim last 1h"
 	for name, laterStages := range map[string][]string{
-		"the second stage": {"--after-each first" + makesProduct},
-		"the third stage":  {"--name second --after-each first -- sim second 1s", "--after-each second" + makesProduct},
-		"an array":         {"--after first --values x,y" + makesProduct},
-		"a single job":     {"--after first --for 2h -- sim last 1h"},
+		"the second stage":       {"--after-each first" + makesProduct},
+		"the third stage":        {"--name second --after-each first -- sim second 1s", "--after-each second" + makesProduct},
+		"a job after the second": {"--name second --after-each first -- sim second 1s", "--after second --for 2h -- sim last 1h"},
+		"a chain of jobs":        {"--name second --after first -- sim second 1s", "--after second --for 2h -- sim last 1h"},
+		"an array":               {"--after first --values x,y" + makesProduct},
+		"a single job":           {"--after first --for 2h -- sim last 1h"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, 3, func(t *testing.T, f *federation) {
@@ -218,6 +222,65 @@ func TestAFileIsNotNewWhileALaterStageWorksOnIt(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestALaterStageCountsHoweverItIsFound(t *testing.T) {
+	const first = "run --detach --name first --site a --values %s --output /output --unless-exists home@a:products/{value} -- sim first 1s"
+	const last = " --site b --for 2h -- sim last 1h"
+	for name, later := range map[string]func(f *federation){
+		"by its inputs":         func(f *federation) { f.b.submit(alice, "--data session:first"+last) },
+		"by the input of a run": func(f *federation) { f.b.submit(alice, "--data session:first/1"+last) },
+		"behind many newer arrays": func(f *federation) {
+			f.b.submit(alice, "--after-each first"+last)
+			for n := range 31 {
+				f.a.await(alice, f.a.do(alice, first, fmt.Sprint("other", n)), "COMPLETED")
+			}
+		},
+		"at a silent site": func(f *federation) {
+			f.b.submit(alice, "--after-each first"+last)
+			f.awaitStart("last")
+			f.b.kill()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				f.a.await(alice, f.a.do(alice, first, "x"), "COMPLETED")
+				later(f)
+				f.awaitStart("last")
+				again := f.a.try(alice, first, "x")
+				assert.Empty(t, again.out, again.err)
+				assert.Equal(t, f.b.node == nil, again.status != 0, again.err)
+				f.a.await(alice, f.a.do(alice, first, "y"), "COMPLETED")
+			})
+		})
+	}
+}
+
+func TestAFileIsNotNewWhileItsRunIsRepeated(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		const line = "run --detach --name n --values x --unless-exists home:products/{value} -- sim v 5m fail"
+		id := f.a.do(alice, line)
+		f.a.await(alice, id, "FAILED")
+		f.a.do(alice, "rerun --detach %s_1", id)
+		assert.Empty(t, f.a.do(alice, line))
+	})
+}
+
+func TestRunsAreNotChosenByNumbersThatLeavingOutChanges(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.observe(f.a, "p", "q", "r")
+		for _, runs := range []string{"--each home:raw/*.ms --unless-exists home:{stem}", "--values p,q,r --unless-exists home:{value}"} {
+			assert.Contains(t, f.a.try(alice, "run --detach --array 1-2 %s -- sim v 1s", runs).err, "only a limit such as %4", runs)
+		}
+		for runs, indices := range map[string]string{"--each home:raw/*.ms --unless-exists home:{stem}": "2-3", "--values p,q,r --unless-exists home:{value}": "1-2"} {
+			var request map[string]any
+			require.NoError(t, json.Unmarshal([]byte(f.a.do(alice, "run --print-request -o json %s -- sim v 1s", runs)), &request))
+			request["schedule"].(map[string]any)["timing"].(map[string]any)["indices"] = indices
+			body, err := json.Marshal(request)
+			require.NoError(t, err)
+			assert.ErrorContains(t, f.a.call(t.Context(), f.a.token(alice), http.MethodPost, "/direct", string(body), new(any)), "only a limit such as %4", runs)
+		}
+	})
 }
 
 func TestAFileIsNewAgainOnceItsLaterStageHasFailed(t *testing.T) {

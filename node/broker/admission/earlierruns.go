@@ -27,59 +27,50 @@ const (
 // recentArrays is how many ended arrays of a name are looked at. A run that has failed is in the next array again.
 const recentArrays = 30
 
-// earlierRuns returns the state of each product that the user's arrays of the same name have had a run for. Having no
-// name counts as one.
-func (l *listing) earlierRuns(ctx context.Context, template ivoa.Location) (map[ivoa.Stored]runState, error) {
+// earlierRuns is what the user's arrays of one name have done.
+type earlierRuns struct {
+	states map[ivoa.Stored]runState // by their products
+	// doubt says why a later stage may be at work on runs that count as completed.
+	doubt string
+}
+
+// findEarlierRuns looks at the arrays of the request's name. Having no name counts as one.
+func (l *listing) findEarlierRuns(ctx context.Context, template ivoa.Location) (earlier earlierRuns, err error) {
 	name := nameOf(l.request)
+	isOurs := func(job *ivoa.Session) bool { return job.Array != nil && job.Name() == name }
 	active := []ivoa.SessionPhase{ivoa.SessionAccepted, ivoa.SessionWaiting, ivoa.SessionPreparing, ivoa.SessionRunning, ivoa.SessionReleasing}
-	allUnfinished, missing, err := l.listJobs(ctx, sessions.SessionFilter{Phases: active}, 0)
+	unfinished, missing, err := l.listJobs(ctx, sessions.SessionFilter{Phases: active}, 0)
 	if err != nil {
-		return nil, err
+		return earlier, err
 	}
 	if missing != "" {
 		l.warn("an unfinished array of this name may have been missed: %s", missing)
 	}
 	recent, _, err := l.listJobs(ctx, sessions.SessionFilter{Name: name}, recentArrays)
-	if err != nil {
-		return nil, err
+	if err != nil || len(recent) == 0 {
+		return earlier, err
 	}
-	isOther := func(job *ivoa.Session) bool { return job.Array == nil || job.Name() != name }
-	unfinished := slices.DeleteFunc(slices.Clone(allUnfinished), isOther)
-	recent = slices.DeleteFunc(recent, isOther)
-	followed, err := l.laterStages(ctx, slices.Concat(unfinished, recent), allUnfinished)
-	if err != nil {
-		return nil, err
+	later := l.tracePipeline(ctx, unfinished, isOurs)
+	earlier = earlierRuns{states: map[ivoa.Stored]runState{}, doubt: missing}
+	if later.doubt != nil {
+		earlier.doubt = problem.Reason(later.doubt)
 	}
-	addsNothing := func(array *ivoa.Session) bool { // it could only undo an older failure
-		return array.Phase == ivoa.SessionCompleted && followed[array.UUID()] == nil
-	}
-	for len(recent) > 0 && addsNothing(recent[len(recent)-1]) {
+	recent = slices.DeleteFunc(recent, func(job *ivoa.Session) bool { return !isOurs(job) || !store.Terminal(job.Phase) })
+	for earlier.doubt == "" && len(recent) > 0 && recent[len(recent)-1].Phase == ivoa.SessionCompleted { // it can only undo an older failure
 		recent = recent[:len(recent)-1]
 	}
-	states := map[ivoa.Stored]runState{}
-	for _, array := range unfinished {
-		if err := l.noteRuns(ctx, array, template, followed[array.UUID()], states); err != nil {
-			return nil, errUnknownRuns(array, err)
-		}
-	}
-	for _, array := range recent {
-		if !store.Terminal(array.Phase) {
-			continue
-		}
-		err := l.noteRuns(ctx, array, template, followed[array.UUID()], states)
-		switch {
+	unfinished = slices.DeleteFunc(unfinished, func(job *ivoa.Session) bool { return !isOurs(job) })
+	for _, array := range slices.Concat(unfinished, recent, later.arrays) { // the newest first
+		followed := later.followed[array.UUID()]
+		switch err := l.noteRuns(ctx, array, template, followed, earlier.states); {
 		case err == nil:
-		case followed[array.UUID()] != nil:
-			return nil, errUnknownRuns(array, err)
+		case !store.Terminal(array.Phase) || !followed.isEmpty():
+			return earlier, problem.New(problem.CodeUnavailable, "--unless-exists can't tell what the unfinished array %s has: %s", array.UUID(), problem.Reason(err))
 		default:
 			l.warn("what the failed runs of array %s have left may count as products: %s", array.UUID(), problem.Reason(err))
 		}
 	}
-	return states, nil
-}
-
-func errUnknownRuns(array *ivoa.Session, cause error) error {
-	return problem.New(problem.CodeUnavailable, "--unless-exists can't tell what the unfinished array %s has: %s", array.UUID(), problem.Reason(cause))
+	return earlier, nil
 }
 
 // listJobs returns the caller's newest jobs of a filter; all, if limit is 0. missing says which site's may be incomplete.
@@ -106,7 +97,7 @@ func (l *listing) listJobs(ctx context.Context, filter sessions.SessionFilter, l
 
 // noteRuns adds the states of an array's products, where no newer array has said any. template is for an array that
 // names no products itself.
-func (l *listing) noteRuns(ctx context.Context, listed *ivoa.Session, template ivoa.Location, followed *followedRuns, states map[ivoa.Stored]runState) error {
+func (l *listing) noteRuns(ctx context.Context, listed *ivoa.Session, template ivoa.Location, followed runSet, states map[ivoa.Stored]runState) error {
 	id, err := identity.ParseUUID(listed.UUID())
 	if err != nil || listed.Array.Single {
 		return err
@@ -138,7 +129,7 @@ func (l *listing) noteRuns(ctx context.Context, listed *ivoa.Session, template i
 			from, to = timing.ItemsOfRun(timing.Each, n)
 		}
 		state := max(runHasCompleted, byIndex[indices.At(n)])
-		if state == runHasCompleted && followed.has(indices.At(n)) {
+		if followed.has(indices.At(n)) {
 			state = runIsUnfinished
 		}
 		for _, run := range ownValues(timing, from, to) {

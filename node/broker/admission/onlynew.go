@@ -42,6 +42,8 @@ func checkProduct(timing *ivoa.ArrayTiming, a *store.Array) error {
 		return errors.New("--unless-exists needs all files now, so it can't go with --after-each, or with files that are listed after other jobs")
 	case timing.Each == nil && !timing.ByValue:
 		return errors.New("--unless-exists leaves out files or values: add --each or --values")
+	case choosesRuns(timing):
+		return ivoa.ErrChoosesAndLeavesOut
 	case !isStored || timing.UnlessExists.HasOptions():
 		return errors.New("--unless-exists takes a place in a home or a store, such as home:products/{stem}.fits")
 	case ivoa.RunValues{Index: 1, File: "a/x"}.Fill(template, nil) != ivoa.RunValues{Index: 2, File: "b/x"}.Fill(template, nil):
@@ -54,6 +56,13 @@ func checkProduct(timing *ivoa.ArrayTiming, a *store.Array) error {
 		return errors.New("with filesPerRun, give the files as sources")
 	}
 	return nil
+}
+
+// choosesRuns reports whether the indices pick some of an array's files or values, and not all.
+func choosesRuns(timing *ivoa.ArrayTiming) bool {
+	list, _, _ := strings.Cut(timing.Indices, "%")
+	indices, _ := ivoa.ParseIndices(list) // none, if it is empty
+	return list != "" && (unlisted(timing) || indices.Count != len(timing.Values)+len(timing.Items().Each))
 }
 
 // leaveOutGiven checks the product, and leaves out of the values and files that the request itself lists. Others are left
@@ -164,7 +173,7 @@ func (l *listing) findNew(ctx context.Context, runs []ivoa.RunValues) (isNew []b
 		return nil, err
 	}
 	// In this order, a run that ends meanwhile is found in its array, or by its product.
-	earlier, err := l.earlierRuns(ctx, template)
+	earlier, err := l.findEarlierRuns(ctx, template)
 	if err != nil {
 		return nil, err
 	}
@@ -174,11 +183,13 @@ func (l *listing) findNew(ctx context.Context, runs []ivoa.RunValues) (isNew []b
 	}
 	isNew = make([]bool, len(runs))
 	for i, product := range products {
-		switch {
-		case earlier[product] == runIsUnfinished:
+		switch state := earlier.states[product]; {
+		case state == runIsUnfinished:
 			l.leftOut.Unfinished++
-		case exists[product] && earlier[product] != runHasFailed:
+		case exists[product] && state != runHasFailed:
 			l.leftOut.Done++
+		case state == runHasCompleted && earlier.doubt != "":
+			return nil, problem.New(problem.CodeUnavailable, "--unless-exists can't tell whether a later job is still making %s: %s", product.Path, earlier.doubt)
 		default:
 			isNew[i] = true
 		}

@@ -24,6 +24,9 @@ func (b *builder) array(w Wish) {
 	if w.UnlessExists != "" && !w.IsArray() {
 		b.wrong("--unless-exists", errors.New("it leaves out files or values: add --each or --values"))
 	}
+	if w.UnlessExists != "" && len(w.Each)+len(w.Values) > 0 && w.Array != "" && !strings.HasPrefix(w.Array, "%") {
+		b.wrong("--array", ivoa.ErrChoosesAndLeavesOut)
+	}
 	if w.MaxCost > 0 && w.IsArray() {
 		b.told("--max-cost")(fmt.Sprintf("each run may cost %s; only a budget limits the whole array", strconv.FormatFloat(w.MaxCost, 'f', -1, 64)))
 	}
