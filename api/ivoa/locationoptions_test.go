@@ -1,7 +1,6 @@
 package ivoa
 
 import (
-	"net/url"
 	"strconv"
 	"strings"
 	"testing"
@@ -68,7 +67,7 @@ func TestALocationSaysWhatIsThere(t *testing.T) {
 // Property: what is read of a location is the same when it is written plainly and read
 // again, and nothing after # is left in it.
 func FuzzParseContent(f *testing.F) {
-	for _, seed := range []string{"https://h/x#SHA-256:beef&size=4", "https://h/x#Adler32=ab&size=0", "#", "x#page", "#name=a%26b&name=", "#md5=&=&:"} {
+	for _, seed := range []string{"https://h/x#SHA-256:beef&size=4", "https://h/x#Adler32=ab&size=0", "#", "x#page", "#name=a%26b&name=", "#name=a%26b", "#md5=&=&:"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, location string) {
@@ -85,7 +84,7 @@ func FuzzParseContent(f *testing.F) {
 			again += "&" + algorithm + "=" + sum
 		}
 		if c.Name != "" {
-			again += "&name=" + url.PathEscape(c.Name)
+			again += "&name=" + escapeOption(c.Name)
 		}
 		got, err := contentOf(again)
 		require.NoError(t, err)

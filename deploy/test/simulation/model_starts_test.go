@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/accounting"
 	"starling/federation/identity"
 )
 
@@ -150,6 +151,17 @@ func (sc *scenario) precedes(p *job, s start, d dependency) bool {
 	return !d.reads || len(got) == len(p.indices)
 }
 
+// attemptBetween returns an earlier attempt of a start's job that was open between two times, as while it waited for an input.
+func (sc *scenario) attemptBetween(s start, from, to time.Time) excuse {
+	if s.attemptNumber == 1 {
+		return ""
+	}
+	return anyExcuse(list[accounting.HistoryEntry](sc.a, operator, "/history?consistency=strong&session="+s.id, "history"), func(h accounting.HistoryEntry) excuse {
+		wasOpen := !h.Opened.Time().After(to) && !h.Ended.Time().Before(from)
+		return excuse("an earlier attempt was preparing").onlyIf(int(h.Attempt) < s.attemptNumber && wasOpen)
+	})
+}
+
 // checkOrders checks promise 7, and the same for a change and a hold.
 func (sc *scenario) checkOrders(j *job, s start) {
 	route, isRetry := sc.route(j, s), j.isArray() && sc.startsOf(j, s.index)[0].number != s.number
@@ -171,6 +183,7 @@ func (sc *scenario) checkOrders(j *job, s start) {
 	// A run that had been despatched is tried again as it was.
 	if o := j.resized; o.ok && s.despatched.After(due(o)) && !isRetry {
 		wasPreparing := cmp.Or(sc.failedAttempt(s.id, j.asked, s.began), sc.fault(outage, o.typed, due(o), j.storedAt...).onlyIf(s.attemptNumber > 1))
+		wasPreparing = cmp.Or(wasPreparing, sc.attemptBetween(s, o.typed, due(o)))
 		why := cmp.Or(missed(o, s.despatched), wasPreparing.onlyIf(j.isArray()), sc.changeLost(j, o, s))
 		sc.judge(j, "change ignored", s.booked.Memory < 2, why, "%s", s)
 	}
