@@ -12,9 +12,9 @@ const sentence = (warning) => `${warning.replace(/^(?:the|your?) /, (w) => w[0].
  * @returns {string[]}
  */
 function warningsOf(answer) {
-  const { warnings = [], more } = JSON.parse(decodeURIComponent(answer.headers.get("Starling-Budget-Warnings") ??
-  "{}"));
-  return [...warnings.map(sentence), ...more ? ["More allocations are nearly used up, or end soon."] : []];
+  const list = decodeURIComponent(answer.headers.get("Starling-Budget-Warnings") ?? "{}"),
+    { warnings = [], more } = JSON.parse(list);
+  return warnings.map(sentence).concat(more ? "More allocations are nearly used up, or end soon." : []);
 }
 
 /**
