@@ -33,6 +33,9 @@ const printTries = 3
 // perform has the system run the job, and keeps all that is to know of its end. The error is
 // executor.ErrDetached or nil.
 func (w *watch) perform(ctx context.Context) (*ending, error) {
+	if system, is := w.System.(Follower); is {
+		defer system.Follow(w.order)()
+	}
 	if refused, err := w.wait(ctx); refused != nil || err != nil {
 		return refused, err
 	}

@@ -52,8 +52,8 @@ type Watcher interface {
 // Follower is a System that has to know a job before List can tell of it.
 type Follower interface {
 	System
-	// Follow says that it is going to be asked for a job, which may be one of an earlier life.
-	Follow(job *Job)
+	// Follow says that it is going to be asked for a job, which may be one of an earlier life, until leave is called.
+	Follow(job *Job) (leave func())
 }
 
 // Observer is a System that keeps connections to running jobs, for their output or their usage.

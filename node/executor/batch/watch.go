@@ -51,9 +51,6 @@ func (j *job) newWatch(id, name string, r *despatch.Run) *watch {
 // wait submits the job, unless that was done, and waits for its end. It returns how the attempt
 // ends where there is no job. The error is executor.ErrDetached or nil.
 func (w *watch) wait(ctx context.Context) (refused *ending, err error) {
-	if system, is := w.System.(Follower); is {
-		system.Follow(w.order)
-	}
 	defer w.poller.follow()()
 	watching, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer w.tasks.Wait()

@@ -45,8 +45,11 @@ func (k known) status(now time.Time) batch.Status {
 	return k.files.status()
 }
 
-// Follow implements batch.Follower: to list the sessions of users, one has to know them.
-func (s *System) Follow(job *batch.Job) { s.remember(job) }
+// Follow implements batch.Follower: to list the sessions of users, one has to know them. Remove forgets a job.
+func (s *System) Follow(job *batch.Job) (leave func()) {
+	s.remember(job)
+	return func() {}
+}
 
 // remember notes a job, and the token that came with it.
 func (s *System) remember(job *batch.Job) known {

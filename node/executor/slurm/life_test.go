@@ -106,6 +106,7 @@ func TestJobs(t *testing.T) {
 	t.Run("all", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T, *slurmtest.Cluster){
 			"ARequeuedJobRunsNothingTwice":               testRequeue,
+			"AJobThatWasRenamedIsStillFollowed":          testRenamed,
 			"AnAdministratorMayEndAJobWhichIsTriedAgain": testAdministrator,
 			"AProgramThatSlurmStopsFirstIsNotComplete":   testSignalledFirst,
 			"WhatNeverPassesByWaitingFailsAtOnce":        testHopeless,
@@ -142,6 +143,17 @@ func testRequeue(t *testing.T, c *slurmtest.Cluster) {
 	assert.True(t, done.Failure.Retry, "%+v", done.Failure)
 	c.Await("the job is gone", func() bool { return c.Run("squeue", "-h", "-j", id) == "" })
 	assert.Equal(t, "begun\n", s.file("stdout"))
+}
+
+func testRenamed(t *testing.T, c *slurmtest.Cluster) {
+	s := run(t, c, "echo begun; until test -e end; do sleep 0.1; done", nil)
+	s.runs()
+	c.Run("scontrol", "update", "JobId="+s.job(), "JobName=another")
+	jobs, err := s.system.jobs(t.Context(), "another")
+	require.NoError(t, err)
+	assert.Empty(t, jobs)
+	require.NoError(t, os.WriteFile(s.system.Root+"/session-of-a.1/work/end", nil, 0o600))
+	assert.Equal(t, despatch.Completed, (<-s.done).Outcome)
 }
 
 // The executor may learn of the end much later, as after an outage of the directory.

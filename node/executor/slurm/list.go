@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -20,29 +21,40 @@ import (
 	"starling/node/executor/work"
 )
 
-// jobFormat is what squeue tells of a job. What may hold the separator comes last.
-const jobFormat = "%i|%T|%S|%l|%j|%N|%r|%P|%Z"
+// jobFormat is what squeue tells of a job. Its owner can put anything into its name, such as the line of another job, so
+// the name has a fixed width.
+const (
+	jobFormat = "%i|%U|%T|%V|%S|%M|%l|%N|%P|%r|%63j"
+	nameWidth = 63
+	// dirFormat is added only for this user's own jobs, since a directory is as free as a name.
+	dirFormat = "|%Z"
+)
 
-// listed is a job as squeue has it.
+// listed is a job as squeue has it, or sacct.
 type listed struct {
 	id, state, name string
+	uid             int
 	machine, reason string
 	partitions      []string
-	dir             work.Dir
+	dir             work.Dir // "" if other users' jobs are listed
+	submitted       time.Time
 	start           time.Time     // or when it is expected to
+	elapsed         time.Duration // without the time for which it was suspended
 	limit           time.Duration // 0: none
+	cancelledBy     *int          // a uid, which only sacct tells
 }
 
-// jobs asks for this user's jobs, also those that have ended, of one name or of all.
+// jobs asks for the jobs of this user and of those that it follows, also those that have ended, of one name or of all.
 func (s *System) jobs(ctx context.Context, name string) ([]listed, error) {
 	all, err := s.listings.do(ctx, nil, s.turnToList, func(ctx context.Context, _ []string) ([]listed, error) {
 		s.listed.Store(time.Now().UnixNano())
 		// Without --all, squeue leaves out the jobs in hidden partitions.
-		text, _, err := s.exec(ctx, "", "squeue", "--all", "--noheader", "--me", "--states=all", "--format="+jobFormat)
+		text, _, err := s.exec(ctx, "", "squeue", append([]string{"--all", "--noheader", "--states=all"}, s.whoseJobs()...)...)
 		if err != nil {
 			return nil, err
 		}
-		return parseJobs(text)
+		jobs, err := parseJobs(text)
+		return s.following.identify(jobs), err
 	})
 	if name == "" {
 		return all, err
@@ -56,6 +68,19 @@ func (s *System) jobs(ctx context.Context, name string) ([]listed, error) {
 	return named, err
 }
 
+// whoseJobs are the arguments of squeue that choose the users, and the format that is safe with them.
+func (s *System) whoseJobs() []string {
+	others := s.following.otherUIDs()
+	if len(others) == 0 {
+		return []string{"--me", "--format=" + jobFormat + dirFormat}
+	}
+	users := strconv.Itoa(os.Getuid())
+	for _, uid := range others {
+		users += "," + strconv.Itoa(uid)
+	}
+	return []string{"--user=" + users, "--format=" + jobFormat}
+}
+
 // turnToList waits until squeue may be run. When calls are scarce, listings get a fifth of them,
 // which leaves the rest for sbatch.
 func (s *System) turnToList(ctx context.Context) error {
@@ -66,19 +91,28 @@ func (s *System) turnToList(ctx context.Context) error {
 	return s.calls.Wait(ctx)
 }
 
+// jobStart matches the fields of jobFormat before the name.
+var jobStart = regexp.MustCompile(`^(\d[^|\n]*)\|(\d+)` + strings.Repeat(`\|([^|\n]*)`, 7) + `\|([^|]*)\|`)
+
 func parseJobs(text string) (all []listed, err error) {
-	for line := range strings.Lines(text) {
-		fields := strings.SplitN(strings.TrimRight(line, "\n"), "|", 9)
-		if len(fields) < 9 && len(all) > 0 { // the directory of the one before has several lines
+	for text != "" {
+		f := jobStart.FindStringSubmatch(text)
+		if f == nil || len(text) < len(f[0])+nameWidth {
+			line, rest, _ := strings.Cut(text, "\n")
+			if len(all) == 0 { // else the directory of the one before has several lines
+				return nil, fmt.Errorf("squeue printed %.200q, which can't be parsed as a job", line)
+			}
+			text = rest
 			continue
 		}
-		if len(fields) < 9 {
-			return nil, fmt.Errorf("squeue printed %.200q, which can't be parsed as a job", line)
-		}
+		name := text[len(f[0]):][:nameWidth]
+		dir, rest, _ := strings.Cut(text[len(f[0])+nameWidth:], "\n")
 		all = append(all, listed{
-			id: fields[0], state: fields[1], start: instant(fields[2]), limit: duration(fields[3]),
-			name: fields[4], machine: fields[5], reason: fields[6], partitions: strings.Split(fields[7], ","), dir: work.Dir(fields[8]),
+			id: f[1], uid: int(number(f[2])), state: f[3], submitted: instant(f[4]), start: instant(f[5]), elapsed: duration(f[6]), limit: duration(f[7]),
+			machine: f[8], partitions: strings.Split(f[9], ","), reason: f[10],
+			name: strings.TrimRight(name, " "), dir: work.Dir(strings.TrimPrefix(dir, "|")),
 		})
+		text = rest
 	}
 	return all, nil
 }
@@ -155,7 +189,7 @@ func (s *System) List(ctx context.Context) (map[string]batch.Status, error) {
 	for _, j := range jobs {
 		status := j.status()
 		status.Machine = machines[j.machine]
-		if status.Phase == batch.Running && process.Exit(j.dir) != nil {
+		if status.Phase == batch.Running && j.dir != "" && process.Exit(j.dir) != nil {
 			status.Phase = batch.Ended // Slurm needs a while to notice, and minutes after a restart
 		}
 		// A lost answer may have led to a second job, whose program won't run.

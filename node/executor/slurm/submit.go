@@ -39,9 +39,12 @@ func (s *System) Submit(ctx context.Context, job *batch.Job) error {
 }
 
 func (s *System) sbatch(ctx context.Context, job *batch.Job, arguments []string) error {
-	_, err := s.run(ctx, s.script(string(job.Dir), job.Despatch.Machines()), "sbatch", arguments...)
+	asked := time.Now()
+	answer, err := s.run(ctx, s.script(string(job.Dir), job.Despatch.Machines()), "sbatch", arguments...)
 	var failed *commandError
 	switch {
+	case err == nil:
+		s.noteSubmission(job, asked, answer)
 	case errors.Is(err, errNoTurn):
 		return fmt.Errorf("%w: %w", batch.ErrBusy, err)
 	case errors.As(err, &failed):

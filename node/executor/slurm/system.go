@@ -29,10 +29,12 @@ type System struct {
 	listings         batcher[[]listed]
 	listed           atomic.Int64 // when the last listing began, in Unix nanoseconds
 	kills, signals   batcher[string]
+	following        following
 }
 
 var (
 	_ batch.Connecter = (*System)(nil)
+	_ batch.Follower  = (*System)(nil)
 	_ batch.Watcher   = (*System)(nil)
 	_ batch.Extender  = (*System)(nil)
 	_ batch.Limited   = (*System)(nil)

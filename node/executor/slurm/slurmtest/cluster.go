@@ -38,7 +38,9 @@ type Cluster struct {
 	text       string // of slurm.conf, but for the first number of a job
 	lives      int    // that the controller has had
 	controller *daemon
+	sizes      []Machine
 	machines   []*daemon
+	services   []*daemon // that Slurm needs, in the order of their starts
 }
 
 // daemon is one of Slurm's, and a shell that ends it when this process has died.
@@ -60,12 +62,22 @@ func (d *daemon) end(signal os.Signal) {
 // without any there is the partition "main". Where Slurm isn't installed, the test is skipped.
 func Start(t T, lines ...string) *Cluster {
 	t.Helper()
-	return StartMachines(t, []Machine{{Name: "node1", Cores: 64, Memory: 64, GPUs: 2, Model: "a100"}}, lines...)
+	return StartMachines(t, []Machine{node1()}, lines...)
 }
+
+func node1() Machine { return Machine{Name: "node1", Cores: 64, Memory: 64, GPUs: 2, Model: "a100"} }
 
 // StartMachines is like Start, with one slurmd for each machine. They all run on this host, so
 // their jobs share its network and host name: $SLURMD_NODENAME tells them apart.
 func StartMachines(t T, machines []Machine, lines ...string) *Cluster {
+	t.Helper()
+	c := newCluster(t, machines)
+	c.configure(lines)
+	c.startSlurm()
+	return c
+}
+
+func newCluster(t T, machines []Machine) *Cluster {
 	t.Helper()
 	Need(t, "slurmctld", "slurmd", "sbatch")
 	// Jobs write into the test's directories until they are cancelled. The first call of TempDir registers the removal of
@@ -76,24 +88,27 @@ func StartMachines(t T, machines []Machine, lines ...string) *Cluster {
 	// Not t.TempDir, whose name may be longer than a socket's can be.
 	dir, err := os.MkdirTemp("", "slurm")
 	require.NoError(t, err)
-	c := &Cluster{Config: filepath.Join(dir, "slurm.conf"), t: t, dir: dir}
+	c := &Cluster{Config: filepath.Join(dir, "slurm.conf"), t: t, dir: dir, sizes: machines}
 	t.Cleanup(func() {
 		c.stop()
 		if t.Failed() {
-			c.log("slurmctld.log")
-			for _, m := range machines {
-				c.log(m.Name + ".log")
+			logs, _ := filepath.Glob(c.path("*.log"))
+			for _, file := range logs {
+				c.log(filepath.Base(file))
 			}
 		}
 		os.RemoveAll(dir)
 	})
-	c.configure(machines, lines)
+	return c
+}
+
+func (c *Cluster) startSlurm() {
+	c.t.Helper()
 	c.StartController()
-	for _, m := range machines {
-		c.machines = append(c.machines, c.start(m.Name, slices.Concat(m.Wrapper, []string{find("slurmd"), "-D", "-N", m.Name})...))
+	for _, m := range c.sizes {
+		c.machines = append(c.machines, c.start(m.Name, slices.Concat(m.Wrapper, []string{find("slurmd"), "-D", "-N", m.Name, "-f", c.Config})...))
 	}
 	c.AwaitIdle()
-	return c
 }
 
 // AwaitIdle waits until all machines respond, and none has a job.
@@ -124,13 +139,13 @@ func find(name string) string {
 	return path
 }
 
-// start starts one of Slurm's daemons, which logs to the file LABEL.log.
+// start starts a daemon, which logs to the file LABEL.log.
 func (c *Cluster) start(label string, command ...string) *daemon {
 	c.t.Helper()
 	log, err := os.OpenFile(filepath.Join(c.dir, label+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	require.NoError(c.t, err)
 	defer log.Close()
-	cmd := exec.Command(command[0], append(command[1:], "-f", c.Config)...)
+	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is the test's
 	require.NoError(c.t, cmd.Start())
@@ -150,7 +165,7 @@ func (c *Cluster) StartController() {
 	const jobs = 10_000 // of a life
 	c.write("slurm.conf", fmt.Sprintf("%sFirstJobId=%d\n", c.text, 1+jobs*c.lives))
 	c.lives++
-	c.controller = c.start("slurmctld", find("slurmctld"), "-D")
+	c.controller = c.start("slurmctld", find("slurmctld"), "-D", "-f", c.Config)
 	c.Await("the controller answers", func() bool {
 		_, err := c.Try("scontrol", "ping")
 		return err == nil
@@ -183,7 +198,10 @@ func (c *Cluster) Daemons() []int {
 
 // Try runs one of Slurm's commands and returns what it prints.
 func (c *Cluster) Try(name string, args ...string) (string, error) {
-	cmd := exec.Command(name, args...)
+	return c.output(exec.Command(name, args...))
+}
+
+func (c *Cluster) output(cmd *exec.Cmd) (string, error) {
 	cmd.Env = append(os.Environ(), "SLURM_CONF="+c.Config)
 	out, err := cmd.CombinedOutput()
 	return strings.TrimSpace(string(out)), err
@@ -212,6 +230,9 @@ func (c *Cluster) stop() {
 		if d != nil {
 			d.end(syscall.SIGTERM)
 		}
+	}
+	for _, d := range slices.Backward(c.services) {
+		d.end(syscall.SIGKILL) // what they keep goes with the test
 	}
 }
 

@@ -38,8 +38,8 @@ func MemoryLimits(t T) []string {
 	return []string{"TaskPlugin=task/cgroup"}
 }
 
-// settings are the lines of slurm.conf that all clusters have. There is no authentication, so
-// that tests need no munged.
+// settings are the lines of slurm.conf that all clusters have. Only StartWithAccounts
+// authenticates users, and needs munged.
 const settings = `ClusterName=test
 SlurmctldHost={host}({address})
 SlurmUser={user}
@@ -64,7 +64,8 @@ GresTypes=gpu
 `
 
 // configure writes the configuration. A line of the caller's replaces the setting with its key.
-func (c *Cluster) configure(machines []Machine, lines []string) {
+func (c *Cluster) configure(lines []string) {
+	machines := c.sizes
 	me, err := user.Current()
 	require.NoError(c.t, err)
 	host, err := os.Hostname()
