@@ -39,6 +39,9 @@ func (r *Root) Close() error {
 	return unix.Close(fd)
 }
 
+// Sync writes all that was changed to the disk. For many files that is quicker than a sync of each.
+func (r *Root) Sync() error { return syncFileSystem(r.top) }
+
 func (r *Root) forget() {
 	if r.lastFD >= 0 {
 		unix.Close(r.lastFD)

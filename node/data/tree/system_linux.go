@@ -20,3 +20,5 @@ func revalidate(fd int, name string) {
 func beginFlush(file *os.File, offset, length int64) {
 	_ = unix.SyncFileRange(int(file.Fd()), offset, length, unix.SYNC_FILE_RANGE_WRITE)
 }
+
+func mkfifoat(dir int, name string) error { return unix.Mkfifoat(dir, name, 0o600) }

@@ -15,3 +15,5 @@ func syncFileSystem(int) error { return unix.Sync() }
 func revalidate(int, string) {}
 
 func beginFlush(*os.File, int64, int64) {}
+
+func mkfifoat(int, string) error { return unix.ENOSYS }

@@ -52,6 +52,15 @@ func (w *Writer) Put(e Entry, content io.Reader) error {
 	return fmt.Errorf("%.200q is not a file, a directory or a link", e.Path)
 }
 
+// PutPipe makes a named pipe, where nothing is.
+func (w *Writer) PutPipe(path string) error {
+	n, err := w.node(path, true)
+	if err != nil {
+		return err
+	}
+	return n.fail("mkfifo", mkfifoat(n.dir, n.Name))
+}
+
 // Clone is Put for a file whose content is all of another on this machine. It makes a reflink where the file system
 // can, as XFS and Btrfs do, and else a copy.
 func (w *Writer) Clone(ctx context.Context, e Entry, from *os.File) error {

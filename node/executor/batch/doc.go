@@ -27,6 +27,8 @@
 // by the job's script, for End to read. Files of that directory which belong to one run have the
 // job's name in theirs: a task has several runs.
 //
+// A System whose machines can't reach Job.Dir copies it, as a Carrier.
+//
 // To make it a backend of the command and of nodes, see CONTRIBUTING.md. Its tests run the suite
 // of executortest.
 package batch

@@ -36,6 +36,29 @@ func (w *watch) perform(ctx context.Context) (*ending, error) {
 	if system, is := w.System.(Follower); is {
 		defer system.Follow(w.order)()
 	}
+	failure, err := w.copyIn(ctx)
+	found := &ending{Failure: failure}
+	if failure == nil && err == nil {
+		found, err = w.await(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	failure, err = w.copyOut(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if failure != nil {
+		found.Failure = failure
+	}
+	if err := w.Dir.WriteDurably(endedFile, found); err != nil {
+		w.log.Error("how a job ended can't be noted; a restart would ask the batch system again", "job", w.order.Name, "error", err)
+	}
+	return found, nil
+}
+
+// await is perform for a job whose files are in their place.
+func (w *watch) await(ctx context.Context) (*ending, error) {
 	if refused, err := w.wait(ctx); refused != nil || err != nil {
 		return refused, err
 	}
@@ -64,9 +87,6 @@ func (w *watch) perform(ctx context.Context) (*ending, error) {
 	found := w.outcome(end, noticed)
 	if w.note.Taken {
 		w.lines.jobEnded()
-	}
-	if err := w.Dir.WriteDurably(endedFile, found); err != nil {
-		w.log.Error("how a job ended can't be noted; a restart would ask the batch system again", "job", w.order.Name, "error", err)
 	}
 	return found, nil
 }

@@ -80,7 +80,7 @@ func (w *watch) wait(ctx context.Context) (refused *ending, err error) {
 			return nil, nil
 		}
 		if w.running && full == nil {
-			full, endLooks = w.Watch(watching, nil)
+			full, endLooks = w.Watch(watching, w.growth())
 			order := w.order
 			w.tasks.Go(func() { w.attend(watching, order) })
 			w.tasks.Go(func() { w.offerShell(watching, order) })

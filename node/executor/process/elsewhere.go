@@ -11,10 +11,12 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"starling/api/despatch"
 	"starling/node/executor"
+	"starling/node/executor/container"
 	"starling/node/executor/container/rootless"
 	"starling/node/executor/gang"
 	"starling/node/executor/podagent"
@@ -28,8 +30,8 @@ import (
 
 // Files in the attempt's directory for that.
 const (
-	errandFile = "errand.json"
-	begunFile  = "begun-" // and the action, escaped
+	ErrandFile  = "errand.json"
+	begunPrefix = "begun-" // and the action, escaped
 )
 
 // errand is what RunHere needs to know, beside the attempt's state. It may hold secrets, and
@@ -150,7 +152,7 @@ func RunHere(dir string, command []string) int {
 	at := work.Dir(dir)
 	at.Refresh() // an earlier step may have run on this machine
 	var task errand
-	if err := at.Read(errandFile, &task); err != nil {
+	if err := at.Read(ErrandFile, &task); err != nil {
 		fmt.Fprintln(os.Stderr, "there is no program to start, or it was already started:", err)
 		return 1
 	}
@@ -158,7 +160,7 @@ func RunHere(dir string, command []string) int {
 		fmt.Fprintln(os.Stderr, "the program was already started:", err)
 		return 1
 	}
-	if err := os.Remove(at.Join(errandFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(at.Join(ErrandFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		fmt.Fprintln(os.Stderr, err)
 	}
 	defer signOff(dir)
@@ -202,7 +204,7 @@ func (e *errand) run(dir work.Dir, command []string) (*shim.Exit, error) {
 	}
 	if e.Seat != nil {
 		options.Gang, attempt.Elsewhere = e.Seat.GangOptions, true
-		if err := e.Seat.meet(attempt.Despatch.Gang); err != nil {
+		if err := e.Seat.meet(dir, attempt.Despatch.Gang); err != nil {
 			return nil, err
 		}
 		if e.Seat.Rank == 0 {
@@ -260,8 +262,22 @@ func ClaimStart(dir work.Dir, action string) error {
 	return mark.Close()
 }
 
+// BegunFile is the name of the file that HasBegun looks for.
+func BegunFile(action string) string { return begunPrefix + url.PathEscape(action) }
+
+// IsOfErrand reports whether a name in an attempt's directory is one that Prepare makes for RunHere to read.
+func IsOfErrand(name string) bool {
+	return name == ErrandFile || name == meetingDir || strings.HasPrefix(name, work.MemberPrefix)
+}
+
+// NeedsOnlyItsDirectory reports whether a run uses no image and no packages that the executor keeps.
+func NeedsOnlyItsDirectory(a *work.Attempt, r *despatch.Run) bool {
+	_, notAContainer := container.Parse(r.Executable)
+	return notAContainer != nil && a.State.Packages == ""
+}
+
 func begunMark(dir work.Dir, action string) string {
-	return dir.Join(begunFile + url.PathEscape(action))
+	return dir.Join(begunPrefix + url.PathEscape(action))
 }
 
 // Request asks the shim of a program that runs on another machine for something. Whoever has

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"starling/api/despatch"
@@ -32,13 +33,13 @@ type seat struct {
 	GangOptions
 	Rank    int    `json:"rank"`
 	Key     string `json:"key"`
-	Meeting string `json:"meeting"` // the directory in which the machines find each other
+	Meeting string `json:"meeting"` // the directory in which the machines find each other, for the shim of an earlier release
 }
 
 // writeErrands leaves an errand for each machine of an attempt.
 func writeErrands(a *work.Attempt, e errand, o GangOptions) error {
 	if a.Despatch.Gang == nil {
-		return a.Dir.Write(errandFile, &e)
+		return a.Dir.Write(ErrandFile, &e)
 	}
 	if HasBegun(a.Dir, e.Action) { // a job that is submitted again runs nothing
 		return nil
@@ -55,7 +56,7 @@ func writeErrands(a *work.Attempt, e errand, o GangOptions) error {
 				return err
 			}
 		}
-		if err := dir.Write(errandFile, &e); err != nil {
+		if err := dir.Write(ErrandFile, &e); err != nil {
 			return err
 		}
 	}
@@ -63,7 +64,7 @@ func writeErrands(a *work.Attempt, e errand, o GangOptions) error {
 }
 
 // meet waits until all machines have said where they are, and completes the despatch by that.
-func (s *seat) meet(g *despatch.Gang) error {
+func (s *seat) meet(dir work.Dir, g *despatch.Gang) error {
 	own, err := hostIn(s.Networks)
 	if err != nil {
 		return fmt.Errorf("machine %d has no address in executor.machines.networks", s.Rank)
@@ -71,7 +72,10 @@ func (s *seat) meet(g *despatch.Gang) error {
 	ctx, cancel := context.WithTimeout(context.Background(), meeting)
 	defer cancel()
 	g.Rank, g.Key = s.Rank, despatch.NewToken(identity.NewSecret(s.Key))
-	g.Hosts, err = gang.Meet(ctx, s.Meeting, s.Rank, g.Machines, own)
+	if s.Rank > 0 {
+		dir = work.Dir(filepath.Dir(string(dir)))
+	}
+	g.Hosts, err = gang.Meet(ctx, dir.Join(meetingDir), s.Rank, g.Machines, own)
 	return err
 }
 

@@ -25,6 +25,9 @@ const (
 	RequestSignal = syscall.SIGWINCH // which does nothing to a process that isn't ready for it
 )
 
+// OwnJob stands for the directory in such a request.
+const OwnJob = "."
+
 // Run runs one job and returns when it has ended. The job is stopped when this process gets
 // SIGTERM. If the program fails, unfit says whether that was the machine's fault. cleanUp runs before the exit is
 // recorded, since the executor then ends this process.
@@ -81,6 +84,12 @@ func (s *server) obeyFile(dir string) {
 		return
 	}
 	r.Start = nil
+	if r.Stop != "" { // the executor may know the job's directory by another path
+		r.Stop = dir
+	}
+	if r.Lengthen != "" {
+		r.Lengthen = dir
+	}
 	s.obey(r)
 }
 

@@ -3,16 +3,15 @@
 package slurm
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"starling/node/executor"
 	"starling/node/executor/batch"
-	"starling/node/executor/process"
 	"starling/node/executor/shim"
 )
 
@@ -31,25 +30,14 @@ func (s *System) Cancel(ctx context.Context, name string, grace time.Duration) e
 		}
 		if j.state == "RUNNING" {
 			seconds := grace.Seconds()
-			err := s.request(ctx, j, shim.Request{Stop: string(j.dir), GraceSeconds: &seconds})
+			err := s.accountOf(j.login).request(ctx, j, shim.Request{Stop: cmp.Or(string(j.dir), shim.OwnJob), GraceSeconds: &seconds})
 			if err == nil && grace > 0 {
 				continue
 			}
 		}
-		failures = append(failures, s.scancel(ctx, &s.kills, j.id))
+		failures = append(failures, s.accountOf(j.login).cancel(ctx, j))
 	}
 	return errors.Join(failures...)
-}
-
-// request asks the shim of a job for something.
-func (s *System) request(ctx context.Context, j listed, r shim.Request) error {
-	if err := process.Request(j.dir, r); err != nil {
-		return err
-	}
-	if j.state != "RUNNING" {
-		return nil // it finds that when it begins or is resumed
-	}
-	return s.scancel(ctx, &s.signals, j.id, "--batch", fmt.Sprintf("--signal=%d", shim.RequestSignal))
 }
 
 // scancel signals a job, in one call with all others of a batch. They must have the same options.
@@ -62,12 +50,16 @@ func (s *System) scancel(ctx context.Context, b *batcher[string], id string, opt
 		return err
 	}
 	for line := range strings.Lines(said) { // one for each job that it couldn't signal
-		ended := strings.Contains(line, "Invalid job id") || strings.Contains(line, "already complet")
-		if strings.Contains(line, "on job id "+id+":") && !ended {
+		if strings.Contains(line, "on job id "+id+":") && !hasEnded(line) {
 			return errors.New(strings.TrimSpace(line))
 		}
 	}
 	return nil
+}
+
+// hasEnded reports whether that is why scancel complains of a job.
+func hasEnded(complaint string) bool {
+	return strings.Contains(complaint, "Invalid job id") || strings.Contains(complaint, "already complet")
 }
 
 // Extend implements batch.Extender. Most clusters let only their administrators give a job
@@ -99,7 +91,7 @@ func (s *System) Extend(ctx context.Context, job *batch.Job) error {
 				return err
 			}
 		}
-		if err := s.request(ctx, j, shim.Request{Lengthen: string(job.Dir), WalltimeSeconds: job.Walltime.Seconds()}); err != nil {
+		if err := s.accountOf(j.login).request(ctx, j, shim.Request{Lengthen: string(job.Dir), WalltimeSeconds: job.Walltime.Seconds()}); err != nil {
 			return err
 		}
 	}

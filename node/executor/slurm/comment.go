@@ -13,7 +13,7 @@ import (
 // maxCommentValue keeps a comment below the 1,024 bytes that Slurm takes, also if every character is escaped.
 const maxCommentValue = 100
 
-// comment is the argument that tells Slurm's operators whose job it is. The job's name can't say so: an earlier release, to
+// comment tells Slurm's operators whose job it is. The job's name can't say so: an earlier release, to
 // which a site may go back, finds its jobs by their names.
 func comment(d *despatch.Despatch) string {
 	who := d.Identification
@@ -28,5 +28,5 @@ func comment(d *despatch.Despatch) string {
 			pairs = append(pairs, pair[0]+"="+value)
 		}
 	}
-	return "--comment=" + strings.Join(pairs, " ")
+	return strings.Join(pairs, " ")
 }

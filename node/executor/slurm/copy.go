@@ -31,7 +31,7 @@ func (s *System) Copy(ctx context.Context, a *work.Attempt, bytes int64) error {
 		return err
 	}
 	job := exec.CommandContext(ctx, filepath.Join(s.Commands, "srun"), slices.Concat(
-		[]string{"--job-name=starling-copy", comment(a.Despatch), "--immediate=" + copyWait, "--quiet", "--mpi=none", "--export=NONE", "--chdir=/"},
+		[]string{"--job-name=starling-copy", "--comment=" + comment(a.Despatch), "--immediate=" + copyWait, "--quiet", "--mpi=none", "--export=NONE", "--chdir=/"},
 		s.size(c, 1, despatch.Capacity{}, nil, limit), s.choices(a.Despatch.Queue), onlyIn(to, partitions),
 		[]string{s.Program, "shim", process.CopyCommand, string(a.Dir)})...)
 	complaints := bounded{most: maxSaid}

@@ -7,6 +7,9 @@
 // ended. What Slurm says of the job matters where there is none, or where the program was
 // stopped from outside.
 //
+// With Options.AsUser a job runs under its user's login instead, in a copy of that directory. The interface account is
+// the one way to a job's files, in place or through package asuser.
+//
 // A run of an array is a job of its own, too, with a name by which it is found again. Measured with 200
 // calls of sbatch and with one that has --array=1-200, one of Slurm's job arrays would spare the
 // executor's machine 14 ms of processor time for each run, and the controller 0.1 s of 1 s for all.

@@ -22,11 +22,9 @@ import (
 	"starling/node/executor/meter"
 	"starling/node/executor/process"
 	"starling/node/executor/shim"
+	"starling/node/executor/slurm/jobscript"
 	"starling/node/executor/work"
 )
-
-// Collect implements batch.System: what programs print is in the shared directory.
-func (s *System) Collect(context.Context, *batch.Job) error { return nil }
 
 // Remove implements batch.System: Slurm forgets jobs by itself.
 func (s *System) Remove(context.Context, string) error { return nil }
@@ -38,7 +36,7 @@ func (s *System) End(ctx context.Context, job *batch.Job) (batch.End, error) {
 	if err != nil {
 		return end, err
 	}
-	return withMembers(job, end), nil
+	return s.accountOfJob(job).review(ctx, job, withMembers(job, end))
 }
 
 func (s *System) end(ctx context.Context, job *batch.Job) (end batch.End, err error) {
@@ -68,7 +66,7 @@ func (s *System) end(ctx context.Context, job *batch.Job) (end batch.End, err er
 			last = j
 		}
 		if phase(j.state) != batch.Ended { // Slurm may have queued it again
-			if err := s.scancel(ctx, &s.kills, j.id); err != nil {
+			if err := s.accountOf(j.login).cancel(ctx, j); err != nil {
 				return end, err
 			}
 		}
@@ -130,6 +128,9 @@ const visible = 10 * time.Second
 func (s *System) exit(ctx context.Context, job *batch.Job) (*shim.Exit, error) {
 	for deadline := time.Now().Add(visible); ; {
 		job.Dir.Refresh()
+		if err := s.Collect(ctx, job); err != nil {
+			return nil, err
+		}
 		exit := process.Exit(job.Dir)
 		if exit != nil || !process.HasBegun(job.Dir, job.State.Action) || time.Now().After(deadline) {
 			return exit, nil
@@ -174,7 +175,7 @@ func (s *System) lost(job *batch.Job, j listed) *despatch.Completion {
 		done := executor.Stopped(errors.New("the cluster's administrator has cancelled the job"))
 		return &done
 	}
-	said := lastLine(job.Dir.Join(logFile))
+	said := lastLine(job.Dir.Join(jobscript.LogFile))
 	if said == "" { // Slurm couldn't even make that file
 		s.Logger.Error("the cluster has ended a job before it began; do its machines have the directory executor.slurm.directory, at the same path, and may they write there?",
 			"job", j.id, "state", j.state, "machine", j.machine, "directory", s.Root)

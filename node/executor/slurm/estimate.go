@@ -33,11 +33,12 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 	if refusal != "" {
 		return despatch.Estimate{Refusal: refusal}
 	}
-	args := slices.Concat([]string{"--test-only", "--output=/dev/null"}, s.size(c, max(1, shape.Machines), shape.Resources, needs.attributes, limit), s.choices(shape.Queue))
+	args := slices.Concat(s.size(c, max(1, shape.Machines), shape.Resources, needs.attributes, limit), s.choices(shape.Queue))
 	args = append(args, onlyIn(to, admitting)...)
-	start, err := s.firstStart(ctx, c, args, shape.NotBefore)
+	as := s.accountOf(s.loginOf(shape.Queue))
+	start, err := s.firstStart(ctx, as, c, args, shape.NotBefore)
 	if tooLong(err) { // as Submit would
-		start, err = s.firstStart(ctx, c, append(args, "--time="+minutes(roundUp(walltime))), shape.NotBefore)
+		start, err = s.firstStart(ctx, as, c, append(args, "--time="+minutes(roundUp(walltime))), shape.NotBefore)
 	}
 	switch from := later(time.Now(), shape.NotBefore); {
 	case unavailable(err) && slices.ContainsFunc(admitting, func(p string) bool { return needs.suitable(c.away, p) > 0 }):
@@ -86,7 +87,7 @@ const maxTests = 3
 
 // firstStart asks when a job would start. Where a reservation of others has the only machines
 // that are large enough, Slurm says that there are none, so it is asked again for the time after.
-func (s *System) firstStart(ctx context.Context, c *cluster, args []string, from time.Time) (start time.Time, err error) {
+func (s *System) firstStart(ctx context.Context, as account, c *cluster, args []string, from time.Time) (start time.Time, err error) {
 	begins := []time.Time{from}
 	for _, r := range c.others {
 		if r.end.After(later(from, time.Now())) {
@@ -97,7 +98,7 @@ func (s *System) firstStart(ctx context.Context, c *cluster, args []string, from
 		begins = append(begins[:maxTests-1], begins[len(begins)-1])
 	}
 	for _, begin := range begins {
-		if start, err = s.test(ctx, args, begin); !unavailable(err) {
+		if start, err = s.test(ctx, as, args, begin); !unavailable(err) {
 			break
 		}
 	}
@@ -112,7 +113,7 @@ func unavailable(err error) bool {
 var willStart = regexp.MustCompile(`to start at (\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)`)
 
 // test runs sbatch --test-only.
-func (s *System) test(ctx context.Context, args []string, begin time.Time) (time.Time, error) {
+func (s *System) test(ctx context.Context, as account, args []string, begin time.Time) (time.Time, error) {
 	if !s.estimates.Allow() {
 		return time.Time{}, errors.New("too many estimates")
 	}
@@ -122,7 +123,7 @@ func (s *System) test(ctx context.Context, args []string, begin time.Time) (time
 	if !begin.IsZero() {
 		args = append(slices.Clone(args), "--begin="+begin.UTC().Format(timeLayout))
 	}
-	_, said, err := s.exec(ctx, "#!/bin/sh\n", "sbatch", args...)
+	said, err := as.estimate(ctx, args)
 	var failed *commandError
 	if errors.As(err, &failed) {
 		return time.Time{}, judge(failed)

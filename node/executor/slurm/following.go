@@ -4,13 +4,13 @@ package slurm
 
 import (
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"starling/node/executor/batch"
+	"starling/node/executor/slurm/asuser"
 )
 
 // A job's name says little: its owner can change it, and anybody can choose it. So a job is followed by its number and its
@@ -19,13 +19,30 @@ import (
 // submissionFile has a submission, in the attempt's directory.
 const submissionFile = "submission.json"
 
-// A submission is what sbatch has answered, and when.
+// A submission is whose job it is, what sbatch has answered, and when.
 type submission struct {
-	Name     string    `json:"name"`
-	ID       string    `json:"id"` // "": unknown
+	Name string `json:"name"`
+	// Login is "" for this process's own user.
+	Login    string    `json:"login,omitempty"`
+	UID      int       `json:"uid,omitzero"` // of the login
+	ID       string    `json:"id"`           // "": unknown
 	Asked    time.Time `json:"asked"`
 	Answered time.Time `json:"answered"`
+	// Copy is that of a login, to which InputBytes were put.
+	Copy       copyState `json:"copy,omitzero"`
+	InputBytes int64     `json:"inputBytes,omitzero"`
 }
+
+type copyState string
+
+const (
+	copyNone     copyState = ""
+	copyMade     copyState = "made"
+	copyReturned copyState = "returned"
+)
+
+// mayOwn leaves this process's own jobs to squeue --me: a site's wrappers of Slurm's commands may run them as another uid.
+func (s submission) mayOwn(j listed) bool { return s.Login == "" || s.UID == j.uid }
 
 // mayHaveMade tells a submission's job from a later one with its number. A controller that has crashed gives numbers again.
 func (s submission) mayHaveMade(j listed) bool {
@@ -33,28 +50,29 @@ func (s submission) mayHaveMade(j listed) bool {
 	return j.submitted.After(s.Asked.Add(-skew)) && j.submitted.Before(s.Answered.Add(skew))
 }
 
-type followed struct {
-	submission
-	uid int
-}
-
 // following has the jobs that the backend waits for, by their names.
 type following struct {
 	mu     sync.Mutex
-	jobs   map[string]followed
-	others map[int]bool // the uids, beside this process's, that have had any
+	jobs   map[string]submission
+	logins map[int]string // that have had any, by their uids
 }
 
-func (f *following) add(job followed) {
+func (f *following) add(job submission) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.jobs == nil {
-		f.jobs, f.others = map[string]followed{}, map[int]bool{}
+		f.jobs, f.logins = map[string]submission{}, map[int]string{}
 	}
 	f.jobs[job.Name] = job
-	if job.uid != os.Getuid() {
-		f.others[job.uid] = true
+	if job.Copy != copyNone {
+		f.logins[job.UID] = job.Login
 	}
+}
+
+func (f *following) get(name string) submission {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.jobs[name]
 }
 
 func (f *following) remove(name string) {
@@ -63,27 +81,28 @@ func (f *following) remove(name string) {
 	delete(f.jobs, name)
 }
 
-func (f *following) otherUIDs() []int {
+func (f *following) loginUIDs() []int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.Sorted(maps.Keys(f.others))
+	return slices.Sorted(maps.Keys(f.logins))
 }
 
 // identify gives followed jobs their own names back, and leaves out another user's job that has the name of one.
 func (f *following) identify(jobs []listed) (identified []listed) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	byID := map[string][]followed{}
+	byID := map[string][]submission{}
 	for _, job := range f.jobs {
 		byID[job.ID] = append(byID[job.ID], job)
 	}
 	for _, j := range jobs {
 		candidates := byID[j.id]
-		isRenamed := func(job followed) bool { return job.uid == j.uid && job.mayHaveMade(j) }
+		isRenamed := func(job submission) bool { return job.mayOwn(j) && job.mayHaveMade(j) }
 		if at := slices.IndexFunc(candidates, isRenamed); at >= 0 && f.jobs[j.name].ID != j.id {
 			j.name = candidates[at].Name
 		}
-		if named, isFollowed := f.jobs[j.name]; !isFollowed || named.uid == j.uid {
+		j.login = f.logins[j.uid]
+		if named, isFollowed := f.jobs[j.name]; !isFollowed || named.mayOwn(j) {
 			identified = append(identified, j)
 		}
 	}
@@ -92,20 +111,36 @@ func (f *following) identify(jobs []listed) (identified []listed) {
 
 // Follow implements batch.Follower.
 func (s *System) Follow(job *batch.Job) (leave func()) {
-	var made submission
-	if job.Dir.Read(submissionFile, &made) != nil || made.Name != job.Name { // or it is that of an earlier step
-		made = submission{Name: job.Name}
+	var noted submission
+	if job.Dir.Read(submissionFile, &noted) != nil || noted.Name != job.Name { // or it is that of an earlier step
+		noted = submission{Name: job.Name, Login: s.loginOf(job.Despatch.Queue)}
 	}
-	s.following.add(followed{submission: made, uid: os.Getuid()})
-	return func() { s.following.remove(job.Name) }
+	s.following.add(noted)
+	release := s.helpers.hold(noted.Login)
+	return func() {
+		s.following.remove(job.Name)
+		release()
+	}
 }
 
-// noteSubmission takes the answer of sbatch --parsable, which may end with the cluster's name.
-func (s *System) noteSubmission(job *batch.Job, asked time.Time, answer string) {
+// note keeps a submission for the executor's next life too.
+func (s *System) note(job *batch.Job, noted submission) error {
+	if err := job.Dir.WriteDurably(submissionFile, noted); err != nil {
+		return err
+	}
+	s.following.add(noted)
+	return nil
+}
+
+// noteAnswer takes that of sbatch --parsable, which may end with the cluster's name.
+func (s *System) noteAnswer(job *batch.Job, asked time.Time, answer string) {
 	id, _, _ := strings.Cut(strings.TrimSpace(answer), ";")
-	made := submission{Name: job.Name, ID: id, Asked: asked, Answered: time.Now()}
-	s.following.add(followed{submission: made, uid: os.Getuid()})
-	if err := job.Dir.Write(submissionFile, made); err != nil {
-		s.Logger.Warn("a job's number can't be noted; after a restart it is found by its name", "job", job.Name, "error", err)
+	noted := s.following.get(job.Name)
+	if !asuser.JobID.MatchString(id) || noted.Name == "" {
+		return
+	}
+	noted.ID, noted.Asked, noted.Answered = id, asked, time.Now()
+	if err := s.note(job, noted); err != nil {
+		s.Logger.Warn("a job's number can't be noted, so it is found by its name", "job", job.Name, "error", err)
 	}
 }

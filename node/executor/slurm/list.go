@@ -34,9 +34,10 @@ const (
 type listed struct {
 	id, state, name string
 	uid             int
+	login           string // "" for a job of this process's own account
 	machine, reason string
 	partitions      []string
-	dir             work.Dir // "" if other users' jobs are listed
+	dir             work.Dir // "" if the jobs of logins are listed
 	submitted       time.Time
 	start           time.Time     // or when it is expected to
 	elapsed         time.Duration // without the time for which it was suspended
@@ -70,7 +71,7 @@ func (s *System) jobs(ctx context.Context, name string) ([]listed, error) {
 
 // whoseJobs are the arguments of squeue that choose the users, and the format that is safe with them.
 func (s *System) whoseJobs() []string {
-	others := s.following.otherUIDs()
+	others := s.following.loginUIDs()
 	if len(others) == 0 {
 		return []string{"--me", "--format=" + jobFormat + dirFormat}
 	}

@@ -2,6 +2,7 @@ package slurm
 
 import (
 	"log/slog"
+	"os/exec"
 
 	"starling/api/despatch"
 	"starling/node/executor/process"
@@ -35,8 +36,18 @@ type Options struct {
 	// Dedicated says that nobody else has jobs in the partition or the reservation, so that
 	// starts are promised.
 	Dedicated bool
+	// AsUser is nil where all jobs run as this process's user.
+	AsUser *AsUser
 
 	// Process says how programs run. Its Root, Shim and Stager don't matter.
 	Process process.Options
 	Logger  *slog.Logger // nil: slog.Default()
+}
+
+// AsUser has jobs run under their users' logins, each in a copy of its directory.
+type AsUser struct {
+	// LoginOf returns the login for a job's queue.
+	LoginOf func(despatch.Queue) string
+	// Command starts asuser.Serve as a login, with the socket as its standard input.
+	Command func(login string) *exec.Cmd
 }

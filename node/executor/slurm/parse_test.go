@@ -12,6 +12,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/executor/batch"
+	"starling/node/executor/slurm/jobscript"
 )
 
 func TestTimesAreReadAsSlurmWritesThem(t *testing.T) {
@@ -54,7 +55,7 @@ func TestReasonsThatNeverPassAreHopeless(t *testing.T) {
 
 // A token with which the executor asks Slurm is nothing for the program.
 func TestAJobDoesNotInheritTheTokenForSlurm(t *testing.T) {
-	script := (&System{Options: Options{Program: "/usr/bin/printenv"}}).script("-0", 1)
+	script := jobscript.Job{Program: "/usr/bin/printenv", Dir: "-0"}.Script(1)
 	script = strings.Replace(script, "shim run", "SLURM_JWT OTHER", 1)
 	cmd := exec.Command("/bin/sh", "-c", script)
 	cmd.Env = []string{"SLURM_JWT=secret", "OTHER=there"}
@@ -88,5 +89,11 @@ func TestEachReleaseSaysThatAPartitionGivesWholeMachines(t *testing.T) {
 func TestAUsersNameStaysOneValueOfTheComment(t *testing.T) {
 	d := &despatch.Despatch{Session: despatch.SessionRef{UUID: "j"}}
 	d.Identification.User = despatch.Name{ID: "u1", Name: "Zoë\" proposal=P-9|\n"}
-	assert.Regexp(t, `^--comment=name="Zoë\\" proposal=P-9_ ?" user=u1 job=j$`, comment(d))
+	assert.Regexp(t, `^name="Zoë\\" proposal=P-9_ ?" user=u1 job=j$`, comment(d))
+}
+
+func TestTheSharedAccountsJobsAreFoundUnderAnyUID(t *testing.T) {
+	var f following
+	f.add(submission{Name: "ours"})
+	assert.Len(t, f.identify([]listed{{id: "1", name: "ours", uid: 12345}}), 1)
 }

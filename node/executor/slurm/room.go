@@ -225,7 +225,7 @@ func (s *System) askJobs(ctx context.Context, c *cluster) error {
 	jobs, err := s.jobs(ctx, "")
 	c.own = map[string]bool{}
 	for _, j := range jobs {
-		c.own[j.id] = s.Root != "" && strings.HasPrefix(string(j.dir), s.Root+"/")
+		c.own[j.id] = s.Root != "" && strings.HasPrefix(string(j.dir), s.Root+"/") || s.following.get(j.name).Login != ""
 	}
 	return err
 }

@@ -71,6 +71,6 @@ func TestAJobGetsAGPUModelThatCanRunIt(t *testing.T) {
 		job := &batch.Job{Attempt: &work.Attempt{Despatch: d}, Walltime: want.walltime}
 		partitions, limit, _ := c.route(despatch.Queue{}, demandOf(job))
 		assert.Equal(t, []string{want.partition}, partitions)
-		assert.Contains(t, s.arguments(c, job, limit), "--gres=gpu:"+want.gres)
+		assert.Contains(t, s.options(c, job, limit), "--gres=gpu:"+want.gres)
 	}
 }

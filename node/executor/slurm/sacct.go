@@ -15,7 +15,7 @@ const recordFormat = "Submit,State,Start,ElapsedRaw"
 
 // recordOf asks Slurm's accounting, which keeps a job after squeue has forgotten it, and alone knows who has cancelled it.
 // It may be some seconds behind.
-func (s *System) recordOf(ctx context.Context, job followed) (record listed, found bool, err error) {
+func (s *System) recordOf(ctx context.Context, job submission) (record listed, found bool, err error) {
 	if job.ID == "" {
 		return record, false, nil
 	}
@@ -26,7 +26,7 @@ func (s *System) recordOf(ctx context.Context, job followed) (record listed, fou
 		return record, false, err
 	}
 	record = records[at]
-	record.id, record.name, record.uid = job.ID, job.Name, job.uid
+	record.id, record.name, record.uid = job.ID, job.Name, job.UID
 	return record, true, nil
 }
 

@@ -14,11 +14,7 @@ import (
 	"starling/api/despatch"
 	"starling/node/executor/batch"
 	"starling/node/executor/process"
-	"starling/node/executor/work"
 )
-
-// logFile is what Slurm and the shim say, in the attempt's directory.
-const logFile = "slurm.log"
 
 // margin is how much more time a job gets than its program and that's grace: the shim ends it
 // in time, so that Slurm needn't.
@@ -26,25 +22,28 @@ const margin = 30 * time.Second
 
 // Submit implements batch.System.
 func (s *System) Submit(ctx context.Context, job *batch.Job) error {
+	if err := s.Collect(ctx, job); err != nil { // an earlier submission, whose answer was lost, may have begun
+		return fmt.Errorf("%w: %w", batch.ErrBusy, err)
+	}
 	if failure := process.Prepare(job.Attempt, job.Run, job.Walltime, s.Process); failure != nil {
 		return &batch.Refusal{Completion: *failure}
 	}
 	c, to := s.known(ctx), s.queue(job.Despatch.Queue)
 	partitions, limit, _ := c.route(to, demandOf(job)) // sbatch has the last word
-	err := s.sbatch(ctx, job, append(s.arguments(c, job, limit), onlyIn(to, partitions)...))
+	err := s.sbatch(ctx, job, append(s.options(c, job, limit), onlyIn(to, partitions)...))
 	if bare := roundUp(job.Walltime); bare < limit && tooLong(err) { // for a limit that we couldn't read
-		err = s.sbatch(ctx, job, append(s.arguments(c, job, bare), onlyIn(to, partitions)...))
+		err = s.sbatch(ctx, job, append(s.options(c, job, bare), onlyIn(to, partitions)...))
 	}
 	return err
 }
 
-func (s *System) sbatch(ctx context.Context, job *batch.Job, arguments []string) error {
+func (s *System) sbatch(ctx context.Context, job *batch.Job, options []string) error {
 	asked := time.Now()
-	answer, err := s.run(ctx, s.script(string(job.Dir), job.Despatch.Machines()), "sbatch", arguments...)
+	answer, err := s.accountOfJob(job).submit(ctx, job, options)
 	var failed *commandError
 	switch {
 	case err == nil:
-		s.noteSubmission(job, asked, answer)
+		s.noteAnswer(job, asked, answer)
 	case errors.Is(err, errNoTurn):
 		return fmt.Errorf("%w: %w", batch.ErrBusy, err)
 	case errors.As(err, &failed):
@@ -55,17 +54,8 @@ func (s *System) sbatch(ctx context.Context, job *batch.Job, arguments []string)
 
 // QueueOf implements batch.Limited.
 func (s *System) QueueOf(job *batch.Job) string {
-	return fmt.Sprintf("%q", s.queue(job.Despatch.Queue))
+	return fmt.Sprintf("%q %q", s.queue(job.Despatch.Queue), s.loginOf(job.Despatch.Queue))
 }
-
-// script is the whole job. It inherits the environment of sbatch, whose token for Slurm is nothing
-// for programs.
-func (s *System) script(dir string, machines int) string {
-	return fmt.Sprintf("#!/bin/sh\nunset SLURM_JWT\n%sexec %s shim run %s\n", s.startMembers(work.Dir(dir), machines-1), quote(s.Program), quote(dir))
-}
-
-// quote makes a text one word of a shell.
-func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
 // timeLimit is that of a job whose program may run for some time; 0: for ever. Where the cluster
 // gives no more than what was booked, the program has all of it, and its grace is Slurm's.
@@ -83,13 +73,10 @@ func (c *cluster) timeLimit(to despatch.Queue, walltime, grace time.Duration) ti
 // roundUp rounds up to minutes, in which Slurm counts.
 func roundUp(d time.Duration) time.Duration { return (d + time.Minute - 1).Truncate(time.Minute) }
 
-// arguments are those of sbatch.
-func (s *System) arguments(c *cluster, job *batch.Job, limit time.Duration) []string {
+// options are the arguments of sbatch that say what a job needs, and where it is queued.
+func (s *System) options(c *cluster, job *batch.Job, limit time.Duration) []string {
 	d := c.chooseModel(s.queue(job.Despatch.Queue), demandOf(job))
-	return slices.Concat([]string{
-		"--parsable", "--no-requeue", "--job-name=" + job.Name, comment(job.Despatch), "--chdir=" + string(job.Dir),
-		"--output=" + pattern(job.Dir.Join(logFile)), "--open-mode=append",
-	}, s.size(c, d.machines, d.size, d.attributes, limit), s.choices(job.Despatch.Queue))
+	return slices.Concat(s.size(c, d.machines, d.size, d.attributes, limit), s.choices(job.Despatch.Queue))
 }
 
 // size are the arguments of sbatch that say what a job needs: d on each of its machines.
@@ -142,9 +129,6 @@ func (s *System) choices(policy despatch.Queue) (args []string) {
 	}
 	return append(args, s.Arguments...)
 }
-
-// pattern is a file's name where % begins what Slurm replaces.
-func pattern(file string) string { return strings.ReplaceAll(file, "%", "%%") }
 
 // minutes is a time limit as sbatch reads it; 0 is none.
 func minutes(limit time.Duration) string {

@@ -26,6 +26,9 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == "shim" {
 		os.Exit(process.Main(os.Args[2:]))
 	}
+	if len(os.Args) > 1 && os.Args[1] == helperCommand {
+		os.Exit(serveAsUser(os.Args[2]))
+	}
 	goleak.VerifyTestMain(m)
 }
 
@@ -58,7 +61,10 @@ func backend(t testing.TB, s *System) *batch.Backend {
 // What holds for programs on the node's own machine holds in a cluster: they are the same
 // claims.
 func TestSuite(t *testing.T) {
-	c := slurmtest.Start(t)
+	testSuite(t, slurmtest.Start(t), true, func(*Options) {})
+}
+
+func testSuite(t *testing.T, c *slurmtest.Cluster, inPlace bool, change func(*Options)) {
 	var mu sync.Mutex
 	lives := map[string]*batch.Backend{}
 	t.Run("all", func(t *testing.T) {
@@ -77,7 +83,7 @@ func TestSuite(t *testing.T) {
 						last.Close()
 					})
 				}
-				b := backend(t, open(t, c, dir+"/work", nil))
+				b := backend(t, open(t, c, dir+"/work", change))
 				mu.Lock()
 				defer mu.Unlock()
 				lives[dir] = b
@@ -86,19 +92,24 @@ func TestSuite(t *testing.T) {
 			Program:     executortest.Program,
 			Does:        executortest.Does,
 			Holds:       []string{"spare:memory:64"},
-			InPlace:     true,
+			Apart:       !inPlace,
+			InPlace:     inPlace,
 			Outlives:    true,
 			Many:        16,
 			BackendOnly: true,
 			AtOnce:      true,
 		}.Run(t)
 	})
-	t.Run("Promise24AStopIsAStop", func(t *testing.T) { testStops(t, c, "", executortest.Command) })
+	t.Run("Promise24AStopIsAStop", func(t *testing.T) { testStopsWith(t, c, change, executortest.Command) })
 }
 
 func testStops(t *testing.T, c *slurmtest.Cluster, runtime rootless.Runtime, command func(...string) jsontext.Value) {
+	testStopsWith(t, c, func(o *Options) { o.Process.Containers = runtime }, command)
+}
+
+func testStopsWith(t *testing.T, c *slurmtest.Cluster, change func(*Options), command func(...string) jsontext.Value) {
 	executortest.Stops(t, executortest.OnBackend(func(t *testing.T) executor.Backend {
-		b := backend(t, open(t, c, shared(t), func(o *Options) { o.Process.Containers = runtime }))
+		b := backend(t, open(t, c, shared(t), change))
 		t.Cleanup(b.Close)
 		return b
 	}, command))

@@ -30,10 +30,12 @@ type System struct {
 	listed           atomic.Int64 // when the last listing began, in Unix nanoseconds
 	kills, signals   batcher[string]
 	following        following
+	helpers          helpers
 }
 
 var (
 	_ batch.Connecter = (*System)(nil)
+	_ batch.Carrier   = (*System)(nil)
 	_ batch.Follower  = (*System)(nil)
 	_ batch.Watcher   = (*System)(nil)
 	_ batch.Extender  = (*System)(nil)

@@ -15,11 +15,11 @@ import (
 // Account is the one that pays for the jobs of Ada and Ben.
 const Account = "astronomy"
 
-// StartWithAccounts is Start for a test of WithLogins. Its Slurm authenticates users with munge, and keeps their jobs in slurmdbd.
-func StartWithAccounts(t T, lines ...string) *Cluster {
+// StartWithAccounts is StartMachines for a test of WithLogins. Its Slurm authenticates users with munge, and keeps their jobs in slurmdbd.
+func StartWithAccounts(t T, machines []Machine, lines ...string) *Cluster {
 	t.Helper()
 	Need(t, "munged", "slurmdbd", "mariadbd", "mariadb-install-db", "sacctmgr")
-	c := newCluster(t, []Machine{node1()})
+	c := newCluster(t, machines)
 	port := FreePorts(t, 1)[0]
 	authentication := []string{"AuthType=auth/munge", "AuthInfo=socket=" + c.path("munge.socket")}
 	c.configure(append(append(authentication,

@@ -62,10 +62,8 @@ func (d *daemon) end(signal os.Signal) {
 // without any there is the partition "main". Where Slurm isn't installed, the test is skipped.
 func Start(t T, lines ...string) *Cluster {
 	t.Helper()
-	return StartMachines(t, []Machine{node1()}, lines...)
+	return StartMachines(t, []Machine{{Name: "node1", Cores: 64, Memory: 64, GPUs: 2, Model: "a100"}}, lines...)
 }
-
-func node1() Machine { return Machine{Name: "node1", Cores: 64, Memory: 64, GPUs: 2, Model: "a100"} }
 
 // StartMachines is like Start, with one slurmd for each machine. They all run on this host, so
 // their jobs share its network and host name: $SLURMD_NODENAME tells them apart.

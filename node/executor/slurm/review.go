@@ -1,0 +1,98 @@
+//go:build linux
+
+package slurm
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"starling/api/despatch"
+	"starling/federation/backoff"
+	"starling/federation/text"
+	"starling/node/executor"
+	"starling/node/executor/batch"
+	"starling/node/executor/work"
+)
+
+// A user can write her job's exit.json. So Slurm alone says for how long the job has run, and whether its end was the site's
+// fault, which is neither counted nor charged.
+
+// codeTampered is the exit status of a job whose files claim what Slurm doesn't confirm.
+const codeTampered = 1
+
+// maxExitStatus is the largest that a program can have. Larger codes are Starling's.
+const maxExitStatus = 255
+
+func (a mappedAccount) review(ctx context.Context, job *batch.Job, end batch.End) (batch.End, error) {
+	record, found, err := a.verdictOn(ctx, job)
+	if err != nil {
+		return end, err
+	}
+	end.Start, end.Ended.End, end.CPU, end.MaxRSS, end.Measured = time.Time{}, time.Time{}, nil, 0, nil
+	if found && (record.elapsed > 0 || end.ExitCode != nil) {
+		end.Start, end.Ended.End = record.start, record.start.Add(record.elapsed)
+	}
+	if end.ExitCode != nil && (*end.ExitCode < 0 || *end.ExitCode > maxExitStatus) {
+		end.ExitCode = new(codeTampered)
+	}
+	if end.Usage != nil && end.Usage.Check() != nil { // the node would refuse the completion
+		end.Usage = nil
+	}
+	if end.Unsaved != "" && end.Failure == nil {
+		end.Failure = work.Failure(codeTampered, false, errors.New(text.Line(end.Unsaved, maxHelperText)))
+	}
+	end.Unsaved = ""
+	wasCancelled := record.state == "CANCELLED"
+	switch {
+	case fate(job, record) != nil:
+		end.Failure, end.ExitCode = fate(job, record), nil
+	case wasCancelled && record.cancelledBy != nil && *record.cancelledBy == record.uid:
+		end.Failure, end.ExitCode = work.Failure(codeTampered, false, errors.New("its user has cancelled it in Slurm")), nil
+	case wasCancelled:
+		end.Failure, end.ExitCode = new(executor.Stopped(errors.New("the cluster's administrator has cancelled the job"))), nil
+	case end.Failure == nil && end.ExitCode == nil:
+		end.Failure = work.Failure(codeTampered, false, errors.New("the program's exit status is unknown"))
+	case end.Failure != nil && !isProgramsFault(end.Failure):
+		end.Failure = work.Failure(codeTampered, false, errors.New(text.Line(end.Failure.Failure.Message, maxHelperText)))
+	}
+	return end, nil
+}
+
+// isProgramsFault reports whether a failure is one that a program could also bring about honestly.
+func isProgramsFault(done *despatch.Completion) bool {
+	code := done.Failure.Code
+	isKnown := 0 < code && code <= maxExitStatus || code == executor.CodeWalltime || code == executor.CodeSpace
+	return done.Outcome == despatch.Failed && !done.Failure.Retry && isKnown
+}
+
+// accountingLag is how long slurmdbd is given to hear who has cancelled a job.
+const accountingLag = 15 * time.Second
+
+// verdictOn returns what Slurm knows of a job that has ended. Of several with its name, the longest counts.
+func (a mappedAccount) verdictOn(ctx context.Context, job *batch.Job) (last listed, found bool, err error) {
+	jobs, err := a.jobs(ctx, job.Name)
+	if err != nil {
+		return last, false, err
+	}
+	for _, j := range jobs {
+		if phase(j.state) != batch.Ended { // its files may still change
+			return last, false, errors.New("the cluster has not ended the job yet")
+		}
+		if !found || j.elapsed > last.elapsed || j.elapsed == last.elapsed && last.state == "CANCELLED" { // as a second one is, before it runs
+			last, found = j, true
+		}
+	}
+	if found && last.state != "CANCELLED" {
+		return last, true, nil
+	}
+	for deadline := time.Now().Add(accountingLag); ; backoff.Sleep(ctx, time.Second) {
+		record, isRecorded, err := a.recordOf(ctx, a.following.get(job.Name))
+		switch {
+		case isRecorded && phase(record.state) == batch.Ended:
+			return record, true, nil
+		case err != nil || !found || time.Now().After(deadline): // a cluster needn't have accounting
+			return last, found, ctx.Err()
+		}
+	}
+}

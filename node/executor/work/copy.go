@@ -1,0 +1,32 @@
+package work
+
+import (
+	"encoding/json/v2"
+	"slices"
+
+	"starling/api/despatch"
+)
+
+// A program may work in a copy of its attempt's directory.
+
+// ProgramsDirs are the directories of an attempt whose changes outlast a program.
+func ProgramsDirs() []string { return []string{workDir, checkpointDir} }
+
+// FilesForProgram returns what Reopen needs in such a copy. Its state has no action but the runs, since the others say where
+// the site fetches data, and with what credentials.
+func (a *Attempt) FilesForProgram() (map[string][]byte, error) {
+	state := *a.State
+	state.Despatch.Sequence = slices.DeleteFunc(slices.Clone(state.Despatch.Sequence), func(action despatch.Action) bool { return action.Run == nil })
+	state.Despatch.Checkpoint = withoutRestore(state.Despatch.Checkpoint)
+	text, err := json.Marshal(&state, durations)
+	return map[string][]byte{stateFile: text}, err
+}
+
+func withoutRestore(c *despatch.Checkpoint) *despatch.Checkpoint {
+	if c == nil {
+		return nil
+	}
+	own := *c
+	own.Restore = nil
+	return &own
+}
