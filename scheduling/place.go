@@ -51,8 +51,10 @@ func (c *cycle) place(j *Job, from Instant, cause Cause) {
 		c.book(j, p, start, cause)
 		return
 	}
-	// The executors work but are booked up until its latest start. (Closed ones might open again in time.)
-	if j.hasDeadline() && !c.Site.allClosed(j, from, c.now) {
+	// The executors work but are booked up until its latest start. Closed ones might open again in time, and so might a
+	// sick one on which it has failed.
+	awaitsRecovery := j.Failed && !j.Repeats && !c.poolOf(j).CanRun(j, c.now)
+	if j.hasDeadline() && !awaitsRecovery && !c.Site.allClosed(j, from, c.now) {
 		c.drop(j, Expire, cause)
 		return
 	}

@@ -222,6 +222,12 @@ func placeCases() []scheduleCase {
 		waits: []work{{"x", "", 1, 0, 10, latestStart(10)}}, events: placeX,
 		want: []string{"expire x: requested"},
 	}, {
+		name:  "but not if it has failed on an executor that is sick now, and may recover",
+		a:     fakeExecutor{refuses: "x"},
+		runs:  []work{{"r", "b", 4, 0, 180, nil}},
+		waits: []work{{"x", "", 1, 0, 10, func(j *Job) { j.NotAfter, j.Failed = minute(60), true }}}, events: placeX,
+		want: []string{"book x in a at 0: requested"},
+	}, {
 		name:  "a job that fits nowhere is parked",
 		waits: []work{{"x", "", 8, 0, 10, nil}}, events: placeX,
 		want: []string{"park x: requested"},
