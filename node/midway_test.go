@@ -30,15 +30,13 @@ func submittingItsRun(t *testing.T) (*world, *ivoa.Session) {
 	return f.worlds["a"], s
 }
 
-func TestPromise7ARunThatIsSubmittedDuringACancelIsCancelled(t *testing.T) {
+func TestPromise7ARunThatAwaitsOffersDuringACancelIsNotMade(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w, s := submittingItsRun(t)
 		_, err := w.update(alice, s, ivoa.SessionCancelled)
 		require.NoError(t, err)
 		time.Sleep(10 * time.Second)
-		runs := w.runsOf(alice, s)
-		require.Len(t, runs, 1)
-		assert.Equal(t, ivoa.SessionCancelled, runs[0].Phase)
+		assert.Empty(t, w.runsOf(alice, s))
 	})
 }
 

@@ -54,6 +54,17 @@ func TestPromise7NoRunStartsThatWasStillGettingOffersAtTheCancel(t *testing.T) {
 	})
 }
 
+func TestPromise7ARunThatIsAcceptedElsewhereDuringACancelIsCancelled(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		array := f.awaitAcceptanceUnderWay("--site b")
+		f.a.do(alice, "cancel %s", array)
+		time.Sleep(time.Minute)
+		starts := f.starts("fit")
+		require.Len(t, starts, 2, "b had accepted the second run")
+		assert.Equal(t, "CANCELLED", f.b.phase(alice, starts[1].id))
+	})
+}
+
 func TestMaxFailuresStopsAnArray(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		id := f.a.submit(alice, "--array 1-1000 --max-failures 3 -- sim bad 20s fail")
