@@ -30,7 +30,7 @@ import (
 
 // Files in the attempt's directory for that.
 const (
-	ErrandFile  = "errand.json"
+	SpecFile    = "errand.json"
 	begunPrefix = "begun-" // and the action, escaped
 )
 
@@ -152,7 +152,7 @@ func RunHere(dir string, command []string) int {
 	at := work.Dir(dir)
 	at.Refresh() // an earlier step may have run on this machine
 	var task errand
-	if err := at.Read(ErrandFile, &task); err != nil {
+	if err := at.Read(SpecFile, &task); err != nil {
 		fmt.Fprintln(os.Stderr, "there is no program to start, or it was already started:", err)
 		return 1
 	}
@@ -160,7 +160,7 @@ func RunHere(dir string, command []string) int {
 		fmt.Fprintln(os.Stderr, "the program was already started:", err)
 		return 1
 	}
-	if err := os.Remove(at.Join(ErrandFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(at.Join(SpecFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		fmt.Fprintln(os.Stderr, err)
 	}
 	defer signOff(dir)
@@ -265,9 +265,9 @@ func ClaimStart(dir work.Dir, action string) error {
 // BegunFile is the name of the file that HasBegun looks for.
 func BegunFile(action string) string { return begunPrefix + url.PathEscape(action) }
 
-// IsOfErrand reports whether a name in an attempt's directory is one that Prepare makes for RunHere to read.
-func IsOfErrand(name string) bool {
-	return name == ErrandFile || name == meetingDir || strings.HasPrefix(name, work.MemberPrefix)
+// IsPartOfSpec reports whether a name in an attempt's directory is one that Prepare makes for RunHere to read.
+func IsPartOfSpec(name string) bool {
+	return name == SpecFile || name == meetingDir || strings.HasPrefix(name, work.MemberPrefix)
 }
 
 // NeedsOnlyItsDirectory reports whether a run uses no image and no packages that the executor keeps.

@@ -39,7 +39,7 @@ type seat struct {
 // writeErrands leaves an errand for each machine of an attempt.
 func writeErrands(a *work.Attempt, e errand, o GangOptions) error {
 	if a.Despatch.Gang == nil {
-		return a.Dir.Write(ErrandFile, &e)
+		return a.Dir.Write(SpecFile, &e)
 	}
 	if HasBegun(a.Dir, e.Action) { // a job that is submitted again runs nothing
 		return nil
@@ -56,7 +56,7 @@ func writeErrands(a *work.Attempt, e errand, o GangOptions) error {
 				return err
 			}
 		}
-		if err := dir.Write(ErrandFile, &e); err != nil {
+		if err := dir.Write(SpecFile, &e); err != nil {
 			return err
 		}
 	}

@@ -58,15 +58,15 @@ func (a mappedAccount) copyIn(ctx context.Context, job *batch.Job) error {
 	return a.note(job, noted)
 }
 
-// putErrands hands over what process.Prepare has left. The executor keeps no errand, since it has the job's secrets.
-func (a mappedAccount) putErrands(ctx context.Context, job *batch.Job) error {
-	entries, err := entriesIn(job.Dir, func(top string) bool { return process.IsOfErrand(top) || job.Dir.Join(top) == job.Dir.Tmp() })
+// putSpecs hands over what process.Prepare has left. The executor keeps no job spec, since it has the job's secrets.
+func (a mappedAccount) putSpecs(ctx context.Context, job *batch.Job) error {
+	entries, err := entriesIn(job.Dir, func(top string) bool { return process.IsPartOfSpec(top) || job.Dir.Join(top) == job.Dir.Tmp() })
 	if err != nil {
 		return err
 	}
 	defer func() {
 		for _, e := range entries {
-			if path.Base(e.Path) == process.ErrandFile {
+			if path.Base(e.Path) == process.SpecFile {
 				_ = os.Remove(job.Dir.Join(e.Path)) // else it goes with the attempt
 			}
 		}

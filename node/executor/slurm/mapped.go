@@ -38,7 +38,7 @@ func (a mappedAccount) command(ctx context.Context, name string, r asuser.Reques
 }
 
 func (a mappedAccount) submit(ctx context.Context, job *batch.Job, options []string) (string, error) {
-	if err := a.putErrands(ctx, job); err != nil {
+	if err := a.putSpecs(ctx, job); err != nil {
 		if refusal := refusalFor(err); refusal != nil {
 			return "", refusal
 		}

@@ -36,7 +36,7 @@ func testOwnJob(c *centre) {
 		d.Sequence = append(d.Sequence, despatch.Action{ID: "later", Kind: despatch.ActionRelease, Stage: &despatch.Stage{Location: "https://site-credential@example.org/"}})
 	})
 	id, dir := adas.awaitOutput()
-	assert.NoFileExists(c, adas.own(process.ErrandFile))
+	assert.NoFileExists(c, adas.own(process.SpecFile))
 	assert.NotContains(c, c.cluster.Run("cat", dir+"/state.json"), "site-credential")
 
 	bens := c.run(slurmtest.Ben(), "b", fmt.Sprintf("cat %s/work/result %s || echo refused", dir, adas.own("state.json")))
