@@ -4091,6 +4091,7 @@ components:
             account: {type: string}
             qos: {type: string}
             reservation: {type: string}
+            login: {type: string, description: "The Unix user of the job. Only an executor with the kind urn:starling:executor:login-1.0 gets such jobs, and it gets no others."}
         trace: {$ref: "#/components/schemas/Trace"}
         span: {type: string, pattern: "^[0-9a-f]{16}$", description: "The part of the trace that the node has recorded for this despatch, if any: spans of the executor's own go below it."}
         storage:

@@ -48,9 +48,11 @@ func (b *Broker) Warnings() []string {
 	for _, rule := range b.booking.Failed.List() {
 		list = append(list, fmt.Sprintf("rule %s of the site's policy failed for some requests, which were therefore denied", rule))
 	}
+	list = append(list, b.site.LocalUsers.Warnings()...)
 	list = append(list, b.panicWarnings()...)
 	list = append(list, b.Stores.Warnings()...)
 	b.site.Engine.Decide(func(tx *engine.Tx) {
+		list = append(list, b.loginWarnings(tx)...)
 		list = append(list, idleness(tx, b.booking)...)
 		if reasons := b.Dispatch.Unsent(tx); len(reasons) > 0 {
 			list = append(list, number(len(reasons), "job can't send its results", "jobs can't send their results")+": "+reasons[0])

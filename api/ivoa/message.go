@@ -146,3 +146,6 @@ func (s *Session) textOf(kind string) string {
 
 // LimitRaised says to what an extension has raised the job's cost limit; "" if none has.
 func (s *Session) LimitRaised() string { return s.textOf(MessageLimitRaised) }
+
+// MessageLogin says under which login a site runs a job, or why under none.
+const MessageLogin = "urn:starling:message:login"

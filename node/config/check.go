@@ -80,6 +80,7 @@ func (c *Config) check(k checker) {
 	k.engines(c)
 	k.skaha(c)
 	k.slurm(c)
+	k.localUsers(c)
 	k.machines(c)
 	k.software(c)
 	k.brokers(c)

@@ -140,6 +140,9 @@ type Config struct {
 	// What this site runs, and for whom.
 	Policy Policy `key:"policy"`
 
+	// Whose login a job has at the site's Slurm cluster. Default: all jobs have the executor's.
+	LocalUsers LocalUsers `key:"localUsers"`
+
 	// How this node belongs to a federation. Without gossip and raft it is alone.
 	Federation Federation `key:"federation"`
 

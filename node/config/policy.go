@@ -38,7 +38,7 @@ func (p Policy) compile(site string, prices []accounting.Quantity, optionalPrice
 	}
 	for _, r := range p.Rules {
 		c.Rules = append(c.Rules, policy.RuleConfig{
-			Name: r.Name, When: r.When, Then: policy.Outcome(r.Then), Message: r.Message, Cap: policy.Cap(r.Cap), Queue: despatch.Queue(r.Queue),
+			Name: r.Name, When: r.When, Then: policy.Outcome(r.Then), Message: r.Message, Cap: policy.Cap(r.Cap), Queue: r.Queue.Despatched(),
 		})
 	}
 	for _, q := range p.Quotas {
@@ -63,3 +63,8 @@ func (c Config) RestrictsByGroup() bool {
 // plainGroup is a group as callers' groups are spelt: without the leading slash that
 // some issuers write.
 func plainGroup(name string) string { return strings.TrimPrefix(name, "/") }
+
+// Despatched is the queue as executors know it.
+func (q PolicyQueue) Despatched() despatch.Queue {
+	return despatch.Queue{Partition: q.Partition, Account: q.Account, QOS: q.QOS, Reservation: q.Reservation}
+}

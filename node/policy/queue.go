@@ -35,3 +35,6 @@ func destination(q despatch.Queue) string {
 	}
 	return strings.Join(parts, ", ")
 }
+
+// IsQueueName reports whether a batch system can have a partition, an account or the like of that name.
+func IsQueueName(name string) bool { return queueName.MatchString(name) }

@@ -28,6 +28,7 @@ import (
 	"starling/node/data/software"
 	"starling/node/engine"
 	"starling/node/foreign"
+	"starling/node/localusers"
 	"starling/node/notebook"
 	"starling/node/owner"
 	"starling/node/policy"
@@ -88,6 +89,8 @@ type Options struct {
 	Transfers       bandwidth.Site
 	Costs           accounting.CostModel
 	Policy          *policy.Policy // nil: everything is allowed
+	// LocalUsers is nil unless jobs run under their users' logins.
+	LocalUsers *localusers.Map
 	// Network is the other nodes; nil: there are none. Placement says how they are
 	// asked, and how offers are ranked.
 	Network   Network

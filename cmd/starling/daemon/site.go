@@ -38,6 +38,7 @@ import (
 	"starling/node/data/blob"
 	"starling/node/data/catalogue"
 	layout "starling/node/data/shared"
+	"starling/node/localusers"
 	"starling/node/site"
 	"starling/node/store"
 	"starling/node/strikes"
@@ -375,7 +376,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 		Results: c.Results, Rucio: rucioTargets(o), Outbound: c.Outbound.Apply(outbound.Options{AllowPrivate: c.Dev, Now: o.Now}),
 		Home: home, FormerHome: formerHome, HomeQuotas: c.Shared, Stores: guardInPlace(c.Stores, data), GrantKey: grantKey, Software: openSoftware(o, tokens, stops), RunRetention: c.Executor.Process.OutputRetention,
 		Data: data, BatchAreas: batchAreas, BatchMonitors: batchMonitors(c, batchAreas), FreeSpace: o.Disk.freeForJobs,
-		Archive: archiveOf(c, data, shared), Relay: relay, Mail: c.Mail, Strikes: struck, Faults: o.Faults,
+		Archive: archiveOf(c, data, shared), Relay: relay, Mail: c.Mail, Strikes: struck, LocalUsers: localusers.New(c.LocalUsers, o.Log), Faults: o.Faults,
 		Store: sessions, Outbox: shared.outbox, Record: shared.log, Logger: o.Log, Tracer: tracer, Metrics: metrics, Now: site.SteadyClock(o.Now),
 	})
 	if err != nil {

@@ -37,7 +37,7 @@ var onSlurm = batchSystem{
 // queuesOf are those that the rules of the site's policy name.
 func queuesOf(c config.Config) (all []despatch.Queue) {
 	for _, rule := range c.Policy.Rules {
-		if queue := despatch.Queue(rule.Queue); queue != (despatch.Queue{}) && !slices.Contains(all, queue) {
+		if queue := rule.Queue.Despatched(); queue != (despatch.Queue{}) && !slices.Contains(all, queue) {
 			all = append(all, queue)
 		}
 	}

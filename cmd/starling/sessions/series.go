@@ -81,7 +81,7 @@ func notes(offer *ivoa.Session, brief bool) (marked []string) {
 		case m.Level == ivoa.LevelWarn || m.Level == ivoa.LevelError:
 			marked = append(marked, "! "+m.Text)
 		case m.Kind == seriesKind, m.Kind == transferKind, m.Kind == inPlaceKind, m.Kind == ivoa.MessageExchange, m.Kind == ivoa.MessageDelegation,
-			m.Kind == ivoa.MessageOpenOffer:
+			m.Kind == ivoa.MessageOpenOffer, m.Kind == ivoa.MessageLogin:
 			marked = append(marked, m.Text)
 		case m.Kind == placeKind && m.Values["options"] != "1" && !brief:
 			marked = append(marked, strings.TrimPrefix(m.Text, m.Values["site"]+": "))

@@ -76,6 +76,9 @@ func (m *machine) registration(addr netip.Addr) despatch.Registration {
 		Schemes: []string{despatch.SchemeSent}, MaxWalltimeSeconds: int64(m.site.walltime.Seconds()),
 		Fabric: &despatch.Fabric{Network: m.site.name, Address: addr.String()}, Engines: m.site.engines(),
 	}
+	if m.site.config.LocalUsers.IsSet() {
+		r.Kinds = append(r.Kinds, despatch.KindLogin)
+	}
 	if m.Python.Space > 0 {
 		m.Python.Register(&r, nil)
 	} else {
@@ -225,7 +228,7 @@ func (p *program) launch(ctx context.Context, action string) error {
 	s := start{
 		tag: p.Command[1], index: p.Environment["STARLING_ARRAY_INDEX"], id: d.Session.UUID, attempt: d.HistoryRef, attemptNumber: d.Attempt,
 		site: p.site.name, executor: p.name, user: d.Identification.User.ID, proposal: d.Identification.Proposal.ID,
-		cores: int(d.Resources.Cores), booked: d.Resources, machines: d.Machines(), command: p.Command, env: p.Environment, despatched: p.despatched, token: p.secrets["TOKEN"],
+		cores: int(d.Resources.Cores), booked: d.Resources, queue: d.Queue, machines: d.Machines(), command: p.Command, env: p.Environment, despatched: p.despatched, token: p.secrets["TOKEN"],
 		inputs: readTree(filepath.Join(a.Dir.Work(), "input")), checkpoint: readTree(a.CheckpointDir())["state"],
 	}
 	for _, placed := range a.State.Placed {

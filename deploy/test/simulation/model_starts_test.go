@@ -19,6 +19,7 @@ func (sc *scenario) checkStarts(j *job) {
 	for _, s := range sc.startsWhere(j.owns) {
 		asAsked := slices.Contains(j.indices, s.index) && s.cores == j.cores && s.machines == j.machines && s.env["TAG"] == j.tag && s.live == j.atSite && j.permits(s)
 		sc.judge(j, "wrong options", !asAsked, "", "%#v", s)
+		sc.judge(j, "wrong login", s.queue.Login != sc.site(s.site).loginOf(s.user), "", "%s ran as %q", s, s.queue.Login)
 		sc.checkInputs(j, s)
 		sc.checkOrders(j, s)
 		sc.checkSteps(j, s)

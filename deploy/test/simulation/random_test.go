@@ -63,6 +63,9 @@ func TestRandomFederations(t *testing.T) {
 				if c.Name != "asrc" { // as init writes it
 					c.Results.SmallAtOnce = 96
 				}
+				if c.Name == "bsrc" && newDice(seed<<6).chance(0.5) {
+					withLoginsForAll(c)
+				}
 				if quota > 0 {
 					withQuota(config.Quota{Name: bob.User, Sessions: new(int64(quota))})(c)
 				}

@@ -12,6 +12,7 @@ import (
 // start is an executor's evidence that it has started a program.
 type start struct {
 	booked         despatch.Capacity
+	queue          despatch.Queue
 	number         int    // in the whole federation, from 1
 	attemptNumber  int    // of its job, from 1
 	tag            string // the program's first argument

@@ -91,7 +91,7 @@ func (e *Executor) takes(kind string, data, schemes []string) bool {
 		}
 	}
 	for _, k := range e.Registration.Kinds {
-		if _, wants := despatch.RunTokenOf(k); wants && !slices.Contains(data, k) {
+		if _, wants := despatch.RunTokenOf(k); (wants || k == despatch.KindLogin) && !slices.Contains(data, k) {
 			return false
 		}
 	}
@@ -344,4 +344,9 @@ func (p *Pool) Working(now scheduling.Instant) bool {
 		}
 	}
 	return len(windows) == 0
+}
+
+// NeedsLogins reports whether the executor runs each job under its user's login.
+func (e *Executor) NeedsLogins() bool {
+	return slices.Contains(e.Registration.Kinds, despatch.KindLogin)
 }

@@ -219,6 +219,10 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 		svc.giveUp(s.Attempt.Ref, "couldn't start: its request can't be read")
 		return nil, err
 	}
+	queue, err := svc.queueOf(ctx, s)
+	if err != nil {
+		return nil, err
+	}
 	var start *workflow.Start
 	if w, is := asked.Executable.(*ivoa.Workflow); is {
 		if start, err = svc.startEngine(s, w); err != nil {
@@ -263,7 +267,7 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 		Identification:  audit.Identification(audit.OwnersOf(s)),
 		Resources:       despatch.Capacity(s.Plan.PerMachine()),
 		Attributes:      attributes,
-		Queue:           s.Queue,
+		Queue:           queue,
 		WalltimeSeconds: walltimeOf(s),
 		RunAfterSeconds: runAfter(s, asked, svc.Now()).Duration().Seconds(),
 		GraceSeconds:    svc.Sessions.Grace.Seconds(),

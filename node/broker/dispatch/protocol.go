@@ -56,7 +56,7 @@ var kinds = []string{
 	ivoa.KindSimpleData, ivoa.KindRucioData, ivoa.KindIvoaData, ivoa.KindSkaoData,
 	despatch.KindDataToken, despatch.KindKeptStorage, despatch.KindChecksums, despatch.KindListing, despatch.KindPorts, despatch.KindNotebook, despatch.KindSIF,
 	despatch.KindGangProcess, despatch.KindGangContainer, despatch.KindChanges, despatch.KindAlias, despatch.KindRequirements,
-	despatch.KindInstallation, despatch.KindUV, despatch.KindConda,
+	despatch.KindInstallation, despatch.KindUV, despatch.KindConda, despatch.KindLogin,
 }
 
 // checkKinds finds kinds that are misspelt. An executor that has others all the same gets

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"starling/accounting"
+	"starling/api/despatch"
 	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -38,6 +39,7 @@ type Inquiry struct {
 	Rates    []accounting.ExchangeRate // of the currency of its cost limit
 	Groups   []string                  // of the caller's, by which quotas count
 	decision *policy.Decision          // the site's; nil where there are objections already
+	login    despatch.Queue            // with the account, at a site with localUsers
 	// Here is this site's own verdict: that of the objections, and later that of its search for offers.
 	Here verdict.Verdict
 	// BestWaits says that the best offer of the answer doesn't begin at once.
@@ -99,8 +101,11 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	q.needSent(ctx, caller)
 	q.needPlaces(ctx, caller, inputs.stores)
 	q.needInputs(inputs)
-	// 6. Apply the site's health, its priorities and its rules (health.go, priority.go, policy.go).
+	// 6. Apply the site's health, its logins, its priorities and its rules (health.go, logins.go, priority.go, policy.go).
 	q.checkHealth()
+	if err := q.needLogin(ctx, caller); err != nil {
+		return nil, err
+	}
 	q.checkPriority(caller)
 	q.judge()
 	// 7. Read who pays, and what she has left.
@@ -123,7 +128,7 @@ func (q *Inquiry) object(cause verdict.Cause, objections ...ivoa.Message) {
 
 func (q *Inquiry) parse(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, in inputs) error {
 	known := q.svc.Known(ctx, caller, req)
-	known.Directories.Mounts = in.stores.mounts()
+	known.Directories.Mounts, known.Needs = in.stores.mounts(), q.svc.needsOfAllJobs()
 	parsed, err := request.Parse(req, notices, q.svc.Now().Time(), q.svc.Offers, known)
 	if err != nil {
 		return err

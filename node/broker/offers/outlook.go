@@ -68,18 +68,23 @@ func (q *Inquiry) shape(e *booking.Executor, size scheduling.Resources) despatch
 	if q.decision != nil && q.decision.Judged() {
 		shape.Queue = q.decision.Offer(policy.Offer{Start: start, End: start.Add(q.Demand.Duration.Duration()), Size: size}).Queue
 	}
+	shape.Queue = shape.Queue.Or(q.login)
 	return shape
 }
 
 // BatchRefusal says why the batch system at which a job is booked would never run it for another duration; "" if it
 // would, or doesn't say.
 func (svc *Service) BatchRefusal(ctx context.Context, s *store.Session) string {
+	queue, err := svc.QueueOf(ctx, s)
+	if err != nil { // its start says so
+		return ""
+	}
 	var await func(context.Context) despatch.Estimate
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if e := svc.booking.Executors(tx)[s.Plan.Pool]; e != nil && e.Registration.Estimates {
 			await = svc.dispatch.Estimate(e.ID, despatch.Shape{
 				Resources: despatch.Capacity(s.Plan.PerMachine()), Machines: s.Plan.Machines,
-				Attributes: request.Selected(e.Registration, s.Data), Queue: s.Queue, WalltimeSeconds: s.Plan.Duration.Duration().Seconds(),
+				Attributes: request.Selected(e.Registration, s.Data), Queue: queue, WalltimeSeconds: s.Plan.Duration.Duration().Seconds(),
 			})
 		}
 	})

@@ -294,7 +294,7 @@ func (at search) remarks(s *store.Session, e *booking.Executor, pool *booking.Po
 		say(ivoa.LevelInfo, ivoa.MessageOpenOffer, "{site} holds the slot until {until}; if the offer is accepted later, its start is an estimate",
 			"until", ivoa.FormatInstant(yields.Time()))
 	}
-	list = slices.Concat(list, at.roomRemarks(s, e), at.inPlaceMessages(now), at.transferMessages(now), at.bringMessages(now))
+	list = slices.Concat(list, at.roomRemarks(s, e), at.inPlaceMessages(now), at.transferMessages(now), at.bringMessages(now), at.loginRemarks())
 	list = append(list, svc.billing.PriceMessages(at.tx, s)...)
 	return append(list, tokenMessages(at.Inquiry, s, now)...)
 }

@@ -64,6 +64,10 @@ func (q *Inquiry) unstageable(tx *engine.Tx, e *booking.Executor) ivoa.Message {
 	if why := cmp.Or(q.unlent(e), q.unlocated()); why != nil {
 		return *why
 	}
+	if e.NeedsLogins() && q.svc.LocalUsers == nil {
+		return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageLogin,
+			"{site} has an executor that runs jobs under their users' logins, but knows no logins: tell its operator", "site", string(q.svc.Name))
+	}
 	for _, kind := range q.DataKinds {
 		if why := q.unrunnable(e, kind); why != nil {
 			return *why
@@ -115,6 +119,8 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 		return no("has no executor with the engine {engine} that can run this job at present", "engine", strings.TrimPrefix(need, request.EngineNeed("")))
 	case need == request.ByDescriptor:
 		return no("can mount only a whole home or store in a container, not a subdirectory. Specify the home itself, or run a process")
+	case need == despatch.KindLogin:
+		return no("has no executor at present that runs {program} under your own login")
 	case need == despatch.KindSIF:
 		return no("runs no SIF images: they require Apptainer or Singularity. Name an image in a Docker registry instead")
 	case isFile:

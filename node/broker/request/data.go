@@ -290,7 +290,7 @@ func comparingNeeds(kind string) string {
 func (q *Parsed) PlainKinds() []string {
 	kinds := slices.DeleteFunc(q.withoutImages(), func(kind string) bool {
 		_, _, isAttribute := store.NeededAttribute(kind)
-		return isAttribute || strings.Contains(kind, LocatedAt)
+		return isAttribute || kind == despatch.KindLogin || strings.Contains(kind, LocatedAt)
 	})
 	for _, kind := range q.unlocated {
 		kinds = AddOnce(kinds, kind)

@@ -98,6 +98,8 @@ type Known struct {
 	Engines   []workflow.Engine // that run workflows here
 	// MayRunImage reports whether any site may run a workflow's step in an image; nil: nobody knows.
 	MayRunImage func(image string) bool
+	// Needs are those that every job has at the site.
+	Needs []string
 	// Unusable says why an engine for the request's workflow isn't among them.
 	Unusable string
 }
@@ -110,7 +112,7 @@ func Parse(req *ivoa.ExecutionRequest, notices []ivoa.Notice, now time.Time, off
 	r := &reader{judge: judge{Parsed: &Parsed{Request: req}, now: now}, offers: offers, names: map[string]int{}}
 	for _, k := range known {
 		r.kept, r.ours, r.model, r.cache, r.engines = k.Kept, k.Node, k.Model, k.Cache, k.Engines
-		r.unusable = k.Unusable
+		r.unusable, r.DataKinds = k.Unusable, k.Needs
 		r.catalogues, r.directories, r.executors = k.Catalogues, k.Directories, k.Executors
 		r.mayRunImage, r.known = k.MayRunImage, true
 	}
@@ -295,7 +297,7 @@ func AddOnce(list []string, item string) []string {
 // them, which nobody runs.
 func IsData(kind string) bool {
 	_, token := despatch.RunTokenOf(kind)
-	return token || IsGangKind(kind) || despatch.IsInstallerKind(kind) || strings.HasPrefix(kind, ivoa.Schema+"/data/") || slices.Contains([]string{despatch.KindDataToken, despatch.KindKeptStorage, despatch.KindChecksums, despatch.KindListing, despatch.KindChanges, despatch.KindAlias, despatch.KindLive, despatch.KindSIF, despatch.KindPorts, despatch.KindPorts + LocatedAt + despatch.KindNotebook}, kind)
+	return token || IsGangKind(kind) || despatch.IsInstallerKind(kind) || strings.HasPrefix(kind, ivoa.Schema+"/data/") || slices.Contains([]string{despatch.KindDataToken, despatch.KindKeptStorage, despatch.KindChecksums, despatch.KindListing, despatch.KindChanges, despatch.KindAlias, despatch.KindLive, despatch.KindLogin, despatch.KindSIF, despatch.KindPorts, despatch.KindPorts + LocatedAt + despatch.KindNotebook}, kind)
 }
 
 // releasing is how long it takes to see that work has stopped, to list its files
