@@ -28,6 +28,7 @@ install: bin/install/starling
 bin/install/starling:
 	$(GO) build $(STAMP) -o bin/install/starling-node ./cmd/starling
 	$(GO) build $(STAMP) -tags client -ldflags "-s -w" -o bin/install/starling ./cmd/starling
+	$(if $(filter linux,$(shell $(GO) env GOOS)),$(GO) build $(STAMP) -o bin/install/ ./cmd/starling-as-user)
 
 # Packages, tarballs and images for others, in dist/.
 dist:

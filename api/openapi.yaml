@@ -3903,6 +3903,7 @@ components:
         otherPaths: {type: boolean, description: "Programs don't find their volumes at the paths where they are mounted, only by STARLING_INPUT and STARLING_OUTPUT; offers say so."}
         origins: {type: array, items: {type: string}, description: "All that its connectors may lead to: addresses or networks, with or without a port, as 172.18.0.0/16 and 172.18.0.2:8888 are. Executors that aren't built in may register what the node's connect.networks admits."}
         trouble: {type: string, maxLength: 500, description: "Why work waits at the executor for now, or may fail there, for the node's operators: /readyz shows it."}
+        faults: {type: array, maxItems: 200, items: {type: string}, description: "What its operators have left out in setting it up, a line for each: /readyz shows them."}
         leaseSeconds: {type: integer}
         holding: {type: array, items: {$ref: "#/components/schemas/UUID"}, description: "In the first registration of an executor's life, and after a request for work whose answer got lost: the attempts that it has taken up. Whatever else it had is despatched again at once; for an executor without an instance, after half a lease without a report, since another of the same name may have it."}
         protocol: {type: integer, minimum: 1, default: 1, description: "The newest version of the protocol that the executor speaks."}
@@ -4216,6 +4217,7 @@ components:
         connector: {$ref: "#/components/schemas/Endpoint"}
         step: {$ref: "#/components/schemas/ReportedStep"}
         machine: {type: object, properties: {name: {type: string}, size: {$ref: "#/components/schemas/Capacity"}}, description: "Where a program has started, if the executor has several machines."}
+        vacated: {type: boolean, description: "In a log line: the job has left its machines, and only waits for its files. The node frees its booking."}
         packages:
           type: string
           enum: [installing, ready, reused, warning]

@@ -14,6 +14,7 @@ func (b *Broker) loginWarnings(tx *engine.Tx) (list []string) {
 		name := text.Line(e.Registration.Name, maxTrouble)
 		switch {
 		case !e.Alive(tx.Now()) || e.NeedsLogins() == (b.site.LocalUsers != nil):
+		case b.site.Owner != nil && e.Registration.Shared != nil: // it may be there only to serve the node its shared directory
 		case e.NeedsLogins():
 			list = append(list, fmt.Sprintf("executor %s gets no jobs: it runs them under their users' logins, and the node has no localUsers", name))
 		default:

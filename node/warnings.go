@@ -27,6 +27,9 @@ const NoExecutor = "no executor is connected, so nothing can run (starling execu
 // maxTrouble bounds what is shown of an executor's words, in bytes.
 const maxTrouble = 200
 
+// maxFault leaves room for a command with a path.
+const maxFault = 500
+
 // Warnings says, in words for people, what somebody should look at though the
 // node takes work; nothing: all is well. Warnings that stop jobs at the whole site come first.
 func (b *Broker) Warnings() []string {
@@ -82,6 +85,9 @@ func idleness(tx *engine.Tx, pools *booking.Service) (list []string) {
 		}
 		if e.Registration.InstallerFault {
 			list = append(list, fmt.Sprintf("executor %s can't install Python packages: %s", text.Line(e.Registration.Name, maxTrouble), text.Line(e.Registration.NoRequirements, maxTrouble)))
+		}
+		for _, fault := range e.Registration.Faults {
+			list = append(list, fmt.Sprintf("executor %s: %s", text.Line(e.Registration.Name, maxTrouble), text.Line(fault, maxFault)))
 		}
 		if trouble := text.Line(e.Registration.Trouble, maxTrouble); trouble != "" {
 			list = append(list, fmt.Sprintf("executor %s: %s", text.Line(e.Registration.Name, maxTrouble), trouble))

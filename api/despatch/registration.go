@@ -113,6 +113,8 @@ type Registration struct {
 	// Trouble says, for the node's operators, why work waits at the executor for now, or may fail there, in a line
 	// of at most 500 bytes. Work is given to it all the same.
 	Trouble string `json:"trouble,omitempty"`
+	// Faults say what its operators have left out in setting it up, a line for each. Anybody can read them.
+	Faults []string `json:"faults,omitempty"`
 	// LeaseSeconds is the lease it would like, 0 for the node's own; the node
 	// grants it within the bounds sessions.leaseMin and sessions.leaseMax.
 	LeaseSeconds int `json:"leaseSeconds,omitzero"`

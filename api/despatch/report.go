@@ -60,6 +60,8 @@ type Update struct {
 	Consent *Consent `json:"consent,omitempty"`
 	// Packages makes a log line a message for the user about the job's requirements: see PackagesInstalling.
 	Packages string `json:"packages,omitempty"`
+	// Vacated makes a log line say that the job has left its machines, and only waits for its files. The node frees its booking.
+	Vacated bool `json:"vacated,omitzero"`
 	// Machine is where a program has started, if the executor has several.
 	Machine Machine `json:"machine,omitzero"`
 }

@@ -18,6 +18,7 @@ build() {
 	export CGO_ENABLED=0 GOOS=linux GOARCH="$1"
 	$go build -trimpath -ldflags "-s -w" -o "$dist/.$1/starling-node" ./cmd/starling
 	$go build -trimpath -ldflags "-s -w" -tags client -o "$dist/.$1/starling" ./cmd/starling
+	$go build -trimpath -ldflags "-s -w" -o "$dist/.$1/starling-as-user" ./cmd/starling-as-user
 	unset GOOS GOARCH
 }
 here=$($go env GOHOSTARCH)

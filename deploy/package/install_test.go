@@ -17,6 +17,9 @@ import (
 func TestWhatIsInstalledNeedsNothingOfTheRepository(t *testing.T) {
 	program, root := filepath.Join(t.TempDir(), "starling"), t.TempDir()
 	require.NoError(t, launch.Build(t.Context(), program))
+	helper, err := launch.BuildAsUser(t.Context(), program)
+	require.NoError(t, err)
+	require.NoError(t, os.Rename(helper, program+"-as-user"))
 	install := exec.Command("sh", "deploy/package/install.sh", root, "/opt/starling", program)
 	install.Dir = "../.."
 	said, err := install.CombinedOutput()
@@ -32,11 +35,13 @@ func TestWhatIsInstalledNeedsNothingOfTheRepository(t *testing.T) {
 	profile, err := os.ReadFile(filepath.Join(at, "share/starling/apparmor/starling"))
 	require.NoError(t, err)
 	assert.Contains(t, string(profile), "profile starling /opt/starling/bin/starling{,-node} ")
-	for _, file := range []string{"share/starling/apparmor/bwrap", "share/man/man1/starling-run.1", "share/bash-completion/completions/starling", "share/doc/starling/docs/install.md", "share/doc/starling/configuration.yaml", "lib/sysusers.d/starling.conf"} {
+	for _, file := range []string{"share/starling/apparmor/bwrap", "share/man/man1/starling-run.1", "share/bash-completion/completions/starling", "share/doc/starling/docs/install.md", "share/doc/starling/configuration.yaml", "lib/sysusers.d/starling.conf",
+		"libexec/starling-as-user", "lib/systemd/system/starling-slurm.service"} {
 		info, err := os.Stat(filepath.Join(at, file))
 		require.NoError(t, err)
 		assert.NotZero(t, info.Size(), file)
 	}
+	assert.NoDirExists(t, filepath.Join(root, "etc"), "it grants no sudo rule")
 	// An operator has the manual without the repository, and all that it leads to.
 	for _, page := range []string{"install.md", "configure.md", "configure/executors.md", "configure/proxy.md", "operate.md", "operate/monitor.md", "operate/upgrade.md", "alerts.md", "README.md"} {
 		text, err := os.ReadFile(filepath.Join(at, "share/doc/starling/docs", page))

@@ -4,5 +4,5 @@ set -e
 if command -v systemd-sysusers >/dev/null; then systemd-sysusers starling.conf; fi
 if [ -d /run/systemd/system ]; then
 	systemctl daemon-reload
-	systemctl try-restart starling.service starling-executor.service
+	systemctl try-restart starling.service starling-executor.service starling-slurm.service
 fi

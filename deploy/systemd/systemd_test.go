@@ -23,8 +23,8 @@ const installed = "/usr/local/bin/starling"
 
 // units are what there is, each with the most that systemd's own measure of exposure may
 // say of it, in tenths. The executor has to let bubblewrap make namespaces and mounts,
-// name them and call openat2; and it makes cgroups for programs.
-var units = map[string]string{"starling.service": "15", "starling-executor.service": "52"}
+// name them and call openat2; and it makes cgroups for programs. That for users' logins has to let sudo work.
+var units = map[string]string{"starling.service": "15", "starling-executor.service": "52", "starling-slurm.service": "89"}
 
 func analyze(t *testing.T, args ...string) string {
 	t.Helper()

@@ -25,6 +25,7 @@ func (k checker) slurm(c *Config) {
 	k.shown(c, "executor.slurm.imageDirectories", s.ImageDirectories)
 	k.shown(c, "executor.process.visible", c.Executor.Process.Visible)
 	k.python(c)
+	k.userDirectory(c)
 	address, err := netip.ParseAddr(c.Executor.Process.Address)
 	k.want(c.Executor.Process.Address == "" || err == nil && !address.IsUnspecified() && address.Zone() == "", "executor.process.address", "must be an IP address of this machine, as 127.0.0.1 is")
 	k.want(!s.Jupyter || len(s.Networks) > 0, "executor.slurm.jupyter", "needs executor.slurm.networks: without, nobody reaches notebooks")

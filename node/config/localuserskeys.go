@@ -3,6 +3,7 @@ package config
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"starling/api/despatch"
 )
@@ -47,4 +48,42 @@ func (k checker) localUsers(c *Config) {
 	const risk = "with localUsers, or any other site could run programs under these logins. To accept that, set localUsers.trustPeers: true"
 	k.want(c.Auth.Delegation == "exchange", "auth.delegation", "must be exchange %s", risk)
 	k.want(!c.Auth.Failover, "auth.failover", "must be false %s", risk)
+}
+
+func (k checker) userDirectory(c *Config) {
+	const key = "executor.slurm.userDirectory"
+	s := c.Executor.Slurm
+	if s.UserDirectory == "" {
+		return
+	}
+	k.want(filepath.IsAbs(s.UserDirectory) && filepath.Clean(s.UserDirectory) == s.UserDirectory && strings.Contains(s.UserDirectory, "{login}"), key,
+		"must be an absolute path with {login}, as /scratch/{login}/.starling is")
+	k.want(!slices.Contains(c.Executors, "slurm"), key, "is for a separate executor, since a node must not use sudo: remove slurm from executors")
+	k.want(c.Executor.Process.Bubblewrap != "never", "executor.process.bubblewrap", "must be always with %s, or a job could change all files of its login", key)
+	k.want(c.Shared.Directory == "", "shared.directory", "can't be used with %s, since no login may enter it: remove it from the executor's configuration", key)
+	k.want(s.Containers == "", "executor.slurm.containers", "can't be used with %s", key)
+	k.want(!s.Python, "executor.slurm.python", "must be false with %s", key)
+	k.want(!s.Workflows, "executor.slurm.workflows", "must be false with %s", key)
+	for _, dir := range slices.Concat(c.Executor.Process.Visible, s.ImageDirectories) {
+		k.want(!exposesLogins(dir, s.UserDirectory), "executor.process.visible", "%s %s", dir, exposure)
+	}
+}
+
+const exposure = "would show jobs the users' home directories, munge's socket or executor.slurm.userDirectory, by which they could leave their sandbox"
+
+// exposesLogins reports whether a directory has a usual place of those, or any user's directory for copies.
+func exposesLogins(dir, userDirectory string) bool {
+	if holds(dir, "/home") || holds(dir, "/run/munge") || holds(dir, "/var/run/munge") {
+		return true
+	}
+	patterns := strings.Split(strings.ReplaceAll(userDirectory, "{login}", "*"), "/")
+	for i, name := range strings.Split(filepath.Clean(dir), "/") {
+		if i == len(patterns) {
+			break
+		}
+		if matches, _ := filepath.Match(patterns[i], name); !matches {
+			return false
+		}
+	}
+	return true
 }

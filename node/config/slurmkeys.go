@@ -50,6 +50,9 @@ type Slurm struct {
 	// Where starling is on the machines of the cluster. Default: this program copies itself
 	// into the directory.
 	Program string `key:"program" example:"/shared/bin/starling"`
+	// Runs each job under its user's own login, in a copy of its files below this directory of hers.
+	// It is for a separate executor whose node has localUsers. Default: all jobs have this program's user.
+	UserDirectory string `key:"userDirectory" example:"/scratch/{login}/.starling"`
 	// The path of slurm.conf, where Slurm's commands don't find it by themselves.
 	Config string `key:"config" example:"/opt/slurm/etc/slurm.conf"`
 	// How long output files are kept after the end of their session.

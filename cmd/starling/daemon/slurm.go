@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"starling/api/despatch"
@@ -47,30 +48,28 @@ func queuesOf(c config.Config) (all []despatch.Queue) {
 // openSlurm makes what runs jobs there.
 func openSlurm(c config.Config, area string, log *slog.Logger) (batch.Options, despatch.Registration, error) {
 	s := c.Executor.Slurm
-	if s.Directory == "" {
-		return batch.Options{}, despatch.Registration{}, errors.New("the executor slurm needs shared.directory and a sandbox, or executor.slurm.directory: a directory that the cluster's machines have at the same path")
-	}
 	if area != "" {
 		if err := os.MkdirAll(area, 0o700); err != nil {
 			return batch.Options{}, despatch.Registration{}, err
 		}
 	}
-	// Its parent may be a file system that isn't mounted.
-	if err := os.Mkdir(s.Directory, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
-		return batch.Options{}, despatch.Registration{}, fmt.Errorf("executor.slurm.directory: %w; is the file system mounted that the cluster's machines share?", err)
+	o := slurm.Options{Root: cmp.Or(area, s.Directory), Program: s.Program}
+	prepare := prepareSharedAccount
+	if s.UserDirectory != "" {
+		prepare, c.Executor.Process.Bubblewrap = prepareLogins, "always"
 	}
-	program, err := s.Program, error(nil)
-	if program == "" {
-		if program, err = slurm.Install(s.Directory); err != nil {
-			return batch.Options{}, despatch.Registration{}, err
-		}
+	if err := prepare(&o, c); err != nil {
+		return batch.Options{}, despatch.Registration{}, err
 	}
-	free, err := config.FreeSpace(cmp.Or(area, s.Directory))
+	free, err := config.FreeSpace(o.Root)
 	if err != nil {
 		return batch.Options{}, despatch.Registration{}, err
 	}
 	programs := processOptions(c, log)
 	kinds := []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindDataToken, despatch.KindChecksums}
+	if o.AsUser != nil {
+		kinds = append(kinds, despatch.KindLogin)
+	}
 	if s.Containers != "" {
 		programs.Containers, programs.ImageDirectories = rootless.Runtime(s.Containers), s.ImageDirectories
 		kinds = append(kinds, programs.Containers.Kinds()...)
@@ -79,7 +78,7 @@ func openSlurm(c config.Config, area string, log *slog.Logger) (batch.Options, d
 		programs.Networks = s.Networks
 	}
 	system, err := slurm.New(slurm.Options{
-		Program: program, Root: cmp.Or(area, s.Directory), Storage: max(1, int64(free/10*9/uint64(config.GiB))), Config: s.Config,
+		Program: o.Program, Root: o.Root, AsUser: o.AsUser, Storage: max(1, int64(free/10*9/uint64(config.GiB))), Config: s.Config,
 		Partition: s.Partition, Account: s.Account, QOS: s.QOS, Reservation: s.Reservation, GPUs: s.GPUs, Arguments: s.Arguments, Dedicated: s.Dedicated,
 		Queues: queuesOf(c), Threads: s.Threads, CallsPerMinute: s.CallsPerMinute, Process: programs, Logger: log,
 	})
@@ -110,4 +109,35 @@ func openSlurm(c config.Config, area string, log *slog.Logger) (batch.Options, d
 		registerGangs(&registration, &despatch.Fabric{}, len(programs.Images) > 0 && s.Containers == "")
 	}
 	return batch.Options{System: system, Home: true, Retention: s.OutputRetention, Python: programs.Python}, registration, nil
+}
+
+// prepareSharedAccount makes the directories that the cluster's machines share, and puts the program there.
+func prepareSharedAccount(o *slurm.Options, c config.Config) (err error) {
+	dir := c.Executor.Slurm.Directory
+	if dir == "" {
+		return errors.New("the executor slurm needs shared.directory and a sandbox, or executor.slurm.directory: a directory that the cluster's machines have at the same path")
+	}
+	// Its parent may be a file system that isn't mounted.
+	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return fmt.Errorf("executor.slurm.directory: %w; is the file system mounted that the cluster's machines share?", err)
+	}
+	if o.Program == "" {
+		o.Program, err = slurm.Install(dir)
+	}
+	return err
+}
+
+// prepareLogins has jobs run as their users. The executor's own directory needn't be on the cluster's machines then.
+func prepareLogins(o *slurm.Options, c config.Config) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	helper := filepath.Join(filepath.Dir(self), "..", "libexec", "starling-as-user")
+	o.AsUser = &slurm.AsUser{Directory: c.Executor.Slurm.UserDirectory, Launcher: slurm.Sudo(helper)}
+	o.Root = cmp.Or(o.Root, filepath.Join(c.Data, "slurm"))
+	if err := os.Mkdir(o.Root, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return fmt.Errorf("executor.slurm.directory: %w", err)
+	}
+	return nil
 }

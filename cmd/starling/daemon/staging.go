@@ -38,6 +38,8 @@ func whyCopied(dir, backend string, r despatch.Registration, c config.Config) st
 	switch {
 	case backend == "skaha" || r.OtherPaths:
 		return "it can't mount files"
+	case backend == "slurm" && c.Executor.Slurm.UserDirectory != "":
+		return "jobs run under their users' logins"
 	case missing != nil:
 		return missing.Error()
 	case backend == "kubernetes" && dataClaims(c)[dir] == "":

@@ -17,7 +17,20 @@ func Build(ctx context.Context, to string, flags ...string) error {
 	if len(flags) == 0 { // or it is another program
 		defer alone()()
 	}
-	args := append(append([]string{"run"}, flags...), "-trimpath", "-buildvcs=false", "-exec", "cp", "starling/cmd/starling", to)
+	return build(ctx, "starling/cmd/starling", to, flags...)
+}
+
+// BuildAsUser builds starling-as-user where an executor looks for it that has a path.
+func BuildAsUser(ctx context.Context, executor string) (path string, err error) {
+	path = filepath.Join(executor, "../../libexec/starling-as-user")
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return "", err
+	}
+	return path, build(ctx, "starling/cmd/starling-as-user", path)
+}
+
+func build(ctx context.Context, program, to string, flags ...string) error {
+	args := append(append([]string{"run"}, flags...), "-trimpath", "-buildvcs=false", "-exec", "cp", program, to)
 	build := exec.CommandContext(ctx, "go", args...)
 	build.Env = append(os.Environ(), "CGO_ENABLED=0") // static, as images want it
 	if said, err := build.CombinedOutput(); err != nil {

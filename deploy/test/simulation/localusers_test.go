@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/config"
+	"starling/node/executor"
 )
 
 const usersMap = "user alice ada\nuser bob ben\nproposal P-1 astro\n"
@@ -128,4 +130,29 @@ func TestPromise8JobsWithAndWithoutALoginNeverShareAnExecutor(t *testing.T) {
 			assert.Regexp(t, "executor worker gets no jobs.* localUsers", s.warnings())
 		}
 	}, withLogins)
+}
+
+// slowReturn is a batch system whose jobs have ended there at once, and then wait for their files.
+type slowReturn struct{ *machine }
+
+func (m slowReturn) Run(ctx context.Context, d *despatch.Despatch, report executor.Reporter) (despatch.Completion, error) {
+	return m.machine.Run(ctx, d, func(u despatch.Update) {
+		report(u)
+		if u.Type == despatch.ActionStarted && u.Action == "run" {
+			report(despatch.Update{Type: despatch.LogLine, Action: u.Action, Message: "it waits for its files", Vacated: true})
+		}
+	})
+}
+
+func TestPromise15AJobThatOnlyWaitsForItsFilesHoldsUpNobody(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.wrapsBackend = func(m *machine) executor.Backend { return slowReturn{m} }
+		f.a.reregister(nil)
+		for _, tag := range []string{"first", "second"} {
+			f.a.submit(alice, "--cores 2 -- sim %s 30m", tag)
+			f.awaitStart(tag)
+		}
+		f.a.await(bob, f.a.submit(bob, "--cores 2 -- sim next 1s"), "COMPLETED")
+		assert.Empty(t, f.starts("first")[0].end+f.starts("second")[0].end)
+	})
 }

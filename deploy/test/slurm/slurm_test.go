@@ -64,6 +64,13 @@ func startOn(t *testing.T, cluster *slurmtest.Cluster, by []string, keys ...stri
 		s.executor.Env, s.executor.Dir = []string{"HOME=" + home, "XDG_CONFIG_HOME=", "XDG_CACHE_HOME=", "XDG_STATE_HOME="}, home
 		s.executor.Program, s.executor.Arguments = by[0], slices.Concat(by[1:], []string{program}, s.executor.Arguments)
 	}
+	s.start()
+	return s
+}
+
+// start starts the node and the executor, which end with the test.
+func (s *site) start() {
+	t := s.t
 	t.Cleanup(func() {
 		for _, p := range []*launch.Process{s.executor, &s.node.Process} {
 			if p.Alive() {
@@ -83,7 +90,6 @@ func startOn(t *testing.T, cluster *slurmtest.Cluster, by []string, keys ...stri
 		out, _ := s.command("executors", "-o", "json").Output()
 		return regexp.MustCompile(`"cores":\s*[1-9]`).Match(out)
 	})
-	return s
 }
 
 // startExecutor starts the executor and waits until the node has taken it.

@@ -125,6 +125,8 @@ func checkRegistration(r despatch.Registration) error {
 		return invalid("/engines", "%d engines; at most %d", len(r.Engines), maxKinds)
 	case len(r.Trouble) > maxTrouble:
 		return invalid("/trouble", "%d bytes; at most %d", len(r.Trouble), maxTrouble)
+	case len(r.Faults) > maxKinds:
+		return invalid("/faults", "%d faults; at most %d", len(r.Faults), maxKinds)
 	case len(r.AwayMachines) > maxMachines:
 		return invalid("/awayMachines", "%d sizes; at most %d", len(r.AwayMachines), maxMachines)
 	case len(r.Expected) > maxExpected:

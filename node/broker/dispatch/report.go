@@ -251,6 +251,9 @@ func (a *Attempt) take(tx *engine.Tx, fresh []despatch.Update, digests []uint64)
 	if slices.ContainsFunc(fresh, changesSession) {
 		a.follow(tx, s, tx.Change(s, func(s *store.Session) { modified := s.Modified; *s = next; s.Modified = modified }))
 	}
+	if slices.ContainsFunc(fresh, func(u despatch.Update) bool { return u.Vacated }) && next.Attempt.Running != 0 && len(next.Attempt.Members) == 0 {
+		a.vacate(tx, tx.Session(s.ID))
+	}
 	a.svc.Counts.Updates(len(fresh))
 	ref, written := a.Ref, a.Keep(files)
 	tx.Record(recordUpdates(ref, updates)...)

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"io"
 	"os"
 	"sync"
 
@@ -70,6 +71,9 @@ func (b *Backend) Close() {
 	b.end()
 	b.tasks.Wait()
 	b.Area.Close()
+	if system, is := b.System.(io.Closer); is {
+		_ = system.Close() // the next life finds its jobs again
+	}
 }
 
 // Monitor implements executor.Monitored.

@@ -3,9 +3,12 @@ package batch
 import (
 	"context"
 	"errors"
+	"sync"
+	"time"
 
 	"starling/api/despatch"
 	"starling/federation/backoff"
+	"starling/federation/text"
 	"starling/node/executor"
 	"starling/node/executor/work"
 )
@@ -14,6 +17,8 @@ import (
 // have no timeout. After an error they are repeated, unless that is a *Refusal.
 type Carrier interface {
 	System
+	// CopyOf returns the path of a job's copy; "" if it works in its own directory.
+	CopyOf(job *Job) string
 	// CopyIn is called before a job is submitted.
 	CopyIn(ctx context.Context, job *Job) error
 	// CopyOut is called once the job has ended, or won't be submitted. It brings the changes back durably, and removes the copy.
@@ -41,7 +46,7 @@ func (w *watch) copyIn(ctx context.Context) (*despatch.Completion, error) {
 }
 
 // copyOut returns a failure if the job's files stay in their copy. Only a cancel ends the tries, and never the first: a job
-// that was cancelled has results too. The error is executor.ErrDetached or nil.
+// that was cancelled has results too, for which it has Timing.Return. The error is executor.ErrDetached or nil.
 func (w *watch) copyOut(ctx context.Context) (*despatch.Completion, error) {
 	system, is := w.System.(Carrier)
 	if !is {
@@ -50,10 +55,13 @@ func (w *watch) copyOut(ctx context.Context) (*despatch.Completion, error) {
 	life, told := executor.Life(ctx), ""
 	wanted, cancel := executor.PastWalltime(ctx)
 	defer cancel()
-	err := w.repeat(wanted, func() error { return system.CopyOut(life, w.order) }, func(err error) {
+	allowed, end := outlast(life, wanted, w.Timing.Return)
+	defer end()
+	stays := "; they lie in " + system.CopyOf(w.order)
+	err := w.repeat(wanted, func() error { return system.CopyOut(allowed, w.order) }, func(err error) {
 		if err.Error() != told {
 			told = err.Error()
-			w.Report.Log(w.id, "the job's files can't be copied back yet: "+told)
+			w.Report.Log(w.id, "the job's files can't be copied back yet: "+told+stays)
 		}
 	})
 	switch refusal, isFinal := errors.AsType[*Refusal](err); {
@@ -61,10 +69,46 @@ func (w *watch) copyOut(ctx context.Context) (*despatch.Completion, error) {
 		return nil, executor.ErrDetached
 	case isFinal:
 		return &refusal.Completion, nil
-	case err != nil:
-		return work.Failure(executor.CodeResults, false, errors.New("the job's files were not copied back: "+err.Error())), nil
+	case err != nil && allowed.Err() != nil:
+		err = errors.New("that has taken more than " + text.Duration(w.Timing.Return) + " since the stop")
+	case err == nil:
+		return nil, nil
 	}
-	return nil, nil
+	failure := errors.New("the job's files were not copied back: " + err.Error() + stays)
+	w.Warn(failure.Error()) // a cancelled job shows no failure
+	return work.Failure(executor.CodeResults, false, failure), nil
+}
+
+// outlast returns a context that ends with its parent, or some time after another.
+func outlast(parent, other context.Context, by time.Duration) (_ context.Context, end func()) {
+	ctx, cancel := context.WithCancel(parent)
+	var waiting sync.WaitGroup
+	waiting.Go(func() {
+		defer cancel()
+		select {
+		case <-other.Done():
+			backoff.Sleep(ctx, by)
+		case <-ctx.Done():
+		}
+	})
+	return ctx, func() { cancel(); waiting.Wait() }
+}
+
+// reportSlowReturn frees the booking of a job that has ended and still waits for its copy, which its user can delay for ever.
+func (w *watch) reportSlowReturn(ctx context.Context) (end func()) {
+	system, is := w.System.(Carrier)
+	if !is || system.CopyOf(w.order) == "" {
+		return func() {}
+	}
+	message := "the job has ended in the batch system, and waits for its files to be copied back from " + system.CopyOf(w.order)
+	ctx, cancel := context.WithCancel(executor.Life(ctx))
+	var waiting sync.WaitGroup
+	waiting.Go(func() {
+		if backoff.Sleep(ctx, w.Timing.Stuck) {
+			w.Report(despatch.Update{Type: despatch.LogLine, Action: w.id, Message: message, Vacated: true})
+		}
+	})
+	return func() { cancel(); waiting.Wait() }
 }
 
 // repeat tries until that succeeds or is refused, or ctx is done. It returns the last error.

@@ -66,6 +66,8 @@ type Timing struct {
 	// Stuck is how much longer than its grace a job may take to end, before it is told again
 	// to: 1 minute.
 	Stuck time.Duration
+	// Return is how long a job's files may take to come back from their copy after a stop: 5 minutes. The node waits for 10.
+	Return time.Duration
 }
 
 func (o Options) withDefaults() Options {
@@ -82,5 +84,6 @@ func (o Options) withDefaults() Options {
 	t.Answer = cmp.Or(t.Answer, time.Minute)
 	t.Away = cmp.Or(t.Away, time.Minute)
 	t.Stuck = cmp.Or(t.Stuck, time.Minute)
+	t.Return = cmp.Or(t.Return, 5*time.Minute)
 	return o
 }

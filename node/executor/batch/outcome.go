@@ -39,7 +39,14 @@ func (w *watch) perform(ctx context.Context) (*ending, error) {
 	failure, err := w.copyIn(ctx)
 	found := &ending{Failure: failure}
 	if failure == nil && err == nil {
-		found, err = w.await(ctx)
+		found, err = w.wait(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer w.reportSlowReturn(ctx)()
+	if found == nil {
+		found, err = w.conclude(ctx)
 	}
 	if err != nil {
 		return nil, err
@@ -57,11 +64,8 @@ func (w *watch) perform(ctx context.Context) (*ending, error) {
 	return found, nil
 }
 
-// await is perform for a job whose files are in their place.
-func (w *watch) await(ctx context.Context) (*ending, error) {
-	if refused, err := w.wait(ctx); refused != nil || err != nil {
-		return refused, err
-	}
+// conclude finds out how a job has ended. The error is executor.ErrDetached or nil.
+func (w *watch) conclude(ctx context.Context) (*ending, error) {
 	var end End
 	noticed := time.Now() // what follows may wait for the directory
 	if !w.note.Asked.IsZero() {
@@ -70,7 +74,9 @@ func (w *watch) await(ctx context.Context) (*ending, error) {
 			if _, err := executor.AwaitDirectory(attempt); err != nil {
 				return err
 			}
-			end, err = w.System.End(ctx, w.order)
+			order := *w.order
+			order.IsStopped = attempt.Err() != nil
+			end, err = w.System.End(ctx, &order)
 			return err
 		})
 		if err != nil {

@@ -62,6 +62,7 @@ func least(c, limit despatch.Capacity) despatch.Capacity {
 
 func (r Room) register(in *despatch.Registration) {
 	in.ListedImages, in.AwayMachines = r.ListedImages, r.Away
+	in.Faults = r.Faults
 	in.Trouble, in.Windows, in.MaxWalltimeSeconds = r.Trouble, r.Windows, int64(r.MaxWalltime/time.Second)
 	if in.Fabric != nil {
 		in.Fabric = &despatch.Fabric{Machines: r.groups}
@@ -108,6 +109,9 @@ func (b *Backend) Survey(ctx context.Context, amend func(change func(*despatch.R
 		}
 		away.Reset()
 		pause = b.Timing.Survey
+		if len(room.Faults) > 0 { // an operator may be mending them, and waiting for the result
+			pause /= 6
+		}
 		if b.trouble != "" || !room.like(b.room) {
 			b.trouble, b.room = "", room
 			amend(room.register)
@@ -120,7 +124,7 @@ func (r Room) like(other Room) bool {
 	const moved = time.Minute
 	return r.Capacity == other.Capacity && r.Trouble == other.Trouble && slices.Equal(r.Machines, other.Machines) && maps.EqualFunc(r.Attributes, other.Attributes, slices.Equal) && slices.Equal(r.Images, other.Images) &&
 		r.MaxWalltime == other.MaxWalltime && slices.Equal(r.Windows, other.Windows) && slices.Equal(r.groups, other.groups) && slices.Equal(r.ListedImages, other.ListedImages) &&
-		slices.Equal(r.Away, other.Away) && slices.EqualFunc(r.Expected, other.Expected, func(a, b despatch.Level) bool {
+		slices.Equal(r.Faults, other.Faults) && slices.Equal(r.Away, other.Away) && slices.EqualFunc(r.Expected, other.Expected, func(a, b despatch.Level) bool {
 		now := time.Now()
 		past := a.From.Before(now) && b.From.Before(now)
 		return a.Free == b.Free && (past || a.From.Sub(b.From).Abs() < moved)

@@ -118,6 +118,8 @@ type Job struct {
 	// to save what it has. The Backend cancels the job in time, so that a limit of the system's
 	// own had better be a little later: it is for when nobody is there to do that.
 	Walltime, Grace time.Duration
+	// IsStopped tells End that the node has ordered a stop, and won't wait long.
+	IsStopped bool
 }
 
 // Phase is where a job stands.
@@ -185,4 +187,6 @@ type Room struct {
 	ListedImages []string
 	// Trouble tells the node's operators why it has less than it could, and what to set.
 	Trouble string
+	// Faults are those of despatch.Registration.
+	Faults []string
 }

@@ -16,7 +16,6 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/executor"
-	"starling/node/executor/container"
 	"starling/node/executor/container/rootless"
 	"starling/node/executor/gang"
 	"starling/node/executor/podagent"
@@ -107,7 +106,7 @@ func clear(dir work.Dir, action string) error {
 	if err := os.Remove(dir.Join(shim.RequestFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return errors.Join(os.WriteFile(dir.Join(shim.ExitFile), nil, 0o600), os.WriteFile(dir.Join(listeningFile), nil, 0o600))
+	return errors.Join(os.WriteFile(dir.Join(shim.ExitFile), nil, 0o600), os.WriteFile(dir.Join(ListeningFile), nil, 0o600))
 }
 
 // runCommand has the shim run the program that Prepare has left in a directory: run DIR.
@@ -268,12 +267,6 @@ func BegunFile(action string) string { return begunPrefix + url.PathEscape(actio
 // IsPartOfSpec reports whether a name in an attempt's directory is one that Prepare makes for RunHere to read.
 func IsPartOfSpec(name string) bool {
 	return name == SpecFile || name == meetingDir || strings.HasPrefix(name, work.MemberPrefix)
-}
-
-// NeedsOnlyItsDirectory reports whether a run uses no image and no packages that the executor keeps.
-func NeedsOnlyItsDirectory(a *work.Attempt, r *despatch.Run) bool {
-	_, notAContainer := container.Parse(r.Executable)
-	return notAContainer != nil && a.State.Packages == ""
 }
 
 func begunMark(dir work.Dir, action string) string {

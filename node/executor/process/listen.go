@@ -25,8 +25,8 @@ import (
 // Programs that RunHere runs share the ports of their machine with those of all its users. So each
 // is told where to listen, and is reached only while it is the one that does.
 
-// listeningFile says in the attempt's directory where the program listens.
-const listeningFile = "listening.json"
+// ListeningFile says in the attempt's directory where the program listens.
+const ListeningFile = "listening.json"
 
 // listening is where the program of a run listens, by the names of its ports.
 type listening struct {
@@ -51,7 +51,7 @@ func Connectors(a *work.Attempt, value jsontext.Value, o Options) (ways []despat
 		return nil, notes, false
 	}
 	var now listening
-	if a.Dir.Read(listeningFile, &now) != nil || now.Action != a.State.Action {
+	if a.Dir.Read(ListeningFile, &now) != nil || now.Action != a.State.Action {
 		return nil, notes, true // it hasn't begun, or the file is being written
 	}
 	for _, c := range all {
@@ -193,7 +193,7 @@ func (d *doors) look() {
 	if maps.Equal(now.Open, d.last.Open) && maps.Equal(now.Taken, d.last.Taken) {
 		return
 	}
-	if d.dir.Write(listeningFile, now) == nil { // else it is tried again
+	if d.dir.Write(ListeningFile, now) == nil { // else it is tried again
 		d.last = now
 	}
 }

@@ -13,10 +13,11 @@ import (
 	"syscall"
 	"time"
 
-	"starling/api/despatch"
+	"starling/node/executor"
 	"starling/node/executor/batch"
 	"starling/node/executor/process"
 	"starling/node/executor/shim"
+	"starling/node/executor/slurm/asuser"
 	"starling/node/executor/slurm/jobscript"
 )
 
@@ -28,12 +29,17 @@ type account interface {
 	submit(ctx context.Context, job *batch.Job, options []string) (string, error)
 	// estimate runs sbatch --test-only, and returns what that says.
 	estimate(ctx context.Context, options []string) (string, error)
-	// refresh gets what the shim and the program have said so far.
+	// refresh gets what the program has printed and used so far, and refreshEnd also how it has begun and ended.
 	refresh(ctx context.Context, job *batch.Job) error
+	refreshEnd(ctx context.Context, job *batch.Job) error
+	// reach says how users reach the program now.
+	reach(ctx context.Context, job *batch.Job) (batch.Reach, error)
 	growth(ctx context.Context, job *batch.Job) int64
 	// request leaves a request for a job's shim, and signals it if it runs.
 	request(ctx context.Context, j listed, r shim.Request) error
 	cancel(ctx context.Context, j listed) error
+	// cancelUnlisted cancels a job that squeue doesn't show, if it is there all the same.
+	cancelUnlisted(ctx context.Context, name string) error
 	// attach connects to the shim of a running job. end closes the connection, and says why srun has ended.
 	attach(ctx context.Context, job *batch.Job, id string) (conn net.Conn, end func() string, err error)
 	// review corrects how a job has ended by the files in its directory, as far as these can't be trusted.
@@ -41,23 +47,22 @@ type account interface {
 	copyOut(ctx context.Context, job *batch.Job) error
 }
 
-func (s *System) loginOf(to despatch.Queue) string {
-	if s.AsUser == nil {
-		return ""
-	}
-	return s.AsUser.LoginOf(to)
-}
-
-// accountOf returns the account of a login; "" is this process's own.
+// accountOf returns the account of a login. With AsUser no job has this process's own, which may use sudo.
 func (s *System) accountOf(login string) account {
-	if login == "" {
+	if s.AsUser == nil {
 		return ownAccount{s}
 	}
 	return mappedAccount{s, login}
 }
 
-func (s *System) accountOfJob(job *batch.Job) account {
-	return s.accountOf(s.loginOf(job.Despatch.Queue))
+func (s *System) accountOfJob(job *batch.Job) account { return s.accountOf(job.Despatch.Queue.Login) }
+
+// CopyOf implements batch.Carrier.
+func (s *System) CopyOf(job *batch.Job) string {
+	if s.AsUser == nil {
+		return ""
+	}
+	return filepath.Join(asuser.DirectoryOf(s.AsUser.Directory, job.Despatch.Queue.Login), job.Name)
 }
 
 // CopyIn implements batch.Carrier.
@@ -83,10 +88,17 @@ func (s *System) Collect(ctx context.Context, job *batch.Job) error {
 // ownAccount runs jobs as this process's user, in the executor's own directory.
 type ownAccount struct{ *System }
 
-func (ownAccount) copyIn(context.Context, *batch.Job) error  { return nil }
-func (ownAccount) copyOut(context.Context, *batch.Job) error { return nil }
-func (ownAccount) refresh(context.Context, *batch.Job) error { return nil }
-func (ownAccount) growth(context.Context, *batch.Job) int64  { return 0 }
+func (ownAccount) copyIn(_ context.Context, job *batch.Job) error {
+	if job.Despatch.Queue.Login != "" {
+		return refuse(executor.CodeUnsupported, "this executor no longer runs jobs under their users' logins")
+	}
+	return nil
+}
+
+func (ownAccount) refreshEnd(context.Context, *batch.Job) error { return nil }
+func (ownAccount) copyOut(context.Context, *batch.Job) error    { return nil }
+func (ownAccount) refresh(context.Context, *batch.Job) error    { return nil }
+func (ownAccount) growth(context.Context, *batch.Job) int64     { return 0 }
 
 func (ownAccount) review(_ context.Context, _ *batch.Job, end batch.End) (batch.End, error) {
 	return end, nil
@@ -118,6 +130,11 @@ func (a ownAccount) request(ctx context.Context, j listed, r shim.Request) error
 
 func (a ownAccount) cancel(ctx context.Context, j listed) error {
 	return a.scancel(ctx, &a.kills, j.id)
+}
+
+func (a ownAccount) cancelUnlisted(ctx context.Context, name string) error {
+	_, err := a.run(ctx, "", "scancel", "--me", "--name="+name)
+	return err
 }
 
 func (a ownAccount) attach(ctx context.Context, job *batch.Job, id string) (net.Conn, func() string, error) {

@@ -10,7 +10,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -18,10 +20,11 @@ import (
 	"starling/api/despatch"
 	"starling/node/executor/batch"
 	"starling/node/executor/executortest"
+	"starling/node/executor/slurm/asuser"
 	"starling/node/executor/slurm/slurmtest"
 )
 
-// A centre has an executor whose jobs run as Ada or Ben. In the place of a map, a job's reservation names its login.
+// A centre has an executor whose jobs run as Ada or Ben.
 type centre struct {
 	*testing.T
 	cluster *slurmtest.Cluster
@@ -29,6 +32,7 @@ type centre struct {
 	system  *System
 	backend *batch.Backend
 
+	refuses atomic.Bool // as sudo does a login that has left its group
 	mu      sync.Mutex
 	helpers []*exec.Cmd
 }
@@ -49,18 +53,18 @@ func newCentre(t *testing.T, c *slurmtest.Cluster) *centre {
 	at.system = open(t, c, shared(t), func(o *Options) {
 		o.Program, o.Process.Sandbox = program, "off"
 		o.Process.Gang.Networks, o.Process.Gang.Open = []string{"192.0.2.0/24"}, true
-		o.Arguments = []string{"--reservation="}
-		o.AsUser = &AsUser{
-			LoginOf: func(q despatch.Queue) string { return q.Reservation },
-			Command: func(login string) *exec.Cmd {
-				cmd := helperOf(t, c, program, at.copiesOf(logins[login]), o.Arguments...)
-				logins[login].Become(cmd)
-				at.mu.Lock()
-				defer at.mu.Unlock()
-				at.helpers = append(at.helpers, cmd)
-				return cmd
-			},
-		}
+		o.AsUser = &AsUser{Directory: at.scratch + "/{login}/copies", Pause: 100 * time.Millisecond, Withdrawal: time.Second}
+		o.AsUser.Launcher = launcher(func(login string) *exec.Cmd {
+			cmd := helperOf(t, asuser.Settings{Directory: at.copiesOf(logins[login]), Program: program, Commands: "/usr/bin", Config: c.Config})
+			if at.refuses.Load() {
+				cmd = exec.Command("sh", "-c", "echo sudo: a password is required >&2; exit 1")
+			}
+			logins[login].Become(cmd)
+			at.mu.Lock()
+			defer at.mu.Unlock()
+			at.helpers = append(at.helpers, cmd)
+			return cmd
+		})
 	})
 	at.backend = backend(t, at.system)
 	t.Cleanup(at.backend.Close)
@@ -77,23 +81,26 @@ type usersJob struct {
 	login    slurmtest.Login
 	despatch *despatch.Despatch
 	done     chan despatch.Completion
+	stop     context.CancelCauseFunc
 
 	mu    sync.Mutex
-	heard []string
+	heard []despatch.Update
 }
 
 func (c *centre) run(l slurmtest.Login, ref, script string, changes ...func(*despatch.Despatch)) *usersJob {
 	d := executortest.Despatch(ref, executortest.Command("/bin/sh", "-c", script))
-	d.Queue.Reservation, d.HistoryRef = l.Name, c.Name()+ref
+	d.Queue.Login, d.HistoryRef = l.Name, c.Name()+ref
 	for _, change := range changes {
 		change(d)
 	}
 	j := &usersJob{centre: c, login: l, despatch: d, done: make(chan despatch.Completion, 1)}
+	var ctx context.Context
+	ctx, j.stop = context.WithCancelCause(context.WithoutCancel(c.Context()))
 	go func() {
-		done, err := c.backend.Run(context.WithoutCancel(c.Context()), d, func(u despatch.Update) {
+		done, err := c.backend.Run(ctx, d, func(u despatch.Update) {
 			j.mu.Lock()
 			defer j.mu.Unlock()
-			j.heard = append(j.heard, u.Message)
+			j.heard = append(j.heard, u)
 		})
 		assert.NoError(c, err)
 		j.done <- done
@@ -128,11 +135,15 @@ func (j *usersJob) awaitOutput() (id, dir string) {
 	return j.system.following.get(filepath.Base(dir)).ID, dir
 }
 
+func (j *usersJob) hasHeard(is func(despatch.Update) bool) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.ContainsFunc(j.heard, is)
+}
+
 func (j *usersJob) awaitMessage(part string) {
 	j.cluster.Await("it is told: "+part, func() bool {
-		j.mu.Lock()
-		defer j.mu.Unlock()
-		return slices.ContainsFunc(j.heard, func(message string) bool { return strings.Contains(message, part) })
+		return j.hasHeard(func(u despatch.Update) bool { return strings.Contains(u.Message, part) })
 	})
 }
 

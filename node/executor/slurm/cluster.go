@@ -30,6 +30,12 @@ type settings struct {
 	private  bool // others' jobs can't be seen
 	linear   bool // Slurm allocates only whole machines
 	accounts accounts
+
+	name                     string
+	hasAccounting, hasLimits bool
+	// role and faults are known only with Options.AsUser.
+	role   role
+	faults []string
 }
 
 // coresOf returns how many cores a reservation has of a machine.

@@ -55,7 +55,7 @@ func testChanges(c *centre) {
 		before := changed()
 
 		d := executortest.Despatch("a", executortest.Command("true"))
-		d.Queue.Reservation = ada.Name
+		d.Queue.Login = ada.Name
 		job := &batch.Job{Name: fmt.Sprint("changes-", n), Run: d.Sequence[0].Run, Attempt: &work.Attempt{
 			Area: &work.Area{}, Despatch: d, Dir: work.Dir(top + "/attempt"), State: &work.State{},
 		}}

@@ -4,6 +4,7 @@ package slurm
 
 import (
 	"context"
+	"errors"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -24,6 +25,9 @@ const (
 
 // Copy implements batch.Copier, by a job of one core.
 func (s *System) Copy(ctx context.Context, a *work.Attempt, bytes int64) error {
+	if s.AsUser != nil {
+		return errors.New("the account that may use sudo runs no job")
+	}
 	c, to := s.known(ctx), s.queue(a.Despatch.Queue)
 	walltime := tighter(5*time.Minute+time.Duration(bytes/slowestCopy)*time.Second, c.maxTime(to))
 	partitions, limit, _ := c.route(to, demand{walltime: walltime}) // srun has the last word

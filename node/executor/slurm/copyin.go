@@ -37,10 +37,13 @@ func (a mappedAccount) copyIn(ctx context.Context, job *batch.Job) error {
 	if noted.Copy != copyNone {
 		return nil
 	}
-	if len(job.Mounts.Live())+len(job.State.Placed) > 0 || !process.NeedsOnlyItsDirectory(job.Attempt, job.Run) {
-		return refuse(executor.CodeUnsupported, "a job that runs under its user's login can't have a container, packages, or files in place")
+	if len(job.Mounts.Live())+len(job.State.Placed) > 0 || job.State.Packages != "" {
+		return refuse(executor.CodeUnsupported, "a job that runs under its user's login can't have packages, or files in place")
 	}
-	uid, err := uidOf(ctx, a.login)
+	uid, err := a.checkLogin(ctx, a.login)
+	if errors.Is(err, batch.ErrRefused) {
+		return refuse(executor.CodeUnsupported, refusalText(err))
+	}
 	if err != nil {
 		return err
 	}
@@ -49,6 +52,9 @@ func (a mappedAccount) copyIn(ctx context.Context, job *batch.Job) error {
 		return err
 	}
 	if err := a.put(ctx, asuser.Request{Name: job.Name}, job.Dir, entries, nil); err != nil {
+		if a.isWithdrawn(ctx, err) {
+			return refuse(executor.CodeUnsupported, err.Error())
+		}
 		return err
 	}
 	noted.UID, noted.Copy = uid, copyMade

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"starling/api/despatch"
 	"starling/federation/text"
@@ -27,8 +28,14 @@ import (
 
 func (a mappedAccount) copyOut(ctx context.Context, job *batch.Job) error {
 	noted := a.following.get(job.Name)
+	if !despatch.IsLogin(a.login) || noted.Copy == copyNone && a.helpers.refusalOf(a.login) != nil {
+		return nil
+	}
 	if noted.Copy == copyMade {
 		if err := a.getChanges(ctx, job); err != nil {
+			if a.isWithdrawn(ctx, err) {
+				return refuse(executor.CodeResults, fmt.Sprintf("the site has withdrawn the login %s from Starling; the job's files stay in %s", a.login, a.CopyOf(job)))
+			}
 			return err
 		}
 		if err := syncDirectory(job.Dir); err != nil {
@@ -39,13 +46,16 @@ func (a mappedAccount) copyOut(ctx context.Context, job *batch.Job) error {
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, removalTimeout)
 	defer cancel()
 	if _, err := a.call(ctx, asuser.Request{Verb: asuser.Remove, Name: job.Name}, nil); err != nil { // the results needn't wait for that
 		a.Logger.Warn("a job's copy of its files can't be removed", "job", job.Name, "login", a.login, "error", err)
 	}
 	return nil
 }
+
+// removalTimeout is how long the results wait for the removal of a copy. The helper then goes on by itself.
+const removalTimeout = time.Minute
 
 func syncDirectory(dir work.Dir) error {
 	root, err := tree.OpenRoot(string(dir))
@@ -78,14 +88,14 @@ func (a mappedAccount) getChanges(ctx context.Context, job *batch.Job) error {
 		return err
 	}
 	err = applyChanges(ctx, e, reply, job.Dir, job.Storage()+despatch.StorageMargin)
-	stays := "; its files stay in " + text.Line(reply.Dir, maxHelperText)
+	stays := "; its files stay in " + a.CopyOf(job)
 	switch {
 	case errors.Is(err, errOverfull):
 		return refuse(executor.CodeSpace, fmt.Sprintf("%v: it has written more than the %d GiB allowed%s; book more (starling run --storage)", err, job.Storage()>>30, stays))
 	case err == nil:
 		return nil
 	case ctx.Err() != nil || mayPass(err):
-		return fmt.Errorf("%w%s", err, stays)
+		return err
 	}
 	return refuse(codeTampered, "the job's files can't be copied back: "+text.Line(err.Error(), maxHelperText)+stays)
 }

@@ -72,7 +72,7 @@ func (s *System) end(ctx context.Context, job *batch.Job) (end batch.End, err er
 		}
 	}
 	if last.id == "" && exit == nil { // the job may be there all the same, and mustn't run beside the next attempt
-		if _, err := s.run(ctx, "", "scancel", "--me", "--name="+job.Name); err != nil {
+		if err := s.accountOfJob(job).cancelUnlisted(ctx, job.Name); err != nil {
 			return end, err
 		}
 	}
@@ -128,7 +128,7 @@ const visible = 10 * time.Second
 func (s *System) exit(ctx context.Context, job *batch.Job) (*shim.Exit, error) {
 	for deadline := time.Now().Add(visible); ; {
 		job.Dir.Refresh()
-		if err := s.Collect(ctx, job); err != nil {
+		if err := s.accountOfJob(job).refreshEnd(ctx, job); err != nil {
 			return nil, err
 		}
 		exit := process.Exit(job.Dir)
@@ -176,7 +176,9 @@ func (s *System) lost(job *batch.Job, j listed) *despatch.Completion {
 		return &done
 	}
 	said := lastLine(job.Dir.Join(jobscript.LogFile))
-	if said == "" { // Slurm couldn't even make that file
+	if said == "" && s.AsUser != nil { // Slurm couldn't even make that file
+		said = fmt.Sprintf("the cluster ended the job in state %s. Perhaps the machine %s lacks %s, or your disk quota is full", j.state, j.machine, s.CopyOf(job))
+	} else if said == "" {
 		s.Logger.Error("the cluster has ended a job before it began; do its machines have the directory executor.slurm.directory, at the same path, and may they write there?",
 			"job", j.id, "state", j.state, "machine", j.machine, "directory", s.Root)
 		said = fmt.Sprintf("the cluster ended the job in state %s. Tell the site's operator: perhaps the machine %s doesn't share the directory in which jobs run", j.state, j.machine)

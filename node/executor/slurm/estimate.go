@@ -22,6 +22,15 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 	if c == nil || len(c.machines) == 0 {
 		return despatch.Estimate{}
 	}
+	if s.AsUser != nil {
+		if _, err := s.checkLogin(ctx, to.Login); err != nil && ctx.Err() == nil {
+			return despatch.Estimate{Refusal: refusalText(err)}
+		}
+	}
+	c, err := s.clusterFor(ctx, c, to)
+	if err != nil {
+		return despatch.Estimate{Refusal: whyUnusable(err)}
+	}
 	walltime := time.Duration(shape.WalltimeSeconds * float64(time.Second))
 	needs := demand{
 		machines: shape.Machines, size: shape.Resources, attributes: shape.Attributes,
@@ -35,7 +44,7 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 	}
 	args := slices.Concat(s.size(c, max(1, shape.Machines), shape.Resources, needs.attributes, limit), s.choices(shape.Queue))
 	args = append(args, onlyIn(to, admitting)...)
-	as := s.accountOf(s.loginOf(shape.Queue))
+	as := s.accountOf(to.Login)
 	start, err := s.firstStart(ctx, as, c, args, shape.NotBefore)
 	if tooLong(err) { // as Submit would
 		start, err = s.firstStart(ctx, as, c, append(args, "--time="+minutes(roundUp(walltime))), shape.NotBefore)
@@ -44,7 +53,9 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 	case unavailable(err) && slices.ContainsFunc(admitting, func(p string) bool { return needs.suitable(c.away, p) > 0 }):
 		return despatch.Estimate{Refusal: "no machine in service can run a job of this size and duration", Away: true}
 	case errors.Is(err, batch.ErrRefused):
-		return despatch.Estimate{Refusal: strings.TrimPrefix(err.Error(), batch.ErrRefused.Error()+": ")}
+		return despatch.Estimate{Refusal: refusalText(err)}
+	case whyUnusable(err) != "":
+		return despatch.Estimate{Refusal: whyUnusable(err)}
 	case err != nil || s.promises(c) && len(c.machines) == 1:
 		return despatch.Estimate{}
 	case s.promises(c): // the node knows all jobs, but not how they are spread over the machines
@@ -54,6 +65,10 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 		return despatch.Estimate{Start: start.Add(c.arrayDelay())}
 	}
 	return despatch.Estimate{Start: start}
+}
+
+func refusalText(err error) string {
+	return strings.TrimPrefix(err.Error(), batch.ErrRefused.Error()+": ")
 }
 
 // onlyIn narrows a job's partitions. With EnforcePartLimits=ALL, sbatch refuses a job that one of them doesn't admit.
@@ -127,6 +142,9 @@ func (s *System) test(ctx context.Context, as account, args []string, begin time
 	var failed *commandError
 	if errors.As(err, &failed) {
 		return time.Time{}, judge(failed)
+	}
+	if err != nil {
+		return time.Time{}, err
 	}
 	found := willStart.FindStringSubmatch(said)
 	if found == nil {

@@ -3,7 +3,6 @@
 package slurm
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -81,14 +80,9 @@ func (f *following) remove(name string) {
 	delete(f.jobs, name)
 }
 
-func (f *following) loginUIDs() []int {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return slices.Sorted(maps.Keys(f.logins))
-}
-
-// identify gives followed jobs their own names back, and leaves out another user's job that has the name of one.
-func (f *following) identify(jobs []listed) (identified []listed) {
+// identify gives followed jobs their own names back, and leaves out another user's job that has the name of one. Of the
+// jobs of all users, it keeps those of the logins that have had any.
+func (f *following) identify(jobs []listed, ofAllUsers bool) (identified []listed) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	byID := map[string][]submission{}
@@ -102,6 +96,9 @@ func (f *following) identify(jobs []listed) (identified []listed) {
 			j.name = candidates[at].Name
 		}
 		j.login = f.logins[j.uid]
+		if ofAllUsers && j.login == "" {
+			continue
+		}
 		if named, isFollowed := f.jobs[j.name]; !isFollowed || named.mayOwn(j) {
 			identified = append(identified, j)
 		}
@@ -113,14 +110,10 @@ func (f *following) identify(jobs []listed) (identified []listed) {
 func (s *System) Follow(job *batch.Job) (leave func()) {
 	var noted submission
 	if job.Dir.Read(submissionFile, &noted) != nil || noted.Name != job.Name { // or it is that of an earlier step
-		noted = submission{Name: job.Name, Login: s.loginOf(job.Despatch.Queue)}
+		noted = submission{Name: job.Name, Login: job.Despatch.Queue.Login}
 	}
 	s.following.add(noted)
-	release := s.helpers.hold(noted.Login)
-	return func() {
-		s.following.remove(job.Name)
-		release()
-	}
+	return func() { s.following.remove(job.Name) }
 }
 
 // note keeps a submission for the executor's next life too.

@@ -3,180 +3,195 @@
 package slurm
 
 import (
-	"context"
-	"encoding/json/v2"
 	"errors"
 	"fmt"
-	"io"
+	"maps"
 	"net"
 	"os"
-	"os/exec"
 	"sync"
 	"syscall"
 	"time"
 
 	"starling/federation/text"
-	"starling/node/executor/slurm/asuser"
 )
 
-// helpers are the processes of package asuser: one for each login that is in use.
+// helpers are the processes of package asuser. Each login that is in use has one, since each start costs the site a sudo.
 type helpers struct {
-	mu  sync.Mutex
-	all map[string]*helper
+	*Options
+
+	mu       sync.Mutex
+	current  map[string]*helper // by login
+	refusals map[string]*loginRefusal
 }
 
+func newHelpers(o *Options) *helpers {
+	return &helpers{Options: o, current: map[string]*helper{}, refusals: map[string]*loginRefusal{}}
+}
+
+// A helper is one process. It ends when its socket is closed: once it is retired, and its last exchange is over.
 type helper struct {
-	users  int
-	socket *net.UnixConn // nil: no process runs
+	all       *helpers
+	login     string
+	socket    *net.UnixConn
+	expiry    *time.Timer
+	exchanges int
+	ended     chan struct{}
 }
 
-// hold keeps a login's process, once that is started, until release is called. Each start costs the site a sudo.
-func (h *helpers) hold(login string) (release func()) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.all == nil {
-		h.all = map[string]*helper{}
-	}
-	if h.all[login] == nil {
-		h.all[login] = new(helper)
-	}
-	held := h.all[login]
-	held.users++
-	return func() {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		held.users--
-		if held.users == 0 {
-			held.stop()
-			delete(h.all, login)
-		}
-	}
+// A loginRefusal says that sudo, or the helper itself, has refused a login at each try for some time.
+type loginRefusal struct {
+	login, said string
+	since, last time.Time
 }
 
-// stop closes the socket, at which the process ends.
-func (h *helper) stop() {
-	if h.socket != nil {
-		h.socket.Close()
-		h.socket = nil
-	}
-}
-
-// socketOf returns the socket of a login that is held. If that is broken, another process is started.
-func (h *helpers) socketOf(login string, broken *net.UnixConn, command func(string) *exec.Cmd) (*net.UnixConn, error) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	held := h.all[login]
-	if held.socket != nil && held.socket != broken {
-		return held.socket, nil
-	}
-	held.stop()
-	ours, theirs, err := socketPair(syscall.SOCK_SEQPACKET)
-	if err != nil {
-		return nil, err
-	}
-	defer theirs.Close()
-	process := command(login)
-	process.Stdin = theirs
-	if err := process.Start(); err != nil {
-		return nil, errors.Join(err, ours.Close())
-	}
-	go func() { _ = process.Wait() }() // nobody waits for this: the user can stop her process, and the executor can't kill it
-	held.socket = ours
-	return ours, nil
-}
-
-// An exchange is the connection of one request.
-type exchange struct {
-	net.Conn
-	end func()
-}
-
-// open sends a request. The exchange is closed when ctx is done, at the latest.
-func (a mappedAccount) open(ctx context.Context, r asuser.Request) (*exchange, error) {
-	message, err := json.Marshal(r)
-	if err != nil {
-		return nil, err
-	}
-	conn, theirs, err := socketPair(syscall.SOCK_STREAM)
-	if err != nil {
-		return nil, err
-	}
-	defer theirs.Close()
-	release, keep := a.helpers.hold(a.login), context.AfterFunc(ctx, func() { conn.Close() })
-	e := &exchange{conn, func() { keep(); conn.Close(); release() }}
-	if err := a.send(message, theirs); err != nil {
-		e.end()
-		return nil, fmt.Errorf("start the helper of the login %s: %w", a.login, err)
-	}
-	return e, nil
+func (r *loginRefusal) Error() string {
+	return fmt.Sprintf("the login %s can't be used (%s); ask the site's operator to add it to the group of the sudo rule", r.login, r.said)
 }
 
 // sendTimeout ends the wait for a helper that reads no requests.
 const sendTimeout = 10 * time.Second
 
-func (a mappedAccount) send(message []byte, conn *os.File) error {
-	var socket *net.UnixConn
-	var err error
+// send passes a request and its connection to a login's helper. The caller releases that.
+func (all *helpers) send(login string, message []byte, conn *os.File) (h *helper, err error) {
 	for range 2 { // the process may have died since the last request
-		socket, err = a.helpers.socketOf(a.login, socket, a.AsUser.Command)
+		h, err = all.acquire(login)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		_ = socket.SetWriteDeadline(time.Now().Add(sendTimeout)) // the write fails too
-		if _, _, err = socket.WriteMsgUnix(message, syscall.UnixRights(int(conn.Fd())), nil); err == nil {
-			return nil
+		_ = h.socket.SetWriteDeadline(time.Now().Add(sendTimeout)) // the write fails too
+		_, _, err = h.socket.WriteMsgUnix(message, syscall.UnixRights(int(conn.Fd())), nil)
+		if err == nil {
+			return h, nil
 		}
+		err = h.explain(fmt.Errorf("the helper of the login %s takes no requests: %w", login, err))
+		h.retire()
+		h.release()
+	}
+	return nil, err
+}
+
+func (all *helpers) acquire(login string) (*helper, error) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if all.current[login] == nil {
+		if r := all.refusals[login]; r != nil && time.Since(r.last) < all.AsUser.Pause {
+			return nil, r
+		}
+		if err := all.start(login); err != nil {
+			return nil, fmt.Errorf("start the helper of the login %s: %w", login, err)
+		}
+	}
+	all.current[login].exchanges++
+	return all.current[login], nil
+}
+
+func (all *helpers) start(login string) error {
+	ours, theirs, err := socketPair(syscall.SOCK_SEQPACKET)
+	if err != nil {
+		return err
+	}
+	defer theirs.Close()
+	process, complaints := all.AsUser.Launcher.Command(login), &bounded{most: maxHelperText}
+	process.Stdin, process.Stderr, process.WaitDelay = theirs, complaints, time.Second
+	if err := process.Start(); err != nil {
+		return errors.Join(err, ours.Close())
+	}
+	h := &helper{all: all, login: login, socket: ours, ended: make(chan struct{})}
+	h.expiry = time.AfterFunc(all.AsUser.Lifetime, h.retire)
+	all.current[login] = h
+	go func() { // nobody waits for this: the user can stop her process, and the executor can't kill it
+		defer close(h.ended)
+		_ = process.Wait()
+		if process.ProcessState.ExitCode() == 1 {
+			all.noteRefusal(login, text.Line(said(complaints.String(), ""), maxHelperText))
+		}
+		h.retire()
+	}()
+	return nil
+}
+
+func (h *helper) retire() {
+	h.all.mu.Lock()
+	defer h.all.mu.Unlock()
+	h.expiry.Stop()
+	if h.all.current[h.login] == h {
+		delete(h.all.current, h.login)
+	}
+	h.closeIfIdle()
+}
+
+func (h *helper) release() {
+	h.all.mu.Lock()
+	defer h.all.mu.Unlock()
+	h.exchanges--
+	h.closeIfIdle()
+}
+
+func (h *helper) closeIfIdle() {
+	if h.exchanges == 0 && h.all.current[h.login] != h {
+		h.socket.Close()
+	}
+}
+
+// close ends all helpers.
+func (all *helpers) close() {
+	all.mu.Lock()
+	current := maps.Clone(all.current)
+	all.mu.Unlock()
+	for _, h := range current {
+		h.retire()
+	}
+}
+
+// exitTimeout is how long a process may take to end after it has closed its socket.
+const exitTimeout = 2 * time.Second
+
+// explain returns the refusal for which a helper has gone, or else the error by which that was noticed.
+func (h *helper) explain(err error) error {
+	if errors.Is(err, net.ErrClosed) { // the executor itself has given up
+		return err
+	}
+	select {
+	case <-h.ended:
+	case <-time.After(exitTimeout):
+	}
+	if r := h.all.refusalOf(h.login); r != nil {
+		return r
 	}
 	return err
 }
 
-// helperError is what a helper has answered. Its user may have written it.
-type helperError struct{ asuser.Reply }
+// refusalMemory is for how long a refusal counts without another.
+const refusalMemory = 5 * time.Minute
 
-// maxHelperText bounds the characters of a helper's text in a message.
-const maxHelperText = 500
-
-func (e *helperError) Error() string { return text.Line(e.Reply.Error, maxHelperText) }
-
-func (e *exchange) reply() (asuser.Reply, error) {
-	r, err := asuser.ReadReply(e)
-	switch {
-	case err != nil:
-		return asuser.Reply{}, fmt.Errorf("the helper of its login has not answered: %w", err)
-	case r.Error != "":
-		return r, &helperError{r}
+func (all *helpers) noteRefusal(login, said string) {
+	now := time.Now()
+	r := &loginRefusal{login: login, said: said, since: now, last: now}
+	if earlier := all.refusalOf(login); earlier != nil {
+		r.since = earlier.since
+	} else {
+		all.Logger.Warn("a login is refused", "login", login, "error", said)
 	}
-	return r, nil
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	all.refusals[login] = r
 }
 
-// call sends a request with a body, which may be nil, and returns the reply.
-func (a mappedAccount) call(ctx context.Context, r asuser.Request, body io.Reader) (asuser.Reply, error) {
-	e, err := a.open(ctx, r)
-	if err != nil {
-		return asuser.Reply{}, err
+func (h *helper) hasAnswered() {
+	h.all.mu.Lock()
+	defer h.all.mu.Unlock()
+	if h.all.current[h.login] == h { // an older process says nothing of sudo's present rules
+		delete(h.all.refusals, h.login)
 	}
-	defer e.end()
-	if body != nil {
-		_, err := io.Copy(e, body)
-		isAnswered := errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) // it may not need the rest
-		if err != nil && !isAnswered {
-			return asuser.Reply{}, err
-		}
-	}
-	return e.reply()
 }
 
-// socketPair returns a connection, and its other end for a child.
-func socketPair(kind int) (*net.UnixConn, *os.File, error) {
-	fds, err := syscall.Socketpair(syscall.AF_UNIX, kind|syscall.SOCK_CLOEXEC, 0)
-	if err != nil {
-		return nil, nil, err
-	}
-	ours, theirs := os.NewFile(uintptr(fds[0]), "ours"), os.NewFile(uintptr(fds[1]), "theirs")
-	defer ours.Close()
-	conn, err := net.FileConn(ours)
-	if err != nil {
-		return nil, nil, errors.Join(err, theirs.Close())
-	}
-	return conn.(*net.UnixConn), theirs, nil
+// recentRefusals has them by login.
+func (all *helpers) recentRefusals() map[string]*loginRefusal {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	maps.DeleteFunc(all.refusals, func(_ string, r *loginRefusal) bool { return time.Since(r.last) > refusalMemory })
+	return maps.Clone(all.refusals)
 }
+
+// refusalOf returns nil unless a login's last helper was refused.
+func (all *helpers) refusalOf(login string) *loginRefusal { return all.recentRefusals()[login] }

@@ -55,7 +55,7 @@ func (s *System) jobs(ctx context.Context, name string) ([]listed, error) {
 			return nil, err
 		}
 		jobs, err := parseJobs(text)
-		return s.following.identify(jobs), err
+		return s.following.identify(jobs, s.AsUser != nil), err
 	})
 	if name == "" {
 		return all, err
@@ -71,15 +71,10 @@ func (s *System) jobs(ctx context.Context, name string) ([]listed, error) {
 
 // whoseJobs are the arguments of squeue that choose the users, and the format that is safe with them.
 func (s *System) whoseJobs() []string {
-	others := s.following.loginUIDs()
-	if len(others) == 0 {
-		return []string{"--me", "--format=" + jobFormat + dirFormat}
+	if s.AsUser != nil { // --user would fail for a login that has been deleted
+		return []string{"--format=" + jobFormat}
 	}
-	users := strconv.Itoa(os.Getuid())
-	for _, uid := range others {
-		users += "," + strconv.Itoa(uid)
-	}
-	return []string{"--user=" + users, "--format=" + jobFormat}
+	return []string{"--me", "--format=" + jobFormat + dirFormat}
 }
 
 // turnToList waits until squeue may be run. When calls are scarce, listings get a fifth of them,

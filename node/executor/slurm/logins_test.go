@@ -21,14 +21,18 @@ func TestLogins(t *testing.T) {
 		c := slurmtest.StartWithAccounts(t, []slurmtest.Machine{{Name: "a", Cores: 64, Memory: 64}, {Name: "b", Cores: 64, Memory: 64}})
 		t.Run("SlurmsFacts", func(t *testing.T) { testFacts(t, c) })
 		for name, test := range map[string]func(*centre){
-			"Promise8AJobIsItsUsersOwn":                         testOwnJob,
-			"Promise4NothingInHerCopyDecidesACharge":            testForgeries,
-			"OnlyAnotherUsersCancelIsTheSitesFault":             testCancels,
-			"Promise2AHelperThatIsKilledLosesNothing":           testKilledHelpers,
-			"Promise28AMissingDirectoryHoldsUpOnlyItsUsersJobs": testMissingDirectory,
-			"Promise25ACopyThatCannotComeBackStays":             testOverfullCopy,
-			"AShellAndSeveralMachinesWorkInHerCopy":             testShellAndMachines,
-			"Promise14HerCopyComesBackAsSheHasLeftIt":           testChanges,
+			"Promise8AJobIsItsUsersOwn":                             testOwnJob,
+			"Promise4NothingInHerCopyDecidesACharge":                testForgeries,
+			"OnlyAnotherUsersCancelIsTheSitesFault":                 testCancels,
+			"Promise2AHelperThatIsKilledLosesNothing":               testKilledHelpers,
+			"Promise28AMissingDirectoryHoldsUpOnlyItsUsersJobs":     testMissingDirectory,
+			"Promise25ACopyThatCannotComeBackStays":                 testOverfullCopy,
+			"AShellAndSeveralMachinesWorkInHerCopy":                 testShellAndMachines,
+			"Promise4AHelperThatIsStoppedMakesNoJobFree":            testStoppedHelper,
+			"Promise8APortIsOnTheJobsOwnMachine":                    testForgedAddress,
+			"TheJobOfAWithdrawnLoginIsEndedAndSaysWhereItsFilesLie": testWithdrawnLogin,
+			"Promise8NoJobHasTheAccountThatMayUseSudo":              testWithoutLogin,
+			"Promise14HerCopyComesBackAsSheHasLeftIt":               testChanges,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -40,7 +44,7 @@ func TestLogins(t *testing.T) {
 
 func testFacts(t *testing.T, c *slurmtest.Cluster) {
 	ada, ben := slurmtest.Ada(), slurmtest.Ben()
-	s := open(t, c, t.TempDir(), nil)
+	s := open(t, c, t.TempDir(), func(o *Options) { o.AsUser = &AsUser{} })
 	submit := func(l slurmtest.Login, name string, more ...string) submission {
 		made := submission{Name: name, Login: l.Name, UID: l.UID, Copy: copyMade, Asked: time.Now()}
 		made.ID = c.RunAs(l, "sbatch", append(more, "--parsable", "--job-name="+name, "--mem=1G", "--output=/dev/null", "--wrap", "sleep 600")...)

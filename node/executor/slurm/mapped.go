@@ -8,9 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os/exec"
-	"strconv"
-	"strings"
+	"time"
 
 	"starling/federation/text"
 	"starling/node/executor/batch"
@@ -33,6 +31,8 @@ func (a mappedAccount) command(ctx context.Context, name string, r asuser.Reques
 		return reply, err
 	case failed.IsFinal:
 		return reply, fmt.Errorf("%w: %w", batch.ErrRefused, err)
+	case !failed.HasRun:
+		return reply, fmt.Errorf("%w: %w", batch.ErrBusy, unusableError{fmt.Errorf("the login %s can't be used: %w", a.login, err)})
 	}
 	return reply, &commandError{name: name, said: text.Line(said(reply.Stderr, name), maxHelperText), err: err}
 }
@@ -59,6 +59,8 @@ func (a mappedAccount) estimate(ctx context.Context, options []string) (string, 
 }
 
 func (a mappedAccount) request(ctx context.Context, j listed, r shim.Request) error {
+	ctx, cancel := context.WithTimeout(ctx, helperTimeout)
+	defer cancel()
 	content, err := json.Marshal(r)
 	if err != nil {
 		return err
@@ -69,8 +71,23 @@ func (a mappedAccount) request(ctx context.Context, j listed, r shim.Request) er
 	return a.signal(ctx, asuser.Request{Verb: asuser.Signal, Name: j.name, ID: j.id})
 }
 
+// helperTimeout bounds a small request after which there is something else to try. The user can stop her helper.
+const helperTimeout = 15 * time.Second
+
+// cancel prefers the executor's own right, which needs nothing of the user's side.
 func (a mappedAccount) cancel(ctx context.Context, j listed) error {
+	if a.known(ctx).role.hasAny() && a.scancel(ctx, &a.kills, j.id) == nil {
+		return nil
+	}
 	return a.signal(ctx, asuser.Request{Verb: asuser.Signal, ID: j.id, Cancel: true})
+}
+
+// cancelUnlisted doesn't insist, since only the user's side could say whether there is such a job.
+func (a mappedAccount) cancelUnlisted(ctx context.Context, name string) error {
+	ctx, cancel := context.WithTimeout(ctx, helperTimeout)
+	defer cancel()
+	_ = a.signal(ctx, asuser.Request{Verb: asuser.Signal, Name: name, Cancel: true})
+	return nil
 }
 
 func (a mappedAccount) signal(ctx context.Context, r asuser.Request) error {
@@ -100,13 +117,4 @@ func (a mappedAccount) growth(ctx context.Context, job *batch.Job) int64 {
 	reply, _ := a.call(ctx, asuser.Request{Verb: asuser.Measure, Name: job.Name}, nil) // the copy back is bounded too
 	// The inputs and the program's output are in both directories.
 	return min(max(0, reply.Bytes-a.following.get(job.Name).InputBytes-printedBytes(job)), job.Storage()*2)
-}
-
-// uidOf asks id(1), since logins often come from LDAP, which a static program can't read.
-func uidOf(ctx context.Context, login string) (int, error) {
-	out, err := exec.CommandContext(ctx, "id", "-u", "--", login).Output()
-	if err != nil {
-		return 0, fmt.Errorf("the login %s can't be found: %w", login, err)
-	}
-	return strconv.Atoi(strings.TrimSpace(string(out)))
 }

@@ -123,15 +123,14 @@ func testCancels(c *centre) {
 	}
 }
 
-func (c *centre) killHelpers() {
+func (c *centre) signalHelpers(signal os.Signal) {
 	c.system.helpers.mu.Lock() // which is held while one starts
 	defer c.system.helpers.mu.Unlock()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, helper := range c.helpers {
-		_ = helper.Process.Kill()
+		_ = helper.Process.Signal(signal)
 	}
-	c.helpers = nil
 }
 
 func testKilledHelpers(c *centre) {
@@ -147,7 +146,7 @@ func testKilledHelpers(c *centre) {
 			require.Equal(c, despatch.Completed, done.Outcome, "%+v", done.Failure)
 			hasEnded++
 		case <-time.After(rand.N(pause)):
-			c.killHelpers()
+			c.signalHelpers(os.Kill)
 		}
 	}
 	assert.Equal(c, "0\n1\n2\n3\n4\n5", c.cluster.Run("sort", starts))

@@ -1,8 +1,11 @@
 package slurm
 
 import (
+	"cmp"
+	"context"
 	"log/slog"
 	"os/exec"
+	"time"
 
 	"starling/api/despatch"
 	"starling/node/executor/process"
@@ -11,7 +14,7 @@ import (
 // Options says how jobs are submitted; each zero value but that of Program means that
 // Slurm's own defaults count.
 type Options struct {
-	// Program is starling, at a path that all machines share.
+	// Program is starling, at a path that all machines share. With AsUser, the helpers' settings name it.
 	Program string
 	// Root is below which jobs have their directories.
 	Root string
@@ -44,10 +47,32 @@ type Options struct {
 	Logger  *slog.Logger // nil: slog.Default()
 }
 
-// AsUser has jobs run under their users' logins, each in a copy of its directory.
+// AsUser has each job run under the login of its despatch.Queue, in a copy of its directory.
 type AsUser struct {
-	// LoginOf returns the login for a job's queue.
-	LoginOf func(despatch.Queue) string
-	// Command starts asuser.Serve as a login, with the socket as its standard input.
-	Command func(login string) *exec.Cmd
+	// Directory has the copies of the login that stands for {login}.
+	Directory string
+	Launcher  Launcher
+	// Lifetime is how long one helper gets new requests: 5 minutes. sudo then judges its login again.
+	Lifetime time.Duration
+	// Pause is how long a helper isn't started again after a refusal: 30 s. sudo logs each, and may send mail.
+	Pause time.Duration
+	// Withdrawal is how long a login must have been refused until its jobs are ended: 10 minutes.
+	Withdrawal time.Duration
+}
+
+func (u AsUser) withDefaults() *AsUser {
+	u.Lifetime = cmp.Or(u.Lifetime, 5*time.Minute)
+	u.Pause = cmp.Or(u.Pause, 30*time.Second)
+	u.Withdrawal = cmp.Or(u.Withdrawal, 10*time.Minute)
+	return &u
+}
+
+// A Launcher starts the helpers of package asuser.
+type Launcher interface {
+	// Command serves as a login, on its standard input. It exits with status 1 if the login is refused.
+	Command(login string) *exec.Cmd
+	// CheckUser returns an error for a login that no helper ever serves.
+	CheckUser(login string, uid int) error
+	// Faults says for operators what is missing, so that no helper can work for these options.
+	Faults(ctx context.Context, o Options) []string
 }

@@ -95,5 +95,5 @@ func TestAUsersNameStaysOneValueOfTheComment(t *testing.T) {
 func TestTheSharedAccountsJobsAreFoundUnderAnyUID(t *testing.T) {
 	var f following
 	f.add(submission{Name: "ours"})
-	assert.Len(t, f.identify([]listed{{id: "1", name: "ours", uid: 12345}}), 1)
+	assert.Len(t, f.identify([]listed{{id: "1", name: "ours", uid: 12345}}, false), 1)
 }

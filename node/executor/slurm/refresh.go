@@ -30,16 +30,58 @@ func (a mappedAccount) refresh(ctx context.Context, job *batch.Job) error {
 	if a.following.get(job.Name).Copy != copyMade {
 		return nil
 	}
-	// The exit comes first: the output is whole if that is there.
-	err := a.mirror(ctx, job, 0, shim.ExitFile, process.BegunFile(job.State.Action), meter.File, jobscript.LogFile, jobscript.StepFailedFile)
+	err := a.mirror(ctx, job, 0, meter.File)
+	if a.isWithdrawn(ctx, err) {
+		return a.cancelAsCoordinator(ctx, job)
+	}
 	if err != nil {
 		return err
 	}
-	err = errors.Join(a.appendOutput(ctx, job, work.StdoutFile), a.appendOutput(ctx, job, work.StderrFile))
+	return errors.Join(a.appendOutput(ctx, job, work.StdoutFile), a.appendOutput(ctx, job, work.StderrFile))
+}
+
+// cancelAsCoordinator ends the job of a withdrawn login. An executor without that right leaves it to the operator, whom
+// setupFaults alerts.
+func (a mappedAccount) cancelAsCoordinator(ctx context.Context, job *batch.Job) error {
+	if !a.known(ctx).role.hasAny() {
+		return nil
+	}
+	jobs, err := a.jobs(ctx, job.Name)
+	for _, j := range jobs {
+		if j.state == "RUNNING" {
+			err = errors.Join(err, a.scancel(ctx, &a.kills, j.id))
+		}
+	}
+	return err
+}
+
+// refreshEnd doesn't wait for the user's side once nobody does: Slurm's own facts must then end the job, and charge it.
+func (a mappedAccount) refreshEnd(ctx context.Context, job *batch.Job) error {
+	if a.following.get(job.Name).Copy != copyMade {
+		return nil
+	}
+	if job.IsStopped {
+		ctx, cancel := context.WithTimeout(ctx, helperTimeout)
+		defer cancel()
+		_ = a.mirrorEnd(ctx, job) // the copy back says what is wrong
+		return nil
+	}
+	if err := a.mirrorEnd(ctx, job); !a.isWithdrawn(ctx, err) {
+		return err
+	}
+	return nil
+}
+
+func (a mappedAccount) mirrorEnd(ctx context.Context, job *batch.Job) error {
+	// The exit comes first: the output is whole if that is there.
+	err := a.mirror(ctx, job, 0, shim.ExitFile, process.BegunFile(job.State.Action), jobscript.LogFile, jobscript.StepFailedFile, work.ImageFile)
 	for rank := 1; err == nil && rank < job.Despatch.Machines() && process.Exit(job.Dir) != nil; rank++ {
 		err = a.mirror(ctx, job, rank, shim.ExitFile, work.StderrFile)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return a.refresh(ctx, job)
 }
 
 // mirror replaces small files by those of the copy. One that is missing there stays as it is.

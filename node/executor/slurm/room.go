@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os/user"
 	"slices"
 	"strings"
 	"time"
@@ -27,6 +26,7 @@ func (s *System) Room(ctx context.Context) (room batch.Room, err error) {
 	if len(c.machines) == 0 {
 		return room, batch.Unusable(withoutMachines(c))
 	}
+	room.Faults = s.setupFaults(c)
 	var models []string
 	for _, m := range c.machines {
 		total := m.total()
@@ -107,7 +107,8 @@ const settingsTTL = 5 * time.Minute
 
 func (s *System) settings(ctx context.Context) (settings, error) {
 	last := cmp.Or(s.last.Load(), &cluster{}).settings
-	if time.Since(last.read) < settingsTTL {
+	isUnsettled := len(last.faults) > 0 || s.AsUser != nil && (last.private && !last.role.isOperator || len(s.helpers.recentRefusals()) > 0)
+	if time.Since(last.read) < settingsTTL && !isUnsettled { // an operator may be waiting to see the effect of a change
 		return last, nil
 	}
 	text, err := s.run(ctx, "", "scontrol", "show", "config")
@@ -115,31 +116,56 @@ func (s *System) settings(ctx context.Context) (settings, error) {
 		return last, err
 	}
 	config := parseSettings(text)
-	now := settings{read: time.Now(), private: strings.Contains(config["PrivateData"], "jobs"), linear: config["SelectType"] == "select/linear"}
-	if !strings.Contains(config["AccountingStorageEnforce"], "limits") {
-		return now, nil
+	now := settings{
+		read: time.Now(), name: config["ClusterName"], private: strings.Contains(config["PrivateData"], "jobs"), linear: config["SelectType"] == "select/linear",
+		hasAccounting: strings.HasSuffix(config["AccountingStorageType"], "slurmdbd"), hasLimits: strings.Contains(config["AccountingStorageEnforce"], "limits"),
 	}
-	if now.accounts, err = s.askAccounts(ctx, config["ClusterName"]); err != nil {
+	if now.hasLimits {
+		now.accounts, err = s.askAccounts(ctx, now.name)
+	}
+	if err != nil {
 		s.Logger.Warn("the limits of accounts can't be read, so offers may be beyond them", "error", err)
 		now.accounts = last.accounts
 	}
+	if s.AsUser == nil {
+		return now, nil
+	}
+	if now.hasAccounting {
+		now.role, err = s.askRole(ctx)
+	}
+	if err != nil {
+		now.role = last.role
+	}
+	now.faults = append(s.AsUser.Launcher.Faults(ctx, s.Options), faultsOf(now)...)
 	return now, nil
 }
 
-func (s *System) askAccounts(ctx context.Context, cluster string) (accounts, error) {
-	const timeout = 15 * time.Second // jobs run without the database, and the survey must go on
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+// sacctmgrTimeout is short, since jobs run without the database, and the survey must go on.
+const sacctmgrTimeout = 15 * time.Second
+
+func (s *System) sacctmgr(ctx context.Context, what ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, sacctmgrTimeout)
 	defer cancel()
-	me, err := user.Current()
-	if err != nil {
-		return accounts{}, err
+	return s.run(ctx, "", "sacctmgr", append([]string{"--noheader", "--parsable2", "show"}, what...)...)
+}
+
+// askAccounts leaves out the executor's own associations where they bind no job.
+func (s *System) askAccounts(ctx context.Context, cluster string) (a accounts, err error) {
+	qualities, err := s.sacctmgr(ctx, "qos", "format="+qosFormat)
+	a = parseAccounts(cluster, "", qualities)
+	if err != nil || s.AsUser != nil {
+		return a, err
 	}
-	associations, err := s.run(ctx, "", "sacctmgr", "--noheader", "--parsable2", "show", "user", me.Username, "withassoc", "format="+associationFormat)
-	if err != nil {
-		return accounts{}, err
+	name, err := ownName()
+	if err == nil {
+		a.associations, err = s.askAssociations(ctx, cluster, name)
 	}
-	qualities, err := s.run(ctx, "", "sacctmgr", "--noheader", "--parsable2", "show", "qos", "format="+qosFormat)
-	return parseAccounts(cluster, associations, qualities), err
+	return a, err
+}
+
+func (s *System) askAssociations(ctx context.Context, cluster, login string) ([]association, error) {
+	text, err := s.sacctmgr(ctx, "user", login, "withassoc", "format="+associationFormat)
+	return parseAccounts(cluster, text, "").associations, err
 }
 
 func (s *System) askPartitions(ctx context.Context, c *cluster) error {

@@ -28,7 +28,7 @@ import (
 // notes its call. calls counts those of a command.
 func wrapped(t *testing.T, before map[string]string) (dir string, calls func(name string) int) {
 	dir = t.TempDir()
-	for _, name := range []string{"sbatch", "squeue", "scancel", "sinfo", "scontrol"} {
+	for _, name := range []string{"sbatch", "squeue", "scancel", "sinfo", "scontrol", "srun"} {
 		path, err := exec.LookPath(name)
 		require.NoError(t, err)
 		script := fmt.Sprintf("#!/bin/sh\necho %s >>%s/calls\n%s\nexec %s \"$@\"\n", name, dir, before[name], path)
@@ -176,7 +176,7 @@ func TestAClusterAsSitesConfigureIt(t *testing.T) {
 	})
 }
 
-func me(t *testing.T) string {
+func me(t testing.TB) string {
 	u, err := user.Current()
 	require.NoError(t, err)
 	return u.Username

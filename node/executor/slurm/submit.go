@@ -22,15 +22,19 @@ const margin = 30 * time.Second
 
 // Submit implements batch.System.
 func (s *System) Submit(ctx context.Context, job *batch.Job) error {
-	if err := s.Collect(ctx, job); err != nil { // an earlier submission, whose answer was lost, may have begun
+	if err := s.accountOfJob(job).refreshEnd(ctx, job); err != nil { // an earlier submission, whose answer was lost, may have begun
 		return fmt.Errorf("%w: %w", batch.ErrBusy, err)
+	}
+	to := s.queue(job.Despatch.Queue)
+	c, err := s.clusterFor(ctx, s.known(ctx), to)
+	if err != nil {
+		return err
 	}
 	if failure := process.Prepare(job.Attempt, job.Run, job.Walltime, s.Process); failure != nil {
 		return &batch.Refusal{Completion: *failure}
 	}
-	c, to := s.known(ctx), s.queue(job.Despatch.Queue)
 	partitions, limit, _ := c.route(to, demandOf(job)) // sbatch has the last word
-	err := s.sbatch(ctx, job, append(s.options(c, job, limit), onlyIn(to, partitions)...))
+	err = s.sbatch(ctx, job, append(s.options(c, job, limit), onlyIn(to, partitions)...))
 	if bare := roundUp(job.Walltime); bare < limit && tooLong(err) { // for a limit that we couldn't read
 		err = s.sbatch(ctx, job, append(s.options(c, job, bare), onlyIn(to, partitions)...))
 	}
@@ -54,7 +58,7 @@ func (s *System) sbatch(ctx context.Context, job *batch.Job, options []string) e
 
 // QueueOf implements batch.Limited.
 func (s *System) QueueOf(job *batch.Job) string {
-	return fmt.Sprintf("%q %q", s.queue(job.Despatch.Queue), s.loginOf(job.Despatch.Queue))
+	return fmt.Sprintf("%q", s.queue(job.Despatch.Queue))
 }
 
 // timeLimit is that of a job whose program may run for some time; 0: for ever. Where the cluster

@@ -87,7 +87,7 @@ func testSuite(t *testing.T, c *slurmtest.Cluster, inPlace bool, change func(*Op
 				mu.Lock()
 				defer mu.Unlock()
 				lives[dir] = b
-				return b
+				return mapped(t, b)
 			},
 			Program:     executortest.Program,
 			Does:        executortest.Does,
@@ -111,6 +111,6 @@ func testStopsWith(t *testing.T, c *slurmtest.Cluster, change func(*Options), co
 	executortest.Stops(t, executortest.OnBackend(func(t *testing.T) executor.Backend {
 		b := backend(t, open(t, c, shared(t), change))
 		t.Cleanup(b.Close)
-		return b
+		return mapped(t, b)
 	}, command))
 }

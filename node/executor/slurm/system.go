@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
 	"sync/atomic"
 
+	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/time/rate"
 
 	"starling/api/despatch"
@@ -30,7 +32,9 @@ type System struct {
 	listed           atomic.Int64 // when the last listing began, in Unix nanoseconds
 	kills, signals   batcher[string]
 	following        following
-	helpers          helpers
+	helpers          *helpers
+	associations     *lru.Cache[string, knownAssociations] // by login
+	addresses        *lru.Cache[string, []netip.Addr]      // of machines, by the names of their jobs
 }
 
 var (
@@ -50,14 +54,29 @@ func New(o Options) (*System, error) {
 	o.GPUs = cmp.Or(o.GPUs, "--gres=gpu:{gpus}")
 	o.Logger = cmp.Or(o.Logger, slog.Default())
 	o.Process.Logger = o.Logger
-	if !filepath.IsAbs(o.Program) {
+	switch _, err := os.Stat(o.Program); {
+	case o.AsUser != nil:
+		o.AsUser = o.AsUser.withDefaults()
+	case !filepath.IsAbs(o.Program):
 		return nil, errors.New("slurm needs the path of starling on the machines that run jobs")
-	}
-	if _, err := os.Stat(o.Program); err != nil {
+	case err != nil:
 		return nil, fmt.Errorf("find starling for Slurm's machines: %w", err)
 	}
 	o.CallsPerMinute = cmp.Or(o.CallsPerMinute, DefaultCallsPerMinute)
-	return &System{Options: o, environment: environment(o.Config), calls: newLimiter(o.CallsPerMinute), estimates: newLimiter(o.CallsPerMinute / 2)}, nil
+	s := &System{Options: o, environment: environment(o.Config), calls: newLimiter(o.CallsPerMinute), estimates: newLimiter(o.CallsPerMinute / 2)}
+	s.helpers = newHelpers(&s.Options)
+	s.associations, _ = lru.New[string, knownAssociations](maxRemembered) // it refuses only a size below 1
+	s.addresses, _ = lru.New[string, []netip.Addr](maxRemembered)
+	return s, nil
+}
+
+// maxRemembered bounds the logins and the jobs of which something is kept that Slurm can be asked for again.
+const maxRemembered = 10_000
+
+// Close implements io.Closer. Jobs go on.
+func (s *System) Close() error {
+	s.helpers.close()
+	return nil
 }
 
 // KeepsTime implements batch.Timekeeper. Only a job's shim knows when its program began, and for how long it was suspended.

@@ -3,6 +3,7 @@
 package slurm
 
 import (
+	"context"
 	"encoding/json/v2"
 	"fmt"
 	"os"
@@ -13,6 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
+	"starling/node/executor"
+	"starling/node/executor/batch"
 	"starling/node/executor/slurm/asuser"
 	"starling/node/executor/slurm/slurmtest"
 )
@@ -33,23 +36,45 @@ func serveAsUser(settings string) int {
 	return 0
 }
 
-// helperOf is the command of a helper whose copies lie in a directory.
-func helperOf(t testing.TB, c *slurmtest.Cluster, program, dir string, options ...string) *exec.Cmd {
-	sbatch, err := exec.LookPath("sbatch")
+func helperOf(t testing.TB, settings asuser.Settings) *exec.Cmd {
+	text, err := json.Marshal(settings)
 	require.NoError(t, err)
-	settings, err := json.Marshal(asuser.Settings{Directory: dir, Program: program, Commands: filepath.Dir(sbatch), Config: c.Config, Options: options})
-	require.NoError(t, err)
-	cmd := exec.Command(program, helperCommand, string(settings))
-	cmd.Stderr = os.Stderr
-	return cmd
+	return exec.Command(settings.Program, helperCommand, string(text))
 }
 
 func TestSuiteWithTwoDirectories(t *testing.T) {
 	c, copies := slurmtest.Start(t), filepath.Join(shared(t), "copies")
+	// Here the user is Slurm's own, whom a helper refuses.
+	commands, _ := wrapped(t, map[string]string{"scontrol": `echo "SlurmUser = slurm(64030)"; exit`})
 	testSuite(t, c, false, func(o *Options) {
-		o.AsUser = &AsUser{
-			LoginOf: func(despatch.Queue) string { return me(t) },
-			Command: func(string) *exec.Cmd { return helperOf(t, c, o.Program, copies) },
-		}
+		o.AsUser = &AsUser{Directory: copies, Launcher: launcher(func(string) *exec.Cmd {
+			return helperOf(t, asuser.Settings{Directory: copies, Program: o.Program, Commands: commands, Config: c.Config})
+		})}
 	})
+}
+
+// launcher starts helpers without sudo, and for any user.
+type launcher func(login string) *exec.Cmd
+
+func (l launcher) Command(login string) *exec.Cmd         { return l(login) }
+func (launcher) CheckUser(string, int) error              { return nil }
+func (launcher) Faults(context.Context, Options) []string { return nil }
+
+// underOwnLogin stands for a node's map, where a test's despatches name no login.
+type underOwnLogin struct {
+	*batch.Backend
+	login string
+}
+
+func (b underOwnLogin) Run(ctx context.Context, d *despatch.Despatch, report executor.Reporter) (despatch.Completion, error) {
+	mapped := *d
+	mapped.Queue.Login = b.login
+	return b.Backend.Run(ctx, &mapped, report)
+}
+
+func mapped(t testing.TB, b *batch.Backend) executor.Backend {
+	if b.System.(*System).AsUser == nil {
+		return b
+	}
+	return underOwnLogin{b, me(t)}
 }

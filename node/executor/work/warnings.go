@@ -20,3 +20,6 @@ func (a *Attempt) warn(warnings ...string) {
 		a.Logger.Warn("a warning for a job's user is lost", "session", a.Despatch.Session.UUID, "error", err)
 	}
 }
+
+// Warn adds a warning for the job's user to its completion.
+func (a *Attempt) Warn(warning string) { a.warn(warning) }

@@ -4,6 +4,7 @@ package asuser
 
 import (
 	"encoding/json/v2"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,11 +16,11 @@ import (
 )
 
 func TestItImportsLittle(t *testing.T) {
-	out, err := exec.Command("go", "list", "-deps", "-f", "{{if or (not .Standard) (eq .Name \"net\")}}{{.ImportPath}}{{end}}").Output()
+	out, err := exec.Command("go", "list", "-deps", "-f", "{{if or (not .Standard) (eq .Name \"net\")}}{{.ImportPath}}{{end}}", "starling/cmd/starling-as-user").Output()
 	require.NoError(t, err)
 	assert.ElementsMatch(t, []string{
 		"golang.org/x/sys/unix", "starling/node/data/atomicfile", "starling/node/data/tree",
-		"starling/node/executor/slurm/jobscript", "starling/node/executor/slurm/asuser",
+		"starling/node/executor/slurm/jobscript", "starling/node/executor/slurm/asuser", "starling/cmd/starling-as-user",
 	}, strings.Fields(string(out)))
 }
 
@@ -39,7 +40,7 @@ func TestARequestHasNoPathAndNoCommand(t *testing.T) {
 	parse := func(r Request) error {
 		text, err := json.Marshal(r)
 		require.NoError(t, err)
-		_, err = parseRequest(text, map[string]bool{"--nice=1": true})
+		_, err = parseRequest(text, Settings{Arguments: []string{"--nice=1"}})
 		return err
 	}
 	for _, r := range refusedRequests() {
@@ -56,7 +57,7 @@ func FuzzParseRequest(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		r, err := parseRequest(text, nil)
+		r, err := parseRequest(text, Settings{})
 		if err != nil {
 			return
 		}
@@ -81,4 +82,40 @@ func TestADirectoryThatOthersCanEnterIsRefused(t *testing.T) {
 	assert.Error(t, check(Put, "link"))
 	require.NoError(t, os.Chmod(filepath.Join(top, "own"), 0o750))
 	assert.Error(t, check(Put, "own"))
+}
+
+func TestPromise9OnlyAPersonsLoginRunsJobs(t *testing.T) {
+	for login, uid := range map[string]int{"root": 0, "daemon": 1, "munge": 999, "nobody": 65534, "starling": 5000, "starling-slurm": 5001} {
+		assert.Error(t, CheckUser(login, uid), login)
+	}
+	assert.NoError(t, CheckUser("ada", 1000))
+
+	commands := t.TempDir()
+	for uid, isRefused := range map[int]bool{os.Getuid(): true, os.Getuid() + 1: false} {
+		require.NoError(t, os.WriteFile(commands+"/scontrol", fmt.Appendf(nil, "#!/bin/sh\necho 'SlurmUser   = slurm(%d)'", uid), 0o755))
+		c := &call{server: &server{Settings: Settings{Commands: commands}}}
+		assert.Equal(t, isRefused, c.refuseSlurmUser(t.Context()).IsFinal)
+	}
+}
+
+func TestSettingsAreReadAsTheyAreTyped(t *testing.T) {
+	s, err := parseSettings("\ufeff# for jobs\r\nDirectory = /scratch/{login}/.starling/\r\n\r\nprogram=/apps/starling\nargument=--nice=1\nvariable=A=b c")
+	require.NoError(t, err)
+	assert.Equal(t, Settings{
+		Directory: "/scratch/{login}/.starling", Program: "/apps/starling", Commands: "/usr/bin", Arguments: []string{"--nice=1"}, Variables: []string{"A=b c"},
+	}, s)
+	for text, complaint := range map[string]string{
+		"program=/a": "needs the lines", "program=/a\ndirectory=/scratch": "{login}", "\ndirectory: /a": "line 2", `program="/a"`: "without quotes",
+	} {
+		_, err := parseSettings(text)
+		assert.ErrorContains(t, err, complaint)
+	}
+}
+
+func TestSettingsThatAnotherUserCanChangeAreRefused(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "as-user.conf")
+	require.NoError(t, os.WriteFile(file, []byte("directory=/{login}\nprogram=/a"), 0o644))
+	require.NoError(t, os.Chmod(file, 0o664))
+	_, err := ReadSettings(file)
+	assert.ErrorContains(t, err, "only root may change")
 }

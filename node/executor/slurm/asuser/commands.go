@@ -8,7 +8,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -23,7 +25,7 @@ const (
 	// commandTimeout allows for Slurm's own tries to reach a busy controller.
 	commandTimeout = time.Minute
 	// maxPrinted is how much of a command's output is returned, in bytes.
-	maxPrinted = 16 << 10
+	maxPrinted = 64 << 10
 )
 
 func (c *call) job() jobscript.Job { return jobscript.Job{Program: c.Program, Dir: c.dir} }
@@ -37,7 +39,10 @@ func (c *call) estimate(ctx context.Context) error {
 }
 
 func (c *call) signal(ctx context.Context) error {
-	if c.Cancel {
+	switch {
+	case c.ID == "":
+		return c.run(ctx, "", "scancel", "--me", "--name="+c.Name)
+	case c.Cancel:
 		return c.run(ctx, "", "scancel", c.ID)
 	}
 	return c.run(ctx, "", "scancel", "--batch", fmt.Sprintf("--signal=%d", RequestSignal), c.ID)
@@ -45,7 +50,8 @@ func (c *call) signal(ctx context.Context) error {
 
 // attach gives the connection to srun, which ends when that is closed.
 func (c *call) attach(ctx context.Context) error {
-	if err := c.reply(Reply{}); err != nil {
+	refusal := c.refuseSlurmUser(ctx)
+	if err := c.reply(refusal); err != nil || refusal.Error != "" {
 		return err
 	}
 	step := c.command(ctx, "srun", c.job().AttachArguments(c.ID)...)
@@ -65,19 +71,46 @@ func (c *call) command(ctx context.Context, name string, args ...string) *exec.C
 	if c.Config != "" {
 		cmd.Env = append(cmd.Env, "SLURM_CONF="+c.Config)
 	}
+	cmd.Env = append(cmd.Env, c.Variables...)
 	return cmd
 }
 
+var slurmUser = regexp.MustCompile(`(?m)^SlurmUser\s*=\s*\S*\((\d+)\)`)
+
+// refuseSlurmUser returns an error unless the user is known to be another than Slurm's own, who can do anything there.
+func (c *call) refuseSlurmUser(ctx context.Context) Reply {
+	if c.isOrdinary.Load() {
+		return Reply{}
+	}
+	config := c.output(ctx, "", "scontrol", "show", "config")
+	switch found := slurmUser.FindStringSubmatch(config.Stdout); {
+	case found == nil:
+		return Reply{Error: "scontrol names no SlurmUser", HasRun: true, Stderr: config.Stderr}
+	case found[1] == strconv.Itoa(os.Getuid()):
+		return Reply{Error: "the login is Slurm's own (SlurmUser), which runs no jobs", IsFinal: true}
+	}
+	c.isOrdinary.Store(true)
+	return Reply{}
+}
+
 func (c *call) run(ctx context.Context, stdin, name string, args ...string) error {
+	result := c.refuseSlurmUser(ctx)
+	if result.Error == "" {
+		result = c.output(ctx, stdin, name, args...)
+	}
+	return c.reply(result)
+}
+
+func (c *call) output(ctx context.Context, stdin, name string, args ...string) Reply {
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	var stdout, stderr strings.Builder
 	cmd := c.command(ctx, name, args...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(stdin), &stdout, &stderr
-	var result Reply
-	if err := cmd.Run(); err != nil {
+	err := cmd.Run()
+	result := Reply{HasRun: cmd.Process != nil, Stdout: stdout.String()[:min(stdout.Len(), maxPrinted)], Stderr: stderr.String()[:min(stderr.Len(), maxPrinted)]}
+	if err != nil {
 		result.Error = err.Error()
 	}
-	result.Stdout, result.Stderr = stdout.String()[:min(stdout.Len(), maxPrinted)], stderr.String()[:min(stderr.Len(), maxPrinted)]
-	return c.reply(result)
+	return result
 }

@@ -1,5 +1,5 @@
 // Package asuser is what runs as a job's own user: it keeps her copy of an attempt's directory, and calls Slurm for her.
-// It is meant to be started through sudo, so it is small, and imports little. No request has a path or a command.
+// The program starling-as-user serves it through sudo, so it is small, and imports little. No request has a path or a command.
 //
 // One process serves one login. Its standard input is a socket on which each message is a Request, with the descriptor
 // of a connection for that request alone. So a long copy holds up no other request, and closing the connection cancels it.

@@ -28,7 +28,7 @@ const (
 	// Estimate and Submit run sbatch.
 	Estimate Verb = "estimate"
 	Submit   Verb = "submit"
-	// Signal has a job's shim read its request, or with Request.Cancel has Slurm end the job.
+	// Signal has a job's shim read its request, or with Request.Cancel has Slurm end the job of that number, or else name.
 	Signal Verb = "signal"
 	// Attach connects to the shim of a running job.
 	Attach Verb = "attach"
@@ -75,11 +75,11 @@ var (
 const maxMachines = 1 << 16
 
 // parseRequest refuses any value that isn't of its type. Options may also be the site's own.
-func parseRequest(text []byte, siteOptions map[string]bool) (r Request, err error) {
+func parseRequest(text []byte, site Settings) (r Request, err error) {
 	if err := json.Unmarshal(text, &r, json.RejectUnknownMembers(true)); err != nil {
 		return r, err
 	}
-	needsID := r.Verb == Signal || r.Verb == Attach
+	needsID := r.Verb == Attach || r.Verb == Signal && (!r.Cancel || r.Name == "")
 	switch {
 	case !jobName.MatchString(r.Name) && (r.Name != "" || r.Verb != Estimate && !(r.Verb == Signal && r.Cancel)):
 		return r, fmt.Errorf("%.80q is not the name of a job", r.Name)
@@ -93,7 +93,7 @@ func parseRequest(text []byte, siteOptions map[string]bool) (r Request, err erro
 		return r, errors.New("a number is out of range")
 	}
 	for _, o := range r.Options {
-		if !option.MatchString(o) && !siteOptions[o] {
+		if !site.Allows(o) {
 			return r, fmt.Errorf("sbatch may not be given %.80q", o)
 		}
 	}
@@ -107,9 +107,8 @@ type Reply struct {
 	IsFinal bool   `json:"isFinal,omitzero"`
 	// IsMissing says that there is no such file or copy, in a directory that is there.
 	IsMissing bool `json:"isMissing,omitzero"`
-	// Dir is where the copy lies.
-	Dir string `json:"dir,omitzero"`
-	// Stdout and Stderr are what a command of Slurm has printed.
+	// HasRun says that a command of Slurm was run. Stdout and Stderr are what that has printed.
+	HasRun bool   `json:"hasRun,omitzero"`
 	Stdout string `json:"stdout,omitzero"`
 	Stderr string `json:"stderr,omitzero"`
 	// ListBytes and then Bytes follow the reply of Get.

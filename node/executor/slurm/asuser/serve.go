@@ -10,33 +10,20 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 )
 
-// Settings are the site's. No request changes them.
-type Settings struct {
-	// Directory has the user's copies. It is made if its parent is there.
-	Directory string
-	// Program is starling, at a path that all machines share.
-	Program string
-	// Commands is the directory of Slurm's commands, and Config the path of slurm.conf; "": Slurm finds it.
-	Commands, Config string
-	// Options are those that sbatch may be given beside the usual ones.
-	Options []string
-}
-
 type server struct {
 	Settings
-	options map[string]bool
+	// isOrdinary says that the user is known not to be Slurm's own.
+	isOrdinary atomic.Bool
 }
 
 // Serve answers the requests on a socket until that is closed. Those that are still in progress are then cancelled.
 func Serve(socket int, settings Settings) error {
-	s := &server{Settings: settings, options: map[string]bool{}}
-	for _, o := range settings.Options {
-		s.options[o] = true
-	}
+	s := &server{Settings: settings}
 	var requests sync.WaitGroup
 	defer requests.Wait()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -94,7 +81,7 @@ type call struct {
 }
 
 func (c *call) reply(r Reply) error {
-	r.Dir, c.isAnswered = c.dir, true
+	c.isAnswered = true
 	return writeReply(c.conn, r)
 }
 
@@ -106,7 +93,7 @@ func (e finalError) Unwrap() error { return e.error }
 var errMissing = errors.New("it is missing")
 
 func (s *server) answer(ctx context.Context, text []byte, conn *os.File) {
-	r, err := parseRequest(text, s.options)
+	r, err := parseRequest(text, s.Settings)
 	c := &call{server: s, Request: r, conn: conn}
 	if err != nil {
 		err = finalError{err}
@@ -127,8 +114,6 @@ func (s *server) answer(ctx context.Context, text []byte, conn *os.File) {
 
 func (c *call) do(ctx context.Context) error {
 	switch c.Verb {
-	case Estimate:
-		return c.estimate(ctx)
 	case Signal:
 		return c.signal(ctx)
 	case Attach:
@@ -148,6 +133,8 @@ func (c *call) do(ctx context.Context) error {
 		return c.getChanges(ctx)
 	case c.Verb == Measure:
 		return c.measure(ctx)
+	case c.Verb == Estimate:
+		return c.estimate(ctx)
 	case c.Verb == Submit:
 		return c.submit(ctx)
 	case c.Verb == Remove:
@@ -156,10 +143,10 @@ func (c *call) do(ctx context.Context) error {
 	return finalError{fmt.Errorf("there is no verb %.20q", c.Verb)}
 }
 
-// checkDirectory refuses a directory that others can enter. Only the first Put makes it, so that a file system that isn't
-// mounted is never taken for empty.
+// checkDirectory refuses a directory that others can enter. It is made only before a job has a copy, so that a file
+// system that isn't mounted is never taken for empty.
 func (c *call) checkDirectory() error {
-	if c.Verb == Put && !c.Control {
+	if c.Verb == Estimate || c.Verb == Put && !c.Control {
 		if err := os.Mkdir(c.Directory, 0o700); err != nil && !errors.Is(err, os.ErrExist) {
 			return err
 		}
@@ -170,7 +157,7 @@ func (c *call) checkDirectory() error {
 	}
 	_, noACL := unix.Lgetxattr(c.Directory, "system.posix_acl_default", nil)
 	if stat.Mode&unix.S_IFMT != unix.S_IFDIR || int(stat.Uid) != os.Getuid() || stat.Mode&0o077 != 0 || noACL == nil {
-		return fmt.Errorf("%s must be a directory of the user alone, with the mode 700 and no ACL", c.Directory)
+		return fmt.Errorf("%s must be a directory of its user alone; run: setfacl -bk %[1]s; chmod 700 %[1]s", c.Directory)
 	}
 	return nil
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -27,6 +26,15 @@ func Ada() Login { return Login{"ada", 47001} }
 // Ben is another.
 func Ben() Login { return Login{"ben", 47002} }
 
+// Cleo is one who isn't in the group starling-users.
+func Cleo() Login { return Login{"cleo", 47003} }
+
+// Executor is the account of an executor that may use sudo.
+func Executor() Login { return Login{"starling-slurm", 47} }
+
+// ProjectGroup is the gid of a group that has only Ada.
+const ProjectGroup = 47100
+
 // Become has a command run as the login.
 func (l Login) Become(cmd *exec.Cmd) {
 	if cmd.SysProcAttr == nil {
@@ -37,8 +45,8 @@ func (l Login) Become(cmd *exec.Cmd) {
 
 const insideVariable = "SLURMTEST_HAS_LOGINS"
 
-// WithLogins runs the body of a top-level test in a process of its own, whose namespaces have Ada and Ben, and no network
-// but loopback. The machine itself gets no new user.
+// WithLogins runs the body of a top-level test in a process of its own, whose namespaces have these logins, a copy of
+// /etc, and no network but loopback. The machine itself gets no new user.
 func WithLogins(t *testing.T, body func(*testing.T)) {
 	if os.Getenv(insideVariable) != "" {
 		addLogins(t)
@@ -67,19 +75,34 @@ func onlyThis(t *testing.T) string {
 func addLogins(t *testing.T) {
 	host, err := os.Hostname()
 	require.NoError(t, err)
-	added := map[string]string{"hosts": "127.0.0.1 " + host + "\n"}
-	for _, l := range []Login{Ada(), Ben()} {
-		added["passwd"] += fmt.Sprintf("%s:x:%d:%[2]d::/nonexistent:/bin/sh\n", l.Name, l.UID)
+	added := map[string]string{
+		"hosts": "127.0.0.1 " + host + "\n",
+		"group": fmt.Sprintf("starling-users:x:47000:ada,ben\nproject:x:%d:ada\n", ProjectGroup),
+	}
+	for _, l := range []Login{Ada(), Ben(), Cleo(), Executor()} {
+		added["passwd"] += fmt.Sprintf("%s:*:%d:%[2]d::/nonexistent:/bin/sh\n", l.Name, l.UID)
 		added["group"] += fmt.Sprintf("%s:x:%d:\n", l.Name, l.UID)
 	}
-	dir := t.TempDir()
+	const copyEtc = `mount -t tmpfs -o mode=755 etc "$0" && cp -a /etc/. "$0" && mount --move "$0" /etc && rm -rf /etc/starling /etc/sudoers.d/*`
+	said, err := exec.Command("sh", "-c", copyEtc, t.TempDir()).CombinedOutput()
+	require.NoError(t, err, "%s", said)
 	for name, lines := range added {
 		own, err := os.ReadFile("/etc/" + name)
 		require.NoError(t, err)
-		require.NoError(t, os.WriteFile(filepath.Join(dir, name), append([]byte(lines), own...), 0o644))
-		require.NoError(t, syscall.Mount(filepath.Join(dir, name), "/etc/"+name, "", syscall.MS_BIND, ""))
+		require.NoError(t, os.Remove("/etc/"+name)) // it may be a link out of the copy
+		require.NoError(t, os.WriteFile("/etc/"+name, append([]byte(lines), own...), 0o644))
 	}
 	// Slurm resolves no name on a machine that has only 127.0.0.1.
 	out, err := exec.Command("sh", "-c", "ip link set lo up && ip address add 192.0.2.1/32 dev lo").CombinedOutput()
 	require.NoError(t, err, "%s", out)
+}
+
+// AllowSudo writes the manual's rule for a helper, and that helper's settings. It is for a test of WithLogins.
+func AllowSudo(t *testing.T, helper string, settings ...string) {
+	Need(t, "sudo")
+	require.NotEmpty(t, os.Getenv(insideVariable), "it would change the machine's own /etc")
+	rule := fmt.Sprintf("%s ALL=(%%starling-users,!root) NOPASSWD: %s \"\"\n", Executor().Name, helper)
+	require.NoError(t, os.WriteFile("/etc/sudoers.d/starling", []byte(rule), 0o440))
+	require.NoError(t, os.MkdirAll("/etc/starling", 0o755))
+	require.NoError(t, os.WriteFile("/etc/starling/as-user.conf", []byte(strings.Join(settings, "\n")), 0o644))
 }
