@@ -91,13 +91,6 @@ func (s *loginSite) runs(t *testing.T, user, flags, script string) string {
 	return strings.Join(strings.Fields(string(printed)), " ")
 }
 
-// refuses returns what a user's command says that fails, in one line.
-func (s *loginSite) refuses(t *testing.T, user, line string) string {
-	said, err := s.as(user, strings.Fields(line)...).CombinedOutput()
-	assert.Error(t, err, "%s", said)
-	return strings.Join(strings.Fields(string(said)), " ")
-}
-
 // awaitNo waits for the executor's reason, since an offer doesn't wait long for a busy one.
 func (s *loginSite) awaitNo(t *testing.T, user, flags, reason string) {
 	assert.EventuallyWithT(t, func(t *assert.CollectT) {
