@@ -22,6 +22,7 @@ type helpers struct {
 	mu       sync.Mutex
 	current  map[string]*helper // by login
 	refusals map[string]*loginRefusal
+	isClosed bool
 }
 
 func newHelpers(o *Options) *helpers {
@@ -81,8 +82,12 @@ func (all *helpers) acquire(login string) (*helper, error) {
 			return nil, fmt.Errorf("start the helper of the login %s: %w", login, err)
 		}
 	}
-	all.current[login].exchanges++
-	return all.current[login], nil
+	h := all.current[login]
+	h.exchanges++
+	if all.isClosed { // nobody would retire it
+		delete(all.current, login)
+	}
+	return h, nil
 }
 
 func (all *helpers) start(login string) error {
@@ -133,13 +138,21 @@ func (h *helper) closeIfIdle() {
 	}
 }
 
-// close ends all helpers.
+// close ends all helpers, and waits for those that their users haven't stopped.
 func (all *helpers) close() {
 	all.mu.Lock()
+	all.isClosed = true
 	current := maps.Clone(all.current)
 	all.mu.Unlock()
+	deadline := time.Now().Add(exitTimeout)
 	for _, h := range current {
 		h.retire()
+	}
+	for _, h := range current {
+		select {
+		case <-h.ended:
+		case <-time.After(time.Until(deadline)):
+		}
 	}
 }
 
