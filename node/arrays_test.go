@@ -393,14 +393,18 @@ func TestACancelReachesANodeThatWasAway(t *testing.T) {
 	})
 }
 
-// A run that is accepted in the instant in which its array is cancelled is cancelled, too.
+// Runs that are being asked for when their array is cancelled are not accepted.
 func TestNoRunOutlivesTheCancelOfItsArray(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		f := newField(t, []identity.NodeName{"a", "b"})
 		a := f.worlds["a"]
+		var asked atomic.Int64
 		f.set(func() {
-			f.slow["b"] = 2 * time.Second
+			f.slow["b"] = 1500 * time.Millisecond                          // after a timeout, b wouldn't be waited for again
 			f.lie("b", func(w http.ResponseWriter, r *http.Request) bool { // it has no room
+				if strings.HasSuffix(r.URL.Path, "/requests") {
+					asked.Add(1)
+				}
 				w.WriteHeader(http.StatusInternalServerError)
 				return true
 			})
@@ -412,10 +416,9 @@ func TestNoRunOutlivesTheCancelOfItsArray(t *testing.T) {
 		require.NoError(t, err)
 		time.Sleep(time.Minute)
 		runs := a.runsOf(alice, s)
-		assert.Greater(t, len(runs), 1)
-		for _, run := range runs {
-			assert.Equal(t, ivoa.SessionCancelled, run.Phase)
-		}
+		assert.Greater(t, asked.Load(), int64(2), "more than the array and its first run were asked for")
+		require.Len(t, runs, 1)
+		assert.Equal(t, ivoa.SessionCancelled, runs[0].Phase)
 	})
 }
 
