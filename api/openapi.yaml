@@ -172,6 +172,7 @@ paths:
                         name: {type: string}
                         proposal: {type: string, description: "Whose home it is."}
                         readOnly: {type: boolean}
+                        asUser: {type: boolean, description: "Only jobs at that site can use it, under their users' logins. Any other request gets a 403 with the field asUser."}
                         usedBytes: {type: integer}
                         quotaBytes: {type: integer}
                         counting: {type: boolean, description: "The first count of the home hasn't ended, so it may have more than usedBytes."}

@@ -8,12 +8,18 @@ import (
 	"starling/node/engine"
 )
 
-// loginWarnings say where the node and its executors disagree on whose logins jobs have.
+// loginWarnings say where the node and its executors disagree on whose logins jobs have, and on the stores of those.
 func (b *Broker) loginWarnings(tx *engine.Tx) (list []string) {
 	for _, e := range b.booking.Executors(tx) {
 		name := text.Line(e.Registration.Name, maxTrouble)
 		switch {
-		case !e.Alive(tx.Now()) || e.NeedsLogins() == (b.site.LocalUsers != nil):
+		case !e.Alive(tx.Now()):
+		case e.NeedsLogins() == (b.site.LocalUsers != nil):
+			for _, s := range b.site.Stores {
+				if s.AsUser && !(slices.Contains(e.Registration.InPlace, s.Directory) && (s.ReadOnly || slices.Contains(e.Registration.Live, s.Directory))) {
+					list = append(list, fmt.Sprintf("executor %s lacks the store %s: add the same entry of stores to its configuration", name, s.Name))
+				}
+			}
 		case b.site.Owner != nil && e.Registration.Shared != nil: // it may be there only to serve the node its shared directory
 		case e.NeedsLogins():
 			list = append(list, fmt.Sprintf("executor %s gets no jobs: it runs them under their users' logins, and the node has no localUsers", name))

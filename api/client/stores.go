@@ -22,6 +22,7 @@ type StoreList struct {
 		Name       string `json:"name"`
 		Proposal   string `json:"proposal,omitempty"`
 		ReadOnly   bool   `json:"readOnly,omitempty"`
+		AsUser     bool   `json:"asUser,omitempty"` // only jobs can use it
 		UsedBytes  int64  `json:"usedBytes,omitempty"`
 		QuotaBytes int64  `json:"quotaBytes,omitempty"`
 		Counting   bool   `json:"counting,omitempty"` // it may have more than UsedBytes
@@ -102,6 +103,12 @@ func (c *Client) Stat(ctx context.Context, at ivoa.Stored) (f StoredFile, err er
 func NoSuchFile(err error) bool {
 	var p *Problem
 	return errors.As(err, &p) && p.Status == http.StatusNotFound && p.Field == "path"
+}
+
+// IsOnlyForJobs reports whether a node has refused to open a store that only jobs can use, under their users' logins.
+func IsOnlyForJobs(err error) bool {
+	p, is := errors.AsType[*Problem](err)
+	return is && p.Field == wire.FieldAsUser
 }
 
 // explainOld turns the 404 of a node without these routes into advice.

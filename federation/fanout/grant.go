@@ -73,6 +73,8 @@ type Finding struct {
 	Exists bool `json:"exists,omitzero"`
 	// IsDirectory says that a file which is Absent is a directory, and can be read as that. Older nodes never say so.
 	IsDirectory bool `json:"isDirectory,omitzero"`
+	// AsUser says that only a job at the store's own site can use the place. An input is then Refused too, for older nodes.
+	AsUser bool `json:"asUser,omitzero"`
 	// Stamp changes with the names, sizes and times of an input's files. Older nodes give none.
 	Stamp string `json:"stamp,omitzero"`
 	// Mounts is how many it takes to read it in place, at its own node; 0: it is copied.

@@ -34,6 +34,7 @@ func (k checker) stores(c *Config) {
 			k.want(filepath.IsAbs(s.Directory) && filepath.Clean(s.Directory) != "/", key+".directory", "%q is no directory's absolute path, as /data/shared is", s.Directory)
 		}
 		k.want(s.URL == "" || elementURL(s.URL) || fileURL(s.URL) || bucketURL.MatchString(s.URL), key+".url", "%q is no URL below which files lie, as file:///data/shared is", s.URL)
+		k.asUserStore(c, key, s)
 		k.want(!s.Mount || !s.ReadOnly, key+".mount", "is for writing, and the store is read-only")
 		k.want(!s.Removable || !s.ReadOnly, key+".removable", "can't be set for a store that is read-only")
 	}

@@ -87,3 +87,14 @@ func exposesLogins(dir, userDirectory string) bool {
 	}
 	return true
 }
+
+func (k checker) asUserStore(c *Config, key string, s Store) {
+	if !s.AsUser {
+		return
+	}
+	userDirectory := c.Executor.Slurm.UserDirectory
+	k.want(c.LocalUsers.IsSet() || userDirectory != "", key+".asUser", "needs localUsers at a node, or executor.slurm.userDirectory at an executor")
+	k.want(s.S3 == Bucket{}, key+".asUser", "is for directories: a bucket can't be mounted")
+	k.want(!s.Mount && !s.InPlace && !s.Removable, key+".asUser", "goes without mount, inPlace and removable: the rights of each login decide. Remove those keys")
+	k.want(userDirectory == "" || s.Directory == "" || !exposesLogins(s.Directory, userDirectory), key+".directory", "%s %s", s.Directory, exposure)
+}

@@ -1,6 +1,9 @@
 package config
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Store is a place of the site where users' files lie by name.
 type Store struct {
@@ -26,6 +29,9 @@ type Store struct {
 	// Whether sessions read its files in place, without a copy. All machines that run
 	// sessions must have the directory.
 	InPlace bool `key:"inPlace" optional:"yes"`
+	// Whether only jobs use it, in place and with the rights of their users' logins (localUsers).
+	// The node never opens it. The executor's configuration needs the same entry.
+	AsUser bool `key:"asUser" optional:"yes"`
 }
 
 // Bucket is a bucket of an S3 service.
@@ -70,4 +76,22 @@ func (s Store) Prefix() string {
 		return strings.TrimRight("s3://"+s.S3.Bucket+"/"+s.S3.Prefix, "/") + "/"
 	}
 	return "file://" + strings.TrimRight(s.Directory, "/") + "/"
+}
+
+// AsUserStores are those that the node never opens.
+func (c *Config) AsUserStores() []Store {
+	return slices.DeleteFunc(slices.Clone(c.Stores), func(s Store) bool { return !s.AsUser })
+}
+
+// Writable leaves out the stores that are read-only.
+func Writable(stores []Store) []Store {
+	return slices.DeleteFunc(slices.Clone(stores), func(s Store) bool { return s.ReadOnly })
+}
+
+// Directories lists those of stores.
+func Directories(stores []Store) (all []string) {
+	for _, s := range stores {
+		all = append(all, s.Directory)
+	}
+	return all
 }

@@ -43,7 +43,7 @@ func (c *Config) Warnings() (all []string) {
 // Contains reports whether a directory, given by its absolute path, can be reached through the store. It compares
 // the directories themselves if they exist, since links give them other names.
 func (s Store) Contains(dir string) bool {
-	if s.Directory == "" || dir == "" {
+	if s.Directory == "" || dir == "" || s.AsUser { // no login may enter the node's directories
 		return false
 	}
 	top, topErr := os.Stat(s.Directory)

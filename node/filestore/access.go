@@ -101,6 +101,8 @@ func (svc *Service) open(caller identity.Caller, at ivoa.Stored, want Access, se
 			"ask its operator to move that directory out of the store", n.Name, svc.node.Name)
 	case want != ToRead && n.ReadOnly:
 		return nil, problem.New(problem.CodeForbidden, "store %s of node %s is read-only", n.Name, svc.node.Name)
+	case n.AsUser:
+		return nil, ErrAsUser(at)
 	case want == ToMount && !n.Mount:
 		return nil, problem.New(problem.CodeForbidden, "store %s of node %s can't be mounted", n.Name, svc.node.Name)
 	case want == ToRemove && !n.Removable && !n.Mount: // a job that mounts it can remove files anyway

@@ -75,6 +75,10 @@ func (svc *Service) Check(ctx context.Context, caller identity.Caller, r fanout.
 	measuring.SetLimit(parallelChecks)
 	for i, p := range r.Places {
 		s, err := svc.openPlace(caller, p)
+		if isAsUser(err) {
+			a.Findings[i] = findAsUser(p)
+			continue
+		}
 		if d, is := s.(directory); is && err == nil && r.Measure && !r.Accepted && p.Use != fanout.Read {
 			if full := d.admit(ctx); isPermanent(full) {
 				err = full

@@ -19,6 +19,9 @@ import (
 // owners. It is made if it is missing, unless it was there when the session was submitted.
 func (svc *Service) Mount(ctx context.Context, session *store.Session, at ivoa.Stored) (despatch.Live, error) {
 	s, err := svc.OpenFor(session, at, ToMount)
+	if isAsUser(err) {
+		return despatch.Live{Location: at.Location().Unredacted(), Root: svc.configured(at.Store).Directory, Path: at.Path}, nil
+	}
 	if err != nil {
 		return despatch.Live{}, err
 	}

@@ -15,6 +15,8 @@ type Summary struct {
 	Name     string `json:"name"`
 	Proposal string `json:"proposal,omitempty"` // whose home it is
 	ReadOnly bool   `json:"readOnly,omitzero"`
+	// AsUser says that only jobs can use it.
+	AsUser bool `json:"asUser,omitzero"`
 	// UsedBytes and QuotaBytes are those of a home.
 	UsedBytes  int64 `json:"usedBytes,omitzero"`
 	QuotaBytes int64 `json:"quotaBytes,omitzero"`
@@ -45,7 +47,7 @@ func (svc *Service) Overview(caller identity.Caller) ([]Summary, error) {
 	}
 	for _, n := range svc.named {
 		if svc.serves(caller, n.Name) {
-			list = append(list, Summary{Name: n.Name, ReadOnly: n.ReadOnly})
+			list = append(list, Summary{Name: n.Name, ReadOnly: n.ReadOnly, AsUser: n.AsUser})
 		}
 	}
 	return list, nil

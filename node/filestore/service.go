@@ -46,7 +46,7 @@ type Service struct {
 type named struct {
 	config.Store
 	serves policy.Serves
-	Place  Store
+	Place  Store  // nil with AsUser
 	prefix string // of its URLs, as clients know them; with a slash at its end
 	// exposesNode says that it contains the node's data directory.
 	exposesNode bool
@@ -82,6 +82,9 @@ func New(node *site.Node, trail *audit.Service) (*Service, error) {
 
 // storeOf makes a store of its configuration.
 func storeOf(c config.Store, proxy outbound.Proxy) (Store, error) {
+	if c.AsUser {
+		return nil, nil
+	}
 	if c.S3.Bucket != "" {
 		return openBucket(c, proxy) // the node starts also while the service is away
 	}

@@ -67,9 +67,6 @@ func openSlurm(c config.Config, area string, log *slog.Logger) (batch.Options, d
 	}
 	programs := processOptions(c, log)
 	kinds := []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindDataToken, despatch.KindChecksums}
-	if o.AsUser != nil {
-		kinds = append(kinds, despatch.KindLogin)
-	}
 	if s.Containers != "" {
 		programs.Containers, programs.ImageDirectories = rootless.Runtime(s.Containers), s.ImageDirectories
 		kinds = append(kinds, programs.Containers.Kinds()...)
@@ -92,6 +89,10 @@ func openSlurm(c config.Config, area string, log *slog.Logger) (batch.Options, d
 		MountsByName: s.Containers != "",
 
 		ImageDirectories: s.ImageDirectories,
+	}
+	if o.AsUser != nil {
+		registration.Kinds = append(registration.Kinds, despatch.KindLogin)
+		registration.InPlace, registration.Live = o.AsUser.Readable, o.AsUser.Writable
 	}
 	if len(programs.Networks) > 0 {
 		registerPorts(&registration, programs.Networks, s.Jupyter, c)
@@ -134,7 +135,10 @@ func prepareLogins(o *slurm.Options, c config.Config) error {
 		return err
 	}
 	helper := filepath.Join(filepath.Dir(self), "..", "libexec", "starling-as-user")
-	o.AsUser = &slurm.AsUser{Directory: c.Executor.Slurm.UserDirectory, Launcher: slurm.Sudo(helper)}
+	o.AsUser = &slurm.AsUser{
+		Directory: c.Executor.Slurm.UserDirectory, Launcher: slurm.Sudo(helper),
+		Readable: config.Directories(c.AsUserStores()), Writable: config.Directories(config.Writable(c.AsUserStores())),
+	}
 	o.Root = cmp.Or(o.Root, filepath.Join(c.Data, "slurm"))
 	if err := os.Mkdir(o.Root, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("executor.slurm.directory: %w", err)

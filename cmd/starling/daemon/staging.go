@@ -54,7 +54,7 @@ func whyCopied(dir, backend string, r despatch.Registration, c config.Config) st
 
 // directories are those whose data are to be read in place.
 func directories(c config.Config) (d transfer.Directories) {
-	d.Shared = c.Shared.Directory
+	d.Shared, d.AsUser = c.Shared.Directory, config.Directories(c.AsUserStores())
 	for _, e := range c.StorageElements {
 		if e.Directory != "" {
 			d.Elements = append(d.Elements, e.Directory)

@@ -248,6 +248,9 @@ func listStores(ctx context.Context, a *cli.App, args []string) error {
 		if s.ReadOnly {
 			access = "read"
 		}
+		if s.AsUser {
+			access += " in jobs"
+		}
 		if s.QuotaBytes > 0 {
 			used, quota = display.Size(s.UsedBytes), display.Size(s.QuotaBytes)
 		}

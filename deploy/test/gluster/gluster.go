@@ -31,9 +31,13 @@ volume posix
   option reserve 0
   option health-check-interval 0
 end-volume
+volume rights
+  type features/access-control
+  subvolumes posix
+end-volume
 volume locks
   type features/locks
-  subvolumes posix
+  subvolumes {below locks}
 end-volume
 volume brick
   type performance/io-threads
@@ -46,6 +50,7 @@ volume server
   option transport.socket.listen-port {port}
   option auth.addr.brick.allow 127.0.0.1
   option auth-path brick
+  option root-squash {squash}
   subvolumes brick
 end-volume
 `
@@ -83,12 +88,21 @@ type Volume struct {
 
 // Start starts a server whose files are in memory.
 func Start(t *testing.T, mountPoint string) *Volume {
+	return start(t, mountPoint, "{squash}", "off", "{below locks}", "posix")
+}
+
+// StartSquashed starts one at which root is nobody, as with NFS's root_squash.
+func StartSquashed(t *testing.T, mountPoint string) *Volume {
+	return start(t, mountPoint, "{squash}", "on", "{below locks}", "rights")
+}
+
+func start(t *testing.T, mountPoint string, settings ...string) *Volume {
 	v := &Volume{MountPoint: mountPoint, t: t, dir: t.TempDir()}
 	address, release, err := launch.Reserve()
 	require.NoError(t, err)
 	t.Cleanup(release)
 	_, port, _ := net.SplitHostPort(address)
-	fill := strings.NewReplacer("{brick}", v.path("brick"), "{port}", port).Replace
+	fill := strings.NewReplacer(append(settings, "{brick}", v.path("brick"), "{port}", port)...).Replace
 	require.NoError(t, os.WriteFile(v.path("server.vol"), []byte(fill(serverVolume)), 0o600))
 	require.NoError(t, os.WriteFile(v.path("client.vol"), []byte(fill(clientVolume)), 0o600))
 
@@ -125,7 +139,8 @@ func (v *Volume) await(p *launch.Process, isReady func() bool) {
 // A Machine has a client of its own, with its own caches.
 type Machine struct {
 	volume  *Volume
-	holder  *launch.Process // of the namespace
+	pid     int // of a process in its namespace
+	log     string
 	caching time.Duration
 }
 
@@ -133,6 +148,13 @@ type Machine struct {
 func (v *Volume) AddMachine(caching time.Duration) *Machine {
 	m := v.newMachine()
 	m.caching = caching
+	m.Mount()
+	return m
+}
+
+// MountHere mounts the volume in the test's namespace, which must be its own.
+func (v *Volume) MountHere() *Machine {
+	m := &Machine{volume: v, pid: os.Getpid(), log: v.path("here.log")}
 	m.Mount()
 	return m
 }
@@ -146,7 +168,7 @@ func (v *Volume) newMachine() *Machine {
 	require.NoError(v.t, holder.Start())
 	v.t.Cleanup(holder.Kill)
 	v.await(holder, func() bool { return holder.Said() != "" })
-	return &Machine{volume: v, holder: holder}
+	return &Machine{volume: v, pid: holder.Pid(), log: holder.Log}
 }
 
 // Mount starts a new client.
@@ -163,7 +185,7 @@ func (m *Machine) Unmount() { m.Run("umount", "--lazy", m.volume.MountPoint) }
 
 // Command returns the command that runs another on the machine.
 func (m *Machine) Command(command ...string) []string {
-	return slices.Concat([]string{"nsenter", "--mount", fmt.Sprint("--target=", m.holder.Pid())}, command)
+	return slices.Concat([]string{"nsenter", "--mount", fmt.Sprint("--target=", m.pid)}, command)
 }
 
 // Run runs a command that must succeed.
@@ -185,7 +207,7 @@ func (m *Machine) Host(p *launch.Process) {
 // start runs the server or a client ahead of other programs. A real server has its own processors, and a real client is in
 // the kernel. Here each call would otherwise wait for a processor several times, and under load a small file takes a second.
 func (m *Machine) start(command ...string) *launch.Process {
-	p := &launch.Process{Program: "nice", Arguments: append([]string{"--adjustment=-12"}, m.Command(command...)...), Log: m.holder.Log}
+	p := &launch.Process{Program: "nice", Arguments: append([]string{"--adjustment=-12"}, m.Command(command...)...), Log: m.log}
 	require.NoError(m.volume.t, p.Start())
 	m.volume.t.Cleanup(p.Kill)
 	return p

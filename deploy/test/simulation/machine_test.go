@@ -17,6 +17,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/backoff"
+	"starling/node/config"
 	"starling/node/data/shared"
 	"starling/node/data/transfer"
 	"starling/node/executor"
@@ -46,7 +47,7 @@ const lingerTime = 10 * time.Second
 
 func newMachine(s *site, p *process, name, dir string, client *despatch.Client) *machine {
 	m, common := &machine{site: s, process: p, name: name}, s.config.Shared.Directory
-	o := work.Options{Root: dir, Home: true, Stager: transfer.New(transfer.Options{Node: client.Fetch, Directories: transfer.Directories{Shared: common}}), Logger: s.f.logger(p)}
+	o := work.Options{Root: dir, Home: true, Stager: transfer.New(transfer.Options{Node: client.Fetch, Directories: transfer.Directories{Shared: common, AsUser: config.Directories(s.config.AsUserStores())}}), Logger: s.f.logger(p)}
 	o.Python = work.Python{Abilities: installer.Abilities{Version: "sim", NoUV: "it has none"}, Channels: []string{"conda-forge"}, Space: int64(s.config.Executor.Python.Space)}
 	var err error
 	if common != "" {
@@ -78,6 +79,10 @@ func (m *machine) registration(addr netip.Addr) despatch.Registration {
 	}
 	if m.site.config.LocalUsers.IsSet() {
 		r.Kinds = append(r.Kinds, despatch.KindLogin)
+	}
+	if stores := m.site.config.AsUserStores(); len(stores) > 0 { // as the real executor for logins, it mounts nothing else
+		r.Kinds = slices.DeleteFunc(r.Kinds, func(kind string) bool { return kind == despatch.KindLive })
+		r.InPlace, r.Live = config.Directories(stores), config.Directories(config.Writable(stores))
 	}
 	if m.Python.Space > 0 {
 		m.Python.Register(&r, nil)

@@ -50,14 +50,16 @@ func startWithLogins(t *testing.T) *loginSite {
 	program := s.path("bin/starling")
 	require.NoError(t, launch.Build(t.Context(), program))
 	require.NoError(t, os.WriteFile(s.path("users.map"), []byte(usersMap), 0o644))
-	s.node, err = launch.NewNode(program, "jodrell", filepath.Join(t.TempDir(), "node"), "--executors", "", "--set", "localUsers.map="+s.path("users.map"))
+	require.NoError(t, os.WriteFile(s.path("stores.yaml"), []byte(strings.ReplaceAll(stores, "{dir}", dir)), 0o644))
+	s.node, err = launch.NewNode(program, "jodrell", filepath.Join(t.TempDir(), "node"),
+		"--config", s.path("stores.yaml"), "--executors", "", "--set", "localUsers.map="+s.path("users.map"))
 	require.NoError(t, err)
 	uid := uint32(slurmtest.Executor().UID)
 	s.executor = &launch.Process{
 		Program: program, Log: s.path("executor.log"), User: &syscall.Credential{Uid: uid, Gid: uid}, Dir: dir,
 		Env: []string{"HOME=" + s.path("executor"), "XDG_CONFIG_HOME=", "XDG_CACHE_HOME=", "XDG_STATE_HOME=", "PATH=/usr/bin:/bin"},
 		Arguments: []string{
-			"executor", "--node", s.node.URL, "--backend", "slurm", "--name", "cluster", "--data", s.path("executor"), "--lease", "10m",
+			"executor", "--node", s.node.URL, "--backend", "slurm", "--name", "cluster", "--data", s.path("executor"), "--lease", "10m", "--config", s.path("stores.yaml"),
 			"--set", "executor.slurm.userDirectory=" + s.path("scratch/{login}/.starling"), "--set", "executor.slurm.config=" + s.Config,
 			"--set", "executor.slurm.callsPerMinute=6000", "--set", "executor.slurm.arguments=--nice=1",
 		},
@@ -107,6 +109,7 @@ func TestJobsUnderTheirUsersLogins(t *testing.T) {
 		require.True(t, t.Run("Promise27HealthNamesEachStepThatIsLeftOut", s.setUp))
 		t.Run("Promise8AJobIsItsUsersOwn", s.testOwnJob)
 		t.Run("Promise9ALoginThatCannotRunAJobGetsAReason", s.testRefusals)
+		t.Run("Promise22AJobUsesTheCentresFilesInPlace", s.testStores)
 		t.Run("TheSudoRuleAllowsNothingElse", s.testRule)
 		t.Run("Promise2AnExecutorThatIsKilledLosesNothing", s.testKills)
 	})

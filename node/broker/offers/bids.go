@@ -112,7 +112,7 @@ func FirstError(messages []ivoa.Message) string {
 // prepareForOthers encodes the request for the peers and brokers that are to be asked, and for the record's custody.
 func (q *Inquiry) prepareForOthers(caller identity.Caller, req *ivoa.ExecutionRequest, in inputs) error {
 	svc := q.svc
-	q.keeper, q.custody = svc.keeperOf(req), store.Custody{Kept: svc.KeepsSessions(), Auto: q.Purpose != ToChoose}
+	q.keeper, q.custody = in.keeper, store.Custody{Kept: svc.KeepsSessions(), Auto: q.Purpose != ToChoose}
 	asksPeers, asksBrokers := svc.AsksOthers(caller) && !in.onlyHere, svc.asksBrokers(caller, q.Asking)
 	if !asksPeers && !asksBrokers && !q.custody.Kept {
 		return nil

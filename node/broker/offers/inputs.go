@@ -21,6 +21,8 @@ type inputs struct {
 	untold  []ivoa.Message
 	// onlyHere says that no other site could get access to a store later.
 	onlyHere bool
+	// keeper is the node whose storage the job uses in place; zero: none.
+	keeper identity.Tag
 }
 
 // objection is a reason for a NO, with its cause.
@@ -49,6 +51,8 @@ func (q *Inquiry) findInputs(ctx context.Context, caller identity.Caller, req *i
 		in.stores.requireGrants()
 	}
 	in.missing = svc.applyToInputs(caller, req, in.stores)
+	in.keeper = svc.keeperOf(req)
+	in.missing = append(in.missing, svc.keepToAsUserStores(&in)...)
 	if steps := workflow.StepData(req); len(steps.Data) > 0 && q.Purpose != ToPlace {
 		in.missing = append(in.missing, svc.applyToInputs(caller, steps, svc.lookUp(ctx, caller, steps, Asking{}))...)
 	}

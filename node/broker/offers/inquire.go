@@ -57,6 +57,7 @@ type Inquiry struct {
 	notifications request.NotifyPlan
 	storeAccess   store.StoreAccess
 	needs         store.Needs
+	asUserStores  []ivoa.Stored
 
 	plain      []byte       // the request as JSON, as it came; nil: no other node is asked
 	keeper     identity.Tag // of the node with the storage that is to be used again; zero: none
@@ -145,6 +146,7 @@ func (q *Inquiry) parse(ctx context.Context, caller identity.Caller, req *ivoa.E
 		}
 	}
 	q.keepAccess(caller, in.stores)
+	q.asUserStores = in.stores.asUserStores()
 	q.needs = in.stores.needsOf(req)
 	if !caller.Run.IsZero() {
 		q.Part.Of, q.Part.During = caller.Run.Session, caller.Run.Attempt

@@ -190,6 +190,9 @@ func (svc *Service) checkNode(ctx context.Context, caller identity.Caller, node 
 		switch {
 		case err == nil:
 			f := answer.Findings[i]
+			if f.AsUser { // the job is kept to that site instead
+				f.Refused, f.Reason = false, ""
+			}
 			findings = append(findings, finding{Finding: f, objects: f.Refused || f.Absent || f.Reason != "" && node == svc.Name, mayPass: true})
 		case fanout.NeedsToken(err) && svc.Enabled(feature.Grants): // nor would the job get a grant later
 			findings = append(findings, finding{Finding: fanout.Finding{Reason: fmt.Sprintf("%s gives the job no access to its store %s: %v", node, p.At().Store, err)}, objects: true})

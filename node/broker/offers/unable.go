@@ -113,6 +113,10 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 	locations, isImage := request.IsImage(need)
 	files, isFile := request.NeededImageFiles(need)
 	switch {
+	case q.svc.LocalUsers != nil && isAsUserNeed(q.svc.Stores, need):
+		return no("has no executor that has the job's store; tell its operator")
+	case q.svc.LocalUsers != nil && strings.HasPrefix(need, despatch.KindLive):
+		return no("{why}", "why", q.svc.whyNotLive())
 	case strings.HasPrefix(need, despatch.KindLive):
 		return no("has no executor that runs {program} in a directory of its homes or stores (shared.directory): upload a local --workdir, or use another site")
 	case strings.HasPrefix(need, request.EngineNeed("")):

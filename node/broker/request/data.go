@@ -172,6 +172,7 @@ func (r *reader) fetch() {
 		default:
 			r.stageSingle(d, r.Transfer.Fetches[i], copies[i][0])
 		}
+		r.requireMount(i, d, inPlace[i])
 		noteInPlace(&r.Staging[i], inPlace[i])
 		r.checkLimits(i, d, inPlace[i])
 	}

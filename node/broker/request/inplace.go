@@ -38,7 +38,7 @@ func DirectoriesOf(n *site.Node) Directories {
 // Find returns where the file or directory of a location lies; nil if not on the site's file system.
 func (d Directories) Find(location ivoa.Location) *despatch.InPlace {
 	if at, stored := location.Stored(); stored {
-		i := slices.IndexFunc(d.Stores, func(s config.Store) bool { return s.Name == at.Store && s.InPlace })
+		i := slices.IndexFunc(d.Stores, func(s config.Store) bool { return s.Name == at.Store && (s.InPlace || s.AsUser) })
 		if i < 0 || identity.NodeName(at.Node).Tag() != d.Node {
 			return nil
 		}

@@ -51,7 +51,11 @@ func (r *reader) localFiles(at string, local *ivoa.LocalFiles, isTask bool) {
 	if local == nil {
 		return
 	}
-	if _, found := DirectoryAtSite(r.Request, local.Site); !found || isTask {
+	dir, found := DirectoryAtSite(r.Request, local.Site)
+	if _, isClosed := r.directories.asUserStore(dir); isClosed {
+		r.object(ivoa.MessageNotSupported, "nobody can tell before the job starts whether the store {store} has the files that you upload: add --script-only, or send them with --data", "store", dir.Store)
+	}
+	if !found || isTask {
 		r.wrong(at+"/localFiles/site", errors.New("it must be inside a store directory that is mounted READWRITE, "+
 			"and it isn't allowed in a task"))
 	}

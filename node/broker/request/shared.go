@@ -51,14 +51,14 @@ func (r *reader) needDescriptors() {
 
 // needLive notes that the executor must mount a store's directory.
 func (r *reader) needLive(store string) {
-	dir := r.directories.Shared
+	dir, isNamed := r.directories.Shared, r.directories.Shared != ""
 	for _, s := range r.directories.Stores {
 		if s.Name == store {
-			dir = s.Directory
+			dir, isNamed = s.Directory, isNamed || s.AsUser
 		}
 	}
 	need := despatch.KindLive
-	if r.directories.Shared != "" && dir != "" {
+	if isNamed && dir != "" {
 		need += LocatedAt + dir
 	}
 	r.DataKinds = AddOnce(r.DataKinds, need)

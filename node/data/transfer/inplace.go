@@ -16,6 +16,8 @@ type Directories struct {
 	Elements []string
 	// Stores are those in which users' files lie. No link leads out of one.
 	Stores []string
+	// AsUser are those of stores that only the users' own logins may open.
+	AsUser []string
 	// Shared is the site's shared directory; "": this executor doesn't have it.
 	Shared string
 }

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"starling/api/despatch"
@@ -54,6 +55,8 @@ type errand struct {
 	Processes      uint64            `json:"processes"`
 	Unbooked       int64             `json:"unbooked"`
 	Walltime       float64           `json:"walltimeSeconds"` // 0: for ever
+	// IsCopy says that the directory is its user's own copy of the attempt's.
+	IsCopy bool `json:"isCopy,omitzero"`
 	// Seat is set if the session has several machines.
 	Seat *seat `json:"seat,omitempty"`
 }
@@ -93,7 +96,7 @@ func Prepare(a *work.Attempt, r *despatch.Run, walltime time.Duration, o Options
 	return work.Failure(executor.CodeInternal, true, writeErrands(a, errand{
 		Action: a.State.Action, Executable: e, Container: container, Ports: ports, Networks: o.Networks, Sandbox: o.Sandbox, Hidden: o.Hidden, UnshareNetwork: o.UnshareNetwork,
 		Grace: executor.GraceOf(a.Despatch, o.Grace).Seconds(), Processes: o.Processes, Unbooked: a.Unbooked, Walltime: walltime.Seconds(), Visible: o.Visible, Environment: o.Environment,
-		FUSE: o.FUSE,
+		FUSE: o.FUSE, IsCopy: o.UserDirectory != "",
 	}, o.Gang))
 }
 
@@ -194,6 +197,13 @@ func (e *errand) run(dir work.Dir, command []string) (*shim.Exit, error) {
 	attempt, err := work.Reopen(dir, e.Action, e.Unbooked)
 	if err != nil {
 		return nil, err
+	}
+	if e.IsCopy {
+		syscall.Umask(0o022) // the program's own, for the directories that are made for it
+		if err := attempt.EnterCopy(); err != nil {
+			return nil, err
+		}
+		defer attempt.LeaveCopy()
 	}
 	attempt.AwaitMounts(context.Background())
 	options := Options{

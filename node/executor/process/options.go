@@ -46,6 +46,8 @@ type Options struct {
 	// GPUs are those of the machine, each for one program at a time. nil: it isn't known which
 	// there are, and who has booked any sees them all.
 	GPUs *gpu.Pool
+	// UserDirectory is for Prepare: the program runs as its user, in a copy of its directory below this one.
+	UserDirectory string
 	// Hidden are paths that sandboxed programs don't see although they lie in
 	// the system, such as the node's own configuration.
 	Hidden []string

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"starling/api/despatch"
 	"starling/node/executor"
 	"starling/node/executor/batch"
 	"starling/node/executor/process"
@@ -57,12 +58,20 @@ func (s *System) accountOf(login string) account {
 
 func (s *System) accountOfJob(job *batch.Job) account { return s.accountOf(job.Despatch.Queue.Login) }
 
+// directoryOf returns where the login of a job has its copies and caches; "" without AsUser.
+func (s *System) directoryOf(d *despatch.Despatch) string {
+	if s.AsUser == nil {
+		return ""
+	}
+	return asuser.DirectoryOf(s.AsUser.Directory, d.Queue.Login)
+}
+
 // CopyOf implements batch.Carrier.
 func (s *System) CopyOf(job *batch.Job) string {
 	if s.AsUser == nil {
 		return ""
 	}
-	return filepath.Join(asuser.DirectoryOf(s.AsUser.Directory, job.Despatch.Queue.Login), job.Name)
+	return filepath.Join(s.directoryOf(job.Despatch), job.Name)
 }
 
 // CopyIn implements batch.Carrier.

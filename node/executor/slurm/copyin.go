@@ -37,8 +37,8 @@ func (a mappedAccount) copyIn(ctx context.Context, job *batch.Job) error {
 	if noted.Copy != copyNone {
 		return nil
 	}
-	if len(job.Mounts.Live())+len(job.State.Placed) > 0 || job.State.Packages != "" {
-		return refuse(executor.CodeUnsupported, "a job that runs under its user's login can't have packages, or files in place")
+	if !a.mayMountAll(job) {
+		return refuse(executor.CodeUnsupported, "the job names a directory that is in none of this executor's stores with asUser, or may only be read")
 	}
 	uid, err := a.checkLogin(ctx, a.login)
 	if errors.Is(err, batch.ErrRefused) {
@@ -62,6 +62,12 @@ func (a mappedAccount) copyIn(ctx context.Context, job *batch.Job) error {
 		noted.InputBytes += e.Size
 	}
 	return a.note(job, noted)
+}
+
+// mayMountAll keeps a node that is in other hands from showing a job all that its login can reach, such as her SSH keys.
+func (a mappedAccount) mayMountAll(job *batch.Job) bool {
+	return !slices.ContainsFunc(job.Mounts.Live(), func(m work.Mount) bool { return !slices.Contains(a.AsUser.Writable, m.Live.Root) }) &&
+		!slices.ContainsFunc(job.State.Placed, func(p work.Placed) bool { return !slices.Contains(a.AsUser.Readable, p.Root) })
 }
 
 // putSpecs hands over what process.Prepare has left. The executor keeps no job spec, since it has the job's secrets.

@@ -5,6 +5,7 @@ package slurm
 import (
 	"encoding/json/v2"
 	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -79,4 +80,18 @@ func testWithoutLogin(c *centre) {
 		assert.Contains(c, done.Failure.Message, "only under their users' logins")
 	}
 	assert.Empty(c, c.helpers)
+}
+
+func testForeignMounts(c *centre) {
+	home, archive := filepath.Join(c.scratch, "ada"), shared(c.T)
+	c.system.AsUser.Readable = []string{archive}
+	for name, root := range map[string]string{"unlisted": home, "read-only": archive} {
+		j := c.run(slurmtest.Ada(), name, "echo begun", func(d *despatch.Despatch) {
+			d.Sequence[0].Run.Volumes = []despatch.Volume{{Path: "/work", Mode: despatch.ReadWrite, Live: &despatch.Live{Root: root}}}
+		})
+		done := <-j.done
+		require.NotNil(c, done.Failure, name)
+		assert.Contains(c, done.Failure.Message, "none of this executor's stores")
+		assert.Empty(c, j.copies())
+	}
 }

@@ -31,6 +31,7 @@ func TestLogins(t *testing.T) {
 			"Promise4AHelperThatIsStoppedMakesNoJobFree":            testStoppedHelper,
 			"Promise8APortIsOnTheJobsOwnMachine":                    testForgedAddress,
 			"TheJobOfAWithdrawnLoginIsEndedAndSaysWhereItsFilesLie": testWithdrawnLogin,
+			"Promise8ANodeCannotShowAJobMoreThanTheListedStores":    testForeignMounts,
 			"Promise8NoJobHasTheAccountThatMayUseSudo":              testWithoutLogin,
 			"Promise14HerCopyComesBackAsSheHasLeftIt":               testChanges,
 		} {

@@ -52,6 +52,8 @@ type AsUser struct {
 	// Directory has the copies of the login that stands for {login}.
 	Directory string
 	Launcher  Launcher
+	// Readable and Writable are the directories from which jobs may have mounts, whatever a node says.
+	Readable, Writable []string
 	// Lifetime is how long one helper gets new requests: 5 minutes. sudo then judges its login again.
 	Lifetime time.Duration
 	// Pause is how long a helper isn't started again after a refusal: 30 s. sudo logs each, and may send mail.

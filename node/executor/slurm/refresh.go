@@ -78,9 +78,14 @@ func (a mappedAccount) mirrorEnd(ctx context.Context, job *batch.Job) error {
 	for rank := 1; err == nil && rank < job.Despatch.Machines() && process.Exit(job.Dir) != nil; rank++ {
 		err = a.mirror(ctx, job, rank, shim.ExitFile, work.StderrFile)
 	}
+	var warnings bytes.Buffer
+	if err == nil {
+		_, err = a.getFile(ctx, asuser.Request{Name: job.Name, File: work.WarningsFile, Bytes: maxControlFile}, &warnings)
+	}
 	if err != nil {
 		return err
 	}
+	job.AddWarningsOf(warnings.Bytes())
 	return a.refresh(ctx, job)
 }
 

@@ -30,7 +30,9 @@ func (s *System) Submit(ctx context.Context, job *batch.Job) error {
 	if err != nil {
 		return err
 	}
-	if failure := process.Prepare(job.Attempt, job.Run, job.Walltime, s.Process); failure != nil {
+	programs := s.Process
+	programs.UserDirectory = s.directoryOf(job.Despatch)
+	if failure := process.Prepare(job.Attempt, job.Run, job.Walltime, programs); failure != nil {
 		return &batch.Refusal{Completion: *failure}
 	}
 	partitions, limit, _ := c.route(to, demandOf(job)) // sbatch has the last word

@@ -30,3 +30,9 @@ func withoutRestore(c *despatch.Checkpoint) *despatch.Checkpoint {
 	own.Restore = nil
 	return &own
 }
+
+// EnterCopy prepares a run in a user's copy, as that user.
+func (a *Attempt) EnterCopy() error { return a.findUsersPlaces() }
+
+// LeaveCopy does after such a run what the executor can't, since it doesn't get those files back.
+func (a *Attempt) LeaveCopy() { a.warnOfLentHome() }

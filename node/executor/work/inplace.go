@@ -45,6 +45,9 @@ func (in *inputs) place(ctx context.Context, s *despatch.Stage, r transfer.Reque
 	if s.InPlace.Parts != nil {
 		return in.placeShared(s.InPlace, r, where)
 	}
+	if slices.Contains(in.Stager.Directories.AsUser, s.InPlace.Root) {
+		return in.placeUnseen(s, r, where)
+	}
 	local, err := in.findLocal(ctx, s, r)
 	if err != nil {
 		return err
@@ -54,18 +57,28 @@ func (in *inputs) place(ctx context.Context, s *despatch.Stage, r transfer.Reque
 	}
 	if !s.Unpack {
 		where = path.Join(where, r.Name)
-		empty, err := os.OpenFile(filepath.Join(r.Dir, r.Name), os.O_CREATE|os.O_RDONLY|syscall.O_NOFOLLOW, 0o444)
-		if err != nil {
-			return reason(err)
+		if err := makeEmptyFile(filepath.Join(r.Dir, r.Name)); err != nil {
+			return err
 		}
-		empty.Close()
 	}
+	return in.addPlaced(Placed{Local: local, At: where})
+}
+
+func makeEmptyFile(name string) error {
+	empty, err := os.OpenFile(name, os.O_CREATE|os.O_RDONLY|syscall.O_NOFOLLOW, 0o444)
+	if err != nil {
+		return reason(err)
+	}
+	return empty.Close()
+}
+
+func (in *inputs) addPlaced(p Placed) error {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if len(in.State.Placed) == despatch.MaxInPlace {
 		return fmt.Errorf("a job can read at most %d files in place", despatch.MaxInPlace)
 	}
-	in.State.Placed = append(in.State.Placed, Placed{Local: local, At: where})
+	in.State.Placed = append(in.State.Placed, p)
 	return nil
 }
 

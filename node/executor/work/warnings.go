@@ -1,12 +1,17 @@
 package work
 
-import "slices"
+import (
+	"encoding/json/v2"
+	"slices"
 
-// warningsFile has the warnings for the completion, which is the same after a restart.
-const warningsFile = "warnings.json"
+	"starling/federation/text"
+)
+
+// WarningsFile has the warnings for the completion, which is the same after a restart.
+const WarningsFile = "warnings.json"
 
 func (a *Attempt) warnings() (all []string) {
-	_ = a.Dir.Read(warningsFile, &all) // most attempts have none
+	_ = a.Dir.Read(WarningsFile, &all) // most attempts have none
 	return all
 }
 
@@ -16,10 +21,22 @@ func (a *Attempt) warn(warnings ...string) {
 	}
 	all := append(a.warnings(), warnings...)
 	slices.Sort(all)
-	if err := a.Dir.Write(warningsFile, slices.Compact(all)); err != nil {
+	if err := a.Dir.Write(WarningsFile, slices.Compact(all)); err != nil {
 		a.Logger.Warn("a warning for a job's user is lost", "session", a.Despatch.Session.UUID, "error", err)
 	}
 }
 
 // Warn adds a warning for the job's user to its completion.
 func (a *Attempt) Warn(warning string) { a.warn(warning) }
+
+// AddWarningsOf adds some of those that a copy has in its WarningsFile, which may say anything.
+func (a *Attempt) AddWarningsOf(file []byte) {
+	const maxWarnings, maxBytes = 10, 500
+	var all []string
+	_ = json.Unmarshal(file, &all) // most copies have none
+	all = all[:min(len(all), maxWarnings)]
+	for i, warning := range all {
+		all[i] = text.Line(warning, maxBytes)
+	}
+	a.warn(all...)
+}

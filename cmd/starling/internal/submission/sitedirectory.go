@@ -158,6 +158,9 @@ func (q *Request) readSiteScript(ctx context.Context, name string) (string, erro
 	}
 	at := q.site.file(name)
 	f, err := q.site.client.Stat(ctx, at)
+	if client.IsOnlyForJobs(err) && q.sbatch != nil {
+		return "", cli.Usage("the #SBATCH lines of %s can't be read in %s, which only jobs can use: give a local copy of the script", name, q.Wish.Site.Name)
+	}
 	refusals := []int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusConflict}
 	if err != nil && !slices.Contains(refusals, statusOf(err)) { // or its #SBATCH lines would be passed over
 		return "", q.site.errLookUp(name, err)
@@ -173,6 +176,11 @@ func (q *Request) readSiteScript(ctx context.Context, name string) (string, erro
 		return text, nil
 	}
 	return "", err
+}
+
+// mayBeSiteScript tells a file of the job's directory from a program on the PATH.
+func mayBeSiteScript(command string) bool {
+	return filepath.IsLocal(command) && (strings.Contains(command, "/") || request.Interpreters[filepath.Ext(command)] != "")
 }
 
 // restartOnlyIfAsked keeps a program from starting again by itself on files that it has half changed.
@@ -204,6 +212,8 @@ func (q *Request) workAtSite(ctx context.Context, a *cli.App) error {
 		q.warn(a, "%s doesn't exist yet: unless an earlier job creates it, this job starts in a new, empty directory", start)
 	case client.NoSuchFile(err):
 		q.warn(a, "%s doesn't exist: the job starts in a new, empty directory", start)
+	case client.IsOnlyForJobs(err) && w.Script == "" && len(w.Command) > 0 && mayBeSiteScript(w.Command[0]):
+		q.warn(a, "only jobs can read %s, so any #SBATCH or #STARLING lines in %s have no effect; give a local copy of the script, or flags", name, w.Command[0])
 	case err == nil && !f.IsDirectory():
 		return cli.Usage("--workdir: %s is no directory", start)
 	case err == nil && f.Link != "":
