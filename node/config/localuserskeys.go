@@ -61,8 +61,7 @@ func (k checker) userDirectory(c *Config) {
 	k.want(!slices.Contains(c.Executors, "slurm"), key, "is for a separate executor, since a node must not use sudo: remove slurm from executors")
 	k.want(c.Executor.Process.Bubblewrap != "never", "executor.process.bubblewrap", "must be always with %s, or a job could change all files of its login", key)
 	k.want(c.Shared.Directory == "", "shared.directory", "can't be used with %s, since no login may enter it: remove it from the executor's configuration", key)
-	k.want(s.Containers == "", "executor.slurm.containers", "can't be used with %s", key)
-	k.want(!s.Python, "executor.slurm.python", "must be false with %s", key)
+	k.want(slices.Contains([]string{"", "apptainer", "singularity"}, s.Containers), "executor.slurm.containers", "must be apptainer or singularity with %s", key)
 	k.want(!s.Workflows, "executor.slurm.workflows", "must be false with %s", key)
 	for _, dir := range slices.Concat(c.Executor.Process.Visible, s.ImageDirectories) {
 		k.want(!exposesLogins(dir, s.UserDirectory), "executor.process.visible", "%s %s", dir, exposure)

@@ -42,19 +42,20 @@ func TestMistakesInLocalUsersAreNamed(t *testing.T) {
 func TestPromise8AnExecutorForLoginsKeepsItsJobsInTheirSandbox(t *testing.T) {
 	const mode = "executor:\n  slurm: {userDirectory: '/scratch/{login}/.starling'}\n"
 	for text, complaint := range map[string]string{
-		mode + "  process: {visible: [/apps, /scratch/software/bin, /home/software]}":      "",
-		mode + "  process: {visible: [/home]}":                                             "leave their sandbox",
-		mode + "  process: {visible: [/var]}":                                              "leave their sandbox",
-		mode + "  process: {visible: [/scratch]}":                                          "leave their sandbox",
-		mode + "  process: {bubblewrap: never}":                                            "must be always",
-		mode + "stores: [{name: project, directory: /project, asUser: true}]":              "",
-		mode + "stores: [{name: scratch, directory: /scratch, asUser: true}]":              "leave their sandbox",
-		mode + "stores: [{name: project, directory: /project, asUser: true, mount: true}]": "goes without mount",
-		"stores: [{name: project, directory: /project, asUser: true}]":                     "needs localUsers",
-		mode + "executors: [slurm]":                                                        "a node must not use sudo",
-		mode + "shared: {directory: /lustre/starling}":                                     "no login may enter it",
-		"executor: {slurm: {userDirectory: /scratch/starling}}":                            "with {login}",
-		"executor: {slurm: {userDirectory: '/{login}', containers: podman}}":               "containers: can't be used",
+		mode + "  process: {visible: [/apps, /scratch/software/bin, /home/software]}":         "",
+		mode + "  process: {visible: [/home]}":                                                "leave their sandbox",
+		mode + "  process: {visible: [/var]}":                                                 "leave their sandbox",
+		mode + "  process: {visible: [/scratch]}":                                             "leave their sandbox",
+		mode + "  process: {bubblewrap: never}":                                               "must be always",
+		mode + "stores: [{name: project, directory: /project, asUser: true}]":                 "",
+		mode + "stores: [{name: scratch, directory: /scratch, asUser: true}]":                 "leave their sandbox",
+		mode + "stores: [{name: project, directory: /project, asUser: true, mount: true}]":    "goes without mount",
+		"stores: [{name: project, directory: /project, asUser: true}]":                        "needs localUsers",
+		mode + "executors: [slurm]":                                                           "a node must not use sudo",
+		mode + "shared: {directory: /lustre/starling}":                                        "no login may enter it",
+		"executor: {slurm: {userDirectory: /scratch/starling}}":                               "with {login}",
+		"executor: {slurm: {userDirectory: '/{login}', containers: podman}}":                  "must be apptainer or singularity",
+		"executor: {slurm: {userDirectory: '/{login}', containers: apptainer, python: true}}": "",
 	} {
 		_, err := load(t, text, nil)
 		if complaint == "" {

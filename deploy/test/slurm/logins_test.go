@@ -47,6 +47,7 @@ func startWithLogins(t *testing.T) *loginSite {
 	}
 	s.makeDirectory("executor", slurmtest.Executor().UID, slurmtest.Executor().UID, 0o700)
 	s.makeDirectory("bin", 0, 0, 0o755)
+	s.makeDirectory("wheels", 0, 0, 0o755)
 	program := s.path("bin/starling")
 	require.NoError(t, launch.Build(t.Context(), program))
 	require.NoError(t, os.WriteFile(s.path("users.map"), []byte(usersMap), 0o644))
@@ -62,6 +63,7 @@ func startWithLogins(t *testing.T) *loginSite {
 			"executor", "--node", s.node.URL, "--backend", "slurm", "--name", "cluster", "--data", s.path("executor"), "--lease", "10m", "--config", s.path("stores.yaml"),
 			"--set", "executor.slurm.userDirectory=" + s.path("scratch/{login}/.starling"), "--set", "executor.slurm.config=" + s.Config,
 			"--set", "executor.slurm.callsPerMinute=6000", "--set", "executor.slurm.arguments=--nice=1",
+			"--set", "executor.slurm.python=true", "--set", "executor.python.index=" + s.path("wheels"), "--set", "executor.python.space=120MiB",
 		},
 	}
 	s.start()
@@ -110,6 +112,7 @@ func TestJobsUnderTheirUsersLogins(t *testing.T) {
 		t.Run("Promise8AJobIsItsUsersOwn", s.testOwnJob)
 		t.Run("Promise9ALoginThatCannotRunAJobGetsAReason", s.testRefusals)
 		t.Run("Promise22AJobUsesTheCentresFilesInPlace", s.testStores)
+		t.Run("EachLoginHasItsOwnPythonEnvironments", s.testEnvironments)
 		t.Run("TheSudoRuleAllowsNothingElse", s.testRule)
 		t.Run("Promise2AnExecutorThatIsKilledLosesNothing", s.testKills)
 	})

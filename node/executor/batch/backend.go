@@ -48,6 +48,9 @@ func New(o Options) (*Backend, error) {
 	if system, is := o.System.(Copier); is {
 		options.Copy = system.Copy
 	}
+	if system, is := o.System.(Carrier); is && system.HasCopies() {
+		options.UseInCache = system.UseInCache
+	}
 	area, err := work.Open(options)
 	if err != nil {
 		return nil, err

@@ -19,6 +19,9 @@ type Carrier interface {
 	System
 	// CopyOf returns the path of a job's copy; "" if it works in its own directory.
 	CopyOf(job *Job) string
+	// HasCopies reports whether its jobs do. UseInCache is then that of work.Options.
+	HasCopies() bool
+	UseInCache(ctx context.Context, a *work.Attempt, environment string) bool
 	// CopyIn is called before a job is submitted.
 	CopyIn(ctx context.Context, job *Job) error
 	// CopyOut is called once the job has ended, or won't be submitted. It brings the changes back durably, and removes the copy.

@@ -34,13 +34,14 @@ type Package struct {
 	despatch.Origin
 }
 
-const maxManifestBytes = 4 << 20
+// ManifestFile has the manifest of its directory, in at most MaxManifestBytes.
+const ManifestFile, MaxManifestBytes = "manifest.json", 4 << 20
 
 // ReadManifest returns an empty manifest for a directory that has none.
 func ReadManifest(dir string) (m Manifest) {
-	if json.Unmarshal(readRegular(filepath.Join(dir, "manifest.json")), &m) != nil {
+	if json.Unmarshal(ReadRegular(filepath.Join(dir, ManifestFile)), &m) != nil {
 		m = Manifest{}
-		for _, line := range strings.Fields(string(readRegular(filepath.Join(dir, "packages.txt")))) { // of a job that release 0.7 has begun
+		for _, line := range strings.Fields(string(ReadRegular(filepath.Join(dir, "packages.txt")))) { // of a job that release 0.7 has begun
 			name, version, _ := strings.Cut(line, "==")
 			m.Packages = append(m.Packages, Package{Name: name, Version: version})
 		}
@@ -51,8 +52,9 @@ func ReadManifest(dir string) (m Manifest) {
 	return m
 }
 
-func readRegular(file string) []byte {
-	if info, err := os.Lstat(file); err != nil || !info.Mode().IsRegular() || info.Size() > maxManifestBytes {
+// ReadRegular returns nil for all but a regular file that is small enough for a manifest.
+func ReadRegular(file string) []byte {
+	if info, err := os.Lstat(file); err != nil || !info.Mode().IsRegular() || info.Size() > MaxManifestBytes {
 		return nil
 	}
 	text, _ := os.ReadFile(file)

@@ -3,6 +3,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,7 +13,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"starling/api/despatch"
@@ -55,8 +55,8 @@ type errand struct {
 	Processes      uint64            `json:"processes"`
 	Unbooked       int64             `json:"unbooked"`
 	Walltime       float64           `json:"walltimeSeconds"` // 0: for ever
-	// IsCopy says that the directory is its user's own copy of the attempt's.
-	IsCopy bool `json:"isCopy,omitzero"`
+	// Caches is set if the directory is its user's own copy of the attempt's.
+	Caches *work.Caches `json:"caches,omitempty"`
 	// Seat is set if the session has several machines.
 	Seat *seat `json:"seat,omitempty"`
 }
@@ -70,7 +70,7 @@ func Prepare(a *work.Attempt, r *despatch.Run, walltime time.Duration, o Options
 		return work.Failure(executor.CodeUnsupported, false, err)
 	}
 	if container != nil {
-		container.Store, container.Directories = filepath.Join(a.Root, work.ImagesDir), o.ImageDirectories
+		container.Store, container.Directories = filepath.Join(cmp.Or(o.UserDirectory, a.Root), work.ImagesDir), o.ImageDirectories
 	}
 	if err := e.take(r.Secrets); err != nil {
 		return work.Failure(executor.CodeStaging, true, err)
@@ -96,7 +96,7 @@ func Prepare(a *work.Attempt, r *despatch.Run, walltime time.Duration, o Options
 	return work.Failure(executor.CodeInternal, true, writeErrands(a, errand{
 		Action: a.State.Action, Executable: e, Container: container, Ports: ports, Networks: o.Networks, Sandbox: o.Sandbox, Hidden: o.Hidden, UnshareNetwork: o.UnshareNetwork,
 		Grace: executor.GraceOf(a.Despatch, o.Grace).Seconds(), Processes: o.Processes, Unbooked: a.Unbooked, Walltime: walltime.Seconds(), Visible: o.Visible, Environment: o.Environment,
-		FUSE: o.FUSE, IsCopy: o.UserDirectory != "",
+		FUSE: o.FUSE, Caches: a.CachesIn(o.UserDirectory),
 	}, o.Gang))
 }
 
@@ -198,13 +198,14 @@ func (e *errand) run(dir work.Dir, command []string) (*shim.Exit, error) {
 	if err != nil {
 		return nil, err
 	}
-	if e.IsCopy {
-		syscall.Umask(0o022) // the program's own, for the directories that are made for it
-		if err := attempt.EnterCopy(); err != nil {
-			return nil, err
-		}
-		defer attempt.LeaveCopy()
+	if e.Caches != nil {
+		return e.runInCopy(attempt, command)
 	}
+	return e.runAttempt(attempt, command)
+}
+
+func (e *errand) runAttempt(attempt *work.Attempt, command []string) (*shim.Exit, error) {
+	dir := attempt.Dir
 	attempt.AwaitMounts(context.Background())
 	options := Options{
 		Shim: command, Sandbox: e.Sandbox, Hidden: e.Hidden, Visible: e.Visible, Environment: e.Environment, UnshareNetwork: e.UnshareNetwork,

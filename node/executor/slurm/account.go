@@ -20,6 +20,7 @@ import (
 	"starling/node/executor/shim"
 	"starling/node/executor/slurm/asuser"
 	"starling/node/executor/slurm/jobscript"
+	"starling/node/executor/work"
 )
 
 // An account is a Unix user under which jobs run. It is the only way to a job's files, and to the commands that need its
@@ -72,6 +73,17 @@ func (s *System) CopyOf(job *batch.Job) string {
 		return ""
 	}
 	return filepath.Join(s.directoryOf(job.Despatch), job.Name)
+}
+
+// HasCopies implements batch.Carrier.
+func (s *System) HasCopies() bool { return s.AsUser != nil }
+
+// UseInCache implements batch.Carrier. Without an answer, the packages are installed again.
+func (s *System) UseInCache(ctx context.Context, a *work.Attempt, environment string) bool {
+	ctx, cancel := context.WithTimeout(ctx, helperTimeout)
+	defer cancel()
+	_, err := mappedAccount{s, a.Despatch.Queue.Login}.call(ctx, asuser.Request{Verb: asuser.Use, File: environment}, nil)
+	return err == nil
 }
 
 // CopyIn implements batch.Carrier.

@@ -55,7 +55,7 @@ func newCentre(t *testing.T, c *slurmtest.Cluster) *centre {
 		o.Process.Gang.Networks, o.Process.Gang.Open = []string{"192.0.2.0/24"}, true
 		o.AsUser = &AsUser{Directory: at.scratch + "/{login}/copies", Pause: 100 * time.Millisecond, Withdrawal: time.Second}
 		o.AsUser.Launcher = launcher(func(login string) *exec.Cmd {
-			cmd := helperOf(t, asuser.Settings{Directory: at.copiesOf(logins[login]), Program: program, Commands: "/usr/bin", Config: c.Config})
+			cmd := helperOf(t, program, asuser.Settings{Directory: at.copiesOf(logins[login]), Program: program, Commands: "/usr/bin", Config: c.Config})
 			if at.refuses.Load() {
 				cmd = exec.Command("sh", "-c", "echo sudo: a password is required >&2; exit 1")
 			}

@@ -119,6 +119,7 @@ esac`)
 			t.Run(string(runtime), func(t *testing.T) { site.testTable(t, runtime); site.testRuntime(t, runtime) })
 		}
 		t.Run("apptainer", func(t *testing.T) { site.testTable(t, rootless.Apptainer) })
+		t.Run("apptainer with two directories", site.testTwoDirectories)
 		t.Run("podman reads in place", func(t *testing.T) { t.Parallel(); testInPlace(t, c, rootless.Podman, images.Repository) })
 		t.Run("podman shares", func(t *testing.T) { t.Parallel(); testShared(t, c, images.Repository) })
 		t.Run("singularity", func(t *testing.T) { t.Parallel(); testSingularity(t, c) })
@@ -136,14 +137,25 @@ type containerSite struct {
 }
 
 // testTable checks promise 12.
-func (site containerSite) testTable(t *testing.T, runtime rootless.Runtime) {
+func (site containerSite) testTable(t *testing.T, runtime rootless.Runtime, changes ...func(*Options)) {
 	executortest.Containers{Images: site.Images, Open: func(t *testing.T) executor.Backend {
 		b := backend(t, open(t, site.cluster, shared(t), func(o *Options) {
 			o.Program, o.Process.Containers = site.programs+"/shim", runtime
+			for _, change := range changes {
+				change(o)
+			}
 		}))
 		t.Cleanup(b.Close)
-		return b
+		return mapped(t, b)
 	}}.Run(t)
+}
+
+func (site containerSite) testTwoDirectories(t *testing.T) {
+	copies := filepath.Join(shared(t), "copies")
+	change := twoDirectories(t, site.cluster, copies)
+	t.Run("all", func(t *testing.T) { site.testTable(t, rootless.Apptainer, change) })
+	cached, _ := filepath.Glob(copies + "/images/*.sif")
+	assert.NotEmpty(t, cached, "each login has its own cache")
 }
 
 func (site containerSite) testRuntime(t *testing.T, runtime rootless.Runtime) {

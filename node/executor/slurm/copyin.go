@@ -72,7 +72,9 @@ func (a mappedAccount) mayMountAll(job *batch.Job) bool {
 
 // putSpecs hands over what process.Prepare has left. The executor keeps no job spec, since it has the job's secrets.
 func (a mappedAccount) putSpecs(ctx context.Context, job *batch.Job) error {
-	entries, err := entriesIn(job.Dir, func(top string) bool { return process.IsPartOfSpec(top) || job.Dir.Join(top) == job.Dir.Tmp() })
+	entries, err := entriesIn(job.Dir, func(top string) bool {
+		return process.IsPartOfSpec(top) || work.IsInstallers(top) || job.Dir.Join(top) == job.Dir.Tmp()
+	})
 	if err != nil {
 		return err
 	}

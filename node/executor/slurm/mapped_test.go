@@ -28,7 +28,8 @@ import (
 )
 
 func TestTheHelpersNamesAreThoseOfTheShim(t *testing.T) {
-	assert.Equal(t, []any{work.MemberPrefix, process.AttachCommand, shim.RequestSignal}, []any{jobscript.MemberPrefix, jobscript.AttachCommand, asuser.RequestSignal})
+	assert.Equal(t, []any{work.MemberPrefix, process.AttachCommand, shim.RequestSignal, work.EnvironmentsDir},
+		[]any{jobscript.MemberPrefix, jobscript.AttachCommand, asuser.RequestSignal, asuser.EnvironmentsDir})
 }
 
 func testOwnJob(c *centre) {

@@ -28,6 +28,7 @@ exec unshare --map-user=65534 --map-group=65534 apptainer "$@"`, installed, home
 	t.Run("all", func(t *testing.T) {
 		site.testTable(t, rootless.Apptainer)
 		site.testRuntime(t, rootless.Apptainer)
+		t.Run("with two directories", site.testTwoDirectories)
 		testInPlace(t, site.cluster, rootless.Apptainer, site.Repository)
 	})
 	cached, _ := filepath.Glob(home + "/cache/cache/*/*")

@@ -4,6 +4,7 @@ package slurm
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"starling/api/despatch"
 	"starling/node/data/atomicfile"
 	"starling/node/executor/batch"
+	"starling/node/executor/installer"
 	"starling/node/executor/meter"
 	"starling/node/executor/process"
 	"starling/node/executor/shim"
@@ -78,6 +80,9 @@ func (a mappedAccount) mirrorEnd(ctx context.Context, job *batch.Job) error {
 	for rank := 1; err == nil && rank < job.Despatch.Machines() && process.Exit(job.Dir) != nil; rank++ {
 		err = a.mirror(ctx, job, rank, shim.ExitFile, work.StderrFile)
 	}
+	for name, path := range job.Manifests() {
+		err = cmp.Or(err, a.mirrorFile(ctx, asuser.Request{Name: job.Name, File: name, Bytes: installer.MaxManifestBytes}, path))
+	}
 	var warnings bytes.Buffer
 	if err == nil {
 		_, err = a.getFile(ctx, asuser.Request{Name: job.Name, File: work.WarningsFile, Bytes: maxControlFile}, &warnings)
@@ -92,17 +97,24 @@ func (a mappedAccount) mirrorEnd(ctx context.Context, job *batch.Job) error {
 // mirror replaces small files by those of the copy. One that is missing there stays as it is.
 func (a mappedAccount) mirror(ctx context.Context, job *batch.Job, rank int, names ...string) error {
 	for _, name := range names {
-		var content bytes.Buffer
-		found, err := a.getFile(ctx, asuser.Request{Name: job.Name, Rank: rank, File: name, Bytes: maxControlFile}, &content)
-		path := job.Dir.Member(rank).Join(name)
-		if before, absent := os.ReadFile(path); err == nil && found && (absent != nil || !bytes.Equal(before, content.Bytes())) {
-			err = atomicfile.WriteUnsynced(path, content.Bytes(), 0o600)
-		}
-		if err != nil {
+		r := asuser.Request{Name: job.Name, Rank: rank, File: name, Bytes: maxControlFile}
+		if err := a.mirrorFile(ctx, r, job.Dir.Member(rank).Join(name)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (a mappedAccount) mirrorFile(ctx context.Context, r asuser.Request, path string) error {
+	var content bytes.Buffer
+	found, err := a.getFile(ctx, r, &content)
+	if err != nil || !found {
+		return err
+	}
+	if before, err := os.ReadFile(path); err == nil && bytes.Equal(before, content.Bytes()) {
+		return nil
+	}
+	return atomicfile.WriteUnsynced(path, content.Bytes(), 0o600)
 }
 
 // appendOutput adds what is new of a stream. Each step of a task has a copy of its own, in which that begins anew.

@@ -36,21 +36,27 @@ func serveAsUser(settings string) int {
 	return 0
 }
 
-func helperOf(t testing.TB, settings asuser.Settings) *exec.Cmd {
+func helperOf(t testing.TB, program string, settings asuser.Settings) *exec.Cmd {
 	text, err := json.Marshal(settings)
 	require.NoError(t, err)
-	return exec.Command(settings.Program, helperCommand, string(text))
+	return exec.Command(program, helperCommand, string(text))
 }
 
 func TestSuiteWithTwoDirectories(t *testing.T) {
-	c, copies := slurmtest.Start(t), filepath.Join(shared(t), "copies")
+	c := slurmtest.Start(t)
+	testSuite(t, c, false, twoDirectories(t, c, filepath.Join(shared(t), "copies")))
+}
+
+// twoDirectories has jobs run in copies, and under the test's own login.
+func twoDirectories(t *testing.T, c *slurmtest.Cluster, copies string) func(*Options) {
+	self, err := os.Executable()
+	require.NoError(t, err)
 	// Here the user is Slurm's own, whom a helper refuses.
 	commands, _ := wrapped(t, map[string]string{"scontrol": `echo "SlurmUser = slurm(64030)"; exit`})
-	testSuite(t, c, false, func(o *Options) {
-		o.AsUser = &AsUser{Directory: copies, Launcher: launcher(func(string) *exec.Cmd {
-			return helperOf(t, asuser.Settings{Directory: copies, Program: o.Program, Commands: commands, Config: c.Config})
-		})}
-	})
+	return func(o *Options) {
+		settings := asuser.Settings{Directory: copies, Program: o.Program, Commands: commands, Config: c.Config, Variables: []string{"PATH=" + os.Getenv("PATH")}}
+		o.AsUser = &AsUser{Directory: copies, Launcher: launcher(func(string) *exec.Cmd { return helperOf(t, self, settings) })}
+	}
 }
 
 // launcher starts helpers without sudo, and for any user.
@@ -69,6 +75,14 @@ type underOwnLogin struct {
 func (b underOwnLogin) Run(ctx context.Context, d *despatch.Despatch, report executor.Reporter) (despatch.Completion, error) {
 	mapped := *d
 	mapped.Queue.Login = b.login
+	if run := d.Sequence[0].Run; run != nil {
+		for _, v := range run.Volumes {
+			if v.Live != nil { // as if its operator had listed it. An empty store would be taken for one that isn't mounted
+				b.System.(*System).AsUser.Writable = []string{v.Live.Root}
+				_ = os.Mkdir(filepath.Join(v.Live.Root, "lost+found"), 0o700)
+			}
+		}
+	}
 	return b.Backend.Run(ctx, &mapped, report)
 }
 

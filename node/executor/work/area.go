@@ -48,6 +48,9 @@ type Options struct {
 	Python Python
 	// Copy, if not nil, has another machine call CopyHere for an attempt, and waits for that.
 	Copy func(ctx context.Context, a *Attempt, bytes int64) error
+	// UseInCache is set where programs run in their users' copies. Each user then has the environments, and the area only their
+	// manifests. It reports whether she still has one, and renews it.
+	UseInCache func(ctx context.Context, a *Attempt, environment string) bool
 	// Tidy, if not nil, is called whenever old attempts are removed, to remove
 	// what else the backend has that belongs to none.
 	Tidy   func(context.Context)

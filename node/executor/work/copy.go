@@ -32,7 +32,19 @@ func withoutRestore(c *despatch.Checkpoint) *despatch.Checkpoint {
 }
 
 // EnterCopy prepares a run in a user's copy, as that user.
-func (a *Attempt) EnterCopy() error { return a.findUsersPlaces() }
+func (a *Attempt) EnterCopy(c Caches) error {
+	if err := a.findUsersPlaces(); err != nil {
+		return err
+	}
+	return a.findUsersEnvironments(c)
+}
 
-// LeaveCopy does after such a run what the executor can't, since it doesn't get those files back.
-func (a *Attempt) LeaveCopy() { a.warnOfLentHome() }
+// LeaveCopy does after such a run what the executor can't, since it doesn't get those files back. An error is that of an
+// installation.
+func (a *Attempt) LeaveCopy(hasSucceeded bool) error {
+	a.warnOfLentHome()
+	if !hasSucceeded || a.State.Action != installID {
+		return nil
+	}
+	return a.cacheBuilds()
+}

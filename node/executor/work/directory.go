@@ -57,6 +57,8 @@ type State struct {
 	Project  string `json:"project,omitempty"`
 	Wheels   string `json:"wheels,omitempty"`
 	Previous string `json:"previous,omitempty"`
+	// Projects stands for the source code of those packages.
+	Projects string `json:"projects,omitempty"`
 	// Variables and Platform are those of the environment's manifest.
 	Variables map[string]string `json:"variables,omitempty"`
 	Platform  string            `json:"platform,omitempty"`

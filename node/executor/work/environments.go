@@ -18,9 +18,9 @@ import (
 	"starling/node/data/tree"
 )
 
-// environmentsDir, beside the directories of attempts, has the Python environments that were built for them. The time of
+// EnvironmentsDir, beside the directories of attempts, has the Python environments that were built for them. The time of
 // each is that of its last use.
-const environmentsDir = "environments"
+const EnvironmentsDir = "environments"
 
 // failureMemory is how long the runs of an array fail as their first did, without another try.
 const failureMemory = 10 * time.Minute
@@ -131,7 +131,7 @@ func (e *environments) sizeOf(ctx context.Context, dir string) int64 {
 // sweepEnvironments removes those that weren't used since a time, and the oldest for which there is no space. It leaves
 // those that an attempt has.
 func (a *Area) sweepEnvironments(ctx context.Context, root string, before time.Time) {
-	entries, _ := os.ReadDir(filepath.Join(root, environmentsDir)) // most areas have none
+	entries, _ := os.ReadDir(filepath.Join(root, EnvironmentsDir)) // most areas have none
 	var all []fs.FileInfo
 	for _, entry := range entries {
 		if info, err := entry.Info(); err == nil {
@@ -141,14 +141,14 @@ func (a *Area) sweepEnvironments(ctx context.Context, root string, before time.T
 	slices.SortFunc(all, func(x, y fs.FileInfo) int { return y.ModTime().Compare(x.ModTime()) })
 	inUse, left := sync.OnceValues(func() (map[string]bool, error) { return environmentsInUse(root) }), a.Python.Space
 	for _, info := range all {
-		dir := filepath.Join(root, environmentsDir, info.Name())
+		dir := filepath.Join(root, EnvironmentsDir, info.Name())
 		size := a.environments.sizeOf(ctx, dir)
 		if size <= left && !info.ModTime().Before(before) && filepath.Ext(dir) != removedSuffix {
 			left -= size
 			continue
 		}
 		used, err := inUse()
-		if used[dir] {
+		if used[info.Name()] {
 			left -= size
 		} else if err == nil && ctx.Err() == nil {
 			delete(a.environments.sizes, dir)
@@ -179,7 +179,7 @@ func (e *environments) remove(dir string, lastUse time.Time) error {
 	return tree.RemoveAll(dir)
 }
 
-// environmentsInUse returns the directories that the open attempts in a root name.
+// environmentsInUse returns the names of those that the open attempts in a root have.
 func environmentsInUse(root string) (map[string]bool, error) {
 	attempts, err := os.ReadDir(root)
 	used := map[string]bool{}
@@ -191,7 +191,9 @@ func environmentsInUse(root string) (map[string]bool, error) {
 		if errors.As(unread, new(*fs.PathError)) && !errors.Is(unread, fs.ErrNotExist) {
 			return nil, unread
 		}
-		used[s.Packages], used[s.Previous], used[s.Project] = true, true, true
+		for _, dir := range []string{s.Packages, s.Previous, s.Project} {
+			used[filepath.Base(dir)] = true
+		}
 	}
 	return used, err
 }

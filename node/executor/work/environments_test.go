@@ -30,7 +30,7 @@ func pythonArea(t *testing.T) *Area {
 
 func TestEnvironmentsExpireUnlessAJobHasThem(t *testing.T) {
 	area, now := pythonArea(t), time.Now()
-	dir := filepath.Join(area.Root, environmentsDir)
+	dir := filepath.Join(area.Root, EnvironmentsDir)
 	for name, age := range map[string]time.Duration{"new": 1, "older": 2, "crowded out": 3, "in use": 100, "unused": 101, "half" + removedSuffix: 0} {
 		require.NoError(t, os.MkdirAll(filepath.Join(dir, name), 0o700))
 		if age > 0 && age < 100 {
@@ -178,7 +178,7 @@ func TestOneOfTwoBuildsOfAnEnvironmentIsKept(t *testing.T) {
 		built := filepath.Join(area.Root, strconv.Itoa(i))
 		require.NoError(t, os.MkdirAll(filepath.Join(built, "env"), 0o700))
 		builds.Go(func() {
-			assert.NoError(t, area.environments.add(built, filepath.Join(area.Root, environmentsDir, "same")))
+			assert.NoError(t, area.environments.add(built, filepath.Join(area.Root, EnvironmentsDir, "same")))
 		})
 	}
 	builds.Wait()

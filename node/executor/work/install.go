@@ -139,7 +139,7 @@ func (a *Attempt) providePackages(ctx context.Context, action despatch.Action, r
 	case slices.ContainsFunc(a.Mounts, func(m Mount) bool { return ivoa.InOwnDirectory("/" + m.Path) }): // packages could leave a link there
 		return Failure(executor.CodeUnsupported, false, fmt.Errorf("a job with requirements can't have a volume in %s", ivoa.OwnDirectory)), nil
 	}
-	if isReady, err := a.reuse(action.ID, r); isReady || err != nil {
+	if isReady, err := a.reuse(ctx, action.ID, r); isReady || err != nil {
 		return Failure(executor.CodeInternal, true, err), nil
 	}
 	unlock, locked := a.awaitOtherInstallation(ctx, action.ID, r)
@@ -147,7 +147,7 @@ func (a *Attempt) providePackages(ctx context.Context, action despatch.Action, r
 		return Stopped(ctx)
 	}
 	defer unlock()
-	if isReady, err := a.reuse(action.ID, r); isReady || err != nil {
+	if isReady, err := a.reuse(ctx, action.ID, r); isReady || err != nil {
 		return Failure(executor.CodeInternal, true, err), nil
 	}
 	if failure := a.environments.failureOf(a.installation(r), a.Despatch.Session.PartOf, time.Now()); failure != nil {
@@ -165,27 +165,33 @@ func (a *Attempt) installation(r *requirements) installation {
 
 // reuse gives the attempt the environment that is there, if the installer needn't even look at it. Otherwise it leaves
 // in the state which one the installer is to check.
-func (a *Attempt) reuse(action string, r *requirements) (isReady bool, err error) {
+func (a *Attempt) reuse(ctx context.Context, action string, r *requirements) (isReady bool, err error) {
 	previous, isChosen := findBuild(r.key, r.submission)
 	if r.reinstall && !isChosen {
 		previous = ""
 	}
 	s := a.State
-	s.Packages, s.Previous, s.Project = newBuild(r.key, r.submission, time.Now()), previous, r.projectFor(previous)
+	s.Packages, s.Previous, s.Project = newBuild(r.key, r.submission, time.Now()), previous, projectFor(previous, r.projects)
+	s.Projects = r.projects
 	if err := a.Keep(); err != nil { // from now on the sweeper leaves them
 		return false, err
 	}
-	if previous == "" || !a.environments.use(previous) {
+	if previous == "" || !a.use(ctx, previous) {
 		s.Previous = ""
 		return false, nil
 	}
 	manifest := installer.ReadManifest(previous)
-	r.Check, r.HasProject = !isChosen && len(manifest.Moving) > 0, s.Project != "" && a.environments.use(s.Project)
+	r.Check, r.HasProject = !isChosen && len(manifest.Moving) > 0, s.Project != "" && a.use(ctx, s.Project)
 	if r.Check || s.Project != "" && !r.HasProject {
 		return false, nil
 	}
 	s.Packages = previous
 	return true, a.takePackages(action, r, manifest)
+}
+
+// use reports whether the program would find an environment, and renews that.
+func (a *Attempt) use(ctx context.Context, dir string) bool {
+	return a.environments.use(dir) && (a.UseInCache == nil || a.UseInCache(ctx, a, filepath.Base(dir)))
 }
 
 // takePackages settles on the environment in the state, and tells the user what she should know of it.
@@ -299,16 +305,36 @@ func (a *Attempt) install(ctx context.Context, program despatch.Action, r *requi
 	return failure, nil
 }
 
-// keepBuilds moves what the installer has built into its places.
+// keepBuilds gives the attempt what the installer has built.
 func (a *Attempt) keepBuilds(ctx context.Context, action string, r *requirements) *despatch.Completion {
+	a.State.Projects = r.projects // an older release may have begun the attempt
+	warnings, err := a.moveBuilds(ctx)
+	if errors.Is(err, errTooLarge) {
+		return Failure(executor.CodeRequirements, false, err)
+	}
+	defer a.sweepSoon()
+	if err == nil {
+		manifest := installer.ReadManifest(a.State.Packages)
+		manifest.Warnings = append(warnings, manifest.Warnings...)
+		err = a.takePackages(action, r, manifest)
+	}
+	return Failure(executor.CodeInternal, true, err)
+}
+
+var errTooLarge = errors.New("the requirements can't be installed")
+
+// moveBuilds moves what the installer has built into its places, and returns the warnings of a check that has built no
+// environment.
+func (a *Attempt) moveBuilds(ctx context.Context) (warnings []string, err error) {
 	s, result := a.State, installer.ReadManifest(a.Dir.Join(buildDir))
 	builds := map[string]string{}
 	if result.Reused {
-		s.Packages = cmp.Or(s.Previous, s.Packages) // an earlier life may have come so far
+		s.Packages, warnings = cmp.Or(s.Previous, s.Packages), result.Warnings // an earlier life may have come so far
 	} else {
-		builds[buildDir], result.Warnings = s.Packages, nil
+		builds[buildDir] = s.Packages
 	}
-	if s.Project = r.projectFor(s.Packages); s.Project != "" {
+	s.Project = projectFor(s.Packages, s.Projects)
+	if s.Project != "" {
 		builds[projectDir] = s.Project
 	}
 	var bytes int64
@@ -317,27 +343,20 @@ func (a *Attempt) keepBuilds(ctx context.Context, action string, r *requirements
 		bytes += size.bytes
 	}
 	if bytes > a.Python.largest() {
-		return Failure(executor.CodeRequirements, false,
-			fmt.Errorf("the requirements can't be installed: they take %s, and this site allows %s", text.Bytes(float64(bytes)), text.Bytes(float64(a.Python.largest()))))
+		return nil, fmt.Errorf("%w: they take %s, and this site allows %s", errTooLarge, text.Bytes(float64(bytes)), text.Bytes(float64(a.Python.largest())))
 	}
-	defer a.sweepSoon()
-	err := a.Keep() // or the sweeper might take them
+	err = a.Keep() // or the sweeper might take them
 	for dir, place := range builds {
 		err = cmp.Or(err, a.environments.add(a.Dir.Join(dir), place))
 	}
-	if err == nil {
-		manifest := installer.ReadManifest(s.Packages)
-		manifest.Warnings = append(result.Warnings, manifest.Warnings...)
-		err = a.takePackages(action, r, manifest)
-	}
-	return Failure(executor.CodeInternal, true, err)
+	return warnings, err
 }
 
 // explainInstallation turns the failure of the installer's run into the job's.
 func (a *Attempt) explainInstallation(f *despatch.Failure) {
 	hasExited := a.Ended != nil && a.Ended.ExitCode != nil && f.Code == *a.Ended.ExitCode
 	switch {
-	case hasExited && f.Code == installer.StatusRefused:
+	case hasExited && (f.Code == installer.StatusRefused || a.UseInCache != nil): // a user could forge the site's fault, which is free
 		f.Code = executor.CodeRequirements
 	case hasExited && f.Code == installer.StatusUnreachable:
 		f.Code, f.Retry = executor.CodeStaging, true

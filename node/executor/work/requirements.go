@@ -63,7 +63,7 @@ func (a *Attempt) requirementsOf(run *despatch.Run) (*requirements, bool) {
 	}
 	owner := cmp.Or(a.Despatch.Identification.User.ID, session.UUID)
 	key := hashOf(owner, a.Python.Version, a.Python.Platform, a.Python.Index, r.Installer, r.Requirements, r.Constraints, r.Channels, r.Packages, r.Paths, r.variables, files)
-	r.key = filepath.Join(filepath.Dir(string(a.Dir)), environmentsDir, key)
+	r.key = filepath.Join(filepath.Dir(string(a.Dir)), EnvironmentsDir, key)
 	return r, true
 }
 
@@ -85,9 +85,9 @@ func (a *Attempt) contentOf(dir, unknown string) string {
 }
 
 // projectFor returns the directory of the user's own projects, as they are installed for an environment; "" if there are none.
-func (r *requirements) projectFor(environment string) string {
-	if r.projects == "" || environment == "" {
+func projectFor(environment, projects string) string {
+	if projects == "" || environment == "" {
 		return ""
 	}
-	return filepath.Join(filepath.Dir(environment), hashOf(filepath.Base(environment), r.projects))
+	return filepath.Join(filepath.Dir(environment), hashOf(filepath.Base(environment), projects))
 }

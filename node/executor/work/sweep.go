@@ -79,7 +79,7 @@ func (a *Area) sweepOnce(ctx context.Context, root string, before time.Time) {
 		if ctx.Err() != nil {
 			return
 		}
-		isAttempt := attempt.IsDir() && attempt.Name() != storageDir && attempt.Name() != ImagesDir && attempt.Name() != environmentsDir
+		isAttempt := attempt.IsDir() && attempt.Name() != storageDir && attempt.Name() != ImagesDir && attempt.Name() != EnvironmentsDir
 		if !isAttempt || !due(root, attempt, before) {
 			continue
 		}

@@ -32,7 +32,7 @@ func refusedRequests() []Request {
 		{Verb: Submit, Name: "a", Comment: "a\nb"}, {Verb: Submit, Name: "a", Machines: 1 << 30},
 		{Verb: Submit, Name: "a", Options: []string{"--wrap=id"}}, {Verb: Submit, Name: "a", Options: []string{"/tmp/script"}},
 		{Verb: Submit, Name: "a", Options: []string{"--output=.profile"}}, {Verb: Estimate, Options: []string{"--mem=1\n--uid=0"}},
-		{Verb: Submit, Name: "a", Options: []string{"--nice=2"}},
+		{Verb: Submit, Name: "a", Options: []string{"--nice=2"}}, {Verb: Use, Name: "a"}, {Verb: Use, Name: "a", File: "../.ssh"},
 	}
 }
 

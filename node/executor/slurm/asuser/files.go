@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"syscall"
+	"time"
 
 	"starling/node/data/tree"
 	"starling/node/executor/slurm/jobscript"
@@ -123,4 +124,17 @@ func (c *call) remove() error {
 		return err
 	}
 	return tree.RemoveAll(c.dir)
+}
+
+// EnvironmentsDir is work.EnvironmentsDir.
+const EnvironmentsDir = "environments"
+
+func (c *call) use() error {
+	dir := filepath.Join(c.Directory, EnvironmentsDir)
+	_, _ = os.ReadDir(dir) // as in getFile
+	now := time.Now()
+	if _, err := os.Lstat(filepath.Join(dir, c.File, "manifest.json")); err != nil { // a purge of old files may leave the directory
+		return err
+	}
+	return os.Chtimes(filepath.Join(dir, c.File), now, now)
 }

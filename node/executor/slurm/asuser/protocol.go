@@ -34,6 +34,8 @@ const (
 	Attach Verb = "attach"
 	// Remove deletes the copy.
 	Remove Verb = "remove"
+	// Use renews the Python environment that Request.File names, so that it is kept. It fails if that is gone.
+	Use Verb = "use"
 )
 
 // Request has a verb, and the values that it takes.
@@ -81,9 +83,9 @@ func parseRequest(text []byte, site Settings) (r Request, err error) {
 	}
 	needsID := r.Verb == Attach || r.Verb == Signal && (!r.Cancel || r.Name == "")
 	switch {
-	case !jobName.MatchString(r.Name) && (r.Name != "" || r.Verb != Estimate && !(r.Verb == Signal && r.Cancel)):
+	case !jobName.MatchString(r.Name) && (r.Name != "" || r.Verb != Estimate && r.Verb != Use && !(r.Verb == Signal && r.Cancel)):
 		return r, fmt.Errorf("%.80q is not the name of a job", r.Name)
-	case r.File != "" && !fileName.MatchString(r.File):
+	case (r.File != "" || r.Verb == Use) && !fileName.MatchString(r.File):
 		return r, fmt.Errorf("%.80q is not the name of a file", r.File)
 	case (needsID || r.ID != "") && !JobID.MatchString(r.ID):
 		return r, fmt.Errorf("%.80q is not the number of a job", r.ID)

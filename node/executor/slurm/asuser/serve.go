@@ -139,6 +139,8 @@ func (c *call) do(ctx context.Context) error {
 		return c.submit(ctx)
 	case c.Verb == Remove:
 		return c.remove()
+	case c.Verb == Use:
+		return c.use()
 	}
 	return finalError{fmt.Errorf("there is no verb %.20q", c.Verb)}
 }
