@@ -14,6 +14,8 @@ import (
 type cluster struct {
 	machines []slurmtest.Machine
 	settings []string
+	// hasLogins says that jobs run under their users' logins, for a test of slurmtest.WithLogins.
+	hasLogins bool
 }
 
 // oneMachine is a cluster that one job can fill.
@@ -34,6 +36,10 @@ func unequalMachines() cluster {
 
 // startCluster gives a cluster with a shared directory a network file system, which only root can mount.
 func (f *federation) startCluster(t *testing.T, c cluster, isShared bool) {
+	if c.hasLogins {
+		f.slurm = slurmtest.StartWithAccounts(t, c.machines, c.settings...)
+		return
+	}
 	machines := slices.Clone(c.machines)
 	if isShared && os.Getuid() == 0 {
 		f.volume = gluster.Start(t, filepath.Join(f.dir, "volume"))

@@ -6,5 +6,6 @@
 // Astronomers use `starling login`, and ask another node than the one that runs their jobs.
 //
 // federation_test.go is the fixture, and table_test.go runs the rows of rows_test.go side by side at each site. A feature
-// that users can combine with others gets a row. pages_test.go types the examples of the manual.
+// that users can combine with others gets a row. pages_test.go types the examples of the manual. With the tag long,
+// loginrows_test.go runs the rows at a site whose jobs run under their users' logins.
 package reference

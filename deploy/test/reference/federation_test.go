@@ -57,6 +57,7 @@ outbound: {allow: [127.0.0.1, 192.0.2.1], proxy: "%s"}
 
 type federation struct {
 	dir, program  string
+	delegation    string
 	trusted       string           // a PEM file, which stands for the public CAs
 	issuer, proxy string           // their URLs
 	keycloak      *keycloak.Server // nil: the issuer imitates INDIGO IAM
@@ -80,7 +81,8 @@ type site struct {
 	etc                string
 	shared             string // the directory of its machines; "": it has none
 	node, executor     *launch.Process
-	proxied            bool // it is behind nginx
+	proxied            bool   // it is behind nginx
+	login              string // of its jobs; "": the executor's
 }
 
 // start installs a federation whose nodes have that auth.delegation. With auto, its sites have shared directories.
@@ -98,7 +100,7 @@ func start(t *testing.T, delegation string, c cluster, issuer *keycloak.Server) 
 	require.NoError(t, errors.Join(os.Chmod(dir, 0o755), os.Mkdir(filepath.Join(dir, "bin"), 0o755)))
 	f := &federation{
 		dir: dir, program: filepath.Join(dir, "bin", "starling"), trusted: filepath.Join(dir, "trusted.pem"),
-		logins: make(chan struct{}, maxLogins), keycloak: issuer,
+		logins: make(chan struct{}, maxLogins), keycloak: issuer, delegation: delegation,
 		sites: []*site{{name: "uksrc", backend: "slurm"}, {name: "spsrc", backend: "process", proxied: true}, {name: "jpsrc", backend: "docker"}},
 	}
 	f.running, f.stopUsers = context.WithCancel(t.Context())
@@ -118,6 +120,9 @@ func start(t *testing.T, delegation string, c cluster, issuer *keycloak.Server) 
 	}
 	for _, s := range f.sites {
 		f.install(t, s, delegation)
+	}
+	if c.hasLogins {
+		f.addLogins(t, f.sites[0])
 	}
 	for _, s := range f.sites {
 		f.run(t, s.node)

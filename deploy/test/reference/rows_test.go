@@ -226,15 +226,17 @@ END`},
 
 	// A site that is full, or drained.
 	{name: "a job that waits in Slurm", only: "slurm", alone: true, script: `
-		pending() { says "^$1 \$" sh -c 'squeue -h -t PENDING -u nobody | wc -l'; }
+		pending() { says "^$1 \$" sh -c 'squeue -h -t PENDING -u $JOB_USER | wc -l'; }
 		other=$(sbatch --parsable --chdir=/ --output=/dev/null --exclusive --time=5:00:00 --wrap 'sleep 900'); trap "scancel $other; as spsrc resume || true; as uksrc resume || true" EXIT
 		await says RUNNING squeue -h -j $other -o %T
 		queued() { await says 'waits in the queue of a batch system' starling jobs $1; }
 		job=$(submit -- sh -c 'echo $STARLING_CORES'); queued $job
 		starling hold $job; pending 0; starling release $job; queued $job; pending 1
-		starling change $job --cores 3; await says '^3 $' squeue -h -t PENDING -u nobody -o %C
-		as spsrc drain; free=$(SITE=uksrc,spsrc submit -- true); queued $free; pending 2
-		as spsrc resume; await phase $free COMPLETED; says 'moved from uksrc to spsrc' starling explain $free
+		starling change $job --cores 3; await says '^3 $' squeue -h -t PENDING -u $JOB_USER -o %C
+		if [ $DELEGATION = auto ]; then
+			as spsrc drain; free=$(SITE=uksrc,spsrc submit -- true); queued $free; pending 2
+			as spsrc resume; await phase $free COMPLETED; says 'moved from uksrc to spsrc' starling explain $free
+		fi
 		as uksrc drain; await pending 0; await says 'drained' starling queue --site uksrc
 		scancel $other; as uksrc resume; starling wait $job; prints $job '^3 $'`},
 	{name: "an array that waits in Slurm uses an idle site", only: "slurm", alone: true, federated: true, exchangeOnly: true, script: `
@@ -243,7 +245,7 @@ END`},
 		# Offers go by the executor's last survey whenever Slurm's own estimate is late.
 		free() { as uksrc nodes -o json | python3 -c 'import json,sys; print([n["free"].get("cores", 0) for n in json.load(sys.stdin)["nodes"] if n["name"] == "uksrc"])'; }
 		await says '^\[0\]' free; await refused '✗ uksrc' starling offers --estimate --start now/PT1H -- true
-		as spsrc drain; array=$(SITE=uksrc,spsrc submit --array 1-30 -- true); await says '(PENDING ){8}' squeue -h -u nobody -o %T
+		as spsrc drain; array=$(SITE=uksrc,spsrc submit --array 1-30 -- true); await says '(PENDING ){8}' squeue -h -u $JOB_USER -o %T
 		await says historyRef starling history -o json
 		as spsrc resume; await phase ${array}_30 COMPLETED; await says '2[0-9] of 30 runs completed' starling jobs $array; starling cancel $array`},
 	{name: "accepted work waits for a drain", alone: true, script: `

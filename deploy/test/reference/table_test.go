@@ -47,33 +47,17 @@ func TestPromise12And21TheManualIsTrueAtEverySite(t *testing.T) {
 
 func (f *federation) tryRows(t *testing.T, delegation, byHand string, slots chan struct{}) {
 	f.logInStaff(t)
-	closed := serve(t, "127.0.0.3", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "1 2 3\n") })
-	slow := serve(t, "127.0.0.1", func(w http.ResponseWriter, _ *http.Request) {
-		for range 30 {
-			_, _ = io.WriteString(w, "1 2 3\n")
-			w.(http.Flusher).Flush()
-			time.Sleep(time.Second)
-		}
-	})
-	waiting, computing, alone := table{}, table{}, table{}
+	scriptAt, all := scripts(t), newTables()
 	for _, r := range slices.Concat(rows, sharedRows, engineRows) {
 		for _, s := range f.sites {
 			if r.only != "" && !strings.Contains(r.only, s.backend) || delegation != "auto" && !r.federated || delegation == "auto" && r.exchangeOnly {
 				continue
 			}
-			group := computing
-			if r.alone {
-				group = alone
-			} else if strings.Contains(r.script, "$LONG") {
-				group = waiting
-			}
-			group[r.name+"/"+s.backend] = func(t *testing.T) {
-				f.astronomer(t, s).do(t, fmt.Sprintf("CLOSED=%s SLOW=%s EXECUTOR_CONFIG=%s/executor.yaml SHARED=%s\n%s", closed, slow, s.etc, s.shared, r.script))
-			}
+			all.add(r, s, func(t *testing.T) { f.astronomer(t, s).do(t, scriptAt(r, s)) })
 		}
 	}
 	if delegation == "auto" {
-		f.addPages(t, computing)
+		f.addPages(t, all.computing)
 	}
 	var running sync.WaitGroup
 	// The tutorial is the longest chain of jobs, and each would get a thirtieth of a core. So the others start when it only waits.
@@ -83,12 +67,7 @@ func (f *federation) tryRows(t *testing.T, delegation, byHand string, slots chan
 		t.Run("imaging.md", func(t *testing.T) { f.tryImaging(t, byHand, imaged) })
 	})
 	<-imaging.Done()
-	running.Go(func() { waiting.run(t, make(chan struct{}, len(waiting))) })
-	computing.run(t, slots)
-	running.Wait()
-	for _, name := range slices.Sorted(maps.Keys(alone)) {
-		t.Run(name, alone[name])
-	}
+	all.run(t, slots, &running)
 	if delegation == "exchange" {
 		t.Run("health", func(t *testing.T) {
 			s := f.sites[0]
@@ -100,6 +79,46 @@ func (f *federation) tryRows(t *testing.T, delegation, byHand string, slots chan
 		assert.Contains(t, f.asRoot(t, "health", "--proxy", "--config", f.sites[0].etc+"/site.yaml"), "sees no proxy")
 	})
 	t.Run("a node that leaves", f.leave)
+}
+
+// scripts starts the servers that rows use, and returns what a user types for a row at a site.
+func scripts(t *testing.T) func(row, *site) string {
+	closed := serve(t, "127.0.0.3", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "1 2 3\n") })
+	slow := serve(t, "127.0.0.1", func(w http.ResponseWriter, _ *http.Request) {
+		for range 30 {
+			_, _ = io.WriteString(w, "1 2 3\n")
+			w.(http.Flusher).Flush()
+			time.Sleep(time.Second)
+		}
+	})
+	return func(r row, s *site) string {
+		return fmt.Sprintf("CLOSED=%s SLOW=%s EXECUTOR_CONFIG=%s/executor.yaml SHARED=%s\n%s", closed, slow, s.etc, s.shared, r.script)
+	}
+}
+
+// tables has the tests of rows by what they need.
+type tables struct{ waiting, computing, alone table }
+
+func newTables() tables { return tables{table{}, table{}, table{}} }
+
+func (all tables) add(r row, s *site, test func(*testing.T)) {
+	group := all.computing
+	if r.alone {
+		group = all.alone
+	} else if strings.Contains(r.script, "$LONG") {
+		group = all.waiting
+	}
+	group[r.name+"/"+s.backend] = test
+}
+
+// run also waits for other tests before those that run alone.
+func (all tables) run(t *testing.T, slots chan struct{}, running *sync.WaitGroup) {
+	running.Go(func() { all.waiting.run(t, make(chan struct{}, len(all.waiting))) })
+	all.computing.run(t, slots)
+	running.Wait()
+	for _, name := range slices.Sorted(maps.Keys(all.alone)) {
+		t.Run(name, all.alone[name])
+	}
 }
 
 // leave ends the node that has the only copy of an upload, before the job that needs it starts.

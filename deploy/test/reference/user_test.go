@@ -1,6 +1,7 @@
 package reference
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -105,7 +106,7 @@ func (f *federation) astronomer(t *testing.T, at *site) *user {
 	python, err := filepath.Abs(filepath.Join(root, "api/python"))
 	require.NoError(t, err)
 	u.env = append(u.env, "SITE="+at.name, "BACKEND="+at.backend, "ASKED="+asked.name, "STARLING_NODE="+asked.url, fmt.Sprint("LONG=", long.Seconds()),
-		"SLURM_CONF="+f.slurm.Config, "PYTHONPATH="+python, "PYTHONDONTWRITEBYTECODE=1")
+		"SLURM_CONF="+f.slurm.Config, "JOB_USER="+cmp.Or(at.login, "nobody"), "DELEGATION="+f.delegation, "PYTHONPATH="+python, "PYTHONDONTWRITEBYTECODE=1")
 	if f.isOnVolume(at) { // some rows look into $SHARED
 		u.machine = f.clients["observer"].Command("env", "--chdir="+u.dir)
 	}

@@ -156,3 +156,16 @@ func TestPromise15AJobThatOnlyWaitsForItsFilesHoldsUpNobody(t *testing.T) {
 		assert.Empty(t, f.starts("first")[0].end+f.starts("second")[0].end)
 	})
 }
+
+func TestPromise9APeersWordStartsNoJobUnderALogin(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.c.refusesWith(alice, "takes tokens for itself only", "run --detach --site b -- sim asserted 1s")
+		f.a.await(alice, f.a.submit(alice, "--site b -- sim exchanged 1s"), "COMPLETED")
+		assert.Empty(t, f.starts("asserted"))
+	}, withExchange, withLogins, func(c *config.Config) {
+		c.LocalUsers.TrustPeers = false
+		if c.Name == "c" {
+			c.Auth.Delegation = "assertion"
+		}
+	})
+}
