@@ -132,13 +132,15 @@ test-real:
 		$$(grep -rl --include='*_test.go' '^func TestReal[A-Z]' . | xargs -n 1 dirname | sort -u)
 
 # What is random by design, and so no condition for a change to land: races at a job's stop, which load would hide, ten
-# more random federations, and `make faults`. Also all seeds of `make test`, and the releases before the last. Then
-# `make test-real`, which needs more registries.
+# more random federations, and `make faults`. Also all seeds of `make test`, the releases before the last, and a site with
+# localUsers. Then `make test-real`, which needs more registries.
 test-long:
 	$(MAKE) test
 	$(MAKE) test-released RELEASES="$(OLDER_RELEASES)"
 	$(GO_TEST) -count=1 -tags long ./deploy/test/upkeep -run Older
 	$(GO_TEST) -count=1 -tags long -v ./deploy/test/slurm -run TenThousandFiles
+	$(GO_TEST) -count=1 -tags long ./deploy/test/reference -run SiteWithLogins
+	$(GO_TEST) -count=1 -tags docker,long ./deploy/test/installation -run SiteWithLogins
 	STOP_REPEATS=20 $(GO_TEST) -count=1 -p 1 ./node/executor/... -run 'Promise24|TestSuite/Promise24|TestContainers/all/./Promise24'
 	$(GO_TEST) $(SIMULATION) -run TestRandomFederations -seed 3 -runs 10
 	$(MAKE) faults

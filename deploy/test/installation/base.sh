@@ -1,12 +1,12 @@
 #!/bin/sh
 # Writes a small Debian with systemd to standard output, as a tar archive: of this machine's packages
-# those that it takes, as their maintainers made them, and what dpkg knows of them.
+# those that it takes, as their maintainers made them, and what dpkg knows of them. Its arguments are more packages.
 set -eu
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 essential=$(dpkg-query -Wf '${Essential} ${Package}\n' | sed -n 's/^yes //p')
 wanted=$(apt-cache depends --recurse --installed --no-recommends --no-suggests --no-conflicts --no-breaks --no-replaces --no-enhances \
-	$essential apt systemd systemd-sysv dbus ca-certificates bubblewrap mawk | grep '^[a-z0-9]' | sort -u)
+	$essential apt systemd systemd-sysv dbus ca-certificates bubblewrap mawk "$@" | grep '^[a-z0-9]' | sort -u)
 packages=$(dpkg-query -Wf '${db:Status-Abbrev} ${Package}\n' $wanted 2>/dev/null | sed -n 's/^ii  *//p' | sort -u)
 
 mkdir -p "$work/own/var/lib/dpkg/info" "$work/own/etc"

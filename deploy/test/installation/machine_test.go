@@ -35,7 +35,7 @@ type site struct {
 	network, image string
 }
 
-func newSite(t *testing.T) *site {
+func newSite(t *testing.T, packages ...string) *site {
 	t.Helper()
 	engine, err := client.New(client.FromEnv, client.WithUserAgent("starling"))
 	require.NoError(t, err)
@@ -43,7 +43,7 @@ func newSite(t *testing.T) *site {
 	own := fmt.Sprintf("starling-installation-%d", time.Now().UnixNano())
 	s := &site{t: t, engine: engine, network: own, image: own + ":debian"}
 
-	base := exec.CommandContext(t.Context(), "sh", "base.sh")
+	base := exec.CommandContext(t.Context(), "sh", append([]string{"base.sh"}, packages...)...)
 	base.Stderr = os.Stderr
 	debian, err := base.StdoutPipe()
 	require.NoError(t, err)
