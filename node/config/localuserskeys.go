@@ -72,7 +72,8 @@ const exposure = "would show jobs the users' home directories, munge's socket or
 
 // exposesLogins reports whether a directory has a usual place of those, or any user's directory for copies.
 func exposesLogins(dir, userDirectory string) bool {
-	if holds(dir, "/home") || holds(dir, "/run/munge") || holds(dir, "/var/run/munge") {
+	isMunges := func(own string) bool { return holds(dir, own) || holds(own, dir) }
+	if holds(dir, "/home") || isMunges("/run/munge") || isMunges("/var/run/munge") {
 		return true
 	}
 	patterns := strings.Split(strings.ReplaceAll(userDirectory, "{login}", "*"), "/")

@@ -44,6 +44,7 @@ func TestPromise8AnExecutorForLoginsKeepsItsJobsInTheirSandbox(t *testing.T) {
 	for text, complaint := range map[string]string{
 		mode + "  process: {visible: [/apps, /scratch/software/bin, /home/software]}":         "",
 		mode + "  process: {visible: [/home]}":                                                "leave their sandbox",
+		mode + "  process: {visible: [/run/munge/munge.socket.2]}":                            "leave their sandbox",
 		mode + "  process: {visible: [/var]}":                                                 "leave their sandbox",
 		mode + "  process: {visible: [/scratch]}":                                             "leave their sandbox",
 		mode + "  process: {bubblewrap: never}":                                               "must be always",

@@ -30,6 +30,12 @@ type Carrier interface {
 	Growth(ctx context.Context, job *Job) int64
 }
 
+// hasCopy reports whether the job is its user's own, to whom the batch system listens too.
+func (w *watch) hasCopy() bool {
+	system, is := w.System.(Carrier)
+	return is && system.HasCopies()
+}
+
 // copyIn returns the failure of a job that is refused. The error is executor.ErrDetached or nil.
 func (w *watch) copyIn(ctx context.Context) (*despatch.Completion, error) {
 	system, is := w.System.(Carrier)
@@ -99,11 +105,10 @@ func outlast(parent, other context.Context, by time.Duration) (_ context.Context
 
 // reportSlowReturn frees the booking of a job that has ended and still waits for its copy, which its user can delay for ever.
 func (w *watch) reportSlowReturn(ctx context.Context) (end func()) {
-	system, is := w.System.(Carrier)
-	if !is || system.CopyOf(w.order) == "" {
+	if !w.hasCopy() {
 		return func() {}
 	}
-	message := "the job has ended in the batch system, and waits for its files to be copied back from " + system.CopyOf(w.order)
+	message := "the job has ended in the batch system, and waits for its files to be copied back from " + w.System.(Carrier).CopyOf(w.order)
 	ctx, cancel := context.WithCancel(executor.Life(ctx))
 	var waiting sync.WaitGroup
 	waiting.Go(func() {

@@ -135,6 +135,9 @@ func (w *watch) outcome(end End, noticed time.Time) *ending {
 	switch {
 	case w.ending() && !w.hasSucceededBefore(end):
 		found.Failure = w.note.Failure
+		if w.hasCopy() && found.Failure.Failure.Message == errRestart.Error() {
+			found.Failure = work.Failure(1, false, errors.New("the job was queued again in the batch system, which its user can do too, so it isn't tried again"))
+		}
 		if found.Ended != nil {
 			found.Ended.ExitCode = nil
 		}

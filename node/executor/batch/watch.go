@@ -239,7 +239,7 @@ func (w *watch) read(now *news) (over bool) {
 	case !w.note.Began.IsZero() && status.Vague && now.asked.Sub(cmp.Or(w.paused, now.asked)) < w.Timing.Stuck:
 		w.paused = cmp.Or(w.paused, now.asked)
 	case !w.note.Began.IsZero(): // else its program would run twice
-		w.stop(work.Failure(executor.CodeLost, true, errors.New("the batch system has stopped the program in order to restart it")), 0)
+		w.stop(work.Failure(executor.CodeLost, true, errRestart), 0)
 	case status.Hopeless:
 		w.stop(work.Failure(executor.CodeUnsupported, false, errors.New(cmp.Or(status.Reason, "the batch system will never run it"))), 0)
 	default:
@@ -247,6 +247,8 @@ func (w *watch) read(now *news) (over bool) {
 	}
 	return false
 }
+
+var errRestart = errors.New("the batch system has stopped the program in order to restart it")
 
 // enough is how many answers that lack a job say that it is gone. One may be older than the
 // one before.

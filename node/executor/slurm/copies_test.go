@@ -11,12 +11,14 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"starling/api/despatch"
 	"starling/node/data/tree"
 	"starling/node/executor/batch"
 	"starling/node/executor/executortest"
@@ -111,6 +113,22 @@ func TestPromise14ChangesThatAreCutShortAreAskedForAgain(t *testing.T) {
 		require.True(t, err != nil && mayPass(err), "after %d bytes: %v", end, err)
 	}
 	assert.NoError(t, applyChanges(t.Context(), bytes.NewReader(whole), sizes, dir, 1<<20))
+}
+
+func TestPromise28EntriesWithoutContentTakeRoomToo(t *testing.T) {
+	const room = 1 << 20
+	var deep []tar.Header
+	var pipes []byte
+	for n := range despatch.MaxEntries(room)/1000 + 1 {
+		deep = append(deep, tar.Header{Name: fmt.Sprint("work/", n, strings.Repeat("/d", 1000))})
+	}
+	for n := range despatch.MaxEntries(room) + 1 {
+		pipes = fmt.Appendf(pipes, "swork/%d\x00", n)
+	}
+	for list, archive := range map[string][]byte{"": archiveOf(t, deep...), string(pipes): archiveOf(t)} {
+		sizes := asuser.Reply{ListBytes: int64(len(list)), Bytes: int64(len(archive))}
+		assert.ErrorIs(t, applyChanges(t.Context(), strings.NewReader(list+string(archive)), sizes, attemptDir(t), room), errOverfull)
+	}
 }
 
 // Property: whatever a helper sends, nothing changes but what is below the program's directories.

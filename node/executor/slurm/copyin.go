@@ -10,8 +10,10 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"reflect"
 	"slices"
 
+	"starling/api/despatch"
 	"starling/node/data/tree"
 	"starling/node/executor"
 	"starling/node/executor/batch"
@@ -65,8 +67,13 @@ func (a mappedAccount) copyIn(ctx context.Context, job *batch.Job) error {
 }
 
 // mayMountAll keeps a node that is in other hands from showing a job all that its login can reach, such as her SSH keys.
+// job.Mounts are those of the last run, so all must have the same. A limit would have the executor measure the store.
 func (a mappedAccount) mayMountAll(job *batch.Job) bool {
-	return !slices.ContainsFunc(job.Mounts.Live(), func(m work.Mount) bool { return !slices.Contains(a.AsUser.Writable, m.Live.Root) }) &&
+	hasOtherVolumes := func(action despatch.Action) bool {
+		return action.Run != nil && !reflect.DeepEqual(action.Run.Volumes, job.Run.Volumes)
+	}
+	isForeign := func(m work.Mount) bool { return !slices.Contains(a.AsUser.Writable, m.Live.Root) || m.Live.Limit != 0 }
+	return !slices.ContainsFunc(job.Despatch.Sequence, hasOtherVolumes) && !slices.ContainsFunc(job.Mounts.Live(), isForeign) &&
 		!slices.ContainsFunc(job.State.Placed, func(p work.Placed) bool { return !slices.Contains(a.AsUser.Readable, p.Root) })
 }
 

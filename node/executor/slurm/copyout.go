@@ -4,6 +4,7 @@ package slurm
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -87,7 +88,11 @@ func (a mappedAccount) getChanges(ctx context.Context, job *batch.Job) error {
 	if err != nil {
 		return err
 	}
-	err = applyChanges(ctx, e, reply, job.Dir, job.Storage()+despatch.StorageMargin)
+	if job.IsFarBeyondStorage(ctx) { // each try that is cut short may leave other files
+		err = errOverfull
+	} else {
+		err = applyChanges(ctx, e, reply, job.Dir, job.Storage()+despatch.StorageMargin)
+	}
 	stays := "; its files stay in " + a.CopyOf(job)
 	switch {
 	case errors.Is(err, errOverfull):
@@ -121,8 +126,12 @@ func applyChanges(ctx context.Context, from io.Reader, sizes asuser.Reply, dir w
 	}
 	list, archive := &io.LimitedReader{R: from, N: sizes.ListBytes}, &io.LimitedReader{R: from, N: sizes.Bytes}
 	special, err := applyList(w, list)
+	left := budget{bytes: room, blocks: despatch.MaxEntries(room)}
+	for _, path := range special {
+		err = cmp.Or(err, left.take(tree.Entry{Path: path, Kind: tree.Omitted}))
+	}
 	if err == nil {
-		err = applyArchive(ctx, w, archive, room)
+		err = applyArchive(ctx, w, archive, &left)
 	}
 	if err == nil {
 		_, err = io.Copy(io.Discard, archive)
@@ -183,7 +192,7 @@ func unlockParents(root *tree.Root, path string) {
 	}
 }
 
-func applyArchive(ctx context.Context, w *tree.Writer, archive io.Reader, room int64) error {
+func applyArchive(ctx context.Context, w *tree.Writer, archive io.Reader, left *budget) error {
 	return tree.ReadArchive(ctx, archive, func(e tree.Entry, content io.Reader) error {
 		is, isBelow := isProgramsOwn(e.Path)
 		if !is || !isBelow && e.Kind != tree.Directory {
@@ -192,13 +201,34 @@ func applyArchive(ctx context.Context, w *tree.Writer, archive io.Reader, room i
 		if !isBelow {
 			e.Mode |= 0o700
 		}
-		room -= min(e.Size, room+1)
-		if e.Kind == tree.Directory {
-			room -= int64(len(e.Path)) // which the writer keeps in memory
-		}
-		if room < 0 {
-			return errOverfull
+		if err := left.take(e); err != nil {
+			return err
 		}
 		return w.Put(e, content)
 	})
+}
+
+// A budget is what changes may still take: the bytes of files, and a block of the disk for each other entry.
+type budget struct {
+	bytes, blocks int64
+	last          []string // the path of the entry before
+}
+
+// take also counts the directories that would be made above an entry.
+func (b *budget) take(e tree.Entry) error {
+	names, known := strings.Split(e.Path, "/"), 0
+	for known < min(len(names)-1, len(b.last)) && names[known] == b.last[known] {
+		known++
+	}
+	b.last, b.blocks, b.bytes = names, b.blocks-int64(len(names)-1-known), b.bytes-min(e.Size, b.bytes+1)
+	if e.Kind != tree.File {
+		b.blocks--
+	}
+	if e.Kind == tree.Directory {
+		b.bytes -= int64(len(e.Path)) // which the writer keeps in memory
+	}
+	if min(b.bytes, b.blocks) < 0 {
+		return errOverfull
+	}
+	return nil
 }

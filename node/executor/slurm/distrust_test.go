@@ -6,6 +6,7 @@ import (
 	"encoding/json/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -15,6 +16,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/executor"
+	"starling/node/executor/executortest"
 	"starling/node/executor/process"
 	"starling/node/executor/slurm/slurmtest"
 )
@@ -83,15 +85,81 @@ func testWithoutLogin(c *centre) {
 }
 
 func testForeignMounts(c *centre) {
-	home, archive := filepath.Join(c.scratch, "ada"), shared(c.T)
-	c.system.AsUser.Readable = []string{archive}
-	for name, root := range map[string]string{"unlisted": home, "read-only": archive} {
-		j := c.run(slurmtest.Ada(), name, "echo begun", func(d *despatch.Despatch) {
-			d.Sequence[0].Run.Volumes = []despatch.Volume{{Path: "/work", Mode: despatch.ReadWrite, Live: &despatch.Live{Root: root}}}
-		})
+	home, archive, project := filepath.Join(c.scratch, "ada"), shared(c.T), shared(c.T)
+	c.system.AsUser.Readable, c.system.AsUser.Writable = []string{archive, project}, []string{project}
+	for name, change := range map[string]func(*despatch.Despatch){
+		"unlisted": withLive(despatch.Live{Root: home}), "read-only": withLive(despatch.Live{Root: archive}),
+		"measured": withLive(despatch.Live{Root: project, Limit: 1}),
+		"first-step": func(d *despatch.Despatch) {
+			withSecondStep(d)
+			withLive(despatch.Live{Root: home})(d)
+		},
+	} {
+		j := c.run(slurmtest.Ada(), name, "echo begun", change)
 		done := <-j.done
 		require.NotNil(c, done.Failure, name)
-		assert.Contains(c, done.Failure.Message, "none of this executor's stores")
+		assert.Contains(c, done.Failure.Message, "none of this executor's stores", name)
 		assert.Empty(c, j.copies())
 	}
+}
+
+func withLive(live despatch.Live) func(*despatch.Despatch) {
+	return func(d *despatch.Despatch) {
+		d.Sequence[0].Run.Volumes = []despatch.Volume{{Path: "/work", Mode: despatch.ReadWrite, Live: &live}}
+	}
+}
+
+func withSecondStep(d *despatch.Despatch) {
+	d.Sequence[0].Run.Step = 1
+	second := despatch.Action{ID: "second", Kind: despatch.ActionRun, Run: &despatch.Run{Step: 2, Executable: executortest.Command("true")}}
+	d.Sequence = slices.Insert(d.Sequence, 1, second)
+}
+
+func testOwnRestarts(c *centre) {
+	ada := slurmtest.Ada()
+	for name, command := range map[string]string{
+		"requeue":  "scontrol update JobId=$0 Requeue=1; scontrol requeue $0",
+		"namesake": "sbatch --hold --mem=1G --output=/dev/null --job-name=${1##*/} --wrap true; touch $1/work/end",
+	} {
+		j := c.run(ada, name, "sleep 3; echo begun"+untilEnd+"; exit 3")
+		id, dir := j.awaitOutput()
+		c.cluster.RunAs(ada, "sh", "-ec", command, id, dir)
+		done := <-j.done
+		require.NotNil(c, done.Failure, name)
+		assert.True(c, isProgramsFault(&done), "%s: %+v", name, done.Failure)
+		assert.GreaterOrEqual(c, amountOf(done, "core-seconds"), 2*2.0, name)
+	}
+}
+
+// Her helper answers with the number of a job that Ben has cancelled.
+func testForeignNumber(c *centre) {
+	ada, ben := slurmtest.Ada(), slurmtest.Ben()
+	j := c.run(ada, "a", "sleep 3; echo begun; exec sleep 600")
+	id, dir := j.awaitOutput()
+	noted := c.system.following.get(filepath.Base(dir))
+	noted.ID, noted.Answered = c.cluster.RunAs(ben, "sbatch", "--hold", "--parsable", "--mem=1G", "--output=/dev/null", "--wrap", "true"), time.Now()
+	c.system.following.add(noted)
+	c.cluster.RunAs(ben, "scancel", noted.ID)
+	c.cluster.RunAs(ada, "scancel", id)
+	done := <-j.done
+	require.NotNil(c, done.Failure)
+	assert.True(c, isProgramsFault(&done), "%+v", done.Failure)
+	assert.GreaterOrEqual(c, amountOf(done, "core-seconds"), 2*2.0)
+}
+
+func testExecutorsDisk(c *centre) {
+	const booked = 1 << 30
+	j := c.run(slurmtest.Ada(), "a", "echo begun"+untilEnd, func(d *despatch.Despatch) { d.Sequence = d.Sequence[:1] })
+	_, dir := j.awaitOutput()
+	// The executor's own files stand for what it has been sent already.
+	require.NoError(c, os.WriteFile(j.own("work/cut"), nil, 0o600))
+	require.NoError(c, os.Truncate(j.own("stdout"), booked))
+	c.cluster.RunAs(j.login, "sh", "-ec", "cd "+dir+"; truncate -s 200M stderr; touch work/result")
+	require.NoError(c, os.Truncate(j.own("work/cut"), 2*booked))
+	done := <-j.done
+	require.NotNil(c, done.Failure)
+	assert.Equal(c, executor.CodeSpace, done.Failure.Code)
+	assert.LessOrEqual(c, len(j.file("stderr")), despatch.StorageMargin+1, "both streams have one budget")
+	assert.NoFileExists(c, j.own("work/result"))
+	assert.FileExists(c, dir+"/work/result")
 }

@@ -54,13 +54,15 @@ type following struct {
 	mu     sync.Mutex
 	jobs   map[string]submission
 	logins map[int]string // that have had any, by their uids
+	// longest is the most for which each was seen to have run. Slurm's own count starts anew if its owner queues it again.
+	longest map[string]time.Duration
 }
 
 func (f *following) add(job submission) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.jobs == nil {
-		f.jobs, f.logins = map[string]submission{}, map[int]string{}
+		f.jobs, f.logins, f.longest = map[string]submission{}, map[int]string{}, map[string]time.Duration{}
 	}
 	f.jobs[job.Name] = job
 	if job.Copy != copyNone {
@@ -78,6 +80,13 @@ func (f *following) remove(name string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.jobs, name)
+	delete(f.longest, name)
+}
+
+func (f *following) longestOf(name string) time.Duration {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.longest[name]
 }
 
 // identify gives followed jobs their own names back, and leaves out another user's job that has the name of one. Of the
@@ -99,8 +108,13 @@ func (f *following) identify(jobs []listed, ofAllUsers bool) (identified []liste
 		if ofAllUsers && j.login == "" {
 			continue
 		}
-		if named, isFollowed := f.jobs[j.name]; !isFollowed || named.mayOwn(j) {
-			identified = append(identified, j)
+		named, isFollowed := f.jobs[j.name]
+		if isFollowed && !named.mayOwn(j) {
+			continue
+		}
+		identified = append(identified, j)
+		if isFollowed {
+			f.longest[j.name] = max(f.longest[j.name], j.elapsed)
 		}
 	}
 	return identified

@@ -32,6 +32,9 @@ func TestLogins(t *testing.T) {
 			"Promise8APortIsOnTheJobsOwnMachine":                    testForgedAddress,
 			"TheJobOfAWithdrawnLoginIsEndedAndSaysWhereItsFilesLie": testWithdrawnLogin,
 			"Promise8ANodeCannotShowAJobMoreThanTheListedStores":    testForeignMounts,
+			"Promise4HerOwnRestartIsNotTheSitesFault":               testOwnRestarts,
+			"Promise4AnotherUsersJobDecidesNothing":                 testForeignNumber,
+			"Promise28SheCannotFillTheExecutorsDisk":                testExecutorsDisk,
 			"Promise8NoJobHasTheAccountThatMayUseSudo":              testWithoutLogin,
 			"Promise14HerCopyComesBackAsSheHasLeftIt":               testChanges,
 		} {
@@ -107,7 +110,7 @@ func testFacts(t *testing.T, c *slurmtest.Cluster) {
 
 func FuzzListings(f *testing.F) {
 	f.Add(fmt.Sprintf("7|0|RUNNING|2027-01-08T16:14:52|2027-01-08T16:14:52|0:02|1:00|node1|main|None|%-63s|/a\nb\n", "name"))
-	f.Add("2027-01-08T16:14:52|CANCELLED by 47001|2027-01-08T16:14:52|2\n")
+	f.Add("2027-01-08T16:14:52|CANCELLED by 47001|2027-01-08T16:14:52|2|ada\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		jobs, _ := parseJobs(text)
 		for _, j := range jobs {

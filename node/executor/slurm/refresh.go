@@ -126,16 +126,20 @@ func (a mappedAccount) appendOutput(ctx context.Context, job *batch.Job, name st
 	size, err := file.Seek(0, io.SeekEnd)
 	if err == nil {
 		room := job.Storage() + despatch.StorageMargin + 1 // so much fails the job
-		_, err = a.getFile(ctx, asuser.Request{Name: job.Name, File: name, Offset: max(0, size-job.Steps.Printed(name)), Bytes: max(0, room-size)}, file)
+		_, err = a.getFile(ctx, asuser.Request{Name: job.Name, File: name, Offset: max(0, size-job.Steps.Printed(name)), Bytes: max(0, room-streamBytes(job))}, file)
 	}
 	return errors.Join(err, file.Close())
 }
 
 // printedBytes is how much of the present run's output the executor has.
-func printedBytes(job *batch.Job) (sum int64) {
+func printedBytes(job *batch.Job) int64 {
+	return streamBytes(job) - job.Steps.Printed(work.StdoutFile) - job.Steps.Printed(work.StderrFile)
+}
+
+func streamBytes(job *batch.Job) (sum int64) {
 	for _, name := range []string{work.StdoutFile, work.StderrFile} {
 		if info, err := os.Stat(job.Dir.Join(name)); err == nil {
-			sum += info.Size() - job.Steps.Printed(name)
+			sum += info.Size()
 		}
 	}
 	return sum

@@ -29,6 +29,7 @@ func (a mappedAccount) review(ctx context.Context, job *batch.Job, end batch.End
 	if err != nil {
 		return end, err
 	}
+	record.elapsed = max(record.elapsed, a.following.longestOf(job.Name))
 	end.Start, end.Ended.End, end.CPU, end.MaxRSS, end.Measured = time.Time{}, time.Time{}, nil, 0, nil
 	if found && (record.elapsed > 0 || end.ExitCode != nil) {
 		end.Start, end.Ended.End = record.start, record.start.Add(record.elapsed)
@@ -86,10 +87,14 @@ func (a mappedAccount) verdictOn(ctx context.Context, job *batch.Job) (last list
 	if found && last.state != "CANCELLED" {
 		return last, true, nil
 	}
+	made := a.following.get(job.Name)
+	if found { // the noted number is the helper's word
+		made.ID, made.Asked, made.Answered = last.id, last.submitted, last.submitted
+	}
 	for deadline := time.Now().Add(accountingLag); ; backoff.Sleep(ctx, time.Second) {
-		record, isRecorded, err := a.recordOf(ctx, a.following.get(job.Name))
+		record, isRecorded, err := a.recordOf(ctx, made)
 		switch {
-		case isRecorded && phase(record.state) == batch.Ended:
+		case isRecorded && phase(record.state) == batch.Ended && (found || record.login == a.login):
 			return record, true, nil
 		case err != nil || !found || time.Now().After(deadline): // a cluster needn't have accounting
 			return last, found, ctx.Err()

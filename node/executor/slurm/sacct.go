@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// recordFormat is what sacct tells of a job. Its UID is left out, which is 0 for the first seconds.
-const recordFormat = "Submit,State,Start,ElapsedRaw"
+// recordFormat is what sacct tells of a job. Its user is root for the first seconds.
+const recordFormat = "Submit,State,Start,ElapsedRaw,User"
 
 // recordOf asks Slurm's accounting, which keeps a job after squeue has forgotten it, and alone knows who has cancelled it.
 // It may be some seconds behind.
@@ -33,11 +33,11 @@ func (s *System) recordOf(ctx context.Context, job submission) (record listed, f
 func parseRecords(text string) (all []listed) {
 	for line := range strings.Lines(text) {
 		f := strings.Split(strings.TrimSpace(line), "|")
-		if len(f) != 4 {
+		if len(f) != 5 {
 			continue
 		}
 		state, by, _ := strings.Cut(f[1], " by ")
-		record := listed{submitted: instant(f[0]), state: state, start: instant(f[2]), elapsed: time.Duration(number(f[3])) * time.Second}
+		record := listed{submitted: instant(f[0]), state: state, start: instant(f[2]), elapsed: time.Duration(number(f[3])) * time.Second, login: f[4]}
 		if uid, err := strconv.Atoi(by); err == nil {
 			record.cancelledBy = &uid
 		}

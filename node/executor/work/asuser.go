@@ -33,6 +33,9 @@ func (in *inputs) placeUnseen(s *despatch.Stage, r transfer.Request, where strin
 
 // findUsersPlaces follows the links of all that the job mounts, within their stores, and makes what the mounts need.
 func (a *Attempt) findUsersPlaces() error {
+	if err := a.checkUsersMounts(); err != nil {
+		return err
+	}
 	for _, m := range a.Mounts.Live() {
 		name := path.Clean("./" + m.Live.Path)
 		found, err := a.findDirectory(m.Live.Root, name)
@@ -52,6 +55,35 @@ func (a *Attempt) findUsersPlaces() error {
 			return fmt.Errorf("the input %s can't be read: %w", p.Name(), err)
 		}
 		a.State.Placed[i].Local = found
+	}
+	return nil
+}
+
+// checkUsersMounts refuses those that are reached through a link, or through a store, where any job can put one. Mounts are made
+// outside the sandbox, where a link leads to all of her files.
+func (a *Attempt) checkUsersMounts() error {
+	var all []string
+	isFromStore := map[string]bool{}
+	for _, m := range a.Mounts {
+		all = append(all, m.Path)
+		if m.Live != nil {
+			isFromStore[m.Path] = true
+		}
+	}
+	for _, p := range a.State.Placed {
+		at := path.Clean("./" + p.At)
+		all, isFromStore[at] = append(all, at), true
+	}
+	for _, at := range all {
+		if link := a.Dir.link(at); link != "" {
+			return fmt.Errorf("nothing can be mounted at /%s: an earlier step has left a link at /%s", at, link)
+		}
+		for above := at; above != "."; {
+			above = path.Dir(above)
+			if isFromStore[above] {
+				return fmt.Errorf("/%s is inside /%s, which is mounted from a store: mount it elsewhere", at, above)
+			}
+		}
 	}
 	return nil
 }

@@ -1,10 +1,12 @@
 package work
 
 import (
+	"context"
 	"encoding/json/v2"
 	"slices"
 
 	"starling/api/despatch"
+	"starling/node/data/tree"
 )
 
 // A program may work in a copy of its attempt's directory.
@@ -47,4 +49,10 @@ func (a *Attempt) LeaveCopy(hasSucceeded bool) error {
 		return nil
 	}
 	return a.cacheBuilds()
+}
+
+// IsFarBeyondStorage reports whether the attempt's directory has more than its inputs and the output of its copy can explain.
+func (a *Attempt) IsFarBeyondStorage(ctx context.Context) bool {
+	all, _ := measure(ctx, string(a.Dir), "", nil)
+	return all.bytes > 2*(a.Storage()+margin) || all.entries > 2*tree.MaxEntries
 }

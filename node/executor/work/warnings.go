@@ -34,7 +34,7 @@ func (a *Attempt) AddWarningsOf(file []byte) {
 	const maxWarnings, maxBytes = 10, 500
 	var all []string
 	_ = json.Unmarshal(file, &all) // most copies have none
-	all = all[:min(len(all), maxWarnings)]
+	all = all[:min(len(all), max(0, maxWarnings-len(a.warnings())))]
 	for i, warning := range all {
 		all[i] = text.Line(warning, maxBytes)
 	}
