@@ -138,7 +138,7 @@ test-long:
 	$(MAKE) test
 	$(MAKE) test-released RELEASES="$(OLDER_RELEASES)"
 	$(GO_TEST) -count=1 -tags long ./deploy/test/upkeep -run Older
-	$(GO_TEST) -count=1 -tags long -v ./deploy/test/slurm -run TenThousandFiles
+	$(GO_TEST) -count=1 -tags long -v ./deploy/test/slurm -run 'TenThousandFiles|TenGigabytes'
 	$(GO_TEST) -count=1 -tags long ./deploy/test/reference -run SiteWithLogins
 	$(GO_TEST) -count=1 -tags docker,long ./deploy/test/installation -run SiteWithLogins
 	STOP_REPEATS=20 $(GO_TEST) -count=1 -p 1 ./node/executor/... -run 'Promise24|TestSuite/Promise24|TestContainers/all/./Promise24'

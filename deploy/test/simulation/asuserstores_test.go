@@ -53,13 +53,14 @@ func TestPromise11WhatNeedsTheNodeToOpenSuchAStoreIsRefused(t *testing.T) {
 		const closed = "only jobs at b can use the store project"
 		for line, reason := range map[string]string{
 			"ls project@b:": closed, "cp project@b:vis -": closed, "rm project@b:vis": closed, "cp " + f.path("vis") + " project@b:": closed,
-			"run --output /output=project@b:out/ -- sim no 1s":           closed,
-			"run --each project@b:*.ms -- sim no 1s":                     closed,
-			"run --site a --data project@b:vis -- sim no 1s":             "a doesn't have the job's directory",
-			"run --workdir home@c:obs --data project@b:vis -- sim no 1s": closed,
-			"run --data project@b:vis:rw -- sim no 1s":                   "can only be mounted read-only",
-			"run --workdir archive@b:obs -- sim no 1s":                   "read-only",
-			"run --workdir home@b:obs -- sim no 1s":                      "--workdir project@b:DIRECTORY",
+			"run --output /output=project@b:out/ -- sim no 1s":                      closed,
+			"run --each project@b:*.ms -- sim no 1s":                                closed,
+			"run --site a --data project@b:vis -- sim no 1s":                        "a doesn't have the job's directory",
+			"run --workdir home@c:obs --data project@b:vis -- sim no 1s":            closed,
+			"run --data project@b:vis:rw -- sim no 1s":                              "can only be mounted read-only",
+			"run --workdir archive@b:obs -- sim no 1s":                              "read-only",
+			"run --workdir home@b:obs -- sim no 1s":                                 "--workdir project@b:DIRECTORY",
+			"run --data " + f.path("vis") + ":rw --data project@b:cal -- sim no 1s": "such as :/data",
 		} {
 			refused := f.a.try(alice, "%s", line)
 			assert.NotZero(t, refused.status, line)
@@ -67,6 +68,7 @@ func TestPromise11WhatNeedsTheNodeToOpenSuchAStoreIsRefused(t *testing.T) {
 		}
 		assert.Empty(t, f.starts("no"))
 		assert.Contains(t, oneLine(f.a.try(alice, "offers --workdir project@b:obs -- ./job.sh").err), "#SBATCH")
+		assert.Contains(t, oneLine(f.a.try(alice, "offers --workdir project@b:obs -- job.sh").err), "write ./job.sh")
 	}, withLogins, withProject)
 }
 

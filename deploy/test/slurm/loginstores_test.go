@@ -5,7 +5,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -56,13 +55,7 @@ func (s *loginSite) testStores(t *testing.T) {
 
 func (s *loginSite) testLargeFile(t *testing.T) {
 	const change = "printf flagged | dd of=vis bs=1G seek=9 conv=notrunc status=none; stat -c %i vis"
-	timed := func(flags, script string) (string, time.Duration) {
-		start := time.Now()
-		return s.runs(t, "alice", flags, script), time.Since(start)
-	}
-	_, without := timed("--storage 1", "true")
-	inode, with := timed("--storage 1 --workdir project@jodrell:p1/obs", change)
-	t.Logf("a job with 10 GiB takes %v, and one without %v", with, without)
+	inode := s.runs(t, "alice", "--storage 1 --workdir project@jodrell:p1/obs", change)
 	assert.Equal(t, inode+" flagged", s.inProject(t, fmt.Sprintf("stat -c %%i p1/obs/vis; dd if=p1/obs/vis bs=1 skip=%d count=7 status=none", 9<<30)))
 }
 

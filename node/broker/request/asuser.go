@@ -31,8 +31,8 @@ func (r *reader) requireMount(i int, d ivoa.DataResource, chosen []local) {
 	}
 	switch sha256, others := checksumsOf(d); {
 	case !r.mayMount(i, d):
-		r.object(ivoa.MessageNotSupported, "an input in the store {store} can only be mounted read-only, at a path of its own, and can't be the standard input: "+
-			"to change it, use --workdir, or copy it in the job", "store", at.Store)
+		r.object(ivoa.MessageNotSupported, "an input in the store {store} can only be mounted read-only, and can't be the standard input. "+
+			"To change it, use --workdir. Beside a writable input, or one of the same name, give it another directory, such as :/data", "store", at.Store)
 	case sha256 != "" || len(others) > 0:
 		r.object(ivoa.MessageNotSupported, "the checksum of an input in the store {store} can't be compared: leave it out, or compare it in the job", "store", at.Store)
 	case len(chosen) == 0 && r.InPlace.Copied > 0:

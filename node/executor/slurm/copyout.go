@@ -82,7 +82,11 @@ func (a mappedAccount) getChanges(ctx context.Context, job *batch.Job) error {
 	}
 	defer e.end()
 	reply, err := e.reply()
+	stays := "; its files stay in " + a.CopyOf(job) + " until you remove them"
 	if refusal := refusalFor(err); refusal != nil {
+		if !reply.IsMissing {
+			refusal.Completion.Failure.Message += stays
+		}
 		return refusal
 	}
 	if err != nil {
@@ -93,7 +97,6 @@ func (a mappedAccount) getChanges(ctx context.Context, job *batch.Job) error {
 	} else {
 		err = applyChanges(ctx, e, reply, job.Dir, job.Storage()+despatch.StorageMargin)
 	}
-	stays := "; its files stay in " + a.CopyOf(job)
 	switch {
 	case errors.Is(err, errOverfull):
 		return refuse(executor.CodeSpace, fmt.Sprintf("%v: it has written more than the %d GiB allowed%s; book more (starling run --storage)", err, job.Storage()>>30, stays))

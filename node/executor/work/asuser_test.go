@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"testing"
 
@@ -51,4 +52,31 @@ func TestACopyAddsFewWarningsHoweverOftenItIsRead(t *testing.T) {
 		a.AddWarningsOf(fmt.Appendf(nil, `["%d"]`, n))
 	}
 	assert.Len(t, a.warnings(), 10)
+}
+
+func TestPromise14WhatTheNextStepsCopyLosesIsNamed(t *testing.T) {
+	a := usersCopy(t)
+	a.Despatch.Sequence = []despatch.Action{{ID: "first", Run: &despatch.Run{}}, {ID: "last", Run: &despatch.Run{}}}
+	require.NoError(t, exec.Command("sh", "-ec", `cd "$0"; touch plain one; ln one two; mkfifo pipe`, a.Dir.Work()).Run())
+	a.State.Action = "last"
+	require.NoError(t, a.LeaveCopy(true))
+	assert.Empty(t, a.warnings())
+	a.State.Action = "first"
+	require.NoError(t, a.LeaveCopy(true))
+	require.Len(t, a.warnings(), 1)
+	assert.Regexp(t, "one.*pipe.*two", a.warnings()[0])
+	assert.NotContains(t, a.warnings()[0], "plain")
+}
+
+func TestAProjectThatWasPurgedIsReplaced(t *testing.T) {
+	a, caches := usersCopy(t), Caches{Directory: t.TempDir(), Space: 1 << 30, RetentionSeconds: 3600}
+	previous := filepath.Join(caches.Directory, EnvironmentsDir, "key-1-submission")
+	a.State = &State{Action: installID, Packages: "new", Previous: previous, Projects: "source", Project: projectFor(previous, "source")}
+	const script = `mkdir -p "$0" "$1/lib" python project; echo '{"reused": true}' >python/manifest.json; echo {} >project/manifest.json`
+	build := exec.Command("sh", "-ec", script, previous, a.State.Project)
+	build.Dir = string(a.Dir)
+	require.NoError(t, build.Run())
+	require.NoError(t, a.EnterCopy(caches))
+	require.NoError(t, a.LeaveCopy(true))
+	assert.FileExists(t, filepath.Join(a.State.Project, "manifest.json"))
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"starling/node/data/shared"
+	"starling/node/data/tree"
 	"starling/node/executor/installer"
 )
 
@@ -72,6 +73,9 @@ func (a *Attempt) cacheBuilds() error {
 		if err := os.WriteFile(a.Dir.Join(name), installer.ReadRegular(manifest), 0o600); err != nil {
 			return fmt.Errorf("the packages can't be kept: %w", err)
 		}
+	}
+	if project := a.State.Project; project != "" && installer.ReadRegular(filepath.Join(project, installer.ManifestFile)) == nil {
+		_ = tree.RemoveAll(project) // a purge has left the directory, and the new build gets its name
 	}
 	if _, err := a.moveBuilds(ctx); err != nil {
 		return err

@@ -45,10 +45,30 @@ func (a *Attempt) EnterCopy(c Caches) error {
 // installation.
 func (a *Attempt) LeaveCopy(hasSucceeded bool) error {
 	a.warnOfLentHome()
+	a.warnOfUncopied()
 	if !hasSucceeded || a.State.Action != installID {
 		return nil
 	}
 	return a.cacheBuilds()
+}
+
+// warnOfUncopied names what the copy of a later step won't have as it is.
+func (a *Attempt) warnOfUncopied() {
+	steps := slices.DeleteFunc(slices.Clone(a.Despatch.Sequence), func(action despatch.Action) bool { return action.Run == nil })
+	if len(steps) == 0 || a.State.Action == installID || a.State.Action == steps[len(steps)-1].ID {
+		return
+	}
+	var names []string
+	_ = tree.Walk(a.Dir.Work(), tree.Visitor{Enter: func(n *tree.Node) error { // the copy back says what can't be read
+		if len(names) < maxDropped && (n.Kind() == tree.Omitted || n.Kind() == tree.File && n.Stat.Nlink > 1) {
+			names = append(names, n.Path())
+		}
+		return nil
+	}})
+	if len(names) > 0 {
+		slices.Sort(names)
+		a.warn("each step gets a copy of the job's files here, in which hard links are separate files and pipes are missing: " + tree.Some(names))
+	}
 }
 
 // IsFarBeyondStorage reports whether the attempt's directory has more than its inputs and the output of its copy can explain.

@@ -214,6 +214,9 @@ func (q *Request) workAtSite(ctx context.Context, a *cli.App) error {
 		q.warn(a, "%s doesn't exist: the job starts in a new, empty directory", start)
 	case client.IsOnlyForJobs(err) && w.Script == "" && len(w.Command) > 0 && mayBeSiteScript(w.Command[0]):
 		q.warn(a, "only jobs can read %s, so any #SBATCH or #STARLING lines in %s have no effect; give a local copy of the script, or flags", name, w.Command[0])
+		if !strings.Contains(w.Command[0], "/") {
+			q.warn(a, "%s is looked for on the PATH: if it lies in that directory, write ./%[1]s", w.Command[0])
+		}
 	case err == nil && !f.IsDirectory():
 		return cli.Usage("--workdir: %s is no directory", start)
 	case err == nil && f.Link != "":
