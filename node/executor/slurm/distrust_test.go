@@ -147,6 +147,20 @@ func testForeignNumber(c *centre) {
 	assert.GreaterOrEqual(c, amountOf(done, "core-seconds"), 2*2.0)
 }
 
+// A short job of hers takes the name and the number of one that has run for longer.
+func testSubstitute(c *centre) {
+	ada := slurmtest.Ada()
+	j := c.run(ada, "a", "echo begun; exec sleep 600")
+	id, dir := j.awaitOutput()
+	defer c.cluster.RunAs(ada, "scancel", id)
+	noted := c.system.following.get(filepath.Base(dir))
+	c.cluster.Await("it has been seen to run for 5 s", func() bool { return c.system.following.longestOf(noted.Name) >= 5*time.Second })
+	noted.ID = c.cluster.RunAs(ada, "sbatch", "--parsable", "--mem=1G", "--output=/dev/null", "--job-name="+noted.Name, "--wrap", "sleep 1")
+	c.system.following.add(noted)
+	c.cluster.RunAs(ada, "scontrol", "update", "JobId="+id, "JobName=renamed")
+	assert.GreaterOrEqual(c, amountOf(<-j.done, "core-seconds"), 2*5.0)
+}
+
 func testExecutorsDisk(c *centre) {
 	const booked = 1 << 30
 	j := c.run(slurmtest.Ada(), "a", "echo begun"+untilEnd, func(d *despatch.Despatch) { d.Sequence = d.Sequence[:1] })

@@ -35,6 +35,7 @@ func TestLogins(t *testing.T) {
 			"Promise4HerOwnRestartIsNotTheSitesFault":               testOwnRestarts,
 			"Promise4AnotherUsersJobDecidesNothing":                 testForeignNumber,
 			"Promise28SheCannotFillTheExecutorsDisk":                testExecutorsDisk,
+			"Promise4AShorterJobLowersNoCharge":                     testSubstitute,
 			"Promise8NoJobHasTheAccountThatMayUseSudo":              testWithoutLogin,
 			"Promise14HerCopyComesBackAsSheHasLeftIt":               testChanges,
 		} {
