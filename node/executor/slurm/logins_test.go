@@ -36,6 +36,7 @@ func TestLogins(t *testing.T) {
 			"Promise4AnotherUsersJobDecidesNothing":                 testForeignNumber,
 			"Promise28SheCannotFillTheExecutorsDisk":                testExecutorsDisk,
 			"Promise4AShorterJobLowersNoCharge":                     testSubstitute,
+			"Promise28AFullDirectoryHoldsUpOnlyItsUsersJobs":        testFullDirectory,
 			"Promise8NoJobHasTheAccountThatMayUseSudo":              testWithoutLogin,
 			"Promise14HerCopyComesBackAsSheHasLeftIt":               testChanges,
 		} {

@@ -186,6 +186,24 @@ func testMissingDirectory(c *centre) {
 	assert.Equal(c, "begun\n", adas.file("work/result"))
 }
 
+func testFullDirectory(c *centre) {
+	ada, home := slurmtest.Ada(), filepath.Join(c.scratch, "ada")
+	c.cluster.Run("mount", "-t", "tmpfs", "-o", fmt.Sprint("size=4M,mode=700,uid=", ada.UID), "tmpfs", home)
+	defer c.cluster.Run("umount", "--lazy", home)
+	const fill = "head -c 4M /dev/zero >"
+	c.cluster.RunAs(ada, "sh", "-c", fill+home+"/ballast")
+	adas := c.run(ada, "a", "echo saved >result; "+fill+"large")
+	adas.awaitMessage("no space left")
+	c.run(slurmtest.Ben(), "b", "true").requireCompleted()
+
+	require.NoError(c, os.Remove(home+"/ballast"))
+	done := <-adas.done
+	require.NotNil(c, done.Failure)
+	assert.True(c, isProgramsFault(&done), "%+v", done.Failure)
+	assert.Equal(c, "saved\n", adas.file("work/result"))
+	assert.Empty(c, adas.copies())
+}
+
 func testOverfullCopy(c *centre) {
 	j := c.run(slurmtest.Ada(), "a", "truncate -s 3G result")
 	done := <-j.done
