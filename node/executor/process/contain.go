@@ -4,13 +4,16 @@ package process
 
 import (
 	"cmp"
+	"errors"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"starling/api/ivoa"
+	"starling/node/data/tree"
 	"starling/node/executor/container"
 	"starling/node/executor/container/rootless"
 	"starling/node/executor/gpu"
@@ -90,6 +93,10 @@ func (e *errand) contain(a *work.Attempt, o Options, d *doors) (*shim.Exit, erro
 		c.Binds = append(c.Binds, rootless.Bind{From: checkpoint, To: work.CheckpointPath})
 	}
 	c.Binds = work.WithAlias(a, c.Binds, func(b *rootless.Bind) *string { return &b.To })
+	isSharedImage := func(b rootless.Bind) bool { return b.To == ivoa.ImageDirectory && !tree.Within(b.From, a.Dir.Work()) }
+	if e.Caches != nil && slices.ContainsFunc(c.Binds, isSharedImage) { // another job could replace it with a link to her home
+		return nil, errors.New("an image can't be mounted from a store: upload it")
+	}
 	c.Environment = devices()
 	for _, variable := range a.Environment("/", nil, e.Executable.Environment) {
 		name, _, _ := strings.Cut(variable, "=")

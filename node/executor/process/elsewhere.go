@@ -69,6 +69,9 @@ func Prepare(a *work.Attempt, r *despatch.Run, walltime time.Duration, o Options
 	if err != nil {
 		return work.Failure(executor.CodeUnsupported, false, err)
 	}
+	if container != nil && a.Despatch.Gang != nil && o.UserDirectory != "" { // one machine could put links where another mounts
+		return work.Failure(executor.CodeUnsupported, false, errors.New("a container can't run on several machines here"))
+	}
 	if container != nil {
 		container.Store, container.Directories = filepath.Join(cmp.Or(o.UserDirectory, a.Root), work.ImagesDir), o.ImageDirectories
 	}

@@ -99,7 +99,8 @@ func (a mappedAccount) getChanges(ctx context.Context, job *batch.Job) error {
 	}
 	switch {
 	case errors.Is(err, errOverfull):
-		return refuse(executor.CodeSpace, fmt.Sprintf("%v: it has written more than the %d GiB allowed%s; book more (starling run --storage)", err, job.Storage()>>30, stays))
+		return refuse(executor.CodeSpace, fmt.Sprintf("%v: it has written more than the %d GiB, or the %d directories and links, that are allowed%s; book more (starling run --storage)",
+			err, job.Storage()>>30, despatch.MaxEntries(job.Storage()), stays))
 	case err == nil:
 		return nil
 	case ctx.Err() != nil || mayPass(err):

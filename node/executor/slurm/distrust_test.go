@@ -4,6 +4,8 @@ package slurm
 
 import (
 	"encoding/json/v2"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,10 +17,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
+	"starling/api/ivoa"
 	"starling/node/executor"
+	"starling/node/executor/container"
+	"starling/node/executor/container/rootless"
 	"starling/node/executor/executortest"
 	"starling/node/executor/process"
 	"starling/node/executor/slurm/slurmtest"
+	"starling/node/executor/work"
 )
 
 func testStoppedHelper(c *centre) {
@@ -119,6 +125,7 @@ func testOwnRestarts(c *centre) {
 	ada := slurmtest.Ada()
 	for name, command := range map[string]string{
 		"requeue":  "scontrol update JobId=$0 Requeue=1; scontrol requeue $0",
+		"cancel":   "scontrol update JobId=$0 Requeue=1; scontrol requeue $0; scancel $0",
 		"namesake": "sbatch --hold --mem=1G --output=/dev/null --job-name=${1##*/} --wrap true; touch $1/work/end",
 	} {
 		j := c.run(ada, name, "sleep 3; echo begun"+untilEnd+"; exit 3")
@@ -147,6 +154,41 @@ func testForeignNumber(c *centre) {
 	assert.GreaterOrEqual(c, amountOf(done, "core-seconds"), 2*2.0)
 }
 
+func testCancelledNamesake(c *centre) {
+	ada := slurmtest.Ada()
+	other := c.cluster.RunAs(ada, "sbatch", "--parsable", "--mem=1G", "--output=/dev/null", "--wrap", "sleep 600")
+	c.cluster.Await("it has a lead", func() bool { return duration(c.cluster.Run("squeue", "-h", "-j", other, "-o", "%M")) >= 2*time.Second })
+	j := c.run(ada, "a", "echo begun"+untilEnd+"; exit 3")
+	_, dir := j.awaitOutput()
+	c.cluster.RunAs(ada, "scontrol", "update", "JobId="+other, "JobName="+filepath.Base(dir))
+	j.letEnd(dir)
+	c.cluster.Await("the program has ended", func() bool { return process.Exit(work.Dir(dir)) != nil })
+	c.cluster.Run("scancel", other)
+	done := <-j.done
+	require.NotNil(c, done.Failure)
+	assert.True(c, isProgramsFault(&done), "%+v", done.Failure)
+}
+
+// Apptainer mounts by names, which another machine or job could replace with links.
+func testContainersMounts(c *centre) {
+	project := shared(c.T)
+	require.NoError(c, errors.Join(os.Chmod(project, 0o777), os.WriteFile(project+"/own.sif", nil, 0o644)))
+	c.system.AsUser.Writable, c.system.Process.Containers = []string{project}, rootless.Apptainer
+	for reason, change := range map[string]func(*despatch.Despatch){
+		"several machines": func(d *despatch.Despatch) { d.Gang = &despatch.Gang{Machines: 2} },
+		"from a store": func(d *despatch.Despatch) {
+			withLive(despatch.Live{Root: project})(d)
+			d.Sequence[0].Run.Volumes[0].Path = ivoa.ImageDirectory
+		},
+	} {
+		done := <-c.run(slurmtest.Ada(), strings.ReplaceAll(reason, " ", "-"), "", change, func(d *despatch.Despatch) {
+			d.Sequence[0].Run.Executable = fmt.Appendf(nil, `{"kind": %q, "image": {"locations": ["file://%s/own.sif"]}}`, container.Kind, ivoa.ImageDirectory)
+		}).done
+		require.NotNil(c, done.Failure)
+		assert.Contains(c, done.Failure.Message, reason)
+	}
+}
+
 // A short job of hers takes the name and the number of one that has run for longer.
 func testSubstitute(c *centre) {
 	ada := slurmtest.Ada()
@@ -154,7 +196,7 @@ func testSubstitute(c *centre) {
 	id, dir := j.awaitOutput()
 	defer c.cluster.RunAs(ada, "scancel", id)
 	noted := c.system.following.get(filepath.Base(dir))
-	c.cluster.Await("it has been seen to run for 5 s", func() bool { return c.system.following.longestOf(noted.Name) >= 5*time.Second })
+	c.cluster.Await("it has been seen to run for 5 s", func() bool { return c.system.following.historyOf(noted.Name).longest >= 5*time.Second })
 	noted.ID = c.cluster.RunAs(ada, "sbatch", "--parsable", "--mem=1G", "--output=/dev/null", "--job-name="+noted.Name, "--wrap", "sleep 1")
 	c.system.following.add(noted)
 	c.cluster.RunAs(ada, "scontrol", "update", "JobId="+id, "JobName=renamed")

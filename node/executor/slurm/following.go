@@ -3,6 +3,7 @@
 package slurm
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"sync"
@@ -54,15 +55,31 @@ type following struct {
 	mu     sync.Mutex
 	jobs   map[string]submission
 	logins map[int]string // that have had any, by their uids
-	// longest is the most for which each was seen to have run. Slurm's own count starts anew if its owner queues it again.
-	longest map[string]time.Duration
+	seen   map[string]history
+}
+
+// A history is what listings have shown of a followed job. Its owner can queue it again, or give its name to another.
+type history struct {
+	id        string
+	submitted time.Time
+	longest   time.Duration
+	// isMixed says that it hasn't always been one and the same submission.
+	isMixed bool
+}
+
+func (h history) with(j listed, notedID string) history {
+	if h.id == "" {
+		h.id, h.submitted = cmp.Or(notedID, j.id), j.submitted
+	}
+	h.longest, h.isMixed = max(h.longest, j.elapsed), h.isMixed || j.id != h.id || !j.submitted.Equal(h.submitted)
+	return h
 }
 
 func (f *following) add(job submission) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.jobs == nil {
-		f.jobs, f.logins, f.longest = map[string]submission{}, map[int]string{}, map[string]time.Duration{}
+		f.jobs, f.logins, f.seen = map[string]submission{}, map[int]string{}, map[string]history{}
 	}
 	f.jobs[job.Name] = job
 	if job.Copy != copyNone {
@@ -80,13 +97,13 @@ func (f *following) remove(name string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.jobs, name)
-	delete(f.longest, name)
+	delete(f.seen, name)
 }
 
-func (f *following) longestOf(name string) time.Duration {
+func (f *following) historyOf(name string) history {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.longest[name]
+	return f.seen[name]
 }
 
 // identify gives followed jobs their own names back, and leaves out another user's job that has the name of one. Of the
@@ -114,7 +131,7 @@ func (f *following) identify(jobs []listed, ofAllUsers bool) (identified []liste
 		}
 		identified = append(identified, j)
 		if isFollowed {
-			f.longest[j.name] = max(f.longest[j.name], j.elapsed)
+			f.seen[j.name] = f.seen[j.name].with(j, named.ID)
 		}
 	}
 	return identified

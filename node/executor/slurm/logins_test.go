@@ -37,6 +37,8 @@ func TestLogins(t *testing.T) {
 			"Promise28SheCannotFillTheExecutorsDisk":                testExecutorsDisk,
 			"Promise4AShorterJobLowersNoCharge":                     testSubstitute,
 			"Promise28AFullDirectoryHoldsUpOnlyItsUsersJobs":        testFullDirectory,
+			"Promise4OnlyTheJobItselfCanBeTheSitesFault":            testCancelledNamesake,
+			"Promise8NoOtherProgramCanReplaceAContainersMounts":     testContainersMounts,
 			"Promise8NoJobHasTheAccountThatMayUseSudo":              testWithoutLogin,
 			"Promise14HerCopyComesBackAsSheHasLeftIt":               testChanges,
 		} {

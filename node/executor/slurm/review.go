@@ -5,6 +5,8 @@ package slurm
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"time"
 
 	"starling/api/despatch"
@@ -29,8 +31,12 @@ func (a mappedAccount) review(ctx context.Context, job *batch.Job, end batch.End
 	if err != nil {
 		return end, err
 	}
-	record.elapsed = max(record.elapsed, a.following.longestOf(job.Name))
+	seen := a.following.historyOf(job.Name)
+	record.elapsed = max(record.elapsed, seen.longest)
 	end.Start, end.Ended.End, end.CPU, end.MaxRSS, end.Measured = time.Time{}, time.Time{}, nil, 0, nil
+	if found {
+		end.Measured = &record.elapsed
+	}
 	if found && (record.elapsed > 0 || end.ExitCode != nil) {
 		end.Start, end.Ended.End = record.start, record.start.Add(record.elapsed)
 	}
@@ -44,20 +50,31 @@ func (a mappedAccount) review(ctx context.Context, job *batch.Job, end batch.End
 		end.Failure = work.Failure(codeTampered, false, errors.New(text.Line(end.Unsaved, maxHelperText)))
 	}
 	end.Unsaved = ""
-	wasCancelled := record.state == "CANCELLED"
-	switch {
-	case fate(job, record) != nil:
-		end.Failure, end.ExitCode = fate(job, record), nil
-	case wasCancelled && record.cancelledBy != nil && *record.cancelledBy == record.uid:
-		end.Failure, end.ExitCode = work.Failure(codeTampered, false, errors.New("its user has cancelled it in Slurm")), nil
-	case wasCancelled:
-		end.Failure, end.ExitCode = new(executor.Stopped(errors.New("the cluster's administrator has cancelled the job"))), nil
+	switch bySlurm := endBySlurm(job, record, seen); {
+	case bySlurm != nil:
+		end.Failure, end.ExitCode = bySlurm, nil
 	case end.Failure == nil && end.ExitCode == nil:
 		end.Failure = work.Failure(codeTampered, false, errors.New("the program's exit status is unknown"))
 	case end.Failure != nil && !isProgramsFault(end.Failure):
 		end.Failure = work.Failure(codeTampered, false, errors.New(text.Line(end.Failure.Failure.Message, maxHelperText)))
 	}
 	return end, nil
+}
+
+// endBySlurm is the failure of a job that Slurm has ended; nil for any other. In doubt it is the user's.
+func endBySlurm(job *batch.Job, record listed, seen history) *despatch.Completion {
+	failure, by := fate(job, record), record.cancelledBy
+	switch {
+	case failure == nil && record.state != "CANCELLED":
+		return nil
+	case failure != nil && !(failure.Failure.Retry && seen.isMixed):
+		return failure
+	case by != nil && *by == record.uid:
+		return work.Failure(codeTampered, false, errors.New("its user has cancelled it in Slurm"))
+	case by != nil && !seen.isMixed:
+		return new(executor.Stopped(errors.New("the cluster's administrator has cancelled the job")))
+	}
+	return work.Failure(codeTampered, false, fmt.Errorf("it has ended in Slurm as %s, which may be its user's doing", record.state))
 }
 
 // isProgramsFault reports whether a failure is one that a program could also bring about honestly.
@@ -94,7 +111,7 @@ func (a mappedAccount) verdictOn(ctx context.Context, job *batch.Job) (last list
 	for deadline := time.Now().Add(accountingLag); ; backoff.Sleep(ctx, time.Second) {
 		record, isRecorded, err := a.recordOf(ctx, made)
 		switch {
-		case isRecorded && phase(record.state) == batch.Ended && (found || record.login == a.login):
+		case isRecorded && phase(record.state) == batch.Ended && (found || strings.EqualFold(record.login, a.login)):
 			return record, true, nil
 		case err != nil || !found || time.Now().After(deadline): // a cluster needn't have accounting
 			return last, found, ctx.Err()
