@@ -61,7 +61,7 @@ func (all entries) add(line string, number int) error {
 	case len(words) < 3 || kind != userKind && kind != proposalKind:
 		return fmt.Errorf("write %s ID LOGIN, or %s ID ACCOUNT", userKind, proposalKind)
 	case kind == userKind && !despatch.IsLogin(name):
-		return errors.New("its last word is not the name of a login")
+		return errors.New("its last word is not the name of a login: write user ID LOGIN")
 	case kind == proposalKind && !policy.IsQueueName(name):
 		return errors.New("its last word is not the name of an account")
 	}

@@ -49,12 +49,13 @@ func TestASiteWithLoginsIsSetUpFromThePackageAndTheManual(t *testing.T) {
 	m.types("! grep -r starling /etc/sudoers /etc/sudoers.d")
 	m.types("starling init --start --url https://broker.uksrc.example --issuer https://localhost:1/ --operators none")
 
-	// Steps 1 to 4 and 8 are left out at first.
+	// Steps 1 to 5 and 8 are left out at first.
 	m.types("sed -i 's/^auth:.*/&\\n  ownKey: true/' /etc/starling/site.yaml") // instead of an issuer
-	m.appends(executor+stores, "/etc/starling/slurm.yaml")
 	m.appends(strings.Replace(users, "5f0c2e7b", "local:uksrc:alice", 1)+"user local:uksrc:bob ben\n", "/etc/starling/users.map")
 	m.appends(node+"  trustPeers: true\n"+stores, "/etc/starling/site.yaml")
 	m.try("sh -ec '" + change + "'")
+	m.awaitHealth(func(s said) bool { return strings.Contains(s.out, "journalctl -u starling-slurm") })
+	m.appends(executor+stores, "/etc/starling/slurm.yaml")
 	for _, line := range []string{"sudo has no rule", "as-user.conf is missing", "sacctmgr add coordinator"} {
 		m.awaitHealth(func(s said) bool { return strings.Contains(s.out, line) })
 	}

@@ -125,22 +125,29 @@ func (s *loginSite) awaitHealth(t *testing.T, lines ...string) {
 		for _, line := range lines {
 			assert.Contains(t, said, line)
 		}
-	}, time.Minute, 200*time.Millisecond)
+	}, 2*time.Minute, 200*time.Millisecond) // an executor without faults looks once a minute
 }
 
 func (s *loginSite) setUp(t *testing.T) {
-	s.awaitHealth(t, "libexec/starling-as-user is missing", "sudo has no rule", "as-user.conf is missing", "sacctmgr add coordinator")
+	s.awaitHealth(t, "libexec/starling-as-user is missing", "sudo has no rule", "as-user.conf is missing", "sacctmgr add user starling-slurm")
 
 	var err error
 	s.helper, err = launch.BuildAsUser(t.Context(), s.node.Program)
 	require.NoError(t, errors.Join(err, os.Chmod(s.helper, 0o777)))
 	directory := "directory=" + s.path("scratch/{login}/.starling")
-	slurmtest.AllowSudo(t, s.helper, directory+"-other", "program=/apps/starling")
+	slurmtest.AllowSudo(t, s.helper, "directory=/scrach/{login}", "program=/apps/starling")
+	s.Run("sed", "-i", "s/%//", "/etc/sudoers.d/starling")
 	s.Run("sacctmgr", "--immediate", "add", "account", "pulsars,hidden")
 	s.Run("sacctmgr", "--immediate", "add", "user", "ada", "account=pulsars", "MaxWall=30")
 	s.Run("sacctmgr", "--immediate", "add", "user", "cleo,starling-slurm", "account="+slurmtest.Account)
 	s.Run("sacctmgr", "--immediate", "add", "coordinator", "account=pulsars,"+slurmtest.Account, "names=starling-slurm")
-	s.awaitHealth(t, "chmod go-w", "the line "+directory, "the line config="+s.Config, "the line argument=--nice=1", "/apps/starling is missing")
+	s.awaitHealth(t, "chmod go-w", "the line "+directory, "the line config="+s.Config, "the line argument=--nice=1", "/apps/starling is missing", "/scrach is missing", "write %starling-users")
+
+	client := s.path("bin/client")
+	require.NoError(t, launch.Build(t.Context(), client, "-tags", "client"))
+	slurmtest.AllowSudo(t, s.helper, directory, "program="+client, "config="+s.Config, "argument=--nice=1")
+	s.Run("sed", "-i", `s/$/\r/`, "/etc/sudoers.d/starling")
+	s.awaitHealth(t, "chmod go-w", "visudo -c", "copy starling-node")
 
 	require.NoError(t, os.Chmod(s.helper, 0o755))
 	slurmtest.AllowSudo(t, s.helper, directory, "program="+s.node.Program, "config="+s.Config, "argument=--nice=1")
@@ -163,7 +170,7 @@ func (s *loginSite) testRefusals(t *testing.T) {
 	} {
 		s.awaitNo(t, user, "", reason)
 	}
-	s.awaitNo(t, "bob/P-7", "--for 10m", "Invalid account")
+	s.awaitNo(t, "bob/P-7", "--for 10m", "ben has no association with the account pulsars")
 
 	copies := s.path("scratch/ben/.starling")
 	require.NoError(t, os.Chmod(copies, 0o750))
@@ -171,7 +178,10 @@ func (s *loginSite) testRefusals(t *testing.T) {
 	require.NoError(t, os.Chmod(copies, 0o700))
 
 	require.NoError(t, os.WriteFile(s.path("users.map"), []byte(usersMap+"proposal P-8 hidden"), 0o644))
+	s.Run("sacctmgr", "--immediate", "add", "user", "ada", "account=hidden")
 	s.awaitNo(t, "alice/P-8", "", "coordinator of that account")
+	s.awaitHealth(t, "of the logins in localUsers can't be used")
+	assert.Regexp(t, `login=ben error=.*no association`, s.executor.Said())
 }
 
 func (s *loginSite) testRule(t *testing.T) {

@@ -78,7 +78,7 @@ func testWithdrawnLogin(c *centre) {
 	assert.FileExists(c, dir+"/work/result")
 	room, err := c.system.Room(c.Context())
 	require.NoError(c, err)
-	assert.Contains(c, strings.Join(room.Faults, " "), "sudo refuses 1 of the logins")
+	assert.Contains(c, strings.Join(room.Faults, " "), "1 of the logins in localUsers can't be used")
 }
 
 func testWithoutLogin(c *centre) {

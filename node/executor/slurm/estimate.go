@@ -24,12 +24,12 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 	}
 	if s.AsUser != nil {
 		if _, err := s.checkLogin(ctx, to.Login); err != nil && ctx.Err() == nil {
-			return despatch.Estimate{Refusal: refusalText(err)}
+			return s.refuseLogin(to.Login, refusalText(err))
 		}
 	}
 	c, err := s.clusterFor(ctx, c, to)
 	if err != nil {
-		return despatch.Estimate{Refusal: whyUnusable(err)}
+		return s.refuseLogin(to.Login, whyUnusable(err))
 	}
 	walltime := time.Duration(shape.WalltimeSeconds * float64(time.Second))
 	needs := demand{
@@ -49,13 +49,16 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 	if tooLong(err) { // as Submit would
 		start, err = s.firstStart(ctx, as, c, append(args, "--time="+minutes(roundUp(walltime))), shape.NotBefore)
 	}
+	if err == nil {
+		s.unusable.Remove(to.Login)
+	}
 	switch from := later(time.Now(), shape.NotBefore); {
 	case unavailable(err) && slices.ContainsFunc(admitting, func(p string) bool { return needs.suitable(c.away, p) > 0 }):
 		return despatch.Estimate{Refusal: "no machine in service can run a job of this size and duration", Away: true}
 	case errors.Is(err, batch.ErrRefused):
 		return despatch.Estimate{Refusal: refusalText(err)}
 	case whyUnusable(err) != "":
-		return despatch.Estimate{Refusal: whyUnusable(err)}
+		return s.refuseLogin(to.Login, whyUnusable(err))
 	case err != nil || s.promises(c) && len(c.machines) == 1:
 		return despatch.Estimate{}
 	case s.promises(c): // the node knows all jobs, but not how they are spread over the machines

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os/exec"
 	"os/user"
 	"slices"
@@ -93,6 +94,11 @@ func (s *System) clusterFor(ctx context.Context, c *cluster, to despatch.Queue) 
 	if i := slices.IndexFunc(known.all, func(a association) bool { return a.isDefault }); i >= 0 {
 		account = cmp.Or(account, known.all[i].account)
 	}
+	if isHidden && !slices.ContainsFunc(known.all, func(a association) bool { return account == "" || strings.EqualFold(a.account, account) }) {
+		s.associations.Remove(to.Login) // the operator may be about to add it
+		return c, fmt.Errorf("%w: %w", batch.ErrBusy, unusableError{fmt.Errorf(
+			"the login %s has no association with %s in Slurm; tell the site's operator", to.Login, nameOfAccount(account))})
+	}
 	if isHidden && !slices.Contains(c.role.coordinates, strings.ToLower(account)) {
 		return c, fmt.Errorf("%w: %w", batch.ErrBusy, unusableError{fmt.Errorf(
 			"the cluster hides the jobs of the account %s from Starling; ask the site's operator to make its executor a coordinator of that account", cmp.Or(account, "of "+to.Login))})
@@ -103,6 +109,13 @@ func (s *System) clusterFor(ctx context.Context, c *cluster, to despatch.Queue) 
 		own.accounts.associations = known.all
 	}
 	return &own, nil
+}
+
+func nameOfAccount(account string) string {
+	if account == "" {
+		return "any account"
+	}
+	return "the account " + account
 }
 
 // unusableError says that no job can be submitted for a login until somebody mends something.
@@ -127,17 +140,41 @@ func faultsOf(s settings) (faults []string) {
 		faults = append(faults, "Slurm has no accounting (slurmdbd), from which jobs are charged if they end while the executor is down")
 	}
 	if s.private && !s.role.hasAny() {
-		faults = append(faults, "Slurm hides the users' jobs from it (PrivateData); for each of their accounts, run: sacctmgr add coordinator account=ACCOUNT names=starling-slurm")
+		faults = append(faults, "Slurm hides the users' jobs from it (PrivateData); for each of their accounts, run: "+
+			"sacctmgr add user starling-slurm account=ACCOUNT; sacctmgr add coordinator account=ACCOUNT names=starling-slurm")
 	}
 	return faults
 }
 
 // setupFaults are those of the last look at the site's set-up, and the logins that are refused now. Anybody can read them.
 func (s *System) setupFaults(c *cluster) []string {
-	if n := len(s.helpers.recentRefusals()); n > 0 && len(c.faults) == 0 {
-		return []string{fmt.Sprintf("sudo refuses %d of the logins in localUsers, which its log names; add them to the group of the sudo rule, or remove them from the map", n)}
+	logins := slices.Collect(maps.Keys(s.helpers.recentRefusals()))
+	for _, login := range s.unusable.Keys() {
+		if noted, _ := s.unusable.Peek(login); time.Since(noted.at) < refusalMemory && !slices.Contains(logins, login) {
+			logins = append(logins, login)
+		}
+	}
+	if len(logins) > 0 && len(c.faults) == 0 {
+		return []string{fmt.Sprintf("%d of the logins in localUsers can't be used; its log says which, and why: journalctl -u starling-slurm -g login=", len(logins))}
 	}
 	return c.faults
+}
+
+type unusableLogin struct {
+	why string
+	at  time.Time
+}
+
+// refuseLogin is the answer to a request that a login can't serve. Operators hear of it too.
+func (s *System) refuseLogin(login, why string) despatch.Estimate {
+	if why == "" {
+		return despatch.Estimate{}
+	}
+	if before, _ := s.unusable.Peek(login); before.why != why {
+		s.Logger.Warn("a login can't be used", "login", login, "error", why)
+	}
+	s.unusable.Add(login, unusableLogin{why, time.Now()})
+	return despatch.Estimate{Refusal: why}
 }
 
 // isWithdrawn reports whether the site has surely taken a login from Starling. A login that can't be found may be back with

@@ -10,12 +10,14 @@ import (
 	"os"
 	"os/exec"
 	"os/user"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 	"time"
 
+	"starling/api/despatch"
 	"starling/node/executor/slurm/asuser"
 )
 
@@ -44,7 +46,7 @@ func (Sudo) CheckUser(login string, uid int) error {
 
 // Faults implements Launcher.
 func (helper Sudo) Faults(ctx context.Context, o Options) (faults []string) {
-	for _, err := range slices.Concat([]error{checkOwnAccount(), checkProgram(string(helper)), helper.checkRule(ctx)}, checkSettings(o)) {
+	for _, err := range slices.Concat([]error{checkOwnAccount(), checkProgram(string(helper)), helper.checkRule(ctx)}, checkSettings(ctx, o)) {
 		if err != nil {
 			faults = append(faults, err.Error())
 		}
@@ -85,6 +87,8 @@ func (helper Sudo) checkRule(ctx context.Context) error {
 		return errors.New("sudo isn't installed")
 	case strings.Contains(listed, "no new privileges") || strings.Contains(listed, "effective uid is not 0"):
 		return errors.New("sudo can't work in this unit, which has NoNewPrivileges; use the unit starling-slurm")
+	case strings.Contains(listed, "syntax error"):
+		return errors.New("sudo's rules have a mistake, or a line that ends with CR; visudo -c says where")
 	case rule == nil:
 		return fmt.Errorf(`sudo has no rule for it; write to /etc/sudoers.d/starling: starling-slurm ALL=(%%starling-users,!root) NOPASSWD: %s ""`, helper)
 	case strings.Contains(listed, "requiretty") && !strings.Contains(listed, "!requiretty"), strings.Contains(listed, "log_input") && !strings.Contains(listed, "!log_input"):
@@ -95,12 +99,15 @@ func (helper Sudo) checkRule(ctx context.Context) error {
 		if isGroup && exec.CommandContext(ctx, "getent", "group", "--", group).Run() != nil {
 			return fmt.Errorf("the group %s of the sudo rule doesn't exist; make it, and add the users' logins to it", group)
 		}
+		if despatch.IsLogin(runAs) && runAs != "ALL" && exec.CommandContext(ctx, "id", "--", runAs).Run() != nil {
+			return fmt.Errorf("the sudo rule names the login %s, which doesn't exist; for a group, write %%%[1]s", runAs)
+		}
 	}
 	return nil
 }
 
 // checkSettings compares what the helpers read with what the executor assumes.
-func checkSettings(o Options) (faults []error) {
+func checkSettings(ctx context.Context, o Options) (faults []error) {
 	settings, err := asuser.ReadSettings(asuser.SettingsFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("%s is missing; write the lines directory=%s and program=PATH to it, with the path of starling on the cluster's machines", asuser.SettingsFile, o.AsUser.Directory)
@@ -122,5 +129,26 @@ func checkSettings(o Options) (faults []error) {
 	if _, err := os.Stat(settings.Commands + "/sbatch"); err != nil {
 		faults = append(faults, fmt.Errorf("%s has no sbatch; add the line commands=DIRECTORY to %s", settings.Commands, asuser.SettingsFile))
 	}
-	return append(faults, checkProgram(settings.Program))
+	above, _, _ := strings.Cut(settings.Directory, "{login}")
+	if _, err := os.Stat(filepath.Dir(above)); errors.Is(err, fs.ErrNotExist) {
+		faults = append(faults, fmt.Errorf("%s is missing on this machine; mount it, or correct userDirectory", filepath.Dir(above)))
+	}
+	return append(faults, checkJobsProgram(ctx, settings.Program))
+}
+
+// checkJobsProgram also tells the package's small program for users, which has no shim, from the whole one.
+func checkJobsProgram(ctx context.Context, path string) error {
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("the program %s is missing; copy starling-node there", path)
+	}
+	if err := checkProgram(path); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, ruleTimeout)
+	defer cancel()
+	said, _ := exec.CommandContext(ctx, path, "shim", "--help").CombinedOutput() // it may be for another architecture
+	if strings.Contains(string(said), "needs the program") {
+		return fmt.Errorf("%s is only the client; copy starling-node there instead", path)
+	}
+	return nil
 }

@@ -34,6 +34,7 @@ type System struct {
 	following        following
 	helpers          *helpers
 	associations     *lru.Cache[string, knownAssociations] // by login
+	unusable         *lru.Cache[string, unusableLogin]     // by login
 	addresses        *lru.Cache[string, []netip.Addr]      // of machines, by the names of their jobs
 }
 
@@ -66,6 +67,7 @@ func New(o Options) (*System, error) {
 	s := &System{Options: o, environment: environment(o.Config), calls: newLimiter(o.CallsPerMinute), estimates: newLimiter(o.CallsPerMinute / 2)}
 	s.helpers = newHelpers(&s.Options)
 	s.associations, _ = lru.New[string, knownAssociations](maxRemembered) // it refuses only a size below 1
+	s.unusable, _ = lru.New[string, unusableLogin](maxRemembered)
 	s.addresses, _ = lru.New[string, []netip.Addr](maxRemembered)
 	return s, nil
 }
