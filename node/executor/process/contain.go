@@ -4,9 +4,9 @@ package process
 
 import (
 	"cmp"
-	"errors"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
