@@ -120,10 +120,14 @@ func TestTheCommandsOfTheSitesManualAreThere(t *testing.T) {
 // configured loads a part of a configuration, with what a part may lack.
 func configured(t *testing.T, part []byte) config.Config {
 	t.Helper()
-	text := string(part)
+	indentation := part[:len(part)-len(bytes.TrimLeft(part, " "))] // of an example in a list
+	text := strings.ReplaceAll("\n"+string(part), "\n"+string(indentation), "\n")
 	has := func(key string) bool { return regexp.MustCompile(`(?m)^` + key + `:`).MatchString(text) }
 	if !has("url") {
 		text += "\nurl: https://broker.example.org\n"
+	}
+	if !has("localUsers") && strings.Contains(text, "asUser: true") {
+		text += "localUsers: {map: /etc/starling/users.map}\n"
 	}
 	if !has("auth") && has("dataTokens") {
 		text += "auth:\n  issuers: [{url: https://iam.example.org, exchange: {clientID: x, secretFile: x}}]\n"
