@@ -101,6 +101,8 @@ func (a mappedAccount) getChanges(ctx context.Context, job *batch.Job) error {
 	case errors.Is(err, errOverfull):
 		return refuse(executor.CodeSpace, fmt.Sprintf("%v: it has written more than the %d GiB, or the %d directories and links, that are allowed%s; book more (starling run --storage)",
 			err, job.Storage()>>30, despatch.MaxEntries(job.Storage()), stays))
+	case err == nil && reply.HasLongPath:
+		return refuse(codeTampered, fmt.Sprintf("a path of more than %d bytes can't be copied back%s", tree.MaxPath, stays))
 	case err == nil:
 		return nil
 	case ctx.Err() != nil || mayPass(err):

@@ -212,10 +212,11 @@ func testOverfullCopy(c *centre) {
 	require.Len(c, j.copies(), 1)
 	assert.Contains(c, done.Failure.Message, "its files stay in "+j.copies()[0])
 
-	deep := c.run(slurmtest.Ada(), "deep", "mkdir -p "+strings.Repeat(strings.Repeat("d", 200)+"/", 21))
+	deep := c.run(slurmtest.Ada(), "deep", "echo precious >z; mkdir -p "+strings.Repeat(strings.Repeat("d", 200)+"/", 21))
 	done = <-deep.done
 	require.NotNil(c, done.Failure)
 	assert.Contains(c, done.Failure.Message, "its files stay in "+deep.copies()[0])
+	assert.Equal(c, "precious\n", deep.file("work/z"), "all else comes back")
 
 	running := c.run(slurmtest.Ada(), "b", "fallocate -l 1100M $TMPDIR/scratch; exec sleep 600")
 	done = <-running.done

@@ -4,6 +4,7 @@ package asuser
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/gob"
 	"errors"
@@ -88,7 +89,10 @@ func awaitTick(dir string) bool {
 	return false
 }
 
-// walk visits all entries of the roots. It makes them readable for their owner, until restore is called.
+var errLongPath = finalError{fmt.Errorf("it has a path of more than %d bytes", tree.MaxPath)}
+
+// walk visits all entries of the roots. It makes them readable for their owner, until restore is called. With errLongPath,
+// it has visited all others.
 func (s sealed) walk(ctx context.Context, root *tree.Root, visit func(tree.Entry, version)) (restore func(), err error) {
 	var unlocked []tree.Entry
 	restore = func() {
@@ -99,13 +103,18 @@ func (s sealed) walk(ctx context.Context, root *tree.Root, visit func(tree.Entry
 		}
 	}
 	buffer, count := make([]byte, 256<<10), 0
-	return restore, root.Walk("", tree.Visitor{Enter: func(n *tree.Node) error {
+	var skipped error
+	err = root.Walk("", tree.Visitor{Enter: func(n *tree.Node) error {
 		if n.Depth == 0 && !slices.Contains(s.Roots, n.Name) {
 			return fs.SkipDir
 		}
 		count++
-		if n.PathLength() > tree.MaxPath || count > tree.MaxEntries {
-			return finalError{fmt.Errorf("it has more than %d files, or a path of more than %d bytes", tree.MaxEntries, tree.MaxPath)}
+		if count > tree.MaxEntries {
+			return finalError{fmt.Errorf("it has more than %d files", tree.MaxEntries)}
+		}
+		if n.PathLength() > tree.MaxPath {
+			skipped = errLongPath
+			return fs.SkipDir
 		}
 		n.Revalidate()
 		e, err := n.Entry()
@@ -127,6 +136,7 @@ func (s sealed) walk(ctx context.Context, root *tree.Root, visit func(tree.Entry
 		visit(e, v)
 		return ctx.Err()
 	}})
+	return restore, cmp.Or(err, skipped)
 }
 
 func readSeal(dir string) (s sealed, err error) {
@@ -147,8 +157,9 @@ func readSeal(dir string) (s sealed, err error) {
 
 // changes are what Get returns.
 type changes struct {
-	list    bytes.Buffer
-	entries map[string]tree.Entry
+	list        bytes.Buffer
+	entries     map[string]tree.Entry
+	hasLongPath bool
 }
 
 func (c *changes) note(what byte, path string) { c.list.WriteString(string(what) + path + "\x00") }
@@ -195,7 +206,8 @@ func (c *call) getChanges(ctx context.Context) error {
 		}
 	})
 	defer restore()
-	if err != nil {
+	found.hasLongPath = errors.Is(err, errLongPath)
+	if err != nil && !found.hasLongPath {
 		return err
 	}
 	for _, path := range slices.SortedFunc(maps.Keys(before.Versions), tree.Compare) {
@@ -212,7 +224,7 @@ func (c *call) send(found *changes, root *tree.Root) error {
 		return finalError{err}
 	}
 	defer archive.Close()
-	if err := c.reply(Reply{ListBytes: int64(found.list.Len()), Bytes: archive.Size()}); err != nil {
+	if err := c.reply(Reply{ListBytes: int64(found.list.Len()), Bytes: archive.Size(), HasLongPath: found.hasLongPath}); err != nil {
 		return err
 	}
 	_, err = io.Copy(c.conn, io.MultiReader(&found.list, archive))

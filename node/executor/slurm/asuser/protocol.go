@@ -116,6 +116,8 @@ type Reply struct {
 	// ListBytes and then Bytes follow the reply of Get.
 	ListBytes int64 `json:"listBytes,omitzero"`
 	Bytes     int64 `json:"bytes,omitzero"`
+	// HasLongPath says that these lack an entry whose path is too long for an archive.
+	HasLongPath bool `json:"hasLongPath,omitzero"`
 }
 
 // Each item of Get's list is one of these letters, a path and a NUL.
