@@ -37,7 +37,7 @@ type federation struct {
 
 func begin(t *testing.T, release string) *federation {
 	f := &federation{dir: t.TempDir()}
-	f.program, f.released = build(t, f.dir, release)
+	f.program, f.released = currentProgram(t, f.dir).program, releasedProgram(t, release).program
 	ctx, cancel := context.WithTimeout(t.Context(), longest)
 	t.Cleanup(cancel)
 	f.ctx = ctx
@@ -104,16 +104,6 @@ func (f *federation) issuer(t *testing.T) func(load.Person) (string, error) {
 	return func(who load.Person) (string, error) {
 		return directory.Issue(issuer.Grant{User: who.Name, Audience: []string{url}, Client: issuer.PublicClient}, 24*time.Hour)
 	}
-}
-
-// build builds the program as it is, and as it was released. Go's cache keeps both, wherever their source lies.
-func build(t *testing.T, dir, release string) (now, released string) {
-	now, released = filepath.Join(dir, "starling"), filepath.Join(dir, "starling-released")
-	require.NoError(t, launch.Build(t.Context(), now))
-	source := filepath.Join(dir, "source")
-	run(t, "sh", "../unpack-release.sh", release, source)
-	require.NoError(t, launch.Build(t.Context(), released, "-C", source, "-modfile", "today.mod"))
-	return now, released
 }
 
 func run(t *testing.T, program string, arguments ...string) {

@@ -24,7 +24,7 @@ type mixed struct {
 
 func beginMixed(t *testing.T, release, configuration string) *mixed {
 	f := &mixed{t: t, dir: t.TempDir()}
-	f.program, f.released = build(t, f.dir, release)
+	f.program, f.released = currentProgram(t, f.dir).program, releasedProgram(t, release).program
 	file := f.configure(configuration)
 	var err error
 	f.Federation, err = launch.NewFederation(f.released, f.dir, 3, "--config", file)

@@ -336,8 +336,7 @@ func mishaps() map[string]func(*cell) bool {
 // Promise 14: every way to move a file, against every mishap. A command that has failed works when it is repeated.
 func TestPromise14AFileArrivesWholeOrNotAtAll(t *testing.T) {
 	t.Parallel()
-	today := client{filepath.Join(t.TempDir(), "starling"), absolute(t, "../../..")}
-	require.NoError(t, launch.Build(t.Context(), today.program))
+	today := currentProgram(t, t.TempDir())
 	s := startSites(t, today.program, today.program)
 	for name, mishap := range mishaps() {
 		for _, w := range ways() {
@@ -355,9 +354,7 @@ func TestPromise14AFileArrivesWholeOrNotAtAll(t *testing.T) {
 // Promise 13: every way works between releases, whichever of the client, its node and the file's node is older.
 func TestPromise13FilesMoveBetweenReleases(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	today, older := client{source: absolute(t, "../../..")}, client{source: filepath.Join(dir, "source")}
-	today.program, older.program = build(t, dir, lastRelease)
+	today, older := currentProgram(t, t.TempDir()), releasedProgram(t, lastRelease)
 	s := startSites(t, older.program, today.program)
 	for name, tt := range map[string]struct {
 		client   client
@@ -375,8 +372,7 @@ func TestPromise13FilesMoveBetweenReleases(t *testing.T) {
 
 func TestWhatHasArrivedIsNotSentAgain(t *testing.T) {
 	t.Parallel()
-	today := client{filepath.Join(t.TempDir(), "starling"), absolute(t, "../../..")}
-	require.NoError(t, launch.Build(t.Context(), today.program))
+	today := currentProgram(t, t.TempDir())
 	s := startSites(t, today.program, today.program)
 	// A busy machine looks like a distant one, and gets eight connections. Some 20 MiB have then passed the relay, and not
 	// yet arrived. Far more than that must pass before the interruption.
@@ -416,8 +412,7 @@ func absolute(t *testing.T, path string) string {
 func TestAFileMovesBeforeItHasBeenRead(t *testing.T) {
 	t.Parallel()
 	const size = 1 << 30
-	today := client{filepath.Join(t.TempDir(), "starling"), absolute(t, "../../..")}
-	require.NoError(t, launch.Build(t.Context(), today.program))
+	today := currentProgram(t, t.TempDir())
 	s := startSites(t, today.program, today.program)
 	for _, w := range slices.DeleteFunc(ways(), func(w way) bool { return w.source == "results" }) { // whose checksums are recorded
 		t.Run(w.name, func(t *testing.T) {
