@@ -32,7 +32,7 @@ func BuildAsUser(ctx context.Context, executor string) (path string, err error) 
 func build(ctx context.Context, program, to string, flags ...string) error {
 	args := append(append([]string{"run"}, flags...), "-trimpath", "-buildvcs=false", "-exec", "cp", program, to)
 	build := exec.CommandContext(ctx, "go", args...)
-	build.Env = append(os.Environ(), "CGO_ENABLED=0") // static, as images want it
+	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOGC=400") // static, as images want it; more memory for less time
 	if said, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("build starling: %w:\n%s", err, said)
 	}
