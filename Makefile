@@ -54,15 +54,16 @@ SOFTWARE = ./deploy/test/software
 LAUNCHERS = ./deploy/test/drills ./deploy/test/program ./deploy/test/typed ./deploy/test/upkeep
 PROCESSES = $(LAUNCHERS) ./deploy/test/faults ./node/executor/process ./node/executor/shim/procs
 SIMULATION = ./deploy/test/simulation
+# SAMPLE=1, as in .ci/run, tries each row of the largest tables in one column only. `make test-long` tries all.
+SHORT = $(if $(SAMPLE),-short)
 # $(call all_but,PACKAGES,FIRST) lists all other packages, beginning with FIRST.
 all_but = $$($(GO) list $(2) ./... | grep -vxF "$$($(GO) list $(1))")
 # Property tests draw the same cases each time. `make explore` looks for new ones.
 test test-simulation test-processes test-race test-interop: export RAPID_SEED ?= 1
 
 # The tests to run after every change. Go reports packages in the order of the list, so a long one must not come first.
-# ONCE=1 leaves out the packages of `make test-race`, for those who run both.
 test:
-	@$(GO_TEST) $(call all_but,$(PROCESSES) $(SOFTWARE) $(INTEROP) $(SIMULATION) $(if $(ONCE),$(RACED)))
+	@$(GO_TEST) $(call all_but,$(PROCESSES) $(SOFTWARE) $(INTEROP) $(SIMULATION))
 
 # Whole federations in virtual time.
 test-simulation:
@@ -70,7 +71,7 @@ test-simulation:
 
 # The program in real processes, with signals and full disks.
 test-processes:
-	$(GO_TEST) -count=1 -skip '$(INSTALLING)' $(LAUNCHERS)
+	$(GO_TEST) -count=1 $(SHORT) -skip '$(INSTALLING)' $(LAUNCHERS)
 	$(RACE) $(filter-out $(LAUNCHERS),$(PROCESSES))
 
 # Jobs that install packages. They compute for seconds at the lowest priority, so other tests beside them would starve them.
@@ -88,9 +89,11 @@ PURE = ./accounting/... ./scheduling/... ./federation/digest ./federation/shortl
 CONCURRENCY = ^\s*go [a-zA-Z]|"sync(/atomic)?"|/errgroup"
 SEQUENTIAL = $$($(GO) list -f '{{.ImportPath}} {{.Dir}}' ./... | while read -r name dir; do grep -qE '$(CONCURRENCY)' "$$dir"/*.go || echo $$name; done)
 RACED = $(call all_but,$(PURE) $(SEQUENTIAL) $(PROCESSES) $(SOFTWARE) $(INTEROP) $(SIMULATION),$(LONGEST))
+# SAMPLE=1 takes only the packages that others build their concurrency on. The random federations race whole nodes.
+RACED_SAMPLE = ./consensus ./node/cluster ./node/data/transfer ./node/engine ./node/executor ./node/executor/batch ./node/worker
 test-race: export STORM_COUNT ?= 1
 test-race:
-	$(RACE) $(RACED)
+	$(RACE) $(if $(SAMPLE),$(RACED_SAMPLE),$(RACED))
 	$(RACE) -run TestRandomFederations $(SIMULATION)
 
 test-slow: test-simulation test-processes test-software test-race
@@ -112,7 +115,7 @@ test-interop:
 
 # The manual on three sites as they are installed. ROUND_TRIP=300ms puts their nodes far apart, which needs root.
 test-reference:
-	$(GO_TEST) -count=1 ./deploy/test/reference $(if $(ROUND_TRIP),-round-trip $(ROUND_TRIP))
+	$(GO_TEST) -count=1 $(SHORT) ./deploy/test/reference $(if $(ROUND_TRIP),-round-trip $(ROUND_TRIP))
 
 # The last release's own tests of the command line and of Python, against today's program.
 RELEASES ?= b1f9e99c
@@ -132,10 +135,11 @@ test-real:
 		$$(grep -rl --include='*_test.go' '^func TestReal[A-Z]' . | xargs -n 1 dirname | sort -u)
 
 # What is random by design, and so no condition for a change to land: races at a job's stop, which load would hide, ten
-# more random federations, and `make faults`. Also all seeds of `make test`, the releases before the last, and a site with
-# localUsers. Then `make test-real`, which needs more registries.
+# more random federations, and `make faults`. Also what .ci/run has no time for: all that SAMPLE=1 leaves out, the releases
+# before the last, the Helm chart, and a site with localUsers. Then `make test-real`, which needs more registries.
 test-long:
-	$(MAKE) test
+	$(MAKE) test-race test-processes test-reference
+	$(GO_TEST) -count=1 -tags long ./deploy/kubernetes
 	$(MAKE) test-released RELEASES="$(OLDER_RELEASES)"
 	$(GO_TEST) -count=1 -tags long ./deploy/test/upkeep -run Older
 	$(GO_TEST) -count=1 -tags long -v ./deploy/test/slurm -run 'TenThousandFiles|TenGigabytes'

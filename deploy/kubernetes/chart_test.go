@@ -1,3 +1,5 @@
+//go:build long
+
 package kubernetes
 
 import (
@@ -17,7 +19,7 @@ import (
 )
 
 // helm lints the chart and returns what it makes of some values, with the Helm of deploy/package/tools,
-// whose modules are nobody else's burden.
+// whose modules are nobody else's burden. They take minutes to compile, so these tests have the tag long.
 func helm(t *testing.T, values string) []byte {
 	t.Helper()
 	chart, err := filepath.Abs("chart")

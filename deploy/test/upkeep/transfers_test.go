@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -20,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/deploy/test/launch"
+	"starling/deploy/test/sample"
 	"starling/node/data/transfer"
 )
 
@@ -338,12 +340,13 @@ func TestPromise14AFileArrivesWholeOrNotAtAll(t *testing.T) {
 	t.Parallel()
 	today := currentProgram(t, t.TempDir())
 	s := startSites(t, today.program, today.program)
-	for name, mishap := range mishaps() {
-		for _, w := range ways() {
+	all := mishaps()
+	for row, w := range ways() {
+		for _, name := range sample.Columns(row, slices.Sorted(maps.Keys(all))) {
 			t.Run(name+"/"+w.name, func(t *testing.T) {
 				c := newCell(t, w, s, today, s.b, s.b) // a leads the log, which b's restarts then leave alone
 				c.must(w.prepare)
-				if !mishap(c) {
+				if !all[name](c) {
 					require.True(t, c.try(t.Context()), "the second try has failed too")
 				}
 			})
@@ -356,12 +359,14 @@ func TestPromise13FilesMoveBetweenReleases(t *testing.T) {
 	t.Parallel()
 	today, older := currentProgram(t, t.TempDir()), releasedProgram(t, lastRelease)
 	s := startSites(t, older.program, today.program)
-	for name, tt := range map[string]struct {
+	mixtures := []struct {
+		name     string
 		client   client
 		here, at *launch.Member
-	}{"an older node": {today, s.a, s.a}, "an older node in between": {today, s.a, s.b}, "an older client": {older, s.b, s.b}} {
-		for _, w := range ways() {
-			t.Run(name+"/"+w.name, func(t *testing.T) {
+	}{{"an older node", today, s.a, s.a}, {"an older node in between", today, s.a, s.b}, {"an older client", older, s.b, s.b}}
+	for row, w := range ways() {
+		for _, tt := range sample.Columns(row, mixtures) {
+			t.Run(tt.name+"/"+w.name, func(t *testing.T) {
 				c := newCell(t, w, s, tt.client, tt.here, tt.at)
 				c.must(w.prepare)
 				require.True(t, c.try(t.Context()))
