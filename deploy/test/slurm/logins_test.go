@@ -41,7 +41,7 @@ func startWithLogins(t *testing.T) *loginSite {
 	require.NoError(t, errors.Join(err, os.Chmod(dir, 0o755)))
 	t.Cleanup(func() { assert.NoError(t, os.RemoveAll(dir)) })
 	cluster := slurmtest.StartWithAccounts(t, []slurmtest.Machine{{Name: "node1", Cores: 64, Memory: 64}}, "PrivateData=jobs", "AccountingStorageEnforce=associations,limits",
-		"MinJobAge=0") // testKills counts the completed jobs, which Slurm would forget after five minutes
+		"MinJobAge=3600") // testKills counts the completed jobs, which Slurm would forget after five minutes
 	s := &loginSite{site: &site{Cluster: cluster, t: t}, dir: dir}
 	for _, l := range []slurmtest.Login{slurmtest.Ada(), slurmtest.Ben()} {
 		s.makeDirectory("scratch/"+l.Name, l.UID, l.UID, 0o700)
