@@ -212,6 +212,9 @@ type Completion struct {
 // UnchangedInputs begins the warning that names the writable inputs which are no results.
 const UnchangedInputs = "unchanged, and so not among the results: "
 
+// NewWorkdir begins the warning that a job has made its working directory, in a store that its node can't look into.
+const NewWorkdir = "the job has started in a new, empty directory, since this one didn't exist: "
+
 // CodeKilled is the code of a Failure whose program was killed, as shells have it.
 const CodeKilled = 128 + 9
 

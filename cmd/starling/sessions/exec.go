@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/api/client"
+	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
@@ -120,6 +121,10 @@ func inPlace(ctx context.Context, a *cli.App, session *ivoa.Session) error {
 	}
 	if session, err = c.Session(whole, id); err != nil {
 		return err
+	}
+	// In other stores, this is said before the job is submitted.
+	for _, warning := range submission.RunWarnings([]*ivoa.Session{session}, despatch.NewWorkdir) {
+		cli.Say(a.Err, "%s", display.Clean(warning))
 	}
 	err = outcome(session, string(end.kept))
 	if err == nil && told.isMixed {

@@ -47,6 +47,9 @@ func (s *loginSite) testStores(t *testing.T) {
 	require.NoError(t, err, "%s", said)
 	assert.Contains(t, string(said), "didn't exist")
 	assert.Equal(t, "ada 755 ada 644", s.inProject(t, "stat -c '%U %a' p1/new/run p1/new/run/made"))
+	said, err = s.as("alice", "exec", "--workdir", "project@jodrell:p1/osb", "--", "test", "-e", "vis").CombinedOutput()
+	require.Error(t, err)
+	assert.Contains(t, string(said), "p1/osb", "exec hides other warnings, but this one explains the failure")
 
 	here.Unmount()
 	assert.Contains(t, s.fails(t, "alice", "--workdir project@jodrell:p1/obs"), "whether it is mounted")

@@ -125,7 +125,7 @@ func (a *Attempt) findDirectory(root, name string) (transfer.Local, error) {
 		if err := makeBelow(root, name); err != nil {
 			return found, err
 		}
-		a.warn(filepath.Join(root, name) + " didn't exist, so the job has started in a new, empty directory")
+		a.warn(despatch.NewWorkdir + filepath.Join(root, name))
 		found, info, err = findInStore(root, name)
 	}
 	if err == nil && !info.IsDir() {
