@@ -219,33 +219,6 @@ func (c *Cluster) Await(what string, is func() bool) {
 	require.Eventually(c.t, is, patience, 20*time.Millisecond, what)
 }
 
-// stop ends all jobs and daemons.
-func (c *Cluster) stop() {
-	if len(c.machines) > 0 {
-		c.cancelAll()
-	}
-	for _, d := range append(c.machines, c.controller) {
-		if d != nil {
-			d.end(syscall.SIGTERM)
-		}
-	}
-	for _, d := range slices.Backward(c.services) {
-		d.end(syscall.SIGKILL) // what they keep goes with the test
-	}
-}
-
-// cancelAll ends the jobs of all users, and waits until they are gone.
-func (c *Cluster) cancelAll() {
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
-		out, err := c.Try("squeue", "--all", "-h", "-o", "%A")
-		if err != nil || out == "" {
-			return
-		}
-		c.Try("scancel", append([]string{"--full", "--signal=KILL", "--state=RUNNING"}, strings.Fields(out)...)...)
-		c.Try("scancel", strings.Fields(out)...)
-	}
-}
-
 func (c *Cluster) log(name string) {
 	text, _ := os.ReadFile(filepath.Join(c.dir, name))
 	const most = 4000
