@@ -189,18 +189,27 @@ func testContainersMounts(c *centre) {
 	}
 }
 
-// A short job of hers takes the name and the number of one that has run for longer.
+// Another job of hers takes the name and the number of one that has run for longer. slurmdbd has no start for one that was held.
 func testSubstitute(c *centre) {
 	ada := slurmtest.Ada()
-	j := c.run(ada, "a", "echo begun; exec sleep 600")
-	id, dir := j.awaitOutput()
-	defer c.cluster.RunAs(ada, "scancel", id)
-	noted := c.system.following.get(filepath.Base(dir))
-	c.cluster.Await("it has been seen to run for 5 s", func() bool { return c.system.following.historyOf(noted.Name).longest >= 5*time.Second })
-	noted.ID = c.cluster.RunAs(ada, "sbatch", "--parsable", "--mem=1G", "--output=/dev/null", "--job-name="+noted.Name, "--wrap", "sleep 1")
-	c.system.following.add(noted)
-	c.cluster.RunAs(ada, "scontrol", "update", "JobId="+id, "JobName=renamed")
-	assert.GreaterOrEqual(c, amountOf(<-j.done, "core-seconds"), 2*5.0)
+	for name, option := range map[string]string{"short": "--begin=now", "held": "--hold"} {
+		j := c.run(ada, name, "echo begun; exec sleep 600")
+		id, dir := j.awaitOutput()
+		defer c.cluster.RunAs(ada, "scancel", id)
+		noted := c.system.following.get(filepath.Base(dir))
+		c.cluster.Await("it has been seen to run for 5 s", func() bool { return c.system.following.historyOf(noted.Name).longest >= 5*time.Second })
+		running, err := c.system.jobs(c.Context(), noted.Name)
+		require.NoError(c, err)
+		require.Len(c, running, 1)
+		noted.ID = c.cluster.RunAs(ada, "sbatch", option, "--parsable", "--mem=1G", "--output=/dev/null", "--job-name="+noted.Name, "--wrap", "sleep 1")
+		c.cluster.Await("slurmdbd has heard of it", func() bool { return c.cluster.Run("sacct", "--allusers", "--noheader", "--jobs="+noted.ID) != "" })
+		c.system.following.add(noted)
+		c.cluster.RunAs(ada, "scontrol", "update", "JobId="+id, "JobName=renamed")
+		done := <-j.done
+		seconds := amountOf(done, "core-seconds") / 2
+		assert.GreaterOrEqual(c, seconds, 5.0, name)
+		assert.InDelta(c, done.Time.Sub(running[0].start).Seconds(), seconds, 0.001, "%s: it counts from Slurm's start", name)
+	}
 }
 
 func testExecutorsDisk(c *centre) {

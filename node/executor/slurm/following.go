@@ -62,7 +62,9 @@ type following struct {
 type history struct {
 	id        string
 	submitted time.Time
-	longest   time.Duration
+	// longest is the length of its longest run, and start is when that run began.
+	longest time.Duration
+	start   time.Time
 	// isMixed says that it hasn't always been one and the same submission.
 	isMixed bool
 }
@@ -71,7 +73,10 @@ func (h history) with(j listed, notedID string) history {
 	if h.id == "" {
 		h.id, h.submitted = cmp.Or(notedID, j.id), j.submitted
 	}
-	h.longest, h.isMixed = max(h.longest, j.elapsed), h.isMixed || j.id != h.id || !j.submitted.Equal(h.submitted)
+	if j.elapsed > h.longest {
+		h.longest, h.start = j.elapsed, j.start
+	}
+	h.isMixed = h.isMixed || j.id != h.id || !j.submitted.Equal(h.submitted)
 	return h
 }
 

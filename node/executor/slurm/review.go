@@ -32,7 +32,9 @@ func (a mappedAccount) review(ctx context.Context, job *batch.Job, end batch.End
 		return end, err
 	}
 	seen := a.following.historyOf(job.Name)
-	record.elapsed = max(record.elapsed, seen.longest)
+	if seen.longest > record.elapsed { // the record is of a later submission, which may never have started
+		record.start, record.elapsed = seen.start, seen.longest
+	}
 	end.Start, end.Ended.End, end.CPU, end.MaxRSS, end.Measured = time.Time{}, time.Time{}, nil, 0, nil
 	if found {
 		end.Measured = &record.elapsed
