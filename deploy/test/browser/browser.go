@@ -76,12 +76,12 @@ func (b Tab) See(t testing.TB, actions ...Action) {
 }
 
 // Until waits for a condition, also over pages that the tab goes through meanwhile: a question to one
-// that is left may never be answered.
+// that is left may never be answered. A page counts only once the browser has read all of it.
 func Until(condition string) Action {
 	return func(ctx context.Context, t *chromedp.Target) (none chromedp.Void, err error) {
 		for {
 			answer, cancel := context.WithTimeout(ctx, 5*time.Second)
-			holds, err := chromedp.Evaluate[bool]("!!("+condition+")")(answer, t)
+			holds, err := chromedp.Evaluate[bool](`document.readyState != "loading" && !!(`+condition+")")(answer, t)
 			cancel()
 			switch {
 			case holds && err == nil:
