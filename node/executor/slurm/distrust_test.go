@@ -189,7 +189,7 @@ func testContainersMounts(c *centre) {
 	}
 }
 
-// Another job of hers takes the name and the number of one that has run for longer. slurmdbd has no start for one that was held.
+// A second job takes the name and number of her running job. If it is cancelled while held, slurmdbd records no start time.
 func testSubstitute(c *centre) {
 	ada := slurmtest.Ada()
 	for name, option := range map[string]string{"short": "--begin=now", "held": "--hold"} {
@@ -202,7 +202,7 @@ func testSubstitute(c *centre) {
 		require.NoError(c, err)
 		require.Len(c, running, 1)
 		noted.ID = c.cluster.RunAs(ada, "sbatch", option, "--parsable", "--mem=1G", "--output=/dev/null", "--job-name="+noted.Name, "--wrap", "sleep 1")
-		c.cluster.Await("slurmdbd has heard of it", func() bool { return c.cluster.Run("sacct", "--allusers", "--noheader", "--jobs="+noted.ID) != "" })
+		c.cluster.Await("slurmdbd has recorded it", func() bool { return c.cluster.Run("sacct", "--allusers", "--noheader", "--jobs="+noted.ID) != "" })
 		c.system.following.add(noted)
 		c.cluster.RunAs(ada, "scontrol", "update", "JobId="+id, "JobName=renamed")
 		done := <-j.done
