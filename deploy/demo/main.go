@@ -1,8 +1,7 @@
 // Command demo shows the main job of Starling on three sites: it starts a node for
 // each, serves the data and the program of the Hubble example over HTTP as one site's
-// storage, and places sessions: one where its data are, one where cores are free, one
-// where it costs least; and one moves to a site that has become idle. Offers are asked for at one site and accepted at another; all
-// of them tell the same of what ran and what it cost.
+// storage, asks for offers, and runs jobs: one goes to its data, and one moves to a site that has become idle.
+// All sites then tell the same of what ran and what it cost.
 //
 // It runs the starling binary as users at the sites would, prints each command before
 // it runs it, takes ports that are free, and leaves nothing behind.
@@ -60,11 +59,6 @@ func demo(ctx context.Context, binary, examples string, sitesOnly bool) (err err
 	defer data.Close()
 	if err := writeWithData(filepath.Join(hubble, "request.yaml"), filepath.Join(dir, "request.yaml"), data.url); err != nil {
 		return err
-	}
-	for _, name := range []string{"workflow/hubble.cwl", "workflow/hubble.yaml", "hubble1929.csv"} {
-		if err := writeWithData(filepath.Join(hubble, name), filepath.Join(dir, filepath.Base(name)), data.url); err != nil {
-			return err
-		}
 	}
 	var configurations []string
 	for _, name := range []string{"uksrc", "spsrc", "jpsrc"} {

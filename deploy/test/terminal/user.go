@@ -13,6 +13,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/creack/pty"
 )
 
 // User is somebody at a terminal, who types at whichever site he is.
@@ -20,6 +22,8 @@ type User struct {
 	Binary string   // its absolute path
 	Dir    string   // where he works
 	Env    []string // beside what we have ourselves
+	// Brief gives commands a terminal, where they print short tables for people instead of long ones for scripts.
+	Brief bool
 }
 
 // Site is where he types.
@@ -35,11 +39,30 @@ func (u User) Types(ctx context.Context, at Site, arguments ...string) (string, 
 	command.Env, command.Dir = append(append(os.Environ(), u.Env...), "STARLING_NODE="+at.URL), u.Dir
 	var printed bytes.Buffer
 	both := io.MultiWriter(&paper{to: os.Stdout}, &printed) // one, so that what comes first is shown first
-	command.Stdout, command.Stderr = both, both
-	if err := command.Run(); err != nil {
+	run := runWithPipe
+	if u.Brief {
+		run = runAtTerminal
+	}
+	if err := run(command, both); err != nil {
 		return printed.String(), fmt.Errorf("starling %s at %s: %w", shown, at.Name, err)
 	}
 	return printed.String(), nil
+}
+
+func runWithPipe(command *exec.Cmd, output io.Writer) error {
+	command.Stdout, command.Stderr = output, output
+	return command.Run()
+}
+
+func runAtTerminal(command *exec.Cmd, output io.Writer) error {
+	screen, err := pty.StartWithSize(command, &pty.Winsize{Cols: width})
+	if err != nil {
+		return err
+	}
+	defer screen.Close()
+	printed, _ := io.ReadAll(screen) // Linux ends a terminal's output with an error
+	_, err = output.Write(bytes.ReplaceAll(printed, []byte("\r\n"), []byte("\n")))
+	return errors.Join(err, command.Wait())
 }
 
 // shown is a command line as somebody would type it.

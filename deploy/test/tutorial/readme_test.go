@@ -15,15 +15,20 @@ import (
 	"starling/deploy/test/launch"
 )
 
+// buildDemo puts the programs starling and demo into a directory.
+func buildDemo(t *testing.T, dir string) {
+	require.NoError(t, launch.Build(t.Context(), filepath.Join(dir, "starling")))
+	built, err := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", dir, root+"/deploy/demo").CombinedOutput()
+	require.NoError(t, err, "%s", built)
+}
+
 func TestTheReadmeCanBeRepeatedAtTheSitesOfTheDemo(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	home, scratch := t.TempDir(), t.TempDir()
 	program := filepath.Join(home, "starling")
-	require.NoError(t, launch.Build(ctx, program))
-	built, err := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", home, root+"/deploy/demo").CombinedOutput()
-	require.NoError(t, err, "%s", built)
+	buildDemo(t, home)
 
 	demo := exec.CommandContext(ctx, filepath.Join(home, "demo"), "-sites", program, root+"/deploy/examples")
 	demo.Env, demo.Stderr = []string{"HOME=" + home, "TMPDIR=" + scratch, "PATH=/usr/bin:/bin"}, t.Output()

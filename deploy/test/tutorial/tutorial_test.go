@@ -26,7 +26,7 @@ var example = regexp.MustCompile(`(?m)^    \$ ((?:.*\\\n)*.*)\n((?:    [^$\n].*\
 func TestTheTutorialLeadsFromImagesToACatalogue(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("source-extractor"); err != nil {
-		t.Skip("source-extractor is not installed; .ci/run installs it")
+		t.Skip("source-extractor is not installed; make verify installs it")
 	}
 	dir, run := newReader(t, "uksrc", "spsrc", "jpsrc")
 	examples := example.FindAllStringSubmatch(read(t, root, "docs/use/astronomer.md"), -1)

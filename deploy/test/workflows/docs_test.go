@@ -38,7 +38,7 @@ func TestThePageOnWorkflowsIsTrue(t *testing.T) {
 	at := started(t)[0]
 	dir := t.TempDir()
 	page := read(t, usersPage)
-	for _, example := range []string{"hubble.cwl", "hubble.yaml"} { // which the demo runs
+	for _, example := range []string{"hubble.cwl", "hubble.yaml"} { // which deploy/examples ships
 		assert.Contains(t, page, read(t, "../../examples/hubble/workflow", example), example)
 	}
 	saveExamples(t, dir)
