@@ -47,3 +47,13 @@ func TestANewFederationHasTheNewestFormat(t *testing.T) {
 	require.NoError(t, f.Update(UseNewestVersion))
 	assert.Equal(t, "6", formatOf(t, f))
 }
+
+// A node that goes back after a finalised upgrade must not misread what the newer program has stored.
+func TestPromise13TheStateOfALaterReleaseIsRefused(t *testing.T) {
+	dir := consensustest.Dir(t)
+	f := openState(t, dir)
+	require.NoError(t, f.Update(func(c *Change) error { return c.Tx.Bucket(MetaBucket).Put(formatKey, []byte{finalFormat[0] + 1}) }))
+	require.NoError(t, f.Close())
+	_, err := OpenState(Options{Dir: dir, NoSync: true})
+	assert.ErrorContains(t, err, "install the newer program again")
+}

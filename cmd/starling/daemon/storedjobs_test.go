@@ -13,7 +13,7 @@ import (
 
 // testdata/jobs/make.sh says what each job is.
 func TestPromise13StoredJobsOpenAndRun(t *testing.T) {
-	for _, format := range []int{4, 5, 6, 7} {
+	for _, format := range []int{4, 5, 6, 7, 8} {
 		name := fmt.Sprint("format", format)
 		t.Run(name, func(t *testing.T) {
 			u := unpack(t, "jobs/"+name)

@@ -6,7 +6,7 @@ import (
 )
 
 // nextRelease is the one that is being developed. docs/operate/upgrade.md lists all.
-const nextRelease = "v0.8.0"
+const nextRelease = "v0.9.0"
 
 // Version is that of the release, or the next one's with the commit that the program was built of.
 func Version() string {

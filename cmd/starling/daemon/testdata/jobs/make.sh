@@ -1,6 +1,7 @@
 #!/bin/bash
 # Writes NAME.tar.gz into the current directory: the data of a node with jobs in many stages, as a program leaves them
-# after kill -9. format4 is of commit 6cc69aad, format5 of 6c0464e4, format6 of b27d0271, and format7 of b1f9e99c.
+# after kill -9. format4 is of commit 6cc69aad, format5 of 6c0464e4, format6 of b27d0271, format7 of b1f9e99c, and format8
+# of ed165c90.
 # Usage: make.sh PROGRAM NAME
 set -eu
 out=$PWD starling=$1 work=$(mktemp -d)
